@@ -22,10 +22,7 @@ func (w *world) noteLostByChange(err error) {
 	}
 	before := w.scripts[0]
 	after := w.scripts[1]
-	sameRows := before.frame() == after.frame() && reflect.DeepEqual(before.sourcesWithoutLookups(), after.sourcesWithoutLookups())
-	if !n.identified() { // Such commits do not show that a lookup which is added or removed keeps the rows.
-		sameRows = sameRows && len(before.spec.Sources[0].Lookups) == len(after.spec.Sources[0].Lookups)
-	}
+	sameRows := before.frame() == after.frame() && reflect.DeepEqual(before.sourcesWithoutTables(), after.sourcesWithoutTables())
 	blamesChange := strings.Contains(err.Error(), "differs in") && strings.Contains(err.Error(), "retention has removed")
 	if sameRows || !blamesChange {
 		return
@@ -39,11 +36,12 @@ func (w *world) noteLostByChange(err error) {
 	}
 }
 
-// sourcesWithoutLookups leaves out the tables, since an edit of them must never stop a pipeline.
-func (s *script) sourcesWithoutLookups() []spec.Source {
+// sourcesWithoutTables leaves out the tables, since an edit of them must never stop a pipeline. It keeps the number
+// of lookups: a new one takes its key out of the fields that have operations, as exclude_fields would.
+func (s *script) sourcesWithoutTables() []spec.Source {
 	sources := slices.Clone(s.spec.Sources)
 	for i := range sources {
-		sources[i].Lookups = nil
+		sources[i].Lookups = make([]spec.Lookup, len(sources[i].Lookups))
 	}
 	return sources
 }

@@ -20,7 +20,7 @@ func TestMixesWithQueries(t *testing.T) {
 			49,             // samples of a moved device that had the same time were not in the order of their partitions
 			145, 724, 1668, // a group that a device had left in mid-window got no empty results
 			407,  // the judge expected that an edit skips windows for a removed record that the old table had filtered out
-			3557, // the judge expected that a lookup can be added to expired windows whose commits have no identity
+			3557, // the judge overlooked that a new lookup changes which fields have operations
 			3923, // the judge expected that an edit recomputes windows on logs that were truncated before the start
 		},
 		Events: func(n int) []string {
