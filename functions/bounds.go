@@ -8,13 +8,13 @@ const (
 var windowBounds = []Function{
 	{
 		Name: "window_start", Doc: "start of the window, in seconds since the epoch",
-		Formula: "time - window_size / 2", Empty: ofAnyWindow, Source: halfOpen,
+		Formula: "middle - window_size / 2", Empty: ofAnyWindow, Source: halfOpen,
 		Example: "window_start() of the window from 60 s to 70 s is 60",
 		Unit:    SecondsUnit, Takes: Nothing, OfWindow: func(start, _ int64) float64 { return seconds(start) },
 	},
 	{
 		Name: "window_end", Doc: "end of the window, in seconds since the epoch",
-		Formula: "time + window_size / 2", Empty: ofAnyWindow, Source: halfOpen,
+		Formula: "middle + window_size / 2", Empty: ofAnyWindow, Source: halfOpen,
 		Example: "window_end() of the window from 60 s to 70 s is 70",
 		Unit:    SecondsUnit, Takes: Nothing, OfWindow: func(_, end int64) float64 { return seconds(end) },
 	},

@@ -203,6 +203,9 @@ func points(found []results.Record, m results.Measure, n int) (all []point) {
 // documented lists what a record of the sink has. Fields with the same operations share a line.
 func documented(r *results.Record, all []results.Measure) (lines []Documented) {
 	about := map[string]string{results.Time: "the middle of the window, as Unix time", results.WindowSize: "the length of the window", results.Count: "the number of records in the window"}
+	if r.TimeIsStart {
+		about[results.Time] = "the start of the window, as Unix time"
+	}
 	for i, name := range r.Names[:min(3+r.Groups(), len(r.Names))] {
 		of := about[name]
 		if i >= 3 {

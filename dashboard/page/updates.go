@@ -50,12 +50,12 @@ func upserted(found, versions []results.Record) []results.Record {
 	}
 	type id struct {
 		results.Series
-		middle float64
+		middle int64
 	}
 	var all []results.Record
 	places := map[id]int{}
 	for _, r := range slices.Concat(found, versions) {
-		key := id{results.Series{Sink: r.Topic, Key: r.Key}, r.Number(results.Time)}
+		key := id{results.Series{Sink: r.Topic, Key: r.Key}, r.Middle().UnixMicro()}
 		if i, ok := places[key]; !ok {
 			places[key], all = len(all), append(all, r)
 		} else if r.Status() != results.Partial || all[i].Status() == results.Partial {

@@ -141,6 +141,8 @@ func (rs *rowDecoder) split(ctx context.Context, r *kgo.Record) (id registry.ID,
 	switch t := &rs.topic; {
 	case t.framed:
 		return rs.values.Split(ctx, r.Value, r.Headers)
+	case t.schemaless != nil && rs.ownTime && len(r.Headers) > 0:
+		body, err = t.schemaless.Body(lineWithMiddle(r))
 	case t.schemaless != nil:
 		body, err = t.schemaless.Body(r.Value)
 	case len(r.Value) > format.MaxValue:

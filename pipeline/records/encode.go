@@ -8,6 +8,7 @@ import (
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
+	"github.com/aggrun/aggrun/spec"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -16,7 +17,7 @@ const (
 	HeaderPipeline  = "aggrun-pipeline"
 	HeaderWindowEnd = "aggrun-window-end" // ms since the epoch
 	HeaderShard     = "aggrun-shard"      // only under shard: partition: the source topic and partition, such as orders/3
-	resultHeaders   = 3                   // with room for HeaderShard
+	resultHeaders   = 3                   // with room for HeaderShard or HeaderMiddle
 )
 
 // Outgoing holds the records of a commit. The next commit reuses their memory, so they
@@ -31,6 +32,8 @@ type Outgoing struct {
 	filled  int      // how many of blocks are filled
 	from    []byte   // the pipeline's name
 	now     int64    // ns
+
+	timeIsStart bool // the results need HeaderMiddle
 
 	version stream.Result // memory of withStatus
 
@@ -100,6 +103,11 @@ func (o *Outgoing) add(r *stream.Result, encoder format.Encoder) {
 		o.bytes = append(o.bytes, r.Shard...)
 		headers[2] = kgo.RecordHeader{Key: HeaderShard, Value: o.since(at)}
 	}
+	if o.timeIsStart {
+		at = len(o.bytes)
+		o.bytes = strconv.AppendInt(o.bytes, r.Start+(r.End-r.Start)/2, 10)
+		headers = append(headers, kgo.RecordHeader{Key: HeaderMiddle, Value: o.since(at)})
+	}
 	*record = kgo.Record{Topic: r.Sink, Key: key, Value: value, Headers: appendGroupNames(headers, encoder), Timestamp: time.Unix(0, o.stamp(r))}
 	o.markVersion(record, r)
 	o.All = append(o.All, record)
@@ -128,6 +136,7 @@ func (s *Serde) Encode(ctx context.Context, results []stream.Result, into *Outgo
 // a commit's results. It looks at their sinks, and at the types of the aggregates that have values.
 func (s *Serde) Prepare(ctx context.Context, results []stream.Result, into *Outgoing) error {
 	into.begin(len(results), s.plan.Spec.Identity())
+	into.timeIsStart = s.plan.Spec.Sink.Time == spec.SinkTimeStart
 	for len(results) > 0 {
 		sh, n := s.sinkShard(results[0].Sink), 1
 		for n < len(results) && results[n].Sink == results[0].Sink {

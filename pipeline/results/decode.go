@@ -75,6 +75,7 @@ func (d *decoder) decode(ctx context.Context, r *kgo.Record) (Record, error) {
 	if reason, from, offset, ok := records.Origin(r); ok {
 		return letter(out, r.Value, reason, from, offset), nil
 	}
+	_, out.TimeIsStart = records.MiddleOf(r)
 	if d.file != nil && r.Value != nil {
 		return d.fill(out, d.file, r.Value)
 	}

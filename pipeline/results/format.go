@@ -134,7 +134,7 @@ func field(r *Record, name string) string {
 		return ""
 	}
 	if name == Time && r.IsResult() {
-		return r.Middle().Format(time.RFC3339Nano)
+		return r.ownTime().Format(time.RFC3339Nano)
 	}
 	switch v := r.Values[i].(type) {
 	case float64:

@@ -48,6 +48,8 @@ type Record struct {
 	Units     []string // by Names; "" where nothing says the unit
 	Values    []any    // nil, float64, string, bool, json.Number for a whole number beyond 2^53, or json.RawMessage for what is nested
 	Replaced  bool     // its reader has found a later version of the result; a table says so
+
+	TimeIsStart bool // the time of the result is the start of its window, and not the middle
 }
 
 // Number returns the number of that name, or NaN.
@@ -85,6 +87,14 @@ func (r *Record) Status() string {
 
 // Middle returns the middle of a result's window.
 func (r *Record) Middle() time.Time {
+	if r.TimeIsStart {
+		return r.ownTime().Add(r.Size() / 2)
+	}
+	return r.ownTime()
+}
+
+// ownTime returns the field time of a result.
+func (r *Record) ownTime() time.Time {
 	return time.UnixMicro(int64(math.Round(r.Number(Time) * 1e6))).UTC()
 }
 

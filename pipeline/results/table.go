@@ -134,7 +134,7 @@ func (t *table) firstColumns(r *Record) (l line) {
 	case zone != nil:
 		l = t.with(l, "START ("+zone.String()+")", startIn(zone, r), -24)
 	default:
-		l = t.with(l, "TIME", t.stamp(r.Middle()), -24)
+		l = t.with(l, "TIME", t.stamp(r.ownTime()), -24)
 	}
 	return t.with(l, "COUNT", fmt.Sprintf("%.0f", r.Number(Count)), 5)
 }

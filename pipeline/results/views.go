@@ -189,10 +189,10 @@ func (w *view) keep(polled []*kgo.Record) {
 			}
 			backfilled = true
 		}
-		value, _ := records.PlainResult(r) // line protocol needs a header, and these are not kept
+		value, _ := records.PlainResult(r) // line protocol needs a header, which is not kept
 		w.kept = append(w.kept, &kgo.Record{
 			Topic: r.Topic, Partition: r.Partition, Offset: r.Offset, Timestamp: r.Timestamp,
-			Key: slices.Clone(r.Key), Value: slices.Clone(value),
+			Key: slices.Clone(r.Key), Value: slices.Clone(value), Headers: keptHeaders(r),
 		})
 		w.bytes += len(r.Key) + len(value)
 	}
@@ -207,6 +207,16 @@ func (w *view) keep(polled []*kgo.Record) {
 	if drop > 0 {
 		w.kept = slices.Clone(w.kept[drop:])
 	}
+}
+
+// keptHeaders returns a copy of the one header without which the time of a result would be misread.
+func keptHeaders(r *kgo.Record) []kgo.RecordHeader {
+	for _, h := range r.Headers {
+		if h.Key == records.HeaderMiddle {
+			return []kgo.RecordHeader{{Key: records.HeaderMiddle, Value: slices.Clone(h.Value)}}
+		}
+	}
+	return nil
 }
 
 // upserted returns the last result of each series and window, the oldest window first, and their size.

@@ -19,6 +19,14 @@ func fraction(n int64, d uint64) float64 {
 	return signed(n < 0, ratio(magnitude(n), d))
 }
 
+// ResultTime returns the field time of a result whose window is [start, end), given in ns, in seconds.
+func ResultTime(start, end int64, timeIsStart bool) float64 {
+	if timeIsStart {
+		return Seconds(start)
+	}
+	return Midpoint(start, end)
+}
+
 // Midpoint returns the middle of [start, end), given in ns, in seconds. It is
 // rounded once to the nearest double, even if the sum of the two needs more than 64
 // bits.

@@ -70,6 +70,7 @@ func (c *Client) accountFor(r *stream.Result, wouldHarm bool) {
 		}
 	case c.writesToSink(r):
 		c.report.Replaced++
+		c.countRedated(id, r)
 		if r.Count < existing.count || c.hasFewerRecords(r) { // A revision can have more records than the sink's version.
 			c.report.Fewer++
 		}
@@ -139,6 +140,7 @@ func (c *Client) logWarnings(w *engine.Worker, lateRecords int64) {
 	c.warnOfFewer()
 	c.warnOfConflicts()
 	c.warnOfRankings()
+	c.warnOfRedated()
 	j.warnOfMissedDuplicates(w)
 	if c.skippedIncompleteSessions {
 		j.Log.Warn("Some sessions are left out, because retention may have removed their first records.")

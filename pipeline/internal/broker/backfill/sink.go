@@ -72,6 +72,8 @@ type sinkContents struct {
 	conflicts conflicts
 	// ranked has the windows that have any result, by windowID. It is empty unless the plan has top (top.go).
 	ranked map[resultID]bool
+	// hasOtherTime has the results that were written under another sink.time. It is empty unless the mode is Overwrite.
+	hasOtherTime map[resultID]bool
 }
 
 // precedingOffsets is how many offsets are read before the job's windows in order to find a conflict. The timestamp of a
@@ -82,10 +84,11 @@ const precedingOffsets = 100
 // In the mode Elsewhere, it fails unless a backfill of this very spec has written all of them.
 func (j *Job) readSinks(ctx context.Context) (sinkContents, error) {
 	contents := sinkContents{
-		inSink:    map[resultID]provenance{},
-		excuses:   map[resultID]excuse{},
-		conflicts: newConflicts(),
-		ranked:    map[resultID]bool{},
+		inSink:       map[resultID]provenance{},
+		excuses:      map[resultID]excuse{},
+		conflicts:    newConflicts(),
+		ranked:       map[resultID]bool{},
+		hasOtherTime: map[resultID]bool{},
 	}
 	avoidsConflicts := j.avoidsConflicts()
 	offsetsBefore := int64(0)
@@ -137,6 +140,7 @@ func (j *Job) readSinks(ctx context.Context) (sinkContents, error) {
 		id := j.idOf(fullID)
 		contents.inSink[id] = existing
 		if j.request.Mode == Overwrite {
+			contents.noteSinkTime(j, id, r)
 			if reason := j.excuseFor(r, windowEnd); reason != noExcuse {
 				contents.excuses[id] = reason
 			}

@@ -51,9 +51,23 @@ func IsSession(r *kgo.Record) bool {
 	return float64(Closes(r, middle, size))/1e9 > middle+size/2+rounding
 }
 
-// WindowOf returns the fields time and window_size of a result, s, or zeros. Results of aggrun and of
-// kafka-aggregator begin with these two, so the rest is not decoded.
+// WindowOf returns the middle and the size of a result's window, s, or zeros.
 func WindowOf(r *kgo.Record) (middle, size float64) {
+	at, size := timeAndSize(r)
+	return MiddleFrom(r, at, size), size
+}
+
+// MiddleFrom returns the middle of a result's window, given its fields time and window_size. All are in seconds.
+func MiddleFrom(r *kgo.Record, at, size float64) float64 {
+	if _, timeIsStart := records.MiddleOf(r); timeIsStart {
+		return at + size/2
+	}
+	return at
+}
+
+// timeAndSize returns the fields time and window_size of a result, s, or zeros. Results of aggrun and of
+// kafka-aggregator begin with these two, so the rest is not decoded.
+func timeAndSize(r *kgo.Record) (at, size float64) {
 	_, body, err := codec.Header(r.Value)
 	if err != nil {
 		text, _ := records.PlainResult(r)

@@ -47,7 +47,8 @@ func decodeResult(ctx context.Context, c *check, r *kgo.Record) (sinkResult, err
 		}
 	}
 	if fields, _ := value.(map[string]any); fields["window_size"] != nil && fields["time"] != nil {
-		return sinkResult{number(fields["time"]), number(fields["window_size"]), fields}, nil
+		size := number(fields["window_size"])
+		return sinkResult{cluster.MiddleFrom(r, number(fields["time"]), size), size, fields}, nil
 	}
 	if framing != nil {
 		return sinkResult{}, nil

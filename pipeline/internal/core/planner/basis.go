@@ -1,6 +1,9 @@
 package planner
 
-import "github.com/aggrun/aggrun/spec"
+import (
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/spec"
+)
 
 // This file identifies what a revision must have in common with the result that it replaces: the same rows, in the
 // same groups and windows (checkpoint.Basis). Names, spelling and the order of sources make no difference. Neither
@@ -17,7 +20,8 @@ func (p *Plan) hashBasis(d *sourceCompiler) {
 	}
 	rows := digest(d.formatText(), d.Spec.Within, d.timeText(), where, d.Unique.digests)
 	groups := digest(d.groupDigests(p.Spec.GroupBy), d.groupDigests(p.Spec.Series), d.groupDigests(p.Spec.Without))
-	d.Basis = max(uint32(digest(rows, groups, windowText(p.Spec.Window))), 1)
+	windows := windowText(p.Spec.Window) + checkpoint.SinkTimeText(p.Spec.Sink)
+	d.Basis = max(uint32(digest(rows, groups, windows)), 1)
 }
 
 // basisOf returns the hash of the basis of a topic's results.

@@ -5,12 +5,14 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/spec"
 )
 
 // Output is the output record of a shard whose sources have these layouts. A layout is nil if
 // the source has none yet. Output fails if two columns would have the same name.
 func (p *Plan) Output(layouts []*Layout) (stream.Output, error) {
 	out := stream.Output{Operations: p.Operations, Naming: p.parts.Naming, Sources: make([][]stream.Field, len(p.parts.Sources))}
+	out.TimeIsStart = p.Spec.Sink.Time == spec.SinkTimeStart
 	out.Group = slices.Clone(p.kept())
 	for i, g := range p.parts.Groups {
 		out.Group = append(out.Group, joined(g, i, layouts))

@@ -89,6 +89,8 @@ type Output struct {
 	Aggregates []Aggregate
 	Formerly   []string // names of the record in the registered schema, which the next one keeps as aliases
 	Twins      []Twins
+
+	TimeIsStart bool // time is the start of the window, and not its middle
 }
 
 // Twins are two fields of a source whose names differ only in signs, such as 1e+06 and 1e-06, so that their

@@ -22,12 +22,14 @@ type Encoder struct {
 	strings    bool // one of them may be a string
 	nan        bool
 	empty      []float64 // written for each field that a result lacks, one value for each operation; nil: no value
+
+	timeIsStart bool
 }
 
 // NewEncoder makes an encoder for the schema with that id. SinkSchema must have
 // derived the schema from out and nulls.
 func NewEncoder(schemaID int32, out stream.Output, nulls spec.Nulls) *Encoder {
-	e := &Encoder{id: schemaID, aggregates: slices.Clone(out.Aggregates), nan: nulls == spec.NullsNaN}
+	e := &Encoder{id: schemaID, aggregates: slices.Clone(out.Aggregates), nan: nulls == spec.NullsNaN, timeIsStart: out.TimeIsStart}
 	e.strings = slices.ContainsFunc(e.aggregates, func(a stream.Aggregate) bool { return a.Strings })
 	for _, g := range out.Group {
 		e.group, e.maps = append(e.group, groupBranches(g)), append(e.maps, g.Entries)
@@ -54,7 +56,7 @@ func (e *Encoder) Append(dst []byte, r *stream.Result) []byte {
 	format.CheckResult("group values", len(r.Group) == len(e.group), len(r.Group), len(e.group))
 	format.CheckResult("sources", len(r.Fields) <= len(e.columns), len(r.Fields), len(e.columns))
 	dst = format.AppendHeader(dst, e.id)
-	dst = appendDouble(dst, format.Midpoint(r.Start, r.End))
+	dst = appendDouble(dst, format.ResultTime(r.Start, r.End, e.timeIsStart))
 	dst = appendDouble(dst, format.Seconds(r.End-r.Start))
 	dst = binary.AppendVarint(dst, r.Count)
 	for i, branches := range e.group {

@@ -15,7 +15,7 @@ import (
 // SinkSchema derives the schema of a sink topic's records from the spec and the
 // output alone, so equal ones give equal text:
 //
-//	time         double  the window's midpoint, seconds since the epoch
+//	time         double  the window's midpoint or start, seconds since the epoch
 //	window_size  double  seconds
 //	count        long    records in the window, of one group
 //
@@ -48,6 +48,9 @@ func SinkSchema(topic string, sink spec.Sink, out stream.Output) (*format.Schema
 			{Name: "window_size", Type: "double", Doc: "size of the window", Units: "s"},
 			{Name: "count", Type: "long", Doc: "records in the window"},
 		},
+	}
+	if out.TimeIsStart {
+		r.Fields[0].Doc = "start of the window, seconds since the epoch"
 	}
 	r.Aliases = r.aliases(out.Formerly)
 	for _, g := range out.Group {

@@ -12,7 +12,7 @@ import (
 // This file writes results. The library's encoder is not used: it writes a line end in a string as \n,
 // which Telegraf's parser does not read back, and refuses a line for a tag that it cannot write.
 
-// encoder writes a result as one line, whose timestamp is the middle of the window. count is an integer,
+// encoder writes a result as one line, whose timestamp is the middle or the start of the window. count is an integer,
 // and all other numbers are floats, so that a field keeps its type in a database. A missing value, NaN
 // and infinity are no field.
 type encoder struct {
@@ -21,11 +21,13 @@ type encoder struct {
 	fields      [][]string // for each source: its keys, as written
 	aggregates  []string
 	empty       []float64 // the operations of a field without values
+	timeIsStart bool
 }
 
 // EncoderOf makes the encoder of a sink.
 func EncoderOf(r format.Results) format.Encoder {
 	e := &encoder{measurement: measurementOf(r), tags: newTagWriter(r.Output, r.Sink.NamedBy()), empty: r.Empty}
+	e.timeIsStart = r.Output.TimeIsStart
 	for _, fields := range r.Output.Sources {
 		var keys []string
 		for _, f := range fields {
@@ -56,7 +58,11 @@ func (e *encoder) Append(dst []byte, r *stream.Result) []byte {
 			dst = appendFloat(dst, key, v)
 		}
 	}
-	return append(strconv.AppendInt(append(dst, ' '), r.Start+(r.End-r.Start)/2, 10), '\n')
+	timestamp := r.Start
+	if !e.timeIsStart {
+		timestamp += (r.End - r.Start) / 2
+	}
+	return append(strconv.AppendInt(append(dst, ' '), timestamp, 10), '\n')
 }
 
 // appendOperations leaves out the fields without values, even their counts of 0. Otherwise each series

@@ -15,12 +15,14 @@ type Encoder struct {
 	fields     [][]string // for each source
 	aggregates []string
 	empty      []float64 // written for each field that a result lacks, one value for each operation
+
+	timeIsStart bool
 }
 
 // NewEncoder makes an encoder for the results that out describes. A result may have
 // fewer fields than out; the others are written with the values in operations.
 func NewEncoder(out stream.Output, operations []float64) *Encoder {
-	e := &Encoder{empty: operations}
+	e := &Encoder{empty: operations, timeIsStart: out.TimeIsStart}
 	key := func(name string) string { return `,"` + name + `":` }
 	for _, g := range out.Group {
 		e.groups = append(e.groups, key(g.Name))
@@ -44,7 +46,7 @@ func NewEncoder(out stream.Output, operations []float64) *Encoder {
 func (e *Encoder) Append(dst []byte, r *stream.Result) []byte {
 	format.CheckResult("group values", len(r.Group) == len(e.groups), len(r.Group), len(e.groups))
 	format.CheckResult("sources", len(r.Fields) <= len(e.fields), len(r.Fields), len(e.fields))
-	dst = format.AppendJSONNumber(append(dst, `{"time":`...), format.Midpoint(r.Start, r.End))
+	dst = format.AppendJSONNumber(append(dst, `{"time":`...), format.ResultTime(r.Start, r.End, e.timeIsStart))
 	dst = format.AppendJSONNumber(append(dst, `,"window_size":`...), format.Seconds(r.End-r.Start))
 	dst = strconv.AppendInt(append(dst, `,"count":`...), r.Count, 10)
 	for i, key := range e.groups {

@@ -156,6 +156,9 @@ func (c *comparison) differ(e *expectation, r *result) {
 		}
 		if _, isText := f.want.(string); isText && f.Name == results.Time {
 			got = clock(r.start+(r.end-r.start)/2) + ", the middle of the window"
+			if r.TimeIsStart {
+				got = clock(r.start) + ", the start of the window"
+			}
 		}
 		c.failures = append(c.failures, f.errorf("expected %s, got %s, in %s", shortened(f.JSON), shortened(asJSON(got)), r.window()))
 	}

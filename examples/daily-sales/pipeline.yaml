@@ -1,0 +1,13 @@
+# The revenue of each shop and day for InfluxDB, dated at local midnight.
+pipelines:
+  daily-sales:
+    source: {topics: receipts, format: json}
+    group_by: shop
+    window: {size: 1d, timezone: Europe/Berlin}
+    aggregates:
+      revenue: sum(amount)
+    sink:
+      topic: sales-1d
+      format: influx
+      time: start            # instead of the middle of the day
+    updates: {every: 1m}

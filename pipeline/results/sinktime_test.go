@@ -1,0 +1,32 @@
+package results
+
+import (
+	"testing"
+	"time"
+
+	"github.com/aggrun/aggrun/pipeline/records"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// A result that is dated by its start replaces the same window dated by its middle, and is shown with its own time.
+func TestSinkTimeOfBothKindsInAView(t *testing.T) {
+	middle := time.Unix(90, 0)
+	var w view
+	w.keep([]*kgo.Record{
+		{Timestamp: middle, Value: []byte(`{"time":90,"window_size":60,"count":1}`)},
+		{Timestamp: middle, Value: []byte(`{"time":60,"window_size":60,"count":2}`), Headers: []kgo.RecordHeader{
+			{Key: records.HeaderMiddle, Value: []byte("90000000000")},
+			{Key: records.HeaderBackfill, Value: []byte("1/2")},
+		}},
+	})
+	if len(w.kept) != 1 {
+		t.Fatalf("the view has %d results, want 1", len(w.kept))
+	}
+	r, err := newDecoder(nil).decode(t.Context(), w.kept[0])
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !r.Middle().Equal(middle) || field(&r, Time) != "1970-01-01T00:01:00Z" || startIn(time.UTC, &r) != "1970-01-01 00:01 +00:00" {
+		t.Errorf("got the middle %v, the time %s and the start %s", r.Middle(), field(&r, Time), startIn(time.UTC, &r))
+	}
+}
