@@ -64,11 +64,11 @@ func cutBatch(b *stream.Batch, stopOffset int64) {
 //
 // It leaves them open if a record has an event time more than 5 s after the start of the run, which shows that its
 // producer's clock is ahead. Other producers may still write into these windows, and the next run would find their
-// records late.
+// records late. The result of a first stage shows no such thing, because its time is the middle of its window.
 func (s *shard) closeOpenWindows() {
 	anyClockAhead := slices.ContainsFunc(s.partitions, func(p *partition) bool {
 		startedAt := p.progress.latestEnd.Asked // A bounded run asks for the end offset only at its start.
-		return checkpoint.Ahead(p.progress.largestTime, startedAt)
+		return !p.marks.Follows() && checkpoint.Ahead(p.progress.largestTime, startedAt)
 	})
 	if s.closeOpen && !anyClockAhead {
 		// lastOpenEnd is the end of the last window that is not committed yet, or None if there is no such window. None

@@ -63,7 +63,9 @@ func (s *shard) progressOf(p *partition, now int64) stages.Progress {
 	if !s.isIdle(p, now) {
 		return stages.Busy(p.watermark())
 	}
-	progress := stages.Progress{Reached: p.watermark(), Limit: math.MaxInt64, ByClock: stream.None}
+	// An ordinary partition needs a limit too, because the next result of a first stage can be far ahead of the clock.
+	nextRecord := stages.NextRecordTime(p.progress.latestEnd.Asked, p.progress.usualDelay)
+	progress := stages.Progress{Reached: p.watermark(), Limit: max(p.watermark(), nextRecord), ByClock: stream.None}
 	if p.marks.Follows() {
 		progress = p.marks.Progress(p.reachedOffset())
 	} else if silent := s.silentWatermarkOf(p); silent != stream.None {

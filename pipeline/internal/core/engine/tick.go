@@ -49,6 +49,8 @@ func (p *partition) updateTick(offset, now, maxFuture int64, mayRaise bool) {
 	if p.dedup.shared != nil && offset < p.dedup.shared.nextOffset {
 		return
 	}
+	// The results of a first stage may be ahead of the clock. The tick includes that, so that a replay accepts them too.
+	now += p.marks.Lead()
 	ticks := p.replay.ticks
 	interval := checkpoint.Minute << min(len(ticks)/ticksPerDoubling, maxTickDoublings)
 	// Ceil rounds up to a multiple of the interval. checkpoint.Minute is a minute in ns.

@@ -57,6 +57,7 @@ type Follower struct {
 	writers []*planner.Plan
 	sinks   map[string]bool     // the topics of all these links
 	feeds   map[string][]string // a cache of feedsOf
+	lead    int64               // the Lead of the marks, to which each of these links adds half a window
 	bounded bool
 	// hadResults has the sinks that were not empty in an earlier View. Only these can show that commits are missing,
 	// because a first stage may start between the commits and the ends of one View.
@@ -84,6 +85,7 @@ func (f *Follower) discover(reader *planner.Plan) []Link {
 	links := Followed(reader, f.loaded)
 	for _, link := range links {
 		f.sinks[link.Topic] = true
+		f.lead += link.Size().MaxSpan() / 2
 		if !slices.Contains(f.writers, link.Writer) {
 			f.writers = append(f.writers, link.Writer)
 			f.earlier[link.Writer.Spec.Identity()] = f.discover(link.Writer)
@@ -138,7 +140,8 @@ func (f *Follower) Follow(v View) (marks []Mark, standings []Standing) {
 		standing := r.standing(link)
 		standings = append(standings, standing)
 		for _, id := range v.partitionsOf(link.Topic) {
-			mark := Mark{Partition: id, Progress: Busy(stream.None), At: v.Now, Estimate: standing.Fallback != NoFallback}
+			mark := Mark{Partition: id, Progress: Busy(stream.None), At: v.Now, Lead: f.lead}
+			mark.Estimate = standing.Fallback != NoFallback
 			if end, known := v.Ends[id]; known {
 				mark.Offset = end
 				mark.Progress = standing.Progress
@@ -204,7 +207,7 @@ func (r *reading) combineShards(s *Standing, shards []*Shard) {
 	newest := shards[0]
 	for _, shard := range shards {
 		s.Furthest = max(s.Furthest, shard.CommittedThrough)
-		if shard.largestTime > newest.largestTime {
+		if shard.largestRaw > newest.largestRaw {
 			newest = shard
 		}
 	}

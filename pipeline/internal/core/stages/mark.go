@@ -12,6 +12,8 @@ type Mark struct {
 	Progress
 	// At is the clock time of the View that the mark comes from.
 	At int64
+	// Lead is how far a result can be ahead of the clock, in ns. --close-open writes a window before its middle has come.
+	Lead int64
 	// Estimate says that the first stage cannot be followed, so that the watermark has to be estimated from the
 	// records, as for any other topic. Offset and Progress then mean nothing.
 	Estimate bool
@@ -24,12 +26,16 @@ const maxWaiting = 2 * backlogMarks
 type Track struct {
 	follows bool
 	newest  int64  // the largest At so far
+	lead    int64  // the Lead of the newest mark
 	passed  Mark   // the last mark that reading has come to, with the largest Reached of all those marks
 	waiting []Mark // the later marks, in the order in which they were added
 }
 
 // Follows reports whether the partition takes its watermark from marks.
 func (t *Track) Follows() bool { return t.follows }
+
+// Lead returns how far the partition's records can be ahead of the clock although no clock is wrong, in ns.
+func (t *Track) Lead() int64 { return t.lead }
 
 // Add adds a mark. It ignores one that a mark of a later View has overtaken on its way to the worker.
 func (t *Track) Add(m Mark) {
@@ -44,6 +50,7 @@ func (t *Track) Add(m Mark) {
 		*t = Track{follows: true, passed: Mark{Progress: Busy(stream.None)}}
 	}
 	t.newest = m.At
+	t.lead = m.Lead
 	if len(t.waiting) == maxWaiting {
 		// Dropping every other mark only makes the watermark rise in larger steps.
 		for i := range maxWaiting / 2 {

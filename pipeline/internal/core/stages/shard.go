@@ -36,6 +36,7 @@ type Shard struct {
 
 	topics      []string
 	largestTime int64 // the largest event time of its records, or None
+	largestRaw  int64 // the same without the results of earlier stages, which always seem half a window late
 	delay       int64 // how long after its event time that record arrived
 }
 
@@ -49,7 +50,9 @@ func (r *reading) shardsOf(link Link, commits map[stream.Partition]checkpoint.Co
 	for _, id := range r.sources[link.Topic] {
 		// The partitions of one sink are all in the same shard, or each in its own.
 		if len(shards) == 0 || size.ByPartition() {
-			shards = append(shards, &Shard{Name: size.Shard(id), CommittedThrough: stream.None, largestTime: stream.None})
+			shards = append(shards, &Shard{
+				Name: size.Shard(id), CommittedThrough: stream.None, largestTime: stream.None, largestRaw: stream.None,
+			})
 		}
 		shard := shards[len(shards)-1]
 		if id.ID == 0 || size.ByPartition() {
@@ -72,20 +75,23 @@ func (r *reading) shardsOf(link Link, commits map[stream.Partition]checkpoint.Co
 		if !endIsKnown || commit.Offset != end {
 			shard.waitFor(Unread)
 		}
-		shard.add(&stored, commit.Offset)
+		_, follows := r.earlierStage(link.Writer, id.Topic)
+		shard.add(&stored, commit.Offset, !follows)
 	}
 	return shards
 }
 
-// add takes in the checkpoint of a partition, which was committed with an offset.
-func (s *Shard) add(stored *checkpoint.Checkpoint, offset int64) {
+// add takes in the checkpoint of a partition, which was committed with an offset. isRaw says that the partition follows
+// no earlier stage.
+func (s *Shard) add(stored *checkpoint.Checkpoint, offset int64, isRaw bool) {
 	// The offsets of a shard can be split over several commits, and the latest one counts.
 	s.CommittedThrough = max(s.CommittedThrough, stored.Closed)
 	if stored.Replay < offset {
 		s.waitFor(OpenWindow)
 	}
-	if stored.Largest > s.largestTime {
-		s.largestTime = stored.Largest
+	s.largestTime = max(s.largestTime, stored.Largest)
+	if isRaw && stored.Largest > s.largestRaw {
+		s.largestRaw = stored.Largest
 		s.delay = max(stored.Delay, stored.HistoryAge)
 	}
 }
@@ -109,8 +115,8 @@ func (r *reading) progressOf(s *Shard, link Link, usualDelay int64) Progress {
 		source, follows := r.earlierStage(link.Writer, topic)
 		switch {
 		case !follows:
-			source = Progress{Limit: r.Now, ByClock: r.Now - usualDelay - idle}
-			if !r.bounded && s.largestTime > r.Now-s.delay-idle {
+			source = Progress{Limit: NextRecordTime(r.Now, usualDelay), ByClock: r.Now - usualDelay - idle}
+			if !r.bounded && s.largestRaw > r.Now-s.delay-idle {
 				s.waitFor(NotSilent)
 			}
 		case !source.Idle():
