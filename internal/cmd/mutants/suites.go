@@ -21,6 +21,7 @@ var suites = []suite{
 	{"protocol", "testdata/mutants", huntProtocol},
 	{"spans", "testdata/mutants/spans", huntSpans},
 	{"months", "testdata/mutants/months", huntMonths},
+	{"chain", "testdata/mutants/chain", huntChain},
 	{"unique", "testdata/mutants/unique", huntUnique},
 	{"client", "testdata/mutants/client", huntClient},
 	{"expressions", "testdata/mutants/expressions", huntExpressions},
@@ -77,6 +78,13 @@ func huntMonths(m mutant) (hunt, error) {
 	}
 	env, evidence := []string{"AGGRUN_STOP=1", "AGGRUN_SEEDS=3000"}, regexp.MustCompile(`(?m)seed \d+: .*$`)
 	return hunt{pkg: "pipeline/internal/verify/simulation/months", attempts: []attempt{{"TestOperator", env, evidence}}}, nil
+}
+
+// huntChain plays schedules of two and three stages. The hint Seed names one that has caught the mutant before, and
+// the search then begins there.
+func huntChain(m mutant) (hunt, error) {
+	env := []string{"AGGRUN_STOP=1", "AGGRUN_SEEDS=20000", "AGGRUN_FIRST_SEED=" + cmp.Or(m.hints["Seed"], "0")}
+	return hunt{pkg: "pipeline/internal/verify/simulation/chain", attempts: []attempt{{"TestSchedules", env, violation}}}, nil
 }
 
 // huntUnique plays schedules with repeated records, unless the hints In and Test name another package and its test.

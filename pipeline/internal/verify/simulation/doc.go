@@ -20,9 +20,9 @@
 // in the middle of a commit. Batches from an earlier assignment are still delivered. Callbacks for lost partitions are
 // dropped. A group leader may split a shard between members.
 //
-// The model has no calendar windows or spans, which the folders months and declared simulate. It also lacks without,
-// baseline, records with several rows, derived fields in series, and ungrouped derived fields in a second source. No
-// rollout changes idle or the kind of window, and TestMixes never loses a carry from the state topic.
+// The model has no calendar windows, spans or second stages, which the folders months, declared and chain simulate. It
+// also lacks without, baseline, records with several rows, derived fields in series, and ungrouped derived fields in a
+// second source. No rollout changes idle or the kind of window, and TestMixes never loses a carry from the state topic.
 //
 // # Files
 //

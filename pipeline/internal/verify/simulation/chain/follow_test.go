@@ -1,0 +1,129 @@
+package chain
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stages"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
+
+// This file models how the client gets its marks, as the files stages.go of broker/cluster and broker/member do. Each
+// request of a look is answered at its own time, so the earlier stages go on working in between.
+
+// following is what a worker's client knows about the earlier stages.
+type following struct {
+	follower  *stages.Follower
+	requests  []func()      // what is left to do of the look that is under way
+	slowUntil int64         // the clock time before which no request is answered
+	marks     []stages.Mark // on their way to the engine
+	joining   *assignment   // on its way to the engine, or nil
+}
+
+type assignment struct {
+	engine.Assigned
+	hasMarks bool
+}
+
+// follow begins a look at the earlier stages, or continues one.
+func (w *worker) follow() {
+	needsFirstMarks := w.joining != nil && !w.joining.hasMarks
+	switch {
+	case len(w.requests) > 0:
+	case needsFirstMarks:
+		joining := w.joining
+		w.look(func(marks []stages.Mark) {
+			for _, mark := range marks {
+				joining.Marks = append(joining.Marks, w.withBacklog(mark, joining.Positions)...)
+			}
+			joining.hasMarks = true
+		})
+	case !w.origin.UntilEnd && w.oneIn(2):
+		w.look(func(marks []stages.Mark) { w.marks = append(w.marks, marks...) })
+	}
+
+	for len(w.requests) > 0 && w.now >= w.slowUntil {
+		request := w.requests[0]
+		w.requests = w.requests[1:]
+		request()
+		switch {
+		case w.fault(failedLooks, 100):
+			w.requests = nil
+		case w.fault(slowLooks, 15):
+			w.slowUntil = w.now + w.upTo(oneOf[int64](w.world, 1, 1, 1, 12)*w.unit)
+		}
+	}
+}
+
+// look queues the requests for one view. The last of them passes the marks to deliver.
+func (w *worker) look(deliver func([]stages.Mark)) {
+	if len(w.follower.Links()) == 0 {
+		deliver(nil)
+		return
+	}
+	view := stages.View{
+		Now:        w.now,
+		Commits:    map[string]map[stream.Partition]checkpoint.Committed{},
+		Partitions: map[string]int32{},
+		Ends:       map[stream.Partition]int64{},
+	}
+	for _, writer := range w.follower.Writers() {
+		g := w.groups[slices.Index(w.plans, writer)]
+		w.requests = append(w.requests, func() { view.Commits[g.name] = maps.Clone(g.commits) })
+	}
+	for topic, count := range w.partitions {
+		if w.follower.Needs(topic) {
+			view.Partitions[topic] = count
+		}
+	}
+	ids := w.partitionsOf(slices.Sorted(maps.Keys(view.Partitions))...)
+	for _, i := range w.Perm(len(ids)) {
+		if !w.fault(missingEnds, 80) {
+			w.requests = append(w.requests, func() { view.Ends[ids[i]] = w.end(ids[i]).High })
+		}
+	}
+	w.requests = append(w.requests, func() {
+		isConclusive := w.follower.HasLooked()
+		marks, _ := w.follower.Follow(view)
+		if !isConclusive {
+			w.look(deliver)
+			return
+		}
+		for _, mark := range marks {
+			w.noteMark(mark)
+		}
+		deliver(marks)
+	})
+}
+
+func (w *worker) noteMark(m stages.Mark) {
+	if m.Idle() {
+		w.Counts[idleMarks]++
+	}
+	if w.Trace != nil {
+		w.logf("%s gets a mark of %s for offset %d of %v: reached %s, limit %s, by the clock %s, estimate %t", w.name,
+			w.inUnits(m.At), m.Offset, m.Partition, w.inUnits(m.Reached), w.inUnits(m.Limit), w.inUnits(m.ByClock), m.Estimate)
+	}
+}
+
+// withBacklog returns a mark together with those on the way to it. The real client does not read a short backlog ahead,
+// and here chance decides which ones are short.
+func (w *worker) withBacklog(end stages.Mark, positions []checkpoint.Position) []stages.Mark {
+	i := slices.IndexFunc(positions, func(pos checkpoint.Position) bool { return pos.Partition == end.Partition })
+	if i < 0 || end.Reached == stream.None || end.Offset <= positions[i].Offset || w.oneIn(4) {
+		return []stages.Mark{end}
+	}
+	w.Counts[backlogs]++
+	pos := positions[i]
+	backlog := stages.NewBacklog(pos.Offset, pos.Stop, end)
+	for offset := pos.Offset; offset < end.Offset; offset++ {
+		e := &w.logs[end.Partition][offset]
+		mayCommit := offset >= pos.End.Stable && !e.isMarker
+		if e.counts() || mayCommit {
+			backlog.Add(offset, e.at)
+		}
+	}
+	return backlog.Marks()
+}
