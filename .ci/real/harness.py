@@ -99,9 +99,9 @@ def consumer(settings: Object | None = None) -> Consumer:
     return Consumer(CLIENT | {"group.id": unique("check"), "enable.auto.commit": False, "isolation.level": "read_committed"} | (settings or {}))
 
 
-def messages(topic: str) -> list[Message]:
-    """Returns the committed records of all partitions of a topic."""
-    reader, found = consumer({"enable.partition.eof": True}), []
+def messages(topic: str, isolation: str = "read_committed") -> list[Message]:
+    """Returns the records of all partitions of a topic, by default only the committed ones."""
+    reader, found = consumer({"enable.partition.eof": True, "isolation.level": isolation}), []
     ended: set[int | None] = set()
     partitions = ADMIN.list_topics(topic, timeout=PATIENCE).topics[topic].partitions
     expect(partitions, f"there is no topic {topic}")
