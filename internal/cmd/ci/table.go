@@ -128,6 +128,26 @@ var onKafka = []check{
 		full:     `python .ci/updates/check.py`,
 		onlyFull: "it takes a minute even with two kills; the simulator and the tests of pipeline/kafka cover the same rules",
 	},
+	{
+		name: "stages", doc: "two stages on 16 uneven partitions, with three workers and 20 kills, against Python; full: also a worker that stays away", pace: waiting, kafka: oneBroker, needs: forPython,
+		small: `python .ci/stages/exact.py --rate 4 kills`,
+		full:  `python .ci/stages/exact.py`,
+	},
+	{
+		name: "stages-delay", doc: "a live second stage closes its windows by the commits of the first, and how soon; full: windows of a minute", pace: waiting, kafka: oneBroker, needs: forPython,
+		small: `python .ci/stages/delay.py --window 4 --windows 2`,
+		full:  `python .ci/stages/delay.py`,
+	},
+	{
+		name: "stages-memory", doc: "the memory of a second stage that is added to 3 and to 30 days of results; needs Linux", pace: alone, kafka: oneBroker, needs: forPython,
+		full:     `python .ci/stages/memory.py`,
+		onlyFull: "open windows stand out from the fetch buffers only with millions of results, which take minutes",
+	},
+	{
+		name: "scaling", doc: "the CPU time of the busiest of 1, 2 and 4 workers, for the table in the guide to scaling; needs Linux", pace: alone, kafka: oneBroker, needs: forPython,
+		full:     `python .ci/stages/cpu.py`,
+		onlyFull: "it sends over 100 million records, and only measures",
+	},
 	script("spans", "window.from with kills, against Python; full: also how soon live results follow", "--kills 3 --exposures 5 history", ""),
 	{
 		name: "snapshots", doc: "a month over a source that keeps two days, lost state, older releases; CHECKS=restart takes one part", pace: waiting, kafka: oneBroker,
