@@ -57,16 +57,15 @@ func (r Rules) Reached(o Origin, committed map[stream.Partition]Committed, close
 		if k.Replay < c.Offset { // Replay is the first offset that an open window needs.
 			shard.hasOpenWindows = true
 		}
-		if Ahead(k.Largest, o.Now) {
+		if slices.Contains(o.FollowedSinks, p.Topic) {
+			shard.followsStage = true
+		} else if Ahead(k.Largest, o.Now) {
 			shard.aheadOfClock = true
 		}
 		// A stop lies before any open transaction, so a partition can begin beyond it. Then it has read nothing, and
 		// has no largest event time.
 		if c.Offset > stop && k.Largest != stream.None {
 			shard.readsOn = true
-		}
-		if slices.Contains(o.FollowedSinks, p.Topic) {
-			shard.followsStage = true
 		}
 		shards[name] = shard
 	}
