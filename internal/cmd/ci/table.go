@@ -233,6 +233,11 @@ var ofCode = []check{
 		full:  `export AGGRUN_SEEDS=${N:-20000} ` + dailySeeds + `; ` + months,
 	},
 	{
+		name: "chain", doc: "N simulated schedules of two and three stages, and seeded bugs that they have to catch; full: also 2,000 that follow the date", pace: computing,
+		small: `export AGGRUN_SEEDS=${N:-2000} PART=${PART:-$(eighth)}; ` + chain,
+		full:  `export AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-20000} ` + dailySeeds + `; ` + chain,
+	},
+	{
 		name: "expressions", doc: "N random pipelines against SQLite, and seeded bugs that this has to catch", pace: computing,
 		small: `export AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-5000}; ` + expressions,
 		full:  `export AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-20000}; ` + expressions,
@@ -277,6 +282,9 @@ const simulate = `go test -count=1 -v -run 'TestSimulate|TestSnapshots|TestCarry
 
 const months = `go test -count=1 -v -timeout 60m ./pipeline/internal/verify/simulation/months
 			AGGRUN_DAILY_SEEDS=0 mutants months`
+
+const chain = `go test -count=1 -v -timeout 60m ./pipeline/internal/verify/simulation/chain
+			AGGRUN_DAILY_SEEDS=0 mutants chain`
 
 const expressions = `.ci/real/need python3:python3
 			go test -count=1 -v -tags sqlite -timeout 60m ./pipeline/internal/verify/sqlcheck
