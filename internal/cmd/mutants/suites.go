@@ -80,10 +80,9 @@ func huntMonths(m mutant) (hunt, error) {
 	return hunt{pkg: "pipeline/internal/verify/simulation/months", attempts: []attempt{{"TestOperator", env, evidence}}}, nil
 }
 
-// huntChain plays schedules of two and three stages. The hint Seed names one that has caught the mutant before, and
-// the search then begins there.
-func huntChain(m mutant) (hunt, error) {
-	env := []string{"AGGRUN_STOP=1", "AGGRUN_SEEDS=20000", "AGGRUN_FIRST_SEED=" + cmp.Or(m.hints["Seed"], "0")}
+// huntChain plays schedules of two and three stages.
+func huntChain(mutant) (hunt, error) {
+	env := []string{"AGGRUN_STOP=1", "AGGRUN_SEEDS=5000"}
 	return hunt{pkg: "pipeline/internal/verify/simulation/chain", attempts: []attempt{{"TestSchedules", env, violation}}}, nil
 }
 

@@ -41,8 +41,9 @@ func TestSchedules(t *testing.T) {
 	seeds.Run(t, seeds.Kind{
 		Count: testsize.Rounds(60, 2000),
 		Failed: []uint64{
+			3,         // --close-open wrote results that were ahead of the clock, and the next stage refused them
 			693, 1322, // a first stage moved the watermark ahead of the clock while a raw source was idle
-			619, // the usual delay of an idle first stage was ignored while another one was busy
+			581, 619, // the usual delay of an idle first stage was ignored while another one was busy
 		},
 		Events: seeds.From(60, kills, longDeaths, leftOpen, aborts, slowMarkers, moves, stalls, pauses, slowLooks, failedLooks,
 			missingEnds, slowMarks, slowAssignments, idleMarks, backlogs, runsToEnd, singles, threeStages, results,
