@@ -45,7 +45,7 @@ func TestSchedules(t *testing.T) {
 			693, 1322, // a first stage moved the watermark ahead of the clock while a raw source was idle
 			581, 619, // the usual delay of an idle first stage was ignored while another one was busy
 		},
-		Events: seeds.From(60, kills, longDeaths, leftOpen, aborts, slowMarkers, moves, stalls, pauses, slowLooks, failedLooks,
+		Events: seeds.From(2000, kills, longDeaths, leftOpen, aborts, slowMarkers, moves, stalls, pauses, slowLooks, failedLooks,
 			missingEnds, slowMarks, slowAssignments, idleMarks, backlogs, runsToEnd, singles, threeStages, results,
 			string(bySilence), string(byOneSource), string(byAll), string(byCloseOpen)),
 		Play: func(run *seeds.Schedule) error {
