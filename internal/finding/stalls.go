@@ -10,6 +10,7 @@ const (
 
 	StageBehind      Code = "stage-behind"
 	StageNotFollowed Code = "stage-not-followed"
+	StageRewritten   Code = "stage-rewritten"
 )
 
 var stalls = []Kind{
@@ -20,4 +21,5 @@ var stalls = []Kind{
 	{OpenTransaction, Warning, "An open transaction is holding back records", "A producer has left a transaction open in a source partition for more than a minute, so the records after it cannot be read.", "Have the producer commit or abort its transaction, or wait until Kafka aborts it after the producer's transaction.timeout.ms."},
 	{StageBehind, Warning, "A second stage is waiting for its first stage", "The pipeline reads the results of another one, and a shard of that pipeline is overdue. Windows stay open until the shard has written its results, so no record is lost.", "Check the first stage and the shard that the message names."},
 	{StageNotFollowed, Warning, "A second stage cannot read the commits of its first stage", "The first stage's offsets are missing, or access to them is denied. The second stage estimates its watermark from the records instead, and can drop results as late if one shard falls behind the others.", "Run both stages with the same --group, and allow Describe on the first stage's consumer group and source topics."},
+	{StageRewritten, Warning, "A first stage has written earlier windows again", "The backlog of a second stage has results that go back to earlier windows, because the first stage was backfilled or started again from the beginning. They are dropped as late, or counted in addition to the results that they replace.", "After a backfill, backfill the second stage over the same range with --overwrite. After a new start, let the first stage write to an empty sink."},
 }

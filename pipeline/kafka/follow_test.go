@@ -132,7 +132,7 @@ func TestUnevenStagesUntilEnd(t *testing.T) {
 		w.putClicks(1, 0, 10)
 		log := w.runToEnd(false, w.parts, w.whole)
 		w.wantTotal(9, 18)
-		if !strings.Contains(log, "If none will come, run both stages with --close-open") {
+		if !strings.Contains(log, "If the source is complete, add --close-open") {
 			t.Errorf("the log does not explain the open windows:\n%s", log)
 		}
 

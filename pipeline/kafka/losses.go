@@ -62,6 +62,9 @@ func (r *run) lostSoFar(w *engine.Worker) (lost []status.Loss) {
 		for why := range all {
 			if l := &all[why]; l.Records > 0 && of.tells(engine.Reason(why)) {
 				what, advice := of.explain(engine.Reason(why), l)
+				if r.isLateResult(engine.Reason(why), l.Example.Partition.Topic) {
+					advice = lateResultsAdvice
+				}
 				lost = append(lost, status.Loss{Records: l.Records, Rows: l.Rows, What: what, Advice: advice, Example: l.Example, Revised: engine.Reason(why) == engine.Revisable})
 				if engine.Reason(why) == engine.Idle {
 					lost[len(lost)-1].Repair = r.repair(&of.outage, size, l)

@@ -164,6 +164,9 @@ func (r *run) reportReason(l *losses, size *engine.Size, why engine.Reason, fres
 			continue
 		}
 		f := l.describe(topic, why).Do("%s", advice).RunForAll(command)
+		if r.isLateResult(why, topic) {
+			f = l.describe(topic, why).Do("%s", lateResultsAdvice).RunForAll(r.overwrite(engine.WindowsOf(overall)))
+		}
 		rows, share := l.topics[topic].recent(why)
 		switch {
 		case why == engine.Revisable:

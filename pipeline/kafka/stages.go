@@ -5,13 +5,14 @@ import (
 	"log/slog"
 	"slices"
 
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stages"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// This file orders the pipelines of a run with --until-end. A pipeline that reads the results of others starts only
-// when those have finished, so that it finds all their results.
+// This file connects the pipelines that read each other's results. Under --until-end, such a pipeline starts only when
+// the earlier ones have finished, so that it finds all their results.
 
 // runOrder lists the pipelines of one call of Run, some of which may read the results of others.
 type runOrder []*running
@@ -57,6 +58,28 @@ func (cfg Config) followedSinks(plan *planner.Plan) []string {
 		topics = append(topics, link.Topic)
 	}
 	return topics
+}
+
+// sinksWithFollowers returns the sinks of a plan from whose commits other pipelines take their watermarks.
+func (cfg Config) sinksWithFollowers(plan *planner.Plan) []string {
+	var topics []string
+	for _, reader := range cfg.writers() {
+		if follows(reader, plan) {
+			topics = append(topics, cfg.followedSinks(reader)...)
+		}
+	}
+	return slices.DeleteFunc(topics, func(topic string) bool { return !plan.Writes(topic) })
+}
+
+// lateResultsAdvice replaces the usual advice on late records in a topic that the pipeline follows. That advice is about
+// the partitions of the topic, while the cause lies in the shards of the first stage.
+const lateResultsAdvice = "These are results of another pipeline. Either that pipeline was backfilled, or a shard of " +
+	"that pipeline was idle and then got old records. For the second case, give both pipelines an idle that is longer " +
+	"than the pause. A backfill of this pipeline adds the missing results."
+
+// isLateResult reports whether a loss in a topic is that of a first stage's results which came late.
+func (r *run) isLateResult(why engine.Reason, topic string) bool {
+	return (why == engine.Late || why == engine.Idle) && r.work.Follows(topic)
 }
 
 // awaitLastResults waits until the last transactions of the earlier stages can be read. Kafka completes a transaction

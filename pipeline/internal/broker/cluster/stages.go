@@ -1,11 +1,9 @@
 package cluster
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"maps"
-	"math"
 	"slices"
 	"time"
 
@@ -14,9 +12,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stages"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
-	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -31,17 +27,19 @@ func (c *Client) FollowStages(
 	if len(f.Links()) == 0 {
 		return nil, nil, nil
 	}
-	for {
-		isConclusive := f.HasLooked()
-		view, err := c.viewStages(ctx, f, groupOf, listAge, clock.Now())
+	if !f.HasLooked() {
+		first, err := c.viewStages(ctx, f, groupOf, listAge, clock.Now())
 		if err != nil {
 			return nil, nil, err
 		}
-		marks, standings := f.Follow(view)
-		if isConclusive {
-			return marks, standings, nil
-		}
+		f.Follow(first)
 	}
+	view, err := c.viewStages(ctx, f, groupOf, listAge, clock.Now())
+	if err != nil {
+		return nil, nil, err
+	}
+	marks, standings := f.Follow(view)
+	return marks, standings, nil
 }
 
 // viewStages fetches the commits of the earlier stages, and then the partitions and end offsets of their topics.
@@ -119,65 +117,4 @@ func (c *Client) viewTopics(ctx context.Context, f *stages.Follower, topics []st
 		}
 	}
 	return ctx.Err()
-}
-
-// smallBacklog is the number of offsets in a partition whose windows a second stage simply keeps open.
-const smallBacklog = 1000
-
-// MarkBacklogs reads the timestamps of the results between the positions of a second stage and their marks. It returns
-// the marks together with further ones on the way to them.
-func (c *Client) MarkBacklogs(ctx context.Context, positions []checkpoint.Position, marks []stages.Mark) ([]stages.Mark, error) {
-	ends := map[stream.Partition]stages.Mark{}
-	for _, mark := range marks {
-		ends[mark.Partition] = mark
-	}
-	backlogs := map[stream.Partition]*stages.Backlog{}
-	stable := Ranges{}
-	unstable := Ranges{}
-	for _, pos := range positions {
-		end, isFollowed := ends[pos.Partition]
-		stopsShort := pos.Stop != stream.None && pos.Stop < end.Offset
-		if !isFollowed || end.Reached == stream.None || end.Offset-pos.Offset <= smallBacklog && !stopsShort {
-			continue
-		}
-		backlogs[pos.Partition] = stages.NewBacklog(pos.Offset, pos.Stop, end)
-		lastStable := min(max(pos.End.Stable, pos.Offset), end.Offset)
-		if lastStable > pos.Offset {
-			stable[pos.Partition] = checkpoint.Range{From: pos.Offset, To: lastStable}
-		}
-		unstable[pos.Partition] = checkpoint.Range{From: lastStable, To: end.Offset}
-	}
-
-	const noTimeLimit = math.MaxInt64
-	failed, err := c.Read(ctx, noTimeLimit, stable, func(r *kgo.Record) {
-		backlog := backlogs[stream.Partition{Topic: r.Topic, ID: r.Partition}]
-		if records.BackfillMark(r) != nil {
-			backlog.AddBackfilled(r.Offset, r.Timestamp.UnixNano(), records.ShardOf(r))
-		} else {
-			backlog.Add(r.Offset, r.Timestamp.UnixNano())
-		}
-	})
-	if err := cmp.Or(err, errors.Join(slices.Collect(maps.Values(failed))...)); err != nil {
-		return nil, err
-	}
-	// A killed worker can leave a transaction open for a minute. Instead of waiting, we assume that it will commit.
-	err = c.walk(ctx, unstable, func(id stream.Partition, s step) bool {
-		if !s.marker && s.offset < unstable[id].To {
-			backlogs[id].Add(s.offset, s.timestamp*1e6)
-		}
-		return true
-	})
-	if err != nil {
-		return nil, err
-	}
-
-	var all []stages.Mark
-	for _, mark := range marks {
-		if backlog := backlogs[mark.Partition]; backlog != nil {
-			all = append(all, backlog.Marks()...)
-		} else {
-			all = append(all, mark)
-		}
-	}
-	return all, nil
 }

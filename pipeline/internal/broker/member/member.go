@@ -67,8 +67,8 @@ type Membership struct {
 	// So at most one such question is under way.
 	askingForEnds atomic.Bool
 	endAnswers    chan map[stream.Partition]stream.End
-	// hasBeenAssigned is set once the membership has had a partition, unless it belongs to a backfill.
-	hasBeenAssigned atomic.Bool
+	// ownsPartitions says whether the worker had any partition at its last poll.
+	ownsPartitions atomic.Bool
 	// groupClient is the client of tx, for kgo's callbacks. It is nil until kgo has first fetched the group's offsets.
 	groupClient atomic.Pointer[kgo.Client]
 

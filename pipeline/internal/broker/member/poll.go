@@ -58,6 +58,7 @@ func (m *Membership) Poll(req engine.Request) (engine.Fetch, error) {
 	}
 	// Spans are windows that another topic declares. The worker no longer needs those that end by req.Decided.
 	fetch.Spans = m.spans.take(fetch.Events, req.Decided)
+	m.ownsPartitions.Store(len(m.startOffsets) > 0)
 	fetch.Marks = m.marks.take()
 	if m.workerChunk != nil {
 		fetch.Batches = m.stillAssigned(m.workerChunk)

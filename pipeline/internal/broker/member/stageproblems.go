@@ -40,6 +40,11 @@ func (m *Membership) reportStandings(standings []stages.Standing) {
 		waits[s.Topic] = wait
 
 		switch {
+		case s.Fallback != stages.NoFallback && !s.Size().ByPartition() && len(m.Topics.Names()) == 1:
+			// A single shard writes its results in order, so the estimate loses nothing.
+			f := s.FallbackFinding(m.GroupOf(s.Writer), m.Commands)
+			f.Severity = finding.Note
+			m.Problems.Mention(f)
 		case s.Fallback != stages.NoFallback:
 			estimated = append(estimated, s.FallbackFinding(m.GroupOf(s.Writer), m.Commands))
 		case m.UntilEnd && overdue && s.HoldsResults():
@@ -63,6 +68,26 @@ func (m *Membership) reportFailedLook(err error) {
 		m.Problems.Set(finding.StageBehind, finding.Problem(finding.StageBehind,
 			"Results are delayed, because the offsets of the first stage cannot be fetched: %s", words.Stop(err.Error())).
 			Do("Check that the brokers are healthy and reachable from this worker.").With("error", err))
+	}
+}
+
+func (m *Membership) reportUnreadBacklog(err error) {
+	m.Problems.Mention(finding.Problem(finding.StageBehind,
+		"Could not read ahead in the results of the first stage: %s All windows of the backlog stay open until it has "+
+			"been read, which takes more memory.", words.Stop(err.Error())).With("error", err))
+}
+
+// reportRepeats warns of the results in a backlog that go back to earlier windows, which are counted by topic.
+func (m *Membership) reportRepeats(repeats map[string]int64) {
+	for topic, n := range repeats {
+		if n > 0 {
+			m.Problems.Observe(finding.Problem(finding.StageRewritten,
+				"Topic %s has %s for windows that the first stage had already passed, from a backfill or from a new "+
+					"start. Each of these is either dropped as late or counted in addition to the result that it replaces.",
+				topic, words.Plural(n, "result")).On(topic).
+				Do("After a backfill, backfill this pipeline over the same range with --overwrite. After a new start, " +
+					"let the first stage write to an empty sink."))
+		}
 	}
 }
 
@@ -103,7 +128,7 @@ func waitFinding(s stages.Standing, bounded bool) finding.Finding {
 	}
 	text := waitTexts[shard.Wait]
 	if bounded && shard.Wait == stages.OpenWindow {
-		text.remedy = "A later run continues once that shard has newer records. If none will come, run both stages with --close-open."
+		text.remedy = "A later run of both stages continues from there. If the source is complete, add --close-open."
 	}
 	return finding.Problem(finding.StageBehind,
 		"Results are waiting for the first stage, pipeline %s, whose slowest shard (%s) %s.%s",

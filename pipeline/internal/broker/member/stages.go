@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/aggrun/aggrun/internal/finding"
@@ -23,11 +24,27 @@ const followEvery = time.Second
 
 // stageFollower is what a pipeline knows about its earlier stages, over all its memberships.
 type stageFollower struct {
-	turn     chan struct{}   // is full during a look, and guards all other fields
+	standings atomic.Pointer[[]stages.Standing] // those of the last look, or nil
+
+	turn     chan struct{}   // is full during a look, and guards the fields below
 	loaded   []*planner.Plan // the plans that follower was made for
 	follower *stages.Follower
 	last     []stages.Mark // the marks of the last look
 	waits    stageWaits
+}
+
+func (p *Pipeline) lastStandings() []stages.Standing {
+	if standings := p.stages.standings.Load(); standings != nil {
+		return *standings
+	}
+	return nil
+}
+
+// Follows reports whether the watermark of a source topic comes from the commits of a first stage at present.
+func (p *Pipeline) Follows(topic string) bool {
+	return slices.ContainsFunc(p.lastStandings(), func(s stages.Standing) bool {
+		return s.Topic == topic && s.Fallback == stages.NoFallback
+	})
 }
 
 // markQueue carries marks to the worker's goroutine.
@@ -55,26 +72,52 @@ func (m *Membership) firstMarks(ctx context.Context, positions []checkpoint.Posi
 	if m.Backfill != nil {
 		return nil, nil // A backfill reads its sources twice anyway, and knows their watermarks from that.
 	}
-	m.hasBeenAssigned.Store(true)
 	marks, err := m.lookAtStages(ctx)
-	if err != nil || len(marks) == 0 {
+	if err != nil {
 		return nil, err
 	}
-	withBacklogs, err := m.Cluster.MarkBacklogs(ctx, positions, marks)
-	if err == nil || ctx.Err() != nil {
-		return withBacklogs, err
+	return m.withBacklogs(ctx, positions, marks), ctx.Err()
+}
+
+// withBacklogs returns the marks together with further ones on the way from the positions to them.
+func (m *Membership) withBacklogs(ctx context.Context, positions []checkpoint.Position, marks []stages.Mark) []stages.Mark {
+	backlogs := cluster.FindBacklogs(positions, marks)
+	if backlogs.Offsets == 0 {
+		return marks
 	}
-	m.Problems.Mention(finding.Problem(finding.StageBehind,
-		"Could not read ahead in the results of the first stage: %s All windows of the backlog stay open until it has "+
-			"been read, which takes more memory.", words.Stop(err.Error())).With("error", err))
-	return marks, nil
+	m.Problems.Info("Reading ahead through about "+words.Plural(backlogs.Offsets, "result")+" of the first stage.",
+		"offsets", backlogs.Offsets)
+	if err := m.Cluster.ReadBacklogs(ctx, backlogs, stages.Followed(m.Plan, m.LoadedPlans())); err != nil {
+		if ctx.Err() == nil {
+			m.reportUnreadBacklog(err)
+		}
+		return marks
+	}
+
+	var all []stages.Mark
+	repeats := map[string]int64{}
+	for _, mark := range marks {
+		backlog := backlogs.ByPartition[mark.Partition]
+		if backlog == nil {
+			all = append(all, mark)
+			continue
+		}
+		all = append(all, backlog.Marks()...)
+		repeats[mark.Partition.Topic] += backlog.Repeats
+	}
+	m.reportRepeats(repeats)
+	return all
 }
 
 // followStages runs in the background until the membership ends. It also runs for a pipeline without an earlier stage,
 // because a reload may add one, but it then sends no request.
 func (m *Membership) followStages() {
-	for !m.UntilEnd && cluster.Pause(m.ctx, followEvery) == nil {
-		if !m.hasBeenAssigned.Load() {
+	if m.UntilEnd || m.Backfill != nil {
+		return
+	}
+	for cluster.Pause(m.ctx, m.followInterval()) == nil {
+		if !m.ownsPartitions.Load() {
+			m.Problems.Abandon(finding.StageBehind) // The worker that has the partitions reports it.
 			continue
 		}
 		marks, _ := m.lookAtStages(m.ctx) // It reports a failure that lasts.
@@ -83,6 +126,16 @@ func (m *Membership) followStages() {
 			m.wakeWorker()
 		}
 	}
+}
+
+// followInterval returns the time until the next look. Brokers log each denied request, so those are repeated rarely.
+func (m *Membership) followInterval() time.Duration {
+	standings := m.lastStandings()
+	anyPermitted := slices.ContainsFunc(standings, func(s stages.Standing) bool { return s.Fallback != stages.Denied })
+	if len(standings) > 0 && !anyPermitted {
+		return time.Minute
+	}
+	return followEvery
 }
 
 // lookAtStages returns a mark for each partition that follows an earlier stage, or did so at the last look.
@@ -112,6 +165,7 @@ func (m *Membership) lookAtStages(ctx context.Context) ([]stages.Mark, error) {
 		return nil, err
 	}
 	m.reportStandings(standings)
+	s.standings.Store(&standings)
 
 	// A reload may have removed a first stage.
 	var released []stages.Mark

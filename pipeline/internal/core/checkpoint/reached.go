@@ -59,7 +59,8 @@ func (r Rules) Reached(o Origin, committed map[stream.Partition]Committed, close
 		}
 		if slices.Contains(o.FollowedSinks, p.Topic) {
 			shard.followsStage = true
-		} else if Ahead(k.Largest, o.Now) {
+		}
+		if Ahead(k.Largest, o.Now) {
 			shard.aheadOfClock = true
 		}
 		// A stop lies before any open transaction, so a partition can begin beyond it. Then it has read nothing, and
@@ -71,13 +72,13 @@ func (r Rules) Reached(o Origin, committed map[stream.Partition]Committed, close
 	}
 
 	for _, shard := range shards {
-		if shard.readsOn {
+		if shard.readsOn || shard.followsStage {
 			continue // Its windows are not waited for.
 		}
 		if closeOpen && shard.hasOpenWindows && !shard.aheadOfClock {
 			return false
 		}
-		if shard.watermark == stream.None || shard.followsStage {
+		if shard.watermark == stream.None {
 			continue
 		}
 		lastClosedEnd := r.Pane(shard.watermark - r.Grace) // Pane rounds down to a window boundary.

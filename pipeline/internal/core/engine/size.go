@@ -41,6 +41,8 @@ type Size struct {
 	builder     commitBuilder // the commit that is being made, or the last one
 	snapshots   snapshots     // the upload of open windows that is under way
 
+	// followedSinks has the sinks that second stages read. It is set only under --until-end (silentshards.go).
+	followedSinks []string
 	// partialsListedAt is the clock time at which partial results were last listed, or None.
 	partialsListedAt int64
 	// finalUpdates is reused memory for the copies of a commit's results that go to the updates topic.
@@ -170,5 +172,6 @@ func (size *Size) closeWindows() error {
 		s.pending = s.pendingWork()
 	}
 	size.sumPending()
+	size.closeSilentShards()
 	return nil
 }

@@ -37,19 +37,28 @@ func (s *shard) followsStage() bool {
 	return slices.ContainsFunc(s.partitions, func(p *partition) bool { return p.marks.Follows() })
 }
 
+// awaitsResults reports whether a first stage of the shard has open windows, which --close-open must not close here.
+func (s *shard) awaitsResults() bool {
+	return slices.ContainsFunc(s.partitions, func(p *partition) bool { return p.marks.AwaitsResults() })
+}
+
+// AwaitsResults reports whether a first stage of any shard has open windows.
+func AwaitsResults(w *Worker) bool { return w.anyShard((*shard).awaitsResults) }
+
 // closeByStages closes the windows of a shard that follows a first stage. The rules are those of any other shard,
 // except that a partition whose first stage is idle still limits the watermark to the time of its next possible result.
 func (s *shard) closeByStages(now int64) {
 	inputs := make([]stages.Progress, len(s.partitions))
 	for i, p := range s.partitions {
-		inputs[i] = s.progressOf(p, now)
+		inputs[i] = s.asInput(p, now)
 	}
 	all := stages.Combine(inputs)
 	s.closeByWatermark(all.Reached)
 
 	switch {
 	case s.bounded():
-		if !slices.ContainsFunc(s.partitions, func(p *partition) bool { return !p.atBound() }) {
+		moreToRead := slices.ContainsFunc(s.partitions, func(p *partition) bool { return !p.atBound() })
+		if !moreToRead && !s.awaitsResults() {
 			s.closeOpenWindows()
 		}
 	case all.Idle():
@@ -58,8 +67,8 @@ func (s *shard) closeByStages(now int64) {
 	}
 }
 
-// progressOf returns the progress of any partition in the terms of package stages.
-func (s *shard) progressOf(p *partition, now int64) stages.Progress {
+// asInput returns the progress of any partition in the terms of package stages.
+func (s *shard) asInput(p *partition, now int64) stages.Progress {
 	if !s.isIdle(p, now) {
 		return stages.Busy(p.watermark())
 	}

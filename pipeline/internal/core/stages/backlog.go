@@ -23,44 +23,53 @@ type Backlog struct {
 	blockSize int64  // in offsets
 	blocks    []Mark // the first offset and the earliest time of each block
 
-	latestLive       int64            // the latest time of the results that no backfill has written, or None
-	latestBackfilled map[string]int64 // the latest time of the others, by shard of the first stage
+	latestLive    int64            // the latest window end of the results that no backfill has written, or None
+	latestByShard map[string]int64 // the latest window end of each shard of the first stage
+	// Repeats counts the results that go back to earlier windows.
+	Repeats int64
 }
 
 // NewBacklog begins a backlog that reaches from an offset to a mark. stop is the offset at which a run under
 // --until-end stops reading, or None. A block begins there, so that the run closes all the windows that it can.
 func NewBacklog(from, stop int64, end Mark) *Backlog {
 	b := &Backlog{
-		end:              end,
-		stop:             stop,
-		blockSize:        (end.Offset-from)/backlogMarks + 1,
-		latestLive:       stream.None,
-		latestBackfilled: map[string]int64{},
+		end:           end,
+		stop:          stop,
+		blockSize:     (end.Offset-from)/backlogMarks + 1,
+		latestLive:    stream.None,
+		latestByShard: map[string]int64{},
 	}
 	b.beginBlock(from)
 	return b
 }
 
-// Add notes a result. The offsets must ascend.
-func (b *Backlog) Add(offset, eventTime int64) {
-	b.latestLive = max(b.latestLive, eventTime)
-	b.add(offset, eventTime)
+// Result is a record of which the headers say where it belongs.
+type Result struct {
+	Offset          int64
+	Time, WindowEnd int64
+	Shard           string
+	Backfilled      bool
 }
 
-// AddBackfilled notes a result that a backfill has written. shard is its aggrun-shard header.
-//
-// The result is ignored if it goes back in time, and so is usually late for the second stage. It may replace an earlier
-// result, and keeping its window open would count both.
-func (b *Backlog) AddBackfilled(offset, eventTime int64, shard string) {
-	latest, known := b.latestBackfilled[shard]
-	if eventTime <= b.latestLive || known && eventTime < latest {
+// AddResult is like Add, but ignores a result that goes back to an earlier window, after a backfill or a new start of
+// the first stage. It may replace an earlier result, and keeping its window open would count both.
+func (b *Backlog) AddResult(r Result) {
+	latest, known := b.latestByShard[r.Shard]
+	behindOwnShard := known && r.WindowEnd < latest
+	behindLiveRun := r.Backfilled && r.WindowEnd <= b.latestLive
+	if behindOwnShard || behindLiveRun {
+		b.Repeats++
 		return
 	}
-	b.latestBackfilled[shard] = eventTime
-	b.add(offset, eventTime)
+	b.latestByShard[r.Shard] = r.WindowEnd
+	if !r.Backfilled {
+		b.latestLive = max(b.latestLive, r.WindowEnd)
+	}
+	b.Add(r.Offset, r.Time)
 }
 
-func (b *Backlog) add(offset, eventTime int64) {
+// Add notes a record. The offsets must ascend.
+func (b *Backlog) Add(offset, eventTime int64) {
 	b.splitAtStop(offset)
 	if offset-b.lastBlock().Offset >= b.blockSize {
 		b.beginBlock(offset)

@@ -9,6 +9,8 @@ import (
 
 // This file tells whether a first stage is late, and explains why a second stage has to estimate its watermark.
 
+const week = int64(7 * 24 * 3600e9)
+
 // Overdue reports whether the slowest shard should have committed another window by a clock time.
 func (s Standing) Overdue(now int64) bool {
 	if s.Slowest == nil {
@@ -17,7 +19,11 @@ func (s Standing) Overdue(now int64) bool {
 	if s.Slowest.CommittedThrough == stream.None {
 		return s.HoldsResults() || s.Slowest.Wait == NotStarted
 	}
-	return now > s.nextEnd()+s.Size().Grace+max(s.Size().Idle, planner.Open(s.Reader).Idle)
+	due := s.nextEnd() + s.Size().Grace + max(s.Size().Idle, planner.Open(s.Reader).Idle)
+	if !s.HoldsResults() {
+		due += s.Slowest.delay // If no shard is further, its records are simply always this late.
+	}
+	return now > due
 }
 
 // HoldsResults reports whether the slowest shard may keep the second stage from closing windows that have results.
@@ -28,7 +34,6 @@ func (s Standing) HoldsResults() bool {
 // FarApart reports whether the slowest shard is more than a week behind another. It may then advance steadily and still
 // never catch up, as with a producer whose clock was never set.
 func (s Standing) FarApart() bool {
-	const week = int64(7 * 24 * 3600e9)
 	return s.Slowest != nil && s.Slowest.CommittedThrough != stream.None && s.nextEnd()+week < s.Furthest
 }
 

@@ -47,6 +47,8 @@ type Standing struct {
 	Slowest *Shard
 	// Furthest is the largest committed-through time of any shard.
 	Furthest int64
+	// HasOpenWindows says that a shard of this or an earlier stage has records whose windows are not written yet.
+	HasOpenWindows bool
 }
 
 // Follower follows the earlier stages of one pipeline.
@@ -58,6 +60,7 @@ type Follower struct {
 	sinks   map[string]bool     // the topics of all these links
 	feeds   map[string][]string // a cache of feedsOf
 	lead    int64               // the Lead of the marks, to which each of these links adds half a window
+	noises  map[noiseKey]*noise
 	bounded bool
 	// hadResults has the sinks that were not empty in an earlier View. Only these can show that commits are missing,
 	// because a first stage may start between the commits and the ends of one View.
@@ -73,6 +76,7 @@ func NewFollower(reader *planner.Plan, loaded []*planner.Plan, bounded bool) *Fo
 		earlier:    map[string][]Link{},
 		sinks:      map[string]bool{},
 		feeds:      map[string][]string{},
+		noises:     map[noiseKey]*noise{},
 		bounded:    bounded,
 		hadResults: map[string]bool{},
 	}
@@ -141,6 +145,7 @@ func (f *Follower) Follow(v View) (marks []Mark, standings []Standing) {
 		standings = append(standings, standing)
 		for _, id := range v.partitionsOf(link.Topic) {
 			mark := Mark{Partition: id, Progress: Busy(stream.None), At: v.Now, Lead: f.lead}
+			mark.HasOpenWindows = standing.HasOpenWindows
 			mark.Estimate = standing.Fallback != NoFallback
 			if end, known := v.Ends[id]; known {
 				mark.Offset = end
@@ -207,13 +212,14 @@ func (r *reading) combineShards(s *Standing, shards []*Shard) {
 	newest := shards[0]
 	for _, shard := range shards {
 		s.Furthest = max(s.Furthest, shard.CommittedThrough)
+		s.HasOpenWindows = s.HasOpenWindows || shard.hasOpenWindow
 		if shard.largestRaw > newest.largestRaw {
 			newest = shard
 		}
 	}
 	inputs := make([]Progress, len(shards))
 	for i, shard := range shards {
-		inputs[i] = r.progressOf(shard, s.Link, newest.delay)
+		inputs[i] = r.assess(shard, s.Link, newest.delay)
 		if !inputs[i].Idle() && (s.Slowest == nil || shard.CommittedThrough < s.Slowest.CommittedThrough) {
 			s.Slowest = shard
 		}

@@ -14,6 +14,8 @@ type Mark struct {
 	At int64
 	// Lead is how far a result can be ahead of the clock, in ns. --close-open writes a window before its middle has come.
 	Lead int64
+	// HasOpenWindows says that the first stage holds records whose results are still to come.
+	HasOpenWindows bool
 	// Estimate says that the first stage cannot be followed, so that the watermark has to be estimated from the
 	// records, as for any other topic. Offset and Progress then mean nothing.
 	Estimate bool
@@ -36,6 +38,9 @@ func (t *Track) Follows() bool { return t.follows }
 
 // Lead returns how far the partition's records can be ahead of the clock although no clock is wrong, in ns.
 func (t *Track) Lead() int64 { return t.lead }
+
+// AwaitsResults reports whether the first stage had open windows at the last mark that reading has come to.
+func (t *Track) AwaitsResults() bool { return t.passed.HasOpenWindows }
 
 // Add adds a mark. It ignores one that a mark of a later View has overtaken on its way to the worker.
 func (t *Track) Add(m Mark) {

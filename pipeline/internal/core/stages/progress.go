@@ -20,7 +20,8 @@ type Progress struct {
 	Reached int64
 	// Limit is how far other inputs may move the watermark. It equals Reached unless the input is idle.
 	Limit int64
-	// ByClock is the watermark by the clock alone. It is None unless the input is idle.
+	// ByClock is the watermark by the clock alone. It is None unless the input is idle, and math.MaxInt64 if the input
+	// is idle and leaves the decision to the others.
 	ByClock int64
 }
 

@@ -34,10 +34,12 @@ type Shard struct {
 	CommittedThrough int64
 	Wait             Wait // 0 if the shard is idle
 
-	topics      []string
-	largestTime int64 // the largest event time of its records, or None
-	largestRaw  int64 // the same without the results of earlier stages, which always seem half a window late
-	delay       int64 // how long after its event time that record arrived
+	topics        []string
+	hasOpenWindow bool  // it, or a stage that it follows, has records whose window is not written yet
+	readAt        int64 // the clock time up to which its records are known to be committed, if it is idle
+	largestTime   int64 // the largest event time of its records, or None
+	largestRaw    int64 // the same without the results of earlier stages, which always seem half a window late
+	delay         int64 // how long after its event time that record arrived
 }
 
 func (s *Shard) waitFor(reason Wait) { s.Wait = max(s.Wait, reason) }
@@ -45,40 +47,79 @@ func (s *Shard) waitFor(reason Wait) { s.Wait = max(s.Wait, reason) }
 // shardsOf returns the shards that write the sink of a link.
 func (r *reading) shardsOf(link Link, commits map[stream.Partition]checkpoint.Committed) []*Shard {
 	size := link.Size()
-	checkpointOf := planner.Open(link.Writer).CheckpointsOf(size.Plan)
+	checkpoints := r.checkpointsOf(link, commits)
 	var shards []*Shard
 	for _, id := range r.sources[link.Topic] {
 		// The partitions of one sink are all in the same shard, or each in its own.
 		if len(shards) == 0 || size.ByPartition() {
 			shards = append(shards, &Shard{
-				Name: size.Shard(id), CommittedThrough: stream.None, largestTime: stream.None, largestRaw: stream.None,
+				Name: size.Shard(id), CommittedThrough: stream.None,
+				readAt: r.Now, largestTime: stream.None, largestRaw: stream.None,
 			})
 		}
 		shard := shards[len(shards)-1]
-		if id.ID == 0 || size.ByPartition() {
+		beginsTopic := id.ID == 0 || size.ByPartition()
+		if beginsTopic {
 			shard.topics = append(shard.topics, id.Topic)
 		}
 
-		end, endIsKnown := r.Ends[id]
 		commit, hasCommit := commits[id]
-		if !hasCommit || commit.Offset < 0 {
-			if !endIsKnown || end > 0 {
-				shard.waitFor(NotStarted)
-			}
-			continue
-		}
-		stored, sameWindows := checkpointOf(commit)
-		if !sameWindows {
+		end, endIsKnown := r.Ends[id]
+		switch {
+		case checkpoints[id] != nil:
+			r.addPartition(shard, link, id, commit.Offset, checkpoints[id])
+		case hasCommit && commit.Offset >= 0:
 			shard.waitFor(OtherWindows)
-			continue
+		case !endIsKnown || end > 0:
+			shard.waitFor(NotStarted)
 		}
-		if !endIsKnown || commit.Offset != end {
-			shard.waitFor(Unread)
-		}
-		_, follows := r.earlierStage(link.Writer, id.Topic)
-		shard.add(&stored, commit.Offset, !follows)
 	}
 	return shards
+}
+
+// checkpointsOf returns the checkpoints of a link's window size. A partition whose producers' clocks were never set is
+// shown as one without records, because waiting for its windows would take decades.
+func (r *reading) checkpointsOf(
+	link Link, commits map[stream.Partition]checkpoint.Committed,
+) map[stream.Partition]*checkpoint.Checkpoint {
+	checkpointOf := planner.Open(link.Writer).CheckpointsOf(link.Size().Plan)
+	all := map[stream.Partition]*checkpoint.Checkpoint{}
+	newest := int64(0)
+	for _, id := range r.sources[link.Topic] {
+		if stored, sameWindows := checkpointOf(commits[id]); sameWindows {
+			all[id] = &stored
+			newest = max(newest, stored.Largest)
+		}
+	}
+	for id, stored := range all {
+		cameWhileRunning := stored.HistoryAge != 0
+		othersAreRecent := newest > r.Now-week
+		if cameWhileRunning && othersAreRecent && stored.Largest < newest-unsetClockLag {
+			stored.Largest = stream.None
+			stored.Replay = commits[id].Offset
+		}
+	}
+	return all
+}
+
+// addPartition adds a partition with its committed offset and its checkpoint to a shard.
+func (r *reading) addPartition(s *Shard, link Link, id stream.Partition, offset int64, stored *checkpoint.Checkpoint) {
+	earlier, follows := r.earlierStage(link.Writer, id.Topic)
+	s.hasOpenWindow = s.hasOpenWindow || earlier.HasOpenWindows
+	s.add(stored, offset, !follows)
+
+	end, endIsKnown := r.Ends[id]
+	if endIsKnown && offset == end {
+		return
+	}
+	if endIsKnown && offset < end && !follows {
+		idle := planner.Open(link.Reader).Idle
+		if readAt, ok := r.onlyNoise(noiseKey{link.Topic, id}, offset, stored.Largest, idle); ok {
+			s.readAt = min(s.readAt, readAt)
+			return
+		}
+	}
+	s.waitFor(Unread)
 }
 
 // add takes in the checkpoint of a partition, which was committed with an offset. isRaw says that the partition follows
@@ -87,6 +128,7 @@ func (s *Shard) add(stored *checkpoint.Checkpoint, offset int64, isRaw bool) {
 	// The offsets of a shard can be split over several commits, and the latest one counts.
 	s.CommittedThrough = max(s.CommittedThrough, stored.Closed)
 	if stored.Replay < offset {
+		s.hasOpenWindow = true
 		s.waitFor(OpenWindow)
 	}
 	s.largestTime = max(s.largestTime, stored.Largest)
@@ -96,9 +138,9 @@ func (s *Shard) add(stored *checkpoint.Checkpoint, offset int64, isRaw bool) {
 	}
 }
 
-// progressOf returns the progress of a shard in committed-through times, and completes its Wait. usualDelay is how late
+// assess completes the Wait of a shard, and returns its progress in committed-through times. usualDelay is how late
 // the first stage's records arrive.
-func (r *reading) progressOf(s *Shard, link Link, usualDelay int64) Progress {
+func (r *reading) assess(s *Shard, link Link, usualDelay int64) Progress {
 	size := link.Size()
 	if s.largestTime != stream.None && size.Spec.Window.Empty && size.LastEmptyEnd(s.largestTime) > s.CommittedThrough {
 		s.waitFor(OpenWindow)
@@ -112,10 +154,11 @@ func (r *reading) progressOf(s *Shard, link Link, usualDelay int64) Progress {
 	limit := int64(math.MaxInt64)
 	byClock := int64(math.MaxInt64)
 	for _, topic := range s.topics {
-		source, follows := r.earlierStage(link.Writer, topic)
+		earlier, follows := r.earlierStage(link.Writer, topic)
+		source := earlier.Progress
 		switch {
 		case !follows:
-			source = Progress{Limit: NextRecordTime(r.Now, usualDelay), ByClock: r.Now - usualDelay - idle}
+			source = Progress{Limit: NextRecordTime(s.readAt, usualDelay), ByClock: s.readAt - usualDelay - idle}
 			if !r.bounded && s.largestRaw > r.Now-s.delay-idle {
 				s.waitFor(NotSilent)
 			}
@@ -128,20 +171,23 @@ func (r *reading) progressOf(s *Shard, link Link, usualDelay int64) Progress {
 	if s.Wait != 0 {
 		return Busy(s.CommittedThrough)
 	}
+	// The next result is half a window away, and that step would skip as much of the reader's grace. But a shard that is
+	// left out is just what that grace is for.
+	grace := size.Grace + min(planner.Open(link.Reader).Grace, size.MaxSpan()/2)
 	return Progress{
 		Reached: s.CommittedThrough,
-		Limit:   max(s.CommittedThrough, limit-size.Grace),
-		ByClock: byClock - size.Grace,
+		Limit:   max(s.CommittedThrough, limit-grace),
+		ByClock: byClock - grace,
 	}
 }
 
-// earlierStage returns the progress of the stage that a pipeline follows on one of its source topics, if there is one.
-func (r *reading) earlierStage(reader *planner.Plan, topic string) (_ Progress, follows bool) {
+// earlierStage returns the standing of the stage that a pipeline follows on one of its source topics, if there is one.
+func (r *reading) earlierStage(reader *planner.Plan, topic string) (_ Standing, follows bool) {
 	links := r.earlier[reader.Spec.Identity()]
 	i := slices.IndexFunc(links, func(l Link) bool { return l.Topic == topic })
 	if i < 0 {
-		return Progress{}, false
+		return Standing{}, false
 	}
 	standing := r.standing(links[i])
-	return standing.Progress, standing.Fallback == NoFallback
+	return standing, standing.Fallback == NoFallback
 }

@@ -1,0 +1,141 @@
+package kafka
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+	"github.com/aggrun/aggrun/spec"
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// These tests give a second stage a first stage with awkward shards, which must neither stall it nor make it miscount.
+
+func (w *twoStages) setWindows(first, second string) {
+	w.parts = testkit.Parsed(w.t, strings.Replace(partsSpec, "10s", first, 1))
+	w.whole = testkit.Parsed(w.t, strings.Replace(wholeSpec, "10s", second, 1))
+}
+
+// click writes a click that is some time ahead of the clock.
+func (w *twoStages) click(partition int32, ahead time.Duration) {
+	w.putTexts("clicks", partition, time.Now().Add(ahead), `{"ms":1}`)
+}
+
+func TestSilentShardHoldsBackOnlyOneRun(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		w := newTwoStages(t)
+		w.putClicks(1, 0, 3)
+		w.putClicks(0, 0, 100)
+		w.runToEnd(false, w.parts, w.whole)
+		w.wantTotal(2, 4)
+		w.putClicks(0, 100, 200)
+		w.runToEnd(false, w.parts, w.whole)
+		w.wantTotal(199, 202)
+	})
+}
+
+func TestShardWithoutUsableRecordsIsLeftOut(t *testing.T) {
+	for name, send := range map[string]func(*twoStages){
+		"unset clock": func(w *twoStages) { w.click(2, -26*365*24*time.Hour) },
+		"future":      func(w *twoStages) { w.click(2, 48*time.Hour) },
+		"tombstones": func(w *twoStages) {
+			w.client.Produce(w.t.Context(), &kgo.Record{Topic: "clicks", Partition: 2, Key: []byte("k")}, nil)
+		},
+	} {
+		t.Run(name, virtually(func(t *testing.T) {
+			w := newTwoStages(t)
+			both := w.launch(w.live, w.parts, w.whole)
+			defer both.stop()
+			time.Sleep(10 * time.Second)
+			for tick := range 4 * 68 {
+				if tick%4 == 0 {
+					w.click(0, 0)
+				}
+				if tick > 4*15 {
+					send(w)
+				}
+				time.Sleep(250 * time.Millisecond)
+			}
+			w.wantTotal(6, 60)
+		}))
+	}
+}
+
+func TestCloseOpenWaitsForTheFirstStage(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		w := newTwoStages(t)
+		w.setWindows("5m", "5m")
+		w.click(0, 0)
+		w.click(1, 30*time.Second) // This clock is ahead, so the first stage leaves the window of its shard open.
+		if log := w.runToEnd(true, w.parts, w.whole); !strings.Contains(log, "the first stage still has open windows") {
+			t.Errorf("the log does not explain the open window:\n%s", log)
+		}
+		time.Sleep(10 * time.Minute)
+		w.runToEnd(true, w.parts, w.whole)
+		w.wantTotal(1, 2)
+	})
+}
+
+func TestGraceOfASecondStageCoversAnIdleShard(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		w := newTwoStages(t)
+		w.setWindows("1m", "{size: 1m, grace: 25s}")
+		both := w.launch(w.live, w.parts, w.whole)
+		defer both.stop()
+		for range 70 {
+			w.click(0, 0)
+			time.Sleep(time.Second)
+		}
+		w.click(1, -15*time.Second)
+		time.Sleep(2 * time.Minute)
+		w.wantTotal(2, 71)
+
+		w.click(2, -3*time.Minute) // No grace covers this one.
+		time.Sleep(2 * time.Minute)
+		if both.log.count("a shard of that pipeline was idle") == 0 {
+			t.Error("the log does not explain the late result")
+		}
+		w.wantNoLog(both.log.String(), "idle: off")
+	})
+}
+
+func TestSteadyDelayIsNoStall(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		w := newTwoStages(t)
+		w.setWindows("2m", "2m")
+		both := w.launch(w.live, w.parts, w.whole)
+		defer both.stop()
+		for range 150 {
+			w.click(0, -4*time.Minute)
+			time.Sleep(2 * time.Second)
+		}
+		w.wantTotal(2, 120)
+		w.wantNoLog(both.log.String(), "stage-behind")
+	})
+}
+
+func TestRewrittenSinkIsReported(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		w := newTwoStages(t)
+		w.putClicks(0, 0, 8000)
+		w.runToEnd(true, w.parts)
+		if _, err := kadm.NewClient(w.client).DeleteGroup(t.Context(), w.config("").groupOf(w.parts)); err != nil {
+			t.Fatal(err)
+		}
+		again := w.launch(func(c *Config) {
+			w.live(c)
+			c.Start = &spec.Start{Kind: spec.StartEarliest}
+		}, w.parts)
+		defer again.stop()
+		time.Sleep(time.Minute)
+
+		log := w.runToEnd(true, w.whole)
+		for _, want := range []string{"7,999 results", "code=stage-rewritten", "code=late-records"} {
+			if !strings.Contains(log, want) {
+				t.Errorf("the log lacks %q:\n%s", want, log)
+			}
+		}
+	})
+}
