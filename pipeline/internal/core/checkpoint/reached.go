@@ -57,6 +57,9 @@ func (r Rules) Reached(o Origin, committed map[stream.Partition]Committed, close
 		if k.Replay < c.Offset { // Replay is the first offset that an open window needs.
 			shard.hasOpenWindows = true
 		}
+		if slices.Contains(o.FollowedSinks, p.Topic) {
+			shard.followsStage = true
+		}
 		if Ahead(k.Largest, o.Now) {
 			shard.aheadOfClock = true
 		}
@@ -65,20 +68,17 @@ func (r Rules) Reached(o Origin, committed map[stream.Partition]Committed, close
 		if c.Offset > stop && k.Largest != stream.None {
 			shard.readsOn = true
 		}
-		if slices.Contains(o.FollowedSinks, p.Topic) {
-			shard.followsStage = true
-		}
 		shards[name] = shard
 	}
 
 	for _, shard := range shards {
-		if shard.readsOn {
+		if shard.readsOn || shard.followsStage {
 			continue // Its windows are not waited for.
 		}
 		if closeOpen && shard.hasOpenWindows && !shard.aheadOfClock {
 			return false
 		}
-		if shard.watermark == stream.None || shard.followsStage {
+		if shard.watermark == stream.None {
 			continue
 		}
 		lastClosedEnd := r.Pane(shard.watermark - r.Grace) // Pane rounds down to a window boundary.
