@@ -418,6 +418,14 @@ def trucks() -> Iterator[dict]:
                     yield result(sink, compact(truck), start, 600_000, of[truck], {"speed": speed}, {"truck": truck})
 
 
+def daily_sales() -> Iterator[dict]:
+    for day in (28, 29):
+        start, end = (int(datetime(2026, 3, d, tzinfo=ZoneInfo("Europe/Berlin")).timestamp() * 1000) for d in (day, day + 1))
+        rows = in_span(load("daily-sales", "input.jsonl"), start, end)
+        fields = {"time": start / 1000, "revenue": sum(column(rows, "amount"))}
+        yield result("sales-1d", compact("harbour"), start, end - start, rows, fields, {"shop": "harbour"})
+
+
 def silent_sensor() -> Iterator[dict]:
     records = load("silent-sensor", "input.jsonl")
     for start, rows in windows(records, 60_000):
@@ -477,7 +485,7 @@ def main():
         exposures, batches,
         seed, minutes, many_topics, fan_in, group_by_index, wind_vector, outlier_fraction, hopping_mean, lorawan, debezium, orders,
         gateways, mirrored, tags, telegraf, opentelemetry, protobuf, json_schema,
-        bit_rate, energy, tariffs, sites, resent, silent_sensor, today, totals, trips, trucks,
+        bit_rate, energy, tariffs, sites, resent, silent_sensor, today, totals, trips, trucks, daily_sales,
     )}
     folders = {p.name for p in EXAMPLES.iterdir()} - {"config-repo"}  # it shows workflows, and has no expected.jsonl
     wrong = [f"{name}: say here what it must give" for name in folders - known.keys()]

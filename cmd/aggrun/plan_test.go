@@ -107,6 +107,8 @@ var harmful = []pullRequest{
 	{"derived field changed", []string{"temp + 1", "temp + 2"}, "values-changed", "=", "="},
 	{"having added", []string{"window: 5s", "window: 5s\n    having: gust > 1000"}, "values-changed", "=", "="},
 	{"having misspelled", added("lift: {source: MY-lift, window: 1s, operations: [max], having: max_tmep > 1}"), "result-name-unknown", "=", "="},
+	{"JSON dated by the start", []string{"partitions: 1", "partitions: 1, time: start"}, "sink-time-changed", "=", "="},
+	{"Avro dated by the start and renamed", []string{"partitions: 2}", "partitions: 2, time: start, name: mount}"}, "schema-changed sink-time-changed", "=", "="},
 	{"less grace", []string{"grace: 2s", "grace: 0s"}, "limit-tightened", "=", "="},
 	{"pipeline removed", []string{"  peaks:\n    source: {topics: MY-dome-stats, registry: sink, fields: [max_temp]}\n    window: 10s\n    operations: [max]\n", ""}, "pipeline-removed", "", "="},
 	{"start changed", []string{"window: 5s", "window: 5s\n    start: -1h"}, "start-ignored", "", "="},

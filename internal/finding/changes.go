@@ -17,6 +17,7 @@ const (
 	StartInFuture    Code = "start-in-future"
 	FormatChanged    Code = "format-changed"
 	SchemaChanged    Code = "schema-changed"
+	SinkTimeChanged  Code = "sink-time-changed"
 	WindowChanged    Code = "window-changed"
 	GroupsChanged    Code = "groups-changed"
 	FieldRemoved     Code = "field-removed"
@@ -62,6 +63,7 @@ var changes = []Kind{
 	{StartInFuture, Warning, "The start time is in the future", "The `start` of a new pipeline is in the future, so it has no results until then.", "Check the date. " + allow},
 	{FormatChanged, Warning, "The format of results changes", "The sink will hold results in two formats.", newVersion},
 	{SchemaChanged, Warning, "The schema of results changes", "Results get a different name, or represent missing values differently.", "Check the consumers, and accept the finding with `--allow`."},
+	{SinkTimeChanged, Warning, "The time of results changes its meaning", "`sink.time` changes, so a window that is written again gets a second row in a database that upserts by time.", "Convert the existing rows and accept the finding with `--allow`, or write to a new sink."},
 	{WindowChanged, Warning, "The window size or alignment changes", "The sink will hold windows of two sizes or alignments.", newVersion},
 	{GroupsChanged, Warning, "The grouping of results changes", "`group_by` changes, so each window has a different set of results, with different keys.", newVersion},
 	{SessionsChanged, Warning, "Open sessions may end differently", "The change affects where sessions end. Parts of the sessions that are open during the deploy can be lost or repeated.", newVersion},

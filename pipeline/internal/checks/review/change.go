@@ -79,6 +79,7 @@ func (c *change) compareWithBase() {
 	c.checkIgnoredChanges()
 	if kept := c.checkSinks(); len(kept) > 0 {
 		c.checkFormat(kept)
+		c.checkSinkTime(kept)
 		c.checkWindows(kept)
 		c.checkHaving(kept)
 		c.checkResults(kept)

@@ -30,6 +30,7 @@ func (c *change) compareWithDeployed(d *deployed) {
 	})
 	c.reportTopics(d.dropped, added)
 	c.checkNewSinks(d)
+	c.checkDeployedSinkTime(d)
 	if old, ok := d.grace(v.Spec); ok && !c.has(finding.LimitTightened) {
 		c.checkGrace(old)
 	}
@@ -85,7 +86,8 @@ func (c *change) checkLastFormat(d *deployed, sinks []string) {
 	case len(other) > 0:
 		c.detail("sink.format", "now %s", specfields.FormatText(want.Format))
 		c.reportFormat(other, d.last[other[0]].format)
-	case !want.NeedsRegistry() && c.base == nil && slices.Contains(d.otherSettings(c.next), specfields.HashSinkSchema):
+	case !want.NeedsRegistry() && c.base == nil && slices.Contains(d.otherSettings(c.next), specfields.HashSinkSchema) &&
+		!d.differsOnlyInSinkTime(c.next):
 		c.reportOtherNames(sinks)
 	case last.schema == nil:
 	case last.hasOtherNulls(want.Nulls):

@@ -31,6 +31,8 @@ type lastResult struct {
 	names  []string      // of its fields after time, window_size and count; nil if they are not known
 	size   time.Duration // 0 if it is not known
 	key    []byte
+
+	timeIsStart bool // it was written under sink.time: start
 }
 
 func (w *online) readLastResults(ctx context.Context, v *version, tails map[string]*cluster.Tail) error {
@@ -50,6 +52,7 @@ func (w *online) readLastResults(ctx context.Context, v *version, tails map[stri
 		if err != nil {
 			return err
 		}
+		_, last.timeIsStart = records.MiddleOf(newest)
 		v.deployed.last[sink] = last
 	}
 	return nil

@@ -169,7 +169,8 @@ func (r Rules) hasOtherBasis(p stream.Partition, stored *Checkpoint) bool {
 		// The commit has no basis, for example because an earlier release has made it. Its fingerprint cannot tell a
 		// real change from another spelling, so both count.
 		// Differences from OtherRows on concern rows, groups, event times or windows.
-		return r.changeFrom(p, stored) >= OtherRows
+		// The releases without a basis date all results by their middle.
+		return r.changeFrom(p, stored) >= OtherRows || r.datesByStart()
 	}
 	return storedHash != r.Basis(p.Topic)
 }

@@ -32,7 +32,7 @@ var settings = [...]struct {
 	{specfields.HashSinkFormat, func(p spec.Pipeline) string { return string(cmp.Or(p.Sink.Format, spec.FormatAvro)) }},
 	{specfields.HashSinkSchema, func(p spec.Pipeline) string {
 		nulls := cmp.Or(p.Sink.Nulls, spec.NullsUnion)
-		return fmt.Sprintf("%q %q %s", p.Sink.Name, p.Sink.Namespace, nulls) + fieldsText(p.Sink)
+		return fmt.Sprintf("%q %q %s", p.Sink.Name, p.Sink.Namespace, nulls) + fieldsText(p.Sink) + SinkTimeText(p.Sink)
 	}},
 	{specfields.HashTopics, bySource(func(s spec.Source) string {
 		topics := slices.Sorted(slices.Values(s.Topics))
@@ -109,6 +109,6 @@ func TakesOtherRecords(c *Checkpoint, f Fingerprint, s Settings) bool {
 // whose effect is specfields.Encoding. The hash is never 0. A backfill stores it in a header of each result.
 func ResultVersion(f Fingerprint, sink spec.Sink) uint32 {
 	h := fnv.New32a()
-	fmt.Fprintf(h, "%s %q %q %q %q%s", f, sink.Format, sink.Name, sink.Namespace, sink.Nulls, fieldsText(sink))
+	fmt.Fprintf(h, "%s %q %q %q %q%s", f, sink.Format, sink.Name, sink.Namespace, sink.Nulls, fieldsText(sink)+SinkTimeText(sink))
 	return max(h.Sum32(), 1)
 }
