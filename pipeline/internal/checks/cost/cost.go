@@ -95,10 +95,13 @@ func hasForgotten(pos *checkpoint.Position) bool {
 	if earliest.HasFilter() { // Its snapshot has the rows.
 		return false
 	}
+	k := &earliest.Checkpoint
+	skippedEarlier := earliest.Takeover != nil && k.Skipped != stream.None && k.Skipped == k.Closed
+	skips := earliest.Incomplete != stream.None || skippedEarlier
 	return slices.ContainsFunc(pos.Sizes(), func(size *checkpoint.Position) bool {
 		// The rows in the snapshot of another size are not loaded, and a size that skips windows does not ask for them.
 		onlyInSnapshot := size.HasFilter() && size.Checkpoint.UniqueStart().Offset < pos.First()
-		return size.Forgot || onlyInSnapshot && earliest.Incomplete != stream.None
+		return size.Forgot || onlyInSnapshot && skips
 	})
 }
 

@@ -3,6 +3,8 @@ package checkpoint
 import (
 	"encoding/binary"
 	"slices"
+
+	"github.com/aggrun/aggrun/internal/specfields"
 )
 
 // This file decides whether an edit of a lookup table concerns records that have been read.
@@ -76,6 +78,14 @@ func (r Rules) editedTables(topic string, stored *Checkpoint) []TableMark {
 // editChangesFilter reports whether an edit may let records pass where that a commit has left out.
 func (r Rules) editChangesFilter(topic string, stored *Checkpoint) bool {
 	return slices.ContainsFunc(r.editedTables(topic, stored), func(m TableMark) bool { return m.InWhere })
+}
+
+// editSparesOpenWindows reports whether only tables differ from the commit of a position, and all records that it has read
+// are in final windows. Reading records again would gain nothing then, and could cost the rows that unique remembers.
+func (r Rules) editSparesOpenWindows(pos *Position) bool {
+	stored := &pos.Checkpoint
+	onlyTables := slices.Equal(stored.changedHashes(r.Fingerprint, r.Settings), []string{specfields.HashTables})
+	return onlyTables && !r.otherZoneData(stored) && r.lastEndOf(stored.Largest) <= stored.Closed
 }
 
 // EditedTables returns the lookups that may give other values now for the records before a position.

@@ -212,7 +212,7 @@ func (r Rules) takeoverEffect(pos *Position) specfields.Effect {
 	if !r.Snapshots {
 		return effect
 	}
-	if pos.change == SameRows {
+	if pos.change == SameRows || r.editSparesOpenWindows(pos) {
 		return specfields.Results
 	}
 	return max(effect, specfields.Records)

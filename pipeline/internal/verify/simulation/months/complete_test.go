@@ -139,7 +139,8 @@ func (o *operator) excuseUnseen(size int, all []checkpoint.Position, decided int
 			continue
 		}
 		opensAfter := decided
-		if pos.Added { // A rollup that returns does not know which windows it had skipped.
+		// Neither a rollup that returns nor an offset that was set back knows which windows were skipped.
+		if pos.Added || pos.Committed && checkpoint.Foreign(o.commits[pos.Partition]) {
 			opensAfter = min(decided, pos.Checkpoint.Closed)
 		}
 		for _, r := range o.removed(pos.Partition) {
