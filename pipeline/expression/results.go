@@ -21,8 +21,12 @@ func aggregateInResult(function string) string {
 		return "aggregate functions cannot be called here. For the number of records, write count without " +
 			"parentheses. Give any other count a name under aggregates, and use that name"
 	}
-	return "aggregate functions cannot be called here. Give this call of " + function +
+	message := "aggregate functions cannot be called here. Give this call of " + function +
 		" a name under aggregates, and use that name"
+	if function == "max" || function == "min" {
+		message += ". To compare the results of a window with each other, use the top setting instead"
+	}
+	return message
 }
 
 // Convert returns what the column of a Read of type t holds for a Value: either a number, or bytes for Text and Value.

@@ -2,6 +2,7 @@ package planner
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -68,16 +69,24 @@ func (p *Plan) compileHaving(o expression.Options) spec.Errors {
 		p.parts.TopBy, topErrs = p.compileOverResults("top.by", p.Spec.Top.By, expression.Number, o)
 		if len(p.parts.Groups) == 0 {
 			topErrs = append(topErrs, p.Spec.Errorf("top", "there is nothing to rank, because each "+
-				"window has only one result. Add group_by with the field whose values you want to rank"))
+				"window has only one result. Add group_by with the field whose values you want to rank. To pick "+
+				"the largest record of a window instead, use an aggregate such as `max_by(bidder, price)`"))
 		}
 	}
 	return append(havingErrs, topErrs...)
 }
 
+// sortOrder matches the end of an expression that is written like ORDER BY in SQL.
+var sortOrder = regexp.MustCompile(`(?i)\s(asc|desc)\s*$`)
+
 func (p *Plan) compileOverResults(
 	at, text string, want expression.Type, o expression.Options,
 ) (*ResultExpression, spec.Errors) {
 	tree, err := p.parser().ParseResults(text)
+	if err != nil && want == expression.Number && sortOrder.MatchString(text) {
+		return nil, spec.Errors{p.Spec.Errorf(at, "top always keeps the largest values, so remove asc or desc. "+
+			"To keep the smallest, put a minus sign before the value")}
+	}
 	if err != nil {
 		return nil, p.inExpression(at, err)
 	}

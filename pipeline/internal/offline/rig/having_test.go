@@ -77,6 +77,8 @@ func TestMistakesInHavingAndTop(t *testing.T) {
 		"having: mean_y > 1":                  "they have count, window_size, peak, state, mean_x",
 		"having: mean(x) > 1":                 "Give this call of mean a name",
 		"having: max(x) > 1":                  "Give this call of max a name",
+		"having: peak >= max(peak)":           "use the top setting",
+		"top: {n: 1, by: peak desc}":          "remove asc or desc",
 		"having: count() > 1":                 "write count without parentheses",
 		"having: hour(time) > 8":              "window_start()",
 		"having: peak":                        "condition",
