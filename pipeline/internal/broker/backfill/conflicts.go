@@ -16,11 +16,14 @@ import (
 )
 
 // This file keeps --only-missing from writing records a second time, in results that only look missing because the spec
-// has changed. A computed window conflicts with the sink in two cases, and then none of its results is written:
+// has changed. A computed window conflicts with the sink in these cases, and then none of its results is written:
 //
 //   - The sink has a group in this window that the run does not yield, and none that it yields with the same count. If
 //     group_by has changed from id to site, the hour from 12:00 has no result for any site, but its records are all in
 //     the results by id. One unchanged group shows that the others are gone for another reason, such as a deleted topic.
+//   - The sink has any result in this window, and the groups come from a lookup table. If an edit has moved a meter from
+//     site A to the new site C, its records are in the result of A. Counts cannot rule that out, because late records
+//     or another meter can have taken their place.
 //   - The sink has a window of another size that overlaps it. If window has changed from 1h to 10m, there is no result
 //     from 12:00 to 12:10, but its records are in that from 12:00 to 13:00.
 //
@@ -118,6 +121,9 @@ func (c conflicts) hasConflict(j *Job, window []stream.Result, inSink map[result
 	if len(existing) == 0 {
 		return false
 	}
+	if j.groupsByTable() {
+		return true
+	}
 	computed := make(map[resultID]bool, len(window))
 	for i := range window {
 		r := &window[i]
@@ -129,6 +135,15 @@ func (c conflicts) hasConflict(j *Job, window []stream.Result, inSink map[result
 		computed[id] = true
 	}
 	return slices.ContainsFunc(existing, func(id resultID) bool { return !computed[id] })
+}
+
+func (j *Job) groupsByTable() bool {
+	for _, source := range planner.Open(j.Plan).Sources {
+		if slices.ContainsFunc(source.Lookups, func(l *planner.Lookup) bool { return l.InGroups }) {
+			return true
+		}
+	}
+	return false
 }
 
 // overlaps reports whether the window of a result shares some time with one of the sorted ranges.
