@@ -19,7 +19,7 @@ func TestMixesWithQueries(t *testing.T) {
 		Failed: []uint64{
 			49,             // samples of a moved device that had the same time were not in the order of their partitions
 			145, 724, 1668, // a group that a device had left in mid-window got no empty results
-			407,  // the judge expected that an edit skips windows for a removed record that the old table had filtered out
+			407, 8626, 9606, // the judge expected that an edit on a truncated log brings back what the old table had filtered out
 			3557, // the judge overlooked that a new lookup changes which fields have operations
 			3923, // the judge expected that an edit recomputes windows on logs that were truncated before the start
 		},
@@ -29,7 +29,7 @@ func TestMixesWithQueries(t *testing.T) {
 		Play: func(run *seeds.Schedule) error {
 			counts := run.Counts
 			mix := &seeds.Schedule{Seed: run.Seed, Trace: run.Trace, Counts: map[string]int{}}
-			w := mixedWorld(mix, &queries{dice: newDice(run.Seed, 110), counts: counts})
+			w := mixedWorld(mix, &queries{dice: newDice(run.Seed, 110), counts: counts, revisesEdit: run.Seed%4 == 0})
 			for _, s := range w.scripts {
 				p := s.spec
 				w.logf("where %q, groups %v, series %v, having %q, top %v, tables %v", p.Sources[0].Where, p.GroupBy, p.Series, p.Having, p.Top, s.tables())
@@ -52,6 +52,8 @@ var queryEvents = []string{
 type queries struct {
 	dice
 	counts map[string]int
+	// revisesEdit asks for a rollout that only edits the tables, under updates.revise. Chance alone gives too few.
+	revisesEdit bool
 }
 
 // drawEarly adds the lookups. It has to come before unique is drawn, which depends on where.
@@ -63,6 +65,13 @@ func (q *queries) drawEarly(s *script) {
 	s.editions = editions{}
 	s.overResults = resultExpressions{}
 	s.fillRecords(q.dice)
+	q.revisesEdit = q.revisesEdit && s.next != nil && s.spec.Window.Session == 0 && !s.carries()
+	if q.revisesEdit {
+		*s.next = s.spec
+		s.drawRevise(q.dice, q.dice)
+		s.drawLookups(q.dice, true)
+		return
+	}
 	if s.next != nil && q.chance(40) { // The rollout changes little but what is drawn here.
 		*s.next = s.spec
 		if s.spec.Window.Session > 0 {
@@ -70,14 +79,14 @@ func (q *queries) drawEarly(s *script) {
 		}
 	}
 	if q.chance(70) {
-		s.drawLookups(q.dice)
+		s.drawLookups(q.dice, false)
 		s.identifyDevices()
 	}
 }
 
 // drawLate adds having and top, after all other draws.
 func (q *queries) drawLate(s *script) {
-	if q == nil {
+	if q == nil || q.revisesEdit {
 		return
 	}
 	s.identifyDevices()

@@ -20,7 +20,7 @@ var (
 )
 
 // drawLookups gives both specs lookups, or only one of them.
-func (s *script) drawLookups(d dice) {
+func (s *script) drawLookups(d dice, mustEdit bool) {
 	dated := d.chance(50)
 	t := s.drawTables(d, dated)
 	where := pick(d, slices.Sorted(maps.Keys(tableConditions))...)
@@ -50,12 +50,12 @@ func (s *script) drawLookups(d dice) {
 			p.Aggregates = slices.Concat([]spec.Named{{Name: total.name, Text: total.text}}, p.Aggregates)
 		}
 	}
-	if s.next != nil && d.chance(20) {
+	if s.next != nil && !mustEdit && d.chance(20) {
 		use(pick(d, &s.spec, s.next))
 		return
 	}
 	s.eachSpec(use)
-	if s.next != nil && d.chance(60) {
+	if mustEdit || s.next != nil && d.chance(60) {
 		setLookups(s.next, s.lookupsOf(s.edit(d, t, dated), dated))
 	}
 }

@@ -49,7 +49,13 @@ func (j *judge) takeOver(s *session, l *shardModel, before *script, offsets []en
 		}
 		clear(b.groups)
 		from := rebuiltFrom(s.taken[b.id]) // a snapshot has records that the log may have lost
-		for o := min(b.begin(j.w.now), from); o < b.done; o++ {
+		first := min(b.begin(j.w.now), from)
+		pos := s.taken[b.id]
+		if j.w.keepsOldCells(&pos) { // What the old table has filtered out is not read again, and no revision may add it.
+			first = from
+			l.eras = append(l.eras, era{through: max(l.otherBasis(), pos.Takeover.OpenThrough)})
+		}
+		for o := first; o < b.done; o++ {
 			// If the windows continue, a duplicate that is not read again stays out, although its originals are gone.
 			notReadAgain := continues && o < s.taken[b.id].Checkpoint.Replay
 			if notReadAgain && b.entries[o].wasDuplicate && !counted[&b.entries[o]] {
