@@ -19,9 +19,11 @@ func TestMixesWithQueries(t *testing.T) {
 		Failed: []uint64{
 			49,             // samples of a moved device that had the same time were not in the order of their partitions
 			145, 724, 1668, // a group that a device had left in mid-window got no empty results
-			407, 8626, 9606, // the judge expected that an edit on a truncated log brings back what the old table had filtered out
-			3557, // the judge overlooked that a new lookup changes which fields have operations
-			3923, // the judge expected that an edit recomputes windows on logs that were truncated before the start
+			407, 9606, // the judge expected that an edit on a truncated log brings back what the old table had filtered out
+			3557,  // the judge overlooked that a new lookup changes which fields have operations
+			3923,  // the judge expected that an edit recomputes windows on logs that were truncated before the start
+			8626,  // the judge expected that continued windows count a refused record, because a new rollup had read it
+			10907, // the judge kept a record late, although an edit had filtered out the record that made it late
 		},
 		Events: func(n int) []string {
 			return slices.Concat(seeds.From(300, queryEvents...)(n), seeds.From(3000, queryPairs(nil)...)(n))

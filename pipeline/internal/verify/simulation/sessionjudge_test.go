@@ -41,7 +41,7 @@ type sessionShard struct {
 	catchUp  int64         // records before this committed-through are not late while it is committed
 	unread   map[int]int64 // by partition: records before this time are not needed to catch up
 	leftOut  map[int]int64 // by partition: the offset before which no record was ever in a session
-	// lateByClosed has the records that were before committed-through when they were first read.
+	// lateByClosed has the records that only committed-through made late when they were first read.
 	lateByClosed map[*entry]bool
 	bars         map[int]*sessionBar // by partition
 }
@@ -333,7 +333,7 @@ func (j *sessionJudge) record(l *shardModel, b *partitionModel, e *entry, letter
 	if !j.exact {
 		own = told && b.largest > at
 	}
-	sh.lateByClosed[e] = byC
+	sh.lateByClosed[e] = byC && !own
 	group := j.group(b.id, e)
 	switch late := own || byC; {
 	case at < sh.unread[b.index] && !late:

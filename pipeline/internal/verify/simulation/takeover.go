@@ -61,6 +61,11 @@ func (j *judge) takeOver(s *session, l *shardModel, before *script, offsets []en
 			if notReadAgain && b.entries[o].wasDuplicate && !counted[&b.entries[o]] {
 				continue
 			}
+			// Nor do such windows take back a record that was refused for its schema, even if a new rollup can read it now.
+			wasUnknown := b.entries[o].schema >= firstUnknown && slices.Contains(b.refused, o) && !counted[&b.entries[o]]
+			if o < from && wasUnknown && pos.Takeover != nil && pos.Takeover.Fate == checkpoint.Continued {
+				continue
+			}
 			j.again(l, b, o, from)
 			j.between(l, b, o, before)
 		}
