@@ -24,6 +24,8 @@ var (
 	aggrun = &need{"aggrun", `[[ -n ${AGGRUN:-} ]] || { AGGRUN=$WORK/aggrun; go build -o "$AGGRUN" ./cmd/aggrun; }; echo "export AGGRUN=$AGGRUN"`}
 	trials = &need{"trials", `go build -o "$WORK/" ./internal/cmd/trials; echo "export TRIALS=$WORK/trials"`}
 	python = &need{"python", `path=$(.ci/real/python); echo "export PYTHON=$path"`}
+	// This build of aggrun kills itself where AGGRUN_FAIL says.
+	failpoints = &need{"aggrun-failpoints", `go build -tags failpoints -o "$WORK/" ./cmd/aggrun; echo "export FAILPOINTS=$WORK/aggrun"`}
 	// OLD=PATH names another program.
 	older = &need{"older-release", `path=${OLD:-$(.ci/real/release ` + lastRelease + `)}; echo "export OLD=$path"`}
 )

@@ -165,6 +165,12 @@ var onKafka = []check{
 		full: `python .ci/month/check.py
 			` + withRelease(firstSnapshots, `python .ci/month/check.py`),
 	},
+	{
+		name: "queries", doc: "Nexmark's q5, q7 and q8 and the Yahoo Streaming Benchmark, on three workers with kills, against SQLite", pace: waiting, kafka: oneBroker,
+		needs: []*need{failpoints, python},
+		small: `AGGRUN=$FAILPOINTS python .ci/queries/check.py --events 200000 --rate 500 --rounds 8`,
+		full:  `AGGRUN=$FAILPOINTS python .ci/queries/check.py`,
+	},
 	script("schemas", "Protobuf and JSON Schema, as Confluent's Python client writes them", "--records 1000", ""),
 	script("serializers", "each format and way of carrying a schema id, by Confluent's Python client; full: also by Apicurio's Java serializers", "confluent", ""),
 	script("compacted", "exposures and readings in compacted topics, after the cleaner has run, against Python; also outliers, a raised lag and emptied segments", "", ""),
