@@ -33,8 +33,8 @@ var ofTests = []check{
 	},
 	{
 		name: "repairs", doc: "N random schedules of revisions and backfills on an embedded broker, with changed specs and lost records", pace: alone,
-		small: `AGGRUN_SEEDS=${N:-100} go test -count=1 -run TestRandomRepairs ./pipeline/kafka`,
-		full:  `AGGRUN_SEEDS=${N:-2000} go test -count=1 -run TestRandomRepairs -timeout 120m ./pipeline/kafka`,
+		small: `AGGRUN_SEEDS=${N:-100} go test -count=1 -run 'TestRandomRepairs|TestRandomQueries' ./pipeline/kafka`,
+		full:  `AGGRUN_SEEDS=${N:-2000} go test -count=1 -run 'TestRandomRepairs|TestRandomQueries' -timeout 120m ./pipeline/kafka`,
 	},
 	{
 		name: "error-codes", doc: "each error code of brokers and registries at each request; small: at the request that commits", pace: alone,
