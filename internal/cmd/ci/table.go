@@ -33,8 +33,8 @@ var ofTests = []check{
 	},
 	{
 		name: "repairs", doc: "N random schedules of revisions and backfills on an embedded broker, with changed specs and lost records", pace: alone,
-		small: `AGGRUN_SEEDS=${N:-100} go test -count=1 -run TestRandomRepairs ./pipeline/kafka`,
-		full:  `AGGRUN_SEEDS=${N:-2000} go test -count=1 -run TestRandomRepairs -timeout 120m ./pipeline/kafka`,
+		small: `AGGRUN_SEEDS=${N:-100} go test -count=1 -run 'TestRandomRepairs|TestRandomQueries' ./pipeline/kafka`,
+		full:  `AGGRUN_SEEDS=${N:-2000} go test -count=1 -run 'TestRandomRepairs|TestRandomQueries' -timeout 120m ./pipeline/kafka`,
 	},
 	{
 		name: "error-codes", doc: "each error code of brokers and registries at each request; small: at the request that commits", pace: alone,
@@ -164,6 +164,12 @@ var onKafka = []check{
 		small: `python .ci/month/check.py --meters 10`,
 		full: `python .ci/month/check.py
 			` + withRelease(firstSnapshots, `python .ci/month/check.py`),
+	},
+	{
+		name: "queries", doc: "Nexmark's q5, q7 and q8 and the Yahoo Streaming Benchmark, on three workers with kills, against SQLite", pace: waiting, kafka: oneBroker,
+		needs: []*need{failpoints, python},
+		small: `AGGRUN=$FAILPOINTS python .ci/queries/check.py --events 200000 --rate 500 --rounds 8`,
+		full:  `AGGRUN=$FAILPOINTS python .ci/queries/check.py`,
 	},
 	script("schemas", "Protobuf and JSON Schema, as Confluent's Python client writes them", "--records 1000", ""),
 	script("serializers", "each format and way of carrying a schema id, by Confluent's Python client; full: also by Apicurio's Java serializers", "confluent", ""),
