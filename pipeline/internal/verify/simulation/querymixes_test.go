@@ -24,9 +24,11 @@ func TestMixesWithQueries(t *testing.T) {
 			3923,  // the judge expected that an edit recomputes windows on logs that were truncated before the start
 			8626,  // the judge expected that continued windows count a refused record, because a new rollup had read it
 			10907, // the judge kept a record late, although an edit had filtered out the record that made it late
+			30581, // the judge expected that a rollup without results names the windows that start: latest skips
+			31092, // the judge took a record that the old table had filtered out for the original of a duplicate
 		},
 		Events: func(n int) []string {
-			return slices.Concat(seeds.From(300, queryEvents...)(n), seeds.From(3000, queryPairs(nil)...)(n))
+			return slices.Concat(seeds.From(300, queryEvents...)(n), seeds.From(3000, append(queryPairs(nil), lateAfterEdit)...)(n))
 		},
 		Play: func(run *seeds.Schedule) error {
 			counts := run.Counts
@@ -37,6 +39,7 @@ func TestMixesWithQueries(t *testing.T) {
 				w.logf("where %q, groups %v, series %v, having %q, top %v, tables %v", p.Sources[0].Where, p.GroupBy, p.Series, p.Having, p.Top, s.tables())
 			}
 			err := w.verdict()
+			w.script.noteIf(lateAfterEdit, w.scripts[1].hasEditedPast() && mix.Counts[otherBasis] > 0)
 			for _, pair := range queryPairs(w) {
 				counts[pair]++
 			}
@@ -44,6 +47,8 @@ func TestMixesWithQueries(t *testing.T) {
 		},
 	})
 }
+
+const lateAfterEdit = "a late record of a window from before an edit"
 
 var queryEvents = []string{
 	lookupHit, lookupMiss, chainMiss, datedRows, exactlyFrom, tableFilter, movedSeries,
@@ -71,6 +76,7 @@ func (q *queries) drawEarly(s *script) {
 	if q.revisesEdit {
 		*s.next = s.spec
 		s.drawRevise(q.dice, q.dice)
+		s.backdateSome(q.dice)
 		s.drawLookups(q.dice, true)
 		return
 	}
@@ -94,6 +100,17 @@ func (q *queries) drawLate(s *script) {
 	s.identifyDevices()
 	if len(s.editions) == 0 || q.chance(60) {
 		s.drawFilters(q.dice)
+	}
+}
+
+// backdateSome makes many of the records after the start late.
+func (s *script) backdateSome(d dice) {
+	for _, src := range s.sources {
+		for o := range src.entries {
+			if e := &src.entries[o]; e.what == record && e.at > s.t0 && d.chance(15) {
+				s.setTime(src, e, e.time-d.between(3*sec, 25*sec))
+			}
+		}
 	}
 }
 

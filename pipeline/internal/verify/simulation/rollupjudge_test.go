@@ -162,7 +162,9 @@ func (j *sizeJudge) skipsForOldTopic(s *session, l *shardModel, pos checkpoint.P
 	recreated := slices.ContainsFunc(l.books, func(b *partitionModel) bool { return j.w.anew[b.id.Topic] > 0 })
 	resumes := j.w.script.loss != 0 && !l.begun()
 	named := pos.Incomplete == pos.Checkpoint.Closed
-	return recreated && resumes && j.s.snapshots != nil && named && pos.Incomplete <= j.s.pane(j.latestClock(s))+j.judge.size()
+	// A size with an empty sink starts as a new pipeline does, and start: latest does not ask for these windows.
+	unwanted := !l.follows && j.s.spec.Start.Kind == spec.StartLatest
+	return recreated && resumes && j.s.snapshots != nil && (named || unwanted) && pos.Checkpoint.Closed <= j.s.pane(j.latestClock(s))+j.judge.size()
 }
 
 func (r *rollupJudge) commit(s *session, c *engine.Commit) (first map[stream.Partition]engine.Counts) {

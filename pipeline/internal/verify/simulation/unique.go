@@ -181,7 +181,7 @@ func (j *judge) countRepeat(pos checkpoint.Position, o int64) bool {
 		return false
 	}
 	j.s.repeating.seen[repeatMissed]++
-	if group := j.group(b.id, e); o < b.done && j.admit(b, pane, group+j.series(b.id, e)) {
+	if group := j.group(b.id, e); o < b.done && j.admit(b, pane, j.limited(b.id, e)) {
 		j.fill(l, b, o, pane, group)
 	}
 	return true
