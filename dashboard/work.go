@@ -21,7 +21,7 @@ func commits() []metric {
 			one(func(p *status.Pipeline) float64 { return float64(p.Windows) })},
 		{"aggrun_result_delay_seconds", "seconds", gauge, nil, nil,
 			"The time from the end of the newest window in the last commit until its results were committed. It includes the " +
-				"grace period, and does not cover rollups.",
+				"grace period, and does not cover rollups. It has no value while `having` or `top` leaves out all results.",
 			func(p *status.Pipeline, _ time.Time, out *values) {
 				if p.Windows > 0 && p.Delay != 0 {
 					out.add(p.Delay.Seconds())

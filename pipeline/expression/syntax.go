@@ -160,6 +160,8 @@ var hints = map[string]string{
 	"{":   "braces are not supported; use condition ? a : b to choose between values",
 	"#":   "# is not supported, because expressions cannot loop over arrays",
 	"..":  "ranges are not supported; use comparisons, as in 1 <= x <= 5",
+	"AND": "AND is not supported in capitals; use && to combine conditions",
+	"OR":  "OR is not supported in capitals; use || to combine conditions",
 	"let": "let is not supported; define a field under derive, or repeat the expression",
 }
 

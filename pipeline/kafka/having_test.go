@@ -162,13 +162,74 @@ func TestLeftOutResultsAreCountedOnce(t *testing.T) {
 	})
 }
 
-func TestUnknownResultNameIsLogged(t *testing.T) {
+// An alert that can never fire looks like a quiet day, so it has to be a problem that monitoring sees.
+func TestUnusableResultNameIsAProblem(t *testing.T) {
+	for settings, want := range map[string]string{
+		"having: max_y > max_x":                 "uses max_y, but no field",
+		"having: max_y > 0, rollups: [1mo]":     "uses max_y, but no field",
+		"having: tags.hots == 'h'":              "uses tags.hots, but no group",
+		"top: {n: 1, by: id}":                   `uses id as a number, but it has had only other values so far, such as "a"`,
+		"having: id":                            "uses id as a condition",
+		"having: '(max_y ?? 0) > 0'":            "",
+		"having: tags.host == 'x' && max_x > 5": "",
+		"having: tags.code > 500":               "",
+	} {
+		t.Run(settings, virtually(func(t *testing.T) {
+			w := newWorld(t, 1, map[string]int32{"t1": 1})
+			w.putTexts("t1", 0, april, `{"id":"a","x":1,"tags":{"code":"none"}}`, `{"id":"b","tags":{"host":"h","code":"200"}}`)
+			text := strings.Replace(daysWith("operations: max, "+settings), "group_by: id", "group_by: [id, tags.*]", 1)
+			got := w.finish(testkit.Parsed(t, text)).Problems
+			if (want == "") != (len(got) == 0) || !strings.Contains(fmt.Sprint(got), want) {
+				t.Errorf("got %v, want %q", got, want)
+			}
+		}))
+	}
+}
+
+// The delay of an alert in a backlog must not be reported for as long as no other alert follows.
+func TestDelayEndsWithResultsThatAreLeftOut(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		w := newWorld(t, 1, map[string]int32{"t1": 1})
+		w.putIDs(0, "aa")
+		w.putIDs(5, "a")
+		plan, err := planner.Compile(testkit.Parsed(t, daysWith("having: v > 1")).Spec, planner.Options{Results: 1})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if is := w.finish(plan); is.Results != 1 || is.Delay != 0 {
+			t.Errorf("%d results, delay %v", is.Results, is.Delay)
+		}
+	})
+}
+
+// The truncated log begins with old records, so the second day looks complete although its winner has lost records.
+func TestOverwriteAddsNoWinnerToTheFirstWindowOfATruncatedLog(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		w := newWorld(t, 1, map[string]int32{"t1": 1})
+		text := daysWith("top: {n: 1, by: v}")
+		w.putIDs(1, "aaa")
+		w.putIDs(0, strings.Repeat("c", 300))
+		w.putIDs(1, "abb")
+		w.putIDs(2, "aaaaa")
+		w.mustRun(text)
+		before := len(w.table("out"))
+		w.deleteBefore("t1", 3)
+		log := w.wantRemovals(text, BackfillRequest{}, 0)
+		if after := len(w.table("out")); after != before {
+			t.Errorf("the backfill has added %d winners", after-before)
+		}
+		w.wantLog(log, "top now selects", "--complete-from")
+	})
+}
+
+// After late records, another group passes having. That looks like a change of group_by, so the warning names both.
+func TestOnlyMissingExplainsAConflictUnderHaving(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		w := newWorld(t, 1, map[string]int32{"t1": 1})
+		text := daysWith("having: v < 2")
 		w.putIDs(0, "a")
-		log := w.mustRun(daysWith("operations: max, having: 'max_y > max_x + (max_z ?? 0)'"))
-		w.wantLog(log, "result-name-unknown", "uses max_y")
-		w.wantNoLog(log, "uses max_x")
-		w.wantNoLog(log, "uses max_z")
+		w.mustRun(text)
+		w.putIDs(0, "ab")
+		w.wantLog(w.mustBackfill(text, BackfillRequest{Mode: BackfillOnlyMissing}), "no longer pass having")
 	})
 }

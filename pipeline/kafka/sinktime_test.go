@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
-	"github.com/aggrun/aggrun/pipeline/records"
 )
 
 // A sink gets results of both kinds. Resumes, backfills and a successor under another name recognize all of them.
@@ -39,7 +38,7 @@ func TestSinkTimeChangesWithinOneSink(t *testing.T) {
 				for i, r := range all {
 					middle, size := cluster.WindowOf(r)
 					want := april.Add(time.Duration(i)*3*day).Unix() + int64(size/2)
-					_, timeIsStart := records.MiddleOf(r)
+					timeIsStart := cluster.TimeIsStart(r)
 					if int64(middle) != want || r.Timestamp.Unix() != want || timeIsStart != (i > 0) || cluster.IsSession(r) == (window == "1h") {
 						t.Errorf("result %d has the middle %.0f and the timestamp %d, want %d: %q", i, middle, r.Timestamp.Unix(), want, r.Headers)
 					}

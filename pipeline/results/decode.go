@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/aggrun/aggrun/pipeline/codec"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
 	"github.com/aggrun/aggrun/pipeline/records"
@@ -75,7 +76,7 @@ func (d *decoder) decode(ctx context.Context, r *kgo.Record) (Record, error) {
 	if reason, from, offset, ok := records.Origin(r); ok {
 		return letter(out, r.Value, reason, from, offset), nil
 	}
-	_, out.TimeIsStart = records.MiddleOf(r)
+	out.TimeIsStart = cluster.TimeIsStart(r)
 	if d.file != nil && r.Value != nil {
 		return d.fill(out, d.file, r.Value)
 	}

@@ -143,8 +143,12 @@ func (c *Client) warnOfConflicts() {
 	if c.windowsInConflict == (engine.Gap{}) {
 		return
 	}
+	otherCause := ""
+	if c.job.Plan.Spec.Having != "" {
+		otherCause = "This also happens if the existing results of a window no longer pass having. "
+	}
 	c.job.warnOfWindows(c.windowsInConflict, "Some windows from %s to %s are left out because the sink has results "+
-		"with other groups or another window size for the same time, so their records could be counted twice. To "+
-		"write them anyway, run the backfill with --overwrite, and check which old results the consumers of the "+
-		"sink should drop.")
+		"with other groups or another window size for the same time, so their records could be counted twice. "+
+		otherCause+"To write them anyway, run the backfill with --overwrite, and check which old results the "+
+		"consumers of the sink should drop.")
 }

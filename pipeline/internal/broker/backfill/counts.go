@@ -37,7 +37,7 @@ func (c *Client) findHarmful(commit *engine.Commit) {
 	case Overwrite:
 		for i := range commit.Results {
 			r := &commit.Results[i]
-			c.wouldHarm[i] = c.sameSpecCountedMore(r) || c.job.isInFirstWindow(r) && c.hasFewerRecords(r)
+			c.wouldHarm[i] = c.sameSpecCountedMore(r) || c.job.isInFirstWindow(r) && (c.hasFewerRecords(r) || c.isNewWinner(r))
 		}
 	case revising, OnlyMissing:
 		for first := 0; first < len(commit.Results); {

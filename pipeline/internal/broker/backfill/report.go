@@ -45,7 +45,7 @@ func (c *Client) accountFor(r *stream.Result, wouldHarm bool) {
 	// there, and writesToSink also requires that it is not withheld.
 	existing, isInSink := c.inSink[id]
 	switch {
-	case !isInSink && c.isRanked(r) && c.job.request.Mode != Overwrite:
+	case c.isNewWinner(r) && (c.job.request.Mode != Overwrite || wouldHarm):
 		c.windowsRankedBefore = c.windowsRankedBefore.With(engine.Gap{From: r.Start, To: r.End})
 		c.computedResults-- // Otherwise the report would take the result as present in the sink.
 	case wouldHarm && c.job.request.Mode == OnlyMissing:

@@ -1,8 +1,8 @@
 package backfill
 
 import (
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
-	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/aggrun/aggrun/spec"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -12,7 +12,7 @@ import (
 
 // noteSinkTime takes note of the record that is, so far, the last version of a result in the sink.
 func (c sinkContents) noteSinkTime(j *Job, id resultID, r *kgo.Record) {
-	_, timeIsStart := records.MiddleOf(r)
+	timeIsStart := cluster.TimeIsStart(r)
 	if timeIsStart == (j.Plan.Spec.Sink.Time == spec.SinkTimeStart) {
 		delete(c.hasOtherTime, id)
 	} else {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"math"
+	"slices"
 	"strconv"
 	"time"
 
@@ -57,9 +58,14 @@ func WindowOf(r *kgo.Record) (middle, size float64) {
 	return MiddleFrom(r, at, size), size
 }
 
+// TimeIsStart reports whether a result was written under sink.time: start.
+func TimeIsStart(r *kgo.Record) bool {
+	return slices.ContainsFunc(r.Headers, func(h kgo.RecordHeader) bool { return h.Key == records.HeaderMiddle })
+}
+
 // MiddleFrom returns the middle of a result's window, given its fields time and window_size. All are in seconds.
 func MiddleFrom(r *kgo.Record, at, size float64) float64 {
-	if _, timeIsStart := records.MiddleOf(r); timeIsStart {
+	if TimeIsStart(r) {
 		return at + size/2
 	}
 	return at

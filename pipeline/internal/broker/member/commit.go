@@ -107,8 +107,10 @@ func (m *Membership) CommitGradually(c *engine.Commit, compute func(n int)) (com
 		m.backoff.Reset()
 		m.unexplainedAborts = 0
 		m.clearWriteProblems(c)
-		if len(c.LeftOut.Unknown) > 0 { // The field may only be rare, which must not keep an alert firing.
-			m.Problems.Mention(engine.UnknownNameWarnings(m.Plan, c.LeftOut)...)
+		// Commits of offsets alone repeat the names, which keeps the problem active between windows. A rollup would
+		// repeat a name until its next window closes, even if a value has appeared long before.
+		if len(c.LeftOut.Unusable) > 0 && !c.Rollup {
+			m.Problems.Observe(engine.UnusableNameWarnings(m.Plan, c.LeftOut)...)
 		}
 		m.Results += int64(len(c.Results) + c.Unlisted) // A very large window has results beyond c.Results.
 		m.LastCommit = time.Now()

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/aggrun/aggrun/internal/finding"
@@ -10,18 +11,36 @@ import (
 
 // This file words the warning about having and top, which plan, eval and running pipelines share.
 
-// UnknownNameWarnings returns a warning for each name in having or top.by that no field has given a result so far.
-func UnknownNameWarnings(p *planner.Plan, leftOut stream.LeftOut) (found []finding.Finding) {
+// UnusableNameWarnings returns a warning for each name in having or top.by that has had no usable value so far.
+func UnusableNameWarnings(p *planner.Plan, leftOut stream.LeftOut) (found []finding.Finding) {
 	for _, e := range planner.Open(p).ResultExpressions() {
-		for _, unknown := range leftOut.Unknown {
-			if !slices.ContainsFunc(e.Reads, func(r planner.ResultRead) bool { return r.Name == unknown.Name }) {
+		var reported []string // An expression can read one name in several types.
+		for _, unusable := range leftOut.Unusable {
+			if unusable.Setting != e.Path {
 				continue
 			}
-			f := finding.New(finding.ResultNameUnknown, "The setting %s uses %s, but no field that has been seen so far "+
-				"gives the results in %s a value with that name. This can leave out every result. Check the spelling, "+
-				"and that the source's fields setting includes the field.", e.Path, unknown.Name, unknown.Sink)
-			found = append(found, f.At(p.Spec, e.Path).Keyed(e.Path, unknown.Name))
+			read := e.Reads[unusable.Read]
+			if slices.Contains(reported, read.Name) {
+				continue
+			}
+			reported = append(reported, read.Name)
+			cause, action := explainUnusable(read, unusable.Example)
+			f := finding.New(finding.ResultNameUnusable, "The setting %s uses %s. This can leave out every result. %s "+
+				"If usable values are merely rare, give the name a default with ??.", e.Path, cause, action)
+			found = append(found, f.At(p.Spec, e.Path).Keyed(e.Path, read.Name).In("name "+read.Name))
 		}
 	}
 	return found
+}
+
+func explainUnusable(read planner.ResultRead, example string) (cause, action string) {
+	switch {
+	case example != "":
+		cause = fmt.Sprintf("%s as %s, but it has had only other values so far, such as %.60s", read.Name, read.Type, example)
+		return cause, "Check that this is the value that you mean."
+	case read.Part == planner.PartGroup:
+		return read.Name + ", but no group has had that entry so far", "Check the spelling."
+	}
+	return read.Name + ", but no field that has been seen so far gives the results a value with that name",
+		"Check the spelling, and that the source's fields setting includes the field."
 }

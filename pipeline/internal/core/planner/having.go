@@ -90,6 +90,10 @@ func (p *Plan) compileOverResults(
 	if err != nil {
 		return nil, p.inExpression(at, err)
 	}
+	if want == expression.Number && len(tree.Names()) == 0 {
+		return nil, spec.Errors{p.Spec.Errorf(at, "this value is the same for all results, so top would keep them all. "+
+			"Use the name of a result, such as count")}
+	}
 	var errs spec.Errors
 	reads := map[string]ResultRead{}
 	for _, name := range tree.Names() {

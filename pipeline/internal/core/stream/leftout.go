@@ -1,28 +1,18 @@
 package stream
 
-import "slices"
-
 // LeftOut describes the results that having and top have kept from being written.
 type LeftOut struct {
 	Results int
-	// Unknown has the names that these settings use although no field has given such a result so far, each once.
-	Unknown []UnknownName
+	// Unusable has the names for which no result has had a usable value. It covers all commits of the worker so far,
+	// so a name disappears as soon as one result in any sink has such a value.
+	Unusable []UnusableName
 }
 
-// UnknownName is a name such as mean_sped, with the first sink whose results lacked it.
-type UnknownName struct{ Name, Sink string }
-
-// NoteUnknown adds a name to Unknown, unless it is there already.
-func (l *LeftOut) NoteUnknown(name, sink string) {
-	if !slices.ContainsFunc(l.Unknown, func(u UnknownName) bool { return u.Name == name }) {
-		l.Unknown = append(l.Unknown, UnknownName{Name: name, Sink: sink})
-	}
-}
-
-// Add adds what another commit has left out.
-func (l *LeftOut) Add(other LeftOut) {
-	l.Results += other.Results
-	for _, u := range other.Unknown {
-		l.NoteUnknown(u.Name, u.Sink)
-	}
+// UnusableName is a name that is probably a mistake, such as mean_sped, or a string by which top is to rank.
+type UnusableName struct {
+	// Setting is having or top.by, and Read is the position of the name in the reads of that expression.
+	Setting string
+	Read    int
+	// Example is a value of the wrong type, in JSON. It is empty if the results do not have the name at all.
+	Example string
 }

@@ -117,7 +117,7 @@ func newEmitter(plan planner.Opened) emitter {
 func (em *emitter) begin() {
 	em.unlisted = unlistedGroups{}
 	if em.chooser != nil {
-		em.chooser.leftOut = stream.LeftOut{}
+		em.chooser.leftOut = 0
 	}
 	em.sorter.trim() // releases its memory if a large window has made it grow
 	em.beginPage()

@@ -33,8 +33,8 @@ type chooser struct {
 	appliesHaving, appliesTop bool
 	// scores has the scores of the window's results so far.
 	scores []float64
-	// leftOut describes what the commit that is being built leaves out.
-	leftOut stream.LeftOut
+	// leftOut counts the results that the commit that is being built leaves out.
+	leftOut int
 
 	// Scratch memory for the largest scores, and for the result that is being scored.
 	largest []float64
@@ -61,15 +61,22 @@ func newChooser(plan planner.Opened) *chooser {
 
 // LeftOut returns what having and top have left out since ResetResults.
 func (s *Store) LeftOut() stream.LeftOut {
-	if s.emitter.chooser == nil {
+	c := s.emitter.chooser
+	if c == nil {
 		return stream.LeftOut{}
 	}
-	return s.emitter.chooser.leftOut
+	return stream.LeftOut{Results: c.leftOut, Unusable: c.unusableNames()}
 }
 
 // Considered returns how many results have been listed or left out since ResetResults. Both count against the size of
 // a commit, which also limits the time that it takes to build one.
-func (s *Store) Considered() int { return len(s.emitter.results) + s.LeftOut().Results }
+func (s *Store) Considered() int {
+	n := len(s.emitter.results)
+	if c := s.emitter.chooser; c != nil {
+		n += c.leftOut
+	}
+	return n
+}
 
 // ChooseResults removes the results that having and top leave out, among those from the index first on. With top, these
 // must be the results of one window.
@@ -93,7 +100,7 @@ func (s *Store) ChooseResults(e Emission, first int) {
 			kept++
 		}
 	}
-	c.leftOut.Results += len(em.results) - kept
+	c.leftOut += len(em.results) - kept
 	em.results = em.results[:kept]
 	em.origins = em.origins[:kept]
 	em.computedCount = min(em.computedCount, kept) // Either all of these results had their values, or none.
@@ -121,7 +128,7 @@ func (s *Store) chooseGroups(e Emission, start, end int64, shares []share) []sha
 		if score >= lowest {
 			kept = append(kept, shares[:n]...)
 		} else {
-			c.leftOut.Results++
+			c.leftOut++
 		}
 		shares = shares[n:]
 	}
@@ -138,14 +145,14 @@ func (c *chooser) beginWindow(e Emission, blanks *planner.Blanks) {
 	c.appliesHaving = false
 	c.appliesTop = false
 	if c.having != nil {
-		c.having.bind(e, &c.leftOut)
+		c.having.bind(e)
 		if c.having.readsBlank(e, blanks) {
 			return
 		}
 		c.appliesHaving = true
 	}
 	if c.topBy != nil {
-		c.topBy.bind(e, &c.leftOut)
+		c.topBy.bind(e)
 		c.appliesTop = !c.topBy.readsBlank(e, blanks)
 	}
 }

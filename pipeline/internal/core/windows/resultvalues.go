@@ -13,7 +13,9 @@ import (
 // resultEvaluator evaluates an expression for one result after another.
 type resultEvaluator struct {
 	plan      planner.Opened
+	setting   string // having or top.by
 	reads     []planner.ResultRead
+	evidence  []nameEvidence // for each read
 	evaluator *expression.Evaluator
 	// row has a column for each read, and buffers has the memory for its value as a stream.GroupValue.
 	row     expression.Input
@@ -32,6 +34,8 @@ func newResultEvaluator(plan planner.Opened, e *planner.ResultExpression) *resul
 	re := &resultEvaluator{
 		plan:      plan,
 		reads:     e.Reads,
+		setting:   e.Path,
+		evidence:  make([]nameEvidence, len(e.Reads)),
 		evaluator: e.NewEvaluator(),
 		row:       expression.Input{Rows: 1},
 		buffers:   make([][]byte, len(e.Reads)),
@@ -45,22 +49,22 @@ func newResultEvaluator(plan planner.Opened, e *planner.ResultExpression) *resul
 	return re
 }
 
-// bind looks up the names of operations among the fields of a shard, and notes in leftOut those that it does not find.
-func (re *resultEvaluator) bind(e Emission, leftOut *stream.LeftOut) {
-	isBound := slices.EqualFunc(re.boundTo, e.Fields, sameList)
+// bind looks up the names of operations among the fields of a shard.
+func (re *resultEvaluator) bind(e Emission) {
+	if slices.EqualFunc(re.boundTo, e.Fields, sameList) {
+		return
+	}
 	re.boundTo = append(re.boundTo[:0], e.Fields...)
 	for i, read := range re.reads {
 		if read.Part != planner.PartOperation {
 			continue
 		}
-		if !isBound {
+		if place, found := re.plan.FindOperation(read.Name, e.Fields); found {
+			re.places[i] = &place
+			re.evidence[i].usable = true
+		} else {
 			re.places[i] = nil
-			if place, found := re.plan.FindOperation(read.Name, e.Fields); found {
-				re.places[i] = &place
-			}
-		}
-		if re.places[i] == nil && !read.Guarded {
-			leftOut.NoteUnknown(read.Name, e.Sink)
+			re.evidence[i].suspect = true
 		}
 	}
 }
@@ -98,7 +102,12 @@ func (re *resultEvaluator) readsBlank(e Emission, blanks *planner.Blanks) bool {
 // evaluate returns the value of the expression for a computed result. A condition gives 1 or 0, and NaN means no value.
 func (re *resultEvaluator) evaluate(r *stream.Result) float64 {
 	for i := range re.reads {
-		re.row.Numbers[i][0], re.row.Texts[i][0] = re.reads[i].Type.Convert(re.value(i, r))
+		read := &re.reads[i]
+		value := re.value(i, r)
+		number, text := read.Type.Convert(value)
+		re.row.Numbers[i][0] = number
+		re.row.Texts[i][0] = text
+		re.evidence[i].noteValue(read, value, text != nil || !missing(number))
 	}
 	return re.evaluator.Numbers(&re.row)[0]
 }

@@ -2,7 +2,6 @@ package rig
 
 import (
 	"context"
-	"maps"
 	"slices"
 
 	"github.com/aggrun/aggrun/internal/finding"
@@ -32,24 +31,30 @@ func (o *Outcome) countLeftOut(ctx context.Context, plan *planner.Plan, in Input
 		return err
 	}
 	var leftOut stream.LeftOut
-	_, err = drive(plan, in.Now.UnixNano(), batches, func(c *engine.Commit) { leftOut.Add(c.LeftOut) })
+	_, err = drive(plan, in.Now.UnixNano(), batches, func(c *engine.Commit) { addLeftOut(&leftOut, c) })
 	o.LeftOut = leftOut.Results
-	o.Symptoms = append(o.Symptoms, engine.UnknownNameWarnings(plan, leftOut)...)
+	o.Symptoms = append(o.Symptoms, engine.UnusableNameWarnings(plan, leftOut)...)
 	return err
 }
 
-// UnknownNames stands in for a trial if there are schemas but no records. It takes the names of the values in each
-// sink, and warns of the other names that having and top.by use.
-func UnknownNames(plan *planner.Plan, bySink map[string][]string) []finding.Finding {
+// addLeftOut adds what a commit has left out to a total. The shortest windows know the most about unusable names.
+func addLeftOut(total *stream.LeftOut, c *engine.Commit) {
+	total.Results += c.LeftOut.Results
+	if !c.Rollup {
+		total.Unusable = c.LeftOut.Unusable
+	}
+}
+
+// UnknownNames stands in for a trial if there are schemas but no records. It takes the names of the values in all
+// sinks, and warns of the other names that having and top.by use.
+func UnknownNames(plan *planner.Plan, known []string) []finding.Finding {
 	var leftOut stream.LeftOut
-	for _, sink := range slices.Sorted(maps.Keys(bySink)) {
-		for _, e := range planner.Open(plan).ResultExpressions() {
-			for _, read := range e.Reads {
-				if read.Part == planner.PartOperation && !read.Guarded && !slices.Contains(bySink[sink], read.Name) {
-					leftOut.NoteUnknown(read.Name, sink)
-				}
+	for _, e := range planner.Open(plan).ResultExpressions() {
+		for i, read := range e.Reads {
+			if read.Part == planner.PartOperation && !read.Guarded && !slices.Contains(known, read.Name) {
+				leftOut.Unusable = append(leftOut.Unusable, stream.UnusableName{Setting: e.Path, Read: i})
 			}
 		}
 	}
-	return engine.UnknownNameWarnings(plan, leftOut)
+	return engine.UnusableNameWarnings(plan, leftOut)
 }
