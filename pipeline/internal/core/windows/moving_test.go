@@ -140,3 +140,22 @@ func TestEditBetweenSamplesOfOneInstant(t *testing.T) {
 		t.Errorf("the sites have used %v, want 9 and 2", got)
 	}
 }
+
+// The old site has kept only its first and last samples, so the step to a late reading would cover most of the window.
+func TestLateReadingAfterAnEdit(t *testing.T) {
+	for _, late := range [][]int64{{200}, {1}, {100, 101, 250}} {
+		f := newFilled(movingPlan(t, []siteReading{{site: 1}}, 10*time.Minute), 1)
+		for at := range int64(401) {
+			f.addReadings(t, siteReading{at: at, value: float64(at)})
+		}
+		f.states = NewStore(planner.Open(movingPlan(t, []siteReading{{site: 2}}, 10*time.Minute)))
+		for _, at := range append(late, 410, 420) {
+			f.addReadings(t, siteReading{at: at, value: float64(at)})
+		}
+		results := f.resultsThrough(600)
+		got := slices.Concat(results[0].Aggregates[:2], results[1].Aggregates[:2])
+		if want := []float64{400, 400, 20, 20}; !slices.Equal(got, want) {
+			t.Errorf("after the late readings %v, increase and delta of the sites are %v, want %v", late, got, want)
+		}
+	}
+}

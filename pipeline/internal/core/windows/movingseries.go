@@ -49,6 +49,8 @@ type deviceSample struct {
 	mark functions.Mark
 	from *movedSeries
 	stay int32 // orders samples with the same time as they were read
+	// beforeDropped says that the stay may have dropped samples between this one and the next one that it has kept.
+	beforeDropped bool
 }
 
 // findMoved fills f.moved with the series of all devices that are in several groups. shares has the states of the whole
@@ -180,8 +182,11 @@ func (f *follower) samplesOfDevice(t *trackedInput, device []*movedSeries) (samp
 	for _, m := range device {
 		for i, sh := range m.shares {
 			gatherSamples(&template.Sequence, t, m.shares[i:i+1])
-			for _, point := range template.Points[len(samples):] {
-				samples = append(samples, deviceSample{Point: point, from: m, stay: sh.state.stay()})
+			kept := template.Points[len(samples):]
+			completeFrom := t.completeFrom(sh.state, kept)
+			for _, point := range kept {
+				sample := deviceSample{Point: point, from: m, stay: sh.state.stay(), beforeDropped: point.Time < completeFrom}
+				samples = append(samples, sample)
 			}
 		}
 	}
@@ -189,9 +194,44 @@ func (f *follower) samplesOfDevice(t *trackedInput, device []*movedSeries) (samp
 		samples[i].mark = mark
 	}
 	sortDeviceSamples(samples)
+	returnLateSamples(samples)
 	template.Points = nil
 	template.Marks = nil
 	return samples, template
+}
+
+// completeFrom returns a time from which on a state has certainly kept all its samples, or None if it has dropped none.
+func (t *trackedInput) completeFrom(gs *groupState, kept []functions.Point) int64 {
+	latest := int64(stream.None)
+	if len(kept) == 0 || gs.folded == nil || t.total.Kind == functions.Held {
+		return latest
+	}
+	if gs.folded.inputs[t.input].count <= int64(len(kept)) {
+		return latest
+	}
+	if t.total.Kind == functions.Counter {
+		kept = kept[:max(len(kept)-functions.LateSamples, 0)]
+	}
+	for _, point := range kept {
+		latest = max(latest, point.Time)
+	}
+	return latest
+}
+
+// returnLateSamples gives a sample to the group of an earlier stay if it falls among the samples that this stay has
+// dropped. samples are in the order of time.
+//
+// Say that an edit moves a meter from A to B on 20 April, and the meter then sends its reading of 18 April again. The last
+// sample that A has kept before it may be from 1 April, so a step to B would take 17 days of growth away from A.
+func returnLateSamples(samples []deviceSample) {
+	var before deviceSample // the last sample that was not late
+	for i, s := range samples {
+		if before.beforeDropped && s.stay > before.stay {
+			samples[i].from = before.from
+		} else {
+			before = s
+		}
+	}
 }
 
 // sortDeviceSamples sorts by time. Samples with the same time keep the order of their partitions and offsets, as in any
