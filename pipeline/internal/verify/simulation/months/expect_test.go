@@ -61,6 +61,8 @@ type expectation struct {
 		values  [8]bounds      // by output
 		samples [8]bounds      // how many values each output is computed from
 		first   [8][]candidate // by output, for operations only
+
+		hasReading bool // a record that certainly counts has a reading of its counter
 	}
 }
 
@@ -109,6 +111,9 @@ func (e *expectation) add(r *record, s share) {
 		group = &e.groups[r.meter]
 	}
 	group.count.add("sum", 1, s)
+	if s == in && !math.IsNaN(r.reading) {
+		group.hasReading = true
+	}
 	for i, o := range e.by.outputs {
 		v, s := r.field(o.field)*float64(o.factor), s
 		if o.factor > 1 {

@@ -249,7 +249,7 @@ func (e *expectation) compare(r *stream.Result, fields []stream.Field, totals *[
 				totals[1+at] += got
 			}
 		case want.values[i].least == 0:
-		case want.samples[i].least == 0: // Readings that may all be left out can make the least value negative.
+		case o.function == "increase" && !want.hasReading: // Doubtful readings can make the least value negative.
 		case mayBeSmall && (!e.by.firstValue || e.mayLackFirstValue(want.samples[i])):
 		case e.end <= e.lacks[o.name] || o.ofField && e.end <= e.lacks[o.function+"_*"]:
 			e.count("a value that was named as lacking")

@@ -59,7 +59,7 @@ var failed = []uint64{
 	1997, 3889, // a topic that left made a month with values of an old table revisable again
 	5140,       // an edit made a skipped month read records again, which cost its days the rows of unique
 	4206, 4802, // the judge wanted a value of a counter that need not have any reading
-	7600, // offsets were set back in a skipped month, on a log whose straggler cannot be recognized
+	7600, // offsets were set back in a skipped month, on a log with too few records to recognize its straggler (recovery.md)
 }
 
 func TestOperator(t *testing.T) {
