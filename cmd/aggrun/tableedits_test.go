@@ -214,6 +214,7 @@ func editThroughApril(t *testing.T, expires bool) {
 		} else if expires {
 			codes = "windows-old-table"
 			says[1] = april + " continues with the edited lookup table"
+			says = append(says, "That snapshot was saved at 20", "has all records that have been read")
 		}
 		if _, known := tables.sites["m2"]; !known {
 			codes = strings.TrimSpace("lookup-misses " + codes)
@@ -259,6 +260,8 @@ func TestWarningsOfATableEdit(t *testing.T) {
 	f("where", "format: json", "format: json\n      where: meter.site == 'A'", "table-shifts-series", "which series pass where")
 	f("factor", "increase(total)", "increase(total * meter.factor)", "table-shifts-series", "the jump counts as growth")
 	f("max_replay", "window: 1d", "window: 1d\n    max_replay: 400", "windows-old-table", "keep the values of the old table")
+	f("revise", "    series: device\n    window: 1d\n    rollups: [1mo]\n    aggregates: {cost: sum(kwh * tariff.price), used: increase(total)}",
+		"    window: 1d\n    updates: {revise: 12h}\n    aggregates: {used: sum(kwh)}", "table-ends-revisions", "even if it only adds keys")
 }
 
 func TestSeriesThatCannotBeFollowedAreRefused(t *testing.T) {

@@ -62,17 +62,48 @@ func (z size) afterEdit(fate checkpoint.Fate) (text string) {
 		text = ", so the edit of " + nameTables(edited) + " also applies to the records so far"
 	case fate != checkpoint.OldTables:
 		return ""
-	case z.differsIn(specfields.HashMaxGroups, specfields.HashMaxFuture, specfields.HashSmallSample, specfields.HashWindow):
-		text = ". Records that the old limits rejected are still left out"
+	default:
+		text = z.lastSnapshots()
+		if z.differsIn(specfields.HashMaxGroups, specfields.HashMaxFuture, specfields.HashSmallSample, specfields.HashWindow) {
+			text += ". Records that the old limits rejected are still left out"
+		}
 	}
 	if z.shortest == "" {
 		return text
 	}
 	why := "which keep the old values if they are already written"
 	if fate == checkpoint.OldTables {
-		why = "which may be computed again with the new table if they are still open"
+		why = "in which the edit can apply from another time"
 	}
 	return fmt.Sprintf("%s. The results can differ from the sum of the %s windows, %s", text, z.shortest, why)
+}
+
+// lastSnapshots says from when on the new table applies in windows that continue. A worker saves no snapshot when it
+// stops, so that can be hours before the deploy. The text continues a sentence that has named the last snapshot.
+func (z size) lastSnapshots() string {
+	var saved []int64 // clock times
+	records := int64(0)
+	for _, pos := range z.positions {
+		if !changes(pos) || pos.Takeover.Fate != checkpoint.OldTables {
+			continue
+		}
+		records += pos.Offset - pos.Checkpoint.Replay
+		if pos.Snapshot != nil {
+			saved = append(saved, pos.Snapshot.Written)
+		}
+	}
+	if saved == nil {
+		return ". There is no snapshot yet, so the new table applies to all records that are read again"
+	}
+	first, last := slices.Min(saved), slices.Max(saved)
+	text := ". That snapshot was saved at " + z.moment(first)
+	if first != last {
+		text = fmt.Sprintf(". Depending on the partition, that snapshot was saved between %s and %s", z.moment(first), z.moment(last))
+	}
+	if records == 0 {
+		return text + ", and has all records that have been read"
+	}
+	return fmt.Sprintf("%s, so the new table also applies to about %s read since then", text, words.Plural(records, "record"))
 }
 
 // edits returns what an edit does to the whole pipeline. z is its first size.
@@ -89,8 +120,9 @@ func (z size) edits() []Cost {
 func OfEdits(plan *planner.Plan, edited []planner.UsedTable) (all []Cost) {
 	z := size{Opened: planner.Open(plan)}
 	if len(edited) > 0 && z.Spec.Updates.Revise > 0 {
-		all = append(all, z.cost("", windows{}, "windows that keep values from before the edit of %s are no longer revised "+
-			"when late records arrive", nameTables(edited)))
+		all = append(all, z.cost(finding.TableEndsRevisions, windows{}, "the edit of %s ends the revisions of all windows that "+
+			"were written before it or keep old values, even if it only adds keys. Their late records are dropped or become dead "+
+			"letters. Only rows whose since is after all records that have been read avoid that", nameTables(edited)))
 	}
 	functions := z.CarriedFunctions()
 	if !z.Carries || len(functions) == 0 {
