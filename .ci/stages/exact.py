@@ -9,6 +9,7 @@ backlog  The recipe runs with all defaults on a backlog that is complete at the 
 import collections
 import json
 import random
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 
 import harness
@@ -87,12 +88,13 @@ def next_result(reader: Consumer) -> Message:
 def kill_writer(workers: Workers, clicks: Clicks, pipeline: str, source: str) -> bool:
     """Sends a portion, and kills the first worker that writes a result of a pipeline. Returns whether it was at work."""
     owners = workers.await_owners(pipeline, source)
-    with closing(watch([pipeline], "read_uncommitted")) as reader:
-        clicks.send([reached + clicks.dice.randrange(120, 600) for reached in clicks.reached])
+    with closing(watch([pipeline], "read_uncommitted")) as reader, ThreadPoolExecutor() as background:
+        sending = background.submit(clicks.send, [reached + clicks.dice.randrange(120, 600) for reached in clicks.reached])
         result = json.loads(next_result(reader).value() or b"")
         victim = owners[int(result.get("partition", 0))]  # The second stage has one shard.
         workers.kill(victim)
-    at_work = any(lag > 0 and owners[partition] == victim for partition, lag in lags(pipeline, source).items())
+        at_work = any(lag > 0 and owners[partition] == victim for partition, lag in lags(pipeline, source).items())
+        sending.result()
     workers.start(victim)
     return at_work
 

@@ -2,7 +2,7 @@
 
 one      The first stage has one shard.
 several  It has four, one of which fell silent after two hours. It ran once a day, so the others are up to a day apart.
-apart    The same, but it read 27 days at once, so its shards can be weeks apart in the sink. This is only measured.
+backlog  The same, but it read 27 days at once. Timing decides how far its shards drift apart, so this is only measured.
 
 For comparison, a third run has a grace that keeps all 30 days open. The 3 days have to fill the worker's fetch
 buffers, or those would make the difference. That takes about 400,000 results, and more if they compress well, which is
@@ -18,7 +18,7 @@ import harness
 from harness import Object, expect
 from workers import Workers, lags, stage, watch
 
-OPTIONS = harness.options(("one", "several", "apart"), devices=2000)  # devices: of each partition
+OPTIONS = harness.options(("one", "several", "backlog"), devices=2000)  # devices: of each partition
 PARTITIONS = 4
 START = 1_709_251_200  # in seconds
 IDLE = 1  # of the second stage, in seconds
@@ -83,7 +83,7 @@ def measure(part: str, history: History) -> None:
             peaks[day] = history.peak()
     all_open = history.peak_with_all_open()
     figures = f"{part}: {peaks[3]} MB for 3 days, {peaks[30]} MB for 30 days ({history.results} results), {all_open} MB with all windows open"
-    if part != "apart":
+    if part != "backlog":
         # The peak also depends on when garbage is collected, so the two are not exactly equal.
         expect(all_open > 2 * peaks[3], f"there are too few results to show a difference: {figures}")
         expect(peaks[30] - peaks[3] < (all_open - peaks[3]) / 4, figures)
