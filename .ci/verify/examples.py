@@ -327,7 +327,7 @@ def json_schema() -> Iterator[dict]:
     return by_minute("json-schema", "meters-1m", "meter", {"power": None, "voltage": None})
 
 
-def compact(*group: str) -> str:
+def compact(*group: str | None) -> str:
     return json.dumps(group, separators=(",", ":"))
 
 
