@@ -87,7 +87,7 @@ func rankAsHeader(row row, needed []string) []int {
 	}
 	found := 0
 	for _, name := range needed {
-		if lookup.Find(names, name) >= 0 {
+		if lookup.MayName(names, name) {
 			found++
 		}
 	}
@@ -127,7 +127,7 @@ func (c *Cells) Next() (texts []string, line int, err error) {
 	c.texts = c.texts[:0]
 	for column, at := range c.named {
 		text := withoutFormula(strings.TrimFunc(inUTF8(row.cells[at].text), isSpace))
-		if !row.cells[at].quoted && nulls[text] {
+		if !row.cells[at].quoted && nulls[text] || text == "#N/A" {
 			text = ""
 		}
 		c.notation.learn(column, text)

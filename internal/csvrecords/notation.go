@@ -3,6 +3,7 @@ package csvrecords
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -55,15 +56,19 @@ func (n *Notation) learn(column int, text string) {
 }
 
 // withoutCurrency splits what a spreadsheet saves for a cell that is formatted as money, such as -$0.30 or 0,30 €.
-// Accountants write a negative amount as ($0.30).
+// Accountants write a negative amount as ($0.30) or $(0.30), and zero as $-.
 func withoutCurrency(text string) (amount, currency string) {
-	if strings.HasPrefix(text, "($") && strings.HasSuffix(text, ")") {
-		text = "-" + text[1:len(text)-1]
+	if (strings.HasPrefix(text, "($") || strings.HasPrefix(text, "$(")) && strings.HasSuffix(text, ")") {
+		text = "-$" + text[2:len(text)-1]
 	}
 	for _, symbol := range [...]string{"$", "€", "£", "¥", "₹"} {
 		before, after, found := strings.Cut(text, symbol)
 		if found && text != symbol && (before == "" || before == "-" || after == "") {
-			return strings.TrimSpace(before) + strings.TrimSpace(after), symbol
+			amount = strings.TrimSpace(before) + strings.TrimSpace(after)
+			if amount == "-" {
+				amount = "0"
+			}
+			return amount, symbol
 		}
 	}
 	return text, ""
@@ -91,6 +96,8 @@ func (n *Notation) decimal(column int, mark string) string {
 		return others
 	case mark == n.usual && (others == "" || others == mixed):
 		return mark
+	case others == "" && n.usual == point && slices.Contains([]string{"$", "£", "¥", "₹"}, n.columns[column].currency):
+		return point
 	}
 	return ""
 }
@@ -144,6 +151,8 @@ func (n *Notation) Date(column int, cell string) (string, error) {
 		return cell, nil
 	case d.short && strings.Contains(cell[:3], "-"):
 		return "", fmt.Errorf("%.40q could begin or end with the year. Write dates as in 2026-01-31", cell)
+	case d.short && strings.HasPrefix(d.inISO(d.order), "1999-12-31"):
+		return "", fmt.Errorf("%.40q could be in 1999, or stand for a period without an end. Write the year with four digits", cell)
 	case !d.isDoubtful():
 		return d.inISO(d.order), nil
 	case order == dayFirst || order == monthFirst:

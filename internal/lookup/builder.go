@@ -1,6 +1,9 @@
 package lookup
 
-import "slices"
+import (
+	"fmt"
+	"slices"
+)
 
 // Builder collects the rows of a Table. The zero value is empty. The caller keeps each column below 4 GiB.
 type Builder struct {
@@ -35,8 +38,28 @@ func (b *Builder) Table(file string, notation Notation) *Table {
 	for i, name := range b.names {
 		t.columns = append(t.columns, column{name, string(b.texts[i]), slices.Clone(b.bounds[i])})
 	}
+	numberRepeatedNames(t.columns)
 	t.digest = digestOf(t)
 	return t
+}
+
+// numberRepeatedNames renames two columns called note to note_1 and note_2, so that a spec has to say which one it means.
+// If they have the same cells, as the key has in the export of an SQL join, the first one keeps its name.
+func numberRepeatedNames(columns []column) {
+	byName := map[string][]*column{}
+	for i, c := range columns {
+		byName[c.name] = append(byName[c.name], &columns[i])
+	}
+	for name, same := range byName {
+		differ := slices.ContainsFunc(same[1:], func(c *column) bool {
+			return c.text != same[0].text || !slices.Equal(c.bounds, same[0].bounds)
+		})
+		for i, c := range same {
+			if differ || i > 0 {
+				c.name = fmt.Sprintf("%s_%d", name, i+1)
+			}
+		}
+	}
 }
 
 // Of returns the table of a file in the [Standard] notation that has its header on the first line.

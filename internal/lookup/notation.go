@@ -35,15 +35,24 @@ func (Standard) Choices(int) string { return "" }
 // Number reads a cell as a number. It returns NaN if the cell has no value. The error names neither file nor line.
 func (t *Table) Number(row, column int) (float64, error) {
 	cell := t.Cell(row, column)
-	text, err := t.notation.Number(column, cell)
+	text, err := t.NumberText(row, column)
 	if text == "" || err != nil {
 		return math.NaN(), err
+	}
+	if strings.HasSuffix(text, "%") {
+		return math.NaN(), fmt.Errorf("%.40q is not a number. Write a percentage such as 19%% as 0.19 or as 19, "+
+			"whichever the spec expects", cell)
 	}
 	x, err := strconv.ParseFloat(text, 64)
 	if err != nil || strings.ContainsAny(text, "_xX") {
 		return math.NaN(), fmt.Errorf("%.40q is not a number", cell)
 	}
 	return x, nil
+}
+
+// NumberText returns a cell as Notation.Number does.
+func (t *Table) NumberText(row, column int) (string, error) {
+	return t.notation.Number(column, t.Cell(row, column))
 }
 
 // TimeText returns a cell in the form in which records have times, so 31.01.2026 12:00 becomes 2026-01-31 12:00. It does

@@ -72,6 +72,13 @@ func Find(columns []string, name string) int {
 	return i
 }
 
+// MayName reports whether a name can mean a column of a header, in which repeated names have no numbers yet.
+func MayName(header []string, name string) bool {
+	distinct := slices.Compact(slices.Sorted(slices.Values(header)))
+	hasRepeats := len(distinct) < len(header)
+	return Find(distinct, name) >= 0 || hasRepeats && Find(distinct, strings.TrimRight(name, "0123456789")) >= 0
+}
+
 func essence(name string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.IsLetter(r) || unicode.IsDigit(r) {

@@ -110,14 +110,11 @@ func parseCSV(in *bufio.Reader, path string, needed []string) (*lookup.Table, er
 	if err := checkSize(0, len(names)); err != nil {
 		return nil, LineError{line, err}
 	}
-	if !slices.ContainsFunc(needed, func(name string) bool { return lookup.Find(names, name) >= 0 }) {
+	if !slices.ContainsFunc(needed, func(name string) bool { return lookup.MayName(names, name) }) {
 		return lookup.Of(path, names), nil
 	}
 	var b lookup.Builder
-	for i, name := range names {
-		if slices.Contains(names[:i], name) {
-			return nil, LineError{line, fmt.Errorf("the header has the column %s twice; rename one of them", words.Line(name))}
-		}
+	for _, name := range names {
 		b.AddColumn(name)
 	}
 	for {

@@ -150,7 +150,6 @@ func TestBrokenTables(t *testing.T) {
 	f("id,x\na,0,25\n", "line 2: the header has 2 columns, but this row has 3")
 	f("id,x\n#12,0,25\n", "line 2: the header has 2 columns")
 	f("id,x\na,\"b\nc,d\n", "line 2: a quote in this row is not closed")
-	f("id,x,x\na,b,c\n", "line 1: the header has the column x twice")
 	f("id,x\na,b\nx,id\nc,d\n", "line 3: this line is a second header")
 	f("id,x\n<<<<<<< HEAD\na,b\n", "line 2: ")
 	f("{\"id\":1}\n{\"id\":", "line 2: the row is not valid JSON")
