@@ -2,45 +2,70 @@ package expression
 
 import "slices"
 
+// This file says what an expression does with a name. The planner needs that for the cells of lookup tables, which are
+// text in the notation of their file.
+
 // Measures reports whether the expression needs the magnitude of a name, and not only its spelling: the name is compared
 // by < or its like, or is the argument of number or epoch. A caller that has the text 1,5 or 31.01.2026 for such a name
 // has to convert it first.
 func (c *Checked) Measures(name string) bool {
-	return c.tree != nil && slices.Contains(c.tree.measuredNames(c.tree.root, false), name)
+	return c.isArgument(name, func(n *node) bool { return n.orders() || n.isCallOf("number") || n.isCallOf("epoch") })
 }
 
-// measuredNames lists the names below n for Checked.Measures. measured says that the value of n itself is measured.
-func (t *Tree) measuredNames(n *node, measured bool) (names []string) {
-	switch n.op {
-	case opRead:
-		if measured {
-			return []string{t.names[n.name].path}
-		}
-	case opElse, opChoose: // They pass on the value of an argument.
-	case opLess, opLessEqual, opGreater, opGreaterEqual:
-		measured = true
-	default:
-		measured = n.op == opCall && (n.fn.name == "number" || n.fn.name == "epoch")
-	}
-	for _, arg := range n.args {
-		names = append(names, t.measuredNames(arg, measured)...)
-	}
-	return names
+// Equates reports whether a name is compared by ==, != or in.
+func (c *Checked) Equates(name string) bool {
+	return c.isArgument(name, func(n *node) bool { return n.op == opEqual || n.op == opUnequal || n.op == opIn })
 }
 
-// Chooses reports whether the value of the expression can be that of a name, as it can for a and b in a ?? b.
+// Orders reports whether two names are compared with each other by < or its like.
+func (c *Checked) Orders(a, b string) bool {
+	return c.isArgument(a, func(n *node) bool { return n.orders() && c.tree.anyChooses(n.args, b) })
+}
+
+// Chooses reports whether the value of the expression can be that of a name, as it can for a and b in a ?? trim(b).
 func (c *Checked) Chooses(name string) bool {
 	return c.tree != nil && c.tree.chooses(c.tree.root, name)
 }
 
+// Requires reports whether a condition is name != nil, or has that as a part that is joined by &&.
+func (c *Checked) Requires(name string) bool {
+	var requires func(*node) bool
+	requires = func(n *node) bool {
+		if n.op == opAnd {
+			return slices.ContainsFunc(n.args, requires)
+		}
+		return n.op == opPresent && c.tree.anyChooses(n.args, name)
+	}
+	return c.tree != nil && requires(c.tree.root)
+}
+
+// isArgument reports whether the value of a name can be an argument of a node that matches.
+func (c *Checked) isArgument(name string, matches func(*node) bool) bool {
+	var found func(*node) bool
+	found = func(n *node) bool {
+		return matches(n) && c.tree.anyChooses(n.args, name) || slices.ContainsFunc(n.args, found)
+	}
+	return c.tree != nil && found(c.tree.root)
+}
+
 func (t *Tree) chooses(n *node, name string) bool {
-	switch n.op {
-	case opRead:
+	switch {
+	case n.op == opRead:
 		return t.names[n.name].path == name
-	case opElse:
-		return t.chooses(n.args[0], name) || t.chooses(n.args[1], name)
-	case opChoose:
-		return t.chooses(n.args[1], name) || t.chooses(n.args[2], name)
+	case n.op == opElse, n.isCallOf("trim"):
+		return t.anyChooses(n.args, name)
+	case n.op == opChoose:
+		return t.anyChooses(n.args[1:], name)
 	}
 	return false
 }
+
+func (t *Tree) anyChooses(nodes []*node, name string) bool {
+	return slices.ContainsFunc(nodes, func(n *node) bool { return t.chooses(n, name) })
+}
+
+func (n *node) orders() bool {
+	return n.op == opLess || n.op == opLessEqual || n.op == opGreater || n.op == opGreaterEqual
+}
+
+func (n *node) isCallOf(function string) bool { return n.op == opCall && n.fn.name == function }

@@ -12,14 +12,19 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
 )
 
-// The second worker replays the open window, and must report only the misses that it is the first to read.
-func TestLookupMissesAreCountedOnce(t *testing.T) {
+// meterSource returns the setting of a source with a lookup m, whose only key is a.
+func meterSource(t *testing.T) string {
+	t.Helper()
 	table := filepath.Join(t.TempDir(), "meters.csv")
 	if err := os.WriteFile(table, []byte("id,factor\na,2\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	plan := testkit.Parsed(t, fmt.Sprintf(`pipelines: {p: {source: {topics: meter, format: json, lookup: {m: {file: %q, key: id}}},
-  window: 10m, rollups: [20m], aggregates: {kwh: sum(x * m.factor)}}}`, table))
+	return fmt.Sprintf("source: {topics: meter, format: json, lookup: {m: {file: %q, key: id}}}", table)
+}
+
+// The second worker replays the open window, and must report only the misses that it is the first to read.
+func TestLookupMissesAreCountedOnce(t *testing.T) {
+	plan := testkit.Parsed(t, "pipelines: {p: {"+meterSource(t)+", window: 10m, rollups: [20m], aggregates: {kwh: sum(x * m.factor)}}}")
 	inVirtualTime(t, func(t *testing.T) {
 		w := newWorld(t, 1, map[string]int32{"meter": 1})
 		for _, key := range []string{"b", "c"} {
@@ -33,5 +38,18 @@ func TestLookupMissesAreCountedOnce(t *testing.T) {
 				t.Errorf("misses %v and problems %v, want %s", is.LookupMisses, is.Problems, want)
 			}
 		}
+	})
+}
+
+func TestLookupWarningsOfBackfillAndStart(t *testing.T) {
+	text := "pipelines: {p: {" + meterSource(t) + ", window: 10m, sink: {format: json, config: {retention.ms: -1}}, aggregates: {kwh: sum(m.factor)}}}"
+	inVirtualTime(t, func(t *testing.T) {
+		w := newWorld(t, 1, map[string]int32{"meter": 1})
+		w.putTexts("meter", 0, april, `{"id":"a","x":1}`, `{"id":"b","x":1}`)
+		log := w.mustRun(strings.Replace(text, "m.factor", "x", 1))
+		w.wantLog(log, "no column of lookup m is used")
+		log = w.mustBackfill(text, BackfillRequest{Mode: BackfillOverwrite})
+		w.wantLog(log, "Lookup m found no row")
+		w.wantNoLog(log, "no column of lookup")
 	})
 }

@@ -90,8 +90,8 @@ func TakeMisses(w *Worker) []*Misses {
 	return taken
 }
 
-// missWarnings returns the warnings about the misses that TakeMisses has not taken.
-func missWarnings(w *Worker) (warnings []finding.Finding) {
+// MissWarnings returns the warnings about the misses that TakeMisses has not taken.
+func MissWarnings(w *Worker) (warnings []finding.Finding) {
 	for _, m := range w.firstSize().misses {
 		if !m.Lookup.ExpectsMisses {
 			warnings = append(warnings, m.Warning(w.firstSize().plan.Spec))

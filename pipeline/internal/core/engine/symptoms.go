@@ -6,5 +6,5 @@ import "github.com/aggrun/aggrun/internal/finding"
 // further samples, and the warnings about keys that lookup tables lack.
 func FinalSymptoms(w *Worker) []finding.Finding {
 	w.firstSize().observer.End()
-	return append(missWarnings(w), Symptoms(w)...)
+	return append(MissWarnings(w), Symptoms(w)...)
 }

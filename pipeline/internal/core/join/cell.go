@@ -24,7 +24,25 @@ func (c cell) text() string { return c.table.Cell(c.row, c.column) }
 // isBlank reports whether the cell is empty, or has a word such as N/A.
 func (c cell) isBlank() bool {
 	x, err := c.table.Number(c.row, c.column)
-	return err == nil && math.IsNaN(x)
+	return err == nil && math.IsNaN(x) || c.text() == "NaT" // pandas writes NaT for a missing time.
+}
+
+func (c cell) isTrueOrFalse() bool {
+	return strings.EqualFold(c.text(), "true") || strings.EqualFold(c.text(), "false")
+}
+
+// standardNumber returns 1.5 for the cell 1,5. It leaves other text alone, and also numbers that need no conversion,
+// such as 007. It fails if the number can be read in two ways.
+func (c cell) standardNumber() (string, error) {
+	standard, err := c.table.NumberText(c.row, c.column)
+	if err != nil || standard == "" || standard == c.text() {
+		return c.text(), err
+	}
+	meant, _ := strconv.ParseFloat(standard, 64)
+	if written, err := strconv.ParseFloat(c.text(), 64); err == nil && written == meant {
+		return c.text(), nil
+	}
+	return standard, nil
 }
 
 // exact is the number x + rest, where rest is what a float64 loses of a large integer or of a time.
@@ -33,7 +51,7 @@ type exact struct{ x, rest float64 }
 // number reads a number. As in a record, true and false count as 1 and 0.
 func (c cell) number() (exact, error) {
 	x, err := c.table.Number(c.row, c.column)
-	if err != nil && (strings.EqualFold(c.text(), "true") || strings.EqualFold(c.text(), "false")) {
+	if err != nil && c.isTrueOrFalse() {
 		return c.boolean()
 	}
 	n := exact{x: x}
@@ -63,6 +81,14 @@ func (c cell) time(zone Zone) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
+	switch {
+	case text == "infinity": // PostgreSQL and DuckDB have these for a period without an end or a beginning.
+		return timestring.Furthest, nil
+	case text == "-infinity":
+		return -timestring.Furthest, nil
+	case len(text) == len("2026-01") && text[4] == '-':
+		text += "-01"
+	}
 	ns, local, err := timestring.ParseLocal([]byte(text))
 	if errors.Is(err, timestring.ErrRange) {
 		// Databases write dates such as 0001-01-01 and 9999-12-31 for a period without a beginning or an end.
@@ -91,10 +117,15 @@ func (c cell) since(zone Zone) (int64, error) {
 	if c.text() == "" {
 		return math.MinInt64, nil
 	}
-	if strings.Trim(c.text(), "0123456789") != "" {
-		return c.time(zone)
+	digits := strings.TrimSuffix(c.text(), ".0") // pandas writes floats if the column has an empty cell.
+	if strings.Trim(digits, "0123456789") != "" {
+		ns, err := c.time(zone)
+		if err != nil && c.isBlank() {
+			return math.MinInt64, nil
+		}
+		return ns, err
 	}
-	n, _ := strconv.ParseInt(c.text(), 10, 64)
+	n, _ := strconv.ParseInt(digits, 10, 64)
 	if local, ok := timestring.Digits(n); ok {
 		return zone.Clock.Instant(local, math.MinInt64), nil
 	}

@@ -23,7 +23,7 @@ const (
 	Boolean                  // 1 or 0
 	Presence                 // 1 unless the cell is empty
 	Text                     // the cell as it is
-	SortableText             // like Text, but with dates in ISO 8601
+	StandardText             // like Text, but with numbers as in JSON and dates in ISO 8601
 	TextValue                // Text as a group value
 	NumberValue              // Number as a group value
 	LenientValue             // like NumberValue, but a cell that holds no number is missing instead of a mistake
@@ -53,6 +53,8 @@ func NewCells(t *lookup.Table, column int, form Form, zone Zone) (*Cells, []Mist
 			return r.rests(t, column)
 		case form < Text:
 			return r.numbers(t, column)
+		case form == StandardText:
+			r.hasNumbers = hasPlainNumber(t, column)
 		}
 		return r.texts(t, column)
 	})
@@ -116,7 +118,7 @@ func (r *reader) parse(c cell) (exact, error) {
 	}
 	n, notNumber := c.number()
 	if notNumber == nil {
-		r.hasNumbers = !math.IsNaN(n.x)
+		r.hasNumbers = !math.IsNaN(n.x) && !math.IsInf(n.x, 0) // A column of times may have infinity too.
 		return n, nil
 	}
 	if _, ambiguous := c.table.TimeText(c.row, c.column); ambiguous != nil {
@@ -160,8 +162,8 @@ func (r *reader) appendText(dst []byte, c cell) []byte {
 		return append(dst, c.text()...)
 	case TextValue:
 		return stream.AppendKeyText(dst, c.text())
-	case SortableText:
-		text, err := c.table.TimeText(c.row, c.column)
+	case StandardText:
+		text, err := r.standardText(c)
 		if err != nil {
 			r.wrong.add(c.row, "%v", err)
 		}
@@ -172,6 +174,32 @@ func (r *reader) appendText(dst []byte, c cell) []byte {
 		return dst
 	}
 	return stream.AppendKeySum(dst, n.x, n.rest)
+}
+
+// standardText converts a number or a date. The cell 45000 is refused as a spreadsheet's count of days, unless the column
+// has other numbers.
+func (r *reader) standardText(c cell) (string, error) {
+	if !r.hasNumbers {
+		if date, err := c.table.TimeText(c.row, c.column); err != nil || date != c.text() {
+			return date, err
+		}
+	}
+	return c.standardNumber()
+}
+
+// hasPlainNumber reports whether a column has no dates to convert, and a number that cannot be a count of days.
+func hasPlainNumber(t *lookup.Table, column int) (found bool) {
+	for row := range t.Len() {
+		date, notDate := t.TimeText(row, column)
+		if notDate == nil && date != t.Cell(row, column) {
+			return false
+		}
+		if notDate == nil && !found {
+			x, _ := t.Number(row, column)
+			found = !math.IsNaN(x)
+		}
+	}
+	return found
 }
 
 // Numbers returns the numbers of some rows in the memory of buf.

@@ -44,7 +44,7 @@ type Version struct {
 
 // Index is a hash table of the keys of a table. It identifies a key by a randomly seeded hash of 96 bits, because comparing
 // the text would cost each record another cache miss. With a million rows, the chance that a key is taken for another one
-// is about 1 in 10^23.
+// is about 1 in 10^23. Neither hashes nor the order of slots leave the index, so workers with different seeds agree.
 type Index struct {
 	table *lookup.Table
 	key   []int // as in the Definition

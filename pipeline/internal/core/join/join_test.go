@@ -27,10 +27,11 @@ func find(x *Index, key string) int32 {
 }
 
 func TestRespelledKeys(t *testing.T) {
-	x := indexOf(t, "7.0", "1.0", "1", "8", "TRUE", "10.0.0.0", "9007199254740992.0")
+	x := indexOf(t, "7.0", "1.0", "1", "8", "TRUE", "10.0.0.0", "9007199254740992.0", "1.1", "1.10", "2.10")
 	for key, want := range map[string]int32{
 		"7": 0, "7.0": 0, "1.0": 1, "1": 2, "8.0": 3, "true": 4, "True": 4,
-		"07": None, "7.00": None, "10.0.0": None, "9007199254740992": None, "": None,
+		"7,00": 0, "1.1": 7, "1.10": 8, "2.1": None,
+		"07": None, "7.000": None, "10.0.0": None, "9007199254740992": None, "": None,
 	} {
 		if got := find(x, key); got != want || (x.Versions(key) == nil) != (want == None) {
 			t.Errorf("%q has row %d and the versions %v, want row %d", key, got, x.Versions(key), want)

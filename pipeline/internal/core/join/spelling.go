@@ -16,7 +16,7 @@ func plainKey(buf, key []byte) []byte {
 	plain := buf[:0]
 	for {
 		part, rest, more := bytes.Cut(key, []byte(Separator))
-		whole, hasZero := bytes.CutSuffix(part, []byte(".0"))
+		whole, hasZero := cutZeros(part)
 		switch {
 		case string(part) == "TRUE" || string(part) == "True":
 			plain = append(plain, "true"...)
@@ -33,6 +33,17 @@ func plainKey(buf, key []byte) []byte {
 		plain = append(plain, Separator...)
 		key = rest
 	}
+}
+
+// cutZeros removes a fraction such as .0 or ,00. It leaves three zeros, because 7.000 may be 7000.
+func cutZeros(text []byte) (whole []byte, found bool) {
+	rest := bytes.TrimRight(text, "0")
+	zeros := len(text) - len(rest)
+	hasMark := bytes.HasSuffix(rest, []byte(".")) || bytes.HasSuffix(rest, []byte(","))
+	if !hasMark || zeros == 0 || zeros == 3 {
+		return text, false
+	}
+	return rest[:len(rest)-1], true
 }
 
 // isInteger accepts up to 15 digits, because a longer id may have been rounded when it became a float.

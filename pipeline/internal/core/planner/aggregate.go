@@ -122,6 +122,9 @@ func (cc callCompiler) aggregate(text string, o expression.Options) (errs spec.E
 	a.Expression = checked.Compile(func(r expression.Read) int {
 		i, bad := cc.compile(calls[r.Call], r.Type)
 		a.calls = append(a.calls, i)
+		if bad == nil {
+			bad = cc.misreadInAggregate(checked, r, cc.parts.Calls[i].Input)
+		}
 		if errs = append(errs, bad...); bad == nil && r.Type == expression.Value && checked.Type == expression.Value {
 			a.chooses = append(a.chooses, cc.parts.Calls[i].Input)
 		}

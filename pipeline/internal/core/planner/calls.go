@@ -217,7 +217,7 @@ func (d *sourceCompiler) take(i int, at string, c *expression.Call, arg *parsed,
 	if arg != nil {
 		d.reads(*arg, true)
 		a.from = d.chosenFields(arg.checked)
-		a.cell = d.choosesCell(arg.checked)
+		a.columns = d.chosenColumns(arg.checked)
 	}
 	switch {
 	case arg == nil && name == metaKey:

@@ -117,9 +117,10 @@ func (p *Plan) identify(index int, d *sourceCompiler) {
 	writeParts(&text, frame...)
 	d.frame = text.String()
 	d.identity = checkpoint.Identity{
-		Frame:  d.frameAt(index),
-		Rows:   hash(where, d.formatText()),
-		Fields: hash(sortedSet(d.Spec.Fields), sortedSet(d.Spec.ExcludeFields), d.usedFields(), p.namesOfResults(d.Source), schemaText(d.Spec.Schema)),
+		Frame: d.frameAt(index),
+		Rows:  hash(where, d.formatText()),
+		Fields: hash(sortedSet(d.Spec.Fields), sortedSet(d.Spec.ExcludeFields), d.usedFields(len(p.Operations) > 0),
+			p.namesOfResults(d.Source), schemaText(d.Spec.Schema)),
 		Limits: hash(groups, p.parts.MaxFuture, int64(p.Spec.MaxGap), p.Spec.MinSample),
 	}
 	if u := d.Unique; u.Enabled() {
@@ -190,8 +191,14 @@ func schemaText(f *spec.SchemaFile) string {
 }
 
 // usedFields returns the fields that have no operations since groups, lookups or event time use them (Source.used).
-func (s *Source) usedFields() (paths []string) {
-	for _, g := range slices.Concat(s.Groups, s.lookupKeys()) {
+// The key of a lookup counts only if it would otherwise have operations, so that adding a lookup keeps the open windows.
+func (s *Source) usedFields(hasOperations bool) (paths []string) {
+	for _, key := range s.lookupKeys() {
+		if hasOperations && key.path != "" && s.selects(key.path) && !s.lists(key.path) {
+			paths = append(paths, key.path)
+		}
+	}
+	for _, g := range s.Groups {
 		if g.path != "" {
 			paths = append(paths, g.path)
 		}

@@ -79,7 +79,7 @@ func (d *sourceCompiler) indexTable(l *Lookup) (errs spec.Errors) {
 	}
 	index, mistakes := join.NewIndex(table, definition)
 	l.Index = index
-	d.reportRows(l, "", mistakes)
+	d.errs = append(d.errs, d.errorsInRows(l, "", mistakes)...)
 	return nil
 }
 
@@ -89,13 +89,14 @@ func (l *Lookup) noColumn(name string) string {
 		l.Spec.File, name, DidYouMean(name, columns), words.List(columns, 12)))
 }
 
-// reportRows adds errors that point to lines of a table's file.
-func (d *sourceCompiler) reportRows(l *Lookup, prefix string, mistakes []join.Mistake) {
+// errorsInRows returns errors that point to lines of a table's file.
+func (d *sourceCompiler) errorsInRows(l *Lookup, prefix string, mistakes []join.Mistake) (errs spec.Errors) {
 	for _, m := range mistakes {
 		e := d.plan.Spec.Errorf(l.Path, "%s%s", prefix, m.Msg)
 		e.Pos = spec.Position{File: l.Spec.Table.File(), Line: l.Spec.Table.Line(m.Row), Column: 1}
-		d.errs = append(d.errs, e)
+		errs = append(errs, e)
 	}
+	return errs
 }
 
 // findCycle reports a lookup whose key needs its own row. A cycle through a derived field is found by order.

@@ -20,7 +20,7 @@ import (
 // become a number, which it must not in meter.site ?? site.
 const (
 	measuredValue expression.Type = 100 + iota // a Value in which cells are numbers
-	measuredText                               // a Text in which cells with dates are in ISO 8601
+	measuredText                               // a Text in which numbers and dates are written as in JSON and ISO 8601
 	lenientValue                               // a Value in which cells are numbers, or missing if they hold none
 )
 
@@ -38,7 +38,7 @@ func plainType(as expression.Type) expression.Type {
 var cellForms = map[expression.Type]join.Form{
 	expression.Number: join.Number, expression.Seconds: join.Number, expression.Rest: join.Rest,
 	expression.Boolean: join.Boolean, expression.Presence: join.Presence, expression.Text: join.Text,
-	expression.Value: join.TextValue, measuredValue: join.NumberValue, measuredText: join.SortableText,
+	expression.Value: join.TextValue, measuredValue: join.NumberValue, measuredText: join.StandardText,
 	lenientValue: join.LenientValue, expression.Float: join.Float,
 }
 
@@ -91,7 +91,8 @@ func (d *sourceCompiler) instantiateColumn(u use) {
 		if u.as == expression.Boolean {
 			purpose = "a condition"
 		}
-		d.reportRows(l, fmt.Sprintf("the spec uses column %s as %s, but ", column, purpose), mistakes)
+		prefix := fmt.Sprintf("the spec uses column %s as %s, but ", column, purpose)
+		d.errs = append(d.errs, d.errorsInRows(l, prefix, mistakes)...)
 	}
 	l.Columns = sortedSet(append(l.Columns, column))
 	d.instances = append(d.instances, in)
@@ -115,19 +116,32 @@ func (s *Source) measureCells(c *expression.Checked, as expression.Type) {
 }
 
 // mayBeCell reports whether a name is a column, or a derived field that can have the value of one.
-func (s *Source) mayBeCell(name string) bool {
+func (s *Source) mayBeCell(name string) bool { return s.columnsBehind(name) != nil }
+
+// columnsBehind returns the columns, such as meter.site, whose value a name can have.
+func (s *Source) columnsBehind(name string) []string {
 	if len(s.Lookups) == 0 {
-		return false
+		return nil
 	}
 	if s.inTable(name) {
-		return true
+		return []string{name}
 	}
-	f, ok := s.find(name)
-	return ok && s.choosesCell(f.checked)
+	if f, ok := s.find(name); ok {
+		return s.chosenColumns(f.checked)
+	}
+	return nil
 }
 
-func (s *Source) choosesCell(c *expression.Checked) bool {
-	return slices.ContainsFunc(c.Reads, func(r expression.Read) bool { return s.mayBeCell(r.Name) && c.Chooses(r.Name) })
+// chosenColumns returns the columns whose value an expression can have.
+func (s *Source) chosenColumns(c *expression.Checked) (columns []string) {
+	var seen []string // A name has a read for each of its types.
+	for _, r := range c.Reads {
+		if !slices.Contains(seen, r.Name) && c.Chooses(r.Name) {
+			seen = append(seen, r.Name)
+			columns = append(columns, s.columnsBehind(r.Name)...)
+		}
+	}
+	return columns
 }
 
 // addListedColumns gives operations to the columns that fields names.

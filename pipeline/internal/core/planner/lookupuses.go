@@ -91,8 +91,7 @@ func (d *sourceCompiler) expectsMisses(l *Lookup) bool {
 		}
 	}
 	if d.where != nil {
-		where := strings.Join(strings.Fields(d.Spec.Where), "")
-		requires := func(r expression.Read) bool { return isOwn(r) && strings.Contains(where, r.Name+"!=nil") }
+		requires := func(r expression.Read) bool { return isOwn(r) && d.where.checked.Requires(r.Name) }
 		if slices.ContainsFunc(d.where.checked.Reads, requires) {
 			return true
 		}
@@ -107,4 +106,29 @@ func (s *Source) feedsLookupKey(path string) (feeds bool) {
 		s.eachRead(&expression.Checked{Reads: l.reads}, func(r expression.Read) { feeds = feeds || r.Name == path })
 	}
 	return feeds
+}
+
+// UnreadLookups finds the lookups of which the spec reads no column. The error is spec.Errors.
+func (p Opened) UnreadLookups() error {
+	var errs spec.Errors
+	for _, s := range p.Sources {
+		for _, l := range s.Lookups {
+			if len(l.Columns) == 0 {
+				errs = append(errs, p.Spec.Errorf(l.Path, "no column of lookup %s is used. Refer to a column as %[1]s.COLUMN, "+
+					"or remove the lookup", l.Spec.Name))
+			}
+		}
+	}
+	return errs.Err()
+}
+
+// suggestColumn returns a hint if a name lacks only its lookup, as site does for meter.site, and otherwise "".
+func (s *Source) suggestColumn(n fieldReference) string {
+	for _, l := range s.Lookups {
+		isOwnKey := strings.HasPrefix(n.at, l.Path+".")
+		if !isOwnKey && l.Spec.Table.Column(n.name) >= 0 {
+			return " (did you mean " + l.Spec.Name + "." + n.name + "?)"
+		}
+	}
+	return ""
 }

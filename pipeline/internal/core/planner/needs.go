@@ -98,6 +98,9 @@ func (p *Plan) checkNeed(source int, n fieldReference, schemas func(source int) 
 		return p.Spec.ErrorAt(n.at, n.offset, "map renames field %s to %s, so use the new name outside the source",
 			n.name, p.parts.Sources[source].Spec.Map[n.name]), true
 	}
+	if hint := p.parts.Sources[source].suggestColumn(n); hint != "" {
+		return p.Spec.ErrorAt(n.at, n.offset, "no source topic has a field %s%s", n.name, hint), true
+	}
 	if quoted := p.forgottenQuotes(p.parts.Sources[source], n); !quoted.IsZero() {
 		return p.Spec.ErrorAt(n.at, n.offset,
 			"no source topic has a field %s%s. If you meant a string, it needs quotes, so write %s",

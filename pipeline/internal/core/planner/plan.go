@@ -170,6 +170,9 @@ func Compile(p spec.Pipeline, o Options) (*Plan, error) {
 	errs = slices.Concat(errs, spanErrs, plan.checkKept(), plan.checkTopics(), plan.checkUpdates())
 	if errs == nil {
 		errs = append(plan.compileMoving(compilers), plan.compileHaving(vm)...)
+		for _, d := range compilers {
+			errs = append(errs, d.misreadInResults()...)
+		}
 	}
 	if errs == nil {
 		for i, d := range compilers {

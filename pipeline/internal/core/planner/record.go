@@ -55,6 +55,7 @@ func (d *sourceCompiler) compileRecord() (errs spec.Errors) {
 // reads gives columns to the fields that an expression reads.
 func (d *sourceCompiler) reads(e parsed, shared bool) {
 	d.measureCells(e.checked, e.checked.Type)
+	d.errs = append(d.errs, d.misreadInRecord(e.checked)...)
 	for _, r := range e.checked.Reads {
 		path := r.Name
 		if shared {

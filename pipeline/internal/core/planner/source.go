@@ -68,7 +68,7 @@ type Argument struct {
 	Text    bool
 	Tagged  bool     // the texts are group values, of any type
 	from    []string // if Tagged: the paths of the fields whose values it may have
-	cell    bool     // if Tagged: it may have the text of a cell of a lookup table
+	columns []string // if Tagged: the columns of lookup tables whose text it may have
 	Spread  *Spread  // the columns that Expr reads, if it has a row for each element of an array
 }
 

@@ -56,7 +56,7 @@ func (p *Plan) aggregateOf(i int, layouts []*Layout) stream.Aggregate {
 	out.Numbers = !out.Strings && a.Type() != expression.Value
 	for _, s := range p.parts.Sources {
 		for _, input := range a.chooses {
-			out.Strings = out.Strings || s.Inputs[input].cell
+			out.Strings = out.Strings || s.Inputs[input].columns != nil
 		}
 	}
 	for _, l := range layouts {

@@ -232,6 +232,8 @@ func TestLookupWarnings(t *testing.T) {
 	f(`where: m.site == "A"`, count, one)
 	f("", "aggregates: {a: sum(t.price)}", `for 2 records, with keys such as "01" (before its first from), null.`)
 	f("where: m.on == nil", bySite, one)
+	f("where: m.site != nil || x > 0", bySite, one)
+	f("where: nil != m.site && (x > 0 || x < 0)", bySite, "")
 	f("where: m.id == nil", count, "")
 	f("", count, "")
 	f("where: x < 8", bySite, "")
