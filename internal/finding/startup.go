@@ -110,7 +110,7 @@ var startup = []Kind{
 	{FieldMissing, Error, "A field is missing or has the wrong type", "The spec names a field that is not in any schema, or that has an unsuitable type.", "Check the spelling and the type."},
 	{FieldNotSeen, Warning, "Recent records lack a field", "The spec names a field that is missing or has an unsuitable type in recent records, keys or schemas. Other records may have it.", "Check the spelling and the type, or accept the finding with `--allow` if the field is rare."},
 	{FieldConflict, Error, "Two result fields have the same name", "Two fields would have the same name in results.", "Rename one with `map`, or exclude it."},
-	{NameUnused, Warning, "A field name in the spec has no effect", "A name in `fields`, `map`, `without` or `exclude_fields` has no effect.", "Check the spelling, or remove it."},
+	{NameUnused, Warning, "A field name in the spec has no effect", "A name in `fields`, `map`, `without` or `exclude_fields` has no effect, or the spec reads no column of a lookup table.", "Check the spelling, or remove it."},
 	{DefaultsIgnored, Warning, "Schema defaults do not apply to older records", "A field has a default in the newest schema, and is missing in older records.", "Give the default in the expression, with the `??` operator."},
 	{DecimalsUnread, Warning, "Decimals in base64 cannot be read", "A field is a base64-encoded Kafka Connect decimal, which cannot be read as a number.", "Set `decimal.format=NUMERIC` in the converter."},
 	{KeysUndecoded, Warning, "Record keys cannot be decoded", "The spec reads keys, and some of them cannot be decoded.", "Set `key` in the source, or configure the registry that has the key schemas."},

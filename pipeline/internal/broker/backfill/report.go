@@ -142,6 +142,9 @@ func (c *Client) logWarnings(w *engine.Worker, lateRecords int64) {
 	c.warnOfRankings()
 	c.warnOfRedated()
 	j.warnOfMissedDuplicates(w)
+	for _, f := range engine.MissWarnings(w) {
+		j.Log.Warn(f.Message+" Some of these records may be from outside the requested range.", "code", string(f.Code))
+	}
 	if c.skippedIncompleteSessions {
 		j.Log.Warn("Some sessions are left out, because retention may have removed their first records.")
 	}
