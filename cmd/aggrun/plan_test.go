@@ -106,7 +106,7 @@ var harmful = []pullRequest{
 	{"operands swapped", []string{"max(temp) - min(temp)", "min(temp) - max(temp)"}, "values-changed", "=", "="},
 	{"derived field changed", []string{"temp + 1", "temp + 2"}, "values-changed", "=", "="},
 	{"having added", []string{"window: 5s", "window: 5s\n    having: gust > 1000"}, "values-changed", "=", "="},
-	{"having misspelled", added("lift: {source: MY-lift, window: 1s, operations: [max], having: max_tmep > 1}"), "result-name-unknown", "=", "="},
+	{"having misspelled", added("lift: {source: MY-lift, window: 1s, operations: [max], having: max_tmep > 1}"), "result-name-unusable", "=", "="},
 	{"JSON dated by the start", []string{"partitions: 1", "partitions: 1, time: start"}, "sink-time-changed", "=", "="},
 	{"Avro dated by the start and renamed", []string{"partitions: 2}", "partitions: 2, time: start, name: mount}"}, "schema-changed sink-time-changed", "=", "="},
 	{"less grace", []string{"grace: 2s", "grace: 0s"}, "limit-tightened", "=", "="},

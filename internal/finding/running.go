@@ -15,7 +15,7 @@ const (
 	FutureRecords       Code = "future-records"
 	TooManyGroups       Code = "too-many-groups"
 	DuplicatesUnchecked Code = "duplicates-unchecked"
-	ResultNameUnknown   Code = "result-name-unknown"
+	ResultNameUnusable  Code = "result-name-unusable"
 	LookupMisses        Code = "lookup-misses"
 	RevisionFailed      Code = "revision-failed"
 	RevisionSkipped     Code = "revision-skipped"
@@ -35,7 +35,7 @@ var running = []Kind{
 	{FutureRecords, Warning, "Records have timestamps in the future", "Records are left out of the results because their event time is more than `max_future` ahead of the clock.", "Correct the clock of the producer, or the unit or time zone in `time`. Otherwise raise `max_future`."},
 	{TooManyGroups, Warning, "Records do not fit into a group", "Records are left out of the results because a window has reached `max_groups`, or because their group values are too large.", "Raise `max_groups`, or group by fields that have fewer distinct values."},
 	{DuplicatesUnchecked, Warning, "Records are too old to be checked for duplicates", "Rows are more than `unique.within` behind their partition. They are counted without a check, so duplicates among them count twice.", "Raise `unique.within` to the value in the message."},
-	{ResultNameUnknown, Warning, "A filter on results uses an unknown name", "`having` or `top.by` names the result of an operation, such as `mean_speed`, but no schema or record so far has that field. This can leave out every result.", "Check the spelling and `fields`. If the field is rare, give the name a default with `??`."},
+	{ResultNameUnusable, Warning, "A name in having or top has no usable value", "`having` or `top.by` uses the operation of a field that no schema or record has had so far, an entry that no group has had, or strings where it needs numbers or conditions. This can leave out every result.", "Check the name and `fields`. If usable values are merely rare, give the name a default with `??`."},
 	{LookupMisses, Warning, "Records have keys that a lookup table lacks", "Records match no row of a lookup table, so its columns are missing for them. They are grouped under null, and aggregates of those columns leave them out.", "Add the keys in the message to the table. If such records are expected, give each column a default with `??`, or filter them out by comparing a column with `nil` in `where`."},
 	{RevisionFailed, Warning, "Windows cannot be revised", "Late records have arrived, but recomputing their windows fails. It is retried.", "Fix the cause that the message names."},
 	{RevisionSkipped, Warning, "Some windows were not revised", "Late records have arrived for windows that cannot be recomputed safely, so their existing results are kept.", "Read the reason in the message. If the source still has all records of these windows, backfill them."},

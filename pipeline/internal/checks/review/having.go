@@ -42,12 +42,16 @@ func (v *version) unknownResultNames() []finding.Finding {
 	if !v.leavesOutResults() {
 		return nil
 	}
-	names := map[string][]string{}
-	for sink, topics := range v.bySink() {
+	var names []string
+	for _, topics := range v.bySink() {
 		out, err := v.output(topics, v)
-		if err == nil && !slices.ContainsFunc(topics, func(t *topic) bool { return !t.known() }) {
-			names[sink] = columnNames(columnsOf(out))
+		if err != nil || slices.ContainsFunc(topics, func(t *topic) bool { return !t.known() }) {
+			return nil
 		}
+		names = append(names, columnNames(columnsOf(out))...)
+	}
+	if len(names) == 0 {
+		return nil
 	}
 	return rig.UnknownNames(v.Plan, names)
 }

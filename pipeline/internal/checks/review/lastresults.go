@@ -52,7 +52,7 @@ func (w *online) readLastResults(ctx context.Context, v *version, tails map[stri
 		if err != nil {
 			return err
 		}
-		_, last.timeIsStart = records.MiddleOf(newest)
+		last.timeIsStart = cluster.TimeIsStart(newest)
 		v.deployed.last[sink] = last
 	}
 	return nil

@@ -61,6 +61,9 @@ func (c *change) reportSinkTime(sinks []string) {
 	if c.next.Spec.Updates.Every > 0 {
 		f.Message += " The same happens to the windows that are open now, because their partial results have the old time."
 	}
+	if len(c.next.Spec.Rollups) > 0 {
+		f.Message += " The sinks of the rollups change in the same way."
+	}
 	if c.next.Spec.Updates.Revise > 0 {
 		f.Message += " Windows from before the change are no longer revised."
 	}

@@ -209,7 +209,7 @@ func (s *Stage) lose(letters []stream.DeadLetter) error {
 // take writes what a commit has.
 func (s *Stage) take(c *engine.Commit) error {
 	s.keepCommits(c.Offsets)
-	s.LeftOut.Add(c.LeftOut)
+	addLeftOut(&s.LeftOut, c)
 	if err := cmp.Or(s.lose(c.DeadLetters), s.update(c.Updates)); err != nil || len(c.Results) == 0 {
 		return err
 	}
