@@ -53,11 +53,6 @@ func (j *judge) takeOver(s *session, l *shardModel, before *script, offsets []en
 		pos := s.taken[b.id]
 		if j.w.keepsOldCells(&pos) { // What the old table has filtered out is not read again, and no revision may add it.
 			first = from
-			for o := range pos.First() {
-				if !pos.Earliest().HasFilter() {
-					b.entries[o].n = 0 // Deduplication does not get to see it either.
-				}
-			}
 			l.eras = append(l.eras, era{through: max(l.otherBasis(), pos.Takeover.OpenThrough)})
 		}
 		for o := first; o < b.done; o++ {

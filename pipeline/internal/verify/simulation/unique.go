@@ -118,6 +118,14 @@ func (w *world) forgetRemoved(s *session, pos *checkpoint.Position) {
 	src, sizes := w.source(pos.Partition), w.referee.sizesOf(s)
 	first := sizes[0].ledger(src.id).book(src.id)
 	begin := src.begin(w.now)
+	if w.keepsOldCells(pos) { // A removed record that the old table has filtered out never counts, so it is no original.
+		old := &judge{s: sizes[0].ledger(src.id).script}
+		for o := range begin {
+			if !old.passes(src.id.Topic, &src.entries[o]) {
+				src.entries[o].n = 0
+			}
+		}
+	}
 	wasDuplicate := func(o int64) bool {
 		return sizes[0].usable(first, o) && sizes[0].passes(src.id.Topic, &src.entries[o]) && len(sizes[0].originals(first, o, false)) > 0
 	}
