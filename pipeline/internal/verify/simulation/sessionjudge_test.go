@@ -223,8 +223,8 @@ func (j *sessionJudge) readAgain(l *shardModel, b *partitionModel, pos checkpoin
 		late := at < bar.time || remembered || sh.lateByClosed[e]
 		b.largest = max(b.largest, at)
 		bar.raiseAgain(o, at, grace, old.replay, stored.Changes)
-		// A later start can begin inside a pane. The records before it are never read, so they do not use up max_groups.
-		beforeStart := l.closed <= sh.catchUp && o < min(old.replay, pos.Checkpoint.Replay) && at < stored.Horizon
+		// A later start can begin inside a pane. The records before it are skipped, so they do not use up max_groups.
+		beforeStart := l.closed <= sh.catchUp && at < stored.Horizon
 		if group := j.group(b.id, e); !late && at >= horizon && (beforeStart || j.admit(b, at-at%most%gap, group)) {
 			sh.samples = append(sh.samples, sample{e, at, b.index, j.s.of(b.id.Topic), o, group})
 		}
