@@ -10,7 +10,7 @@ import (
 //
 // Under --until-end, silence closes no window. With shard: partition, a partition that gets no more records would thus
 // keep its last window open in every run, and a second stage would wait for that window forever. So a partition whose
-// event time has not moved in a whole run goes by the others, as it would if all were in one shard.
+// event time has not moved in a whole run goes by the others once they are ahead by idle, as if all were in one shard.
 
 // FollowedSinks tells a worker under --until-end which of its sinks are read by second stages.
 func FollowedSinks(w *Worker, sinks []string) {
@@ -32,19 +32,35 @@ func (size *Size) closeSilentShards() {
 			furthest[s.sink] = s.closedThrough
 		}
 	}
+	newest := newestOf(size.shards...)
 	for _, s := range size.shards {
 		through, isFollowed := furthest[s.sink]
-		progress := &s.partitions[0].progress
-		isSilent := progress.largestTime != stream.None && progress.raisedAt == stream.None
-		if !isFollowed || !isSilent || !s.pending.ready || s.followsStage() {
+		if !isFollowed || !s.pending.ready || s.followsStage() {
 			continue
 		}
-		lastOwed := s.lastOpenEnd()
-		if s.plan.Spec.Window.Empty {
-			lastOwed = max(lastOwed, s.plan.LastEmptyEnd(progress.largestTime))
+		p := s.partitions[0]
+		// --close-open or an earlier stage may have taken the furthest shard beyond the records that are arriving.
+		through = min(through, s.nextRecordTime(p, newest)-s.plan.Grace)
+		isSilent := p.progress.raisedAt == stream.None && p.progress.largestTime+s.plan.Idle <= through
+		if !isSilent {
+			continue
 		}
-		s.closeThrough(min(through, lastOwed))
+		// A partition that keeps getting unusable records never seems idle to the second stage, so it has to keep up with
+		// the others. Any other one writes only what it owes, and can still take old records for the later windows.
+		getsNoise := p.offsets.applied > p.offsets.committedAtAssignment
+		if !getsNoise {
+			through = min(through, s.lastOwedEnd(p))
+		}
+		s.closeThrough(through)
 		s.pending = s.pendingWork()
 	}
 	size.sumPending()
+}
+
+// lastOwedEnd returns the end of the last window that gets a result if the shard's only partition stays silent, or None.
+func (s *shard) lastOwedEnd(p *partition) int64 {
+	if s.plan.Spec.Window.Empty && p.progress.largestTime != stream.None {
+		return max(s.lastOpenEnd(), s.plan.LastEmptyEnd(p.progress.largestTime))
+	}
+	return s.lastOpenEnd()
 }

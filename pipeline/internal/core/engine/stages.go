@@ -49,8 +49,9 @@ func AwaitsResults(w *Worker) bool { return w.anyShard((*shard).awaitsResults) }
 // except that a partition whose first stage is idle still limits the watermark to the time of its next possible result.
 func (s *shard) closeByStages(now int64) {
 	inputs := make([]stages.Progress, len(s.partitions))
+	newest := newestOf(s)
 	for i, p := range s.partitions {
-		inputs[i] = s.asInput(p, now)
+		inputs[i] = s.asInput(p, newest, now)
 	}
 	all := stages.Combine(inputs)
 	s.closeByWatermark(all.Reached)
@@ -67,13 +68,30 @@ func (s *shard) closeByStages(now int64) {
 	}
 }
 
+// newestOf returns how far the ordinary partitions of some shards have come.
+func newestOf(shards ...*shard) (newest stages.Newest) {
+	for _, s := range shards {
+		for _, p := range s.partitions {
+			if !p.marks.Follows() {
+				newest.Add(p.progress.watermark, p.progress.usualDelay)
+			}
+		}
+	}
+	return newest
+}
+
+// nextRecordTime returns the earliest event time to expect of an ordinary partition that is silent.
+func (s *shard) nextRecordTime(p *partition, newest stages.Newest) int64 {
+	return newest.NextRecordTime(p.progress.latestEnd.Asked, p.progress.usualDelay, s.plan.Idle, p.bounded())
+}
+
 // asInput returns the progress of any partition in the terms of package stages.
-func (s *shard) asInput(p *partition, now int64) stages.Progress {
+func (s *shard) asInput(p *partition, newest stages.Newest, now int64) stages.Progress {
 	if !s.isIdle(p, now) {
 		return stages.Busy(p.watermark())
 	}
 	// An ordinary partition needs a limit too, because the next result of a first stage can be far ahead of the clock.
-	nextRecord := stages.NextRecordTime(p.progress.latestEnd.Asked, p.progress.usualDelay)
+	nextRecord := s.nextRecordTime(p, newest)
 	progress := stages.Progress{Reached: p.watermark(), Limit: max(p.watermark(), nextRecord), ByClock: stream.None}
 	if p.marks.Follows() {
 		progress = p.marks.Progress(p.reachedOffset())

@@ -44,10 +44,3 @@ func TestLongBacklog(t *testing.T) {
 		}
 	}
 }
-
-func TestEndedImportHoldsNobodyBackForLong(t *testing.T) {
-	const now, threeDays, minute = 1e18, 3 * 24 * 3600e9, 60e9
-	if wait := now - NextRecordTime(now, threeDays); wait > minute {
-		t.Errorf("busy inputs wait for %d ns", wait)
-	}
-}

@@ -54,18 +54,19 @@ type Standing struct {
 // Follower follows the earlier stages of one pipeline.
 type Follower struct {
 	loaded  []*planner.Plan
-	links   []Link            // to the stages that the pipeline reads itself
-	earlier map[string][]Link // by the id of each earlier stage, the links to the stages before that one
+	links   []Link // to the stages that the pipeline reads itself
+	all     []Link // these and the links of all earlier stages, each after those of its writer
 	writers []*planner.Plan
-	sinks   map[string]bool     // the topics of all these links
-	feeds   map[string][]string // a cache of feedsOf
-	lead    int64               // the Lead of the marks, to which each of these links adds half a window
+	sinks   map[string]bool         // the topics of all these links
+	feeds   map[string][]string     // a cache of feedsOf
+	leads   map[*planner.Plan]int64 // for each stage, the largest Lead of its sources
 	noises  map[noiseKey]*noise
 	bounded bool
 	// hadResults has the sinks that were not empty in an earlier View. Only these can show that commits are missing,
 	// because a first stage may start between the commits and the ends of one View.
 	hadResults map[string]bool
 	hasLooked  bool
+	lastNewest Newest // that of the last View
 }
 
 // NewFollower returns the follower of a pipeline. loaded has all pipelines of the spec. bounded is set under
@@ -73,7 +74,7 @@ type Follower struct {
 func NewFollower(reader *planner.Plan, loaded []*planner.Plan, bounded bool) *Follower {
 	f := &Follower{
 		loaded:     loaded,
-		earlier:    map[string][]Link{},
+		leads:      map[*planner.Plan]int64{},
 		sinks:      map[string]bool{},
 		feeds:      map[string][]string{},
 		noises:     map[noiseKey]*noise{},
@@ -89,14 +90,18 @@ func (f *Follower) discover(reader *planner.Plan) []Link {
 	links := Followed(reader, f.loaded)
 	for _, link := range links {
 		f.sinks[link.Topic] = true
-		f.lead += link.Size().MaxSpan() / 2
 		if !slices.Contains(f.writers, link.Writer) {
 			f.writers = append(f.writers, link.Writer)
-			f.earlier[link.Writer.Spec.Identity()] = f.discover(link.Writer)
+			f.discover(link.Writer)
 		}
+		f.leads[reader] = max(f.leads[reader], f.leadOf(link))
 	}
+	f.all = append(f.all, links...)
 	return links
 }
+
+// leadOf returns the Lead of a link's marks, which is half a window for each stage of the longest chain to its topic.
+func (f *Follower) leadOf(link Link) int64 { return f.leads[link.Writer] + link.Size().MaxSpan()/2 }
 
 // Links returns the links that the pipeline follows. Without any, it needs no View.
 func (f *Follower) Links() []Link { return f.links }
@@ -134,17 +139,18 @@ func (f *Follower) feedsOf(topic string) []string {
 // Follow returns a mark for each partition of the followed sinks, and the standing of each of Links. The worker has to
 // get all marks of one View at once, or it could leave out a first stage that has just stopped being idle.
 func (f *Follower) Follow(v View) (marks []Mark, standings []Standing) {
-	r := reading{Follower: f, View: v, sources: map[string][]stream.Partition{}, done: map[Link]Standing{}}
+	r := reading{Follower: f, View: v, sources: map[string][]stream.Partition{}, standings: map[input]*Standing{}}
 	for _, topic := range slices.Sorted(maps.Keys(v.Partitions)) {
 		for _, sink := range f.feedsOf(topic) {
 			r.sources[sink] = append(r.sources[sink], v.partitionsOf(topic)...)
 		}
 	}
+	r.findStandings()
 	for _, link := range f.links {
-		standing := r.standing(link)
+		standing := *r.standings[input{link.Reader, link.Topic}]
 		standings = append(standings, standing)
 		for _, id := range v.partitionsOf(link.Topic) {
-			mark := Mark{Partition: id, Progress: Busy(stream.None), At: v.Now, Lead: f.lead}
+			mark := Mark{Partition: id, Progress: Busy(stream.None), At: v.Now, Lead: f.leadOf(link)}
 			mark.HasOpenWindows = standing.HasOpenWindows
 			mark.Estimate = standing.Fallback != NoFallback
 			if end, known := v.Ends[id]; known {
@@ -160,6 +166,7 @@ func (f *Follower) Follow(v View) (marks []Mark, standings []Standing) {
 		}
 	}
 	f.hasLooked = true
+	f.lastNewest = r.newest
 	return marks, standings
 }
 
@@ -175,17 +182,36 @@ func (v View) partitionsOf(topic string) []stream.Partition {
 type reading struct {
 	*Follower
 	View
-	sources map[string][]stream.Partition // by sink, the partitions whose results go there
-	done    map[Link]Standing
+	sources   map[string][]stream.Partition // by sink, the partitions whose results go there
+	standings map[input]*Standing
+	newest    Newest // of the ordinary sources of all earlier stages
 }
 
-// standing returns how far the writer of a link has come.
-func (r *reading) standing(link Link) Standing {
-	s, done := r.done[link]
-	if done {
-		return s
+// input is a source topic of a pipeline.
+type input struct {
+	reader *planner.Plan
+	topic  string
+}
+
+// findStandings finds out how far each earlier stage has come. An idle shard goes by the newest record of any stage, so
+// the shards of all stages are read first.
+func (r *reading) findStandings() {
+	shards := make([][]*Shard, len(r.all))
+	for i, link := range r.all {
+		s := &Standing{Link: link, Progress: Busy(stream.None), Furthest: stream.None, Fallback: r.fallbackOf(link)}
+		r.standings[input{link.Reader, link.Topic}] = s
+		if s.Fallback == NoFallback {
+			shards[i] = r.shardsOf(link)
+		}
 	}
-	s = Standing{Link: link, Progress: Busy(stream.None), Furthest: stream.None}
+	for i, link := range r.all {
+		if len(shards[i]) > 0 {
+			r.combineShards(r.standings[input{link.Reader, link.Topic}], shards[i])
+		}
+	}
+}
+
+func (r *reading) fallbackOf(link Link) Fallback {
 	commits, permitted := r.Commits[link.Writer.Spec.Identity()]
 	hasCommits := slices.ContainsFunc(r.sources[link.Topic], func(id stream.Partition) bool {
 		commit, found := commits[id]
@@ -193,16 +219,13 @@ func (r *reading) standing(link Link) Standing {
 	})
 	switch {
 	case !permitted:
-		s.Fallback = Denied
+		return Denied
 	case !hasCommits && r.hadResults[link.Topic]:
-		s.Fallback = NoCommits
+		return NoCommits
 	case len(r.sources[link.Topic]) == 0:
-		s.Fallback = NoSources
-	default:
-		r.combineShards(&s, r.shardsOf(link, commits))
+		return NoSources
 	}
-	r.done[link] = s
-	return s
+	return NoFallback
 }
 
 // combineShards sets a standing from the shards that write its sink.
@@ -212,7 +235,6 @@ func (r *reading) combineShards(s *Standing, shards []*Shard) {
 	newest := shards[0]
 	for _, shard := range shards {
 		s.Furthest = max(s.Furthest, shard.CommittedThrough)
-		s.HasOpenWindows = s.HasOpenWindows || shard.hasOpenWindow
 		if shard.largestRaw > newest.largestRaw {
 			newest = shard
 		}
@@ -220,6 +242,7 @@ func (r *reading) combineShards(s *Standing, shards []*Shard) {
 	inputs := make([]Progress, len(shards))
 	for i, shard := range shards {
 		inputs[i] = r.assess(shard, s.Link, newest.delay)
+		s.HasOpenWindows = s.HasOpenWindows || shard.hasOpenWindow || shard.Wait >= NotStarted
 		if !inputs[i].Idle() && (s.Slowest == nil || shard.CommittedThrough < s.Slowest.CommittedThrough) {
 			s.Slowest = shard
 		}

@@ -39,8 +39,8 @@ func (t *Track) Follows() bool { return t.follows }
 // Lead returns how far the partition's records can be ahead of the clock although no clock is wrong, in ns.
 func (t *Track) Lead() int64 { return t.lead }
 
-// AwaitsResults reports whether the first stage had open windows at the last mark that reading has come to.
-func (t *Track) AwaitsResults() bool { return t.passed.HasOpenWindows }
+// AwaitsResults reports whether the first stage has open windows, or results that reading has not come to.
+func (t *Track) AwaitsResults() bool { return t.passed.HasOpenWindows || len(t.waiting) > 0 }
 
 // Add adds a mark. It ignores one that a mark of a later View has overtaken on its way to the worker.
 func (t *Track) Add(m Mark) {

@@ -33,13 +33,6 @@ func Busy(reached int64) Progress {
 // Idle reports whether the input has sent all that it has.
 func (p Progress) Idle() bool { return p.ByClock != stream.None }
 
-// maxAwaitedDelay limits how long a silent input holds busy ones back, in ns. A longer delay is more likely left from an
-// import that has ended.
-const maxAwaitedDelay = int64(60e9)
-
-// NextRecordTime returns the earliest event time to expect of an ordinary topic that is silent at the clock time now.
-func NextRecordTime(now, usualDelay int64) int64 { return now - min(usualDelay, maxAwaitedDelay) }
-
 // Combine returns the progress of several inputs together, of which there must be at least one. It has reached as far
 // as the slowest busy input, or as the fastest input if all are idle.
 func Combine(inputs []Progress) Progress {

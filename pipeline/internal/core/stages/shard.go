@@ -2,7 +2,6 @@ package stages
 
 import (
 	"math"
-	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
@@ -35,17 +34,18 @@ type Shard struct {
 	Wait             Wait // 0 if the shard is idle
 
 	topics        []string
-	hasOpenWindow bool  // it, or a stage that it follows, has records whose window is not written yet
-	readAt        int64 // the clock time up to which its records are known to be committed, if it is idle
-	largestTime   int64 // the largest event time of its records, or None
-	largestRaw    int64 // the same without the results of earlier stages, which always seem half a window late
-	delay         int64 // how long after its event time that record arrived
+	hasOpenWindow bool    // it, or a stage that it follows, has records whose window is not written yet
+	readAt        *moment // when its records were last known to be committed, if it gets only noise
+	largestTime   int64   // the largest event time of its records, or None
+	largestRaw    int64   // the same without the results of earlier stages, which always seem half a window late
+	delay         int64   // how long after its event time that record arrived
 }
 
 func (s *Shard) waitFor(reason Wait) { s.Wait = max(s.Wait, reason) }
 
 // shardsOf returns the shards that write the sink of a link.
-func (r *reading) shardsOf(link Link, commits map[stream.Partition]checkpoint.Committed) []*Shard {
+func (r *reading) shardsOf(link Link) []*Shard {
+	commits := r.Commits[link.Writer.Spec.Identity()]
 	size := link.Size()
 	checkpoints := r.checkpointsOf(link, commits)
 	var shards []*Shard
@@ -53,8 +53,7 @@ func (r *reading) shardsOf(link Link, commits map[stream.Partition]checkpoint.Co
 		// The partitions of one sink are all in the same shard, or each in its own.
 		if len(shards) == 0 || size.ByPartition() {
 			shards = append(shards, &Shard{
-				Name: size.Shard(id), CommittedThrough: stream.None,
-				readAt: r.Now, largestTime: stream.None, largestRaw: stream.None,
+				Name: size.Shard(id), CommittedThrough: stream.None, largestTime: stream.None, largestRaw: stream.None,
 			})
 		}
 		shard := shards[len(shards)-1]
@@ -104,18 +103,24 @@ func (r *reading) checkpointsOf(
 
 // addPartition adds a partition with its committed offset and its checkpoint to a shard.
 func (r *reading) addPartition(s *Shard, link Link, id stream.Partition, offset int64, stored *checkpoint.Checkpoint) {
-	earlier, follows := r.earlierStage(link.Writer, id.Topic)
-	s.hasOpenWindow = s.hasOpenWindow || earlier.HasOpenWindows
-	s.add(stored, offset, !follows)
+	isRaw := r.earlierStage(link.Writer, id.Topic) == nil
+	s.add(stored, offset, isRaw)
+	if isRaw && stored.Largest != stream.None {
+		// Silence may have closed windows beyond the last record.
+		r.newest.Add(max(stored.Largest, stored.Closed+link.Size().Grace), stored.Delay)
+	}
 
+	key := noiseKey{input{link.Reader, link.Topic}, id}
 	end, endIsKnown := r.Ends[id]
 	if endIsKnown && offset == end {
+		delete(r.noises, key) // The records that come next may be of any kind.
 		return
 	}
-	if endIsKnown && offset < end && !follows {
-		idle := planner.Open(link.Reader).Idle
-		if readAt, ok := r.onlyNoise(noiseKey{link.Topic, id}, offset, stored.Largest, idle); ok {
-			s.readAt = min(s.readAt, readAt)
+	if endIsKnown && offset < end && isRaw {
+		if readAt, ok := r.onlyNoise(key, offset, stored.Largest); ok {
+			if s.readAt == nil || readAt.now < s.readAt.now {
+				s.readAt = &readAt
+			}
 			return
 		}
 	}
@@ -150,20 +155,33 @@ func (r *reading) assess(s *Shard, link Link, usualDelay int64) Progress {
 		s.waitFor(NotSilent)
 	}
 
+	// The next result is half a window away, and that step would skip as much of the reader's grace. But a shard that is
+	// left out is just what that grace is for.
+	readerGrace := min(planner.Open(link.Reader).Grace, size.MaxSpan()/2)
+	at := moment{now: r.Now, newest: r.newest}
+	if s.readAt != nil {
+		at = *s.readAt
+	}
+	// That grace passes by the clock, because the next record of a quiet topic may be far away.
+	raw := Progress{
+		Limit:   at.newest.NextRecordTime(at.now-readerGrace, usualDelay, idle, r.bounded),
+		ByClock: at.now - usualDelay - idle,
+	}
+
 	// These are watermarks of the shard's own sources.
 	limit := int64(math.MaxInt64)
 	byClock := int64(math.MaxInt64)
 	for _, topic := range s.topics {
-		earlier, follows := r.earlierStage(link.Writer, topic)
-		source := earlier.Progress
-		switch {
-		case !follows:
-			source = Progress{Limit: NextRecordTime(s.readAt, usualDelay), ByClock: s.readAt - usualDelay - idle}
-			if !r.bounded && s.largestRaw > r.Now-s.delay-idle {
-				s.waitFor(NotSilent)
+		source := raw
+		if earlier := r.earlierStage(link.Writer, topic); earlier != nil {
+			s.hasOpenWindow = s.hasOpenWindow || earlier.HasOpenWindows
+			if !earlier.Idle() {
+				s.waitFor(EarlierStage)
+				continue
 			}
-		case !source.Idle():
-			s.waitFor(EarlierStage)
+			source = Progress{Limit: earlier.Limit - readerGrace, ByClock: earlier.ByClock}
+		} else if !r.bounded && s.largestRaw > r.Now-s.delay-idle {
+			s.waitFor(NotSilent)
 		}
 		limit = min(limit, source.Limit)
 		byClock = min(byClock, source.ByClock)
@@ -171,23 +189,17 @@ func (r *reading) assess(s *Shard, link Link, usualDelay int64) Progress {
 	if s.Wait != 0 {
 		return Busy(s.CommittedThrough)
 	}
-	// The next result is half a window away, and that step would skip as much of the reader's grace. But a shard that is
-	// left out is just what that grace is for.
-	grace := size.Grace + min(planner.Open(link.Reader).Grace, size.MaxSpan()/2)
 	return Progress{
 		Reached: s.CommittedThrough,
-		Limit:   max(s.CommittedThrough, limit-grace),
-		ByClock: byClock - grace,
+		Limit:   max(s.CommittedThrough, limit-size.Grace),
+		ByClock: byClock - size.Grace - readerGrace,
 	}
 }
 
-// earlierStage returns the standing of the stage that a pipeline follows on one of its source topics, if there is one.
-func (r *reading) earlierStage(reader *planner.Plan, topic string) (_ Standing, follows bool) {
-	links := r.earlier[reader.Spec.Identity()]
-	i := slices.IndexFunc(links, func(l Link) bool { return l.Topic == topic })
-	if i < 0 {
-		return Standing{}, false
+// earlierStage returns the standing of the stage that a pipeline follows on one of its source topics, or nil.
+func (r *reading) earlierStage(reader *planner.Plan, topic string) *Standing {
+	if s := r.standings[input{reader, topic}]; s != nil && s.Fallback == NoFallback {
+		return s
 	}
-	standing := r.standing(links[i])
-	return standing, standing.Fallback == NoFallback
+	return nil
 }

@@ -1,0 +1,41 @@
+package kafka
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+)
+
+// These tests check that repeated runs do not close the window of a first stage's silent shard too early.
+
+func TestRunsWaitForASilentShardForIdle(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		w := newTwoStages(t)
+		w.parts = testkit.Parsed(t, strings.Replace(partsSpec, "10s", "10s, idle: 1h", 1))
+		w.click(1, -10*time.Minute)
+		w.click(0, 0)
+		paused := time.Now()
+		w.runToEnd(false, w.parts, w.whole)
+		w.runToEnd(false, w.parts, w.whole)
+		w.click(1, -10*time.Minute-time.Since(paused))
+		w.runToEnd(true, w.parts, w.whole)
+		w.wantTotal(2, 3)
+	})
+}
+
+func TestCloseOpenOfOneShardDoesNotSpreadToASilentOne(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		w := newTwoStages(t)
+		w.setWindows("1h", "1h")
+		w.click(0, 0)
+		w.click(1, 3*time.Minute) // This clock is ahead, so the window of its shard has to stay open.
+		w.runToEnd(true, w.parts, w.whole)
+		w.runToEnd(true, w.parts, w.whole)
+		w.click(1, 0)
+		time.Sleep(2 * time.Hour)
+		w.runToEnd(true, w.parts, w.whole)
+		w.wantTotal(1, 3)
+	})
+}
