@@ -21,14 +21,15 @@ import (
 // entry is what a log has at one offset.
 type entry struct {
 	record
-	of       *transaction // nil for a raw record
-	isMarker bool
-	key      resultKey // of a result
-	count    int64     // how many records a result has counted
+	of          *transaction // nil for a raw record
+	isMarker    bool
+	isTombstone bool
+	key         resultKey // of a result
+	count       int64     // how many records a result has counted
 }
 
-// counts reports whether readers of committed data get the entry, once its transaction is complete.
-func (e *entry) counts() bool { return !e.isMarker && (e.of == nil || e.of.commits) }
+// counts reports whether the entry is a record to aggregate, once its transaction is complete.
+func (e *entry) counts() bool { return !e.isMarker && !e.isTombstone && (e.of == nil || e.of.commits) }
 
 // transaction has appended all its results. It is completed by a marker in each of their partitions, and by one in the
 // log of the group's offsets, and each of these comes at its own time.
@@ -101,6 +102,9 @@ func (b *broker) pass(duration int64) {
 	b.now += duration
 	for ; b.arrived < len(b.arrivals) && b.arrivals[b.arrived].appended <= b.now; b.arrived++ {
 		a := b.arrivals[b.arrived]
+		if log := b.logs[a.partition]; len(log) > 5 && !slices.ContainsFunc(log, func(e entry) bool { return e.counts() }) {
+			b.Counts[afterNoise]++
+		}
 		b.logs[a.partition] = append(b.logs[a.partition], entry{record: a.record})
 		b.logf("%v gets a record of group %d at %s", a.partition, a.group, b.inUnits(a.at))
 	}
@@ -146,11 +150,25 @@ func (g *group) transact(c *engine.Commit, commits bool, endsAt int64) *transact
 		}
 		g.markers = append(g.markers, m)
 	}
+	g.addNoise(c.Offsets)
 	g.pass(0)
 	return t
 }
 
-var groupKeys = func() (keys [groups + 1][]byte) {
+// addNoise appends a tombstone to the noisy partitions of a commit. Noise is recognized from commits that are seconds
+// apart, so it ends with the faults if the workers' steps take minutes or hours.
+func (b *broker) addNoise(committed []engine.Offset) {
+	if b.now >= b.faultsEnd && b.unit > second && b.ending != byRuns {
+		return
+	}
+	for _, o := range committed {
+		if b.noisy[o.Partition] {
+			b.logs[o.Partition] = append(b.logs[o.Partition], entry{isTombstone: true})
+		}
+	}
+}
+
+var groupKeys = func() (keys [groups][]byte) {
 	for i := range keys {
 		keys[i] = stream.AppendKeyNumber(nil, float64(i))
 	}

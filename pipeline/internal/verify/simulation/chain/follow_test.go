@@ -20,6 +20,7 @@ type following struct {
 	slowUntil int64         // the clock time before which no request is answered
 	marks     []stages.Mark // on their way to the engine
 	joining   *assignment   // on its way to the engine, or nil
+	repeats   int64         // how many results its backlogs have taken for rewritten ones
 }
 
 type assignment struct {
@@ -120,10 +121,13 @@ func (w *worker) withBacklog(end stages.Mark, positions []checkpoint.Position) [
 	backlog := stages.NewBacklog(pos.Offset, pos.Stop, end)
 	for offset := pos.Offset; offset < end.Offset; offset++ {
 		e := &w.logs[end.Partition][offset]
-		mayCommit := offset >= pos.End.Stable && !e.isMarker
-		if e.counts() || mayCommit {
+		switch {
+		case offset >= pos.End.Stable && !e.isMarker: // Its transaction may still commit.
 			backlog.Add(offset, e.at)
+		case e.counts():
+			backlog.AddResult(stages.Result{Offset: offset, Time: e.at, WindowEnd: e.key.end, Shard: e.key.shard})
 		}
 	}
+	w.repeats += backlog.Repeats
 	return backlog.Marks()
 }

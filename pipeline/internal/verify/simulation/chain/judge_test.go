@@ -58,7 +58,7 @@ func (s sink) windows(from, to int64) (all []window) {
 
 // keysOf returns the results of a shard whose windows hold a record, or a time up to reach after it.
 func (s *stage) keysOf(r record, shard string, reach int64) (keys []resultKey) {
-	if r.group == s.dropped || r.group == ignored {
+	if r.group == s.dropped {
 		return nil
 	}
 	for _, out := range s.sinks {
@@ -121,7 +121,25 @@ func (b *broker) expectedCounts() map[resultKey]int64 {
 
 // isDue reports whether a window has to be written by the deadline.
 func (w *world) isDue(key resultKey) bool {
+	if w.ending == byRuns && w.needsCloseOpen(key.topic) {
+		return false
+	}
 	return w.ending == bySilence || w.ending == byCloseOpen || key.start <= w.faultsEnd
+}
+
+// needsCloseOpen reports whether a silent raw partition keeps its last windows of a sink open under --until-end. That
+// is so in any pipeline with shard: partition, unless a later stage waits for the sink.
+func (w *world) needsCloseOpen(topic string) bool {
+	hasRawShards := false
+	for _, s := range w.stages {
+		if slices.Contains(s.sources, topic) {
+			return false
+		}
+		if slices.ContainsFunc(s.sinks, func(out sink) bool { return out.topic == topic }) {
+			hasRawShards = s.byPartition && slices.ContainsFunc(s.sources, w.isRaw)
+		}
+	}
+	return hasRawShards
 }
 
 // writtenSums returns the sums of the results, over all shards.

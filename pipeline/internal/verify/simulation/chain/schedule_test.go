@@ -32,6 +32,8 @@ const (
 	idleMarks       = "marks of an idle stage"
 	backlogs        = "backlogs that are read ahead"
 	runsToEnd       = "runs under --until-end"
+	afterNoise      = "first records after nothing but tombstones"
+	earlyCloses     = "runs under --close-open before that of the first stage"
 	singles         = "comparisons with a real single pipeline"
 	threeStages     = "schedules with three stages"
 	results         = "results"
@@ -44,10 +46,12 @@ func TestSchedules(t *testing.T) {
 			3,         // --close-open wrote results that were ahead of the clock, and the next stage refused them
 			693, 1322, // a first stage moved the watermark ahead of the clock while a raw source was idle
 			581, 619, // the usual delay of an idle first stage was ignored while another one was busy
+			2075, 2343, 6292, 7847, 8168, // a first stage without records was assumed to have no delay
+			17, 24, // a partition that kept getting tombstones stopped the next stage
 		},
 		Events: seeds.From(2000, kills, longDeaths, leftOpen, aborts, slowMarkers, moves, stalls, pauses, slowLooks, failedLooks,
 			missingEnds, slowMarks, slowAssignments, idleMarks, backlogs, runsToEnd, singles, threeStages, results,
-			string(bySilence), string(byOneSource), string(byAll), string(byCloseOpen)),
+			string(bySilence), string(byOneSource), string(byAll), string(byCloseOpen), string(byRuns), afterNoise, earlyCloses),
 		Play: func(run *seeds.Schedule) error {
 			b := newBroker(run)
 			err := b.play()
@@ -102,7 +106,7 @@ func (b *broker) play() error {
 	if !b.live {
 		b.rarity = oneOf(b.world, 1, 2, 6)
 	}
-	if err := b.runUntil(b.faultsEnd, b.unit); err != nil {
+	if err := b.runUntil(b.runsFrom, b.unit); err != nil {
 		return err
 	}
 	b.rarity = 0
@@ -205,33 +209,69 @@ func (w *worker) hasEnded(closeOpen bool) bool {
 // finish waits until everything is written, and returns the judge's verdict.
 func (b *broker) finish() error {
 	if b.ending == byCloseOpen {
-		for _, g := range b.groups {
-			if err := g.closeOpenWindows(); err != nil {
-				return fmt.Errorf("%s: %w", g.name, err)
-			}
-		}
-		return b.judge()
+		return b.finishByCloseOpen()
 	}
 	for {
-		if err := b.runUntil(b.now+40*b.unit, 3*b.unit); err != nil {
+		if err := b.continueUntil(max(b.now, b.faultsEnd) + 40*b.unit); err != nil {
 			return err
 		}
 		err := b.judge()
+		if err == nil && b.ending == byRuns {
+			b.ending = byCloseOpen // All windows are due after that.
+			return b.finishByCloseOpen()
+		}
 		if !errors.Is(err, errMissing) || b.now > b.deadline {
 			return err
 		}
 	}
 }
 
-// closeOpenWindows is a whole run under --until-end and --close-open, during which nothing else happens.
-func (g *group) closeOpenWindows() error {
+func (b *broker) finishByCloseOpen() error {
+	if b.oneIn(2) {
+		b.Counts[earlyCloses]++
+		if err := b.runAllToEnd(len(b.groups) - 1); err != nil {
+			return err
+		}
+	}
+	if err := b.runAllToEnd(0); err != nil {
+		return err
+	}
+	return b.judge()
+}
+
+// continueUntil lets the stages work without faults until a clock time.
+func (b *broker) continueUntil(end int64) error {
+	if b.ending != byRuns {
+		return b.runUntil(end, 3*b.unit)
+	}
+	for b.now < end {
+		b.pass(b.upTo(12 * b.unit))
+		if err := b.runAllToEnd(len(b.groups)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// runAllToEnd runs one stage after the other. Those from the index closeOpenFrom on get --close-open.
+func (b *broker) runAllToEnd(closeOpenFrom int) error {
+	for i, g := range b.groups {
+		if err := g.runToEnd(i >= closeOpenFrom); err != nil {
+			return fmt.Errorf("%s: %w", g.name, err)
+		}
+	}
+	return nil
+}
+
+// runToEnd is a whole run under --until-end, during which no other worker takes a step.
+func (g *group) runToEnd(closeOpen bool) error {
 	g.writeMarkers(func(marker) bool { return true })
-	run := g.startRunToEnd(true)
+	run := g.startRunToEnd(closeOpen)
 	for range 2000 {
 		if err := run.step(); err != nil {
 			return err
 		}
-		if run.hasEnded(true) {
+		if run.hasEnded(closeOpen) {
 			return nil
 		}
 	}
@@ -251,7 +291,7 @@ func (b *broker) compareWithOnePipeline() error {
 	if err != nil {
 		return err
 	}
-	if err := g.closeOpenWindows(); err != nil {
+	if err := g.runToEnd(true); err != nil {
 		return err
 	}
 	written := b.writtenSums()

@@ -51,6 +51,15 @@ func (g *group) newWorker(origin checkpoint.Origin, closeOpen bool) *worker {
 	}
 	w.follower = stages.NewFollower(g.plan, loaded, origin.UntilEnd)
 	w.engine = engine.NewWorker(g.plan, w, closeOpen)
+	if origin.UntilEnd {
+		var sinks []string
+		for _, plan := range loaded {
+			for _, link := range stages.Followed(plan, loaded) {
+				sinks = append(sinks, link.Topic)
+			}
+		}
+		engine.FollowedSinks(w.engine, sinks)
+	}
 	return w
 }
 
@@ -94,6 +103,9 @@ func (w *worker) step() error {
 		return err
 	}
 	w.follow()
+	if w.repeats > 0 {
+		return errors.New("a sink is reported as rewritten, although it is not")
+	}
 	if err := w.engine.Step(); err != nil {
 		return err
 	}

@@ -21,8 +21,6 @@ const (
 	// epoch is 26 October 2023, three days before a day of 25 hours in Berlin.
 	epoch  = 1_698_278_400 * second
 	groups = 3
-	// ignored is a further group, which every stage filters out.
-	ignored = groups
 )
 
 var berlin = func() *time.Location {
@@ -81,6 +79,7 @@ const (
 	byOneSource ending = "endings in which one partition goes on"
 	byAll       ending = "endings in which all partitions go on"
 	byCloseOpen ending = "endings by --close-open"
+	byRuns      ending = "endings by repeated runs under --until-end"
 )
 
 type world struct {
@@ -100,6 +99,10 @@ type world struct {
 	tight bool
 	// live worlds have no fault and no backlog, so the workers learn the delay. In other worlds, idle has to cover it.
 	live bool
+	// noisy partitions get a tombstone during each commit, so that their committed offsets are never at their ends.
+	noisy map[stream.Partition]bool
+	// runsFrom is the clock time at which repeated runs replace the workers, if that is the ending.
+	runsFrom int64
 }
 
 func (w *world) oneIn(n int) bool { return w.IntN(n) == 0 }
@@ -113,7 +116,7 @@ func (w *world) upTo(most int64) int64 {
 func oneOf[T any](w *world, choices ...T) T { return choices[w.IntN(len(choices))] }
 
 func newWorld(seed uint64) *world {
-	w := &world{Rand: rand.New(rand.NewPCG(seed, 31)), partitions: map[string]int32{}}
+	w := &world{Rand: rand.New(rand.NewPCG(seed, 31)), partitions: map[string]int32{}, noisy: map[stream.Partition]bool{}}
 	w.unit = oneOf(w, second, second, 60*second, day/8)
 	w.start = epoch - 3*w.unit
 	w.faultsEnd = epoch + 20*w.unit + w.upTo(40*w.unit)
@@ -126,6 +129,14 @@ func newWorld(seed uint64) *world {
 		w.delay = oneOf(w, 0, w.Int64N(15)*second)
 	}
 	w.ending = oneOf(w, bySilence, bySilence, byOneSource, byAll, byCloseOpen)
+	// These choices have a generator of their own, so that the seeds which have failed keep their stages and records.
+	extras := rand.New(rand.NewPCG(seed, 32))
+	hasNoise := extras.IntN(4) == 0
+	w.runsFrom = w.faultsEnd
+	if extras.IntN(6) == 0 {
+		w.ending = byRuns
+		w.runsFrom = w.start + extras.Int64N(3)*10*w.unit
+	}
 
 	topic := w.addStage("first", 0, w.addRawTopics())
 	topic = w.addStage("second", 1, w.withOtherSource(topic))
@@ -133,36 +144,15 @@ func newWorld(seed uint64) *world {
 		w.addStage("third", 2, w.withOtherSource(topic))
 	}
 
-	w.makeDelayKnown()
 	raw := w.partitionsOf(w.rawTopics...)
 	survivor := oneOf(w, raw...)
 	for _, id := range raw {
-		w.addRecords(id, w.ending == byAll || w.ending == byOneSource && id == survivor)
+		// Silence closes no window under --until-end, so each topic needs a partition that goes on.
+		w.addRecords(id, w.ending == byAll || w.ending == byOneSource && id == survivor || w.ending == byRuns && id.ID == 0)
+		w.noisy[id] = hasNoise && extras.IntN(2) == 0
 	}
 	slices.SortStableFunc(w.arrivals, func(a, b arrival) int { return cmp.Compare(a.appended, b.appended) })
 	return w
-}
-
-// makeDelayKnown keeps the records in time if several pipelines read raw topics. A record that takes longer than grace
-// counts only because aggrun has learned the delay, or because the other records of its pipeline take as long. So each
-// topic of a live world gets an early record to learn from, and in other worlds grace covers the delay.
-func (w *world) makeDelayKnown() {
-	readers := slices.DeleteFunc(slices.Clone(w.stages), func(s *stage) bool { return !slices.ContainsFunc(s.sources, w.isRaw) })
-	if len(readers) == 1 || w.delay == 0 {
-		return
-	}
-	if !w.live {
-		for _, s := range readers {
-			s.grace += w.delay
-		}
-		return
-	}
-	w.start -= 40 * w.unit
-	for _, topic := range w.rawTopics {
-		early := arrival{partition: stream.Partition{Topic: topic}, appended: w.start + 3*w.unit}
-		early.record = record{at: early.appended - w.delay, group: ignored}
-		w.arrivals = append(w.arrivals, early)
-	}
 }
 
 func (w *world) addRawTopics() (topics []string) {
@@ -284,7 +274,7 @@ func (s *stage) compile() (*planner.Plan, error) {
 		out := s.sinks[0]
 		p.Name = s.name
 		p.Sources[0].Topics = s.sources
-		p.Sources[0].Where = fmt.Sprintf("kind != %d && kind != %d", ignored, s.dropped)
+		p.Sources[0].Where = fmt.Sprintf("kind != %d", s.dropped)
 		p.GroupBy = []string{"g"}
 		p.Operations = nil
 		p.Aggregates = []spec.Named{{Name: "records", Text: "sum(n)"}, {Name: "total", Text: "sum(x)"}}
