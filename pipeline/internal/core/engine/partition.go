@@ -65,6 +65,8 @@ type offsets struct {
 	// endAtAssignment is the partition's high watermark in Kafka when it was assigned. The records below it are
 	// the backlog, and the later ones were written while this worker had the partition.
 	endAtAssignment int64
+	// committedAtAssignment is what committed was at that time.
+	committedAtAssignment int64
 
 	// leaderEpoch is the leader epoch of the record before applied. It is committed with the offset.
 	leaderEpoch int32

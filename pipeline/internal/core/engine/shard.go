@@ -168,6 +168,8 @@ func (s *shard) newPartition(pos *checkpoint.Position, now int64) *partition {
 			endAtAssignment: pos.End.High,
 			leaderEpoch:     pos.Epoch,
 			topic:           stored.Topic,
+
+			committedAtAssignment: pos.Offset,
 		},
 		progress: progress{
 			largestTime:   stored.Largest,
