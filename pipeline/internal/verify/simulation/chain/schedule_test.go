@@ -48,6 +48,7 @@ func TestSchedules(t *testing.T) {
 			581, 619, // the usual delay of an idle first stage was ignored while another one was busy
 			2075, 2343, 6292, 7847, 8168, // a first stage without records was assumed to have no delay
 			17, 24, // a partition that kept getting tombstones stopped the next stage
+			9450, 34683, // few other seeds catch the mutants silent-shard-passes-clock and grace-of-idle-shard
 		},
 		Events: seeds.From(2000, kills, longDeaths, leftOpen, aborts, slowMarkers, moves, stalls, pauses, slowLooks, failedLooks,
 			missingEnds, slowMarks, slowAssignments, idleMarks, backlogs, runsToEnd, singles, threeStages, results,
