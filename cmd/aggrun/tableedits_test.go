@@ -261,7 +261,7 @@ func TestWarningsOfATableEdit(t *testing.T) {
 	f("factor", "increase(total)", "increase(total * meter.factor)", "table-shifts-series", "the jump counts as growth")
 	f("max_replay", "window: 1d", "window: 1d\n    max_replay: 400", "windows-old-table", "keep the values of the old table")
 	f("revise", "    series: device\n    window: 1d\n    rollups: [1mo]\n    aggregates: {cost: sum(kwh * tariff.price), used: increase(total)}",
-		"    window: 1d\n    updates: {revise: 12h}\n    aggregates: {used: sum(kwh)}", "table-ends-revisions", "even if it only adds keys")
+		"    window: 1d\n    updates: {revise: 12h}\n    aggregates: {cost: sum(kwh * tariff.price)}", "table-ends-revisions", "even if it only adds keys")
 }
 
 func TestSeriesThatCannotBeFollowedAreRefused(t *testing.T) {
