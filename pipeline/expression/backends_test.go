@@ -6,10 +6,13 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/aggrun/aggrun/internal/testsize"
 	"github.com/aggrun/aggrun/spec"
+	"github.com/expr-lang/expr/ast"
+	"github.com/expr-lang/expr/parser"
 )
 
 var zoned = Parser{ClockOf: spec.ClockOf}
@@ -54,10 +57,35 @@ type compiled struct {
 	chosen, vm *Expression
 }
 
+// nodeCounter counts the names, constants and operators in a syntax tree.
+type nodeCounter int
+
+func (n *nodeCounter) Visit(node *ast.Node) {
+	*n++
+	if _, isCall := (*node).(*ast.BuiltinNode); isCall {
+		*n++ // Unlike other calls, it has no node for the name of its function.
+	}
+}
+
+func nodesOf(t *testing.T, source string) int {
+	t.Helper()
+	parsed, err := parser.Parse(source)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var n nodeCounter
+	ast.Walk(&parsed.Node, &n)
+	return int(n)
+}
+
+// compile returns nil for an expression that is rightly refused because it exceeds the limit on its size.
 func compile(t *testing.T, g *generator, made *tree) *compiled {
 	t.Helper()
 	c := &compiled{source: g.source(made)}
 	tree, err := parseFor(g, c.source)
+	if err != nil && strings.Contains(err.Error(), tooMany) && nodesOf(t, c.source) > maxNodes {
+		return nil
+	}
 	if err != nil {
 		t.Fatalf("%s\n%v", c.source, err)
 	}
@@ -99,6 +127,9 @@ func fieldNamed(g *generator, path string) int {
 func compare(t *testing.T, g *generator, made *tree, d *data, twin bool) {
 	t.Helper()
 	c := compile(t, g, made)
+	if c == nil {
+		return
+	}
 	in := &Input{Rows: d.rows, Numbers: d.numbers, Texts: d.texts}
 	a, b := results(c.chosen, in), results(c.vm, in)
 	for row := range d.rows {
