@@ -114,14 +114,24 @@ def play(folder: Path) -> None:
     harness.run_to_end(spec, *flags)
 
 
+def line_fields(line: str) -> Object:
+    """Reads a result in line protocol that has no escapes, and only numbers as fields."""
+    series, values, nanoseconds = line.split()
+    tags = dict(tag.split("=") for tag in series.split(",")[1:])
+    numbers = {name: float(text.removesuffix("i")) for name, text in (field.split("=") for field in values.split(","))}
+    return {"time": int(nanoseconds) / 10**9, **tags, **numbers}
+
+
 def decoded(m: Message, sinks: SchemaRegistryClient) -> Object:
     """Returns a result as expected.jsonl has it."""
     value = m.value() or b""
     if value[0] == 0:
         schema = json.loads(sinks.get_schema(int.from_bytes(value[1:5], "big")).schema_str or "")
         fields = fastavro.schemaless_reader(io.BytesIO(value[5:]), schema, None)
-    else:
+    elif value.startswith(b"{"):
         fields = json.loads(value)
+    else:
+        fields = line_fields(value.decode())
     return {"topic": m.topic(), "key": (m.key() or b"").decode(), "timestamp": m.timestamp()[1], "value": fields}
 
 

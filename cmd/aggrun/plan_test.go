@@ -320,7 +320,13 @@ func (s *stage) registryAt(url string) *sr.Client {
 func (s *stage) inventory() string {
 	ctx := s.context()
 	var lines []string
-	ends, err := s.admin.ListEndOffsets(ctx)
+	topics, err := s.admin.ListTopics(ctx)
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	// Other tests may be deleting their topics, which would fail a request for the ends of all.
+	own := slices.DeleteFunc(topics.Names(), func(name string) bool { return !strings.HasPrefix(name, s.Prefix) })
+	ends, err := s.admin.ListEndOffsets(ctx, own...)
 	groups, err2 := s.admin.ListGroups(ctx)
 	subjects, err3 := s.registryAt(s.SinkRegistry).Subjects(ctx)
 	if err = errors.Join(err, err2, err3); err != nil {
