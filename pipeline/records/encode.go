@@ -105,7 +105,7 @@ func (o *Outgoing) add(r *stream.Result, encoder format.Encoder) {
 	}
 	if o.timeIsStart {
 		at = len(o.bytes)
-		o.bytes = strconv.AppendInt(o.bytes, r.Start+(r.End-r.Start)/2, 10)
+		o.bytes = strconv.AppendInt(o.bytes, windowMiddle(r), 10)
 		headers = append(headers, kgo.RecordHeader{Key: HeaderMiddle, Value: o.since(at)})
 	}
 	*record = kgo.Record{Topic: r.Sink, Key: key, Value: value, Headers: appendGroupNames(headers, encoder), Timestamp: time.Unix(0, o.stamp(r))}
@@ -119,7 +119,7 @@ const farthest = 30 * time.Minute
 // stamp returns the timestamp of a result: the middle of its window. If a long window is written early,
 // the middle may be too far ahead. Then it is an earlier time in the window.
 func (o *Outgoing) stamp(r *stream.Result) int64 {
-	return max(r.Start, min(r.Start+(r.End-r.Start)/2, o.now+int64(farthest)))
+	return max(r.Start, min(windowMiddle(r), o.now+int64(farthest)))
 }
 
 // Encode makes the records of a commit's results, after their schemas are registered.
@@ -196,3 +196,6 @@ func ShardOf(r *kgo.Record) string {
 	}
 	return ""
 }
+
+// windowMiddle returns the middle of a result's window, in ns since the epoch.
+func windowMiddle(r *stream.Result) int64 { return r.Start + (r.End-r.Start)/2 }

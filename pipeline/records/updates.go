@@ -53,4 +53,4 @@ func (o *Outgoing) markVersion(record *kgo.Record, r *stream.Result) {
 }
 
 // PartialTimestamp is the middle of a window, but at most the clock: brokers refuse the middle of an open day.
-func PartialTimestamp(r *stream.Result, now int64) int64 { return min(r.Start+(r.End-r.Start)/2, now) }
+func PartialTimestamp(r *stream.Result, now int64) int64 { return min(windowMiddle(r), now) }

@@ -9,6 +9,7 @@ import (
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/preview"
 	"github.com/aggrun/aggrun/internal/specfields"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -51,7 +52,7 @@ func (all feeds) find(name string) (feed, bool) {
 		return feed{c, name}, true
 	}
 	for _, f := range all.patterns {
-		if v := all.of(f.change); !isGlob(name) && v.Writes(name) && v.DeadLetter() != name && !v.WritesUpdates(name) {
+		if v := all.of(f.change); !isGlob(name) && planner.Open(v.Plan).WritesResults(name) {
 			return f, true
 		}
 	}

@@ -122,6 +122,11 @@ func (p *Plan) Writes(topic string) bool {
 		slices.ContainsFunc(p.parts.Rollups, func(r *Plan) bool { return r.isSink(topic) })
 }
 
+// WritesResults reports whether a topic has the final results of one of the plan's window sizes.
+func (p Opened) WritesResults(topic string) bool {
+	return p.Writes(topic) && topic != p.DeadLetter() && !p.WritesUpdates(topic)
+}
+
 // isSink reports whether a topic that a source names leads to a sink of the first window size, whether that topic
 // still exists or not.
 func (p *Plan) isSink(topic string) bool {

@@ -80,7 +80,7 @@ func (l Link) findObstacle(loaded []*planner.Plan) Obstacle {
 func writersOf(topic string, loaded []*planner.Plan) []*planner.Plan {
 	var writers []*planner.Plan
 	for _, p := range loaded {
-		if p.Writes(topic) && topic != p.DeadLetter() && !p.WritesUpdates(topic) {
+		if planner.Open(p).WritesResults(topic) {
 			writers = append(writers, p)
 		}
 	}
