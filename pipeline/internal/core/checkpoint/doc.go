@@ -55,8 +55,8 @@
 //  4. It loads the snapshots that the commits point to (snapshot.go).
 //  5. It makes a position of each commit, and stops if records that open windows need are gone (resume.go).
 //  6. It reads the samples of records that the next steps are likely to need, in one go (samples.go).
-//  7. It takes over the commits of other versions, which may mean a longer replay (takeover.go). change.go says what
-//     each change of the spec costs.
+//  7. It takes over the commits of other versions (takeover.go), which may mean a longer replay (takeoverreplay.go).
+//     change.go says what each change of the spec costs.
 //  8. Under --accept-offsets, it skips the windows whose records are missing (accept.go).
 //  9. It refuses a replay of more than max_replay records (resume.go).
 //  10. It places the partitions without a commit (start.go): they join a shard with commits, resume after the last
