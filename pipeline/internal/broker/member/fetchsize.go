@@ -17,6 +17,7 @@ import (
 const (
 	smallResult = 32      // results are small if they have fewer records than this on average
 	smallFetch  = 1 << 20 // the limit in bytes that takes the place of cluster.FetchBytes while results are small
+	tinyFetch   = 1 << 19 // the limit in bytes while memory is short
 )
 
 // smallPolls is how many polls of a new reader are small in any case, since the size of results is not known yet.
@@ -34,7 +35,7 @@ func hasLittleMemory() bool {
 // 2.6 MiB.
 func largestFetch() int32 {
 	if hasLittleMemory() {
-		return smallFetch / 2
+		return tinyFetch
 	}
 	return cluster.FetchBytes
 }
@@ -63,14 +64,22 @@ func fetchSizeOf(client *kgo.Client) fetchSize {
 	}
 }
 
+// fetchConditions are the reasons for which a reader may fetch less than its client allows.
+type fetchConditions struct {
+	smallResults  bool // the last commit had small results, or so many groups are open that the next one probably will
+	shortOfMemory bool // the process is close to its memory limit
+}
+
 // next counts a poll, and returns the limits for it, which never exceed those that the client was made with.
-// smallResults says whether the results of the last commit were small.
-func (f *fetchSize) next(smallResults bool) (totalBytes, partitionBytes int32) {
+func (f *fetchSize) next(now fetchConditions) (totalBytes, partitionBytes int32) {
 	justStarted := f.polls < smallPolls
 	if justStarted {
 		f.polls++
 	}
-	if justStarted || smallResults {
+	switch {
+	case now.shortOfMemory:
+		return min(f.totalBytes, tinyFetch), min(f.partitionBytes, tinyFetch)
+	case justStarted || now.smallResults:
 		return min(f.totalBytes, smallFetch), min(f.partitionBytes, smallFetch)
 	}
 	return f.totalBytes, f.partitionBytes

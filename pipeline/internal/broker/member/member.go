@@ -60,8 +60,8 @@ type Membership struct {
 	recordPool recordPool     // the memory of the records that the readers' clients fetch
 	roster     roster         // the workers of the group, for watchWorkers
 	wg         sync.WaitGroup // counts the goroutines of spawn
-	// smallResults says that the results of the last commit aggregated only a few records each. The worker sets it, and
-	// the readers then fetch less at once.
+	// smallResults says that results aggregate only a few records each, judging by the last commit or by the number of
+	// open groups. The worker sets it, and the readers then fetch less at once.
 	smallResults atomic.Bool
 	// askingForEnds is true from when the worker asks where partitions end until it takes the answer from endAnswers.
 	// So at most one such question is under way.

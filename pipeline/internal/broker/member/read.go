@@ -138,12 +138,10 @@ func (r *reader) run() {
 // answered just now, unless the process was frozen meanwhile. Otherwise the answer came at some time after the previous
 // poll, while the reader was decoding or waiting for the worker.
 func (r *reader) poll(ctx context.Context) *pollResult {
-	// Fetches are smaller at first, and while results aggregate only a few records each.
-	totalBytes, partitionBytes := r.fetchSize.next(r.smallResults.Load())
-	if r.ShortOfMemory != nil && r.ShortOfMemory() {
-		totalBytes = min(totalBytes, smallFetch/2)
-		partitionBytes = min(partitionBytes, totalBytes)
-	}
+	totalBytes, partitionBytes := r.fetchSize.next(fetchConditions{
+		smallResults:  r.smallResults.Load(),
+		shortOfMemory: r.ShortOfMemory != nil && r.ShortOfMemory(),
+	})
 	r.client.UpdateFetchMaxBytes(totalBytes, partitionBytes)
 
 	hasToWait := r.client.BufferedFetchRecords() == 0
