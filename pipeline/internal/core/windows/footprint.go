@@ -120,7 +120,8 @@ func (s *Store) OpenGroups() int { return min(s.tables.groups.size, s.Held) }
 // earlier commits have left do not count.
 func (s *Store) BytesToClose(groups int) int64 {
 	em := &s.emitter
-	total := int64(max(groups-cap(em.sorter.shares), 0)) * sortingBytes
+	alreadyFit := max(cap(em.sorter.groups), cap(em.sorter.shares)) // A paged window takes few shares at a time.
+	total := int64(max(groups-alreadyFit, 0)) * sortingBytes
 	listsOnePage := s.inPages && !s.schemaNeedsValues() && !s.plan.Carries
 	// With series, having or top, there are usually far fewer results than states.
 	mayHaveFewResults := s.plan.Keys > len(s.plan.Groups) || em.chooser != nil

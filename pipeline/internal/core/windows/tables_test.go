@@ -106,3 +106,26 @@ func TestBytesOfOneLargeDistinctSet(t *testing.T) {
 		t.Errorf("the largest set has %d bytes for %d values", largest, values)
 	}
 }
+
+// A window that was listed in pages leaves its sorting memory behind, so the next one of that size needs no more.
+func TestBytesToCloseAfterPagedWindow(t *testing.T) {
+	f := newFilled(testkit.Compiled(t, func(p *spec.Pipeline) {
+		p.GroupBy = []string{"key"}
+		p.MaxGroups = 1_000_000
+		p.Aggregates = []spec.Named{{Name: "total", Text: "sum(v0)"}}
+		p.Window = spec.Window{Size: time.Second, Advance: time.Second}
+	}), 1)
+	f.states.ListInPages()
+	events := make([]testkit.Event, 2*f.states.MostResults())
+	for key := range events {
+		events[key] = testkit.Event{Numbers: map[string]float64{"key": float64(key), "v0": 1}}
+	}
+	f.add(t, 0, events, "v0")
+
+	before := f.states.BytesToClose(len(events))
+	f.commitSums(t, 1e9)
+	after := f.states.BytesToClose(len(events))
+	if before == 0 || after != 0 {
+		t.Errorf("the first window needs %d bytes and the second %d, want only the first to need any", before, after)
+	}
+}
