@@ -75,11 +75,20 @@ func (bp *blockPool) strideOf(width int) int {
 	return width
 }
 
-// records returns the first count records of a block. The capacity of their slice is that of the block.
-func (bp *blockPool) records(block int32, count int) fewRecords {
-	c := &bp.chunks[uint32(block)/blocksPerChunk]
+// chunkOf returns the chunk that a block is in. The pointer is valid until the next call of get.
+func (bp *blockPool) chunkOf(block int32) *blockChunk {
+	return &bp.chunks[uint32(block)/blocksPerChunk]
+}
+
+// view points r at the first count records of a block. The capacity of their slice is that of the block.
+//
+// It fills r in place because it runs for nearly every record, and copying a returned struct is measurably slower.
+func (bp *blockPool) view(r *fewRecords, block int32, count int) {
+	c := bp.chunkOf(block)
 	from := int(uint32(block)%blocksPerChunk) * c.blockSize
-	return fewRecords{rows: c.values[from : from+count*c.stride : from+c.blockSize], width: c.width, stride: c.stride}
+	r.rows = c.values[from : from+count*c.stride : from+c.blockSize]
+	r.width = c.width
+	r.stride = c.stride
 }
 
 // get returns a block for at least count records of a width. Its memory is not cleared.

@@ -61,21 +61,23 @@ func needsTimes(plan planner.Opened) bool {
 	return slices.ContainsFunc(kinds, func(kind functions.Kind) bool { return !slices.Contains(kindsWithoutTimes, kind) })
 }
 
-// roomForFew returns the records of a group state in a block that has room for count records, with at least width inputs
-// each. It moves them to another block if necessary.
-func (s *Store) roomForFew(gs *groupState, count, width int) fewRecords {
-	old := s.tables.few(gs)
-	if old.width >= width && cap(old.rows) >= count*old.stride {
-		return old
+// makeRoomForFew ensures that a group state has a block with room for count records, with at least width inputs each.
+// It moves the state's records to another block if necessary.
+func (s *Store) makeRoomForFew(gs *groupState, count, width int) {
+	blocks := &s.tables.blocks
+	chunk := blocks.chunkOf(gs.contents)
+	if chunk.width >= width && chunk.blockSize >= count*chunk.stride {
+		return
 	}
-	block := s.tables.blocks.get(count, max(width, old.width))
-	records := s.tables.blocks.records(block, 0)
+	block := blocks.get(count, max(width, chunk.width))
 	if gs.contents != noBlock {
-		records.append(old)
+		var old, moved fewRecords
+		blocks.view(&old, gs.contents, int(gs.count))
+		blocks.view(&moved, block, 0)
+		moved.append(&old)
 		s.putBlock(gs)
 	}
 	gs.contents = block
-	return records
 }
 
 // putBlock takes the memory for few records away from a group state, if it has any.
@@ -108,7 +110,9 @@ func (s *Store) tryKeepFew(gs *groupState, prog *program, b *stream.Batch, rows 
 		s.foldFew(gs, prog)
 		return false
 	}
-	records := s.roomForFew(gs, int(gs.count)+to-from, prog.width)
+	s.makeRoomForFew(gs, int(gs.count)+to-from, prog.width)
+	var records fewRecords
+	s.tables.blocks.view(&records, gs.contents, int(gs.count))
 	records.add(prog, b, rows, from, to)
 	s.fewRecordCount += to - from
 	return true

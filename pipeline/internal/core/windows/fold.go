@@ -196,6 +196,9 @@ func (s *Store) foldNumbers(ranges []groupRows, times []int64, threshold int) {
 	if len(f.columns)*len(times) < threshold {
 		return
 	}
+	if s.Held > fitsInCache {
+		f.warmInputs(ranges)
+	}
 	from := 0
 	for _, r := range ranges {
 		if r.folded == nil { // the state has taken its rows as they are
@@ -229,6 +232,26 @@ func (s *Store) foldNumbers(ranges []groupRows, times []int64, threshold int) {
 		from = r.end
 	}
 	f.columns = f.columns[:0]
+}
+
+// warmInputs brings the input states of the gathered columns, and their lists of accumulators, into the processor's
+// cache. findgroups.go explains why reading ahead in a tight loop is faster.
+func (f *foldBuffer) warmInputs(ranges []groupRows) {
+	for i := range f.columns {
+		input := f.columns[i].input
+		if input == restsOfPrevious {
+			continue
+		}
+		for _, r := range ranges {
+			if r.folded == nil {
+				continue
+			}
+			accumulators := r.folded.inputs[input].accumulators
+			if len(accumulators) > 0 && accumulators[0] != nil {
+				f.readAhead++
+			}
+		}
+	}
 }
 
 // gatherTimes returns the event times of the selected rows, by position. column has those of all rows of the batch.

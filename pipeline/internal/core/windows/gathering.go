@@ -41,8 +41,11 @@ func (g *gatheredRecords) load(width int, shares []share) {
 	if width == 0 { // The records are only counted, so there is nothing to read.
 		return
 	}
+	var records fewRecords
 	for i := range shares {
-		g.append(g.tables.few(shares[i].state))
+		gs := shares[i].state
+		g.tables.blocks.view(&records, gs.contents, int(gs.count))
+		g.append(&records)
 	}
 	// functions.Few reads the records in vectors of four values, and masks the lanes beyond the end. QEMU reads the masked
 	// lanes too, so there has to be memory for them.

@@ -104,7 +104,7 @@ func (m *mergedGroup) gatherFew(plan planner.Opened, shares []share) {
 	width := 0
 	for i := range shares {
 		m.count += shares[i].state.count
-		width = max(width, m.tables.few(shares[i].state).width)
+		width = max(width, m.tables.width(shares[i].state))
 	}
 	m.gathered.load(width, shares)
 	for input := range m.inputs {

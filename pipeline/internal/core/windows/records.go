@@ -50,7 +50,7 @@ func (r *fewRecords) add(prog *program, b *stream.Batch, rows Selection, from, t
 func (r *fewRecords) extend(n int) { r.rows = r.rows[:len(r.rows)+n*r.stride] }
 
 // append copies the records of other, which must not be wider than r. The inputs that they do not have are missing.
-func (r *fewRecords) append(other fewRecords) {
+func (r *fewRecords) append(other *fewRecords) {
 	if other.width == r.width {
 		r.rows = append(r.rows, other.rows...)
 		return

@@ -124,7 +124,8 @@ func (rs *restorer) readState(pn *pane) {
 			rs.readInput(set, stored, isJoinedField)
 		}
 	} else {
-		records := s.roomForFew(gs, int(count), width)
+		s.makeRoomForFew(gs, int(count), width)
+		records := s.tables.few(gs)
 		records.decode(r, int(count), storedInputs)
 		gs.count = count
 		s.fewRecordCount += int(count)

@@ -32,7 +32,9 @@ func (t *stateTables) folded(gs *groupState) *accumulatorSet {
 
 // few returns the records of a state that has no accumulators. The capacity of their slice is that of the state's block.
 func (t *stateTables) few(gs *groupState) fewRecords {
-	return t.blocks.records(gs.contents, int(gs.count))
+	var records fewRecords
+	t.blocks.view(&records, gs.contents, int(gs.count))
+	return records
 }
 
 // width returns the number of inputs (columns of values) that a state has a place for.
@@ -40,7 +42,7 @@ func (t *stateTables) width(gs *groupState) int {
 	if gs.isFolded() {
 		return len(t.folded(gs).inputs)
 	}
-	return t.few(gs).width
+	return t.blocks.chunkOf(gs.contents).width
 }
 
 // attachSet gives accumulators to a state that has no contents.
