@@ -94,7 +94,11 @@ func TestDistinctShrinks(t *testing.T) {
 		}
 		large := len(window(100000))
 		window(10)
-		if slots := window(10); len(slots) > 16*fewestSlots || large < 100000 || cap(slots) < large {
+		want := 16 * fewestSlots // A table of words starts larger if it already has the memory.
+		if inKeys {
+			want = fewestSlots
+		}
+		if slots := window(10); len(slots) != want || large < 100000 || cap(slots) < large {
 			t.Errorf("%d slots after %d, capacity %d", len(slots), large, cap(slots))
 		}
 		window(50000)
