@@ -134,7 +134,7 @@ func explainShortage(s memory.Shortage, f engine.Footprint) error {
 		cure = "Use shorter windows, fewer fields, or approximate functions in place of exact distinct counts and quantiles"
 	}
 	limit := "its memory limit"
-	otherwise := "give the process more memory, or turn this protection off with --memory-limit off"
+	otherwise := "give the process more memory, or turn this protection off with `--memory-limit off`"
 	if s.Soft {
 		limit = "GOMEMLIMIT"
 		otherwise = "raise GOMEMLIMIT, or set max_groups in the spec so that only the container's limit applies"
