@@ -14,10 +14,9 @@ func accounts() []metric {
 	byFate := append(slices.Clone(perPartition), "fate")
 	return []metric{
 		{"aggrun_records_total", "offsets", counter, sum, byFate,
-			"Committed offsets, by the outcome of the record. Each offset is counted once, when it is committed, however many " +
-				"objects its record holds. The fate label is aggregated, late, dead_letter, skipped, filtered, duplicate, " +
-				"deleted, outside, tombstone or control_or_aborted. A late record counts as late even if it is sent to the " +
-				"dead-letter topic.",
+			"Committed offsets, by record outcome. Each offset is counted once, when it is committed, regardless of how many objects " +
+				"its record contains. The fate label is aggregated, late, dead_letter, skipped, filtered, duplicate, deleted, outside, " +
+				"tombstone or control_or_aborted. A late record counts as late even if it is sent to the dead-letter topic.",
 			func(p *status.Pipeline, _ time.Time, out *values) {
 				counted(out, p.Counts, func(id pipeline.Partition, c pipeline.Counts) {
 					records := c.Records()
@@ -27,8 +26,8 @@ func accounts() []metric {
 				})
 			}},
 		{"aggrun_offsets_committed_total", "offsets", counter, sum, perPartition,
-			"How far this process has advanced the committed offsets. It equals the sum of aggrun_records_total over fate, but is " +
-				"counted independently as a cross-check.",
+			"How far this process has advanced the committed offsets. The value equals aggrun_records_total summed over the fate " +
+				"label, but it is counted independently as a cross-check.",
 			func(p *status.Pipeline, _ time.Time, out *values) {
 				counted(out, p.Offsets, func(id pipeline.Partition, n int64) { out.partition(id, reading{x: float64(n)}, "") })
 			}},
@@ -41,23 +40,25 @@ func accounts() []metric {
 				})
 			}},
 		{"aggrun_spans_total", "records", counter, nil, []string{"fate"},
-			"Records in the window.from topic that this process has read. Every worker reads all of them. The fate label is counted, " +
-				"repeated (an identical span was already counted), or the reason why the span has no result: unusable, backwards (it " +
-				"does not end after it starts), overdue or ahead (by more than the window.wait period), overlapping, or late (later spans were " +
-				"written before it arrived).",
+			"Records that this process has read from the window.from topic. Every worker reads the entire topic. The fate label is " +
+				"`counted` for an accepted span, or `repeated` if an identical span was already counted. Any other value explains why the " +
+				"span produced no result: unusable, backwards (it does not end after it starts), overdue or ahead (by more than the " +
+				"window.wait period), overlapping, or late (later spans were written before it arrived).",
 			func(p *status.Pipeline, _ time.Time, out *values) {
 				for _, s := range p.Spans {
 					out.add(float64(s.Records), s.Fate)
 				}
 			}},
 		{"aggrun_rows_total", "rows", counter, sum, byFate,
-			"Rows in committed records, by outcome. A record with several objects has a row for each, and any other record with a value is one row. The fate label is aggregated, late, dead_letter, skipped, filtered, duplicate, deleted or outside, as in aggrun_records_total.",
+			"Rows in committed records, by outcome. A record with several objects produces one row per object, and any other record " +
+				"with a value produces a single row. The fate label is aggregated, late, dead_letter, skipped, filtered, duplicate, " +
+				"deleted or outside, as in aggrun_records_total.",
 			func(p *status.Pipeline, _ time.Time, out *values) {
 				counted(out, p.Counts, func(id pipeline.Partition, c pipeline.Counts) { out.fates(id, c.Rows()) })
 			}},
 		{"aggrun_rows_committed_total", "rows", counter, sum, perPartition,
-			"Rows in the records that this process has committed. It equals the sum of aggrun_rows_total over fate, but is " +
-				"counted independently as a cross-check.",
+			"Rows in the records that this process has committed. The value equals aggrun_rows_total summed over the fate label, but " +
+				"it is counted independently as a cross-check.",
 			func(p *status.Pipeline, _ time.Time, out *values) {
 				counted(out, p.Counts, func(id pipeline.Partition, c pipeline.Counts) {
 					out.partition(id, reading{x: float64(p.Offsets[id] - c.Other + c.Further)}, "")

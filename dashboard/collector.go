@@ -56,7 +56,7 @@ func (all separate) Gather() (found []*dto.MetricFamily, err error) {
 // newBuildInfo returns the metric that says which program this is.
 func newBuildInfo(b Build) prometheus.Collector {
 	g := prometheus.NewGauge(prometheus.GaugeOpts{
-		Name: "aggrun_build_info", Help: "Always 1. The labels are the versions of aggrun and of Go.",
+		Name: "aggrun_build_info", Help: "Always 1. The labels give the aggrun and Go versions.",
 		ConstLabels: prometheus.Labels{"version": b.Version, "goversion": b.Go},
 	})
 	g.Set(1)

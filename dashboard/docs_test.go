@@ -51,7 +51,7 @@ func pipelineTable() string {
 		}
 		fmt.Fprintf(&b, "| %s | %s | %s |\n", name, kind, m.help)
 	}
-	b.WriteString("| `aggrun_build_info` by `version`, `goversion` | gauge | Always 1. The labels are the versions of aggrun and of Go. |\n")
+	b.WriteString("| `aggrun_build_info` by `version`, `goversion` | gauge | Always 1. The labels give the aggrun and Go versions. |\n")
 	for _, m := range reloadMetrics {
 		fmt.Fprintf(&b, "| `%s` | gauge, %s | %s |\n", m.name, m.unit, m.help)
 	}

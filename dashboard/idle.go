@@ -20,12 +20,12 @@ func idleLosses() []metric {
 	}
 	return []metric{
 		{"aggrun_records_late_idle_total", "records", counter, nil, nil,
-			"Records that were late for some or all of their windows, because those windows were written while the partition was " +
-				"idle. Raising the idle setting prevents this.",
+			"Records that were late for some or all of their windows because those windows were written while the partition was idle. " +
+				"A longer idle timeout prevents this.",
 			one(func(p *status.Pipeline) float64 { return float64(lostToIdle(p).Records) })},
 		{"aggrun_idle_needed_seconds", "seconds", gauge, nil, nil,
-			"The idle setting under which the records in aggrun_records_late_idle_total would have been on time. It is +Inf if the timeout " +
-				"would have to be turned off, and 0 if there are no such records.",
+			"The idle timeout that would have kept the records in aggrun_records_late_idle_total from being late. The value is +Inf " +
+				"if the timeout would have to be turned off, and 0 if there are no such records.",
 			ofRepair(func(r *status.Repair) float64 {
 				if r.Idle == 0 {
 					return math.Inf(1)
@@ -33,12 +33,12 @@ func idleLosses() []metric {
 				return r.Idle.Seconds()
 			})},
 		{"aggrun_repair_from_timestamp_seconds", "seconds", gauge, nil, nil,
-			"The --from time of the backfill that repairs the windows affected by the latest outage counted in aggrun_records_late_idle_total. It is " +
-				"given as Unix time, and is 0 if there has been no outage. An outage ends after an hour without such records.",
+			"The Unix time to pass to --from when you backfill the windows affected by the latest outage, or 0 if there has been no " +
+				"outage. An outage is considered over once aggrun_records_late_idle_total has not increased for an hour.",
 			ofRepair(func(r *status.Repair) float64 { return float64(r.From.Unix()) })},
 		{"aggrun_repair_to_timestamp_seconds", "seconds", gauge, nil, nil,
-			"The --to time of the backfill that begins at aggrun_repair_from_timestamp_seconds, as Unix time, or 0 if there is " +
-				"none.",
+			"The Unix time to pass to --to for the backfill that begins at aggrun_repair_from_timestamp_seconds, or 0 if there has " +
+				"been no outage.",
 			ofRepair(func(r *status.Repair) float64 { return float64(r.To.Add(time.Second - 1).Unix()) })},
 	}
 }

@@ -10,8 +10,8 @@ import (
 func lookups() []metric {
 	return []metric{
 		{"aggrun_lookup_misses_total", "rows", counter, nil, []string{"lookup"},
-			"Committed rows that matched nothing in a lookup table. Filtered rows count only if the filter depends on " +
-				"that table. It is reported only for pipelines with lookups.",
+			"Committed rows that matched nothing in a lookup table. Filtered rows count only if the filter depends on that table. " +
+				"This metric is reported only for pipelines that use lookup tables.",
 			func(p *status.Pipeline, _ time.Time, out *values) {
 				for name, rows := range p.LookupMisses {
 					out.add(float64(rows), name)

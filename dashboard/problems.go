@@ -17,15 +17,16 @@ const maxLabel = 300
 func problemMetrics() []metric {
 	return []metric{
 		{"aggrun_problems", "subjects", gauge, nil, []string{"code", "severity"},
-			"The number of topics, partitions or fields that an active problem affects, or 1 if it affects the whole pipeline. The severity label is warning or error. The series exists only while the problem is active.",
+			"The number of topics, partitions or fields affected by an active problem, or 1 if the problem affects the whole " +
+				"pipeline. The severity label is warning or error. The series exists only while the problem is active.",
 			func(p *status.Pipeline, _ time.Time, out *values) {
 				for _, problem := range mergedByCode(p.Problems) {
 					out.add(float64(problem.Count), string(problem.Code), problem.Severity.String())
 				}
 			}},
 		{"aggrun_problem_info", "1", gauge, nil, []string{"code", "title", "subject", "action"},
-			"Always 1, with one series for each code in aggrun_problems. The labels hold text for alerts: " +
-				"the title and first subject of the worst problem with that code, and what to do about it.",
+			"Always 1, with one series for each code in aggrun_problems. The labels hold text for alerts: the title and first subject " +
+				"of the most severe problem with that code, and what to do about it.",
 			func(p *status.Pipeline, _ time.Time, out *values) {
 				for _, problem := range mergedByCode(p.Problems) {
 					kind, _ := finding.Lookup(problem.Code)

@@ -8,8 +8,8 @@ import (
 
 // reloadMetrics has the name, unit and help of each metric of Reloads.
 var reloadMetrics = [...]struct{ name, unit, help string }{
-	{"aggrun_last_reload_successful", "1", "0 if the last reload of the specs was rejected (in which case the process is still running the previous specs), and 1 otherwise."},
-	{"aggrun_specs_loaded_timestamp_seconds", "seconds", "When the running specs were loaded, at startup or by the last successful reload, as Unix time."},
+	{"aggrun_last_reload_successful", "1", "0 if the last spec reload was rejected (in which case the process is still running the previous specs), and 1 otherwise."},
+	{"aggrun_specs_loaded_timestamp_seconds", "seconds", "The Unix time at which the running specs were loaded, either at startup or during the last successful reload."},
 }
 
 // Reloads has the metrics that tell whether a process runs the specs in its files.

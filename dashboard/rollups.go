@@ -11,7 +11,7 @@ func rollups() []metric {
 	return []metric{
 		{"aggrun_rollup_records_total", "records", counter, nil, []string{"size", "fate"},
 			"Committed records, by their outcome in a rollup: aggregated, late, dead_letter or skipped. aggrun_records_total reports " +
-				"the outcomes for the windows defined by window.size, including those that do not depend on the size.",
+				"the outcomes for the windows defined by window.size, as well as the outcomes that do not depend on the window size.",
 			func(p *status.Pipeline, _ time.Time, out *values) {
 				for _, r := range p.Rollups {
 					f := r.Counts.Records()
@@ -22,8 +22,8 @@ func rollups() []metric {
 				}
 			}},
 		{"aggrun_rollup_closed_through_timestamp_seconds", "seconds", gauge, nil, []string{"size"},
-			"The event time through which all windows of a rollup are closed and committed, as Unix time. This is the minimum " +
-				"across all shards that report a value.",
+			"The event time up to which all of a rollup's windows have been closed and committed, as a Unix timestamp. This is the " +
+				"minimum across all shards that report a value.",
 			func(p *status.Pipeline, _ time.Time, out *values) {
 				for i, r := range p.Rollups {
 					if at, known := leastClosed(p, i); known {

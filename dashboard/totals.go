@@ -30,17 +30,17 @@ var (
 	largest = &total{"maximum", "This is the maximum over the pipeline's %s.", func(a, b reading, _ string) reading {
 		return reading{x: max(a.x, b.x)}
 	}}
-	ifAny = &total{"1 if any value is 1", "This is 1 if it holds for any of the pipeline's %s.", largest.of}
+	ifAny = &total{"1 if any value is 1", "This is 1 if the condition holds for any of the pipeline's %s.", largest.of}
 
 	// A topic without new records would hold these back for ever.
-	leastAwaited = &total{"minimum, ignoring idle ones", "This is the minimum over the pipeline's %s that are not idle, or the maximum if all are idle.", func(a, b reading, _ string) reading {
+	leastAwaited = &total{"minimum, ignoring idle partitions or shards", "This is the minimum over the pipeline's non-idle %s, or the maximum if they are all idle.", func(a, b reading, _ string) reading {
 		return awaited(a, b, min(a.x, b.x), max(a.x, b.x))
 	}}
-	largestAwaited = &total{"maximum, ignoring idle ones", "This is the maximum over the pipeline's %s that are not idle, or the minimum if all are idle.", func(a, b reading, _ string) reading {
+	largestAwaited = &total{"maximum, ignoring idle shards", "This is the maximum over the pipeline's non-idle %s, or the minimum if they are all idle.", func(a, b reading, _ string) reading {
 		return awaited(a, b, max(a.x, b.x), min(a.x, b.x))
 	}}
 
-	states = &total{"1 if any shard is in that state (for `ok`, only if all shards are)", "This is 1 for each state that any of the pipeline's %s is in; ok is 1 only if all are.", func(a, b reading, label string) reading {
+	states = &total{"1 if any shard is in that state (for `ok`, only if all shards are)", "A state is reported as 1 if any of the pipeline's %s is in that state, except for ok, which requires all of them to be ok.", func(a, b reading, label string) reading {
 		if label == stateOK {
 			return reading{x: min(a.x, b.x)}
 		}
