@@ -8,9 +8,10 @@ import (
 )
 
 var approxCountDistinct = Function{
-	Name: "approx_count_distinct", Doc: "number of distinct values, estimated using at most 24 KiB of memory",
-	Formula: "count_distinct(x) for up to 1024 values; above that, an estimate with a standard error of 0.8%, " +
-		"so 99 out of 100 results are within 2.1%", Empty: zeroOfNone,
+	Name: "approx_count_distinct", Doc: "the number of distinct values, estimated using at most 24 KiB of memory",
+	Formula: "the same as `count_distinct(x)` for up to 1024 distinct values. " +
+		"Above that, the result is an estimate with a standard error of 0.8%, " +
+		"so 99 out of 100 results are within 2.1% of the true count", Empty: zeroOfNone,
 	Source:  "HyperLogLog (Flajolet, Fusy, Gandouet & Meunier 2007) with 16,384 registers, and the estimator of Ertl 2017",
 	Example: "approx_count_distinct(x) of 3, 1, 4, 1 is 3",
 	Unit:    NoUnit, Takes: Values, Operation: true,

@@ -3,33 +3,33 @@ package functions
 const (
 	noneOfNoSeries = "no value if there is no sample in the window or in the max_gap period before it"
 	bySeries       = "samples in the order of event time; sums in double-double"
-	differences    = "sum(x[i] - x[i-1]) over all samples i in the window, for each series"
+	differences    = "the sum of `x[i] - x[i-1]` over all the samples in the window, computed separately for each series"
 )
 
 var maxRateParam = []Param{{
-	Name: "max_rate", Doc: `the counter's maximum increase per second, or "any_drop" to count every drop as a restart`,
+	Name: "max_rate", Doc: `the counter's maximum increase per second ("any_drop" treats every drop as a restart)`,
 	Want: `a number above 0, or "any_drop"`, Optional: true,
 }}
 
 var countersAndGauges = []Function{
 	{
-		Name: "increase", Doc: "growth of counters that may reset; the results of all windows add up to the total growth",
-		Formula: differences + ". A drop to half the previous value or less counts as a restart and adds x[i] instead. " +
-			"If a steady counter jumps and immediately returns, the glitch is ignored",
-		Empty: "0 if there is only a baseline, and " + noneOfNoSeries, Source: bySeries,
+		Name: "increase", Doc: "the amount by which a counter grew, allowing for resets; the results of successive windows add up to the total growth",
+		Formula: differences + ". A drop to half the previous value or less counts as a restart, in which case `x[i]` is added instead of the difference. " +
+			"If an otherwise steady counter jumps and immediately returns to its previous level, the glitch is ignored",
+		Empty: "0 if the only sample is the baseline, and " + noneOfNoSeries, Source: bySeries,
 		Example: "increase(x) of 10 at 0 s, 15 at 2 s, 3 at 4 s in the window from 0 s to 10 s is 8",
 		Unit:    SameUnit, Operation: true, Params: maxRateParam, Kind: Counter, Value: needsTotal, With: withMaxRate, OfTotal: (*Total).change,
 	},
 	{
-		Name: "increase_if", Doc: "growth of counters while a condition is true, such as during a tariff period",
-		Formula: "increase(x), counting a difference only if the condition is true at the earlier of its two samples",
-		Empty:   "0 if there is only a baseline, and " + noneOfNoSeries, Source: bySeries,
+		Name: "increase_if", Doc: "the amount by which a counter grew while a condition was true, for example during a tariff period",
+		Formula: "the same as `increase(x)`, except that the difference between two samples counts only if the condition is true for the earlier one",
+		Empty:   "0 if the only sample is the baseline, and " + noneOfNoSeries, Source: bySeries,
 		Example: "increase_if(x, x > 12) of 10 at 0 s, 15 at 2 s, 18 at 4 s in the window from 0 s to 10 s is 3",
 		Unit:    SameUnit, Takes: NumberAndCondition, Params: maxRateParam, Kind: Counter, Value: needsTotal, With: withMaxRate, OfTotal: (*Total).change,
 	},
 	{
-		Name: "rate", Doc: "increase per second",
-		Formula: "increase(x) / the number of seconds between the samples, for each series. " +
+		Name: "rate", Doc: "the average per-second increase of a counter",
+		Formula: "`increase(x)` divided by the number of seconds between the samples, computed separately for each series. " +
 			"If a series exists for only part of the window, the divisor is window_size()",
 		Empty: "a series with no new sample keeps its last rate for two of its sampling intervals, " +
 			"up to a limit of twice the window size or ten minutes, whichever is longer. After that, it has no value", Source: bySeries,
@@ -37,22 +37,22 @@ var countersAndGauges = []Function{
 		Unit:    PerSecondUnit, Operation: true, Params: maxRateParam, Kind: Counter, Value: needsTotal, With: withMaxRate, OfTotal: (*Total).rate,
 	},
 	{
-		Name: "delta", Doc: "change in gauges; like increase, but a drop counts as a negative change",
+		Name: "delta", Doc: "the net change in a gauge, where a drop counts as a negative change rather than a restart",
 		Formula: differences,
-		Empty:   "0 if there is only a baseline, and " + noneOfNoSeries, Source: bySeries,
+		Empty:   "0 if the only sample is the baseline, and " + noneOfNoSeries, Source: bySeries,
 		Example: "delta(x) of 10 at 0 s, 15 at 2 s, 3 at 4 s in the window from 0 s to 10 s is -7",
 		Unit:    SameUnit, Operation: true, Kind: Gauge, Value: needsTotal, OfTotal: (*Total).change,
 	},
 	{
-		Name: "integral", Doc: "value multiplied by time in seconds; each value is held until the next sample, up to the max_gap limit",
-		Formula: "sum(x * the number of seconds for which x is held within the window), over all series",
+		Name: "integral", Doc: "the integral of x over time, where time is measured in seconds; each value is held until the next sample, but for no longer than the max_gap period",
+		Formula: "the sum of `x * d` over all the series, where `d` is the number of seconds for which the value is held within the window",
 		Empty:   noneOfNoSeries, Source: bySeries,
 		Example: "integral(x) of 0 at 0 s, 2000 at 600 s, 0 at 780 s in the window from 0 s to 3600 s is 360000",
 		Unit:    TimesSecondsUnit, Operation: true, Kind: Held, Value: needsTotal, OfTotal: (*Total).integral,
 	},
 	{
-		Name: "time_weighted_mean", Doc: "mean in which each value is weighted by how long it is held",
-		Formula: "integral(x) / the number of seconds for which a value is held, both summed over all series",
+		Name: "time_weighted_mean", Doc: "the mean of the values, each weighted by how long it is held",
+		Formula: "`integral(x)` divided by the number of seconds for which a value is held. Both quantities are summed over all the series",
 		Empty:   noneOfNoSeries, Source: bySeries,
 		Example: "time_weighted_mean(x) of 0 at 0 s, 2000 at 600 s, 0 at 780 s in the window from 0 s to 3600 s is 100",
 		Unit:    SameUnit, Operation: true, Kind: Held, Value: needsTotal, OfTotal: (*Total).weightedMean,

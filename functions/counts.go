@@ -4,15 +4,15 @@ import "math"
 
 var counts = []Function{
 	{
-		Name: "count", Doc: "number of records or, if x is given, the number in which x has a value",
+		Name: "count", Doc: "the number of records or, if x is given, the number of records in which x has a value",
 		Formula: "n", Empty: zeroOfNone, Source: "SQL COUNT(*), COUNT(x)",
 		Example: "count(x) of 3, 1, 4 is 3",
 		Unit:    NoUnit, Takes: AnythingOrNothing, Operation: true,
 		Kind: Tally, TextKind: Tally, Value: of((*tally).count), ofFew: (*Few).count,
 	},
 	{
-		Name: "count_if", Doc: "number of records for which the condition is true",
-		Formula: "number of records where condition is true", Empty: zeroOfNone,
+		Name: "count_if", Doc: "the number of records for which the condition is true",
+		Formula: "sum(condition ? 1 : 0)", Empty: zeroOfNone,
 		Source:  "SQL COUNT(*) FILTER (WHERE condition)",
 		Example: "count_if(x > 2) of 3, 1, 4 is 2",
 		Unit:    NoUnit, Takes: Condition,

@@ -6,17 +6,17 @@ import (
 
 var distinctValues = []Function{
 	{
-		Name: "count_distinct", Doc: "number of distinct values, which may be strings",
-		Formula: "size of the set of x values; -0 equals 0", Empty: zeroOfNone, Source: "SQL COUNT(DISTINCT x)",
+		Name: "count_distinct", Doc: "the number of distinct values, which may be strings",
+		Formula: "the size of the set of `x` values, where -0 and 0 count as the same value", Empty: zeroOfNone, Source: "SQL COUNT(DISTINCT x)",
 		Example: "count_distinct(x) of 3, 1, 4, 1 is 3",
 		Unit:    NoUnit, Takes: Anything, Operation: true,
 		Kind: Distinct, TextKind: Distinct, Value: of((*distinct).size),
 	},
 	approxCountDistinct,
 	{
-		Name: "mode", Doc: "most frequent value; if several are equally frequent, the smallest of them",
-		Formula: "smallest of the most frequent x values; -0 equals 0; " +
-			"numbers sort before strings, and strings are compared byte by byte", Empty: noneOfNone,
+		Name: "mode", Doc: "the most frequent value, or the smallest such value if there is a tie",
+		Formula: "the smallest of the most frequent `x` values, where -0 and 0 count as the same value. " +
+			"Numbers sort before strings, and strings are compared byte by byte", Empty: noneOfNone,
 		Source:  "min of " + pythonStatistics + ".multimode",
 		Example: "mode(x) of 4, 3, 1, 4, 3 is 3",
 		Unit:    SameUnit, Takes: Values, Operation: true, Kind: Distinct, TextKind: Distinct,

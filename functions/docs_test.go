@@ -4,6 +4,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -35,35 +36,71 @@ func tables() string {
 	for _, family := range Families() {
 		fmt.Fprintf(&b, "\n## %s\n\n| Function | Result | Definition | Example |\n|---|---|---|---|\n", sentence(family.Name))
 		for _, f := range family.Functions {
-			fmt.Fprintf(&b, "| `%s` | %s | %s | %s |\n", f.Signature(), f.Doc, definitionCell(f), exampleCell(f))
+			fmt.Fprintf(&b, "| `%s` | %s | %s | %s |\n", f.Signature(), prose(f.Doc), definitionCell(f), exampleCell(f))
 		}
 		writeNotes(&b, family.Functions)
 	}
 	return b.String()
 }
 
-// definitionCell returns the formula of f as code, followed by any further sentences or clauses as plain text.
+// codeInProse matches text that is already in backticks, and the calls, quoted constants and names that should be.
+var codeInProse = regexp.MustCompile("`[^`]*`" + `|\w+\(x?\)|"\w+"|\b(x|y|p|r[678]|max_gap)\b`)
+
+// prose converts text that was written for the terminal to Markdown, with a sentence for each clause.
+func prose(text string) string {
+	text = codeInProse.ReplaceAllStringFunc(text, func(code string) string {
+		return "`" + strings.Trim(code, "`") + "`"
+	})
+	var sentences []string
+	for clause := range strings.SplitSeq(text, "; ") {
+		sentences = append(sentences, sentence(clause)+".")
+	}
+	return strings.Join(sentences, " ")
+}
+
+// definitionCell returns the definition of f. A definition in words marks its formulas with backticks, so one without
+// any backticks is a bare formula.
 func definitionCell(f Function) string {
 	definition := strings.TrimSuffix(f.Formula, sorted)
-	for _, separator := range []string{". ", "; "} {
-		if formula, remarks, found := strings.Cut(definition, separator); found {
-			return "`" + formula + "`" + separator + remarks
-		}
+	if strings.Contains(definition, "`") {
+		return prose(definition)
 	}
 	return "`" + definition + "`"
 }
 
-// exampleCell returns the example of f as "VALUES → RESULT", preceded by the call if that differs from the signature.
+// exampleParts captures the call, the values, the window's start and end, and the result of an example.
+var exampleParts = regexp.MustCompile(`^(.+\)) of (.*?)(?:(?: in )?the window from (\d+) s to (\d+) s)? is (.+)$`)
+
+// exampleCell returns the example of f with a line for each input, followed by the call and its result.
 func exampleCell(f Function) string {
-	call, values, _ := strings.Cut(f.Example, " of ")
-	values = strings.Replace(values, " is ", " → ", 1)
-	if call == f.Signature() {
-		return values
+	parts := exampleParts.FindStringSubmatch(f.Example)
+	lines := exampleInputs(parts[2])
+	if parts[3] != "" {
+		lines = append(lines, fmt.Sprintf("Window: %s–%s s", parts[3], parts[4]))
 	}
-	return "`" + call + "` of " + values
+	lines = append(lines, fmt.Sprintf("`%s` returns %s.", parts[1], parts[5]))
+	return strings.Join(lines, "<br>")
 }
 
-// writeNotes writes each note once, with all the functions that it is about.
+// exampleInputs turns values such as "3 at 7 s, 1 at 5 s" or "10 with 3, 20 with 1" into a list for each variable.
+func exampleInputs(values string) (lines []string) {
+	columns := map[string][]string{}
+	for value := range strings.SplitSeq(values, ", ") {
+		value, seconds, _ := strings.Cut(strings.TrimSuffix(value, " s"), " at ")
+		x, y, _ := strings.Cut(value, " with ")
+		columns["x"] = append(columns["x"], x)
+		columns["y"] = append(columns["y"], y)
+		columns["t"] = append(columns["t"], seconds)
+	}
+	for _, name := range []string{"x", "y", "t"} {
+		if column := columns[name]; column[0] != "" {
+			lines = append(lines, fmt.Sprintf("`%s = [%s]`", name, strings.Join(column, ", ")))
+		}
+	}
+	return lines
+}
+
+// writeNotes writes each note once, as a paragraph that names all the functions that it is about.
 func writeNotes(b *strings.Builder, family []Function) {
 	var order []string
 	names := map[string][]string{}
@@ -75,27 +112,34 @@ func writeNotes(b *strings.Builder, family []Function) {
 			names[note] = append(names[note], "`"+f.Name+"`")
 		}
 	}
-	if len(order) > 0 {
-		b.WriteString("\n")
-	}
 	for _, note := range order {
-		fmt.Fprintf(b, "- For %s, %s.\n", sentenceList(names[note]), note)
+		subject := sentenceList(names[note])
+		ending := ""
+		switch len(names[note]) {
+		case 1:
+			ending = "s"
+		case len(family):
+			subject = "these functions"
+		}
+		text := strings.NewReplacer("{names}", subject, "{s}", ending).Replace(note)
+		fmt.Fprintf(b, "\n%s\n", prose(text))
 	}
 }
 
-// notes returns the ways in which f differs from the general rules. Each note completes "For f, ...".
+// notes returns the ways in which f differs from the general rules. In a note, {names} stands for the functions that
+// share it, and {s} for the verb ending that is needed if there is only one.
 func notes(f Function) (all []string) {
 	if strings.HasSuffix(f.Formula, sorted) {
-		all = append(all, "the values are sorted and their positions are counted from 1")
+		all = append(all, "the definitions of {names} assume that the values are sorted, so that `x[1]` is the smallest")
 	}
 	if strings.Contains(f.Takes.String(), "strings") {
-		all = append(all, "`x` may be a string or a boolean")
+		all = append(all, "{names} also work{s} when x is a string or a boolean")
 	}
 	if f.Takes == NumberAndCondition {
-		all = append(all, f.Takes.Missing())
+		all = append(all, "when you use {names}, "+f.Takes.Missing())
 	}
 	for _, p := range f.Params {
-		all = append(all, "`"+p.Name+"` is "+p.Doc+". It must be "+p.Want)
+		all = append(all, "the `"+p.Name+"` parameter of {names} is "+p.Doc+". It must be "+p.Want)
 	}
 	if f.Empty != noneOfNone && f.Empty != ofAnyWindow {
 		all = append(all, emptyNote(f.Empty))
@@ -103,12 +147,12 @@ func notes(f Function) (all []string) {
 	return all
 }
 
-// emptyNote turns a function's Empty text into a clause, unless it already is one.
+// emptyNote turns a function's Empty text, which is either a result or a full clause, into a note.
 func emptyNote(text string) string {
 	if strings.HasPrefix(text, "0 ") || strings.HasPrefix(text, "no value ") {
-		return "the result is " + strings.ReplaceAll(text, "no value ", "null ")
+		return "{names} return{s} " + strings.NewReplacer("no value ", "null ", " 2 values", " two values").Replace(text)
 	}
-	return text
+	return "when you use {names}, " + text
 }
 
 // sentenceList joins names as in "a, b and c".

@@ -4,27 +4,27 @@ const eventTime = "event time, then topic, partition and offset"
 
 var firstAndLast = []Function{
 	{
-		Name: "first", Doc: "value with the earliest event time; in a tie, the first one",
-		Formula: "x at min(t)", Empty: noneOfNone, Source: eventTime,
+		Name: "first", Doc: "the value with the earliest event time, or the first such value if there is a tie",
+		Formula: "the value of x where `t = min(t)`", Empty: noneOfNone, Source: eventTime,
 		Example: "first(x) of 3 at 7 s, 1 at 5 s, 4 at 8 s is 1",
 		Unit:    SameUnit, Takes: Values, Operation: true, Kind: Ends, TextKind: TextEnds,
 		Value: of(anyEnds.firstValue), Text: textOf((*textEnds).firstString),
 	},
 	{
-		Name: "last", Doc: "value with the latest event time; in a tie, the last one",
-		Formula: "x at max(t)", Empty: noneOfNone, Source: eventTime,
+		Name: "last", Doc: "the value with the latest event time, or the last such value if there is a tie",
+		Formula: "the value of x where `t = max(t)`", Empty: noneOfNone, Source: eventTime,
 		Example: "last(x) of 3 at 8 s, 1 at 5 s, 4 at 7 s is 3",
 		Unit:    SameUnit, Takes: Values, Operation: true, Kind: Ends, TextKind: TextEnds,
 		Value: of(anyEnds.lastValue), Text: textOf((*textEnds).lastString),
 	},
 	{
-		Name: "first_time", Doc: "event time of the first value, in seconds since the epoch",
+		Name: "first_time", Doc: "the event time of the first value, in seconds since the epoch",
 		Formula: "min(t)", Empty: noneOfNone, Source: eventTime,
 		Example: "first_time(x) of 3 at 7 s, 1 at 5.5 s, 4 at 8 s is 5.5",
 		Unit:    SecondsUnit, Takes: Values, Operation: true, Kind: Ends, TextKind: TextEnds, Value: of(anyEnds.firstTime),
 	},
 	{
-		Name: "last_time", Doc: "event time of the last value, in seconds since the epoch",
+		Name: "last_time", Doc: "the event time of the last value, in seconds since the epoch",
 		Formula: "max(t)", Empty: noneOfNone, Source: eventTime,
 		Example: "last_time(x) of 3 at 7 s, 1 at 5 s, 4 at 8.25 s is 8.25",
 		Unit:    SecondsUnit, Takes: Values, Operation: true, Kind: Ends, TextKind: TextEnds, Value: of(anyEnds.lastTime),

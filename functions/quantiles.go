@@ -3,40 +3,41 @@ package functions
 import "math"
 
 const (
-	sorted  = ", with x sorted and counted from 1"
+	sorted  = "; the values are sorted and numbered from 1"
 	weibull = "Hyndman & Fan 1996, type 6; Python statistics.quantiles(n=4), exclusive"
 )
 
 var quantiles = []Function{
 	{
-		Name: "median", Doc: "middle value, or the mean of the middle two",
+		Name: "median", Doc: "the middle value, or the mean of the two middle values",
 		Formula: "(x[floor((n+1)/2)] + x[ceil((n+1)/2)]) / 2" + sorted, Empty: noneOfNone, Source: pythonStatistics + ".median",
 		Example: "median(x) of 3, 1, 4, 2 is 2.5",
 		Unit:    SameUnit, Operation: true, FirstValue: true, Kind: Samples, Value: of((*samples).median),
 	},
 	{
-		Name: "q1", Doc: "first quartile",
-		Formula: "x at position (n+1)/4, interpolated linearly (or extrapolated if there are only 2 values)" + sorted, Empty: noneOfOne, Source: weibull,
+		Name: "q1", Doc: "the first quartile",
+		Formula: "the value at position `(n+1)/4`, interpolated linearly (or extrapolated if there are only two values)" + sorted, Empty: noneOfOne, Source: weibull,
 		Example: "q1(x) of 1, 2, 3, 4, 5, 6, 7, 8, 9, 10 is 2.75",
 		Unit:    SameUnit, Operation: true, FirstValue: true, Kind: Samples, Value: of((*samples).q1),
 	},
 	{
-		Name: "q3", Doc: "third quartile",
-		Formula: "x at position 3(n+1)/4, interpolated linearly (or extrapolated if there are only 2 values)" + sorted, Empty: noneOfOne, Source: weibull,
+		Name: "q3", Doc: "the third quartile",
+		Formula: "the value at position `3(n+1)/4`, interpolated linearly (or extrapolated if there are only two values)" + sorted, Empty: noneOfOne, Source: weibull,
 		Example: "q3(x) of 1, 2, 3, 4, 5, 6, 7, 8, 9, 10 is 8.25",
 		Unit:    SameUnit, Operation: true, FirstValue: true, Kind: Samples, Value: of((*samples).q3),
 	},
 	{
-		Name: "quantile", Doc: "value below which a fraction p of the values fall; 0.5 is the median",
-		Formula: "x at position (n+1)p for r6, (n-1)p + 1 for r7 or (n+1/3)p + 1/3 for r8 (each clamped between 1 and n), interpolated linearly" + sorted,
+		Name: "quantile", Doc: "the value below which a fraction p of the values fall; setting p to 0.5 gives the median",
+		Formula: "the linearly interpolated value at position `(n+1)p` for method r6, `(n-1)p + 1` for r7 or `(n+1/3)p + 1/3` for r8. " +
+			"The position is clamped between 1 and `n`" + sorted,
 		Empty:   noneOfNone,
 		Source:  "Hyndman & Fan 1996, types 6 to 8; numpy.quantile's weibull, linear and median_unbiased",
 		Example: "quantile(x, 0.9) of 1, 2, 3, 4, 5, 6, 7, 8, 9, 10 is 9.9",
 		Unit:    SameUnit, Params: quantileParams, Kind: Samples, With: quantile,
 	},
 	{
-		Name: "approx_quantile", Doc: "quantile with an error of at most 1%, computed without storing the values",
-		Formula: "x[ceil(np)], or x[1] for p = 0, times a number from 0.99 to 1.01" + sorted, Empty: noneOfNone,
+		Name: "approx_quantile", Doc: "an estimate of the quantile that is accurate to within 1%, computed without storing the values",
+		Formula: "a value within 1% of `x[ceil(np)]`, or of `x[1]` if p is 0" + sorted, Empty: noneOfNone,
 		Source:  "inverted CDF: Hyndman & Fan 1996, type 1; DDSketch (Masson, Rim & Lee 2019), 64 linear buckets from one power of 2 to the next",
 		Example: "approx_quantile(x, 0.5) of 2, 1, 900 is 2.015625",
 		Unit:    SameUnit, Params: quantileParams[:1], Kind: Sketch, With: approxQuantile,

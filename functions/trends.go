@@ -6,15 +6,15 @@ const aboutTheMeans = "sum((x - mean(x)) * (y - mean(y)))"
 
 var trends = []Function{
 	{
-		Name: "slope", Doc: "change per second: the slope of the least-squares fit against event time",
-		Formula: "sum((t - mean(t)) * (x - mean(x))) / sum((t - mean(t))^2), with t in seconds",
+		Name: "slope", Doc: "the change per second, measured as the slope of a least-squares fit against event time",
+		Formula: "`sum((t - mean(t)) * (x - mean(x))) / sum((t - mean(t))^2)`, where `t` is in seconds",
 		Empty:   noneOfOne + ", or if they all have the same event time",
 		Source:  pythonStatistics + ".linear_regression; SQL REGR_SLOPE(x, t); " + shiftedSums,
 		Example: "slope(x) of 1 at 10 s, 2 at 12 s, 3 at 14 s is 0.5",
 		Unit:    PerSecondUnit, Operation: true, Kind: Comoments, Value: of((*comoments).slope),
 	},
 	{
-		Name: "corr", Doc: "Pearson's correlation coefficient, from -1 to 1",
+		Name: "corr", Doc: "the Pearson correlation coefficient, which ranges from -1 to 1",
 		Formula: aboutTheMeans + " / sqrt(sum((x - mean(x))^2) * sum((y - mean(y))^2))",
 		Empty:   noneOfOne + ", or if x or y is constant",
 		Source:  pythonStatistics + ".correlation; SQL CORR; " + shiftedSums,

@@ -3,6 +3,8 @@ package expression
 import (
 	"fmt"
 	"os"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -18,7 +20,7 @@ func TestDocsAreCurrent(t *testing.T) {
 	var table strings.Builder
 	table.WriteString("| Function | Result |\n|---|---|\n")
 	for _, s := range Scalars() {
-		fmt.Fprintf(&table, "| `%s` | %s |\n", s.Signature, s.Doc)
+		fmt.Fprintf(&table, "| `%s` | %s |\n", s.Signature, resultCell(s))
 	}
 	text := strings.Replace(string(intro), "{{functions}}\n", table.String(), 1)
 	if *update {
@@ -29,6 +31,24 @@ func TestDocsAreCurrent(t *testing.T) {
 	if got, err := os.ReadFile(docs); err != nil || string(got) != text {
 		t.Errorf("docs/reference/expressions.md is not current (%v): go test ./pipeline/expression -update", err)
 	}
+}
+
+var codeOrWord = regexp.MustCompile("`[^`]*`|\\w+")
+
+// resultCell returns the description of s with a sentence for each clause, and the argument names formatted as code.
+func resultCell(s Scalar) string {
+	arguments := codeOrWord.FindAllString(s.Signature, -1)[1:]
+	text := codeOrWord.ReplaceAllStringFunc(s.Doc, func(word string) string {
+		if slices.Contains(arguments, word) {
+			return "`" + word + "`"
+		}
+		return word
+	})
+	var sentences []string
+	for clause := range strings.SplitSeq(text, "; ") {
+		sentences = append(sentences, strings.ToUpper(clause[:1])+clause[1:]+".")
+	}
+	return strings.Join(sentences, " ")
 }
 
 // TestDocsExamples checks that every example on the page is an expression.
