@@ -61,9 +61,9 @@ pipelines/dome.yaml:6:13: warning[window-changed]: dome: The window changes, so 
 |---|---|---|
 | error | The deployment would be rejected, or would lose or duplicate results. | 1 |
 | warning | The deployment would work, but perhaps not as you intend. | 0, or 1 with '--strict' |
-| note | The finding is only for your information. | 0 |
+| note | The finding is purely informational. | 0 |
 
-If a finding describes something that you intend, accept it with '--allow CODE', or with '--allow CODE:PIPELINE' for a single pipeline. This changes only the exit code of 'plan', so a worker still rejects a spec that fails its startup checks.
+If a finding describes something intentional, accept it with '--allow CODE', or with '--allow CODE:PIPELINE' for a single pipeline. This changes only the exit code of 'plan', so a worker still rejects a spec that fails its startup checks.
 
 When a message suggests a setting, it uses the syntax of your spec file. You can paste the setting at the location given in the message, replacing the existing key if there is one. With '--format json', the suggestion is in the 'advice' field, where 'lines' holds the text to paste and 'edits' describes the change for tools. Each edit has a 'path' relative to the pipeline, and either a 'value' or a 'remove' field.
 `
@@ -72,10 +72,10 @@ func TestReference(t *testing.T) {
 	const path = "../../docs/reference/findings.md"
 	want := strings.ReplaceAll(introduction, "'", "`") +
 		section("The spec and its cluster", "`aggrun plan` performs these checks, and `aggrun run` repeats them at startup.", startup) +
-		section("Changes and recent records", "`aggrun plan` reports these when it examines a change and tries the spec on recent records. A worker also reports `bad-records` and `late-records`.", changes) +
-		section("Counters and gauges", "`aggrun plan` looks for these in recent records. `run` and `eval` watch up to 1,000 series, and warn only once. See [Counters and gauges](../guides/counters-and-gauges.md) for background information.", series) +
-		section("Running pipelines", "A worker reports these as [problems](../operations/monitoring.md#problems). "+
-			"`aggrun plan` can also detect some of them in recent records, such as `field-type-changed`.",
+		section("Changes and recent records", "`aggrun plan` reports these findings when it examines a change and tries the spec on recent records. A worker also reports `bad-records` and `late-records`.", changes) +
+		section("Counters and gauges", "`aggrun plan` looks for these symptoms in recent records. `run` and `eval` monitor up to 1,000 series and warn only once. See [Counters and gauges](../guides/counters-and-gauges.md) for background information.", series) +
+		section("Running pipelines", "A worker reports these findings as [problems](../operations/monitoring.md#problems). "+
+			"`aggrun plan` can also detect some of them, such as `field-type-changed`, in recent records.",
 			slices.Concat(running, stalls, decoding, membership))
 	if *update {
 		if err := os.WriteFile(path, []byte(want), 0o644); err != nil {
