@@ -159,7 +159,7 @@ func (r *Registry) Explain(err error) error {
 		field, causes := tokenCauses(r.OAuth)
 		return r.refuse(r.path()+"."+field, "%s rejected the token (401): %s", who, causes)
 	case status == http.StatusUnauthorized:
-		return r.refuse(r.path()+".password", "%s rejected the login of user %s (401): the username or password is wrong",
+		return r.refuse(r.path()+".password", "%s rejected the login for user %s (401): the username or password is wrong",
 			who, r.Username)
 	case status == http.StatusForbidden:
 		return r.refuse(r.path(), "%s accepted the login, but does not permit this request (403): %s; "+
@@ -186,14 +186,14 @@ func (s Surroundings) explainTLS(err error, who, path, address string, t *spec.T
 		return s.refuse(path+".tls.ca", "%s has a certificate from an authority (%s) that is not in %s; "+
 			"add that authority's certificate to the file", who, issuer(unknown.Cert), t.CA)
 	case errors.As(err, &name):
-		return s.refuse(path+".tls.server_name", "the certificate of %s is valid for %s, not for %s; "+
+		return s.refuse(path+".tls.server_name", "the certificate presented by %s is valid for %s, not for %s; "+
 			"connect to a name in the certificate, or set server_name to one", who, names(name.Certificate), name.Host)
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
-		return s.refuse(address, "the certificate of %s is only valid from %s to %s. "+
+		return s.refuse(address, "the certificate presented by %s is only valid from %s to %s. "+
 			"Renew it on %s, or check this machine's clock",
 			who, day(invalid.Cert.NotBefore), day(invalid.Cert.NotAfter), who)
 	case errors.As(err, &invalid):
-		return s.refuse(path+".tls.ca", "the certificate of %s cannot be trusted: %v", who, invalid)
+		return s.refuse(path+".tls.ca", "the certificate presented by %s cannot be trusted: %v", who, invalid)
 	case errors.As(err, &record), errors.Is(err, http.ErrSchemeMismatch), strings.Contains(err.Error(), "server gave HTTP response to HTTPS client"):
 		return s.refuse(address, "%s does not use TLS on this port; connect to its TLS port, or turn TLS off", who)
 	}

@@ -74,7 +74,7 @@ func (c *Cluster) userAndPassword() (user, password Value, err error) {
 }
 
 func passwordRefused(c *Cluster) (path, why string) {
-	return "kafka.sasl.password", "the broker rejected the login of user " + c.SASL.Username.String() + " with " + string(c.SASL.Mechanism) +
+	return "kafka.sasl.password", "the broker rejected the login for user " + c.SASL.Username.String() + " with " + string(c.SASL.Mechanism) +
 		": the username or password is wrong, or the user has no password for this mechanism"
 }
 

@@ -38,7 +38,7 @@ func pipelineTable() string {
 	b.WriteString("| Metric | Type and unit | Description |\n|---|---|---|\n")
 	for _, m := range metrics() {
 		kind, labels := fmt.Sprint(m.kind), m.labels
-		if !strings.Contains(m.name, m.unit) {
+		if m.unit != "1" && !strings.Contains(m.name, m.unit) {
 			kind += ", " + m.unit
 		}
 		if m.total != nil {

@@ -77,7 +77,7 @@ func sessions() []metric {
 			registries(func(r *status.Registry) float64 { return float64(r.Errors) })},
 		{"aggrun_registry_awaited", "0 or 1", gauge, nil, []string{"registry"}, "1 while the pipeline is waiting for an unresponsive schema registry.",
 			registries(func(r *status.Registry) float64 { return zeroOrOne(!r.Silent.IsZero()) })},
-		{"aggrun_unknown_schemas_total", "answers", counter, nil, nil,
+		{"aggrun_unknown_schemas_total", "responses", counter, nil, nil,
 			"The number of times the source registry failed to recognise a record's schema id. The worker retries the lookup after 10 " +
 				"seconds. Until then, records with that id are treated as bad records.",
 			one(func(p *status.Pipeline) float64 { return float64(p.Unknown) })},

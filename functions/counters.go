@@ -3,7 +3,7 @@ package functions
 const (
 	noneOfNoSeries = "no value if there is no sample in the window or in the max_gap period before it"
 	bySeries       = "samples in the order of event time; sums in double-double"
-	differences    = "the sum of `x[i] - x[i-1]` over all the samples in the window, computed separately for each series"
+	differences    = "the sum of the changes in `x` from one sample to the next, computed separately for each series"
 )
 
 var maxRateParam = []Param{{
@@ -14,7 +14,7 @@ var maxRateParam = []Param{{
 var countersAndGauges = []Function{
 	{
 		Name: "increase", Doc: "the amount by which a counter grew, allowing for resets; the results of successive windows add up to the total growth",
-		Formula: differences + ". A drop to half the previous value or less counts as a restart, in which case `x[i]` is added instead of the difference. " +
+		Formula: differences + ". A drop to half the previous value or less counts as a restart, in which case the new value is added instead of the difference. " +
 			"If an otherwise steady counter jumps and immediately returns to its previous level, the glitch is ignored",
 		Empty: "0 if the only sample is the baseline, and " + noneOfNoSeries, Source: bySeries,
 		Example: "increase(x) of 10 at 0 s, 15 at 2 s, 3 at 4 s in the window from 0 s to 10 s is 8",

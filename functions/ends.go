@@ -5,14 +5,14 @@ const eventTime = "event time, then topic, partition and offset"
 var firstAndLast = []Function{
 	{
 		Name: "first", Doc: "the value with the earliest event time, or the first such value if there is a tie",
-		Formula: "the value of x where `t = min(t)`", Empty: noneOfNone, Source: eventTime,
+		Formula: "the value of x at time `min(t)`", Empty: noneOfNone, Source: eventTime,
 		Example: "first(x) of 3 at 7 s, 1 at 5 s, 4 at 8 s is 1",
 		Unit:    SameUnit, Takes: Values, Operation: true, Kind: Ends, TextKind: TextEnds,
 		Value: of(anyEnds.firstValue), Text: textOf((*textEnds).firstString),
 	},
 	{
 		Name: "last", Doc: "the value with the latest event time, or the last such value if there is a tie",
-		Formula: "the value of x where `t = max(t)`", Empty: noneOfNone, Source: eventTime,
+		Formula: "the value of x at time `max(t)`", Empty: noneOfNone, Source: eventTime,
 		Example: "last(x) of 3 at 8 s, 1 at 5 s, 4 at 7 s is 3",
 		Unit:    SameUnit, Takes: Values, Operation: true, Kind: Ends, TextKind: TextEnds,
 		Value: of(anyEnds.lastValue), Text: textOf((*textEnds).lastString),

@@ -22,13 +22,13 @@ var quantiles = []Function{
 	},
 	{
 		Name: "q3", Doc: "the third quartile",
-		Formula: "the value at position `3(n+1)/4`, interpolated linearly (or extrapolated if there are only two values)" + sorted, Empty: noneOfOne, Source: weibull,
+		Formula: "the value at position `3*(n+1)/4`, interpolated linearly (or extrapolated if there are only two values)" + sorted, Empty: noneOfOne, Source: weibull,
 		Example: "q3(x) of 1, 2, 3, 4, 5, 6, 7, 8, 9, 10 is 8.25",
 		Unit:    SameUnit, Operation: true, FirstValue: true, Kind: Samples, Value: of((*samples).q3),
 	},
 	{
 		Name: "quantile", Doc: "the value below which a fraction p of the values fall; setting p to 0.5 gives the median",
-		Formula: "the linearly interpolated value at position `(n+1)p` for method r6, `(n-1)p + 1` for r7 or `(n+1/3)p + 1/3` for r8. " +
+		Formula: "the linearly interpolated value at position `(n+1)*p` for method r6, `(n-1)*p + 1` for r7 or `(n+1/3)*p + 1/3` for r8. " +
 			"The position is clamped between 1 and `n`" + sorted,
 		Empty:   noneOfNone,
 		Source:  "Hyndman & Fan 1996, types 6 to 8; numpy.quantile's weibull, linear and median_unbiased",
@@ -37,7 +37,7 @@ var quantiles = []Function{
 	},
 	{
 		Name: "approx_quantile", Doc: "an estimate of the quantile that is accurate to within 1%, computed without storing the values",
-		Formula: "a value within 1% of `x[ceil(np)]`, or of `x[1]` if p is 0" + sorted, Empty: noneOfNone,
+		Formula: "the value at position `ceil(n*p)` (or the smallest value if p is 0), to within 1%" + sorted, Empty: noneOfNone,
 		Source:  "inverted CDF: Hyndman & Fan 1996, type 1; DDSketch (Masson, Rim & Lee 2019), 64 linear buckets from one power of 2 to the next",
 		Example: "approx_quantile(x, 0.5) of 2, 1, 900 is 2.015625",
 		Unit:    SameUnit, Params: quantileParams[:1], Kind: Sketch, With: approxQuantile,

@@ -7,7 +7,7 @@ const aboutTheMeans = "sum((x - mean(x)) * (y - mean(y)))"
 var trends = []Function{
 	{
 		Name: "slope", Doc: "the change per second, measured as the slope of a least-squares fit against event time",
-		Formula: "`sum((t - mean(t)) * (x - mean(x))) / sum((t - mean(t))^2)`, where `t` is in seconds",
+		Formula: "the covariance of x and `t` divided by the variance of `t`, where `t` is in seconds",
 		Empty:   noneOfOne + ", or if they all have the same event time",
 		Source:  pythonStatistics + ".linear_regression; SQL REGR_SLOPE(x, t); " + shiftedSums,
 		Example: "slope(x) of 1 at 10 s, 2 at 12 s, 3 at 14 s is 0.5",

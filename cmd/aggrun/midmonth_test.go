@@ -36,7 +36,7 @@ var midMonthChanges = []midMonth{
 	{"unused", "format: json", "format: json, derive: {other: v * 2}", "", april + " continues", wholeApril},
 	{"limit", "window: 1d", "window: 1d, max_future: 1h", "", april + " continues with the new limits, but records that the old limits rejected", wholeApril},
 	{"added", "total:", "most: max(v), total:", "values-missing",
-		"most has no value in the " + april + ", whose earlier records are not read again. The first window with a value is from 2024-05-01 to 2024-06-01 UTC",
+		"most has no value in the " + april + ", because the earlier records will not be read again. The first window with a value is from 2024-05-01 to 2024-06-01 UTC",
 		"count:60 most:<nil> total:60 used:59"},
 	{"counter", "total:", "net: delta(v), total:", "values-missing",
 		"net begins at the first sample of each series, so the 1d window from 2024-04-15 to 2024-04-16 UTC can lack", "count:60 net:<nil> total:60 used:59"},

@@ -39,22 +39,22 @@ func TestEndToEndSecureRefusals(t *testing.T) {
 	}{
 		"a wrong password": {
 			change:   map[string]string{"AGGRUN_SASL_PASSWORD": "canary-wrong"},
-			want:     "kafka.sasl.password: the broker rejected the login of user MY with SCRAM-SHA-512: the username or password is wrong",
+			want:     "kafka.sasl.password: the broker rejected the login for user MY with SCRAM-SHA-512: the username or password is wrong",
 			embedded: "the broker closed the connection during authentication. The username or password may be wrong",
 		},
 		"a wrong password of the spec": {
 			kafka:    "kafka: {sasl: {mechanism: SCRAM-SHA-512, username: USER, password: {env: WRONG}}, tls: {ca: CA}}",
-			want:     "spec.yaml:1:...: kafka.sasl.password: the broker rejected the login of user MY with SCRAM-SHA-512",
+			want:     "spec.yaml:1:...: kafka.sasl.password: the broker rejected the login for user MY with SCRAM-SHA-512",
 			embedded: "the broker closed the connection during authentication. The username or password may be wrong",
 		},
 		"an unknown user": {
 			change:   map[string]string{"AGGRUN_SASL_USERNAME": "nobody"},
-			want:     "the broker rejected the login of user nobody",
+			want:     "the broker rejected the login for user nobody",
 			embedded: "the broker closed the connection during authentication. The username or password may be wrong",
 		},
 		"a wrong password of PLAIN": {
 			change:   map[string]string{"AGGRUN_SASL_MECHANISM": "PLAIN", "AGGRUN_SASL_USERNAME": s.at.Plain[0], "AGGRUN_SASL_PASSWORD": "canary-wrong"},
-			want:     "the broker rejected the login of user plain with PLAIN",
+			want:     "the broker rejected the login for user plain with PLAIN",
 			embedded: "the broker closed the connection during authentication. The username or password may be wrong",
 		},
 		"no login": {
@@ -103,7 +103,7 @@ func TestEndToEndSecureRefusals(t *testing.T) {
 		},
 		"another name": {
 			change: map[string]string{"AGGRUN_TLS_SERVER_NAME": "kafka.example"},
-			want:   "(or AGGRUN_TLS_SERVER_NAME): the certificate of the broker is valid for localhost, 127.0.0.1, not for kafka.example",
+			want:   "(or AGGRUN_TLS_SERVER_NAME): the certificate presented by the broker is valid for localhost, 127.0.0.1, not for kafka.example",
 		},
 		"a file that is no certificate": {
 			change: map[string]string{"AGGRUN_TLS_CA": s.at.File("ca.key")},
@@ -138,7 +138,7 @@ func TestEndToEndSecureRefusals(t *testing.T) {
 		},
 		"a registry's wrong password": {
 			registries: map[string]string{"AGGRUN_SOURCE_REGISTRY_PASSWORD": "canary-wrong"},
-			want:       "registries.source.password: the source registry rejected the login of user reader (401)",
+			want:       "registries.source.password: the source registry rejected the login for user reader (401)",
 		},
 		"a registry's wrong token": {
 			registries: map[string]string{"AGGRUN_SINK_REGISTRY_TOKEN_FILE": s.file("token", "canary-wrong")},

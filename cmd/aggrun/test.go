@@ -30,7 +30,7 @@ with the expected ones. It runs the decoders and the engine of a worker on a
 virtual clock, and does not need Kafka. Tests can be in any spec file:
 
   tests:
-    gust-is-the-spread-of-a-minute:
+    gust-is-max-minus-min:
       records:                             # in order of arrival
         - {time: 0s, value: {speed: 3}}
         - {time: 20s, value: {speed: 9}}

@@ -16,7 +16,7 @@ func (s *stage) uniqueSpec(topic, within, more string) string {
 		"sink: {topic: out, partitions: 1, config: {retention.ms: -1}}, %s}}", topic, within, more))
 }
 
-// numbered returns a record of topic a, at a second after backfillEpoch.
+// numbered returns a record from topic a, at a second after backfillEpoch.
 func numbered(n, second int) *kgo.Record {
 	return &kgo.Record{Topic: "a", Key: []byte("k"), Timestamp: backfillEpoch.Add(time.Duration(second) * time.Second), Value: fmt.Appendf(nil, `{"v": 1, "n": %d}`, n)}
 }

@@ -72,7 +72,7 @@ func (p *Pages) detail(ctx context.Context, s *standing, q url.Values, now time.
 	}
 	d.Title, d.Alert, d.Up = s.Name, s.Grade.Alarm(), q.Get("pipeline")
 	if d.About == "" {
-		d.About = "statistics of " + sourcesOf(s.Plan) + ", " + windowText(s.Plan.Spec.Window) + rollupsText(s.Plan)
+		d.About = "statistics for " + sourcesOf(s.Plan) + ", " + windowText(s.Plan.Spec.Window) + rollupsText(s.Plan)
 	}
 	if d.Grade == dashboard.Well && d.More == "" && s.Windows > 0 && s.Delay != 0 {
 		d.More = fmt.Sprintf("The latest results were written %s after their window ended.", dashboard.Span(s.Delay))

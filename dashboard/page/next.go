@@ -50,7 +50,7 @@ func (s *standing) next(shard *pipeline.ShardStatus, now time.Time) *Next {
 		return s.nextSpan(shard, now)
 	}
 	if shard.Closed == pipeline.None {
-		n.Text = "The first window is written once all partitions have passed its end."
+		n.Text = "The first window is written once every partition has passed its end time."
 		n.list(s, waited, math.MaxInt64, now)
 		return n
 	}
@@ -94,11 +94,11 @@ func (s *standing) why(shard *pipeline.ShardStatus, waited []*pipeline.Partition
 	case len(waited) == 0:
 		return "All partitions are idle, so the window will close by the wall clock."
 	case late < dashboard.BehindAfter && s.Plan.Spec.Window.Advance < 5*time.Second:
-		return "Each window is written once all partitions have passed its end" + grace + "."
+		return "Each window is written once every partition has passed its end time" + grace + "."
 	case late < 0 && clock >= end:
-		return "The window has ended, and is written once all partitions have passed its end" + grace + "."
+		return "The window has ended, and is written once every partition has passed its end time" + grace + "."
 	case late < 0:
-		return fmt.Sprintf("The window ends in %s, and is written once all partitions have passed its end%s.",
+		return fmt.Sprintf("The window ends in %s, and is written once every partition has passed its end time%s.",
 			dashboard.Seconds(max(time.Duration(end-clock), time.Second)), grace)
 	case short == 0:
 		return "All partitions have passed the end of the window, and it is being written."

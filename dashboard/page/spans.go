@@ -26,7 +26,7 @@ func (s *standing) nextSpan(shard *pipeline.ShardStatus, now time.Time) *Next {
 	case shard.Due == pipeline.None:
 		n.Text = "Records wait until " + spans.Topic() + " declares the next span."
 	default:
-		n.Text = "A span is written once all partitions have passed its end."
+		n.Text = "A span is written once every partition has passed its end time."
 	}
 	n.list(s, slices.DeleteFunc(waitedFor(shard), func(q *pipeline.PartitionStatus) bool { return q.Waits }), max(shard.Due, shard.Closed), now)
 	return n

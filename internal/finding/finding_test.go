@@ -54,7 +54,7 @@ When aggrun notices something wrong with a spec, a cluster or a running pipeline
 'aggrun plan' prints each finding with its position in the spec, its severity and its code:
 
 '''
-pipelines/dome.yaml:6:13: warning[window-changed]: dome: The window changes, so dome-stats will hold windows of 2s and windows of 5s. To keep them apart, add a second pipeline with its own sink.
+pipelines/dome.yaml:6:13: warning[window-changed]: dome: The window is changing, so dome-stats will hold windows of 2s and windows of 5s. To keep them apart, add a second pipeline with its own sink.
 '''
 
 | Severity | Meaning | Exit code of 'plan' |

@@ -25,7 +25,7 @@ func (r *run) reportMissedDuplicates(w *engine.Worker) {
 	}
 	if lost, ok := engine.TakeLostSchema(w); ok {
 		r.problems.Observe(finding.Problem(finding.RepeatsMissed,
-			"Deduplication could not reread earlier records of topic %s, because the schema registry does not know schema id %d. "+
+			"Deduplication could not reread earlier records from topic %s, because the schema registry does not know schema id %d. "+
 				"If these records were counted and are sent again, they will be counted twice.", lost.Partition.Topic, lost.Schema).
 			On(lost.Partition.Topic).With("partition", lost.Partition.ID, "offset", lost.Offset).
 			Do("Find out why the registry has lost the schema, and check the current windows for duplicates."))

@@ -37,7 +37,7 @@ pipelines:
 		`code=too-many-groups records=2 of=6 topic=mount partition=0 offset=1 reason="its window has more groups than max_groups (1)" advice="Raise max_groups, which is 1,`,
 		`code=future-records records=1 of=6 topic=mount partition=0 offset=5`,
 		`code=late-records records=1 of=2 topic=mount partition=0 offset=6`,
-		"1 record of topic mount arrived after the window had closed, and was dropped.",
+		"1 record from topic mount arrived after the window had closed, and was dropped.",
 		"write `window: {size: 1s, grace: ",
 		`code=bad-records records=1 of=2 topic=mount partition=0 offset=7`,
 	} {

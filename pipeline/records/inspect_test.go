@@ -63,7 +63,7 @@ func TestNumbersOfLaterRecordsAreLoggedOnce(t *testing.T) {
 	}
 	many := slices.Repeat([]string{`{"w":1,"a":{"b":2}}`}, 1000)
 	many[501] = `{"w":"30"}`
-	if _, log := w.decode(many...); strings.Count(log, "\n") != 1 || !strings.Contains(log, `WARN msg="The statistics of field w are partial`) {
+	if _, log := w.decode(many...); strings.Count(log, "\n") != 1 || !strings.Contains(log, `WARN msg="The statistics for field w are partial`) {
 		t.Errorf("got %s", log)
 	}
 	if _, log := w.decode(many...); log != "" {

@@ -69,7 +69,7 @@ func (d *Decoder) join(t topicShard, names []string) (of *decoder, layout planne
 		return slices.ContainsFunc(to.Fields, func(f stream.Field) bool { return f.Path == name })
 	}
 	if names = slices.DeleteFunc(names, has); len(to.Fields)+len(names) > mostShown {
-		return nil, layout, stream.Stopf("the records of topic %s have more than %d numeric fields; "+
+		return nil, layout, stream.Stopf("the records from topic %s have more than %d numeric fields; "+
 			"list the ones that you need in the fields setting of the source", t.name, mostShown)
 	}
 	if slices.ContainsFunc(names, func(name string) bool { return strings.HasSuffix(name, ".scale") }) {

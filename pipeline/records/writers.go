@@ -169,7 +169,7 @@ func (s *Serde) warnOfDoubt(t topicShard, w writerSchema, read *format.Schema) {
 	if other == "" {
 		return
 	}
-	f := finding.Problem(finding.MessageAmbiguous, "The message indexes in records of topic %s can mean two messages of schema %s, "+
+	f := finding.Problem(finding.MessageAmbiguous, "The message indexes in records from topic %s can mean two messages of schema %s, "+
 		"because clients differ in whether they count map fields. The records are read as %s, "+
 		"but Confluent's Go client would mean %s.", t.name, w.id, read.Root().Name, other).
 		Do("If the producer uses that client, declare nested messages before the map fields, or at the top level of the file.").

@@ -180,7 +180,7 @@ func (r *Client) compatible(ctx context.Context, subject string, derived *codec.
 		return refusal(subject, err)
 	}
 	if err == nil && !check.Is {
-		return stream.Stopf("the schema of the results is incompatible with the registered one of subject %s in the sink registry: %s. "+
+		return stream.Stopf("the result schema is incompatible with the one registered under subject %s in the sink registry: %s. "+
 			"Write to another sink.topic, or change the subject's compatibility level. "+
 			"To start over, delete the results with the reset command, "+
 			"or delete the subject by hand if reset has kept it", subject, r.differences(ctx, subject, derived))

@@ -48,8 +48,8 @@ func idleCause(l *engine.Loss) (cause string, idle advice.Edit, flags string) {
 	case engine.UnknownSilence:
 		return "An earlier run closed the windows when it had run out of records", advice.Set("idle", "off"), ", and run without --close-open"
 	case engine.EmptySilence:
-		return "The partition was still empty, so it counted as idle at once", advice.Set("idle", "off"), ""
+		return "The partition was still empty, so it was immediately considered idle", advice.Set("idle", "off"), ""
 	default:
-		return fmt.Sprintf("The partition counted as idle during a pause of %v", time.Duration(silence).Round(time.Second/10)), advice.Set("idle", words.Duration(IdleFor(l))), ""
+		return fmt.Sprintf("The partition was considered idle during a pause of %v", time.Duration(silence).Round(time.Second/10)), advice.Set("idle", words.Duration(IdleFor(l))), ""
 	}
 }

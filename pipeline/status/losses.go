@@ -18,7 +18,7 @@ func LossPhrase(why engine.Reason) string {
 	case engine.Late:
 		return "arrived after the window had closed"
 	case engine.Idle:
-		return "arrived after windows had stopped waiting for an idle partition"
+		return "arrived after aggrun had stopped waiting for an idle partition"
 	case engine.Revisable:
 		return "arrived after the window was first written"
 	case engine.Unrevisable:
@@ -91,7 +91,7 @@ func lateAdvice(l *engine.Loss, s *spec.Pipeline) string {
 			"If they are duplicates from a replicator, no action is needed. "
 	}
 	settings := s.Advise(edits...).String() + flags
-	accepted := "9 out of 10 records"
+	accepted := "90% of the records"
 	if l.Rows < 10 {
 		accepted = "records"
 	}

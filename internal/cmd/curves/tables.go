@@ -81,7 +81,11 @@ func (m measured) source() string {
 }
 
 func (o on) describe(runs int) string {
-	return fmt.Sprintf("The figures are medians of %d runs of aggrun %s on %s with %d CPUs, against %s.", runs, o.Version, o.System, o.CPUs, cluster(o.Cluster))
+	build := "aggrun " + o.Version
+	if o.Version == "(devel)" {
+		build = "a development build"
+	}
+	return fmt.Sprintf("The figures are medians of %d runs. We ran %s on %s with %d CPUs, against %s.", runs, build, o.System, o.CPUs, cluster(o.Cluster))
 }
 
 func cluster(name string) string {

@@ -88,8 +88,8 @@ func worksTable(reports []report) string {
 		}
 		s := w.Summary
 		return []string{
-			w.Work, w.Doc, s["ratio"].withRange(),
-			fmt.Sprintf("%.2f", s[runSpeed].Median/1e6), fmt.Sprintf("%.0f", 1e3*s[runCPU].Median), fmt.Sprintf("%.0f", s[runPeak].Max),
+			"`" + w.Work + "`", w.Doc, s["ratio"].withRange(),
+			fmt.Sprintf("%#.3g", s[runSpeed].Median/1e6), fmt.Sprintf("%.0f", 1e3*s[runCPU].Median), fmt.Sprintf("%.0f", s[runPeak].Max),
 		}
 	})
 }
@@ -99,6 +99,6 @@ func idleTable(reports []report) string {
 		if w.Idle == 0 {
 			return nil
 		}
-		return []string{w.Work, fmt.Sprint(w.Idle), w.Summary["ratio_with_idle_to_alone"].withRange()}
+		return []string{"`" + w.Work + "`", fmt.Sprint(w.Idle), w.Summary["ratio_with_idle_to_alone"].withRange()}
 	})
 }

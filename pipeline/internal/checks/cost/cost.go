@@ -356,7 +356,7 @@ func (z size) lacks() []Cost {
 	if results = sorted(results); len(results) == 0 {
 		return nil
 	}
-	c := z.cost(finding.ValuesMissing, w, "%s %s %s no value in %s, whose earlier records are not read again. "+
+	c := z.cost(finding.ValuesMissing, w, "%s %s %s no value in %s, because the earlier records will not be read again. "+
 		"The first window with a value is %s%s",
 		words.Noun(len(results), "result field"), list(results), verb(len(results) == 1, "has", "have"), z.name(w), z.dates(z.after(w.through)),
 		z.SuspendedBy(results))

@@ -56,7 +56,7 @@ func (f *foreignID) warning(a *Topic) finding.Finding {
 		attrs = append(attrs, "record", f.name)
 		schema += " (record " + f.name + ")"
 	}
-	return finding.New(finding.SchemaForeign, "Recent records of topic %s have schema id %s, which is not a version "+
+	return finding.New(finding.SchemaForeign, "Recent records from topic %s have schema id %s, which is not a version "+
 		"of subject %[1]s-value, so their values may be read into the wrong fields. Check that the producer uses the "+
 		"same registry as aggrun. With Apicurio's serializer, also check that apicurio.registry.use-id is contentId.",
 		a.Name, schema).On(a.Name).With(attrs...)

@@ -47,12 +47,12 @@ func (c *check) doubtFormat(a *Topic, unread bool) {
 	path := source.Path + ".format"
 	switch f, ok := formats.Recognize(values...); {
 	case ok && f.Name != source.Format:
-		doubt := finding.New(finding.FormatDoubtful, "Recent records of topic %s look like %s, but the spec expects "+
+		doubt := finding.New(finding.FormatDoubtful, "Recent records from topic %s look like %s, but the spec expects "+
 			"another format, so results may be wrong. If they are %[2]s, write %s.", a.Name, f.Title, c.set(path, string(f.Name)))
 		c.warn(path, doubt.On(a.Name))
 	case !ok && unread && source.Format != spec.FormatProtobuf && formats.LikeProtobuf(values):
 		example := c.plan.Spec.Advise(advice.Set(path+".type", string(spec.FormatProtobuf)), advice.Set(path+".schema", "record.proto"))
-		doubt := finding.New(finding.FormatDoubtful, "Recent records of topic %s cannot be decoded, and look like "+
+		doubt := finding.New(finding.FormatDoubtful, "Recent records from topic %s cannot be decoded, and look like "+
 			"Protobuf without a schema id. If they are, write %s, with the path of your own .proto file.",
 			a.Name, example.String())
 		c.warn(path, doubt.On(a.Name).Titled("Records look like Protobuf without a schema id"))

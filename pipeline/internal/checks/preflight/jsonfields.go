@@ -44,7 +44,7 @@ func (c *check) warnOfJSONFields() {
 
 // noObjectWithin returns the warning about a record that has objects at some paths, but none at the path of within.
 func noObjectWithin(topic, within string, objects []string) finding.Finding {
-	f := finding.New(finding.WithinUnmatched, "Some recent records of topic %s have no object at the path %s, "+
+	f := finding.New(finding.WithinUnmatched, "Some recent records from topic %s have no object at the path %s, "+
 		"so they cannot be used. Check the within setting of the source.", topic, within)
 	if len(objects) > 0 {
 		f.Message += " The records have objects at: " + words.List(objects, mostListed) + "."

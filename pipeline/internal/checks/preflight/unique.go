@@ -80,15 +80,15 @@ func (c *check) warnOfIdentities(a *Topic, s identitySample) {
 	switch path := c.source(a).Path + ".unique"; {
 	case s.passing == 0:
 	case s.identified == 0:
-		f := finding.New(finding.RepeatsMissed, "Every recent record of topic %s lacks a field that unique names, "+
+		f := finding.New(finding.RepeatsMissed, "Every recent record from topic %s lacks a field that unique names, "+
 			"so no duplicates can be detected. Check the field names in unique.", a.Name)
 		c.warn(path, f.On(a.Name).Titled("Records lack the id for deduplication"))
 	case s.spread != "":
-		f := finding.New(finding.RepeatsMissed, "Recent records of topic %s have the same id in two partitions (%s), "+
+		f := finding.New(finding.RepeatsMissed, "Recent records from topic %s have the same id in two partitions (%s), "+
 			"so both are counted. %s", a.Name, s.spread, sameKey)
 		c.warn(path, f.On(a.Name).Titled("Duplicates are in different partitions").With("records", s.spread))
 	case !keyed && len(a.Partitions) > 1:
-		f := finding.New(finding.RepeatsMissed, "Recent records of topic %s have no keys, so a duplicate may go to "+
+		f := finding.New(finding.RepeatsMissed, "Recent records from topic %s have no keys, so a duplicate may go to "+
 			"another partition and be counted again. %s", a.Name, sameKey)
 		c.warn(path, f.On(a.Name))
 	}

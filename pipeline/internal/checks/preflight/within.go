@@ -15,7 +15,7 @@ func unwrap(ctx context.Context, c *check, a *Topic) (err error) {
 	} else if a.untyped = len(a.Schemas) > 0; a.untyped {
 		var wrong error
 		if a.Schemas, wrong = unwrapped(c, a.Source, a.Schemas...); wrong != nil {
-			f := finding.New(finding.WithinUnmatched, "Recent records of topic %s have no nested record at the path of within",
+			f := finding.New(finding.WithinUnmatched, "Recent records from topic %s have no nested record at the path of within",
 				a.Name)
 			c.warnAtEach(f.On(a.Name).With("reason", wrong), wrong, "Check the within setting of the source.")
 		}

@@ -42,7 +42,7 @@ func TestChangesAreNamed(t *testing.T) {
 			t.Errorf("%s -> %s:\ngot  %s\nwant %s", old, next, got, want)
 		}
 	}
-	const takesOver, same = " changed; applies to results written after the deploy", " changed; results stay the same"
+	const takesOver, same = " changed; applies to results written after the deployment", " changed; results stay the same"
 	proto := filepath.Join(t.TempDir(), "m.proto")
 	if err := os.WriteFile(proto, []byte(`syntax = "proto3"; message A {double s = 1; double e = 2;} message B {double s = 2; double e = 1;}`), 0o644); err != nil {
 		t.Fatal(err)

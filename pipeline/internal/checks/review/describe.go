@@ -53,7 +53,7 @@ func (c *change) changeText() string {
 	case c.keepsResults():
 		return "changed; results stay the same"
 	}
-	return "changed; applies to results written after the deploy"
+	return "changed; applies to results written after the deployment"
 }
 
 // keepsResults reports whether the next version is known to write what the base does. A hash in the fingerprint
@@ -87,7 +87,7 @@ func (c *change) startText() string {
 	for _, t := range c.next.topics {
 		records += t.records
 	}
-	return "starts at the earliest record, " + about(records) + " to read"
+	return "starts at the earliest record, with " + about(records) + " to read"
 }
 
 func (c *change) describeNew() {

@@ -66,7 +66,7 @@ func (c *change) checkNewSinks(d *deployed) {
 	if len(moved) > 0 && !c.has(finding.SinkChanged) {
 		sinks := list(c.next.sinksOf(moved))
 		c.detail("sink", "now %s", sinks)
-		c.report(finding.New(finding.SinkChanged, "Pipeline %s will write to %s from now on. Move its consumers there. "+
+		c.report(finding.New(finding.SinkChanged, "Pipeline %s will write to %s from now on. Switch its consumers to the new topic. "+
 			"Earlier results are not copied.", c.name(), sinks), "sink.topic")
 	}
 }

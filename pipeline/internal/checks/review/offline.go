@@ -51,7 +51,7 @@ func Offline(ctx context.Context, plans, base []*planner.Plan, o preview.Options
 }
 
 func (w *offline) unchecked(o preview.Options) []string {
-	all := []string{"topics and their settings, offsets, what sinks hold, and recent records (these need the cluster)"}
+	all := []string{"topics and their settings, offsets, sink contents, and recent records (these require access to the cluster)"}
 	if !w.given && w.needsFiles {
 		all = append(all, "the fields of topics (give --schemas)")
 	} else if len(w.missing) > 0 {

@@ -67,7 +67,7 @@ func (c *change) checkRollups() {
 			c.reportRemovedRollup(old.Spec.Window.Length(), list(was))
 		} else if next.Spec.Sink.Topic != old.Spec.Sink.Topic {
 			c.report(finding.New(finding.SinkChanged, "Pipeline %s will write its windows of %s to %s instead of %s. "+
-				"Move its consumers there. Earlier results are not copied.",
+				"Switch its consumers to the new topic. Earlier results are not copied.",
 				c.name(), old.Spec.Window.Length(), list(next.sinksOf(realOnes(next.topics))), list(was)), "sink.topic")
 		} else if from, to := old.Spec.Sink.Name, next.Spec.Sink.Name; from != to && len(was) > 0 && c.base.Spec.Sink.Name == c.next.Spec.Sink.Name {
 			c.report(finding.New(finding.SchemaChanged, "The name of the results in %s changes from %s to %s. "+

@@ -33,7 +33,7 @@ func (c *change) checkSinks() (kept []string) {
 	moved := slices.DeleteFunc(slices.Clone(c.next.topics), func(t *topic) bool { return !c.base.reads(t) || c.base.sinkOf(t) == c.next.sinkOf(t) })
 	if moved = realOnes(moved); len(moved) > 0 {
 		c.report(finding.New(finding.SinkChanged, "Pipeline %s will write to %s instead of %s. "+
-			"Move its consumers there. Earlier results are not copied.",
+			"Switch its consumers to the new topic. Earlier results are not copied.",
 			c.name(), list(c.next.sinksOf(moved)), list(c.base.sinksOf(moved))), "sink.topic")
 	}
 	all := c.next.sinksOf(realOnes(c.next.topics))
@@ -124,7 +124,7 @@ func (c *change) checkWindows(sinks []string) {
 }
 
 func (c *change) reportWindow(sinks []string, old string) {
-	c.report(finding.New(finding.WindowChanged, "The window changes, so %s will hold %s and windows of %s. %s",
+	c.report(finding.New(finding.WindowChanged, "The window is changing, so %s will hold %s and windows of %s. %s",
 		list(sinks), old, windowText(c.next.Spec.Window), keepApart), "window.size")
 }
 

@@ -75,12 +75,12 @@ func (s *Sample) decode(ctx context.Context, registries Registries, all, recent 
 	}
 	switch {
 	case s.records == 0:
-		return fmt.Errorf("the last %d records of topic %s are all tombstones, so no spec can be inferred. Produce "+
+		return fmt.Errorf("the last %d records from topic %s are all tombstones, so no spec can be inferred. Produce "+
 			"some records with values, and try again", len(all), s.topic)
 	case s.unreadable > len(by[s.encoding]):
-		return fmt.Errorf("%d of the last %d records of topic %s cannot be read: %w", s.unreadable, s.records, s.topic, cmp.Or(why, "they have several formats"))
+		return fmt.Errorf("%d of the last %d records from topic %s cannot be read: %w", s.unreadable, s.records, s.topic, cmp.Or(why, "they have several formats"))
 	case len(s.rows) == 0:
-		return fmt.Errorf("the last %d records of topic %s contain no objects or values, so no spec can be inferred. "+
+		return fmt.Errorf("the last %d records from topic %s contain no objects or values, so no spec can be inferred. "+
 			"Produce some records with data, and try again", s.records, s.topic)
 	}
 	return nil
