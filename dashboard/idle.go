@@ -33,12 +33,12 @@ func idleLosses() []metric {
 				return r.Idle.Seconds()
 			})},
 		{"aggrun_repair_from_timestamp_seconds", "seconds", gauge, nil, nil,
-			"The Unix time to pass to --from when you backfill the windows affected by the latest outage, or 0 if there has been no " +
-				"outage. An outage is considered over once aggrun_records_late_idle_total has not increased for an hour.",
+			"The Unix time to pass to --from when you backfill the windows affected by the latest outage, or 0 if no outage has made " +
+				"any records late. An outage is considered over once aggrun_records_late_idle_total has not increased for an hour.",
 			ofRepair(func(r *status.Repair) float64 { return float64(r.From.Unix()) })},
 		{"aggrun_repair_to_timestamp_seconds", "seconds", gauge, nil, nil,
-			"The Unix time to pass to --to for the backfill that begins at aggrun_repair_from_timestamp_seconds, or 0 if there has " +
-				"been no outage.",
+			"The Unix time to pass to --to for the backfill that begins at aggrun_repair_from_timestamp_seconds, or 0 if no outage " +
+				"has made any records late.",
 			ofRepair(func(r *status.Repair) float64 { return float64(r.To.Add(time.Second - 1).Unix()) })},
 	}
 }

@@ -8,7 +8,7 @@ import (
 
 // reloadMetrics has the name, unit and help of each metric of Reloads.
 var reloadMetrics = [...]struct{ name, unit, help string }{
-	{"aggrun_last_reload_successful", "1", "0 if the last spec reload was rejected (in which case the process is still running the previous specs), and 1 otherwise."},
+	{"aggrun_last_reload_successful", "0 or 1", "0 if the last spec reload was rejected (in which case the process is still running the previous specs), and 1 otherwise."},
 	{"aggrun_specs_loaded_timestamp_seconds", "seconds", "The Unix time at which the running specs were loaded, either at startup or during the last successful reload."},
 }
 

@@ -15,7 +15,7 @@ var countersAndGauges = []Function{
 	{
 		Name: "increase", Doc: "the amount by which a counter grew, allowing for resets; the results of successive windows add up to the total growth",
 		Formula: differences + ". A drop to half the previous value or less counts as a restart, in which case the new value is added instead of the difference. " +
-			"If an otherwise steady counter jumps and immediately returns to its previous level, the glitch is ignored",
+			"If an otherwise steady counter jumps and immediately returns to within 10% of its previous value, the glitch is ignored",
 		Empty: "0 if the only sample is the baseline, and " + noneOfNoSeries, Source: bySeries,
 		Example: "increase(x) of 10 at 0 s, 15 at 2 s, 3 at 4 s in the window from 0 s to 10 s is 8",
 		Unit:    SameUnit, Operation: true, Params: maxRateParam, Kind: Counter, Value: needsTotal, With: withMaxRate, OfTotal: (*Total).change,

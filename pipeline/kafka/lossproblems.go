@@ -211,7 +211,7 @@ func (l *losses) describe(topic string, why engine.Reason) finding.Finding {
 		n, unit = lost.Rows, "row"
 		attrs = append(attrs, "rows", recentRows, "rows_read", t.total.rows-t.older.rows)
 	}
-	text := fmt.Sprintf("%s from topic %s %s, and %s. This is %s of the topic's recent %ss.",
+	text := fmt.Sprintf("%s from topic %s %s, and %s. This affects %s of the topic's recent %ss.",
 		words.Plural(n, unit), topic, status.LossPhrase(why), l.outcome(why, n), percent(share), unit)
 	example := lost.Example
 	switch why {

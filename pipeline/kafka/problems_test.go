@@ -19,7 +19,7 @@ func TestProblemsAppearAndClear(t *testing.T) {
   window: {size: 1m, grace: 10m}, operations: sum}}`
 	for want, fault := range map[string]func(w *world, record string){
 		`warning partition-stopped: Partition 1 of topic dome has received no records since`: func(*world, string) {},
-		`error bad-records: \d+ records from topic dome could not be read, and were sent to the dead-letter topic p-dead-letter. This is 71%`: func(w *world, record string) {
+		`error bad-records: \d+ records from topic dome could not be read, and were sent to the dead-letter topic p-dead-letter. This affects 71%`: func(w *world, record string) {
 			w.putTexts("dome", 1, time.Now(), record, "a", "b", "c", "d", "e")
 		},
 		`warning duplicates-unchecked: Deduplication could not check \d+ rows`: func(w *world, record string) {

@@ -26,7 +26,7 @@ func UnusableNameWarnings(p *planner.Plan, leftOut stream.LeftOut) (found []find
 			reported = append(reported, read.Name)
 			cause, action := explainUnusable(read, unusable.Example)
 			f := finding.New(finding.ResultNameUnusable, "The setting %s uses %s. This can leave out every result. %s "+
-				"If usable values are merely rare, give the name a default with ??.", e.Path, cause, action)
+				"If the field only occasionally has a usable value, supply a default with ??.", e.Path, cause, action)
 			found = append(found, f.At(p.Spec, e.Path).Keyed(e.Path, read.Name).In("name "+read.Name))
 		}
 	}
