@@ -223,3 +223,47 @@ func TestModeOfPermutations(t *testing.T) {
 		}
 	}
 }
+
+// A set grows from a plain list to a large hash table, in batches of any size, and is sometimes read or merged on the way.
+// It must list each value once, with its true count, in the order of first appearance.
+func TestGrowingSetsCountExactly(t *testing.T) {
+	r := rand.New(rand.NewPCG(33, 34))
+	d, part := new(distinct), new(distinct)
+	for _, different := range []int{3, longestSearch, 500, 4 * cachedSlots, 100} {
+		for _, largestBatch := range []int{1, 2 * largeBatch, 3 * mostUnchecked} {
+			d.Reset()
+			counts := map[float64]int64{}
+			var order []float64
+			for added := 0; added < 2*different+500; {
+				values := make([]float64, 1+r.IntN(largestBatch))
+				for i := range values {
+					values[i] = float64(r.IntN(different))
+					if counts[values[i]] == 0 {
+						order = append(order, values[i])
+					}
+					counts[values[i]]++
+				}
+				added += len(values)
+				if r.IntN(4) == 0 {
+					part.Reset()
+					part.Add(nil, values)
+					d.Merge(part)
+				} else {
+					d.Add(nil, values)
+				}
+				if r.IntN(200) == 0 && d.length() != len(order) {
+					t.Fatalf("%d distinct values among the first %d, want %d", d.length(), added, len(order))
+				}
+			}
+
+			var want []wordCount
+			for _, v := range order {
+				want = append(want, wordCount{word: math.Float64bits(v), n: counts[v]})
+			}
+			d.words.settle()
+			if !slices.Equal(d.words.entries, want) {
+				t.Errorf("%d different values in batches of up to %d have the wrong order or counts", different, largestBatch)
+			}
+		}
+	}
+}

@@ -44,12 +44,20 @@ func (f wordForm) appendKey(dst []byte, word uint64) []byte {
 }
 
 // wordCounts keeps each distinct word and its count, in the order in which the words first appeared.
+//
+// Looking up a word usually means waiting for memory, either because the set is large or because it is one of many. So
+// new words are only appended at first, and settle later checks a few dozen of them together, which lets the waits
+// overlap. For example, the entries 7×3 9×1 become 7×3 9×1 7×1 4×1 when 7 and 4 arrive, and settle makes 7×4 9×1 4×1.
 type wordCounts struct {
 	entries []wordCount
-	// slots is a hash table like that of keyCounts. It is empty while the set is small.
+	// slots is a hash table of the checked entries, with linear probing. It is empty while the set is small. A free slot
+	// is 0. In a table of 2^k slots, the low k bits of any other hold an entry's index plus 1. The remaining bits come
+	// from the word's hash, so that a search can pass over most other words without reading their entries.
 	slots []uint32
-	// unchecked is the number of entries at the end that may repeat earlier ones. It is 0 if there is a hash table.
+	// unchecked is the number of entries at the end that may repeat earlier ones.
 	unchecked int32
+	// readAhead is the sum of the slots that were read only to bring them into the processor's cache.
+	readAhead uint32
 }
 
 type wordCount struct {
@@ -57,48 +65,50 @@ type wordCount struct {
 	n    int64
 }
 
-// With many groups, a set is small, gets one value at a time, and is not in the processor's cache. So a small set only
-// appends its values, which does not wait for memory, and looks for repeated ones when it is full or is read. It gets a
-// hash table once it has longestSearch entries, or is given largeBatch values at once.
 const (
+	// firstWords is the number of entries for which a set has memory at first.
+	firstWords = 4
+	// longestSearch is the most entries that are searched without a hash table.
 	longestSearch = 64
-	largeBatch    = 8
+	// mostUnchecked is the most words that are looked up together.
+	mostUnchecked = 64
+	// A set that is given largeBatch values at once, and has at most cachedSlots slots, is soon in the processor's cache.
+	// It looks up each word immediately.
+	largeBatch  = 8
+	cachedSlots = 1 << 14
 )
-
-// firstWords is the number of entries for which a set has memory at first.
-const firstWords = 4
 
 // wordSalt makes it impossible to predict which words have the same slot.
 var wordSalt = maphash.String(textSeed, "words")
 
+func hashOfWord(word uint64) uint32 { return uint32(scramble(word ^ wordSalt)) }
+
 // count records n more occurrences of a word. batch is the number of values that are being added together.
 func (w *wordCounts) count(word uint64, n int64, batch int) {
-	if len(w.slots) == 0 {
-		if len(w.entries) < longestSearch && batch < largeBatch {
-			w.appendUnchecked(word, n)
-			return
-		}
-		w.settle()
-		w.index()
-	}
-	slot := w.slotOf(word)
-	if *slot != 0 {
-		w.entries[*slot-1].n += n
+	e := wordCount{word: word, n: n}
+	if batch < largeBatch || len(w.slots) > cachedSlots {
+		w.appendUnchecked(e)
 		return
 	}
-	w.entries = append(w.entries, wordCount{word: word, n: n})
-	*slot = uint32(len(w.entries))
-	if slotsFor(len(w.entries)) > len(w.slots) {
+	if w.unchecked > 0 {
+		w.settle()
+	}
+	if len(w.slots) == 0 {
+		w.index()
+	}
+	isNew := w.insert(e, hashOfWord(word))
+	if isNew && slotsFor(len(w.entries)) > len(w.slots) {
 		w.index()
 	}
 }
 
-func (w *wordCounts) appendUnchecked(word uint64, n int64) {
-	if len(w.entries) == cap(w.entries) {
+func (w *wordCounts) appendUnchecked(e wordCount) {
+	if len(w.entries) == cap(w.entries) || w.unchecked == mostUnchecked {
 		w.settle()
-		w.entries = slices.Grow(w.entries, max(len(w.entries)/4, firstWords))
+		room := min(max(len(w.entries)/4, firstWords), mostUnchecked)
+		w.entries = slices.Grow(w.entries, room)
 	}
-	w.entries = append(w.entries, wordCount{word: word, n: n})
+	w.entries = append(w.entries, e)
 	w.unchecked++
 }
 
@@ -107,8 +117,22 @@ func (w *wordCounts) settle() {
 	if w.unchecked == 0 {
 		return
 	}
-	checked := w.entries[:len(w.entries)-int(w.unchecked)]
-	for _, e := range w.entries[len(checked):] {
+	checked := len(w.entries) - int(w.unchecked)
+	w.unchecked = 0
+	switch {
+	case len(w.slots) == 0 && len(w.entries) <= longestSearch:
+		w.searchFrom(checked)
+	case slotsFor(len(w.entries)) > len(w.slots):
+		w.index()
+	default:
+		w.insertFrom(checked)
+	}
+}
+
+// searchFrom checks the entries from an index on, without a hash table.
+func (w *wordCounts) searchFrom(from int) {
+	checked := w.entries[:from]
+	for _, e := range w.entries[from:] {
 		first := slices.IndexFunc(checked, func(earlier wordCount) bool { return earlier.word == e.word })
 		if first < 0 {
 			checked = append(checked, e)
@@ -117,17 +141,46 @@ func (w *wordCounts) settle() {
 		}
 	}
 	w.entries = checked
-	w.unchecked = 0
 }
 
-// slotOf returns the slot that has a word, or else the free one in which it belongs.
-func (w *wordCounts) slotOf(word uint64) *uint32 {
-	mask := uint64(len(w.slots) - 1)
-	at := scramble(word^wordSalt) & mask
-	for w.slots[at] != 0 && w.entries[w.slots[at]-1].word != word {
+// insertFrom checks the entries from an index on. The hash table must hold the earlier ones, and have room for all.
+func (w *wordCounts) insertFrom(from int) {
+	pending := w.entries[from:]
+	w.entries = w.entries[:from] // insert overwrites only those pending entries that have already been read.
+	mask := uint32(len(w.slots) - 1)
+	var hashes [mostUnchecked]uint32
+	for part := range slices.Chunk(pending, mostUnchecked) {
+		for i, e := range part {
+			hashes[i] = hashOfWord(e.word)
+		}
+		sum := uint32(0)
+		for _, hash := range hashes[:len(part)] {
+			sum += w.slots[hash&mask]
+		}
+		w.readAhead = sum
+		for i, e := range part {
+			w.insert(e, hashes[i])
+		}
+	}
+}
+
+// insert adds e to the entry of its word, or appends it if the word is new. The hash table must have room for it.
+func (w *wordCounts) insert(e wordCount, hash uint32) (isNew bool) {
+	mask := uint32(len(w.slots) - 1)
+	tag := hash &^ mask
+	at := hash & mask
+	for w.slots[at] != 0 {
+		slot := w.slots[at]
+		index := slot&mask - 1
+		if slot&^mask == tag && w.entries[index].word == e.word {
+			w.entries[index].n += e.n
+			return false
+		}
 		at = (at + 1) & mask
 	}
-	return &w.slots[at]
+	w.entries = append(w.entries, e)
+	w.slots[at] = tag | uint32(len(w.entries))
+	return true
 }
 
 // index builds the hash table, in the size that the entries need. If an earlier window has left memory for a larger one,
@@ -143,9 +196,7 @@ func (w *wordCounts) index() {
 	}
 	w.slots = w.slots[:size]
 	clear(w.slots)
-	for i, e := range w.entries {
-		*w.slotOf(e.word) = uint32(i + 1)
-	}
+	w.insertFrom(0)
 }
 
 // reset empties the set, and keeps its memory.
