@@ -7,6 +7,7 @@ import (
 
 // Each query is written twice: as a spec, and in Flink SQL. docs/reference/benchmarks.md explains how they differ
 // from the published queries. The specs set max_groups so that they also work with earlier releases and longer runs.
+// They set on_error so that a run which rejects records fails, instead of giving a misleading measurement.
 //
 //go:embed queries
 var files embed.FS

@@ -2,8 +2,9 @@ pipelines:
   q11:
     source: {topics: nexmark-events, format: json, within: bid, time: dateTime}
     group_by: bidder
-    max_groups: 1000000   # This is the default, but version 0.4.0 needs it.
+    max_groups: 100000000
     window: {session: 10s, grace: 4s}
     aggregates:
       bid_count: count()
+    on_error: fail
     sink: {topic: nexmark-results, format: json}

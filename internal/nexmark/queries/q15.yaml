@@ -15,4 +15,5 @@ pipelines:
       rank1_auctions: "count_distinct(price < 10000 ? auction : nil)"
       rank2_auctions: "count_distinct(price >= 10000 and price < 1000000 ? auction : nil)"
       rank3_auctions: "count_distinct(price >= 1000000 ? auction : nil)"
+    on_error: fail
     sink: {topic: nexmark-results, format: json}

@@ -2,7 +2,7 @@ pipelines:
   q16:
     source: {topics: nexmark-events, format: json, within: bid, time: dateTime}
     group_by: channel
-    max_groups: 1000000   # This is the default, but version 0.4.0 needs it.
+    max_groups: 100000000
     window: {size: 1d, grace: 4s}
     aggregates:
       total_bids: count()
@@ -17,4 +17,5 @@ pipelines:
       rank1_auctions: "count_distinct(price < 10000 ? auction : nil)"
       rank2_auctions: "count_distinct(price >= 10000 and price < 1000000 ? auction : nil)"
       rank3_auctions: "count_distinct(price >= 1000000 ? auction : nil)"
+    on_error: fail
     sink: {topic: nexmark-results, format: json}

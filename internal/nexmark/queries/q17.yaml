@@ -2,7 +2,7 @@ pipelines:
   q17:
     source: {topics: nexmark-events, format: json, within: bid, time: dateTime}
     group_by: auction
-    max_groups: 1000000   # This is the default, but version 0.4.0 needs it.
+    max_groups: 100000000
     window: {size: 1d, grace: 4s}
     aggregates:
       total_bids: count()
@@ -13,4 +13,5 @@ pipelines:
       max_price: max(price)
       avg_price: mean(price)
       sum_price: sum(price)
+    on_error: fail
     sink: {topic: nexmark-results, format: json}

@@ -4,4 +4,5 @@ pipelines:
     window: {size: 10s, grace: 4s}
     aggregates:
       price: max(price)
+    on_error: fail
     sink: {topic: nexmark-results, format: json}
