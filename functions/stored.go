@@ -19,6 +19,9 @@ type Encoder interface {
 	Count(items int)
 }
 
+// bytesEncoder is an Encoder whose StringOf(b) does the same as String(string(b)), but without allocating the string.
+type bytesEncoder interface{ StringOf([]byte) }
+
 // Decoder returns the values that an [Encoder] received, in the same order. Each method reads what the Encoder's method
 // of the same name wrote. The methods return no errors, so an implementation has to record them itself. It should
 // reject an implausible Count, because memory is allocated for that many items.
@@ -66,9 +69,13 @@ func (c coder) float(v *float64) {
 func (c coder) bytes(v *[]byte) {
 	if c.from != nil {
 		*v = append((*v)[:0], c.from.String()...)
-	} else {
-		c.to.String(string(*v))
+		return
 	}
+	if to, ok := c.to.(bytesEncoder); ok {
+		to.StringOf(*v)
+		return
+	}
+	c.to.String(string(*v))
 }
 
 // count encodes or decodes a length. When encoding, it writes and returns n. When decoding, it ignores n and returns
@@ -155,6 +162,15 @@ func (s *samples) store(c coder) {
 	for i := range s.keys {
 		c.word(&s.keys[i])
 	}
+}
+
+// EncodedSize estimates how many bytes the values take in a snapshot. Callers find this method by a type assertion.
+func (d *distinct) EncodedSize() int {
+	const perValue = 3 // The type, the length and the count usually take one byte each.
+	if d.form == anyForm {
+		return len(d.keys.keys) + len(d.keys.entries)*perValue
+	}
+	return len(d.words.entries) * (wordTextLength + perValue)
 }
 
 // store encodes or decodes the values and their counts. The hashes are computed again when decoding, because the hash

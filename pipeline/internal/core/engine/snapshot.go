@@ -118,8 +118,8 @@ func (size *Size) requestSnapshot(r *Request) {
 // encodeSnapshot makes a snapshot of a partition at its applied offset. It also returns how checkpoints will refer to
 // it, apart from its place in the state topic.
 func (s *shard) encodeSnapshot(p *partition) (*Upload, checkpoint.SnapshotRef) {
-	expectedSize := p.snapshot.Size + p.snapshot.Size/8 // a little more than the last one
-	w := state.Writer{Bytes: make([]byte, 0, expectedSize)}
+	expectedSize := max(p.snapshot.Size, int64(s.store.EncodedSize(&p.Panes)))
+	w := state.Writer{Bytes: make([]byte, 0, expectedSize+expectedSize/8)}
 	// The header has the least event time that max_future has refused lately, so that the next owner does not come to
 	// accept it (tick.go). It also has the bounds of the panes, because workers can differ in their time zone data.
 	checkpoint.AppendSnapshotHeader(&w, p.replay.leastRefusedTime, p.Starts(), s.plan.Windows)

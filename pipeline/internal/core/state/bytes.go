@@ -38,6 +38,12 @@ func (w *Writer) String(s string) {
 	w.Bytes = append(w.Bytes, s...)
 }
 
+// StringOf appends the string that consists of the bytes b.
+func (w *Writer) StringOf(b []byte) {
+	w.Count(len(b))
+	w.Bytes = append(w.Bytes, b...)
+}
+
 // ErrFormat is the error of bytes that are not what their reader expects.
 var ErrFormat = errors.New("the stored state is not in the expected format")
 

@@ -38,6 +38,36 @@ func (p *Panes) Starts() []int64 {
 	return starts
 }
 
+// sizer is an accumulator that can estimate its size in a snapshot, in bytes.
+type sizer interface{ EncodedSize() int }
+
+// EncodedSize estimates how many bytes Encode writes for a partition. Reserving them at once saves copying a large
+// snapshot many times while it grows. The estimate may be too low, for example with exact quantiles or long group ids.
+func (s *Store) EncodedSize(p *Panes) int {
+	const perState, perAccumulator = 16, 16
+	size := 0
+	for _, pn := range p.open {
+		for i := range pn.states {
+			gs := &pn.states[i]
+			size += perState
+			set := s.tables.folded(gs)
+			if set == nil {
+				size += 8 * len(s.tables.few(gs).rows)
+				continue
+			}
+			for input := range set.inputs {
+				for _, a := range set.inputs[input].accumulators {
+					size += perAccumulator
+					if sized, ok := a.(sizer); ok {
+						size += sized.EncodedSize()
+					}
+				}
+			}
+		}
+	}
+	return size
+}
+
 // Encode writes the open panes of a partition. fields lists the fields that its batches have had.
 func (s *Store) Encode(w *state.Writer, p *Panes, fields []stream.Field) {
 	// Only the inputs of these fields are written, with those that hold their rests (what a float64 loses of large

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aggrun/aggrun/pipeline/internal/core/state"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
 	"github.com/aggrun/aggrun/spec"
@@ -127,5 +128,27 @@ func TestBytesToCloseAfterPagedWindow(t *testing.T) {
 	after := f.states.BytesToClose(len(events))
 	if before == 0 || after != 0 {
 		t.Errorf("the first window needs %d bytes and the second %d, want only the first to need any", before, after)
+	}
+}
+
+// A snapshot of many distinct values fits the memory that was reserved for it, and allocates nothing for each value.
+func TestEncodedSizeOfDistinctValues(t *testing.T) {
+	f := newFilled(testkit.Compiled(t, func(p *spec.Pipeline) {
+		p.Aggregates = []spec.Named{{Name: "users", Text: "count_distinct(user)"}}
+	}), 1)
+	events := make([]testkit.Event, 5000)
+	for user := range events {
+		events[user] = testkit.Event{Numbers: map[string]float64{"user": float64(user)}}
+	}
+	f.add(t, 0, events)
+
+	estimate := f.states.EncodedSize(f.panes[0])
+	var w state.Writer
+	allocations := testing.AllocsPerRun(1, func() {
+		w.Bytes = make([]byte, 0, estimate)
+		f.states.Encode(&w, f.panes[0], nil)
+	})
+	if size := len(w.Bytes); size > estimate || size < estimate*9/10 || allocations > 10 {
+		t.Errorf("the snapshot has %d bytes and took %v allocations, with an estimate of %d bytes", size, allocations, estimate)
 	}
 }
