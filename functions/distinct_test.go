@@ -228,9 +228,9 @@ func TestModeOfPermutations(t *testing.T) {
 // It must list each value once, with its true count, in the order of first appearance.
 func TestGrowingSetsCountExactly(t *testing.T) {
 	r := rand.New(rand.NewPCG(33, 34))
-	d, part := new(distinct), new(distinct)
-	for _, different := range []int{3, longestSearch, 500, 4 * cachedSlots, 100} {
-		for _, largestBatch := range []int{1, 2 * largeBatch, 3 * mostUnchecked} {
+	for _, largestBatch := range []int{1, 2 * largeBatch, 3 * mostUnchecked} {
+		d, part := new(distinct), new(distinct)
+		for _, different := range []int{3, longestSearch, 500, 4 * cachedSlots, 100} {
 			d.Reset()
 			counts := map[float64]int64{}
 			var order []float64

@@ -50,7 +50,7 @@ func (f wordForm) appendKey(dst []byte, word uint64) []byte {
 // overlap. For example, the entries 7×3 9×1 become 7×3 9×1 7×1 4×1 when 7 and 4 arrive, and settle makes 7×4 9×1 4×1.
 type wordCounts struct {
 	entries []wordCount
-	// slots is a hash table of the checked entries, with linear probing. It is empty while the set is small. A free slot
+	// slots is a hash table of the checked entries, with linear probing. A small set may not have one. A free slot
 	// is 0. In a table of 2^k slots, the low k bits of any other hold an entry's index plus 1. The remaining bits come
 	// from the word's hash, so that a search can pass over most other words without reading their entries.
 	slots []uint32
@@ -68,7 +68,7 @@ type wordCount struct {
 const (
 	// firstWords is the number of entries for which a set has memory at first.
 	firstWords = 4
-	// longestSearch is the most entries that are searched without a hash table.
+	// longestSearch is the number of entries from which a set needs a hash table.
 	longestSearch = 64
 	// mostUnchecked is the most words that are looked up together.
 	mostUnchecked = 64
@@ -105,7 +105,10 @@ func (w *wordCounts) count(word uint64, n int64, batch int) {
 func (w *wordCounts) appendUnchecked(e wordCount) {
 	if len(w.entries) == cap(w.entries) || w.unchecked == mostUnchecked {
 		w.settle()
-		room := min(max(len(w.entries)/4, firstWords), mostUnchecked)
+		room := firstWords
+		if len(w.slots) == 0 {
+			room = max(len(w.entries)/4, firstWords)
+		}
 		w.entries = slices.Grow(w.entries, room)
 	}
 	w.entries = append(w.entries, e)
@@ -120,7 +123,7 @@ func (w *wordCounts) settle() {
 	checked := len(w.entries) - int(w.unchecked)
 	w.unchecked = 0
 	switch {
-	case len(w.slots) == 0 && len(w.entries) <= longestSearch:
+	case len(w.slots) == 0 && len(w.entries) < longestSearch:
 		w.searchFrom(checked)
 	case slotsFor(len(w.entries)) > len(w.slots):
 		w.index()

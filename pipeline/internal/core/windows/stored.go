@@ -42,9 +42,10 @@ func (p *Panes) Starts() []int64 {
 type sizer interface{ EncodedSize() int }
 
 // EncodedSize estimates how many bytes Encode writes for a partition. Reserving them at once saves copying a large
-// snapshot many times while it grows. The estimate may be too low, for example with exact quantiles or long group ids.
+// snapshot many times while it grows. The estimate is too low with exact quantiles or long group ids, and too high
+// with accumulators that only count.
 func (s *Store) EncodedSize(p *Panes) int {
-	const perState, perAccumulator = 16, 16
+	const perState = 16
 	size := 0
 	for _, pn := range p.open {
 		for i := range pn.states {
@@ -56,13 +57,24 @@ func (s *Store) EncodedSize(p *Panes) int {
 				continue
 			}
 			for input := range set.inputs {
-				for _, a := range set.inputs[input].accumulators {
-					size += perAccumulator
-					if sized, ok := a.(sizer); ok {
-						size += sized.EncodedSize()
-					}
-				}
+				size += s.encodedSizeOfInput(&set.inputs[input], input)
 			}
+		}
+	}
+	return size
+}
+
+// encodedSizeOfInput estimates how many bytes encodeInput writes.
+func (s *Store) encodedSizeOfInput(in *inputState, input int) int {
+	const perAccumulator = 16
+	isJoinedField := input >= len(s.plan.Inputs)
+	if isJoinedField && in.count == 0 {
+		return 1
+	}
+	size := perAccumulator * len(in.accumulators)
+	for _, a := range in.accumulators {
+		if sized, ok := a.(sizer); ok {
+			size += sized.EncodedSize()
 		}
 	}
 	return size
@@ -96,7 +108,7 @@ func (s *Store) Encode(w *state.Writer, p *Panes, fields []stream.Field) {
 
 // encodeState writes a group state with its first width inputs.
 func (s *Store) encodeState(w *state.Writer, gs *groupState, width int) {
-	w.String(string(s.tables.groups.id(gs.group))) // "" if the spec has neither group_by nor series
+	w.StringOf(s.tables.groups.id(gs.group)) // "" if the spec has neither group_by nor series
 	w.Int(gs.count)
 	w.Uint(uint64(width))
 	w.Bool(gs.isFolded())
