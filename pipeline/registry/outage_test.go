@@ -1,13 +1,17 @@
 package registry
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"io"
 	"log/slog"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/sr"
 )
 
 // A registry counts as silent from when the first caller waits for it until the last no
@@ -48,5 +52,33 @@ func TestEachOutageIsLoggedOnce(t *testing.T) {
 		f(io.EOF, 1) // The outage did not end when the first caller gave up.
 		f(nil, 1)
 		f(io.EOF, 2)
+	})
+}
+
+// A registry that answers with errors must not be described as silent, or its operator would look for a network problem.
+func TestGivingUpNamesTheRegistrysError(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		// The last of the failures is repeated until the deadline.
+		f := func(want string, failures ...error) {
+			t.Helper()
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			defer cancel()
+			err := Over(nil).ask(ctx, func() error {
+				failure := failures[0]
+				if len(failures) > 1 {
+					failures = failures[1:]
+				}
+				return cmp.Or(ctx.Err(), failure)
+			})
+			if !errors.Is(err, context.DeadlineExceeded) || err.Error() != want+": context deadline exceeded" {
+				t.Errorf("got %q, want %q and the deadline", err, want)
+			}
+		}
+		lost := &sr.ResponseError{StatusCode: 404, ErrorCode: 40403, Message: "No content with ID '321' was found."}
+		f(`the test registry last answered with HTTP status 404 ("No content with ID '321' was found.")`, io.EOF, lost)
+		f("the test registry last answered with HTTP status 502", &sr.ResponseError{StatusCode: 502, Raw: []byte("<html>")})
+		f(`the test registry last answered with HTTP status 500 ("`+strings.Repeat(`é\n`, 100)+`")`,
+			&sr.ResponseError{StatusCode: 500, Message: strings.Repeat("é\n", 5000)})
+		f("the test registry does not answer", lost, io.EOF)
 	})
 }

@@ -229,6 +229,7 @@ func (r *Client) ask(ctx context.Context, call func() error) error {
 	wait := connect.Backoff{Least: 100 * time.Millisecond, Most: 10 * time.Second}
 	waiting := false
 	defer func() { r.outage.over(waiting) }()
+	var lastFailure error // the error of the last attempt that ctx did not cut short
 	for {
 		err := call()
 		if errors.Is(err, connect.ErrAnswer) {
@@ -240,8 +241,9 @@ func (r *Client) ask(ctx context.Context, call func() error) error {
 			return err
 		}
 		if ctx.Err() != nil {
-			return fmt.Errorf("the %s registry does not answer: %w", r.Name, ctx.Err())
+			return fmt.Errorf("the %s registry %s: %w", r.Name, describeFailure(lastFailure), ctx.Err())
 		}
+		lastFailure = err
 		if retry.Elsewhere.Has(err) && !isNotFound(err) && !r.answered.Load() {
 			return retry.Because(err, stream.Stopf("no schema registry answers at the URL of the %s registry: %v; check the URL", r.Name, err))
 		}
@@ -258,6 +260,20 @@ func (r *Client) ask(ctx context.Context, call func() error) error {
 		}
 		wait.Sleep(ctx)
 	}
+}
+
+// describeFailure completes a sentence about a registry whose last request failed with err, which may be nil. It quotes
+// only the beginning of a message, since that can be a whole stack trace, and nothing of a proxy's error page.
+func describeFailure(err error) string {
+	response, ok := errors.AsType[*sr.ResponseError](err)
+	if !ok {
+		return "does not answer"
+	}
+	text := fmt.Sprintf("last answered with HTTP status %d", response.StatusCode)
+	if response.Message != "" {
+		text += fmt.Sprintf(" (%.200q)", response.Message)
+	}
+	return text
 }
 
 func isAnswer(err error) bool {
