@@ -11,6 +11,7 @@ linters:
     - copyloopvar
     - errcheck
     - errorlint
+    - forbidigo
     - govet
     - ineffassign
     - misspell
@@ -28,6 +29,10 @@ linters:
         - fmt.Fprint
         - fmt.Fprintf
         - fmt.Fprintln
+    forbidigo:
+      forbid:
+        - pattern: ^sr\.HardDelete$
+          msg: in Apicurio 3.0.9, a permanent delete can destroy schemas that other clients are registering
     misspell:
       # The prose is British English; Go's own words (serialize, color) stand in the code.
       mode: restricted

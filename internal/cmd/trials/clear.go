@@ -57,6 +57,8 @@ func (s *stage) clearBroker(ctx context.Context) error {
 	return nil
 }
 
+// clearSubjects soft-deletes the trial's subjects. Other checks use the registry at the same time, and a permanent delete
+// could make Apicurio lose the schemas that they are registering.
 func (s *stage) clearSubjects(ctx context.Context, registry string) error {
 	client, err := sr.NewClient(sr.URLs(registry))
 	if err != nil {
@@ -67,10 +69,8 @@ func (s *stage) clearSubjects(ctx context.Context, registry string) error {
 		return err
 	}
 	for _, subject := range s.mine(subjects) {
-		for _, how := range []sr.DeleteHow{sr.SoftDelete, sr.HardDelete} {
-			if _, err := client.DeleteSubject(ctx, subject, how); err != nil {
-				return err
-			}
+		if _, err := client.DeleteSubject(ctx, subject, sr.SoftDelete); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -83,10 +83,8 @@ func (b backlog) register(ctx context.Context, registry, subject string) (id int
 		return 0, err
 	}
 	// The topic was made with another schema, and workers check their specs against the latest.
-	for _, how := range []sr.DeleteHow{sr.SoftDelete, sr.HardDelete} {
-		if _, err := client.DeleteSubject(ctx, subject, how); err != nil {
-			return 0, err
-		}
+	if _, err := client.DeleteSubject(ctx, subject, sr.SoftDelete); err != nil {
+		return 0, err
 	}
 	made, err := client.CreateSchema(ctx, subject, sr.Schema{Schema: `{"type": "record", "name": "Backlog", "fields": [` + strings.Join(members, ", ") + `]}`})
 	return int32(made.ID), err

@@ -158,6 +158,9 @@ func deleteGroup(ctx context.Context, admin *kadm.Client, group string) error {
 	}
 }
 
+// clearSubjects soft-deletes the subjects of a benchmark. A permanent delete is not safe in a shared registry: Apicurio
+// 3.0.9 then removes every schema that no subject refers to, including one that another client is registering at that
+// moment. That client still gets an id, but nobody can decode the records that it writes with it.
 func (c Cluster) clearSubjects(ctx context.Context, registry, url, name string) error {
 	if url == "" {
 		return nil
@@ -171,10 +174,8 @@ func (c Cluster) clearSubjects(ctx context.Context, registry, url, name string) 
 		return err
 	}
 	for _, subject := range own(subjects, name) {
-		for _, how := range []sr.DeleteHow{sr.SoftDelete, sr.HardDelete} {
-			if _, err := client.DeleteSubject(ctx, subject, how); err != nil {
-				return err
-			}
+		if _, err := client.DeleteSubject(ctx, subject, sr.SoftDelete); err != nil {
+			return err
 		}
 	}
 	return nil
