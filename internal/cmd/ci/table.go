@@ -112,7 +112,8 @@ var onKafka = []check{
 		full: `trial releases --old "$OLD"; trial releases --old "$OLD" --grace ''
 			` + withRelease(firstSnapshots, `trial releases --old "$OLD"; trial releases --old "$OLD" --grace ''`),
 	},
-	trial("arrays", "kills, on records that hold arrays of readings", "--kills 2 --topics 1", ""),
+	// Each of the two workers needs a topic, because an idle one would never reach the point at which it is to be killed.
+	trial("arrays", "kills, on records that hold arrays of readings", "--kills 2 --topics 2", ""),
 	trial("lone", "a lone worker is killed and restarted", "--kills 2 --topics 2 --rate 400 --least 1s --most 3s --steer 2", ""),
 	trial("silence", "all sources are silent, and then deliver everything at once", "--lead 8s --held 2m --topics 1", ""),
 	trial("deadletter", "the dead-letter topic goes missing", "--bad 3", ""),
