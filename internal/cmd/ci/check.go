@@ -51,6 +51,9 @@ const notChecked = 77
 // prelude comes before each command. Tools are built from their modules, at these versions. A variable, such as
 // ACTIONLINT=actionlint, names an installed one instead.
 const prelude = `set -euo pipefail
+# With a trap, bash waits for the current command, so the log includes what a stopped check prints as it ends.
+trap 'exit 143' TERM
+export PYTHONUNBUFFERED=1 # Python would lose its buffered output when it is stopped.
 export GO=${GO:-go}
 go() { command "$GO" "$@"; }
 : "${GOLANGCI:=$GO run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0}"

@@ -214,6 +214,6 @@ func shell(ctx context.Context, command string, p pace, env []string) *exec.Cmd 
 	cmd.Env = append(os.Environ(), env...)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGTERM) }
-	cmd.WaitDelay = time.Minute // a trial removes its topics before it ends
+	cmd.WaitDelay = 90 * time.Second // A trial may clean up for a minute before it prints why it has failed.
 	return cmd
 }

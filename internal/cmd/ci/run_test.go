@@ -3,12 +3,14 @@
 package main
 
 import (
+	"context"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 )
 
 func TestChoose(t *testing.T) {
@@ -81,5 +83,27 @@ func TestRun(t *testing.T) {
 	}
 	if got, _ := os.ReadFile(journal); passed || string(got) != "made\ndown\nup\ndown\n" {
 		t.Errorf("passed: %v, journal: %q", passed, got)
+	}
+	t.Run("stopped", testStoppedCheckKeepsOutput)
+}
+
+// A check that hangs can only say why after it has been told to stop, so the report has to wait for that output.
+func testStoppedCheckKeepsOutput(t *testing.T) {
+	var out strings.Builder
+	r := &runner{out: &out, dir: t.TempDir()}
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	go func() {
+		for ctx.Err() == nil {
+			if _, err := os.Stat(filepath.Join(r.dir, "hangs", "ready")); err == nil {
+				cancel()
+			}
+			time.Sleep(time.Millisecond)
+		}
+	}()
+	const hang = `trap "sleep 0.1; echo the cause; exit" TERM; : >"$WORK/ready"; while :; do sleep 0.05; done`
+	output, err := r.step(ctx, "hangs", `bash -c '`+hang+`'; echo not reached`, waiting, nil)
+	if err == nil || !strings.HasSuffix(output, "\nthe cause\n") {
+		t.Errorf("got error %v, and output:\n%s", err, output)
 	}
 }

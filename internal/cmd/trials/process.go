@@ -96,13 +96,13 @@ func (s *stage) run(ctx context.Context, name, program string, args ...string) (
 	return time.Since(p.born), err
 }
 
-// wait waits for the end of the process. If the process failed, the error contains the
-// end of its log.
+// wait waits for the end of the process. If the process failed, or ctx ended first, the
+// error contains the end of its log.
 func (p *process) wait(ctx context.Context) error {
 	select {
 	case <-ctx.Done():
 		p.kill()
-		return ctx.Err()
+		return fmt.Errorf("%s was still running: %w\n%s", p.name, ctx.Err(), p.said(30))
 	case <-p.done:
 	}
 	if p.err != nil {
