@@ -67,8 +67,7 @@ func (s *Store) EncodedSize(p *Panes) int {
 // encodedSizeOfInput estimates how many bytes encodeInput writes.
 func (s *Store) encodedSizeOfInput(in *inputState, input int) int {
 	const perAccumulator = 16
-	isJoinedField := input >= len(s.plan.Inputs)
-	if isJoinedField && in.count == 0 {
+	if s.storesOnlyCount(in, input) {
 		return 1
 	}
 	size := perAccumulator * len(in.accumulators)
@@ -128,12 +127,17 @@ func (s *Store) encodeState(w *state.Writer, gs *groupState, width int) {
 	}
 }
 
+// storesOnlyCount reports whether an input is a joined field without values, whose accumulators are not written. The
+// plan's own inputs always store their accumulators, because these can hold strings, which are not counted.
+func (s *Store) storesOnlyCount(in *inputState, input int) bool {
+	isJoinedField := input >= len(s.plan.Inputs)
+	return isJoinedField && in.count == 0
+}
+
 // encodeInput writes the state in, which belongs to the input with the given number.
 func (s *Store) encodeInput(w *state.Writer, in *inputState, input int) {
 	w.Int(in.count)
-	// The accumulators of an own input are always written, because they can have texts, which the count leaves out.
-	isJoinedField := input >= len(s.plan.Inputs)
-	if isJoinedField && in.count == 0 {
+	if s.storesOnlyCount(in, input) {
 		return
 	}
 	// Some operations give the first value for a window with too few values.
