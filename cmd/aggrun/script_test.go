@@ -111,7 +111,8 @@ func endBy(signal os.Signal, ts *testscript.TestScript, fails bool, args []strin
 	}
 }
 
-// clean fails if the cluster has a topic, a group or a subject.
+// clean fails if the cluster has a topic, a group or a subject. Soft-deleted subjects count too, except for those of
+// a benchmark, which must not delete permanently.
 func clean(ts *testscript.TestScript, _ bool, _ []string) {
 	client, err := kgo.NewClient(kgo.SeedBrokers(ts.Getenv("AGGRUN_BROKERS")))
 	ts.Check(err)
@@ -124,9 +125,15 @@ func clean(ts *testscript.TestScript, _ bool, _ []string) {
 	for _, url := range []string{"AGGRUN_SOURCE_REGISTRY", "AGGRUN_SINK_REGISTRY"} {
 		registry, err := sr.NewClient(sr.URLs(ts.Getenv(url)))
 		ts.Check(err)
-		subjects, err := registry.Subjects(sr.WithParams(context.Background(), sr.ShowDeleted))
+		live, err := registry.Subjects(context.Background())
 		ts.Check(err)
-		left = append(left, subjects...)
+		all, err := registry.Subjects(sr.WithParams(context.Background(), sr.ShowDeleted))
+		ts.Check(err)
+		for _, subject := range all {
+			if slices.Contains(live, subject) || !strings.HasPrefix(subject, "aggrun-bench-") {
+				left = append(left, subject)
+			}
+		}
 	}
 	if len(left) > 0 {
 		ts.Fatalf("still there: %q", left)
