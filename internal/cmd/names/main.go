@@ -11,6 +11,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"go/constant"
 	"go/format"
 	"go/importer"
 	"go/token"
@@ -97,7 +98,7 @@ func (w *writer) use(format string, args ...any) { fmt.Fprintf(&w.body, format+"
 
 // typed uses a value with its type. If other modules cannot write that type, they can still use the value.
 func (w *writer) typed(typ, value string) {
-	if isInternal(typ) {
+	if isHidden(typ) {
 		typ = ""
 	}
 	w.use("var _ %s = %s", typ, value)
@@ -142,6 +143,12 @@ func (w *writer) text(t types.Type) string {
 }
 
 func isInternal(path string) bool { return strings.Contains(path+"/", "/internal/") }
+
+// unexportedType matches a type such as page.problem. The dots of a variadic parameter, as in ...string, do not match.
+var unexportedType = regexp.MustCompile(`\w\.[a-z_]`)
+
+// isHidden reports whether a type, as text returns it, has a part that other modules cannot write.
+func isHidden(typ string) bool { return isInternal(typ) || unexportedType.MatchString(typ) }
 
 // aliasesIn returns the first alias that the packages have for each type, by the type's full name.
 func aliasesIn(public []*types.Package) map[string]types.Object {
@@ -196,11 +203,18 @@ func (w *writer) constant(name string, o *types.Const) {
 	if basic, ok := o.Type().(*types.Basic); !ok || basic.Info()&types.IsUntyped == 0 {
 		typ = w.text(o.Type())
 	}
-	if isInternal(typ) {
+	if isHidden(typ) {
 		typ = ""
 	}
 	w.use("const _ %s = %s", typ, name)
-	w.use("var _ = map[bool]bool{false: true, %s == %s: true}", name, o.Val().ExactString())
+	value := o.Val().ExactString()
+	if o.Val().Kind() == constant.Float {
+		// The exact form is a fraction or an integer, and that of 1e300 is too large for an integer constant.
+		nearest, _ := constant.Float64Val(o.Val())
+		name = "float64(" + name + ")"
+		value = fmt.Sprint(nearest)
+	}
+	w.use("var _ = map[bool]bool{false: true, %s == %s: true}", name, value)
 }
 
 // function uses a generic function with each type that its parameter lists.
@@ -244,7 +258,7 @@ func (w *writer) structure(name string, s *types.Struct) {
 			continue
 		}
 		value := "*new(" + w.text(f.Type()) + ")"
-		if isInternal(value) {
+		if isHidden(value) {
 			value = "new(" + name + ")." + f.Name()
 		}
 		fields = append(fields, f.Name()+": "+value)
@@ -258,7 +272,7 @@ func (w *writer) implement(name string, i *types.Interface) {
 	own := strings.ReplaceAll(name, ".", "_")
 	var methods strings.Builder
 	for m := range i.Methods() {
-		if !m.Exported() || isInternal(w.signature(m.Signature())) {
+		if !m.Exported() || isHidden(w.signature(m.Signature())) {
 			return
 		}
 		fmt.Fprintf(&methods, "func (%s) %s%s { panic(0) }\n", own, m.Name(), strings.TrimPrefix(w.signature(m.Signature()), "func"))
