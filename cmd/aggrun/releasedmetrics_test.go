@@ -44,7 +44,7 @@ func TestReleasedMetrics(t *testing.T) {
 }
 
 // metricPipelines have a rollup, unique, updates, spans and a lookup, which have metrics of their own. Only the first
-// record of each second is unique, so the fate duplicate appears.
+// record of each second is unique, so the fate duplicate appears. The lookup matches no record, which is a problem.
 const metricPipelines = `
 pipelines:
   MY-NAME: {source: {topics: MY-NAME-000, derive: {second: floor($time)}, unique: second}, window: 1s, rollups: 2s, updates: 1s, idle: 200ms, operations: [count], sink: MY-NAME-out}
@@ -55,6 +55,7 @@ pipelines:
 var releasedPaths = []string{
 	"/", "/metrics", "/livez", "/readyz", "/startedz", "/?pipeline=NAME", "/results.csv?pipeline=NAME", "/status.json", "/debug/pprof/", "/debug/pprof/goroutine",
 	"/debug/pprof/heap", "/debug/pprof/profile?seconds=1", "/debug/pprof/trace?seconds=0.01",
+	"/?pipeline=NAME&size=2s", "/results.csv?pipeline=NAME&size=2s",
 }
 
 // families runs a worker, and returns the metrics that it serves, by name.
@@ -72,7 +73,8 @@ func (s *stage) families(name string) map[string]*dto.MetricFamily {
 		_, text, _ = get(at + "/metrics")
 		hasRollup := strings.Contains(text, "\naggrun_rollup_closed_through")
 		hasDuplicates := strings.Contains(text, `fate="duplicate"`)
-		return allWritten.MatchString(text) && hasRollup && hasDuplicates && spansRead.MatchString(text)
+		hasProblem := strings.Contains(text, "\naggrun_problems{")
+		return allWritten.MatchString(text) && hasRollup && hasDuplicates && hasProblem && spansRead.MatchString(text)
 	})
 	for _, path := range releasedPaths {
 		if code, _, err := get(at + strings.ReplaceAll(path, "NAME", s.Prefix+name)); err != nil || code != http.StatusOK {

@@ -161,6 +161,8 @@ const _ spec.Late = spec.LateDrop
 var _ = map[bool]bool{false: true, spec.LateDrop == "drop": true}
 var _ func([]string, spec.Options) (*spec.Spec, error) = spec.Load
 var _ func(string, []byte) (*spec.Spec, error) = spec.LoadYAML
+var _ = spec.Lookup{Name: *new(string), File: *new(string), Key: *new([]spec.LookupKey), Since: *new(string), Table: new(spec.Lookup).Table}
+var _ = spec.LookupKey{Column: *new(string), Field: *new(string)}
 
 const _ spec.Mechanism = spec.MSKIAM
 
@@ -243,7 +245,7 @@ var _ func(string) (time.Duration, error) = spec.ParseDuration
 var _ func(string) (spec.Start, error) = spec.ParseStart
 var _ = spec.Partitioner(*new(string))
 var _ = *new(spec.Partitioner) == *new(spec.Partitioner)
-var _ = spec.Pipeline{Name: *new(string), ID: *new(string), Description: *new(string), Sources: *new([]spec.Source), Start: *new(spec.Start), GroupBy: *new([]string), Without: *new([]string), Series: *new([]string), MaxGap: *new(time.Duration), Baseline: *new(spec.Baseline), Window: *new(spec.Window), Rollups: *new([]spec.Rollup), Operations: *new([]string), Aggregates: *new([]spec.Named), MinSample: *new(int), SmallSample: *new(spec.SmallSample), Idle: *new(time.Duration), MaxFuture: *new(time.Duration), MaxReplay: *new(int64), MaxGroups: *new(int), MaxSamples: *new(int64), Late: *new(spec.Late), OnError: *new(spec.OnError), DeadLetters: *new(string), Shard: *new(spec.Shard), Partitioner: *new(spec.Partitioner), Sink: *new(spec.Sink), Updates: *new(spec.Updates)}
+var _ = spec.Pipeline{Name: *new(string), ID: *new(string), Description: *new(string), Sources: *new([]spec.Source), Start: *new(spec.Start), GroupBy: *new([]string), Without: *new([]string), Series: *new([]string), MaxGap: *new(time.Duration), Baseline: *new(spec.Baseline), Window: *new(spec.Window), Rollups: *new([]spec.Rollup), Operations: *new([]string), Aggregates: *new([]spec.Named), Having: *new(string), Top: *new(*spec.Top), MinSample: *new(int), SmallSample: *new(spec.SmallSample), Idle: *new(time.Duration), MaxFuture: *new(time.Duration), MaxReplay: *new(int64), MaxGroups: *new(int), MaxSamples: *new(int64), Late: *new(spec.Late), OnError: *new(spec.OnError), DeadLetters: *new(string), Shard: *new(spec.Shard), Partitioner: *new(spec.Partitioner), Sink: *new(spec.Sink), Updates: *new(spec.Updates)}
 var _ = (*spec.Pipeline).Advise
 var _ = spec.Pipeline.Advise
 var _ func(*spec.Pipeline) []spec.Source = (*spec.Pipeline).AllSources
@@ -312,7 +314,7 @@ var _ = map[bool]bool{false: true, spec.ShardPartition == "partition": true}
 const _ spec.Shard = spec.ShardSink
 
 var _ = map[bool]bool{false: true, spec.ShardSink == "sink": true}
-var _ = spec.Sink{Topic: *new(string), Partitions: *new(int), Replication: *new(int), Config: *new(map[string]string), Create: *new(bool), Name: *new(string), Fields: *new(string), Namespace: *new(string), Nulls: *new(spec.Nulls), Format: *new(spec.Format)}
+var _ = spec.Sink{Topic: *new(string), Partitions: *new(int), Replication: *new(int), Config: *new(map[string]string), Create: *new(bool), Name: *new(string), Fields: *new(string), Namespace: *new(string), Nulls: *new(spec.Nulls), Format: *new(spec.Format), Time: *new(spec.SinkTime)}
 var _ func(*spec.Sink) []string = (*spec.Sink).NamedBy
 var _ func(spec.Sink) []string = spec.Sink.NamedBy
 var _ func(*spec.Sink) bool = (*spec.Sink).NeedsRegistry
@@ -321,9 +323,19 @@ var _ func(spec.Sink) bool = spec.Sink.NeedsRegistry
 const _ = spec.SinkRegistry
 
 var _ = map[bool]bool{false: true, spec.SinkRegistry == "sink": true}
+var _ = spec.SinkTime(*new(string))
+var _ = *new(spec.SinkTime) == *new(spec.SinkTime)
+
+const _ spec.SinkTime = spec.SinkTimeMiddle
+
+var _ = map[bool]bool{false: true, spec.SinkTimeMiddle == "middle": true}
+
+const _ spec.SinkTime = spec.SinkTimeStart
+
+var _ = map[bool]bool{false: true, spec.SinkTimeStart == "start": true}
 var _ = spec.SmallSample(*new(string))
 var _ = *new(spec.SmallSample) == *new(spec.SmallSample)
-var _ = spec.Source{Path: *new(string), Topics: *new([]string), Regex: *new(string), Exclude: *new([]string), Where: *new(string), Unique: *new(*spec.Unique), Fields: *new([]string), ExcludeFields: *new([]string), Map: *new(map[string]string), Derive: *new([]spec.Named), Time: *new(*spec.TimeField), Within: *new(string), Registry: *new(string), Format: *new(spec.Format), Schema: *new(*spec.SchemaFile), Histograms: *new(bool), Key: *new(spec.KeyType)}
+var _ = spec.Source{Path: *new(string), Topics: *new([]string), Regex: *new(string), Exclude: *new([]string), Where: *new(string), Unique: *new(*spec.Unique), Fields: *new([]string), ExcludeFields: *new([]string), Map: *new(map[string]string), Derive: *new([]spec.Named), Lookups: *new([]spec.Lookup), Time: *new(*spec.TimeField), Within: *new(string), Registry: *new(string), Format: *new(spec.Format), Schema: *new(*spec.SchemaFile), Histograms: *new(bool), IgnoreStartTimes: *new(bool), Key: *new(spec.KeyType)}
 var _ func(*spec.Source) bool = (*spec.Source).NeedsRegistry
 var _ func(spec.Source) bool = spec.Source.NeedsRegistry
 
@@ -367,6 +379,7 @@ var _ = spec.TimeScale(*new(string))
 var _ = *new(spec.TimeScale) == *new(spec.TimeScale)
 var _ = spec.TimeUnit(*new(string))
 var _ = *new(spec.TimeUnit) == *new(spec.TimeUnit)
+var _ = spec.Top{N: *new(int), By: *new(string)}
 var _ = spec.Unique{By: *new([]string), Within: *new(time.Duration)}
 
 const _ spec.CalendarUnit = spec.UnitMonth
@@ -449,6 +462,10 @@ var _ func(functions.Accumulator) = functions.Accumulator.Reset
 var _ func(functions.Accumulator, []int64, []float64, []float64) bool = functions.AddStarted
 var _ func() []functions.Function = functions.All
 
+const _ = functions.AnyDrop
+
+var _ = map[bool]bool{false: true, float64(functions.AnyDrop) == 1e+300: true}
+
 const _ functions.Argument = functions.Anything
 
 var _ = map[bool]bool{false: true, functions.Anything == 2: true}
@@ -503,6 +520,10 @@ var _ func(functions.Decoder) int = functions.Decoder.Count
 var _ func(functions.Decoder) float64 = functions.Decoder.Float
 var _ func(functions.Decoder) int64 = functions.Decoder.Int
 var _ func(functions.Decoder) string = functions.Decoder.String
+
+const _ = functions.DeltaPoint
+
+var _ = map[bool]bool{false: true, functions.DeltaPoint == -1: true}
 
 const _ functions.Kind = functions.Distinct
 
@@ -566,10 +587,16 @@ var _ = functions.Kind(*new(int))
 var _ = *new(functions.Kind) == *new(functions.Kind)
 var _ func(*functions.Kind) bool = (*functions.Kind).Carried
 var _ func(functions.Kind) bool = functions.Kind.Carried
+
+const _ = functions.LateSamples
+
+var _ = map[bool]bool{false: true, functions.LateSamples == 24: true}
 var _ = functions.Literal{Number: *new(float64), Text: *new(string), IsText: *new(bool)}
 var _ func(string) (functions.Function, bool) = functions.Lookup
 var _ func(functions.Kind, int) []functions.Accumulator = functions.Make
 var _ = functions.Mark{Start: *new(float64), Off: *new(bool)}
+var _ func(*functions.Mark) bool = (*functions.Mark).IsDelta
+var _ func(functions.Mark) bool = functions.Mark.IsDelta
 var _ func([]functions.Literal) float64 = functions.MaxRate
 
 const _ functions.Kind = functions.Moments
@@ -582,6 +609,10 @@ var _ func([]functions.Function) *functions.Few = functions.NewFew
 const _ functions.Unit = functions.NoUnit
 
 var _ = map[bool]bool{false: true, functions.NoUnit == 2: true}
+
+const _ = functions.NotMonotonic
+
+var _ = map[bool]bool{false: true, functions.NotMonotonic == -2: true}
 
 const _ functions.Argument = functions.Nothing
 
@@ -667,6 +698,36 @@ const _ functions.Unit = functions.SquaredUnit
 
 var _ = map[bool]bool{false: true, functions.SquaredUnit == 1: true}
 
+const _ functions.StepKind = functions.StepCorrection
+
+var _ = map[bool]bool{false: true, functions.StepCorrection == 1: true}
+var _ = functions.StepKind(*new(uint8))
+var _ = *new(functions.StepKind) == *new(functions.StepKind)
+
+const _ functions.StepKind = functions.StepPlain
+
+var _ = map[bool]bool{false: true, functions.StepPlain == 0: true}
+
+const _ functions.StepKind = functions.StepRefused
+
+var _ = map[bool]bool{false: true, functions.StepRefused == 4: true}
+
+const _ functions.StepKind = functions.StepRestart
+
+var _ = map[bool]bool{false: true, functions.StepRestart == 2: true}
+
+const _ functions.StepKind = functions.StepStarted
+
+var _ = map[bool]bool{false: true, functions.StepStarted == 6: true}
+
+const _ functions.StepKind = functions.StepTakenBack
+
+var _ = map[bool]bool{false: true, functions.StepTakenBack == 3: true}
+
+const _ functions.StepKind = functions.StepWrap
+
+var _ = map[bool]bool{false: true, functions.StepWrap == 5: true}
+
 const _ functions.Kind = functions.Tally
 
 var _ = map[bool]bool{false: true, functions.Tally == 0: true}
@@ -691,9 +752,10 @@ var _ = map[bool]bool{false: true, functions.TextEnds == 11: true}
 const _ functions.Unit = functions.TimesSecondsUnit
 
 var _ = map[bool]bool{false: true, functions.TimesSecondsUnit == 5: true}
-var _ = functions.Total{Kind: *new(functions.Kind), Start: *new(int64), End: *new(int64), MaxGap: *new(int64), DifferenceGap: *new(int64), MaxRate: *new(float64), Resets: *new(int64)}
+var _ = functions.Total{Kind: *new(functions.Kind), Start: *new(int64), End: *new(int64), MaxGap: *new(int64), DifferenceGap: *new(int64), MaxRate: *new(float64), Resets: *new(int64), LastStep: *new(functions.StepKind)}
 var _ func(*functions.Total, []functions.Point) = (*functions.Total).Add
 var _ func(*functions.Total, *functions.Series, int) functions.CounterState = (*functions.Total).Follow
+var _ func(*functions.Total, *functions.Series, int) functions.CounterState = (*functions.Total).FollowPart
 var _ func(*functions.Total) = (*functions.Total).Reset
 
 type functions_Track struct{}
@@ -818,6 +880,7 @@ var _ func(*codec.Schema, string) bool = (*codec.Schema).IsConnectTime
 var _ = (*codec.Schema).Leaves
 var _ func(*codec.Schema, []byte) (*codec.Schema, []byte, error) = (*codec.Schema).Message
 var _ func(*codec.Schema) []string = (*codec.Schema).Names
+var _ func(*codec.Schema) []string = (*codec.Schema).NonNumbers
 var _ func(*codec.Schema, string) (pipeline.Field, bool) = (*codec.Schema).Number
 var _ func(*codec.Schema, string) []string = (*codec.Schema).Offer
 var _ func(*codec.Schema) []string = (*codec.Schema).References
@@ -843,9 +906,14 @@ var _ = expression.Call{Function: *new(functions.Function), Arg: *new(*expressio
 var _ func(*expression.Call, expression.Scope) (*expression.Checked, error) = (*expression.Call).Check
 var _ func(*expression.Call, expression.Scope, expression.Type) (*expression.Checked, error) = (*expression.Call).Infer
 var _ = expression.Checked{Type: *new(expression.Type), Reads: *new([]expression.Read)}
+var _ func(*expression.Checked, string) bool = (*expression.Checked).Chooses
 var _ func(*expression.Checked, func(expression.Read) int, expression.Options) *expression.Expression = (*expression.Checked).Compile
+var _ func(*expression.Checked, string) bool = (*expression.Checked).Equates
 var _ func(*expression.Checked) bool = (*expression.Checked).HasParts
 var _ func(*expression.Checked) *expression.Checked = (*expression.Checked).Lenient
+var _ func(*expression.Checked, string) bool = (*expression.Checked).Measures
+var _ func(*expression.Checked, string, string) bool = (*expression.Checked).Orders
+var _ func(*expression.Checked, string) bool = (*expression.Checked).Requires
 var _ = expression.Error{Offset: *new(int), Msg: *new(string)}
 var _ func(*expression.Error) string = (*expression.Error).Error
 var _ = expression.Errors(*new([]*expression.Error))
@@ -877,6 +945,8 @@ var _ func(*expression.Parser, string) (*expression.Tree, error) = (*expression.
 var _ func(expression.Parser, string) (*expression.Tree, error) = expression.Parser.Parse
 var _ func(*expression.Parser, string) (*expression.Tree, []*expression.Call, error) = (*expression.Parser).ParseAggregates
 var _ func(expression.Parser, string) (*expression.Tree, []*expression.Call, error) = expression.Parser.ParseAggregates
+var _ func(*expression.Parser, string) (*expression.Tree, error) = (*expression.Parser).ParseResults
+var _ func(expression.Parser, string) (*expression.Tree, error) = expression.Parser.ParseResults
 var _ func(string) (float64, bool) = expression.Percentile
 
 const _ expression.Type = expression.Presence
@@ -911,6 +981,8 @@ var _ func(*expression.Tree) []expression.Read = (*expression.Tree).Names
 var _ func(*expression.Tree) string = (*expression.Tree).String
 var _ = expression.Type(*new(uint8))
 var _ = *new(expression.Type) == *new(expression.Type)
+var _ func(*expression.Type, []byte) (float64, []byte) = (*expression.Type).Convert
+var _ func(expression.Type, []byte) (float64, []byte) = expression.Type.Convert
 var _ func(*expression.Type) string = (*expression.Type).String
 var _ func(expression.Type) string = expression.Type.String
 
@@ -928,8 +1000,8 @@ var _ func([]byte, int64) []byte = pipeline.AppendKeyInteger
 var _ func([]byte, float64) []byte = pipeline.AppendKeyNumber
 var _ func([]byte, string) []byte = pipeline.AppendKeyText[string]
 var _ func([]byte, []byte) []byte = pipeline.AppendKeyText[[]byte]
-var _ = pipeline.Assigned{Positions: *new([]pipeline.Position), Counts: *new(map[string]int32)}
-var _ = pipeline.Assignment{Members: *new(map[string][]pipeline.Partition), Counts: *new(map[string]int32), Version: *new(string)}
+var _ = pipeline.Assigned{Positions: *new([]pipeline.Position), Counts: *new(map[string]int32), Marks: new(pipeline.Assigned).Marks}
+var _ = pipeline.Assignment{Members: *new(map[string][]pipeline.Partition), Counts: *new(map[string]int32), Version: *new(string), Moving: *new(bool)}
 var _ func(string) string = pipeline.AvroName
 var _ = pipeline.BadRecord{Offset: *new(int64), LeftOut: *new(bool), Kind: new(pipeline.BadRecord).Kind, Reason: *new(string), Unknown: *new(bool), Schema: *new(int32), Record: *new(any), Objects: *new(int), Deleted: *new(int)}
 var _ func(*pipeline.BadRecord, error) = (*pipeline.BadRecord).Classify
@@ -945,10 +1017,13 @@ var _ func(*pipeline.Batch, int) (pipeline.MultiRow, int) = (*pipeline.Batch).Re
 const _ pipeline.Form = pipeline.Boolean
 
 var _ = map[bool]bool{false: true, pipeline.Boolean == 1: true}
-var _ = pipeline.Bounds{Start: *new(int64), End: *new(pipeline.End), Margin: *new(int64), Since: *new(int64)}
+var _ = pipeline.Bounds{Start: *new(int64), End: *new(pipeline.End), Margin: *new(int64), Since: *new(int64), Compaction: new(pipeline.Bounds).Compaction}
+var _ func(*pipeline.Bounds) bool = (*pipeline.Bounds).Emptied
+var _ func(pipeline.Bounds) bool = pipeline.Bounds.Emptied
 var _ func(*pipeline.Bounds) int64 = (*pipeline.Bounds).Oldest
 var _ func(pipeline.Bounds) int64 = pipeline.Bounds.Oldest
-var _ = pipeline.Checkpoint{Fingerprint: *new(pipeline.Fingerprint), Replay: *new(int64), Largest: *new(int64), Delay: *new(int64), Topic: *new(pipeline.TopicMark), Closed: *new(int64), Skipped: *new(int64), Ticks: *new([]pipeline.Tick), Unknown: *new([]pipeline.Unknown), Forgotten: *new(int64), HistoryAge: *new(int64), Leads: new(pipeline.Checkpoint).Leads, Strict: *new(bool), Start: new(pipeline.Checkpoint).Start, Settings: new(pipeline.Checkpoint).Settings, Sections: new(pipeline.Checkpoint).Sections}
+var _ = pipeline.Checkpoint{Fingerprint: *new(pipeline.Fingerprint), Settings: new(pipeline.Checkpoint).Settings, Start: new(pipeline.Checkpoint).Start, Topic: *new(pipeline.TopicMark), Closed: *new(int64), Skipped: *new(int64), Replay: *new(int64), Ticks: *new([]pipeline.Tick), Unknown: *new([]pipeline.Unknown), Forgotten: *new(int64), Largest: *new(int64), Delay: *new(int64), HistoryAge: *new(int64), Leads: new(pipeline.Checkpoint).Leads, Strict: *new(bool), Sections: new(pipeline.Checkpoint).Sections}
+var _ = (*pipeline.Checkpoint).Basis
 var _ = (*pipeline.Checkpoint).Carried
 var _ func(*pipeline.Checkpoint, int64) string = (*pipeline.Checkpoint).Encode
 var _ func(pipeline.Checkpoint, int64) string = pipeline.Checkpoint.Encode
@@ -960,6 +1035,7 @@ var _ = (*pipeline.Checkpoint).Snapshot
 var _ = (*pipeline.Checkpoint).Spans
 var _ = (*pipeline.Checkpoint).UniqueStart
 var _ func(*pipeline.Checkpoint) (int64, int64) = (*pipeline.Checkpoint).Unrevised
+var _ = (*pipeline.Checkpoint).Written
 
 type pipeline_Client struct{}
 
@@ -970,7 +1046,7 @@ var _ pipeline.Client = pipeline_Client{}
 var _ func(pipeline.Client, *pipeline.Commit) (bool, error) = pipeline.Client.Commit
 var _ func(pipeline.Client, pipeline.Request) (pipeline.Fetch, error) = pipeline.Client.Poll
 var _ = pipeline.Column{Path: *new(string), Form: *new(pipeline.Form), Slot: *new(int), Unit: *new(string), Zone: new(pipeline.Column).Zone, Optional: *new(bool), Undeclared: *new(bool)}
-var _ = pipeline.Commit{Generation: *new(int64), Results: *new([]pipeline.Result), Updates: *new([]pipeline.Result), DeadLetters: *new([]pipeline.DeadLetter), Offsets: *new([]pipeline.Offset), State: new(pipeline.Commit).State, Rollup: *new(bool), Unlisted: *new(int), NextPage: *new(func() []pipeline.Result)}
+var _ = pipeline.Commit{Generation: *new(int64), Results: *new([]pipeline.Result), LeftOut: new(pipeline.Commit).LeftOut, Updates: *new([]pipeline.Result), DeadLetters: *new([]pipeline.DeadLetter), Offsets: *new([]pipeline.Offset), State: new(pipeline.Commit).State, Rollup: *new(bool), Unlisted: *new(int), NextPage: *new(func() []pipeline.Result)}
 var _ = pipeline.Committed{Offset: *new(int64), Epoch: *new(int32), Metadata: *new(string), Topic: *new(pipeline.TopicMark)}
 var _ func(spec.Pipeline, pipeline.Options) (*pipeline.Plan, error) = pipeline.Compile
 var _ = pipeline.Counts{Aggregated: *new(int64), Filtered: *new(int64), Late: *new(int64), Skipped: *new(int64), Bad: *new(int64), Other: *new(int64), Further: *new(int64), LatePartial: *new(int64), Deleted: *new(int64), Outside: *new(int64), Duplicate: *new(int64), Tombstones: *new(int64), Early: *new(int64), Extra: *new(pipeline.Fates)}
@@ -994,7 +1070,7 @@ var _ *(error) = &pipeline.ErrTorn
 var _ = pipeline.Fates{Aggregated: *new(int64), Filtered: *new(int64), Deleted: *new(int64), Outside: *new(int64), Duplicate: *new(int64), Late: *new(int64), Skipped: *new(int64), Bad: *new(int64), Tombstones: *new(int64), Other: *new(int64), LatePartial: *new(int64)}
 var _ func(*pipeline.Fates) int64 = (*pipeline.Fates).Sum
 var _ func(pipeline.Fates) int64 = pipeline.Fates.Sum
-var _ = pipeline.Fetch{Now: *new(int64), Generation: *new(int64), Busy: *new(bool), Most: *new(int), Events: *new([]pipeline.Event), Ends: *new(map[pipeline.Partition]pipeline.End), Batches: *new([]pipeline.Batch), Saves: *new(bool), Saved: new(pipeline.Fetch).Saved, Spans: new(pipeline.Fetch).Spans, State: new(pipeline.Fetch).State}
+var _ = pipeline.Fetch{Now: *new(int64), Generation: *new(int64), Busy: *new(bool), Most: *new(int), Events: *new([]pipeline.Event), Ends: *new(map[pipeline.Partition]pipeline.End), Batches: *new([]pipeline.Batch), Saves: *new(bool), Saved: new(pipeline.Fetch).Saved, Spans: new(pipeline.Fetch).Spans, Marks: new(pipeline.Fetch).Marks, State: new(pipeline.Fetch).State}
 var _ = pipeline.Field{Path: *new(string), Name: *new(string), Doc: *new(string), Units: *new(string), Description: *new(string), Slot: *new(int), Rests: *new(int), Input: *new(int)}
 var _ uint32 = new(pipeline.Fingerprint)[0]
 var _ func(*pipeline.Fingerprint, pipeline.Fingerprint) []string = (*pipeline.Fingerprint).Changed
@@ -1024,6 +1100,8 @@ var _ func(*pipeline.GroupValue) bool = (*pipeline.GroupValue).Boolean
 var _ func(pipeline.GroupValue) bool = pipeline.GroupValue.Boolean
 var _ func(*pipeline.GroupValue) iter.Seq2[[]byte, pipeline.GroupValue] = (*pipeline.GroupValue).Entries
 var _ func(pipeline.GroupValue) iter.Seq2[[]byte, pipeline.GroupValue] = pipeline.GroupValue.Entries
+var _ func(*pipeline.GroupValue, string) pipeline.GroupValue = (*pipeline.GroupValue).Entry
+var _ func(pipeline.GroupValue, string) pipeline.GroupValue = pipeline.GroupValue.Entry
 var _ func(*pipeline.GroupValue) int64 = (*pipeline.GroupValue).Integer
 var _ func(pipeline.GroupValue) int64 = pipeline.GroupValue.Integer
 var _ func(*pipeline.GroupValue) float64 = (*pipeline.GroupValue).Number
@@ -1113,12 +1191,12 @@ var _ func(pipeline.Numbers, string) (pipeline.Field, bool) = pipeline.Numbers.N
 var _ func(pipeline.Numbers, string) []string = pipeline.Numbers.Offer
 var _ = pipeline.Offset{Partition: *new(pipeline.Partition), At: *new(int64), Epoch: *new(int32), Metadata: *new(string)}
 var _ = pipeline.Options{VM: *new(bool), Results: *new(int), Offsets: *new(int), Cells: *new(int)}
-var _ = pipeline.Origin{Start: *new(spec.Start), Now: *new(int64), Present: *new(map[pipeline.Partition]bool), AcceptOffsets: *new(bool), KeepOpen: *new(bool), StartGiven: *new(bool), Recreated: *new(map[string]int64), Written: *new(map[string]int64), Stops: *new(map[pipeline.Partition]int64), UntilEnd: *new(bool), Retention: *new(func(topic string) int64), State: new(pipeline.Origin).State}
+var _ = pipeline.Origin{Start: *new(spec.Start), Now: *new(int64), Present: *new(map[pipeline.Partition]bool), AcceptOffsets: *new(bool), KeepOpen: *new(bool), StartGiven: *new(bool), Recreated: *new(map[string]int64), Written: *new(map[string]int64), Stops: *new(map[pipeline.Partition]int64), UntilEnd: *new(bool), FollowedSinks: *new([]string), FirstResults: new(pipeline.Origin).FirstResults, RecreatedEarlier: *new(map[string]int64), CompleteFrom: *new(*int64), Retention: *new(func(topic string) int64), State: new(pipeline.Origin).State}
 
 const _ = pipeline.Outer
 
 var _ = map[bool]bool{false: true, pipeline.Outer == "$record.": true}
-var _ = pipeline.Output{Group: *new([]pipeline.GroupField), Sources: *new([][]pipeline.Field), Operations: *new([]functions.Function), Naming: new(pipeline.Output).Naming, Aggregates: *new([]pipeline.Aggregate), Formerly: *new([]string), Twins: new(pipeline.Output).Twins}
+var _ = pipeline.Output{Group: *new([]pipeline.GroupField), Sources: *new([][]pipeline.Field), Operations: *new([]functions.Function), Naming: new(pipeline.Output).Naming, Aggregates: *new([]pipeline.Aggregate), Formerly: *new([]string), Twins: new(pipeline.Output).Twins, TimeIsStart: *new(bool)}
 var _ func(string, string) string = pipeline.OutputName
 var _ func(string) (pipeline.Fingerprint, error) = pipeline.ParseFingerprint
 var _ = pipeline.Partition{Topic: *new(string), ID: *new(int32)}
@@ -1162,7 +1240,7 @@ var _ func(*pipeline.Plan, int64) (int64, int64) = (*pipeline.Plan).WindowAfter
 var _ func(*pipeline.Plan, string) bool = (*pipeline.Plan).Writes
 var _ func(*pipeline.Plan, string) bool = (*pipeline.Plan).WritesUpdates
 var _ = pipeline.PlannedExpression{Path: *new(string), Text: *new(string), Backend: *new(string)}
-var _ = pipeline.Position{Partition: *new(pipeline.Partition), Offset: *new(int64), Committed: *new(bool), Metadata: *new(string), Epoch: *new(int32), Checkpoint: *new(pipeline.Checkpoint), End: *new(pipeline.End), Stop: *new(int64), Takeover: *new(*pipeline.Takeover), Carry: new(pipeline.Position).Carry, Fields: *new([]pipeline.Field), Anew: *new(bool), Unread: *new(int64), Incomplete: *new(int64), Partial: *new(int64), Snapshot: new(pipeline.Position).Snapshot, NoSnapshot: *new(string), Retention: *new(int64), Forgot: *new(bool), Lacks: new(pipeline.Position).Lacks, Rollups: *new([]pipeline.Position), Added: *new(bool)}
+var _ = pipeline.Position{Partition: *new(pipeline.Partition), Offset: *new(int64), Checkpoint: *new(pipeline.Checkpoint), End: *new(pipeline.End), Stop: *new(int64), Committed: *new(bool), Metadata: *new(string), Epoch: *new(int32), Anew: *new(bool), Takeover: *new(*pipeline.Takeover), Incomplete: *new(int64), Compacted: new(pipeline.Position).Compacted, Emptied: *new(bool), Partial: *new(int64), Young: *new(int64), Unread: *new(int64), Forgot: *new(bool), Snapshot: new(pipeline.Position).Snapshot, NoSnapshot: *new(string), Lacks: new(pipeline.Position).Lacks, Retention: *new(int64), Carry: new(pipeline.Position).Carry, Fields: *new([]pipeline.Field), Rollups: *new([]pipeline.Position), Added: *new(bool)}
 var _ func(*pipeline.Position, pipeline.Partition) int = (*pipeline.Position).Compare
 var _ func(pipeline.Position, pipeline.Partition) int = pipeline.Position.Compare
 var _ func(*pipeline.Position) *pipeline.Position = (*pipeline.Position).Earliest
@@ -1174,12 +1252,12 @@ var _ = *new(pipeline.Reason) == *new(pipeline.Reason)
 var _ = pipeline.Refusal{Reason: *new(string), All: *new(bool)}
 var _ = pipeline.Refused{Sinks: *new(map[string]pipeline.Refusal)}
 var _ func(*pipeline.Refused) string = (*pipeline.Refused).Error
-var _ = pipeline.Request{Resume: *new([]pipeline.Partition), Pause: *new([]pipeline.Partition), Ends: *new([]pipeline.Partition), Save: new(pipeline.Request).Save, Again: *new([]pipeline.Offset), Decided: *new(int64)}
+var _ = pipeline.Request{Resume: *new([]pipeline.Partition), Pause: *new([]pipeline.Partition), Ends: *new([]pipeline.Partition), Save: new(pipeline.Request).Save, Again: *new([]pipeline.Offset), Decided: *new(int64), SmallFetches: *new(bool)}
 
 const _ pipeline.Form = pipeline.Rest
 
 var _ = map[bool]bool{false: true, pipeline.Rest == 5: true}
-var _ = pipeline.Result{Sink: *new(string), Key: *new(string), Start: *new(int64), End: *new(int64), After: *new(int64), Count: *new(int64), Group: *new([]pipeline.GroupValue), Fields: *new([][]float64), Aggregates: *new([]float64), Strings: *new([][]byte), Rounded: *new(bool), Status: new(pipeline.Result).Status, Digest: *new(uint64)}
+var _ = pipeline.Result{Sink: *new(string), Key: *new(string), Shard: *new(string), Start: *new(int64), End: *new(int64), After: *new(int64), Count: *new(int64), Group: *new([]pipeline.GroupValue), Fields: *new([][]float64), Aggregates: *new([]float64), Strings: *new([][]byte), Rounded: *new(bool), Status: new(pipeline.Result).Status, Digest: *new(uint64)}
 var _ func(*pipeline.Result, int) (float64, []byte) = (*pipeline.Result).Aggregate
 var _ func(*pipeline.Result) pipeline.Result = (*pipeline.Result).Clone
 var _ func(pipeline.Result) pipeline.Result = pipeline.Result.Clone
@@ -1199,7 +1277,7 @@ var _ = pipeline.Status{Now: *new(int64), Joined: *new(bool), Cells: *new(int), 
 var _ = pipeline.Stop{Msg: *new(string)}
 var _ func(*pipeline.Stop) string = (*pipeline.Stop).Error
 var _ = pipeline.Stopped{Shard: *new(string), Sink: *new(string), Reason: *new(string), Since: *new(int64), Next: *new(int64)}
-var _ = pipeline.Synced{Owned: *new([]pipeline.Partition), Counts: *new(map[string]int32)}
+var _ = pipeline.Synced{Owned: *new([]pipeline.Partition), Counts: *new(map[string]int32), Moving: *new(bool)}
 var _ = pipeline.Takeover{Changed: *new([]string), Closed: *new(int64), Lacking: *new(int64), Removed: *new(int64), ByTimestamps: *new(bool), Fate: new(pipeline.Takeover).Fate, OpenThrough: *new(int64), OtherSessions: *new(bool)}
 
 const _ pipeline.Form = pipeline.Text
@@ -1237,6 +1315,7 @@ var _ func(status.Cause) string = status.Cause.String
 const _ status.Cause = status.Causes
 
 var _ = map[bool]bool{false: true, status.Causes == 7: true}
+var _ func(*spec.Pipeline) string = status.ClockAdvice
 
 const _ status.Work = status.Committing
 
@@ -1261,7 +1340,9 @@ var _ = map[bool]bool{false: true, status.Ended == 6: true}
 const _ status.Work = status.Ending
 
 var _ = map[bool]bool{false: true, status.Ending == 3: true}
+var _ = status.Event{Time: *new(time.Time), Times: *new(int), Level: *new(slog.Level), Code: new(status.Event).Code, Title: *new(string), Detail: *new(string)}
 var _ func(pipeline.Reason, *pipeline.Loss, *spec.Pipeline) (string, string) = status.Explain
+var _ func() string = status.ExplainOutdated
 var _ = status.ExplainSpan
 var _ = status.ExplainUnchecked
 
@@ -1289,28 +1370,43 @@ var _ = map[bool]bool{false: true, status.Joining == 1: true}
 var _ func(*pipeline.PartitionStatus, map[pipeline.Partition]status.Log) int64 = status.Lag
 var _ = status.Log{Start: *new(int64), End: *new(int64)}
 var _ = status.Loss{Records: *new(int64), Rows: *new(int64), What: *new(string), Advice: *new(string), Example: *new(pipeline.DeadLetter), Last: *new(time.Time), Revised: *new(bool), Repair: *new(*status.Repair)}
+var _ func(pipeline.Reason) string = status.LossPhrase
 
 const _ status.Cause = status.Other
 
 var _ = map[bool]bool{false: true, status.Other == 0: true}
-var _ = status.Pipeline{Name: *new(string), State: *new(status.State), Since: *new(time.Time), Work: *new(status.Work), Begun: *new(time.Time), Error: *new(string), Failed: *new(time.Time), Fatal: *new(bool), Unusable: *new(status.Unusable), FiltersAll: *new(bool), Worker: *new(pipeline.Status), Told: *new(time.Time), Progress: *new(map[string]status.Progress), Logs: *new(map[pipeline.Partition]status.Log), Counts: *new(map[pipeline.Partition]pipeline.Counts), Offsets: *new(map[pipeline.Partition]int64), Rollups: *new([]status.Rollup), Losses: *new([]status.Loss), Spans: *new([]status.Spans), Windows: *new(int64), Delay: *new(time.Duration), Results: *new(int64), Letters: *new(int64), Updates: *new(status.Updates), Commits: *new(status.Durations), Aborted: *new(int64), InDoubt: *new(int64), Ended: *new([7]int64), Synced: *new(int64), Replayed: *new(time.Duration), Unknown: *new(int64), Registries: *new([]status.Registry)}
+var _ = status.Pipeline{Name: *new(string), State: *new(status.State), Since: *new(time.Time), Work: *new(status.Work), Begun: *new(time.Time), Error: *new(string), Failed: *new(time.Time), NoTopic: *new(bool), Fatal: *new(bool), Problems: *new([]status.Problem), Events: *new([]status.Event), Unusable: *new(status.Unusable), FiltersAll: *new(bool), Worker: *new(pipeline.Status), Told: *new(time.Time), Progress: *new(map[string]status.Progress), Logs: *new(map[pipeline.Partition]status.Log), Counts: *new(map[pipeline.Partition]pipeline.Counts), Offsets: *new(map[pipeline.Partition]int64), Rollups: *new([]status.Rollup), Losses: *new([]status.Loss), Spans: *new([]status.Spans), Windows: *new(int64), Delay: *new(time.Duration), Results: *new(int64), LeftOut: *new(int64), Letters: *new(int64), Updates: *new(status.Updates), Commits: *new(status.Durations), Aborted: *new(int64), InDoubt: *new(int64), Ended: *new([7]int64), Synced: *new(int64), Replayed: *new(time.Duration), Unknown: *new(int64), LookupMisses: *new(map[string]int64), Registries: *new([]status.Registry)}
 var _ func(*status.Pipeline, time.Time) int64 = (*status.Pipeline).Clock
+var _ func(*status.Pipeline) []status.Stall = (*status.Pipeline).RegistryStalls
 var _ func(*status.Pipeline, time.Time) time.Duration = (*status.Pipeline).RevisionLag
+var _ func(*status.Pipeline, *pipeline.ShardStatus, time.Time) (status.Stall, bool) = (*status.Pipeline).ShardStall
+var _ func(*status.Pipeline, time.Time) (status.Stall, bool) = (*status.Pipeline).WorkerStall
 
 const _ status.State = status.Preparing
 
 var _ = map[bool]bool{false: true, status.Preparing == 0: true}
+var _ = status.Problem{Code: new(status.Problem).Code, Severity: new(status.Problem).Severity, Title: *new(string), Since: *new(time.Time), Count: *new(int), Examples: new(status.Problem).Examples, Topics: *new([]string)}
+var _ = (*status.Problem).First
+var _ = status.Problem.First
+var _ func(*status.Problem) string = (*status.Problem).Headline
+var _ func(status.Problem) string = status.Problem.Headline
+var _ func(*status.Problem) string = (*status.Problem).Subjects
+var _ func(status.Problem) string = status.Problem.Subjects
 var _ = status.Progress{Busy: *new(bool), Since: *new(int64), Moved: *new(int64)}
+var _ func(*status.Progress, int64) bool = (*status.Progress).Stalled
+var _ func(status.Progress, int64) bool = status.Progress.Stalled
 
 const _ status.State = status.Reading
 
 var _ = map[bool]bool{false: true, status.Reading == 2: true}
 var _ = status.Registry{Name: *new(string), Errors: *new(int64), Silent: *new(time.Time)}
 var _ = status.Repair{Idle: *new(time.Duration), From: *new(time.Time), To: *new(time.Time), Command: *new(string)}
+var _ = status.ReportStalls
 var _ = status.Rollup{Size: *new(string), Counts: *new(pipeline.Counts)}
 var _ = status.Spans{Fate: *new(string), Records: *new(int64), What: *new(string), Advice: *new(string), Example: *new(string), Last: *new(time.Time)}
 var _ func(*status.Spans) string = (*status.Spans).String
 var _ func(status.Spans) string = status.Spans.String
+var _ = status.Stall{Code: new(status.Stall).Code, Why: *new(string), Since: *new(time.Time)}
 
 const _ status.State = status.StandingBy
 
@@ -1353,7 +1449,9 @@ var _ func(*registry.Client, context.Context, string, registry.ID, time.Duration
 var _ func(*registry.Client, context.Context, string, int32) (*codec.Schema, error) = (*registry.Client).ByID
 var _ func(*registry.Client, context.Context, string, *codec.Schema) error = (*registry.Client).Compatible
 var _ func(*registry.Client, context.Context, string) error = (*registry.Client).Delete
+var _ func(*registry.Client, context.Context, string, registry.ID, *codec.Schema) ([]*codec.Schema, error) = (*registry.Client).Earlier
 var _ func(*registry.Client, context.Context, string, registry.ID) (*codec.Schema, error) = (*registry.Client).Find
+var _ func(*registry.Client, context.Context, string, []int32) (bool, error) = (*registry.Client).HasAnyOf
 var _ func(*registry.Client, context.Context, string) (*codec.Schema, error) = (*registry.Client).Latest
 var _ func(*registry.Client, context.Context) error = (*registry.Client).Reach
 var _ func(*registry.Client, context.Context, string, *codec.Schema) (int32, error) = (*registry.Client).Register
@@ -1398,9 +1496,17 @@ const _ = records.HeaderDigest
 
 var _ = map[bool]bool{false: true, records.HeaderDigest == "aggrun-digest": true}
 
+const _ = records.HeaderMiddle
+
+var _ = map[bool]bool{false: true, records.HeaderMiddle == "aggrun-window-middle-ns": true}
+
 const _ = records.HeaderPipeline
 
 var _ = map[bool]bool{false: true, records.HeaderPipeline == "aggrun-pipeline": true}
+
+const _ = records.HeaderShard
+
+var _ = map[bool]bool{false: true, records.HeaderShard == "aggrun-shard": true}
 
 const _ = records.HeaderWindowEnd
 
@@ -1411,6 +1517,7 @@ var _ = records.Known{Topic: *new(string), Schemas: *new([]*codec.Schema), Last:
 var _ func(*pipeline.Plan, []*registry.Client, *registry.Client, *slog.Logger) *records.Serde = records.New
 var _ func(*registry.Client, string) *records.Framing = records.NewFraming
 var _ func(*registry.Client, string) *records.Keys = records.NewKeys
+var _ func(*pipeline.Plan, int, string, *codec.Schema, string) *records.TypeChanges = records.NewTypeChanges
 var _ func([]byte) []string = records.ObjectsOf
 var _ func(*kgo.Record) (string, pipeline.Partition, int64, bool) = records.Origin
 var _ = records.Outgoing{All: *new([]*kgo.Record)}
@@ -1433,7 +1540,7 @@ var _ func(*records.Sample, string) []string = (*records.Sample).Offer
 var _ func(records.Sample, string) []string = records.Sample.Offer
 var _ func([]byte, string) (records.Sample, bool, error) = records.SampleOf
 var _ func([]byte, string) ([]records.Sample, error) = records.SamplesOf
-var _ = records.Serde{Unknown: *new(func()), Patience: *new(time.Duration), Count: *new(func(topic string) int), PlainKeys: *new(*registry.Client), LetterLimit: *new(int)}
+var _ = records.Serde{Unknown: *new(func()), Patience: *new(time.Duration), Count: *new(func(topic string) int), PlainKeys: *new(*registry.Client), Problems: new(records.Serde).Problems, LetterLimit: *new(int)}
 var _ func(*records.Serde, pipeline.DeadLetter) *kgo.Record = (*records.Serde).DeadLetter
 var _ func(*records.Serde, context.Context, pipeline.Partition, []*kgo.Record, *records.Buffer) error = (*records.Serde).Decode
 var _ = (*records.Serde).DecodeSpans
@@ -1455,7 +1562,11 @@ var _ func(*records.Serde, context.Context, string, []*kgo.Record) []records.Sam
 var _ func(*records.Serde, string, pipeline.Output, *codec.Schema) (*codec.Schema, error) = (*records.Serde).SinkSchema
 var _ func(*records.Serde, string, []*kgo.Record) = (*records.Serde).WarnOfDecimals
 var _ func(*records.Serde) = (*records.Serde).WatchNumbers
+var _ func(*kgo.Record) string = records.ShardOf
 var _ func(*records.Serde, string) []byte = records.StoredLayout
+var _ = records.TypeChanges{}
+var _ func(*records.TypeChanges, *codec.Schema, bool) = (*records.TypeChanges).Compare
+var _ = (*records.TypeChanges).Findings
 var _ func(*kgo.Record, string) (int64, bool) = records.WindowEnd
 var _ = results.CSV{}
 var _ func(*results.CSV, *results.Record) error = (*results.CSV).Write
@@ -1500,7 +1611,7 @@ var _ func(*results.Reader, context.Context, *kgo.Record) (results.Record, error
 var _ func(*results.Reader, context.Context, *kgo.Record) ([]results.Record, error) = (*results.Reader).DecodeRows
 var _ func(*results.Reader, context.Context) ([]*kgo.Record, error) = (*results.Reader).Poll
 var _ func(*results.Reader, spec.Source) error = (*results.Reader).ReadAs
-var _ = results.Record{Topic: *new(string), Partition: *new(int32), Offset: *new(int64), Timestamp: *new(time.Time), Key: *new(string), Names: *new([]string), Units: *new([]string), Values: *new([]any), Replaced: *new(bool)}
+var _ = results.Record{Topic: *new(string), Partition: *new(int32), Offset: *new(int64), Timestamp: *new(time.Time), Key: *new(string), Names: *new([]string), Units: *new([]string), Values: *new([]any), Replaced: *new(bool), TimeIsStart: *new(bool)}
 var _ func(*results.Record) int = (*results.Record).Groups
 var _ func(*results.Record) bool = (*results.Record).IsResult
 var _ func(*results.Record, *spec.Pipeline) []results.Measure = (*results.Record).Measures
@@ -1562,9 +1673,9 @@ const _ = kafka.BackfillOverwrite
 
 var _ = map[bool]bool{false: true, kafka.BackfillOverwrite == 2: true}
 var _ = kafka.BackfillProgress{Pipeline: *new(string), Step: *new(string), Done: *new(int64), Total: *new(int64)}
-var _ = kafka.BackfillReport{Pipeline: *new(string), Sinks: *new([]string), From: *new(time.Time), To: *new(time.Time), Records: *new(int64), Bad: *new(int64), Written: *new(int64), Replaced: *new(int64), Present: *new(int64), Revised: *new(int64), LeftOut: *new(string)}
+var _ = kafka.BackfillReport{Pipeline: *new(string), Sinks: *new([]string), From: *new(time.Time), To: *new(time.Time), Records: *new(int64), Bad: *new(int64), Written: *new(int64), Replaced: *new(int64), Fewer: *new(int64), Present: *new(int64), Revised: *new(int64), LeftOut: *new(string)}
 var _ = kafka.BackfillRequest{From: *new(time.Time), To: *new(time.Time), Mode: new(kafka.BackfillRequest).Mode, Lateness: *new(time.Duration), Progress: *new(func(kafka.BackfillProgress))}
-var _ = kafka.Config{Brokers: *new([]string), Registries: *new(map[string]string), Group: *new(string), Instance: *new(string), Start: *new(*spec.Start), UntilEnd: *new(bool), CloseOpen: *new(bool), Accept: *new(bool), KeepOpen: *new(bool), FromSink: *new(bool), Loaded: *new(time.Time), Log: *new(*slog.Logger), Timing: *new(kafka.Timing), Options: *new([]kgo.Opt), Cluster: *new(*connect.Cluster), Access: *new(map[string]*connect.Registry), Between: *new(func(pipeline.Client) pipeline.Client), Writers: *new([]*pipeline.Plan), Fatal: *new(func(error)), Monitor: *new(*kafka.Monitor), OnStop: *new(kafka.OnStop), Reloads: *new(<-chan kafka.Reload), Flags: *new([]string)}
+var _ = kafka.Config{Brokers: *new([]string), Registries: *new(map[string]string), Group: *new(string), Instance: *new(string), Start: *new(*spec.Start), UntilEnd: *new(bool), CloseOpen: *new(bool), Accept: *new(bool), KeepOpen: *new(bool), FromSink: *new(bool), Loaded: *new(time.Time), CompleteFrom: *new(*time.Time), Log: *new(*slog.Logger), Timing: *new(kafka.Timing), Options: *new([]kgo.Opt), Cluster: *new(*connect.Cluster), Access: *new(map[string]*connect.Registry), Between: *new(func(pipeline.Client) pipeline.Client), Writers: *new([]*pipeline.Plan), Fatal: *new(func(error)), Monitor: *new(*kafka.Monitor), OnStop: *new(kafka.OnStop), Reloads: *new(<-chan kafka.Reload), Flags: *new([]string), MemoryLimits: *new(func() (hard int64, soft int64))}
 var _ = kafka.Eval
 var _ func(context.Context, kafka.Config, []*pipeline.Plan) (*kafka.Inspector, error) = kafka.Inspect
 var _ = kafka.Inspector{}
@@ -1602,6 +1713,9 @@ var _ = kafka.ResetItem{Plan: *new(*pipeline.Plan), Kind: new(kafka.ResetItem).K
 var _ = kafka.ResetList{Items: *new([]*kafka.ResetItem)}
 var _ func(*kafka.ResetList, context.Context) error = (*kafka.ResetList).Delete
 var _ func(*kafka.ResetList) []*kafka.ResetItem = (*kafka.ResetList).Doomed
+var _ func(*kafka.ResetList) = (*kafka.ResetList).KeepSubjects
+var _ func(*kafka.ResetList) []string = (*kafka.ResetList).Notes
+var _ func(*kafka.ResetList) []string = (*kafka.ResetList).Warnings
 var _ func(context.Context, kafka.Config, []*pipeline.Plan) ([]kafka.Report, error) = kafka.Run
 var _ = kafka.RunTests
 var _ = kafka.Timing{Session: *new(time.Duration), Heartbeat: *new(time.Duration), Rebalance: *new(time.Duration), Transaction: *new(time.Duration), Discover: *new(time.Duration), Schema: *new(time.Duration), Refusal: *new(time.Duration), MetadataMin: *new(time.Duration)}
@@ -1686,6 +1800,7 @@ const _ dashboard.Grade = dashboard.Loses
 var _ = map[bool]bool{false: true, dashboard.Loses == 2: true}
 var _ func() *dashboard.Clients = dashboard.NewClients
 var _ func(time.Time) *dashboard.Reloads = dashboard.NewReloads
+var _ func(*status.Pipeline, *pipeline.ShardStatus) bool = dashboard.Quiet
 var _ func(*status.Pipeline) int64 = dashboard.Read
 var _ = dashboard.Reloads{}
 var _ func(*dashboard.Reloads, error, time.Time) = (*dashboard.Reloads).Note
@@ -1718,7 +1833,7 @@ const _ dashboard.Grade = dashboard.Well
 var _ = map[bool]bool{false: true, dashboard.Well == 4: true}
 var _ = page.Choice{Value: *new(string), Label: *new(string), Current: *new(bool)}
 var _ = page.Column{Name: *new(string), Unit: *new(string), Href: *new(string), Current: *new(bool)}
-var _ = page.Detail{Head: *new(page.Head), Name: *new(string), About: *new(string), Verdict: *new(dashboard.Verdict), Figures: *new([]page.Figure), Plots: *new(*page.Plots), Next: *new(*page.Next), Restart: *new(string), Revises: *new(string), Ledger: *new([]page.Entry), Sum: *new(page.Entry), Rows: *new([]page.Entry), RowSum: *new(page.Entry), Came: *new(string), Lost: *new([]page.Lost), Letters: *new(string), Events: *new([]page.Moment), Parts: *new(page.Parts), Spec: *new(string), Short: *new(bool), Sink: *new(string)}
+var _ = page.Detail{Head: *new(page.Head), Name: *new(string), About: *new(string), Verdict: *new(dashboard.Verdict), Problems: new(page.Detail).Problems, Figures: *new([]page.Figure), Plots: *new(*page.Plots), Next: *new(*page.Next), Restart: *new(string), Revises: *new(string), Ledger: *new([]page.Entry), Sum: *new(page.Entry), Rows: *new([]page.Entry), RowSum: *new(page.Entry), Came: *new(string), Lost: *new([]page.Lost), Letters: *new(string), Events: *new([]page.Moment), Parts: *new(page.Parts), Spec: *new(string), Short: *new(bool), Sink: *new(string), Prefix: *new(string)}
 var _ func(*page.Detail) string = (*page.Detail).Clock
 var _ func(page.Detail) string = page.Detail.Clock
 var _ func(*page.Detail) string = (*page.Detail).String
@@ -1734,18 +1849,19 @@ var _ func(*page.Head) string = (*page.Head).Clock
 var _ func(page.Head) string = page.Head.Clock
 var _ = page.Line{Window: *new(string), Count: *new(string), Mid: *new(string), Min: *new(string), Max: *new(string)}
 var _ = page.Lost{Count: *new(string), Text: *new(string), More: *new(string), Example: *new(string), Repair: *new(string)}
-var _ = page.Moment{Time: *new(time.Time), Clock: *new(string), Ago: *new(string), Text: *new(string)}
+var _ = page.Moment{Time: *new(time.Time), Clock: *new(string), Ago: *new(string), Text: *new(string), Detail: *new(string), Code: *new(string), Key: *new(string), Times: *new(int), Look: *new(bool)}
 var _ = page.Next{Window: *new(string), Text: *new(string), Slow: *new([]page.Slow), Rest: *new(string), Silent: *new(string)}
-var _ = page.Overview{Head: *new(page.Head), Lead: *new(string), Search: *new(page.Search), Filters: *new([]page.Filter), Columns: *new([]page.Column), Rows: *new([]page.Row), Pager: *new(page.Pager)}
+var _ = page.Overview{Head: *new(page.Head), Lead: *new(string), Search: *new(page.Search), Filters: *new([]page.Filter), Columns: *new([]page.Column), Rows: *new([]page.Row), Pager: *new(page.Pager), Problems: new(page.Overview).Problems, MoreProblems: *new(int)}
 var _ func(*page.Overview) string = (*page.Overview).Clock
 var _ func(page.Overview) string = page.Overview.Clock
 var _ = page.Pager{Text: *new(string), Back: *new(string), Next: *new(string)}
 var _ = page.Pages{Pipelines: *new(dashboard.Source), Specs: *new(map[string]page.Spec), Plans: *new(func(pipeline string) *pipeline.Plan), History: *new(*dashboard.History), Events: *new(*dashboard.Events), Results: *new(page.Results), Build: *new(dashboard.Build), Worker: *new(string), Began: *new(time.Time), Now: *new(dashboard.Clock)}
 var _ func(*page.Pages) http.Handler = (*page.Pages).Handler
-var _ = page.Part{Topic: *new(string), Href: *new(string), ID: *new(int32), State: *new(string), Look: *new(bool), Behind: *new(string), Lag: *new(string), Offset: *new(string)}
+var _ = page.Part{Topic: *new(string), Href: *new(string), ID: *new(int32), State: *new(string), Look: *new(bool), Behind: *new(string), Lag: *new(string), Offset: *new(string), Problem: *new(string), Grade: *new(dashboard.Grade)}
 var _ = page.Parts{Search: *new(page.Search), Count: *new(string), Rows: *new([]page.Part), Pager: *new(page.Pager)}
 var _ = page.Plot{Wide: *new(string), Band: *new(string), Line: *new(string), Open: *new(string), FirstOpen: *new(int), Bars: *new(string), Y: *new([]page.Tick), X: *new([]page.Tick), From: *new(int64), Step: *new(int64), Values: *new(string), Newest: *new(int), Out: *new(string), Rest: *new(string), Narrow: *new(bool), Size: *new(int64), Zone: *new(string), X0: *new(string), Y0: *new(string), Low: *new(float64), High: *new(float64), Mid: *new(string), Min: *new(string), Max: *new(string), Count: *new(string), Clock: *new(string), Says: *new(string)}
-var _ = page.Plots{Measure: *new(results.Measure), Measures: *new([]string), Series: *new(string), All: *new([]page.Choice), More: *new(string), Plot: *new(*page.Plot), Small: *new([]page.Small), Pager: *new(page.Pager), Last: *new([]page.Line), Strings: *new(bool), CSV: *new(string), Failed: *new(string), Columns: *new([]page.Documented)}
+var _ func(*page.Plot) bool = (*page.Plot).HasBand
+var _ = page.Plots{Measure: *new(results.Measure), Measures: *new([]string), Series: *new(string), All: *new([]page.Choice), Sizes: *new([]page.Choice), Prefix: *new(string), More: *new(string), Plot: *new(*page.Plot), Small: *new([]page.Small), Pager: *new(page.Pager), Last: *new([]page.Line), Strings: *new(bool), CSV: *new(string), Failed: *new(string), Filters: *new(bool), Columns: *new([]page.Documented)}
 
 type page_Results struct{}
 
@@ -1755,12 +1871,12 @@ func (page_Results) Last(context.Context, []string, func(all []results.Series) [
 
 var _ page.Results = page_Results{}
 var _ func(page.Results, context.Context, []string, func(all []results.Series) []results.Series) ([]results.Record, error) = page.Results.Last
-var _ = page.Row{Name: *new(string), Href: *new(string), Verdict: *new(dashboard.Verdict), Spark: *new(string), Figures: *new([]string)}
+var _ = page.Row{Name: *new(string), Href: *new(string), Verdict: *new(dashboard.Verdict), Spark: *new(string), Figures: *new([]string), Problems: *new([]status.Problem)}
 var _ func(*page.Row) string = (*page.Row).String
 var _ func(page.Row) string = page.Row.String
 var _ = page.Search{Text: *new(string), Label: *new(string), Keep: *new(map[string]string)}
 var _ = page.Slow{Topic: *new(string), ID: *new(int32), Behind: *new(string), Bar: *new(string), Look: *new(bool)}
-var _ = page.Small{Label: *new(string), Href: *new(string), Plot: *new(*page.Plot), Current: *new(bool)}
+var _ = page.Small{Label: *new(string), Href: *new(string), Plot: *new(*page.Plot), Current: *new(bool), Problem: *new(string), Grade: *new(dashboard.Grade)}
 var _ = page.Spec{Written: *new(string), Plan: *new(*pipeline.Plan)}
 var _ = page.Tick{At: *new(string), Text: *new(string)}
 var _ = testcluster.Authority{}

@@ -80,6 +80,7 @@ func TestEndToEndSecureStages(t *testing.T) {
 	}{
 		"released ACLs of the spec":  {"acls.json", "parts,whole", true},
 		"released ACLs of one stage": {"acls-only.json", "whole", false},
+		"ACLs of one stage in 0.5.0": {"acls-only-fifth.json", "whole", true},
 		"current ACLs of one stage":  {"", "whole", true},
 	} {
 		t.Run(name, func(t *testing.T) {
