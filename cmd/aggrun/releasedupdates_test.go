@@ -187,8 +187,8 @@ func (s *stage) revisedResults() (revised []string) {
 	return revised
 }
 
-// checkBackfillIsDone repeats the backfill that the release has run. The rules of unique have been corrected since the
-// fourth release, so its results are replaced once. After that, their headers have to say that nothing is left to write.
+// checkBackfillIsDone repeats the backfill that the release has run. Version 0.5.0 corrected the rules of unique, so
+// the results of 0.4.0 are replaced once. After that, their headers have to say that nothing is left to write.
 func (s *stage) checkBackfillIsDone(path string, corrected bool) {
 	s.t.Helper()
 	if corrected {

@@ -3,6 +3,7 @@ package main
 import (
 	"encoding/json"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -109,33 +110,48 @@ func TestRearrangedSourcesContinueTheMonth(t *testing.T) {
 	m.says(s.finishApril(next, rearrangements), `differs_in="[the order of sources]"`)
 }
 
-// The file has the offsets and the state topics that 6f69b2dc has left of the cases on 15 April.
+// Each file in testdata/released/sources has the offsets and the state topics that a release has left of the cases on
+// 15 April.
 func TestUpgradeAndRearrangeSourcesAtOnce(t *testing.T) {
 	t.Parallel()
-	const file = "testdata/released/sources.jsonl"
 	var states, groups []string
 	for _, c := range rearrangements {
 		states = append(states, "aggrun-state.group."+c.name)
 		groups = append(groups, "group."+c.name)
 	}
-	s := aprilStage(t)
-	for _, topic := range states {
-		s.CreateTopic(t, topic, 1)
+	begin := func(t *testing.T) *stage {
+		s := aprilStage(t)
+		for _, topic := range states {
+			s.CreateTopic(t, topic, 1)
+		}
+		return s
 	}
-	base, next := s.rearrangedSpecs(rearrangements)
 	if *recordAs != "" {
+		s := begin(t)
+		base, _ := s.rearrangedSpecs(rearrangements)
 		s.beginApril(base)
-		s.save(file, states, groups)
-		return
+		s.save(filepath.Join("testdata/released/sources", *recordAs+".jsonl"), states, groups)
 	}
-	s.writeReadings(0, 30)
-	s.load(file)
-	s.removeFirstReadings()
+	files, err := filepath.Glob("testdata/released/sources/*.jsonl")
+	if err != nil || len(files) == 0 {
+		t.Fatal("no state", err)
+	}
+	for _, file := range files {
+		t.Run(filepath.Base(file), func(t *testing.T) {
+			s := begin(t)
+			base, next := s.rearrangedSpecs(rearrangements)
+			s.writeReadings(0, 30)
+			s.load(file)
+			s.removeFirstReadings()
 
-	// That release has stored only a hash of what an argument means in all sources. It cannot be checked without the
-	// source that is removed, so that pipeline has to run once with its old spec.
-	s.must("run", "-f", base, "--until-end", "--only", "removed")
-	s.finishApril(next, rearrangements)
+			// Release 0.4.0 has stored only a hash of what an argument means in all sources. It cannot be checked without
+			// the source that is removed, so that pipeline has to run once with its old spec.
+			if filepath.Base(file) == "fourth.jsonl" {
+				s.must("run", "-f", base, "--until-end", "--only", "removed")
+			}
+			s.finishApril(next, rearrangements)
+		})
+	}
 }
 
 func TestTopicThatMovesToOtherSettingsIsAChange(t *testing.T) {
