@@ -5,7 +5,8 @@ The first has to stop with its message, and the second has to get every result r
 it names the limit by --memory-limit or GOMEMLIMIT, and compares it with the peak resident memory that Linux reports.
 
 growth   request ids get the warning about growing groups, and a million devices and 20,000 users do not.
-upgrade  the last release has sent the groups beyond 10,000 of a month to the dead-letter topic, and this one finishes it.
+upgrade  release 0.4.0, in $OLD_0_4, has sent the groups beyond 10,000 of a month to the dead-letter topic, and this one
+         finishes the month.
 """
 
 import collections
@@ -201,7 +202,7 @@ def upgrade(name: str, records_are_gone: bool) -> None:
 
     visit(0)
     old = harness.start(
-        spec, WORK / f"{name}.log", "--until-end", program=os.environ["OLD"]
+        spec, WORK / f"{name}.log", "--until-end", program=os.environ["OLD_0_4"]
     )
     expect(old.wait(harness.PATIENCE) == 0, "the release has failed")
     if records_are_gone:

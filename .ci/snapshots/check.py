@@ -2,7 +2,8 @@
 
 month     a month over a source that keeps two days; workers are killed, and read records are deleted
 lost      state that is gone gives a replay while the records are there, else a stop; its advice works
-releases  workers of the program in $OLD and new ones take over from each other
+releases  workers of the program in $OLD and new ones take over from each other; set OLD_MAX_GROUPS=10000 if that
+          program is 0.4.0 or earlier
 restart   how soon results resume with many records in the open window; only if it is named
 """
 
@@ -21,6 +22,8 @@ from harness import ADMIN, AGGRUN, WORK, expect
 
 OPTIONS = harness.options(["month", "lost", "releases"], kills=5, records=int(os.environ.get("RECORDS", 50_000_000)))
 PRODUCER = harness.producer({"linger.ms": 50, "queue.buffering.max.messages": 1_000_000})
+MAX_GROUPS = 1_000_000  # the default of max_groups
+OLD_MAX_GROUPS = int(os.environ.get("OLD_MAX_GROUPS", MAX_GROUPS))  # its default in $OLD
 DAY = 86_400
 MARCH = int(datetime.datetime(2024, 3, 1, tzinfo=datetime.UTC).timestamp())
 
@@ -150,13 +153,14 @@ def lost() -> str:
 
 
 def releases() -> str:
-    take_turns(same_limit=False)
-    return take_turns(same_limit=True)
+    take_turns(sets_limit=False)
+    return take_turns(sets_limit=True)
 
 
-def take_turns(same_limit: bool) -> str:
-    """The releases have different defaults of max_groups, so they use each other's snapshots here only if the spec sets it."""
-    limit = ", max_groups: 1000000" if same_limit else ""
+def take_turns(sets_limit: bool) -> str:
+    """Releases with different defaults of max_groups use each other's snapshots here only if the spec sets that limit."""
+    limit = f", max_groups: {MAX_GROUPS}" if sets_limit else ""
+    same_limit = sets_limit or OLD_MAX_GROUPS == MAX_GROUPS
     old = os.environ["OLD"]
     with Pipeline("releases", "group_by: meter, operations: [sum], max_replay: 20000, window: 8760h" + limit, 3650) as p:
         records, old_has_snapshots = [], False

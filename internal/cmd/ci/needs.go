@@ -11,7 +11,11 @@ type need struct {
 }
 
 // lastRelease is the commit whose workers have to run beside today's, and to take over from them.
-const lastRelease = "6f69b2dc"
+const lastRelease = "1531f0f6"
+
+// fewerGroups is release 0.4.0, the last in which max_groups defaults to 10,000. It also has the earlier rules and stored
+// forms of counters and unique. The full sizes also upgrade from it.
+const fewerGroups = "6f69b2dc"
 
 // firstSnapshots is the release whose snapshots do not describe their accumulators, and whose carry has no state
 // of counters. The full sizes also upgrade from it.
@@ -28,6 +32,8 @@ var (
 	failpoints = &need{"aggrun-failpoints", `go build -tags failpoints -o "$WORK/" ./cmd/aggrun; echo "export FAILPOINTS=$WORK/aggrun"`}
 	// OLD=PATH names another program.
 	older = &need{"older-release", `path=${OLD:-$(.ci/real/release ` + lastRelease + `)}; echo "export OLD=$path"`}
+	// This is for the cases that depend on the former default of max_groups, whichever release is the last.
+	formerLimit = &need{"release-0.4.0", `path=$(.ci/real/release ` + fewerGroups + `); echo "export OLD_0_4=$path"`}
 )
 
 // withRelease returns a command that runs another one with the program of an earlier release in $OLD.

@@ -90,10 +90,11 @@ var onKafka = []check{
 	trial("brokers", "one of three brokers is killed and started again", "--kills 1", "--kills 3").on(threeBrokers),
 
 	{
-		name: "trial-kills", doc: "workers are killed at every point of the protocol; full: also on JSON, and beside the last two releases", pace: waiting, kafka: oneBroker,
+		name: "trial-kills", doc: "workers are killed at every point of the protocol; full: also on JSON, and beside the last three releases", pace: waiting, kafka: oneBroker,
 		needs: append([]*need{older}, forTrials...),
 		small: `trial kills --kills 20`,
 		full: `trial kills --kills 20; trial kills --kills 20 --format json --seed 2; trial kills --kills 20 --old "$OLD"
+			` + withRelease(fewerGroups, `trial kills --kills 20 --old "$OLD"`) + `
 			` + withRelease(firstSnapshots, `trial kills --kills 20 --old "$OLD"`),
 	},
 	trial("registry", "registries are down, slow or wrong while topics appear", "--rate 20", ""),
@@ -106,10 +107,11 @@ var onKafka = []check{
 	},
 	trial("changed", "a spec is changed under traffic", "--changes 1 --topics 2 --rate 200", "--changes 5"),
 	{
-		name: "trial-releases", doc: "workers of the last release, or of OLD=PATH, and new ones take over from each other; full: also the release before", pace: waiting, kafka: oneBroker,
+		name: "trial-releases", doc: "workers of the last release, or of OLD=PATH, and new ones take over from each other; full: also the two releases before", pace: waiting, kafka: oneBroker,
 		needs: append([]*need{older}, forTrials...),
 		small: `trial releases --old "$OLD" --turns 3 --topics 2 --rate 400 --least 4s`,
 		full: `trial releases --old "$OLD"; trial releases --old "$OLD" --grace ''
+			` + withRelease(fewerGroups, `trial releases --old "$OLD"; trial releases --old "$OLD" --grace ''`) + `
 			` + withRelease(firstSnapshots, `trial releases --old "$OLD"; trial releases --old "$OLD" --grace ''`),
 	},
 	// Each of the two workers needs a topic, because an idle one would never reach the point at which it is to be killed.
@@ -152,24 +154,29 @@ var onKafka = []check{
 	script("spans", "window.from with kills, against Python; full: also how soon live results follow", "--kills 3 --exposures 5 history", ""),
 	{
 		name: "snapshots", doc: "a month over a source that keeps two days, lost state, older releases; CHECKS=restart takes one part", pace: waiting, kafka: oneBroker,
-		needs: append([]*need{older}, forPython...),
-		small: `python .ci/snapshots/check.py --kills 2 ${CHECKS:-month lost releases}`,
+		needs: append([]*need{older, formerLimit}, forPython...),
+		small: `python .ci/snapshots/check.py --kills 2 ${CHECKS:-month lost releases}
+			[[ -z ${CHECKS:-} ]] || exit 0
+			OLD=$OLD_0_4 OLD_MAX_GROUPS=10000 python .ci/snapshots/check.py releases`,
 		full: `python .ci/snapshots/check.py ${CHECKS:-}
 			[[ -z ${CHECKS:-} ]] || exit 0
+			export OLD_MAX_GROUPS=10000
+			` + withRelease(fewerGroups, `python .ci/snapshots/check.py releases`) + `
 			` + withRelease(firstSnapshots, `python .ci/snapshots/check.py releases`) + `
 			` + withRelease(beforeSnapshots, `python .ci/snapshots/check.py releases`),
 	},
 	{
-		name: "memory-limit", doc: "under 512 MB, a pipeline that groups by a random id stops and its neighbour loses nothing; an upgrade raises max_groups; full: other kinds of state too", pace: alone, kafka: oneBroker,
-		needs: append([]*need{older}, forPython...),
+		name: "memory-limit", doc: "under 512 MB, a pipeline that groups by a random id stops and its neighbour loses nothing; an upgrade from 0.4.0 raises max_groups; full: other kinds of state too", pace: alone, kafka: oneBroker,
+		needs: append([]*need{formerLimit}, forPython...),
 		small: `python .ci/memory/check.py groups growth upgrade`,
 		full:  `python .ci/memory/check.py`,
 	},
 	{
-		name: "month", doc: "a month on a source of two days goes through an upgrade, six changes of the spec, a new partition and a kill; full: also from the release before", pace: waiting, kafka: oneBroker,
+		name: "month", doc: "a month on a source of two days goes through an upgrade, six changes of the spec, a new partition and a kill; full: also from the two releases before", pace: waiting, kafka: oneBroker,
 		needs: append([]*need{older}, forPython...),
 		small: `python .ci/month/check.py --meters 10`,
 		full: `python .ci/month/check.py
+			` + withRelease(fewerGroups, `python .ci/month/check.py`) + `
 			` + withRelease(firstSnapshots, `python .ci/month/check.py`),
 	},
 	{
