@@ -37,10 +37,10 @@ var removalAdvice = regexp.MustCompile(`remove them from downstream systems your
 
 // wantRemovals runs a backfill with --overwrite, and checks how many results it advises to remove. It returns
 // the log.
-func (w *world) wantRemovals(text string, request BackfillRequest, want int) string {
+func (w *world) wantRemovals(text string, request BackfillRequest, want int, options ...func(*Config)) string {
 	w.t.Helper()
 	request.Mode = BackfillOverwrite
-	_, log, err := w.backfill(text, request)
+	_, log, err := w.backfill(text, request, options...)
 	if err != nil {
 		w.t.Fatal(err)
 	}
@@ -64,7 +64,10 @@ func TestBackfillAdvisesRemovingOnlyWhatItRecomputed(t *testing.T) {
 		w.wantRemovals(text, BackfillRequest{}, 0)
 
 		// The new where leaves out the second and the sixth day. Only partition 1 still has records of the second.
-		w.wantRemovals(fmt.Sprintf(perPartition, "x != 2 && x != 6", "1d", "sum(x)", ""), BackfillRequest{}, 3)
+		// Partition 0 may have lost those of the sixth, unless the user knows better.
+		filtered := fmt.Sprintf(perPartition, "x != 2 && x != 6", "1d", "sum(x)", "")
+		w.wantLog(w.wantRemovals(filtered, BackfillRequest{}, 2), "and may be right", "--complete-from")
+		w.wantRemovals(filtered, BackfillRequest{}, 3, completeFrom(april.Add(3*day)))
 	}))
 	t.Run("the truncated partition has a later lead-in than the other", virtually(func(t *testing.T) {
 		w := twoPartitions(t, days...)

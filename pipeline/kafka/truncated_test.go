@@ -127,7 +127,12 @@ func TestBackfillCountsResultsWithFewerRecords(t *testing.T) {
 		w.mustRun(days)
 		w.deleteBefore("t1", 1)
 		mornings := strings.Replace(days, "format: json", `format: json, where: "t % 86400 < 43200"`, 1)
-		report, _, err := w.backfill(mornings, BackfillRequest{From: april.Add(day + 18*time.Hour), Mode: BackfillOverwrite})
+		request := BackfillRequest{From: april.Add(day + 18*time.Hour), Mode: BackfillOverwrite}
+		_, log, err := w.backfill(mornings, request) // So few records cannot show that the log is complete.
+		w.wantLog(fmt.Sprint(err, log), "<nil>", "fewer records for 3 windows", "--complete-from 2026-04-03T00:00:00Z")
+		w.wantCounts("out", 2, 2, 2, 2, 2)
+
+		report, _, err := w.backfill(mornings, request, completeFrom(request.From))
 		if err != nil || report.Fewer != 3 {
 			t.Errorf("%v, %+v; want 3 results with fewer records", err, report)
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -17,6 +18,9 @@ const (
 	HeaderPipeline  = "aggrun-pipeline"
 	HeaderWindowEnd = "aggrun-window-end" // ms since the epoch
 	HeaderShard     = "aggrun-shard"      // only under shard: partition: the source topic and partition, such as orders/3
+	// HeaderWarnings has the finding codes that say why a result may not be exact, in alphabetical order and with commas
+	// between them. A result without warnings has no such header.
+	HeaderWarnings = "aggrun-warnings"
 )
 
 // Outgoing holds the records of a commit. The next commit reuses their memory, so they
@@ -86,7 +90,8 @@ func (o *Outgoing) makeRoom() {
 
 // sameWindow reports whether two results have the same sink and the same headers.
 func sameWindow(a, b *stream.Result) bool {
-	return a.Start == b.Start && a.End == b.End && a.Closes() == b.Closes() && a.Sink == b.Sink && a.Shard == b.Shard
+	sameTimes := a.Start == b.Start && a.End == b.End && a.Closes() == b.Closes()
+	return sameTimes && a.Warnings == b.Warnings && a.Sink == b.Sink && a.Shard == b.Shard
 }
 
 // beginWindow makes the headers for r and for the results of the same window that follow it.
@@ -105,6 +110,11 @@ func (o *Outgoing) beginWindow(r *stream.Result, encoder format.Encoder) {
 		at = len(o.bytes)
 		o.bytes = strconv.AppendInt(o.bytes, windowMiddle(r), 10)
 		o.headers = append(o.headers, kgo.RecordHeader{Key: HeaderMiddle, Value: o.since(at)})
+	}
+	if r.Warnings != 0 {
+		at = len(o.bytes)
+		o.bytes = append(o.bytes, r.Warnings.String()...)
+		o.headers = append(o.headers, kgo.RecordHeader{Key: HeaderWarnings, Value: o.since(at)})
 	}
 	o.headers = appendGroupNames(o.headers, encoder)
 	o.windowHeaders = slices.Clip(o.headers[first:])
@@ -218,3 +228,12 @@ func ShardOf(r *kgo.Record) string {
 
 // windowMiddle returns the middle of a result's window, in ns since the epoch.
 func windowMiddle(r *stream.Result) int64 { return r.Start + (r.End-r.Start)/2 }
+
+// WarningsOf returns the codes in the HeaderWarnings of a result, or nil if it has none.
+func WarningsOf(r *kgo.Record) []string {
+	codes := headerOf(r, HeaderWarnings)
+	if len(codes) == 0 {
+		return nil
+	}
+	return strings.Split(string(codes), ",")
+}

@@ -102,10 +102,16 @@ func (d *Decoder) compilePlain(t topicShard) (*decoder, error) {
 		return nil, err
 	}
 	of := &decoder{codec: columns}
-	if source := planner.Open(plan).Sources[t.source]; source.Where != nil {
-		some := func(columns []stream.Column) (format.Decoder, error) {
-			return t.schemaless.NewDecoder(format.Request{Within: source.Spec.Within, Around: liesAround(source, columns), Columns: columns})
+	source := planner.Open(plan).Sources[t.source]
+	some := func(columns []stream.Column) (format.Decoder, error) {
+		return t.schemaless.NewDecoder(format.Request{Within: source.Spec.Within, Around: liesAround(source, columns), Columns: columns})
+	}
+	if canTimeBadRecords(source) {
+		if of.timing, err = some(source.Timing); err != nil {
+			return nil, err
 		}
+	}
+	if source.Where != nil {
 		if of.tests, err = some(source.Tests); err != nil {
 			return nil, err
 		}

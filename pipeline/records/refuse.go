@@ -210,6 +210,8 @@ func (rs *rowDecoder) refuse(place int, at int64, body []byte, reason string) *s
 			return nil
 		}
 		bad = stream.BadRecord{Offset: r.Offset, LeftOut: true}
+	} else {
+		bad.Times = rs.timesOfBad(r, body)
 	}
 	rs.batch.Bad = append(rs.batch.Bad, bad)
 	return &rs.batch.Bad[len(rs.batch.Bad)-1]

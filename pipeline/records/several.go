@@ -32,6 +32,7 @@ func (rs *rowDecoder) several(i int) (ok bool) {
 		bad := badRecord(r, stream.OfObject(wrong, err.Error()))
 		bad.Classify(err)
 		bad.Objects = rows
+		bad.Times = rs.timesOfBad(r, rs.bodies[i])
 		b.Bad = append(b.Bad, bad)
 	case len(m.Numbers) == 0:
 		b.Bad = append(b.Bad, stream.BadRecord{Offset: r.Offset, LeftOut: true, Objects: rows, Deleted: m.Deleted})

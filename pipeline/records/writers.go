@@ -22,6 +22,7 @@ type decoder struct {
 	codec   format.Decoder
 	tests   format.Decoder // those that where needs; nil: none, or they cannot be read
 	timed   format.Decoder // those that where and event time need; nil likewise
+	timing  format.Decoder // those that event time needs; nil likewise
 	reason  string         // why its records cannot be used; "" if they can
 	seconds bool           // a derived event time is one of its timestamps, so the unit in the spec does not count
 	unknown time.Time
@@ -31,7 +32,7 @@ type decoder struct {
 	message string         // the first bytes of its bodies, which choose their type in the registered schema
 	several *format.Schema // the registered schema, if bodies choose a type; the decoder then reads nothing
 	whole   *format.Schema // schema, as it is registered
-	taken   bool           // a goroutine uses codec, tests and timed
+	taken   bool           // a goroutine uses codec, tests, timed and timing
 }
 
 // reads reports whether a body with the decoder's schema id is of its type.
@@ -98,6 +99,9 @@ func (d *Decoder) copyOf(t topicShard, w writerSchema, shared *decoder) *decoder
 		own = new(*shared)
 		if own.tests != nil {
 			own.tests, own.timed = d.serde.compileTests(t, own.whole)
+		}
+		if own.timing != nil {
+			own.timing = d.serde.compileTiming(t, own.whole)
 		}
 		if own.codec != nil {
 			own.codec, _ = own.schema.Compile(t.layouts[t.source].Columns) // it has been compiled before
@@ -212,6 +216,7 @@ func (s *Serde) compile(t topicShard, w writerSchema, schema *format.Schema, err
 	if schema != nil {
 		s.warnOfDoubt(t, w, schema)
 		d.tests, d.timed = s.compileTests(t, schema)
+		d.timing = s.compileTiming(t, schema)
 		if inner, wrong := schema.Within(s.plan.Spec.Sources[t.source].Within); wrong != nil {
 			d.reason = fmt.Sprintf("%s does not fit the within setting: %v", t.nameOf(w), wrong)
 		} else {

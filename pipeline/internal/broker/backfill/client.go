@@ -47,6 +47,8 @@ type Client struct {
 	// wouldHarm has an entry for each of the commit's Results. It is true if the result is not written because a lower
 	// count shows that the source has lost records (counts.go), or other results have its records (conflicts.go).
 	wouldHarm []bool
+	// isWorse has such entries too. It is true if the reason is that the total of the window would fall (totals.go).
+	isWorse []bool
 
 	// These add up the commits that have succeeded, for the report and the warnings (report.go).
 	computedResults           int64           // the requested results, whether they were written or in the sink already
@@ -60,7 +62,9 @@ type Client struct {
 	windowsCountedBefore      engine.Gap      // the same for the windows in which the same spec has counted more
 	windowsInConflict         engine.Gap      // the same for the windows whose records may be in other results
 	windowsRankedBefore       engine.Gap      // the same for the windows in which top has selected other groups before
+	worseWindows              keptWindows     // the windows that were kept because their total would fall
 	leftOutResults            int             // the results that having or top has left out
+	warned                    warnedResults   // the results that were written to the sinks with warnings
 	firstBadReason            string          // why the first bad record cannot be used
 
 	// In a revision run, these say how many groups each window had at the start, by resultID.closesMillis.
@@ -180,6 +184,7 @@ func (c *Client) Commit(commit *engine.Commit) (bool, error) {
 		c.firstBadReason = cmp.Or(c.firstBadReason, commit.DeadLetters[0].Reason)
 	}
 
+	c.job.warnOfDoubtfulWindows(commit)
 	c.chooseResults(commit)
 	if len(c.forUpdates) > 0 {
 		// Another run may have revised these results since the updates topics were read. So the topics are read up to
@@ -204,11 +209,12 @@ func (c *Client) Commit(commit *engine.Commit) (bool, error) {
 	c.leftOutResults += commit.LeftOut.Results
 	c.report.Written += int64(len(c.forSinks))
 	c.report.Revised += int64(len(c.forUpdates))
+	c.countWarned(c.forSinks)
 	if len(c.forUpdates) > 0 {
 		c.hasRevised = true
 	}
 	for i := range commit.Results {
-		c.accountFor(&commit.Results[i], c.wouldHarm[i])
+		c.accountFor(&commit.Results[i], c.wouldHarm[i], c.isWorse[i])
 	}
 	return true, err
 }

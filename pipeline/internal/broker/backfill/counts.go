@@ -21,10 +21,12 @@ import (
 //     window alone.
 //   - A backfill with --overwrite may lower counts on purpose, for example with a new where. It keeps the existing
 //     result in the first complete window of a truncated log, because only an estimate says that this window is
-//     complete. It also keeps it if a backfill or a revision run of the same spec has counted more records.
+//     complete. It also keeps it if a backfill or a revision run of the same spec has counted more records. totals.go
+//     adds a rule for whole windows.
 //
-// For example, a log seems to be complete from 10:00. A backfill finds 45 records in the hour from 10:00, and 50 in the
-// hour from 11:00, while the sink has 60 for each. The first hour keeps its result, and the second is replaced.
+// For example, a busy log seems to be complete from 10:00. A backfill with a new where finds 45 records in the hour from
+// 10:00, and 50 in the hour from 11:00, while the sink has 60 for each.
+// The first hour keeps its result, and the second is replaced.
 //
 // An updates topic is the companion of a sink that gets every version of a result. A shard is the set of partitions
 // that are aggregated together. The scan is the first reading of the source. Times are nanoseconds since the epoch.
@@ -33,30 +35,40 @@ import (
 // written. A backfill with --only-missing replaces nothing, but it must not count records twice (conflicts.go).
 func (c *Client) findHarmful(commit *engine.Commit) {
 	c.wouldHarm = append(c.wouldHarm[:0], make([]bool, len(commit.Results))...)
-	switch c.job.request.Mode {
-	case Overwrite:
-		for i := range commit.Results {
-			r := &commit.Results[i]
-			c.wouldHarm[i] = c.sameSpecCountedMore(r) || c.job.isInFirstWindow(r) && (c.hasFewerRecords(r) || c.isNewWinner(r))
+	c.isWorse = append(c.isWorse[:0], make([]bool, len(commit.Results))...)
+	overwrites := c.job.request.Mode == Overwrite
+	for first := 0; first < len(commit.Results); {
+		window := leadingWindow(commit.Results[first:])
+		keepsWindow := c.isHarmfulWindow(window)
+		for i := range window {
+			keepsResult := overwrites && c.isHarmfulResult(&window[i])
+			c.wouldHarm[first+i] = keepsWindow || keepsResult
+			c.isWorse[first+i] = overwrites && keepsWindow
 		}
-	case revising, OnlyMissing:
-		for first := 0; first < len(commit.Results); {
-			window := leadingWindow(commit.Results[first:])
-			harmful := c.isHarmfulWindow(window)
-			for i := range window {
-				c.wouldHarm[first+i] = harmful
-			}
-			first += len(window)
-		}
+		first += len(window)
 	}
 }
 
-// isHarmfulWindow reports whether a revision run, or a backfill with --only-missing, leaves a whole window alone.
+// isHarmfulWindow reports whether the run leaves a whole window alone.
 func (c *Client) isHarmfulWindow(window []stream.Result) bool {
-	if c.job.request.Mode == revising {
+	switch c.job.request.Mode {
+	case revising:
 		return c.hasLostRecords(window)
+	case OnlyMissing:
+		return c.conflicts.hasConflict(c.job, window, c.inSink)
+	case Overwrite:
+		return c.isWorseWindow(window)
+	default:
+		return false
 	}
-	return c.conflicts.hasConflict(c.job, window, c.inSink)
+}
+
+// isHarmfulResult reports whether a backfill with --overwrite keeps the existing version of a single result.
+func (c *Client) isHarmfulResult(r *stream.Result) bool {
+	if c.sameSpecCountedMore(r) {
+		return true
+	}
+	return c.job.isInFirstWindow(r) && (c.hasFewerRecords(r) || c.isNewWinner(r))
 }
 
 // leadingWindow returns the results at the beginning of a list that have the same window, topic and shard as the first.
@@ -64,7 +76,7 @@ func (c *Client) isHarmfulWindow(window []stream.Result) bool {
 func leadingWindow(results []stream.Result) []stream.Result {
 	first := &results[0]
 	isInWindow := func(r *stream.Result) bool {
-		return r.End == first.End && r.Sink == first.Sink && r.Shard == first.Shard
+		return r.Start == first.Start && r.End == first.End && r.Sink == first.Sink && r.Shard == first.Shard
 	}
 	n := 1
 	for n < len(results) && isInWindow(&results[n]) {

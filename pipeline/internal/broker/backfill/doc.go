@@ -70,7 +70,8 @@
 //
 //   - windows that have not ended (windowrange.go), or that the live pipeline has not committed yet (leftout.go);
 //   - windows of which retention or compaction may have removed records (leftout.go, sessions.go);
-//   - results whose lower count shows that the source has lost records (counts.go);
+//   - results whose lower count shows that the source has lost records (counts.go), and windows whose total does
+//     (totals.go);
 //   - results of counters whose earlier samples may be gone, if writing them could do harm (lookback.go).
 //
 // # Files
@@ -85,7 +86,8 @@
 //	client.go       what goes into the engine, and which results are written; report.go accounts for them
 //	leftovers.go    the existing results for which --overwrite has found no records
 //	updates.go      the versions in the updates topics
-//	counts.go       the protection against results with fewer records
+//	counts.go       the protection against results with fewer records; totals.go has that for whole windows
+//	warnings.go     the warnings that the engine cannot find by itself
 //	revise.go       a revision run; standalone.go is its replacement for a consumer group
 //
 // Some features of a spec need more than the records of the windows: counters and held values (carry.go, lookback.go,

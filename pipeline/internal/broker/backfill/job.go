@@ -195,6 +195,7 @@ func (j *Job) positionOf(id stream.Partition, p *scannedPartition) checkpoint.Po
 			Sections:    j.sessionSections(p.windows),
 		},
 	}
+	position.Checkpoint.Sections[checkpoint.SectionWarnings] = p.warned.EncodeAll()
 	// Deduplication reads earlier offsets too, which is of no use in a partition without records of the windows.
 	hasRecords := p.offsets.From < p.offsets.To
 	if hasRecords {

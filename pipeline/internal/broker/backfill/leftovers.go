@@ -51,7 +51,7 @@ const (
 	// write it.
 	notRecomputed
 	// perhapsRemoved means that the window is at the beginning of a truncated log, where only an estimate says that it
-	// still has all its records (counts.go).
+	// still has all its records (counts.go), or that only a loss explains why it has fewer now (totals.go).
 	perhapsRemoved
 	// perhapsMisjudged means that having or top may have left the result out only because earlier samples of a counter
 	// are gone (lookback.go).
@@ -77,7 +77,7 @@ func (j *Job) excuseFor(record *kgo.Record, windowEnd int64) excuse {
 	if len(ranges) == 0 || slices.ContainsFunc(ranges, leavesOut) || !j.isRequested(r) {
 		return notRecomputed
 	}
-	if j.isInOrBeforeFirstWindow(r) {
+	if j.isInOrBeforeFirstWindow(r) || j.distrustsLowerTotal(r) {
 		return perhapsRemoved
 	}
 	if planner.Open(j.Plan).LeavesOutResults() && j.isDoubtful(r) {
@@ -95,7 +95,9 @@ func (c *Client) warnOfLeftovers() {
 	}
 	byExcuse := map[excuse]int{}
 	for id := range c.inSink {
-		byExcuse[c.excuses[id]]++
+		if !c.worseWindows.closesMillis[id.closesMillis] { // Another warning names the windows that are kept.
+			byExcuse[c.excuses[id]]++
+		}
 	}
 	filters := planner.Open(j.Plan).LeavesOutResults()
 	uncertain := byExcuse[perhapsRemoved] + byExcuse[perhapsMisjudged]
@@ -103,8 +105,8 @@ func (c *Client) warnOfLeftovers() {
 		j.warnOfCount(int64(uncertain), "result", "The sink has %s that having or top would now leave out, but perhaps "+
 			"only because retention has removed earlier records. Such results are kept and may be right.")
 	} else if uncertain > 0 {
-		j.warnOfCount(int64(uncertain), "result", "The sink has %s in the first windows of the source for "+
-			"which no record is left, perhaps because of retention. Such results are kept and may be right. If you "+
+		j.warnOfCount(int64(uncertain), "result", "The sink has %s for which the source has no "+
+			"record left, perhaps because of retention. Such results are kept and may be right. If you "+
 			"know from when the source is complete, run the backfill again with --complete-from.")
 	}
 

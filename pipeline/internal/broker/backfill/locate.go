@@ -10,6 +10,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
 )
 
 // This file prepares the scan, which is the first reading of the source. It decides which windows each shard computes,
@@ -76,6 +77,9 @@ func (j *Job) locate(ctx context.Context) (cluster.Ranges, error) {
 		}
 	}
 	if err := j.reportLeftOut(left, len(shards)); err != nil {
+		return nil, err
+	}
+	if err := j.warnOfLostRecords(bounds, logs); err != nil {
 		return nil, err
 	}
 	err = j.limitLateness(toScan, requested.endTime, logs.Logs)
@@ -168,6 +172,11 @@ func (j *Job) locateShard(
 
 	windows := left.rangeOfShard(plan.Windows, incompleteThrough, j.liveCommittedThrough(ids, live))
 	windows.incompleteThrough = history.IncompleteThrough
+	windows.estimatedBefore = stream.None
+	windows.sameBasisAfter = farthestTime
+	if after, known := j.rules.SameBasisAfter(ids, live); known {
+		windows.sameBasisAfter = after
+	}
 	windows.addLeadIn(plan, j.leadInOf(ids[0]))
 	if plan.TakesDifferences() && !windows.isEmpty() {
 		// The lead-in of such a plan may be longer than the least one, so the first offsets are looked up again.
@@ -186,6 +195,9 @@ func (j *Job) locateShard(
 		j.partitions[id] = &scannedPartition{
 			windows: windows,
 			offsets: checkpoint.Range{From: firstOffset, To: firstOffset},
+
+			firstNeededOffset: firstOffset,
+			undated:           warned.Undated{Grace: plan.Grace, Largest: stream.None},
 		}
 		// A late record can be anywhere, so the scan goes to the end of the log.
 		if firstOffset < endOffset && !windows.isEmpty() {

@@ -20,7 +20,8 @@ import (
 // is 2. The hash is hexadecimal, and the other numbers are decimal.
 
 // provenance says what a backfill or a revision run has computed a result from. Logs only grow, so two versions of a
-// result with the same provenance are equal. The results of live workers have no such header, and only count is known.
+// result with the same provenance are equal. The results of live workers have no such header, so only their
+// count and warnings are known.
 type provenance struct {
 	// specVersion is a hash of everything in the spec that changes a result. It is 0 if the result has no header.
 	specVersion uint32
@@ -29,6 +30,8 @@ type provenance struct {
 	changes uint32
 	// count is the number of records in the result.
 	count int64
+	// warnings are those in the header aggrun-warnings.
+	warnings stream.Warnings
 }
 
 // provenanceFor returns the provenance of a result that this job has computed.
@@ -41,7 +44,7 @@ func (j *Job) provenanceFor(r *stream.Result) provenance {
 	if planner.Open(j.Plan).Carries {
 		changes += hashOfValues(r)
 	}
-	return provenance{specVersion: j.specVersion, changes: changes, count: r.Count}
+	return provenance{specVersion: j.specVersion, changes: changes, count: r.Count, warnings: r.Warnings.Shown()}
 }
 
 // hashOfValues returns a hash of the numbers in a result. It is a sum, so that the order of the numbers does not
@@ -77,7 +80,14 @@ func (j *Job) isCoveredBy(r *stream.Result, existing provenance) bool {
 	if hasMoreRecords && j.replacedRecordsIn(r) == 0 {
 		return true
 	}
-	return existing.covers(j.provenanceFor(r))
+	computed := j.provenanceFor(r)
+	return existing.covers(computed) && !changesWarnings(existing.warnings, computed.warnings)
+}
+
+// changesWarnings reports whether a result has to be written again for its warnings, if all else is the same. A log that
+// has lost records since does not make the existing result less certain, so start-estimated is never added in this way.
+func changesWarnings(existing, computed stream.Warnings) bool {
+	return existing != computed && existing != computed&^stream.StartEstimated
 }
 
 // Mark implements member.Backfill. It returns the header with the provenance of a result that is about to be written.
@@ -91,11 +101,12 @@ func (j *Job) Mark(r *stream.Result) kgo.RecordHeader {
 }
 
 // provenanceOfRecord returns the provenance of a result in a topic. If the record has no header with one, as those of
-// live workers do not, only the count is set, which is then read from the record's value.
+// live workers do not, it has no specVersion, and the count is read from the record's value.
 func provenanceOfRecord(r *kgo.Record) provenance {
+	warnings := stream.ParseWarnings(strings.Join(records.WarningsOf(r), ","))
 	versionText, rest, hasHeader := strings.Cut(string(records.BackfillMark(r)), "/")
 	if !hasHeader {
-		return provenance{count: cluster.CountOf(r)}
+		return provenance{count: cluster.CountOf(r), warnings: warnings}
 	}
 	countText, changesText, _ := strings.Cut(rest, "/")
 
@@ -104,5 +115,5 @@ func provenanceOfRecord(r *kgo.Record) provenance {
 	specVersion, _ := strconv.ParseUint(versionText, 16, 32)
 	count, _ := strconv.ParseInt(countText, 10, 64)
 	changes, _ := strconv.ParseUint(changesText, 10, 32)
-	return provenance{specVersion: uint32(specVersion), changes: uint32(changes), count: count}
+	return provenance{specVersion: uint32(specVersion), changes: uint32(changes), count: count, warnings: warnings}
 }

@@ -23,10 +23,11 @@ import (
 
 // accountFor notes what became of one result of a commit that has succeeded, whether it was written or left out.
 // wouldHarm says that it was left out because a lower count shows that the source has lost records. Under --only-missing,
-// it says that the sink may have the records of its window in other results.
+// it says that the sink may have the records of its window in other results. isWorse says that the reason is the total
+// of its window (totals.go).
 //
 // It also removes the result from c.inSink, where only the results remain that this run has not computed.
-func (c *Client) accountFor(r *stream.Result, wouldHarm bool) {
+func (c *Client) accountFor(r *stream.Result, wouldHarm, isWorse bool) {
 	if c.job.isLeadIn(r) {
 		return
 	}
@@ -45,6 +46,11 @@ func (c *Client) accountFor(r *stream.Result, wouldHarm bool) {
 	// there, and writesToSink also requires that it is not withheld.
 	existing, isInSink := c.inSink[id]
 	switch {
+	case isWorse:
+		c.worseWindows.add(r)
+		if !isInSink {
+			c.computedResults-- // Otherwise the report would take the result as present in the sink.
+		}
 	case c.isNewWinner(r) && (c.job.request.Mode != Overwrite || wouldHarm):
 		c.windowsRankedBefore = c.windowsRankedBefore.With(engine.Gap{From: r.Start, To: r.End})
 		c.computedResults-- // Otherwise the report would take the result as present in the sink.
@@ -138,6 +144,8 @@ func (c *Client) logWarnings(w *engine.Worker, lateRecords int64) {
 			"example", c.firstBadReason)
 	}
 	c.warnOfDoubts()
+	c.reportWarnedResults()
+	c.warnOfWorseWindows()
 	c.warnOfFewer()
 	c.warnOfConflicts()
 	c.warnOfRankings()

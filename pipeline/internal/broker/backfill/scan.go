@@ -10,6 +10,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
 	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -37,6 +38,12 @@ type scannedPartition struct {
 	windows *windowRange
 	// offsets go from the first record of the windows to just after the last one. From equals To if there is none.
 	offsets checkpoint.Range
+	// firstNeededOffset is an offset before which the log has no record that the windows or their deduplication need.
+	firstNeededOffset int64
+	// warned has the warnings that the engine would not find, and undated places the records without a usable time for
+	// them (warnings.go).
+	warned  warned.Ranges
+	undated warned.Undated
 	// dedupSection is the checkpoint.SectionUnique that tells the engine at which offset deduplication starts. It is ""
 	// if the partition is not deduplicated (unique.go).
 	dedupSection string
@@ -136,6 +143,7 @@ func (j *Job) scanSource(ctx context.Context, toScan cluster.Ranges) error {
 	if err == nil && len(restOfStages) > 0 {
 		err = s.scanRanges(ctx, restOfStages)
 	}
+	j.warnOfLastRejections()
 	for _, times := range j.replacedTimes {
 		slices.Sort(times) // replacedRecordsIn searches these event times of one sink's replaced records.
 	}
@@ -175,6 +183,7 @@ func (s *scanner) flush(ctx context.Context) error {
 	s.noteBeginnings(b)         // for the first samples of counters (lookback.go)
 	s.noteReplacedResults(p, b) // for the results of an earlier stage (stages.go)
 	s.noteBadRecords(p, b)
+	s.warnOfRejections(p, b)
 	if len(b.Times) > 0 {
 		s.hasUsableRecord = true
 	}

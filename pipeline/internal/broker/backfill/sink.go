@@ -74,6 +74,8 @@ type sinkContents struct {
 	ranked map[resultID]bool
 	// hasOtherTime has the results that were written under another sink.time. It is empty unless the mode is Overwrite.
 	hasOtherTime map[resultID]bool
+	// totals has the number of records in each window. It is empty unless the job compares totals (totals.go).
+	totals windowTotals
 }
 
 // precedingOffsets is how many offsets are read before the job's windows in order to find a conflict. The timestamp of a
@@ -89,6 +91,7 @@ func (j *Job) readSinks(ctx context.Context) (sinkContents, error) {
 		conflicts:    newConflicts(),
 		ranked:       map[resultID]bool{},
 		hasOtherTime: map[resultID]bool{},
+		totals:       windowTotals{},
 	}
 	avoidsConflicts := j.avoidsConflicts()
 	offsetsBefore := int64(0)
@@ -138,6 +141,9 @@ func (j *Job) readSinks(ctx context.Context) (sinkContents, error) {
 			contents.ranked[j.windowID(fullID)] = true
 		}
 		id := j.idOf(fullID)
+		if j.comparesTotals() {
+			contents.totals.replace(j, j.totalsKeyOf(fullID, records.ShardOf(r)), contents.inSink[id], existing)
+		}
 		contents.inSink[id] = existing
 		if j.request.Mode == Overwrite {
 			contents.noteSinkTime(j, id, r)

@@ -48,7 +48,9 @@ func (j *Job) locateDedup(
 		// still has that.
 		startOffset := max(dedup.Align(history.First[id]), bounds[id].Start)
 		j.partitions[id].dedupSection = checkpoint.DedupSection(dedup, startOffset)
+		j.partitions[id].firstNeededOffset = min(j.partitions[id].firstNeededOffset, startOffset)
 	}
+	windows.dedupIncompleteThrough = history.IncompleteThrough
 
 	// A request from the beginning of the logs asks only for what retention has left, so it gets no warning.
 	mayLackEarlierRows := history.IncompleteThrough > dedupFromTime

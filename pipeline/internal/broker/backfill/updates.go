@@ -35,12 +35,21 @@ type version struct {
 // isComplete reports whether there is a version, and it is final or revised.
 func (v version) isComplete() bool { return v.digest != 0 }
 
+// completeProvenance returns the provenance of a complete version, and the zero value for any other.
+func (v version) completeProvenance() provenance {
+	if !v.isComplete() {
+		return provenance{}
+	}
+	return v.provenance
+}
+
 // versions follows the updates topics of a job, and knows the last version of each result of the job's windows. It
 // stays empty if the job has no updates topics.
 type versions struct {
 	job            *Job
 	windowsByTopic map[string]*windowRange // the job's windows, for each updates topic
 	last           map[resultID]version
+	totals         windowTotals               // of the complete versions; it stays empty unless the job compares totals
 	nextOffsets    map[stream.Partition]int64 // the first offset of each partition that has not been read
 
 	// overtaken says that, since the first read, a result has replaced a version that had more records.
@@ -56,6 +65,7 @@ func (j *Job) readVersions(ctx context.Context) (*versions, error) {
 		job:            j,
 		windowsByTopic: map[string]*windowRange{},
 		last:           map[resultID]version{},
+		totals:         windowTotals{},
 		nextOffsets:    map[stream.Partition]int64{},
 	}
 	updates := j.Plan.Spec.Updates
@@ -110,7 +120,20 @@ func (v *versions) noteRecord(r *kgo.Record) error {
 		v.overtaken = true
 	}
 	v.last[id] = next
+	if v.job.comparesTotals() {
+		window := v.job.totalsKeyOf(stream.NewResultID(r.Topic, "", windowEnd, 0), records.ShardOf(r))
+		v.totals.replace(v.job, window, previous.completeProvenance(), next.completeProvenance())
+	}
 	return nil
+}
+
+// totalOf returns the total of the complete versions in the window of a result, which is addressed to a sink.
+func (v *versions) totalOf(r *stream.Result) windowTotal {
+	if len(v.totals) == 0 {
+		return windowTotal{}
+	}
+	topic := v.job.Plan.Spec.Updates.TopicOf(r.Sink)
+	return v.totals[v.job.totalsKeyOf(stream.NewResultID(topic, "", r.End, 0), r.Shard)]
 }
 
 // id returns the id of a result in an updates topic. windowEnd is in nanoseconds since the epoch. The length of the
@@ -152,7 +175,7 @@ func (c *Client) chooseRevisions(commit *engine.Commit) {
 	c.forUpdates = c.forUpdates[:0]
 	for i, update := range commit.Updates {
 		r := &commit.Results[i]
-		if c.mayWrite(commit, i) && c.mayRevise(r) && c.updatesTopicNeeds(r, update.Digest) {
+		if c.mayWrite(commit, i) && c.mayRevise(r) && c.updatesTopicNeeds(r, update) {
 			update.Status = stream.Revised
 			c.forUpdates = append(c.forUpdates, update)
 		}
@@ -170,10 +193,11 @@ func (c *Client) mayRevise(r *stream.Result) bool {
 	return !c.job.withholds(r, isInSink)
 }
 
-// updatesTopicNeeds reports whether a result, whose values have the given digest, should replace its last version.
-func (c *Client) updatesTopicNeeds(r *stream.Result, digest uint64) bool {
+// updatesTopicNeeds reports whether a result should replace its last version. update is its copy with a digest.
+func (c *Client) updatesTopicNeeds(r *stream.Result, update stream.Result) bool {
 	last := c.versions.lastOf(r)
-	if last.digest == digest {
+	hasSameValues := last.digest == withWarnings(update, last.warnings).Digest
+	if hasSameValues && !changesWarnings(last.warnings, update.Warnings.Shown()) {
 		return false
 	}
 	// A revision of the same spec with at least as many records stays. If it has more, its run has scanned the source

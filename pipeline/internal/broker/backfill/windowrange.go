@@ -37,6 +37,17 @@ type windowRange struct {
 	// firstWindowTimes has, for each truncated log of the shard that is watched (counts.go), the time of its first
 	// record in a complete window. That time is farthestTime as long as the scan has found no such record.
 	firstWindowTimes map[stream.Partition]int64
+	// dedupIncompleteThrough is like incompleteThrough, but also covers the earlier rows that deduplication needs. It is
+	// set by locateDedup.
+	dedupIncompleteThrough int64
+
+	// hasLostRecords says that some log of the shard has lost records. The windows that begin before estimatedBefore,
+	// which may be None, then carry start-estimated. Both are set by warnOfLostRecords.
+	hasLostRecords  bool
+	estimatedBefore int64
+	// sameBasisAfter says that the live pipeline has written the windows that end after it with the rows, groups and
+	// window size of this job. It is farthestTime if that is not known of any window. It is set by locateShard.
+	sameBasisAfter int64
 }
 
 // isEmpty reports whether the range has no window to be written.

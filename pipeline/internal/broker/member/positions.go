@@ -170,6 +170,7 @@ func (m *Membership) locate(ctx context.Context, asked []stream.Partition) (cost
 		Commits:   groupCommits,
 		Reads:     func(topic string) bool { return counts[topic] > 0 },
 	}
+	cost.WarnOfLeavers(m.Plan, start)
 	return start, counts, err
 }
 

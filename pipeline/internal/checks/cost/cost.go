@@ -75,7 +75,7 @@ func Of(plan *planner.Plan, start Start) (all []Cost) {
 func forgotten(plan *planner.Plan, positions []checkpoint.Position) []Cost {
 	var topics, sinks []string
 	for i := range positions {
-		if pos := &positions[i]; hasForgotten(pos) {
+		if pos := &positions[i]; checkpoint.HasForgotten(pos) {
 			topics, sinks = append(topics, pos.Topic), append(sinks, plan.Sinks(pos.Topic)...)
 		}
 	}
@@ -85,24 +85,6 @@ func forgotten(plan *planner.Plan, positions []checkpoint.Position) []Cost {
 	text := "retention has removed records of " + list(sorted(topics)) + " that deduplication (unique) still " +
 		"needs, so any duplicates of these records will be counted again"
 	return []Cost{{finding.RepeatsMissed, finding.RepeatsMissed.Severity(), plan, text, sorted(sinks)}}
-}
-
-// hasForgotten reports whether any window size needs rows that unique has lost. All sizes share the deduplicator of the
-// one whose replay begins first. That size may need none of the lost rows itself, as when a month is skipped and its
-// days go on.
-func hasForgotten(pos *checkpoint.Position) bool {
-	earliest := pos.Earliest()
-	if earliest.HasFilter() { // Its snapshot has the rows.
-		return false
-	}
-	k := &earliest.Checkpoint
-	skippedEarlier := earliest.Takeover != nil && k.Skipped != stream.None && k.Skipped == k.Closed
-	skips := earliest.Incomplete != stream.None || skippedEarlier
-	return slices.ContainsFunc(pos.Sizes(), func(size *checkpoint.Position) bool {
-		// The rows in the snapshot of another size are not loaded, and a size that skips windows does not ask for them.
-		onlyInSnapshot := size.HasFilter() && size.Checkpoint.UniqueStart().Offset < pos.First()
-		return size.Forgot || onlyInSnapshot && skips
-	})
 }
 
 // Skipped names the windows of all sizes that some positions skip. It is "" if there are none.

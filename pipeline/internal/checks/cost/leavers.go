@@ -8,7 +8,9 @@ import (
 	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -146,4 +148,23 @@ func (z size) deleted(topics []topic, reads func(string) bool) []Cost {
 	}
 	return []Cost{z.cost(finding.WindowsPartial, w, "%s %s written without the records of %s that shared the sink, and %s deleted",
 		z.name(w), verb(z.isOne(w), "is", "are"), words.Count(missing, "topic"), verb(missing == 1, "was", "were"))}
+}
+
+// WarnOfLeavers gives windows-partial to the open windows of some positions that had records of a topic which is no
+// longer read. Locate cannot do that, because it knows only the commits of the topics that are.
+func WarnOfLeavers(plan *planner.Plan, start Start) {
+	for i, p := range plan.Sizes() {
+		z := sizeAt(p, i, start.Positions)
+		for _, t := range topicsOf(planner.Open(plan).Commits(i, start.Commits)) {
+			sink, isShared := z.sharedSink(t)
+			if start.Reads(t.name) || !isShared || t.Largest == stream.None {
+				continue
+			}
+			for _, pos := range z.positions {
+				if z.Sink(pos.Topic) == sink {
+					pos.Checkpoint.Warn(warned.Before(stream.WindowsPartial, t.Largest+1), z.Windows)
+				}
+			}
+		}
+	}
 }

@@ -135,20 +135,14 @@ func noteFirstResult(firstResults map[string]checkpoint.ResultWindow, topic stri
 	}
 }
 
-// noteRecreatedEarlier tells a new rollup which topics lack their first records although they begin at offset 0.
-func (c *check) noteRecreatedEarlier(ctx context.Context, usable Topics) error {
+// noteRecreatedEarlier tells a new rollup, or a first start, which topics lack their first records although they begin at offset 0.
+func (c *check) noteRecreatedEarlier(ctx context.Context, usable Topics) (Recreated, error) {
 	logs := c.cluster.Logs(ctx, cluster.NewClock()).Decoding(c.schemas.Trial)
 	bounds, err := logs.Bounds(usable.partitions())
 	if err != nil {
-		return err
+		return Recreated{}, err
 	}
 	recreated, err := FindRecreated(ctx, c.cluster, planner.Open(c.plan).Alone(), bounds, logs)
-	if err != nil {
-		return err
-	}
 	c.report.Origin.RecreatedEarlier = recreated.BeginTimes
-	if f, found := recreated.Doubt(); found {
-		c.warn("rollups", f)
-	}
-	return nil
+	return recreated, err
 }

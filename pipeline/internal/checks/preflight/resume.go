@@ -63,6 +63,13 @@ func (c *check) findOrigin(ctx context.Context, usable Topics) error {
 	if lost != nil && !known {
 		return c.refuse(finding.OffsetsExpired, "", lost)
 	}
+	// Under --start, the sinks do not decide where reading begins. But their results can show that the source is a
+	// mirror which lacks the earlier records, and then the first windows get a warning.
+	if c.Start != nil && !known && len(usable) > 0 {
+		if _, err := c.noteRecreatedEarlier(ctx, usable); err != nil {
+			return err
+		}
+	}
 	if err := c.eachSize(usable, func(usable Topics) error { return c.checkMoved(ctx, usable) }); err != nil {
 		return c.refuse(finding.WindowsWrittenTwice, "sink.topic", err)
 	}

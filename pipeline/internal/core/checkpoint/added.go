@@ -6,6 +6,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
 )
 
 // This file begins a rollup, which is a further window size, that is added to a pipeline with commits. It makes up the
@@ -77,6 +78,8 @@ func (r Rules) addRollup(
 			commits:   withoutSize,
 			bounds:    bounds,
 			sameRows:  sameRows,
+
+			missesBefore: stream.None,
 		}
 		candidates := a.candidates(o)
 		if committedThrough, begun := begunShards[shard]; begun {
@@ -91,6 +94,19 @@ func (r Rules) addRollup(
 	return nil
 }
 
+// commitsFound decodes commits that aggrun has made for this window size, and leaves out those of earlier topics.
+func (r Rules) commitsFound(commits map[stream.Partition]Committed) map[stream.Partition]*foundCommit {
+	found := map[stream.Partition]*foundCommit{}
+	for p, c := range commits {
+		k, err := DecodeCheckpoint(c.Metadata, c.Offset)
+		if err == nil && !c.ofEarlierTopic() {
+			k.Fingerprint = r.fingerprintFor(p, &k)
+			found[p] = &foundCommit{Checkpoint: k, offset: c.Offset}
+		}
+	}
+	return found
+}
+
 // addition is a rollup that begins in one shard.
 type addition struct {
 	Rules // of the rollup
@@ -103,6 +119,9 @@ type addition struct {
 	bounds map[stream.Partition]Bounds
 	// sameRows says for each partition that no change of the spec since its commit concerns the rows of its source.
 	sameRows map[stream.Partition]bool
+	// missesBefore is the event time before which the rollup may miss records that were ahead of the clock, because it
+	// cannot read them again. It is None if it misses none.
+	missesBefore int64
 }
 
 // candidates returns the committed-through times with which the rollup may begin, the earliest first. They are points
@@ -176,10 +195,21 @@ func (a addition) begin(candidates []int64, o Origin, log Log, into map[stream.P
 		}
 		if a.withinMaxReplay(history.First) {
 			firstOffsets = history.First
+		} else {
+			a.missesBefore = warned.Later(a.latestClock(o), a.MaxFuture)
 		}
 	}
 	a.addCommits(skippedThrough, firstOffsets, into)
 	return nil
+}
+
+// latestClock returns the latest time that a correct clock can have shown when the bounds of the logs were read.
+func (a addition) latestClock(o Origin) int64 {
+	latest := o.Now
+	for p := range a.firstSize {
+		latest = max(latest, o.latestClock(a.bounds[p]))
+	}
+	return latest
 }
 
 // begunThrough returns the end of the last window that may have records before the committed offsets, or None. If the
@@ -255,7 +285,9 @@ func (a addition) addCommits(
 		}
 		k.Fingerprint = a.Fingerprint
 		k.Settings = a.Settings
-		k.Sections = Sections{} // These describe the state of the first size, such as its snapshot.
+		// The other sections describe the state of the first size, such as its snapshot.
+		k.Sections = Sections{SectionWarnings: inheritedWarnings(&k)}
+		k.Warn(warned.Before(stream.WindowsUncertain, a.missesBefore), a.Windows)
 		k.Closed = skippedThrough
 		k.Skipped = skippedThrough
 		if first, ok := firstOffsets[p]; ok && first < c.Offset {

@@ -155,6 +155,24 @@ func returnHidesDeparture(commits []topicCommit) bool {
 	return someReturned && someLeft
 }
 
+// SameBasisAfter returns the event time after which the windows of a shard are known to have been written with the basis
+// of this version. live has the checkpoints of the live pipeline. known is false if they do not show such a time.
+func (r Rules) SameBasisAfter(partitions []stream.Partition, live map[stream.Partition]Checkpoint) (after int64, known bool) {
+	after = stream.None
+	for _, p := range partitions {
+		stored, ok := live[p]
+		if !ok {
+			continue
+		}
+		if r.Basis == nil || stored.Basis().Hash == 0 || r.hasOtherBasis(p, &stored) {
+			return after, false
+		}
+		after = max(after, stored.Basis().Since)
+		known = true
+	}
+	return after, known
+}
+
 // hasOtherBasis reports whether the version that stored a partition's checkpoint had other rows, groups or windows.
 func (r Rules) hasOtherBasis(p stream.Partition, stored *Checkpoint) bool {
 	storedHash := stored.Basis().Hash

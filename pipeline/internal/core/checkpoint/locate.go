@@ -94,7 +94,10 @@ func (r Rules) Locate(
 	if err := r.locateDedupStarts(positions, committedThrough, bounds, log); err != nil {
 		return nil, err
 	}
-	err = r.locateCarry(positions, committed, origin, log)
+	if err := r.locateCarry(positions, committed, origin, log); err != nil {
+		return positions, err
+	}
+	err = r.locateWarnings(positions, committedThrough, bounds, origin, log)
 	return positions, err
 }
 

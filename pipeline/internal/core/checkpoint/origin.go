@@ -45,7 +45,7 @@ type Origin struct {
 	// in Written, in order to notice topics that were recreated (recreated.go).
 	FirstResults map[string]ResultWindow
 	// RecreatedEarlier has the topics that Rules.FindRecreated has found, with the event time at which their logs begin.
-	// It is needed only if a rollup is added.
+	// It is needed if a rollup is added, and for the warnings of a first start under --start.
 	RecreatedEarlier map[string]int64
 	// CompleteFrom is --complete-from: no record with this event time or a later one was removed. It is nil without
 	// that flag, and points to None if no removed record matters. It counts only for partitions without a commit, so

@@ -115,6 +115,17 @@ type Position struct {
 	// be counted again. It is set only if Committed.
 	Forgot bool
 
+	// What the worker has to know in order to warn of windows. The warnings themselves are in the checkpoint.
+
+	// Reevaluates says that the replay may reject other records than the first reading did, or that the commit does not
+	// know which that has rejected.
+	Reevaluates bool
+	// Retimed says that the records below Offset had other event times when they were first read.
+	Retimed bool
+	// readsAllAgain says that the replay begins with the first record that the log has of the open windows, according
+	// to a search. Otherwise it begins with the first one that has counted.
+	readsAllAgain bool
+
 	// What is restored from the state topic.
 
 	// Snapshot holds what the records before Checkpoint.Replay have added to the open windows. It is nil if these

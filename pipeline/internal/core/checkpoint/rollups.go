@@ -163,6 +163,7 @@ func (sizes Sizes) Locate(
 	for i := range positions {
 		positions[i].shareOffset()
 		positions[i].shareRefusals()
+		sizes.warnOfForgottenRows(&positions[i])
 	}
 	return positions, nil
 }
@@ -176,7 +177,9 @@ func (sizes Sizes) locateSize(
 	if err := sizes[size].addRollup(sizes[0], asked, own, withoutSize, origin, log); err != nil {
 		return nil, err
 	}
-	positions, err := sizes[size].Locate(asked, own, origin, log)
+	rules := sizes[size]
+	rules.addedTo = sizes[0].commitsFound(withoutSize)
+	positions, err := rules.Locate(asked, own, origin, log)
 	sizes[size].nameReordering(positions)
 	for i := range positions {
 		_, added := withoutSize[positions[i].Partition]

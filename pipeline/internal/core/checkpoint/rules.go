@@ -68,4 +68,6 @@ type Rules struct {
 	snapshots snapshots // the snapshots that the commits point to
 	// shards has the partitions of each shard, by its name. It is nil unless the origin has FirstResults.
 	shards map[string][]stream.Partition
+	// addedTo has the commit of the first size for each partition that begins this rollup (added.go).
+	addedTo map[stream.Partition]*foundCommit
 }

@@ -19,11 +19,12 @@ const (
 	SectionIdentity                // which rows are in the state of the partition (change.go)
 	SectionTopics                  // how many topics share the sink (shardtopics.go)
 	_
-	SectionUnique  // where deduplication starts reading (unique.go)
-	SectionRevise  // which windows have to be revised because of late records (revise.go)
-	SectionBasis   // with which settings windows are written, and since when (basis.go)
-	SectionWritten // which windows were written before others were skipped (written.go)
-	SectionTables  // which rows of lookup tables have applied so far (tables.go)
+	SectionUnique   // where deduplication starts reading (unique.go)
+	SectionRevise   // which windows have to be revised because of late records (revise.go)
+	SectionBasis    // with which settings windows are written, and since when (basis.go)
+	SectionWritten  // which windows were written before others were skipped (written.go)
+	SectionTables   // which rows of lookup tables have applied so far (tables.go)
+	SectionWarnings // which open windows carry warnings; every checkpoint of this release has it (warnings.go)
 	sectionCount
 )
 

@@ -150,12 +150,25 @@ func (r Rules) replaySpansFrom(positions []*Position, neededTime int64, o Origin
 		}
 	}
 
+	var losses []loss
 	for _, pos := range positions {
+		if b := bounds[pos.Partition]; b.Start > 0 {
+			before := r.lostBefore(pos.Partition, pos.commit, b, o.latestClock(b))
+			losses = append(losses, loss{Partition: pos.Partition, before: before, firstNeeded: offsets[pos.Partition]})
+		}
 		replayOffset := min(offsets[pos.Partition], pos.Checkpoint.Replay)
 		// End.Asked is the clock time, which moveReplay needs if the checkpoint has no reading of it for max_future.
 		pos.Checkpoint.moveReplay(replayOffset, bounds[pos.Partition].End.Asked)
 		// The start of deduplication was chosen for the old replay, so it is searched for again.
 		pos.Checkpoint.Sections[SectionUnique] = ""
+		pos.readsAllAgain = true
+		pos.Reevaluates = true
+		if pos.Takeover != nil {
+			r.dropOutdatedWarnings(pos, bounds[pos.Partition])
+		}
+	}
+	if err := r.warnOfLosses(positions, losses, bounds, o, log); err != nil {
+		return err
 	}
 	return r.searchDedupStarts(positions, neededTime, bounds, log)
 }

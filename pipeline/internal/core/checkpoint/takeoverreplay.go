@@ -67,6 +67,7 @@ func (r Rules) replayOpenWindows(
 		p := pos.Partition
 		pos.Takeover.Fate = Recomputed
 		pos.Takeover.OtherSessions = movesOpenSessions(pos)
+		pos.readsAllAgain = true
 		pos.dropSnapshot()
 		// Sessions reset what they have stored about the old replay offset.
 		r.kind().lookBack(&pos.Checkpoint, committedThrough, r.Grace, otherTimes[p])

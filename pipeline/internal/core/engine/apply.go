@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
 )
 
 // This file applies a batch of records to the open windows of a shard. Every record passes through it, so it has to be
@@ -40,6 +41,8 @@ type scratch struct {
 	queue rowQueue
 	// rows is a short-lived list of row indexes.
 	rows []int32
+	// undated has the rejected records of the batch that have no usable event time (warnings.go).
+	undated []warned.Rejection
 	// now is the clock time at which the batch is applied, in ns.
 	now int64
 }
@@ -72,6 +75,7 @@ func (s *shard) applyBatch(p *partition, b *stream.Batch, now int64) error {
 	s.scratch.now = now
 	s.scratch.ignoredRows = s.scratch.ignoredRows[:0]
 	s.scratch.queue.rows = s.scratch.queue.rows[:0]
+	s.scratch.undated = s.scratch.undated[:0]
 
 	firstNewRow, _ := slices.BinarySearch(b.Offsets, p.offsets.applied)
 	if firstNewRow < len(b.Offsets) {
@@ -91,6 +95,7 @@ func (s *shard) applyBatch(p *partition, b *stream.Batch, now int64) error {
 	// a backlog, the estimate goes by the last LastRecords of them.
 	timed, firstTimedRow := s.timedRows(b, firstNewRow)
 	p.progress.noteRecords(timed, firstTimedRow, p.endAtFetch(b, now), s.plan.LastRecords())
+	s.placeUndated(p, b, firstNewRow)
 	if b.Floor != nil {
 		p.progress.watermark = *b.Floor
 	}
@@ -163,6 +168,9 @@ func (s *shard) applyRows(p *partition, b *stream.Batch, from int, now int64) er
 		if s.plan.Snapshots.Enabled {
 			p.noteRefusedTimes(offset, b.Times[from:to], timeLimit)
 		}
+		if p.warnings.retimed && !firstReading {
+			s.warnOfRetimed(p, b.Times[from:to], timeLimit)
+		}
 		if err := apply(p, b, from, to, timeLimit, firstReading); err != nil {
 			return err
 		}
@@ -180,13 +188,14 @@ func (s *shard) applyRun(p *partition, b *stream.Batch, from, to int, timeLimit 
 		next := row + 1
 		switch {
 		case b.Times[row] > timeLimit:
-			if err := s.applyFuture(p, b, row, firstReading); err != nil {
+			if err := s.applyFuture(p, b, row, timeLimit, firstReading); err != nil {
 				return err
 			}
 
 		case !firstReading && p.replay.unknownSchemas.Refused(b.Schemas[row], b.Offsets[row]):
 			// The registry did not know this schema id at the first reading, so the record was in no window then.
 			s.ignoreTimes(row, next)
+			s.warnOfRow(p, stream.BadRecords, b, row)
 
 		default:
 			if row >= usableEnd {

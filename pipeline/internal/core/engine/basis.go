@@ -1,8 +1,11 @@
 package engine
 
 import (
+	"slices"
+
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
 )
 
 // This file keeps track of the basis of a shard's results: since when its windows have been written with the present
@@ -38,8 +41,8 @@ func (b *basis) restore(stored checkpoint.Basis) {
 
 // checkTopics counts the topics that have commits. If there are fewer than before, a topic has left, and a new basis
 // begins after the windows that are final by now. The shard must have all its partitions. It is called before windows
-// are closed.
-func (s *shard) checkTopics() {
+// are closed. now is the clock time.
+func (s *shard) checkTopics(now int64) {
 	if s.basis.counted {
 		return
 	}
@@ -55,12 +58,20 @@ func (s *shard) checkTopics() {
 	if topics < s.basis.topics {
 		// The time is later already if open windows continue with the rows of an old spec or table.
 		s.basis.since = max(s.basis.since, s.committedThrough)
+		// If the spec still names the topic, it was deleted, and may have had records until now.
+		isDeleted := !slices.ContainsFunc(s.partitions, func(p *partition) bool { return p.warnings.hasOtherTopics })
 		for _, p := range s.partitions {
+			if isDeleted {
+				s.warn(p, warned.Before(stream.WindowsPartial, now))
+			}
 			p.commitAgain() // Its checkpoint has to store the new basis, even if its offset stays the same.
 		}
 	}
 	s.basis.topics = topics
 	s.basis.counted = true
+	for _, p := range s.partitions {
+		p.warnings.hasOtherTopics = false
+	}
 }
 
 // basisSection returns the encoded checkpoint.SectionBasis of a partition. Its hash covers the rows, groups and windows

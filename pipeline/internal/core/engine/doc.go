@@ -100,6 +100,8 @@
 // clock for max_future (tick.go), is stored in the checkpoint. If a replay would take long, or retention may delete its
 // records, the open panes are saved in a snapshot, and only the later records are read again (snapshot.go).
 //
+// A window that lacks a rejected record, or that a start has left in doubt, gives its results a warning (warnings.go).
+//
 // With updates.revise, the checkpoint also says which windows lack late records, and these windows are computed again
 // outside the engine (revise.go).
 //

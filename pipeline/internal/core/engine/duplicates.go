@@ -7,6 +7,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/core/unique"
+	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
 )
 
 // This file finds the duplicates of source.unique in the batches of a poll, before any window size gets them. It lists
@@ -168,7 +169,12 @@ func (w *Worker) checkBatch(p *partition, b *stream.Batch) {
 			row = recordEnd
 		}
 	}
-	work.noteUnknownSchemas(b, dedup.nextOffset)
+	if hasLostRows := work.noteUnknownSchemas(b, dedup.nextOffset); hasLostRows {
+		w.warnInAllSizes(p.ID, func(s *shard, p *partition) {
+			lastDuplicate := warned.Later(p.progress.largestTime, dedup.Within)
+			s.warn(p, warned.Before(stream.RepeatsMissed, warned.Later(lastDuplicate, 1)))
+		})
+	}
 	work.batch = stream.Batch{} // The memory of the batch belongs to the client.
 	dedup.nextOffset = max(dedup.nextOffset, b.Next)
 	dedup.Advance(dedup.nextOffset) // If that completes a block, the deduplicator's time moves on.
@@ -180,33 +186,37 @@ func (w *Worker) checkBatch(p *partition, b *stream.Batch) {
 //
 // Unlike replayBad, it does not stop for an id that the checkpoint lacks, although the registry may have lost it. No
 // checkpoint says whether such records were read before, and those of earlier releases do not list their ids at all.
-// The user is warned instead.
-func (d *dedupWork) noteUnknownSchemas(b *stream.Batch, fromOffset int64) {
+// The user is warned instead, and hasLostRows says so.
+func (d *dedupWork) noteUnknownSchemas(b *stream.Batch, fromOffset int64) (hasLostRows bool) {
 	for i := range b.Bad {
 		bad := &b.Bad[i]
 		if !bad.Unknown || bad.Offset < fromOffset {
 			continue
 		}
-		d.warnOfLostSchema(bad)
+		if d.mayHaveCounted(bad) {
+			d.lostSchema = &LostSchema{Partition: b.Partition, Offset: bad.Offset, Schema: bad.Schema}
+			hasLostRows = true
+		}
 		for _, p := range d.inSizes {
 			if bad.Offset < p.offsets.applied { // A size lists the later records itself, when it applies them.
 				p.replay.unknownSchemas.Again(bad.Schema, bad.Offset)
 			}
 		}
 	}
+	return hasLostRows
 }
 
-// warnOfLostSchema notes a record with an unknown schema id for a warning, if it may have counted before and only the
-// deduplicator needs it. The record keeps the outcome of its first reading, so on_error does not apply.
-func (d *dedupWork) warnOfLostSchema(bad *stream.BadRecord) {
+// mayHaveCounted reports whether a record with an unknown schema id may have counted before, and only the deduplicator
+// needs it. The record keeps the outcome of its first reading, so on_error does not apply.
+func (d *dedupWork) mayHaveCounted(bad *stream.BadRecord) bool {
 	for _, p := range d.inSizes {
 		nothingHasCounted := p.lastCommit.offset == stream.None
 		sizeAppliesIt := bad.Offset >= p.offsets.applied
 		if nothingHasCounted || sizeAppliesIt || p.replay.unknownSchemas.Explains(bad.Schema, bad.Offset) {
-			return
+			return false
 		}
 	}
-	d.lostSchema = &LostSchema{Partition: d.inSizes[0].ID, Offset: bad.Offset, Schema: bad.Schema}
+	return true
 }
 
 // beginBatch makes b the batch that is being checked, and evaluates its derived fields and its filter.
@@ -361,7 +371,7 @@ func (d *dedupWork) refusedForSchema(row int) bool {
 }
 
 // checkRow gets the deduplicator's verdict on a row, and notes the row if it is a duplicate or unchecked. firstRow is
-// the index in the batch at which its record begins. The unchecked rows are only counted, for a warning.
+// the index in the batch at which its record begins. An unchecked row counts, and its windows get a warning.
 func (w *Worker) checkRow(p *partition, b *stream.Batch, firstRow int, r identifiedRow) {
 	dedup := p.dedup.shared
 	offset := b.Offsets[firstRow]
@@ -376,6 +386,11 @@ func (w *Worker) checkRow(p *partition, b *stream.Batch, firstRow int, r identif
 	case unique.Duplicate:
 		dedup.duplicates = append(dedup.duplicates, rowAt{offset: offset, nth: r.row - firstRow})
 	case unique.Unchecked:
+		w.warnInAllSizes(p.ID, func(s *shard, p *partition) {
+			if offset >= p.offsets.applied { // Earlier records are read only for the deduplicator.
+				s.warnOfRow(p, stream.DuplicatesUnchecked, b, r.row)
+			}
+		})
 		// A replayed row was noted in its first reading, and a row that counts nowhere cannot make a result wrong.
 		firstReading := offset >= p.offsets.committed
 		if firstReading && w.wouldCount(p.ID, b.Times[r.row]) {

@@ -18,6 +18,7 @@ func (s *shard) emit(maxResults int) (results []stream.Result, committingThrough
 	// A commit of these results makes the windows final up to listedThrough. Windows that close together are listed
 	// together. Nothing is dropped yet, because the commit may be aborted.
 	results, listedThrough, listedAll := s.kind.emit(s.emission(), maxResults)
+	s.addWarnings(results)
 	if listedAll {
 		// The closed windows after the last result have no records, and become final too.
 		return results, s.committableThrough()

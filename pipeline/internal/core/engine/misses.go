@@ -12,8 +12,9 @@ import (
 	"github.com/aggrun/aggrun/spec"
 )
 
-// This file counts misses, which are rows that match nothing in a lookup table. Like outcomes, they are counted only in
-// the first reading of a record, and reported only after its commit, so no restart counts one twice.
+// This file finds misses, which are rows that match nothing in a lookup table. Their windows get a warning. Like outcomes,
+// they are counted only in the first reading of a record, and reported only after its commit, so no restart counts one
+// twice.
 
 // Misses describes the rows that matched nothing in one table.
 type Misses struct {
@@ -52,23 +53,33 @@ func (list *missList) of(l *planner.Lookup) *Misses {
 	return m
 }
 
-// countMisses counts the misses among the rows [from, to) of the batch that was evaluated last. A row that the filter
-// drops counts only if the filter depends on the table, because the miss may then be the reason. A row that a
-// backfill has hidden does not count, because it was looked up with a time that is not its own.
-func (s *shard) countMisses(p *partition, b *stream.Batch, from, to int) {
+// noteMisses notes the misses among the rows [from, to) of the batch that was evaluated last. Each gives its windows a
+// warning unless the spec expects it, and the first window size also counts it in a first reading.
+//
+// A row that the filter drops is a miss only if the filter depends on the table, because the miss may then be the reason.
+// A row that a backfill has hidden is none, because it was looked up with a time that is not its own.
+func (s *shard) noteMisses(p *partition, b *stream.Batch, from, to int, firstReading bool) {
+	counts := firstReading && !s.isRollup
 	passes := s.store.Passes(p.Source)
 	for _, l := range s.plan.Sources[p.Source].Lookups {
-		if len(l.Columns) == 0 {
+		if len(l.Columns) == 0 || l.ExpectsMisses && !counts {
 			continue
 		}
 		keys, found := s.store.Joined(p.Source, l)
 		for row := from; row < to; row++ {
-			isHidden := b.OwnTimes != nil && b.OwnTimes[row] != b.Times[row]
-			if found[row] != join.None || isHidden {
+			if found[row] != join.None {
 				continue
 			}
+			isHidden := b.OwnTimes != nil && b.OwnTimes[row] != b.Times[row]
 			passed := passes == nil || passes[row] == 1
-			if passed || l.InWhere && len(b.DuplicatesIn(row, row+1)) == 0 {
+			mayBeDroppedForMiss := !passed && l.InWhere && len(b.DuplicatesIn(row, row+1)) == 0
+			if isHidden || !passed && !mayBeDroppedForMiss {
+				continue
+			}
+			if !l.ExpectsMisses {
+				s.warnOfRow(p, stream.LookupMisses, b, row)
+			}
+			if counts {
 				m := p.uncommitted.misses.of(l)
 				m.Rows++
 				m.addKey(keys[row])

@@ -79,6 +79,9 @@ func (s *shard) applyRecords(p *partition, b *stream.Batch, from, to int, timeLi
 		refusedBefore := !firstReading && p.replay.unknownSchemas.Refused(b.Schemas[row], r.Offset)
 		if refusedBefore {
 			s.ignoreTimes(r.from, r.to)
+			for row := r.from; row < r.to; row++ {
+				s.warnOfRow(p, stream.BadRecords, b, row)
+			}
 			continue
 		}
 
@@ -89,7 +92,14 @@ func (s *shard) applyRecords(p *partition, b *stream.Batch, from, to int, timeLi
 		}
 		s.advanceEventTime(p, b, r, timeLimit, firstReading)
 
-		if firstReading && !r.alreadyCounted {
+		counts := firstReading && !r.alreadyCounted
+		for _, refused := range r.passing[:r.refusedEnd] {
+			s.warnOfRefusedRow(p, r.why.warning(), b, int(refused.row), timeLimit)
+		}
+		if s.readsTables && !r.isFullyRefused() {
+			s.noteMisses(p, b, r.from, r.to, counts)
+		}
+		if counts {
 			if err := s.countRecord(p, b, r); err != nil {
 				return err
 			}
@@ -251,17 +261,13 @@ func (s *shard) countRecord(p *partition, b *stream.Batch, r *record) error {
 		return s.reject(p, r.why, deadLetter, Fates{}, rowCount+r.Filtered+r.Deleted)
 	}
 
-	if s.countsMisses {
-		s.countMisses(p, b, r.from, r.to)
-	}
-
 	// outcomes counts all objects that are not refused. The rows that are not passing are duplicates or filtered.
 	outcomes := r.openRows
 	outcomes.Duplicate = int64(len(b.DuplicatesIn(r.from, r.to)))
 	outcomes.Filtered = int64(rowCount-len(r.passing)+r.Filtered) - outcomes.Duplicate
 	outcomes.Deleted = int64(r.Deleted)
 	for k := r.refusedEnd; k < r.finalEnd; k++ {
-		s.countFinalRow(p, r, r.passing[k].pane, &outcomes)
+		s.countFinalRow(p, b, r, r.passing[k], &outcomes)
 	}
 	if r.refusedEnd > 0 {
 		deadLetter.Record = s.deadLetterRecord(b, r, r.passing[:r.refusedEnd])
@@ -300,12 +306,14 @@ func (s *shard) countOpenRow(p *partition, r *record, pane int64) {
 
 // countFinalRow counts a row of a record whose pane has no open window, and adds it to outcomes. The row is skipped if
 // the last window of the pane got no result because it began before reading did. Otherwise the row is late.
-func (s *shard) countFinalRow(p *partition, r *record, pane int64, outcomes *Fates) {
+func (s *shard) countFinalRow(p *partition, b *stream.Batch, r *record, at paneRow, outcomes *Fates) {
+	pane := at.pane
 	if s.isSkipped(p, r.Offset, s.plan.LastEnd(pane)) {
 		outcomes.Skipped++
 		return
 	}
 	outcomes.Late++
+	s.warnOfLateRow(p, b, int(at.row))
 	why := s.noteLateRow(p, r.Offset, pane) // This also marks the windows for a revision, if there will be one.
 	records := r.countOnce(why)
 	s.recordLateLoss(p, why, r.Offset, records, 1, pane)

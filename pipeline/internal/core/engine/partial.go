@@ -179,6 +179,7 @@ func (s *shard) appendPartials(dst []stream.Result) []stream.Result {
 	firstResult := len(s.store.Results()) // The store also has the results of the other shards in this commit.
 	if latest := s.largestTime(); latest != stream.None {
 		s.emitOpen(latest)
+		s.addWarnings(s.store.Results()[firstResult:])
 	}
 	firstAppended := len(dst)
 	// A version is a copy of a result for the updates topic, with its digest.

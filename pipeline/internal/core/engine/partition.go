@@ -28,18 +28,19 @@ type partition struct {
 	// sessions has the open sessions, which are not kept in Panes. It is nil for other kinds of windows.
 	sessions *sessionwindows.Partition
 
-	offsets     offsets         // how far the partition is read and committed
-	progress    progress        // how far its event time has come
-	marks       stages.Track    // how far the pipeline that writes it has come, in a second stage
-	idle        idleness        // whether the shard has to wait for it
-	flow        flowControl     // whether the client fetches it
-	skipped     skippedWindows  // the windows that began before reading did
-	replay      replayState     // what the next owner needs to decide on each record as this worker did
-	snapshot    snapshot        // the last saved copy of the open panes, which shortens a replay
-	dedup       partitionDedup  // the state of source.unique
-	unrevised   unrevisedRanges // the committed windows that lack late records, under updates.revise
-	uncommitted uncommitted     // what waits for the next commit
-	lastCommit  knownCommit     // the commit that the broker has
+	offsets     offsets           // how far the partition is read and committed
+	progress    progress          // how far its event time has come
+	marks       stages.Track      // how far the pipeline that writes it has come, in a second stage
+	idle        idleness          // whether the shard has to wait for it
+	flow        flowControl       // whether the client fetches it
+	skipped     skippedWindows    // the windows that began before reading did
+	replay      replayState       // what the next owner needs to decide on each record as this worker did
+	snapshot    snapshot          // the last saved copy of the open panes, which shortens a replay
+	dedup       partitionDedup    // the state of source.unique
+	unrevised   unrevisedRanges   // the committed windows that lack late records, under updates.revise
+	warnings    partitionWarnings // which of its windows may not be exact
+	uncommitted uncommitted       // what waits for the next commit
+	lastCommit  knownCommit       // the commit that the broker has
 }
 
 // offsets says how far a partition is read and committed. As in Kafka, each offset is that of the next record, so it
@@ -200,6 +201,7 @@ func (p *partition) checkpoint(s *shard, committingThrough int64) checkpoint.Che
 	c.Sections[checkpoint.SectionBasis] = s.basisSection(p)
 	c.Sections[checkpoint.SectionWritten] = s.writtenWindows(p).Section()
 	c.Sections[checkpoint.SectionUnique] = p.dedupSection(c.Replay)
+	c.Sections[checkpoint.SectionWarnings] = s.warningsSection(p, committingThrough, max(c.Replay, p.snapshot.Offset))
 
 	// Deduplication starts to read earlier than the windows do, and needs the ticks and the unknown schema ids too.
 	firstOffset := p.firstOffsetRead(c.Replay)

@@ -27,6 +27,9 @@ import (
 func (s *shard) applyBad(p *partition, b *stream.Batch) error {
 	for i := range b.Bad {
 		bad := &b.Bad[i]
+		if bad.Offset >= p.offsets.applied && !bad.LeftOut {
+			s.warnOfBad(p, b, bad)
+		}
 		var err error
 		switch {
 		case bad.Offset < p.offsets.applied:
@@ -106,9 +109,9 @@ func (s *shard) passingRows(p *partition, b *stream.Batch, from, to int, firstRe
 		// In Counts, the duplicates are a part of Filtered.
 		p.uncommitted.counts.Filtered += int64(to - from - rows.Length())
 		p.uncommitted.counts.Duplicate += int64(len(b.DuplicatesIn(from, to)))
-		if s.countsMisses {
-			s.countMisses(p, b, from, to)
-		}
+	}
+	if s.readsTables {
+		s.noteMisses(p, b, from, to, firstReading)
 	}
 	return rows
 }
@@ -117,6 +120,7 @@ func (s *shard) passingRows(p *partition, b *stream.Batch, from, to int, firstRe
 func (s *shard) refuseRows(p *partition, b *stream.Batch, refused []windows.Refusal, firstReading bool) error {
 	for _, refusal := range refused {
 		s.ignoreTimes(refusal.Row, refusal.Row+1)
+		s.warnOfRow(p, stream.TooManyGroups, b, refusal.Row)
 		if !firstReading {
 			continue
 		}
@@ -143,12 +147,16 @@ func (s *shard) applyLate(p *partition, b *stream.Batch, rows windows.Selection,
 
 // applyFuture handles a row that is too far ahead of the clock. It never moves event time on. The filter comes before
 // max_future, so a row that is filtered or a duplicate counts as that, and is not refused.
-func (s *shard) applyFuture(p *partition, b *stream.Batch, row int, firstReading bool) error {
+func (s *shard) applyFuture(p *partition, b *stream.Batch, row int, timeLimit int64, firstReading bool) error {
 	s.ignoreTimes(row, row+1)
+	passes := s.store.Passing(p.Source, row, row+1).Length() > 0
+	if passes {
+		s.warnOfRefusedRow(p, stream.FutureRecords, b, row, timeLimit)
+	}
 	if !firstReading {
 		return nil
 	}
-	if s.store.Passing(p.Source, row, row+1).Length() == 0 {
+	if !passes {
 		p.uncommitted.counts.Filtered++
 		p.uncommitted.counts.Duplicate += int64(len(b.DuplicatesIn(row, row+1)))
 		return nil
@@ -172,6 +180,9 @@ func (s *shard) countLate(p *partition, b *stream.Batch, rows windows.Selection,
 	}
 
 	p.uncommitted.counts.Late += n
+	for k := range rows.Length() {
+		s.warnOfLateRow(p, b, rows.At(k))
+	}
 	pane := s.plan.StartOf(lastEnd) // The last window of a pane begins with that pane.
 	// This marks the windows for a revision if updates.revise allows one, and finds the reason to report.
 	why := s.noteLateRow(p, offset, pane)

@@ -197,6 +197,7 @@ func (s *shard) newPartition(pos *checkpoint.Position, now int64) *partition {
 			leads:            stored.Leads,
 		},
 		unrevised:  s.restoreUnrevised(stored, now),
+		warnings:   s.restoreWarnings(pos),
 		lastCommit: knownCommit{offset: stream.None},
 	}
 	if pos.Committed { // Otherwise the group has no commit, and pos.Offset is only where the partition begins.
@@ -248,6 +249,7 @@ func (s *shard) resetClosedThrough() { s.closedThrough = s.committedThrough }
 func (s *shard) raiseCommittedThrough(through int64) {
 	s.committedThrough = through
 	s.kind.dropCommitted()
+	s.forgetWarnings()
 
 	// If no closed window is left, the next record of a partition that was idle has nothing to open again.
 	allClosedAreCommitted := s.committedThrough == s.committableThrough()

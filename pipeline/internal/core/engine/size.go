@@ -34,7 +34,6 @@ type Size struct {
 	*common   // the plan, and the memory that the shards share
 	ownership // the shards
 
-	isRollup    bool          // whether this is the size of a rollup, and not that of window
 	pending     pending       // what waits for a commit in all shards together
 	cadence     cadence       // when the next commit is due
 	offsetLimit offsetLimit   // how many bytes of offsets a commit may have
@@ -71,8 +70,10 @@ type common struct {
 	declared declaredSpans // the windows that the topic of window.from has declared
 	// closeOpen makes a run under --until-end close the windows that are still open when everything has been read.
 	closeOpen bool
-	// countsMisses is set if the plan has lookups and this is its first size.
-	countsMisses bool
+	// isRollup says that this is the size of a rollup, and not that of window.
+	isRollup bool
+	// readsTables is set if the plan has lookups.
+	readsTables bool
 }
 
 func newCommon(plan planner.Opened, store *windows.Store) *common {
@@ -169,7 +170,7 @@ func (size *Size) closeWindows() error {
 		// A shard that is not split still lacks the partitions whose last commits the client has not read yet.
 		if s.hasAllPartitions() {
 			s.hadAllPartitions = true
-			s.checkTopics() // If a topic has left the shard, the windows that are final can no longer be revised.
+			s.checkTopics(size.now) // If a topic has left the shard, its final windows can no longer be revised.
 			s.advanceClosedThrough(size.now)
 		}
 		s.changed = false

@@ -130,7 +130,10 @@ func (k *spanKind) addToSpans(
 		rest = rest[refusingSpans:]
 		if refusingSpans == len(at.open) {
 			refusedByAll = append(refusedByAll, r)
-		} else if firstReading {
+			continue
+		}
+		k.shard.warnOfRow(p, stream.TooManyGroups, b, r.Row)
+		if firstReading {
 			p.recordLoss(Grouping, 1, 1, stream.DeadLetter{Partition: p.ID, Offset: b.Offsets[r.Row], Reason: r.Reason})
 		}
 	}

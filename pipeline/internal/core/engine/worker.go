@@ -49,6 +49,7 @@ func NewWorker(plan *planner.Plan, client Client, closeOpen bool) *Worker {
 	for i, planOfSize := range plan.Sizes() {
 		size := newSize(planner.Open(planOfSize), w.lastPoll, closeOpen)
 		size.isRollup = i > 0
+		size.readsTables = planner.Open(plan).ReadsTables()
 		// Such a client takes the results of a very large window in several pages, so they need not all be listed at
 		// once.
 		if paged, ok := client.(Paged); ok && paged.TakesPages() {
@@ -59,7 +60,6 @@ func NewWorker(plan *planner.Plan, client Client, closeOpen bool) *Worker {
 	// The observer looks for signs that the spec does not fit its counters and gauges. One is enough, because all sizes
 	// get the same rows. The windows of the first size close soonest.
 	w.firstSize().observer = symptoms.NewObserver(planner.Open(plan))
-	w.firstSize().countsMisses = planner.Open(plan).ReadsTables()
 	return w
 }
 

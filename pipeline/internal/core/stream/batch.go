@@ -86,6 +86,10 @@ type BadRecord struct {
 	Objects int   // how many it holds; 0: none, or they were not counted
 	Deleted int   // under LeftOut: how many of them are deletions of a change stream
 
+	// These say which windows lack the record, unless it is LeftOut.
+	Timestamp int64   // its Kafka timestamp in ns, or 0 if it has no usable one
+	Times     []int64 // the event times of its objects, if a field holds them and can be read; otherwise nil
+
 	unit string // for OtherUnit
 }
 

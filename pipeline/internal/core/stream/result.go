@@ -29,8 +29,10 @@ type Result struct {
 	Strings [][]byte
 	// Rounded says that an aggregate read a value so large that it may be a rounded integer of 64 bits.
 	Rounded bool
+	// Warnings says why the result may not be exact. All results of one window of a shard have the same ones.
+	Warnings Warnings
 	// Status and Digest are set only if Sink is an updates topic. Results with the same digest have the same
-	// window, key, names and values, whichever process has computed them.
+	// window, key, names, values and warnings, whichever process has computed them.
 	Status Status
 	Digest uint64
 }

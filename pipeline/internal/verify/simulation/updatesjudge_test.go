@@ -138,7 +138,7 @@ func (u *updatesJudge) checkPartials(j *sizeJudge, l *shardModel, s *session, c 
 		switch last, had := t.rows[id]; {
 		case r.End <= l.closed || l.visible[id] || r.End != r.Start+j.judge.size():
 			j.violate("%s: a partial result of [%s, %s), which is no open window", l.sink, j.w.clockTime(r.Start), j.w.clockTime(r.End))
-		case had && (r.Count < last.Count || t.own[id] && valuesOf(r) == valuesOf(last)):
+		case had && (r.Count < last.Count || t.own[id] && valuesOf(r) == valuesOf(last) && r.Warnings == last.Warnings):
 			j.violate("%s: the partial result %s follows %s", l.sink, valuesOf(r), valuesOf(last))
 		}
 		t.rows[id], t.own[id] = r, true

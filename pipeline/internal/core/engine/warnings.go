@@ -1,0 +1,258 @@
+package engine
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/aggrun/aggrun/internal/specfields"
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file gives results the warnings of their windows.
+//
+// Each partition keeps the ranges of event time that have a warning (package warned). Some come with its position, from
+// the start, and the others from its records. A result carries the warnings of all ranges of its shard that overlap its
+// window. A shard is the set of partitions whose records are aggregated together.
+//
+// Warnings survive a crash in the same way as open windows do. The replay reads their records again, and finds the same
+// warnings. So a checkpoint stores only the ranges that began before the offset where that replay begins:
+//
+//	offset   record                 range                       in a checkpoint whose replay begins at offset 901
+//	900      bad, of 12:00:01       bad-records at 12:00        yes
+//	901      good, of 12:00:02
+//	930      a miss, of 12:01:30    lookup-misses at 12:01      no, until a snapshot moves the replay past it
+//
+// Snapshots therefore need nothing for warnings, and a checkpoint stays small even with thousands of open windows.
+//
+// A row is one object of a record. firstReading is false in a replay. Times are in ns.
+
+// partitionWarnings has the warnings of one partition.
+type partitionWarnings struct {
+	ranges warned.Ranges
+	// undated places the rejected records that have no usable event time. A replay cannot repeat that, since it lacks
+	// the records before its first one. So their ranges are always stored.
+	undated warned.Undated
+	// reevaluates says that the commit may not have these ranges, so the replay has to place such records after all.
+	reevaluates bool
+	// retimed says that the replayed records had other event times when they were first read.
+	retimed bool
+	// hasOtherTopics says that the spec of the commit named other topics, which explains why one has left the shard. It
+	// is cleared once the shard has counted its topics (basis.go).
+	hasOtherTopics bool
+}
+
+// restoreWarnings returns the warnings with which a partition continues at a position.
+func (s *shard) restoreWarnings(pos *checkpoint.Position) partitionWarnings {
+	ranges, _ := pos.Checkpoint.Warned()
+	w := partitionWarnings{
+		ranges:      ranges,
+		undated:     warned.Undated{Grace: s.plan.Grace, Largest: pos.Checkpoint.Largest},
+		reevaluates: pos.Reevaluates,
+		retimed:     pos.Retimed,
+
+		hasOtherTopics: pos.Takeover != nil && slices.Contains(pos.Takeover.Changed, specfields.HashTopics),
+	}
+	if pos.Reevaluates && pos.Checkpoint.Replay < pos.Offset {
+		w.undated.Largest = stream.None // The stored time is that at the end of the replay.
+	}
+	return w
+}
+
+// warn adds a range to the warnings of a partition.
+func (s *shard) warn(p *partition, r warned.Range) {
+	// No window fits between two ranges that are less than its length apart. A session feels a record that is up to one
+	// gap away. Calendar windows and spans have no fixed length.
+	bridge := int64(s.plan.Spec.Window.Session)
+	if s.plan.Spec.Window.Kind() == spec.KindClock && s.plan.Calendar == nil {
+		bridge = s.plan.Size - 1
+	}
+	p.warnings.ranges.Add(r.OnPanes(s.plan.Windows), bridge)
+}
+
+// warnInAllSizes calls warn for a partition as each window size has it.
+func (w *Worker) warnInAllSizes(id stream.Partition, warn func(*shard, *partition)) {
+	for _, size := range w.sizes {
+		warn(size.find(id))
+	}
+}
+
+// warnOfRow gives a warning to the windows of a row.
+func (s *shard) warnOfRow(p *partition, w stream.Warnings, b *stream.Batch, row int) {
+	r := warned.Range{Warning: w, From: b.Times[row], To: b.Times[row] + 1, Offset: b.Offsets[row]}
+	// The replay of sessions passes over all rows that no open session has, and does not tell why it lacks them.
+	if p.sessions != nil && w.Has(stream.LateRecords|stream.TooManyGroups) {
+		r.Offset = warned.NotReplayed
+	}
+	s.warn(p, r)
+}
+
+// warnOfLateRow is called for a late row in its first reading. Other windows are written by then, but a session that the
+// row would have extended can still be open.
+func (s *shard) warnOfLateRow(p *partition, b *stream.Batch, row int) {
+	if p.sessions != nil {
+		s.warnOfRow(p, stream.LateRecords, b, row)
+	}
+}
+
+// warnOfRejection gives a warning to the windows of the event times of a rejected record. If it has none that can be
+// true, it is left for placeUndated, unless the commit has its range already.
+func (s *shard) warnOfRejection(p *partition, r warned.Rejection) {
+	r.AddDated(func(dated warned.Range) { s.warn(p, dated) })
+	isPlaced := r.Offset < p.offsets.committed && !p.warnings.reevaluates
+	if r.IsUndated() && !isPlaced {
+		s.scratch.undated = append(s.scratch.undated, r)
+	}
+}
+
+// warnOfBad warns of a record that cannot be decoded.
+func (s *shard) warnOfBad(p *partition, b *stream.Batch, bad *stream.BadRecord) {
+	if b.Floor != nil {
+		// The client has read the log before, and has put the ranges of its bad records into the position. It may also
+		// have changed the event times of their neighbours.
+		return
+	}
+	timeLimit := warned.Later(s.scratch.now, s.plan.MaxFuture)
+	s.warnOfRejection(p, warned.RejectionOf(bad, s.plan.Sources[p.Source].Spec.Time != nil, timeLimit, s.scratch.now))
+}
+
+// warnOfRefusedRow warns of a row that is refused together with its record. timeLimit is the largest event time that
+// max_future accepts.
+func (s *shard) warnOfRefusedRow(p *partition, w stream.Warnings, b *stream.Batch, row int, timeLimit int64) {
+	if b.Times[row] <= timeLimit {
+		s.warnOfRow(p, w, b, row)
+		return
+	}
+	s.warnOfRejection(p, warned.Rejection{
+		Offset:    b.Offsets[row],
+		Warning:   w,
+		Times:     []int64{b.Times[row]},
+		TimeLimit: timeLimit,
+		Arrival:   s.scratch.now,
+	})
+}
+
+// warning returns the warning for the windows of a row that is refused for this reason, which is Future or Grouping.
+func (why Reason) warning() stream.Warnings {
+	if why == Future {
+		return stream.FutureRecords
+	}
+	return stream.TooManyGroups
+}
+
+// placeUndated finds the ranges of the undated records of a batch, once its bad records and its rows from the index
+// from on have been applied. It has to be called before offsets.applied moves past the batch.
+func (s *shard) placeUndated(p *partition, b *stream.Batch, from int) {
+	u := &p.warnings.undated
+	undated := s.scratch.undated
+	// Usually nothing waits, and the partition knows its largest event time. That time is too late to go by during a
+	// replay, and if the gate of spans has looked ahead.
+	largestIsAhead := p.replaying() && p.warnings.reevaluates || s.gate != nil
+	if len(undated) == 0 && !u.IsWaiting() && !largestIsAhead {
+		u.Largest = max(u.Largest, p.progress.largestTime)
+		return
+	}
+	slices.SortStableFunc(undated, func(a, b warned.Rejection) int { return cmp.Compare(a.Offset, b.Offset) })
+	// A row that is after the largest event time has been refused, for example by max_future.
+	u.Walk(b.Offsets[from:], b.Times[from:], p.progress.largestTime, undated, func(r warned.Range) { s.warn(p, r) })
+}
+
+// warnOfRetimed is called with the event times of replayed rows after the spec has got another time. Each of them may
+// have counted in a written window already.
+func (s *shard) warnOfRetimed(p *partition, times []int64, timeLimit int64) {
+	latest := int64(stream.None)
+	for _, eventTime := range times {
+		if eventTime <= timeLimit {
+			latest = max(latest, eventTime)
+		}
+	}
+	s.warn(p, warned.Before(stream.WindowsUncertain, warned.Later(latest, 1)))
+}
+
+// appendWarned appends the ranges of a partition to dst, including that of the undated records which still wait.
+func (s *shard) appendWarned(dst []warned.Range, p *partition) []warned.Range {
+	dst = append(dst, p.warnings.ranges...)
+	unsettled := p.warnings.undated.Unsettled()
+	for warning := range unsettled.Warning.Each() {
+		single := unsettled.OnPanes(s.plan.Windows)
+		single.Warning = warning
+		dst = append(dst, single)
+	}
+	return dst
+}
+
+// warnedRanges returns the ranges of all partitions of the shard, or nil if there are none.
+func (s *shard) warnedRanges() warned.Ranges {
+	var all []warned.Range
+	for _, p := range s.partitions {
+		all = s.appendWarned(all, p)
+	}
+	return warned.Union(all)
+}
+
+// addWarnings gives some results of the shard the warnings of their windows.
+func (s *shard) addWarnings(results []stream.Result) {
+	if len(results) == 0 {
+		return
+	}
+	ranges := s.warnedRanges()
+	if len(ranges) == 0 {
+		return
+	}
+	// A record that is missing up to one gap before or after a session would have been a part of it. The End of a
+	// session is the time of its last record.
+	gap := int64(s.plan.Spec.Window.Session)
+	for i := range results {
+		r := &results[i]
+		if i > 0 && r.Start == results[i-1].Start && r.End == results[i-1].End {
+			r.Warnings = results[i-1].Warnings
+		} else {
+			r.Warnings = ranges.Over(r.Start-gap, r.End+gap)
+		}
+	}
+}
+
+// pagesWithWarnings returns a Commit.NextPage that gives the results of nextPage the warnings of their window.
+func pagesWithWarnings(nextPage func() []stream.Result, w stream.Warnings) func() []stream.Result {
+	return func() []stream.Result {
+		page := nextPage()
+		for i := range page {
+			page[i].Warnings = w
+		}
+		return page
+	}
+}
+
+// warnedNeededFrom returns the earliest event time whose warnings a window can get that ends after committedThrough.
+func (s *shard) warnedNeededFrom(committedThrough int64) int64 {
+	if committedThrough == stream.None {
+		return stream.None
+	}
+	earliest := s.plan.EarliestOpenStart(committedThrough)
+	if s.declared.Ledger != nil {
+		earliest = min(earliest, s.declared.FirstStart(committedThrough))
+	}
+	return warned.Earlier(earliest, int64(s.plan.Spec.Window.Session))
+}
+
+// forgetWarnings drops the ranges whose windows are all final.
+func (s *shard) forgetWarnings() {
+	for _, p := range s.partitions {
+		if len(p.warnings.ranges) > 0 {
+			p.warnings.ranges.Forget(s.warnedNeededFrom(s.committedThrough))
+		}
+	}
+}
+
+// warningsSection returns the checkpoint.SectionWarnings of a partition, for a commit that makes the windows final up
+// to committingThrough, and after which a replay would begin at restartOffset.
+func (s *shard) warningsSection(p *partition, committingThrough, restartOffset int64) string {
+	all := s.appendWarned(nil, p)
+	if len(all) > 0 {
+		neededFrom := s.warnedNeededFrom(committingThrough)
+		all = slices.DeleteFunc(all, func(r warned.Range) bool { return r.To <= neededFrom || r.Offset >= restartOffset })
+	}
+	return warned.Union(all).Encode()
+}
