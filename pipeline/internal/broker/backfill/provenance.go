@@ -85,9 +85,13 @@ func (j *Job) isCoveredBy(r *stream.Result, existing provenance) bool {
 }
 
 // changesWarnings reports whether a result has to be written again for its warnings, if all else is the same. A log that
-// has lost records since does not make the existing result less certain, so start-estimated is never added in this way.
+// has lost records since does not make the existing result less certain, so the warnings about that are never added in
+// this way.
 func changesWarnings(existing, computed stream.Warnings) bool {
-	return existing != computed && existing != computed&^stream.StartEstimated
+	const ofLostRecords = stream.StartEstimated | stream.RepeatsMissed
+	cleared := existing &^ computed
+	added := computed &^ existing &^ ofLostRecords
+	return cleared != 0 || added != 0
 }
 
 // Mark implements member.Backfill. It returns the header with the provenance of a result that is about to be written.
