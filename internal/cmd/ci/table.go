@@ -180,6 +180,12 @@ var onKafka = []check{
 			` + withRelease(firstSnapshots, `python .ci/month/check.py`),
 	},
 	{
+		name: "warnings", doc: "results are exact or carry a warning: cut logs, a new time field, a month with kills and an unknown customer, a repair, and an upgrade", pace: waiting, kafka: oneBroker,
+		needs: append([]*need{older}, forPython...),
+		small: `python .ci/warnings/check.py --customers 20 upload rollup time mirror usage repair upgrade`,
+		full:  `python .ci/warnings/check.py`,
+	},
+	{
 		name: "queries", doc: "Nexmark's q5, q7 and q8 and the Yahoo Streaming Benchmark, on three workers with kills, against SQLite", pace: waiting, kafka: oneBroker,
 		needs: []*need{failpoints, python},
 		small: `AGGRUN=$FAILPOINTS python .ci/queries/check.py --events 200000 --rate 500 --rounds 8`,
