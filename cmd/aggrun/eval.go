@@ -41,7 +41,8 @@ memory use does not grow with the input.
 
 Lines have no Kafka timestamp, so unless the format includes a time, the event time
 must come from a field. Name that field in source.time or with --time. Invalid, late
-and filtered lines are reported on standard error.
+and filtered lines are reported on standard error. A result that may not be exact,
+for example because its window had an invalid line, is printed with its warnings.
 
 If a CSV file has the date and the time of day in two columns, join their names, as
 in --time Date+Time. Columns without a name are called column_1, column_2 and so on.`,
@@ -94,6 +95,12 @@ func (o *evalOptions) run(ctx context.Context, s streams, path string) error {
 	}
 	o.Decimal, o.Dates = o.decimal.word, o.dates.word
 	rows := display.BufferedRows(s.out, o.format.word, plans)
+	if o.format.word == "csv" {
+		csv := display.NewCSV(s.out, s.err)
+		csv.Hold()
+		o.Release = csv.Release
+		rows = csv
+	}
 	o.Result, o.Flush = rows.Write, rows.Flush
 	o.Note = func(e spec.Error) { fmt.Fprintln(s.err, render.Note(e)) }
 	o.Log = slog.New(slog.NewTextHandler(s.err, &slog.HandlerOptions{Level: slog.LevelWarn}))

@@ -37,7 +37,10 @@ dates and calendar windows.
 
 A backfill or an update replaces a result by writing it again. The table marks the
 earlier versions, and --latest leaves them out. JSON output has one record per line,
-with its topic and key. CSV output shows window times as dates, for spreadsheets.`,
+with its topic and key. CSV output shows window times as dates, for spreadsheets.
+
+A result that may not be exact is printed with its warnings, such as lookup-misses.
+In JSON and CSV, they are called $warnings.`,
 		Example: `  # Print the last three results.
   aggrun tail example-000-aggregated -n 3 --brokers localhost:9092 --sink-registry http://localhost:28081
 
@@ -115,7 +118,12 @@ func (o *tailOptions) run(ctx context.Context, s streams, args []string) error {
 		return err
 	}
 	to := display.Rows(s.out, o.format.word, plans, len(topics) == 1)
-	return o.print(ctx, s, zone, &tailing{from: from, topics: topics, source: source, to: to, latest: o.latest, follow: o.follow})
+	t := &tailing{from: from, topics: topics, source: source, to: to, latest: o.latest, follow: o.follow}
+	if o.format.word == "csv" {
+		t.csv = display.NewCSV(s.out, s.err)
+		t.to = t.csv
+	}
+	return o.print(ctx, s, zone, t)
 }
 
 // name returns the topic or pipeline that is asked for. The only pipeline of the specs needs no name.

@@ -18,11 +18,13 @@ type tailing struct {
 	topics []string
 	source spec.Source
 	to     display.Display
-	latest bool // leave out replaced results
+	csv    *display.CSV // the same as to, or nil for other formats
+	latest bool         // leave out replaced results
 	follow bool
 
-	versions results.Versions
-	replaced int // how many such results were printed
+	versions    results.Versions
+	replaced    int  // how many such results were printed
+	sawWarnings bool // findVersions has read a result with warnings
 }
 
 func (t *tailing) open(ctx context.Context, begin results.From) (*results.Reader, error) {
@@ -51,6 +53,9 @@ func (t *tailing) printLast(ctx context.Context, n int) error {
 			continue
 		}
 		defer reader.Close()
+		if t.csv != nil && slices.ContainsFunc(past, results.HasWarnings) {
+			t.csv.ExpectWarnings()
+		}
 		if err == nil {
 			err = t.show(ctx, reader, past)
 		}
@@ -81,6 +86,11 @@ func (t *tailing) printSince(ctx context.Context, since time.Time, tellReplaced 
 	}
 	if tellReplaced {
 		if err := t.findVersions(ctx, begin); err != nil {
+			return err
+		}
+	}
+	if t.csv != nil && t.sawWarnings {
+		if err := t.findPrintedWarnings(ctx, begin, since); err != nil {
 			return err
 		}
 	}
@@ -117,7 +127,30 @@ func (t *tailing) findVersions(ctx context.Context, begin results.From) error {
 		if err != nil {
 			return err
 		}
+		t.sawWarnings = t.sawWarnings || slices.ContainsFunc(records, results.HasWarnings)
 		if t.versions.Add(records); len(records) > 0 && t.versions.Empty() && !t.latest {
+			break
+		}
+	}
+	return nil
+}
+
+// findPrintedWarnings gives the CSV a column for warnings if a result that will be printed has some. That need not be
+// so, because --latest leaves out the results that a backfill has repaired.
+func (t *tailing) findPrintedWarnings(ctx context.Context, begin results.From, since time.Time) error {
+	reader, err := t.open(ctx, begin)
+	if err != nil {
+		return err
+	}
+	defer reader.Close()
+	for !reader.AtEnd() && ctx.Err() == nil {
+		records, err := reader.Poll(ctx)
+		if err != nil {
+			return err
+		}
+		printed := t.wanted(withoutOlder(records, since))
+		if slices.ContainsFunc(printed, results.HasWarnings) {
+			t.csv.ExpectWarnings()
 			break
 		}
 	}

@@ -45,4 +45,7 @@ type EvalOptions struct {
 	Flush  func() error     // after the results that came together
 	Note   func(spec.Error) // of lines that are in no result, and of doubts about the spec
 	Log    *slog.Logger     // for what a worker would log
+
+	// Release is called when the input pauses or ends, so that the output can print what it holds back. It may be nil.
+	Release func() error
 }

@@ -77,6 +77,7 @@ func (d *decoder) decode(ctx context.Context, r *kgo.Record) (Record, error) {
 		return letter(out, r.Value, reason, from, offset), nil
 	}
 	out.TimeIsStart = cluster.TimeIsStart(r)
+	out.Warnings = records.WarningsOf(r)
 	if d.file != nil && r.Value != nil {
 		return d.fill(out, d.file, r.Value)
 	}
@@ -111,6 +112,12 @@ func (d *decoder) decode(ctx context.Context, r *kgo.Record) (Record, error) {
 		return out, err
 	}
 	return d.fill(out, schema, body)
+}
+
+// HasWarnings reports whether a record is a result with warnings, without decoding it.
+func HasWarnings(r *kgo.Record) bool {
+	_, _, _, isLetter := records.Origin(r) // A dead letter has the headers of its original.
+	return !isLetter && records.WarningsOf(r) != nil
 }
 
 // fill gives a record the fields of a body.

@@ -60,6 +60,9 @@ func (j *jsonLines) Write(r *Record) error {
 	if err == nil && r.Key != "" {
 		err = member("$key", r.Key)
 	}
+	if err == nil && len(r.Warnings) > 0 {
+		err = member(WarningsName, r.Warnings)
+	}
 	for i := 0; i < len(r.Names) && err == nil; i++ {
 		err = member(r.Names[i], r.Values[i])
 	}
@@ -72,15 +75,29 @@ func (j *jsonLines) Write(r *Record) error {
 }
 
 // CSV writes comma-separated values. The time of a window is written as a date.
+//
+// If the first record has warnings, or ExpectWarnings was called before it, a last column called $warnings has the codes
+// of each result, with commas between them. Otherwise there is no such column, and warnings are left out.
 type CSV struct {
-	w       io.Writer
-	columns []string
-	begun   bool
+	w            io.Writer
+	columns      []string
+	begun        bool // the heading is written
+	withWarnings bool
 }
 
 // NewCSV returns what writes these columns, after the topic and the key; nil takes those of the first
 // record.
 func NewCSV(w io.Writer, columns []string) *CSV { return &CSV{w: w, columns: columns} }
+
+// ExpectWarnings adds the column for warnings. It has no effect once the heading is written.
+func (c *CSV) ExpectWarnings() {
+	if !c.begun {
+		c.withWarnings = true
+	}
+}
+
+// ShowsWarnings reports whether there is a column for warnings.
+func (c *CSV) ShowsWarnings() bool { return c.withWarnings }
 
 // Write writes a line, after the heading if it is the first one.
 func (c *CSV) Write(r *Record) error {
@@ -90,11 +107,17 @@ func (c *CSV) Write(r *Record) error {
 	if c.columns == nil {
 		c.columns = slices.Clone(r.Names)
 	}
+	if len(r.Warnings) > 0 {
+		c.ExpectWarnings()
+	}
 	if !c.begun {
 		c.begun = true
 		heading := []string{"topic", "key"}
 		for _, name := range c.columns {
 			heading = append(heading, harmless(name))
+		}
+		if c.withWarnings {
+			heading = append(heading, WarningsName)
 		}
 		if err := c.writeRow(heading); err != nil {
 			return err
@@ -109,6 +132,9 @@ func (c *CSV) Write(r *Record) error {
 	fields := []string{harmless(r.Topic), harmless(r.Key)}
 	for _, name := range c.columns {
 		fields = append(fields, field(r, name))
+	}
+	if c.withWarnings {
+		fields = append(fields, harmless(strings.Join(r.Warnings, ",")))
 	}
 	return c.writeRow(fields)
 }

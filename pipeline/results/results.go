@@ -30,6 +30,9 @@ const (
 	Count      = "count"
 )
 
+// WarningsName is what Record.Warnings is called in JSON, in CSV and in the expected results of a test.
+const WarningsName = "$warnings"
+
 // The values of Record.Status.
 const (
 	Partial = "partial"
@@ -50,6 +53,10 @@ type Record struct {
 	Replaced  bool     // its reader has found a later version of the result; a table says so
 
 	TimeIsStart bool // the time of the result is the start of its window, and not the middle
+
+	// Warnings has the codes that say why a result may not be exact, in alphabetical order. It is nil if there are none.
+	// Each version of a result has its own, so a later version without warnings clears those of an earlier one.
+	Warnings []string
 }
 
 // Number returns the number of that name, or NaN.

@@ -38,7 +38,8 @@ type table struct {
 
 	widths map[column]int // they only grow
 	zones  map[string]*time.Location
-	marks  bool // a line is marked as replaced, so all leave room for that
+	// marksWide is the width of the longest marks that a line has had, in characters. All lines leave room for them.
+	marksWide int
 }
 
 // column tells a field from one of the first columns that has the same heading.
@@ -89,7 +90,8 @@ func (t *table) with(l line, name, text string, least int) line {
 
 // layOut returns the line of a record, with as many columns as fit.
 func (t *table) layOut(r *Record) line {
-	t.marks = t.marks || r.Replaced
+	marks := marksOf(r)
+	t.marksWide = max(t.marksWide, utf8.RuneCountInString(marks))
 	l, all := t.firstColumns(r), t.columns(r)
 	if t.Width == 0 {
 		all = all[:min(len(all), tableColumns+r.Groups())]
@@ -103,10 +105,19 @@ func (t *table) layOut(r *Record) line {
 		}
 		l = longer
 	}
-	if r.Replaced {
-		l.text += replacedMark
-	}
+	l.text += marks
 	return l
+}
+
+// marksOf returns what follows the columns of a record: that it is replaced, and its warnings.
+func marksOf(r *Record) (marks string) {
+	if r.Replaced {
+		marks = replacedMark
+	}
+	if len(r.Warnings) > 0 {
+		marks += "  warnings: " + words.Line(strings.Join(r.Warnings, ","))
+	}
+	return marks
 }
 
 // headingOf returns the heading of a value. The topic that a dead letter came from is called SOURCE, because the
@@ -118,12 +129,14 @@ func headingOf(r *Record, i int) string {
 	return words.Line(strings.ToUpper(r.Names[i]))
 }
 
+// fits reports whether the terminal has room for a line and its marks. whole says that the line has all its columns.
 func (t *table) fits(l line, whole bool) bool {
-	room := t.Width
-	if !whole || t.marks {
-		room -= moreWide
+	// Many warnings must not push the values off the screen, so their line is left to wrap.
+	reserved := min(t.marksWide, max(moreWide, t.Width/3))
+	if !whole {
+		reserved = max(reserved, moreWide)
 	}
-	return t.Width <= 0 || utf8.RuneCountInString(l.heading) <= room
+	return t.Width <= 0 || utf8.RuneCountInString(l.heading) <= t.Width-reserved
 }
 
 // firstColumns returns the columns that say where a record is from, and of when.

@@ -209,14 +209,17 @@ func (w *view) keep(polled []*kgo.Record) {
 	}
 }
 
-// keptHeaders returns a copy of the one header without which the time of a result would be misread.
-func keptHeaders(r *kgo.Record) []kgo.RecordHeader {
+// keptHeaders returns copies of the headers that a Record needs: the warnings, and the one without which the time of a
+// result would be misread.
+func keptHeaders(r *kgo.Record) (kept []kgo.RecordHeader) {
 	for _, h := range r.Headers {
-		if h.Key == records.HeaderMiddle {
-			return []kgo.RecordHeader{{Key: records.HeaderMiddle, Value: slices.Clone(h.Value)}}
+		for _, key := range []string{records.HeaderMiddle, records.HeaderWarnings} {
+			if h.Key == key { // h.Key itself may share its memory with the fetch.
+				kept = append(kept, kgo.RecordHeader{Key: key, Value: slices.Clone(h.Value)})
+			}
 		}
 	}
-	return nil
+	return kept
 }
 
 // upserted returns the last result of each series and window, the oldest window first, and their size.

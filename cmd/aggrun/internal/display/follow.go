@@ -29,7 +29,7 @@ type rows struct{ results.Formatter }
 
 func (rows) Flush() error { return nil }
 
-// fitter is a table whose columns can be widened ahead of its lines.
+// fitter is a display whose columns can be adapted to a result before earlier ones are written.
 type fitter interface{ Fit(*results.Record) }
 
 func (r rows) Fit(record *results.Record) {
@@ -71,8 +71,7 @@ func (b buffered) Flush() error { return b.to.Flush() }
 // terminal, its table has all columns.
 func BufferedRows(out io.Writer, format string, plans []*pipeline.Plan) Display {
 	to := bufio.NewWriterSize(out, 64<<10)
-	// CSV would take a *bufio.Writer for its own, and flush it after each line.
-	f := formatter(struct{ io.Writer }{to}, out, format, plans, results.Table{Width: -1})
+	f := formatter(to, out, format, plans, results.Table{Width: -1})
 	if _, isTable := f.(fitter); isTable && terminalOf(out) != nil {
 		return &held{to: rows{f}, flush: to.Flush}
 	}

@@ -71,6 +71,9 @@ func newAccount(s *rig.Stage, topic string) *account {
 // lineOf returns the line of a record in the batch.
 func (r *run) lineOf(offset int64) int { return r.lines[offset-r.batch[0].Offset] }
 
+// isUnfitAt reports whether a record in the batch stands for a line that cannot be written as a record.
+func (r *run) isUnfitAt(offset int64) bool { return r.isUnfit[offset-r.batch[0].Offset] }
+
 // onBatch finds the lines that the engine only counts.
 func (r *run) onBatch(s *rig.Stage, b *stream.Batch, closed int64) {
 	if b.Partition.Topic != r.Topic {
@@ -125,6 +128,8 @@ func (r *run) onLoss(s *rig.Stage, d stream.DeadLetter) error {
 		if a.lostResults++; a.lostResults == 1 {
 			a.lostReason = d.Reason
 		}
+	case r.isUnfitAt(d.Offset):
+		// The line was reported when it was read.
 	case engine.IsLate(d):
 		a.late.add(r.lineOf(d.Offset))
 	default:
@@ -146,13 +151,8 @@ func (r *run) bad(s *rig.Stage, of *lines, line int, reason string) error {
 
 // conclude says what has become of the lines, unless all of them are in results.
 func (r *run) conclude() error {
-	if r.read+r.unfit.n == 0 {
+	if r.read == 0 {
 		return errNoRecords
-	}
-	if !r.started { // every line was bad, and a mistake in the spec may be the reason
-		if err := r.start(); err != nil {
-			return err
-		}
 	}
 	useless := true
 	for _, s := range r.rig.Stages {
@@ -213,6 +213,6 @@ func (r *run) explain(s *rig.Stage, a *account, fates engine.Fates) {
 		text = append(text, fmt.Sprintf("\n  %d outside every span", fates.Outside))
 	}
 	if len(text) > 0 {
-		r.Note(spec.Error{Msg: fmt.Sprintf("%s: %d of %d records used%s", s.Plan.Spec.Name, fates.Aggregated, r.read+r.unfit.n, strings.Join(text, ""))})
+		r.Note(spec.Error{Msg: fmt.Sprintf("%s: %d of %d records used%s", s.Plan.Spec.Name, fates.Aggregated, r.read, strings.Join(text, ""))})
 	}
 }

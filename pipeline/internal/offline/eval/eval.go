@@ -45,8 +45,9 @@ type run struct {
 	records []kgo.Record  // memory for a batch
 	batch   []*kgo.Record // the records that are not applied yet
 	lines   []int         // of each
+	isUnfit []bool        // of each: it is a tombstone in place of a line that cannot be written as a record
 	values  []byte
-	read    int64  // records, with those of batch
+	read    int64  // records, with those of batch and the unfit lines
 	flushed int64  // what read was when the input last paused
 	unfit   lines  // that cannot be written as a record
 	first   []byte // the first line
@@ -65,7 +66,7 @@ func Run(ctx context.Context, plans []*planner.Plan, o offline.EvalOptions) erro
 	if err == nil {
 		err = r.rig.Finish()
 	}
-	if err = cmp.Or(err, r.Flush()); err != nil {
+	if err = cmp.Or(err, r.Flush(), r.release()); err != nil {
 		return err
 	}
 	r.noteTable()
@@ -98,22 +99,29 @@ var noTimestamp = time.UnixMilli(-1)
 // add makes a record of a line.
 func (r *run) add(in csvrecords.Record) error {
 	value, line := in.Value, in.Line
-	if in.Bad != "" {
-		return r.bad(r.rig.Stages[0], &r.unfit, line, in.Bad)
-	}
 	record, from := &r.records[len(r.batch)], len(r.values)
 	record.Topic, record.Timestamp, record.Offset, record.Key, record.Value = r.Topic, noTimestamp, r.read, in.Key, nil
 	if r.first == nil {
 		r.first = bytes.Clone(value)
 	}
-	if string(value) != "null" {
-		values, err := r.writer.Value(r.values, value)
-		if err != nil {
-			return r.bad(r.rig.Stages[0], &r.unfit, line, err.Error())
+	whyUnfit := in.Bad
+	if whyUnfit == "" && string(value) != "null" {
+		if values, err := r.writer.Value(r.values, value); err != nil {
+			whyUnfit = err.Error()
+		} else {
+			r.values = values
+			record.Value = values[from:len(values):len(values)]
 		}
-		r.values, record.Value = values, values[from:len(values):len(values)]
 	}
-	r.batch, r.lines, r.read = append(r.batch, record), append(r.lines, line), r.read+1
+	if whyUnfit != "" {
+		if err := r.bad(r.rig.Stages[0], &r.unfit, line, whyUnfit); err != nil {
+			return err
+		}
+	}
+	r.batch = append(r.batch, record)
+	r.lines = append(r.lines, line)
+	r.isUnfit = append(r.isUnfit, whyUnfit != "")
+	r.read++
 	if len(r.batch) == len(r.records) || len(r.values) > maxBatch {
 		return r.apply(rig.Behind)
 	}
@@ -132,7 +140,16 @@ func (r *run) apply(pace rig.Pace) error {
 	}
 	err := r.rig.Feed(r.now, r.batch, pace)
 	r.batch, r.lines, r.values = r.batch[:0], r.lines[:0], r.values[:0]
+	r.isUnfit = r.isUnfit[:0]
 	return cmp.Or(err, r.Flush())
+}
+
+// release lets the output print the results that it holds back.
+func (r *run) release() error {
+	if r.Release == nil {
+		return nil
+	}
+	return r.Release()
 }
 
 var errInterrupted = errors.New("interrupted, so the windows that were still open were not printed")
@@ -148,7 +165,7 @@ func (r *run) pause() error {
 		pace = rig.Live
 	}
 	r.now, r.flushed = max(r.now, time.Now().UnixNano()), r.read
-	return r.apply(pace)
+	return cmp.Or(r.apply(pace), r.release())
 }
 
 func (r *run) onResult(s *rig.Stage, _ *stream.Result, record *kgo.Record) error {

@@ -50,7 +50,7 @@ func (r *run) prepare(all []*planner.Plan) (err error) {
 	r.decode = results.Cluster{Registry: registry.Client}.Decoder()
 	r.rig, err = rig.NewRig(r.ctx, rig.Setup{
 		Plans: plans, Writers: all, Topics: map[string]int32{r.Topic: 1}, Registry: registry, Log: r.Log, Backlog: true,
-		OnResult: r.onResult, OnLoss: r.onLoss, OnBatch: r.onBatch,
+		OnResult: r.onResult, OnLoss: r.onLoss, OnBatch: r.onBatch, IsUnreadable: r.isUnfitAt,
 	})
 	if err != nil {
 		return err
@@ -161,8 +161,8 @@ func (r *run) start() error {
 	const sample = 200
 	r.started = true
 	var values [][]byte
-	for _, record := range r.batch[:min(len(r.batch), sample)] {
-		if record.Value != nil {
+	for _, record := range r.batch {
+		if record.Value != nil && len(values) < sample {
 			values = append(values, record.Value)
 		}
 	}

@@ -29,6 +29,10 @@ type Setup struct {
 	// each sink has one partition, no partition is idle, and topics without records are left out.
 	Backlog bool
 
+	// IsUnreadable reports whether the tombstone at an offset, among the records that Feed was just given, stands for a
+	// bad record (unreadable.go). It may be nil, and is only for a Backlog.
+	IsUnreadable func(offset int64) bool
+
 	// These are called as it happens. An error ends the run. The arguments are valid during the call.
 	OnResult func(*Stage, *stream.Result, *kgo.Record) error
 	OnUpdate func(*Stage, *stream.Result, *kgo.Record) error // a record of an updates topic; may be nil

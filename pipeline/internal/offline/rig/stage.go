@@ -190,6 +190,9 @@ func (s *Stage) decode(of []*kgo.Record) ([]stream.Batch, error) {
 	s.buffer.Reset()
 	s.buffer.Reserve(len(of))
 	err := s.Serde.Decode(s.ctx, stream.Partition{Topic: of[0].Topic, ID: of[0].Partition}, of, &s.buffer)
+	for i := range s.buffer.Batches {
+		s.rig.rejectUnreadable(&s.buffer.Batches[i])
+	}
 	return s.buffer.Batches, err
 }
 
