@@ -132,7 +132,11 @@ def decoded(m: Message, sinks: SchemaRegistryClient) -> Object:
         fields = json.loads(value)
     else:
         fields = line_fields(value.decode())
-    return {"topic": m.topic(), "key": (m.key() or b"").decode(), "timestamp": m.timestamp()[1], "value": fields}
+    result: Object = {"topic": m.topic(), "key": (m.key() or b"").decode(), "timestamp": m.timestamp()[1], "value": fields}
+    codes = dict(m.headers() or []).get("aggrun-warnings")
+    if isinstance(codes, bytes):
+        result["$warnings"] = codes.decode().split(",")
+    return result
 
 
 def differences(folder: Path) -> list[str]:

@@ -398,11 +398,13 @@ def sites() -> Iterator[dict]:
     site_of = {"007": "bakery", "008": "bakery", "120": "office"}
     for start, business in [(first, 0.25), (first + 86_400_000, 0.30)]:
         rows = in_span(load("sites", "input.jsonl"), start, start + 86_400_000)
+        # A warning belongs to the window, so one unknown device gives it to the results of all sites.
+        warnings = {"$warnings": ["lookup-misses"]} if any(r["device"] not in site_of for r in rows) else {}
         for site in {site_of.get(r["device"]) for r in rows}:
             own = [r for r in rows if site_of.get(r["device"]) == site]
             cost = sum(r["kwh"] * (0.20 if r["device"] == "008" else business) for r in own) if site else None
             fields = {"energy": sum(column(own, "kwh")), "cost": cost}
-            yield result("site-costs-1d", compact(site), start, 86_400_000, own, fields, {"meter_site": site})
+            yield result("site-costs-1d", compact(site), start, 86_400_000, own, fields, {"meter_site": site}) | warnings
 
 
 def trucks() -> Iterator[dict]:
@@ -467,7 +469,8 @@ def near(got, want):
 
 def check(folder, want):
     place = lambda r: (r["topic"], r["timestamp"], r["key"])
-    got, want = ({place(r): r["value"] for r in records} for records in (load(folder, "expected.jsonl"), want))
+    compared = lambda r: r["value"] | {"$warnings": r.get("$warnings", [])}
+    got, want = ({place(r): compared(r) for r in records} for records in (load(folder, "expected.jsonl"), want))
     wrong = [f"{folder}: {key} is in one of them alone" for key in got.keys() ^ want.keys()]
     for key in got.keys() & want.keys():
         if got[key].keys() != want[key].keys():

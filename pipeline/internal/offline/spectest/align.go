@@ -103,7 +103,7 @@ func (c *comparison) comesLater(e *expectation, got []*result, surplus int) bool
 }
 
 func (c *comparison) extra(r *result) {
-	c.failures = append(c.failures, c.resultsAt.errorf("extra result in %s: %s", r.window(), shortened(r.appendValue(nil))))
+	c.failures = append(c.failures, c.resultsAt.errorf("extra result in %s: %s", r.window(), shortened(r.appendInline(nil))))
 }
 
 func (c *comparison) missing(e *expectation) {

@@ -26,7 +26,7 @@ type expectation struct {
 
 type field struct {
 	place
-	want any // as encoding/json decodes it
+	want any // as encoding/json decodes it, except that warnings are a []string
 }
 
 // The names of what a result has beside its value, as aggrun tail prints them.
@@ -51,7 +51,7 @@ func (p *parser) expectation(at place) expectation {
 			for j := range f.Parts {
 				e.add(p, f.part(j))
 			}
-		case whole:
+		case whole && f.Name != results.WarningsName:
 			f.Name = "$" + f.Name
 			fallthrough
 		default:
@@ -64,13 +64,15 @@ func (p *parser) expectation(at place) expectation {
 func isWhole(parts []spec.Data) bool {
 	return slices.ContainsFunc(parts, func(d spec.Data) bool { return d.Name == "value" && d.JSON[0] == '{' }) &&
 		!slices.ContainsFunc(parts, func(d spec.Data) bool {
-			return !slices.Contains([]string{"topic", "key", "timestamp", "value"}, d.Name)
+			return !slices.Contains([]string{"topic", "key", "timestamp", "value", results.WarningsName}, d.Name)
 		})
 }
 
 func (e *expectation) add(p *parser, at place) {
 	f := field{place: at}
-	if json.Unmarshal(at.JSON, &f.want) != nil {
+	if f.Name == results.WarningsName {
+		f.want = p.warnings(at)
+	} else if json.Unmarshal(at.JSON, &f.want) != nil {
 		p.wrong(at, "a number that a double can hold")
 	}
 	if f.Name == topicField {
@@ -90,6 +92,9 @@ type comparison struct {
 func (c *comparison) get(r *result, name string) (value any, exact, ok bool) {
 	if i := slices.Index(r.Names, name); i >= 0 {
 		return r.Values[i], name == results.Time || name == results.WindowSize || name == results.Count || r.IsResult() && i < 3+r.Groups(), true
+	}
+	if name == results.WarningsName {
+		return codesOf(r), true, true
 	}
 	switch "$" + strings.TrimPrefix(name, "$") {
 	case topicField:

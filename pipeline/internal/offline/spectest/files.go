@@ -153,19 +153,30 @@ func (s *suite) update(t *test, all []result) (changed bool, err error) {
 
 // appendLine appends a result as a file has it.
 func (r *result) appendLine(dst []byte) []byte {
-	dst = fmt.Appendf(dst, `{"topic":%s,"key":%s,"timestamp":%d,"value":`, asJSON(r.Topic), asJSON(r.Key), r.Timestamp.UnixMilli())
-	return append(r.appendValue(dst), '}')
+	dst = fmt.Appendf(dst, `{"topic":%s,"key":%s,"timestamp":%d`, asJSON(r.Topic), asJSON(r.Key), r.Timestamp.UnixMilli())
+	dst = r.appendWarnings(dst)
+	dst = append(dst, `,"value":{`...)
+	dst = r.appendFields(dst)
+	return append(dst, "}}"...)
 }
 
-func (r *result) appendValue(dst []byte) []byte {
+// appendInline appends a result as a test would list it.
+func (r *result) appendInline(dst []byte) []byte {
 	dst = append(dst, '{')
+	dst = r.appendFields(dst)
+	dst = r.appendWarnings(dst)
+	return append(dst, '}')
+}
+
+// appendFields appends the fields of a result as the members of a JSON object, without its braces.
+func (r *result) appendFields(dst []byte) []byte {
 	for i, name := range r.Names {
 		if i > 0 {
 			dst = append(dst, ',')
 		}
 		dst = fmt.Appendf(dst, "%s:%s", asJSON(name), asJSON(r.Values[i]))
 	}
-	return append(dst, '}')
+	return dst
 }
 
 // asJSON writes an infinity as a string, as aggrun tail does.
