@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
 )
 
 // This file returns the state of a worker as plain data, for the metrics and health checks that ask for it now and then.
@@ -71,6 +72,8 @@ type ShardStatus struct {
 	// Unrevised is the clock time at which the first late record was read whose window is still to be revised. It is 0
 	// if there is none.
 	Unrevised int64
+	// Warned has the windows of this size that are not final, and will carry a warning. It is nil if there are none.
+	Warned []warned.Affected
 
 	// Rollups has the shard's copies in the further window sizes. They are also included in the fields Replaying, Panes,
 	// Cells, Results, Letters and Unrevised above, and in the Applied, Replay and snapshot fields of Partitions.
@@ -181,6 +184,7 @@ func (s *shard) status(now int64) ShardStatus {
 		Due:        s.nextDueTime(),
 		HistoryDue: s.historyDue(),
 		Unrevised:  s.unrevised().since,
+		Warned:     s.warnedWindows(now),
 		Partitions: make([]PartitionStatus, 0, len(s.partitions)),
 	}
 	status.Results, _ = s.kind.waiting()
@@ -195,6 +199,21 @@ func (s *shard) status(now int64) ShardStatus {
 		status.Partitions = append(status.Partitions, s.partitionStatus(p, now))
 	}
 	return status
+}
+
+// warnedWindows returns the windows that will carry a warning, at the clock time now.
+func (s *shard) warnedWindows(now int64) []warned.Affected {
+	ranges := s.warnedRanges()
+	if len(ranges) == 0 {
+		return nil
+	}
+	outlook := warned.Outlook{
+		Windows:      s.plan.Windows,
+		Gap:          int64(s.plan.Spec.Window.Session),
+		FinalThrough: max(s.committedThrough, s.skippedThrough()),
+		Present:      max(now, s.largestTime()),
+	}
+	return outlook.Affected(ranges)
 }
 
 // nextDueTime returns the event time that the watermark has to reach for the oldest unwritten window with records to
