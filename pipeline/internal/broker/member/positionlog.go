@@ -192,7 +192,8 @@ func (p *Pipeline) warnOfPartialSessions(plan *planner.Plan, positions []checkpo
 		at := cluster.Moment(unreadThrough[shard])
 		expected = append(expected, finding.Problem(finding.WindowsPartial,
 			"Records up to %s may be missing from the sessions of %s, because earlier records are not read. A "+
-				"session that was already in progress begins with the first record that is read.", at, shard).
+				"session that was already in progress begins with the first record that is read. The results of these "+
+				"sessions will carry the warning windows-partial.", at, shard).
 			Titled("The first sessions may be incomplete").In(shard).With("shard", shard, "not_read_through", at))
 	}
 	removedThrough := incompleteThroughByShard(plan, positions)
@@ -206,6 +207,12 @@ func (p *Pipeline) warnOfPartialSessions(plan *planner.Plan, positions []checkpo
 	}
 	p.Problems.Mention(expected...)
 	p.Problems.Observe(lost...)
+}
+
+// hasPartialSessions reports whether some sessions begin at one of the positions without their earlier records.
+func hasPartialSessions(plan *planner.Plan, positions []checkpoint.Position) bool {
+	isIncomplete := func(pos checkpoint.Position) bool { return pos.Incomplete != stream.None }
+	return plan.Spec.Window.Kind() == spec.KindSessions && slices.ContainsFunc(positions, isIncomplete)
 }
 
 // logAddedRollup logs one line for the shards that begin a rollup which their commits do not have yet. Each begins at
@@ -240,7 +247,7 @@ func (p *Pipeline) logAddedRollup(plan *planner.Plan, positions []checkpoint.Pos
 // logCosts reports what becomes of the open windows, such as which of them are skipped. Only missing records are an
 // active problem. The other costs follow from a change of the spec, and aggrun plan has announced them.
 func (p *Pipeline) logCosts(start cost.Start) {
-	var expected, lost []finding.Finding
+	var expected, lost, warned []finding.Finding
 	for _, c := range cost.Of(p.Plan, start) {
 		message := c.Message()
 		if c.Code == "" {
@@ -249,12 +256,19 @@ func (p *Pipeline) logCosts(start cost.Start) {
 		}
 		f := finding.New(c.Code, "%s", message).With("sinks", words.Few(c.Sinks))
 		f.Severity = c.Severity
-		if c.Code == finding.RecordsMissing || c.Code == finding.RepeatsMissed {
+		switch {
+		case c.Code == finding.WindowsPartial && hasPartialSessions(p.Plan, start.Positions):
+			// warnOfPartialSessions has named this warning.
+		case c.NamesWarning && c.Severity == finding.Note:
+			// The title of the code is that of a problem which is happening now. Each window size gets its own line.
+			warned = append(warned, f.Titled("Some windows will carry the warning "+string(c.Code)).Itemize())
+		case c.Code == finding.RecordsMissing || c.Code == finding.RepeatsMissed:
 			lost = append(lost, f)
-		} else {
+		default:
 			expected = append(expected, f)
 		}
 	}
 	p.Problems.Mention(expected...)
 	p.Problems.Observe(lost...)
+	p.Problems.Mention(warned...)
 }

@@ -117,7 +117,7 @@ func (m *Membership) prepareAssignment(ctx context.Context, offsets fetchOffsets
 func (m *Membership) locate(ctx context.Context, asked []stream.Partition) (cost.Start, map[string]int32, error) {
 	if m.Backfill != nil {
 		m.keepTopicIDs(m.offsetFetch)
-		return cost.Start{Positions: m.Backfill.Positions(asked)}, nil, nil
+		return cost.Start{Positions: m.Backfill.Positions(asked), Backfill: true}, nil, nil
 	}
 	// The pipeline stops if a topic has got more partitions, and keys have moved between shards because of that.
 	if err := m.checkNewPartitions(asked); err != nil {

@@ -28,6 +28,10 @@ type Cost struct {
 	Size     *planner.Plan
 	Text     string   // a sentence without its capital and full stop, which never begins with a name
 	Sinks    []string // that get these windows, sorted
+	// NamesWarning says that the text names windows whose results will carry the warning Code (warnings.go).
+	NamesWarning bool
+
+	windows windows // that the text is about, if it names any
 }
 
 // Message returns the cost in full sentences. The sinks come last, so that a long list does not hide what happens.
@@ -52,6 +56,7 @@ type Start struct {
 	Commits   map[stream.Partition]checkpoint.Committed // all of the group
 	Reads     func(topic string) bool                   // whether a topic with commits exists, and is still a source
 	Unloaded  bool                                      // the state topic could not be read, so positions do not say what it lacks
+	Backfill  bool                                      // the positions are those of a backfill, which reports its warnings itself
 }
 
 // Of returns the costs of a start, by window size.
@@ -68,7 +73,14 @@ func Of(plan *planner.Plan, start Start) (all []Cost) {
 			all = append(all, z.unknown()...)
 		}
 	}
-	return append(all, forgotten(plan, start.Positions)...)
+	all = append(all, forgotten(plan, start.Positions)...)
+	if start.Backfill {
+		return all
+	}
+	for i, p := range plan.Sizes() {
+		all = sizeAt(p, i, start.Positions).addWarnings(all)
+	}
+	return all
 }
 
 // forgotten names the topics of which unique has lost rows.
@@ -84,7 +96,7 @@ func forgotten(plan *planner.Plan, positions []checkpoint.Position) []Cost {
 	}
 	text := "retention has removed records of " + list(sorted(topics)) + " that deduplication (unique) still " +
 		"needs, so any duplicates of these records will be counted again"
-	return []Cost{{finding.RepeatsMissed, finding.RepeatsMissed.Severity(), plan, text, sorted(sinks)}}
+	return []Cost{{Code: finding.RepeatsMissed, Severity: finding.RepeatsMissed.Severity(), Size: plan, Text: text, Sinks: sorted(sinks)}}
 }
 
 // Skipped names the windows of all sizes that some positions skip. It is "" if there are none.
@@ -122,7 +134,7 @@ func sizeAt(p *planner.Plan, index int, positions []checkpoint.Position) size {
 func (z size) closedOf(pos *checkpoint.Position) int64 { return z.closed[z.Shard(pos.Partition)] }
 
 func (z size) cost(code finding.Code, w windows, format string, args ...any) Cost {
-	c := Cost{Code: code, Size: z.Plan, Text: fmt.Sprintf(format, args...), Sinks: sorted(w.sinks)}
+	c := Cost{Code: code, Size: z.Plan, Text: fmt.Sprintf(format, args...), Sinks: sorted(w.sinks), windows: w}
 	if code != "" {
 		c.Severity = code.Severity()
 	}

@@ -43,7 +43,7 @@ func TestOf(t *testing.T) {
 		t.Helper()
 		pos.Takeover = &checkpoint.Takeover{Changed: []string{changed}, Closed: at(3, 1, 0), OpenThrough: at(4, 1, 0)}
 		commits := map[stream.Partition]checkpoint.Committed{pos.Partition: {Metadata: pos.Checkpoint.Encode(0)}}
-		all := Of(planOf(t, "1mo"), Start{[]checkpoint.Position{pos}, commits, func(string) bool { return true }, unloaded})
+		all := Of(planOf(t, "1mo"), Start{Positions: []checkpoint.Position{pos}, Commits: commits, Reads: func(string) bool { return true }, Unloaded: unloaded})
 		if last := all[len(all)-1]; last.Code != code || last.Severity != severity || !strings.Contains(last.Text, says) {
 			t.Errorf("%s %s: %s, want %s %s: %s", last.Severity, last.Code, last.Text, severity, code, says)
 		}

@@ -51,9 +51,14 @@ func (z size) dates(w windows) string {
 	if w.closed == stream.None {
 		return "up to " + z.moment(w.through)
 	}
-	from, to := z.local(z.FirstOpenPane(w.closed)), z.local(w.through)
+	return "from " + z.between(z.FirstOpenPane(w.closed), w.through)
+}
+
+// between returns "2026-02-01 to 2026-03-01 UTC".
+func (z size) between(start, end int64) string {
+	from, to := z.local(start), z.local(end)
 	layout := layoutFor(from, to)
-	return fmt.Sprintf("from %s to %s %s", from.Format(layout), to.Format(layout), to.Location())
+	return fmt.Sprintf("%s to %s %s", from.Format(layout), to.Format(layout), to.Location())
 }
 
 func (z size) moment(ns int64) string {

@@ -52,7 +52,7 @@ func (c *check) findCosts(start cost.Start) {
 	long := slices.ContainsFunc(c.plan.Sizes(), func(size *planner.Plan) bool { return planner.Open(size).Snapshots.Enabled })
 	for _, k := range cost.Of(c.plan, start) {
 		switch {
-		case k.Severity == finding.Note && !long && k.Code != finding.RecordsMissing:
+		case k.Severity == finding.Note && !long && k.Code != finding.RecordsMissing && !k.NamesWarning:
 		case k.Code == "":
 			c.report.Harmless = append(c.report.Harmless, k)
 		default:

@@ -29,7 +29,9 @@ func (c *check) preview(ctx context.Context) error {
 	logs := c.cluster.Logs(ctx, cluster.NewClock()).Decoding(c.schemas.Trial)
 	positions, unloaded, err := c.locate(usable, logs)
 	c.report.Positions = positions
-	c.findCosts(cost.Start{Positions: positions, Commits: c.report.Commits, Reads: c.report.Topics.Has, Unloaded: unloaded})
+	start := cost.Start{Positions: positions, Commits: c.report.Commits, Reads: c.report.Topics.Has, Unloaded: unloaded}
+	cost.WarnOfLeavers(c.plan, start)
+	c.findCosts(start)
 	for _, pos := range positions {
 		for _, size := range pos.Sizes() {
 			findGaps(c, *size)
