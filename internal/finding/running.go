@@ -20,6 +20,7 @@ const (
 	LookupMisses        Code = "lookup-misses"
 	RevisionFailed      Code = "revision-failed"
 	RevisionSkipped     Code = "revision-skipped"
+	ResultsWithWarnings Code = "results-with-warnings"
 )
 
 var running = []Kind{
@@ -41,4 +42,5 @@ var running = []Kind{
 	{LookupMisses, Warning, "Records have keys that a lookup table lacks", "Some records do not match any row in a lookup table, so they have no values for the table's columns. These records are grouped under null, and aggregates of those columns leave them out.", "Add the keys listed in the message to the table. If such records are expected, give each column a default with `??`, or filter them out by comparing a column with `nil` in `where`."},
 	{RevisionFailed, Warning, "Windows cannot be revised", "Late records have arrived, but their windows could not be recomputed. aggrun will try again.", "Fix the cause given in the message."},
 	{RevisionSkipped, Warning, "Some windows were not revised", "Late records have arrived for windows that cannot be recomputed safely, so their existing results are kept.", "Check the message for the reason. If the source still has all the records for these windows, backfill them."},
+	{ResultsWithWarnings, Warning, "Long windows were written with warnings", "A window of a day or more was written with a warning that an earlier start of the pipeline has caused, such as `start-estimated` or `windows-mixed`, so its results may not be exact.", "Check these results before you rely on them. If the source still has all their records, run the backfill command in the message."},
 }

@@ -112,6 +112,7 @@ func (m *Membership) CommitGradually(c *engine.Commit, compute func(n int)) (com
 		if len(c.LeftOut.Unusable) > 0 && !c.Rollup {
 			m.Problems.Observe(engine.UnusableNameWarnings(m.Plan, c.LeftOut)...)
 		}
+		m.reportWarnedResults(c.Results)
 		m.Results += int64(len(c.Results) + c.Unlisted) // A very large window has results beyond c.Results.
 		m.LastCommit = time.Now()
 	}

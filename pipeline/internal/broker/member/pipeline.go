@@ -137,6 +137,8 @@ type Pipeline struct {
 	// forbidden has the topics that we may not write to, each with the broker's error. Older brokers make the whole
 	// producer fail if such a topic is in a transaction (refused.go).
 	forbidden map[string]error
+	// warnedEpisodes has the long windows that were recently written with warnings, by sink (warnings.go).
+	warnedEpisodes map[string]*warnedEpisode
 
 	// Several goroutines use the following fields. Each is atomic, or its type says how it is shared.
 
@@ -169,6 +171,8 @@ func NewPipeline(cfg Config) *Pipeline {
 		overrun:     overrun{problems: cfg.Problems, timeout: cfg.Timing.Transaction},
 		stages:      stageFollower{turn: make(chan struct{}, 1)},
 		lostWorkers: map[string]time.Time{},
+
+		warnedEpisodes: map[string]*warnedEpisode{},
 	}
 }
 
