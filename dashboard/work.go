@@ -14,6 +14,15 @@ func commits() []metric {
 	return []metric{
 		{"aggrun_results_total", "records", counter, nil, nil, "Results written to sinks and committed.",
 			one(func(p *status.Pipeline) float64 { return float64(p.Results) })},
+		{"aggrun_results_with_warnings_total", "records", counter, nil, []string{"code"},
+			"The results in aggrun_results_total that carry a warning, by its code. A result with several warnings counts once " +
+				"for each. Like that metric, it includes rollups, but not the partial and revised results in updates topics.",
+			func(p *status.Pipeline, _ time.Time, out *values) {
+				// A series that begins at 0 lets a query see even the first such result as an increase.
+				for code, results := range p.WarnedResults.WithAllCodes() {
+					out.add(float64(results), code)
+				}
+			}},
 		{"aggrun_results_left_out_total", "records", counter, nil, nil,
 			"Results that were not written because of `having` or `top`. Their records still count as aggregated.",
 			one(func(p *status.Pipeline) float64 { return float64(p.LeftOut) })},

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/dashboard"
+	"github.com/aggrun/aggrun/internal/outlook"
 	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline"
 	"github.com/aggrun/aggrun/pipeline/status"
@@ -20,6 +21,7 @@ type Detail struct {
 	Name, About string
 	dashboard.Verdict
 	Problems []problem
+	Outlook  outlook.List // the windows that will carry a warning
 	Figures  []Figure
 	Plots    *Plots
 	Next     *Next
@@ -78,6 +80,7 @@ func (p *Pages) detail(ctx context.Context, s *standing, q url.Values, now time.
 		d.More = fmt.Sprintf("The latest results were written %s after their window ended.", dashboard.Span(s.Delay))
 	}
 	d.Problems = s.problems(now)
+	d.Outlook = s.outlook()
 	d.Prefix = s.topicPrefix()
 	d.Events = p.events(s, now)
 	d.lost(s, now)

@@ -15,6 +15,7 @@ import (
 var markup = template.FuncMap{
 	"odd":         func(i int) bool { return i%2 == 1 },
 	"many":        many,
+	"capital":     capital,
 	"prose":       prose,
 	"nameParts":   nameParts,
 	"textParts":   textParts,

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/dashboard"
+	"github.com/aggrun/aggrun/internal/outlook"
 	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/status"
 )
@@ -68,6 +69,7 @@ type Row struct {
 	Spark    string
 	Figures  []string
 	Problems []status.Problem
+	Outlook  outlook.List // the windows that will carry a warning
 
 	is *standing
 }
@@ -175,6 +177,7 @@ func rowOf(s *standing) Row {
 	if len(s.Worker.Shards) == 0 { // it reads nothing here, and its figures would look as if all were well
 		return r
 	}
+	r.Outlook = s.outlook()
 	r.Spark = sparkline(s.Past)
 	for _, f := range figures {
 		r.Figures = append(r.Figures, f.write(f.value(s)))

@@ -21,6 +21,7 @@ type point struct {
 	mid, low, high float64 // NaN: there is none
 	text           string  // the result in quotes, if it is a string; mid is NaN then
 	status         string  // its window_status, if it is of an updates topic
+	warnings       string  // their codes; "": it has none
 }
 
 // longestText is how many characters of a string are shown.
@@ -68,6 +69,12 @@ type Plot struct {
 
 	Mid, Min, Max, Count, Clock string // of the newest window
 	Says                        string // the plot in words
+
+	// These are empty if no window has warnings.
+	Warnings         string // of the newest window
+	WarningsByWindow string // for the read-out: codes;codes;...
+	WarnedMarks      string // a dot for each window with warnings, in a box 100 tall
+	WarnedCount      int
 }
 
 // HasBand reports whether the newest window has both ends of the band.
@@ -112,6 +119,7 @@ func draw(all []point, size, step time.Duration, now time.Time) *Plot {
 	if newest.status == results.Partial {
 		p.Says += " Its window is still open."
 	}
+	p.markWarnings(all, steps)
 	return p
 }
 

@@ -53,7 +53,7 @@ type Small struct {
 }
 
 // Line is a window in figures.
-type Line struct{ Window, Count, Mid, Min, Max string }
+type Line struct{ Window, Count, Mid, Min, Max, Warnings string }
 
 // Documented is a field of the sink's records, or several that are alike.
 type Documented struct{ Name, Unit, Of string }
@@ -135,7 +135,7 @@ func (p *Pages) plots(ctx context.Context, s *standing, q url.Values, now time.T
 	for _, w := range slices.Backward(large[max(0, len(large)-inFigures):]) {
 		v.Last = append(v.Last, Line{
 			span(w.end-w.size, w.end, now) + w.remark(), dashboard.Digits(int64(w.count)),
-			w.shown(v.Plot.lineUnit), value(w.low, v.Plot.bandUnit), value(w.high, v.Plot.bandUnit),
+			w.shown(v.Plot.lineUnit), value(w.low, v.Plot.bandUnit), value(w.high, v.Plot.bandUnit), w.warnings,
 		})
 	}
 	return v
@@ -188,6 +188,7 @@ func points(found []results.Record, m results.Measure, n int) (all []point) {
 		}
 		w := point{size: int64(r.Size()), end: r.Middle().Add(r.Size() / 2).UnixNano(), count: r.Number(results.Count), mid: r.Number(m.Mid), low: math.NaN(), high: math.NaN()}
 		w.status = r.Status()
+		w.warnings = warningsText(r.Warnings)
 		if text, ok := r.Text(m.Mid); ok {
 			w.text = quoted(text)
 		}
@@ -251,10 +252,13 @@ func (p *Pages) serveResults(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	out := results.NewCSV(w, found[len(found)-1].Names)
+	found = slices.DeleteFunc(found, func(r results.Record) bool {
+		return s.seriesOf(results.Series{Sink: r.Topic, Key: r.Key}) != c.all[c.at]
+	})
+	if slices.ContainsFunc(found, func(r results.Record) bool { return len(r.Warnings) > 0 }) {
+		out.ExpectWarnings()
+	}
 	for i := range found {
-		if s.seriesOf(results.Series{Sink: found[i].Topic, Key: found[i].Key}) != c.all[c.at] {
-			continue
-		}
 		if err := out.Write(&found[i]); err != nil {
 			return // the reader has gone, or a field was removed
 		}

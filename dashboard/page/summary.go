@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/outlook"
 	"github.com/aggrun/aggrun/internal/problems"
 )
 
@@ -23,6 +24,7 @@ type pipelineSummary struct {
 	More     string           `json:"more,omitempty"`
 	Figures  []figureSummary  `json:"figures,omitempty"` // none if the worker has no shard of it
 	Problems []problemSummary `json:"problems"`
+	Outlook  outlook.List     `json:"windows_with_warnings,omitempty"`
 }
 
 type problemSummary struct {
@@ -52,7 +54,9 @@ func (p *Pages) serveSummary(w http.ResponseWriter, _ *http.Request) {
 		for _, is := range s.Problems {
 			of.Problems = append(of.Problems, problemSummary{string(is.Code), is.Severity.String(), is.Title, is.Count, is.Since.UTC(), is.Examples})
 		}
-		for j, text := range rowOf(s).Figures {
+		row := rowOf(s)
+		of.Outlook = row.Outlook
+		for j, text := range row.Figures {
 			f := figures[j]
 			of.Figures = append(of.Figures, figureSummary{f.name, f.unit, f.value(s), text, f.unit != "time" && f.unit != "behind", f.heading})
 		}

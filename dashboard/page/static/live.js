@@ -170,7 +170,11 @@ function read() {
   plot.querySelector('time').textContent = time;
   const hasBand = from !== 'null' && to !== 'null';
   plot.querySelector('figcaption .band').hidden = !hasBand;
-  plot.querySelector('input').ariaValueText = `${time}: ${line}` + (hasBand ? `, from ${from} to ${to}` : '');
+  const warnings = decodeURIComponent(plot.dataset.warnings?.split(';')[i] ?? '');
+  const warned = plot.querySelector('figcaption .warned i');
+  if (warned) warned.textContent = warnings || 'none in this window';
+  plot.querySelector('input').ariaValueText = `${time}: ${line}` + (hasBand ? `, from ${from} to ${to}` : '') +
+    (warnings ? `, with the warnings ${warnings}` : '');
   const x = (+at + .5) / wide * 100 + '%', cursor = plot.querySelector('.cursor'), dot = plot.querySelector('circle');
   cursor.setAttribute('x1', x);
   cursor.setAttribute('x2', x);

@@ -12,6 +12,7 @@ import (
 	"text/tabwriter"
 
 	"github.com/aggrun/aggrun/dashboard"
+	"github.com/aggrun/aggrun/internal/outlook"
 	"github.com/aggrun/aggrun/internal/problems"
 	"github.com/aggrun/aggrun/internal/words"
 )
@@ -30,6 +31,7 @@ type Pipeline struct {
 	Name, Grade, Text, More string
 	Figures                 []Figure
 	Problems                []Problem
+	Outlook                 outlook.List `json:"windows_with_warnings"`
 }
 
 // Problem is an active problem of a pipeline in one worker.
@@ -74,6 +76,9 @@ func (m *merged) add(p Pipeline, address string) {
 	}
 	if len(p.Figures) > 0 {
 		m.working++
+	}
+	for _, e := range p.Outlook {
+		m.Outlook.Add(e)
 	}
 	for _, f := range p.Figures {
 		switch sum := m.figure(f); {
@@ -172,6 +177,21 @@ func Print(w io.Writer, answers []Answer, only string) {
 	if len(all) > 0 {
 		table(w, verdicts)
 		table(w, figures(all))
+	}
+	printOutlook(w, all)
+}
+
+// printOutlook lists the windows that will carry a warning, if there are any.
+func printOutlook(w io.Writer, all []*merged) {
+	var rows [][]string
+	for _, m := range all {
+		for _, line := range m.Outlook.Brief() {
+			rows = append(rows, []string{m.Name, line})
+		}
+	}
+	if len(rows) > 0 {
+		fmt.Fprintf(w, "\n%s", strings.ToUpper(outlook.Title)) // The table begins with a line break.
+		table(w, rows)
 	}
 }
 

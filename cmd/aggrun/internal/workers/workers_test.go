@@ -4,7 +4,9 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/aggrun/aggrun/internal/outlook"
 	"github.com/aggrun/aggrun/internal/problems"
 )
 
@@ -13,12 +15,12 @@ func TestPrint(t *testing.T) {
 		return []Figure{{"Read", "records/s", "first", read, true, [2]string{}}, {"Lag", "time", text, behind, false, [2]string{"Newest", "record age"}}}
 	}
 	a := Answer{Address: "a:1", Worker: "a", Pipelines: []Pipeline{
-		{"dome", "well", "Keeps up", "", figures(10, 1, "1 s"), nil},
-		{"wind", "well", "Keeps up", "", figures(5, 90, "90 s"), nil},
+		{Name: "dome", Grade: "well", Text: "Keeps up", Figures: figures(10, 1, "1 s")},
+		{Name: "wind", Grade: "well", Text: "Keeps up", Figures: figures(5, 90, "90 s")},
 	}}
 	b := Answer{Address: "b:1", Worker: "b", Pipelines: []Pipeline{
-		{"dome", "away", "Standing by", "", nil, nil},
-		{"wind", "broken", "Sink \x1b[2J refuses\nresults", "Grant Write.", figures(7, 2, "2 s"), nil},
+		{Name: "dome", Grade: "away", Text: "Standing by"},
+		{Name: "wind", Grade: "broken", Text: "Sink \x1b[2J refuses\nresults", More: "Grant Write.", Figures: figures(7, 2, "2 s")},
 	}}
 	again := a
 	again.Address = "localhost:1"
@@ -42,7 +44,7 @@ dome      1        first      1 s
 }
 
 func TestPipelineOfSilentWorkerNeedsALook(t *testing.T) {
-	standby := Answer{Address: "a:1", Pipelines: []Pipeline{{"dome", "away", "Standing by", "", nil, nil}}}
+	standby := Answer{Address: "a:1", Pipelines: []Pipeline{{Name: "dome", Grade: "away", Text: "Standing by"}}}
 	var got strings.Builder
 	Print(&got, []Answer{standby, {Address: "b:1", Err: errors.New("timeout")}}, "")
 	for _, want := range []string{"need attention: 1 of 1", "dome  None of the responding workers is running this pipeline", "At b:1."} {
@@ -72,5 +74,24 @@ p  Verdict
 `
 	if !strings.Contains(got.String(), want) {
 		t.Errorf("got:\n%s\nwant:%s", &got, want)
+	}
+}
+
+func TestWindowsWithWarningsOfSeveralWorkers(t *testing.T) {
+	worker := func(sink string, lastDay int) Answer {
+		e := outlook.Entry{Code: "bad-records", Size: "1d", Zone: "UTC", Shards: 1, Sinks: []string{sink}}
+		e.From = time.Date(2026, 3, 1, 0, 0, 0, 0, time.UTC)
+		e.To = time.Date(2026, 3, lastDay, 0, 0, 0, 0, time.UTC)
+		return Answer{Address: sink, Pipelines: []Pipeline{{Name: "dome", Grade: "well", Text: "Keeps up", Outlook: outlook.List{e}}}}
+	}
+	var got strings.Builder
+	Print(&got, []Answer{worker("b", 3), worker("a", 2)}, "")
+	const list = `
+
+WINDOWS THAT WILL CARRY A WARNING
+dome  bad-records: some 1d windows from 2026-03-01 to 2026-03-03 UTC, in a, b
+`
+	if !strings.HasSuffix(got.String(), list) || !strings.Contains(got.String(), "need attention: 0 of 1") {
+		t.Errorf("got:\n%s", got.String())
 	}
 }

@@ -1,0 +1,63 @@
+package page
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/aggrun/aggrun/internal/outlook"
+	"github.com/aggrun/aggrun/internal/words"
+)
+
+// This file shows the warnings of results in the plots, and lists the windows that will carry one. Neither affects the
+// verdict on a pipeline.
+
+// warningsText returns the warnings of a result as the page shows them, or "".
+func warningsText(codes []string) string { return strings.Join(codes, ", ") }
+
+// markWarnings gives a plot the warnings of its windows, if any has some.
+func (p *Plot) markWarnings(all []point, steps func(point) float64) {
+	if !slices.ContainsFunc(all, func(w point) bool { return w.warnings != "" }) {
+		return
+	}
+	var marks, byWindow strings.Builder
+	for _, w := range all {
+		if w.warnings != "" {
+			fmt.Fprintf(&marks, "M%s 50h.01", number(steps(w)+.5)) // a dot
+			p.WarnedCount++
+		}
+		byWindow.WriteString(separators.Replace(w.warnings) + ";")
+	}
+	p.WarnedMarks = marks.String()
+	p.WarningsByWindow = byWindow.String()
+	p.Warnings = all[len(all)-1].warnings
+	p.Says += fmt.Sprintf(" %s %s warnings.", many(p.WarnedCount, "result"), words.Choose(p.WarnedCount, "has", "have"))
+}
+
+// outlook returns the windows of the pipeline that will carry a warning.
+func (s *standing) outlook() outlook.List { return s.WindowsWithWarnings(s.Plan) }
+
+func (d *Detail) outlookText(b *bytes.Buffer) {
+	if len(d.Outlook) > 0 {
+		section(b, outlook.Title)
+	}
+	for _, e := range d.Outlook {
+		fmt.Fprintf(b, "%s\n    %s.\n", words.Line(e.String()), capital(e.Cause))
+	}
+}
+
+func (v *Overview) outlookText(b *bytes.Buffer) {
+	var lines []string
+	for _, r := range v.Rows {
+		for _, line := range r.Outlook.Brief() {
+			lines = append(lines, words.Line(r.Name)+"\t"+words.Line(line))
+		}
+	}
+	if len(lines) == 0 {
+		return
+	}
+	section(b, outlook.Title)
+	aligned(b, func(t io.Writer) { fmt.Fprintln(t, strings.Join(lines, "\n")) })
+}

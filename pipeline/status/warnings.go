@@ -1,0 +1,110 @@
+package status
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/aggrun/aggrun/internal/outlook"
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file counts the results that were written with warnings, and lists the windows that will be.
+
+// WarnedResults counts the results with warnings in sinks, by code. A result with several warnings counts for each.
+type WarnedResults map[string]int64
+
+// WithAllCodes returns a copy of the counts that has an entry for every warning, including those that have not occurred.
+func (counts WarnedResults) WithAllCodes() WarnedResults {
+	all := WarnedResults{}
+	for _, code := range stream.KnownWarnings.Codes() {
+		all[code] = counts[code]
+	}
+	return all
+}
+
+// Plus returns the counts after a commit has succeeded. It does not modify counts, which earlier snapshots may share.
+func (counts WarnedResults) Plus(c *engine.Commit) WarnedResults {
+	var sum WarnedResults // nil until a result has warnings
+	for first := 0; first < len(c.Results); {
+		warnings := c.Results[first].Warnings
+		end := first + 1
+		for end < len(c.Results) && c.Results[end].Warnings == warnings {
+			end++
+		}
+		n := end - first
+		if end == len(c.Results) {
+			n += c.Unlisted // These belong to the window of the last result.
+		}
+		first = end
+		if warnings == 0 {
+			continue
+		}
+		if sum == nil {
+			sum = WarnedResults{}
+			maps.Copy(sum, counts)
+		}
+		for _, code := range warnings.Codes() {
+			sum[code] += int64(n)
+		}
+	}
+	if sum == nil {
+		return counts
+	}
+	return sum
+}
+
+// WindowsWithWarnings describes the windows of one Size that will carry the warning Code, in all shards of a worker. It
+// has their dates From and To, the number of Shards and the first few Sinks.
+type WindowsWithWarnings = outlook.Entry
+
+// WindowsWithWarnings lists the windows that are not written yet and will carry a warning, with the longest window
+// size first. plan is that of the pipeline.
+func (p *Pipeline) WindowsWithWarnings(plan *planner.Plan) []WindowsWithWarnings {
+	var list outlook.List
+	for size, ofSize := range slices.Backward(plan.Sizes()) {
+		for i := range p.Worker.Shards {
+			shard := &p.Worker.Shards[i]
+			if size > len(shard.Rollups) { // A reload has just added this size.
+				continue
+			}
+			if size > 0 {
+				shard = &shard.Rollups[size-1]
+			}
+			for _, affected := range shard.Warned {
+				list.Add(entryOf(&ofSize.Spec.Window, shard.Sink, affected))
+			}
+		}
+	}
+	return list
+}
+
+func entryOf(window *spec.Window, sink string, a warned.Affected) outlook.Entry {
+	zone := cmp.Or(window.Timezone, time.UTC)
+	e := outlook.Entry{
+		Code:     a.Warning.String(),
+		Cause:    stream.CauseOf(a.Warning),
+		Size:     window.Length(),
+		To:       time.Unix(0, a.To).In(zone),
+		Zone:     zone.String(),
+		Sparse:   a.Sparse,
+		Upcoming: a.Upcoming,
+		Shards:   1,
+		Sinks:    []string{sink},
+	}
+	if a.From != stream.None {
+		e.From = time.Unix(0, a.From).In(zone)
+	}
+	switch window.Kind() {
+	case spec.KindSessions:
+		e.Size = outlook.Sessions
+	case spec.KindSpans:
+		e.Size = outlook.Spans
+	}
+	return e
+}
