@@ -1,6 +1,7 @@
 package checkpoint
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -59,14 +60,43 @@ func (r Rules) warnOfEstimates(
 		pos := &positions[i]
 		all = append(all, pos)
 		b := bounds[pos.Partition]
-		if b.Start == 0 && !recreated[pos.Partition] {
+		l, readsAfresh := r.lossOf(pos, b, o)
+		if !readsAfresh {
 			continue
 		}
-		if l, readsAfresh := r.lossOf(pos, b, o); readsAfresh {
+		r.warnBefore(pos, stream.StartEstimated, pos.Checkpoint.recreatedBefore())
+		if b.Start > 0 || recreated[pos.Partition] {
 			losses = append(losses, l)
 		}
 	}
-	return r.warnOfLosses(all, losses, bounds, o, log)
+	if err := r.warnOfLosses(all, losses, bounds, o, log); err != nil {
+		return err
+	}
+	for _, pos := range all {
+		if recreated[pos.Partition] {
+			pos.Checkpoint.noteRecreated()
+		}
+	}
+	return nil
+}
+
+// recreatedBefore returns the event time before which an earlier topic may have had records of a checkpoint's partition,
+// or None.
+func (c *Checkpoint) recreatedBefore() int64 {
+	stored, _ := warned.DecodeSection(c.Sections[SectionWarnings])
+	return cmp.Or(stored.RecreatedBefore, stream.None)
+}
+
+// noteRecreated makes the checkpoint of a recreated topic remember for good which times lack records. Its warnings are
+// dropped with their windows, but a longer window that is added later can reach back to the same times.
+func (c *Checkpoint) noteRecreated() {
+	stored, _ := warned.DecodeSection(c.Sections[SectionWarnings])
+	for _, r := range stored.Settled {
+		if r.Warning.Has(stream.StartEstimated | stream.WindowsPartial) {
+			stored.RecreatedBefore = max(stored.RecreatedBefore, r.To)
+		}
+	}
+	c.Sections[SectionWarnings] = stored.Encode()
 }
 
 // warnOfLosses gives start-estimated to the windows of some positions that their losses leave in doubt.
@@ -134,6 +164,7 @@ func (r Rules) lostBefore(p stream.Partition, k *foundCommit, b Bounds, clock in
 	if sameWindows {
 		neverRead = r.firstOpenTime(k.Closed)
 	}
+	neverRead = min(neverRead, max(clock, afterLargest)) // Windows can be final ahead of their time.
 	for _, doubt := range stored {
 		if doubt.Warning.Has(stream.StartEstimated | stream.BegunByOlderRelease) {
 			neverRead = max(neverRead, doubt.To)
@@ -264,10 +295,12 @@ func (r Rules) latestOfFirstRecords(
 			return nil, err
 		}
 		for p, read := range ranges {
-			counts[p] += int64(len(samples[p].Timestamps))
-			if times := r.eventTimesOf(p, samples[p]); len(times) > 0 {
+			times := r.eventTimesOf(p, samples[p])
+			times = times[:min(int64(len(times)), convincingRecords-counts[p])] // The range may hold more than are missing.
+			if len(times) > 0 {
 				noteLatest(latestTimes, p, slices.Max(times))
 			}
+			counts[p] += int64(len(samples[p].Timestamps))
 			// With a transaction for each record, only every other offset has one.
 			missing := convincingRecords - counts[p]
 			lastOffset := min(bounds[p].Start+mostOffsetsSampled, bounds[p].End.Stable)

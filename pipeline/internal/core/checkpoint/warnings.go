@@ -9,9 +9,9 @@ import (
 	"github.com/aggrun/aggrun/spec"
 )
 
-// This file gives warnings to the windows that a start leaves in doubt, and estimated.go adds those for deleted records.
-// It is the last step of Locate, and only reads what the other steps have decided. So a mistake here can cost a warning,
-// but cannot change a number.
+// This file gives warnings to the windows that a start leaves in doubt. estimated.go adds those for deleted records, and
+// olderrelease.go those for an upgrade. It is the last step of Locate, and only reads what the other steps have decided.
+// So a mistake here can cost a warning, but cannot change a number.
 //
 // A warning is stored in the checkpoint as a range of event time (package warned), until its windows are written. Say
 // that a lookup table is edited on 15 April, when the first records of the monthly window have expired. The window
@@ -30,16 +30,17 @@ func (c *Checkpoint) Warned() (ranges warned.Ranges, known bool) {
 
 // Warn adds a range to those of a checkpoint, whose windows are w.
 func (c *Checkpoint) Warn(r warned.Range, w stream.Windows) {
-	ranges, _ := c.Warned()
-	ranges.Add(r.OnPanes(w), 0)
-	c.Sections[SectionWarnings] = ranges.Encode()
+	stored, _ := warned.DecodeSection(c.Sections[SectionWarnings])
+	stored.Settled.Add(r.OnPanes(w), 0)
+	c.Sections[SectionWarnings] = stored.Encode()
 }
 
 // dropWarnings removes all ranges of some warnings from a checkpoint.
 func (c *Checkpoint) dropWarnings(some stream.Warnings) {
-	ranges, _ := c.Warned()
-	ranges.Drop(some)
-	c.Sections[SectionWarnings] = ranges.Encode()
+	stored, _ := warned.DecodeSection(c.Sections[SectionWarnings])
+	stored.Settled.Drop(some)
+	stored.Unsettled.Warning &^= some
+	c.Sections[SectionWarnings] = stored.Encode()
 }
 
 // warnBefore gives a warning to the windows of a position that begin before an event time.
@@ -76,8 +77,11 @@ func (r Rules) locateWarnings(
 		r.dropOutdatedWarnings(pos, b)
 		r.warnOfMissingRecords(pos, o)
 		r.warnOfMissingValues(pos)
-		r.warnOfTakeover(pos, finalThrough, o.latestClock(b))
+		r.warnOfTakeover(pos, finalThrough, o.latestClock(b), b)
 		r.warnOfSeries(pos, finalThrough, o.latestClock(b))
+	}
+	if err := r.warnOfPassedOver(positions, bounds, o, log); err != nil {
+		return err
 	}
 	if err := r.warnOfOlderRelease(ofOlderRelease, committedThrough, bounds, o, log); err != nil {
 		return err
@@ -91,8 +95,8 @@ func (r Rules) dropOutdatedWarnings(pos *Position, b Bounds) {
 	var outdated stream.Warnings
 	if pos.readsAllAgain {
 		outdated = stream.TooManyGroups | stream.LookupMisses | stream.DuplicatesUnchecked
-		// A bad record can come before the first good one of its window, and may have expired since.
-		if b.Start == 0 || pos.Checkpoint.Replay > b.Start {
+		// A bad record can come long before the first good one of its window, and may have expired since.
+		if b.Start == 0 {
 			outdated |= stream.BadRecords
 		}
 		// A record from the future can be anywhere before the other records of its window.
@@ -128,6 +132,53 @@ func (r Rules) warnOfMissingRecords(pos *Position, o Origin) {
 	}
 }
 
+// warnOfPassedOver warns of the records that start: latest passes over although they are ahead of the clock. Windows are
+// skipped only up to the clock, so the later ones are written without these records.
+func (r Rules) warnOfPassedOver(positions []Position, bounds map[stream.Partition]Bounds, o Origin, log Log) error {
+	if o.Start.Kind != spec.StartLatest {
+		return nil
+	}
+	var passing []*Position
+	for i := range positions {
+		pos := &positions[i]
+		isFirstStart := !pos.Committed && pos.Takeover == nil && o.Present[pos.Partition]
+		if isFirstStart && pos.Offset > bounds[pos.Partition].Start {
+			passing = append(passing, pos)
+		}
+	}
+	if len(passing) == 0 {
+		return nil
+	}
+	newest, err := log.Newest(partitionsOf(passing))
+	if err != nil {
+		return err
+	}
+	for _, pos := range passing {
+		latestAccepted := warned.Later(o.latestClock(bounds[pos.Partition]), warned.Later(r.MaxFuture, Minute))
+		r.warnBefore(pos, stream.WindowsPartial, warned.Later(min(newest[pos.Partition], latestAccepted), 1))
+	}
+	return nil
+}
+
+// warnOfEarlierTopic gives the position of a recreated topic the warnings of old, the last checkpoint of the deleted one.
+// It also warns of the windows that have lost the records which that checkpoint had counted, some of which may have been
+// ahead of the clock.
+func (r Rules) warnOfEarlierTopic(pos *Position, old *Checkpoint) {
+	stored, _ := warned.DecodeSection(old.Sections[SectionWarnings])
+	pos.Checkpoint.Sections[SectionWarnings] = warned.Section{Settled: stored.All()}.Encode()
+	r.warnBefore(pos, stream.WindowsPartial, warned.Later(old.Largest, 1))
+	r.warnOfRepeats(pos, old.Largest)
+}
+
+// warnOfRepeats warns of the windows whose records may repeat a row that has counted, and that deduplication has lost.
+// lastLost is the latest event time of such a row, or None. It does nothing for a source without unique.
+func (r Rules) warnOfRepeats(pos *Position, lastLost int64) {
+	if dedup := r.dedupRules(pos.Topic); dedup.Label != 0 {
+		lastDuplicate := warned.Later(lastLost, dedup.Within)
+		r.warnBefore(pos, stream.RepeatsMissed, warned.Later(lastDuplicate, 1))
+	}
+}
+
 // warnOfMissingValues warns of the windows whose snapshot lacks what some result fields need.
 func (r Rules) warnOfMissingValues(pos *Position) {
 	if pos.Lacks.Results != nil {
@@ -144,13 +195,22 @@ var warningOfFate = map[Fate]stream.Warnings{
 }
 
 // warnOfTakeover warns of the windows on which another version has left its mark. finalThrough is the committed-through
-// time of the position's shard, and clock is the latest time that a correct clock can show.
-func (r Rules) warnOfTakeover(pos *Position, finalThrough, clock int64) {
+// time of the position's shard, clock is the latest time that a correct clock can show, and b has the bounds of the log.
+func (r Rules) warnOfTakeover(pos *Position, finalThrough, clock int64, b Bounds) {
 	t := pos.Takeover
 	if t == nil {
 		return
 	}
-	begunBefore := r.begunBefore(pos, finalThrough)
+	if !pos.Committed {
+		// The shard resumes from its sink, and nothing says how that was written. The topics may have been recreated since,
+		// the spec may have had another time, and other records may have been late for sessions.
+		r.warnBefore(pos, stream.WindowsUncertain, clock)
+		if b.Start > 0 && pos.Checkpoint.UniqueStart().Offset <= b.Start { // Removed rows may have counted.
+			r.warnOfRepeats(pos, clock)
+		}
+		return
+	}
+	begunBefore := r.begunBefore(pos, finalThrough, clock)
 	if warning, ok := warningOfFate[t.Fate]; ok {
 		r.warnBefore(pos, warning, begunBefore)
 	}
@@ -162,17 +222,20 @@ func (r Rules) warnOfTakeover(pos *Position, finalThrough, clock int64) {
 	// replay adds the windows into which the records have moved. A recomputed session may begin or end elsewhere.
 	pos.Retimed = pos.commit != nil && !r.sameTimes(pos.commit)
 	hasOtherSessions := r.Kind == spec.KindSessions && t.Fate == Recomputed
-	if ChangesFutureCheck(t) || hasOtherSessions {
+	// ChangesFutureCheck is no guide here, because the hash of the time also changes when a source is added or removed.
+	hasOtherFuture := slices.Contains(t.Changed, specfields.HashMaxFuture)
+	if pos.Retimed || hasOtherFuture || hasOtherSessions {
 		r.warnBefore(pos, stream.WindowsUncertain, begunBefore)
 	}
 }
 
 // begunBefore returns a time before which all those open windows begin that the commit of a position has records of.
-// It also covers the first window that ends after finalThrough, which may have had records that did not count.
-func (r Rules) begunBefore(pos *Position, finalThrough int64) int64 {
+// It also covers the first window that ends after finalThrough, which may have had records that did not count, unless a
+// skip has left that window ahead of the clock.
+func (r Rules) begunBefore(pos *Position, finalThrough, clock int64) int64 {
 	latest := int64(stream.None)
 	if finalThrough != stream.None {
-		latest = r.FirstOpenPane(finalThrough)
+		latest = min(r.FirstOpenPane(finalThrough), clock)
 	}
 	if pos.commit != nil {
 		latest = max(latest, pos.commit.Largest)
@@ -180,23 +243,22 @@ func (r Rules) begunBefore(pos *Position, finalThrough int64) int64 {
 	return warned.Later(latest, 1)
 }
 
-// warnOfSeries warns of the windows in which a counter or a gauge may continue from the wrong sample, or from none. The
-// arguments are those of warnOfTakeover.
+// warnOfSeries warns of the windows in which a counter or a gauge may continue from the wrong sample, or from none. That
+// can show for as long as a series may be silent, which is max_gap, because it is the next sample that lacks the lost one.
+// finalThrough and clock are as for warnOfTakeover.
 func (r Rules) warnOfSeries(pos *Position, finalThrough, clock int64) {
-	if r.Carry.Mark == 0 || finalThrough == stream.None && pos.Lacks.Columns == nil {
-		return // Before the first window, there is no sample to continue from.
+	if r.Carry.Mark == 0 {
+		return
 	}
-	begunBefore := r.begunBefore(pos, finalThrough)
-	if r.startsSeriesOver(pos) {
-		r.warnBefore(pos, stream.WindowsUncertain, min(begunBefore, clock))
-	}
-
-	// Two changes can show for as long as a series may be silent, which is max_gap. A counter that is added to a window
-	// whose records have expired may get an old reading that arrives late, and take it for the last one before a later
-	// window. And a series that the old max_gap has dropped looks new when it comes back.
+	// A counter that is added to a window whose records have expired lacks the samples of that window. It may also get an
+	// old reading that arrives late, and take it for the last one before a later window.
 	addsCounter := pos.Lacks.Columns != nil && pos.Lacks.Added
-	if addsCounter || mayChangeMaxGap(pos) {
-		r.warnBefore(pos, stream.WindowsUncertain, warned.Later(begunBefore, r.Carry.MaxGap))
+	// A series that the old max_gap has dropped looks new when it comes back, just like one that starts over.
+	hasEarlierWindows := finalThrough != stream.None
+	losesSeries := hasEarlierWindows && (r.startsSeriesOver(pos) || r.mayChangeMaxGap(pos))
+	if addsCounter || losesSeries {
+		lostBefore := max(finalThrough, r.begunBefore(pos, finalThrough, clock))
+		r.warnBefore(pos, stream.WindowsUncertain, warned.Later(lostBefore, r.Carry.MaxGap))
 	}
 }
 
@@ -214,57 +276,14 @@ func (r Rules) startsSeriesOver(pos *Position) bool {
 	return mayAddCounter && r.Carry.Baselines(c.Table) != nil
 }
 
-// mayChangeMaxGap reports whether a position keeps its series, but perhaps with another max_gap. That setting is in the
-// hash of the window, and any other change of the window ends all series.
-func mayChangeMaxGap(pos *Position) bool {
-	return pos.Takeover != nil && pos.change < OtherFrame && slices.Contains(pos.Takeover.Changed, specfields.HashWindow)
-}
-
-// warnOfOlderRelease warns of the windows that were open under a release which kept no warnings, since nobody knows what
-// has happened to them. It leaves out a position whose replay is known to read every record that they can have.
-func (r Rules) warnOfOlderRelease(
-	positions []*Position, committedThrough map[string]int64, bounds map[stream.Partition]Bounds, o Origin, log Log,
-) error {
-	positions = slices.DeleteFunc(positions, func(pos *Position) bool { return pos.readsAllAgain })
-	byFirstOpenTime := map[int64][]*Position{}
-	for _, pos := range positions {
-		firstOpenTime := r.firstOpenTime(committedThrough[r.Shard(pos.Partition)])
-		byFirstOpenTime[firstOpenTime] = append(byFirstOpenTime[firstOpenTime], pos)
+// mayChangeMaxGap reports whether a position keeps its series, but perhaps with another max_gap. That setting is both in
+// the hash of the window and in that of the limits, whereas window.empty is only in the first.
+func (r Rules) mayChangeMaxGap(pos *Position) bool {
+	if pos.Takeover == nil || pos.change == OtherFrame || !slices.Contains(pos.Takeover.Changed, specfields.HashWindow) {
+		return false
 	}
-
-	var losses []loss
-	unread := map[stream.Partition]bool{} // The replay may begin after a record of the open windows.
-	for firstOpenTime, some := range byFirstOpenTime {
-		firstOffsets, err := r.searchEventTime(partitionsOf(some), max(firstOpenTime, 0), bounds, log)
-		if err != nil {
-			return err
-		}
-		for _, pos := range some {
-			p := pos.Partition
-			unread[p] = firstOffsets[p] < pos.Checkpoint.Replay
-			if bounds[p].Start > 0 { // The start of the pipeline may have rested on an estimate.
-				losses = append(losses, loss{Partition: p, before: o.latestClock(bounds[p]), firstNeeded: firstOffsets[p]})
-			}
-		}
-	}
-	doubtfulBefore, err := r.doubtfulBefore(losses, bounds, o, log)
-	if err != nil {
-		return err
-	}
-
-	for _, pos := range positions {
-		finalThrough := committedThrough[r.Shard(pos.Partition)]
-		// The basis has changed if a topic has left the shard or was recreated.
-		since := pos.commit.Basis().Since
-		mayLackTopic := since != stream.None && since >= r.firstOpenTime(finalThrough)
-		if unread[pos.Partition] || mayLackTopic {
-			r.warnBefore(pos, stream.BegunByOlderRelease, r.begunBefore(pos, finalThrough))
-		}
-		if before, ok := doubtfulBefore[pos.Partition]; ok {
-			r.warnBefore(pos, stream.BegunByOlderRelease, before)
-		}
-	}
-	return nil
+	// Without identities to compare, another hash of the window would have counted as OtherFrame.
+	return pos.commit.Identity().Limits != r.Identity(pos.Topic).Limits
 }
 
 // firstOpenTime returns the earliest time at which a window that ends after committedThrough can begin. None stays None.
@@ -303,19 +322,21 @@ func (sizes Sizes) warnOfForgottenRows(pos *Position) {
 	for _, size := range pos.Sizes() {
 		largest = max(largest, size.Checkpoint.Largest)
 	}
-	if largest == stream.None { // The spec has another time now.
-		largest = pos.End.Asked
+	// The largest time says nothing if the spec has another time now, or about records that were removed unread.
+	hasLostUnread := pos.commit != nil && pos.commit.offset < pos.Offset
+	if largest == stream.None || hasLostUnread {
+		largest = max(largest, pos.End.Asked)
 	}
-	lastDuplicate := warned.Later(largest, sizes[0].dedupRules(pos.Topic).Within)
 	for i, size := range pos.Sizes() {
-		sizes[i].warnBefore(size, stream.RepeatsMissed, warned.Later(lastDuplicate, 1))
+		sizes[i].warnOfRepeats(size, largest)
 	}
 }
 
 // inheritedWarnings returns the section with which a new rollup begins. It has those warnings of the first size, whose
 // checkpoint is k, that are about records which the rollup cannot read either.
 func inheritedWarnings(k *Checkpoint) string {
-	ranges, _ := k.Warned()
+	stored, _ := warned.DecodeSection(k.Sections[SectionWarnings])
+	ranges := stored.All()
 	ranges.Drop(^(stream.StartEstimated | stream.WindowsPartial | stream.FutureRecords))
-	return ranges.Encode()
+	return warned.Section{Settled: ranges, RecreatedBefore: stored.RecreatedBefore}.Encode()
 }

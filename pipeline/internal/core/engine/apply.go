@@ -95,7 +95,11 @@ func (s *shard) applyBatch(p *partition, b *stream.Batch, now int64) error {
 	// a backlog, the estimate goes by the last LastRecords of them.
 	timed, firstTimedRow := s.timedRows(b, firstNewRow)
 	p.progress.noteRecords(timed, firstTimedRow, p.endAtFetch(b, now), s.plan.LastRecords())
-	s.placeUndated(p, b, firstNewRow)
+	if s.gate != nil { // The rows that the gate has looked at are not among the timed ones, but they are neighbours too.
+		s.placeUndated(p, b, firstNewRow)
+	} else {
+		s.placeUndated(p, timed, firstTimedRow)
+	}
 	if b.Floor != nil {
 		p.progress.watermark = *b.Floor
 	}

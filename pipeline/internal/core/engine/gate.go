@@ -230,6 +230,7 @@ func (g *gate) lookAhead(p *partition, b *stream.Batch, now int64) error {
 	if err := g.applyEarlyOrWait(p, b, timeLimit); err != nil {
 		return err
 	}
+	g.warnOfWaiting(p, b, timeLimit, now)
 	if h.earliestWaiting < s.closedThrough {
 		s.resetClosedThrough() // A span that is closed but not committed may still need a record that waits.
 	}

@@ -308,12 +308,12 @@ func (s *shard) countOpenRow(p *partition, r *record, pane int64) {
 // the last window of the pane got no result because it began before reading did. Otherwise the row is late.
 func (s *shard) countFinalRow(p *partition, b *stream.Batch, r *record, at paneRow, outcomes *Fates) {
 	pane := at.pane
+	s.warnOfLateRow(p, b, int(at.row))
 	if s.isSkipped(p, r.Offset, s.plan.LastEnd(pane)) {
 		outcomes.Skipped++
 		return
 	}
 	outcomes.Late++
-	s.warnOfLateRow(p, b, int(at.row))
 	why := s.noteLateRow(p, r.Offset, pane) // This also marks the windows for a revision, if there will be one.
 	records := r.countOnce(why)
 	s.recordLateLoss(p, why, r.Offset, records, 1, pane)

@@ -172,6 +172,11 @@ func (s *shard) futureReason() string {
 // late ones if the spec asks for that. lastEnd is the event time at which the last of these windows ends.
 func (s *shard) countLate(p *partition, b *stream.Batch, rows windows.Selection, lastEnd int64) {
 	n := int64(rows.Length())
+	if p.sessions != nil {
+		for k := range rows.Length() {
+			s.warnOfLateRow(p, b, rows.At(k))
+		}
+	}
 	// The first row stands for all, because applyRows ends a run of rows at the offset where isSkipped can change.
 	offset := b.Offsets[rows.At(0)]
 	if s.isSkipped(p, offset, lastEnd) {
@@ -180,9 +185,6 @@ func (s *shard) countLate(p *partition, b *stream.Batch, rows windows.Selection,
 	}
 
 	p.uncommitted.counts.Late += n
-	for k := range rows.Length() {
-		s.warnOfLateRow(p, b, rows.At(k))
-	}
 	pane := s.plan.StartOf(lastEnd) // The last window of a pane begins with that pane.
 	// This marks the windows for a revision if updates.revise allows one, and finds the reason to report.
 	why := s.noteLateRow(p, offset, pane)

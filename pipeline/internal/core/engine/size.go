@@ -72,6 +72,8 @@ type common struct {
 	closeOpen bool
 	// isRollup says that this is the size of a rollup, and not that of window.
 	isRollup bool
+	// rollups is how many rollups the pipeline has.
+	rollups int
 	// readsTables is set if the plan has lookups.
 	readsTables bool
 }

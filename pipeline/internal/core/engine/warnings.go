@@ -35,6 +35,8 @@ type partitionWarnings struct {
 	// undated places the rejected records that have no usable event time. A replay cannot repeat that, since it lacks
 	// the records before its first one. So their ranges are always stored.
 	undated warned.Undated
+	// recreatedBefore is warned.Section.RecreatedBefore, which only goes from one checkpoint to the next.
+	recreatedBefore int64
 	// reevaluates says that the commit may not have these ranges, so the replay has to place such records after all.
 	reevaluates bool
 	// retimed says that the replayed records had other event times when they were first read.
@@ -46,16 +48,30 @@ type partitionWarnings struct {
 
 // restoreWarnings returns the warnings with which a partition continues at a position.
 func (s *shard) restoreWarnings(pos *checkpoint.Position) partitionWarnings {
-	ranges, _ := pos.Checkpoint.Warned()
+	stored, _ := warned.DecodeSection(pos.Checkpoint.Sections[checkpoint.SectionWarnings])
 	w := partitionWarnings{
-		ranges:      ranges,
+		ranges:      stored.Settled,
 		undated:     warned.Undated{Grace: s.plan.Grace, Largest: pos.Checkpoint.Largest},
 		reevaluates: pos.Reevaluates,
 		retimed:     pos.Retimed,
 
-		hasOtherTopics: pos.Takeover != nil && slices.Contains(pos.Takeover.Changed, specfields.HashTopics),
+		recreatedBefore: stored.RecreatedBefore,
+		hasOtherTopics:  pos.Takeover != nil && slices.Contains(pos.Takeover.Changed, specfields.HashTopics),
 	}
-	if pos.Reevaluates && pos.Checkpoint.Replay < pos.Offset {
+	if s.plan.Spec.Window.Kind() == spec.KindSpans {
+		// The largest time of the checkpoint includes records after its offset, which the gate has only looked at.
+		w.undated.Largest = min(w.undated.Largest, warned.Earlier(pos.Checkpoint.Spans().Settled, 1))
+		if stored.Unsettled.Warning != 0 { // The gate may also have applied some of these early.
+			w.undated.Largest = min(w.undated.Largest, stored.Unsettled.To-1)
+		}
+	}
+	if !pos.Reevaluates {
+		w.undated.Restore(stored.Unsettled)
+		return w
+	}
+	// The replay may give the records other neighbours, so it cannot narrow what the commit has left unsettled.
+	w.ranges = stored.All()
+	if pos.Checkpoint.Replay < pos.Offset {
 		w.undated.Largest = stream.None // The stored time is that at the end of the replay.
 	}
 	return w
@@ -89,8 +105,8 @@ func (s *shard) warnOfRow(p *partition, w stream.Warnings, b *stream.Batch, row 
 	s.warn(p, r)
 }
 
-// warnOfLateRow is called for a late row in its first reading. Other windows are written by then, but a session that the
-// row would have extended can still be open.
+// warnOfLateRow is called for a late row in its first reading, even if it is counted as skipped. Other windows are final by
+// then, but a session that the row would have extended can still be open.
 func (s *shard) warnOfLateRow(p *partition, b *stream.Batch, row int) {
 	if p.sessions != nil {
 		s.warnOfRow(p, stream.LateRecords, b, row)
@@ -142,9 +158,9 @@ func (why Reason) warning() stream.Warnings {
 	return stream.TooManyGroups
 }
 
-// placeUndated finds the ranges of the undated records of a batch, once its bad records and its rows from the index
-// from on have been applied. It has to be called before offsets.applied moves past the batch.
-func (s *shard) placeUndated(p *partition, b *stream.Batch, from int) {
+// placeUndated finds the ranges of the undated records of a batch, once it has been applied. The rows of timed from the
+// index from on are those that move event time on. It has to be called before offsets.applied moves past the batch.
+func (s *shard) placeUndated(p *partition, timed *stream.Batch, from int) {
 	u := &p.warnings.undated
 	undated := s.scratch.undated
 	// Usually nothing waits, and the partition knows its largest event time. That time is too late to go by during a
@@ -154,9 +170,12 @@ func (s *shard) placeUndated(p *partition, b *stream.Batch, from int) {
 		u.Largest = max(u.Largest, p.progress.largestTime)
 		return
 	}
+	if !p.warnings.reevaluates { // The replayed rows come before all records that wait.
+		firstUncommitted, _ := slices.BinarySearch(timed.Offsets, p.offsets.committed)
+		from = max(from, firstUncommitted)
+	}
 	slices.SortStableFunc(undated, func(a, b warned.Rejection) int { return cmp.Compare(a.Offset, b.Offset) })
-	// A row that is after the largest event time has been refused, for example by max_future.
-	u.Walk(b.Offsets[from:], b.Times[from:], p.progress.largestTime, undated, func(r warned.Range) { s.warn(p, r) })
+	u.Walk(timed.Offsets[from:], timed.Times[from:], p.progress.largestTime, undated, func(r warned.Range) { s.warn(p, r) })
 }
 
 // warnOfRetimed is called with the event times of replayed rows after the spec has got another time. Each of them may
@@ -249,10 +268,14 @@ func (s *shard) forgetWarnings() {
 // warningsSection returns the checkpoint.SectionWarnings of a partition, for a commit that makes the windows final up
 // to committingThrough, and after which a replay would begin at restartOffset.
 func (s *shard) warningsSection(p *partition, committingThrough, restartOffset int64) string {
-	all := s.appendWarned(nil, p)
-	if len(all) > 0 {
+	section := warned.Section{RecreatedBefore: p.warnings.recreatedBefore}
+	if len(p.warnings.ranges) > 0 {
 		neededFrom := s.warnedNeededFrom(committingThrough)
-		all = slices.DeleteFunc(all, func(r warned.Range) bool { return r.To <= neededFrom || r.Offset >= restartOffset })
+		isNeedless := func(r warned.Range) bool { return r.To <= neededFrom || r.Offset >= restartOffset }
+		section.Settled = slices.DeleteFunc(slices.Clone(p.warnings.ranges), isNeedless)
 	}
-	return warned.Union(all).Encode()
+	if p.warnings.undated.IsWaiting() {
+		section.Unsettled = p.warnings.undated.Stored().OnPanes(s.plan.Windows)
+	}
+	return section.SharedBy(1 + s.rollups).Encode()
 }

@@ -49,6 +49,7 @@ func NewWorker(plan *planner.Plan, client Client, closeOpen bool) *Worker {
 	for i, planOfSize := range plan.Sizes() {
 		size := newSize(planner.Open(planOfSize), w.lastPoll, closeOpen)
 		size.isRollup = i > 0
+		size.rollups = len(plan.Sizes()) - 1
 		size.readsTables = planner.Open(plan).ReadsTables()
 		// Such a client takes the results of a very large window in several pages, so they need not all be listed at
 		// once.

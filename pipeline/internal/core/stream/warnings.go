@@ -47,25 +47,40 @@ const (
 	FromStarts = KnownWarnings &^ FromRecords &^ BegunByOlderRelease
 )
 
-// warningCodes has the finding code of each warning, in alphabetical order. The codes are released.
+// warningCodes has the finding code of each warning, in alphabetical order. The codes are released. The cause is a clause
+// that can follow "because", so that plan, the log and the status page agree.
 var warningCodes = []struct {
 	code    string
 	warning Warnings
+	cause   string
 }{
-	{"bad-records", BadRecords},
-	{"duplicates-unchecked", DuplicatesUnchecked},
-	{"future-records", FutureRecords},
-	{"late-records", LateRecords},
-	{"lookup-misses", LookupMisses},
-	{"repeats-missed", RepeatsMissed},
-	{"start-estimated", StartEstimated},
-	{"too-many-groups", TooManyGroups},
-	{"values-missing", ValuesMissing},
-	{"windows-mixed", WindowsMixed},
-	{"windows-old-limits", WindowsOldLimits},
-	{"windows-old-table", WindowsOldTable},
-	{"windows-partial", WindowsPartial},
-	{"windows-uncertain", WindowsUncertain},
+	{"bad-records", BadRecords, "some records could not be read"},
+	{"duplicates-unchecked", DuplicatesUnchecked, "some records were too old to be checked for duplicates"},
+	{"future-records", FutureRecords, "some records had an event time too far in the future"},
+	{"late-records", LateRecords, "some records arrived too late to join a session"},
+	{"lookup-misses", LookupMisses, "some records matched no row of a lookup table"},
+	{"repeats-missed", RepeatsMissed, "deduplication has lost earlier records, so duplicates may be counted"},
+	{"start-estimated", StartEstimated, "the source has lost records, and only an estimate says that none of them are needed"},
+	{"too-many-groups", TooManyGroups, "some records exceeded a limit on groups"},
+	{"values-missing", ValuesMissing, "some result fields have no value"},
+	{"windows-mixed", WindowsMixed, "some records were counted under an earlier version of the spec"},
+	{"windows-old-limits", WindowsOldLimits, "some records were read under earlier limits or settings"},
+	{"windows-old-table", WindowsOldTable, "some records have the values of an earlier lookup table"},
+	{"windows-partial", WindowsPartial, "records of a topic or partition may be missing"},
+	{"windows-uncertain", WindowsUncertain, "the effect of a change to the spec or its stored state is not known"},
+}
+
+// CauseOf returns why windows carry a single warning, as a clause that can follow "because".
+func CauseOf(w Warnings) string {
+	if w == BegunByOlderRelease {
+		return "the pipeline was upgraded from a release that did not keep track of warnings"
+	}
+	for _, row := range warningCodes {
+		if row.warning == w {
+			return row.cause
+		}
+	}
+	return ""
 }
 
 // Has reports whether w has any of some warnings.

@@ -97,7 +97,7 @@ func (rs *Ranges) Add(r Range, bridge int64) {
 		rs.addSingle(single, bridge)
 	}
 	if len(*rs) > mostInMemory {
-		*rs = rs.limited(mostInMemory / 16)
+		*rs = rs.limited(mostInMemory / 2)
 	}
 }
 
@@ -176,31 +176,23 @@ func Union(all []Range) Ranges {
 	return union
 }
 
-// limited returns a new list that has at most mostEach ranges of each warning. It closes the shortest gaps for that.
-func (rs Ranges) limited(mostEach int) Ranges {
-	var all Ranges
-	for len(rs) > 0 {
-		n := rs.countOfFirstWarning()
-		all = append(all, closeShortestGaps(rs[:n], n-mostEach)...)
-		rs = rs[n:]
-	}
-	return all
-}
-
-// closeShortestGaps returns the ranges of one warning with their count shortest gaps closed.
-func closeShortestGaps(rs Ranges, count int) Ranges {
-	if count <= 0 {
+// limited returns a list that has at most so many ranges, or else one for each warning. It closes the shortest gaps for
+// that, and leaves rs as it is.
+func (rs Ranges) limited(most int) Ranges {
+	if len(rs) <= most {
 		return rs
 	}
-	gapBefore := func(i int) uint64 { return uint64(rs[i].From - rs[i-1].To) }
-	var byGap []int // the indexes of all ranges but the first
+	var byGap []int // the indexes of the ranges that follow one of the same warning
 	for i := 1; i < len(rs); i++ {
-		byGap = append(byGap, i)
+		if rs[i].Warning == rs[i-1].Warning {
+			byGap = append(byGap, i)
+		}
 	}
+	gapBefore := func(i int) uint64 { return uint64(rs[i].From - rs[i-1].To) }
 	slices.SortStableFunc(byGap, func(a, b int) int { return cmp.Compare(gapBefore(a), gapBefore(b)) })
 
 	joinsPrevious := make([]bool, len(rs))
-	for _, i := range byGap[:count] {
+	for _, i := range byGap[:min(len(rs)-most, len(byGap))] {
 		joinsPrevious[i] = true
 	}
 	var joined Ranges

@@ -54,6 +54,23 @@ func (u *Undated) Unsettled() Range {
 	return Range{Warning: u.waiting, From: from, To: last + 1, Offset: NotReplayed}
 }
 
+// Stored returns what a checkpoint has to store of the records that wait, for Restore. It has no warning if none waits.
+// It differs from Unsettled only before the first usable record, where it begins with the first arrival.
+func (u *Undated) Stored() Range {
+	r := u.Unsettled()
+	if u.Largest == stream.None {
+		r.From = Earlier(u.firstArrival, u.Grace)
+	}
+	return r
+}
+
+// Restore makes the records wait again of which Stored has told. Their range may have been widened meanwhile.
+func (u *Undated) Restore(stored Range) {
+	u.waiting = stored.Warning
+	u.firstArrival = Later(stored.From, u.Grace)
+	u.lastArrival = stored.To - 1
+}
+
 // Pass notes the event time of a usable record. If that settles the range of the undated records before it, Pass
 // returns this range.
 func (u *Undated) Pass(eventTime int64) (r Range, settled bool) {

@@ -1,0 +1,102 @@
+package checkpoint_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file has the cases of warnings that take longer than a simulated schedule, or that such a schedule seldom has. As
+// in completeness_test.go, windows have a day, and it is noon of day 100.
+
+// warningsOf lists the warnings of a position's open windows, each with the day before which windows have it.
+func warningsOf(pos checkpoint.Position) string {
+	ranges, _ := pos.Checkpoint.Warned()
+	ranges.Forget(pos.Checkpoint.Closed)
+	var all []string
+	for _, r := range ranges {
+		all = append(all, fmt.Sprint(r.Warning, " before ", r.To/1e9/day))
+	}
+	return strings.Join(all, ", ")
+}
+
+// locateOne returns the position of a single partition at a time in seconds.
+func locateOne(t *testing.T, change func(*spec.Pipeline), c checkpoint.Committed, now int64, log FakeLog) checkpoint.Position {
+	t.Helper()
+	committed := map[stream.Partition]checkpoint.Committed{testkit.P0: c}
+	positions, err := testkit.Compiled(t, change).Locate([]stream.Partition{testkit.P0}, committed, checkpoint.Origin{Now: now * 1e9}, log)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return positions[0]
+}
+
+// A log that begins at offset 0 looks complete. So the checkpoint has to remember that its topic was recreated, even after
+// the windows of that day are written.
+func TestLongerWindowAfterARecreatedTopic(t *testing.T) {
+	ofOldTopic := commitOf(t, 20, noon-day, 2)[testkit.P0]
+	recreated := locateOne(t, daily, ofOldTopic, noon, logFrom(0))
+	if got, want := warningsOf(recreated), "start-estimated before 101"; got != want {
+		t.Errorf("the recreated topic has %q, want %q", got, want)
+	}
+
+	// Two days later, the windows with these warnings are written.
+	k := recreated.Checkpoint
+	stored, _ := warned.DecodeSection(k.Sections[checkpoint.SectionWarnings])
+	k.Sections[checkpoint.SectionWarnings] = warned.Section{RecreatedBefore: stored.RecreatedBefore}.Encode()
+	k.Closed = 102 * day * 1e9
+	k.Replay = 2
+	later := checkpoint.Committed{Offset: 3, Metadata: k.Encode(3), Topic: 2}
+	log := logFrom(0, noon+1, noon+day, noon+2*day)
+	if got := warningsOf(locateOne(t, daily, later, noon+2*day, log)); got != "" {
+		t.Errorf("a restart gives %q", got)
+	}
+
+	eightDays := func(p *spec.Pipeline) { // The open window is from day 96 to 104.
+		daily(p)
+		p.Window.Size *= 8
+	}
+	if got, want := warningsOf(locateOne(t, eightDays, later, noon+2*day, log)), "start-estimated before 104"; got != want {
+		t.Errorf("a longer window has %q, want %q", got, want)
+	}
+}
+
+// The commits of commitOf have no section for warnings, like those of release 0.5.0.
+func TestWarningsAfterAnOlderRelease(t *testing.T) {
+	const uncertain = "windows-uncertain before 101"
+	times := make([]int64, 20) // The records from offset 10 on are of today.
+	for offset := range times {
+		times[offset] = 100*day + int64(offset) - 10
+	}
+	for _, c := range []struct {
+		name    string
+		replay  int64
+		skipped int64
+		log     FakeLog
+		want    string
+	}{
+		{"the replay reads all records of today", 10, stream.None, logFrom(0, times...), ""},
+		{"it begins after one, which may be bad", 11, stream.None, logFrom(0, times...), uncertain},
+		{"the log has lost records", 10, stream.None, logFrom(5, times[5:]...), uncertain},
+		{"an earlier start has skipped windows", 10, 90 * day * 1e9, logFrom(0, times...), uncertain},
+	} {
+		commit := commitOf(t, c.replay, times[19], 1)[testkit.P0]
+		k, _ := checkpoint.DecodeCheckpoint(commit.Metadata, commit.Offset)
+		k.Skipped = c.skipped
+		commit.Metadata = k.Encode(commit.Offset)
+
+		pos := locateOne(t, daily, commit, noon, c.log)
+		if got := warningsOf(pos); got != c.want {
+			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
+		}
+		if !pos.Reevaluates {
+			t.Errorf("%s: the replay relies on the commit for the records without a readable time", c.name)
+		}
+	}
+}
