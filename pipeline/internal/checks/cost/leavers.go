@@ -116,16 +116,18 @@ func (z size) keepUntil(topics []string, w windows) string {
 		verb(z.isOne(w), "that window is", "these windows are") + " written, after " + z.moment(w.through+z.Grace)
 }
 
-// deleted finds topics that have left no commits: brokers remove those of a deleted topic. The checkpoints of the
-// other topics say how many their shard had.
-func (z size) deleted(topics []topic, reads func(string) bool) []Cost {
+// vanished counts, by sink, the topics that have left no commits: brokers remove those of a deleted topic. The
+// checkpoints of the other topics say how many their shard had. through has the end of the last window with records of
+// these others.
+func (z size) vanished(topics []topic, reads func(string) bool) (counts map[string]int, through map[string]int64) {
 	had := map[string]checkpoint.ShardTopics{}
 	for _, pos := range z.positions {
 		if sink, of := z.Sink(pos.Topic), pos.Checkpoint.ShardTopics(); of.Count > had[sink].Count {
 			had[sink] = of
 		}
 	}
-	found, through := map[string]int{}, map[string]int64{}
+	found := map[string]int{}
+	through = map[string]int64{}
 	for _, t := range topics {
 		sink := z.Sink(t.name)
 		if !reads(t.name) {
@@ -133,14 +135,27 @@ func (z size) deleted(topics []topic, reads func(string) bool) []Cost {
 				continue
 			}
 		}
-		found[sink], through[sink] = found[sink]+1, max(through[sink], z.through(t.Largest))
+		found[sink]++
+		through[sink] = max(through[sink], z.through(t.Largest))
 	}
+	counts = map[string]int{}
+	for sink, of := range had {
+		if of.Count > found[sink] {
+			counts[sink] = of.Count - found[sink]
+		}
+	}
+	return counts, through
+}
+
+// deleted names the open windows that lack the topics which have vanished.
+func (z size) deleted(topics []topic, reads func(string) bool) []Cost {
+	counts, through := z.vanished(topics, reads)
 	var w windows
 	missing := 0
-	for sink, of := range had {
-		if closed, ok := z.closed[sink]; ok && of.Count > found[sink] {
+	for sink, count := range counts {
+		if closed, ok := z.closed[sink]; ok {
 			w.add(sink, closed, max(through[sink], z.after(max(closed, 0)).through))
-			missing += of.Count - found[sink]
+			missing += count
 		}
 	}
 	if !w.exist() {
@@ -155,7 +170,8 @@ func (z size) deleted(topics []topic, reads func(string) bool) []Cost {
 func WarnOfLeavers(plan *planner.Plan, start Start) {
 	for i, p := range plan.Sizes() {
 		z := sizeAt(p, i, start.Positions)
-		for _, t := range topicsOf(planner.Open(plan).Commits(i, start.Commits)) {
+		topics := topicsOf(planner.Open(plan).Commits(i, start.Commits))
+		for _, t := range topics {
 			sink, isShared := z.sharedSink(t)
 			if start.Reads(t.name) || !isShared || t.Largest == stream.None {
 				continue
@@ -164,6 +180,14 @@ func WarnOfLeavers(plan *planner.Plan, start Start) {
 				if z.Sink(pos.Topic) == sink {
 					pos.Checkpoint.Warn(warned.Before(stream.WindowsPartial, t.Largest+1), z.Windows)
 				}
+			}
+		}
+
+		// Without its commits, nothing says how recent the records of a topic were, so they may reach up to the clock.
+		vanished, _ := z.vanished(topics, start.Reads)
+		for _, pos := range z.positions {
+			if vanished[z.Sink(pos.Topic)] > 0 {
+				pos.Checkpoint.Warn(warned.Before(stream.WindowsPartial, warned.Later(pos.End.Asked, 1)), z.Windows)
 			}
 		}
 	}
