@@ -68,19 +68,31 @@ func (r Recreated) Doubt() (warning finding.Finding, found bool) {
 func FindRecreated(
 	ctx context.Context, c Cluster, sizes []*planner.Plan, bounds map[stream.Partition]checkpoint.Bounds, log checkpoint.Log,
 ) (Recreated, error) {
-	topics := topicsOfUntruncatedSinks(sizes[0], bounds)
-	firstResults := map[string]checkpoint.ResultWindow{}
-	unread := map[string]unreadSink{}
+	firstResults, unread, err := firstResultsOf(ctx, c, sizes, topicsOfUntruncatedSinks(sizes[0], bounds))
+	if err != nil {
+		return Recreated{}, err
+	}
+	beginTimes, err := planner.Open(sizes[0]).FindRecreated(firstResults, bounds, log)
+	return Recreated{BeginTimes: beginTimes, unread: unread}, err
+}
+
+// firstResultsOf returns the earliest window in the sinks of each of some source topics, over some window sizes. unread
+// has the sinks that the user may not read.
+func firstResultsOf(
+	ctx context.Context, c Cluster, sizes []*planner.Plan, topics []string,
+) (firstResults map[string]checkpoint.ResultWindow, unread map[string]unreadSink, _ error) {
+	firstResults = map[string]checkpoint.ResultWindow{}
+	unread = map[string]unreadSink{}
 	for _, size := range sizes {
 		sinks, undescribed := existingSinks(ctx, c, size, topics)
 		firstEnds, failed, err := c.FirstWindows(ctx, size, sinks, showsWhereLogsBegan)
 		if err != nil {
-			return Recreated{}, err
+			return nil, nil, err
 		}
 		for _, errs := range []map[string]error{undescribed, failed} {
 			for sink, err := range errs {
 				if !retry.Denied.Has(err) { // The brokers did not answer, so the caller tries again.
-					return Recreated{}, err
+					return nil, nil, err
 				}
 				unread[sink] = unreadSink{size.Spec.Window.Size, err}
 			}
@@ -91,8 +103,29 @@ func FindRecreated(
 			}
 		}
 	}
-	beginTimes, err := planner.Open(sizes[0]).FindRecreated(firstResults, bounds, log)
-	return Recreated{BeginTimes: beginTimes, unread: unread}, err
+	return firstResults, unread, nil
+}
+
+// FindYoung returns those of some topics whose own logs begin at offset 0, and after the first result in their sink. Each
+// has the event time at which it begins. Such a topic is new, was quiet, or was recreated while others went on, so this
+// is only a reason for a warning. A sink that may not be read shows nothing. sizes and bounds are as for FindRecreated.
+func FindYoung(
+	ctx context.Context, c Cluster, sizes []*planner.Plan, topics []string,
+	bounds map[stream.Partition]checkpoint.Bounds, log checkpoint.Log,
+) (map[string]int64, error) {
+	isTruncated := map[string]bool{}
+	for id, b := range bounds {
+		isTruncated[id.Topic] = isTruncated[id.Topic] || b.Start > 0
+	}
+	topics = slices.DeleteFunc(slices.Clone(topics), func(topic string) bool { return isTruncated[topic] })
+	if len(topics) == 0 {
+		return nil, nil
+	}
+	firstResults, _, err := firstResultsOf(ctx, c, sizes, topics)
+	if err != nil {
+		return nil, err
+	}
+	return planner.Open(sizes[0]).FindYoungTopics(firstResults, bounds, log)
 }
 
 // topicsOfUntruncatedSinks returns the source topics of those sinks whose logs all begin at offset 0. The other sinks
@@ -135,7 +168,7 @@ func noteFirstResult(firstResults map[string]checkpoint.ResultWindow, topic stri
 	}
 }
 
-// noteRecreatedEarlier tells a new rollup, or a first start, which topics lack their first records although they begin at offset 0.
+// noteRecreatedEarlier tells a new rollup which topics lack their first records although they begin at offset 0.
 func (c *check) noteRecreatedEarlier(ctx context.Context, usable Topics) (Recreated, error) {
 	logs := c.cluster.Logs(ctx, cluster.NewClock()).Decoding(c.schemas.Trial)
 	bounds, err := logs.Bounds(usable.partitions())
@@ -145,4 +178,16 @@ func (c *check) noteRecreatedEarlier(ctx context.Context, usable Topics) (Recrea
 	recreated, err := FindRecreated(ctx, c.cluster, planner.Open(c.plan).Alone(), bounds, logs)
 	c.report.Origin.RecreatedEarlier = recreated.BeginTimes
 	return recreated, err
+}
+
+// noteYoung tells a first start under --start which topics may lack their first records although they begin at offset 0.
+// That only leads to warnings, so a topic counts even if the others in its sink reach further back.
+func (c *check) noteYoung(ctx context.Context, usable Topics) error {
+	logs := c.cluster.Logs(ctx, cluster.NewClock()).Decoding(c.schemas.Trial)
+	bounds, err := logs.Bounds(usable.partitions())
+	if err != nil {
+		return err
+	}
+	c.report.Origin.RecreatedEarlier, err = FindYoung(ctx, c.cluster, planner.Open(c.plan).Alone(), usable.Names(), bounds, logs)
+	return err
 }

@@ -66,7 +66,7 @@ func (c *check) findOrigin(ctx context.Context, usable Topics) error {
 	// Under --start, the sinks do not decide where reading begins. But their results can show that the source is a
 	// mirror which lacks the earlier records, and then the first windows get a warning.
 	if c.Start != nil && !known && len(usable) > 0 {
-		if _, err := c.noteRecreatedEarlier(ctx, usable); err != nil {
+		if err := c.noteYoung(ctx, usable); err != nil {
 			return err
 		}
 	}
