@@ -87,7 +87,7 @@
 //	leftovers.go    the existing results for which --overwrite has found no records
 //	updates.go      the versions in the updates topics
 //	counts.go       the protection against results with fewer records; totals.go has that for whole windows
-//	warnings.go     the warnings that the engine cannot find by itself
+//	warnings.go     the warnings that the engine cannot find by itself; young.go finds recreated topics for them
 //	revise.go       a revision run; standalone.go is its replacement for a consumer group
 //
 // Some features of a spec need more than the records of the windows: counters and held values (carry.go, lookback.go,

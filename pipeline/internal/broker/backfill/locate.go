@@ -79,7 +79,11 @@ func (j *Job) locate(ctx context.Context) (cluster.Ranges, error) {
 	if err := j.reportLeftOut(left, len(shards)); err != nil {
 		return nil, err
 	}
-	if err := j.warnOfLostRecords(bounds, logs); err != nil {
+	young, err := j.findYoung(ctx, live, bounds, logs)
+	if err != nil {
+		return nil, err
+	}
+	if err := j.warnOfLostRecords(young, bounds, logs); err != nil {
 		return nil, err
 	}
 	err = j.limitLateness(toScan, requested.endTime, logs.Logs)

@@ -1,6 +1,8 @@
 package backfill
 
 import (
+	"slices"
+
 	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
@@ -48,13 +50,17 @@ func (totals windowTotals) replace(j *Job, window totalsKey, previous, next prov
 	totals[window] = total
 }
 
-// records returns how many records the window had. Once this spec has rewritten a window, its other results are
-// leftovers of earlier groups, whose records would count twice.
-func (t windowTotal) records() int64 {
-	if t.ofThisSpec > 0 {
-		return t.ofThisSpec
+// existingTotal returns how many records a window has had, given its totals in the sink and in the updates topic.
+//
+// If a backfill of this spec has rewritten a window of another basis, the other results are leftovers of earlier groups,
+// whose records would count twice. Only the sink shows that. In the updates topic, a revision replaces single groups and
+// the others stay valid. So does --only-missing in a window with the same basis.
+func existingTotal(inSink, inUpdates windowTotal, hasSameBasis bool) int64 {
+	isOfSeveralSpecs := 0 < inSink.ofThisSpec && inSink.ofThisSpec < inSink.all
+	if isOfSeveralSpecs && !hasSameBasis {
+		return max(inSink.ofThisSpec, inUpdates.ofThisSpec)
 	}
-	return t.all
+	return max(inSink.all, inUpdates.all)
 }
 
 // totalsKeyOf returns the window of a result. shard is the partition that the result names, if any.
@@ -102,7 +108,8 @@ func (c *Client) isWorseWindow(window []stream.Result) bool {
 		totalOfSameGroups += lastCount
 	}
 	inSink := c.totals[c.job.totalsKeyOf(stream.IDOf(first), first.Shard)]
-	return newTotal < max(totalOfSameGroups, inSink.records(), c.versions.totalOf(first).records())
+	hasSameBasis := slices.ContainsFunc(c.job.rangesOf(first), func(w *windowRange) bool { return first.End > w.sameBasisAfter })
+	return newTotal < max(totalOfSameGroups, existingTotal(inSink, c.versions.totalOf(first), hasSameBasis))
 }
 
 // keptWindows describes the windows that the rule of this file has kept.

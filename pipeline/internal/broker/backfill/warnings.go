@@ -2,6 +2,7 @@ package backfill
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 
@@ -30,15 +31,20 @@ func (j *Job) warn(p *scannedPartition, r warned.Range) {
 }
 
 // warnOfLostRecords gives start-estimated to the windows that may lack records which the logs have lost, and
-// repeats-missed to those whose records may repeat lost ones. bounds has the ends of the logs.
-func (j *Job) warnOfLostRecords(bounds map[stream.Partition]checkpoint.Bounds, logs checkpoint.Log) error {
+// repeats-missed to those whose records may repeat lost ones. young is the result of findYoung, and bounds has the ends of
+// the logs.
+func (j *Job) warnOfLostRecords(young map[string]int64, bounds map[stream.Partition]checkpoint.Bounds, logs checkpoint.Log) error {
 	firstOffsets := map[stream.Partition]int64{}
 	for id, p := range j.partitions {
 		if !p.windows.isEmpty() {
 			firstOffsets[id] = p.firstNeededOffset
 		}
 	}
-	estimatedBefore, err := j.rules.Estimated(firstOffsets, j.Known.CompleteFrom, bounds, logs)
+	rules := j.rules // Only this copy takes the young topics for recreated, because no window is left out for them.
+	rules.RecreatedEarlier = map[string]int64{}
+	maps.Copy(rules.RecreatedEarlier, young)
+	maps.Copy(rules.RecreatedEarlier, j.rules.RecreatedEarlier)
+	estimatedBefore, err := rules.Estimated(firstOffsets, j.Known.CompleteFrom, bounds, logs)
 	if err != nil {
 		return err
 	}
