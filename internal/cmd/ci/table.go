@@ -310,7 +310,7 @@ var ofCode = []check{
 // before. The tests print their range.
 const dailySeeds = `AGGRUN_DAILY_SEEDS=${AGGRUN_DAILY_SEEDS:-2000}`
 
-const simulate = `go test -count=1 -v -run 'TestSimulate|TestSnapshots|TestCarry|TestRollups|TestSessions|TestUnique|TestPartials|TestRevisions|TestMixes' -timeout 180m ./pipeline/internal/verify/simulation
+const simulate = `go test -count=1 -v -run 'TestSimulate|TestSnapshots|TestCarry|TestRollups|TestSessions|TestUnique|TestPartials|TestRevisions|TestMixes|TestUpgrades|TestCuts|TestExpiredChanges' -timeout 180m ./pipeline/internal/verify/simulation
 			go test -count=1 -v -timeout 60m ./pipeline/internal/verify/simulation/declared`
 
 const months = `go test -count=1 -v -timeout 60m ./pipeline/internal/verify/simulation/months

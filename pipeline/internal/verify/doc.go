@@ -2,7 +2,9 @@
 // is linked into the program. Begin with simulation.
 //
 //   - simulation runs the core against a model of a broker, in virtual time, through crashes and rebalances.
-//   - truncation judges, for the simulators, which windows may be skipped when a log has lost its oldest records.
+//   - allowance is the table of the cases in which a judge accepts a wrong number without a warning.
+//   - falsealarm counts the exact results that carry a warning.
+//   - truncation limits which windows may be skipped when a log has lost its oldest records.
 //   - sqlcheck evaluates random expressions with both aggrun and SQLite, and compares the results.
 //   - testkit builds plans and batches for the tests of other packages.
 package verify

@@ -51,6 +51,7 @@ func (j *judge) aggregate(l *shardModel, b *partitionModel, e *entry, n *engine.
 // fill adds a record of a pane to those of its windows that are not decided.
 func (j *judge) fill(l *shardModel, b *partitionModel, o, pane int64, group string) {
 	s, e := j.s, &b.entries[o]
+	j.noteCounted(e, s.when(b.id.Topic, e))
 	for start := pane; start > pane-j.size() && start+j.size() > l.closed; start -= s.advance() {
 		w := l.window(start)
 		if first, ok := w.first[b.index]; !ok || o < first {
@@ -73,7 +74,11 @@ func (j *judge) missed(l *shardModel, b *partitionModel, pane int64) bool {
 
 // limited returns what max_groups counts of a record: its group and series, or its device if series can move.
 func (j *judge) limited(id stream.Partition, e *entry) string {
-	group := j.group(id, e)
+	return j.limitedIn(j.group(id, e), id, e)
+}
+
+// limitedIn is like limited for a record that counts in a given group.
+func (j *judge) limitedIn(group string, id stream.Partition, e *entry) string {
 	if j.s.seriesMove() {
 		group = j.s.fixedPart(group)
 	}
@@ -91,6 +96,8 @@ func (j *judge) admit(b *partitionModel, pane int64, group string) bool {
 		b.groups[pane] = admitted
 	}
 	if !admitted[group] && len(admitted) >= j.s.spec.MaxGroups {
+		width := max(j.s.advance(), int64(j.s.spec.Window.Session))
+		j.w.noteRejection(b.id, stream.TooManyGroups, span{pane, pane + width})
 		return false
 	}
 	admitted[group] = true

@@ -30,9 +30,13 @@ func (w *world) makeAnew() {
 	w.logf("%s is deleted and made anew", topic)
 	w.reached[madeAnew]++
 	w.anew[topic]++
+	w.recreatedAt = w.now
 	for _, src := range w.script.sources {
 		if src.id.Topic == topic {
 			w.script.repeating.forget(src.id)
+			if l := w.judge.ledger(src.id); l.book(src.id).begun || l.follows {
+				w.deletedLogs[src.id] = src.entries[:src.high(w.now)]
+			}
 			src.startOver(w.now)
 		}
 	}

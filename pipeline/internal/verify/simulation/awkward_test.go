@@ -38,7 +38,51 @@ func newRechunking(seed uint64) *rechunking {
 			makeAwkward(d, src)
 		}
 	}
+	s.rejectSome(newDice(seed, 9))
 	return &rechunking{script: s, seed: seed}
+}
+
+// rejectSome gives some inputs records that are rejected whenever they are read, alone and in runs: damaged ones, those of
+// an unknown schema, and those from the future. Each can be the first or the last of its log.
+func (s *script) rejectSome(d dice) {
+	s.learned = []int64{never}
+	share := pick(d, 0, 2, 6)
+	for _, src := range s.sources {
+		followsRejected := false
+		for offset := range src.entries {
+			e := &src.entries[offset]
+			isAtEnd := offset == 0 || offset == len(src.entries)-1
+			percent := share
+			if isAtEnd || followsRejected {
+				percent *= 6
+			}
+			followsRejected = e.what == record && d.chance(percent)
+			if !followsRejected {
+				continue
+			}
+			switch d.IntN(3) {
+			case 0:
+				e.what = garbage
+			case 1:
+				e.schema = firstUnknown
+			default:
+				s.setTime(src, e, e.time+24*3600*sec)
+			}
+		}
+		s.stampUndatedInOrder(src)
+	}
+}
+
+// stampUndatedInOrder gives each bad record without a readable time the timestamp of its arrival. An earlier one would
+// stand for a late record, and it depends on the fetches which windows a late record still finds open.
+func (s *script) stampUndatedInOrder(src *source) {
+	for offset := range src.entries {
+		e := &src.entries[offset]
+		isBad := e.what == garbage || e.schema == firstUnknown
+		if isBad && s.timed(src.id.Topic) && !e.hasReadableTime() {
+			e.stamp = e.at
+		}
+	}
 }
 
 // some returns n of many, by chance.

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/allowance"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -179,7 +180,7 @@ func (j *judge) decideCarried(l *shardModel, results []stream.Result, before, cl
 		if len(l.windows) > 0 && l.windows[0].start == w.start {
 			w, l.windows = l.windows[0], l.windows[1:]
 		}
-		results = j.decideGroups(l, w, results)
+		results = j.decideFinal(l, w, results)
 	}
 	return results
 }
@@ -319,7 +320,8 @@ func (g followedGroup) check(function, column string, got float64) {
 	many := false
 	for _, points := range g.points(column) {
 		if function == "rate" && slices.ContainsFunc(points, func(p point) bool { return p.elsewhere }) {
-			return // The judge has no rule for dividing the rate of a device among its groups.
+			g.w.allow(allowance.RateOfMovedSeries)
+			return
 		}
 		many = many || len(points) >= manyPoints && ofCounters(function)
 	}
@@ -328,7 +330,11 @@ func (g followedGroup) check(function, column string, got float64) {
 	}
 	cancels := function == "rate" && math.Abs(got) < 1e-25 // quotients that cancel leave a rest
 	missedReset := many && (got < want || got > want && g.mayMissNegativeReset(column))
-	if !missedReset && !(cancels && want == 0) {
+	switch {
+	case cancels && want == 0:
+	case missedReset:
+		g.w.allow(allowance.ThinnedCounter)
+	default:
 		g.violate("V2: %s: window %s, group %q has %s(%s) = %v, should be %v", g.l.sink, g.w.clockTime(g.start), split(g.id), function, column, got, want)
 	}
 }
@@ -389,5 +395,16 @@ func (g followedGroup) remember() {
 			g.l.history[column] = map[string]map[string]point{}
 		}
 		g.l.history[column][g.id] = last
+	}
+}
+
+// rememberAll moves the history over a window without judging it.
+func (j *judge) rememberAll(l *shardModel, w *window) {
+	groups := map[string][]sample{}
+	for _, s := range slices.SortedFunc(slices.Values(w.samples), sample.compare) {
+		groups[s.group] = append(groups[s.group], s)
+	}
+	for _, g := range j.followedGroups(l, w.start, groups) {
+		g.remember()
 	}
 }

@@ -13,9 +13,11 @@ import (
 // TestCarry plays schedules with counters, held values and empty windows.
 func TestCarry(t *testing.T) {
 	const results, stateRecords = "results", "records in the state topic"
+	report := newReport(t)
 	seeds.Run(t, seeds.Kind{
 		Count: testsize.Rounds(25, 300),
 		Failed: []uint64{
+			7, 117, // a series that had lost its last sample came back after the warning had ended
 			15284, // the judge dropped the carry when where changed in a source that had not been read
 		},
 		Events: seeds.From(25, results, stateRecords),
@@ -25,7 +27,7 @@ func TestCarry(t *testing.T) {
 				s.drawSnapshots(newDice(run.Seed, 40))
 			}
 			w := newWorld(s, run.Seed, run.Trace)
-			err := w.verdict()
+			err := report.verdict(run, w)
 			run.Counts[results] += w.judge.results
 			run.Counts[stateRecords] += int(w.state.Extent().End)
 			return err

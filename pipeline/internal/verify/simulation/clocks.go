@@ -3,6 +3,7 @@ package simulation
 import (
 	"time"
 
+	"github.com/aggrun/aggrun/pipeline/internal/verify/allowance"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -107,8 +108,27 @@ func (s *source) readable(o int64) int64 {
 
 // checkLate checks that a record is late only for a reason of its own.
 func (j *judge) checkLate(b *partitionModel, o int64) {
-	if e := &b.entries[o]; j.punctual(b, o) {
-		at := j.s.when(b.id.Topic, e)
-		j.violate("V7: %v offset %d, of %s, is late: it could be read at %s", b.id, o, j.w.clockTime(at), j.w.clockTime(b.readable(o)))
+	if !j.punctual(b, o) {
+		return
 	}
+	if j.endsSilenceUnseen(b, o) {
+		j.w.allow(allowance.EndOfSilence)
+		return
+	}
+	at := j.s.when(b.id.Topic, &b.entries[o])
+	j.violate("V7: %v offset %d, of %s, is late: it could be read at %s", b.id, o, j.w.clockTime(at), j.w.clockTime(b.readable(o)))
+}
+
+// endsSilenceUnseen reports whether a record has come to an idle partition so shortly before the shard's last commit that
+// the worker need not have heard of it. A worker relies on the end of an idle partition for three quarters of idle, and
+// for 3 s at most.
+func (j *judge) endsSilenceUnseen(b *partitionModel, o int64) bool {
+	idle := int64(j.s.spec.Idle)
+	if idle == 0 || o == 0 {
+		return false
+	}
+	arrival := b.readable(o)
+	wasIdle := arrival-b.entries[o-1].at >= idle
+	sinceArrival := j.ledger(b.id).at - arrival
+	return wasIdle && 0 < sinceArrival && sinceArrival <= min(idle*3/4, 3*sec)
 }

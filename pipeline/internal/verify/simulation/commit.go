@@ -169,12 +169,29 @@ func (s *session) settle(t *pendingCommit) map[stream.Partition]engine.Counts {
 	t.of.open = nil
 	w.reached[committed]++
 	w.logf("%s: has committed", s)
+	w.olderReleaseCommits = s.runsOlderRelease
 	for _, o := range t.Offsets {
-		w.group.offsets[o.Partition] = checkpoint.Committed{Offset: o.At, Epoch: o.Epoch, Metadata: o.Metadata}
+		s.store(o)
 	}
 	w.after(w.between(0, 100*ms), func() { w.release(t) })
 	s.decideByReadings(t.Commit)
 	defer w.expire(t.Commit)
 	defer w.checkLeftOut(t.Commit)
 	return w.referee.commit(s, t.Commit)
+}
+
+// store makes an offset the group's commit.
+func (s *session) store(o engine.Offset) {
+	w := s.w
+	stored := checkpoint.Committed{Offset: o.At, Epoch: o.Epoch, Metadata: o.Metadata}
+	if s.runsOlderRelease {
+		stored.Metadata = withoutWarnings(o.Metadata, o.At)
+		_, hasCommit := w.group.offsets[o.Partition]
+		if hasCommit && !w.ofOlderRelease[o.Partition] {
+			w.script.upgrade.wasUndone = true
+		}
+	}
+	w.group.offsets[o.Partition] = stored
+	w.committedBy[o.Partition] = s.version
+	w.ofOlderRelease[o.Partition] = s.runsOlderRelease
 }

@@ -7,8 +7,9 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/verify/truncation"
 )
 
-// This file judges which windows are skipped because logs have lost their first records. It goes by the records
-// that were really removed. Package truncation says what a reader can be expected to see in the rest of a log.
+// This file checks that no window is skipped without a reason when logs have lost their first records. A reason is a
+// record that was really removed, or a doubt that the rest of the log gives (package truncation). A window that has lost
+// records need not be skipped, as long as it carries a warning (warnings.go).
 
 // stragglerAge is how long before its arrival a straggler is dated. Other records are at most hours behind.
 const stragglerAge = 24 * 3600 * sec
@@ -43,23 +44,24 @@ func (s *script) plantOutliers(d dice, src *source, from int64) {
 // latestClock is the latest time that a session can take a right clock to show.
 func (j *judge) latestClock(s *session) int64 { return j.w.now + s.life.skew + 5*sec }
 
-// head returns the first records that a log has now, by their timestamps or by their event times.
-func (j *judge) head(s *session, b *partitionModel, byEventTime bool) []truncation.Record {
+// head returns the timestamps or the event times of the first records that a log has now. It leaves out those that are
+// ahead of the clock.
+func (j *judge) head(s *session, b *partitionModel, byEventTime bool) []int64 {
 	first := b.begin(j.w.now)
-	last := max(first, min(first+truncation.HeadLength, b.stable(j.w.now)))
-	var kept []truncation.Record
+	last := max(first, min(first+truncation.FirstRecords, b.stable(j.w.now)))
+	var kept []int64
 	for _, e := range b.entries[first:last] {
 		at := e.stamp
-		readable := e.what == record || e.what == garbage
+		readable := e.isData()
 		if byEventTime && j.s.timed(b.id.Topic) {
 			at = e.time
 			readable = e.what == record && j.w.knows(e.schema)
 		}
-		if readable {
-			kept = append(kept, truncation.Record{Time: at, Straggler: at < e.at-stragglerAge/2})
+		if readable && at <= j.latestClock(s) {
+			kept = append(kept, at)
 		}
 	}
-	return truncation.Head(kept, j.latestClock(s))
+	return kept
 }
 
 // mayBeSkipped returns the end of the last window that a session may skip because of a partition, or none. That is
@@ -70,9 +72,9 @@ func (j *judge) mayBeSkipped(s *session, b *partitionModel) int64 {
 		return none
 	}
 	grace, clock := int64(j.s.spec.Window.Grace), j.latestClock(s)
-	latest := truncation.Doubtful(j.head(s, b, false), grace, clock)
+	latest := truncation.Doubted(j.head(s, b, false), grace, clock)
 	if byEventTime := j.head(s, b, true); len(byEventTime) > 0 {
-		latest = max(latest, truncation.Doubtful(byEventTime, grace, clock))
+		latest = max(latest, truncation.Doubted(byEventTime, grace, clock))
 	}
 	latest = j.furthest(s, b, latest)
 	for o := range first {
@@ -109,31 +111,22 @@ type cut struct {
 	books           []*partitionModel
 	wanted, skipped int64
 	resumes         bool // the shard continues after its sink
-	// earlier is the shard if it has begun before. The records that it has not read then have been judged then, as far as
-	// they were in windows that it kept.
-	earlier *shardModel
-	// oldCells has the partitions whose windows continue across an edit of a table, with a warning.
-	oldCells []*partitionModel
 }
 
-// checkCut checks that no window is kept although the logs show that it may have lost a record, and one really was
-// removed. It also counts what the decision has cost.
-func (j *judge) checkCut(s *session, c cut) {
-	if !c.resumes && !slices.ContainsFunc(c.books, func(b *partitionModel) bool { return b.begin(j.w.now) > 0 }) {
+// countCut counts what a decision has cost: the complete windows that it skips, and the incomplete ones that it keeps.
+func (j *judge) countCut(s *session, c cut) {
+	hasLostRecords := slices.ContainsFunc(c.books, func(b *partitionModel) bool { return b.begin(j.w.now) > 0 })
+	if !c.resumes && !hasLostRecords {
 		return
 	}
 	complete := map[int64]bool{} // by the ends of the windows that have records
 	for _, b := range c.books {
-		for o := b.begin(j.w.now); o < b.high(j.w.now); o++ {
-			if e := &b.entries[o]; j.counts(s, b, e) {
-				for _, end := range j.windowsOf(j.s.when(b.id.Topic, e), c.wanted) {
-					complete[end] = true
-				}
-			}
+		for _, end := range j.windowsWith(s, b, b.begin(j.w.now), b.high(j.w.now), c.wanted) {
+			complete[end] = true
 		}
 	}
 	for _, b := range c.books {
-		for _, end := range j.checkRemoved(s, b, c) {
+		for _, end := range j.windowsWith(s, b, 0, b.begin(j.w.now), c.wanted) {
 			complete[end] = false
 		}
 	}
@@ -146,42 +139,16 @@ func (j *judge) checkCut(s *session, c cut) {
 	j.w.reached[shortKept] += n.Short
 }
 
-// checkRemoved judges the windows that have lost records of one partition, and returns their ends.
-func (j *judge) checkRemoved(s *session, b *partitionModel, c cut) (ends []int64) {
-	evident := truncation.Evident(j.head(s, b, true))
-	for o := range b.begin(j.w.now) {
-		e := &b.entries[o]
-		// A removed record may have been a duplicate. Once a filter has lost rows, their identities are gone,
-		// and the judge only knows which of them were copies.
-		mayBeDuplicate := e.copied && (e.n == 0 || len(j.originals(b, o, false)) > 0)
-		wasRefused := e.future.refused() // It was in no result, although the clock may have reached it since.
-		if !j.counts(s, b, e) || mayBeDuplicate || wasRefused {
-			continue
-		}
-		if slices.Contains(c.oldCells, b) && !c.earlier.holds(e) {
-			continue // It did not count under the old table, and may stay out.
-		}
-		judgedBefore := c.earlier != nil && o < b.first && c.earlier.keeps(b, e)
-		for _, end := range j.windowsOf(j.s.when(b.id.Topic, e), c.wanted) {
-			ends = append(ends, end)
-			if start := end - j.size(); end > c.skipped && start <= evident && !judgedBefore {
-				j.violate("%v: window %s is not skipped, although it has lost offset %d and the log begins at %s", b.id, j.w.clockTime(start), o, j.w.clockTime(evident))
-			}
+// windowsWith returns the ends of the windows that end after a time, and in which a record counts whose offset is in
+// [from, to). An end is listed once for each such record.
+func (j *judge) windowsWith(s *session, b *partitionModel, from, to, after int64) (ends []int64) {
+	for offset := from; offset < to; offset++ {
+		e := &b.entries[offset]
+		if j.counts(s, b, e) {
+			ends = append(ends, j.windowsOf(j.s.when(b.id.Topic, e), after)...)
 		}
 	}
 	return ends
-}
-
-// holds reports whether an open window has a record.
-func (l *shardModel) holds(e *entry) bool {
-	return slices.ContainsFunc(l.windows, func(w *window) bool {
-		return slices.ContainsFunc(w.samples, func(s sample) bool { return s.e == e })
-	})
-}
-
-// keeps reports whether a record is in a window that the shard has not skipped, under the spec of its last commit.
-func (l *shardModel) keeps(b *partitionModel, e *entry) bool {
-	return l.script.pane(l.script.when(b.id.Topic, e))+int64(l.script.spec.Window.Size) > l.skipped
 }
 
 // checkCuts judges the positions of shards that begin, continue after their sinks, or are taken over by another spec.
@@ -204,10 +171,6 @@ func (j *judge) checkCuts(s *session, positions []checkpoint.Position) {
 					c.skipped = max(c.skipped, pos.Partial)
 				}
 			case pos.Committed && pos.Takeover != nil && pos.Snapshot == nil:
-				c.earlier = l
-				if j.w.keepsOldCells(&pos) {
-					c.oldCells = append(c.oldCells, b)
-				}
 				c.skipped = max(c.skipped, pos.Incomplete)
 				most = max(most, j.mayBeSkipped(s, b))
 			default:
@@ -218,7 +181,7 @@ func (j *judge) checkCuts(s *session, positions []checkpoint.Position) {
 		if l.begun() && c.skipped > most {
 			j.violate("%s: the new spec skips windows to %s, and only those to %s may lack records", l.sink, j.w.clockTime(c.skipped), j.w.clockTime(most))
 		}
-		j.checkCut(s, c)
+		j.countCut(s, c)
 	}
 }
 

@@ -69,10 +69,8 @@ func (s *session) decode(c *cursor, end int64) stream.Batch {
 		b.Next = o + 1
 		switch {
 		case e.what == control:
-		case e.what == garbage:
-			b.Bad = append(b.Bad, stream.BadRecord{Offset: o, Reason: "garbage", Record: o})
-		case !s.w.knows(e.schema):
-			b.Bad = append(b.Bad, stream.BadRecord{Offset: o, Reason: "unknown", Unknown: true, Schema: e.schema, Record: o})
+		case e.what == garbage || !s.w.knows(e.schema):
+			b.Bad = append(b.Bad, s.badRecord(c.source, o))
 		default:
 			if s.script.timed(c.id.Topic) && stream.Leads(e.time, e.stamp) {
 				b.Leading = append(b.Leading, len(b.Offsets))
@@ -90,6 +88,22 @@ func (s *session) decode(c *cursor, end int64) stream.Batch {
 	b.Record = func(row int) any { return b.Offsets[row] }
 	s.lent = append(s.lent, b)
 	return b
+}
+
+// badRecord describes a record that is damaged, or whose schema the registry does not know.
+func (s *session) badRecord(src *source, offset int64) stream.BadRecord {
+	e := &src.entries[offset]
+	bad := stream.BadRecord{Offset: offset, Reason: "garbage", Record: offset, Timestamp: e.stamp}
+	if e.what != garbage {
+		e.wasUnknown = true
+		bad.Reason = "unknown"
+		bad.Unknown = true
+		bad.Schema = e.schema
+	}
+	if s.script.timed(src.id.Topic) && e.hasReadableTime() {
+		bad.Times = []int64{e.time}
+	}
+	return bad
 }
 
 // fill fills one column.

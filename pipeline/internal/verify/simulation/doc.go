@@ -13,6 +13,11 @@
 // Package seeds runs the seeds of the tests here and in the folders below, and its comment lists the environment
 // variables that select them, such as AGGRUN_SEED.
 //
+// Of each result, the judge asks two things. It must have the values of the records that have counted in its window. And
+// it must carry a warning unless these are all the records that belong there, including those that were deleted,
+// rejected or looked up in vain. The few exceptions are the rows of package allowance. Each warning needs a cause, so
+// warnings are no way out. Each test prints how often it needed an allowance, and how many exact results had a warning.
+//
 // The judge sees only what users would see. In addition, package invariants checks the state of a worker after each
 // step, and each position and checkpoint.
 //
@@ -23,6 +28,7 @@
 // The model has no calendar windows, spans or second stages, which the folders months, declared and chain simulate. It
 // also lacks without, baseline, records with several rows, derived fields in series, and ungrouped derived fields in a
 // second source. No rollout changes idle or the kind of window, and TestMixes never loses a carry from the state topic.
+// No process has --accept-offsets, --complete-from or --keep-open-windows, so no result carries windows-mixed.
 //
 // # Files
 //
@@ -33,9 +39,13 @@
 //   - session.go, rebalance.go, poll.go, pause.go, decode.go, commit.go, denied.go and lag.go model the Kafka client,
 //     and process.go the process that runs it.
 //   - halt.go has the events that must stop a pipeline, and truncate.go deletes records as retention would.
+//     upgrade.go lets some processes run a release that has no warnings.
 //   - judge.go, admit.go, windows.go, letters.go, bounds.go, start.go and arith.go are the judge. They share no code
 //     with what they judge, so that a bug cannot cancel itself out.
-//   - complete.go judges which windows are skipped when a log has lost records, and unique.go judges deduplication.
+//   - warnings.go checks that each result is exact or carries a warning. truth.go says what is exact, and excuses.go
+//     when an allowance applies. causes.go and recordcauses.go look for the cause of each warning, starts.go notes the
+//     circumstances of each start for them, and figures.go counts the results.
+//   - complete.go checks that no window is skipped without a reason, and unique.go judges deduplication.
 //   - carry.go judges counters, held values and windows without records. splitcarry.go finds the series state, or
 //     carry, of a shard whose commits come from two versions of a spec, and lapsed.go follows a change of max_gap.
 //   - readings.go notes when a worker got each record, and schemas.go judges by that the schemas that the registry

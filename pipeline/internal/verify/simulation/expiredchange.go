@@ -6,12 +6,14 @@ import (
 	"strings"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/allowance"
 	"github.com/aggrun/aggrun/spec"
 )
 
 // This file follows a rollout that changes what the open windows hold, while the sources lose the records that
-// snapshots have. If the new spec can compute its windows, they are judged as usual. Otherwise the schedule ends in one
-// of two ways, and only the schedules of package months go on from there.
+// snapshots have. If the new spec can compute its windows, they are judged as usual. Otherwise they continue in part, and
+// have to carry a warning, or the pipeline stops. Only the schedules of package months go on from such a stop.
 
 // noteLostByChange is given an error of Locate. It accepts that as the end of the schedule if the specs put other rows
 // into the windows, and the error names a topic whose shard has lost records.
@@ -57,24 +59,60 @@ func (w *world) hasLostRecords(l *shardModel) bool {
 	return slices.ContainsFunc(l.books, func(b *partitionModel) bool { return b.begin(w.now) > 0 })
 }
 
-// continuesInPart reports whether a position says that its open windows continue without something that the new spec
-// would have given them: the values of some results, the rows that the old limits have refused, or the cells of an
-// edited table.
+// keepsOldRows reports whether a position warns that its earlier records stay as the old limits or the old table had
+// them, and has a reason to.
+func (w *world) keepsOldRows(pos *checkpoint.Position) bool {
+	underOldLimits := pos.Takeover != nil && pos.Takeover.Fate == checkpoint.OldLimits
+	return w.keepsOldCells(pos) || underOldLimits && w.hasLostRecords(w.judge.ledger(pos.Partition))
+}
+
+// continuesInPart reports whether a position says that its open windows continue from a snapshot, without something that
+// the new spec would have given them: the values of some results, the rows that the old limits have refused, or the cells
+// of an edited table.
 func (w *world) continuesInPart(positions []checkpoint.Position) bool {
-	n := w.script.snapshots
-	if n == nil {
-		return false
-	}
 	for i := range positions {
 		for _, pos := range positions[i].Sizes() {
-			underOldLimits := pos.Takeover != nil && pos.Takeover.Fate == checkpoint.OldLimits
-			if n.expiresAtAnyChange && (pos.Lacks.Results != nil || underOldLimits) {
-				return true
-			}
-			if pos.Snapshot != nil && w.keepsOldCells(pos) {
+			lacksValues := pos.Lacks.Results != nil && w.hasLostRecords(w.judge.ledger(pos.Partition))
+			if lacksValues || pos.Snapshot != nil && w.keepsOldRows(pos) {
 				return true
 			}
 		}
 	}
 	return false
+}
+
+// mayLackValues reports whether the values of a window need not be those of its records. That takes a snapshot which
+// has continued in part, and a warning from a start. If having or top leave no result, nothing shows that warning.
+func (j *judge) mayLackValues(w judgedWindow) bool {
+	if !j.w.continuedInPart {
+		return false
+	}
+	if len(w.results) == 0 {
+		return j.s.filtersResults()
+	}
+	return w.results[0].Warnings.Has(stream.FromStarts) || j.w.olderReleaseCommits
+}
+
+// decideWithoutValues judges only the groups and the counts of a window's results.
+func (j *judge) decideWithoutValues(l *shardModel, w *window, results []stream.Result) {
+	counts := map[string]int64{}
+	for _, s := range w.samples {
+		counts[s.group]++
+	}
+	for _, r := range results {
+		group := joined(r.Group)
+		if r.Count != counts[group] {
+			j.violate("V2: %s: window %s, group %s has count %d, should be %d", l.sink, j.w.clockTime(w.start), r.Key, r.Count, counts[group])
+		}
+		delete(counts, group)
+	}
+	if len(results) == 0 && len(counts) > 0 {
+		j.w.allow(allowance.NoResult)
+	}
+	if j.s.filtersResults() {
+		j.w.leftOutIsUnknown = true
+	} else if len(counts) > 0 {
+		j.violate("V1: %s: window %s lacks the results of %d groups", l.sink, j.w.clockTime(w.start), len(counts))
+	}
+	j.rememberAll(l, w)
 }

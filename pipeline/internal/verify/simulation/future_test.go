@@ -19,7 +19,6 @@ func (s *script) approachMaxFuture(d dice) {
 			if previous != nil && d.chance(40) {
 				eventTime = previous.time
 				e.n = previous.n
-				e.copied = previous.n != 0
 			}
 			s.setTime(src, e, eventTime)
 			previous = e

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/allowance"
 )
 
 // halt is an event for which a pipeline has to stop.
@@ -89,6 +90,7 @@ func (w *world) befall(h halt) bool {
 				continue
 			}
 			w.forgets = 2
+			w.allow(allowance.SchemaLost)
 		case h == truncated:
 			src.entries, src.holds = src.entries[:c.Offset-1], nil
 		case h == foreign:

@@ -85,8 +85,9 @@ func (s *script) largest(groups []followedGroup) (kept []followedGroup) {
 
 // checkLeftOut is called after a commit was judged, and checks the number that it gives to the metrics.
 func (w *world) checkLeftOut(c *engine.Commit) {
-	if c.LeftOut.Results != w.leftOut {
+	if c.LeftOut.Results != w.leftOut && !w.leftOutIsUnknown {
 		w.judge.violate("a commit counts %d results as left out, should be %d", c.LeftOut.Results, w.leftOut)
 	}
 	w.leftOut = 0
+	w.leftOutIsUnknown = false
 }

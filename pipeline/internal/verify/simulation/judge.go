@@ -24,6 +24,7 @@ type judge struct {
 	ledgers    []*shardModel
 	results    int
 	violations []string
+	placements map[*entry]placement // of the records that have counted (truth.go)
 
 	// settings is the spec of the process whose commit is being judged. It has to be asked for late, on_error and
 	// updates, because s stands for all specs with one fingerprint, and these may differ in them.
@@ -100,7 +101,7 @@ type partitionModel struct {
 func newJudge(w *world) *judge { return judgeOf(w, w.scripts) }
 
 func judgeOf(w *world, scripts [2]*script) *judge {
-	j := &judge{w: w, s: scripts[0], scripts: scripts}
+	j := &judge{w: w, s: scripts[0], scripts: scripts, placements: map[*entry]placement{}}
 	for _, src := range inOrder(w.script.sources) {
 		l := j.ledger(src.id)
 		l.books = append(l.books, &partitionModel{source: src, index: len(l.books), largest: none, groups: map[int64]map[string]bool{}})
@@ -264,6 +265,7 @@ func (j *judge) enter(s *session, l *shardModel, e share, letters *letterBox, co
 	j.noteLapsed(l)
 	for _, o := range e.offsets {
 		j.checkReplay(l, o)
+		j.checkStoredWarnings(o)
 		if j.w.script.takesOverInParts() {
 			l.storeCarry(l.book(o.Partition), o.Metadata, o.At)
 		}

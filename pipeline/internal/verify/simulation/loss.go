@@ -27,7 +27,14 @@ func (w *world) lose() {
 	}
 	w.logf("the offsets of the group are gone")
 	clear(w.group.offsets)
+	w.lostOffsetsAt = w.now
 	w.referee.lose()
+	for _, src := range w.script.sources {
+		// A shard with neither offsets nor results is a new pipeline, which owes nothing to a deleted topic.
+		if !w.judge.ledger(src.id).follows {
+			delete(w.deletedLogs, src.id)
+		}
+	}
 	for _, p := range w.processes {
 		if p.alive {
 			p.kill()

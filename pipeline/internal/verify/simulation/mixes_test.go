@@ -13,6 +13,7 @@ import (
 // TestMixes plays schedules of clock windows and sessions in which every feature and every mishap is drawn by itself.
 // The other kinds concentrate on one feature, and have at most one mishap.
 func TestMixes(t *testing.T) {
+	report := newReport(t)
 	seeds.Run(t, seeds.Kind{
 		Count: testsize.Rounds(20, 300),
 		Failed: slices.Concat([]uint64{
@@ -23,6 +24,12 @@ func TestMixes(t *testing.T) {
 			11497,   // the judge saw another basis in a change of a source that had not been read
 			23961,   // the judge of sessions expected a new spec to go back to a record that max_future had refused
 			37958,   // the judge of sessions overlooked that a second worker had finished a takeover
+			146,     // after a resume from the sink with another time, a record counted twice without a warning
+			164,     // a recreated topic had had a record that was ahead of the clock, and its window carried no warning
+			6933,    // start-estimated reached beyond the clock, because --close-open had made later sessions final
+			7686,    // the judge expected a warning for an undated first record that was long before its timestamp
+			10035,   // a duplicate repeated a deleted record that was dated after a resume from the sink
+			11412,   // a series had lost a sample of a pane that hopping windows share with final ones
 			1700444, // the judge of sessions counted records from before the start against max_groups
 		}, latestFailures, laterFailures, earlyFailures),
 		Events: func(n int) []string {
@@ -36,7 +43,7 @@ func TestMixes(t *testing.T) {
 		},
 		Play: func(run *seeds.Schedule) error {
 			w := mixedWorld(run, nil)
-			err := w.verdict()
+			err := report.verdict(run, w)
 			w.countPairs(run.Counts)
 			w.countLatestMixes(run.Counts)
 			return err

@@ -16,18 +16,19 @@ type process struct {
 	number int
 	life   life
 
-	lives    int   // how often it was started
-	version  int   // the spec that it runs: 0 or 1
-	loaded   int64 // when it loaded the spec, by its own clock
-	thaw     int64 // when it stops being frozen
-	fences   int64 // when it was last fenced
-	origin   checkpoint.Origin
-	s        *session
-	alive    bool
-	ended    bool
-	finished bool // it finished under --until-end
-	survived int  // the mishaps that had happened when it finished
-	refused  bool // it ended because a sink refuses results
+	lives            int   // how often it was started
+	version          int   // the spec that it runs: 0 or 1
+	runsOlderRelease bool  // it runs a release without warnings (upgrade.go)
+	loaded           int64 // when it loaded the spec, by its own clock
+	thaw             int64 // when it stops being frozen
+	fences           int64 // when it was last fenced
+	origin           checkpoint.Origin
+	s                *session
+	alive            bool
+	ended            bool
+	finished         bool // it finished under --until-end
+	survived         int  // the mishaps that had happened when it finished
+	refused          bool // it ended because a sink refuses results
 }
 
 func (p *process) String() string { return fmt.Sprintf("process %d", p.number) }
@@ -69,6 +70,7 @@ func (p *process) run() {
 func (p *process) live() {
 	p.alive = true
 	p.version, p.loaded = p.life.version(p.w.now), p.w.now+p.life.skew
+	p.runsOlderRelease = p.w.script.upgrade.isOlder(p.number, p.w.now)
 	defer func() {
 		p.alive = false
 		if r := recover(); r == (crash{}) {

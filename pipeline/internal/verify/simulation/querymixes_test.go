@@ -14,6 +14,7 @@ import (
 // TestMixesWithQueries plays the schedules of TestMixes with lookup tables, having and top. These have dice of their
 // own, and TestMixes never draws them, so its seeds keep their meaning.
 func TestMixesWithQueries(t *testing.T) {
+	report := newReport(t)
 	seeds.Run(t, seeds.Kind{
 		Count: testsize.Rounds(30, 300),
 		Failed: []uint64{
@@ -39,7 +40,7 @@ func TestMixesWithQueries(t *testing.T) {
 				p := s.spec
 				w.logf("where %q, groups %v, series %v, having %q, top %v, tables %v", p.Sources[0].Where, p.GroupBy, p.Series, p.Having, p.Top, s.tables())
 			}
-			err := w.verdict()
+			err := report.verdict(run, w)
 			w.script.noteIf(lateAfterEdit, w.scripts[1].hasEditedPast() && mix.Counts[otherBasis] > 0)
 			for _, pair := range queryPairs(w) {
 				counts[pair]++
@@ -54,6 +55,7 @@ const lateAfterEdit = "a late record of a window from before an edit"
 var queryEvents = []string{
 	lookupHit, lookupMiss, chainMiss, datedRows, exactlyFrom, tableFilter, movedSeries,
 	leftOutByHaving, leftOutByTop, havingMissing, topMissing, tieAtLastPlace, emptiedWindow, keptByFilter,
+	warningEvent("lookup-misses"),
 }
 
 // queries adds lookups, having and top to a schedule. A nil pointer adds nothing.

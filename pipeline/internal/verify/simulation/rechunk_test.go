@@ -19,7 +19,7 @@ import (
 	"github.com/aggrun/aggrun/spec"
 )
 
-// TestRechunked checks that results are the same, byte for byte, however they are
+// TestRechunked checks that results and their warnings are the same, byte for byte, however they are
 // computed. It varies how the input is cut into polls, how partitions and sources
 // interleave, what is read again after aborted commits, where the worker restarts from a
 // checkpoint, and what evaluates the expressions.
@@ -51,6 +51,10 @@ func TestRechunked(t *testing.T) {
 	wg.Wait()
 	fmt.Printf("%d inputs: %d results, %d batches, %d restarts (%d with a replay), %d aborted commits, %d pauses; %d grouped, %d with hops, %d fanned in, %d with where, %d with groups refused\n",
 		inputs, sum.results, sum.batches, sum.restarts, sum.replays, sum.aborts, sum.pauses, sum.grouped, sum.hops, sum.fanIn, sum.where, sum.refusals)
+	wanted := stream.BadRecords | stream.FutureRecords | stream.TooManyGroups
+	if sum.warnings != wanted {
+		t.Errorf("results have carried %v, want %v", sum.warnings, wanted)
+	}
 	for _, n := range []int{sum.results, sum.restarts, sum.replays, sum.aborts, sum.pauses, sum.grouped, sum.hops, sum.fanIn, sum.where, sum.refusals} {
 		if n == 0 {
 			t.Error("something was never tried")
@@ -65,6 +69,8 @@ type rechunking struct {
 
 	results, batches, restarts, replays, aborts, refusals, pauses int
 	grouped, hops, fanIn, where                                   int
+
+	warnings stream.Warnings // all that its results have carried
 }
 
 func (r *rechunking) add(o *rechunking) {
@@ -75,6 +81,7 @@ func (r *rechunking) add(o *rechunking) {
 	r.aborts += o.aborts
 	r.refusals += o.refusals
 	r.pauses += o.pauses
+	r.warnings |= o.warnings
 	count := func(n *int, is bool) {
 		if is {
 			*n++
@@ -239,7 +246,8 @@ func (c *reader) text() string {
 				r.Fields[s] = append(r.Fields[s], empty...) // as the Kafka client does
 			}
 		}
-		fmt.Fprintf(&out, "%s %s %d %x\n", r.Sink, r.Key, r.Start, encoders[r.Sink].Append(nil, r))
+		c.r.warnings |= r.Warnings
+		fmt.Fprintf(&out, "%s %s %d %q %x\n", r.Sink, r.Key, r.Start, r.Warnings, encoders[r.Sink].Append(nil, r))
 	}
 	slices.Sort(c.letters)
 	return out.String() + strings.Join(c.letters, "")

@@ -9,6 +9,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/allowance"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -33,7 +34,6 @@ type lack struct {
 	l             *shardModel
 	end, readable int64
 	partition     stream.Partition // of the late record
-	topics        int              // how often its topic had been made anew
 }
 
 const (
@@ -76,7 +76,7 @@ func (r *revisionsJudge) lacks(j *judge, l *shardModel, b *partitionModel, pane 
 	}
 	for end := pane + j.s.advance(); end <= min(last, l.closed); end += j.s.advance() {
 		if end > floor && end > surely || end == last && excused {
-			r.lacking = append(r.lacking, lack{l, end, readable, b.id, r.w.anew[b.id.Topic]})
+			r.lacking = append(r.lacking, lack{l, end, readable, b.id})
 			r.note(windowsRevised, 1)
 		}
 	}
@@ -160,7 +160,7 @@ func (r *revisionsJudge) checkHistory(j *sizeJudge, l *shardModel, s *session, r
 	plan := planner.Open(s.plan.Sizes()[revision.Size])
 	commits := planner.Open(s.plan).Commits(revision.Size, r.w.committed())
 	view := j.view(s)
-	c := cut{wanted: revision.After, earlier: l}
+	c := cut{wanted: revision.After}
 	var ids []stream.Partition
 	live := map[stream.Partition]checkpoint.Checkpoint{}
 	most := none
@@ -186,13 +186,51 @@ func (r *revisionsJudge) checkHistory(j *sizeJudge, l *shardModel, s *session, r
 		r.note(passesCut, 1)
 	}
 	c.skipped = history.IncompleteThrough
-	j.checkCut(view, c)
+	j.countCut(view, c)
+
+	rules := must(plan.ReadHeads(ids, plan.EarliestOpenStart(revision.After), bounds, logs))
+	j.checkEstimated(view, c, revision.Through, must(rules.Estimated(history.First, nil, bounds, logs)))
+}
+
+// checkEstimated checks that each window which a pass keeps, up to an end, has all its records or carries start-estimated.
+// The windows that begin before a time in estimatedBefore do.
+func (j *sizeJudge) checkEstimated(s *session, c cut, through int64, estimatedBefore map[stream.Partition]int64) {
+	warnedBefore := none
+	for _, before := range estimatedBefore {
+		warnedBefore = max(warnedBefore, before)
+	}
+	for _, b := range c.books {
+		for _, end := range j.windowsWith(s, b, 0, b.begin(j.w.now), max(c.wanted, c.skipped)) {
+			start := end - j.judge.size()
+			if end <= through && start >= warnedBefore {
+				j.violate("W1: %v: a pass revises window %s without a warning, although it has lost a record", b.id, j.w.clockTime(start))
+			}
+		}
+	}
 }
 
 // lose forgets the windows that wait for a pass, since their marks were in the offsets.
 func (r *revisionsJudge) lose() {
 	r.updatesJudge.lose()
-	r.lacking = nil
+	r.drop(func(lack) bool { return true })
+}
+
+// drop stops waiting for the revisions of some windows, whose marks are gone. It returns how many were still waiting.
+func (r *revisionsJudge) drop(isGone func(lack) bool) int {
+	r.dropRevised()
+	waiting := len(r.lacking)
+	r.lacking = slices.DeleteFunc(r.lacking, isGone)
+	dropped := waiting - len(r.lacking)
+	for range dropped {
+		r.w.allow(allowance.RevisionDropped)
+	}
+	return dropped
+}
+
+// makeAnew forgets the windows that wait for a pass because of a record of the deleted topic.
+func (r *revisionsJudge) makeAnew(topic string) {
+	r.updatesJudge.makeAnew(topic)
+	r.drop(func(k lack) bool { return k.partition.Topic == topic })
 }
 
 func (r *revisionsJudge) end(s *session, p *playedPass) {
@@ -214,7 +252,7 @@ func (r *revisionsJudge) commit(s *session, c *engine.Commit) map[stream.Partiti
 		r.giveUp(c)
 	}
 	for _, j := range r.sizes { // a rollup that is removed takes its marks with it
-		r.lacking = slices.DeleteFunc(r.lacking, func(k lack) bool { return j.absent[k.l] })
+		r.drop(func(k lack) bool { return j.absent[k.l] })
 	}
 	return counts
 }
@@ -222,19 +260,16 @@ func (r *revisionsJudge) commit(s *session, c *engine.Commit) map[stream.Partiti
 // giveUp forgets the waiting revisions of the partitions that a spec without updates.revise has committed. The
 // guarantees allow that. The marks of all other partitions have to survive, in case revise is turned on again.
 func (r *revisionsJudge) giveUp(c *engine.Commit) {
-	r.dropRevised()
-	waiting := len(r.lacking)
 	for _, o := range c.Offsets {
-		r.lacking = slices.DeleteFunc(r.lacking, func(k lack) bool { return k.partition == o.Partition })
+		dropped := r.drop(func(k lack) bool { return k.partition == o.Partition })
+		r.note(revisionsGivenUp, dropped)
 	}
-	r.note(revisionsGivenUp, waiting-len(r.lacking))
 }
 
 // dropRevised forgets the windows that need no further pass.
 func (r *revisionsJudge) dropRevised() {
 	r.lacking = slices.DeleteFunc(r.lacking, func(k lack) bool {
-		markIsGone := k.topics != r.w.anew[k.partition.Topic]
-		return markIsGone || slices.ContainsFunc(r.done, func(p playedPass) bool {
+		return slices.ContainsFunc(r.done, func(p playedPass) bool {
 			revised := p.After < k.end && k.end <= p.Through && p.began >= k.readable
 			named := p.Outdated.From < k.end && k.end <= p.Outdated.To
 			return p.l == k.l && (revised || named)

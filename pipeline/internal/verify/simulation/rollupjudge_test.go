@@ -332,7 +332,10 @@ func (r *rollupJudge) add(j *sizeJudge, view *session, part *engine.Commit) {
 		if catchesUp := l.last() != none && first.closed-l.last() <= mostCaughtUp*j.judge.size(); !catchesUp {
 			most = max(most, first.closed)
 		}
-		if !trimmed && l.closed > most {
+		if trimmed { // The rollup may have to skip all windows that have begun.
+			most = max(most, j.endOfBegunWindows(view, l, first.closed))
+		}
+		if l.closed > most {
 			j.violate("%s begins at committed-through %s, should at %s at most", l.sink, j.w.clockTime(l.closed), j.w.clockTime(most))
 		}
 		l.skipped, l.covered, l.at, l.left = l.closed, l.closed, first.at, r.w.now-r.w.script.t0
@@ -342,6 +345,16 @@ func (r *rollupJudge) add(j *sizeJudge, view *session, part *engine.Commit) {
 			}
 		}
 	}
+}
+
+// endOfBegunWindows returns the end of the last window of a rollup that can have had a record by now. firstClosed is the
+// committed-through time of the first size.
+func (j *sizeJudge) endOfBegunWindows(s *session, l *shardModel, firstClosed int64) int64 {
+	latest := max(j.latestClock(s), firstClosed)
+	for _, b := range l.books {
+		latest = max(latest, j.w.largestAcceptable(b.source))
+	}
+	return j.s.pane(latest) + j.judge.size()
 }
 
 func (r *rollupJudge) lose() {

@@ -13,9 +13,12 @@ import (
 
 // TestRollups plays schedules with several window sizes.
 func TestRollups(t *testing.T) {
+	report := newReport(t)
 	seeds.Run(t, seeds.Kind{
 		Count: testsize.Rounds(25, 300),
 		Failed: []uint64{
+			137,   // after a skip, a window that began later than the change of time carried a warning
+			153,   // a series that had lost its last sample came back after the warning had ended
 			14798, // setting time in one source stopped the empty windows of another source
 			// The judge expected that max_groups changes the fingerprint of a rollup without groups.
 			2026122701610, 2026122701650,
@@ -24,7 +27,7 @@ func TestRollups(t *testing.T) {
 		Play: func(run *seeds.Schedule) error {
 			w := newWorld(drawRollups(run.Seed), run.Seed, run.Trace)
 			w.referee = newRollupJudge(w, run.Counts)
-			err := w.verdict()
+			err := report.verdict(run, w)
 			if n := w.script.snapshots; n != nil {
 				run.Counts[rollupRestored] += n.restored
 			}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/allowance"
 )
 
 // This file decides which records are refused for a schema id that the registry learns later, in the schedules that
@@ -93,6 +94,9 @@ func (s *session) noteUnlisted(id stream.Partition, offset int64) {
 	for _, size := range pos.Sizes() {
 		if !sizeListsRefusal(size, e.schema, offset) {
 			s.w.logf("%v offset %d was refused for one of too many schema ids, and may count now", id, offset)
+			if !s.w.inexactReplay {
+				s.w.allow(allowance.UnlistedSchema)
+			}
 			s.w.inexactReplay = true
 			s.w.over = true
 		}

@@ -33,6 +33,7 @@ type script struct {
 	loss      int64 // when the group loses its offsets, and the pipeline continues after its sinks; 0: never
 	anew      int64 // when a topic is deleted and made anew; 0: never
 	truncates int64 // when the logs lose records that no open window needs; 0: never
+	retention int64 // for how long the topics keep their records, if nothing else deletes any before the start; 0: for ever
 	tidy      bool  // apart from the faults, nothing goes wrong by chance
 	quiet     int64
 	language  language
@@ -45,6 +46,7 @@ type script struct {
 	snapshots *snapshotting // nil: windows are too short for them
 	repeating *repeating    // nil: no source has a unique
 	failing   *failing      // nil: on_error is never fail
+	upgrade   *upgrade      // nil: all processes run this release
 	fastBy    int64         // how far the clock of one more device is ahead during a rollout, in ns; 0: there is none
 	suffix    string        // of the sinks, if the spec is that of a rollup
 	lag       int64         // how long a transaction may take to complete after its end was answered

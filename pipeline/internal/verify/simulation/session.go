@@ -164,9 +164,9 @@ func (s *session) assign(offsets map[stream.Partition]checkpoint.Committed) {
 	trace.Positions(s.w.trace, positions)
 	s.w.invariants.CheckPositions(positions)
 	if s.w.continuesInPart(positions) {
-		s.w.over = true
-		return
+		s.w.continuedInPart = true
 	}
+	s.noteStarts(positions, offsets)
 	s.recall(positions)
 	s.restoreLayouts(positions)
 	s.w.noteFilters(s, positions)

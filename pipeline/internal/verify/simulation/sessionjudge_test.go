@@ -11,6 +11,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/allowance"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -252,7 +253,7 @@ func (j *sessionJudge) begin(s *session, l *shardModel, b *partitionModel) {
 	b.done = b.begin(j.w.now)
 	if b.done > 0 {
 		j.seen["truncated logs"]++
-		// Nothing shows whether a session had removed records, so the user has to be warned.
+		// Nothing shows whether a session had removed records, so the log has to say so too.
 		if start == spec.StartEarliest && !l.follows && pos.Incomplete == none && pos.Partial == 0 && !l.begun() {
 			j.violate("%v has lost its first records, and begins without a warning", b.id)
 		}
@@ -307,6 +308,9 @@ func (j *sessionJudge) readTo(l *shardModel, b *partitionModel, to int64, letter
 func (j *sessionJudge) countsAsDuplicate(l *shardModel, b *partitionModel, letters *letterBox) bool {
 	tooOld := j.s.when(b.id.Topic, &b.entries[b.done]) < min(j.shard(l).unread[b.index], l.closed)
 	if tooOld && letters != nil && letters.index(b.id, b.done, tooLate) >= 0 {
+		if j.mayRepeat(b, b.done) {
+			j.w.allow(allowance.DuplicateOrLate)
+		}
 		return false
 	}
 	return j.repeats(b, b.done)
@@ -335,6 +339,9 @@ func (j *sessionJudge) record(l *shardModel, b *partitionModel, e *entry, letter
 	}
 	sh.lateByClosed[e] = byC && !own
 	group := j.group(b.id, e)
+	if own || byC {
+		j.w.noteRejection(b.id, stream.LateRecords, span{at, at + 1})
+	}
 	switch late := own || byC; {
 	case at < sh.unread[b.index] && !late:
 		n.Skipped++
@@ -356,6 +363,7 @@ func (j *sessionJudge) record(l *shardModel, b *partitionModel, e *entry, letter
 		j.seen["too many groups"]++
 	default:
 		n.Aggregated++
+		j.noteCounted(e, at)
 		sh.samples = append(sh.samples, sample{e, at, b.index, j.s.of(b.id.Topic), o, group})
 	}
 }
@@ -413,6 +421,7 @@ func (j *sessionJudge) checkResults(l *shardModel, results []stream.Result, clos
 			j.violate("%s with %d records: got %s from %s to %s with %d", name, len(want.samples), r.Key, j.w.clockTime(r.Start), j.w.clockTime(r.End), r.Count)
 			return
 		}
+		j.checkSessionWarnings(l, want.samples, *r)
 		j.checkValues(l, want.samples, *r)
 		results, l.visible[kept{end: want.closes}] = results[1:], true
 		j.note(want)
@@ -420,6 +429,19 @@ func (j *sessionJudge) checkResults(l *shardModel, results []stream.Result, clos
 	for _, r := range results {
 		j.violate("%s: %s from %s to %s is written, and is no session", l.sink, r.Key, j.w.clockTime(r.Start), j.w.clockTime(r.End))
 	}
+}
+
+// checkSessionWarnings judges the warnings of a session. A record of its group that is less than the gap away would have
+// been a part of it.
+func (j *sessionJudge) checkSessionWarnings(l *shardModel, samples []sample, r stream.Result) {
+	gap, _, _ := j.window()
+	j.checkFinalWarnings(l, judgedWindow{
+		times:     span{r.Start - gap + 1, r.End + gap},
+		samples:   samples,
+		counted:   byRecord(j.shard(l).samples),
+		results:   []stream.Result{r},
+		isSession: true,
+	})
 }
 
 // checkValues judges a session as if it were a window from its first record to its last, with nothing before it.

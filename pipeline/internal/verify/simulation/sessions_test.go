@@ -6,23 +6,26 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/internal/testsize"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/simulation/seeds"
 	"github.com/aggrun/aggrun/spec"
 )
 
 // TestSessions plays schedules of session windows.
 func TestSessions(t *testing.T) {
+	report := newReport(t)
 	seeds.Run(t, seeds.Kind{
 		Count: testsize.Rounds(40, 300),
 		Failed: []uint64{
 			7287,                                   // a topic that was recreated after a resume from the sink ended the catching up
 			607, 835, 1361, 1385, 4191, 7438, 8787, // faults of the judge and the draw
+			1535, 1996, 2158, // a late record that was counted as skipped gave its open session no warning
 			2026122701268, // the judge overlooked that other aggregates read the log again, if grace changed too
 		},
-		Events: seeds.From(300, sessionEvents...),
+		Events: seeds.From(300, slices.Concat(sessionEvents, warningEvents(usualWarnings|stream.LateRecords))...),
 		Play: func(run *seeds.Schedule) error {
 			s, exact := drawSessions(run.Seed)
-			return sessionWorld(run, s, exact, run.Counts).verdict()
+			return report.verdict(run, sessionWorld(run, s, exact, run.Counts))
 		},
 	})
 }

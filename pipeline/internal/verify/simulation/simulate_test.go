@@ -2,15 +2,22 @@ package simulation
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/aggrun/aggrun/internal/testsize"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/simulation/seeds"
 )
 
+// usualWarnings are those that need none of the features of the other kinds of schedules.
+const usualWarnings = stream.BadRecords | stream.FutureRecords | stream.TooManyGroups | stream.StartEstimated |
+	stream.WindowsPartial | stream.WindowsUncertain
+
 // TestSimulate plays schedules of the delivery protocol, with windows by the clock.
 func TestSimulate(t *testing.T) {
+	report := newReport(t)
 	seeds.Run(t, seeds.Kind{
 		Count: testsize.Rounds(50, 300),
 		// What a seed plays depends on the draw. When the draw changes, look for new seeds with the bug's mutant.
@@ -19,25 +26,20 @@ func TestSimulate(t *testing.T) {
 			1361686, 1054100, // ended under --until-end, although a full commit had left windows over
 			1328628, 1243404, // gave up because a sink refused results, although a commit had waited while another member released a shard
 			46, 51, 117, 229, // skipped windows for a first record that was ahead of the clock, or trusted a straggler
+			53,                                  // a restart kept the wide range of a rejected record that was still waiting for its next neighbour
 			303,                                 // a late record after a resume counted as skipped
 			11, 360, 438, 53861, 58779, 1205860, // failed under earlier draws
 		},
-		Events: seeds.From(5000, names[:]...),
+		Events: seeds.From(5000, slices.Concat(names[:], warningEvents(usualWarnings))...),
 		Play: func(run *seeds.Schedule) error {
-			o := Run(run.Seed, run.Trace)
-			for event, n := range o.Reached {
+			w := playSeed(run.Seed, run.Trace)
+			for event, n := range w.reached {
 				run.Counts[names[event]] += n
 			}
-			run.Counts["records"] += o.Records
-			return violated(o.Violations)
+			run.Counts["records"] += w.script.records()
+			return report.add(run, w)
 		},
 	})
-}
-
-// verdict plays a schedule to its end, and returns what the judges have found.
-func (w *world) verdict() error {
-	w.play()
-	return violated(w.judge.violations)
 }
 
 func violated(violations []string) error {

@@ -15,6 +15,7 @@ const (
 
 // TestSnapshots plays schedules in which open windows are saved to the state topic.
 func TestSnapshots(t *testing.T) {
+	report := newReport(t)
 	seeds.Run(t, seeds.Kind{
 		Count: testsize.Rounds(30, 300),
 		Failed: []uint64{
@@ -25,7 +26,7 @@ func TestSnapshots(t *testing.T) {
 		Play: func(run *seeds.Schedule) error {
 			s := draw(run.Seed)
 			s.drawSnapshots(newDice(run.Seed, 40))
-			err := newWorld(s, run.Seed, run.Trace).verdict()
+			err := report.verdict(run, newWorld(s, run.Seed, run.Trace))
 			run.Counts[snapshotRestored] += s.snapshots.restored
 			run.Counts[snapshotBeyondLog] += s.snapshots.beyondLog
 			run.Counts[snapshotUnusable] += s.snapshots.unusable

@@ -31,18 +31,30 @@ type entry struct {
 	a, b   float64
 	x      float64 // the value that conditions use
 	n      float64 // what identifies it for unique; 0: nothing does
+	lostN  float64 // what n was before retention took the record from deduplication (unique.go), or 0
 	key    string  // the record key; "" for none
 	schema int32
 	what   content
 	g, h   uint8 // values to group by, as indexes into keys
 
-	copied       bool // under unique: it was given the identity of an earlier record
 	lettered     bool // under unique, or with readings: it was refused for its time or its schema id
+	wasAhead     bool // under unique: it was refused for its time, although its schema id had been learned
+	wasUnknown   bool // it was handed to some worker as a bad record, because the registry did not know its schema id
 	wasDuplicate bool // under unique: it was a duplicate until retention removed its originals
 	decided      bool // with readings: a commit has decided whether it is refused for its schema id (schemas.go)
 
 	future futureCheck // only if script.nearFuture is set
 }
+
+// isData reports whether a reader of committed records gets the entry, as a good record or as a bad one.
+func (e *entry) isData() bool { return e.what == record || e.what == garbage }
+
+// identity returns what identifies a record for unique, even if deduplication has lost it. It is 0 if nothing does.
+func (e *entry) identity() float64 { return max(e.n, e.lostN) }
+
+// hasReadableTime reports whether the time field of a bad record can be read all the same. That is so for half of the
+// damaged records, and for none whose schema is unknown.
+func (e *entry) hasReadableTime() bool { return e.what == garbage && e.at%2 == 0 }
 
 // content is what a reader of committed records finds at an offset.
 type content uint8
@@ -142,16 +154,20 @@ func (l look) AtTime(ids []stream.Partition, t int64) (map[stream.Partition]chec
 func (l look) Newest(ids []stream.Partition) (map[stream.Partition]int64, error) {
 	m := make(map[stream.Partition]int64, len(ids))
 	for _, id := range ids {
-		s := l.w.source(id)
-		newest := int64(stream.None)
-		for _, e := range s.entries[s.begin(l.w.now):s.high(l.w.now)] {
-			if e.what != control {
-				newest = max(newest, e.stamp)
-			}
-		}
-		m[id] = newest
+		m[id] = l.w.source(id).newest(l.w.now)
 	}
 	return m, nil
+}
+
+// newest returns the largest timestamp of the records in the log, or none.
+func (s *source) newest(now int64) int64 {
+	newest := none
+	for offset := s.begin(now); offset < s.high(now); offset++ {
+		if e := &s.entries[offset]; e.what != control {
+			newest = max(newest, e.stamp)
+		}
+	}
+	return newest
 }
 
 // Sample implements checkpoint.Sampler. Like a reader of committed records, it finds no markers and no aborted ones.
@@ -171,6 +187,13 @@ func (l look) Sample(ranges map[stream.Partition]checkpoint.Range, decodes func(
 	}
 	return samples, nil
 }
+
+// Retention implements checkpoint.Retainer.
+func (l look) Retention(string) int64 { return l.w.script.retentionOfTopics() }
+
+// retentionOfTopics returns the retention.ms of the source topics in ns, or 0 if they keep their records for ever. Records
+// may be deleted earlier than that, as they are by size or by hand.
+func (s *script) retentionOfTopics() int64 { return max(s.retention, s.snapshots.retention("")) }
 
 // never is a time that does not come.
 const never = math.MaxInt64

@@ -95,6 +95,33 @@ var tableConditions = map[string]func(joinedRecord) bool{
 	"(tariff.price ?? 9) > 2":      func(r joinedRecord) bool { return !(r.tariff.number <= 2) },
 }
 
+// missMatters reports whether a record has no row in a table although the spec counts on one. passes says whether the
+// record fulfils where. If it does not, only the lookups that where depends on matter.
+func (s *script) missMatters(topic string, e *entry, passes bool) bool {
+	t := s.tables()
+	if t == nil {
+		return false
+	}
+	where := s.spec.Sources[s.of(topic)].Where
+	var uses []string
+	if !slices.Contains(expectingConditions, where) {
+		uses = append(uses, where)
+	}
+	if passes {
+		uses = append(uses, s.spec.GroupBy...)
+		for _, aggregate := range s.spec.Aggregates {
+			uses = append(uses, aggregate.Text)
+		}
+	}
+	text := strings.Join(uses, " ")
+	r := t.join(e, s.when(topic, e))
+	// A record without a meter has no plan, and so no tariff either.
+	return r.meter.key == "" && readsTable(text) || r.tariff.key == "" && strings.Contains(text, "tariff.")
+}
+
+// expectingConditions are those of tableConditions that say what is to become of a record without a row.
+var expectingConditions = []string{"meter.site != nil", "(tariff.price ?? 9) > 2"}
+
 // tableGroups give the cells of the columns to group by.
 var tableGroups = map[string]func(joinedRecord) string{
 	"meter.site":   func(r joinedRecord) string { return r.meter.site },

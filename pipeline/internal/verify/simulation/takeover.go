@@ -25,12 +25,11 @@ func (j *judge) takeOver(s *session, l *shardModel, before *script, offsets []en
 		l.eras = append(l.eras, era{l.closed, before})
 	}
 	continues := j.s.snapshots != nil && j.s.snapshots.expires // Such a rollout keeps the rows of the windows.
-	counted := map[*entry]bool{}
+	var oldSamples []sample
 	for _, w := range l.windows {
-		for _, one := range w.samples {
-			counted[one.e] = true
-		}
+		oldSamples = append(oldSamples, w.samples...)
 	}
+	counted := byRecord(oldSamples)
 	l.windows = nil
 	l.searched = l.closed
 	for _, b := range l.books {
@@ -51,18 +50,22 @@ func (j *judge) takeOver(s *session, l *shardModel, before *script, offsets []en
 		from := rebuiltFrom(s.taken[b.id]) // a snapshot has records that the log may have lost
 		first := min(b.begin(j.w.now), from)
 		pos := s.taken[b.id]
+		if j.w.keepsOldRows(&pos) {
+			first = pos.Checkpoint.Replay
+			j.keepCounted(l, b, counted, first)
+		}
 		if j.w.keepsOldCells(&pos) { // What the old table has filtered out is not read again, and no revision may add it.
-			first = from
 			l.eras = append(l.eras, era{through: max(l.otherBasis(), pos.Takeover.OpenThrough)})
 		}
 		for o := first; o < b.done; o++ {
+			_, hasCounted := counted[&b.entries[o]]
 			// If the windows continue, a duplicate that is not read again stays out, although its originals are gone.
 			notReadAgain := continues && o < s.taken[b.id].Checkpoint.Replay
-			if notReadAgain && b.entries[o].wasDuplicate && !counted[&b.entries[o]] {
+			if notReadAgain && b.entries[o].wasDuplicate && !hasCounted {
 				continue
 			}
 			// Nor do such windows take back a record that was refused for its schema, even if a new rollup can read it now.
-			wasUnknown := b.entries[o].schema >= firstUnknown && slices.Contains(b.refused, o) && !counted[&b.entries[o]]
+			wasUnknown := b.entries[o].schema >= firstUnknown && slices.Contains(b.refused, o) && !hasCounted
 			if o < from && wasUnknown && pos.Takeover != nil && pos.Takeover.Fate == checkpoint.Continued {
 				continue
 			}
@@ -72,6 +75,25 @@ func (j *judge) takeOver(s *session, l *shardModel, before *script, offsets []en
 	}
 	if len(l.windows) == 0 {
 		j.w.reached[tookOverIdle]++
+	}
+}
+
+// keepCounted puts the records of a partition before an offset back into their windows, as they have counted so far.
+func (j *judge) keepCounted(l *shardModel, b *partitionModel, counted map[*entry]sample, end int64) {
+	for offset := range end {
+		e := &b.entries[offset]
+		old, hasCounted := counted[e]
+		if !hasCounted {
+			continue
+		}
+		pane := j.s.pane(old.at)
+		if b.groups[pane] == nil {
+			b.groups[pane] = map[string]bool{}
+		}
+		if limited := j.limitedIn(old.group, b.id, e); limited != "" {
+			b.groups[pane][limited] = true
+		}
+		j.fill(l, b, offset, pane, old.group)
 	}
 }
 
@@ -144,7 +166,7 @@ func (j *judge) again(l *shardModel, b *partitionModel, o, from int64) {
 		return
 	}
 	if o < from && j.s.mayMissAhead(b.id.Topic, e) {
-		return
+		return // Its windows lack it, so they have to carry a warning.
 	}
 	pane, group := j.s.pane(at), j.group(b.id, e)
 	passes := j.passes(b.id.Topic, e) && !j.repeats(b, o)

@@ -1,6 +1,10 @@
 package simulation
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
 
 // mark names something that schedules have to reach.
 type mark int
@@ -234,7 +238,7 @@ var names = [marks]string{
 	madeAnew:            "a topic is deleted and made anew",
 	completeWindow:      "truncated logs: windows that have all their records",
 	completeSkipped:     "truncated logs: windows that have all their records, and are skipped",
-	shortKept:           "truncated logs: windows that have lost a record without a sign, and are kept",
+	shortKept:           "truncated logs: windows that have lost a record, and are kept",
 }
 
 // Tally counts how often each mark was reached.
@@ -264,4 +268,25 @@ func (t *Tally) Missed() (missed []string) {
 		}
 	}
 	return missed
+}
+
+// warningEvent names the event that a result has carried some warnings.
+func warningEvent(code string) string { return "schedules in which a result carries " + code }
+
+// warningEvents returns the events for some warnings. Each kind of schedules has to reach those that it can produce. No
+// schedule has --keep-open-windows, so none has windows-mixed.
+func warningEvents(warnings stream.Warnings) []string {
+	var events []string
+	for _, code := range warnings.Codes() {
+		events = append(events, warningEvent(code))
+	}
+	return events
+}
+
+// countWarningEvents counts which warnings the results of a schedule have carried.
+func (w *world) countWarningEvents(counts map[string]int) {
+	carried, _ := w.figures.warnings()
+	for _, code := range carried.Codes() {
+		counts[warningEvent(code)]++
+	}
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/allowance"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -41,7 +42,6 @@ const (
 	filterRebuilt   = "filters rebuilt from the log"
 	filterRestored  = "filters from snapshots"
 	filterCut       = "filters that lack rows which retention has removed"
-	filterHealed    = "schedules that end because a snapshot brings back lost rows"
 	repeatMissed    = "repeats of removed rows, which count"
 )
 
@@ -98,7 +98,7 @@ func (w *world) noteFilters(s *session, positions []checkpoint.Position) {
 		case from.HasFilter() && wasCut && from.Snapshot.Offset <= cut.committed:
 			// The snapshot of a rollup is older than the cut, and has the lost rows after all. Both verdicts on their
 			// repeats are right, and the judge cannot tell which windows have which.
-			r.seen[filterHealed]++
+			w.allow(allowance.RowsComeBack)
 			w.over = true
 		case from.HasFilter():
 			r.seen[filterRestored]++
@@ -112,8 +112,8 @@ func (w *world) noteFilters(s *session, positions []checkpoint.Position) {
 }
 
 // forgetRemoved takes the identities from the records of a partition that retention has removed, because no filter
-// will see them again. Their repeats count from now on, also those that a replay meets for the second time. The
-// position has to warn of that.
+// will see them again. Their repeats count from now on, also those that a replay meets for the second time. Their
+// windows are not exact then, and have to carry a warning.
 func (w *world) forgetRemoved(s *session, pos *checkpoint.Position) {
 	src, sizes := w.source(pos.Partition), w.referee.sizesOf(s)
 	first := sizes[0].ledger(src.id).book(src.id)
@@ -122,7 +122,7 @@ func (w *world) forgetRemoved(s *session, pos *checkpoint.Position) {
 		old := &judge{s: sizes[0].ledger(src.id).script}
 		for o := range begin {
 			if !old.passes(src.id.Topic, &src.entries[o]) {
-				src.entries[o].n = 0
+				src.entries[o].loseIdentity()
 			}
 		}
 	}
@@ -141,7 +141,7 @@ func (w *world) forgetRemoved(s *session, pos *checkpoint.Position) {
 		}
 	}
 	for o := range begin {
-		src.entries[o].n = 0
+		src.entries[o].loseIdentity()
 	}
 	cut, wasCut := w.script.repeating.cuts[src.id]
 	if !wasCut {
@@ -150,49 +150,41 @@ func (w *world) forgetRemoved(s *session, pos *checkpoint.Position) {
 	cut.offset = pos.First()
 	cut.time = pos.Earliest().Checkpoint.UniqueStart().Time
 	w.script.repeating.cuts[src.id] = cut
-	warns := slices.ContainsFunc(pos.Sizes(), func(size *checkpoint.Position) bool { return size.Forgot })
 	for _, o := range slices.DeleteFunc(repeats, wasDuplicate) {
 		for i, j := range sizes {
-			counts := j.countRepeat(*pos.Sizes()[i], o)
-			if counts && pos.Committed && !warns && j.logSuggestsRemoved(src, o) {
-				j.violate("%v: offset %d repeats a row that retention has removed, and counts without a warning", src.id, o)
-			}
+			j.countRepeat(*pos.Sizes()[i], o)
 		}
 	}
 }
 
-// logSuggestsRemoved reports whether a reader can see that the original of a record may have been removed. That is
-// not so if the first record that is left is older than any original can be, because the log is out of order. If no
-// record is left, a reader expects the next ones to have the time of the clock.
-func (j *judge) logSuggestsRemoved(src *source, o int64) bool {
-	at := j.s.when(src.id.Topic, &src.entries[o])
-	first := src.begin(j.w.now)
-	if first >= src.high(j.w.now) {
-		return at >= j.w.now+slack
-	}
-	return src.entries[first].stamp >= at-int64(j.s.spec.Sources[j.s.of(src.id.Topic)].Unique.Within)
+// loseIdentity makes a record no original of later ones, except in truth.
+func (e *entry) loseIdentity() {
+	e.lostN = e.identity()
+	e.n = 0
 }
 
-// countRepeat reports whether a record that is no longer known as a duplicate will be in an open window. If it is
-// committed already, it is put there now, as the replay will do.
-func (j *judge) countRepeat(pos checkpoint.Position, o int64) bool {
+// countRepeat is given a record that is no longer known as a duplicate. If it is committed already and has an open
+// window, it is put there now, as the replay will do.
+func (j *judge) countRepeat(pos checkpoint.Position, o int64) {
 	l := j.ledger(pos.Partition)
 	b := l.book(pos.Partition)
 	e := &b.entries[o]
+	if o < pos.Checkpoint.Replay {
+		return
+	}
 	if j.s.spec.Window.Session > 0 {
 		// Such a record can also make others late, so the judge of sessions goes through the whole replay again.
-		b.lostOriginals = b.lostOriginals || pos.Checkpoint.Replay <= o && o < b.done
-		return o >= pos.Checkpoint.Replay && j.s.when(b.id.Topic, e) >= max(l.closed, pos.Checkpoint.Closed)
+		b.lostOriginals = b.lostOriginals || o < b.done
+		return
 	}
 	pane := j.s.pane(j.s.when(b.id.Topic, e))
-	if o < pos.Checkpoint.Replay || pane+j.size() <= max(l.closed, pos.Checkpoint.Closed) {
-		return false
+	if pane+j.size() <= max(l.closed, pos.Checkpoint.Closed) {
+		return
 	}
 	j.s.repeating.seen[repeatMissed]++
-	if group := j.group(b.id, e); o < b.done && j.admit(b, pane, j.limited(b.id, e)) {
-		j.fill(l, b, o, pane, group)
+	if o < b.done && j.admit(b, pane, j.limited(b.id, e)) {
+		j.fill(l, b, o, pane, j.group(b.id, e))
 	}
-	return true
 }
 
 // isDuplicate reports whether the record at an offset, which where passes, has to count as a duplicate.
@@ -202,6 +194,7 @@ func (j *judge) countRepeat(pos checkpoint.Position, o int64) bool {
 func (j *judge) isDuplicate(l *shardModel, b *partitionModel, o int64, letters *letterBox) bool {
 	end := j.s.pane(j.s.when(b.id.Topic, &b.entries[o])) + j.size()
 	if end <= min(l.closed, max(l.searched, l.skipped)) && j.mayRepeat(b, o) {
+		j.w.allow(allowance.DuplicateOrLate)
 		return letters.index(b.id, o, tooLate) < 0
 	}
 	return j.repeats(b, o)
@@ -269,9 +262,13 @@ func (r *repeating) count(event string, note bool) {
 
 // usable reports whether a record was not refused for its time or its schema id.
 func (j *judge) usable(b *partitionModel, o int64) bool {
-	e := &b.entries[o]
-	unknown := e.schema >= firstUnknown && j.s.learned[e.schema-firstUnknown] == never
-	return e.what == record && !unknown && !e.lettered && !j.s.beyondMaxFuture(b.id.Topic, e)
+	return j.s.isUsable(b.id.Topic, &b.entries[o])
+}
+
+// isUsable is like usable for an entry of any log of a topic.
+func (s *script) isUsable(topic string, e *entry) bool {
+	unknown := e.schema >= firstUnknown && s.learned[e.schema-firstUnknown] == never
+	return e.what == record && !unknown && !e.lettered && !e.wasAhead && !s.beyondMaxFuture(topic, e)
 }
 
 // filterTime returns the largest median event time of the blocks before that of an offset.
@@ -302,10 +299,13 @@ func (j *judge) filterTime(b *partitionModel, o int64) int64 {
 // noteLetter notes that a record was refused for its time or its schema id. If a spec is rolled out, the record
 // itself says whether it is refused, and that can differ between the specs.
 func (j *judge) noteLetter(b *partitionModel, o int64) {
-	if b.entries[o].decided || j.s.nearFuture {
-		return // The readings have told already.
-	}
-	if j.s.repeating != nil && j.s.next == nil {
-		b.entries[o].lettered = true
+	e := &b.entries[o]
+	switch {
+	case j.s.nearFuture: // The readings have told already.
+	case j.s.repeating == nil || j.s.next != nil:
+	case e.decided: // The readings have told whether it was refused for its schema id.
+		e.wasAhead = !e.lettered
+	default:
+		e.lettered = true
 	}
 }

@@ -12,6 +12,7 @@ import (
 
 // TestPartials plays schedules with updates.every.
 func TestPartials(t *testing.T) {
+	report := newReport(t)
 	seeds.Run(t, seeds.Kind{
 		Count: testsize.Rounds(20, 300),
 		Failed: []uint64{
@@ -24,13 +25,14 @@ func TestPartials(t *testing.T) {
 			s.sometimesUnique(run)
 			w := newWorld(s, run.Seed, run.Trace)
 			w.referee = newUpdatesJudge(w, mixed, run.Counts)
-			return w.verdict()
+			return report.verdict(run, w)
 		},
 	})
 }
 
 // TestRevisions plays schedules with updates.revise.
 func TestRevisions(t *testing.T) {
+	report := newReport(t)
 	seeds.Run(t, seeds.Kind{
 		Count: testsize.Rounds(20, 300),
 		Failed: []uint64{
@@ -43,7 +45,7 @@ func TestRevisions(t *testing.T) {
 			s.sometimesUnique(run)
 			w := newWorld(s, run.Seed, run.Trace)
 			w.referee = newRevisionsJudge(newUpdatesJudge(w, false, run.Counts))
-			return w.verdict()
+			return report.verdict(run, w)
 		},
 	})
 }

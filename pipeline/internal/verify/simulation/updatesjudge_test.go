@@ -106,7 +106,7 @@ func (u *updatesJudge) checkFinals(c *engine.Commit) int {
 }
 
 func valuesOf(r stream.Result) string {
-	return fmt.Sprint(r.Key, r.Start, r.End, r.Count, r.Fields, r.Aggregates)
+	return fmt.Sprint(r.Key, r.Start, r.End, r.Count, r.Fields, r.Aggregates, r.Warnings)
 }
 
 func (j *sizeJudge) partialsOf(l *shardModel, c *engine.Commit) (all []stream.Result) {
@@ -138,7 +138,7 @@ func (u *updatesJudge) checkPartials(j *sizeJudge, l *shardModel, s *session, c 
 		switch last, had := t.rows[id]; {
 		case r.End <= l.closed || l.visible[id] || r.End != r.Start+j.judge.size():
 			j.violate("%s: a partial result of [%s, %s), which is no open window", l.sink, j.w.clockTime(r.Start), j.w.clockTime(r.End))
-		case had && (r.Count < last.Count || t.own[id] && valuesOf(r) == valuesOf(last) && r.Warnings == last.Warnings):
+		case had && (r.Count < last.Count || t.own[id] && valuesOf(r) == valuesOf(last)):
 			j.violate("%s: the partial result %s follows %s", l.sink, valuesOf(r), valuesOf(last))
 		}
 		t.rows[id], t.own[id] = r, true
@@ -191,9 +191,16 @@ func (u *updatesJudge) checkOpen(j *judge, l *shardModel, closed int64) {
 		cut, script := *j, *j.s
 		script.spec.Window.Size, script.spec.Window.Advance = time.Duration(min(j.size(), latest-w.start)), time.Duration(j.s.advance())
 		cut.s = &script
-		switch results := u.tables[l].of(w.start); {
-		case w.start+j.size() <= closed:
+		if w.start+j.size() <= closed {
 			j.rememberAll(&model, w)
+			continue
+		}
+		results := u.tables[l].of(w.start)
+		judged := j.clockWindow(w, results)
+		j.checkWarnings(&model, judged)
+		switch {
+		case j.mayLackValues(judged):
+			j.decideWithoutValues(&model, w, results)
 		case len(columns) > 0:
 			u.note(partialCarried, len(results))
 			j.noneLeft(l, cut.decideGroups(&model, w, results))
@@ -213,17 +220,6 @@ func (l *shardModel) next(j *judge, end int64) *window {
 		return nil
 	}
 	return w
-}
-
-// rememberAll moves the history over a window without judging it.
-func (j *judge) rememberAll(l *shardModel, w *window) {
-	groups := map[string][]sample{}
-	for _, s := range slices.SortedFunc(slices.Values(w.samples), sample.compare) {
-		groups[s.group] = append(groups[s.group], s)
-	}
-	for _, g := range j.followedGroups(l, w.start, groups) {
-		g.remember()
-	}
 }
 
 func (j *judge) noneLeft(l *shardModel, results []stream.Result) {

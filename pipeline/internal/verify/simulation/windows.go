@@ -41,14 +41,15 @@ func (j *judge) emit(l *shardModel, results []stream.Result, closed int64) {
 			j.violate("%s: window [%s, %s) emitted at committed-through %s, after %s", l.sink, j.w.clockTime(r.Start), j.w.clockTime(r.End), j.w.clockTime(closed), j.w.clockTime(before))
 		}
 	}
-	results = j.decideCarried(l, results, before, closed)
+	rest := j.decideCarried(l, results, before, closed)
 	for len(l.windows) > 0 && l.windows[0].start+j.size() <= closed {
-		results = j.decide(l, l.windows[0], results)
+		rest = j.decideFinal(l, l.windows[0], rest)
 		l.windows = l.windows[1:]
 	}
-	if len(results) > 0 {
-		j.violate("%s: %d results of windows without records, or that had to be left out: %+v", l.sink, len(results), results)
+	if len(rest) > 0 {
+		j.violate("%s: %d results of windows without records, or that had to be left out: %+v", l.sink, len(rest), rest)
 	}
+	j.noteWindowsWithoutResults(l, results, before, closed)
 	for _, b := range l.books {
 		for pane := range b.groups {
 			if pane+j.size() <= closed {
@@ -56,6 +57,21 @@ func (j *judge) emit(l *shardModel, results []stream.Result, closed int64) {
 			}
 		}
 	}
+}
+
+// decideFinal judges the warnings and the values of a window that becomes final. Its results have to be the first ones
+// left. It returns the rest.
+func (j *judge) decideFinal(l *shardModel, w *window, results []stream.Result) []stream.Result {
+	judged := j.clockWindow(w, results)
+	j.checkFinalWarnings(l, judged)
+	switch {
+	case j.mayLackValues(judged):
+		j.decideWithoutValues(l, w, judged.results)
+		return results[len(judged.results):]
+	case len(j.s.columns()) > 0:
+		return j.decideGroups(l, w, results)
+	}
+	return j.decide(l, w, results)
 }
 
 // joined returns a text that identifies a result's group.

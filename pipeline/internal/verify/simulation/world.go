@@ -12,6 +12,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/state"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/allowance"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/simulation/invariants"
 )
 
@@ -27,37 +28,41 @@ type Outcome struct {
 type world struct {
 	chooser
 	clock
-	script        *script
-	timeouts      timeouts
-	plan          *planner.Plan    // compiled from the script's spec
-	scripts       [2]*script       // with its own spec, and with the one that is rolled out
-	plans         [2]*planner.Plan // of these two scripts
-	group         group
-	producers     map[string]*producerID
-	processes     []*process
-	sessions      int
-	faults        []fault
-	holders       map[string]*session // the session that last received each shard
-	state         state.Memory        // the state topic
-	judge         *judge
-	referee       referee
-	invariants    *invariants.Monitor
-	reached       Tally
-	late          int            // late records
-	leftOut       int            // results that having and top have to leave out of the commit that is being judged
-	partial       int            // records that were late for some of their windows only
-	began         int64          // when the first process started, by the processes' clocks
-	tardy         int            // records late, wholly or for some windows, although silence had not closed the window
-	idles         int            // how often committed-through rose because partitions were silent
-	halted        bool           // the event that has to stop the pipeline has happened
-	lostSnapshots bool           // a topic was made anew while windows with snapshots had records of it
-	inexactReplay bool           // the schedule has ended because a checkpoint had no room for a schema id (schemas.go)
-	beyondRepair  bool           // the schedule has ended because both a snapshot and its records are gone (snapshots.go)
-	forgets       int32          // a schema id that the registry has lost
-	anew          map[string]int // how often each topic was made anew
-	over          bool
-	kept          map[kept]answer // results, if they are to be compared; else nil
-	trace         io.Writer
+	script           *script
+	timeouts         timeouts
+	plan             *planner.Plan    // compiled from the script's spec
+	scripts          [2]*script       // with its own spec, and with the one that is rolled out
+	plans            [2]*planner.Plan // of these two scripts
+	group            group
+	producers        map[string]*producerID
+	processes        []*process
+	sessions         int
+	faults           []fault
+	holders          map[string]*session // the session that last received each shard
+	state            state.Memory        // the state topic
+	judge            *judge
+	referee          referee
+	invariants       *invariants.Monitor
+	reached          Tally
+	late             int            // late records
+	leftOut          int            // results that having and top have to leave out of the commit that is being judged
+	leftOutIsUnknown bool           // leftOut lacks a window whose values are not known (expiredchange.go)
+	partial          int            // records that were late for some of their windows only
+	began            int64          // when the first process started, by the processes' clocks
+	tardy            int            // records late, wholly or for some windows, although silence had not closed the window
+	idles            int            // how often committed-through rose because partitions were silent
+	halted           bool           // the event that has to stop the pipeline has happened
+	lostSnapshots    bool           // a topic was made anew while windows with snapshots had records of it
+	inexactReplay    bool           // the schedule has ended because a checkpoint had no room for a schema id (schemas.go)
+	beyondRepair     bool           // the schedule has ended because both a snapshot and its records are gone (snapshots.go)
+	forgets          int32          // a schema id that the registry has lost
+	anew             map[string]int // how often each topic was made anew
+	past
+	figures figures                // how many results were exact, and how many carried warnings
+	allowed []*allowance.Allowance // each allowance that the judges have made
+	over    bool
+	kept    map[kept]answer // results, if they are to be compared; else nil
+	trace   io.Writer
 }
 
 // kept identifies a result.
@@ -69,6 +74,12 @@ type kept struct {
 
 // Run plays the schedule of a seed. If trace is not nil, it logs there what happens.
 func Run(seed uint64, trace io.Writer) Outcome {
+	w := playSeed(seed, trace)
+	return Outcome{Seed: seed, Records: w.script.records(), Reached: w.reached, Violations: w.judge.violations}
+}
+
+// playSeed is like Run, but returns the world as the schedule has left it.
+func playSeed(seed uint64, trace io.Writer) *world {
 	s := draw(seed)
 	w := newWorld(s, seed, trace)
 	w.kept = s.keeps()
@@ -76,7 +87,7 @@ func Run(seed uint64, trace io.Writer) Outcome {
 	if w.kept != nil && len(w.judge.violations) == 0 && w.late == 0 && w.partial == 0 && w.idles == 0 {
 		w.reread(seed)
 	}
-	return Outcome{Seed: seed, Records: s.records(), Reached: w.reached, Violations: w.judge.violations}
+	return w
 }
 
 func newWorld(s *script, seed uint64, trace io.Writer) *world {
@@ -90,6 +101,7 @@ func makeWorld(s *script, plans [2]*planner.Plan, trace io.Writer) *world {
 	w := &world{
 		clock: clock{now: s.t0}, timeouts: usual, script: s, trace: trace, began: never,
 		faults: slices.Clone(s.faults), producers: map[string]*producerID{}, holders: map[string]*session{}, anew: map[string]int{},
+		past: newPast(), figures: newFigures(),
 		plan: plans[0], plans: plans, scripts: [2]*script{s, s.rolledOut()},
 	}
 	w.group = group{w: w, offsets: map[stream.Partition]checkpoint.Committed{}, pending: map[stream.Partition]int{}}
@@ -140,6 +152,9 @@ func (w *world) play() {
 	}
 	if w.script.failing != nil {
 		w.at(w.script.failing.from, w.beginFailing)
+	}
+	if w.script.upgrade != nil {
+		w.scheduleUpgrade()
 	}
 	for !w.over && w.step() {
 	}

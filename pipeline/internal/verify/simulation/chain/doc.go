@@ -9,7 +9,8 @@
 // No raw record would be late for a single pipeline, so the stages must not lose any either. The judge (judge_test.go)
 // therefore needs no notion of watermarks or commits, and only compares the sinks with the records.
 //
-// The model has no changes of the spec, backfills, retention, denied access or clocks that disagree.
+// The model has no changes of the spec, backfills, retention, denied access or clocks that disagree. So no result of any
+// stage may carry a warning, which each commit is checked for.
 //
 // Package seeds lists the environment variables that select the seeds, such as AGGRUN_SEED.
 package chain

@@ -176,6 +176,12 @@ func (w *worker) Commit(c *engine.Commit) (bool, error) {
 	if len(c.DeadLetters) > 0 {
 		return false, fmt.Errorf("a good record has become a dead letter: %s", c.DeadLetters[0].Reason)
 	}
+	for i := range c.Results {
+		if r := &c.Results[i]; r.Warnings != 0 {
+			return false, fmt.Errorf("the result of %s to %s carries %v, although no record is lost or rejected",
+				r.Sink, w.inUnits(r.End), r.Warnings)
+		}
+	}
 	if w.fault(leftOpen, 60) {
 		w.transact(c, w.oneIn(3), w.now+w.upTo(15*w.unit))
 		return false, errKilled

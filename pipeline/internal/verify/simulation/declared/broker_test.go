@@ -34,13 +34,20 @@ type broker struct {
 	marks     map[stream.Partition]checkpoint.TopicMark // how often the topic of each partition was created again
 	earlier   []written                                 // results from before a topic was created again, which are judged already
 	written   map[string]int64                          // the end of the last span in each sink, as it was found when the offsets were lost
+	young     map[string]int64                          // the topics that began after their first results when the offsets were lost under shard: partition
 	doubted   int64                                     // spans that start by then may be skipped because of a truncated log that is gone
 	disturbed bool                                      // a mishap has happened, so records may be read twice or never
 	trace     io.Writer                                 // nil if nobody reads it
 
-	seen       map[string]int  // counts events
-	sights     map[place]sight // by the first offset that was left of a log
-	invariants *invariants.Monitor
+	seen map[string]int // counts events
+	// doubts has, by the first offset that was left of a log, the latest time that a start could expect lost records to have.
+	doubts  map[place]int64
+	deleted map[stream.Partition][]record // the logs of the topic that was there before
+	// isUnwitnessed says that a start has had no commit and no result that could tell of these logs.
+	isUnwitnessed map[stream.Partition]bool
+	faults        map[faultKey]fault
+	figures       *figures
+	invariants    *invariants.Monitor
 }
 
 func (b *broker) logf(format string, args ...any) {
@@ -70,10 +77,10 @@ func (b *broker) Bounds(ids []stream.Partition) (map[stream.Partition]checkpoint
 	return all, nil
 }
 
-// timestamp is the latest time of a record's rows, or when it was appended if it has none.
+// timestamp returns a record's Kafka timestamp, which is the latest time of its rows if it has any.
 func (r record) timestamp() int64 {
 	if r.rows == nil {
-		return r.appended
+		return r.stamp
 	}
 	return slices.MaxFunc(r.rows, func(a, b row) int { return cmp.Compare(a.at, b.at) }).at
 }
@@ -110,8 +117,9 @@ func (b *broker) batch(id stream.Partition, from, to int64) stream.Batch {
 	out := stream.Batch{Partition: id, Next: to, End: b.end(id), Several: b.several, Numbers: make([][]float64, l.Numbers), Texts: make([][][]byte, l.Texts)}
 	for offset := from; offset < to; offset++ {
 		rows := b.logs[id][offset].rows
+		b.noteFaultsOfRecord(id, offset)
 		if rows == nil {
-			out.Bad = append(out.Bad, stream.BadRecord{Offset: offset, Reason: "bad"})
+			out.Bad = append(out.Bad, stream.BadRecord{Offset: offset, Reason: "bad", Timestamp: b.logs[id][offset].timestamp()})
 		}
 		for _, r := range rows {
 			out.Offsets, out.Times, out.Schemas = append(out.Offsets, offset), append(out.Times, r.at), append(out.Schemas, 1)
@@ -206,6 +214,7 @@ func (b *broker) newSession(untilEnd bool) *session {
 	s.firstRead = map[stream.Partition]int64{}
 	s.origin.Start = b.plan.Spec.Start
 	s.origin.Written = b.written
+	s.origin.RecreatedEarlier = b.young
 	s.origin.Present = map[stream.Partition]bool{}
 	for _, id := range b.ids {
 		s.origin.Stops[id] = b.end(id).Stable
@@ -244,7 +253,9 @@ func (s *session) assign(owned []stream.Partition) error {
 		s.next[pos.Partition] = pos.First()
 		s.firstRead[pos.Partition] = pos.First()
 		s.noteSearch(pos)
-		s.noteSight(pos.Partition)
+		s.noteDoubt(pos.Partition)
+		s.noteWitnesses(pos.Partition)
+		s.noteFaultsOfStart(pos.Partition)
 	}
 	s.events = append(s.events, engine.Assigned{Positions: positions})
 	return err
@@ -315,6 +326,7 @@ func (s *session) Commit(c *engine.Commit) (bool, error) {
 		return false, errKilled
 	}
 	for _, o := range c.Offsets {
+		s.logWarnings(o)
 		if o.At < s.offsetOf(o.Partition) {
 			return false, fmt.Errorf("the offset of %v goes back to %d", o.Partition, o.At)
 		}
@@ -326,11 +338,26 @@ func (s *session) Commit(c *engine.Commit) (bool, error) {
 		offsets[id] = s.offsetOf(id)
 	}
 	for _, r := range c.Results {
+		if err := s.checkCauses(&r); err != nil {
+			return false, err
+		}
 		s.results = append(s.results, written{r.Clone(), offsets, s.version})
 	}
 	s.letters = append(s.letters, c.DeadLetters...)
 	s.logf("it has committed")
 	return true, nil
+}
+
+// logWarnings writes the warnings of a checkpoint to the trace.
+func (b *broker) logWarnings(o engine.Offset) {
+	if b.trace == nil {
+		return
+	}
+	k, _ := checkpoint.DecodeCheckpoint(o.Metadata, o.At) // A worker has just encoded it.
+	ranges, _ := k.Warned()
+	for _, r := range ranges {
+		b.logf("%v at %d stores %v from %d to %d", o.Partition, o.At, r.Warning, r.From, r.To)
+	}
 }
 
 // close adds up what the worker has counted.

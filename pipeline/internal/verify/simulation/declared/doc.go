@@ -9,6 +9,10 @@
 // having and top.
 //
 // The judge (judge_test.go) checks the committed transactions against the logs, and shares no logic with the engine.
+// It checks the values of each result (sums_test.go) and the counts of outcomes (accounts_test.go). A result has to be
+// exact, or to carry a warning for each record that it lacks (warnings_test.go), and each warning needs a cause
+// (causes_test.go). Whatever else passes is a row of package allowance. The tests print how often each row was needed, and
+// how many exact results carry a warning.
 //
 // Package seeds lists the environment variables that select the seeds, such as AGGRUN_SEED.
 package declared

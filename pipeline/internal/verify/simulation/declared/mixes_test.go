@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -141,7 +142,34 @@ func (s *schedule) startAfterResults() (err error) {
 		s.start = max(s.start, r.End)
 	}
 	s.plan, err = s.world.plan(s.version, s.options)
+	if err != nil {
+		return err
+	}
+
+	// The checks of such a start look for topics that begin at offset 0, and yet after the first result.
+	firstResults := s.firstResults()
+	bounds, _ := s.Bounds(s.ids) // The model of the broker never fails.
+	for id, b := range bounds {
+		if b.Start > 0 {
+			delete(firstResults, id.Topic)
+		}
+	}
+	s.young, err = planner.Open(s.plan).FindYoungTopics(firstResults, bounds, s.searchable())
 	return err
+}
+
+// firstResults returns the earliest span with records in the sink of each topic.
+func (b *broker) firstResults() map[string]checkpoint.ResultWindow {
+	all := map[string]checkpoint.ResultWindow{}
+	for _, r := range slices.Concat(b.earlier, b.results) {
+		for _, id := range b.ids {
+			known, isKnown := all[id.Topic]
+			if r.Count > 0 && r.Sink == b.plan.Sink(id.Topic) && (!isKnown || r.End < known.End) {
+				all[id.Topic] = checkpoint.ResultWindow{Start: r.Start, End: r.End}
+			}
+		}
+	}
+	return all
 }
 
 // recreate replaces a topic by one that has what is appended from now on. The results so far are judged first,
@@ -156,12 +184,13 @@ func (s *schedule) recreate(topic string) error {
 	for _, id := range s.ids {
 		if id.Topic == topic {
 			s.doubted = max(s.doubted, s.doubtedBy(id))
+			s.deleted[id] = s.logs[id][:s.broker.end(id).High]
 			s.logs[id] = s.logs[id][s.broker.end(id).High:]
 			s.marks[id]++
 			delete(s.removed, id)
 			delete(s.expired, id)
 			delete(s.searched, id)
-			maps.DeleteFunc(s.sights, func(cut place, _ sight) bool { return cut.id == id })
+			maps.DeleteFunc(s.doubts, func(cut place, _ int64) bool { return cut.id == id })
 		}
 	}
 	s.markDuplicates()
@@ -193,7 +222,7 @@ func (b *broker) offsetOf(id stream.Partition) int64 {
 // doubtedBy returns the latest event time that a reader cannot rule out for the removed records of a partition. It
 // knows them only by the first records that are left, or by the clock while there are none.
 func (b *broker) doubtedBy(id stream.Partition) (latest int64) {
-	if b.outliers {
+	if b.isSampled {
 		return b.doubtedAtCuts(id)
 	}
 	log, n := b.logs[id], b.removed[id]

@@ -22,9 +22,11 @@ const (
 // will do so during the run. Outliers replace the records at each cut, and some others, where retention may cut later.
 func (w *world) addOutliers(d dice, expires bool) {
 	if !d.oneIn(3) {
+		w.isSampled = !d.oneIn(4)
 		return
 	}
 	w.outliers = true
+	w.isSampled = true
 	if len(w.removed) == 0 && !expires {
 		id := w.ids[d.IntN(len(w.ids))]
 		w.removed[id] = d.Int64N(int64(len(w.logs[id])/3 + 1))
@@ -52,6 +54,7 @@ func misdate(d dice, records []record) {
 			at = epoch - int64(time.Minute) - d.upTo(int64(time.Hour))
 		}
 		r.rows = []row{{at: at}}
+		r.meant = 0
 	}
 }
 
@@ -77,14 +80,17 @@ func (s *schedule) outwaitStragglers() error {
 // sampler is a broker whose records can be read by a start, as those of a real one can.
 type sampler struct{ *broker }
 
-// searchable returns the logs as a start sees them. Without outliers, a start gets only the first timestamp of a log,
-// which is what aggrun falls back on if it cannot read the first records.
+// searchable returns the logs as a start sees them. In some worlds without outliers, a start gets only the first
+// timestamp of a log, which is what aggrun falls back on if it cannot read the first records.
 func (b *broker) searchable() checkpoint.Log {
-	if b.outliers {
+	if b.isSampled {
 		return sampler{b}
 	}
 	return b
 }
+
+// Retention makes the sampler a checkpoint.Retainer. The topics promise to keep their records, and are cut by hand.
+func (sampler) Retention(string) int64 { return 0 }
 
 func (s sampler) Sample(ranges map[stream.Partition]checkpoint.Range, _ func(stream.Partition) bool) (map[stream.Partition]checkpoint.Sample, error) {
 	all := map[stream.Partition]checkpoint.Sample{}
@@ -105,51 +111,32 @@ func (s sampler) Sample(ranges map[stream.Partition]checkpoint.Range, _ func(str
 	return all, nil
 }
 
-// sight is what the first records of a log have shown at the starts which found it cut at one offset. A log grows, so
-// an early start may see only outliers where a later one sees through them.
-type sight struct {
-	evident  int64 // each of these starts had to expect removed records up to this event time
-	doubtful int64 // one of them had a reason to expect them up to this event time
-}
-
-// noteSight notes what a log shows now, whether or not the start reads it.
-func (b *broker) noteSight(id stream.Partition) {
+// noteDoubt notes what a log shows now, whether or not the start reads it. A log grows, so an early start may see only
+// outliers where a later one sees through them.
+func (b *broker) noteDoubt(id stream.Partition) {
 	cut := place{id, b.logStart(id)}
-	if !b.outliers || cut.offset == 0 {
+	if !b.isSampled || cut.offset == 0 {
 		return
 	}
-	var head []truncation.Record
-	for _, r := range b.logs[id][cut.offset:min(cut.offset+truncation.HeadLength, b.end(id).High)] {
-		head = append(head, truncation.Record{Time: r.timestamp(), Straggler: r.straggler})
+	var times []int64
+	for _, r := range b.logs[id][cut.offset:b.end(id).High] {
+		times = append(times, r.timestamp())
 	}
-	clock := b.now + clocksDiffer
-	head = truncation.Head(head, clock)
-	now := sight{evident: truncation.Evident(head), doubtful: truncation.Doubtful(head, b.grace, clock)}
-	if len(head) == 0 {
-		now.evident = b.now // Nothing rules out that records were removed until now.
-	}
-	if before, ok := b.sights[cut]; ok {
-		now.evident = min(now.evident, before.evident)
-		now.doubtful = max(now.doubtful, before.doubtful)
-	}
-	b.sights[cut] = now
+	b.doubts[cut] = max(b.doubts[cut], truncation.Doubted(times, b.grace, b.now+clocksDiffer))
 }
 
-// showsLoss reports whether the first records that are left of a log show that it may have lost rows of a span. Nobody
-// can know of a removed row that is later than these.
-func (b *broker) showsLoss(id stream.Partition, s span) bool {
-	if b.outliers {
-		return s.start <= b.sights[place{id, b.removed[id]}].evident
-	}
+// isPlainlyCut reports whether a log begins with an ordinary record from the start of a span on. If the span has lost a
+// record then, it has to be skipped, so no warning excuses it.
+func (b *broker) isPlainlyCut(id stream.Partition, s span) bool {
 	first := b.logs[id][b.removed[id]]
 	return s.start <= first.timestamp() && !first.future
 }
 
-// doubtedAtCuts is doubtedBy for a world with outliers, in which a future timestamp must not excuse any span.
+// doubtedAtCuts is doubtedBy for a start that reads the first records, so that a future timestamp excuses no span.
 func (b *broker) doubtedAtCuts(id stream.Partition) int64 {
-	latest := b.sights[place{id, b.removed[id]}].doubtful
+	latest := b.doubts[place{id, b.removed[id]}]
 	for _, first := range b.searched[id] {
-		latest = max(latest, b.sights[place{id, first}].doubtful)
+		latest = max(latest, b.doubts[place{id, first}])
 	}
 	return latest
 }

@@ -28,11 +28,18 @@ const (
 )
 
 func TestSchedulesWithQueries(t *testing.T) {
+	var counted figures
+	defer counted.print()
 	seeds.Run(t, seeds.Kind{
-		Count:  testsize.Rounds(40, 500),
+		Count: testsize.Rounds(40, 500),
+		Failed: []uint64{
+			4958, 7450, 13810, // --start did not notice a recreated topic if another one shared its sink
+			15109, 18665, // a restart stretched the range of a record from the future over those that were applied early
+			3955, 6400, 7130, 8975, // faults of the judge
+		},
 		Events: seeds.From(500, lookedUp, belowLeast, belowTop, tied, emptied, leftOutAtLoss),
 		Play: func(run *seeds.Schedule) error {
-			s := draw(run, false, nil)
+			s := draw(run, false, nil, &counted)
 			s.drawQueries(dice{rand.New(rand.NewPCG(run.Seed, 25))})
 			return s.playAndJudge()
 		},

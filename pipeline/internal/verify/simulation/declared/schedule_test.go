@@ -25,34 +25,45 @@ var failedWithoutOutliers = []uint64{
 }
 
 func TestSchedules(t *testing.T) {
+	var counted figures
+	defer counted.print()
 	seeds.Run(t, seeds.Kind{
 		Count: testsize.Rounds(80, 2000),
 		Failed: slices.Concat(failedWithoutOutliers, []uint64{
 			38, 398, // the schedule ended before the delay that a worker had learned from stragglers
+			5, 46, // a record from the future never found its next neighbour, because the gate had looked at that
+			159, 225, // after a restart, such a record was placed by a time that the gate had only looked at
+			195,          // a span closed without a warning while such a record waited behind a later one
+			23, 295, 721, // faults of the judge
 		}),
 		Events: seeds.From(2000, "kills", "moves", "deploys", "runs to the end", "look-backs", "results", "late records",
 			"duplicates", "records outside", "spans that may have come too late", offsetsLost, recreated, truncated, beforeStart, deltas,
-			startGiven, stragglerAtCut, futureAtCut),
-		Play: func(run *seeds.Schedule) error { return play(run, false, failedWithoutOutliers) },
+			startGiven, stragglerAtCut, futureAtCut, reachOfEstimate, reachOfWithin, carried(stream.StartEstimated),
+			carried(stream.RepeatsMissed), flawWarned+recordInFuture, flawWarned+recordRemoved, flawWarned+recordDeleted,
+			flawWarned+recordBad, flawWarned+rowRefused, flawWarned+repeatUnchecked, flawWarned+repeatOfLost),
+		Play: func(run *seeds.Schedule) error {
+			return draw(run, false, failedWithoutOutliers, &counted).playAndJudge()
+		},
 	})
 }
 
-func play(run *seeds.Schedule, expires bool, withoutOutliers []uint64) error {
-	return draw(run, expires, withoutOutliers).playAndJudge()
-}
-
-func draw(run *seeds.Schedule, expires bool, withoutOutliers []uint64) *schedule {
+func draw(run *seeds.Schedule, expires bool, withoutOutliers []uint64, counted *figures) *schedule {
 	d := dice{rand.New(rand.NewPCG(run.Seed, 19))}
 	s := &schedule{broker: &broker{
 		world: newWorld(d), dice: d, now: epoch, trace: run.Trace, marks: map[stream.Partition]checkpoint.TopicMark{},
 		committed: map[stream.Partition]checkpoint.Committed{}, totals: map[stream.Partition]engine.Counts{},
-		invariants: invariants.NewMonitor(run.Trace), seen: run.Counts, sights: map[place]sight{},
+		invariants: invariants.NewMonitor(run.Trace), seen: run.Counts, doubts: map[place]int64{},
+		faults: map[faultKey]fault{}, deleted: map[stream.Partition][]record{}, figures: counted,
+		isUnwitnessed: map[stream.Partition]bool{},
 	}}
 	if run.Seed%4 == 0 {
 		s.repeat(dice{rand.New(rand.NewPCG(run.Seed, 20))})
 	}
 	s.mix(dice{rand.New(rand.NewPCG(run.Seed, 21))}, dice{rand.New(rand.NewPCG(run.Seed, 24))})
 	if !slices.Contains(withoutOutliers, run.Seed) {
+		if run.Seed%2 == 1 {
+			s.dateBadRecords()
+		}
 		s.addOutliers(dice{rand.New(rand.NewPCG(run.Seed, 23))}, expires)
 	} else if s.byPartition {
 		s.lossAt = 0 // These seeds have failed with their offsets intact, and have to keep their schedules.
@@ -62,6 +73,7 @@ func draw(run *seeds.Schedule, expires bool, withoutOutliers []uint64) *schedule
 		s.expired = map[stream.Partition]int64{}
 		s.searched = map[stream.Partition][]int64{}
 	}
+	s.markRepeatsOfFullLogs()
 	return s
 }
 

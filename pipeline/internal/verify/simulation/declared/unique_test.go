@@ -33,13 +33,42 @@ func (w *world) markDuplicates() {
 	for _, id := range w.ids {
 		log := slices.Clone(w.logs[id])
 		clear(log[:w.removed[id]])
+		var earlier []row // those that pass where
 		for offset, r := range log {
+			oldest := filterTime(log[:offset]) - w.within
 			for i := range r.rows {
-				r.rows[i].duplicate = w.repeats(log[:offset], r.rows[:i], r.rows[i])
+				o := &r.rows[i]
+				o.repeatsKept = slices.ContainsFunc(earlier, func(other row) bool { return w.isRepeat(*o, other) })
+				o.duplicate = o.repeatsKept && w.repeats(log[:offset], r.rows[:i], *o)
+				o.isUnchecked = o.at < oldest
+				if o.x >= 0 {
+					earlier = append(earlier, *o)
+				}
 			}
 		}
 	}
 }
+
+// markRepeatsOfFullLogs marks the rows that repeat another one, whether or not that is removed.
+func (w *world) markRepeatsOfFullLogs() {
+	removed := w.removed
+	w.removed = nil
+	w.markDuplicates()
+	for _, log := range w.logs {
+		for _, r := range log {
+			for i := range r.rows {
+				o := &r.rows[i]
+				o.duplicateInFullLog = o.duplicate
+				o.repeatsAny = o.repeatsKept
+				o.isUncheckedInFullLog = o.isUnchecked
+			}
+		}
+	}
+	w.removed = removed
+	w.markDuplicates()
+}
+
+func (w *world) isRepeat(a, b row) bool { return a.id == b.id && max(a.at-b.at, b.at-a.at) <= w.within }
 
 // repeats reports whether a row repeats one of the records before it, or of the rows before it in its own record.
 func (w *world) repeats(before []record, earlier []row, r row) bool {
@@ -53,7 +82,7 @@ func (w *world) repeats(before []record, earlier []row, r row) bool {
 			}
 		}
 	}
-	return slices.ContainsFunc(remembered, func(o row) bool { return o.id == r.id && max(o.at-r.at, r.at-o.at) <= w.within })
+	return slices.ContainsFunc(remembered, func(o row) bool { return w.isRepeat(r, o) })
 }
 
 // lastStragglers returns the rows that arrived more than within behind, and are in reach of the last record of a log.

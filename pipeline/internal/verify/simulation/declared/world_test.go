@@ -22,8 +22,10 @@ const (
 type record struct {
 	appended  int64
 	rows      []row
-	future    bool // beyond max_future
-	straggler bool // dated long before all spans
+	future    bool  // beyond max_future
+	meant     int64 // the time of a bad or future record had nothing gone wrong, or 0 if that is not known
+	stamp     int64 // the timestamp of a bad record
+	straggler bool  // dated long before all spans
 }
 
 // row is left out by where if x is negative.
@@ -32,8 +34,14 @@ type row struct {
 	x     float64
 	group int64
 
-	id        int64 // for unique
-	duplicate bool
+	// The other fields are for unique. These hold for the log as it is.
+	id          int64
+	duplicate   bool // unique drops it
+	repeatsKept bool // an earlier row has its id, and is at most unique.within away
+	isUnchecked bool // it is more than unique.within behind the time that unique has reached
+
+	// These are the same for a log that has lost nothing.
+	duplicateInFullLog, repeatsAny, isUncheckedInFullLog bool
 }
 
 type declaration struct {
@@ -49,6 +57,7 @@ type settings struct {
 	maxGroups               int   // 0: no group_by
 	within, end             int64 // of unique, or 0; of the logs
 	outliers                bool  // records with wrong clocks lie where logs are cut
+	isSampled               bool  // a start can read the first records of a log
 	mixes
 	queries
 }
@@ -95,9 +104,13 @@ func (w *world) newLog(d dice) (log []record) {
 		}
 		switch {
 		case d.oneIn(50):
+			r.meant = r.rows[0].at
+			r.stamp = now
 			r.rows = nil
 		case d.oneIn(80):
-			r.rows, r.future = []row{{at: now + int64(time.Hour)}}, true
+			r.meant = r.rows[0].at
+			r.rows = []row{{at: now + int64(time.Hour)}}
+			r.future = true
 		case w.dirty && d.oneIn(15):
 			r.rows[0].at += d.upTo(40*second) - 30*second
 		}
@@ -106,6 +119,16 @@ func (w *world) newLog(d dice) (log []record) {
 		}
 	}
 	return log
+}
+
+// dateBadRecords gives the bad records the timestamps of good ones, in place of the time at which they were appended.
+// They can then be out of order, and belong to a span that closes while they wait behind a later record.
+func (w *world) dateBadRecords() {
+	for _, log := range w.logs {
+		for i := range log {
+			log[i].stamp = log[i].meant
+		}
+	}
 }
 
 // declare makes the spans. Each is declared soon after its end, and some are declared twice.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/aggrun/aggrun/pipeline/internal/checks/cost"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
@@ -34,6 +35,9 @@ type broker struct {
 	used      map[string]int64 // when a worker last ran with each topic
 	state.Memory
 	stateEnds []stateEnd
+
+	runsOlderRelease bool
+	byOlderRelease   map[string]bool // the metadata that such a release has committed
 
 	invariants *invariants.Monitor
 }
@@ -106,15 +110,21 @@ func (d *deployment) sourceOf(topic string) int {
 
 func (p *process) layout(topic string) *planner.Layout { return p.layouts[p.sourceOf(topic)] }
 
+// logsOnly is a broker whose state topic cannot be read.
+type logsOnly struct {
+	*source
+	checkpoint.Retainer
+}
+
 // check asks what a start asks before it joins the group. It loads no state.
 func (p *process) check() error {
 	ids, origin := p.partitions(p.topics()...), p.origin
 	origin.State = new(p.Extent())
-	if err := p.plan.CheckTakeover(ids, p.committed(ids), origin, p.source); err != nil {
+	if err := p.plan.CheckTakeover(ids, p.committed(ids), origin, logsOnly{p.source, p.broker}); err != nil {
 		return err
 	}
 	ids = slices.DeleteFunc(ids, func(id stream.Partition) bool { _, ok := p.commits[id]; return !ok })
-	positions, err := p.plan.Locate(ids, p.committed(ids), origin, p.source)
+	positions, err := p.plan.Locate(ids, p.committed(ids), origin, logsOnly{p.source, p.broker})
 	if err != nil {
 		return err
 	}
@@ -133,6 +143,8 @@ func (p *process) assign() ([]checkpoint.Position, error) {
 	if err != nil {
 		return nil, err
 	}
+	reads := func(topic string) bool { return counts[topic] > 0 }
+	cost.WarnOfLeavers(p.plan, cost.Start{Positions: positions, Commits: p.commits, Reads: reads})
 	p.invariants.CheckPositions(positions)
 	p.tables.own = &p.table
 	p.judge.tables = &p.tables
@@ -230,14 +242,16 @@ const leadingRows = "a row whose time field is ahead of its timestamp"
 // batch decodes the records in [from, to).
 func (p *process) batch(id stream.Partition, from, to int64) stream.Batch {
 	l := p.layout(id.Topic)
-	records := slices.DeleteFunc(slices.Clone(p.logs[id].records[from:to]), (*record).isOutlier)
+	records := slices.DeleteFunc(slices.Clone(p.logs[id].records[from:to]), (*record).isRowless)
 	b := stream.Batch{
 		Partition: id, Next: to, End: p.end(id), Fields: slices.Clip(l.Fields), Numbers: make([][]float64, l.Numbers), Texts: make([][][]byte, l.Texts),
 		Schemas: make([]int32, len(records)), Record: func(int) any { return nil },
 	}
 	for offset := from; offset < to; offset++ {
-		if r := p.logs[id].records[offset]; r.isOutlier() {
-			b.Bad = append(b.Bad, stream.BadRecord{Offset: offset, Reason: "it has no readings"})
+		r := p.logs[id].records[offset]
+		p.noteFaultOfRecord(r)
+		if r.isRowless() {
+			b.Bad = append(b.Bad, p.decodeRowless(r, offset))
 		} else {
 			b.Offsets = append(b.Offsets, offset)
 			b.Times = append(b.Times, r.eventTime(p.timed))
@@ -278,7 +292,7 @@ func (p *process) Commit(c *engine.Commit) (bool, error) {
 		return false, errKilled
 	}
 	for _, o := range c.Offsets {
-		p.commits[o.Partition] = checkpoint.Committed{Offset: o.At, Metadata: o.Metadata}
+		p.store(o.Partition, o.At, o.Metadata)
 		for i, records := o.At-1, p.logs[o.Partition].records; i >= 0 && !records[i].read; i-- {
 			records[i].read = true
 		}

@@ -1,6 +1,7 @@
 package months
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -52,44 +53,85 @@ func (v version) causes(next version) (c causes) {
 // mayStop reports whether a start may be refused.
 func (c causes) mayStop() bool { return c&^(otherLimits|newCounters|newRollup|otherTable) != 0 }
 
+// fateEvents has the end of the event that counts each fate, after the name of the sink.
+var fateEvents = map[checkpoint.Fate]string{
+	checkpoint.Continued:  " continued",
+	checkpoint.Recomputed: " computed again",
+	checkpoint.OldLimits:  " with old limits",
+	checkpoint.Mixed:      " mixed",
+	checkpoint.OldTables:  " with an old table",
+}
+
 // justify returns an error if a position names a cost that has no cause, or that the operator has not agreed to.
 func (o *operator) justify(size int, pos *checkpoint.Position) error {
-	fate, has := checkpoint.Continued, func(c causes) bool { return o.causes&c != 0 }
 	if pos.Takeover != nil {
-		fate = pos.Takeover.Fate
-		o.count(sinks[size] + [...]string{checkpoint.Continued: " continued", checkpoint.Recomputed: " computed again", checkpoint.OldLimits: " with old limits", checkpoint.Mixed: " mixed", checkpoint.OldTables: " with an old table"}[fate])
+		o.count(sinks[size] + fateEvents[pos.Takeover.Fate])
 	}
 	if pos.Partial != 0 {
 		o.count(sinks[size] + " without the past of a partition")
 	}
-	skips := pos.Incomplete != stream.None
-	if skips {
+	if pos.Incomplete != stream.None {
 		o.count(sinks[size] + " skipped")
 	}
-	// Under shard: partition, a topic that joins the spec has a first start of its own, which judgeSkips has judged.
-	isNewShard := o.wanted.byPartition && !pos.Committed && !pos.Anew && pos.Topic == secondTopic
-	// A partition that is added to a topic is a new shard too. It skips nothing, but it has no samples to continue from.
-	isNewPartition := o.wanted.byPartition && !pos.Committed && len(o.judge.shardOf(pos.Partition).written[size]) == 0
-	hasNewSeries := has(newCounters) || isNewPartition || size == months && has(newRollup)
-	switch _, open := o.wanted.window(size, o.now+hour); {
-	case skips && !isNewShard && (!o.causes.mayStop() || size == months && !o.flags.maySkip()):
+	isTruncated := func(id stream.Partition) bool { return o.logs[id].start > 0 }
+	if pos.Partial != 0 && !slices.ContainsFunc(o.partitions(pos.Topic), isTruncated) {
+		return errors.New("open windows lack records of a topic that has all")
+	}
+	return cmp.Or(o.justifySkip(size, pos), o.justifyFate(pos), o.justifyBaselines(size, pos), o.justifyLacks(size, pos.Lacks))
+}
+
+// isNewShard reports whether a topic joins the spec under shard: partition. It then has a first start of its own, which
+// judgeSkips has judged.
+func (o *operator) isNewShard(pos *checkpoint.Position) bool {
+	return o.wanted.byPartition && !pos.Committed && !pos.Anew && pos.Topic == secondTopic
+}
+
+func (o *operator) justifySkip(size int, pos *checkpoint.Position) error {
+	if pos.Incomplete == stream.None {
+		return nil
+	}
+	isAgreed := size == days || o.flags.maySkip()
+	if !o.isNewShard(pos) && (!o.causes.mayStop() || !isAgreed) {
 		return fmt.Errorf("windows to %s are skipped", moment(pos.Incomplete))
-	case pos.Incomplete > open:
+	}
+	if _, openEnd := o.wanted.window(size, o.now+hour); pos.Incomplete > openEnd {
 		return fmt.Errorf("windows to %s are skipped, which have not begun", moment(pos.Incomplete))
-	case fate == checkpoint.Mixed && (!has(otherFields|otherRows) || !o.flags.keep):
+	}
+	return nil
+}
+
+func (o *operator) justifyFate(pos *checkpoint.Position) error {
+	if pos.Takeover == nil {
+		return nil
+	}
+	fate := pos.Takeover.Fate
+	switch {
+	case fate == checkpoint.Mixed && (!o.has(otherFields|otherRows) || !o.flags.keep):
 		return errors.New("open windows are mixed")
-	case fate == checkpoint.OldLimits && !has(otherLimits):
+	case fate == checkpoint.OldLimits && !o.has(otherLimits):
 		return errors.New("open windows have old limits")
-	case fate == checkpoint.OldTables && !has(otherTable):
+	case fate == checkpoint.OldTables && !o.has(otherTable):
 		return errors.New("open windows have an old table")
 	case fate == checkpoint.Recomputed && o.causes == otherTable && pos.Forgot && o.onlySnapshotHadRows(pos):
 		return errors.New("an edit of the table makes unique forget rows")
-	case pos.Partial != 0 && !slices.ContainsFunc(o.partitions(pos.Topic), func(id stream.Partition) bool { return o.logs[id].start > 0 }):
-		return errors.New("open windows lack records of a topic that has all")
-	case whyBaselines(pos) != "" && !skips && !hasNewSeries && !isNewShard && !has(otherFrame|mishap) && (!has(otherRows) || o.flags.keep) && !(o.causes.mayStop() && o.flags.maySkip()):
-		return errors.New("series begin with baselines, because " + whyBaselines(pos))
 	}
-	return o.justifyLacks(size, pos.Lacks)
+	return nil
+}
+
+func (o *operator) justifyBaselines(size int, pos *checkpoint.Position) error {
+	why := whyBaselines(pos)
+	if why == "" {
+		return nil
+	}
+	// A partition that is added to a topic is a new shard too. It skips nothing, but it has no samples to continue from.
+	isNewPartition := o.wanted.byPartition && !pos.Committed && len(o.judge.shardOf(pos.Partition).written[size]) == 0
+	hasNewSeries := o.has(newCounters) || isNewPartition || o.isNewShard(pos) || size == months && o.has(newRollup)
+	hasOtherSeries := o.has(otherFrame) || o.has(otherRows) && !o.flags.keep
+	mayHaveSkipped := pos.Incomplete != stream.None || o.causes.mayStop() && o.flags.maySkip()
+	if !hasNewSeries && !hasOtherSeries && !mayHaveSkipped && !o.has(mishap) {
+		return errors.New("series begin with baselines, because " + why)
+	}
+	return nil
 }
 
 // onlySnapshotHadRows reports whether the commit of a position has a usable snapshot in which unique remembers rows

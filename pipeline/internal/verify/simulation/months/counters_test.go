@@ -3,6 +3,9 @@ package months
 import (
 	"math"
 	"slices"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/allowance"
 )
 
 // This file has the counters of the meters, and says by how much they grow in a window. Say that a meter reads 10, 14
@@ -67,51 +70,88 @@ func (e *expectation) ofReading(r *record) share {
 	return e.ofUnique(r)
 }
 
-// growth returns by how much a counter has grown since the reading before a record, and whether that counts.
-func (e *expectation) growth(r *record, o output, s share) (float64, share) {
+// addGrowth adds a record to the i-th output of its group, which is the increase of a counter.
+func (e *expectation) addGrowth(group *expectedGroup, i int, r *record, part share) {
+	if math.IsNaN(r.reading) {
+		return
+	}
+	o := e.by.outputs[i]
+	grown := e.growth(r, o, part)
+	group.values[i].least += grown.least
+	group.values[i].most += grown.most
+	group.samples[i].add("sum", 1, part)
+	if grown.least != grown.most && o.field == "c" {
+		e.plain = false
+	}
+}
+
+// growth returns by how much a counter has grown at a record, since the reading before it.
+func (e *expectation) growth(r *record, o output, part share) bounds {
 	before := e.readingBefore(r)
-	if math.IsNaN(r.reading) || before == nil {
-		return 0, out
+	if before == nil {
+		return bounds{}
 	}
-	versions := e.since(before.measured)
-	some := func(is func(*deployment) bool) bool { return slices.ContainsFunc(versions, is) }
-	first := before.at < e.start
-	if r.partition.Topic == secondTopic && (first || s == doubtful || before.owed == 0) && some(func(d *deployment) bool { return !d.second }) {
-		return math.Inf(1), doubtful // any earlier reading may be the last one that was read
+	if part == doubtful || e.mayFollowAnyReading(r, before) {
+		return bounds{e.leastGrowth(r, o.field, true), math.Inf(1)}
 	}
-	grown, gap := stepOf(before.field(o.field), r.field(o.field)), r.at-before.at
 	history := e.historyOf(r)
-	if counts := lastSteps(history, o.field); slices.Min(counts) != slices.Max(counts) {
-		if e.mayHaveForgotten(history[:len(history)-1], o) {
-			return slices.Max(counts), doubtful // Without the readings before a glitch, nothing is taken back.
-		}
-		grown = counts[0]
-	}
-	isAdded := some(func(d *deployment) bool { return !d.computes(o.meaning) })
-	if first && isAdded {
-		grown = max(grown, growthFromLateBaseline(r, before, o.field))
-	}
-	counts, oldLimits := gap <= e.by.maxGap, e.end <= max(e.oldLimits, e.mixed)
-	differs := func(d *deployment) bool { return gap <= d.maxGap != counts }
+	step, withoutHistory := lastSteps(history, o.field)
+	upTo := func(most float64) bounds { return bounds{e.leastGrowth(r, o.field, false), max(most, 0)} }
+
+	some := func(is func(*deployment) bool) bool { return slices.ContainsFunc(e.since(before.measured), is) }
+	isFirst := before.at < e.start // It is the first reading of its series in the window.
+	gap := r.at - before.at
+	counts := gap <= e.by.maxGap
+	decidesOtherwise := func(d *deployment) bool { return gap <= d.maxGap != counts }
+	lacksCounter := func(d *deployment) bool { return !d.computes(o.meaning) }
+	fromLateBaseline := growthFromLateBaseline(r, before, o.field)
+	most := max(step, withoutHistory)
+
 	switch {
-	case s == doubtful, before.unread[e.size], e.ofReading(before) == doubtful:
-		return math.Inf(1), doubtful
-	case oldLimits && e.any(differs):
-		return grown, doubtful
-	case first && counts && some(differs):
-		return grown, doubtful // a series that was forgotten stays so
+	case isFirst && fromLateBaseline > 0 && some(lacksCounter) && e.warnsAheadOf(stream.WindowsUncertain):
+		return upTo(max(most, fromLateBaseline))
+	case e.any(decidesOtherwise) && e.warnsOf(oldState):
+		return upTo(most)
+	case isFirst && counts && some(decidesOtherwise) && e.warnsAheadOf(stream.WindowsUncertain):
+		return upTo(most) // A series that the old max_gap has dropped looks new.
 	case !counts:
-		return 0, out
-	case first && e.mayHaveMissed(before, o):
-		return grown, doubtful // a counter that is added begins with a baseline, too
+		return bounds{}
+	case isFirst && e.mayHaveMissed(before, o) && e.excusesBaseline(before):
+		return upTo(most)
+	case step != withoutHistory && e.mayHaveForgotten(history[:len(history)-1], o) && e.excusesBaseline(history[0]):
+		return upTo(most) // Without the readings before a glitch, nothing is taken back.
 	}
 	if before != r.previous {
-		e.seen[readingLeftOut]++
+		e.count(readingLeftOut)
 	}
 	if r.isLate() {
-		e.seen[lateReading]++
+		e.count(lateReading)
 	}
-	return grown, in
+	return bounds{step, step}
+}
+
+// excusesBaseline reports whether a series may lack an earlier reading.
+func (e *expectation) excusesBaseline(missed *record) bool {
+	if e.warnsOf(stream.WindowsUncertain | recordsLost) {
+		return true
+	}
+	if missed.at < e.skipped {
+		return e.allows(allowance.Baseline)
+	}
+	return e.warnsAheadOf(stream.WindowsUncertain)
+}
+
+// mayFollowAnyReading reports whether it is in doubt that the reading before a record has counted, and the window has an
+// excuse for that. Any earlier reading may then be the last one that the series has.
+func (e *expectation) mayFollowAnyReading(r, before *record) bool {
+	lacksSecond := func(d *deployment) bool { return !d.second }
+	mayBeUnread := before.at < e.start || before.owed == 0
+	wasNotRead := r.partition.Topic == secondTopic && mayBeUnread && slices.ContainsFunc(e.since(before.measured), lacksSecond)
+	if !wasNotRead && !before.unread[e.size] && e.ofReading(before) != doubtful {
+		return false
+	}
+	const explains = recordsLost | stream.WindowsUncertain | stream.WindowsMixed | stream.RepeatsMissed
+	return e.warnsOf(explains) || e.allows(allowance.StepAfterDoubt)
 }
 
 // mayHaveMissed reports whether a counter may have begun with a baseline after a reading.
@@ -121,7 +161,7 @@ func (e *expectation) mayHaveMissed(r *record, o output) bool {
 }
 
 // growthFromLateBaseline returns the most that a counter can grow at r if it was added after it had missed the reading
-// before. An older reading that arrived later is then the last one that it has seen, as the manual admits.
+// before. An older reading that arrived later is then the last one that it has seen.
 func growthFromLateBaseline(r, before *record, field string) float64 {
 	most := 0.0
 	for older := before.previous; older != nil; older = older.previous {
@@ -138,7 +178,8 @@ func growthFromLateBaseline(r, before *record, field string) float64 {
 // can only follow the reading before it, or an older one that arrived later.
 func (e *expectation) leastGrowth(r *record, field string, afterAny bool) float64 {
 	before := e.readingBefore(r)
-	least := min(0, slices.Min(lastSteps(e.historyOf(r), field)))
+	step, withoutHistory := lastSteps(e.historyOf(r), field)
+	least := min(0, step, withoutHistory)
 	for older := r.previous; older != nil; older = older.previous {
 		if afterAny || older.arrived > before.arrived {
 			least = min(least, stepOf(older.field(field), r.field(field)))
@@ -160,10 +201,16 @@ func isSteady(before, value float64) bool {
 	return value != before && math.Abs(value-before) < 0.1*value
 }
 
-// historyOf returns the readings up to r on which its step can depend. They begin with the last steady step before.
+// historyOf returns the readings up to r on which its step can depend. They begin with the last steady step before, or
+// after a pause that has ended the series under each version.
 func (e *expectation) historyOf(r *record) []*record {
 	history := []*record{r}
 	for before := e.readingBefore(r); before != nil; before = e.readingBefore(before) {
+		pause := history[0].at - before.at
+		bridgesPause := func(d *deployment) bool { return pause <= d.maxGap }
+		if len(history) > 1 && !slices.ContainsFunc(e.since(before.measured), bridgesPause) {
+			break
+		}
 		history = slices.Insert(history, 0, before)
 		if len(history) > 2 && isSteady(before.reading, history[1].reading) {
 			break
@@ -175,25 +222,29 @@ func (e *expectation) historyOf(r *record) []*record {
 // lastSteps returns what the last step of a history counts, first for a counter that has seen all of it, and then for
 // one that has missed its beginning. They differ if the step ends a glitch, as in 66, 67, 28, 68, which a meter that
 // restarts can write by chance.
-func lastSteps(history []*record, field string) []float64 {
-	level, since, counted, step := math.NaN(), 0.0, 0.0, 0.0
+func lastSteps(history []*record, field string) (counted, step float64) {
+	level := math.NaN() // the last value of the counter that was certainly no glitch
+	since := 0.0        // what has been counted since
 	for i := 1; i < len(history); i++ {
-		before, value := history[i-1].field(field), history[i].field(field)
+		before := history[i-1].field(field)
+		value := history[i].field(field)
 		step = stepOf(before, value)
 		counted = step
 		switch {
 		case math.Abs(value-level) < min(math.Abs(step), 0.1*level):
 			counted = value - level - since
-			level, since = value, 0
+			level = value
+			since = 0
 		case isSteady(before, value):
-			level, since = value, 0
+			level = value
+			since = 0
 		case value > before && before != level:
 			level = math.NaN()
 		default:
 			since += step
 		}
 	}
-	return []float64{counted, step}
+	return counted, step
 }
 
 // mayHaveForgotten reports whether a counter may not have followed all of these readings.

@@ -109,13 +109,16 @@ func (o *operator) failOver() error {
 			c.Offset = max(c.Offset-l.start, 0)
 			o.commits[id] = c
 		}
-		o.home.before[id], l.records, l.start = slices.Clip(l.records[:l.start]), l.records[l.start:], 0
+		o.home.before[id] = l.renumber()
 	}
 	return o.stop(0)
 }
 
 func (o *operator) goBack() error {
 	for id, before := range o.home.before {
+		for _, r := range before {
+			r.isMissingFromMirror = false
+		}
 		l := o.logs[id]
 		l.records, l.start = append(before, l.records...), l.start+int64(len(before))
 	}
@@ -150,7 +153,8 @@ func (o *operator) deleteRecords() error {
 func (o *operator) pass(span int64) {
 	o.stateEnds = append(o.stateEnds, stateEnd{o.now, o.Extent().End})
 	topics := o.judge.current().topics()
-	for _, r := range o.produce(o.dice, span) {
+	produced := o.produce(o.dice, span)
+	for _, r := range slices.Concat(produced, o.writeDamaged()) {
 		if slices.Contains(topics, r.partition.Topic) {
 			r.owed = r.arrived
 		}

@@ -3,14 +3,19 @@ package months
 import (
 	"cmp"
 	"fmt"
-	"math"
 	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/allowance"
 )
 
-// This file computes a window from its records. What was named beforehand does not excuse any value: it only makes
-// some records doubtful, and the value has to lie between that without them and that with them.
+// This file computes a window from its records. Without excuses, it gives the exact values: those of all records that
+// have arrived in time, under the version that writes the window.
+//
+// An excuse (excuses_test.go) never lets just any value pass. It makes some records doubtful, and the value has to lie
+// between that without them and that with them.
+
+const groupRefused = "a record that max_groups refuses"
 
 // share is whether a record, or the growth of a counter, is in a value.
 type share int
@@ -53,103 +58,141 @@ type expectation struct {
 	*judge
 	written
 	named
+	excuses
 	size     int
 	versions []*deployment     // that have run since it began
 	shares   map[*record]share // of its late and repeated records
-	groups   [2 * meters]struct {
-		count   bounds
-		values  [8]bounds      // by output
-		samples [8]bounds      // how many values each output is computed from
-		first   [8][]candidate // by output, for operations only
+	groups   [2 * meters]expectedGroup
 
-		hasReading bool // a record that certainly counts has a reading of its counter
-	}
+	// unwarned says why the window needs a warning that it does not carry, whatever its values are. It is usually nil.
+	unwarned error
+	// events are counted if the results are judged by this expectation, and not by one with other excuses.
+	events []string
+}
+
+// expectedGroup is what one result has to hold. The arrays are by output.
+type expectedGroup struct {
+	count   bounds
+	values  [8]bounds
+	samples [8]bounds      // how many values each output is computed from
+	first   [8][]candidate // for operations only
 }
 
 // expect computes a window. For a partial result, ahead has the records that the worker has yet to commit.
-func (s *shard) expect(size int, w written, ahead map[*record]bool) *expectation {
-	e := &expectation{judge: s.judge, size: size, written: w, named: s.named[size], versions: s.since(s.firstArrival(w))}
+func (s *shard) expect(size int, w written, ahead map[*record]bool, x excuses) *expectation {
+	e := &expectation{judge: s.judge, size: size, written: w, named: s.named[size], excuses: x}
+	e.versions = s.since(s.firstArrival(w))
 	e.plain = true
 	e.cells = map[*record]cells{}
 	e.shares = map[*record]share{}
 	present := map[stream.Partition][]int{}
 	for _, r := range s.between(w.start, w.end) {
-		if ahead[r] {
-			continue
-		}
-		part := min(e.ofTopic(r), e.ofWhere(r))
-		if part != out {
-			part = min(part, e.ofUnique(r))
-		}
-		if part != out {
-			part = min(part, e.ofLimit(r, present))
-		}
-		e.plain = e.plain && part != doubtful && (r.owed == 0 || r.owed == r.measured)
-		if r.isLate() || r.original != nil {
-			e.shares[r] = part
-		}
-		if part != out {
-			e.add(r, part)
-		}
-		if part == in && r.partition.Topic == secondTopic {
-			e.hasSecond = true
-		}
-		if part == in && r.isLate() && size == months {
-			e.seen[lateInMonth]++
+		if !ahead[r] {
+			e.add(r, e.shareOf(r, present))
 		}
 	}
+	e.requireWarningOfBad(s, ahead)
+	e.requireWarningOfMoved(s)
 	return e
 }
 
-func (e *expectation) add(r *record, s share) {
+func (e *expectation) count(event string) { e.events = append(e.events, event) }
+
+// lacksWarning notes why the window needs a warning that it does not carry.
+func (e *expectation) lacksWarning(format string, args ...any) {
+	e.unwarned = fmt.Errorf("no warning says that "+format, args...)
+}
+
+// shareOf says whether a record counts. present has the meters that each partition has had in the window.
+func (e *expectation) shareOf(r *record, present map[stream.Partition][]int) share {
+	part := e.ofWhere(r)
+	if part != out {
+		part = min(part, e.ofTopic(r))
+	}
+	if part != out {
+		part = min(part, e.ofUnique(r))
+	}
+	if part != out {
+		part = min(part, e.ofLimit(r, present))
+	}
+	return part
+}
+
+// add adds a record to its group, and notes what later checks have to know about it.
+func (e *expectation) add(r *record, part share) {
+	isReadInTime := r.owed == 0 || r.owed == r.measured
+	e.plain = e.plain && part != doubtful && isReadInTime
+	if r.isLate() || r.original != nil {
+		e.shares[r] = part
+	}
+	if part == out {
+		return
+	}
+
 	row := e.cellsOf(r)
-	if s == in && e.by.table.used {
+	if part == in && e.by.table.used {
 		e.cells[r] = row
 	}
+	if part == in && r.partition.Topic == secondTopic {
+		e.hasSecond = true
+	}
+	if part == in && r.isLate() && e.size == months {
+		e.count(lateInMonth)
+	}
+
 	group := &e.groups[row.group]
 	if e.by.byMeter {
 		group = &e.groups[r.meter]
 	}
-	group.count.add("sum", 1, s)
-	if s == in && !math.IsNaN(r.reading) {
-		group.hasReading = true
-	}
+	group.count.add("sum", 1, part)
 	for i, o := range e.by.outputs {
-		v, s := r.field(o.field)*float64(o.factor), s
-		if o.factor > 1 {
-			v *= float64(row.price)
+		if o.function == "increase" {
+			e.addGrowth(group, i, r, part)
+		} else {
+			e.addValue(group, i, r, row, part)
 		}
-		switch {
-		case o.ofField && e.by.isApart() && r.partition.Topic == secondTopic:
-			s = out
-		case o.function == "increase":
-			v, s = e.growth(r, o, s)
-			if s == doubtful {
-				group.values[i].least += e.leastGrowth(r, o.field, math.IsInf(v, 1))
-				v = max(v, 0)
-			}
-			e.plain = e.plain && (s != doubtful || o.field != "c")
-		case o.function == "sum" && o.field == "w" || o.function == "max" && e.by.maxima || o.ofField:
-			if e.end <= e.mixed && e.any(func(d *deployment) bool { return d.fields != e.by.fields }) {
-				s = doubtful // an aggregate may continue the sum of a field that was taken in mid-window
-			}
-		}
-		group.values[i].add(o.function, v, s)
-		group.samples[i].add("sum", 1, s)
-		if o.ofField && e.by.firstValue && s != out {
-			group.first[i] = append(group.first[i], candidate{r, v, s})
-		}
+	}
+}
+
+// addValue adds a record to the i-th output of its group. row has its values from the lookup table.
+func (e *expectation) addValue(group *expectedGroup, i int, r *record, row cells, part share) {
+	o := e.by.outputs[i]
+	if o.ofField && e.by.isApart() && r.partition.Topic == secondTopic {
+		return
+	}
+	value := r.field(o.field) * float64(o.factor)
+	if o.factor > 1 {
+		value *= float64(row.price)
+	}
+	// An aggregate may continue the operation on a field that was taken in the middle of the window.
+	mayBeOperation := o.ofField || o.function == "sum" && o.field == "w" || o.function == "max" && e.by.maxima
+	hasOtherFields := func(d *deployment) bool { return d.fields != e.by.fields }
+	if mayBeOperation && e.any(hasOtherFields) && e.warnsOf(stream.WindowsMixed) {
+		part = doubtful
+	}
+	group.values[i].add(o.function, value, part)
+	group.samples[i].add("sum", 1, part)
+	if o.ofField && e.by.firstValue {
+		group.first[i] = append(group.first[i], candidate{r, value, part})
 	}
 }
 
 func (e *expectation) any(is func(*deployment) bool) bool { return slices.ContainsFunc(e.versions, is) }
 
-// ofTopic goes by when the spec had the record's topic, and by what was said about retention.
+// ofTopic goes by whether the spec has had the record's topic, and whether the record could still be read.
 func (e *expectation) ofTopic(r *record) share {
+	hasLeft := r.partition.Topic == secondTopic && !e.by.second
 	switch {
-	case r.owed == 0:
+	case hasLeft && (r.owed == 0 || e.leftBeforeRollup(e.size, r)):
 		return out
-	case r.unread[e.size], r.partition.Topic == secondTopic && r.at < e.left, e.leftBeforeRollup(e.size, r):
+	case r.partition.Topic == secondTopic && r.at < e.left && e.warnsOf(stream.WindowsPartial):
+		return doubtful
+	case r.unread[e.size] && e.warnsOf(recordsLost):
+		if r.isMissingFromMirror {
+			e.count(shortOnMirror)
+		}
+		return doubtful
+	case r.isLostWithoutTrace() && e.allows(allowance.UnnoticedMirror):
 		return doubtful
 	}
 	return in
@@ -158,8 +201,10 @@ func (e *expectation) ofTopic(r *record) share {
 func (v version) passes(r *record) bool { return r.kind == 0 || r.kind != v.without }
 
 func (e *expectation) ofWhere(r *record) share {
-	switch passes := e.by.passes(r); {
-	case e.end <= e.mixed && e.any(func(d *deployment) bool { return d.passes(r) != passes }):
+	passes := e.by.passes(r)
+	decidesOtherwise := func(d *deployment) bool { return d.passes(r) != passes }
+	switch {
+	case e.any(decidesOtherwise) && e.warnsOf(stream.WindowsMixed):
 		return doubtful
 	case passes:
 		return in
@@ -169,20 +214,58 @@ func (e *expectation) ofWhere(r *record) share {
 
 // ofLimit goes by max_groups. present has the meters that each partition has had in the window.
 func (e *expectation) ofLimit(r *record, present map[stream.Partition][]int) share {
-	switch have := present[r.partition]; {
-	case e.by.revisable && !e.by.byMeter: // Without series, only the two groups count against the limit.
-	case r.meter >= meters && e.end <= max(e.oldLimits, e.mixed) && e.any(func(d *deployment) bool { return d.maxGroups == meters }):
-		return doubtful
-	case slices.Contains(have, r.meter):
-	case len(have) >= e.by.maxGroups && r.meter >= meters:
-		e.count("a record that max_groups refuses")
-		e.plain = false
-		return out
-	default:
-		present[r.partition] = append(have, r.meter)
+	if e.by.revisable && !e.by.byMeter {
+		return in // Without series, only the two groups count against the limit.
 	}
-	return in
+	isVisitor := r.meter >= meters
+	hasLowLimit := func(d *deployment) bool { return d.maxGroups == meters }
+	if isVisitor && e.any(hasLowLimit) && e.warnsOf(oldState) {
+		return doubtful
+	}
+	have := present[r.partition]
+	if slices.Contains(have, r.meter) {
+		return in
+	}
+	if !isVisitor || len(have) < e.by.maxGroups {
+		present[r.partition] = append(have, r.meter)
+		return in
+	}
+
+	e.count(groupRefused)
+	e.plain = false
+	if r.unread[e.size] && e.warnsOf(recordsLost) {
+		return doubtful
+	}
+	if !e.warnsOf(stream.TooManyGroups) {
+		e.lacksWarning("max_groups refuses the record of %s in %v", moment(r.at), r.partition)
+	}
+	return out
 }
+
+// requireWarningOfMoved checks that a window carries a warning if a change of time has moved a record across its start.
+// The record then counts twice or never, although each of the two windows is right by its own version.
+func (e *expectation) requireWarningOfMoved(s *shard) {
+	earlier := s.written[e.size]
+	if len(earlier) == 0 || earlier[len(earlier)-1].by.timed == e.by.timed {
+		return
+	}
+	last := earlier[len(earlier)-1]
+	for _, r := range s.between(last.start, e.end) {
+		oldTime := r.eventTime(last.by.timed)
+		countsTwice := last.holds(oldTime) && e.holds(r.at)
+		countsNever := e.holds(oldTime) && last.holds(r.at)
+		isRead := slices.Contains(e.by.topics(), r.partition.Topic) && e.by.passes(r) && !r.isLate()
+		if !isRead || !countsTwice && !countsNever {
+			continue
+		}
+		e.count(movedByTime)
+		if !e.warnsOf(stream.WindowsUncertain) {
+			e.lacksWarning("a change of time has moved a record from %s to %s", moment(oldTime), moment(r.at))
+		}
+	}
+}
+
+const movedByTime = "a record that a change of time has moved across a written boundary"
 
 // firstArrival returns the clock time from which the records of a window can have arrived.
 func (s *source) firstArrival(w written) int64 {

@@ -37,6 +37,14 @@ type features struct {
 	late    bool     // some records arrive after their day was written
 	skew    int64    // how far Kafka's timestamps are ahead of the time field
 
+	outliers      rowless // what the decoder makes of the records of devices with wrong clocks
+	damages       bool    // some records with correct timestamps are bad
+	damageDice    dice
+	upgrades      bool // a release that keeps no warnings runs now and then
+	upgradeDice   dice
+	movesToMirror bool // a mishap may end with a new group on a mirror
+	mirrorDice    dice
+
 	tableDice    dice
 	extraDice    dice
 	extraChanges []change

@@ -2,18 +2,19 @@ package months
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
-	"math"
 	"slices"
 	"sort"
 
-	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/allowance"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/falsealarm"
 )
 
-// This file judges the results. Each is judged when it is committed, so whatever excuses it was named beforehand.
+// This file judges the results when they are committed. A result has to be exact, or to carry a warning.
 
 // deployment is a version of the spec that was started.
 type deployment struct {
@@ -28,11 +29,10 @@ func (d *deployment) computes(m meaning) bool {
 }
 
 // named is what starts have said about the windows of a size. Each time is the end of the last window that is meant.
+// Apart from skipped, none of them excuses anything by itself.
 type named struct {
 	skipped   int64
 	mixed     int64            // of two rules of which rows count
-	oldLimits int64            // they lack what these have refused
-	oldTables int64            // their earlier records keep the values of an old lookup table
 	left      int64            // they lack the part of a topic that has left
 	lacks     map[string]int64 // results without a value, as the running version calls them
 	baselines int64            // series have forgotten the readings before it
@@ -48,6 +48,14 @@ type written struct {
 	cells      map[*record]cells // the values that its records got from a lookup table
 }
 
+func (w *written) holds(eventTime int64) bool { return w.start <= eventTime && eventTime < w.end }
+
+// figures are what the judges of all schedules count together.
+type figures struct {
+	allowances  allowance.Tally
+	falseAlarms falsealarm.Tally
+}
+
 type judge struct {
 	*source
 	*diary
@@ -55,6 +63,9 @@ type judge struct {
 	shards  []*shard
 	former  []*shard     // those from before a change of shard
 	tables  *tablesInUse // of the process that was started last
+	figures *figures
+
+	warningsDropped bool // an older release has made a commit
 }
 
 // current returns the version that was started last.
@@ -84,7 +95,8 @@ func (j *judge) deployed(d *deployment, newGroup bool) {
 		}
 	}
 	if len(j.history) == 0 || j.history[len(j.history)-1] != d {
-		d.began, j.history = j.now, append(j.history, d)
+		d.began = j.now
+		j.history = append(j.history, d)
 	}
 	for _, id := range j.partitions(secondTopic) {
 		for _, r := range j.logs[id].records {
@@ -116,22 +128,12 @@ func (s *shard) hear(size int, pos *checkpoint.Position) {
 		n.baselines = max(n.baselines, pos.Carry.Closed, pos.Checkpoint.Closed)
 	}
 	for _, r := range s.between(0, pos.Partial) {
-		r.unread[size] = r.unread[size] || r.gone && r.partition == pos.Partition
-	}
-	t := pos.Takeover
-	if t == nil {
-		return
-	}
-	switch t.Fate {
-	case checkpoint.Mixed:
-		n.mixed = max(n.mixed, t.OpenThrough)
-	case checkpoint.OldTables:
-		n.oldTables = max(n.oldTables, t.OpenThrough)
-		if slices.ContainsFunc(t.Changed, func(hash string) bool { return hash != specfields.HashTables }) {
-			n.oldLimits = max(n.oldLimits, t.OpenThrough)
+		if r.gone && r.partition == pos.Partition {
+			r.unread[size] = true
 		}
-	case checkpoint.OldLimits:
-		n.oldLimits = max(n.oldLimits, t.OpenThrough)
+	}
+	if t := pos.Takeover; t != nil && t.Fate == checkpoint.Mixed {
+		n.mixed = max(n.mixed, t.OpenThrough)
 	}
 }
 
@@ -153,7 +155,8 @@ func (j *judge) take(by *deployment, fields []stream.Field, results []stream.Res
 // eachWindow passes the results of each shard's windows to a check, one window at a time.
 func (j *judge) eachWindow(results []stream.Result, check func(*shard, []stream.Result) error) error {
 	for len(results) > 0 {
-		first, n := &results[0], 1
+		first := &results[0]
+		n := 1
 		for n < len(results) && results[n].Start == first.Start && results[n].Shard == first.Shard {
 			n++
 		}
@@ -162,7 +165,8 @@ func (j *judge) eachWindow(results []stream.Result, check func(*shard, []stream.
 			return fmt.Errorf("%s has a result of the unknown shard %q", first.Sink, first.Shard)
 		}
 		if err := check(s, results[:n]); err != nil {
-			return fmt.Errorf("%s %s, %s to %s: %w", first.Sink, s.name, moment(first.Start), moment(first.End), err)
+			return fmt.Errorf("%s %s, %s to %s, with the warnings [%v]: %w",
+				first.Sink, s.name, moment(first.Start), moment(first.End), first.Warnings, err)
 		}
 		results = results[n:]
 	}
@@ -180,176 +184,44 @@ func (s *shard) checkOpen(size int, w written) error {
 	return nil
 }
 
-// window judges all results of a window.
+// window judges all final results of a window.
 func (s *shard) window(size int, by *deployment, fields []stream.Field, results []stream.Result) error {
 	w := written{start: results[0].Start, end: results[0].End, by: by}
-	if err := s.checkOpen(size, w); err != nil {
+	e, isExact, err := s.judgeResults(size, w, results, func(x excuses) (*expectation, error) {
+		e := s.expect(size, w, nil, x)
+		return e, cmp.Or(e.checkGroups(results), e.compareAll(results, fields))
+	})
+	if err != nil {
 		return err
 	}
-	e := s.expect(size, w, nil)
-	w.hasSecond = e.hasSecond
-	w.cells = e.cells
-	var found [2 * meters]bool
-	for i := range results {
-		r := &results[i]
-		group := r.Group[0].Integer()
-		if found[group] {
-			return fmt.Errorf("group %d is there twice", group)
-		}
-		found[group] = true
-		if err := e.compare(r, fields, &w.totals); err != nil {
-			return fmt.Errorf("group %d: %w", group, err)
-		}
-	}
-	for group, want := range e.groups {
-		if !found[group] && want.count.least > 0 {
-			return fmt.Errorf("group %d is missing, with %v records", group, want.count.least)
-		}
-	}
-	if w.plain = e.plain; size == months {
-		s.count(map[bool]string{true: "a month without a doubt", false: "a month with a doubt"}[e.plain])
+	s.figures.falseAlarms.Note(len(results), e.warnings, isExact)
+	if size == months && e.plain {
+		s.count("a month without a doubt")
+	} else if size == months {
+		s.count("a month with a doubt")
 	}
 	for r, part := range e.shares {
 		r.counted[size] = part
 	}
-	s.written[size] = append(s.written[size], w)
+	s.written[size] = append(s.written[size], e.written)
 	return nil
 }
 
-const (
-	smallSample      = "an operation with fewer values than min_sample_size"
-	firstValueJudged = "an operation that gives its first value"
-)
-
-func (e *expectation) compare(r *stream.Result, fields []stream.Field, totals *[3]float64) error {
-	want := &e.groups[r.Group[0].Integer()]
-	if totals[0] += float64(r.Count); !want.count.has(float64(r.Count)) {
-		return fmt.Errorf("count is %d, want %v", r.Count, want.count)
+// judgeResults has the checks that final and partial results share. It returns the expectation that they meet.
+func (s *shard) judgeResults(size int, w written, results []stream.Result, try attempt) (e *expectation, isExact bool, err error) {
+	warnings := results[0].Warnings
+	if slices.ContainsFunc(results, func(r stream.Result) bool { return r.Warnings != warnings }) {
+		return nil, false, errors.New("its groups have different warnings")
 	}
-	for i, o := range e.by.outputs {
-		got := valueOf(r, i, o, e.by.sourceOf(firstTopic), fields) / o.scale
-		enough := float64(e.by.minSample)
-		mayBeSmall := o.ofField && want.samples[i].least < enough
-		isSmall := o.ofField && want.samples[i].most > 0 && want.samples[i].most < enough
-		switch {
-		case mayBeSmall && slices.Contains(e.by.firstValues(want.first[i]), got):
-			e.seen[firstValueJudged]++
-		case isSmall && e.by.firstValue && !math.IsNaN(got):
-			return fmt.Errorf("%s is %v, want the first of its %v values, %v", o.name, got, want.samples[i], e.by.firstValues(want.first[i]))
-		case isSmall && !e.by.firstValue:
-			if !math.IsNaN(got) {
-				return fmt.Errorf("%s is %v, although it has only %v values", o.name, got, want.samples[i])
-			}
-			e.seen[smallSample]++
-		case !math.IsNaN(got):
-			if !want.values[i].has(got) {
-				return fmt.Errorf("%s (%v) is %v, want %v", o.name, o.meaning, got, want.values[i])
-			}
-			if at := slices.Index([]meaning{{"sum", "v", 1}, {"increase", "c", 1}}, o.meaning); at >= 0 && !o.ofField {
-				totals[1+at] += got
-			}
-		case want.values[i].least == 0:
-		case o.function == "increase" && !want.hasReading: // Doubtful readings can make the least value negative.
-		case mayBeSmall && (!e.by.firstValue || e.mayLackFirstValue(want.samples[i])):
-		case e.end <= e.lacks[o.name] || o.ofField && e.end <= e.lacks[o.function+"_*"]:
-			e.count("a value that was named as lacking")
-		default:
-			return fmt.Errorf("%s (%v) has no value, want %v; named are %v", o.name, o.meaning, want.values[i], e.lacks)
-		}
+	if err := cmp.Or(s.checkOpen(size, w), s.checkCauses(size, w, warnings)); err != nil {
+		return nil, false, err
 	}
-	return nil
-}
-
-// mayLackFirstValue reports whether a start has warned that the window continues from a version with a lower
-// min_sample_size. A snapshot of that version has no first value if it had enough values.
-func (e *expectation) mayLackFirstValue(samples bounds) bool {
-	hadEnough := func(d *deployment) bool { return d.minSample < e.by.minSample && float64(d.minSample) <= samples.most }
-	return e.end <= max(e.oldLimits, e.mixed) && e.any(hadEnough)
-}
-
-// valueOf returns the i-th output of a result, or NaN. The fields with operations are those of one source.
-func valueOf(r *stream.Result, i int, o output, source int, fields []stream.Field) float64 {
-	if !o.ofField {
-		return r.Aggregates[i]
+	e, isExact, err = s.excuse(warnings, try)
+	if err != nil {
+		return nil, false, err
 	}
-	at := slices.IndexFunc(fields, func(f stream.Field) bool { return f.Name == o.field })
-	if at < 0 || len(r.Fields) == 0 || at >= len(r.Fields[source]) {
-		return math.NaN()
+	for _, event := range e.events {
+		s.seen[event]++
 	}
-	return r.Fields[source][at]
-}
-
-// audit checks that each record whose window has ended by a time is in a written window, or in one that was named as
-// skipped. It runs after each turn, so a window that is missing cannot hide behind one that is skipped later.
-func (s *shard) audit(through int64) error {
-	for size := range s.current().sizes() {
-		due, _ := s.current().window(size, through)
-		due = max(due, s.audited[size])
-		for _, r := range s.between(s.audited[size], due) {
-			if s.misses(size, r) {
-				return fmt.Errorf("%s: no window has the record of %s in %v, and none was named as skipped", sinks[size], moment(r.at), r.partition)
-			}
-		}
-		s.audited[size] = due
-		if err := s.auditPartials(size); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (s *shard) misses(size int, r *record) bool {
-	n := &s.named[size]
-	if r.owed != r.measured || r.at < n.skipped || r.unread[size] || r.partition.Topic == secondTopic && r.at < n.left {
-		return false
-	}
-	if s.leftBeforeRollup(size, r) || s.movedBack(size, r) {
-		return false
-	}
-	for _, w := range slices.Backward(s.written[size]) {
-		if at := r.eventTime(w.by.timed); w.start <= at && at < w.end {
-			return false
-		}
-	}
-	return !slices.ContainsFunc(s.since(r.arrived), func(d *deployment) bool { return !d.passes(r) || d.drops(r) })
-}
-
-// movedBack reports whether a record was in a later window before a change of time. The change may have moved it into a
-// window that was final already, and that has no result because it had no records then.
-func (j *judge) movedBack(size int, r *record) bool {
-	versions := j.since(r.arrived)
-	for i, next := range versions[1:] {
-		_, end := next.window(size, r.eventTime(next.timed))
-		if r.eventTime(versions[i].timed) >= end {
-			return true
-		}
-	}
-	return false
-}
-
-// addUp compares each month with the sum of its days, if all were written by the same rules.
-func (s *shard) addUp() error {
-	for _, month := range s.written[months] {
-		s.setTimed(month.by.timed)
-		var sum [3]float64
-		next, same := month.start, month.plain
-		for _, d := range s.written[days] {
-			if d.start >= month.start && d.end <= month.end {
-				same = same && d.plain && d.by.sameRules(month.by.version) && next <= d.start && len(s.between(next, d.start)) == 0
-				next, sum = d.end, [3]float64{sum[0] + d.totals[0], sum[1] + d.totals[1], sum[2] + d.totals[2]}
-			}
-		}
-		if !same || len(s.between(next, month.end)) > 0 {
-			continue
-		}
-		if s.count("a month that was compared with its days"); sum != month.totals {
-			return fmt.Errorf("the month from %s has %v, and its days have %v", moment(month.start), month.totals, sum)
-		}
-	}
-	return nil
-}
-
-func (v version) sameRules(o version) bool {
-	sameKind := v.timed == o.timed && v.revisable == o.revisable
-	return sameKind && v.without == o.without && v.maxGap == o.maxGap && v.zone == o.zone && v.second == o.second && v.within == o.within
+	return e, isExact, nil
 }

@@ -36,8 +36,11 @@ type operator struct {
 	unsaved int64 // records that came after it may be in no snapshot: all, while windows are computed again
 	causes  causes
 	deeds   int // since then
+	// replaced has the versions before the wanted one whose commits a start may find.
+	replaced []version
 
 	suffered int64    // when the last mishap was, or a topic has lost its offsets
+	isCalm   bool     // the operator does nothing
 	missed   []missed // since the last revision runs
 }
 
@@ -45,6 +48,7 @@ type operator struct {
 func (o *operator) deploy(v version) error {
 	plan, err := o.plans.of(v)
 	if o.wanted != nil {
+		o.replaced = append(o.replaced, o.wanted.version)
 		o.causes |= o.wanted.causes(v)
 		if o.concernsPast(v.table) {
 			o.causes |= otherTable
@@ -53,6 +57,9 @@ func (o *operator) deploy(v version) error {
 	if _, ok := o.commits[stream.Partition{Topic: secondTopic}]; ok && v.second && !o.wanted.second {
 		o.suffer("a topic returns to its offsets") // of any earlier version, and they may be behind its records
 		o.causes, o.deeds = o.causes|otherLimits|otherFields|otherRows|otherTable, o.deeds+1
+		for _, old := range o.judge.history {
+			o.replaced = append(o.replaced, old.version)
+		}
 	}
 	shown := v
 	shown.zone = nil // its address differs from run to run, and a trace must not
@@ -92,6 +99,9 @@ func (o *operator) launch() error {
 		return err
 	}
 	o.running = p
+	if p.origin.Present != nil {
+		o.noteHiddenMirror()
+	}
 	// Offsets without a checkpoint say as little about a topic that has left as no offsets do.
 	isOwn := func(c checkpoint.Committed) bool { return !checkpoint.Foreign(c) }
 	hasCheckpoints := slices.ContainsFunc(slices.Collect(maps.Values(o.commits)), isOwn)
@@ -135,6 +145,7 @@ func (o *operator) origin() checkpoint.Origin {
 	}
 	if origin.StartGiven = o.flags.resume || o.flags.start != nil; o.flags.start != nil {
 		origin.Start = *o.flags.start
+		o.noteYoung(&origin, ids)
 	} else {
 		o.noteResults(&origin)
 	}
@@ -152,6 +163,29 @@ func (o *operator) noteResults(origin *checkpoint.Origin) {
 	}
 }
 
+// noteRecreatedEarlier tells a start of the topics whose logs begin at offset 0, and yet after the first result.
+func (o *operator) noteRecreatedEarlier(origin *checkpoint.Origin) {
+	if first, found := o.judge.firstResult(); found {
+		origin.RecreatedEarlier = o.findRecreated(map[string]checkpoint.ResultWindow{firstTopic: first, secondTopic: first})
+	}
+}
+
+// noteYoung is like noteRecreatedEarlier, but judges each topic alone, as the checks do under --start.
+func (o *operator) noteYoung(origin *checkpoint.Origin, ids []stream.Partition) {
+	first, found := o.judge.firstResult()
+	if !found {
+		return
+	}
+	firstResults := map[string]checkpoint.ResultWindow{firstTopic: first, secondTopic: first}
+	bounds, _ := o.Bounds(ids) // The model of the broker never fails.
+	for id, b := range bounds {
+		if b.Start > 0 {
+			delete(firstResults, id.Topic)
+		}
+	}
+	origin.RecreatedEarlier, _ = planner.Open(o.wanted.plan).FindYoungTopics(firstResults, bounds, logsOnly{o.source, o.broker})
+}
+
 // looksRecreated reports whether all logs begin at offset 0, and after the first result. Under shard: partition, the
 // checks of a start have to decide that, because the first result may be of any shard.
 func (o *operator) looksRecreated(first map[string]checkpoint.ResultWindow) bool {
@@ -166,7 +200,7 @@ func (o *operator) findRecreated(first map[string]checkpoint.ResultWindow) map[s
 			return nil
 		}
 	}
-	recreated, _ := planner.Open(o.wanted.plan).FindRecreated(first, bounds, o.source)
+	recreated, _ := planner.Open(o.wanted.plan).FindRecreated(first, bounds, logsOnly{o.source, o.broker})
 	return recreated
 }
 
@@ -208,6 +242,7 @@ func (o *operator) readLeavers(positions []checkpoint.Position) error {
 // read is what the operator learns from the log of a start.
 func (o *operator) read(positions []checkpoint.Position) error {
 	for _, s := range o.judge.runningShards() {
+		o.noteFaultsOfStart(s, s.own(positions))
 		if err := o.judgeAddedRollup(s, s.own(positions)); err != nil {
 			return err
 		}
@@ -218,7 +253,7 @@ func (o *operator) read(positions []checkpoint.Position) error {
 		}
 	}
 	for i := range positions {
-		o.hearOfForgotten(&positions[i])
+		o.noteForgotten(&positions[i])
 		if !o.wanted.daysOnly {
 			o.countTakeover(positions[i].Sizes()[months])
 		}
@@ -253,6 +288,10 @@ func describe(pos *checkpoint.Position, l *log) string {
 		l.start, len(l.records), pos.Offset, pos.Checkpoint.Replay, pos.Snapshot != nil, pos.NoSnapshot, moment(pos.Checkpoint.Closed), moment(pos.Incomplete), pos.Lacks.Results, whyBaselines(pos))
 	if pos.Checkpoint.Sections[checkpoint.SectionUnique] != "" {
 		s += fmt.Sprintf(", unique from %d (in the snapshot %t, forgot %t)", pos.Checkpoint.UniqueStart().Offset, pos.HasFilter(), pos.Forgot)
+	}
+	ranges, _ := pos.Checkpoint.Warned()
+	for _, r := range ranges {
+		s += fmt.Sprintf(", %v from %s to %s", r.Warning, moment(r.From), moment(r.To))
 	}
 	if pos.Added {
 		s += ", added"
@@ -303,7 +342,11 @@ func (o *operator) work() error {
 			return err
 		}
 	}
-	o.settled, o.unsaved, o.causes, o.deeds = o.now, o.now, 0, 0
+	o.settled = o.now
+	o.unsaved = o.now
+	o.causes = 0
+	o.deeds = 0
+	o.replaced = nil
 	for _, s := range o.judge.runningShards() {
 		if err := s.audit(o.now - day); err != nil {
 			return err

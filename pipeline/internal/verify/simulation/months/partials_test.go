@@ -8,6 +8,7 @@ import (
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/allowance"
 )
 
 // This file judges the updates topics. A final result there has to equal the one in the sink. A partial result is judged
@@ -23,7 +24,7 @@ const (
 // partialKey identifies a result within a shard and a window size.
 type partialKey struct {
 	end   int64
-	group int64
+	group int
 }
 
 // partial is the last partial result with some key.
@@ -45,7 +46,7 @@ func (p *process) judgeUpdates(c *engine.Commit) error {
 
 func isFinalOf(update, result stream.Result) bool {
 	values := func(r stream.Result) string {
-		return fmt.Sprint(r.Key, r.Shard, r.Start, r.End, r.Count, r.Fields, r.Aggregates)
+		return fmt.Sprint(r.Key, r.Shard, r.Start, r.End, r.Count, r.Fields, r.Aggregates, r.Warnings)
 	}
 	return update.Status == stream.Final && update.Sink == result.Sink+updatesSuffix && values(update) == values(result)
 }
@@ -57,23 +58,20 @@ func (p *process) judgePartials(s *shard, results []stream.Result) error {
 	if p.every == 0 || p.every >= w.end-w.start {
 		return errors.New("the spec asks for no partial results of this window")
 	}
-	if err := s.checkOpen(size, w); err != nil {
-		return err
-	}
-	e := s.expect(size, w, p.uncommitted())
 	for i := range results {
 		r := &results[i]
-		group := r.Group[0].Integer()
 		if r.Status != stream.Partial {
-			return fmt.Errorf("group %d has the status %v, and the sink gets no result", group, r.Status)
+			return fmt.Errorf("group %d has the status %v, and the sink gets no result", groupOf(r), r.Status)
 		}
-		if err := e.compare(r, p.layout(firstTopic).Fields, &w.totals); err != nil {
-			return fmt.Errorf("group %d: %w", group, err)
-		}
-		s.partials[size][partialKey{w.end, group}] = partial{r.Count, p.deployment}
+		s.partials[size][partialKey{w.end, groupOf(r)}] = partial{r.Count, p.deployment}
 		p.seen[partialJudged]++
 	}
-	return nil
+	ahead := p.uncommitted()
+	_, _, err := s.judgeResults(size, w, results, func(x excuses) (*expectation, error) {
+		e := s.expect(size, w, ahead, x)
+		return e, e.compareAll(results, p.layout(firstTopic).Fields)
+	})
+	return err
 }
 
 // uncommitted returns the records of the worker's partitions from their committed offsets on.
@@ -94,11 +92,13 @@ func (s *shard) auditPartials(size int) error {
 	if w.by.every != promptly || w.start < s.named[size].skipped {
 		return nil
 	}
-	for group, want := range s.expect(size, w, nil).groups {
+	// Each partial result was judged with its own warnings. This check only asks whether it is the latest one.
+	anyExcuse := excuses{warnings: stream.KnownWarnings, grants: func(*allowance.Allowance) bool { return true }}
+	for group, want := range s.expect(size, w, nil, anyExcuse).groups {
 		if want.count.least == 0 {
 			continue
 		}
-		last := s.partials[size][partialKey{w.end, int64(group)}]
+		last := s.partials[size][partialKey{w.end, group}]
 		if last.by != w.by || !want.count.has(float64(last.count)) {
 			return fmt.Errorf("%s %s, group %d: the last partial result to %s has %d records (by this version: %t), want %v",
 				sinks[size], s.name, group, moment(w.end), last.count, last.by == w.by, want.count)

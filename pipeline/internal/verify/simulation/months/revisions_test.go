@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/allowance"
 )
 
 // This file sends records whose day is already written, and judges the engine's part of updates.revise, which is to say
@@ -84,7 +85,11 @@ func (o *operator) runRevisions() error {
 		engine.EndRevision(worker, id)
 	}
 	for _, m := range o.missed {
-		if o.owesRevision(m) {
+		switch {
+		case !o.owesRevision(m):
+		case o.mayDropRevision(m):
+			o.judge.allow(allowance.RevisionDropped)
+		default:
 			return fmt.Errorf("%s %s: the window to %s lacks a late record, and is not revised", sinks[m.size], m.shard.name, moment(m.end))
 		}
 		if o.wanted.revise != 0 && m.inTime && !m.by.sameBasis(m.size, o.wanted.version) {
@@ -117,7 +122,7 @@ func (o *operator) judgeRevision(r engine.Revision) error {
 	return nil
 }
 
-// owesRevision reports whether none of the reasons holds for which the guide says that a window is not revised.
+// owesRevision reports whether none of the reasons holds for which the log says that a window is not revised.
 func (o *operator) owesRevision(m missed) bool {
 	named := m.shard.named[m.size]
 	otherBasis := slices.ContainsFunc(o.judge.since(m.start), func(d *deployment) bool {
@@ -125,9 +130,15 @@ func (o *operator) owesRevision(m missed) bool {
 		edited := o.concernsPast(d.table)
 		return edited || otherSeries || !d.sameBasis(m.size, m.by.version) || d.second != m.by.second || m.size >= d.sizes()
 	})
-	turnedOff := slices.ContainsFunc(o.judge.since(m.record.arrived), func(d *deployment) bool { return d.revise == 0 })
-	disturbed := o.suffered >= m.start || m.end <= max(named.skipped, named.mixed)
-	return m.inTime && m.by.passes(m.record) && !otherBasis && !turnedOff && !disturbed
+	isNamed := m.end <= max(named.skipped, named.mixed)
+	wasAskedFor := o.judge.since(m.record.arrived)[0].revise != 0
+	return wasAskedFor && m.inTime && m.by.passes(m.record) && !otherBasis && !isNamed
+}
+
+// mayDropRevision reports whether revise was turned off, or a mishap has happened, while a revision was pending.
+func (o *operator) mayDropRevision(m missed) bool {
+	isOff := func(d *deployment) bool { return d.revise == 0 }
+	return slices.ContainsFunc(o.judge.since(m.record.arrived), isOff) || o.suffered >= m.start
 }
 
 // sameBasis reports whether two versions have the same where, unique.by, time, groups and windows of one size.

@@ -23,9 +23,7 @@ func (o *operator) noteAddedRollup(origin *checkpoint.Origin, ids []stream.Parti
 		return
 	}
 	origin.Written = o.ends()
-	if first, found := o.judge.firstResult(); found {
-		origin.RecreatedEarlier = o.findRecreated(map[string]checkpoint.ResultWindow{firstTopic: first, secondTopic: first})
-	}
+	o.noteRecreatedEarlier(origin)
 }
 
 // judgeAddedRollup judges and notes the month with which a start says that the rollup begins in a shard.
@@ -60,7 +58,7 @@ func (o *operator) judgeAddedRollup(s *shard, all []checkpoint.Position) error {
 }
 
 // leftBeforeRollup reports whether a record is of a topic that has left the spec, and the rollup was added after the
-// record. A rollup that has never read the topic loses nothing, so no start has to warn of it.
+// record. A rollup that has never read the topic is exact without it.
 func (j *judge) leftBeforeRollup(size int, r *record) bool {
 	if size != months || r.partition.Topic != secondTopic || j.current().second {
 		return false

@@ -52,8 +52,8 @@ var failedWithoutTable = []uint64{
 	1600094, // the judge saw a glitch across a pause of more than max_gap
 }
 
-// failed are the other seeds that have failed. A seed that fails from now on belongs here.
-var failed = []uint64{
+// failedBeforeWarnings are seeds that have failed with a table, but without damaged records and rolling upgrades.
+var failedBeforeWarnings = []uint64{
 	5, 42, 48, 53, // an edit of the table recomputed windows, and so lost rows that unique remembered
 	45, 382, 974, 1277, // the judge blamed an edit for rows that the snapshot did not have either
 	1997, 3889, // a topic that left made a month with values of an old table revisable again
@@ -62,27 +62,50 @@ var failed = []uint64{
 	7600, // offsets were set back in a skipped month, on a log with too few records to recognize its straggler (recovery.md)
 }
 
+// failedWithoutMirrors are seeds that have failed without the moves of mirror_test.go.
+var failedWithoutMirrors = []uint64{
+	23,    // a topic left the spec together with its offsets, and its windows got no warning
+	9, 75, // adding a source counted as a change of time
+	149,        // the judge did not know that this cannot be ruled out if the groups change too
+	3298, 8808, // a failover dropped the warnings of the open windows
+	4596, 5745, 8965, 9066, 9284, 9456, // repeats-missed ended too early if the originals were removed unread
+	6375, // a straggler at the start of a log hid that unique had lost rows
+}
+
+// failed are the other seeds that have failed. A seed that fails from now on belongs here.
+var failed = []uint64{
+	1982, // the judge did not know that a shard which returns without offsets resumes from its sink
+}
+
+var allFailedBeforeWarnings = slices.Concat(failedWithoutFeatures, failedWithoutExtras, failedWithoutTable, failedBeforeWarnings)
+
+func hasFailedBeforeWarnings(seed uint64) bool { return slices.Contains(allFailedBeforeWarnings, seed) }
+
 func TestOperator(t *testing.T) {
 	// Schedules share their compiled plans, but each core needs a cache of its own.
 	caches := sync.Pool{New: func() any { return plans{} }}
+	var counted figures
 	seeds.Run(t, seeds.Kind{
 		Count:  testsize.Rounds(20, 1000),
-		Failed: slices.Concat(failedWithoutFeatures, failedWithoutExtras, failedWithoutTable, failed),
+		Failed: slices.Concat(allFailedBeforeWarnings, failedWithoutMirrors, failed),
 		Events: events,
 		Play: func(run *seeds.Schedule) error {
 			compiled := caches.Get().(plans)
 			defer caches.Put(compiled)
-			log := &diary{seen: run.Counts, verbose: run.Trace != nil, trace: run.Trace}
-			monitor := invariants.NewMonitor(run.Trace)
-			verdict := play(int(run.Seed), compiled, log, monitor)
-			return errors.Join(verdict, monitor.Err())
+			o := newOperator(run, compiled, &counted)
+			verdict := o.play(firstVersion(int(run.Seed), o.features.first))
+			if verdict == nil && run.Seed%calmEvery == 0 {
+				verdict = playCalm(run, compiled)
+			}
+			return errors.Join(verdict, o.invariants.Err())
 		},
 	})
+	fmt.Printf("%v\n%v\n", &counted.allowances, &counted.falseAlarms)
 }
 
 // events returns what has to occur in n schedules.
 func events(n int) []string {
-	all := []string{"a kill", "an aborted commit", "a month without a doubt", "a month that was compared with its days", "monthly continued", "monthly skipped"}
+	all := []string{"a kill", "an aborted commit", calmSchedule, "a month without a doubt", monthCompared, "monthly continued", "monthly skipped"}
 	if n < 500 {
 		return all
 	}
@@ -96,32 +119,53 @@ func events(n int) []string {
 		all = append(all, "advice: "+way)
 	}
 	all = append(all, featureEvents()...)
+	fromRecords := stream.BadRecords | stream.TooManyGroups | stream.DuplicatesUnchecked
+	for warning := range (stream.FromStarts | stream.BegunByOlderRelease | fromRecords).Each() {
+		all = append(all, carried(warning))
+	}
+	all = append(all, badInWindow, movedByTime, reachOfEstimate, reachOfMaxGap, reachOfWithin, olderReleaseRuns, mirrorWithStart, shortOnMirror)
 	return append(all, completeSkipped, shortKept, "monthly computed again", "monthly with old limits", "monthly mixed", "daily computed again", "daily skipped",
-		"a value that was named as lacking", "a record that max_groups refuses", "unread records are removed",
+		valueLacking, groupRefused, "unread records are removed",
 		"the offsets expire", "a topic leaves no offsets", "a topic returns to its offsets", "monthly without a topic that has left", "monthly without the past of a partition")
 }
 
-// play plays a schedule. It begins late in a month, and ends when one or two more have been written.
-func play(seed int, compiled plans, log *diary, monitor *invariants.Monitor) error {
-	d := dice{rand.New(rand.NewPCG(uint64(seed), 21))}
-	s := newSource(d, dice{rand.New(rand.NewPCG(uint64(seed), 22))}, time.Date(2025, time.Month(1+d.IntN(12)), 22+d.IntN(6), 0, 0, d.IntN(86400), 0, time.UTC).UnixNano())
-	s.features = drawFeatures(uint64(seed))
-	s.features.drawTable(uint64(seed))
-	log.clock = &s.now
-	o := &operator{plans: compiled, broker: &broker{
-		source: s, dice: d, diary: log, judge: &judge{source: s, diary: log}, mark: 1, retention: []int64{2 * day, 2 * day, 2 * day, 20 * day}[d.IntN(4)],
-		commits: map[stream.Partition]checkpoint.Committed{}, used: map[string]int64{}, invariants: monitor,
-		savedTables: map[state.Pointer]*tablesInUse{},
+// newOperator draws the world of a schedule, which begins late in a month.
+func newOperator(run *seeds.Schedule, compiled plans, counted *figures) *operator {
+	d := dice{rand.New(rand.NewPCG(run.Seed, 21))}
+	begins := time.Date(2025, time.Month(1+d.IntN(12)), 22+d.IntN(6), 0, 0, d.IntN(86400), 0, time.UTC)
+	s := newSource(d, dice{rand.New(rand.NewPCG(run.Seed, 22))}, begins.UnixNano())
+	s.features = drawFeatures(run.Seed)
+	s.features.drawTable(run.Seed)
+	s.features.drawRejections(run.Seed)
+	s.features.drawUpgrades(run.Seed)
+	s.features.drawMirrors(run.Seed)
+	log := &diary{seen: run.Counts, verbose: run.Trace != nil, trace: run.Trace, clock: &s.now}
+	return &operator{plans: compiled, broker: &broker{
+		source:         s,
+		dice:           d,
+		diary:          log,
+		judge:          &judge{source: s, diary: log, figures: counted},
+		mark:           1,
+		retention:      []int64{2 * day, 2 * day, 2 * day, 20 * day}[d.IntN(4)],
+		commits:        map[stream.Partition]checkpoint.Committed{},
+		used:           map[string]int64{},
+		invariants:     invariants.NewMonitor(run.Trace),
+		savedTables:    map[state.Pointer]*tablesInUse{},
+		byOlderRelease: map[string]bool{},
 	}}
-	if err := o.deploy(firstVersion(seed, s.features.first)); err != nil {
+}
+
+// play plays a schedule. It ends when one or two further months have been written.
+func (o *operator) play(first version) error {
+	if err := o.deploy(first); err != nil {
 		return err
 	}
 	if err := o.work(); err != nil {
 		return err
 	}
-	_, end := o.wanted.window(months, s.now+20*day+30*day*int64(d.IntN(8)/7))
-	for pace := 6 + d.IntN(16); o.settled < end+2*day; {
-		if err := o.turn(pace, s.now < end); err != nil {
+	_, end := o.wanted.window(months, o.now+20*day+30*day*int64(o.IntN(8)/7))
+	for pace := 6 + o.IntN(16); o.settled < end+2*day; {
+		if err := o.turn(pace, o.now < end); err != nil {
 			return err
 		}
 	}
@@ -140,21 +184,28 @@ func (o *operator) turn(pace int, eventful bool) error {
 	if o.deeds > 0 {
 		pace = 4 // one thing leads to another
 	}
-	if o.faulty = eventful && o.oneIn(10); eventful && o.oneIn(pace) {
+	o.faulty = eventful && o.oneIn(10)
+	eventful = eventful && !o.isCalm
+	if eventful && o.oneIn(pace) {
 		d := pick(o.dice, deeds, func(d deed) int { return d.weight })
 		o.count(d.name)
-		o.deeds, o.faulty = o.deeds+1, o.oneIn(2)
+		o.deeds++
+		o.faulty = o.oneIn(2)
 		if err := d.do(o); err != nil {
 			return err
 		}
 	}
 	if eventful {
+		o.switchRelease()
 		if err := o.editTable(); err != nil {
 			return err
 		}
 	}
 	if o.now < o.down {
 		return nil
+	}
+	if err := o.moveToMirror(); err != nil {
+		return err
 	}
 	return o.work()
 }

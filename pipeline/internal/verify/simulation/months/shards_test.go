@@ -22,6 +22,7 @@ type shard struct {
 	inherited [2]int64 // the end of the last window that was written before a change of shard, or 0
 	audited   [2]int64 // the event time before which all records are accounted for
 	partials  [2]map[partialKey]partial
+	faults    [2]faults
 }
 
 // shardOf returns the shard of a partition.
@@ -41,6 +42,7 @@ func (j *judge) shardOf(id stream.Partition) *shard {
 		s.inherited[size] = lastEnd(j.former, size)
 		s.audited[size] = s.inherited[size]
 		s.partials[size] = map[partialKey]partial{}
+		s.faults[size] = faults{}
 	}
 	j.shards = append(j.shards, s)
 	return s

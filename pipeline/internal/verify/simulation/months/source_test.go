@@ -36,20 +36,21 @@ type record struct {
 	previous    *record // the reading before it
 
 	read, gone bool     // an offset after it was committed; it was removed
-	unread     [2]bool  // by size: a start has said that its window lacks it
+	unread     [2]bool  // by size: it was gone when a start needed it for an open window
 	counted    [2]share // by size: whether the last written window with its time has it
 	owed       int64    // since when the pipeline has to count it: the spec has had its topic; 0: never
 
 	original  *record // the record that it repeats, or nil
 	repeated  bool    // it is the original of another record
-	forgotten bool    // it was gone at a start after which unique need not remember it
+	forgotten bool    // it was gone at a start that had no snapshot of what unique remembers
+	// isUntraceable says that such a start had no commit either, or found a log that begins with an older record.
+	isUntraceable bool
 
-	// An outlier comes from a device with a wrong clock. Such a device sends no readings, so its records are in no
-	// window. But their timestamps are in the log, where they can mislead a search.
-	outlier bool
+	isMissingFromMirror bool // the source is now a mirror that begins at offset 0, and has never had the record
+	isHiddenByMirror    bool // a start without commits has found nothing that gives that mirror away
+
+	rowless rowless // A record without rows is in no result, but its timestamp can mislead a search.
 }
-
-func (r *record) isOutlier() bool { return r.outlier }
 
 func (r *record) isLate() bool { return r.measured < r.arrived }
 
@@ -104,7 +105,8 @@ type source struct {
 	logs    map[stream.Partition]*log
 	ids     []stream.Partition
 	meters  [meters]meter
-	records []*record // in the order of event time, without outliers
+	records []*record // in the order of event time, without those in rowless
+	rowless []*record // in the order of arrival
 	clocks  dice      // decide on outliers
 	timed   bool      // the version that was started last has a time field
 
@@ -197,22 +199,6 @@ func (s *source) setTimed(timed bool) {
 	}
 }
 
-// writeOutliers sometimes writes a few records that are dated weeks ago, or one that is dated next year.
-func (s *source) writeOutliers(to stream.Partition) {
-	n, stamp := 0, s.now
-	switch {
-	case s.clocks.oneIn(12):
-		n = 1 + s.clocks.IntN(2)
-		stamp -= 40*day + s.clocks.Int64N(20*day)
-	case s.clocks.oneIn(60):
-		n = 1
-		stamp += 365 * day
-	}
-	for range n {
-		s.logs[to].records = append(s.logs[to].records, &record{arrived: s.now, measured: s.now, at: s.now, stamp: stamp, partition: to, outlier: true})
-	}
-}
-
 // trim removes the records that were written before a time, and returns them.
 func (s *source) trim(before int64) (gone []*record) {
 	for _, id := range s.ids {
@@ -274,7 +260,7 @@ func (s *source) Sample(ranges map[stream.Partition]checkpoint.Range, decodes fu
 		var sample checkpoint.Sample
 		for _, r := range s.logs[id].records[offsets.From:offsets.To] {
 			sample.Timestamps = append(sample.Timestamps, r.stamp)
-			if decodes(id) && !r.isOutlier() {
+			if decodes(id) && !r.isRowless() {
 				sample.EventTimes = append(sample.EventTimes, r.measured)
 			}
 		}

@@ -8,12 +8,13 @@ import (
 
 	"github.com/aggrun/aggrun/internal/lookup"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
 )
 
 // This file gives a third of the schedules a lookup table, which has the group and a price for each meter, and lets the
-// operator edit it. An edit leaves no doubt about any value. Each record has the values of the present table, unless a
-// start has said that its window continues. Then a record in a snapshot has those under which it was saved.
+// operator edit it. An edit leaves no doubt about any value. Each record has the values of the present table, unless its
+// window carries a warning. Then a record in a snapshot has those under which it was saved.
 
 const (
 	tableEdited  = "an edit of the table"
@@ -162,14 +163,12 @@ func (p *process) restoreTables(size int, pos *checkpoint.Position) {
 // cellsOf returns the values that a record has in the window.
 func (e *expectation) cellsOf(r *record) cells {
 	present := e.by.table.at(r.meter, r.at)
-	if e.end > max(e.oldTables, e.mixed) {
-		return present
-	}
 	kept := e.tables.of(e.size, r).at(r.meter, r.at)
-	if kept != present {
-		e.seen[oldValues]++
+	if kept != present && e.warnsOf(stream.WindowsOldTable|stream.WindowsMixed) {
+		e.count(oldValues)
+		return kept
 	}
-	return kept
+	return present
 }
 
 // wouldReprice reports whether a revision under a version would give a record of a written window other values.

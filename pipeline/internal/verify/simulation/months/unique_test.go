@@ -4,10 +4,9 @@ import (
 	"math"
 	"slices"
 
-	"github.com/aggrun/aggrun/internal/finding"
-	"github.com/aggrun/aggrun/pipeline/internal/checks/cost"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
-	"github.com/aggrun/aggrun/pipeline/internal/verify/truncation"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/allowance"
 )
 
 // This file sends records a second time, and says whether such a repeat counts. A repeat has the id of its original
@@ -83,20 +82,32 @@ func (e *expectation) ofUnique(r *record) share {
 		return in
 	}
 	drops := e.by.drops(r)
-	switch {
-	case e.end <= e.mixed && e.any(func(d *deployment) bool { return d.drops(r) != drops }):
+	decidesOtherwise := func(d *deployment) bool { return d.drops(r) != drops }
+	if e.any(decidesOtherwise) && e.warnsOf(stream.WindowsMixed) {
 		return doubtful
-	case drops && (r.original.forgotten || e.mayHaveFiltered(r.original)):
-		return doubtful
-	case drops:
-		if r.original.gone {
-			e.seen[duplicateDropped]++
-		}
-		return out
-	case e.by.within != 0:
-		e.seen[repeatCounted]++
 	}
-	return in
+	if !drops {
+		if e.by.within != 0 {
+			e.count(repeatCounted)
+		}
+		return in
+	}
+
+	original := r.original
+	mayBeForgotten := original.forgotten || e.mayHaveFiltered(original)
+	switch {
+	case e.holds(original.at) && e.mayHaveFiltered(original) && e.warnsOf(stream.WindowsMixed):
+		return doubtful
+	case original.unread[e.size] && e.holds(original.at) && e.warnsOf(recordsLost):
+		return doubtful
+	case mayBeForgotten && e.warnsAheadOf(stream.RepeatsMissed):
+		return doubtful
+	case original.isUntraceable && e.allows(allowance.OriginalExpired):
+		return doubtful
+	case original.gone:
+		e.count(duplicateDropped)
+	}
+	return out
 }
 
 // mayHaveFiltered reports whether a record is in a mixed window, and one of its versions has left the record out. The
@@ -107,23 +118,20 @@ func (e *expectation) mayHaveFiltered(r *record) bool {
 	return isMixed && slices.ContainsFunc(e.since(r.arrived), func(d *deployment) bool { return !d.passes(r) })
 }
 
-// hearOfForgotten notes which removed records unique need not remember after a start. If the partition has a commit,
-// that takes a warning. Without one, the pipeline has never promised to know these records. Nor can it warn of a
-// record if the log begins with stragglers that pass for ordinary records, and so hides how recent its losses are.
-func (o *operator) hearOfForgotten(pos *checkpoint.Position) {
-	if !o.features.repeats {
+// noteForgotten notes the removed records that unique cannot remember after a start.
+func (o *operator) noteForgotten(pos *checkpoint.Position) {
+	if !o.features.repeats || pos.Earliest().HasFilter() {
 		return
 	}
-	costs := cost.Of(o.wanted.plan, cost.Start{Positions: []checkpoint.Position{*pos}})
-	warns := slices.ContainsFunc(costs, func(c cost.Cost) bool { return c.Code == finding.RepeatsMissed })
-	if warns {
+	if checkpoint.HasForgotten(pos) {
 		o.count(rowsForgotten)
 	}
-	evident := o.evident(pos.Partition)
+	left := o.logs[pos.Partition].left()
 	for _, r := range o.removed(pos.Partition) {
-		hidden := !pos.Earliest().HasFilter() && evident != truncation.None && evident < r.at
-		if warns || hidden || !pos.Committed {
-			r.forgotten = true
+		r.forgotten = true
+		seemsOlder := len(left) > 0 && left[0].stamp < r.stamp
+		if !pos.Committed || seemsOlder {
+			r.isUntraceable = true
 		}
 	}
 }

@@ -151,6 +151,9 @@ func (v version) source(topics ...string) spec.Source {
 	return s
 }
 
+// derivedFields returns a text that tells which fields a version derives.
+func (v version) derivedFields() string { return fmt.Sprint(v.source().Derive) }
+
 // plans are the versions that were compiled lately.
 type plans map[version]*planner.Plan
 

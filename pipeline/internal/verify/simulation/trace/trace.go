@@ -51,6 +51,9 @@ func State(w io.Writer, links []state.Link) {
 func result(w io.Writer, what string, r *stream.Result) {
 	fmt.Fprintf(w, indent+"%s %s %q from %d to %d+%d, count %d, group %q, fields %v, aggregates %v %q, rounded %t",
 		what, r.Sink, r.Key, r.Start, r.End, r.After, r.Count, stream.GroupKey(r.Group), r.Fields, r.Aggregates, r.Strings, r.Rounded)
+	if r.Warnings != 0 {
+		fmt.Fprintf(w, ", warnings %v", r.Warnings)
+	}
 	if r.Digest != 0 {
 		fmt.Fprintf(w, ", status %v, digest %x", r.Status, r.Digest)
 	}
@@ -67,6 +70,10 @@ func Positions(w io.Writer, positions []checkpoint.Position) {
 			fmt.Fprintf(w, indent+"position %v in size %d: offset %d, replay from %d, snapshot %t, committed-through %s, skipped-through %s, incomplete through %s\n",
 				pos.Partition, size, pos.Offset, pos.Checkpoint.Replay, pos.Snapshot != nil,
 				moment(pos.Checkpoint.Closed), moment(pos.Checkpoint.Skipped), moment(pos.Incomplete))
+			ranges, _ := pos.Checkpoint.Warned()
+			for _, r := range ranges {
+				fmt.Fprintf(w, indent+"  warning %v from %s to %d\n", r.Warning, moment(r.From), r.To)
+			}
 		}
 	}
 }

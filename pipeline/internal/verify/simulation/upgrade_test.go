@@ -1,0 +1,85 @@
+package simulation
+
+import (
+	"testing"
+
+	"github.com/aggrun/aggrun/internal/testsize"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/simulation/seeds"
+)
+
+const (
+	upgradeWarned = "schedules in which a window that the older release has begun carries a warning"
+	upgradeClean  = "schedules in which such windows are recomputed in full, and carry none"
+	upgradeUndone = "schedules in which the older release takes over again"
+)
+
+// TestUpgrades plays the schedules of TestMixes and TestMixesWithQueries during a rolling upgrade from a release that has
+// no warnings.
+func TestUpgrades(t *testing.T) {
+	report := newReport(t)
+	seeds.Run(t, seeds.Kind{
+		Count: testsize.Rounds(15, 300),
+		Failed: []uint64{
+			1244, 3188, 3718, 3929, 4335, 6271, // the older release had dropped the warnings of a recent start
+			3775,            // a snapshot had records that the log had lost, and the windows passed for recomputed
+			3699,            // after a resume from the sink, a duplicate of a removed record counted without a warning
+			261, 1908, 2023, // the older release has left no trace of a loss
+			3152, 7686, // the judge took a record from the future for usable, because the registry had learned its schema
+		},
+		Events: seeds.From(300, upgradeWarned, upgradeClean, upgradeUndone),
+		Play: func(run *seeds.Schedule) error {
+			d := newDice(run.Seed, 120)
+			var q *queries
+			if d.chance(30) {
+				q = &queries{dice: newDice(run.Seed, 110), counts: map[string]int{}}
+			}
+			w := mixedWorld(&seeds.Schedule{Seed: run.Seed, Trace: run.Trace, Counts: map[string]int{}}, q)
+			w.script.drawUpgrade(d)
+			err := report.verdict(run, w)
+			w.countUpgrade(run.Counts)
+			return err
+		},
+	})
+}
+
+// drawUpgrade makes the processes begin with the older release. Some schedules go back to it for a while.
+func (s *script) drawUpgrade(d dice) {
+	longest := 20 * sec
+	if s.untilEnd {
+		longest /= 10 // These runs are short.
+	}
+	u := &upgrade{gap: d.between(0, longest/3)}
+	at := s.t0
+	for range pick(d, 1, 1, 3) {
+		at += d.between(longest/10, longest)
+		u.changes = append(u.changes, at)
+	}
+	s.upgrade = u
+	s.quiet = max(s.quiet, at+int64(len(s.lives))*u.gap)
+}
+
+func (w *world) countUpgrade(counts map[string]int) {
+	if w.script.upgrade.wasUndone {
+		counts[upgradeUndone]++
+	}
+	carried, _ := w.figures.warnings()
+	switch {
+	case carried.Has(stream.BegunByOlderRelease):
+		counts[upgradeWarned]++
+	case w.figures.results[resultKind{isExact: true}] > 0 && w.hasUpgraded():
+		counts[upgradeClean]++
+	}
+}
+
+// hasUpgraded reports whether a worker has continued from a commit of the older release.
+func (w *world) hasUpgraded() bool {
+	for _, starts := range w.starts {
+		for _, start := range starts {
+			if start.afterOlderRelease {
+				return true
+			}
+		}
+	}
+	return false
+}
