@@ -10,6 +10,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
 // This file draws the spec, the tables and the records of TestRandomQueries, and computes their results.
@@ -19,7 +21,7 @@ const queryDevices = 7
 
 type queryModel struct {
 	*rand.Rand
-	events  *queryEvents
+	events  *scheduleEvents
 	began   time.Time
 	records []queryRecord // in the order of their times
 
@@ -50,9 +52,12 @@ type queryRow struct {
 }
 
 // queryResult has 0 for a missing value. All prices are positive, so that is no ambiguity for Cost.
-type queryResult struct{ Time, Count, Cost, Used float64 }
+type queryResult struct {
+	Time, Count, Cost, Used float64
+	Warnings                stream.Warnings `json:"-"`
+}
 
-func newQueryModel(rng *rand.Rand, events *queryEvents) *queryModel {
+func newQueryModel(rng *rand.Rand, events *scheduleEvents) *queryModel {
 	m := &queryModel{Rand: rng, events: events, began: time.Now().Truncate(time.Hour).UTC()}
 	m.bySite = m.IntN(2) == 0
 	m.counts = m.IntN(3) == 0
@@ -188,10 +193,23 @@ func (m *queryModel) recordsOf(id row) []queryRecord {
 	})
 }
 
+// hasMiss reports whether a window has a record without a price. A meter that is missing has no tariff either.
+func (m *queryModel) hasMiss(start time.Time, size time.Duration) bool {
+	return slices.ContainsFunc(m.records, func(r queryRecord) bool {
+		isCounted := r.at.Truncate(size).Equal(start) && m.keyOf(r) != ""
+		plan := queryRowAt(m.meters, r.id, r.at).plan
+		return isCounted && queryRowAt(m.tariffs, plan, r.at).key == ""
+	})
+}
+
 // groupsOf returns the results of a window before having and top.
 func (m *queryModel) groupsOf(start time.Time, size time.Duration) map[row]queryResult {
 	all := map[row]queryResult{}
 	totals := map[string]int64{}
+	var warnings stream.Warnings
+	if m.hasMiss(start, size) {
+		warnings = stream.LookupMisses
+	}
 	for _, r := range m.records {
 		before, hasBefore := totals[r.id]
 		totals[r.id] = r.at.Unix()
@@ -210,6 +228,7 @@ func (m *queryModel) groupsOf(start time.Time, size time.Duration) map[row]query
 		if !m.atStart {
 			result.Time += size.Seconds() / 2
 		}
+		result.Warnings = warnings
 		result.Count++
 		result.Cost += float64(r.x * queryRowAt(m.tariffs, meter.plan, r.at).price)
 		if m.counts && hasBefore {

@@ -9,11 +9,12 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
 	"github.com/aggrun/aggrun/internal/testsize"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/allowance"
 )
 
 // TestRandomQueries plays lookups, having and top with all that reads a sink back: --resume-from-sink, the start of a
@@ -23,15 +24,7 @@ import (
 func TestRandomQueries(t *testing.T) {
 	first, _ := strconv.Atoi(os.Getenv("AGGRUN_FIRST_SEED"))
 	count := testsize.Seeds(3, 40)
-	events := &queryEvents{counts: map[string]int{}}
-	t.Cleanup(func() {
-		for _, event := range slices.Sorted(maps.Keys(events.counts)) {
-			t.Logf("%6d %s", events.counts[event], event)
-			if count >= 40 && events.counts[event] == 0 {
-				t.Errorf("no schedule had %s", event)
-			}
-		}
-	})
+	events := newScheduleEvents(t, count)
 	seeds := []int{22} // In this one, --only-missing added a site whose records an earlier table had counted elsewhere.
 	for i := range count {
 		seeds = append(seeds, first+i)
@@ -55,22 +48,6 @@ func TestRandomQueries(t *testing.T) {
 	}
 }
 
-// queryEvents counts situations over all schedules. Each one that is ever asked about has to occur.
-type queryEvents struct {
-	sync.Mutex
-	counts map[string]int
-}
-
-func (e *queryEvents) note(event string, happened bool) {
-	e.Lock()
-	defer e.Unlock()
-	count := e.counts[event]
-	if happened {
-		count++
-	}
-	e.counts[event] = count
-}
-
 // queries is one schedule.
 type queries struct {
 	*world
@@ -78,6 +55,9 @@ type queries struct {
 	folder string // has the tables
 	sinks  []*querySink
 	story  []string // is printed if the schedule fails
+
+	// uncertainThrough is the latest time at which a live window with windows-uncertain may start.
+	uncertainThrough time.Time
 }
 
 // querySink is what the judge knows of the sink of one window size.
@@ -105,6 +85,7 @@ func (q *queries) turn(isFirst bool) {
 	}
 	q.write(0, time.Now())
 	q.write(1, time.Now())
+	oldText := q.text(q.t, q.folder)
 	resumes := !isFirst && q.IntN(3) == 0
 	if !isFirst {
 		q.change()
@@ -115,6 +96,13 @@ func (q *queries) turn(isFirst bool) {
 	if !q.rollup && q.IntN(6) == 0 {
 		q.rollup = true
 		q.addSink("out-2h", 2*time.Hour, q.sinks[0].closed)
+	}
+	isChanged := q.text(q.t, q.folder) != oldText
+	switch {
+	case q.queryModel.counts && (resumes || isChanged): // The series may start over, which can show for max_gap.
+		q.uncertainThrough = time.Now().Add(62 * 24 * time.Hour)
+	case resumes:
+		q.uncertainThrough = time.Now()
 	}
 	q.runWorker(resumes)
 	if q.IntN(3) > 0 && !q.t.Failed() {
@@ -151,16 +139,25 @@ func (q *queries) runWorker(resumes bool) {
 			maps.Copy(want, q.choose(q.groupsOf(start, s.size)))
 		}
 		got := q.news(s)
-		q.compare("a run of "+s.topic, withoutCounters(got), withoutCounters(want))
+		q.compare("a run of "+s.topic, q.comparable(got), q.comparable(want))
+		for _, r := range got {
+			if r.Used != 0 {
+				q.events.allowances.Use(allowance.CounterAfterLateReading)
+			}
+		}
 		maps.Copy(s.table, got)
 	}
 }
 
-// withoutCounters leaves out what depends on the late records of earlier windows, which only a backfill sees.
-func withoutCounters(results map[row]queryResult) map[row]queryResult {
+// comparable leaves out of live results what depends on the late records of earlier windows, which only a backfill
+// sees. It also leaves out windows-uncertain where that has a cause.
+func (q *queries) comparable(results map[row]queryResult) map[row]queryResult {
 	plain := map[row]queryResult{}
 	for id, r := range results {
 		r.Used = 0
+		if !id.start.After(q.uncertainThrough) {
+			r.Warnings &^= stream.WindowsUncertain
+		}
 		plain[id] = r
 	}
 	return plain
@@ -204,6 +201,13 @@ func (q *queries) runBackfill(overwrites bool) {
 	if overwrites && hasStale != strings.Contains(log, "cannot delete results") {
 		q.t.Errorf("the sinks have results that the spec does not give: %t, but the log says otherwise", hasStale)
 	}
+
+	if _, _, err := q.backfill(q.text(q.t, q.folder), request); err != nil {
+		q.t.Error(err)
+	}
+	for _, s := range q.sinks {
+		q.compare("a second backfill of "+s.topic, q.news(s), nil)
+	}
 }
 
 // judgeOverwrite checks that a database has all results of a window afterwards. It reports whether others remain.
@@ -213,6 +217,7 @@ func (q *queries) judgeOverwrite(s *querySink, start time.Time, got map[row]quer
 		right, qualifies := want[id]
 		hasStale = hasStale || !qualifies
 		q.events.note("--overwrite that corrects a result", qualifies && old != right)
+		q.events.note("--overwrite that clears lookup-misses", qualifies && old.Warnings.Has(stream.LookupMisses) && right.Warnings == 0)
 		if _, written := got[id]; !written && old == right {
 			delete(want, id)
 		}
@@ -281,6 +286,8 @@ func (q *queries) news(s *querySink) map[row]queryResult {
 		if _, twice := news[id]; twice {
 			q.t.Errorf("%v is written twice", id)
 		}
+		result.Warnings = warningsIn(r)
+		q.events.falseAlarms.Note(1, result.Warnings, !q.hasMiss(start, s.size))
 		news[id] = result
 		s.records[id] = q.recordsOf(id)
 	}

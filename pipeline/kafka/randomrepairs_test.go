@@ -16,23 +16,46 @@ import (
 )
 
 // TestRandomRepairs plays what the simulator cannot, because it needs a broker: the revision runs and backfills
-// themselves. An operator changes the spec, deletes records and topics, loses offsets and runs slow backfills, while
-// late records keep coming. The judge knows every record that was ever written, and reads the updates topic as a
-// database would. AGGRUN_SEEDS is the number of schedules, and AGGRUN_FIRST_SEED the first of them.
+// themselves. An operator changes the spec, deletes records and topics, loses offsets and runs backfills, while late
+// and bad records keep coming. repairjudge_test.go judges the results. AGGRUN_SEEDS is the number of schedules, and
+// AGGRUN_FIRST_SEED the first of them.
 func TestRandomRepairs(t *testing.T) {
+	// This seed has neither bad records nor backfills of all windows, so that it keeps the schedule that failed. In it,
+	// a second backfill lowered the updates topic while the sink kept its result.
+	const failedWithoutExtras = 1230
+	seeds := []int{
+		failedWithoutExtras,
+		4,  // A backfill replaced windows with the rest of a recreated topic that shared their sink.
+		12, // A revision cleared the warning of a window that was open when a topic was recreated.
+		16, // The judge did not let one group fall while the total of its window rose.
+		31, // A backfill lowered the total of a window in which one group had been revised.
+	}
 	first, _ := strconv.Atoi(os.Getenv("AGGRUN_FIRST_SEED"))
-	seeds := []int{1230} // In this one, a second backfill lowered the updates topic while the sink kept its result.
-	for i := range testsize.Seeds(3, 40) {
+	count := testsize.Seeds(3, 40)
+	for i := range count {
 		seeds = append(seeds, first+i)
 	}
+	events := newScheduleEvents(t, count)
 	for _, seed := range seeds {
 		t.Run(fmt.Sprint("seed ", seed), virtually(func(t *testing.T) {
 			r := &repairs{
-				world: newWorld(t, 1, map[string]int32{"t1": 1, "t2": 1}), Rand: rand.New(rand.NewPCG(uint64(seed), 27)),
-				logs: map[string][]*repairRecord{}, table: map[row]int64{}, writtenBy: map[time.Time]repairSpec{}, spec: repairSpec{group: "id", hours: 1, second: true},
+				world:     newWorld(t, 1, map[string]int32{"t1": 1, "t2": 1}),
+				Rand:      rand.New(rand.NewPCG(uint64(seed), 27)),
+				events:    events,
+				spec:      repairSpec{group: "id", hours: 1, second: true},
+				logs:      map[string][]*repairRecord{},
+				judged:    map[string]int{},
+				table:     map[row]repaired{},
+				writtenBy: map[time.Time]repairSpec{},
+			}
+			if seed != failedWithoutExtras {
+				r.extras = rand.New(rand.NewPCG(uint64(seed), 28))
 			}
 			for turn := 0; turn < 10 && !t.Failed(); turn++ {
 				r.turn()
+			}
+			if t.Failed() {
+				t.Log(strings.Join(r.story, "\n"))
 			}
 		}))
 	}
@@ -64,6 +87,8 @@ func (s repairSpec) keeps(old repairSpec) bool {
 	return s.group == old.group && s.hours == old.hours && s.least == old.least && (s.second || !old.second)
 }
 
+func (s repairSpec) reads(topic string) bool { return s.second || topic == "t1" }
+
 // repairRecord is a record that was written.
 type repairRecord struct {
 	topic  string
@@ -71,6 +96,8 @@ type repairRecord struct {
 	device int
 	x      int
 	gone   bool
+
+	isOfDeletedTopic bool
 }
 
 // rowOf returns the result in which a version counts a record, and false if it leaves the record out.
@@ -81,53 +108,72 @@ func (s repairSpec) rowOf(r *repairRecord) (row, bool) {
 		key = fmt.Sprintf(`["s%d"]`, r.device/2)
 	}
 	start := r.at.Truncate(size).UTC()
-	return row{start, start.Add(size), key}, r.x >= s.least && (s.second || r.topic == "t1")
+	return row{start, start.Add(size), key}, r.x >= s.least && s.reads(r.topic)
 }
 
+// repairs is one schedule.
 type repairs struct {
 	*world
 	*rand.Rand
-	spec    repairSpec
-	records []*repairRecord
-	logs    map[string][]*repairRecord // by topic, in the order of offsets
+	extras *rand.Rand // decides on bad records and on backfills of all windows; nil if there are none
+	events *scheduleEvents
+	story  []string // is printed if the schedule fails
 
-	judged    int                      // records of the updates topic
-	table     map[row]int64            // as a database has it
+	spec       repairSpec
+	records    []*repairRecord // the good ones
+	badRecords []*repairRecord
+	logs       map[string][]*repairRecord // by topic, in the order of offsets
+
+	judged    map[string]int           // how many records of each topic have been judged
+	table     map[row]repaired         // the updates topic, as a database has it
 	writtenBy map[time.Time]repairSpec // by the end of the window
 	closed    time.Time                // the end of the last window that was written
+
+	// disturbedAt is the time of the last run that has met a loss of records, offsets or a topic, or that has read a
+	// truncated log again. It is zero if there was none.
+	disturbedAt time.Time
 }
 
-// turn lets two hours pass, and ends with a run of the worker.
+func (r *repairs) tell(format string, args ...any) {
+	r.story = append(r.story, time.Now().UTC().Format("15:04 ")+fmt.Sprintf(format, args...))
+}
+
+func (r *repairs) extraOneIn(n int) bool { return r.extras != nil && r.extras.IntN(n) == 0 }
+
+// turn lets two hours pass, runs the worker, and may run a backfill.
 func (r *repairs) turn() {
 	for range 8 {
 		r.write(time.Now())
+		if !time.Now().Before(r.closed) && r.extraOneIn(40) {
+			r.writeBad()
+		}
 		time.Sleep(15 * time.Minute)
 	}
-	var flags []func(*Config)
-	if !r.closed.IsZero() {
-		flags = r.meddle()
-	}
+	hasLostOffsets := !r.closed.IsZero() && r.meddle()
 	late := r.writeLate()
-	log := r.mustRun(r.spec.text(), append(flags, func(c *Config) { c.Accept = true })...)
-	r.judgeRun()
-	if flags != nil { // after a resume, records that were in the log cannot be told from those that were counted
-		return
-	}
-	for _, record := range late {
-		result, counts := r.spec.rowOf(record)
-		if counts && !record.gone && r.table[result] != r.truth(result) && !strings.Contains(log, "not revised") && !r.neverWritten(result) {
-			r.t.Errorf("%v has %d of %d records, and the log does not say why:\n%s", result, r.table[result], r.truth(result), log)
-		}
+	log := r.runWorker(hasLostOffsets)
+	r.judgeRevised(late, log, hasLostOffsets)
+	if r.extraOneIn(4) {
+		r.backfillAll()
 	}
 }
 
-// neverWritten reports whether a window was skipped, or has a record that no run could read.
-func (r *repairs) neverWritten(result row) bool {
-	_, written := r.writtenBy[result.end]
-	return !written || slices.ContainsFunc(r.records, func(record *repairRecord) bool {
-		of, _ := r.spec.rowOf(record)
-		return record.gone && of.end.Equal(result.end)
+// runWorker runs the worker to the end of the logs, judges what it has written, and returns its log.
+func (r *repairs) runWorker(resumes bool) string {
+	log := r.mustRun(r.spec.text(), func(c *Config) {
+		c.Accept = true
+		c.FromSink = resumes
 	})
+	r.tell("a run of %+v:\n%s", r.spec, log)
+	r.judgeRun()
+	return log
+}
+
+func (r *repairs) writeBad() {
+	record := &repairRecord{topic: []string{"t1", "t2"}[r.extras.IntN(2)], at: time.Now()}
+	r.putTexts(record.topic, 0, record.at, "garbage")
+	r.logs[record.topic] = append(r.logs[record.topic], record)
+	r.badRecords = append(r.badRecords, record)
 }
 
 func (r *repairs) write(at time.Time) *repairRecord {
@@ -145,13 +191,16 @@ func (r *repairs) writeLate() (late []*repairRecord) {
 	}
 	for range r.IntN(4) {
 		span := r.closed.Sub(r.records[0].at)
-		late = append(late, r.write(r.records[0].at.Add(time.Duration(r.Int64N(int64(span))))))
+		record := r.write(r.records[0].at.Add(time.Duration(r.Int64N(int64(span)))))
+		r.tell("a late record of d%d at %s in %s", record.device, record.at.Format("15:04"), record.topic)
+		late = append(late, record)
 	}
 	return late
 }
 
-// meddle does one thing that an operator might, and returns the flags that the next run needs.
-func (r *repairs) meddle() (flags []func(*Config)) {
+// meddle does one thing that an operator might, and reports whether that has cost the group its offsets.
+func (r *repairs) meddle() (hasLostOffsets bool) {
+	oldSpec := r.spec
 	topic := []string{"t1", "t2"}[r.IntN(2)]
 	switch r.IntN(14) {
 	case 0:
@@ -171,14 +220,29 @@ func (r *repairs) meddle() (flags []func(*Config)) {
 	case 8:
 		r.remove("t2", len(r.logs["t2"]))
 		r.makeAnew("t2")
+		r.disturb("t2 is recreated")
+		for _, record := range r.logs["t2"] {
+			record.isOfDeletedTopic = true
+		}
 		r.logs["t2"] = nil
 	case 9:
 		r.loseOffsets()
-		return []func(*Config){resumeFromSink}
+		r.disturb("the offsets are lost")
+		return true
 	case 10, 11:
 		r.slowBackfill()
 	}
-	return nil
+	readsLogsAgain := r.spec != oldSpec && slices.ContainsFunc(slices.Concat(r.records, r.badRecords), isGone)
+	if r.spec.second != oldSpec.second || readsLogsAgain {
+		r.disturb("the spec changes")
+	}
+	return false
+}
+
+// disturb notes a fault that the next run meets.
+func (r *repairs) disturb(what string) {
+	r.tell("%s", what)
+	r.disturbedAt = time.Now().Add(time.Minute) // The run takes some seconds, and allows for clocks that differ.
 }
 
 // remove deletes the records of a topic before an offset.
@@ -191,6 +255,7 @@ func (r *repairs) remove(topic string, before int) {
 	for _, record := range r.logs[topic][:before] {
 		record.gone = true
 	}
+	r.disturb(fmt.Sprint(topic, " is cut at ", before))
 }
 
 // slowBackfill runs a backfill, which the worker overtakes with late records. The operator limits it to the windows
@@ -201,60 +266,65 @@ func (r *repairs) slowBackfill() {
 		from = from.Add(-time.Duration(r.spec.hours) * time.Hour)
 	}
 	r.writeLate()
+	inTime := slices.Clone(r.records)
 	var once atomic.Bool
-	request := BackfillRequest{From: from, To: r.closed, Mode: BackfillOverwrite, Progress: func(p BackfillProgress) {
+	overtake := func(p BackfillProgress) {
 		if strings.HasPrefix(p.Step, "3/3") && !once.Swap(true) {
 			r.writeLate()
 			r.writeLate()
-			r.mustRun(r.spec.text(), func(c *Config) { c.Accept = true })
-			r.judgeRun()
+			r.runWorker(false)
 		}
-	}}
-	report, log, err := r.backfill(r.spec.text(), request)
+	}
+	report, _ := r.overwrite(BackfillRequest{From: from, To: r.closed, Progress: overtake}, nil)
+	r.judgeBackfill(report, inTime)
+}
+
+// overwrite runs a backfill with --overwrite. completeFrom is nil, or the value of --complete-from.
+func (r *repairs) overwrite(request BackfillRequest, completeFrom *time.Time) (report BackfillReport, log string) {
+	request.Mode = BackfillOverwrite
+	report, log, err := r.backfill(r.spec.text(), request, func(c *Config) { c.CompleteFrom = completeFrom })
+	r.tell("a backfill from %v, complete from %v: %+v\n%s", request.From, completeFrom, report, log)
 	if err != nil && !strings.Contains(err.Error(), "window") {
 		r.t.Fatal(err)
 	}
-	for _, u := range r.news() {
-		if u.count < r.table[u.row] && (report.Fewer == 0 || !r.neverWritten(u.row)) {
-			r.t.Errorf("a backfill has lowered %v from %d to %d: %+v\n%s", u.row, r.table[u.row], u.count, report, log)
-		}
-		r.table[u.row] = u.count
+	return report, log
+}
+
+// backfillAll backfills all windows, whichever spec has written them, and then does the same again. Half of the time,
+// the operator knows from when on the source is complete, and says so.
+func (r *repairs) backfillAll() {
+	request := BackfillRequest{To: r.closed}
+	if now := time.Now(); now.Before(r.closed) {
+		request.To = now
+	}
+	var completeFrom *time.Time
+	if r.extraOneIn(2) {
+		completeFrom = new(r.afterLostRecords())
+	}
+	report, log := r.overwrite(request, completeFrom)
+	r.judgeBackfill(report, r.records)
+	r.events.note("a backfill that keeps a window whose total would fall", strings.Contains(log, "has found fewer records for"))
+	switch {
+	case completeFrom != nil:
+		r.judgeRepaired(*completeFrom, request.To)
+	case r.disturbedAt.IsZero():
+		r.judgeRepaired(time.Time{}, request.To)
+	}
+
+	r.overwrite(request, completeFrom)
+	if again := slices.Concat(r.news("out"), r.news("out-updates")); len(again) > 0 {
+		r.t.Errorf("the same backfill writes again: %+v", again)
 	}
 }
 
-// news returns the records of the updates topic that have not been judged.
-func (r *repairs) news() []upsert {
-	all := r.upserts("out-updates")
-	news := all[r.judged:]
-	r.judged = len(all)
-	return news
-}
-
-// judgeRun judges what a run of the worker has written.
-func (r *repairs) judgeRun() {
-	for _, u := range r.news() {
-		by, written := r.writtenBy[u.end]
-		switch {
-		case !u.revised:
-			r.writtenBy[u.end] = r.spec
-			r.closed = u.end
-		case written && !r.spec.keeps(by):
-			r.t.Errorf("%v was written by %+v, and is revised by %+v", u.row, by, r.spec)
-		case u.count < r.table[u.row]:
-			r.t.Errorf("a revision has lowered %v from %d to %d", u.row, r.table[u.row], u.count)
-		case u.count > r.truth(u.row):
-			r.t.Errorf("a revision has given %v %d of %d records", u.row, u.count, r.truth(u.row))
-		}
-		r.table[u.row] = u.count
-	}
-}
-
-// truth counts the records that belong in a result, also those that are gone.
-func (r *repairs) truth(result row) (n int64) {
-	for _, record := range r.records {
-		if of, counts := r.spec.rowOf(record); counts && of == result {
-			n++
+// afterLostRecords returns the first boundary of all window sizes that no lost record is at or after.
+func (r *repairs) afterLostRecords() time.Time {
+	const longest = 2 * time.Hour
+	after := r.records[0].at.Truncate(longest)
+	for _, record := range slices.Concat(r.records, r.badRecords) {
+		if record.gone && !record.at.Before(after) {
+			after = record.at.Truncate(longest).Add(longest)
 		}
 	}
-	return n
+	return after
 }

@@ -14,7 +14,9 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // This file has what the tests of repairs share. They judge a topic by the table that a database would have after
@@ -29,8 +31,13 @@ type row struct {
 // upsert is one record of a sink or of an updates topic.
 type upsert struct {
 	row
-	count   int64
-	revised bool
+	count    int64
+	revised  bool
+	warnings stream.Warnings
+}
+
+func warningsIn(r *kgo.Record) stream.Warnings {
+	return stream.ParseWarnings(strings.Join(records.WarningsOf(r), ","))
 }
 
 // upserts returns the results of a topic in their order, without partial ones.
@@ -51,7 +58,7 @@ func (w *world) upserts(topic string) (all []upsert) {
 		}
 		start := time.Unix(int64(v.Time-v.Size/2), 0).UTC()
 		end := start.Add(time.Duration(v.Size) * time.Second)
-		all = append(all, upsert{row{start, end, string(r.Key)}, v.Count, v.Status == "revised"})
+		all = append(all, upsert{row{start, end, string(r.Key)}, v.Count, v.Status == "revised", warningsIn(r)})
 	}
 	return all
 }
@@ -186,4 +193,8 @@ func (c interrupted) Commit(commit *engine.Commit) (bool, error) {
 		c.do()
 	}
 	return c.Client.Commit(commit)
+}
+
+func (r row) String() string {
+	return r.key + r.start.Format(" from 15:04") + r.end.Format(" to 15:04")
 }

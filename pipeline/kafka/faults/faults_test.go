@@ -1,6 +1,7 @@
 // Package faults is a fault injection test for the real Kafka client code. It runs workers against the embedded broker
 // while the broker, the connections, the registries and the workers themselves fail, and then compares their results
-// with an independent computation (oracle_test.go). It contains only tests, which start with TestFaults.
+// with an independent computation (oracle_test.go). Only rejected records may give a result a warning
+// (warnings_test.go). The package contains only tests, which start with TestFaults.
 //
 //	seed -> script -> storm (records, faults and kills) -> settle -> judge
 //
@@ -37,7 +38,8 @@ const every = 250
 func TestFaults(t *testing.T) {
 	began, all, failed := time.Now(), newTally(), 0
 	seeds := append(regression, seedsFrom(number("AGGRUN_FIRST_SEED", 1), number("AGGRUN_SEEDS", uint64(testsize.Rounds(1, 10))))...)
-	for o := range played(seeds) {
+	var counted figures
+	for o := range played(seeds, &counted) {
 		all.add(o.count)
 		if all.numbers["seeds"]++; all.numbers["seeds"]%every == 0 {
 			fmt.Printf("%d of %d seeds in %v, %d with violations\n", all.numbers["seeds"], len(seeds), time.Since(began).Round(time.Second), failed)
@@ -51,6 +53,7 @@ func TestFaults(t *testing.T) {
 	}
 	all.numbers["seeds with violations"] = failed
 	fmt.Printf("%d seeds in %v\n%s", len(seeds), time.Since(began).Round(time.Second), all.String())
+	fmt.Printf("%v\n%v\n", &counted.allowances, &counted.falseAlarms)
 }
 
 func number(name string, otherwise uint64) uint64 {
@@ -68,13 +71,13 @@ func seedsFrom(first, n uint64) (seeds []uint64) {
 }
 
 // played returns the outcomes as they come.
-func played(seeds []uint64) <-chan outcome {
+func played(seeds []uint64, counted *figures) <-chan outcome {
 	todo, outcomes := make(chan uint64), make(chan outcome)
 	var wg sync.WaitGroup
 	for range min(int(number("AGGRUN_AT_ONCE", atOnce)), len(seeds)) {
 		wg.Go(func() {
 			for seed := range todo {
-				outcomes <- play(seed)
+				outcomes <- play(seed, counted)
 			}
 		})
 	}

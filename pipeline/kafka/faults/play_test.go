@@ -23,13 +23,14 @@ type outcome struct {
 }
 
 // play plays a seed's script.
-func play(seed uint64) outcome {
+func play(seed uint64, counted *figures) outcome {
 	s := draw(seed)
 	w, err := newWorld(s)
 	if err != nil {
 		return outcome{script: s, violations: []string{"harness: " + err.Error()}, count: newTally()}
 	}
 	defer w.close()
+	w.figures = counted
 	if err := w.run(); err != nil {
 		w.wrong("harness: %v", err)
 	}

@@ -1,0 +1,250 @@
+package kafka
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/allowance"
+)
+
+// This file is the judge of TestRandomRepairs. It knows every record that was ever written, and reads the updates topic
+// as a database would.
+//
+// Each result, whether final, revised or backfilled, has to be exact or to carry a warning for what it lacks. A warning
+// in turn needs a cause. On top of that, a repair must not make a window worse, and must make it exact where it can.
+
+// recordsLost has the warnings that explain records which the source no longer has.
+const recordsLost = stream.StartEstimated | stream.WindowsPartial | stream.WindowsUncertain
+
+// repaired is the last version of a result, with the spec that has written it.
+type repaired struct {
+	upsert
+	by repairSpec
+}
+
+// news returns the records of a topic that have not been judged.
+func (r *repairs) news(topic string) []upsert {
+	all := r.upserts(topic)
+	news := all[r.judged[topic]:]
+	r.judged[topic] = len(all)
+	return news
+}
+
+// countIn counts those of some records that the present spec puts into a result.
+func (r *repairs) countIn(result row, records []*repairRecord) (n int64) {
+	for _, record := range records {
+		if of, counts := r.spec.rowOf(record); counts && of == result {
+			n++
+		}
+	}
+	return n
+}
+
+// truth counts the records that belong in a result, also those that are gone.
+func (r *repairs) truth(result row) int64 { return r.countIn(result, r.records) }
+
+// inWindow returns those of some records that are in the topics of the spec, and in the window of a result.
+func (r *repairs) inWindow(result row, records []*repairRecord) []*repairRecord {
+	return slices.DeleteFunc(slices.Clone(records), func(record *repairRecord) bool {
+		return !r.spec.reads(record.topic) || record.at.Before(result.start) || !record.at.Before(result.end)
+	})
+}
+
+func isGone(record *repairRecord) bool { return record.gone }
+
+func isOfDeletedTopic(record *repairRecord) bool { return record.isOfDeletedTopic }
+
+// judgeResult checks that a new result is exact, or carries a warning. inTime has the records that were written before
+// the run began. The run may have seen later ones too.
+func (r *repairs) judgeResult(u upsert, inTime []*repairRecord) {
+	least := r.countIn(u.row, inTime)
+	stillThere := r.countIn(u.row, slices.DeleteFunc(slices.Clone(inTime), isGone))
+	isShort := u.count < least
+	switch {
+	case u.count > r.truth(u.row) || u.count < stillThere:
+		r.t.Errorf("%v has %d records, although it has had %d and the source still has %d", u.row, u.count, r.truth(u.row), stillThere)
+	case isShort && !r.excusesLoss(u):
+		r.t.Errorf("%v has %d of %d records, and carries [%v]", u.row, u.count, least, u.warnings)
+	}
+
+	bad := r.inWindow(u.row, r.badRecords)
+	for _, record := range bad {
+		isExplained := u.warnings.Has(stream.BadRecords) || record.gone && r.excusesLoss(u)
+		if !isExplained {
+			r.t.Errorf("%v lacks the bad record of %v, and carries [%v]", u.row, record.at, u.warnings)
+		}
+	}
+	r.events.note("a short result with a warning", isShort)
+	r.events.note("a result that lacks a bad record", len(bad) > 0)
+	r.events.falseAlarms.Note(1, u.warnings, !isShort && len(bad) == 0)
+	r.checkCauses(u)
+}
+
+// excusesLoss reports whether a result may lack records that are gone, and counts it if that takes an allowance.
+func (r *repairs) excusesLoss(u upsert) bool {
+	if u.warnings.Has(recordsLost) {
+		return true
+	}
+	isCutOff := func(record *repairRecord) bool { return record.gone && !record.isOfDeletedTopic }
+	if !r.hidesRecreation() || slices.ContainsFunc(r.inWindow(u.row, r.records), isCutOff) {
+		return false
+	}
+	r.events.allowances.Use(allowance.UnnoticedMirror)
+	return true
+}
+
+// hidesRecreation reports whether t2 has been recreated, and has since got a late record that is as old as the first
+// result. It then looks as if it had always been there.
+func (r *repairs) hidesRecreation() bool {
+	firstResult := r.upserts("out")[0]
+	isAsOld := func(record *repairRecord) bool { return record.at.Before(firstResult.end.Add(time.Minute)) }
+	return slices.ContainsFunc(r.records, isOfDeletedTopic) && slices.ContainsFunc(r.logs["t2"], isAsOld)
+}
+
+// checkCauses checks that each warning of a result has a fault of its kind, and that the window starts before the last
+// such fault. A revision and a backfill are starts themselves, so any earlier loss can give them start-estimated.
+func (r *repairs) checkCauses(u upsert) {
+	// A warning for an open window of two hours stays with both its halves if the size changes.
+	start := u.start.Truncate(2 * time.Hour)
+	isNear := func(record *repairRecord) bool { return record.at.Truncate(2 * time.Hour).Equal(start) }
+	var explained stream.Warnings
+	if slices.ContainsFunc(r.badRecords, isNear) {
+		explained |= stream.BadRecords
+	}
+	if u.revised && !r.disturbedAt.IsZero() {
+		explained |= stream.StartEstimated
+	}
+	if !u.revised && !start.After(r.disturbedAt) {
+		explained |= recordsLost
+	}
+	if unexplained := u.warnings &^ explained; unexplained != 0 {
+		r.t.Errorf("%v carries %v without a cause; the last loss was met at %v", u.row, unexplained, r.disturbedAt)
+	}
+}
+
+// judgeRun judges what a run of the worker has written.
+func (r *repairs) judgeRun() {
+	news := r.news("out-updates")
+	for i, u := range news {
+		by, written := r.writtenBy[u.end]
+		switch {
+		case !u.revised:
+			r.writtenBy[u.end] = r.spec
+			r.closed = u.end
+		case written && !r.spec.keeps(by):
+			r.t.Errorf("%v was written by %+v, and is revised by %+v", u.row, by, r.spec)
+		case u.count < r.table[u.row].count:
+			r.t.Errorf("a revision has lowered %v from %d to %d", u.row, r.table[u.row].count, u.count)
+		case u.count > r.truth(u.row):
+			r.t.Errorf("a revision has given %v %d of %d records", u.row, u.count, r.truth(u.row))
+		}
+		// A version that the same run replaces may be from before it had read all late records.
+		isReplaced := slices.ContainsFunc(news[i+1:], func(next upsert) bool { return next.row == u.row })
+		if !isReplaced {
+			r.judgeResult(u, r.records)
+		}
+		r.table[u.row] = repaired{u, r.spec}
+	}
+	for _, u := range r.news("out") {
+		if !slices.Contains(news, u) {
+			r.t.Errorf("the sink has %+v, and the updates topic has no such final result", u)
+		}
+	}
+}
+
+// judgeRevised checks that the windows of some late records have been revised, or that the log of the run says why not.
+func (r *repairs) judgeRevised(late []*repairRecord, log string, hasLostOffsets bool) {
+	for _, record := range late {
+		result, counts := r.spec.rowOf(record)
+		_, isWritten := r.writtenBy[result.end]
+		isCurrent := r.table[result].count == r.truth(result)
+		hasLostRecords := slices.ContainsFunc(r.inWindow(result, r.records), isGone)
+		saysWhyNot := strings.Contains(log, "not revised") || hasLostRecords && strings.Contains(log, "cannot be revised")
+		switch {
+		case !counts || !isWritten || isCurrent || saysWhyNot:
+		case r.table[result].warnings.Has(recordsLost):
+		case hasLostOffsets || slices.ContainsFunc(r.inWindow(result, r.records), isOfDeletedTopic):
+			r.events.allowances.Use(allowance.RevisionDropped)
+		default:
+			r.t.Errorf("%v has %d of %d records, and neither a warning nor the log says why", result, r.table[result].count, r.truth(result))
+		}
+	}
+}
+
+// judgeBackfill judges what a backfill with --overwrite has written. inTime has the records that were written before it.
+func (r *repairs) judgeBackfill(report BackfillReport, inTime []*repairRecord) {
+	before := maps.Clone(r.table)
+	updates := r.news("out-updates")
+	for _, u := range updates {
+		r.judgeResult(u, inTime)
+		old := r.table[u.row]
+		// A group may fall if it has lost records and the total of its window does not, but the summary has to say so.
+		hasLostRecords := slices.ContainsFunc(r.inWindow(u.row, r.records), isGone)
+		mayFall := hasLostRecords && report.Fewer > 0 && !old.revised
+		if old.by == r.spec && u.count < old.count && !mayFall {
+			r.t.Errorf("a backfill has lowered %v from %d to %d under the same spec: %+v", u.row, old.count, u.count, report)
+		}
+		r.events.note("a backfill that clears a warning", old.warnings != 0 && u.warnings == 0)
+		r.table[u.row] = repaired{u, r.spec}
+	}
+	inSink := r.news("out")
+	for _, u := range inSink {
+		u.revised = true // The sink has no status, but this result is no more the live pipeline's than a revised one.
+		r.judgeResult(u, inTime)
+	}
+
+	for _, u := range slices.Concat(updates, inSink) {
+		if had, has := totalOf(u.row, before), r.totalInSource(u.row); has < had && u.warnings.Has(stream.StartEstimated) {
+			r.t.Errorf("a backfill has replaced %v, whose window had %d records, with %d and start-estimated", u.row, had, has)
+		}
+	}
+}
+
+// totalOf returns how many records the window of a result has in a table. If the table has results of several specs
+// there, it is the least of their totals, since the others may be leftovers.
+func totalOf(result row, table map[row]repaired) int64 {
+	bySpec := map[repairSpec]int64{}
+	for id, last := range table {
+		if id.start.Equal(result.start) && id.end.Equal(result.end) {
+			bySpec[last.by] += last.count
+		}
+	}
+	if len(bySpec) == 0 {
+		return 0
+	}
+	return slices.Min(slices.Collect(maps.Values(bySpec)))
+}
+
+// totalInSource returns how many records a backfill can find for the window of a result.
+func (r *repairs) totalInSource(result row) (n int64) {
+	for _, record := range r.inWindow(result, r.records) {
+		if _, counts := r.spec.rowOf(record); counts && !record.gone {
+			n++
+		}
+	}
+	return n
+}
+
+// judgeRepaired checks that a backfill has made all results exact from a time on, from which the source is known to be
+// complete. They must carry no warning either, apart from that of a bad record.
+func (r *repairs) judgeRepaired(from, to time.Time) {
+	for _, record := range r.records {
+		result, counts := r.spec.rowOf(record)
+		if !counts || result.start.Before(from) || result.end.After(to) {
+			continue
+		}
+		var want stream.Warnings
+		if len(r.inWindow(result, r.badRecords)) > 0 {
+			want = stream.BadRecords
+		}
+		got := r.table[result]
+		// A backfill never lowers what an earlier one has counted with a topic that has left since.
+		hasTopicThatLeft := got.by.second && !r.spec.second && got.count > r.truth(result)
+		if !hasTopicThatLeft && (got.count != r.truth(result) || got.warnings != want) {
+			r.t.Errorf("after a backfill, %v has %d of %d records and carries [%v], want [%v]", result, got.count, r.truth(result), got.warnings, want)
+		}
+	}
+}
