@@ -46,8 +46,12 @@ var violation = regexp.MustCompile(`(?m)seed \d+: .*$|\w+_test.go:\d+: .*$`)
 // huntProtocol plays schedules until one fails. Few schedules catch most mutants; one that seldom
 // matters takes many. The hint Seed names a schedule that has caught the mutant before, which is
 // played first. The hint Test names the test of another kind of windows. AGGRUN_MUTANTS_BY names other tests to run instead.
+//
+// The hint In names another package for that test. It is for bugs that the simulator's judges accept because the wrong
+// results carry a warning, such as those in the estimate of deleted records.
 func huntProtocol(m mutant) (hunt, error) {
-	h, by := hunt{pkg: "pipeline/internal/verify/simulation"}, os.Getenv("AGGRUN_MUTANTS_BY")
+	h := hunt{pkg: cmp.Or(m.hints["In"], "pipeline/internal/verify/simulation")}
+	by := os.Getenv("AGGRUN_MUTANTS_BY")
 	play := func(tests, first string, schedules int) {
 		env := []string{"AGGRUN_STOP=1", "AGGRUN_FIRST_SEED=" + first, "AGGRUN_SEEDS=" + strconv.Itoa(schedules)}
 		h.attempts = append(h.attempts, attempt{cmp.Or(by, tests), env, violation})
