@@ -231,3 +231,17 @@ func TestRepairsClearWarnings(t *testing.T) {
 		w.wantWarnings("out", "1: 2", "2: 1")
 	})
 }
+
+func TestSessionsThatLoseATopicCarryAWarning(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		text := `pipelines: {p: {source: {topics: "t*", format: json}, window: {session: 2h}, idle: off, min_sample_size: 1,
+  aggregates: {v: "sum(x)"}, sink: {topic: out, partitions: 1}}}`
+		w := newWorld(t, 1, map[string]int32{"t1": 1, "t2": 1})
+		w.putTexts("t1", 0, onApril(1, 6), `{"x":1}`)
+		w.putTexts("t2", 0, onApril(1, 7), `{"x":1}`)
+		w.mustRun(text, keepOpen)
+		w.deleteTopic("t2")
+		w.mustRun(text)
+		w.wantWarnings("out", "1: 1 windows-partial")
+	})
+}

@@ -184,7 +184,7 @@ func (c *Client) Commit(commit *engine.Commit) (bool, error) {
 		c.firstBadReason = cmp.Or(c.firstBadReason, commit.DeadLetters[0].Reason)
 	}
 
-	c.job.warnOfDoubtfulWindows(commit)
+	c.addWindowWarnings(commit)
 	c.chooseResults(commit)
 	if len(c.forUpdates) > 0 {
 		// Another run may have revised these results since the updates topics were read. So the topics are read up to

@@ -43,7 +43,8 @@ func (c *Client) findHarmful(commit *engine.Commit) {
 		for i := range window {
 			keepsResult := overwrites && c.isHarmfulResult(&window[i])
 			c.wouldHarm[first+i] = keepsWindow || keepsResult
-			c.isWorse[first+i] = overwrites && keepsWindow
+			// The message about totals advises --complete-from, which does not override the rule for the same spec.
+			c.isWorse[first+i] = overwrites && keepsWindow && !c.sameSpecCountedMore(&window[i])
 		}
 		first += len(window)
 	}

@@ -77,7 +77,8 @@ func (j *Job) excuseFor(record *kgo.Record, windowEnd int64) excuse {
 	if len(ranges) == 0 || slices.ContainsFunc(ranges, leavesOut) || !j.isRequested(r) {
 		return notRecomputed
 	}
-	if j.isInOrBeforeFirstWindow(r) || j.distrustsLowerTotal(r) {
+	isEstimated := slices.ContainsFunc(ranges, func(windows *windowRange) bool { return r.Start < windows.estimatedBefore })
+	if isEstimated || j.isInOrBeforeFirstWindow(r) || j.distrustsLowerTotal(r) {
 		return perhapsRemoved
 	}
 	if planner.Open(j.Plan).LeavesOutResults() && j.isDoubtful(r) {

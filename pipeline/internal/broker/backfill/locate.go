@@ -83,7 +83,7 @@ func (j *Job) locate(ctx context.Context) (cluster.Ranges, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := j.warnOfLostRecords(young, bounds, logs); err != nil {
+	if err := j.warnOfLostRecords(young, live, bounds, logs); err != nil {
 		return nil, err
 	}
 	err = j.limitLateness(toScan, requested.endTime, logs.Logs)
@@ -202,6 +202,9 @@ func (j *Job) locateShard(
 
 			firstNeededOffset: firstOffset,
 			undated:           warned.Undated{Grace: plan.Grace, Largest: stream.None},
+		}
+		if !j.scansAllTimes(id, firstOffset, bounds[id]) {
+			windows.skipsEarlyArrivals = true
 		}
 		// A late record can be anywhere, so the scan goes to the end of the log.
 		if firstOffset < endOffset && !windows.isEmpty() {

@@ -76,6 +76,8 @@ type sinkContents struct {
 	hasOtherTime map[resultID]bool
 	// totals has the number of records in each window. It is empty unless the job compares totals (totals.go).
 	totals windowTotals
+	// hadFutureRecords has the windows in which any result has carried future-records (future.go).
+	hadFutureRecords map[totalsKey]bool
 }
 
 // precedingOffsets is how many offsets are read before the job's windows in order to find a conflict. The timestamp of a
@@ -92,6 +94,8 @@ func (j *Job) readSinks(ctx context.Context) (sinkContents, error) {
 		ranked:       map[resultID]bool{},
 		hasOtherTime: map[resultID]bool{},
 		totals:       windowTotals{},
+
+		hadFutureRecords: map[totalsKey]bool{},
 	}
 	avoidsConflicts := j.avoidsConflicts()
 	offsetsBefore := int64(0)
@@ -141,8 +145,12 @@ func (j *Job) readSinks(ctx context.Context) (sinkContents, error) {
 			contents.ranked[j.windowID(fullID)] = true
 		}
 		id := j.idOf(fullID)
+		window := j.totalsKeyOf(fullID, records.ShardOf(r))
 		if j.comparesTotals() {
-			contents.totals.replace(j, j.totalsKeyOf(fullID, records.ShardOf(r)), contents.inSink[id], existing)
+			contents.totals.replace(j, window, contents.inSink[id], existing)
+		}
+		if existing.warnings.Has(stream.FutureRecords) {
+			contents.hadFutureRecords[window] = true
 		}
 		contents.inSink[id] = existing
 		if j.request.Mode == Overwrite {

@@ -87,7 +87,8 @@ func (j *Job) distrustsLowerTotal(r *stream.Result) bool {
 	}
 	for _, windows := range j.rangesOf(r) {
 		hasSameBasis := r.End > windows.sameBasisAfter
-		if windows.hasLostRecords && (hasSameBasis || r.Start < windows.estimatedBefore) {
+		mayLackRecords := windows.hasLostRecords || len(j.unscanned) > 0 // --max-lateness cuts off the ends of logs.
+		if mayLackRecords && (hasSameBasis || r.Start < windows.estimatedBefore) {
 			return true
 		}
 	}
@@ -136,8 +137,14 @@ func (c *Client) warnOfWorseWindows() {
 		return
 	}
 	count := len(kept.closesMillis)
-	c.job.warnOfWindows(kept.times, "The backfill has found fewer records for "+words.Plural(count, "window")+" between %s "+
-		"and %s than the existing results have, and retention or a deletion has removed records from the source. "+
-		"These results are kept and may be right. If the source is complete from "+
-		"there on, run the backfill again with `--complete-from %[1]s`.")
+	found := "The backfill has found fewer records for " + words.Plural(count, "window") + " between %s and %s than the " +
+		"existing results have"
+	if len(c.job.unscanned) > 0 {
+		c.job.warnOfWindows(kept.times, found+". These results are kept, because --max-lateness may have left records out. "+
+			"Run the backfill again without that flag.")
+		return
+	}
+	c.job.warnOfWindows(kept.times, found+", and retention or a deletion has removed records from the source. These results "+
+		"are kept and may be right. If the source is complete from there on, run the backfill again with "+
+		"`--complete-from %[1]s`.")
 }

@@ -15,8 +15,8 @@ import (
 )
 
 // This file finds the warnings that the engine cannot find by itself in a backfill. It gets them with its positions, as
-// ranges of event time (package warned). No warning of the live pipeline is passed on, so a repair clears those whose
-// cause is gone.
+// ranges of event time (package warned). The warnings of the live pipeline are not passed on, so a repair clears those
+// whose cause is gone. The one exception is future-records (future.go).
 //
 // The engine reads only from the first usable record of the windows to the last one, and with the times of all other
 // records hidden. So the rejected records are placed by the scan, which is the first reading of the source, and sees
@@ -31,9 +31,14 @@ func (j *Job) warn(p *scannedPartition, r warned.Range) {
 }
 
 // warnOfLostRecords gives start-estimated to the windows that may lack records which the logs have lost, and
-// repeats-missed to those whose records may repeat lost ones. young is the result of findYoung, and bounds has the ends of
-// the logs.
-func (j *Job) warnOfLostRecords(young map[string]int64, bounds map[stream.Partition]checkpoint.Bounds, logs checkpoint.Log) error {
+// repeats-missed to those whose records may repeat lost ones. young is the result of findYoung, live has the checkpoints
+// of the live pipeline, and bounds has the ends of the logs.
+func (j *Job) warnOfLostRecords(
+	young map[string]int64,
+	live map[stream.Partition]checkpoint.Checkpoint,
+	bounds map[stream.Partition]checkpoint.Bounds,
+	logs checkpoint.Log,
+) error {
 	firstOffsets := map[stream.Partition]int64{}
 	for id, p := range j.partitions {
 		if !p.windows.isEmpty() {
@@ -44,7 +49,7 @@ func (j *Job) warnOfLostRecords(young map[string]int64, bounds map[stream.Partit
 	rules.RecreatedEarlier = map[string]int64{}
 	maps.Copy(rules.RecreatedEarlier, young)
 	maps.Copy(rules.RecreatedEarlier, j.rules.RecreatedEarlier)
-	estimatedBefore, err := rules.Estimated(firstOffsets, j.Known.CompleteFrom, bounds, logs)
+	estimatedBefore, err := rules.Estimated(firstOffsets, j.Known.CompleteFrom, live, bounds, logs)
 	if err != nil {
 		return err
 	}
@@ -115,20 +120,25 @@ func (j *Job) warnOfLastRejections() {
 	}
 }
 
-// warnOfDoubtfulWindows gives start-estimated to each window of a commit in which some counter may lack earlier samples,
-// because retention may have removed them (lookback.go).
-func (j *Job) warnOfDoubtfulWindows(commit *engine.Commit) {
-	if len(j.doubts) == 0 {
+// addWindowWarnings adds the warnings that depend on the results of a commit. A window gets start-estimated if some counter
+// may lack earlier samples, because retention may have removed them (lookback.go). It may also keep future-records.
+func (c *Client) addWindowWarnings(commit *engine.Commit) {
+	if len(c.job.doubts) == 0 && len(c.hadFutureRecords) == 0 {
 		return
 	}
 	for first := 0; first < len(commit.Results); {
 		window := leadingWindow(commit.Results[first:])
-		if slices.ContainsFunc(window, func(r stream.Result) bool { return j.isDoubtful(&r) }) {
-			for i := first; i < first+len(window); i++ {
-				commit.Results[i].Warnings |= stream.StartEstimated
-				if len(commit.Updates) > 0 { // It has a copy of each result, at the same index.
-					commit.Updates[i] = withWarnings(commit.Updates[i], commit.Results[i].Warnings)
-				}
+		var added stream.Warnings
+		if slices.ContainsFunc(window, func(r stream.Result) bool { return c.job.isDoubtful(&r) }) {
+			added |= stream.StartEstimated
+		}
+		if c.mayMissFutureRecord(&window[0]) {
+			added |= stream.FutureRecords
+		}
+		for i := first; i < first+len(window); i++ {
+			commit.Results[i].Warnings |= added
+			if len(commit.Updates) > 0 { // It has a copy of each result, at the same index.
+				commit.Updates[i] = withWarnings(commit.Updates[i], commit.Results[i].Warnings)
 			}
 		}
 		first += len(window)

@@ -169,15 +169,21 @@ func noteFirstResult(firstResults map[string]checkpoint.ResultWindow, topic stri
 }
 
 // noteRecreatedEarlier tells a new rollup which topics lack their first records although they begin at offset 0.
-func (c *check) noteRecreatedEarlier(ctx context.Context, usable Topics) (Recreated, error) {
+func (c *check) noteRecreatedEarlier(ctx context.Context, usable Topics) error {
 	logs := c.cluster.Logs(ctx, cluster.NewClock()).Decoding(c.schemas.Trial)
 	bounds, err := logs.Bounds(usable.partitions())
 	if err != nil {
-		return Recreated{}, err
+		return err
 	}
 	recreated, err := FindRecreated(ctx, c.cluster, planner.Open(c.plan).Alone(), bounds, logs)
+	if err != nil {
+		return err
+	}
 	c.report.Origin.RecreatedEarlier = recreated.BeginTimes
-	return recreated, err
+	if f, found := recreated.Doubt(); found {
+		c.warn("rollups", f)
+	}
+	return nil
 }
 
 // noteYoung tells a first start under --start which topics may lack their first records although they begin at offset 0.

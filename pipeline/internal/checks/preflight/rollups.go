@@ -68,12 +68,8 @@ func (c *check) checkAdded(ctx context.Context, all Topics) error {
 	if len(added) == 0 {
 		return nil
 	}
-	recreated, err := c.noteRecreatedEarlier(ctx, all.Usable())
-	if err != nil {
+	if err := c.noteRecreatedEarlier(ctx, all.Usable()); err != nil {
 		return err
-	}
-	if f, found := recreated.Doubt(); found {
-		c.warn("rollups", f)
 	}
 	return c.eachSize(all, func(usable Topics) error {
 		sinks := c.existing(slices.DeleteFunc(slices.Clone(added), func(sink string) bool {

@@ -23,7 +23,7 @@ import (
 // another one and brings commits from an earlier time.
 
 // Basis is the content of SectionBasis. Every pipeline with windows by the clock stores it, since updates.revise may
-// be turned on later.
+// be turned on later. Sessions and spans store it only for the number of their topics.
 type Basis struct {
 	// Hash is a hash of the rows, groups and windows of the partition's source. It is 0 if the checkpoint has no basis.
 	Hash uint32
@@ -34,9 +34,10 @@ type Basis struct {
 	Since int64
 }
 
-// Section returns the encoding of a basis, or "" if it has no hash.
+// Section returns the encoding of a basis, or "" if it says nothing. Sessions and spans have no hash, but they still need
+// the number of topics to notice that one of several was deleted.
 func (b Basis) Section() string {
-	if b.Hash == 0 {
+	if b.Hash == 0 && b.Topics < 2 {
 		return ""
 	}
 	encoded := binary.BigEndian.AppendUint32(nil, b.Hash)

@@ -64,7 +64,7 @@ func (r Rules) warnOfEstimates(
 		if !readsAfresh {
 			continue
 		}
-		r.warnBefore(pos, stream.StartEstimated, pos.Checkpoint.recreatedBefore())
+		r.warnBefore(pos, stream.StartEstimated, pos.Checkpoint.deletedBefore())
 		if b.Start > 0 || recreated[pos.Partition] {
 			losses = append(losses, l)
 		}
@@ -80,11 +80,10 @@ func (r Rules) warnOfEstimates(
 	return nil
 }
 
-// recreatedBefore returns the event time before which an earlier topic may have had records of a checkpoint's partition,
-// or None.
-func (c *Checkpoint) recreatedBefore() int64 {
+// deletedBefore returns the event time before which a deleted topic may have had records of a checkpoint's shard, or None.
+func (c *Checkpoint) deletedBefore() int64 {
 	stored, _ := warned.DecodeSection(c.Sections[SectionWarnings])
-	return cmp.Or(stored.RecreatedBefore, stream.None)
+	return cmp.Or(stored.DeletedBefore, stream.None)
 }
 
 // noteRecreated makes the checkpoint of a recreated topic remember for good which times lack records. Its warnings are
@@ -93,7 +92,7 @@ func (c *Checkpoint) noteRecreated() {
 	stored, _ := warned.DecodeSection(c.Sections[SectionWarnings])
 	for _, r := range stored.Settled {
 		if r.Warning.Has(stream.StartEstimated | stream.WindowsPartial) {
-			stored.RecreatedBefore = max(stored.RecreatedBefore, r.To)
+			stored.DeletedBefore = max(stored.DeletedBefore, r.To)
 		}
 	}
 	c.Sections[SectionWarnings] = stored.Encode()
@@ -217,11 +216,13 @@ func (r Rules) mayBeRecreated(
 	return recreated, nil
 }
 
-// Estimated says which windows of a backfill carry start-estimated: for each partition that has lost records, those
-// that begin before its time in the result. firstOffsets has the partitions of the backfill, each with the offset from
-// History. The live pipeline's commits prove nothing here, because they are about later windows.
+// Estimated says which windows of a backfill carry start-estimated: for each partition whose log or shard has lost
+// records, those that begin before its time in the result. firstOffsets has the partitions of the backfill, each with the
+// offset from History. live has the checkpoints of the live pipeline. They can show that a topic was deleted, but cannot
+// lift any doubt, because they are about later windows.
 func (r Rules) Estimated(
-	firstOffsets map[stream.Partition]int64, completeFrom *int64, bounds map[stream.Partition]Bounds, log Log,
+	firstOffsets map[stream.Partition]int64, completeFrom *int64,
+	live map[stream.Partition]Checkpoint, bounds map[stream.Partition]Bounds, log Log,
 ) (map[stream.Partition]int64, error) {
 	var losses []loss
 	for p, firstNeeded := range firstOffsets {
@@ -232,7 +233,39 @@ func (r Rules) Estimated(
 		before := min(Origin{}.latestClock(b), vouchedFrom(completeFrom))
 		losses = append(losses, loss{Partition: p, before: before, firstNeeded: firstNeeded})
 	}
-	return r.doubtfulBefore(losses, bounds, Origin{}, log)
+	estimatedBefore, err := r.doubtfulBefore(losses, bounds, Origin{}, log)
+	deletedBefore := r.deletedTopics(live, bounds)
+	for p := range firstOffsets {
+		if before, ok := deletedBefore[r.Shard(p)]; ok {
+			noteLatest(estimatedBefore, p, min(before, vouchedFrom(completeFrom)))
+		}
+	}
+	return estimatedBefore, err
+}
+
+// deletedTopics returns the shards that have lost a topic, each with the event time before which it may have had records.
+// live has the checkpoints of the topics that are left.
+func (r Rules) deletedTopics(live map[stream.Partition]Checkpoint, bounds map[stream.Partition]Bounds) map[string]int64 {
+	topicsLeft := map[string]map[string]bool{} // by shard
+	for p := range live {
+		if topicsLeft[r.Shard(p)] == nil {
+			topicsLeft[r.Shard(p)] = map[string]bool{}
+		}
+		topicsLeft[r.Shard(p)][p.Topic] = true
+	}
+	deletedBefore := map[string]int64{}
+	for p, k := range live {
+		shard := r.Shard(p)
+		if before := k.deletedBefore(); before != stream.None {
+			raiseShardTime(deletedBefore, shard, before)
+		}
+		// No worker may have run since the deletion. If the spec names other topics, it has left one out on purpose.
+		namesSameTopics := k.Settings.topicsHash() == r.Settings.topicsHash()
+		if namesSameTopics && k.Basis().Topics > len(topicsLeft[shard]) {
+			raiseShardTime(deletedBefore, shard, Origin{}.latestClock(bounds[p]))
+		}
+	}
+	return deletedBefore
 }
 
 // doubtfulBefore returns, for each of some losses, the time before which a window may lack lost records. That is the

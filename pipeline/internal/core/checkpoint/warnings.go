@@ -338,5 +338,5 @@ func inheritedWarnings(k *Checkpoint) string {
 	stored, _ := warned.DecodeSection(k.Sections[SectionWarnings])
 	ranges := stored.All()
 	ranges.Drop(^(stream.StartEstimated | stream.WindowsPartial | stream.FutureRecords))
-	return warned.Section{Settled: ranges, RecreatedBefore: stored.RecreatedBefore}.Encode()
+	return warned.Section{Settled: ranges, DeletedBefore: stored.DeletedBefore}.Encode()
 }

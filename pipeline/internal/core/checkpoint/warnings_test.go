@@ -49,7 +49,7 @@ func TestLongerWindowAfterARecreatedTopic(t *testing.T) {
 	// Two days later, the windows with these warnings are written.
 	k := recreated.Checkpoint
 	stored, _ := warned.DecodeSection(k.Sections[checkpoint.SectionWarnings])
-	k.Sections[checkpoint.SectionWarnings] = warned.Section{RecreatedBefore: stored.RecreatedBefore}.Encode()
+	k.Sections[checkpoint.SectionWarnings] = warned.Section{DeletedBefore: stored.DeletedBefore}.Encode()
 	k.Closed = 102 * day * 1e9
 	k.Replay = 2
 	later := checkpoint.Committed{Offset: 3, Metadata: k.Encode(3), Topic: 2}

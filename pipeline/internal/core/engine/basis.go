@@ -63,6 +63,7 @@ func (s *shard) checkTopics(now int64) {
 		for _, p := range s.partitions {
 			if isDeleted {
 				s.warn(p, warned.Before(stream.WindowsPartial, now))
+				p.warnings.deletedBefore = max(p.warnings.deletedBefore, now)
 			}
 			p.commitAgain() // Its checkpoint has to store the new basis, even if its offset stays the same.
 		}

@@ -35,8 +35,8 @@ type partitionWarnings struct {
 	// undated places the rejected records that have no usable event time. A replay cannot repeat that, since it lacks
 	// the records before its first one. So their ranges are always stored.
 	undated warned.Undated
-	// recreatedBefore is warned.Section.RecreatedBefore, which only goes from one checkpoint to the next.
-	recreatedBefore int64
+	// deletedBefore is warned.Section.DeletedBefore, which goes from one checkpoint to the next.
+	deletedBefore int64
 	// reevaluates says that the commit may not have these ranges, so the replay has to place such records after all.
 	reevaluates bool
 	// retimed says that the replayed records had other event times when they were first read.
@@ -55,8 +55,8 @@ func (s *shard) restoreWarnings(pos *checkpoint.Position) partitionWarnings {
 		reevaluates: pos.Reevaluates,
 		retimed:     pos.Retimed,
 
-		recreatedBefore: stored.RecreatedBefore,
-		hasOtherTopics:  pos.Takeover != nil && slices.Contains(pos.Takeover.Changed, specfields.HashTopics),
+		deletedBefore:  stored.DeletedBefore,
+		hasOtherTopics: pos.Takeover != nil && slices.Contains(pos.Takeover.Changed, specfields.HashTopics),
 	}
 	if s.plan.Spec.Window.Kind() == spec.KindSpans {
 		// The largest time of the checkpoint includes records after its offset, which the gate has only looked at.
@@ -268,7 +268,7 @@ func (s *shard) forgetWarnings() {
 // warningsSection returns the checkpoint.SectionWarnings of a partition, for a commit that makes the windows final up
 // to committingThrough, and after which a replay would begin at restartOffset.
 func (s *shard) warningsSection(p *partition, committingThrough, restartOffset int64) string {
-	section := warned.Section{RecreatedBefore: p.warnings.recreatedBefore}
+	section := warned.Section{DeletedBefore: p.warnings.deletedBefore}
 	if len(p.warnings.ranges) > 0 {
 		neededFrom := s.warnedNeededFrom(committingThrough)
 		isNeedless := func(r warned.Range) bool { return r.To <= neededFrom || r.Offset >= restartOffset }

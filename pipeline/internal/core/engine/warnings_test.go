@@ -93,5 +93,5 @@ func giveAllWarnings(d *rand.Rand, s *shard, p *partition) {
 		}
 	}
 	p.warnings.undated.Reject(stream.BadRecords|stream.FutureRecords, worstNow)
-	p.warnings.recreatedBefore = worstNow + 1
+	p.warnings.deletedBefore = worstNow + 1
 }

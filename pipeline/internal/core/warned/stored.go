@@ -13,7 +13,7 @@ import (
 // checkpoints of all window sizes together, so a range usually takes 6 bytes or less:
 //
 //	section   the number of settled ranges, these ranges, and then a range for each warning that is unsettled
-//	          and one for RecreatedBefore, which has the number 31 in place of a warning's
+//	          and one for DeletedBefore, which has the number 31 in place of a warning's
 //	range     a tag byte, To as a varint, and To - From as a uvarint unless From is None
 //	tag       bits 0 to 4: the number of the warning's bit; bits 5 and 6: the index in units; bit 7: From is None
 //
@@ -41,14 +41,14 @@ type Section struct {
 	Settled Ranges
 	// Unsettled is the result of Undated.Stored. It is kept apart so that the next worker can still narrow it.
 	Unsettled Range
-	// RecreatedBefore is the event time before which an earlier topic with the partition's name may have had records, or 0.
-	// It is no warning. But it is kept for good, because a log that begins at offset 0 does not show that loss to a longer
-	// window which is added later.
-	RecreatedBefore int64
+	// DeletedBefore is the event time before which a deleted topic may have had records of the shard, or 0. That topic may
+	// have been recreated since. The time is no warning, but it is kept for good, because the remaining logs do not show
+	// the loss to a backfill, or to a longer window that is added later.
+	DeletedBefore int64
 }
 
-// recreatedMark takes the place of a warning in the range that stores RecreatedBefore.
-const recreatedMark stream.Warnings = 1 << 31
+// deletedMark takes the place of a warning in the range that stores DeletedBefore.
+const deletedMark stream.Warnings = 1 << 31
 
 // All returns the settled ranges together with the unsettled one.
 func (s Section) All() Ranges {
@@ -65,7 +65,7 @@ func (s Section) SharedBy(sizes int) Section {
 
 // Encode returns the section as a commit stores it.
 func (s Section) Encode() string {
-	if s.Unsettled.Warning == 0 && s.RecreatedBefore == 0 {
+	if s.Unsettled.Warning == 0 && s.DeletedBefore == 0 {
 		return s.Settled.Encode()
 	}
 	b := []byte(s.Settled.Encode())
@@ -74,8 +74,8 @@ func (s Section) Encode() string {
 		single.Warning = warning
 		b = single.appendTo(b)
 	}
-	if s.RecreatedBefore != 0 {
-		b = Before(recreatedMark, s.RecreatedBefore).appendTo(b)
+	if s.DeletedBefore != 0 {
+		b = Before(deletedMark, s.DeletedBefore).appendTo(b)
 	}
 	return string(b)
 }
@@ -130,8 +130,8 @@ func DecodeSection(section string) (s Section, ok bool) {
 	}
 	for reader.Left() > 0 { // A reader that has failed has no bytes left.
 		r := readRange(reader)
-		if r.Warning == recreatedMark {
-			s.RecreatedBefore = r.To
+		if r.Warning == deletedMark {
+			s.DeletedBefore = r.To
 			continue
 		}
 		r = r.ofThisRelease()

@@ -81,7 +81,7 @@ func drawSection(d *rand.Rand) Section {
 		s.Unsettled.Warning |= drawRange(d).Warning
 	}
 	if d.IntN(3) == 0 {
-		s.RecreatedBefore = scaled(d, Ranges{drawRange(d)})[0].To
+		s.DeletedBefore = scaled(d, Ranges{drawRange(d)})[0].To
 	}
 	return s
 }
@@ -90,7 +90,7 @@ func TestSectionKeepsItsPartsApart(t *testing.T) {
 	eachSeed(t, func(d *rand.Rand) {
 		want := drawSection(d)
 		got, ok := DecodeSection(want.Encode())
-		if !ok || !slices.Equal(got.Settled, want.Settled) || got.Unsettled != want.Unsettled || got.RecreatedBefore != want.RecreatedBefore {
+		if !ok || !slices.Equal(got.Settled, want.Settled) || got.Unsettled != want.Unsettled || got.DeletedBefore != want.DeletedBefore {
 			t.Errorf("got %+v and %t, want %+v", got, ok, want)
 		}
 		all, _ := Decode(want.Encode())
@@ -136,7 +136,7 @@ func TestStoredForm(t *testing.T) {
 		{"all before a full hour", Section{Settled: Ranges{Before(stream.StartEstimated, noon)}}, "01e6a092f401"},
 		{"a second", Section{Settled: Ranges{{stream.BadRecords, noon, noon + 1e9, NotReplayed}}}, "014082a9d0b40d01"},
 		{"unsettled", Section{Unsettled: Range{stream.BadRecords | stream.FutureRecords, 1, 4, NotReplayed}}, "00000803020803"},
-		{"a recreated topic", Section{RecreatedBefore: noon}, "00ffa092f401"},
+		{"a recreated topic", Section{DeletedBefore: noon}, "00ffa092f401"},
 	} {
 		if got := hex.EncodeToString([]byte(c.section.Encode())); got != c.want {
 			t.Errorf("%s: got %s, want %s", c.name, got, c.want)

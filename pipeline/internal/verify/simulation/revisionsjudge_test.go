@@ -189,7 +189,7 @@ func (r *revisionsJudge) checkHistory(j *sizeJudge, l *shardModel, s *session, r
 	j.countCut(view, c)
 
 	rules := must(plan.ReadHeads(ids, plan.EarliestOpenStart(revision.After), bounds, logs))
-	j.checkEstimated(view, c, revision.Through, must(rules.Estimated(history.First, nil, bounds, logs)))
+	j.checkEstimated(view, c, revision.Through, must(rules.Estimated(history.First, nil, live, bounds, logs)))
 }
 
 // checkEstimated checks that each window which a pass keeps, up to an end, has all its records or carries start-estimated.
