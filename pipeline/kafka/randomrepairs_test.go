@@ -25,10 +25,12 @@ func TestRandomRepairs(t *testing.T) {
 	const failedWithoutExtras = 1230
 	seeds := []int{
 		failedWithoutExtras,
-		4,  // A backfill replaced windows with the rest of a recreated topic that shared their sink.
-		12, // A revision cleared the warning of a window that was open when a topic was recreated.
-		16, // The judge did not let one group fall while the total of its window rose.
-		31, // A backfill lowered the total of a window in which one group had been revised.
+		4,   // A backfill replaced windows with the rest of a recreated topic that shared their sink.
+		12,  // A revision cleared the warning of a window that was open when a topic was recreated.
+		16,  // The judge did not let one group fall while the total of its window rose.
+		31,  // A backfill lowered the total of a window in which one group had been revised.
+		256, // The judge did not know that a topic which begins late can look recreated.
+		331, // The judge took results that a backfill had confirmed for those of an earlier spec.
 	}
 	first, _ := strconv.Atoi(os.Getenv("AGGRUN_FIRST_SEED"))
 	count := testsize.Seeds(3, 40)
@@ -236,7 +238,17 @@ func (r *repairs) meddle() (hasLostOffsets bool) {
 	if r.spec.second != oldSpec.second || readsLogsAgain {
 		r.disturb("the spec changes")
 	}
+	if r.spec != oldSpec && r.hasYoungTopic() {
+		r.disturb("the spec changes, so the checkpoints no longer show that a young topic was not recreated")
+	}
 	return false
+}
+
+// hasYoungTopic reports whether some topic has no record in the window of the first result, just like a recreated one.
+func (r *repairs) hasYoungTopic() bool {
+	firstResult := r.upserts("out")[0]
+	isAsOld := func(record *repairRecord) bool { return record.at.Before(firstResult.end) }
+	return !slices.ContainsFunc(r.logs["t1"], isAsOld) || !slices.ContainsFunc(r.logs["t2"], isAsOld)
 }
 
 // disturb notes a fault that the next run meets.

@@ -194,6 +194,10 @@ func (r *repairs) judgeBackfill(report BackfillReport, inTime []*repairRecord) {
 	for _, u := range inSink {
 		u.revised = true // The sink has no status, but this result is no more the live pipeline's than a revised one.
 		r.judgeResult(u, inTime)
+		// The updates topic gets no new version of a result that has stayed the same, but it is now one of this spec.
+		if last := r.table[u.row]; last.count == u.count {
+			r.table[u.row] = repaired{last.upsert, r.spec}
+		}
 	}
 
 	for _, u := range slices.Concat(updates, inSink) {

@@ -98,6 +98,13 @@ var (
 		Sentence: "With these four functions, the first sample in a series serves only as a baseline, as does the first " +
 			"sample after a gap that exceeds the `max_gap` limit.",
 	}
+	UnknownGroup = &Allowance{
+		Name: "a group gets no empty result, because its last record came before `window.empty` was set",
+		Why:  "The result that could carry a warning is the missing one, and those of the other groups are exact.",
+		Page: guarantees,
+		Sentence: "When you turn on `window.empty`, a group gets empty results only after it has had a record in a window " +
+			"that was still open.",
+	}
 	SpanTooLate = &Allowance{
 		Name:     "a span whose report was held up has no result",
 		Why:      "Later spans are written by then, and there is no result to carry a warning.",
@@ -183,6 +190,7 @@ var All = []*Allowance{
 	UnnoticedMirror,
 	OriginalExpired,
 	Baseline,
+	UnknownGroup,
 	SpanTooLate,
 	UnlistedSchema,
 	RowsComeBack,

@@ -18,6 +18,7 @@ func TestCarry(t *testing.T) {
 		Count: testsize.Rounds(25, 300),
 		Failed: []uint64{
 			7, 117, // a series that had lost its last sample came back after the warning had ended
+			872,   // the judge wanted a warning for a group that had its last record before window.empty was set
 			15284, // the judge dropped the carry when where changed in a source that had not been read
 		},
 		Events: seeds.From(25, results, stateRecords),

@@ -211,10 +211,14 @@ func (j *judge) lostSeries(l *shardModel, w judgedWindow) []flaw {
 		for column, valueOf := range columns {
 			value := valueOf(sample{e: r.entry, source: j.s.of(id.Topic)})
 			hasValue := value == value
-			if hasValue && j.lastInHistory(l, column, group, j.series(id, r.entry)) < r.time {
-				flaws = append(flaws, flaw{group, fmt.Sprint(r, " is forgotten by its series"), j.excuseOfUpgrade(r, w)})
-				break
+			if !hasValue || j.lastInHistory(l, column, group, j.series(id, r.entry)) >= r.time {
+				continue
 			}
+			excuse := j.excuseOfUpgrade(r, w)
+			if column == everyRecord && !j.w.scripts[0].spec.Window.Empty {
+				excuse = allowance.UnknownGroup
+			}
+			flaws = append(flaws, flaw{group, fmt.Sprint(r, " is forgotten by its series"), excuse})
 		}
 	}
 	return flaws
