@@ -35,6 +35,7 @@ func TestSchedules(t *testing.T) {
 			159, 225, // after a restart, such a record was placed by a time that the gate had only looked at
 			195,          // a span closed without a warning while such a record waited behind a later one
 			23, 295, 721, // faults of the judge
+			5380, // it has not failed, but only one in thousands has a span with repeats-missed that begins after the start
 		}),
 		Events: seeds.From(2000, "kills", "moves", "deploys", "runs to the end", "look-backs", "results", "late records",
 			"duplicates", "records outside", "spans that may have come too late", offsetsLost, recreated, truncated, beforeStart, deltas,

@@ -2,6 +2,7 @@ package months
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
@@ -125,10 +126,12 @@ func (o *operator) noteFaultsOfStart(s *shard, positions []checkpoint.Position) 
 	}
 
 	for size, all := range s.faults {
-		if hasLost && o.changesAnything() || o.has(mishap) {
+		if hasLost && o.changesAnything() || o.has(mishap) || o.startsOnYoungTopic() {
 			all.noteWithReach(stream.StartEstimated, lastLost, now, reachOfEstimate)
 		}
-		if hasLost && o.wanted.within != 0 {
+		// aggrun cannot know that a mirror has all the rows of its original.
+		mayLackRows := hasLost || o.has(mishap) && o.mirrored != 0
+		if mayLackRows && o.wanted.within != 0 {
 			all.noteWithReach(stream.RepeatsMissed, now, now+o.wanted.within, reachOfWithin)
 		}
 		if reach := o.whySeriesAreUncertain(positions); reach != "" {
@@ -142,6 +145,21 @@ func (o *operator) noteFaultsOfStart(s *shard, positions []checkpoint.Position) 
 			all.noteWithReach(stream.WindowsUncertain, now, lastMissed+o.wanted.maxGap, reach)
 		}
 	}
+}
+
+// startsOnYoungTopic reports whether the worker starts with --start, and some topic has no record that is as old as the
+// first result. Such a topic looks exactly like a mirror that lacks its first records.
+func (o *operator) startsOnYoungTopic() bool {
+	first, hasResults := o.judge.firstResult()
+	if o.flags.start == nil || !hasResults {
+		return false
+	}
+	isAsOld := func(r *record) bool { return max(r.stamp, r.measured) < first.End }
+	reachesBack := map[string]bool{} // by topic
+	for id, l := range o.logs {
+		reachesBack[id.Topic] = reachesBack[id.Topic] || slices.ContainsFunc(l.left(), isAsOld)
+	}
+	return slices.Contains(slices.Collect(maps.Values(reachesBack)), false)
 }
 
 // has reports whether any of some causes has occurred since the worker's last rest.

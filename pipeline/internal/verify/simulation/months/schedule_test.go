@@ -74,7 +74,9 @@ var failedWithoutMirrors = []uint64{
 
 // failed are the other seeds that have failed. A seed that fails from now on belongs here.
 var failed = []uint64{
-	1982, // the judge did not know that a shard which returns without offsets resumes from its sink
+	1982,      // the judge did not know that a shard which returns without offsets resumes from its sink
+	829, 2261, // the judge did not know that a complete mirror cannot be told from one that lacks rows
+	1135, 2889, // nor that a topic which begins after the first result looks like a mirror
 }
 
 var allFailedBeforeWarnings = slices.Concat(failedWithoutFeatures, failedWithoutExtras, failedWithoutTable, failedBeforeWarnings)
