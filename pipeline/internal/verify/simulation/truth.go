@@ -215,7 +215,8 @@ func (j *judge) lostSeries(l *shardModel, w judgedWindow) []flaw {
 				continue
 			}
 			excuse := j.excuseOfUpgrade(r, w)
-			if column == everyRecord && !j.w.scripts[0].spec.Window.Empty {
+			turnsOnEmpty := j.w.scripts[0].spec.Window.Empty != j.w.scripts[1].spec.Window.Empty // by a rollout or a rollback
+			if column == everyRecord && turnsOnEmpty {
 				excuse = allowance.UnknownGroup
 			}
 			flaws = append(flaws, flaw{group, fmt.Sprint(r, " is forgotten by its series"), excuse})
