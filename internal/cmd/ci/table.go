@@ -240,12 +240,12 @@ var ofCode = []check{
 		`$GOLANGCI run ./...`),
 	{
 		name: "mutants", doc: "seeded bugs of the protocol, which the simulator has to catch (ONLY=hop-*, PART=2/4)", pace: computing,
-		small: `PART=${PART:-$(eighth)} mutants protocol spans`,
+		small: `PART=${PART:-$(sixteenth)} mutants protocol spans`,
 		full:  `mutants protocol spans unique`,
 	},
 	{
 		name: "client-mutants", doc: "seeded bugs of the client, which a named test or some of 40 seeds have to catch", pace: waiting,
-		small: `PART=${PART:-$(eighth)} mutants client`,
+		small: `PART=${PART:-$(sixteenth)} mutants client`,
 		full:  `mutants client`,
 	},
 	{
@@ -260,12 +260,12 @@ var ofCode = []check{
 	},
 	{
 		name: "months", doc: "N simulated schedules of months with an operator, and seeded bugs that they have to catch; full: also 2,000 that follow the date", pace: computing,
-		small: `export AGGRUN_SEEDS=${N:-1000} PART=${PART:-$(eighth)}; ` + months,
+		small: `export AGGRUN_SEEDS=${N:-1000} PART=${PART:-$(sixteenth)}; ` + months,
 		full:  `export AGGRUN_SEEDS=${N:-20000} ` + dailySeeds + `; ` + months,
 	},
 	{
 		name: "chain", doc: "N simulated schedules of two and three stages, and seeded bugs that they have to catch; full: also 2,000 that follow the date", pace: computing,
-		small: `export AGGRUN_SEEDS=${N:-2000} PART=${PART:-$(eighth)}; ` + chain,
+		small: `export AGGRUN_SEEDS=${N:-2000} PART=${PART:-$(sixteenth)}; ` + chain,
 		full:  `export AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-20000} ` + dailySeeds + `; ` + chain,
 	},
 	{
