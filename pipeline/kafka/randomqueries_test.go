@@ -25,7 +25,10 @@ func TestRandomQueries(t *testing.T) {
 	first, _ := strconv.Atoi(os.Getenv("AGGRUN_FIRST_SEED"))
 	count := testsize.Seeds(3, 40)
 	events := newScheduleEvents(t, count)
-	seeds := []int{22} // In this one, --only-missing added a site whose records an earlier table had counted elsewhere.
+	seeds := []int{
+		22, // --only-missing added a site whose records an earlier table had counted elsewhere.
+		72, // Few schedules get into that situation, and this one does.
+	}
 	for i := range count {
 		seeds = append(seeds, first+i)
 	}
