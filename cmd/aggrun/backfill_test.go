@@ -250,11 +250,13 @@ func TestEndToEndBackfillMaxLateness(t *testing.T) {
 	spec := s.pipeline("10s", "sum(x)")
 	s.must("run", "-f", spec, "--until-end")
 
-	o := s.backfill(4, spec, 0, 20, "--overwrite", "--max-lateness", "30s")
+	// The scan ends before the last record, which the live pipeline has counted. So its window is kept.
+	o := s.backfill(2, spec, 0, 20, "--overwrite", "--max-lateness", "30s")
 	s.wantSaid(o, "Records that came after --max-lateness are missing")
+	s.wantSaid(o, "These results are kept, because --max-lateness may have left records out")
 	s.wantTotal("out", `["a"] 5`, 110)
-	s.wantTotal("out", `["a"] 15`, 10)
-	if o = s.backfill(1, spec, 0, 20, "--overwrite"); !strings.Contains(o.stdout, "(replacing 1), 3 already present") {
+	s.wantTotal("out", `["a"] 15`, 1010)
+	if o = s.backfill(2, spec, 0, 20, "--overwrite"); !strings.Contains(o.stdout, "(replacing 2), 2 already present") {
 		t.Errorf("the summary is %s", o.stdout)
 	}
 	s.backfill(0, spec, 0, 20, "--overwrite", "--max-lateness", "30s")
