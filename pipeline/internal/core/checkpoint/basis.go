@@ -84,10 +84,10 @@ func (r Rules) locateBases(
 			continue
 		}
 		shard := r.Shard(p)
-		raiseShardTime(since, shard, stored.Basis().Since)
+		raiseTime(since, shard, stored.Basis().Since)
 		// If the topic was recreated or the spec has changed, all windows that are final so far have another basis.
 		if commit.ofEarlierTopic() || r.hasOtherBasis(p, &stored) {
-			raiseShardTime(since, shard, committedThrough[shard])
+			raiseTime(since, shard, committedThrough[shard])
 		}
 		commits[shard] = append(commits[shard], topicCommit{
 			topic:            p.Topic,
@@ -98,14 +98,14 @@ func (r Rules) locateBases(
 	}
 	for shard, ofShard := range commits {
 		if returnHidesDeparture(ofShard) {
-			raiseShardTime(since, shard, committedThrough[shard])
+			raiseTime(since, shard, committedThrough[shard])
 		}
 	}
 	// Open windows that continue under --keep-open-windows or across an edit of a table have rows of both versions, so they
 	// have another basis too. OpenThrough is the end of the last of them.
 	for _, pos := range positions {
 		if pos.Takeover != nil && (pos.Takeover.Fate == Mixed || pos.Takeover.Fate == OldTables) {
-			raiseShardTime(since, r.Shard(pos.Partition), pos.Takeover.OpenThrough)
+			raiseTime(since, r.Shard(pos.Partition), pos.Takeover.OpenThrough)
 		}
 	}
 
@@ -194,9 +194,10 @@ func (r Rules) hasOtherBasis(p stream.Partition, stored *Checkpoint) bool {
 	return storedHash != r.Basis(p.Topic)
 }
 
-// raiseShardTime makes the time of a shard at least t. A shard without an entry gets t, even if that is negative or None.
-func raiseShardTime(times map[string]int64, shard string, t int64) {
-	if known, ok := times[shard]; !ok || t > known {
-		times[shard] = t
+// raiseTime makes the time of a shard or a partition at least t. One without an entry gets t, even if that is negative or
+// None.
+func raiseTime[K comparable](times map[K]int64, key K, t int64) {
+	if known, ok := times[key]; !ok || t > known {
+		times[key] = t
 	}
 }

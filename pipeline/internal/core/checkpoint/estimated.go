@@ -237,7 +237,7 @@ func (r Rules) Estimated(
 	deletedBefore := r.deletedTopics(live, bounds)
 	for p := range firstOffsets {
 		if before, ok := deletedBefore[r.Shard(p)]; ok {
-			noteLatest(estimatedBefore, p, min(before, vouchedFrom(completeFrom)))
+			raiseTime(estimatedBefore, p, min(before, vouchedFrom(completeFrom)))
 		}
 	}
 	return estimatedBefore, err
@@ -257,12 +257,12 @@ func (r Rules) deletedTopics(live map[stream.Partition]Checkpoint, bounds map[st
 	for p, k := range live {
 		shard := r.Shard(p)
 		if before := k.deletedBefore(); before != stream.None {
-			raiseShardTime(deletedBefore, shard, before)
+			raiseTime(deletedBefore, shard, before)
 		}
 		// No worker may have run since the deletion. If the spec names other topics, it has left one out on purpose.
 		namesSameTopics := k.Settings.topicsHash() == r.Settings.topicsHash()
 		if namesSameTopics && k.Basis().Topics > len(topicsLeft[shard]) {
-			raiseShardTime(deletedBefore, shard, Origin{}.latestClock(bounds[p]))
+			raiseTime(deletedBefore, shard, Origin{}.latestClock(bounds[p]))
 		}
 	}
 	return deletedBefore
@@ -331,7 +331,7 @@ func (r Rules) latestOfFirstRecords(
 			times := r.eventTimesOf(p, samples[p])
 			times = times[:min(int64(len(times)), convincingRecords-counts[p])] // The range may hold more than are missing.
 			if len(times) > 0 {
-				noteLatest(latestTimes, p, slices.Max(times))
+				raiseTime(latestTimes, p, slices.Max(times))
 			}
 			counts[p] += int64(len(samples[p].Timestamps))
 			// With a transaction for each record, only every other offset has one.
@@ -357,11 +357,4 @@ func (r Rules) eventTimesOf(p stream.Partition, s Sample) []int64 {
 		return s.EventTimes
 	}
 	return s.Timestamps
-}
-
-// noteLatest makes the time of a partition at least t.
-func noteLatest(times map[stream.Partition]int64, p stream.Partition, t int64) {
-	if known, ok := times[p]; !ok || t > known {
-		times[p] = t
-	}
 }

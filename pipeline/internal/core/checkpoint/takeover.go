@@ -252,7 +252,7 @@ func (r Rules) shareSkips(positions []Position) {
 	skippedThrough := map[string]int64{} // by shard
 	for i := range positions {
 		// This keeps the latest time of each shard, which is None if it skips nothing.
-		raiseShardTime(skippedThrough, r.Shard(positions[i].Partition), positions[i].Incomplete)
+		raiseTime(skippedThrough, r.Shard(positions[i].Partition), positions[i].Incomplete)
 	}
 	for i := range positions {
 		// Unless these windows are final already, this raises Incomplete, committed-through and Checkpoint.Skipped. The

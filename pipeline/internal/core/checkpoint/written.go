@@ -68,8 +68,8 @@ func (r Rules) locateWritten(
 	for p, c := range committed {
 		k, err := DecodeCheckpoint(c.Metadata, c.Offset)
 		if err == nil && c.Offset >= 0 {
-			raiseShardTime(writtenThrough, r.Shard(p), k.Written().Through)
-			raiseShardTime(skippedThrough, r.Shard(p), k.Skipped)
+			raiseTime(writtenThrough, r.Shard(p), k.Written().Through)
+			raiseTime(skippedThrough, r.Shard(p), k.Skipped)
 		}
 	}
 
