@@ -91,7 +91,8 @@ func (o *Outgoing) makeRoom() {
 // sameWindow reports whether two results have the same sink and the same headers.
 func sameWindow(a, b *stream.Result) bool {
 	sameTimes := a.Start == b.Start && a.End == b.End && a.Closes() == b.Closes()
-	return sameTimes && a.Warnings == b.Warnings && a.Sink == b.Sink && a.Shard == b.Shard
+	sameLabels := a.Warnings == b.Warnings && a.Rewrite == b.Rewrite
+	return sameTimes && sameLabels && a.Sink == b.Sink && a.Shard == b.Shard
 }
 
 // beginWindow makes the headers for r and for the results of the same window that follow it.
@@ -115,6 +116,11 @@ func (o *Outgoing) beginWindow(r *stream.Result, encoder format.Encoder) {
 		at = len(o.bytes)
 		o.bytes = append(o.bytes, r.Warnings.String()...)
 		o.headers = append(o.headers, kgo.RecordHeader{Key: HeaderWarnings, Value: o.since(at)})
+	}
+	if r.Rewrite != stream.Unlabelled {
+		at = len(o.bytes)
+		o.bytes = append(o.bytes, r.Rewrite.String()...)
+		o.headers = append(o.headers, kgo.RecordHeader{Key: HeaderRewrite, Value: o.since(at)})
 	}
 	o.headers = appendGroupNames(o.headers, encoder)
 	o.windowHeaders = slices.Clip(o.headers[first:])

@@ -1,14 +1,10 @@
 package cluster
 
 import (
-	"bytes"
-	"encoding/binary"
 	"math"
 	"slices"
-	"strconv"
 	"time"
 
-	"github.com/aggrun/aggrun/pipeline/codec"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -54,8 +50,8 @@ func IsSession(r *kgo.Record) bool {
 
 // WindowOf returns the middle and the size of a result's window, s, or zeros.
 func WindowOf(r *kgo.Record) (middle, size float64) {
-	at, size := timeAndSize(r)
-	return MiddleFrom(r, at, size), size
+	head := records.HeadOf(r)
+	return MiddleFrom(r, head.Time, head.WindowSize), head.WindowSize
 }
 
 // TimeIsStart reports whether a result was written under sink.time: start.
@@ -71,37 +67,5 @@ func MiddleFrom(r *kgo.Record, at, size float64) float64 {
 	return at
 }
 
-// timeAndSize returns the fields time and window_size of a result, s, or zeros. Results of aggrun and of
-// kafka-aggregator begin with these two, so the rest is not decoded.
-func timeAndSize(r *kgo.Record) (at, size float64) {
-	_, body, err := codec.Header(r.Value)
-	if err != nil {
-		text, _ := records.PlainResult(r)
-		return numberAfter(text, `"time"`), numberAfter(text, `"window_size"`)
-	}
-	if len(body) < 16 {
-		return 0, 0
-	}
-	return math.Float64frombits(binary.LittleEndian.Uint64(body)), math.Float64frombits(binary.LittleEndian.Uint64(body[8:]))
-}
-
-// CountOf returns the field count of a result, or 0. It follows the two fields that WindowOf reads.
-func CountOf(r *kgo.Record) int64 {
-	_, body, err := codec.Header(r.Value)
-	if err != nil {
-		text, _ := records.PlainResult(r)
-		return int64(numberAfter(text, `"count"`))
-	}
-	if len(body) < 16 {
-		return 0
-	}
-	count, _ := binary.Varint(body[16:]) // Avro writes a long as Go writes a varint
-	return count
-}
-
-// numberAfter returns the number after the first occurrence of a key in JSON, or 0.
-func numberAfter(text []byte, key string) float64 {
-	_, rest, _ := bytes.Cut(text, []byte(key))
-	n, _ := strconv.ParseFloat(string(bytes.Trim(rest[:max(0, bytes.IndexAny(rest, ",}"))], ": \t\r\n")), 64)
-	return n
-}
+// CountOf returns the field count of a result, or 0.
+func CountOf(r *kgo.Record) int64 { return records.HeadOf(r).Count }

@@ -31,6 +31,8 @@ type Result struct {
 	Rounded bool
 	// Warnings says why the result may not be exact. All results of one window of a shard have the same ones.
 	Warnings Warnings
+	// Rewrite says how the result relates to those that its sink has already.
+	Rewrite Rewrite
 	// Status and Digest are set only if Sink is an updates topic. Results with the same digest have the same
 	// window, key, names, values and warnings, whichever process has computed them.
 	Status Status

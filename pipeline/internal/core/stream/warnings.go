@@ -34,6 +34,12 @@ const (
 	// WindowsUncertain, but it is no news to them, so it raises no problem.
 	BegunByOlderRelease
 
+	StageRewritten   // the first stage has written some of its input again, or has withdrawn it
+	StageNotFollowed // it was closed without knowing how far all shards of the first stage had come
+	// InputValuesMissing is ValuesMissing as a second stage inherits it. Users see no difference, but a start must keep
+	// this one, whereas it finds the other afresh.
+	InputValuesMissing
+
 	endOfWarnings
 )
 
@@ -60,6 +66,8 @@ var warningCodes = []struct {
 	{"late-records", LateRecords, "some records arrived too late to join a session"},
 	{"lookup-misses", LookupMisses, "some records matched no row of a lookup table"},
 	{"repeats-missed", RepeatsMissed, "deduplication has lost earlier records, so duplicates may be counted"},
+	{"stage-not-followed", StageNotFollowed, "the commits of some shards of the first stage could not be read"},
+	{"stage-rewritten", StageRewritten, "the first stage has replaced or withdrawn some of its results"},
 	{"start-estimated", StartEstimated, "the source has lost records, and only an estimate says that none of them are needed"},
 	{"too-many-groups", TooManyGroups, "some records exceeded a limit on groups"},
 	{"values-missing", ValuesMissing, "some result fields have no value"},
@@ -76,7 +84,7 @@ func CauseOf(w Warnings) string {
 		return "the pipeline was upgraded from a release that did not keep track of warnings"
 	}
 	for _, row := range warningCodes {
-		if row.warning == w {
+		if row.warning == w.Shown() {
 			return row.cause
 		}
 	}
@@ -89,7 +97,18 @@ func (w Warnings) Has(some Warnings) bool { return w&some != 0 }
 // Shown returns the warnings as users see them, which is also what ParseWarnings makes of their String.
 func (w Warnings) Shown() Warnings {
 	if w.Has(BegunByOlderRelease) {
-		return w&^BegunByOlderRelease | WindowsUncertain
+		w = w&^BegunByOlderRelease | WindowsUncertain
+	}
+	if w.Has(InputValuesMissing) {
+		w = w&^InputValuesMissing | ValuesMissing
+	}
+	return w
+}
+
+// Inherited returns the warnings that a second stage keeps for a result which carries w.
+func (w Warnings) Inherited() Warnings {
+	if w.Has(ValuesMissing) {
+		return w&^ValuesMissing | InputValuesMissing
 	}
 	return w
 }
