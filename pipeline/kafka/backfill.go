@@ -205,6 +205,7 @@ func (b *backfiller) scan(ctx context.Context) (err error) {
 	}
 	known := b.cfg.known(b.plan)
 	source := backfill.Source{Plan: b.plan, Topics: b.usable, Known: known, Cluster: b.cluster, Schemas: b.work.Schemas, Log: b.log}
+	source.FirstStages = b.firstStages
 	if b.job, err = backfill.Scan(ctx, source, b.request); err == nil {
 		b.scanned, b.work.Backfill = b.work.Topics, b.job
 	}

@@ -42,6 +42,7 @@ func (r *run) prepare(ctx context.Context) error {
 		if len(report.Topics.Usable()) > 0 {
 			r.add(ctx, &report)
 			r.exclude(r.excluded)
+			r.work.Topics.SetUnused(report.Unused())
 			r.begin(&report)
 			return nil
 		}
@@ -216,6 +217,7 @@ func (r *run) Discover(ctx context.Context) (added []string, err error) {
 	}
 	r.problems.Clear(finding.DiscoveryFailed)
 	r.exclude(report.Topics.Excluded())
+	r.work.Topics.SetUnused(report.Unused())
 	return usable.Names(), nil
 }
 

@@ -76,8 +76,9 @@ func (r *run) revise(ctx context.Context, w *engine.Worker) (busy bool, err erro
 func (r *run) beginRevisionRun(ctx context.Context, revision engine.Revision) *revisionRun {
 	rev := &revisionRun{began: time.Now(), done: make(chan struct{}), RevisionRun: backfill.RevisionRun{
 		Revision: revision, Plan: planner.Open(r.plan).Alone()[revision.Size], Group: r.group, Cluster: r.cluster, Schemas: r.work.Schemas, Serde: r.work.Serde,
-		Producer: r.work.ProducerOptions(reviseIDs(r.group) + inIDs.Replace(revision.Name)),
-		Stepped:  func(w *engine.Worker) { r.cfg.meter.stepped(revisingWorker, w) },
+		Producer:    r.work.ProducerOptions(reviseIDs(r.group) + inIDs.Replace(revision.Name)),
+		FirstStages: r.firstStages,
+		Stepped:     func(w *engine.Worker) { r.cfg.meter.stepped(revisingWorker, w) },
 	}}
 	ctx, rev.cancel = context.WithCancel(ctx)
 	go func() {

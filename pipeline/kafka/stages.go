@@ -5,6 +5,8 @@ import (
 	"log/slog"
 	"slices"
 
+	"github.com/aggrun/aggrun/pipeline/internal/broker/backfill"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stages"
@@ -69,6 +71,14 @@ func (cfg Config) sinksWithFollowers(plan *planner.Plan) []string {
 		}
 	}
 	return slices.DeleteFunc(topics, func(topic string) bool { return !plan.Writes(topic) })
+}
+
+// firstStages looks once at the pipelines whose results the plan reads, for a backfill or a revision run.
+func (r *run) firstStages(ctx context.Context) (backfill.FirstStages, error) {
+	loaded := r.cfg.writers()
+	follower := stages.NewFollower(r.plan, loaded, true)
+	_, standings, err := r.cluster.FollowStages(ctx, follower, r.cfg.groupOf, r.cfg.Timing.Discover, cluster.NewClock())
+	return backfill.FirstStages{Standings: standings, Untiled: stages.Untiled(r.plan, loaded)}, err
 }
 
 // lateResultsAdvice replaces the usual advice on late records in a topic that the pipeline follows. That advice is about

@@ -42,7 +42,10 @@ func (p *Buffer) Reset() {
 	}
 	for i := range p.Batches {
 		b := &p.Batches[i]
-		*b = stream.Batch{Numbers: b.Numbers[:0], Texts: b.Texts[:0], Tombstones: b.Tombstones[:0], Leading: b.Leading[:0]}
+		*b = stream.Batch{
+			Numbers: b.Numbers[:0], Texts: b.Texts[:0], Tombstones: b.Tombstones[:0], Leading: b.Leading[:0],
+			Results: b.Results[:0],
+		}
 	}
 	if p.size > 8*max(p.taken, chunkRows) && p.taken > 0 { // that was for an unusual batch
 		p.allocate(0)

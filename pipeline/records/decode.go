@@ -63,10 +63,12 @@ func (d *Decoder) Decode(ctx context.Context, id stream.Partition, records []*kg
 	rs.begin(t, layout, to, id, records)
 	defer rs.drop()
 	defer clear(d.met)
+	hasHeaders := false
 	for place, r := range records {
 		if r.Attrs.IsControl() {
 			continue
 		}
+		hasHeaders = hasHeaders || len(r.Headers) > 0
 		if r.Value == nil || len(r.Value) == 0 && t.schemaless != nil {
 			rs.batch.Tombstones = append(rs.batch.Tombstones, r.Offset)
 			continue
@@ -76,6 +78,9 @@ func (d *Decoder) Decode(ctx context.Context, id stream.Partition, records []*kg
 		}
 	}
 	rs.end()
+	if hasHeaders {
+		rs.batch.Results = appendResultRuns(rs.batch.Results, records)
+	}
 	d.inspect(ctx, records)
 	d.checkValueTypes()
 	d.compareTimes()

@@ -1,6 +1,7 @@
 package backfill
 
 import (
+	"context"
 	"log/slog"
 	"time"
 
@@ -83,4 +84,6 @@ type Source struct {
 	Cluster *cluster.Client
 	Schemas *cluster.Schemas
 	Log     *slog.Logger
+	// FirstStages looks at the pipelines whose results the plan reads. It may be nil.
+	FirstStages func(context.Context) (FirstStages, error)
 }

@@ -88,6 +88,7 @@
 //	updates.go      the versions in the updates topics
 //	counts.go       the protection against results with fewer records; totals.go has that for whole windows
 //	warnings.go     the warnings that the engine cannot find by itself; young.go finds recreated topics for them
+//	stagewarnings.go  the warnings that a second stage gets from its first stage
 //	future.go       the warning future-records, which stays unless the scan reaches far enough back
 //	revise.go       a revision run; standalone.go is its replacement for a consumer group
 //

@@ -61,6 +61,9 @@ type Job struct {
 	// doubts says which results of each group may depend on samples that the scan has not seen.
 	doubts map[groupID][]windows.Doubt
 
+	// inputs has what is known about the source records that are results of another pipeline (stagewarnings.go).
+	inputs stageInputs
+
 	// dedupIncomplete says that retention may have removed rows which the first records of the windows repeat.
 	dedupIncomplete bool
 

@@ -40,6 +40,9 @@ func (j *Job) locate(ctx context.Context) (cluster.Ranges, error) {
 		return nil, err
 	}
 	j.noteFirstSamples(live) // This lets the backfill tell new counters from old ones as the live pipeline did.
+	if err := j.lookAtFirstStages(ctx, live); err != nil {
+		return nil, err
+	}
 
 	// These logs can also decode records for their event times, with a decoder that leaves no trace.
 	logs := j.Cluster.Logs(ctx, cluster.NewClock()).Decoding(j.Schemas.Trial)

@@ -37,6 +37,8 @@ type RevisionRun struct {
 	Schemas  *cluster.Schemas
 	Serde    *records.Serde // the worker's own, so that revised results have the fields and the schema of final ones
 	Producer []kgo.Opt      // the options of the run's producer, with the transactional id of the shard
+	// FirstStages is as in Source.
+	FirstStages func(context.Context) (FirstStages, error)
 	// Stepped is called after each step of the run's worker, so that its memory can be measured. It may be nil.
 	Stepped func(*engine.Worker)
 }
@@ -74,6 +76,8 @@ func (rev *RevisionRun) Run(ctx context.Context) (Revised, error) {
 		Cluster: rev.Cluster,
 		Schemas: rev.Schemas,
 		Log:     slog.New(slog.DiscardHandler), // The worker logs the outcome in its own words.
+
+		FirstStages: rev.FirstStages,
 	}
 	for _, name := range rev.Topics {
 		src.Topics = append(src.Topics, &preflight.Topic{Name: name, Sink: plan.Sink(name)})

@@ -144,6 +144,7 @@ func (j *Job) scanSource(ctx context.Context, toScan cluster.Ranges) error {
 		err = s.scanRanges(ctx, restOfStages)
 	}
 	j.warnOfLastRejections()
+	j.warnOfStageInputs()
 	for _, times := range j.replacedTimes {
 		slices.Sort(times) // replacedRecordsIn searches these event times of one sink's replaced records.
 	}
@@ -184,6 +185,7 @@ func (s *scanner) flush(ctx context.Context) error {
 	s.noteReplacedResults(p, b) // for the results of an earlier stage (stages.go)
 	s.noteBadRecords(p, b)
 	s.warnOfRejections(p, b)
+	s.noteResultRuns(p, b)
 	if len(b.Times) > 0 {
 		s.hasUsableRecord = true
 	}

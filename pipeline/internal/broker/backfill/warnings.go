@@ -24,10 +24,15 @@ import (
 
 // warn adds a range to the warnings of a partition, unless it is far from the windows.
 func (j *Job) warn(p *scannedPartition, r warned.Range) {
-	gap := int64(j.Plan.Spec.Window.Session) // A session feels a record that is this far away.
-	if warned.Later(r.To, gap) > p.windows.startTime && warned.Earlier(r.From, gap) < p.windows.endTime {
+	if j.concernsWindows(p, r) {
 		p.warned.Add(r.OnPanes(planner.Open(j.Plan).Windows), 0)
 	}
+}
+
+// concernsWindows reports whether a range can give its warning to any window of a partition.
+func (j *Job) concernsWindows(p *scannedPartition, r warned.Range) bool {
+	gap := int64(j.Plan.Spec.Window.Session) // A session feels a record that is this far away.
+	return warned.Later(r.To, gap) > p.windows.startTime && warned.Earlier(r.From, gap) < p.windows.endTime
 }
 
 // warnOfLostRecords gives start-estimated to the windows that may lack records which the logs have lost, and

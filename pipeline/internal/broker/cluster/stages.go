@@ -18,28 +18,58 @@ import (
 
 // This file asks the brokers what a second stage has to know about the stages before it (see package stages).
 
+// mostViews limits how often one look begins again because it has found a new topic.
+const mostViews = 4
+
+var errNewTopics = errors.New("new source topics of the first stage keep appearing")
+
 // FollowStages asks the brokers about a follower's earlier stages, and returns what Follow makes of the answers. groupOf
 // gives the consumer group of a pipeline. A topic that only a pattern names, and that has no commits yet, is found in a
-// list of all topics that may be up to listAge old.
+// list of all topics. That list may be up to listAge old, unless the follower needs a newer one.
 func (c *Client) FollowStages(
 	ctx context.Context, f *stages.Follower, groupOf func(*planner.Plan) string, listAge time.Duration, clock Clock,
 ) ([]stages.Mark, []stages.Standing, error) {
 	if len(f.Links()) == 0 {
 		return nil, nil, nil
 	}
-	if !f.HasLooked() {
-		first, err := c.viewStages(ctx, f, groupOf, listAge, clock.Now())
+	for range mostViews {
+		view, err := c.viewStages(ctx, f, groupOf, listAge, clock.Now())
 		if err != nil {
 			return nil, nil, err
 		}
-		f.Follow(first)
+		isConclusive := f.HasLooked()
+		marks, standings := f.Follow(view)
+		if !isConclusive {
+			continue
+		}
+		if !f.NeedsNewList(standings) {
+			return marks, standings, nil
+		}
+		topics, err := c.topicNames(ctx)
+		if err != nil {
+			return nil, nil, Denied(err, "list topics")
+		}
+		if f.Confirm(standings, topics) {
+			return marks, standings, nil
+		}
 	}
-	view, err := c.viewStages(ctx, f, groupOf, listAge, clock.Now())
+	return nil, nil, errNewTopics
+}
+
+// topicNames returns the names of all topics that we may describe. Unlike List, it never takes an answer from the cache of
+// the Kafka client, which can be several seconds old.
+func (c *Client) topicNames(ctx context.Context) ([]string, error) {
+	resp, err := kmsg.NewPtrMetadataRequest().RequestWith(ctx, c.client) // A request that names no topic asks for all.
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	marks, standings := f.Follow(view)
-	return marks, standings, nil
+	var names []string
+	for _, t := range resp.Topics {
+		if t.Topic != nil && t.ErrorCode == 0 {
+			names = append(names, *t.Topic)
+		}
+	}
+	return names, nil
 }
 
 // viewStages fetches the commits of the earlier stages, and then the partitions and end offsets of their topics.
@@ -56,7 +86,7 @@ func (c *Client) viewStages(
 	if err != nil {
 		return view, Denied(err, "list topics")
 	}
-	topics := slices.Collect(maps.Keys(list))
+	topics := slices.AppendSeq(slices.Clone(f.Topics()), maps.Keys(list))
 	for _, link := range f.Links() {
 		topics = append(topics, link.Topic)
 	}

@@ -63,6 +63,8 @@ func (m *Membership) Poll(req engine.Request) (engine.Fetch, error) {
 	fetch.Spans = m.spans.take(fetch.Events, req.Decided)
 	m.ownsPartitions.Store(len(m.startOffsets) > 0)
 	fetch.Marks = m.marks.take()
+	fetch.Unused = m.Topics.Unused()
+	fetch.Untiled = m.untiledSources()
 	if m.workerChunk != nil {
 		fetch.Batches = m.stillAssigned(m.workerChunk)
 		failure := m.workerChunk.failure

@@ -5,11 +5,14 @@ import (
 
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/words"
+	"github.com/aggrun/aggrun/pipeline/internal/checks/cost"
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stages"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// This file reports a second stage that has been waiting for its first stage for long, or that cannot follow it.
+// This file reports a second stage that has been waiting for its first stage for long, that cannot follow it, or that
+// has skipped windows or ignored results because of it.
 
 // stageStuckAfter is how long a first stage may be overdue, or its commits unavailable, before that is a problem.
 const stageStuckAfter = time.Minute
@@ -39,6 +42,9 @@ func (m *Membership) reportStandings(standings []stages.Standing) {
 		}
 		waits[s.Topic] = wait
 
+		if s.HiddenTopics > 0 {
+			estimated = append(estimated, s.HiddenFinding(m.Commands))
+		}
 		switch {
 		case s.Fallback != stages.NoFallback && !s.Size().ByPartition() && len(m.Topics.Names()) == 1:
 			// A single shard writes its results in order, so the estimate loses nothing.
@@ -88,6 +94,20 @@ func (m *Membership) reportRepeats(repeats map[string]int64) {
 				Do("After a backfill, backfill this pipeline over the same range with --overwrite. After a new start, " +
 					"let the first stage write to an empty sink."))
 		}
+	}
+}
+
+// ReportStageNews logs the windows that a second stage has skipped, and raises a problem for the results that it has ignored.
+func (p *Pipeline) ReportStageNews(news engine.StageNews) {
+	for _, skip := range news.Skips {
+		p.Problems.Mention(cost.StageSkip(skip.Topic, skip.Begins, skip.Sink, skip.Through))
+	}
+	for topic := range news.Ignored {
+		p.Problems.Observe(finding.Problem(finding.StageRewritten,
+			"The first stage has replaced or withdrawn results in topic %s, through a backfill or a new start. This "+
+				"pipeline keeps the numbers that it had counted, and its open windows among them carry the warning "+
+				"stage-rewritten.", topic).On(topic).
+			Do("Once these windows are written, backfill this pipeline over the same range with --overwrite."))
 	}
 }
 

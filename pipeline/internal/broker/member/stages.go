@@ -25,6 +25,7 @@ const followEvery = time.Second
 // stageFollower is what a pipeline knows about its earlier stages, over all its memberships.
 type stageFollower struct {
 	standings atomic.Pointer[[]stages.Standing] // those of the last look, or nil
+	untiled   atomic.Pointer[[]string]          // the result of stages.Untiled for the plans of the last look, or nil
 
 	turn     chan struct{}   // is full during a look, and guards the fields below
 	loaded   []*planner.Plan // the plans that follower was made for
@@ -36,6 +37,13 @@ type stageFollower struct {
 func (p *Pipeline) lastStandings() []stages.Standing {
 	if standings := p.stages.standings.Load(); standings != nil {
 		return *standings
+	}
+	return nil
+}
+
+func (p *Pipeline) untiledSources() []string {
+	if topics := p.stages.untiled.Load(); topics != nil {
+		return *topics
 	}
 	return nil
 }
@@ -150,6 +158,7 @@ func (m *Membership) lookAtStages(ctx context.Context) ([]stages.Mark, error) {
 	if loaded := m.LoadedPlans(); s.follower == nil || !slices.Equal(loaded, s.loaded) {
 		s.loaded = loaded
 		s.follower = stages.NewFollower(m.Plan, loaded, m.UntilEnd)
+		s.untiled.Store(new(stages.Untiled(m.Plan, loaded)))
 	}
 	if len(s.follower.Links()) == 0 && len(s.last) == 0 {
 		return nil, nil

@@ -12,8 +12,23 @@ import (
 
 // Topics holds the source topics that a pipeline reads. Several goroutines can use it at once.
 type Topics struct {
-	mu  sync.Mutex              // guards ids
-	ids map[string]kadm.TopicID // by topic name; an id is zero if the brokers have no topic ids
+	mu     sync.Mutex              // guards the other fields
+	ids    map[string]kadm.TopicID // by topic name; an id is zero if the brokers have no topic ids
+	unused []string
+}
+
+// SetUnused notes which topics match the sources, but are left out until somebody changes them or the spec.
+func (t *Topics) SetUnused(names []string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.unused = names
+}
+
+// Unused returns the names from the last call of SetUnused. The caller must not change them.
+func (t *Topics) Unused() []string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.unused
 }
 
 // IDs returns the id of each topic, in a map that the caller may keep.

@@ -50,6 +50,15 @@ func (a *Topic) isTransient() bool {
 	return !cluster.IsUserError(a.Err) && !errors.Is(a.Err, errSibling) && !errors.As(a.Err, new(*wrongRegistry))
 }
 
+// Unused returns the sorted names of the topics that exist and match the sources, but that the pipeline does not read for a
+// reason that will not pass by itself. A second stage must not wait for these.
+func (r *Report) Unused() []string {
+	unsuitable := r.Topics.Excluded().where(func(a *Topic) bool { return len(a.Partitions) > 0 && !a.isTransient() })
+	names := slices.Concat(unsuitable.Names(), r.Skipped, r.skippedBefore)
+	slices.Sort(names)
+	return names
+}
+
 // located is an error that names its topic or shard itself.
 type located struct{ error }
 

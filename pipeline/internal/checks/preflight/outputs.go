@@ -47,7 +47,9 @@ func Sources(ctx context.Context, plan *planner.Plan, from Cluster, schemas Sche
 
 // withoutOutputs removes the topics that other specs write. list holds the topics that exist.
 func withoutOutputs(ctx context.Context, c *check, found Topics, list kadm.TopicDetails) Topics {
-	found = found.where(func(a *Topic) bool { return c.Memory.skipped[skippedTopic{a.Name, a.ID}] != output })
+	isKnownOutput := func(a *Topic) bool { return c.Memory.skipped[skippedTopic{a.Name, a.ID}] == output }
+	c.report.skippedBefore = found.where(isKnownOutput).Names()
+	found = found.where(func(a *Topic) bool { return !isKnownOutput(a) })
 	suspects := found.Usable().where(func(a *Topic) bool { return len(patterns(c, a.Name)) > 0 && c.source(a).Registry != spec.SinkRegistry })
 	findContents(ctx, c, suspects)
 	skipped := neverRead(ctx, c, suspects.Usable().where(func(a *Topic) bool { return !isMeant(c, a, list) }))

@@ -44,6 +44,8 @@ type Report struct {
 
 	Log      []finding.Finding // what a worker passes to Tell; an entry without a code is a routine fact
 	StartLog int               // the lines from here on are logged only when the usable topics are added
+
+	skippedBefore []string // topics like those in Skipped, which an earlier check has found
 }
 
 // Topic is a source topic: what is known about it, or why it cannot be read.

@@ -70,6 +70,9 @@ func (c *check) findOrigin(ctx context.Context, usable Topics) error {
 			return err
 		}
 	}
+	if c.Start != nil && !c.Backfill {
+		c.forSizes(usable, func(usable Topics) { c.noteStartingOver(ctx, usable) })
+	}
 	if err := c.eachSize(usable, func(usable Topics) error { return c.checkMoved(ctx, usable) }); err != nil {
 		return c.refuse(finding.WindowsWrittenTwice, "sink.topic", err)
 	}

@@ -1,7 +1,10 @@
 package preflight
 
 import (
+	"context"
+	"maps"
 	"slices"
+	"time"
 
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/specfields"
@@ -10,7 +13,8 @@ import (
 	"github.com/aggrun/aggrun/spec"
 )
 
-// This file warns of a start that has no effect because the group has offsets, and says how to start over.
+// This file warns of a start that has no effect because the group has offsets, and says how to start over. It also
+// notices a pipeline that does start over on a sink with results.
 
 // ignoredStart returns the warning about a flag or a setting, which what names.
 func (c *check) ignoredStart(what string) finding.Finding {
@@ -47,6 +51,25 @@ func (c *check) howToStartOver(sink string, w *written) string {
 		return "Others write to this sink too, so its old results cannot be deleted. To start over, " + again
 	}
 	return "To start over, delete the results with `" + c.Commands.Reset() + "`. If that command keeps the sink, " + again
+}
+
+// startOverLimit is how long noteStartingOver may search. --start is also the way out if a sink is too long to be searched.
+const startOverLimit = 10 * time.Second
+
+// noteStartingOver finds the sinks whose windows --start may write a second time, so that these results can be labelled for
+// a second stage. A sink that cannot be searched does not keep the pipeline from starting.
+func (c *check) noteStartingOver(ctx context.Context, usable Topics) {
+	sinks := c.existing(c.uncommitted(usable.partitions(), c.report.Commits))
+	if len(sinks) == 0 {
+		return
+	}
+	lastEnds, _, _ := c.cluster.LastWindows(ctx, c.plan, sinks, startOverLimit, c.Log)
+	o := &c.report.Origin
+	o.StartsOver = maps.Clone(o.StartsOver) // A membership may be reading the old map.
+	if o.StartsOver == nil {
+		o.StartsOver = map[string]int64{}
+	}
+	maps.Copy(o.StartsOver, lastEnds)
 }
 
 // hasNewStart reports whether the spec has a start, and all commits that know of one know another. A

@@ -25,15 +25,20 @@ func (w *online) findFallbacks(ctx context.Context, v *version) error {
 	if err != nil {
 		return err
 	}
+	v.standings = standings
 	for _, s := range standings {
 		hasResults := w.tails[s.Topic] != nil && len(w.tails[s.Topic].Records) > 0
-		if s.Fallback == stages.NoFallback || !hasResults || preflight.Disorder(s.Link) == "" {
+		fallsBack := s.Fallback != stages.NoFallback && hasResults && preflight.Disorder(s.Link) != ""
+		if !fallsBack && s.HiddenTopics == 0 {
 			continue
 		}
 		commands := advice.Commands{Flags: w.options.Flags}.ForFile(v.Spec.Name, v.Spec.Pos("").File, w.options.Group)
-		problem := s.FallbackFinding(w.Group(s.Writer), commands)
+		problem := s.HiddenFinding(commands)
+		if fallsBack {
+			problem = s.FallbackFinding(w.Group(s.Writer), commands)
+		}
 		f := finding.New(problem.Code, "%s", problem.Text()).Keyed(s.Topic, s.Fallback)
-		if s.Fallback == stages.Denied {
+		if s.Fallback == stages.Denied || s.HiddenTopics > 0 {
 			f.Severity = finding.Note
 			f.Message = "This applies only if the workers have the same permissions as this command. " + f.Message
 		}

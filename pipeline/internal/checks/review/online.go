@@ -69,8 +69,12 @@ func (w *online) inspect(ctx context.Context, versions []*version) error {
 		}
 	}
 	w.readSinkSettings(ctx, versions)
-	w.checkNewSinks(ctx, slices.DeleteFunc(next, func(v *version) bool { return len(reports[v].Create) == 0 }))
-	return w.readDeployed(ctx, versions, reports)
+	w.checkNewSinks(ctx, slices.DeleteFunc(slices.Clone(next), func(v *version) bool { return len(reports[v].Create) == 0 }))
+	if err := w.readDeployed(ctx, versions, reports); err != nil {
+		return err
+	}
+	findStageSkips(next, reports)
+	return nil
 }
 
 // check runs the checks of startup on versions of the same specs.

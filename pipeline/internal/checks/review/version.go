@@ -12,6 +12,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/checks/cost"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stages"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/offline/rig"
 	"github.com/aggrun/aggrun/spec"
@@ -31,6 +32,7 @@ type version struct {
 	existing  map[string]sinkState  // its sinks that exist
 	deployed  *deployed             // nil: its group has no commits
 	positions []checkpoint.Position // where it would continue
+	standings []stages.Standing     // of the first stages that it follows
 	costs     []cost.Cost           // what it would do to open windows, beside its findings
 	sample    *rig.Outcome          // nil: no records were tried
 	stopped   error                 // why recent records would stop it

@@ -63,7 +63,8 @@
 //     result in the sink (takeover.go), or begin at the spec's start. It stops if a recreated topic would cost a long
 //     window (lost.go).
 //  11. It adds the ends of the logs to all positions, and the facts that warnings need (locate.go, recreated.go).
-//  12. It notes which skipped windows are in the sink (written.go), and which windows may be revised (basis.go).
+//  12. It notes which skipped windows are in the sink (written.go) and which are not (sinkhistory.go), and which windows
+//     may be revised (basis.go).
 //  13. It finds where deduplication has to start reading (unique.go).
 //  14. It loads the carry of each shard (carry.go).
 //  15. It gives warnings to the windows that all this leaves in doubt (warnings.go, estimated.go, olderrelease.go).

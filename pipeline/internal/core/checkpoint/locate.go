@@ -90,6 +90,7 @@ func (r Rules) Locate(
 		return nil, err
 	}
 	r.locateWritten(positions, committed, committedThrough, origin)
+	r.locateSinkHistory(positions, committed, committedThrough, origin)
 	r.locateBases(positions, committed, committedThrough)
 	if err := r.locateDedupStarts(positions, committedThrough, bounds, log); err != nil {
 		return nil, err

@@ -34,6 +34,8 @@ type Origin struct {
 	// Written has the end of the last written window, by the name of a sink or by ShardInSink. A shard without commits
 	// takes the later of its two entries for its committed-through time.
 	Written map[string]int64
+	// StartsOver has the end of the last window in each sink whose shards begin at --start although it has their results.
+	StartsOver map[string]int64
 	// Stops has the last stable offset that each partition had at the start, for UntilEnd.
 	Stops map[stream.Partition]int64
 	// UntilEnd is --until-end: read only the records before Stops.

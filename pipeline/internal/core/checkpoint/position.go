@@ -126,6 +126,13 @@ type Position struct {
 	// to a search. Otherwise it begins with the first one that has counted.
 	readsAllAgain bool
 
+	// What a second stage has to know in order to begin after the first window of its first stage.
+
+	// IsFirstStart says that the shard has windows by the clock, and neither commits nor results.
+	IsFirstStart bool
+	// CompleteFrom is Origin.CompleteFrom.
+	CompleteFrom *int64
+
 	// What is restored from the state topic.
 
 	// Snapshot holds what the records before Checkpoint.Replay have added to the open windows. It is nil if these

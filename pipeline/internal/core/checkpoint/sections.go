@@ -25,6 +25,8 @@ const (
 	SectionWritten  // which windows were written before others were skipped (written.go)
 	SectionTables   // which rows of lookup tables have applied so far (tables.go)
 	SectionWarnings // which open windows carry warnings; every checkpoint of this release has it (warnings.go)
+	SectionSink     // which windows are missing from the sink (sinkhistory.go)
+	SectionInput    // where the results that a second stage reads begin (stages.go)
 	sectionCount
 )
 

@@ -99,7 +99,7 @@ func (size *Size) build(only *shard) (*Commit, error) {
 	c.LeftOut = size.store.LeftOut()
 	c.Unlisted = size.store.Unlisted()
 	if c.Unlisted > 0 {
-		c.NextPage = pagesWithWarnings(size.store.NextPage, c.Results[len(c.Results)-1].Warnings)
+		c.NextPage = pagesLike(size.store.NextPage, &c.Results[len(c.Results)-1])
 	}
 	if size.plan.Spec.Updates.Enabled() { // The updates topic gets a copy of each final result.
 		size.finalUpdates = size.store.AppendVersions(size.finalUpdates[:0], 0, stream.Final)

@@ -94,6 +94,9 @@ type Fetch struct {
 	Spans spans.News
 	// Marks says how far the earlier stages have come whose results the plan reads.
 	Marks []stages.Mark
+	// Unused has the topics that match the sources, but that the pipeline leaves out because it cannot use them. Untiled is
+	// the result of stages.Untiled. Both hold until the next poll, and the worker may keep them.
+	Unused, Untiled []string
 	// State is the range of offsets that the state topic has. It is set only if the plan depends on that topic.
 	State state.Extent
 }

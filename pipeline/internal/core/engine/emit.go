@@ -19,6 +19,7 @@ func (s *shard) emit(maxResults int) (results []stream.Result, committingThrough
 	// together. Nothing is dropped yet, because the commit may be aborted.
 	results, listedThrough, listedAll := s.kind.emit(s.emission(), maxResults)
 	s.addWarnings(results)
+	s.labelRewrites(results)
 	if listedAll {
 		// The closed windows after the last result have no records, and become final too.
 		return results, s.committableThrough()

@@ -31,6 +31,7 @@ type partition struct {
 	offsets     offsets           // how far the partition is read and committed
 	progress    progress          // how far its event time has come
 	marks       stages.Track      // how far the pipeline that writes it has come, in a second stage
+	input       stageInput        // where the results of that pipeline begin
 	idle        idleness          // whether the shard has to wait for it
 	flow        flowControl       // whether the client fetches it
 	skipped     skippedWindows    // the windows that began before reading did
@@ -200,6 +201,8 @@ func (p *partition) checkpoint(s *shard, committingThrough int64) checkpoint.Che
 	c.Sections[checkpoint.SectionRevise] = checkpoint.ReviseSection(p.unrevised.all.From, p.unrevised.all.To)
 	c.Sections[checkpoint.SectionBasis] = s.basisSection(p)
 	c.Sections[checkpoint.SectionWritten] = s.writtenWindows(p).Section()
+	c.Sections[checkpoint.SectionSink] = s.history.section
+	c.Sections[checkpoint.SectionInput] = s.inputSection(p, committingThrough)
 	c.Sections[checkpoint.SectionUnique] = p.dedupSection(c.Replay)
 	c.Sections[checkpoint.SectionWarnings] = s.warningsSection(p, committingThrough, max(c.Replay, p.snapshot.Offset))
 

@@ -81,7 +81,7 @@ func (s *shard) pendingWork() pending {
 // Size.closeWindows sets hadAllPartitions once it has seen the shard with all its partitions. Until then, the shard's
 // closed-through has not been computed for all of them.
 func (s *shard) readyToCommit() bool {
-	if !s.hadAllPartitions || !s.hasAllPartitions() {
+	if !s.hadAllPartitions || !s.hasAllPartitions() || s.awaitsFirstStage {
 		return false
 	}
 	return !s.replaying() && !slices.ContainsFunc(s.otherSizes, (*shard).replaying)

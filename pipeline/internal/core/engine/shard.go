@@ -68,15 +68,18 @@ type shard struct {
 	hadAllPartitions bool
 	// allIdle is set if every partition was idle, and no record has moved event time on since.
 	allIdle bool
+	// awaitsFirstStage is set while a second stage holds its first commit back (stagegaps.go).
+	awaitsFirstStage bool
 
 	// The next three flags only save work, so that a step costs almost nothing for a shard in which nothing happens.
 	allResumed bool // the client has been told to read every partition; if it is not set, that may be so all the same
 	anyPaused  bool // align may have to resume a partition; rollups and blocked shards do not keep this up to date
 	changed    bool // records, an end offset or a new assignment have come since windows were last closed
 
-	pending  pending  // what waited for a commit when the shard last changed
-	partials partials // the partial results of open windows, under updates.every
-	basis    basis    // since when windows have been written with the present spec and topics
+	pending  pending     // what waited for a commit when the shard last changed
+	partials partials    // the partial results of open windows, under updates.every
+	basis    basis       // since when windows have been written with the present spec and topics
+	history  sinkHistory // what second stages have to know about the sink
 
 	// otherSizes are the copies of this shard in the other window sizes. They have the same partitions, with the same
 	// committed offsets.
@@ -98,6 +101,7 @@ func newShard(shared *common, name, sink string) *shard {
 		writtenThrough:   stream.None,
 		splitSince:       stream.None,
 		basis:            basis{since: stream.None},
+		history:          sinkHistory{SinkHistory: checkpoint.NoHistory()},
 	}
 	s.windowing = newWindowing(s)
 	return s
@@ -137,6 +141,7 @@ func (s *shard) restore(pos checkpoint.Position, now int64) {
 	// for committed-through is Closed.
 	s.writtenThrough = max(s.writtenThrough, pos.Checkpoint.Written().Through)
 	s.basis.restore(pos.Checkpoint.Basis())
+	s.history.restore(&pos.Checkpoint)
 	s.committedThrough = max(s.committedThrough, pos.Checkpoint.Closed)
 	s.resetClosedThrough()
 
@@ -198,6 +203,7 @@ func (s *shard) newPartition(pos *checkpoint.Position, now int64) *partition {
 		},
 		unrevised:  s.restoreUnrevised(stored, now),
 		warnings:   s.restoreWarnings(pos),
+		input:      stageInput{StageInput: stored.StageInput(), isFirstStart: pos.IsFirstStart, completeFrom: pos.CompleteFrom},
 		lastCommit: knownCommit{offset: stream.None},
 	}
 	if pos.Committed { // Otherwise the group has no commit, and pos.Offset is only where the partition begins.
@@ -250,6 +256,7 @@ func (s *shard) raiseCommittedThrough(through int64) {
 	s.committedThrough = through
 	s.kind.dropCommitted()
 	s.forgetWarnings()
+	s.forgetRewrites()
 
 	// If no closed window is left, the next record of a partition that was idle has nothing to open again.
 	allClosedAreCommitted := s.committedThrough == s.committableThrough()

@@ -42,6 +42,10 @@ type Size struct {
 
 	// followedSinks has the sinks that second stages read. It is set only under --until-end (silentshards.go).
 	followedSinks []string
+	// unusedTopics and untiledSources are Fetch.Unused and Fetch.Untiled.
+	unusedTopics, untiledSources []string
+	// news waits for TakeStageNews.
+	news StageNews
 	// partialsListedAt is the clock time at which partial results were last listed, or None.
 	partialsListedAt int64
 	// finalUpdates is reused memory for the copies of a commit's results that go to the updates topic.
@@ -141,6 +145,7 @@ func (size *Size) applyBatches(batches []stream.Batch) error {
 		}
 		p.cutAtBound(b)  // Under --until-end, this drops the records that were written after the run started.
 		s.changed = true // This makes closeWindows look at the shard.
+		size.noteResults(s, p, b)
 		// If another topic declares the windows, records are held back until their windows are known.
 		if err := s.applyOrHold(p, b, size.now); err != nil {
 			return err
@@ -173,6 +178,7 @@ func (size *Size) closeWindows() error {
 		if s.hasAllPartitions() {
 			s.hadAllPartitions = true
 			s.checkTopics(size.now) // If a topic has left the shard, its final windows can no longer be revised.
+			size.noteMissingResults(s)
 			s.advanceClosedThrough(size.now)
 		}
 		s.changed = false

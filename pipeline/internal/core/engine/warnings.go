@@ -208,7 +208,7 @@ func (s *shard) warnedRanges() warned.Ranges {
 	for _, p := range s.partitions {
 		all = s.appendWarned(all, p)
 	}
-	return warned.Union(all)
+	return warned.Union(s.appendUnknownBeginnings(all))
 }
 
 // addWarnings gives some results of the shard the warnings of their windows.
@@ -233,12 +233,16 @@ func (s *shard) addWarnings(results []stream.Result) {
 	}
 }
 
-// pagesWithWarnings returns a Commit.NextPage that gives the results of nextPage the warnings of their window.
-func pagesWithWarnings(nextPage func() []stream.Result, w stream.Warnings) func() []stream.Result {
+// pagesLike returns a Commit.NextPage that gives the results of nextPage the warnings and the label of another result of
+// their window.
+func pagesLike(nextPage func() []stream.Result, other *stream.Result) func() []stream.Result {
+	warnings := other.Warnings
+	label := other.Rewrite
 	return func() []stream.Result {
 		page := nextPage()
 		for i := range page {
-			page[i].Warnings = w
+			page[i].Warnings = warnings
+			page[i].Rewrite = label
 		}
 		return page
 	}

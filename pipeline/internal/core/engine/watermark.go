@@ -118,7 +118,10 @@ func (s *shard) closeThrough(end int64) {
 	if s.gate != nil {
 		end = min(end, s.gate.maxClosedThrough())
 	}
-	s.closedThrough = max(s.closedThrough, end)
+	if end > s.closedThrough {
+		s.closedThrough = end
+		s.warnOfUnfollowedShards(end)
+	}
 }
 
 // lastOpenEnd returns the end of the last window that is not committed yet, even if it is closed, or None. That is the

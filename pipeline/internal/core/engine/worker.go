@@ -76,6 +76,7 @@ func (w *Worker) Step() error {
 	if err := w.findDuplicates(&fetch); err != nil {
 		return err
 	}
+	ignoreRewritten(fetch.Batches)
 
 	// Each phase runs for all sizes before the next one begins, because a commit of one size also commits the
 	// offsets of the others.
@@ -118,6 +119,7 @@ func (w *Worker) applyEvents(fetch *Fetch) {
 		if assignmentChanged {
 			size.updateShardCounts()
 		}
+		size.takeTopics(fetch)
 	}
 	if assignmentChanged {
 		w.linkShards() // This tells each shard where its copies in the other sizes are.

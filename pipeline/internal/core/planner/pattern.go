@@ -21,6 +21,13 @@ func (p Opened) Patterns(topic string) []string {
 	})
 }
 
+// HasPatterns reports whether a source has a glob or a regex, so that its topics can change while the pipeline runs.
+func (p Opened) HasPatterns() bool {
+	return slices.ContainsFunc(p.Sources, func(s *Source) bool {
+		return s.regex != nil || slices.ContainsFunc(s.Spec.Topics, isGlob)
+	})
+}
+
 // patterns returns the source's names and globs, or its regex between slashes.
 func (s *Source) patterns() []string {
 	if s.regex != nil {

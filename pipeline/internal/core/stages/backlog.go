@@ -25,7 +25,7 @@ type Backlog struct {
 
 	latestLive    int64            // the latest window end of the results that no backfill has written, or None
 	latestByShard map[string]int64 // the latest window end of each shard of the first stage
-	// Repeats counts the results that go back to earlier windows.
+	// Repeats counts the results that go back to earlier windows, and have no label that explains it.
 	Repeats int64
 }
 
@@ -49,16 +49,37 @@ type Result struct {
 	Time, WindowEnd int64
 	Shard           string
 	Backfilled      bool
+	Rewrite         stream.Rewrite
+	Withdrawn       bool // it is a tombstone
 }
 
-// AddResult is like Add, but ignores a result that goes back to an earlier window, after a backfill or a new start of
-// the first stage. It may replace an earlier result, and keeping its window open would count both.
+// AddResult is like Add, but keeps no window open for a record that replaces an earlier result.
+//
+//	the record                                                          keeps its window open
+//	is labelled as the first of its window                              yes
+//	withdraws a result, or a backfill has labelled it as a repeat       no, since it is not counted
+//	goes back to a window that its shard had passed                     no
+//	is from a backfill, and goes back behind any live result            no
+//	is anything else                                                    yes
+//
+// The third and the fourth row are for releases up to 0.5.0, which wrote no labels, so that both results would be counted.
+// A first stage that starts over labels all windows up to the last one in its sink, including those that a slow shard
+// had never written. These are not counted either, but their windows have to stay open to get the warning.
 func (b *Backlog) AddResult(r Result) {
+	if r.Rewrite == stream.RewritesNothing {
+		b.Add(r.Offset, r.Time)
+		return
+	}
+	if r.Withdrawn || r.Backfilled && r.Rewrite.Repeats() {
+		return
+	}
 	latest, known := b.latestByShard[r.Shard]
 	behindOwnShard := known && r.WindowEnd < latest
 	behindLiveRun := r.Backfilled && r.WindowEnd <= b.latestLive
 	if behindOwnShard || behindLiveRun {
-		b.Repeats++
+		if !r.Rewrite.Repeats() {
+			b.Repeats++
+		}
 		return
 	}
 	b.latestByShard[r.Shard] = r.WindowEnd

@@ -15,5 +15,9 @@
 // Commits describe only the end of the sink. For a second stage that starts far behind, a Backlog adds marks on the
 // way there, so that it does not have to keep all its windows open.
 //
+// The commits also say which windows the first stage has skipped (history.go), and which topics it reads (topics.go). The
+// results themselves say whether they are exact, and whether they replace earlier ones (results.go). From these a second
+// stage learns which of its windows to skip, and which have to carry a warning.
+//
 // Times are in ns since the epoch, and stream.None is less than any other time.
 package stages

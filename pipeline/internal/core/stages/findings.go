@@ -3,15 +3,18 @@ package stages
 import (
 	"github.com/aggrun/aggrun/internal/advice"
 	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// This file tells whether a first stage is late, and explains why a second stage has to estimate its watermark.
+// This file tells whether a first stage is late, and explains why a second stage cannot follow all its commits.
 
 const week = int64(7 * 24 * 3600e9)
 
-// Overdue reports whether the slowest shard should have committed another window by a clock time.
+// Overdue reports whether the slowest shard should have committed another window by a clock time. With windows of a
+// minute, a grace of 5 s and an idle of 10 s, a shard that is committed through 12:03 is overdue from 12:04:15 on. One
+// that has closed no window yet is overdue if another shard has, or if it has not even started.
 func (s Standing) Overdue(now int64) bool {
 	if s.Slowest == nil {
 		return false
@@ -41,6 +44,15 @@ func (s Standing) FarApart() bool {
 func (s Standing) nextEnd() int64 {
 	_, end := s.Size().WindowAfter(s.Slowest.CommittedThrough)
 	return end
+}
+
+// HiddenFinding says that some source topics of the first stage cannot be seen.
+func (s Standing) HiddenFinding(commands advice.Commands) finding.Finding {
+	return finding.Problem(finding.StageNotFollowed,
+		"Topic %s is the sink of pipeline %s, which reads %s that this worker is not permitted to describe. Their "+
+			"results are not waited for and can be dropped as late, so the windows of this pipeline carry the warning "+
+			"stage-not-followed.", s.Topic, s.Writer.Spec.Name, words.Plural(s.HiddenTopics, "topic")).On(s.Topic).
+		Do("Allow Describe on all topics that the sources of pipeline %s match.", s.Writer.Spec.Name).Run(commands.ACLs())
 }
 
 // FallbackFinding says why the first stage, which has a consumer group, is not followed.

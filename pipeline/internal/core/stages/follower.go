@@ -10,6 +10,18 @@ import (
 )
 
 // This file turns what the brokers say about the earlier stages into marks.
+//
+// A link is a source topic of one pipeline that is the sink of another, its writer (link.go). For each View, the follower
+// takes these steps, for the links of the earliest stages first:
+//
+//  1. It finds the partitions whose results go to the link's topic, and leaves out those that the writer cannot use
+//     (topics.go).
+//  2. It groups them into shards, and reads from their commits how far each has come and whether it is idle (shard.go).
+//  3. It combines the shards into one progress (progress.go), and their missing windows into one History (history.go).
+//  4. It gives each partition of the link's topic a mark with that progress, at the offset where the partition ends.
+//
+// With three stages, the links between the first two are needed too: a shard of the second stage is idle only if the first
+// stage is, however long it has been without records. Times are in ns, and None is less than any other time.
 
 // View is what the brokers say about the earlier stages. It has to be filled in this order: Now, then all Commits, and
 // then Ends. The results of a commit are then below the ends.
@@ -49,6 +61,16 @@ type Standing struct {
 	Furthest int64
 	// HasOpenWindows says that a shard of this or an earlier stage has records whose windows are not written yet.
 	HasOpenWindows bool
+	// History says which windows of the first stage are missing. It is nil after a fallback.
+	History *History
+	// HiddenTopics is how many of the topics that the first stage reads are not in the View (topics.go).
+	HiddenTopics int
+}
+
+// missesShards reports whether the first stage has shards whose commits are not followed. After a fallback, a single shard
+// is no risk, because it writes its results in order.
+func (s *Standing) missesShards() bool {
+	return s.HiddenTopics > 0 || s.Fallback != NoFallback && s.Size().ByPartition()
 }
 
 // Follower follows the earlier stages of one pipeline.
@@ -66,7 +88,10 @@ type Follower struct {
 	// because a first stage may start between the commits and the ends of one View.
 	hadResults map[string]bool
 	hasLooked  bool
-	lastNewest Newest // that of the last View
+	lastNewest Newest   // that of the last View
+	lastTopics []string // those of the last View
+	// confirmed has, by topic, the last progress that a list of topics has confirmed (topics.go).
+	confirmed map[string]confirmable
 }
 
 // NewFollower returns the follower of a pipeline. loaded has all pipelines of the spec. bounded is set under
@@ -80,6 +105,7 @@ func NewFollower(reader *planner.Plan, loaded []*planner.Plan, bounded bool) *Fo
 		noises:     map[noiseKey]*noise{},
 		bounded:    bounded,
 		hadResults: map[string]bool{},
+		confirmed:  map[string]confirmable{},
 	}
 	f.links = f.discover(reader)
 	return f
@@ -100,7 +126,8 @@ func (f *Follower) discover(reader *planner.Plan) []Link {
 	return links
 }
 
-// leadOf returns the Lead of a link's marks, which is half a window for each stage of the longest chain to its topic.
+// leadOf returns the Lead of a link's marks, which is half a window for each stage of the longest chain to its topic. For
+// example, --close-open at 12:01 gives the hour a result of 12:30, and a next stage of hours may then do the same.
 func (f *Follower) leadOf(link Link) int64 { return f.leads[link.Writer] + link.Size().MaxSpan()/2 }
 
 // Links returns the links that the pipeline follows. Without any, it needs no View.
@@ -140,7 +167,8 @@ func (f *Follower) feedsOf(topic string) []string {
 // get all marks of one View at once, or it could leave out a first stage that has just stopped being idle.
 func (f *Follower) Follow(v View) (marks []Mark, standings []Standing) {
 	r := reading{Follower: f, View: v, sources: map[string][]stream.Partition{}, standings: map[input]*Standing{}}
-	for _, topic := range slices.Sorted(maps.Keys(v.Partitions)) {
+	f.lastTopics = slices.Sorted(maps.Keys(v.Partitions))
+	for _, topic := range f.lastTopics {
 		for _, sink := range f.feedsOf(topic) {
 			r.sources[sink] = append(r.sources[sink], v.partitionsOf(topic)...)
 		}
@@ -153,7 +181,9 @@ func (f *Follower) Follow(v View) (marks []Mark, standings []Standing) {
 			mark := Mark{Partition: id, Progress: Busy(stream.None), At: v.Now, Lead: f.leadOf(link)}
 			mark.HasOpenWindows = standing.HasOpenWindows
 			mark.Estimate = standing.Fallback != NoFallback
-			if end, known := v.Ends[id]; known {
+			mark.History = standing.History
+			mark.MissesShards = standing.missesShards()
+			if end, known := v.Ends[id]; known { // Without its end, the partition keeps the watermark that it has.
 				mark.Offset = end
 				mark.Progress = standing.Progress
 			}
@@ -200,9 +230,14 @@ func (r *reading) findStandings() {
 	for i, link := range r.all {
 		s := &Standing{Link: link, Progress: Busy(stream.None), Furthest: stream.None, Fallback: r.fallbackOf(link)}
 		r.standings[input{link.Reader, link.Topic}] = s
-		if s.Fallback == NoFallback {
-			shards[i] = r.shardsOf(link)
+		if s.Fallback != NoFallback {
+			continue
 		}
+		checkpoints := r.checkpointsOf(link)
+		used := r.usedPartitions(link, checkpoints)
+		shards[i] = r.shardsOf(link, used, checkpoints)
+		s.History = historyOf(link, shards[i])
+		s.HiddenTopics = hiddenTopics(link, used, checkpoints)
 	}
 	for i, link := range r.all {
 		if len(shards[i]) > 0 {
@@ -211,6 +246,8 @@ func (r *reading) findStandings() {
 	}
 }
 
+// fallbackOf returns why the commits in the View say nothing about a link's topic, if that is so. Missing commits alone are
+// no reason, because a first stage that has not started yet has none, and has to be waited for.
 func (r *reading) fallbackOf(link Link) Fallback {
 	commits, permitted := r.Commits[link.Writer.Spec.Identity()]
 	hasCommits := slices.ContainsFunc(r.sources[link.Topic], func(id stream.Partition) bool {
@@ -242,8 +279,12 @@ func (r *reading) combineShards(s *Standing, shards []*Shard) {
 	inputs := make([]Progress, len(shards))
 	for i, shard := range shards {
 		inputs[i] = r.assess(shard, s.Link, newest.delay)
-		s.HasOpenWindows = s.HasOpenWindows || shard.hasOpenWindow || shard.Wait >= NotStarted
-		if !inputs[i].Idle() && (s.Slowest == nil || shard.CommittedThrough < s.Slowest.CommittedThrough) {
+		mayHaveUnseenWindows := shard.Wait >= NotStarted // It has records, but no commit says what became of them.
+		if shard.hasOpenWindow || mayHaveUnseenWindows {
+			s.HasOpenWindows = true
+		}
+		isSlowest := s.Slowest == nil || shard.CommittedThrough < s.Slowest.CommittedThrough
+		if isSlowest && !inputs[i].Idle() {
 			s.Slowest = shard
 		}
 	}

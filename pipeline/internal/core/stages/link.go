@@ -55,9 +55,24 @@ func Followed(reader *planner.Plan, loaded []*planner.Plan) []Link {
 	return slices.DeleteFunc(Links(reader, loaded), func(l Link) bool { return l.Obstacle != NoObstacle })
 }
 
+// Untiled returns the source topics of a reader whose writers have hopping windows, sessions or spans. Such windows do not
+// divide time among themselves, so it is normal that they cross the boundaries of the reader's windows.
+func Untiled(reader *planner.Plan, loaded []*planner.Plan) []string {
+	var topics []string
+	for _, link := range Links(reader, loaded) {
+		size := link.Size()
+		if size.Spec.Window.Kind() != spec.KindClock || size.Advance < size.Size {
+			topics = append(topics, link.Topic)
+		}
+	}
+	return topics
+}
+
 // Size returns the window size of the writer, possibly a rollup, whose results go to the topic.
 func (l Link) Size() planner.Opened { return planner.Open(l.Writer.SizeOf(l.Topic)) }
 
+// findObstacle returns the obstacle of a link with a single writer. A mark promises that no later result has an event time
+// before the middle of the writer's next window, and each obstacle is a way in which that could be false or of no use.
 func (l Link) findObstacle(loaded []*planner.Plan) Obstacle {
 	source, _ := l.Reader.SourceOf(l.Topic)
 	field := l.Reader.Spec.Sources[source].Time

@@ -25,6 +25,10 @@ func (n *Newest) Add(eventTime, delay int64) {
 
 // NextRecordTime returns the earliest event time to expect of a partition that has a usual delay of its own, and is
 // silent at the clock time now. idle is 0 if it is off. bounded is set under --until-end, which learns no delay.
+//
+// Take an idle of 10 s and others whose records are 20 s late. While they are busy and have reached 12:00:50, that is the
+// answer. If they stay there until 12:02:00, the clock takes over, and gives 12:02:00 - 20 s - 10 s = 12:01:30. In both
+// cases, the answer is no later than a record that arrives now with the partition's own delay.
 func (n Newest) NextRecordTime(now, ownDelay, idle int64, bounded bool) int64 {
 	next := n.Time
 	allAreSilent := idle > 0 && n.Time <= now-n.delay-idle

@@ -8,6 +8,16 @@ import (
 // This file recognizes a source partition of a first stage that gets nothing but noise: records that do not move its
 // event time, such as tombstones or those from a broken device. Its commits are always a little behind its end, so it
 // would never seem idle, and would stop the second stage for as long as the noise lasts.
+//
+// So the commits are compared with an earlier end instead of the present one:
+//
+//	clock      end   committed   what follows
+//	12:00:00   100   98          the target is 100
+//	12:00:05   110   104         all that had come by 12:00:00 was noise; the target is now 110
+//	12:00:15   130   125         all that had come by 12:00:05 was noise; the target is now 130
+//	12:00:20   140   133         all that had come by 12:00:15 was noise, which is longer than an idle of 10 s
+//
+// The count begins again whenever the partition's largest event time changes, or its commits stop reaching the targets.
 
 const (
 	// noiseLag is how far the commits of such a partition may be behind its end, in ns. A dead worker exceeds it,

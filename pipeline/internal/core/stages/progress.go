@@ -35,6 +35,9 @@ func (p Progress) Idle() bool { return p.ByClock != stream.None }
 
 // Combine returns the progress of several inputs together, of which there must be at least one. It has reached as far
 // as the slowest busy input, or as the fastest input if all are idle.
+//
+// That needs no distinction of cases. The Limit of a busy input is its Reached, so the least Limit is at most the time of
+// the slowest one. Its ByClock is None, which is the least of all, so the sum is idle only if every input is.
 func Combine(inputs []Progress) Progress {
 	sum := Progress{Reached: stream.None, Limit: math.MaxInt64, ByClock: math.MaxInt64}
 	for _, input := range inputs {

@@ -13,6 +13,20 @@ import (
 // The committed-through time of a shard without records stands still, and would stop the second stage. So a shard is
 // idle, and is left out, once it has written everything that it can write without another record. An open window is
 // waited for however long ago it ended, because its worker may be dead, and the next one will still write it.
+//
+// For example, a first stage has windows of a minute and no grace, the second stage has an idle of 10 s, and it is 12:05:20:
+//
+//	shard   committed through   its source                                   verdict
+//	a       12:05               has a record of 12:05:19 in an open window   busy: OpenWindow
+//	b       12:03               has records after the committed offset       busy: Unread
+//	c       11:40               is read to its end, last record at 11:39     idle
+//
+// The first stage has reached 12:03, the least time of its busy shards. Once b has caught up, it reaches 12:05 although c
+// still says 11:40, because the next record of c will be a recent one (newest.go).
+//
+// A shard is the set of partitions that are aggregated together. Its committed-through time says that all windows which end
+// by then are in the sink, or will never be. The reader of a link is the second stage, and its writer is the first. A raw
+// partition is one that is not itself the sink of an earlier stage. Times are in ns, and None is less than any other time.
 
 // Wait is why a shard is not idle. If several reasons apply, the one with the largest value counts.
 type Wait int
@@ -33,6 +47,9 @@ type Shard struct {
 	CommittedThrough int64
 	Wait             Wait // 0 if the shard is idle
 
+	resultName    string // how its results name it, which is "" unless it is a single partition
+	history       checkpoint.SinkHistory
+	hasCommit     bool // some partition has one, with whichever windows
 	topics        []string
 	hasOpenWindow bool    // it, or a stage that it follows, has records whose window is not written yet
 	readAt        *moment // when its records were last known to be committed, if it gets only noise
@@ -43,46 +60,56 @@ type Shard struct {
 
 func (s *Shard) waitFor(reason Wait) { s.Wait = max(s.Wait, reason) }
 
-// shardsOf returns the shards that write the sink of a link.
-func (r *reading) shardsOf(link Link) []*Shard {
+// shardsOf groups the partitions whose results go to the sink of a link into shards. ids are sorted.
+func (r *reading) shardsOf(link Link, ids []stream.Partition, checkpoints checkpoints) []*Shard {
 	commits := r.Commits[link.Writer.Spec.Identity()]
 	size := link.Size()
-	checkpoints := r.checkpointsOf(link, commits)
 	var shards []*Shard
-	for _, id := range r.sources[link.Topic] {
+	for _, id := range ids {
 		// The partitions of one sink are all in the same shard, or each in its own.
 		if len(shards) == 0 || size.ByPartition() {
 			shards = append(shards, &Shard{
 				Name: size.Shard(id), CommittedThrough: stream.None, largestTime: stream.None, largestRaw: stream.None,
+				history: checkpoint.NoHistory(),
 			})
 		}
 		shard := shards[len(shards)-1]
+		if size.ByPartition() {
+			shard.resultName = stream.ShardName(id)
+		}
 		beginsTopic := id.ID == 0 || size.ByPartition()
 		if beginsTopic {
 			shard.topics = append(shard.topics, id.Topic)
 		}
 
 		commit, hasCommit := commits[id]
+		hasCommit = hasCommit && commit.Offset >= 0
+		shard.hasCommit = shard.hasCommit || hasCommit
 		end, endIsKnown := r.Ends[id]
 		switch {
 		case checkpoints[id] != nil:
 			r.addPartition(shard, link, id, commit.Offset, checkpoints[id])
-		case hasCommit && commit.Offset >= 0:
+		case hasCommit:
 			shard.waitFor(OtherWindows)
-		case !endIsKnown || end > 0:
+		case !endIsKnown || end > 0: // A partition that has never had a record needs no commit to be idle.
 			shard.waitFor(NotStarted)
 		}
 	}
 	return shards
 }
 
-// checkpointsOf returns the checkpoints of a link's window size. A partition whose producers' clocks were never set is
-// shown as one without records, because waiting for its windows would take decades.
-func (r *reading) checkpointsOf(
-	link Link, commits map[stream.Partition]checkpoint.Committed,
-) map[stream.Partition]*checkpoint.Checkpoint {
+// checkpoints has the checkpoints of one window size of a first stage. It lacks those of a version with other windows.
+type checkpoints map[stream.Partition]*checkpoint.Checkpoint
+
+// checkpointsOf returns the checkpoints of a link's window size.
+//
+// A partition whose producers' clocks were never set is shown as one without records, because waiting for its windows
+// would take decades. Its records have to be ten years behind those of another partition, which have to be recent. They
+// also must have arrived while a worker was running, since a backlog may well begin ten years ago.
+func (r *reading) checkpointsOf(link Link) checkpoints {
+	commits := r.Commits[link.Writer.Spec.Identity()]
 	checkpointOf := planner.Open(link.Writer).CheckpointsOf(link.Size().Plan)
-	all := map[stream.Partition]*checkpoint.Checkpoint{}
+	all := checkpoints{}
 	newest := int64(0)
 	for _, id := range r.sources[link.Topic] {
 		if stored, sameWindows := checkpointOf(commits[id]); sameWindows {
@@ -101,7 +128,8 @@ func (r *reading) checkpointsOf(
 	return all
 }
 
-// addPartition adds a partition with its committed offset and its checkpoint to a shard.
+// addPartition adds a partition with its committed offset and its checkpoint to a shard. The shard has to be waited for
+// unless that offset is the end of the partition, or only noise has come after it (noise.go).
 func (r *reading) addPartition(s *Shard, link Link, id stream.Partition, offset int64, stored *checkpoint.Checkpoint) {
 	isRaw := r.earlierStage(link.Writer, id.Topic) == nil
 	s.add(stored, offset, isRaw)
@@ -132,34 +160,41 @@ func (r *reading) addPartition(s *Shard, link Link, id stream.Partition, offset 
 func (s *Shard) add(stored *checkpoint.Checkpoint, offset int64, isRaw bool) {
 	// The offsets of a shard can be split over several commits, and the latest one counts.
 	s.CommittedThrough = max(s.CommittedThrough, stored.Closed)
-	if stored.Replay < offset {
+	s.history.Merge(stored.SinkHistory())
+	if stored.Replay < offset { // Replay is the first offset that an open window needs.
 		s.hasOpenWindow = true
 		s.waitFor(OpenWindow)
 	}
 	s.largestTime = max(s.largestTime, stored.Largest)
 	if isRaw && stored.Largest > s.largestRaw {
 		s.largestRaw = stored.Largest
-		s.delay = max(stored.Delay, stored.HistoryAge)
+		s.delay = max(stored.Delay, stored.HistoryAge) // During an import, records are as late as they are old.
 	}
 }
 
 // assess completes the Wait of a shard, and returns its progress in committed-through times. usualDelay is how late
 // the first stage's records arrive.
+//
+// A busy shard has come as far as it has committed. An idle one has too, but it also says how far the others may go
+// without it (Limit), and how far the clock alone closes windows (ByClock). Both begin as the event time of its next record.
+// The first stage's grace is subtracted, because that record may be so much older and still count.
 func (r *reading) assess(s *Shard, link Link, usualDelay int64) Progress {
 	size := link.Size()
-	if s.largestTime != stream.None && size.Spec.Window.Empty && size.LastEmptyEnd(s.largestTime) > s.CommittedThrough {
+	hasEmptyWindows := size.Spec.Window.Empty && s.largestTime != stream.None
+	if hasEmptyWindows && size.LastEmptyEnd(s.largestTime) > s.CommittedThrough { // These need no replay, so add misses them.
 		s.waitFor(OpenWindow)
 	}
 	idle := planner.Open(link.Reader).Idle
-	if idle == 0 && !r.bounded {
+	if idle == 0 && !r.bounded { // With idle: off, no silence is long enough.
 		s.waitFor(NotSilent)
 	}
 
-	// The next result is half a window away, and that step would skip as much of the reader's grace. But a shard that is
-	// left out is just what that grace is for.
+	// The reader's grace has to cover the records that an idle shard gets late. But the event time of a result is the middle
+	// of its window, so a first stage of minutes that reaches 12:00 moves the reader's watermark to 12:00:30 at once, and a
+	// grace of 20 s would have no effect. So an idle shard holds back by up to half a window of that grace itself.
 	readerGrace := min(planner.Open(link.Reader).Grace, size.MaxSpan()/2)
 	at := moment{now: r.Now, newest: r.newest}
-	if s.readAt != nil {
+	if s.readAt != nil { // Of a shard that gets noise, it is only known that it had no good record until then.
 		at = *s.readAt
 	}
 	// That grace passes by the clock, because the next record of a quiet topic may be far away.
@@ -168,7 +203,8 @@ func (r *reading) assess(s *Shard, link Link, usualDelay int64) Progress {
 		ByClock: at.now - usualDelay - idle,
 	}
 
-	// These are watermarks of the shard's own sources.
+	// These are watermarks of the shard's own sources, of which the slowest counts. A source that is the sink of an earlier
+	// stage is idle when that stage is. A raw one is idle when its last record arrived longer than idle ago.
 	limit := int64(math.MaxInt64)
 	byClock := int64(math.MaxInt64)
 	for _, topic := range s.topics {

@@ -66,6 +66,8 @@ type Batch struct {
 	OwnTimes []int64
 	// Duplicates lists the rows that repeat an earlier one, ascending. The worker sets it.
 	Duplicates []int32
+	// Results describes the records that are results of another pipeline, in offset order.
+	Results []ResultRun
 }
 
 // UsualLead is how far an event time can be after its record's timestamp without leading it, ns.

@@ -77,6 +77,23 @@ func (r Range) OnPanes(w stream.Windows) Range {
 	return r
 }
 
+// Without returns the parts of r that none of some ranges covers. These must all have the same warning.
+func (r Range) Without(covered Ranges) []Range {
+	var parts []Range
+	for _, c := range covered {
+		before := r
+		before.To = min(r.To, c.From)
+		if before.From < before.To {
+			parts = append(parts, before)
+		}
+		r.From = max(r.From, c.To)
+	}
+	if r.From < r.To {
+		parts = append(parts, r)
+	}
+	return parts
+}
+
 // Ranges is a list of ranges in the order of their warnings, and then of their times. Those of one warning do not
 // overlap or touch.
 type Ranges []Range
@@ -97,7 +114,7 @@ func (rs *Ranges) Add(r Range, bridge int64) {
 		rs.addSingle(single, bridge)
 	}
 	if len(*rs) > mostInMemory {
-		*rs = rs.limited(mostInMemory / 2)
+		*rs = rs.Limited(mostInMemory / 2)
 	}
 }
 
@@ -176,9 +193,9 @@ func Union(all []Range) Ranges {
 	return union
 }
 
-// limited returns a list that has at most so many ranges, or else one for each warning. It closes the shortest gaps for
+// Limited returns a list that has at most so many ranges, or else one for each warning. It closes the shortest gaps for
 // that, and leaves rs as it is.
-func (rs Ranges) limited(most int) Ranges {
+func (rs Ranges) Limited(most int) Ranges {
 	if len(rs) <= most {
 		return rs
 	}

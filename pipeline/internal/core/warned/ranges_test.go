@@ -130,7 +130,7 @@ func TestJoinedRangesKeepTheFirstOffset(t *testing.T) {
 		for _, r := range added {
 			rs.Add(r, 2)
 		}
-		for _, joined := range slices.Concat(rs, Union(slices.Clone(added)), rs.limited(5)) {
+		for _, joined := range slices.Concat(rs, Union(slices.Clone(added)), rs.Limited(5)) {
 			first := int64(Farthest)
 			for _, r := range added {
 				if r.Warning == joined.Warning && joined.From <= r.From && r.To <= joined.To {

@@ -59,7 +59,7 @@ func (s Section) All() Ranges {
 
 // SharedBy returns the section with only as many ranges as one of so many window sizes may store.
 func (s Section) SharedBy(sizes int) Section {
-	s.Settled = s.Settled.limited(mostStored / sizes)
+	s.Settled = s.Settled.Limited(mostStored / sizes)
 	return s
 }
 
@@ -81,7 +81,7 @@ func (s Section) Encode() string {
 }
 
 // Encode returns the section that stores the ranges in a commit.
-func (rs Ranges) Encode() string { return rs.limited(mostStored).EncodeAll() }
+func (rs Ranges) Encode() string { return rs.Limited(mostStored).EncodeAll() }
 
 // EncodeAll is like Encode, but joins no ranges. It is for a position, which need not fit into a commit.
 func (rs Ranges) EncodeAll() string {

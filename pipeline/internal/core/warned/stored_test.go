@@ -75,7 +75,7 @@ func shortestGaps(rs Ranges, n int) (total int) {
 }
 
 func drawSection(d *rand.Rand) Section {
-	s := Section{Settled: scaled(d, Union(drawRanges(d))).limited(mostStored)}
+	s := Section{Settled: scaled(d, Union(drawRanges(d))).Limited(mostStored)}
 	if d.IntN(2) == 0 {
 		s.Unsettled = scaled(d, Ranges{drawRange(d)})[0]
 		s.Unsettled.Warning |= drawRange(d).Warning

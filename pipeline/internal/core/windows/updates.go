@@ -51,6 +51,7 @@ func (s *Store) AppendVersions(dst []stream.Result, first int, status stream.Sta
 		}
 		r.Sink = updatesTopic
 		r.Status = status
+		r.Rewrite = stream.Unlabelled // The label is about the sink.
 		r.Digest = d.ofWindow(&r) + d.ofFields(em, &r, em.origins[i].fields) + d.ofAggregates(em, &r)
 		r.Digest += r.Warnings.Digest()
 		dst = append(dst, r)

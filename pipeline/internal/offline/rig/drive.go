@@ -21,6 +21,7 @@ type driver struct {
 	take    func(*engine.Commit) error
 	fetch   engine.Fetch   // for the next poll
 	marks   []stages.Mark  // for the next call of feed
+	untiled []string       // for Fetch.Untiled
 	instead []stream.Batch // what the worker got in place of the batches of fetch, since it reads records again
 	next    map[stream.Partition]int64
 	ends    map[stream.Partition]stream.End
@@ -39,7 +40,8 @@ func newDriver(plan *planner.Plan, counts map[string]int32, ledger *spans.Ledger
 			d.next[id], synced.Owned = 0, append(synced.Owned, id)
 			assigned.Positions = append(assigned.Positions, checkpoint.Position{
 				Partition: id, Stop: stream.None, End: endAt(0, now, live), Incomplete: stream.None,
-				Checkpoint: checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Largest: stream.None, Closed: stream.None, Skipped: stream.None, Forgotten: stream.None},
+				CompleteFrom: new(int64(stream.None)), // Nothing came before the records of a rig.
+				Checkpoint:   checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Largest: stream.None, Closed: stream.None, Skipped: stream.None, Forgotten: stream.None},
 			})
 		}
 	}
@@ -64,7 +66,7 @@ func (d *driver) feed(now int64, live bool, batches []stream.Batch, news spans.N
 		b := &batches[i]
 		b.End, d.next[b.Partition] = endAt(b.Next, now, live), b.Next
 	}
-	d.fetch, d.instead = engine.Fetch{Now: now, Ends: d.ends, Batches: batches, Spans: news, Marks: d.marks}, nil
+	d.fetch, d.instead = engine.Fetch{Now: now, Ends: d.ends, Batches: batches, Spans: news, Marks: d.marks, Untiled: d.untiled}, nil
 	d.marks = nil
 	err := d.Step()
 	for i := range d.instead {

@@ -40,7 +40,8 @@ func (s *Stage) marks() []stages.Mark {
 	}
 	marks, _ := s.follower.Follow(view)
 	for i := range marks {
-		if s.rig.Backlog { // The rest of the file is still to come, so no first stage is idle.
+		marks[i].MissesShards = false // A first stage that does not run has no shard that could be late.
+		if s.rig.Backlog {            // The rest of the file is still to come, so no first stage is idle.
 			marks[i].Progress = stages.Busy(marks[i].Reached)
 		}
 	}

@@ -131,6 +131,7 @@ func (s *Stage) start() (err error) {
 	})
 	s.driver, err = newDriver(plan, s.Topics, s.ledger, s.rig.now, !s.rig.Backlog, s.take)
 	s.driver.again = s.readAgain
+	s.driver.untiled = stages.Untiled(s.Plan, s.rig.Writers)
 	return err
 }
 

@@ -1,0 +1,211 @@
+package backfill
+
+import (
+	"context"
+	"slices"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stages"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
+	"github.com/aggrun/aggrun/pipeline/records"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// This file finds the warnings of a second stage, which reads the results of another pipeline. A live worker has to decide
+// as it reads. The scan, which is the first reading of the source, sees everything, and so can tell what a repair of the
+// first stage has made good:
+//
+//	the first stage                  the windows of this run carry            unless
+//	wrote a result with a warning    that warning                             a later record replaces or withdraws it
+//	has skipped some windows         windows-partial                          the sink has results of all of them by now
+//	cannot be followed               start-estimated, before its first result
+//
+// --complete-from overrules the last two. Times are event times in nanoseconds, and None is less than any other.
+
+// FirstStages is what is known about the pipelines whose results a plan reads.
+type FirstStages struct {
+	Standings []stages.Standing
+	Untiled   []string // the result of stages.Untiled
+}
+
+// stageInputs is what a job knows about the results in its source.
+type stageInputs struct {
+	FirstStages
+	// inherited has the warnings of results, which apply unless all results of their run turn out to be replaced.
+	inherited []inheritedWarning
+	// present has the times of the results that the scan has found, for each shard of a first stage that has skipped any.
+	present map[resultOrigin]warned.Ranges
+	// completeFrom has, for each partition with results, the least stages.CompleteFrom of those that were scanned.
+	completeFrom map[stream.Partition]int64
+	// live has the checkpoints of the live pipeline.
+	live map[stream.Partition]checkpoint.Checkpoint
+}
+
+type inheritedWarning struct {
+	warned.Range
+	partition *scannedPartition
+	offsets   checkpoint.Range
+}
+
+// lookAtFirstStages fetches the commits of the first stages. That has to happen before the bounds of the logs are read, so
+// that these include all results which the commits speak of. live has the checkpoints of the live pipeline.
+func (j *Job) lookAtFirstStages(ctx context.Context, live map[stream.Partition]checkpoint.Checkpoint) error {
+	j.inputs = stageInputs{present: map[resultOrigin]warned.Ranges{}, completeFrom: map[stream.Partition]int64{}, live: live}
+	if j.Source.FirstStages == nil {
+		return nil
+	}
+	var err error
+	j.inputs.FirstStages, err = j.Source.FirstStages(ctx)
+	return err
+}
+
+// standingOf returns the standing of the first stage that writes a topic, or nil if its commits are not known.
+func (in *stageInputs) standingOf(topic string) *stages.Standing {
+	for i := range in.Standings {
+		if s := &in.Standings[i]; s.Topic == topic && s.History != nil {
+			return s
+		}
+	}
+	return nil
+}
+
+// noteResultRuns notes what the results in a scanned batch say. b is the decoded form of s.pending.
+func (s *scanner) noteResultRuns(p *scannedPartition, b *stream.Batch) {
+	if len(b.Results) == 0 {
+		return
+	}
+	input := stages.NewInput(planner.Open(s.Plan), b.Partition.Topic, s.inputs.Untiled)
+	standing := s.inputs.standingOf(b.Partition.Topic)
+	for _, run := range b.Results {
+		at, _ := slices.BinarySearchFunc(s.pending, run.From, func(r *kgo.Record, offset int64) int { return int(r.Offset - offset) })
+		record := s.pending[at]
+		if standing != nil {
+			s.inputs.notePresent(standing, records.ShardOf(record), &run)
+		}
+		if run.Withdrawn {
+			continue
+		}
+		if known, ok := s.inputs.completeFrom[b.Partition]; !ok || stages.CompleteFrom(&run) < known {
+			s.inputs.completeFrom[b.Partition] = stages.CompleteFrom(&run)
+		}
+		if records.BackfillMark(record) != nil { // The scan finds out what it replaces, even if it has no label.
+			run.Rewrite = stream.Unlabelled
+		}
+		input.Warnings(b, &run, func(r warned.Range) {
+			if s.concernsWindows(p, r) {
+				offsets := checkpoint.Range{From: run.From, To: run.To}
+				s.inputs.inherited = append(s.inputs.inherited, inheritedWarning{Range: r, partition: p, offsets: offsets})
+			}
+		})
+	}
+}
+
+// notePresent notes that a shard of a first stage has results of the window of a run.
+func (in *stageInputs) notePresent(standing *stages.Standing, shard string, run *stream.ResultRun) {
+	if _, hasSkipped := standing.History.ByShard[shard]; !hasSkipped {
+		return
+	}
+	// The result stands for the time since the end of the window before it.
+	size := standing.Size()
+	end := run.End
+	previousEnd := run.Start
+	if size.Size > size.Advance {
+		previousEnd = end - size.Advance
+	}
+	const precision = 2e3 // of the bounds of a run
+	origin := resultOrigin{sink: standing.Topic, shard: shard}
+	present := in.present[origin]
+	present.Add(warned.Range{Warning: stream.WindowsPartial, From: previousEnd - precision, To: end + precision}, 0)
+	in.present[origin] = present
+}
+
+// warnOfStageInputs gives the partitions the warnings of their results. It is called after the scan.
+func (j *Job) warnOfStageInputs() {
+	for _, w := range j.inputs.inherited {
+		for offset := w.offsets.From; offset < w.offsets.To; offset++ {
+			if !w.partition.isReplaced(offset) {
+				j.warn(w.partition, w.Range)
+				break
+			}
+		}
+	}
+	j.inputs.inherited = nil
+
+	warnVouched := func(p *scannedPartition, r warned.Range) {
+		if j.Known.CompleteFrom != nil {
+			r.To = min(r.To, *j.Known.CompleteFrom)
+		}
+		j.warn(p, r)
+	}
+	beginnings := j.beginningsOfInputs()
+	for id, p := range j.partitions {
+		standing := j.inputs.standingOf(id.Topic)
+		if standing != nil {
+			for _, missing := range j.inputs.missingIn(standing, id) {
+				warnVouched(p, missing)
+			}
+			j.warnOfUnwritten(p, standing)
+		}
+		knowsBeginning := standing != nil && standing.History.KnowsBeginning()
+		if begins, ok := beginnings[inputOfShard{id.Topic, p.windows}]; ok && !knowsBeginning {
+			warnVouched(p, warned.Before(stream.StartEstimated, begins))
+		}
+	}
+}
+
+// missingIn returns the times for which a first stage has skipped results, and the scan has found none. id is a partition
+// of its sink.
+func (in *stageInputs) missingIn(standing *stages.Standing, id stream.Partition) []warned.Range {
+	live := in.live[id]
+	isVouchedFor := standing.History.Begins <= live.StageInput().Vouched
+	var missing []warned.Range
+	for shard, history := range standing.History.ByShard {
+		skipped := slices.Clone(history.Gaps)
+		if !isVouchedFor {
+			skipped.Add(warned.Before(stream.WindowsPartial, history.Begins), 0)
+		}
+		for _, gap := range skipped {
+			for _, r := range gap.Without(in.present[resultOrigin{sink: standing.Topic, shard: shard}]) {
+				r.From = stages.ResultsAfter(standing.Size(), r.From)
+				r.To = stages.ResultsAfter(standing.Size(), r.To)
+				missing = append(missing, r)
+			}
+		}
+	}
+	return missing
+}
+
+// warnOfUnwritten gives windows-partial to the windows whose results a first stage has yet to write. A run usually stops
+// where the live pipeline is, which has waited for these results.
+func (j *Job) warnOfUnwritten(p *scannedPartition, standing *stages.Standing) {
+	stopsWithLivePipeline := len(j.inputs.live) > 0 && j.request.Mode != Elsewhere
+	if !stopsWithLivePipeline && standing.HasOpenWindows {
+		j.warn(p, warned.Range{Warning: stream.WindowsPartial, From: standing.Reached, To: warned.Farthest})
+	}
+}
+
+// inputOfShard is a source topic, as far as one shard reads it. All partitions of a shard share their windowRange.
+type inputOfShard struct {
+	topic   string
+	windows *windowRange
+}
+
+// beginningsOfInputs returns the time from which on each input is complete according to its first result. It leaves out the
+// inputs whose logs have earlier records than those that were scanned.
+func (j *Job) beginningsOfInputs() map[inputOfShard]int64 {
+	beginnings := map[inputOfShard]int64{}
+	for id, from := range j.inputs.completeFrom {
+		input := inputOfShard{id.Topic, j.partitions[id].windows}
+		if known, ok := beginnings[input]; !ok || from < known {
+			beginnings[input] = from
+		}
+	}
+	for id, p := range j.partitions {
+		if p.firstNeededOffset > 0 {
+			delete(beginnings, inputOfShard{id.Topic, p.windows})
+		}
+	}
+	return beginnings
+}

@@ -1,0 +1,23 @@
+package cost
+
+import (
+	"time"
+
+	"github.com/aggrun/aggrun/internal/finding"
+)
+
+// This file words what the start of a first stage costs a second one, so that plan and the log agree.
+
+// StageSkip says that a second stage starts with the first window for which its input is complete. topic is the sink of
+// the first stage, which is complete from the event time begins on. The second stage skips the windows of its sink that end
+// by skippedThrough.
+func StageSkip(topic string, begins int64, sink string, skippedThrough int64) finding.Finding {
+	moment := func(t int64) string { return time.Unix(0, t).UTC().Format(time.RFC3339Nano) }
+	f := finding.New(finding.RecordsMissing, "The results in topic %s are complete only from %s on, because the first stage "+
+		"skips its earlier windows. So the windows of %s up to %s are skipped too, as they would be in a single pipeline. "+
+		"If you know that nothing is missing from an earlier time on, give that time with --complete-from, either at the "+
+		"first start or in a backfill.", topic, moment(begins), sink, moment(skippedThrough))
+	f.Severity = finding.Note
+	f = f.Titled("A second stage skips its first windows")
+	return f.On(sink).Keyed(topic, sink).With("sink", sink, "skipped_through", moment(skippedThrough))
+}

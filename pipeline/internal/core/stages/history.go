@@ -1,0 +1,85 @@
+package stages
+
+import (
+	"slices"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
+)
+
+// This file finds out which windows a first stage has skipped, from the histories in its commits (checkpoint.SinkHistory).
+//
+// For example, a first stage of hours has two shards. One has begun at 12:00 on Monday, and the other at 15:00. On
+// Wednesday, one has skipped the hours from 09:00 to 14:00. A second stage of days needs the results of both shards, so:
+//
+//	its input begins on Monday at 15:00      at its first start, it skips the windows that begin earlier
+//	                                         at any other time, these carry windows-partial
+//	its input has a gap on Wednesday         that day carries windows-partial
+//
+// A gap does not make it skip a window, because one lost minute would then cost a month.
+//
+// A shard is the set of partitions that are aggregated together. Times are in ns, and None is less than any other time.
+
+// History says which results are missing from the sink of a first stage, in the event time of those results.
+type History struct {
+	// Starting says that the first stage may still decide to skip its first windows, because it has no commits at all, or
+	// none for a shard that has records.
+	Starting bool
+	// Continued says that some shard has begun on a sink with results, so nothing says how complete the first of these are.
+	Continued bool
+	// Begins is the time from which on all shards have written their windows, apart from Gaps. It is None if no shard has
+	// skipped a window at its start.
+	Begins int64
+	// Gaps has the times of the results that any shard has skipped since.
+	Gaps warned.Ranges
+	// ByShard has the missing windows of each shard that has any, under the name that its results give it. That is "" unless
+	// the first stage has shard: partition.
+	ByShard map[string]checkpoint.SinkHistory
+}
+
+// historyOf returns the history of the shards that write the sink of a link.
+func historyOf(link Link, shards []*Shard) *History {
+	size := link.Size()
+	h := &History{Begins: stream.None, ByShard: map[string]checkpoint.SinkHistory{}}
+	h.Starting = !slices.ContainsFunc(shards, func(s *Shard) bool { return s.hasCommit })
+	for _, s := range shards {
+		h.Starting = h.Starting || !s.hasCommit && s.Wait == NotStarted
+		h.Continued = h.Continued || s.history.Continued
+		h.Begins = max(h.Begins, ResultsAfter(size, s.history.Begins))
+		for _, gap := range s.history.Gaps {
+			gap.From = ResultsAfter(size, gap.From)
+			gap.To = ResultsAfter(size, gap.To)
+			h.Gaps.Add(gap, 0)
+		}
+		if s.history.Begins != stream.None || len(s.history.Gaps) > 0 {
+			h.ByShard[s.resultName] = s.history
+		}
+	}
+	return h
+}
+
+// ResultsAfter returns the event time that divides the results of the windows which end by a time from those of later ones.
+// None stays None.
+//
+// For tumbling windows, that is the time itself. With windows of an hour that advance by 10 minutes, those that end at 12:00
+// and at 12:10 have the event times 11:30 and 11:40, so the answer for 12:00 is 11:35.
+func ResultsAfter(size planner.Opened, windowEnd int64) int64 {
+	if size.Calendar != nil {
+		return windowEnd
+	}
+	return warned.Earlier(windowEnd, (size.Size-size.Advance)/2)
+}
+
+// KnowsBeginning reports whether a history, which may be nil, says where the results begin to be complete.
+func (h *History) KnowsBeginning() bool { return h != nil && !h.Continued }
+
+// Missing returns the ranges of event time whose windows lack results. vouched is a time up to which the user has said that
+// the first stage's start has left nothing out, or None.
+func (h *History) Missing(vouched int64) warned.Ranges {
+	if h.Begins <= vouched {
+		return h.Gaps
+	}
+	return append(warned.Ranges{warned.Before(stream.WindowsPartial, h.Begins)}, h.Gaps...)
+}
