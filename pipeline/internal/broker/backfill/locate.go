@@ -40,7 +40,7 @@ func (j *Job) locate(ctx context.Context) (cluster.Ranges, error) {
 		return nil, err
 	}
 	j.noteFirstSamples(live) // This lets the backfill tell new counters from old ones as the live pipeline did.
-	if err := j.lookAtFirstStages(ctx, live); err != nil {
+	if err := j.lookAtFirstStages(ctx, len(live) > 0); err != nil {
 		return nil, err
 	}
 

@@ -39,8 +39,8 @@ type stageInputs struct {
 	present map[resultOrigin]warned.Ranges
 	// completeFrom has, for each partition with results, the least stages.CompleteFrom of those that were scanned.
 	completeFrom map[stream.Partition]int64
-	// live has the checkpoints of the live pipeline.
-	live map[stream.Partition]checkpoint.Checkpoint
+	// isLive says that a live pipeline has commits.
+	isLive bool
 }
 
 type inheritedWarning struct {
@@ -50,9 +50,9 @@ type inheritedWarning struct {
 }
 
 // lookAtFirstStages fetches the commits of the first stages. That has to happen before the bounds of the logs are read, so
-// that these include all results which the commits speak of. live has the checkpoints of the live pipeline.
-func (j *Job) lookAtFirstStages(ctx context.Context, live map[stream.Partition]checkpoint.Checkpoint) error {
-	j.inputs = stageInputs{present: map[resultOrigin]warned.Ranges{}, completeFrom: map[stream.Partition]int64{}, live: live}
+// that these include all results which the commits speak of. isLive says that the live pipeline has commits.
+func (j *Job) lookAtFirstStages(ctx context.Context, isLive bool) error {
+	j.inputs = stageInputs{present: map[resultOrigin]warned.Ranges{}, completeFrom: map[stream.Partition]int64{}, isLive: isLive}
 	if j.Source.FirstStages == nil {
 		return nil
 	}
@@ -143,7 +143,7 @@ func (j *Job) warnOfStageInputs() {
 	for id, p := range j.partitions {
 		standing := j.inputs.standingOf(id.Topic)
 		if standing != nil {
-			for _, missing := range j.inputs.missingIn(standing, id) {
+			for _, missing := range j.inputs.missingIn(standing) {
 				warnVouched(p, missing)
 			}
 			j.warnOfUnwritten(p, standing)
@@ -155,17 +155,12 @@ func (j *Job) warnOfStageInputs() {
 	}
 }
 
-// missingIn returns the times for which a first stage has skipped results, and the scan has found none. id is a partition
-// of its sink.
-func (in *stageInputs) missingIn(standing *stages.Standing, id stream.Partition) []warned.Range {
-	live := in.live[id]
-	isVouchedFor := standing.History.Begins <= live.StageInput().Vouched
+// missingIn returns the times for which a first stage has skipped results, and the scan has found none.
+func (in *stageInputs) missingIn(standing *stages.Standing) []warned.Range {
 	var missing []warned.Range
 	for shard, history := range standing.History.ByShard {
 		skipped := slices.Clone(history.Gaps)
-		if !isVouchedFor {
-			skipped.Add(warned.Before(stream.WindowsPartial, history.Begins), 0)
-		}
+		skipped.Add(warned.Before(stream.WindowsPartial, history.Begins), 0)
 		for _, gap := range skipped {
 			for _, r := range gap.Without(in.present[resultOrigin{sink: standing.Topic, shard: shard}]) {
 				r.From = stages.ResultsAfter(standing.Size(), r.From)
@@ -180,7 +175,7 @@ func (in *stageInputs) missingIn(standing *stages.Standing, id stream.Partition)
 // warnOfUnwritten gives windows-partial to the windows whose results a first stage has yet to write. A run usually stops
 // where the live pipeline is, which has waited for these results.
 func (j *Job) warnOfUnwritten(p *scannedPartition, standing *stages.Standing) {
-	stopsWithLivePipeline := len(j.inputs.live) > 0 && j.request.Mode != Elsewhere
+	stopsWithLivePipeline := j.inputs.isLive && j.request.Mode != Elsewhere
 	if !stopsWithLivePipeline && standing.HasOpenWindows {
 		j.warn(p, warned.Range{Warning: stream.WindowsPartial, From: standing.Reached, To: warned.Farthest})
 	}

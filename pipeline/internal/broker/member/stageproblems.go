@@ -137,6 +137,10 @@ var waitTexts = map[stages.Wait]struct{ why, remedy string }{
 		"was last committed with window settings that differ from this worker's spec",
 		"Deploy the same spec to the workers of both stages.",
 	},
+	stages.PartlyHidden: {
+		"reads topics that this worker is not permitted to describe",
+		"Allow Describe on all topics that the sources of the first stage match.",
+	},
 }
 
 // waitFinding names the shard that the second stage waits for. bounded is set under --until-end.

@@ -39,8 +39,8 @@ type SinkHistory struct {
 	// once the shard has passed these windows, and if it has not started over.
 	RewritesThrough int64
 
-	// Topics is how many topics have a shard of their own in this sink. It is 0 unless a pattern has found several. A
-	// second stage that sees fewer lacks a permission.
+	// Topics is how many topics lead to this sink. It is 0 unless there are several, and the sources have a pattern. A second
+	// stage that sees fewer lacks a permission.
 	Topics int
 	// Unused is the TopicsMark of the topics that would lead to this sink, but that the pipeline cannot use.
 	Unused uint32

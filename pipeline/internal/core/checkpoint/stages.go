@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/aggrun/aggrun/internal/specfields"
-	"github.com/aggrun/aggrun/pipeline/internal/core/state"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
@@ -38,35 +37,21 @@ func TopicsMark(topics []string) uint32 {
 	return max(1, crc32.ChecksumIEEE([]byte(names)))
 }
 
-// StageInput is the content of SectionInput. It says what a second stage knows about the beginning of the results in one
-// of its partitions. Both fields are event times in nanoseconds, or None.
-type StageInput struct {
-	// Vouched is where the first stage's windows began when --complete-from said that no earlier ones are missing.
-	Vouched int64
-	// FirstResult is the time from which on the first result in the partition shows the input to be complete. It is kept
-	// until the windows that begin earlier are final.
-	FirstResult int64
+// FirstResult returns the content of a checkpoint's SectionInput, or None. That is the event time from which on the first
+// result in a partition of a second stage shows its input to be complete. It is kept until the windows that begin earlier
+// are final.
+func (c *Checkpoint) FirstResult() int64 {
+	eventTime, n := binary.Varint([]byte(c.Sections[SectionInput]))
+	if n <= 0 {
+		return stream.None
+	}
+	return eventTime
 }
 
-// Section returns the encoding of in, or "" if it says nothing.
-func (in StageInput) Section() string {
-	if in.Vouched == stream.None && in.FirstResult == stream.None {
+// InputSection returns the SectionInput with the given FirstResult.
+func InputSection(firstResult int64) string {
+	if firstResult == stream.None {
 		return ""
 	}
-	// None takes only one byte as the difference from itself.
-	b := binary.AppendUvarint(nil, uint64(in.Vouched-stream.None))
-	b = binary.AppendUvarint(b, uint64(in.FirstResult-stream.None))
-	return string(b)
-}
-
-// StageInput returns the content of a checkpoint's SectionInput.
-func (c *Checkpoint) StageInput() StageInput {
-	r := state.NewReader([]byte(c.Sections[SectionInput]))
-	var in StageInput
-	in.Vouched = int64(r.Uint()) + stream.None
-	in.FirstResult = int64(r.Uint()) + stream.None
-	if r.Err() != nil {
-		return StageInput{Vouched: stream.None, FirstResult: stream.None}
-	}
-	return in
+	return string(binary.AppendVarint(nil, firstResult))
 }

@@ -203,7 +203,7 @@ func (s *shard) newPartition(pos *checkpoint.Position, now int64) *partition {
 		},
 		unrevised:  s.restoreUnrevised(stored, now),
 		warnings:   s.restoreWarnings(pos),
-		input:      stageInput{StageInput: stored.StageInput(), isFirstStart: pos.IsFirstStart, completeFrom: pos.CompleteFrom},
+		input:      stageInput{firstResult: stored.FirstResult(), isFirstStart: pos.IsFirstStart, completeFrom: pos.CompleteFrom},
 		lastCommit: knownCommit{offset: stream.None},
 	}
 	if pos.Committed { // Otherwise the group has no commit, and pos.Offset is only where the partition begins.

@@ -62,7 +62,7 @@ func (size *Size) updateTopics() {
 
 	for _, s := range size.shards {
 		topics := 0
-		if size.plan.ByPartition() && used[s.sink] > 1 {
+		if used[s.sink] > 1 {
 			topics = used[s.sink]
 		}
 		if s.history.Topics == topics && s.history.Unused == marks[s.sink] {

@@ -18,7 +18,9 @@ import (
 //  2. The first stage commits, and says that it skips the hours up to 12:00.
 //  3. The second stage skips the day, as one pipeline of days would have done, and commits that.
 //
-// Once it has a commit, it skips nothing more, and gives windows-partial to the windows that lack results.
+// Once it has a commit, it skips nothing more, and gives windows-partial to the windows that lack results. The same goes for
+// the windows that --complete-from keeps from being skipped. That flag speaks of the records that retention has removed, and
+// cannot make up for results that the first stage is known to have left out.
 //
 // A shard is the set of partitions whose records are aggregated together, and its windows are final up to
 // committed-through. Times are event times in ns, and None is less than any other.
@@ -43,7 +45,7 @@ func (size *Size) noteMissingResults(s *shard) {
 		if history == nil {
 			continue
 		}
-		for _, missing := range history.Missing(p.input.Vouched) {
+		for _, missing := range history.Missing() {
 			if missing.To > neededFrom {
 				s.warn(p, missing)
 				s.passOnGap(missing)
@@ -83,9 +85,8 @@ func (size *Size) skipBeforeFirstStages(s *shard) {
 			continue
 		}
 		begins := history.Begins
-		if vouched := p.input.completeFrom; vouched != nil && *vouched < begins {
-			p.input.Vouched = begins
-			begins = *vouched
+		if p.input.completeFrom != nil {
+			begins = min(begins, *p.input.completeFrom)
 		}
 		if begins == stream.None { // --complete-from earliest
 			continue

@@ -98,8 +98,8 @@ func (p *partition) noteFirstResult(run *stream.ResultRun) {
 	if p.input.completeFrom != nil {
 		completeFrom = min(completeFrom, max(*p.input.completeFrom, -warned.Farthest))
 	}
-	if p.input.FirstResult == stream.None || completeFrom < p.input.FirstResult {
-		p.input.FirstResult = completeFrom
+	if p.input.firstResult == stream.None || completeFrom < p.input.firstResult {
+		p.input.firstResult = completeFrom
 	}
 }
 
@@ -110,16 +110,16 @@ func (p *partition) noteFirstResult(run *stream.ResultRun) {
 // earliest counts, and the range is not stored.
 func (s *shard) appendUnknownBeginnings(dst []warned.Range) []warned.Range {
 	isInDoubt := func(p *partition) bool {
-		return p.input.FirstResult != stream.None && !p.marks.History().KnowsBeginning()
+		return p.input.firstResult != stream.None && !p.marks.History().KnowsBeginning()
 	}
 	if !slices.ContainsFunc(s.partitions, isInDoubt) {
 		return dst
 	}
 	earliest := map[string]int64{} // by topic; None stands for a result whose windows are final
 	for _, p := range s.partitions {
-		hasRecords := p.input.FirstResult != stream.None || p.progress.largestTime != stream.None
-		if known, ok := earliest[p.ID.Topic]; hasRecords && (!ok || p.input.FirstResult < known) {
-			earliest[p.ID.Topic] = p.input.FirstResult
+		hasRecords := p.input.firstResult != stream.None || p.progress.largestTime != stream.None
+		if known, ok := earliest[p.ID.Topic]; hasRecords && (!ok || p.input.firstResult < known) {
+			earliest[p.ID.Topic] = p.input.firstResult
 		}
 	}
 	for _, p := range s.partitions {
@@ -132,7 +132,8 @@ func (s *shard) appendUnknownBeginnings(dst []warned.Range) []warned.Range {
 
 // stageInput is what a partition of a second stage knows about the beginning of its results.
 type stageInput struct {
-	checkpoint.StageInput
+	// firstResult is checkpoint.Checkpoint.FirstResult.
+	firstResult int64
 	// isFirstStart says that the shard had neither commits nor results when the partition was assigned.
 	isFirstStart bool
 	// completeFrom is the time of --complete-from, or nil.
@@ -142,11 +143,10 @@ type stageInput struct {
 // inputSection returns the checkpoint.SectionInput of a partition, for a commit that makes the windows final up to
 // committingThrough.
 func (s *shard) inputSection(p *partition, committingThrough int64) string {
-	input := p.input.StageInput
-	if input.FirstResult != stream.None && input.FirstResult <= s.warnedNeededFrom(committingThrough) {
-		input.FirstResult = stream.None
+	if p.input.firstResult == stream.None || p.input.firstResult <= s.warnedNeededFrom(committingThrough) {
+		return ""
 	}
-	return input.Section()
+	return checkpoint.InputSection(p.input.firstResult)
 }
 
 // StageNews is what a second stage has to tell its user.

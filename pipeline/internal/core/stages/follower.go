@@ -238,6 +238,11 @@ func (r *reading) findStandings() {
 		shards[i] = r.shardsOf(link, used, checkpoints)
 		s.History = historyOf(link, shards[i])
 		s.HiddenTopics = hiddenTopics(link, used, checkpoints)
+		if s.HiddenTopics > 0 && !link.Size().ByPartition() {
+			// The single shard is in sight, and only its idleness is not. Waiting for it loses nothing.
+			shards[i][0].waitFor(PartlyHidden)
+			s.HiddenTopics = 0
+		}
 	}
 	for i, link := range r.all {
 		if len(shards[i]) > 0 {

@@ -75,10 +75,9 @@ func ResultsAfter(size planner.Opened, windowEnd int64) int64 {
 // KnowsBeginning reports whether a history, which may be nil, says where the results begin to be complete.
 func (h *History) KnowsBeginning() bool { return h != nil && !h.Continued }
 
-// Missing returns the ranges of event time whose windows lack results. vouched is a time up to which the user has said that
-// the first stage's start has left nothing out, or None.
-func (h *History) Missing(vouched int64) warned.Ranges {
-	if h.Begins <= vouched {
+// Missing returns the ranges of event time whose windows lack results.
+func (h *History) Missing() warned.Ranges {
+	if h.Begins == stream.None {
 		return h.Gaps
 	}
 	return append(warned.Ranges{warned.Before(stream.WindowsPartial, h.Begins)}, h.Gaps...)

@@ -39,6 +39,7 @@ const (
 	Unread                       // its source has records that it has not committed
 	NotStarted                   // one of its partitions has records, but no commit
 	OtherWindows                 // its commits are of a version of the spec that has other windows
+	PartlyHidden                 // some of its topics cannot be seen, so it may have records that the View does not show
 )
 
 // Shard is what the commits of a first stage say about one of its shards.

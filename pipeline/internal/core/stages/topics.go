@@ -17,8 +17,8 @@ import (
 //	fewer topics, for lack of permission  drop their results as late          the commits say how many topics there are
 //	fewer topics, because it is too old   drop a new topic's first results    a newer list has to confirm each advance
 //
-// The last two matter only under shard: partition. Otherwise all topics of a sink are one shard, whose committed-through
-// time is in the commits of any of them.
+// Without shard: partition, all topics of a sink are one shard, whose committed-through time is in the commits of any of
+// them. A missing topic can then only make that shard seem idle.
 
 // usedPartitions returns the partitions whose results go to the topic of a link.
 //
@@ -87,8 +87,7 @@ func (f *Follower) Topics() []string { return f.lastTopics }
 // the commits has every topic that existed when they were made. It is needed only if the marks move the watermark, which is
 // about once in each of the first stage's windows, or if a topic seems to be hidden.
 func (f *Follower) NeedsNewList(standings []Standing) bool {
-	findsShards := func(l Link) bool { return l.Size().ByPartition() && planner.Open(l.Writer).HasPatterns() }
-	if !slices.ContainsFunc(f.all, findsShards) {
+	if !slices.ContainsFunc(f.writers, func(p *planner.Plan) bool { return planner.Open(p).HasPatterns() }) {
 		return false
 	}
 	return slices.ContainsFunc(standings, func(s Standing) bool {
