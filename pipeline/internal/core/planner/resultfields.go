@@ -1,0 +1,171 @@
+package planner
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file works out from a spec which fields its results can have, under the paths by which a second stage reads
+// them. For example,
+//
+//	source: {fields: [price, "temp*"]}, group_by: [bill.customer, tags.*], operations: max, aggregates: {n: count()}
+//
+// gives the names time, window_size, count, bill_customer, n and max_price, the object tags, and the pattern max_temp*.
+// Where the spec leaves room for doubt, a field counts as possible, because callers report the impossible ones.
+
+// ResultFields are the fields that the records of a sink or an updates topic can have.
+type ResultFields struct {
+	// Names are those of the window, the groups and the aggregates.
+	Names []string
+	// Operations are the names of the results of operations. A name with a star stands for all that begin and end as
+	// it does, since the records decide which fields there are.
+	Operations []string
+	// Objects are the groups that can have any entries.
+	Objects []string
+	// AnyTag is set if the results are line protocol, and can have tags of any name. A source reads a tag
+	// by its bare name, even as a number, so no name can be ruled out.
+	AnyTag bool
+}
+
+// allTags is the object in which a source of line protocol finds the tags of a line.
+const allTags = "tags"
+
+// ResultFields returns the fields of a topic that the plan writes, or those of all its sinks if topic is empty. inputs
+// returns the fields that the records of a source can have, or nil if that is not known.
+func (p Opened) ResultFields(topic string, inputs func(source int) []string) ResultFields {
+	r := ResultFields{Names: slices.Clone(reserved)}
+	isLine := p.Spec.Sink.Format == spec.FormatInflux
+	if isLine {
+		r.Names = []string{spec.OwnTime, "window_size", "count", allTags}
+	}
+	for _, g := range p.ResultGroups() {
+		switch {
+		case isLine && g.Entries:
+			r.AnyTag = true
+			r.Objects = []string{allTags}
+		case g.Entries:
+			r.Objects = append(r.Objects, g.Name)
+		case !isLine:
+			r.Names = append(r.Names, g.Name)
+		case !slices.Contains(p.Spec.Sink.NamedBy(), g.Name): // The others are only in the measurement.
+			r.Names = append(r.Names, g.Name, allTags+"."+g.Name)
+		}
+	}
+	for _, a := range p.Spec.Aggregates {
+		r.Names = append(r.Names, a.Name)
+	}
+	if p.WritesUpdates(topic) {
+		r.Names = append(r.Names, stream.StatusField)
+	}
+	for source := range p.Sources {
+		if topic == "" || p.mayFeed(source, topic) {
+			r.Operations = append(r.Operations, p.operationResults(source, inputs(source))...)
+		}
+	}
+	return r
+}
+
+// mayFeed reports whether the results of a source can go to a topic.
+func (p Opened) mayFeed(source int, topic string) bool {
+	s := p.Sources[source]
+	feeds := func(name string) bool { return isGlob(name) || slices.Contains(p.Outputs(name), topic) }
+	return s.regex != nil || slices.ContainsFunc(s.Spec.Topics, feeds)
+}
+
+// operationResults returns ResultFields.Operations for one source. inputs is nil unless its fields are known.
+func (p Opened) operationResults(source int, inputs []string) (names []string) {
+	s := p.Sources[source]
+	var numbers []stream.Field
+	for _, path := range inputs {
+		numbers = append(numbers, stream.Field{Path: path})
+	}
+	anyListed := func(path string) (stream.Field, bool) { return stream.Field{Path: path}, true }
+	fields := slices.Concat(s.fields, p.Select(source, numbers, anyListed))
+
+	var globs []string
+	if inputs == nil {
+		globs = s.globs()
+	}
+	if len(globs) > 0 { // The results of a renamed field do not look like the glob that takes it.
+		for _, path := range sortedKeys(s.Spec.Map) {
+			fields = append(fields, s.rename(stream.Field{Path: path}))
+		}
+	}
+	if !p.Naming.Verbatim {
+		nameTwins([][]stream.Field{fields})
+	}
+	for _, op := range p.Operations {
+		for _, f := range fields {
+			names = append(names, p.Naming.Of(op.Name, f.Name))
+		}
+		for _, glob := range globs {
+			names = append(names, p.resultPatterns(op.Name, glob)...)
+		}
+	}
+	return once(names)
+}
+
+// globs returns the globs by which a source takes fields. A source without a list of fields takes all.
+func (s *Source) globs() (globs []string) {
+	if len(s.take) == 0 {
+		return []string{"*"}
+	}
+	for _, sel := range s.take {
+		if sel.glob {
+			globs = append(globs, strings.TrimPrefix(sel.text, stream.Outer))
+		}
+	}
+	return globs
+}
+
+// resultPatterns returns the patterns of the names that an operation has for the fields of a glob. They keep only what
+// the glob has before its first wildcard and after its last.
+func (p Opened) resultPatterns(op, glob string) []string {
+	// The naming is applied to a field with this word in place of the wildcards, because it would replace a star.
+	const wildcard = "AggrunWildcard"
+	// The dots beside ** are not in every path that it matches.
+	begin := strings.TrimSuffix(glob[:strings.IndexAny(glob, `*?[\`)], ".")
+	end := strings.TrimPrefix(glob[strings.LastIndexAny(glob, `*?]\`)+1:], ".")
+	patterns := []string{strings.Replace(p.Naming.Of(op, begin+wildcard+end), wildcard, "*", 1)}
+
+	// A result has its default name if the one that sink.fields would give it is taken.
+	for _, name := range sortedKeys(p.Naming.Taken) {
+		if _, field := p.Naming.Split(name, []string{op}); field != "" && matchesPattern(patterns[0], name) {
+			patterns = append(patterns, stream.OutputName(op, field))
+		}
+	}
+	return patterns
+}
+
+// matchesPattern compares a name with one of ResultFields.Operations.
+func matchesPattern(pattern, name string) bool {
+	begin, end, hasStar := strings.Cut(pattern, "*")
+	if !hasStar {
+		return name == pattern
+	}
+	rest, begins := strings.CutPrefix(name, begin)
+	return begins && strings.HasSuffix(rest, end)
+}
+
+// MayHave reports whether the results can have a field.
+func (r ResultFields) MayHave(path string) bool {
+	isInObject := func(object string) bool { return path == object || isInside(path, object) }
+	return r.AnyTag || slices.Contains(r.Names, path) || slices.ContainsFunc(r.Objects, isInObject) || r.MayCompute(path)
+}
+
+// MayCompute reports whether an operation can have a result with a name.
+func (r ResultFields) MayCompute(name string) bool {
+	return slices.ContainsFunc(r.Operations, func(pattern string) bool { return matchesPattern(pattern, name) })
+}
+
+// All returns the names and patterns of all fields. An object is written as in group_by, such as tags.*.
+func (r ResultFields) All() []string {
+	all := slices.Concat(r.Names, r.Operations)
+	for _, object := range r.Objects {
+		all = append(all, object+stream.AllEntries)
+	}
+	return all
+}
