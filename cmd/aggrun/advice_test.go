@@ -59,6 +59,7 @@ var adviceCases = []adviceCase{
 	{code: finding.StageUnordered, settings: ofParts + "}" + maxima, others: "parts: {" + ofMast + "}, sink: MY-parts, window: {session: 1m}, operations: max}"},
 	{code: finding.StageGrace, settings: ofParts + "}, window: {size: 1s, grace: 2m}, operations: max", others: "parts: {" + byPartition + "}"},
 	{code: finding.WrongRegistry, settings: "source: MY-lift-aggregated" + maxima, others: "lift: {source: MY-lift" + maxima + "}"},
+	{code: finding.FieldInUse, settings: ofParts + "where: site == berlin}" + maxima, says: "needs quotes", others: "parts: {" + ofMast + "}, sink: MY-parts, group_by: site" + maxima + "}"},
 	{code: finding.FieldMissing, settings: "source: {topics: MY-lift, where: state == tracking && temp > 1}" + maxima, says: `where: 'state == "tracking" && temp > 1'`},
 	{code: finding.FieldMissing, settings: "source: {topics: MY-grown, fields: [x, text], derive: {y: x + 1}}" + maxima, says: "text_number: number(text)` in source.derive"},
 	{code: finding.FieldNotSeen, settings: "source: {topics: MY-meters, format: json}, window: 1s, aggregates: {n: count_if(site != berlin)}", says: "needs quotes"},

@@ -21,6 +21,7 @@ const (
 
 	losesResults = "warning stage-unordered"
 	addsVersions = "warning updates-counted"
+	misaligned   = "warning stage-misaligned"
 )
 
 func firstStage(settings string) string {
@@ -102,8 +103,8 @@ func TestStageWarningsOffline(t *testing.T) {
 	f("", oneShard, readsParts+", time: at, derive: {at: time - window_size / 2}", sumOfParts)
 	f(losesResults, oneShard, readsParts+", time: made", longGrace)
 	f(losesResults, oneShard+", group_by: user", readsParts+", time: seen", inSession)
-	f(losesResults, "window: 1m, group_by: user", readsParts+", time: seen", sumOfParts)
-	f("", "window: 1m, group_by: user", readsParts+", time: seen", longGrace)
+	f(losesResults+", "+misaligned, "window: 1m, group_by: user", readsParts+", time: seen", sumOfParts)
+	f(misaligned, "window: 1m, group_by: user", readsParts+", time: seen", longGrace)
 	f("", "window: 5s, group_by: user", readsParts+", time: seen", sumOfParts)
 	f(losesResults, oneShard, withOther+", time: time", sumOfParts)
 	f("", oneShard, withOther+", time: time", sumOfParts+", idle: 'off'")

@@ -10,7 +10,7 @@ import (
 func Advised() []Code {
 	return []Code{
 		InvalidSpec, RegistryMissing, TopicMissing, WrongFormat, FormatDoubtful, WrongRegistry, FieldMissing, FieldNotSeen,
-		StageUnordered, StageGrace,
+		StageUnordered, StageGrace, FieldInUse,
 		DefaultsIgnored, NumbersNotAggregated, WrongTimeUnit, SinkMissing, SinkRetention, SinkNameShared, WindowsWrittenTwice,
 		SpansLost, SpansInTAI, PipelineRenamed, SourceMirrored, SinkCompacted, StartInFuture, SeriesMerged, HeldValuesLost,
 		SettingIgnored, CounterDrops, CounterCorrected, CounterWraps, RestartsTakenBack, LifetimeCounted, CounterConditional,

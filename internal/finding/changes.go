@@ -22,6 +22,7 @@ const (
 	GroupsChanged    Code = "groups-changed"
 	FieldRemoved     Code = "field-removed"
 	FieldInUse       Code = "field-in-use"
+	StageResized     Code = "stage-resized"
 	StageGrace       Code = "stage-grace"
 	StageIdleOff     Code = "stage-idle-off"
 	SinkInUse        Code = "sink-in-use"
@@ -68,7 +69,8 @@ var changes = []Kind{
 	{GroupsChanged, Warning, "The grouping of results changes", "`group_by` has changed, so each window will have a different set of results, with different keys.", newVersion},
 	{SessionsChanged, Warning, "Open sessions may end differently", "The change affects where sessions end. Parts of the sessions that are open during the deployment can be lost or repeated.", newVersion},
 	{FieldRemoved, Warning, "A field is removed from the results", "A field is being removed from the results. The registry considers that compatible, but consumers will read the field as null.", "Check that the consumers can handle the change, then accept the finding with `--allow`."},
-	{FieldInUse, Error, "Another pipeline needs a missing field", "A pipeline reads another pipeline's results and needs a field that they will not contain.", "Keep the field, or change both pipelines together."},
+	{FieldInUse, Error, "A second stage reads a field that is not written", "A pipeline reads another pipeline's results and needs a field that they will not contain, because the name is wrong or the field is being removed. It is only a warning if the deploy changes neither pipeline. `vet`, `eval` and `test` also warn about it, and a worker reports it as a problem.", "Use the name that the field has in the results. For example, `group_by: bill.customer` is written as `bill_customer`. If you are removing the field, change both pipelines together."},
+	{StageResized, Warning, "The windows that a second stage adds up change", "The size or alignment of a first stage's windows changes, and a second stage uses `sum` on its results. The first new window can overlap windows that are already written, so their records would be counted twice.", "Write the new windows to another sink, or backfill both stages with `--overwrite` and `--withdraw` after the deploy."},
 	{StageGrace, Note, "A long grace period delays a second stage", "The pipeline tracks its first stage's commits, so it waits for slow shards without needing a `grace` period.", "Shorten `window.grace`, unless a partition of the first stage can receive old records after being idle."},
 	{StageIdleOff, Note, "A silent partition holds back a second stage", "The first stage uses `shard: partition` and one of the stages sets `idle: off`, so the second stage waits for all of the first stage's source partitions.", "If partitions sometimes stop receiving records, set `idle` to a duration."},
 	{SinkInUse, Error, "Another pipeline depends on a changed sink", "A pipeline reads a sink that will no longer receive results, or will receive them in another format.", "Keep the sink as it is, or change both pipelines together."},

@@ -72,7 +72,7 @@ func TestReference(t *testing.T) {
 	const path = "../../docs/reference/findings.md"
 	want := strings.ReplaceAll(introduction, "'", "`") +
 		section("The spec and its cluster", "`aggrun plan` performs these checks, and `aggrun run` repeats them at startup.", startup) +
-		section("Changes and recent records", "`aggrun plan` reports these findings when it examines a change and tries the spec on recent records. A worker also reports `bad-records` and `late-records`.", changes) +
+		section("Changes and recent records", "`aggrun plan` reports these findings when it examines a change and tries the spec on recent records. A worker also reports `bad-records`, `late-records` and `field-in-use`.", changes) +
 		section("Counters and gauges", "`aggrun plan` looks for these symptoms in recent records. `run` and `eval` monitor up to 1,000 series and warn only once. See [Counters and gauges](../guides/counters-and-gauges.md) for background information.", series) +
 		section("Running pipelines", "A worker reports these findings as [problems](../operations/monitoring.md#problems). "+
 			"`aggrun plan` can also detect some of them, such as `field-type-changed`, in recent records.",

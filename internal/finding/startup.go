@@ -16,6 +16,7 @@ const (
 	StateTopic           Code = "state-topic"
 	SnapshotsRequired    Code = "snapshots-required"
 	StageUnordered       Code = "stage-unordered"
+	StageMisaligned      Code = "stage-misaligned"
 	UpdatesCounted       Code = "updates-counted"
 	SourceTimestamps     Code = "source-timestamps"
 	WrongFormat          Code = "wrong-format"
@@ -100,6 +101,7 @@ var startup = []Kind{
 	{StateTopic, Error, "The state topic cannot be used", "The pipeline cannot save or load its state. For example, the state topic may be missing, inaccessible or compacted, or it may keep records for less than two days.", "Create the topic, or correct its settings or ACLs, as described in the message."},
 	{SnapshotsRequired, Note, "Restarts depend on snapshots", "A source keeps records for less than 4 × (size + grace), so restarts depend on snapshots in the state topic.", "No action is needed. The `plan` command shows how a change to the spec affects the open windows."},
 	{StageUnordered, Warning, "A second stage may treat results as late and drop them", "The pipeline reads another pipeline's results, which can arrive out of order, but it cannot track that pipeline's commits. This happens if the stages are in separate specs or read each other's results, the topic has another writer, the source has its own `time` setting, either stage uses sessions, or the first stage uses spans.", "Fix the cause given in the message. If you cannot, choose a `grace` period that covers the longest delay, and accept the finding with `--allow`."},
+	{StageMisaligned, Warning, "A second stage adds up windows that do not fit into its own", "The pipeline uses `sum` on the results of another pipeline whose windows overlap, or cross the boundaries of its own windows. For example, 6-hour windows in UTC cross midnight in Berlin. Records are then counted several times, or in the wrong window. `aggrun vet` also reports this.", "Give the first stage tumbling windows that begin at every boundary of the second stage's windows. Hours work for days in most time zones, and 15 minutes work in all of them."},
 	{UpdatesCounted, Warning, "A second stage adds up an updates topic", "An updates topic contains several versions of each result, and functions such as `sum`, `count` and `mean` include all of them.", "Read the sink instead, or add `rollups` to the first stage."},
 	{SourceTimestamps, Note, "Event time is the broker's append time", "A source topic uses `LogAppendTime`, so records are assigned to windows according to when the broker wrote them.", "If a field holds the measurement time, specify that field in `time`."},
 	{WrongFormat, Error, "Records are in a different format", "Recent records are not in the format that the spec expects.", "Set `format` in the source as described in the message."},

@@ -82,6 +82,10 @@ func withVersions(ctx context.Context, c *check, all Topics, latest [][]planner.
 
 // warnOfMisfit warns of an error of comparing the spec with records or schemas. Others may fit.
 func (c *check) warnOfMisfit(what string, err error) {
+	err = c.withoutUnwritten(err)
+	if err == nil {
+		return
+	}
 	f := finding.New(finding.FieldNotSeen, "%s do not match the spec", what)
 	c.warnAtEach(f.With("missing", err), err, spelling(err))
 }

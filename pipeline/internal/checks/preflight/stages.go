@@ -33,7 +33,7 @@ func StageFindings(reader *planner.Plan, loaded []*planner.Plan) []finding.Findi
 			}
 		}
 	}
-	return found
+	return append(found, WindowWarnings(reader, loaded)...)
 }
 
 // obstacleFinding explains the obstacle of a link, if results can be lost because of it.

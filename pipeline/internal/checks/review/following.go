@@ -92,7 +92,7 @@ func (c *change) restoreStageWarnings() {
 		before = preflight.StageFindings(c.base.Plan, c.base.writers)
 	}
 	for i, f := range c.state {
-		if f.Code == finding.StageUnordered && !among(before)(f) && c.changesWriterOf(f.Topic) {
+		if slices.Contains(ofBothStages, f.Code) && !among(before)(f) && c.changesWriterOf(f.Topic) {
 			c.state[i].Severity = finding.Warning
 		}
 	}

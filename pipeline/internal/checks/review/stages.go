@@ -1,7 +1,6 @@
 package review
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -67,6 +66,7 @@ func (r *review) checkStages() {
 		}
 		reader.restoreStageWarnings()
 		reader.state = append(reader.state, reader.next.stageDelays()...)
+		var from [][]feed
 		for source, s := range reader.next.Spec.Sources {
 			var own []feed
 			for _, name := range s.Topics {
@@ -79,15 +79,16 @@ func (r *review) checkStages() {
 				}
 			}
 			reader.checkStage(source, own)
+			from = append(from, own)
 		}
+		reader.checkNeeds(from, next)
+		reader.checkResized()
 	}
 }
 
 // checkStage compares a source with the pipelines that write some of its topics.
 func (c *change) checkStage(source int, from []feed) {
 	s := c.next.Spec.Sources[source]
-	var columns []column
-	certain := len(from) == len(s.Topics) && len(c.next.Spec.Sources) == 1 // no other topic can have a field
 	for _, f := range from {
 		if format := specfields.FormatText(f.next.Spec.Sink.Format); format != specfields.FormatText(s.Format) {
 			c.report(finding.New(finding.SinkInUse, "Pipeline %s reads %s as %s, but %s writes it as %s. "+
@@ -95,13 +96,6 @@ func (c *change) checkStage(source int, from []feed) {
 				c.name(), f.sink, specfields.FormatText(s.Format), f.name(), format).On(f.sink), s.Path+".format")
 		}
 		c.checkRegistry(s, f)
-		topics := f.next.bySink()[f.next.firstSink(f.sink)]
-		out, _ := f.next.output(topics, f.next)
-		columns = append(columns, columnsOf(out)...)
-		certain = certain && !slices.ContainsFunc(topics, func(t *topic) bool { return t.refused || len(t.values) > 0 })
-	}
-	if len(from) > 0 {
-		c.checkNeeds(source, from, columns, certain)
 	}
 	if len(from) > 0 && len(from) == len(s.Topics) && slices.ContainsFunc(from, func(f feed) bool { return f.entry.Action != preview.Keep }) {
 		c.dropOutdated()
@@ -124,49 +118,6 @@ func (c *change) checkRegistry(s spec.Source, f feed) {
 		f.sink, c.name(), c.next.Spec.Advise(advice.Set(s.Path+".registry", spec.SinkRegistry))).On(f.sink), s.Path+".registry")
 }
 
-// checkNeeds reports the fields that a second stage names, and that results will not have.
-func (c *change) checkNeeds(source int, from []feed, columns []column, certain bool) {
-	needs := c.next.Listed(source)
-	for _, f := range c.next.Named(source) {
-		needs = append(needs, f.Path)
-	}
-	for _, name := range without(needs, windowFields) {
-		if strings.HasPrefix(name, "$") || covered(columns, name) && !from[0].loses(name, columns) {
-			continue
-		}
-		at := c.next.Spec.Pos(c.next.Spec.Sources[source].Path)
-		if i := slices.IndexFunc(from, func(f feed) bool { return f.loses(name, columns) }); i >= 0 {
-			from[i].reportInUse(name, fmt.Sprintf("%s reads (%s:%d)", c.name(), at.File, at.Line))
-		} else if certain {
-			c.report(finding.New(finding.FieldInUse, "Pipeline %s reads %s, which %s does not write%s. "+
-				"Check the field name in both pipelines.",
-				c.name(), name, from[0].name(), suggestion(name, columns)), c.next.Spec.Sources[source].Path)
-		}
-	}
-}
-
-// loses reports whether the results lose a field. One that is lost by name is lost even if a glob may
-// stand for others like it.
-func (f feed) loses(name string, left []column) bool {
-	return !slices.Contains(columnNames(left), name) && slices.ContainsFunc(f.lost[f.next.firstSink(f.sink)], func(c column) bool {
-		return c.name == name || c.covers(name) && !covered(left, name)
-	})
-}
-
-func (f feed) reportInUse(name, by string) {
-	lost := f.lost[f.next.firstSink(f.sink)]
-	cause := f.causeOf(lost[slices.IndexFunc(lost, func(c column) bool { return c.covers(name) })])
-	f.report(finding.New(finding.FieldInUse, "Pipeline %s no longer writes %s, which %s. "+
-		"Keep the field, or change both pipelines together.", f.name(), name, by).On(f.sink), cause)
-}
-
-func suggestion(name string, columns []column) string {
-	if near := spec.Suggest(name, columnNames(columns)); near != "" {
-		return " (did you mean " + near + "?)"
-	}
-	return ""
-}
-
 // dropOutdated removes what was found by looking at sinks as they are now. The deploy creates them,
 // or gives them other fields.
 func (c *change) dropOutdated() {
@@ -178,3 +129,6 @@ var ofPresentResults = []finding.Code{
 	finding.FieldMissing, finding.FieldNotSeen, finding.NameUnused, finding.NothingAggregated, finding.DefaultsIgnored,
 	finding.AlwaysNull, finding.NoResults,
 }
+
+// ofBothStages are the warnings about a second stage that a change to its first stage alone can bring.
+var ofBothStages = []finding.Code{finding.StageUnordered, finding.StageMisaligned}
