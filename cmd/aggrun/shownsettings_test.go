@@ -168,7 +168,8 @@ func (p *paster) formula(text string) error {
 }
 
 func (p *paster) compiles(text string) error {
-	return (&specs{paths: []string{p.write("spec.yaml", text)}, tests: true}).vet()
+	_, err := (&specs{paths: []string{p.write("spec.yaml", text)}, tests: true}).vet()
+	return err
 }
 
 func (p *paster) write(name, text string) string {

@@ -17,7 +17,7 @@ func wantVet(t *testing.T, pipelines, want string) {
 	if err := os.WriteFile(path, []byte("pipelines:\n  "+pipelines+"\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	err := (&specs{paths: []string{path}}).vet()
+	_, err := (&specs{paths: []string{path}}).vet()
 	if (err == nil) != (want == "") || !strings.Contains(fmt.Sprint(err), want) {
 		t.Errorf("%.200s\ngot  %v\nwant %s", pipelines, err, want)
 	}

@@ -1,10 +1,14 @@
 package main
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/spf13/cobra"
 
+	"github.com/aggrun/aggrun/cmd/aggrun/internal/render"
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline"
 	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/spec"
@@ -18,17 +22,23 @@ func vetCommand(s streams) *cobra.Command {
 		Short: "Check spec files without connecting to Kafka",
 		Long: `Vet checks spec files and prints every error with its file, line and column. It
 prints nothing if the specs are valid. It does not connect to Kafka, so the fields
-that a spec uses are only checked against the topics by plan, or at startup.`,
+that a spec uses are only checked against the topics by plan, or at startup.
+
+If a pipeline reads the results of another, vet warns about fields that those
+results cannot have, and about sums over windows that do not fit together.
+Warnings do not change the exit status.`,
 		Example: `  # Check one pipeline.
   aggrun vet -f examples/wind-vector
 
   # Check all specs in a folder and in the folders below it.
   aggrun vet -f examples/many-topics/...`,
 		RunE: func(*cobra.Command, []string) error {
+			warnings, err := f.vet()
+			s.warn(warnings, format.word)
 			if format.word == "github" {
-				return annotate(s.out, f.vet())
+				return annotate(s.out, err)
 			}
-			return f.vet()
+			return err
 		},
 	}
 	f.bind(c.Flags())
@@ -38,12 +48,27 @@ that a spec uses are only checked against the topics by plan, or at startup.`,
 
 // vet reports the mistakes of load and of tests, and pipelines whose patterns lead to one sink. Other commands
 // accept the latter, since the rest of the spec can run.
-func (f *specs) vet() error {
+//
+// The warnings are about specs that can run. They must not fail vet, because deployments call it before an upgrade or
+// a reload.
+func (f *specs) vet() (warnings []finding.Finding, err error) {
 	s, plans, err := f.load()
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return slices.Concat(patternSinks(plans), kafka.VetTests(plans, s.Tests)).Err()
+	warnings = finding.Sort(slices.Concat(kafka.VetStageFields(plans), kafka.VetStageWindows(plans)))
+	return warnings, slices.Concat(patternSinks(plans), kafka.VetTests(plans, s.Tests)).Err()
+}
+
+// warn prints findings to standard error, or as annotations if the format is github.
+func (s streams) warn(found []finding.Finding, format string) {
+	for _, f := range found {
+		if format == "github" {
+			fmt.Fprint(s.out, render.Annotation(f))
+		} else {
+			fmt.Fprintln(s.err, words.Line(f.String()))
+		}
+	}
 }
 
 // patternSinks finds pipelines whose patterns lead to one sink.

@@ -3,7 +3,9 @@ package kafka
 import (
 	"context"
 
+	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/offline"
+	"github.com/aggrun/aggrun/pipeline/internal/checks/preflight"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/format/formats"
 	"github.com/aggrun/aggrun/pipeline/internal/offline/eval"
@@ -18,6 +20,24 @@ import (
 // tests is Spec.Tests, which spec.Load fills if Options.Tests is set. VetTests returns all mistakes found.
 func VetTests(plans []*planner.Plan, tests []spec.Data) spec.Errors {
 	return spectest.Vet(plans, tests)
+}
+
+// VetStageFields returns a warning for each place where a plan names a field that the plans whose results it reads do
+// not write. Findings are an internal type, so it is meant for aggrun's own commands.
+func VetStageFields(plans []*planner.Plan) (found []finding.Finding) {
+	for _, p := range plans {
+		found = append(found, preflight.FieldWarnings(p, plans)...)
+	}
+	return finding.Sort(found)
+}
+
+// VetStageWindows returns a warning for each plan that adds up the results of another in windows that they do not fit.
+// It is meant for aggrun's own commands.
+func VetStageWindows(plans []*planner.Plan) (found []finding.Finding) {
+	for _, p := range plans {
+		found = append(found, preflight.WindowWarnings(p, plans)...)
+	}
+	return finding.Sort(found)
 }
 
 // RunTests runs the tests of a spec in order and without a broker, as "aggrun test" does, and calls report with the

@@ -60,6 +60,11 @@ func (r *run) check(ctx context.Context, running *preflight.Running) (preflight.
 	if running == nil { // otherwise a membership is at work, and only a start needs these
 		known.Present, known.Committed = r.work.Origin.Present, !r.work.LastCommit.IsZero()
 	}
+	// A reload can change a first stage and leave this pipeline running.
+	if running == nil || !slices.Equal(known.Writers, r.checkedWriters) {
+		r.checkedWriters = known.Writers
+		r.problems.Set(finding.FieldInUse, preflight.FieldWarnings(r.plan, known.Writers)...)
+	}
 	return preflight.Check(ctx, r.plan, r.cluster, r.work.Schemas, known)
 }
 
