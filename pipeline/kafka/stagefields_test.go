@@ -14,8 +14,10 @@ import (
 
 // A second stage with a wrong field name runs, and has a problem for as long as the loaded first stage lacks the field.
 func TestUnwrittenFieldIsAProblem(t *testing.T) {
-	const writer = "pipelines: {parts: {source: {topics: wells, format: json}, window: 1s, aggregates: {%s: sum(n)}, sink: parts}}"
-	const reader = "pipelines: {whole: {source: {topics: parts, format: json}, window: 1s, aggregates: {n: sum(totl)}, sink: whole}}"
+	const writer = `pipelines: {parts: {source: {topics: wells, format: json},
+  window: 1s, aggregates: {%s: sum(n)}, sink: parts}}`
+	const reader = `pipelines: {whole: {source: {topics: parts, format: json},
+  window: 1s, aggregates: {n: sum(totl)}, sink: whole}}`
 	virtually(func(t *testing.T) {
 		w := newWorld(t, 1, map[string]int32{"wells": 1})
 		second := testkit.Parsed(t, reader)

@@ -76,9 +76,8 @@ func (all feeds) fieldsFromSchemas(sink string) []string {
 // loses reports whether the results lose a field. One that is lost by name is lost even if a glob may
 // stand for others like it.
 func (f feed) loses(name string, left []column) bool {
-	return !slices.Contains(columnNames(left), name) && slices.ContainsFunc(f.lost[f.next.firstSink(f.sink)], func(c column) bool {
-		return c.name == name || c.covers(name) && !covered(left, name)
-	})
+	isLost := func(c column) bool { return c.name == name || c.covers(name) && !covered(left, name) }
+	return !slices.Contains(columnNames(left), name) && slices.ContainsFunc(f.lost[f.next.firstSink(f.sink)], isLost)
 }
 
 func (f feed) reportInUse(name, by string) {

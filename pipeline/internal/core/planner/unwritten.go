@@ -70,8 +70,21 @@ func (p Opened) Unwritten(in Inputs) (all []Unwritten) {
 				Column: s.suggestColumn(n), Quoted: p.forgottenQuotes(s, n),
 			})
 		}
+		if s.takesNoneOf(in.Complete(source)) && len(p.Operations) > 0 {
+			at := p.Spec.Errorf(s.Spec.Path+".fields[0]", "")
+			all = append(all, Unwritten{Source: source, Path: s.take[0].text, At: at})
+		}
 	}
 	return all
+}
+
+// takesNoneOf reports whether the setting fields has only globs, and they select nothing. A glob that selects nothing
+// beside other items is no mistake, because a template may have it for other topics. names is nil if they are not known.
+func (s *Source) takesNoneOf(names []string) bool {
+	mayTake := func(sel selector) bool {
+		return !sel.glob || strings.HasPrefix(sel.text, "$") || slices.ContainsFunc(names, sel.matches)
+	}
+	return names != nil && len(s.take) > 0 && len(s.fields) == 0 && !slices.ContainsFunc(s.take, mayTake)
 }
 
 // listedFields returns the fields of records that the setting fields names without a glob.
