@@ -64,7 +64,7 @@ func (c *Client) FirstWindows(
 	first = map[string]int64{}
 	unread, err = c.Read(ctx, SinkLimit, heads, func(r *kgo.Record) {
 		end, ours := records.WindowEnd(r, plan.Spec.Identity())
-		if known, found := first[r.Topic]; ours && wanted(r) && (!found || end < known) {
+		if known, found := first[r.Topic]; ours && len(r.Value) > 0 && wanted(r) && (!found || end < known) {
 			first[r.Topic] = end
 		}
 	})
@@ -95,8 +95,8 @@ func (c *Client) LastResults(ctx context.Context, plan *planner.Plan, sinks []st
 // LastWritten reads each partition of the sinks backwards, until wanted has accepted a record of it.
 // wanted gets only the last result of each pipeline there, and the last few records of other programs.
 // Results of a backfill are out of the order of windows: wanted gets the one with the latest window of each
-// read, and the search continues. trimmed lists the sinks that have lost records, and have none that is
-// wanted. That is known only after a sink was read completely.
+// read, and the search continues. Withdrawn results do not count. trimmed lists the sinks that have lost records,
+// and have none that is wanted. That is known only after a sink was read completely.
 func (c *Client) LastWritten(ctx context.Context, sinks []string, limit time.Duration, log *slog.Logger, wanted func(*kgo.Record) (bool, error)) (trimmed []string, err error) {
 	return c.search(ctx, nil, sinks, limit, log, wanted)
 }
@@ -113,7 +113,7 @@ func (c *Client) search(ctx context.Context, unordered *planner.Plan, sinks []st
 	deadline := time.Now().Add(limit)
 	for few := int64(sinkFew); len(s.left) > 0; few *= sinkMore {
 		unread := LastOf(s.left, func(string) int64 { return few })
-		failed, err := c.Read(ctx, time.Until(deadline), unread, s.note)
+		failed, err := c.readStanding(ctx, time.Until(deadline), unread, &s.withdrawn, func() { clear(s.last) }, s.note)
 		if err != nil {
 			return nil, err
 		}
@@ -142,7 +142,8 @@ type search struct {
 	cut       map[string]bool                        // sinks that have lost records, while nothing is found in them
 	last      map[writerAt][]*kgo.Record             // of the writers that this read has met first
 	judged    map[writerAt]bool
-	passed    int // records
+	withdrawn Withdrawals // the tombstones that were met; the search goes backwards, so it meets them first
+	passed    int         // records
 }
 
 // writerAt is a writer in one partition.

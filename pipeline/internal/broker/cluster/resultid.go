@@ -48,8 +48,26 @@ func IsSession(r *kgo.Record) bool {
 	return float64(Closes(r, middle, size))/1e9 > middle+size/2+rounding
 }
 
-// WindowOf returns the middle and the size of a result's window, s, or zeros.
+// BoundsOf returns the start and the end of a result's window, ns. A record has its times in seconds, as floating-point
+// numbers, so the bounds of a session are precise only to a microsecond.
+func BoundsOf(r *kgo.Record) (start, end int64) {
+	if start, end, ok := records.Withdrawn(r); ok {
+		return start, end
+	}
+	middle, size := WindowOf(r)
+	end = Closes(r, middle, size)
+	if IsSession(r) {
+		end = int64(math.Round((middle+size/2)*1e6)) * 1e3
+	}
+	return end - int64(math.Round(size*1e6))*1e3, end
+}
+
+// WindowOf returns the middle and the size of a result's window, s, or zeros. For a tombstone, it returns those of the
+// withdrawn result.
 func WindowOf(r *kgo.Record) (middle, size float64) {
+	if start, end, ok := records.Withdrawn(r); ok {
+		return float64(start+(end-start)/2) / 1e9, float64(end-start) / 1e9
+	}
 	head := records.HeadOf(r)
 	return MiddleFrom(r, head.Time, head.WindowSize), head.WindowSize
 }

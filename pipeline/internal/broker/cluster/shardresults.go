@@ -69,7 +69,12 @@ func (s *shardSearch) run(ctx context.Context, c *Client, most int64) error {
 	if err != nil {
 		return err
 	}
-	failed, err := c.Read(ctx, SinkLimit, unread, s.note)
+	writtenBefore := maps.Clone(s.written)
+	forget := func() {
+		s.written = writtenBefore
+		clear(s.reached)
+	}
+	failed, err := c.readStanding(ctx, SinkLimit, unread, &Withdrawals{}, forget, s.note)
 	if err != nil {
 		return err
 	}

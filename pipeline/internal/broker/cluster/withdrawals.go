@@ -1,0 +1,95 @@
+package cluster
+
+import (
+	"context"
+	"hash/maphash"
+	"maps"
+	"time"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/records"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// This file tells the readers of sinks which results a backfill has withdrawn.
+//
+// A tombstone withdraws the earlier records of its partition that have the same pipeline, key and window. The key alone
+// is not enough, because all windows of a group share it. For example, a partition has the hour from 12:00 of site A at
+// offset 7, its replacement at 40, a tombstone for it at 90, and the same result again at 120. Only offset 120 stands.
+
+// Withdrawals remembers the tombstones that a reader has met. The zero value has none.
+type Withdrawals struct {
+	lastOffsets map[placedResult]int64 // of the last tombstone of each result
+}
+
+// placedResult identifies a result in one partition. The hash is valid only within this process.
+type placedResult struct {
+	closesMillis int64
+	hash         uint64
+}
+
+var placedSeed = maphash.MakeSeed()
+
+func placedResultOf(r *kgo.Record) placedResult {
+	type identity struct {
+		stream.ResultID
+		writer    string
+		partition int32
+	}
+	id := identity{ResultID: ResultIDOf(r), writer: WriterOf(r), partition: r.Partition}
+	return placedResult{closesMillis: id.Closes, hash: maphash.Comparable(placedSeed, id)}
+}
+
+// Note takes note of any record, and reports whether it is a tombstone that withdraws more than was known.
+//
+// A tombstone comes after its result. So a reader that has met a new one may have used that result, and has to read
+// the same offsets again. Few sinks have tombstones, which makes that cheaper than remembering all results.
+func (w *Withdrawals) Note(r *kgo.Record) (isNew bool) {
+	if !records.IsWithdrawal(r) {
+		return false
+	}
+	id := placedResultOf(r)
+	if known, ok := w.lastOffsets[id]; ok && known >= r.Offset {
+		return false
+	}
+	if w.lastOffsets == nil {
+		w.lastOffsets = map[placedResult]int64{}
+	}
+	w.lastOffsets[id] = r.Offset
+	return true
+}
+
+// Hides reports whether a record is one of the noted tombstones, or a result that one of them withdraws.
+func (w *Withdrawals) Hides(r *kgo.Record) bool {
+	if len(w.lastOffsets) == 0 {
+		return false
+	}
+	tombstoneOffset, ok := w.lastOffsets[placedResultOf(r)]
+	return ok && r.Offset <= tombstoneOffset
+}
+
+// readStanding is like Read, but leaves out withdrawn results and their tombstones, which it adds to withdrawals. If it
+// meets a new tombstone, it calls forget, and reads the ranges a second time.
+func (c *Client) readStanding(
+	ctx context.Context, limit time.Duration, unread Ranges, withdrawals *Withdrawals, forget func(), use func(*kgo.Record),
+) (failed map[string]error, err error) {
+	deadline := time.Now().Add(limit)
+	all := maps.Clone(unread)
+	metTombstone := false
+	useIfStanding := func(r *kgo.Record) {
+		if withdrawals.Note(r) {
+			metTombstone = true
+		}
+		if !withdrawals.Hides(r) {
+			use(r)
+		}
+	}
+	failed, err = c.Read(ctx, limit, unread, useIfStanding)
+	isComplete := err == nil && len(failed) == 0 && len(unread) == 0
+	if !metTombstone || !isComplete {
+		return failed, err
+	}
+	forget()
+	maps.Copy(unread, all)
+	return c.Read(ctx, time.Until(deadline), unread, useIfStanding)
+}
