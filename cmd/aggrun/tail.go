@@ -38,6 +38,7 @@ dates and calendar windows.
 A backfill or an update replaces a result by writing it again. The table marks the
 earlier versions, and --latest leaves them out. JSON output has one record per line,
 with its topic and key. CSV output shows window times as dates, for spreadsheets.
+If a backfill has withdrawn a result, --latest leaves out the result and its tombstone.
 
 A result that may not be exact is printed with its warnings, such as lookup-misses.
 In JSON and CSV, they are called $warnings.`,

@@ -78,6 +78,9 @@ func (d *decoder) decode(ctx context.Context, r *kgo.Record) (Record, error) {
 	}
 	out.TimeIsStart = cluster.TimeIsStart(r)
 	out.Warnings = records.WarningsOf(r)
+	if start, end, ok := records.Withdrawn(r); ok {
+		return withdrawalOf(out, start, end), nil
+	}
 	if d.file != nil && r.Value != nil {
 		return d.fill(out, d.file, r.Value)
 	}

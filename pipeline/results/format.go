@@ -101,7 +101,7 @@ func (c *CSV) ShowsWarnings() bool { return c.withWarnings }
 
 // Write writes a line, after the heading if it is the first one.
 func (c *CSV) Write(r *Record) error {
-	if slices.Equal(r.Names, []string{tombstone}) {
+	if slices.Equal(r.Names, []string{tombstone}) || r.IsWithdrawal() {
 		return nil // it has none of the columns
 	}
 	if c.columns == nil {

@@ -50,7 +50,7 @@ type Record struct {
 	Names     []string // in the order of the schema, or of the JSON text
 	Units     []string // by Names; "" where nothing says the unit
 	Values    []any    // nil, float64, string, bool, json.Number for a whole number beyond 2^53, or json.RawMessage for what is nested
-	Replaced  bool     // its reader has found a later version of the result; a table says so
+	Replaced  bool     // its reader has found a later version of the result, or its tombstone; a table says so
 
 	TimeIsStart bool // the time of the result is the start of its window, and not the middle
 

@@ -91,6 +91,11 @@ func (t *table) with(l line, name, text string, least int) line {
 // layOut returns the line of a record, with as many columns as fit.
 func (t *table) layOut(r *Record) line {
 	marks := marksOf(r)
+	if r.IsWithdrawal() {
+		l := t.firstColumns(r)
+		l.text += marks
+		return l
+	}
 	t.marksWide = max(t.marksWide, utf8.RuneCountInString(marks))
 	l, all := t.firstColumns(r), t.columns(r)
 	if t.Width == 0 {
@@ -111,6 +116,10 @@ func (t *table) layOut(r *Record) line {
 
 // marksOf returns what follows the columns of a record: that it is replaced, and its warnings.
 func marksOf(r *Record) (marks string) {
+	if r.IsWithdrawal() { // Columns would cut off the key and the window, which are all that a tombstone has.
+		window, _ := r.Text(withdrawn)
+		return "  withdraws " + words.Line(r.Key) + " of " + window
+	}
 	if r.Replaced {
 		marks = replacedMark
 	}

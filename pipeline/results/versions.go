@@ -9,7 +9,8 @@ import (
 )
 
 // Versions finds the results that later ones of the same window and group replace: those of a backfill,
-// or the next version in an updates topic. Other records have no versions. The zero value is empty.
+// or the next version in an updates topic. The tombstone that withdraws a result counts as a version of it.
+// Other records have no versions. The zero value is empty.
 type Versions struct{ last map[stream.ResultID]version }
 
 // version is where a result is in its topic.

@@ -184,7 +184,8 @@ func (w *view) keep(polled []*kgo.Record) {
 	backfilled := false
 	for _, r := range polled {
 		if records.BackfillMark(r) != nil {
-			if len(w.kept) == 0 || r.Timestamp.Before(w.kept[0].Timestamp) {
+			isOld := len(w.kept) == 0 || r.Timestamp.Before(w.kept[0].Timestamp)
+			if isOld && !records.IsWithdrawal(r) {
 				continue // it is not among the last windows
 			}
 			backfilled = true
@@ -209,11 +210,11 @@ func (w *view) keep(polled []*kgo.Record) {
 	}
 }
 
-// keptHeaders returns copies of the headers that a Record needs: the warnings, and the one without which the time of a
-// result would be misread.
+// keptHeaders returns copies of the headers that a Record needs: the warnings, and those without which the window of a
+// result or a tombstone would be misread.
 func keptHeaders(r *kgo.Record) (kept []kgo.RecordHeader) {
 	for _, h := range r.Headers {
-		for _, key := range []string{records.HeaderMiddle, records.HeaderWarnings} {
+		for _, key := range []string{records.HeaderMiddle, records.HeaderWarnings, records.HeaderWithdrawn} {
 			if h.Key == key { // h.Key itself may share its memory with the fetch.
 				kept = append(kept, kgo.RecordHeader{Key: key, Value: slices.Clone(h.Value)})
 			}
@@ -222,13 +223,17 @@ func keptHeaders(r *kgo.Record) (kept []kgo.RecordHeader) {
 	return kept
 }
 
-// upserted returns the last result of each series and window, the oldest window first, and their size.
+// upserted returns the last result of each series and window, the oldest window first, and their size. It leaves
+// out withdrawn results and their tombstones.
 func upserted(all []*kgo.Record) (last []*kgo.Record, bytes int) {
 	seen := map[stream.ResultID]bool{}
 	for _, r := range slices.Backward(all) {
-		if id := cluster.ResultIDOf(r); !seen[id] {
-			seen[id], last, bytes = true, append(last, r), bytes+len(r.Key)+len(r.Value)
+		id := cluster.ResultIDOf(r)
+		if !seen[id] && !records.IsWithdrawal(r) {
+			last = append(last, r)
+			bytes += len(r.Key) + len(r.Value)
 		}
+		seen[id] = true
 	}
 	slices.Reverse(last)
 	slices.SortStableFunc(last, func(a, b *kgo.Record) int { return a.Timestamp.Compare(b.Timestamp) })

@@ -32,3 +32,28 @@ func TestViewReplacesOnlyTheSameResult(t *testing.T) {
 		t.Errorf("counts %v, %v; want %v", counts, err, want)
 	}
 }
+
+// All windows of a group have the same key, so a tombstone must take only its own window out of a view.
+func TestViewDropsAWithdrawnResult(t *testing.T) {
+	result := func(start, end int) *kgo.Record {
+		return &kgo.Record{
+			Topic: "out", Key: []byte(`["a"]`), Timestamp: time.Unix(int64(start+end)/2, 0),
+			Value:   fmt.Appendf(nil, `{"time":%d,"window_size":%d,"count":%d}`, (start+end)/2, end-start, end-start),
+			Headers: []kgo.RecordHeader{{Key: records.HeaderWindowEnd, Value: fmt.Append(nil, end*1000)}},
+		}
+	}
+	tombstone := records.Withdrawal(result(0, 60), 0, 60e9)
+	tombstone.Headers = append(tombstone.Headers, kgo.RecordHeader{Key: records.HeaderBackfill, Value: []byte("1/0")})
+
+	w := &view{decoder: newDecoder(nil)}
+	w.keep([]*kgo.Record{result(40, 60), result(0, 60), result(60, 90)})
+	w.keep([]*kgo.Record{tombstone})
+	found, err := w.last(t.Context(), func(all []Series) []Series { return all })
+	var counts []float64
+	for _, r := range found {
+		counts = append(counts, r.Number(Count))
+	}
+	if want := []float64{20, 30}; err != nil || !slices.Equal(counts, want) {
+		t.Errorf("counts %v, %v; want %v", counts, err, want)
+	}
+}

@@ -195,6 +195,9 @@ func Show(ctx context.Context, r *results.Reader, records []*kgo.Record, replace
 		}
 		for i := range rows {
 			rows[i].Replaced = replaced(raw)
+			if rows[i].IsWithdrawal() {
+				continue
+			}
 			sum.Results++
 			sum.Records += int64(rows[i].Number(results.Count))
 		}
