@@ -34,7 +34,11 @@ The live pipeline keeps running, and its offsets and dead letters are not touche
 With session windows, it computes the sessions that overlap the range.
 
 Choose where the results go with --sink, --only-missing or --overwrite. If a backfill
-is interrupted, run the same command again to write the remaining results.`,
+is interrupted, run the same command again to write the remaining results.
+
+After a change of the groups or the window size, --overwrite leaves the old results
+beside the new ones. Add --withdraw to write a tombstone for each of them, provided
+that the consumers of the sink can read records without a value.`,
 		Example: `  # Try a changed spec on yesterday's records, and write to a separate topic.
   aggrun backfill -f examples/seed --from yesterday --to today --sink '{topic}-trial'
 
@@ -59,6 +63,7 @@ type backfillOptions struct {
 	completeFrom           completeFromFlag
 	sink                   string
 	onlyMissing, overwrite bool
+	withdraw               bool
 	lateness               string
 }
 
@@ -70,6 +75,8 @@ func (o *backfillOptions) bind(fs *pflag.FlagSet) {
 	fs.StringVar(&o.sink, "sink", "", "write to `TOPIC` instead of the live sink; accepts the same template as sink.topic")
 	fs.BoolVar(&o.onlyMissing, "only-missing", false, "write only the results that are missing from the live sink")
 	fs.BoolVar(&o.overwrite, "overwrite", false, "write the results to the live sink again, with the same keys and timestamps")
+	fs.BoolVar(&o.withdraw, "withdraw", false, "with --overwrite, write a tombstone for each existing result that the "+
+		"spec no longer yields")
 	fs.StringVar(&o.lateness, "max-lateness", "", "stop looking for late records once timestamps are `DURATION` past "+
 		"--to; by default the source is read to its end")
 	o.completeFrom.bind(fs, "treat the sources as complete from this time, even if retention seems to have removed "+
@@ -145,13 +152,14 @@ func (o *backfillOptions) request() (r kafka.BackfillRequest, err error) {
 	if !o.from.Given() || !o.to.Given() {
 		return r, errors.New("both --from and --to are required. Each can be earliest, latest, " + flags.Times)
 	}
+	r.Withdraw = o.withdraw
 	if o.lateness == "" {
-		return r, nil
+		return r, r.Check()
 	}
 	if r.Lateness, err = spec.ParseDuration(o.lateness); err != nil || r.Lateness <= 0 {
 		return r, fmt.Errorf("--max-lateness must be a positive duration such as 30m, but is %q", o.lateness)
 	}
-	return r, nil
+	return r, r.Check()
 }
 
 // between returns the times of --from and --to.
@@ -204,6 +212,13 @@ func (f *specs) withSink(plans []*pipeline.Plan, sink string) ([]*pipeline.Plan,
 }
 
 func printBackfill(w io.Writer, r kafka.BackfillReport) {
+	printComputed(w, r)
+	if r.Withdrawn > 0 {
+		fmt.Fprintf(w, "%s: %s withdrawn\n", r.Pipeline, words.Count(r.Withdrawn, "leftover result"))
+	}
+}
+
+func printComputed(w io.Writer, r kafka.BackfillReport) {
 	if r.From.IsZero() {
 		fmt.Fprintf(w, "%s: %s; 0 results written\n", r.Pipeline, cmp.Or(r.LeftOut, "there are no records in the windows to compute"))
 		return

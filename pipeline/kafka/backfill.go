@@ -28,6 +28,8 @@ type (
 	//   - Mode is [BackfillElsewhere], which is the default, [BackfillOnlyMissing] or [BackfillOverwrite].
 	//   - Lateness (time.Duration) shortens the scan of the source, which then ends at the first record whose timestamp
 	//     is that long after the end of the last window. Zero scans to the end of the topics.
+	//   - Withdraw (bool) writes a tombstone for each existing result that the plan no longer yields. It needs
+	//     [BackfillOverwrite], and cannot be used with Lateness, with spans or with compacted sinks.
 	//   - Progress, if it is not nil, is called often with a [BackfillProgress], from one goroutine.
 	BackfillRequest = backfill.Request
 	// BackfillProgress says how far the backfill of a Pipeline has come. Step describes the current step, such as "1/3
@@ -36,8 +38,8 @@ type (
 	// BackfillReport says what a backfill has done for one window size of a Pipeline. From and To enclose the windows
 	// that had records. Written counts the results that were written to the Sinks. Replaced counts those of them that
 	// replace an earlier result, and Fewer those that have fewer records than the result they replace. Present counts
-	// the results that were not written because the sink has them already. LeftOut explains why no window was computed,
-	// unless the reason is simply that there were no records.
+	// the results that were not written because the sink has them already, and Withdrawn those that got a tombstone.
+	// LeftOut explains why no window was computed, unless the reason is simply that there were no records.
 	BackfillReport = backfill.Report
 )
 
@@ -73,6 +75,9 @@ func (cfg Config) backfillGroup(plan *planner.Plan) string {
 //
 // The relevant fields of cfg are the connections, Group, Writers, Log, Timing and CompleteFrom.
 func Backfill(ctx context.Context, cfg Config, plans []*planner.Plan, request BackfillRequest) (reports []BackfillReport, err error) {
+	if err := request.Check(); err != nil {
+		return nil, err
+	}
 	cfg = cfg.withDefaults(plans)
 	var rollups []*planner.Plan
 	for _, plan := range plans {
@@ -87,13 +92,14 @@ func Backfill(ctx context.Context, cfg Config, plans []*planner.Plan, request Ba
 	if err := cfg.awaitBrokers(ctx, plans); err != nil {
 		return nil, err
 	}
+	handover := &backfill.Handover{}
 	var errs []error
 	var failed []*planner.Plan
 	for _, plan := range inStages(plans) {
 		report, err := BackfillReport{}, errors.New("it was not started, because it reads the results of a pipeline that has failed")
 		if !slices.ContainsFunc(failed, func(other *planner.Plan) bool { return follows(plan, other) }) {
 			cfg.common.cluster.Forget() // an earlier stage may have created topics
-			report, err = backfillSize(ctx, cfg, plan, slices.Contains(rollups, plan), request)
+			report, err = backfillSize(ctx, cfg, plan, slices.Contains(rollups, plan), request, handover)
 		}
 		if ctx.Err() != nil {
 			return reports, ctx.Err()
@@ -118,13 +124,15 @@ func bySize(plans []*planner.Plan) (sizes []*planner.Plan) {
 
 // backfillSize calls backfillPlan for one window size. If the time range holds no complete window of a rollup, the
 // rollup is left out with a warning rather than an error.
-func backfillSize(ctx context.Context, cfg Config, plan *planner.Plan, isRollup bool, request BackfillRequest) (BackfillReport, error) {
+func backfillSize(
+	ctx context.Context, cfg Config, plan *planner.Plan, isRollup bool, request BackfillRequest, handover *backfill.Handover,
+) (BackfillReport, error) {
 	if !isRollup {
-		return backfillPlan(ctx, cfg, plan, request)
+		return backfillPlan(ctx, cfg, plan, request, handover)
 	}
 	size := plan.Spec.Window.Length()
 	cfg.Log = cfg.Log.With("rollup", size)
-	report, err := backfillPlan(ctx, cfg, plan, request)
+	report, err := backfillPlan(ctx, cfg, plan, request, handover)
 	report.Pipeline += ", rollup " + size
 	switch {
 	case errors.As(err, new(backfill.NoWindow)):
@@ -157,9 +165,13 @@ type backfiller struct {
 	report  BackfillReport
 	job     *backfill.Job
 	scanned *member.Topics // the topics that job has scanned; each attempt has a new value
+
+	handover *backfill.Handover // what the stages of one call of Backfill tell later ones
 }
 
-func backfillPlan(ctx context.Context, cfg Config, live *planner.Plan, request BackfillRequest) (_ BackfillReport, err error) {
+func backfillPlan(
+	ctx context.Context, cfg Config, live *planner.Plan, request BackfillRequest, handover *backfill.Handover,
+) (_ BackfillReport, err error) {
 	defer guard.Recover(cfg.logOf(live), &err)
 	plan := backfill.PlanOf(live, request.Mode)
 	cfg.Writers = append(slices.DeleteFunc(slices.Clone(cfg.Writers), func(p *planner.Plan) bool { return p == live }), plan)
@@ -168,7 +180,7 @@ func backfillPlan(ctx context.Context, cfg Config, live *planner.Plan, request B
 		return BackfillReport{}, err
 	}
 	defer r.close()
-	b := &backfiller{run: r, request: request, report: BackfillReport{Pipeline: plan.Spec.Name}}
+	b := &backfiller{run: r, request: request, report: BackfillReport{Pipeline: plan.Spec.Name}, handover: handover}
 	r.group = cfg.backfillGroup(plan)
 	r.membership, r.work.Group, r.work.Owner = b.join, r.group, b
 	if err = r.attempts(ctx, func(error) {}); err == nil || errors.Is(err, errNothing) {
@@ -205,6 +217,7 @@ func (b *backfiller) scan(ctx context.Context) (err error) {
 	}
 	known := b.cfg.known(b.plan)
 	source := backfill.Source{Plan: b.plan, Topics: b.usable, Known: known, Cluster: b.cluster, Schemas: b.work.Schemas, Log: b.log}
+	source.Handover = b.handover
 	if b.job, err = backfill.Scan(ctx, source, b.request); err == nil {
 		b.scanned, b.work.Backfill = b.work.Topics, b.job
 	}
@@ -247,6 +260,9 @@ func (b *backfiller) compute(ctx context.Context) error {
 		b.reportBlocked(w.Stopped())
 	}
 	if err := client.CheckOvertaken(); err != nil {
+		return err
+	}
+	if err := client.SettleLeftovers(s); err != nil {
 		return err
 	}
 	b.accountSpans(w)

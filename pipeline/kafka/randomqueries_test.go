@@ -201,7 +201,7 @@ func (q *queries) runBackfill(overwrites bool) {
 		q.compare("a backfill outside its range", news, nil)
 	}
 	q.events.note("--overwrite with results that no longer qualify", hasStale)
-	if overwrites && hasStale != strings.Contains(log, "cannot delete results") {
+	if overwrites && hasStale != strings.Contains(log, "remove them from downstream systems yourself") {
 		q.t.Errorf("the sinks have results that the spec does not give: %t, but the log says otherwise", hasStale)
 	}
 

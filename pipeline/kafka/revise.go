@@ -155,6 +155,11 @@ func (r *run) tellRevised(rev *revisionRun) {
 			Do("Only if the spec now leaves out more records on purpose, for example with a longer unique.within, run `%s`.",
 				r.overwrite(windows)))
 	}
+	if windows := rev.revised.Doubled; windows != none {
+		r.problems.Observe(rev.skipped(windows, "an earlier stage has leftover results for them, whose records would be "+
+			"counted twice.").
+			Do("Backfill the earlier stages over these windows with --overwrite and --withdraw, and then this pipeline."))
+	}
 	if windows := rev.revised.Refused; windows != none {
 		r.problems.Observe(rev.skipped(windows, "the updates topic refuses their results: "+words.Stop(fmt.Sprint(rev.revised.Refusal))).
 			With("error", rev.revised.Refusal).Do("Fix this cause, and then backfill these windows.").Run(r.overwrite(windows)))

@@ -39,6 +39,8 @@ type Request struct {
 	// Lateness limits the search for late records: the scan ends at the first record whose timestamp is this long
 	// after the end of the last window, which is usually To. If it is 0, the scan continues to the ends of the logs.
 	Lateness time.Duration
+	// Withdraw asks for a tombstone for each existing result that the spec no longer yields. It needs the mode Overwrite.
+	Withdraw bool
 	// Progress is called often, always by one goroutine. It may be nil.
 	Progress func(Progress)
 }
@@ -71,6 +73,8 @@ type Report struct {
 	Fewer    int64 // those of Replaced that have fewer records than the result that they replace
 	Present  int64 // the results that were not written, because the sink has them
 	Revised  int64 // the results that were written to updates topics
+	// Withdrawn counts the results that got a tombstone, in a sink, in an updates topic or in both.
+	Withdrawn int64
 	// LeftOut says why no window was computed. It is "" if some were, or if the windows merely have no records.
 	LeftOut string
 }
@@ -83,4 +87,6 @@ type Source struct {
 	Cluster *cluster.Client
 	Schemas *cluster.Schemas
 	Log     *slog.Logger
+	// Handover is shared by the backfills of one command. It is nil only in a revision run.
+	Handover *Handover
 }

@@ -33,6 +33,13 @@ type Client struct {
 	// versions has the last version of each result in the updates topics.
 	versions *versions
 
+	// outcomes and ownLeftovers are for the existing results that the run does not yield (settle.go). ownLeftovers has
+	// those of this pipeline that stay.
+	outcomes     outcomes
+	ownLeftovers map[resultID]bool
+	// emptyCommit has an offset of this membership and no records. Tombstones are committed with it (withdraw.go).
+	emptyCommit engine.Commit
+
 	// The progress is measured in offsets of the source.
 	doneByPartition map[stream.Partition]int64 // how many offsets of each partition have been read
 	doneOffsets     int64                      // the sum of doneByPartition
@@ -62,6 +69,7 @@ type Client struct {
 	windowsCountedBefore      engine.Gap      // the same for the windows in which the same spec has counted more
 	windowsInConflict         engine.Gap      // the same for the windows whose records may be in other results
 	windowsRankedBefore       engine.Gap      // the same for the windows in which top has selected other groups before
+	windowsWithLeftovers      engine.Gap      // the same for the windows that have leftovers of an earlier stage
 	worseWindows              keptWindows     // the windows that were kept because their total would fall
 	leftOutResults            int             // the results that having or top has left out
 	warned                    warnedResults   // the results that were written to the sinks with warnings
@@ -90,6 +98,8 @@ func (j *Job) Client(ctx context.Context, membership engine.Client, report *Repo
 		report:          report,
 		sinkContents:    contents,
 		versions:        versions,
+		outcomes:        newOutcomes(),
+		ownLeftovers:    map[resultID]bool{},
 		doneByPartition: map[stream.Partition]int64{},
 		totalOffsets:    j.offsetsToRead(),
 		firstBadReason:  j.firstBadReason,
@@ -116,6 +126,7 @@ func (c *Client) Poll(request engine.Request) (engine.Fetch, error) {
 			return fetch, err
 		}
 	}
+	c.emptyCommit.Generation = fetch.Generation
 	for i := range fetch.Batches {
 		c.prepareBatch(&fetch.Batches[i])
 	}
@@ -142,6 +153,10 @@ func (c *Client) checkAssignment(event engine.Event) error {
 			return errShared
 		}
 		c.wasAssigned = true
+		if len(event.Positions) > 0 { // The worker may have nothing to commit.
+			first := event.Positions[0]
+			c.emptyCommit.Offsets = []engine.Offset{{Partition: first.Partition, At: first.Offset, Epoch: first.Epoch}}
+		}
 	}
 	return nil
 }
@@ -206,6 +221,7 @@ func (c *Client) Commit(commit *engine.Commit) (bool, error) {
 		return false, err
 	}
 
+	c.emptyCommit.Offsets = []engine.Offset{commit.Offsets[0]}
 	c.leftOutResults += commit.LeftOut.Results
 	c.report.Written += int64(len(c.forSinks))
 	c.report.Revised += int64(len(c.forUpdates))
@@ -214,6 +230,7 @@ func (c *Client) Commit(commit *engine.Commit) (bool, error) {
 		c.hasRevised = true
 	}
 	for i := range commit.Results {
+		c.noteOutcome(commit, i)
 		c.accountFor(&commit.Results[i], c.wouldHarm[i], c.isWorse[i])
 	}
 	return true, err
@@ -226,7 +243,9 @@ func (c *Client) chooseResults(commit *engine.Commit) {
 	for i := range commit.Results {
 		r := &commit.Results[i]
 		if c.mayWrite(commit, i) && c.writesToSink(r) {
-			c.forSinks = append(c.forSinks, *r)
+			labelled := *r
+			labelled.Rewrite = c.history.labelFor(r, c.job.request.Mode)
+			c.forSinks = append(c.forSinks, labelled)
 		}
 	}
 	c.chooseRevisions(commit) // This sets c.forUpdates.

@@ -39,10 +39,11 @@ func (c *Client) findHarmful(commit *engine.Commit) {
 	overwrites := c.job.request.Mode == Overwrite
 	for first := 0; first < len(commit.Results); {
 		window := leadingWindow(commit.Results[first:])
-		keepsWindow := c.isHarmfulWindow(window)
+		hasLeftovers := c.job.hasLeftoverInputs(&window[0]) // These would count twice (stageleftovers.go).
+		keepsWindow := !hasLeftovers && c.isHarmfulWindow(window)
 		for i := range window {
 			keepsResult := overwrites && c.isHarmfulResult(&window[i])
-			c.wouldHarm[first+i] = keepsWindow || keepsResult
+			c.wouldHarm[first+i] = keepsWindow || keepsResult || hasLeftovers
 			// The message about totals advises --complete-from, which does not override the rule for the same spec.
 			c.isWorse[first+i] = overwrites && keepsWindow && !c.sameSpecCountedMore(&window[i])
 		}

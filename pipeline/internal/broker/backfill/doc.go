@@ -41,7 +41,8 @@
 //  3. The caller joins the consumer group of the pipeline's backfills, which is not the live group. That membership
 //     asks the Job where to read (Job.Positions), and which header to give each result (Job.Mark).
 //  4. Job.Client reads the sinks, and returns a Client that stands between the membership and an engine.Worker.
-//  5. The caller steps the worker until it has finished, and then calls Client.CheckOvertaken and Client.Finish.
+//  5. The caller steps the worker until it has finished, and then calls Client.CheckOvertaken,
+//     Client.SettleLeftovers and Client.Finish.
 //
 // All backfills of a pipeline share one transactional id, and a membership takes it over before it reads the sinks.
 // So no other backfill can add to what it has found there. If a membership fails, the caller can continue at step 3
@@ -72,7 +73,8 @@
 //   - windows of which retention or compaction may have removed records (leftout.go, sessions.go);
 //   - results whose lower count shows that the source has lost records (counts.go), and windows whose total does
 //     (totals.go);
-//   - results of counters whose earlier samples may be gone, if writing them could do harm (lookback.go).
+//   - results of counters whose earlier samples may be gone, if writing them could do harm (lookback.go);
+//   - windows for which an earlier stage has leftover results, whose records would count twice (stageleftovers.go).
 //
 // # Files
 //
@@ -84,7 +86,9 @@
 //	scan.go         the scan; read.go has its loop over records, which also reads the sinks
 //	sink.go         the results that the sinks have; resultid.go and provenance.go identify and compare them
 //	client.go       what goes into the engine, and which results are written; report.go accounts for them
-//	leftovers.go    the existing results for which --overwrite has found no records
+//	leftovers.go    the existing results for which --overwrite has found no records; settle.go decides about them
+//	withdraw.go     the tombstones of --withdraw
+//	labels.go       the header that says whether a window had results; periods.go has the sets of times for that
 //	updates.go      the versions in the updates topics
 //	counts.go       the protection against results with fewer records; totals.go has that for whole windows
 //	warnings.go     the warnings that the engine cannot find by itself; young.go finds recreated topics for them

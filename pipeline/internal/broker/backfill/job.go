@@ -42,6 +42,8 @@ type Job struct {
 	// replacedTimes has, for each sink, the event times of the source records that later records replace, in ascending
 	// order. Only the results of another pipeline can be replaced (stages.go).
 	replacedTimes map[string][]int64
+	// leftoverTimes is the same for the source records that are leftovers of another pipeline (stageleftovers.go).
+	leftoverTimes map[string][]int64
 
 	// firstSamples has, for each shard of the live pipeline, the event time from which on it has seen all samples of
 	// counters, or None (firstsample.go).
@@ -82,6 +84,7 @@ func newJob(src Source, request Request, startedAt int64, longerLeadIns map[stri
 		rangesByOrigin:    map[resultOrigin][]*windowRange{},
 		unscanned:         cluster.Ranges{},
 		replacedTimes:     map[string][]int64{},
+		leftoverTimes:     map[string][]int64{},
 		longerLeadIns:     longerLeadIns,
 		lookBacks:         map[string]*lookBack{},
 		beginnings:        windows.NewBeginnings(planner.Open(src.Plan)),
@@ -103,6 +106,9 @@ func scanShard(ctx context.Context, src Source, request Request, shard string) (
 	j := newJob(src, request, time.Now().UnixNano(), map[string]int64{})
 	j.onlyShard = shard
 	if err := j.checkElsewhere(ctx); err != nil { // This refuses a --sink that is the live sink of another pipeline.
+		return j, err
+	}
+	if err := j.checkWithdraw(ctx); err != nil {
 		return j, err
 	}
 

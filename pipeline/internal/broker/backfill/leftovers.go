@@ -1,19 +1,16 @@
 package backfill
 
 import (
-	"math"
 	"slices"
 
-	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
-	"github.com/aggrun/aggrun/pipeline/records"
-	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/aggrun/aggrun/spec"
 )
 
 // This file finds the leftovers of a backfill with --overwrite: existing results for which the spec has no records, for
-// example because its where has changed. The user is advised to remove them, so a result is a leftover only if its
-// window was computed again and did not yield it.
+// example because its where has changed. They are withdrawn, or the user is advised to remove them. So a result is a
+// leftover only if its window was computed again and did not yield it.
 //
 // Not every result that is read from the sink has such a window. Under shard: partition, each source partition is a
 // shard with its own range of windows. If retention has left partition 0 complete from 10:00 and partition 1 from
@@ -56,21 +53,22 @@ const (
 	// perhapsMisjudged means that having or top may have left the result out only because earlier samples of a counter
 	// are gone (lookback.go).
 	perhapsMisjudged
+	// inKeptWindow means that the run has left the window, or some result in it, as it was. Another warning says why.
+	inKeptWindow
+	// atEdgeOfRange means that the records of a session may now belong to one that the run does not write (sessions.go).
+	atEdgeOfRange
 )
 
-// excuseFor returns the excuse of an existing result. windowEnd is the event time at which its window closes.
-func (j *Job) excuseFor(record *kgo.Record, windowEnd int64) excuse {
-	// The record has its times in seconds, as floating-point numbers that are precise to a microsecond.
-	middle, size := cluster.WindowOf(record)
-	startMicros := int64(math.Round((middle - size/2) * 1e6))
-	r := &stream.Result{Sink: record.Topic, Shard: records.ShardOf(record), Start: startMicros * 1e3, End: windowEnd}
-	r.Key = string(record.Key)
-
+// excuseFor returns the excuse of an existing result, as far as that is known before anything is computed.
+func (j *Job) excuseFor(r *stream.Result) excuse {
 	leavesOut := func(windows *windowRange) bool {
 		// A span is a window that a record of another topic declares. The engine skips one that begins before the
 		// range, even if it ends within it.
 		isSkippedSpan := j.Plan.Spec.Window.Spans != nil && r.Start < windows.computeAfter
-		return !windows.hasWindowEnd(windowEnd) || isSkippedSpan
+		// A window of an earlier, larger size can end within the range, and have records from before it.
+		isByClock := j.Plan.Spec.Window.Kind() == spec.KindClock
+		beginsEarlier := isByClock && r.Start < planner.Open(j.Plan).EarliestOpenStart(windows.writeAfter)
+		return !windows.hasWindowEnd(r.Closes()) || isSkippedSpan || beginsEarlier
 	}
 	ranges := j.rangesOf(r)
 	// isRequested is false only for a session that begins after the request, or may have lost its first records.
@@ -87,15 +85,23 @@ func (j *Job) excuseFor(record *kgo.Record, windowEnd int64) excuse {
 	return noExcuse
 }
 
+const leftoverAdvice = "Run the backfill again with --withdraw to write a tombstone for each, or remove them from " +
+	"downstream systems yourself."
+
 // warnOfLeftovers warns of the existing results that have not been replaced, although the user of --overwrite expects
-// that. It is called at the end, when c.inSink has only the results that the run has not yielded.
+// that. It is called at the end, when c.inSink has only the results that the run has neither yielded nor withdrawn.
 func (c *Client) warnOfLeftovers() {
 	j := c.job
 	if j.request.Mode != Overwrite {
 		return
 	}
 	byExcuse := map[excuse]int{}
+	var foreign int64 // the leftovers that another pipeline has written, such as this one under a former id
 	for id := range c.inSink {
+		if j.request.Withdraw && c.excuses[id] == noExcuse && !c.ownLeftovers[id] {
+			foreign++
+			continue
+		}
 		if !c.worseWindows.closesMillis[id.closesMillis] { // Another warning names the windows that are kept.
 			byExcuse[c.excuses[id]]++
 		}
@@ -109,6 +115,16 @@ func (c *Client) warnOfLeftovers() {
 		j.warnOfCount(int64(uncertain), "result", "The sink has %s for which the source has no "+
 			"record left, perhaps because of retention. Such results are kept and may be right. If you "+
 			"know from when the source is complete, run the backfill again with --complete-from.")
+	}
+
+	if n := byExcuse[atEdgeOfRange]; n > 0 {
+		j.warnOfCount(int64(n), "result", "The sink has %s of sessions that this spec no longer yields, near the ends of "+
+			"the range. Such results are kept, because their records may now belong to sessions that were not written. "+
+			"To be sure, run the backfill again over a longer range, once these sessions have closed.")
+	}
+	if foreign > 0 {
+		j.warnOfCount(foreign, "result", "The sink has %s that this spec does not yield, from another pipeline or "+
+			"program. A backfill withdraws only the results of its own pipeline, so these are kept.")
 	}
 
 	leftovers := byExcuse[noExcuse]
@@ -126,9 +142,9 @@ func (c *Client) warnOfLeftovers() {
 			"Otherwise this spec no longer yields them, so remove them from downstream systems.")
 	case filters:
 		j.warnOfCount(int64(leftovers), "result", "The sink has %s that having or top would now leave out, or for which "+
-			"this spec has no records. A backfill cannot delete results, so remove them from downstream systems yourself.")
+			"this spec has no records. "+leftoverAdvice)
 	default:
 		j.warnOfCount(int64(leftovers), "result", "The sink has %s of windows or groups for which this spec has no "+
-			"records. A backfill cannot delete results, so remove them from downstream systems yourself.")
+			"records. "+leftoverAdvice)
 	}
 }

@@ -95,8 +95,9 @@ func changesWarnings(existing, computed stream.Warnings) bool {
 }
 
 // Mark implements member.Backfill. It returns the header with the provenance of a result that is about to be written.
-func (j *Job) Mark(r *stream.Result) kgo.RecordHeader {
-	p := j.provenanceFor(r)
+func (j *Job) Mark(r *stream.Result) kgo.RecordHeader { return j.provenanceFor(r).header() }
+
+func (p provenance) header() kgo.RecordHeader {
 	value := fmt.Appendf(nil, "%08x/%d", p.specVersion, p.count)
 	if p.changes > 0 {
 		value = fmt.Appendf(value, "/%d", p.changes)

@@ -46,6 +46,12 @@ func (c *Client) accountFor(r *stream.Result, wouldHarm, isWorse bool) {
 	// there, and writesToSink also requires that it is not withheld.
 	existing, isInSink := c.inSink[id]
 	switch {
+	case c.job.hasLeftoverInputs(r):
+		c.windowsWithLeftovers = c.windowsWithLeftovers.With(engine.Gap{From: r.Start, To: r.End})
+		c.job.Handover.addHeldWindow(r)
+		if !isInSink {
+			c.computedResults-- // Otherwise the report would take the result as present in the sink.
+		}
 	case isWorse:
 		c.worseWindows.add(r)
 		if !isInSink {
@@ -77,7 +83,10 @@ func (c *Client) accountFor(r *stream.Result, wouldHarm, isWorse bool) {
 	case c.writesToSink(r):
 		c.report.Replaced++
 		c.countRedated(id, r)
-		if r.Count < existing.count || c.hasFewerRecords(r) { // A revision can have more records than the sink's version.
+		// A revision can have more records than the sink's version. Inputs that an earlier stage has replaced or
+		// withdrawn explain a lower count.
+		hasFewer := r.Count < existing.count || c.hasFewerRecords(r)
+		if hasFewer && c.job.replacedRecordsIn(r) == 0 {
 			c.report.Fewer++
 		}
 	case c.job.request.Mode == Elsewhere && !c.job.isCoveredBy(r, existing):
@@ -145,6 +154,7 @@ func (c *Client) logWarnings(w *engine.Worker, lateRecords int64) {
 	}
 	c.warnOfDoubts()
 	c.reportWarnedResults()
+	c.warnOfLeftoverInputs()
 	c.warnOfWorseWindows()
 	c.warnOfFewer()
 	c.warnOfConflicts()
@@ -173,7 +183,7 @@ func (c *Client) logWarnings(w *engine.Worker, lateRecords int64) {
 			"records have arrived since. To get current results, choose another --sink.")
 	}
 	c.warnOfLeftovers()
-	hasChangedLiveSink := c.report.Written > 0 && j.request.Mode != Elsewhere
+	hasChangedLiveSink := c.report.Written+c.report.Withdrawn > 0 && j.request.Mode != Elsewhere
 	if hasChangedLiveSink {
 		j.warnOfStages()
 		j.warnOfCarry()
@@ -206,9 +216,9 @@ func (j *Job) warnOfStages() {
 	for _, other := range j.Known.Writers { // Writers are the plans of all loaded pipelines.
 		if slices.ContainsFunc(other.Exact(), isOurSink) {
 			j.Log.Warn("Pipeline "+other.Spec.Name+
-				" reads these results. They are late for its closed windows, and its open windows count them in "+
-				"addition to the results that they replace. When those windows have closed, backfill that pipeline too, "+
-				"with --overwrite.",
+				" reads these results. They are late for its closed windows, and its open windows do not take in "+
+				"results that were replaced, added or withdrawn. Unless this command backfills that pipeline too, do "+
+				"so with --overwrite when those windows have closed.",
 				"reader", other.Spec.Name)
 		}
 	}

@@ -2,8 +2,12 @@ package backfill
 
 import (
 	"hash/maphash"
+	"strings"
 
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/records"
+	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // This file decides when a computed result and a record in a topic are the same result, so that one replaces the other.
@@ -24,12 +28,27 @@ func compactID(id stream.ResultID) resultID {
 	return resultID{closesMillis: id.Closes, hash: maphash.Comparable(idSeed, id)}
 }
 
+// resultOf returns the topic, key, shard and window of a result or a tombstone, whose window closes at the given time.
+func resultOf(record *kgo.Record, closes int64) *stream.Result {
+	start, end := cluster.BoundsOf(record)
+	return &stream.Result{
+		Sink:  record.Topic,
+		Key:   string(record.Key),
+		Shard: records.ShardOf(record),
+		Start: start,
+		End:   end,
+		After: closes - end,
+	}
+}
+
 // idOf returns the id under which this job looks a result up. It drops the parts of the full id that must not make a
 // result look missing.
 func (j *Job) idOf(id stream.ResultID) resultID {
 	// The key of a result without groups can be the name of the pipeline, which may have been renamed since.
 	hasGroups := len(j.Plan.Spec.Keys()) > 0 // The keys are the names in group_by and window.keep.
-	if !hasGroups {
+	// If group_by was removed, the results of the former groups are leftovers, which --overwrite has to tell apart.
+	isOfFormerGroup := j.request.Mode == Overwrite && strings.HasPrefix(id.Key, "[")
+	if !hasGroups && !isOfFormerGroup {
 		id.Key = ""
 	}
 

@@ -53,6 +53,7 @@ type Revised struct {
 	// the last, and is zero if there is none.
 	Cut     engine.Gap // retention or compaction has removed some of their records
 	Fewer   engine.Gap // they would have fewer records than their last versions
+	Doubled engine.Gap // an earlier stage has leftover results for them, whose records would count twice
 	Refused engine.Gap // the updates topic refuses their results
 	Refusal error      // the last error with which the topic refused them; nil if Refused is zero
 }
@@ -139,6 +140,7 @@ func (rev *RevisionRun) compute(ctx context.Context, j *Job, outcome *Revised) e
 		}
 	}
 	outcome.Fewer = client.windowsWithTooFew
+	outcome.Doubled = client.windowsWithLeftovers
 	return client.CheckOvertaken()
 }
 

@@ -52,7 +52,7 @@ type scannedPartition struct {
 	// floors ascend in both their fields.
 	floors []floor
 	// replacedOffsets has the records that must not count, because they are results of another pipeline whose backfill
-	// has written them again (stages.go). It is nil if there are none.
+	// has written them again or withdrawn them (stages.go). It is nil until the scan has ended, and if there are none.
 	replacedOffsets map[int64]bool
 }
 
@@ -107,9 +107,10 @@ type scanner struct {
 	buffer  records.Buffer // the memory of the decoded batch, which is used again for the next one
 	pending []*kgo.Record  // the records of the next batch, which are all of one partition, in offset order
 
-	// These two are for source records that are results of another pipeline, which is called an earlier stage.
-	lastResults map[resultID]resultPlace // where the latest record of each such result is, if it is in the windows
-	stageTopics map[string]bool          // the topics in which such results were found
+	// These three are for source records that are results of another pipeline, which is called an earlier stage.
+	inputs       []input                      // those of them that matter for the windows
+	inputWindows map[inputWindow]*inputWindow // their windows
+	stageTopics  map[string]bool              // the topics in which such results were found
 }
 
 // recordsPerBatch is the most records that are decoded together. The records of a batch share a floor.
@@ -124,10 +125,10 @@ func (j *Job) scanSource(ctx context.Context, toScan cluster.Ranges) error {
 	// grown.
 	serde.Count = j.Cluster.CountPartitions
 	s := &scanner{
-		Job:         j,
-		decoder:     serde.NewDecoder(),
-		lastResults: map[resultID]resultPlace{},
-		stageTopics: map[string]bool{},
+		Job:          j,
+		decoder:      serde.NewDecoder(),
+		inputWindows: map[inputWindow]*inputWindow{},
+		stageTopics:  map[string]bool{},
 	}
 	s.buffer.Reserve(recordsPerBatch)
 
@@ -143,10 +144,8 @@ func (j *Job) scanSource(ctx context.Context, toScan cluster.Ranges) error {
 	if err == nil && len(restOfStages) > 0 {
 		err = s.scanRanges(ctx, restOfStages)
 	}
+	s.resolveInputs()
 	j.warnOfLastRejections()
-	for _, times := range j.replacedTimes {
-		slices.Sort(times) // replacedRecordsIn searches these event times of one sink's replaced records.
-	}
 	return err
 }
 
@@ -179,9 +178,9 @@ func (s *scanner) flush(ctx context.Context) error {
 	p := s.partitions[id]
 
 	p.noteBatch(b)
-	s.noteFirstWindow(p, b)     // for the protection against lower counts (counts.go)
-	s.noteBeginnings(b)         // for the first samples of counters (lookback.go)
-	s.noteReplacedResults(p, b) // for the results of an earlier stage (stages.go)
+	s.noteFirstWindow(p, b) // for the protection against lower counts (counts.go)
+	s.noteBeginnings(b)     // for the first samples of counters (lookback.go)
+	s.noteInputs(p, b)      // for the results of an earlier stage (stages.go)
 	s.noteBadRecords(p, b)
 	s.warnOfRejections(p, b)
 	if len(b.Times) > 0 {

@@ -56,6 +56,18 @@ func (j *Job) sessionMayBeIncomplete(r *stream.Result) bool {
 	return slices.ContainsFunc(j.rangesOf(r), func(w *windowRange) bool { return r.Start < w.incompleteThrough+gap })
 }
 
+// computesAllSessionsAround reports whether the job writes every session that could have a record of an existing result.
+// Near the ends of the range it does not. If the gap has shrunk, a session from 11:40 to 12:05 may have fallen into
+// pieces, of which a request from 12:00 writes only the last.
+func (j *Job) computesAllSessionsAround(r *stream.Result) bool {
+	reach := planner.Open(j.Plan).Reach // A session closes at most this long after it begins.
+	isInRequest := r.Start >= boundedNanos(j.request.From) && r.End < boundedNanos(j.request.To)
+	mayCloseLater := slices.ContainsFunc(j.rangesOf(r), func(w *windowRange) bool { return r.End+reach > w.endTime })
+	earliest := *r
+	earliest.Start -= reach
+	return isInRequest && !mayCloseLater && !j.sessionMayBeIncomplete(&earliest)
+}
+
 // sessionSections returns the optional parts of the checkpoint from which the engine starts on a range. They are empty
 // unless the windows are sessions. Sessions decide by their own rules which records are late, and these settings let
 // them take every record of the range, in whatever order it comes.

@@ -78,15 +78,49 @@ type sinkContents struct {
 	totals windowTotals
 	// hadFutureRecords has the windows in which any result has carried future-records (future.go).
 	hadFutureRecords map[totalsKey]bool
+	// history has the windows that have ever had results (labels.go).
+	history sinkHistory
+
+	offsetsRead  cluster.Ranges      // where all this was found
+	withdrawn    cluster.Withdrawals // the tombstones in these offsets
+	metTombstone bool                // the reading has met a tombstone of which it did not know at its start
+	refusal      error               // why the mode Elsewhere must not write to this sink, or nil
 }
 
-// precedingOffsets is how many offsets are read before the job's windows in order to find a conflict. The timestamp of a
-// result is the middle of its window, so an earlier and longer window can reach into the range from before it.
+// precedingOffsets is how many offsets a backfill reads before the job's windows. The timestamp of a result is the middle
+// of its window, so an earlier and longer window can reach into the range from before it.
 const precedingOffsets = 100
 
 // readSinks returns the results that the sinks have of the job's windows, each with the provenance of its last record.
-// In the mode Elsewhere, it fails unless a backfill of this very spec has written all of them.
+// Withdrawn results count as missing. In the mode Elsewhere, it fails unless a backfill of this very spec has written
+// all results.
 func (j *Job) readSinks(ctx context.Context) (sinkContents, error) {
+	offsetsBefore := int64(precedingOffsets)
+	if j.request.Mode == revising {
+		offsetsBefore = 0
+	}
+	toRead, err := j.offsetsOfResults(ctx, j.windowsBySink(), offsetsBefore)
+	if err != nil {
+		return sinkContents{}, err
+	}
+	contents, err := j.readSinksOnce(ctx, toRead, cluster.Withdrawals{})
+	if err == nil && contents.metTombstone {
+		// The first reading has taken in the withdrawn results before it came to their tombstones.
+		contents, err = j.readSinksOnce(ctx, toRead, contents.withdrawn)
+	}
+	if err != nil {
+		return contents, err
+	}
+	if contents.refusal != nil {
+		return contents, contents.refusal
+	}
+	// This comes last, so that it includes what retention has removed in the meantime.
+	contents.history.losses, err = j.findSinkLosses(ctx)
+	return contents, err
+}
+
+// readSinksOnce reads some offsets of the sinks, and leaves out the results that are known to be withdrawn.
+func (j *Job) readSinksOnce(ctx context.Context, toRead cluster.Ranges, withdrawn cluster.Withdrawals) (sinkContents, error) {
 	contents := sinkContents{
 		inSink:       map[resultID]provenance{},
 		excuses:      map[resultID]excuse{},
@@ -94,26 +128,30 @@ func (j *Job) readSinks(ctx context.Context) (sinkContents, error) {
 		ranked:       map[resultID]bool{},
 		hasOtherTime: map[resultID]bool{},
 		totals:       windowTotals{},
+		history:      sinkHistory{ends: periods{}, others: periods{}},
+		offsetsRead:  toRead,
+		withdrawn:    withdrawn,
 
 		hadFutureRecords: map[totalsKey]bool{},
 	}
 	avoidsConflicts := j.avoidsConflicts()
-	offsetsBefore := int64(0)
-	if avoidsConflicts {
-		offsetsBefore = precedingOffsets
-	}
 	windowsBySink := j.windowsBySink()
-	toRead, err := j.offsetsOfResults(ctx, windowsBySink, offsetsBefore)
-	if err != nil {
-		return contents, err
-	}
 
 	// The judge returns the end of a record's window if the record counts as a result of this plan, and otherwise None,
 	// which is in no range. It also recognizes the same results from another writer, but has to decode them for that.
 	judge := preflight.NewJudge(j.Plan, j.Cluster, j.Schemas, j.Known, j.Topics)
-	err = j.readRanges(ctx, stepSink, toRead, func(r *kgo.Record) error {
+	err := j.readRanges(ctx, stepSink, maps.Clone(toRead), func(r *kgo.Record) error {
 		windows := windowsBySink[r.Topic]
 		writer := cluster.WriterOf(r)
+		if closes, isOurs := records.WindowEnd(r, j.Plan.Spec.Identity()); isOurs {
+			contents.history.note(j, resultOf(r, closes))
+		}
+		if contents.withdrawn.Note(r) {
+			contents.metTombstone = true
+		}
+		if contents.withdrawn.Hides(r) {
+			return nil
+		}
 		if avoidsConflicts {
 			contents.conflicts.noteRecord(j, r, windows)
 		}
@@ -133,11 +171,15 @@ func (j *Job) readSinks(ctx context.Context) (sinkContents, error) {
 		if err != nil || !windows.hasWindowEnd(windowEnd) {
 			return err
 		}
+		if writer != j.Plan.Spec.Identity() {
+			contents.history.note(j, resultOf(r, windowEnd))
+		}
 		existing := provenanceOfRecord(r)
 		if j.request.Mode == Elsewhere && existing.specVersion != j.specVersion {
-			return stream.Stopf("%s already has results of these windows, from a worker or from another version of the "+
+			contents.refusal = stream.Stopf("%s already has results of these windows, from a worker or from another version of the "+
 				"spec. Choose another --sink, or delete the topic. To repair the sink of the spec, use --only-missing or "+
 				"--overwrite instead", r.Topic)
+			return nil // A tombstone may follow.
 		}
 		_, sizeSeconds := cluster.WindowOf(r)
 		fullID := stream.NewResultID(r.Topic, string(r.Key), windowEnd, sizeSeconds)
@@ -155,7 +197,7 @@ func (j *Job) readSinks(ctx context.Context) (sinkContents, error) {
 		contents.inSink[id] = existing
 		if j.request.Mode == Overwrite {
 			contents.noteSinkTime(j, id, r)
-			if reason := j.excuseFor(r, windowEnd); reason != noExcuse {
+			if reason := j.excuseFor(resultOf(r, windowEnd)); reason != noExcuse {
 				contents.excuses[id] = reason
 			}
 		}

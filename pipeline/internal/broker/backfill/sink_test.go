@@ -52,10 +52,11 @@ func TestStageCountsTheLastSessionOfAnEnd(t *testing.T) {
 					kgo.RecordHeader{Key: records.HeaderWindowEnd, Value: fmt.Append(nil, c.closes*1000)}),
 			}
 		}
-		s := &scanner{Job: jobOf(spec.Window{}, Overwrite), lastResults: map[resultID]resultPlace{}, stageTopics: map[string]bool{}}
+		s := secondStageScanner(t)
 		s.pending = []*kgo.Record{result(0, 40), result(1, 30, kgo.RecordHeader{Key: records.HeaderBackfill, Value: []byte("1/4")})}
 		l := &scannedPartition{windows: &windowRange{endTime: 100e9}}
-		s.noteReplacedResults(l, &stream.Batch{Offsets: []int64{0, 1}, Times: []int64{50e9, 45e9}})
+		s.noteInputs(l, &stream.Batch{Partition: partitionOf(s.pending[0]), Offsets: []int64{0, 1}, Times: []int64{50e9, 45e9}})
+		s.resolveInputs()
 		if l.replacedOffsets[0] != c.replaced {
 			t.Errorf("%s: the first is replaced: %v, want %v", c.name, l.replacedOffsets[0], c.replaced)
 		}

@@ -1,27 +1,53 @@
 package backfill
 
 import (
+	"cmp"
 	"context"
+	"hash/maphash"
 	"slices"
+	"sync"
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// This file handles sources that are the sinks of another pipeline, which is called an earlier stage. A backfill of
-// that stage appends results that replace earlier ones, and only the last version of each result must count.
+// This file handles sources that are the sinks of another pipeline, which is called an earlier stage. Its results are
+// the inputs of this one. A backfill of that stage appends results that replace earlier ones, and tombstones that
+// withdraw them. Only the last version of each result must count, and none of a withdrawn one.
 //
 // For example, the earlier stage wrote the minute from 12:00 at offset 7, and its backfill wrote that minute again at
 // offset 950. The scan, which is the first reading of the source, notes that offset 7 is replaced. When the hour from
 // 12:00 is computed, it then counts offset 950 and skips offset 7.
 
-// resultPlace says where a source partition has a result of an earlier stage.
-type resultPlace struct {
+// input is a result or a tombstone of an earlier stage.
+type input struct {
+	id        resultID // All versions of a result have the same one.
+	window    *inputWindow
+	keyHash   uint64
 	partition *scannedPartition
 	offset    int64
-	eventTime int64 // the time by which this pipeline puts the record into a window, in nanoseconds since the epoch
+	eventTime int64 // the time by which this pipeline puts the record into a window, in ns; only set if isInWindows
+
+	partitionID int32
+	version     uint32 // the version of the spec in its provenance; 0 if a worker wrote it
+	label       stream.Rewrite
+
+	isTombstone  bool
+	replaces     bool // it takes the place of the earlier versions
+	isInWindows  bool // it has a row whose time is in the job's windows
+	counts       bool // that row also passes the where filter
+	isHandedOver bool // the backfill of its stage has found it to be a leftover (stageleftovers.go)
+}
+
+// inputWindow is a window of one shard of an earlier stage. All inputs of a window share one pointer to it.
+type inputWindow struct {
+	topic, writer, shard string
+	start, closes        int64 // in nanoseconds since the epoch
+	isSession            bool
+	isSpan               bool // This is known only of the pipelines that are loaded.
 }
 
 // stageOf returns the pipeline that has written a record, and whether the record is one of its results.
@@ -34,62 +60,184 @@ func stageOf(r *kgo.Record) (writer string, isResult bool) {
 	return writer, isResult
 }
 
-// noteReplacedResults finds the results of an earlier stage that the records in s.pending replace. b is the decoded
+// fullInputID returns the id of a result of an earlier stage.
+func fullInputID(r *kgo.Record) stream.ResultID {
+	id := cluster.ResultIDOf(r)
+	id.Sink += " " + cluster.WriterOf(r) // A pipeline replaces only its own results, even in a sink that it shares.
+	return id
+}
+
+// exactInputID is like input.id, but tells sessions of different lengths apart.
+func exactInputID(r *kgo.Record) resultID { return compactID(fullInputID(r)) }
+
+// noteInputs remembers the results and tombstones of earlier stages among the records in s.pending. b is the decoded
 // form of these records, and p is their partition.
 //
-// It goes through the records rather than the rows of b, because a record also replaces an earlier one if the where
-// filter leaves it out.
-func (s *scanner) noteReplacedResults(p *scannedPartition, b *stream.Batch) {
+// It goes through the records rather than the rows of b, because a record also replaces an earlier one if it has no row.
+func (s *scanner) noteInputs(p *scannedPartition, b *stream.Batch) {
+	passesFilter := sync.OnceValue(func() []float64 { return s.filterOf(b) })
 	for _, r := range s.pending {
-		writer, isResult := stageOf(r)
-		if !isResult {
+		if _, isResult := stageOf(r); !isResult {
 			continue
 		}
 		s.stageTopics[r.Topic] = true
 
-		fullID := cluster.ResultIDOf(r)
-		fullID.Sink += " " + writer // A pipeline replaces only its own results, even in a sink that it shares.
-		if cluster.IsSession(r) {
-			// Late records may have moved the start of the session. It still has the records of the old session with
-			// the same end, so it replaces that one, whatever their lengths are.
-			fullID.Length = 0
-		}
-		id := compactID(fullID)
-
-		// Only a backfill replaces results, and it gives them a header that says so. s.lastResults has the place of the
-		// latest version of each result that the scan has seen.
-		if earlier, ok := s.lastResults[id]; ok && records.BackfillMark(r) != nil {
-			s.noteReplaced(earlier, s.Plan.Sink(r.Topic))
-			delete(s.lastResults, id)
-		}
-
-		// A record that has no row, or lies outside the windows, does not count anyway, and need not be remembered.
+		in := s.inputOf(r)
+		in.partition = p
 		row, hasRow := slices.BinarySearch(b.Offsets, r.Offset)
 		if hasRow && p.windows.holdsTime(b.Times[row]) {
-			s.lastResults[id] = resultPlace{partition: p, offset: r.Offset, eventTime: b.Times[row]}
+			passes := passesFilter()
+			in.isInWindows = true
+			in.eventTime = b.Times[row]
+			in.counts = passes == nil || passes[row] == 1
+		}
+		if in.isInWindows || in.replaces || in.isTombstone { // Any other record has no effect on the windows.
+			in.window = s.windowOf(r)
+			s.inputs = append(s.inputs, in)
 		}
 	}
 }
 
-// noteReplaced notes that a source record must not count. sink is this pipeline's sink for the record's topic.
-func (j *Job) noteReplaced(replaced resultPlace, sink string) {
-	p := replaced.partition
+// filterOf returns 1 for each row of a batch that passes the where filter, or nil if its source has none.
+func (s *scanner) filterOf(b *stream.Batch) []float64 {
+	plan := planner.Open(s.Plan)
+	sourceIndex, _ := plan.SourceOf(b.Partition.Topic)
+	source := plan.Sources[sourceIndex]
+	if source.Where == nil {
+		return nil
+	}
+	deriver := source.NewDeriver()
+	deriver.Derive(b)
+	return deriver.Pass()
+}
+
+// inputOf returns what a record says about itself, apart from its window.
+func (s *scanner) inputOf(r *kgo.Record) input {
+	fullID := fullInputID(r)
+	if cluster.IsSession(r) {
+		// Late records may have moved the start of the session. It still has the records of the old session with the
+		// same end, so it replaces that one, whatever their lengths are.
+		fullID.Length = 0
+	}
+	label := records.RewriteOf(r)
+	return input{
+		id:          compactID(fullID),
+		keyHash:     maphash.Bytes(idSeed, r.Key),
+		offset:      r.Offset,
+		partitionID: r.Partition,
+		version:     provenanceOfRecord(r).specVersion,
+		label:       label,
+		isTombstone: records.IsWithdrawal(r),
+		// A worker that starts over writes its windows again too, and says so by the label.
+		replaces:     records.BackfillMark(r) != nil || label == stream.RewritesWindow,
+		isHandedOver: s.Handover.hasLeftover(r),
+	}
+}
+
+// windowOf returns the window of a result or a tombstone.
+func (s *scanner) windowOf(r *kgo.Record) *inputWindow {
+	writer := cluster.WriterOf(r)
+	closes, _ := records.WindowEnd(r, writer)
+	result := resultOf(r, closes)
+	window := inputWindow{
+		topic:     r.Topic,
+		writer:    writer,
+		shard:     result.Shard,
+		start:     result.Start,
+		closes:    closes,
+		isSession: result.After > 0,
+	}
+	if s.inputWindows[window] == nil {
+		shared := window
+		shared.isSpan = slices.ContainsFunc(s.Known.Writers, func(p *planner.Plan) bool {
+			return p.Spec.Identity() == writer && p.Spec.Window.Spans != nil
+		})
+		s.inputWindows[window] = &shared
+	}
+	return s.inputWindows[window]
+}
+
+// resolveInputs decides which inputs must not count, and finds the leftovers among the others. It is called after the
+// scan, because the versions of a result are in several partitions if their topic has grown.
+func (s *scanner) resolveInputs() {
+	slices.SortFunc(s.inputs, func(a, b input) int {
+		return cmp.Or(
+			cmp.Compare(a.id.closesMillis, b.id.closesMillis),
+			cmp.Compare(a.id.hash, b.id.hash),
+			cmp.Compare(a.partitionID, b.partitionID),
+			cmp.Compare(a.offset, b.offset),
+		)
+	})
+	var standing []*input
+	for rest := s.inputs; len(rest) > 0; {
+		n := 1
+		for n < len(rest) && rest[n].id == rest[0].id {
+			n++
+		}
+		standing = append(standing, s.resolveVersions(rest[:n])...)
+		rest = rest[n:]
+	}
+	for _, times := range s.replacedTimes {
+		slices.Sort(times) // replacedRecordsIn searches these event times of one sink's replaced records.
+	}
+	s.noteLeftoverInputs(standing)
+}
+
+// resolveVersions notes which records of one result are withdrawn or replaced, and returns the others. The records are
+// sorted by partition and offset. When a topic grows, keys mostly move to higher partitions.
+func (s *scanner) resolveVersions(all []input) (standing []*input) {
+	var versions []*input // those that are not withdrawn
+	var last *input       // the last of them that replaces others
+	for i := range all {
+		in := &all[i]
+		withdrawsIt := func(later input) bool {
+			return later.isTombstone && later.partition == in.partition && later.window.start == in.window.start
+		}
+		switch {
+		case in.isTombstone:
+		case slices.ContainsFunc(all[i+1:], withdrawsIt):
+			s.noteReplaced(in)
+		default:
+			versions = append(versions, in)
+			if in.replaces {
+				last = in
+			}
+		}
+	}
+	for _, in := range versions {
+		isReplaced := last != nil && (in.partition != last.partition || in.offset < last.offset)
+		if isReplaced {
+			s.noteReplaced(in)
+		} else {
+			standing = append(standing, in)
+		}
+	}
+	return standing
+}
+
+// noteReplaced notes that an input must not count, because it is replaced or withdrawn.
+func (j *Job) noteReplaced(in *input) {
+	if !in.isInWindows {
+		return
+	}
+	p := in.partition
 	if p.replacedOffsets == nil {
 		p.replacedOffsets = map[int64]bool{}
 	}
-	p.replacedOffsets[replaced.offset] = true
-	j.replacedTimes[sink] = append(j.replacedTimes[sink], replaced.eventTime)
+	p.replacedOffsets[in.offset] = true
+	sink := j.Plan.Sink(in.window.topic)
+	j.replacedTimes[sink] = append(j.replacedTimes[sink], in.eventTime)
 }
 
-// isReplaced reports whether a later record replaces the one at an offset. It is called for every row, so it avoids the
-// lookup in the usual case that nothing is replaced.
+// isReplaced reports whether a later record replaces or withdraws the one at an offset. It is called for every row, so
+// it avoids the lookup in the usual case that nothing is replaced.
 func (p *scannedPartition) isReplaced(offset int64) bool {
 	return p.replacedOffsets != nil && p.replacedOffsets[offset]
 }
 
-// replacedRecordsIn returns how many source records in the window of a result were replaced, in any group. Each of them
-// may have changed the values of the result while it left the count as it was. The scan must have ended, since it
-// sorts j.replacedTimes at its end.
+// replacedRecordsIn returns how many source records in the window of a result were replaced or withdrawn, in any group.
+// Each of them may have changed the values of the result while it left the count as it was. The scan must have ended,
+// since it fills in j.replacedTimes at its end.
 func (j *Job) replacedRecordsIn(r *stream.Result) int {
 	sink := r.Sink
 	isForUpdatesTopic := r.Status != 0 // Only these are marked as partial, final or revised.

@@ -3,7 +3,9 @@ package backfill
 import (
 	"context"
 	"errors"
+	"maps"
 
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
@@ -49,8 +51,10 @@ type versions struct {
 	job            *Job
 	windowsByTopic map[string]*windowRange // the job's windows, for each updates topic
 	last           map[resultID]version
-	totals         windowTotals               // of the complete versions; it stays empty unless the job compares totals
-	nextOffsets    map[stream.Partition]int64 // the first offset of each partition that has not been read
+	totals         windowTotals        // of the complete versions; it stays empty unless the job compares totals
+	offsetsRead    cluster.Ranges      // the offsets of each partition that have been read
+	withdrawn      cluster.Withdrawals // the tombstones in these offsets; a withdrawn result has no version
+	metTombstone   bool                // the current reading has met a new tombstone
 
 	// overtaken says that, since the first read, a result has replaced a version that had more records.
 	overtaken bool
@@ -66,7 +70,7 @@ func (j *Job) readVersions(ctx context.Context) (*versions, error) {
 		windowsByTopic: map[string]*windowRange{},
 		last:           map[resultID]version{},
 		totals:         windowTotals{},
-		nextOffsets:    map[stream.Partition]int64{},
+		offsetsRead:    cluster.Ranges{},
 	}
 	updates := j.Plan.Spec.Updates
 	if !updates.Enabled() {
@@ -82,7 +86,7 @@ func (j *Job) readVersions(ctx context.Context) (*versions, error) {
 }
 
 // catchUp reads the updates topics from where the last call ended up to their present ends. It reports its progress
-// under the name step, unless that is "". After an error, v must not be used again, since nextOffsets may have moved.
+// under the name step, unless that is "". After an error, v must not be used again, since offsetsRead may have moved.
 func (v *versions) catchUp(ctx context.Context, step string) error {
 	// Each range goes from the first offset that can hold a result of the windows to the last stable offset, after the
 	// open transactions have ended.
@@ -91,15 +95,31 @@ func (v *versions) catchUp(ctx context.Context, step string) error {
 		return err
 	}
 	for id, offsets := range toRead {
-		offsets.From = max(offsets.From, v.nextOffsets[id])
-		v.nextOffsets[id] = offsets.To
+		whole := offsets
+		if earlier, ok := v.offsetsRead[id]; ok {
+			whole.From = min(offsets.From, earlier.From)
+			offsets.From = max(offsets.From, earlier.To)
+		}
+		v.offsetsRead[id] = whole
 		if offsets.From < offsets.To {
 			toRead[id] = offsets
 		} else {
 			delete(toRead, id)
 		}
 	}
-	return v.job.readRanges(ctx, step, toRead, v.noteRecord)
+	v.metTombstone = false
+	if err := v.job.readRanges(ctx, step, toRead, v.noteRecord); err != nil || !v.metTombstone {
+		return err
+	}
+
+	// The withdrawn versions were taken in before their tombstones came, so everything is read again without them. That
+	// also meets the revisions that were written over before this run, which are no reason to begin again.
+	wasOvertaken := v.overtaken
+	clear(v.last)
+	clear(v.totals)
+	err = v.job.readRanges(ctx, step, maps.Clone(v.offsetsRead), v.noteRecord)
+	v.overtaken = wasOvertaken
+	return err
 }
 
 // noteRecord takes a record of an updates topic as the last version of its result, unless it is of another pipeline or
@@ -107,6 +127,12 @@ func (v *versions) catchUp(ctx context.Context, step string) error {
 func (v *versions) noteRecord(r *kgo.Record) error {
 	windowEnd, isOurs := records.WindowEnd(r, v.job.Plan.Spec.Identity())
 	if !isOurs || !v.windowsByTopic[r.Topic].hasWindowEnd(windowEnd) {
+		return nil
+	}
+	if v.withdrawn.Note(r) {
+		v.metTombstone = true
+	}
+	if v.withdrawn.Hides(r) {
 		return nil
 	}
 	id := v.id(r.Topic, string(r.Key), windowEnd)

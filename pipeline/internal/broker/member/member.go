@@ -127,7 +127,11 @@ func (p *Pipeline) Join(ctx context.Context) (*Membership, error) {
 	}
 
 	m.balancer = m.newBalancer()
-	tx, err := kgo.NewGroupTransactSession(append(m.groupClientOptions(), p.Options...)...)
+	options := append(m.groupClientOptions(), p.Options...)
+	if p.Backfill != nil {
+		options = append(options, kgo.RecordPartitioner(backfillPartitioner()))
+	}
+	tx, err := kgo.NewGroupTransactSession(options...)
 	if err != nil {
 		m.cancel()
 		return nil, fmt.Errorf("cannot create a Kafka client: %w", err)

@@ -31,6 +31,8 @@ type outbox struct {
 
 	page      []stream.Result // at first the listed results and the updates, and later each page of unlisted results
 	pageStart int             // the number of the page's first record in the commit
+
+	tombstones []*kgo.Record // If there are any, they are all the records of the commit (withdraw.go).
 }
 
 // encodedAtOnce is how many results are computed and then encoded in one step. So few stay in the processor's cache.
@@ -73,7 +75,7 @@ func (o *outbox) resultCount() int {
 }
 
 // count returns how many records the commit has.
-func (o *outbox) count() int { return o.resultCount() + len(o.commit.DeadLetters) }
+func (o *outbox) count() int { return o.resultCount() + len(o.commit.DeadLetters) + len(o.tombstones) }
 
 // ready returns how many records can be taken from record i on, before another page is needed. If the current page ends
 // just before record i, it turns to the next one. The client must be done with all records before i, because the next
@@ -95,6 +97,9 @@ func (o *outbox) ready(i int) int {
 // at returns record i, which must be among those that ready has counted. Each record may be taken only once, since a
 // backfill adds a header to it here, which tells it from the results of the live pipeline.
 func (o *outbox) at(i int) *kgo.Record {
+	if len(o.tombstones) > 0 {
+		return o.tombstones[i]
+	}
 	deadLetter := i - o.resultCount()
 	if deadLetter >= 0 {
 		return o.serde.DeadLetter(o.commit.DeadLetters[deadLetter])

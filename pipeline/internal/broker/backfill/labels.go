@@ -1,0 +1,130 @@
+package backfill
+
+import (
+	"context"
+
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/records"
+	"github.com/aggrun/aggrun/spec"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// This file gives each result for a sink its label, the header aggrun-rewrite. A live second stage counts a result of a
+// backfill only if the label says that its window had no results. So in doubt, a window is taken to have had some.
+//
+// What matters is whether a second stage may have counted the records of the window. That is also the case if the
+// results have been withdrawn since, or were of other windows that overlap this one. If window has changed from 1h to
+// 6h, the hour from 13:00 counts as a result of the window from 12:00 to 18:00.
+//
+// All results of one window of a shard are committed together. So a backfill that is repeated after an interruption
+// either finds nothing of a window, or has nothing to add to it. A shard is the set of partitions that are aggregated
+// together. Times are nanoseconds since the epoch.
+
+// sinkHistory says which windows have ever had results in the sinks.
+type sinkHistory struct {
+	// ends has the last nanosecond of each window of the plan that has had results. Hopping windows overlap by design,
+	// and the results of one say nothing about its neighbours.
+	ends periods
+	// others has the times of all other results: those of earlier window sizes, of sessions and of spans.
+	others periods
+	// losses describes the records that the sinks no longer have.
+	losses sinkLosses
+}
+
+// note adds a result or a tombstone that was found in a sink.
+func (h sinkHistory) note(j *Job, r *stream.Result) {
+	plan := planner.Open(j.Plan)
+	isByClock := j.Plan.Spec.Window.Kind() == spec.KindClock && r.After == 0
+	if isByClock && plan.Pane(r.End) == r.End && plan.StartOf(r.End) == r.Start { // Pane rounds down to a boundary.
+		h.ends.add(r, lastMomentOf(r))
+		return
+	}
+	h.others.add(r, periodOf(r))
+}
+
+func lastMomentOf(r *stream.Result) engine.Gap { return engine.Gap{From: r.End - 1, To: r.End} }
+
+// labelFor returns the label of a computed result that is about to be written to its sink.
+func (h sinkHistory) labelFor(r *stream.Result, mode Mode) stream.Rewrite {
+	hadResults := h.ends.overlap(r, lastMomentOf(r)) || h.others.overlap(r, periodOf(r)) || h.losses.mayInclude(r)
+	switch {
+	case !hadResults:
+		return stream.RewritesNothing
+	case mode == Overwrite:
+		return stream.RewritesWindow
+	default:
+		return stream.AddsToWindow
+	}
+}
+
+// sinkLosses has an entry for each sink that may have lost records.
+type sinkLosses map[string]sinkLoss
+
+// sinkLoss says which results may be among the lost records of a sink.
+//
+// A worker writes the windows of a shard in order, and a backfill stays behind the worker. So if a partition still has
+// a worker's result for the hour from 12:00, the records that it has lost before that one are of no later hour.
+type sinkLoss struct {
+	isCompacted bool // Compaction removes records anywhere, so nothing is known.
+	// firstCloses has, for each partition that has lost its beginning, the time at which the first remaining result of
+	// a worker closes, by the shard that the result names.
+	firstCloses map[int32]map[string]int64
+}
+
+// mayInclude reports whether results of the window of r may be among the lost records.
+func (losses sinkLosses) mayInclude(r *stream.Result) bool {
+	loss := losses[r.Sink]
+	for _, byShard := range loss.firstCloses {
+		closes, isKnown := byShard[r.Shard]
+		if !isKnown || r.Start < closes {
+			return true
+		}
+	}
+	return loss.isCompacted
+}
+
+// headOffsets is how many offsets at the beginning of a truncated partition are searched for results of workers.
+const headOffsets = 1024
+
+// findSinkLosses finds out which records the sinks may have lost. A revision run writes no labels, and need not know.
+func (j *Job) findSinkLosses(ctx context.Context) (sinkLosses, error) {
+	if j.request.Mode == revising {
+		return nil, nil
+	}
+	losses := sinkLosses{}
+	settings := j.Cluster.Settings(ctx, j.Sinks())
+	for _, sink := range j.Sinks() {
+		mayBeCompacted := settings[sink].Err != nil || settings[sink].Compacted()
+		losses[sink] = sinkLoss{isCompacted: mayBeCompacted, firstCloses: map[int32]map[string]int64{}}
+	}
+
+	bounds, err := j.Cluster.Bounds(ctx, j.Sinks())
+	if err != nil {
+		return nil, err
+	}
+	heads := cluster.Ranges{}
+	for id, b := range bounds {
+		if b.Start == 0 {
+			continue
+		}
+		losses[id.Topic].firstCloses[id.ID] = map[string]int64{}
+		if b.Start < b.End.Stable && !losses[id.Topic].isCompacted {
+			heads[id] = checkpoint.Range{From: b.Start, To: min(b.Start+headOffsets, b.End.Stable)}
+		}
+	}
+	const noProgress = ""
+	err = j.readRanges(ctx, noProgress, heads, func(r *kgo.Record) error {
+		closes, isOurs := records.WindowEnd(r, j.Plan.Spec.Identity())
+		byShard := losses[r.Topic].firstCloses[r.Partition]
+		_, isKnown := byShard[records.ShardOf(r)]
+		if isOurs && !isKnown && records.RewriteOf(r) == stream.Unlabelled {
+			byShard[records.ShardOf(r)] = closes
+		}
+		return nil
+	})
+	return losses, err
+}

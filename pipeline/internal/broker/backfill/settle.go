@@ -1,0 +1,214 @@
+package backfill
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/records"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// This file decides, at the end of a backfill with --overwrite, what becomes of each existing result that the run has
+// not yielded. Such a result is one of these:
+//
+//   - It lies in a window that was kept or skipped, or it has an excuse (leftovers.go). It may be right, and stays.
+//   - Otherwise it is a leftover. With --withdraw it gets a tombstone (withdraw.go), and without the flag it stays.
+//
+// A result that stays beside the new results of its window has its records twice in the sink. So it is handed to the
+// backfills of later stages, which must not add it up (stageleftovers.go).
+//
+// The run remembers only a hash of each existing result, so the topics are read a second time if any is left. An
+// updates topic is the companion of a sink that gets every version of a result.
+
+// outcomes says what the run has done with the windows that it has computed.
+type outcomes struct {
+	current   periods // the windows whose results are now in the sink
+	kept      periods // the windows in which it has left some result unwritten, to protect the existing ones
+	estimated periods // the windows whose results carry start-estimated
+	// sessions has the bounds of the sessions that are now in the sink, by group. It is empty for other windows.
+	sessions map[groupID][]engine.Gap
+	// yielded has all computed results. It is filled only if results are withdrawn from updates topics.
+	yielded map[resultID]bool
+}
+
+func newOutcomes() outcomes {
+	return outcomes{
+		current:   periods{},
+		kept:      periods{},
+		estimated: periods{},
+		sessions:  map[groupID][]engine.Gap{},
+		yielded:   map[resultID]bool{},
+	}
+}
+
+// noteOutcome takes note of the i-th result of a commit that has succeeded. It must be called before accountFor, which
+// removes the result from c.inSink.
+func (c *Client) noteOutcome(commit *engine.Commit, i int) {
+	j := c.job
+	r := &commit.Results[i]
+	if j.request.Mode != Overwrite {
+		return
+	}
+	id := j.idOf(stream.IDOf(r))
+	if c.withdrawsUpdates() {
+		c.outcomes.yielded[id] = true
+	}
+	if j.isLeadIn(r) || !j.isRequested(r) {
+		return
+	}
+
+	existing, isInSink := c.inSink[id]
+	isWithheld := c.sinkNeeds(r, existing, isInSink) && !c.writesToSink(r)
+	if c.wouldHarm[i] || isWithheld {
+		c.outcomes.kept.add(r, periodOf(r))
+		return
+	}
+	c.outcomes.current.add(r, periodOf(r))
+	if r.Warnings.Has(stream.StartEstimated) {
+		c.outcomes.estimated.add(r, periodOf(r))
+	}
+	if j.hasSessionWindows() {
+		group := groupID{sink: r.Sink, key: r.Key}
+		c.outcomes.sessions[group] = append(c.outcomes.sessions[group], engine.Gap{From: r.Start, To: r.End})
+	}
+}
+
+func (c *Client) withdrawsUpdates() bool {
+	return c.job.request.Withdraw && c.job.Plan.Spec.Updates.Enabled()
+}
+
+// settlement collects what is to be done about the results that the run has not yielded.
+type settlement struct {
+	*Client
+	withdrawals map[resultID]*withdrawal // by the id of the result in the sink
+	inOrder     []*withdrawal            // the same, in the order in which the results were read
+}
+
+// SettleLeftovers withdraws the leftovers if the request says so, and tells later stages of those that stay. It is
+// called when the worker has finished.
+func (c *Client) SettleLeftovers(to Withdrawer) error {
+	if c.job.request.Mode != Overwrite {
+		return nil
+	}
+	s := &settlement{Client: c, withdrawals: map[resultID]*withdrawal{}}
+	if len(c.inSink) > 0 {
+		if err := s.read(maps.Clone(c.offsetsRead), &c.withdrawn, s.noteInSink); err != nil {
+			return err
+		}
+	}
+	if c.withdrawsUpdates() {
+		if err := s.read(maps.Clone(c.versions.offsetsRead), &c.versions.withdrawn, s.noteInUpdates); err != nil {
+			return err
+		}
+	}
+	for _, w := range s.inOrder {
+		w.complete(c.job)
+	}
+	if err := c.withdraw(to, s.inOrder); err != nil {
+		return err
+	}
+	for id := range s.withdrawals {
+		delete(c.inSink, id)
+	}
+	return nil
+}
+
+// read calls note for the results of this pipeline in some ranges, unless they have been withdrawn before.
+func (s *settlement) read(ranges cluster.Ranges, withdrawn *cluster.Withdrawals, note func(*kgo.Record, *stream.Result)) error {
+	const noProgress = ""
+	return s.job.readRanges(s.ctx, noProgress, ranges, func(record *kgo.Record) error {
+		closes, isOurs := records.WindowEnd(record, s.job.Plan.Spec.Identity())
+		if isOurs && len(record.Value) > 0 && !withdrawn.Hides(record) {
+			note(record, resultOf(record, closes))
+		}
+		return nil
+	})
+}
+
+// noteInSink decides about a record of a sink, which is the result r.
+func (s *settlement) noteInSink(record *kgo.Record, r *stream.Result) {
+	j := s.job
+	id := j.idOf(cluster.ResultIDOf(record))
+	if _, isLeft := s.inSink[id]; !isLeft {
+		return
+	}
+	reason := s.finalExcuseFor(r)
+	if reason == noExcuse && j.request.Withdraw {
+		w := s.withdrawalOf(id)
+		w.inSink = withTombstone(w.inSink, j.tombstoneFor(record, r))
+		return
+	}
+	if s.excuses[id] == noExcuse {
+		s.excuses[id] = reason
+	}
+	s.ownLeftovers[id] = true
+
+	// A span that was not computed again may be right, and says nothing about those that overlap it.
+	if j.Plan.Spec.Window.Spans != nil {
+		return
+	}
+	isCertain := reason == noExcuse && len(j.unscanned) == 0 // --max-lateness may have hidden its records.
+	if isCertain || s.outcomes.current.overlap(r, periodOf(r)) {
+		j.Handover.addLeftover(record)
+	}
+}
+
+// noteInUpdates decides about a record of an updates topic, which is the result r. All sinks have been read before.
+func (s *settlement) noteInUpdates(record *kgo.Record, r *stream.Result) {
+	j := s.job
+	r.Sink, _ = j.Plan.Spec.Updates.SinkOf(record.Topic)
+	fullID := cluster.ResultIDOf(record)
+	fullID.Sink = r.Sink
+	id := j.idOf(fullID)
+	if s.withdrawals[id] == nil {
+		// A revision can add a group that the sink has never had. If it is of this spec, it may be newer than the scan
+		// of the source, unless something other than a lack of records can explain why the run has not yielded it.
+		canVanish := planner.Open(j.Plan).LeavesOutResults() || j.replacedRecordsIn(r) > 0
+		mayBeNewer := provenanceOfRecord(record).specVersion == j.specVersion && !canVanish
+		_, staysInSink := s.inSink[id]
+		if s.outcomes.yielded[id] || staysInSink || mayBeNewer || s.finalExcuseFor(r) != noExcuse {
+			return
+		}
+	}
+	w := s.withdrawalOf(id)
+	w.inUpdates = withTombstone(w.inUpdates, j.tombstoneFor(record, r))
+}
+
+func (s *settlement) withdrawalOf(id resultID) *withdrawal {
+	if s.withdrawals[id] == nil {
+		s.withdrawals[id] = &withdrawal{}
+		s.inOrder = append(s.inOrder, s.withdrawals[id])
+	}
+	return s.withdrawals[id]
+}
+
+// finalExcuseFor is like Job.excuseFor, but also knows what the run has done with the window of an existing result.
+func (c *Client) finalExcuseFor(r *stream.Result) excuse {
+	j := c.job
+	if c.outcomes.kept.overlap(r, periodOf(r)) || j.hasLeftoverInputs(r) {
+		return inKeptWindow
+	}
+	if reason := j.excuseFor(r); reason != noExcuse {
+		return reason
+	}
+	if c.outcomes.estimated.overlap(r, periodOf(r)) {
+		return perhapsRemoved
+	}
+	if j.hasSessionWindows() && !c.isInCurrentSession(r) && !j.computesAllSessionsAround(r) {
+		return atEdgeOfRange
+	}
+	return noExcuse
+}
+
+// isInCurrentSession reports whether an existing result lies within a session of its group that the run has yielded, as
+// it does if late records have extended it or joined it to another.
+func (c *Client) isInCurrentSession(r *stream.Result) bool {
+	const rounding = 1e3 // The bounds of an existing result are known to a microsecond.
+	return slices.ContainsFunc(c.outcomes.sessions[groupID{sink: r.Sink, key: r.Key}], func(session engine.Gap) bool {
+		return session.From <= r.Start+rounding && r.End-rounding <= session.To
+	})
+}

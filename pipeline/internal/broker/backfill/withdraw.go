@@ -1,0 +1,139 @@
+package backfill
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/records"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// This file has --withdraw, which writes a tombstone for each leftover: an existing result that the spec no longer
+// yields (leftovers.go). settle.go decides which results these are.
+//
+// Say that meter m2 was missing from a lookup table, so that the hour from 12:00 has results for site A and for no
+// site. After the table is corrected, the backfill replaces the result of site A, and withdraws the other one.
+//
+// The tombstones follow all results, in transactions of their own, because only then is it known which windows were
+// kept. A backfill that is interrupted in between leaves the leftovers standing, and the next one finds them again. A
+// withdrawn result counts as missing, so a backfill that is repeated after its end finds none.
+
+// Check returns an error if the fields of a request contradict each other.
+func (r Request) Check() error {
+	switch {
+	case r.Withdraw && r.Mode != Overwrite:
+		return errors.New("--withdraw needs --overwrite, because it removes the results that the new ones supersede")
+	case r.Withdraw && r.Lateness != 0:
+		return errors.New("--withdraw cannot be used with --max-lateness, because a result whose records came later " +
+			"than that would be withdrawn although it is right")
+	}
+	return nil
+}
+
+// checkWithdraw refuses --withdraw for a pipeline in which it could remove results that are right.
+func (j *Job) checkWithdraw(ctx context.Context) error {
+	if !j.request.Withdraw {
+		return nil
+	}
+	if j.Plan.Spec.Window.Spans != nil {
+		return stream.Stopf("--withdraw cannot be used with window.from, because a result may be right although that " +
+			"topic no longer has the record that declared its span. Run the backfill without --withdraw")
+	}
+	topics := j.Sinks()
+	if updates := j.Plan.Spec.Updates; updates.Enabled() {
+		for _, sink := range j.Sinks() {
+			topics = append(topics, updates.TopicOf(sink))
+		}
+	}
+	settings := j.Cluster.Settings(ctx, topics)
+	for _, topic := range topics {
+		if err := settings[topic].Err; err != nil {
+			return err
+		}
+		if settings[topic].Compacted() {
+			return stream.Stopf("--withdraw cannot be used because topic %s is compacted. All windows of a group have "+
+				"the same key, so a tombstone for one of them would delete the others too. Run the backfill without "+
+				"--withdraw, or set cleanup.policy=delete", topic)
+		}
+	}
+	return nil
+}
+
+// Withdrawer writes tombstones in one transaction, with the offsets of a commit that has no records. It is implemented
+// by member.Membership.
+type Withdrawer interface {
+	Withdraw(c *engine.Commit, tombstones []*kgo.Record) (committed bool, err error)
+}
+
+// withdrawal has the tombstones of one result. There is one for each partition that has a version of the result, in
+// the sink and in the updates topic. They are committed together.
+type withdrawal struct {
+	inSink, inUpdates []*kgo.Record
+}
+
+// tombstoneFor returns the tombstone for a record, which is the given result.
+func (j *Job) tombstoneFor(record *kgo.Record, r *stream.Result) *kgo.Record {
+	tombstone := records.Withdrawal(record, r.Start, r.End)
+	mark := provenance{specVersion: j.specVersion}.header()
+	tombstone.Headers = append(tombstone.Headers, mark)
+	return tombstone
+}
+
+// withTombstone adds a tombstone to those of its result in one topic. It replaces one for an earlier version in the
+// same partition.
+func withTombstone(tombstones []*kgo.Record, next *kgo.Record) []*kgo.Record {
+	others := slices.DeleteFunc(tombstones, func(r *kgo.Record) bool { return r.Partition == next.Partition })
+	return append(others, next)
+}
+
+// complete adds what the tombstones of a result lack, once all its versions have been found.
+func (w *withdrawal) complete(j *Job) {
+	// The result may be older than the updates topic, whose consumers may have started from a copy of the sink.
+	if updates := j.Plan.Spec.Updates; updates.Enabled() && len(w.inUpdates) == 0 {
+		tombstone := *w.inSink[0]
+		tombstone.Topic = updates.TopicOf(tombstone.Topic)
+		tombstone.Partition = -1 // The key decides.
+		w.inUpdates = []*kgo.Record{&tombstone}
+	}
+	label := kgo.RecordHeader{Key: records.HeaderRewrite, Value: []byte(stream.RewritesWindow.String())}
+	for _, tombstone := range w.inSink {
+		tombstone.Headers = append(slices.Clip(tombstone.Headers), label)
+	}
+}
+
+// withdrawalsAtOnce is the most results that one transaction withdraws.
+const withdrawalsAtOnce = 10_000
+
+// withdraw commits the tombstones of some results, and adds them to the report.
+func (c *Client) withdraw(to Withdrawer, pending []*withdrawal) error {
+	limit := withdrawalsAtOnce
+	for len(pending) > 0 {
+		next := pending[:min(limit, len(pending))]
+		committed, err := to.Withdraw(&c.emptyCommit, tombstonesOf(next))
+		if committed {
+			c.report.Withdrawn += int64(len(next))
+			pending = pending[len(next):]
+		} else {
+			limit = (len(next) + 1) / 2 // The transaction may have been too large for a quota.
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// tombstonesOf returns copies of the tombstones, because a producer changes the records that it is given.
+func tombstonesOf(withdrawals []*withdrawal) []*kgo.Record {
+	var copies []*kgo.Record
+	for _, w := range withdrawals {
+		for _, tombstone := range slices.Concat(w.inSink, w.inUpdates) {
+			copied := *tombstone
+			copies = append(copies, &copied)
+		}
+	}
+	return copies
+}
