@@ -32,13 +32,14 @@ func TestRandomRepairs(t *testing.T) {
 		256, // The judge did not know that a topic which begins late can look recreated.
 		331, // The judge took results that a backfill had confirmed for those of an earlier spec.
 	}
+	pinned := len(seeds) // These keep the schedules that failed, which had no withdrawals.
 	first, _ := strconv.Atoi(os.Getenv("AGGRUN_FIRST_SEED"))
 	count := testsize.Seeds(3, 40)
 	for i := range count {
 		seeds = append(seeds, first+i)
 	}
 	events := newScheduleEvents(t, count)
-	for _, seed := range seeds {
+	for i, seed := range seeds {
 		t.Run(fmt.Sprint("seed ", seed), virtually(func(t *testing.T) {
 			r := &repairs{
 				world:     newWorld(t, 1, map[string]int32{"t1": 1, "t2": 1}),
@@ -52,6 +53,9 @@ func TestRandomRepairs(t *testing.T) {
 			}
 			if seed != failedWithoutExtras {
 				r.extras = rand.New(rand.NewPCG(uint64(seed), 28))
+			}
+			if i >= pinned {
+				r.withdrawals = rand.New(rand.NewPCG(uint64(seed), 29))
 			}
 			for turn := 0; turn < 10 && !t.Failed(); turn++ {
 				r.turn()
@@ -120,6 +124,8 @@ type repairs struct {
 	extras *rand.Rand // decides on bad records and on backfills of all windows; nil if there are none
 	events *scheduleEvents
 	story  []string // is printed if the schedule fails
+
+	withdrawals *rand.Rand // decides which backfills of all windows have --withdraw; nil if none has
 
 	spec       repairSpec
 	records    []*repairRecord // the good ones
@@ -305,7 +311,7 @@ func (r *repairs) overwrite(request BackfillRequest, completeFrom *time.Time) (r
 // backfillAll backfills all windows, whichever spec has written them, and then does the same again. Half of the time,
 // the operator knows from when on the source is complete, and says so.
 func (r *repairs) backfillAll() {
-	request := BackfillRequest{To: r.closed}
+	request := BackfillRequest{To: r.closed, Withdraw: r.withdrawals != nil && r.withdrawals.IntN(2) == 0}
 	if now := time.Now(); now.Before(r.closed) {
 		request.To = now
 	}
@@ -316,6 +322,10 @@ func (r *repairs) backfillAll() {
 	report, log := r.overwrite(request, completeFrom)
 	r.judgeBackfill(report, r.records)
 	r.events.note("a backfill that keeps a window whose total would fall", strings.Contains(log, "has found fewer records for"))
+	r.events.note("a backfill that withdraws results", report.Withdrawn > 0)
+	if request.Withdraw && r.disturbedAt.IsZero() {
+		r.judgeNoLeftovers(request.To)
+	}
 	switch {
 	case completeFrom != nil:
 		r.judgeRepaired(*completeFrom, request.To)

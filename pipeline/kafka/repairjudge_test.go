@@ -177,7 +177,7 @@ func (r *repairs) judgeRevised(late []*repairRecord, log string, hasLostOffsets 
 // judgeBackfill judges what a backfill with --overwrite has written. inTime has the records that were written before it.
 func (r *repairs) judgeBackfill(report BackfillReport, inTime []*repairRecord) {
 	before := maps.Clone(r.table)
-	updates := r.news("out-updates")
+	updates := r.judgeWithdrawals(r.news("out-updates"))
 	for _, u := range updates {
 		r.judgeResult(u, inTime)
 		old := r.table[u.row]
@@ -190,7 +190,7 @@ func (r *repairs) judgeBackfill(report BackfillReport, inTime []*repairRecord) {
 		r.events.note("a backfill that clears a warning", old.warnings != 0 && u.warnings == 0)
 		r.table[u.row] = repaired{u, r.spec}
 	}
-	inSink := r.news("out")
+	inSink := r.judgeWithdrawals(r.news("out"))
 	for _, u := range inSink {
 		u.revised = true // The sink has no status, but this result is no more the live pipeline's than a revised one.
 		r.judgeResult(u, inTime)
@@ -203,6 +203,33 @@ func (r *repairs) judgeBackfill(report BackfillReport, inTime []*repairRecord) {
 	for _, u := range slices.Concat(updates, inSink) {
 		if had, has := totalOf(u.row, before), r.totalInSource(u.row); has < had && u.warnings.Has(stream.StartEstimated) {
 			r.t.Errorf("a backfill has replaced %v, whose window had %d records, with %d and start-estimated", u.row, had, has)
+		}
+	}
+}
+
+// judgeWithdrawals checks that the tombstones among some records are of results that the spec does not yield, and takes
+// these out of the table. It returns the other records.
+func (r *repairs) judgeWithdrawals(news []upsert) (results []upsert) {
+	for _, u := range news {
+		if !u.isWithdrawal {
+			results = append(results, u)
+			continue
+		}
+		stillThere := r.countIn(u.row, slices.DeleteFunc(slices.Clone(r.records), isGone))
+		if stillThere > 0 || r.truth(u.row) > 0 && !r.excusesLoss(u) {
+			r.t.Errorf("%v is withdrawn, although it has had %d records", u.row, r.truth(u.row))
+		}
+		delete(r.table, u.row)
+	}
+	return results
+}
+
+// judgeNoLeftovers checks that the table has only results that the spec yields, in the windows that end by a time.
+func (r *repairs) judgeNoLeftovers(to time.Time) {
+	through := to.Truncate(time.Duration(r.spec.hours) * time.Hour)
+	for result := range r.table {
+		if !result.end.After(through) && r.truth(result) == 0 {
+			r.t.Errorf("%v is left over after a backfill with --withdraw", result)
 		}
 	}
 }

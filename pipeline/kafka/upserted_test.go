@@ -34,6 +34,8 @@ type upsert struct {
 	count    int64
 	revised  bool
 	warnings stream.Warnings
+
+	isWithdrawal bool // It is the tombstone of its row.
 }
 
 func warningsIn(r *kgo.Record) stream.Warnings {
@@ -44,6 +46,11 @@ func warningsIn(r *kgo.Record) stream.Warnings {
 func (w *world) upserts(topic string) (all []upsert) {
 	w.t.Helper()
 	for _, r := range w.inOrder(topic) {
+		if start, end, ok := records.Withdrawn(r); ok {
+			withdrawn := row{time.Unix(0, start).UTC(), time.Unix(0, end).UTC(), string(r.Key)}
+			all = append(all, upsert{row: withdrawn, isWithdrawal: true})
+			continue
+		}
 		var v struct {
 			Time   float64
 			Size   float64 `json:"window_size"`
@@ -58,7 +65,7 @@ func (w *world) upserts(topic string) (all []upsert) {
 		}
 		start := time.Unix(int64(v.Time-v.Size/2), 0).UTC()
 		end := start.Add(time.Duration(v.Size) * time.Second)
-		all = append(all, upsert{row{start, end, string(r.Key)}, v.Count, v.Status == "revised", warningsIn(r)})
+		all = append(all, upsert{row{start, end, string(r.Key)}, v.Count, v.Status == "revised", warningsIn(r), false})
 	}
 	return all
 }
