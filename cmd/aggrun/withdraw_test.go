@@ -76,7 +76,8 @@ func TestEndToEndWithdrawInTwoStages(t *testing.T) {
 
 	backfill := func(path string, flags ...string) outcome {
 		t.Helper()
-		return s.must(append([]string{"backfill", "-f", path, "--from", "earliest", "--to", "latest", "--overwrite"}, flags...)...)
+		args := []string{"backfill", "-f", path, "--from", "earliest", "--to", "latest", "--overwrite"}
+		return s.must(append(args, flags...)...)
 	}
 	wantNothingWritten := func(path string) {
 		t.Helper()
@@ -109,7 +110,8 @@ func TestEndToEndWithdrawInTwoStages(t *testing.T) {
 	lastHour := day.Add(23*time.Hour).Format(time.RFC3339) + "/" + day.Add(oneDay).Format(time.RFC3339)
 	s.wantPrinted(s.must("tail", s.Prefix+"hours"), `withdraws ["B"] of `+lastHour)
 	s.wantPrinted(s.must("tail", s.Prefix+"hours", "--format", "json"), `"$tombstone":true,"$withdrawn":"`+lastHour)
-	if csv := s.must("tail", s.Prefix+"hours", "-n", "100", "--latest", "--format", "csv").stdout; strings.Count(csv, "\n") != 25 {
+	csv := s.must("tail", s.Prefix+"hours", "-n", "100", "--latest", "--format", "csv").stdout
+	if strings.Count(csv, "\n") != 25 {
 		t.Errorf("want a heading and 24 rows:\n%s", csv)
 	}
 	s.must("plan", "--strict", "--allow", "values-changed", "-f", ranked)

@@ -76,7 +76,8 @@ func TestThreeStagesAfterANewWinner(t *testing.T) {
 
 func TestSecondStageInALaterCommand(t *testing.T) {
 	days := laterStage("days", "out", "window: 1d")
-	for name, changed := range map[string]string{"other groups": grouped("site", "1h", ""), "another size": grouped("id", "6h", "")} {
+	changes := map[string]string{"other groups": grouped("site", "1h", ""), "another size": grouped("id", "6h", "")}
+	for name, changed := range changes {
 		t.Run(name, virtually(func(t *testing.T) {
 			w := hourlyWorld(t, 6)
 			w.mustRun(grouped("id", "1h", ""))

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -185,6 +187,17 @@ func TestWithdrawAfterAChangeOfGroups(t *testing.T) {
 	})
 }
 
+// stopsAfterResults ends a backfill as soon as it has committed some results.
+type stopsAfterResults struct{ engine.Client }
+
+func (c stopsAfterResults) Commit(commit *engine.Commit) (bool, error) {
+	committed, err := c.Client.Commit(commit)
+	if committed && len(commit.Results) > 0 {
+		return true, stream.Stopf("interrupted")
+	}
+	return committed, err
+}
+
 func TestWithdraw(t *testing.T) {
 	for _, format := range []string{"json", "influx", "json, time: start"} {
 		t.Run("hours after the window became 6h, as "+format, virtually(func(t *testing.T) {
@@ -253,10 +266,35 @@ func TestWithdraw(t *testing.T) {
 		w.putOne("t1", onApril(1, 0))
 		w.wantLog(w.wantBackfill(text, withdrawing, 0, 0, completeFrom(onApril(1, 0))), "has counted more records")
 	}))
+	t.Run("the source has no record of the range", virtually(func(t *testing.T) {
+		text := grouped("id", "1h", "")
+		w := hourlyWorld(t, 2)
+		w.mustRun(text)
+		w.makeAnew("t1")
+		w.putOne("t1", onApril(1, 1))
+		request := withdrawing
+		request.To = onApril(1, 1)
+		w.wantBackfill(text, request, 0, 1, completeFrom(onApril(1, 0)))
+		w.wantStanding("out", "a 1-2")
+	}))
+	t.Run("the backfill is interrupted after its results", virtually(func(t *testing.T) {
+		w := hourlyWorld(t, 2)
+		w.mustRun(grouped("id", "1h", ""))
+		interrupt := func(c *Config) {
+			c.Between = func(inner engine.Client) engine.Client { return stopsAfterResults{inner} }
+		}
+		if _, _, err := w.backfill(grouped("site", "1h", ""), withdrawing, interrupt); err == nil {
+			t.Error("the backfill was not interrupted")
+		}
+		w.wantStanding("out", "a 0-1", "a 1-2", "s 0-1", "s 1-2")
+		w.wantBackfill(grouped("site", "1h", ""), withdrawing, 0, 2)
+		w.wantStanding("out", "s 0-1", "s 1-2")
+	}))
 	t.Run("the results of another pipeline stay", virtually(func(t *testing.T) {
 		w := hourlyWorld(t, 2)
 		w.mustRun(strings.Replace(grouped("id", "1h", ""), "{p:", "{other:", 1))
-		w.wantLog(w.wantBackfill(grouped("id", "1h", ", having: v > 1"), withdrawing, 0, 0), "only the results of its own pipeline")
+		log := w.wantBackfill(grouped("id", "1h", ", having: v > 1"), withdrawing, 0, 0)
+		w.wantLog(log, "only the results of its own pipeline")
 	}))
 }
 

@@ -37,6 +37,9 @@ type sinkHistory struct {
 
 // note adds a result or a tombstone that was found in a sink.
 func (h sinkHistory) note(j *Job, r *stream.Result) {
+	if j.request.Mode == revising {
+		return // A revision run writes no labels.
+	}
 	plan := planner.Open(j.Plan)
 	isByClock := j.Plan.Spec.Window.Kind() == spec.KindClock && r.After == 0
 	if isByClock && plan.Pane(r.End) == r.End && plan.StartOf(r.End) == r.Start { // Pane rounds down to a boundary.

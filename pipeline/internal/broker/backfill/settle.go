@@ -118,7 +118,9 @@ func (c *Client) SettleLeftovers(to Withdrawer) error {
 }
 
 // read calls note for the results of this pipeline in some ranges, unless they have been withdrawn before.
-func (s *settlement) read(ranges cluster.Ranges, withdrawn *cluster.Withdrawals, note func(*kgo.Record, *stream.Result)) error {
+func (s *settlement) read(
+	ranges cluster.Ranges, withdrawn *cluster.Withdrawals, note func(*kgo.Record, *stream.Result),
+) error {
 	const noProgress = ""
 	return s.job.readRanges(s.ctx, noProgress, ranges, func(record *kgo.Record) error {
 		closes, isOurs := records.WindowEnd(record, s.job.Plan.Spec.Identity())

@@ -120,7 +120,9 @@ func (j *Job) readSinks(ctx context.Context) (sinkContents, error) {
 }
 
 // readSinksOnce reads some offsets of the sinks, and leaves out the results that are known to be withdrawn.
-func (j *Job) readSinksOnce(ctx context.Context, toRead cluster.Ranges, withdrawn cluster.Withdrawals) (sinkContents, error) {
+func (j *Job) readSinksOnce(
+	ctx context.Context, toRead cluster.Ranges, withdrawn cluster.Withdrawals,
+) (sinkContents, error) {
 	contents := sinkContents{
 		inSink:       map[resultID]provenance{},
 		excuses:      map[resultID]excuse{},
@@ -176,9 +178,9 @@ func (j *Job) readSinksOnce(ctx context.Context, toRead cluster.Ranges, withdraw
 		}
 		existing := provenanceOfRecord(r)
 		if j.request.Mode == Elsewhere && existing.specVersion != j.specVersion {
-			contents.refusal = stream.Stopf("%s already has results of these windows, from a worker or from another version of the "+
-				"spec. Choose another --sink, or delete the topic. To repair the sink of the spec, use --only-missing or "+
-				"--overwrite instead", r.Topic)
+			contents.refusal = stream.Stopf("%s already has results of these windows, from a worker or from another "+
+				"version of the spec. Choose another --sink, or delete the topic. To repair the sink of the spec, use "+
+				"--only-missing or --overwrite instead", r.Topic)
 			return nil // A tombstone may follow.
 		}
 		_, sizeSeconds := cluster.WindowOf(r)

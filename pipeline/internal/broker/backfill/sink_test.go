@@ -55,7 +55,8 @@ func TestStageCountsTheLastSessionOfAnEnd(t *testing.T) {
 		s := secondStageScanner(t)
 		s.pending = []*kgo.Record{result(0, 40), result(1, 30, kgo.RecordHeader{Key: records.HeaderBackfill, Value: []byte("1/4")})}
 		l := &scannedPartition{windows: &windowRange{endTime: 100e9}}
-		s.noteInputs(l, &stream.Batch{Partition: partitionOf(s.pending[0]), Offsets: []int64{0, 1}, Times: []int64{50e9, 45e9}})
+		b := &stream.Batch{Partition: partitionOf(s.pending[0]), Offsets: []int64{0, 1}, Times: []int64{50e9, 45e9}}
+		s.noteInputs(l, b)
 		s.resolveInputs()
 		if l.replacedOffsets[0] != c.replaced {
 			t.Errorf("%s: the first is replaced: %v, want %v", c.name, l.replacedOffsets[0], c.replaced)

@@ -85,7 +85,9 @@ func rewritesAmong(standing []*input) rewrites {
 			continue
 		}
 		known := all.byWindow[in.window]
-		i := slices.IndexFunc(known, func(other *input) bool { return other.version == in.version && other.partition == in.partition })
+		i := slices.IndexFunc(known, func(other *input) bool {
+			return other.version == in.version && other.partition == in.partition
+		})
 		if i < 0 {
 			all.byWindow[in.window] = append(known, in)
 		} else if in.offset > known[i].offset {

@@ -14,7 +14,8 @@ import (
 
 // secondStageScanner returns the scanner of a pipeline that reads the topic first, and writes to the topic second.
 func secondStageScanner(t *testing.T) *scanner {
-	plan := testkit.Parsed(t, `pipelines: {q: {source: {topics: first, format: json}, window: 1d, operations: sum, sink: second}}`)
+	plan := testkit.Parsed(t, `pipelines: {q: {source: {topics: first, format: json}, window: 1d,
+  operations: sum, sink: second}}`)
 	return &scanner{
 		Job:          newJob(Source{Plan: plan}, Request{Mode: Overwrite}, 0, nil),
 		inputWindows: map[inputWindow]*inputWindow{},
