@@ -30,8 +30,8 @@ type FirstStages struct {
 	Untiled   []string // the result of stages.Untiled
 }
 
-// stageInputs is what a job knows about the results in its source.
-type stageInputs struct {
+// earlierStages is what a job knows about the results in its source.
+type earlierStages struct {
 	FirstStages
 	// inherited has the warnings of results, which apply unless all results of their run turn out to be replaced.
 	inherited []inheritedWarning
@@ -52,17 +52,17 @@ type inheritedWarning struct {
 // lookAtFirstStages fetches the commits of the first stages. That has to happen before the bounds of the logs are read, so
 // that these include all results which the commits speak of. isLive says that the live pipeline has commits.
 func (j *Job) lookAtFirstStages(ctx context.Context, isLive bool) error {
-	j.inputs = stageInputs{present: map[resultOrigin]warned.Ranges{}, completeFrom: map[stream.Partition]int64{}, isLive: isLive}
+	j.earlier = earlierStages{present: map[resultOrigin]warned.Ranges{}, completeFrom: map[stream.Partition]int64{}, isLive: isLive}
 	if j.Source.FirstStages == nil {
 		return nil
 	}
 	var err error
-	j.inputs.FirstStages, err = j.Source.FirstStages(ctx)
+	j.earlier.FirstStages, err = j.Source.FirstStages(ctx)
 	return err
 }
 
 // standingOf returns the standing of the first stage that writes a topic, or nil if its commits are not known.
-func (in *stageInputs) standingOf(topic string) *stages.Standing {
+func (in *earlierStages) standingOf(topic string) *stages.Standing {
 	for i := range in.Standings {
 		if s := &in.Standings[i]; s.Topic == topic && s.History != nil {
 			return s
@@ -76,19 +76,19 @@ func (s *scanner) noteResultRuns(p *scannedPartition, b *stream.Batch) {
 	if len(b.Results) == 0 {
 		return
 	}
-	input := stages.NewInput(planner.Open(s.Plan), b.Partition.Topic, s.inputs.Untiled)
-	standing := s.inputs.standingOf(b.Partition.Topic)
+	input := stages.NewInput(planner.Open(s.Plan), b.Partition.Topic, s.earlier.Untiled)
+	standing := s.earlier.standingOf(b.Partition.Topic)
 	for _, run := range b.Results {
 		at, _ := slices.BinarySearchFunc(s.pending, run.From, func(r *kgo.Record, offset int64) int { return int(r.Offset - offset) })
 		record := s.pending[at]
 		if standing != nil {
-			s.inputs.notePresent(standing, records.ShardOf(record), &run)
+			s.earlier.notePresent(standing, records.ShardOf(record), &run)
 		}
 		if run.Withdrawn {
 			continue
 		}
-		if known, ok := s.inputs.completeFrom[b.Partition]; !ok || stages.CompleteFrom(&run) < known {
-			s.inputs.completeFrom[b.Partition] = stages.CompleteFrom(&run)
+		if known, ok := s.earlier.completeFrom[b.Partition]; !ok || stages.CompleteFrom(&run) < known {
+			s.earlier.completeFrom[b.Partition] = stages.CompleteFrom(&run)
 		}
 		if records.BackfillMark(record) != nil { // The scan finds out what it replaces, even if it has no label.
 			run.Rewrite = stream.Unlabelled
@@ -96,14 +96,14 @@ func (s *scanner) noteResultRuns(p *scannedPartition, b *stream.Batch) {
 		input.Warnings(b, &run, func(r warned.Range) {
 			if s.concernsWindows(p, r) {
 				offsets := checkpoint.Range{From: run.From, To: run.To}
-				s.inputs.inherited = append(s.inputs.inherited, inheritedWarning{Range: r, partition: p, offsets: offsets})
+				s.earlier.inherited = append(s.earlier.inherited, inheritedWarning{Range: r, partition: p, offsets: offsets})
 			}
 		})
 	}
 }
 
 // notePresent notes that a shard of a first stage has results of the window of a run.
-func (in *stageInputs) notePresent(standing *stages.Standing, shard string, run *stream.ResultRun) {
+func (in *earlierStages) notePresent(standing *stages.Standing, shard string, run *stream.ResultRun) {
 	if _, hasSkipped := standing.History.ByShard[shard]; !hasSkipped {
 		return
 	}
@@ -123,7 +123,7 @@ func (in *stageInputs) notePresent(standing *stages.Standing, shard string, run 
 
 // warnOfStageInputs gives the partitions the warnings of their results. It is called after the scan.
 func (j *Job) warnOfStageInputs() {
-	for _, w := range j.inputs.inherited {
+	for _, w := range j.earlier.inherited {
 		for offset := w.offsets.From; offset < w.offsets.To; offset++ {
 			if !w.partition.isReplaced(offset) {
 				j.warn(w.partition, w.Range)
@@ -131,7 +131,7 @@ func (j *Job) warnOfStageInputs() {
 			}
 		}
 	}
-	j.inputs.inherited = nil
+	j.earlier.inherited = nil
 
 	warnVouched := func(p *scannedPartition, r warned.Range) {
 		if j.Known.CompleteFrom != nil {
@@ -141,9 +141,9 @@ func (j *Job) warnOfStageInputs() {
 	}
 	beginnings := j.beginningsOfInputs()
 	for id, p := range j.partitions {
-		standing := j.inputs.standingOf(id.Topic)
+		standing := j.earlier.standingOf(id.Topic)
 		if standing != nil {
-			for _, missing := range j.inputs.missingIn(standing) {
+			for _, missing := range j.earlier.missingIn(standing) {
 				warnVouched(p, missing)
 			}
 			j.warnOfUnwritten(p, standing)
@@ -156,7 +156,7 @@ func (j *Job) warnOfStageInputs() {
 }
 
 // missingIn returns the times for which a first stage has skipped results, and the scan has found none.
-func (in *stageInputs) missingIn(standing *stages.Standing) []warned.Range {
+func (in *earlierStages) missingIn(standing *stages.Standing) []warned.Range {
 	var missing []warned.Range
 	for shard, history := range standing.History.ByShard {
 		skipped := slices.Clone(history.Gaps)
@@ -175,7 +175,7 @@ func (in *stageInputs) missingIn(standing *stages.Standing) []warned.Range {
 // warnOfUnwritten gives windows-partial to the windows whose results a first stage has yet to write. A run usually stops
 // where the live pipeline is, which has waited for these results.
 func (j *Job) warnOfUnwritten(p *scannedPartition, standing *stages.Standing) {
-	stopsWithLivePipeline := j.inputs.isLive && j.request.Mode != Elsewhere
+	stopsWithLivePipeline := j.earlier.isLive && j.request.Mode != Elsewhere
 	if !stopsWithLivePipeline && standing.HasOpenWindows {
 		j.warn(p, warned.Range{Warning: stream.WindowsPartial, From: standing.Reached, To: warned.Farthest})
 	}
@@ -191,7 +191,7 @@ type inputOfShard struct {
 // inputs whose logs have earlier records than those that were scanned.
 func (j *Job) beginningsOfInputs() map[inputOfShard]int64 {
 	beginnings := map[inputOfShard]int64{}
-	for id, from := range j.inputs.completeFrom {
+	for id, from := range j.earlier.completeFrom {
 		input := inputOfShard{id.Topic, j.partitions[id].windows}
 		if known, ok := beginnings[input]; !ok || from < known {
 			beginnings[input] = from
