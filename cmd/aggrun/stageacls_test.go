@@ -55,7 +55,7 @@ func TestACLsOfEarlierStages(t *testing.T) {
 	for use, want := range map[string]string{
 		"run":      "Describe group.whole, Describe parts, Describe group.parts, Describe clicks",
 		"plan":     "Describe group.whole, Describe parts, Describe group.parts, Describe clicks",
-		"backfill": "",
+		"backfill": "Describe group.whole, Describe parts, Describe group.parts, Describe clicks",
 	} {
 		alone := s.printedACLs(s.specOf(third), "--for", use)
 		var added []string

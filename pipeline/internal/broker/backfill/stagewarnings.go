@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stages"
@@ -21,8 +22,9 @@ import (
 //	wrote a result with a warning    that warning                             a later record replaces or withdraws it
 //	has skipped some windows         windows-partial                          the sink has results of all of them by now
 //	cannot be followed               start-estimated, before its first result
+//	has commits that are denied      stage-not-followed, since any window may have been skipped
 //
-// --complete-from overrules the last two. Times are event times in nanoseconds, and None is less than any other.
+// --complete-from overrules the last three. Times are event times in nanoseconds, and None is less than any other.
 
 // FirstStages is what is known about the pipelines whose results a plan reads.
 type FirstStages struct {
@@ -58,7 +60,23 @@ func (j *Job) lookAtFirstStages(ctx context.Context, isLive bool) error {
 	}
 	var err error
 	j.earlier.FirstStages, err = j.Source.FirstStages(ctx)
+	for _, s := range j.earlier.Standings {
+		if j.isDenied(s.Topic) {
+			j.Log.Warn("The commits of pipeline "+s.Writer.Spec.Name+" cannot be read in full, so it is not known which "+
+				"windows it has skipped, and the results carry the warning stage-not-followed. Allow Describe on its consumer "+
+				"group and its source topics, or give the time from which its results are complete with --complete-from.",
+				"code", string(finding.StageNotFollowed), "topic", s.Topic)
+		}
+	}
 	return err
+}
+
+// isDenied reports whether a backfill lacks a permission to follow the first stage that writes a topic. A revision run has
+// the permissions of its worker, so it knows as much as the results that it replaces.
+func (j *Job) isDenied(topic string) bool {
+	return j.request.Mode != revising && slices.ContainsFunc(j.earlier.Standings, func(s stages.Standing) bool {
+		return s.Topic == topic && (s.Fallback == stages.Denied || s.HiddenTopics > 0)
+	})
 }
 
 // standingOf returns the standing of the first stage that writes a topic, or nil if its commits are not known.
@@ -147,6 +165,9 @@ func (j *Job) warnOfStageInputs() {
 				warnVouched(p, missing)
 			}
 			j.warnOfUnwritten(p, standing)
+		}
+		if j.isDenied(id.Topic) {
+			warnVouched(p, warned.Before(stream.StageNotFollowed, warned.Farthest))
 		}
 		knowsBeginning := standing != nil && standing.History.KnowsBeginning()
 		if begins, ok := beginnings[inputOfShard{id.Topic, p.windows}]; ok && !knowsBeginning {

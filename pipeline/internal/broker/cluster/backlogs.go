@@ -83,10 +83,10 @@ func addToBacklog(backlog *stages.Backlog, r *kgo.Record, writer *planner.Plan) 
 		end, isOwn := records.WindowEnd(r, writer.Spec.Identity())
 		shard := records.ShardOf(r) // Earlier releases did not write this header.
 		if isOwn && (shard != "" || !planner.Open(writer).ByPartition()) {
-			_, _, isWithdrawn := records.Withdrawn(r)
 			backlog.AddResult(stages.Result{
 				Offset: r.Offset, Time: r.Timestamp.UnixNano(), WindowEnd: end,
-				Shard: shard, Backfilled: records.BackfillMark(r) != nil, Rewrite: records.RewriteOf(r), Withdrawn: isWithdrawn,
+				Shard: shard, Backfilled: records.BackfillMark(r) != nil,
+				Rewrite: records.RewriteOf(r), Withdrawn: records.IsWithdrawal(r),
 			})
 			return
 		}

@@ -113,6 +113,10 @@ func (p *Pipeline) describeWarned(sink string, window *spec.Window, e *warnedEpi
 			"run the backfill command to write them again without the warning.", from).
 			Run(p.Commands.Backfill(from, to, "--overwrite", "--complete-from", from))
 	}
+	if e.warnings.Has(stream.StageRewritten) {
+		return f.Do("%s", check+"Run the backfill command to recompute them from the first stage's new results.").
+			Run(p.Commands.Backfill(from, to, "--overwrite"))
+	}
 	action := check + "If the source still has all their records, run the backfill command to recompute them."
 	if e.warnings.Has(stream.StartEstimated) {
 		// Records may be known to be missing, so the command does not vouch for the source.
