@@ -132,6 +132,30 @@ func TestRewrittenSinkIsReported(t *testing.T) {
 		time.Sleep(time.Minute)
 
 		log := w.runToEnd(true, w.whole)
+		if !strings.Contains(log, "code=stage-rewritten") {
+			t.Errorf("the log lacks the problem:\n%s", log)
+		}
+		w.wantTotal(8000, 8000)
+	})
+}
+
+// Releases up to 0.5.0 did not label the results that they wrote again.
+func TestRewrittenSinkWithoutLabelsIsReported(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		w := newTwoStages(t)
+		w.putClicks(0, 0, 8000)
+		w.runToEnd(true, w.parts)
+		var copies []*kgo.Record
+		for _, r := range w.records("parts") {
+			copies = append(copies, &kgo.Record{
+				Topic: r.Topic, Partition: r.Partition, Timestamp: r.Timestamp, Key: r.Key, Value: r.Value, Headers: r.Headers,
+			})
+		}
+		if err := w.client.ProduceSync(t.Context(), copies...).FirstErr(); err != nil {
+			t.Fatal(err)
+		}
+
+		log := w.runToEnd(true, w.whole)
 		for _, want := range []string{"7,999 results", "code=stage-rewritten", "code=late-records"} {
 			if !strings.Contains(log, want) {
 				t.Errorf("the log lacks %q:\n%s", want, log)

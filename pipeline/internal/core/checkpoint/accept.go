@@ -101,3 +101,9 @@ func Foreign(c Committed) bool {
 	_, err := DecodeCheckpoint(c.Metadata, c.Offset)
 	return c.Offset >= 0 && err != nil
 }
+
+// PassesLostRecords reports whether a position begins after its committed offset, because the records there are gone. The
+// worker then has to commit, even if the checkpoint stays the same.
+func PassesLostRecords(pos *Position) bool {
+	return pos.commit != nil && pos.commit.offset < pos.Offset
+}

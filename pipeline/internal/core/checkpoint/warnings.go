@@ -323,8 +323,7 @@ func (sizes Sizes) warnOfForgottenRows(pos *Position) {
 		largest = max(largest, size.Checkpoint.Largest)
 	}
 	// The largest time says nothing if the spec has another time now, or about records that were removed unread.
-	hasLostUnread := pos.commit != nil && pos.commit.offset < pos.Offset
-	if largest == stream.None || hasLostUnread {
+	if largest == stream.None || PassesLostRecords(pos) {
 		largest = max(largest, pos.End.Asked)
 	}
 	for i, size := range pos.Sizes() {

@@ -209,6 +209,9 @@ func (s *shard) newPartition(pos *checkpoint.Position, now int64) *partition {
 	if pos.Committed { // Otherwise the group has no commit, and pos.Offset is only where the partition begins.
 		p.lastCommit = knownCommit{offset: pos.Offset, metadata: pos.Metadata}
 	}
+	if checkpoint.PassesLostRecords(pos) {
+		p.commitAgain()
+	}
 	// If there is nothing to read, the partition is caught up from the start.
 	p.progress.noteEnd(pos.End, p.offsets.applied)
 	return p

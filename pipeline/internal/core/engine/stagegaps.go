@@ -3,6 +3,7 @@ package engine
 import (
 	"slices"
 
+	"github.com/aggrun/aggrun/pipeline/internal/core/stages"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
 	"github.com/aggrun/aggrun/spec"
@@ -118,12 +119,21 @@ func (s *shard) passOnGap(missing warned.Range) {
 	if s.plan.Spec.Window.Kind() != spec.KindClock {
 		return
 	}
-	after := s.committedThrough
-	if missing.From != stream.None {
-		after = max(after, s.plan.Pane(missing.From))
-	}
-	s.history.AddGap(after, s.plan.EndOfLastStartedBefore(missing.To))
+	s.history.AddGap(stages.WindowsOver(s.plan.Windows, missing, s.committedThrough))
 	s.history.encode()
+}
+
+// warnOfStraddlers is called when windows close up to a time. Those that share a part of their time with a window of a first
+// stage whose results are still to come carry windows-uncertain.
+func (s *shard) warnOfStraddlers(closedThrough int64) {
+	if s.plan.Spec.Window.Kind() != spec.KindClock {
+		return
+	}
+	for _, p := range s.partitions {
+		if history := p.marks.History(); history != nil {
+			s.warn(p, history.StraddlerToCome(s.plan.Pane(closedThrough)))
+		}
+	}
 }
 
 // warnOfUnfollowedShards is called when windows close up to a time. They carry stage-not-followed if a first stage has

@@ -121,6 +121,7 @@ func (s *shard) closeThrough(end int64) {
 	if end > s.closedThrough {
 		s.closedThrough = end
 		s.warnOfUnfollowedShards(end)
+		s.warnOfStraddlers(end)
 	}
 }
 

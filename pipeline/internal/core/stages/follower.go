@@ -65,12 +65,9 @@ type Standing struct {
 	History *History
 	// HiddenTopics is how many of the topics that the first stage reads are not in the View (topics.go).
 	HiddenTopics int
-}
 
-// missesShards reports whether the first stage has shards whose commits are not followed. After a fallback, a single shard
-// is no risk, because it writes its results in order.
-func (s *Standing) missesShards() bool {
-	return s.HiddenTopics > 0 || s.Fallback != NoFallback && s.Size().ByPartition()
+	// missesShards says that this or an earlier stage has shards whose commits are not followed.
+	missesShards bool
 }
 
 // Follower follows the earlier stages of one pipeline.
@@ -182,7 +179,7 @@ func (f *Follower) Follow(v View) (marks []Mark, standings []Standing) {
 			mark.HasOpenWindows = standing.HasOpenWindows
 			mark.Estimate = standing.Fallback != NoFallback
 			mark.History = standing.History
-			mark.MissesShards = standing.missesShards()
+			mark.MissesShards = standing.missesShards
 			if end, known := v.Ends[id]; known { // Without its end, the partition keeps the watermark that it has.
 				mark.Offset = end
 				mark.Progress = standing.Progress
@@ -230,18 +227,11 @@ func (r *reading) findStandings() {
 	for i, link := range r.all {
 		s := &Standing{Link: link, Progress: Busy(stream.None), Furthest: stream.None, Fallback: r.fallbackOf(link)}
 		r.standings[input{link.Reader, link.Topic}] = s
-		if s.Fallback != NoFallback {
-			continue
-		}
-		checkpoints := r.checkpointsOf(link)
-		used := r.usedPartitions(link, checkpoints)
-		shards[i] = r.shardsOf(link, used, checkpoints)
-		s.History = historyOf(link, shards[i])
-		s.HiddenTopics = hiddenTopics(link, used, checkpoints)
-		if s.HiddenTopics > 0 && !link.Size().ByPartition() {
-			// The single shard is in sight, and only its idleness is not. Waiting for it loses nothing.
-			shards[i][0].waitFor(PartlyHidden)
-			s.HiddenTopics = 0
+		if s.Fallback == NoFallback {
+			shards[i] = r.readShards(s)
+		} else {
+			// A single shard is no risk, because it writes its results in order. Without sources, none is known.
+			s.missesShards = link.Size().ByPartition() || s.Fallback == NoSources
 		}
 	}
 	for i, link := range r.all {
@@ -249,6 +239,32 @@ func (r *reading) findStandings() {
 			r.combineShards(r.standings[input{link.Reader, link.Topic}], shards[i])
 		}
 	}
+}
+
+// readShards returns the shards of a standing, and sets those of its fields that do not depend on whether they are idle.
+func (r *reading) readShards(s *Standing) []*Shard {
+	checkpoints := r.checkpointsOf(s.Link)
+	used := r.usedPartitions(s.Link, checkpoints)
+	shards := r.shardsOf(s.Link, used, checkpoints)
+	if len(checkpoints) == 0 && planner.Open(s.Writer).HasPatterns() {
+		shards[0].waitFor(NotStarted) // Only a commit can say whether the pattern matches topics that are hidden.
+	}
+	hidden := hiddenTopics(s.Link, used, checkpoints)
+	if s.Size().ByPartition() {
+		s.HiddenTopics = hidden
+	} else if hidden > 0 {
+		shards[0].waitFor(PartlyHidden) // The commits show how far the shard has come, so waiting for it loses nothing.
+	}
+
+	s.History = r.historyOf(s.Link, shards)
+	s.missesShards = s.HiddenTopics > 0
+	for _, topic := range topicsOf(used) {
+		// The shards may seem idle only because those of the earlier stage are not seen.
+		if earlier := r.standings[input{s.Writer, topic}]; earlier != nil && earlier.missesShards {
+			s.missesShards = true
+		}
+	}
+	return shards
 }
 
 // fallbackOf returns why the commits in the View say nothing about a link's topic, if that is so. Missing commits alone are

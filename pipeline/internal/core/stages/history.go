@@ -37,14 +37,42 @@ type History struct {
 	// ByShard has the missing windows of each shard that has any, under the name that its results give it. That is "" unless
 	// the first stage has shard: partition.
 	ByShard map[string]checkpoint.SinkHistory
+
+	windows stream.Windows // of the first stage
+}
+
+// inheritGaps adds to the history of a shard the gaps of the stages that it follows, as far as its windows there are not
+// final. The shard stores these gaps itself when it closes their windows. But it may be stopped and idle, and then a later
+// stage closes its own windows without waiting for that.
+func (r *reading) inheritGaps(s *Shard, link Link) {
+	for _, topic := range s.topics {
+		earlier := r.earlierStage(link.Writer, topic)
+		if earlier == nil {
+			continue
+		}
+		for _, missing := range earlier.History.Missing() {
+			s.history.AddGap(WindowsOver(link.Size().Windows, missing, s.CommittedThrough))
+		}
+	}
+}
+
+// WindowsOver returns which of the windows that end after committedThrough overlap a range: those that end in
+// (after, through].
+func WindowsOver(w stream.Windows, r warned.Range, committedThrough int64) (after, through int64) {
+	after = committedThrough
+	if r.From != stream.None {
+		after = max(after, w.Pane(r.From))
+	}
+	return after, w.EndOfLastStartedBefore(r.To)
 }
 
 // historyOf returns the history of the shards that write the sink of a link.
-func historyOf(link Link, shards []*Shard) *History {
+func (r *reading) historyOf(link Link, shards []*Shard) *History {
 	size := link.Size()
-	h := &History{Begins: stream.None, ByShard: map[string]checkpoint.SinkHistory{}}
+	h := &History{Begins: stream.None, ByShard: map[string]checkpoint.SinkHistory{}, windows: size.Windows}
 	h.Starting = !slices.ContainsFunc(shards, func(s *Shard) bool { return s.hasCommit })
 	for _, s := range shards {
+		r.inheritGaps(s, link)
 		h.Starting = h.Starting || !s.hasCommit && s.Wait == NotStarted
 		h.Continued = h.Continued || s.history.Continued
 		h.Begins = max(h.Begins, ResultsAfter(size, s.history.Begins))
@@ -81,4 +109,22 @@ func (h *History) Missing() warned.Ranges {
 		return h.Gaps
 	}
 	return append(warned.Ranges{warned.Before(stream.WindowsPartial, h.Begins)}, h.Gaps...)
+}
+
+// StraddlerToCome returns the part before a boundary of the tumbling window that holds this boundary, if that window's results
+// count after it. The range is empty otherwise.
+//
+// Say that a day in Dubai ends at 20:00 UTC, and that the first stage has UTC windows of 6 hours. The results for 18:00 to
+// 24:00 have the time 21:00, so they count in the next day, and nothing makes this day wait for them. It is written hours
+// before they could give it the warning windows-uncertain (results.go).
+func (h *History) StraddlerToCome(boundary int64) warned.Range {
+	if h.windows.Advance < h.windows.Size {
+		return warned.Range{}
+	}
+	start := h.windows.Pane(boundary)
+	middle := start + (h.windows.FirstEnd(start)-start)/2
+	if middle < boundary {
+		return warned.Range{}
+	}
+	return warned.Range{Warning: stream.WindowsUncertain, From: start, To: boundary, Offset: warned.NotReplayed}
 }

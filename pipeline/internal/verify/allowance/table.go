@@ -105,6 +105,27 @@ var (
 		Sentence: "When you turn on `window.empty`, a group gets empty results only after it has had a record in a window " +
 			"that was still open.",
 	}
+	NoResultInStage = &Allowance{
+		Name: "a window of an earlier stage lacks records and has no result, although it was not skipped",
+		Why: "A later stage inherits the warnings of results, and learns of skipped windows from the commits. Storing every " +
+			"window that has a warning and no result would fill the checkpoints of pipelines with `having`.",
+		Page:     guarantees,
+		Sentence: "A window of the first stage that has no result passes no warning on, unless it was skipped.",
+	}
+	RevivedInIdleShard = &Allowance{
+		Name: "a new `where` gives an idle shard of an earlier stage a result, which comes too late for the next stage",
+		Why: "The shard had no open window, so nobody waited for it. The next stage's result was exact under the old spec, and " +
+			"had been written before the change.",
+		Page:     guarantees,
+		Sentence: "The same can happen to its last window if a change to `where` lets records count that it had left out.",
+	}
+	HoppingInput = &Allowance{
+		Name: "a later stage reads hopping windows, and is compared with their results instead of the records",
+		Why: "Such results share their records, so no single pipeline would give the same numbers. That is what a maximum " +
+			"over moving averages asks for, and `vet` and `plan` warn of a sum.",
+		Page:     guarantees,
+		Sentence: "A sum over a first stage's hopping windows counts each record several times.",
+	}
 	SpanTooLate = &Allowance{
 		Name:     "a span whose report was held up has no result",
 		Why:      "Later spans are written by then, and there is no result to carry a warning.",
@@ -191,6 +212,9 @@ var All = []*Allowance{
 	OriginalExpired,
 	Baseline,
 	UnknownGroup,
+	NoResultInStage,
+	RevivedInIdleShard,
+	HoppingInput,
 	SpanTooLate,
 	UnlistedSchema,
 	RowsComeBack,

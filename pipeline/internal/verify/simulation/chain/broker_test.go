@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"math"
 	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
@@ -26,7 +27,15 @@ type entry struct {
 	isTombstone bool
 	key         resultKey // of a result
 	count       int64     // how many records a result has counted
+	dropped     int       // the group that the where of its spec has left out
+	isRevived   bool      // an earlier version of the spec had left its group out when its window ended
+	warnings    stream.Warnings
+	rewrite     stream.Rewrite
+	isBackfill  bool // a tombstone of a backfill withdraws the result with its key
 }
+
+// isResult reports whether a worker has written and committed the entry.
+func (e *entry) isResult() bool { return e.of != nil && e.counts() && !e.isBackfill }
 
 // counts reports whether the entry is a record to aggregate, once its transaction is complete.
 func (e *entry) counts() bool { return !e.isMarker && !e.isTombstone && (e.of == nil || e.of.commits) }
@@ -36,6 +45,7 @@ func (e *entry) counts() bool { return !e.isMarker && !e.isTombstone && (e.of ==
 type transaction struct {
 	commits bool
 	group   *group
+	plan    *planner.Plan
 	offsets []engine.Offset
 }
 
@@ -59,6 +69,7 @@ type group struct {
 	commits map[stream.Partition]checkpoint.Committed
 	owner   map[string]int // by shard, an index of workers
 	workers [2]*worker
+	unused  []string // the topics that it has found and cannot use
 }
 
 type broker struct {
@@ -73,6 +84,7 @@ type broker struct {
 	groups       []*group        // by stage
 	plans        []*planner.Plan // by stage
 	invariants   *invariants.Monitor
+	troubles
 }
 
 func (b *broker) logf(format string, args ...any) {
@@ -121,6 +133,7 @@ func (b *broker) writeMarkers(chosen func(marker) bool) {
 			for _, o := range m.of.offsets {
 				m.of.group.commits[o.Partition] = checkpoint.Committed{Offset: o.At, Metadata: o.Metadata}
 			}
+			b.noteSkips(m.of)
 		}
 	}
 	b.markers = slices.DeleteFunc(b.markers, chosen)
@@ -128,18 +141,18 @@ func (b *broker) writeMarkers(chosen func(marker) bool) {
 
 // transact appends the results of a commit. Its markers come at the clock time endsAt, or later.
 func (g *group) transact(c *engine.Commit, commits bool, endsAt int64) *transaction {
-	t := &transaction{commits: commits, group: g, offsets: slices.Clone(c.Offsets)}
+	t := &transaction{commits: commits, group: g, plan: g.plan, offsets: slices.Clone(c.Offsets)}
 	g.Append(c.State...)
 	markers := []marker{{of: t, partition: offsetsLog}}
 	for i := range c.Results {
 		e := entryOf(&c.Results[i], t)
-		hash := int32(crc32.ChecksumIEEE(fmt.Append(nil, e.key.shard, e.group)) >> 1)
-		id := stream.Partition{Topic: e.key.topic, ID: hash % g.partitions[e.key.topic]}
+		id := g.partitionOf(e.key)
 		if !slices.ContainsFunc(markers, func(m marker) bool { return m.partition == id }) {
 			markers = append(markers, marker{of: t, partition: id, first: int64(len(g.logs[id]))})
 		}
 		if g.Trace != nil {
-			g.logf("  offset %d of %v has %s, with %d raw records", len(g.logs[id]), id, g.describe(e.key), e.n)
+			g.logf("  offset %d of %v has %s, with %d raw records and the warnings %q",
+				len(g.logs[id]), id, g.describe(e.key), e.n, e.warnings)
 		}
 		g.logs[id] = append(g.logs[id], e)
 	}
@@ -153,6 +166,12 @@ func (g *group) transact(c *engine.Commit, commits bool, endsAt int64) *transact
 	g.addNoise(c.Offsets)
 	g.pass(0)
 	return t
+}
+
+// partitionOf returns the partition of a sink that gets a result.
+func (w *world) partitionOf(key resultKey) stream.Partition {
+	hash := int32(crc32.ChecksumIEEE(fmt.Append(nil, key.shard, key.group)) >> 1)
+	return stream.Partition{Topic: key.topic, ID: hash % w.partitions[key.topic]}
 }
 
 // addNoise appends a tombstone to the noisy partitions of a commit. Noise is recognized from commits that are seconds
@@ -176,10 +195,11 @@ var groupKeys = func() (keys [groups][]byte) {
 }()
 
 func entryOf(r *stream.Result, t *transaction) entry {
-	e := entry{of: t, count: r.Count}
+	e := entry{of: t, count: r.Count, dropped: t.group.dropped, warnings: r.Warnings.Shown(), rewrite: r.Rewrite}
 	e.group = slices.IndexFunc(groupKeys[:], func(key []byte) bool { return bytes.Equal(key, r.Group[0]) })
 	e.key = resultKey{topic: r.Sink, shard: r.Shard, window: window{r.Start, r.End}, group: e.group}
 	e.at = e.key.middle()
+	e.isRevived = slices.ContainsFunc(t.group.wasDropped, func(d dropping) bool { return d.group == e.group && r.End <= d.until })
 	if r.Count > 0 {
 		e.sums = sums{n: int64(r.Aggregates[0]), x: int64(r.Aggregates[1])}
 	}
@@ -208,19 +228,64 @@ func (b *broker) end(id stream.Partition) stream.End {
 func (b *broker) Bounds(ids []stream.Partition) (map[stream.Partition]checkpoint.Bounds, error) {
 	all := map[stream.Partition]checkpoint.Bounds{}
 	for _, id := range ids {
-		all[id] = checkpoint.Bounds{End: b.end(id)}
+		all[id] = checkpoint.Bounds{Start: b.logStarts[id], End: b.end(id)}
 	}
 	return all, nil
 }
 
 var errSearch = errors.New("a log was searched by time, although it is complete and the spec has not changed")
 
-func (b *broker) AtTime([]stream.Partition, int64) (map[stream.Partition]checkpoint.TimedOffset, error) {
-	return nil, errSearch
+// timed returns the offsets and times of the committed records that a log still has in a range.
+func (b *broker) timed(id stream.Partition, from, to int64) (found []checkpoint.TimedOffset) {
+	for offset := max(from, b.logStarts[id]); offset < min(to, b.end(id).Stable); offset++ {
+		if e := &b.logs[id][offset]; e.counts() {
+			found = append(found, checkpoint.TimedOffset{Offset: offset, Time: e.at})
+		}
+	}
+	return found
 }
 
-func (b *broker) Newest([]stream.Partition) (map[stream.Partition]int64, error) {
-	return nil, errSearch
+func (b *broker) AtTime(ids []stream.Partition, t int64) (map[stream.Partition]checkpoint.TimedOffset, error) {
+	if !b.troubled {
+		return nil, errSearch
+	}
+	found := map[stream.Partition]checkpoint.TimedOffset{}
+	for _, id := range ids {
+		all := b.timed(id, 0, math.MaxInt64)
+		found[id] = checkpoint.TimedOffset{Offset: b.end(id).Stable, Time: stream.None}
+		if i := slices.IndexFunc(all, func(r checkpoint.TimedOffset) bool { return r.Time >= t }); i >= 0 {
+			found[id] = all[i]
+		}
+	}
+	return found, nil
+}
+
+func (b *broker) Newest(ids []stream.Partition) (map[stream.Partition]int64, error) {
+	if !b.troubled {
+		return nil, errSearch
+	}
+	newest := map[stream.Partition]int64{}
+	for _, id := range ids {
+		newest[id] = stream.None
+		for _, r := range b.timed(id, 0, math.MaxInt64) {
+			newest[id] = max(newest[id], r.Time)
+		}
+	}
+	return newest, nil
+}
+
+func (b *broker) Sample(
+	ranges map[stream.Partition]checkpoint.Range, _ func(stream.Partition) bool,
+) (map[stream.Partition]checkpoint.Sample, error) {
+	samples := map[stream.Partition]checkpoint.Sample{}
+	for id, offsets := range ranges {
+		var sample checkpoint.Sample
+		for _, r := range b.timed(id, offsets.From, offsets.To) {
+			sample.Timestamps = append(sample.Timestamps, r.Time)
+		}
+		samples[id] = sample
+	}
+	return samples, nil
 }
 
 // batch decodes the committed records in [from, to).
@@ -228,6 +293,12 @@ func (b *broker) batch(l *planner.Layout, id stream.Partition, from, to int64) s
 	out := stream.Batch{Partition: id, Next: to, End: b.end(id), Numbers: make([][]float64, l.Numbers), Texts: make([][][]byte, l.Texts)}
 	for offset := from; offset < to; offset++ {
 		e := &b.logs[id][offset]
+		if e.isBackfill || e.isResult() {
+			out.Results = append(out.Results, stream.ResultRun{
+				From: offset, To: offset + 1, Start: e.key.start, End: e.key.end, Timestamp: e.at,
+				Warnings: e.warnings, Rewrite: e.rewrite, Withdrawn: e.isTombstone, OfPartition: e.key.shard != "",
+			})
+		}
 		if !e.counts() {
 			continue
 		}

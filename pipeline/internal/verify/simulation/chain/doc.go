@@ -9,8 +9,12 @@
 // No raw record would be late for a single pipeline, so the stages must not lose any either. The judge (judge_test.go)
 // therefore needs no notion of watermarks or commits, and only compares the sinks with the records.
 //
-// The model has no changes of the spec, backfills, retention, denied access or clocks that disagree. So no result of any
-// stage may carry a warning, which each commit is checked for.
+// TestTroubles plays such worlds with logs that retention cuts, skipped windows, new, unusable and hidden topics, changed
+// specs and backfills (troubles_test.go). In both kinds of world, each result has to equal what one pipeline would compute
+// from the raw records, or carry a warning. It must carry none if nothing has gone wrong near it (onepipeline_test.go).
+//
+// The model has no clocks that disagree, and no first stage that starts over. Its backfills are those of the first stage
+// alone, and it writes their results itself.
 //
 // Package seeds lists the environment variables that select the seeds, such as AGGRUN_SEED.
 package chain

@@ -6,6 +6,7 @@ import (
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stages"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
@@ -13,9 +14,15 @@ import (
 // This file models how the client gets its marks, as the files stages.go of broker/cluster and broker/member do. Each
 // request of a look is answered at its own time, so the earlier stages go on working in between.
 
+// listAge is how many units a cached list of topics is used for.
+const listAge = 10
+
 // following is what a worker's client knows about the earlier stages.
 type following struct {
+	loaded    []*planner.Plan
 	follower  *stages.Follower
+	untiled   []string
+	listedAt  int64         // the clock time of its cached list of topics
 	requests  []func()      // what is left to do of the look that is under way
 	slowUntil int64         // the clock time before which no request is answered
 	marks     []stages.Mark // on their way to the engine
@@ -28,9 +35,19 @@ type assignment struct {
 	hasMarks bool
 }
 
+// load gives the worker the plans of all stages, as at its start or in a reload.
+func (w *worker) load(plans []*planner.Plan) {
+	w.loaded = plans
+	w.follower = stages.NewFollower(w.plan, plans, w.origin.UntilEnd)
+	w.untiled = stages.Untiled(w.plan, plans)
+}
+
 // follow begins a look at the earlier stages, or continues one.
 func (w *worker) follow() {
 	needsFirstMarks := w.joining != nil && !w.joining.hasMarks
+	if w.troubled && len(w.requests) == 0 && !slices.Equal(w.loaded, w.plans) && w.oneIn(4) {
+		w.load(w.plans)
+	}
 	switch {
 	case len(w.requests) > 0:
 	case needsFirstMarks:
@@ -71,12 +88,18 @@ func (w *worker) look(deliver func([]stages.Mark)) {
 		Ends:       map[stream.Partition]int64{},
 	}
 	for _, writer := range w.follower.Writers() {
-		g := w.groups[slices.Index(w.plans, writer)]
-		w.requests = append(w.requests, func() { view.Commits[g.name] = maps.Clone(g.commits) })
+		g := w.groups[slices.IndexFunc(w.stages, func(s *stage) bool { return s.name == writer.Spec.Name })]
+		w.requests = append(w.requests, func() {
+			view.Commits[g.name] = maps.Clone(g.commits)
+			maps.DeleteFunc(view.Commits[g.name], func(id stream.Partition, _ checkpoint.Committed) bool { return id.Topic == w.hidden })
+		})
 	}
-	for topic, count := range w.partitions {
-		if w.follower.Needs(topic) {
-			view.Partitions[topic] = count
+	if w.now-w.listedAt > listAge*w.unit {
+		w.listedAt = w.now
+	}
+	for _, topic := range append(w.topicsAt(w.listedAt), w.follower.Topics()...) {
+		if w.follower.Needs(topic) && topic != w.hidden {
+			view.Partitions[topic] = w.partitions[topic]
 		}
 	}
 	ids := w.partitionsOf(slices.Sorted(maps.Keys(view.Partitions))...)
@@ -87,7 +110,11 @@ func (w *worker) look(deliver func([]stages.Mark)) {
 	}
 	w.requests = append(w.requests, func() {
 		isConclusive := w.follower.HasLooked()
-		marks, _ := w.follower.Follow(view)
+		marks, standings := w.follower.Follow(view)
+		if isConclusive && w.follower.NeedsNewList(standings) && !w.follower.Confirm(standings, w.topicsAt(w.now)) {
+			w.Counts[staleLists]++
+			isConclusive = false
+		}
 		if !isConclusive {
 			w.look(deliver)
 			return
@@ -124,8 +151,11 @@ func (w *worker) withBacklog(end stages.Mark, positions []checkpoint.Position) [
 		switch {
 		case offset >= pos.End.Stable && !e.isMarker: // Its transaction may still commit.
 			backlog.Add(offset, e.at)
-		case e.counts():
-			backlog.AddResult(stages.Result{Offset: offset, Time: e.at, WindowEnd: e.key.end, Shard: e.key.shard})
+		case e.isResult() || e.isBackfill:
+			backlog.AddResult(stages.Result{
+				Offset: offset, Time: e.at, WindowEnd: e.key.end, Shard: e.key.shard,
+				Backfilled: e.isBackfill, Rewrite: e.rewrite, Withdrawn: e.isTombstone,
+			})
 		}
 	}
 	w.repeats += backlog.Repeats

@@ -158,6 +158,9 @@ func (b *broker) writtenSums() map[resultKey]sums {
 
 // judge returns errMissing as long as the sinks are right but not complete.
 func (b *broker) judge() error {
+	if b.troubled {
+		return b.findUncounted()
+	}
 	counts := b.expectedCounts()
 	written := map[resultKey]bool{}
 	for _, id := range slices.SortedFunc(maps.Keys(b.logs), stream.Partition.Compare) {

@@ -10,6 +10,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stages"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/allowance"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/simulation/invariants"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/simulation/seeds"
 )
@@ -40,6 +41,8 @@ const (
 )
 
 func TestSchedules(t *testing.T) {
+	var allowances allowance.Tally
+	defer func() { t.Log(&allowances) }()
 	seeds.Run(t, seeds.Kind{
 		Count: testsize.Rounds(60, 2000),
 		Failed: []uint64{
@@ -54,11 +57,37 @@ func TestSchedules(t *testing.T) {
 			missingEnds, slowMarks, slowAssignments, idleMarks, backlogs, runsToEnd, singles, threeStages, results,
 			string(bySilence), string(byOneSource), string(byAll), string(byCloseOpen), string(byRuns), afterNoise, earlyCloses),
 		Play: func(run *seeds.Schedule) error {
-			b := newBroker(run)
-			err := b.play()
-			return errors.Join(err, b.invariants.Err())
+			return playSchedule(run, false, &allowances)
 		},
 	})
+}
+
+// TestTroubles adds lost records, new topics, changed specs and backfills to the schedules.
+func TestTroubles(t *testing.T) {
+	var allowances allowance.Tally
+	defer func() { t.Log(&allowances) }()
+	seeds.Run(t, seeds.Kind{
+		Count: testsize.Rounds(60, 1000),
+		Failed: []uint64{
+			141, 161, // a day closed before the result came that straddles its end
+			344, 782, // a third stage did not wait for a first one whose topics were hidden
+			363,  // a third stage closed a window before the second had passed the first one's gap on
+			3528, // an offset before the start of the log was never committed again, so a run did not end
+		},
+		Events: seeds.From(1000, cutBeforeStart, startSettings, outages, cutSinks, newTopics, unusableTopics, hiddenTopics, staleLists,
+			changedFilters, resizes, backfills, withdrawals, filledWindows, laterSkips, stageSkips, threeStages,
+			exactResults, warnedResults, calmResults),
+		Play: func(run *seeds.Schedule) error { return playSchedule(run, true, &allowances) },
+	})
+}
+
+func playSchedule(run *seeds.Schedule, troubled bool, allowances *allowance.Tally) error {
+	b := newBroker(run, troubled)
+	err := b.play()
+	if err == nil {
+		err = b.judgeAsOnePipeline(allowances)
+	}
+	return errors.Join(err, b.invariants.Err())
 }
 
 // TestWithoutMarks shows that the judge can fail: stages that estimate their watermarks lose records.
@@ -66,7 +95,7 @@ func TestWithoutMarks(t *testing.T) {
 	schedules := testsize.Rounds(30, 200)
 	wrong := 0
 	for seed := range uint64(schedules) {
-		b := newBroker(&seeds.Schedule{Seed: seed, Counts: map[string]int{}})
+		b := newBroker(&seeds.Schedule{Seed: seed, Counts: map[string]int{}}, false)
 		b.withoutMarks = true
 		if errors.Is(b.play(), errWrong) {
 			wrong++
@@ -78,12 +107,16 @@ func TestWithoutMarks(t *testing.T) {
 	}
 }
 
-func newBroker(run *seeds.Schedule) *broker {
-	w := newWorld(run.Seed)
-	return &broker{
+func newBroker(run *seeds.Schedule, troubled bool) *broker {
+	w := newWorld(run.Seed, troubled)
+	b := &broker{
 		world: w, Schedule: run, now: w.start,
 		logs: map[stream.Partition][]entry{}, invariants: invariants.NewMonitor(run.Trace),
 	}
+	if troubled {
+		b.drawTroubles()
+	}
+	return b
 }
 
 func (b *broker) play() error {
@@ -111,7 +144,7 @@ func (b *broker) play() error {
 		return err
 	}
 	b.rarity = 0
-	if err := b.finish(); err != nil {
+	if err := b.finish(); err != nil || b.troubled {
 		return err
 	}
 	return b.compareWithOnePipeline()
@@ -124,7 +157,7 @@ func (b *broker) newGroup(s *stage) (*group, error) {
 		return nil, err
 	}
 	g := &group{
-		broker: b, stage: s, plan: plan, ids: b.partitionsOf(s.sources...),
+		broker: b, stage: s, plan: plan, ids: b.existingPartitions(s),
 		commits: map[stream.Partition]checkpoint.Committed{}, owner: map[string]int{},
 	}
 	for _, id := range g.ids {
@@ -137,6 +170,9 @@ func (b *broker) newGroup(s *stage) (*group, error) {
 func (b *broker) runUntil(end, pace int64) error {
 	for b.now < end {
 		b.pass(b.upTo(pace))
+		if err := b.causeTroubles(); err != nil {
+			return err
+		}
 		for _, i := range b.Perm(2 * len(b.groups)) {
 			g := b.groups[i/2]
 			if err := g.act(i % 2); err != nil {
@@ -188,6 +224,7 @@ func (g *group) restart(i int, at int64) {
 // startRunToEnd replaces the workers of a stage by a run under --until-end.
 func (g *group) startRunToEnd(closeOpen bool) *worker {
 	g.logf("%s runs to the end", g.name)
+	g.discover()
 	origin := checkpoint.Origin{Now: g.now, UntilEnd: true, Stops: map[stream.Partition]int64{}}
 	for _, id := range g.ids {
 		origin.Stops[id] = g.end(id).Stable
@@ -247,6 +284,9 @@ func (b *broker) continueUntil(end int64) error {
 	}
 	for b.now < end {
 		b.pass(b.upTo(12 * b.unit))
+		if err := b.causeTroubles(); err != nil {
+			return err
+		}
 		if err := b.runAllToEnd(len(b.groups)); err != nil {
 			return err
 		}

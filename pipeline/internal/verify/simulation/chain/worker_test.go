@@ -41,15 +41,18 @@ var errKilled = errors.New("killed")
 func (g *group) newWorker(origin checkpoint.Origin, closeOpen bool) *worker {
 	w := &worker{group: g, layout: g.plan.NewLayout(0), origin: origin, readers: map[stream.Partition]*reader{}}
 	w.origin.Start = g.plan.Spec.Start
-	w.origin.Present = map[stream.Partition]bool{}
-	for _, id := range g.ids {
-		w.origin.Present[id] = true
+	w.origin.AcceptOffsets = g.troubled
+	if len(g.commits) == 0 {
+		w.origin.Present = map[stream.Partition]bool{}
+		for _, id := range g.ids {
+			w.origin.Present[id] = true
+		}
 	}
 	loaded := g.plans
 	if g.withoutMarks {
 		loaded = nil
 	}
-	w.follower = stages.NewFollower(g.plan, loaded, origin.UntilEnd)
+	w.load(loaded)
 	w.engine = engine.NewWorker(g.plan, w, closeOpen)
 	if origin.UntilEnd {
 		var sinks []string
@@ -66,8 +69,8 @@ func (g *group) newWorker(origin checkpoint.Origin, closeOpen bool) *worker {
 // own gives the worker these partitions, and takes its others away. The positions follow later.
 func (w *worker) own(ids []stream.Partition) {
 	counts := map[string]int32{}
-	for _, topic := range w.sources {
-		counts[topic] = w.partitions[topic]
+	for _, id := range w.ids {
+		counts[id.Topic]++
 	}
 	maps.DeleteFunc(w.readers, func(id stream.Partition, _ *reader) bool { return !slices.Contains(ids, id) })
 	w.owned = ids
@@ -85,10 +88,12 @@ func (w *worker) locate() error {
 	if !w.hasStableOffsets(added) {
 		return nil
 	}
+	w.origin.CompleteFrom = w.completeFrom()
 	positions, err := w.plan.Locate(added, w.commits, w.origin, w.group)
 	if err != nil {
 		return err
 	}
+	w.noteStarts(positions)
 	trace.Positions(w.Trace, positions)
 	w.invariants.CheckPositions(positions)
 	w.joining = &assignment{Assigned: engine.Assigned{Positions: positions}}
@@ -116,10 +121,17 @@ func (w *worker) step() error {
 func (w *worker) Poll(request engine.Request) (engine.Fetch, error) {
 	f := engine.Fetch{Now: w.now, State: w.Extent(), Ends: map[stream.Partition]stream.End{}}
 	f.Busy = slices.ContainsFunc(w.markers, w.isOwn)
+	f.Unused = w.unused
+	f.Untiled = w.untiled
 	for _, id := range w.owned {
-		if r := w.readers[id]; r != nil {
-			w.fetch(&f, request, id, r)
+		r := w.readers[id]
+		if r == nil {
+			continue
 		}
+		if r.next < w.logStarts[id] { // The pipeline stops, and the operator starts it with --accept-offsets.
+			return f, errKilled
+		}
+		w.fetch(&f, request, id, r)
 	}
 	if w.joining != nil && w.joining.hasMarks && !w.fault(slowAssignments, 2) {
 		for _, pos := range w.joining.Positions {
@@ -176,11 +188,8 @@ func (w *worker) Commit(c *engine.Commit) (bool, error) {
 	if len(c.DeadLetters) > 0 {
 		return false, fmt.Errorf("a good record has become a dead letter: %s", c.DeadLetters[0].Reason)
 	}
-	for i := range c.Results {
-		if r := &c.Results[i]; r.Warnings != 0 {
-			return false, fmt.Errorf("the result of %s to %s carries %v, although no record is lost or rejected",
-				r.Sink, w.inUnits(r.End), r.Warnings)
-		}
+	if err := w.checkRewritten(c); err != nil {
+		return false, err
 	}
 	if w.fault(leftOpen, 60) {
 		w.transact(c, w.oneIn(3), w.now+w.upTo(15*w.unit))

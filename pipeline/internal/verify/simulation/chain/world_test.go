@@ -69,6 +69,17 @@ type stage struct {
 	byPartition bool
 	options     planner.Options
 	startsAt    int64 // the clock time at which it is first deployed, or 0 if it runs from the start
+
+	// These are set only in a troubled world.
+	pattern    string // names its sources in the spec, unless it is ""
+	startFrom  int64  // the time of its start setting, or 0 for earliest
+	wasDropped []dropping
+}
+
+// dropping says that the where of an earlier version of a spec has left out a group until a clock time.
+type dropping struct {
+	group int
+	until int64
 }
 
 // ending says what makes the last windows close.
@@ -103,6 +114,8 @@ type world struct {
 	noisy map[stream.Partition]bool
 	// runsFrom is the clock time at which repeated runs replace the workers, if that is the ending.
 	runsFrom int64
+	// troubled worlds also lose records, and have an operator (troubles_test.go).
+	troubled bool
 }
 
 func (w *world) oneIn(n int) bool { return w.IntN(n) == 0 }
@@ -115,8 +128,9 @@ func (w *world) upTo(most int64) int64 {
 
 func oneOf[T any](w *world, choices ...T) T { return choices[w.IntN(len(choices))] }
 
-func newWorld(seed uint64) *world {
+func newWorld(seed uint64, troubled bool) *world {
 	w := &world{Rand: rand.New(rand.NewPCG(seed, 31)), partitions: map[string]int32{}, noisy: map[stream.Partition]bool{}}
+	w.troubled = troubled
 	w.unit = oneOf(w, second, second, 60*second, day/8)
 	w.start = epoch - 3*w.unit
 	w.faultsEnd = epoch + 20*w.unit + w.upTo(40*w.unit)
@@ -124,7 +138,7 @@ func newWorld(seed uint64) *world {
 	w.disorder = oneOf(w, 0, w.upTo(2*w.unit))
 	w.delay = oneOf(w, 0, 0, 0, w.upTo(4*w.unit))
 	w.tight = w.oneIn(2)
-	w.live = w.unit == second && w.oneIn(4)
+	w.live = w.unit == second && w.oneIn(4) && !troubled
 	if w.live {
 		w.delay = oneOf(w, 0, w.Int64N(15)*second)
 	}
@@ -138,7 +152,7 @@ func newWorld(seed uint64) *world {
 		w.runsFrom = w.start + extras.Int64N(3)*10*w.unit
 	}
 
-	topic := w.addStage("first", 0, w.addRawTopics())
+	topic := w.addStage("first", 0, w.addFirstTopics())
 	topic = w.addStage("second", 1, w.withOtherSource(topic))
 	if w.oneIn(2) {
 		w.addStage("third", 2, w.withOtherSource(topic))
@@ -162,6 +176,20 @@ func (w *world) addRawTopics() (topics []string) {
 		w.rawTopics = append(w.rawTopics, topic)
 		topics = append(topics, topic)
 	}
+	return topics
+}
+
+// addFirstTopics returns the sources of the first stage. In a troubled world, a pattern can match them and no others.
+func (w *world) addFirstTopics() (topics []string) {
+	if !w.troubled {
+		return w.addRawTopics()
+	}
+	for i := range 1 + w.IntN(3) {
+		topic := fmt.Sprint("in", i)
+		w.partitions[topic] = 1 + w.Int32N(2)
+		topics = append(topics, topic)
+	}
+	w.rawTopics = slices.Clone(topics)
 	return topics
 }
 
@@ -216,6 +244,9 @@ func (w *world) addStage(name string, depth int, sources []string) string {
 // drawSinks draws windows that often, but not always, are multiples of those of the earlier stages.
 func (w *world) drawSinks(name string, depth int) []sink {
 	size := oneOf(w, w.unit<<depth, 2*w.unit<<depth, w.unit, (1+w.Int64N(12))*w.unit)
+	if w.troubled && !w.oneIn(4) { // Windows that do not fit carry a warning anyway, which would hide a missing one.
+		size = oneOf(w, w.unit<<depth, w.unit<<(2*depth))
+	}
 	out := sink{topic: name + "-out", size: size, advance: size}
 	rollup := sink{topic: name + "-rollup", size: 2 * size, advance: 2 * size}
 	switch {
@@ -274,6 +305,12 @@ func (s *stage) compile() (*planner.Plan, error) {
 		out := s.sinks[0]
 		p.Name = s.name
 		p.Sources[0].Topics = s.sources
+		if s.pattern != "" {
+			p.Sources[0].Topics = []string{s.pattern}
+		}
+		if s.startFrom != 0 {
+			p.Start = spec.Start{Kind: spec.StartTime, Time: time.Unix(0, s.startFrom)}
+		}
 		p.Sources[0].Where = fmt.Sprintf("kind != %d", s.dropped)
 		p.GroupBy = []string{"g"}
 		p.Operations = nil
