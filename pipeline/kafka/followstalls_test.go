@@ -146,7 +146,7 @@ func TestRewrittenSinkWithoutLabelsIsReported(t *testing.T) {
 		w.putClicks(0, 0, 8000)
 		w.runToEnd(true, w.parts)
 		var copies []*kgo.Record
-		for _, r := range w.records("parts") {
+		for _, r := range w.inOrder("parts") {
 			copies = append(copies, &kgo.Record{
 				Topic: r.Topic, Partition: r.Partition, Timestamp: r.Timestamp, Key: r.Key, Value: r.Value, Headers: r.Headers,
 			})

@@ -84,10 +84,11 @@ func huntMonths(m mutant) (hunt, error) {
 	return hunt{pkg: "pipeline/internal/verify/simulation/months", attempts: []attempt{{"TestOperator", env, evidence}}}, nil
 }
 
-// huntChain plays schedules of two and three stages.
-func huntChain(mutant) (hunt, error) {
+// huntChain plays schedules of two and three stages. The hint Test names another kind than TestSchedules.
+func huntChain(m mutant) (hunt, error) {
 	env := []string{"AGGRUN_STOP=1", "AGGRUN_SEEDS=5000"}
-	return hunt{pkg: "pipeline/internal/verify/simulation/chain", attempts: []attempt{{"TestSchedules", env, violation}}}, nil
+	test := cmp.Or(m.hints["Test"], "TestSchedules")
+	return hunt{pkg: "pipeline/internal/verify/simulation/chain", attempts: []attempt{{test, env, violation}}}, nil
 }
 
 // huntUnique plays schedules with repeated records, unless the hints In and Test name another package and its test.
