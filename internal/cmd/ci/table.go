@@ -265,7 +265,8 @@ var ofCode = []check{
 	},
 	{
 		name: "chain", doc: "N simulated schedules of two and three stages, and seeded bugs that they have to catch; full: also 2,000 that follow the date", pace: computing,
-		small: `export AGGRUN_SEEDS=${N:-2000} PART=${PART:-$(sixteenth)}; ` + chain,
+		// test-long plays the first 2,000 seeds.
+		small: `export AGGRUN_FIRST_SEED=2000 AGGRUN_SEEDS=${N:-500} PART=${PART:-$(sixteenth)}; ` + chain,
 		full:  `export AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-20000} ` + dailySeeds + `; ` + chain,
 	},
 	{
@@ -317,7 +318,7 @@ const months = `go test -count=1 -v -timeout 60m ./pipeline/internal/verify/simu
 			AGGRUN_DAILY_SEEDS=0 mutants months`
 
 const chain = `go test -count=1 -v -timeout 60m ./pipeline/internal/verify/simulation/chain
-			AGGRUN_DAILY_SEEDS=0 mutants chain`
+			AGGRUN_DAILY_SEEDS=0 AGGRUN_FIRST_SEED=0 mutants chain`
 
 const expressions = `.ci/real/need python3:python3
 			go test -count=1 -v -tags sqlite -timeout 60m ./pipeline/internal/verify/sqlcheck

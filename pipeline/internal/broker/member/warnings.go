@@ -113,6 +113,9 @@ func (p *Pipeline) describeWarned(sink string, window *spec.Window, e *warnedEpi
 			"run the backfill command to write them again without the warning.", from).
 			Run(p.Commands.Backfill(from, to, "--overwrite", "--complete-from", from))
 	}
+	if e.warnings.Has(stream.InputStraddles) { // A backfill would only give the same results again.
+		return f.Do("%s", check+"Choose the first stage's windows so that each lies within one window of this pipeline.")
+	}
 	if e.warnings.Has(stream.StageRewritten) {
 		return f.Do("%s", check+"Run the backfill command to recompute them from the first stage's new results.").
 			Run(p.Commands.Backfill(from, to, "--overwrite"))

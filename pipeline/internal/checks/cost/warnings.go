@@ -104,7 +104,7 @@ func (z size) addWarnings(all []Cost) []Cost {
 
 // explains reports whether a cost gives the reason for the warning of some windows.
 func (z size) explains(c Cost, w *warnedWindows) bool {
-	if c.Code != w.code() || w.Warning == stream.BegunByOlderRelease || w.Upcoming {
+	if c.Code != w.code() || w.Warning != w.Warning.Shown() || w.Upcoming {
 		return false
 	}
 	if c.Code == finding.RepeatsMissed { // A loss at this start is one cost for all sizes, which is not a note.

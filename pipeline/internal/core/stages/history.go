@@ -126,5 +126,5 @@ func (h *History) StraddlerToCome(boundary int64) warned.Range {
 	if middle < boundary {
 		return warned.Range{}
 	}
-	return warned.Range{Warning: stream.WindowsUncertain, From: start, To: boundary, Offset: warned.NotReplayed}
+	return warned.Range{Warning: stream.InputStraddles, From: start, To: boundary, Offset: warned.NotReplayed}
 }

@@ -47,7 +47,7 @@ func (in Input) Warnings(b *stream.Batch, run *stream.ResultRun, warn func(warne
 		warn(in.Rewritten(b, run))
 	}
 	if in.straddles(run) {
-		warn(warned.Range{Warning: stream.WindowsUncertain, From: run.Start, To: run.End, Offset: run.From})
+		warn(warned.Range{Warning: stream.InputStraddles, From: run.Start, To: run.End, Offset: run.From})
 	}
 }
 

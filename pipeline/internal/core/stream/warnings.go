@@ -39,6 +39,9 @@ const (
 	// InputValuesMissing is ValuesMissing as a second stage inherits it. Users see no difference, but a start must keep
 	// this one, whereas it finds the other afresh.
 	InputValuesMissing
+	// InputStraddles marks a window with a boundary inside a window of the first stage. Users see it as WindowsUncertain,
+	// with a cause of its own.
+	InputStraddles
 
 	endOfWarnings
 )
@@ -78,13 +81,25 @@ var warningCodes = []struct {
 	{"windows-uncertain", WindowsUncertain, "the effect of a change to the spec or its stored state is not known"},
 }
 
+// aliases has the warnings that users see under the code of another one.
+var aliases = []struct {
+	warning, shownAs Warnings
+	cause            string
+}{
+	{BegunByOlderRelease, WindowsUncertain, "the pipeline was upgraded from a release that did not keep track of warnings"},
+	{InputStraddles, WindowsUncertain, "a window of the first stage crosses a boundary, and counts on only one side of it"},
+	{InputValuesMissing, ValuesMissing, "some fields of the first stage's results have no value"},
+}
+
 // CauseOf returns why windows carry a single warning, as a clause that can follow "because".
 func CauseOf(w Warnings) string {
-	if w == BegunByOlderRelease {
-		return "the pipeline was upgraded from a release that did not keep track of warnings"
+	for _, alias := range aliases {
+		if alias.warning == w {
+			return alias.cause
+		}
 	}
 	for _, row := range warningCodes {
-		if row.warning == w.Shown() {
+		if row.warning == w {
 			return row.cause
 		}
 	}
@@ -96,11 +111,10 @@ func (w Warnings) Has(some Warnings) bool { return w&some != 0 }
 
 // Shown returns the warnings as users see them, which is also what ParseWarnings makes of their String.
 func (w Warnings) Shown() Warnings {
-	if w.Has(BegunByOlderRelease) {
-		w = w&^BegunByOlderRelease | WindowsUncertain
-	}
-	if w.Has(InputValuesMissing) {
-		w = w&^InputValuesMissing | ValuesMissing
+	for _, alias := range aliases {
+		if w.Has(alias.warning) {
+			w = w&^alias.warning | alias.shownAs
+		}
 	}
 	return w
 }
