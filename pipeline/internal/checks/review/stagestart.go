@@ -64,18 +64,21 @@ func (s *stageStarts) visit(v *version) {
 
 // begins returns the time from which on the results of a first stage are complete, or None if it skips no first windows.
 func (s *stageStarts) begins(standing stages.Standing) int64 {
-	if standing.History == nil {
+	committed := int64(stream.None)
+	if standing.History != nil {
+		committed = standing.History.Begins
+	} else if standing.Fallback != stages.NoSources { // The source of a middle stage may be a sink that the deploy creates.
 		return stream.None
 	}
 	i := slices.IndexFunc(s.versions, func(v *version) bool { return v.Plan == standing.Writer })
 	if i < 0 {
-		return standing.History.Begins
+		return committed
 	}
 	writer := s.versions[i]
 	s.visit(writer)
 	size := slices.Index(writer.Sizes(), standing.Size().Plan)
 	planned := stages.ResultsAfter(standing.Size(), s.skippedIn(writer, size, standing.Topic))
-	return max(standing.History.Begins, planned)
+	return max(committed, planned)
 }
 
 // skippedIn returns the end of the last window that a version skips at the beginning of a sink, or None. size is the index
