@@ -73,6 +73,14 @@ func TestEndToEndWithdrawInTwoStages(t *testing.T) {
 	tables := billTables{sites: map[string]string{"m1": "A", "m3": "B"}}
 	s.must("run", "--until-end", "--close-open", "-f", s.specWith(fmt.Sprintf(sitesInTwoStages, ""), tables))
 	s.wantLatestSum("days", 1, 480)
+	wantWarningsOfDay := func(want string) {
+		t.Helper()
+		versions := s.records(s.Prefix + "days")
+		if got := headers(versions[len(versions)-1])["aggrun-warnings"]; got != want {
+			t.Errorf("the day has the warnings %q, want %q", got, want)
+		}
+	}
+	wantWarningsOfDay("lookup-misses")
 
 	backfill := func(path string, flags ...string) outcome {
 		t.Helper()
@@ -94,10 +102,12 @@ func TestEndToEndWithdrawInTwoStages(t *testing.T) {
 	s.wantPrinted(backfill(edited), "an earlier stage has leftover results", "--withdraw", "0 results written to MY-days")
 	s.wantLatestSum("hours", 72, 720)
 	s.wantLatestSum("days", 1, 480)
+	wantWarningsOfDay("lookup-misses")
 
 	s.wantPrinted(backfill(edited, "--withdraw"), "MY-hours: 24 leftover results withdrawn", "1 result written to MY-days")
 	s.wantLatestSum("hours", 48, 480)
 	s.wantLatestSum("days", 1, 480)
+	wantWarningsOfDay("")
 	wantNothingWritten(edited)
 
 	ranked := s.specWith(fmt.Sprintf(sitesInTwoStages, "top: {n: 1, by: kwh}"), tables)
