@@ -1,6 +1,7 @@
 # The two-stage recipe of 6f69b2dc. The JSON files are what that release printed for
 #   aggrun acls -f spec.yaml --group MY-group --principal User:aggrun --format json
 # without and with --only whole. 1531f0f6 printed the same permissions without --only, and acls-only-fifth.json with it.
+# acls-backfill-fifth.json is what 1531f0f6 printed with --for backfill --only whole.
 pipelines:
   parts:
     source: {topics: MY-clicks, format: json}
