@@ -79,6 +79,9 @@ type storedRecord struct {
 	RawKey    []byte `json:",omitempty"` // instead of Key, if it is not UTF-8
 	Value     []byte
 	Headers   []storedHeader `json:",omitempty"`
+	// EndsTransaction says that a transaction marker takes the next offset. It is only set in topics that a stored group
+	// reads, because the offsets of a second stage count these markers.
+	EndsTransaction bool `json:",omitempty"`
 }
 
 type storedHeader struct{ Key, Value string }
@@ -106,6 +109,8 @@ func (s *stage) load(file string) {
 		switch {
 		case line.Schema != nil:
 			s.loadSchema(line.Schema)
+		case line.Record != nil && line.Record.EndsTransaction:
+			s.produceWithMarker(line.Record.record())
 		case line.Record != nil:
 			s.produce(line.Record.record())
 		case line.Offset != nil:
@@ -115,6 +120,22 @@ func (s *stage) load(file string) {
 				s.t.Fatal(err)
 			}
 		}
+	}
+}
+
+// produceWithMarker writes a record in a transaction of its own.
+func (s *stage) produceWithMarker(r *kgo.Record) {
+	s.t.Helper()
+	client := s.Client(s.t, kgo.TransactionalID("load"), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	defer client.Close()
+	if err := client.BeginTransaction(); err != nil {
+		s.t.Fatal(err)
+	}
+	if err := client.ProduceSync(s.context(), r).FirstErr(); err != nil {
+		s.t.Fatal(err)
+	}
+	if err := client.EndTransaction(s.context(), kgo.TryCommit); err != nil {
+		s.t.Fatal(err)
 	}
 }
 
@@ -173,8 +194,11 @@ func (s *stage) state(topics, groups []string) (lines []stored) {
 		}
 	}
 	slices.SortStableFunc(lines, func(a, b stored) int { return cmp.Compare(a.Schema.ID, b.Schema.ID) })
+	offsets := s.storedOffsets(groups)
 	for _, topic := range topics {
-		for _, r := range s.records(topic) {
+		isRead := slices.ContainsFunc(offsets, func(line stored) bool { return line.Offset.Topic == topic })
+		records := s.records(topic)
+		for _, r := range records {
 			x := &storedRecord{Topic: topic, Partition: r.Partition, Time: r.Timestamp.UnixMilli(), Key: string(r.Key), Value: r.Value}
 			if !utf8.Valid(r.Key) {
 				x.Key, x.RawKey = "", r.Key
@@ -182,9 +206,17 @@ func (s *stage) state(topics, groups []string) (lines []stored) {
 			for _, h := range r.Headers {
 				x.Headers = append(x.Headers, storedHeader{h.Key, string(h.Value)})
 			}
+			isNext := func(next *kgo.Record) bool { return next.Partition == r.Partition && next.Offset == r.Offset+1 }
+			x.EndsTransaction = isRead && r.Attrs.IsTransactional() && !slices.ContainsFunc(records, isNext)
 			lines = append(lines, stored{Record: x})
 		}
 	}
+	return append(lines, offsets...)
+}
+
+// storedOffsets returns the committed offsets of some groups.
+func (s *stage) storedOffsets(groups []string) (lines []stored) {
+	s.t.Helper()
 	for _, group := range groups {
 		offsets, err := s.admin.FetchOffsets(s.context(), group)
 		if err != nil {
