@@ -167,6 +167,20 @@ func TestEndToEndStagesSkipAPartialFirstDay(t *testing.T) {
 	}
 }
 
+// The second stage has its partitions before the first stage has ever run, so it has to wait until that says where it begins.
+func TestEndToEndStageWaitsForTheFirstStageToBegin(t *testing.T) {
+	s := withTwoDays(t)
+	s.CreateTopic(t, "hours", 2)
+	path := s.specOf(twoStages(summing("hours", jsonFrom("in"), startsAtNoon))...)
+	w := s.start("run", "-f", path, s.only("days"))
+	testcluster.Eventually(t, func() bool { return strings.Contains(w.stderr.String(), "New partitions assigned") })
+
+	s.catchUp(path, s.only("hours"))
+	s.awaitResults(s.Prefix+"days", 1)
+	s.wantSentence(outcome{stderr: s.endsWell(w)}, skipsFirstDay)
+	s.wantDays("2: 240")
+}
+
 func TestEndToEndStagesWriteTheFirstDayWithCompleteFrom(t *testing.T) {
 	t.Parallel()
 	t.Run("hours were skipped", func(t *testing.T) {
@@ -176,6 +190,10 @@ func TestEndToEndStagesWriteTheFirstDayWithCompleteFrom(t *testing.T) {
 		s.wantSentence(s.must("plan", "-f", path), skipsFirstDay)
 		s.catchUp(path, s.only("days"), "--complete-from", "2024-04-01")
 		s.wantDays("1: 120 windows-partial; 2: 240")
+
+		// The source still has the morning, so the backfill that plan advises makes the day exact.
+		s.overwrite(path)
+		s.wantDays("1: 120 windows-partial; 2: 240; 1: 240; 2: 240")
 	})
 	// The log is cut exactly at midnight, which only the user can know.
 	t.Run("no hour was skipped", func(t *testing.T) {
@@ -266,7 +284,7 @@ func TestEndToEndStagesCountRewrittenHoursOnce(t *testing.T) {
 	})
 }
 
-// The worker lists the topics only every ten seconds. The old topic closes 2 April long before the new one is on that list.
+// On a real Kafka, the worker lists the topics every ten seconds. The old topic passes 2 April before the new one is listed.
 func TestEndToEndStagesCountANewTopic(t *testing.T) {
 	s := newStage(t)
 	s.CreateTopic(t, "in-a", 1)
