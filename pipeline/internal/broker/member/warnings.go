@@ -108,7 +108,7 @@ func (p *Pipeline) describeWarned(sink string, window *spec.Window, e *warnedEpi
 		On(sink).With("sink", sink, "from", from, "to", to, "warnings", e.warnings.String())
 
 	const check = "Check these results before you rely on them. "
-	if e.warnings == stream.StartEstimated {
+	if e.warnings.Shown() == stream.StartEstimated {
 		return f.Do(check+"If you know that the source has all their records from %s on, "+
 			"run the backfill command to write them again without the warning.", from).
 			Run(p.Commands.Backfill(from, to, "--overwrite", "--complete-from", from))
@@ -121,7 +121,7 @@ func (p *Pipeline) describeWarned(sink string, window *spec.Window, e *warnedEpi
 			Run(p.Commands.Backfill(from, to, "--overwrite"))
 	}
 	action := check + "If the source still has all their records, run the backfill command to recompute them."
-	if e.warnings.Has(stream.StartEstimated) {
+	if e.warnings.Shown().Has(stream.StartEstimated) {
 		// Records may be known to be missing, so the command does not vouch for the source.
 		action += " To clear start-estimated too, add --complete-from with the time from which the source is complete."
 	}

@@ -131,7 +131,7 @@ func (s *shard) warnOfStraddlers(closedThrough int64) {
 	}
 	for _, p := range s.partitions {
 		if history := p.marks.History(); history != nil {
-			s.warn(p, history.StraddlerToCome(s.plan.Pane(closedThrough)))
+			s.warn(p, history.StraddlerToCome(s.plan, s.plan.Pane(closedThrough)))
 		}
 	}
 }

@@ -124,7 +124,7 @@ func (s *shard) appendUnknownBeginnings(dst []warned.Range) []warned.Range {
 	}
 	for _, p := range s.partitions {
 		if before := earliest[p.ID.Topic]; isInDoubt(p) && before != stream.None {
-			dst = append(dst, warned.Before(stream.StartEstimated, before))
+			dst = append(dst, warned.Before(stream.InputBeginsLater, before))
 		}
 	}
 	return dst

@@ -242,6 +242,8 @@ func (r *reading) findStandings() {
 }
 
 // readShards returns the shards of a standing, and sets those of its fields that do not depend on whether they are idle.
+// There is at least one shard: the link has no fallback, so it has sources, and usedPartitions leaves out only topics without
+// commits, and only on the word of a topic that has one.
 func (r *reading) readShards(s *Standing) []*Shard {
 	checkpoints := r.checkpointsOf(s.Link)
 	used := r.usedPartitions(s.Link, checkpoints)

@@ -111,19 +111,19 @@ func (h *History) Missing() warned.Ranges {
 	return append(warned.Ranges{warned.Before(stream.WindowsPartial, h.Begins)}, h.Gaps...)
 }
 
-// StraddlerToCome returns the part before a boundary of the tumbling window that holds this boundary, if that window's results
-// count after it. The range is empty otherwise.
+// StraddlerToCome looks at the first stage's tumbling window that holds a boundary of the reader's windows. If its results
+// count after that boundary, it returns the part of that window before the boundary. The range is empty otherwise.
 //
 // Say that a day in Dubai ends at 20:00 UTC, and that the first stage has UTC windows of 6 hours. The results for 18:00 to
 // 24:00 have the time 21:00, so they count in the next day, and nothing makes this day wait for them. It is written hours
 // before they could give it the warning windows-uncertain (results.go).
-func (h *History) StraddlerToCome(boundary int64) warned.Range {
+func (h *History) StraddlerToCome(reader planner.Opened, boundary int64) warned.Range {
 	if h.windows.Advance < h.windows.Size {
 		return warned.Range{}
 	}
 	start := h.windows.Pane(boundary)
-	middle := start + (h.windows.FirstEnd(start)-start)/2
-	if middle < boundary {
+	length := h.windows.FirstEnd(start) - start
+	if start == boundary || start+length/2 < boundary || passesThrough(reader, length) {
 		return warned.Range{}
 	}
 	return warned.Range{Warning: stream.InputStraddles, From: start, To: boundary, Offset: warned.NotReplayed}

@@ -84,7 +84,15 @@ func (in Input) straddles(run *stream.ResultRun) bool {
 	if !in.mustFit || run.IsSession || run.End-run.Start <= 2*precision {
 		return false
 	}
-	return in.plan.Pane(run.Start+precision) != in.plan.Pane(run.End-precision)
+	crosses := in.plan.Pane(run.Start+precision) != in.plan.Pane(run.End-precision)
+	return crosses && !passesThrough(in.plan, run.End-run.Start-2*precision)
+}
+
+// passesThrough reports whether a second stage only looks at the results of one window at a time, whose length is given. An
+// alert on hourly results does that with windows of a minute. Its windows say when it has looked, and not which records it
+// has counted, so they need not fit. A sum does claim to be that of its own window.
+func passesThrough(reader planner.Opened, length int64) bool {
+	return reader.MaxSpan() < length && !reader.Sums()
 }
 
 // RowsOf returns the indexes [first, end) of the rows that a run has in its batch.

@@ -42,6 +42,9 @@ const (
 	// InputStraddles marks a window with a boundary inside a window of the first stage. Users see it as WindowsUncertain,
 	// with a cause of its own.
 	InputStraddles
+	// InputBeginsLater marks a window that begins before the first result of a first stage whose commits are not known. Users
+	// see it as StartEstimated, with a cause of its own.
+	InputBeginsLater
 
 	endOfWarnings
 )
@@ -88,6 +91,7 @@ var aliases = []struct {
 }{
 	{BegunByOlderRelease, WindowsUncertain, "the pipeline was upgraded from a release that did not keep track of warnings"},
 	{InputStraddles, WindowsUncertain, "a window of the first stage crosses a boundary, and counts on only one side of it"},
+	{InputBeginsLater, StartEstimated, "nothing says whether the first stage has skipped windows before its first result"},
 	{InputValuesMissing, ValuesMissing, "some fields of the first stage's results have no value"},
 }
 
