@@ -125,7 +125,15 @@ func (f *Follower) discover(reader *planner.Plan) []Link {
 
 // leadOf returns the Lead of a link's marks, which is half a window for each stage of the longest chain to its topic. For
 // example, --close-open at 12:01 gives the hour a result of 12:30, and a next stage of hours may then do the same.
-func (f *Follower) leadOf(link Link) int64 { return f.leads[link.Writer] + link.Size().MaxSpan()/2 }
+//
+// A writer with window.empty also writes the windows up to its own watermark, which is then a whole window further ahead.
+func (f *Follower) leadOf(link Link) int64 {
+	ofInput := f.leads[link.Writer]
+	if link.Size().Spec.Window.Empty {
+		ofInput *= 3
+	}
+	return ofInput + link.Size().MaxSpan()/2
+}
 
 // Links returns the links that the pipeline follows. Without any, it needs no View.
 func (f *Follower) Links() []Link { return f.links }
@@ -230,8 +238,10 @@ func (r *reading) findStandings() {
 		if s.Fallback == NoFallback {
 			shards[i] = r.readShards(s)
 		} else {
-			// A single shard is no risk, because it writes its results in order. Without sources, none is known.
-			s.missesShards = link.Size().ByPartition() || s.Fallback == NoSources
+			// A single shard writes its results in order, so they are as safe to read as any ordered topic. But if a pattern
+			// shows no commits, they may all be hidden, and the fallback is then not what the user has chosen.
+			mayBeHidden := s.Fallback != Denied && planner.Open(link.Writer).HasPatterns()
+			s.missesShards = link.Size().ByPartition() || mayBeHidden
 		}
 	}
 	for i, link := range r.all {
@@ -251,7 +261,7 @@ func (r *reading) readShards(s *Standing) []*Shard {
 	if len(checkpoints) == 0 && planner.Open(s.Writer).HasPatterns() {
 		shards[0].waitFor(NotStarted) // Only a commit can say whether the pattern matches topics that are hidden.
 	}
-	hidden := hiddenTopics(s.Link, used, checkpoints)
+	hidden := hiddenTopics(s.Link, shards, checkpoints)
 	if s.Size().ByPartition() {
 		s.HiddenTopics = hidden
 	} else if hidden > 0 {

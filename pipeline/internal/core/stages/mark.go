@@ -92,9 +92,11 @@ func (t *Track) Add(m Mark) {
 func (t *Track) Advance(readOffset int64) {
 	for len(t.waiting) > 0 && t.waiting[0].Offset <= readOffset {
 		next := t.waiting[0]
-		// A first stage can seem to go back, for example when it gets a new shard. The watermark does not, since windows
-		// may have closed by it.
-		next.Reached = max(next.Reached, t.passed.Reached)
+		// A first stage can seem to go back, for example when an idle shard gets a record. What an earlier mark has promised
+		// still holds then, unless that mark has overlooked shards.
+		if !t.passed.MissesShards {
+			next.Reached = max(next.Reached, t.passed.Reached)
+		}
 		next.Limit = max(next.Limit, next.Reached)
 		t.passed = next
 		t.waiting = t.waiting[1:]

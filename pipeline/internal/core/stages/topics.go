@@ -1,7 +1,6 @@
 package stages
 
 import (
-	"math"
 	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
@@ -58,22 +57,34 @@ func topicsOf(ids []stream.Partition) []string {
 	return topics
 }
 
-// hiddenTopics returns how many more topics the first stage reads than those of the partitions in used. Brokers hide a
-// topic, and its commits, from a user who may not describe it.
+// hiddenTopics returns how many more topics the first stage reads than its shards have in the View. Brokers hide a topic,
+// and its commits, from a user who may not describe it.
 //
-// The first stage commits all its partitions again when the number changes, but not all at once. The least number counts, so
-// that a deleted topic is not missed for longer than it has to be. Commits of a spec that names other topics say nothing.
-func hiddenTopics(link Link, used []stream.Partition, checkpoints checkpoints) int {
-	least := math.MaxInt
-	for _, stored := range checkpoints {
+// The first stage commits all its partitions again when the number changes, but not all at once. The largest number counts, so
+// a topic that has just been deleted seems hidden for a moment. Commits of a spec that names other topics say nothing.
+//
+// A new topic could hide a hidden one. If the commits speak of two topics, and the View has one with commits and one without,
+// then the first stage either has just found the new topic, or has not found it and reads a hidden one. So the shard of the new
+// topic is waited for until its first commit tells.
+func hiddenTopics(link Link, shards []*Shard, checkpoints checkpoints) int {
+	read := 0
+	committed := map[string]bool{}
+	for id, stored := range checkpoints {
+		committed[id.Topic] = true
 		if checkpoint.NamesSameTopics(stored, link.Size().Settings) {
-			least = min(least, stored.SinkHistory().Topics)
+			read = max(read, stored.SinkHistory().Topics)
 		}
 	}
-	if least == math.MaxInt {
-		return 0
+	visible := map[string]bool{}
+	for _, s := range shards {
+		for _, topic := range s.topics {
+			visible[topic] = true
+			if !committed[topic] && read > len(committed) {
+				s.waitFor(NotStarted)
+			}
+		}
 	}
-	return max(0, least-len(topicsOf(used)))
+	return max(0, read-len(visible))
 }
 
 // Topics returns the topics of the last View. The next one has to look for them too, since its list may be older.

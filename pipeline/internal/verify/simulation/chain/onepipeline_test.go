@@ -264,10 +264,11 @@ func (b *broker) mayBeLate(e *entry, out sink) bool {
 	if e.of == nil {
 		return false
 	}
-	mayBeHidden := b.Counts[hiddenTopics] > 0 && e.key.shard != ""
-	// The first window after a change of the size begins in the past. Its middle can be too, if it is longer than the reader's.
+	// A single shard is in sight as soon as any of its topics exists.
+	mayBeHidden := b.Counts[hiddenTopics] > 0 && (b.stages[0].byPartition || b.Counts[newTopics] > 0)
+	// If the windows do not fit before or after a change of the size, the first new result can be behind the watermark.
 	straddles := len(out.windows(e.key.start, e.key.end-1)) > len(out.windows(e.at, e.at))
-	return e.isBackfill || e.isRevived || mayBeHidden || straddles && b.Counts[resizes] > 0
+	return e.isBackfill || e.isRevived || mayBeHidden || b.Counts[resizes] > 0 && (straddles || b.hadMisfit)
 }
 
 func (b *broker) checkCounted(input entry, out sink, shard string, results []*entry) error {

@@ -71,8 +71,12 @@ func TestTroubles(t *testing.T) {
 		Failed: []uint64{
 			141, 161, // a day closed before the result came that straddles its end
 			344, 782, // a third stage did not wait for a first one whose topics were hidden
-			363,  // a third stage closed a window before the second had passed the first one's gap on
-			3528, // an offset before the start of the log was never committed again, so a run did not end
+			363,         // a third stage closed a window before the second had passed the first one's gap on
+			3528,        // an offset before the start of the log was never committed again, so a run did not end
+			6281, 13572, // a watermark that had overlooked a hidden shard stayed in force after the permission was granted
+			12334,        // a pattern whose commits were all hidden gave no warning
+			12826,        // --close-open made a stage with window.empty write results that the next one took for future records
+			10817, 16593, // a new topic made up for a hidden one in the number of topics
 		},
 		Events: seeds.From(1000, cutBeforeStart, startSettings, outages, cutSinks, newTopics, unusableTopics, hiddenTopics, staleLists,
 			changedFilters, resizes, backfills, withdrawals, filledWindows, laterSkips, stageSkips, threeStages,

@@ -45,6 +45,7 @@ type troubles struct {
 
 	shards    map[shardInSink]*shardHistory
 	wrongSkip error // about the first skip that nothing explains
+	hadMisfit bool  // some windows did not fit before a change of their size
 	// unquietUntil is the last time that a trouble or a start has had to do with.
 	unquietUntil int64
 }
@@ -233,6 +234,7 @@ func (b *broker) drawChange(at int64) {
 		out := &g.sinks[0]
 		if len(g.sinks) == 1 && out.size == out.advance && !out.local && !b.oneIn(3) {
 			b.Counts[resizes]++
+			b.hadMisfit = b.hadMisfit || b.hasMisfit()
 			out.size = oneOf(b.world, 2*out.size, 2*out.size, 3*out.size, max(out.size/2/b.unit, 1)*b.unit)
 			out.advance = out.size
 			out.offset %= out.size
