@@ -93,6 +93,9 @@ func Backfill(ctx context.Context, cfg Config, plans []*planner.Plan, request Ba
 		return nil, err
 	}
 	handover := &backfill.Handover{}
+	for _, plan := range plans {
+		handover.Pipelines = append(handover.Pipelines, plan.Spec.Identity())
+	}
 	var errs []error
 	var failed []*planner.Plan
 	for _, plan := range inStages(plans) {

@@ -88,6 +88,7 @@
 //	client.go       what goes into the engine, and which results are written; report.go accounts for them
 //	leftovers.go    the existing results for which --overwrite has found no records; settle.go decides about them
 //	withdraw.go     the tombstones of --withdraw
+//	handover.go     what the backfills of one command tell those of later stages
 //	labels.go       the header that says whether a window had results; periods.go has the sets of times for that
 //	updates.go      the versions in the updates topics
 //	counts.go       the protection against results with fewer records; totals.go has that for whole windows

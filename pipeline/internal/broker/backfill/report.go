@@ -214,13 +214,16 @@ func (j *Job) overwriteHint() string {
 func (j *Job) warnOfStages() {
 	isOurSink := func(topic string) bool { return slices.Contains(j.Sinks(), topic) }
 	for _, other := range j.Known.Writers { // Writers are the plans of all loaded pipelines.
-		if slices.ContainsFunc(other.Exact(), isOurSink) {
-			j.Log.Warn("Pipeline "+other.Spec.Name+
-				" reads these results. They are late for its closed windows, and its open windows do not take in "+
-				"results that were replaced, added or withdrawn. Unless this command backfills that pipeline too, do "+
-				"so with --overwrite when those windows have closed.",
-				"reader", other.Spec.Name)
+		if !slices.ContainsFunc(other.Exact(), isOurSink) {
+			continue
 		}
+		advice := "Backfill that pipeline with --overwrite when those windows have closed."
+		if slices.Contains(j.Handover.Pipelines, other.Spec.Identity()) {
+			advice = "This command backfills that pipeline too. If it still has some of these windows open, backfill it " +
+				"again when they have closed."
+		}
+		j.Log.Warn("Pipeline "+other.Spec.Name+" reads these results. They are late for its closed windows, and its open "+
+			"windows do not take in results that were replaced, added or withdrawn. "+advice, "reader", other.Spec.Name)
 	}
 }
 

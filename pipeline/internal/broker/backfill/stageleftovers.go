@@ -6,7 +6,6 @@ import (
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // This file keeps the leftovers of an earlier stage out of the results of this one. An earlier stage is a pipeline whose
@@ -15,53 +14,13 @@ import (
 // Say that a missing meter is added to a lookup table, and the hours are backfilled without --withdraw. Their sink then
 // has the meter under its site, and still under no site. A day of 480 would add up to 720, so it is left as it is.
 //
-// If one command backfills both stages, the earlier one hands over its leftovers. Otherwise only the sink can show them.
-// A result with the label RewritesWindow says that its window was written again as a whole. So another result of that
-// window and shard is a leftover, unless it is newer, or a backfill of the same spec wrote it and had no need to do so
-// again. That misses the leftovers of windows that have no new result, and those which late records make under top.
+// If one command backfills both stages, the earlier one hands over its leftovers (handover.go). Otherwise only the sink
+// can show them. A result with the label RewritesWindow says that its window was written again as a whole. So another
+// result of that window and shard is a leftover, unless it is newer, or a backfill of the same spec wrote it and had no
+// need to do so again. That misses the leftovers of windows that have no new result, and those which late records
+// make under top.
 //
 // Times are nanoseconds since the epoch.
-
-// Handover is what the backfills of one command tell those of later stages. The zero value is empty. A revision run has
-// none, so the methods that it calls accept nil.
-type Handover struct {
-	leftovers map[resultID]bool // by exactInputID
-	// heldMiddles has, for each sink, the middles of the windows that were left as they are for leftovers in their own
-	// inputs. The results of these windows are outdated or missing, so later stages must not be computed from them.
-	heldMiddles map[string][]int64
-}
-
-func (h *Handover) addLeftover(r *kgo.Record) {
-	if h.leftovers == nil {
-		h.leftovers = map[resultID]bool{}
-	}
-	h.leftovers[exactInputID(r)] = true
-}
-
-func (h *Handover) hasLeftover(r *kgo.Record) bool {
-	return h != nil && len(h.leftovers) > 0 && h.leftovers[exactInputID(r)]
-}
-
-func (h *Handover) addHeldWindow(r *stream.Result) {
-	if h == nil {
-		return
-	}
-	if h.heldMiddles == nil {
-		h.heldMiddles = map[string][]int64{}
-	}
-	middle := r.Start + (r.End-r.Start)/2
-	middles := h.heldMiddles[r.Sink]
-	if len(middles) == 0 || middles[len(middles)-1] != middle { // The results of a window come one after the other.
-		h.heldMiddles[r.Sink] = append(middles, middle)
-	}
-}
-
-func (h *Handover) heldMiddlesIn(topic string) []int64 {
-	if h == nil {
-		return nil
-	}
-	return h.heldMiddles[topic]
-}
 
 // series names inputs whose windows share no records unless they have the same length, as hopping windows do.
 type series struct {

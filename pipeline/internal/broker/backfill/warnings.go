@@ -185,9 +185,9 @@ func (c *Client) reportWarnedResults() {
 	message := "The backfill has written " + words.Plural(w.count, "result") + " between %s and %s with the " +
 		words.Noun(len(codes), "warning") + " " + strings.Join(codes, ", ") + "."
 	if w.warnings.Has(stream.StartEstimated) {
-		message += " The source has lost records, and only an estimate says that these windows are complete. If you know " +
-			"from when the source has all its records, run the backfill again" + c.job.overwriteHint() + " and give that " +
-			"time with --complete-from."
+		message += " Only an estimate says that these windows are complete, because the source has lost records or " +
+			"because it is not known where an earlier stage began. If you know from when the source has all its records, " +
+			"run the backfill again" + c.job.overwriteHint() + " and give that time with --complete-from."
 	}
 	c.job.warnOfWindows(w.times, message)
 }

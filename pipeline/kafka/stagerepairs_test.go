@@ -1,0 +1,39 @@
+package kafka
+
+import (
+	"testing"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+)
+
+// These tests repair a first stage of hours in unusual circumstances, and check what becomes of a second stage of days.
+
+var daysOfOut = laterStage("days", "out", "window: 1d")
+
+// loading adds the pipelines of some specs to those that are loaded, as --only does with those that it does not select.
+func (w *world) loading(texts ...string) func(*Config) {
+	var plans []*planner.Plan
+	for _, text := range texts {
+		plans = append(plans, testkit.Parsed(w.t, text))
+	}
+	return func(c *Config) { c.Writers = plans }
+}
+
+func TestMessagesOfBackfilledStages(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		hours := grouped("id", "1h", "")
+		w := newWorld(t, 1, map[string]int32{"t1": 1})
+		w.putOne("t1", onApril(1, 12))
+		log := w.mustBackfill(hours, overwriting, w.loading(hours, daysOfOut))
+		w.wantLog(log, "Backfill that pipeline with --overwrite")
+
+		log = w.mustBackfill(daysOfOut, overwriting)
+		w.wantLog(log, "start-estimated", "where an earlier stage began")
+		w.wantNoLog(log, "The source has lost records")
+
+		w.putOne("t1", onApril(1, 12))
+		_, log = w.backfillStages(overwriting, hours, daysOfOut)
+		w.wantLog(log, "This command backfills that pipeline too")
+	})
+}
