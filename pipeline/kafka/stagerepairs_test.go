@@ -2,6 +2,7 @@ package kafka
 
 import (
 	"testing"
+	"time"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
@@ -18,6 +19,30 @@ func (w *world) loading(texts ...string) func(*Config) {
 		plans = append(plans, testkit.Parsed(w.t, text))
 	}
 	return func(c *Config) { c.Writers = plans }
+}
+
+func TestCompleteFromClearsSkippedHoursOnlyWithTheirBackfill(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		hours := grouped("id", "1h", ", start: "+onApril(1, 12).Format(time.RFC3339))
+		w := hourlyWorld(t, 2)
+		w.putOne("t1", onApril(1, 12))
+		w.putOne("t1", onApril(2, 1))
+		w.mustRun(hours)
+		vouched := completeFrom(onApril(1, 0))
+		request := overwriting
+		request.To = onApril(2, 0)
+		w.mustBackfill(daysOfOut, request, vouched, w.loading(hours, daysOfOut))
+		w.wantWarnings("days", "1: 1 windows-partial")
+
+		cfg := w.config("")
+		cfg.Registries = nil
+		vouched(&cfg)
+		plans := []*planner.Plan{testkit.Parsed(t, hours), testkit.Parsed(t, daysOfOut)}
+		if _, err := Backfill(t.Context(), cfg, plans, request); err != nil {
+			t.Fatal(err)
+		}
+		w.wantWarnings("days", "1: 3")
+	})
 }
 
 func TestMessagesOfBackfilledStages(t *testing.T) {

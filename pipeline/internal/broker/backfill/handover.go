@@ -1,6 +1,8 @@
 package backfill
 
 import (
+	"slices"
+
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -15,10 +17,18 @@ type Handover struct {
 	// Pipelines has the ids of all pipelines that the command backfills.
 	Pipelines []string
 
-	leftovers map[resultID]bool // by exactInputID
+	// backfilled has the sinks whose backfills have finished.
+	backfilled []string
+	leftovers  map[resultID]bool // by exactInputID
 	// heldMiddles has, for each sink, the middles of the windows that were left as they are for leftovers in their own
 	// inputs. The results of these windows are outdated or missing, so later stages must not be computed from them.
 	heldMiddles map[string][]int64
+}
+
+func (h *Handover) addBackfilled(sinks []string) { h.backfilled = append(h.backfilled, sinks...) }
+
+func (h *Handover) hasBackfilled(topic string) bool {
+	return h != nil && slices.Contains(h.backfilled, topic)
 }
 
 func (h *Handover) addLeftover(r *kgo.Record) {

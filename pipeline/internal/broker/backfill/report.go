@@ -118,6 +118,8 @@ func (c *Client) Finish(w *engine.Worker) {
 	}
 	outcomes := totals.Records() // These count records, rather than the rows of which a record can have several.
 
+	j.Handover.addBackfilled(j.Sinks())
+
 	c.report.Sinks = j.Sinks()
 	c.report.Records = outcomes.Aggregated
 	// Written includes what earlier attempts of this backfill wrote, so these results do not count as present.

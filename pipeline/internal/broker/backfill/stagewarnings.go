@@ -24,7 +24,10 @@ import (
 //	cannot be followed               start-estimated, before its first result
 //	has commits that are denied      stage-not-followed, since any window may have been skipped
 //
-// --complete-from overrules the last three. Times are event times in nanoseconds, and None is less than any other.
+// --complete-from overrules the last two. It overrules the skipped windows only if the same command has backfilled the
+// first stage, because only then does a window without a result show that it had no records.
+//
+// Times are event times in nanoseconds, and None is less than any other.
 
 // FirstStages is what is known about the pipelines whose results a plan reads.
 type FirstStages struct {
@@ -162,7 +165,11 @@ func (j *Job) warnOfStageInputs() {
 		standing := j.earlier.standingOf(id.Topic)
 		if standing != nil {
 			for _, missing := range j.earlier.missingIn(standing) {
-				warnVouched(p, missing)
+				if j.Handover.hasBackfilled(id.Topic) {
+					warnVouched(p, missing)
+				} else {
+					j.warn(p, missing)
+				}
 			}
 			j.warnOfUnwritten(p, standing)
 		}
