@@ -1,6 +1,7 @@
 package kafka
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -19,6 +20,25 @@ func (w *world) loading(texts ...string) func(*Config) {
 		plans = append(plans, testkit.Parsed(w.t, text))
 	}
 	return func(c *Config) { c.Writers = plans }
+}
+
+func TestHeldWindowThatFailsHaving(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		days := laterStage("days", "out", "window: 1d, having: v < 3")
+		third := laterStage("third", "days", "window: 1d")
+		w := hourlyWorld(t, 2)
+		w.mustRun(grouped("id", "1h", ""))
+		w.mustBackfill(days, overwriting)
+		w.mustBackfill(grouped("site", "1h", ""), overwriting)
+
+		report, log, _ := w.backfill(days, overwriting)
+		w.wantLog(log, leftAsTheyAre)
+		if !strings.Contains(report.LeftOut, "leftover") {
+			t.Errorf("the report says %q", report.LeftOut)
+		}
+		w.backfillStages(overwriting, days, third)
+		w.wantStanding("third")
+	})
 }
 
 func TestCompleteFromClearsSkippedHoursOnlyWithTheirBackfill(t *testing.T) {

@@ -3,7 +3,7 @@ package backfill
 import (
 	"slices"
 
-	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -42,17 +42,17 @@ func (h *Handover) hasLeftover(r *kgo.Record) bool {
 	return h != nil && len(h.leftovers) > 0 && h.leftovers[exactInputID(r)]
 }
 
-func (h *Handover) addHeldWindow(r *stream.Result) {
+func (h *Handover) addHeldWindow(sink string, window engine.Gap) {
 	if h == nil {
 		return
 	}
 	if h.heldMiddles == nil {
 		h.heldMiddles = map[string][]int64{}
 	}
-	middle := r.Start + (r.End-r.Start)/2
-	middles := h.heldMiddles[r.Sink]
+	middle := window.From + (window.To-window.From)/2
+	middles := h.heldMiddles[sink]
 	if len(middles) == 0 || middles[len(middles)-1] != middle { // The results of a window come one after the other.
-		h.heldMiddles[r.Sink] = append(middles, middle)
+		h.heldMiddles[sink] = append(middles, middle)
 	}
 }
 

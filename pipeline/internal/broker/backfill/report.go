@@ -47,8 +47,7 @@ func (c *Client) accountFor(r *stream.Result, wouldHarm, isWorse bool) {
 	existing, isInSink := c.inSink[id]
 	switch {
 	case c.job.hasLeftoverInputs(r):
-		c.windowsWithLeftovers = c.windowsWithLeftovers.With(engine.Gap{From: r.Start, To: r.End})
-		c.job.Handover.addHeldWindow(r)
+		c.holdWindow(r.Sink, engine.Gap{From: r.Start, To: r.End})
 		if !isInSink {
 			c.computedResults-- // Otherwise the report would take the result as present in the sink.
 		}
@@ -118,6 +117,7 @@ func (c *Client) Finish(w *engine.Worker) {
 	}
 	outcomes := totals.Records() // These count records, rather than the rows of which a record can have several.
 
+	c.holdWindowsWithLeftovers()
 	j.Handover.addBackfilled(j.Sinks())
 
 	c.report.Sinks = j.Sinks()
@@ -128,6 +128,9 @@ func (c *Client) Finish(w *engine.Worker) {
 	c.report.Bad = max(j.badRecords, outcomes.Bad)
 	if c.report.From.IsZero() && c.leftOutResults > 0 {
 		c.report.LeftOut = "no result in the range passes having or top"
+	}
+	if c.report.From.IsZero() && c.windowsWithLeftovers != (engine.Gap{}) {
+		c.report.LeftOut = "an earlier stage has leftover results in the range"
 	}
 	if j.leavesAllToLive() {
 		c.report.LeftOut = "the live pipeline has not closed the windows yet, and will write them"

@@ -143,6 +143,7 @@ func (rev *RevisionRun) compute(ctx context.Context, j *Job, outcome *Revised) e
 			rev.Stepped(worker)
 		}
 	}
+	client.holdWindowsWithLeftovers()
 	outcome.Fewer = client.windowsWithTooFew
 	outcome.Doubled = client.windowsWithLeftovers
 	return client.CheckOvertaken()

@@ -5,7 +5,9 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/spec"
 )
 
 // This file keeps the leftovers of an earlier stage out of the results of this one. An earlier stage is a pipeline whose
@@ -148,6 +150,44 @@ func (j *Job) hasLeftoverInputs(r *stream.Result) bool {
 	times := j.leftoverTimes[r.Sink]
 	first, _ := slices.BinarySearch(times, r.Start)
 	return first < len(times) && times[first] < r.Closes()
+}
+
+// holdWindow notes that a window is left as it is for its leftovers, and tells later stages so.
+func (c *Client) holdWindow(sink string, window engine.Gap) {
+	c.windowsWithLeftovers = c.windowsWithLeftovers.With(window)
+	c.job.Handover.addHeldWindow(sink, window)
+}
+
+// holdWindowsWithLeftovers calls holdWindow for all windows of the job that have a leftover. The computed results do not
+// show all of them, because having may reject the very value that a leftover has doubled.
+func (c *Client) holdWindowsWithLeftovers() {
+	for sink, windows := range c.job.windowsBySink() {
+		for _, eventTime := range slices.Compact(slices.Clone(c.job.leftoverTimes[sink])) {
+			for _, window := range c.job.windowsAround(eventTime, windows) {
+				c.holdWindow(sink, window)
+			}
+		}
+	}
+}
+
+// windowsAround returns the windows of a range that contain an event time. The bounds of sessions and spans do not
+// follow from a time, so the time itself stands for them.
+func (j *Job) windowsAround(eventTime int64, windows *windowRange) []engine.Gap {
+	if !windows.holdsTime(eventTime) {
+		return nil
+	}
+	if j.Plan.Spec.Window.Kind() != spec.KindClock {
+		return []engine.Gap{{From: eventTime, To: eventTime + 1}}
+	}
+	plan := planner.Open(j.Plan)
+	pane := plan.Pane(eventTime)
+	var around []engine.Gap
+	for end := plan.FirstEnd(pane); end <= plan.LastEnd(pane); end = plan.FirstEnd(end) {
+		if windows.hasWindowEnd(end) {
+			around = append(around, engine.Gap{From: plan.StartOf(end), To: end})
+		}
+	}
+	return around
 }
 
 // warnOfLeftoverInputs names the windows that were left as they are, and the flag that lets them be written.
