@@ -22,6 +22,28 @@ func (w *world) loading(texts ...string) func(*Config) {
 	return func(c *Config) { c.Writers = plans }
 }
 
+// The key of a result without groups is the name of its topic, until a second topic shares the sink.
+func TestResultWithAFormerKeyIsALeftover(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		ungrouped := strings.Replace(grouped("id", "1h", ", updates: {every: 1m}"), "group_by: id, ", "", 1)
+		w := hourlyWorld(t, 1)
+		w.create("t2", nil)
+		w.putOne("t2", onApril(1, 0))
+		w.mustRun(strings.Replace(ungrouped, "topic: out", `topic: "{topic}-out"`, 1))
+		w.wantStanding("t1-out", "t1 0-1")
+
+		both := strings.NewReplacer("topics: t1", "topics: [t1, t2]", "topic: out", "topic: t1-out").Replace(ungrouped)
+		days := laterStage("days", "t1-out", "window: 1d")
+		w.backfillStages(withdrawing, both, days)
+		w.wantStanding("t1-out", "p 0-1")
+		w.wantStanding("t1-out-updates", "p 0-1")
+		w.wantSum("days", 2)
+		if written, log := w.backfillStages(withdrawing, both, days); written > 0 {
+			t.Errorf("a second backfill has written %d records:\n%s", written, log)
+		}
+	})
+}
+
 func TestHeldWindowThatFailsHaving(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		days := laterStage("days", "out", "window: 1d, having: v < 3")

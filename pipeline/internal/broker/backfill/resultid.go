@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -44,11 +45,9 @@ func resultOf(record *kgo.Record, closes int64) *stream.Result {
 // idOf returns the id under which this job looks a result up. It drops the parts of the full id that must not make a
 // result look missing.
 func (j *Job) idOf(id stream.ResultID) resultID {
-	// The key of a result without groups can be the name of the pipeline, which may have been renamed since.
-	hasGroups := len(j.Plan.Spec.Keys()) > 0 // The keys are the names in group_by and window.keep.
-	// If group_by was removed, the results of the former groups are leftovers, which --overwrite has to tell apart.
-	isOfFormerGroup := j.request.Mode == Overwrite && strings.HasPrefix(id.Key, "[")
-	if !hasGroups && !isOfFormerGroup {
+	// The key of a result without groups is the name of the source topic or the id of the pipeline, and may have changed
+	// since. The result is not missing then. But to a consumer it is another row, so for --overwrite it is a leftover.
+	if !j.hasGroups() && j.request.Mode != Overwrite {
 		id.Key = ""
 	}
 
@@ -62,4 +61,27 @@ func (j *Job) idOf(id stream.ResultID) resultID {
 		id.Length = 0
 	}
 	return compactID(id)
+}
+
+// hasGroups reports whether the spec has any name in group_by or window.keep.
+func (j *Job) hasGroups() bool { return len(j.Plan.Spec.Keys()) > 0 }
+
+// keyInSink returns the key under which a record of a sink is looked up. A pipeline cannot withdraw what it wrote under a
+// former id, so such a result without groups is replaced by the one with the present key.
+func (j *Job) keyInSink(r *kgo.Record) string {
+	key := string(r.Key)
+	isOurs := cluster.WriterOf(r) == j.Plan.Spec.Identity()
+	isOfGroup := strings.HasPrefix(key, "[")
+	if isOurs || isOfGroup || j.hasGroups() {
+		return key
+	}
+	if planner.Open(j.Plan).OneSink() {
+		return j.Plan.Spec.Identity()
+	}
+	for _, topic := range j.Topics {
+		if topic.Sink == r.Topic {
+			return topic.Name
+		}
+	}
+	return key
 }

@@ -184,7 +184,7 @@ func (j *Job) readSinksOnce(
 			return nil // A tombstone may follow.
 		}
 		_, sizeSeconds := cluster.WindowOf(r)
-		fullID := stream.NewResultID(r.Topic, string(r.Key), windowEnd, sizeSeconds)
+		fullID := stream.NewResultID(r.Topic, j.keyInSink(r), windowEnd, sizeSeconds)
 		if j.Plan.Spec.Top != nil {
 			contents.ranked[j.windowID(fullID)] = true
 		}
