@@ -161,6 +161,12 @@ func (r *run) tellRevised(rev *revisionRun) {
 			"counted twice.").
 			Do("Backfill the earlier stages over these windows with --overwrite and --withdraw, and then this pipeline."))
 	}
+	if windows := rev.revised.Regrouped; windows != none {
+		command := r.work.Commands.Backfill(cluster.Moment(windows.From), cluster.Moment(windows.To), "--overwrite", "--withdraw")
+		r.problems.Observe(rev.skipped(windows, "an earlier stage has replaced or withdrawn their inputs, so that some "+
+			"of their groups no longer have a result. A revision cannot withdraw these groups.").
+			Do("Backfill these windows with --overwrite --withdraw.").Run(command))
+	}
 	if windows := rev.revised.Refused; windows != none {
 		r.problems.Observe(rev.skipped(windows, "the updates topic refuses their results: "+words.Stop(fmt.Sprint(rev.revised.Refusal))).
 			With("error", rev.revised.Refusal).Do("Fix this cause, and then backfill these windows.").Run(r.overwrite(windows)))

@@ -22,6 +22,38 @@ func (w *world) loading(texts ...string) func(*Config) {
 	return func(c *Config) { c.Writers = plans }
 }
 
+func TestRevisionLeavesAWindowThatHasLostAGroup(t *testing.T) {
+	const advice = "--overwrite --withdraw"
+	byID := grouped("id", "1h", "")
+	revised := laterStage("days", "out", "group_by: id, window: 1d, updates: {revise: 90d}")
+	byPartition := laterStage("days", "out", "group_by: [id, $partition], shard: partition, window: 1d, updates: {revise: 90d}")
+	for name, days := range map[string]string{"one shard": revised, "a shard for each partition": byPartition} {
+		t.Run(name, virtually(func(t *testing.T) {
+			w := hourlyWorld(t, 1)
+			w.putTexts("t1", 0, onApril(1, 0), `{"id":"b","x":1}`)
+			w.mustRun(byID)
+			w.mustRun(days)
+			merged := strings.NewReplacer("sum(x)", "2 * sum(x)", "format: json", `format: json, where: 'id == "a"'`)
+			w.mustBackfill(merged.Replace(byID), withdrawing)
+			w.wantLog(w.mustRun(days), "not revised", advice)
+			w.wantSum("days-updates", 2)
+
+			w.wantBackfill(days, withdrawing, 1, 1)
+			w.wantSum("days-updates", 2)
+		}))
+	}
+	t.Run("no group is left", virtually(func(t *testing.T) {
+		days := strings.Replace(revised, "format: json", "format: json, where: v < 2", 1)
+		w := hourlyWorld(t, 1)
+		w.mustRun(byID)
+		w.mustRun(days)
+		w.mustBackfill(grouped("id", "1h", ", having: v > 1"), withdrawing)
+		w.putTexts("t1", 0, onApril(1, 0), `{"id":"b","x":5}`)
+		w.mustBackfill(grouped("id", "1h", ", having: v > 1"), withdrawing)
+		w.wantLog(w.mustRun(days), "not revised", advice)
+	}))
+}
+
 // The key of a result without groups is the name of its topic, until a second topic shares the sink.
 func TestResultWithAFormerKeyIsALeftover(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {

@@ -75,8 +75,9 @@ type Client struct {
 	warned                    warnedResults   // the results that were written to the sinks with warnings
 	firstBadReason            string          // why the first bad record cannot be used
 
-	// In a revision run, these say how many groups each window had at the start, by resultID.closesMillis.
-	groupsInSink, groupsInUpdates map[int64]int
+	// These are for a revision run (revisegroups.go).
+	groups            existingGroups
+	windowsToWithdraw engine.Gap // the times from the first window that has lost a group of replaced inputs to the last
 }
 
 // Client reads the sinks and the updates topics, and returns the Client for a membership. The membership must have
@@ -105,7 +106,7 @@ func (j *Job) Client(ctx context.Context, membership engine.Client, report *Repo
 		firstBadReason:  j.firstBadReason,
 	}
 	if j.request.Mode == revising {
-		c.countGroups() // A group that is no longer found will show that the source has lost records.
+		c.countGroups() // A group that is no longer found keeps its window from being revised.
 	}
 	return c, nil
 }

@@ -55,6 +55,9 @@ func (c *Client) findHarmful(commit *engine.Commit) {
 func (c *Client) isHarmfulWindow(window []stream.Result) bool {
 	switch c.job.request.Mode {
 	case revising:
+		if c.needsWithdrawal(window) {
+			return true
+		}
 		return c.hasLostRecords(window)
 	case OnlyMissing:
 		return c.conflicts.hasConflict(c.job, window, c.inSink)
@@ -122,42 +125,13 @@ func (c *Client) hasLostRecords(window []stream.Result) bool {
 		// leave out the new ones, so a lower count proves nothing.
 		return false
 	}
-
-	// These count the existing groups that were computed again.
-	var foundInUpdates, foundInSink int
 	for i := range window {
-		r := &window[i]
-		if c.hasFewerRecords(r) {
+		if c.hasFewerRecords(&window[i]) {
 			return true
 		}
-		if c.versions.lastOf(r).isComplete() {
-			foundInUpdates++
-		}
-		if _, ok := c.inSink[c.job.idOf(stream.IDOf(r))]; ok {
-			foundInSink++
-		}
 	}
-	if c.job.Plan.Spec.Shard == spec.ShardPartition {
-		// Each partition is a shard, so the topics also have the groups of other shards, which this run cannot find.
-		return false
-	}
-	closesMillis := stream.IDOf(&window[0]).Closes
-	return foundInUpdates < c.groupsInUpdates[closesMillis] || foundInSink < c.groupsInSink[closesMillis]
-}
-
-// countGroups counts, at the start of a revision run, how many groups each window has in the sink and in the updates
-// topic. Partial results, which were written while the window was open, do not count.
-func (c *Client) countGroups() {
-	c.groupsInSink = map[int64]int{}
-	for id := range c.inSink {
-		c.groupsInSink[id.closesMillis]++
-	}
-	c.groupsInUpdates = map[int64]int{}
-	for id, last := range c.versions.last {
-		if last.isComplete() {
-			c.groupsInUpdates[id.closesMillis]++
-		}
-	}
+	// If each partition is a shard, a result without the header aggrun-shard may be of a group of any other.
+	return c.job.Plan.Spec.Shard != spec.ShardPartition && c.missesGroups(window)
 }
 
 // watchesFirstWindows reports whether the job applies the rule for the first complete window of a truncated log. With

@@ -96,6 +96,7 @@
 //	stagewarnings.go  the warnings that a second stage gets from its first stage
 //	future.go       the warning future-records, which stays unless the scan reaches far enough back
 //	revise.go       a revision run; standalone.go is its replacement for a consumer group
+//	revisegroups.go the windows in which a revision run no longer finds a group
 //
 // Some features of a spec need more than the records of the windows: counters and held values (carry.go, lookback.go,
 // firstsample.go), session windows (sessions.go), deduplication (unique.go), and sources that are the sinks of another

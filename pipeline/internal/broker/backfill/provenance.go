@@ -32,6 +32,8 @@ type provenance struct {
 	count int64
 	// warnings are those in the header aggrun-warnings.
 	warnings stream.Warnings
+	// isOfOtherShard says that a revision run has read the result, but does not compute its shard (revisegroups.go).
+	isOfOtherShard bool
 }
 
 // provenanceFor returns the provenance of a result that this job has computed.

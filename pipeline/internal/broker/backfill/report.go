@@ -39,6 +39,7 @@ func (c *Client) accountFor(r *stream.Result, wouldHarm, isWorse bool) {
 		delete(c.inSink, id)
 		return
 	}
+	c.groups.forget(id)
 	c.computedResults++
 	c.computedRecords += r.Count
 
@@ -66,6 +67,8 @@ func (c *Client) accountFor(r *stream.Result, wouldHarm, isWorse bool) {
 		}
 	case wouldHarm && c.job.request.Mode == Overwrite && c.sameSpecCountedMore(r):
 		c.windowsCountedBefore = c.windowsCountedBefore.With(engine.Gap{From: r.Start, To: r.End})
+	case wouldHarm && c.job.request.Mode == revising && c.job.replacedRecordsIn(r) > 0:
+		c.windowsToWithdraw = c.windowsToWithdraw.With(engine.Gap{From: r.Start, To: r.End})
 	case wouldHarm:
 		c.windowsWithTooFew = c.windowsWithTooFew.With(engine.Gap{From: r.Start, To: r.End})
 	case c.sinkNeeds(r, existing, isInSink) && c.job.withholds(r, isInSink || c.isRanked(r)):

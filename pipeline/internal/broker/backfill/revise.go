@@ -53,11 +53,12 @@ type Revised struct {
 
 	// The windows that were left out, by reason. Each Gap goes from the start of the first such window to the end of
 	// the last, and is zero if there is none.
-	Cut     engine.Gap // retention or compaction has removed some of their records
-	Fewer   engine.Gap // they would have fewer records than their last versions
-	Doubled engine.Gap // an earlier stage has leftover results for them, whose records would count twice
-	Refused engine.Gap // the updates topic refuses their results
-	Refusal error      // the last error with which the topic refused them; nil if Refused is zero
+	Cut       engine.Gap // retention or compaction has removed some of their records
+	Fewer     engine.Gap // they would have fewer records than their last versions
+	Doubled   engine.Gap // an earlier stage has leftover results for them, whose records would count twice
+	Regrouped engine.Gap // an earlier stage has rewritten their inputs, and a group would have to be withdrawn
+	Refused   engine.Gap // the updates topic refuses their results
+	Refusal   error      // the last error with which the topic refused them; nil if Refused is zero
 }
 
 // Run computes the windows again, and writes the results that differ from their last versions. Windows that cannot be
@@ -144,6 +145,8 @@ func (rev *RevisionRun) compute(ctx context.Context, j *Job, outcome *Revised) e
 		}
 	}
 	client.holdWindowsWithLeftovers()
+	client.noteEmptiedWindows()
+	outcome.Regrouped = client.windowsToWithdraw
 	outcome.Fewer = client.windowsWithTooFew
 	outcome.Doubled = client.windowsWithLeftovers
 	return client.CheckOvertaken()

@@ -177,6 +177,7 @@ func (j *Job) readSinksOnce(
 			contents.history.note(j, resultOf(r, windowEnd))
 		}
 		existing := provenanceOfRecord(r)
+		existing.isOfOtherShard = j.isOfOtherShard(r)
 		if j.request.Mode == Elsewhere && existing.specVersion != j.specVersion {
 			contents.refusal = stream.Stopf("%s already has results of these windows, from a worker or from another "+
 				"version of the spec. Choose another --sink, or delete the topic. To repair the sink of the spec, use "+

@@ -138,6 +138,7 @@ func (v *versions) noteRecord(r *kgo.Record) error {
 	id := v.id(r.Topic, string(r.Key), windowEnd)
 	previous := v.last[id]
 	next := version{digest: records.Digest(r), provenance: provenanceOfRecord(r)}
+	next.isOfOtherShard = v.job.isOfOtherShard(r)
 
 	// Only the results of backfills and revision runs have a spec version. If such a result follows one of the same
 	// spec with more records, it comes from an older scan of the source.

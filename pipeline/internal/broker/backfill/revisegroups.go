@@ -1,0 +1,91 @@
+package backfill
+
+import (
+	"maps"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/records"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// This file finds the windows in which a revision run no longer yields a group that has a result. A revision run never
+// withdraws a result, so it leaves such a window alone.
+//
+// Say that a day has 240 for site S and 240 for site T, and that a backfill of the first stage moves the meter of T to S.
+// Revising S to 480 would leave T standing, and the updates topic would add up to 720. Only a backfill with --withdraw
+// can correct that day.
+//
+// An updates topic is the companion of a sink that gets every version of a result. A shard is the set of partitions that
+// are aggregated together, and a revision run computes only one.
+
+// existingGroups says how many groups each window had at the start of a revision run, by resultID.closesMillis. A window
+// is removed once the run has computed it.
+type existingGroups struct{ inSink, inUpdates map[int64]int }
+
+// isOfOtherShard reports whether a revision run reads a result that names another shard than its own.
+func (j *Job) isOfOtherShard(r *kgo.Record) bool {
+	shard := records.ShardOf(r)
+	if j.request.Mode != revising || shard == "" {
+		return false
+	}
+	return len(j.rangesOf(&stream.Result{Sink: j.Sinks()[0], Shard: shard})) == 0 // A shard has one sink.
+}
+
+// countGroups fills in c.groups. Partial results, which were written while the window was open, do not count.
+func (c *Client) countGroups() {
+	c.groups = existingGroups{inSink: map[int64]int{}, inUpdates: map[int64]int{}}
+	for id, existing := range c.inSink {
+		if !existing.isOfOtherShard {
+			c.groups.inSink[id.closesMillis]++
+		}
+	}
+	for id, last := range c.versions.last {
+		if last.isComplete() && !last.isOfOtherShard {
+			c.groups.inUpdates[id.closesMillis]++
+		}
+	}
+}
+
+// missesGroups reports whether a window has an existing group that is not among its newly computed results.
+func (c *Client) missesGroups(window []stream.Result) bool {
+	var foundInUpdates, foundInSink int
+	for i := range window {
+		r := &window[i]
+		if last := c.versions.lastOf(r); last.isComplete() && !last.isOfOtherShard {
+			foundInUpdates++
+		}
+		if existing, ok := c.inSink[c.job.idOf(stream.IDOf(r))]; ok && !existing.isOfOtherShard {
+			foundInSink++
+		}
+	}
+	closesMillis := stream.IDOf(&window[0]).Closes
+	return foundInUpdates < c.groups.inUpdates[closesMillis] || foundInSink < c.groups.inSink[closesMillis]
+}
+
+// needsWithdrawal reports whether a window has lost a group after an earlier stage has replaced or withdrawn inputs.
+func (c *Client) needsWithdrawal(window []stream.Result) bool {
+	return c.job.replacedRecordsIn(&window[0]) > 0 && c.missesGroups(window)
+}
+
+// forget removes the window of a computed result.
+func (g existingGroups) forget(id resultID) {
+	delete(g.inSink, id.closesMillis)
+	delete(g.inUpdates, id.closesMillis)
+}
+
+// noteEmptiedWindows adds to c.windowsToWithdraw the windows that have lost all their groups, and so have yielded no
+// result that could show it. It is called when the worker has finished.
+func (c *Client) noteEmptiedWindows() {
+	j := c.job
+	emptied := maps.Clone(c.groups.inSink)
+	maps.Copy(emptied, c.groups.inUpdates)
+	for closesMillis := range emptied {
+		end := closesMillis * 1e6
+		window := &stream.Result{Sink: j.Sinks()[0], Start: planner.Open(j.Plan).StartOf(end), End: end}
+		if j.replacedRecordsIn(window) > 0 && !j.hasLeftoverInputs(window) {
+			c.windowsToWithdraw = c.windowsToWithdraw.With(engine.Gap{From: window.Start, To: window.End})
+		}
+	}
+}
