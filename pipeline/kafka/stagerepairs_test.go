@@ -7,6 +7,7 @@ import (
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+	"github.com/twmb/franz-go/pkg/kadm"
 )
 
 // These tests repair a first stage of hours in unusual circumstances, and check what becomes of a second stage of days.
@@ -20,6 +21,65 @@ func (w *world) loading(texts ...string) func(*Config) {
 		plans = append(plans, testkit.Parsed(w.t, text))
 	}
 	return func(c *Config) { c.Writers = plans }
+}
+
+func (w *world) growTo(topic string, partitions int) {
+	w.t.Helper()
+	if _, err := kadm.NewClient(w.client).UpdatePartitions(w.t.Context(), partitions, topic); err != nil {
+		w.t.Fatal(err)
+	}
+}
+
+func TestSecondStageAfterTheSinkHasGrown(t *testing.T) {
+	// As the sink grows from 3 partitions to 4, some of these six groups move to a lower one.
+	putAll := func(w *world) {
+		for _, id := range "ABCDEF" {
+			w.putTexts("t1", 0, onApril(1, 0), `{"id":"`+string(id)+`","x":1}`)
+		}
+	}
+	single := strings.Replace(grouped("id", "1h", ", updates: {every: 1m}"), "partitions: 1", "partitions: 3", 1)
+	double := strings.Replace(single, "sum(x)", "2 * sum(x)", 1)
+	grown := func(t *testing.T) *world {
+		w := newWorld(t, 1, map[string]int32{"t1": 1})
+		putAll(w)
+		w.mustBackfill(single, overwriting)
+		w.growTo("out", 4)
+		w.growTo("out-updates", 4)
+		return w
+	}
+	t.Run("late records", virtually(func(t *testing.T) {
+		w := grown(t)
+		putAll(w)
+		w.mustBackfill(single, overwriting)
+		w.growTo("out", 5)
+		w.backfillStages(overwriting, single, daysOfOut)
+		w.wantSum("days", 12)
+		w.wantWarnings("days", "1: 6")
+	}))
+	t.Run("another spec, and back", virtually(func(t *testing.T) {
+		w := grown(t)
+		w.backfillStages(overwriting, double, daysOfOut)
+		w.wantSum("days", 12)
+		w.wantBackfill(double, overwriting, 0, 0)
+		if report, _, _ := w.backfill(single, overwriting); report.Written != 6 || report.Revised != 6 {
+			t.Errorf("got %+v, want 6 results in each topic", report)
+		}
+		w.mustBackfill(daysOfOut, overwriting)
+		w.wantSum("days", 6)
+	}))
+	t.Run("nothing shows which version is the last", virtually(func(t *testing.T) {
+		w := newWorld(t, 1, map[string]int32{"t1": 1})
+		w.putTexts("t1", 0, onApril(1, 0), `{"id":"A","x":6}`)
+		w.mustBackfill(single, overwriting)
+		w.growTo("out", 4)
+		w.mustBackfill(double, overwriting)
+		w.growTo("out", 23)
+		w.mustBackfill(daysOfOut, overwriting, completeFrom(onApril(1, 0)))
+		w.wantWarnings("days", "1: 1 windows-uncertain")
+		w.backfillStages(overwriting, double, daysOfOut)
+		w.wantSum("days", 12)
+		w.wantWarnings("days", "1: 1")
+	}))
 }
 
 func TestRevisionLeavesAWindowThatHasLostAGroup(t *testing.T) {

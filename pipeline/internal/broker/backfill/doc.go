@@ -85,6 +85,7 @@
 //	locate.go       the windows of each shard, and the offsets to scan; leftout.go shortens them and says why
 //	scan.go         the scan; read.go has its loop over records, which also reads the sinks
 //	sink.go         the results that the sinks have; resultid.go and provenance.go identify and compare them
+//	partitions.go   the last version of a result in a topic that has gained partitions
 //	client.go       what goes into the engine, and which results are written; report.go accounts for them
 //	leftovers.go    the existing results for which --overwrite has found no records; settle.go decides about them
 //	withdraw.go     the tombstones of --withdraw

@@ -13,6 +13,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows"
+	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // This file builds a Job by scanning the source, and tells the engine where to read for it.
@@ -37,6 +38,10 @@ type Job struct {
 	partitions map[stream.Partition]*scannedPartition
 	// rangesByOrigin has the windows of the shards from which a result may come (leftovers.go).
 	rangesByOrigin map[resultOrigin][]*windowRange
+	// partitionCounts has the number of partitions of each topic that the job has read, and partitioner places keys in
+	// them as the producers of results do (partitions.go).
+	partitionCounts map[string]int
+	partitioner     kgo.TopicPartitioner
 	// unscanned has the offsets at the ends of the logs that Request.Lateness has excluded from the scan.
 	unscanned cluster.Ranges
 	// replacedTimes has, for each sink, the event times of the source records that later records replace, in ascending
@@ -85,6 +90,8 @@ func newJob(src Source, request Request, startedAt int64, longerLeadIns map[stri
 		incompleteThrough: stream.None,
 		partitions:        map[stream.Partition]*scannedPartition{},
 		rangesByOrigin:    map[resultOrigin][]*windowRange{},
+		partitionCounts:   map[string]int{},
+		partitioner:       kgo.StickyKeyPartitioner(nil).ForTopic(""),
 		unscanned:         cluster.Ranges{},
 		replacedTimes:     map[string][]int64{},
 		leftoverTimes:     map[string][]int64{},

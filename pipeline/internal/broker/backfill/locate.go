@@ -50,6 +50,9 @@ func (j *Job) locate(ctx context.Context) (cluster.Ranges, error) {
 	if err != nil {
 		return nil, err
 	}
+	for _, id := range allPartitions {
+		j.countPartitions(id.Topic, id.ID)
+	}
 	bounds, err := logs.Bounds(allPartitions)
 	if err != nil {
 		return nil, err

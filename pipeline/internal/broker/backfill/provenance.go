@@ -32,6 +32,8 @@ type provenance struct {
 	count int64
 	// warnings are those in the header aggrun-warnings.
 	warnings stream.Warnings
+	// partition is where the record of an existing result is (partitions.go).
+	partition int32
 	// isOfOtherShard says that a revision run has read the result, but does not compute its shard (revisegroups.go).
 	isOfOtherShard bool
 }
@@ -113,7 +115,7 @@ func provenanceOfRecord(r *kgo.Record) provenance {
 	warnings := stream.ParseWarnings(strings.Join(records.WarningsOf(r), ","))
 	versionText, rest, hasHeader := strings.Cut(string(records.BackfillMark(r)), "/")
 	if !hasHeader {
-		return provenance{count: cluster.CountOf(r), warnings: warnings}
+		return provenance{count: cluster.CountOf(r), warnings: warnings, partition: r.Partition}
 	}
 	countText, changesText, _ := strings.Cut(rest, "/")
 
@@ -122,5 +124,11 @@ func provenanceOfRecord(r *kgo.Record) provenance {
 	specVersion, _ := strconv.ParseUint(versionText, 16, 32)
 	count, _ := strconv.ParseInt(countText, 10, 64)
 	changes, _ := strconv.ParseUint(changesText, 10, 32)
-	return provenance{specVersion: uint32(specVersion), changes: uint32(changes), count: count, warnings: warnings}
+	return provenance{
+		specVersion: uint32(specVersion),
+		changes:     uint32(changes),
+		count:       count,
+		warnings:    warnings,
+		partition:   r.Partition,
+	}
 }

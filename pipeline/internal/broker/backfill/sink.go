@@ -190,6 +190,10 @@ func (j *Job) readSinksOnce(
 			contents.ranked[j.windowID(fullID)] = true
 		}
 		id := j.idOf(fullID)
+		isLast := true
+		if previous, isKnown := contents.inSink[id]; isKnown {
+			existing, isLast = j.lastVersion(r, previous, existing)
+		}
 		window := j.totalsKeyOf(fullID, records.ShardOf(r))
 		if j.comparesTotals() {
 			contents.totals.replace(j, window, contents.inSink[id], existing)
@@ -198,7 +202,7 @@ func (j *Job) readSinksOnce(
 			contents.hadFutureRecords[window] = true
 		}
 		contents.inSink[id] = existing
-		if j.request.Mode == Overwrite {
+		if j.request.Mode == Overwrite && isLast {
 			contents.noteSinkTime(j, id, r)
 			if reason := j.excuseFor(resultOf(r, windowEnd)); reason != noExcuse {
 				contents.excuses[id] = reason
@@ -256,6 +260,7 @@ func (j *Job) offsetsOfResults(
 	const millisecond = 1e6
 	fromTimes := map[stream.Partition]int64{}
 	for id := range bounds {
+		j.countPartitions(id.Topic, id.ID)
 		fromTimes[id] = windowsByTopic[id.Topic].startTime - millisecond
 	}
 	found, err := j.Cluster.Logs(ctx, cluster.NewClock()).AtTimes(fromTimes)

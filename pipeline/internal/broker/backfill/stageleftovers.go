@@ -47,7 +47,7 @@ func rewritesAmong(standing []*input) rewrites {
 		}
 		known := all.byWindow[in.window]
 		i := slices.IndexFunc(known, func(other *input) bool {
-			return other.version == in.version && other.partition == in.partition
+			return other.version.specVersion == in.version.specVersion && other.partition == in.partition
 		})
 		if i < 0 {
 			all.byWindow[in.window] = append(known, in)
@@ -122,7 +122,8 @@ func (all *rewrites) supersedeInSeries(in *input, s series) bool {
 // window. Offsets of different partitions cannot be compared, so there it counts as older.
 func (in *input) isLeftOutOf(rewrite *input) bool {
 	// The results of workers have the version 0, so only the label tells those of a new start from the earlier ones.
-	isOfSameRun := in.version == rewrite.version && (in.version != 0 || in.label == stream.RewritesWindow)
+	version := in.version.specVersion
+	isOfSameRun := version == rewrite.version.specVersion && (version != 0 || in.label == stream.RewritesWindow)
 	isNewer := in.partition == rewrite.partition && in.offset > rewrite.offset
 	return !isOfSameRun && !isNewer
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
 	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -31,9 +32,8 @@ type input struct {
 	offset    int64
 	eventTime int64 // the time by which this pipeline puts the record into a window, in ns; only set if isInWindows
 
-	partitionID int32
-	version     uint32 // the version of the spec in its provenance; 0 if a worker wrote it
-	label       stream.Rewrite
+	version placedVersion // Its specVersion is 0 if a worker wrote it.
+	label   stream.Rewrite
 
 	isTombstone  bool
 	replaces     bool // it takes the place of the earlier versions
@@ -124,8 +124,7 @@ func (s *scanner) inputOf(r *kgo.Record) input {
 		id:          compactID(fullID),
 		keyHash:     maphash.Bytes(idSeed, r.Key),
 		offset:      r.Offset,
-		partitionID: r.Partition,
-		version:     provenanceOfRecord(r).specVersion,
+		version:     placedVersion{provenance: provenanceOfRecord(r), isAtHome: r.Partition == s.homeOf(r)},
 		label:       label,
 		isTombstone: records.IsWithdrawal(r),
 		// A worker that starts over writes its windows again too, and says so by the label.
@@ -164,7 +163,7 @@ func (s *scanner) resolveInputs() {
 		return cmp.Or(
 			cmp.Compare(a.id.closesMillis, b.id.closesMillis),
 			cmp.Compare(a.id.hash, b.id.hash),
-			cmp.Compare(a.partitionID, b.partitionID),
+			cmp.Compare(a.version.partition, b.version.partition),
 			cmp.Compare(a.offset, b.offset),
 		)
 	})
@@ -184,10 +183,9 @@ func (s *scanner) resolveInputs() {
 }
 
 // resolveVersions notes which records of one result are withdrawn or replaced, and returns the others. The records are
-// sorted by partition and offset. When a topic grows, keys mostly move to higher partitions.
+// sorted by partition and offset.
 func (s *scanner) resolveVersions(all []input) (standing []*input) {
 	var versions []*input // those that are not withdrawn
-	var last *input       // the last of them that replaces others
 	for i := range all {
 		in := &all[i]
 		withdrawsIt := func(later input) bool {
@@ -199,11 +197,9 @@ func (s *scanner) resolveVersions(all []input) (standing []*input) {
 			s.noteReplaced(in)
 		default:
 			versions = append(versions, in)
-			if in.replaces {
-				last = in
-			}
 		}
 	}
+	last := s.lastReplacement(versions)
 	for _, in := range versions {
 		isReplaced := last != nil && (in.partition != last.partition || in.offset < last.offset)
 		if isReplaced {
@@ -213,6 +209,40 @@ func (s *scanner) resolveVersions(all []input) (standing []*input) {
 		}
 	}
 	return standing
+}
+
+// lastReplacement returns the last of those versions of a result that replace others, or nil if there is none. If they
+// are in several partitions and their order is not known (partitions.go), it chooses one and warns of that.
+func (s *scanner) lastReplacement(versions []*input) *input {
+	var candidates []*input // the last one of each partition
+	for _, in := range slices.Backward(versions) {
+		isOfNewPartition := len(candidates) == 0 || candidates[len(candidates)-1].partition != in.partition
+		if in.replaces && isOfNewPartition {
+			candidates = append(candidates, in)
+		}
+	}
+	if len(candidates) == 0 {
+		return nil
+	}
+	for _, in := range candidates {
+		mayBeLater := func(other *input) bool { return other != in && !in.version.isAsLateAs(other.version) }
+		if !slices.ContainsFunc(candidates, mayBeLater) {
+			return in
+		}
+	}
+	for _, in := range candidates {
+		s.warnOfUncertain(in)
+	}
+	return candidates[0]
+}
+
+// warnOfUncertain gives windows-uncertain to the windows of an input of which it is not known whether it should count.
+func (j *Job) warnOfUncertain(in *input) {
+	if in.counts {
+		uncertain := warned.Range{Warning: stream.WindowsUncertain, From: in.eventTime, To: in.eventTime + 1}
+		uncertain.Offset = warned.NotReplayed
+		j.warn(in.partition, uncertain)
+	}
 }
 
 // noteReplaced notes that an input must not count, because it is replaced or withdrawn.

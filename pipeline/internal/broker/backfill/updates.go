@@ -136,9 +136,16 @@ func (v *versions) noteRecord(r *kgo.Record) error {
 		return nil
 	}
 	id := v.id(r.Topic, string(r.Key), windowEnd)
-	previous := v.last[id]
+	previous, isKnown := v.last[id]
 	next := version{digest: records.Digest(r), provenance: provenanceOfRecord(r)}
 	next.isOfOtherShard = v.job.isOfOtherShard(r)
+	if isKnown {
+		last, isNext := v.job.lastVersion(r, previous.provenance, next.provenance)
+		if !isNext {
+			next = previous
+		}
+		next.provenance = last
+	}
 
 	// Only the results of backfills and revision runs have a spec version. If such a result follows one of the same
 	// spec with more records, it comes from an older scan of the source.
