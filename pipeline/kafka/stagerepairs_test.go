@@ -30,6 +30,66 @@ func (w *world) growTo(topic string, partitions int) {
 	}
 }
 
+func TestSecondStageAfterARename(t *testing.T) {
+	renamed := strings.NewReplacer("{p:", "{hourly:").Replace
+	byID := grouped("id", "1h", "")
+	twoTopics := strings.NewReplacer("group_by: id, ", "", "topics: t1", "topics: [t1, t2]").Replace(byID)
+	for name, text := range map[string]string{"with groups": byID, "with the id as the key": twoTopics} {
+		t.Run(name, virtually(func(t *testing.T) {
+			w := hourlyWorld(t, 2)
+			w.create("t2", nil)
+			w.mustRun(text)
+			w.putOne("t1", onApril(1, 0))
+			w.backfillStages(withdrawing, renamed(text), daysOfOut)
+			w.wantSum("days", 3)
+			w.wantBackfill(daysOfOut, overwriting, 0, 0)
+		}))
+	}
+	// The predecessor has a leftover in the first hour, beside a new result, or in the second, which has none.
+	for name, hour := range map[string]int{"leftovers beside new results": 0, "leftovers without new results": 1} {
+		t.Run(name, virtually(func(t *testing.T) {
+			w := hourlyWorld(t, 1)
+			w.putTexts("t1", 0, onApril(1, hour), `{"id":"b","x":1}`)
+			w.mustRun(byID)
+			onlyA := strings.Replace(byID, "format: json", `format: json, where: 'id == "a"'`, 1)
+			_, log := w.backfillStages(withdrawing, renamed(onlyA), daysOfOut)
+			w.wantLog(log, leftAsTheyAre, "`id: p`")
+			w.wantStanding("days")
+
+			w.backfillStages(withdrawing, onlyA, daysOfOut)
+			w.wantSum("days", 1)
+			w.backfillStages(withdrawing, renamed(onlyA), daysOfOut)
+			w.wantSum("days", 1)
+		}))
+	}
+	t.Run("two pipelines share the sink", virtually(func(t *testing.T) {
+		other := strings.NewReplacer("{p:", "{other:", "t1", "t2").Replace(byID)
+		w := hourlyWorld(t, 1)
+		w.create("t2", nil)
+		w.putOne("t2", onApril(1, 0))
+		w.mustRun(byID)
+		w.mustRun(other)
+		w.backfillStages(overwriting, byID, daysOfOut)
+		w.wantWarnings("days", "1: 2 windows-uncertain")
+	}))
+	t.Run("a pipeline fills its gap in a shared sink that has lost records", virtually(func(t *testing.T) {
+		other := strings.NewReplacer("{p:", "{other:", "t1", "t2").Replace(byID)
+		w := newWorld(t, 1, map[string]int32{"t1": 1, "t2": 1})
+		w.putOne("t1", onApril(1, 2))
+		w.putEvery("t2", onApril(1, -72), 36*time.Hour, 3)
+		w.putOne("t2", onApril(1, 2))
+		w.mustRun(other)
+		w.mustRun(byID)
+		w.deleteBefore("out", 1)
+		w.putOne("t1", onApril(1, 0))
+		w.mustBackfill(byID, overwriting)
+		request := overwriting
+		request.From = onApril(1, 0)
+		w.mustBackfill(daysOfOut, request, completeFrom(onApril(1, 0)))
+		w.wantSum("days", 4)
+	}))
+}
+
 func TestSecondStageAfterTheSinkHasGrown(t *testing.T) {
 	// As the sink grows from 3 partitions to 4, some of these six groups move to a lower one.
 	putAll := func(w *world) {

@@ -101,5 +101,5 @@
 //
 // Some features of a spec need more than the records of the windows: counters and held values (carry.go, lookback.go,
 // firstsample.go), session windows (sessions.go), deduplication (unique.go), and sources that are the sinks of another
-// pipeline (stages.go).
+// pipeline (stages.go), whose id may have changed (renames.go).
 package backfill

@@ -49,6 +49,8 @@ type Job struct {
 	replacedTimes map[string][]int64
 	// leftoverTimes is the same for the source records that are leftovers of another pipeline (stageleftovers.go).
 	leftoverTimes map[string][]int64
+	// predecessors has the former ids of earlier stages under which any of these leftovers were written (renames.go).
+	predecessors map[string]bool
 
 	// firstSamples has, for each shard of the live pipeline, the event time from which on it has seen all samples of
 	// counters, or None (firstsample.go).
@@ -95,6 +97,7 @@ func newJob(src Source, request Request, startedAt int64, longerLeadIns map[stri
 		unscanned:         cluster.Ranges{},
 		replacedTimes:     map[string][]int64{},
 		leftoverTimes:     map[string][]int64{},
+		predecessors:      map[string]bool{},
 		longerLeadIns:     longerLeadIns,
 		lookBacks:         map[string]*lookBack{},
 		beginnings:        windows.NewBeginnings(planner.Open(src.Plan)),

@@ -107,10 +107,11 @@ type scanner struct {
 	buffer  records.Buffer // the memory of the decoded batch, which is used again for the next one
 	pending []*kgo.Record  // the records of the next batch, which are all of one partition, in offset order
 
-	// These three are for source records that are results of another pipeline, which is called an earlier stage.
+	// These are for source records that are results of another pipeline, which is called an earlier stage.
 	inputs       []input                      // those of them that matter for the windows
 	inputWindows map[inputWindow]*inputWindow // their windows
 	stageTopics  map[string]bool              // the topics in which such results were found
+	liveWindows  map[shardWriter]liveWindows  // which windows the workers of their writers have written (renames.go)
 }
 
 // recordsPerBatch is the most records that are decoded together. The records of a batch share a floor.
@@ -129,6 +130,7 @@ func (j *Job) scanSource(ctx context.Context, toScan cluster.Ranges) error {
 		decoder:      serde.NewDecoder(),
 		inputWindows: map[inputWindow]*inputWindow{},
 		stageTopics:  map[string]bool{},
+		liveWindows:  map[shardWriter]liveWindows{},
 	}
 	s.buffer.Reserve(recordsPerBatch)
 

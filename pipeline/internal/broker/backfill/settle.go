@@ -117,14 +117,17 @@ func (c *Client) SettleLeftovers(to Withdrawer) error {
 	return nil
 }
 
-// read calls note for the results of this pipeline in some ranges, unless they have been withdrawn before.
+// read calls note for the results of this pipeline in some ranges, including those under its former ids, unless they have
+// been withdrawn before.
 func (s *settlement) read(
 	ranges cluster.Ranges, withdrawn *cluster.Withdrawals, note func(*kgo.Record, *stream.Result),
 ) error {
 	const noProgress = ""
 	return s.job.readRanges(s.ctx, noProgress, ranges, func(record *kgo.Record) error {
-		closes, isOurs := records.WindowEnd(record, s.job.Plan.Spec.Identity())
-		if isOurs && len(record.Value) > 0 && !withdrawn.Hides(record) {
+		writer := cluster.WriterOf(record)
+		closes, isResult := records.WindowEnd(record, writer)
+		isOurs := writer == s.job.Plan.Spec.Identity() || s.formerIDs[writer]
+		if isResult && isOurs && len(record.Value) > 0 && !withdrawn.Hides(record) {
 			note(record, resultOf(record, closes))
 		}
 		return nil
@@ -134,12 +137,15 @@ func (s *settlement) read(
 // noteInSink decides about a record of a sink, which is the result r.
 func (s *settlement) noteInSink(record *kgo.Record, r *stream.Result) {
 	j := s.job
-	id := j.idOf(cluster.ResultIDOf(record))
+	fullID := cluster.ResultIDOf(record)
+	fullID.Key = j.keyInSink(record)
+	id := j.idOf(fullID)
 	if _, isLeft := s.inSink[id]; !isLeft {
 		return
 	}
 	reason := s.finalExcuseFor(r)
-	if reason == noExcuse && j.request.Withdraw {
+	hasPresentID := cluster.WriterOf(record) == j.Plan.Spec.Identity()
+	if reason == noExcuse && j.request.Withdraw && hasPresentID {
 		w := s.withdrawalOf(id)
 		w.inSink = withTombstone(w.inSink, j.tombstoneFor(record, r))
 		return
@@ -147,7 +153,9 @@ func (s *settlement) noteInSink(record *kgo.Record, r *stream.Result) {
 	if s.excuses[id] == noExcuse {
 		s.excuses[id] = reason
 	}
-	s.ownLeftovers[id] = true
+	if hasPresentID {
+		s.ownLeftovers[id] = true
+	}
 
 	// A span that was not computed again may be right, and says nothing about those that overlap it.
 	if j.Plan.Spec.Window.Spans != nil {
@@ -162,6 +170,9 @@ func (s *settlement) noteInSink(record *kgo.Record, r *stream.Result) {
 // noteInUpdates decides about a record of an updates topic, which is the result r. All sinks have been read before.
 func (s *settlement) noteInUpdates(record *kgo.Record, r *stream.Result) {
 	j := s.job
+	if cluster.WriterOf(record) != j.Plan.Spec.Identity() {
+		return
+	}
 	r.Sink, _ = j.Plan.Spec.Updates.SinkOf(record.Topic)
 	fullID := cluster.ResultIDOf(record)
 	fullID.Sink = r.Sink

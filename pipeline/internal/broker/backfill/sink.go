@@ -78,6 +78,8 @@ type sinkContents struct {
 	totals windowTotals
 	// hadFutureRecords has the windows in which any result has carried future-records (future.go).
 	hadFutureRecords map[totalsKey]bool
+	// formerIDs has the other pipelines whose results count as those of this one, as they do after a change of its id.
+	formerIDs map[string]bool
 	// history has the windows that have ever had results (labels.go).
 	history sinkHistory
 
@@ -130,6 +132,7 @@ func (j *Job) readSinksOnce(
 		ranked:       map[resultID]bool{},
 		hasOtherTime: map[resultID]bool{},
 		totals:       windowTotals{},
+		formerIDs:    map[string]bool{},
 		history:      sinkHistory{ends: periods{}, others: periods{}},
 		offsetsRead:  toRead,
 		withdrawn:    withdrawn,
@@ -175,6 +178,7 @@ func (j *Job) readSinksOnce(
 		}
 		if writer != j.Plan.Spec.Identity() {
 			contents.history.note(j, resultOf(r, windowEnd))
+			contents.formerIDs[writer] = true
 		}
 		existing := provenanceOfRecord(r)
 		existing.isOfOtherShard = j.isOfOtherShard(r)

@@ -3,6 +3,7 @@ package backfill
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
@@ -135,6 +136,7 @@ func (j *Job) noteLeftoverInputs(standing []*input) {
 		if in.counts && (in.isHandedOver || all.supersede(in)) {
 			sink := j.Plan.Sink(in.window.topic)
 			j.leftoverTimes[sink] = append(j.leftoverTimes[sink], in.eventTime)
+			j.notePredecessor(in)
 		}
 	}
 	for _, topic := range j.Topics.Names() {
@@ -200,6 +202,7 @@ func (c *Client) warnOfLeftoverInputs() {
 	if c.job.request.Withdraw {
 		remedy += " If that backfill keeps the leftovers, its warnings say why."
 	}
+	remedy += strings.ReplaceAll(c.job.predecessorAdvice(), "%", "%%")
 	c.job.warnOfWindows(c.windowsWithLeftovers, "Some windows from %s to %s are left as they are, because an earlier "+
 		"stage has leftover results for them, whose records would be counted twice. "+remedy)
 }

@@ -25,8 +25,9 @@ import (
 
 // input is a result or a tombstone of an earlier stage.
 type input struct {
-	id        resultID // All versions of a result have the same one.
-	window    *inputWindow
+	id        resultID     // All versions of a result have the same one, whoever has written them.
+	window    *inputWindow // If its writer has been renamed, this becomes the window of the successor (renames.go).
+	writtenIn *inputWindow // the window of its own writer
 	keyHash   uint64
 	partition *scannedPartition
 	offset    int64
@@ -60,15 +61,12 @@ func stageOf(r *kgo.Record) (writer string, isResult bool) {
 	return writer, isResult
 }
 
-// fullInputID returns the id of a result of an earlier stage.
-func fullInputID(r *kgo.Record) stream.ResultID {
+// exactInputID is like input.id, but tells writers apart, and sessions of different lengths.
+func exactInputID(r *kgo.Record) resultID {
 	id := cluster.ResultIDOf(r)
-	id.Sink += " " + cluster.WriterOf(r) // A pipeline replaces only its own results, even in a sink that it shares.
-	return id
+	id.Sink += " " + cluster.WriterOf(r)
+	return compactID(id)
 }
-
-// exactInputID is like input.id, but tells sessions of different lengths apart.
-func exactInputID(r *kgo.Record) resultID { return compactID(fullInputID(r)) }
 
 // noteInputs remembers the results and tombstones of earlier stages among the records in s.pending. b is the decoded
 // form of these records, and p is their partition.
@@ -84,6 +82,7 @@ func (s *scanner) noteInputs(p *scannedPartition, b *stream.Batch) {
 
 		in := s.inputOf(r)
 		in.partition = p
+		s.noteLiveWindow(r, &in)
 		row, hasRow := slices.BinarySearch(b.Offsets, r.Offset)
 		if hasRow && p.windows.holdsTime(b.Times[row]) {
 			passes := passesFilter()
@@ -93,6 +92,7 @@ func (s *scanner) noteInputs(p *scannedPartition, b *stream.Batch) {
 		}
 		if in.isInWindows || in.replaces || in.isTombstone { // Any other record has no effect on the windows.
 			in.window = s.windowOf(r)
+			in.writtenIn = in.window
 			s.inputs = append(s.inputs, in)
 		}
 	}
@@ -113,7 +113,10 @@ func (s *scanner) filterOf(b *stream.Batch) []float64 {
 
 // inputOf returns what a record says about itself, apart from its window.
 func (s *scanner) inputOf(r *kgo.Record) input {
-	fullID := fullInputID(r)
+	fullID := cluster.ResultIDOf(r)
+	if fullID.Key == cluster.WriterOf(r) {
+		fullID.Key = "" // The key of a result without groups changes with the id of its pipeline.
+	}
 	if cluster.IsSession(r) {
 		// Late records may have moved the start of the session. It still has the records of the old session with the
 		// same end, so it replaces that one, whatever their lengths are.
@@ -159,10 +162,12 @@ func (s *scanner) windowOf(r *kgo.Record) *inputWindow {
 // resolveInputs decides which inputs must not count, and finds the leftovers among the others. It is called after the
 // scan, because the versions of a result are in several partitions if their topic has grown.
 func (s *scanner) resolveInputs() {
+	s.joinRenamedWriters()
 	slices.SortFunc(s.inputs, func(a, b input) int {
 		return cmp.Or(
 			cmp.Compare(a.id.closesMillis, b.id.closesMillis),
 			cmp.Compare(a.id.hash, b.id.hash),
+			cmp.Compare(a.window.writer, b.window.writer),
 			cmp.Compare(a.version.partition, b.version.partition),
 			cmp.Compare(a.offset, b.offset),
 		)
@@ -173,13 +178,28 @@ func (s *scanner) resolveInputs() {
 		for n < len(rest) && rest[n].id == rest[0].id {
 			n++
 		}
-		standing = append(standing, s.resolveVersions(rest[:n])...)
+		standing = append(standing, s.resolveWriters(rest[:n])...)
 		rest = rest[n:]
 	}
 	for _, times := range s.replacedTimes {
 		slices.Sort(times) // replacedRecordsIn searches these event times of one sink's replaced records.
 	}
 	s.noteLeftoverInputs(standing)
+}
+
+// resolveWriters returns those of some records with the same id that stand. The records are sorted by their writers, each
+// of which replaces only its own results, even in a sink that it shares.
+func (s *scanner) resolveWriters(all []input) (standing []*input) {
+	for rest := all; len(rest) > 0; {
+		n := 1
+		for n < len(rest) && rest[n].window.writer == rest[0].window.writer {
+			n++
+		}
+		standing = append(standing, s.resolveVersions(rest[:n])...)
+		rest = rest[n:]
+	}
+	s.warnOfRivals(standing)
+	return standing
 }
 
 // resolveVersions notes which records of one result are withdrawn or replaced, and returns the others. The records are

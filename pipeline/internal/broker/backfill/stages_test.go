@@ -20,6 +20,7 @@ func secondStageScanner(t *testing.T) *scanner {
 		Job:          newJob(Source{Plan: plan}, Request{Mode: Overwrite}, 0, nil),
 		inputWindows: map[inputWindow]*inputWindow{},
 		stageTopics:  map[string]bool{},
+		liveWindows:  map[shardWriter]liveWindows{},
 	}
 }
 
