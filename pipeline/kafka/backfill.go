@@ -266,7 +266,7 @@ func (b *backfiller) compute(ctx context.Context) error {
 	if err := client.CheckOvertaken(); err != nil {
 		return err
 	}
-	if err := client.SettleLeftovers(s); err != nil {
+	if err := client.SettleLeftovers(w, s); err != nil {
 		return err
 	}
 	b.accountSpans(w)

@@ -30,6 +30,56 @@ func (w *world) growTo(topic string, partitions int) {
 	}
 }
 
+func TestWithdrawKeepsResultsOfRejectedRecords(t *testing.T) {
+	const keptForRejections = "in windows with rejected records"
+	byID, bySite := grouped("id", "1h", ""), grouped("site", "1h", "")
+	within := strings.Replace(byID, "format: json", "format: json, within: p", 1)
+	const readable = `{"id":"a","x":1,"p":{"id":"a","x":1}}`
+
+	t.Run("no record of a window can be read", virtually(func(t *testing.T) {
+		w := hourlyWorld(t, 1)
+		w.putTexts("t1", 0, onApril(1, 1), readable)
+		w.mustRun(byID)
+		_, log := w.backfillStages(withdrawing, within, daysOfOut)
+		w.wantLog(log, keptForRejections)
+		w.wantStanding("out", "a 0-1", "a 1-2")
+		w.wantSum("days", 2)
+		w.wantBackfill(within, withdrawing, 0, 0, completeFrom(onApril(1, 0)))
+	}))
+	t.Run("a group cannot be read in a window with an old bad record", virtually(func(t *testing.T) {
+		w := newWorld(t, 1, map[string]int32{"t1": 1})
+		w.putTexts("t1", 0, onApril(1, 0), readable, `{"id":"b","x":1}`, `not JSON`)
+		w.mustRun(byID)
+		w.wantLog(w.wantBackfill(within, withdrawing, 1, 0), keptForRejections)
+		w.wantLog(w.wantBackfill(within, withdrawing, 0, 0), keptForRejections)
+	}))
+	t.Run("a group exceeds max_groups", virtually(func(t *testing.T) {
+		w := hourlyWorld(t, 1)
+		w.putTexts("t1", 0, onApril(1, 0), `{"id":"b","x":1}`)
+		w.mustRun(byID)
+		w.wantLog(w.wantBackfill(grouped("id", "1h", ", max_groups: 1"), withdrawing, 1, 0), keptForRejections)
+		w.wantLog(w.wantBackfill(grouped("id", "1h", ", max_groups: 1, having: v > 1"), withdrawing, 0, 0), keptForRejections)
+	}))
+	t.Run("an old bad record does not keep leftovers", virtually(func(t *testing.T) {
+		w := hourlyWorld(t, 1)
+		w.putTexts("t1", 0, onApril(1, 0), `{"id":"b","site":"s","x":1}`, `not JSON`)
+		w.mustRun(byID)
+		w.mustBackfill(laterStage("days", "out", "group_by: id, window: 1d"), overwriting)
+		w.wantBackfill(bySite, overwriting, 1, 0)
+		w.backfillStages(withdrawing, bySite, laterStage("days", "out", "group_by: site, window: 1d"))
+		w.wantStanding("out", "s 0-1")
+		w.wantStanding("days", "s 0-24")
+	}))
+	t.Run("--complete-from accepts a lower total beside an old bad record", virtually(func(t *testing.T) {
+		w := hourlyWorld(t, 1)
+		w.putTexts("t1", 0, onApril(1, 0), `{"id":"b","x":1}`, `not JSON`)
+		w.mustRun(byID)
+		onlyA := strings.Replace(byID, "format: json", `format: json, where: 'id == "a"'`, 1)
+		w.wantBackfill(onlyA, withdrawing, 1, 0)
+		w.wantBackfill(onlyA, withdrawing, 0, 1, completeFrom(onApril(1, 0)))
+	}))
+}
+
 func TestSecondStageAfterARename(t *testing.T) {
 	renamed := strings.NewReplacer("{p:", "{hourly:").Replace
 	byID := grouped("id", "1h", "")

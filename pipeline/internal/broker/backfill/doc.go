@@ -88,6 +88,7 @@
 //	partitions.go   the last version of a result in a topic that has gained partitions
 //	client.go       what goes into the engine, and which results are written; report.go accounts for them
 //	leftovers.go    the existing results for which --overwrite has found no records; settle.go decides about them
+//	rejected.go     the existing results that stay because records of their windows were rejected
 //	withdraw.go     the tombstones of --withdraw
 //	handover.go     what the backfills of one command tell those of later stages
 //	labels.go       the header that says whether a window had results; periods.go has the sets of times for that

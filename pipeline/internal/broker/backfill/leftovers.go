@@ -57,6 +57,8 @@ const (
 	inKeptWindow
 	// atEdgeOfRange means that the records of a session may now belong to one that the run does not write (sessions.go).
 	atEdgeOfRange
+	// perhapsRejected means that the records of the result may be among those that the run has rejected (rejected.go).
+	perhapsRejected
 )
 
 // excuseFor returns the excuse of an existing result, as far as that is known before anything is computed.
@@ -122,6 +124,7 @@ func (c *Client) warnOfLeftovers() {
 			"the range. Such results are kept, because their records may now belong to sessions that were not written. "+
 			"To be sure, run the backfill again over a longer range, once these sessions have closed.")
 	}
+	j.warnOfRejectedLeftovers(byExcuse[perhapsRejected])
 	if foreign > 0 {
 		j.warnOfCount(foreign, "result", "The sink has %s that this spec does not yield, from another pipeline or "+
 			"program. A backfill withdraws only the results of its own pipeline, so these are kept.")

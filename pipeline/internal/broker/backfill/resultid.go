@@ -63,6 +63,13 @@ func (j *Job) idOf(id stream.ResultID) resultID {
 	return compactID(id)
 }
 
+// idInSink is idOf for a record of a sink.
+func (j *Job) idInSink(r *kgo.Record) resultID {
+	id := cluster.ResultIDOf(r)
+	id.Key = j.keyInSink(r)
+	return j.idOf(id)
+}
+
 // hasGroups reports whether the spec has any name in group_by or window.keep.
 func (j *Job) hasGroups() bool { return len(j.Plan.Spec.Keys()) > 0 }
 

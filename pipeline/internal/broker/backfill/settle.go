@@ -29,6 +29,9 @@ type outcomes struct {
 	current   periods // the windows whose results are now in the sink
 	kept      periods // the windows in which it has left some result unwritten, to protect the existing ones
 	estimated periods // the windows whose results carry start-estimated
+	crowded   periods // the windows whose results carry too-many-groups
+	// totals has the sum of the counts in each current window.
+	totals map[totalsKey]int64
 	// sessions has the bounds of the sessions that are now in the sink, by group. It is empty for other windows.
 	sessions map[groupID][]engine.Gap
 	// yielded has all computed results. It is filled only if results are withdrawn from updates topics.
@@ -40,6 +43,8 @@ func newOutcomes() outcomes {
 		current:   periods{},
 		kept:      periods{},
 		estimated: periods{},
+		crowded:   periods{},
+		totals:    map[totalsKey]int64{},
 		sessions:  map[groupID][]engine.Gap{},
 		yielded:   map[resultID]bool{},
 	}
@@ -68,6 +73,10 @@ func (c *Client) noteOutcome(commit *engine.Commit, i int) {
 		return
 	}
 	c.outcomes.current.add(r, periodOf(r))
+	c.outcomes.totals[j.totalsKeyOf(stream.IDOf(r), r.Shard)] += r.Count
+	if r.Warnings.Has(stream.TooManyGroups) {
+		c.outcomes.crowded.add(r, periodOf(r))
+	}
 	if r.Warnings.Has(stream.StartEstimated) {
 		c.outcomes.estimated.add(r, periodOf(r))
 	}
@@ -86,15 +95,29 @@ type settlement struct {
 	*Client
 	withdrawals map[resultID]*withdrawal // by the id of the result in the sink
 	inOrder     []*withdrawal            // the same, in the order in which the results were read
+
+	// These are for the windows with rejected records (rejected.go).
+	hasRefusedGroups bool                // the engine has refused some record for its group
+	earlierTotals    map[totalsKey]int64 // the sum of the counts that each had before the backfills of this spec
 }
 
 // SettleLeftovers withdraws the leftovers if the request says so, and tells later stages of those that stay. It is
 // called when the worker has finished.
-func (c *Client) SettleLeftovers(to Withdrawer) error {
+func (c *Client) SettleLeftovers(w *engine.Worker, to Withdrawer) error {
 	if c.job.request.Mode != Overwrite {
 		return nil
 	}
-	s := &settlement{Client: c, withdrawals: map[resultID]*withdrawal{}}
+	s := &settlement{
+		Client:           c,
+		withdrawals:      map[resultID]*withdrawal{},
+		hasRefusedGroups: w.Losses()[engine.Grouping].Records > 0,
+		earlierTotals:    map[totalsKey]int64{},
+	}
+	if len(c.inSink) > 0 && s.hasRejections() {
+		if err := s.readEarlierTotals(); err != nil {
+			return err
+		}
+	}
 	if len(c.inSink) > 0 {
 		if err := s.read(maps.Clone(c.offsetsRead), &c.withdrawn, s.noteInSink); err != nil {
 			return err
@@ -105,8 +128,8 @@ func (c *Client) SettleLeftovers(to Withdrawer) error {
 			return err
 		}
 	}
-	for _, w := range s.inOrder {
-		w.complete(c.job)
+	for _, pending := range s.inOrder {
+		pending.complete(c.job)
 	}
 	if err := c.withdraw(to, s.inOrder); err != nil {
 		return err
@@ -137,13 +160,12 @@ func (s *settlement) read(
 // noteInSink decides about a record of a sink, which is the result r.
 func (s *settlement) noteInSink(record *kgo.Record, r *stream.Result) {
 	j := s.job
-	fullID := cluster.ResultIDOf(record)
-	fullID.Key = j.keyInSink(record)
-	id := j.idOf(fullID)
-	if _, isLeft := s.inSink[id]; !isLeft {
+	id := j.idInSink(record)
+	existing, isLeft := s.inSink[id]
+	if !isLeft {
 		return
 	}
-	reason := s.finalExcuseFor(r)
+	reason := s.finalExcuseFor(r, existing.warnings)
 	hasPresentID := cluster.WriterOf(record) == j.Plan.Spec.Identity()
 	if reason == noExcuse && j.request.Withdraw && hasPresentID {
 		w := s.withdrawalOf(id)
@@ -181,9 +203,10 @@ func (s *settlement) noteInUpdates(record *kgo.Record, r *stream.Result) {
 		// A revision can add a group that the sink has never had. If it is of this spec, it may be newer than the scan
 		// of the source, unless something other than a lack of records can explain why the run has not yielded it.
 		canVanish := planner.Open(j.Plan).LeavesOutResults() || j.replacedRecordsIn(r) > 0
-		mayBeNewer := provenanceOfRecord(record).specVersion == j.specVersion && !canVanish
+		existing := provenanceOfRecord(record)
+		mayBeNewer := existing.specVersion == j.specVersion && !canVanish
 		_, staysInSink := s.inSink[id]
-		if s.outcomes.yielded[id] || staysInSink || mayBeNewer || s.finalExcuseFor(r) != noExcuse {
+		if s.outcomes.yielded[id] || staysInSink || mayBeNewer || s.finalExcuseFor(r, existing.warnings) != noExcuse {
 			return
 		}
 	}
@@ -200,19 +223,23 @@ func (s *settlement) withdrawalOf(id resultID) *withdrawal {
 }
 
 // finalExcuseFor is like Job.excuseFor, but also knows what the run has done with the window of an existing result.
-func (c *Client) finalExcuseFor(r *stream.Result) excuse {
-	j := c.job
-	if c.outcomes.kept.overlap(r, periodOf(r)) || j.hasLeftoverInputs(r) {
+// carried has the warnings of that result.
+func (s *settlement) finalExcuseFor(r *stream.Result, carried stream.Warnings) excuse {
+	j := s.job
+	if s.outcomes.kept.overlap(r, periodOf(r)) || j.hasLeftoverInputs(r) {
 		return inKeptWindow
 	}
 	if reason := j.excuseFor(r); reason != noExcuse {
 		return reason
 	}
-	if c.outcomes.estimated.overlap(r, periodOf(r)) {
+	if s.outcomes.estimated.overlap(r, periodOf(r)) {
 		return perhapsRemoved
 	}
-	if j.hasSessionWindows() && !c.isInCurrentSession(r) && !j.computesAllSessionsAround(r) {
+	if j.hasSessionWindows() && !s.isInCurrentSession(r) && !j.computesAllSessionsAround(r) {
 		return atEdgeOfRange
+	}
+	if s.mayBeOfRejected(r, carried) {
+		return perhapsRejected
 	}
 	return noExcuse
 }

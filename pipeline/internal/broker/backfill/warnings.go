@@ -87,7 +87,7 @@ func (s *scanner) warnOfRejections(p *scannedPartition, b *stream.Batch) {
 	}
 	slices.SortStableFunc(rejections, func(a, b warned.Rejection) int { return cmp.Compare(a.Offset, b.Offset) })
 
-	warn := func(r warned.Range) { s.warn(p, r) }
+	warn := func(r warned.Range) { s.warnOfRejected(p, r) }
 	var undated []warned.Rejection
 	for _, r := range rejections {
 		r.AddDated(warn)
@@ -121,7 +121,7 @@ func futureRejections(source *planner.Source, b *stream.Batch, timeLimit, now in
 // warnOfLastRejections places the undated records that no usable record has followed. It is called after the scan.
 func (j *Job) warnOfLastRejections() {
 	for _, p := range j.partitions {
-		j.warn(p, p.undated.Unsettled())
+		j.warnOfRejected(p, p.undated.Unsettled())
 	}
 }
 

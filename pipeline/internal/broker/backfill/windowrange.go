@@ -6,6 +6,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
 )
 
 // This file turns the two times of a request into a range of windows.
@@ -45,6 +46,8 @@ type windowRange struct {
 	// which may be None, then carry start-estimated. Both are set by warnOfLostRecords.
 	hasLostRecords  bool
 	estimatedBefore int64
+	// rejected has the times of the records that the scan has found bad, or too far ahead of the clock (rejected.go).
+	rejected warned.Ranges
 	// skipsEarlyArrivals says that the scan may miss records which have arrived long before their event time
 	// (future.go). It is set by locateShard.
 	skipsEarlyArrivals bool
