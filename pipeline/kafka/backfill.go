@@ -93,6 +93,9 @@ func Backfill(ctx context.Context, cfg Config, plans []*planner.Plan, request Ba
 		return nil, err
 	}
 	handover := &backfill.Handover{}
+	for _, plan := range plans {
+		handover.Pipelines = append(handover.Pipelines, plan.Spec.Identity())
+	}
 	var errs []error
 	var failed []*planner.Plan
 	for _, plan := range inStages(plans) {
@@ -263,7 +266,7 @@ func (b *backfiller) compute(ctx context.Context) error {
 	if err := client.CheckOvertaken(); err != nil {
 		return err
 	}
-	if err := client.SettleLeftovers(s); err != nil {
+	if err := client.SettleLeftovers(w, s); err != nil {
 		return err
 	}
 	b.accountSpans(w)

@@ -85,9 +85,12 @@
 //	locate.go       the windows of each shard, and the offsets to scan; leftout.go shortens them and says why
 //	scan.go         the scan; read.go has its loop over records, which also reads the sinks
 //	sink.go         the results that the sinks have; resultid.go and provenance.go identify and compare them
+//	partitions.go   the last version of a result in a topic that has gained partitions
 //	client.go       what goes into the engine, and which results are written; report.go accounts for them
 //	leftovers.go    the existing results for which --overwrite has found no records; settle.go decides about them
+//	rejected.go     the existing results that stay because records of their windows were rejected
 //	withdraw.go     the tombstones of --withdraw
+//	handover.go     what the backfills of one command tell those of later stages
 //	labels.go       the header that says whether a window had results; periods.go has the sets of times for that
 //	updates.go      the versions in the updates topics
 //	counts.go       the protection against results with fewer records; totals.go has that for whole windows
@@ -95,8 +98,9 @@
 //	stagewarnings.go  the warnings that a second stage gets from its first stage
 //	future.go       the warning future-records, which stays unless the scan reaches far enough back
 //	revise.go       a revision run; standalone.go is its replacement for a consumer group
+//	revisegroups.go the windows in which a revision run no longer finds a group
 //
 // Some features of a spec need more than the records of the windows: counters and held values (carry.go, lookback.go,
 // firstsample.go), session windows (sessions.go), deduplication (unique.go), and sources that are the sinks of another
-// pipeline (stages.go).
+// pipeline (stages.go), whose id may have changed (renames.go).
 package backfill

@@ -13,6 +13,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows"
+	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // This file builds a Job by scanning the source, and tells the engine where to read for it.
@@ -37,6 +38,10 @@ type Job struct {
 	partitions map[stream.Partition]*scannedPartition
 	// rangesByOrigin has the windows of the shards from which a result may come (leftovers.go).
 	rangesByOrigin map[resultOrigin][]*windowRange
+	// partitionCounts has the number of partitions of each topic that the job has read, and partitioner places keys in
+	// them as the producers of results do (partitions.go).
+	partitionCounts map[string]int
+	partitioner     kgo.TopicPartitioner
 	// unscanned has the offsets at the ends of the logs that Request.Lateness has excluded from the scan.
 	unscanned cluster.Ranges
 	// replacedTimes has, for each sink, the event times of the source records that later records replace, in ascending
@@ -44,6 +49,8 @@ type Job struct {
 	replacedTimes map[string][]int64
 	// leftoverTimes is the same for the source records that are leftovers of another pipeline (stageleftovers.go).
 	leftoverTimes map[string][]int64
+	// predecessors has the former ids of earlier stages under which any of these leftovers were written (renames.go).
+	predecessors map[string]bool
 
 	// firstSamples has, for each shard of the live pipeline, the event time from which on it has seen all samples of
 	// counters, or None (firstsample.go).
@@ -85,9 +92,12 @@ func newJob(src Source, request Request, startedAt int64, longerLeadIns map[stri
 		incompleteThrough: stream.None,
 		partitions:        map[stream.Partition]*scannedPartition{},
 		rangesByOrigin:    map[resultOrigin][]*windowRange{},
+		partitionCounts:   map[string]int{},
+		partitioner:       kgo.StickyKeyPartitioner(nil).ForTopic(""),
 		unscanned:         cluster.Ranges{},
 		replacedTimes:     map[string][]int64{},
 		leftoverTimes:     map[string][]int64{},
+		predecessors:      map[string]bool{},
 		longerLeadIns:     longerLeadIns,
 		lookBacks:         map[string]*lookBack{},
 		beginnings:        windows.NewBeginnings(planner.Open(src.Plan)),

@@ -39,6 +39,7 @@ func (c *Client) accountFor(r *stream.Result, wouldHarm, isWorse bool) {
 		delete(c.inSink, id)
 		return
 	}
+	c.groups.forget(id)
 	c.computedResults++
 	c.computedRecords += r.Count
 
@@ -47,8 +48,7 @@ func (c *Client) accountFor(r *stream.Result, wouldHarm, isWorse bool) {
 	existing, isInSink := c.inSink[id]
 	switch {
 	case c.job.hasLeftoverInputs(r):
-		c.windowsWithLeftovers = c.windowsWithLeftovers.With(engine.Gap{From: r.Start, To: r.End})
-		c.job.Handover.addHeldWindow(r)
+		c.holdWindow(r.Sink, engine.Gap{From: r.Start, To: r.End})
 		if !isInSink {
 			c.computedResults-- // Otherwise the report would take the result as present in the sink.
 		}
@@ -67,6 +67,8 @@ func (c *Client) accountFor(r *stream.Result, wouldHarm, isWorse bool) {
 		}
 	case wouldHarm && c.job.request.Mode == Overwrite && c.sameSpecCountedMore(r):
 		c.windowsCountedBefore = c.windowsCountedBefore.With(engine.Gap{From: r.Start, To: r.End})
+	case wouldHarm && c.job.request.Mode == revising && c.job.replacedRecordsIn(r) > 0:
+		c.windowsToWithdraw = c.windowsToWithdraw.With(engine.Gap{From: r.Start, To: r.End})
 	case wouldHarm:
 		c.windowsWithTooFew = c.windowsWithTooFew.With(engine.Gap{From: r.Start, To: r.End})
 	case c.sinkNeeds(r, existing, isInSink) && c.job.withholds(r, isInSink || c.isRanked(r)):
@@ -118,6 +120,9 @@ func (c *Client) Finish(w *engine.Worker) {
 	}
 	outcomes := totals.Records() // These count records, rather than the rows of which a record can have several.
 
+	c.holdWindowsWithLeftovers()
+	j.Handover.addBackfilled(j.Sinks())
+
 	c.report.Sinks = j.Sinks()
 	c.report.Records = outcomes.Aggregated
 	// Written includes what earlier attempts of this backfill wrote, so these results do not count as present.
@@ -126,6 +131,9 @@ func (c *Client) Finish(w *engine.Worker) {
 	c.report.Bad = max(j.badRecords, outcomes.Bad)
 	if c.report.From.IsZero() && c.leftOutResults > 0 {
 		c.report.LeftOut = "no result in the range passes having or top"
+	}
+	if c.report.From.IsZero() && c.windowsWithLeftovers != (engine.Gap{}) {
+		c.report.LeftOut = "an earlier stage has leftover results in the range"
 	}
 	if j.leavesAllToLive() {
 		c.report.LeftOut = "the live pipeline has not closed the windows yet, and will write them"
@@ -214,13 +222,16 @@ func (j *Job) overwriteHint() string {
 func (j *Job) warnOfStages() {
 	isOurSink := func(topic string) bool { return slices.Contains(j.Sinks(), topic) }
 	for _, other := range j.Known.Writers { // Writers are the plans of all loaded pipelines.
-		if slices.ContainsFunc(other.Exact(), isOurSink) {
-			j.Log.Warn("Pipeline "+other.Spec.Name+
-				" reads these results. They are late for its closed windows, and its open windows do not take in "+
-				"results that were replaced, added or withdrawn. Unless this command backfills that pipeline too, do "+
-				"so with --overwrite when those windows have closed.",
-				"reader", other.Spec.Name)
+		if !slices.ContainsFunc(other.Exact(), isOurSink) {
+			continue
 		}
+		advice := "Backfill that pipeline with --overwrite when those windows have closed."
+		if slices.Contains(j.Handover.Pipelines, other.Spec.Identity()) {
+			advice = "This command backfills that pipeline too. If it still has some of these windows open, backfill it " +
+				"again when they have closed."
+		}
+		j.Log.Warn("Pipeline "+other.Spec.Name+" reads these results. They are late for its closed windows, and its open "+
+			"windows do not take in results that were replaced, added or withdrawn. "+advice, "reader", other.Spec.Name)
 	}
 }
 

@@ -78,6 +78,8 @@ type sinkContents struct {
 	totals windowTotals
 	// hadFutureRecords has the windows in which any result has carried future-records (future.go).
 	hadFutureRecords map[totalsKey]bool
+	// formerIDs has the other pipelines whose results count as those of this one, as they do after a change of its id.
+	formerIDs map[string]bool
 	// history has the windows that have ever had results (labels.go).
 	history sinkHistory
 
@@ -130,6 +132,7 @@ func (j *Job) readSinksOnce(
 		ranked:       map[resultID]bool{},
 		hasOtherTime: map[resultID]bool{},
 		totals:       windowTotals{},
+		formerIDs:    map[string]bool{},
 		history:      sinkHistory{ends: periods{}, others: periods{}},
 		offsetsRead:  toRead,
 		withdrawn:    withdrawn,
@@ -175,8 +178,10 @@ func (j *Job) readSinksOnce(
 		}
 		if writer != j.Plan.Spec.Identity() {
 			contents.history.note(j, resultOf(r, windowEnd))
+			contents.formerIDs[writer] = true
 		}
 		existing := provenanceOfRecord(r)
+		existing.isOfOtherShard = j.isOfOtherShard(r)
 		if j.request.Mode == Elsewhere && existing.specVersion != j.specVersion {
 			contents.refusal = stream.Stopf("%s already has results of these windows, from a worker or from another "+
 				"version of the spec. Choose another --sink, or delete the topic. To repair the sink of the spec, use "+
@@ -184,11 +189,15 @@ func (j *Job) readSinksOnce(
 			return nil // A tombstone may follow.
 		}
 		_, sizeSeconds := cluster.WindowOf(r)
-		fullID := stream.NewResultID(r.Topic, string(r.Key), windowEnd, sizeSeconds)
+		fullID := stream.NewResultID(r.Topic, j.keyInSink(r), windowEnd, sizeSeconds)
 		if j.Plan.Spec.Top != nil {
 			contents.ranked[j.windowID(fullID)] = true
 		}
 		id := j.idOf(fullID)
+		isLast := true
+		if previous, isKnown := contents.inSink[id]; isKnown {
+			existing, isLast = j.lastVersion(r, previous, existing)
+		}
 		window := j.totalsKeyOf(fullID, records.ShardOf(r))
 		if j.comparesTotals() {
 			contents.totals.replace(j, window, contents.inSink[id], existing)
@@ -197,7 +206,7 @@ func (j *Job) readSinksOnce(
 			contents.hadFutureRecords[window] = true
 		}
 		contents.inSink[id] = existing
-		if j.request.Mode == Overwrite {
+		if j.request.Mode == Overwrite && isLast {
 			contents.noteSinkTime(j, id, r)
 			if reason := j.excuseFor(resultOf(r, windowEnd)); reason != noExcuse {
 				contents.excuses[id] = reason
@@ -255,6 +264,7 @@ func (j *Job) offsetsOfResults(
 	const millisecond = 1e6
 	fromTimes := map[stream.Partition]int64{}
 	for id := range bounds {
+		j.countPartitions(id.Topic, id.ID)
 		fromTimes[id] = windowsByTopic[id.Topic].startTime - millisecond
 	}
 	found, err := j.Cluster.Logs(ctx, cluster.NewClock()).AtTimes(fromTimes)

@@ -3,10 +3,12 @@ package backfill
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
-	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/aggrun/aggrun/spec"
 )
 
 // This file keeps the leftovers of an earlier stage out of the results of this one. An earlier stage is a pipeline whose
@@ -15,53 +17,13 @@ import (
 // Say that a missing meter is added to a lookup table, and the hours are backfilled without --withdraw. Their sink then
 // has the meter under its site, and still under no site. A day of 480 would add up to 720, so it is left as it is.
 //
-// If one command backfills both stages, the earlier one hands over its leftovers. Otherwise only the sink can show them.
-// A result with the label RewritesWindow says that its window was written again as a whole. So another result of that
-// window and shard is a leftover, unless it is newer, or a backfill of the same spec wrote it and had no need to do so
-// again. That misses the leftovers of windows that have no new result, and those which late records make under top.
+// If one command backfills both stages, the earlier one hands over its leftovers (handover.go). Otherwise only the sink
+// can show them. A result with the label RewritesWindow says that its window was written again as a whole. So another
+// result of that window and shard is a leftover, unless it is newer, or a backfill of the same spec wrote it and had no
+// need to do so again. That misses the leftovers of windows that have no new result, and those which late records
+// make under top.
 //
 // Times are nanoseconds since the epoch.
-
-// Handover is what the backfills of one command tell those of later stages. The zero value is empty. A revision run has
-// none, so the methods that it calls accept nil.
-type Handover struct {
-	leftovers map[resultID]bool // by exactInputID
-	// heldMiddles has, for each sink, the middles of the windows that were left as they are for leftovers in their own
-	// inputs. The results of these windows are outdated or missing, so later stages must not be computed from them.
-	heldMiddles map[string][]int64
-}
-
-func (h *Handover) addLeftover(r *kgo.Record) {
-	if h.leftovers == nil {
-		h.leftovers = map[resultID]bool{}
-	}
-	h.leftovers[exactInputID(r)] = true
-}
-
-func (h *Handover) hasLeftover(r *kgo.Record) bool {
-	return h != nil && len(h.leftovers) > 0 && h.leftovers[exactInputID(r)]
-}
-
-func (h *Handover) addHeldWindow(r *stream.Result) {
-	if h == nil {
-		return
-	}
-	if h.heldMiddles == nil {
-		h.heldMiddles = map[string][]int64{}
-	}
-	middle := r.Start + (r.End-r.Start)/2
-	middles := h.heldMiddles[r.Sink]
-	if len(middles) == 0 || middles[len(middles)-1] != middle { // The results of a window come one after the other.
-		h.heldMiddles[r.Sink] = append(middles, middle)
-	}
-}
-
-func (h *Handover) heldMiddlesIn(topic string) []int64 {
-	if h == nil {
-		return nil
-	}
-	return h.heldMiddles[topic]
-}
 
 // series names inputs whose windows share no records unless they have the same length, as hopping windows do.
 type series struct {
@@ -86,7 +48,7 @@ func rewritesAmong(standing []*input) rewrites {
 		}
 		known := all.byWindow[in.window]
 		i := slices.IndexFunc(known, func(other *input) bool {
-			return other.version == in.version && other.partition == in.partition
+			return other.version.specVersion == in.version.specVersion && other.partition == in.partition
 		})
 		if i < 0 {
 			all.byWindow[in.window] = append(known, in)
@@ -161,7 +123,8 @@ func (all *rewrites) supersedeInSeries(in *input, s series) bool {
 // window. Offsets of different partitions cannot be compared, so there it counts as older.
 func (in *input) isLeftOutOf(rewrite *input) bool {
 	// The results of workers have the version 0, so only the label tells those of a new start from the earlier ones.
-	isOfSameRun := in.version == rewrite.version && (in.version != 0 || in.label == stream.RewritesWindow)
+	version := in.version.specVersion
+	isOfSameRun := version == rewrite.version.specVersion && (version != 0 || in.label == stream.RewritesWindow)
 	isNewer := in.partition == rewrite.partition && in.offset > rewrite.offset
 	return !isOfSameRun && !isNewer
 }
@@ -173,6 +136,7 @@ func (j *Job) noteLeftoverInputs(standing []*input) {
 		if in.counts && (in.isHandedOver || all.supersede(in)) {
 			sink := j.Plan.Sink(in.window.topic)
 			j.leftoverTimes[sink] = append(j.leftoverTimes[sink], in.eventTime)
+			j.notePredecessor(in)
 		}
 	}
 	for _, topic := range j.Topics.Names() {
@@ -191,6 +155,44 @@ func (j *Job) hasLeftoverInputs(r *stream.Result) bool {
 	return first < len(times) && times[first] < r.Closes()
 }
 
+// holdWindow notes that a window is left as it is for its leftovers, and tells later stages so.
+func (c *Client) holdWindow(sink string, window engine.Gap) {
+	c.windowsWithLeftovers = c.windowsWithLeftovers.With(window)
+	c.job.Handover.addHeldWindow(sink, window)
+}
+
+// holdWindowsWithLeftovers calls holdWindow for all windows of the job that have a leftover. The computed results do not
+// show all of them, because having may reject the very value that a leftover has doubled.
+func (c *Client) holdWindowsWithLeftovers() {
+	for sink, windows := range c.job.windowsBySink() {
+		for _, eventTime := range slices.Compact(slices.Clone(c.job.leftoverTimes[sink])) {
+			for _, window := range c.job.windowsAround(eventTime, windows) {
+				c.holdWindow(sink, window)
+			}
+		}
+	}
+}
+
+// windowsAround returns the windows of a range that contain an event time. The bounds of sessions and spans do not
+// follow from a time, so the time itself stands for them.
+func (j *Job) windowsAround(eventTime int64, windows *windowRange) []engine.Gap {
+	if !windows.holdsTime(eventTime) {
+		return nil
+	}
+	if j.Plan.Spec.Window.Kind() != spec.KindClock {
+		return []engine.Gap{{From: eventTime, To: eventTime + 1}}
+	}
+	plan := planner.Open(j.Plan)
+	pane := plan.Pane(eventTime)
+	var around []engine.Gap
+	for end := plan.FirstEnd(pane); end <= plan.LastEnd(pane); end = plan.FirstEnd(end) {
+		if windows.hasWindowEnd(end) {
+			around = append(around, engine.Gap{From: plan.StartOf(end), To: end})
+		}
+	}
+	return around
+}
+
 // warnOfLeftoverInputs names the windows that were left as they are, and the flag that lets them be written.
 func (c *Client) warnOfLeftoverInputs() {
 	if c.windowsWithLeftovers == (engine.Gap{}) {
@@ -200,6 +202,7 @@ func (c *Client) warnOfLeftoverInputs() {
 	if c.job.request.Withdraw {
 		remedy += " If that backfill keeps the leftovers, its warnings say why."
 	}
+	remedy += strings.ReplaceAll(c.job.predecessorAdvice(), "%", "%%")
 	c.job.warnOfWindows(c.windowsWithLeftovers, "Some windows from %s to %s are left as they are, because an earlier "+
 		"stage has leftover results for them, whose records would be counted twice. "+remedy)
 }

@@ -87,7 +87,7 @@ func (s *scanner) warnOfRejections(p *scannedPartition, b *stream.Batch) {
 	}
 	slices.SortStableFunc(rejections, func(a, b warned.Rejection) int { return cmp.Compare(a.Offset, b.Offset) })
 
-	warn := func(r warned.Range) { s.warn(p, r) }
+	warn := func(r warned.Range) { s.warnOfRejected(p, r) }
 	var undated []warned.Rejection
 	for _, r := range rejections {
 		r.AddDated(warn)
@@ -121,7 +121,7 @@ func futureRejections(source *planner.Source, b *stream.Batch, timeLimit, now in
 // warnOfLastRejections places the undated records that no usable record has followed. It is called after the scan.
 func (j *Job) warnOfLastRejections() {
 	for _, p := range j.partitions {
-		j.warn(p, p.undated.Unsettled())
+		j.warnOfRejected(p, p.undated.Unsettled())
 	}
 }
 
@@ -185,9 +185,9 @@ func (c *Client) reportWarnedResults() {
 	message := "The backfill has written " + words.Plural(w.count, "result") + " between %s and %s with the " +
 		words.Noun(len(codes), "warning") + " " + strings.Join(codes, ", ") + "."
 	if w.warnings.Has(stream.StartEstimated) {
-		message += " The source has lost records, and only an estimate says that these windows are complete. If you know " +
-			"from when the source has all its records, run the backfill again" + c.job.overwriteHint() + " and give that " +
-			"time with --complete-from."
+		message += " Only an estimate says that these windows are complete, because the source has lost records or " +
+			"because it is not known where an earlier stage began. If you know from when the source has all its records, " +
+			"run the backfill again" + c.job.overwriteHint() + " and give that time with --complete-from."
 	}
 	c.job.warnOfWindows(w.times, message)
 }
