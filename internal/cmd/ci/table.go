@@ -16,8 +16,8 @@ var ofTests = []check{
 		full:  `go test ./...`,
 	},
 	{
-		name: "test-long", doc: "every random case and every slow test; small: only the tests that `test` has not run in full", pace: alone,
-		small: `go run ./internal/cmd/longtests`,
+		name: "test-long", doc: "every random case and every slow test; small: only the tests that no other check runs in full", pace: alone,
+		small: `go run ./internal/cmd/longtests -skip '` + playedElsewhere + `'`,
 		full:  `AGGRUN_TEST_LONG=1 go test -timeout 30m ./...`,
 	},
 	{
@@ -265,8 +265,7 @@ var ofCode = []check{
 	},
 	{
 		name: "chain", doc: "N simulated schedules of two and three stages, and seeded bugs that they have to catch; full: also 2,000 that follow the date", pace: computing,
-		// test-long plays the first 2,000 seeds.
-		small: `export AGGRUN_FIRST_SEED=2000 AGGRUN_SEEDS=${N:-500} PART=${PART:-$(sixteenth)}; ` + chain,
+		small: `export AGGRUN_SEEDS=${N:-2000} PART=${PART:-$(sixteenth)}; ` + chain,
 		full:  `export AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-20000} ` + dailySeeds + `; ` + chain,
 	},
 	{
@@ -311,14 +310,19 @@ var ofCode = []check{
 // before. The tests print their range.
 const dailySeeds = `AGGRUN_DAILY_SEEDS=${AGGRUN_DAILY_SEEDS:-2000}`
 
-const simulate = `go test -count=1 -v -run 'TestSimulate|TestSnapshots|TestCarry|TestRollups|TestSessions|TestUnique|TestPartials|TestRevisions|TestMixes|TestUpgrades|TestCuts|TestExpiredChanges' -timeout 180m ./pipeline/internal/verify/simulation
+const simulatedTests = `TestSimulate|TestSnapshots|TestCarry|TestRollups|TestSessions|TestUnique|TestPartials|TestRevisions|TestMixes|TestUpgrades|TestCuts|TestExpiredChanges`
+
+// playedElsewhere matches the tests of which the checks simulate, months and chain play at least the seeds of the full size.
+const playedElsewhere = `/simulation\.(` + simulatedTests + `)|/months\.TestOperator$|/chain\.TestTroubles$`
+
+const simulate = `go test -count=1 -v -run '` + simulatedTests + `' -timeout 180m ./pipeline/internal/verify/simulation
 			go test -count=1 -v -timeout 60m ./pipeline/internal/verify/simulation/declared`
 
 const months = `go test -count=1 -v -timeout 60m ./pipeline/internal/verify/simulation/months
 			AGGRUN_DAILY_SEEDS=0 mutants months`
 
 const chain = `go test -count=1 -v -timeout 60m ./pipeline/internal/verify/simulation/chain
-			AGGRUN_DAILY_SEEDS=0 AGGRUN_FIRST_SEED=0 mutants chain`
+			AGGRUN_DAILY_SEEDS=0 mutants chain`
 
 const expressions = `.ci/real/need python3:python3
 			go test -count=1 -v -tags sqlite -timeout 60m ./pipeline/internal/verify/sqlcheck

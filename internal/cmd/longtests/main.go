@@ -1,6 +1,6 @@
 // Command longtests runs, at full size, only those tests that do more at full size than under a plain `go test ./...`.
 // Together the two commands cover the full-size suite without running the other tests twice. Run it in the root of the
-// module. With -n, it lists the tests instead of running them.
+// module. With -n, it lists the tests instead of running them. With -skip, it leaves out those that another check runs.
 //
 // The command finds these tests by reading the source. A test depends on its size if it uses package testsize, directly
 // or through other declarations in the test files of its package. It also does if its name appears as a string in those
@@ -18,6 +18,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -26,8 +27,10 @@ func main() {
 	log.SetFlags(0)
 	log.SetPrefix("longtests: ")
 	dry := flag.Bool("n", false, "print the tests, and run none")
+	skip := regexp.MustCompile(`^$`)
+	flag.TextVar(skip, "skip", skip, "leave out the tests whose IMPORTPATH.NAME matches `REGEXP`")
 	flag.Parse()
-	packages, tests, err := find()
+	packages, tests, err := find(skip)
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -42,8 +45,9 @@ func main() {
 	}
 }
 
-// find returns the tests of the module that depend on their size, and their packages.
-func find() (packages, tests []string, err error) {
+// find returns the tests of the module that depend on their size, and their packages. It leaves out those that skip
+// matches.
+func find(skip *regexp.Regexp) (packages, tests []string, err error) {
 	list := exec.Command("go", "list", "-f", `{{.ImportPath}}{{"\t"}}{{.Dir}}{{"\t"}}{{join .Imports " "}}`, "./...")
 	list.Stderr = os.Stderr
 	out, err := list.Output()
@@ -60,7 +64,9 @@ func find() (packages, tests []string, err error) {
 		if err != nil {
 			return nil, nil, err
 		}
-		if sized, all := sizedTests(files); len(sized) > 0 {
+		sized, all := sizedTests(files)
+		sized = slices.DeleteFunc(sized, func(test string) bool { return skip.MatchString(name + "." + test) })
+		if len(sized) > 0 {
 			fmt.Printf("%s: %d of %d tests\n", name, len(sized), all)
 			packages, tests = append(packages, name), append(tests, sized...)
 		}

@@ -25,6 +25,8 @@ const (
 	calmResults   = "results that are far from any trouble"
 )
 
+func carrying(w stream.Warnings) string { return "results of later stages that carry " + w.String() }
+
 // item is a raw record on its way through the stages, or the result of a hopping window.
 type item struct {
 	record
@@ -134,6 +136,9 @@ func (b *broker) judgeShard(s *stage, results []*entry, inputs []item, allowance
 		}
 		if isLater {
 			b.Counts[event]++
+			for warning := range e.warnings.Each() {
+				b.Counts[carrying(warning)]++
+			}
 		}
 	}
 	return nil

@@ -80,7 +80,8 @@ func TestTroubles(t *testing.T) {
 		},
 		Events: seeds.From(1000, cutBeforeStart, startSettings, outages, cutSinks, newTopics, unusableTopics, hiddenTopics, staleLists,
 			changedFilters, resizes, backfills, withdrawals, filledWindows, laterSkips, stageSkips, threeStages,
-			exactResults, warnedResults, calmResults),
+			exactResults, warnedResults, calmResults, carrying(stream.StageRewritten), carrying(stream.StageNotFollowed),
+			carrying(stream.WindowsPartial), carrying(stream.WindowsUncertain), carrying(stream.StartEstimated)),
 		Play: func(run *seeds.Schedule) error { return playSchedule(run, true, &allowances) },
 	})
 }

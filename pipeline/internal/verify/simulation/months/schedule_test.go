@@ -122,7 +122,9 @@ func events(n int) []string {
 	}
 	all = append(all, featureEvents()...)
 	fromRecords := stream.BadRecords | stream.TooManyGroups | stream.DuplicatesUnchecked
-	for warning := range (stream.FromStarts | stream.BegunByOlderRelease | fromRecords).Each() {
+	// Only a second stage can have these, so the simulator chain looks for them.
+	ofStages := stream.StageRewritten | stream.StageNotFollowed
+	for warning := range (stream.FromStarts&^ofStages | stream.BegunByOlderRelease | fromRecords).Each() {
 		all = append(all, carried(warning))
 	}
 	all = append(all, badInWindow, movedByTime, reachOfEstimate, reachOfMaxGap, reachOfWithin, olderReleaseRuns, mirrorWithStart, shortOnMirror)
