@@ -324,7 +324,7 @@ func (r *repairs) backfillAll() {
 	r.events.note("a backfill that keeps a window whose total would fall", strings.Contains(log, "has found fewer records for"))
 	r.events.note("a backfill that withdraws results", report.Withdrawn > 0)
 	if request.Withdraw && r.disturbedAt.IsZero() {
-		r.judgeNoLeftovers(request.To)
+		r.judgeNoLeftovers(request.To, log)
 	}
 	switch {
 	case completeFrom != nil:

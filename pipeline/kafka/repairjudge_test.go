@@ -225,10 +225,15 @@ func (r *repairs) judgeWithdrawals(news []upsert) (results []upsert) {
 }
 
 // judgeNoLeftovers checks that the table has only results that the spec yields, in the windows that end by a time.
-func (r *repairs) judgeNoLeftovers(to time.Time) {
+//
+// A backfill cannot know whose record it has failed to read. So it may keep a result of a window with a bad record, but its
+// log has to say so.
+func (r *repairs) judgeNoLeftovers(to time.Time, log string) {
 	through := to.Truncate(time.Duration(r.spec.hours) * time.Hour)
+	saysWhy := strings.Contains(log, "in windows with rejected records")
 	for result := range r.table {
-		if !result.end.After(through) && r.truth(result) == 0 {
+		mayBeOfBadRecord := saysWhy && len(r.inWindow(result, r.badRecords)) > 0
+		if !result.end.After(through) && r.truth(result) == 0 && !mayBeOfBadRecord {
 			r.t.Errorf("%v is left over after a backfill with --withdraw", result)
 		}
 	}
