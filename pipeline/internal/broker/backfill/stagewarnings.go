@@ -135,10 +135,9 @@ func (in *earlierStages) notePresent(standing *stages.Standing, shard string, ru
 	if size.Size > size.Advance {
 		previousEnd = end - size.Advance
 	}
-	const precision = 2e3 // of the bounds of a run
 	origin := resultOrigin{sink: standing.Topic, shard: shard}
 	present := in.present[origin]
-	present.Add(warned.Range{Warning: stream.WindowsPartial, From: previousEnd - precision, To: end + precision}, 0)
+	present.Add(warned.Range{Warning: stream.WindowsPartial, From: previousEnd - stages.Precision, To: end + stages.Precision}, 0)
 	in.present[origin] = present
 }
 

@@ -34,7 +34,7 @@ func ignoreRewritten(batches []stream.Batch) {
 				}
 			}
 		}
-		if before > 0 { // unique may have listed the same rows.
+		if before > 0 && len(b.Duplicates) > before { // unique may have listed the same rows.
 			slices.Sort(b.Duplicates)
 			b.Duplicates = slices.Compact(b.Duplicates)
 		}

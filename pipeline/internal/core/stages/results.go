@@ -77,15 +77,17 @@ func (in Input) rangeOfRows(b *stream.Batch, run *stream.ResultRun, w stream.War
 	return r
 }
 
+// Precision is how far the bounds of a run can be from those of its window, in ns.
+const Precision = 2e3
+
 // straddles reports whether a boundary of the second stage's windows lies inside the window of a run. Its results then count
 // on one side, although they have records of both.
 func (in Input) straddles(run *stream.ResultRun) bool {
-	const precision = 2e3 // of the bounds of a run
-	if !in.mustFit || run.IsSession || run.End-run.Start <= 2*precision {
+	if !in.mustFit || run.IsSession || run.End-run.Start <= 2*Precision {
 		return false
 	}
-	crosses := in.plan.Pane(run.Start+precision) != in.plan.Pane(run.End-precision)
-	return crosses && !passesThrough(in.plan, run.End-run.Start-2*precision)
+	crosses := in.plan.Pane(run.Start+Precision) != in.plan.Pane(run.End-Precision)
+	return crosses && !passesThrough(in.plan, run.End-run.Start-2*Precision)
 }
 
 // passesThrough reports whether a second stage only looks at the results of one window at a time, whose length is given. An
