@@ -149,6 +149,7 @@ var secrets = map[string]string{
 	"registries.*.password":            aSecret,
 	"registries.*.token":               aSecret,
 	"registries.*.tls.password":        aSecret,
+	"databases.*.postgres":             aSecret,
 }
 
 var variable = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)

@@ -15,7 +15,8 @@ import (
 	"strings"
 )
 
-// topFields are the fields at the top of a spec.
+// topFields are the fields at the top of a spec by which a file is recognized as one. They leave out databases, because
+// other tools have that key too, and it is close to the data of a Kubernetes ConfigMap.
 var topFields = []string{"kafka", "registries", "pipelines", testsField}
 
 // foreignKeys are sets of top-level keys by which the files of other tools are recognized.

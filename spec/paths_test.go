@@ -91,7 +91,7 @@ func TestFilesOfOtherTools(t *testing.T) {
 
 func TestTopLevelFitsTheSchema(t *testing.T) {
 	sc := newSchema(cuecontext.New())
-	equal(t, topFields, sc.known(place{}, sc.spec))
+	equal(t, slices.Insert(slices.Clone(topFields), 2, "databases"), sc.known(place{}, sc.spec))
 }
 
 func TestGlobsAndExclude(t *testing.T) {

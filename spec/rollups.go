@@ -24,9 +24,11 @@ type Rollup struct {
 
 	// SinkName replaces Sink.Name for this rollup. It is empty if all sizes have the same name.
 	SinkName string `json:",omitempty"`
+	// Table replaces Export.Table for this rollup. It is empty if all sizes share a table.
+	Table string `json:",omitempty"`
 }
 
-// sizePlaceholder stands for the window size in sink.topic and sink.name.
+// sizePlaceholder stands for the window size in sink.topic, sink.name and export.table.
 const sizePlaceholder = "{size}"
 
 // maxRollups limits the number of rollups, because the checkpoints of all sizes must fit into the metadata of one
@@ -43,6 +45,7 @@ func (p Pipeline) Sizes() []Pipeline {
 	for _, r := range rollups {
 		p.Window.Size, p.Window.Advance, p.Window.Unit, p.Sink.Topic = r.Size, r.Size, r.Unit, r.Sink
 		p.Sink.Name = cmp.Or(r.SinkName, all[0].Sink.Name)
+		p.Export.Table = cmp.Or(r.Table, all[0].Export.Table)
 		all = append(all, p)
 	}
 	return all
@@ -92,7 +95,7 @@ func (d decoder) rollups(p Pipeline) Pipeline {
 		}
 		p.Rollups = append(p.Rollups, Rollup{Name: name, Size: size.size, Unit: size.unit})
 	}
-	return p.withSink(p.Sink.Topic, cmp.Or(first, sizePlaceholder)).withSinkNames(first)
+	return p.withSink(p.Sink.Topic, cmp.Or(first, sizePlaceholder)).withSinkNames(first).withTables(first)
 }
 
 // inNames replaces the characters of a size that an Avro name cannot have.
@@ -114,7 +117,7 @@ func (p Pipeline) withSinkNames(first string) Pipeline {
 // refuseRollups reports rollups that do not fit the window, or each other.
 func refuseRollups(p Pipeline, refuse func(path, format string, args ...any)) {
 	if p.Window.Kind() != KindClock {
-		for path, text := range map[string]string{"sink.topic": p.Sink.Topic, "sink.name": p.Sink.Name} {
+		for path, text := range map[string]string{"sink.topic": p.Sink.Topic, "sink.name": p.Sink.Name, "export.table": p.Export.Table} {
 			if strings.Contains(text, sizePlaceholder) {
 				refuse(path, "found {size}, but windows defined by window.%s have no fixed size. Remove the "+
 					"placeholder", p.Window.Kind())

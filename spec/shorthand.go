@@ -47,6 +47,7 @@ var shorthands = []shorthand{
 	{path: "pipelines.*.window.keep", list: true, want: "the name of a field"},
 	{path: "pipelines.*.sink", into: "topic", want: "a topic"},
 	{path: "pipelines.*.updates", into: "every", want: "a duration such as 1m"},
+	{path: "pipelines.*.export", into: "table", want: "the name of a table"},
 	{path: "registries.*", into: "url", want: "a URL"},
 	{path: "kafka.brokers", list: true, want: "a broker"},
 }

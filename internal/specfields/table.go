@@ -27,6 +27,7 @@ var table = slices.Concat(
 	resultRows,
 	sinkRows,
 	updateRows,
+	exportRows,
 )
 
 // topicRows say which topics a source reads.
@@ -137,4 +138,11 @@ var updateRows = []row[spec.Pipeline]{
 	one("updates.every", "Updates.Every", Restart, "", func(p spec.Pipeline) string { return durationOr(p.Updates.Every, "") }),
 	one("updates.revise", "Updates.Revise", Restart, "", func(p spec.Pipeline) string { return durationOr(p.Updates.Revise, "") }),
 	one("updates.topic", "Updates.Topic", Restart, "", func(p spec.Pipeline) string { return p.Updates.Topic }),
+}
+
+// exportRows say where the results are copied to. The export has offsets of its own, so no checkpoint shows a change.
+var exportRows = []row[spec.Pipeline]{
+	one("export.to", "Export.To Export.Database.Postgres.Env Export.Database.Postgres.File", Restart, "", databaseText),
+	one("export.table", "Export.Schema Export.Table Rollups.Table", Restart, "", tablesText),
+	one("export.create", "Export.Create", Restart, "", createsTableText),
 }
