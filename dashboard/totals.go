@@ -78,8 +78,11 @@ func (m metric) summed() metric {
 		return m
 	}
 	what := "partitions"
-	if m.labels[0] == perShard[0] {
+	switch m.labels[0] {
+	case perShard[0]:
 		what = "shards"
+	case perExport[0]:
+		what = "exported sinks"
 	}
 	m.help += " " + fmt.Sprintf(m.total.help, what)
 	m.labels = m.labels[len(perPartition):]

@@ -15,7 +15,7 @@ import (
 )
 
 // This file judges a pipeline. The page, the log and "aggrun status" show the same verdict. It names the worst active
-// problem, or else what /readyz reports, or else how well the pipeline keeps up.
+// problem, or else what /readyz reports, or else how well the pipeline and its export keep up.
 
 // Grade sorts pipelines, the worst first.
 type Grade int
@@ -59,6 +59,7 @@ const BehindAfter = 15 * time.Second
 // spec, where 0 means off, and trend says how it has been reading.
 func Judge(p *status.Pipeline, idle time.Duration, trend Trend, now time.Time) Verdict {
 	v := judgeProgress(p, idle, trend, now)
+	v = withExports(v, p, now)
 	if len(p.Problems) == 0 {
 		return v
 	}

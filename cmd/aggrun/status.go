@@ -26,7 +26,7 @@ func statusCommand(s streams) *cobra.Command {
 		Long: `Status prints the state and the active problems of each pipeline of a running
 worker, with the worst first. With --pipeline it prints the details of one
 pipeline: what its next window is waiting for, the outcomes of its records, why
-any were dropped, and its recent events.
+any were dropped, how far its tables are behind, and its recent events.
 
 URL is the address that a worker prints when it is started with --listen. A port
 is enough for a worker on this machine. The default is $AGGRUN_LISTEN, or else

@@ -23,6 +23,7 @@ type Detail struct {
 	Problems []problem
 	Outlook  outlook.List // the windows that will carry a warning
 	Figures  []Figure
+	Exports  *exports // nil if the pipeline has no export
 	Plots    *Plots
 	Next     *Next
 	Restart  string // what a restart of the plotted shard would do; "": it has no snapshot
@@ -81,6 +82,7 @@ func (p *Pages) detail(ctx context.Context, s *standing, q url.Values, now time.
 	}
 	d.Problems = s.problems(now)
 	d.Outlook = s.outlook()
+	d.Exports = s.exports(q)
 	d.Prefix = s.topicPrefix()
 	d.Events = p.events(s, now)
 	d.lost(s, now)

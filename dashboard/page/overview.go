@@ -70,6 +70,7 @@ type Row struct {
 	Figures  []string
 	Problems []status.Problem
 	Outlook  outlook.List // the windows that will carry a warning
+	Tables   dashboard.Tables
 
 	is *standing
 }
@@ -124,6 +125,9 @@ func (p *Pages) overview(all []standing, q url.Values, now time.Time) *Overview 
 		if all[i].Grade == dashboard.Begins {
 			count["begins"]++
 		}
+		if len(all[i].tables) > 0 {
+			count["exports"]++
+		}
 		read += all[i].Rate
 	}
 	v.headline(q.Get("pipeline"), count, read)
@@ -173,7 +177,7 @@ func (v *Overview) columns(q url.Values) (by func(*standing) float64) {
 }
 
 func rowOf(s *standing) Row {
-	r := Row{Name: s.Name, Href: link(nil, "pipeline", s.Name), Verdict: s.Verdict, Problems: s.Problems, is: s}
+	r := Row{Name: s.Name, Href: link(nil, "pipeline", s.Name), Verdict: s.Verdict, Problems: s.Problems, Tables: s.tables, is: s}
 	if len(s.Worker.Shards) == 0 { // it reads nothing here, and its figures would look as if all were well
 		return r
 	}
@@ -203,6 +207,8 @@ func (v *Overview) headline(missing string, count map[string]int, read float64) 
 		v.Title = "All " + many(all, "pipeline") + " are keeping up"
 	case well == 0 && count["begins"] > 0:
 		v.Title = isOrAre(count["begins"]) + " starting"
+	case well == 0 && count["exports"] > 0:
+		v.Title = "This worker is only exporting results"
 	case well == 0:
 		v.Title = "No pipeline is active on this worker"
 	case well == 1:

@@ -18,6 +18,7 @@ type standing struct {
 	reading   time.Duration         // how far the newest event time is behind the clock; unknown: none was read
 	watermark time.Duration         // the same of the watermark
 	sum       pipeline.Counts
+	tables    dashboard.Tables
 	delayed   bool // results are late, as opposed to incomplete or wrong
 }
 
@@ -28,7 +29,9 @@ func (p *Pages) standingOf(of *status.Pipeline, spec Spec, now time.Time) standi
 	s := standing{Pipeline: of, Spec: spec, slow: dashboard.Slowest(of), reading: unknown, watermark: unknown}
 	s.Trend = p.History.Of(of, now)
 	s.Verdict = dashboard.Judge(of, s.Plan.Spec.Idle, s.Trend, now)
+	s.tables = dashboard.TablesOf(of, now)
 	progress := *of
+	progress.Exports = nil
 	progress.Problems = nil
 	progress.Losses = nil
 	progress.Unusable = status.Unusable{}

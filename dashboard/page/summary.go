@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/aggrun/aggrun/dashboard"
 	"github.com/aggrun/aggrun/internal/outlook"
 	"github.com/aggrun/aggrun/internal/problems"
 )
@@ -25,6 +26,7 @@ type pipelineSummary struct {
 	Figures  []figureSummary  `json:"figures,omitempty"` // none if the worker has no shard of it
 	Problems []problemSummary `json:"problems"`
 	Outlook  outlook.List     `json:"windows_with_warnings,omitempty"`
+	Tables   dashboard.Tables `json:"exports,omitempty"`
 }
 
 type problemSummary struct {
@@ -56,6 +58,7 @@ func (p *Pages) serveSummary(w http.ResponseWriter, _ *http.Request) {
 		}
 		row := rowOf(s)
 		of.Outlook = row.Outlook
+		of.Tables = row.Tables
 		for j, text := range row.Figures {
 			f := figures[j]
 			of.Figures = append(of.Figures, figureSummary{f.name, f.unit, f.value(s), text, f.unit != "time" && f.unit != "behind", f.heading})

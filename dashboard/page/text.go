@@ -43,6 +43,7 @@ func (v *Overview) text(b *bytes.Buffer) {
 		if v.Pager.Text != "" {
 			fmt.Fprintf(b, "%s; the next ones are at %s\n", v.Pager.Text, v.Pager.Next)
 		}
+		v.exportsText(b)
 		v.outlookText(b)
 	}
 	fmt.Fprintf(b, "\n%s", routes)
@@ -117,6 +118,7 @@ func (d *Detail) text(b *bytes.Buffer) {
 			}
 		}
 	}
+	d.exportsText(b)
 	d.outlookText(b)
 	d.accountText(b)
 	d.eventsText(b)

@@ -49,6 +49,8 @@ groups:
                 and on (namespace, job, pipeline) aggrun_unusable_topics > 0)
               unless (aggrun_problems{code="sink-blocked"}
                 and on (namespace, job, pipeline) aggrun_shard_state{state="stopped"} == 1)
+              unless (aggrun_problems{code="export-blocked"}
+                and on (namespace, job, pipeline) aggrun_export_blocked == 1)
               unless (aggrun_problems{code="bad-records", severity="warning"}
                 and on (namespace, job, pipeline) increase(aggrun_records_total{fate="dead_letter"}[15m]) > 0)
               unless (aggrun_problems{code="late-after-idle"}
@@ -140,6 +142,54 @@ groups:
             The worker's /readyz shows the topic and the reason. Usually an ACL is missing, and the acls command lists those
             that are needed.
             {{- end }}
+
+      - alert: AggrunExportBlocked
+        # The delay lets a database restart or fail over without paging anyone.
+        expr: max by (namespace, job, pipeline) (aggrun_export_blocked) == 1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          runbook_url: https://github.com/aggrun/aggrun/blob/main/docs/operations/alerts.md#aggrunexportblocked
+          summary: Pipeline {{ $labels.pipeline }} cannot write its results to a database table.
+          description: >-
+            {{- $problem := printf "{namespace=%q, job=%q, pipeline=%q, code=%q}" $labels.namespace $labels.job $labels.pipeline "export-blocked" -}}
+            Results still arrive in Kafka, and nothing is lost as long as the sink retains them.
+            {{ with printf "aggrun_problem_info%s" $problem | query | sortByLabel "instance" }}{{ $info := (first .).Labels -}}
+            {{ with $info.subject }}This affects {{ . }}. {{ end -}}
+            For the cause, run `aggrun status {{ $info.instance }} --pipeline {{ $labels.pipeline }}`.
+            {{- else -}}
+            Search the logs of the workers for export-blocked to see the cause.
+            {{- end }}
+
+      - alert: AggrunExportBehind
+        # A blocked export falls behind too, but has its own alert.
+        expr: |
+          max by (namespace, job, pipeline) (aggrun_export_behind_seconds) > 300
+            unless on (namespace, job, pipeline)
+          ALERTS{alertname="AggrunExportBlocked", alertstate="firing"}
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          runbook_url: https://github.com/aggrun/aggrun/blob/main/docs/operations/alerts.md#aggrunexportbehind
+          summary: A table of pipeline {{ $labels.pipeline }} is {{ $value | humanizeDuration }} behind its results.
+          description: >-
+            The results are in Kafka, but the database is not taking them fast enough. Open the status page of the workers to
+            see which table is behind, and check the load, the locks and the triggers of that table.
+
+      - alert: AggrunExportNotRunning
+        # Only the worker that exports a sink reports how far it is behind, so the two alerts above cannot see this case.
+        expr: |
+          sum by (namespace, job, pipeline) (aggrun_export_sinks) == 0
+            and on (namespace, job, pipeline) aggrun_partitions > 0
+            unless on (namespace, job, pipeline) aggrun_problems{code="export-blocked"}
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          runbook_url: https://github.com/aggrun/aggrun/blob/main/docs/operations/alerts.md#aggrunexportnotrunning
+          summary: No worker has been exporting the results of pipeline {{ $labels.pipeline }} for 10 minutes.
+          description: >-
+            The pipeline is running, but none of the workers that Prometheus scrapes has been assigned its export. Check the
+            members of the pipeline's consumer group whose name ends in .export.
 
       - alert: AggrunWatermarkStuck
         expr: |

@@ -347,3 +347,61 @@ tests:
                 Dead-lettered records are missing from the results. Each has the reason in its headers, and the topic is
                 p-dead-letter unless the spec names another. This affects topic dome. Fix the producer. For details, run
                 `aggrun status w1:9090 --pipeline p`.
+
+  # The database of p is down for good, and that of q for three minutes. The table of r is slow, and that of s keeps up
+  # on a worker without partitions. Nobody exports t. The export of u cannot even join its group.
+  - name: exports
+    interval: 1m
+    input_series:
+      - {series: 'aggrun_export_blocked{job="a", instance="w1", pipeline="p"}', values: '1x30'}
+      - {series: 'aggrun_export_behind_seconds{job="a", instance="w1", pipeline="p"}', values: '0+60x30'}
+      - {series: 'aggrun_problems{job="a", instance="w1", pipeline="p", code="export-blocked", severity="error"}', values: '1x30'}
+      - {series: 'aggrun_problem_info{job="a", instance="w1", pipeline="p", code="export-blocked", subject="usage"}', values: '1x30'}
+      - {series: 'aggrun_export_blocked{job="a", instance="w1", pipeline="q"}', values: '1x3 0x27'}
+      - {series: 'aggrun_export_behind_seconds{job="a", instance="w1", pipeline="q"}', values: '0+60x3 0x27'}
+      - {series: 'aggrun_problems{job="a", instance="w1", pipeline="q", code="export-blocked", severity="error"}', values: '1x3 stale'}
+      - {series: 'aggrun_export_blocked{job="a", instance="w1", pipeline="r", table="x", sink="x"}', values: '0x30'}
+      - {series: 'aggrun_export_behind_seconds{job="a", instance="w1", pipeline="r", table="x", sink="x"}', values: '0+60x30'}
+      - {series: 'aggrun_export_behind_seconds{job="a", instance="w2", pipeline="r", table="y", sink="y"}', values: '0x30'}
+      - {series: 'aggrun_partitions{job="a", instance="w1", pipeline="s", state="reading"}', values: '3x30'}
+      - {series: 'aggrun_export_sinks{job="a", instance="w1", pipeline="s"}', values: '0x30'}
+      - {series: 'aggrun_export_sinks{job="a", instance="w2", pipeline="s"}', values: '1x30'}
+      - {series: 'aggrun_export_behind_seconds{job="a", instance="w2", pipeline="s"}', values: '2x30'}
+      - {series: 'aggrun_partitions{job="a", instance="w1", pipeline="t", state="idle"}', values: '3x30'}
+      - {series: 'aggrun_export_sinks{job="a", instance="w1", pipeline="t"}', values: '0x30'}
+      - {series: 'aggrun_partitions{job="a", instance="w1", pipeline="u", state="reading"}', values: '3x30'}
+      - {series: 'aggrun_export_sinks{job="a", instance="w1", pipeline="u"}', values: '0x30'}
+      - {series: 'aggrun_problems{job="a", instance="w1", pipeline="u", code="export-blocked", severity="error"}', values: '1x30'}
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 3m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="AggrunProblem", alertstate="firing", severity="critical", job="a", pipeline="u", code="export-blocked"}', value: 1}
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 20m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="AggrunExportBlocked", alertstate="firing", severity="critical", job="a", pipeline="p"}', value: 1}
+          - {labels: 'ALERTS{alertname="AggrunExportBehind", alertstate="firing", severity="warning", job="a", pipeline="r"}', value: 1}
+          - {labels: 'ALERTS{alertname="AggrunExportNotRunning", alertstate="firing", severity="critical", job="a", pipeline="t"}', value: 1}
+          - {labels: 'ALERTS{alertname="AggrunProblem", alertstate="firing", severity="critical", job="a", pipeline="u", code="export-blocked"}', value: 1}
+    alert_rule_test:
+      - alertname: AggrunExportBlocked
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: a, pipeline: p}
+            exp_annotations:
+              runbook_url: https://github.com/aggrun/aggrun/blob/main/docs/operations/alerts.md#aggrunexportblocked
+              summary: Pipeline p cannot write its results to a database table.
+              description: >-
+                Results still arrive in Kafka, and nothing is lost as long as the sink retains them. This affects usage.
+                For the cause, run `aggrun status w1 --pipeline p`.
+      - alertname: AggrunExportBehind
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: a, pipeline: r}
+            exp_annotations:
+              runbook_url: https://github.com/aggrun/aggrun/blob/main/docs/operations/alerts.md#aggrunexportbehind
+              summary: A table of pipeline r is 20m 0s behind its results.
+              description: >-
+                The results are in Kafka, but the database is not taking them fast enough. Open the status page of the workers to
+                see which table is behind, and check the load, the locks and the triggers of that table.

@@ -31,7 +31,8 @@ type Pipeline struct {
 	Name, Grade, Text, More string
 	Figures                 []Figure
 	Problems                []Problem
-	Outlook                 outlook.List `json:"windows_with_warnings"`
+	Outlook                 outlook.List     `json:"windows_with_warnings"`
+	Tables                  dashboard.Tables `json:"exports"`
 }
 
 // Problem is an active problem of a pipeline in one worker.
@@ -77,6 +78,7 @@ func (m *merged) add(p Pipeline, address string) {
 	if len(p.Figures) > 0 {
 		m.working++
 	}
+	m.Tables = dashboard.MergeTables(slices.Concat(m.Tables, p.Tables))
 	for _, e := range p.Outlook {
 		m.Outlook.Add(e)
 	}
@@ -178,7 +180,22 @@ func Print(w io.Writer, answers []Answer, only string) {
 		table(w, verdicts)
 		table(w, figures(all))
 	}
+	printExports(w, all)
 	printOutlook(w, all)
+}
+
+// printExports says how far the tables of each pipeline are behind, if any pipeline has an export.
+func printExports(w io.Writer, all []*merged) {
+	var rows [][]string
+	for _, m := range all {
+		if len(m.Tables) > 0 {
+			rows = append(rows, []string{m.Name, m.Tables.Brief()})
+		}
+	}
+	if len(rows) > 0 {
+		fmt.Fprint(w, "\nEXPORTS") // The table begins with a line break.
+		table(w, rows)
+	}
 }
 
 // printOutlook lists the windows that will carry a warning, if there are any.

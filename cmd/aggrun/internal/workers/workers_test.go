@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aggrun/aggrun/dashboard"
 	"github.com/aggrun/aggrun/internal/outlook"
 	"github.com/aggrun/aggrun/internal/problems"
 )
@@ -93,5 +94,19 @@ dome  bad-records: some 1d windows from 2026-03-01 to 2026-03-03 UTC, in a, b
 `
 	if !strings.HasSuffix(got.String(), list) || !strings.Contains(got.String(), "need attention: 0 of 1") {
 		t.Errorf("got:\n%s", got.String())
+	}
+}
+
+func TestTablesOfSeveralWorkers(t *testing.T) {
+	worker := func(name string, tables ...dashboard.Table) Answer {
+		return Answer{Address: name, Worker: name, Pipelines: []Pipeline{{Name: "dome", Grade: "away", Tables: tables}}}
+	}
+	a := worker("a", dashboard.Table{Name: "daily"}, dashboard.Table{Name: "usage", Lag: 1, Seconds: 2})
+	b := worker("b", dashboard.Table{Name: "usage", Lag: 9, Seconds: 7200, Blocked: true})
+	var got strings.Builder
+	Print(&got, []Answer{a, b}, "")
+	const want = "\nEXPORTS\ndome  Table usage is blocked, 2 h behind (the worst of 2 tables)\n"
+	if text := strings.ReplaceAll(got.String(), "\u202f", " "); !strings.HasSuffix(text, want) {
+		t.Errorf("got:\n%s\nwant it to end with:%s", text, want)
 	}
 }
