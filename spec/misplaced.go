@@ -41,7 +41,7 @@ func (c checker) misplaced(pos Position, p place, name string, v cue.Value) bool
 func likelyHomes(homes []string, v cue.Value) []string {
 	text, _ := v.String()
 	for home, values := range map[string][]string{
-		"pipelines.*.sink.time":  {string(SinkTimeStart), string(SinkTimeMiddle)},
+		"pipelines.*.sink.time":  {string(SinkTimeStart), string(SinkTimeMiddle), string(SinkTimeEnd)},
 		"pipelines.*.source.key": {string(KeyInt32), string(KeyInt64)},
 	} {
 		if slices.Contains(homes, home) && slices.Contains(values, text) {

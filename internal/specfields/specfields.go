@@ -81,7 +81,7 @@ const (
 const (
 	HashSink       = "sink.topic"
 	HashSinkFormat = "sink.format"
-	HashSinkSchema = "sink.name, sink.fields, sink.namespace, sink.nulls or sink.time"
+	HashSinkSchema = "sink.name, sink.fields, sink.namespace, sink.nulls, sink.time, sink.timestamps or sink.types"
 	HashTopics     = "topics, regex, exclude or registry"
 	HashErrors     = "late, on_error or dead_letter_topic"
 	HashLimits     = "idle or max_samples"

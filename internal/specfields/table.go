@@ -127,6 +127,8 @@ var sinkRows = []row[spec.Pipeline]{
 	one("sink.namespace", "Sink.Namespace", Encoding, HashSinkSchema, func(p spec.Pipeline) string { return p.Sink.Namespace }),
 	one("sink.nulls", "Sink.Nulls", Encoding, HashSinkSchema, func(p spec.Pipeline) string { return string(p.Sink.Nulls) }),
 	one("sink.time", "Sink.Time", Encoding, HashSinkSchema, func(p spec.Pipeline) string { return string(cmp.Or(p.Sink.Time, spec.SinkTimeMiddle)) }),
+	one("sink.timestamps", "Sink.Timestamps", Encoding, HashSinkSchema, func(p spec.Pipeline) string { return fmt.Sprint(p.Sink.Timestamps) }),
+	named("sink.types", "Sink.Types", Encoding, HashSinkSchema, func(p spec.Pipeline) []spec.Named { return sortedEntries(p.Sink.Types) }),
 	one("sink.create", "Sink.Create", Restart, "", func(p spec.Pipeline) string { return fmt.Sprint(p.Sink.Create) }),
 	one("sink.partitions", "Sink.Partitions", Restart, "", func(p spec.Pipeline) string { return fmt.Sprint(p.Sink.Partitions) }),
 	one("sink.replication", "Sink.Replication", Restart, "", func(p spec.Pipeline) string { return fmt.Sprint(p.Sink.Replication) }),

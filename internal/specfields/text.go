@@ -156,9 +156,9 @@ func durationOr(d time.Duration, zero string) string {
 	return words.Duration(d)
 }
 
-func sortedEntries(m map[string]string) (all []spec.Named) {
+func sortedEntries[T ~string](m map[string]T) (all []spec.Named) {
 	for _, key := range slices.Sorted(maps.Keys(m)) {
-		all = append(all, spec.Named{Name: key, Text: m[key]})
+		all = append(all, spec.Named{Name: key, Text: string(m[key])})
 	}
 	return all
 }

@@ -64,6 +64,7 @@ func samples() []spec.Pipeline {
 			Sink: spec.Sink{
 				Topic: "{1}-out", Partitions: 2, Replication: 3, Config: map[string]string{"a": "b"}, Create: true,
 				Name: "R", Fields: "{field}", Namespace: "n", Nulls: spec.NullsNaN, Format: spec.FormatJSON, Time: spec.SinkTimeStart,
+				Timestamps: true, Types: map[string]spec.ValueType{"n": spec.TypeLong},
 			},
 		},
 		{Start: spec.Start{Kind: spec.StartTime, Time: time.Unix(1, 0)}, Window: spec.Window{Size: 7 * day, Unit: spec.UnitWeek, Timezone: time.FixedZone("a", 0)}},
@@ -118,6 +119,8 @@ func alter(v reflect.Value) {
 		(*value)[0]++
 	case *map[string]string:
 		(*value)["x"] = ""
+	case *map[string]spec.ValueType:
+		(*value)["x"] = spec.TypeString
 	case *map[string][]byte:
 		(*value)["x"] = nil
 	case **time.Location:

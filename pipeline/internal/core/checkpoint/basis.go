@@ -189,7 +189,7 @@ func (r Rules) hasOtherBasis(p stream.Partition, stored *Checkpoint) bool {
 		// real change from another spelling, so both count.
 		// Differences from OtherRows on concern rows, groups, event times or windows.
 		// The releases without a basis date all results by their middle.
-		return r.changeFrom(p, stored) >= OtherRows || r.datesByStart()
+		return r.changeFrom(p, stored) >= OtherRows || r.datesByBound()
 	}
 	return storedHash != r.Basis(p.Topic)
 }

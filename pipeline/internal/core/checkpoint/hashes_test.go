@@ -80,10 +80,10 @@ func TestEachFieldChangesTheHashOfItsRow(t *testing.T) {
 	}
 }
 
-// Members of a group compare this hash. The release 6e330b6d made it of the Go syntax of a Rollup, which had no SinkName.
+// Members of a group compare this hash. The release 6e330b6d made it of the Go syntax of a Rollup, which had no SinkName and no Table.
 func TestHashOfRollupsIsThatOfTheRelease(t *testing.T) {
 	p, h := spec.Pipeline{Rollups: []spec.Rollup{{Name: "1mo", Size: 2678400e9, Unit: spec.UnitMonth, Sink: "{topic}-1mo"}}}, fnv.New32a()
-	fmt.Fprintln(h, strings.Replace(fmt.Sprintf("%#v", p.Rollups[0]), `, SinkName:""`, "", 1))
+	fmt.Fprintln(h, strings.Replace(fmt.Sprintf("%#v", p.Rollups[0]), `, SinkName:"", Table:""`, "", 1))
 	if got := (checkpoint.Fingerprint{}).WithRollups(p); !slices.Contains(got[:], h.Sum32()) {
 		t.Errorf("got %v, want %08x in it", got, h.Sum32())
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"hash/fnv"
+	"maps"
 	"slices"
 
 	"github.com/aggrun/aggrun/internal/specfields"
@@ -32,7 +33,7 @@ var settings = [...]struct {
 	{specfields.HashSinkFormat, func(p spec.Pipeline) string { return string(cmp.Or(p.Sink.Format, spec.FormatAvro)) }},
 	{specfields.HashSinkSchema, func(p spec.Pipeline) string {
 		nulls := cmp.Or(p.Sink.Nulls, spec.NullsUnion)
-		return fmt.Sprintf("%q %q %s", p.Sink.Name, p.Sink.Namespace, nulls) + fieldsText(p.Sink) + SinkTimeText(p.Sink)
+		return fmt.Sprintf("%q %q %s", p.Sink.Name, p.Sink.Namespace, nulls) + laterSettingsText(p.Sink)
 	}},
 	{specfields.HashTopics, bySource(func(s spec.Source) string {
 		topics := slices.Sorted(slices.Values(s.Topics))
@@ -51,12 +52,21 @@ const topicsSetting = 3
 // topicsHash returns the hash that says which topics each source reads, or 0 if the commit has none.
 func (s Settings) topicsHash() uint32 { return s[topicsSetting] }
 
-// fieldsText returns the text of sink.fields. It is empty if that is not set, so that other specs keep their hashes.
-func fieldsText(s spec.Sink) string {
-	if s.Fields == "" {
-		return ""
+// laterSettingsText returns the text of the settings of a sink that the first release did not have. Each adds to it only
+// if it is set, so that other specs keep their hashes.
+func laterSettingsText(s spec.Sink) string {
+	var text string
+	if s.Fields != "" {
+		text += " fields " + s.Fields
 	}
-	return " fields " + s.Fields
+	text += SinkTimeText(s)
+	if s.Timestamps {
+		text += " timestamps"
+	}
+	for _, name := range slices.Sorted(maps.Keys(s.Types)) {
+		text += fmt.Sprintf(" type %q %s", name, s.Types[name])
+	}
+	return text
 }
 
 // SettingsOf returns the Settings of a spec.
@@ -107,6 +117,6 @@ func TakesOtherRecords(c *Checkpoint, f Fingerprint, s Settings) bool {
 // whose effect is specfields.Encoding. The hash is never 0. A backfill stores it in a header of each result.
 func ResultVersion(f Fingerprint, sink spec.Sink) uint32 {
 	h := fnv.New32a()
-	fmt.Fprintf(h, "%s %q %q %q %q%s", f, sink.Format, sink.Name, sink.Namespace, sink.Nulls, fieldsText(sink)+SinkTimeText(sink))
+	fmt.Fprintf(h, "%s %q %q %q %q%s", f, sink.Format, sink.Name, sink.Namespace, sink.Nulls, laterSettingsText(sink))
 	return max(h.Sum32(), 1)
 }

@@ -7,13 +7,15 @@ import "github.com/aggrun/aggrun/spec"
 
 // SinkTimeText returns the text of sink.time. It is empty for the default, so that other specs keep their hashes.
 func SinkTimeText(s spec.Sink) string {
-	if s.Time == spec.SinkTimeStart {
-		return " time start"
+	if isMiddle(s.Time) {
+		return ""
 	}
-	return ""
+	return " time " + string(s.Time)
 }
 
-// datesByStart reports whether this version has sink.time: start.
-func (r Rules) datesByStart() bool {
-	return r.Sources.Spec != nil && r.Sources.Spec.Sink.Time == spec.SinkTimeStart
+func isMiddle(t spec.SinkTime) bool { return t == "" || t == spec.SinkTimeMiddle }
+
+// datesByBound reports whether this version dates its results by the start or the end of their windows.
+func (r Rules) datesByBound() bool {
+	return r.Sources.Spec != nil && !isMiddle(r.Sources.Spec.Sink.Time)
 }
