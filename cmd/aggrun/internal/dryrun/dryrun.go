@@ -34,7 +34,7 @@ func Print(w io.Writer, cfg kafka.Config, plans []*pipeline.Plan) error {
 	}
 	for _, p := range plans {
 		fmt.Fprintf(t, "\npipeline %s\n", p.Spec.Name)
-		for _, line := range slices.Concat(reading(p, cfg), computing(p), writing(p)) {
+		for _, line := range slices.Concat(reading(p, cfg), computing(p), writing(p), exporting(p, cfg)) {
 			fmt.Fprintf(t, "  %s\t%s\n", line.name, line.text)
 		}
 	}
@@ -157,6 +157,19 @@ func writing(p *pipeline.Plan) []line {
 		lines = append(lines, line{"result time", "the start of the window"})
 	}
 	return append(lines, line{"created with", made(sink)}, line{"record", record(p)}, line{"dead letters", p.DeadLetter()})
+}
+
+func exporting(p *pipeline.Plan, cfg kafka.Config) []line {
+	export := p.Spec.Export
+	if !export.Enabled() {
+		return nil
+	}
+	to := fmt.Sprintf("%s in database %s", specfields.Text(p.Spec, "export.table"), export.To)
+	if !export.Create {
+		to += ", which aggrun does not create or alter"
+	}
+	group := groupname.Of(cfg.Group, p.Spec.Identity())
+	return []line{{"export table", to}, {"export group", groupname.OfExport(group)}}
 }
 
 // expressions returns a line for each expression under a path, with its text and

@@ -173,6 +173,7 @@ func Compile(p spec.Pipeline, o Options) (*Plan, error) {
 		for _, d := range compilers {
 			errs = append(errs, d.misreadInResults()...)
 		}
+		errs = append(errs, plan.checkExport()...)
 	}
 	if errs == nil {
 		for i, d := range compilers {

@@ -1,0 +1,61 @@
+package planner
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file finds the groups and results of a pipeline with an export that could not have a column of their own name.
+// It sees only the names that follow from the spec, and not those that a glob takes from records.
+
+// ExportColumns returns the names of the columns that an export fills in itself.
+func ExportColumns() []string {
+	return []string{"window_start", "window_end", stream.StatusField, "aggrun_warnings", "aggrun_sink", "aggrun_id"}
+}
+
+func (p *Plan) checkExport() (errs spec.Errors) {
+	if !p.Spec.Export.Enabled() {
+		return nil
+	}
+	check := func(name, path, remedy string) {
+		switch {
+		case slices.Contains(ExportColumns(), name):
+			errs = append(errs, p.Spec.Errorf(path, "the table of the export has a column %s of its own. %s", name, remedy))
+		case len(name) > spec.MaxTableName:
+			errs = append(errs, p.Spec.Errorf(path, "the name %s has %d bytes, but PostgreSQL allows at most %d for a "+
+				"column of the export. %s", name, len(name), spec.MaxTableName, remedy))
+		}
+	}
+	for _, g := range p.kept() {
+		check(g.Name, "window.keep", "Rename the field with map")
+	}
+	for _, g := range p.parts.Groups {
+		check(g.Name, "group_by", "Rename the field with map")
+	}
+	for _, a := range p.Spec.Aggregates {
+		if !p.isOwnBound(a) {
+			check(a.Name, "aggregates."+a.Name, "Choose another name")
+		}
+	}
+	for source, s := range p.parts.Sources {
+		for _, name := range Open(p).operationResults(source, nil) {
+			if isPattern := strings.Contains(name, "*"); !isPattern {
+				check(name, s.Spec.Path, "Rename the field with map")
+			}
+		}
+	}
+	return errs
+}
+
+// isOwnBound reports whether an aggregate is the start or the end of its window under the name of that column, so
+// that the table loses nothing by having only the column.
+func (p *Plan) isOwnBound(a spec.Named) bool {
+	if a.Name != "window_start" && a.Name != "window_end" {
+		return false
+	}
+	isBareCall := strings.Join(strings.Fields(a.Text), "") == a.Name+"()"
+	return isBareCall || p.Spec.Window.Kind() == spec.KindSessions
+}
