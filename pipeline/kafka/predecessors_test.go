@@ -87,6 +87,30 @@ func TestRenamedPipeline(t *testing.T) {
 	}
 }
 
+// The group of another pipeline's export ends like that of a pipeline called export. Its offsets must not suggest that
+// the results of that pipeline came from other topics.
+func TestExportIsNoPredecessor(t *testing.T) {
+	w := newWorld(t, 4, map[string]int32{"src-a": 2})
+	w.feedAll(200, sources[:2]...)
+	named := func(name string) func(*spec.Pipeline) {
+		return func(p *spec.Pipeline) {
+			p.Name = name
+			p.Sink.Topic = "all"
+		}
+	}
+	w.mustRunAs(named("export"), nil)
+	admin := kadm.NewClient(w.client)
+	if _, err := admin.DeleteGroup(t.Context(), "g.export"); err != nil {
+		t.Fatal(err)
+	}
+	var offsets kadm.Offsets
+	offsets.Add(kadm.Offset{Topic: "all", At: 1, LeaderEpoch: -1})
+	if err := admin.CommitAllOffsets(t.Context(), "g.other.export", offsets); err != nil {
+		t.Fatal(err)
+	}
+	w.refusal(named("new"), "sink all already has results of pipeline export up to ")
+}
+
 // writeAsKafkaAggregator writes the first windows of src-a without keys and headers, and with the noise that
 // Faust's window ranges leave in time.
 func (w *world) writeAsKafkaAggregator(windows int) {

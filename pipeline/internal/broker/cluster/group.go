@@ -35,6 +35,16 @@ func (all Commits) Has(id stream.Partition) bool {
 	return ok && c.Offset >= 0
 }
 
+// HasCheckpoint reports whether any of the commits has a checkpoint, which shows that the group is that of a pipeline.
+func (all Commits) HasCheckpoint() bool {
+	for _, commit := range all {
+		if _, err := checkpoint.DecodeCheckpoint(commit.Metadata, commit.Offset); err == nil {
+			return true
+		}
+	}
+	return false
+}
+
 // Add adds the commits in the answer to an OffsetFetch, and returns its errors. It keeps what is
 // known about their topics.
 func (all Commits) Add(resp *kmsg.OffsetFetchResponse) error {

@@ -24,7 +24,9 @@ func (l *List) Delete(ctx context.Context) error {
 	if err := l.checkUnchanged(ctx); err != nil {
 		return fmt.Errorf("nothing was deleted: %w", err)
 	}
-	groups := l.where(func(i *Item) bool { return i.isGroup() && i.Kept == "" })
+	exportGroups := l.where(func(i *Item) bool { return i.Kind == ExportGroup && i.Kept == "" })
+	otherGroups := l.where(func(i *Item) bool { return i.isGroup() && i.Kind != ExportGroup && i.Kept == "" })
+	groups := slices.Concat(exportGroups, otherGroups)
 	if err := l.checkPermitted(ctx, groups); err != nil {
 		return fmt.Errorf("nothing was deleted: %w", err)
 	}
@@ -73,7 +75,7 @@ func (l *List) delete(ctx context.Context, item *Item) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	switch item.Kind {
-	case Group:
+	case Group, ExportGroup:
 		_, err = l.request.Admin.DeleteGroup(ctx, item.Name)
 	case Offsets:
 		err = l.deleteOffsets(ctx, item)

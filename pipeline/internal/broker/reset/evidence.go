@@ -44,6 +44,8 @@ func (l *List) checkEvidence(ctx context.Context) error {
 		switch {
 		case item.Kind == Group:
 			l.checkGroup(item)
+		case item.Kind == ExportGroup:
+			l.checkExportGroup(item)
 		case item.Kind == State && !l.hasRun(item.Plan) && !isCreatedByAggrun(settings[item.Name]):
 			item.keep("there is no evidence that the pipeline has run on this cluster, so a mirror or an " +
 				"operator may have created it")

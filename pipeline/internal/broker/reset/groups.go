@@ -20,13 +20,15 @@ import (
 
 // This file finds the consumer groups of the pipelines, and the other groups that have a stake in their topics.
 
-// groupsOf returns the groups that a pipeline can have.
+// groupsOf returns the groups in which a pipeline can have checkpoints: that of its workers, and that of its backfills.
 func (l *List) groupsOf(p *planner.Plan) []string {
 	return []string{groupname.Of(l.request.Prefix, p.Spec.Identity()), groupname.OfBackfill(l.request.Prefix, p.Spec.Identity())}
 }
 
 func (l *List) isOwn(group string) bool {
-	return slices.ContainsFunc(l.request.Plans, func(p *planner.Plan) bool { return slices.Contains(l.groupsOf(p), group) })
+	return slices.ContainsFunc(l.request.Plans, func(p *planner.Plan) bool {
+		return slices.Contains(l.groupsOf(p), group) || group == l.exportGroupOf(p)
+	})
 }
 
 func (l *List) readCommits(ctx context.Context) error {
@@ -54,6 +56,9 @@ func (l *List) findGroups(ctx context.Context) error {
 				l.add(p, Group, group)
 			}
 		}
+		if _, exists := l.commits[l.exportGroupOf(p)]; exists {
+			l.add(p, ExportGroup, l.exportGroupOf(p))
+		}
 	}
 	return l.refuseWorkers(ctx)
 }
@@ -65,6 +70,9 @@ func (l *List) refuseWorkers(ctx context.Context) error {
 			if err := l.refuseMembers(ctx, p, group); err != nil {
 				return err
 			}
+		}
+		if err := l.refuseExporters(ctx, p); err != nil {
+			return err
 		}
 	}
 	return nil
@@ -100,6 +108,9 @@ func (l *List) checkOtherGroups(ctx context.Context) error {
 // checkTwin keeps the topics that the same pipeline writes under another --group. Its records cannot be
 // told from ours, and without this check a forgotten flag would delete the results of production.
 func (l *List) checkTwin(ctx context.Context, group string) error {
+	if l.isExportOfAnother(group) {
+		return nil
+	}
 	for _, p := range l.request.Plans {
 		prefix, ok := groupname.Prefix(group, p.Spec.Identity())
 		sinks, letters := l.sharedWith(p, group)

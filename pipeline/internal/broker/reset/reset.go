@@ -14,6 +14,8 @@
 //   - For the state topic, the pipeline must have run on this cluster, or the topic must have that setting
 //     (evidence.go).
 //   - For a consumer group, its offsets must have checkpoints for the topics of this cluster (offsets.go).
+//   - For the group of an export, the pipeline must have run on this cluster, and the offsets must have no checkpoints
+//     (exports.go).
 //   - For a subject, the records to be deleted must use one of its schemas, or a checkpoint must name its topic
 //     (subjects.go).
 //
@@ -56,6 +58,7 @@ type Kind string
 // The kinds of items.
 const (
 	Group       Kind = "consumer group"
+	ExportGroup Kind = "export group"
 	Offsets     Kind = "offsets" // those of the pipeline, in a group that is kept because it has other offsets too
 	State       Kind = "state topic"
 	Sink        Kind = "sink"
@@ -83,7 +86,7 @@ type Item struct {
 
 func (i *Item) isTopic() bool { return !i.isGroup() && i.Kind != Subject }
 
-func (i *Item) isGroup() bool { return i.Kind == Group || i.Kind == Offsets }
+func (i *Item) isGroup() bool { return i.Kind == Group || i.Kind == ExportGroup || i.Kind == Offsets }
 
 func (i *Item) hasResults() bool { return i.Kind == Sink || i.Kind == Updates }
 

@@ -137,6 +137,11 @@ func findWriter(ctx context.Context, c *check, id string, topics Topics) (*write
 		if err != nil && !cluster.IsStop(err) {
 			return nil, err
 		}
+		// If the writer has the id export, the groups of all exports have names like its own.
+		_, isNamedLikeExport := groupname.Exporter(group)
+		if isNamedLikeExport && group != groupOf(c, id) && !commits.HasCheckpoint() {
+			continue
+		}
 		by.denied, by.elsewhere = by.denied || err != nil, by.elsewhere || len(commits) > 0
 		for _, p := range topics.partitions() {
 			if k, err := checkpoint.DecodeCheckpoint(commits[p].Metadata, commits[p].Offset); err == nil {
