@@ -53,6 +53,9 @@ const (
 	mostPEM    = 4 << 20
 )
 
+// Secret returns the secret that a reference names. path is the path of the setting in a spec, for the error.
+func (s Surroundings) Secret(ref spec.Secret, path string) (Value, error) { return s.read(ref, path) }
+
 // read returns the secret that a reference names. path is the path of the setting.
 func (s Surroundings) read(ref spec.Secret, path string) (Value, error) {
 	if ref.Env != "" {

@@ -40,6 +40,20 @@ func (b *Board) Abandon(code finding.Code) {
 	b.abandon(func(e *entry) bool { return e.code == code && e.mode == raised })
 }
 
+// AbandonTopic is like Abandon for the findings about one topic, or with "" for those about no topic.
+func (b *Board) AbandonTopic(code finding.Code, topic string) {
+	b.mu.Lock()
+	defer b.unlock()
+	chosen := func(e *entry) bool { return e.code == code && e.mode == raised }
+	for _, e := range b.entries {
+		e.abandoned = chosen(e)
+	}
+	b.remove(chosen, func(_ *entry, s subject) bool { return s.topic == topic })
+	for _, e := range b.entries {
+		e.abandoned = false // The findings that remain may yet be repaired.
+	}
+}
+
 func (b *Board) abandon(chosen func(*entry) bool) {
 	for _, e := range b.entries {
 		e.abandoned = chosen(e)

@@ -7,6 +7,7 @@ import (
 	"github.com/aggrun/aggrun/connect"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/member"
+	"github.com/aggrun/aggrun/pipeline/internal/export/exporter"
 	"github.com/aggrun/aggrun/pipeline/registry"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -18,6 +19,7 @@ type shared struct {
 	client  *kgo.Client
 	cluster *cluster.Client
 	pauses  *member.PauseDetector
+	exports exporter.Shared
 
 	mu         sync.Mutex
 	registries map[string]*registry.Client // by name
@@ -36,6 +38,7 @@ func newShared(cfg Config) (*shared, error) {
 }
 
 func (s *shared) close() {
+	s.exports.Close()
 	s.pauses.Close()
 	s.client.Close()
 }

@@ -15,3 +15,18 @@ func BackfillMark(r *kgo.Record) []byte {
 	}
 	return nil
 }
+
+// HeaderUpdatesTopic is the header of a result or a tombstone that a backfill has written to a sink, if the pipeline has
+// updates. It names the updates topic, which has the same version or a later one. A reader of both topics can leave the
+// record to its twin there, because only that one is in order with the revisions.
+const HeaderUpdatesTopic = "aggrun-updates-topic"
+
+// UpdatesTopicOf returns the value of HeaderUpdatesTopic, or "".
+func UpdatesTopicOf(r *kgo.Record) string { return string(headerOf(r, HeaderUpdatesTopic)) }
+
+// HeaderSuperseded is the header of a tombstone for a result without groups, if the same window now has a result under
+// another key. It has that key. A reader that ignores the keys of such results must ignore the tombstone too.
+const HeaderSuperseded = "aggrun-superseded-by"
+
+// IsSuperseded reports whether a tombstone has HeaderSuperseded.
+func IsSuperseded(r *kgo.Record) bool { return headerOf(r, HeaderSuperseded) != nil }

@@ -98,8 +98,23 @@ func changesWarnings(existing, computed stream.Warnings) bool {
 	return cleared != 0 || added != 0
 }
 
-// Mark implements member.Backfill. It returns the header with the provenance of a result that is about to be written.
-func (j *Job) Mark(r *stream.Result) kgo.RecordHeader { return j.provenanceFor(r).header() }
+// Mark implements member.Backfill. It appends the provenance of a result that is about to be written.
+func (j *Job) Mark(headers []kgo.RecordHeader, r *stream.Result) []kgo.RecordHeader {
+	headers = append(headers, j.provenanceFor(r).header())
+	if isForSink := r.Status == 0; isForSink {
+		headers = j.withUpdatesTopic(headers, r.Sink)
+	}
+	return headers
+}
+
+// withUpdatesTopic appends the header that names the updates topic of a sink, if it has one.
+func (j *Job) withUpdatesTopic(headers []kgo.RecordHeader, sink string) []kgo.RecordHeader {
+	updates := j.Plan.Spec.Updates
+	if !updates.Enabled() {
+		return headers
+	}
+	return append(headers, kgo.RecordHeader{Key: records.HeaderUpdatesTopic, Value: []byte(updates.TopicOf(sink))})
+}
 
 func (p provenance) header() kgo.RecordHeader {
 	value := fmt.Appendf(nil, "%08x/%d", p.specVersion, p.count)

@@ -45,20 +45,9 @@ func resultOf(record *kgo.Record, closes int64) *stream.Result {
 // idOf returns the id under which this job looks a result up. It drops the parts of the full id that must not make a
 // result look missing.
 func (j *Job) idOf(id stream.ResultID) resultID {
-	// The key of a result without groups is the name of the source topic or the id of the pipeline, and may have changed
-	// since. The result is not missing then. But to a consumer it is another row, so for --overwrite it is a leftover.
-	if !j.hasGroups() && j.request.Mode != Overwrite {
-		id.Key = ""
-	}
-
-	// The sink may have a result with the same end and another length: a session that began later, or a window of an
-	// earlier size. That is no gap, and a second result would repeat its records. So the length counts only if results
-	// are to be replaced, or if the windows are spans that may overlap. A span is a window that a record of another
-	// topic declares, and only spans that overlap can share their end.
-	spans := j.Plan.Spec.Window.Spans
-	mayShareEnd := spans != nil && spans.Overlap
-	if j.request.Mode != Overwrite && !mayShareEnd {
-		id.Length = 0
+	// To a consumer of the sink, a result with another key or length is another row, so for --overwrite it is a leftover.
+	if j.request.Mode != Overwrite {
+		id = cluster.Essential(id, j.hasGroups(), j.Plan)
 	}
 	return compactID(id)
 }

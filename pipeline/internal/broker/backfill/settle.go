@@ -36,6 +36,16 @@ type outcomes struct {
 	sessions map[groupID][]engine.Gap
 	// yielded has all computed results. It is filled only if results are withdrawn from updates topics.
 	yielded map[resultID]bool
+	// ungrouped has the key of the result in each current window, by windowOf. It is filled only if results are withdrawn,
+	// and the spec has no groups.
+	ungrouped map[resultID]string
+}
+
+// windowOf returns the id of a result without its key.
+func windowOf(r *stream.Result) resultID {
+	id := stream.IDOf(r)
+	id.Key = ""
+	return compactID(id)
 }
 
 func newOutcomes() outcomes {
@@ -47,6 +57,7 @@ func newOutcomes() outcomes {
 		totals:    map[totalsKey]int64{},
 		sessions:  map[groupID][]engine.Gap{},
 		yielded:   map[resultID]bool{},
+		ungrouped: map[resultID]string{},
 	}
 }
 
@@ -73,6 +84,9 @@ func (c *Client) noteOutcome(commit *engine.Commit, i int) {
 		return
 	}
 	c.outcomes.current.add(r, periodOf(r))
+	if j.request.Withdraw && !j.hasGroups() {
+		c.outcomes.ungrouped[windowOf(r)] = r.Key
+	}
 	c.outcomes.totals[j.totalsKeyOf(stream.IDOf(r), r.Shard)] += r.Count
 	if r.Warnings.Has(stream.TooManyGroups) {
 		c.outcomes.crowded.add(r, periodOf(r))
@@ -169,7 +183,7 @@ func (s *settlement) noteInSink(record *kgo.Record, r *stream.Result) {
 	hasPresentID := cluster.WriterOf(record) == j.Plan.Spec.Identity()
 	if reason == noExcuse && j.request.Withdraw && hasPresentID {
 		w := s.withdrawalOf(id)
-		w.inSink = withTombstone(w.inSink, j.tombstoneFor(record, r))
+		w.inSink = withTombstone(w.inSink, s.tombstoneFor(record, r))
 		return
 	}
 	if s.excuses[id] == noExcuse {
@@ -211,7 +225,7 @@ func (s *settlement) noteInUpdates(record *kgo.Record, r *stream.Result) {
 		}
 	}
 	w := s.withdrawalOf(id)
-	w.inUpdates = withTombstone(w.inUpdates, j.tombstoneFor(record, r))
+	w.inUpdates = withTombstone(w.inUpdates, s.tombstoneFor(record, r))
 }
 
 func (s *settlement) withdrawalOf(id resultID) *withdrawal {

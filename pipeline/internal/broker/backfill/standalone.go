@@ -216,7 +216,7 @@ func (c *standaloneClient) write(results []stream.Result) error {
 		return err
 	}
 	for i, record := range c.out.All { // There is one record for each result, in the same order.
-		record.Headers = append(record.Headers, c.job.Mark(&results[i]))
+		record.Headers = c.job.Mark(record.Headers, &results[i])
 	}
 	if err := c.producer.BeginTransaction(); err != nil {
 		return err

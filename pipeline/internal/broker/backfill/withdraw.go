@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -75,10 +76,14 @@ type withdrawal struct {
 }
 
 // tombstoneFor returns the tombstone for a record, which is the given result.
-func (j *Job) tombstoneFor(record *kgo.Record, r *stream.Result) *kgo.Record {
+func (c *Client) tombstoneFor(record *kgo.Record, r *stream.Result) *kgo.Record {
 	tombstone := records.Withdrawal(record, r.Start, r.End)
-	mark := provenance{specVersion: j.specVersion}.header()
+	mark := provenance{specVersion: c.job.specVersion}.header()
 	tombstone.Headers = append(tombstone.Headers, mark)
+	key, hasSuccessor := c.outcomes.ungrouped[windowOf(r)]
+	if hasSuccessor && !strings.HasPrefix(r.Key, "[") {
+		tombstone.Headers = append(tombstone.Headers, kgo.RecordHeader{Key: records.HeaderSuperseded, Value: []byte(key)})
+	}
 	return tombstone
 }
 
@@ -101,6 +106,7 @@ func (w *withdrawal) complete(j *Job) {
 	label := kgo.RecordHeader{Key: records.HeaderRewrite, Value: []byte(stream.RewritesWindow.String())}
 	for _, tombstone := range w.inSink {
 		tombstone.Headers = append(slices.Clip(tombstone.Headers), label)
+		tombstone.Headers = j.withUpdatesTopic(tombstone.Headers, tombstone.Topic)
 	}
 }
 

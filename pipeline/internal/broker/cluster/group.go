@@ -99,10 +99,11 @@ func (c *Client) StableCommits(ctx context.Context, group string, ids []stream.P
 
 // OffsetsByName is an option for the client that New gets. Since version 10, brokers answer OffsetFetch
 // with the ids of topics. kgo looks up their names in a cache that other requests prune, and then
-// reports UNKNOWN_TOPIC_ID for topics that exist.
+// reports UNKNOWN_TOPIC_ID for topics that exist. CommitPlain names its topics too.
 func OffsetsByName() kgo.Opt {
 	versions := kversion.Stable()
 	versions.SetMaxKeyVersion(kmsg.OffsetFetch.Int16(), 9)
+	versions.SetMaxKeyVersion(kmsg.OffsetCommit.Int16(), 9)
 	return kgo.MaxVersions(versions)
 }
 

@@ -108,7 +108,7 @@ func (o *outbox) at(i int) *kgo.Record {
 	o.encodeWhile(func() bool { return len(o.encoded.All) <= inPage })
 	r := o.encoded.All[inPage]
 	if o.backfill != nil {
-		r.Headers = append(r.Headers, o.backfill.Mark(&o.page[inPage]))
+		r.Headers = o.backfill.Mark(r.Headers, &o.page[inPage])
 	}
 	return r
 }

@@ -95,8 +95,8 @@ type Owner interface {
 type Backfill interface {
 	// Positions returns where partitions are read from, whatever the group has committed.
 	Positions(asked []stream.Partition) []checkpoint.Position
-	// Mark returns the header that tells a result of the backfill from the results of the live pipeline.
-	Mark(r *stream.Result) kgo.RecordHeader
+	// Mark appends the headers that tell a result of the backfill from the results of the live pipeline.
+	Mark(headers []kgo.RecordHeader, r *stream.Result) []kgo.RecordHeader
 }
 
 // Watcher learns what a membership does, for the pipeline's status and metrics. Its methods are called from the

@@ -1,0 +1,218 @@
+// Package exporter runs the export of one pipeline in a worker. It joins the consumer group of the export, which gives
+// each sink to one worker (group.go), and runs a feed for each sink that it owns (job.go). It retries after every
+// failure, and reports the problems and the status of its feeds (report.go).
+//
+// The group only divides the work, and shows the lag to the usual tools. The offsets that count are those in the database.
+package exporter
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/aggrun/aggrun/internal/advice"
+	"github.com/aggrun/aggrun/internal/problems"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/guard"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/export/postgres"
+	"github.com/aggrun/aggrun/pipeline/internal/export/table"
+	"github.com/aggrun/aggrun/pipeline/registry"
+	"github.com/aggrun/aggrun/pipeline/status"
+	"github.com/aggrun/aggrun/spec"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// Shared is what the exports of a process have in common. The zero value is ready.
+type Shared struct {
+	pools postgres.Pools
+
+	mu    sync.Mutex
+	slots map[spec.Secret]chan struct{}
+}
+
+// slotsOf returns the feed.Config.Slots of a database. Each has its own, so that a slow one does not hold up the others.
+func (s *Shared) slotsOf(db spec.Database) chan struct{} {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.slots == nil {
+		s.slots = map[spec.Secret]chan struct{}{}
+	}
+	if s.slots[db.Postgres] == nil {
+		s.slots[db.Postgres] = make(chan struct{}, postgres.Connections)
+	}
+	return s.slots[db.Postgres]
+}
+
+// Close closes the connections to the databases, once all exports have ended.
+func (s *Shared) Close() { s.pools.Close() }
+
+// Timing has the fields of kafka.Timing that an export uses.
+type Timing struct {
+	Session, Heartbeat, Rebalance, Discover, Refusal, MetadataMin time.Duration
+}
+
+// Config is what an Exporter needs.
+type Config struct {
+	Plan     *planner.Plan
+	Group    string    // the consumer group of the export
+	Loaded   time.Time // when the spec was loaded; the workers with the newest version do the work
+	Options  []kgo.Opt // of a Kafka client, with the brokers
+	Timing   Timing
+	Cluster  *cluster.Client
+	Registry *registry.Client // of the sinks; nil if there is none
+	Shared   *Shared
+
+	Problems *problems.Board
+	Commands advice.Commands
+	Log      *slog.Logger
+	// Publish is called with the state of the sinks that this worker exports, about once a second. rows and withdrawn
+	// count what has been sent since the previous call.
+	Publish func(exports []status.Export, rows, withdrawn int)
+}
+
+// Exporter is the export of one pipeline.
+type Exporter struct {
+	Config
+	changed chan struct{} // signals that targets or assigned have changed
+
+	mu       sync.Mutex
+	targets  map[string]table.Target // by sink
+	assigned []string                // the sinks that the group has given to this worker
+	exports  map[string]status.Export
+	// unpublished counts what the jobs have sent since the last call of Publish.
+	unpublished struct{ rows, withdrawn int }
+	// firstUnknown is when a result first had a field that this spec cannot have written.
+	firstUnknown time.Time
+}
+
+// New returns an Exporter without sinks.
+func New(cfg Config) *Exporter {
+	return &Exporter{
+		Config:  cfg,
+		changed: make(chan struct{}, 1),
+		targets: map[string]table.Target{},
+		exports: map[string]status.Export{},
+	}
+}
+
+// Add makes the Exporter export the sinks of a source topic, which must have been created. output describes their
+// results, and may be nil. It can be called at any time. A sink stays even if its source topic is deleted.
+func (e *Exporter) Add(topic string, output *stream.Output) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	for _, target := range table.Targets(e.Plan, topic, output) {
+		e.targets[target.Sink] = target
+	}
+	e.signal()
+}
+
+func (e *Exporter) signal() {
+	select {
+	case e.changed <- struct{}{}:
+	default:
+	}
+}
+
+func (e *Exporter) targetOf(sink string) table.Target {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.targets[sink]
+}
+
+// state returns all sinks, and those of them that this worker owns.
+func (e *Exporter) state() (sinks, owned []string) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	sinks = slices.Sorted(maps.Keys(e.targets))
+	for _, sink := range e.assigned {
+		if _, isKnown := e.targets[sink]; isKnown {
+			owned = append(owned, sink)
+		}
+	}
+	return sinks, owned
+}
+
+// Run exports the sinks that the consumer group gives to this worker, until ctx ends.
+func (e *Exporter) Run(ctx context.Context) {
+	member := &member{Exporter: e}
+	defer member.leave()
+	defer e.publishAll()
+	running := map[string]func(){} // the function that stops the job of each sink
+	defer func() {
+		for _, stop := range running {
+			stop()
+		}
+	}()
+
+	check := time.NewTicker(e.Timing.Discover / 10)
+	defer check.Stop()
+	for {
+		sinks, owned := e.state()
+		member.subscribe(sinks)
+		member.reportFailure()
+		for sink, stop := range running {
+			if !slices.Contains(owned, sink) {
+				stop()
+				delete(running, sink)
+			}
+		}
+		for _, sink := range owned {
+			if running[sink] == nil {
+				running[sink] = e.start(ctx, sink, member)
+			}
+		}
+		e.publishAll()
+		select {
+		case <-e.changed:
+		case <-check.C:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// start runs the job of a sink in a goroutine, and returns the function that ends it.
+func (e *Exporter) start(ctx context.Context, sink string, member *member) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	j := e.newJob(sink, member.commit)
+	var running guard.Group
+	running.Go(func() { _ = j.run(ctx) }) // It ends only with ctx.
+	return func() {
+		cancel()
+		running.Wait()
+		j.release()
+	}
+}
+
+// Finish exports all sinks to their present ends, whichever worker owns them. It is for --until-end, and must be called
+// after Run has returned. Nobody watches such a run, so a failure that lasts ends it with an error.
+func (e *Exporter) Finish(ctx context.Context) error {
+	sinks, _ := e.state()
+	var mu sync.Mutex
+	var errs []error
+	cluster.Each(sinks, func(sink string) {
+		j := e.newJob(sink, e.commitWithoutMember)
+		j.untilEnd = true
+		err := j.run(ctx)
+		if err == nil && !j.missing.IsZero() {
+			err = errors.New(j.gap().Text())
+		}
+		mu.Lock()
+		defer mu.Unlock()
+		errs = append(errs, err)
+	})
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	e.publishAll()
+	if err := errors.Join(errs...); err != nil {
+		return stream.Stopf("the results are in Kafka, but not all of them are in their table. %v", err)
+	}
+	return nil
+}

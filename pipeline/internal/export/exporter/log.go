@@ -1,0 +1,93 @@
+package exporter
+
+import (
+	"context"
+	"encoding/base64"
+	"errors"
+	"time"
+
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/export/feed"
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+)
+
+// This file reads Kafka for a feed, through the client that all pipelines of the process share.
+
+// fetchBytes limits a fetch, as it is compressed. With the limits of a batch, it bounds the memory of a feed.
+const fetchBytes = 512 << 10
+
+// topicLog implements feed.Log. Only one goroutine may use it.
+type topicLog struct {
+	cluster *cluster.Client
+	listAge time.Duration // how old the shared list of topics may be
+
+	leaders map[string]cluster.Leaders // as of the last fresh answer
+	batches *cluster.Decompressor
+}
+
+func (l *topicLog) Topics(ctx context.Context, names []string, fresh bool) (map[string]feed.Topic, error) {
+	topics := map[string]feed.Topic{}
+	if !fresh {
+		list, err := l.cluster.List(ctx, l.listAge)
+		for _, name := range names {
+			if details, exists := list[name]; exists && details.Err == nil {
+				topics[name] = feed.Topic{ID: textOf(details.ID), Partitions: len(details.Partitions)}
+			}
+		}
+		return topics, err
+	}
+
+	all, err := l.cluster.LeadersOf(ctx, names)
+	if err != nil {
+		return nil, err
+	}
+	l.leaders = all
+	for name, leaders := range all {
+		topics[name] = feed.Topic{ID: textOf(leaders.ID), Partitions: len(leaders.Nodes)}
+	}
+	return topics, nil
+}
+
+// textOf returns a topic id as Kafka's tools print it, or "" if the brokers have no ids.
+func textOf(id kadm.TopicID) string {
+	if id == (kadm.TopicID{}) {
+		return ""
+	}
+	return base64.RawURLEncoding.EncodeToString(id[:])
+}
+
+func (l *topicLog) Starts(ctx context.Context, ids []stream.Partition) (map[stream.Partition]int64, error) {
+	bounds, err := l.cluster.Logs(ctx, cluster.NewClock()).Stored(ids)
+	starts := map[stream.Partition]int64{}
+	for id, b := range bounds {
+		starts[id] = b.Start
+	}
+	return starts, err
+}
+
+func (l *topicLog) Ends(ctx context.Context, ids []stream.Partition, fresh bool) (map[stream.Partition]stream.End, error) {
+	if fresh {
+		return l.cluster.Logs(ctx, cluster.NewClock()).Ends(ids)
+	}
+	return l.cluster.Ends(ctx, ids, pollEvery*3/4, cluster.NewClock())
+}
+
+func (l *topicLog) Fetch(ctx context.Context, from map[stream.Partition]int64) (_ map[stream.Partition]feed.Fetched, err error) {
+	if l.batches == nil {
+		if l.batches, err = cluster.NewDecompressor(); err != nil {
+			return nil, err
+		}
+	}
+	topic := partitionsOf(from)[0].Topic
+	parts, err := l.cluster.Fetch(ctx, l.leaders[topic], from, fetchBytes, l.batches)
+	if errors.Is(err, kerr.OffsetOutOfRange) {
+		return nil, feed.ErrStale
+	}
+	fetched := map[stream.Partition]feed.Fetched{}
+	for id, part := range parts {
+		fetched[id] = feed.Fetched(part)
+	}
+	return fetched, err
+}

@@ -1,0 +1,159 @@
+package exporter
+
+import (
+	"cmp"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/words"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/export/feed"
+	"github.com/aggrun/aggrun/pipeline/internal/export/postgres"
+	"github.com/aggrun/aggrun/pipeline/internal/export/table"
+	"github.com/aggrun/aggrun/pipeline/status"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file turns what happens to the feed of a sink into its status, its problems and the lines of the log.
+
+// Moved implements feed.Observer.
+func (j *job) Moved(positions []feed.Position, ends map[stream.Partition]stream.End, batch *feed.Batch) {
+	j.offsets = map[stream.Partition]int64{}
+	for _, p := range positions {
+		j.offsets[p.Partition] = p.Next
+	}
+	rows, withdrawn := 0, 0
+	if batch != nil {
+		rows = len(batch.Rows)
+		withdrawn = len(batch.Withdrawals)
+	}
+	if rows+withdrawn > 0 {
+		j.works()
+	}
+	j.status.Rows += int64(rows)
+	j.status.Withdrawn += int64(withdrawn)
+	j.measureLag(ends)
+	if j.status.Lag == 0 {
+		j.status.Current = time.Now()
+	}
+	j.publish(rows, withdrawn)
+}
+
+func (j *job) measureLag(ends map[stream.Partition]stream.End) {
+	j.status.Lag = 0
+	for id, offset := range j.offsets {
+		j.status.Lag += max(0, ends[id].Stable-offset)
+	}
+}
+
+func partitionsOf(offsets map[stream.Partition]int64) []stream.Partition {
+	return slices.Collect(maps.Keys(offsets))
+}
+
+// publish makes the status of the job visible. rows and withdrawn count what it has sent since the previous call.
+func (j *job) publish(rows, withdrawn int) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.exports[j.target.Sink] = j.status
+	j.unpublished.rows += rows
+	j.unpublished.withdrawn += withdrawn
+}
+
+// release removes the status and the problems of a job that has ended. The next owner of the sink reports its own.
+func (j *job) release() {
+	j.Problems.AbandonTopic(finding.ExportBlocked, j.target.Sink)
+	j.Problems.AbandonTopic(finding.ExportGap, j.target.Sink)
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	delete(j.exports, j.target.Sink)
+}
+
+// publishAll hands the status of all jobs to Publish.
+func (e *Exporter) publishAll() {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	bySink := func(a, b status.Export) int { return cmp.Compare(a.Sink, b.Sink) }
+	e.Publish(slices.SortedFunc(maps.Values(e.exports), bySink), e.unpublished.rows, e.unpublished.withdrawn)
+	e.unpublished.rows = 0
+	e.unpublished.withdrawn = 0
+}
+
+// subject names the table for a message.
+func (j *job) subject() string {
+	return "table " + j.target.Name.String() + " in database " + j.Plan.Spec.Export.To
+}
+
+// blockage returns the problem of a feed that fails with err.
+func (j *job) blockage(err error) finding.Finding {
+	const otherwise = "Results still arrive in Kafka, and the export continues by itself once the cause is gone."
+	failure, isOfDatabase := errors.AsType[*postgres.Error](err)
+	if !isOfDatabase {
+		failure = &postgres.Error{Message: err.Error()}
+	}
+	f := finding.Problem(finding.ExportBlocked, "The results in %s cannot be written to %s: %s",
+		j.target.Sink, j.subject(), words.Stop(failure.Message)).On(j.target.Sink)
+	if failure.SQL != "" {
+		return f.Do("%s", failure.Action).Run(failure.SQL)
+	}
+	return f.Do("%s", strings.TrimSpace(failure.Action+" "+otherwise))
+}
+
+// Lacks implements feed.Observer.
+func (j *job) Lacks(missing feed.Period) {
+	if missing == j.missing {
+		return
+	}
+	j.missing = missing
+	if missing.IsZero() {
+		j.Problems.Clear(finding.ExportGap, j.target.Sink)
+		return
+	}
+	j.Problems.Raise(j.gap())
+}
+
+// gap returns the problem of a table that lacks the results of j.missing.
+func (j *job) gap() finding.Finding {
+	// Whole seconds are easier to read, and a backfill takes every window that the range touches.
+	to := cluster.Moment(time.Unix(0, j.missing.To).Add(time.Second - 1).Truncate(time.Second).UnixNano())
+	from, period := "", "up to "+to
+	if j.missing.From > 0 {
+		from = cluster.Moment(time.Unix(0, j.missing.From).Truncate(time.Second).UnixNano())
+		period = "from " + from + " to " + to
+	}
+	return finding.Problem(finding.ExportGap, "Results in %s or its updates topic were deleted before they were exported, "+
+		"so %s may lack windows %s.", j.target.Sink, j.subject(), period).On(j.target.Sink).Itemize().
+		Do("This problem stays until you run `%s` in the database. Do that after restoring the windows with a backfill.",
+			table.ForgetGap(j.target.Name, j.target.Sink)).
+		Run(j.Commands.Backfill(from, to, "--overwrite"))
+}
+
+// Begins implements feed.Observer.
+func (j *job) Begins(topic string) {
+	j.Problems.Info("The export begins with the results that topic "+topic+" still has, because retention has removed "+
+		"its older ones. Use a backfill if the table needs those too.", "table", j.target.Name.String())
+}
+
+// ChangedText implements feed.Observer.
+func (j *job) ChangedText(field string) {
+	j.Problems.Observe(finding.Problem(finding.ExportTextChanged, "A value of %s has a zero byte or is not UTF-8, which "+
+		"PostgreSQL cannot store. In %s, such bytes are replaced by U+FFFD.", field, j.subject()).
+		On(j.target.Sink).In("field " + field).
+		Do("Clean the field in the producer or with derive, if you need to tell such values apart in the table."))
+}
+
+func (j *job) shortened(field, column string) {
+	j.Problems.Mention(finding.Problem(finding.ExportTextChanged, "The name %s is longer than the %d bytes that PostgreSQL "+
+		"allows, so its column in %s is named %s.", field, spec.MaxTableName, j.subject(), column).
+		Titled("A name was shortened to fit the table").On(j.target.Sink).In("field " + field).
+		Do("To choose the name yourself, rename the field with map."))
+}
+
+func (j *job) altered(statements []string) {
+	text := strings.Join(strings.Fields(strings.Join(statements, " ")), " ")
+	j.Problems.Info("Prepared "+j.subject()+" for the export.", "statements", text)
+}

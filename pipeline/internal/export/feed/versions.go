@@ -1,0 +1,108 @@
+package feed
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/binary"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/records"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// This file says which row a record belongs to, and which versions of that row it may replace.
+
+// isResult reports whether a record is a result or a withdrawal that aggrun has written.
+func isResult(r *kgo.Record) bool {
+	_, hasWindow := records.WindowEnd(r, cluster.WriterOf(r))
+	return hasWindow && (len(r.Value) > 0 || records.IsWithdrawal(r))
+}
+
+// apply adds a result or a withdrawal to the batch, and notes its window in the position of its partition.
+func (c *copier) apply(ctx context.Context, r *kgo.Record, position *Position) error {
+	start, end := cluster.BoundsOf(r)
+	row := Row{Start: start, End: end, ID: c.idOf(r, start, end), Status: stream.Revised, Reach: Everything}
+	if records.BackfillMark(r) == nil {
+		position.Newest = max(position.Newest, start)
+	}
+	if c.lane.role == sink && !c.classifyInSink(r, &row) {
+		return nil
+	}
+	if records.IsWithdrawal(r) {
+		if !records.IsSuperseded(r) {
+			c.batch.withdraw(row)
+		}
+		return nil
+	}
+
+	status, err := c.decoder.decode(ctx, r, &row, c.lane.role != sink)
+	if err != nil {
+		return fmt.Errorf("the result at offset %d in partition %d of topic %s cannot be read: %w",
+			r.Offset, r.Partition, r.Topic, err)
+	}
+	// A final result in an updates topic has a twin in the sink, which brings any later version too.
+	if c.lane.role != sink && status != stream.Revised {
+		row.Status = status
+		row.Reach = Partials
+	}
+	row.Warnings = strings.Join(records.WarningsOf(r), ",")
+	c.batch.put(row)
+	return nil
+}
+
+// classifyInSink sets the status and the reach of a record in the sink. It returns false if the record is left to its
+// twin in the updates topic.
+func (c *copier) classifyInSink(r *kgo.Record, row *Row) bool {
+	twinTopic := records.UpdatesTopicOf(r)
+	twin := slices.IndexFunc(c.lanes, func(l lane) bool { return l.topic == twinTopic })
+	switch {
+	case records.BackfillMark(r) == nil:
+		row.Status = stream.Final
+		row.Reach = Finals
+	case twin >= 0 && c.lanes[twin].role == updates && !c.mayHaveLost(c.lanes[twin]):
+		return false
+	case twin >= 0 && c.lanes[twin].role == formerUpdates:
+		// The twin and any later revisions have been applied. This record only undoes what the sink's own final result
+		// may have brought back since.
+		row.Status = stream.Final
+		row.Reach = Finals
+	case records.RewriteOf(r) == stream.RewritesNothing || records.RewriteOf(r) == stream.AddsToWindow:
+		row.Status = stream.Final
+	}
+	return true
+}
+
+// mayHaveLost reports whether a lane had lost records before the export was added, and has not been read since.
+func (f *Feed) mayHaveLost(l lane) bool {
+	return slices.ContainsFunc(l.partitions, func(id stream.Partition) bool { return f.positions[id].Next == Unread })
+}
+
+// idOf returns the aggrun_id of a result or a withdrawal with the given window. The hash is a stored format: if it
+// changed, new versions would no longer replace the rows that tables already have.
+func (f *Feed) idOf(r *kgo.Record, start, end int64) [16]byte {
+	closes, _ := records.WindowEnd(r, cluster.WriterOf(r))
+	id := stream.NewResultID(f.Target.Sink, string(r.Key), closes, float64(end-start)/1e9)
+	id = cluster.Essential(id, strings.HasPrefix(id.Key, "["), f.Target.Plan)
+	shard := ""
+	if planner.Open(f.Target.Plan).ShardsByKey() {
+		shard = records.ShardOf(r) // Both shards of a key write a result when the source gets more partitions.
+	}
+
+	text := make([]byte, 0, 256)
+	text = binary.BigEndian.AppendUint64(text, uint64(id.Closes))
+	text = binary.BigEndian.AppendUint64(text, uint64(id.Length))
+	for _, part := range [...]string{id.Sink, shard, id.Key} {
+		text = append(text, part...)
+		text = append(text, 0) // Only the last part could have this byte.
+	}
+	hash := sha256.Sum256(text)
+	// These bits mark a UUID of version 8, which RFC 9562 reserves for formats of one's own.
+	hash[6] = hash[6]&0x0f | 0x80
+	hash[8] = hash[8]&0x3f | 0x80
+	return [16]byte(hash[:16])
+}

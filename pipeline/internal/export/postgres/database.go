@@ -1,0 +1,137 @@
+// Package postgres writes the batches of a feed to a table in PostgreSQL.
+//
+// Begin with Pools, which gives all pipelines of a process one small pool of connections for each database. A Store is
+// the table of one sink (store.go). Database.Describe reads what exists without changing anything (catalog.go).
+//
+// Everything that changes the database is sent as one message, and runs in a transaction of its own. So a frozen worker
+// never holds a row lock between two statements, and nothing depends on the session, which lets a pooler in transaction
+// mode hand each statement to another server connection.
+//
+// The connection string is a secret. The errors of this package contain no password, host or port from it (errors.go).
+package postgres
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/aggrun/aggrun/connect"
+	"github.com/aggrun/aggrun/spec"
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgxpool"
+)
+
+const (
+	// Connections is the size of a pool, unless the connection string sets pool_max_conns.
+	Connections = 4
+	// connectLimit applies unless the connection string sets connect_timeout.
+	connectLimit = 10 * time.Second
+	// statementLimit is how long a statement may take, including the wait for a connection and for locks.
+	statementLimit = time.Minute
+)
+
+// Pools holds the connections of a process. The zero value is ready, and several goroutines can use it at once.
+type Pools struct {
+	mu   sync.Mutex
+	open map[spec.Secret]*Database
+	// closing waits for the pools whose connection string has been replaced.
+	closing sync.WaitGroup
+}
+
+// Database is a pool of connections to one database.
+type Database struct {
+	pool    *pgxpool.Pool
+	secret  connect.Value     // the connection string
+	redacts *strings.Replacer // removes its parts from a message
+}
+
+// Open returns the database of an export, without connecting yet. It reads the connection string each time, so that a
+// password in a file can be rotated.
+func (p *Pools) Open(export spec.Export) (*Database, error) {
+	reference := export.Database.Postgres
+	path := "databases." + export.To + ".postgres"
+	secret, err := connect.Surroundings{}.Secret(reference, path)
+	if err != nil {
+		return nil, err
+	}
+
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	former := p.open[reference]
+	if former != nil && former.secret.Reveal() == secret.Reveal() {
+		return former, nil
+	}
+	db, err := newDatabase(secret)
+	if err != nil {
+		return nil, fmt.Errorf("%s: the value of %s %w", path, reference, err)
+	}
+	if former != nil {
+		p.closing.Go(former.pool.Close)
+	}
+	if p.open == nil {
+		p.open = map[spec.Secret]*Database{}
+	}
+	p.open[reference] = db
+	return db, nil
+}
+
+// Close closes all connections. Nothing may use them any longer.
+func (p *Pools) Close() {
+	for _, db := range p.open {
+		db.pool.Close()
+	}
+	p.closing.Wait()
+}
+
+func newDatabase(secret connect.Value) (*Database, error) {
+	text := strings.TrimSpace(strings.TrimPrefix(secret.Reveal(), "\ufeff"))
+	config, err := pgxpool.ParseConfig(text)
+	if err != nil {
+		return nil, explainParse(text, err)
+	}
+	conn := config.ConnConfig
+	if isMisread(conn) {
+		return nil, errSpecialCharacters
+	}
+	if !strings.Contains(text, "pool_max_conns") {
+		config.MaxConns = Connections
+	}
+	if conn.ConnectTimeout == 0 {
+		conn.ConnectTimeout = connectLimit
+	}
+	if conn.RuntimeParams["application_name"] == "" {
+		conn.RuntimeParams["application_name"] = "aggrun"
+	}
+	conn.RuntimeParams["client_encoding"] = "UTF8"
+	// A named prepared statement would stay behind in a server connection that a pooler then gives to another client.
+	conn.DefaultQueryExecMode = pgx.QueryExecModeCacheDescribe
+
+	pool, err := pgxpool.NewWithConfig(context.Background(), config)
+	if err != nil {
+		return nil, errors.New("has settings for the pool that cannot be used")
+	}
+	return &Database{pool: pool, secret: secret, redacts: redactorOf(text, conn)}, nil
+}
+
+// exec runs statements without parameters in one transaction.
+func (db *Database) exec(ctx context.Context, statements ...string) error {
+	ctx, cancel := context.WithTimeout(ctx, statementLimit)
+	defer cancel()
+	_, err := db.pool.Exec(ctx, strings.Join(statements, "\n"), pgx.QueryExecModeSimpleProtocol)
+	return db.explain(err)
+}
+
+// query runs a statement. For each row that it returns, it fills the values that into points to, and calls each.
+func (db *Database) query(ctx context.Context, statement string, args, into []any, each func()) error {
+	ctx, cancel := context.WithTimeout(ctx, statementLimit)
+	defer cancel()
+	rows, _ := db.pool.Query(ctx, statement, args...) // The rows report the error too.
+	_, err := pgx.ForEachRow(rows, into, func() error {
+		each()
+		return nil
+	})
+	return db.explain(err)
+}

@@ -1,0 +1,126 @@
+package postgres
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/export/feed"
+	"github.com/aggrun/aggrun/pipeline/internal/export/table"
+	"github.com/jackc/pgx/v5/pgtype"
+)
+
+// This file sorts the groups and results of a batch into columns. The values are bound as text, and the server converts
+// them to the type that each column has, so a user can choose any type that accepts them.
+
+// column has the values of one column for all rows of a batch.
+type column struct {
+	name   string
+	typ    ColumnType
+	values pgtype.FlatArray[[]byte]
+}
+
+// columnsOf returns the columns that the rows of a batch set, after adding those that the table lacks.
+func (s *Store) columnsOf(ctx context.Context, rows []feed.Row) ([]column, error) {
+	names := map[*feed.Fields][]string{} // the column of each field
+	for _, row := range rows {
+		if _, isKnown := names[row.Fields]; isKnown {
+			continue
+		}
+		var err error
+		if names[row.Fields], err = s.provideFields(ctx, row.Fields.Names); err != nil {
+			return nil, err
+		}
+	}
+
+	var columns []column
+	indexOf := map[string]int{}
+	for _, name := range s.written {
+		if typ, exists := s.existing.Columns[name]; exists {
+			indexOf[name] = len(columns)
+			columns = append(columns, column{name: name, typ: typ, values: make([][]byte, len(rows))})
+		}
+	}
+	var fields *feed.Fields
+	var targets []*column // for each of fields
+	for i, row := range rows {
+		if row.Fields != fields {
+			fields = row.Fields
+			targets = targets[:0]
+			for _, name := range names[fields] {
+				targets = append(targets, &columns[indexOf[name]])
+			}
+		}
+		for field, v := range row.Values {
+			targets[field].set(i, v)
+		}
+	}
+	return columns, nil
+}
+
+func (c *column) set(row int, v feed.Value) {
+	c.values[row] = v.Text
+	if v.IsString && (c.typ.Name == table.JSONB || c.typ.Name == "json") {
+		c.values[row] = stream.AppendJSONString(nil, v.Text)
+	}
+}
+
+// provideFields returns the column of each field of a result, and makes sure that the table has it.
+func (s *Store) provideFields(ctx context.Context, fields []string) (names []string, err error) {
+	var missing []table.Column
+	hasUnknown := false
+	for _, field := range fields {
+		if table.IsOwn(field) {
+			return nil, fmt.Errorf("a result has a field named %s, which is the name of one of the export's own columns. "+
+				"Rename the field, and write the results to a new sink", field)
+		}
+		name := table.ColumnName(field)
+		names = append(names, name)
+		if name != field {
+			s.Shortened(field, name)
+		}
+		if _, exists := s.existing.Columns[name]; !exists {
+			c, isKnown := s.Target.Layout.ColumnOf(field)
+			missing = append(missing, c)
+			hasUnknown = hasUnknown || !isKnown
+		}
+	}
+	if hasUnknown {
+		if err := s.AwaitNewerSpec(ctx); err != nil {
+			return nil, err
+		}
+	}
+	if err := s.provide(ctx, missing); err != nil {
+		return nil, err
+	}
+	for _, c := range missing {
+		if _, exists := s.existing.Columns[c.Name]; !exists {
+			return nil, feed.ErrStale // The column has been dropped again.
+		}
+	}
+	if !slices.Equal(names, s.written) {
+		s.noteWritten(names)
+	}
+	return names, nil
+}
+
+// nameMisfit adds the column to the error about a value that a column cannot hold. The server's message has only the
+// value and the type, as in: invalid input syntax for type bigint: "1.5".
+func nameMisfit(failure *Error, columns []column) {
+	if !strings.HasPrefix(failure.Code, classDataException) {
+		return
+	}
+	var suspects []string
+	for _, c := range columns {
+		isQuoted := func(v []byte) bool { return v != nil && strings.Contains(failure.Message, `"`+string(v)+`"`) }
+		if strings.Contains(failure.Message, "type "+c.typ.Name) && slices.ContainsFunc(c.values, isQuoted) {
+			suspects = append(suspects, strconv.Quote(c.name))
+		}
+	}
+	if len(suspects) > 0 {
+		failure.Message = "a value does not fit the column " + strings.Join(suspects, " or ") + ": " + failure.Message
+	}
+}

@@ -1,0 +1,206 @@
+package postgres
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/export/feed"
+	"github.com/aggrun/aggrun/pipeline/internal/export/table"
+	"github.com/jackc/pgx/v5/pgtype"
+)
+
+// This file writes a batch with a single statement, whose parts are common table expressions:
+//
+//	WITH stored    AS (lock the offsets of the feed),
+//	     verdict   AS (are they those that this worker has read?),
+//	     advanced  AS (if so, store the new offsets),
+//	     upserted  AS (if so, upsert the rows),
+//	     withdrawn AS (if so, delete the withdrawn rows)
+//	SELECT the verdict
+//
+// Each column of the batch is bound as one array, so the text does not depend on the number of rows.
+
+// Write implements feed.Store.
+func (s *Store) Write(ctx context.Context, batch *feed.Batch) error {
+	columns, err := s.columnsOf(ctx, batch.Rows)
+	if err != nil {
+		return err
+	}
+	w := &statement{table: s.existing.Name, args: s.feedArgs()}
+	w.checkOffsets(batch.From)
+	if s.stored < len(s.written) {
+		w.advanceOffsets(batch.To, s.written)
+	} else {
+		w.advanceOffsets(batch.To, nil)
+	}
+	w.upsert(batch.Rows, columns)
+	w.withdraw(batch.Withdrawals)
+	w.text.WriteString("\nSELECT is_current FROM verdict")
+
+	isCurrent := false
+	err = s.Database.query(ctx, w.text.String(), w.args, []any{&isCurrent}, func() {})
+	if failure, ok := errors.AsType[*Error](err); ok {
+		nameMisfit(failure, columns)
+	}
+	if err != nil {
+		return staleIfDropped(err)
+	}
+	if !isCurrent {
+		return feed.ErrStale
+	}
+	s.stored = len(s.written)
+	return nil
+}
+
+// statement builds the text of a write, and collects its parameters. The first three are those of Store.feedArgs.
+type statement struct {
+	table table.Name
+	text  strings.Builder
+	args  []any
+}
+
+// bind adds a parameter of an SQL type, and returns its placeholder.
+func (w *statement) bind(typ string, value any) string {
+	w.args = append(w.args, value)
+	return fmt.Sprintf("$%d::%s", len(w.args), typ)
+}
+
+// bindEach adds an array with one element for each item.
+func bindEach[Item, Element any](w *statement, typ string, items []Item, of func(Item) Element) string {
+	elements := make(pgtype.FlatArray[Element], len(items))
+	for i, item := range items {
+		elements[i] = of(item)
+	}
+	return w.bind(typ+"[]", elements)
+}
+
+// bindOffsets adds the topics, partitions and offsets of some positions, and returns their placeholders.
+func (w *statement) bindOffsets(positions []feed.Position) string {
+	return strings.Join([]string{
+		bindEach(w, "text", positions, func(p feed.Position) string { return p.Topic }),
+		bindEach(w, "integer", positions, func(p feed.Position) int32 { return p.ID }),
+		bindEach(w, "bigint", positions, func(p feed.Position) int64 { return p.Next }),
+		bindEach(w, "bigint", positions, func(p feed.Position) int64 { return p.Moved }),
+	}, ", ")
+}
+
+// checkOffsets adds stored and verdict. If another worker is writing, FOR UPDATE waits for it, and then returns the
+// offsets that it has committed.
+func (w *statement) checkOffsets(from []feed.Position) {
+	fmt.Fprintf(&w.text, `WITH stored AS (
+  SELECT topic, partition, next_offset, moved_offset FROM %s WHERE %s ORDER BY topic, partition FOR UPDATE
+), expected AS (
+  SELECT * FROM unnest(%s)
+), verdict AS (
+  SELECT NOT EXISTS (TABLE stored EXCEPT TABLE expected) AND NOT EXISTS (TABLE expected EXCEPT TABLE stored) AS is_current
+)`, w.table.Offsets().SQL(), ofFeed, w.bindOffsets(from))
+}
+
+const ifCurrent = "(SELECT is_current FROM verdict)"
+
+// advanceOffsets adds the part that stores new positions. written is nil unless the feed has written further columns.
+// A row that another worker has only just inserted was not checked, so it stays as it is.
+func (w *statement) advanceOffsets(to []feed.Position, written []string) {
+	arrays := []string{
+		w.bindOffsets(to),
+		bindEach(w, "text", to, func(p feed.Position) string { return p.TopicID }),
+		bindEach(w, "timestamptz", to, func(p feed.Position) pgtype.Timestamptz { return timeIf(p.Newest != 0, p.Newest) }),
+		bindEach(w, "timestamptz", to, func(p feed.Position) pgtype.Timestamptz { return timeIf(!p.Missing.IsZero(), p.Missing.From) }),
+		bindEach(w, "timestamptz", to, func(p feed.Position) pgtype.Timestamptz { return timeIf(!p.Missing.IsZero(), p.Missing.To) }),
+	}
+	fmt.Fprintf(&w.text, `, advanced AS (
+  INSERT INTO %s AS o (table_name, consumer_group, sink, written_columns,
+    topic, partition, next_offset, moved_offset, topic_id, newest_window, missing_from, missing_to)
+  SELECT $1::text, $2::text, $3::text, %s, * FROM unnest(%s) WHERE %s
+  ON CONFLICT (table_name, consumer_group, topic, partition) DO UPDATE SET
+    next_offset = excluded.next_offset, moved_offset = excluded.moved_offset,
+    topic_id = excluded.topic_id, newest_window = excluded.newest_window,
+    missing_from = least(o.missing_from, excluded.missing_from), missing_to = greatest(o.missing_to, excluded.missing_to),
+    written_columns = coalesce(excluded.written_columns, o.written_columns)
+  WHERE (o.topic, o.partition) IN (SELECT topic, partition FROM stored)
+)`, w.table.Offsets().SQL(), w.bind("text[]", written), strings.Join(arrays, ", "), ifCurrent)
+}
+
+func timeIf(isValid bool, ns int64) pgtype.Timestamptz {
+	return pgtype.Timestamptz{Time: time.Unix(0, ns), Valid: isValid}
+}
+
+// withinReach has, for each reach, the condition under which it includes the existing row t.
+var withinReach = [...]string{
+	feed.Partials:   "t." + table.Status + " = '" + stream.Partial.String() + "'",
+	feed.Finals:     "t." + table.Status + " IS DISTINCT FROM '" + stream.Revised.String() + "'",
+	feed.Everything: "true",
+}
+
+// bindRows adds what identifies some rows, and returns the placeholders for rowKeys.
+func (w *statement) bindRows(rows []feed.Row) []string {
+	return []string{
+		bindEach(w, "timestamptz", rows, func(r feed.Row) pgtype.Timestamptz { return timeIf(r.Start != feed.AnyStart, r.Start) }),
+		bindEach(w, "timestamptz", rows, func(r feed.Row) pgtype.Timestamptz { return timeIf(true, r.End) }),
+		bindEach(w, "uuid", rows, func(r feed.Row) pgtype.UUID { return pgtype.UUID{Bytes: r.ID, Valid: true} }),
+		bindEach(w, "smallint", rows, func(r feed.Row) int16 { return int16(r.Reach) }),
+	}
+}
+
+const rowKeys = "window_start, window_end, id, reach"
+
+// upsert adds a part for each reach that the rows have, since the condition of ON CONFLICT cannot see a row's reach.
+func (w *statement) upsert(rows []feed.Row, columns []column) {
+	if len(rows) == 0 {
+		return
+	}
+	arrays := append(w.bindRows(rows),
+		bindEach(w, "text", rows, func(r feed.Row) string { return r.Status.String() }),
+		bindEach(w, "text", rows, func(r feed.Row) string { return r.Warnings }))
+	aliases := []string{rowKeys, "status", "warnings"}
+	targets := []string{table.WindowEnd, table.ID, table.Sink, table.WindowStart, table.Status, table.Warnings}
+	values := []string{"window_end", "id", "$3::text", "window_start", "status", "string_to_array(nullif(warnings, ''), ',')"}
+	const unchanging = 3 // The first targets are the same in all versions of a row.
+	for i, c := range columns {
+		alias := fmt.Sprint("v", i)
+		arrays = append(arrays, w.bind("text[]", c.values))
+		aliases = append(aliases, alias)
+		targets = append(targets, table.Quote(c.name))
+		if !c.typ.IsText { // A cast to a type of text could silently cut the value short, which an assignment refuses to.
+			alias += "::" + c.typ.Name
+		}
+		values = append(values, alias)
+	}
+	var assignments []string
+	for _, target := range targets[unchanging:] {
+		assignments = append(assignments, target+" = excluded."+target)
+	}
+
+	fmt.Fprintf(&w.text, ", results AS (\n  SELECT * FROM unnest(%s) AS r (%s) WHERE %s\n)",
+		strings.Join(arrays, ", "), strings.Join(aliases, ", "), ifCurrent)
+	for reach, condition := range withinReach {
+		if !slices.ContainsFunc(rows, func(r feed.Row) bool { return int(r.Reach) == reach }) {
+			continue
+		}
+		fmt.Fprintf(&w.text, `, upserted_%d AS (
+  INSERT INTO %s AS t (%s) SELECT %s FROM results WHERE reach = %[1]d
+  ON CONFLICT (window_end, aggrun_id) DO UPDATE SET %[5]s WHERE %[6]s
+)`, reach, w.table.SQL(), strings.Join(targets, ", "), strings.Join(values, ", "), strings.Join(assignments, ", "), condition)
+	}
+}
+
+// withdraw adds the part that deletes rows.
+func (w *statement) withdraw(rows []feed.Row) {
+	if len(rows) == 0 {
+		return
+	}
+	var cases strings.Builder
+	for reach, condition := range withinReach {
+		fmt.Fprintf(&cases, " WHEN %d THEN %s", reach, condition)
+	}
+	fmt.Fprintf(&w.text, `, withdrawn AS (
+  DELETE FROM %s AS t USING unnest(%s) AS r (%s)
+  WHERE %s AND t.window_end = r.window_end AND t.aggrun_id = r.id
+    AND t.window_start = coalesce(r.window_start, t.window_start) AND CASE r.reach%s END
+)`, w.table.SQL(), strings.Join(w.bindRows(rows), ", "), rowKeys, ifCurrent, cases.String())
+}

@@ -1,0 +1,197 @@
+package table
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/aggrun/aggrun/pipeline/expression"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file chooses the name and the type of each column. A type follows from the spec and from schemas, and never from
+// a value, because the next value may be of another type.
+
+// Column is a column of a table, with its type as PostgreSQL prints it.
+type Column struct{ Name, Type string }
+
+// The types that aggrun chooses.
+const (
+	Bigint    = "bigint"
+	Boolean   = "boolean"
+	Double    = "double precision"
+	JSONB     = "jsonb"
+	Text      = "text"
+	Texts     = "text[]"
+	Timestamp = "timestamp with time zone"
+	UUID      = "uuid"
+)
+
+// The names of the columns that the export fills in itself.
+const (
+	WindowStart = "window_start"
+	WindowEnd   = "window_end"
+	Status      = stream.StatusField
+	Warnings    = "aggrun_warnings"
+	Sink        = "aggrun_sink"
+	ID          = "aggrun_id"
+)
+
+// Own returns the columns that the export fills in itself. A new table has the first two before its groups and results,
+// and the others after them.
+func Own() []Column {
+	return []Column{
+		{WindowStart, Timestamp}, {WindowEnd, Timestamp},
+		{Status, Text}, {Warnings, Texts}, {Sink, Text}, {ID, UUID},
+	}
+}
+
+// IsOwn reports whether a name is that of one of the Own columns.
+func IsOwn(name string) bool {
+	return slices.ContainsFunc(Own(), func(c Column) bool { return c.Name == name })
+}
+
+// DescribesWindow reports whether a field of a result has no column of its own, because window_start and window_end
+// say the same.
+func DescribesWindow(field string) bool {
+	return field == "time" || field == "window_size" || field == WindowStart || field == WindowEnd
+}
+
+// ColumnName returns the name of the column for a field of a result. PostgreSQL would silently cut a long name short,
+// and two fields could then share a column. So such a name ends in a hash of the whole name instead.
+func ColumnName(field string) string {
+	if len(field) <= spec.MaxTableName {
+		return field
+	}
+	hash := sha256.Sum256([]byte(field))
+	suffix := fmt.Sprintf("_%x", hash[:4])
+	return strings.ToValidUTF8(field[:spec.MaxTableName-len(suffix)], "") + suffix
+}
+
+// Layout says which columns the groups and results of a sink get.
+type Layout struct {
+	plan   *planner.Plan
+	fields []string          // those that are known in advance, in the order of their columns
+	types  map[string]string // of these fields
+}
+
+// LayoutOf returns the layout of a plan's results. If output is nil, only the spec is used.
+func LayoutOf(plan *planner.Plan, output *stream.Output) Layout {
+	if output == nil {
+		output = outputOfSpec(plan)
+	}
+	l := Layout{plan: plan, types: map[string]string{}}
+	for _, g := range output.Group {
+		l.add(g.Name, typeOfGroup(g))
+	}
+	l.add("count", Bigint)
+	for _, fields := range output.Sources {
+		for _, f := range fields {
+			for _, op := range output.Operations {
+				l.add(output.Naming.Of(op.Name, f.Name), typeOfFunction(op.Name))
+			}
+		}
+	}
+	for i, a := range output.Aggregates {
+		l.add(a.Name, typeOfAggregate(plan, i, a))
+	}
+	return l
+}
+
+func outputOfSpec(plan *planner.Plan) *stream.Output {
+	var layouts []*planner.Layout
+	for source := range plan.Spec.Sources {
+		layouts = append(layouts, plan.NewLayout(source))
+	}
+	output, _ := plan.Output(layouts) // Names that clash stop the pipeline, which reports them.
+	return &output
+}
+
+func (l *Layout) add(field, inferred string) {
+	if DescribesWindow(field) || IsOwn(field) {
+		return
+	}
+	l.fields = append(l.fields, field)
+	l.types[field] = l.declaredOr(field, inferred)
+}
+
+// declaredTypes has the type of a column for each value of sink.types.
+var declaredTypes = map[string]string{"string": Text, "long": Bigint, "double": Double, "boolean": Boolean}
+
+func (l Layout) declaredOr(field, inferred string) string {
+	if declared, ok := declaredTypes[string(l.plan.Spec.Sink.Types[field])]; ok {
+		return declared
+	}
+	return inferred
+}
+
+// Columns returns the columns that are known before any result is read. The records of a source without a schema may
+// bring further ones.
+func (l Layout) Columns() []Column {
+	own := Own()
+	columns := slices.Clone(own[:2])
+	for _, field := range l.fields {
+		columns = append(columns, Column{ColumnName(field), l.types[field]})
+	}
+	return append(columns, own[2:]...)
+}
+
+// ColumnOf returns the column for a field of a result. isKnown is false if this spec cannot have written the field, and
+// the column is then of the type text, which can hold any value.
+func (l Layout) ColumnOf(field string) (c Column, isKnown bool) {
+	if typ, ok := l.types[field]; ok {
+		return Column{ColumnName(field), typ}, true
+	}
+	op, _ := planner.Open(l.plan).Naming.Split(field, l.plan.Spec.Operations)
+	if op == "" {
+		return Column{ColumnName(field), Text}, false
+	}
+	return Column{ColumnName(field), l.declaredOr(field, typeOfFunction(op))}, true
+}
+
+func typeOfGroup(g stream.GroupField) string {
+	hasOnly := func(allowed ...stream.KeyType) bool {
+		isOther := func(t stream.KeyType) bool { return !slices.Contains(allowed, t) }
+		return len(g.Types) > 0 && !slices.ContainsFunc(g.Types, isOther)
+	}
+	switch {
+	case g.Entries:
+		return JSONB
+	case hasOnly(stream.KeyInteger):
+		return Bigint
+	case hasOnly(stream.KeyInteger, stream.KeyNumber):
+		return Double
+	case hasOnly(stream.KeyBoolean):
+		return Boolean
+	}
+	return Text
+}
+
+// counts are the functions whose results are always whole numbers.
+var counts = []string{"count", "count_if", "count_distinct", "approx_count_distinct"}
+
+func typeOfFunction(name string) string {
+	if slices.Contains(counts, name) {
+		return Bigint
+	}
+	return Double
+}
+
+// typeOfAggregate returns the type of the i-th aggregate, which a describes.
+func typeOfAggregate(plan *planner.Plan, i int, a stream.Aggregate) string {
+	// An aggregate such as last(x) has the type of its field, and only a schema can promise that this is a number.
+	followsField := planner.Open(plan).Aggregates[i].Type() == expression.Value
+	lacksSchema := slices.ContainsFunc(plan.Spec.Sources, func(s spec.Source) bool { return s.Format.Schemaless() })
+	if a.Strings || !a.Numbers || followsField && lacksSchema {
+		return Text
+	}
+	tree, calls, err := expression.Parser{}.ParseAggregates(a.Text)
+	isOneCall := err == nil && len(calls) == 1 && tree.String() == calls[0].Key
+	if isOneCall {
+		return typeOfFunction(calls[0].Function.Name)
+	}
+	return Double
+}

@@ -1,0 +1,120 @@
+package table
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/spec"
+)
+
+func planWith(t *testing.T, settings string) *planner.Plan {
+	t.Helper()
+	text := "databases: {db: {postgres: {env: URL}}}\npipelines: {p: {" + settings + "}}"
+	loaded, err := spec.LoadYAML("p.yaml", []byte(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	plan, err := planner.Compile(loaded.Pipelines[0], planner.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return plan
+}
+
+// resultColumns returns the columns of a layout that are not the export's own.
+func resultColumns(l Layout) string {
+	var all []string
+	for _, c := range l.Columns() {
+		if !IsOwn(c.Name) {
+			all = append(all, c.Name+" "+c.Type)
+		}
+	}
+	return strings.Join(all, ", ")
+}
+
+func TestTypesFollowFromTheSpec(t *testing.T) {
+	check := func(settings, want string) {
+		t.Helper()
+		plan := planWith(t, "export: t, "+settings)
+		if got := resultColumns(LayoutOf(plan, nil)); got != want {
+			t.Errorf("%s:\n got %s\nwant %s", settings, got, want)
+		}
+	}
+	const json = "source: {topics: a, format: json, fields: x}, window: 1h, "
+	check(json+"group_by: [shop, $partition, tags.*], operations: [count, mean]",
+		"shop text, partition bigint, tags jsonb, count bigint, count_x bigint, mean_x double precision")
+	check(json+`aggregates: {a: "count()", b: "(count_if(x > 1))", c: "count() / 2", d: "approx_count_distinct(y)"}`,
+		"count bigint, a bigint, b bigint, c double precision, d bigint")
+	check(json+`aggregates: {latest: "last(y)", doubled: "last(x) * 2", word: 'max(x) > 1 ? "a" : "b"'}`,
+		"count bigint, latest text, doubled double precision, word text")
+	check(json+`group_by: shop, aggregates: {latest: "last(y)", high: "max(x) > 1"}, `+
+		`sink: {timestamps: true, types: {shop: long, latest: double, high: boolean}}`,
+		"shop bigint, count bigint, latest double precision, high boolean")
+	check("source: {topics: a, format: json, fields: x}, window: {session: 1m}, operations: sum", "count bigint, sum_x double precision")
+}
+
+func TestTypesOfGroupsFollowFromSchemas(t *testing.T) {
+	plan := planWith(t, "export: t, source: a, window: 1h, operations: sum")
+	output := &stream.Output{Group: []stream.GroupField{
+		{Name: "long", Types: []stream.KeyType{stream.KeyInteger}},
+		{Name: "double", Types: []stream.KeyType{stream.KeyNumber}},
+		{Name: "flag", Types: []stream.KeyType{stream.KeyBoolean}},
+		{Name: "mixed", Types: []stream.KeyType{stream.KeyInteger, stream.KeyText}},
+		{Name: "unknown"},
+	}}
+	const want = "long bigint, double double precision, flag boolean, mixed text, unknown text, count bigint"
+	if got := resultColumns(LayoutOf(plan, output)); got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+func TestColumnsOfLaterFields(t *testing.T) {
+	layout := LayoutOf(planWith(t, "export: t, source: {topics: a, format: json}, window: 1h, operations: [count, count_distinct, max]"), nil)
+	for field, want := range map[string]string{
+		"max_x": "double precision true", "count_x": "bigint true", "count_distinct_x": "bigint true", "removed": "text false",
+	} {
+		c, isKnown := layout.ColumnOf(field)
+		if got := fmt.Sprint(c.Type, " ", isKnown); got != want {
+			t.Errorf("%s: got %s, want %s", field, got, want)
+		}
+	}
+}
+
+// Tables have columns of these names, so the way in which they are shortened must not change.
+func TestLongNamesStayApart(t *testing.T) {
+	longest := strings.Repeat("a", 63)
+	for field, want := range map[string]string{
+		longest:       longest,
+		longest + "1": longest[:54] + "_7359adfa",
+		longest + "2": longest[:54] + "_4d59f248",
+	} {
+		if got := ColumnName(field); got != want {
+			t.Errorf("%s: got %s, want %s", field, got, want)
+		}
+	}
+}
+
+func TestTargets(t *testing.T) {
+	plan := planWith(t, `source: "a*", window: 1.5s, rollups: 3h, updates: 1s, operations: sum, export: "Bills.{topic}_{size}"`)
+	var got []string
+	for _, target := range Targets(plan, "a.b", nil) {
+		got = append(got, target.Name.SQL(), target.Sink, target.Updates)
+	}
+	const want = `"Bills"."a.b_1.5s" a.b-aggregated a.b-aggregated-updates "Bills"."a.b_3h" a.b-aggregated-3h a.b-aggregated-3h-updates`
+	if strings.Join(got, " ") != want {
+		t.Errorf("got %s", got)
+	}
+}
+
+func TestNamesStayText(t *testing.T) {
+	name := Name{Table: `it's\`}
+	got := AddColumns(name, []Column{{`x"; DROP TABLE t; --`, Text}}) + " " + Create(name, nil)[1]
+	const want = `ALTER TABLE "it's\" ADD COLUMN IF NOT EXISTS "x""; DROP TABLE t; --" text; ` +
+		`DELETE FROM "aggrun_offsets" WHERE table_name = E'it''s\\';`
+	if got != want {
+		t.Errorf("got %s", got)
+	}
+}
