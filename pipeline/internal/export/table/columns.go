@@ -80,7 +80,8 @@ type Layout struct {
 
 // LayoutOf returns the layout of a plan's results. If output is nil, only the spec is used.
 func LayoutOf(plan *planner.Plan, output *stream.Output) Layout {
-	if output == nil {
+	lacksSchemas := output == nil
+	if lacksSchemas {
 		output = outputOfSpec(plan)
 	}
 	l := Layout{plan: plan, types: map[string]string{}}
@@ -88,7 +89,12 @@ func LayoutOf(plan *planner.Plan, output *stream.Output) Layout {
 		l.add(g.Name, typeOfGroup(g))
 	}
 	l.add("count", Bigint)
-	for _, fields := range output.Sources {
+	for source, fields := range output.Sources {
+		if lacksSchemas || plan.Spec.Sources[source].Format.Schemaless() {
+			// The output has a field only once a record has brought it, but the spec may list the field by its name.
+			asNumber := func(path string) (stream.Field, bool) { return stream.Field{Path: path}, true }
+			fields = slices.Concat(fields, plan.Select(source, nil, asNumber))
+		}
 		for _, f := range fields {
 			for _, op := range output.Operations {
 				l.add(output.Naming.Of(op.Name, f.Name), typeOfFunction(op.Name))
@@ -111,7 +117,7 @@ func outputOfSpec(plan *planner.Plan) *stream.Output {
 }
 
 func (l *Layout) add(field, inferred string) {
-	if DescribesWindow(field) || IsOwn(field) {
+	if _, isAdded := l.types[field]; isAdded || DescribesWindow(field) || IsOwn(field) {
 		return
 	}
 	l.fields = append(l.fields, field)
