@@ -394,6 +394,7 @@ func TestEndToEndStagesAreCleanInEachFormat(t *testing.T) {
 		"json":           {"format: json, time: start", "format: json"},
 		"lines":          {"format: influx", "format: influx"},
 		"lines at start": {"format: influx, time: start", "format: influx"},
+		"lines at end":   {"format: influx, time: end", "format: influx"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := withTwoDays(t)

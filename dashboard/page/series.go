@@ -207,6 +207,9 @@ func documented(r *results.Record, all []results.Measure) (lines []Documented) {
 	if r.TimeIsStart {
 		about[results.Time] = "the start of the window, as Unix time"
 	}
+	if r.TimeIsEnd {
+		about[results.Time] = "the end of the window, as Unix time"
+	}
 	for i, name := range r.Names[:min(3+r.Groups(), len(r.Names))] {
 		of := about[name]
 		if i >= 3 {

@@ -199,7 +199,7 @@ func (c stopsAfterResults) Commit(commit *engine.Commit) (bool, error) {
 }
 
 func TestWithdraw(t *testing.T) {
-	for _, format := range []string{"json", "influx", "json, time: start"} {
+	for _, format := range []string{"json", "influx", "json, time: start", "influx, time: end"} {
 		t.Run("hours after the window became 6h, as "+format, virtually(func(t *testing.T) {
 			inFormat := strings.NewReplacer("partitions: 1", "partitions: 1, format: "+format)
 			w := hourlyWorld(t, 12)

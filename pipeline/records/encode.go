@@ -40,7 +40,8 @@ type Outgoing struct {
 
 	windowHeaders []kgo.RecordHeader // those of the current window, with no spare capacity
 
-	timeIsStart bool // the results need HeaderMiddle
+	sinkTime spec.SinkTime // It decides whether the results need HeaderMiddle and HeaderTime.
+	types    typeWatch
 
 	version stream.Result // memory of withStatus
 
@@ -107,10 +108,15 @@ func (o *Outgoing) beginWindow(r *stream.Result, encoder format.Encoder) {
 		o.bytes = append(o.bytes, r.Shard...)
 		o.headers = append(o.headers, kgo.RecordHeader{Key: HeaderShard, Value: o.since(at)})
 	}
-	if o.timeIsStart {
+	if o.sinkTime == spec.SinkTimeStart || o.sinkTime == spec.SinkTimeEnd {
 		at = len(o.bytes)
 		o.bytes = strconv.AppendInt(o.bytes, windowMiddle(r), 10)
 		o.headers = append(o.headers, kgo.RecordHeader{Key: HeaderMiddle, Value: o.since(at)})
+	}
+	if o.sinkTime == spec.SinkTimeEnd {
+		at = len(o.bytes)
+		o.bytes = append(o.bytes, spec.SinkTimeEnd...)
+		o.headers = append(o.headers, kgo.RecordHeader{Key: HeaderTime, Value: o.since(at)})
 	}
 	if r.Warnings != 0 {
 		at = len(o.bytes)
@@ -167,7 +173,8 @@ func (s *Serde) Encode(ctx context.Context, results []stream.Result, into *Outgo
 // a commit's results. It looks at their sinks, and at the types of the aggregates that have values.
 func (s *Serde) Prepare(ctx context.Context, results []stream.Result, into *Outgoing) error {
 	into.begin(len(results), s.plan.Spec.Identity())
-	into.timeIsStart = s.plan.Spec.Sink.Time == spec.SinkTimeStart
+	into.sinkTime = s.plan.Spec.Sink.Time
+	into.types.sink = ""
 	for len(results) > 0 {
 		sh, n := s.sinkShard(results[0].Sink), 1
 		for n < len(results) && results[n].Sink == results[0].Sink {
@@ -187,6 +194,7 @@ func (s *Serde) Prepare(ctx context.Context, results []stream.Result, into *Outg
 // EncodeThrough is the second half of Encode. It takes the first of the prepared results, and makes
 // the records that these do not have yet.
 func (s *Serde) EncodeThrough(first []stream.Result, into *Outgoing) {
+	hasTypes := len(s.plan.Spec.Sink.Types) > 0
 	for i := len(into.All); i < len(first); i++ {
 		r := &first[i]
 		if i == 0 || r.Sink != first[i-1].Sink {
@@ -198,6 +206,9 @@ func (s *Serde) EncodeThrough(first []stream.Result, into *Outgoing) {
 			into.beginWindow(r, encoder)
 		}
 		into.add(r, encoder)
+		if hasTypes {
+			s.watchTypes(&into.types, r)
+		}
 	}
 }
 

@@ -20,6 +20,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/registry"
+	"github.com/aggrun/aggrun/spec"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -190,7 +191,7 @@ func TestSharedHeaders(t *testing.T) {
 		if err := s.Prepare(t.Context(), results, &out); err != nil {
 			t.Fatal(err)
 		}
-		out.timeIsStart = true
+		out.sinkTime = spec.SinkTimeEnd
 		s.EncodeThrough(results, &out)
 		for _, r := range out.All {
 			r.Headers = append(r.Headers, kgo.RecordHeader{Key: "own", Value: r.Key})

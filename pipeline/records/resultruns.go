@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/spec"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -69,8 +70,11 @@ func runOf(r *kgo.Record) (run stream.ResultRun, isResult bool) {
 func boundsOf(r *kgo.Record, timestamp int64) (start, end int64) {
 	head := HeadOf(r)
 	startSeconds := head.Time - head.WindowSize/2
-	if headerOf(r, HeaderMiddle) != nil {
+	switch SinkTimeOf(r) {
+	case spec.SinkTimeStart:
 		startSeconds = head.Time
+	case spec.SinkTimeEnd:
+		startSeconds = head.Time - head.WindowSize
 	}
 	endSeconds := startSeconds + head.WindowSize
 	const limit = furthest / 1e3

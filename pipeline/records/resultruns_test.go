@@ -34,6 +34,7 @@ func TestResultRuns(t *testing.T) {
 	result(10, "", HeaderWithdrawn, "60000000000/120000000000")
 	result(11, "")
 	result(12, `{"time":60,"window_size":60,"count":1}`, HeaderMiddle, "90000000000")
+	result(13, `{"time":120,"window_size":60,"count":1}`, HeaderMiddle, "90000000000", HeaderTime, "end")
 	result(14, `{"time":90,"window_size":20,"count":1}`)
 	result(16, `{"time":1e300,"window_size":1e300}`)
 	result(17, minute, headerError, "late")
@@ -56,6 +57,7 @@ func TestResultRuns(t *testing.T) {
 		run(9, 10, stream.ResultRun{Rewrite: stream.Overlaps}),
 		run(10, 11, stream.ResultRun{Withdrawn: true}),
 		run(12, 13, stream.ResultRun{}),
+		run(13, 14, stream.ResultRun{}),
 		run(14, 15, stream.ResultRun{Start: 80e9, End: 100e9, IsSession: true}),
 		run(16, 17, stream.ResultRun{Start: 90e9, End: 90e9, IsSession: true}),
 	}

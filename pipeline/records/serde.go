@@ -97,12 +97,16 @@ type shard struct {
 	encoders         map[string]format.Encoder   // by sink, for everything that the layouts have; none after they have grown
 	grown            int                         // how often the layouts have grown
 
+	typedOutput stream.Output // what the results have, if the plan has sink.types
+	typing      stream.Typing // that of typedOutput; it is zero after the layouts have grown
+
 	registering sync.Mutex // held while an encoder is made; taken before the serde's lock
 }
 
 // grew notes that the layouts have more than the encoder knows.
 func (sh *shard) grew() {
 	clear(sh.encoders)
+	sh.typing = stream.Typing{}
 	sh.grown++
 }
 

@@ -21,7 +21,7 @@ func Withdrawal(result *kgo.Record, start, end int64) *kgo.Record {
 		Key:       slices.Clone(result.Key),
 		Timestamp: result.Timestamp,
 	}
-	for _, name := range []string{HeaderPipeline, HeaderWindowEnd, HeaderShard, HeaderMiddle} {
+	for _, name := range []string{HeaderPipeline, HeaderWindowEnd, HeaderShard, HeaderMiddle, HeaderTime} {
 		if value := headerOf(result, name); value != nil {
 			tombstone.Headers = append(tombstone.Headers, kgo.RecordHeader{Key: name, Value: slices.Clone(value)})
 		}

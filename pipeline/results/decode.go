@@ -8,14 +8,16 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
+	"time"
 	"unicode/utf8"
 
 	"github.com/aggrun/aggrun/pipeline/codec"
-	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
 	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/aggrun/aggrun/pipeline/registry"
+	"github.com/aggrun/aggrun/spec"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -40,6 +42,10 @@ type layout struct {
 type place struct {
 	form stream.Form
 	slot int // or nested
+	// isTimestamp marks a bound of a result's window. It is decoded as a time in seconds, but shown as JSON results have it.
+	isTimestamp bool
+	// isBoolean marks a field of a result that has only that type. It is decoded as 1 or 0.
+	isBoolean bool
 }
 
 // nested is the slot of an object or an array, which is taken from the whole value.
@@ -76,7 +82,9 @@ func (d *decoder) decode(ctx context.Context, r *kgo.Record) (Record, error) {
 	if reason, from, offset, ok := records.Origin(r); ok {
 		return letter(out, r.Value, reason, from, offset), nil
 	}
-	out.TimeIsStart = cluster.TimeIsStart(r)
+	sinkTime := records.SinkTimeOf(r)
+	out.TimeIsStart = sinkTime == spec.SinkTimeStart
+	out.TimeIsEnd = sinkTime == spec.SinkTimeEnd
 	out.Warnings = records.WarningsOf(r)
 	if start, end, ok := records.Withdrawn(r); ok {
 		return withdrawalOf(out, start, end), nil
@@ -135,7 +143,18 @@ func (d *decoder) fill(out Record, schema *codec.Schema, body []byte) (Record, e
 	}
 	out.Names, out.Units, out.Values = t.names, t.units, t.values()
 	t.addNested(out.Values, schema, body)
+	t.showBooleans(&out)
 	return out, nil
+}
+
+// showBooleans turns the values that sink.types has made booleans into true and false, as JSON results have them. A group
+// stays 1 or 0, because the expected results of existing tests have it in that form.
+func (t *layout) showBooleans(r *Record) {
+	for i, p := range t.places {
+		if number, isNumber := r.Values[i].(float64); p.isBoolean && isNumber && i >= 3+r.Groups() {
+			r.Values[i] = number == 1
+		}
+	}
 }
 
 // letterNames are the names of the values with which every dead letter begins.
@@ -164,16 +183,22 @@ func (d *decoder) layout(s *codec.Schema) (t *layout, err error) {
 	}
 	t = &layout{}
 	var want []stream.Column
-	for _, f := range s.AsRecord().All() {
-		p := place{stream.Number, len(t.room.Numbers)}
+	fields := s.AsRecord().All()
+	isResult := len(fields) >= 3 && fields[0].Name == Time && fields[1].Name == WindowSize && fields[2].Name == Count
+	for _, f := range fields {
+		p := place{form: stream.Number, slot: len(t.room.Numbers)}
+		p.isBoolean = isResult && slices.Equal(f.KeyTypes, []stream.KeyType{stream.KeyBoolean})
 		switch {
+		case isResult && stream.IsBound(f.Name) && strings.Contains(f.Type, "timestamp-millis"):
+			p.isTimestamp = true
+			t.room.Numbers = append(t.room.Numbers, make([]float64, 1))
 		case f.Forms.Has(stream.Number) && !slices.Contains(f.KeyTypes, stream.KeyInteger): // a key keeps all digits
 			t.room.Numbers = append(t.room.Numbers, make([]float64, 1))
 		case f.Forms.Has(stream.Text):
-			p = place{stream.Text, len(t.room.Texts)}
+			p = place{form: stream.Text, slot: len(t.room.Texts)}
 			t.room.Texts = append(t.room.Texts, make([][]byte, 1))
 		case f.Forms.Has(stream.Key): // a number or a text
-			p = place{stream.Key, len(t.room.Texts)}
+			p = place{form: stream.Key, slot: len(t.room.Texts)}
 			t.room.Texts = append(t.room.Texts, make([][]byte, 1))
 		default:
 			p.slot = nested
@@ -198,6 +223,9 @@ func (t *layout) values() []any {
 			out[i] = string(t.room.Texts[p.slot][0])
 		case p.form.IsGroupValue() && t.room.Texts[p.slot][0] != nil:
 			out[i] = plain(stream.GroupValue(t.room.Texts[p.slot][0]).AppendJSON(nil))
+		case p.isTimestamp && !math.IsNaN(t.room.Numbers[p.slot][0]):
+			millis := int64(math.Round(t.room.Numbers[p.slot][0] * 1e3))
+			out[i] = time.UnixMilli(millis).UTC().Format(time.RFC3339Nano)
 		case p.form == stream.Number && !math.IsNaN(t.room.Numbers[p.slot][0]):
 			out[i] = t.room.Numbers[p.slot][0]
 		}

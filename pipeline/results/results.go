@@ -53,13 +53,14 @@ type Record struct {
 	Replaced  bool     // its reader has found a later version of the result, or its tombstone; a table says so
 
 	TimeIsStart bool // the time of the result is the start of its window, and not the middle
+	TimeIsEnd   bool // the time of the result is the end of its window, and not the middle
 
 	// Warnings has the codes that say why a result may not be exact, in alphabetical order. It is nil if there are none.
 	// Each version of a result has its own, so a later version without warnings clears those of an earlier one.
 	Warnings []string
 }
 
-// Number returns the number of that name, or NaN.
+// Number returns the number of that name, or NaN. A boolean of a result counts as 1 or 0.
 func (r *Record) Number(name string) float64 {
 	if i := slices.Index(r.Names, name); i >= 0 {
 		if v, ok := r.Values[i].(float64); ok {
@@ -68,6 +69,12 @@ func (r *Record) Number(name string) float64 {
 		if v, ok := r.Values[i].(json.Number); ok {
 			rounded, _ := v.Float64() // it has 64 bits
 			return rounded
+		}
+		if v, ok := r.Values[i].(bool); ok && r.IsResult() {
+			if v {
+				return 1
+			}
+			return 0
 		}
 	}
 	return math.NaN()
@@ -94,8 +101,11 @@ func (r *Record) Status() string {
 
 // Middle returns the middle of a result's window.
 func (r *Record) Middle() time.Time {
-	if r.TimeIsStart {
+	switch {
+	case r.TimeIsStart:
 		return r.ownTime().Add(r.Size() / 2)
+	case r.TimeIsEnd:
+		return r.ownTime().Add(-r.Size() / 2)
 	}
 	return r.ownTime()
 }

@@ -30,3 +30,19 @@ func TestSinkTimeOfBothKindsInAView(t *testing.T) {
 		t.Errorf("got the middle %v, the time %s and the start %s", r.Middle(), field(&r, Time), startIn(time.UTC, &r))
 	}
 }
+
+func TestSinkTimeEndInAView(t *testing.T) {
+	middle := time.Unix(90, 0)
+	var w view
+	w.keep([]*kgo.Record{{Timestamp: middle, Value: []byte(`{"time":120,"window_size":60,"count":2}`), Headers: []kgo.RecordHeader{
+		{Key: records.HeaderMiddle, Value: []byte("90000000000")},
+		{Key: records.HeaderTime, Value: []byte("end")},
+	}}})
+	r, err := newDecoder(nil).decode(t.Context(), w.kept[0])
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !r.Middle().Equal(middle) || field(&r, Time) != "1970-01-01T00:02:00Z" || startIn(time.UTC, &r) != "1970-01-01 00:01 +00:00" {
+		t.Errorf("got the middle %v, the time %s and the start %s", r.Middle(), field(&r, Time), startIn(time.UTC, &r))
+	}
+}

@@ -198,7 +198,16 @@ func (t *table) cellOf(r *Record, i int) (text string, most int) {
 	if _, nested := r.Values[i].(json.RawMessage); nested && r.IsResult() && 3 <= i && i < 3+r.Groups() {
 		return words.Line(label(GroupOf(r.Key)[i-3])), max(valueWide, t.Width/3)
 	}
+	if r.isTimestamp(i) {
+		return cell(r.Values[i]), len(time.RFC3339Nano)
+	}
 	return cell(r.Values[i]), valueWide
+}
+
+// isTimestamp reports whether a value is one that sink.timestamps has added to a result.
+func (r *Record) isTimestamp(i int) bool {
+	_, isText := r.Values[i].(string)
+	return isText && r.IsResult() && stream.IsBound(r.Names[i])
 }
 
 // cutTo shortens a text for a terminal.
@@ -224,11 +233,17 @@ func (t *table) columns(r *Record) (shown []int) {
 			shown = append(shown, i)
 		}
 	}
+	var timestamps []int // They go last, because the first columns already say when the window is.
 	for i := from; i < len(r.Names); i++ {
-		if !slices.Contains(shown, i) {
+		switch {
+		case slices.Contains(shown, i):
+		case r.isTimestamp(i):
+			timestamps = append(timestamps, i)
+		default:
 			shown = append(shown, i)
 		}
 	}
+	shown = append(shown, timestamps...)
 	pointFirst(r, shown)
 	return shown
 }

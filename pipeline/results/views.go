@@ -214,7 +214,7 @@ func (w *view) keep(polled []*kgo.Record) {
 // result or a tombstone would be misread.
 func keptHeaders(r *kgo.Record) (kept []kgo.RecordHeader) {
 	for _, h := range r.Headers {
-		for _, key := range []string{records.HeaderMiddle, records.HeaderWarnings, records.HeaderWithdrawn} {
+		for _, key := range []string{records.HeaderMiddle, records.HeaderTime, records.HeaderWarnings, records.HeaderWithdrawn} {
 			if h.Key == key { // h.Key itself may share its memory with the fetch.
 				kept = append(kept, kgo.RecordHeader{Key: key, Value: slices.Clone(h.Value)})
 			}

@@ -31,19 +31,9 @@ func (counts WarnedResults) WithAllCodes() WarnedResults {
 // Plus returns the counts after a commit has succeeded. It does not modify counts, which earlier snapshots may share.
 func (counts WarnedResults) Plus(c *engine.Commit) WarnedResults {
 	var sum WarnedResults // nil until a result has warnings
-	for first := 0; first < len(c.Results); {
-		warnings := c.Results[first].Warnings
-		end := first + 1
-		for end < len(c.Results) && c.Results[end].Warnings == warnings {
-			end++
-		}
-		n := end - first
-		if end == len(c.Results) {
-			n += c.Unlisted // These belong to the window of the last result.
-		}
-		first = end
-		if warnings == 0 {
-			continue
+	add := func(warnings stream.Warnings, n int) {
+		if warnings == 0 || n == 0 {
+			return
 		}
 		if sum == nil {
 			sum = WarnedResults{}
@@ -52,6 +42,20 @@ func (counts WarnedResults) Plus(c *engine.Commit) WarnedResults {
 		for _, code := range warnings.Codes() {
 			sum[code] += int64(n)
 		}
+	}
+	for first := 0; first < len(c.Results); {
+		warnings := c.Results[first].Warnings
+		end := first + 1
+		for end < len(c.Results) && c.Results[end].Warnings == warnings {
+			end++
+		}
+		add(warnings, end-first)
+		first = end
+	}
+	if c.Unlisted > 0 { // These belong to the window of the last result.
+		ofWindow := c.Results[len(c.Results)-1].Warnings &^ stream.ValuesUnfit
+		add(ofWindow, c.Unlisted-c.UnlistedUnfit)
+		add(ofWindow|stream.ValuesUnfit, c.UnlistedUnfit)
 	}
 	if sum == nil {
 		return counts

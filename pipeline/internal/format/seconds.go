@@ -3,6 +3,8 @@ package format
 import (
 	"math"
 	"math/bits"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
 const second = 1_000_000_000 // ns
@@ -19,10 +21,34 @@ func fraction(n int64, d uint64) float64 {
 	return signed(n < 0, ratio(magnitude(n), d))
 }
 
+// Dating says which time of its window a result has in its field time.
+type Dating uint8
+
+// These are the values of sink.time.
+const (
+	ByMiddle Dating = iota
+	ByStart
+	ByEnd
+)
+
+// DatingOf returns the Dating of an output.
+func DatingOf(out stream.Output) Dating {
+	switch {
+	case out.TimeIsStart:
+		return ByStart
+	case out.TimeIsEnd:
+		return ByEnd
+	}
+	return ByMiddle
+}
+
 // ResultTime returns the field time of a result whose window is [start, end), given in ns, in seconds.
-func ResultTime(start, end int64, timeIsStart bool) float64 {
-	if timeIsStart {
+func ResultTime(start, end int64, dating Dating) float64 {
+	switch dating {
+	case ByStart:
 		return Seconds(start)
+	case ByEnd:
+		return Seconds(end)
 	}
 	return Midpoint(start, end)
 }

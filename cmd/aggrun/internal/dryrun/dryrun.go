@@ -153,8 +153,8 @@ func writing(p *pipeline.Plan) []line {
 			lines = append(lines, line{path, oneLine(text)})
 		}
 	}
-	if sink.Time == spec.SinkTimeStart {
-		lines = append(lines, line{"result time", "the start of the window"})
+	if sink.Time == spec.SinkTimeStart || sink.Time == spec.SinkTimeEnd {
+		lines = append(lines, line{"result time", "the " + string(sink.Time) + " of the window"})
 	}
 	return append(lines, line{"created with", made(sink)}, line{"record", record(p)}, line{"dead letters", p.DeadLetter()})
 }

@@ -146,11 +146,16 @@ func record(p *pipeline.Plan) string {
 			names = append(names, g.Name)
 		}
 	}
+	if sink.Timestamps {
+		names = append(names, "window_start", "window_end")
+	}
 	if len(p.Operations) > 0 {
 		names = append(names, strings.NewReplacer("{", "<", "}", ">").Replace(specfields.Text(p.Spec, "sink.fields")))
 	}
 	for _, a := range p.Spec.Aggregates {
-		names = append(names, a.Name)
+		if !slices.Contains(names, a.Name) { // The bounds of sessions may be there as timestamps.
+			names = append(names, a.Name)
+		}
 	}
 	text := strings.Join(names, ", ")
 	if sink.Format == spec.FormatJSON {
@@ -163,6 +168,9 @@ func record(p *pipeline.Plan) string {
 	}
 	if sink.Namespace != "" {
 		text += " in namespace " + sink.Namespace
+	}
+	for _, name := range slices.Sorted(maps.Keys(sink.Types)) {
+		text += fmt.Sprintf("; %s is a %s", name, sink.Types[name])
 	}
 	if sink.Nulls == spec.NullsNaN {
 		return text + "; a missing value is NaN"

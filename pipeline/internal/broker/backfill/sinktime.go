@@ -1,8 +1,10 @@
 package backfill
 
 import (
-	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"cmp"
+
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/aggrun/aggrun/spec"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -12,8 +14,7 @@ import (
 
 // noteSinkTime takes note of the record that is, so far, the last version of a result in the sink.
 func (c sinkContents) noteSinkTime(j *Job, id resultID, r *kgo.Record) {
-	timeIsStart := cluster.TimeIsStart(r)
-	if timeIsStart == (j.Plan.Spec.Sink.Time == spec.SinkTimeStart) {
+	if records.SinkTimeOf(r) == cmp.Or(j.Plan.Spec.Sink.Time, spec.SinkTimeMiddle) {
 		delete(c.hasOtherTime, id)
 	} else {
 		c.hasOtherTime[id] = true
@@ -22,7 +23,7 @@ func (c sinkContents) noteSinkTime(j *Job, id resultID, r *kgo.Record) {
 
 // countRedated counts a result that has replaced another, if that one had another time.
 func (c *Client) countRedated(id resultID, r *stream.Result) {
-	if c.hasOtherTime[id] && r.Start < r.End { // A session with one record has its start as its middle.
+	if c.hasOtherTime[id] && r.Start < r.End { // A session with one record has the same time under all settings.
 		c.redatedResults++
 	}
 }

@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"math"
-	"slices"
 	"time"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -72,17 +71,9 @@ func WindowOf(r *kgo.Record) (middle, size float64) {
 	return MiddleFrom(r, head.Time, head.WindowSize), head.WindowSize
 }
 
-// TimeIsStart reports whether a result was written under sink.time: start.
-func TimeIsStart(r *kgo.Record) bool {
-	return slices.ContainsFunc(r.Headers, func(h kgo.RecordHeader) bool { return h.Key == records.HeaderMiddle })
-}
-
 // MiddleFrom returns the middle of a result's window, given its fields time and window_size. All are in seconds.
 func MiddleFrom(r *kgo.Record, at, size float64) float64 {
-	if TimeIsStart(r) {
-		return at + size/2
-	}
-	return at
+	return records.ResultHead{Time: at, WindowSize: size}.Middle(r)
 }
 
 // CountOf returns the field count of a result, or 0.

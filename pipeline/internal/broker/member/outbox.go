@@ -107,6 +107,9 @@ func (o *outbox) at(i int) *kgo.Record {
 	inPage := i - o.pageStart
 	o.encodeWhile(func() bool { return len(o.encoded.All) <= inPage })
 	r := o.encoded.All[inPage]
+	if o.pageStart > 0 && o.page[inPage].Warnings.Has(stream.ValuesUnfit) {
+		o.commit.UnlistedUnfit++
+	}
 	if o.backfill != nil {
 		r.Headers = o.backfill.Mark(r.Headers, &o.page[inPage])
 	}

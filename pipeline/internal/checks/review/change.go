@@ -83,6 +83,7 @@ func (c *change) compareWithBase() {
 		c.checkWindows(kept)
 		c.checkHaving(kept)
 		c.checkResults(kept)
+		c.checkSinkTypes(kept, c.base.Spec.Sink, c.base.writes)
 	}
 	c.checkMergedSeries()
 }

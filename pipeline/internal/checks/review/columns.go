@@ -7,6 +7,7 @@ import (
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/format"
 )
 
 // This file finds the fields of results. The planner selects them as it does for a worker, from a
@@ -16,7 +17,7 @@ import (
 // column is a field of results, other than time, window_size and count.
 type column struct {
 	name   string       // a glob if field is one
-	op     string       // "" for an aggregate or a part of group_by
+	op     string       // "" for an aggregate, a timestamp or a part of group_by
 	field  stream.Field // of op
 	source int          // of field
 }
@@ -48,6 +49,9 @@ func columnsOf(out stream.Output) (all []column) {
 	for _, g := range out.Group {
 		all = append(all, column{name: g.Name})
 	}
+	if out.Timestamps {
+		all = append(all, column{name: stream.StartField}, column{name: stream.EndField})
+	}
 	for source, fields := range out.Sources {
 		for _, f := range fields {
 			for _, op := range out.Operations {
@@ -60,7 +64,9 @@ func columnsOf(out stream.Output) (all []column) {
 		}
 	}
 	for _, a := range out.Aggregates {
-		all = append(all, column{name: a.Name})
+		if !format.IsTimestamp(out, a) {
+			all = append(all, column{name: a.Name})
+		}
 	}
 	return all
 }

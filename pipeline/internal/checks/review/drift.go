@@ -40,9 +40,12 @@ func (c *change) compareWithDeployed(d *deployed) {
 	}
 	c.checkLastFormat(d, sinks)
 	c.checkLastWindows(d, sinks, d.withoutSeries(v, aspects))
-	if len(aspects) > 0 || d.mayRenameAvro(v) {
+	guess, isKnown := d.guessSink(v)
+	changesTimestamps := isKnown && guess.Timestamps != v.Spec.Sink.Timestamps
+	if len(aspects) > 0 || d.mayRenameAvro(v) || changesTimestamps {
 		c.checkLastFields(d, sinks, aspects)
 	}
+	c.checkDeployedSinkTypes(d, sinks)
 	if !c.has(finding.ValuesChanged) && len(added)+len(d.dropped) == 0 {
 		c.checkLastValues(d, sinks)
 	}
@@ -81,16 +84,16 @@ func (c *change) checkLastFormat(d *deployed, sinks []string) {
 	want := c.next.Spec.Sink
 	other := slices.DeleteFunc(slices.Clone(sinks), func(sink string) bool { return string(d.last[sink].format) == specfields.FormatText(want.Format) })
 	last := d.last[sinks[0]]
+	_, isGuessed := d.guessSink(c.next)
 	switch {
 	case c.has(finding.FormatChanged) || c.has(finding.SchemaChanged):
 	case len(other) > 0:
 		c.detail("sink.format", "now %s", specfields.FormatText(want.Format))
 		c.reportFormat(other, d.last[other[0]].format)
-	case !want.NeedsRegistry() && c.base == nil && slices.Contains(d.otherSettings(c.next), specfields.HashSinkSchema) &&
-		!d.differsOnlyInSinkTime(c.next):
+	case !want.NeedsRegistry() && c.base == nil && slices.Contains(d.otherSettings(c.next), specfields.HashSinkSchema) && !isGuessed:
 		c.reportOtherNames(sinks)
 	case last.schema == nil:
-	case last.hasOtherNulls(want.Nulls):
+	case last.hasOtherNulls(want):
 		c.detail("sink.nulls", "now %s", want.Nulls)
 		c.reportNulls(sinks)
 	case last.schema.Names()[0] != recordName(want, sinks[0]):
@@ -99,14 +102,17 @@ func (c *change) checkLastFormat(d *deployed, sinks []string) {
 	}
 }
 
-// reportOtherNames reports a change of sink.name or sink.fields in a format whose results do not show all their names.
+// reportOtherNames reports a change of sink.name, sink.fields or sink.types in a format whose results have no schema.
 func (c *change) reportOtherNames(sinks []string) {
-	what, path := "the names of the fields", "sink.fields"
+	what, path := "the names or types of the fields", "sink.fields"
 	if c.next.Spec.Sink.Format == spec.FormatInflux {
 		what = "the measurement or " + what
 	}
 	if !c.next.hasSetting(path) {
 		path = "sink.name"
+	}
+	if !c.next.hasSetting(path) {
+		path = "sink.types"
 	}
 	c.report(finding.New(finding.SchemaChanged, "Compared with the deployed version, %s in %s will change, "+
 		"which can break queries. Pass the deployed specs as --base to see the difference.", what, list(sinks)), path)
@@ -117,10 +123,16 @@ func (d *deployed) mayRenameAvro(v *version) bool {
 	return v.Spec.Sink.NeedsRegistry() && slices.Contains(d.otherSettings(v), specfields.HashSinkSchema)
 }
 
-// hasOtherNulls looks at the last field, which is a value unless there are only groups.
-func (l *lastResult) hasOtherNulls(want spec.Nulls) bool {
-	all := l.schema.All()
-	return len(l.names) > 0 && (all[len(all)-1].Type == "double") != (want == spec.NullsNaN)
+// hasOtherNulls looks at the last field, which is a value unless there are only groups. A field with a type in sink.types
+// is a union under either setting, so then it looks at the last field without one.
+func (l *lastResult) hasOtherNulls(want spec.Sink) bool {
+	for _, f := range slices.Backward(l.schema.All()) {
+		if want.Types[f.Name] == "" {
+			isValue := slices.Contains(l.names, f.Name) && !(want.Timestamps && stream.IsBound(f.Name))
+			return isValue && (f.Type == "double") != (want.Nulls == spec.NullsNaN)
+		}
+	}
+	return false
 }
 
 func (c *change) checkLastWindows(d *deployed, sinks, aspects []string) {

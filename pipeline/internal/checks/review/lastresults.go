@@ -32,7 +32,7 @@ type lastResult struct {
 	size   time.Duration // 0 if it is not known
 	key    []byte
 
-	timeIsStart bool // it was written under sink.time: start
+	time spec.SinkTime // the sink.time under which it was written; never empty
 }
 
 func (w *online) readLastResults(ctx context.Context, v *version, tails map[string]*cluster.Tail) error {
@@ -52,7 +52,7 @@ func (w *online) readLastResults(ctx context.Context, v *version, tails map[stri
 		if err != nil {
 			return err
 		}
-		last.timeIsStart = cluster.TimeIsStart(newest)
+		last.time = records.SinkTimeOf(newest)
 		v.deployed.last[sink] = last
 	}
 	return nil

@@ -8,6 +8,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/expression"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -113,6 +114,9 @@ func (v *version) definition(c column) (path, text string) {
 		return s.Path + ".map", text
 	}
 	i := slices.IndexFunc(p.Aggregates, func(a spec.Named) bool { return a.Name == c.name })
+	if i < 0 && p.Sink.Timestamps && stream.IsBound(c.name) {
+		return "sink.timestamps", c.name + "()"
+	}
 	if i < 0 {
 		return "group_by", outside(p.Sources, c.name)
 	}

@@ -2,6 +2,7 @@ package review
 
 import (
 	"errors"
+	"maps"
 	"slices"
 	"strings"
 
@@ -126,6 +127,8 @@ func (c *change) nextSource(lost column) int {
 func (c *change) causeOf(lost column) string {
 	p := c.next.Spec
 	switch {
+	case stream.IsBound(lost.name) && (c.base == nil || c.base.Spec.Sink.Timestamps):
+		return "sink.timestamps"
 	case lost.op == "" && c.has(finding.GroupsChanged):
 		return "group_by"
 	case lost.op == "":
@@ -161,6 +164,19 @@ func (c *change) checkSchema(sink string, old, next stream.Output) {
 	if differences, ok := errors.AsType[codec.Differences](codec.Compatible(derived, registered)); ok {
 		c.report(finding.New(finding.SinkIncompatible, "The new schema of %s is incompatible with that of the base, "+
 			"so the registry would refuse it: %s. Write to another sink.topic.",
-			sink, differences[0]).On(sink), "sink.nulls")
+			sink, differences[0]).On(sink), c.causeOfIncompatible())
 	}
+}
+
+// causeOfIncompatible returns the setting that has most likely made a schema incompatible with that of the base.
+func (c *change) causeOfIncompatible() string {
+	old := c.base.Spec.Sink
+	next := c.next.Spec.Sink
+	switch {
+	case !maps.Equal(old.Types, next.Types):
+		return "sink.types"
+	case old.Nulls == next.Nulls && old.Timestamps != next.Timestamps:
+		return "sink.timestamps"
+	}
+	return "sink.nulls"
 }

@@ -1,30 +1,22 @@
 package review
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/specfields"
-	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/spec"
 )
 
 // This file reports a change of sink.time, after which a sink has results of two kinds.
 
-func (v *version) timeIsStart() bool { return v.Spec.Sink.Time == spec.SinkTimeStart }
-
-// otherSinkTime returns the value of sink.time that v does not have.
-func (v *version) otherSinkTime() spec.SinkTime {
-	if v.timeIsStart() {
-		return spec.SinkTimeMiddle
-	}
-	return spec.SinkTimeStart
-}
+func timeOf(s spec.Sink) spec.SinkTime { return cmp.Or(s.Time, spec.SinkTimeMiddle) }
 
 // checkSinkTime compares sink.time with that of the base.
 func (c *change) checkSinkTime(sinks []string) {
-	if c.base.timeIsStart() != c.next.timeIsStart() {
-		c.reportSinkTime(sinks)
+	if old := timeOf(c.base.Spec.Sink); old != timeOf(c.next.Spec.Sink) {
+		c.reportSinkTime(sinks, old)
 	}
 }
 
@@ -34,30 +26,31 @@ func (c *change) checkDeployedSinkTime(d *deployed) {
 	if c.has(finding.SinkTimeChanged) || !slices.Contains(d.otherSettings(c.next), specfields.HashSinkSchema) {
 		return
 	}
-	isKnown := d.differsOnlyInSinkTime(c.next)
+	next := timeOf(c.next.Spec.Sink)
+	guess, isKnown := d.guessSink(c.next)
+	var old spec.SinkTime
 	var sinks []string
 	for _, sink := range sortedKeys(c.next.existing) {
-		last := d.last[sink]
-		if isKnown || last != nil && last.timeIsStart != c.next.timeIsStart() {
+		was := next
+		if isKnown {
+			was = timeOf(guess)
+		} else if last := d.last[sink]; last != nil {
+			was = last.time
+		}
+		if was != next {
+			old = was
 			sinks = append(sinks, sink)
 		}
 	}
 	if len(sinks) > 0 {
-		c.reportSinkTime(sinks)
+		c.reportSinkTime(sinks, old)
 	}
 }
 
-// differsOnlyInSinkTime reports whether v would have the deployed HashSinkSchema with the other sink.time.
-func (d *deployed) differsOnlyInSinkTime(v *version) bool {
-	guess := v.Spec
-	guess.Sink.Time = v.otherSinkTime()
-	return !slices.Contains(checkpoint.SettingsOf(guess).Changed(d.settings), specfields.HashSinkSchema)
-}
-
-func (c *change) reportSinkTime(sinks []string) {
+func (c *change) reportSinkTime(sinks []string, old spec.SinkTime) {
 	f := finding.New(finding.SinkTimeChanged, "The time of new results in %s will be the %s of their window instead of "+
 		"the %s. A database that upserts by time gets a second row for each earlier window that a backfill writes again.",
-		list(sinks), specfields.Text(c.next.Spec, "sink.time"), c.next.otherSinkTime())
+		list(sinks), specfields.Text(c.next.Spec, "sink.time"), old)
 	if c.next.Spec.Updates.Every > 0 {
 		f.Message += " The same happens to the windows that are open now, because their partial results have the old time."
 	}

@@ -38,6 +38,8 @@ type Commit struct {
 	// Unlisted is how many more results the window of the last result has. It is 0 unless the client takes results in
 	// pages (see Paged).
 	Unlisted int
+	// UnlistedUnfit is how many of these have the warning ValuesUnfit. The client counts them as it takes the pages.
+	UnlistedUnfit int
 	// NextPage lists some more of the unlisted results. The results that were listed before then lose their values.
 	NextPage func() []stream.Result
 }

@@ -223,20 +223,20 @@ func (s *shard) addWarnings(results []stream.Result) {
 	// A record that is missing up to one gap before or after a session would have been a part of it. The End of a
 	// session is the time of its last record.
 	gap := int64(s.plan.Spec.Window.Session)
+	var ofWindow stream.Warnings
 	for i := range results {
 		r := &results[i]
-		if i > 0 && r.Start == results[i-1].Start && r.End == results[i-1].End {
-			r.Warnings = results[i-1].Warnings
-		} else {
-			r.Warnings = ranges.Over(r.Start-gap, r.End+gap)
+		if i == 0 || r.Start != results[i-1].Start || r.End != results[i-1].End {
+			ofWindow = ranges.Over(r.Start-gap, r.End+gap)
 		}
+		r.Warnings |= ofWindow // A result that already has its values may have a warning of its own.
 	}
 }
 
 // pagesLike returns a Commit.NextPage that gives the results of nextPage the warnings and the label of another result of
 // their window.
 func pagesLike(nextPage func() []stream.Result, other *stream.Result) func() []stream.Result {
-	warnings := other.Warnings
+	warnings := other.Warnings &^ stream.ValuesUnfit
 	label := other.Rewrite
 	return func() []stream.Result {
 		page := nextPage()

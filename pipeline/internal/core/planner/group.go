@@ -22,7 +22,7 @@ func (p *Plan) compileGroups(compilers []*sourceCompiler) (errs spec.Errors) {
 	for i, name := range p.Spec.GroupBy {
 		at := fmt.Sprintf("group_by[%d]", i)
 		name, entries := stream.ObjectOf(name)
-		out := stream.AvroName(strings.ReplaceAll(strings.TrimPrefix(strings.TrimPrefix(name, stream.Outer), "$"), "]", ""))
+		out := stream.GroupName(name)
 		if other, ok := by[out]; ok {
 			errs = append(errs, p.Spec.Errorf(at, "%s and %s would both be written as %s. Rename one of them with map",
 				other, p.Spec.GroupBy[i], out))

@@ -13,6 +13,9 @@ import (
 func (p *Plan) Output(layouts []*Layout) (stream.Output, error) {
 	out := stream.Output{Operations: p.Operations, Naming: p.parts.Naming, Sources: make([][]stream.Field, len(p.parts.Sources))}
 	out.TimeIsStart = p.Spec.Sink.Time == spec.SinkTimeStart
+	out.TimeIsEnd = p.Spec.Sink.Time == spec.SinkTimeEnd
+	out.Timestamps = p.Spec.Sink.Timestamps
+	out.Types = p.sinkTypes()
 	out.Group = slices.Clone(p.kept())
 	for i, g := range p.parts.Groups {
 		out.Group = append(out.Group, joined(g, i, layouts))
@@ -67,9 +70,13 @@ func (p *Plan) taken() map[string]string {
 	return by
 }
 
-// takenWithAggregates is taken, and the names of aggregates.
+// takenWithAggregates is taken, and the names of aggregates and timestamps.
 func (p *Plan) takenWithAggregates() map[string]string {
 	by := p.taken()
+	if p.Spec.Sink.Timestamps {
+		by[stream.StartField] = "sink.timestamps"
+		by[stream.EndField] = "sink.timestamps"
+	}
 	for _, a := range p.Spec.Aggregates {
 		by[a.Name] = "aggregates." + a.Name
 	}

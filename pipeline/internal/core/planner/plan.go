@@ -169,7 +169,7 @@ func Compile(p spec.Pipeline, o Options) (*Plan, error) {
 	plan.compileSnapshots(o)
 	errs = slices.Concat(errs, spanErrs, plan.checkKept(), plan.checkTopics(), plan.checkUpdates())
 	if errs == nil {
-		errs = append(plan.compileMoving(compilers), plan.compileHaving(vm)...)
+		errs = slices.Concat(plan.compileMoving(compilers), plan.compileHaving(vm), plan.checkTimestamps(), plan.checkSinkTypes())
 		for _, d := range compilers {
 			errs = append(errs, d.misreadInResults()...)
 		}

@@ -54,8 +54,13 @@ func (p Opened) ResultFields(topic string, inputs func(source int) []string) Res
 			r.Names = append(r.Names, g.Name, allTags+"."+g.Name)
 		}
 	}
+	if p.Spec.Sink.Timestamps {
+		r.Names = append(r.Names, stream.StartField, stream.EndField)
+	}
 	for _, a := range p.Spec.Aggregates {
-		r.Names = append(r.Names, a.Name)
+		if !slices.Contains(r.Names, a.Name) { // The bounds of sessions may be there as timestamps.
+			r.Names = append(r.Names, a.Name)
+		}
 	}
 	if p.WritesUpdates(topic) {
 		r.Names = append(r.Names, stream.StatusField)

@@ -71,7 +71,8 @@ func (p *Plan) aggregateOf(i int, layouts []*Layout) stream.Aggregate {
 // Untyped lists the aggregates whose types the schema of the sink has to learn from results.
 func (p Opened) Untyped() (indexes []int) {
 	for i, a := range p.Aggregates {
-		if a.Type() == expression.Value && p.Spec.Sink.NeedsRegistry() {
+		_, hasSinkType := p.Spec.Sink.Types[p.Spec.Aggregates[i].Name]
+		if a.Type() == expression.Value && p.Spec.Sink.NeedsRegistry() && !hasSinkType {
 			indexes = append(indexes, i)
 		}
 	}

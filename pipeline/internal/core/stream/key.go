@@ -34,10 +34,10 @@ func AppendKeyInteger(dst []byte, v int64) []byte {
 
 // AppendKeyNumber appends the group value of a number that is not NaN.
 func AppendKeyNumber(dst []byte, v float64) []byte {
-	if v >= math.MinInt64 && v < math.MaxInt64 && v == math.Trunc(v) {
+	if isInteger(v) {
 		return AppendKeyInteger(dst, int64(v))
 	}
-	return binary.BigEndian.AppendUint64(append(dst, byte(KeyNumber)), math.Float64bits(v))
+	return appendDouble(dst, v)
 }
 
 // AppendKeySum appends the group value of a number and its rest (functions.Rest). The rest counts

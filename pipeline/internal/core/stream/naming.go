@@ -68,3 +68,8 @@ func (n Naming) Split(name string, operations []string) (op, field string) {
 func (n Naming) HasOperation() bool {
 	return n.Template == "" || strings.Contains(n.Template, operationPlaceholder)
 }
+
+// GroupName returns the name that results have for a field in group_by.
+func GroupName(field string) string {
+	return AvroName(strings.ReplaceAll(strings.TrimPrefix(strings.TrimPrefix(field, Outer), "$"), "]", ""))
+}

@@ -29,7 +29,8 @@ type Result struct {
 	Strings [][]byte
 	// Rounded says that an aggregate read a value so large that it may be a rounded integer of 64 bits.
 	Rounded bool
-	// Warnings says why the result may not be exact. All results of one window of a shard have the same ones.
+	// Warnings says why the result may not be exact. All results of one window of a shard have the same ones, apart
+	// from ValuesUnfit, which a result gets together with its values.
 	Warnings Warnings
 	// Rewrite says how the result relates to those that its sink has already.
 	Rewrite Rewrite
@@ -81,7 +82,7 @@ type DeadLetter struct {
 
 // Output describes the records of one sink. They hold, in this order:
 //
-//	time, window_size, count, the group's values,
+//	time, window_size, count, the group's values, window_start and window_end if Timestamps is set,
 //	of each source the operations of each of its fields, the aggregates
 //
 // It grows with the fields that writer schemas bring, and with the types of group values.
@@ -95,6 +96,13 @@ type Output struct {
 	Twins      []Twins
 
 	TimeIsStart bool // time is the start of the window, and not its middle
+	TimeIsEnd   bool // time is the end of the window, and not its middle
+
+	// Timestamps says that the records have the bounds of their windows as timestamps. The aggregates of the same names
+	// that sessions have are then left out.
+	Timestamps bool
+	// Types has the types of sink.types, by name. They replace those that Group and Aggregates have.
+	Types map[string]KeyType
 }
 
 // Twins are two fields of a source whose names differ only in signs, such as 1e+06 and 1e-06, so that their

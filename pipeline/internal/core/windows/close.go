@@ -54,6 +54,7 @@ type emitter struct {
 	names       nameBuffer     // holds the group values of results
 	unlisted    unlistedGroups // the rest of a window that is listed in pages
 	chooser     *chooser       // applies having and top; nil if the plan has neither
+	fitChecker  *fitChecker    // checks values against sink.types; nil if the plan has none
 
 	// results has the results of the commit, or of its current page. origins has an entry for each of them, and shares
 	// has the shares of one result after the other.
@@ -106,6 +107,7 @@ func newEmitter(plan planner.Opened, tables *stateTables) emitter {
 		untyped:      plan.Untyped() != nil,
 		follower:     follower{plan: plan, tables: tables},
 		chooser:      newChooser(plan),
+		fitChecker:   newFitChecker(plan),
 		cutoffTime:   math.MaxInt64,
 	}
 	// An operation is computed for each field. Its slot says which of the field's accumulators it reads.

@@ -32,7 +32,12 @@ type operationReader struct {
 // results must not have changed since they were listed.
 func (s *Store) Compute(n int) {
 	for em := &s.emitter; em.computedCount < n; em.computedCount++ {
-		em.compute(&em.results[em.computedCount], &em.origins[em.computedCount])
+		r := &em.results[em.computedCount]
+		origin := &em.origins[em.computedCount]
+		em.compute(r, origin)
+		if em.fitChecker != nil {
+			em.fitChecker.check(r, origin.fields)
+		}
 	}
 }
 

@@ -19,18 +19,24 @@ type Encoder struct {
 	maps       []bool             // for each group field: it is a map, and the types are those of its values
 	columns    []int              // for each source
 	aggregates []stream.Aggregate
-	strings    bool // one of them may be a string
+	allDoubles bool // each of them is written, and none may be a string or has a type in sink.types
 	nan        bool
 	empty      []float64 // written for each field that a result lacks, one value for each operation; nil: no value
 
-	timeIsStart bool
+	dating     format.Dating
+	timestamps bool
+	typing     stream.Typing
 }
 
 // NewEncoder makes an encoder for the schema with that id. SinkSchema must have
 // derived the schema from out and nulls.
 func NewEncoder(schemaID int32, out stream.Output, nulls spec.Nulls) *Encoder {
-	e := &Encoder{id: schemaID, aggregates: slices.Clone(out.Aggregates), nan: nulls == spec.NullsNaN, timeIsStart: out.TimeIsStart}
-	e.strings = slices.ContainsFunc(e.aggregates, func(a stream.Aggregate) bool { return a.Strings })
+	e := &Encoder{id: schemaID, aggregates: slices.Clone(out.Aggregates), nan: nulls == spec.NullsNaN}
+	e.dating = format.DatingOf(out)
+	e.timestamps = out.Timestamps
+	e.typing = stream.TypingOf(out)
+	isSpecial := func(a stream.Aggregate) bool { return a.Strings || format.IsTimestamp(out, a) }
+	e.allDoubles = e.typing.Aggregates == nil && !slices.ContainsFunc(e.aggregates, isSpecial)
 	for _, g := range out.Group {
 		e.group, e.maps = append(e.group, groupBranches(g)), append(e.maps, g.Entries)
 	}
@@ -56,22 +62,33 @@ func (e *Encoder) Append(dst []byte, r *stream.Result) []byte {
 	format.CheckResult("group values", len(r.Group) == len(e.group), len(r.Group), len(e.group))
 	format.CheckResult("sources", len(r.Fields) <= len(e.columns), len(r.Fields), len(e.columns))
 	dst = format.AppendHeader(dst, e.id)
-	dst = appendDouble(dst, format.ResultTime(r.Start, r.End, e.timeIsStart))
+	dst = appendDouble(dst, format.ResultTime(r.Start, r.End, e.dating))
 	dst = appendDouble(dst, format.Seconds(r.End-r.Start))
 	dst = binary.AppendVarint(dst, r.Count)
 	for i, branches := range e.group {
-		if e.maps[i] {
+		switch typ := stream.TypeAt(e.typing.Group, i); {
+		case typ != 0:
+			dst = appendTypedGroup(dst, r.Group[i], typ)
+		case e.maps[i]:
 			dst = appendMap(dst, branches, r.Group[i])
-		} else {
+		default:
 			dst = appendGroupValue(dst, branches, r.Group[i])
 		}
+	}
+	if e.timestamps {
+		dst = appendTimestamp(dst, r.Start)
+		dst = appendTimestamp(dst, r.End)
 	}
 	for s, columns := range e.columns {
 		var values []float64
 		if s < len(r.Fields) {
 			values = r.Fields[s]
 		}
-		dst = e.appendValues(dst, values, columns, e.empty)
+		if types := e.typing.Fields[s]; types != nil {
+			dst = e.appendTypedValues(dst, values, types)
+		} else {
+			dst = e.appendValues(dst, values, columns, e.empty)
+		}
 	}
 	return e.appendAggregates(dst, r)
 }

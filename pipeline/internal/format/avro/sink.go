@@ -15,11 +15,11 @@ import (
 // SinkSchema derives the schema of a sink topic's records from the spec and the
 // output alone, so equal ones give equal text:
 //
-//	time         double  the window's midpoint or start, seconds since the epoch
+//	time         double  the window's midpoint, start or end, seconds since the epoch
 //	window_size  double  seconds
 //	count        long    records in the window, of one group
 //
-// These are followed by the group's values, then for each source, field and
+// These are followed by the group's values, the timestamps, then for each source, field and
 // operation a field that out.Naming names, in that order, then the aggregates. The
 // record has the name sink.Name or else that of the topic, in sink.Namespace. Names that
 // it had before are its aliases.
@@ -39,7 +39,7 @@ import (
 // registered this union must keep KeyText among the types found later. A caller
 // that derives a schema again must add the types that a registered one has, which
 // Field returns for it. Otherwise the new schema cannot read what the old one
-// wrote.
+// wrote. None of this applies to a field with a type in out.Types, which has only that type and null.
 func SinkSchema(topic string, sink spec.Sink, out stream.Output) (*format.Schema, error) {
 	r := avroRecord{
 		Type: "record", Name: cmp.Or(sink.Name, stream.AvroName(topic)), Namespace: sink.Namespace,
@@ -49,12 +49,18 @@ func SinkSchema(topic string, sink spec.Sink, out stream.Output) (*format.Schema
 			{Name: "count", Type: "long", Doc: "records in the window"},
 		},
 	}
-	if out.TimeIsStart {
+	switch format.DatingOf(out) {
+	case format.ByStart:
 		r.Fields[0].Doc = "start of the window, seconds since the epoch"
+	case format.ByEnd:
+		r.Fields[0].Doc = "end of the window, seconds since the epoch"
 	}
 	r.Aliases = r.aliases(out.Formerly)
 	for _, g := range out.Group {
 		r.Fields = append(r.Fields, groupField(g))
+	}
+	if out.Timestamps {
+		r.Fields = append(r.Fields, timestampFields()...)
 	}
 	for _, fields := range out.Sources {
 		for _, f := range fields {
@@ -64,7 +70,12 @@ func SinkSchema(topic string, sink spec.Sink, out stream.Output) (*format.Schema
 		}
 	}
 	for _, a := range out.Aggregates {
-		r.Fields = append(r.Fields, aggregateField(a, sink.Nulls))
+		if !format.IsTimestamp(out, a) {
+			r.Fields = append(r.Fields, aggregateField(a, sink.Nulls))
+		}
+	}
+	for i, f := range r.Fields {
+		r.Fields[i] = withType(f, out.Types)
 	}
 	s, err := r.schema()
 	if err != nil {

@@ -27,13 +27,17 @@ func aggregateField(a stream.Aggregate, nulls spec.Nulls) avroField {
 
 // appendAggregates appends the aggregates of a result, as aggregateField describes them.
 func (e *Encoder) appendAggregates(dst []byte, r *stream.Result) []byte {
-	if !e.strings {
+	if e.allDoubles {
 		format.CheckResult("strings", len(r.Strings) == 0, len(r.Strings), 0)
 		return e.appendValues(dst, r.Aggregates, len(e.aggregates), nil)
 	}
 	format.CheckResult("values", len(r.Aggregates) <= len(e.aggregates), len(r.Aggregates), len(e.aggregates))
 	for i, a := range e.aggregates {
+		typ := stream.TypeAt(e.typing.Aggregates, i)
 		switch v, text := r.Aggregate(i); {
+		case e.timestamps && stream.IsBound(a.Name): // It has been written as a timestamp.
+		case typ != 0:
+			dst = appendTypedResult(dst, v, text, typ)
 		case text != nil:
 			format.CheckResult("strings", a.Strings, 1, 0)
 			dst = append(binary.AppendVarint(append(dst, stringBranch(a)), int64(len(text))), text...)

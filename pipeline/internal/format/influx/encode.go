@@ -12,22 +12,24 @@ import (
 // This file writes results. The library's encoder is not used: it writes a line end in a string as \n,
 // which Telegraf's parser does not read back, and refuses a line for a tag that it cannot write.
 
-// encoder writes a result as one line, whose timestamp is the middle or the start of the window. count is an integer,
-// and all other numbers are floats, so that a field keeps its type in a database. A missing value, NaN
-// and infinity are no field.
+// encoder writes a result as one line, whose timestamp is the middle, the start or the end of the window. count is an
+// integer, and all other numbers are floats unless sink.types says otherwise, so that a field keeps its type in a
+// database. A missing value, NaN and infinity are no field.
 type encoder struct {
 	measurement measurement
 	tags        tagWriter
 	fields      [][]string // for each source: its keys, as written
 	aggregates  []string
 	empty       []float64 // the operations of a field without values
-	timeIsStart bool
+	dating      format.Dating
+	typing      stream.Typing
 }
 
 // EncoderOf makes the encoder of a sink.
 func EncoderOf(r format.Results) format.Encoder {
 	e := &encoder{measurement: measurementOf(r), tags: newTagWriter(r.Output, r.Sink.NamedBy()), empty: r.Empty}
-	e.timeIsStart = r.Output.TimeIsStart
+	e.dating = format.DatingOf(r.Output)
+	e.typing = stream.TypingOf(r.Output)
 	for _, fields := range r.Output.Sources {
 		var keys []string
 		for _, f := range fields {
@@ -49,35 +51,63 @@ func (e *encoder) Append(dst []byte, r *stream.Result) []byte {
 	dst = appendFloat(dst, " window_size=", float64(r.End-r.Start)/1e9)
 	dst = append(strconv.AppendInt(append(dst, ",count="...), r.Count, 10), 'i')
 	for s, values := range r.Fields {
-		dst = e.appendOperations(dst, e.fields[s], values)
+		dst = e.appendOperations(dst, e.fields[s], values, e.typing.Fields[s])
 	}
 	for i, key := range e.aggregates {
-		if v, text := r.Aggregate(i); text != nil {
+		typ := stream.TypeAt(e.typing.Aggregates, i)
+		switch v, text := r.Aggregate(i); {
+		case typ != 0:
+			dst = appendTyped(dst, key, v, text, typ)
+		case text != nil:
 			dst = appendString(append(dst, key...), text)
-		} else {
+		default:
 			dst = appendFloat(dst, key, v)
 		}
 	}
 	timestamp := r.Start
-	if !e.timeIsStart {
+	switch e.dating {
+	case format.ByMiddle:
 		timestamp += (r.End - r.Start) / 2
+	case format.ByEnd:
+		timestamp = r.End
 	}
 	return append(strconv.AppendInt(append(dst, ' '), timestamp, 10), '\n')
 }
 
 // appendOperations leaves out the fields without values, even their counts of 0. Otherwise each series
 // would get the fields of all others that the worker has met.
-func (e *encoder) appendOperations(dst []byte, keys []string, values []float64) []byte {
+func (e *encoder) appendOperations(dst []byte, keys []string, values []float64, types []stream.KeyType) []byte {
 	same := func(a, b float64) bool { return a == b || math.IsNaN(a) && math.IsNaN(b) }
 	for from, n := 0, len(e.empty); from < len(values); from += n {
 		if slices.EqualFunc(values[from:from+n], e.empty, same) {
 			continue
 		}
 		for i := from; i < from+n; i++ {
-			dst = appendFloat(dst, keys[i], values[i])
+			if typ := stream.TypeAt(types, i); typ != 0 {
+				dst = appendTyped(dst, keys[i], values[i], nil, typ)
+			} else {
+				dst = appendFloat(dst, keys[i], values[i])
+			}
 		}
 	}
 	return dst
+}
+
+// appendTyped appends a field that has a type in sink.types, unless its value is missing or does not fit.
+func appendTyped(dst []byte, key string, number float64, text []byte, typ stream.KeyType) []byte {
+	var room [format.ConversionRoom]byte
+	v := stream.ConvertResult(room[:0], number, text, typ)
+	switch {
+	case v == nil:
+		return dst
+	case typ == stream.KeyNumber:
+		return appendFloat(dst, key, v.Number())
+	case typ == stream.KeyInteger:
+		return append(strconv.AppendInt(append(dst, key...), v.Integer(), 10), 'i')
+	case typ == stream.KeyBoolean:
+		return strconv.AppendBool(append(dst, key...), v.Boolean())
+	}
+	return appendString(append(dst, key...), v.Text())
 }
 
 func appendFloat(dst []byte, key string, v float64) []byte {

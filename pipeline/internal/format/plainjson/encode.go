@@ -1,7 +1,6 @@
 package plainjson
 
 import (
-	"math"
 	"strconv"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -13,16 +12,18 @@ import (
 type Encoder struct {
 	groups     []string   // keys, as written
 	fields     [][]string // for each source
-	aggregates []string
-	empty      []float64 // written for each field that a result lacks, one value for each operation
+	aggregates []string   // The key is "" for one that is left out.
+	empty      []float64  // written for each field that a result lacks, one value for each operation
 
-	timeIsStart bool
+	dating     format.Dating
+	timestamps bool
+	typing     stream.Typing
 }
 
 // NewEncoder makes an encoder for the results that out describes. A result may have
 // fewer fields than out; the others are written with the values in operations.
 func NewEncoder(out stream.Output, operations []float64) *Encoder {
-	e := &Encoder{empty: operations, timeIsStart: out.TimeIsStart}
+	e := &Encoder{empty: operations, dating: format.DatingOf(out), timestamps: out.Timestamps, typing: stream.TypingOf(out)}
 	key := func(name string) string { return `,"` + name + `":` }
 	for _, g := range out.Group {
 		e.groups = append(e.groups, key(g.Name))
@@ -37,7 +38,11 @@ func NewEncoder(out stream.Output, operations []float64) *Encoder {
 		e.fields = append(e.fields, keys)
 	}
 	for _, a := range out.Aggregates {
-		e.aggregates = append(e.aggregates, key(a.Name))
+		if format.IsTimestamp(out, a) {
+			e.aggregates = append(e.aggregates, "")
+		} else {
+			e.aggregates = append(e.aggregates, key(a.Name))
+		}
 	}
 	return e
 }
@@ -46,24 +51,41 @@ func NewEncoder(out stream.Output, operations []float64) *Encoder {
 func (e *Encoder) Append(dst []byte, r *stream.Result) []byte {
 	format.CheckResult("group values", len(r.Group) == len(e.groups), len(r.Group), len(e.groups))
 	format.CheckResult("sources", len(r.Fields) <= len(e.fields), len(r.Fields), len(e.fields))
-	dst = format.AppendJSONNumber(append(dst, `{"time":`...), format.ResultTime(r.Start, r.End, e.timeIsStart))
+	dst = format.AppendJSONNumber(append(dst, `{"time":`...), format.ResultTime(r.Start, r.End, e.dating))
 	dst = format.AppendJSONNumber(append(dst, `,"window_size":`...), format.Seconds(r.End-r.Start))
 	dst = strconv.AppendInt(append(dst, `,"count":`...), r.Count, 10)
 	for i, key := range e.groups {
-		dst = r.Group[i].AppendJSON(append(dst, key...))
+		dst = append(dst, key...)
+		if typ := stream.TypeAt(e.typing.Group, i); typ != 0 {
+			dst = appendTypedGroup(dst, r.Group[i], typ)
+		} else {
+			dst = r.Group[i].AppendJSON(dst)
+		}
+	}
+	if e.timestamps {
+		dst = appendTimestamps(dst, r)
 	}
 	for s, keys := range e.fields {
 		var values []float64
 		if s < len(r.Fields) {
 			values = r.Fields[s]
 		}
-		dst = appendJSONValues(dst, keys, values, e.empty)
+		if types := e.typing.Fields[s]; types != nil {
+			dst = appendTypedValues(dst, keys, values, e.empty, types)
+		} else {
+			dst = appendJSONValues(dst, keys, values, e.empty)
+		}
 	}
 	format.CheckResult("values", len(r.Aggregates) <= len(e.aggregates), len(r.Aggregates), len(e.aggregates))
 	for i, key := range e.aggregates {
-		if v, text := r.Aggregate(i); text != nil {
+		typ := stream.TypeAt(e.typing.Aggregates, i)
+		switch v, text := r.Aggregate(i); {
+		case key == "":
+		case typ != 0:
+			dst = appendTypedResult(append(dst, key...), v, text, typ)
+		case text != nil:
 			dst = stream.AppendJSONString(append(dst, key...), text)
-		} else {
+		default:
 			dst = format.AppendJSONNumber(append(dst, key...), v)
 		}
 	}
@@ -75,13 +97,7 @@ func (e *Encoder) Append(dst []byte, r *stream.Result) []byte {
 func appendJSONValues(dst []byte, keys []string, values, empty []float64) []byte {
 	format.CheckResult("values", len(values) <= len(keys), len(values), len(keys))
 	for i, key := range keys {
-		v := math.NaN()
-		if i < len(values) {
-			v = values[i]
-		} else if len(empty) > 0 {
-			v = empty[i%len(empty)]
-		}
-		dst = format.AppendJSONNumber(append(dst, key...), v)
+		dst = format.AppendJSONNumber(append(dst, key...), format.OperationAt(values, empty, i))
 	}
 	return dst
 }

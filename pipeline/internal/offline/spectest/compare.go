@@ -164,6 +164,9 @@ func (c *comparison) differ(e *expectation, r *result) {
 			if r.TimeIsStart {
 				got = clock(r.start) + ", the start of the window"
 			}
+			if r.TimeIsEnd {
+				got = clock(r.end) + ", the end of the window"
+			}
 		}
 		c.failures = append(c.failures, f.errorf("expected %s, got %s, in %s", shortened(f.JSON), shortened(asJSON(got)), r.window()))
 	}

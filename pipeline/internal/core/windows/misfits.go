@@ -1,0 +1,63 @@
+package windows
+
+import (
+	"slices"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
+
+// This file gives a result the warning ValuesUnfit if one of its values does not fit the type in sink.types. The result
+// keeps the value, and only its encoder writes null. The warning is added here, because digests and backfills compare
+// the warnings of results before anything is encoded.
+
+// fitChecker checks the results of a plan with sink.types.
+type fitChecker struct {
+	plan planner.Opened
+	// fields are those for which out and typing were made. Shards of different sinks can have different ones.
+	fields  [][]stream.Field
+	out     stream.Output
+	typing  stream.Typing
+	misfits []stream.Misfit // scratch memory
+}
+
+// newFitChecker returns nil if the plan has no types.
+func newFitChecker(plan planner.Opened) *fitChecker {
+	if len(plan.Spec.Sink.Types) == 0 {
+		return nil
+	}
+	return &fitChecker{plan: plan}
+}
+
+// check adds the warning to a result that needs it. fields lists, for each source, the fields whose operations it has.
+func (c *fitChecker) check(r *stream.Result, fields [][]stream.Field) {
+	if c.typing.Fields == nil || !slices.EqualFunc(c.fields, fields, isSameList) {
+		c.fields = slices.Clone(fields)
+		c.out = c.plan.NamesOf(fields)
+		c.typing = stream.TypingOf(c.out)
+		c.typeTwins()
+	}
+	c.misfits = c.typing.AppendMisfits(c.misfits[:0], &c.out, r)
+	if len(c.misfits) > 0 {
+		r.Warnings |= stream.ValuesUnfit
+	}
+}
+
+// typeTwins gives the second of two twins the types of the first, unless it has its own. It is written under the name
+// of the first in a result that has no values of that one.
+func (c *fitChecker) typeTwins() {
+	operations := len(c.out.Operations)
+	for _, twins := range c.out.Twins {
+		types := c.typing.Fields[twins.Source]
+		for op := range min(operations, len(types)) {
+			if minus := twins.Minus*operations + op; types[minus] == 0 {
+				types[minus] = types[twins.Plus*operations+op]
+			}
+		}
+	}
+}
+
+// isSameList reports whether two lists are the same memory. A list of fields only ever grows at its end.
+func isSameList(a, b []stream.Field) bool {
+	return len(a) == len(b) && (len(a) == 0 || &a[0] == &b[0])
+}
