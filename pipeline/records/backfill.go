@@ -1,6 +1,10 @@
 package records
 
-import "github.com/twmb/franz-go/pkg/kgo"
+import (
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+)
 
 // HeaderBackfill is the header of results that a backfill wrote. They are not in the order of their
 // windows, and may replace earlier results.
@@ -24,9 +28,24 @@ const HeaderUpdatesTopic = "aggrun-updates-topic"
 // UpdatesTopicOf returns the value of HeaderUpdatesTopic, or "".
 func UpdatesTopicOf(r *kgo.Record) string { return string(headerOf(r, HeaderUpdatesTopic)) }
 
-// HeaderSuperseded is the header of a tombstone for a result without groups, if the same window now has a result under
-// another key. It has that key. A reader that ignores the keys of such results must ignore the tombstone too.
-const HeaderSuperseded = "aggrun-superseded-by"
+// HeaderSuperseded is the header of a tombstone whose row another record takes care of. A reader that keeps one row for
+// each window and group, across partitions and keys, has to ignore such a tombstone. Its value says why.
+const HeaderSuperseded = "aggrun-superseded"
+
+// The values of HeaderSuperseded.
+const (
+	// SupersededKey means that the result has no groups, and that its window now has a result under another key.
+	SupersededKey = "key"
+	// SupersededPartition means that the key has moved, and that its present partition has a tombstone too.
+	SupersededPartition = "partition"
+)
+
+// Supersede adds HeaderSuperseded to a tombstone, unless it has that header.
+func Supersede(tombstone *kgo.Record, why string) {
+	if !IsSuperseded(tombstone) {
+		tombstone.Headers = append(slices.Clip(tombstone.Headers), kgo.RecordHeader{Key: HeaderSuperseded, Value: []byte(why)})
+	}
+}
 
 // IsSuperseded reports whether a tombstone has HeaderSuperseded.
 func IsSuperseded(r *kgo.Record) bool { return headerOf(r, HeaderSuperseded) != nil }

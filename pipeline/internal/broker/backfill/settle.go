@@ -36,9 +36,9 @@ type outcomes struct {
 	sessions map[groupID][]engine.Gap
 	// yielded has all computed results. It is filled only if results are withdrawn from updates topics.
 	yielded map[resultID]bool
-	// ungrouped has the key of the result in each current window, by windowOf. It is filled only if results are withdrawn,
-	// and the spec has no groups.
-	ungrouped map[resultID]string
+	// ungrouped has the current windows, by windowOf. It is filled only if results are withdrawn, and the spec has no
+	// groups.
+	ungrouped map[resultID]bool
 }
 
 // windowOf returns the id of a result without its key.
@@ -57,7 +57,7 @@ func newOutcomes() outcomes {
 		totals:    map[totalsKey]int64{},
 		sessions:  map[groupID][]engine.Gap{},
 		yielded:   map[resultID]bool{},
-		ungrouped: map[resultID]string{},
+		ungrouped: map[resultID]bool{},
 	}
 }
 
@@ -85,7 +85,7 @@ func (c *Client) noteOutcome(commit *engine.Commit, i int) {
 	}
 	c.outcomes.current.add(r, periodOf(r))
 	if j.request.Withdraw && !j.hasGroups() {
-		c.outcomes.ungrouped[windowOf(r)] = r.Key
+		c.outcomes.ungrouped[windowOf(r)] = true
 	}
 	c.outcomes.totals[j.totalsKeyOf(stream.IDOf(r), r.Shard)] += r.Count
 	if r.Warnings.Has(stream.TooManyGroups) {

@@ -80,9 +80,8 @@ func (c *Client) tombstoneFor(record *kgo.Record, r *stream.Result) *kgo.Record 
 	tombstone := records.Withdrawal(record, r.Start, r.End)
 	mark := provenance{specVersion: c.job.specVersion}.header()
 	tombstone.Headers = append(tombstone.Headers, mark)
-	key, hasSuccessor := c.outcomes.ungrouped[windowOf(r)]
-	if hasSuccessor && !strings.HasPrefix(r.Key, "[") {
-		tombstone.Headers = append(tombstone.Headers, kgo.RecordHeader{Key: records.HeaderSuperseded, Value: []byte(key)})
+	if c.outcomes.ungrouped[windowOf(r)] && !strings.HasPrefix(r.Key, "[") {
+		records.Supersede(tombstone, records.SupersededKey)
 	}
 	return tombstone
 }
@@ -103,10 +102,26 @@ func (w *withdrawal) complete(j *Job) {
 		tombstone.Partition = -1 // The key decides.
 		w.inUpdates = []*kgo.Record{&tombstone}
 	}
+	j.supersedeMoved(w.inSink)
+	j.supersedeMoved(w.inUpdates)
 	label := kgo.RecordHeader{Key: records.HeaderRewrite, Value: []byte(stream.RewritesWindow.String())}
 	for _, tombstone := range w.inSink {
 		tombstone.Headers = append(slices.Clip(tombstone.Headers), label)
 		tombstone.Headers = j.withUpdatesTopic(tombstone.Headers, tombstone.Topic)
+	}
+}
+
+// supersedeMoved marks the tombstones of a result in the partitions from which its key has moved, if its present partition
+// has one too. Only that one is in order with the later versions of the result.
+func (j *Job) supersedeMoved(tombstones []*kgo.Record) {
+	isAtHome := func(r *kgo.Record) bool { return r.Partition == j.homeOf(r) }
+	if !slices.ContainsFunc(tombstones, isAtHome) {
+		return
+	}
+	for _, tombstone := range tombstones {
+		if !isAtHome(tombstone) {
+			records.Supersede(tombstone, records.SupersededPartition)
+		}
 	}
 }
 

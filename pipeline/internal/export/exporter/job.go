@@ -118,7 +118,7 @@ func (j *job) open(ctx context.Context) (*feed.Feed, error) {
 	j.target = j.targetOf(j.target.Sink) // The pipeline may have learnt more about its schemas.
 	store := &postgres.Store{
 		Database: db, Target: j.target, Group: j.Group,
-		Altered: j.altered, Shortened: j.shortened, AwaitNewerSpec: j.awaitNewerSpec,
+		Altered: j.altered, Renamed: j.renamed, AwaitNewerSpec: j.awaitNewerSpec,
 	}
 	return feed.Open(ctx, feed.Config{
 		Target: j.target, Log: j.log, Store: store, Observer: j, Registry: j.Registry, Slots: j.Shared.slotsOf(export.Database),

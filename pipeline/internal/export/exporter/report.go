@@ -3,6 +3,7 @@ package exporter
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -146,10 +147,14 @@ func (j *job) ChangedText(field string) {
 		Do("Clean the field in the producer or with derive, if you need to tell such values apart in the table."))
 }
 
-func (j *job) shortened(field, column string) {
-	j.Problems.Mention(finding.Problem(finding.ExportTextChanged, "The name %s is longer than the %d bytes that PostgreSQL "+
-		"allows, so its column in %s is named %s.", field, spec.MaxTableName, j.subject(), column).
-		Titled("A name was shortened to fit the table").On(j.target.Sink).In("field " + field).
+func (j *job) renamed(field, column string) {
+	reason := fmt.Sprintf("is longer than the %d bytes that PostgreSQL allows", spec.MaxTableName)
+	if table.IsSystemColumn(field) {
+		reason = "is that of a system column of PostgreSQL"
+	}
+	j.Problems.Mention(finding.Problem(finding.ExportTextChanged, "The name %s %s, so its column in %s is named %s.",
+		field, reason, j.subject(), column).
+		Titled("A name was changed to fit the table").On(j.target.Sink).In("field " + field).
 		Do("To choose the name yourself, rename the field with map."))
 }
 

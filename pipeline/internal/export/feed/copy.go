@@ -8,6 +8,7 @@ import (
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -33,21 +34,21 @@ func (p pass) offsetOf(position *Position) *int64 {
 // transactionPause is the time between two attempts to read past a transaction that is still open.
 const transactionPause = 25 * time.Millisecond
 
-// copy applies the records of a lane up to the given offsets.
-func (f *Feed) copy(ctx context.Context, l lane, stops map[stream.Partition]int64, p pass) error {
+// copy applies the records of a leg.
+func (f *Feed) copy(ctx context.Context, l leg, p pass) error {
 	for {
 		from := map[stream.Partition]int64{}
 		for _, id := range l.partitions {
 			position := f.positions[id]
 			offset := max(*p.offsetOf(&position), position.Next, f.starts[id])
-			if offset < stops[id] || p == mainPass && position.Next == Unread {
+			if offset < l.stops[id] || p == mainPass && position.Next == Unread {
 				from[id] = offset
 			}
 		}
 		if len(from) == 0 {
 			return nil
 		}
-		advanced, err := f.copyFetch(ctx, l, from, stops, p)
+		advanced, err := f.copyFetch(ctx, l, from, p)
 		if err == nil && !advanced {
 			err = cluster.Pause(ctx, transactionPause)
 		}
@@ -58,7 +59,7 @@ func (f *Feed) copy(ctx context.Context, l lane, stops map[stream.Partition]int6
 }
 
 // copyFetch applies the records of one fetch, and reports whether any position has advanced.
-func (f *Feed) copyFetch(ctx context.Context, l lane, from, stops map[stream.Partition]int64, p pass) (bool, error) {
+func (f *Feed) copyFetch(ctx context.Context, l leg, from map[stream.Partition]int64, p pass) (bool, error) {
 	select {
 	case f.Slots <- struct{}{}:
 		defer func() { <-f.Slots }()
@@ -70,13 +71,13 @@ func (f *Feed) copyFetch(ctx context.Context, l lane, from, stops map[stream.Par
 		return false, err
 	}
 
-	c := copier{Feed: f, lane: l, pass: p, batch: &Batch{}, reached: map[stream.Partition]Position{}}
+	c := copier{Feed: f, leg: l, pass: p, batch: &Batch{}, reached: map[stream.Partition]Position{}}
 	for _, id := range l.partitions {
 		part, wasFetched := fetched[id]
 		if !wasFetched {
 			continue
 		}
-		if err := c.copyPartition(ctx, id, part, max(stops[id], from[id])); err != nil {
+		if err := c.copyPartition(ctx, id, from[id], part); err != nil {
 			return false, err
 		}
 	}
@@ -87,7 +88,7 @@ func (f *Feed) copyFetch(ctx context.Context, l lane, from, stops map[stream.Par
 // copier collects the records of one fetch in batches.
 type copier struct {
 	*Feed
-	lane    lane
+	leg     leg
 	pass    pass
 	batch   *Batch
 	reached map[stream.Partition]Position // the positions that are stored with the batch
@@ -96,19 +97,23 @@ type copier struct {
 	checkedCount bool // the number of partitions has been confirmed since the fetch
 }
 
-// copyPartition applies the fetched records of a partition that are below an offset.
-func (c *copier) copyPartition(ctx context.Context, id stream.Partition, fetched Fetched, stop int64) error {
+// copyPartition applies the fetched records of a partition that are below its stop. The fetch began at the offset from.
+func (c *copier) copyPartition(ctx context.Context, id stream.Partition, from int64, fetched Fetched) error {
 	position := c.positions[id]
 	offset := c.pass.offsetOf(&position)
 	partitioner := kgo.StickyKeyPartitioner(nil).ForTopic(id.Topic)
 	for _, r := range fetched.Records {
-		if r.Offset >= stop {
+		if r.Offset >= c.leg.stops[id] {
 			break
 		}
 		if !isResult(r) {
 			continue
 		}
-		isMoved := r.Key != nil && partitioner.Partition(r, len(c.lane.partitions)) != int(id.ID)
+		if c.leg.awaitsFormer && records.BackfillMark(r) != nil && !c.hasTwin(r) {
+			c.leg.stops[id] = r.Offset
+			break
+		}
+		isMoved := r.Key != nil && partitioner.Partition(r, len(c.leg.partitions)) != int(id.ID)
 		isPending := isMoved && r.Offset >= c.positions[id].Moved
 		if c.pass == movedPass && !isMoved || c.pass == mainPass && isMoved && !isPending {
 			continue
@@ -131,7 +136,7 @@ func (c *copier) copyPartition(ctx context.Context, id stream.Partition, fetched
 			}
 		}
 	}
-	*offset = max(*offset, min(fetched.Next, stop))
+	*offset = max(*offset, from, min(fetched.Next, c.leg.stops[id]))
 	if position != c.positions[id] {
 		c.reached[id] = position
 	}

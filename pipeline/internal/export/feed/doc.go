@@ -16,10 +16,10 @@
 // A row has to end up with the last version of its result, but the versions may be in different topics and partitions,
 // and no record says when it was written. Three rules put them in order.
 //
-// First, the topics are read one after the other: any updates topics that the spec no longer has, then the sink, and
-// then the present updates topic. A record is applied only after the earlier topics have been read to the ends that they
-// had when the record was already there (round.go). The sink is read even if there is an updates topic, because a worker
-// of an older version of the spec may still write to the sink alone.
+// First, the topics are read one after the other: the sink, any updates topics that the spec no longer has, and the
+// present one. A record is applied only after the earlier topics have been read to the ends that they had when the record
+// was already there (round.go). The sink is read even if there is an updates topic, because during a deployment a worker
+// with another version of the spec may write to the sink alone.
 //
 // Second, each record may replace only certain versions, so that most pairs give the same row in either order
 // (versions.go). For example, a final result never replaces a revised one. A backfill writes to both topics, and its

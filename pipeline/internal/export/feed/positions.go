@@ -81,7 +81,7 @@ func Open(ctx context.Context, cfg Config) (*Feed, error) {
 	return f, nil
 }
 
-// findLanes lists the topics to read, in their order.
+// findLanes lists the topics to read.
 func (f *Feed) findLanes(ctx context.Context, stored []Position) (err error) {
 	for _, p := range stored {
 		if p.Topic != f.Target.Sink && p.Topic != f.Target.Updates {

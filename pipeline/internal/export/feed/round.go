@@ -20,9 +20,32 @@ func (f *Feed) CatchUp(ctx context.Context) error {
 // have not made visible yet.
 func (f *Feed) Finish(ctx context.Context) error { return f.round(ctx, true) }
 
+// leg is the reading of one topic in a round.
+type leg struct {
+	lane
+	stops map[stream.Partition]int64 // the offset up to which each partition is read
+	// awaitsFormer says that the reading stops at the first record of a backfill that has no twin.
+	awaitsFormer bool
+}
+
+// legs returns the legs of a round, in their order.
+//
+// A backfill that has written to the sink alone has run while the spec had no updates. That was before the present
+// updates topic was written to, and after a former one. So a former topic is read between two legs of the sink.
+func (f *Feed) legs() (all []leg) {
+	if f.lanes[0].role == formerUpdates {
+		isSink := func(l lane) bool { return l.role == sink }
+		all = append(all, leg{lane: f.lanes[slices.IndexFunc(f.lanes, isSink)], awaitsFormer: true})
+	}
+	for _, l := range f.lanes {
+		all = append(all, leg{lane: l})
+	}
+	return all
+}
+
 func (f *Feed) round(ctx context.Context, awaitsOpen bool) error {
-	stops, err := f.chooseStops(ctx, awaitsOpen)
-	if err != nil {
+	legs := f.legs()
+	if err := f.chooseStops(ctx, legs, awaitsOpen); err != nil {
 		return err
 	}
 	// The partitions are counted after their ends were sampled. Otherwise a new record of a topic that has just grown
@@ -31,13 +54,13 @@ func (f *Feed) round(ctx context.Context, awaitsOpen bool) error {
 		return err
 	}
 	f.report(nil)
-	for _, l := range f.lanes {
+	for _, l := range legs {
 		if !f.hasCaughtUp && len(l.partitions) > 1 {
-			if err := f.copy(ctx, l, stops, movedPass); err != nil {
+			if err := f.copy(ctx, l, movedPass); err != nil {
 				return err
 			}
 		}
-		if err := f.copy(ctx, l, stops, mainPass); err != nil {
+		if err := f.copy(ctx, l, mainPass); err != nil {
 			return err
 		}
 	}
@@ -45,24 +68,24 @@ func (f *Feed) round(ctx context.Context, awaitsOpen bool) error {
 	return nil
 }
 
-// chooseStops returns the offset up to which each partition is read in a round.
+// chooseStops sets the stops of the legs.
 //
-// Once a lane has records to apply, the ends of the lanes before it are sampled again, so that they include whatever was
+// Once a leg has records to apply, the ends for the legs before it are sampled again, so that they include whatever was
 // written before these records. They are the high watermarks, because an open transaction may hide such a record.
-func (f *Feed) chooseStops(ctx context.Context, awaitsOpen bool) (map[stream.Partition]int64, error) {
+func (f *Feed) chooseStops(ctx context.Context, legs []leg, awaitsOpen bool) error {
 	ends, err := f.Log.Ends(ctx, f.Partitions(), false)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	stops := map[stream.Partition]int64{}
-	for _, l := range slices.Backward(f.lanes) {
+	for i, l := range slices.Backward(legs) {
 		if awaitsOpen {
 			fresh, err := f.Log.Ends(ctx, l.partitions, true)
 			if err != nil {
-				return nil, err
+				return err
 			}
 			maps.Copy(ends, fresh)
 		}
+		stops := map[stream.Partition]int64{}
 		hasRecords := false
 		for _, id := range l.partitions {
 			stops[id] = ends[id].Stable
@@ -71,10 +94,11 @@ func (f *Feed) chooseStops(ctx context.Context, awaitsOpen bool) (map[stream.Par
 			}
 			hasRecords = hasRecords || stops[id] > f.positions[id].Next
 		}
+		legs[i].stops = stops
 		awaitsOpen = awaitsOpen || hasRecords
 	}
 	f.ends = ends
-	return stops, nil
+	return nil
 }
 
 // checkTopics returns ErrStale if a topic has been created, deleted or given more partitions since the Feed was opened.

@@ -26,60 +26,48 @@ func isResult(r *kgo.Record) bool {
 // apply adds a result or a withdrawal to the batch, and notes its window in the position of its partition.
 func (c *copier) apply(ctx context.Context, r *kgo.Record, position *Position) error {
 	start, end := cluster.BoundsOf(r)
-	row := Row{Start: start, End: end, ID: c.idOf(r, start, end), Status: stream.Revised, Reach: Everything}
-	if records.BackfillMark(r) == nil {
+	isLive := records.BackfillMark(r) == nil
+	if isLive {
 		position.Newest = max(position.Newest, start)
 	}
-	if c.lane.role == sink && !c.classifyInSink(r, &row) {
+	isInSink := c.leg.role == sink
+	if isInSink && c.hasTwin(r) || records.IsSuperseded(r) {
 		return nil
 	}
+	row := Row{Start: start, End: end, ID: c.idOf(r, start, end), Status: stream.Revised, Reach: Everything}
 	if records.IsWithdrawal(r) {
-		if !records.IsSuperseded(r) {
-			c.batch.withdraw(row)
-		}
+		c.batch.withdraw(row)
 		return nil
 	}
 
-	status, err := c.decoder.decode(ctx, r, &row, c.lane.role != sink)
+	status, err := c.decoder.decode(ctx, r, &row, !isInSink)
 	if err != nil {
 		return fmt.Errorf("the result at offset %d in partition %d of topic %s cannot be read: %w",
 			r.Offset, r.Partition, r.Topic, err)
 	}
-	// A final result in an updates topic has a twin in the sink, which brings any later version too.
-	if c.lane.role != sink && status != stream.Revised {
+	switch rewrite := records.RewriteOf(r); {
+	case !isInSink && status != stream.Revised:
+		// A final result in an updates topic has come from the sink before, and perhaps a later version too.
 		row.Status = status
 		row.Reach = Partials
+	case isInSink && isLive:
+		row.Status = stream.Final
+		row.Reach = Finals
+	case isInSink && (rewrite == stream.RewritesNothing || rewrite == stream.AddsToWindow):
+		row.Status = stream.Final // The backfill has filled a gap.
 	}
 	row.Warnings = strings.Join(records.WarningsOf(r), ",")
 	c.batch.put(row)
 	return nil
 }
 
-// classifyInSink sets the status and the reach of a record in the sink. It returns false if the record is left to its
-// twin in the updates topic.
-func (c *copier) classifyInSink(r *kgo.Record, row *Row) bool {
-	twinTopic := records.UpdatesTopicOf(r)
-	twin := slices.IndexFunc(c.lanes, func(l lane) bool { return l.topic == twinTopic })
-	switch {
-	case records.BackfillMark(r) == nil:
-		row.Status = stream.Final
-		row.Reach = Finals
-	case twin >= 0 && c.lanes[twin].role == updates && !c.mayHaveLost(c.lanes[twin]):
-		return false
-	case twin >= 0 && c.lanes[twin].role == formerUpdates:
-		// The twin and any later revisions have been applied. This record only undoes what the sink's own final result
-		// may have brought back since.
-		row.Status = stream.Final
-		row.Reach = Finals
-	case records.RewriteOf(r) == stream.RewritesNothing || records.RewriteOf(r) == stream.AddsToWindow:
-		row.Status = stream.Final
-	}
-	return true
-}
-
-// mayHaveLost reports whether a lane had lost records before the export was added, and has not been read since.
-func (f *Feed) mayHaveLost(l lane) bool {
-	return slices.ContainsFunc(l.partitions, func(id stream.Partition) bool { return f.positions[id].Next == Unread })
+// hasTwin reports whether a record of the sink is one of a backfill, and the feed also reads it in an updates topic. That
+// is not certain if the topic had lost records before the export was added, and has not been read since.
+func (f *Feed) hasTwin(r *kgo.Record) bool {
+	topic := records.UpdatesTopicOf(r)
+	i := slices.IndexFunc(f.lanes, func(l lane) bool { return l.topic == topic })
+	isUnread := func(id stream.Partition) bool { return f.positions[id].Next == Unread }
+	return i >= 0 && !slices.ContainsFunc(f.lanes[i].partitions, isUnread)
 }
 
 // idOf returns the aggrun_id of a result or a withdrawal with the given window. The hash is a stored format: if it

@@ -93,6 +93,9 @@ func newDatabase(secret connect.Value) (*Database, error) {
 		return nil, explainParse(text, err)
 	}
 	conn := config.ConnConfig
+	if hasStrangeKeyword(conn) {
+		return nil, notConnectionString(text, "")
+	}
 	if isMisread(conn) {
 		return nil, errSpecialCharacters
 	}

@@ -7,6 +7,8 @@ import (
 	"io"
 	"io/fs"
 	"net"
+	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/aggrun/aggrun/internal/words"
@@ -108,7 +110,8 @@ func (db *Database) explain(err error) error {
 		}
 		return &Error{
 			Message: "the connection has failed: " + db.redacts.Replace(words.Line(text)),
-			Action:  "Check sslmode and sslrootcert in the connection string, and the server's certificate.",
+			Action: "Check sslmode and sslrootcert in the connection string. With verify-full, its host has to be one of the " +
+				"names in the server's certificate.",
 		}
 	}
 	return &Error{Message: db.redacts.Replace(words.Line(err.Error()))}
@@ -137,11 +140,18 @@ var errSpecialCharacters = errors.New("has an @ in its host or database name, so
 // resolvers would repeat in their messages.
 func isMisread(conn *pgx.ConnConfig) bool {
 	isUnixSocket := strings.HasPrefix(conn.Host, "/") || strings.HasPrefix(conn.Host, "@")
-	if strings.Contains(conn.Host, "@") && !isUnixSocket || strings.Contains(conn.Database, "@") {
-		return true
-	}
+	return strings.Contains(conn.Host, "@") && !isUnixSocket || strings.Contains(conn.Database, "@")
+}
+
+// keyword matches the name of a setting of PostgreSQL.
+var keyword = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_.]*$`)
+
+// hasStrangeKeyword reports whether a string of another kind has been read as keyword=value. pgx would connect to the
+// default host, and send it the rest of the string as a setting.
+func hasStrangeKeyword(conn *pgx.ConnConfig) bool {
 	for name := range conn.RuntimeParams {
-		if strings.Contains(name, "@") {
+		isOfDotNet := slices.Contains([]string{"host", "server", "username", "password", "database"}, strings.ToLower(name))
+		if isOfDotNet || !keyword.MatchString(name) {
 			return true
 		}
 	}
@@ -154,7 +164,14 @@ func explainParse(text string, err error) error {
 	if file, ok := errors.AsType[*fs.PathError](err); ok {
 		return fmt.Errorf("names a certificate or a key in the file %s, which cannot be read: %w", file.Path, file.Err)
 	}
-	hint := "In a URL, special characters in the password have to be percent-encoded, such as / as %2F"
+	if strings.Contains(err.Error(), "sslmode is invalid") {
+		return notConnectionString(text, "Its sslmode has to be disable, allow, prefer, require, verify-ca or verify-full")
+	}
+	return notConnectionString(text, "")
+}
+
+// notConnectionString returns the error for a text that cannot be used. If hint is empty, it looks for one in the text.
+func notConnectionString(text, hint string) error {
 	switch {
 	case strings.HasPrefix(text, "jdbc:"):
 		hint = "Remove jdbc: from its beginning"
@@ -162,8 +179,8 @@ func explainParse(text string, err error) error {
 		hint = "Remove the name of the driver after postgresql"
 	case strings.HasPrefix(text, `"`) || strings.HasPrefix(text, "'"):
 		hint = "Remove the quotes around it"
-	case strings.Contains(err.Error(), "sslmode is invalid"):
-		hint = "Its sslmode has to be disable, allow, prefer, require, verify-ca or verify-full"
+	case hint == "":
+		hint = "In a URL, special characters in the password have to be percent-encoded, such as / as %2F"
 	}
 	return fmt.Errorf("is not a connection string such as postgres://USER:PASSWORD@HOST:5432/DATABASE. %s", hint)
 }

@@ -22,8 +22,8 @@ type Store struct {
 
 	// Altered is called with the DDL that has been run.
 	Altered func(statements []string)
-	// Shortened is called for a field whose name is too long for a column.
-	Shortened func(field, column string)
+	// Renamed is called for a field whose name a column cannot have.
+	Renamed func(field, column string)
 	// AwaitNewerSpec is called before a column is added for a field that this spec cannot have written. If a newer version
 	// of the spec is being deployed, its worker takes the export over meanwhile, and knows the right type.
 	AwaitNewerSpec func(ctx context.Context) error

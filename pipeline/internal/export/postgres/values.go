@@ -80,7 +80,7 @@ func (s *Store) provideFields(ctx context.Context, fields []string) (names []str
 		name := table.ColumnName(field)
 		names = append(names, name)
 		if name != field {
-			s.Shortened(field, name)
+			s.Renamed(field, name)
 		}
 		if _, exists := s.existing.Columns[name]; !exists {
 			c, isKnown := s.Target.Layout.ColumnOf(field)
@@ -116,7 +116,10 @@ func nameMisfit(failure *Error, columns []column) {
 	var suspects []string
 	for _, c := range columns {
 		isQuoted := func(v []byte) bool { return v != nil && strings.Contains(failure.Message, `"`+string(v)+`"`) }
-		if strings.Contains(failure.Message, "type "+c.typ.Name) && slices.ContainsFunc(c.values, isQuoted) {
+		// The message about a text that is too long has no value, and the one about a number has no type either.
+		hasType := strings.Contains(failure.Message, "type "+c.typ.Name)
+		isTooLarge := hasType && c.typ.IsText || c.typ.Name == "numeric" && strings.HasPrefix(failure.Message, "numeric field overflow")
+		if isTooLarge || hasType && slices.ContainsFunc(c.values, isQuoted) {
 			suspects = append(suspects, strconv.Quote(c.name))
 		}
 	}

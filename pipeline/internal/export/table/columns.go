@@ -54,6 +54,11 @@ func IsOwn(name string) bool {
 	return slices.ContainsFunc(Own(), func(c Column) bool { return c.Name == name })
 }
 
+// IsSystemColumn reports whether PostgreSQL gives every table a column with this name.
+func IsSystemColumn(name string) bool {
+	return slices.Contains([]string{"tableoid", "xmin", "cmin", "xmax", "cmax", "ctid"}, name)
+}
+
 // DescribesWindow reports whether a field of a result has no column of its own, because window_start and window_end
 // say the same.
 func DescribesWindow(field string) bool {
@@ -61,14 +66,15 @@ func DescribesWindow(field string) bool {
 }
 
 // ColumnName returns the name of the column for a field of a result. PostgreSQL would silently cut a long name short,
-// and two fields could then share a column. So such a name ends in a hash of the whole name instead.
+// and two fields could then share a column. So such a name ends in a hash of the whole name instead, and so does the name
+// of a system column.
 func ColumnName(field string) string {
-	if len(field) <= spec.MaxTableName {
+	if len(field) <= spec.MaxTableName && !IsSystemColumn(field) {
 		return field
 	}
 	hash := sha256.Sum256([]byte(field))
 	suffix := fmt.Sprintf("_%x", hash[:4])
-	return strings.ToValidUTF8(field[:spec.MaxTableName-len(suffix)], "") + suffix
+	return strings.ToValidUTF8(field[:min(len(field), spec.MaxTableName-len(suffix))], "") + suffix
 }
 
 // Layout says which columns the groups and results of a sink get.

@@ -88,6 +88,7 @@ func TestLongNamesStayApart(t *testing.T) {
 	longest := strings.Repeat("a", 63)
 	for field, want := range map[string]string{
 		longest:       longest,
+		"xmin":        "xmin_eafb2f50",
 		longest + "1": longest[:54] + "_7359adfa",
 		longest + "2": longest[:54] + "_4d59f248",
 	} {

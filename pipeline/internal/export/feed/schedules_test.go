@@ -1,0 +1,282 @@
+package feed
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strconv"
+	"testing"
+	"testing/synctest"
+
+	"github.com/aggrun/aggrun/internal/testsize"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/export/table"
+	"github.com/aggrun/aggrun/pipeline/records"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// This file plays random schedules. Between any two requests of a feed, workers and backfills may write further versions,
+// another worker may export, the database may be restored, and the request may fail. The table has to end up with the
+// last version of each result, and no row may go back to an earlier version on the way.
+//
+// A schedule adds partitions once, and adds or removes updates once. The manual says that a second such change within
+// the same backlog leaves the order of versions unknown. Workers with the old spec may go on exporting after the change,
+// but only until the first backfill, since the manual says to finish a deployment before one.
+
+// result is the truth about one window of one group.
+type result struct {
+	version
+	status      stream.Status // 0 before the first version
+	isWithdrawn bool
+	// partitions has, for each topic, the partitions with versions that have not been withdrawn.
+	partitions map[string][]int32
+}
+
+type schedule struct {
+	*world
+	dice    *rand.Rand
+	results []*result
+	counts  map[int]*result // the result of each version; every version has a count of its own
+
+	with, without table.Target
+	hasUpdates    bool
+	hasSwitched   bool
+	isDeployed    bool // a backfill has run since the spec has changed, so no worker has the old spec any longer
+	hasGrown      bool
+	backup        *database
+	newest        map[*result]int // the highest count that each row has had since the last restore
+	isNested      bool            // the other worker is exporting
+	other         *Feed
+	acting        table.Target // of the worker that is sending a request
+}
+
+func TestSchedules(t *testing.T) {
+	with := targetWith(t, "group_by: g, window: 1h, updates: {every: 1s, revise: 1d}")
+	without := targetWith(t, "group_by: g, window: 1h")
+	for seed := range testsize.Seeds(40, 200) {
+		t.Run(strconv.Itoa(seed), func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				s := &schedule{world: newWorld(t), dice: rand.New(rand.NewPCG(uint64(seed), 0)), with: with, without: without}
+				s.play()
+			})
+		})
+	}
+}
+
+func (s *schedule) oneIn(n int) bool { return s.dice.IntN(n) == 0 }
+
+func (s *schedule) target() table.Target {
+	if s.hasUpdates {
+		return s.with
+	}
+	return s.without
+}
+
+func (s *schedule) play() {
+	s.counts = map[int]*result{}
+	s.newest = map[*result]int{}
+	s.hasUpdates = s.oneIn(2)
+	s.fetchSize = 1 + s.dice.IntN(12)
+	s.changed = s.judgeChange
+	for group := range 6 {
+		for window := range 2 {
+			v := ofHour(fmt.Sprintf("[%d]", group), window, 0)
+			s.results = append(s.results, &result{version: v, partitions: map[string][]int32{}})
+		}
+	}
+	// An export that is added later does not know the updates topics that the spec no longer has.
+	if s.hasUpdates && s.oneIn(2) {
+		s.export(s.with)
+	}
+	for range s.dice.IntN(2) * s.dice.IntN(80) {
+		s.step()
+	}
+
+	s.meddle = s.meddleAtRandom
+	var f *Feed
+	for range 25 {
+		f = s.advance(f)
+		for range s.dice.IntN(2) * s.dice.IntN(15) { // The database is down, or the worker is frozen.
+			s.step()
+		}
+	}
+
+	s.meddle = func() error { return nil }
+	clear(s.hidden)
+	for range 3 {
+		f = s.advance(f)
+	}
+	s.judgeEnd()
+}
+
+// advance lets a worker open a feed if it has none, and run one round. It returns nil if that fails.
+func (s *schedule) advance(f *Feed) *Feed {
+	var err error
+	hasOldSpec := f != nil && f.Target.Updates != s.target().Updates
+	if f == nil || hasOldSpec && !s.isNested {
+		s.acting = s.target()
+		f, err = s.open(s.acting)
+	} else {
+		s.acting = f.Target
+	}
+	if err == nil {
+		err = f.CatchUp(s.t.Context())
+	}
+	if err == nil {
+		err = f.Verify(s.t.Context())
+	}
+	if errors.Is(err, ErrStale) || errors.Is(err, errLost) {
+		return nil
+	}
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	return f
+}
+
+func (s *schedule) meddleAtRandom() error {
+	switch {
+	case s.oneIn(150):
+		return errLost
+	case s.oneIn(150) && !s.isNested:
+		acting := s.acting
+		s.isNested = true
+		s.other = s.advance(s.other)
+		s.isNested = false
+		s.acting = acting
+	case s.oneIn(6):
+		s.step()
+	}
+	if s.isDeployed && s.acting.Updates != s.target().Updates {
+		return errLost
+	}
+	return nil
+}
+
+// step does one thing to the topics or the database.
+func (s *schedule) step() {
+	knowsUpdates := func(d database) bool {
+		_, isStored := d.positions[stream.Partition{Topic: updatesTopic}]
+		return isStored
+	}
+	switch {
+	case s.oneIn(40) && !s.hasGrown:
+		s.hasGrown = true
+		s.topics[sinkTopic] = Topic{"a", 5 + s.dice.IntN(4)}
+		s.topics[updatesTopic] = Topic{"b", 4 + s.dice.IntN(5)}
+	case s.oneIn(30) && !s.hasSwitched && (!s.hasUpdates || knowsUpdates(s.database)):
+		s.hasSwitched = true
+		s.hasUpdates = !s.hasUpdates
+	case s.oneIn(30):
+		backup := s.clone()
+		s.backup = &backup
+	case s.oneIn(40) && s.backup != nil && (knowsUpdates(*s.backup) || s.hasUpdates):
+		s.database = s.backup.clone()
+		clear(s.newest)
+	case s.oneIn(5):
+		clear(s.hidden)
+	case s.oneIn(15):
+		id := stream.Partition{Topic: []string{sinkTopic, updatesTopic}[s.dice.IntN(2)], ID: s.dice.Int32N(4)}
+		s.hidden[id] = s.endOf(id).Stable
+	default:
+		s.writeVersion(s.results[s.dice.IntN(len(s.results))])
+	}
+}
+
+// writeVersion writes the next version of a result, as a worker or a backfill would.
+func (s *schedule) writeVersion(r *result) {
+	isOpen := r.status == 0 || r.status == stream.Partial
+	if !isOpen && !r.isWithdrawn && s.oneIn(4) {
+		s.withdraw(r)
+		return
+	}
+	r.count = len(s.counts) + 1
+	r.isWithdrawn = false
+	s.counts[r.count] = r
+	switch {
+	case isOpen && s.hasUpdates && s.oneIn(2):
+		r.status = stream.Partial
+		s.send(r, r.update(stream.Partial))
+	case isOpen:
+		r.status = stream.Final
+		s.send(r, r.record(sinkTopic, ""))
+		if s.hasUpdates {
+			s.send(r, r.update(stream.Final))
+		}
+	case !s.hasUpdates:
+		r.status = stream.Revised
+		s.isDeployed = s.hasSwitched
+		s.send(r, r.record(sinkTopic, "", backfilled, overwrites))
+	default:
+		r.status = stream.Revised
+		if isBackfill := s.oneIn(2); isBackfill {
+			s.isDeployed = s.hasSwitched
+			s.send(r, r.record(sinkTopic, "", backfilled, overwrites, hasTwin))
+		}
+		s.send(r, r.update(stream.Revised, backfilled))
+	}
+}
+
+func (s *schedule) send(r *result, record *kgo.Record) {
+	partition := s.produce(record)
+	if !slices.Contains(r.partitions[record.Topic], partition) {
+		r.partitions[record.Topic] = append(r.partitions[record.Topic], partition)
+	}
+}
+
+// withdraw writes a tombstone to each partition that has a version of the result.
+func (s *schedule) withdraw(r *result) {
+	if len(r.partitions[sinkTopic]) == 0 && !s.hasUpdates {
+		return // The backfill does not know of the result.
+	}
+	r.isWithdrawn = true
+	s.isDeployed = s.hasSwitched
+	if !s.hasUpdates {
+		s.sendTombstones(r, sinkTopic)
+		return
+	}
+	s.sendTombstones(r, sinkTopic, hasTwin)
+	if len(r.partitions[updatesTopic]) == 0 {
+		s.produce(r.tombstone(updatesTopic))
+	}
+	s.sendTombstones(r, updatesTopic)
+}
+
+func (s *schedule) sendTombstones(r *result, topic string, headers ...kgo.RecordHeader) {
+	for _, partition := range r.partitions[topic] {
+		tombstone := r.tombstone(topic, headers...)
+		if home := s.homeOf(tombstone); partition != home && slices.Contains(r.partitions[topic], home) {
+			records.Supersede(tombstone, records.SupersededPartition)
+		}
+		s.produceTo(partition, tombstone)
+	}
+	delete(r.partitions, topic)
+}
+
+func countOf(row Row) int {
+	count, _ := strconv.Atoi(string(row.Values[0].Text))
+	return count
+}
+
+func (s *schedule) judgeChange(row Row) {
+	r := s.counts[countOf(row)]
+	if countOf(row) < s.newest[r] {
+		s.t.Errorf("the row of %s has gone back from version %d to version %d", r.key, s.newest[r], countOf(row))
+	}
+	s.newest[r] = max(s.newest[r], countOf(row))
+}
+
+func (s *schedule) judgeEnd() {
+	var want []string
+	for _, r := range s.results {
+		if r.status != 0 && !r.isWithdrawn {
+			want = append(want, fmt.Sprint(r.count, " ", r.status))
+		}
+	}
+	slices.Sort(want)
+	s.want(want...)
+	if !s.missing.IsZero() {
+		s.t.Error("a gap was reported, although nothing has expired")
+	}
+}
