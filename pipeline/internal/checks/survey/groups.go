@@ -72,7 +72,7 @@ func (p *proposal) hasOneValue() bool {
 func (p *proposal) clashes(group string) bool {
 	name := resultName(strings.TrimPrefix(group, stream.Outer))
 	op, field, _ := strings.Cut(name, "_")
-	return slices.Contains([]string{"time", "window_size", "count", rate}, name) || slices.Contains(operations, op) && p.results[field]
+	return slices.Contains([]string{"time", "window_size", "count", stream.StartField, stream.EndField, rate}, name) || slices.Contains(operations, op) && p.results[field]
 }
 
 // asCandidate takes a column whose values differ and repeat. The name of a source can make up for a

@@ -56,9 +56,10 @@ func TestFirstGuesses(t *testing.T) {
 		}
 	}
 	f(`{"sensorId":<g>,"seq":<i>,"ts":<ms>,"temp":"<x>","gps":{"speed":<x>},"zip":"01234"}`,
-		"format: json", "time: {field: ts, unit: ms}", "fields: [temp, gps.speed]", "# group_by: sensorId", "window: 1m")
+		"format: json", "time: {field: ts, unit: ms}", "fields: [temp, gps.speed]", "# group_by: sensorId", "window: 1m",
+		"  time: start\n", "  timestamps: true\n", "# types: {sensorId: string}")
 	f(`{"schema":{"type":"struct"},"payload":{"level":<x>,"at":"<iso>"}}`, "within: payload\n", "time: at", "fields: [level]")
-	f(`[{"name":"a","value":<x>},{"name":"b","value":2}]`, "  group_by: [name]")
+	f(`[{"name":"a","value":<x>},{"name":"b","value":2}]`, "  group_by: [name]", "  types: {name: string}")
 	f("<x>", "fields: [value]")
 	f(`{"message":"line <i>"}`, "count() / window_size()")
 }

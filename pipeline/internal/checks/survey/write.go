@@ -10,6 +10,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/draft"
 	"github.com/aggrun/aggrun/internal/words"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format/formats"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -132,7 +133,7 @@ func writePairs(s *draft.Spec, key string, pairs [][2]string, comment string) {
 
 func (p *proposal) writeGroups(s *draft.Spec) {
 	var described []string
-	candidates := slices.DeleteFunc(slices.Clone(p.candidates), func(c candidate) bool { return slices.Contains(p.neededSeries(), c.name) })
+	candidates := p.offeredGroups()
 	for _, c := range candidates {
 		described = append(described, fmt.Sprintf("%s (%d values)", c.name, c.values))
 	}
@@ -206,7 +207,57 @@ func (p *proposal) writeSink(s *draft.Spec) {
 			s.Comment("The first records are old, so the default retention would delete their results immediately.")
 			s.Set("config", "{retention.ms: -1}")
 		}
+		s.Comment("Each result is dated by the start of its window, and has window_start and window_end as timestamps.")
+		s.Set("time", string(spec.SinkTimeStart))
+		s.Set("timestamps", "true")
+		p.writeTypes(s)
 	})
+}
+
+// writeTypes gives each group one type, which programs that load results into a table need. The only count in a proposal
+// is the field count, which is always a long.
+func (p *proposal) writeTypes(s *draft.Spec) {
+	offered := p.offeredGroups()
+	switch {
+	case p.hasSeries(): // The names and tags of a series are always strings.
+	case len(p.groupBy) > 0:
+		s.Comment("The group is written with a single type, as a database needs it.")
+		s.Set("types", p.typesOf(p.groupBy[0]))
+	case len(offered) > 0:
+		s.Comment("If you set group_by, uncomment this line too. It gives the group a single type, as a database needs it.")
+		s.Offer("types", p.typesOf(offered[0].name))
+	}
+}
+
+// typesOf returns the value of sink.types for one group. A sample cannot show that later values are numbers too, so the
+// type is string unless the schemas promise another one.
+func (p *proposal) typesOf(group string) string {
+	var types []stream.KeyType
+	for _, c := range p.columns {
+		if name, _ := p.reference(c); name != group {
+			continue
+		}
+		for _, schema := range p.schemas {
+			info, _, _ := schema.Field(c.path.name()) // A schema without the field adds no type.
+			types = append(types, info.KeyTypes...)
+		}
+	}
+	slices.Sort(types)
+	types = slices.Compact(types)
+
+	typ := spec.TypeString
+	switch {
+	case slices.Equal(types, []stream.KeyType{stream.KeyInteger}):
+		typ = spec.TypeLong
+	case slices.Equal(types, []stream.KeyType{stream.KeyBoolean}):
+		typ = spec.TypeBoolean
+	}
+	return fmt.Sprintf("{%s: %s}", draft.Scalar(stream.GroupName(group)), typ)
+}
+
+// offeredGroups returns the candidates for group_by that the spec names in a comment, the best first.
+func (p *proposal) offeredGroups() []candidate {
+	return slices.DeleteFunc(slices.Clone(p.candidates), func(c candidate) bool { return slices.Contains(p.neededSeries(), c.name) })
 }
 
 // few lists names for a comment.
