@@ -63,7 +63,7 @@ var changes = []Kind{
 	{DeadLettersMoved, Warning, "Dead letters move to another topic", "Dead letters go to a different topic, so consumers of the old topic no longer see them.", "Switch the consumers to the new topic, then accept the finding with `--allow`."},
 	{StartInFuture, Warning, "The start time is in the future", "The `start` time of a new pipeline is in the future, so it will not produce results until then.", "Check the date. If it is correct, accept the finding with `--allow`."},
 	{FormatChanged, Warning, "The result format changes", "The sink will hold results in two formats.", newVersion},
-	{SchemaChanged, Warning, "The result schema changes", "The results will have a different name, or will represent missing values differently.", "Check that the consumers can handle the change, then accept the finding with `--allow`."},
+	{SchemaChanged, Warning, "The result schema changes", "The results will have a different name, will represent missing values differently, or will have fields of different types.", "Check that the consumers can handle the change, then accept the finding with `--allow`."},
 	{SinkTimeChanged, Warning, "The meaning of the result time changes", "`sink.time` has changed, so rewriting a window creates a second row in a database that upserts by time.", "Convert the existing rows and accept the finding with `--allow`, or write to a new sink."},
 	{WindowChanged, Warning, "The window size or alignment changes", "The sink will hold windows of two sizes or alignments.", newVersion},
 	{GroupsChanged, Warning, "The grouping of results changes", "`group_by` has changed, so each window will have a different set of results, with different keys.", newVersion},
