@@ -353,3 +353,49 @@ func TestWithdrawnResultsAreMissing(t *testing.T) {
 		w.wantSum("out-updates", 3)
 	}))
 }
+
+// An export applies a tombstone to the row of its window and group, whichever key and partition brought that row.
+func TestTombstonesSayWhatAnExportNeeds(t *testing.T) {
+	// superseded returns the value of the header for each tombstone of a topic, sorted.
+	superseded := func(w *world, topic string) (reasons []string) {
+		for _, r := range w.inOrder(topic) {
+			i := slices.IndexFunc(r.Headers, func(h kgo.RecordHeader) bool { return h.Key == records.HeaderSuperseded })
+			if r.Value == nil && i < 0 {
+				reasons = append(reasons, "no")
+			} else if r.Value == nil {
+				reasons = append(reasons, string(r.Headers[i].Value))
+			}
+		}
+		slices.Sort(reasons)
+		return reasons
+	}
+	t.Run("a result without groups has another key", virtually(func(t *testing.T) {
+		const text = `pipelines: {p: {source: {topics: t1, format: json, where: "%s"}, window: 1h, aggregates: {v: "sum(x)"}, sink: "%s"}}`
+		w := hourlyWorld(t, 1)
+		w.putTexts("t1", 0, onApril(1, 1), `{"x":5}`)
+		w.mustRun(fmt.Sprintf(text, "x > 0", "{topic}-out"))
+		w.wantBackfill(fmt.Sprintf(text, "x < 5", "t1-out"), withdrawing, 1, 2)
+		if got := superseded(w, "t1-out"); !slices.Equal(got, []string{records.SupersededKey, "no"}) {
+			t.Errorf("got %q, want only the tombstone of the replaced hour to be superseded", got)
+		}
+	}))
+	t.Run("a key has moved to another partition", virtually(func(t *testing.T) {
+		const more = ", updates: {revise: 90d}"
+		w := hourlyWorld(t, 1)
+		w.mustRun(grouped("id", "1h", more))
+		if _, err := kadm.NewClient(w.client).UpdatePartitions(t.Context(), 7, "out"); err != nil {
+			t.Fatal(err)
+		}
+		w.wantBackfill(grouped("id", "1h", more), overwriting, 1, 0)
+		w.wantBackfill(grouped("site", "1h", more), withdrawing, 1, 1)
+		if got := superseded(w, "out"); !slices.Equal(got, []string{"no", records.SupersededPartition}) {
+			t.Errorf("got %q, want only the tombstone in the former partition to be superseded", got)
+		}
+		for _, r := range slices.Concat(w.inOrder("out"), w.inOrder("out-updates")) {
+			hasTwin := r.Topic == "out" && records.BackfillMark(r) != nil
+			if namesTopic := records.UpdatesTopicOf(r) == "out-updates"; namesTopic != hasTwin {
+				t.Errorf("a record of %s has the headers %q", r.Topic, r.Headers)
+			}
+		}
+	}))
+}
