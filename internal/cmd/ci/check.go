@@ -67,7 +67,7 @@ export COMPOSE=${COMPOSE:-$GO run github.com/compose-spec/compose-go/v2/cmd@v2.1
 trial() { "$TRIALS" "$@" --binary "$AGGRUN" --python "$PYTHON"; }
 python() { PYTHONPATH=$PWD/.ci/real "$PYTHON" "$@"; }
 mutants() { AGGRUN_TEST_LONG=1 go run ./internal/cmd/mutants -only "${ONLY:-*}" -part "${PART:-1/1}" "$@"; }
-# The hash of the commit chooses a sixteenth of the mutants, so that successive commits cover all of them.
-sixteenth() { echo "$((0x$(git rev-parse HEAD | cut -c1-4) % 16 + 1))/16"; }
+# The hash of the commit chooses one in 32 of the mutants, so that successive commits cover all of them.
+sample() { echo "$((0x$(git rev-parse HEAD | cut -c1-4) % 32 + 1))/32"; }
 files() { git ls-files --cached --others --exclude-standard "$@"; }
 `

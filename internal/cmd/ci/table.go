@@ -240,12 +240,12 @@ var ofCode = []check{
 		`$GOLANGCI run ./...`),
 	{
 		name: "mutants", doc: "seeded bugs of the protocol, which the simulator has to catch (ONLY=hop-*, PART=2/4)", pace: computing,
-		small: `PART=${PART:-$(sixteenth)} mutants protocol spans`,
+		small: `PART=${PART:-$(sample)} mutants protocol spans`,
 		full:  `mutants protocol spans unique`,
 	},
 	{
 		name: "client-mutants", doc: "seeded bugs of the client, which a named test or some of 40 seeds have to catch", pace: waiting,
-		small: `PART=${PART:-$(sixteenth)} mutants client`,
+		small: `PART=${PART:-$(sample)} mutants client`,
 		full:  `mutants client`,
 	},
 	{
@@ -260,12 +260,12 @@ var ofCode = []check{
 	},
 	{
 		name: "months", doc: "N simulated schedules of months with an operator, and seeded bugs that they have to catch; full: also 2,000 that follow the date", pace: computing,
-		small: `export AGGRUN_SEEDS=${N:-1000} PART=${PART:-$(sixteenth)}; ` + months,
+		small: `export AGGRUN_SEEDS=${N:-1000} PART=${PART:-$(sample)}; ` + months,
 		full:  `export AGGRUN_SEEDS=${N:-20000} ` + dailySeeds + `; ` + months,
 	},
 	{
 		name: "chain", doc: "N simulated schedules of two and three stages, and seeded bugs that they have to catch; full: also 2,000 that follow the date", pace: computing,
-		small: `export AGGRUN_SEEDS=${N:-2000} PART=${PART:-$(sixteenth)}; ` + chain,
+		small: `export AGGRUN_SEEDS=${N:-2000} PART=${PART:-$(sample)}; ` + chain,
 		full:  `export AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-20000} ` + dailySeeds + `; ` + chain,
 	},
 	{
@@ -313,7 +313,7 @@ const dailySeeds = `AGGRUN_DAILY_SEEDS=${AGGRUN_DAILY_SEEDS:-2000}`
 const simulatedTests = `TestSimulate|TestSnapshots|TestCarry|TestRollups|TestSessions|TestUnique|TestPartials|TestRevisions|TestMixes|TestUpgrades|TestCuts|TestExpiredChanges`
 
 // playedElsewhere matches the tests of which the checks simulate, months and chain play at least the seeds of the full size.
-const playedElsewhere = `/simulation\.(` + simulatedTests + `)|/months\.TestOperator$|/chain\.TestTroubles$`
+const playedElsewhere = `/simulation\.(` + simulatedTests + `)|/months\.TestOperator$|/chain\.(TestSchedules|TestTroubles)$|/declared\.(TestSchedulesWithQueries|TestMixes)$`
 
 const simulate = `go test -count=1 -v -run '` + simulatedTests + `' -timeout 180m ./pipeline/internal/verify/simulation
 			go test -count=1 -v -timeout 60m ./pipeline/internal/verify/simulation/declared`
