@@ -149,8 +149,8 @@ func (j *job) ChangedText(field string) {
 
 func (j *job) renamed(field, column string) {
 	reason := fmt.Sprintf("is longer than the %d bytes that PostgreSQL allows", spec.MaxTableName)
-	if table.IsSystemColumn(field) {
-		reason = "is that of a system column of PostgreSQL"
+	if len(field) <= spec.MaxTableName {
+		reason = "is reserved for a column that every exported table has"
 	}
 	j.Problems.Mention(finding.Problem(finding.ExportTextChanged, "The name %s %s, so its column in %s is named %s.",
 		field, reason, j.subject(), column).

@@ -26,6 +26,7 @@ import (
 type decoder struct {
 	registry *registry.Client
 	observer Observer
+	layout   table.Layout
 	schemas  map[int32]*avroSchema
 	members  scan.Members
 
@@ -44,7 +45,10 @@ type avroSchema struct {
 }
 
 func newDecoder(cfg Config) *decoder {
-	return &decoder{registry: cfg.Registry, observer: cfg.Observer, schemas: map[int32]*avroSchema{}, fields: &Fields{}}
+	return &decoder{
+		registry: cfg.Registry, observer: cfg.Observer, layout: cfg.Target.Layout,
+		schemas: map[int32]*avroSchema{}, fields: &Fields{},
+	}
 }
 
 // decode sets the Fields and Values of a row. If hasStatus is set, it also returns the window_status of the record.
@@ -87,7 +91,7 @@ func (d *decoder) decode(ctx context.Context, r *kgo.Record, row *Row, hasStatus
 // add takes a field of the record.
 func (d *decoder) add(name []byte, v Value) {
 	switch {
-	case table.DescribesWindow(string(name)):
+	case d.layout.DescribesWindow(string(name), v.IsString):
 		return
 	case d.isNamed && string(name) == table.Status:
 		d.status = v.Text

@@ -70,8 +70,13 @@ func newWorld(t *testing.T) *world {
 
 func targetWith(t *testing.T, settings string) table.Target {
 	t.Helper()
+	return targetOf(t, "sink: out, "+settings)
+}
+
+func targetOf(t *testing.T, settings string) table.Target {
+	t.Helper()
 	text := "databases: {db: {postgres: {env: URL}}}\n" +
-		"pipelines: {p: {source: {topics: in, format: json}, operations: sum, sink: out, export: t, " + settings + "}}"
+		"pipelines: {p: {source: {topics: in, format: json}, operations: sum, export: t, " + settings + "}}"
 	loaded, err := spec.LoadYAML("p.yaml", []byte(text))
 	if err != nil {
 		t.Fatal(err)

@@ -175,3 +175,22 @@ func TestBatchEqualsItsRecords(t *testing.T) {
 		}
 	}
 }
+
+func TestResultNamedLikeABoundIsKept(t *testing.T) {
+	for settings, want := range map[string]string{
+		`sink: {topic: out, fields: "{field}"}`:                   "[count window_start]",
+		`sink: {topic: out, fields: "{field}", timestamps: true}`: "[count]",
+		`sink: out`: "[count]",
+	} {
+		w := newWorld(t)
+		w.produce(ofHour("in", 0, 1).record(sinkTopic, `,"window_start":5`))
+		w.export(targetOf(t, "window: 1h, "+settings))
+		var got []string
+		for _, row := range w.rows {
+			got = row.Fields.Names
+		}
+		if fmt.Sprint(got) != want {
+			t.Errorf("%s: got %v, want %s", settings, got, want)
+		}
+	}
+}

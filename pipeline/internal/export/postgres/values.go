@@ -2,7 +2,6 @@ package postgres
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -73,10 +72,6 @@ func (s *Store) provideFields(ctx context.Context, fields []string) (names []str
 	var missing []table.Column
 	hasUnknown := false
 	for _, field := range fields {
-		if table.IsOwn(field) {
-			return nil, fmt.Errorf("a result has a field named %s, which is the name of one of the export's own columns. "+
-				"Rename the field, and write the results to a new sink", field)
-		}
 		name := table.ColumnName(field)
 		names = append(names, name)
 		if name != field {

@@ -60,16 +60,22 @@ func IsSystemColumn(name string) bool {
 }
 
 // DescribesWindow reports whether a field of a result has no column of its own, because window_start and window_end
-// say the same.
-func DescribesWindow(field string) bool {
-	return field == "time" || field == "window_size" || field == WindowStart || field == WindowEnd
+// say the same. isText says that its value is a string.
+func (l Layout) DescribesWindow(field string, isText bool) bool {
+	if field != WindowStart && field != WindowEnd {
+		return field == "time" || field == "window_size"
+	}
+	// With sink.fields: "{field}", the operation on a source's own window_start has that name too.
+	s := &l.plan.Spec
+	op, _ := planner.Open(l.plan).Naming.Split(field, s.Operations)
+	return op == "" || isText || s.Sink.Timestamps || s.Window.Kind() == spec.KindSessions
 }
 
 // ColumnName returns the name of the column for a field of a result. PostgreSQL would silently cut a long name short,
 // and two fields could then share a column. So such a name ends in a hash of the whole name instead, and so does the name
-// of a system column.
+// of a system column or of one of the export's own.
 func ColumnName(field string) string {
-	if len(field) <= spec.MaxTableName && !IsSystemColumn(field) {
+	if len(field) <= spec.MaxTableName && !IsSystemColumn(field) && !IsOwn(field) {
 		return field
 	}
 	hash := sha256.Sum256([]byte(field))
@@ -123,7 +129,7 @@ func outputOfSpec(plan *planner.Plan) *stream.Output {
 }
 
 func (l *Layout) add(field, inferred string) {
-	if _, isAdded := l.types[field]; isAdded || DescribesWindow(field) || IsOwn(field) {
+	if _, isAdded := l.types[field]; isAdded || l.DescribesWindow(field, false) {
 		return
 	}
 	l.fields = append(l.fields, field)
