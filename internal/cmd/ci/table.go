@@ -132,6 +132,16 @@ var onKafka = []check{
 		onlyFull: "it takes a minute even with two kills; the simulator and the tests of pipeline/kafka cover the same rules",
 	},
 	{
+		name: "export", doc: "the export to PostgreSQL under faults, with new versions, odd values and few privileges, against Python; CHECKS='versions/grow*' takes some cases", pace: waiting, kafka: oneBroker, needs: forPython,
+		small: exportScript + `judge.py --faults 4 --customers 10 --parallel 4 ${CHECKS:-faults versions/export-later versions/grow values/groups values/constraint access/pooler-create}`,
+		full:  exportScript + `judge.py ${CHECKS:-}`,
+	},
+	{
+		name: "export-speed", doc: "the export of a million results against plain upserts, its memory, and the delay of live results; needs Linux", pace: alone, kafka: oneBroker, needs: forPython,
+		full:     `go build -o "$WORK/" ./internal/cmd/upserts; export UPSERTS=$WORK/upserts; ` + exportScript + `speed.py ${CHECKS:-}`,
+		onlyFull: "its verdict depends on what else the machine is doing",
+	},
+	{
 		name: "stages", doc: "two stages on 16 uneven partitions, with three workers and 20 kills, against Python; full: also a worker that stays away", pace: waiting, kafka: oneBroker, needs: forPython,
 		small: `python .ci/stages/exact.py --rate 4 kills`,
 		full:  `python .ci/stages/exact.py`,
@@ -305,6 +315,9 @@ var ofCode = []check{
 		onlyFull: "it takes an hour or more; test-long tries the runs with one fault",
 	},
 }
+
+// exportScript begins the command for a script of .ci/export, which also imports from the checks of databases and stages.
+const exportScript = `set -f; PYTHONPATH=.ci/real:.ci/databases:.ci/stages "$PYTHON" .ci/export/`
 
 // dailySeeds adds seeds that follow the date, so that each night plays some schedules that no night has played
 // before. The tests print their range.
