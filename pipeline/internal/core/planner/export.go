@@ -8,13 +8,16 @@ import (
 	"github.com/aggrun/aggrun/spec"
 )
 
-// This file finds the groups and results of a pipeline with an export that could not have a column of their own name.
-// It sees only the names that follow from the spec, and not those that a glob takes from records.
+// This file finds the groups and aggregates of a pipeline with an export that could not have a column of their own name.
+// The results of operations are named after the fields of records, so the export gives those another name instead.
 
 // ExportColumns returns the names of the columns that an export fills in itself.
 func ExportColumns() []string {
 	return []string{"window_start", "window_end", stream.StatusField, "aggrun_warnings", "aggrun_sink", "aggrun_id"}
 }
+
+// SystemColumns returns the names of the columns that PostgreSQL gives every table.
+func SystemColumns() []string { return []string{"tableoid", "xmin", "cmin", "xmax", "cmax", "ctid"} }
 
 func (p *Plan) checkExport() (errs spec.Errors) {
 	if !p.Spec.Export.Enabled() {
@@ -24,6 +27,9 @@ func (p *Plan) checkExport() (errs spec.Errors) {
 		switch {
 		case slices.Contains(ExportColumns(), name):
 			errs = append(errs, p.Spec.Errorf(path, "the table of the export has a column %s of its own. %s", name, remedy))
+		case slices.Contains(SystemColumns(), name):
+			errs = append(errs, p.Spec.Errorf(path, "PostgreSQL reserves the name %s for a system column, so the table of "+
+				"the export cannot have it. %s", name, remedy))
 		case len(name) > spec.MaxTableName:
 			errs = append(errs, p.Spec.Errorf(path, "the name %s has %d bytes, but PostgreSQL allows at most %d for a "+
 				"column of the export. %s", name, len(name), spec.MaxTableName, remedy))
@@ -38,13 +44,6 @@ func (p *Plan) checkExport() (errs spec.Errors) {
 	for _, a := range p.Spec.Aggregates {
 		if !p.isOwnBound(a) {
 			check(a.Name, "aggregates."+a.Name, "Choose another name")
-		}
-	}
-	for source, s := range p.parts.Sources {
-		for _, name := range Open(p).operationResults(source, nil) {
-			if isPattern := strings.Contains(name, "*"); !isPattern {
-				check(name, s.Spec.Path, "Rename the field with map")
-			}
 		}
 	}
 	return errs

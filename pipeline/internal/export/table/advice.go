@@ -1,0 +1,53 @@
+package table
+
+import (
+	"fmt"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
+
+// This file has the statements that commands print for an operator to run. aggrun never runs them itself.
+
+// DeleteOffsets returns the statement after which a sink is exported to a table from its beginning again.
+func DeleteOffsets(name Name, sink string) string {
+	return fmt.Sprintf("DELETE FROM %s WHERE table_name = %s AND sink = %s;", name.Offsets().SQL(), Literal(name.Table), Literal(sink))
+}
+
+// DeleteStalePartials returns the statement that deletes the partial results of a sink whose windows have ended.
+func DeleteStalePartials(name Name, sink string) string {
+	return fmt.Sprintf("DELETE FROM %s WHERE %s = %s AND %s = %s AND %s < now();",
+		name.SQL(), Sink, Literal(sink), Status, Literal(stream.Partial.String()), WindowEnd)
+}
+
+// Grant returns the statement that gives a role some privileges on a table. They are separated by commas.
+func Grant(privileges string, name Name, role string) string {
+	return fmt.Sprintf("GRANT %s ON %s TO %s;", privileges, name.SQL(), Quote(role))
+}
+
+// GrantOnSchema returns the statement that gives a role some privileges on a schema. They are separated by commas.
+func GrantOnSchema(privileges, schema, role string) string {
+	return fmt.Sprintf("GRANT %s ON SCHEMA %s TO %s;", privileges, Quote(schema), Quote(role))
+}
+
+// ChangeOwner returns the statement after which a role can add columns to a table. No privilege allows that.
+func ChangeOwner(name Name, role string) string {
+	return fmt.Sprintf("ALTER TABLE %s OWNER TO %s;", name.SQL(), Quote(role))
+}
+
+// ChangeType returns the statement that gives a column another type.
+func ChangeType(name Name, c Column) string {
+	conversion := Quote(c.Name) + "::" + c.Type
+	return fmt.Sprintf("ALTER TABLE %s ALTER COLUMN %s TYPE %s USING %s;", name.SQL(), Quote(c.Name), c.Type, conversion)
+}
+
+// Wider returns a type that can hold the values of two of the types that aggrun chooses.
+func Wider(a, b string) string {
+	isNumber := func(typ string) bool { return typ == Bigint || typ == Double }
+	switch {
+	case a == b:
+		return a
+	case isNumber(a) && isNumber(b):
+		return Double
+	}
+	return Text
+}
