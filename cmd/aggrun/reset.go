@@ -36,7 +36,10 @@ running, or if another pipeline reads the results.
 
 Before it asks for confirmation, it lists the results that cannot be recomputed
 because their source records are gone. Afterwards, restart the consumers of the
-deleted topics.`,
+deleted topics.
+
+Reset never connects to the database of an export. It prints the statements that
+delete the exported rows, which you should run before the pipeline starts again.`,
 		Example: `  # Start over, or clean up after a pipeline that is retired.
   aggrun reset -f examples/seed --brokers localhost:9092 --sink-registry http://localhost:28081`,
 		RunE: func(c *cobra.Command, _ []string) error { return o.run(c.Context(), s) },
@@ -98,6 +101,12 @@ func (o *resetOptions) apply(ctx context.Context, s streams, brokers string, lis
 	}
 	for _, note := range list.Notes() {
 		fmt.Fprintln(s.err, "note:", words.Line(note))
+	}
+	for _, cleanup := range list.Cleanups() {
+		fmt.Fprintln(s.err, "note:", words.Line(cleanup.Note))
+		for _, statement := range cleanup.Statements {
+			fmt.Fprintln(s.err, "   ", statement)
+		}
 	}
 	what := fmt.Sprintf("%s on %s", words.Count(len(doomed), "item"), brokers)
 	switch {

@@ -42,7 +42,7 @@ func TestEndToEndResetDeletesGroupOfExport(t *testing.T) {
 	if o := s.must("reset", "-f", spec); strings.Contains(o.stdout, "read by") {
 		t.Errorf("the export is listed as another consumer:\n%s", o.stdout)
 	}
-	s.resets(0, "export group +group.p.export +delete", spec)
+	s.resets(0, `export group +group.p.export +delete(?s:.*)DELETE FROM "TABLE" WHERE aggrun_sink = 'out';`, spec)
 	s.leftAre("m")
 }
 
@@ -79,4 +79,21 @@ func TestResetTellsExportFromPipelineOfThatName(t *testing.T) {
 	s.runAll(second)
 	s.exportFrom("out")
 	s.resets(0, "next +delete", second)
+}
+
+func TestEndToEndResetPrintsStatementsForExportedRows(t *testing.T) {
+	s := newStage(t)
+	s.fillMeters()
+	const sinks = `sink: "MY-out-{size}-{topic}", rollups: [10s]`
+	s.runAll(s.meters(sinks))
+	exported := s.exportedMeters(sinks + `, export: "x.{size}_{topic}"`)
+	const statements = `in database main:
+    DELETE FROM "x"."10s_m" WHERE aggrun_sink = 'out-10s-m';
+    DELETE FROM "x"."aggrun_offsets" WHERE table_name = '10s_m' AND sink = 'out-10s-m';
+    DELETE FROM "x"."1s_m" WHERE aggrun_sink = 'out-1s-m';
+    DELETE FROM "x"."aggrun_offsets" WHERE table_name = '1s_m' AND sink = 'out-1s-m';
+`
+	s.resets(0, "keep: the pipeline has also run with --group(?s:.*)NAME\nnothing to delete", exported, "--group", s.Prefix+"forgotten")
+	s.resets(0, statements+"deleted", exported)
+	s.resets(0, statements+"nothing to delete", exported)
 }

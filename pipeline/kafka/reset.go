@@ -14,8 +14,8 @@ import (
 
 type (
 	// ResetList lists the Items that a reset would delete or keep. Its method Doomed returns those that would be
-	// deleted, Warnings and Notes say what a user should know before confirming, and Delete deletes them. It is meant
-	// for aggrun's own commands, and may change.
+	// deleted, Warnings, Notes and Cleanups say what a user should know before confirming, and Delete deletes them. It
+	// is meant for aggrun's own commands, and may change.
 	ResetList = reset.List
 	// ResetItem is a consumer group, a set of committed offsets, a topic or a schema subject in a [ResetList], with its
 	// Kind and Name. Kept says why the item is not deleted, and is empty if it is.
