@@ -32,7 +32,10 @@ sinks, settings that would be ignored, and how the specs handle recent records.
 
 It is read-only, and does not join a consumer group. The acls command with --for plan
 prints the permissions that it needs. It exits with status 1 if it finds an error,
-or with --strict, a warning.`,
+or with --strict, a warning.
+
+For a pipeline with an export, it also queries the database, and shows the
+statements that the deploy would run there and the privileges that are missing.`,
 		Example: `  # Compare with what is deployed.
   aggrun plan -f examples/seed --brokers localhost:9092 \
       --source-registry http://localhost:8081 --sink-registry http://localhost:28081

@@ -17,7 +17,7 @@ type Kind struct {
 // Kinds returns the table of codes.
 func Kinds() []Kind { return slices.Clone(table) }
 
-var table = slices.Concat(startup, changes, series, running, decoding, membership, stalls, export)
+var table = slices.Concat(startup, changes, series, running, decoding, membership, stalls, export, exportPlan)
 
 // Lookup returns the row of a code.
 func Lookup(code Code) (Kind, bool) {

@@ -19,6 +19,14 @@ type Options struct {
 	Registries map[string]string // their URLs by name, as far as they are known
 }
 
+// MigrationOptions are the options of `aggrun schema tables`.
+type MigrationOptions struct {
+	Database string // the entry of databases whose tables are wanted
+	Role     string // who gets the privileges that workers need; if it is empty, they are only mentioned in comments
+	Offline  bool   // do not connect to the cluster
+	Schemas  string // as in Options
+}
+
 // Report is the plan of a deploy.
 type Report struct {
 	Pipelines []Pipeline // by name

@@ -8,6 +8,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/checks/preflight"
 	"github.com/aggrun/aggrun/pipeline/internal/checks/review"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/export/postgres"
 )
 
 // This file gives aggrun's commands access to pipeline/internal/checks/review, which they cannot import themselves.
@@ -16,8 +17,8 @@ import (
 const previewLimit = 5 * time.Minute
 
 // Preview returns the report that "aggrun plan" prints: what would happen if plans were deployed in place of base,
-// which may be nil. It writes nothing to the cluster, and gives up after five minutes. If o.Offline is set, it does not
-// connect to anything and uses only cfg.Flags.
+// which may be nil. It writes nothing to the cluster or to the databases of exports, and gives up after five
+// minutes. If o.Offline is set, it does not connect to anything and uses only cfg.Flags.
 //
 // The options and the report are internal types, so Preview is meant for aggrun's own commands.
 func Preview(ctx context.Context, cfg Config, plans, base []*planner.Plan, o preview.Options) (*preview.Report, error) {
@@ -32,7 +33,25 @@ func Preview(ctx context.Context, cfg Config, plans, base []*planner.Plan, o pre
 	defer in.Close()
 	ctx, cancel := context.WithTimeout(ctx, previewLimit)
 	defer cancel()
-	return review.Online(ctx, reviewed{in}, plans, base, o)
+	var databases postgres.Pools
+	defer databases.Close()
+	return review.Online(ctx, reviewed{in}, &databases, plans, base, o)
+}
+
+// PreviewTables returns the SQL that "aggrun schema tables" prints. It never connects to a database, and if o.Offline is
+// set, it does not use cfg either. The options are an internal type, so it is meant for aggrun's own commands.
+func PreviewTables(ctx context.Context, cfg Config, plans []*planner.Plan, o preview.MigrationOptions) (string, error) {
+	if o.Offline {
+		return review.Migration(ctx, nil, plans, o)
+	}
+	in, err := Inspect(ctx, cfg, plans)
+	if err != nil {
+		return "", err
+	}
+	defer in.Close()
+	ctx, cancel := context.WithTimeout(ctx, previewLimit)
+	defer cancel()
+	return review.Migration(ctx, reviewed{in}, plans, o)
 }
 
 // PreviewSchemas fetches the schemas of the plans' source topics, and returns them as the files with which an offline

@@ -35,6 +35,10 @@ func checkSinkSchemas(ctx context.Context, c *check, all Topics) {
 				out, first = more, cmp.Or(first, a)
 			}
 		}
+		if sink := c.report.Sinks[shared[0].Sink]; c.plan.Spec.Export.Enabled() && c.Running == nil {
+			sink.Described = describedOutput(c, shared)
+			sink.Sampled = out
+		}
 		if out == nil || !c.plan.Spec.Sink.NeedsRegistry() {
 			return
 		}
@@ -42,6 +46,16 @@ func checkSinkSchemas(ctx context.Context, c *check, all Topics) {
 			first.spoil(withCode(finding.SinkIncompatible, "sink", err))
 		}
 	})
+}
+
+// describedOutput returns what a worker knows about the results of a sink before it has read a record.
+func describedOutput(c *check, shared Topics) *stream.Output {
+	trial := c.schemas.Trial(slog.New(slog.DiscardHandler))
+	for _, a := range shared {
+		_ = a.Teach(trial) // The topic has been refused if this fails.
+	}
+	out, _ := trial.Output(shared[0].Name)
+	return out
 }
 
 // spoil refuses a topic, and with it the others of its sink.

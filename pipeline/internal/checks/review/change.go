@@ -21,6 +21,8 @@ type change struct {
 	findings []finding.Finding   // about the change
 	state    []finding.Finding   // about next, whatever came before it
 	lost     map[string][]column // the fields that results lose, by sink
+
+	formerTables []*exportTable // those of the base, once baseTables has found them
 }
 
 // pairByID makes a change for each id.
@@ -64,6 +66,7 @@ func (c *change) compare() {
 	c.checkDatedCounters()
 	c.placeResets()
 	c.describe(harmless)
+	c.checkExport()
 }
 
 func (c *change) compareWithBase() {

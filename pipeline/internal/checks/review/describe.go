@@ -102,11 +102,19 @@ func (c *change) describeNew() {
 		fields = append(fields, columnNames(columnsOf(out))...)
 	}
 	for _, d := range []struct{ path, value string }{{"reads", list(reads)}, {"window", windowText(v.Spec.Window)}, {"rollups", list(rollupNames(v.Spec))},
-		{"results", list(without(fields, nil))}, {"writes", list(v.allSinksOf(realOnes(v.topics)))}, {"updates", list(v.updatesOf(realOnes(v.topics)))}} {
+		{"results", list(without(fields, nil))}, {"writes", list(v.allSinksOf(realOnes(v.topics)))}, {"updates", list(v.updatesOf(realOnes(v.topics)))},
+		{"exports", exportsText(v)}} {
 		if d.value != "" {
 			c.detail(d.path, "%s", d.value)
 		}
 	}
+}
+
+func exportsText(v *version) string {
+	if !v.Spec.Export.Enabled() {
+		return ""
+	}
+	return "to " + targetText(v)
 }
 
 // topicText describes a topic, if the pipeline has few and something is known.

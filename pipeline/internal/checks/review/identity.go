@@ -107,6 +107,9 @@ func (c *change) describeRemoved() {
 		c.detail("state", "topic %s, if it exists; its records expire after 14 days",
 			planner.StateTopic(groupname.Of(c.Group, c.base.id())))
 	}
+	if c.base.Spec.Export.Enabled() {
+		c.detail("exported", "to %s, whose rows stay even after a reset", targetText(c.base))
+	}
 	c.detail("reset", "to delete these after the deployment, run `%s`", c.commands(c.base).Reset())
 	c.findings = append(c.findings, f.At(c.base.Spec, ""))
 }

@@ -29,11 +29,28 @@ type offline struct {
 
 // Offline reviews plans without a connection.
 func Offline(ctx context.Context, plans, base []*planner.Plan, o preview.Options) (*preview.Report, error) {
-	files, err := readSchemaFiles(o.Schemas)
+	w, err := newOffline(plans, base, o.Schemas)
 	if err != nil {
 		return nil, err
 	}
-	w := &offline{files: files, given: o.Schemas != "", names: sortedKeys(files)}
+	report, err := run(ctx, w, plans, base, o)
+	if err != nil {
+		return nil, err
+	}
+	report.Unchecked = w.unchecked(o)
+	if slices.ContainsFunc(plans, func(p *planner.Plan) bool { return p.Spec.Export.Enabled() }) {
+		report.Unchecked = append(report.Unchecked, "the tables of exports, and the privileges on them (these require access to the database)")
+	}
+	return report, nil
+}
+
+// newOffline returns the world of a folder of schemas. folder may be empty.
+func newOffline(plans, base []*planner.Plan, folder string) (*offline, error) {
+	files, err := readSchemaFiles(folder)
+	if err != nil {
+		return nil, err
+	}
+	w := &offline{files: files, given: folder != "", names: sortedKeys(files)}
 	for i, p := range slices.Concat(plans, base) {
 		w.names = append(w.names, p.Exact()...)
 		for _, s := range p.Spec.Sources {
@@ -42,12 +59,7 @@ func Offline(ctx context.Context, plans, base []*planner.Plan, o preview.Options
 		}
 	}
 	w.names = sorted(w.names)
-	report, err := run(ctx, w, plans, base, o)
-	if err != nil {
-		return nil, err
-	}
-	report.Unchecked = w.unchecked(o)
-	return report, nil
+	return w, nil
 }
 
 func (w *offline) unchecked(o preview.Options) []string {
@@ -165,6 +177,7 @@ func (w *offline) check(ctx context.Context, v *version) error {
 		return nil
 	}
 	report, err := preflight.CheckOffline(ctx, v.Plan, described)
+	v.checkedSinks = report.Sinks
 	for _, a := range report.Topics {
 		t := byName[a.Name]
 		if t.types, t.refused = a.Schemas, a.Err != nil; !t.refused && len(t.types) == 0 {

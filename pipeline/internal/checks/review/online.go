@@ -31,14 +31,16 @@ type Inspector interface {
 // online is the world of a cluster.
 type online struct {
 	Inspector
-	options preview.Options
-	listed  kadm.TopicDetails
-	tails   map[string]*cluster.Tail // the recent records that all versions are tried on
+	options   preview.Options
+	databases Databases
+	listed    kadm.TopicDetails
+	tails     map[string]*cluster.Tail // the recent records that all versions are tried on
 }
 
-// Online reviews plans against a cluster.
-func Online(ctx context.Context, from Inspector, plans, base []*planner.Plan, o preview.Options) (*preview.Report, error) {
-	report, err := run(ctx, &online{Inspector: from, options: o, tails: map[string]*cluster.Tail{}}, plans, base, o)
+// Online reviews plans against a cluster, and against the databases of their exports.
+func Online(ctx context.Context, from Inspector, databases Databases, plans, base []*planner.Plan, o preview.Options) (*preview.Report, error) {
+	w := &online{Inspector: from, databases: databases, options: o, tails: map[string]*cluster.Tail{}}
+	report, err := run(ctx, w, plans, base, o)
 	if err == nil && !o.Based {
 		report.Unchecked = []string{"removed pipelines, and the old values of settings (give --base)"}
 	}
@@ -74,7 +76,7 @@ func (w *online) inspect(ctx context.Context, versions []*version) error {
 		return err
 	}
 	findStageSkips(next, reports)
-	return nil
+	return w.surveyExports(ctx, next)
 }
 
 // check runs the checks of startup on versions of the same specs.
@@ -91,6 +93,7 @@ func (w *online) check(ctx context.Context, versions []*version) (map[*version]p
 	for i, v := range versions {
 		byVersion[v], v.findings, v.positions = reports[i], reports[i].Findings, reports[i].Positions
 		v.costs = reports[i].Harmless
+		v.checkedSinks = reports[i].Sinks
 		for _, a := range reports[i].Topics {
 			v.topics = append(v.topics, w.topicOf(v, a))
 		}

@@ -11,7 +11,8 @@
 //  1. everything that startup would refuse or warn about;
 //  2. every change to which topics are read, or to what the consumers of a sink receive;
 //  3. every setting that would be ignored;
-//  4. every spec that would produce no results, or only dead letters, from recent records.
+//  4. every spec that would produce no results, or only dead letters, from recent records;
+//  5. what an export would do to its tables, and what would keep it from writing there.
 //
 // Users turn off a check that fails every pull request. So a warning that also applies to the running version is
 // downgraded to a note (standing.go).

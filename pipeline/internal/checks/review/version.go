@@ -10,6 +10,7 @@ import (
 	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/codec"
 	"github.com/aggrun/aggrun/pipeline/internal/checks/cost"
+	"github.com/aggrun/aggrun/pipeline/internal/checks/preflight"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stages"
@@ -27,6 +28,8 @@ type version struct {
 	topics   []*topic // that it reads, by name
 	findings []finding.Finding
 
+	checkedSinks map[string]*preflight.Sink // what the checks of startup have found, by name
+
 	// These are known only online.
 	creates   []string              // topics and subjects, in words
 	existing  map[string]sinkState  // its sinks that exist
@@ -36,6 +39,7 @@ type version struct {
 	costs     []cost.Cost           // what it would do to open windows, beside its findings
 	sample    *rig.Outcome          // nil: no records were tried
 	stopped   error                 // why recent records would stop it
+	export    exportState
 }
 
 // topic is a source topic. Offline it can also be a pattern, which stands for the topics that it matches.

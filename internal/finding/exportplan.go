@@ -1,0 +1,22 @@
+package finding
+
+// The codes of what aggrun plan finds out about an export. It also reports ExportBlocked.
+const (
+	ExportStatements  Code = "export-statements"
+	ExportDenied      Code = "export-denied"
+	ExportUnchecked   Code = "export-unchecked"
+	ExportChanged     Code = "export-changed"
+	ExportIncomplete  Code = "export-incomplete"
+	ExportRowsLeft    Code = "export-rows-left"
+	ExportTypeChanged Code = "export-type-changed"
+)
+
+var exportPlan = []Kind{
+	{ExportStatements, Note, "A table will be created or extended", "The deployment will run these statements to create a table or to add columns to it.", "Nothing. To choose other types, create the table yourself first."},
+	{ExportDenied, Error, "The database role lacks privileges", "The role in the connection string may not do all that the export needs, so the export would be blocked.", "Run the statements in the message. If the plan uses another role than the workers, accept the finding with `--allow`."},
+	{ExportUnchecked, Warning, "The tables of an export were not checked", "The connection string is not set or is malformed, or the database cannot be reached or refuses the login.", "Give the plan the connection string. If it cannot have access to the database, accept the finding with `--allow`."},
+	{ExportChanged, Warning, "An export ends or moves", "The export is removed, or has another table or database. The old table is no longer updated, and a new one gets only the results that the sinks still have.", allow},
+	{ExportIncomplete, Warning, "A new table will lack results", "A sink is about to be loaded into a table, but compaction or retention has already removed some of its results.", "Backfill the missing windows after the deployment, or accept the finding with `--allow`."},
+	{ExportRowsLeft, Warning, "A change leaves old rows in a table", "The rows of a renamed sink are never replaced. After a change of the groups or the window sizes, the rows of the windows that were open stay `partial`. After a change of `shard` or `window.overlap`, a window that is written again may get a second row.", "Decide whether to delete the rows as the message describes, and accept the finding with `--allow`."},
+	{ExportTypeChanged, Warning, "A column may not hold its new values", "A group or a result changes its type, but the export never changes a column. A value that does not fit would block the export.", "Run the statement in the message before the deployment, or give the result a new name."},
+}

@@ -1,0 +1,220 @@
+package postgres
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/aggrun/aggrun/pipeline/internal/export/table"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file finds out what an export would meet in its database, for `aggrun plan`. It runs only queries, so it also
+// works on a replica.
+
+// Survey says what it would take to export to a table.
+type Survey struct {
+	Existing Existing
+	// Obstacle says why the export could not write to the table, apart from privileges and missing columns. It may be nil.
+	Obstacle *Error
+	// Statements are the DDL after which the table has the columns that were asked for.
+	Statements []string
+	// Grants give the role of the connection the privileges that it lacks.
+	Grants []string
+	// IsPartial says that the role may not use the schema, so that nothing is known about the table.
+	IsPartial bool
+	// Sinks are those that the export's group has already copied to the table. They are known only if HasSinks is set,
+	// since the role may lack the privilege to read the offsets.
+	Sinks    []string
+	HasSinks bool
+}
+
+// Wanted describes the export that a Survey is about.
+type Wanted struct {
+	Export  spec.Export
+	Group   string // the consumer group of the export
+	Name    table.Name
+	Columns []table.Column
+}
+
+// Survey examines a table. It returns an error if the database cannot be asked.
+func (p *Pools) Survey(ctx context.Context, w Wanted) (Survey, error) {
+	db, err := p.Open(w.Export)
+	if err != nil {
+		return Survey{}, err
+	}
+	s := &surveyor{db: db, Wanted: w}
+	err = s.run(ctx)
+	return s.found, err
+}
+
+// surveyor fills in one Survey.
+type surveyor struct {
+	Wanted
+	db    *Database
+	role  string
+	found Survey
+}
+
+const invalidSchemaName = "3F000"
+
+func (s *surveyor) run(ctx context.Context) error {
+	if err := s.db.query(ctx, "SELECT current_user::text", nil, []any{&s.role}, func() {}); err != nil {
+		return err
+	}
+	// Without access to a schema, even looking a table up in it is an error.
+	if s.Name.Schema != "" {
+		isUsable, err := s.checkNamedSchema(ctx)
+		if err != nil || !isUsable {
+			return err
+		}
+	}
+	existing, err := s.db.Describe(ctx, s.Name)
+	if failure, ok := errors.AsType[*Error](err); ok && failure.Code == invalidSchemaName {
+		s.found.Obstacle = failure
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	s.found.Existing = existing
+	if failure, ok := errors.AsType[*Error](existing.Check()); ok {
+		s.found.Obstacle = failure
+		return nil
+	}
+	s.found.Statements = existing.Statements(s.Columns)
+	for _, step := range []func(context.Context) error{s.checkCreate, s.checkTable, s.checkKey, s.checkOffsets} {
+		if err := step(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// holds returns the answer to a query for one truth value. No row means false.
+func (s *surveyor) holds(ctx context.Context, statement string, args ...any) (answer bool, err error) {
+	err = s.db.query(ctx, statement, args, []any{&answer}, func() {})
+	return answer, err
+}
+
+const (
+	schemaExists = "SELECT true FROM pg_catalog.pg_namespace WHERE nspname::text = $1::text"
+	mayInSchema  = "SELECT has_schema_privilege(oid, $2::text) FROM pg_catalog.pg_namespace WHERE nspname::text = $1::text"
+	mayOnTable   = "SELECT has_table_privilege($1::text, $2::text)"
+	ownsTable    = "SELECT pg_has_role(relowner, 'USAGE') FROM pg_catalog.pg_class WHERE oid = $1"
+
+	// hasKey looks for an index that ON CONFLICT can use for the columns $2. Their order in the index does not matter.
+	hasKey = `
+SELECT true FROM pg_catalog.pg_index AS i
+WHERE i.indrelid = $1 AND i.indisunique AND i.indisvalid AND i.indimmediate AND i.indpred IS NULL
+  AND i.indnkeyatts = cardinality($2::text[])
+  AND $2::text[] <@ ARRAY(
+    SELECT a.attname::text FROM pg_catalog.pg_attribute AS a
+    WHERE a.attrelid = i.indrelid AND a.attnum = ANY ((i.indkey::int2[])[0:i.indnkeyatts - 1]))`
+)
+
+func (s *surveyor) grant(statement string) { s.found.Grants = append(s.found.Grants, statement) }
+
+func (s *surveyor) checkNamedSchema(ctx context.Context) (isUsable bool, err error) {
+	exists, err := s.holds(ctx, schemaExists, s.Name.Schema)
+	if err != nil {
+		return false, err
+	}
+	if !exists {
+		s.found.Obstacle = &Error{Message: "the schema " + s.Name.Schema + " does not exist", Action: actions[invalidSchemaName]}
+		return false, nil
+	}
+	isUsable, err = s.holds(ctx, mayInSchema, s.Name.Schema, "USAGE")
+	if err == nil && !isUsable {
+		s.grant(table.GrantOnSchema("USAGE", s.Name.Schema, s.role))
+		s.found.IsPartial = true
+	}
+	return isUsable, err
+}
+
+// checkCreate finds out whether the role may create the tables that are missing.
+func (s *surveyor) checkCreate(ctx context.Context) error {
+	e := s.found.Existing
+	hasBoth := e.OID != 0 && e.HasOffsets
+	if hasBoth || !s.Export.Create {
+		return nil
+	}
+	mayCreate, err := s.holds(ctx, mayInSchema, e.Name.Schema, "CREATE")
+	if err == nil && !mayCreate {
+		s.grant(table.GrantOnSchema("CREATE", e.Name.Schema, s.role))
+	}
+	return err
+}
+
+func (s *surveyor) checkTable(ctx context.Context) error {
+	e := s.found.Existing
+	if e.OID == 0 {
+		return nil
+	}
+	if _, err := s.require(ctx, e.Name, table.TablePrivileges); err != nil {
+		return err
+	}
+	lacksColumn := slices.ContainsFunc(s.Columns, func(c table.Column) bool {
+		_, exists := e.Columns[c.Name]
+		return !exists
+	})
+	if !lacksColumn || !s.Export.Create {
+		return nil
+	}
+	isOwner, err := s.holds(ctx, ownsTable, e.OID)
+	if err == nil && !isOwner {
+		s.grant(table.ChangeOwner(e.Name, s.role))
+	}
+	return err
+}
+
+func (s *surveyor) checkKey(ctx context.Context) error {
+	if s.found.Existing.OID == 0 {
+		return nil
+	}
+	found, err := s.holds(ctx, hasKey, s.found.Existing.OID, []string{table.WindowEnd, table.ID})
+	if err == nil && !found {
+		const noMatchingConstraint = "42P10"
+		s.found.Obstacle = &Error{Message: "the table has no key by which a row can be replaced", Action: actions[noMatchingConstraint]}
+	}
+	return err
+}
+
+// checkOffsets checks the privileges on the offsets, and reads which sinks have some.
+func (s *surveyor) checkOffsets(ctx context.Context) error {
+	e := s.found.Existing
+	s.found.HasSinks = !e.HasOffsets || e.OID == 0 // Creating a table resets its offsets.
+	if !e.HasOffsets {
+		return nil
+	}
+	privileges := table.OffsetsPrivileges
+	if e.OID == 0 && s.Export.Create && !strings.Contains(privileges, "DELETE") {
+		privileges += ", DELETE"
+	}
+	missing, err := s.require(ctx, e.Name.Offsets(), privileges)
+	if err != nil || e.OID == 0 || slices.Contains(missing, "SELECT") {
+		return err
+	}
+	s.found.HasSinks = true
+	statement := "SELECT DISTINCT sink FROM " + e.Name.Offsets().SQL() + " WHERE table_name = $1 AND consumer_group = $2 ORDER BY sink"
+	var sink string
+	return s.db.query(ctx, statement, []any{e.Name.Table, s.Group}, []any{&sink}, func() { s.found.Sinks = append(s.found.Sinks, sink) })
+}
+
+// require adds a grant for those of some privileges on a table that the role lacks, and returns them.
+func (s *surveyor) require(ctx context.Context, name table.Name, privileges string) (missing []string, err error) {
+	for privilege := range strings.SplitSeq(privileges, ", ") {
+		has, err := s.holds(ctx, mayOnTable, name.SQL(), privilege)
+		if err != nil {
+			return nil, err
+		}
+		if !has {
+			missing = append(missing, privilege)
+		}
+	}
+	if len(missing) > 0 {
+		s.grant(table.Grant(strings.Join(missing, ", "), name, s.role))
+	}
+	return missing, nil
+}
