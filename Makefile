@@ -9,7 +9,7 @@ DIST       = dist
 
 .PHONY: help
 help: ## list the targets
-	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / {printf "  %-12s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / {printf "  %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 	@echo "Short for a check in full size:" $(SAME_NAME) $(WITH_SUFFIX) verify-real costs | fold -s -w 100
 
 .PHONY: build
@@ -44,6 +44,22 @@ secure-up: ## a real Kafka with TLS, logins and an authorizer
 .PHONY: secure-down
 secure-down: ## stop what secure-up started and delete its data
 	@.ci/real/secure down
+
+.PHONY: postgres-up
+postgres-up: ## a real PostgreSQL on 127.0.0.1, to export results to
+	@.ci/real/postgres up
+
+.PHONY: postgres-down
+postgres-down: ## stop what postgres-up started and delete its data
+	@.ci/real/postgres down
+
+.PHONY: connect-up
+connect-up: ## a Kafka Connect worker with a JDBC sink on 127.0.0.1, for the Kafka of kafka-up
+	@.ci/real/connect up
+
+.PHONY: connect-down
+connect-down: ## stop what connect-up started
+	@.ci/real/connect down
 
 .PHONY: sbom
 sbom: build ## bin/aggrun.cdx.json: what bin/aggrun is made of, in CycloneDX

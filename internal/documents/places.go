@@ -12,6 +12,7 @@ var Played = []string{"docs/tutorial.md", "docs/operations/troubleshooting.md", 
 var Elsewhere = []struct{ Command, Where string }{
 	{"aggrun dev & ", "cmd/aggrun/testdata/script/dev.txtar"}, // played pages have a cluster already
 	{"bash ci/plan ", "cmd/aggrun/configrepo_test.go"},
+	{"curl --fail-with-body ", ".ci/connect/check.py"},
 	{"cue ", "spec/schema_test.go"},
 	{"mkdir -p cue.mod/", "spec/schema_test.go"},
 	{"export PATH=$PWD/bin:", ".ci/real/documents"},

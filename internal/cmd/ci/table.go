@@ -220,6 +220,11 @@ var onKafka = []check{
 		full:     `python .ci/databases/check.py ${CHECKS:-}`,
 		onlyFull: "it builds Telegraf, and installs database servers",
 	},
+	{
+		name: "connect", doc: "the manual's recipe for Kafka Connect, through a clock change and an outage of PostgreSQL, against Python", pace: waiting, kafka: oneBroker, needs: forPython,
+		full:     `python .ci/connect/check.py`,
+		onlyFull: "it downloads Kafka Connect with two plugins, and starts several connectors",
+	},
 
 	{
 		name: "metrics", doc: "promtool on the alerts, the dashboard's queries and the metrics of a demo; small: Debian's promtool", pace: waiting, needs: []*need{aggrun},

@@ -172,7 +172,10 @@ func (r repository) uses(user, script string) bool {
 }
 
 // tools are the targets of the Makefile that check nothing.
-var tools = []string{"help", "build", "docs", "check", "checks", "zones", "kafka-up", "kafka-down", "secure-up", "secure-down", "sbom", "release"}
+var tools = []string{
+	"help", "build", "docs", "check", "checks", "zones", "sbom", "release",
+	"kafka-up", "kafka-down", "secure-up", "secure-down", "postgres-up", "postgres-down", "connect-up", "connect-down",
+}
 
 // targetProblems wants each other target to be an alias of a row.
 func targetProblems(makefile string, rows map[string]bool) (found []string) {
