@@ -15,7 +15,12 @@
 #   http://localhost:3000   Grafana, with aggrun's dashboard
 #   http://localhost:9091   Prometheus, with aggrun's alerts
 #
-# Nothing is kept: `docker compose --profile demo down` forgets topics and schemas together.
+# The profile `metering` adds the PostgreSQL database that examples/metering exports its results to:
+#
+#   docker compose --profile metering up --detach --wait
+#   export DATABASE_URL=postgres://aggrun:secret@localhost:5432/billing
+#
+# Nothing is kept: `docker compose --profile '*' down` forgets topics, schemas and tables together.
 
 x-registry: &registry
   image: apicurio/apicurio-registry:3.0.9
@@ -98,6 +103,24 @@ services:
     <<: *registry
     ports:
       - "127.0.0.1:28081:8080"
+
+  postgres:
+    profiles: [metering]
+    image: postgres:17.6
+    environment:
+      POSTGRES_USER: aggrun
+      POSTGRES_PASSWORD: secret
+      POSTGRES_DB: billing
+    # The table must not outlive the topics that it is a copy of, so it gets no volume.
+    tmpfs: [/var/lib/postgresql/data]
+    ports:
+      - "127.0.0.1:5432:5432"
+    healthcheck:
+      # The image first starts a temporary server that has only a socket, so the check has to use TCP.
+      test: [CMD, pg_isready, --host=127.0.0.1, --username=aggrun, --dbname=billing]
+      interval: 2s
+      timeout: 5s
+      retries: 30
 
   topics:
     <<: *aggrun

@@ -2,12 +2,11 @@
 
 downsampling  Telegraf writes this host's metrics, aggrun downsamples them, and Telegraf writes both into InfluxDB. The same
               queries must give the same answers. Then tail, a backfill and --resume-from-sink have to know the results.
-upserts       A window has a partial, a final and a revised result. PostgreSQL, through Telegraf, and ClickHouse must have one
+upserts       A window has a partial, a final and a revised result. PostgreSQL, through the export, and ClickHouse must have one
               row with each in turn, and a stale partial result must replace neither the final nor the revised one. The same
-              holds for readers that get all versions at once. Readers of the sink must have the final results.
+              holds if ClickHouse gets all versions at once. If it reads the sink, it must have the final results.
 sizes         Days and months share a table in PostgreSQL and ClickHouse. December must replace neither 1 nor 16 December.
-triggers      The PostgreSQL triggers replace 10,000 groups, including ones with nulls, without scanning the other groups.
-metering      The usage metering guide, with its own durations, must give the totals that Python computes from the events.
+metering      The usage metering guide, with its own commands and durations, must give the totals that Python computes.
 telemetry     The sample of the telemetry guide goes from Avro to the guide's query in InfluxDB.
 energy        The sample of the energy guide goes to the guide's query in InfluxDB.
 merging       InfluxDB keeps a partial value that the final result lacks, and the remedies in the guide prevent that.
@@ -16,11 +15,12 @@ alert         Telegraf serves the results of examples/silent-sensor, and promtoo
 
 import json
 import math
+import os
 import re
 import subprocess
 import time
-from collections.abc import Callable, Iterator
-from contextlib import ExitStack, contextmanager
+from collections.abc import Callable
+from contextlib import ExitStack
 from datetime import UTC, datetime
 from pathlib import Path
 
@@ -28,7 +28,6 @@ import harness
 import influx
 import metering
 import servers
-import triggers
 from confluent_kafka import TopicPartition
 from guides import NAME, await_table, consuming, save, snippet
 from harness import BROKERS, ROOT, Object, expect, until
@@ -119,24 +118,38 @@ Table = Callable[[], list[Row]]
 
 
 def rows_of(texts: list[list[str]]) -> list[Row]:
-    return sorted((int(start), int(size), shop, int(count), None if revenue in ("", "\\N") else float(revenue), status) for start, size, shop, count, revenue, status in texts)
+    return sorted(
+        (int(start), int(end) - int(start), shop, int(count), None if revenue in ("", "\\N") else float(revenue), status)
+        for start, end, shop, count, revenue, status in texts
+    )
 
 
-@contextmanager
-def loading(postgresql: servers.PostgreSQL, clickhouse: servers.ClickHouse, database: str, *topics: str) -> Iterator[dict[str, Table]]:
-    """Has both servers read topics into a new database, and yields what reads their tables."""
-    postgresql.rows("postgres", f"CREATE DATABASE {database}")
-    postgresql.rows(database, snippet(EXPORTING, "sql", "CREATE TRIGGER", {}))
+def revenue_spec(sink: str, places: dict[str, str]) -> Path:
+    """Saves the spec that exports to PostgreSQL, with the sink that the recipe for ClickHouse asks for."""
+    [setting] = re.findall(r"`(sink: \{topic: revenue.*?)`", (ROOT / "docs/guides" / EXPORTING).read_text())
+    names = {"  today:": f"  {sink}:", "sink: revenue": setting.replace("revenue", sink)}
+    return save(f"{sink}.yaml", snippet(EXPORTING, "yaml", "export:", names | places))
+
+
+def exported(postgresql: servers.PostgreSQL) -> Table:
+    """Points the workers that start from now on at a server, and returns what reads their table."""
+    os.environ["DATABASE_URL"] = f"postgres://aggrun@{postgresql.address}/postgres"
+    query = "SELECT extract(epoch FROM window_start)::bigint, extract(epoch FROM window_end)::bigint, shop, count, revenue, window_status FROM revenue"
+
+    def table() -> list[Row]:
+        exists = postgresql.rows("postgres", "SELECT to_regclass('revenue') IS NOT NULL") == [["t"]]
+        return rows_of(postgresql.rows("postgres", query)) if exists else []
+
+    return table
+
+
+def loaded(clickhouse: servers.ClickHouse, database: str, *topics: str) -> Table:
+    """Has ClickHouse read topics into a new database, and returns what reads its table."""
     clickhouse.rows("default", f"CREATE DATABASE {database}")
     places = {"localhost:9092": BROKERS, "revenue-updates": ",".join(topics), "'clickhouse'": f"'{NAME}-clickhouse-{database}'"}
     clickhouse.rows(database, snippet(EXPORTING, "sql", "ENGINE = Kafka", places))
-    places = consuming(database) | {'["revenue-updates"]': json.dumps(topics), "localhost:5432/shop": f"{postgresql.address}/{database}"}
-    start = "extract(epoch FROM time - window_size / 2 * interval '1 s')::bigint"
-    with servers.telegraf(f"to-postgresql-{database}", snippet(EXPORTING, "toml", "outputs.postgresql", places)):
-        yield {
-            "PostgreSQL": lambda: rows_of(postgresql.rows(database, f"SELECT {start}, window_size, shop, count, revenue, window_status FROM revenue")),
-            "ClickHouse": lambda: rows_of(clickhouse.rows(database, snippet(EXPORTING, "sql", "FINAL", {"SELECT start": "SELECT toUInt32(start)"}))),
-        }
+    query = snippet(EXPORTING, "sql", "FINAL", {"starts, ends": "toUInt32(starts), toUInt32(ends)"})
+    return lambda: rows_of(clickhouse.rows(database, query))
 
 
 def await_rows(what: str, tables: dict[str, Table], want: list[Row]) -> None:
@@ -149,8 +162,7 @@ def check_upserts() -> None:
     updates = f"{sink}-updates"
     harness.create_topics([receipts], 1)
     harness.create_topics([sink, updates], 2)
-    places = {"  today:\n": f"  {sink}:\n", "receipts": receipts, "sink: revenue": f"sink: {sink}", "every: 1m": "every: 1s", "window: {size: 1d, grace: 5m}": f"window: {WINDOW}s\n    idle: off"}
-    spec = save("revenue.yaml", snippet("updates.md", "yaml", "updates:", places))
+    spec = revenue_spec(sink, {"receipts": receipts, "every: 1m": "every: 1s", "window: {size: 1d, grace: 5m}": f"window: {WINDOW}s\n    idle: off"})
     writer = harness.producer()
 
     def sell(at: float, *all_receipts: Object) -> None:
@@ -159,15 +171,16 @@ def check_upserts() -> None:
         writer.flush()
 
     def repeat_first_partial() -> None:
-        """Writes the first version of north again. A worker's would be aborted, but this one has to reach ClickHouse too."""
+        """Writes the first version of north again. A worker's would be aborted, but this one has to reach both databases."""
         first = next(m for m in harness.messages(updates) if m.key() == b'["north"]')
         expect(json.loads(first.value() or b"")["window_status"] == "partial", first.value())
-        writer.produce(updates, first.value(), first.key(), first.partition() or 0)
+        writer.produce(updates, first.value(), first.key(), first.partition() or 0, headers=first.headers(), timestamp=first.timestamp()[1])
         writer.flush()
 
     with ExitStack() as stack:
-        databases = stack.enter_context(servers.postgresql()), stack.enter_context(servers.clickhouse())
-        live = stack.enter_context(loading(*databases, "live", updates))
+        postgresql = stack.enter_context(servers.postgresql())
+        clickhouse = stack.enter_context(servers.clickhouse())
+        live = {"PostgreSQL": exported(postgresql), "ClickHouse": loaded(clickhouse, "live", updates)}
         stack.enter_context(servers.running("worker", harness.command("run", spec)))
         start = int(time.time()) // WINDOW * WINDOW  # with idle: off, only a later record closes it
         others: list[tuple[str, int, float | None]] = [("", 1, 1.0), ("O'Hara, Zürich", 1, None)]  # no shop, and no amount
@@ -194,17 +207,15 @@ def check_upserts() -> None:
         sell(start + WINDOW + 4, {"shop": "north", "amount": 1})
         revised = [*rows(3, 35.5, "revised", "final"), (start + WINDOW, WINDOW, "north", 3, 9, "partial")]
         await_rows("a stale partial result does not replace the revised one", live, revised)
-        with loading(*databases, "later", updates) as tables:
-            await_rows("all versions at once end as the revised one", tables, revised)
-        with loading(*databases, "sink", sink) as tables:
-            await_rows("the sink gives the final results", tables, rows(2, 30, "", ""))
+        await_table("ClickHouse: all versions at once end as the revised one", loaded(clickhouse, "later", updates), revised)
+        await_table("ClickHouse: the sink gives the final results", loaded(clickhouse, "sink", sink), rows(2, 30, "", ""))
 
 
 def check_sizes() -> None:
     """December has the same start as 1 December, and the same middle as 16 December."""
     receipts, sink = f"{NAME}-december", f"{NAME}-sizes"
     updates = [f"{sink}-updates", f"{sink}-1mo-updates"]
-    harness.create_topics([receipts, *updates], 1, harness.FOR_EVER)
+    harness.create_topics([receipts, sink, f"{sink}-1mo", *updates], 1, harness.FOR_EVER)
     day = 86400
     first = int(datetime(2025, 12, 1, tzinfo=UTC).timestamp())
     sixteenth = first + 15 * day
@@ -212,10 +223,11 @@ def check_sizes() -> None:
     for at, amount in (first, 1), (sixteenth, 16):
         writer.produce(receipts, json.dumps({"shop": "north", "amount": amount}), timestamp=at * 1000)
     writer.flush()
-    places = {"  today:": f"  {sink}:", "receipts": receipts, "sink: revenue": f"sink: {sink}\n    rollups: [1mo]"}
-    harness.run_to_end(save("sizes.yaml", snippet("updates.md", "yaml", "updates:", places)))
+    spec = revenue_spec(sink, {"receipts": receipts, "    export:": "    rollups: [1mo]\n    export:"})
     want: list[Row] = [(first, day, "north", 1, 1, "final"), (first, 31 * day, "north", 2, 17, "final"), (sixteenth, day, "north", 1, 16, "final")]
-    with servers.postgresql() as postgresql, servers.clickhouse() as clickhouse, loading(postgresql, clickhouse, "sizes", *updates) as tables:
+    with servers.postgresql() as postgresql, servers.clickhouse() as clickhouse:
+        tables = {"PostgreSQL": exported(postgresql), "ClickHouse": loaded(clickhouse, "sizes", *updates)}
+        harness.run_to_end(spec)
         await_rows("1 and 16 December stay beside December", tables, want)
 
 
@@ -256,7 +268,6 @@ PARTS = {
     "downsampling": check_downsampling,
     "upserts": check_upserts,
     "sizes": check_sizes,
-    "triggers": triggers.check,
     "metering": metering.check,
     "telemetry": influx.check_telemetry,
     "energy": influx.check_energy,

@@ -146,7 +146,9 @@ def clickhouse() -> Iterator[ClickHouse]:
         <listen_host>127.0.0.1</listen_host><http_port>{port}</http_port>
         <path>{WORK}/clickhouse-{port}/</path><mark_cache_size>5368709120</mark_cache_size><timezone>UTC</timezone>
         <kafka><auto_offset_reset>smallest</auto_offset_reset></kafka>
-        <profiles><default><stream_flush_interval_ms>500</stream_flush_interval_ms></default></profiles><quotas><default/></quotas>
+        <profiles><default>
+          <stream_flush_interval_ms>500</stream_flush_interval_ms><input_format_skip_unknown_fields>1</input_format_skip_unknown_fields>
+        </default></profiles><quotas><default/></quotas>
         <users><default><password/><networks><ip>127.0.0.1</ip></networks><profile>default</profile><quota>default</quota></default></users>
         </yandex>""")
     with running("clickhouse", ["clickhouse-server", f"--config-file={config}"]) as process:

@@ -19,6 +19,7 @@ import tarfile
 import time
 import urllib.error
 import urllib.request
+from pathlib import Path
 from typing import TextIO
 
 import kubernetes_validate
@@ -152,6 +153,17 @@ def play_compose(machine, model, log):
     end(aggrun)
 
 
+def check_database(model: dict) -> None:
+    """Checks that the connection string in the metering guide leads to the PostgreSQL of docker-compose.yaml."""
+    service = model["services"]["postgres"]
+    [port] = service["ports"]
+    url = "postgres://{POSTGRES_USER}:{POSTGRES_PASSWORD}@localhost:{port}/{POSTGRES_DB}".format(port=port["published"], **service["environment"])
+    guide = (Path(__file__).resolve().parents[2] / "docs/guides/usage-metering.md").read_text()
+    assert f"export DATABASE_URL={url}\n" in guide, f"the metering guide does not connect to {url}"
+    assert f"--profile {service['profiles'][0]} up" in guide, "the metering guide starts another profile"
+    print("ok: the metering guide connects to the database of docker-compose.yaml")
+
+
 def play_hook(machine: Machine, objects: list[dict], log: TextIO) -> None:
     """Runs the Job that checks specs before an upgrade: on the chart's specs, and with a misspelled one."""
     hooks = {o["kind"]: o for o in objects if is_hook(o)}
@@ -193,6 +205,7 @@ def play_chart(machine, objects, log):
 def main():
     image, root, dev, compose, *rendered = sys.argv[1:]
     manifests = [check_manifests(path) for path in rendered]
+    check_database(json.load(open(compose)))
     machine = Machine(image, root, dev)
     with open(dev + ".log", "w") as log:
         try:

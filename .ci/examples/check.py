@@ -8,14 +8,17 @@ Usage: check.py [EXAMPLE...]
 
 import io
 import json
+import os
 import subprocess
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
 import fastavro
 import harness
+import servers
 from confluent_kafka import Message
 from confluent_kafka.schema_registry import Schema, SchemaRegistryClient
 from google.protobuf import descriptor_pb2, descriptor_pool, json_format, message_factory
@@ -155,12 +158,24 @@ def differences(folder: Path) -> list[str]:
         or [f"{folder.name}: results are repeated, or in another order"]
 
 
+@contextmanager
+def database_for(folder: Path) -> Iterator[None]:
+    """Provides a PostgreSQL if the example exports its results, since a run only ends when the export has."""
+    if "DATABASE_URL" not in next(folder.glob("pipeline.*")).read_text():
+        yield
+        return
+    with servers.postgresql() as server:
+        os.environ["DATABASE_URL"] = f"postgres://aggrun@{server.address}/postgres"
+        yield
+
+
 def isolated(folder: Path) -> list[str]:
     """Checks an example, and removes the topics and subjects that it has added."""
     topics = harness.topics()
     subjects = {url: set(registry(url).get_subjects()) for url in (harness.SOURCE_REGISTRY, harness.SINK_REGISTRY)}
     try:
-        return differences(folder)
+        with database_for(folder):
+            return differences(folder)
     finally:
         harness.delete_topics({t for t in harness.topics() - topics if not t.startswith("__")})
         for url, before in subjects.items():

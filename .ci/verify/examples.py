@@ -407,6 +407,20 @@ def sites() -> Iterator[dict]:
             yield result("site-costs-1d", compact(site), start, 86_400_000, own, fields, {"meter_site": site}) | warnings
 
 
+def metering() -> Iterator[dict]:
+    """The plans are written out here. All events are from December 2025."""
+    december, day = int(datetime.fromisoformat("2025-12-01T00:00Z").timestamp() * 1000), 86_400_000
+    groups = defaultdict(list)
+    for event in {r["value"]["id"]: r["value"] for r in load("metering", "input.jsonl")}.values():
+        plan = "starter" if event["customer"] == "globex" and event["at"] < "2025-12-10" else "pro"
+        midnight = december + (datetime.fromisoformat(event["at"]).day - 1) * day
+        for sink, start, size in ("usage-1d", midnight, day), ("usage-1mo", december, 31 * day):
+            groups[sink, start, size, event["customer"], plan].append(event["tokens"])
+    for (sink, start, size, customer, plan), tokens in groups.items():
+        fields = {"time": start / 1000, "tokens": sum(tokens), "cents": sum(tokens) * {"starter": 3, "pro": 2}[plan] / 1000}
+        yield result(sink, compact(customer, plan), start, size, tokens, fields, {"customer": customer, "plan": plan})
+
+
 def trucks() -> Iterator[dict]:
     for start, rows in windows(load("trucks", "input.jsonl"), 600_000):
         of = {truck: [r for r in rows if r["truck"] == truck] for truck in set(column(rows, "truck"))}
@@ -488,7 +502,7 @@ def main():
         exposures, batches,
         seed, minutes, many_topics, fan_in, group_by_index, wind_vector, outlier_fraction, hopping_mean, lorawan, debezium, orders,
         gateways, mirrored, tags, telegraf, opentelemetry, protobuf, json_schema,
-        bit_rate, energy, tariffs, sites, resent, silent_sensor, today, totals, trips, trucks, daily_sales,
+        bit_rate, energy, tariffs, sites, metering, resent, silent_sensor, today, totals, trips, trucks, daily_sales,
     )}
     folders = {p.name for p in EXAMPLES.iterdir()} - {"config-repo"}  # it shows workflows, and has no expected.jsonl
     wrong = [f"{name}: say here what it must give" for name in folders - known.keys()]

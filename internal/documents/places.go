@@ -15,6 +15,7 @@ var Elsewhere = []struct{ Command, Where string }{
 	{"curl --fail-with-body ", ".ci/connect/check.py"},
 	{"cue ", "spec/schema_test.go"},
 	{"mkdir -p cue.mod/", "spec/schema_test.go"},
+	{"export DATABASE_URL=postgres://aggrun:secret@", ".ci/databases/metering.py"},
 	{"export PATH=$PWD/bin:", ".ci/real/documents"},
 	{"go build -o bin/ ./cmd/aggrun", ".ci/real/documents"},
 	{"go run ./cmd/aggrun demo", "cmd/aggrun/testdata/script/demo.txtar"},

@@ -75,7 +75,7 @@ var onKafka = []check{
 	},
 
 	sameSizes(check{name: "examples", doc: "each example's input gives its expected results", pace: waiting, kafka: withAuthorizer, needs: forPython},
-		`python .ci/examples/check.py`),
+		`PYTHONPATH=.ci/real:.ci/databases "$PYTHON" .ci/examples/check.py`),
 	trial("denied", "a sink and the dead-letter topic lose their permissions for a while", "--topics 2 --rate 400 --held 10s", "").on(withAuthorizer),
 	{
 		name: "problems", doc: "five faults reach the page, the log and the alerts, and HEALTHY=600 seconds with a deploy raise none; PICTURES=DIR keeps the evidence", pace: waiting, kafka: withAuthorizer, needs: forPython,
