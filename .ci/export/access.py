@@ -180,5 +180,5 @@ MALFORMED = {
 def malformed(job: Job, template: str) -> str:
     tables.send(job, [{"a": 1}])
     url = template.format(password=PASSWORD, words=PASSWORD.replace("-", " "), address=f"127.0.0.1:{job.database.server.port}")
-    refused(job, url, "billing", "connection string")
+    refused(job, url, "DATABASE_URL", "connection string")
     return f"{template} is reported, and not shown"

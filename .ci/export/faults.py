@@ -168,7 +168,7 @@ class Faults:
         """The export has to create the table again, and to load it from the beginning."""
         self.await_progress()
         table.expect_no_step_back(self.database)
-        self.database.sql("BEGIN; DROP TABLE usage; TRUNCATE judge.history; COMMIT")
+        self.database.sql("BEGIN; DROP TABLE usage; TRUNCATE audit.history; COMMIT")
 
     def schedule(self, count: int) -> list[Callable[[], None]]:
         """Returns faults in a seeded order. The first four kinds are in every schedule."""
@@ -190,9 +190,9 @@ def rewind_in_place(job: Job) -> None:
     job.database.sql("""
         BEGIN;
         LOCK aggrun_offsets, usage;
-        DELETE FROM usage; INSERT INTO usage SELECT * FROM judge.old_rows;
-        DELETE FROM aggrun_offsets; INSERT INTO aggrun_offsets SELECT * FROM judge.old_offsets;
-        DELETE FROM judge.history WHERE operation = 'DELETE' OR xmin <> pg_current_xact_id()::xid;
+        DELETE FROM usage; INSERT INTO usage SELECT * FROM audit.old_rows;
+        DELETE FROM aggrun_offsets; INSERT INTO aggrun_offsets SELECT * FROM audit.old_offsets;
+        DELETE FROM audit.history WHERE operation = 'DELETE' OR xmin <> pg_current_xact_id()::xid;
         COMMIT""")
 
 
@@ -218,7 +218,7 @@ def check(job: Job, count: int, seed: int) -> str:
         faults.await_progress()
         database.sql("""
             BEGIN ISOLATION LEVEL REPEATABLE READ;
-            CREATE TABLE judge.old_rows AS TABLE usage; CREATE TABLE judge.old_offsets AS TABLE aggrun_offsets;
+            CREATE TABLE audit.old_rows AS TABLE usage; CREATE TABLE audit.old_offsets AS TABLE aggrun_offsets;
             COMMIT""")
         database.server.back_up()
         for fault in faults.schedule(count):

@@ -27,19 +27,19 @@ ZONE = "Australia/Lord_Howe"
 # The event trigger gives each new table a trigger that records its changes. This covers the tables that the export
 # creates as well as those that a check creates for it.
 HISTORY = """
-CREATE SCHEMA judge;
-CREATE TABLE judge.history (position bigserial, operation text, contents jsonb);
-CREATE FUNCTION judge.record() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER SET timezone = 'UTC' AS $$ BEGIN
-    INSERT INTO judge.history (operation, contents) VALUES (TG_OP, CASE TG_OP WHEN 'DELETE' THEN to_jsonb(OLD) ELSE to_jsonb(NEW) END);
+CREATE SCHEMA audit;
+CREATE TABLE audit.history (position bigserial, operation text, contents jsonb);
+CREATE FUNCTION audit.record() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER SET timezone = 'UTC' AS $$ BEGIN
+    INSERT INTO audit.history (operation, contents) VALUES (TG_OP, CASE TG_OP WHEN 'DELETE' THEN to_jsonb(OLD) ELSE to_jsonb(NEW) END);
     RETURN NULL;
 END $$;
-CREATE FUNCTION judge.watch() RETURNS event_trigger LANGUAGE plpgsql SECURITY DEFINER AS $$ DECLARE name text; BEGIN
+CREATE FUNCTION audit.watch() RETURNS event_trigger LANGUAGE plpgsql SECURITY DEFINER AS $$ DECLARE name text; BEGIN
     FOR name IN SELECT object_identity FROM pg_event_trigger_ddl_commands()
             WHERE command_tag = 'CREATE TABLE' AND object_identity LIKE 'public.%' AND object_identity NOT LIKE '%aggrun_offsets' LOOP
-        EXECUTE format('CREATE TRIGGER history AFTER INSERT OR UPDATE OR DELETE ON %s FOR EACH ROW EXECUTE FUNCTION judge.record()', name);
+        EXECUTE format('CREATE TRIGGER history AFTER INSERT OR UPDATE OR DELETE ON %s FOR EACH ROW EXECUTE FUNCTION audit.record()', name);
     END LOOP;
 END $$;
-CREATE EVENT TRIGGER watch ON ddl_command_end WHEN TAG IN ('CREATE TABLE') EXECUTE FUNCTION judge.watch();
+CREATE EVENT TRIGGER watch ON ddl_command_end WHEN TAG IN ('CREATE TABLE') EXECUTE FUNCTION audit.watch();
 """
 
 

@@ -77,7 +77,7 @@ def step_back(before: Object, after: Object) -> str:
 def expect_no_step_back(database: Database, groups: Iterable[str] = ("customer",), deletions: bool = False) -> int:
     """Checks the recorded history of all rows, and returns the number of changes."""
     identity = ["aggrun_sink", "window_start", "window_end", *groups]
-    changes = database.select("SELECT * FROM judge.history ORDER BY position")
+    changes = database.select("SELECT * FROM audit.history ORDER BY position")
     expect(changes, "the trigger has recorded no history")
     last: dict[str, Object] = {}
     found = []

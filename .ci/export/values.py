@@ -37,7 +37,7 @@ def groups(job: Job) -> str:
     others = {None: None, 1: "1", 1.5: "1.5", 2**53: str(2**53), 2**53 + 1: str(2**53 + 1), 2**63 - 1: str(2**63 - 1), -(2**63): str(-(2**63))}
     zero_bytes = {"a\0b": "a\ufffdb", "a\ufffdb": "a\ufffdb"}
     stored = [*zip(texts, texts), *others.items(), (True, "true"), *zero_bytes.items()]
-    job.database.sql("CREATE TABLE t (); ALTER TABLE t OWNER TO app")
+    job.database.sql("SET ROLE app; CREATE TABLE t ()")
     send_day(job, [{"customer": sent, "v": n} for n, (sent, _) in enumerate(stored)])
     send_day(job, [{"v": 1000}])  # A missing field is in the same group as null.
     send_day(job, [{"customer": "later", "v": 0}], n=1)
@@ -68,7 +68,7 @@ def fields(job: Job) -> str:
     """Fields appear over time, and their names come from the records."""
     del job.pipeline["aggregates"]
     job.pipeline |= {"operations": ["sum"], "group_by": ["select", INJECTION + "g"]}
-    job.database.sql("CREATE TABLE t (); ALTER TABLE t OWNER TO app")
+    job.database.sql("SET ROLE app; CREATE TABLE t ()")
     group: Object = {"select": "a", INJECTION + "g": "b"}
     send_day(job, [group | {"v": 1}])
     send_day(job, [group | {"v": 2}], n=1)

@@ -296,24 +296,24 @@ def tampering(job: Job) -> str:
     story = Story(job, customers=5)
     story.play("+export days sync")
     one = "WHERE customer = 'c1'"
-    job.database.sql("CREATE TABLE judge.intact AS TABLE usage")
+    job.database.sql("CREATE TABLE audit.intact AS TABLE usage")
     for damage in [
         f"UPDATE usage SET total = total + 1 {one}",
         f"UPDATE usage SET window_status = 'partial' {one}",
         f"UPDATE usage SET window_start = window_start + '30 min' {one}",
         f"UPDATE usage SET aggrun_warnings = '{{bad-records}}' {one}",
-        f"UPDATE usage SET aggrun_id = gen_random_uuid() {one}; INSERT INTO usage SELECT * FROM judge.intact {one}",
+        f"UPDATE usage SET aggrun_id = gen_random_uuid() {one}; INSERT INTO usage SELECT * FROM audit.intact {one}",
         f"DELETE FROM usage {one}",
     ]:
         job.database.sql(damage)
         expect(table.differences(story.actual(), story.expected()), f"the judge overlooks {damage}")
-        job.database.sql("TRUNCATE usage, judge.history; INSERT INTO usage TABLE judge.intact")
+        job.database.sql("TRUNCATE usage, audit.history; INSERT INTO usage TABLE audit.intact")
     for damage in [
         f"UPDATE usage SET total = total - 1 {one}; UPDATE usage SET total = total + 1 {one}",
         f"UPDATE usage SET window_status = 'partial' {one}; UPDATE usage SET window_status = 'final' {one}",
-        f"DELETE FROM usage {one}; INSERT INTO usage SELECT * FROM judge.intact {one}",
+        f"DELETE FROM usage {one}; INSERT INTO usage SELECT * FROM audit.intact {one}",
     ]:
-        job.database.sql("TRUNCATE usage, judge.history; INSERT INTO usage TABLE judge.intact")
+        job.database.sql("TRUNCATE usage, audit.history; INSERT INTO usage TABLE audit.intact")
         table.expect_no_step_back(job.database, deletions=True)
         job.database.sql(damage)
         job.expect_rows(story.expected())

@@ -133,7 +133,7 @@ var onKafka = []check{
 	},
 	{
 		name: "export", doc: "the export to PostgreSQL under faults, with new versions, odd values and few privileges, against Python; CHECKS='versions/grow*' takes some cases", pace: waiting, kafka: oneBroker, needs: forPython,
-		small: exportScript + `judge.py --faults 4 --customers 10 --parallel 4 ${CHECKS:-faults versions/export-later versions/grow values/groups values/constraint access/pooler-create}`,
+		small: exportScript + `judge.py --faults 4 --customers 10 --parallel 4 ${CHECKS:-faults versions/export-later versions/grow versions/gap versions/warnings values/groups values/sessions values/constraint access/pooler access/password}`,
 		full:  exportScript + `judge.py ${CHECKS:-}`,
 	},
 	{
