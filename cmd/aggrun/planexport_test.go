@@ -41,6 +41,18 @@ func TestEndToEndPlanOfExportWithoutDatabase(t *testing.T) {
 	}
 }
 
+func TestEndToEndPlanOfExportFromCompactedSink(t *testing.T) {
+	s := newStage(t)
+	s.fillMeters()
+	const sink = "sink: {topic: MY-out, config: {cleanup.policy: compact}}"
+	base := s.meters(sink)
+	s.runAll(base)
+	o := s.must("plan", "-f", s.exportedMeters(sink+", export: usage"), "--base", base)
+	if !strings.Contains(o.stdout, "warning[export-incomplete]: "+s.Prefix+"p: Table usage will lack earlier windows") {
+		t.Errorf("the plan does not warn of compaction:\n%s", o.stdout)
+	}
+}
+
 // hangingUp returns the address of a server that closes every connection.
 func hangingUp(t *testing.T) string {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
