@@ -128,6 +128,9 @@ func (o *Outgoing) beginWindow(r *stream.Result, encoder format.Encoder) {
 		o.bytes = append(o.bytes, r.Rewrite.String()...)
 		o.headers = append(o.headers, kgo.RecordHeader{Key: HeaderRewrite, Value: o.since(at)})
 	}
+	if r.Status != 0 {
+		o.headers = append(o.headers, Written(o.now))
+	}
 	o.headers = appendGroupNames(o.headers, encoder)
 	o.windowHeaders = slices.Clip(o.headers[first:])
 }

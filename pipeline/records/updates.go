@@ -22,6 +22,26 @@ func Digest(r *kgo.Record) uint64 {
 	return digest
 }
 
+// HeaderWritten is the header of all records in an updates topic, and of those that a backfill writes to a sink. It has
+// the time on the writer's clock, in ns since the epoch. Nothing else shows whether a backfill that has run without
+// updates came before or after a revision, since a Kafka timestamp is the middle of the window.
+const HeaderWritten = "aggrun-written-ns"
+
+// Written returns HeaderWritten for a time.
+func Written(now int64) kgo.RecordHeader {
+	return kgo.RecordHeader{Key: HeaderWritten, Value: strconv.AppendInt(nil, now, 10)}
+}
+
+// WrittenAt returns the value of HeaderWritten, or 0 if a record has none.
+func WrittenAt(r *kgo.Record) int64 {
+	text := headerOf(r, HeaderWritten)
+	if text == nil {
+		return 0
+	}
+	at, _ := strconv.ParseInt(string(text), 10, 64)
+	return at
+}
+
 // outputIn returns what the records of a topic have, given what those of sinks have.
 func (s *Serde) outputIn(topic string, out stream.Output) stream.Output {
 	if s.plan.WritesUpdates(topic) {

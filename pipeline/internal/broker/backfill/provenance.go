@@ -5,6 +5,7 @@ import (
 	"math"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
@@ -102,6 +103,7 @@ func changesWarnings(existing, computed stream.Warnings) bool {
 func (j *Job) Mark(headers []kgo.RecordHeader, r *stream.Result) []kgo.RecordHeader {
 	headers = append(headers, j.provenanceFor(r).header())
 	if isForSink := r.Status == 0; isForSink {
+		headers = append(headers, records.Written(time.Now().UnixNano()))
 		headers = j.withUpdatesTopic(headers, r.Sink)
 	}
 	return headers

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -149,10 +150,12 @@ func (c *Client) withdraw(to Withdrawer, pending []*withdrawal) error {
 
 // tombstonesOf returns copies of the tombstones, because a producer changes the records that it is given.
 func tombstonesOf(withdrawals []*withdrawal) []*kgo.Record {
+	written := records.Written(time.Now().UnixNano())
 	var copies []*kgo.Record
 	for _, w := range withdrawals {
 		for _, tombstone := range slices.Concat(w.inSink, w.inUpdates) {
 			copied := *tombstone
+			copied.Headers = append(slices.Clip(copied.Headers), written)
 			copies = append(copies, &copied)
 		}
 	}

@@ -8,7 +8,6 @@ import (
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
-	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -35,13 +34,14 @@ func (p pass) offsetOf(position *Position) *int64 {
 const transactionPause = 25 * time.Millisecond
 
 // copy applies the records of a leg.
-func (f *Feed) copy(ctx context.Context, l leg, p pass) error {
+func (f *Feed) copy(ctx context.Context, l *leg, p pass) error {
 	for {
 		from := map[stream.Partition]int64{}
 		for _, id := range l.partitions {
 			position := f.positions[id]
 			offset := max(*p.offsetOf(&position), position.Next, f.starts[id])
-			if offset < l.stops[id] || p == mainPass && position.Next == Unread {
+			beginsPartition := p == mainPass && position.Next == Unread && !l.isLimited()
+			if offset < l.stops[id] || beginsPartition {
 				from[id] = offset
 			}
 		}
@@ -59,7 +59,7 @@ func (f *Feed) copy(ctx context.Context, l leg, p pass) error {
 }
 
 // copyFetch applies the records of one fetch, and reports whether any position has advanced.
-func (f *Feed) copyFetch(ctx context.Context, l leg, from map[stream.Partition]int64, p pass) (bool, error) {
+func (f *Feed) copyFetch(ctx context.Context, l *leg, from map[stream.Partition]int64, p pass) (bool, error) {
 	select {
 	case f.Slots <- struct{}{}:
 		defer func() { <-f.Slots }()
@@ -88,7 +88,7 @@ func (f *Feed) copyFetch(ctx context.Context, l leg, from map[stream.Partition]i
 // copier collects the records of one fetch in batches.
 type copier struct {
 	*Feed
-	leg     leg
+	leg     *leg
 	pass    pass
 	batch   *Batch
 	reached map[stream.Partition]Position // the positions that are stored with the batch
@@ -102,6 +102,7 @@ func (c *copier) copyPartition(ctx context.Context, id stream.Partition, from in
 	position := c.positions[id]
 	offset := c.pass.offsetOf(&position)
 	partitioner := kgo.StickyKeyPartitioner(nil).ForTopic(id.Topic)
+	metResult := false
 	for _, r := range fetched.Records {
 		if r.Offset >= c.leg.stops[id] {
 			break
@@ -109,10 +110,10 @@ func (c *copier) copyPartition(ctx context.Context, id stream.Partition, from in
 		if !isResult(r) {
 			continue
 		}
-		if c.leg.awaitsFormer && records.BackfillMark(r) != nil && !c.hasTwin(r) {
-			c.leg.stops[id] = r.Offset
+		if c.holdsBack(c.leg, id, r) {
 			break
 		}
+		metResult = true
 		isMoved := r.Key != nil && partitioner.Partition(r, len(c.leg.partitions)) != int(id.ID)
 		isPending := isMoved && r.Offset >= c.positions[id].Moved
 		if c.pass == movedPass && !isMoved || c.pass == mainPass && isMoved && !isPending {
@@ -135,6 +136,11 @@ func (c *copier) copyPartition(ctx context.Context, id stream.Partition, from in
 				return err
 			}
 		}
+	}
+	if *offset == Unread && c.leg.isLimited() && !metResult && fetched.Next >= c.leg.stops[id] {
+		// The partition stays unread, because the rest of the sink may have records whose twins it has lost.
+		c.leg.stops[id] = from
+		return nil
 	}
 	*offset = max(*offset, from, min(fetched.Next, c.leg.stops[id]))
 	if position != c.positions[id] {

@@ -14,7 +14,7 @@
 // # The order of versions
 //
 // A row has to end up with the last version of its result, but the versions may be in different topics and partitions,
-// and no record says when it was written. Three rules put them in order.
+// and a worker's results in a sink do not say when they were written. Three rules put them in order.
 //
 // First, the topics are read one after the other: the sink, any updates topics that the spec no longer has, and the
 // present one. A record is applied only after the earlier topics have been read to the ends that they had when the record

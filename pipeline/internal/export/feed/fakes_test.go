@@ -38,6 +38,7 @@ type world struct {
 	// hidden has the offset from which a partition cannot be read yet, because a transaction is open there.
 	hidden    map[stream.Partition]int64
 	fetchSize int
+	clock     int64
 
 	database
 	// changed is called with each row that is written.
@@ -159,6 +160,10 @@ func (w *world) homeOf(r *kgo.Record) int32 {
 
 func (w *world) produceTo(partition int32, r *kgo.Record) {
 	id := stream.Partition{Topic: r.Topic, ID: partition}
+	w.clock++
+	if r.Topic != sinkTopic || records.BackfillMark(r) != nil {
+		r.Headers = append(r.Headers, records.Written(w.clock))
+	}
 	r.Partition = partition
 	r.Offset = int64(len(w.logs[id]))
 	w.logs[id] = append(w.logs[id], r, nil)

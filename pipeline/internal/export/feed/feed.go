@@ -81,7 +81,7 @@ type Feed struct {
 	Config
 	decoder *decoder
 
-	lanes     []lane                          // those of former updates topics, of the sink, and of its updates topic
+	lanes     []lane                          // the sink, then any former updates topics, and then the present one
 	names     []string                        // the topics that may be lanes, whether they exist or not
 	topics    map[string]Topic                // those of names that existed when the Feed was opened
 	positions map[stream.Partition]Position   // all that are stored, without their Missing

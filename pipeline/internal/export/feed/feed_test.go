@@ -61,15 +61,21 @@ func TestWithdrawalSparesTheResultThatHasReplacedIt(t *testing.T) {
 }
 
 func TestBackfillIsLoadedIfItsTwinHasExpired(t *testing.T) {
-	w := newWorld(t)
-	w.produce(ofHour("[1]", 0, 1).record(sinkTopic, ""))
-	w.produce(ofHour("[1]", 0, 2).record(sinkTopic, "", backfilled, overwrites, hasTwin))
-	w.produce(ofHour("[1]", 0, 2).update(stream.Revised, backfilled))
-	w.expire(updatesTopic)
-	w.export(targetWith(t, "window: 1h, group_by: g, updates: 1s"))
-	w.want("2 revised")
-	if !w.missing.IsZero() {
-		t.Errorf("results that had expired before the export was added are reported as the gap %v", w.missing)
+	for _, followsLone := range []bool{false, true} {
+		w := newWorld(t)
+		w.produce(ofHour("[1]", 0, 1).record(sinkTopic, ""))
+		if followsLone {
+			w.produce(ofHour("[1]", 0, 2).record(sinkTopic, "", backfilled, overwrites))
+		}
+		w.produce(ofHour("[1]", 0, 3).record(sinkTopic, "", backfilled, overwrites, hasTwin))
+		w.produce(ofHour("[1]", 0, 3).update(stream.Revised, backfilled))
+		w.expire(updatesTopic)
+		w.produce(ofHour("[1]", 1, 4).update(stream.Partial))
+		w.export(targetWith(t, "window: 1h, group_by: g, updates: 1s"))
+		w.want("3 revised", "4 partial")
+		if !w.missing.IsZero() {
+			t.Errorf("results that had expired before the export was added are reported as the gap %v", w.missing)
+		}
 	}
 }
 

@@ -89,7 +89,7 @@ func (f *Feed) findLanes(ctx context.Context, stored []Position) (err error) {
 		}
 	}
 	slices.Sort(f.names)
-	f.names = append(slices.Compact(f.names), f.Target.Sink)
+	f.names = slices.Insert(slices.Compact(f.names), 0, f.Target.Sink)
 	if f.Target.Updates != "" {
 		f.names = append(f.names, f.Target.Updates)
 	}

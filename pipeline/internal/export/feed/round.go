@@ -3,48 +3,88 @@ package feed
 import (
 	"context"
 	"maps"
+	"math"
 	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/records"
+	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // This file reads the topics of a feed one after the other, each up to an end that keeps their records in order.
+//
+// Usually a round reads the sink and then the updates topics. The exception is a lone record: one that a backfill has
+// written to the sink while the spec had no updates. Say that a window was revised at 10:00, updates were removed, a
+// backfill corrected the window at 12:00, updates came back, and it was revised again at 14:00. The sink is then read up
+// to the lone record, the updates topic up to 12:00, and the sink up to 14:00. The next round reads the rest. Only this
+// order depends on clocks, and a deployment lies between any two records that it compares.
 
 // CatchUp applies the records that can be read now.
 func (f *Feed) CatchUp(ctx context.Context) error {
 	// The first pass over moved records has to see all that were written before the partitions were added.
-	return f.round(ctx, !f.hasCaughtUp)
+	return f.rounds(ctx, !f.hasCaughtUp)
 }
 
 // Finish is like CatchUp, but it also waits for the transactions that are open, and for those whose commit the brokers
 // have not made visible yet.
-func (f *Feed) Finish(ctx context.Context) error { return f.round(ctx, true) }
+func (f *Feed) Finish(ctx context.Context) error { return f.rounds(ctx, true) }
 
 // leg is the reading of one topic in a round.
 type leg struct {
 	lane
 	stops map[stream.Partition]int64 // the offset up to which each partition is read
-	// awaitsFormer says that the reading stops at the first record of a backfill that has no twin.
-	awaitsFormer bool
+	// until is a clock time. Each partition is read only up to its first record that was written later and has to wait.
+	until int64
+	// waiting is the time at which the earliest of these records was written, or never.
+	waiting int64
 }
 
-// legs returns the legs of a round, in their order.
-//
-// A backfill that has written to the sink alone has run while the spec had no updates. That was before the present
-// updates topic was written to, and after a former one. So a former topic is read between two legs of the sink.
-func (f *Feed) legs() (all []leg) {
-	if f.lanes[0].role == formerUpdates {
-		isSink := func(l lane) bool { return l.role == sink }
-		all = append(all, leg{lane: f.lanes[slices.IndexFunc(f.lanes, isSink)], awaitsFormer: true})
+const never = math.MaxInt64
+
+// isLimited reports whether a leg reads an updates topic while a part of the sink is waiting.
+func (l *leg) isLimited() bool { return l.role != sink && l.until != never }
+
+// holdsBack reports whether a record has to wait for a later leg, and ends this one before it if so.
+func (f *Feed) holdsBack(l *leg, id stream.Partition, r *kgo.Record) bool {
+	if l.until == never {
+		return false
 	}
-	for _, l := range f.lanes {
-		all = append(all, leg{lane: l})
+	written := records.WrittenAt(r)
+	if written <= l.until || l.role == sink && f.laneOfTwin(r) != nil {
+		return false
 	}
-	return all
+	l.stops[id] = r.Offset
+	l.waiting = min(l.waiting, written)
+	return true
 }
 
-func (f *Feed) round(ctx context.Context, awaitsOpen bool) error {
-	legs := f.legs()
+// rounds runs one round, and further ones for as long as the sink has lone records.
+func (f *Feed) rounds(ctx context.Context, awaitsOpen bool) error {
+	hasLone := false
+	for {
+		var legs []*leg
+		for _, l := range f.lanes {
+			legs = append(legs, &leg{lane: l, until: never, waiting: never})
+		}
+		if len(legs) > 1 {
+			legs[0].until = 0
+		}
+		if hasLone {
+			legs = append(legs, &leg{lane: f.lanes[0], waiting: never})
+		}
+		if err := f.round(ctx, legs, awaitsOpen); err != nil {
+			return err
+		}
+		hasLone = legs[0].waiting != never
+		if !hasLone {
+			f.hasCaughtUp = true
+			return nil
+		}
+	}
+}
+
+// round reads some legs, of which the first is of the sink.
+func (f *Feed) round(ctx context.Context, legs []*leg, awaitsOpen bool) error {
 	if err := f.chooseStops(ctx, legs, awaitsOpen); err != nil {
 		return err
 	}
@@ -54,7 +94,13 @@ func (f *Feed) round(ctx context.Context, awaitsOpen bool) error {
 		return err
 	}
 	f.report(nil)
-	for _, l := range legs {
+	waitingUpdate := int64(never)
+	for i, l := range legs {
+		if l.role != sink {
+			l.until = legs[0].waiting
+		} else if i > 0 {
+			l.until = waitingUpdate
+		}
 		if !f.hasCaughtUp && len(l.partitions) > 1 {
 			if err := f.copy(ctx, l, movedPass); err != nil {
 				return err
@@ -63,8 +109,10 @@ func (f *Feed) round(ctx context.Context, awaitsOpen bool) error {
 		if err := f.copy(ctx, l, mainPass); err != nil {
 			return err
 		}
+		if l.role != sink {
+			waitingUpdate = min(waitingUpdate, l.waiting)
+		}
 	}
-	f.hasCaughtUp = true
 	return nil
 }
 
@@ -72,12 +120,12 @@ func (f *Feed) round(ctx context.Context, awaitsOpen bool) error {
 //
 // Once a leg has records to apply, the ends for the legs before it are sampled again, so that they include whatever was
 // written before these records. They are the high watermarks, because an open transaction may hide such a record.
-func (f *Feed) chooseStops(ctx context.Context, legs []leg, awaitsOpen bool) error {
+func (f *Feed) chooseStops(ctx context.Context, legs []*leg, awaitsOpen bool) error {
 	ends, err := f.Log.Ends(ctx, f.Partitions(), false)
 	if err != nil {
 		return err
 	}
-	for i, l := range slices.Backward(legs) {
+	for _, l := range slices.Backward(legs) {
 		if awaitsOpen {
 			fresh, err := f.Log.Ends(ctx, l.partitions, true)
 			if err != nil {
@@ -94,7 +142,7 @@ func (f *Feed) chooseStops(ctx context.Context, legs []leg, awaitsOpen bool) err
 			}
 			hasRecords = hasRecords || stops[id] > f.positions[id].Next
 		}
-		legs[i].stops = stops
+		l.stops = stops
 		awaitsOpen = awaitsOpen || hasRecords
 	}
 	f.ends = ends

@@ -20,9 +20,8 @@ import (
 // another worker may export, the database may be restored, and the request may fail. The table has to end up with the
 // last version of each result, and no row may go back to an earlier version on the way.
 //
-// A schedule adds partitions once, and adds or removes updates once. The manual says that a second such change within
-// the same backlog leaves the order of versions unknown. Workers with the old spec may go on exporting after the change,
-// but only until the first backfill, since the manual says to finish a deployment before one.
+// The schedules leave out what the manual says the export cannot put in order: partitions that are added a second time,
+// and an updates topic that the export has never known of.
 
 // result is the truth about one window of one group.
 type result struct {
@@ -41,8 +40,7 @@ type schedule struct {
 
 	with, without table.Target
 	hasUpdates    bool
-	hasSwitched   bool
-	isDeployed    bool // a backfill has run since the spec has changed, so no worker has the old spec any longer
+	hasTwins      bool // a backfill has written to both topics
 	hasGrown      bool
 	backup        *database
 	newest        map[*result]int // the highest count that each row has had since the last restore
@@ -148,25 +146,25 @@ func (s *schedule) meddleAtRandom() error {
 	case s.oneIn(6):
 		s.step()
 	}
-	if s.isDeployed && s.acting.Updates != s.target().Updates {
-		return errLost
+	if s.hasTwins && s.acting.Updates == "" && !knowsUpdates(s.database) {
+		return errLost // The deployment that has added updates was finished before the backfill.
 	}
 	return nil
 }
 
+func knowsUpdates(d database) bool {
+	_, isStored := d.positions[stream.Partition{Topic: updatesTopic}]
+	return isStored
+}
+
 // step does one thing to the topics or the database.
 func (s *schedule) step() {
-	knowsUpdates := func(d database) bool {
-		_, isStored := d.positions[stream.Partition{Topic: updatesTopic}]
-		return isStored
-	}
 	switch {
 	case s.oneIn(40) && !s.hasGrown:
 		s.hasGrown = true
 		s.topics[sinkTopic] = Topic{"a", 5 + s.dice.IntN(4)}
 		s.topics[updatesTopic] = Topic{"b", 4 + s.dice.IntN(5)}
-	case s.oneIn(30) && !s.hasSwitched && (!s.hasUpdates || knowsUpdates(s.database)):
-		s.hasSwitched = true
+	case s.oneIn(20) && (!s.hasUpdates || knowsUpdates(s.database)):
 		s.hasUpdates = !s.hasUpdates
 	case s.oneIn(30):
 		backup := s.clone()
@@ -206,12 +204,11 @@ func (s *schedule) writeVersion(r *result) {
 		}
 	case !s.hasUpdates:
 		r.status = stream.Revised
-		s.isDeployed = s.hasSwitched
 		s.send(r, r.record(sinkTopic, "", backfilled, overwrites))
 	default:
 		r.status = stream.Revised
 		if isBackfill := s.oneIn(2); isBackfill {
-			s.isDeployed = s.hasSwitched
+			s.hasTwins = true
 			s.send(r, r.record(sinkTopic, "", backfilled, overwrites, hasTwin))
 		}
 		s.send(r, r.update(stream.Revised, backfilled))
@@ -231,11 +228,11 @@ func (s *schedule) withdraw(r *result) {
 		return // The backfill does not know of the result.
 	}
 	r.isWithdrawn = true
-	s.isDeployed = s.hasSwitched
 	if !s.hasUpdates {
 		s.sendTombstones(r, sinkTopic)
 		return
 	}
+	s.hasTwins = true
 	s.sendTombstones(r, sinkTopic, hasTwin)
 	if len(r.partitions[updatesTopic]) == 0 {
 		s.produce(r.tombstone(updatesTopic))

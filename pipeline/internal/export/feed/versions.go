@@ -61,13 +61,21 @@ func (c *copier) apply(ctx context.Context, r *kgo.Record, position *Position) e
 	return nil
 }
 
-// hasTwin reports whether a record of the sink is one of a backfill, and the feed also reads it in an updates topic. That
-// is not certain if the topic had lost records before the export was added, and has not been read since.
-func (f *Feed) hasTwin(r *kgo.Record) bool {
+// laneOfTwin returns the lane to which the backfill that has written a record of the sink has written too, or nil.
+func (f *Feed) laneOfTwin(r *kgo.Record) *lane {
 	topic := records.UpdatesTopicOf(r)
-	i := slices.IndexFunc(f.lanes, func(l lane) bool { return l.topic == topic })
+	if i := slices.IndexFunc(f.lanes, func(l lane) bool { return l.topic == topic }); i >= 0 {
+		return &f.lanes[i]
+	}
+	return nil
+}
+
+// hasTwin reports whether the feed also reads a record of the sink in an updates topic. That is not certain if the topic
+// had lost records before the export was added, and has not been read since.
+func (f *Feed) hasTwin(r *kgo.Record) bool {
+	l := f.laneOfTwin(r)
 	isUnread := func(id stream.Partition) bool { return f.positions[id].Next == Unread }
-	return i >= 0 && !slices.ContainsFunc(f.lanes[i].partitions, isUnread)
+	return l != nil && !slices.ContainsFunc(l.partitions, isUnread)
 }
 
 // idOf returns the aggrun_id of a result or a withdrawal with the given window. The hash is a stored format: if it
