@@ -92,7 +92,7 @@ func (e Existing) Check() error {
 		return &Error{
 			Code:    undefinedColumn,
 			Message: "the table exists, but has no column " + table.ID + ", so it was not made for an export",
-			Action:  "Choose another export.table, or create this one as `aggrun schema tables` prints it.",
+			Action:  "Choose another export.table, or create this one as the schema tables command prints it.",
 		}
 	}
 	for _, own := range table.Own() {
