@@ -2,7 +2,7 @@
 version: "2"
 
 run:
-  build-tags: [sqlite, secure, failpoints]
+  build-tags: [sqlite, secure, failpoints, postgres]
 
 linters:
   default: none

@@ -94,16 +94,13 @@ func TestGoCodeRuns(t *testing.T) {
 	}
 }
 
-// sqlNames look like metrics, but are the table and the columns that an export adds to a database.
-var sqlNames = []string{"aggrun_offsets", "aggrun_id", "aggrun_sink", "aggrun_warnings"}
-
 // TestMetricsExist checks that docs/reference/metrics.md has the metrics that other pages name.
 func TestMetricsExist(t *testing.T) {
 	all := pages(t)
 	i := slices.IndexFunc(all, func(p documents.Page) bool { return p.Path == "docs/reference/metrics.md" })
 	for _, p := range all {
 		for _, metric := range regexp.MustCompile(`\baggrun_[a-z_]+\b`).FindAllString(p.Text, -1) {
-			if !slices.Contains(sqlNames, metric) && !strings.Contains(all[i].Text, "`"+metric+"`") {
+			if !slices.Contains(documents.SQLNames, metric) && !strings.Contains(all[i].Text, "`"+metric+"`") {
 				t.Errorf("%s names %s, which docs/reference/metrics.md does not have", p.Path, metric)
 			}
 		}

@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	dto "github.com/prometheus/client_model/go"
+
+	"github.com/aggrun/aggrun/internal/documents"
 )
 
 // checkNames checks that the dashboard, the alerts and the documents name metrics, labels
@@ -147,6 +149,9 @@ var (
 func misnamed(text string, names map[string]labelValues) (mistakes []string) {
 	together := labelValues{}
 	for _, m := range metricNamed.FindAllStringSubmatch(text, -1) {
+		if slices.Contains(documents.SQLNames, m[1]) {
+			continue
+		}
 		labels, there := names[m[1]]
 		if !there {
 			mistakes = append(mistakes, "there is no "+m[1])

@@ -43,11 +43,13 @@ func TestReleasedMetrics(t *testing.T) {
 	t.Run("named in files", func(t *testing.T) { checkNames(t, vocabulary(plain), vocabulary(apart)) })
 }
 
-// metricPipelines have a rollup, unique, updates, spans and a lookup, which have metrics of their own. Only the first
-// record of each second is unique, so the fate duplicate appears. The lookup matches no record, which is a problem.
+// metricPipelines have a rollup, unique, updates, spans, a lookup and an export, which have metrics of their own. Only the
+// first record of each second is unique, so the fate duplicate appears. The lookup matches no record, which is a problem.
+// The export has no connection string, so it needs no database.
 const metricPipelines = `
+databases: {none: {postgres: {env: AGGRUN_TEST_NO_SUCH_VARIABLE}}}
 pipelines:
-  MY-NAME: {source: {topics: MY-NAME-000, derive: {second: floor($time)}, unique: second}, window: 1s, rollups: 2s, updates: 1s, idle: 200ms, operations: [count], sink: MY-NAME-out}
+  MY-NAME: {source: {topics: MY-NAME-000, derive: {second: floor($time)}, unique: second}, window: 1s, rollups: 2s, updates: 1s, idle: 200ms, operations: [count], sink: MY-NAME-out, export: t}
   MY-NAME-spans: {source: {topics: MY-NAME-000, lookup: {t: {file: TABLE, key: time}}}, window: {from: {topic: MY-NAME-001, derive: {end: time - 1}}, start: time, end: end}, operations: [count], sink: MY-NAME-spans}
 `
 
@@ -74,7 +76,8 @@ func (s *stage) families(name string) map[string]*dto.MetricFamily {
 		hasRollup := strings.Contains(text, "\naggrun_rollup_closed_through")
 		hasDuplicates := strings.Contains(text, `fate="duplicate"`)
 		hasProblem := strings.Contains(text, "\naggrun_problems{")
-		return allWritten.MatchString(text) && hasRollup && hasDuplicates && hasProblem && spansRead.MatchString(text)
+		hasExport := strings.Contains(text, "\naggrun_export_blocked{")
+		return allWritten.MatchString(text) && hasExport && hasRollup && hasDuplicates && hasProblem && spansRead.MatchString(text)
 	})
 	for _, path := range releasedPaths {
 		if code, _, err := get(at + strings.ReplaceAll(path, "NAME", s.Prefix+name)); err != nil || code != http.StatusOK {

@@ -57,3 +57,6 @@ func RunsIn(command string) string {
 	}
 	return ""
 }
+
+// SQLNames look like metrics, but are the table and the columns that an export adds to a database.
+var SQLNames = []string{"aggrun_offsets", "aggrun_id", "aggrun_sink", "aggrun_warnings"}

@@ -136,6 +136,11 @@ var onKafka = []check{
 		small: exportScript + `judge.py --faults 4 --customers 10 --parallel 4 ${CHECKS:-faults versions/export-later versions/grow versions/gap versions/warnings values/groups values/sessions values/constraint access/pooler access/password}`,
 		full:  exportScript + `judge.py ${CHECKS:-}`,
 	},
+	sameSizes(check{name: "export-privileges", doc: "on a real PostgreSQL, the statements that `aggrun plan` recommends are all that an export needs", pace: waiting},
+		`export AGGRUN_POSTGRES_DIR=$WORK/postgres AGGRUN_POSTGRES_PORT=$((${AGGRUN_CHECKS_PORT:-29100} + 390))
+			trap '.ci/real/postgres down' EXIT
+			.ci/real/postgres up
+			AGGRUN_TEST_POSTGRES=postgres://aggrun@127.0.0.1:$AGGRUN_POSTGRES_PORT/aggrun go test -count=1 -tags postgres -run TestSurvey ./pipeline/internal/export/postgres`),
 	{
 		name: "export-speed", doc: "the export of a million results against plain upserts, its memory, and the delay of live results; needs Linux", pace: alone, kafka: oneBroker, needs: forPython,
 		full:     `go build -o "$WORK/" ./internal/cmd/upserts; export UPSERTS=$WORK/upserts; ` + exportScript + `speed.py ${CHECKS:-}`,
@@ -243,6 +248,7 @@ var ofCode = []check{
 	sameSizes(check{name: "vet", doc: "go vet with every build tag, and gofmt changes nothing", pace: computing},
 		`go vet ./...
 			go vet -tags secure,failpoints ./cmd/aggrun
+			go vet -tags postgres ./pipeline/internal/export/postgres
 			go vet -tags purego ./functions
 			go vet -tags sqlite ./pipeline/internal/verify/sqlcheck
 			unformatted=$(files '*.go' | xargs gofmt -l)
