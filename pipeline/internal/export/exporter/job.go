@@ -121,8 +121,20 @@ func (j *job) open(ctx context.Context) (*feed.Feed, error) {
 		Altered: j.altered, Renamed: j.renamed, AwaitNewerSpec: j.awaitNewerSpec,
 	}
 	return feed.Open(ctx, feed.Config{
-		Target: j.target, Log: j.log, Store: store, Observer: j, Registry: j.Registry, Slots: j.Shared.slotsOf(export.Database),
+		Target: j.target, Log: j.log, Store: store, Observer: j, Registry: j.Registry,
+		Slots: j.Shared.slotsOf(export.Database), Start: inBackground,
 	})
+}
+
+// inBackground implements feed.Config.Start.
+func inBackground(write func() error) (wait func() error) {
+	var running guard.Group
+	var err error
+	running.Go(func() { err = write() })
+	return func() error {
+		running.Wait()
+		return err
+	}
 }
 
 // awaitNewerSpec waits until a worker with a newer spec would have taken the export over, which ends ctx. That takes a

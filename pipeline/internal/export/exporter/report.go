@@ -23,15 +23,10 @@ import (
 // This file turns what happens to the feed of a sink into its status, its problems and the lines of the log.
 
 // Moved implements feed.Observer.
-func (j *job) Moved(positions []feed.Position, ends map[stream.Partition]stream.End, batch *feed.Batch) {
+func (j *job) Moved(positions []feed.Position, ends map[stream.Partition]stream.End, rows, withdrawn int) {
 	j.offsets = map[stream.Partition]int64{}
 	for _, p := range positions {
 		j.offsets[p.Partition] = p.Next
-	}
-	rows, withdrawn := 0, 0
-	if batch != nil {
-		rows = len(batch.Rows)
-		withdrawn = len(batch.Withdrawals)
 	}
 	if rows+withdrawn > 0 {
 		j.works()

@@ -1,6 +1,7 @@
 package feed
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -35,6 +36,12 @@ const transactionPause = 25 * time.Millisecond
 
 // copy applies the records of a leg.
 func (f *Feed) copy(ctx context.Context, l *leg, p pass) error {
+	err := f.copyFetches(ctx, l, p)
+	return cmp.Or(f.awaitWrite(), err)
+}
+
+// copyFetches is copy without the wait for the last write.
+func (f *Feed) copyFetches(ctx context.Context, l *leg, p pass) error {
 	for {
 		from := map[stream.Partition]int64{}
 		for _, id := range l.partitions {
@@ -50,7 +57,7 @@ func (f *Feed) copy(ctx context.Context, l *leg, p pass) error {
 		}
 		advanced, err := f.copyFetch(ctx, l, from, p)
 		if err == nil && !advanced {
-			err = cluster.Pause(ctx, transactionPause)
+			err = cmp.Or(f.awaitWrite(), cluster.Pause(ctx, transactionPause))
 		}
 		if err != nil {
 			return err
@@ -93,7 +100,7 @@ type copier struct {
 	batch   *Batch
 	reached map[stream.Partition]Position // the positions that are stored with the batch
 
-	advanced     bool // a batch has been written
+	advanced     bool // a batch has been handed to the Store
 	checkedCount bool // the number of partitions has been confirmed since the fetch
 }
 

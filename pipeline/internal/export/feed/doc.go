@@ -1,6 +1,6 @@
 // Package feed copies one sink, together with its updates topic, to a table. It decides in which order the records are
 // applied, and what each does to its row. It reaches Kafka through a Log and the database through a Store, and starts no
-// goroutine.
+// goroutine itself.
 //
 // Begin with Open, and then call Feed.CatchUp again and again. After any error, open a new Feed: all that matters is in
 // the positions, which the Store writes in the same transaction as the rows.

@@ -90,7 +90,9 @@ func targetOf(t *testing.T, settings string) table.Target {
 }
 
 func (w *world) open(target table.Target) (*Feed, error) {
-	return Open(w.t.Context(), Config{Target: target, Log: w, Store: w, Observer: w, Slots: make(chan struct{}, 1)})
+	// A write takes place as late as it can, which is when the Feed waits for it.
+	start := func(write func() error) func() error { return write }
+	return Open(w.t.Context(), Config{Target: target, Log: w, Store: w, Observer: w, Slots: make(chan struct{}, 1), Start: start})
 }
 
 // export copies all that the topics have with a new Feed.
@@ -280,10 +282,10 @@ func (w *world) remove(row Row) {
 	}
 }
 
-func (w *world) Moved([]Position, map[stream.Partition]stream.End, *Batch) {}
-func (w *world) Lacks(missing Period)                                      { w.missing = missing }
-func (w *world) Begins(string)                                             {}
-func (w *world) ChangedText(field string)                                  { w.changedText = append(w.changedText, field) }
+func (w *world) Moved([]Position, map[stream.Partition]stream.End, int, int) {}
+func (w *world) Lacks(missing Period)                                        { w.missing = missing }
+func (w *world) Begins(string)                                               {}
+func (w *world) ChangedText(field string)                                    { w.changedText = append(w.changedText, field) }
 
 // want compares the rows with their counts and statuses, such as "3 final", in sorted order.
 func (w *world) want(rows ...string) {

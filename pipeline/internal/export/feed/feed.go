@@ -54,9 +54,9 @@ var ErrStale = errors.New("the offsets, the table or the topics keep changing wh
 
 // Observer learns what a Feed does.
 type Observer interface {
-	// Moved is called whenever the positions or the ends of the partitions have been learnt anew. batch is the one that
-	// has just been written, or nil.
-	Moved(positions []Position, ends map[stream.Partition]stream.End, batch *Batch)
+	// Moved is called whenever the positions or the ends of the partitions have been learnt anew. rows and withdrawn
+	// count what has just been written.
+	Moved(positions []Position, ends map[stream.Partition]stream.End, rows, withdrawn int)
 	// Lacks is called with the period in which the table lacks results, or with the zero Period.
 	Lacks(missing Period)
 	// Begins is called when a topic is first read and has already lost its oldest records.
@@ -74,6 +74,8 @@ type Config struct {
 	Registry *registry.Client // has the schemas of the results; nil if there is none
 	// Slots limits how many feeds of a process hold fetched records at once. Each puts a token into it for that time.
 	Slots chan struct{}
+	// Start begins a write, and returns the function that waits for its end. Meanwhile the Feed decodes the next batch.
+	Start func(write func() error) (wait func() error)
 }
 
 // Feed copies the records of a sink and its updates topics to a table. Only one goroutine may use it.
@@ -87,6 +89,10 @@ type Feed struct {
 	positions map[stream.Partition]Position   // all that are stored, without their Missing
 	starts    map[stream.Partition]int64      // where the logs began when the Feed was opened
 	ends      map[stream.Partition]stream.End // as last sampled
+
+	// pending waits for the write that is under way, and reports it. It is nil if there is none. positions already has
+	// the offsets of that write, since a Feed is not used again after a failure.
+	pending func() error
 
 	hasCaughtUp bool // the first round, which applies the moved records first, is complete
 }
@@ -129,27 +135,45 @@ func (f *Feed) Verify(ctx context.Context) error {
 	return nil
 }
 
-// write stores a batch together with new positions.
+// write begins to store a batch together with new positions, once the previous one has been stored.
 func (f *Feed) write(ctx context.Context, batch *Batch, to []Position) error {
-	batch.From = slices.Collect(maps.Values(f.positions))
-	batch.To = to
-	if err := f.Store.Write(ctx, batch); err != nil {
+	if err := f.awaitWrite(); err != nil {
 		return err
 	}
+	batch.From = slices.Collect(maps.Values(f.positions))
+	batch.To = to
 	for _, p := range to {
 		p.Missing = Period{} // An operator may clear the period, and the next write must not bring it back.
 		f.positions[p.Partition] = p
 	}
-	f.report(batch)
+	rows, withdrawn := len(batch.Rows), len(batch.Withdrawals)
+	wait := f.Start(func() error { return f.Store.Write(ctx, batch) })
+	f.pending = func() error {
+		if err := wait(); err != nil {
+			return err
+		}
+		f.report(rows, withdrawn)
+		return nil
+	}
 	return nil
 }
 
-func (f *Feed) report(batch *Batch) {
+// awaitWrite waits for the write that is under way, if any.
+func (f *Feed) awaitWrite() error {
+	pending := f.pending
+	f.pending = nil
+	if pending == nil {
+		return nil
+	}
+	return pending()
+}
+
+func (f *Feed) report(rows, withdrawn int) {
 	var current []Position
 	for _, id := range f.Partitions() {
 		p := f.positions[id]
 		p.Next = max(p.Next, f.starts[id])
 		current = append(current, p)
 	}
-	f.Observer.Moved(current, f.ends, batch)
+	f.Observer.Moved(current, f.ends, rows, withdrawn)
 }

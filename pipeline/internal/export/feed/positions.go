@@ -71,10 +71,13 @@ func Open(ctx context.Context, cfg Config) (*Feed, error) {
 		changed = append(changed, positions...)
 	}
 	if len(changed) == 0 {
-		f.report(nil)
+		f.report(0, 0)
 		return f, nil
 	}
 	if err := f.write(ctx, &Batch{}, changed); err != nil {
+		return nil, err
+	}
+	if err := f.awaitWrite(); err != nil {
 		return nil, err
 	}
 	cfg.Observer.Lacks(missingIn(slices.Concat(stored, changed)))

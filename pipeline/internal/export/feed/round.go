@@ -93,7 +93,7 @@ func (f *Feed) round(ctx context.Context, legs []*leg, awaitsOpen bool) error {
 	if err := f.checkTopics(ctx, awaitsOpen); err != nil {
 		return err
 	}
-	f.report(nil)
+	f.report(0, 0)
 	waitingUpdate := int64(never)
 	for i, l := range legs {
 		if l.role != sink {
