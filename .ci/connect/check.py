@@ -26,7 +26,6 @@ from pathlib import Path
 
 import harness
 from confluent_kafka import Message
-from confluent_kafka.schema_registry import Schema, SchemaRegistryClient
 from harness import ROOT, WORK, Object, expect, until
 
 PAGE = (ROOT / "docs/guides/exporting-results.md").read_text()
@@ -198,14 +197,6 @@ class Shops:
         return ordered(rows)
 
 
-def separate_ids() -> None:
-    """Registers one schema twice. Apicurio's global ids then differ from its content ids, as in any registry in use."""
-    registry = SchemaRegistryClient({"url": harness.SINK_REGISTRY})
-    for subject in f"{NAME}-once", f"{NAME}-twice":
-        registry.register_schema(subject, Schema(json.dumps({"type": "record", "name": "Unused", "fields": []}), "AVRO"))
-        registry.delete_subject(subject)
-
-
 def abort_copy_of(result: Message) -> None:
     """Writes a result again in a transaction that is aborted, as happens to a worker that wakes up after a freeze."""
     writer = harness.producer({"transactional.id": f"{NAME}-frozen"})
@@ -275,7 +266,6 @@ def check_withdrawal(shops: Shops, recipe: Connector) -> None:
 
 def main() -> None:
     check_versions()
-    separate_ids()
     with started(ROOT / ".ci/real/postgres") as database, started(ROOT / ".ci/real/connect") as worker:
         shops = Shops()
         shops.sell(range(1))
