@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"math"
 	"strconv"
+	"strings"
 )
 
 // This file converts values to the types that sink.types gives them. A conversion never rounds and never guesses, so a
@@ -143,11 +144,27 @@ func convertText(room, text []byte, to KeyType) GroupValue {
 	if whole, err := strconv.ParseInt(spelled, 10, 64); err == nil {
 		return convertInteger(room, whole, to)
 	}
-	mayBeRounded := math.Abs(number) >= 1<<53
+	// An integer beyond 64 bits is usually an id, so a double has to keep all of its digits.
+	isLargeInteger := !strings.ContainsAny(spelled, ".eE")
+	if isLargeInteger && strconv.FormatFloat(number, 'f', 0, 64) != spelled {
+		return nil
+	}
+	mayBeRounded := math.Abs(number) >= 1<<53 || !spellsWholeNumber(spelled)
 	if mayBeRounded && to != KeyNumber {
 		return nil
 	}
 	return convertNumber(room, number, to)
+}
+
+// spellsWholeNumber reports whether a JSON number has no fraction. Its double cannot tell, because the double that is
+// nearest to 1.00000000000000000001 is 1.
+func spellsWholeNumber(spelled string) bool {
+	mantissa, exponentText, _ := strings.Cut(strings.ToLower(strings.TrimPrefix(spelled, "-")), "e")
+	whole, fraction, _ := strings.Cut(mantissa, ".")
+	significant := strings.TrimRight(whole+fraction, "0")
+	exponent, _ := strconv.Atoi(exponentText) // It is 0 if there is none, and the nearest int if it is out of range.
+	decimals := len(significant) - len(whole)
+	return significant == "" || decimals <= exponent
 }
 
 // isInteger reports whether a number is whole and within the range of an int64.
