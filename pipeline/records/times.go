@@ -33,6 +33,10 @@ func stampOf(r *kgo.Record) int64 {
 	return stream.None
 }
 
+// IsDatedByWindow reports whether a record is a result of aggrun, whose timestamp is the middle of its window. Such a
+// timestamp says nothing about time zones: the end of a day is always 12 hours ahead of it.
+func IsDatedByWindow(r *kgo.Record) bool { return headerOf(r, HeaderWindowEnd) != nil }
+
 // compareTimes lists the rows of the batch that lead their timestamps, and warns of doubtful times.
 func (d *Decoder) compareTimes() {
 	rs := &d.rows
@@ -74,7 +78,9 @@ func (d *Decoder) watchShift() {
 	shift := d.shifts[topic]
 	for _, row := range [...]int{0, len(b.Offsets) - 1} {
 		place := sort.Search(len(rs.from), func(i int) bool { return rs.from[i].Offset >= b.Offsets[row] })
-		shift.Add(b.Times[row], stampOf(rs.from[place]))
+		if record := rs.from[place]; !IsDatedByWindow(record) {
+			shift.Add(b.Times[row], stampOf(record))
+		}
 	}
 	if shift.Lasts() && rs.topic.health.shifted.passes(rs.now, repeatEvery) {
 		plan := planner.Open(d.serde.plan)

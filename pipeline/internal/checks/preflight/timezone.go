@@ -7,6 +7,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -32,6 +33,9 @@ func (c *check) warnOfShifts(ctx context.Context, all Topics) {
 func (c *check) shiftOf(ctx context.Context, a *Topic) (shift stream.Shift) {
 	decoder := c.decoder(a)
 	for _, rec := range a.Last() {
+		if records.IsDatedByWindow(rec) {
+			continue
+		}
 		b, _ := cluster.DecodeOne(ctx, decoder, rec)
 		if n, was := len(b.Times), shift.By; n > 0 && (!shift.Add(b.Times[n-1], rec.Timestamp.UnixNano()) || was != 0 && shift.By != was) {
 			return stream.Shift{}
