@@ -64,6 +64,13 @@ func misalignment(link stages.Link, outer planner.Opened, now time.Time) (_ find
 		// A window that is no longer than the advance gets the results of one window only, and rightly adds up its groups.
 		return f.Keyed(innerText), int64(outer.Spec.Window.Longest()) > inner.Advance
 	}
+	if field, isEnd := endAsEventTime(link); isEnd && outer.Spec.Window.Kind() == spec.KindClock {
+		f := finding.New(finding.StageMisaligned, "Pipeline %s adds up the results of pipeline %s, and takes their event "+
+			"time from %s, which is the end of their windows of %s. A result that ends at a boundary therefore counts in "+
+			"the next window. Remove time from the source, so that each result counts in the window that contains its middle.",
+			reader, writer, field, innerText)
+		return f.Keyed(field), true
+	}
 	f := finding.New(finding.StageMisaligned, "Pipeline %s adds up the results of pipeline %s, whose windows of %s "+
 		"can cross the boundaries of its own windows of %s. Such a result counts entirely in one window, so the totals "+
 		"on both sides are wrong and carry the warning windows-uncertain. Choose sizes, offsets and time zones with "+
@@ -84,6 +91,18 @@ func isTimedByWindow(link stages.Link) bool {
 		return true
 	}
 	return false
+}
+
+// endAsEventTime returns the field from which the reader of a link takes its event time, and whether sink.time or
+// sink.timestamps makes that field the end of the writer's windows.
+func endAsEventTime(link stages.Link) (field string, isEnd bool) {
+	source := sourceSpec(link.Reader, link.Topic)
+	if source.Time == nil {
+		return "", false
+	}
+	field = source.Time.Field
+	sink := link.Writer.Spec.Sink
+	return field, field == "time" && sink.Time == spec.SinkTimeEnd || field == stream.EndField && sink.Timestamps
 }
 
 // straddles reports whether a boundary of the outer windows lies inside one of the inner windows, which are tumbling.
