@@ -28,7 +28,7 @@ from job import Job, new_job
 
 # A topic has to hold more versions than the export writes in one batch, or an old version would never reach the table
 # even if it was read in the wrong order. This is why the full size has thousands of customers.
-OPTIONS = harness.options(["faults", "versions", "values", "access"], faults=30, seed=1, customers=3000, stories=10, parallel=3)
+OPTIONS = harness.options(["faults", "versions", "values", "access"], faults=30, seed=1, customers=3000, stories=30, parallel=3)
 
 
 def story(job: Job, steps: str, customers: int) -> str:

@@ -27,6 +27,8 @@ STORIES = {
     "export-paused": "+export +updates days sync -export late correct withdraw +export sync",
     "updates-come-and-go": "+export days sync +updates days late sync -updates days sync correct sync +updates days late sync",
     "updates-stale": "+updates days late -updates days correct +updates days +export sync",
+    "updates-return-withdrawn": "+updates days -updates days withdraw +export sync +updates days sync",
+    "updates-return-corrected": "+updates days late -updates days correct +export sync +updates days sync",
     "updates-added-in-outage": "+export days sync down days correct +updates days late up sync",
     "updates-removed-in-outage": "+export +updates days late sync down days late -updates days up sync",
     "updates-back-in-outage": "+export +updates days sync down late -updates days correct +updates days up sync",
@@ -85,17 +87,19 @@ class Story:
         del job.pipeline["export"]
         job.pipeline["aggregates"] = {"total": "sum(v) * 1"}
 
-    def play(self, steps: str) -> str:
-        for n, step in enumerate(steps.split()):
-            try:
+    def play(self, story: str) -> str:
+        played = []
+        try:
+            for step in story.split():
+                played.append(step)
                 getattr(self, step.replace("+", "add_").replace("-", "remove_"))()
-            except SystemExit as failure:
-                raise SystemExit(f"{failure}\n    after the steps: {' '.join(steps.split()[: n + 1])}") from None
-        self.is_live = False
-        self.sync()
-        self.job.expect_no_lag(self.exported_topic())
-        changes = table.expect_no_step_back(self.job.database, deletions=bool(self.excluded))
-        return f"{changes} changes: {steps}"
+            self.is_live = False
+            self.sync()
+            self.job.expect_no_lag(self.exported_topic())
+            changes = table.expect_no_step_back(self.job.database, deletions=bool(self.excluded))
+        except SystemExit as failure:
+            raise SystemExit(f"{failure}\n    after the steps: {' '.join(played)}") from None
+        return f"{changes} changes: {story}"
 
     def has_updates(self) -> bool:
         return "updates" in self.job.pipeline
