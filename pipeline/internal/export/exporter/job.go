@@ -109,11 +109,14 @@ func (j *job) follow(ctx context.Context) (err error) {
 	}
 }
 
+// unusableSecret is the error of a connection string that cannot be read or understood.
+type unusableSecret struct{ error }
+
 func (j *job) open(ctx context.Context) (*feed.Feed, error) {
 	export := j.Plan.Spec.Export
 	db, err := j.Shared.pools.Open(export)
 	if err != nil {
-		return nil, err
+		return nil, unusableSecret{err}
 	}
 	j.target = j.targetOf(j.target.Sink) // The pipeline may have learnt more about its schemas.
 	store := &postgres.Store{
@@ -186,7 +189,8 @@ func (j *job) fails(ctx context.Context, err error) {
 	}
 	j.Log.Debug("The export has failed, and will be tried again.", "sink", j.target.Sink, "error", err)
 	failure, isOfDatabase := errors.AsType[*postgres.Error](err)
-	needsPerson := isOfDatabase && !failure.Temporary() && !errors.Is(err, feed.ErrStale)
+	_, isOfSecret := errors.AsType[unusableSecret](err)
+	needsPerson := isOfSecret || isOfDatabase && !failure.Temporary() && !errors.Is(err, feed.ErrStale)
 	if needsPerson || time.Since(j.failingSince) >= j.Timing.Refusal/2 {
 		j.status.Blocked = true
 		j.Problems.Raise(j.blockage(err))

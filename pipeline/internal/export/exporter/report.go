@@ -86,7 +86,14 @@ func (j *job) subject() string {
 
 // blockage returns the problem of a feed that fails with err.
 func (j *job) blockage(err error) finding.Finding {
-	const otherwise = "Results still arrive in Kafka, and the export continues by itself once the cause is gone."
+	otherwise := "Results still arrive in Kafka, and the export continues by itself once the cause is gone."
+	_, isOfSecret := errors.AsType[unusableSecret](err)
+	switch {
+	case j.untilEnd:
+		otherwise = "The next run continues the export."
+	case isOfSecret && j.Plan.Spec.Export.Database.Postgres.Env != "":
+		otherwise = "Set the variable, and restart the worker. Results still arrive in Kafka, and are exported then."
+	}
 	failure, isOfDatabase := errors.AsType[*postgres.Error](err)
 	if !isOfDatabase {
 		failure = &postgres.Error{Message: err.Error()}
@@ -154,6 +161,6 @@ func (j *job) renamed(field, column string) {
 }
 
 func (j *job) altered(statements []string) {
-	text := strings.Join(strings.Fields(strings.Join(statements, " ")), " ")
-	j.Problems.Info("Prepared "+j.subject()+" for the export.", "statements", text)
+	j.Problems.Info("Created the missing tables or columns for " + j.subject() + ".")
+	j.Log.Debug("Ran the DDL of an export.", "statements", statements)
 }

@@ -7,6 +7,7 @@ import (
 	"io"
 	"io/fs"
 	"net"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -99,7 +100,11 @@ func (db *Database) explain(err error) error {
 			Action:  "Check that the database is healthy, and that no other transaction holds a lock on the table.",
 		}
 	case isNetwork:
-		return &Error{Message: "the connection has failed: " + db.redacts.Replace(network.Err.Error()), Action: checkServer}
+		cause := network.Err
+		if call, ok := errors.AsType[*os.SyscallError](cause); ok {
+			cause = call.Err
+		}
+		return &Error{Message: "the server cannot be reached: " + db.redacts.Replace(cause.Error()), Action: checkServer}
 	case errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, io.EOF):
 		return &Error{Message: "the server has closed the connection", Action: checkServer}
 	case isConnecting:

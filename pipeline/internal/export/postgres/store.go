@@ -86,7 +86,7 @@ func (s *Store) refuseDDL(statements []string) error {
 	return &Error{
 		Message: lack + ", and export.create is false",
 		Action:  "Run this SQL, and the export continues by itself.",
-		SQL:     strings.Join(strings.Fields(strings.Join(statements, " ")), " "),
+		SQL:     strings.NewReplacer("\n  ", " ", "\n", " ").Replace(strings.Join(statements, " ")),
 	}
 }
 

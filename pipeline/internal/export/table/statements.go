@@ -44,7 +44,8 @@ func Create(name Name, columns []Column) []string {
 		fmt.Fprintf(&create, "  %s %s%s,\n", Quote(c.Name), c.Type, constraint)
 	}
 	fmt.Fprintf(&create, "  PRIMARY KEY (%s, %s)\n);", Quote(WindowEnd), Quote(ID))
-	resetOffsets := fmt.Sprintf("DELETE FROM %s WHERE table_name = %s;", name.Offsets().SQL(), Literal(name.Table))
+	resetOffsets := fmt.Sprintf("DELETE FROM %s WHERE table_name = %s /* so that it is loaded from the start */;",
+		name.Offsets().SQL(), Literal(name.Table))
 	return []string{create.String(), resetOffsets}
 }
 
