@@ -18,7 +18,8 @@ func exporting(sinks ...status.Export) status.Pipeline {
 }
 
 func TestExportsAreJudged(t *testing.T) {
-	current := status.Export{Table: "a", Sink: "a", Current: ago(time.Hour)}
+	current := status.Export{Table: "a", Sink: "a", Current: ago(time.Second)}
+	hung := status.Export{Table: "e", Sink: "e", Current: ago(time.Hour)}
 	busy := status.Export{Table: "b", Sink: "b", Lag: 5, Current: ago(2 * time.Second)}
 	slow := status.Export{Table: "c", Sink: "c", Lag: 5, Current: ago(time.Hour)}
 	blocked := status.Export{Table: "d", Sink: "d", Blocked: true, Current: ago(3 * time.Second)}
@@ -37,6 +38,7 @@ func TestExportsAreJudged(t *testing.T) {
 	}
 	check(status.Reading, Well, "Keeping up", current, busy)
 	check(status.Reading, Waits, "Table c is 1 h behind", slow)
+	check(status.Reading, Waits, "Table e is 1 h behind", hung)
 	check(status.Reading, Broken, "Table d is blocked, 3 s behind (the worst of 3 tables)", current, slow, blocked)
 	check(status.StandingBy, Away, "Exporting 2 sinks: all source partitions are assigned to other workers", current, busy)
 	check(status.StandingBy, Waits, "Table c is 1 h behind (the worst of 2 tables)", busy, slow)

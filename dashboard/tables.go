@@ -48,7 +48,7 @@ func (t Table) State() string {
 	switch {
 	case t.Blocked:
 		return "blocked, " + Span(t.Behind()) + " behind"
-	case t.Lag == 0:
+	case t.Lag == 0 && t.Seconds == 0:
 		return "up to date"
 	}
 	return Span(t.Behind()) + " behind"

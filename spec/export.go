@@ -128,6 +128,9 @@ func refuseExport(p Pipeline, refuse func(path, format string, args ...any)) {
 		refuse("export.table", "found {topic}, but sink.topic does not have it, so a result may belong to several "+
 			"topics. Remove the placeholder, or use it in both")
 	}
+	if p.Export.Table == "aggrun_offsets" {
+		refuse("export.table", "is the name of the table in which exports store their offsets. Choose another name")
+	}
 	names := []string{p.Export.Schema}
 	for _, size := range p.Sizes() {
 		names = append(names, size.Export.TableOf(""))

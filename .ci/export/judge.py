@@ -21,6 +21,7 @@ import access
 import faults
 import harness
 import postgres
+import surprises
 import tables
 import values
 import versions
@@ -61,6 +62,10 @@ CASES: dict[str, Callable[[Job], str]] = {
     "values/constraint": tables.constraint,
     "values/templates": tables.templates,
     "values/reset": tables.reset,
+    "values/retyped": surprises.retyped,
+    "values/locked": surprises.locked,
+    "versions/blocked-from-the-start": surprises.blocked_from_the_start,
+    "versions/deleted-source": surprises.deleted_source,
     "access/role": access.least_privileges,
     "access/no-ddl": access.no_ddl,
     "access/pooler": partial(access.pooler, create=False),

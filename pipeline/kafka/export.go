@@ -7,6 +7,7 @@ import (
 	"github.com/aggrun/aggrun/internal/groupname"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/guard"
 	"github.com/aggrun/aggrun/pipeline/internal/checks/preflight"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/export/exporter"
 	"github.com/aggrun/aggrun/pipeline/status"
 	"github.com/aggrun/aggrun/spec"
@@ -81,10 +82,12 @@ func (r *run) export(topics preflight.Topics) {
 	if r.exporter == nil {
 		return
 	}
+	outputs := map[string]*stream.Output{}
 	for _, shared := range topics.BySink() {
-		output, _ := r.work.Serde.Output(shared[0].Name) // The checks have refused topics whose names clash.
-		r.exporter.Add(shared[0].Name, output)
+		topic := shared[0].Name
+		outputs[topic], _ = r.work.Serde.Output(topic) // The checks have refused topics whose names clash.
 	}
+	r.exporter.Add(outputs)
 }
 
 // exported implements exporter.Config.Publish.

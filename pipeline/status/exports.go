@@ -24,7 +24,9 @@ type Export struct {
 
 // Behind returns for how long the table has been lacking results. It is 0 if nothing is waiting and nothing has failed.
 func (e Export) Behind(now time.Time) time.Duration {
-	if e.Lag == 0 && !e.Blocked {
+	// An export measures its lag several times a second, unless it is waiting for a server that does not answer.
+	const trustedFor = 10 * time.Second
+	if e.Lag == 0 && !e.Blocked && now.Sub(e.Current) < trustedFor {
 		return 0
 	}
 	return max(0, now.Sub(e.Current))

@@ -41,3 +41,15 @@ func (c *Client) CommitPlain(ctx context.Context, group, memberID string, genera
 	}
 	return nil
 }
+
+// PlainOffsets returns all offsets that a group has committed.
+func (c *Client) PlainOffsets(ctx context.Context, group string) (map[stream.Partition]int64, error) {
+	commits, err := c.fetchOffsets(ctx, group, nil, false)
+	offsets := map[stream.Partition]int64{}
+	for id, commit := range commits {
+		if commits.Has(id) {
+			offsets[id] = commit.Offset
+		}
+	}
+	return offsets, err
+}

@@ -101,15 +101,36 @@ func New(cfg Config) *Exporter {
 	}
 }
 
-// Add makes the Exporter export the sinks of a source topic, which must have been created. output describes their
-// results, and may be nil. It can be called at any time. A sink stays even if its source topic is deleted.
-func (e *Exporter) Add(topic string, output *stream.Output) {
+// Add makes the Exporter export the sinks of some source topics, which must have been created. outputs describes the
+// results of each topic, or has nil. It can be called at any time.
+func (e *Exporter) Add(outputs map[string]*stream.Output) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	for _, target := range table.Targets(e.Plan, topic, output) {
-		e.targets[target.Sink] = target
+	for topic, output := range outputs {
+		for _, target := range table.Targets(e.Plan, topic, output) {
+			e.targets[target.Sink] = target
+		}
 	}
 	e.signal()
+}
+
+// addOrphans adds the sinks that have been exported before, and whose source topics have been deleted since. They may
+// still have results that their tables lack. It must follow Add, which knows more about the results of the other sinks.
+func (e *Exporter) addOrphans(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, e.Timing.Refusal)
+	defer cancel()
+	committed, err := e.Cluster.PlainOffsets(ctx, e.Group)
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	for _, sink := range cluster.TopicsOf(partitionsOf(committed)) {
+		if _, isKnown := e.targets[sink]; isKnown {
+			continue
+		}
+		if target, ok := table.TargetOfSink(e.Plan, sink); ok {
+			e.targets[sink] = target
+		}
+	}
+	return err
 }
 
 func (e *Exporter) signal() {
@@ -152,7 +173,11 @@ func (e *Exporter) Run(ctx context.Context) {
 
 	check := time.NewTicker(e.Timing.Discover / 10)
 	defer check.Stop()
+	hasOrphans := false // they have been looked for
 	for {
+		if sinks, _ := e.state(); len(sinks) > 0 && !hasOrphans {
+			hasOrphans = e.addOrphans(ctx) == nil // If the group cannot be read, it cannot be joined either.
+		}
 		sinks, owned := e.state()
 		member.subscribe(sinks)
 		member.reportFailure()
@@ -193,6 +218,9 @@ func (e *Exporter) start(ctx context.Context, sink string, member *member) (stop
 // Finish exports all sinks to their present ends, whichever worker owns them. It is for --until-end, and must be called
 // after Run has returned. Nobody watches such a run, so a failure that lasts ends it with an error.
 func (e *Exporter) Finish(ctx context.Context) error {
+	if err := e.addOrphans(ctx); err != nil {
+		return stream.Stopf("the results are in Kafka, but cannot be exported: %v", err)
+	}
 	sinks, _ := e.state()
 	var mu sync.Mutex
 	var errs []error

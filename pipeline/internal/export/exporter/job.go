@@ -37,6 +37,7 @@ type job struct {
 	missing   feed.Period
 
 	failingSince time.Time // zero while the feed works
+	staleStreak  int       // how many attempts in a row have ended with feed.ErrStale
 	wait         connect.Backoff
 }
 
@@ -45,7 +46,7 @@ func (e *Exporter) newJob(sink string, commit func(context.Context, map[stream.P
 	return &job{
 		Exporter: e,
 		target:   target,
-		log:      &topicLog{cluster: e.Cluster, listAge: e.Timing.Discover},
+		log:      &topicLog{cluster: e.Cluster, group: e.Group, listAge: e.Timing.Discover},
 		commit:   commit,
 		status:   status.Export{Database: e.Plan.Spec.Export.To, Table: target.Name.String(), Sink: sink, Current: time.Now()},
 		wait:     connect.Backoff{Least: e.Timing.MetadataMin / 2, Most: e.Timing.Discover / 2},
@@ -62,7 +63,7 @@ func (j *job) run(ctx context.Context) error {
 			return nil
 		case ctx.Err() != nil:
 		case errors.Is(err, feed.ErrNoSink):
-			j.works() // The pipeline itself reports a sink that is missing.
+			j.hasNothingToDo() // The pipeline itself reports a sink that is missing.
 		default:
 			j.fails(ctx, err)
 			if j.untilEnd && time.Since(j.failingSince) > 2*j.Timing.Refusal {
@@ -172,6 +173,18 @@ func (j *job) showOffsets(ctx context.Context) {
 // works records that the feed has got past whatever has failed before.
 func (j *job) works() {
 	j.wait.Reset()
+	j.clearFailure()
+}
+
+func (j *job) hasNothingToDo() {
+	j.clearFailure()
+	j.status.Lag = 0
+	j.status.Current = time.Now()
+	j.publish(0, 0)
+}
+
+func (j *job) clearFailure() {
+	j.staleStreak = 0
 	if j.failingSince.IsZero() {
 		return
 	}
@@ -188,10 +201,20 @@ func (j *job) fails(ctx context.Context, err error) {
 		j.failingSince = time.Now()
 	}
 	j.Log.Debug("The export has failed, and will be tried again.", "sink", j.target.Sink, "error", err)
+	if j.offsets == nil {
+		j.claimOffsets(ctx)
+	}
+	j.showOffsets(ctx)
 	failure, isOfDatabase := errors.AsType[*postgres.Error](err)
 	_, isOfSecret := errors.AsType[unusableSecret](err)
 	needsPerson := isOfSecret || isOfDatabase && !failure.Temporary() && !errors.Is(err, feed.ErrStale)
-	if needsPerson || time.Since(j.failingSince) >= j.Timing.Refusal/2 {
+	j.staleStreak++
+	if !errors.Is(err, feed.ErrStale) {
+		j.staleStreak = 0
+	}
+	const harmlessStreak = 3 // Workers that start together may each find a few times that another one was faster.
+	isHarmless := j.staleStreak > 0 && j.staleStreak <= harmlessStreak
+	if needsPerson || !isHarmless && time.Since(j.failingSince) >= j.Timing.Refusal/2 {
 		j.status.Blocked = true
 		j.Problems.Raise(j.blockage(err))
 	}
@@ -199,4 +222,25 @@ func (j *job) fails(ctx context.Context, err error) {
 		j.measureLag(ends)
 	}
 	j.publish(0, 0)
+}
+
+// claimOffsets is for a job that has not reached its database yet. It takes the offsets of the sink from the consumer
+// group, so that the lag can be measured. If the group has none, it takes the start of the sink. Once that is committed, the feed can tell
+// later whether retention has removed results in the meantime. After an error, the next failure tries again.
+func (j *job) claimOffsets(ctx context.Context) {
+	ids, err := j.Cluster.Partitions(ctx, []string{j.target.Sink})
+	if err != nil {
+		return
+	}
+	committed, committedErr := j.log.Committed(ctx)
+	offsets, startsErr := j.log.Starts(ctx, ids)
+	if committedErr != nil || startsErr != nil {
+		return
+	}
+	for _, id := range ids {
+		if offset, isCommitted := committed[id]; isCommitted {
+			offsets[id] = offset
+		}
+	}
+	j.offsets = offsets
 }

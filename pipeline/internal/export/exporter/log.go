@@ -21,6 +21,7 @@ const fetchBytes = 512 << 10
 // topicLog implements feed.Log. Only one goroutine may use it.
 type topicLog struct {
 	cluster *cluster.Client
+	group   string
 	listAge time.Duration // how old the shared list of topics may be
 
 	leaders map[string]cluster.Leaders // as of the last fresh answer
@@ -72,6 +73,10 @@ func (l *topicLog) Ends(ctx context.Context, ids []stream.Partition, fresh bool)
 		return l.cluster.Logs(ctx, cluster.NewClock()).Ends(ids)
 	}
 	return l.cluster.Ends(ctx, ids, pollEvery*3/4, cluster.NewClock())
+}
+
+func (l *topicLog) Committed(ctx context.Context) (map[stream.Partition]int64, error) {
+	return l.cluster.PlainOffsets(ctx, l.group)
 }
 
 func (l *topicLog) Fetch(ctx context.Context, from map[stream.Partition]int64) (_ map[stream.Partition]feed.Fetched, err error) {

@@ -121,7 +121,7 @@ func (j *job) Lacks(missing feed.Period) {
 
 // gap returns the problem of a table that lacks the results of j.missing.
 func (j *job) gap() finding.Finding {
-	// Whole seconds are easier to read, and a backfill takes every window that the range touches.
+	// Whole seconds are easier to read. They are rounded outwards, because a backfill takes only whole windows.
 	to := cluster.Moment(time.Unix(0, j.missing.To).Add(time.Second - 1).Truncate(time.Second).UnixNano())
 	from, period := "", "up to "+to
 	if j.missing.From > 0 {
@@ -137,8 +137,9 @@ func (j *job) gap() finding.Finding {
 
 // Begins implements feed.Observer.
 func (j *job) Begins(topic string) {
-	j.Problems.Info("The export begins with the results that topic "+topic+" still has, because retention has removed "+
-		"its older ones. Use a backfill if the table needs those too.", "table", j.target.Name.String())
+	j.Problems.Mention(finding.Problem(finding.ExportIncomplete, "Retention has already removed the oldest results in %s, "+
+		"so %s is loaded only with those that remain.", topic, j.subject()).On(topic).
+		Do("Use a backfill if the table needs the older ones too."))
 }
 
 // ChangedText implements feed.Observer.

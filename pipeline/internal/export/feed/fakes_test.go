@@ -37,6 +37,7 @@ type world struct {
 	starts map[stream.Partition]int64
 	// hidden has the offset from which a partition cannot be read yet, because a transaction is open there.
 	hidden    map[stream.Partition]int64
+	committed map[stream.Partition]int64
 	fetchSize int
 	clock     int64
 
@@ -190,6 +191,10 @@ func (w *world) Topics(_ context.Context, names []string, _ bool) (map[string]To
 func (w *world) Starts(context.Context, []stream.Partition) (map[stream.Partition]int64, error) {
 	err := w.meddle()
 	return maps.Clone(w.starts), err
+}
+
+func (w *world) Committed(context.Context) (map[stream.Partition]int64, error) {
+	return w.committed, nil
 }
 
 func (w *world) endOf(id stream.Partition) stream.End {

@@ -20,6 +20,8 @@ type Log interface {
 	Topics(ctx context.Context, names []string, fresh bool) (map[string]Topic, error)
 	Starts(ctx context.Context, ids []stream.Partition) (map[stream.Partition]int64, error)
 	Ends(ctx context.Context, ids []stream.Partition, fresh bool) (map[stream.Partition]stream.End, error)
+	// Committed returns the offsets of the export's consumer group.
+	Committed(ctx context.Context) (map[stream.Partition]int64, error)
 	// Fetch returns committed records from the given offsets of some partitions of one topic, without waiting for new
 	// ones. It may leave partitions out. It returns ErrStale if an offset is not in its log.
 	Fetch(ctx context.Context, from map[stream.Partition]int64) (map[stream.Partition]Fetched, error)

@@ -117,6 +117,21 @@ func TestRecreatedSinkIsReadFromItsBeginning(t *testing.T) {
 		w.produce(ofHour("[1]", 0, 3).record(sinkTopic, ""))
 		w.export(target)
 		w.want("2 final", "3 final")
+		if w.missing.IsZero() {
+			t.Error("the former sink may have had further results, but no gap is reported")
+		}
+	}
+}
+
+func TestGapBeforeTheFirstWrite(t *testing.T) {
+	w := newWorld(t)
+	partition := w.produce(ofHour("[1]", 0, 1).record(sinkTopic, ""))
+	w.committed = map[stream.Partition]int64{{Topic: sinkTopic, ID: partition}: 0}
+	w.expire(sinkTopic)
+	w.produce(ofHour("[1]", 3, 2).record(sinkTopic, ""))
+	w.export(targetWith(t, "window: 1h, group_by: g"))
+	if want := (Period{To: firstHour + 4*hour}); w.missing != want {
+		t.Errorf("got the gap %v, want %v", w.missing, want)
 	}
 }
 

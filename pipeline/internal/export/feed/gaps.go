@@ -36,23 +36,26 @@ func missingIn(positions []Position) (all Period) {
 	return all
 }
 
-// periodBeforeStart returns the period of the records between a position and the start of its log.
-func (f *Feed) periodBeforeStart(ctx context.Context, l lane, p Position) (Period, error) {
+// periodAfter returns the period of all records that have followed a position so far.
+func (f *Feed) periodAfter(l lane, p Position) Period {
 	period := Period{To: time.Now().UnixNano()}
 	s := f.Target.Plan.Spec
 	// Several shards write their windows at their own pace, and sessions and spans do not begin in order.
-	if planner.Open(f.Target.Plan).ByPartition() {
-		return period, nil
-	}
-	if p.Newest != 0 && s.Window.Kind() == spec.KindClock {
+	if p.Newest != 0 && s.Window.Kind() == spec.KindClock && !planner.Open(f.Target.Plan).ByPartition() {
 		period.From = p.Newest
 		if l.role != sink {
 			// The newest window may have been open. Earlier ones were then still to be closed, or could be revised.
 			period.From -= int64(s.Window.Size + s.Window.Grace + s.Updates.Revise)
 		}
 	}
-	if l.role != sink {
-		return period, nil // The next record may be the revision of any earlier window.
+	return period
+}
+
+// periodBeforeStart returns the period of the records between a position and the start of its log.
+func (f *Feed) periodBeforeStart(ctx context.Context, l lane, p Position) (Period, error) {
+	period := f.periodAfter(l, p)
+	if l.role != sink || planner.Open(f.Target.Plan).ByPartition() {
+		return period, nil // The next record may be a revision, or come from a shard that is behind.
 	}
 
 	fetched, err := f.Log.Fetch(ctx, map[stream.Partition]int64{p.Partition: f.starts[p.Partition]})

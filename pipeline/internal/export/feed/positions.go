@@ -142,6 +142,12 @@ func (f *Feed) reconcile(ctx context.Context, l lane) (changed []Position, err e
 		return !isStored || isRecreated || p.TopicID != "" && topicID != "" && p.TopicID != topicID
 	}
 	hasGrown := slices.ContainsFunc(l.partitions, isNew)
+	var committed map[stream.Partition]int64
+	if !wasRead && l.role == sink {
+		if committed, err = f.Log.Committed(ctx); err != nil {
+			return nil, err
+		}
+	}
 
 	for _, id := range l.partitions {
 		stored, isStored := f.positions[id]
@@ -149,9 +155,19 @@ func (f *Feed) reconcile(ctx context.Context, l lane) (changed []Position, err e
 		if isNew(id) {
 			p = Position{Partition: id}
 		}
+		if isNew(id) && isStored {
+			// Nobody can tell whether the former topic had further results when it was deleted.
+			p.Missing = f.periodAfter(l, stored)
+		}
 		p.TopicID = topicID
 		if !wasRead && f.starts[id] > 0 {
 			p.Next = Unread
+		}
+		if offset, isCommitted := committed[id]; isCommitted && offset < f.starts[id] {
+			// The export was due to read these records before the database had any position of it.
+			if p.Missing, err = f.periodBeforeStart(ctx, l, p); err != nil {
+				return nil, err
+			}
 		}
 		if hasGrown {
 			p.Moved = 0 // Other records count as moved now.

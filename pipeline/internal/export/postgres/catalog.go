@@ -17,6 +17,8 @@ type Existing struct {
 	OID        uint32 // 0 if the table does not exist
 	HasOffsets bool   // the schema has aggrun_offsets
 	Columns    map[string]ColumnType
+
+	typeIDs []uint32 // of the columns, in their order
 }
 
 // ColumnType is the type of an existing column.
@@ -37,10 +39,19 @@ FROM (
 
 	// With the modifier -1, the name of a type such as char does not imply a length.
 	listColumns = `
-SELECT a.attname::text, format_type(a.atttypid, -1), t.typcategory = 'S'
+SELECT a.attname::text, format_type(a.atttypid, -1), t.typcategory = 'S', a.atttypid
 FROM pg_catalog.pg_attribute AS a JOIN pg_catalog.pg_type AS t ON t.oid = a.atttypid
-WHERE a.attrelid = $1 AND a.attnum > 0 AND NOT a.attisdropped`
+WHERE a.attrelid = $1 AND a.attnum > 0 AND NOT a.attisdropped ORDER BY a.attnum`
 )
+
+// isUnchanged returns the condition that a table is the one with an OID, and still has the types in Existing.typeIDs. A
+// value that was cast to the former type of its column would be converted again, and might be rounded on the way. The
+// arguments are placeholders.
+func isUnchanged(name, oid, typeIDs string) string {
+	return fmt.Sprintf(`to_regclass(%s)::oid IS NOT DISTINCT FROM %s AND %s = ARRAY(
+    SELECT atttypid FROM pg_catalog.pg_attribute WHERE attrelid = %[2]s AND attnum > 0 AND NOT attisdropped ORDER BY attnum)`,
+		name, oid, typeIDs)
+}
 
 // Describe returns what the database has of a table. It changes nothing.
 func (db *Database) Describe(ctx context.Context, name table.Name) (Existing, error) {
@@ -63,7 +74,11 @@ func (db *Database) Describe(ctx context.Context, name table.Name) (Existing, er
 	}
 	var column string
 	var typ ColumnType
-	err = db.query(ctx, listColumns, []any{e.OID}, []any{&column, &typ.Name, &typ.IsText}, func() { e.Columns[column] = typ })
+	var typeID uint32
+	err = db.query(ctx, listColumns, []any{e.OID}, []any{&column, &typ.Name, &typ.IsText, &typeID}, func() {
+		e.Columns[column] = typ
+		e.typeIDs = append(e.typeIDs, typeID)
+	})
 	return e, err
 }
 

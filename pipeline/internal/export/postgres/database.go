@@ -21,6 +21,7 @@ import (
 	"github.com/aggrun/aggrun/connect"
 	"github.com/aggrun/aggrun/spec"
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
 )
 
@@ -137,4 +138,43 @@ func (db *Database) query(ctx context.Context, statement string, args, into []an
 		return nil
 	})
 	return db.explain(err)
+}
+
+// parameter is the value of a placeholder, with the OID of its type.
+type parameter struct {
+	typeID uint32
+	value  any
+}
+
+// limitLockWait applies to the rest of its transaction. A write that waited for a table on which an index is being built
+// would keep a connection from the other tables.
+const limitLockWait = "SELECT set_config('lock_timeout', '2s', true)"
+
+// decide runs a statement that writes, and returns the boolean that it selects. The types of the parameters are given,
+// because asking the server for them would already wait for the table's lock.
+func (db *Database) decide(ctx context.Context, statement string, params []parameter) (bool, error) {
+	ctx, cancel := context.WithTimeout(ctx, statementLimit)
+	defer cancel()
+	conn, err := db.pool.Acquire(ctx)
+	if err != nil {
+		return false, db.explain(err)
+	}
+	defer conn.Release()
+
+	values := make([][]byte, len(params))
+	types := make([]uint32, len(params))
+	for i, p := range params {
+		types[i] = p.typeID
+		if values[i], err = conn.Conn().TypeMap().Encode(p.typeID, pgx.BinaryFormatCode, p.value, []byte{}); err != nil {
+			return false, err
+		}
+	}
+	batch := &pgconn.Batch{}
+	batch.ExecParams(limitLockWait, nil, nil, nil, nil)
+	batch.ExecParams(statement, values, types, []int16{pgx.BinaryFormatCode}, nil)
+	results, err := conn.Conn().PgConn().ExecBatch(ctx, batch).ReadAll()
+	if err != nil {
+		return false, db.explain(err)
+	}
+	return string(results[1].Rows[0][0]) == "t", nil
 }

@@ -40,6 +40,7 @@ func (e *Error) Temporary() bool {
 // The SQLSTATEs, and the classes of them, that the code looks at.
 const (
 	classDataException = "22"
+	timedOut           = "HYT00" // as in ODBC; no server sends it
 	duplicateTable     = "42P07"
 	undefinedColumn    = "42703"
 	undefinedTable     = "42P01"
@@ -61,7 +62,7 @@ var actions = map[string]string{
 	"53":    "Free the resource on the server.",
 	"54000": tooWide,
 	"54011": tooWide,
-	"55P03": "End the transaction that holds a lock on the table.",
+	"55P03": "End the transaction that holds a lock on the table, or wait for it. CREATE INDEX CONCURRENTLY takes no such lock.",
 }
 
 // explain returns an error of pgx as an *Error. It returns nil for nil, and the error of a cancelled context as it is.
@@ -96,6 +97,7 @@ func (db *Database) explain(err error) error {
 		return &Error{Message: "the server does not answer", Action: checkServer}
 	case errors.Is(err, context.DeadlineExceeded):
 		return &Error{
+			Code:    timedOut,
 			Message: "the server has not answered within " + words.Duration(statementLimit),
 			Action:  "Check that the database is healthy, and that no other transaction holds a lock on the table.",
 		}

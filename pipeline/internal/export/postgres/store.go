@@ -99,9 +99,9 @@ func (s *Store) feedArgs() []any { return []any{s.Target.Name.Table, s.Group, s.
 func (s *Store) Positions(ctx context.Context) (all []feed.Position, err error) {
 	statement := fmt.Sprintf(`
 SELECT topic, partition, topic_id, next_offset, moved_offset, newest_window, missing_from, missing_to, written_columns,
-  to_regclass($4::text)::oid IS NOT DISTINCT FROM $5
-FROM %s WHERE %s`, s.existing.Name.Offsets().SQL(), ofFeed)
-	args := append(s.feedArgs(), s.existing.Name.SQL(), s.existing.OID)
+  %s
+FROM %s WHERE %s`, isUnchanged("$4::text", "$5::oid", "$6::oid[]"), s.existing.Name.Offsets().SQL(), ofFeed)
+	args := append(s.feedArgs(), s.existing.Name.SQL(), s.existing.OID, s.existing.typeIDs)
 
 	var p feed.Position
 	var newest, missingFrom, missingTo *time.Time

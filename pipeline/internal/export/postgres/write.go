@@ -17,7 +17,7 @@ import (
 // This file writes a batch with a single statement, whose parts are common table expressions:
 //
 //	WITH stored    AS (lock the offsets of the feed),
-//	     verdict   AS (are they those that this worker has read?),
+//	     verdict   AS (are they and the table as this worker has read them?),
 //	     advanced  AS (if so, store the new offsets),
 //	     upserted  AS (if so, upsert the rows),
 //	     withdrawn AS (if so, delete the withdrawn rows)
@@ -31,8 +31,11 @@ func (s *Store) Write(ctx context.Context, batch *feed.Batch) error {
 	if err != nil {
 		return err
 	}
-	w := &statement{table: s.existing.Name, args: s.feedArgs()}
-	w.checkOffsets(batch.From)
+	w := &statement{table: s.existing.Name}
+	for _, arg := range s.feedArgs() {
+		w.bind("text", arg)
+	}
+	w.check(batch.From, s.existing)
 	if s.stored < len(s.written) {
 		w.advanceOffsets(batch.To, s.written)
 	} else {
@@ -42,9 +45,12 @@ func (s *Store) Write(ctx context.Context, batch *feed.Batch) error {
 	w.withdraw(batch.Withdrawals)
 	w.text.WriteString("\nSELECT is_current FROM verdict")
 
-	isCurrent := false
-	err = s.Database.query(ctx, w.text.String(), w.args, []any{&isCurrent}, func() {})
-	if failure, ok := errors.AsType[*Error](err); ok {
+	isCurrent, err := s.Database.decide(ctx, w.text.String(), w.params)
+	if failure, ok := errors.AsType[*Error](err); ok && !failure.Temporary() {
+		// A changed column can make the statement fail before it comes to its verdict.
+		if _, err := s.Positions(ctx); errors.Is(err, feed.ErrStale) {
+			return err
+		}
 		nameMisfit(failure, columns)
 	}
 	if err != nil {
@@ -59,15 +65,22 @@ func (s *Store) Write(ctx context.Context, batch *feed.Batch) error {
 
 // statement builds the text of a write, and collects its parameters. The first three are those of Store.feedArgs.
 type statement struct {
-	table table.Name
-	text  strings.Builder
-	args  []any
+	table  table.Name
+	text   strings.Builder
+	params []parameter
+}
+
+// typeIDs has the types of the parameters.
+var typeIDs = map[string]uint32{
+	"text": pgtype.TextOID, "text[]": pgtype.TextArrayOID, "oid": pgtype.OIDOID, "oid[]": pgtype.OIDArrayOID,
+	"smallint[]": pgtype.Int2ArrayOID, "integer[]": pgtype.Int4ArrayOID, "bigint[]": pgtype.Int8ArrayOID,
+	"timestamptz[]": pgtype.TimestamptzArrayOID, "uuid[]": pgtype.UUIDArrayOID,
 }
 
 // bind adds a parameter of an SQL type, and returns its placeholder.
 func (w *statement) bind(typ string, value any) string {
-	w.args = append(w.args, value)
-	return fmt.Sprintf("$%d::%s", len(w.args), typ)
+	w.params = append(w.params, parameter{typeIDs[typ], value})
+	return fmt.Sprintf("$%d::%s", len(w.params), typ)
 }
 
 // bindEach adds an array with one element for each item.
@@ -89,16 +102,18 @@ func (w *statement) bindOffsets(positions []feed.Position) string {
 	}, ", ")
 }
 
-// checkOffsets adds stored and verdict. If another worker is writing, FOR UPDATE waits for it, and then returns the
+// check adds stored and verdict. If another worker is writing, FOR UPDATE waits for it, and then returns the
 // offsets that it has committed.
-func (w *statement) checkOffsets(from []feed.Position) {
+func (w *statement) check(from []feed.Position, e Existing) {
+	isSameTable := isUnchanged(w.bind("text", e.Name.SQL()), w.bind("oid", e.OID), w.bind("oid[]", e.typeIDs))
 	fmt.Fprintf(&w.text, `WITH stored AS (
   SELECT topic, partition, next_offset, moved_offset FROM %s WHERE %s ORDER BY topic, partition FOR UPDATE
 ), expected AS (
   SELECT * FROM unnest(%s)
 ), verdict AS (
-  SELECT NOT EXISTS (TABLE stored EXCEPT TABLE expected) AND NOT EXISTS (TABLE expected EXCEPT TABLE stored) AS is_current
-)`, w.table.Offsets().SQL(), ofFeed, w.bindOffsets(from))
+  SELECT NOT EXISTS (TABLE stored EXCEPT TABLE expected) AND NOT EXISTS (TABLE expected EXCEPT TABLE stored)
+    AND %s AS is_current
+)`, w.table.Offsets().SQL(), ofFeed, w.bindOffsets(from), isSameTable)
 }
 
 const ifCurrent = "(SELECT is_current FROM verdict)"

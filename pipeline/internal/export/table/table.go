@@ -72,15 +72,34 @@ type Target struct {
 func Targets(plan *planner.Plan, topic string, output *stream.Output) (all []Target) {
 	layout := LayoutOf(plan, output)
 	for _, size := range plan.Sizes() {
-		export := size.Spec.Export
-		sink := size.Sink(topic)
-		all = append(all, Target{
-			Name:    Name{Schema: export.Schema, Table: export.TableOf(topic)},
-			Sink:    sink,
-			Updates: plan.Spec.Updates.TopicOf(sink),
-			Plan:    size,
-			Layout:  layout,
-		})
+		all = append(all, targetOf(plan, size, topic, size.Sink(topic), layout))
 	}
 	return all
+}
+
+// TargetOfSink returns the Target of a sink whose source topic is not known. ok is false if the plan has no such sink, or
+// if the name of the table depends on a source topic that the sink's name does not reveal.
+func TargetOfSink(plan *planner.Plan, sink string) (_ Target, ok bool) {
+	if !planner.Open(plan).WritesResults(sink) {
+		return Target{}, false
+	}
+	size := plan.SizeOf(sink)
+	before, after, _ := strings.Cut(size.Spec.Sink.Topic, stream.Placeholder)
+	topic := strings.TrimSuffix(strings.TrimPrefix(sink, before), after)
+	export := size.Spec.Export
+	if size.Sink(topic) != sink && strings.Contains(export.Table, stream.Placeholder) {
+		return Target{}, false
+	}
+	return targetOf(plan, size, topic, sink, LayoutOf(plan, nil)), true
+}
+
+func targetOf(plan, size *planner.Plan, topic, sink string, layout Layout) Target {
+	export := size.Spec.Export
+	return Target{
+		Name:    Name{Schema: export.Schema, Table: export.TableOf(topic)},
+		Sink:    sink,
+		Updates: plan.Spec.Updates.TopicOf(sink),
+		Plan:    size,
+		Layout:  layout,
+	}
 }

@@ -119,3 +119,12 @@ func TestNamesStayText(t *testing.T) {
 		t.Errorf("got %s", got)
 	}
 }
+
+func TestTargetOfSink(t *testing.T) {
+	plan := planWith(t, `source: "a*", window: 1h, rollups: 3h, updates: 1s, operations: sum, sink: "out-{topic}", export: "{topic}_{size}"`)
+	for sink, want := range map[string]string{"out-a1": "a1_1h", "out-a1-3h": "a1_3h", "out-a1-updates": "", "other": ""} {
+		if target, _ := TargetOfSink(plan, sink); target.Name.Table != want {
+			t.Errorf("%s: got %q, want %q", sink, target.Name.Table, want)
+		}
+	}
+}
