@@ -133,7 +133,7 @@ var onKafka = []check{
 	},
 	{
 		name: "export", doc: "the export to PostgreSQL under faults, with new versions, odd values and few privileges, against Python; CHECKS='versions/grow*' takes some cases", pace: waiting, kafka: oneBroker, needs: forPython,
-		small: exportScript + `judge.py --faults 4 --customers 10 --parallel 4 ${CHECKS:-faults versions/export-later versions/grow versions/gap versions/warnings values/groups values/sessions values/constraint access/pooler access/password}`,
+		small: exportScript + `judge.py --faults 4 --customers 10 --parallel 4 ${CHECKS:-faults versions/export-later versions/grow versions/gap versions/warnings values/groups values/sessions values/constraint values/retyped access/pooler access/password}`,
 		full:  exportScript + `judge.py ${CHECKS:-}`,
 	},
 	sameSizes(check{name: "export-privileges", doc: "on a real PostgreSQL, the statements that `aggrun plan` recommends are all that an export needs", pace: waiting},
