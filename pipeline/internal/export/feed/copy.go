@@ -67,12 +67,11 @@ func (f *Feed) copyFetches(ctx context.Context, l *leg, p pass) error {
 
 // copyFetch applies the records of one fetch, and reports whether any position has advanced.
 func (f *Feed) copyFetch(ctx context.Context, l *leg, from map[stream.Partition]int64, p pass) (bool, error) {
-	select {
-	case f.Slots <- struct{}{}:
-		defer func() { <-f.Slots }()
-	case <-ctx.Done():
-		return false, ctx.Err()
+	release, err := f.takeSlot(ctx)
+	if err != nil {
+		return false, err
 	}
+	defer release()
 	fetched, err := f.Log.Fetch(ctx, from)
 	if err != nil {
 		return false, err
@@ -90,6 +89,15 @@ func (f *Feed) copyFetch(ctx context.Context, l *leg, from map[stream.Partition]
 	}
 	err = c.flush(ctx)
 	return c.advanced, err
+}
+
+func (f *Feed) takeSlot(ctx context.Context) (release func(), err error) {
+	select {
+	case f.Slots <- struct{}{}:
+		return func() { <-f.Slots }, nil
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
 }
 
 // copier collects the records of one fetch in batches.

@@ -79,6 +79,17 @@ func TestBackfillIsLoadedIfItsTwinHasExpired(t *testing.T) {
 	}
 }
 
+func TestUpdatesComeBackAfterTheSinkWasExported(t *testing.T) {
+	w := newWorld(t)
+	w.produce(ofHour("[1]", 0, 1).record(sinkTopic, ""))
+	w.produce(ofHour("[1]", 0, 2).update(stream.Revised, backfilled))
+	w.produce(ofHour("[1]", 0, 3).record(sinkTopic, "", backfilled, overwrites))
+	w.export(targetWith(t, "window: 1h, group_by: g"))
+	w.produce(ofHour("[1]", 1, 4).update(stream.Partial))
+	w.export(targetWith(t, "window: 1h, group_by: g, updates: 1s"))
+	w.want("3 revised", "4 partial")
+}
+
 func TestGapOutlastsARestartUntilItIsCleared(t *testing.T) {
 	w := newWorld(t)
 	target := targetWith(t, "window: 1h, group_by: g")

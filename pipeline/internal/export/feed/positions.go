@@ -142,11 +142,14 @@ func (f *Feed) reconcile(ctx context.Context, l lane) (changed []Position, err e
 		return !isStored || isRecreated || p.TopicID != "" && topicID != "" && p.TopicID != topicID
 	}
 	hasGrown := slices.ContainsFunc(l.partitions, isNew)
-	var committed map[stream.Partition]int64
+	var committed, afterLone map[stream.Partition]int64
 	if !wasRead && l.role == sink {
-		if committed, err = f.Log.Committed(ctx); err != nil {
-			return nil, err
-		}
+		committed, err = f.Log.Committed(ctx)
+	} else if !wasRead {
+		afterLone, err = f.offsetsAfterLone(ctx, l)
+	}
+	if err != nil {
+		return nil, err
 	}
 
 	for _, id := range l.partitions {
@@ -162,6 +165,9 @@ func (f *Feed) reconcile(ctx context.Context, l lane) (changed []Position, err e
 		p.TopicID = topicID
 		if !wasRead && f.starts[id] > 0 {
 			p.Next = Unread
+		}
+		if afterLone[id] > f.starts[id] {
+			p.Next = afterLone[id]
 		}
 		if offset, isCommitted := committed[id]; isCommitted && offset < f.starts[id] {
 			// The export was due to read these records before the database had any position of it.
