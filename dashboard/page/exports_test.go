@@ -18,7 +18,7 @@ func TestTablesAreShown(t *testing.T) {
 		{Database: "billing", Table: "usage", Sink: "b", Lag: 34, Current: now.Add(-time.Second), Rows: 2},
 	}
 	for i := range 2 * tableRows {
-		p.Exports = append(p.Exports, status.Export{Database: "billing", Table: fmt.Sprintf("t%02d", i), Sink: fmt.Sprint(i)})
+		p.Exports = append(p.Exports, status.Export{Database: "billing", Table: fmt.Sprintf("t%02d", i), Sink: fmt.Sprint(i), Current: now})
 	}
 	one := serving(t, exported, nil, p)
 	shows(t, one, "/", "text/html", `class="lead waits"`, `data-key="billing/usage" class="waits"`, "1,234", "t08", "!t09", "tables=2")
@@ -36,7 +36,7 @@ func TestWorkerWithoutShardsExports(t *testing.T) {
 	p.State = status.StandingBy
 	other := p
 	other.Name = "other"
-	p.Exports = []status.Export{{Database: "billing", Table: "usage", Sink: "a"}}
+	p.Exports = []status.Export{{Database: "billing", Table: "usage", Sink: "a", Current: now}}
 	pages := serving(t, exported, nil, p, other)
 	for _, accept := range []string{"text/html", "text/plain"} {
 		shows(t, pages, "/", accept, "This worker is only exporting results", "Exporting 1 sink", "Table usage is up to date")
