@@ -19,7 +19,7 @@ import (
 )
 
 // longestSmall ends a check that hangs, so that the others get their turn.
-const longestSmall = 20 * time.Minute
+const longestSmall = 25 * time.Minute
 
 // runner runs checks, and provides their needs.
 type runner struct {

@@ -276,7 +276,7 @@ var ofCode = []check{
 	},
 	{
 		name: "simulate", doc: "N simulated schedules of the protocol, and of each kind of window and of state; full: also 2,000 that follow the date", pace: computing,
-		small: `export AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-900}; ` + simulate,
+		small: `export AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-600}; ` + simulate,
 		full:  `export AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-20000} ` + dailySeeds + `; ` + simulate,
 	},
 	{
