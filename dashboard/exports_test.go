@@ -39,6 +39,7 @@ func TestExportsAreJudged(t *testing.T) {
 	check(status.Reading, Well, "Keeping up", current, busy)
 	check(status.Reading, Waits, "Table c is 1 h behind", slow)
 	check(status.Reading, Waits, "Table e is 1 h behind", hung)
+	check(status.Reading, Waits, "Table e is 1 h behind (the worst of 2 tables)", current, hung)
 	check(status.Reading, Broken, "Table d is blocked, 3 s behind (the worst of 3 tables)", current, slow, blocked)
 	check(status.StandingBy, Away, "Exporting 2 sinks: all source partitions are assigned to other workers", current, busy)
 	check(status.StandingBy, Waits, "Table c is 1 h behind (the worst of 2 tables)", busy, slow)

@@ -32,6 +32,9 @@ type Table struct {
 // Behind returns for how long the table has been lacking results.
 func (t Table) Behind() time.Duration { return time.Duration(t.Seconds * float64(time.Second)) }
 
+// isCurrent reports whether the table is known to lack nothing. An export that hangs has no lag, but it has a delay.
+func (t Table) isCurrent() bool { return !t.Blocked && t.Lag == 0 && t.Seconds == 0 }
+
 // Grade says whether somebody should look at the table.
 func (t Table) Grade() Grade {
 	switch {
@@ -48,7 +51,7 @@ func (t Table) State() string {
 	switch {
 	case t.Blocked:
 		return "blocked, " + Span(t.Behind()) + " behind"
-	case t.Lag == 0 && t.Seconds == 0:
+	case t.isCurrent():
 		return "up to date"
 	}
 	return Span(t.Behind()) + " behind"
@@ -115,7 +118,7 @@ func (all Tables) Brief() string {
 	switch {
 	case len(all) == 1:
 		return fmt.Sprintf("Table %s is %s", worst.Name, worst.State())
-	case !worst.Blocked && worst.Lag == 0:
+	case worst.isCurrent():
 		return words.Plural(len(all), "table") + " are up to date"
 	}
 	return fmt.Sprintf("Table %s is %s (the worst of %s)", worst.Name, worst.State(), words.Plural(len(all), "table"))
