@@ -24,13 +24,7 @@ type Leaders struct {
 
 // LeadersOf asks the brokers about some topics. It leaves out those that do not exist, or may not be described.
 func (c *Client) LeadersOf(ctx context.Context, topics []string) (map[string]Leaders, error) {
-	req := kmsg.NewPtrMetadataRequest()
-	for _, topic := range topics {
-		t := kmsg.NewMetadataRequestTopic()
-		t.Topic = &topic
-		req.Topics = append(req.Topics, t)
-	}
-	resp, err := req.RequestWith(ctx, c.client)
+	resp, err := metadataRequest(topics).RequestWith(ctx, c.client)
 	if err != nil {
 		return nil, Denied(err, "list topics")
 	}

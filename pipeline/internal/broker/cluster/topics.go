@@ -43,16 +43,21 @@ func (c *Client) List(ctx context.Context, age time.Duration) (kadm.TopicDetails
 	return topics, err
 }
 
-// exist returns for each topic why it cannot be used, or nil if it can. There must be
-// at least one topic.
-func (c *Client) exist(ctx context.Context, topics []string) (map[string]error, error) {
+// metadataRequest asks about the given topics. With none, it would ask about all of them.
+func metadataRequest(topics []string) *kmsg.MetadataRequest {
 	req := kmsg.NewPtrMetadataRequest()
 	for _, topic := range topics {
 		t := kmsg.NewMetadataRequestTopic()
 		t.Topic = &topic
 		req.Topics = append(req.Topics, t)
 	}
-	resp, err := req.RequestWith(ctx, c.client)
+	return req
+}
+
+// exist returns for each topic why it cannot be used, or nil if it can. There must be
+// at least one topic.
+func (c *Client) exist(ctx context.Context, topics []string) (map[string]error, error) {
+	resp, err := metadataRequest(topics).RequestWith(ctx, c.client)
 	if err != nil {
 		return nil, err
 	}
@@ -71,13 +76,8 @@ func (c *Client) Unpermitted(ctx context.Context, topics []string, op kmsg.ACLOp
 	if len(topics) == 0 {
 		return denied, nil
 	}
-	req := kmsg.NewPtrMetadataRequest()
+	req := metadataRequest(topics)
 	req.IncludeTopicAuthorizedOperations = true
-	for _, topic := range topics {
-		t := kmsg.NewMetadataRequestTopic()
-		t.Topic = &topic
-		req.Topics = append(req.Topics, t)
-	}
 	resp, err := req.RequestWith(ctx, c.client)
 	if err != nil {
 		return nil, err

@@ -2,7 +2,8 @@
 // each sink to one worker (group.go), and runs a feed for each sink that it owns (job.go). It retries after every
 // failure, and reports the problems and the status of its feeds (report.go).
 //
-// The group only divides the work, and shows the lag to the usual tools. The offsets that count are those in the database.
+// A feed resumes at the offsets in the database. The group divides the work and shows the lag to the usual tools. Its
+// offsets also reveal sinks that the pipeline no longer writes, and results that expired before their first export.
 package exporter
 
 import (
@@ -173,10 +174,10 @@ func (e *Exporter) Run(ctx context.Context) {
 
 	check := time.NewTicker(e.Timing.Discover / 10)
 	defer check.Stop()
-	hasOrphans := false // they have been looked for
+	orphansAdded := false
 	for {
-		if sinks, _ := e.state(); len(sinks) > 0 && !hasOrphans {
-			hasOrphans = e.addOrphans(ctx) == nil // If the group cannot be read, it cannot be joined either.
+		if sinks, _ := e.state(); len(sinks) > 0 && !orphansAdded {
+			orphansAdded = e.addOrphans(ctx) == nil // If the group cannot be read, it cannot be joined either.
 		}
 		sinks, owned := e.state()
 		member.subscribe(sinks)

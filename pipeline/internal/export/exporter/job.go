@@ -28,7 +28,7 @@ type job struct {
 	target   table.Target
 	log      *topicLog
 	untilEnd bool
-	// commit shows offsets in the consumer group. Nothing depends on them, so a failure only means that it is tried again.
+	// commit shows offsets in the consumer group. A feed does not resume from them, so a failure is only retried.
 	commit func(context.Context, map[stream.Partition]int64) error
 
 	status    status.Export

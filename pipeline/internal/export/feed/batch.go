@@ -71,7 +71,7 @@ type change struct {
 	withdrawals []Row
 }
 
-// The limits of a batch. Larger ones are no faster, and would only hold more memory and locks.
+// The limits of a batch. They bound the memory of a feed, and the number of rows that one transaction locks.
 const (
 	batchRows  = 5000
 	batchBytes = 8 << 20

@@ -31,10 +31,10 @@ type decoder struct {
 	members  scan.Members
 
 	// These describe the record that is being read.
-	names   [][]byte
-	values  []Value
-	status  []byte
-	isNamed bool // the record has a status, so a field of that name is not one of its results
+	names     [][]byte
+	values    []Value
+	status    []byte
+	hasStatus bool // the record has a status, so a field of that name is not one of its results
 
 	fields *Fields // of the previous record
 }
@@ -56,7 +56,7 @@ func (d *decoder) decode(ctx context.Context, r *kgo.Record, row *Row, hasStatus
 	d.names = d.names[:0]
 	d.values = make([]Value, 0, len(d.fields.Names))
 	d.status = nil
-	d.isNamed = hasStatus
+	d.hasStatus = hasStatus
 	var err error
 	if id, body, notAvro := codec.Header(r.Value); notAvro == nil {
 		err = d.readAvro(ctx, r.Topic, id, body)
@@ -93,7 +93,7 @@ func (d *decoder) add(name []byte, v Value) {
 	switch {
 	case d.layout.DescribesWindow(string(name), v.IsString):
 		return
-	case d.isNamed && string(name) == table.Status:
+	case d.hasStatus && string(name) == table.Status:
 		d.status = v.Text
 		return
 	}

@@ -189,7 +189,7 @@ func (s *surveyor) checkOffsets(ctx context.Context) error {
 		return nil
 	}
 	privileges := table.OffsetsPrivileges
-	if e.OID == 0 && s.Export.Create && !strings.Contains(privileges, "DELETE") {
+	if e.OID == 0 && s.Export.Create {
 		privileges += ", DELETE"
 	}
 	missing, err := s.require(ctx, e.Name.Offsets(), privileges)

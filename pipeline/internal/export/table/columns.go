@@ -56,7 +56,7 @@ func IsOwn(name string) bool {
 
 // IsSystemColumn reports whether PostgreSQL gives every table a column with this name.
 func IsSystemColumn(name string) bool {
-	return slices.Contains([]string{"tableoid", "xmin", "cmin", "xmax", "cmax", "ctid"}, name)
+	return slices.Contains(planner.SystemColumns(), name)
 }
 
 // DescribesWindow reports whether a field of a result has no column of its own, because window_start and window_end
