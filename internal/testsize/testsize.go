@@ -4,6 +4,9 @@
 // runs many. Both sizes use the same seeds and make the same assertions. A test gets its number of cases from Rounds,
 // Seeds or Plays. A package with many slow tests on brokers can also list entire tests in a Suite, so that they run
 // only at full size.
+//
+// The checks of each commit also set AGGRUN_TEST_CAPPED=1. It keeps every test and every listed case of the full size,
+// but limits the random rounds, which would otherwise take a quarter of an hour. The nightly run plays all rounds.
 package testsize
 
 import (
@@ -19,11 +22,22 @@ func Long() bool { return os.Getenv("AGGRUN_TEST_LONG") == "1" }
 // Rounds gives how often a test repeats its work: quick times by default, long
 // times at full size.
 func Rounds(quick, long int) int {
-	if Long() {
-		return long
+	switch {
+	case !Long():
+		return quick
+	case os.Getenv("AGGRUN_TEST_CAPPED") == "1":
+		return min(long, max(cappedFactor*quick, neverCapped))
 	}
-	return quick
+	return long
 }
+
+const (
+	// cappedFactor is how many times its quick rounds a capped test plays.
+	cappedFactor = 4
+	// neverCapped is the number of rounds up to which a test plays all of them. Such small numbers are often the length
+	// of a list of cases.
+	neverCapped = 100
+)
 
 // Plays reports whether a test plays a case: by default about one in nth, always the
 // same ones, and at full size all of them.

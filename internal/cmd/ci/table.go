@@ -16,8 +16,8 @@ var ofTests = []check{
 		full:  `go test ./...`,
 	},
 	{
-		name: "test-long", doc: "every random case and every slow test; small: only the tests that no other check runs in full", pace: alone,
-		small: `go run ./internal/cmd/longtests -skip '` + playedElsewhere + `'`,
+		name: "test-long", doc: "every random case and every slow test; small: fewer random cases, and only the tests that no other check runs in full", pace: alone,
+		small: `AGGRUN_TEST_CAPPED=1 go run ./internal/cmd/longtests -skip '` + playedElsewhere + `'`,
 		full:  `AGGRUN_TEST_LONG=1 go test -timeout 30m ./...`,
 	},
 	{
