@@ -2,6 +2,8 @@ package main
 
 import (
 	"fmt"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -68,6 +70,46 @@ func TestRetriedStragglerCountsOnce(t *testing.T) {
 	s.wantValues("out", "count:1 total:1; count:200 total:200")
 	s.must(backfillArgs(path, 3600, 3660, "--sink", "again")...)
 	s.wantValues("again", "count:1 total:1")
+}
+
+// One record a second. Record 0 arrives eight minutes late, and is retried five minutes after that, across a restart.
+func TestLateRecordIsRememberedFromItsArrival(t *testing.T) {
+	t.Parallel()
+	for _, window := range []string{"{size: 1m, grace: 1h}", "1d"} { // The first is replayed, and the second has a snapshot.
+		s := aprilStage(t)
+		path := s.uniqueSpec("a", "10m", "window: "+window)
+		var all []*kgo.Record
+		for n := 1; n <= 780; n++ {
+			all = append(all, numbered(n, 3600+n))
+		}
+		s.produce(slices.Insert(all, 480, numbered(0, 3600))...)
+		s.must("run", "-f", path, "--until-end")
+		s.produce(numbered(0, 3600))
+		log := s.must("run", "-f", path, "--until-end", "--close-open").stderr
+		isDropped := regexp.MustCompile(`duplicates\n +p +0 .* 1\n`).MatchString(log) // None is aggregated, and one is a duplicate.
+		if !isDropped || strings.Contains(log, "duplicates-unchecked") {
+			t.Errorf("with the window %s, the retry is not dropped:\n%s", window, log)
+		}
+	}
+}
+
+// Every third record is almost ten minutes late. The others fit into max_samples, but not together with these.
+func TestLateRecordsNeverStopDeduplication(t *testing.T) {
+	t.Parallel()
+	s := aprilStage(t)
+	var all []*kgo.Record
+	for n := range 3000 {
+		at := 3600 + n
+		if n%3 == 0 {
+			at -= 590
+		}
+		all = append(all, numbered(n, at))
+	}
+	path := s.uniqueSpec("a", "10m", "window: 1d, max_samples: 1600")
+	s.produce(all...)
+	s.must("run", "-f", path, "--until-end")
+	s.produce(all[2700])
+	meters{stage: s}.says(s.must("run", "-f", path, "--until-end", "--close-open").stderr, "code=duplicates-unchecked")
 }
 
 func TestSnapshotRemembersWhatRetentionHasRemoved(t *testing.T) {

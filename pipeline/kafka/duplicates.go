@@ -42,7 +42,7 @@ func (r *run) reportUnchecked(u engine.Unchecked) {
 	seen.last = time.Now()
 	_, advice := status.ExplainUnchecked(u)
 	r.problems.Observe(finding.Problem(finding.DuplicatesUnchecked,
-		"Deduplication could not check %s, most recently in topic %s. Such rows are more than unique.within behind "+
-			"the other records of their partition, and are counted even if they are duplicates.",
+		"Deduplication could not check %s, most recently in topic %s. Such rows are so far behind the other "+
+			"records of their partition that their originals may be forgotten, and are counted even if they are duplicates.",
 		words.Plural(seen.episode, "row"), u.Topic).On(u.Topic).With("rows", seen.episode).Do("%s", advice))
 }

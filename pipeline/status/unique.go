@@ -9,6 +9,10 @@ import (
 
 // ExplainUnchecked words the rows that source.unique could not check, and says which within would have done.
 func ExplainUnchecked(u engine.Unchecked) (what, advice string) {
+	if u.Crowded {
+		return "rows could not be checked for duplicates, and may have been counted twice",
+			"Late rows that they might repeat were dropped to save memory. Raise max_samples to keep more of them."
+	}
 	behind, unit := time.Duration(u.Behind), time.Minute
 	if behind > 2*time.Hour {
 		unit = time.Hour

@@ -109,7 +109,7 @@ func recordsWithin(a *Topic, within int64, logs cluster.Logs) (n float64) {
 
 // tellRemembered says how many identities all partitions have, and warns if one worker could not hold them.
 func (c *check) tellRemembered(n int64, path string) {
-	const bytesEach = 2 * 8 * unique.Values // tables are half full
+	const bytesEach = 2 * 32 // tables are half full
 	megabytes := (n*bytesEach + 1<<20 - 1) >> 20
 	attrs := []any{"identities", n, "megabytes", megabytes}
 	switch most := planner.Open(c.plan).MaxSamples; {

@@ -46,7 +46,7 @@ func (pos *Position) HasFilter() bool {
 	if label == 0 || pos.Snapshot == nil {
 		return false
 	}
-	return pos.Snapshot.Filter == label || pos.Snapshot.Filter == unique.NewerLabel(label)
+	return unique.Opens(label, pos.Snapshot.Filter)
 }
 
 // firstOffset returns the first offset that one window size needs, for its windows or for deduplication.

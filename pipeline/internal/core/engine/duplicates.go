@@ -16,9 +16,9 @@ import (
 // A row is one object of a record, and its identity is a hash of the values that unique names. Each partition has one
 // deduplicator, which all window sizes share (unique.go). It sees each record once, in offset order. A row is a
 // duplicate if the deduplicator remembers a row with the same identity that is at most unique.within away in event
-// time. It forgets the rows that are more than within behind its own time, which is the largest median event time of
-// any complete block of offsets. A row that is itself so far behind is remembered for a number of offsets instead. If it
-// matches nothing, it is unchecked, and is not treated as a duplicate.
+// time. Its own time is the largest median event time of any complete block of offsets, and it forgets a row when that
+// time is more than within past both the row and its arrival. A row that matches nothing, but is more than within behind
+// itself, is unchecked, and is not treated as a duplicate.
 //
 // For example, take a within of 10 s, windows of 10 s without grace, and blocks of 4 offsets (they really have 64):
 //
@@ -82,6 +82,9 @@ type Unchecked struct {
 	Rows   int64
 	Behind int64  // the most by which one of them was behind the time of its deduplicator, in ns
 	Topic  string // of the last of them
+	// Crowded says that none of them was more than unique.within behind. They were unchecked only because late rows had
+	// been dropped for lack of memory.
+	Crowded bool
 }
 
 // LostSchema names an earlier record that deduplication cannot remember, because the registry does not know its schema.
@@ -398,6 +401,7 @@ func (w *Worker) checkRow(p *partition, b *stream.Batch, firstRow int, r identif
 			unchecked.Rows++
 			unchecked.Topic = p.ID.Topic
 			unchecked.Behind = max(unchecked.Behind, dedup.Behind(r.eventTime))
+			unchecked.Crowded = unchecked.Behind <= dedup.Within
 		}
 	case unique.First:
 	}

@@ -9,7 +9,7 @@ import "github.com/aggrun/aggrun/spec"
 const (
 	sessionBytes    = 300 // what an open session takes beyond its group state
 	tableBytes      = 24  // a group's part of a table that has just grown
-	identityBytes   = 40  // a row that source.unique remembers
+	identityBytes   = 48  // a row that source.unique remembers
 	carryValueBytes = 16  // what the carry takes for each value that it counts against max_samples
 	newSeriesBytes  = 400 // a series that a commit adds to the carry, with its encoding and the means to undo that
 )
@@ -32,7 +32,8 @@ func (f Footprint) Bytes() int64 { return f.Windows + f.Unique + f.Carry }
 
 // FootprintOf measures a worker. That takes time in proportion to its panes and to the groups that have accumulators.
 func FootprintOf(w *Worker) Footprint {
-	f := Footprint{Unique: w.identityCount() * identityBytes}
+	held, overdue := w.identityCount()
+	f := Footprint{Unique: (held + overdue) * identityBytes}
 	for _, size := range w.sizes {
 		size.addFootprint(&f)
 	}
@@ -64,7 +65,7 @@ func (size *Size) addFootprint(f *Footprint) {
 				f.PaneGroups = max(f.PaneGroups, p.sessions.MostGroups())
 			}
 			if p.dedup.shared != nil {
-				f.Burst = max(f.Burst, p.dedup.shared.Held()*identityBytes)
+				f.Burst = max(f.Burst, (p.dedup.shared.Held()+p.dedup.shared.Overdue())*identityBytes)
 			}
 			if size.snapshots.possible && p.Held > 0 { // A snapshot is a copy of one partition's share of the states.
 				f.Burst = max(f.Burst, bytes/int64(max(store.Held, 1))*int64(p.Held))

@@ -119,11 +119,12 @@ type PartitionStatus struct {
 // Status returns the state of the worker.
 func (w *Worker) Status() Status {
 	first := w.firstSize()
+	held, overdue := w.identityCount()
 	status := Status{
 		Now:        w.now,
 		Joined:     first.joined(),
 		Cells:      w.Held(),
-		Identities: w.identityCount(),
+		Identities: held + overdue,
 		Shards:     make([]ShardStatus, 0, len(first.shards)),
 	}
 	for _, s := range first.shards {

@@ -182,33 +182,47 @@ func (p *partition) saveDedup(to *state.Writer) (label uint32) {
 	if p.dedup.shared == nil {
 		return 0
 	}
-	p.dedup.shared.Encode(to)
-	if p.dedup.shared.HasHadStragglers() || p.dedup.shared.byFieldNames {
-		return unique.NewerLabel(p.dedup.shared.Label)
+	version := p.dedup.shared.Encode(to)
+	if p.dedup.shared.byFieldNames { // The releases that know only version 1 compute other identities.
+		version = max(version, unique.VersionWithStragglers)
 	}
-	return p.dedup.shared.Label
+	return unique.LabelOf(p.dedup.shared.Label, version)
 }
 
-// identityCount returns roughly how many identities of rows all deduplicators of the worker remember. The sizes share
-// them, so only the first size is counted.
-func (w *Worker) identityCount() int64 {
-	count := int64(0)
+// deduplicators yields those of the worker. The sizes share them, so it looks only at the first size.
+func (w *Worker) deduplicators(yield func(*deduplicator) bool) {
 	for _, s := range w.firstSize().shards {
 		for _, p := range s.partitions {
-			if p.dedup.shared != nil {
-				count += p.dedup.shared.Held()
+			if p.dedup.shared != nil && !yield(p.dedup.shared) {
+				return
 			}
 		}
 	}
-	return count
 }
 
-// checkIdentities stops the pipeline if the deduplicators take more memory than max_samples allows. They cannot forget
-// rows early instead, because the duplicates of these rows would then be counted.
+// identityCount returns roughly how many identities of rows all deduplicators of the worker remember. overdue are those
+// that they keep only because the rows arrived late, and held are the others.
+func (w *Worker) identityCount() (held, overdue int64) {
+	for dedup := range w.deduplicators {
+		held += dedup.Held()
+		overdue += dedup.Overdue()
+	}
+	return held, overdue
+}
+
+// checkIdentities keeps the deduplicators within max_samples. It drops their overdue rows first, and stops the pipeline
+// if that is not enough. They cannot forget other rows early, because every later row might repeat one of those.
 func (w *Worker) checkIdentities() error {
-	identities := w.identityCount()
+	identities, overdue := w.identityCount()
 	values := identities * unique.Values // Each identity counts as this many values of 8 bytes.
 	maxSamples := w.firstSize().plan.MaxSamples
+	if values+overdue*unique.Values > maxSamples {
+		for dedup := range w.deduplicators {
+			if dedup.Overdue() > 0 {
+				dedup.DropOverdue()
+			}
+		}
+	}
 	if values <= maxSamples {
 		return nil
 	}

@@ -33,7 +33,7 @@ type Unique struct {
 func (u *Unique) Enabled() bool { return u.Within > 0 }
 
 // identityVersion is in the label of every unique. Changing it discards all rows that snapshots remember, so a
-// change under which these stay usable takes unique.NewerLabel instead.
+// change under which these stay usable takes a new version of the stored form instead (unique.LabelOf).
 const identityVersion = 1
 
 // compileUnique gives the names of unique their columns. Their order in the spec does not matter.

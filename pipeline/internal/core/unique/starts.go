@@ -13,8 +13,8 @@ type Start struct {
 // mark is the beginning of a block. All its fields ascend from one mark to the next.
 type mark struct {
 	Start
-	latest        int64 // no row before it is remembered with a later time
-	stragglersEnd int64 // the offset from which all stragglers before it are forgotten
+	latest        int64 // no row before it is remembered since a later time
+	stragglersEnd int64 // the offset from which no straggler before it is within Reach
 }
 
 // starts has marks of some blocks. An earlier start than the best one only costs reading, so old marks are

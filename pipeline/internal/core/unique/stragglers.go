@@ -2,12 +2,11 @@ package unique
 
 // This file remembers stragglers, which are the rows that are already more than Within behind when they arrive.
 //
-// With a Within of 1 hour, a row of 01:00 is a straggler in a partition that has reached 10:00. Event time cannot say
-// when to forget it, so its position in the log does. If it has offset 200 and Reach is 100,000, it is remembered
-// through offset 100,200. It is forgotten earlier if 100,000 further stragglers come before that, which takes records
-// with several rows.
+// With a Within of 1 hour, a row of 01:00 is a straggler in a partition that has reached 10:00. If it has offset 200 and
+// Reach is 100,000, it is remembered until the partition has passed both 11:00 and offset 100,200. It is dropped earlier
+// if 100,000 further stragglers come before that.
 
-// straggler is a remembered row, of 40 bytes.
+// straggler is a remembered row, of 48 bytes.
 type straggler struct {
 	entry
 	offset   int64
@@ -37,8 +36,7 @@ func (s *stragglers) has(id ID, at, within int64) bool {
 	for _, p := range [...]uint64{own, own - 1, own + 1} {
 		for number := *s.bucket(id, p); number > s.dropped; {
 			row := &s.rows[number-s.dropped-1]
-			distance := uint64(max(row.at, at) - min(row.at, at))
-			if row.id == id && distance <= uint64(within) {
+			if row.id == id && distance(row.at, at) <= uint64(within) {
 				return true
 			}
 			number = row.previous
@@ -47,9 +45,9 @@ func (s *stragglers) has(id ID, at, within int64) bool {
 	return false
 }
 
-// add appends a row, and drops the oldest one if there are more than r.Reach. Equal rows that follow each other in a
-// record take one place, because all rows of a record may share its identity.
-func (s *stragglers) add(e entry, offset int64, r Rules) {
+// add appends a row. Equal rows that follow each other in a record take one place, because all rows of a record may
+// share its identity.
+func (s *stragglers) add(e entry, offset, within int64) {
 	last := len(s.rows) - 1
 	if last >= 0 && s.rows[last].entry == e && s.rows[last].offset == offset {
 		return
@@ -57,14 +55,11 @@ func (s *stragglers) add(e entry, offset int64, r Rules) {
 	if len(s.rows) == len(s.buckets) {
 		s.buckets = make([]int64, max(2*len(s.buckets), leastSlots))
 		for i := range s.rows {
-			s.link(i, r.Within)
+			s.link(i, within)
 		}
 	}
 	s.rows = append(s.rows, straggler{entry: e, offset: offset})
-	s.link(len(s.rows)-1, r.Within)
-	if int64(len(s.rows)) > r.Reach {
-		s.dropOldest()
-	}
+	s.link(len(s.rows)-1, within)
 }
 
 // link makes rows[i] the last row of its bucket.
@@ -75,9 +70,9 @@ func (s *stragglers) link(i int, within int64) {
 	*last = s.dropped + int64(i) + 1
 }
 
-// dropBefore drops the rows before an offset.
-func (s *stragglers) dropBefore(offset int64) {
-	for len(s.rows) > 0 && s.rows[0].offset < offset {
+// dropForgotten drops the rows before an offset that are remembered since a time before oldest.
+func (s *stragglers) dropForgotten(offset, oldest int64) {
+	for len(s.rows) > 0 && s.rows[0].offset < offset && s.rows[0].since < oldest {
 		s.dropOldest()
 	}
 }

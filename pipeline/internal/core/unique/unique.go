@@ -10,17 +10,25 @@
 //
 // # When rows are forgotten
 //
-// A Deduplicator has its own notion of the current event time, and forgets a row once that time is more than Within
-// past the row. A replay has to forget the same rows as the first reading did, so this time depends on the log alone.
-// The offsets are divided into aligned blocks, and the time is the largest median event time of any complete block.
+// A Deduplicator has its own notion of the current event time. It forgets a row once that time is more than Within past
+// both the row and the time at which the row arrived. With a Within of 2 days, a row of Monday that arrives on Tuesday
+// is therefore remembered until Thursday, because its producer may retry it until then.
+//
+// A replay has to forget the same rows as the first reading did, so this time depends on the log alone. The offsets are
+// divided into aligned blocks, and the time is the largest median event time of any complete block.
 //
 // The simpler choices do not work. The watermark depends on the wall clock. The largest event time would jump ahead
 // because of one producer with a fast clock, and the smallest would be held back forever by one whose clock was never
 // set.
 //
-// A row that is already more than Within behind when it arrives is a straggler. It may be retried like any other row,
-// so it is remembered too, for a number of offsets (stragglers.go). A straggler is compared only with other
-// stragglers, because the table thins out its rows in a way that is exact only for times that are not forgotten.
+// A row that is already more than Within behind when it arrives is a straggler. A loader of old records can send any
+// number of them while the time stands still, so they are kept in a queue of limited length (stragglers.go).
+//
+// # Overdue rows
+//
+// A row is overdue while it is remembered only because of its late arrival. Such rows must never stop a pipeline, so
+// they are dropped when the queue is full or when DropOverdue is called. A row that might repeat a dropped one is
+// Unchecked.
 //
 // # Restarts
 //
@@ -41,7 +49,7 @@ import (
 type Rules struct {
 	Within int64  // how far apart in event time a row and its duplicate may be, in ns
 	Block  int64  // the number of offsets in a block
-	Reach  int64  // for how many offsets a straggler is remembered, and how many stragglers are at most
+	Reach  int64  // for how many offsets a straggler is remembered at least, and how many stragglers are at most
 	Label  uint32 // stands for all that defines an identity; stored state is used only under the same label
 }
 
@@ -49,7 +57,7 @@ type Rules struct {
 // remembers more than Within asks for: up to one and a half blocks.
 const Block = 64
 
-// Reach is the Rules.Reach of all but simulations. It limits the stragglers of a partition to about 6 MB.
+// Reach is the Rules.Reach of all but simulations. It limits the stragglers of a partition to about 7 MB.
 const Reach = 100_000
 
 // Values is how much of max_samples an identity takes.
@@ -76,7 +84,7 @@ type Verdict uint8
 const (
 	First     Verdict = iota
 	Duplicate         // it repeats an earlier row
-	Unchecked         // it is a straggler that matches nothing, but it may repeat a forgotten row
+	Unchecked         // it matches nothing, but it may repeat a forgotten row
 )
 
 // Deduplicator is the state of one partition.
@@ -86,12 +94,13 @@ type Deduplicator struct {
 	starts starts
 
 	stragglers    stragglers
-	stragglersEnd int64 // the offset from which all stragglers so far are forgotten, or 0 if there was none
+	stragglersEnd int64 // the offset from which no straggler so far is within Reach, or 0 if there was none
 	offset        int64 // of the record whose rows are being checked
 
-	time   int64 // the current event time in ns, or None until a block is complete
-	latest int64 // the largest event time that was ever in the table, or None
-	swept  int64 // the value of time when forgotten rows were last dropped
+	time    int64 // the current event time in ns, or None until a block is complete
+	latest  int64 // the largest entry.since of any row so far, or None
+	swept   int64 // the value of time when forgotten rows were last dropped
+	dropped int64 // the largest event time of an overdue row that was dropped early, or None
 
 	blockEnd    int64   // the first offset after the current block
 	all, passed []int64 // event times of the block's records, and of those that where passes
@@ -105,6 +114,7 @@ func New(r Rules, from Start, exact int64) *Deduplicator {
 		time:     from.Time,
 		latest:   stream.None,
 		swept:    from.Time,
+		dropped:  stream.None,
 		blockEnd: r.Align(from.Offset) + r.Block,
 	}
 }
@@ -151,7 +161,7 @@ func (d *Deduplicator) endBlock(next int64) {
 	d.passed = d.passed[:0]
 	d.blockEnd = next + d.Block
 	d.starts.add(mark{Start{next, d.time}, d.latest, d.stragglersEnd})
-	d.stragglers.dropBefore(next - d.Reach)
+	d.stragglers.dropForgotten(next-d.Reach, d.Before(d.time))
 	if d.Before(d.time) > d.swept { // so memory also shrinks when the rate falls
 		d.sweep()
 	}
@@ -162,37 +172,46 @@ func (d *Deduplicator) Expect(ids []ID) { d.table.prefetch(ids) }
 
 // Check returns the verdict on a row.
 func (d *Deduplicator) Check(id ID, at int64) Verdict {
-	oldest := d.Before(d.time) // The table's rows before this time are forgotten.
+	oldest := d.Before(d.time) // The rows that are remembered since an earlier time are forgotten.
 	switch {
-	case at >= oldest && d.table.has(id, max(oldest, d.Before(at)), at, d.Within):
+	case d.table.has(id, at, oldest, d.Within):
 		return Duplicate
-	case at >= d.time: // All stragglers are more than Within before this row.
+	case at >= d.time: // All stragglers and all dropped rows are more than Within before this row.
 		return First
 	case d.repeatsStraggler(id, at):
 		return Duplicate
-	case at < oldest:
+	case at < oldest, d.dropped != stream.None && d.dropped >= d.Before(at):
 		return Unchecked
 	}
 	return First
 }
 
 func (d *Deduplicator) repeatsStraggler(id ID, at int64) bool {
-	d.stragglers.dropBefore(d.offset - d.Reach)
+	d.stragglers.dropForgotten(d.offset-d.Reach, d.Before(d.time))
 	return d.stragglers.has(id, at, d.Within)
 }
 
 // Remember adds a row, whatever the verdict on it was.
 func (d *Deduplicator) Remember(id ID, at int64) {
+	row := entry{id: id, at: at, since: max(at, d.time)}
+	d.latest = max(d.latest, row.since)
 	if at < d.Before(d.time) {
-		d.stragglers.add(entry{id, at}, d.offset, d.Rules)
+		d.addStraggler(row, d.offset)
 		d.stragglersEnd = d.offset + d.Reach + 1
 		return
 	}
 	if d.table.full() {
 		d.sweep()
 	}
-	d.table.add(id, at, d.Within)
-	d.latest = max(d.latest, at)
+	d.table.add(row, d.Within)
+}
+
+func (d *Deduplicator) addStraggler(row entry, offset int64) {
+	d.stragglers.add(row, offset, d.Within)
+	if int64(len(d.stragglers.rows)) > d.Reach {
+		d.dropped = max(d.dropped, d.stragglers.rows[0].at)
+		d.stragglers.dropOldest()
+	}
 }
 
 func (d *Deduplicator) sweep() {
@@ -200,12 +219,22 @@ func (d *Deduplicator) sweep() {
 	d.swept = d.time
 }
 
+// DropOverdue frees the memory of the overdue rows in the table. A replay may drop other rows or none, and then finds
+// duplicates among the rows that were Unchecked, or the other way round.
+func (d *Deduplicator) DropOverdue() {
+	d.dropped = max(d.dropped, d.table.expireOverdue(d.Before(d.time)))
+	d.sweep()
+}
+
 // Behind returns how far a time is behind the deduplicator's, ns.
 func (d *Deduplicator) Behind(at int64) int64 { return int64(min(uint64(d.time-at), 1<<62)) }
 
 // Held returns how many rows were remembered when the forgotten ones were last dropped. Up to as many
-// again may have come since. Stragglers have their own limit, and are not counted.
-func (d *Deduplicator) Held() int64 { return int64(d.table.kept) }
+// again may have come since. Overdue rows and stragglers are not counted.
+func (d *Deduplicator) Held() int64 { return int64(d.table.kept - d.table.overdue) }
+
+// Overdue is like Held for the overdue rows. Stragglers have their own limit, and are not counted.
+func (d *Deduplicator) Overdue() int64 { return int64(d.table.overdue) }
 
 // StartFor returns where a deduplicator has to start whose verdicts are to be right from an offset on. known is a
 // start for an earlier offset, and is returned if this deduplicator has no later one.

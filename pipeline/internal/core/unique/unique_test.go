@@ -2,6 +2,7 @@ package unique
 
 import (
 	"encoding/binary"
+	"encoding/hex"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -28,23 +29,48 @@ func (d *Deduplicator) take(offset int64, r row) Verdict {
 	return v
 }
 
-// verdicts is the dumb twin of a deduplicator.
-func verdicts(log []row, rules Rules) (all []Verdict) {
+// times returns the time of a deduplicator at each offset of a log.
+func times(log []row, rules Rules) (all []int64) {
 	now := int64(stream.None)
-	straggled := make([]bool, len(log))
-	for i, r := range log {
+	for i := range log {
 		if n := int(rules.Block); i > 0 && i%n == 0 {
 			block := slices.SortedFunc(slices.Values(log[i-n:i]), func(a, b row) int { return int(a.at - b.at) })
 			now = max(now, block[(n-1)/2].at)
 		}
+		all = append(all, now)
+	}
+	return all
+}
+
+func (r row) repeats(o row, within int64) bool {
+	return o.id == r.id && max(o.at-r.at, r.at-o.at) <= within
+}
+
+// verdicts is the dumb twin of a deduplicator.
+func verdicts(log []row, rules Rules) (all []Verdict) {
+	now, within := times(log, rules), rules.Within
+	for i, r := range log {
+		isOld := r.at+within < now[i]
 		v := First
-		if r.at+rules.Within < now {
+		if isOld {
 			v = Unchecked
-			straggled[i] = true
 		}
-		for k, o := range log[:i] {
-			remembered := min(o.at, r.at)+rules.Within >= now || straggled[k] && int64(i-k) <= rules.Reach
-			if remembered && o.id == r.id && max(o.at-r.at, r.at-o.at) <= rules.Within {
+		stragglers := int64(0) // between the two rows
+		for k, o := range slices.Backward(log[:i]) {
+			remembered := max(o.at, now[k])+within >= now[i]
+			switch {
+			case o.at+within >= now[k]:
+				remembered = remembered && (!isOld || period(o.at, within) <= period(r.at, within))
+			case stragglers < rules.Reach:
+				remembered = remembered || int64(i-k) <= rules.Reach
+				stragglers++
+			case v == First && r.at <= o.at+within:
+				v = Unchecked
+				fallthrough
+			default:
+				remembered = false
+			}
+			if remembered && r.repeats(o, within) {
 				v = Duplicate
 			}
 		}
@@ -53,22 +79,76 @@ func verdicts(log []row, rules Rules) (all []Verdict) {
 	return all
 }
 
+// messyLog draws rules, and a log with disorder, late rows and retries.
+func messyLog(rng *rand.Rand) (Rules, []row) {
+	rules, ids, disorder := Rules{Within: 1 + rng.Int64N(200), Block: 1 + rng.Int64N(8)}, 1+rng.Int64N(200), 1+rng.Int64N(300)
+	rules.Reach = 1 + rng.Int64N(300)
+	log := make([]row, 600)
+	for i := range log {
+		log[i] = row{rng.Int64N(ids), int64(i) - 300 + rng.Int64N(disorder)}
+		switch rng.IntN(10) {
+		case 0:
+			log[i].at -= rng.Int64N(1000)
+		case 1, 2:
+			log[i] = log[rng.IntN(i+1)]
+		}
+	}
+	return rules, log
+}
+
+// A copy that arrives within Within of its original never passes for a first row, whatever has to be dropped.
+func TestPromise(t *testing.T) {
+	for seed := range uint64(testsize.Seeds(60, 2000)) {
+		rng := rand.New(rand.NewPCG(seed, 2))
+		rules, log := messyLog(rng)
+		rules.Reach = 1 + rng.Int64N(10)
+		d, now := fresh(rules), times(log, rules)
+		for i, r := range log {
+			if rng.IntN(50) == 0 {
+				d.DropOverdue()
+			}
+			if d.take(int64(i), r) != First {
+				continue
+			}
+			for k, original := range log[:i] {
+				if r.repeats(original, rules.Within) && now[k]+rules.Within >= now[i] {
+					t.Fatalf("seed %d: offset %d repeats offset %d, and is taken for a first row", seed, i, k)
+				}
+			}
+		}
+	}
+}
+
+// One record a second, with a Within of ten minutes. The row x is late when it first arrives, and is retried later.
+func TestLateRowIsRememberedFromItsArrival(t *testing.T) {
+	const x = -1
+	f := func(late, retry, reach int64, want Verdict) {
+		t.Helper()
+		d := fresh(Rules{Within: 600, Block: Block, Reach: reach})
+		for n := range late + retry {
+			if n == late {
+				d.take(n, row{x, 0})
+			} else {
+				d.take(n, row{n, n})
+			}
+		}
+		d = decoded(t, d)
+		if got := d.take(late+retry, row{x, 0}); got != want {
+			t.Errorf("%d s late and retried after %d s: the verdict is %d, want %d", late, retry, got, want)
+		}
+	}
+	f(480, 300, Reach, Duplicate)
+	f(480, 590, Reach, Duplicate)
+	f(480, 700, Reach, Unchecked)
+	f(5000, 590, 10, Duplicate) // The retry of a straggler is beyond its reach in offsets.
+	f(5000, 700, 10, Unchecked)
+}
+
 // A deduplicator agrees with its twin, also if it is rebuilt or decoded now and then.
 func TestAgainstTwin(t *testing.T) {
 	for seed := range uint64(testsize.Seeds(60, 2000)) {
 		rng := rand.New(rand.NewPCG(seed, 1))
-		rules, ids, disorder := Rules{Within: 1 + rng.Int64N(200), Block: 1 + rng.Int64N(8)}, 1+rng.Int64N(200), 1+rng.Int64N(300)
-		rules.Reach = 1 + rng.Int64N(300)
-		log := make([]row, 600)
-		for i := range log {
-			log[i] = row{rng.Int64N(ids), int64(i) - 300 + rng.Int64N(disorder)}
-			switch rng.IntN(10) {
-			case 0:
-				log[i].at -= rng.Int64N(1000)
-			case 1, 2:
-				log[i] = log[rng.IntN(i+1)]
-			}
-		}
+		rules, log := messyLog(rng)
 		d, start := fresh(rules), Start{0, stream.None}
 		for i, want := range verdicts(log, rules) {
 			switch offset := int64(i); rng.IntN(100) {
@@ -107,12 +187,13 @@ func TestCostFollowsWithin(t *testing.T) {
 	for name, at := range map[string]func(n int64) row{
 		"new ids":             func(n int64) row { return row{n, n} },
 		"one id":              func(n int64) row { return row{0, n} },
+		"one id, in disorder": func(n int64) row { return row{0, n - 500*(n%3)} },
 		"a clock that stands": func(n int64) row { return row{n, n * min(n%4, 1)} },
 	} {
 		d := fresh(Rules{Within: within, Block: Block, Reach: within})
 		for n := range int64(rows) {
 			d.take(n, at(n))
-			if bytes := len(d.table.slots) * int(unsafe.Sizeof(entry{})); bytes > 64*(within+2*Block) || len(d.starts.marks) > 500 {
+			if bytes := len(d.table.slots) * int(unsafe.Sizeof(entry{})); bytes > 71*(within+2*Block) || len(d.starts.marks) > 500 {
 				t.Fatalf("%s: after %d rows, %d bytes and %d marks", name, n, bytes, len(d.starts.marks))
 			}
 		}
@@ -172,15 +253,36 @@ func TestStoredForm(t *testing.T) {
 	}
 }
 
+// Release 0.5.0 has stored these bytes after the rows {7, 50} and {7, 5}.
 func TestStoredFormWithStragglers(t *testing.T) {
+	stored, _ := hex.DecodeString("64640400010a010a0200ffffffffffffffffff01ffffffffffffffffff01026464014d7b3ef7300acf70c892d8327db8272f00" +
+		"020e0000014d7b3ef7300acf70c892d8327db8272f5a0c")
+	if !Opens(300, 0xfffffed3) {
+		t.Error("the label of version 2 is not accepted")
+	}
+	d, err := Decode(Rules{Within: 10, Block: 1, Reach: 5}, stored)
+	if err != nil {
+		t.Fatal(err)
+	}
+	d = decoded(t, d)
+	for offset, r := range []row{{7, 5}, {7, 50}} {
+		if v := d.take(int64(2+offset), r); v != Duplicate {
+			t.Errorf("the repeat of %v has the verdict %d", r, v)
+		}
+	}
+}
+
+func TestStoredFormWithArrivals(t *testing.T) {
 	d := fresh(Rules{Within: 10, Block: 1, Reach: 5})
-	d.take(0, row{7, 50})
-	d.take(1, row{7, 5})
+	for offset, r := range []row{{7, 50}, {7, 5}, {8, 45}} {
+		d.take(int64(offset), r)
+	}
 	var w state.Writer
-	d.Encode(&w)
-	const want = "64640400010a010a0200ffffffffffffffffff01ffffffffffffffffff01026464014d7b3ef7300acf70c892d8327db8272f00" +
-		"020e0000014d7b3ef7300acf70c892d8327db8272f5a0c fffffed3"
-	if got := fmt.Sprintf("%x %x", w.Bytes, NewerLabel(300)); got != want {
+	version := d.Encode(&w)
+	const want = "64640600015a015a0300ffffffffffffffffff01ffffffffffffffffff01026464046464014d7b3ef7300acf70c892d8327db8272f00" +
+		"030e00000e014d7b3ef7300acf70c892d8327db8272f5a0c5a" +
+		"ffffffffffffffffff0101c555eab45d08845ae9f10d452a99bfcb0a0a 3333321f"
+	if got := fmt.Sprintf("%x %x", w.Bytes, LabelOf(300, version)); got != want {
 		t.Errorf("got %s", got)
 	}
 }
@@ -194,7 +296,7 @@ func TestLoaderOfOldRowsTakesBoundedMemory(t *testing.T) {
 			t.Fatalf("row %d has the verdict %d", n, v)
 		}
 		bytes := cap(d.stragglers.rows)*int(unsafe.Sizeof(straggler{})) + 8*len(d.stragglers.buckets)
-		if bytes > 6<<20 || d.Held() > 0 {
+		if bytes > 7<<20 || d.Held() > 0 {
 			t.Fatalf("after %d rows, stragglers take %d bytes, and %d rows count against max_samples", n, bytes, d.Held())
 		}
 	}
@@ -205,8 +307,30 @@ func TestLoaderOfOldRowsTakesBoundedMemory(t *testing.T) {
 			t.Errorf("a repeat of row %d has the verdict %d, want %d", n, got, want)
 		}
 	}
+	d.Advance(Reach)
+	d.Note(now+11, true) // They are also remembered until Within has passed.
 	d.Advance(2 * Reach)
 	if start := d.StartFor(2*Reach, Start{}); d.stragglers.buckets != nil || start.Offset != 2*Reach {
 		t.Errorf("long after the loader, %d buckets are left and a restart begins at %+v", len(d.stragglers.buckets), start)
+	}
+}
+
+// BenchmarkNewRows measures a table of a million rows, in which one row in four is a little behind.
+func BenchmarkNewRows(b *testing.B) {
+	const within, ahead = 1_000_000, 64
+	d := fresh(Rules{Within: within, Block: Block, Reach: Reach})
+	var ids [ahead]ID
+	for n := int64(0); b.Loop(); n++ {
+		if n%ahead == 0 {
+			for i := range ids {
+				ids[i] = idOf(n + int64(i))
+			}
+			d.Expect(ids[:])
+		}
+		at := n - 1000*(n%4/3)
+		d.Advance(n)
+		d.Note(at, true)
+		d.Check(ids[n%ahead], at)
+		d.Remember(ids[n%ahead], at)
 	}
 }

@@ -46,12 +46,12 @@ var (
 			"left a trace in their checkpoints.",
 	}
 	ForgottenOriginal = &Allowance{
-		Name: "a duplicate arrives out of order, just after its original was forgotten",
+		Name: "a duplicate arrives more than unique.within after its original, with a later event time",
 		Why: "Any record that is behind the event time of its partition could repeat a row that has just been forgotten, " +
 			"so every topic with some disorder would always carry a warning.",
 		Page: guarantees,
-		Sentence: "If a duplicate arrives out of order, just after its original has dropped out of the `unique.within` " +
-			"period, it is counted without a warning.",
+		Sentence: "If a copy arrives more than `unique.within` after its original, and has been given a later event time, " +
+			"it may be counted without a warning.",
 	}
 	EndOfSilence = &Allowance{
 		Name: "a punctual record is late, because it has ended the silence of an idle partition",

@@ -87,15 +87,22 @@ func (j *judge) wasAccountedFor(start noticedStart, r receivedRecord) bool {
 	return keepsTime && wasRefused && !r.wasUnknown && j.s.beyondMaxFuture(start.topic, r.entry)
 }
 
-// repeatsForgottenRow reports whether a record only repeats rows that deduplication had forgotten when it came, and is not
-// so old itself that this would show.
+// repeatsForgottenRow reports whether a record has come more than unique.within after all its originals, and is not so old
+// itself that this would show. The promise of unique ends there.
 func (j *judge) repeatsForgottenRow(r receivedRecord) bool {
 	original := j.latestOriginal(r)
 	if original == none {
 		return false
 	}
-	within := int64(j.s.spec.Sources[j.s.of(r.book.id.Topic)].Unique.Within)
+	topic := r.book.id.Topic
+	within := int64(j.s.spec.Sources[j.s.of(topic)].Unique.Within)
 	now := j.filterTime(r.book, r.offset)
+	for offset := range r.offset {
+		earlier := &r.log[offset]
+		if j.isOriginalOf(earlier, r) && j.filterTime(r.book, offset)+within >= now {
+			return false
+		}
+	}
 	return original+within < now && now <= r.time+within
 }
 

@@ -1,6 +1,10 @@
 package simulation
 
-import "github.com/aggrun/aggrun/pipeline/internal/core/stream"
+import (
+	"slices"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
 
 // This file finds the records of a log that can be the cause of a warning (causes.go). Such a record explains the warning
 // in the windows of its event time. If that time cannot be read or cannot be true, it also explains the warning between
@@ -17,6 +21,7 @@ func (j *judge) causesOfRecords(s *script, topic string, log []entry, warning st
 	grace := int64(max(j.scripts[0].spec.Window.Grace, j.scripts[1].spec.Window.Grace))
 	largest := none // the largest event time so far that max_future may have accepted
 	run := undatedRun{from: none}
+	var stragglers []int64 // the event times of the records so far that may have been more than unique.within behind
 	for offset := range log {
 		e := &log[offset]
 		if !e.isData() {
@@ -24,6 +29,11 @@ func (j *judge) causesOfRecords(s *script, topic string, log []entry, warning st
 		}
 		eventTime := s.when(topic, e)
 		warnings := s.mayCause(topic, e, largest)
+		if warnings.Has(stream.DuplicatesUnchecked) {
+			stragglers = append(stragglers, eventTime)
+		} else if eventTime < largest && s.mayRepeatDropped(topic, eventTime, stragglers) {
+			warnings |= stream.DuplicatesUnchecked
+		}
 		if warnings.Has(warning) {
 			causes = append(causes, cause{warnings: warning, times: span{eventTime, eventTime + 1}})
 		}
@@ -96,6 +106,16 @@ func (s *script) mayCause(topic string, e *entry, largest int64) stream.Warnings
 		warnings |= stream.DuplicatesUnchecked
 	}
 	return warnings
+}
+
+// mayRepeatDropped reports whether an event time is near that of a straggler which later ones have pushed out of memory.
+func (s *script) mayRepeatDropped(topic string, eventTime int64, stragglers []int64) bool {
+	rule := s.spec.Sources[s.of(topic)].Unique
+	if rule == nil {
+		return false
+	}
+	dropped := stragglers[:max(int64(len(stragglers))-s.repeating.reach, 0)]
+	return len(dropped) > 0 && eventTime-int64(rule.Within) <= slices.Max(dropped)
 }
 
 // mayBeFuture reports whether a record was more than max_future ahead of some worker's clock when it arrived.

@@ -109,32 +109,40 @@ func (j *judge) latestOriginal(r receivedRecord) int64 {
 	if rule == nil || r.identity() == 0 {
 		return none
 	}
-	within := int64(rule.Within)
-	if slices.Contains(rule.By, spec.OwnTime) {
-		within = 0
-	}
 	latest := none
 	consider := func(earlier *entry) {
-		eventTime := j.s.when(topic, earlier)
-		isNear := max(eventTime-r.time, r.time-eventTime) <= within
-		if isNear && j.s.isUsable(topic, earlier) && j.passes(topic, earlier) {
-			latest = max(latest, eventTime)
+		if j.isOriginalOf(earlier, r) {
+			latest = max(latest, j.s.when(topic, earlier))
 		}
 	}
 	for offset := r.book.begin(r.book.born); offset < r.offset; offset++ {
-		if earlier := &r.log[offset]; earlier.identity() == r.identity() {
-			consider(earlier)
-		}
+		consider(&r.log[offset])
 	}
 	// The record of a deleted topic is an original only if it was written. Otherwise its repeat takes its place.
 	deleted := j.w.deletedLogs[r.book.id]
 	for offset := range deleted {
 		earlier := &deleted[offset]
-		if earlier.identity() == r.identity() && !r.isOfDeletedTopic && j.placements[earlier].written {
+		if !r.isOfDeletedTopic && j.placements[earlier].written {
 			consider(earlier)
 		}
 	}
 	return latest
+}
+
+// isOriginalOf reports whether a record of a source with unique repeats an earlier one.
+func (j *judge) isOriginalOf(earlier *entry, r receivedRecord) bool {
+	if earlier.identity() != r.identity() {
+		return false
+	}
+	topic := r.book.id.Topic
+	rule := j.s.spec.Sources[j.s.of(topic)].Unique
+	within := int64(rule.Within)
+	if slices.Contains(rule.By, spec.OwnTime) {
+		within = 0
+	}
+	eventTime := j.s.when(topic, earlier)
+	isNear := max(eventTime-r.time, r.time-eventTime) <= within
+	return isNear && j.s.isUsable(topic, earlier) && j.passes(topic, earlier)
 }
 
 // placement is what a judge remembers of a record that has counted, in order to notice that a later spec moves it.

@@ -16,7 +16,7 @@ import (
 // repeating is how a schedule's records repeat each other, and what has come of it.
 type repeating struct {
 	block int64 // offsets
-	reach int64 // for how many offsets a row is remembered that is more than within behind when it arrives
+	reach int64 // for how many offsets a row is remembered that arrives more than within behind, and how many such rows
 	// searched says that a worker may begin in the middle of a log, with no commit to tell what it has to remember.
 	// Whether a record that is in no window is a duplicate then depends on where it began.
 	searched bool
@@ -38,6 +38,7 @@ const (
 	repeatForgotten = "repeats of forgotten rows"
 	repeatStraggler = "repeats of stragglers"
 	repeatTooFar    = "repeats of stragglers that are too many offsets back"
+	repeatOverdue   = "repeats of rows that are remembered because they arrived late"
 	repeatRefused   = "repeats of refused rows"
 	filterRebuilt   = "filters rebuilt from the log"
 	filterRestored  = "filters from snapshots"
@@ -242,16 +243,50 @@ func (j *judge) originals(b *partitionModel, o int64, note bool) (all []int64) {
 			j.s.repeating.count(repeatRefused, note)
 		case min(t, at)+within >= now:
 			all = append(all, k)
-		case t+within >= j.filterTime(b, k): // It was no straggler when it arrived.
-			j.s.repeating.count(repeatForgotten, note)
-		case o-k > j.s.repeating.reach:
-			j.s.repeating.count(repeatTooFar, note)
 		default:
-			j.s.repeating.count(repeatStraggler, note)
-			all = append(all, k)
+			event := j.fateOfOldRow(b, k, o)
+			j.s.repeating.count(event, note)
+			if event == repeatOverdue || event == repeatStraggler {
+				all = append(all, k)
+			}
 		}
 	}
 	return all
+}
+
+// fateOfOldRow says whether the record at offset k is known to its repeat at offset o, if one of the two is more than
+// within behind by then. It returns one of the events above.
+func (j *judge) fateOfOldRow(b *partitionModel, k, o int64) string {
+	topic := b.id.Topic
+	within := int64(j.s.spec.Sources[j.s.of(topic)].Unique.Within)
+	t, at := j.s.when(topic, &b.entries[k]), j.s.when(topic, &b.entries[o])
+	now := j.filterTime(b, o)
+	isRecent := max(t, j.filterTime(b, k))+within >= now
+	if !j.isStraggler(b, k) {
+		period := func(t int64) uint64 { return (uint64(t) + 1<<63) / uint64(within) }
+		isCompared := at+within >= now || period(t) <= period(at)
+		if isRecent && isCompared {
+			return repeatOverdue
+		}
+		return repeatForgotten
+	}
+	laterStragglers := int64(0)
+	for between := k + 1; between < o; between++ {
+		if j.isStraggler(b, between) {
+			laterStragglers++
+		}
+	}
+	if reach := j.s.repeating.reach; laterStragglers < reach && (isRecent || o-k <= reach) {
+		return repeatStraggler
+	}
+	return repeatTooFar
+}
+
+// isStraggler reports whether a record with an identity was more than within behind when it arrived.
+func (j *judge) isStraggler(b *partitionModel, o int64) bool {
+	topic, e := b.id.Topic, &b.entries[o]
+	within := int64(j.s.spec.Sources[j.s.of(topic)].Unique.Within)
+	return e.n != 0 && j.usable(b, o) && j.passes(topic, e) && j.s.when(topic, e)+within < j.filterTime(b, o)
 }
 
 func (r *repeating) count(event string, note bool) {

@@ -23,7 +23,7 @@ func TestUnique(t *testing.T) {
 			100, 101, // a duplicate came out of order, just after its original had been forgotten
 		},
 		Events: seeds.From(300, repeatFound, repeatChained, repeatForgotten, repeatRefused, repeatStraggler, repeatTooFar,
-			filterRebuilt, filterRestored, filterCut, warningEvent("duplicates-unchecked"), warningEvent("repeats-missed")),
+			repeatOverdue, filterRebuilt, filterRestored, filterCut, warningEvent("duplicates-unchecked"), warningEvent("repeats-missed")),
 		Play: func(run *seeds.Schedule) error {
 			return report.verdict(run, uniqueWorld(run))
 		},

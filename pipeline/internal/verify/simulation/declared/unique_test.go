@@ -33,20 +33,30 @@ func (w *world) markDuplicates() {
 	for _, id := range w.ids {
 		log := slices.Clone(w.logs[id])
 		clear(log[:w.removed[id]])
-		var earlier []row // those that pass where
+		var earlier []arrivedRow // those that pass where
 		for offset, r := range log {
-			oldest := filterTime(log[:offset]) - w.within
+			now := filterTime(log[:offset])
 			for i := range r.rows {
 				o := &r.rows[i]
-				o.repeatsKept = slices.ContainsFunc(earlier, func(other row) bool { return w.isRepeat(*o, other) })
-				o.duplicate = o.repeatsKept && w.repeats(log[:offset], r.rows[:i], *o)
-				o.isUnchecked = o.at < oldest
-				if o.x >= 0 {
-					earlier = append(earlier, *o)
+				o.repeatsKept = slices.ContainsFunc(earlier, func(other arrivedRow) bool { return w.isRepeat(*o, other.row) })
+				o.repeatsRecent = slices.ContainsFunc(earlier, func(other arrivedRow) bool {
+					return w.isRepeat(*o, other.row) && other.time >= now-w.within
+				})
+				arrived := arrivedRow{*o, offset, now}
+				o.duplicate, o.isUnchecked = w.verdict(earlier, arrived)
+				if o.x >= 0 && !r.future {
+					earlier = append(earlier, arrived)
 				}
 			}
 		}
 	}
+}
+
+// arrivedRow is a row with its offset, and the time that unique had reached there.
+type arrivedRow struct {
+	row
+	offset int
+	time   int64
 }
 
 // markRepeatsOfFullLogs marks the rows that repeat another one, whether or not that is removed.
@@ -70,32 +80,30 @@ func (w *world) markRepeatsOfFullLogs() {
 
 func (w *world) isRepeat(a, b row) bool { return a.id == b.id && max(a.at-b.at, b.at-a.at) <= w.within }
 
-// repeats reports whether a row repeats one of the records before it, or of the rows before it in its own record.
-func (w *world) repeats(before []record, earlier []row, r row) bool {
-	oldest := filterTime(before) - w.within
-	log := append(slices.Clone(before), record{rows: earlier})
-	remembered := w.lastStragglers(log)
-	for _, rec := range log {
-		for _, o := range rec.rows { // Those beyond max_future are too far apart.
-			if o.x >= 0 && min(o.at, r.at) >= oldest {
-				remembered = append(remembered, o)
-			}
-		}
-	}
-	return slices.ContainsFunc(remembered, func(o row) bool { return w.isRepeat(r, o) })
-}
-
-// lastStragglers returns the rows that arrived more than within behind, and are in reach of the last record of a log.
-func (w *world) lastStragglers(log []record) (all []row) {
-	for offset := max(len(log)-1-reach, 0); offset < len(log); offset++ {
-		if log[offset].future {
+// verdict reports whether a row repeats a remembered one among the earlier rows, and whether it may repeat a forgotten one.
+func (w *world) verdict(earlier []arrivedRow, r arrivedRow) (isDuplicate, isUnchecked bool) {
+	oldest := r.time - w.within
+	period := func(t int64) uint64 { return (uint64(t) + 1<<63) / uint64(w.within) }
+	isUnchecked = r.at < oldest
+	var stragglers []arrivedRow
+	for _, o := range earlier {
+		if o.at < o.time-w.within {
+			stragglers = append(stragglers, o)
 			continue
 		}
-		oldest := filterTime(log[:offset]) - w.within
-		rows := slices.DeleteFunc(slices.Clone(log[offset].rows), func(o row) bool { return o.x < 0 || o.at >= oldest })
-		all = append(all, slices.CompactFunc(rows, func(a, b row) bool { return a.id == b.id && a.at == b.at })...)
+		isCompared := r.at >= oldest || period(o.at) <= period(r.at)
+		isDuplicate = isDuplicate || isCompared && max(o.at, o.time) >= oldest && w.isRepeat(r.row, o.row)
 	}
-	return all[max(len(all)-reach, 0):]
+	stragglers = slices.CompactFunc(stragglers, func(a, b arrivedRow) bool { return a.offset == b.offset && a.id == b.id && a.at == b.at })
+	dropped := max(len(stragglers)-reach, 0)
+	for _, o := range stragglers[:dropped] {
+		isUnchecked = isUnchecked || o.at >= r.at-w.within
+	}
+	for _, o := range stragglers[dropped:] {
+		isRemembered := o.time >= oldest || r.offset-o.offset <= reach
+		isDuplicate = isDuplicate || isRemembered && w.isRepeat(r.row, o.row)
+	}
+	return isDuplicate, isUnchecked
 }
 
 // filterTime returns the largest median time of the whole blocks of some records.

@@ -161,7 +161,7 @@ func flawsOfRepeats(at place, counted []row) (flaws []flaw) {
 		switch {
 		case r.duplicateInFullLog, r.repeatsAny && !r.repeatsKept:
 			flaws = append(flaws, flaw{at, repeatOfLost, stream.RepeatsMissed | stream.DuplicatesUnchecked, allowance.OriginalExpired})
-		case r.repeatsKept && r.isUnchecked:
+		case r.repeatsRecent, r.repeatsKept && r.isUnchecked:
 			flaws = append(flaws, flaw{at: at, what: repeatUnchecked, warnings: stream.DuplicatesUnchecked})
 		case r.repeatsKept:
 			flaws = append(flaws, flaw{at, repeatUnchecked, stream.DuplicatesUnchecked, allowance.ForgottenOriginal})

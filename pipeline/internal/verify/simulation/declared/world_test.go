@@ -38,7 +38,9 @@ type row struct {
 	id          int64
 	duplicate   bool // unique drops it
 	repeatsKept bool // an earlier row has its id, and is at most unique.within away
-	isUnchecked bool // it is more than unique.within behind the time that unique has reached
+	// repeatsRecent says that such a row has arrived at most unique.within before it.
+	repeatsRecent bool
+	isUnchecked   bool // it is so far behind the time that unique has reached that its original may be forgotten
 
 	// These are the same for a log that has lost nothing.
 	duplicateInFullLog, repeatsAny, isUncheckedInFullLog bool
