@@ -132,7 +132,7 @@ async function survivesRefresh(browser) {
   await page.goto(url + '?pipeline=all');
   await until(page, 'the headline or its card names the silent partition', () =>
     /^(Waiting for|A busy partition .* topic) example-00\d, partition 2, and 2 more/.test(
-      document.querySelector('.lead strong').innerText + ' ' + document.querySelector('.problems .title p')?.innerText));
+      (document.querySelector('.problems .title') ?? document.querySelector('.lead strong')).innerText.replace(/\s+/g, ' ')));
   await picture(page, 'waiting', 1440, 900);
   await picture(page, 'waiting-dark', 1440, 900, 'dark');
   await picture(page, 'waiting-phone', 390, 844, 'light', true);

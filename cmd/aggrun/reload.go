@@ -42,7 +42,7 @@ type reloader struct {
 
 // attach makes the Run of cfg reload at each signal, until ctx ends.
 func (r reloader) attach(ctx context.Context, cfg *kafka.Config, signals <-chan os.Signal) {
-	requests, log := make(chan kafka.Reload), cfg.Log
+	requests, log, monitor := make(chan kafka.Reload), cfg.Log, cfg.Monitor
 	cfg.Reloads = requests
 	r.specs.flags = nil // its notes are no lines of a log
 	go func() {
@@ -55,6 +55,7 @@ func (r reloader) attach(ctx context.Context, cfg *kafka.Config, signals <-chan 
 				if err := r.reload(ctx, requests); ctx.Err() == nil {
 					r.metrics.Note(err, time.Now())
 					logRejection(log, err)
+					monitor.NoteReload(err)
 				}
 			}
 		}

@@ -82,6 +82,7 @@ func TestEndToEndReload(t *testing.T) {
 		w.reload(text+rest, want)
 	}
 	w.shows("/metrics", "aggrun_last_reload_successful 0")
+	w.shows("/?pipeline="+s.Prefix+"kept", "reload-rejected")
 	s.awaitMore(sink)
 
 	renamed := strings.Replace(takenOverSpec, "MY-p:", "MY-q:\n    id: MY-p", 1)
@@ -89,6 +90,7 @@ func TestEndToEndReload(t *testing.T) {
 	s.awaitTakeover(sink)
 	s.awaitResults(s.Prefix+"mount-added", 1)
 	w.shows("/?pipeline="+s.Prefix+"kept", "new words")
+	w.shows("/?pipeline="+s.Prefix+"kept", "Cleared: A reload was rejected")
 	w.shows("/readyz", "ok")
 	for _, body := range []string{w.shows("/metrics", "aggrun_last_reload_successful 1"), w.shows("/", "MY-q")} {
 		if strings.Contains(body, s.Prefix+"gone") || strings.Contains(body, `"`+s.Prefix+`p"`) || !strings.Contains(body, s.Prefix+"added") {

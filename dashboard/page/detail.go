@@ -21,6 +21,7 @@ type Detail struct {
 	Name, About string
 	dashboard.Verdict
 	Problems []problem
+	Notes    []status.Problem
 	Outlook  outlook.List // the windows that will carry a warning
 	Figures  []Figure
 	Exports  *exports // nil if the pipeline has no export
@@ -81,6 +82,7 @@ func (p *Pages) detail(ctx context.Context, s *standing, q url.Values, now time.
 		d.More = fmt.Sprintf("The latest results were written %s after their window ended.", dashboard.Span(s.Delay))
 	}
 	d.Problems = s.problems(now)
+	d.Notes = s.Notes
 	d.Outlook = s.outlook()
 	d.Exports = s.exports(q)
 	d.Prefix = s.topicPrefix()
@@ -94,6 +96,7 @@ func (p *Pages) detail(ctx context.Context, s *standing, q url.Values, now time.
 		shard := s.shardOf(sink, topic)
 		d.Next, d.Restart = s.next(withSink(shard, sink), now), s.restartText(shard, now)
 		d.Sink = sink
+		d.Plots.Settled = s.isSettled(shard, sink)
 		d.Parts, d.Revises = s.parts(q, now), s.revisionsText(now)
 	}
 	if len(s.Counts) > 0 {
@@ -199,6 +202,13 @@ func (s *standing) shardOf(sink, topic string) *pipeline.ShardStatus {
 		}
 	}
 	return found
+}
+
+// isSettled reports whether a shard has nothing left to write to a sink. That is unknown if other workers write to it too.
+func (s *standing) isSettled(shard *pipeline.ShardStatus, sink string) bool {
+	ofSink := withSink(shard, sink)
+	hasAllShards := ofSink.Sink == sink && s.Plan.Spec.Shard != spec.ShardPartition
+	return hasAllShards && ofSink.Due == pipeline.None && dashboard.Quiet(s.Pipeline, shard)
 }
 
 // lagOf returns how many records of a partition are to be read.

@@ -20,16 +20,42 @@ func TestHeadlineNamesEachProblemOnce(t *testing.T) {
 	lead, cards, _ := strings.Cut(html, `<section class="problems"`)
 	for _, p := range s.Problems {
 		id := "problem-" + keyOf("p", p.Code, p.Title)
-		if strings.Count(lead, p.Title) != 1 || !strings.Contains(lead, "#"+id) || !strings.Contains(cards, id) {
-			t.Errorf("%s is not named once, with a link to its card:\n%s", p.Code, lead)
+		// The first card is right below the headline. A small screen lists the others, because their cards are far down.
+		listed := 1
+		if p.Code == finding.PipelineStopped {
+			listed = 0
 		}
-		if first := strings.Contains(lead, p.Title+"</a></strong>, and 2 more problems"); first != (p.Code == finding.PipelineStopped) {
+		if strings.Count(lead, p.Title) != listed || !strings.Contains(lead, "#"+id) || !strings.Contains(cards, id) {
+			t.Errorf("%s is not named %d times above its card, with a link:\n%s", p.Code, listed, lead)
+		}
+		if first := strings.Contains(lead, id+`">3 active problems</a></strong>`); first != (p.Code == finding.PipelineStopped) {
 			t.Errorf("%s is the headline: %v", p.Code, first)
 		}
 	}
 	if strings.Contains(lead, "some-") {
 		t.Errorf("the headline repeats a subject:\n%s", lead)
 	}
+}
+
+func TestProblemOfATopicIsNotRepeatedForEachPartition(t *testing.T) {
+	s := reading("p", 1, 3)
+	topic := s.Worker.Shards[0].Partitions[0].Topic
+	s.Problems = active(finding.Problem(finding.BadRecords, "Some are bad.").On(topic))
+	_, html := get(t, serving(t, simple, nil, s), "/")
+	_, partitions, _ := strings.Cut(html, `data-key="partitions"`)
+	if strings.Count(partitions, s.Problems[0].Title) != 1 || strings.Count(partitions, "also affected") != 2 {
+		t.Errorf("the partitions are shown as:\n%s", partitions)
+	}
+}
+
+func TestNoteIsShownBesideACalmVerdict(t *testing.T) {
+	s := reading("p", 1, 1)
+	s.Notes = active(finding.Problem(finding.TopicSilent, "Nothing comes.").On("dome").Do("Set a limit."))
+	s.Notes[0].Severity = finding.Note
+	pages := serving(t, simple, nil, s)
+	shows(t, pages, "/", "text/html", `class="lead well"`, "Nothing comes. Set a limit.", "!active problem")
+	shows(t, pages, "/", "text/plain", "note[topic-silent]", "Set a limit.")
+	shows(t, pages, "/status.json", "application/json", `"grade":"well"`, `"problems":[]`, `"notes":[{"code":"topic-silent"`)
 }
 
 func TestLongNames(t *testing.T) {

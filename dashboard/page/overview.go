@@ -69,6 +69,7 @@ type Row struct {
 	Spark    string
 	Figures  []string
 	Problems []status.Problem
+	Notes    []status.Problem
 	Outlook  outlook.List // the windows that will carry a warning
 	Tables   dashboard.Tables
 
@@ -177,7 +178,7 @@ func (v *Overview) columns(q url.Values) (by func(*standing) float64) {
 }
 
 func rowOf(s *standing) Row {
-	r := Row{Name: s.Name, Href: link(nil, "pipeline", s.Name), Verdict: s.Verdict, Problems: s.Problems, Tables: s.tables, is: s}
+	r := Row{Name: s.Name, Href: link(nil, "pipeline", s.Name), Verdict: s.Verdict, Problems: s.Problems, Notes: s.Notes, Tables: s.tables, is: s}
 	if len(s.Worker.Shards) == 0 { // it reads nothing here, and its figures would look as if all were well
 		return r
 	}

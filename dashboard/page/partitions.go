@@ -31,6 +31,7 @@ type Part struct {
 	Lag, Offset string
 	Problem     string          // the title of its worst problem, if any
 	Grade       dashboard.Grade // of that problem
+	Again       bool            // the row above has the same problem, so its title is not repeated
 }
 
 const partRows = 10
@@ -91,8 +92,10 @@ func (s *standing) parts(q url.Values, now time.Time) Parts {
 		return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(a.state, b.state), strings.Compare(a.Topic, b.Topic), cmp.Compare(a.ID, b.ID))
 	})
 	rows, p.Pager = cut(rows, partRows, "page", q)
-	for _, r := range rows {
-		p.Rows = append(p.Rows, s.partOf(r, q, now))
+	for i, r := range rows {
+		row := s.partOf(r, q, now)
+		row.Again = i > 0 && rows[i-1].rank == r.rank
+		p.Rows = append(p.Rows, row)
 	}
 	return p
 }

@@ -33,6 +33,7 @@ type Plots struct {
 	CSV      string // the address of all results
 	Failed   string // why there are no results
 	Filters  bool   // the spec has having or top, so a window with records may have no result
+	Settled  bool   // all records have been read and written, so the windows after the plotted ones are empty
 
 	Columns []Documented
 }

@@ -25,6 +25,7 @@ type pipelineSummary struct {
 	More     string           `json:"more,omitempty"`
 	Figures  []figureSummary  `json:"figures,omitempty"` // none if the worker has no shard of it
 	Problems []problemSummary `json:"problems"`
+	Notes    []problemSummary `json:"notes,omitempty"`
 	Outlook  outlook.List     `json:"windows_with_warnings,omitempty"`
 	Tables   dashboard.Tables `json:"exports,omitempty"`
 }
@@ -36,6 +37,10 @@ type problemSummary struct {
 	Count    int                `json:"count"`
 	Since    time.Time          `json:"since"`
 	Examples []problems.Example `json:"examples"`
+}
+
+func summaryOf(p problems.Problem) problemSummary {
+	return problemSummary{string(p.Code), p.Severity.String(), p.Title, p.Count, p.Since.UTC(), p.Examples}
 }
 
 type figureSummary struct {
@@ -54,7 +59,10 @@ func (p *Pages) serveSummary(w http.ResponseWriter, _ *http.Request) {
 		s := &all[i]
 		of := pipelineSummary{Name: s.Name, Grade: s.Grade.String(), Text: s.Verdict.Text, More: s.More, Problems: []problemSummary{}}
 		for _, is := range s.Problems {
-			of.Problems = append(of.Problems, problemSummary{string(is.Code), is.Severity.String(), is.Title, is.Count, is.Since.UTC(), is.Examples})
+			of.Problems = append(of.Problems, summaryOf(is))
+		}
+		for _, note := range s.Notes {
+			of.Notes = append(of.Notes, summaryOf(note))
 		}
 		row := rowOf(s)
 		of.Outlook = row.Outlook

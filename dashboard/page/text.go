@@ -60,6 +60,9 @@ func (v *Overview) verdicts(b *bytes.Buffer) {
 			if r.Grade.Alarm() && r.More != "" && len(r.Problems) == 0 {
 				fmt.Fprintf(t, "\t%s\n", words.Line(r.More))
 			}
+			for _, note := range r.Notes {
+				problemText(t, "\t", note)
+			}
 		}
 	})
 }
@@ -91,6 +94,9 @@ func (d *Detail) verdictText(b *bytes.Buffer) {
 func (d *Detail) text(b *bytes.Buffer) {
 	fmt.Fprintf(b, "%s: %s\n", words.Line(d.Name), words.Line(d.About))
 	d.verdictText(b)
+	for _, note := range d.Notes {
+		problemText(b, "", note)
+	}
 	if len(d.Figures) > 0 {
 		section(b, "")
 		aligned(b, func(t io.Writer) {

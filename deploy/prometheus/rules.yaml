@@ -51,6 +51,8 @@ groups:
                 and on (namespace, job, pipeline) aggrun_shard_state{state="stopped"} == 1)
               unless (aggrun_problems{code="export-blocked"}
                 and on (namespace, job, pipeline) aggrun_export_blocked == 1)
+              unless (aggrun_problems{code="reload-rejected"}
+                and on (namespace, job, instance) aggrun_last_reload_successful == 0)
               unless (aggrun_problems{code="bad-records", severity="warning"}
                 and on (namespace, job, pipeline) increase(aggrun_records_total{fate="dead_letter"}[15m]) > 0)
               unless (aggrun_problems{code="late-after-idle"}
@@ -94,6 +96,18 @@ groups:
             {{- else -}}
             Fix the error that the worker's log or /readyz shows, and restart the worker.
             {{- end }}
+
+      - alert: AggrunReloadRejected
+        # Every pipeline of the worker reports this problem, but it takes only one repair.
+        expr: count by (namespace, job) (aggrun_last_reload_successful == 0)
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          runbook_url: https://github.com/aggrun/aggrun/blob/main/docs/operations/alerts.md#aggrunreloadrejected
+          summary: A reload of the specs was rejected.
+          description: >-
+            The pipelines still run with their previous specs and lookup tables. The status page and the log of the workers
+            have the error. Fix it, or undo the change, and reload again.
 
       - alert: AggrunPipelineNotRead
         expr: |

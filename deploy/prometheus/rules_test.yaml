@@ -405,3 +405,29 @@ tests:
               description: >-
                 The results are in Kafka, but the database is not taking them fast enough. Open the status page of the workers to
                 see which table is behind, and check the load, the locks and the triggers of that table.
+
+  - name: a rejected reload pages once, however many pipelines report it
+    interval: 1m
+    input_series:
+      - {series: 'aggrun_last_reload_successful{job="a", instance="w1"}', values: 0x5 1x5}
+      - {series: 'aggrun_problems{job="a", instance="w1", pipeline="p", code="reload-rejected", severity="error"}', values: 1x5 stale}
+      - {series: 'aggrun_problems{job="a", instance="w1", pipeline="q", code="reload-rejected", severity="error"}', values: 1x5 stale}
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 3m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="AggrunReloadRejected", alertstate="firing", severity="critical", job="a"}', value: 1}
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 8m
+        exp_samples: []
+    alert_rule_test:
+      - alertname: AggrunReloadRejected
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: a}
+            exp_annotations:
+              runbook_url: https://github.com/aggrun/aggrun/blob/main/docs/operations/alerts.md#aggrunreloadrejected
+              summary: A reload of the specs was rejected.
+              description: >-
+                The pipelines still run with their previous specs and lookup tables. The status page and the log of the workers
+                have the error. Fix it, or undo the change, and reload again.

@@ -50,6 +50,7 @@ type Finding struct {
 	Command       string // a shell command that Action refers to
 	SharedCommand bool   // see RunForAll
 	Itemized      bool   // see Itemize
+	PastMessage   string // see Afterwards
 
 	// Key tells a finding from others with its code and topic. It is the same whenever the same thing is
 	// found, also at another time or in another version of the spec, while Message may then have other details.

@@ -58,6 +58,13 @@ func (f Finding) Itemize() Finding {
 	return f
 }
 
+// Afterwards returns f with a message that replaces its own once it has stopped happening. It is for an observed problem
+// whose message has a figure about the present, such as a share of the recent records.
+func (f Finding) Afterwards(message string) Finding {
+	f.PastMessage = message
+	return f
+}
+
 // Headline returns the title of f, or else that of its code.
 func (f Finding) Headline() string {
 	if f.Title != "" {

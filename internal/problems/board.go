@@ -72,7 +72,12 @@ func (b *Board) Observe(found ...finding.Finding) { b.report(observed, found) }
 func (b *Board) Mention(found ...finding.Finding) { b.report(mentioned, found) }
 
 // Set makes found the complete list of raised findings with a code, and clears all others with that code.
-func (b *Board) Set(code finding.Code, found ...finding.Finding) {
+func (b *Board) Set(code finding.Code, found ...finding.Finding) { b.set(raised, code, found) }
+
+// SetNotes makes found the complete list of notes with a code. A note also ends if it is not set again within Linger.
+func (b *Board) SetNotes(code finding.Code, found ...finding.Finding) { b.set(noted, code, found) }
+
+func (b *Board) set(m mode, code finding.Code, found []finding.Finding) {
 	b.mu.Lock()
 	defer b.unlock()
 	type place struct {
@@ -81,9 +86,9 @@ func (b *Board) Set(code finding.Code, found ...finding.Finding) {
 	}
 	current := make(map[place]bool, len(found))
 	for _, f := range found {
-		current[place{b.add(raised, f), subjectOf(f)}] = true
+		current[place{b.add(m, f), subjectOf(f)}] = true
 	}
-	b.remove(func(e *entry) bool { return e.code == code && e.mode == raised },
+	b.remove(func(e *entry) bool { return e.code == code && e.mode == m },
 		func(e *entry, s subject) bool { return !current[place{e, s}] })
 	b.logNews(false)
 }
@@ -114,12 +119,17 @@ func (b *Board) Flush() {
 }
 
 // Active returns the active problems. The most severe come first, and among equals the oldest.
-func (b *Board) Active() []Problem {
+func (b *Board) Active() []Problem { return b.list(raised, observed) }
+
+// Notes returns what SetNotes has set, the oldest first.
+func (b *Board) Notes() []Problem { return b.list(noted) }
+
+func (b *Board) list(modes ...mode) []Problem {
 	b.mu.Lock()
 	defer b.unlock()
 	var all []Problem
 	for _, e := range b.entries {
-		if e.mode != mentioned {
+		if slices.Contains(modes, e.mode) {
 			all = append(all, e.problem())
 		}
 	}
@@ -138,7 +148,7 @@ func (b *Board) report(m mode, found []finding.Finding) {
 
 // add merges a finding into its entry, and returns that entry.
 func (b *Board) add(m mode, f finding.Finding) *entry {
-	if f.Severity == finding.Note {
+	if f.Severity == finding.Note && m != noted {
 		m = mentioned // A note is worth knowing, but it is not a problem.
 	}
 	e := b.entryFor(m, f.Code, f.Headline())

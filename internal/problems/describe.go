@@ -38,6 +38,15 @@ func (p Problem) Headline() string {
 	return p.Title
 }
 
+// Note returns a whole note as one paragraph. It has the first example, and counts the others.
+func (p Problem) Note() string {
+	text := p.First().Text()
+	if p.Count > 1 {
+		text += " There are " + words.Plural(p.Count, "case") + " like this."
+	}
+	return text
+}
+
 // Text returns the message, the action and the command as one paragraph.
 func (e Example) Text() string {
 	return finding.Finding{Message: e.Message, Action: e.Action, Command: e.Command}.Text()

@@ -16,6 +16,7 @@ const (
 	raised mode = iota
 	observed
 	mentioned
+	noted
 )
 
 // subject tells apart the findings of one problem. A finding replaces an earlier one with the same subject.
@@ -135,6 +136,14 @@ func (e *entry) described() []finding.Finding {
 	return []finding.Finding{finding.Problem(e.code, "%s", kind.Meaning).On(first.topic).In(first.part).Do("%s", kind.Action)}
 }
 
+// message returns the message of one of the entry's findings as it is true now.
+func (e *entry) message(f finding.Finding) string {
+	if f.PastMessage != "" && time.Since(e.subjects[subjectOf(f)].last) >= pastAfter {
+		return f.PastMessage
+	}
+	return f.Message
+}
+
 func (e *entry) severity() (highest finding.Severity) {
 	if time.Since(e.lastError) < Linger {
 		return finding.Error
@@ -157,7 +166,7 @@ func (e *entry) problem() Problem {
 	}
 	p := Problem{Code: e.code, Severity: e.severity(), Title: e.title, Since: e.since, Count: len(e.subjects), Topics: e.topics}
 	for _, f := range e.described() {
-		p.Examples = append(p.Examples, Example{Subject: f.Subject(), Message: f.Message, Action: f.Action, Command: f.Command})
+		p.Examples = append(p.Examples, Example{Subject: f.Subject(), Message: e.message(f), Action: f.Action, Command: f.Command})
 	}
 	return p
 }

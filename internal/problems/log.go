@@ -130,6 +130,7 @@ func (b *Board) logCleared(e *entry) {
 		return
 	}
 	last := e.described()[0]
+	last.Message = e.message(last)
 	title := "Cleared: " + e.title
 	if e.abandoned {
 		title = "No longer tracked: " + e.title

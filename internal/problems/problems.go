@@ -10,6 +10,7 @@
 //   - Observe is for something that happens, such as a late record. It clears when it has not recurred for Linger.
 //   - Mention is for a warning that is not checked again, such as one about the spec at startup. It is logged and
 //     listed among the events, but it never becomes active, because nothing could clear it.
+//   - SetNotes is like Set for a condition that may well be harmless. It is shown beside the status, and alerts nobody.
 //
 // Findings with the same code and title are one Problem. If a field changes its type in 30 topics, the operator
 // therefore gets one problem with a count of 30 and a few examples.
@@ -25,6 +26,9 @@ import (
 // Linger is how long an observed problem stays active after it last happened. It is long enough for Prometheus to
 // scrape the problem several times, so that even a single occurrence fires an alert.
 const Linger = 5 * time.Minute
+
+// pastAfter is how long an observed problem has to stay away before it is described as past (finding.Afterwards).
+const pastAfter = 30 * time.Second
 
 // These limits bound the memory of a Board.
 const (

@@ -30,12 +30,13 @@ var table = slices.Concat(
 	exportRows,
 )
 
-// topicRows say which topics a source reads.
+// topicRows say which topics a source reads, and what it expects of them.
 var topicRows = []row[spec.Source]{
 	one("topics", "Topics", Records, HashTopics, func(s spec.Source) string { return Sequence(s.Topics) }),
 	one("regex", "Regex", Records, HashTopics, func(s spec.Source) string { return s.Regex }).
 		further(Shards, HashSharedSink), // if sink.topic has its captures
 	one("exclude", "Exclude", Records, HashTopics, func(s spec.Source) string { return Sequence(s.Exclude) }),
+	one("max_silence", "MaxSilence", Restart, "", func(s spec.Source) string { return durationOr(s.MaxSilence, "") }),
 }
 
 // recordRows say what a source, or window.from, makes of a record.

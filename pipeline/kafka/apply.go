@@ -59,6 +59,7 @@ func (r *run) add(ctx context.Context, report *preflight.Report) {
 		r.work.Topics.Add(a.Name, a.ID)
 	}
 	r.export(report.Topics.Usable())
+	r.silenceLimits.add(r.plan, report.Topics.Usable())
 }
 
 // logging adapts a check of recent records so that its findings are logged. It returns nil if check is nil.

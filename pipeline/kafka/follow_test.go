@@ -115,6 +115,9 @@ func TestSecondStageWaitsForAStoppedFirstStage(t *testing.T) {
 		if second.log.count("(topic clicks, partition 1) still has an open window") == 0 {
 			t.Error("the log does not name the shard")
 		}
+		if second.log.count("which no worker is running") == 0 {
+			t.Error("the log does not say that the first stage has no worker")
+		}
 
 		w.putClicks(1, 10, 2000)
 		first := w.launch(w.live, w.parts)

@@ -211,19 +211,21 @@ func (l *losses) describe(topic string, why engine.Reason) finding.Finding {
 		n, unit = lost.Rows, "row"
 		attrs = append(attrs, "rows", recentRows, "rows_read", t.total.rows-t.older.rows)
 	}
-	text := fmt.Sprintf("%s from topic %s %s, and %s. This affects %s of the topic's recent %ss.",
-		words.Plural(n, unit), topic, status.LossPhrase(why), l.outcome(why, n), percent(share), unit)
+	what := fmt.Sprintf("%s from topic %s %s, and %s.", words.Plural(n, unit), topic, status.LossPhraseIn(why, &l.plan.Spec), l.outcome(why, n))
 	example := lost.Example
-	switch why {
-	case engine.Unusable, engine.Grouping:
-		text += fmt.Sprintf(" For example, at offset %d of partition %d: %s", example.Offset, example.Partition.ID, words.Stop(example.Reason))
-	default:
-		text += fmt.Sprintf(" An example is at offset %d of partition %d.", example.Offset, example.Partition.ID)
+	rest := fmt.Sprintf("An example is at offset %d of partition %d.", example.Offset, example.Partition.ID)
+	if why == engine.Unusable || why == engine.Grouping {
+		rest = fmt.Sprintf("For example, at offset %d of partition %d: %s", example.Offset, example.Partition.ID, words.Stop(example.Reason))
 	}
-	f := finding.Problem(lossKinds[why].code, "%s", text).Titled(lossKinds[why].title).On(topic).With(attrs...).
+	if l.rollup != "" {
+		what = "In the " + l.rollup + " rollup, " + what
+		rest += " Other window sizes may have counted these records."
+	}
+	past := fmt.Sprintf("%s This last happened at %s. %s", what, toTheSecond(t.episodes.last[why].UnixNano()), rest)
+	f := finding.Problem(lossKinds[why].code, "%s This affects %s of the topic's recent %ss. %s", what, percent(share), unit, rest).
+		Afterwards(past).Titled(lossKinds[why].title).On(topic).With(attrs...).
 		With("topic", topic, "partition", example.Partition.ID, "offset", example.Offset, "reason", example.Reason)
 	if l.rollup != "" {
-		f.Message = "In the " + l.rollup + " rollup, " + f.Message + " Other window sizes may have counted these records."
 		f = f.Titled(f.Headline() + " (" + l.rollup + " rollup)")
 	}
 	return f

@@ -39,6 +39,7 @@ func (m *Monitor) tick(ctx context.Context, log *slog.Logger) {
 			return
 		case <-ticker.C:
 		}
+		m.reportRejection()
 		for _, w := range m.watches() {
 			w.tick(log)
 		}

@@ -2,11 +2,15 @@ package kafka
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/advice"
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -19,8 +23,9 @@ import (
 //
 //	10 per second   Partition 1 has stopped, and the counts have halved. That is a problem.
 //	20 per second   The producer has only switched partitions, as Kafka's sticky partitioner does. Nothing is wrong.
-//	nothing         The whole topic has stopped, so there are no results rather than wrong ones. That is only logged,
-//	                because many telemetry topics are switched off now and then.
+//	nothing         The whole topic has stopped, so there are no results rather than wrong ones. That is only a note,
+//	                because many telemetry topics are switched off now and then. A source for which it is a fault
+//	                says so with max_silence (maxsilence.go).
 //
 // All times in this file are readings of the worker's clock in ns. No result depends on anything here.
 
@@ -97,7 +102,13 @@ func (r *run) reportSilences(s *engine.Status) {
 		r.problems.Abandon(finding.PartitionStopped)
 	}
 	r.problems.Set(finding.PartitionStopped, stopped...)
-	r.problems.Mention(switchedOff...)
+	var notes []finding.Finding
+	for _, topic := range slices.Sorted(maps.Keys(switchedOff)) {
+		if maxSilence(r.plan, topic) == 0 {
+			notes = append(notes, topicStopped(r.plan, topic, switchedOff[topic]))
+		}
+	}
+	r.problems.SetNotes(finding.TopicSilent, notes...)
 }
 
 // follow notes what the partitions have received since the last status, and forgets those that have moved away.
@@ -194,8 +205,10 @@ func (t *traffic) learnPause(now int64) {
 	}
 }
 
-// judge returns a finding for each partition that is stopped, and for each topic that has just stopped altogether.
-func (all *silences) judge(s *engine.Status, pipeline *spec.Pipeline) (stopped, switchedOff []finding.Finding) {
+// judge returns a finding for each partition that is stopped. switchedOff has the topics that have stopped altogether,
+// with the time of their last records.
+func (all *silences) judge(s *engine.Status, pipeline *spec.Pipeline) (stopped []finding.Finding, switchedOff map[string]int64) {
+	switchedOff = map[string]int64{}
 	for i := range s.Shards {
 		for k := range s.Shards[i].Partitions {
 			p := &s.Shards[i].Partitions[k]
@@ -212,7 +225,9 @@ func (all *silences) judge(s *engine.Status, pipeline *spec.Pipeline) (stopped, 
 				t.stopped = !t.othersTookOver(s.Now)
 			case s.Now-t.sink.lastArrival >= leastSilence:
 				t.stoppedWithAll = true
-				switchedOff = append(switchedOff, topicStopped(p.Topic, t))
+			}
+			if t.stoppedWithAll && s.Now-t.sink.lastArrival >= leastSilence {
+				switchedOff[p.Topic] = t.sink.lastArrival
 			}
 			t.inOutage = t.inOutage || t.stopped || t.stoppedWithAll
 			if t.stopped && s.Now-t.lastArrival < reportFor {
@@ -260,11 +275,14 @@ func partitionStopped(id stream.Partition, t *traffic, pipeline *spec.Pipeline) 
 		Do("Check the producers that write to this partition.")
 }
 
-func topicStopped(topic string, t *traffic) finding.Finding {
-	return finding.Problem(finding.PartitionStopped, "Topic %s was busy, but has received no records since %s.",
-		topic, toTheSecond(t.sink.lastArrival)).
+func topicStopped(plan *planner.Plan, topic string, lastArrival int64) finding.Finding {
+	source, _ := plan.SourceOf(topic)
+	setting := plan.Spec.Advise(advice.Set(plan.Spec.Sources[source].Path+".max_silence", "5m"))
+	f := finding.Problem(finding.TopicSilent, "Topic %s was busy, but has received no records since %s.", topic, toTheSecond(lastArrival)).
 		Titled("A busy topic has stopped receiving records").On(topic).
-		Do("Check its producers, unless they were shut down on purpose.")
+		Do("Check its producers, unless they were shut down on purpose. To make such a silence an error, write %s.", setting)
+	f.Severity = finding.Note
+	return f
 }
 
 func toTheSecond(ns int64) string { return time.Unix(0, ns).UTC().Format(time.RFC3339) }

@@ -7,13 +7,17 @@ import (
 	"github.com/aggrun/aggrun/pipeline/status"
 )
 
-// outage describes a registry that does not answer: how many callers wait for it, and
-// since when the first of them does.
+// retryWithin is how soon a pipeline asks again after it has given up on a registry, at the latest.
+const retryWithin = time.Minute
+
+// outage describes a registry that does not answer: how many callers wait for it, and since when. A caller that gives
+// up does not end an outage, because its pipeline will pause and ask again.
 type outage struct {
 	mu      sync.Mutex
 	errors  int64
 	waiting int
-	since   time.Time
+	since   time.Time // zero if there is no outage
+	gaveUp  time.Time // when the last caller stopped waiting
 
 	logged   bool // the current outage has been logged
 	responds bool // the most recent request was answered
@@ -30,7 +34,7 @@ func (o *outage) met(waiting bool) bool {
 	}
 	o.responds = false
 	if !waiting {
-		if o.waiting == 0 {
+		if !o.lasts() {
 			o.since = time.Now()
 		}
 		o.waiting++
@@ -53,6 +57,9 @@ func (o *outage) answered() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.responds = true
+	if o.waiting == 0 {
+		o.since = time.Time{}
+	}
 }
 
 // over notes that a caller has an answer, or gave up.
@@ -62,13 +69,24 @@ func (o *outage) over(waiting bool) {
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.waiting--; o.waiting == 0 {
+	o.waiting--
+	o.gaveUp = time.Now()
+	if o.waiting == 0 && o.responds {
 		o.since = time.Time{}
 	}
+}
+
+// lasts reports whether there is an outage. It is over if nobody needs the registry any more.
+func (o *outage) lasts() bool {
+	return o.waiting > 0 || !o.since.IsZero() && time.Since(o.gaveUp) < retryWithin
 }
 
 func (o *outage) status(name string) status.Registry {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return status.Registry{Name: name, Errors: o.errors, Silent: o.since}
+	is := status.Registry{Name: name, Errors: o.errors}
+	if o.lasts() {
+		is.Silent = o.since
+	}
+	return is
 }

@@ -14,8 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sr"
 )
 
-// A registry counts as silent from when the first caller waits for it until the last no
-// longer does.
+// A registry counts as silent from when the first caller waits for it until it has answered the last.
 func TestOutage(t *testing.T) {
 	var o outage
 	if o.over(false); !o.status("source").Silent.IsZero() {
@@ -28,6 +27,7 @@ func TestOutage(t *testing.T) {
 	if got := o.status("source"); got.Silent != since || since.IsZero() || got.Errors != 3 {
 		t.Errorf("%+v, want it since %v", got, since)
 	}
+	o.answered()
 	if o.over(true); !o.status("source").Silent.IsZero() {
 		t.Error("nobody waits any more")
 	}
@@ -80,5 +80,35 @@ func TestGivingUpNamesTheRegistrysError(t *testing.T) {
 		f(`the test registry last answered with HTTP status 500 ("`+strings.Repeat(`é\n`, 100)+`")`,
 			&sr.ResponseError{StatusCode: 500, Message: strings.Repeat("é\n", 5000)})
 		f("the test registry does not answer", lost, io.EOF)
+	})
+}
+
+// A pipeline gives up on a registry after a while, pauses, and asks again. That is one outage.
+func TestOutageOutlastsACallerThatGivesUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var o outage
+		expect := func(since time.Time) {
+			t.Helper()
+			if got := o.status("source").Silent; !got.Equal(since) {
+				t.Errorf("the registry is silent since %v, want %v", got, since)
+			}
+		}
+		giveUp := func() {
+			o.met(false)
+			time.Sleep(30 * time.Second)
+			o.over(true)
+			time.Sleep(10 * time.Second)
+		}
+		began := time.Now()
+		for range 3 {
+			giveUp()
+			expect(began)
+		}
+		o.answered()
+		expect(time.Time{})
+
+		giveUp()
+		time.Sleep(retryWithin) // Nobody needs the registry any more.
+		expect(time.Time{})
 	})
 }

@@ -31,6 +31,14 @@ func LossPhrase(why engine.Reason) string {
 	return "could not be read"
 }
 
+// LossPhraseIn is like LossPhrase, and also suits the kind of window that a pipeline has.
+func LossPhraseIn(why engine.Reason, s *spec.Pipeline) string {
+	if why == engine.Late && s.Window.Kind() == spec.KindSessions { // The session of such a record may still be open.
+		return "arrived too far out of order to join a session"
+	}
+	return LossPhrase(why)
+}
+
 // Explain says why records are missing from the results, in a phrase that begins with "records". advice says in full
 // sentences what would help.
 func Explain(why engine.Reason, l *engine.Loss, s *spec.Pipeline) (what, advice string) {
@@ -50,7 +58,7 @@ func Explain(why engine.Reason, l *engine.Loss, s *spec.Pipeline) (what, advice 
 	default:
 		advice = "Fix the producer of these records. If they are valid, correct the format or the fields of the source in the spec."
 	}
-	return "records " + LossPhrase(why), advice
+	return "records " + LossPhraseIn(why, s), advice
 }
 
 // ExplainOutdated continues a sentence after "because". It says why some recent windows must not be revised, and what

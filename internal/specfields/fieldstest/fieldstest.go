@@ -43,6 +43,7 @@ func samples() []spec.Pipeline {
 	timed.Regex, timed.Exclude, timed.Fields, timed.ExcludeFields = "(a)", []string{"b"}, []string{"v"}, []string{"w"}
 	timed.Time = &spec.TimeField{Field: "d", Unit: spec.Seconds, Timezone: time.FixedZone("a", 0)}
 	timed.IgnoreStartTimes = true
+	timed.MaxSilence = time.Hour
 	timed.Unique = &spec.Unique{By: []string{"id"}, Within: time.Hour}
 	timed.Lookups = []spec.Lookup{{
 		Name: "l", File: "l.csv", Key: []spec.LookupKey{{Column: "c", Field: "f"}}, Since: "s",

@@ -15,18 +15,25 @@ type sharedProblem struct {
 	at []string
 }
 
-// addProblems merges the problems of one worker, and keeps errors before warnings.
-func (m *merged) addProblems(all []Problem, address string) {
-	for _, p := range all {
+// addProblems merges the problems and the notes of one worker.
+func (m *merged) addProblems(p Pipeline, address string) {
+	m.active = withProblems(m.active, p.Problems, finding.Warning, address)
+	m.notes = withProblems(m.notes, p.Notes, finding.Note, address)
+}
+
+// withProblems adds the problems of one worker to a list, and keeps errors first. Any other problem gets the severity least.
+func withProblems(list []sharedProblem, more []Problem, least finding.Severity, address string) []sharedProblem {
+	for _, p := range more {
 		code := finding.Code(p.Code)
-		i := slices.IndexFunc(m.active, func(s sharedProblem) bool { return s.Code == code && s.Title == p.Title })
+		i := slices.IndexFunc(list, func(s sharedProblem) bool { return s.Code == code && s.Title == p.Title })
 		if i < 0 {
-			i = len(m.active)
-			m.active = append(m.active, sharedProblem{Problem: problems.Problem{Code: code, Title: p.Title, Severity: finding.Warning}})
+			i = len(list)
+			list = append(list, sharedProblem{Problem: problems.Problem{Code: code, Title: p.Title, Severity: least}})
 		}
-		m.active[i].add(p, address)
+		list[i].add(p, address)
 	}
-	slices.SortStableFunc(m.active, func(a, b sharedProblem) int { return int(b.Severity - a.Severity) })
+	slices.SortStableFunc(list, func(a, b sharedProblem) int { return int(b.Severity - a.Severity) })
+	return list
 }
 
 func (s *sharedProblem) add(p Problem, address string) {
@@ -54,7 +61,11 @@ func (m *merged) details() (lines []string) {
 	if len(m.Problems) == 0 { // Otherwise the verdict is one of the problems below.
 		lines = append(lines, strings.TrimSpace("At "+strings.Join(m.at, ", ")+". "+m.More))
 	}
-	for _, p := range m.active {
+	return append(lines, linesOf(m.active)...)
+}
+
+func linesOf(list []sharedProblem) (lines []string) {
+	for _, p := range list {
 		lines = append(lines, fmt.Sprintf("%s[%s] at %s: %s", p.Severity, p.Code, strings.Join(p.at, ", "), p.Headline()))
 		for _, line := range p.First().Lines() {
 			lines = append(lines, "    "+line)

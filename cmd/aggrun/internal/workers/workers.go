@@ -30,7 +30,7 @@ type Answer struct {
 type Pipeline struct {
 	Name, Grade, Text, More string
 	Figures                 []Figure
-	Problems                []Problem
+	Problems, Notes         []Problem
 	Outlook                 outlook.List     `json:"windows_with_warnings"`
 	Tables                  dashboard.Tables `json:"exports"`
 }
@@ -65,6 +65,7 @@ type merged struct {
 	at      []string // the workers with that verdict
 	working int      // workers that have shards of it
 	active  []sharedProblem
+	notes   []sharedProblem
 }
 
 func (m *merged) add(p Pipeline, address string) {
@@ -142,7 +143,7 @@ func merge(answers []Answer, only string) (all []*merged) {
 				all = append(all, byName[p.Name])
 			}
 			byName[p.Name].add(p, a.Address)
-			byName[p.Name].addProblems(p.Problems, a.Address)
+			byName[p.Name].addProblems(p, a.Address)
 		}
 	}
 	for _, m := range all {
@@ -170,6 +171,9 @@ func Print(w io.Writer, answers []Answer, only string) {
 			for _, line := range m.details() {
 				verdicts = append(verdicts, []string{"", line})
 			}
+		}
+		for _, line := range linesOf(m.notes) {
+			verdicts = append(verdicts, []string{"", line})
 		}
 	}
 	fmt.Fprintf(w, "Workers responding: %d of %d. Pipelines that need attention: %d of %d.\n", answered, len(answers), look, len(all))

@@ -17,6 +17,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/state"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -293,6 +294,11 @@ func (m *Membership) Close() {
 		m.Log.Debug("Could not record a clean shutdown, so other workers may report this one as lost.", "error", err)
 	}
 	m.tx.Close()
+	// Close waits for the answer to the request to leave, but drops its error. Asking again only returns that error.
+	if err := m.tx.Client().LeaveGroupContext(context.WithoutCancel(m.ctx)); err != nil && !errors.Is(err, kerr.UnknownMemberID) {
+		m.Log.Info("Could not leave the consumer group, so the brokers may count this worker as a member until its "+
+			"session times out.", "error", err)
+	}
 	m.stateTopic.Close()
 	m.wg.Wait()
 }

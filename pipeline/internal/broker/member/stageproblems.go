@@ -1,6 +1,7 @@
 package member
 
 import (
+	"context"
 	"time"
 
 	"github.com/aggrun/aggrun/internal/finding"
@@ -30,7 +31,7 @@ type stageWait struct {
 }
 
 // reportStandings updates the board after a look. The caller has the turn of m.stages.
-func (m *Membership) reportStandings(standings []stages.Standing) {
+func (m *Membership) reportStandings(ctx context.Context, standings []stages.Standing) {
 	waits := map[string]stageWait{}
 	var stuck, estimated []finding.Finding
 	for _, s := range standings {
@@ -56,12 +57,35 @@ func (m *Membership) reportStandings(standings []stages.Standing) {
 		case m.UntilEnd && overdue && s.HoldsResults():
 			m.Problems.Mention(waitFinding(s, true))
 		case time.Since(wait.since) > stageStuckAfter:
-			stuck = append(stuck, waitFinding(s, false))
+			stuck = append(stuck, m.stuckFinding(ctx, s))
 		}
 	}
 	m.stages.waits = stageWaits{byTopic: waits}
 	m.Problems.Set(finding.StageBehind, stuck...)
 	m.Problems.Set(finding.StageNotFollowed, estimated...)
+}
+
+// stuckFinding says why a first stage is overdue. Its commits do not show whether a worker is running it, so the group is
+// asked as well.
+func (m *Membership) stuckFinding(ctx context.Context, s stages.Standing) finding.Finding {
+	group := m.GroupOf(s.Writer)
+	if hasMembers, err := m.Cluster.HasMembers(ctx, group); err != nil || hasMembers {
+		return waitFinding(s, false)
+	}
+	shard := s.Slowest
+	return finding.Problem(finding.StageBehind,
+		"Results are waiting for the first stage, pipeline %s, which no worker is running: consumer group %s has no "+
+			"members. Its slowest shard (%s) %s.%s",
+		s.Writer.Spec.Name, group, shard.Name, waitTexts[shard.Wait].why, writtenUpTo(shard.CommittedThrough)).On(s.Topic).
+		Do("Start the first stage with the same --group. If it has stopped with an error, fix that first.")
+}
+
+// writtenUpTo returns a further sentence about the committed-through time of a first stage, or "" if it has none.
+func writtenUpTo(committedThrough int64) string {
+	if committedThrough == stream.None {
+		return ""
+	}
+	return " It has written the windows up to " + time.Unix(0, committedThrough).UTC().Format(time.DateTime) + " UTC."
 }
 
 // reportFailedLook raises a problem if looks have been failing for long. The caller has the turn of m.stages.
@@ -146,15 +170,11 @@ var waitTexts = map[stages.Wait]struct{ why, remedy string }{
 // waitFinding names the shard that the second stage waits for. bounded is set under --until-end.
 func waitFinding(s stages.Standing, bounded bool) finding.Finding {
 	shard := s.Slowest
-	written := ""
-	if shard.CommittedThrough != stream.None {
-		written = " It has written the windows up to " + time.Unix(0, shard.CommittedThrough).UTC().Format(time.DateTime) + " UTC."
-	}
 	text := waitTexts[shard.Wait]
 	if bounded && shard.Wait == stages.OpenWindow {
 		text.remedy = "A later run of both stages continues from there. If the source is complete, add --close-open."
 	}
 	return finding.Problem(finding.StageBehind,
 		"Results are waiting for the first stage, pipeline %s, whose slowest shard (%s) %s.%s",
-		s.Writer.Spec.Name, shard.Name, text.why, written).On(s.Topic).Do("%s", text.remedy)
+		s.Writer.Spec.Name, shard.Name, text.why, writtenUpTo(shard.CommittedThrough)).On(s.Topic).Do("%s", text.remedy)
 }

@@ -173,7 +173,7 @@ func (m *Membership) lookAtStages(ctx context.Context) ([]stages.Mark, error) {
 		}
 		return nil, err
 	}
-	m.reportStandings(standings)
+	m.reportStandings(limited, standings)
 	s.standings.Store(&standings)
 
 	// A reload may have removed a first stage.

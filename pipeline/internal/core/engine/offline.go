@@ -60,4 +60,6 @@ func CommittedThrough(w *Worker, id stream.Partition) int64 {
 }
 
 // IsLate reports whether a dead letter is that of a late record. With rollups, window sizes can follow the reason.
-func IsLate(d stream.DeadLetter) bool { return strings.HasPrefix(d.Reason, lateReason) }
+func IsLate(d stream.DeadLetter) bool {
+	return strings.HasPrefix(d.Reason, lateReason) || strings.HasPrefix(d.Reason, lateReasonOfSessions)
+}

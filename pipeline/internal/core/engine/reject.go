@@ -198,14 +198,25 @@ func (s *shard) countLate(p *partition, b *stream.Batch, rows windows.Selection,
 		p.uncommitted.deadLetters = append(p.uncommitted.deadLetters, stream.DeadLetter{
 			Partition: p.ID,
 			Offset:    b.Offsets[row],
-			Reason:    lateReason,
+			Reason:    s.lateReason(),
 			Record:    originalRecord(b, row),
 		})
 	}
 }
 
-// lateReason is the reason in the dead letter of a late record. IsLate recognizes such dead letters by it.
-const lateReason = "late: its window was closed"
+// These are the reasons in the dead letters of late records. IsLate recognizes such dead letters by them.
+const (
+	lateReason = "late: its window was closed"
+	// A record behind the watermark could join an open session to a written one, so it is late even if its own is open.
+	lateReasonOfSessions = "late: it is behind the watermark, so it cannot join a session, even an open one"
+)
+
+func (s *shard) lateReason() string {
+	if s.plan.Spec.Window.Kind() == spec.KindSessions {
+		return lateReasonOfSessions
+	}
+	return lateReason
+}
 
 // originalRecord returns the record of a row as the client has read it, or nil if the client keeps no originals.
 func originalRecord(b *stream.Batch, row int) any {
