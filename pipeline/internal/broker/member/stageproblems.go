@@ -33,7 +33,8 @@ type stageWait struct {
 // reportStandings updates the board after a look. The caller has the turn of m.stages.
 func (m *Membership) reportStandings(ctx context.Context, standings []stages.Standing) {
 	waits := map[string]stageWait{}
-	var stuck, estimated []finding.Finding
+	var stuck []stages.Standing
+	var estimated []finding.Finding
 	for _, s := range standings {
 		overdue := s.Overdue(m.clock.Now())
 		wait, known := m.stages.waits.byTopic[s.Topic]
@@ -57,21 +58,34 @@ func (m *Membership) reportStandings(ctx context.Context, standings []stages.Sta
 		case m.UntilEnd && overdue && s.HoldsResults():
 			m.Problems.Mention(waitFinding(s, true))
 		case time.Since(wait.since) > stageStuckAfter:
-			stuck = append(stuck, m.stuckFinding(ctx, s))
+			stuck = append(stuck, s)
 		}
 	}
 	m.stages.waits = stageWaits{byTopic: waits}
-	m.Problems.Set(finding.StageBehind, stuck...)
+	m.Problems.Set(finding.StageBehind, m.stuckFindings(ctx, stuck)...)
 	m.Problems.Set(finding.StageNotFollowed, estimated...)
 }
 
-// stuckFinding says why a first stage is overdue. Its commits do not show whether a worker is running it, so the group is
-// asked as well.
-func (m *Membership) stuckFinding(ctx context.Context, s stages.Standing) finding.Finding {
-	group := m.GroupOf(s.Writer)
-	if hasMembers, err := m.Cluster.HasMembers(ctx, group); err != nil || hasMembers {
-		return waitFinding(s, false)
+// stuckFindings says why first stages are overdue. Their commits do not show whether a worker is running them, so each
+// of their groups is asked once.
+func (m *Membership) stuckFindings(ctx context.Context, stuck []stages.Standing) (found []finding.Finding) {
+	isEmpty := map[string]bool{}
+	for _, s := range stuck {
+		group := m.GroupOf(s.Writer)
+		if _, asked := isEmpty[group]; !asked {
+			hasMembers, err := m.Cluster.HasMembers(ctx, group)
+			isEmpty[group] = err == nil && !hasMembers
+		}
+		if isEmpty[group] {
+			found = append(found, notRunningFinding(s, group))
+		} else {
+			found = append(found, waitFinding(s, false))
+		}
 	}
+	return found
+}
+
+func notRunningFinding(s stages.Standing, group string) finding.Finding {
 	shard := s.Slowest
 	return finding.Problem(finding.StageBehind,
 		"Results are waiting for the first stage, pipeline %s, which no worker is running: consumer group %s has no "+
