@@ -14,7 +14,8 @@ type Lookup struct {
 	Name string
 	// File is the path of the table as the spec has it, which is relative to the spec file.
 	File string
-	// Key says how to find the row of a record. It has at least one entry, and is sorted by column.
+	// Key says how to find the row of a record. It is sorted by column. It is empty only if Since is set, and the time
+	// alone selects the row.
 	Key []LookupKey
 	// Since names the column with the time from which a row applies. If it is empty, each key has only one row.
 	Since string `json:",omitempty"`

@@ -96,6 +96,16 @@ func (b *Board) Clear(code finding.Code, topics ...string) {
 		func(_ *entry, s subject) bool { return len(topics) == 0 || slices.Contains(topics, s.topic) })
 }
 
+// ClearExcept ends the observed findings with a code, except those with the same headline and subject as one in current.
+// It is for a new version of the pipeline that has checked them again.
+func (b *Board) ClearExcept(code finding.Code, current ...finding.Finding) {
+	b.mu.Lock()
+	defer b.unlock()
+	b.remove(func(e *entry) bool { return e.code == code && e.mode == observed }, func(e *entry, s subject) bool {
+		return !slices.ContainsFunc(current, func(f finding.Finding) bool { return f.Headline() == e.title && subjectOf(f) == s })
+	})
+}
+
 // Tick clears the observed problems that have stopped recurring, and logs news that had to wait.
 func (b *Board) Tick() {
 	b.mu.Lock()

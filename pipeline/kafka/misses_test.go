@@ -4,10 +4,12 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
 )
@@ -72,5 +74,125 @@ func TestBackfillCountsNoMissesForHiddenRecords(t *testing.T) {
 		log := w.mustBackfill(text, BackfillRequest{Mode: BackfillOverwrite, To: april.Truncate(day).Add(day)})
 		w.wantLog(log, "for 1 record, with the key")
 		w.wantNoLog(log, "before its first")
+	})
+}
+
+// pricedBy compiles a pipeline with a lookup m, whose table has the columns id and price, and some rows.
+func pricedBy(t *testing.T, rows, rest string) *planner.Plan {
+	t.Helper()
+	table := filepath.Join(t.TempDir(), "prices.csv")
+	if err := os.WriteFile(table, []byte("id,price\n"+rows+"\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	const text = "pipelines: {p: {source: {topics: meter, format: json, lookup: {m: {file: %q, key: id}}}, %s}}"
+	return testkit.Parsed(t, fmt.Sprintf(text, table, rest))
+}
+
+// wantMessages checks that the active problems with a code have one message for each phrase.
+func (w *world) wantMessages(p *process, code finding.Code, phrases ...string) {
+	w.t.Helper()
+	var messages []string
+	for _, problem := range p.state("p").Problems {
+		for _, e := range problem.Examples {
+			if problem.Code == code {
+				messages = append(messages, e.Message)
+			}
+		}
+	}
+	isMissing := func(phrase string) bool { return !strings.Contains(fmt.Sprint(messages), phrase) }
+	if len(messages) != len(phrases) || slices.ContainsFunc(phrases, isMissing) {
+		w.t.Errorf("%s has the messages %q, want %q", code, messages, phrases)
+	}
+}
+
+func withUsualTiming(c *Config) { c.Timing = Timing{} }
+
+func TestLookupMissesStayWhileTheirWindowIsOpen(t *testing.T) {
+	const rest = "window: 1m, rollups: [1h], aggregates: {cost: sum(x * m.price)}"
+	broken, halfFixed, fixed := pricedBy(t, "a,1\nb,", rest), pricedBy(t, "a,1\nb,2", rest), pricedBy(t, "a,1\nb,2\nc,3", rest)
+	inVirtualTime(t, func(t *testing.T) {
+		w := newWorld(t, 1, map[string]int32{"meter": 1})
+		time.Sleep(time.Until(time.Now().Truncate(time.Hour).Add(time.Hour)))
+		w.putTexts("meter", 0, time.Now(), `{"id":"a","x":1}`, `{"id":"b","x":1}`, `{"id":"c","x":1}`)
+		p := w.launch(withUsualTiming, broken)
+		time.Sleep(9 * time.Minute)
+		w.wantMessages(p, finding.LookupMisses, `for 1 record, with the key "b" (line 3)`, `for 1 record, with the key "c"`)
+		if got := p.state("p").LookupMisses["m"]; got != 2 {
+			t.Errorf("the metric has %d misses, want 2", got)
+		}
+		p.stop()
+
+		reloads := make(chan Reload)
+		p = w.launch(func(c *Config) { c.Timing, c.Reloads = Timing{}, reloads }, broken)
+		defer p.stop()
+		time.Sleep(7 * time.Minute)
+		if !strings.Contains(fmt.Sprint(p.state("p").Problems), string(finding.LookupMisses)) {
+			t.Errorf("after a restart, the problems are %v", p.state("p").Problems)
+		}
+
+		reload := func(plan *planner.Plan) {
+			outcome := make(chan error, 1)
+			reloads <- Reload{Plans: []*planner.Plan{plan}, Done: func(err error) { outcome <- err }}
+			if err := <-outcome; err != nil {
+				t.Error(err)
+			}
+			time.Sleep(30 * time.Second)
+		}
+		reload(halfFixed)
+		w.wantMessages(p, finding.LookupMisses, `for earlier records of the open windows, with the key "c"`)
+		if since := p.state("p").Problems[0].Since; time.Since(since) < 7*time.Minute {
+			t.Errorf("the problem has cleared in between, and is active since %v", since)
+		}
+		reload(fixed)
+		w.wantMessages(p, finding.LookupMisses)
+	})
+}
+
+func TestLookupMissesClearAfterTheirWindowIsWritten(t *testing.T) {
+	plan := pricedBy(t, "a,1", "window: 10s, aggregates: {cost: sum(m.price)}")
+	inVirtualTime(t, func(t *testing.T) {
+		w := newWorld(t, 1, map[string]int32{"meter": 1})
+		w.putTexts("meter", 0, time.Now().Add(-time.Minute), `{"id":"b"}`)
+		w.putTexts("meter", 0, time.Now(), `{"id":"a"}`)
+		p := w.launch(withUsualTiming, plan)
+		defer p.stop()
+		time.Sleep(4 * time.Minute)
+		w.wantMessages(p, finding.LookupMisses, `with the key "b"`)
+		time.Sleep(2 * time.Minute)
+		w.wantMessages(p, finding.LookupMisses)
+	})
+}
+
+func TestSecondStageReportsInheritedMisses(t *testing.T) {
+	first := testkit.Parsed(t, "pipelines: {first: {"+meterSource(t)+", window: 1m, aggregates: {kwh: sum(m.factor)}, sink: {topic: minutes, format: json}}}")
+	second := testkit.Parsed(t, "pipelines: {p: {source: {topics: minutes, format: json}, window: 1h, aggregates: {kwh: sum(kwh)}}}")
+	inVirtualTime(t, func(t *testing.T) {
+		w := newWorld(t, 1, map[string]int32{"meter": 1})
+		time.Sleep(time.Until(time.Now().Truncate(time.Hour).Add(time.Hour)))
+		w.putTexts("meter", 0, time.Now(), `{"id":"a"}`, `{"id":"b"}`)
+		w.putTexts("meter", 0, time.Now().Add(70*time.Second), `{"id":"a"}`)
+		time.Sleep(70 * time.Second)
+		p := w.launch(withUsualTiming, first, second)
+		defer p.stop()
+		time.Sleep(7 * time.Minute)
+		w.wantMessages(p, finding.LookupMisses, "Open windows will be written with the warning lookup-misses")
+	})
+}
+
+func TestLookupUnmatchedAppearsAndClears(t *testing.T) {
+	plan := pricedBy(t, "10.0.0.0/8,1", "window: 1m, aggregates: {cost: 'sum(m.price ?? 0)'}")
+	inVirtualTime(t, func(t *testing.T) {
+		w := newWorld(t, 1, map[string]int32{"meter": 1})
+		w.putTexts("meter", 0, time.Now(), slices.Repeat([]string{`{"id":"10.1.2.3"}`}, 100)...)
+		p := w.launch(withUsualTiming, plan)
+		defer p.stop()
+		time.Sleep(30 * time.Second)
+		w.wantMessages(p, finding.LookupUnmatched)
+		time.Sleep(time.Minute)
+		w.wantMessages(p, finding.LookupUnmatched, `none of 100 records, with the key "10.1.2.3"`)
+		w.wantMessages(p, finding.LookupMisses)
+		w.putTexts("meter", 0, time.Now(), `{"id":"10.0.0.0/8"}`)
+		time.Sleep(5 * time.Second)
+		w.wantMessages(p, finding.LookupUnmatched)
 	})
 }

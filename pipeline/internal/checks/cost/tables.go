@@ -153,4 +153,5 @@ func OfEdits(plan *planner.Plan, edited []planner.UsedTable) (all []Cost) {
 
 // JumpAdvice explains what happens if a cell changes that is a part of a counter.
 const JumpAdvice = "The whole reading of a series then jumps, and the jump counts as growth or as a reset. " +
-	"To avoid that, put the column into group_by, and apply it to the result of the function instead"
+	"If the column is a factor that rarely changes, put it into group_by, and apply it to the result of the function instead. " +
+	planner.PriceAdvice

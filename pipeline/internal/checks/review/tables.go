@@ -11,7 +11,6 @@ import (
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/preview"
 	"github.com/aggrun/aggrun/internal/words"
-	"github.com/aggrun/aggrun/pipeline/internal/checks/cost"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/join"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
@@ -52,13 +51,13 @@ func (c *change) describeEdits() {
 	})
 }
 
-// checkDatedCounters warns of a counter that jumps whenever another dated row applies.
+// checkDatedCounters warns of a counter whose results the dated rows of a table distort.
 func (c *change) checkDatedCounters() {
 	for _, source := range planner.Open(c.next.Plan).Sources {
 		for _, t := range source.UsedTables {
-			if t.InCounters && t.Spec.Since != "" {
-				c.state = append(c.state, finding.New(finding.TableShiftsSeries, "A dated row of the lookup table %s can change "+
-					"a value inside increase, rate or delta. %s.", t.Spec.Name, cost.JumpAdvice).At(c.next.Spec, t.Path+".since"))
+			if t.Mispricing != "" {
+				f := finding.New(finding.TableShiftsSeries, "%s. %s.", t.Mispricing, planner.PriceAdvice)
+				c.state = append(c.state, f.At(c.next.Spec, t.Path+".since"))
 			}
 		}
 	}

@@ -55,7 +55,7 @@ type Size struct {
 	losses Losses                      // the committed records that are in no result
 	// newLosses has the part of losses that TakeLosses has not returned yet, by topic.
 	newLosses map[string]*Losses
-	// misses has the committed rows that matched nothing in a lookup table, until TakeMisses returns them.
+	// misses has the committed misses of lookups, until TakeMisses returns them.
 	misses missList
 
 	// eventError is the first error from restoring an assigned partition. Event.apply returns no error, so
@@ -80,6 +80,10 @@ type common struct {
 	rollups int
 	// readsTables is set if the plan has lookups.
 	readsTables bool
+	// replayedMisses has the misses that replays have found, until TakeMisses returns them.
+	replayedMisses missList
+	// matchings says which tables have matched a row. Only the first size keeps track of that.
+	matchings matchings
 }
 
 func newCommon(plan planner.Opened, store *windows.Store) *common {

@@ -1,10 +1,14 @@
 package engine
 
-import "github.com/aggrun/aggrun/internal/finding"
+import (
+	"slices"
+
+	"github.com/aggrun/aggrun/internal/finding"
+)
 
 // FinalSymptoms is [Symptoms] for a worker whose input has ended. It includes the signs that were still waiting for
-// further samples, and the warnings about keys that lookup tables lack.
+// further samples, and the warnings about lookup tables.
 func FinalSymptoms(w *Worker) []finding.Finding {
 	w.firstSize().observer.End()
-	return append(MissWarnings(w), Symptoms(w)...)
+	return slices.Concat(MissWarnings(w), unmatchedWarnings(w), Symptoms(w))
 }

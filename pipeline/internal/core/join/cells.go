@@ -37,6 +37,8 @@ type Cells struct {
 	codes  []uint32
 	bounds []uint32
 	texts  []byte
+
+	hasEmpty bool
 }
 
 // mostSharedTexts bounds the memory that it takes to find equal cells. Later texts are stored for each of their rows.
@@ -81,7 +83,7 @@ func (r *reader) numbers(t *lookup.Table, column int) *Cells {
 			numbers[row+1] = r.number(c).x
 		}
 	}
-	return &Cells{numbers: numbers}
+	return &Cells{numbers: numbers, hasEmpty: slices.ContainsFunc(numbers[1:], math.IsNaN)}
 }
 
 func (r *reader) rests(t *lookup.Table, column int) *Cells {
@@ -152,6 +154,7 @@ func (r *reader) texts(t *lookup.Table, column int) *Cells {
 		}
 		cells.codes[row+1] = code
 	}
+	cells.hasEmpty = slices.Contains(cells.codes[1:], 0)
 	return cells
 }
 
@@ -201,6 +204,9 @@ func hasPlainNumber(t *lookup.Table, column int) (found bool) {
 	}
 	return found
 }
+
+// HasEmpty reports whether a row has no value, because its cell is empty or has a word such as N/A in place of a number.
+func (c *Cells) HasEmpty() bool { return c.hasEmpty }
 
 // Numbers returns the numbers of some rows in the memory of buf.
 func (c *Cells) Numbers(buf []float64, rows []int32) []float64 {

@@ -25,7 +25,7 @@ const None = -1
 
 // Definition says how the rows of a table are found.
 type Definition struct {
-	Key   []int // the columns of the key
+	Key   []int // the columns of the key; none if the time alone selects a row
 	Since int   // the column with the time from which a row applies, or None
 	Zone  Zone
 }
@@ -122,8 +122,12 @@ func (x *Index) addDatedRows(t *lookup.Table, d Definition, wrong *mistakes) {
 		x.versions[i] = r.Version
 		x.firstVersion[r.key+1] = int32(i + 1)
 		if i > 0 && rows[i-1].key == r.key && rows[i-1].Since == r.Since {
-			wrong.add(r.Row, "the key %s has the same %s on both line %d and line %d. Remove one of the rows, or change its time",
-				ShowKey(string(keyOf(nil, t, r.Row, d.Key))), t.Columns()[d.Since], t.Line(rows[i-1].Row), t.Line(r.Row))
+			subject, cure := "the key "+ShowKey(string(keyOf(nil, t, r.Row, d.Key))), "change its time"
+			if len(d.Key) == 0 {
+				subject, cure = "the table", "set key to the column that tells them apart"
+			}
+			wrong.add(r.Row, "%s has the same %s on both line %d and line %d. Remove one of the rows, or %s",
+				subject, t.Columns()[d.Since], t.Line(rows[i-1].Row), t.Line(r.Row), cure)
 		}
 	}
 }
@@ -156,12 +160,16 @@ func (x *Index) find(wanted slot) *slot {
 func (x *Index) exactTarget(key []byte) int32 { return x.find(x.hash(key)).target }
 
 // Versions returns the rows of a key in the order of time, or none. The caller must not change them.
-func (x *Index) Versions(key string) []Version {
-	target := x.exactTarget([]byte(key))
-	if target == None {
-		target = x.plainTarget([]byte(key))
+func (x *Index) Versions(key string) []Version { return x.versionsOf(x.target([]byte(key))) }
+
+// Has reports whether a key has a row at any time.
+func (x *Index) Has(key []byte) bool { return x.target(key) != None }
+
+func (x *Index) target(key []byte) int32 {
+	if target := x.exactTarget(key); target != None {
+		return target
 	}
-	return x.versionsOf(target)
+	return x.plainTarget(key)
 }
 
 func (x *Index) versionsOf(target int32) []Version {

@@ -1,6 +1,7 @@
 package join
 
 import (
+	"bytes"
 	"fmt"
 	"iter"
 	"math"
@@ -16,6 +17,20 @@ import (
 
 // Separator stands between the parts of a key with several columns. No text in UTF-8 contains it.
 const Separator = "\xff"
+
+// NoKey is the key of every row and every record if a lookup has no key, and finds its rows by time alone. No text in UTF-8
+// contains it either. It is a part of the hashes that checkpoints store.
+const NoKey = "\xfe"
+
+// IsComplete reports whether a record has a value for each part of its key.
+func IsComplete(key []byte) bool {
+	for part := range bytes.SplitSeq(key, []byte(Separator)) {
+		if len(part) == 0 {
+			return false
+		}
+	}
+	return true
+}
 
 // AppendValue appends a value of a record as a part of a key. A missing value is empty, and no row has such a part.
 func AppendValue(key []byte, v stream.GroupValue) []byte {
@@ -39,6 +54,9 @@ func AppendValue(key []byte, v stream.GroupValue) []byte {
 // keyOf writes the key of a row into the memory of buf. The result is empty if one of the cells is.
 func keyOf(buf []byte, t *lookup.Table, row int, columns []int) []byte {
 	key := buf[:0]
+	if len(columns) == 0 {
+		return append(key, NoKey...)
+	}
 	for i, column := range columns {
 		text := t.Cell(row, column)
 		if text == "" {
@@ -67,6 +85,9 @@ func keysOf(t *lookup.Table, columns []int) iter.Seq2[int, []byte] {
 
 // ShowKey returns a key for a message, such as "m1" or ("basic", null).
 func ShowKey(key string) string {
+	if key == NoKey {
+		return "no key"
+	}
 	parts := strings.Split(key, Separator)
 	for i, part := range parts {
 		parts[i] = fmt.Sprintf("%.60q", part)

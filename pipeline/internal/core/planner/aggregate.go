@@ -102,7 +102,7 @@ func (p *Plan) compileAggregates(compilers []*sourceCompiler, o expression.Optio
 func (cc callCompiler) aggregate(text string, o expression.Options) (errs spec.Errors) {
 	tree, calls, err := cc.parser().ParseAggregates(text)
 	if err != nil {
-		return cc.inExpression(cc.at, err)
+		return cc.advisePrices(text, cc.inExpression(cc.at, err))
 	}
 	types := map[string]expression.Type{}
 	for _, c := range calls {

@@ -14,6 +14,7 @@ type joiner struct {
 	searches []search    // by lookup
 	numbers  [][]float64 // by instance
 	texts    [][][]byte  // by instance
+	relied   [risks]reliedRows
 }
 
 // search has the keys of a batch for one lookup, and the rows of the table that they have found.
@@ -28,7 +29,11 @@ func newJoiner(s *Source) joiner {
 	if len(s.Lookups) == 0 {
 		return joiner{}
 	}
-	j := joiner{make([]search, len(s.Lookups)), make([][]float64, len(s.instances)), make([][][]byte, len(s.instances))}
+	j := joiner{
+		searches: make([]search, len(s.Lookups)),
+		numbers:  make([][]float64, len(s.instances)),
+		texts:    make([][][]byte, len(s.instances)),
+	}
 	for i, l := range s.Lookups {
 		j.searches[i].firstInstance = slices.IndexFunc(s.instances, func(in instance) bool { return in.lookup == l })
 	}
@@ -43,6 +48,9 @@ func (r *Deriver) joinColumn(i int, b *stream.Batch) {
 	if i == s.firstInstance {
 		r.writeKeys(s, in.lookup.keys, b.Partition)
 		s.Find(in.lookup.Index, s.keys, b.Times)
+		for risk := range j.relied {
+			j.relied[risk].isCurrent = false
+		}
 	}
 	if in.inTexts() {
 		j.texts[i] = in.cells.Texts(j.texts[i], s.Rows)
@@ -67,6 +75,9 @@ func (r *Deriver) writeKeys(s *search, parts []GroupColumn, id stream.Partition)
 			continue
 		}
 		start := len(arena)
+		if len(parts) == 0 {
+			arena = append(arena, join.NoKey...)
+		}
 		for i := range parts {
 			if i > 0 {
 				arena = append(arena, join.Separator...)

@@ -16,6 +16,7 @@ import (
 
 // This file compiles the entries of source.lookup: the index of each table, and where the values of its key come from.
 // lookupcolumns.go offers the columns to expressions, lookupuses.go checks where they are used, and joiner.go evaluates them.
+// lookupreliance.go finds out which misses matter.
 
 // Lookup is a compiled entry of source.lookup.
 type Lookup struct {
@@ -31,11 +32,20 @@ type Lookup struct {
 	InWhere, InGroups, InSeries bool
 	// ExpectsMisses says that the spec provides for records without a row, so that they deserve no warning.
 	ExpectsMisses bool
+	// ExpectsMatches says that it deserves a warning if the table matches no record at all (see NoMatch).
+	ExpectsMatches bool
+	// Mispricing says why the dated rows of the table distort the results of a counter, or is "" (prices.go).
+	Mispricing string
+	// Computed has the columns whose empty cells can be misses.
+	Computed []ComputedColumn
 
-	position int // in Source.Lookups
-	zone     join.Zone
-	keys     []GroupColumn     // by Spec.Key; nil until bindKeys has run
-	reads    []expression.Read // what decides the row of a record: the values of the key, and the event time under since
+	position  int   // in Source.Lookups
+	instances []int // of its columns, as indexes in Source.instances
+	zone      join.Zone
+	keys      []GroupColumn // by Spec.Key
+	// reads has what decides the row of a record: the values of the key, and the event time under since. It is nil until
+	// bindKeys has run.
+	reads []expression.Read
 }
 
 // compileLookups indexes the tables of a source. If it returns errors, the lookups cannot be used.
@@ -148,7 +158,7 @@ func (s *Source) digestOfLookup(l *Lookup) uint64 {
 
 // bindKeys gives the values of a lookup's key their columns, unless they have them. They are read like those of group_by.
 func (d *sourceCompiler) bindKeys(l *Lookup) {
-	if l.keys != nil {
+	if l.reads != nil {
 		return
 	}
 	l.Digest = d.digestOfLookup(l)
@@ -179,6 +189,18 @@ func (d *sourceCompiler) bindKeys(l *Lookup) {
 // ReadsTables reports whether a source of the plan has a lookup.
 func (p Opened) ReadsTables() bool {
 	return slices.ContainsFunc(p.Sources, func(s *Source) bool { return len(s.Lookups) > 0 })
+}
+
+// SameLookup returns the plan's copy of a lookup of another window size.
+func (p Opened) SameLookup(other *Lookup) *Lookup {
+	for _, s := range p.Sources {
+		for _, l := range s.Lookups {
+			if l.Path == other.Path {
+				return l
+			}
+		}
+	}
+	return other
 }
 
 // lookupKeys returns the values of the keys of all lookups.

@@ -44,8 +44,8 @@ func (d *sourceCompiler) noteLookupUses() {
 		l.InWhere = d.where != nil && slices.Contains(d.lookupsOf(d.where.checked), l)
 		l.InGroups = slices.Contains(d.lookupsOfGroups(slices.Concat(d.Groups[:groups], d.Matches)), l)
 		l.InSeries = slices.Contains(d.lookupsOfGroups(d.Groups[groups:]), l)
-		l.ExpectsMisses = d.expectsMisses(l)
 	}
+	d.noteReliance()
 }
 
 // lookupsOf returns the lookups on which an expression depends.
@@ -68,36 +68,6 @@ func derivedReads(groups []GroupColumn) (reads []expression.Read) {
 		reads = append(reads, expression.Read{Name: g.derived.name, Type: g.derived.as})
 	}
 	return reads
-}
-
-// expectsMisses reports whether where requires a row, as with a list of allowed devices, or whether every use of the
-// table has a default or is a comparison with nil.
-func (d *sourceCompiler) expectsMisses(l *Lookup) bool {
-	reads := derivedReads(slices.Concat(d.Groups, d.Matches))
-	for i, arg := range d.args {
-		reads = append(reads, expression.Read{Name: d.Inputs[i].derived.name})
-		if arg != nil {
-			reads = append(reads, arg.checked.Reads...)
-		}
-	}
-	isOwn := func(r expression.Read) bool {
-		of, _ := d.lookupOf(r.Name)
-		return of == l
-	}
-	for _, in := range d.instances {
-		isKey := in.lookup != nil && slices.ContainsFunc(in.checked.Reads, isOwn)
-		if !isKey || !d.expectsMisses(in.lookup) {
-			reads = append(reads, in.checked.Reads...)
-		}
-	}
-	if d.where != nil {
-		requires := func(r expression.Read) bool { return isOwn(r) && d.where.checked.Requires(r.Name) }
-		if slices.ContainsFunc(d.where.checked.Reads, requires) {
-			return true
-		}
-		reads = append(reads, d.where.checked.Reads...)
-	}
-	return !slices.ContainsFunc(reads, func(r expression.Read) bool { return isOwn(r) && !r.Guarded })
 }
 
 // feedsLookupKey reports whether the key of a lookup reads a field, itself or through derived fields.

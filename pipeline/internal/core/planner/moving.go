@@ -6,7 +6,6 @@ import (
 
 	"github.com/aggrun/aggrun/internal/advice"
 	"github.com/aggrun/aggrun/internal/words"
-	"github.com/aggrun/aggrun/pipeline/expression"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -87,10 +86,14 @@ func (d *sourceCompiler) checkDevices(function string) spec.Errors {
 				"so %s cannot follow a series that changes its group. Give each source the lookup", name, function)}
 		}
 		if lacking != nil {
+			ofPrices := ""
+			if p.isDatedColumn(name) {
+				ofPrices = ". " + PriceAdvice
+			}
 			return spec.Errors{p.Spec.Errorf(at, "%s comes from a lookup table and depends on %s, which %s needs to tell "+
 				"series apart and to follow one that changes its group. If that is the same in all records of a series, write %s. "+
-				"Otherwise do not group by %[1]s, and use a condition such as that of increase_if instead",
-				name, words.List(lacking, 8), function, p.Spec.Advise(advice.Set("series", slices.Concat(p.Spec.Series, lacking))))}
+				"Otherwise do not group by %[1]s, and use a condition such as that of increase_if instead%[5]s",
+				name, words.List(lacking, 8), function, p.Spec.Advise(advice.Set("series", slices.Concat(p.Spec.Series, lacking))), ofPrices)}
 		}
 	}
 	return nil
@@ -127,14 +130,7 @@ func (s *Source) fieldsBeyond(known []string, name string, seen map[string]bool)
 // feedsCounter reports whether differences are taken of a value that depends on a lookup.
 func (d *sourceCompiler) feedsCounter(l *Lookup) bool {
 	for i, in := range d.plan.parts.Inputs {
-		if !slices.ContainsFunc(in.Kinds, isDifference) {
-			continue
-		}
-		reads := []expression.Read{{Name: d.Inputs[i].derived.name, Type: d.Inputs[i].derived.as}}
-		if arg := d.args[i]; arg != nil {
-			reads = arg.checked.Reads
-		}
-		if slices.Contains(d.lookupsOf(&expression.Checked{Reads: reads}), l) {
+		if slices.ContainsFunc(in.Kinds, isDifference) && d.inputDependsOn(i, l) {
 			return true
 		}
 	}

@@ -180,6 +180,7 @@ func Compile(p spec.Pipeline, o Options) (*Plan, error) {
 			plan.identify(i, d)
 			plan.hashBasis(d)
 			d.hashTables()
+			d.noteMispricing()
 		}
 		return plan, plan.compileRollups(o)
 	}

@@ -160,6 +160,7 @@ func (d *sourceCompiler) finish(o expression.Options) {
 			in.Slot = d.slotOf(in.derived)
 		}
 	}
+	d.compileReliance(slot, outside, o)
 	d.placeGroups(d.Groups)
 	d.placeGroups(d.Matches)
 	d.placeGroups(d.Unique.by)

@@ -25,10 +25,11 @@ type Source struct {
 	Texts   int               // of them in Batch.Texts
 	outside map[string]string // the paths of the fields that map renames, by their names outside the source
 
-	Lookups   []*Lookup  // by Spec.Lookups
-	Derived   []derived  // each after those that it reads
-	instances []instance // in the order of evaluation
-	Meta      bool       // an expression reads $topic or $partition
+	Lookups   []*Lookup       // by Spec.Lookups
+	Derived   []derived       // each after those that it reads
+	instances []instance      // in the order of evaluation
+	reliance  [risks]reliance // which results rely on which instances; empty without Lookups
+	Meta      bool            // an expression reads $topic or $partition
 	Where     *expression.Expression
 	Tests     []stream.Column  // that Where needs
 	TestsTime bool             // Where reads the event time, so Tests has Timing

@@ -18,7 +18,7 @@ const (
 	BadRecords          Warnings = 1 << iota // a record could not be decoded
 	TooManyGroups                            // a record was rejected for its group
 	FutureRecords                            // a record was rejected by max_future
-	LookupMisses                             // a record matched no row of a lookup table
+	LookupMisses                             // a lookup table had no row or an empty cell for a record
 	DuplicatesUnchecked                      // a record was too old to be deduplicated
 	LateRecords                              // a record was late, although a session near it was still open
 
@@ -74,7 +74,7 @@ var warningCodes = []struct {
 	{"duplicates-unchecked", DuplicatesUnchecked, "some records were too old to be checked for duplicates"},
 	{"future-records", FutureRecords, "some records had an event time too far in the future"},
 	{"late-records", LateRecords, "some records arrived too late to join a session"},
-	{"lookup-misses", LookupMisses, "some records matched no row of a lookup table"},
+	{"lookup-misses", LookupMisses, "a lookup table had no row or an empty cell for some records"},
 	{"repeats-missed", RepeatsMissed, "deduplication has lost earlier records, so duplicates may be counted"},
 	{"stage-not-followed", StageNotFollowed, "the commits of some shards of the first stage could not be read"},
 	{"stage-rewritten", StageRewritten, "the first stage has replaced or withdrawn some of its results"},

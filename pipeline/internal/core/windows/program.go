@@ -190,8 +190,5 @@ func (prog *program) copyRow(row int, dst []float64) {
 	}
 }
 
-// Joined returns the keys of a lookup, and the rows that they have found in its table, for the batch of a source that was
-// evaluated last.
-func (s *Store) Joined(source int, l *planner.Lookup) (keys [][]byte, rows []int32) {
-	return s.programs[source].Joined(l)
-}
+// Deriver returns what has evaluated the derived fields and lookups of a source for its last batch.
+func (s *Store) Deriver(source int) *planner.Deriver { return s.programs[source].Deriver }

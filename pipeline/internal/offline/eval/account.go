@@ -2,6 +2,7 @@ package eval
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -167,7 +168,7 @@ func (r *run) conclude() error {
 		if n := s.LeftOut.Results; n > 0 {
 			r.Note(spec.Error{Msg: fmt.Sprintf("%s: %s left out by having or top", s.Plan.Spec.Name, words.Plural(n, "result"))})
 		}
-		for _, f := range append(s.Symptoms(), engine.UnusableNameWarnings(s.Plan, s.LeftOut)...) {
+		for _, f := range slices.Concat(engine.PriceWarnings(s.Plan), s.Symptoms(), engine.UnusableNameWarnings(s.Plan, s.LeftOut)) {
 			r.Note(spec.Error{Msg: fmt.Sprintf("warning: %s: %s [%s]", s.Plan.Spec.Name, f.Message, f.Code)})
 		}
 		if u := s.Unchecked(); u.Rows > 0 {

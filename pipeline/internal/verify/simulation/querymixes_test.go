@@ -53,7 +53,7 @@ func TestMixesWithQueries(t *testing.T) {
 const lateAfterEdit = "a late record of a window from before an edit"
 
 var queryEvents = []string{
-	lookupHit, lookupMiss, chainMiss, datedRows, exactlyFrom, tableFilter, movedSeries,
+	lookupHit, lookupMiss, chainMiss, emptyCell, datedRows, exactlyFrom, tableFilter, movedSeries,
 	leftOutByHaving, leftOutByTop, havingMissing, topMissing, tieAtLastPlace, emptiedWindow, keptByFilter,
 	warningEvent("lookup-misses"),
 }

@@ -2,10 +2,12 @@ package simulation
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
 	"github.com/aggrun/aggrun/internal/lookup"
+	"github.com/aggrun/aggrun/spec"
 )
 
 // This file has the judge's own lookup tables, and the expressions that use their columns. There are two tables:
@@ -95,8 +97,9 @@ var tableConditions = map[string]func(joinedRecord) bool{
 	"(tariff.price ?? 9) > 2":      func(r joinedRecord) bool { return !(r.tariff.number <= 2) },
 }
 
-// missMatters reports whether a record has no row in a table although the spec counts on one. passes says whether the
-// record fulfils where. If it does not, only the lookups that where depends on matter.
+// missMatters reports whether a record has no row in a table although the spec counts on one, or whether an empty cell
+// keeps it out of a sum. passes says whether the record fulfils where. If it does not, only the rows of the lookups that
+// where depends on matter.
 func (s *script) missMatters(topic string, e *entry, passes bool) bool {
 	t := s.tables()
 	if t == nil {
@@ -115,8 +118,26 @@ func (s *script) missMatters(topic string, e *entry, passes bool) bool {
 	}
 	text := strings.Join(uses, " ")
 	r := t.join(e, s.when(topic, e))
+	if passes && s.lacksCell(r) {
+		return true
+	}
 	// A record without a meter has no plan, and so no tariff either.
 	return r.meter.key == "" && readsTable(text) || r.tariff.key == "" && strings.Contains(text, "tariff.")
+}
+
+// lacksCell reports whether one of the spec's sums has no term for a record, but would have one if the empty numbers of
+// its rows were filled in.
+func (s *script) lacksCell(r joinedRecord) bool {
+	filled := r
+	for _, row := range []*tableRow{&filled.meter, &filled.tariff} {
+		if row.key != "" && math.IsNaN(row.number) {
+			row.number = 1
+		}
+	}
+	return slices.ContainsFunc(tableSums, func(sum tableSum) bool {
+		isUsed := slices.ContainsFunc(s.spec.Aggregates, func(a spec.Named) bool { return a.Text == sum.text })
+		return isUsed && math.IsNaN(sum.term(r)) && !math.IsNaN(sum.term(filled))
+	})
 }
 
 // expectingConditions are those of tableConditions that say what is to become of a record without a row.
@@ -193,6 +214,7 @@ const (
 	lookupHit   = "a record with rows in both tables"
 	lookupMiss  = "a record without a meter"
 	chainMiss   = "a record with a meter and without a tariff"
+	emptyCell   = "a record that an empty cell keeps out of a sum"
 	datedRows   = "a result with two dated rows of one key"
 	exactlyFrom = "a record at the very time from which its row applies"
 	tableFilter = "a record that a column filters out"
@@ -210,6 +232,7 @@ func (j *judge) noteLookups(samples []sample) {
 		j.s.noteIf(lookupHit, r.tariff.key != "")
 		j.s.noteIf(lookupMiss, r.meter.key == "")
 		j.s.noteIf(chainMiss, r.meter.key != "" && r.tariff.key == "")
+		j.s.noteIf(emptyCell, j.s.lacksCell(r))
 		j.s.noteIf(datedRows, r.tariff.key == first.tariff.key && r.tariff.since != first.tariff.since)
 		j.s.noteIf(exactlyFrom, s.at == r.meter.since || s.at == r.tariff.since)
 	}
