@@ -392,6 +392,20 @@ def tariffs() -> Iterator[dict]:
         yield result("bills-1d", compact("house"), thursday + day * 86_400_000, 86_400_000, range(readings), fields, {"meter": "house"})
 
 
+def spot_prices() -> Iterator[dict]:
+    """What the house used and what each hour cost, by its README: neither the readings nor the table are looked at."""
+    hour, day = 3_600_000, 86_400_000
+    monday = int(datetime(2026, 1, 5, 0, 1, tzinfo=ZoneInfo("Europe/Berlin")).timestamp() * 1000)
+    used = [0.5] * 6 + [1] * 11 + [3] * 3 + [1] * 4
+    prices = [0.10] * 6 + [0.25] * 11 + [0.50] * 3 + [0.25] * 2 + [0.10] * 2
+    key, group = compact("house"), {"meter": "house"}
+    for i, kwh in enumerate([0, *used], -1):  # The first reading only sets the baseline.
+        yield result("usage-1h", key, monday + i * hour, hour, [kwh], {"kwh": kwh}, group)
+    yield result("bills-1d", key, monday - day, day, [0], {"kwh": 0, "cost": 0}, group)
+    cost = sum(kwh * price for kwh, price in zip(used, prices, strict=True))
+    yield result("bills-1d", key, monday, day, used, {"kwh": sum(used), "cost": cost}, group)
+
+
 def sites() -> Iterator[dict]:
     """The tables are written out here. The business price changes between the two days."""
     first = int(datetime(2026, 1, 31, tzinfo=ZoneInfo("Europe/Berlin")).timestamp() * 1000)
@@ -503,6 +517,7 @@ def main():
         seed, minutes, many_topics, fan_in, group_by_index, wind_vector, outlier_fraction, hopping_mean, lorawan, debezium, orders,
         gateways, mirrored, tags, telegraf, opentelemetry, protobuf, json_schema,
         bit_rate, energy, tariffs, sites, metering, resent, silent_sensor, today, totals, trips, trucks, daily_sales,
+        spot_prices,
     )}
     folders = {p.name for p in EXAMPLES.iterdir()} - {"config-repo"}  # it shows workflows, and has no expected.jsonl
     wrong = [f"{name}: say here what it must give" for name in folders - known.keys()]
