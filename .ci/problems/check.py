@@ -11,7 +11,6 @@ import html
 import re
 import subprocess
 import time
-from collections.abc import Callable
 from contextlib import ExitStack
 from dataclasses import dataclass
 from pathlib import Path
@@ -21,13 +20,10 @@ import harness
 import observatory
 import scraper
 from fleet import KEPT, PICTURES, PIPELINE, Worker
+from verdicts import FAILURES, LINGER, STEADY, check, sleep_until, within
 
 OPTIONS = harness.options(healthy=600)
-BEGAN = time.monotonic()
-LINGER = 300  # problems.Linger, in seconds
-STEADY = 140  # A worker has to see a partition busy for two minutes before it reports that the partition has stopped.
 DEPLOY_LINES = 20  # The most that one worker may log during the deploy. A line for each of its topics would exceed this.
-FAILURES: list[str] = []
 
 
 @dataclass
@@ -45,27 +41,6 @@ class Fault:
     def alert_labels(self) -> str:
         code = f',code="{self.code}"' if self.alert == "AggrunProblem" else ""
         return f'alertname="{self.alert}"{code}'
-
-
-def check(holds: object, what: str, evidence: object = "") -> None:
-    """Records a verdict. The check continues after a failure, because another run would take 20 minutes."""
-    print(f"{'ok  ' if holds else 'FAIL'} {time.monotonic() - BEGAN:4.0f} s  {what}", flush=True)
-    if not holds:
-        print(str(evidence)[:4000], flush=True)
-        FAILURES.append(what)
-
-
-def within(seconds: float, done: Callable[[], object]) -> bool:
-    deadline = time.monotonic() + seconds
-    while not done():
-        if time.monotonic() > deadline:
-            return False
-        time.sleep(1)
-    return True
-
-
-def sleep_until(moment: float) -> None:
-    time.sleep(max(0, moment - time.monotonic()))
 
 
 def write_spec(name: str, operations: str) -> Path:

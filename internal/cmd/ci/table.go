@@ -82,6 +82,11 @@ var onKafka = []check{
 		full:     `.ci/real/need promtool:prometheus; PROMTOOL=promtool python .ci/problems/check.py --healthy "${HEALTHY:-600}"`,
 		onlyFull: "it takes over 20 minutes, since problems and alerts need several minutes to appear and to clear",
 	},
+	{
+		name: "calm", doc: "seven faults that cause no error reach the page, the metrics and a real Prometheus, and messy traffic raises nothing", pace: waiting, kafka: oneBroker, needs: forPython,
+		full:     `.ci/real/need prometheus:prometheus; python .ci/problems/calm.py`,
+		onlyFull: "it takes ten minutes, since problems have to outlast five quiet ones; pipeline/kafka tests each of them in virtual time",
+	},
 
 	// verify wants the registries empty, so it is the first on its Kafka.
 	sameSizes(check{name: "verify", doc: "every value of a run against Python's statistics", pace: waiting, kafka: threeBrokers, needs: forPython},
