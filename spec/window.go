@@ -132,7 +132,7 @@ func refuseWindow(w Window, refuse func(path, format string, args ...any)) {
 	case size/advance > maxPanes:
 		refuse("window.advance",
 			"found %s, but expected at least %s, because window.size (%s) can be at most %d times the advance",
-			words.Duration(advance), words.Duration((size+maxPanes-1)/maxPanes), words.Duration(size), maxPanes)
+			words.Duration(advance), words.Duration((size-1)/maxPanes+1), words.Duration(size), maxPanes)
 	case w.Offset >= advance && advance < size:
 		refuse("window.offset", "found %s, but the offset must be less than window.advance (%s)",
 			words.Duration(w.Offset), words.Duration(advance))

@@ -55,7 +55,7 @@ func (s *standing) next(shard *pipeline.ShardStatus, now time.Time) *Next {
 		return n
 	}
 	start, end := s.Plan.SizeOf(shard.Sink).WindowAfter(shard.Closed)
-	closes := end + int64(window.Grace)
+	closes := min(end, math.MaxInt64-int64(window.Grace)) + int64(window.Grace) // The min prevents an overflow.
 	local := inZoneOf(window, now)
 	n.Window, n.zone = span(start, end, local), zoneName(local)
 	n.Text = s.why(shard, waited, end, closes, now)

@@ -43,6 +43,51 @@ func TestMonthOutlastsItsRecords(t *testing.T) {
 	}
 }
 
+const allTime = "pipelines: {m: {source: {topics: meters, format: json%s}, window: %s, aggregates: {total: sum(a)}, sink: totals}}"
+
+// People write windows of a century to get a total of all time. Four times that size does not fit into an int64.
+func TestCenturyOutlastsItsRecords(t *testing.T) {
+	for _, c := range []string{"36500d", "{size: 106751d, grace: 30d}"} {
+		text := fmt.Sprintf(allTime, "", c)
+		w := newWorld(t, 1, nil)
+		w.create("meters", map[string]string{"retention.ms": "172800000"})
+		for i, record := range []string{`{"a":1}`, `{"a":2}`, `{"a":4}`} {
+			w.putTexts("meters", 0, epoch, record)
+			if _, err := w.runPlain(text, i == 2); err != nil {
+				t.Fatal(c, err)
+			}
+			if err := w.fake.DeleteRecords("meters", 0, w.end(stream.Partition{Topic: "meters"})); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if got := w.texts("totals"); len(got) != 1 || !strings.Contains(got[0], `"total":7`) {
+			t.Errorf("%v: got %s, want a total of 7", c, got)
+		}
+	}
+}
+
+func TestCenturiesOfUniqueNeedRetention(t *testing.T) {
+	w := newWorld(t, 1, nil)
+	w.create("meters", map[string]string{"retention.ms": "172800000"})
+	w.putTexts("meters", 0, epoch, `{"a":1}`)
+	_, err := w.runPlain(fmt.Sprintf(allTime, ", unique: {by: a, within: 106751d}", "1mo"), false)
+	if !strings.Contains(fmt.Sprint(err), "unique.within") {
+		t.Errorf("got %v, want a refusal of the retention", err)
+	}
+}
+
+func TestSkippedCenturyNamesTheFlag(t *testing.T) {
+	w := newWorld(t, 1, map[string]int32{"meters": 1})
+	w.putTexts("meters", 0, epoch, `{"a":1}`, `{"a":2}`)
+	if err := w.fake.DeleteRecords("meters", 0, 1); err != nil {
+		t.Fatal(err)
+	}
+	log, err := w.runWith(fmt.Sprintf(allTime, "", "36500d"), func(*Config) {})
+	if err != nil || !strings.Contains(log, "skipped and never written") || !strings.Contains(log, "`--complete-from earliest`") {
+		t.Errorf("got %v and the log %s", err, log)
+	}
+}
+
 func TestMonthWithoutItsStateStops(t *testing.T) {
 	w, stateTopic := monthWorld(t)
 	if _, err := kadm.NewClient(w.client).DeleteTopic(t.Context(), stateTopic); err != nil {

@@ -156,7 +156,7 @@ type since struct {
 }
 
 func (s since) Write(r *results.Record) error {
-	if r.IsResult() && r.Middle().Before(s.begin) && (s.hops || r.Middle().Add(r.Size()*3/2).Before(s.begin)) {
+	if r.IsResult() && r.Middle().Before(s.begin) && (s.hops || r.Middle().Add(r.Size()/2).Add(r.Size()).Before(s.begin)) {
 		return nil
 	}
 	return s.Display.Write(r)

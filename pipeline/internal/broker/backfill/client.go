@@ -183,7 +183,7 @@ func (c *Client) prepareBatch(b *stream.Batch) {
 	// No record after the batch is earlier than the floor, so windows need not wait for the grace period. The engine
 	// subtracts that period from the watermark, which is why it is added here. After the last record, the floor is the
 	// end of the last window, so exactly the job's windows close.
-	watermark := p.floorAt(b.Next) + int64(c.job.Plan.Spec.Window.Grace)
+	watermark := stream.Plus(p.floorAt(b.Next), int64(c.job.Plan.Spec.Window.Grace))
 	b.Floor = &watermark // The engine takes this in place of its own estimate.
 
 	// A batch can end beyond the partition's range, or before it if deduplication reads earlier offsets. b.Next is

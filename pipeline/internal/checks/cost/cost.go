@@ -249,8 +249,9 @@ func (z size) skipped() []Cost {
 	c := z.cost(finding.RecordsMissing, w, "%s %s skipped and never written, "+
 		"because records are missing before the offsets at which reading continues",
 		name, verb(z.isOne(w), "is", "are"))
-	switch cut, alone := z.compacted(); {
-	case alone:
+	cut, onlyCompacted := z.compacted()
+	switch {
+	case onlyCompacted:
 		c.Text = fmt.Sprintf("%s, so %s %s skipped. %s", cut.Cause(), name, verb(z.isOne(w), "is", "are"), cut.Cure())
 	case cut != nil:
 		c.Text += fmt.Sprintf(". For some of them, %s. %s", cut.Cause(), cut.Cure())
@@ -265,6 +266,11 @@ func (z size) skipped() []Cost {
 		return pos.Incomplete != stream.None && (pos.Committed || pos.Takeover != nil)
 	}) {
 		c = note(c) // a first start always begins somewhere in a log
+		// The flag speaks of retention, and does not overrule what compaction has removed.
+		if !onlyCompacted && !strings.Contains(c.Text, "--complete-from") {
+			c.Text += ". If the source has all the records that should count, pass `--complete-from earliest`, " +
+				"either at the first start or in a backfill"
+		}
 	}
 	return []Cost{c}
 }

@@ -34,7 +34,7 @@ func (c *check) warnOfHeldSamples(ctx context.Context, usable Topics) {
 		if i > 0 {
 			name, path = "rollup "+w.Length(), "rollups"
 		}
-		if values := perSecond * (w.Longest() + w.Grace).Seconds(); values > float64(c.plan.Spec.MaxSamples) {
+		if values := perSecond * sum(w.Longest(), w.Grace).Seconds(); values > float64(c.plan.Spec.MaxSamples) {
 			most := c.plan.Spec.MaxSamples
 			f := finding.New(finding.TooManySamples, "At the rate of recent records, %s needs about %s for %s, "+
 				"but max_samples is %s. The pipeline would stop before the window ends. %s",

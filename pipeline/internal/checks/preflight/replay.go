@@ -59,7 +59,8 @@ func estimateReplay(ctx context.Context, c *check, all Topics, l cluster.Logs) m
 		return slices.ContainsFunc(a.Partitions, func(id stream.Partition) bool { _, ok := newest[id]; return ok })
 	})
 	c.readTails(ctx, all)
-	span, since := int64(c.plan.Spec.Window.Longest()+c.plan.Spec.Window.Grace), map[stream.Partition]int64{}
+	span := stream.Plus(int64(c.plan.Spec.Window.Longest()), int64(c.plan.Spec.Window.Grace))
+	since := map[stream.Partition]int64{}
 	for _, a := range all {
 		for _, rec := range a.Last() {
 			// If the last records are long before the largest timestamp, that is of a wrong clock.

@@ -30,7 +30,7 @@ type ResultAges struct {
 func AgesIn(p spec.Pipeline, isUpdatesTopic bool) ResultAges {
 	ages := ResultAges{final: ageOfResults(p.Window)}
 	if isUpdatesTopic && p.Updates.Revise > 0 {
-		ages.revised = lengthOf(p.Window)/2 + p.Updates.Revise
+		ages.revised = sum(lengthOf(p.Window)/2, p.Updates.Revise)
 	}
 	return ages
 }

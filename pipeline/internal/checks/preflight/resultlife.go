@@ -10,6 +10,7 @@ import (
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -29,13 +30,16 @@ func lengthOf(w spec.Window) time.Duration {
 		return w.Max
 	}
 	if w.Timezone != nil && w.Size >= day {
-		return w.Size + time.Hour // clocks are set back
+		return sum(w.Size, time.Hour) // clocks are set back
 	}
 	return w.Longest()
 }
 
 // ageOfResults is how old a result is when it is written.
-func ageOfResults(w spec.Window) time.Duration { return lengthOf(w)/2 + w.Session + w.Grace }
+func ageOfResults(w spec.Window) time.Duration { return sum(lengthOf(w)/2+w.Session, w.Grace) }
+
+// sum adds two durations of a spec without overflowing.
+func sum(a, b time.Duration) time.Duration { return time.Duration(stream.Plus(int64(a), int64(b))) }
 
 // WritesOldResults reports whether the age of results matters. Brokers apply retention only every few minutes.
 func WritesOldResults(w spec.Window) bool { return ageOfResults(w) > 2*time.Minute }

@@ -24,7 +24,7 @@ func checkRetention(c *check, all Topics) {
 		case setting == "" || kept >= replay, setting == cluster.CompactionLag && kept == 0:
 		case kept >= least:
 			a.Expires, expiring[a.Name] = kept, int64(kept)
-		case least == time.Minute+within && replay > least:
+		case least == sum(time.Minute, within) && replay > least:
 			a.refuse(stopf(finding.SourceRetention, "window", "%s, less than a minute%s, so records could be removed "+
 				"before a snapshot includes them. Raise %s", a.Keeps(), plusWithin, setting))
 		default:

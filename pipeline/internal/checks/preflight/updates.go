@@ -32,7 +32,7 @@ func (c *check) warnOfUnrevised(all Topics) {
 	}
 	short := all.where(func(a *Topic) bool {
 		kept, setting := a.Settings.Whole()
-		return setting != "" && kept-p.Window.Size-within < p.Updates.Revise
+		return setting != "" && kept < sum(sum(p.Window.Size, within), p.Updates.Revise)
 	})
 	if p.Updates.Revise > 0 && len(short) > 0 {
 		needed := p.Updates.Revise.Milliseconds() + p.Window.Size.Milliseconds() + within.Milliseconds()

@@ -99,7 +99,7 @@ func (w *online) stillRead(ctx context.Context, v *version, commits cluster.Comm
 	}
 	return slices.DeleteFunc(others, func(name string) bool {
 		k := d.commits[name]
-		return k.Fingerprint != d.fingerprint || k.Settings != d.settings || unread[name] && furthest > k.Largest+int64(v.Spec.Window.Longest()+v.Spec.Window.Grace)
+		return k.Fingerprint != d.fingerprint || k.Settings != d.settings || unread[name] && furthest > stream.Plus(k.Largest, int64(v.Spec.Window.Longest()), int64(v.Spec.Window.Grace))
 	})
 }
 

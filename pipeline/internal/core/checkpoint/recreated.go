@@ -103,7 +103,7 @@ func (r Rules) FindRecreated(
 	for _, partitions := range bySink {
 		// A record that follows the head can be older than the head by the grace period, and still have made a result.
 		result := firstResults[partitions[0].Topic]
-		result.End += r.Grace
+		result.End = stream.Plus(result.End, r.Grace)
 		beginTime, afterResult := r.logsBeginAfter(result, partitions, bounds, Origin{})
 		if !afterResult {
 			continue

@@ -220,7 +220,7 @@ func (r Rules) unreadThrough(p stream.Partition, timestamp, clock int64) int64 {
 // clock. If a field holds the event time, that can be max_future after the timestamp. None stays None.
 func (r Rules) maxEventTime(p stream.Partition, timestamp, clock int64) int64 {
 	if r.hasTimeField(p) && timestamp != stream.None {
-		return min(min(timestamp, clock)+r.MaxFuture, clock)
+		return min(stream.Plus(min(timestamp, clock), r.MaxFuture), clock)
 	}
 	return min(timestamp, clock)
 }

@@ -86,7 +86,7 @@ func (r Rules) searchEventTime(
 		timestamp := eventTime
 		if withTimeField {
 			// The further millisecond allows for the rounding of timestamps.
-			timestamp -= max(r.MaxFuture, stream.UsualLead) + millisecond
+			timestamp = stream.Minus(timestamp, stream.Plus(max(r.MaxFuture, stream.UsualLead), millisecond))
 		}
 		// Negative timestamps have special meanings in Kafka.
 		found, err := log.AtTime(asked, max(timestamp, 0))

@@ -319,7 +319,7 @@ func (r Rules) shortRetention(o Origin, topic string) int64 {
 	}
 	// The origin has a retention if it is too short for any size of the pipeline, so it may still do for this one.
 	// A replay asks for four times the longest window with its grace period, plus unique.within (planner/state.go).
-	enough := 4*(r.MaxSpan()+r.Grace) + r.dedupRules(topic).Within
+	enough := stream.Plus(stream.Times(4, stream.Plus(r.MaxSpan(), r.Grace)), r.dedupRules(topic).Within)
 	retention := o.Retention(topic)
 	if retention >= enough {
 		return 0

@@ -410,7 +410,7 @@ func (w *Worker) wouldCount(id stream.Partition, eventTime int64) bool {
 		s, p := size.find(id)
 		// Revise is a duration, and 0 without updates.revise. The windows that end by lateThrough are closed.
 		lastWindowEnd := size.plan.LastEnd(size.plan.Pane(eventTime))
-		return lastWindowEnd+int64(size.plan.Spec.Updates.Revise) > s.kind.lateThrough(p)
+		return stream.Plus(lastWindowEnd, int64(size.plan.Spec.Updates.Revise)) > s.kind.lateThrough(p)
 	})
 }
 

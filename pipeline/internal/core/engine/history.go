@@ -58,7 +58,7 @@ func (s *shard) historyDue() int64 {
 		return 0
 	}
 	// In a silence, windows close up to the clock time minus the age, idle and grace.
-	return s.lastOpenEnd() + age + s.plan.Idle + s.plan.Grace
+	return stream.Plus(s.lastOpenEnd(), age, s.plan.Idle, s.plan.Grace)
 }
 
 // HistoryDue returns a sink whose last window of history stays open although all its partitions are idle, and the clock

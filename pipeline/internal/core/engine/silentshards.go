@@ -41,7 +41,7 @@ func (size *Size) closeSilentShards() {
 		p := s.partitions[0]
 		// --close-open or an earlier stage may have taken the furthest shard beyond the records that are arriving.
 		through = min(through, s.nextRecordTime(p, newest)-s.plan.Grace)
-		isSilent := p.progress.raisedAt == stream.None && p.progress.largestTime+s.plan.Idle <= through
+		isSilent := p.progress.raisedAt == stream.None && stream.Plus(p.progress.largestTime, s.plan.Idle) <= through
 		if !isSilent {
 			continue
 		}

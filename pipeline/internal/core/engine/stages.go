@@ -64,7 +64,7 @@ func (s *shard) closeByStages(now int64) {
 		}
 	case all.Idle():
 		s.allIdle = true
-		s.closeByWatermark(min(all.ByClock, all.Limit, s.lastOpenEnd()+s.plan.Grace))
+		s.closeByWatermark(min(all.ByClock, all.Limit, stream.Plus(s.lastOpenEnd(), s.plan.Grace)))
 	}
 }
 

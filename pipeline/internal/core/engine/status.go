@@ -223,7 +223,7 @@ func (s *shard) nextDueTime() int64 {
 	first := int64(math.MaxInt64)
 	for _, p := range s.partitions {
 		if end := s.kind.nextEnd(p); end != stream.None {
-			first = min(first, end+s.plan.Grace)
+			first = min(first, stream.Plus(end, s.plan.Grace))
 		}
 	}
 	if first == math.MaxInt64 {

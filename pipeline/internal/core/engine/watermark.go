@@ -61,7 +61,7 @@ func (s *shard) advanceClosedThrough(now int64) {
 		if byClock := s.silentWatermark(); byClock != stream.None {
 			// Closed-through does not go beyond the open windows, so that records which are held up upstream are
 			// still in time for the later windows when they come.
-			s.closeByWatermark(min(byClock-s.plan.Idle, s.lastOpenEnd()+s.plan.Grace))
+			s.closeByWatermark(min(byClock-s.plan.Idle, stream.Plus(s.lastOpenEnd(), s.plan.Grace)))
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -37,17 +38,18 @@ func (p Opened) UsesState() bool {
 // Retention returns how long sources have to keep their records: for replay alone, and with snapshots, ns.
 func (p Opened) Retention() (replay, least int64) {
 	for _, size := range p.Sizes() {
-		need := 4 * int64(size.Spec.Window.Longest()+size.Spec.Window.Grace)
+		lengths := int64(4)
 		if size.Spec.Window.Kind() == spec.KindSessions { // they are the longest only at worst
-			need /= 2
+			lengths = 2
 		}
+		need := stream.Times(lengths, stream.Plus(int64(size.Spec.Window.Longest()), int64(size.Spec.Window.Grace)))
 		if replay = max(replay, need); size.parts.Snapshots.Enabled {
 			need = checkpoint.Minute
 		}
 		least = max(least, need)
 	}
 	within := p.LongestWithin() // the rows that unique remembers come before those of open windows
-	return replay + within, least + within
+	return stream.Plus(replay, within), stream.Plus(least, within)
 }
 
 // Snapshots says when the open windows of a partition are saved.

@@ -22,9 +22,9 @@ func (s Standing) Overdue(now int64) bool {
 	if s.Slowest.CommittedThrough == stream.None {
 		return s.HoldsResults() || s.Slowest.Wait == NotStarted
 	}
-	due := s.nextEnd() + s.Size().Grace + max(s.Size().Idle, planner.Open(s.Reader).Idle)
+	due := stream.Plus(s.nextEnd(), s.Size().Grace, max(s.Size().Idle, planner.Open(s.Reader).Idle))
 	if !s.HoldsResults() {
-		due += s.Slowest.delay // If no shard is further, its records are simply always this late.
+		due = stream.Plus(due, s.Slowest.delay) // If no shard is further, its records are simply always this late.
 	}
 	return now > due
 }

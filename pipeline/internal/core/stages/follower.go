@@ -130,9 +130,9 @@ func (f *Follower) discover(reader *planner.Plan) []Link {
 func (f *Follower) leadOf(link Link) int64 {
 	ofInput := f.leads[link.Writer]
 	if link.Size().Spec.Window.Empty {
-		ofInput *= 3
+		ofInput = stream.Times(3, ofInput)
 	}
-	return ofInput + link.Size().MaxSpan()/2
+	return stream.Plus(ofInput, link.Size().MaxSpan()/2)
 }
 
 // Links returns the links that the pipeline follows. Without any, it needs no View.

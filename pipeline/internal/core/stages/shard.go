@@ -136,7 +136,7 @@ func (r *reading) addPartition(s *Shard, link Link, id stream.Partition, offset 
 	s.add(stored, offset, isRaw)
 	if isRaw && stored.Largest != stream.None {
 		// Silence may have closed windows beyond the last record.
-		r.newest.Add(max(stored.Largest, stored.Closed+link.Size().Grace), stored.Delay)
+		r.newest.Add(max(stored.Largest, stream.Plus(stored.Closed, link.Size().Grace)), stored.Delay)
 	}
 
 	key := noiseKey{input{link.Reader, link.Topic}, id}
@@ -229,7 +229,7 @@ func (r *reading) assess(s *Shard, link Link, usualDelay int64) Progress {
 	return Progress{
 		Reached: s.CommittedThrough,
 		Limit:   max(s.CommittedThrough, limit-size.Grace),
-		ByClock: byClock - size.Grace - readerGrace,
+		ByClock: stream.Minus(byClock, stream.Plus(size.Grace, readerGrace)),
 	}
 }
 

@@ -23,7 +23,7 @@ const fewOnBoundary = 5
 func (b *boundary) see(t *track, s step) {
 	switch length := s.length(); {
 	case !s.opens || b.inRow >= fewOnBoundary || s.change() == 0:
-	case length < t.plan.MaxSpan()/10 || s.to.Time-t.start > length/100 || length > 2*t.plan.MaxSpan():
+	case length < t.plan.MaxSpan()/10 || s.to.Time-t.start > length/100 || length/2 > t.plan.MaxSpan():
 		b.inRow = 0
 	case b.inRow > 0 && max(length-b.length, b.length-length) <= length/20:
 		b.inRow++

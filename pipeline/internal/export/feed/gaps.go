@@ -45,7 +45,7 @@ func (f *Feed) periodAfter(l lane, p Position) Period {
 		period.From = p.Newest
 		if l.role != sink {
 			// The newest window may have been open. Earlier ones were then still to be closed, or could be revised.
-			period.From -= int64(s.Window.Size + s.Window.Grace + s.Updates.Revise)
+			period.From = stream.Minus(period.From, stream.Plus(int64(s.Window.Size), int64(s.Window.Grace), int64(s.Updates.Revise)))
 		}
 	}
 	return period
