@@ -42,13 +42,14 @@ func (b *builder) scalar(fn *scalar, args []ast.Node, at int) *node {
 	default:
 		return b.checkConstants(n)
 	}
-	if fn.more && b.place == inResult && len(args) == 1 {
+	isAlsoAggregate := fn.more && least > 1 // With a single argument, min and max are aggregates.
+	if isAlsoAggregate && b.place == inResult && len(args) == 1 {
 		return b.fail(at, "%s", aggregateInResult(fn.name))
 	}
 	also := ""
-	if fn.more && b.place == inAggregate {
+	if isAlsoAggregate && b.place == inAggregate {
 		also = fmt.Sprintf("; the aggregate %s(x) cannot be used inside another aggregate", fn.name)
-	} else if fn.more && b.place == inRecord && len(args) == 1 {
+	} else if isAlsoAggregate && b.place == inRecord && len(args) == 1 {
 		also = fmt.Sprintf("; the aggregate %s(x) can only be used under aggregates", fn.name)
 	}
 	takes := between(least, len(fn.args))

@@ -174,7 +174,11 @@ func (g *generator) numeric(depth int) *tree {
 		return g.clock(depth)
 	}
 	if g.IntN(6) == 0 {
-		return g.of("hash", Number, g.kind(Number, Boolean, Text), 1, depth)
+		made := g.of("hash", Number, g.kind(Number, Boolean, Text), 1, depth)
+		for range g.IntN(3) {
+			made.args = append(made.args, g.of("hash", Number, g.kind(Number, Boolean, Text), 1, depth).args...)
+		}
+		return made
 	}
 	return g.of(pick(g, numberOnes), Number, Number, 1, depth)
 }

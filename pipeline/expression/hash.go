@@ -1,16 +1,26 @@
 package expression
 
 import (
+	"encoding/binary"
 	"strconv"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// This file implements hash(x). Users divide groups among pipelines with it, as in hash(id) % 4 == 0, so all records
+// This file implements hash(x, ...). Users divide groups among pipelines with it, as in hash(id) % 4 == 0, so all records
 // of a group must have the same hash, and no release may ever change a hash.
 //
 // What is hashed is the text of the group value. The numbers 7 and 7.0 are one group, and both have the text "7". The
 // string "7" has the same hash, so a device stays in its slice if its producer changes the type of the id.
+
+// hashAll lowers a call of hash. Several values are hashed one by one, so ("ab", "c") and ("a", "bc") differ.
+func (l *lowering) hashAll(args []*node) *term {
+	all := l.hash(args[0])
+	for _, arg := range args[1:] {
+		all = apply(hashedPair, all, l.hash(arg))
+	}
+	return all
+}
 
 // hash lowers hash(n).
 func (l *lowering) hash(n *node) *term {
@@ -60,6 +70,7 @@ var (
 	hashedValue     = of1(hashValue)
 	hashedNumber    = of2(hashNumber)
 	hashedCondition = of1(hashCondition)
+	hashedPair      = of2(hashPair)
 )
 
 // hashText returns the upper 53 bits of the 64-bit FNV-1a hash, after the finalizer of MurmurHash3 has mixed it. Without
@@ -76,6 +87,14 @@ func hashText(text []byte) float64 {
 	h *= 0xc4ceb9fe1a85ec53
 	h ^= h >> 33
 	return float64(h >> 11)
+}
+
+// hashPair combines two hashes.
+func hashPair(first, second float64) float64 {
+	var buf [16]byte
+	binary.BigEndian.PutUint64(buf[:8], uint64(first))
+	binary.BigEndian.PutUint64(buf[8:], uint64(second))
+	return hashText(buf[:])
 }
 
 func hashValue(encoded []byte) float64 {

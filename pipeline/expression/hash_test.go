@@ -1,6 +1,7 @@
 package expression
 
 import (
+	"encoding/binary"
 	"fmt"
 	"hash/fnv"
 	"math"
@@ -30,6 +31,11 @@ func TestHashNeverChanges(t *testing.T) {
 		`false`:               5919085833583324,
 		`9007199254740993`:    6741429116668156,
 		`9223372036854775807`: 8645652245522026,
+		`"a", 7`:              286539720375183,
+		`7.0, "a"`:            6737541789283922,
+		`"ab", "c"`:           7513254711933047,
+		`"a", "bc"`:           5579580286477922,
+		`"a", 0/0, true`:      3460435798040179,
 	} {
 		tree, err := Parse("hash(" + argument + ")")
 		if err != nil {
@@ -68,6 +74,15 @@ func TestHashSpreads(t *testing.T) {
 			}
 		}
 	}
+}
+
+func documentedHashOfAll(values []any) float64 {
+	h := documentedHash(values[0])
+	for _, v := range values[1:] {
+		pair := binary.BigEndian.AppendUint64(nil, uint64(h))
+		h = documentedHash(string(binary.BigEndian.AppendUint64(pair, uint64(documentedHash(v)))))
+	}
+	return h
 }
 
 // documentedHash is the oracle's hash of a float64, a bool, a string or nil.

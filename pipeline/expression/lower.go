@@ -159,7 +159,7 @@ func (l *lowering) call(n *node) *term {
 	case fn.shows != nil:
 		return l.clock(n)
 	case fn.name == "hash":
-		return l.hash(n.args[0])
+		return l.hashAll(n.args)
 	case fn.does == modulo:
 		return l.remainder(n.args[0], n.args[1])
 	case fn.name == "number" && l.exact && l.isField(n.args[0]): // it may be a number already

@@ -59,7 +59,7 @@ func (o oracle) evaluate(t *tree) any {
 	}
 	switch {
 	case t.what == "hash":
-		return documentedHash(v[0])
+		return documentedHashOfAll(v)
 	case t.what == "??" && v[0] != nil:
 		return v[0]
 	case t.what == "??", t.what == "?" && v[0] == true:

@@ -129,7 +129,7 @@ var scalars = []scalar{
 		args: typed(Text, "s", "regex"), gives: Text, pattern: extracting,
 	},
 	{name: "replace", doc: "s with every occurrence of old replaced by new; the result is missing if it would exceed 1 MiB", args: typed(Text, "s", "old", "new"), gives: Text, does: of3(replace)},
-	{name: "hash", doc: "an integer from 0 to 2^53 - 1 that is the same in every release; x can be of any type, or even missing", args: typed(Any, "x"), gives: Number},
+	{name: "hash", doc: "an integer from 0 to 2^53 - 1 that is the same in every release; each value can be of any type, or even missing", args: typed(Any, "x"), more: true, gives: Number},
 }
 
 // typed returns arguments that have one type.

@@ -78,6 +78,8 @@ var operators = grammar{
 		{"max(<number>, <constant number>, <number>)", "max($1, $2, $3)"},
 		{"clamp(<number>, 0, 2.5)", "min(max($1, 0), 2.5)"},
 		{"len(<string>)", "length($1)"},
+		{"(hash(lower(<string>)) % 7)", "(hash(lower($1)) % 7)"},
+		{"(hash(upper(<string>), <digit>, (not <condition>)) % 7)", "(hash(upper($1), $2, CASE NOT $3 WHEN 1 THEN 'true' WHEN 0 THEN 'false' END) % 7)"},
 		{"indexOf(<string>, <constant string>)", "(instr($1, $2) - 1)"},
 	}),
 	"condition": append(choices("condition"), []rule{

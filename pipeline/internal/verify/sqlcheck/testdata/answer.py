@@ -33,6 +33,23 @@ def to_float(number: float) -> float:
     return float(struct.unpack("f", struct.pack("f", number))[0])
 
 
+def hash_bytes(data: bytes) -> int:
+    h = 0xCBF29CE484222325
+    for byte in data:
+        h = (h ^ byte) * 0x100000001B3 % 2**64
+    for factor in (0xFF51AFD7ED558CCD, 0xC4CEB9FE1A85EC53):
+        h = (h ^ h >> 33) * factor % 2**64
+    return (h ^ h >> 33) >> 11
+
+
+def hash_values(*values: None | int | str) -> int:
+    """Follows the manual's description of hash. A missing value has a hash too."""
+    result, *others = (hash_bytes(b"" if value is None else str(value).encode()) for value in values)
+    for other in others:
+        result = hash_bytes(struct.pack(">QQ", result, other))
+    return result
+
+
 def encode(value: Value) -> str:
     """JSON has no infinity, but it has numbers that no double holds."""
     return repr(value).replace("inf", "9e999") if isinstance(value, float) else json.dumps(value)
@@ -42,6 +59,7 @@ def main() -> None:
     db = sqlite3.connect(":memory:", cached_statements=0)
     for function in (regexp, regexp_extract, split_part, to_float):
         db.create_function(function.__name__, -1, strict(function), deterministic=True)
+    db.create_function("hash", -1, hash_values, deterministic=True)
     for line in sys.stdin:
         try:
             rows = db.execute(line).fetchall()
