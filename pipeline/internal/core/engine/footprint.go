@@ -11,7 +11,8 @@ const (
 	tableBytes      = 24  // a group's part of a table that has just grown
 	identityBytes   = 40  // a row that source.unique remembers
 	carryValueBytes = 16  // what the carry takes for each value that it counts against max_samples
-	newSeriesBytes  = 400 // a series that a commit adds to the carry, with its encoding and the means to undo that
+	seriesBytes     = 160 // what a series in the carry takes beyond that: the state of its counter, and room to undo a change
+	newSeriesBytes  = 600 // a series that a commit adds to the carry, with its encoding
 )
 
 // Footprint is an estimate of the memory that a worker needs.
@@ -47,8 +48,8 @@ func (size *Size) addFootprint(f *Footprint) {
 	f.Burst = max(f.Burst, largestPart+largestPart/4+int64(store.OpenGroups())*tableBytes)
 	f.Groups = max(f.Groups, store.OpenGroups())
 	if size.plan.Carries {
-		values, _ := size.carrySize()
-		f.Carry += values * carryValueBytes
+		values, series := size.carrySize()
+		f.Carry += values*carryValueBytes + int64(series)*seriesBytes
 		// From time to time, a commit encodes the whole carry of a shard again.
 		f.Burst = max(f.Burst, values*carryValueBytes/int64(max(len(size.shards), 1)))
 	}
@@ -87,6 +88,9 @@ func (s *shard) bytesToClose() int64 {
 		}
 	}
 	groups = min(groups, s.store.OpenGroups()) // Several panes may have the same groups.
+	if s.keeper != nil && window.Empty && s.plan.Keys == len(s.plan.Groups) {
+		groups = max(groups, len(s.keeper.table.Series())) // Groups without records get results too.
+	}
 
 	bytes := s.store.BytesToClose(groups)
 	if s.keeper != nil {

@@ -1,6 +1,7 @@
 package windows
 
 import (
+	"encoding/binary"
 	"reflect"
 
 	"github.com/aggrun/aggrun/functions"
@@ -13,6 +14,7 @@ import (
 const (
 	stateBytes   = 34  // a group state, with its slot in the pane's hash table
 	groupBytes   = 34  // a group in the index, without its key
+	detailsBytes = 120 // the details that each series has beside its entry in the index
 	inputBytes   = 56  // an inputState
 	keeperBytes  = 100 // an accumulator that keeps single values, without these values
 	sortingBytes = 32  // what sorting takes for each group of a window that closes
@@ -34,6 +36,9 @@ func (s *Store) Bytes() (total, largest int64) {
 	keys := int64(cap(t.groups.keys))
 	total, largest = bytesOfSets(t.sets)
 	total += keys + int64(t.groups.size)*groupBytes + int64(s.Held)*stateBytes
+	if s.plan.Carries {
+		total += int64(t.groups.size) * detailsBytes
+	}
 	for i := range t.blocks.chunks {
 		total += 8 * int64(cap(t.blocks.chunks[i].values))
 	}
@@ -123,10 +128,15 @@ func (s *Store) BytesToClose(groups int) int64 {
 	alreadyFit := max(cap(em.sorter.groups), cap(em.sorter.shares)) // A paged window takes few shares at a time.
 	total := int64(max(groups-alreadyFit, 0)) * sortingBytes
 	listsOnePage := s.inPages && !s.schemaNeedsValues() && !s.plan.Carries
-	// With series, having or top, there are usually far fewer results than states.
-	mayHaveFewResults := s.plan.Keys > len(s.plan.Groups) || em.chooser != nil
-	if listsOnePage || mayHaveFewResults {
+	// Without a carry, having and top choose among the groups first, which usually leaves few results. With a carry, all
+	// results are listed before the choice, and nothing says how many of them will then be sent.
+	choosesFirst := em.chooser != nil && !s.plan.Carries
+	if listsOnePage || choosesFirst {
 		return total
+	}
+	results := groups
+	if s.plan.Keys > len(s.plan.Groups) {
+		results = min(groups, s.groupsOfSeries())
 	}
 
 	values := len(s.plan.Spec.Aggregates)
@@ -139,7 +149,38 @@ func (s *Store) BytesToClose(groups int) int64 {
 	if s.plan.Spec.Updates.Enabled() {
 		perResult *= 2
 	}
-	return total + int64(max(groups-cap(em.results), 0))*int64(perResult)
+	return total + int64(max(results-cap(em.results), 0))*int64(perResult)
+}
+
+// groupTally counts the different values of group_by among the series of a groupIndex.
+type groupTally struct {
+	census census
+	// counted is how many bytes of groupIndex.keys the census has seen.
+	counted int
+}
+
+// groupsOfSeries estimates how many groups the series in the index belong to. That can be ten sites or a million meters.
+// Each call looks only at the series that are new since the last one.
+func (s *Store) groupsOfSeries() int {
+	if len(s.plan.Groups) == 0 {
+		return 1
+	}
+	index := &s.tables.groups
+	if index.tally == nil {
+		index.tally = &groupTally{}
+	}
+	tally := index.tally
+	for tally.counted < len(index.keys) {
+		rest := index.keys[tally.counted:]
+		key := rest[lengthBytes:][:binary.BigEndian.Uint32(rest)]
+		end := 0
+		for range s.plan.Groups {
+			end += lengthBytes + int(binary.BigEndian.Uint32(key[end:]))
+		}
+		tally.census.add(index.hash(key[:end]))
+		tally.counted += lengthBytes + len(key)
+	}
+	return int(tally.census.groups)
 }
 
 // MostGroups returns the number of groups in the partition's largest open pane.

@@ -40,6 +40,8 @@ type groupIndex struct {
 	details []*groupDetails
 	// census also counts the groups that are forgotten.
 	census census
+	// tally is nil until an estimate of memory needs it, and again whenever keys is rebuilt.
+	tally *groupTally
 
 	// seed is random, and salt follows from it.
 	seed maphash.Seed
@@ -103,6 +105,7 @@ func (ix *groupIndex) forgetUnused() {
 	ix.size = 0
 	ix.freeNumbers = nil
 	ix.keys = nil
+	ix.tally = nil
 	for g := groupNumber(length - 1); g > wholePane; g-- {
 		if old.entries[g].states == 0 {
 			ix.freeNumbers = append(ix.freeNumbers, g)

@@ -131,6 +131,34 @@ func TestBytesToCloseAfterPagedWindow(t *testing.T) {
 	}
 }
 
+// A pipeline with counters lists all results of a window at once, so each counts, however the spec comes by them.
+func TestBytesToCloseCountsResultsOfCounters(t *testing.T) {
+	const meters = 5000
+	for settings, results := range map[string]int64{
+		"group_by: meter":                        meters,
+		"group_by: meter, series: site":          meters,
+		"group_by: meter, having: used > 0":      meters,
+		"group_by: meter, top: {n: 3, by: used}": meters, // They may all tie.
+		"group_by: site, series: meter":          10,
+		"series: meter":                          1,
+	} {
+		f := newFilled(testkit.Parsed(t, "pipelines: {p: {source: {topics: '*', format: json}, window: 1s, "+
+			"aggregates: {used: increase(kwh)}, "+settings+"}}"), 1)
+		var bytes int64
+		for first := 0; first < meters; first += 1000 {
+			events := make([]testkit.Event, 1000)
+			for i := range events {
+				events[i].Numbers = map[string]float64{"meter": float64(first + i), "site": float64(i % 10), "kwh": 1}
+			}
+			f.add(t, 0, events)
+			bytes = f.states.BytesToClose(first + len(events))
+		}
+		if each := (bytes - meters*sortingBytes) / results; each < resultBytes*8/10 || each > resultBytes*3/2 {
+			t.Errorf("%s: %d bytes for each of %d results", settings, each, results)
+		}
+	}
+}
+
 // A snapshot of many distinct values fits the memory that was reserved for it, and allocates nothing for each value.
 func TestEncodedSizeOfDistinctValues(t *testing.T) {
 	f := newFilled(testkit.Compiled(t, func(p *spec.Pipeline) {
