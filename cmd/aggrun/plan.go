@@ -49,7 +49,8 @@ statements that the deploy would run there and the privileges that are missing.`
 		RunE: func(c *cobra.Command, _ []string) error { return o.run(c.Context(), s) },
 	}
 	o.bind(c.Flags())
-	_ = c.RegisterFlagCompletionFunc("allow", completeCodes) // the flag exists
+	_ = c.RegisterFlagCompletionFunc("allow", completeCodes)      // the flag exists
+	_ = c.RegisterFlagCompletionFunc("only", o.completePipelines) // the flag exists
 	return c
 }
 
@@ -57,6 +58,7 @@ statements that the deploy would run there and the privileges that are missing.`
 type planOptions struct {
 	inspection
 	base, allow     []string
+	only            []string
 	schemas         string
 	offline, strict bool
 	keepOpen        bool
@@ -66,6 +68,7 @@ type planOptions struct {
 
 func (o *planOptions) bind(fs *pflag.FlagSet) {
 	o.specs.bind(fs)
+	fs.StringSliceVar(&o.only, "only", nil, "preview only the pipelines `NAME,...`")
 	fs.StringArrayVar(&o.base, "base", nil, "`PATH` of the specs before the change, as for -f; repeatable")
 	fs.BoolVar(&o.offline, "offline", false, "do not connect; check only against --base and --schemas")
 	fs.StringVar(&o.schemas, "schemas", "", "with --offline, read topic schemas from `DIR`, as written by "+
@@ -123,6 +126,10 @@ func (o *planOptions) report(ctx context.Context, s streams) (*preview.Report, e
 	if err != nil {
 		return nil, err
 	}
+	selected, err := only(plans, o.only)
+	if err != nil {
+		return nil, err
+	}
 	cfg := kafka.Config{Registries: map[string]string{}, Flags: repeatFlags(o.flags)}
 	for name, r := range loaded.Registries {
 		cfg.Registries[name] = r.URL
@@ -136,20 +143,23 @@ func (o *planOptions) report(ctx context.Context, s streams) (*preview.Report, e
 		}
 	}
 	cfg.KeepOpen = o.keepOpen
-	if cfg.CompleteFrom, err = o.completeFrom.over(plans); err != nil {
+	if cfg.CompleteFrom, err = o.completeFrom.over(selected); err != nil {
 		return nil, err
 	}
 	base := o.loadBase()
 	report, err := kafka.Preview(ctx, cfg, plans, base.plans, preview.Options{
-		Offline: o.offline, Schemas: o.schemas, KeepOpen: o.keepOpen,
+		Offline: o.offline, Schemas: o.schemas, KeepOpen: o.keepOpen, Only: o.only,
 		Based: base.spec != nil, Invalid: base.invalid, Group: o.group.over(cmp.Or(base.spec, loaded)), Registries: cfg.Registries,
 	})
 	if err != nil {
 		return nil, err
 	}
-	report.Findings = slices.Concat(report.Findings, base.findings, base.sharedTables(plans), o.compareConnections(base.spec, loaded))
+	report.Findings = slices.Concat(report.Findings, base.findings, base.sharedTables(selected), o.compareConnections(base.spec, loaded))
 	if o.offline { // online, startup finds these
 		report.Findings = append(report.Findings, findingsOf(finding.SinkConflict, patternSinks(plans))...)
+	}
+	if len(selected) < len(plans) {
+		report.Unchecked = append(report.Unchecked, "the pipelines that --only leaves out")
 	}
 	report.Findings = finding.Sort(report.Findings)
 	return report, nil

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -55,4 +56,23 @@ func TestEndToEndPlanWarnsOfResizedStage(t *testing.T) {
 	s.wantOfStages(misaligned+", warning stage-resized", s.specOf(sums, shifted))
 	s.wantOfStages("", s.specOf(firstStage("window: 20s"), maxima))
 	s.wantOfStages("", s.specOf(firstStage("window: {size: 10s, empty: true}"), sums))
+}
+
+func TestEndToEndPlanListsSinksOfSecondStages(t *testing.T) {
+	s := newStage(t)
+	s.CreateTopic(t, "clicks", 1)
+	path := s.specOf(firstStage(oneShard), secondStage(readsParts, sumOfParts))
+	creates := func(report, sink string) bool {
+		return regexp.MustCompile(`creates .*topic \S+-` + sink + `\b`).MatchString(report)
+	}
+	if report := s.must("plan", "-f", path).stdout; !creates(report, "parts") || !creates(report, "whole") {
+		t.Errorf("want the sinks of both stages:\n%s", report)
+	}
+	if report := s.must("plan", "-f", path, "--only", "whole").stdout; creates(report, "parts") || !creates(report, "whole") {
+		t.Errorf("want only the sink of the second stage:\n%s", report)
+	}
+	s.CreateTopic(t, "whole", 1)
+	if report := s.run("plan", "-f", path).stdout; !creates(report, "parts") || creates(report, "whole") {
+		t.Errorf("want only the sink that is missing:\n%s", report)
+	}
 }

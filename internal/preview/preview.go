@@ -12,6 +12,7 @@ type Options struct {
 	// Based says that the base is known. Invalid has the ids of its pipelines that cannot be compiled.
 	Based    bool
 	Invalid  []string
+	Only     []string // the names of the pipelines to review; empty: all
 	KeepOpen bool     // the deploy has --keep-open-windows
 	Group    string   // the prefix of the base's consumer groups
 	Flags    []string // those that the recommended commands repeat

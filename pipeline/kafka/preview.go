@@ -2,6 +2,7 @@ package kafka
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/aggrun/aggrun/internal/preview"
@@ -26,7 +27,10 @@ func Preview(ctx context.Context, cfg Config, plans, base []*planner.Plan, o pre
 	if o.Offline {
 		return review.Offline(ctx, plans, base, o)
 	}
-	in, err := Inspect(ctx, cfg, plans)
+	selected := slices.DeleteFunc(slices.Clone(plans), func(p *planner.Plan) bool {
+		return len(o.Only) > 0 && !slices.Contains(o.Only, p.Spec.Name)
+	})
+	in, err := Inspect(ctx, cfg, selected)
 	if err != nil {
 		return nil, err
 	}

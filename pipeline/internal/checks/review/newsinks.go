@@ -7,11 +7,40 @@ import (
 
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/words"
+	"github.com/aggrun/aggrun/pipeline/internal/checks/preflight"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 )
 
-// This file finds sinks that the brokers would refuse to create. Startup simply tries. Brokers can
+// This file finds the sinks that a deploy creates, and those that the brokers would refuse. Startup simply tries. Brokers can
 // validate a creation without making it, but that needs the permission to create, which plan lacks.
+
+// addLaterCreations adds what a second stage creates once its first stage has created the topics that it reads. The report
+// of startup covers only the topics that exist. It reports whether there is a sink among the additions.
+func (w *online) addLaterCreations(v *version, startup preflight.Report) (hasSink bool) {
+	if !v.Spec.Sink.Create || startup.Refusal != nil {
+		return false
+	}
+	var names []string
+	for _, t := range v.topics {
+		if w.listed.Has(t.name) || t.refused {
+			continue
+		}
+		for _, sink := range v.Outputs(t.name) {
+			if w.listed.Has(sink) {
+				continue
+			}
+			names = append(names, "topic "+sink)
+			if v.Spec.Sink.NeedsRegistry() {
+				names = append(names, "schema "+sink+"-value")
+			}
+		}
+	}
+	if len(names) == 0 {
+		return false
+	}
+	v.creates = append(v.creates, without(names, v.creates)...)
+	return true
+}
 
 // checkNewSinks checks versions that have sinks to create.
 func (w *online) checkNewSinks(ctx context.Context, versions []*version) {

@@ -71,7 +71,14 @@ func (w *online) inspect(ctx context.Context, versions []*version) error {
 		}
 	}
 	w.readSinkSettings(ctx, versions)
-	w.checkNewSinks(ctx, slices.DeleteFunc(slices.Clone(next), func(v *version) bool { return len(reports[v].Create) == 0 }))
+	var creators []*version
+	for _, v := range next {
+		createsLater := w.addLaterCreations(v, reports[v])
+		if createsLater || len(reports[v].Create) > 0 {
+			creators = append(creators, v)
+		}
+	}
+	w.checkNewSinks(ctx, creators)
 	if err := w.readDeployed(ctx, versions, reports); err != nil {
 		return err
 	}

@@ -47,18 +47,21 @@ const (
 // review is one run of the checks.
 type review struct {
 	preview.Options
-	changes []*change
+	changes  []*change
+	ofOthers []finding.Finding // about pipelines that Only leaves out
 }
 
 // run reviews plans. base may be empty.
 func run(ctx context.Context, w world, plans, base []*planner.Plan, o preview.Options) (*preview.Report, error) {
 	r := &review{Options: o}
-	r.pairByID(versionsOf(plans), versionsOf(base))
+	selected, selectedBase, others := r.selectVersions(versionsOf(plans), versionsOf(base))
+	r.pairByID(selected, selectedBase)
 	versions := r.versions(func(*change) bool { return true })
 	if err := w.inspect(ctx, versions); err != nil {
 		return nil, err
 	}
 	r.pairRenamed()
+	r.dropRemoved()
 	if err := w.try(ctx, r.versions(func(c *change) bool { return c.next != nil }), fewRecords); err != nil {
 		return nil, err
 	}
@@ -68,7 +71,7 @@ func run(ctx context.Context, w world, plans, base []*planner.Plan, o preview.Op
 	for _, c := range r.changes {
 		c.compare()
 	}
-	r.checkStages()
+	r.ofOthers = r.checkStagesBeside(others)
 	return r.report(), nil
 }
 
@@ -90,7 +93,7 @@ func (r *review) versions(wanted func(*change) bool) (all []*version) {
 }
 
 func (r *review) report() *preview.Report {
-	out := &preview.Report{}
+	out := &preview.Report{Findings: r.ofOthers}
 	for _, c := range r.changes {
 		out.Pipelines = append(out.Pipelines, c.entry)
 		out.Findings = slices.Concat(out.Findings, c.findings, c.state)
