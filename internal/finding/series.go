@@ -23,6 +23,7 @@ const (
 	HeldPastNull        Code = "held-past-null"
 	HeldTooLong         Code = "held-too-long"
 	HeldInRollup        Code = "held-in-rollup"
+	HeldValueLapsed     Code = "held-value-lapsed"
 )
 
 const (
@@ -42,6 +43,7 @@ var series = []Kind{
 	{StartTimeIgnored, Note, "A restart of a small counter may have been missed", "A small OTLP counter reported a new start time even though its value did not drop. aggrun treats this as a collector restart, but the counter itself may have restarted.", "If no collector reports lifetime totals in this source, have aggrun honour every new start time, as described in the message."},
 	{MaxRateTooLow, Warning, "A counter grows faster than max_rate", "A counter keeps growing faster than its `max_rate` limit allows, and that growth is not counted.", "Raise `max_rate`."},
 	{CounterConditional, Warning, "A condition does not exclude a counter's growth", "The argument of `increase` is `nil` for a while, but the next sample still counts the growth during that time.", "Write `increase_if(x, condition)`."},
+	{HeldValueLapsed, Warning, "A value is no longer counted after a long silence", "A series had no sample for longer than the default `max_gap` period, and its last value was not 0. `integral` and `time_weighted_mean` leave that value out from then on, which is wrong if the source reports only changes.", "Set `max_gap` to the longest time that a value may last."},
 	{RiseRefused, Note, "A rise above max_rate was not counted", "A counter has risen faster than its `max_rate` limit allows and has stayed at the higher level. The rise was not counted, which is correct if the meter was replaced.", "If the growth was real, raise `max_rate`."},
 	{CounterForgotten, Note, "Growth during a long gap was not counted", "A counter went without a sample for longer than the default `max_gap` period, so its next sample only set a new baseline.", "Set `max_gap` to the value suggested in the message."},
 	{CounterPauses, Note, "A counter grows mostly during gaps", "A series grows mostly during long gaps between samples, for example because a tariff field is used in `group_by` or `where`.", "Write `increase_if(x, condition)`."},
