@@ -97,6 +97,7 @@ var adviceCases = []adviceCase{
 	{code: finding.HeldPastNull, settings: ofDevices + "polled}, window: {size: 5m, empty: true}, aggregates: {n: integral(watts)}"},
 	{code: finding.HeldTooLong, settings: ofDevices + "failed}, window: {size: 5m, empty: true}, aggregates: {n: integral(kwh)}"},
 	{code: finding.HeldInRollup, settings: ofDevices + "paused}, window: {size: 1h, empty: true}, rollups: 1mo, aggregates: {n: integral(kwh)}"},
+	{code: finding.HeldValueLapsed, settings: ofDevices + "paused}, window: 1h, aggregates: {n: integral(kwh)}"},
 }
 
 func TestAdviceHasCases(t *testing.T) {

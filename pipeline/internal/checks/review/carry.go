@@ -6,6 +6,7 @@ import (
 	"github.com/aggrun/aggrun/internal/advice"
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/specfields"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 )
@@ -23,6 +24,13 @@ func (c *change) checkCarry() {
 		c.state = append(c.state, finding.New(finding.HeldValuesLost, "A sum over the results of integral can be too "+
 			"low, because a group gets no result for a window in which it has no records. If a series can be silent "+
 			"for a whole window, write %s.", next.Spec.Advise(advice.Set("window.empty", true))).At(next.Spec, "window"))
+	}
+	// Recent records rarely show a value that lapses, since that can take months.
+	if held := next.HeldFunctions(); len(held) > 0 && next.Carries && next.Spec.MaxGap == 0 {
+		f := finding.New(finding.MaxGapDefault, "A series drops out of %s after %s without a sample, which is the default "+
+			"max_gap. If the source reports only changes, set max_gap to the longest time that a value may last.",
+			list(held), words.Nanoseconds(next.MaxGap))
+		c.state = append(c.state, f.Keyed().At(next.Spec, "max_gap"))
 	}
 }
 

@@ -25,6 +25,8 @@ type carrying struct {
 	// watched checks some of the series for signs that the spec does not fit them. It changes no result, and is nil if
 	// no series is watched.
 	watched *symptoms.Shard
+	// lapsesDue is the event time up to which no held value in the carry can lapse, or None if that is not known.
+	lapsesDue int64
 }
 
 func newCarrying(s *shard) windowing {
@@ -32,6 +34,7 @@ func newCarrying(s *shard) windowing {
 		clockKind: clockKind{s},
 		keeper:    newKeeper(s),
 		watched:   s.observer.Shard(),
+		lapsesDue: stream.None,
 	}
 	return windowing{kind: k, keeper: k.keeper}
 }
@@ -40,6 +43,7 @@ func newCarrying(s *shard) windowing {
 // the carry can give results before any batch has brought them.
 func (k *carrying) restore(p *partition, pos checkpoint.Position) {
 	k.keeper.restore(pos)
+	k.lapsesDue = stream.None
 	k.shard.noteFields(p, pos.Fields)
 }
 
@@ -85,7 +89,15 @@ func (k *carrying) waiting() (results, states int) {
 func (k *carrying) emit(e windows.Emission, maxResults int) (results []stream.Result, through int64, all bool) {
 	k.keeper.table.Discard() // The table may still have the changes of a commit that was aborted.
 	e.Carry = k.keeper.table // Listing a window reads the last samples from here, and replaces them.
-	return k.clockKind.emit(e, maxResults)
+	results, through, all = k.clockKind.emit(e, maxResults)
+	if k.watched != nil && k.watched.WantsLapses() {
+		covered := through
+		if all {
+			covered = k.shard.committableThrough() // The later windows have no results, but values lapse in them too.
+		}
+		k.lapsesDue = k.shard.store.ShowLapses(k.watched, covered, k.lapsesDue)
+	}
+	return results, through, all
 }
 
 // dropCommitted is called after a commit has succeeded. It drops the windows that are now final, and keeps what they

@@ -137,7 +137,7 @@ func (t *track) report(code finding.Code, d *diagnosis) {
 		d.cure = needsAggregate + ". " + d.cure
 	}
 	subject := t.Text
-	if name := t.series.name(); name != "" {
+	if name := seriesName(t.plan, t.series.values); name != "" {
 		subject = fmt.Sprintf("%s of series %s", subject, name)
 	}
 	f := finding.New(code, "In topic %s, %s %s. %s", t.partition.Topic, subject, d.symptom, d.cure).

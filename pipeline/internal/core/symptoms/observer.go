@@ -43,6 +43,9 @@ type Observer struct {
 	passed    bool // some series has found no place
 	round     Mark
 	found     []finding.Finding
+
+	wantsLapses bool
+	lapse       string // describes a lapse that is not reported yet
 }
 
 // Mark is what the caller keeps with a series, so that it need not look up one that is not watched. It starts as 0.
@@ -54,6 +57,7 @@ func NewObserver(plan planner.Opened) *Observer {
 		return nil
 	}
 	o := &Observer{plan: plan, fields: map[fieldID][]*argument{}, keys: map[string]int{}, round: 1}
+	o.wantsLapses = lapsesByDefault(plan)
 	for _, f := range plan.Followed() {
 		o.arguments = append(o.arguments, newArgument(plan, f))
 	}
@@ -127,6 +131,7 @@ func (s *Shard) Close(through int64) {
 			t.close(through)
 		}
 	}
+	s.reportLapse()
 	if s.places >= mostTracks && through != stream.None {
 		s.replaceSilent(through)
 	}
@@ -134,7 +139,7 @@ func (s *Shard) Close(through int64) {
 
 // replaceSilent makes room for other series, or those of jobs that have ended would fill the sample for ever.
 func (s *Shard) replaceSilent(through int64) {
-	longest := max(24*hour, 2*s.plan.MaxSpan())
+	longest := max(24*hour, stream.Times(2, s.plan.MaxSpan()))
 	s.remove(func(series *Series) bool { return series.tracks != nil && through-series.newest > longest })
 }
 

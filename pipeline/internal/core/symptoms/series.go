@@ -134,13 +134,13 @@ func (s *Series) release() {
 // longestName limits the name of a series in a message, bytes.
 const longestName = 200
 
-// name is like host="a", port=1. It is "" if all records are one series.
-func (s *Series) name() string {
+// seriesName is like host="a", port=1. It is "" if all records are one series.
+func seriesName(plan planner.Opened, values []stream.GroupValue) string {
 	var parts []string
-	names := s.shard.plan.KeyNames()
+	names := plan.KeyNames()
 	for i, name := range names {
 		if !slices.Contains(names[i+1:], name) { // with without, the group is a part of the later value
-			parts = append(parts, name+"="+string(s.values[i].AppendJSON(nil)))
+			parts = append(parts, name+"="+string(values[i].AppendJSON(nil)))
 		}
 	}
 	name := strings.Join(parts, ", ")

@@ -77,6 +77,10 @@ type trackedInput struct {
 	// the state of the counter at that sample, and is zero for a gauge.
 	last  functions.Point
 	state functions.CounterState
+
+	// text names the input in messages. lapsed is the first held value that has lapsed in the shard's windows, or nil.
+	text   string
+	lapsed *lapse
 }
 
 // seriesFunction says how one output of a follower is computed.
@@ -129,7 +133,7 @@ func (f *follower) track(searchFrom int, column carry.Column, input, slot int) i
 	if i := slices.IndexFunc(f.tracked[searchFrom:], isSame); i >= 0 {
 		return searchFrom + i
 	}
-	t := trackedInput{source: column.Source, input: input, slot: slot}
+	t := trackedInput{source: column.Source, input: input, slot: slot, text: column.Text}
 	t.column = f.table.Number(column) // this adds the column if it is new
 	// Kind says whether the samples are those of a counter, of a gauge, or values that hold until the next sample.
 	// MaxGap is how long a sample stays valid. MaxRate is the most that a counter can grow per second, or 0 if unknown.
@@ -205,6 +209,7 @@ func (f *follower) followSeries(key string, inCarry *carry.Series, shares []shar
 			f.tracked[i].addPieces(moved.pieces[i])
 		} else {
 			f.addToTotal(&f.tracked[i], inCarry, shares)
+			f.noteLapse(&f.tracked[i], key)
 		}
 	}
 

@@ -175,3 +175,50 @@ func TestOldSeriesHaveLostNoBaselines(t *testing.T) {
 		t.Errorf("got %v, %v", found, err)
 	}
 }
+
+func TestLapsedValues(t *testing.T) {
+	const (
+		day     = 86400
+		monthly = "group_by: id, window: {size: 1mo, empty: true}, aggregates: {n: integral(x)}"
+		means   = "window: 1h, aggregates: {n: time_weighted_mean(x)}, "
+		lapsed  = "held-value-lapsed: The value x of series id=0 was 3, .*"
+	)
+	// silent has one sample of series 0, and then only those of another series, which is empty.
+	silent := func(x int) func(int) sample {
+		return func(i int) sample {
+			if i == 0 {
+				return sample{x: x}
+			}
+			return sample{seconds: float64(i * day), id: 1}
+		}
+	}
+	every := func(seconds float64) func(int) sample {
+		return func(i int) sample { return sample{seconds: float64(i) * seconds, x: 3} }
+	}
+	for _, c := range []struct {
+		name, settings string
+		n              int
+		of             func(i int) sample
+		want           string
+	}{
+		{"a bucket that never changes", monthly, 80, silent(3), lapsed + "more than 62d.* `max_gap: 3650d` in the pipeline."},
+		{"before it lapses", monthly, 50, silent(3), ""},
+		{"an empty bucket", monthly, 80, silent(0), ""},
+		{"max_gap is set", monthly + ", max_gap: 62d", 80, silent(3), ""},
+		{"it returns in the window in which it lapses", monthly, 2, every(70 * day), lapsed},
+		{"it returns just in time", monthly, 5, every(62 * day), ""},
+		{"without empty windows", "group_by: id, window: 1h, operations: integral", 4, silent(3), lapsed + "empty: true.*"},
+		{"overlapping windows", "group_by: id, window: {size: 3h, advance: 1h, empty: true}, aggregates: {n: integral(x)}", 4, silent(3), lapsed},
+		{"a daily report in overlapping windows", "window: {size: 3h, advance: 1h}, aggregates: {n: integral(x)}", 9, every(day), ""},
+		{"the mean of a device that is retired", means + "group_by: id", 4, silent(3), ""},
+		{"the mean of several devices", means + "series: id", 4, silent(3), lapsed},
+		{"a counter", "group_by: id, window: {size: 1mo, empty: true}, aggregates: {n: delta(x)}", 80, silent(3), ""},
+		{"a series that is not watched", monthly, 1502, func(i int) sample {
+			return sample{seconds: float64(i / 1501 * 80 * day), id: i, x: 3 * (i / 1500)}
+		}, "held-value-lapsed: The value x of series id=1500 .*"},
+	} {
+		if got := symptomsOf(t, c.settings, c.n, c.of); !regexp.MustCompile("^" + c.want + "$").MatchString(got) {
+			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
+		}
+	}
+}
