@@ -25,7 +25,8 @@ prints nothing if the specs are valid. It does not connect to Kafka, so the fiel
 that a spec uses are only checked against the topics by plan, or at startup.
 
 If a pipeline reads the results of another, vet warns about fields that those
-results cannot have, and about sums over windows that do not fit together.
+results cannot have, and about sums over windows that do not fit together. It
+also warns about slices that split a group or use top.
 Warnings do not change the exit status.`,
 		Example: `  # Check one pipeline.
   aggrun vet -f examples/wind-vector
@@ -56,7 +57,7 @@ func (f *specs) vet() (warnings []finding.Finding, err error) {
 	if err != nil {
 		return nil, err
 	}
-	warnings = finding.Sort(slices.Concat(kafka.VetStageFields(plans), kafka.VetStageWindows(plans)))
+	warnings = finding.Sort(slices.Concat(kafka.VetStageFields(plans), kafka.VetStageWindows(plans), kafka.VetSlices(plans)))
 	return warnings, slices.Concat(patternSinks(plans), kafka.VetTests(plans, s.Tests)).Err()
 }
 

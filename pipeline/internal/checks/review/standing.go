@@ -6,6 +6,7 @@ import (
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/preview"
 	"github.com/aggrun/aggrun/internal/specfields"
+	"github.com/aggrun/aggrun/pipeline/internal/checks/preflight"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -16,7 +17,7 @@ import (
 
 func (c *change) checkState() {
 	observed := slices.Concat(c.next.findings, c.next.sampleFindings())
-	written := slices.Concat(c.next.ignoredSettings(), c.next.ignoredAtSinks(), c.atFirstStart(c.next))
+	written := slices.Concat(c.next.ignoredSettings(), c.next.ignoredAtSinks(), c.atFirstStart(c.next), c.next.sliceWarnings())
 	c.state = observed
 	c.checkBadRecords()
 	if c.base == nil && c.next.deployed != nil {
@@ -30,9 +31,13 @@ func (c *change) checkState() {
 	case c.same:
 		c.demote(func(finding.Finding) bool { return true })
 	case c.base != nil:
-		before := slices.Concat(c.base.findings, c.base.sampleFindings(), c.base.ignoredSettings(), c.base.ignoredAtSinks(), c.atFirstStart(c.base))
+		before := slices.Concat(c.base.findings, c.base.sampleFindings(), c.base.ignoredSettings(), c.base.ignoredAtSinks(), c.atFirstStart(c.base), c.base.sliceWarnings())
 		c.demote(among(before))
 	}
+}
+
+func (v *version) sliceWarnings() []finding.Finding {
+	return preflight.SliceWarnings(v.Plan, v.writers)
 }
 
 // ofTopics are the codes that say more about topics than about what a spec computes of them.

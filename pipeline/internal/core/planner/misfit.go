@@ -16,7 +16,7 @@ import (
 
 // misfit returns the error of such a field. typ is its type, or its value in a sample.
 func (p *Plan) misfit(s *Source, n fieldReference, typ string, known []Schema) spec.Error {
-	wrong, more := s.misfit(n, typ, known), p.underAggregates(n, known)+globAdvice(n)
+	wrong, more := s.misfit(n, typ, known, Open(p).slicerOf(s)), p.underAggregates(n, known)+globAdvice(n)
 	if _, scalar, _ := describe(known, n.path, stream.Key); !scalar || !n.listed || !slices.Contains(s.Spec.Fields, n.name) || strings.Contains(typ, "enum ") {
 		return p.Spec.ErrorAt(n.at, n.offset, "%s%s", wrong, more)
 	}
@@ -31,8 +31,8 @@ func (s *Source) first(n fieldReference) string {
 	return s.reference(leafAt(strings.ReplaceAll(n.name, stream.Every, "[0]")))
 }
 
-// misfit describes such a field.
-func (s *Source) misfit(n fieldReference, typ string, known []Schema) string {
+// misfit describes such a field. slice knows what the source hashes.
+func (s *Source) misfit(n fieldReference, typ string, known []Schema, slice *slicer) string {
 	wrong := typ // a path that leads into a type without members
 	if !strings.HasPrefix(typ, "field ") {
 		wrong = fmt.Sprintf("field %s is %s, not %s", n.name, typ, want(n.form))
@@ -53,12 +53,17 @@ func (s *Source) misfit(n fieldReference, typ string, known []Schema) string {
 	if _, fits, _ := describe(known, n.path+stream.Every, n.form); fits && strings.HasPrefix(n.at, "aggregates.") {
 		return fmt.Sprintf("%s; write `%s[*]` for all its elements, or `%[2]s[0]` for the first", wrong, n.name)
 	}
+	isHashed := slices.Contains(slice.found.Basis, n.path) && strings.HasPrefix(n.at, s.Spec.Path+".")
 	for _, schema := range known {
 		for _, path := range schema.Known() {
-			if isInside(path, n.path) && takes(schema, path, n.form) {
+			splitsGroups := isHashed && !slice.basisOfName(path).determined
+			if isInside(path, n.path) && takes(schema, path, n.form) && !splitsGroups {
 				return wrong + "; use the path of a value inside it, such as `" + path + "`"
 			}
 		}
+	}
+	if isHashed {
+		return wrong + "; hash only single values that all records of a group share"
 	}
 	return wrong
 }
