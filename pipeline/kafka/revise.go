@@ -167,6 +167,19 @@ func (r *run) tellRevised(rev *revisionRun) {
 			"of their groups no longer have a result. A revision cannot withdraw these groups.").
 			Do("Backfill these windows with --overwrite --withdraw.").Run(command))
 	}
+	if windows := rev.revised.Unmatched; windows != none {
+		r.problems.Observe(rev.skipped(windows, "a lookup table has been edited since they were written, and lacks values "+
+			"for some of their records. They would get the warning lookup-misses, so their results are kept.").
+			Do("Add the missing rows, or restore them if they were pruned. Then reload, and backfill these windows.").
+			Run(r.overwrite(windows)))
+	}
+	if windows := rev.revised.Moved; windows != none {
+		command := r.work.Commands.Backfill(cluster.Moment(windows.From), cluster.Moment(windows.To), "--overwrite", "--withdraw")
+		r.problems.Observe(rev.skipped(windows, "a lookup table has been edited since they were written, and some of their "+
+			"groups would lose records or vanish. Their results are kept.").
+			Do("Check that the table is right for these dates, and that the source still has all their records. Then " +
+				"backfill these windows with --overwrite --withdraw.").Run(command))
+	}
 	if windows := rev.revised.Refused; windows != none {
 		r.problems.Observe(rev.skipped(windows, "the updates topic refuses their results: "+words.Stop(fmt.Sprint(rev.revised.Refusal))).
 			With("error", rev.revised.Refusal).Do("Fix this cause, and then backfill these windows.").Run(r.overwrite(windows)))

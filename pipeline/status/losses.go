@@ -56,7 +56,8 @@ func Explain(why engine.Reason, l *engine.Loss, s *spec.Pipeline) (what, advice 
 // ExplainOutdated continues a sentence after "because". It says why some recent windows must not be revised, and what
 // to do instead.
 func ExplainOutdated() string {
-	return "they were written before a change of the topics, lookup tables, rows, groups, window size or sink.time, " +
+	return "they were written before a change of the topics, rows, groups, window size or sink.time, " +
+		"before an edit of a lookup table that has no since column, " +
 		"or before the pipeline skipped windows or resumed from its sink. " +
 		"If the source still has all their records, a backfill can recompute them from the current spec and its current topics."
 }

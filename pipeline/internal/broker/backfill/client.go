@@ -56,6 +56,8 @@ type Client struct {
 	wouldHarm []bool
 	// isWorse has such entries too. It is true if the reason is that the total of the window would fall (totals.go).
 	isWorse []bool
+	// editHarms has such entries too, which say whether the reason is an edit of a lookup table (reviseedits.go).
+	editHarms []editHarm
 
 	// These add up the commits that have succeeded, for the report and the warnings (report.go).
 	computedResults           int64           // the requested results, whether they were written or in the sink already
@@ -78,6 +80,9 @@ type Client struct {
 	// These are for a revision run (revisegroups.go).
 	groups            existingGroups
 	windowsToWithdraw engine.Gap // the times from the first window that has lost a group of replaced inputs to the last
+
+	// These are the same for the windows that an edit of a table keeps from being revised (reviseedits.go).
+	windowsWithNewMisses, windowsWithMovedRecords engine.Gap
 }
 
 // Client reads the sinks and the updates topics, and returns the Client for a membership. The membership must have
@@ -232,7 +237,7 @@ func (c *Client) Commit(commit *engine.Commit) (bool, error) {
 	}
 	for i := range commit.Results {
 		c.noteOutcome(commit, i)
-		c.accountFor(&commit.Results[i], c.wouldHarm[i], c.isWorse[i])
+		c.accountFor(&commit.Results[i], c.wouldHarm[i], c.isWorse[i], c.editHarms[i])
 	}
 	return true, err
 }

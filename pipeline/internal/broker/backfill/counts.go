@@ -18,7 +18,7 @@ import (
 //
 //   - A revision run (the mode revising) computes windows again after late records, which only add rows. So if it finds
 //     a group with fewer records, or no longer finds the group, the source has changed, and the run leaves the whole
-//     window alone.
+//     window alone. reviseedits.go adds rules for windows from before an edit of a lookup table.
 //   - A backfill with --overwrite may lower counts on purpose, for example with a new where. It keeps the existing
 //     result in the first complete window of a truncated log, because only an estimate says that this window is
 //     complete. It also keeps it if a backfill or a revision run of the same spec has counted more records. totals.go
@@ -36,12 +36,15 @@ import (
 func (c *Client) findHarmful(commit *engine.Commit) {
 	c.wouldHarm = append(c.wouldHarm[:0], make([]bool, len(commit.Results))...)
 	c.isWorse = append(c.isWorse[:0], make([]bool, len(commit.Results))...)
+	c.editHarms = append(c.editHarms[:0], make([]editHarm, len(commit.Results))...)
 	overwrites := c.job.request.Mode == Overwrite
 	for first := 0; first < len(commit.Results); {
 		window := leadingWindow(commit.Results[first:])
 		hasLeftovers := c.job.hasLeftoverInputs(&window[0]) // These would count twice (stageleftovers.go).
-		keepsWindow := !hasLeftovers && c.isHarmfulWindow(window)
+		harm := c.harmOfEdit(window)
+		keepsWindow := !hasLeftovers && (harm != noEditHarm || c.isHarmfulWindow(window))
 		for i := range window {
+			c.editHarms[first+i] = harm
 			keepsResult := overwrites && c.isHarmfulResult(&window[i])
 			c.wouldHarm[first+i] = keepsWindow || keepsResult || hasLeftovers
 			// The message about totals advises --complete-from, which does not override the rule for the same spec.

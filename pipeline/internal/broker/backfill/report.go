@@ -24,10 +24,10 @@ import (
 // accountFor notes what became of one result of a commit that has succeeded, whether it was written or left out.
 // wouldHarm says that it was left out because a lower count shows that the source has lost records. Under --only-missing,
 // it says that the sink may have the records of its window in other results. isWorse says that the reason is the total
-// of its window (totals.go).
+// of its window (totals.go), and harm that it is an edit of a table (reviseedits.go).
 //
 // It also removes the result from c.inSink, where only the results remain that this run has not computed.
-func (c *Client) accountFor(r *stream.Result, wouldHarm, isWorse bool) {
+func (c *Client) accountFor(r *stream.Result, wouldHarm, isWorse bool, harm editHarm) {
 	if c.job.isLeadIn(r) {
 		return
 	}
@@ -52,6 +52,8 @@ func (c *Client) accountFor(r *stream.Result, wouldHarm, isWorse bool) {
 		if !isInSink {
 			c.computedResults-- // Otherwise the report would take the result as present in the sink.
 		}
+	case harm != noEditHarm:
+		c.noteEditHarm(r, harm)
 	case isWorse:
 		c.worseWindows.add(r)
 		if !isInSink {

@@ -57,6 +57,8 @@ type Revised struct {
 	Fewer     engine.Gap // they would have fewer records than their last versions
 	Doubled   engine.Gap // an earlier stage has leftover results for them, whose records would count twice
 	Regrouped engine.Gap // an earlier stage has rewritten their inputs, and a group would have to be withdrawn
+	Unmatched engine.Gap // after an edit of a lookup table, they would get lookup-misses
+	Moved     engine.Gap // after an edit of a lookup table, a group would shrink or vanish
 	Refused   engine.Gap // the updates topic refuses their results
 	Refusal   error      // the last error with which the topic refused them; nil if Refused is zero
 }
@@ -147,6 +149,8 @@ func (rev *RevisionRun) compute(ctx context.Context, j *Job, outcome *Revised) e
 	client.holdWindowsWithLeftovers()
 	client.noteEmptiedWindows()
 	outcome.Regrouped = client.windowsToWithdraw
+	outcome.Unmatched = client.windowsWithNewMisses
+	outcome.Moved = client.windowsWithMovedRecords
 	outcome.Fewer = client.windowsWithTooFew
 	outcome.Doubled = client.windowsWithLeftovers
 	return client.CheckOvertaken()

@@ -22,7 +22,16 @@ import (
 
 // existingGroups says how many groups each window had at the start of a revision run, by resultID.closesMillis. A window
 // is removed once the run has computed it.
-type existingGroups struct{ inSink, inUpdates map[int64]int }
+type existingGroups struct {
+	inSink, inUpdates map[int64]int
+	// withMisses has the windows in which the last version of some group carries lookup-misses.
+	withMisses map[int64]bool
+}
+
+// hadNoMisses reports whether a window had results, and none of them carried lookup-misses.
+func (g existingGroups) hadNoMisses(closesMillis int64) bool {
+	return g.inSink[closesMillis]+g.inUpdates[closesMillis] > 0 && !g.withMisses[closesMillis]
+}
 
 // isOfOtherShard reports whether a revision run reads a result that names another shard than its own.
 func (j *Job) isOfOtherShard(r *kgo.Record) bool {
@@ -35,7 +44,7 @@ func (j *Job) isOfOtherShard(r *kgo.Record) bool {
 
 // countGroups fills in c.groups. Partial results, which were written while the window was open, do not count.
 func (c *Client) countGroups() {
-	c.groups = existingGroups{inSink: map[int64]int{}, inUpdates: map[int64]int{}}
+	c.groups = existingGroups{inSink: map[int64]int{}, inUpdates: map[int64]int{}, withMisses: map[int64]bool{}}
 	for id, existing := range c.inSink {
 		if !existing.isOfOtherShard {
 			c.groups.inSink[id.closesMillis]++
@@ -44,6 +53,16 @@ func (c *Client) countGroups() {
 	for id, last := range c.versions.last {
 		if last.isComplete() && !last.isOfOtherShard {
 			c.groups.inUpdates[id.closesMillis]++
+			if last.warnings.Has(stream.LookupMisses) {
+				c.groups.withMisses[id.closesMillis] = true
+			}
+		}
+	}
+	// The sink counts only for a window that was written before updates were turned on, since it has no revisions.
+	for id, existing := range c.inSink {
+		isLastVersion := c.groups.inUpdates[id.closesMillis] == 0 && !existing.isOfOtherShard
+		if isLastVersion && existing.warnings.Has(stream.LookupMisses) {
+			c.groups.withMisses[id.closesMillis] = true
 		}
 	}
 }
@@ -75,8 +94,8 @@ func (g existingGroups) forget(id resultID) {
 	delete(g.inUpdates, id.closesMillis)
 }
 
-// noteEmptiedWindows adds to c.windowsToWithdraw the windows that have lost all their groups, and so have yielded no
-// result that could show it. It is called when the worker has finished.
+// noteEmptiedWindows notes the windows that have lost all their groups to replaced inputs or to an edit of a table, and so
+// have yielded no result that could show it. It is called when the worker has finished.
 func (c *Client) noteEmptiedWindows() {
 	j := c.job
 	emptied := maps.Clone(c.groups.inSink)
@@ -84,8 +103,12 @@ func (c *Client) noteEmptiedWindows() {
 	for closesMillis := range emptied {
 		end := closesMillis * 1e6
 		window := &stream.Result{Sink: j.Sinks()[0], Start: planner.Open(j.Plan).StartOf(end), End: end}
-		if j.replacedRecordsIn(window) > 0 && !j.hasLeftoverInputs(window) {
+		switch {
+		case j.hasLeftoverInputs(window): // holdWindowsWithLeftovers has noted it.
+		case j.replacedRecordsIn(window) > 0:
 			c.windowsToWithdraw = c.windowsToWithdraw.With(engine.Gap{From: window.Start, To: window.End})
+		case j.editEmpties(end):
+			c.noteEditHarm(window, movesRecords)
 		}
 	}
 }

@@ -51,8 +51,9 @@ type windowRange struct {
 	// skipsEarlyArrivals says that the scan may miss records which have arrived long before their event time
 	// (future.go). It is set by locateShard.
 	skipsEarlyArrivals bool
-	// sameBasisAfter says that the live pipeline has written the windows that end after it with the rows, groups and
-	// window size of this job. It is farthestTime if that is not known of any window. It is set by locateShard.
+	// sameBasisAfter says that the live pipeline has written the windows that end after it with the rows, groups,
+	// window size and lookup tables of this job. It is farthestTime if that is not known of any window. It is set by
+	// locateShard.
 	sameBasisAfter int64
 }
 

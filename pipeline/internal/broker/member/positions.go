@@ -169,6 +169,7 @@ func (m *Membership) locate(ctx context.Context, asked []stream.Partition) (cost
 		Positions: positions,
 		Commits:   groupCommits,
 		Reads:     func(topic string) bool { return counts[topic] > 0 },
+		Now:       origin.Now,
 	}
 	cost.WarnOfLeavers(m.Plan, start)
 	return start, counts, err

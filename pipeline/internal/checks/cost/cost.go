@@ -57,6 +57,7 @@ type Start struct {
 	Reads     func(topic string) bool                   // whether a topic with commits exists, and is still a source
 	Unloaded  bool                                      // the state topic could not be read, so positions do not say what it lacks
 	Backfill  bool                                      // the positions are those of a backfill, which reports its warnings itself
+	Now       int64                                     // the clock time in ns, which decides what can still be revised
 }
 
 // Of returns the costs of a start, by window size.
@@ -68,7 +69,7 @@ func Of(plan *planner.Plan, start Start) (all []Cost) {
 		} else {
 			z.shortest = plan.Spec.Window.Length()
 		}
-		all = slices.Concat(all, z.fates(), z.skipped(), z.joiners(), z.young(), z.lacks(), z.series(), z.leavers(planner.Open(plan).Commits(i, start.Commits), start.Reads))
+		all = slices.Concat(all, z.backdated(start.Now), z.fates(), z.skipped(), z.joiners(), z.young(), z.lacks(), z.series(), z.leavers(planner.Open(plan).Commits(i, start.Commits), start.Reads))
 		if start.Unloaded {
 			all = append(all, z.unknown()...)
 		}

@@ -119,11 +119,12 @@ func (z size) edits() []Cost {
 // OfEdits returns what the edits of some tables do to the series and the revisions of a pipeline.
 func OfEdits(plan *planner.Plan, edited []planner.UsedTable) (all []Cost) {
 	z := size{Opened: planner.Open(plan)}
-	if len(edited) > 0 && z.Spec.Updates.Revise > 0 {
+	undated := slices.DeleteFunc(slices.Clone(edited), planner.UsedTable.IsDated)
+	if len(undated) > 0 && z.Spec.Updates.Revise > 0 {
 		all = append(all, z.cost(finding.TableEndsRevisions, windows{}, "the edit of %s ends the revisions of all windows that "+
 			"were written before it or keep old values, even if it only adds keys. Their late records are dropped or become dead "+
-			"letters. To keep revisions, only add rows that take effect in the future, using the lookup's since column",
-			nameTables(edited)))
+			"letters. To keep revisions, add a column with the date from which each row applies, and name it in the lookup's "+
+			"since setting", nameTables(undated)))
 	}
 	functions := z.CarriedFunctions()
 	if !z.Carries || len(functions) == 0 {
@@ -149,6 +150,51 @@ func OfEdits(plan *planner.Plan, edited []planner.UsedTable) (all []Cost) {
 			"or delta. %s", nameTables(inCounters), JumpAdvice))
 	}
 	return all
+}
+
+// backdated says if an edit of a dated table reaches windows that can still be revised at the clock time now.
+func (z size) backdated(now int64) []Cost {
+	if z.Spec.Updates.Revise == 0 {
+		return nil
+	}
+	var tables []planner.UsedTable
+	var revisable windows
+	for _, pos := range z.positions {
+		marks := checkpoint.BackdatedTables(pos)
+		if len(marks) == 0 {
+			continue
+		}
+		source, _ := z.SourceOf(pos.Topic)
+		tables = append(tables, z.Sources[source].TablesOf(marks)...)
+		after := max(now-int64(z.Spec.Updates.Revise), pos.Checkpoint.Skipped, pos.Checkpoint.Basis().Since)
+		revisable.add(z.Sink(pos.Topic), z.Pane(after), z.closedOf(pos))
+	}
+	return z.reachOfEdit(tables, revisable)
+}
+
+// OfBackdating says the same without a cluster, for a pipeline that has caught up with the clock time now. earliest is
+// the event time from which the edit of some dated tables applies.
+func OfBackdating(plan *planner.Plan, tables []planner.UsedTable, earliest, now int64) (all []Cost) {
+	if plan.Spec.Updates.Revise == 0 {
+		return nil
+	}
+	for _, p := range plan.Sizes() {
+		z := size{Opened: planner.Open(p)}
+		after := max(now-int64(z.Spec.Updates.Revise), earliest)
+		revisable := windows{closed: z.Pane(after), through: z.Pane(now - z.Grace)}
+		all = append(all, z.reachOfEdit(tables, revisable)...)
+	}
+	return all
+}
+
+// reachOfEdit names the revisable windows that the edit of some tables can affect, if there are any.
+func (z size) reachOfEdit(tables []planner.UsedTable, revisable windows) []Cost {
+	if len(tables) == 0 || revisable.through <= revisable.closed {
+		return nil
+	}
+	return []Cost{z.cost(finding.TableBackdated, revisable, "the edit of %s is backdated, and can affect %s, which can still "+
+		"be revised. A revision applies the current rows to all records of a window, but only a late record starts one. "+
+		"To apply the edit in any case, run a backfill with --overwrite", nameTables(tables), z.name(revisable))}
 }
 
 // JumpAdvice explains what happens if a cell changes that is a part of a counter.

@@ -51,8 +51,9 @@ func (l *stateLog) Load(wanted []state.Pointer) (map[state.Pointer][][]byte, err
 func (c *check) findCosts(start cost.Start) {
 	long := slices.ContainsFunc(c.plan.Sizes(), func(size *planner.Plan) bool { return planner.Open(size).Snapshots.Enabled })
 	for _, k := range cost.Of(c.plan, start) {
+		matters := k.Code == finding.RecordsMissing || k.Code == finding.TableBackdated || k.NamesWarning
 		switch {
-		case k.Severity == finding.Note && !long && k.Code != finding.RecordsMissing && !k.NamesWarning:
+		case k.Severity == finding.Note && !long && !matters:
 		case k.Code == "":
 			c.report.Harmless = append(c.report.Harmless, k)
 		default:

@@ -30,6 +30,7 @@ func (c *check) preview(ctx context.Context) error {
 	positions, unloaded, err := c.locate(usable, logs)
 	c.report.Positions = positions
 	start := cost.Start{Positions: positions, Commits: c.report.Commits, Reads: c.report.Topics.Has, Unloaded: unloaded}
+	start.Now = c.report.Origin.Now
 	cost.WarnOfLeavers(c.plan, start)
 	c.findCosts(start)
 	for _, pos := range positions {

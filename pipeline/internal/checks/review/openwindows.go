@@ -23,7 +23,7 @@ func (c *change) checkOpenWindows() (harmless []cost.Cost) {
 	}
 	var found []cost.Cost
 	if c.Offline {
-		found = cost.OfEdits(c.next.Plan, c.editedTables())
+		found = slices.Concat(cost.OfEdits(c.next.Plan, c.editedTables()), c.backdating())
 	}
 	for _, size := range c.stateChanges() {
 		switch {

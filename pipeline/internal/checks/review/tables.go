@@ -1,6 +1,7 @@
 package review
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
 	"math"
@@ -37,6 +38,25 @@ func (c *change) editedTables() (tables []planner.UsedTable) {
 		tables = append(tables, next.TablesOf(marks)...)
 	})
 	return tables
+}
+
+// backdating says from the two tables alone whether edits of dated tables reach windows that can still be revised.
+func (c *change) backdating() []cost.Cost {
+	now := time.Now().UnixNano()
+	var tables []planner.UsedTable
+	earliest := int64(math.MaxInt64)
+	c.eachKeptSource(func(old, next *planner.Source) {
+		marks := checkpoint.EditedSince(old.TableMarks(now), next.TableMarks(now))
+		for _, t := range next.TablesOf(marks) {
+			before := slices.IndexFunc(old.UsedTables, func(o planner.UsedTable) bool { return o.ID() == t.ID() })
+			tables = append(tables, t)
+			earliest = min(earliest, compareRows(old.UsedTables[before].Lookup, t.Lookup).earliest)
+		}
+	})
+	if slices.ContainsFunc(tables, func(t planner.UsedTable) bool { return !t.IsDated() }) {
+		return nil // No written window is revised any more.
+	}
+	return cost.OfBackdating(c.next.Plan, tables, earliest, now)
 }
 
 // describeEdits replaces the digests of edited tables in the details by the rows that differ.
@@ -86,6 +106,15 @@ func compareRows(old, next *planner.Lookup) tableDiff {
 			shared = append(shared, pair{was.Column(name), i})
 		}
 	}
+	// A cell that is only written in another way, such as $3.50 for 3.5, is no change if the spec reads it as a number.
+	oldReadings, nextReadings := readingsByColumn(old), readingsByColumn(next)
+	sameValues := func(column pair, oldRow, nextRow int) bool {
+		isSame := func(a, b join.Reading) bool {
+			return a.Form == b.Form && bytes.Equal(a.AppendValue(nil, oldRow), b.AppendValue(nil, nextRow))
+		}
+		isRead := len(nextReadings[column.next]) > 0
+		return isRead && slices.EqualFunc(oldReadings[column.old], nextReadings[column.next], isSame)
+	}
 	note := func(rows *[]string, key string, v join.Version) {
 		*rows = append(*rows, key)
 		d.earliest = min(d.earliest, v.Since)
@@ -93,7 +122,9 @@ func compareRows(old, next *planner.Lookup) tableDiff {
 	for key, versions := range next.Index.Keys() {
 		for _, v := range versions {
 			row := rowSince(old.Index.Versions(key), v.Since)
-			differs := func(column pair) bool { return was.Cell(row, column.old) != is.Cell(v.Row, column.next) }
+			differs := func(column pair) bool {
+				return was.Cell(row, column.old) != is.Cell(v.Row, column.next) && !sameValues(column, row, v.Row)
+			}
 			if row == join.None {
 				note(&d.added, key, v)
 			} else if slices.ContainsFunc(shared, differs) {
@@ -109,6 +140,16 @@ func compareRows(old, next *planner.Lookup) tableDiff {
 		}
 	}
 	return d
+}
+
+// readingsByColumn returns the Readings of a lookup by the index of their column.
+func readingsByColumn(l *planner.Lookup) map[int][]join.Reading {
+	readings := map[int][]join.Reading{}
+	for _, r := range l.Readings {
+		column := l.Spec.Table.Column(r.Column)
+		readings[column] = append(readings[column], r)
+	}
+	return readings
 }
 
 // rowSince returns the row that begins exactly at a time, or join.None.

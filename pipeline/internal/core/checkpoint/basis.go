@@ -101,10 +101,11 @@ func (r Rules) locateBases(
 			raiseTime(since, shard, committedThrough[shard])
 		}
 	}
-	// Open windows that continue under --keep-open-windows or across an edit of a table have rows of both versions, so they
-	// have another basis too. OpenThrough is the end of the last of them.
+	// Open windows that continue under --keep-open-windows or across an edit of a table without since have rows of both
+	// versions, so they have another basis too. OpenThrough is the end of the last of them.
 	for _, pos := range positions {
-		if pos.Takeover != nil && (pos.Takeover.Fate == Mixed || pos.Takeover.Fate == OldTables) {
+		hasBothVersions := pos.Takeover != nil && (pos.Takeover.Fate == Mixed || pos.Takeover.Fate == OldTables)
+		if hasBothVersions && !keepsOldDatedRows(&pos) {
 			raiseTime(since, r.Shard(pos.Partition), pos.Takeover.OpenThrough)
 		}
 	}
@@ -157,7 +158,8 @@ func returnHidesDeparture(commits []topicCommit) bool {
 }
 
 // SameBasisAfter returns the event time after which the windows of a shard are known to have been written with the basis
-// of this version. live has the checkpoints of the live pipeline. known is false if they do not show such a time.
+// and the lookup tables of this version. live has the checkpoints of the live pipeline. known is false if they do not
+// show such a time.
 func (r Rules) SameBasisAfter(partitions []stream.Partition, live map[stream.Partition]Checkpoint) (after int64, known bool) {
 	after = stream.None
 	for _, p := range partitions {
@@ -165,10 +167,10 @@ func (r Rules) SameBasisAfter(partitions []stream.Partition, live map[stream.Par
 		if !ok {
 			continue
 		}
-		if r.Basis == nil || stored.Basis().Hash == 0 || r.hasOtherBasis(p, &stored) {
+		if r.Basis == nil || stored.Basis().Hash == 0 || r.hasOtherBasis(p, &stored) || r.editedTables(p.Topic, &stored) != nil {
 			return after, false
 		}
-		after = max(after, stored.Basis().Since)
+		after = max(after, stored.Basis().Since, EditedThrough(&stored))
 		known = true
 	}
 	return after, known
@@ -180,8 +182,9 @@ func (r Rules) hasOtherBasis(p stream.Partition, stored *Checkpoint) bool {
 	if r.otherZoneData(stored) { // With other time zone data, the same spec has windows with other bounds.
 		return true
 	}
-	// A new key counts too: a revision would move the earlier records of that key out of the group without a value.
-	if r.editedTables(p.Topic, stored) != nil {
+	// A table without since describes only the present, so its new rows say nothing about the written windows. A new key
+	// counts too: a revision would move the earlier records of that key out of the group without a value.
+	if hasUndated(r.editedTables(p.Topic, stored)) {
 		return true
 	}
 	if storedHash == 0 {

@@ -28,6 +28,12 @@ func TestStoredSections(t *testing.T) {
 			t.Errorf("%s is %+v, and %+v is stored as %x", digits, got, want, want.Section())
 		}
 	}
+	for digits, want := range map[string]int64{"": stream.None, "d00f": 1000} {
+		k := with(SectionEdited, digits)
+		if got := EditedThrough(k); got != want || EditedSection(want) != k.Sections[SectionEdited] {
+			t.Errorf("%s is %d, and %d is stored as %x", digits, got, want, EditedSection(want))
+		}
+	}
 	for digits, want := range map[string]Written{"": {Through: stream.None}, "d00f0e": {Through: 1000, From: 7}} {
 		k := with(12, digits)
 		if got := k.Written(); got != want || want.Section() != k.Sections[SectionWritten] {

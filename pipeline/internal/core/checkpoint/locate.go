@@ -92,6 +92,7 @@ func (r Rules) Locate(
 	r.locateWritten(positions, committed, committedThrough, origin)
 	r.locateSinkHistory(positions, committed, committedThrough, origin)
 	r.locateBases(positions, committed, committedThrough)
+	r.locateEdits(positions, committed, committedThrough)
 	if err := r.locateDedupStarts(positions, committedThrough, bounds, log); err != nil {
 		return nil, err
 	}

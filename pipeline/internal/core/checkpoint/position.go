@@ -72,6 +72,8 @@ type Position struct {
 	change Difference
 	// editedTables has the lookups whose rows differ from those that the commit has used (tables.go).
 	editedTables []TableMark
+	// backdatedTables has the dated ones among them whose edit may concern final windows (backdated.go).
+	backdatedTables []TableMark
 	// keptStart says that open windows continue although the commit was made with other time zone data. Then
 	// Checkpoint.Closed may have moved forward to where this process has the same boundary, which skips no window.
 	keptStart bool

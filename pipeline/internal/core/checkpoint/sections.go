@@ -27,6 +27,8 @@ const (
 	SectionWarnings // which open windows carry warnings; every checkpoint of this release has it (warnings.go)
 	SectionSink     // which windows are missing from the sink (sinkhistory.go)
 	SectionInput    // where the results that a second stage reads begin (stages.go)
+	SectionValues   // which values the rows of lookup tables have had so far (tables.go)
+	SectionEdited   // which windows were written before an edit of a dated table (backdated.go)
 	sectionCount
 )
 

@@ -195,11 +195,12 @@ func (p *partition) checkpoint(s *shard, committingThrough int64) checkpoint.Che
 	// Sections are encoded parts that only some pipelines need. One that is "" is not stored.
 	c.Sections[checkpoint.SectionCalendar] = checkpoint.CalendarMark(plan.Windows, committingThrough)
 	c.Sections[checkpoint.SectionIdentity] = plan.Sources[p.Source].IdentitySection
-	c.Sections[checkpoint.SectionTables] = checkpoint.TablesSection(plan.Sources[p.Source].TableMarks(c.Largest))
+	checkpoint.SetTables(&c, plan.Sources[p.Source].TableMarks)
 	c.Sections[checkpoint.SectionTopics] = s.topicsSection
 	c.Sections[checkpoint.SectionSnapshot] = p.snapshot.section(c.Replay)
 	c.Sections[checkpoint.SectionRevise] = checkpoint.ReviseSection(p.unrevised.all.From, p.unrevised.all.To)
 	c.Sections[checkpoint.SectionBasis] = s.basisSection(p)
+	c.Sections[checkpoint.SectionEdited] = checkpoint.EditedSection(s.basis.editedThrough)
 	c.Sections[checkpoint.SectionWritten] = s.writtenWindows(p).Section()
 	c.Sections[checkpoint.SectionSink] = s.history.section
 	c.Sections[checkpoint.SectionInput] = s.inputSection(p, committingThrough)

@@ -100,7 +100,7 @@ func newShard(shared *common, name, sink string) *shard {
 		closedThrough:    stream.None,
 		writtenThrough:   stream.None,
 		splitSince:       stream.None,
-		basis:            basis{since: stream.None},
+		basis:            basis{since: stream.None, editedThrough: stream.None},
 		history:          sinkHistory{SinkHistory: checkpoint.NoHistory()},
 	}
 	s.windowing = newWindowing(s)
@@ -140,7 +140,7 @@ func (s *shard) restore(pos checkpoint.Position, now int64) {
 	// split over several commits, and a new partition has no commit at all. The latest copy counts. A checkpoint's name
 	// for committed-through is Closed.
 	s.writtenThrough = max(s.writtenThrough, pos.Checkpoint.Written().Through)
-	s.basis.restore(pos.Checkpoint.Basis())
+	s.basis.restore(&pos.Checkpoint)
 	s.history.restore(&pos.Checkpoint)
 	s.committedThrough = max(s.committedThrough, pos.Checkpoint.Closed)
 	s.resetClosedThrough()

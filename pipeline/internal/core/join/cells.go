@@ -15,7 +15,7 @@ import (
 // Form is how the cells of a column are read.
 type Form uint8
 
-// The forms. Those before Text give numbers.
+// The forms. Those before Text give numbers. Their values are part of hashes that checkpoints store (history.go).
 const (
 	Number       Form = iota // a number, or seconds since the epoch if the column has times
 	Rest                     // what Number loses of a large integer or of a time

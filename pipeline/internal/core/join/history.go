@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
+	"math"
 	"slices"
 	"sort"
 
@@ -31,6 +32,57 @@ func NewHistory(t *lookup.Table, x *Index, names []string) History {
 		header = appendCounted(header, name)
 		header = appendCounted(header, t.Choices(column))
 	}
+	return historyOf(x, header, func(text []byte, row int) []byte {
+		for _, column := range columns {
+			text = appendCounted(text, t.Cell(row, column))
+		}
+		return text
+	})
+}
+
+// Reading is a column in one of the forms in which a spec reads it.
+type Reading struct {
+	Column string // its name in the spec
+	Form   Form
+	Cells  *Cells
+}
+
+// NewValueHistory is like NewHistory, but hashes what the spec gets from each cell instead of its text. So 3.5, 3.50 and
+// $3.5 have the same hash as prices, and different ones as groups. The order of the readings makes a difference.
+func NewValueHistory(x *Index, readings []Reading) History {
+	var header []byte
+	for _, r := range readings {
+		header = appendCounted(header, r.Column)
+		header = append(header, byte(r.Form))
+	}
+	return historyOf(x, header, func(text []byte, row int) []byte {
+		for _, r := range readings {
+			text = r.AppendValue(text, row)
+		}
+		return text
+	})
+}
+
+// AppendValue appends bytes that are equal for two rows only if their values are.
+func (r Reading) AppendValue(to []byte, row int) []byte {
+	c := r.Cells
+	if c.codes != nil {
+		code := c.codes[row+1]
+		value := c.texts[c.bounds[code]:c.bounds[code+1]]
+		return append(binary.AppendUvarint(to, uint64(len(value))), value...)
+	}
+	number := 0.0
+	if c.numbers != nil {
+		number = c.numbers[row+1]
+	}
+	if math.IsNaN(number) {
+		return append(to, 0) // The bits of a NaN depend on where it comes from.
+	}
+	return binary.BigEndian.AppendUint64(append(to, 1), math.Float64bits(number))
+}
+
+// historyOf hashes each row of an index: a header that all rows share, its key, its since, and what appendCells adds.
+func historyOf(x *Index, header []byte, appendCells func(text []byte, row int) []byte) History {
 	headerHash := sha256.Sum256(header)
 
 	sums := map[int64]uint32{}
@@ -40,9 +92,7 @@ func NewHistory(t *lookup.Table, x *Index, names []string) History {
 			text = append(text[:0], headerHash[:8]...)
 			text = appendCounted(text, key)
 			text = binary.AppendVarint(text, v.Since)
-			for _, column := range columns {
-				text = appendCounted(text, t.Cell(v.Row, column))
-			}
+			text = appendCells(text, v.Row)
 			hash := sha256.Sum256(text)
 			sums[v.Since] += binary.BigEndian.Uint32(hash[:])
 		}

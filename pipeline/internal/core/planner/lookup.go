@@ -27,6 +27,8 @@ type Lookup struct {
 	Index  *join.Index
 	// Columns has the names by which the spec reads columns, sorted. A lookup without any is never evaluated.
 	Columns []string
+	// Readings has these columns in each form in which they are read, sorted by name and form.
+	Readings []join.Reading
 	// These say whether where, group_by and series depend on the table, also through derived fields and other lookups.
 	InWhere, InGroups, InSeries bool
 	// ExpectsMisses says that the spec provides for records without a row, so that they deserve no warning.

@@ -1,7 +1,9 @@
 package planner
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 
 	"github.com/aggrun/aggrun/internal/lookup"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
@@ -17,7 +19,7 @@ type UsedTable struct {
 	// InCounters says that the argument of increase, rate or delta depends on the table.
 	InCounters bool
 
-	allColumns, usedColumns join.History
+	allColumns, usedColumns, values join.History
 }
 
 // hashTables fills in the UsedTables of a compiled source.
@@ -26,11 +28,13 @@ func (d *sourceCompiler) hashTables() {
 		if len(l.Columns) == 0 {
 			continue
 		}
+		l.Readings = d.readingsOf(l)
 		d.UsedTables = append(d.UsedTables, UsedTable{
 			Lookup:      l,
 			InCounters:  d.feedsCounter(l),
 			allColumns:  l.history(l.Spec.Table.Columns()),
 			usedColumns: l.history(l.Columns),
+			values:      l.valueHistory(),
 		})
 	}
 }
@@ -38,6 +42,29 @@ func (d *sourceCompiler) hashTables() {
 func (l *Lookup) history(columns []string) join.History {
 	key := fmt.Sprintf("history %q %q %q %q", l.Spec.Key, l.Spec.Since, l.zone.Name, columns)
 	return lookup.Shared(l.Spec.Table, key, func() join.History { return join.NewHistory(l.Spec.Table, l.Index, columns) })
+}
+
+// readingsOf returns the Readings of a lookup.
+func (d *sourceCompiler) readingsOf(l *Lookup) (readings []join.Reading) {
+	for _, in := range d.instances {
+		if in.lookup == l && in.cells != nil {
+			_, column := d.lookupOf(in.name)
+			readings = append(readings, join.Reading{Column: column, Form: cellForms[in.as], Cells: in.cells})
+		}
+	}
+	compare := func(a, b join.Reading) int {
+		return cmp.Or(cmp.Compare(a.Column, b.Column), cmp.Compare(a.Form, b.Form))
+	}
+	slices.SortFunc(readings, compare)
+	return slices.CompactFunc(readings, func(a, b join.Reading) bool { return compare(a, b) == 0 })
+}
+
+func (l *Lookup) valueHistory() join.History {
+	key := fmt.Sprintf("values %q %q %q", l.Spec.Key, l.Spec.Since, l.zone.Name)
+	for _, r := range l.Readings {
+		key += fmt.Sprintf(" %q %d", r.Column, r.Form)
+	}
+	return lookup.Shared(l.Spec.Table, key, func() join.History { return join.NewValueHistory(l.Index, l.Readings) })
 }
 
 // ID returns the checkpoint.TableMark.Lookup of the table.
@@ -50,7 +77,10 @@ func (s *Source) TableMarks(through int64) (marks []checkpoint.TableMark) {
 			Lookup:      t.ID(),
 			AllColumns:  t.allColumns.Through(through),
 			UsedColumns: t.usedColumns.Through(through),
+			Values:      t.values.Through(through),
+			HasValues:   true,
 			InWhere:     t.InWhere,
+			IsDated:     t.IsDated(),
 		})
 	}
 	return marks
@@ -73,4 +103,13 @@ func (s *Source) TablesOf(marks []checkpoint.TableMark) (tables []UsedTable) {
 		}
 	}
 	return tables
+}
+
+// IsDated reports whether the table has a since column, and so describes the past as well as the present.
+func (t UsedTable) IsDated() bool { return t.Spec.Since != "" }
+
+// DatedTablesPlaceRecords reports whether a table with since decides which records count, or in which group.
+func (p Opened) DatedTablesPlaceRecords() bool {
+	places := func(t UsedTable) bool { return t.IsDated() && (t.InWhere || t.InGroups) }
+	return slices.ContainsFunc(p.Sources, func(s *Source) bool { return slices.ContainsFunc(s.UsedTables, places) })
 }

@@ -30,7 +30,7 @@ func TestMixesWithQueries(t *testing.T) {
 			41784, // the judge of sessions counted a replayed record from before the start against max_groups
 		},
 		Events: func(n int) []string {
-			return slices.Concat(seeds.From(300, queryEvents...)(n), seeds.From(3000, append(queryPairs(nil), lateAfterEdit)...)(n))
+			return slices.Concat(seeds.From(300, queryEvents...)(n), seeds.From(3000, append(queryPairs(nil), lateAfterEdit, revisedWithEdit)...)(n))
 		},
 		Play: func(run *seeds.Schedule) error {
 			counts := run.Counts
@@ -41,7 +41,9 @@ func TestMixesWithQueries(t *testing.T) {
 				w.logf("where %q, groups %v, series %v, having %q, top %v, tables %v", p.Sources[0].Where, p.GroupBy, p.Series, p.Having, p.Top, s.tables())
 			}
 			err := report.verdict(run, w)
-			w.script.noteIf(lateAfterEdit, w.scripts[1].hasEditedPast() && mix.Counts[otherBasis] > 0)
+			edited := w.scripts[1]
+			w.script.noteIf(lateAfterEdit, edited.hasEditedUndated() && mix.Counts[otherBasis] > 0)
+			w.script.noteIf(revisedWithEdit, edited.hasEditedPast() && !edited.hasEditedUndated() && mix.Counts[windowsRevised] > 0)
 			for _, pair := range queryPairs(w) {
 				counts[pair]++
 			}
@@ -50,7 +52,10 @@ func TestMixesWithQueries(t *testing.T) {
 	})
 }
 
-const lateAfterEdit = "a late record of a window from before an edit"
+const (
+	lateAfterEdit   = "a late record of a window from before an edit of a table without since"
+	revisedWithEdit = "a revision in a schedule that edits dated tables"
+)
 
 var queryEvents = []string{
 	lookupHit, lookupMiss, chainMiss, datedRows, exactlyFrom, tableFilter, movedSeries,

@@ -56,6 +56,11 @@ func (s *script) tables() *tables {
 
 func (s *script) hasEditedPast() bool { return s.tables() != nil && s.tables().changesPast }
 
+// hasEditedUndated reports whether the spec has an edited table without since. Only such an edit ends revisions.
+func (s *script) hasEditedUndated() bool {
+	return s.hasEditedPast() && s.spec.Sources[0].Lookups[0].Since == "" // The tariffs always have since.
+}
+
 // keyOf returns the text by which a record finds its meter, or "" if it has none.
 func (t *tables) keyOf(e *entry) string {
 	value := keys[e.g].value

@@ -54,7 +54,8 @@ func (j *judge) takeOver(s *session, l *shardModel, before *script, offsets []en
 			first = pos.Checkpoint.Replay
 			j.keepCounted(l, b, counted, first)
 		}
-		if j.w.keepsOldCells(&pos) { // What the old table has filtered out is not read again, and no revision may add it.
+		// What an old table without since has filtered out is not read again, and no revision may add it.
+		if j.w.keepsOldCells(&pos) && j.w.scripts[1].hasEditedUndated() {
 			l.eras = append(l.eras, era{through: max(l.otherBasis(), pos.Takeover.OpenThrough)})
 		}
 		for o := first; o < b.done; o++ {
@@ -122,7 +123,7 @@ func (j *judge) basis(l *shardModel, s *script) string {
 	text := fmt.Sprint(p.GroupBy, p.Series, p.Window.Size, s.advance(), p.Window.Offset)
 	for _, b := range l.books {
 		if source := p.Sources[s.of(b.id.Topic)]; b.begun {
-			text += fmt.Sprint(";", source.Where, source.Time == nil, s.hasEditedPast())
+			text += fmt.Sprint(";", source.Where, source.Time == nil, s.hasEditedUndated())
 			if source.Unique != nil {
 				text += fmt.Sprint(source.Unique.By)
 			}

@@ -294,5 +294,5 @@ func featureEvents() []string {
 	return append(events, duplicateDropped, repeatCounted, lateRetried, rowsForgotten, partialJudged, partialCurrent,
 		lateInMonth, lateRevised, lateForOtherRules, smallSample, leadingRows,
 		firstValueJudged, readingLeftOut, lateReading, keysMoved, shardsReplaced, rollupReplays, rollupWaits,
-		tableEdited, futureEdited, oldValues, "monthly with an old table")
+		tableEdited, futureEdited, oldValues, lateAfterEdit, "monthly with an old table")
 }

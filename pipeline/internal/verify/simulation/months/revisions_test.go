@@ -5,7 +5,9 @@ import (
 	"math"
 	"slices"
 
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/allowance"
 )
 
@@ -13,11 +15,14 @@ import (
 // what a revision run has to compute again. The runs themselves are backfills, and are not simulated here.
 //
 // The engine has to ask for each recent window that lacks a late record, even if the worker is replaced in between. It
-// must never ask for a window that was written with other rows, groups or bounds, or with a topic that has left.
+// must never ask for a window that was written with other rows, groups or bounds, or with a topic that has left. The
+// lookup table is dated, so its edits end no revisions. But the commits have to tell a run of each window to which the
+// table gives other values now, because the run checks only those for misses and for groups that vanish.
 
 const (
 	lateInMonth       = "a record that is late for its day, and counts in its month"
 	lateRevised       = "a late record whose window is revised"
+	lateAfterEdit     = "a revision of a window that an edit of the table reprices"
 	lateForOtherRules = "a late record whose window was written by other rules"
 )
 
@@ -112,8 +117,14 @@ func (o *operator) judgeRevision(r engine.Revision) error {
 	covers := func(w written) bool { return r.After < w.end && w.end <= r.Through }
 	for _, w := range s.written[r.Size] {
 		losesTopic := w.hasSecond && !slices.Contains(r.Topics, secondTopic)
-		if covers(w) && (losesTopic || w.wouldReprice(o.wanted.version) || !w.by.sameBasis(r.Size, o.wanted.version)) {
+		if covers(w) && (losesTopic || !w.by.sameBasis(r.Size, o.wanted.version)) {
 			return fmt.Errorf("%s %s: the window to %s is revised with other topics, rows, groups or bounds", sinks[r.Size], s.name, moment(w.end))
+		}
+		if covers(w) && w.wouldReprice(o.wanted.version) {
+			o.count(lateAfterEdit)
+			if o.commitsShowNoEdit(r, w.end) {
+				return fmt.Errorf("%s %s: the window to %s is repriced, and no commit shows an edit", sinks[r.Size], s.name, moment(w.end))
+			}
 		}
 	}
 	before := len(o.missed)
@@ -122,13 +133,25 @@ func (o *operator) judgeRevision(r engine.Revision) error {
 	return nil
 }
 
+// commitsShowNoEdit reports whether a revision run would take the window with some end as written with the present table.
+func (o *operator) commitsShowNoEdit(r engine.Revision, end int64) bool {
+	plan := o.wanted.plan.Sizes()[r.Size]
+	for id, commit := range planner.Open(o.wanted.plan).Commits(r.Size, o.commits) {
+		k, err := checkpoint.DecodeCheckpoint(commit.Metadata, commit.Offset)
+		isOfShard := err == nil && plan.Shard(id) == r.Name && slices.Contains(o.running.owned, id)
+		if isOfShard && end <= checkpoint.EditedThrough(&k) {
+			return false
+		}
+	}
+	return true
+}
+
 // owesRevision reports whether none of the reasons holds for which the log says that a window is not revised.
 func (o *operator) owesRevision(m missed) bool {
 	named := m.shard.named[m.size]
 	otherBasis := slices.ContainsFunc(o.judge.since(m.start), func(d *deployment) bool {
 		otherSeries := !d.byMeter && d.revisable != m.by.revisable // Series count as a part of the groups.
-		edited := o.concernsPast(d.table)
-		return edited || otherSeries || !d.sameBasis(m.size, m.by.version) || d.second != m.by.second || m.size >= d.sizes()
+		return otherSeries || !d.sameBasis(m.size, m.by.version) || d.second != m.by.second || m.size >= d.sizes()
 	})
 	isNamed := m.end <= max(named.skipped, named.mixed)
 	wasAskedFor := o.judge.since(m.record.arrived)[0].revise != 0
