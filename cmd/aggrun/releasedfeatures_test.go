@@ -124,6 +124,69 @@ pipelines:
 	})
 }
 
+// The release has written 1 and 2 April with a price of 2 from a dated table, and a factor of 1 from a table without since.
+// Its checkpoint has no hashes of values, and says nothing about edits.
+func TestReleasedRevisionsWithTables(t *testing.T) {
+	t.Parallel()
+	const pipelines = `
+pipelines:
+  p:
+    source:
+      topics: a
+      format: json
+      lookup: {tariff: {file: tariffs.csv, key: plan, since: valid_from}, tax: {file: taxes.csv, key: plan}}
+    window: 1d
+    aggregates: {cost: sum(kwh * tariff.price * tax.factor)}
+    updates: {revise: 36500d}
+    sink: {topic: out, format: json}
+`
+	const oldTariffs = "home,2024-01-01,2\n"
+	runWith := func(s *stage, tariffs, factor string) (log string) {
+		path := s.spec(pipelines)
+		for name, rows := range map[string]string{
+			"tariffs.csv": "plan,valid_from,price\n" + tariffs,
+			"taxes.csv":   "plan,factor\nhome," + factor + "\n",
+		} {
+			if err := os.WriteFile(filepath.Join(filepath.Dir(path), name), []byte(rows), 0o600); err != nil {
+				s.t.Fatal(err)
+			}
+		}
+		return s.must("run", "-f", path, "--until-end").stderr
+	}
+	begin := func(s *stage) {
+		s.writeUsage(1, 3)
+		runWith(s, oldTariffs, "1")
+	}
+	sendLateRecord := func(s *stage, tariffs, factor, wantCosts, wantLog string) {
+		s.writeUsage(2, 2)
+		log := runWith(s, tariffs, factor)
+		var costs []string
+		for _, r := range s.records("out-updates") {
+			if fields := s.stateFields(s.SinkRegistry, r); fields["window_status"] == "revised" {
+				costs = append(costs, fmt.Sprint(fields["cost"]))
+			}
+		}
+		if got := strings.Join(costs, " "); got != wantCosts || !strings.Contains(log, wantLog) {
+			s.t.Errorf("the revised costs are %q, want %q, and a log that says %q:\n%s", got, wantCosts, wantLog, log)
+		}
+	}
+	feature{"revised-tables", forEver, begin}.finish(t, map[string]func(*stage){
+		"the same tables": func(s *stage) { sendLateRecord(s, oldTariffs, "1", "40", "Revised windows") },
+		"a backdated price": func(s *stage) {
+			sendLateRecord(s, oldTariffs+"home,2024-04-02,3\n", "1", "60", "table-backdated")
+		},
+		"a pruned price": func(s *stage) {
+			sendLateRecord(s, "home,2024-04-03,2\n", "1", "", "would get the warning lookup-misses")
+		},
+		"another factor": func(s *stage) { sendLateRecord(s, oldTariffs, "2", "", "table-ends-revisions") },
+		"another spelling after the upgrade": func(s *stage) {
+			s.writeUsage(4, 4)
+			runWith(s, oldTariffs, "1")
+			sendLateRecord(s, oldTariffs, "1.00", "40", "Revised windows")
+		},
+	})
+}
+
 // The release has changed where after writing 1 and 2 April. The basis in its checkpoint says that these days must not be
 // revised with the new spec, whereas the later ones may be.
 func TestReleasedBasis(t *testing.T) {

@@ -264,6 +264,52 @@ func TestWarningsOfATableEdit(t *testing.T) {
 		"    window: 1d\n    updates: {revise: 12h}\n    aggregates: {cost: sum(kwh * tariff.price)}", "table-ends-revisions", "even if it only adds keys")
 }
 
+// The days up to 5 April are written, and that day has been read up to noon.
+func TestPlanNamesEditsThatReachRevisableWindows(t *testing.T) {
+	t.Parallel()
+	b := newBillBooks(t)
+	m := meters{stage: b.stage}
+	revising := func(period string) string {
+		return strings.NewReplacer("series: device", "updates: {revise: "+period+"}", "rollups: [1mo]", "",
+			", used: increase(total)", "").Replace(billsSpec)
+	}
+	tables := firstBillTables()
+	tables.sites["m4"] = "C"
+	base := b.specWith(revising("36500d"), tables)
+	b.writeUntil(5, 12, tables)
+	b.must("run", "-f", base, "--until-end")
+
+	withPriceFrom := func(day int, period string) string {
+		tables.prices = map[int]float64{1: 2, day: 3}
+		return b.specWith(revising(period), tables)
+	}
+	backdated := withPriceFrom(4, "36500d")
+	planned := b.planned("-f", backdated)["bills"]
+	m.says(planned.text, "lookup table tariff is backdated", "to 2024-04-05 UTC, which can still be revised")
+	if strings.Contains(planned.codes, "table-ends-revisions") {
+		t.Errorf("an edit of a dated table is said to end revisions:\n%s", planned.text)
+	}
+	m.says(b.planned("-f", backdated, "--base", base, "--offline")["bills"].text, "can affect the 1d windows from 2024-04-04 to")
+
+	for name, path := range map[string]string{
+		"the open day":             withPriceFrom(5, "36500d"),
+		"a future day":             withPriceFrom(6, "36500d"),
+		"days that are long final": withPriceFrom(4, "2d"),
+	} {
+		if text := b.planned("-f", path)["bills"].text; strings.Contains(text, "backdated") {
+			t.Errorf("an edit of %s is called backdated:\n%s", name, text)
+		}
+	}
+
+	respelled := b.specWith(revising("36500d"), tables)
+	err := os.WriteFile(filepath.Join(filepath.Dir(respelled), "tariffs.csv"), []byte("plan,from,price\nbasic,2024-04-01,$2.00\n"), 0o600)
+	if err != nil {
+		t.Fatal(err)
+	}
+	m.says(b.planned("-f", respelled, "--base", base)["bills"].text,
+		"0 added, 0 changed, 0 removed", "changes nothing for the records that have been read")
+}
+
 func TestSeriesThatCannotBeFollowedAreRefused(t *testing.T) {
 	t.Parallel()
 	s := aprilStage(t)
