@@ -126,6 +126,7 @@ var onKafka = []check{
 	script("sessions", "session windows with kills, a resume from the sink and a backfill, against Python", "--keys 300 --kills 2 --live 10", ""),
 	script("counters", "counters with glitches and integrals, through kills and a backfill", "--hosts 5 --kills 3", ""),
 	script("unique", "records that are sent again, with kills and a backfill, against Python; full: also the memory of hours and months", "--records 20000 --kills 2 sums", ""),
+	script("billing", "a month of bills with edits of dated tables, retries, late events, kills and reloads, against Python", "--events 400 --stride 4", ""),
 	{
 		name: "updates", doc: "partial and revised results of two workers with kills, against a backfill and Python", pace: waiting, kafka: oneBroker, needs: forPython,
 		full:     `python .ci/updates/check.py`,
