@@ -106,6 +106,7 @@ func (r *run) rejoins(err error) {
 // reportStatus updates the problems that show in a status of the worker, whose membership began at began.
 func (r *run) reportStatus(s *engine.Status, began time.Time) {
 	r.reportSilences(s)
+	r.reportVanishedFields(s)
 	isReplaying := func(shard engine.ShardStatus) bool { return shard.Replaying }
 	if s.Joined && time.Since(began) >= provenAfter && !slices.ContainsFunc(s.Shards, isReplaying) {
 		r.blocked.inherited = nil

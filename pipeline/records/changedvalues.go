@@ -168,10 +168,8 @@ func (s *suspect) add(value mistypedValue, now time.Time) bool {
 func (d *Decoder) acceptedMistyped() []mistypedValue {
 	b := d.rows.batch
 	var passes []float64
-	if deriver := d.rows.deriver; deriver.source.Where != nil && len(d.mistyped) > 0 {
-		deriver.cut(b, 0, len(b.Offsets))
-		deriver.Derive(&deriver.view)
-		passes = deriver.Pass()
+	if len(d.mistyped) > 0 {
+		passes = d.rows.passes()
 	}
 	return slices.DeleteFunc(d.mistyped, func(v mistypedValue) bool {
 		isGone := v.row >= len(b.Offsets) || !math.IsNaN(b.Numbers[v.slot][v.row])

@@ -83,6 +83,7 @@ func (d *Decoder) Decode(ctx context.Context, id stream.Partition, records []*kg
 	}
 	d.inspect(ctx, records)
 	d.checkValueTypes()
+	d.checkPresence(ctx)
 	d.compareTimes()
 	return rs.err
 }

@@ -30,6 +30,7 @@ type numbers struct {
 // them, and what else records show to be missing in the spec. It must be called before anything is decoded.
 func (s *Serde) WatchNumbers() {
 	s.watchers = s.newWatchers()
+	s.fields = newFieldWatch(s.plan)
 	if len(s.plan.Operations) == 0 {
 		return
 	}

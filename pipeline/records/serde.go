@@ -11,7 +11,7 @@
 // its schema id. Then writers.go provides the decoder for its writer schema, or plain.go provides one for a format
 // without schemas, and rows.go fills the columns of the batch. Record keys are decoded in keys.go, and inspect.go reports
 // numeric fields that the spec does not aggregate. Fields that stop being numbers are found in changedschemas.go and
-// changedvalues.go.
+// changedvalues.go, and fields that vanish from the records in vanished.go.
 package records
 
 import (
@@ -54,6 +54,7 @@ type Serde struct {
 
 	inSeconds sync.Map     // the paths of times that were reported to be in seconds, in whichever topic
 	numbers   *numbers     // nil: nobody wants to know which are not aggregated
+	fields    *fieldWatch  // nil: nobody wants to know which have vanished
 	isTrial   bool         // it only examines the last records of topics for LogNumbers
 	lookups   lookupBudget // for the earlier versions of writer schemas
 

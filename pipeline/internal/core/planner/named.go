@@ -1,0 +1,83 @@
+package planner
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
+
+// This file lists the fields that a spec reads by name, for the checks that look for them in records.
+
+// ReadField is a field that the spec reads by name.
+type ReadField struct {
+	Path string      // in the source's records
+	Name string      // as the spec writes it
+	Form stream.Form // of its first use
+	At   string      // the place of that use in the spec
+
+	InWhere bool // the condition depends on it
+	// Optional says that every use provides for records without the field, or is itself an alternative after ??.
+	Optional bool
+}
+
+// ReadFields returns the fields and headers that a source reads by name, each once. The field of the event time is not
+// among them, because a record without it is rejected.
+func (p Opened) ReadFields(source int) (all []ReadField) {
+	s := p.Sources[source]
+	references := slices.Clone(s.needs)
+	if len(p.Operations) > 0 {
+		references = append(references, s.listedFields()...)
+	}
+	for _, n := range references {
+		isRead := n.path != "" && n.form != stream.Time && (!n.listed || !s.excludes(n.path))
+		if !isRead {
+			continue
+		}
+		i := slices.IndexFunc(all, func(f ReadField) bool { return f.Path == n.path })
+		if i < 0 {
+			i = len(all)
+			all = append(all, ReadField{Path: n.path, Name: n.name, Form: n.form, At: n.at, Optional: true})
+		}
+		all[i].Optional = all[i].Optional && p.isOptional(s, n)
+	}
+	for _, header := range s.Headers() {
+		path := stream.InHeader + header
+		if !slices.ContainsFunc(all, func(f ReadField) bool { return f.Path == path }) {
+			all = append(all, ReadField{Path: path, Name: path, Form: stream.Text, At: s.Spec.Path, Optional: true})
+		}
+	}
+	for i, f := range all {
+		all[i].InWhere = slices.ContainsFunc(s.Tests, func(c stream.Column) bool { return c.Path == f.Path })
+	}
+	return all
+}
+
+// isOptional reports whether a use of a field expects records that lack it.
+func (p Opened) isOptional(s *Source, n fieldReference) bool {
+	before, _, _ := p.around(s, n)
+	return n.read.Guarded || strings.HasSuffix(strings.TrimSpace(before), "??")
+}
+
+// Mentions reports whether the spec names a field of the source anywhere. Such a field is known to the spec's author, so
+// it is not another name for a field that is missing.
+func (s *Source) Mentions(path string) bool {
+	_, isMapped := s.Spec.Map[path]
+	isRead := slices.ContainsFunc(s.columns, func(c stream.Column) bool { return c.Path == path })
+	isExcluded := slices.ContainsFunc(s.leave, func(sel selector) bool { return !sel.glob && sel.text == path })
+	return isMapped || isRead || isExcluded || s.lists(path)
+}
+
+// SimilarTo returns the path among some that most probably is the field that the spec calls named, or "". A name that is
+// merely related counts only if its values fit the use: error is not the number error_count if it is read as a string.
+func (s *Source) SimilarTo(named string, paths []string, fits func(path string) bool) (similar string) {
+	best := Unlike
+	for _, path := range paths {
+		likeness := LikenessOf(named, path)
+		if likeness > best && !s.Mentions(path) && (likeness == Respelt || fits(path)) {
+			best = likeness
+			similar = path
+		}
+	}
+	return similar
+}
