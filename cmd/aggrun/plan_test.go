@@ -229,7 +229,7 @@ func TestEndToEndPlanStandingWarnings(t *testing.T) {
 	})
 	const old = `pipelines: {p: {source: {topics: [MY-mast, "MY-later-*"], format: json}, window: 1s, operations: [min], aggregates: {a: max(rare)}}}`
 	first := s.spec(old)
-	s.checkPlan("new", "always-null field-not-seen numbers-not-aggregated pattern-unused", "-f", first)
+	s.checkPlan("new", "always-null numbers-not-aggregated pattern-unused", "-f", first)
 	if out := s.must("plan", "-f", first).stdout; !strings.Contains(out, "field inner.x are not aggregated. To aggregate them, write `fields: [") {
 		t.Errorf("the advice is not a sentence:\n%s", out)
 	}
@@ -239,6 +239,12 @@ func TestEndToEndPlanStandingWarnings(t *testing.T) {
 		s.checkPlan("deployed", "", "-f", next, "--base", first)
 	}
 	s.checkPlan("another rare field", "always-null field-not-seen", "-f", s.spec(strings.Replace(old, "a: ", "b: max(sped), a: ", 1)), "--base", first)
+
+	// A field that the producer has renamed is a warning although the spec has not changed.
+	s.fill(s.CreateTopic(t, "later-a", 1), 1, time.Minute, func(i int, _ time.Time) []byte {
+		return fmt.Appendf(nil, `{"speed": %d, "rare_count": 1}`, i)
+	})
+	s.checkPlan("renamed", "field-not-seen", "-f", first, "--base", first)
 }
 
 // checkPlan compares the errors and warnings of a plan with their codes, and checks its exit code.

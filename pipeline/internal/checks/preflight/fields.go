@@ -33,8 +33,7 @@ func (c *check) checkFields(ctx context.Context) error {
 	if err := planner.Open(c.plan).UnreadLookups(); err != nil {
 		c.warnAtEach(finding.New(finding.NameUnused, "A lookup table has no effect").Keyed("lookup"), err, "")
 	}
-	missing := c.plan.CheckFields(bySource(latest))
-	if missing == nil {
+	if c.plan.CheckFields(bySource(latest)) == nil {
 		return nil
 	}
 	listed, err := withVersions(ctx, c, all, latest)
@@ -43,7 +42,7 @@ func (c *check) checkFields(ctx context.Context) error {
 	}
 	switch {
 	case err == nil:
-		c.warnOfMisfit("The newest schemas", missing)
+		c.warnOfNewestSchemas(ctx, latest, listed)
 	case cluster.IsUserError(err) && (c.Joined || len(c.report.Topics.Transient()) > 0):
 		f := finding.New(finding.FieldNotSeen, "The topics that are currently being read do not match the spec")
 		c.warnAtEach(f.With("missing", err), err, "")
@@ -51,6 +50,45 @@ func (c *check) checkFields(ctx context.Context) error {
 		return c.refuse(finding.FieldMissing, "", err)
 	}
 	return nil
+}
+
+// warnOfNewestSchemas reports the fields that only older schemas have, or may have. listed is from withVersions.
+func (c *check) warnOfNewestSchemas(ctx context.Context, latest, listed [][]planner.Schema) {
+	newest := make([][]planner.Schema, len(latest))
+	for source := range latest {
+		newest[source] = withOtherKinds(latest[source], listed[source])
+	}
+	expectsKey := c.expectsKey(ctx)
+	isExpected := func(a planner.Absence) bool {
+		if listed[a.Source] == nil { // Only the last records have shown the schemas.
+			return expectsKey(a)
+		}
+		return !a.Optional
+	}
+	c.reportMisfits("The newest schemas", c.plan.CheckFields(bySource(newest)), newest, isExpected)
+}
+
+// withOtherKinds adds the newest version of each record type that the latest schemas lack. A subject may hold several types,
+// and its latest version is then merely the one that was registered last. versions has the oldest first.
+func withOtherKinds(latest, versions []planner.Schema) []planner.Schema {
+	all := slices.Clone(latest)
+	for _, version := range slices.Backward(versions) {
+		isKnown := func(other planner.Schema) bool { return recordOf(other) == recordOf(version) }
+		if !slices.ContainsFunc(all, isKnown) {
+			all = append(all, version)
+		}
+	}
+	return all
+}
+
+// recordOf returns the name of a schema's record type, without the namespace and digits that a new version may change.
+func recordOf(s planner.Schema) string {
+	names := s.(described).Names()
+	if len(names) == 0 {
+		return ""
+	}
+	name := names[0][strings.LastIndexByte(names[0], '.')+1:]
+	return strings.TrimRight(name, "_vV0123456789")
 }
 
 func bySource(schemas [][]planner.Schema) func(source int) []planner.Schema {

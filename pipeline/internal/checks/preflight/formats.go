@@ -24,10 +24,25 @@ func (c *check) otherFormat(a *Topic) error {
 		return stopf(finding.WrongFormat, path, "its records are %s, but the spec expects another format. Write %s",
 			f.Title, c.set(path, string(f.Name)))
 	case !source.NeedsRegistry() && len(values) > 0 && !slices.ContainsFunc(values, func(v []byte) bool { return !hasSchemaID(*source, v) }):
+		serializers, isSure := format.PrimitiveSerializer(values...)
+		if isSure {
+			return primitiveValues(path, values[0], serializers)
+		}
+		if serializers != "" {
+			return stopf(finding.WrongFormat, path, "its values all have 8 bytes and begin with 0x00. If they are from Kafka's "+
+				"LongSerializer, %s. If they begin with a schema id, remove %s, and configure the source registry",
+				format.PrimitiveRemedy, c.remove(path))
+		}
 		return stopf(finding.WrongFormat, path, "its records begin with a schema id, so they need a schema registry. "+
 			"Remove %s, and configure the source registry", c.remove(path))
 	}
 	return nil
+}
+
+// primitiveValues returns the Stop for a topic whose values are from one of Kafka's serializers for numbers.
+func primitiveValues(path string, example []byte, serializers string) error {
+	return stopf(finding.WrongFormat, path, "its values, such as 0x%x, seem to be from Kafka's %s. %s",
+		example, serializers, format.PrimitiveRemedy)
 }
 
 // lastValues returns the values of the last records, except the empty ones.
@@ -45,7 +60,12 @@ func (a *Topic) lastValues() (values [][]byte) {
 func (c *check) doubtFormat(a *Topic, unread bool) {
 	source, values := c.source(a), a.lastValues()
 	path := source.Path + ".format"
+	serializers, isPrimitive := format.PrimitiveSerializer(values...)
 	switch f, ok := formats.Recognize(values...); {
+	case unread && isPrimitive:
+		doubt := finding.New(finding.FormatDoubtful, "Recent records from topic %s cannot be decoded, and seem to be from "+
+			"Kafka's %s. %s.", a.Name, serializers, format.PrimitiveRemedy)
+		c.warn(path, doubt.On(a.Name).Titled("Records look like binary numbers without a schema"))
 	case ok && f.Name != source.Format:
 		doubt := finding.New(finding.FormatDoubtful, "Recent records from topic %s look like %s, but the spec expects "+
 			"another format, so results may be wrong. If they are %[2]s, write %s.", a.Name, f.Title, c.set(path, string(f.Name)))

@@ -25,6 +25,10 @@ func checkHeaders(ctx context.Context, c *check, all Topics) {
 				missing := stream.InHeader + name + planner.DidYouMean(name, seen)
 				f := finding.New(finding.FieldNotSeen, "The spec reads %s, but no recent record has that header. Check the spelling.",
 					missing)
+				if isRareHeader(ctx, c, source, name, seen) {
+					f = finding.New(finding.FieldNotSeen, "The spec reads %s, but no recent record has that header. %s", missing, mayBeRare)
+					f.Severity = finding.Note
+				}
 				if len(seen) > 0 {
 					f.Message += " The records have the " + named("header", seen) + "."
 				}
@@ -32,6 +36,20 @@ func checkHeaders(ctx context.Context, c *check, all Topics) {
 			}
 		}
 	}
+}
+
+// isRareHeader reports whether nothing but its absence speaks against a header, by the rules of absent.go.
+func isRareHeader(ctx context.Context, c *check, source int, name string, seen []string) bool {
+	plan := planner.Open(c.plan)
+	isSimilar := func(other string) bool {
+		return planner.LikenessOf(name, other) != planner.Unlike && !plan.Sources[source].Mentions(stream.InHeader+other)
+	}
+	isRequired := func(f planner.ReadField) bool { return f.Path == stream.InHeader+name && !f.Optional }
+	time := plan.Sources[source].Spec.Time
+	if slices.ContainsFunc(seen, isSimilar) || time != nil && time.Field == stream.InHeader+name {
+		return false
+	}
+	return !slices.ContainsFunc(plan.ReadFields(source), isRequired) || !c.acceptsRecent(ctx, source)
 }
 
 // headersOf returns the names of the headers in the last records, and whether there are any records.

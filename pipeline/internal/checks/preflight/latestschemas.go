@@ -12,6 +12,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/codec"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/format"
 	"github.com/aggrun/aggrun/pipeline/registry"
 	"github.com/aggrun/aggrun/spec"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -62,7 +63,7 @@ func findInRecords(ctx context.Context, c *check, a *Topic) error {
 			return c.wrongRegistry(a, "the registry has other schemas under these ids")
 		}
 	case len(ids) > 0:
-		return c.wrongRegistry(a, ids)
+		return c.unknownIDs(a, ids)
 	default:
 		if err := c.otherFormat(a); err != nil {
 			return err
@@ -70,6 +71,19 @@ func findInRecords(ctx context.Context, c *check, a *Topic) error {
 		c.doubtFormat(a, true)
 	}
 	return nil
+}
+
+// unknownIDs returns the error of a topic whose last records seem to have ids that the registry does not know.
+func (c *check) unknownIDs(a *Topic, ids []registry.ID) error {
+	values := a.lastValues()
+	serializers, isSure := format.PrimitiveSerializer(values...)
+	switch {
+	case isSure:
+		return primitiveValues(c.source(a).Path+".format", values[0], serializers)
+	case serializers != "":
+		return c.wrongRegistry(a, fmt.Sprintf("%v, unless its values of 8 bytes are from Kafka's LongSerializer, which aggrun cannot read", ids))
+	}
+	return c.wrongRegistry(a, ids)
 }
 
 func typesOf(ctx context.Context, c *check, a *Topic, ids []registry.ID, patience time.Duration) (types []*codec.Schema, unusable error) {

@@ -43,7 +43,7 @@ func CheckOffline(ctx context.Context, plan *planner.Plan, topics []Described) (
 	c.logFields(ctx, all.Usable())
 	err := c.checkFields(ctx)
 	c.warnOfChanges(ctx, all.Usable())
-	c.warnOfJSONFields()
+	c.warnOfJSONFields(ctx)
 	c.warnOfPooledSums(ctx, all.Usable())
 	c.conclude()
 	return c.report, err

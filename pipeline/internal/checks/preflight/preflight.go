@@ -174,7 +174,7 @@ func (c *check) checkStart(ctx context.Context, usable Topics) error {
 		return err
 	}
 	c.warnOfChanges(ctx, usable)
-	if c.warnOfJSONFields(); c.Backfill {
+	if c.warnOfJSONFields(ctx); c.Backfill {
 		return nil
 	}
 	c.warnOfSourceTimestamps(usable)

@@ -9,7 +9,9 @@ import (
 
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/registry"
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -24,6 +26,7 @@ type brokersInMemory struct {
 	topics   []string
 	settings map[string]string
 	record   string
+	earlier  []string // the records before the last few, which only plan reads
 }
 
 func (b brokersInMemory) List(context.Context, time.Duration) (kadm.TopicDetails, error) {
@@ -55,7 +58,13 @@ func (b brokersInMemory) Settings(_ context.Context, topics []string) map[string
 func (b brokersInMemory) Tails(_ context.Context, topics []string, _ int64) map[string]*cluster.Tail {
 	all := map[string]*cluster.Tail{}
 	for _, name := range topics {
-		all[name] = &cluster.Tail{Records: []*kgo.Record{{Topic: name, Timestamp: time.Unix(1_700_000_000, 0), Value: []byte(b.record)}}}
+		tail := &cluster.Tail{Bounds: map[stream.Partition]checkpoint.Bounds{{Topic: name}: {End: stream.End{Stable: 1000}}}}
+		for i, value := range b.earlier {
+			tail.Records = append(tail.Records, &kgo.Record{Topic: name, Offset: int64(i), Value: []byte(value)})
+		}
+		last := &kgo.Record{Topic: name, Offset: 999, Timestamp: time.Unix(1_700_000_000, 0), Value: []byte(b.record)}
+		tail.Records = append(tail.Records, last)
+		all[name] = tail
 	}
 	return all
 }

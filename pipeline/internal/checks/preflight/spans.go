@@ -89,7 +89,7 @@ func (c *check) checkSpanTopic(ctx context.Context, of *planner.Plan) error {
 		return nil
 	}
 	err = c.checkFields(ctx)
-	c.warnOfJSONFields()
+	c.warnOfJSONFields(ctx)
 	return err
 }
 

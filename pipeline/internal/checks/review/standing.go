@@ -6,6 +6,7 @@ import (
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/preview"
 	"github.com/aggrun/aggrun/internal/specfields"
+	"github.com/aggrun/aggrun/pipeline/internal/checks/preflight"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -67,7 +68,9 @@ var ofLostResults = []finding.Code{
 // demote makes standing warnings notes. Bad records alone refuse nothing, so they become a warning.
 func (c *change) demote(stands func(finding.Finding) bool) {
 	for i, f := range c.state {
-		if (f.Severity == finding.Warning || f.Code == finding.OnlyBadRecords) && !slices.Contains(ofLostResults, f.Code) && stands(f) {
+		// A producer can rename a field at any time, so that warning is news even if the spec has not changed.
+		losesResults := slices.Contains(ofLostResults, f.Code) || f.Title == preflight.SimilarName
+		if (f.Severity == finding.Warning || f.Code == finding.OnlyBadRecords) && !losesResults && stands(f) {
 			c.state[i].Severity--
 		}
 	}

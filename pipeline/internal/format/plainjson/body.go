@@ -31,6 +31,9 @@ func Body(value []byte) ([]byte, error) {
 	case format.BeginsJSON(value, format.WideSize) && binary.BigEndian.Uint32(value[1:]) == 0:
 		return unwrapped(value[format.WideSize:]), nil
 	}
+	if err := format.PrimitiveError(value); err != nil {
+		return nil, err
+	}
 	return nil, errors.New("the value begins with byte 0x00, like a record with a schema id, and is not plain JSON; " +
 		"if the topic has Avro, remove the format setting from its source")
 }

@@ -45,6 +45,9 @@ func (d *decoder) DecodeRun(bodies [][]byte, row int, b *stream.Batch) (done int
 // explain adds what a record seems to be that is no message.
 func (d *decoder) explain(err error, body []byte) error {
 	if _, _, none := format.Header(body); d.unframed && none == nil && errors.Is(err, errNumber) {
+		if primitive := format.PrimitiveError(body); primitive != nil {
+			return fmt.Errorf("%w: %w", stream.ErrMismatch, primitive)
+		}
 		return fmt.Errorf("%w: the value begins with byte 0x00, like a record with a schema id; "+
 			"if its schema is in a registry, remove the format setting from the source", stream.ErrMismatch)
 	}

@@ -1,0 +1,112 @@
+package planner
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file describes the names that a sample of records lacks. A sample cannot prove that a name is wrong, so the checks
+// need to know what else speaks against it.
+
+// Absence is a place where the spec names a field that no known record or schema of a source has.
+type Absence struct {
+	Source  int
+	Path    string // in the source's records
+	Similar string // a field that the records have and that may be meant, or ""
+
+	Mistaken bool // the name is the event time, or it seems to be a string, a list, a glob or a column of a table
+	IsKey    bool // it identifies groups, series, duplicates or the rows of a table
+	Optional bool // as in ReadField
+
+	name string
+	at   spec.Error // has only the place
+}
+
+// Absences returns the places that CheckFields and CheckNames may report because no schema has their field.
+func (p Opened) Absences(schemas func(source int) []Schema) (all []Absence) {
+	for source, s := range p.Sources {
+		known := schemas(source)
+		for _, n := range slices.Concat(s.needs, s.listedFields(), s.settingNames()) {
+			if _, _, found := describe(known, n.path, n.form); found || n.path == "" || len(known) == 0 {
+				continue
+			}
+			hasHint := s.suggestColumn(n) != "" || !p.forgottenQuotes(s, n).IsZero() || spec.AsList(n.name)+globAdvice(n) != ""
+			all = append(all, Absence{
+				Source: source, Path: n.path, Similar: s.similarIn(known, n), Mistaken: hasHint || n.form == stream.Time,
+				IsKey: s.isKeyPlace(n.at), Optional: p.isOptional(s, n), name: n.name, at: p.Spec.ErrorAt(n.at, n.offset, ""),
+			})
+		}
+	}
+	return all
+}
+
+// Explains reports whether an error of CheckFields or CheckNames is about this absence.
+func (a Absence) Explains(e spec.Error) bool {
+	rest, isAbsence := strings.CutPrefix(e.Msg, "no source topic has a field "+a.name)
+	endsName := rest == "" || rest[0] == ' ' || rest[0] == ';' || strings.HasPrefix(rest, ". ")
+	return isAbsence && endsName && e.Path == a.at.Path
+}
+
+// Suggesting returns an error that the absence explains, with the similar name as its only suggestion.
+func (a Absence) Suggesting(e spec.Error) spec.Error {
+	if a.Mistaken {
+		return e
+	}
+	e.Msg = "no source topic has a field " + a.name
+	if a.Similar != "" {
+		e.Msg += " (did you mean " + a.Similar + "?)"
+	}
+	return e
+}
+
+// settingNames returns the fields that map, without and exclude_fields name.
+func (s *Source) settingNames() (all []fieldReference) {
+	add := func(at, name string) {
+		all = append(all, fieldReference{path: name, form: stream.Key, name: name, at: at})
+	}
+	for _, name := range sortedKeys(s.Spec.Map) {
+		add(s.Spec.Path+".map."+name, name)
+	}
+	for _, path := range s.pathsWithout() {
+		add("without", path)
+	}
+	for _, sel := range s.leave {
+		if !sel.glob {
+			array, _, _ := strings.Cut(sel.text, "[")
+			at := fmt.Sprintf("%s.exclude_fields[%d]", s.Spec.Path, sel.item)
+			add(at, sel.text)
+			add(at, array)
+		}
+	}
+	return all
+}
+
+func (s *Source) isKeyPlace(at string) bool {
+	places := []string{"group_by", "series", s.Spec.Path + ".unique", s.Spec.Path + ".lookup"}
+	return slices.ContainsFunc(places, func(place string) bool { return strings.HasPrefix(at, place) })
+}
+
+// similarIn returns the field of some schemas that a reference most probably means, or "".
+func (s *Source) similarIn(known []Schema, n fieldReference) string {
+	var paths []string
+	for _, schema := range known {
+		for _, path := range schema.Known() {
+			paths = append(paths, path)
+			if end := strings.LastIndexByte(path, '.'); end > 0 && n.form == stream.Entries {
+				paths = append(paths, path[:end])
+			}
+		}
+	}
+	slices.Sort(paths)
+	return s.SimilarTo(n.path, slices.Compact(paths), func(path string) bool {
+		typ, fits, _ := describe(known, path, n.form)
+		// JSON lets a number be read as a string, but a field that holds one is hardly the string that is missing.
+		_, notNumber := strconv.ParseFloat(typ, 64)
+		return fits && (n.form != stream.Text || notNumber != nil)
+	})
+}
