@@ -225,10 +225,10 @@ func (p *presence) finding(topic string) finding.Finding {
 	since := time.Unix(0, p.gap.began).UTC().Format(time.RFC3339)
 	history := "was in nearly every record of topic " + topic + ", but has been missing"
 	switch {
-	case p.with == 0:
-		history = "is in none of the records that this worker has checked in topic " + topic
+	case p.with == 0: // The worker does not know what came before its first record.
+		history = "has been missing from topic " + topic + " at least"
 	case !p.isCommon:
-		history = "has been missing from the records of topic " + topic
+		history = "has been missing from topic " + topic
 	}
 	message := fmt.Sprintf("Field %s, which the spec reads in %s, %s since %s, so results that depend on it may be wrong.",
 		p.Path, p.At, history, since)

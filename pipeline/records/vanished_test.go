@@ -218,7 +218,7 @@ func TestMessyTrafficHasNoVanishedField(t *testing.T) {
 func TestHistoriesOfAField(t *testing.T) {
 	for name, history := range map[string]func(*testing.T, *traffic){
 		"restart after the rename": func(_ *testing.T, f *traffic) {
-			f.alarm("is in none of the records that this worker has checked in topic t", newRequest)
+			f.alarm("has been missing from topic t at least since", newRequest)
 			f.alarm(suggestion, newRequest)
 			f.quiet(time.Minute, oldRequest)
 		},

@@ -40,6 +40,7 @@ func (c *check) reportMisfits(what string, err error, schemas [][]planner.Schema
 		causes := slices.DeleteFunc(slices.Clone(absences), func(a planner.Absence) bool { return !a.Explains(e) })
 		renamed := slices.IndexFunc(causes, func(a planner.Absence) bool { return a.Similar != "" })
 		switch {
+		case len(causes) > 0 && causes[0].Path == spec.OwnTime: // A line without a time has that of its Kafka record.
 		case renamed >= 0:
 			similar = append(similar, causes[renamed].Suggesting(e))
 		case len(causes) == 0 || slices.ContainsFunc(causes, func(a planner.Absence) bool { return a.Mistaken || isExpected(a) }):

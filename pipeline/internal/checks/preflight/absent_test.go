@@ -87,6 +87,12 @@ func TestFieldsThatRecentRecordsLack(t *testing.T) {
 	}
 }
 
+func TestRecordsThatLackNothing(t *testing.T) {
+	insert := brokersInMemory{record: `{"before":null,"after":{"amount":5}}`}
+	checkWarnings(t, "format: json", "aggregates: {n: 'sum(after.amount - (before.amount ?? 0))'}", insert, "")
+	checkWarnings(t, "format: influx", "operations: max", brokersInMemory{record: "cpu,host=a load=1"}, "")
+}
+
 func TestFieldsThatNewestSchemasLack(t *testing.T) {
 	record := func(name, field string) string {
 		return `{"type":"record","name":"` + name + `","fields":[{"name":"` + field + `","type":"int"}]}`

@@ -107,6 +107,6 @@ func (s *Source) similarIn(known []Schema, n fieldReference) string {
 		typ, fits, _ := describe(known, path, n.form)
 		// JSON lets a number be read as a string, but a field that holds one is hardly the string that is missing.
 		_, notNumber := strconv.ParseFloat(typ, 64)
-		return fits && (n.form != stream.Text || notNumber != nil)
+		return fits && typ != Null && (n.form != stream.Text || notNumber != nil)
 	})
 }

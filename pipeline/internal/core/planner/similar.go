@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+
+	"github.com/aggrun/aggrun/spec"
 )
 
 // This file decides whether a field that records have may be the one that a spec means by another name. The answer
@@ -83,8 +85,8 @@ func addsWords(short, long []string) bool {
 	return false
 }
 
-// isSlip reports whether two different words are one typing mistake apart. Short words that differ by a letter, such
-// as lat and alt, or cost and host, are usually both meant.
+// isSlip reports whether two different words are a typing mistake apart. Words that differ in their first letter, such as
+// lat and alt, or cost and host, are usually both meant, and so are very short ones such as min and mix.
 func isSlip(a, b string) bool {
 	if len(a) > len(b) {
 		return isSlip(b, a)
@@ -94,14 +96,15 @@ func isSlip(a, b string) bool {
 		i++
 	}
 	switch {
-	case len(b) < 4:
-		return false
+	case len(a) >= 8 && i >= 3: // A long word may have several mistakes.
+		return spec.Suggest(a, []string{b}) != ""
 	case len(a) < len(b):
-		return a[i:] == b[i+1:]
+		return len(b) >= 4 && a[i:] == b[i+1:]
 	case a[i+1:] == b[i+1:]:
-		return len(a) > 4 && i > 0
+		return len(a) >= 4 && i > 0
 	}
-	return a[i] == b[i+1] && a[i+1] == b[i] && a[i+2:] == b[i+2:]
+	isSwap := a[i] == b[i+1] && a[i+1] == b[i] && a[i+2:] == b[i+2:]
+	return isSwap && (i > 0 || len(a) >= 4)
 }
 
 func abbreviates(short, long string) bool { return len(short) >= 4 && strings.HasPrefix(long, short) }

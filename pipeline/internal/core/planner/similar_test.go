@@ -9,7 +9,7 @@ func TestLikenessOfNames(t *testing.T) {
 	for want, pairs := range map[Likeness][]string{
 		Respelt: {
 			"user_id userId", "http.status http_status", "sped speed", "tmep temp", "valu0 value0", "latency latancy",
-			"Status status", "tags.hosts tags.host",
+			"Status status", "tempratuer temperature", "qyt qty", "tenp temp", "tags.hosts tags.host",
 		},
 		Related: {
 			"status status_code", "status httpStatus", "status response.status", "status_code status", "temp temperature",
@@ -18,7 +18,7 @@ func TestLikenessOfNames(t *testing.T) {
 		Unlike: {
 			"value0 value1", "value value1", "rx_bytes tx_bytes", "phase_a phase_b", "lat alt", "cost host", "min_temp max_temp",
 			"wave[9] wave[0]", "import_kwh export_kwh", "refund_amount amount", "billing.city shipping.city", "status state",
-			"x y", "_ a", "pm10 pm25", "a a",
+			"x y", "min mix", "received rejected", "_ a", "pm10 pm25", "a a",
 		},
 	} {
 		for _, pair := range pairs {
