@@ -241,7 +241,7 @@ func (p *presence) finding(topic string) finding.Finding {
 			name, p.Path, repair)
 	}
 	if p.with == 0 {
-		action += " If they are different fields, list " + p.gap.newName + " by name in fields or exclude_fields."
+		action += " If they are different fields, list " + p.gap.newName + " in exclude_fields, or wait for a record that has " + p.Path + "."
 	}
 	f := finding.Problem(finding.FieldVanished, "%s", message).Do("%s", action).On(topic).In("field "+p.Path).With("field", p.Path)
 	if p.gap.newName != "" {

@@ -42,7 +42,8 @@ func checkHeaders(ctx context.Context, c *check, all Topics) {
 func isRareHeader(ctx context.Context, c *check, source int, name string, seen []string) bool {
 	plan := planner.Open(c.plan)
 	isSimilar := func(other string) bool {
-		return planner.LikenessOf(name, other) != planner.Unlike && !plan.Sources[source].Mentions(stream.InHeader+other)
+		likeness := planner.LikenessOf(name, other)
+		return likeness == planner.Respelt || likeness == planner.Related && !plan.Sources[source].Mentions(stream.InHeader+other)
 	}
 	isRequired := func(f planner.ReadField) bool { return f.Path == stream.InHeader+name && !f.Optional }
 	time := plan.Sources[source].Spec.Time

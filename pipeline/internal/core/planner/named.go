@@ -59,22 +59,38 @@ func (p Opened) isOptional(s *Source, n fieldReference) bool {
 	return n.read.Guarded || strings.HasSuffix(strings.TrimSpace(before), "??")
 }
 
-// Mentions reports whether the spec names a field of the source anywhere. Such a field is known to the spec's author, so
-// it is not another name for a field that is missing.
+// Mentions reports whether the spec names a field of the source anywhere.
 func (s *Source) Mentions(path string) bool {
 	_, isMapped := s.Spec.Map[path]
 	isRead := slices.ContainsFunc(s.columns, func(c stream.Column) bool { return c.Path == path })
-	isExcluded := slices.ContainsFunc(s.leave, func(sel selector) bool { return !sel.glob && sel.text == path })
-	return isMapped || isRead || isExcluded || s.lists(path)
+	return isMapped || isRead || s.excludesByName(path) || s.lists(path)
 }
 
-// SimilarTo returns the path among some that most probably is the field that the spec calls named, or "". A name that is
-// merely related counts only if its values fit the use: error is not the number error_count if it is read as a string.
+func (s *Source) excludesByName(path string) bool {
+	return slices.ContainsFunc(s.leave, func(sel selector) bool { return !sel.glob && sel.text == path })
+}
+
+// readsEither reports whether one expression reads both fields and provides for the absence of one, as a ?? b does.
+func (s *Source) readsEither(a, b string) bool {
+	return slices.ContainsFunc(s.needs, func(n fieldReference) bool {
+		return n.path == a && slices.ContainsFunc(s.needs, func(other fieldReference) bool {
+			return other.path == b && other.at == n.at && (n.read.Guarded || other.read.Guarded)
+		})
+	})
+}
+
+// SimilarTo returns the path among some that most probably is the field that the spec calls named, or "".
+//
+// A name that is merely related counts only if the spec does not know it, and if its values fit the use: error is not the
+// number error_count if it is read as a string. A misspelt name, however, is often spelt correctly elsewhere in the spec.
 func (s *Source) SimilarTo(named string, paths []string, fits func(path string) bool) (similar string) {
 	best := Unlike
 	for _, path := range paths {
 		likeness := LikenessOf(named, path)
-		if likeness > best && !s.Mentions(path) && (likeness == Respelt || fits(path)) {
+		if likeness <= best || s.excludesByName(path) || s.readsEither(named, path) {
+			continue
+		}
+		if likeness == Respelt || !s.Mentions(path) && fits(path) {
 			best = likeness
 			similar = path
 		}
