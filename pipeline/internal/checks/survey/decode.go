@@ -110,7 +110,11 @@ func decodeRegistered(ctx context.Context, registries Registries, r *kgo.Record,
 	if cluster.WriterOf(r) != "" {
 		d.registry = spec.SinkRegistry
 	}
-	if _, _, err := records.NewFraming(nil, r.Topic).Split(ctx, r.Value, r.Headers); err != nil {
+	framing := records.NewFraming(nil, r.Topic)
+	if serializers, isSure := format.PrimitiveSerializer(r.Value); isSure && !framing.InHeaders(r.Headers) {
+		return d, unreadable(fmt.Sprintf("they seem to be from Kafka's %s. %s", serializers, format.PrimitiveRemedy))
+	}
+	if _, _, err := framing.Split(ctx, r.Value, r.Headers); err != nil {
 		return d, unknownFormat(r.Value, err) // no registry is needed, so it may be down
 	}
 	client, err := registries(d.registry)
