@@ -12,6 +12,7 @@ import (
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/preview"
 	"github.com/aggrun/aggrun/internal/words"
+	"github.com/aggrun/aggrun/pipeline/internal/checks/cost"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/join"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
