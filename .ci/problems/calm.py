@@ -51,7 +51,7 @@ class Fault:
 
 FAULTS = [
     Fault("renamed", "field-vanished", ["status", "status_code"]),
-    Fault("reloaded", "reload-rejected", ["rates.csv:3", "3,5"], worker="other", alert="AggrunReloadRejected"),
+    Fault("reloaded", "reload-rejected", ["rates.csv:3"], worker="other", alert="AggrunReloadRejected"),
     Fault("dead", "topic-silent", [f"{PREFIX}-dead"]),
     Fault("priced", "lookup-misses", ["gpu", "unit"]),
     Fault("billed", "lookup-misses", ["c3"]),
@@ -220,7 +220,7 @@ class Scenario:
 
     def repair(self) -> None:
         self.traffic.faulty = False
-        self.edit("rates", '"3,5"', "3.5")
+        self.edit("rates", "3,5", "3.5")
         self.edit("prices", "gpu,,", "gpu,9,")
         self.edit("customers", "c2,Birch", "c2,Birch\nc3,Cedar")
         self.edit("subnets", "10.0.0.0/8", "10.0.0.7")
@@ -236,7 +236,7 @@ class Scenario:
 
         began = time.monotonic()
         self.traffic.cause_faults()
-        self.edit("rates", "disk,3", 'disk,"3,5"')
+        self.edit("rates", "disk,3", "disk,3,5")
         self.workers["other"].process.send_signal(signal.SIGHUP)
         self.expect_all(SHOWS_WITHIN, self.is_active, "appears within two minutes")
         for fault in FAULTS:

@@ -30,6 +30,8 @@ type lookupWatch struct {
 	tables   []*watchedTable
 	// settled is set once the run has rebuilt its open windows for the first time.
 	settled bool
+	// uncommitted says that the worker has found misses that are in no episode yet.
+	uncommitted bool
 }
 
 // missEpisode has the misses with one cause since their problem appeared.
@@ -66,6 +68,7 @@ func (r *run) reportMisses(w *engine.Worker) {
 			}
 		}
 	}
+	r.lookups.uncommitted = engine.HasUncommittedMisses(w)
 	for _, m := range engine.TakeMatchings(w) {
 		r.lookups.addMatching(m)
 	}
@@ -104,7 +107,7 @@ func (r *run) reportOpenMisses(s *engine.Status) {
 			current = append(current, r.warningOf(e))
 		}
 	}
-	if carried && current == nil && isRebuilt {
+	if carried && current == nil && isRebuilt && !r.lookups.uncommitted {
 		current = append(current, r.unexplainedMisses())
 	}
 	if isRebuilt && !r.lookups.settled {
@@ -145,7 +148,11 @@ func (r *run) unexplainedMisses() finding.Finding {
 }
 
 // clearRepairedMisses ends what an earlier version has left on the board, unless it is current or has happened again.
+// A reload repairs only open windows, so nothing ends early if a result has just been written with the warning.
 func (r *run) clearRepairedMisses(current []finding.Finding) {
+	if time.Since(r.watch.missesWritten) < problems.Linger {
+		return
+	}
 	for _, e := range r.lookups.episodes {
 		if e.Rows > 0 {
 			current = append(current, r.warningOf(e))

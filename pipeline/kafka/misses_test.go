@@ -163,6 +163,31 @@ func TestLookupMissesClearAfterTheirWindowIsWritten(t *testing.T) {
 	})
 }
 
+func TestReloadDoesNotClearMissesOfAWrittenWindow(t *testing.T) {
+	plan := pricedBy(t, "a,1", "window: 10s, aggregates: {cost: sum(m.price)}")
+	unrelated := pricedBy(t, "a,1", "window: 10s, aggregates: {cost: sum(m.price), most: max(m.price)}")
+	inVirtualTime(t, func(t *testing.T) {
+		w := newWorld(t, 1, map[string]int32{"meter": 1})
+		reloads := make(chan Reload)
+		p := w.launch(func(c *Config) { c.Timing, c.Reloads = Timing{}, reloads }, plan)
+		defer p.stop()
+		// The window has the warning a moment before the miss is committed. That must not pass for a second problem.
+		for range 10 {
+			time.Sleep(1300 * time.Millisecond)
+			w.putTexts("meter", 0, time.Now(), `{"id":"b"}`)
+		}
+		time.Sleep(time.Minute)
+		w.wantMessages(p, finding.LookupMisses, `with the key "b"`)
+		reloads <- Reload{Plans: []*planner.Plan{unrelated}, Done: func(err error) {
+			if err != nil {
+				t.Error(err)
+			}
+		}}
+		time.Sleep(time.Minute)
+		w.wantMessages(p, finding.LookupMisses, `with the key "b"`)
+	})
+}
+
 func TestSecondStageReportsInheritedMisses(t *testing.T) {
 	first := testkit.Parsed(t, "pipelines: {first: {"+meterSource(t)+", window: 1m, aggregates: {kwh: sum(m.factor)}, sink: {topic: minutes, format: json}}}")
 	second := testkit.Parsed(t, "pipelines: {p: {source: {topics: minutes, format: json}, window: 1h, aggregates: {kwh: sum(kwh)}}}")

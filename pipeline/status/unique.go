@@ -11,7 +11,8 @@ import (
 func ExplainUnchecked(u engine.Unchecked) (what, advice string) {
 	if u.Crowded {
 		return "rows could not be checked for duplicates, and may have been counted twice",
-			"Late rows that they might repeat were dropped to save memory. Raise max_samples to keep more of them."
+			"Late rows that they might repeat were dropped to save memory. Raise max_samples, or raise unique.within " +
+				"if many rows of a partition arrive later than that."
 	}
 	behind, unit := time.Duration(u.Behind), time.Minute
 	if behind > 2*time.Hour {

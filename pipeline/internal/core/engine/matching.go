@@ -19,7 +19,8 @@ const manyUnmatched = 100
 // Matching says whether a table has matched any row.
 type Matching struct {
 	Lookup *planner.Lookup
-	// Matched is set once the table has had the key of a row, even if only for a later time. Nothing is counted after that.
+	// Matched is set once the table has had the key of a row, even if only for a later time, or once a table has that it
+	// is the fallback for. Nothing is counted after that.
 	Matched bool
 	// Unmatched counts the rows that have a key, and that the table was expected to match.
 	Unmatched int64
@@ -45,10 +46,15 @@ func (m *Matching) note(j *joinedBatch, from, to int) {
 	isDated := m.Lookup.Spec.Since != ""
 	for row := from; row < to && !m.Matched; row++ {
 		key := j.keys[row]
-		m.Matched = j.found[row] != join.None || isDated && m.Lookup.Index.Has(key)
-		if !m.Matched && join.IsComplete(key) && j.countsUnmatched(row) && j.deriver.Relies(planner.NoMatch, m.Lookup, row) {
+		switch {
+		case j.found[row] != join.None || isDated && m.Lookup.Index.Has(key):
+			m.Matched = true
+		case !join.IsComplete(key) || !j.countsUnmatched(row):
+		case j.deriver.Relies(planner.NoMatch, m.Lookup, row):
 			m.Unmatched++
 			m.keys.add(key, join.None)
+		case m.Lookup.IsFallback: // An earlier table has matched, so this one may well list only rare keys.
+			m.Matched = true
 		}
 	}
 }

@@ -217,3 +217,16 @@ func TakeMisses(w *Worker) []*Misses {
 	}
 	return taken
 }
+
+// HasUncommittedMisses reports whether TakeMisses will have further misses after the next commits. Their windows carry the
+// warning already.
+func HasUncommittedMisses(w *Worker) bool {
+	for _, s := range w.firstSize().shards {
+		for _, p := range s.partitions {
+			if len(p.uncommitted.misses) > 0 {
+				return true
+			}
+		}
+	}
+	return false
+}

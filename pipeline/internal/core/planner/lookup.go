@@ -36,6 +36,8 @@ type Lookup struct {
 	ExpectsMisses bool
 	// ExpectsMatches says that it deserves a warning if the table matches no record at all (see NoMatch).
 	ExpectsMatches bool
+	// IsFallback says that only some records need the table, and that another table decides which.
+	IsFallback bool
 	// Mispricing says why the dated rows of the table distort the results of a counter, or is "" (prices.go).
 	Mispricing string
 	// Computed has the columns whose empty cells can be misses.

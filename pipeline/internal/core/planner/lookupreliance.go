@@ -73,11 +73,20 @@ func (d *sourceCompiler) noteReliance() {
 		l.instances = append(l.instances, i)
 		l.ExpectsMisses = l.ExpectsMisses && (!d.reliance[MissingRow].ever[i] || d.requiresRow(l))
 		l.ExpectsMatches = l.ExpectsMatches || d.reliance[NoMatch].ever[i] && l.Spec.Table.Len() > 0
+		l.IsFallback = l.IsFallback || d.followsAnotherTable(i)
 		if d.reliance[EmptyCell].ever[i] && isMagnitude(in.as) && in.cells != nil && in.cells.HasEmpty() {
 			_, column := d.lookupOf(in.name)
 			l.addComputed(column, i)
 		}
 	}
+}
+
+// followsAnotherTable reports whether it depends on another lookup whether a row needs the column with an instance.
+func (d *sourceCompiler) followsAnotherTable(instance int) bool {
+	isOther := func(l *Lookup) bool { return l != d.instances[instance].lookup }
+	return slices.ContainsFunc(d.reliance[NoMatch].steps, func(s step) bool {
+		return s.to == instance && s.checked != nil && slices.ContainsFunc(d.lookupsOf(s.checked), isOther)
+	})
 }
 
 // isMagnitude reports whether cells that are read in a type are numbers or times. An empty text or flag is normal.

@@ -63,7 +63,7 @@ func (d *sourceCompiler) findMispricing(l *Lookup) string {
 		return "A dated row of the lookup table " + l.Spec.Name + " can change a value inside increase, rate or delta. The whole " +
 			"reading of a series then jumps, and the jump counts as growth or as a reset. If the column is a factor that " +
 			"rarely changes, put it into group_by, and apply it to the result of the function instead"
-	case !Open(d.plan).TakesDifferences() || !l.changesWithin(Open(d.plan).longestWindow()/2):
+	case !Open(d.plan).TakesDifferences() || !l.changesWithin(Open(d.plan).mispricedPeriod()):
 	case l.InGroups && (len(l.Spec.Key) == 0 || d.combinesWithCounter(l)):
 		return "The groups come from the lookup table " + l.Spec.Name + ", whose rows change within a window. The growth " +
 			"between two readings goes to the group of the later reading, so each period would get the next period's row"
@@ -72,6 +72,15 @@ func (d *sourceCompiler) findMispricing(l *Lookup) string {
 			l.Spec.Name + ", whose rows change within a window. The result ignores when the growth happened"
 	}
 	return ""
+}
+
+// mispricedPeriod returns the longest time between two prices that is taken for a change within a window, in ns. Prices
+// that last for a whole window usually change at its boundaries, unless an offset has moved these.
+func (p Opened) mispricedPeriod() int64 {
+	if p.Spec.Window.Offset != 0 {
+		return p.longestWindow()
+	}
+	return p.longestWindow() / 2
 }
 
 // longestWindow returns about how long the longest window size is, in ns.

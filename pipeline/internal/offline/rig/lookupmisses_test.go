@@ -2,6 +2,8 @@ package rig
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -9,6 +11,7 @@ import (
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
 )
 
 const (
@@ -150,6 +153,7 @@ func TestTablesThatMatchNothing(t *testing.T) {
 	f("", chain, "", many(`"a"`))
 	f("", chain, "", many(`"d"`))
 	f("", chain, "q", unknown)
+	f("", chain, "", append(many(`"e"`), `{"id":"a"}`))
 }
 
 func TestTableWhoseRowsApplyLaterHasMatched(t *testing.T) {
@@ -188,6 +192,19 @@ func TestWrongWaysToPriceACounter(t *testing.T) {
 	f("", computing("increase_if(kwh, spot.price > 1)"), hourly, "[]")
 	f("", "aggregates: {kwh: increase(kwh), price: mean(spot.price)}", hourly, "[]")
 	f("", computing("increase(kwh) * last(spot.price)"), monthly, "[]")
+}
+
+// With an offset, a reading on the hour is in the window of the past hour, but finds the price of the next one.
+func TestOffsetDoesNotRepairHourlyPrices(t *testing.T) {
+	table := filepath.Join(t.TempDir(), "spot.csv")
+	if err := os.WriteFile(table, []byte("from,price\n2026-01-01 00:00,1\n2026-01-01 01:00,2\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	plan := testkit.Parsed(t, fmt.Sprintf(`pipelines: {p: {source: {topics: a, format: json, lookup: {spot: {file: %q, since: from}}},
+  window: {size: 1h, offset: 1m}, aggregates: {cost: increase(kwh) * mean(spot.price)}}}`, table))
+	if got := fmt.Sprint(engine.PriceWarnings(plan)); !strings.Contains(got, "examples/spot-prices") {
+		t.Errorf("the warnings are %s", got)
+	}
 }
 
 func TestLookupWithoutKey(t *testing.T) {
