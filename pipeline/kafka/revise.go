@@ -169,7 +169,8 @@ func (r *run) tellRevised(rev *revisionRun) {
 	}
 	if windows := rev.revised.Unmatched; windows != none {
 		r.problems.Observe(rev.skipped(windows, "a lookup table has been edited since they were written, and lacks values "+
-			"for some of their records. They would get the warning lookup-misses, so their results are kept.").
+			"for some of their records. They would get the warning lookup-misses, or begin before the table's first row, so "+
+			"their results are kept.").
 			Do("Add the missing rows, or restore them if they were pruned. Then reload, and backfill these windows.").
 			Run(r.overwrite(windows)))
 	}

@@ -144,6 +144,20 @@ func TestRevisionsAfterEditsOfADatedTable(t *testing.T) {
 	}
 }
 
+// Pruning adds no warning to a window that has one already, and would replace every bill with 0.
+func TestPrunedTableDoesNotReviseAWindowWithMisses(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		d := &pricedDays{settings: "group_by: id", since: ", since: from"}
+		d.begin(t)
+		d.use("z", 2)
+		d.runWithRows(firstPrices)
+
+		d.use("a", 2)
+		d.wantLog(d.runWithRows("a,2026-04-03,basic,2\nb,2026-04-03,pro,3\n"), "revision-skipped", "before the table's first row")
+		d.wantBills("a: 2 lookup-misses", "b: 3 lookup-misses", "z: 0 lookup-misses")
+	})
+}
+
 func TestGroupThatShrinksAfterAnEditIsNotRevised(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := &pricedDays{settings: byPlan, since: ", since: from"}

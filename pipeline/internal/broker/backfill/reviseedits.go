@@ -13,7 +13,8 @@ import (
 // the window as it is:
 //
 //   - An export has pruned the prices of last week. The revised bill would have no price for any record, which shows as
-//     lookup-misses on a window that did not have that warning.
+//     lookup-misses on a window that did not have that warning. A default or an earlier miss would hide that, so a table
+//     that begins after the start of the window counts as pruned too.
 //   - A backdated row moves a customer from the plan A to the plan B. A revision cannot withdraw the result of A, so the
 //     usage would be billed under both. A group that only shrinks cannot be told from a source that has lost records.
 //
@@ -24,7 +25,7 @@ type editHarm uint8
 
 const (
 	noEditHarm   editHarm = iota
-	addsMisses            // the window would get lookup-misses
+	addsMisses            // the window would lack values of a table
 	movesRecords          // a group would shrink or vanish
 )
 
@@ -45,7 +46,8 @@ func (c *Client) harmOfEdit(window []stream.Result) editHarm {
 	if !c.job.precedesEdit(first) {
 		return noEditHarm
 	}
-	if first.Warnings.Has(stream.LookupMisses) && c.groups.hadNoMisses(stream.IDOf(first).Closes) {
+	gainsWarning := first.Warnings.Has(stream.LookupMisses) && c.groups.hadNoMisses(stream.IDOf(first).Closes)
+	if gainsWarning || planner.Open(c.job.Plan).HasTableThatBeginsAfter(first.Start) {
 		return addsMisses
 	}
 	if !planner.Open(c.job.Plan).DatedTablesPlaceRecords() {

@@ -22,6 +22,9 @@ type historyEntry struct {
 	sum   uint32 // of the hashes of all rows that begin by then; a sum does not depend on their order
 }
 
+// BeginsAfter reports whether a table has rows, and none of them applies at an event time.
+func (h History) BeginsAfter(at int64) bool { return len(h) > 0 && h[0].since > at }
+
 // NewHistory hashes the key, the since and the named columns of each row of an index.
 func NewHistory(t *lookup.Table, x *Index, names []string) History {
 	var columns []int

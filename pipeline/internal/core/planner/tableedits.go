@@ -113,3 +113,9 @@ func (p Opened) DatedTablesPlaceRecords() bool {
 	places := func(t UsedTable) bool { return t.IsDated() && (t.InWhere || t.InGroups) }
 	return slices.ContainsFunc(p.Sources, func(s *Source) bool { return slices.ContainsFunc(s.UsedTables, places) })
 }
+
+// HasTableThatBeginsAfter reports whether all rows of some table with since take effect after an event time.
+func (p Opened) HasTableThatBeginsAfter(at int64) bool {
+	beginsLater := func(t UsedTable) bool { return t.IsDated() && t.values.BeginsAfter(at) }
+	return slices.ContainsFunc(p.Sources, func(s *Source) bool { return slices.ContainsFunc(s.UsedTables, beginsLater) })
+}
