@@ -64,6 +64,7 @@ type gap struct {
 	alike      int       // looks at records of the kind that used to have the field
 	ownAlike   int       // those among them from partitions that have had the field
 	since      time.Time // the clock time of the first such look
+	until      time.Time // and of the latest one, because the silence after it proves nothing
 	example    *shape    // the latest such record, or the one that has newName
 	newName    string    // what the field may be called now
 	isReplaced bool      // newName was not in the records that had the field
@@ -76,7 +77,8 @@ func partitionBit(b sampledBatch) uint64 { return 1 << (b.Partition.ID % 64) }
 // count adds the rows of a batch.
 func (p *presence) count(b sampledBatch) {
 	p.lastRow = -1
-	for row, at := range b.Times[:len(b.Offsets)] {
+	for row := range b.Offsets {
+		at := b.timeOf(row)
 		switch {
 		case !b.concerns(p, row):
 		case b.has(p, row):
@@ -149,6 +151,7 @@ func (p *presence) lookedWithout(s *shape, source *planner.Source, b sampledBatc
 	if g.alike == 0 {
 		g.since = b.now
 	}
+	g.until = b.now
 	g.alike++
 	if p.partitions&partitionBit(b) != 0 {
 		g.ownAlike++
@@ -176,6 +179,9 @@ func (p *presence) findNewName(s *shape, source *planner.Source) {
 	}
 	fits := func(path string) bool { return s.fits(path, p.Form) }
 	all := s.candidates(p.Path, p.Form)
+	if p.with == 0 {
+		all = slices.DeleteFunc(all, func(path string) bool { return !p.MayBeUnseenAs(path, s.fits(path, stream.Boolean)) })
+	}
 	added := slices.DeleteFunc(slices.Clone(all), func(path string) bool { return anyHas(p.examples, path) })
 	name := source.SimilarTo(p.Path, added, fits)
 	if name == "" && p.isCommon {
@@ -200,11 +206,10 @@ func onlyOne(paths []string, matches func(string) bool) string {
 	return paths[0]
 }
 
-// judge reports whether the field has vanished, if its gap has lasted until a clock time. elsewhere is as for
-// lookedWithout.
-func (p *presence) judge(until time.Time, elsewhere *presence) bool {
+// judge reports whether the field has vanished. elsewhere is as for lookedWithout.
+func (p *presence) judge(elsewhere *presence) bool {
 	g := &p.gap
-	isLong := g.rows >= leastGapRows && g.alike >= leastGapLooks && until.Sub(g.since) >= leastGap
+	isLong := g.rows >= leastGapRows && g.alike >= leastGapLooks && g.until.Sub(g.since) >= leastGap
 	switch {
 	case !isLong:
 		return g.isReported

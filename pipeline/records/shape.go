@@ -260,8 +260,10 @@ func (s *shape) recordName() string {
 }
 
 // hasUsualLabels reports whether the record agrees with some examples in each label that hardly varies among them.
+// The deployment that renames a field may also change a label such as slot, so then only labels such as type count.
 func (s *shape) hasUsualLabels(examples []*shape, field string) bool {
 	const leastRepeats = 4 // of each value on average, which tells a kind from the name of a customer
+	isRenamed := s.onlyRenames(examples, field)
 	for path, value := range s.labels {
 		var values []string
 		for _, e := range examples {
@@ -273,11 +275,24 @@ func (s *shape) hasUsualLabels(examples []*shape, field string) bool {
 			continue
 		}
 		slices.Sort(values)
-		if namesKind(path) || len(slices.Compact(values))*leastRepeats <= len(examples) {
+		if namesKind(path) || !isRenamed && len(slices.Compact(values))*leastRepeats <= len(examples) {
 			return false
 		}
 	}
 	return true
+}
+
+// onlyRenames reports whether the record has the paths of an example, except that a field has a new name that no example had.
+func (s *shape) onlyRenames(examples []*shape, field string) bool {
+	name := onlyOne(s.paths, func(path string) bool { return !anyHas(examples, path) })
+	if !planner.IsCloseName(field, name) {
+		return false
+	}
+	others := func(paths []string) []string {
+		return slices.DeleteFunc(slices.Clone(paths), func(path string) bool { return path == field || path == name })
+	}
+	kept := others(s.paths)
+	return slices.ContainsFunc(examples, func(e *shape) bool { return slices.Equal(others(e.paths), kept) })
 }
 
 // hasUsualFields reports whether the record has most of the other fields that all examples have, perhaps under similar

@@ -47,8 +47,7 @@ type topicFields struct {
 	turn        int    // moves the looks within batches
 	lastShape   *shape // of the latest look
 
-	read               map[int32]position // by partition
-	counted, uncounted time.Time          // the clock times of the latest batches that were and were not counted
+	read map[int32]position // by partition
 }
 
 // position is where a batch ends: the next offset, and the event time of its last row in ns.
@@ -101,14 +100,9 @@ func (d *Decoder) checkPresence(ctx context.Context) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	t := w.of(rs.topic)
-	if t.isReread(rs.batch) {
+	if t.isReread(rs.batch) || !t.rows.allows(rs.now) {
 		return
 	}
-	if !t.rows.allows(rs.now) {
-		t.uncounted = rs.now
-		return
-	}
-	t.counted = rs.now
 	cost := (rows + rowsPerBatch) * (1 + len(t.fields)/fieldsPerRow)
 	t.rows.spend(rs.now, time.Duration(cost)*rowCost*w.share(), mostSavedRows*rowCost)
 	t.findColumns(rs.layout.Columns)
@@ -172,6 +166,10 @@ type sampledBatch struct {
 	now    time.Time
 }
 
+// timeOf returns the event time of a row in ns, but at most the clock time. Otherwise one producer with a fast clock would
+// make the rows of all others look like a backlog.
+func (b sampledBatch) timeOf(row int) int64 { return min(b.Times[row], b.now.UnixNano()) }
+
 // concerns reports whether a row would need a field. Rows that where leaves out need only the fields of where.
 func (b sampledBatch) concerns(f *presence, row int) bool {
 	return b.passes == nil || f.InWhere || b.passes[row] == 1
@@ -222,7 +220,7 @@ func (d *Decoder) lookAtRow(ctx context.Context, t *topicFields, b sampledBatch,
 		case b.has(f, row):
 			f.addExample(s)
 			d.serde.fields.seen[f.Name] = f
-		case row > f.lastRow && b.Times[row] >= f.lastTime:
+		case row > f.lastRow && b.timeOf(row) >= f.lastTime:
 			f.lookedWithout(s, d.rows.deriver.source, b, d.serde.fields.seen[f.Name])
 		}
 	}
@@ -238,7 +236,6 @@ func (s *Serde) VanishedFields(reads func(topic string) bool) (found []finding.F
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	now := time.Now()
 	for name, t := range w.topics {
 		if !reads(name) {
 			delete(w.topics, name)
@@ -247,12 +244,7 @@ func (s *Serde) VanishedFields(reads func(topic string) bool) (found []finding.F
 		}
 		for i := range t.fields {
 			f := &t.fields[i]
-			// If a batch was not counted, the field may have been in it, so the time since the last count proves nothing.
-			until := now
-			if !t.uncounted.Before(f.gap.since) {
-				until = t.counted
-			}
-			if f.judge(until, w.seen[f.Name]) {
+			if f.judge(w.seen[f.Name]) {
 				found = append(found, f.finding(name).At(s.plan.Spec, f.At))
 			}
 		}

@@ -102,13 +102,14 @@ func avroRecord(name string, fields ...string) sr.Schema {
 }
 
 const (
-	asJSON      = "format: json, "
-	countErrors = "aggregates: {n: count_if(status >= 500)}"
-	oldRequest  = `{"route":"/a","ms":3,"status":500}`
-	newRequest  = `{"route":"/a","ms":3,"status_code":500}`
-	bareRequest = `{"route":"/a","ms":3}`
-	suggestion  = "The records have status_code, which"
-	wasCommon   = "was in nearly every record of topic t"
+	asJSON        = "format: json, "
+	countErrors   = "aggregates: {n: count_if(status >= 500)}"
+	requestErrors = `aggregates: {n: 'count_if(type == "request" && status >= 500)'}`
+	oldRequest    = `{"route":"/a","ms":3,"status":500}`
+	newRequest    = `{"route":"/a","ms":3,"status_code":500}`
+	bareRequest   = `{"route":"/a","ms":3}`
+	suggestion    = "The records have status_code, which"
+	wasCommon     = "was in nearly every record of topic t"
 )
 
 func TestFieldVanishesAndComesBack(t *testing.T) {
@@ -144,6 +145,7 @@ func TestFieldVanishesAndComesBack(t *testing.T) {
 			asJSON, countErrors, `{"ms":3,"status":500,"status_code":500}`, `{"ms":3,"status_code":500}`, suggestion, nil,
 		},
 		"new version":  {asJSON, countErrors, `{"app":"v1","status":500}`, `{"app":"v2","status_code":500}`, suggestion, nil},
+		"new slot":     {asJSON, countErrors, `{"slot":"blue","status":500}`, `{"slot":"green","status_code":500}`, suggestion, nil},
 		"nested":       {asJSON, "aggregates: {n: max(a.status)}", `{"a":{"status":5,"ms":1}}`, `{"b":{"status":5,"ms":1}}`, "have b.status,", nil},
 		"entries":      {asJSON, "group_by: tags.*, " + count, `{"x":1,"tags":{"a":"b"}}`, `{"x":1,"labels":{"a":"b"}}`, "have labels,", nil},
 		"within array": {asJSON + "within: a", countErrors, `{"a":[` + oldRequest + `,` + oldRequest + `]}`, `{"a":[` + newRequest + `,` + newRequest + `]}`, suggestion, nil},
@@ -185,20 +187,26 @@ func TestMessyTrafficHasNoVanishedField(t *testing.T) {
 		phases       [][]string
 		versions     []sr.Schema
 	}{
-		"optional":         {asJSON, sum, [][]string{{`{"id":1,"amount":5}`, `{"id":1}`}, {`{"id":1}`}}, nil},
-		"rare":             {asJSON, sum, [][]string{{`{"id":1}`}, {`{"id":1}`, `{"id":1}`, `{"id":1,"amount":5}`}, {`{"id":1}`}}, nil},
-		"rare and similar": {asJSON, sum, [][]string{{rare[0], rare[300]}, rare, rare, rare}, nil},
-		"null and similar": {asJSON, sum, [][]string{{`{"amount":null,"amount_due":2}`}}, nil},
-		"default":          {asJSON, "aggregates: {n: 'sum(amount ?? 0)'}", [][]string{{`{"id":1,"amount":5}`}, {`{"id":1}`, `{"id":1,"tip":1}`}}, nil},
-		"migration":        {asJSON, "aggregates: {n: 'max(status_code ?? status)'}", [][]string{{oldRequest}, {`{"status":5,"status_code":5}`}, {newRequest}}, nil},
-		"kind by label":    {asJSON, sum, [][]string{{sale}, {`{"type":"view","id":1}`}, {sale}, {`{"type":"refund","id":1,"refund_amount":5}`}}, nil},
-		"kind by word":     {asJSON, sum, [][]string{{`{"what":"sale","amount":5}`}, {`{"what":"view"}`}}, nil},
-		"kind by number":   {asJSON, sum, [][]string{{`{"msgType":1,"amount":5}`}, {`{"msgType":2}`}}, nil},
-		"kind by fields":   {asJSON, sum, [][]string{{`{"at":1,"host":"h1","id":1,"amount":5}`}, {`{"at":1,"host":"h1","uptime":5}`}}, nil},
-		"kinds in spec":    {asJSON, "aggregates: {n: sum(gas), m: sum(kwh)}", [][]string{{`{"id":1,"gas":5}`}, {`{"id":1,"kwh":5}`}, {`{"id":1,"gas":5}`}}, nil},
-		"kind left out":    {asJSON + "where: id == 1", sum, [][]string{{`{"id":1,"amount":5}`}, {`{"id":2}`}}, nil},
-		"kind in where":    {asJSON + `where: 'type == "sale" && amount > 1'`, sum, [][]string{{sale}, {`{"type":"view","id":1}`}}, nil},
-		"Influx kinds":     {"format: influx", sum, [][]string{{"sales,shop=a1 amount=5"}, {"views,shop=a1 n=5"}}, nil},
+		"optional":                  {asJSON, sum, [][]string{{`{"id":1,"amount":5}`, `{"id":1}`}, {`{"id":1}`}}, nil},
+		"rare":                      {asJSON, sum, [][]string{{`{"id":1}`}, {`{"id":1}`, `{"id":1}`, `{"id":1,"amount":5}`}, {`{"id":1}`}}, nil},
+		"rare and similar":          {asJSON, sum, [][]string{{rare[0], rare[300]}, rare, rare, rare}, nil},
+		"null and similar":          {asJSON, sum, [][]string{{`{"amount":null,"amount_due":2}`}}, nil},
+		"default":                   {asJSON, "aggregates: {n: 'sum(amount ?? 0)'}", [][]string{{`{"id":1,"amount":5}`}, {`{"id":1}`, `{"id":1,"tip":1}`}}, nil},
+		"migration":                 {asJSON, "aggregates: {n: 'max(status_code ?? status)'}", [][]string{{oldRequest}, {`{"status":5,"status_code":5}`}, {newRequest}}, nil},
+		"kind by label":             {asJSON, sum, [][]string{{sale}, {`{"type":"view","id":1}`}, {sale}, {`{"type":"refund","id":1,"refund_amount":5}`}}, nil},
+		"kind by word":              {asJSON, sum, [][]string{{`{"what":"sale","amount":5}`}, {`{"what":"view"}`}}, nil},
+		"kind by word and similar":  {asJSON, sum, [][]string{{`{"what":"sale","amount":5}`}, {`{"what":"refund","refund_amount":5}`}}, nil},
+		"kind by label and similar": {asJSON, sum, [][]string{{sale}, {`{"type":"bill","id":1,"amount_due":5}`}}, nil},
+		"unseen and tested":         {asJSON, "aggregates: {n: count_if(user != nil)}", [][]string{{`{"user_agent":"curl"}`}}, nil},
+		"unseen with default":       {asJSON, "aggregates: {n: 'sum(discount ?? 0)'}", [][]string{{`{"discount_eligible":true,"discount_limit":5}`}}, nil},
+		"unseen beside boolean":     {asJSON, sum, [][]string{{`{"amount_known":false}`}}, nil},
+		"unseen kind":               {asJSON, requestErrors, [][]string{{`{"type":"heartbeat","disk_status":0}`}}, nil},
+		"kind by number":            {asJSON, sum, [][]string{{`{"msgType":1,"amount":5}`}, {`{"msgType":2}`}}, nil},
+		"kind by fields":            {asJSON, sum, [][]string{{`{"at":1,"host":"h1","id":1,"amount":5}`}, {`{"at":1,"host":"h1","uptime":5}`}}, nil},
+		"kinds in spec":             {asJSON, "aggregates: {n: sum(gas), m: sum(kwh)}", [][]string{{`{"id":1,"gas":5}`}, {`{"id":1,"kwh":5}`}, {`{"id":1,"gas":5}`}}, nil},
+		"kind left out":             {asJSON + "where: id == 1", sum, [][]string{{`{"id":1,"amount":5}`}, {`{"id":2}`}}, nil},
+		"kind in where":             {asJSON + `where: 'type == "sale" && amount > 1'`, sum, [][]string{{sale}, {`{"type":"view","id":1}`}}, nil},
+		"Influx kinds":              {"format: influx", sum, [][]string{{"sales,shop=a1 amount=5"}, {"views,shop=a1 n=5"}}, nil},
 		"Avro kinds": {
 			"", sum, [][]string{{withID(1, "\x02\x04")}, {withID(2, "\x02\x04")}},
 			[]sr.Schema{avroRecord("Sale", "id", "amount"), avroRecord("Refund", "id", "refund_amount")},
@@ -212,6 +220,16 @@ func TestMessyTrafficHasNoVanishedField(t *testing.T) {
 				}
 			})
 		})
+	}
+}
+
+func TestUnseenFieldWithSimilarName(t *testing.T) {
+	for _, c := range []struct{ rest, record, want string }{
+		{countErrors, `{"http_status":500}`, "have http_status,"},
+		{requestErrors, `{"type":"request","status_code":500}`, suggestion},
+		{"aggregates: {n: 'sum(net_price ?? 0)'}", `{"netPrice":2}`, "have netPrice,"},
+	} {
+		synctest.Test(t, func(t *testing.T) { newTraffic(t, asJSON, c.rest).alarm(c.want, c.record) })
 	}
 }
 
@@ -257,9 +275,29 @@ func TestHistoriesOfAField(t *testing.T) {
 			f.quiet(2*time.Second, oldRequest)
 			f.batch(50, time.Now(), newRequest)
 			time.Sleep(leastGap)
+			f.batch(1, time.Now(), newRequest)
 			if got := f.problems(); !strings.Contains(got, suggestion) {
 				t.Errorf("got %q", got)
 			}
+		},
+		"the last records of the day are null": func(t *testing.T, f *traffic) {
+			f.quiet(time.Minute, oldRequest)
+			f.quiet(10*time.Second, `{"route":"/a","ms":3,"status":null}`)
+			time.Sleep(time.Hour)
+			if got := f.problems(); got != "" {
+				t.Error(got)
+			}
+			f.quiet(5*time.Minute, `{"uptime":1}`)
+		},
+		"one clock is fast": func(_ *testing.T, f *traffic) {
+			f.quiet(time.Minute, oldRequest)
+			f.batch(1, time.Now().Add(10*time.Minute), oldRequest)
+			f.alarm("missing since "+time.Now().UTC().Format(time.RFC3339), newRequest)
+		},
+		"the gap begins with a fast clock": func(_ *testing.T, f *traffic) {
+			f.quiet(time.Minute, oldRequest)
+			f.batch(1, time.Now().Add(10*time.Minute), newRequest)
+			f.alarm("missing since "+time.Now().UTC().Format(time.RFC3339), newRequest)
 		},
 		"a partition never had it": func(_ *testing.T, f *traffic) {
 			f.quiet(time.Minute, oldRequest)

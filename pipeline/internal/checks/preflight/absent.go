@@ -26,14 +26,19 @@ const SimilarName = "Recent records have a similar name in place of a field"
 const mayBeRare = "That is normal for an optional or rare field, but otherwise check the name."
 
 // reportMisfits reports the errors of comparing the spec with some records or schemas, which what names. isExpected says
-// whether they should have a field even if they have no similar one.
-func (c *check) reportMisfits(what string, err error, schemas [][]planner.Schema, isExpected func(planner.Absence) bool) {
+// whether they should have a field even if they have no similar one, and wasSeen whether earlier ones had it.
+func (c *check) reportMisfits(what string, err error, schemas [][]planner.Schema, isExpected, wasSeen func(planner.Absence) bool) {
 	err = c.withoutUnwritten(err)
 	if len(specErrors(err)) == 0 {
 		c.warnOfMisfit(what, err)
 		return
 	}
 	absences := planner.Open(c.plan).Absences(bySource(schemas))
+	for i, a := range absences {
+		if a.Similar != a.SimilarIfUnseen && !wasSeen(a) {
+			absences[i].Similar = a.SimilarIfUnseen
+		}
+	}
 	var similar, rare, others spec.Errors
 	for _, e := range specErrors(err) {
 		// With several sources, the name is absent from each of them.
@@ -98,6 +103,13 @@ func (c *check) addRareSamples() {
 			c.samples[absent.Source] = append(c.samples[absent.Source], sample)
 		}
 	}
+}
+
+// wasInEarlierRecord reports whether one of the records that only aggrun plan has read has an absent field.
+func (c *check) wasInEarlierRecord(absent planner.Absence) bool {
+	absent.Similar = ""
+	_, ok := c.findSample(absent)
+	return ok
 }
 
 // findSample returns a record that has an absent field. If the last records have a similar name, the record needs both

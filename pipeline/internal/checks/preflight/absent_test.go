@@ -69,6 +69,8 @@ func TestFieldsThatRecentRecordsLack(t *testing.T) {
 		"unknown group":        {rest: "group_by: customer, " + sum("value0"), want: "has a field customer"},
 		"group under where":    {source: `where: 'type == "request"'`, rest: "group_by: customer, " + sum("value0"), want: "has a field customer"},
 		"unknown time":         {source: "time: stamp", rest: sum("value0"), want: "has a field stamp"},
+		"renamed with default": {rest: sum("status ?? 0"), earlier: []string{`{"status":200}`}, want: "did you mean status_code?"},
+		"renamed in one kind":  {rest: `aggregates: {n: 'count_if(type == "request" && status >= 500)'}`, want: "did you mean status_code?"},
 		"rare":                 {rest: sum("refund")},
 		"default":              {rest: sum("discount ?? 0")},
 		"both names":           {rest: sum("status ?? status_code")},
@@ -96,6 +98,17 @@ func TestRecordsThatLackNothing(t *testing.T) {
 	checkWarnings(t, "format: influx", "operations: max", brokersInMemory{record: "cpu,host=a load=1"}, "")
 }
 
+func TestRelatedNamesOfUnseenFields(t *testing.T) {
+	for aggregate, record := range map[string]string{
+		"count_if(user != nil)":                        `{"user_agent":"curl"}`,
+		"sum(discount ?? 0)":                           `{"discount_eligible":true,"discount_limit":5}`,
+		"sum(discount)":                                `{"discount_eligible":true}`,
+		`count_if(type == "request" && status >= 500)`: `{"type":"heartbeat","disk_status":0}`,
+	} {
+		checkWarnings(t, "format: json", "aggregates: {n: '"+aggregate+"'}", brokersInMemory{record: record}, "")
+	}
+}
+
 func TestFieldsThatNewestSchemasLack(t *testing.T) {
 	record := func(name, field string) string {
 		return `{"type":"record","name":"` + name + `","fields":[{"name":"` + field + `","type":"int"}]}`
@@ -107,6 +120,7 @@ func TestFieldsThatNewestSchemasLack(t *testing.T) {
 	}{
 		"dropped":              {"amount", "has a field amount", []string{sale, record("Sale", "id")}},
 		"renamed":              {"amount", "did you mean net_amount?", []string{sale, record("SaleV2", "net_amount")}},
+		"renamed with default": {"amount ?? 0", "did you mean net_amount?", []string{sale, record("Sale", "net_amount")}},
 		"dropped in one kind":  {"amount", "has a field amount", []string{sale, record("Sale", "id"), record("View", "page")}},
 		"another kind":         {"amount", "", []string{sale, record("View", "page")}},
 		"dropped with default": {"amount ?? 0", "", []string{sale, record("Sale", "id")}},

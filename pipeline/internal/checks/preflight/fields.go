@@ -65,7 +65,10 @@ func (c *check) warnOfNewestSchemas(ctx context.Context, latest, listed [][]plan
 		}
 		return !a.Optional
 	}
-	c.reportMisfits("The newest schemas", c.plan.CheckFields(bySource(newest)), newest, isExpected)
+	wasSeen := func(a planner.Absence) bool {
+		return slices.ContainsFunc(listed[a.Source], func(version planner.Schema) bool { return hasField(version, a.Path) })
+	}
+	c.reportMisfits("The newest schemas", c.plan.CheckFields(bySource(newest)), newest, isExpected, wasSeen)
 }
 
 // withOtherKinds adds the newest version of each record type that the latest schemas lack. A subject may hold several types,

@@ -39,7 +39,7 @@ func sampleJSON(ctx context.Context, c *check, all Topics) {
 func (c *check) warnOfJSONFields(ctx context.Context) {
 	c.addRareSamples()
 	if err := errors.Join(c.plan.CheckFields(bySource(c.samples)), c.plan.CheckNames(bySource(c.samples))); err != nil {
-		c.reportMisfits("Recent records", err, c.samples, c.expectsKey(ctx))
+		c.reportMisfits("Recent records", err, c.samples, c.expectsKey(ctx), c.wasInEarlierRecord)
 	}
 }
 

@@ -18,6 +18,8 @@ type Absence struct {
 	Source  int
 	Path    string // in the source's records
 	Similar string // a field that the records have and that may be meant, or ""
+	// SimilarIfUnseen takes the place of Similar if no earlier record or schema is known to have had the field either.
+	SimilarIfUnseen string
 
 	Mistaken bool // the name is the event time, or it seems to be a string, a list, a glob or a column of a table
 	IsKey    bool // it identifies groups, series, duplicates or the rows of a table
@@ -36,9 +38,11 @@ func (p Opened) Absences(schemas func(source int) []Schema) (all []Absence) {
 				continue
 			}
 			hasHint := s.suggestColumn(n) != "" || !p.forgottenQuotes(s, n).IsZero() || spec.AsList(n.name)+globAdvice(n) != ""
+			use := ReadField{Path: n.path, Form: n.form, Optional: p.isOptional(s, n), isConditional: s.isConditional(n)}
+			similar, similarIfUnseen := s.similarIn(known, use)
 			all = append(all, Absence{
-				Source: source, Path: n.path, Similar: s.similarIn(known, n), Mistaken: hasHint || n.form == stream.Time,
-				IsKey: s.isKeyPlace(n.at), Optional: p.isOptional(s, n), name: n.name, at: p.Spec.ErrorAt(n.at, n.offset, ""),
+				Source: source, Path: n.path, Similar: similar, SimilarIfUnseen: similarIfUnseen, Mistaken: hasHint || n.form == stream.Time,
+				IsKey: s.isKeyPlace(n.at), Optional: use.Optional, name: n.name, at: p.Spec.ErrorAt(n.at, n.offset, ""),
 			})
 		}
 	}
@@ -91,22 +95,31 @@ func (s *Source) isKeyPlace(at string) bool {
 	return slices.ContainsFunc(places, func(place string) bool { return strings.HasPrefix(at, place) })
 }
 
-// similarIn returns the field of some schemas that a reference most probably means, or "".
-func (s *Source) similarIn(known []Schema, n fieldReference) string {
+// similarIn returns the field of some schemas that a use most probably means, or "". The results are as in Absence.
+func (s *Source) similarIn(known []Schema, use ReadField) (similar, similarIfUnseen string) {
 	var paths []string
 	for _, schema := range known {
 		for _, path := range schema.Known() {
 			paths = append(paths, path)
-			if end := strings.LastIndexByte(path, '.'); end > 0 && n.form == stream.Entries {
+			if end := strings.LastIndexByte(path, '.'); end > 0 && use.Form == stream.Entries {
 				paths = append(paths, path[:end])
 			}
 		}
 	}
 	slices.Sort(paths)
-	return s.SimilarTo(n.path, slices.Compact(paths), func(path string) bool {
-		typ, fits, _ := describe(known, path, n.form)
+	paths = slices.Compact(paths)
+	fitsUse := func(path string) bool {
+		typ, fits, _ := describe(known, path, use.Form)
 		// JSON lets a number be read as a string, but a field that holds one is hardly the string that is missing.
 		_, notNumber := strconv.ParseFloat(typ, 64)
-		return fits && typ != Null && (n.form != stream.Text || notNumber != nil)
-	})
+		return fits && typ != Null && (use.Form != stream.Text || notNumber != nil)
+	}
+	similar = s.SimilarTo(use.Path, paths, fitsUse)
+	return similar, s.SimilarTo(use.Path, slices.DeleteFunc(paths, func(path string) bool {
+		if LikenessOf(use.Path, path) == Unlike {
+			return true // This saves reading every field of every sample.
+		}
+		typ, _, _ := describe(known, path, use.Form)
+		return !use.MayBeUnseenAs(path, slices.Contains([]string{"true", "false", "boolean", "bool"}, typ))
+	}), fitsUse)
 }

@@ -19,6 +19,21 @@ type ReadField struct {
 	InWhere bool // the condition depends on it
 	// Optional says that every use provides for records without the field, or is itself an alternative after ??.
 	Optional bool
+
+	isConditional bool // every use is beside a string, which may select a kind of record: type == "request" && status >= 500
+}
+
+// MayBeUnseenAs reports whether a path that SimilarTo accepts is also evidence of a wrong name if no record is known to
+// have had the field. Healthy records often have a related name, such as user_agent, while they lack an optional field or
+// one that belongs to another kind of record.
+func (f ReadField) MayBeUnseenAs(path string, isBoolean bool) bool {
+	switch {
+	case LikenessOf(f.Path, path) == Respelt:
+		return true
+	case f.Optional, isBoolean && f.Form == stream.Number:
+		return false
+	}
+	return !f.isConditional || IsCloseName(f.Path, path)
 }
 
 // ReadFields returns the fields and headers that a source reads by name, each once. The field of the event time is not
@@ -37,9 +52,10 @@ func (p Opened) ReadFields(source int) (all []ReadField) {
 		i := slices.IndexFunc(all, func(f ReadField) bool { return f.Path == n.path })
 		if i < 0 {
 			i = len(all)
-			all = append(all, ReadField{Path: n.path, Name: n.name, Form: n.form, At: n.at, Optional: true})
+			all = append(all, ReadField{Path: n.path, Name: n.name, Form: n.form, At: n.at, Optional: true, isConditional: true})
 		}
 		all[i].Optional = all[i].Optional && p.isOptional(s, n)
+		all[i].isConditional = all[i].isConditional && s.isConditional(n)
 	}
 	for _, header := range s.Headers() {
 		path := stream.InHeader + header
@@ -57,6 +73,13 @@ func (p Opened) ReadFields(source int) (all []ReadField) {
 func (p Opened) isOptional(s *Source, n fieldReference) bool {
 	before, _, _ := p.around(s, n)
 	return n.read.Guarded || strings.HasSuffix(strings.TrimSpace(before), "??")
+}
+
+// isConditional reports whether a field is used in an expression that also reads another field as a string.
+func (s *Source) isConditional(n fieldReference) bool {
+	return slices.ContainsFunc(s.needs, func(other fieldReference) bool {
+		return other.at == n.at && other.path != n.path && other.form == stream.Text
+	})
 }
 
 // Mentions reports whether the spec names a field of the source anywhere.

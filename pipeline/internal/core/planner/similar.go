@@ -52,6 +52,13 @@ func LikenessOf(named, found string) Likeness {
 	return Unlike
 }
 
+// IsCloseName reports whether two names are similar without a word having been put in front. Such a word often makes it
+// another thing, as in disk_status or refund_amount.
+func IsCloseName(named, found string) bool {
+	likeness := LikenessOf(named, found)
+	return likeness == Respelt || likeness == Related && wordsOfPath(named)[0] == wordsOfPath(found)[0]
+}
+
 // likenessOfWords compares two names with equally many words, which are not all the same.
 func likenessOfWords(a, b []string) Likeness {
 	i := 0
