@@ -268,7 +268,8 @@ func (z size) skipped() []Cost {
 	}) {
 		c = note(c) // a first start always begins somewhere in a log
 		// The flag speaks of retention, and does not overrule what compaction has removed.
-		if !onlyCompacted && !strings.Contains(c.Text, "--complete-from") {
+		isGiven := slices.ContainsFunc(z.positions, func(pos *checkpoint.Position) bool { return pos.CompleteFrom != nil })
+		if !onlyCompacted && !isGiven && !strings.Contains(c.Text, "--complete-from") {
 			c.Text += ". If the source has all the records that should count, pass `--complete-from earliest`, " +
 				"either at the first start or in a backfill"
 		}
