@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -17,7 +19,7 @@ type Suite struct {
 }
 
 // Run runs the tests of the current size, and returns the exit code. A test that is asked
-// for with -run runs at any size.
+// for with -run runs at any size. AGGRUN_TEST_PART=2/3 runs only the second of three parts.
 func (s Suite) Run() int {
 	flag.Parse()
 	if !Long() && os.Getenv("GOGC") == "" {
@@ -27,36 +29,80 @@ func (s Suite) Run() int {
 	if flag.Lookup("test.run").Value.String() != "" || flag.Lookup("test.skip").Value.String() != "" {
 		return s.M.Run()
 	}
-	err := s.checkNames(".")
-	if err == nil && !Long() {
-		fmt.Printf("%d tests belong only to the full size: make test-long runs them\n", len(s.LongOnly))
-		err = flag.Set("test.skip", "^("+strings.Join(s.LongOnly, "|")+")$")
-	}
-	if err != nil {
+	if err := s.skipOthers(); err != nil {
 		fmt.Println(err)
 		return 1
 	}
 	return s.M.Run()
 }
 
-// checkNames finds a name that no test in a folder has, as after a test was renamed.
-func (s Suite) checkNames(folder string) error {
-	files, err := filepath.Glob(filepath.Join(folder, "*_test.go"))
+// skipOthers leaves out the tests that belong to another size or another part.
+func (s Suite) skipOthers() error {
+	if err := s.checkNames("."); err != nil {
+		return err
+	}
+	all, err := testsIn(".")
 	if err != nil {
 		return err
 	}
-	var all strings.Builder
-	for _, file := range files {
-		text, err := os.ReadFile(file)
-		if err != nil {
-			return err
+	skipped, err := outsidePart(all, os.Getenv("AGGRUN_TEST_PART"))
+	if err != nil {
+		return err
+	}
+	if !Long() {
+		fmt.Printf("%d tests belong only to the full size: make test-long runs them\n", len(s.LongOnly))
+		skipped = append(skipped, s.LongOnly...)
+	}
+	return flag.Set("test.skip", "^("+strings.Join(skipped, "|")+")$")
+}
+
+// outsidePart returns the tests that are not in a part such as 2/3. All are in the part "".
+func outsidePart(tests []string, part string) (outside []string, err error) {
+	if part == "" {
+		return nil, nil
+	}
+	var nth, parts int
+	if _, err := fmt.Sscanf(part, "%d/%d", &nth, &parts); err != nil || nth < 1 || nth > parts {
+		return nil, fmt.Errorf("AGGRUN_TEST_PART is %q, but expected a part such as 2/3", part)
+	}
+	for i, name := range tests {
+		if i%parts != nth-1 {
+			outside = append(outside, name)
 		}
-		all.Write(text)
+	}
+	return outside, nil
+}
+
+// checkNames finds a name that no test in a folder has, as after a test was renamed.
+func (s Suite) checkNames(folder string) error {
+	all, err := testsIn(folder)
+	if err != nil {
+		return err
 	}
 	for _, name := range s.LongOnly {
-		if !strings.Contains(all.String(), "\nfunc "+name+"(") {
+		if !slices.Contains(all, name) {
 			return fmt.Errorf("LongOnly has %s, and the package has no such test: correct the name, or remove it", name)
 		}
 	}
 	return nil
+}
+
+var testFunction = regexp.MustCompile(`\nfunc ((?:Test|Fuzz)\w+)\(`)
+
+// testsIn returns the names of the tests in a folder, in the order of its files.
+func testsIn(folder string) (names []string, err error) {
+	files, err := filepath.Glob(filepath.Join(folder, "*_test.go"))
+	if err != nil {
+		return nil, err
+	}
+	for _, file := range files {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			return nil, err
+		}
+		for _, found := range testFunction.FindAllSubmatch(text, -1) {
+			names = append(names, string(found[1]))
+		}
+	}
+	return names, nil
 }

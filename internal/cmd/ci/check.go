@@ -67,8 +67,8 @@ export COMPOSE=${COMPOSE:-$GO run github.com/compose-spec/compose-go/v2/cmd@v2.1
 trial() { "$TRIALS" "$@" --binary "$AGGRUN" --python "$PYTHON"; }
 python() { PYTHONPATH=$PWD/.ci/real "$PYTHON" "$@"; }
 mutants() { AGGRUN_TEST_LONG=1 go run ./internal/cmd/mutants -only "${ONLY:-*}" -part "${PART:-1/1}" "$@"; }
-# The hash of the commit chooses one in 32 of the mutants, so that successive commits cover all of them.
-# A check that takes a sample needs at least 32 mutants, because an empty one fails.
-sample() { echo "$((0x$(git rev-parse HEAD | cut -c1-4) % 32 + 1))/32"; }
+# The hash of the commit chooses one of several parts, so that successive commits cover all of them. There are 32
+# unless a number is given. A check that takes a sample of mutants needs at least that many, because an empty one fails.
+sample() { echo "$((0x$(git rev-parse HEAD | cut -c1-4) % ${1:-32} + 1))/${1:-32}"; }
 files() { git ls-files --cached --others --exclude-standard "$@"; }
 `

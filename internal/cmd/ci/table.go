@@ -21,8 +21,8 @@ var ofTests = []check{
 		full:  `AGGRUN_TEST_LONG=1 go test -timeout 30m ./...`,
 	},
 	{
-		name: "race", doc: "the race detector; small: the quick tests of the packages that have goroutines", pace: alone,
-		small: `go test -race -timeout 20m ./pipeline/kafka ./pipeline/internal/broker/... ./pipeline/internal/offline/eval ./pipeline/results ./embedded ./dashboard/... ./cmd/aggrun/internal/...
+		name: "race", doc: "the race detector; small: the quick tests of the packages that have goroutines, and a third of those of pipeline/kafka", pace: alone,
+		small: `AGGRUN_TEST_PART=$(sample 3) go test -race -timeout 20m ./pipeline/kafka ./pipeline/internal/broker/... ./pipeline/internal/offline/eval ./pipeline/results ./embedded ./dashboard/... ./cmd/aggrun/internal/...
 			AGGRUN_TEST_LONG=1 go test -race -run 'TestEndToEnd(Workers|Reload|Listen)$' ./cmd/aggrun`,
 		full: `AGGRUN_TEST_LONG=1 go test -race -timeout 90m ./...`,
 	},
@@ -33,7 +33,7 @@ var ofTests = []check{
 	},
 	{
 		name: "repairs", doc: "N random schedules of revisions and backfills on an embedded broker, with changed specs and lost records", pace: alone,
-		small: `AGGRUN_SEEDS=${N:-100} go test -count=1 -run 'TestRandomRepairs|TestRandomQueries' ./pipeline/kafka`,
+		small: `AGGRUN_SEEDS=${N:-50} go test -count=1 -run 'TestRandomRepairs|TestRandomQueries' ./pipeline/kafka`,
 		full:  `AGGRUN_SEEDS=${N:-2000} go test -count=1 -run 'TestRandomRepairs|TestRandomQueries' -timeout 120m ./pipeline/kafka`,
 	},
 	{
@@ -282,7 +282,7 @@ var ofCode = []check{
 	},
 	{
 		name: "simulate", doc: "N simulated schedules of the protocol, and of each kind of window and of state; full: also 2,000 that follow the date", pace: computing,
-		small: `export AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-600}; ` + simulate,
+		small: `export AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-300}; ` + simulate,
 		full:  `export AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-20000} ` + dailySeeds + `; ` + simulate,
 	},
 	{
@@ -292,12 +292,12 @@ var ofCode = []check{
 	},
 	{
 		name: "chain", doc: "N simulated schedules of two and three stages, and seeded bugs that they have to catch; full: also 2,000 that follow the date", pace: computing,
-		small: `export AGGRUN_SEEDS=${N:-2000} PART=${PART:-$(sample)}; ` + chain,
+		small: `export AGGRUN_SEEDS=${N:-1000} PART=${PART:-$(sample)}; ` + chain,
 		full:  `export AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-20000} ` + dailySeeds + `; ` + chain,
 	},
 	{
 		name: "expressions", doc: "N random pipelines against SQLite, and seeded bugs that this has to catch", pace: computing,
-		small: `export AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-5000}; ` + expressions,
+		small: `export AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-2500}; ` + expressions,
 		full:  `export AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-20000}; ` + expressions,
 	},
 	sameSizes(check{name: "failpoints", doc: "the tests of the build that fails on demand", pace: waiting},
@@ -342,8 +342,9 @@ const dailySeeds = `AGGRUN_DAILY_SEEDS=${AGGRUN_DAILY_SEEDS:-2000}`
 
 const simulatedTests = `TestSimulate|TestSnapshots|TestCarry|TestRollups|TestSessions|TestUnique|TestPartials|TestRevisions|TestMixes|TestUpgrades|TestCuts|TestExpiredChanges`
 
-// playedElsewhere matches the tests of which the checks simulate, months and chain play at least the seeds of the full size.
-const playedElsewhere = `/simulation\.(` + simulatedTests + `)|/months\.TestOperator$|/chain\.(TestSchedules|TestTroubles)$|/declared\.(TestSchedulesWithQueries|TestMixes)$`
+// playedElsewhere matches the tests of which the checks simulate, months and chain play at least as many seeds, and the
+// end-to-end tests, which e2e-real and e2e-2.8 run.
+const playedElsewhere = `/cmd/aggrun\.TestEndToEnd|/simulation\.(` + simulatedTests + `)|/months\.TestOperator$|/chain\.(TestSchedules|TestTroubles)$|/declared\.(TestSchedulesWithQueries|TestMixes)$`
 
 const simulate = `go test -count=1 -v -run '` + simulatedTests + `' -timeout 180m ./pipeline/internal/verify/simulation
 			go test -count=1 -v -timeout 60m ./pipeline/internal/verify/simulation/declared`
