@@ -520,6 +520,7 @@ def main():
         spot_prices,
     )}
     folders = {p.name for p in EXAMPLES.iterdir()} - {"config-repo"}  # it shows workflows, and has no expected.jsonl
+    folders -= {p.parent.name for p in EXAMPLES.glob("*/*.sql")}  # .ci/language/recipes.py compares these with DuckDB
     wrong = [f"{name}: say here what it must give" for name in folders - known.keys()]
     results = 0
     for folder, want in known.items():

@@ -3,18 +3,23 @@
 package main
 
 import (
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/aggrun/aggrun/internal/documents"
 )
 
 // TestRecipes checks the results in docs/recipes.md. After the command at the top of the page, each recipe has three
-// blocks: its spec, its input and its results.
+// blocks: its spec, its input and its results. A recipe that quotes an example has that example's tests instead.
 func TestRecipes(t *testing.T) {
 	t.Parallel()
 	blocks := documentPage(t, "docs/recipes.md").Blocks()[1:]
+	blocks = slices.DeleteFunc(blocks, func(b documents.Block) bool { return quotesExample(t, b) })
 	if len(blocks) == 0 || len(blocks)%3 != 0 {
-		t.Fatalf("the recipes have %d blocks, want three for each", len(blocks))
+		t.Fatalf("the recipes have %d blocks that quote no example, want three for each", len(blocks))
 	}
 	furtherCases := []string{"test", "-f", "testdata/recipes.yaml"}
 	for recipe := range slices.Chunk(blocks, 3) {
@@ -28,6 +33,42 @@ func TestRecipes(t *testing.T) {
 		furtherCases = append(furtherCases, "-f", spec)
 	}
 	stdoutOf(t, furtherCases...)
+}
+
+// TestComparingWindows checks that the guide shows only pipelines that an example tests.
+func TestComparingWindows(t *testing.T) {
+	page := documentPage(t, "docs/guides/comparing-windows.md")
+	if len(page.Blocks()) == 0 {
+		t.Fatalf("%s shows no spec", page.Path)
+	}
+	for _, block := range page.Blocks() {
+		if !quotesExample(t, block) {
+			t.Errorf("%s:%d shows pipelines that no example has:\n%s", page.Path, block.Line, block.Text)
+		}
+	}
+}
+
+// quotesExample reports whether a block consists of pipelines from the spec of an example.
+func quotesExample(t *testing.T, block documents.Block) bool {
+	t.Helper()
+	pipelines, isSpec := strings.CutPrefix(block.Text, "pipelines:\n")
+	if !isSpec {
+		return false
+	}
+	files, err := filepath.Glob("../../examples/*/pipeline.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, file := range files {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if strings.Contains(string(text), pipelines) {
+			return true
+		}
+	}
+	return false
 }
 
 // TestGuideResults runs the eval commands of the guides on the files that they show, and compares the output exactly.

@@ -212,6 +212,11 @@ var onKafka = []check{
 		small: `AGGRUN=$FAILPOINTS python .ci/queries/check.py --events 200000 --rate 500 --rounds 8`,
 		full:  `AGGRUN=$FAILPOINTS python .ci/queries/check.py`,
 	},
+	{
+		name: "language", doc: "rankings, lists and rounding with kills, snapshots and rollups, and the recipes that come with SQL, against DuckDB", pace: waiting, kafka: oneBroker, needs: forPython,
+		small: `python .ci/language/results.py --records 10000 --kills 2; python .ci/language/recipes.py`,
+		full:  `for seed in 1 2 3; do python .ci/language/results.py --seed $seed; python .ci/language/recipes.py --seed $seed; done`,
+	},
 	script("schemas", "Protobuf and JSON Schema, as Confluent's Python client writes them", "--records 1000", ""),
 	script("serializers", "each format and way of carrying a schema id, by Confluent's Python client; full: also by Apicurio's Java serializers", "confluent", ""),
 	script("compacted", "exposures and readings in compacted topics, after the cleaner has run, against Python; also outliers, a raised lag and emptied segments", "", ""),

@@ -1,0 +1,165 @@
+"""Compares rankings, lists and rounding on a real Kafka with DuckDB.
+
+A month of sales with many ties goes into daily windows with a monthly rollup. The worker is killed again and again, and
+the records that it has read are deleted in between, so the month can only come from snapshots.
+"""
+
+import json
+import random
+import time
+from pathlib import Path
+
+import duckdb
+import harness
+import oracle
+from confluent_kafka import TopicPartition
+from harness import ADMIN, Object, expect
+
+OPTIONS = harness.options(records=60_000, kills=10, seed=1)
+NAME = harness.unique("language")
+PARTITIONS = 3
+HOUR = 3_600_000
+DAY = 24 * HOUR
+MARCH = 1_709_251_200_000  # 2024-03-01T00:00:00Z
+dice = random.Random(OPTIONS.seed)
+
+# The middle of a record's window, for each window size.
+WINDOWS = {"1d": "date_trunc('day', ts) + INTERVAL 12 HOUR", "1mo": "date_trunc('month', ts) + to_hours(12 * day(last_day(ts)))"}
+GROUPS = ["region", "product"]
+
+
+def ranking(position: str, order: str, having: str = "true") -> str:
+    return f"""
+        SELECT time, region, product, count(*) AS count, max(units) AS most, count(DISTINCT buyer) AS buyers,
+               {position} OVER (PARTITION BY time{order}) AS place
+        FROM windowed GROUP BY time, region, product
+        HAVING {having}
+        QUALIFY place <= 3"""
+
+
+def first(value: str, n: int) -> str:
+    """Records with the same event time are ordered by partition and offset."""
+    return f"(list({value} ORDER BY ts, part, position) FILTER ({value} IS NOT NULL))[:{n}]"
+
+
+def smallest(value: str, n: int) -> str:
+    return f"list_sort(list(DISTINCT {value}) FILTER ({value} IS NOT NULL))[:{n}]"
+
+
+def rounded(value: str, places: int) -> str:
+    """A DECIMAL rounds the number as it is printed. Its cast to DOUBLE is not correctly rounded, but that of text is."""
+    return f"round(({value})::VARCHAR::DECIMAL(18, 6), {places})::VARCHAR::DOUBLE"
+
+
+RANKED = {"most": "max(units)", "buyers": "count_distinct(buyer)"}
+PIPELINES: dict[str, tuple[Object, str]] = {
+    "keep": (
+        {"aggregates": RANKED, "top": {"n": 3, "by": "buyers", "per": "region", "rank": "place"}},
+        ranking("rank()", ", region ORDER BY buyers DESC"),
+    ),
+    "break": (
+        {"aggregates": RANKED, "having": "count > 1", "top": {"n": 3, "by": "most", "per": "region", "rank": "place", "ties": "break"}},
+        ranking("row_number()", ", region ORDER BY most DESC, product NULLS FIRST", "count > 1 AND most IS NOT NULL"),
+    ),
+    "overall": (
+        {"aggregates": RANKED, "top": {"n": 3, "by": "-buyers", "rank": "place", "ties": "break"}},
+        ranking("row_number()", " ORDER BY buyers, region NULLS FIRST, product NULLS FIRST"),
+    ),
+    "lists": (
+        {"aggregates": {
+            "first_buyers": "collect_list(buyer, 5)", "some_buyers": "collect_set(buyer, 4)", "all_units": "collect_set(units, 100)",
+            "cents": "collect_list(round(price, 2), 200)", "tens": "collect_set(round(price, -1), 50)", "dearest": "round(max(price), 1)",
+        }},
+        f"""SELECT time, region, product, count(*) AS count,
+                   {first("buyer", 5)} AS first_buyers, {smallest("buyer", 4)} AS some_buyers, {smallest("units", 100)} AS all_units,
+                   {first(rounded("price", 2), 200)} AS cents, {smallest(rounded("price", -1), 50)} AS tens, {rounded("max(price)", 1)} AS dearest
+            FROM windowed GROUP BY ALL""",
+    ),
+}
+
+
+def draw() -> list[Object]:
+    """Returns the records in the order in which they are sent, which is up to two hours from that of their event times."""
+    records = []
+    for i in range(OPTIONS.records):
+        sent = 31 * DAY * i // OPTIONS.records
+        records.append({
+            "ts": MARCH + max(0, sent // HOUR - dice.randrange(3)) * HOUR,
+            "part": dice.randrange(PARTITIONS),
+            "position": i,
+            "region": dice.choice(["north", "south", "Süd", None]),
+            "product": dice.choice([None, *"abcdefgAB", "a b", "a!", "ab", "é", "10", "9"]),
+            "buyer": dice.choice([None, *"pqrstuvw", "Zoë", "007", ""]),
+            "units": dice.choice([None, 1, 1, 2, 2, 3, 10, -1]),
+            "price": dice.choice([None, dice.randrange(-20_000, 200_000) * 5 / 1000, dice.randrange(-20, 200) * 5.0]),
+        })
+    return records
+
+
+def write_spec() -> Path:
+    shared = {
+        "source": {"topics": NAME, "format": "json", "time": {"field": "ts", "unit": "ms"}}, "group_by": GROUPS,
+        "window": {"size": "1d", "grace": "3h"}, "rollups": ["1mo"], "idle": "off",
+    }
+    return harness.write_spec(NAME, {
+        f"{NAME}-{name}": shared | settings | {"sink": {"topic": f"{NAME}-{name}-{{size}}", "config": harness.FOR_EVER}}
+        for name, (settings, _) in PIPELINES.items()
+    })
+
+
+def send(records: list[Object]) -> None:
+    producer = harness.producer()
+    for r in records:
+        producer.produce(NAME, json.dumps(r), partition=r["part"])
+    expect(producer.flush(harness.PATIENCE) == 0, "records were not written")
+
+
+def start_and_kill(spec: Path) -> None:
+    log = harness.WORK / f"{NAME}.log"
+    log.write_text("")
+    worker = harness.start(spec, log, "--instance", "a")
+    try:
+        harness.until("the worker to join", lambda: "partitions assigned" in log.read_text() or worker.poll() is not None)
+        expect(worker.poll() is None, log.read_text())
+        time.sleep(dice.random() * 1.5)
+    finally:
+        worker.kill()
+        worker.wait()
+
+
+def delete_records() -> None:
+    for deleted in ADMIN.delete_records([TopicPartition(NAME, p, -1) for p in range(PARTITIONS)]).values():
+        deleted.result()
+
+
+def play(records: list[Object]) -> None:
+    spec = write_spec()
+    halves = 2 * OPTIONS.kills
+    pieces = [records[len(records) * i // halves : len(records) * (i + 1) // halves] for i in range(halves)]
+    for before, after in zip(pieces[::2], pieces[1::2]):
+        send(before)
+        start_and_kill(spec)
+        send(after)
+        harness.run_to_end(spec, "--instance", "a", close_open=False)
+        delete_records()
+    log = harness.run_to_end(spec, "--instance", "a")
+    expect("restored open windows from snapshots" in log, f"the month has not come from a snapshot\n{log}")
+
+
+def check(records: list[Object]) -> None:
+    db = duckdb.connect()
+    oracle.load(db, "sales", records)
+    for size, middle in WINDOWS.items():
+        db.execute(f"CREATE OR REPLACE VIEW windowed AS SELECT *, {middle} AS time FROM sales")
+        for name, (_, query) in PIPELINES.items():
+            db.execute(f"CREATE OR REPLACE TABLE wanted AS {query}")
+            results = oracle.results_without_warnings(f"{NAME}-{name}-{size}")
+            oracle.compare(f"{name}, {size}, {OPTIONS.kills} kills", results, oracle.rows_of(db, "wanted"), GROUPS)
+
+
+if __name__ == "__main__":
+    with harness.cleaning_up(NAME):
+        harness.create_topics([NAME], PARTITIONS, {"retention.ms": str(2 * DAY)})
+        drawn = draw()
+        play(drawn)
+        check(drawn)

@@ -1,0 +1,35 @@
+pipelines:
+  minutes:
+    source: {topics: cpu, format: json}
+    group_by: host
+    window: 1m
+    aggregates: {busy: mean(busy)}
+    sink: cpu-1m
+  three-in-a-row:
+    source: {topics: cpu-1m, format: json}
+    group_by: host
+    window: {size: 3m, advance: 1m}
+    aggregates: {lowest: min(busy)}
+    having: count == 3 and lowest > 80
+    sink: {topic: cpu-overloaded, time: end}
+  every-half-hour:
+    source:
+      topics: cpu-1m
+      format: json
+      where: busy > 80
+      derive: {half_hour: floor($time / 1800)}
+      unique: {by: [host, half_hour], within: 30m}
+    group_by: host
+    window: 1m
+    aggregates: {busy: last(busy)}
+    sink: cpu-reminders
+  after-a-pause:
+    source:
+      topics: cpu-1m
+      format: json
+      where: busy > 80
+      unique: {by: host, within: 30m}
+    group_by: host
+    window: 1m
+    aggregates: {busy: last(busy)}
+    sink: cpu-incidents

@@ -1,0 +1,4 @@
+tests:
+  all-time:
+    records: input.jsonl
+    results: expected.jsonl

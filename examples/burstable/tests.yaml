@@ -1,0 +1,4 @@
+tests:
+  burstable:
+    records: input.jsonl
+    results: expected.jsonl

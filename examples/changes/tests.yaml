@@ -1,0 +1,4 @@
+tests:
+  changes:
+    records: input.jsonl
+    results: expected.jsonl

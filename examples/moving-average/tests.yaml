@@ -1,0 +1,4 @@
+tests:
+  moving-average:
+    records: input.jsonl
+    results: expected.jsonl

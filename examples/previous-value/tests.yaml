@@ -1,0 +1,4 @@
+tests:
+  previous-value:
+    records: input.jsonl
+    results: expected.jsonl

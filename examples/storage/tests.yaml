@@ -1,0 +1,4 @@
+tests:
+  storage:
+    records: input.jsonl
+    results: expected.jsonl

@@ -1,0 +1,4 @@
+tests:
+  unpaid-orders:
+    records: input.jsonl
+    results: expected.jsonl
