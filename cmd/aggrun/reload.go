@@ -4,7 +4,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"os"
@@ -14,6 +13,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/dashboard"
+	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -109,17 +109,7 @@ func changedConnection(old, next *spec.Spec) string {
 func logRejection(log *slog.Logger, err error) {
 	const rejected = "The reload was rejected, so the pipelines keep running with their previous specs. Fix the " +
 		"error and reload again."
-	var inSpecs spec.Errors
-	switch joined, ok := err.(interface{ Unwrap() []error }); {
-	case ok:
-		for _, e := range joined.Unwrap() {
-			logRejection(log, e)
-		}
-	case errors.As(err, &inSpecs):
-		for _, e := range inSpecs {
-			log.Error(rejected, "error", spec.Error{Pos: e.Pos, Path: e.Path, Msg: e.Msg})
-		}
-	case err != nil:
-		log.Error(rejected, "error", err)
+	for _, cause := range finding.Causes(err) {
+		log.Error(rejected, "error", cause)
 	}
 }

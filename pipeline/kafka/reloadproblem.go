@@ -1,13 +1,11 @@
 package kafka
 
 import (
-	"errors"
 	"sync"
 	"time"
 
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/words"
-	"github.com/aggrun/aggrun/spec"
 )
 
 // This file reports a rejected reload as a problem. A reload is all or nothing, so it concerns every pipeline of the
@@ -41,23 +39,11 @@ func (m *Monitor) reportRejection() {
 
 // reasonsOfRejection returns a finding for each error in err.
 func reasonsOfRejection(err error, at time.Time) (found []finding.Finding) {
-	describe := func(cause error) finding.Finding {
-		return finding.New(finding.ReloadRejected,
+	for _, cause := range finding.Causes(err) {
+		f := finding.New(finding.ReloadRejected,
 			"The reload at %s was rejected, so this pipeline still runs with the spec and the tables from before it: %s",
-			toTheSecond(at.UnixNano()), words.Stop(cause.Error())).Do("Fix the error, or undo the change, and reload again.")
-	}
-	var inSpecs spec.Errors
-	switch joined, ok := err.(interface{ Unwrap() []error }); {
-	case ok:
-		for _, e := range joined.Unwrap() {
-			found = append(found, reasonsOfRejection(e, at)...)
-		}
-	case errors.As(err, &inSpecs):
-		for _, e := range inSpecs {
-			found = append(found, describe(spec.Error{Pos: e.Pos, Path: e.Path, Msg: e.Msg}))
-		}
-	case err != nil:
-		found = append(found, describe(err))
+			toTheSecond(at.UnixNano()), words.Stop(cause.Error()))
+		found = append(found, f.Do("Fix the error, or undo the change, and reload again."))
 	}
 	return found
 }

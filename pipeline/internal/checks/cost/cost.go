@@ -257,11 +257,13 @@ func (z size) skipped() []Cost {
 	case cut != nil:
 		c.Text += fmt.Sprintf(". For some of them, %s. %s", cut.Cause(), cut.Cure())
 	}
-	c.Text += checkpoint.ExplainEmptied(z.emptied())
-	if topics := z.takenForRecreated(); len(topics) > 0 {
+	emptied := z.emptied()
+	c.Text += checkpoint.ExplainEmptied(emptied)
+	recreated := z.takenForRecreated()
+	if len(recreated) > 0 {
 		c.Text += fmt.Sprintf(". The sink has results from before the first records of %s, so aggrun assumes that the source was recreated or mirrored. "+
 			"If no records were lost, pass `--complete-from earliest` when you resume, "+
-			"or pass it later to the backfill command with --only-missing", list(topics))
+			"or pass it later to the backfill command with --only-missing", list(recreated))
 	}
 	if !slices.ContainsFunc(z.positions, func(pos *checkpoint.Position) bool {
 		return pos.Incomplete != stream.None && (pos.Committed || pos.Takeover != nil)
@@ -269,7 +271,8 @@ func (z size) skipped() []Cost {
 		c = note(c) // a first start always begins somewhere in a log
 		// The flag speaks of retention, and does not overrule what compaction has removed.
 		isGiven := slices.ContainsFunc(z.positions, func(pos *checkpoint.Position) bool { return pos.CompleteFrom != nil })
-		if !onlyCompacted && !isGiven && !strings.Contains(c.Text, "--complete-from") {
+		isAdvised := len(emptied) > 0 || len(recreated) > 0
+		if !onlyCompacted && !isGiven && !isAdvised {
 			c.Text += ". If the source has all the records that should count, pass `--complete-from earliest`, " +
 				"either at the first start or in a backfill"
 		}

@@ -123,7 +123,7 @@ func New(r Rules, from Start, exact int64) *Deduplicator {
 func (r Rules) Align(offset int64) int64 { return offset - offset%r.Block }
 
 // Before returns the time Within before another, or None.
-func (r Rules) Before(t int64) int64 { return max(t, stream.None+r.Within) - r.Within }
+func (r Rules) Before(t int64) int64 { return stream.Minus(t, r.Within) }
 
 // Advance says that all records before an offset have been seen. It has to be called before the rows of each record.
 func (d *Deduplicator) Advance(offset int64) {
