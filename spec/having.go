@@ -24,8 +24,10 @@ func (d decoder) top() *Top {
 func refuseFilters(p Pipeline, refuse func(path, format string, args ...any)) {
 	const withUpdates = "cannot be used with updates, because a result that no longer qualifies would stay in the " +
 		"updates topic. Remove one of the two"
-	if p.Having != "" && p.Updates.Enabled() {
-		refuse("having", withUpdates)
+	// Whether a condition can be used with updates.every depends on its meaning, so the planner decides that.
+	if p.Having != "" && p.Updates.Revise > 0 {
+		refuse("having", "cannot be used with updates.revise, because a result that no longer qualifies after a revision "+
+			"would stay in the updates topic. Remove updates.revise, and raise window.grace if records arrive late")
 	}
 	if p.Top != nil && p.Updates.Enabled() {
 		refuse("top", withUpdates)

@@ -34,3 +34,19 @@ func (p Part) Digest(name func(path string) uint64) uint64 { return p.tree.diges
 
 // String returns what [Tree.String] would if the part were the whole expression.
 func (p Part) String() string { return p.tree.text(p.node) }
+
+// Operator returns the operator of the part as String writes it, such as && for and, or ? for a ? b : c. A name, a
+// constant and a call have none. A comparison with nil has only one operand.
+func (p Part) Operator() string { return symbols[p.node.op].text }
+
+// Number returns the value of a part that is a number, with or without a minus sign, and that a float64 holds exactly.
+func (p Part) Number() (value float64, ok bool) {
+	if p.node.op == opMinus {
+		value, ok = p.Operands()[0].Number()
+		return -value, ok
+	}
+	return p.node.number, p.node.op == opNumber && p.node.rest == 0
+}
+
+// Offset returns where the part begins, in bytes of the source.
+func (p Part) Offset() int { return p.node.start }

@@ -20,7 +20,8 @@ import (
 //   - The consumer group refuses the offsets of a worker that has lost the shard, so no partial result follows the
 //     final one that the new owner writes.
 //
-// A result is only written if it has changed. To tell that, the shard remembers a digest (a hash) of each.
+// A result is only written if it has changed. To tell that, the shard remembers a digest (a hash) of each. With having,
+// it is only written if it qualifies, and the planner has made sure that its later versions qualify too.
 //
 // A shard's windows are final up to the event time committed-through. Up to closed-through, they are closed and wait
 // for a commit. plan.PartialEvery is updates.every, or 0 if that is not set or the size's windows are no longer than
@@ -32,6 +33,7 @@ type partials struct {
 	nextAt  int64    // the clock time from which they may be written again
 	written []uint64 // the sorted digests of the open windows' results that the updates topic has
 	listed  []uint64 // what written will be if the commit that is being built succeeds
+	leftOut bool     // having has left out some results when they were last listed
 }
 
 // partialsPause is the least time between two transactions with partial results of one size, unless updates.every is
@@ -177,6 +179,7 @@ func (b *commitBuilder) addPartials(s *shard, maxBytes int) error {
 // is left out, because its final result is about to follow.
 func (s *shard) appendPartials(dst []stream.Result) []stream.Result {
 	firstResult := len(s.store.Results()) // The store also has the results of the other shards in this commit.
+	consideredBefore := s.store.Considered()
 	if latest := s.largestTime(); latest != stream.None {
 		s.emitOpen(latest)
 		s.addWarnings(s.store.Results()[firstResult:])
@@ -186,6 +189,7 @@ func (s *shard) appendPartials(dst []stream.Result) []stream.Result {
 	dst = s.store.AppendVersions(dst, firstResult, stream.Partial)
 
 	own := &s.partials
+	own.leftOut = s.store.Considered()-consideredBefore > len(dst)-firstAppended
 	own.listed = own.listed[:0]
 	changed := dst[:firstAppended] // filters dst in place
 	for _, r := range dst[firstAppended:] {
@@ -214,11 +218,12 @@ func (s *shard) emitOpen(until int64) {
 	s.store.EmitOpen(s.panes, e, s.committedThrough, until)
 }
 
-// wrotePartials notes that the updates topic has all the listed results at the clock time now. If none were listed, the
-// first result of the next window does not have to wait for updates.every.
+// wrotePartials notes that the updates topic has all the listed results at the clock time now. If the open windows had
+// no results, the first result of the next window does not have to wait for updates.every. Results that having has left
+// out count here, or an alert that rarely fires would have all its groups computed every second.
 func (s *shard) wrotePartials(now int64) {
 	own := &s.partials
-	if len(own.listed) > 0 {
+	if len(own.listed) > 0 || own.leftOut {
 		own.nextAt = now + s.plan.PartialEvery()
 	}
 	own.stale = false

@@ -266,6 +266,9 @@ func (p Opened) SuspendedBy(lacking []string) string {
 		return ofAllFields || slices.Contains(lacking, r.Name)
 	}
 	switch {
+	case p.Having != nil && p.PartialEvery() > 0 && slices.ContainsFunc(p.Having.Reads, isLacking):
+		return ". The having condition cannot be checked in a window that lacks its values, so such a window gets no " +
+			"partial results, and all of its final results are written"
 	case p.Having != nil && slices.ContainsFunc(p.Having.Reads, isLacking):
 		return ". The having condition cannot be checked in a window that lacks its values, so all results of such a " +
 			"window are written"

@@ -66,6 +66,7 @@ type parts struct {
 	MaxGap     int64   // how long a value holds, and a group is known, ns
 
 	Having, TopBy *ResultExpression // nil if the spec does not have them (having.go)
+	Lasting       *Lasting          // Having, if the spec also has updates.every (lasting.go)
 
 	// Moving says for each of Keys whether it comes from a lookup table. It is nil unless the plan has such values and
 	// follows series from window to window (moving.go).
@@ -173,7 +174,7 @@ func Compile(p spec.Pipeline, o Options) (*Plan, error) {
 		for _, d := range compilers {
 			errs = append(errs, d.misreadInResults()...)
 		}
-		errs = append(errs, plan.checkExport()...)
+		errs = slices.Concat(errs, plan.compileLasting(), plan.checkExport())
 	}
 	if errs == nil {
 		for i, d := range compilers {

@@ -24,15 +24,40 @@ func (s *Store) EmitOpen(partitions []*Panes, e Emission, from, until int64) {
 	em := &s.emitter
 	lastEnd := s.plan.LastEnd(s.plan.Pane(until)) // of the last window that contains until
 	em.cutoffTime = until                         // Emit cuts the ends of windows short at this time
-	results, _, _ := s.Emit(partitions, e, from, lastEnd, math.MaxInt)
+	first := len(em.results)
+	s.Emit(partitions, e, from, lastEnd, math.MaxInt)
+	em.dropUnchecked(e, first)
 	s.Compute(len(em.results))
 	em.cutoffTime = math.MaxInt64
 
 	// The values are computed, so the results get the real ends of their windows back. LastEnd gives the end of the
 	// last window that contains a pane, which is the window that begins with it.
+	results := em.results[first:]
 	for i := range results {
 		results[i].End = s.plan.LastEnd(results[i].Start)
 	}
+}
+
+// dropUnchecked removes the partial results, from the index first on, to which having could not be applied because it
+// reads a value that their window lacks (see inherited.go). They would be false alerts. The final results of such a window
+// are all written, since there is no later chance for those that qualify.
+func (em *emitter) dropUnchecked(e Emission, first int) {
+	c := em.chooser
+	if c == nil || c.having == nil {
+		return
+	}
+	kept := first
+	for i := first; i < len(em.results); i++ {
+		if !c.having.readsBlank(e, em.origins[i].blanks) {
+			em.results[kept] = em.results[i]
+			em.origins[kept] = em.origins[i]
+			kept++
+		}
+	}
+	c.leftOut += len(em.results) - kept
+	em.results = em.results[:kept]
+	em.origins = em.origins[:kept]
+	em.computedCount = min(em.computedCount, kept) // Either all of these results had their values, or none.
 }
 
 // AppendVersions appends a version of each result in Results()[first:] to dst. A version has the updates topic as its
