@@ -59,6 +59,7 @@ func (c *change) compare() {
 	if d := c.next.deployed; d != nil {
 		c.checkDeployedRollups(d)
 	}
+	c.checkEarlyAlerts()
 	c.entry.Action = c.action()
 	harmless := c.checkOpenWindows()
 	c.checkState()
