@@ -75,7 +75,7 @@ func (s *script) answerOf(samples []sample) (a answer) {
 			lacksSide := func(one sample) bool { return !derives(&s.spec.Sources[one.source], "side") }
 			inputs = slices.DeleteFunc(slices.Clone(samples), lacksSide)
 		}
-		a.aggregates = append(a.aggregates, named(outcomes, func(o outcome) bool { return o.name == n.Name }).of(inputs))
+		a.aggregates = append(a.aggregates, outcomeNamed(n.Name).of(inputs))
 	}
 	return a
 }

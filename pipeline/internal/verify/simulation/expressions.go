@@ -89,6 +89,28 @@ type outcome struct {
 	of         func(samples []sample) float64 // samples have to be in the order of their times
 }
 
+func outcomeNamed(name string) outcome {
+	hasName := func(o outcome) bool { return o.name == name }
+	if i := slices.IndexFunc(extremes, hasName); i >= 0 {
+		return extremes[i]
+	}
+	return named(outcomes, hasName)
+}
+
+// extremes are only drawn for early alerts. Adding them to outcomes would change the schedules of all seeds.
+var extremes = []outcome{
+	{"peak", "max(2 * a)", func(ss []sample) float64 { return 2 * extremeOfA(ss, slices.Max) }},
+	{"low", "min(a)", func(ss []sample) float64 { return extremeOfA(ss, slices.Min) }},
+}
+
+func extremeOfA(ss []sample, choose func([]float64) float64) float64 {
+	vs := column(ss, fieldA)
+	if len(vs) == 0 {
+		return nan
+	}
+	return choose(vs)
+}
+
 var outcomes = []outcome{
 	{"n", "count()", func(ss []sample) float64 { return float64(len(ss)) }},
 	{"nb", "count(b)", func(ss []sample) float64 { return float64(len(column(ss, fieldB))) }},

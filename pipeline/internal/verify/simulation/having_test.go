@@ -68,7 +68,7 @@ func (s *script) drawFilters(d dice) {
 
 // drawFilter draws the filters of one spec. With the same dice, another shift changes only the threshold and n.
 func (s *script) drawFilter(d dice, p *spec.Pipeline, shift int) {
-	p.Updates = spec.Updates{} // The spec refuses them with having and top.
+	p.Updates = spec.Updates{} // The spec refuses them with top and with most conditions (see earlyalerts_test.go).
 	measures := measuresOf(p)
 	canRank := len(p.GroupBy) > 0 && p.Window.Session == 0 && p.Shard != spec.ShardPartition
 	if canRank && d.chance(70) {

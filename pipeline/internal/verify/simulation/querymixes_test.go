@@ -144,7 +144,7 @@ func (s *script) fillRecords(d dice) {
 func queryPairs(w *world) (pairs []string) {
 	features := []struct {
 		name, event string
-		never       []string // The spec refuses these.
+		never       []string // The spec refuses these, except for the conditions of TestPartialsWithHaving.
 	}{
 		{"lookups", lookupHit, nil},
 		{"having", leftOutByHaving, []string{"partial results", "revisions"}},

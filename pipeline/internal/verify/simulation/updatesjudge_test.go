@@ -82,6 +82,7 @@ func (u *updatesJudge) commit(s *session, c *engine.Commit) map[stream.Partition
 			if t := u.tables[l]; t == nil || t.script != l.script || j.absent[l] || t.anew != len(u.w.anew) {
 				u.tables[l] = &upserted{script: l.script, anew: len(u.w.anew), rows: map[kept]stream.Result{}}
 			}
+			u.checkAlertsEnd(j, l)
 			if partials := j.partialsOf(l, c); len(partials) > 0 {
 				u.checkPartials(j, l, s, c, partials)
 				judged += len(partials)
@@ -141,6 +142,7 @@ func (u *updatesJudge) checkPartials(j *sizeJudge, l *shardModel, s *session, c 
 		case had && (r.Count < last.Count || t.own[id] && valuesOf(r) == valuesOf(last)):
 			j.violate("%s: the partial result %s follows %s", l.sink, valuesOf(r), valuesOf(last))
 		}
+		checkAlertHasValues(j, l, r)
 		t.rows[id], t.own[id] = r, true
 	}
 	if t.by != nil && t.by != s {
@@ -182,6 +184,14 @@ func checkCaughtUp(j *judge, l *shardModel, s *session, shard engine.ShardStatus
 // checkOpen compares the table with the committed records of the windows that end after closed. Each is judged as a
 // closed one would be that ended at the latest event time.
 func (u *updatesJudge) checkOpen(j *judge, l *shardModel, closed int64) {
+	// The metrics count only the final results that having leaves out, so the open windows must not add to that number.
+	leftOut := j.w.leftOut
+	leftOutIsUnknown := j.w.leftOutIsUnknown
+	defer func() {
+		j.w.leftOut = leftOut
+		j.w.leftOutIsUnknown = leftOutIsUnknown
+	}()
+
 	model, columns, latest := *l, j.s.columns(), none
 	model.history = l.history.clone()
 	for _, b := range l.books {
@@ -255,8 +265,10 @@ func (u *updatesJudge) stale() (left string) {
 				for _, r := range t.of(w.start) {
 					shown += r.Count
 				}
-				if u.note(partialLeft, 1); shown != int64(len(w.samples)) {
-					left += fmt.Sprintf(" %s: the partial results of %s have %d of %d records;", l.sink, u.w.clockTime(w.start), shown, len(w.samples))
+				u.note(partialLeft, 1)
+				mayBeWithheld := shown == 0 && p.Having != "" && u.w.continuedInPart // having may read a value that it lacks
+				if want := l.script.qualifyingRecords(w); shown != want && !mayBeWithheld {
+					left += fmt.Sprintf(" %s: the partial results of %s have %d of %d records;", l.sink, u.w.clockTime(w.start), shown, want)
 				}
 			}
 		}
