@@ -3,6 +3,7 @@
 faults    three workers export days and months with updates, while workers and the database fail
 versions  backfills, withdrawals, gaps and changes of the spec or the partitions never bring an old version back
 values    unusual groups, names, windows and tables give the right rows or a clear message
+alerts    with having and updates, a result is written as soon as it qualifies, and never before
 access    the least privileges, PgBouncer and TLS work, and no output shows the password
 
 An argument is a part, or a pattern for some of its cases, such as 'versions/grow*'.
@@ -18,6 +19,7 @@ from contextlib import ExitStack
 from functools import partial
 
 import access
+import alerts
 import faults
 import harness
 import postgres
@@ -29,7 +31,7 @@ from job import Job, new_job
 
 # A topic has to hold more versions than the export writes in one batch, or an old version would never reach the table
 # even if it was read in the wrong order. This is why the full size has thousands of customers.
-OPTIONS = harness.options(["faults", "versions", "values", "access"], faults=30, seed=1, customers=3000, stories=30, parallel=3)
+OPTIONS = harness.options(["faults", "versions", "values", "alerts", "access"], faults=30, seed=1, customers=3000, stories=30, parallel=3)
 
 
 def story(job: Job, steps: str, customers: int) -> str:
@@ -66,6 +68,8 @@ CASES: dict[str, Callable[[Job], str]] = {
     "values/locked": surprises.locked,
     "versions/blocked-from-the-start": surprises.blocked_from_the_start,
     "versions/deleted-source": surprises.deleted_source,
+    "alerts/early": alerts.early,
+    "alerts/raised": alerts.raised,
     "access/role": access.least_privileges,
     "access/no-ddl": access.no_ddl,
     "access/pooler": partial(access.pooler, create=False),

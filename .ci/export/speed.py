@@ -2,6 +2,7 @@
 
 load     a backlog of results against plain batched upserts from memory, and the worker's memory for a tenth of it
 latency  the time from a result being readable in Kafka to its row being committed, with and without updates
+alerts   the time from the record that makes a result qualify to its partial result, in Kafka and in the table
 
 $UPSERTS is the program in internal/cmd/upserts. All times in the database are those of its own commit log.
 """
@@ -16,6 +17,7 @@ import time
 from pathlib import Path
 from typing import NamedTuple
 
+import alerts
 import harness
 import postgres
 import table
@@ -23,7 +25,7 @@ import workers
 from harness import expect
 from job import PRODUCER, Job, day, new_job, produce
 
-OPTIONS = harness.options(["load", "latency"], results=1_000_000, rounds=3, seconds=30)
+OPTIONS = harness.options(["load", "latency", "alerts"], results=1_000_000, rounds=3, seconds=30)
 CUSTOMERS = 10_000
 COMMITTED = "extract(epoch FROM pg_xact_commit_timestamp(xmin))"
 
@@ -154,13 +156,24 @@ def latency(server: postgres.Server) -> list[bool]:
     return verdicts
 
 
+def early_alerts(server: postgres.Server) -> list[bool]:
+    verdicts = []
+    for every in [1, 5]:
+        with new_job(server, "alerts") as job:
+            in_topic, in_table = alerts.delays(job, every, count=8)
+        for place, found in [("updates topic", in_topic), ("table", in_table)]:
+            figures = f"median {statistics.median(found):.2f} s, maximum {max(found):.2f} s (at most {every + 3} s)"
+            verdicts.append(verdict(max(found) <= every + 3, f"with every: {every}s, {len(found)} early alerts reach the {place}: {figures}"))
+    return verdicts
+
+
 def verdict(holds: bool, what: str) -> bool:
     print(f"{'ok ' if holds else 'FAIL'} {what}")
     return holds
 
 
 def main() -> None:
-    parts = {"load": load, "latency": latency}
+    parts = {"load": load, "latency": latency, "alerts": early_alerts}
     with postgres.server(durable=True) as server:
         verdicts = [holds for part in OPTIONS.parts for holds in parts[part](server)]
     expect(all(verdicts), "the export has missed a target")

@@ -138,8 +138,8 @@ var onKafka = []check{
 		onlyFull: "it takes a minute even with two kills; the simulator and the tests of pipeline/kafka cover the same rules",
 	},
 	{
-		name: "export", doc: "the export to PostgreSQL under faults, with new versions, odd values and few privileges, against Python; CHECKS='versions/grow*' takes some cases", pace: waiting, kafka: oneBroker, needs: forPython,
-		small: exportScript + `judge.py --faults 4 --customers 10 --parallel 4 ${CHECKS:-faults versions/export-later versions/grow versions/gap versions/warnings values/groups values/sessions values/constraint values/retyped access/pooler access/password}`,
+		name: "export", doc: "the export to PostgreSQL under faults, with new versions, odd values, early alerts and few privileges, against Python; CHECKS='versions/grow*' takes some cases", pace: waiting, kafka: oneBroker, needs: forPython,
+		small: exportScript + `judge.py --faults 4 --customers 10 --parallel 4 ${CHECKS:-faults versions/export-later versions/grow versions/gap versions/warnings values/groups values/sessions values/constraint values/retyped alerts/early access/pooler access/password}`,
 		full:  exportScript + `judge.py ${CHECKS:-}`,
 	},
 	sameSizes(check{name: "export-privileges", doc: "on a real PostgreSQL, the statements that `aggrun plan` recommends are all that an export needs", pace: waiting},
@@ -148,7 +148,7 @@ var onKafka = []check{
 			.ci/real/postgres up
 			AGGRUN_TEST_POSTGRES=postgres://aggrun@127.0.0.1:$AGGRUN_POSTGRES_PORT/aggrun go test -count=1 -tags postgres -run TestSurvey ./pipeline/internal/export/postgres`),
 	{
-		name: "export-speed", doc: "the export of a million results against plain upserts, its memory, and the delay of live results; needs Linux", pace: alone, kafka: oneBroker, needs: forPython,
+		name: "export-speed", doc: "the export of a million results against plain upserts, its memory, and the delay of live results and early alerts; needs Linux", pace: alone, kafka: oneBroker, needs: forPython,
 		full:     `go build -o "$WORK/" ./internal/cmd/upserts; export UPSERTS=$WORK/upserts; ` + exportScript + `speed.py ${CHECKS:-}`,
 		onlyFull: "its verdict depends on what else the machine is doing",
 	},
