@@ -20,7 +20,7 @@ func snapshot(a Accumulator) string {
 		return fmt.Sprintf("%d %x %x", a.n, a.k, a.near)
 	case *samples:
 		return fmt.Sprintf("%x", a.keys)
-	case *distinct:
+	case *distinct, *earliest, *smallest:
 		return fmt.Sprint(storedForm(a))
 	case *textEnds:
 		return fmt.Sprintf("%x %x", a.first, a.last)
@@ -42,9 +42,9 @@ func (s *side) snapshot() string {
 	return text
 }
 
-// valued gives the functions that have accumulators, with params for those that need them.
+// valued gives the functions that read a number from an accumulator, with params for those that need them.
 func valued() []Function {
-	all := slices.DeleteFunc(All(), func(f Function) bool { return f.Takes == Nothing || f.Kind.Carried() })
+	all := slices.DeleteFunc(All(), func(f Function) bool { return f.Takes == Nothing || f.Kind.Carried() || f.Kind.Collects() })
 	for i, f := range all {
 		if f.Value == nil {
 			all[i].Value, _ = f.With([]Literal{{Number: 0.9}})

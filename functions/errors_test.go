@@ -134,7 +134,7 @@ type subject struct {
 // subjects are the functions of the table, with quantile once for each method.
 func subjects(t *testing.T) (all []subject) {
 	for _, f := range All() {
-		if f.Takes.Count() != 1 || f.Kind.Carried() { // rows_test.go and counters_test.go have those
+		if f.Takes.Count() != 1 || f.Kind.Carried() || f.Kind.Collects() { // rows_test.go, counters_test.go and lists_test.go have those
 			continue
 		}
 		if f.Kind == Sketch {

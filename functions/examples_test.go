@@ -35,6 +35,9 @@ func TestExamplesOfTheTable(t *testing.T) {
 			value, _ = f.With(params)
 		}
 		a := New(f.Kind)
+		if f.Items != nil {
+			a = newCollector(f.Kind, int(parse(t, args[1])))
+		}
 		if values, window, ok := strings.Cut(m[3], " in the window "); ok {
 			m[3], value = values, inWindow(t, f, window)
 		}
@@ -51,6 +54,12 @@ func TestExamplesOfTheTable(t *testing.T) {
 				continue
 			}
 			a.Add([]int64{int64(seconds * 1e9)}, []float64{argument(t, args[0], parse(t, text))})
+		}
+		if f.Items != nil {
+			if got := showItems(f.Items(a)); got != m[4] {
+				t.Errorf("%s: %s", f.Example, got)
+			}
+			continue
 		}
 		if got, ok := value(a); !ok || got != parse(t, m[4]) {
 			t.Errorf("%s: %v, %v", f.Example, got, ok)

@@ -81,8 +81,8 @@ type RestAccumulator interface {
 }
 
 // Keeper is implemented by accumulators that store individual values, so that their memory grows with the window: the
-// kind [Samples], and every [Track]. Reset does not release that memory, so the caller uses Keeper to measure and to
-// free it.
+// kind [Samples], every [Track] and every [Collector]. Reset does not release that memory, so the caller uses Keeper to
+// measure and to free it.
 type Keeper interface {
 	// Room returns the allocated capacity, as a number of 8-byte values.
 	Room() int
@@ -127,6 +127,10 @@ const (
 	Gauge
 	// Held is a Track that keeps every sample, for functions in which a value holds until the next sample.
 	Held
+	// Earliest is a Collector of the first values by event time.
+	Earliest
+	// Smallest is a Collector of the smallest distinct values.
+	Smallest
 	kinds
 )
 
@@ -173,6 +177,10 @@ type Function struct {
 	// returns nil if the result is not a string. The bytes are valid until the accumulator changes. Text is nil for
 	// functions that return only numbers.
 	Text func(Accumulator) []byte
+	// Items reads the result of a function that returns a list from its [Collector]. The caller owns the list, which is
+	// nil if there are no values. The only parameter of such a function is the limit, which the caller has to give to
+	// the accumulator. Items is nil for all other functions.
+	Items func(Accumulator) []Item
 	// OfWindow computes a function that takes Nothing from the bounds of the window, which are in nanoseconds since the
 	// epoch. It is nil for all other functions.
 	OfWindow func(start, end int64) float64

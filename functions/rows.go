@@ -23,7 +23,7 @@ type Rows struct {
 
 // RowAccumulator is an accumulator that accepts [Rows]. That is needed for functions of two arguments, and for an
 // argument that may be a number in one record and a string in the next. The kinds [Distinct], [Cardinality],
-// [TextEnds], [ExtentBy] and [Comoments] implement it, and so does every [Track].
+// [TextEnds], [ExtentBy] and [Comoments] implement it, and so does every [Track] and [Collector].
 type RowAccumulator interface {
 	Accumulator
 	// AddRows is like Add for rows. It does not retain them.

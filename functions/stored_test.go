@@ -87,6 +87,9 @@ func resultsOfKind(kind Kind, a Accumulator) (all []string) {
 			v, ok := f.Value(a)
 			all = append(all, fmt.Sprintf("%s %x %v", f.Name, v, ok))
 		}
+		if f.Items != nil && f.Kind == kind {
+			all = append(all, f.Name+" "+showItems(f.Items(a)))
+		}
 		if f.Text != nil && f.TextKind == kind {
 			all = append(all, fmt.Sprintf("%s %q", f.Name, f.Text(a)))
 		}

@@ -24,6 +24,7 @@ var families = []Family{
 	{"quantiles", quantiles},
 	{"distinct values", distinctValues},
 	{"first and last", firstAndLast},
+	{"lists", lists},
 	{"trends and correlation", trends},
 	{"counters and gauges", countersAndGauges},
 	{"the window", windowBounds},
@@ -47,6 +48,8 @@ var accumulators = [kinds]func(n int) []Accumulator{
 	Counter:     makeTracks(Counter),
 	Gauge:       makeTracks(Gauge),
 	Held:        makeTracks(Held),
+	Earliest:    slab[earliest],
+	Smallest:    slab[smallest],
 }
 
 // All returns all functions, family by family. The caller may modify the slice.

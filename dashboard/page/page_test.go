@@ -2,6 +2,7 @@ package page
 
 import (
 	"context"
+	"encoding/json"
 	"encoding/xml"
 	"errors"
 	"fmt"
@@ -188,6 +189,21 @@ func TestStringResults(t *testing.T) {
 	_, html := get(t, serving(t, text, kept{all: all}, reading("p", 1, 1)), "/")
 	wellFormed(t, html)
 	for _, want := range []string{"state <b>“full”</b>", "<details open>", `<td class="n">“a/b;&lt;c&gt;”`, "/“a%2Fb%3B&lt;c&gt;”/"} {
+		if !strings.Contains(html, want) {
+			t.Errorf("the page lacks %q:\n%s", want, html)
+		}
+	}
+}
+
+func TestListResults(t *testing.T) {
+	all := windows("dome-000-aggregated", "dome-000", 3)
+	for i, codes := range []any{json.RawMessage("[" + strings.Repeat("7,", 500) + "7]"), nil, json.RawMessage("[404,500]")} {
+		all[i].Names, all[i].Values = append(all[i].Names[:3], "codes"), append(all[i].Values[:3], codes)
+	}
+	text := `pipelines: {p: {source: "dome-*", window: 1s, aggregates: {codes: "collect_set(code, 600)"}}}`
+	_, html := get(t, serving(t, text, kept{all: all}, reading("p", 1, 1)), "/")
+	wellFormed(t, html)
+	for _, want := range []string{"codes <b>[404,500]</b>", "<details open>", `<td class="n">[7,7,`, "…]"} {
 		if !strings.Contains(html, want) {
 			t.Errorf("the page lacks %q:\n%s", want, html)
 		}

@@ -116,7 +116,7 @@ func (p *Pages) plots(ctx context.Context, s *standing, q url.Values, now time.T
 		i = slices.IndexFunc(all, func(m results.Measure) bool { return !slices.Contains(dull, m.Name) })
 	}
 	v.Measure = all[max(i, 0)]
-	_, v.Strings = newest.Text(v.Measure.Mid)
+	v.Strings = textOf(newest, v.Measure.Mid) != ""
 	for _, m := range all {
 		v.Measures = append(v.Measures, m.Name)
 	}
@@ -190,9 +190,7 @@ func points(found []results.Record, m results.Measure, n int) (all []point) {
 		w := point{size: int64(r.Size()), end: r.Middle().Add(r.Size() / 2).UnixNano(), count: r.Number(results.Count), mid: r.Number(m.Mid), low: math.NaN(), high: math.NaN()}
 		w.status = r.Status()
 		w.warnings = warningsText(r.Warnings)
-		if text, ok := r.Text(m.Mid); ok {
-			w.text = quoted(text)
-		}
+		w.text = textOf(r, m.Mid)
 		if m.Low != "" {
 			w.low, w.high = r.Number(m.Low), r.Number(m.High)
 		}

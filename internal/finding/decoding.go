@@ -10,6 +10,7 @@ const (
 	NamesAmbiguous   Code = "names-ambiguous"
 	MessageAmbiguous Code = "message-ambiguous"
 	ValuesUnfit      Code = "values-unfit"
+	ListTooLarge     Code = "list-too-large"
 	GroupsIndistinct Code = "groups-indistinct"
 
 	HistogramMisnamed    Code = "histogram-misnamed"
@@ -24,6 +25,7 @@ var decoding = []Kind{
 	{IntegersRounded, Warning, "Large integers are rounded in results", "Results are doubles, which cannot represent every integer beyond 2^53.", "Put ids in `group_by`, which keeps them exact. For times in nanoseconds, subtract a constant first."},
 	{NamesAmbiguous, Warning, "Two fields can have the same name in results", "The names of two fields differ only by a plus or minus sign. The second field is given a distinct name only in results that contain both.", "Rename one of the fields with `map`."},
 	{ValuesUnfit, Warning, "A value does not fit its type in the sink", "A group or a result has a value that its type in `sink.types` cannot hold, such as 2.5 for `long`. The value is written as null, and the result carries the warning `values-missing`.", "Choose a type that holds all values, or convert them in the spec. Then run a backfill with `--overwrite` to write the affected results again."},
+	{ListTooLarge, Warning, "A list is too large for a result", "The strings in a list are so long that its result might not fit in a Kafka record. The list is written as null, and the result carries the warning `values-missing`.", "Lower the limit of the list, or collect shorter strings. Then run a backfill with `--overwrite` to write the affected results again."},
 	{GroupsIndistinct, Warning, "Two groups are written with the same values", "`sink.types` gives two groups of a window the same values, as it does with the number `1` and the string `\"1\"`. They remain separate results with different keys, but a database that upserts by the group fields keeps only one of them.", "Group by a derived field that has a single type, or have the producers agree on one type."},
 	{MessageAmbiguous, Warning, "Protobuf records may be read as the wrong message", "Protobuf clients disagree on whether message indexes include map fields, so the indexes in some records could refer to either of two messages.", "Declare nested messages before the map fields, or at the top level of the file."},
 	{HistogramMisnamed, Warning, "The filter does not match the rows of an OTLP histogram", "`where` tests for the name of a histogram or a summary, but the names of its rows end in `_count`, `_sum` and `_bucket`.", "Use the full row names, including the suffix, in `where`."},

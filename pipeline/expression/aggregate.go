@@ -47,7 +47,7 @@ func (c *Call) Check(scope Scope) (*Checked, error) {
 	if c.Arg == nil {
 		return nil, nil
 	}
-	if c.Function.Text != nil { // the result is a Number to Check
+	if c.Function.ReturnsValues() { // the result is a Number to Check
 		return c.Arg.Check(scope, Number)
 	}
 	return c.Arg.Check(scope, wants(c.Function))
@@ -198,7 +198,7 @@ func (b *builder) shared(c *Call, literals []functions.Literal) *node {
 // result returns a read of call i. If it may be a string, Infer asks the scope for the type of its Key.
 func (b *builder) result(c *Call, i int) *node {
 	n := b.name(c.Key, i, c.Offset)
-	b.tree.names[n.name].open = c.Function.Text != nil
+	b.tree.names[n.name].open = c.Function.ReturnsValues()
 	return n
 }
 

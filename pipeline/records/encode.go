@@ -42,6 +42,8 @@ type Outgoing struct {
 
 	sinkTime spec.SinkTime // It decides whether the results need HeaderMiddle and HeaderTime.
 	types    typeWatch
+	// largeLists has the lists that this commit has reported as too large.
+	largeLists []largeList
 
 	version stream.Result // memory of withStatus
 
@@ -178,6 +180,7 @@ func (s *Serde) Prepare(ctx context.Context, results []stream.Result, into *Outg
 	into.begin(len(results), s.plan.Spec.Identity())
 	into.sinkTime = s.plan.Spec.Sink.Time
 	into.types.sink = ""
+	into.largeLists = nil
 	for len(results) > 0 {
 		sh, n := s.sinkShard(results[0].Sink), 1
 		for n < len(results) && results[n].Sink == results[0].Sink {
@@ -211,6 +214,9 @@ func (s *Serde) EncodeThrough(first []stream.Result, into *Outgoing) {
 		into.add(r, encoder)
 		if hasTypes {
 			s.watchTypes(&into.types, r)
+		}
+		if r.Warnings.Has(stream.ValuesUnfit) {
+			s.reportLargeLists(into, r)
 		}
 	}
 }

@@ -28,6 +28,10 @@ func (s *Serde) learnTypes(sh *shard, results []stream.Result) {
 			v, text := results[j].Aggregate(i)
 			types.Strings = types.Strings || text != nil
 			types.Numbers = types.Numbers || v == v || results[j].Aggregates == nil
+			for _, item := range results[j].Items(i) {
+				types.Strings = types.Strings || item.Text != nil
+				types.Numbers = types.Numbers || item.Text == nil
+			}
 		}
 		if types != sh.types[i] {
 			sh.types[i] = types
@@ -48,6 +52,10 @@ func (sh *shard) addTypes(aggregates []stream.Aggregate) {
 func keepTypes(aggregates []stream.Aggregate, registered *format.Schema) {
 	for i := range aggregates {
 		a := &aggregates[i]
+		if a.List {
+			keepItemTypes(a, registered)
+			continue
+		}
 		if info, ok, err := registered.Field(a.Name); ok && err == nil {
 			a.Strings = a.Strings || slices.Contains(info.KeyTypes, stream.KeyText)
 			a.Numbers = a.Numbers || slices.Contains(info.KeyTypes, stream.KeyNumber)

@@ -340,7 +340,7 @@ const exportScript = `set -f; PYTHONPATH=.ci/real:.ci/databases:.ci/stages "$PYT
 // before. The tests print their range.
 const dailySeeds = `AGGRUN_DAILY_SEEDS=${AGGRUN_DAILY_SEEDS:-2000}`
 
-const simulatedTests = `TestSimulate|TestSnapshots|TestCarry|TestRollups|TestSessions|TestUnique|TestPartials|TestRevisions|TestMixes|TestUpgrades|TestCuts|TestExpiredChanges`
+const simulatedTests = `TestSimulate|TestSnapshots|TestCarry|TestRollups|TestLists|TestSessions|TestUnique|TestPartials|TestRevisions|TestMixes|TestUpgrades|TestCuts|TestExpiredChanges`
 
 // playedElsewhere matches the tests of which the checks simulate, months and chain play at least as many seeds, and the
 // end-to-end tests, which e2e-real and e2e-2.8 run.

@@ -105,7 +105,9 @@ func formatter(to, out io.Writer, format string, plans []*pipeline.Plan, table r
 	}
 	for _, p := range plans {
 		for _, a := range p.Spec.Aggregates {
-			table.First = append(table.First, a.Name)
+			if !slices.Contains(table.First, a.Name) { // Two pipelines can have aggregates of the same name.
+				table.First = append(table.First, a.Name)
+			}
 		}
 	}
 	if terminal := terminalOf(out); terminal != nil {

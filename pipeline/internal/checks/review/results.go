@@ -164,12 +164,17 @@ func (c *change) checkSchema(sink string, old, next stream.Output) {
 	if differences, ok := errors.AsType[codec.Differences](codec.Compatible(derived, registered)); ok {
 		c.report(finding.New(finding.SinkIncompatible, "The new schema of %s is incompatible with that of the base, "+
 			"so the registry would refuse it: %s. Write to another sink.topic.",
-			sink, differences[0]).On(sink), c.causeOfIncompatible())
+			sink, differences[0]).On(sink), c.causeOfIncompatible(old, next))
 	}
 }
 
 // causeOfIncompatible returns the setting that has most likely made a schema incompatible with that of the base.
-func (c *change) causeOfIncompatible() string {
+func (c *change) causeOfIncompatible(before, after stream.Output) string {
+	for _, a := range after.Aggregates {
+		if slices.ContainsFunc(before.Aggregates, func(was stream.Aggregate) bool { return was.Name == a.Name && was.List != a.List }) {
+			return "aggregates." + a.Name
+		}
+	}
 	old := c.base.Spec.Sink
 	next := c.next.Spec.Sink
 	switch {

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/aggrun/aggrun/internal/words"
@@ -8,7 +9,7 @@ import (
 )
 
 // This file enforces max_samples in the open windows. It limits the values of the functions whose memory grows with the
-// number of records: exact quantiles, and functions that follow a series through time, such as integral.
+// number of records: exact quantiles, lists, and functions that follow a series through time, such as integral.
 //
 // A shard is the set of partitions whose records are aggregated together, and a pane is a stretch of event time that no
 // window boundary divides. The watermark of a partition says how far its event time has come.
@@ -48,9 +49,12 @@ func (size *Size) checkSamples() error {
 }
 
 // tooManySamples returns the error that stops the pipeline, with advice for the functions that keep the values. If the
-// spec has both exact quantiles and functions of series, it names the quantiles.
+// spec has both exact quantiles and functions of series, but no lists, it names the quantiles.
 func (size *Size) tooManySamples(values int64, openWindows int) error {
 	plan := size.plan
+	if lists := plan.ListFunctions(); len(lists) > 0 {
+		return size.tooManyItems(lists, values, openWindows)
+	}
 	// These are the names of the spec's functions of counters and gauges. ExactQuantiles has names too, as one string.
 	seriesFunctions := plan.CarriedFunctions()
 	if len(seriesFunctions) > 0 && plan.ExactQuantiles() == "" {
@@ -68,4 +72,17 @@ func (size *Size) tooManySamples(values int64, openWindows int) error {
 		"(%d values of 8 bytes). Raise max_samples, shorten the window, or use the aggregate approx_quantile, which "+
 		"needs only a few KB per window and group",
 		plan.ExactQuantiles(), values, words.Plural(openWindows, "open window"), plan.MaxSamples)
+}
+
+// tooManyItems is tooManySamples for a plan with lists, whose functions it is given. It also names the other functions
+// that keep values, since these may take most of the memory.
+func (size *Size) tooManyItems(lists []string, values int64, openWindows int) error {
+	names := slices.Concat(lists, size.plan.CarriedFunctions())
+	if quantiles := size.plan.ExactQuantiles(); quantiles != "" {
+		names = append(names, quantiles)
+	}
+	return stream.Stopf("computing %s requires keeping %d values in %s, which exceeds the memory limit max_samples "+
+		"(%d values of 8 bytes). Each item of a list takes several values, and more if it is a long string. Raise "+
+		"max_samples, lower the limits of the lists, or use fewer groups",
+		strings.Join(names, ", "), values, words.Plural(openWindows, "open window"), size.plan.MaxSamples)
 }

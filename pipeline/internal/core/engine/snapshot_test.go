@@ -69,6 +69,7 @@ type rig struct {
 	unsaved bool                  // it takes no snapshots
 	keep    bool                  // --keep-open-windows
 	located []checkpoint.Position // at the last restart
+	digest  uint64                // of the last version in an updates topic
 	raw     bool                  // results keep their zeros and nulls
 
 	worker *engine.Worker
@@ -164,6 +165,9 @@ func (r *rig) Commit(c *engine.Commit) (bool, error) {
 	r.state.Append(c.State...)
 	for _, o := range c.Offsets {
 		r.commits[o.Partition] = checkpoint.Committed{Offset: o.At, Metadata: o.Metadata}
+	}
+	for _, version := range c.Updates {
+		r.digest = version.Digest
 	}
 	var out records.Outgoing
 	err := r.serde.Encode(r.t.Context(), c.Results, &out)

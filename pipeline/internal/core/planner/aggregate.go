@@ -38,6 +38,7 @@ type inputID struct {
 	as      expression.Type
 	Mixed   bool    // its values are strings, or numbers and strings, and it is not Text
 	maxRate float64 // of its counter; 0: none
+	Limit   int     // of its lists; 0: it has none
 	beside  int     // of a y that has the rows of the elements of its x: the input of that, plus 1
 }
 
@@ -103,6 +104,9 @@ func (cc callCompiler) aggregate(text string, o expression.Options) (errs spec.E
 	tree, calls, err := cc.parser().ParseAggregates(text)
 	if err != nil {
 		return cc.advisePrices(text, cc.inExpression(cc.at, err))
+	}
+	if errs := cc.refuseListsInside(tree, calls); errs != nil {
+		return errs
 	}
 	types := map[string]expression.Type{}
 	for _, c := range calls {

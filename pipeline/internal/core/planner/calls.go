@@ -21,7 +21,8 @@ type call struct {
 	Input     int // in parts.Inputs; -1: count() of records, or a function of the window
 	Slot      int // the index of its kind in the input's kinds
 	Value     func(functions.Accumulator) (float64, bool)
-	Text      func(functions.Accumulator) []byte // nil: it gives no string
+	Text      func(functions.Accumulator) []byte           // nil: it gives no string
+	Items     func(functions.Accumulator) []functions.Item // nil: it gives no list
 	OfWindow  func(start, end int64) float64
 	OfTotal   func(*functions.Total) (float64, bool)
 	presence  bool // it is not in the spec: window.empty follows it, to know which groups exist
@@ -58,7 +59,7 @@ func (cc callCompiler) compile(c *expression.Call, as expression.Type) (int, spe
 	}
 	made := call{name: c.Function.Name, key: c.Key, As: as, Input: -1, Value: c.Value, OfWindow: c.Function.OfWindow, OfTotal: c.Function.OfTotal}
 	if c.Arg != nil {
-		if c.Function.Text == nil || as == expression.Value || as == expression.Presence {
+		if !c.Function.ReturnsValues() || as == expression.Value || as == expression.Presence {
 			as = expression.Any
 		}
 		x, errs := cc.argument(c, as)
@@ -70,6 +71,7 @@ func (cc callCompiler) compile(c *expression.Call, as expression.Type) (int, spe
 		if in.Text || in.Mixed {
 			kind, made.Text = c.Function.TextKind, c.Function.Text
 		}
+		made.Items = c.Function.Items
 		made.Slot = kindSlot(&in.Kinds, kind)
 	}
 	cc.parts.Calls = append(cc.parts.Calls, made)
@@ -100,7 +102,7 @@ func (cc callCompiler) inputs(x argument) int {
 
 // idOf names the input of a call. That of a counter has all that decides which samples it keeps.
 func idOf(c *expression.Call) inputID {
-	id := inputID{of: c.ArgKey}
+	id := inputID{of: c.ArgKey, Limit: limitOf(c)}
 	switch {
 	case c.Function.Takes == functions.NumberAndCondition:
 		id.of += " if " + c.Y.ArgKey
@@ -124,7 +126,7 @@ func (cc callCompiler) input(a argument, id inputID, spreads []Spread) int {
 		return i
 	}
 	_, bare := a.Arg.Field()
-	i := cc.addInput(id, bare && a.as == expression.Number && a.Y == nil && id.maxRate == 0 && spreads == nil && len(cc.sources) == 1)
+	i := cc.addInput(id, bare && a.as == expression.Number && a.Y == nil && id.maxRate == 0 && id.Limit == 0 && spreads == nil && len(cc.sources) == 1)
 	cc.parts.Inputs[i].Text, cc.parts.Inputs[i].Spread = inTexts && !id.Mixed, spreads != nil
 	cc.parts.Inputs[i].argument = a.ArgKey
 	for j, d := range cc.sources {
@@ -170,7 +172,7 @@ func (cc callCompiler) argument(c *expression.Call, want expression.Type) (argum
 // asItIs reports whether a call only counts or looks at the values of a field, in whatever type.
 func (cc callCompiler) asItIs(c *expression.Call, name string) bool {
 	takes := c.Function.Takes
-	anyType := takes == functions.Anything || takes == functions.AnythingOrNothing || takes == functions.Values && c.Function.Text == nil
+	anyType := takes == functions.Anything || takes == functions.AnythingOrNothing || takes == functions.Values && !c.Function.ReturnsValues()
 	isDerived := slices.ContainsFunc(cc.sources, func(d *sourceCompiler) bool { _, ok := d.find(name); return ok || d.isEventTime(name) })
 	return anyType && !isDerived && name != metaTopic && name != metaPartition && !hasEvery(c)
 }

@@ -101,6 +101,7 @@ func (p *Plan) compileOverResults(
 		if !found {
 			errs = append(errs, p.Spec.ErrorAt(at, name.Offset, "%s", p.notInResult(name.Name)))
 		}
+		errs = append(errs, p.refuseListInResult(at, name, read)...)
 		reads[name.Name] = read
 	}
 	if errs != nil {

@@ -174,6 +174,7 @@ func Compile(p spec.Pipeline, o Options) (*Plan, error) {
 			errs = append(errs, d.misreadInResults()...)
 		}
 		errs = append(errs, plan.checkExport()...)
+		errs = append(errs, plan.checkLists()...)
 	}
 	if errs == nil {
 		for i, d := range compilers {

@@ -25,6 +25,8 @@ type ResultFields struct {
 	Operations []string
 	// Objects are the groups that can have any entries.
 	Objects []string
+	// Lists are those of Names that are arrays.
+	Lists []string
 	// AnyTag is set if the results are line protocol, and can have tags of any name. A source reads a tag
 	// by its bare name, even as a number, so no name can be ruled out.
 	AnyTag bool
@@ -57,7 +59,10 @@ func (p Opened) ResultFields(topic string, inputs func(source int) []string) Res
 	if p.Spec.Sink.Timestamps {
 		r.Names = append(r.Names, stream.StartField, stream.EndField)
 	}
-	for _, a := range p.Spec.Aggregates {
+	for i, a := range p.Spec.Aggregates {
+		if p.IsList(i) {
+			r.Lists = append(r.Lists, a.Name)
+		}
 		if !slices.Contains(r.Names, a.Name) { // The bounds of sessions may be there as timestamps.
 			r.Names = append(r.Names, a.Name)
 		}
@@ -158,6 +163,9 @@ func matchesPattern(pattern, name string) bool {
 // MayHave reports whether the results can have a field.
 func (r ResultFields) MayHave(path string) bool {
 	isInObject := func(object string) bool { return path == object || isInside(path, object) }
+	if list, _, isElement := strings.Cut(path, "["); isElement && slices.Contains(r.Lists, list) {
+		return true
+	}
 	return r.AnyTag || slices.Contains(r.Names, path) || slices.ContainsFunc(r.Objects, isInObject) || r.MayCompute(path)
 }
 

@@ -53,6 +53,7 @@ type inputType struct {
 func (p *Plan) aggregateOf(i int, layouts []*Layout) stream.Aggregate {
 	a, named := p.parts.Aggregates[i], p.Spec.Aggregates[i]
 	out := stream.Aggregate{Name: named.Name, Text: named.Text, Strings: a.Type() == expression.Text}
+	out.List = Open(p).IsList(i)
 	out.Numbers = !out.Strings && a.Type() != expression.Value
 	for _, s := range p.parts.Sources {
 		for _, input := range a.chooses {

@@ -177,7 +177,7 @@ func readKinds(r *state.Reader) (kinds []functions.Kind) {
 }
 
 // lastKind is the last kind of accumulator that this release has.
-const lastKind = functions.Held
+const lastKind = functions.Smallest
 
 func readKind(r *state.Reader) functions.Kind {
 	k := r.Uint()

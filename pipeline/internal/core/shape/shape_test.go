@@ -37,6 +37,7 @@ func TestKindsKeepTheirNumbers(t *testing.T) {
 	for want, kind := range []functions.Kind{
 		functions.Tally, functions.Conditions, functions.Moments, functions.Extent, functions.Samples, functions.Distinct, functions.Ends, functions.Sketch,
 		functions.ExtentBy, functions.Comoments, functions.Cardinality, functions.TextEnds, functions.Counter, functions.Gauge, functions.Held,
+		functions.Earliest, functions.Smallest,
 	} {
 		if int(kind) != want {
 			t.Errorf("kind %d has become %d", want, kind)

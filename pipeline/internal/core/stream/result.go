@@ -27,6 +27,8 @@ type Result struct {
 	// Strings are the aggregates that are strings, in the same order; nil for the others. It is nil
 	// if none is a string.
 	Strings [][]byte
+	// Lists are the aggregates that are lists, in the same order. It is nil if the plan has none.
+	Lists []List
 	// Rounded says that an aggregate read a value so large that it may be a rounded integer of 64 bits.
 	Rounded bool
 	// Warnings says why the result may not be exact. All results of one window of a shard have the same ones, apart
@@ -69,6 +71,7 @@ func (r Result) Clone() Result {
 	for i := range r.Strings {
 		r.Strings[i] = slices.Clone(r.Strings[i])
 	}
+	r.Lists = slices.Clone(r.Lists) // Their items are never reused or changed.
 	return r
 }
 
@@ -127,4 +130,6 @@ type Aggregate struct {
 	// Strings and Numbers say which types its values are known to have. Without Strings, they are
 	// numbers.
 	Strings, Numbers bool
+	// List says that its value is a list. Strings and Numbers are then about the items.
+	List bool
 }

@@ -88,6 +88,11 @@ func (t Typing) AppendMisfits(dst []Misfit, out *Output, r *Result) []Misfit {
 	}
 	for i, typ := range t.Aggregates {
 		number, text := r.Aggregate(i)
+		if at := firstMisfit(r.Items(i), typ); at >= 0 {
+			item := r.Items(i)[at]
+			number = item.Number
+			text = item.Text
+		}
 		if typ == 0 || FitsResult(number, text, typ) {
 			continue
 		}

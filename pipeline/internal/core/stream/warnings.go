@@ -49,8 +49,9 @@ const (
 	endOfWarnings
 )
 
-// ValuesUnfit marks a single result with a value that does not fit its type in sink.types. Users see it as ValuesMissing.
-// It follows from the values alone, so no checkpoint stores it, and it is in none of the sets below.
+// ValuesUnfit marks a single result with a value that does not fit its type in sink.types, or with a list that is too
+// large. Users see it as ValuesMissing. It follows from the values alone, so no checkpoint stores it, and it is in none
+// of the sets below.
 const ValuesUnfit Warnings = 1 << 30
 
 // These are sets of warnings.
@@ -97,7 +98,7 @@ var aliases = []struct {
 	{InputStraddles, WindowsUncertain, "a window of the first stage crosses a boundary, and counts on only one side of it"},
 	{InputBeginsLater, StartEstimated, "nothing says whether the first stage has skipped windows before its first result"},
 	{InputValuesMissing, ValuesMissing, "some fields of the first stage's results have no value"},
-	{ValuesUnfit, ValuesMissing, "a value does not fit its type in sink.types"},
+	{ValuesUnfit, ValuesMissing, "a value does not fit its type in sink.types, or a list is too large"},
 }
 
 // CauseOf returns why windows carry a single warning, as a clause that can follow "because".

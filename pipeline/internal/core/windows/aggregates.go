@@ -30,6 +30,9 @@ type aggregateValues struct {
 	// carried has, for each call, its value if it is a function of series, such as increase. These are computed when
 	// the result is listed (see follower), and the caller of compute has to put them here.
 	carried []float64
+	// hasLists is true if any aggregate is a list, and jsonBuf is scratch memory for measuring their strings.
+	hasLists bool
+	jsonBuf  []byte
 }
 
 func newAggregateValues(plan planner.Opened) *aggregateValues {
@@ -37,6 +40,7 @@ func newAggregateValues(plan planner.Opened) *aggregateValues {
 		plan:       plan,
 		callRow:    expression.Input{Rows: 1},
 		taggedBufs: make([][]byte, len(plan.Calls)),
+		hasLists:   plan.ListItems() > 0,
 	}
 	for range plan.Calls {
 		av.callRow.Numbers = append(av.callRow.Numbers, make([]float64, 1))
@@ -49,10 +53,14 @@ func newAggregateValues(plan planner.Opened) *aggregateValues {
 }
 
 // compute fills r.Aggregates, which must have a place for each aggregate. An aggregate that is a string gets NaN there,
-// and its value in r.Strings. inputs has the accumulators into which all records of the result were merged.
+// and its value in r.Strings. So does a list, whose value is in r.Lists. inputs has the accumulators into which all
+// records of the result were merged.
 func (av *aggregateValues) compute(r *stream.Result, inputs []inputState) {
 	for call := range av.plan.Calls {
 		av.readCall(call, r, inputs)
+	}
+	if av.hasLists {
+		av.computeLists(r, inputs)
 	}
 	for i, evaluator := range av.evaluators {
 		var text []byte
@@ -94,9 +102,7 @@ func (av *aggregateValues) readCall(i int, r *stream.Result, inputs []inputState
 		if !isNumber && call.Text != nil {
 			text = call.Text(a)
 		}
-		// From 2^53 on, a float64 cannot hold every integer. A number beyond 2^64 was no integer of 64 bits.
-		size := math.Abs(number)
-		if 1<<53 <= size && size <= 1<<64 {
+		if mayBeRounded(number) {
 			r.Rounded = true
 		}
 	case call.OfWindow != nil: // a function of the window's bounds, such as window_size()
@@ -118,6 +124,13 @@ func (av *aggregateValues) readCall(i int, r *stream.Result, inputs []inputState
 	}
 	av.callRow.Numbers[i][0] = number
 	av.callRow.Texts[i][0] = text
+}
+
+// mayBeRounded reports whether a number may be a rounded integer. From 2^53 on, a float64 cannot hold every integer. A
+// number beyond 2^64 was no integer of 64 bits.
+func mayBeRounded(number float64) bool {
+	size := math.Abs(number)
+	return 1<<53 <= size && size <= 1<<64
 }
 
 // maxStringBytes limits the length of a string in a result, because a broker refuses records that are too large.

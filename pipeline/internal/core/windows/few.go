@@ -30,7 +30,7 @@ const maxFewRecords = 16
 //   - An input is counted as texts, as for count_distinct. A kept record has only numbers, and the texts would have to
 //     be copied out of their batch.
 //   - An input has a value for each element of an array, and a kept record has one value for each input.
-//   - The plan has exact quantiles, which keep every value anyway, and count it against max_samples.
+//   - The plan has exact quantiles or lists, which keep their values anyway, and count them against max_samples.
 func fewLimitOf(plan planner.Opened) int {
 	// Samples is the accumulator of exact quantiles. plan.Kinds lists the accumulators that each field has for the
 	// spec's operations, and in.Kinds those of one of the plan's own inputs, such as the argument of an aggregate.
@@ -38,7 +38,7 @@ func fewLimitOf(plan planner.Opened) int {
 		return 0
 	}
 	for _, in := range plan.Inputs {
-		if in.Text || in.Spread || slices.Contains(in.Kinds, functions.Samples) {
+		if in.Text || in.Spread || in.Limit > 0 || slices.Contains(in.Kinds, functions.Samples) {
 			return 0
 		}
 	}

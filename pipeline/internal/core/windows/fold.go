@@ -221,12 +221,12 @@ func (s *Store) foldNumbers(ranges []groupRows, times []int64, threshold int) {
 				groupTimes, values, rests = f.present(groupTimes, values, rests)
 			}
 			if len(values) > 0 {
-				// Exact quantiles keep each value, and the tracks of counters and gauges keep some. Both count against
+				// Exact quantiles keep each value, and lists, counters and gauges keep some. All of these count against
 				// max_samples, in s.Samples. keptPerValue is 1 if the input has exact quantiles, and otherwise 0.
 				in := &r.folded.inputs[column.input]
-				inTracksBefore := in.trackValues()
+				keptBefore := in.someKept()
 				in.add(groupTimes, values, rests, starts, minSample)
-				s.Samples += int64(in.keptPerValue)*int64(len(values)) + in.trackValues() - inTracksBefore
+				s.Samples += int64(in.keptPerValue)*int64(len(values)) + in.someKept() - keptBefore
 			}
 		}
 		from = r.end

@@ -132,12 +132,14 @@ func (s *Store) BytesToClose(groups int) int64 {
 	// results are listed before the choice, and nothing says how many of them will then be sent.
 	choosesFirst := em.chooser != nil && !s.plan.Carries
 	if listsOnePage || choosesFirst {
-		return total
+		return total + s.listBytesToClose(min(groups, s.MostResults()), groups)
 	}
 	results := groups
 	if s.plan.Keys > len(s.plan.Groups) {
 		results = min(groups, s.groupsOfSeries())
 	}
+
+	total += s.listBytesToClose(results, results)
 
 	values := len(s.plan.Spec.Aggregates)
 	for _, prog := range s.programs {

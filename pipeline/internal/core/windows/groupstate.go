@@ -55,8 +55,9 @@ type inputState struct {
 	// keptPerValue is 1 if an accumulator keeps every value for exact quantiles, and 0 otherwise. Each value counts that
 	// much against max_samples.
 	keptPerValue int32
-	// hasTrack is true if an accumulator is a functions.Track, which keeps samples of a counter or a gauge.
-	hasTrack bool
+	// keepsSome is true if an accumulator keeps some of the values: a functions.Track those of a counter or a gauge, or
+	// a functions.Collector those of a list.
+	keepsSome bool
 	// firstValue is the value with the earliest event time, and firstTime is that time. Some operations give this value
 	// for a window with too few values. Both are valid only while count is below min_sample_size.
 	firstTime  int64
@@ -97,10 +98,13 @@ func newInputStates(plan planner.Opened, from, to, copies int) []inputState {
 					in.keptPerValue = 1
 				} else if kind.Carried() { // that of a counter or a gauge, which is a track
 					// A track drops the samples that no result depends on, and needs these settings to tell which.
-					in.hasTrack = true
+					in.keepsSome = true
 					track := a.(functions.Track)
 					track.SetMaxGap(plan.MaxGap)
 					functions.SetMaxRate(track, plan.MaxRate(input))
+				} else if kind.Collects() {
+					in.keepsSome = true
+					a.(functions.Collector).SetLimit(plan.Inputs[input].Limit)
 				}
 			}
 			in.accumulators = accumulators[first:len(accumulators):len(accumulators)]

@@ -66,6 +66,9 @@ func (em *emitter) blankIncomplete(r *stream.Result, origin *resultOrigin) {
 		if r.Strings != nil {
 			r.Strings[i] = nil
 		}
+		if r.Lists != nil {
+			r.Lists[i] = stream.List{}
+		}
 	}
 }
 

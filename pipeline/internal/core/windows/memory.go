@@ -11,8 +11,8 @@ import (
 //     of one partition. A state with accumulators counts as one full state. A state that keeps its few records as they
 //     are counts as 1/maxFewRecords (1/16) for each record. The sum is multiplied by the weight, which is above 1 if
 //     records are wide. The bound of the load is plan.Cells.
-//   - Kept values are what counts against max_samples, at 8 bytes each: every value of an exact quantile, and the
-//     samples that the accumulators of counters and gauges keep. Their bound is a quarter of max_samples.
+//   - Kept values are what counts against max_samples, at 8 bytes each: every value of an exact quantile, the items
+//     of lists, and the samples that the accumulators of counters and gauges keep. Their bound is a quarter of max_samples.
 //
 // For example, 1,000 states with accumulators and 800 states with 4 records each are 1,000 + 3,200/16 = 1,200 full
 // states. With 100 fields and 5 operations the weight is 2, and so the load is 2,400.
@@ -29,17 +29,18 @@ func (t *stateTables) samples(gs *groupState) int64 {
 	var n int64
 	for i := range folded.inputs {
 		in := &folded.inputs[i]
-		// keptPerValue is 1 if the input has exact quantiles, and otherwise 0. Tracks are of counters and gauges.
-		n += int64(in.keptPerValue)*in.count + in.trackValues()
+		// keptPerValue is 1 if the input has exact quantiles, and otherwise 0.
+		n += int64(in.keptPerValue)*in.count + in.someKept()
 	}
 	return n
 }
 
-// eachKeeper calls visit for each accumulator that keeps single values: those of exact quantiles, counters and gauges.
+// eachKeeper calls visit for each accumulator that keeps single values: those of exact quantiles, lists, counters and
+// gauges.
 func (set *accumulatorSet) eachKeeper(visit func(functions.Keeper)) {
 	for i := range set.inputs {
 		in := &set.inputs[i]
-		if in.keptPerValue == 0 && !in.hasTrack { // this saves asking each accumulator of the input
+		if in.keptPerValue == 0 && !in.keepsSome { // this saves asking each accumulator of the input
 			continue
 		}
 		for _, a := range in.accumulators {
@@ -119,8 +120,11 @@ func (s *Store) updateWeight(prog *program) {
 	s.weight = max(inputs*operations/(usualInputs*usualOperations), 1)
 }
 
-// MostResults returns about how many results one commit should take. It is lower for wide results, and at least 1.
-func (s *Store) MostResults() int { return max(s.plan.MaxResults/s.weight, 1) }
+// MostResults returns about how many results one commit should take. It is lower for wide results and for long
+// lists, and at least 1.
+func (s *Store) MostResults() int {
+	return max(s.plan.MaxResults/max(s.weight, s.listItems/usualListItems), 1)
+}
 
 // fullStates counts the held group states by their memory. One with accumulators counts as 1, and so do maxFewRecords
 // records that states keep as they are.

@@ -57,7 +57,7 @@ func (prog *program) restsOf(input int) []float64 {
 // foldRows folds an input of the selected rows. ranges says which positions of the selection belong to which group
 // state, and times has the event times by position.
 //
-// It returns by how many values the samples have grown that the accumulators of counters and gauges keep. The caller
+// It returns by how many values those have grown that the accumulators of lists, counters and gauges keep. The caller
 // counts these against max_samples.
 func (f *foldBuffer) foldRows(ranges []groupRows, prog *program, input int, times []int64, rows Selection) int64 {
 	all := prog.rowsOf(input)
@@ -69,9 +69,9 @@ func (f *foldBuffer) foldRows(ranges []groupRows, prog *program, input int, time
 		if r.folded != nil && all.X != nil {
 			in := &r.folded.inputs[input]
 			present := f.presentRows(&all, yMayBeMissing, times, rows, from, r.end)
-			before := in.trackValues()
+			before := in.someKept()
 			in.addRows(present)
-			growth += in.trackValues() - before
+			growth += in.someKept() - before
 		}
 		from = r.end
 	}

@@ -25,9 +25,11 @@ type Store struct {
 	Held           int
 	fewStates      int
 	fewRecordCount int
-	// Samples is the number of values that open windows count against max_samples: those that exact quantiles keep, and
-	// the samples that the functions of counters and gauges keep.
+	// Samples is the number of values that open windows count against max_samples: those that exact quantiles and
+	// lists keep, and the samples that the functions of counters and gauges keep.
 	Samples int64
+	// listItems is how many items the lists of one result can have together.
+	listItems int
 	// blocked is the part of all this that belongs to shards whose sink refuses results (see SetBlocked).
 	blocked Holding
 	// retainedRoom is the number of values for which reused accumulators keep memory. It is the sum of countedRoom over
@@ -66,6 +68,7 @@ func NewStore(plan planner.Opened) *Store {
 		plan:        plan,
 		fewLimit:    fewLimitOf(plan),
 		weight:      1,
+		listItems:   plan.ListItems(),
 		freeSets:    make([][]*accumulatorSet, len(plan.Sources)),
 		lastSetSlab: make([]int, len(plan.Sources)),
 		grouper:     newGrouper(plan, &tables.groups),

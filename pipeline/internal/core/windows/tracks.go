@@ -92,19 +92,19 @@ func (f *foldBuffer) presentStarts(starts, values []float64) []float64 {
 	return f.presentStartsBuf
 }
 
-// trackValues returns how many values the tracks of an input count against max_samples. The loop is in a function of
-// its own, so that this one is inlined, and an input without tracks costs no call.
-func (in *inputState) trackValues() int64 {
-	if !in.hasTrack {
+// someKept returns how many values the tracks and lists of an input count against max_samples. The loop is in a function
+// of its own, so that this one is inlined, and an input without them costs no call.
+func (in *inputState) someKept() int64 {
+	if !in.keepsSome {
 		return 0
 	}
-	return in.countTrackValues()
+	return in.countKept()
 }
 
-func (in *inputState) countTrackValues() (n int64) {
+func (in *inputState) countKept() (n int64) {
 	for _, a := range in.accumulators {
-		if track, ok := a.(functions.Track); ok {
-			n += track.Kept()
+		if keeper, ok := a.(interface{ Kept() int64 }); ok {
+			n += keeper.Kept()
 		}
 	}
 	return n

@@ -98,7 +98,7 @@ func (d digester) ofFields(em *emitter, r *stream.Result, fields [][]stream.Fiel
 	return sum
 }
 
-// ofAggregates hashes the names and the values of a result's aggregates, each of which is a string or a number.
+// ofAggregates hashes the names and the values of a result's aggregates, each of which is a string, a number or a list.
 func (digester) ofAggregates(em *emitter, r *stream.Result) uint64 {
 	var sum uint64
 	for i, aggregate := range em.plan.Spec.Aggregates {
@@ -107,7 +107,7 @@ func (digester) ofAggregates(em *emitter, r *stream.Result) uint64 {
 		if text != nil {
 			sum += mixText(nameHash, text)
 		} else {
-			sum += mix(nameHash, canonicalBits(number))
+			sum += mixItems(mix(nameHash, canonicalBits(number)), r.Items(i))
 		}
 	}
 	return sum

@@ -65,6 +65,9 @@ func (c *column) set(row int, v feed.Value) {
 	if v.IsString && (c.typ.Name == table.JSONB || c.typ.Name == "json") {
 		c.values[row] = stream.AppendJSONString(nil, v.Text)
 	}
+	if !v.IsString && v.Text != nil && strings.HasSuffix(c.typ.Name, table.Array) {
+		c.values[row] = arrayLiteral(v.Text)
+	}
 }
 
 // provideFields returns the column of each field of a result, and makes sure that the table has it.

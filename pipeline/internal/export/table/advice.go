@@ -2,6 +2,7 @@ package table
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
@@ -43,9 +44,13 @@ func ChangeType(name Name, c Column) string {
 // Wider returns a type that can hold the values of two of the types that aggrun chooses.
 func Wider(a, b string) string {
 	isNumber := func(typ string) bool { return typ == Bigint || typ == Double }
+	itemOfA, isListA := strings.CutSuffix(a, Array)
+	itemOfB, isListB := strings.CutSuffix(b, Array)
 	switch {
 	case a == b:
 		return a
+	case isListA && isListB:
+		return Wider(itemOfA, itemOfB) + Array
 	case isNumber(a) && isNumber(b):
 		return Double
 	}

@@ -30,6 +30,9 @@ const (
 	UUID      = "uuid"
 )
 
+// Array follows the type of the items in the type of a list.
+const Array = "[]"
+
 // The names of the columns that the export fills in itself.
 const (
 	WindowStart = "window_start"
@@ -115,6 +118,9 @@ func LayoutOf(plan *planner.Plan, output *stream.Output) Layout {
 	}
 	for i, a := range output.Aggregates {
 		l.add(a.Name, typeOfAggregate(plan, i, a))
+		if a.List {
+			l.types[a.Name] += Array
+		}
 	}
 	return l
 }
@@ -198,7 +204,7 @@ func typeOfFunction(name string) string {
 	return Double
 }
 
-// typeOfAggregate returns the type of the i-th aggregate, which a describes.
+// typeOfAggregate returns the type of the i-th aggregate, which a describes. For a list, that is the type of its items.
 func typeOfAggregate(plan *planner.Plan, i int, a stream.Aggregate) string {
 	// An aggregate such as last(x) has the type of its field, and only a schema can promise that this is a number.
 	followsField := planner.Open(plan).Aggregates[i].Type() == expression.Value

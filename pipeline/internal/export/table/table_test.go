@@ -53,6 +53,8 @@ func TestTypesFollowFromTheSpec(t *testing.T) {
 	check(json+`group_by: shop, aggregates: {latest: "last(y)", high: "max(x) > 1"}, `+
 		`sink: {timestamps: true, types: {shop: long, latest: double, high: boolean}}`,
 		"shop bigint, count bigint, latest double precision, high boolean")
+	check(json+`aggregates: {a: "collect_list(y, 3)", b: "collect_set(x * 2, 3)", c: "collect_set(x, 3)"}, sink: {types: {c: long}}`,
+		"count bigint, a text[], b double precision[], c bigint[]")
 	check("source: {topics: a, format: json, fields: x}, window: {session: 1m}, operations: sum", "count bigint, sum_x double precision")
 }
 

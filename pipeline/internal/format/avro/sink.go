@@ -31,7 +31,7 @@ import (
 // Most clients read by the writer schema and never see it.
 //
 // An aggregate that may be a string is ["null","string"] with either setting, or
-// ["null","double","string"] if it may be a number too.
+// ["null","double","string"] if it may be a number too. A list is a union of null and an array.
 //
 // With either setting a group value is a union of null and the types of its field.
 // Their order does not depend on the order in which they were found. While no
@@ -69,13 +69,17 @@ func SinkSchema(topic string, sink spec.Sink, out stream.Output) (*format.Schema
 			}
 		}
 	}
-	for _, a := range out.Aggregates {
-		if !format.IsTimestamp(out, a) {
-			r.Fields = append(r.Fields, aggregateField(a, sink.Nulls))
-		}
-	}
 	for i, f := range r.Fields {
 		r.Fields[i] = withType(f, out.Types)
+	}
+	for _, a := range out.Aggregates {
+		switch {
+		case format.IsTimestamp(out, a):
+		case a.List:
+			r.Fields = append(r.Fields, listField(a, out.Types[a.Name]))
+		default:
+			r.Fields = append(r.Fields, withType(aggregateField(a, sink.Nulls), out.Types))
+		}
 	}
 	s, err := r.schema()
 	if err != nil {

@@ -36,6 +36,8 @@ func (e *Encoder) appendAggregates(dst []byte, r *stream.Result) []byte {
 		typ := stream.TypeAt(e.typing.Aggregates, i)
 		switch v, text := r.Aggregate(i); {
 		case e.timestamps && stream.IsBound(a.Name): // It has been written as a timestamp.
+		case a.List:
+			dst = appendList(dst, r.ItemsAs(i, typ), a, typ)
 		case typ != 0:
 			dst = appendTypedResult(dst, v, text, typ)
 		case text != nil:

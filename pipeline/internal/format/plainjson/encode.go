@@ -81,6 +81,8 @@ func (e *Encoder) Append(dst []byte, r *stream.Result) []byte {
 		typ := stream.TypeAt(e.typing.Aggregates, i)
 		switch v, text := r.Aggregate(i); {
 		case key == "":
+		case r.Items(i) != nil:
+			dst = appendList(append(dst, key...), r.ItemsAs(i, typ), typ)
 		case typ != 0:
 			dst = appendTypedResult(append(dst, key...), v, text, typ)
 		case text != nil:

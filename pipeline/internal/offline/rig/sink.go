@@ -18,7 +18,7 @@ type Sink struct {
 
 	fields [][]stream.Field // by source
 	empty  []float64        // the operations of a field without a value
-	isText map[int]bool     // the indexes of the values that were a string in some result
+	isText map[int]bool     // the indexes of the values that were a string or a list in some result
 }
 
 // Result is one group of one window.
@@ -109,6 +109,11 @@ func (s *Sink) add(r *stream.Result) {
 	}
 	for i, text := range r.Strings {
 		if text != nil {
+			s.isText[len(values)+i] = true
+		}
+	}
+	for i := range r.Lists {
+		if r.Items(i) != nil {
 			s.isText[len(values)+i] = true
 		}
 	}

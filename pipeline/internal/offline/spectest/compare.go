@@ -125,6 +125,12 @@ func (c *comparison) equal(f field, got any, exact bool) bool {
 	switch want := f.want.(type) {
 	case float64:
 		return isNumber && (want == number || !exact && c.near(want, number))
+	case []any: // The items of a list are compared like single values.
+		items, isList := got.([]any)
+		return isList && slices.EqualFunc(want, items, func(wanted, item any) bool {
+			f.want = wanted
+			return c.equal(f, item, exact)
+		})
 	case bool:
 		return got == want || isNumber && want == (number == 1) && (number == 0 || number == 1)
 	case string:

@@ -70,6 +70,10 @@ func (s *script) answerOf(samples []sample) (a answer) {
 			a.aggregates = append(a.aggregates, s.tables().sumOf(n.Name, samples))
 			continue
 		}
+		if _, isList := listOf(n.Text); isList { // compareLists checks its items.
+			a.aggregates = append(a.aggregates, nan)
+			continue
+		}
 		inputs := samples
 		if n.Name == "sides" {
 			lacksSide := func(one sample) bool { return !derives(&s.spec.Sources[one.source], "side") }

@@ -122,6 +122,7 @@ func (j *judge) compare(l *shardModel, w *window, samples []sample, results []st
 	if r.Count != int64(len(samples)) || !want.same(r.Fields, r.Aggregates, len(s.spec.Operations)) {
 		j.violate("V2: %s: window %s, group %s has count %d and %v %v, should be %d and %v", l.sink, j.w.clockTime(w.start), r.Key, r.Count, r.Fields, r.Aggregates, len(samples), want)
 	}
+	j.compareLists(&r, samples)
 	j.noteResult(w, samples)
 	j.noteLookups(samples)
 	if j.w.kept != nil {

@@ -33,6 +33,7 @@ const shown = 5
 
 // TestAgainstSQLite compares AGGRUN_SEEDS cases, from AGGRUN_FIRST_SEED on. A case is a pipeline
 // on one table of records, with both evaluators. Every other seed has a second case, with lookups, having and top.
+// Every fourth seed has one with a list.
 func TestAgainstSQLite(t *testing.T) {
 	tables := drawTables(t)
 	queries := make([]query, setting(t, "AGGRUN_SEEDS", 10_000))
@@ -43,6 +44,9 @@ func TestAgainstSQLite(t *testing.T) {
 	for _, q := range slices.Clone(queries) {
 		if q.seed%2 == 0 {
 			queries = append(queries, drawJoinedQuery(q.seed, tables))
+		}
+		if q.seed%4 == 1 {
+			queries = append(queries, drawListQuery(q.seed, tables))
 		}
 	}
 	wrong, results := compare(t, queries, startSQLite(t, tables, queries))
@@ -117,16 +121,24 @@ func report(q query, vm bool, got, want []result, err error) string {
 type result struct {
 	group string
 	count int64
-	value any // nil, float64 or string
+	value any // nil, float64, string, or a slice of the last two
 }
 
 // equal allows for the last digits: sums are rounded at other points, and sin and its like come
 // from other libraries.
 func (r result) equal(other result) bool {
-	a, isNumber := r.value.(float64)
-	b, isToo := other.value.(float64)
+	return r.group == other.group && r.count == other.count && sameValue(r.value, other.value)
+}
+
+func sameValue(x, y any) bool {
+	if list, isList := x.([]any); isList {
+		other, isToo := y.([]any)
+		return isToo && slices.EqualFunc(list, other, sameValue)
+	}
+	a, isNumber := x.(float64)
+	b, isToo := y.(float64)
 	near := isNumber && isToo && math.Abs(a-b) <= 1e-9*max(1, min(math.Abs(a), math.Abs(b)))
-	return r.group == other.group && r.count == other.count && (near || r.value == other.value)
+	return near || x == y
 }
 
 // groupOf names a group by its values. Numbers that are equal have the same name.
@@ -185,6 +197,9 @@ func (a answers) next(t *testing.T) (all []result) {
 	}
 	for _, row := range rows {
 		for i, v := range row {
+			if list, ok := v.([]any); ok {
+				row[i] = listOfAnswer(list)
+			}
 			if n, ok := v.(json.Number); ok {
 				row[i], _ = n.Float64() // an infinity is out of range, and right
 				if whole, err := n.Int64(); err == nil && i != 1 {

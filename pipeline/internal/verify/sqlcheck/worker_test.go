@@ -136,6 +136,8 @@ func (b *broker) Commit(c *engine.Commit) (bool, error) {
 
 func aggregateOf(r stream.Result) any {
 	switch number, text := r.Aggregate(0); {
+	case r.Items(0) != nil:
+		return listOfResult(r.Items(0))
 	case text != nil:
 		return string(text)
 	case !math.IsNaN(number):

@@ -189,6 +189,9 @@ func Bits(rs []stream.Result) string {
 				s += fmt.Sprintf(" %d:%q", i, text)
 			}
 		}
+		if r.Lists != nil {
+			s += fmt.Sprint(" ", r.Lists)
+		}
 		s += "\n"
 	}
 	return s

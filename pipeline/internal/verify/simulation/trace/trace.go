@@ -51,6 +51,9 @@ func State(w io.Writer, links []state.Link) {
 func result(w io.Writer, what string, r *stream.Result) {
 	fmt.Fprintf(w, indent+"%s %s %q from %d to %d+%d, count %d, group %q, fields %v, aggregates %v %q, rounded %t",
 		what, r.Sink, r.Key, r.Start, r.End, r.After, r.Count, stream.GroupKey(r.Group), r.Fields, r.Aggregates, r.Strings, r.Rounded)
+	if r.Lists != nil {
+		fmt.Fprintf(w, ", lists %v", r.Lists)
+	}
 	if r.Warnings != 0 {
 		fmt.Fprintf(w, ", warnings %v", r.Warnings)
 	}

@@ -7,7 +7,7 @@ import struct
 import sys
 from collections.abc import Callable
 
-Value = None | int | float | str
+Value = None | int | float | str | bytes
 
 
 def strict(function: Callable[..., Value]) -> Callable[..., Value]:
@@ -50,8 +50,23 @@ def hash_values(*values: None | int | str) -> int:
     return result
 
 
+class Collector:
+    """The aggregate list. SQLite has no arrays, so it returns the JSON of its values as a blob."""
+
+    def __init__(self) -> None:
+        self.values: list[Value] = []
+
+    def step(self, value: Value) -> None:
+        self.values.append(value)
+
+    def finalize(self) -> bytes | None:
+        return ("[" + ",".join(map(encode, self.values)) + "]").encode() if self.values else None
+
+
 def encode(value: Value) -> str:
     """JSON has no infinity, but it has numbers that no double holds."""
+    if isinstance(value, bytes):
+        return value.decode()
     return repr(value).replace("inf", "9e999") if isinstance(value, float) else json.dumps(value)
 
 
@@ -60,6 +75,7 @@ def main() -> None:
     for function in (regexp, regexp_extract, split_part, to_float):
         db.create_function(function.__name__, -1, strict(function), deterministic=True)
     db.create_function("hash", -1, hash_values, deterministic=True)
+    db.create_aggregate("list", 1, Collector)  # type: ignore[arg-type]  # The stubs allow only integers.
     for line in sys.stdin:
         try:
             rows = db.execute(line).fetchall()

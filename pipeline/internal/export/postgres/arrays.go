@@ -1,0 +1,35 @@
+package postgres
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"strings"
+)
+
+// This file converts the lists of results for columns whose type is an array.
+
+var elementEscapes = strings.NewReplacer(`\`, `\\`, `"`, `\"`)
+
+// arrayLiteral converts a JSON array of single values, such as [1,"a b"], to PostgreSQL's form, {"1","a b"}. It returns
+// any other text as it is, so that the server reports that the value does not fit its column.
+func arrayLiteral(list []byte) []byte {
+	decoder := json.NewDecoder(bytes.NewReader(list))
+	decoder.UseNumber()
+	var items []any
+	if decoder.Decode(&items) != nil {
+		return list
+	}
+	literal := []byte{'{'}
+	for i, item := range items {
+		if i > 0 {
+			literal = append(literal, ',')
+		}
+		if item == nil { // JSON has null in place of an infinite number.
+			literal = append(literal, "NULL"...)
+			continue
+		}
+		literal = fmt.Appendf(literal, `"%s"`, elementEscapes.Replace(fmt.Sprint(item)))
+	}
+	return append(literal, '}')
+}

@@ -1,0 +1,78 @@
+package avro
+
+import (
+	"encoding/binary"
+	"encoding/json"
+
+	"github.com/aggrun/aggrun/functions"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/format"
+)
+
+// This file writes the aggregates that are lists. Such a field is a union of null and an array, whatever sink.nulls
+// says. Its items are never null. They have the type in sink.types, or else they are doubles, strings or a union of both.
+
+// listField returns the field of a list. typ is its type in sink.types, or 0.
+func listField(a stream.Aggregate, typ stream.KeyType) avroField {
+	var items any = "double"
+	switch {
+	case typ != 0:
+		items = nameOfType(typ)
+	case a.Strings && a.Numbers:
+		items = []string{"double", "string"}
+	case a.Strings:
+		items = "string"
+	}
+	array := struct {
+		Type  string `json:"type"`
+		Items any    `json:"items"`
+	}{"array", items}
+	return avroField{Name: a.Name, Type: []any{"null", array}, Default: json.RawMessage("null"), Doc: a.Text, Units: a.Units}
+}
+
+func nameOfType(typ stream.KeyType) string {
+	for _, t := range groupTypes {
+		if t.key == typ {
+			return t.name
+		}
+	}
+	return ""
+}
+
+// appendList appends the value of a field that listField describes.
+func appendList(dst []byte, items []functions.Item, a stream.Aggregate, typ stream.KeyType) []byte {
+	if items == nil {
+		return append(dst, branchNull)
+	}
+	const branchArray = 1
+	dst = binary.AppendVarint(dst, branchArray)
+	dst = binary.AppendVarint(dst, int64(len(items)))
+	for _, item := range items {
+		if typ == 0 {
+			dst = appendItem(dst, item, a)
+			continue
+		}
+		var room [format.ConversionRoom]byte
+		dst = appendAs(dst, typ, stream.ConvertResult(room[:0], item.Number, item.Text, typ))
+	}
+	return append(dst, 0) // An empty block ends the array.
+}
+
+// appendItem appends an item of a list that has no type in sink.types.
+func appendItem(dst []byte, item functions.Item, a stream.Aggregate) []byte {
+	const doubleOfBoth, stringOfBoth = 0, 1
+	isUnion := a.Strings && a.Numbers
+	if item.Text == nil {
+		format.CheckResult("numbers", a.Numbers || !a.Strings, 1, 0)
+		if isUnion {
+			dst = binary.AppendVarint(dst, doubleOfBoth)
+		}
+		return appendDouble(dst, item.Number)
+	}
+	format.CheckResult("strings", a.Strings, 1, 0)
+	if isUnion {
+		dst = binary.AppendVarint(dst, stringOfBoth)
+	}
+	dst = binary.AppendVarint(dst, int64(len(item.Text)))
+	return append(dst, item.Text...)
+}

@@ -1,0 +1,53 @@
+package records
+
+import (
+	"slices"
+
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/words"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/format"
+)
+
+// This file has what aggregates that are lists need when results are encoded.
+
+// reportLargeLists reports the lists of a result that have no value because they are too large. Each is reported once
+// for each sink in a commit.
+func (s *Serde) reportLargeLists(o *Outgoing, r *stream.Result) {
+	for i, list := range r.Lists {
+		large := largeList{r.Sink, i}
+		if !list.TooLarge || slices.Contains(o.largeLists, large) {
+			continue
+		}
+		o.largeLists = append(o.largeLists, large)
+		name := s.plan.Spec.Aggregates[i].Name
+		f := finding.Problem(finding.ListTooLarge, "In topic %s, the list %s does not fit in the %s bytes that the lists of "+
+			"one result may take, so it is written as null, and its result carries the warning values-missing. The result "+
+			"has the key %.200s, and its window starts at %s.", r.Sink, name, words.Number(stream.MaxListBytes), r.Key, momentOf(r.Start)).
+			Do("Lower the limit of the list, or collect shorter strings. Then use the backfill command with --overwrite to "+
+				"write the affected results again.").
+			With("sink", r.Sink, "field", name)
+		s.Problems.Observe(f.At(s.plan.Spec, "aggregates."+name).On(r.Sink).In("field " + name))
+	}
+}
+
+// largeList is a list that has been reported, by its sink and its index among the aggregates.
+type largeList struct {
+	sink      string
+	aggregate int
+}
+
+// keepItemTypes adds to a list the types that its items have in the registered schema.
+func keepItemTypes(a *stream.Aggregate, registered *format.Schema) {
+	for _, field := range registered.Root().Fields {
+		for _, branch := range field.Type.Branches {
+			if field.Name != a.Name || branch.Kind != format.KindArray {
+				continue
+			}
+			for _, item := range append([]*format.Type{branch.Item}, branch.Item.Branches...) {
+				a.Strings = a.Strings || item.Kind == format.KindString
+				a.Numbers = a.Numbers || item.Kind == format.KindDouble || item.Kind == format.KindLong
+			}
+		}
+	}
+}
