@@ -174,7 +174,7 @@ func Compile(p spec.Pipeline, o Options) (*Plan, error) {
 		for _, d := range compilers {
 			errs = append(errs, d.misreadInResults()...)
 		}
-		errs = slices.Concat(errs, plan.compileLasting(), plan.checkExport())
+		errs = slices.Concat(errs, plan.compileLasting(), plan.checkExport(), plan.checkLists())
 	}
 	if errs == nil {
 		for i, d := range compilers {
