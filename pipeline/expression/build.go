@@ -39,10 +39,7 @@ func (b *builder) node(n ast.Node) *node {
 	case *ast.IdentifierNode:
 		return b.field(n)
 	case *ast.MemberNode:
-		if call := indexedSplit(n); call != nil {
-			return b.node(call)
-		}
-		return b.field(n)
+		return b.member(n)
 	case *ast.UnaryNode:
 		return b.unary(n, at)
 	case *ast.BinaryNode:
@@ -63,6 +60,20 @@ func (b *builder) branch(n ast.Node) *node {
 		return b.add(opNil, b.at(n.Location()))
 	}
 	return b.node(n)
+}
+
+// member converts a dot or an index, which follows a field or a call of split.
+func (b *builder) member(n *ast.MemberNode) *node {
+	call := indexedSplit(n)
+	if call == nil {
+		return b.field(n)
+	}
+	if at := b.at(n.Property.Location()); b.src[at] == '*' {
+		return b.fail(at, "[*] only works on an array in the record, and split gives one part at a time. "+
+			"Select a part, as in `split(s, \"|\")[0]`, or look for one, as in `concat(\"|\", s, \"|\") contains \"|sale|\"`. "+
+			"A record cannot belong to several groups")
+	}
+	return b.node(call)
 }
 
 // indexedSplit returns split(s, separator)[i], as expr writes it, as split(s, separator, i). It

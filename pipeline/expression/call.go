@@ -2,6 +2,7 @@ package expression
 
 import (
 	"fmt"
+	"math"
 
 	"github.com/expr-lang/expr/ast"
 
@@ -35,6 +36,12 @@ func (b *builder) scalar(fn *scalar, args []ast.Node, at int) *node {
 	least := len(fn.args) - int(bit(fn.optional))
 	switch {
 	case len(args) < least || len(args) > len(fn.args) && !fn.more:
+	case fn.name == "replace_regex":
+		n = b.withPattern(n, args[1], `replace_regex takes a constant regular expression, as in replace_regex(path, "[0-9]+", ":id")`)
+		if n.pattern == nil {
+			return n
+		}
+		return b.withReplacement(n)
 	case fn.pattern != nil:
 		return b.withPattern(n, args[1], fn.name+` takes a constant regular expression, as in extract(host, "^mount-([0-9]+)$")`)
 	case fn.shows != nil:
@@ -42,7 +49,7 @@ func (b *builder) scalar(fn *scalar, args []ast.Node, at int) *node {
 	default:
 		return b.checkConstants(n)
 	}
-	isAlsoAggregate := fn.more && least > 1 // With a single argument, min and max are aggregates.
+	_, isAlsoAggregate := aggregateNamed(fn.name) // With a single argument, min and max are aggregates.
 	if isAlsoAggregate && b.place == inResult && len(args) == 1 {
 		return b.fail(at, "%s", aggregateInResult(fn.name))
 	}
@@ -74,6 +81,11 @@ func (b *builder) checkConstants(n *node) *node {
 				return b.fail(a.start, "substring does not accept negative numbers; "+
 					"for the last 3 characters, write `substring(s, len(s) - 3)`")
 			}
+		}
+	case "round":
+		if v, _ := signed(n.args[len(n.args)-1]); len(n.args) == 2 && v != math.Trunc(v) {
+			return b.fail(n.args[1].start, "the second argument of round is a whole number of decimal places. "+
+				"To round to a multiple of %g, write `round(x / %[1]g) * %[1]g`", v)
 		}
 	case "epoch":
 		if _, ok := timeIn([]byte(n.args[0].text)); n.args[0].op == opText && !ok {

@@ -84,7 +84,7 @@ func (l *lowering) part(n *node, as Type) *term {
 		return l.read(n, as)
 	case n.op == opPlus, as == Float && (n.op == opMinus || n.isAbs()):
 		return l.lower(n.args[0], as)
-	case as == Float && n.op == opCall && (n.fn.more || n.fn.name == "clamp"): // it gives one of its arguments
+	case as == Float && n.op == opCall && n.fn.gives == Number && (n.fn.more || n.fn.name == "clamp"): // it gives one of its arguments
 		sum := zero
 		for _, a := range n.args {
 			sum = apply(plus, sum, l.lower(a, Float))

@@ -54,7 +54,9 @@ var (
 	}
 	someTexts    = []string{"", "a", "abc", "mount-1", "Mount-2 ", " é", "ééa", "x\"y\\", "日本", "\n", " 7 ", "2026-12-24T18:15:00Z"}
 	somePatterns = []string{"^a", "[0-9]+$", "", "b|é", "(?i)MOUNT", "^$", "-([0-9])"}
-	numberOnes   = []string{
+	// These are regular expressions with replacements that mean the same to Go's regexp package.
+	someReplacements = [][]string{{"[0-9]+", ":id"}, {"", "-"}, {"a*", "<$0>"}, {"(a)|(é)", "${2}_$1"}, {"(?P<n>[0-9])", "$$${n}"}, {".", ""}}
+	numberOnes       = []string{
 		"abs", "sign", "ceil", "floor", "round", "trunc", "sqrt", "cbrt", "exp", "expm1", "log", "log2", "log10", "log1p",
 		"sin", "cos", "tan", "asin", "acos", "atan", "sinh", "cosh", "tanh", "deg", "rad",
 	}
@@ -171,6 +173,12 @@ func (g *generator) numeric(depth int) *tree {
 		return g.of("indexOf", Number, Text, 2, depth)
 	}
 	if g.IntN(6) == 0 {
+		made := g.of("round", Number, Number, 1, depth)
+		places := &tree{what: "number", typ: Number, number: float64(g.IntN(4))}
+		made.args = append(made.args, pick(g, []*tree{places, {what: "neg", typ: Number, args: []*tree{places}}, g.field(Number)}))
+		return made
+	}
+	if g.IntN(6) == 0 {
 		return g.clock(depth)
 	}
 	if g.IntN(6) == 0 {
@@ -269,9 +277,23 @@ func (g *generator) textual(depth int) *tree {
 		}
 		return &tree{what: "number", typ: Number, number: float64(g.IntN(4))}
 	}
-	switch g.IntN(8) {
+	switch g.IntN(11) {
 	case 0, 1:
 		return g.of("+", Text, Text, 2, depth)
+	case 6:
+		return g.of("string", Text, g.kind(Number, Boolean, Text), 1, depth)
+	case 7:
+		made := &tree{what: "concat", typ: Text}
+		for range 2 + g.IntN(2) {
+			made.args = append(made.args, g.expression(g.kind(Number, Boolean, Text), depth))
+		}
+		return made
+	case 8:
+		made := g.of("replace_regex", Text, Text, 1, depth)
+		for _, text := range pick(g, someReplacements) {
+			made.args = append(made.args, &tree{what: "text", typ: Text, text: text})
+		}
+		return made
 	case 2:
 		return g.of("replace", Text, Text, 3, depth)
 	case 3:

@@ -155,11 +155,17 @@ func (l *lowering) applied(fn *primitive, args []*node) *term {
 func (l *lowering) call(n *node) *term {
 	switch fn := n.fn; {
 	case fn.pattern != nil:
-		return l.applied(fn.pattern(n.pattern), n.args[:1])
+		return l.applied(fn.pattern(n), n.args[:1])
 	case fn.shows != nil:
 		return l.clock(n)
 	case fn.name == "hash":
 		return l.hashAll(n.args)
+	case fn.name == "string", fn.name == "concat":
+		return l.concat(n.args)
+	case fn.name == "round" && len(n.args) == 1:
+		return l.applied(fn.does, n.args)
+	case fn.name == "round":
+		return l.round(n.args[0], n.args[1])
 	case fn.does == modulo:
 		return l.remainder(n.args[0], n.args[1])
 	case fn.name == "number" && l.exact && l.isField(n.args[0]): // it may be a number already

@@ -17,6 +17,20 @@ func (c *Checked) Equates(name string) bool {
 	return c.isArgument(name, func(n *node) bool { return n.op == opEqual || n.op == opUnequal || n.op == opIn })
 }
 
+// MayJoin reports whether a name is an operand of + or || that may have been meant to join strings, because no operand
+// is a number or a condition by its looks.
+func (c *Checked) MayJoin(name string) bool {
+	return c.isArgument(name, func(n *node) bool { return (n.op == opAdd || n.op == opOr) && n.hasOnlyNames(n.op) })
+}
+
+// hasOnlyNames reports whether n consists of nothing but names, ?? and one other operator.
+func (n *node) hasOnlyNames(operator op) bool {
+	if n.op != operator && n.op != opElse {
+		return n.op == opRead
+	}
+	return !slices.ContainsFunc(n.args, func(arg *node) bool { return !arg.hasOnlyNames(operator) })
+}
+
 // Orders reports whether two names are compared with each other by < or its like.
 func (c *Checked) Orders(a, b string) bool {
 	return c.isArgument(a, func(n *node) bool { return n.orders() && c.tree.anyChooses(n.args, b) })

@@ -59,6 +59,7 @@ type node struct {
 	name    int    // of opRead: index in the tree's names
 	fn      *scalar
 	pattern *regexp.Regexp   // of opMatches, and of a function that takes one
+	pieces  []piece          // of replace_regex: its replacement
 	zone    *timestring.Zone // of a function that reads a clock
 }
 

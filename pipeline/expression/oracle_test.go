@@ -1,7 +1,9 @@
 package expression
 
 import (
+	"fmt"
 	"math"
+	"math/big"
 	"regexp"
 	"slices"
 	"strconv"
@@ -9,6 +11,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/internal/zones"
+	"github.com/aggrun/aggrun/pipeline/internal/format"
 )
 
 // This file has a simple second implementation. It walks a generated tree for one
@@ -140,6 +143,9 @@ func (o oracle) numeric(t *tree) float64 {
 	v := make([]float64, len(t.args))
 	for i, a := range t.args {
 		v[i] = o.number(a)
+	}
+	if t.what == "round" && len(v) == 2 {
+		return roundedAsDecimal(strconv.FormatFloat(v[0], 'e', -1, 64), v[1])
 	}
 	if f := functionsOfOne[t.what]; f != nil {
 		return f(v[0])
@@ -277,6 +283,14 @@ func (o oracle) textual(t *tree) any {
 			return found[len(found)-1]
 		}
 		return nil
+	case "replace_regex":
+		return regexp.MustCompile(o.text(t.args[1])).ReplaceAllString(o.text(t.args[0]), o.text(t.args[2]))
+	case "string", "concat":
+		text := ""
+		for _, a := range t.args {
+			text += printed(o.value(a))
+		}
+		return text
 	case "replace":
 		if o.text(t.args[1]) == "" {
 			return o.text(t.args[0])
@@ -290,4 +304,34 @@ func (o oracle) textual(t *tree) any {
 		return strings.ToUpper(o.text(t.args[0]))
 	}
 	return strings.TrimSpace(o.text(t.args[0]))
+}
+
+// printed writes a value as the manual says of string(x).
+func printed(v any) string {
+	x, isNumber := v.(float64)
+	switch {
+	case isNumber && x == 0:
+		return "0"
+	case isNumber && !math.IsInf(x, 0):
+		return string(format.AppendJSONNumber(nil, x))
+	}
+	return fmt.Sprint(v)
+}
+
+// roundedAsDecimal rounds a printed number as PostgreSQL rounds a numeric.
+func roundedAsDecimal(number string, places float64) float64 {
+	if places != math.Trunc(places) {
+		return math.NaN()
+	}
+	x, isFinite := new(big.Rat).SetString(number)
+	if !isFinite {
+		infinite, _ := strconv.ParseFloat(number, 64)
+		return infinite
+	}
+	scale, _ := new(big.Rat).SetString(fmt.Sprintf("1e%d", int(max(-400, min(places, 400)))))
+	x.Mul(x, scale)
+	x.Add(x, big.NewRat(int64(x.Sign()), 2))
+	x.SetInt(new(big.Int).Quo(x.Num(), x.Denom()))
+	rounded, _ := x.Quo(x, scale).Float64()
+	return rounded
 }

@@ -100,7 +100,7 @@ func (b *builder) steps(n ast.Node) (path string, at int, ok bool) {
 		return name.Value, at, ok
 	}
 	m, isMember := n.(*ast.MemberNode)
-	if !isMember {
+	if !isMember || indexedSplit(m) != nil {
 		inner := b.node(n)
 		b.errs.add(at, "a dot or an index can only follow the name of a field, as in a.b and wave[3]")
 		return "", inner.start, false
@@ -109,7 +109,7 @@ func (b *builder) steps(n ast.Node) (path string, at int, ok bool) {
 	if !ok {
 		return "", start, false
 	}
-	if _, named := m.Property.(*ast.StringNode); metadata[path] != Any && (path != "$key" || !named) {
+	if _, named := m.Property.(*ast.StringNode); (metadata[path] != Any || slices.Contains(ofSeries, path)) && (path != "$key" || !named) {
 		b.errs.add(start, "%s is a single value, and has no fields or elements to select here", path)
 		return "", start, false
 	}

@@ -3,7 +3,6 @@ package expression
 import (
 	"bytes"
 	"math"
-	"regexp"
 	"strings"
 )
 
@@ -17,9 +16,9 @@ type scalar struct {
 	gives     Type
 
 	does    *primitive
-	pattern func(*regexp.Regexp) *primitive // instead of does, if the last argument is a regular expression
-	rest    *primitive                      // what the result loses as a float64; nil: nothing
-	shows   func(local int64) int64         // instead of does, of a function that reads a clock
+	pattern func(call *node) *primitive // instead of does, if the second argument is a regular expression
+	rest    *primitive                  // what the result loses as a float64; nil: nothing
+	shows   func(local int64) int64     // instead of does, of a function that reads a clock
 }
 
 type argument struct {
@@ -68,7 +67,11 @@ var scalars = []scalar{
 	numeric1("sign", "1 if x is positive, -1 if it is negative, and 0 if it is zero", sign),
 	numeric1("ceil", "x rounded up to an integer", math.Ceil),
 	numeric1("floor", "x rounded down to an integer", math.Floor),
-	numeric1("round", "the nearest integer, with halves rounded away from zero", math.Round),
+	{
+		name: "round", doc: "x rounded to n decimal places, or to an integer if you omit n, with halves rounded away from zero; " +
+			"a negative n rounds to tens, hundreds and so on",
+		args: typed(Number, "x", "n"), optional: true, gives: Number, does: of1(math.Round),
+	},
 	numeric1("trunc", "x without its fractional part", math.Trunc),
 	{name: "sqrt", doc: "the square root", args: typed(Number, "x"), gives: Number, does: loop1(math.Sqrt, roots)},
 	numeric1("cbrt", "the cube root", math.Cbrt),
@@ -99,6 +102,11 @@ var scalars = []scalar{
 	{name: "lower", doc: "s converted to lower case", args: typed(Text, "s"), gives: Text, does: changing(bytes.ToLower)},
 	{name: "upper", doc: "s converted to upper case", args: typed(Text, "s"), gives: Text, does: changing(bytes.ToUpper)},
 	{name: "trim", doc: "s with leading and trailing spaces removed", args: typed(Text, "s"), gives: Text, does: changing(bytes.TrimSpace)},
+	{name: "string", doc: "x as text, written as in a JSON result; a string stays as it is", args: typed(Any, "x"), gives: Text},
+	{
+		name: "concat", doc: "two or more values of any type, joined as text; the result is missing if any of them is missing",
+		args: typed(Any, "x", "y"), more: true, gives: Text,
+	},
 	{name: "number", doc: "s parsed as a number, or `epoch(s)` if s is a date; the result is missing if s is neither", args: typed(Text, "s"), gives: Number, does: measuring(numberOrTime)},
 	{
 		name: "epoch", doc: "s parsed as a time, in seconds since the Unix epoch; the result is missing if s is not a time",
@@ -129,6 +137,11 @@ var scalars = []scalar{
 		args: typed(Text, "s", "regex"), gives: Text, pattern: extracting,
 	},
 	{name: "replace", doc: "s with every occurrence of old replaced by new; the result is missing if it would exceed 1 MiB", args: typed(Text, "s", "old", "new"), gives: Text, does: of3(replace)},
+	{
+		name: "replace_regex", doc: "s after every match of regex has been replaced by with, in which `$1` stands for the first group; " +
+			"both must be constants; the result is missing if it would exceed 1 MiB",
+		args: typed(Text, "s", "regex", "with"), gives: Text, pattern: replacing,
+	},
 	{name: "hash", doc: "an integer from 0 to 2^53 - 1 that is the same in every release; each value can be of any type, or even missing", args: typed(Any, "x"), more: true, gives: Number},
 }
 

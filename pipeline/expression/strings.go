@@ -3,7 +3,6 @@ package expression
 import (
 	"bytes"
 	"math"
-	"regexp"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -104,7 +103,7 @@ func split(s, separator []byte, index float64) []byte {
 	return nil
 }
 
-// maxReplaced bounds what replace makes, since nested calls would multiply the length.
+// maxReplaced bounds what replace and replace_regex make, since nested calls would multiply the length.
 const maxReplaced = 1 << 20
 
 func replace(s, old, by []byte) []byte {
@@ -119,7 +118,8 @@ func replace(s, old, by []byte) []byte {
 	return present(bytes.ReplaceAll(s, old, by))
 }
 
-func extracting(pattern *regexp.Regexp) *primitive {
+func extracting(call *node) *primitive {
+	pattern := call.pattern
 	at := 2 * min(pattern.NumSubexp(), 1)
 	return of1(func(s []byte) []byte {
 		if found := pattern.FindSubmatchIndex(s); s != nil && found != nil && found[at] >= 0 {

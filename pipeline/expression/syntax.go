@@ -3,6 +3,7 @@ package expression
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -42,6 +43,9 @@ func syntaxError(src string, err error) *Error {
 	return s.unexpected(at)
 }
 
+// groupInSQL matches a string in quotes whose first escape sequence is a group, as SQL writes it in a replacement.
+var groupInSQL = regexp.MustCompile(`^["'][^"'\\]*\\[0-9]`)
+
 // lexical explains text that is not a token.
 func (s *scanned) lexical(e *file.Error) *Error {
 	at := s.offsets[min(max(e.From, 0), len(s.offsets)-1)]
@@ -52,6 +56,8 @@ func (s *scanned) lexical(e *file.Error) *Error {
 			rune(s.src[min(begin, len(s.src)-1)]))}
 	case strings.HasPrefix(e.Message, "bad number"):
 		return &Error{begin, fmt.Sprintf("%s is neither a number nor a name; a name begins with a letter or _", word(s.src[begin:]))}
+	case strings.Contains(s.src, "replace_regex") && groupInSQL.MatchString(s.src[begin:]):
+		return &Error{begin, `a backslash cannot stand for a group; write $1 instead of \1`}
 	case strings.HasPrefix(e.Message, "invalid char escape"), strings.HasPrefix(e.Message, "unable to unescape"):
 		return &Error{at, "unknown escape sequence in a string; " +
 			"use \\\\, \\\", \\', \\n, \\t or \\u263a, or put the string between backticks, where \\ is a plain character"}

@@ -121,6 +121,9 @@ func (cc callCompiler) aggregate(text string, o expression.Options) (errs spec.E
 	var a aggregate
 	a.Expression = checked.Compile(func(r expression.Read) int {
 		i, bad := cc.compile(calls[r.Call], r.Type)
+		if checked.MayJoin(r.Name) {
+			cc.noteJoined(calls[r.Call])
+		}
 		a.calls = append(a.calls, i)
 		if bad == nil {
 			bad = cc.misreadInAggregate(checked, r, cc.parts.Calls[i].Input)
@@ -132,6 +135,20 @@ func (cc callCompiler) aggregate(text string, o expression.Options) (errs spec.E
 	}, o)
 	cc.parts.Aggregates = append(cc.parts.Aggregates, a)
 	return errs
+}
+
+// noteJoined notes that the result of a call may have been meant to be joined, as in first(a) + last(b).
+func (cc callCompiler) noteJoined(c *expression.Call) {
+	if c.Function.Text == nil {
+		return
+	}
+	for _, d := range cc.sources {
+		for i, n := range d.needs {
+			if n.at == cc.at && n.name == c.ArgKey {
+				d.needs[i].mayJoin = true
+			}
+		}
+	}
 }
 
 // parseAggregates reports the mistakes that can be found without the sources.

@@ -158,6 +158,22 @@ func (s *Source) instance(u use) *instance {
 	return nil
 }
 
+// derivedAround returns the derived field that a path such as parts[0] leads into, or "". Such a path is always read
+// from the record, which may well have an array or an object of the same name.
+func (s *Source) derivedAround(path string) string {
+	for _, n := range s.Spec.Derive {
+		f, _ := s.find(n.Name)
+		if !isInside(path, n.Name) || f.tree == nil {
+			continue
+		}
+		readsOwnName := slices.ContainsFunc(f.tree.Names(), func(r expression.Read) bool { return isInside(r.Name, n.Name) })
+		if !readsOwnName {
+			return n.Name
+		}
+	}
+	return ""
+}
+
 // slotOf gives the column of an instance, or Absent.
 func (s *Source) slotOf(u use) int {
 	if in := s.instance(u); in != nil {

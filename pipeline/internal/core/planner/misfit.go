@@ -41,7 +41,7 @@ func (s *Source) misfit(n fieldReference, typ string, known []Schema, slice *sli
 	case scalar && n.form == stream.Entries:
 		return fmt.Sprintf("%s; write `%s` without .*", wrong, n.name)
 	case scalar:
-		return wrong + s.conversion(n, typ, known)
+		return wrong + s.conversion(n, typ, known) + joinAdvice(n, known)
 	}
 	if _, object, _ := describe(known, n.path, stream.Entries); object && strings.HasPrefix(n.at, "group_by") {
 		return fmt.Sprintf("%s; write `%s.*` to group by all its entries, or give the path of a single entry",
@@ -116,6 +116,14 @@ func (s *Source) conversion(n fieldReference, typ string, known []Schema) string
 			"list that field instead", x)
 	}
 	return fmt.Sprintf("; write `number(%s)`, or `epoch(%[1]s)` if it holds times", x)
+}
+
+// joinAdvice names concat if a string is an operand of a + or || that may have been meant to join it.
+func joinAdvice(n fieldReference, known []Schema) string {
+	if _, isText, _ := describe(known, n.path, stream.Text); !n.mayJoin || !isText {
+		return ""
+	}
+	return ". To join strings, write `concat(a, b)`, because between two fields + adds numbers and || means or"
 }
 
 // leafAt returns the leaf at a path of the spec.

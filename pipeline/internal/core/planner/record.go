@@ -82,7 +82,7 @@ func (d *sourceCompiler) reads(e parsed, shared bool) {
 		case !known:
 			d.columnIf(path, formOf(r.Type))
 			if r.Type != expression.Rest && r.Type != expression.Float { // the field's value is read too
-				d.needs = append(d.needs, fieldReference{path: path, form: formOf(r.Type), name: r.Name, at: e.at, offset: r.Offset, shared: shared, read: r})
+				d.needs = append(d.needs, fieldReference{path: path, form: formOf(r.Type), name: r.Name, at: e.at, offset: r.Offset, shared: shared, read: r, mayJoin: e.checked.MayJoin(r.Name)})
 			}
 		}
 	}

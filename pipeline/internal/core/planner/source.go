@@ -118,14 +118,15 @@ func isMeta(name string) bool {
 
 // fieldReference is a field that the spec names, for messages when no schema has it.
 type fieldReference struct {
-	path   string // in the source's records
-	form   stream.Form
-	name   string          // as the user wrote it
-	at     string          // the path of the value in the spec that names it
-	offset int             // in that value's text
-	shared bool            // another source may have it instead
-	listed bool            // by fields
-	read   expression.Read // if an expression names it
+	path    string // in the source's records
+	form    stream.Form
+	name    string          // as the user wrote it
+	at      string          // the path of the value in the spec that names it
+	offset  int             // in that value's text
+	shared  bool            // another source may have it instead
+	listed  bool            // by fields
+	read    expression.Read // if an expression names it
+	mayJoin bool            // it is an operand of a + or || that may have been meant to join strings
 }
 
 // findColumn finds the column of a field in a form.

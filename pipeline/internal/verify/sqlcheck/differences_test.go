@@ -28,6 +28,7 @@ var differences = map[string]difference{
 	"logarithm":  {"`log(0)` is -Inf", "CASE WHEN $1 = 0 THEN -9e999 ELSE ln($1) END"},
 	"time":       {"Subtracting two time strings", "(unixepoch(ended) - unixepoch(began))"},
 	"float":      {"rounded to a float", "to_float($1)"},
+	"string":     {"`string(2.0)` is", "CASE WHEN $1 = 9e999 THEN '+Inf' WHEN $1 = CAST($1 AS INTEGER) THEN '' || CAST($1 AS INTEGER) ELSE '' || $1 END"},
 	"bad record": {"causes a bad record", "($1 IS NOT NULL AND $1_number IS NULL)"},
 	"number":     {"`number(s)` is missing", "CASE WHEN m_string NOT IN ('true', 'false') THEN m_number END"},
 	"equality": {"Comparing a number with a string", "CASE WHEN m IS NULL OR w IS NULL THEN NULL WHEN " + bothStrings + " OR " + stringAndBool +

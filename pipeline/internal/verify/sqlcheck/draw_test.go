@@ -76,6 +76,9 @@ var operators = grammar{
 		{"(<SIMPLE> ^ <digit>)", "pow($1, $2)"},
 		{"min(<number>, <number>)", "min($1, $2)"},
 		{"max(<number>, <constant number>, <number>)", "max($1, $2, $3)"},
+		{"round(<number>, <digit>)", "round_numeric($1, $2)"},
+		{"round(<number>, -<digit>)", "round_numeric($1, - $2)"},
+		{"round(<SIMPLE>, <digit>)", "round($1, $2)"},
 		{"clamp(<number>, 0, 2.5)", "min(max($1, 0), 2.5)"},
 		{"len(<string>)", "length($1)"},
 		{"(hash(lower(<string>)) % 7)", "(hash(lower($1)) % 7)"},
@@ -114,6 +117,12 @@ var operators = grammar{
 		{"replace(<string>, <separator>, <constant string>)", "replace($1, $2, $3)"},
 		{"split(<string>, <separator>)[<digit>]", "split_part($1, $2, $3)"},
 		{"extract(<string>, <pattern>)", "regexp_extract($1, $2)"},
+		{`replace_regex(<string>, <pattern>, <constant string>)`, "regexp_replace($1, $2, $3)"},
+		{`replace_regex(<string>, "([a-z])(-)?", "$2$1_x")`, `regexp_replace($1, '([a-z])(-)?', '\2\1_x')`},
+		{"string(<SIMPLE>)", differences["string"].sql},
+		{"concat(<string>, <constant string>, <string>)", "($1 || $2 || $3)"},
+		{"concat(<SIMPLE>, <string>)", "(" + differences["string"].sql + " || $2)"},
+		{"string(not <condition>)", "CASE NOT $1 WHEN 1 THEN 'true' WHEN 0 THEN 'false' END"},
 	}),
 	// The last digit of these may differ, so nothing is decided by them.
 	"rounded": slices.Concat(calls("number", "exp", "sin", "cos", "atan", "asin", "acos", "tanh"), []rule{

@@ -38,6 +38,7 @@ var typed = grammar{
 		{"$time", eventTime + ", 'unixepoch'"}, {"($time * 1.25)", "(" + eventTime + ") * 5 / 4, 'unixepoch'"},
 	},
 	"STRING": same("s", "t"),
+	"string": {{"string(<long>)", "CAST($1 AS TEXT)"}},
 	"CONDITION": append(same("p", "q", "p", "q"), []rule{
 		{"(<SIMPLE> <compare> <constant number>)", "($1 $2 $3)"},
 		{"(<SIMPLE> <compare> <SIMPLE>)", "($1 $2 $3)"},

@@ -1,6 +1,8 @@
 """Runs each line of stdin as SQL, and prints its rows as a line of JSON."""
 
+import decimal
 import json
+import math
 import re
 import sqlite3
 import struct
@@ -22,6 +24,18 @@ def regexp(pattern: str, text: str) -> bool:
 def regexp_extract(text: str, pattern: str) -> str | None:
     found = re.search(pattern, text)
     return found[min(found.re.groups, 1)] if found else None
+
+
+def regexp_replace(text: str, pattern: str, replacement: str) -> str:
+    return re.sub(pattern, replacement, text)
+
+
+def round_numeric(number: float, places: int) -> float:
+    """Rounds the printed number, as PostgreSQL rounds a numeric. SQLite's round takes no negative places."""
+    if math.isinf(number):
+        return number
+    exact = decimal.Context(prec=400, rounding=decimal.ROUND_HALF_UP)
+    return float(exact.quantize(decimal.Decimal(repr(number)), decimal.Decimal(1).scaleb(-places)))
 
 
 def split_part(text: str, separator: str, index: int) -> str | None:
@@ -57,7 +71,7 @@ def encode(value: Value) -> str:
 
 def main() -> None:
     db = sqlite3.connect(":memory:", cached_statements=0)
-    for function in (regexp, regexp_extract, split_part, to_float):
+    for function in (regexp, regexp_extract, regexp_replace, round_numeric, split_part, to_float):
         db.create_function(function.__name__, -1, strict(function), deterministic=True)
     db.create_function("hash", -1, hash_values, deterministic=True)
     for line in sys.stdin:
