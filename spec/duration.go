@@ -23,9 +23,30 @@ func ParseDuration(s string) (time.Duration, error) {
 	})
 	d, err := time.ParseDuration(inHours)
 	if err != nil {
-		return 0, fmt.Errorf("found %q, but expected a duration such as 500ms, 10s or 1d12h, up to 292 years", s)
+		return 0, fmt.Errorf("found %q, but expected a duration such as 500ms, 10s or 1d12h, up to 292 years%s", s, daysAdvice(s))
 	}
 	return d, nil
+}
+
+var inCalendarUnits = regexp.MustCompile(`^(-?)([1-9][0-9]{0,2})(w|mo|y)$`)
+
+// asDays returns a length in weeks, months or years as the usual number of days, or "" for any other text.
+func asDays(s string) string {
+	found := inCalendarUnits.FindStringSubmatch(s)
+	if found == nil {
+		return ""
+	}
+	n, _ := strconv.Atoi(found[2]) // They are digits.
+	days := map[string]int{"w": 7 * n, "mo": 365 * n / 12, "y": 365 * n}[found[3]]
+	return fmt.Sprintf("%s%dd", found[1], days)
+}
+
+// daysAdvice says what to write for a length in weeks, months or years where only a fixed duration is allowed.
+func daysAdvice(s string) string {
+	if asDays(s) == "" {
+		return ""
+	}
+	return ". Only window.size and rollups follow the calendar, so write a number of days, such as " + asDays(s)
 }
 
 // ParseStart parses the value of start. It accepts "earliest", "latest", a time in RFC 3339 such as
@@ -47,5 +68,5 @@ func ParseStart(s string) (Start, error) {
 		}
 	}
 	return Start{}, errors.New("found " + strconv.Quote(s) +
-		", but expected earliest, latest, a time such as 2026-01-31T12:00:00Z, or an age such as -1h")
+		", but expected earliest, latest, a time such as 2026-01-31T12:00:00Z, or an age such as -1h" + daysAdvice(s))
 }

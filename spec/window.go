@@ -72,8 +72,17 @@ type windowSize struct {
 	unit CalendarUnit
 }
 
-// parseWindowSize parses a duration, or a number of weeks or months.
+// parseWindowSize parses a duration, or a number of weeks, months or years. A year is no unit of its own, but 12 months,
+// so that 1y and 12mo are the same window everywhere.
 func parseWindowSize(s string) (windowSize, error) {
+	if digits, ok := strings.CutSuffix(s, "y"); ok {
+		month := calendarUnits[UnitMonth]
+		n, err := strconv.ParseInt(digits, 10, 64)
+		if err != nil || n < 1 || n > month.most/12 {
+			return windowSize{}, fmt.Errorf("found %q, but expected 1y to %dy", s, month.most/12)
+		}
+		return windowSize{time.Duration(12*n) * month.nominal, UnitMonth}, nil
+	}
 	for name, unit := range calendarUnits {
 		if digits, ok := strings.CutSuffix(s, string(name)); ok {
 			n, err := strconv.ParseInt(digits, 10, 64)
@@ -89,7 +98,7 @@ func parseWindowSize(s string) (windowSize, error) {
 
 func (w *Window) parseAdvance(s string) (time.Duration, error) {
 	if w.Unit != "" {
-		return 0, errors.New("windows measured in weeks or months cannot overlap. Remove window.advance, or give " +
+		return 0, errors.New("windows measured in weeks, months or years cannot overlap. Remove window.advance, or give " +
 			"window.size in days")
 	}
 	return parseSpan(s)

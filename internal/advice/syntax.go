@@ -48,7 +48,7 @@ func (s Syntax) Value(value any) string {
 
 var (
 	cueLabel = regexp.MustCompile(`^[A-Za-z]\w*$`) // one that begins with _ would be hidden
-	yamlBare = regexp.MustCompile(`^([A-Za-z_$][\w.()/-]*|([\d.]+(ns|us|ms|s|m|h|d|mo))+)$`)
+	yamlBare = regexp.MustCompile(`^([A-Za-z_$][\w.()/-]*|([\d.]+(ns|us|ms|s|m|h|d|mo|y))+)$`)
 	keyword  = regexp.MustCompile(`^(?i:true|false|null)$`)
 )
 

@@ -1,11 +1,14 @@
 package expression
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/expr-lang/expr/parser/lexer"
 
 	"github.com/aggrun/aggrun/functions"
 	"github.com/aggrun/aggrun/spec"
@@ -29,6 +32,7 @@ var elsewhere = map[string]string{
 	"float": "number", "double": "number", "cast": "number", "tonumber": "number", "tofloat": "number", "parsefloat": "number",
 	"substr": "substring", "slice": "substring", "left": "substring", "mid": "substring", "splitpart": "split", "regexpextract": "extract", "regexpsubstr": "extract",
 	"timestamp": "epoch", "unixtimestamp": "epoch", "tounixtime": "epoch", "totimestamp": "epoch", "parsetime": "epoch", "strptime": "epoch", "seconds": "epoch",
+	"tostring": "string", "str": "string", "tochar": "string", "concatws": "concat", "strcat": "concat", "join": "concat",
 	"dayofweek": "weekday", "isodow": "weekday", "dayofmonth": "day", "hourofday": "hour",
 }
 
@@ -47,6 +51,46 @@ var absent = map[string]string{
 	"filter":   "expressions cannot loop over arrays; to count the records of a window that meet a condition, use count_if",
 	"map":      "expressions cannot loop over arrays; an expression is already computed for each record",
 	"reduce":   "expressions cannot loop over arrays; to combine the records of a window, use aggregate functions",
+}
+
+const (
+	inPreviousWindow = `an expression sees only one window. To compare it with the one before, follow the recipe ` +
+		`"Change since the previous window" in docs/guides/comparing-windows.md`
+	inTop  = "to rank the groups of a window, use the top setting, as in `top: {n: 3, by: count, rank: place}`. "
+	asList = "use `collect_list(x, n)` under aggregates for the first n values, or `collect_set(x, n)` for distinct ones. " +
+		"Both give an array"
+)
+
+// replaced are functions of SQL whose job is done in another way. Their calls often have syntax of their own, such as
+// OVER or ORDER BY, so they are also looked for in a source that cannot be parsed.
+var replaced = map[string]string{
+	"lag": inPreviousWindow, "lead": inPreviousWindow,
+	"row_number": inTop + "With `ties: break`, top.rank is ROW_NUMBER. To drop repeated records, use source.unique",
+	"rank":       inTop + "top.rank is then RANK, and top.per is PARTITION BY",
+	"dense_rank": inTop + "top.rank is then RANK, which skips places after a tie",
+	"array_agg":  asList, "string_agg": asList, "group_concat": asList, "listagg": asList,
+	"regexp_replace": "use `replace_regex(s, regex, with)`, which replaces every match, and in which $1 stands for a group",
+}
+
+// overWindow is the message for OVER after any other function.
+const overWindow = "OVER is not supported. An aggregate covers the records of one window and group, so use window and " +
+	"group_by instead. For moving averages and other comparisons across windows, see docs/guides/comparing-windows.md"
+
+// replacedCall explains the first call of a replaced function, or else an OVER, in a source that cannot be parsed. It
+// returns nil if there is neither.
+func (s *scanned) replacedCall() *Error {
+	var over *Error
+	for i := 1; i < len(s.tokens); i++ {
+		before, t := s.tokens[i-1], s.tokens[i]
+		instead, isReplaced := replaced[strings.ToLower(before.Value)]
+		if isReplaced && before.Is(lexer.Identifier) && t.Is(lexer.Bracket, "(") {
+			return &Error{s.at(before), "unknown function " + before.Value + ": " + instead}
+		}
+		if over == nil && before.Is(lexer.Bracket, ")") && t.Is(lexer.Identifier) && strings.EqualFold(t.Value, "over") {
+			over = &Error{s.at(t), overWindow}
+		}
+	}
+	return over
 }
 
 // Suggest returns the known function or operation that an unknown name probably stands for, or "". It
@@ -68,18 +112,28 @@ func Percentile(name string) (q float64, ok bool) {
 
 // unknown completes "unknown function NAME".
 func unknown(word string, known []string) string {
-	if why, ok := absent[strings.ToLower(word)]; ok {
+	if why := cmp.Or(absent[strings.ToLower(word)], replaced[strings.ToLower(word)]); why != "" {
 		return ": " + why
 	}
 	if q, ok := Percentile(word); ok && slices.Contains(known, "quantile") {
 		return fmt.Sprintf("; did you mean quantile(x, %g)?", q)
 	}
-	if k := nearest(word, known); k != "" {
-		return "; did you mean " + k + "?"
+	if names := likely(word, known); names != nil {
+		return "; did you mean " + strings.Join(names, " or ") + "?"
 	}
-	known = slices.Clone(known)
-	slices.Sort(known)
-	return "; the functions are " + strings.Join(slices.Compact(known), ", ")
+	return "; run `aggrun functions` to list them"
+}
+
+// likely returns the one or two known names that word probably stands for, or nil.
+func likely(word string, known []string) []string {
+	first := nearest(word, known)
+	if first == "" {
+		return nil
+	}
+	// Of equally near names, spec.Suggest takes the one that it meets first, so from the other end it finds a rival.
+	backwards := slices.Clone(known)
+	slices.Reverse(backwards)
+	return slices.Compact([]string{first, nearest(word, backwards)})
 }
 
 // nearest returns the known name that word probably stands for, or "".

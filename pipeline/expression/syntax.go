@@ -24,6 +24,9 @@ func syntaxError(src string, err error) *Error {
 	if strings.Contains(e.Message, "maximum allowed nodes") {
 		return &Error{Offset: at, Msg: tooMany}
 	}
+	if replaced := s.replacedCall(); replaced != nil {
+		return replaced
+	}
 	if s.wrong != nil {
 		return s.lexical(s.wrong)
 	}

@@ -132,7 +132,7 @@ func TestMistakes(t *testing.T) {
 				continue
 			}
 			for k := range all {
-				if all[k].Msg != first[k].Msg || all[k].Path != first[k].Path {
+				if inAnySyntax(all[k]) != inAnySyntax(first[k]) || all[k].Path != first[k].Path {
 					t.Errorf("%s in %s: %v, not %v", expr, s.Name, all[k], first[k])
 				}
 				if a, b := Held(t, s, place, expr, all[k].Pos), Held(t, shown, place, expr, first[k].Pos); a != b {
@@ -149,6 +149,14 @@ func TestMistakes(t *testing.T) {
 	if n := len(archive.Files); n < 60 {
 		t.Errorf("there are %d wrong expressions, want 60", n)
 	}
+}
+
+// inAnySyntax returns a message with its advice as data, because the text to paste is in the syntax of the file.
+func inAnySyntax(e spec.Error) string {
+	if e.Advice().IsZero() {
+		return e.Msg
+	}
+	return strings.Replace(e.Msg, e.Advice().String(), fmt.Sprint(e.Advice().Edits), 1)
 }
 
 // compared gives the styles in which expression i is written. By default it is one for every fourth, and the

@@ -31,7 +31,8 @@ type Plan struct {
 	Operations  []functions.Function
 	Fingerprint checkpoint.Fingerprint
 
-	parts parts
+	parts   parts
+	refused []string // the paths of the expressions that have mistakes
 }
 
 // parts are what a plan is made of: plain data, for the packages that run it.
@@ -110,6 +111,15 @@ func WithSnapshots(o Options) Options {
 
 // Compile checks what a spec means. The error is spec.Errors and has all mistakes.
 func Compile(p spec.Pipeline, o Options) (*Plan, error) {
+	plan, errs := compile(p, o)
+	if errs != nil {
+		return plan, plan.translateSQL(errs, o).Err()
+	}
+	return plan, plan.compileRollups(o)
+}
+
+// compile compiles the first window size of a pipeline.
+func compile(p spec.Pipeline, o Options) (*Plan, spec.Errors) {
 	plan := &Plan{
 		Spec:        p,
 		Fingerprint: checkpoint.FingerprintOf(p),
@@ -182,9 +192,8 @@ func Compile(p spec.Pipeline, o Options) (*Plan, error) {
 			d.hashTables()
 			d.noteMispricing()
 		}
-		return plan, plan.compileRollups(o)
 	}
-	return plan, errs.Err()
+	return plan, errs
 }
 
 // checkAggregateNames finds aggregates whose names belong to groups or the window. Names that

@@ -210,6 +210,7 @@ func formOf(t expression.Type) stream.Form { return forms[plainType(t)] }
 
 // inExpression gives the mistakes of an expression their places in the spec.
 func (p *Plan) inExpression(at string, err error) (errs spec.Errors) {
+	p.refused = append(p.refused, at)
 	var all expression.Errors
 	if !errors.As(err, &all) {
 		return spec.Errors{p.Spec.Errorf(at, "%v", err)}

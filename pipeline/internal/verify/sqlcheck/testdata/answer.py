@@ -71,6 +71,7 @@ def encode(value: Value) -> str:
 
 def main() -> None:
     db = sqlite3.connect(":memory:", cached_statements=0)
+    db.execute("PRAGMA case_sensitive_like = ON")  # as in standard SQL
     for function in (regexp, regexp_extract, regexp_replace, round_numeric, split_part, to_float):
         db.create_function(function.__name__, -1, strict(function), deterministic=True)
     db.create_function("hash", -1, hash_values, deterministic=True)
