@@ -22,7 +22,9 @@ func (l *lowering) concat(args []*node) *term {
 // else the expression does with it, and 7 and 7.0 have the same text.
 func (l *lowering) text(n *node) *term {
 	switch {
-	case l.exact && l.choosesAmongFields(n):
+	case l.typ(n) == Value && l.tree.readsCalls():
+		return apply(resultAsText, l.value(n))
+	case l.exact && !l.tree.readsCalls() && l.choosesAmongFields(n):
 		return apply(valueAsText, l.groupValue(n), l.lower(n, Float))
 	case l.typ(n) == Text:
 		return l.value(n)
@@ -34,7 +36,11 @@ func (l *lowering) text(n *node) *term {
 	return apply(numberAsText, l.value(n))
 }
 
+// readsCalls reports whether the names of the tree are results of aggregate functions.
+func (t *Tree) readsCalls() bool { return len(t.names) > 0 && t.names[0].call >= 0 }
+
 var (
+	resultAsText    = of1(resultText)
 	valueAsText     = of2(valueText)
 	numberAsText    = of1(numberText)
 	conditionAsText = of1(conditionText)
@@ -52,6 +58,15 @@ func valueText(encoded []byte, float float64) []byte {
 		return numberText(widenIf(v.Number(), float))
 	}
 	return v.AppendJSON(nil)
+}
+
+// resultText writes the Value of an aggregate function such as last. Its number is a double, so a large one has fewer
+// digits than the integer that holds it.
+func resultText(encoded []byte) []byte {
+	if v := stream.GroupValue(encoded); v != nil && v.Type() == stream.KeyInteger {
+		return numberText(v.Number())
+	}
+	return valueText(encoded, 0)
 }
 
 // numberText writes a number as the JSON sink does. Zero has no sign, because 0 and -0 are one group. JSON has no

@@ -133,7 +133,8 @@ func packageOf(test string, patterns ...string) (string, error) {
 
 var casesDiffer = regexp.MustCompile(`\d+ cases .* [1-9]\d* differ`)
 
-// huntExpressions compares random pipelines with SQLite, which needs Python.
-func huntExpressions(mutant) (hunt, error) {
-	return hunt{"pipeline/internal/verify/sqlcheck", "sqlite", []attempt{{"TestAgainstSQLite", []string{"AGGRUN_SEEDS=2000"}, casesDiffer}}}, nil
+// huntExpressions compares random pipelines with SQLite, which needs Python. The hint Test names another comparison.
+func huntExpressions(m mutant) (hunt, error) {
+	test := cmp.Or(m.hints["Test"], "TestAgainstSQLite")
+	return hunt{"pipeline/internal/verify/sqlcheck", "sqlite", []attempt{{test, []string{"AGGRUN_SEEDS=2000"}, casesDiffer}}}, nil
 }

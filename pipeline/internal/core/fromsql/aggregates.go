@@ -8,7 +8,7 @@ func (p *parser) count(at token) term {
 		p.habit(at, "COUNT(DISTINCT ...)")
 		args := p.list(")")
 		if len(args) != 1 {
-			return p.refuse(at, "COUNT(DISTINCT ...)", `To count combinations, join the values, as in count_distinct(concat(a, "/", b)).`)
+			return p.refuse(at, "COUNT(DISTINCT a, b)", `To count combinations, join the values, as in count_distinct(concat(a, "/", b)).`)
 		}
 		return p.aggregate("count_distinct", numeric, args)
 	}

@@ -37,12 +37,12 @@ func (p *parser) converted(at token, x term) term {
 	case name.is("TEXT", "VARCHAR", "STRING"):
 		return p.asText(x, sizes)
 	case name.is("BOOLEAN", "BOOL"):
-		return p.refuse(at, "A cast to "+name.text, `Compare the value instead, as in x != 0 or x == "true".`)
+		return p.refuse(at, "a cast to "+name.text, `Compare the value instead, as in x != 0 or x == "true".`)
 	case name.is("DATE", "TIME", "TIMESTAMP", "TIMESTAMPTZ", "DATETIME"):
-		return p.refuse(at, "A cast to "+name.text, "Times are numbers of seconds. epoch(s) converts a string, and a "+
+		return p.refuse(at, "a cast to "+name.text, "Times are numbers of seconds. epoch(s) converts a string, and a "+
 			"window of 1d groups records by their day.")
 	}
-	return p.refuse(at, "A cast to "+name.text, "Values are numbers, strings and conditions. Convert them with number(s) and string(x).")
+	return p.refuse(at, "a cast to "+name.text, "Values are numbers, strings and conditions. Convert them with number(s) and string(x).")
 }
 
 func (p *parser) asNumber(x term) term {

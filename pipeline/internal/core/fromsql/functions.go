@@ -131,7 +131,7 @@ func (p *parser) rewritten(at token, args []term) (t term, ok bool) {
 	case at.is("SUBSTR", "SUBSTRING") && n > 1:
 		from, isWhole := args[1].whole()
 		if !isWhole || from < 1 {
-			return p.refuse(at, at.text, "Use substring(s, i, n), which counts positions from 0 and takes no negative ones."), true
+			return p.refuse(at, at.text+" with this position", "Use substring(s, i, n), which counts positions from 0 and takes no negative ones."), true
 		}
 		args[1] = integerOf(from - 1)
 		t = call("substring", textual, args...)
@@ -154,7 +154,7 @@ func (p *parser) partOfTime(at token) term {
 	case part.is("ISODOW"):
 		name = "weekday"
 	case !part.is("HOUR", "MINUTE", "DAY", "MONTH"):
-		return p.refuse(at, at.text, "The functions of times are epoch, hour, minute, weekday, day and month.")
+		return p.refuse(at, at.text+" of "+part.text, "The functions of times are epoch, hour, minute, weekday, day and month.")
 	}
 	p.note("%s uses window.timezone, which is UTC by default, and reads a number as seconds unless it is the event time.", name)
 	return call(name, numeric, x)

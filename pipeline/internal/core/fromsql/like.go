@@ -11,13 +11,13 @@ import (
 func (p *parser) like(at token, x term, not string) term {
 	pattern := p.concatenation()
 	if !pattern.constant || pattern.kind != textual {
-		return p.refuse(at, at.text, "To compare with another field, use contains, startsWith or endsWith, as in path startsWith prefix.")
+		return p.refuse(at, at.text+" with a computed pattern", "To compare with another field, use contains, startsWith or endsWith, as in path startsWith prefix.")
 	}
 	escape := rune(-1)
 	if p.accept("ESCAPE") {
 		escape, _ = utf8.DecodeRuneInString(p.escapeCharacter())
 	} else if strings.Contains(pattern.value, `\`) {
-		return p.refuse(at, at.text, `Databases disagree about a backslash in its pattern. Add ESCAPE '\' to get a translation, or use matches.`)
+		return p.refuse(at, at.text+" with a backslash", `Databases disagree about its meaning. Add ESCAPE '\' to get a translation, or use matches.`)
 	}
 
 	hasLetters := strings.ToLower(pattern.value) != strings.ToUpper(pattern.value)

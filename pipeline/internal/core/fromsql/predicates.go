@@ -52,7 +52,7 @@ func (p *parser) predicate() term {
 
 func (p *parser) comparison(at token, a term, operator string, b term) term {
 	if a.kind == null || b.kind == null {
-		return p.refuse(at, "A comparison with NULL", "In SQL it is never true. To test for a missing value, write x == nil or x != nil.")
+		return p.refuse(at, "a comparison with NULL", "In SQL it is never true. To test for a missing value, write x == nil or x != nil.")
 	}
 	return compared(a, operator, b)
 }
@@ -64,7 +64,7 @@ func among(x term, not string, constants []term) term {
 // in reads the list of IN. aggrun's own lists can only hold constants.
 func (p *parser) in(at token, x term, not string) term {
 	if p.peek().is("SELECT") {
-		return p.refuse(at, "A subquery", "To keep the records that have a row in a table, use source.lookup.")
+		return p.refuse(at, "a subquery", "To keep the records that have a row in a table, use source.lookup.")
 	}
 	values := p.list(")")
 	if !slices.ContainsFunc(values, func(t term) bool { return !t.constant }) {

@@ -21,7 +21,7 @@ type Absence struct {
 	// SimilarIfUnseen takes the place of Similar if no earlier record or schema is known to have had the field either.
 	SimilarIfUnseen string
 
-	Mistaken bool // the name is the event time, or it seems to be a string, a list, a glob or a column of a table
+	Mistaken bool // the name is the event time, or it seems to be a string, a list, a glob, a column of a table or a derived field
 	IsKey    bool // it identifies groups, series, duplicates or the rows of a table
 	Optional bool // as in ReadField
 
@@ -38,6 +38,7 @@ func (p Opened) Absences(schemas func(source int) []Schema) (all []Absence) {
 				continue
 			}
 			hasHint := s.suggestColumn(n) != "" || !p.forgottenQuotes(s, n).IsZero() || spec.AsList(n.name)+globAdvice(n) != ""
+			hasHint = hasHint || s.indexedDerived(n.name) != ""
 			use := ReadField{Path: n.path, Form: n.form, Optional: p.isOptional(s, n), isConditional: s.isConditional(n)}
 			similar, similarIfUnseen := s.similarIn(known, use)
 			all = append(all, Absence{

@@ -158,12 +158,12 @@ func (s *Source) instance(u use) *instance {
 	return nil
 }
 
-// derivedAround returns the derived field that a path such as parts[0] leads into, or "". Such a path is always read
-// from the record, which may well have an array or an object of the same name.
-func (s *Source) derivedAround(path string) string {
+// indexedDerived returns the derived field that a path such as parts[0] seems to index, or "". Such a path is
+// always read from the record, which may have an array of the same name, so it cannot be refused.
+func (s *Source) indexedDerived(path string) string {
 	for _, n := range s.Spec.Derive {
 		f, _ := s.find(n.Name)
-		if !isInside(path, n.Name) || f.tree == nil {
+		if !strings.HasPrefix(path, n.Name+"[") || f.tree == nil {
 			continue
 		}
 		readsOwnName := slices.ContainsFunc(f.tree.Names(), func(r expression.Read) bool { return isInside(r.Name, n.Name) })

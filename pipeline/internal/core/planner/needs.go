@@ -101,9 +101,9 @@ func (p *Plan) checkNeed(source int, n fieldReference, schemas func(source int) 
 	if hint := p.parts.Sources[source].suggestColumn(n); hint != "" {
 		return p.Spec.ErrorAt(n.at, n.offset, "no source topic has a field %s%s", n.name, hint), true
 	}
-	if derived := p.parts.Sources[source].derivedAround(n.name); derived != "" {
+	if derived := p.parts.Sources[source].indexedDerived(n.name); derived != "" {
 		return p.Spec.ErrorAt(n.at, n.offset, "no source topic has a field %s. The derived field %s is a single value, "+
-			"so it has no fields or elements to select", n.name, derived), true
+			"so it has no elements to select", n.name, derived), true
 	}
 	if quoted := p.forgottenQuotes(p.parts.Sources[source], n); !quoted.IsZero() {
 		return p.Spec.ErrorAt(n.at, n.offset,

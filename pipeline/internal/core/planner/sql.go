@@ -41,28 +41,41 @@ func (p *Plan) translate(e specExpression, texts map[string]string, o Options) (
 		results = p.nameOfCall
 	}
 	readings := fromsql.Translate(*e.text, results)
-	var reasons []string
+	var reasons []string // why each reading is not offered, in words that follow its habit
 	for _, t := range readings {
 		if t.Refusal != "" {
-			reasons = append(reasons, t.Refusal)
+			reasons = append(reasons, "is SQL that has no translation"+sentences(t.Refusal))
 			continue
 		}
 		texts[e.at] = t.Text
-		_, errs := compile(withExpressions(p.Spec, texts), o)
+		errs := compileWith(p.Spec, texts, o)
 		path := p.Spec.Errorf(e.at, "").Path
 		i := slices.IndexFunc(errs, func(e spec.Error) bool { return e.Path == path })
 		if i < 0 {
 			return p.Spec.ErrorAt(e.at, t.Offset, "%s is SQL, which aggrun does not accept. Write %s%s",
 				t.Habit, p.Spec.Advise(advice.Set(e.at, t.Text)), sentences(t.Notes...)), true
 		}
-		reasons = append(reasons, "A translation would have another mistake: "+errs[i].Msg)
+		reasons = append(reasons, "is SQL, which aggrun does not accept. Its translation does not work either: "+errs[i].Msg)
 	}
 	texts[e.at] = ""
 	if len(readings) == 0 || readings[0].Doubtful {
 		return spec.Error{}, false
 	}
 	t := readings[0]
-	return p.Spec.ErrorAt(e.at, t.Offset, "%s is SQL, which aggrun does not accept%s", t.Habit, sentences(reasons[0])), true
+	return p.Spec.ErrorAt(e.at, t.Offset, "%s %s", t.Habit, reasons[0]), true
+}
+
+// compileWith returns the errors of a pipeline with other texts for some expressions. A further expression that turns out
+// to have a mistake is left out too, because it could keep the others from being checked.
+func compileWith(p spec.Pipeline, texts map[string]string, o Options) spec.Errors {
+	for {
+		plan, errs := compile(withExpressions(p, texts), o)
+		further := slices.IndexFunc(plan.refused, func(at string) bool { _, isKnown := texts[at]; return !isKnown })
+		if further < 0 {
+			return errs
+		}
+		texts[plan.refused[further]] = ""
+	}
 }
 
 // sentences continues a message, which by convention has no final full stop.
