@@ -80,7 +80,7 @@ func TestMistakesInHavingAndTop(t *testing.T) {
 		"having: peak >= max(peak)":           "use the top setting",
 		"top: {n: 1, by: peak desc}":          "remove asc or desc",
 		"top: {n: 1, by: '2'}, group_by: k":   "same for all results",
-		"having: peak > 1 AND count > 2":      "use &&",
+		"having: peak > 1 AND count > 2":      "peak > 1 && count > 2",
 		"having: count() > 1":                 "write count without parentheses",
 		"having: hour(time) > 8":              "window_start()",
 		"having: peak":                        "condition",
