@@ -38,6 +38,8 @@ var habits = []habit{
 	{key: "where", typed: "p = TRUE AND q IS NOT TRUE"},
 	{key: "where", typed: `"s" = 'api'`},
 	{key: "where", typed: "UPPER(s) || '/' || t <> 'API/db'"},
+	{key: "d", typed: "k BETWEEN 1 AND 3"},
+	{key: "d", typed: "k NOT BETWEEN 1 AND 3"},
 	{key: "d", typed: "s LIKE '%b_c'"},
 	{key: "d", typed: "s LIKE '__-a'"},
 	{key: "d", typed: "s NOT LIKE 'a%b%'"},
