@@ -82,7 +82,7 @@ func (d *sourceCompiler) reads(e parsed, shared bool) {
 		case !known:
 			d.columnIf(path, formOf(r.Type))
 			if r.Type != expression.Rest && r.Type != expression.Float { // the field's value is read too
-				d.needs = append(d.needs, fieldReference{path: path, form: formOf(r.Type), name: r.Name, at: e.at, offset: r.Offset, shared: shared, read: r})
+				d.needs = append(d.needs, fieldReference{path: path, form: formOf(r.Type), name: r.Name, at: e.at, offset: r.Offset, shared: shared, read: r, mayJoin: e.checked.MayJoin(r.Name)})
 			}
 		}
 	}
@@ -210,6 +210,7 @@ func formOf(t expression.Type) stream.Form { return forms[plainType(t)] }
 
 // inExpression gives the mistakes of an expression their places in the spec.
 func (p *Plan) inExpression(at string, err error) (errs spec.Errors) {
+	p.refused = append(p.refused, at)
 	var all expression.Errors
 	if !errors.As(err, &all) {
 		return spec.Errors{p.Spec.Errorf(at, "%v", err)}
