@@ -18,6 +18,8 @@ const (
 	FormatInflux Format = "influx"
 	// FormatOTLP is OpenTelemetry's format for metrics. Only sources can have it.
 	FormatOTLP Format = "otlp"
+	// FormatText is plain text. A record is one string, which is named value. Only sources can have it.
+	FormatText Format = "text"
 	// FormatProtobuf is Protobuf without a registry. Only sources can have it, and they need a [SchemaFile].
 	FormatProtobuf Format = "protobuf"
 )
@@ -31,6 +33,7 @@ var formats = map[Format]struct {
 }{
 	FormatAvro:   {},
 	FormatJSON:   {title: "plain JSON", schemaless: true},
+	FormatText:   {title: "plain text", schemaless: true},
 	FormatInflux: {title: "line protocol", schemaless: true, unit: Nanoseconds, series: []string{Measurement, "tags.*"}},
 	FormatOTLP:   {title: "OTLP", schemaless: true, unit: Nanoseconds, series: []string{"name", "attributes.*", "resource.*"}},
 }
@@ -49,8 +52,8 @@ func (f Format) SeriesNames() []string {
 // other formats, it stands for the row's event time in seconds since the epoch.
 const OwnTime = "$time"
 
-// Schemaless reports whether records in this format can be decoded without a schema. That is true for plain JSON, line
-// protocol and OTLP.
+// Schemaless reports whether records in this format can be decoded without a schema. That is true for plain JSON, plain
+// text, line protocol and OTLP.
 func (f Format) Schemaless() bool { return formats[f].schemaless }
 
 // SchemaFile is the schema of Avro or Protobuf records that have no schema id. [Load] reads the file and its imports,

@@ -6,6 +6,7 @@ statistics module's or math's. It needs Python alone.
 
 import json
 import math
+import shlex
 import statistics
 import sys
 from collections import defaultdict
@@ -489,6 +490,44 @@ def batches() -> Iterator[dict]:
         yield result("batch-quality", json.dumps(list(kept.values()), separators=(",", ":")), start, end - start, rows, fields, kept)
 
 
+def access_log() -> Iterator[dict]:
+    def parsed(record: dict) -> dict:
+        line = record["value"]
+        at = datetime.strptime(line[line.index("[") + 1 : line.index("]")], "%d/%b/%Y:%H:%M:%S %z")
+        request, status, size = shlex.split(line[line.index("]") + 1 :])[:3]
+        words = request.split(" ")
+        route = "other"
+        if len(words) > 1 and words[1].startswith("/"):
+            route = "/".join(":id" if part.isdigit() else part for part in words[1].split("?")[0].split("/"))
+        value = {"route": route, "status": int(status), "bytes": 0 if size == "-" else int(size)}
+        return {"timestamp": int(at.timestamp()) * 1000, "value": value}
+
+    for start, rows in windows([parsed(r) for r in load("access-log", "input.jsonl")], 60_000):
+        for route in {r["route"] for r in rows}:
+            mine = [r for r in rows if r["route"] == route]
+            fields = {"errors": sum(r["status"] >= 500 for r in mine), "bytes_sent": sum(r["bytes"] for r in mine)}
+            yield result("routes-1m", compact(route), start, 60_000, mine, fields, {"route": route})
+
+
+def syslog() -> Iterator[dict]:
+    def parsed(record: dict) -> dict:
+        priority, rest = record["value"][1:].split(">", 1)
+        words = rest.split()
+        if words[0] == "1":
+            at, host = datetime.fromisoformat(words[1]).timestamp(), words[2]
+        else:
+            clocks = [datetime.strptime(f"{year} {' '.join(words[:3])}", "%Y %b %d %H:%M:%S") for year in range(2020, 2035)]
+            times = [clock.replace(tzinfo=ZoneInfo("Europe/Berlin")).timestamp() for clock in clocks]
+            at, host = min(times, key=lambda t: abs(t - record["timestamp"] / 1000)), words[3]
+        return {"timestamp": int(at * 1000), "value": {"host": host, "severity": int(priority) & 7}}
+
+    for start, rows in windows([parsed(r) for r in load("syslog", "input.jsonl")], 60_000):
+        for host in {r["host"] for r in rows}:
+            mine = [r for r in rows if r["host"] == host]
+            fields = {"errors": sum(r["severity"] <= 3 for r in mine)}
+            yield result("hosts-1m", compact(host), start, 60_000, mine, fields, {"host": host})
+
+
 def near(got, want):
     if isinstance(got, float) or isinstance(want, float):
         return got is not None and want is not None and math.isclose(got, want, rel_tol=TOLERANCE, abs_tol=TOLERANCE)
@@ -515,7 +554,7 @@ def main():
     known = {f.__name__.replace("_", "-"): f for f in (
         exposures, batches,
         seed, minutes, many_topics, fan_in, group_by_index, wind_vector, outlier_fraction, hopping_mean, lorawan, debezium, orders,
-        gateways, mirrored, tags, telegraf, opentelemetry, protobuf, json_schema,
+        gateways, mirrored, tags, telegraf, opentelemetry, protobuf, json_schema, access_log, syslog,
         bit_rate, energy, tariffs, sites, metering, resent, silent_sensor, today, totals, trips, trucks, daily_sales,
         spot_prices,
     )}

@@ -9,10 +9,12 @@ import (
 	"log/slog"
 	"os"
 	"regexp"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/display"
+	"github.com/aggrun/aggrun/cmd/aggrun/internal/flags"
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/render"
 	"github.com/aggrun/aggrun/internal/csvrecords"
 	"github.com/aggrun/aggrun/internal/offline"
@@ -26,6 +28,7 @@ type evalOptions struct {
 	specs
 	offline.EvalOptions
 	time                   string
+	timestamp              flags.When
 	format, decimal, dates choice
 }
 
@@ -35,9 +38,9 @@ func evalCommand(s streams) *cobra.Command {
 		Use:   "eval [FILE]",
 		Short: "Run a spec over a file of JSON Lines or CSV",
 		Long: `Eval runs pipelines over a file or standard input, and prints the results as tail
-does. Each line is the value of one record, in JSON or line protocol. A single JSON
-array also works, and so does CSV with a header. Eval does not need Kafka, and its
-memory use does not grow with the input.
+does. Each line is the value of one record, in JSON, line protocol or plain text.
+A single JSON array also works, and so does CSV with a header. Eval does not need
+Kafka, and its memory use does not grow with the input.
 
 Lines have no Kafka timestamp, so unless the format includes a time, the event time
 must come from a field. Name that field in source.time or with --time. Invalid, late
@@ -56,6 +59,7 @@ in --time Date+Time. Columns without a name are called column_1, column_2 and so
 	fs := c.Flags()
 	o.bind(fs)
 	fs.StringVar(&o.time, "time", "", "take event time from `FIELD[:UNIT]`, like source.time; UNIT is s, ms, us or ns")
+	fs.Var(&o.timestamp, "timestamp", "give every line this Kafka timestamp, such as 2026-12-24 or now; times of syslog take their year from it")
 	fs.StringVar(&o.Topic, "topic", "", "treat the lines as records of `TOPIC`, if the specs read several topics")
 	fs.StringVar(&o.SpansName, "spans", "", "read the records for window.from from `FILE`, one per line")
 	fs.StringVar(&o.Only, "only", "", "print only the results of the pipeline `NAME`")
@@ -81,6 +85,10 @@ func (o *evalOptions) run(ctx context.Context, s streams, path string) error {
 	s.warn(kafka.VetStageFields(plans), "text")
 	if m := timeFlag.FindStringSubmatch(o.time); m != nil {
 		o.Time = &spec.TimeField{Field: m[1], Unit: cmp.Or(spec.TimeUnit(m[2]), spec.Seconds)}
+	}
+	o.Timestamp = o.timestamp.Time(time.UTC, time.Now())
+	if o.timestamp.Given() && o.Timestamp.Unix() <= 0 {
+		return fmt.Errorf("--timestamp %s: expected a time after 1970, such as 2026-12-24 or now", &o.timestamp)
 	}
 	file, err := o.open(path)
 	if err != nil {

@@ -151,11 +151,12 @@ func concerned(plans []*pipeline.Plan, topic string) []*pipeline.Plan {
 	return slices.DeleteFunc(slices.Clone(plans), func(p *pipeline.Plan) bool { return !p.Matches(topic, plans) })
 }
 
-// sourceOf returns the first source that names a schema file for a topic. A pipeline's name comes first.
+// sourceOf returns the first source that names a schema file for a topic, or reads it as plain text.
+// A pipeline's name comes first.
 func sourceOf(plans []*pipeline.Plan, name string) spec.Source {
 	if !slices.ContainsFunc(plans, func(p *pipeline.Plan) bool { return p.Spec.Name == name || p.Writes(name) }) {
 		for _, p := range plans {
-			if i, ok := p.SourceOf(name); ok && p.Spec.Sources[i].Schema != nil {
+			if i, ok := p.SourceOf(name); ok && (p.Spec.Sources[i].Schema != nil || p.Spec.Sources[i].Format == spec.FormatText) {
 				return p.Spec.Sources[i]
 			}
 		}

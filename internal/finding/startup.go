@@ -37,6 +37,7 @@ const (
 	NothingAggregated    Code = "nothing-aggregated"
 	NumbersNotAggregated Code = "numbers-not-aggregated"
 	HistogramsLeftOut    Code = "histograms-left-out"
+	LinesBatched         Code = "lines-batched"
 	ScopesMixed          Code = "scopes-mixed"
 	WrongTimeUnit        Code = "wrong-time-unit"
 	TimesShifted         Code = "times-shifted"
@@ -123,6 +124,7 @@ var startup = []Kind{
 	{NothingAggregated, Warning, "None of a topic's fields are aggregated", "The source does not select any of a topic's numeric fields, so `operations` computes nothing for it.", "Check `fields`, or exclude the topic."},
 	{NumbersNotAggregated, Warning, "Some numeric fields are not aggregated", "Records contain numeric fields that are not aggregated, or are only partly aggregated.", "Add the setting shown in the message, or list the fields in `exclude_fields`."},
 	{HistogramsLeftOut, Warning, "OTLP histograms are not read", "Recent OTLP records contain histograms or summaries, which are not read.", "Set `histograms` in `format`, or exclude them with `where`."},
+	{LinesBatched, Warning, "A record of plain text holds several events", "A record has several lines that begin alike, but `format: text` counts each record once.", "Make the producer write each line as a record of its own."},
 	{ScopesMixed, Warning, "Metrics from different OTLP scopes are mixed together", "Two instrumentation scopes write the same OTLP series, so their values are mixed together.", "Add `scope` to `group_by`, or to `series` for counters."},
 	{WrongTimeUnit, Error, "Event times are in a different unit", "None of the recent records give their event time in the unit that the spec expects.", "Set the unit in `time`, or compute the time with `derive`."},
 	{TimesShifted, Warning, "Event times may be in another time zone", "In every recent record, the event time differs from the Kafka timestamp by a whole number of hours. This is typical of local times that are read in the wrong time zone.", "Set `timezone` in `time`. If the records really are sent that much later, accept the finding with `--allow`."},

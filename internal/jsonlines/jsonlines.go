@@ -49,6 +49,22 @@ func (r *Reader) Next() (value []byte, line int, err error) {
 	return value, line, err
 }
 
+// NextLine is Next for a file of plain text. It returns the next line that is not blank, with its spaces but without its
+// line break, and gives no meaning to brackets.
+func (r *Reader) NextLine() (text []byte, line int, err error) {
+	if r.in == nil {
+		if r.in, err = InUTF8(r.source); err != nil {
+			return nil, 1, err
+		}
+	}
+	for len(trim(text)) == 0 && err == nil {
+		line = r.line
+		r.held = r.held[:0]
+		text, err = r.readLine()
+	}
+	return bytes.TrimRight(text, "\r\n"), line, err
+}
+
 // outside reads what is not in the array. It returns no value for a blank line.
 func (r *Reader) outside() (value []byte, line int, err error) {
 	if !r.began {

@@ -7,6 +7,7 @@ import (
 	"io"
 	"log/slog"
 	"regexp"
+	"time"
 
 	"github.com/aggrun/aggrun/pipeline/results"
 	"github.com/aggrun/aggrun/spec"
@@ -37,6 +38,8 @@ type EvalOptions struct {
 	Time    *spec.TimeField // replaces that of the sources; may be nil
 	Decimal string          // of a table: one of csvrecords.Decimals; "": as its values show
 	Dates   string          // of a table: one of csvrecords.DateOrders; "": as its values show
+
+	Timestamp time.Time // the Kafka timestamp of every record; zero: they have none
 
 	Spans     io.Reader // the records of window.from; nil: none are given
 	SpansName string

@@ -45,6 +45,9 @@ type Input struct {
 	Rows    int
 	Numbers [][]float64 // [slot][row]; NaN is missing. Booleans are 1 and 0
 	Texts   [][][]byte  // [slot][row]; nil is missing
+	// Stamps has the Kafka timestamp of each row's record in seconds, or NaN. epoch takes the year of a time that has none
+	// from it. It is nil if no row has a timestamp.
+	Stamps []float64
 }
 
 // Evaluator evaluates an expression. It has memory of its own, so it must have one

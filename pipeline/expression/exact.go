@@ -98,7 +98,7 @@ func (l *lowering) part(n *node, as Type) *term {
 	case n.isAbs():
 		return apply(times, apply(scalarNamed("sign").does, l.value(n.args[0])), l.lower(n.args[0], Rest))
 	case n.op == opCall && n.fn.rest != nil:
-		return l.applied(n.fn.rest, n.args)
+		return l.epoch(n.fn.rest, n) // No other function has a rest.
 	}
 	return zero
 }

@@ -158,6 +158,8 @@ func (l *lowering) call(n *node) *term {
 		return l.applied(fn.pattern(n.pattern), n.args[:1])
 	case fn.shows != nil:
 		return l.clock(n)
+	case fn.name == "epoch":
+		return l.epoch(fn.does, n)
 	case fn.name == "hash":
 		return l.hashAll(n.args)
 	case fn.does == modulo:

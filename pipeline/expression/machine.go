@@ -24,6 +24,7 @@ type machine struct {
 type variable struct {
 	name     string
 	constant any
+	isStamp  bool
 	binding
 }
 
@@ -38,6 +39,8 @@ func newMachine(root *term, bind func(*term) binding) *machine {
 		switch nodes[t] = (&ast.IdentifierNode{Value: name}); {
 		case t.constant != nil:
 			m.variables = append(m.variables, variable{name: name, constant: t.constant})
+		case t == stamps:
+			m.variables = append(m.variables, variable{name: name, isStamp: true})
 		case t.fn == nil:
 			m.variables = append(m.variables, variable{name: name, binding: bind(t)})
 		case uses[t] > 1:
@@ -99,6 +102,8 @@ func (v *variable) value(in *Input, row int) any {
 	switch {
 	case v.constant != nil:
 		return v.constant
+	case v.isStamp:
+		return stampAt(in.Stamps, row)
 	case v.slot < 0 && v.bytes:
 		return []byte(nil)
 	case v.slot < 0:

@@ -51,11 +51,6 @@ func epochSeconds(s []byte) float64 {
 	return seconds
 }
 
-func epochRest(s []byte) float64 {
-	_, rest := epoch(s)
-	return rest
-}
-
 func length(s []byte) float64 { return float64(utf8.RuneCount(s)) }
 
 func indexOf(s, part []byte) float64 {

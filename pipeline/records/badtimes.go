@@ -67,6 +67,7 @@ func (rs *rowDecoder) timeOfRow(by format.Decoder, r *kgo.Record, body []byte) (
 	if err := readHeaders(rs.deriver.source.Timing, r, 0, one); err != nil {
 		return 0, false
 	}
+	rs.deriver.readStamp(r, 0, one)
 	ok = rs.timeOne()
 	return one.Times[0], ok
 }

@@ -145,7 +145,8 @@ func (p *presence) addExample(s *shape) {
 func (p *presence) lookedWithout(s *shape, source *planner.Source, b sampledBatch, elsewhere *presence) {
 	g := &p.gap
 	isOtherKind := p.with > 0 && !s.isKindOf(p.examples, p.Path, source) || p.with == 0 && !elsewhere.couldBeIn(s)
-	if g.isReported || isOtherKind {
+	// Nothing tells the kinds of lines apart, and a line in a new layout is just what has to be found.
+	if g.isReported || isOtherKind && !p.IsTextPart() {
 		return
 	}
 	if g.alike == 0 {
@@ -162,7 +163,7 @@ func (p *presence) lookedWithout(s *shape, source *planner.Source, b sampledBatc
 		g.isGuess = false
 	}
 	isNews := g.example == nil || g.example.outline != s.outline
-	if !g.isReplaced && isNews {
+	if !g.isReplaced && isNews && !p.IsTextPart() {
 		g.example = s
 		p.findNewName(s, source)
 	}
@@ -240,6 +241,11 @@ func (p *presence) finding(topic string) finding.Finding {
 	const repair = "Then backfill the affected windows."
 	action := "Check whether the producer has dropped or renamed the field, and fix the producer or the spec. " + repair +
 		" If the field is optional, give it a default with ??."
+	if p.IsTextPart() {
+		message = fmt.Sprintf("Derived field %s %s since %s, so results that depend on it may be wrong.", p.Path, history, since)
+		action = "Check whether the layout of the lines has changed, and fix the producer or the expression. " + repair +
+			" If only some lines have the field, give it a default with ??."
+	}
 	if name := p.gap.newName; name != "" {
 		message += " The records have " + name + ", which may be its new name."
 		action = fmt.Sprintf("If the field was renamed, use %s in the spec, or `%s ?? %[1]s` to read both old and new records. %[3]s",

@@ -66,16 +66,14 @@ func (d *deriver) times(b *stream.Batch, from, to int, seconds bool) (n int, err
 		clock.Stamp = *at
 		switch {
 		case texts != nil:
-			if *at, err = clock.OfText(texts[n]); err != nil && texts[n] != nil { // it may hold a number, as a field may
-				*at, err = clock.OfValue(stream.AppendKeyText(nil, texts[n]))
-			}
+			*at, err = d.timeOfText(clock, texts[n], n)
 		case values != nil:
 			*at, err = clock.OfValue(values[n])
 		default:
 			*at, err = clock.OfNumber(numbers[n])
 		}
 		if err != nil {
-			return n, fmt.Errorf("derived field %s: %w", field.Field, err)
+			return n, fmt.Errorf("derived field %s: %w", field.Field, d.explainNoTime(err, n))
 		}
 	}
 	return to - from, nil
@@ -142,6 +140,7 @@ func (rs *rowDecoder) leavesOut(tests format.Decoder, r *kgo.Record, body []byte
 		return false
 	}
 	rs.meta(&d.one, r, 0)
+	d.readStamp(r, 0, &d.one)
 	if readHeaders(d.source.Tests, r, 0, &d.one) != nil || d.source.TestsTime && !rs.timeOne() {
 		return false
 	}

@@ -157,6 +157,9 @@ func (rs *rowDecoder) complete(row int, places []int) (n int, err error) {
 			n, err = i, wrong
 		}
 	}
+	for i := 0; i < n && rs.deriver.source.Stamps != planner.Absent; i++ {
+		rs.deriver.readStamp(rs.from[places[i]], row+i, rs.batch)
+	}
 	if rs.ownTime {
 		if i := slices.Index(rs.batch.Times[row:row+n], stream.None); i >= 0 {
 			n, err = i, errNoTime

@@ -10,6 +10,7 @@ import (
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/spec"
 )
 
 // This file samples the batches of each topic, to find fields that the spec names and the records no longer have. It
@@ -107,7 +108,7 @@ func (d *Decoder) checkPresence(ctx context.Context) {
 	t.rows.spend(rs.now, time.Duration(cost)*rowCost*w.share(), mostSavedRows*rowCost)
 	t.findColumns(rs.layout.Columns)
 
-	sample := sampledBatch{Batch: rs.batch, passes: rs.passes(), now: rs.now}
+	sample := sampledBatch{Batch: rs.batch, passes: rs.passes(), derived: rs.deriver.Deriver, now: rs.now}
 	for i := range t.fields {
 		t.fields[i].count(sample)
 	}
@@ -149,9 +150,10 @@ func (t *topicFields) findColumns(columns []stream.Column) {
 }
 
 // passes evaluates where for the rows of the batch: 1 where it is true. It returns nil if there is no where.
+// For plain text, it evaluates the derived fields in any case, because these are the fields that can vanish.
 func (rs *rowDecoder) passes() []float64 {
 	d := rs.deriver
-	if d.source.Where == nil {
+	if d.source.Where == nil && d.source.Spec.Format != spec.FormatText {
 		return nil
 	}
 	d.cut(rs.batch, 0, len(rs.batch.Offsets))
@@ -162,8 +164,9 @@ func (rs *rowDecoder) passes() []float64 {
 // sampledBatch is a batch that is being examined.
 type sampledBatch struct {
 	*stream.Batch
-	passes []float64 // as from rowDecoder.passes
-	now    time.Time
+	passes  []float64        // as from rowDecoder.passes
+	derived *planner.Deriver // has the parts of plain text
+	now     time.Time
 }
 
 // timeOf returns the event time of a row in ns, but at most the clock time. Otherwise one producer with a fast clock would
@@ -177,6 +180,8 @@ func (b sampledBatch) concerns(f *presence, row int) bool {
 
 func (b sampledBatch) has(f *presence, row int) bool {
 	switch {
+	case f.IsTextPart():
+		return b.derived.HasPart(f.ReadField, row)
 	case f.column == nil:
 		return false
 	case f.column.Form.InTexts() || stream.HasEvery(f.Path):

@@ -28,6 +28,7 @@ type decoder struct {
 	registry *registry.Client            // nil: there is none, and only records without a schema id can be read
 	layouts  map[*codec.Schema]*layout
 	file     *codec.Schema // of all records, which have no schema id; nil if no spec names one
+	isText   bool          // a spec says that the records are plain text
 }
 
 // layout is what a schema's records look like, and what decodes them.
@@ -240,7 +241,7 @@ func plainRecord(out Record, value []byte) (Record, error) {
 		return out, err
 	}
 	if text = asObject(text); !bytes.HasPrefix(text, []byte("{")) {
-		return out, fmt.Errorf("the value has no schema id, and is not JSON, line protocol or OTLP (it begins with "+
+		return out, fmt.Errorf("the value has no schema id, and is not JSON, line protocol, OTLP or text (it begins with "+
 			"%+.20q). If its schema is in a file, use -f to pass a spec that names that file", value)
 	}
 	out.Names, out.Values, err = members(codec.StrictJSON(text))

@@ -33,8 +33,10 @@ func (r *Reader) DecodeRows(ctx context.Context, rec *kgo.Record) (rows []Record
 	return rows, nil
 }
 
-// ReadAs makes the reader decode all records by the schema file of a source, if it has one.
+// ReadAs makes the reader decode all records by the schema file of a source, if it has one, or as plain text if
+// that is its format.
 func (r *Reader) ReadAs(source spec.Source) (err error) {
+	r.isText = source.Format == spec.FormatText
 	r.file, err = formats.Load(source)
 	return err
 }
@@ -75,7 +77,12 @@ func pointFirst(r *Record, columns []int) {
 func (d *decoder) valuesIn(r *kgo.Record) [][]byte {
 	_, _, _, letter := records.Origin(r)
 	result := slices.ContainsFunc(r.Headers, func(h kgo.RecordHeader) bool { return h.Key == records.HeaderWindowEnd })
-	if f, ok := formats.Recognize(r.Value); ok && f.Schemaless != nil && d.file == nil && !letter && !result && !d.framing(r.Topic).InHeaders(r.Headers) {
+	f, ok := formats.Recognize(r.Value)
+	if d.isText && len(r.Value) > 0 { // A line of a log can look like another format.
+		f = formats.Of(spec.FormatText)
+		ok = true
+	}
+	if ok && f.Schemaless != nil && d.file == nil && !letter && !result && !d.framing(r.Topic).InHeaders(r.Headers) {
 		if body, err := f.Schemaless.Body(r.Value); err == nil {
 			return f.Schemaless.Show(body)
 		}

@@ -2,8 +2,8 @@
 // format decodes the bytes of source records into the columns of a stream.Batch, and some formats also encode results.
 // Begin with the type Format in format.go.
 //
-// Each format is a package below this one: avro, protobuf, jsonschema, plainjson, influx and otlp. The package formats,
-// in the same folder, has the table that lists them. Callers such as pipeline/records and the checks look a format up
+// Each format is a package below this one: avro, protobuf, jsonschema, plainjson, influx, otlp and text. The package
+// formats, in the same folder, has the table that lists them. Callers such as pipeline/records and the checks look a format up
 // in that table, so they need no change when one is added.
 //
 // # Adding a format

@@ -3,8 +3,11 @@ package format
 import (
 	"bytes"
 	"encoding/binary"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"strings"
+	"unicode/utf8"
 
 	"github.com/aggrun/aggrun/internal/words"
 )
@@ -95,10 +98,31 @@ func otherFraming(value []byte) string {
 			return "; the value looks like " + f.name + ", which is not supported"
 		}
 	}
-	if text := bytes.TrimSpace(bytes.TrimPrefix(value, ByteOrderMark)); BeginsJSON(text, 0) {
+	if text := bytes.TrimSpace(bytes.TrimPrefix(value, ByteOrderMark)); BeginsJSON(text, 0) && !IsLogLine(text) {
 		return "; if the topic has plain JSON, write `format: json` in its source"
 	}
+	if IsReadable(value) {
+		return "; if the topic has plain text, write `format: text` in its source"
+	}
 	return ""
+}
+
+// IsReadable reports whether a value looks like text for people. It may have colours, a zero byte at the end as in C,
+// and a few letters in another encoding than UTF-8.
+func IsReadable(value []byte) bool {
+	const fewest = 10 // bytes for each one that is not UTF-8
+	text := bytes.TrimRight(value, "\x00")
+	invalid := 0
+	for _, c := range string(text) {
+		if c < ' ' && !strings.ContainsRune("\t\n\r\x1b", c) {
+			return false
+		}
+		if c == utf8.RuneError {
+			invalid++
+		}
+	}
+	// Protobuf messages often begin with the byte of a line feed.
+	return len(text) > 0 && text[0] != '\n' && invalid*fewest <= len(text)
 }
 
 // SizeError returns the error of a value that is larger than MaxValue.
@@ -121,4 +145,10 @@ func BeginsJSON(value []byte, at int) bool {
 		at++
 	}
 	return len(value) > at && (value[at] == '{' || value[at] == '[')
+}
+
+// IsLogLine reports whether a text that begins with a bracket is like "[INFO] started", and so is not meant to be JSON.
+func IsLogLine(text []byte) bool {
+	first, _, isClosed := bytes.Cut(text, []byte("]"))
+	return isClosed && text[0] == '[' && !bytes.ContainsAny(first[1:], `{["`) && !json.Valid(text)
 }

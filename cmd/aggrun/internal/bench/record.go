@@ -117,6 +117,7 @@ type encoder struct {
 	random *rand.Rand
 
 	collected bool               // Load.Collected
+	syslog    bool               // Load.Syslog
 	events    *nexmark.Generator // replaces all of the above, unless it is nil
 }
 
@@ -124,7 +125,7 @@ func (l Load) encoder(schema int32, random *rand.Rand) encoder {
 	if l.Nexmark {
 		return encoder{events: nexmark.NewGenerator(random)}
 	}
-	return encoder{schema: schema, format: l.format(), keyed: l.Keys > 0, fields: l.fields(), random: random, collected: l.Collected}
+	return encoder{schema: schema, format: l.format(), keyed: l.Keys > 0, fields: l.fields(), random: random, collected: l.Collected, syslog: l.Syslog}
 }
 
 // append writes a record with event time ms since the epoch. The value of every

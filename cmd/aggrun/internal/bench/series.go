@@ -13,10 +13,11 @@ import (
 
 // This file writes records in the formats that have series. Each key is a host, and all fields are doubles.
 
-// seriesWriters append a record in each of these formats.
+// seriesWriters append a record in each of these formats, and in plain text (logs.go).
 var seriesWriters = map[spec.Format]func(e *encoder, dst []byte, ms, key int64) []byte{
 	spec.FormatInflux: (*encoder).appendLine,
 	spec.FormatOTLP:   (*encoder).appendMetrics,
+	spec.FormatText:   (*encoder).appendLogLine,
 }
 
 // appendLine appends one line, as Telegraf writes it.

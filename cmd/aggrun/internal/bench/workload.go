@@ -26,6 +26,7 @@ type Load struct {
 	Mixed       bool        `json:"mixed"`               // fields of nine types in turn, instead of doubles
 	Counters    bool        `json:"counters,omitempty"`  // in Avro: the fields are counters
 	Collected   bool        `json:"collected,omitempty"` // in OTLP: a record is a collector's batch, with 200 data points of each field
+	Syslog      bool        `json:"syslog,omitempty"`    // in plain text: the lines are syslog, instead of an access log
 	Nexmark     bool        `json:"nexmark,omitempty"`   // the records are Nexmark events, which have fixed fields and are always plain JSON
 	Partitions  int         `json:"partitions"`          // of each topic
 	Topics      int         `json:"topics"`              //

@@ -81,6 +81,10 @@ func ownWorks() []Work {
 			text("source: {topics: [bench], format: otlp}", "window: 1s", basic)},
 		{"collector", "the same as `otlp`, but batched by a collector, with 2,000 data points from 500 series per record", 0, standard.with(func(l *Load) { l.Records, l.Rate, l.Collected = 3000, 10, true }),
 			text("source: {topics: [bench], format: otlp}", "window: 1s", basic)},
+		{"access-log", "requests, errors and bytes by route, from an nginx access log as plain text", 0,
+			standard.with(func(l *Load) { l.Records /= 3 }), accessLogSpec()},
+		{"syslog", "messages and errors by host, from syslog as plain text", 0,
+			standard.with(func(l *Load) { l.Records, l.Syslog = l.Records/3, true }), syslogSpec()},
 	}
 }
 

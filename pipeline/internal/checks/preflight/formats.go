@@ -20,7 +20,7 @@ func (c *check) otherFormat(a *Topic) error {
 	source, values := c.source(a), a.lastValues()
 	path := source.Path + ".format"
 	switch f, ok := formats.Recognize(values...); {
-	case ok && f.Name != source.Format:
+	case ok && contradicts(f, *source, values) && f.Name != spec.FormatText: // A few damaged records also look like text.
 		return stopf(finding.WrongFormat, path, "its records are %s, but the spec expects another format. Write %s",
 			f.Title, c.set(path, string(f.Name)))
 	case !source.NeedsRegistry() && len(values) > 0 && !slices.ContainsFunc(values, func(v []byte) bool { return !hasSchemaID(*source, v) }):
@@ -37,6 +37,15 @@ func (c *check) otherFormat(a *Topic) error {
 			"Remove %s, and configure the source registry", c.remove(path))
 	}
 	return nil
+}
+
+// contradicts reports whether values that were recognized as one format speak against that of their source. Numbers and
+// lines such as "GET status=200" are valid in other formats too, so only JSON objects speak against plain text.
+func contradicts(found format.Format, source spec.Source, values [][]byte) bool {
+	if source.Format == spec.FormatText {
+		return found.Name != spec.FormatText && !slices.ContainsFunc(values, func(v []byte) bool { return v[0] != '{' })
+	}
+	return found.Name != source.Format
 }
 
 // primitiveValues returns the Stop for a topic whose values are from one of Kafka's serializers for numbers.
@@ -66,7 +75,11 @@ func (c *check) doubtFormat(a *Topic, unread bool) {
 		doubt := finding.New(finding.FormatDoubtful, "Recent records from topic %s cannot be decoded, and seem to be from "+
 			"Kafka's %s. %s.", a.Name, serializers, format.PrimitiveRemedy)
 		c.warn(path, doubt.On(a.Name).Titled("Records look like binary numbers without a schema"))
-	case ok && f.Name != source.Format:
+	case ok && f.Name == spec.FormatText && source.Format != spec.FormatText && unread:
+		doubt := finding.New(finding.FormatDoubtful, "Recent records from topic %s cannot be decoded, and look like plain "+
+			"text. If they are, write %s, and take their fields from the string value under derive.", a.Name, c.set(path, string(f.Name)))
+		c.warn(path, doubt.On(a.Name).Titled("Records look like plain text"))
+	case ok && contradicts(f, *source, values) && f.Name != spec.FormatText:
 		doubt := finding.New(finding.FormatDoubtful, "Recent records from topic %s look like %s, but the spec expects "+
 			"another format, so results may be wrong. If they are %[2]s, write %s.", a.Name, f.Title, c.set(path, string(f.Name)))
 		c.warn(path, doubt.On(a.Name))

@@ -37,6 +37,7 @@ func sampleJSON(ctx context.Context, c *check, all Topics) {
 
 // warnOfJSONFields reports the names in the spec that no sample has in a type that fits.
 func (c *check) warnOfJSONFields(ctx context.Context) {
+	c.warnOfTextParts(ctx)
 	c.addRareSamples()
 	if err := errors.Join(c.plan.CheckFields(bySource(c.samples)), c.plan.CheckNames(bySource(c.samples))); err != nil {
 		c.reportMisfits("Recent records", err, c.samples, c.expectsKey(ctx), c.wasInEarlierRecord)

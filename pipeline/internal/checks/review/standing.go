@@ -42,7 +42,7 @@ func (v *version) sliceWarnings() []finding.Finding {
 
 // ofTopics are the codes that say more about topics than about what a spec computes of them.
 var ofTopics = []finding.Code{
-	finding.NumbersNotAggregated, finding.HistogramsLeftOut, finding.DecimalsUnread, finding.SinkTimestamps, finding.SinkShared, finding.SourceMirrored,
+	finding.NumbersNotAggregated, finding.HistogramsLeftOut, finding.LinesBatched, finding.DecimalsUnread, finding.SinkTimestamps, finding.SinkShared, finding.SourceMirrored,
 }
 
 // ofOpenWindows are the codes that only a takeover has.

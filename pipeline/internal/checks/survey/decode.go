@@ -29,7 +29,7 @@ type encoding struct {
 }
 
 // hasSeries reports whether the format itself says what the time, the groups and the values are.
-func (e encoding) hasSeries() bool { return e.format != "" && e.format != spec.FormatJSON }
+func (e encoding) hasSeries() bool { return e.format.Series() != nil }
 
 // decoded is a record as plain data.
 type decoded struct {
@@ -69,6 +69,7 @@ func (s *Sample) decode(ctx context.Context, registries Registries, all, recent 
 			}
 		}
 	}
+	s.preferText(by)
 	s.unreadable = s.records - len(by[s.encoding])
 	for _, d := range by[s.encoding] {
 		s.add(d, slices.Contains(recent, d.of))
@@ -84,6 +85,24 @@ func (s *Sample) decode(ctx context.Context, registries Registries, all, recent 
 			"Produce some records with data, and try again", s.records, s.topic)
 	}
 	return nil
+}
+
+// preferText counts the records that are valid in another format as plain text, if they are only some of its lines. So it
+// is with "GET status=200" in a log, and with the numbers of a sensor that is sometimes "unavailable".
+func (s *Sample) preferText(by map[encoding][]decoded) {
+	plain := encoding{format: spec.FormatText}
+	for _, other := range []encoding{{format: spec.FormatJSON}, {format: spec.FormatInflux}} {
+		isBare := func(d decoded) bool { return formats.Of(spec.FormatText).Recognize(d.of.Value) }
+		areNumbers := other.format == spec.FormatJSON && s.encoding == other && len(by[plain]) > 0
+		if !areNumbers && s.encoding != plain || slices.ContainsFunc(by[other], func(d decoded) bool { return !isBare(d) }) {
+			continue
+		}
+		for _, d := range by[other] {
+			by[plain] = append(by[plain], decoded{encoding: plain, of: d.of, values: []any{string(d.of.Value)}})
+		}
+		s.encoding = plain
+	}
+	slices.SortStableFunc(by[plain], func(a, b decoded) int { return cmp.Compare(a.of.Offset, b.of.Offset) })
 }
 
 func (s *Sample) add(d decoded, recent bool) {

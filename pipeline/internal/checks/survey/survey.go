@@ -6,7 +6,7 @@
 // Read decodes the records to plain data, so the same heuristics work for every format. Propose arranges that data in
 // columns (table.go) and guesses each setting in a file of its own: where the fields are (within.go), the event time
 // (time.go), the series (series.go), the numbers to aggregate (fields.go), the grouping (groups.go), deduplication
-// (repeats.go) and the window (window.go).
+// (repeats.go) and the window (window.go). Plain text has no fields, and is compared with known layouts (text.go).
 //
 // Propose then runs the checks of `aggrun plan` on its proposal, and tries a remedy for what they find. In this way the
 // checks remain the only judge of whether a spec works, and this package does not repeat their rules.
@@ -16,6 +16,7 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/spec"
 )
 
 // Check returns the warnings and errors of aggrun plan for a spec in YAML.
@@ -122,10 +123,16 @@ type proposal struct {
 	grouping
 	repetition
 	window
+	layout layout // of plain text
 }
 
 func guess(s *Sample, t *table, c caution) *proposal {
 	p := &proposal{Sample: s, table: t, caution: c}
+	if p.format == spec.FormatText {
+		p.chooseLayout()
+		p.chooseWindow()
+		return p
+	}
 	p.chooseWithin()
 	p.chooseTime()
 	p.chooseSeries()

@@ -28,11 +28,15 @@ func (p *proposal) write() string {
 	}
 	s.In("pipelines", func() {
 		s.In(p.name(), func() {
-			s.In("source", func() { p.writeSource(&s) })
-			p.writeGroups(&s)
-			p.writeSeries(&s)
-			p.writeWindow(&s)
-			p.writeResults(&s)
+			if p.format == spec.FormatText {
+				p.writeText(&s)
+			} else {
+				s.In("source", func() { p.writeSource(&s) })
+				p.writeGroups(&s)
+				p.writeSeries(&s)
+				p.writeWindow(&s)
+				p.writeResults(&s)
+			}
 			p.writeSink(&s)
 		})
 	})
@@ -220,6 +224,9 @@ func (p *proposal) writeTypes(s *draft.Spec) {
 	offered := p.offeredGroups()
 	switch {
 	case p.hasSeries(): // The names and tags of a series are always strings.
+	case p.layout.group != "":
+		s.Comment("The group is written with a single type, as a database needs it.")
+		s.Set("types", fmt.Sprintf("{%s: %s}", p.layout.group, spec.TypeString))
 	case len(p.groupBy) > 0:
 		s.Comment("The group is written with a single type, as a database needs it.")
 		s.Set("types", p.typesOf(p.groupBy[0]))

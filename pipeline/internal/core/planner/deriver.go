@@ -40,20 +40,22 @@ func (s *Source) NewDeriver() *Deriver {
 }
 
 // Derive evaluates the derived fields for the rows of b.
-func (r *Deriver) Derive(b *stream.Batch) { r.derive(b, len(r.derived)) }
-
-// derive evaluates the first n instances.
-func (r *Deriver) derive(b *stream.Batch, n int) {
+func (r *Deriver) Derive(b *stream.Batch) {
 	r.inputs(b)
-	for i := range n {
-		switch in := &r.source.instances[i]; {
-		case in.lookup != nil:
-			r.joinColumn(i, b)
-		case in.inTexts():
-			r.In.Texts[in.slot] = r.derived[i].Texts(&r.In)
-		default:
-			r.In.Numbers[in.slot] = r.derived[i].Numbers(&r.In)
-		}
+	for i := range r.derived {
+		r.derive(b, i)
+	}
+}
+
+// derive evaluates instance i.
+func (r *Deriver) derive(b *stream.Batch, i int) {
+	switch in := &r.source.instances[i]; {
+	case in.lookup != nil:
+		r.joinColumn(i, b)
+	case in.inTexts():
+		r.In.Texts[in.slot] = r.derived[i].Texts(&r.In)
+	default:
+		r.In.Numbers[in.slot] = r.derived[i].Numbers(&r.In)
 	}
 }
 
@@ -73,6 +75,9 @@ func (r *Deriver) inputs(b *stream.Batch) {
 	r.In.Rows = n
 	r.In.Numbers = append(r.In.Numbers[:0], b.Numbers[:s.Numbers]...)
 	r.In.Texts = append(r.In.Texts[:0], b.Texts[:s.Texts]...)
+	if s.Stamps != Absent {
+		r.In.Stamps = b.Numbers[s.Stamps]
+	}
 	for i := range s.instances {
 		if s.instances[i].inTexts() {
 			r.In.Texts = append(r.In.Texts, nil)
@@ -102,9 +107,12 @@ func (r *Deriver) addPlace(id stream.Partition, n int) {
 // strings, or group values of either type.
 func (r *Deriver) Times(b *stream.Batch) (numbers []float64, texts, values [][]byte) {
 	f := r.source.Derived[r.source.TimeIndex()]
-	i := slices.IndexFunc(r.source.instances, func(in instance) bool { return in.use == use{f.name, f.Kind} })
-	r.derive(b, i+1)
-	switch slot := r.source.instances[i].slot; f.Kind {
+	steps := r.source.timeSteps
+	r.inputs(b)
+	for _, i := range steps {
+		r.derive(b, i)
+	}
+	switch slot := r.source.instances[steps[len(steps)-1]].slot; f.Kind {
 	case expression.Text:
 		return nil, r.In.Texts[slot], nil
 	case expression.Value:

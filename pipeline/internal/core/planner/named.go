@@ -20,6 +20,11 @@ type ReadField struct {
 	// Optional says that every use provides for records without the field, or is itself an alternative after ??.
 	Optional bool
 
+	// IsGroup says of a part of a text that a group depends on it.
+	IsGroup bool
+
+	part *instance // of a derived field that takes a part of a text, and otherwise nil
+
 	isConditional bool // every use is beside a string, which may select a kind of record: type == "request" && status >= 500
 }
 
@@ -66,7 +71,7 @@ func (p Opened) ReadFields(source int) (all []ReadField) {
 	for i, f := range all {
 		all[i].InWhere = slices.ContainsFunc(s.Tests, func(c stream.Column) bool { return c.Path == f.Path })
 	}
-	return all
+	return append(all, p.textParts(s)...)
 }
 
 // isOptional reports whether a use of a field expects records that lack it.

@@ -154,6 +154,7 @@ func Compile(p spec.Pipeline, o Options) (*Plan, error) {
 		plan.addStarts(compilers)
 		for _, d := range compilers {
 			d.instantiateUnused()
+			errs = append(errs, plan.checkTextFields(d.Source)...)
 			d.noteLookupUses()
 			errs = append(errs, d.errs...)
 		}

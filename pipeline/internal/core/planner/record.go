@@ -56,12 +56,19 @@ func (d *sourceCompiler) compileRecord() (errs spec.Errors) {
 func (d *sourceCompiler) reads(e parsed, shared bool) {
 	d.measureCells(e.checked, e.checked.Type)
 	d.errs = append(d.errs, d.misreadInRecord(e.checked)...)
+	if e.checked.ReadsStamps() {
+		d.needStamps()
+	}
 	for _, r := range e.checked.Reads {
 		path := r.Name
 		if shared {
 			path = d.path(r.Name)
 		}
 		_, isDerived := d.find(r.Name)
+		if isDerived {
+			wasGuarded, wasRead := d.alwaysGuarded[r.Name]
+			d.alwaysGuarded[r.Name] = r.Guarded && (wasGuarded || !wasRead)
+		}
 		switch _, known := d.scope(r.Name); {
 		case d.neverFloat(r), d.viewOf(path, r) != noTime:
 		case r.Name == spec.OwnTime && d.declaresSpans() && (r.Clock || d.lacks(r.Name) != ""):
@@ -135,10 +142,12 @@ func (d *sourceCompiler) finish(o expression.Options) {
 	}
 	if i := d.TimeIndex(); i >= 0 {
 		d.Timing = d.columnsOf(d.Derived[i].checked)
+		d.timeSteps = d.stepsOf(use{d.Derived[i].name, d.Derived[i].Kind})
 	}
 	if d.where != nil {
 		d.Source.Where = d.where.checked.Compile(slot, o)
 		d.Tests, d.TestsTime = d.columnsOf(d.where.checked), d.readsTime(d.where.checked)
+		d.eachRead(d.where.checked, func(r expression.Read) { d.tested = append(d.tested, r.Name) })
 	}
 	if d.TestsTime {
 		d.Tests = d.TimedTests()

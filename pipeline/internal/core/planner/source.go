@@ -35,14 +35,22 @@ type Source struct {
 	TestsTime bool             // Where reads the event time, so Tests has Timing
 	Timing    []stream.Column  // that event time needs
 	Zone      *timestring.Zone // of event times without an offset
-	views     []timeView       // in which expressions read the event time
-	Groups    []GroupColumn    // of group_by, then of series
-	Matches   []GroupColumn    // of the names of group_by that window.keep has too; they are not in Groups
-	Unique    Unique           // what identifies a row
-	Inputs    []Argument       // by parts.Inputs
-	bare      map[string]int   // inputs that are only a numeric field or a derived field, by path or name
-	Starts    *Starts          // nil: its counters do not say when they started
-	fields    []stream.Field   // derived fields whose operations are computed
+	// Stamps is the slot in Batch.Numbers of the records' timestamps in seconds, which give a year to times that have none.
+	// It is Absent unless the source needs them. No decoder fills it, so it is not among the columns.
+	Stamps int
+
+	// alwaysGuarded says of each derived field that expressions read whether all of them provide for a missing value.
+	alwaysGuarded map[string]bool
+	tested        []string       // the names that where depends on
+	timeSteps     []int          // the instances that a derived event time needs, and then its own
+	views         []timeView     // in which expressions read the event time
+	Groups        []GroupColumn  // of group_by, then of series
+	Matches       []GroupColumn  // of the names of group_by that window.keep has too; they are not in Groups
+	Unique        Unique         // what identifies a row
+	Inputs        []Argument     // by parts.Inputs
+	bare          map[string]int // inputs that are only a numeric field or a derived field, by path or name
+	Starts        *Starts        // nil: its counters do not say when they started
+	fields        []stream.Field // derived fields whose operations are computed
 
 	take  []selector // fields
 	leave []selector // exclude_fields
@@ -152,6 +160,14 @@ func (s *Source) column(path string, form stream.Form) int {
 	return *next - 1
 }
 
+// needStamps gives the timestamps of the records a slot.
+func (s *Source) needStamps() {
+	if s.Stamps == Absent {
+		s.Stamps = s.Numbers
+		s.Numbers++
+	}
+}
+
 // columnIf is like column, but gives Absent if path is empty.
 func (s *Source) columnIf(path string, form stream.Form) int {
 	if path == "" {
@@ -222,7 +238,8 @@ func (s *Source) exact() []string {
 
 // compileSource checks one source by itself: its patterns, names and expressions.
 func (p *Plan) compileSource(src spec.Source) (d *sourceCompiler, errs spec.Errors) {
-	s := &Source{Spec: src, outside: map[string]string{}, bare: map[string]int{}}
+	s := &Source{Spec: src, outside: map[string]string{}, bare: map[string]int{}, Stamps: Absent}
+	s.alwaysGuarded = map[string]bool{}
 	d = &sourceCompiler{Source: s, plan: p}
 	for _, list := range []struct {
 		at    string
@@ -263,6 +280,9 @@ func (p *Plan) compileSource(src spec.Source) (d *sourceCompiler, errs spec.Erro
 		d.bindKeys(l)
 	}
 	d.addListedColumns()
+	if i := s.TimeIndex(); i >= 0 && s.Derived[i].Kind == expression.Text {
+		s.needStamps()
+	}
 	return d, append(errs, p.checkDerivedTime(s)...)
 }
 

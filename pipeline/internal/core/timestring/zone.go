@@ -61,12 +61,18 @@ func (z *Zone) Instant(local, near int64) int64 {
 // Date returns the month and the day of the month of a time in UTC, both from 1.
 func Date(at int64) (month, day int64) {
 	days := floor(at, 86400*second)
-	year := 1970 + floor(days*400, 146097) + 1 // 400 years have so many days
-	for daysBefore(year) > days {
-		year--
-	}
+	year := yearOf(days)
 	for month, day = 1, days-daysBefore(year)+1; day > monthDays(year, month); month++ {
 		day -= monthDays(year, month)
 	}
 	return month, day
+}
+
+// yearOf returns the year of a day, which is counted from the epoch.
+func yearOf(days int64) int64 {
+	year := 1970 + floor(days*400, 146097) + 1 // 400 years have so many days
+	for daysBefore(year) > days {
+		year--
+	}
+	return year
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/format/otlp"
 	"github.com/aggrun/aggrun/pipeline/internal/format/plainjson"
 	"github.com/aggrun/aggrun/pipeline/internal/format/protobuf"
+	"github.com/aggrun/aggrun/pipeline/internal/format/text"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -36,6 +37,7 @@ var All = []format.Format{
 		Name: spec.FormatInflux, Title: "line protocol", Schemaless: influx.Records{}, Recognize: influx.Recognize,
 		NewEncoder: influx.EncoderOf, ShowResult: influx.ShowResult, Writers: influx.Writers,
 	},
+	{Name: spec.FormatText, Title: "plain text", Schemaless: text.Records{}, Recognize: text.Recognize, Writers: text.Writers}, // after the formats that are also text
 	{
 		Name: spec.FormatProtobuf, Title: "Protobuf", SchemaType: "PROTOBUF", Parse: protobuf.Parse, Load: protobuf.Load,
 		Writers: protobuf.Writers, Extension: ".proto",

@@ -40,7 +40,8 @@ func (Records) Show(body []byte) [][]byte {
 // Recognize reports whether a value begins like an object or an array, or is a number.
 func Recognize(value []byte) bool {
 	_, number := scan.ParseNumber(value)
-	return number || format.BeginsJSON(trim(bytes.TrimPrefix(value, format.ByteOrderMark)), 0)
+	text := trim(bytes.TrimPrefix(value, format.ByteOrderMark))
+	return number || format.BeginsJSON(text, 0) && !format.IsLogLine(text)
 }
 
 // EncoderOf makes the encoder of a sink.

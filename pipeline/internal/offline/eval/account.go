@@ -182,7 +182,7 @@ func (r *run) conclude() error {
 		}
 	}
 	if useless {
-		return fmt.Errorf("none of the records in %s could be used", r.Name)
+		return fmt.Errorf("none of the records in %s could be used%s", r.Name, r.textAdvice())
 	}
 	return nil
 }

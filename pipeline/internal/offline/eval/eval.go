@@ -39,6 +39,9 @@ type run struct {
 	now      int64
 	accounts map[*rig.Stage]*account
 
+	pipeline spec.Pipeline // the first that reads the input
+	source   spec.Source   // of that pipeline; its format decides how the lines are read
+
 	table      *csvrecords.Reader // nil: the input is none
 	lineValues *jsonlines.Reader
 
@@ -101,14 +104,17 @@ func (r *run) add(in csvrecords.Record) error {
 	value, line := in.Value, in.Line
 	record, from := &r.records[len(r.batch)], len(r.values)
 	record.Topic, record.Timestamp, record.Offset, record.Key, record.Value = r.Topic, noTimestamp, r.read, in.Key, nil
+	if !r.Timestamp.IsZero() {
+		record.Timestamp = r.Timestamp.Truncate(time.Millisecond)
+	}
 	if r.first == nil {
 		r.first = bytes.Clone(value)
 	}
 	whyUnfit := in.Bad
-	if whyUnfit == "" && string(value) != "null" {
-		if values, err := r.writer.Value(r.values, value); err != nil {
+	if whyUnfit == "" {
+		if values, err := appendValue(r.values, value, r.writer, r.source); err != nil {
 			whyUnfit = err.Error()
-		} else {
+		} else if values != nil {
 			r.values = values
 			record.Value = values[from:len(values):len(values)]
 		}

@@ -57,6 +57,7 @@ func (r *run) prepare(all []*planner.Plan) (err error) {
 	}
 	for _, s := range r.rig.Stages {
 		r.accounts[s] = newAccount(s, r.Topic)
+		r.accounts[s].repeated.isStamped = !r.Timestamp.IsZero()
 	}
 	return r.readSpans()
 }
@@ -168,9 +169,10 @@ func (r *run) start() error {
 	}
 	r.completeSample(values)
 	for _, s := range r.rig.Stages {
-		if i, _ := s.Plan.SourceOf(r.Topic); s.Topics[r.Topic] > 0 && s.Plan.Spec.Sources[i].Time == nil {
+		if i, _ := s.Plan.SourceOf(r.Topic); s.Topics[r.Topic] > 0 && s.Plan.Spec.Sources[i].Time == nil && r.Timestamp.IsZero() {
 			return r.noTime(s.Plan.Spec, s.Plan.Spec.Sources[i])
 		}
+		r.warnOfYears(s, values)
 		warnings, err := producer.Start(r.ctx, s, map[string]*producer.Topic{r.Topic: r.writer}, map[string][][]byte{r.Topic: values})
 		if err != nil {
 			return err
@@ -184,6 +186,9 @@ func (r *run) start() error {
 }
 
 func (r *run) noTime(p spec.Pipeline, source spec.Source) error {
+	if source.Format == spec.FormatText {
+		return noTimeInText(p, source)
+	}
 	path := source.Path + ".time"
 	flag, edits := "FIELD", []advice.Edit{advice.Set(path, "FIELD")}
 	name, unit := timeIn(r.first)
@@ -224,4 +229,4 @@ func timeIn(object []byte) (name, unit string) {
 }
 
 var errNoRecords = errors.New("the input has no records; expected one JSON record per line, a JSON array of records, " +
-	"or CSV with a header")
+	"CSV with a header, or lines of text for `format: text`")

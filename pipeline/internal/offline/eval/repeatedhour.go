@@ -17,8 +17,10 @@ import (
 type repeatedHour struct {
 	source   *planner.Source
 	suspects lines
-	refuted  bool  // other lines show that the suspects have another explanation
-	previous int64 // the event time of the previous row, in ns
+	refuted  bool // other lines show that the suspects have another explanation
+	// isStamped says that all lines have the timestamp of --timestamp, which may put both hours into the second one.
+	isStamped bool
+	previous  int64 // the event time of the previous row, in ns
 }
 
 func (h *repeatedHour) add(at int64, line int) {
@@ -34,6 +36,12 @@ func (h *repeatedHour) add(at int64, line int) {
 func (h *repeatedHour) addInZone(at int64, line int) {
 	zone := h.source.Zone
 	local := zone.Local(at)
+	if h.isStamped {
+		if zone.Instant(local, math.MinInt64) != zone.Instant(local, math.MaxInt64) {
+			h.suspects.add(line)
+		}
+		return
+	}
 	if zone.Instant(local, math.MaxInt64) > at {
 		h.suspects.add(line)
 	}
@@ -57,7 +65,11 @@ func (h *repeatedHour) addWithoutZone(at int64, line int) {
 
 // warning returns "" if there is nothing to warn of.
 func (h *repeatedHour) warning() string {
-	const consequence = "If these are local times, both hours were counted in the first one, so the results around it are wrong. " +
+	hour := "the first one"
+	if h.isStamped {
+		hour = "one of them"
+	}
+	consequence := "If these are local times, both hours were counted in " + hour + ", so the results around it are wrong. " +
 		"Use times with a UTC offset, such as 2025-10-26T02:30+01:00, or a field with Unix time."
 	switch {
 	case h.refuted || h.suspects.n == 0:

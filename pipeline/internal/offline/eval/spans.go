@@ -69,12 +69,12 @@ func (r *run) spanRecords(from spec.Source) (records []*kgo.Record, lines []int,
 	for values := jsonlines.NewReader(r.Spans); err == nil; {
 		var value []byte
 		var line int
-		if value, line, err = values.Next(); errors.Is(err, io.EOF) {
+		if value, line, err = nextValue(values, from); errors.Is(err, io.EOF) {
 			return records, lines, nil
 		}
 		record := &kgo.Record{Topic: from.Topics[0], Offset: int64(len(records)), Timestamp: time.Unix(0, 0)}
-		if err == nil && string(value) != "null" {
-			record.Value, err = writer.Value([]byte{}, value)
+		if err == nil {
+			record.Value, err = appendValue([]byte{}, value, writer, from)
 		}
 		if err != nil {
 			return nil, nil, spec.Errors{r.spanError(line, err.Error())}

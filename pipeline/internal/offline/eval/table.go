@@ -16,6 +16,7 @@ import (
 	"github.com/aggrun/aggrun/internal/jsonlines"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/offline/producer"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -27,7 +28,10 @@ func (r *run) open(plans []*planner.Plan) error {
 	if r.Waits {
 		in = &pipe{ctx: r.ctx, from: in, pause: r.pause}
 	}
-	if source, _ := plans[0].SourceOf(r.Topic); plans[0].Spec.Sources[source].Format.Series() == nil {
+	source, _ := plans[0].SourceOf(r.Topic)
+	r.pipeline = plans[0].Spec
+	r.source = r.pipeline.Sources[source]
+	if r.source.Format.Series() == nil && r.source.Format != spec.FormatText {
 		text, err := jsonlines.InUTF8(in)
 		if err == nil {
 			r.table, in, err = csvrecords.Open(text, r.tableOptions(plans))
@@ -45,8 +49,27 @@ func (r *run) next() (record csvrecords.Record, err error) {
 	if r.table != nil {
 		return r.table.Next()
 	}
-	record.Value, record.Line, err = r.lineValues.Next()
+	record.Value, record.Line, err = nextValue(r.lineValues, r.source)
 	return record, err
+}
+
+// nextValue returns the next value of a file that has the records of a source.
+func nextValue(values *jsonlines.Reader, of spec.Source) (value []byte, line int, err error) {
+	if of.Format == spec.FormatText {
+		return values.NextLine()
+	}
+	return values.Next()
+}
+
+// appendValue appends the value of the record that a line stands for. It returns nil for a tombstone.
+func appendValue(dst, line []byte, writer *producer.Topic, of spec.Source) ([]byte, error) {
+	switch {
+	case of.Format == spec.FormatText: // Such a line is no JSON, even if it is null or has quotes.
+		return append(dst, line...), nil
+	case string(line) == "null":
+		return nil, nil
+	}
+	return writer.Value(dst, line)
 }
 
 // inputError adds the place to an error of the input. Line 0 is all of it.

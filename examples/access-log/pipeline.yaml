@@ -1,0 +1,23 @@
+# This pipeline reads the access log of nginx or Apache as plain text, one line for each record:
+#   203.0.113.7 - - [24/Dec/2026:18:00:00 +0100] "GET /users/42?tab=1 HTTP/1.1" 200 512 "-" "curl/8.5"
+pipelines:
+  routes:
+    source:
+      topics: access-log
+      format: text
+      derive:
+        at: epoch(extract(value, `\[(.*?)\]`))
+        # Apache writes a quote inside the request as \", so the first quote may not be its end.
+        request: extract(value, `"((?:[^"\\]|\\.)*)"`)
+        response: extract(value, `"(?:[^"\\]|\\.)*" (\d+ \S+)`)
+        status: number(split(response, " ", 0))
+        bytes: number(split(response, " ", 1)) ?? 0  # Apache writes - for 0.
+        path: extract(request, `^[A-Z]+ (/[^ ?]*)`)  # Scanners send requests without a path.
+        route: replace_regex(path, `/\d+\b`, "/:id") ?? "other"
+      time: at
+    group_by: route
+    window: 1m
+    aggregates:
+      errors: count_if(status >= 500)
+      bytes_sent: sum(bytes)
+    sink: routes-1m

@@ -1,0 +1,4 @@
+tests:
+  access-log:
+    records: input.jsonl
+    results: expected.jsonl

@@ -1,0 +1,4 @@
+tests:
+  syslog:
+    records: input.jsonl
+    results: expected.jsonl

@@ -1,0 +1,72 @@
+package expression
+
+import (
+	"math"
+	"slices"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/timestring"
+)
+
+// This file gives epoch the timestamp of each record, from which a time of syslog gets its year. The timestamp is no name
+// of the tree, so the text, the digest and the reads of an expression do not show it.
+
+// stamps is the term of Input.Stamps. The virtual machine binds it as a variable, so it has no function for a row.
+var stamps = &term{fn: &primitive{step: func(out int, _ []int) func(*frame) {
+	return func(f *frame) {
+		column := f.numbers[out][:f.n]
+		for row := range column {
+			column[row] = stampAt(f.stamps, row)
+		}
+	}
+}}}
+
+func stampAt(stamps []float64, row int) float64 {
+	if stamps == nil {
+		return nan
+	}
+	return stamps[row]
+}
+
+// ReadsStamps reports whether the expression needs Input.Stamps.
+func (c *Checked) ReadsStamps() bool {
+	terms, _ := c.root.sequence()
+	return slices.Contains(terms, stamps)
+}
+
+// epoch lowers a call of epoch, or its rest. A constant always has a year, so it is computed at once.
+func (l *lowering) epoch(fn *primitive, n *node) *term {
+	text := l.value(n.args[0])
+	if text.constant != nil {
+		return apply(fn, text, constant(nan))
+	}
+	return apply(fn, text, stamps)
+}
+
+// epochNear is epoch for a record with a timestamp, which is in seconds, or NaN if there is none.
+func epochNear(s []byte, stamp float64) (seconds, rest float64) {
+	if s == nil {
+		return nan, nan
+	}
+	yearless, ok := timestring.ParseYearless(s)
+	if !ok {
+		return epoch(s)
+	}
+	if math.IsNaN(stamp) {
+		return nan, 0
+	}
+	ns, ok := yearless.Near(int64(stamp) * 1e9)
+	if !ok {
+		return nan, 0
+	}
+	return timestring.Seconds(ns, 1e9)
+}
+
+func epochSecondsNear(s []byte, stamp float64) float64 {
+	seconds, _ := epochNear(s, stamp)
+	return seconds
+}
+
+func epochRestNear(s []byte, stamp float64) float64 {
+	_, rest := epochNear(s, stamp)
+	return rest
+}

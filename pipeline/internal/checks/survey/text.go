@@ -1,0 +1,163 @@
+package survey
+
+// This file proposes a spec for plain text. Its records have no fields to compare, so they are matched against the
+// layouts that most logs have.
+
+import (
+	"regexp"
+	"slices"
+	"time"
+
+	"github.com/aggrun/aggrun/internal/draft"
+	"github.com/aggrun/aggrun/pipeline/internal/core/timestring"
+	"github.com/aggrun/aggrun/pipeline/internal/format"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// layout is a kind of line, and the settings that suit it.
+type layout struct {
+	title string
+	// stamp is a regular expression that recognizes a line. Its group is the time, if the line has one.
+	stamp     string
+	derive    [][2]string
+	group     string
+	aggregate [][2]string
+}
+
+// timeField is the name of the derived event time.
+const timeField = "at"
+
+var perSecond = [2]string{rate, "count() / window_size()"}
+
+// layouts are in the order in which they are tried. The last one matches every line.
+var layouts = []layout{
+	{
+		title: "The lines are an access log, as nginx and Apache write it.",
+		stamp: `^\S+ \S+ .*?\[(\d\d/\w{3}/\d{4}:[^]]+)\] "`,
+		derive: [][2]string{
+			{"method", "extract(value, `\\] \"([A-Z]+) `) ?? \"other\""},
+			{"path", "extract(value, `\\] \"[A-Z]+ (/[^ ?\"]*)`) ?? \"other\""},
+			{"status", "number(extract(value, `\" ([0-9]{3}) [-0-9]`))"},
+			{"bytes", "number(extract(value, `\" [0-9]{3} ([0-9]+)`)) ?? 0"},
+		},
+		group:     "status",
+		aggregate: [][2]string{perSecond, {"bytes_sent", "sum(bytes)"}},
+	},
+	{
+		title:     "The lines are syslog messages in the format of RFC 5424.",
+		stamp:     `^<\d+>1 (\S+) `,
+		derive:    [][2]string{{"host", `split(value, " ", 2)`}, {"program", `split(value, " ", 3)`}},
+		group:     "host",
+		aggregate: [][2]string{perSecond},
+	},
+	{
+		title: "The lines are syslog messages.",
+		stamp: `^(?:<\d+>)?(\w{3} +\d+ \d\d:\d\d:[\d.]+|\d{4}-\d\d-\d\dT\S+) \S+ [^ :]+:`,
+		derive: [][2]string{
+			{"host", "extract(value, `:[0-9]{2}\\S* (\\S+)`)"},
+			{"program", "extract(value, `:[0-9]{2}\\S* \\S+ ([^ :[]+)`)"},
+		},
+		group:     "host",
+		aggregate: [][2]string{perSecond},
+	},
+	{
+		title:     "The lines are numbers. number() gives a missing value for any other text, such as \"unavailable\".",
+		stamp:     `^\s*[-+]?\.?\d[\d.eE+-]*\s*$`,
+		derive:    [][2]string{{"reading", "number(value)"}},
+		aggregate: [][2]string{{"mean", "mean(reading)"}, {"min", "min(reading)"}, {"max", "max(reading)"}},
+	},
+	{
+		title: "The lines have no known layout, so they are only counted. Take their fields apart under derive, with " +
+			`expressions such as split(value, ",", 0) or extract(value, "user=([a-z]+)").`,
+		aggregate: [][2]string{perSecond},
+	},
+}
+
+// chooseLayout finds the layout of most lines, and takes the event time from them if nearly all have a usable one.
+func (p *proposal) chooseLayout() {
+	for _, r := range p.rows {
+		p.stamps = append(p.stamps, stamp{r.of.Partition, r.of.Timestamp})
+	}
+	for _, l := range layouts {
+		matches, stamps := p.match(regexp.MustCompile(l.stamp))
+		if 2*matches <= len(p.rows) {
+			continue
+		}
+		p.layout = l
+		isUsable := float64(len(stamps)) >= mostRows*float64(len(p.rows)) && disorder(stamps) <= maxDisorder
+		if isUsable && !p.has(kafkaTime) {
+			p.timeField = timeField
+			p.stamps = stamps
+		}
+		return
+	}
+}
+
+// match returns how many lines match a pattern, and the times in its group that are not in the future.
+func (p *proposal) match(pattern *regexp.Regexp) (matches int, stamps []stamp) {
+	for _, r := range p.rows {
+		found := pattern.FindSubmatch(r.of.Value)
+		if found == nil {
+			continue
+		}
+		matches++
+		if len(found) < 2 {
+			continue
+		}
+		at, ok := timeOfLine(found[1], r.of.Timestamp)
+		if ok && at.Sub(p.taken) < maxAhead {
+			stamps = append(stamps, stamp{r.of.Partition, at})
+		}
+	}
+	return matches, stamps
+}
+
+func timeOfLine(text []byte, timestamp time.Time) (at time.Time, ok bool) {
+	if yearless, isYearless := timestring.ParseYearless(text); isYearless {
+		ns, ok := yearless.Near(timestamp.UnixNano())
+		return time.Unix(0, ns), ok
+	}
+	ns, err := format.TimeOfText(text)
+	return time.Unix(0, ns), err == nil
+}
+
+// writeText writes all settings but the sink.
+func (p *proposal) writeText(s *draft.Spec) {
+	s.In("source", func() {
+		s.Set("topics", draft.Scalar(p.topic))
+		s.Comment("Each record is one string, named value. %s", p.layout.title)
+		s.Set("format", string(spec.FormatText))
+		p.writeParts(s)
+		if p.timeField == "" {
+			s.Comment("Event time is the record's Kafka timestamp, because the lines show no usable time.")
+			return
+		}
+		s.Comment("A time without an offset is read as UTC. For another zone, write {field: %s, timezone: Europe/Berlin}.", timeField)
+		s.Set("time", timeField)
+	})
+	if p.layout.group == "" {
+		s.Comment("All records are aggregated together. For a result per record key, uncomment the line below.")
+		s.Offer("group_by", "$key")
+	} else {
+		s.Comment("You can also group by the other derived fields.")
+		s.Set("group_by", p.layout.group)
+	}
+	p.writeWindow(s)
+	s.SetMap("aggregates", p.layout.aggregate)
+}
+
+// writeParts writes the derived fields as plain YAML, because quotes would double every backslash.
+func (p *proposal) writeParts(s *draft.Spec) {
+	parts := slices.Clone(p.layout.derive)
+	if p.timeField != "" {
+		parts = slices.Insert(parts, 0, [2]string{timeField, "extract(value, `" + p.layout.stamp + "`)"})
+	}
+	if len(parts) == 0 {
+		return
+	}
+	s.In("derive", func() {
+		for _, part := range parts {
+			s.Set(part[0], part[1])
+		}
+	})
+}
