@@ -59,7 +59,7 @@ in --time Date+Time. Columns without a name are called column_1, column_2 and so
 	fs := c.Flags()
 	o.bind(fs)
 	fs.StringVar(&o.time, "time", "", "take event time from `FIELD[:UNIT]`, like source.time; UNIT is s, ms, us or ns")
-	fs.Var(&o.timestamp, "timestamp", "give every line this Kafka timestamp, such as 2026-12-24 or now; times of syslog take their year from it")
+	fs.Var(&o.timestamp, "timestamp", "give every line this Kafka timestamp, such as 2025-12-24 or now; times of syslog take their year from it")
 	fs.StringVar(&o.Topic, "topic", "", "treat the lines as records of `TOPIC`, if the specs read several topics")
 	fs.StringVar(&o.SpansName, "spans", "", "read the records for window.from from `FILE`, one per line")
 	fs.StringVar(&o.Only, "only", "", "print only the results of the pipeline `NAME`")
@@ -88,7 +88,7 @@ func (o *evalOptions) run(ctx context.Context, s streams, path string) error {
 	}
 	o.Timestamp = o.timestamp.Time(time.UTC, time.Now())
 	if o.timestamp.Given() && o.Timestamp.Unix() <= 0 {
-		return fmt.Errorf("--timestamp %s: expected a time after 1970, such as 2026-12-24 or now", &o.timestamp)
+		return fmt.Errorf("--timestamp %s: expected a time after 1970, such as 2025-12-24 or now", &o.timestamp)
 	}
 	file, err := o.open(path)
 	if err != nil {

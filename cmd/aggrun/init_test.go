@@ -22,7 +22,7 @@ type initCase struct {
 	age     time.Duration // of the last one
 	setting string        // of the topic, as NAME=VALUE
 	// values are used in turn. <i> is the number of the record, <g> that modulo 3, <x> a fraction that goes up and down, and
-	// <s>, <ms>, <ns> and <iso> are its time.
+	// <s>, <ms>, <ns>, <iso>, <clf> and <syslog> are its time.
 	values  []string
 	want    []string // parts of the spec
 	refusal string   // part of the error, if there is no spec
@@ -85,6 +85,17 @@ var initCases = []initCase{
 	},
 	{topic: "wraps", every: time.Minute, values: wrapping(), want: []string{`increase_octets: "increase(octets, `}},
 	{topic: "bare", values: []string{"<x>"}, want: []string{"fields: [value]"}},
+	{topic: "gaps", values: []string{"<x>\n", "<x>\n", "unavailable"}, want: []string{"format: text", "reading: number(value)"}},
+	{
+		topic: "access",
+		values: []string{
+			`2001:db8::<g> - - [<clf>] "GET /users/<i> HTTP/1.1" 200 <i> "-" "curl/8.5"` + "\n", `192.0.2.1 - - [<clf>] "\x16\x03" 400 - "-" "-"`,
+		},
+		want: []string{"format: text", "time: at", "group_by: status", "sum(bytes)"},
+	},
+	{topic: "rfc3164", values: []string{"<38><syslog> web-<g> sshd[<i>]: bye", "<syslog> db cron: ran"}, want: []string{"time: at", "group_by: host"}},
+	{topic: "rfc5424", values: []string{"<165>1 <iso> web-<g> app 7 - - started"}, want: []string{"time: at", "group_by: host"}},
+	{topic: "prose", values: []string{"[INFO] job <i> is done", "GET status=200", "all is well"}, want: []string{"format: text", "no known layout"}},
 	{topic: "waves", values: []string{`{"w":[<x>` + strings.Repeat(",1", 20) + `]}`}, want: []string{`max_w: "max(w[*])"`}},
 	{topic: "logs", values: []string{`{"message":"line <i>"}`}, want: []string{"count() / window_size()"}},
 	{
@@ -167,7 +178,8 @@ func (tc initCase) fill(t *testing.T, client *kgo.Client) {
 		r := &kgo.Record{Topic: tc.topic, Key: []byte("k"), Timestamp: now.Add(-time.Duration(n-i) * time.Second)}
 		if value := tc.values[i%len(tc.values)]; value != "" {
 			r.Value = []byte(strings.NewReplacer(
-				"<i>", fmt.Sprint(10+i), "<g>", fmt.Sprint(i%3), "<x>", fmt.Sprint(float64(i*7%30)+0.5), "<iso>", at.Format(time.RFC3339),
+				"<i>", fmt.Sprint(10+i), "<g>", fmt.Sprint(i%3), "<x>", fmt.Sprint(float64(i*7%30)+0.5),
+				"<clf>", at.Format("02/Jan/2006:15:04:05 -0700"), "<syslog>", at.UTC().Format(time.Stamp), "<iso>", at.Format(time.RFC3339),
 				"<s>", fmt.Sprint(at.Unix()), "<ms>", fmt.Sprint(at.UnixMilli()), "<ns>", fmt.Sprint(at.UnixNano()),
 			).Replace(value))
 		}

@@ -1,5 +1,5 @@
 # This pipeline reads the access log of nginx or Apache as plain text, one line for each record:
-#   203.0.113.7 - - [24/Dec/2026:18:00:00 +0100] "GET /users/42?tab=1 HTTP/1.1" 200 512 "-" "curl/8.5"
+#   203.0.113.7 - - [24/Dec/2025:18:00:00 +0100] "GET /users/42?tab=1 HTTP/1.1" 200 512 "-" "curl/8.5"
 pipelines:
   routes:
     source:

@@ -1,6 +1,6 @@
 # This pipeline reads syslog as plain text, in the old format (RFC 3164) and in the new one (RFC 5424):
 #   <38>Dec 24 18:00:00 web-1 sshd[812]: Accepted publickey for deploy
-#   <165>1 2026-12-24T18:00:00.003+01:00 db-1 postgres 77 - - checkpoint complete
+#   <165>1 2025-12-24T18:00:00.003+01:00 db-1 postgres 77 - - checkpoint complete
 pipelines:
   hosts:
     source:

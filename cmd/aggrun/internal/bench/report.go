@@ -10,6 +10,7 @@ import (
 	"text/tabwriter"
 
 	"github.com/aggrun/aggrun/internal/words"
+	"github.com/aggrun/aggrun/spec"
 )
 
 // Report has everything that was measured. The names in its JSON do not change.
@@ -99,6 +100,8 @@ func (o *Outcome) describe(w io.Writer) {
 	}
 	if l.Plain {
 		what[0] += " as plain JSON"
+	} else if l.Format == spec.FormatText { // A line has no fields.
+		what[0] = "plain text"
 	} else if l.Format != "" {
 		what[0] += " as " + string(l.Format)
 	}

@@ -29,6 +29,7 @@ type instance struct {
 	checked *expression.Checked
 	expr    *expression.Expression
 	slot    int
+	isRead  bool // something has asked slotOf for its column
 	// A column of a lookup table has these instead of expr, and its checked only lists what the key reads.
 	lookup *Lookup
 	cells  *join.Cells
@@ -192,9 +193,10 @@ func (s *Source) derivedAround(path string) string {
 	return ""
 }
 
-// slotOf gives the column of an instance, or Absent.
+// slotOf gives the column of an instance, or Absent. It may be called only while the plan is compiled.
 func (s *Source) slotOf(u use) int {
 	if in := s.instance(u); in != nil {
+		in.isRead = true
 		return in.slot
 	}
 	return Absent

@@ -43,7 +43,11 @@ func (s *Source) NewDeriver() *Deriver {
 func (r *Deriver) Derive(b *stream.Batch) {
 	r.inputs(b)
 	for i := range r.derived {
-		r.derive(b, i)
+		// The decoder has already computed the event time, which may have cost a regular expression.
+		isOnlyTime := i == r.source.timeInstance() && !r.source.instances[i].isRead
+		if !isOnlyTime {
+			r.derive(b, i)
+		}
 	}
 }
 
@@ -107,12 +111,11 @@ func (r *Deriver) addPlace(id stream.Partition, n int) {
 // strings, or group values of either type.
 func (r *Deriver) Times(b *stream.Batch) (numbers []float64, texts, values [][]byte) {
 	f := r.source.Derived[r.source.TimeIndex()]
-	steps := r.source.timeSteps
 	r.inputs(b)
-	for _, i := range steps {
+	for _, i := range r.source.timeSteps {
 		r.derive(b, i)
 	}
-	switch slot := r.source.instances[steps[len(steps)-1]].slot; f.Kind {
+	switch slot := r.source.instances[r.source.timeInstance()].slot; f.Kind {
 	case expression.Text:
 		return nil, r.In.Texts[slot], nil
 	case expression.Value:
@@ -120,6 +123,14 @@ func (r *Deriver) Times(b *stream.Batch) (numbers []float64, texts, values [][]b
 	default:
 		return r.In.Numbers[slot], nil, nil
 	}
+}
+
+// timeInstance is the index of the instance that holds event time, or -1 if none does.
+func (s *Source) timeInstance() int {
+	if len(s.timeSteps) == 0 {
+		return -1
+	}
+	return s.timeSteps[len(s.timeSteps)-1]
 }
 
 // TimeIndex is the index in Derived of the field that holds event time, or -1 if none does.

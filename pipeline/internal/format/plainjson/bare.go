@@ -31,6 +31,12 @@ func isBare(text []byte) bool {
 	return string(text) != "null" && (number || json.Valid(text))
 }
 
+// isLineOfText reports whether a body that is not JSON looks like a line of a log, rather than like a damaged record.
+func isLineOfText(body []byte) bool {
+	const shortest = 16 // bytes
+	return len(body) >= shortest && !Recognize(body) && !json.Valid(body) && format.IsReadable(body)
+}
+
 func (d *Decoder) bareRecord(t *format.Cursor, body []byte) error {
 	if _, number := scan.ParseNumber(body); !d.bare.others && (!number || !d.bare.numbers) {
 		return fmt.Errorf("%.40q is not a JSON object; to read a bare value, refer to it in the spec as the field %q", trim(body), format.BareField)

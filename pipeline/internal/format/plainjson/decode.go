@@ -147,6 +147,9 @@ func (d *Decoder) record(t *format.Cursor, body []byte) error {
 		return d.bareRecord(t, body)
 	}
 	values, err := d.scanner.Scan(body)
+	if err != nil && isLineOfText(body) {
+		return fmt.Errorf("%w; if the topic has plain text, write `format: text` in its source", err)
+	}
 	if err != nil {
 		return err
 	}
