@@ -93,7 +93,7 @@ var initCases = []initCase{
 		},
 		want: []string{"format: text", "time: at", "group_by: status", "sum(bytes)"},
 	},
-	{topic: "rfc3164", values: []string{"<38><syslog> web-<g> sshd[<i>]: bye", "<syslog> db cron: ran"}, want: []string{"time: at", "group_by: host"}},
+	{topic: "rfc3164", values: []string{"<38><syslog> web-<g> sshd[<i>]: bye", "<syslog> db cron: ran", "<30>1 <iso> db app - - - up"}, want: []string{"time: at", "group_by: host"}},
 	{topic: "rfc5424", values: []string{"<165>1 <iso> web-<g> app 7 - - started"}, want: []string{"time: at", "group_by: host"}},
 	{topic: "prose", values: []string{"[INFO] job <i> is done", "GET status=200", "all is well"}, want: []string{"format: text", "no known layout"}},
 	{topic: "waves", values: []string{`{"w":[<x>` + strings.Repeat(",1", 20) + `]}`}, want: []string{`max_w: "max(w[*])"`}},

@@ -6,13 +6,12 @@ pipelines:
       topics: access-log
       format: text
       derive:
-        at: epoch(extract(value, `\[(.*?)\]`))
-        # Apache writes a quote inside the request as \", so the first quote may not be its end.
-        request: extract(value, `"((?:[^"\\]|\\.)*)"`)
-        response: extract(value, `"(?:[^"\\]|\\.)*" (\d+ \S+)`)
-        status: number(split(response, " ", 0))
-        bytes: number(split(response, " ", 1)) ?? 0  # Apache writes - for 0.
-        path: extract(request, `^[A-Z]+ (/[^ ?]*)`)  # Scanners send requests without a path.
+        at: epoch(split(split(value, "[", 1), "]", 0))
+        # This is the request with its status and size. Apache writes a quote inside it as \".
+        exchange: extract(value, `"((?:[^"\\]|\\.)*" \d+ \S+)`)
+        status: number(split(exchange, " ", -2))
+        bytes: number(split(exchange, " ", -1)) ?? 0  # Apache writes - for 0.
+        path: extract(exchange, `^[A-Z]+ (/[^ ?"]*)`)  # Scanners send requests without a path.
         route: replace_regex(path, `/\d+\b`, "/:id") ?? "other"
       time: at
     group_by: route

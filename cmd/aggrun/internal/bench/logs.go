@@ -11,12 +11,11 @@ import (
 func accessLogSpec() string {
 	return text(
 		"source:", "  topics: [bench]", "  format: text", "  time: at", "  derive:",
-		"    at: epoch(extract(value, `\\[(.*?)\\]`))",
-		"    request: extract(value, `\"((?:[^\"\\\\]|\\\\.)*)\"`)",
-		"    response: extract(value, `\"(?:[^\"\\\\]|\\\\.)*\" (\\d+ \\S+)`)",
-		"    status: number(split(response, \" \", 0))",
-		"    bytes: number(split(response, \" \", 1)) ?? 0",
-		"    path: extract(request, `^[A-Z]+ (/[^ ?]*)`)",
+		"    at: epoch(split(split(value, \"[\", 1), \"]\", 0))",
+		"    exchange: extract(value, `\"((?:[^\"\\\\]|\\\\.)*\" \\d+ \\S+)`)",
+		"    status: number(split(exchange, \" \", -2))",
+		"    bytes: number(split(exchange, \" \", -1)) ?? 0",
+		"    path: extract(exchange, `^[A-Z]+ (/[^ ?\"]*)`)",
 		"    route: replace_regex(path, `/\\d+\\b`, \"/:id\") ?? \"other\"",
 		"group_by: route", "window: 1s", "aggregates: {errors: count_if(status >= 500), bytes_sent: sum(bytes)}",
 	)

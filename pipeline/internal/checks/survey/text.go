@@ -4,6 +4,7 @@ package survey
 // layouts that most logs have.
 
 import (
+	"bytes"
 	"regexp"
 	"slices"
 	"time"
@@ -16,9 +17,9 @@ import (
 
 // layout is a kind of line, and the settings that suit it.
 type layout struct {
-	title string
-	// stamp is a regular expression that recognizes a line. Its group is the time, if the line has one.
-	stamp     string
+	title     string
+	line      string // a regular expression that recognizes such a line
+	stamp     string // a regular expression whose group is the time of the line, or ""
 	derive    [][2]string
 	group     string
 	aggregate [][2]string
@@ -27,42 +28,41 @@ type layout struct {
 // timeField is the name of the derived event time.
 const timeField = "at"
 
+// syslogTime matches the time of RFC 3164, and the one that rsyslog writes in its place.
+const syslogTime = `\w{3} +\d+ \d\d:\d\d:[\d.]+|\d{4}-\d\d-\d\dT\S+`
+
 var perSecond = [2]string{rate, "count() / window_size()"}
 
 // layouts are in the order in which they are tried. The last one matches every line.
 var layouts = []layout{
 	{
 		title: "The lines are an access log, as nginx and Apache write it.",
-		stamp: `^\S+ \S+ .*?\[(\d\d/\w{3}/\d{4}:[^]]+)\] "`,
+		line:  `^\S+ \S+ .*?\[\d\d/\w{3}/\d{4}:[^]]+\] "`,
+		stamp: `\[(.*?)\]`,
 		derive: [][2]string{
-			{"method", "extract(value, `\\] \"([A-Z]+) `) ?? \"other\""},
-			{"path", "extract(value, `\\] \"[A-Z]+ (/[^ ?\"]*)`) ?? \"other\""},
-			{"status", "number(extract(value, `\" ([0-9]{3}) [-0-9]`))"},
-			{"bytes", "number(extract(value, `\" [0-9]{3} ([0-9]+)`)) ?? 0"},
+			{"exchange", "extract(value, `\"((?:[^\"\\\\]|\\\\.)*\" \\d+ \\S+)`)"},
+			{"status", `number(split(exchange, " ", -2))`},
+			{"bytes", `number(split(exchange, " ", -1)) ?? 0`},
+			{"path", "extract(exchange, `^[A-Z]+ (/[^ ?\"]*)`) ?? \"other\""},
 		},
 		group:     "status",
 		aggregate: [][2]string{perSecond, {"bytes_sent", "sum(bytes)"}},
 	},
 	{
-		title:     "The lines are syslog messages in the format of RFC 5424.",
-		stamp:     `^<\d+>1 (\S+) `,
-		derive:    [][2]string{{"host", `split(value, " ", 2)`}, {"program", `split(value, " ", 3)`}},
-		group:     "host",
-		aggregate: [][2]string{perSecond},
-	},
-	{
 		title: "The lines are syslog messages.",
-		stamp: `^(?:<\d+>)?(\w{3} +\d+ \d\d:\d\d:[\d.]+|\d{4}-\d\d-\d\dT\S+) \S+ [^ :]+:`,
+		// Many programs begin their lines with a time, so syslog also needs its priority, or a host and a tag.
+		line:  `^(?:<\d+>(?:1 \S+|` + syslogTime + `) \S+ |(?:` + syslogTime + `) \S+ [^ :]+:)`,
+		stamp: `^(?:<\d+>(?:1 )?)?(\w{3} +\d+ \S+|\S+)`,
 		derive: [][2]string{
-			{"host", "extract(value, `:[0-9]{2}\\S* (\\S+)`)"},
-			{"program", "extract(value, `:[0-9]{2}\\S* \\S+ ([^ :[]+)`)"},
+			{"host", "extract(value, `^(?:<\\d+>(?:1 )?)?(?:\\w{3} +\\d+ )?\\S+ (\\S+)`)"},
+			{"program", "extract(value, `^(?:<\\d+>(?:1 )?)?(?:\\w{3} +\\d+ )?\\S+ \\S+ ([^ :[]+)`)"},
 		},
 		group:     "host",
 		aggregate: [][2]string{perSecond},
 	},
 	{
 		title:     "The lines are numbers. number() gives a missing value for any other text, such as \"unavailable\".",
-		stamp:     `^\s*[-+]?\.?\d[\d.eE+-]*\s*$`,
+		line:      `^\s*[-+]?\.?\d[\d.eE+-]*\s*$`,
 		derive:    [][2]string{{"reading", "number(value)"}},
 		aggregate: [][2]string{{"mean", "mean(reading)"}, {"min", "min(reading)"}, {"max", "max(reading)"}},
 	},
@@ -79,7 +79,7 @@ func (p *proposal) chooseLayout() {
 		p.stamps = append(p.stamps, stamp{r.of.Partition, r.of.Timestamp})
 	}
 	for _, l := range layouts {
-		matches, stamps := p.match(regexp.MustCompile(l.stamp))
+		matches, stamps := p.match(l)
 		if 2*matches <= len(p.rows) {
 			continue
 		}
@@ -93,14 +93,17 @@ func (p *proposal) chooseLayout() {
 	}
 }
 
-// match returns how many lines match a pattern, and the times in its group that are not in the future.
-func (p *proposal) match(pattern *regexp.Regexp) (matches int, stamps []stamp) {
+// match returns how many lines have a layout, and those of their times that are not in the future.
+func (p *proposal) match(l layout) (matches int, stamps []stamp) {
+	line := regexp.MustCompile(l.line)
+	timeIn := regexp.MustCompile(l.stamp)
 	for _, r := range p.rows {
-		found := pattern.FindSubmatch(r.of.Value)
-		if found == nil {
+		text := bytes.TrimPrefix(r.of.Value, format.ByteOrderMark)
+		if !line.Match(text) {
 			continue
 		}
 		matches++
+		found := timeIn.FindSubmatch(text)
 		if len(found) < 2 {
 			continue
 		}
