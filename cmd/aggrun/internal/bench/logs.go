@@ -12,11 +12,11 @@ func accessLogSpec() string {
 	return text(
 		"source:", "  topics: [bench]", "  format: text", "  time: at", "  derive:",
 		"    at: epoch(split(split(value, \"[\", 1), \"]\", 0))",
-		"    exchange: extract(value, `\"((?:[^\"\\\\]|\\\\.)*\" \\d+ \\S+)`)",
+		fmt.Sprintf("    exchange: extract(value, %#q)", `"((?:[^"\\]|\\.)*" \d+ \S+)`),
 		"    status: number(split(exchange, \" \", -2))",
 		"    bytes: number(split(exchange, \" \", -1)) ?? 0",
-		"    path: extract(exchange, `^[A-Z]+ (/[^ ?\"]*)`)",
-		"    route: replace_regex(path, `/\\d+\\b`, \"/:id\") ?? \"other\"",
+		fmt.Sprintf("    path: extract(exchange, %#q)", `^[A-Z]+ (/[^ ?"]*)`),
+		fmt.Sprintf("    route: replace_regex(path, %#q, \"/:id\") ?? \"other\"", `/\d+\b`),
 		"group_by: route", "window: 1s", "aggregates: {errors: count_if(status >= 500), bytes_sent: sum(bytes)}",
 	)
 }
@@ -24,9 +24,9 @@ func accessLogSpec() string {
 func syslogSpec() string {
 	return text(
 		"source:", "  topics: [bench]", "  format: text", "  time: at", "  derive:",
-		"    at: extract(value, `^<\\d+>(?:1 )?(\\w{3} +\\d+ \\S+|\\S+)`)",
-		"    host: extract(value, `^<\\d+>(?:1|\\w{3} +\\d+) \\S+ (\\S+)`)",
-		"    severity: number(extract(value, `^<(\\d+)>`)) % 8",
+		fmt.Sprintf("    at: extract(value, %#q)", `^<\d+>(?:1 )?(\w{3} +\d+ \S+|\S+)`),
+		fmt.Sprintf("    host: extract(value, %#q)", `^<\d+>(?:1|\w{3} +\d+) \S+ (\S+)`),
+		fmt.Sprintf("    severity: number(extract(value, %#q)) %% 8", `^<(\d+)>`),
 		"group_by: host", "window: 1s", "aggregates: {errors: count_if(severity <= 3)}",
 	)
 }

@@ -5,6 +5,7 @@ package survey
 
 import (
 	"bytes"
+	"fmt"
 	"regexp"
 	"slices"
 	"time"
@@ -33,6 +34,9 @@ const syslogTime = `\w{3} +\d+ \d\d:\d\d:[\d.]+|\d{4}-\d\d-\d\dT\S+`
 
 var perSecond = [2]string{rate, "count() / window_size()"}
 
+// extract returns a call of that function. Its pattern is in backticks, where a backslash need not be doubled.
+func extract(from, pattern string) string { return fmt.Sprintf("extract(%s, %#q)", from, pattern) }
+
 // layouts are in the order in which they are tried. The last one matches every line.
 var layouts = []layout{
 	{
@@ -40,10 +44,10 @@ var layouts = []layout{
 		line:  `^\S+ \S+ .*?\[\d\d/\w{3}/\d{4}:[^]]+\] "`,
 		stamp: `\[(.*?)\]`,
 		derive: [][2]string{
-			{"exchange", "extract(value, `\"((?:[^\"\\\\]|\\\\.)*\" \\d+ \\S+)`)"},
+			{"exchange", extract("value", `"((?:[^"\\]|\\.)*" \d+ \S+)`)},
 			{"status", `number(split(exchange, " ", -2))`},
 			{"bytes", `number(split(exchange, " ", -1)) ?? 0`},
-			{"path", "extract(exchange, `^[A-Z]+ (/[^ ?\"]*)`) ?? \"other\""},
+			{"path", extract("exchange", `^[A-Z]+ (/[^ ?"]*)`) + ` ?? "other"`},
 		},
 		group:     "status",
 		aggregate: [][2]string{perSecond, {"bytes_sent", "sum(bytes)"}},
@@ -54,8 +58,8 @@ var layouts = []layout{
 		line:  `^(?:<\d+>(?:1 \S+|` + syslogTime + `) \S+ |(?:` + syslogTime + `) \S+ [^ :]+:)`,
 		stamp: `^(?:<\d+>(?:1 )?)?(\w{3} +\d+ \S+|\S+)`,
 		derive: [][2]string{
-			{"host", "extract(value, `^(?:<\\d+>(?:1 )?)?(?:\\w{3} +\\d+ )?\\S+ (\\S+)`)"},
-			{"program", "extract(value, `^(?:<\\d+>(?:1 )?)?(?:\\w{3} +\\d+ )?\\S+ \\S+ ([^ :[]+)`)"},
+			{"host", extract("value", `^(?:<\d+>(?:1 )?)?(?:\w{3} +\d+ )?\S+ (\S+)`)},
+			{"program", extract("value", `^(?:<\d+>(?:1 )?)?(?:\w{3} +\d+ )?\S+ \S+ ([^ :[]+)`)},
 		},
 		group:     "host",
 		aggregate: [][2]string{perSecond},
@@ -135,7 +139,7 @@ func (p *proposal) writeText(s *draft.Spec) {
 			s.Comment("Event time is the record's Kafka timestamp, because the lines show no usable time.")
 			return
 		}
-		s.Comment("A time without an offset is read as UTC. For another zone, write {field: %s, timezone: Europe/Berlin}.", timeField)
+		s.Comment("A time without an offset is read as UTC. For another zone, write `time: {field: at, timezone: Europe/Berlin}`.")
 		s.Set("time", timeField)
 	})
 	if p.layout.group == "" {
@@ -153,7 +157,7 @@ func (p *proposal) writeText(s *draft.Spec) {
 func (p *proposal) writeParts(s *draft.Spec) {
 	parts := slices.Clone(p.layout.derive)
 	if p.timeField != "" {
-		parts = slices.Insert(parts, 0, [2]string{timeField, "extract(value, `" + p.layout.stamp + "`)"})
+		parts = slices.Insert(parts, 0, [2]string{timeField, extract("value", p.layout.stamp)})
 	}
 	if len(parts) == 0 {
 		return
