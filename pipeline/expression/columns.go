@@ -104,7 +104,7 @@ type frame struct {
 	capacity int // rows for which registers have memory
 	numbers  [][]float64
 	texts    [][][]byte
-	stamps   []float64 // Input.Stamps from the first row of this chunk on, or nil
+	stamps   []float64 // Input.Stamps from the first row of this chunk on
 }
 
 func newFrame(c *columns) *frame {
@@ -123,10 +123,7 @@ func evaluate[T cell](f *frame, in *Input, out []T) {
 		f.n = min(chunk, in.Rows-from)
 		c.numbers.load(f.numbers, in.Numbers, from, from+f.n)
 		c.texts.load(f.texts, in.Texts, from, from+f.n)
-		f.stamps = nil
-		if in.Stamps != nil {
-			f.stamps = in.Stamps[from:]
-		}
+		f.stamps = in.Stamps[min(from, len(in.Stamps)):]
 		for _, step := range c.steps {
 			step(f)
 		}

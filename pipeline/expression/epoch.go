@@ -1,7 +1,6 @@
 package expression
 
 import (
-	"math"
 	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/timestring"
@@ -21,7 +20,7 @@ var stamps = &term{fn: &primitive{step: func(out int, _ []int) func(*frame) {
 }}}
 
 func stampAt(stamps []float64, row int) float64 {
-	if stamps == nil {
+	if row >= len(stamps) {
 		return nan
 	}
 	return stamps[row]
@@ -51,7 +50,7 @@ func epochNear(s []byte, stamp float64) (seconds, rest float64) {
 	if !ok {
 		return epoch(s)
 	}
-	if math.IsNaN(stamp) {
+	if !(stamp > 0) { // It is NaN, or was never set.
 		return nan, 0
 	}
 	ns, ok := yearless.Near(int64(stamp) * 1e9)

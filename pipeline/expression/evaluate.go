@@ -46,7 +46,7 @@ type Input struct {
 	Numbers [][]float64 // [slot][row]; NaN is missing. Booleans are 1 and 0
 	Texts   [][][]byte  // [slot][row]; nil is missing
 	// Stamps has the Kafka timestamp of each row's record in seconds, or NaN. epoch takes the year of a time that has none
-	// from it. It is nil if no row has a timestamp.
+	// from it. It may be empty if no row has a timestamp.
 	Stamps []float64
 }
 

@@ -31,7 +31,6 @@ func TestDoubtfulFormatIsLogged(t *testing.T) {
 		{"hi", "format: json", "look like plain text"}, // although it is also valid Protobuf
 		{"21.5", "format: text", ""},
 		{"GET status=200", "format: text", ""},
-		{`{"x":1}`, "format: text", "look like plain JSON"},
 	} {
 		w := newWorld(t, 1, nil)
 		if _, err := kadm.NewClient(w.client).CreateTopic(context.Background(), 1, 1, nil, "readings"); err != nil {

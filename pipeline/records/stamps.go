@@ -7,7 +7,6 @@ import (
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
-	"github.com/aggrun/aggrun/pipeline/internal/core/timestring"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
 	"github.com/aggrun/aggrun/spec"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -30,27 +29,15 @@ func (d *deriver) readStamp(r *kgo.Record, row int, b *stream.Batch) {
 
 // timeOfText reads a derived string as the event time of a row of the view.
 func (d *deriver) timeOfText(clock format.Clock, text []byte, row int) (int64, error) {
-	yearless, isYearless := timestring.ParseYearless(text)
+	at, isYearless, err := clock.OfYearless(text, d.view.Numbers[d.source.Stamps][row])
 	if isYearless {
-		return d.timeOfYearless(clock, yearless, text, row)
+		return at, err
 	}
-	at, err := clock.OfText(text)
+	at, err = clock.OfText(text)
 	if err != nil && text != nil { // It may hold a number, as a field may.
 		return clock.OfValue(stream.AppendKeyText(nil, text))
 	}
 	return at, err
-}
-
-func (d *deriver) timeOfYearless(clock format.Clock, yearless timestring.Yearless, text []byte, row int) (int64, error) {
-	stamp := d.view.Numbers[d.source.Stamps][row]
-	if math.IsNaN(stamp) {
-		return 0, fmt.Errorf("%.40q has no year, and the record has no timestamp to take it from", text)
-	}
-	local, ok := yearless.Near(int64(stamp) * 1e9)
-	if !ok {
-		return 0, fmt.Errorf("%.40q is not a date in the year of the record's timestamp, or in the year before or after it", text)
-	}
-	return format.Multiply(clock.Zone.Instant(local, clock.Stamp), 1) // It may have left the range.
 }
 
 // explainNoTime adds a likely cause to the error of a row of the view whose derived event time is missing.

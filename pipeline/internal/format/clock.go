@@ -1,6 +1,7 @@
 package format
 
 import (
+	"fmt"
 	"math"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -86,6 +87,24 @@ func (c Clock) OfText(text []byte) (int64, error) {
 		return 0, ErrNoTime
 	}
 	return c.parse(text)
+}
+
+// OfYearless reads a time without a year, as syslog writes it, in the year that brings it nearest to a timestamp. That is
+// in seconds, or NaN if there is none. isYearless is false for any other text.
+func (c Clock) OfYearless(text []byte, timestamp float64) (ns int64, isYearless bool, err error) {
+	yearless, isYearless := timestring.ParseYearless(text)
+	if !isYearless {
+		return 0, false, nil
+	}
+	if math.IsNaN(timestamp) {
+		return 0, true, fmt.Errorf("%.40q has no year, and the record has no timestamp to take it from", text)
+	}
+	local, exists := yearless.Near(int64(timestamp) * second)
+	if !exists {
+		return 0, true, fmt.Errorf("%.40q is not a date in the year of the record's timestamp, or in the year before or after it", text)
+	}
+	ns, err = c.local(local, nil)
+	return ns, true, err
 }
 
 // TimeOfNumber returns the event time that a number in a unit (s, ms, us or ns) stands for, in ns.

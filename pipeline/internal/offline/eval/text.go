@@ -7,7 +7,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/advice"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
-	"github.com/aggrun/aggrun/pipeline/internal/format/formats"
+	"github.com/aggrun/aggrun/pipeline/internal/offline/producer"
 	"github.com/aggrun/aggrun/pipeline/internal/offline/rig"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -45,8 +45,7 @@ func noTimeInText(p spec.Pipeline, source spec.Source) error {
 
 // textAdvice completes the error of an input of which nothing could be used, if it looks like plain text.
 func (r *run) textAdvice() string {
-	f, ok := formats.Recognize(r.first)
-	if !ok || f.Name != spec.FormatText || r.source.Format == spec.FormatText {
+	if !producer.IsText(r.first) || r.source.Format == spec.FormatText {
 		return ""
 	}
 	return fmt.Sprintf(". If they are plain text, write %s", r.pipeline.Advise(advice.Set(r.source.Path+".format", string(spec.FormatText))))
