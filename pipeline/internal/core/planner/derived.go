@@ -29,6 +29,7 @@ type instance struct {
 	checked *expression.Checked
 	expr    *expression.Expression
 	slot    int
+	isRead  bool // something has asked slotOf for its column
 	// A column of a lookup table has these instead of expr, and its checked only lists what the key reads.
 	lookup *Lookup
 	cells  *join.Cells
@@ -158,6 +159,24 @@ func (s *Source) instance(u use) *instance {
 	return nil
 }
 
+// stepsOf returns the indexes of the instances that one of them needs, in the order of evaluation. It is itself the last.
+func (s *Source) stepsOf(u use) (steps []int) {
+	last := slices.IndexFunc(s.instances, func(in instance) bool { return in.use == u })
+	needed := []string{u.name}
+	readsTable := false
+	s.eachRead(s.instances[last].checked, func(r expression.Read) {
+		needed = append(needed, r.Name)
+		readsTable = readsTable || s.inTable(r.Name)
+	})
+	for i, in := range s.instances[:last+1] {
+		// The columns of a table share the row that the first of them finds, so none of them can be left out.
+		if readsTable || slices.Contains(needed, in.name) {
+			steps = append(steps, i)
+		}
+	}
+	return steps
+}
+
 // indexedDerived returns the derived field that a path such as parts[0] seems to index, or "". Such a path is
 // always read from the record, which may have an array of the same name, so it cannot be refused.
 func (s *Source) indexedDerived(path string) string {
@@ -174,9 +193,10 @@ func (s *Source) indexedDerived(path string) string {
 	return ""
 }
 
-// slotOf gives the column of an instance, or Absent.
+// slotOf gives the column of an instance, or Absent. It may be called only while the plan is compiled.
 func (s *Source) slotOf(u use) int {
 	if in := s.instance(u); in != nil {
+		in.isRead = true
 		return in.slot
 	}
 	return Absent

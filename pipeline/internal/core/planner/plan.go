@@ -165,6 +165,7 @@ func compile(p spec.Pipeline, o Options) (*Plan, spec.Errors) {
 		plan.addStarts(compilers)
 		for _, d := range compilers {
 			d.instantiateUnused()
+			errs = append(errs, plan.checkTextFields(d.Source)...)
 			d.noteLookupUses()
 			errs = append(errs, d.errs...)
 		}
