@@ -4,11 +4,26 @@ package spec
 
 // Top keeps the results with the largest values in each window and sink.
 type Top struct {
-	// N is how many results to keep. Those that tie with the N-th are kept too.
+	// N is how many results to keep in each ranking. Ties says what happens to those that tie with the N-th.
 	N int
 	// By is the expression by which results are ranked. It uses the names of results and groups.
 	By string
+	// Per names the groups for whose values the results are ranked separately. Without it, a window has one ranking.
+	Per []string `json:",omitempty"`
+	// Rank is the name of the field that has a result's position in its ranking, or "" if there is no such field.
+	Rank string `json:",omitempty"`
+	// Ties is empty unless the spec sets it, which means the same as TiesKeep.
+	Ties Ties `json:",omitempty"`
 }
+
+// Ties says how top ranks results that have the same value.
+type Ties string
+
+// The values of top.ties.
+const (
+	TiesKeep  Ties = "keep"  // They share a position, as with RANK in SQL.
+	TiesBreak Ties = "break" // They are ordered by their groups, as with ROW_NUMBER.
+)
 
 func (d decoder) top() *Top {
 	if !lookup(d.v, "top").Exists() {
@@ -17,6 +32,9 @@ func (d decoder) top() *Top {
 	t := &Top{}
 	whole(d, &t.N, "top", "n")
 	parsed(d, &t.By, parseExpression, "top", "by")
+	t.Per = d.groupNames("top", "per")
+	d.into(&t.Rank, "top", "rank")
+	d.into(&t.Ties, "top", "ties")
 	return t
 }
 

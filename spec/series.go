@@ -78,10 +78,10 @@ func (d decoder) groups(sources []Source) (names []string) {
 // series decodes the names in the field series, spelled as in group_by.
 func (d decoder) series() []string { return d.groupNames("series") }
 
-// groupNames decodes the list of names in field, and spells them as group_by does. For example, attributes["a.b"]
+// groupNames decodes the list of names at steps, and spells them as group_by does. For example, attributes["a.b"]
 // becomes attributes.a.b.
-func (d decoder) groupNames(field string) (names []string) {
-	d.into(&names, field)
+func (d decoder) groupNames(steps ...string) (names []string) {
+	d.into(&names, steps...)
 	for i, name := range names {
 		names[i] = quotedEntry.ReplaceAllString(name, "$1.$2")
 	}

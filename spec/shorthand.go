@@ -39,6 +39,7 @@ var shorthands = []shorthand{
 	{path: "pipelines.*.rollups", list: true, want: "a window size"},
 	{path: "pipelines.*.series", list: true, want: "the name of a field"},
 	{path: "pipelines.*.operations", list: true, want: "an operation"},
+	{path: "pipelines.*.top.per", list: true, want: "the name of a field"},
 	{path: "pipelines.*.window", into: "size", want: "a duration such as 10s"},
 	{path: "pipelines.*.window.from", into: "topic", want: "a topic"},
 	{path: "pipelines.*.window.from.format", into: "type", want: "the name of a format"},

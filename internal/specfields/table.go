@@ -100,7 +100,7 @@ var resultRows = []row[spec.Pipeline]{
 	one("operations", "Operations", Records, HashOperations, func(p spec.Pipeline) string { return Sequence(p.Operations) }),
 	named("aggregates", "Aggregates.Name Aggregates.Text", Records, HashAggregates, func(p spec.Pipeline) []spec.Named { return p.Aggregates }),
 	one("having", "Having", Results, HashAggregates, func(p spec.Pipeline) string { return p.Having }),
-	one("top", "Top.N Top.By", Results, HashAggregates, func(p spec.Pipeline) string { return TopText(p.Top) }),
+	one("top", "Top.N Top.By Top.Per Top.Rank Top.Ties", Results, HashAggregates, func(p spec.Pipeline) string { return TopText(p.Top) }),
 	one("baseline", "Baseline", Results, HashAggregates, func(p spec.Pipeline) string { return string(cmp.Or(p.Baseline, spec.BaselineFirst)) }),
 	one("min_sample_size", "MinSample", Results, HashSmallSample, func(p spec.Pipeline) string { return fmt.Sprint(p.MinSample) }),
 	one("small_sample", "SmallSample", Results, HashSmallSample, func(p spec.Pipeline) string { return string(p.SmallSample) }),

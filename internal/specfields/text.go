@@ -57,12 +57,22 @@ func UniqueText(u *spec.Unique) string {
 	return Sequence(u.By) + " within " + words.Duration(u.Within)
 }
 
-// TopText says which results top keeps, or is "" without it.
+// TopText says which results top keeps and where their rank goes, or is "" without it.
 func TopText(t *spec.Top) string {
 	if t == nil {
 		return ""
 	}
-	return fmt.Sprintf("%d by %s", t.N, t.By)
+	text := fmt.Sprintf("%d by %s", t.N, t.By)
+	if len(t.Per) > 0 {
+		text += " per " + Sequence(slices.Sorted(slices.Values(t.Per)))
+	}
+	if t.Ties == spec.TiesBreak {
+		text += " with ties broken"
+	}
+	if t.Rank != "" {
+		text += ", rank in " + t.Rank
+	}
+	return text
 }
 
 // StartText writes a start as a spec does, with times in UTC.

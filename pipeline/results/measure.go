@@ -24,7 +24,8 @@ func (r *Record) Measures(p *spec.Pipeline) (all []Measure) {
 	at, from, naming := map[string]int{}, min(3+r.Groups(), len(r.Names)), stream.Naming{Template: p.Sink.Fields}
 	for i, column := range r.Names[from:] {
 		unit := r.Units[from+i]
-		if slices.ContainsFunc(p.Aggregates, func(a spec.Named) bool { return a.Name == column }) {
+		isRank := p.Top != nil && column == p.Top.Rank
+		if isRank || slices.ContainsFunc(p.Aggregates, func(a spec.Named) bool { return a.Name == column }) {
 			all = append(all, Measure{Name: column, Unit: unit, Mid: column})
 			continue
 		}

@@ -57,7 +57,7 @@ func samples() []spec.Pipeline {
 			Window:     spec.Window{Size: 8 * day, Advance: 2 * day, Grace: time.Second, Offset: time.Hour, Empty: true},
 			Rollups:    []spec.Rollup{{Name: "1mo", Size: 31 * day, Unit: spec.UnitMonth, Sink: "months", SinkName: "R_1mo", Table: "months"}},
 			Operations: []string{"mean"}, Aggregates: []spec.Named{{Name: "n", Text: "sum(v)"}}, MinSample: 2, SmallSample: spec.FirstValue,
-			Having: "n > 0", Top: &spec.Top{N: 3, By: "n"},
+			Having: "n > 0", Top: &spec.Top{N: 3, By: "n", Per: []string{"site"}, Rank: "place", Ties: spec.TiesBreak},
 			Idle: time.Second, MaxFuture: time.Minute, MaxReplay: 5, MaxGroups: 6, MaxSamples: 7,
 			Late: spec.LateDrop, OnError: spec.OnErrorSkip, DeadLetters: "bad", Shard: spec.ShardPartition, Partitioner: spec.CRC32,
 			Updates: spec.Updates{Every: time.Minute, Revise: day, Topic: "{sink}-latest"},

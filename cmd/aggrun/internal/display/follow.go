@@ -104,6 +104,9 @@ func formatter(to, out io.Writer, format string, plans []*pipeline.Plan, table r
 		return results.NewFormatter(format, to, nil, 0)
 	}
 	for _, p := range plans {
+		if top := p.Spec.Top; top != nil && top.Rank != "" {
+			table.First = append(table.First, top.Rank)
+		}
 		for _, a := range p.Spec.Aggregates {
 			table.First = append(table.First, a.Name)
 		}

@@ -157,6 +157,9 @@ func record(p *pipeline.Plan) string {
 			names = append(names, a.Name)
 		}
 	}
+	if top := p.Spec.Top; top != nil && top.Rank != "" {
+		names = append(names, top.Rank)
+	}
 	text := strings.Join(names, ", ")
 	if sink.Format == spec.FormatJSON {
 		text += " as plain JSON"

@@ -71,6 +71,7 @@ type Client struct {
 	windowsCountedBefore      engine.Gap      // the same for the windows in which the same spec has counted more
 	windowsInConflict         engine.Gap      // the same for the windows whose records may be in other results
 	windowsRankedBefore       engine.Gap      // the same for the windows in which top has selected other groups before
+	windowsWithKeptRanks      engine.Gap      // the same for the windows that keep all results, so that their ranks fit together
 	windowsWithLeftovers      engine.Gap      // the same for the windows that have leftovers of an earlier stage
 	worseWindows              keptWindows     // the windows that were kept because their total would fall
 	leftOutResults            int             // the results that having or top has left out

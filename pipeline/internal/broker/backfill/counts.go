@@ -43,10 +43,11 @@ func (c *Client) findHarmful(commit *engine.Commit) {
 		hasLeftovers := c.job.hasLeftoverInputs(&window[0]) // These would count twice (stageleftovers.go).
 		harm := c.harmOfEdit(window)
 		keepsWindow := !hasLeftovers && (harm != noEditHarm || c.isHarmfulWindow(window))
+		keepsRanks := overwrites && c.keepsRanks(window)
 		for i := range window {
 			c.editHarms[first+i] = harm
 			keepsResult := overwrites && c.isHarmfulResult(&window[i])
-			c.wouldHarm[first+i] = keepsWindow || keepsResult || hasLeftovers
+			c.wouldHarm[first+i] = keepsWindow || keepsResult || keepsRanks || hasLeftovers
 			// The message about totals advises --complete-from, which does not override the rule for the same spec.
 			c.isWorse[first+i] = overwrites && keepsWindow && !c.sameSpecCountedMore(&window[i])
 		}

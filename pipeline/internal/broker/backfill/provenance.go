@@ -41,13 +41,17 @@ type provenance struct {
 
 // provenanceFor returns the provenance of a result that this job has computed.
 //
-// Two things can change a result without changing its count. One is a source record that replaces another, if the
-// source is the sink of another pipeline (stages.go). The other is a late sample in an earlier window, if the plan
-// hands the last sample of each series from window to window, as a plan with counters does.
+// Three things can change a result without changing its count. One is a source record that replaces another, if the
+// source is the sink of another pipeline (stages.go). Another is a late sample in an earlier window, if the plan
+// hands the last sample of each series from window to window, as a plan with counters does. The third is a late
+// record of another group, which can change the rank.
 func (j *Job) provenanceFor(r *stream.Result) provenance {
 	changes := uint32(j.replacedRecordsIn(r)) // how many records of the window were replaced, in any group
 	if planner.Open(j.Plan).Carries {
 		changes += hashOfValues(r)
+	}
+	if j.writesRanks() {
+		changes += hashOfRank(r)
 	}
 	return provenance{specVersion: j.specVersion, changes: changes, count: r.Count, warnings: r.Warnings.Shown()}
 }

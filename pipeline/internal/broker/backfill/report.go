@@ -59,6 +59,11 @@ func (c *Client) accountFor(r *stream.Result, wouldHarm, isWorse bool, harm edit
 		if !isInSink {
 			c.computedResults-- // Otherwise the report would take the result as present in the sink.
 		}
+	case wouldHarm && c.isKeptForRanks(r):
+		c.windowsWithKeptRanks = c.windowsWithKeptRanks.With(engine.Gap{From: r.Start, To: r.End})
+		if !isInSink {
+			c.computedResults-- // Otherwise the report would take the result as present in the sink.
+		}
 	case c.isNewWinner(r) && (c.job.request.Mode != Overwrite || wouldHarm):
 		c.windowsRankedBefore = c.windowsRankedBefore.With(engine.Gap{From: r.Start, To: r.End})
 		c.computedResults-- // Otherwise the report would take the result as present in the sink.

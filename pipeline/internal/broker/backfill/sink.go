@@ -70,8 +70,8 @@ type sinkContents struct {
 	excuses map[resultID]excuse
 	// conflicts shows which windows have results with other groups or sizes. It is empty unless the mode is OnlyMissing.
 	conflicts conflicts
-	// ranked has the windows that have any result, by windowID. It is empty unless the plan has top (top.go).
-	ranked map[resultID]bool
+	// ranked has the number of results in each window, by windowID. It is empty unless the plan has top (top.go).
+	ranked map[resultID]int
 	// hasOtherTime has the results that were written under another sink.time. It is empty unless the mode is Overwrite.
 	hasOtherTime map[resultID]bool
 	// totals has the number of records in each window. It is empty unless the job compares totals (totals.go).
@@ -129,7 +129,7 @@ func (j *Job) readSinksOnce(
 		inSink:       map[resultID]provenance{},
 		excuses:      map[resultID]excuse{},
 		conflicts:    newConflicts(),
-		ranked:       map[resultID]bool{},
+		ranked:       map[resultID]int{},
 		hasOtherTime: map[resultID]bool{},
 		totals:       windowTotals{},
 		formerIDs:    map[string]bool{},
@@ -190,13 +190,12 @@ func (j *Job) readSinksOnce(
 		}
 		_, sizeSeconds := cluster.WindowOf(r)
 		fullID := stream.NewResultID(r.Topic, j.keyInSink(r), windowEnd, sizeSeconds)
-		if j.Plan.Spec.Top != nil {
-			contents.ranked[j.windowID(fullID)] = true
-		}
 		id := j.idOf(fullID)
 		isLast := true
 		if previous, isKnown := contents.inSink[id]; isKnown {
 			existing, isLast = j.lastVersion(r, previous, existing)
+		} else if j.Plan.Spec.Top != nil {
+			contents.ranked[j.windowID(fullID)]++
 		}
 		window := j.totalsKeyOf(fullID, records.ShardOf(r))
 		if j.comparesTotals() {

@@ -37,13 +37,22 @@ func SliceWarnings(plan *planner.Plan, loaded []*planner.Plan) (found []finding.
 			found = append(found, f.At(p.Spec, at))
 		}
 	}
-	if isSlice && p.TopBy != nil && !isRankedAgain(p, loaded) {
+	if isSlice && p.TopBy != nil && !p.SlicesKeepRankings() && !isRankedAgain(p, loaded) {
 		f := finding.New(finding.TopInSlice, "The setting top ranks only the groups of this slice, so the slices together "+
-			"write more than the top %d of all groups. Add a second stage that reads the sinks of all slices and applies "+
-			"top again.", p.Spec.Top.N)
+			"write more than the top %d of %s.", p.Spec.Top.N, rankingAndCure(p))
 		found = append(found, f.At(p.Spec, "top").Keyed())
 	}
 	return found
+}
+
+// rankingAndCure names what top is meant to rank, and says how to get that ranking from slices.
+func rankingAndCure(p planner.Opened) string {
+	const secondStage = "a second stage that reads the sinks of all slices and applies top again"
+	per := strings.Join(p.Spec.Top.Per, " and ")
+	if per == "" {
+		return "all groups. Add " + secondStage
+	}
+	return "each " + per + ". Hash only values from " + per + " in every source, or add " + secondStage
 }
 
 // sliceCure says what to hash instead.

@@ -52,4 +52,16 @@ func TestSliceWarnings(t *testing.T) {
 
 	f("", "group_by: a, top: {n: 3, by: n}", "where: a > 0")
 	f("top-in-slice: .* top 3 .*", "group_by: a, top: {n: 3, by: n}", "where: hash(a) % 2 == 0")
+
+	const perA = "group_by: [a, b], top: {n: 3, by: n, per: a}"
+	const perSite = "group_by: [tags.*], top: {n: 3, by: n, per: tags.site}"
+	f("", perA, "where: hash(lower(a)) % 2 == 0")
+	f("", perA, "where: a == 0, derive: {a: hash(c) % 2}")
+	f("", perA, "where: hash(a) % 2 == 0", "where: hash(c) % 2 == 0, map: {c: a}")
+	f("", perSite, "where: hash(labels.site) % 2 == 0, map: {labels: tags}")
+	f("", "group_by: [a, tags.*], top: {n: 3, by: n, per: tags.*}", "where: hash(tags.site) % 2 == 0")
+	f("top-in-slice: .* top 3 of each a. Hash only .*", perA, "where: hash(b) % 2 == 0")
+	f("top-in-slice: .*", perA, "where: 'hash(a, b) % 2 == 0'")
+	f("top-in-slice: .*", perA, "where: hash(a) % 2 == 0", "where: b > 0")
+	f("top-in-slice: .*", perSite, "where: hash(tags.host) % 2 == 0")
 }

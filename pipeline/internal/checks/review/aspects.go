@@ -83,11 +83,16 @@ func graces() (all []time.Duration) {
 const mostGuessed = 10
 
 // differsBeyondAdditions returns the aspects that still differ when p is without what it has gained:
-// the aggregates that the last results do not have, and any such entries of derive and map.
+// the aggregates and the rank that the last results do not have, and any such entries of derive and map.
 func (d *deployed) differsBeyondAdditions(p spec.Pipeline, results []string) []string {
 	p = d.inItsOrder(p)
 	p.Aggregates = slices.DeleteFunc(slices.Clone(p.Aggregates), func(a spec.Named) bool { return !slices.Contains(results, a.Name) })
 	slices.SortFunc(p.Aggregates, func(a, b spec.Named) int { return slices.Index(results, a.Name) - slices.Index(results, b.Name) })
+	if p.Top != nil && !slices.Contains(results, p.Top.Rank) {
+		withoutRank := *p.Top
+		withoutRank.Rank = ""
+		p.Top = &withoutRank
+	}
 	var unseen []string
 	for _, s := range p.Sources {
 		unseen = slices.AppendSeq(unseen, maps.Values(s.Map))

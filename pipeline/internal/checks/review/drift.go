@@ -124,9 +124,14 @@ func (d *deployed) mayRenameAvro(v *version) bool {
 }
 
 // hasOtherNulls looks at the last field, which is a value unless there are only groups. A field with a type in sink.types
-// is a union under either setting, so then it looks at the last field without one.
+// is a union under either setting, so then it looks at the last field without one. The same goes for the field of
+// top.rank, which is the only value that is an integer without such a type.
 func (l *lastResult) hasOtherNulls(want spec.Sink) bool {
-	for _, f := range slices.Backward(l.schema.All()) {
+	fields := l.schema.All()
+	if last := len(fields) - 1; last >= 0 && slices.Equal(fields[last].KeyTypes, []stream.KeyType{stream.KeyInteger}) {
+		fields = fields[:last]
+	}
+	for _, f := range slices.Backward(fields) {
 		if want.Types[f.Name] == "" {
 			isValue := slices.Contains(l.names, f.Name) && !(want.Timestamps && stream.IsBound(f.Name))
 			return isValue && (f.Type == "double") != (want.Nulls == spec.NullsNaN)

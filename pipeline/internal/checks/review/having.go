@@ -27,11 +27,12 @@ func (c *change) checkHaving(sinks []string) {
 	check("top", topMeaning(old.Top), topMeaning(next.Top))
 }
 
+// topMeaning leaves out top.rank, which is reported like any other field of the results.
 func topMeaning(top *spec.Top) string {
 	if top == nil {
 		return ""
 	}
-	return specfields.TopText(&spec.Top{N: top.N, By: meaning(spec.Source{}, top.By)})
+	return specfields.TopText(&spec.Top{N: top.N, By: meaning(spec.Source{}, top.By), Per: top.Per, Ties: top.Ties})
 }
 
 func (v *version) leavesOutResults() bool { return planner.Open(v.Plan).LeavesOutResults() }

@@ -117,6 +117,9 @@ func (v *version) definition(c column) (path, text string) {
 	if i < 0 && p.Sink.Timestamps && stream.IsBound(c.name) {
 		return "sink.timestamps", c.name + "()"
 	}
+	if p.Top != nil && c.name == p.Top.Rank {
+		return "top.rank", "the rank"
+	}
 	if i < 0 {
 		return "group_by", outside(p.Sources, c.name)
 	}

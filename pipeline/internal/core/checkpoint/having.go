@@ -2,6 +2,7 @@ package checkpoint
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/aggrun/aggrun/spec"
 )
@@ -16,7 +17,22 @@ func havingText(p spec.Pipeline) string {
 		text = fmt.Sprintf(" having %q", p.Having)
 	}
 	if p.Top != nil {
-		text += fmt.Sprintf(" top %d by %q", p.Top.N, p.Top.By)
+		text += fmt.Sprintf(" top %d by %q", p.Top.N, p.Top.By) + rankingText(p.Top)
+	}
+	return text
+}
+
+// rankingText returns the text of the settings that top did not have at first. Each adds to it only if it is set.
+func rankingText(top *spec.Top) string {
+	text := ""
+	if len(top.Per) > 0 {
+		text += fmt.Sprintf(" per %q", slices.Sorted(slices.Values(top.Per)))
+	}
+	if top.Rank != "" {
+		text += fmt.Sprintf(" rank %q", top.Rank)
+	}
+	if top.Ties == spec.TiesBreak {
+		text += " ties break"
 	}
 	return text
 }

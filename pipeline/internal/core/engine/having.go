@@ -11,7 +11,7 @@ import (
 
 // This file words the warning about having and top, which plan, eval and running pipelines share.
 
-// UnusableNameWarnings returns a warning for each name in having or top.by that has had no usable value so far.
+// UnusableNameWarnings returns a warning for each name in having or top that has had no usable value so far.
 func UnusableNameWarnings(p *planner.Plan, leftOut stream.LeftOut) (found []finding.Finding) {
 	for _, e := range planner.Open(p).ResultExpressions() {
 		var reported []string // An expression can read one name in several types.
@@ -30,7 +30,19 @@ func UnusableNameWarnings(p *planner.Plan, leftOut stream.LeftOut) (found []find
 			found = append(found, f.At(p.Spec, e.Path).Keyed(e.Path, read.Name).In("name "+read.Name))
 		}
 	}
+	for _, unusable := range leftOut.Unusable {
+		if unusable.Setting == planner.PerSetting {
+			found = append(found, absentPerWarning(p, planner.Open(p).TopPer[unusable.Read].Name))
+		}
+	}
 	return found
+}
+
+// absentPerWarning returns the warning about an entry in top.per that no group has had.
+func absentPerWarning(p *planner.Plan, name string) finding.Finding {
+	f := finding.New(finding.ResultNameUnusable, "The setting %s uses %s, but no group has had that entry so far, so it "+
+		"does not divide the results into separate rankings. Check the spelling.", planner.PerSetting, name)
+	return f.At(p.Spec, planner.PerSetting).Keyed(planner.PerSetting, name).In("name " + name)
 }
 
 func explainUnusable(read planner.ResultRead, example string) (cause, action string) {

@@ -46,6 +46,9 @@ func (p *Plan) checkExport() (errs spec.Errors) {
 			check(a.Name, "aggregates."+a.Name, "Choose another name")
 		}
 	}
+	if rank := Open(p).RankField(); rank != "" {
+		check(rank, "top.rank", "Choose another name")
+	}
 	return errs
 }
 

@@ -71,7 +71,10 @@ func (p *Plan) compileHaving(o expression.Options) spec.Errors {
 			topErrs = append(topErrs, p.Spec.Errorf("top", "there is nothing to rank, because each "+
 				"window has only one result. Add group_by with the field whose values you want to rank. To pick "+
 				"the largest record of a window instead, use an aggregate such as `max_by(bidder, price)`"))
+		} else {
+			topErrs = append(topErrs, p.compilePer()...)
 		}
+		topErrs = append(topErrs, p.checkRank()...)
 	}
 	return append(havingErrs, topErrs...)
 }
@@ -164,7 +167,7 @@ func (p *Plan) findInResult(name string) (ResultRead, bool) {
 		}
 	}
 	op, found := p.operationOf(name)
-	return ResultRead{Part: PartOperation, Index: op}, found
+	return ResultRead{Part: PartOperation, Index: op}, found && name != Open(p).RankField()
 }
 
 // operationOf returns the operation whose results can have a name.
@@ -240,6 +243,10 @@ func (p *Plan) notInResult(name string) string {
 		return "the time of a result cannot be used here. Add an aggregate such as " +
 			"`aggregates: {start: window_start()}`, and use its name"
 	}
+	if name == Open(p).RankField() {
+		return name + " is the rank, which a result gets only after having and top.by have been applied. Limit the " +
+			"rank with top.n, or filter by it in a second pipeline that reads this one's sink"
+	}
 	known := []string{"count", "window_size"}
 	known = append(known, p.Spec.Keys()...)
 	for _, a := range p.Spec.Aggregates {
@@ -265,12 +272,16 @@ func (p Opened) SuspendedBy(lacking []string) string {
 		ofAllFields := r.Part == PartOperation && slices.Contains(lacking, p.Naming.Fill(p.Operations[r.Index].Name, "*"))
 		return ofAllFields || slices.Contains(lacking, r.Name)
 	}
+	noRank := ""
+	if p.RankField() != "" {
+		noRank = ", and their " + p.RankField() + " has no value"
+	}
 	switch {
 	case p.Having != nil && slices.ContainsFunc(p.Having.Reads, isLacking):
 		return ". The having condition cannot be checked in a window that lacks its values, so all results of such a " +
-			"window are written"
+			"window are written" + noRank
 	case p.TopBy != nil && slices.ContainsFunc(p.TopBy.Reads, isLacking):
-		return ". A window that lacks the values of top.by cannot be ranked, so top leaves out none of its results"
+		return ". A window that lacks the values of top.by cannot be ranked, so top leaves out none of its results" + noRank
 	}
 	return ""
 }

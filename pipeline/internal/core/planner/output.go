@@ -28,6 +28,9 @@ func (p *Plan) Output(layouts []*Layout) (stream.Output, error) {
 	for i := range p.parts.Aggregates {
 		out.Aggregates = append(out.Aggregates, p.aggregateOf(i, layouts))
 	}
+	if Open(p).RankField() != "" {
+		out.Aggregates = append(out.Aggregates, p.rankAggregate())
+	}
 	if !out.Naming.Verbatim { // else their signs tell them apart
 		out.Twins = nameTwins(out.Sources)
 	}
@@ -70,8 +73,17 @@ func (p *Plan) taken() map[string]string {
 	return by
 }
 
-// takenWithAggregates is taken, and the names of aggregates and timestamps.
+// takenWithAggregates is taken, and the names of aggregates, timestamps and the rank.
 func (p *Plan) takenWithAggregates() map[string]string {
+	by := p.takenBesideRank()
+	if rank := Open(p).RankField(); rank != "" {
+		by[rank] = "top.rank"
+	}
+	return by
+}
+
+// takenBesideRank is taken, and the names of aggregates and timestamps.
+func (p *Plan) takenBesideRank() map[string]string {
 	by := p.taken()
 	if p.Spec.Sink.Timestamps {
 		by[stream.StartField] = "sink.timestamps"

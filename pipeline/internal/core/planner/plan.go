@@ -66,6 +66,7 @@ type parts struct {
 	MaxGap     int64   // how long a value holds, and a group is known, ns
 
 	Having, TopBy *ResultExpression // nil if the spec does not have them (having.go)
+	TopPer        []ResultRead      // the groups and entries of top.per (ranking.go)
 
 	// Moving says for each of Keys whether it comes from a lookup table. It is nil unless the plan has such values and
 	// follows series from window to window (moving.go).

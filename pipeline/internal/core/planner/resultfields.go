@@ -18,7 +18,7 @@ import (
 
 // ResultFields are the fields that the records of a sink or an updates topic can have.
 type ResultFields struct {
-	// Names are those of the window, the groups and the aggregates.
+	// Names are those of the window, the groups, the aggregates and the rank.
 	Names []string
 	// Operations are the names of the results of operations. A name with a star stands for all that begin and end as
 	// it does, since the records decide which fields there are.
@@ -61,6 +61,9 @@ func (p Opened) ResultFields(topic string, inputs func(source int) []string) Res
 		if !slices.Contains(r.Names, a.Name) { // The bounds of sessions may be there as timestamps.
 			r.Names = append(r.Names, a.Name)
 		}
+	}
+	if rank := p.RankField(); rank != "" {
+		r.Names = append(r.Names, rank)
 	}
 	if p.WritesUpdates(topic) {
 		r.Names = append(r.Names, stream.StatusField)

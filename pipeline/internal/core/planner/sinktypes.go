@@ -21,10 +21,14 @@ var keyTypes = map[spec.ValueType]stream.KeyType{
 
 // sinkTypes returns Output.Types.
 func (p *Plan) sinkTypes() map[string]stream.KeyType {
-	if len(p.Spec.Sink.Types) == 0 {
+	rank := Open(p).RankField()
+	if len(p.Spec.Sink.Types) == 0 && rank == "" {
 		return nil
 	}
 	types := map[string]stream.KeyType{}
+	if rank != "" {
+		types[rank] = stream.KeyInteger
+	}
 	for name, typ := range p.Spec.Sink.Types {
 		types[name] = keyTypes[typ]
 	}
@@ -98,6 +102,9 @@ func (p Opened) whyUntypable(name string) string {
 	}
 	for _, a := range p.Spec.Aggregates {
 		names = append(names, a.Name)
+	}
+	if rank := p.RankField(); rank != "" {
+		names = append(names, rank)
 	}
 	fields := p.ResultFields("", func(int) []string { return nil })
 	if slices.Contains(names, name) || fields.MayCompute(name) {

@@ -38,8 +38,11 @@ func (p Opened) SlicingOf(source int) Slicing {
 }
 
 // slicerOf returns a slicer that has visited the where of a source.
-func (p Opened) slicerOf(s *Source) *slicer {
-	w := &slicer{plan: p, source: s, visited: map[string]bool{}, bases: map[string]groupBasis{}}
+func (p Opened) slicerOf(s *Source) *slicer { return p.slicerWithin(s, p.Spec.GroupBy) }
+
+// slicerWithin is like slicerOf, but takes only some parts of group_by, or entries of them, to be the group.
+func (p Opened) slicerWithin(s *Source, groups []string) *slicer {
+	w := &slicer{plan: p, source: s, groups: groups, visited: map[string]bool{}, bases: map[string]groupBasis{}}
 	if where, err := p.parser().Parse(s.Spec.Where); err == nil { // Only an empty one fails, since the plan has compiled.
 		w.visit(where.Root(), false)
 	}
@@ -50,6 +53,7 @@ func (p Opened) slicerOf(s *Source) *slicer {
 type slicer struct {
 	plan   Opened
 	source *Source
+	groups []string // the names whose values a slice has to keep together
 	found  Slicing
 
 	// A name can be reached on very many paths, so these remember which were visited, and what was found for them.
@@ -148,13 +152,13 @@ func (w *slicer) findBasis(name string) groupBasis {
 		return groupBasis{true, []string{entry}}
 	}
 	hasOwnResults := name == metaTopic && (!w.plan.OneSink() || len(w.plan.Sources) == 1 && s.oneTopic())
-	inGroupedKey := stream.IsKeyField(name) && slices.Contains(w.plan.Spec.GroupBy, metaKey)
+	inGroupedKey := stream.IsKeyField(name) && slices.Contains(w.groups, metaKey)
 	return groupBasis{hasOwnResults || inGroupedKey, []string{name}}
 }
 
 // groupWith returns the part of group_by whose values have a digest.
 func (w *slicer) groupWith(digest uint64) (string, bool) {
-	for _, group := range w.plan.Spec.GroupBy {
+	for _, group := range w.groups {
 		if w.source.digestOutside(group) == digest {
 			return group, true
 		}
@@ -170,8 +174,10 @@ func (w *slicer) entryOfGroup(path string) (string, bool) {
 		isRemoved := slices.ContainsFunc(column.Without, func(removed string) bool {
 			return entry == removed || strings.HasPrefix(entry, removed+".")
 		})
-		if column.entries && isEntry && !isRemoved {
-			return strings.TrimSuffix(group, "*") + entry, true
+		name := strings.TrimSuffix(group, "*") + entry
+		isInGroup := slices.Contains(w.groups, group) || slices.Contains(w.groups, name)
+		if column.entries && isEntry && !isRemoved && isInGroup {
+			return name, true
 		}
 	}
 	return "", false

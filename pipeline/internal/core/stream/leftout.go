@@ -10,7 +10,7 @@ type LeftOut struct {
 
 // UnusableName is a name that is probably a mistake, such as mean_sped, or a string by which top is to rank.
 type UnusableName struct {
-	// Setting is having or top.by, and Read is the position of the name in the reads of that expression.
+	// Setting is having, top.by or top.per, and Read is the position of the name in the reads of that setting.
 	Setting string
 	Read    int
 	// Example is a value of the wrong type, in JSON. It is empty if the results do not have the name at all.

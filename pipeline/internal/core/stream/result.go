@@ -22,7 +22,7 @@ type Result struct {
 	// Fields[s][field*len(operations)+operation]. Fields that joined later may be absent, and have
 	// no values. NaN means no value.
 	Fields [][]float64
-	// Aggregates are in the order of Output.Aggregates. NaN means no value.
+	// Aggregates are in the order of Output.Aggregates, so with top.rank, the rank is the last. NaN means no value.
 	Aggregates []float64
 	// Strings are the aggregates that are strings, in the same order; nil for the others. It is nil
 	// if none is a string.
@@ -83,16 +83,16 @@ type DeadLetter struct {
 // Output describes the records of one sink. They hold, in this order:
 //
 //	time, window_size, count, the group's values, window_start and window_end if Timestamps is set,
-//	of each source the operations of each of its fields, the aggregates
+//	of each source the operations of each of its fields, the aggregates, the rank
 //
 // It grows with the fields that writer schemas bring, and with the types of group values.
 type Output struct {
 	Group      []GroupField
 	Sources    [][]Field // by source
 	Operations []functions.Function
-	Naming     Naming // of the operations
-	Aggregates []Aggregate
-	Formerly   []string // names of the record in the registered schema, which the next one keeps as aliases
+	Naming     Naming      // of the operations
+	Aggregates []Aggregate // those of the spec, and then the field of top.rank
+	Formerly   []string    // names of the record in the registered schema, which the next one keeps as aliases
 	Twins      []Twins
 
 	TimeIsStart bool // time is the start of the window, and not its middle
@@ -101,7 +101,7 @@ type Output struct {
 	// Timestamps says that the records have the bounds of their windows as timestamps. The aggregates of the same names
 	// that sessions have are then left out.
 	Timestamps bool
-	// Types has the types of sink.types, by name. They replace those that Group and Aggregates have.
+	// Types has the types of sink.types and of the rank, by name. They replace those that Group and Aggregates have.
 	Types map[string]KeyType
 }
 

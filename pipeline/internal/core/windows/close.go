@@ -39,6 +39,8 @@ type emitter struct {
 	tables *stateTables
 	// untyped is true if the schema of the sink has to learn the type of some aggregate from the results.
 	untyped bool
+	// writesRank is true if the results have the field of top.rank.
+	writesRank bool
 
 	// nextPane has, for each partition of the shard that is being listed, the index in Panes.open of the first pane
 	// that the current window or a later one needs.
@@ -88,6 +90,8 @@ type resultOrigin struct {
 	// blanks says which values have to be left blank, because an earlier version of the spec has begun the window
 	// without them. It is nil if there are none.
 	blanks *planner.Blanks
+	// rank is the position that top has given the result.
+	rank rank
 }
 
 func newEmitter(plan planner.Opened, tables *stateTables) emitter {
@@ -105,6 +109,7 @@ func newEmitter(plan planner.Opened, tables *stateTables) emitter {
 		few:          few,
 		aggregates:   newAggregateValues(plan),
 		untyped:      plan.Untyped() != nil,
+		writesRank:   plan.RankField() != "",
 		follower:     follower{plan: plan, tables: tables},
 		chooser:      newChooser(plan),
 		fitChecker:   newFitChecker(plan),

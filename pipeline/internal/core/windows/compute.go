@@ -41,7 +41,7 @@ func (s *Store) Compute(n int) {
 	}
 }
 
-// compute fills in the operations and the aggregates of one result.
+// compute fills in the operations, the aggregates and the rank of one result.
 func (em *emitter) compute(r *stream.Result, origin *resultOrigin) {
 	em.merged.combine(em.plan, em.shares[origin.from:origin.to])
 
@@ -59,6 +59,12 @@ func (em *emitter) compute(r *stream.Result, origin *resultOrigin) {
 
 	if origin.blanks != nil { // an earlier version of the spec has begun the window without some of the values
 		em.blankIncomplete(r, origin)
+	}
+	if em.writesRank {
+		withRank := em.allocValues(len(r.Aggregates) + 1)
+		copy(withRank, r.Aggregates)
+		withRank[len(r.Aggregates)] = origin.rank.value()
+		r.Aggregates = withRank
 	}
 }
 

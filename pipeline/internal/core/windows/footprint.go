@@ -18,6 +18,7 @@ const (
 	inputBytes   = 56  // an inputState
 	keeperBytes  = 100 // an accumulator that keeps single values, without these values
 	sortingBytes = 32  // what sorting takes for each group of a window that closes
+	rankingBytes = 24  // what having and top take for each such group: its score, its rank and two numbers to find it by
 	resultBytes  = 900 // a listed result and its Kafka record, without its group and values
 	valueBytes   = 40  // a value of such a result, as a number and encoded
 )
@@ -127,11 +128,15 @@ func (s *Store) BytesToClose(groups int) int64 {
 	em := &s.emitter
 	alreadyFit := max(cap(em.sorter.groups), cap(em.sorter.shares)) // A paged window takes few shares at a time.
 	total := int64(max(groups-alreadyFit, 0)) * sortingBytes
+	if em.chooser != nil {
+		total += int64(max(groups-cap(em.chooser.scores), 0)) * rankingBytes
+	}
 	listsOnePage := s.inPages && !s.schemaNeedsValues() && !s.plan.Carries
 	// Without a carry, having and top choose among the groups first, which usually leaves few results. With a carry, all
-	// results are listed before the choice, and nothing says how many of them will then be sent.
-	choosesFirst := em.chooser != nil && !s.plan.Carries
-	if listsOnePage || choosesFirst {
+	// results are listed before the choice, and nothing says how many of them will then be sent. Nor does anything say
+	// how many rankings top.per makes, each of which has its own results.
+	leavesFew := em.chooser != nil && !s.plan.Carries && len(s.plan.TopPer) == 0
+	if listsOnePage || leavesFew {
 		return total
 	}
 	results := groups
@@ -140,6 +145,9 @@ func (s *Store) BytesToClose(groups int) int64 {
 	}
 
 	values := len(s.plan.Spec.Aggregates)
+	if em.writesRank {
+		values++
+	}
 	for _, prog := range s.programs {
 		values += prog.widest * len(s.plan.Operations)
 	}

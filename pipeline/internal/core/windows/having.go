@@ -1,7 +1,6 @@
 package windows
 
 import (
-	"math"
 	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
@@ -12,8 +11,8 @@ import (
 // because top is refused under shard: partition. So the results of a window are all that its sink gets for that window.
 //
 // Each result gets a score, which is the value of top.by, or 0 without top. The score is NaN if having is not true, or
-// if top.by has no value. A result is kept if it reaches the n-th largest score. With having: count > 1, n: 2 and
-// by: speed, that is 7:
+// if top.by has no value. The results that have a score are then ranked (see ranking.go). With having: count > 1, n: 2
+// and by: speed:
 //
 //	group   A     B     C     D     E
 //	count   5     1     3     2     4
@@ -22,25 +21,26 @@ import (
 //	kept    yes   no    yes   yes   no
 //
 // A result is scored in scratch memory, and computed again if it is written. So a window with a million groups needs
-// only one more number for each of them, and the results that are kept can still be sent gradually and in pages.
+// only a few more numbers for each of them, and the results that are kept can still be sent gradually and in pages.
 
 // chooser holds what is needed to choose among results. A plan without having and top has none.
 type chooser struct {
 	having, topBy *resultEvaluator // nil if the spec does not have it
-	n             int              // top.n
+	ranker        *ranker          // nil without top
 
 	// appliesHaving and appliesTop are set for each window by beginWindow.
 	appliesHaving, appliesTop bool
-	// scores has the scores of the window's results so far.
+	// scores has the scores of the window's results so far, and ranks has what setRanks has made of them.
 	scores []float64
+	ranks  []rank
 	// leftOut counts the results that the commit that is being built leaves out.
 	leftOut int
 
-	// Scratch memory for the largest scores, and for the result that is being scored.
-	largest []float64
-	values  []float64
-	fields  [][]float64
-	group   []stream.GroupValue
+	// Scratch memory for the groups of the window, and for the result that is being scored.
+	groups []groupNumber
+	values []float64
+	fields [][]float64
+	group  []stream.GroupValue
 }
 
 func newChooser(plan planner.Opened) *chooser {
@@ -53,7 +53,7 @@ func newChooser(plan planner.Opened) *chooser {
 	}
 	if plan.TopBy != nil {
 		c.topBy = newResultEvaluator(plan, plan.TopBy)
-		c.n = plan.Spec.Top.N
+		c.ranker = newRanker(plan)
 	}
 	return c
 }
@@ -78,7 +78,7 @@ func (s *Store) Considered() int {
 }
 
 // ChooseResults removes the results that having and top leave out, among those from the index first on. With top, these
-// must be the results of one window.
+// must be the results of one window, and must not have their values yet.
 func (s *Store) ChooseResults(e Emission, first int) {
 	em := &s.emitter
 	c := em.chooser
@@ -90,12 +90,15 @@ func (s *Store) ChooseResults(e Emission, first int) {
 		c.scores = append(c.scores, em.score(em.results[i], &em.origins[i]))
 	}
 
-	lowest := c.lowestKept()
+	c.setRanks(func(dst []stream.GroupValue, i int) []stream.GroupValue {
+		return append(dst, em.results[first+i].Group...)
+	})
 	kept := first
-	for i, score := range c.scores {
-		if score >= lowest { // This is false for NaN.
+	for i, r := range c.ranks {
+		if r != notWritten {
 			em.results[kept] = em.results[first+i]
 			em.origins[kept] = em.origins[first+i]
+			em.origins[kept].rank = r
 			kept++
 		}
 	}
@@ -106,29 +109,36 @@ func (s *Store) ChooseResults(e Emission, first int) {
 }
 
 // chooseGroups does what ChooseResults does, but before the results of the window from start to end are listed. shares
-// must be sorted by group, and is overwritten. chooseGroups returns the shares of the groups that are kept.
-func (s *Store) chooseGroups(e Emission, start, end int64, shares []share) []share {
+// must be sorted by group, and is overwritten. chooseGroups returns the shares of the groups that are kept, and a rank
+// for each of these groups. The ranks are valid until the next window is chosen from.
+func (s *Store) chooseGroups(e Emission, start, end int64, shares []share) ([]share, []rank) {
 	em := &s.emitter
 	c := em.chooser
 	c.beginWindow(e, em.inheritance.blanks)
+	c.groups = c.groups[:0]
 	for rest := shares; len(rest) > 0; {
 		n := countFirstGroup(rest)
+		c.groups = append(c.groups, rest[0].state.group)
 		c.scores = append(c.scores, em.scoreGroup(e, start, end, rest[:n]))
 		rest = rest[n:]
 	}
 
-	lowest := c.lowestKept()
+	c.setRanks(func(dst []stream.GroupValue, i int) []stream.GroupValue {
+		return appendValues(dst, em.tables.groups.id(c.groups[i]))
+	})
 	kept := shares[:0]
-	for _, score := range c.scores {
+	keptRanks := c.ranks[:0]
+	for _, r := range c.ranks {
 		n := countFirstGroup(shares)
-		if score >= lowest {
+		if r != notWritten {
 			kept = append(kept, shares[:n]...)
+			keptRanks = append(keptRanks, r)
 		} else {
 			c.leftOut++
 		}
 		shares = shares[n:]
 	}
-	return kept
+	return kept, keptRanks
 }
 
 // beginWindow prepares for the results of a window. blanks says which of their values are missing only because an
@@ -189,27 +199,17 @@ func (em *emitter) score(r stream.Result, origin *resultOrigin) float64 {
 	return 0
 }
 
-// lowestKept returns the score that a result of the window has to reach: the n-th largest, or -Inf if there are fewer.
-//
-// It collects up to 2n candidates, and then drops the smaller half. Each such sort follows at least n further scores,
-// so the time for each score is O(log n).
-func (c *chooser) lowestKept() float64 {
-	lowest := math.Inf(-1)
-	if !c.appliesTop {
-		return lowest
+// setRanks gives each result of the window an entry in c.ranks, once all of them have their scores.
+func (c *chooser) setRanks(groupOf groupReader) {
+	c.ranks = slices.Grow(c.ranks[:0], len(c.scores))[:len(c.scores)]
+	if c.appliesTop {
+		c.ranker.rankAll(c.ranks, c.scores, groupOf)
+		return
 	}
-	c.largest = c.largest[:0]
 	for i, score := range c.scores {
-		if score > lowest {
-			c.largest = append(c.largest, score)
-		}
-		surplus := len(c.largest) - c.n
-		isLast := i == len(c.scores)-1
-		if surplus == c.n || isLast && surplus >= 0 {
-			slices.Sort(c.largest)
-			c.largest = slices.Delete(c.largest, 0, surplus)
-			lowest = c.largest[0]
+		c.ranks[i] = unranked
+		if missing(score) {
+			c.ranks[i] = notWritten
 		}
 	}
-	return lowest
 }

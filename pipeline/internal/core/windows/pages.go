@@ -21,6 +21,8 @@ type unlistedGroups struct {
 	// still in the sorter.
 	shares     []share
 	groupCount int
+	// ranks has an entry for each of these groups. It is empty if the plan has neither having nor top.
+	ranks []rank
 	// pastFirstPage is true once NextPage has been called. emitter.results is then no longer the list that Emit made.
 	pastFirstPage bool
 }
@@ -55,6 +57,7 @@ func (s *Store) NextPage() []stream.Result {
 		rest.shares = em.sorter.take(s.MostResults())
 	}
 	rest.shares = s.listGroups(rest.Emission, rest.start, rest.end, rest.shares, s.MostResults())
+	rest.ranks = em.assignRanks(0, rest.ranks)
 	rest.groupCount -= len(em.results)
 	return em.results
 }
@@ -72,17 +75,20 @@ func (s *Store) listFirstPage(e Emission, start, end int64) {
 	}
 
 	var shares []share
+	var ranks []rank
 	if em.chooser == nil {
 		shares = st.take(limit)
 	} else { // having and top choose among all groups
 		all := st.take(st.groupsLeft)
-		shares = s.chooseGroups(e, start, end, all)
+		shares, ranks = s.chooseGroups(e, start, end, all)
 	}
+	first := len(em.results)
 	rest := s.listGroups(e, start, end, shares, limit)
+	ranks = em.assignRanks(first, ranks)
 	if len(rest) == 0 && st.groupsLeft == 0 {
 		return
 	}
-	em.unlisted = unlistedGroups{Emission: e, start: start, end: end, shares: rest, groupCount: st.groupsLeft}
+	em.unlisted = unlistedGroups{Emission: e, start: start, end: end, shares: rest, groupCount: st.groupsLeft, ranks: ranks}
 	for len(rest) > 0 {
 		em.unlisted.groupCount++
 		rest = rest[countFirstGroup(rest):]

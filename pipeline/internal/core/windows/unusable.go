@@ -7,7 +7,8 @@ import (
 
 // This file finds the mistakes in having and top.by that only the records can reveal: the operation of a field that
 // does not exist, an entry that no group has, and a string that is used as a number. Each can keep a sink empty, which
-// looks normal for an alert. What is found leads to a warning, and never affects a result.
+// looks normal for an alert. A misspelt entry in top.per puts all results in one ranking. What is found leads to a
+// warning, and never affects a result.
 
 // nameEvidence is what the results so far have shown about one read of an expression.
 type nameEvidence struct {
@@ -44,6 +45,14 @@ func (c *chooser) unusableNames() (names []stream.UnusableName) {
 			if n.suspect && !n.usable && !re.reads[i].Guarded {
 				names = append(names, stream.UnusableName{Setting: re.setting, Read: i, Example: n.example})
 			}
+		}
+	}
+	if c.ranker == nil {
+		return names
+	}
+	for i, n := range c.ranker.evidence {
+		if n.suspect && !n.usable {
+			names = append(names, stream.UnusableName{Setting: planner.PerSetting, Read: i})
 		}
 	}
 	return names

@@ -200,6 +200,9 @@ func typeOfFunction(name string) string {
 
 // typeOfAggregate returns the type of the i-th aggregate, which a describes.
 func typeOfAggregate(plan *planner.Plan, i int, a stream.Aggregate) string {
+	if a.Name == planner.Open(plan).RankField() {
+		return Bigint
+	}
 	// An aggregate such as last(x) has the type of its field, and only a schema can promise that this is a number.
 	followsField := planner.Open(plan).Aggregates[i].Type() == expression.Value
 	lacksSchema := slices.ContainsFunc(plan.Spec.Sources, func(s spec.Source) bool { return s.Format.Schemaless() })

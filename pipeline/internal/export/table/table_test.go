@@ -35,6 +35,15 @@ func resultColumns(l Layout) string {
 	return strings.Join(all, ", ")
 }
 
+func TestRankHasAnIntegerColumn(t *testing.T) {
+	const pipeline = "export: t, source: a, window: 1h, group_by: $topic, aggregates: {x: sum(x)}, top: {n: 1, by: x, rank: place}"
+	for settings, want := range map[string]string{"": "place bigint", ", sink: {types: {place: string}}": "place text"} {
+		if got := resultColumns(LayoutOf(planWith(t, pipeline+settings), nil)); !strings.HasSuffix(got, "x double precision, "+want) {
+			t.Errorf("%s: got %s, want %s at the end", settings, got, want)
+		}
+	}
+}
+
 func TestTypesFollowFromTheSpec(t *testing.T) {
 	check := func(settings, want string) {
 		t.Helper()

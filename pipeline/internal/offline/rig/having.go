@@ -13,7 +13,7 @@ import (
 // This file tries having and top. An alert usually leaves out every recent result, but a trial needs the values to find
 // formulas that have changed or are always null. So a plan with these settings is tried both without and with them.
 
-// withAllResults returns a copy of a plan without having and top.
+// withAllResults returns a copy of a plan without having and top. Its results keep the field of top.rank, without a value.
 func withAllResults(plan *planner.Plan) *planner.Plan {
 	return planner.Open(plan).With(func(size planner.Opened) {
 		size.Having = nil

@@ -63,6 +63,9 @@ func names(plan *planner.Plan, fields [][]stream.Field) []string {
 	for _, a := range plan.Spec.Aggregates {
 		all = append(all, a.Name)
 	}
+	if rank := planner.Open(plan).RankField(); rank != "" {
+		all = append(all, rank)
+	}
 	return all
 }
 
