@@ -211,7 +211,7 @@ func (j *judge) decideGroups(l *shardModel, w *window, results []stream.Result) 
 			j.violate("V1: %s: window %s, group %q with %d records was not emitted, or not in its order", l.sink, j.w.clockTime(w.start), split(group), len(groups[group]))
 			return nil
 		}
-		g.compare(w, results[0])
+		g.compare(w, j.checkRank(results)[0])
 		g.remember()
 		results = results[1:]
 	}

@@ -52,6 +52,7 @@
 //     learns later. future.go does the same for the records that are close to the limit of max_future.
 //   - failing.go plays and judges on_error: fail, and expiredchange.go a rollout that needs expired records.
 //   - tables.go judges lookups, moving.go the series that they move between groups, and having.go judges having and top.
+//     ranking.go judges the positions that top gives to results.
 //     Backfills need a broker, so TestRandomQueries in pipeline/kafka draws them with these features.
 //   - tally.go lists the situations that the schedules have to reach.
 //

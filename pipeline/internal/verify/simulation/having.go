@@ -32,7 +32,8 @@ func (j *judge) leftOut(groups []followedGroup) map[string]bool {
 	}
 	kept := slices.DeleteFunc(slices.Clone(groups), s.failsHaving)
 	if s.spec.Top != nil {
-		kept = s.largest(kept)
+		j.w.positions = s.positions(kept)
+		kept = slices.DeleteFunc(kept, func(g followedGroup) bool { return j.w.positions[g.id] == 0 })
 	}
 	out := map[string]bool{}
 	for _, g := range groups {
@@ -57,30 +58,6 @@ func (s *script) failsHaving(g followedGroup) bool {
 	s.noteIf(leftOutByHaving, value == 0)
 	s.noteIf(havingMissing, math.IsNaN(value))
 	return value != 1
-}
-
-// largest returns the groups that have a value, and that fewer than n others exceed.
-func (s *script) largest(groups []followedGroup) (kept []followedGroup) {
-	top := s.spec.Top
-	var values []float64
-	for _, g := range groups {
-		values = append(values, s.overResults[top.By](g))
-	}
-	for i, value := range values {
-		larger := 0
-		for _, other := range values {
-			if other > value {
-				larger++
-			}
-		}
-		s.noteIf(topMissing, math.IsNaN(value))
-		s.noteIf(leftOutByTop, larger >= top.N)
-		if larger < top.N && !math.IsNaN(value) {
-			kept = append(kept, groups[i])
-		}
-	}
-	s.noteIf(tieAtLastPlace, len(kept) > top.N)
-	return kept
 }
 
 // checkLeftOut is called after a commit was judged, and checks the number that it gives to the metrics.

@@ -70,8 +70,7 @@ func (s *script) drawFilters(d dice) {
 func (s *script) drawFilter(d dice, p *spec.Pipeline, shift int) {
 	p.Updates = spec.Updates{} // The spec refuses them with having and top.
 	measures := measuresOf(p)
-	canRank := len(p.GroupBy) > 0 && p.Window.Session == 0 && p.Shard != spec.ShardPartition
-	if canRank && d.chance(70) {
+	if canRank(p) && d.chance(70) {
 		m := pick(d, measures...)
 		sign := pick(d, 1.0, -1.0)
 		p.Top = &spec.Top{N: 1 + (d.IntN(2)+shift)%3, By: fmt.Sprint(sign, " * ", m.text)}
@@ -93,6 +92,11 @@ func (s *script) drawFilter(d dice, p *spec.Pipeline, shift int) {
 		}
 		return 1 - form.ifReached
 	}
+}
+
+// canRank reports whether a spec may have top.
+func canRank(p *spec.Pipeline) bool {
+	return len(p.GroupBy) > 0 && p.Window.Session == 0 && p.Shard != spec.ShardPartition
 }
 
 // havingForms compare a measure with a threshold.

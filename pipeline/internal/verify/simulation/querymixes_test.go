@@ -69,6 +69,8 @@ type queries struct {
 	counts map[string]int
 	// revisesEdit asks for a rollout that only edits the tables, under updates.revise. Chance alone gives too few.
 	revisesEdit bool
+	// ranks asks for top.per, top.rank and top.ties (ranking_test.go).
+	ranks bool
 }
 
 // drawEarly adds the lookups. It has to come before unique is drawn, which depends on where.
@@ -108,6 +110,9 @@ func (q *queries) drawLate(s *script) {
 	s.identifyDevices()
 	if len(s.editions) == 0 || q.chance(60) {
 		s.drawFilters(q.dice)
+	}
+	if q.ranks {
+		s.drawRankings(q.dice)
 	}
 }
 

@@ -99,7 +99,7 @@ func (j *judge) decide(l *shardModel, w *window, results []stream.Result) []stre
 	leftOut := j.leftOut(groups)
 	for _, g := range groups {
 		if !leftOut[g.id] {
-			j.compare(l, w, g.samples, results)
+			j.compare(l, w, g.samples, j.checkRank(results))
 			results = results[min(1, len(results)):]
 		}
 	}

@@ -46,6 +46,7 @@ type world struct {
 	reached          Tally
 	late             int            // late records
 	leftOut          int            // results that having and top have to leave out of the commit that is being judged
+	positions        map[string]int // of the groups that top keeps in the window that is being judged
 	leftOutIsUnknown bool           // leftOut lacks a window whose values are not known (expiredchange.go)
 	partial          int            // records that were late for some of their windows only
 	began            int64          // when the first process started, by the processes' clocks

@@ -24,6 +24,11 @@ type query struct {
 	joins         bool // the source has lookups
 	having, topBy term
 	top           int // top.n, or 0
+
+	// These are set only in the cases of ranking_test.go.
+	per  []string
+	rank string
+	ties spec.Ties
 }
 
 // forms are the ways in which expressions are used.
@@ -100,15 +105,15 @@ func (q query) pipeline(p spec.Pipeline) spec.Pipeline {
 	}
 	p.Having = q.having.text
 	if q.top > 0 {
-		p.Top = &spec.Top{N: q.top, By: q.topBy.text}
+		p.Top = &spec.Top{N: q.top, By: q.topBy.text, Per: q.per, Rank: q.rank, Ties: q.ties}
 	}
 	p.Sources, p.GroupBy, p.Aggregates = []spec.Source{s}, q.groupBy, []spec.Named{{Name: "x", Text: q.aggregate.text}}
 	return p
 }
 
 func (q query) describe() string {
-	return fmt.Sprintf("where: %s\nderive d: %s\ngroup_by: %v\naggregate: %s\nhaving: %s\ntop %d by: %s",
-		q.where.text, q.derive.text, q.groupBy, q.aggregate.text, q.having.text, q.top, q.topBy.text)
+	return fmt.Sprintf("where: %s\nderive d: %s\ngroup_by: %v\naggregate: %s\nhaving: %s\ntop %d by: %s, per %v, ties %q",
+		q.where.text, q.derive.text, q.groupBy, q.aggregate.text, q.having.text, q.top, q.topBy.text, q.per, q.ties)
 }
 
 var mixedField = regexp.MustCompile(`\b[mw]\b`)
@@ -116,6 +121,9 @@ var mixedField = regexp.MustCompile(`\b[mw]\b`)
 // sql returns a statement whose rows have the count, the aggregate and the values of the group.
 // grp is the group as one value.
 func (q query) sql() string {
+	if q.rank != "" {
+		return q.rankedSQL()
+	}
 	where := fmt.Sprintf("batch = %d", q.table.number)
 	if q.numbers {
 		for _, name := range mixedField.FindAllString(q.describe(), -1) {

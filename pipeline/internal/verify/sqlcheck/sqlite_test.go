@@ -33,6 +33,7 @@ const shown = 5
 
 // TestAgainstSQLite compares AGGRUN_SEEDS cases, from AGGRUN_FIRST_SEED on. A case is a pipeline
 // on one table of records, with both evaluators. Every other seed has a second case, with lookups, having and top.
+// Every tenth has a case with ranks.
 func TestAgainstSQLite(t *testing.T) {
 	tables := drawTables(t)
 	queries := make([]query, setting(t, "AGGRUN_SEEDS", 10_000))
@@ -43,6 +44,9 @@ func TestAgainstSQLite(t *testing.T) {
 	for _, q := range slices.Clone(queries) {
 		if q.seed%2 == 0 {
 			queries = append(queries, drawJoinedQuery(q.seed, tables))
+		}
+		if q.seed%10 == 1 {
+			queries = append(queries, drawRankedQuery(q.seed, tables))
 		}
 	}
 	wrong, results := compare(t, queries, startSQLite(t, tables, queries))

@@ -129,6 +129,9 @@ func (b *broker) Commit(c *engine.Commit) (bool, error) {
 		for i, v := range r.Group {
 			group[i] = groupValue(v)
 		}
+		for _, rank := range r.Aggregates[1:] { // The spec has one aggregate, so only a rank can follow.
+			group = append(group, rank)
+		}
 		b.results = append(b.results, result{groupOf(group), r.Count, aggregateOf(r)})
 	}
 	return true, nil
