@@ -9,7 +9,7 @@ import (
 	"github.com/aggrun/aggrun/spec"
 )
 
-// This file compiles top.per and top.rank. Like top.by, they apply to finished results, so no stored state depends on
+// This file compiles top.per, top.rank and top.ties. They apply to finished results, so no stored state depends on
 // them. The rank is written like one more aggregate, after those of the spec, and has the type long.
 
 // PerSetting is the path of top.per.
@@ -22,6 +22,9 @@ func (p Opened) RankField() string {
 	}
 	return p.Spec.Top.Rank
 }
+
+// BreaksTies reports whether top orders results with the same value by their groups.
+func (p Opened) BreaksTies() bool { return p.Spec.Top != nil && p.Spec.Top.Ties == spec.TiesBreak }
 
 // rankAggregate describes the rank for an Output. The plan must have one.
 func (p *Plan) rankAggregate() stream.Aggregate {

@@ -7,7 +7,6 @@ import (
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
-	"github.com/aggrun/aggrun/spec"
 )
 
 // This file ranks the results of one window for top. A result's score is the value of top.by (see having.go), and a
@@ -61,7 +60,7 @@ type ranker struct {
 func newRanker(plan planner.Opened) *ranker {
 	return &ranker{
 		n:          plan.Spec.Top.N,
-		breaksTies: plan.Spec.Top.Ties == spec.TiesBreak,
+		breaksTies: plan.BreaksTies(),
 		per:        plan.TopPer,
 		evidence:   make([]nameEvidence, len(plan.TopPer)),
 	}
