@@ -68,6 +68,7 @@ type parts struct {
 
 	Having, TopBy *ResultExpression // nil if the spec does not have them (having.go)
 	Lasting       *Lasting          // Having, if the spec also has updates.every (lasting.go)
+	TopPer        []ResultRead      // the groups and entries of top.per (ranking.go)
 
 	// Moving says for each of Keys whether it comes from a lookup table. It is nil unless the plan has such values and
 	// follows series from window to window (moving.go).

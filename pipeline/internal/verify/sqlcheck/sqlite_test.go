@@ -33,7 +33,7 @@ const shown = 5
 
 // TestAgainstSQLite compares AGGRUN_SEEDS cases, from AGGRUN_FIRST_SEED on. A case is a pipeline
 // on one table of records, with both evaluators. Every other seed has a second case, with lookups, having and top.
-// Every fourth seed has one with a list.
+// Every fourth seed has one with a list, and every tenth one with ranks.
 func TestAgainstSQLite(t *testing.T) {
 	tables := drawTables(t)
 	queries := make([]query, setting(t, "AGGRUN_SEEDS", 10_000))
@@ -47,6 +47,9 @@ func TestAgainstSQLite(t *testing.T) {
 		}
 		if q.seed%4 == 1 {
 			queries = append(queries, drawListQuery(q.seed, tables))
+		}
+		if q.seed%10 == 1 {
+			queries = append(queries, drawRankedQuery(q.seed, tables))
 		}
 	}
 	wrong, results := compare(t, queries, startSQLite(t, tables, queries))
