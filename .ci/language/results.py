@@ -30,7 +30,8 @@ GROUPS = ["region", "product"]
 
 def ranking(position: str, order: str, having: str = "true") -> str:
     return f"""
-        SELECT time, region, product, count(*) AS count, max(units) AS most, count(DISTINCT buyer) AS buyers,
+        SELECT time, region, product, count(*) AS count, max(units) AS most, count(*) FILTER (units = 10) AS bulk,
+               {smallest("buyer", 2)} AS buyers,
                {position} OVER (PARTITION BY time{order}) AS place
         FROM windowed GROUP BY time, region, product
         HAVING {having}
@@ -51,19 +52,19 @@ def rounded(value: str, places: int) -> str:
     return f"round(({value})::VARCHAR::DECIMAL(18, 6), {places})::VARCHAR::DOUBLE"
 
 
-RANKED = {"most": "max(units)", "buyers": "count_distinct(buyer)"}
+RANKED = {"most": "max(units)", "bulk": "count_if(units == 10)", "buyers": "collect_set(buyer, 2)"}
 PIPELINES: dict[str, tuple[Object, str]] = {
     "keep": (
-        {"aggregates": RANKED, "top": {"n": 3, "by": "buyers", "per": "region", "rank": "place"}},
-        ranking("rank()", ", region ORDER BY buyers DESC"),
+        {"aggregates": RANKED, "top": {"n": 3, "by": "bulk", "per": "region", "rank": "place"}},
+        ranking("rank()", ", region ORDER BY bulk DESC"),
     ),
     "break": (
         {"aggregates": RANKED, "having": "count > 1", "top": {"n": 3, "by": "most", "per": "region", "rank": "place", "ties": "break"}},
-        ranking("row_number()", ", region ORDER BY most DESC, product NULLS FIRST", "count > 1 AND most IS NOT NULL"),
+        ranking("row_number()", ", region ORDER BY most DESC, product NULLS LAST", "count > 1 AND most IS NOT NULL"),
     ),
     "overall": (
-        {"aggregates": RANKED, "top": {"n": 3, "by": "-buyers", "rank": "place", "ties": "break"}},
-        ranking("row_number()", " ORDER BY buyers, region NULLS FIRST, product NULLS FIRST"),
+        {"aggregates": RANKED, "top": {"n": 3, "by": "-bulk", "rank": "place", "ties": "break"}},
+        ranking("row_number()", " ORDER BY bulk, region NULLS LAST, product NULLS LAST"),
     ),
     "lists": (
         {"aggregates": {
