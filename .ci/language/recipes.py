@@ -2,7 +2,7 @@
 
 Each sink of such an example has a file SINK.sql, in which the topics are tables and "ts" is the Kafka timestamp. The
 queries have to give the example's expected.jsonl, and also what a worker on a real Kafka writes for random records on
-several partitions. The records have gaps, and often fall exactly on the limits that the recipes are about.
+several partitions. The records have gaps and nulls, and often fall exactly on the limits that the recipes are about.
 
 Usage: recipes.py [--seed N] [EXAMPLE...]
 """
@@ -44,28 +44,32 @@ def times(dice: random.Random, duration: int, pauses: list[int]) -> Iterator[int
         at += dice.choice(pauses)
 
 
+def or_null(dice: random.Random, value: float) -> float | None:
+    return None if dice.random() < 0.1 else value
+
+
 def sales(dice: random.Random) -> Iterator[Record]:
     for shop in ("harbour", "station", "market"):
         for at in times(dice, 30 * DAY, [20 * MINUTE] * 100 + [HOUR] * 20 + [7 * HOUR, 50 * HOUR]):
-            yield Record("sales", shop, at, {"shop": shop, "amount": dice.randrange(-500, 9000) / 100})
+            yield Record("sales", shop, at, {"shop": shop, "amount": or_null(dice, dice.randrange(-500, 9000) / 100)})
 
 
 def cpu(dice: random.Random) -> Iterator[Record]:
     for host in "abcde":
         for at in times(dice, DAY, [20_000] * 60 + [MINUTE] * 20 + [2 * MINUTE, 29 * MINUTE, 30 * MINUTE, 31 * MINUTE]):
-            yield Record("cpu", host, at, {"host": host, "busy": dice.choice([40, 80, 80, 85, 90, 100, 100])})
+            yield Record("cpu", host, at, {"host": host, "busy": or_null(dice, dice.choice([40, 80, 80, 85, 90, 100, 100]))})
 
 
 def tanks(dice: random.Random) -> Iterator[Record]:
     for tank in ("north", "south", "west"):
         for at in times(dice, 30 * DAY, [10 * MINUTE, 50 * MINUTE, HOUR, 5 * HOUR] * 5 + [DAY, 30 * HOUR]):
-            yield Record("tanks", tank, at, {"tank": tank, "level": dice.randrange(1000) / 10})
+            yield Record("tanks", tank, at, {"tank": tank, "level": or_null(dice, dice.randrange(1000) / 10)})
 
 
 def orders(dice: random.Random) -> Iterator[Record]:
     for number, at in enumerate(times(dice, 2 * DAY, [1000, MINUTE, 5 * MINUTE])):
         order = f"order-{number}"
-        yield Record("orders", order, at, {"order_id": order, "amount": dice.randrange(1, 200)})
+        yield Record("orders", order, at, {"order_id": order, "amount": or_null(dice, dice.randrange(1, 200))})
         delay = dice.choice([None, -2000, 0, MINUTE, 15 * MINUTE - 1, 15 * MINUTE, HOUR])
         if delay is not None:
             yield Record("payments", order, at + delay, {"order_id": order})
@@ -74,14 +78,14 @@ def orders(dice: random.Random) -> Iterator[Record]:
 def flows(dice: random.Random) -> Iterator[Record]:
     for customer in ("acme", "globex"):
         for at in times(dice, 34 * DAY, [MINUTE, 5 * MINUTE, 11 * MINUTE] * 100 + [DAY]):
-            yield Record("flows", customer, at, {"customer": customer, "bytes": dice.randrange(10**10)})
+            yield Record("flows", customer, at, {"customer": customer, "bytes": or_null(dice, dice.randrange(10**10))})
 
 
 def buckets(dice: random.Random) -> Iterator[Record]:
     for customer in ("acme", "globex"):
         for bucket in ("photos", "logs", "backups"):
             for at in times(dice, 300 * DAY, [HOUR, DAY, 9 * DAY, 31 * DAY, 100 * DAY]):
-                yield Record("buckets", customer, at, {"customer": customer, "bucket": bucket, "gb": dice.randrange(5000) / 10})
+                yield Record("buckets", customer, at, {"customer": customer, "bucket": bucket, "gb": or_null(dice, dice.randrange(5000) / 10)})
 
 
 RECORDS: dict[str, Callable[[random.Random], Iterator[Record]]] = {

@@ -51,7 +51,7 @@ func TestFunctionsOfOtherTools(t *testing.T) {
 		"operations: max(x)":        "take no arguments, so write `max`",
 		"aggregates: {y: p5(x)}":    "quantile(x, 0.05)",
 		"aggregates: {y: P999(x)}":  "quantile(x, 0.999)",
-		"aggregates: {y: count(*)}": "use `count()`",
+		"aggregates: {y: count(*)}": "Write `y: count()`",
 	} {
 		wantVet(t, "p: {window: 1s, source: a, "+text+"}", want)
 	}

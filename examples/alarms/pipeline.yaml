@@ -9,8 +9,8 @@ pipelines:
     source: {topics: cpu-1m, format: json}
     group_by: host
     window: {size: 3m, advance: 1m}
-    aggregates: {lowest: min(busy)}
-    having: count == 3 and lowest > 80
+    aggregates: {minutes: count(busy), lowest: min(busy)}
+    having: minutes == 3 and lowest > 80
     sink: {topic: cpu-overloaded, time: end}
   every-half-hour:
     source:

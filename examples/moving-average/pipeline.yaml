@@ -9,5 +9,5 @@ pipelines:
     source: {topics: sales-1d, format: json}
     group_by: shop
     window: {size: 3d, advance: 1d}
-    aggregates: {average: mean(revenue)}
+    aggregates: {days: count(revenue), average: mean(revenue)}
     sink: {topic: sales-average, time: end}

@@ -57,7 +57,7 @@ const (
 	inPreviousWindow = `an expression sees only one window. To compare it with the one before, follow the recipe ` +
 		`"Change since the previous window" in docs/guides/comparing-windows.md`
 	inTop  = "to rank the groups of a window, use the top setting, as in `top: {n: 3, by: count, rank: place}`. "
-	asList = "use `collect_list(x, n)` under aggregates for the first n values, or `collect_set(x, n)` for distinct ones. " +
+	asList = "use `collect_list(x, 100)` under aggregates for the first 100 values, or `collect_set(x, 100)` for distinct ones. " +
 		"Both give an array"
 )
 
@@ -65,11 +65,11 @@ const (
 // OVER or ORDER BY, so they are also looked for in a source that cannot be parsed.
 var replaced = map[string]string{
 	"lag": inPreviousWindow, "lead": inPreviousWindow,
-	"row_number": inTop + "With `ties: break`, top.rank is ROW_NUMBER. To drop repeated records, use source.unique",
+	"row_number": inTop + "If you set top.ties to break, top.rank is ROW_NUMBER. To drop repeated records, use source.unique",
 	"rank":       inTop + "top.rank is then RANK, and top.per is PARTITION BY",
 	"dense_rank": inTop + "top.rank is then RANK, which skips places after a tie",
 	"array_agg":  asList, "string_agg": asList, "group_concat": asList, "listagg": asList,
-	"regexp_replace": "use `replace_regex(s, regex, with)`, which replaces every match, and in which $1 stands for a group",
+	"regexp_replace": "use replace_regex, as in `replace_regex(s, \"(a+)b\", \"$1\")`. It replaces every match, and $1 stands for a group",
 }
 
 // overWindow is the message for OVER after any other function.

@@ -147,7 +147,7 @@ func differencesText(all []rig.Difference) string {
 	var parts []string
 	for i, d := range all {
 		if i < examples {
-			d.Name += " " + number(d.Old) + " -> " + number(d.New)
+			d.Name += " " + shortened(d.Old) + " -> " + shortened(d.New)
 		}
 		parts = append(parts, d.Name)
 	}

@@ -3,7 +3,6 @@ package review
 import (
 	"fmt"
 	"maps"
-	"math"
 	"slices"
 
 	"github.com/aggrun/aggrun/internal/words"
@@ -43,9 +42,11 @@ func about(n int64) string {
 	return fmt.Sprint(n)
 }
 
-func number(v float64) string {
-	if math.IsNaN(v) {
-		return "null"
+// shortened returns the beginning of a long value, such as a list.
+func shortened(value string) string {
+	const most = 60
+	if runes := []rune(value); len(runes) > most {
+		return string(runes[:most]) + "…"
 	}
-	return fmt.Sprintf("%.10g", v)
+	return value
 }

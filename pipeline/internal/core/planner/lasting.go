@@ -192,7 +192,8 @@ func (c *lastingChecker) comparison(part expression.Part, negated bool) *thresho
 	ordering, isOrdering := orderings[part.Operator()]
 	side := slices.Index(part.Operands(), value)
 	if !isOrdering || side < 0 || len(reads) > 1 {
-		c.refuse(part, "Here, %s can still %s. Compare it by itself with a constant, as in %s", name, verb, form)
+		c.refuse(part, "That is only known of %s if it stands alone on one side of a comparison. Compare it by itself "+
+			"with a constant, as in %s", name, form)
 		return nil
 	}
 	if side == 1 {

@@ -93,16 +93,21 @@ func (s *Store) ChooseResults(e Emission, first int) {
 	c.setRanks(func(dst []stream.GroupValue, i int) []stream.GroupValue {
 		return append(dst, em.results[first+i].Group...)
 	})
+	em.assignRanks(first, c.ranks)
+	em.keepResults(first, func(origin *resultOrigin) bool { return origin.rank != notWritten })
+}
+
+// keepResults removes the results from the index first on whose origins keep rejects, and counts them as left out.
+func (em *emitter) keepResults(first int, keep func(*resultOrigin) bool) {
 	kept := first
-	for i, r := range c.ranks {
-		if r != notWritten {
-			em.results[kept] = em.results[first+i]
-			em.origins[kept] = em.origins[first+i]
-			em.origins[kept].rank = r
+	for i := first; i < len(em.results); i++ {
+		if keep(&em.origins[i]) {
+			em.results[kept] = em.results[i]
+			em.origins[kept] = em.origins[i]
 			kept++
 		}
 	}
-	c.leftOut += len(em.results) - kept
+	em.chooser.leftOut += len(em.results) - kept
 	em.results = em.results[:kept]
 	em.origins = em.origins[:kept]
 	em.computedCount = min(em.computedCount, kept) // Either all of these results had their values, or none.

@@ -46,18 +46,7 @@ func (em *emitter) dropUnchecked(e Emission, first int) {
 	if c == nil || c.having == nil {
 		return
 	}
-	kept := first
-	for i := first; i < len(em.results); i++ {
-		if !c.having.readsBlank(e, em.origins[i].blanks) {
-			em.results[kept] = em.results[i]
-			em.origins[kept] = em.origins[i]
-			kept++
-		}
-	}
-	c.leftOut += len(em.results) - kept
-	em.results = em.results[:kept]
-	em.origins = em.origins[:kept]
-	em.computedCount = min(em.computedCount, kept) // Either all of these results had their values, or none.
+	em.keepResults(first, func(origin *resultOrigin) bool { return !c.having.readsBlank(e, origin.blanks) })
 }
 
 // AppendVersions appends a version of each result in Results()[first:] to dst. A version has the updates topic as its

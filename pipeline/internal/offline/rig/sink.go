@@ -1,9 +1,13 @@
 package rig
 
 import (
+	"cmp"
+	"fmt"
 	"math"
 	"slices"
+	"strings"
 
+	"github.com/aggrun/aggrun/functions"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
@@ -18,14 +22,15 @@ type Sink struct {
 
 	fields [][]stream.Field // by source
 	empty  []float64        // the operations of a field without a value
-	isText map[int]bool     // the indexes of the values that were a string or a list in some result
 }
 
 // Result is one group of one window.
 type Result struct {
 	Key        string
 	Start, End int64     // ns
-	Values     []float64 // by Sink.Names; NaN is null, or a string
+	Values     []float64 // by Sink.Names; NaN is null, a string or a list
+
+	texts map[int]string // the strings and lists in JSON, by their indexes in Values
 }
 
 // id leaves out the sink and the pause that ends a session, so that versions which differ in these can be compared.
@@ -42,7 +47,7 @@ func newSinks(plan *planner.Plan, batches []stream.Batch) map[string]*Sink {
 		}
 	}
 	for name, batches := range of {
-		s := &Sink{fields: make([][]stream.Field, len(plan.Spec.Sources)), empty: plan.Empty(), isText: map[int]bool{}, Mixed: mixed(plan, batches)}
+		s := &Sink{fields: make([][]stream.Field, len(plan.Spec.Sources)), empty: plan.Empty(), Mixed: mixed(plan, batches)}
 		for _, b := range batches {
 			if source, _ := plan.SourceOf(b.Partition.Topic); len(b.Fields) > len(s.fields[source]) {
 				s.fields[source] = b.Fields // fields are only ever added
@@ -110,23 +115,47 @@ func (s *Sink) add(r *stream.Result) {
 			values = append(values, s.empty...)
 		}
 	}
+	texts := map[int]string{}
 	for i, text := range r.Strings {
 		if text != nil {
-			s.isText[len(values)+i] = true
+			texts[len(values)+i] = string(stream.AppendJSONString(nil, text))
 		}
 	}
 	for i := range r.Lists {
 		if r.Items(i) != nil {
-			s.isText[len(values)+i] = true
+			texts[len(values)+i] = listText(r.Items(i))
 		}
 	}
-	s.Results = append(s.Results, Result{Key: r.Key, Start: r.Start, End: r.End, Values: append(values, r.Aggregates...)})
+	s.Results = append(s.Results, Result{Key: r.Key, Start: r.Start, End: r.End, Values: append(values, r.Aggregates...), texts: texts})
 }
+
+func listText(items []functions.Item) string {
+	texts := make([]string, len(items))
+	for i, item := range items {
+		texts[i] = numberText(item.Number)
+		if item.Text != nil {
+			texts[i] = string(stream.AppendJSONString(nil, item.Text))
+		}
+	}
+	return "[" + strings.Join(texts, ", ") + "]"
+}
+
+// numberText leaves out the last digits, which change if a formula is written in another order.
+func numberText(v float64) string {
+	if math.IsNaN(v) {
+		return "null"
+	}
+	return fmt.Sprintf("%.10g", v)
+}
+
+// shown returns the i-th value for a message.
+func (r Result) shown(i int) string { return cmp.Or(r.texts[i], numberText(r.Values[i])) }
 
 // AlwaysNull returns the names that have no value in any result, if there are results.
 func (s *Sink) AlwaysNull() (names []string) {
 	for i, name := range s.Names {
-		if len(s.Results) > 0 && !s.isText[i] && !slices.ContainsFunc(s.Results, func(r Result) bool { return !math.IsNaN(r.Values[i]) }) {
+		hasValue := func(r Result) bool { return !math.IsNaN(r.Values[i]) || r.texts[i] != "" }
+		if len(s.Results) > 0 && !slices.ContainsFunc(s.Results, hasValue) {
 			names = append(names, name)
 		}
 	}
@@ -136,7 +165,7 @@ func (s *Sink) AlwaysNull() (names []string) {
 // Difference is a name whose values differ between two versions of a sink.
 type Difference struct {
 	Name     string
-	Old, New float64 // in the first result in which they differ
+	Old, New string // its values in the first result in which they differ
 }
 
 // Differences compares the values that s and an older version both have, in the results of the
@@ -148,24 +177,25 @@ func (s *Sink) Differences(old *Sink) (all []Difference) {
 		if j < 0 {
 			continue
 		}
-		if at := slices.IndexFunc(pairs, func(p pair) bool { return !same(p.old[j], p.new[i]) }); at >= 0 {
-			all = append(all, Difference{name, pairs[at].old[j], pairs[at].new[i]})
+		differs := func(p pair) bool { return !same(p.old.Values[j], p.new.Values[i]) || p.old.texts[j] != p.new.texts[i] }
+		if at := slices.IndexFunc(pairs, differs); at >= 0 {
+			all = append(all, Difference{name, pairs[at].old.shown(j), pairs[at].new.shown(i)})
 		}
 	}
 	return all
 }
 
-// pair has the values of one result in two versions.
-type pair struct{ old, new []float64 }
+// pair has one result in two versions.
+type pair struct{ old, new Result }
 
 func (s *Sink) pairs(old *Sink) (all []pair) {
-	before := map[stream.ResultID][]float64{}
+	before := map[stream.ResultID]Result{}
 	for _, r := range old.Results {
-		before[r.id()] = r.Values
+		before[r.id()] = r
 	}
 	for _, r := range s.Results {
-		if values, ok := before[r.id()]; ok {
-			all = append(all, pair{values, r.Values})
+		if earlier, ok := before[r.id()]; ok {
+			all = append(all, pair{earlier, r})
 		}
 	}
 	return all

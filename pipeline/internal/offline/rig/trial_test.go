@@ -75,3 +75,15 @@ func TestDifferences(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestDifferencesOfStringsAndLists(t *testing.T) {
+	values := []string{`{"x":0.1,"s":"on"}`, `{"x":0.2,"s":"off"}`}
+	const before = `aggregates: {a: first(s), b: "collect_list(x - 1, 2)", c: "collect_set(s, 1)", d: "collect_list(x * 3 / 3, 2)", e: "collect_list(s, 1)"}`
+	const after = `aggregates: {a: last(s), b: "collect_list(1 - x, 2)", c: "collect_set(s, 2)", d: "collect_list(x / 3 * 3, 2)", e: first(s)}`
+	old := try(t, "", before, values...).Sinks["a-aggregated"]
+	changed := try(t, "", after, values...).Sinks["a-aggregated"]
+	const want = `[{a "on" "off"} {b [-0.9, -0.8] [0.9, 0.8]} {c ["off"] ["off", "on"]} {e ["on"] "on"}]`
+	if got := fmt.Sprint(changed.Differences(old)); got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
