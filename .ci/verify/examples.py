@@ -493,12 +493,12 @@ def batches() -> Iterator[dict]:
 def access_log() -> Iterator[dict]:
     def parsed(record: dict) -> dict:
         line = record["value"]
-        at = datetime.strptime(line[line.index("[") + 1 : line.index("]")], "%d/%b/%Y:%H:%M:%S %z")
-        request, status, size = shlex.split(line[line.index("]") + 1 :])[:3]
+        _, _, _, clock, offset, request, status, size = shlex.split(line)[:8]
+        at = datetime.strptime(clock + offset, "[%d/%b/%Y:%H:%M:%S%z]")
         words = request.split(" ")
         route = "other"
         if len(words) > 1 and words[1].startswith("/"):
-            route = "/".join(":id" if part.isdigit() else part for part in words[1].split("?")[0].split("/"))
+            route = "/".join(":id" if part.isdigit() or part.count("-") == 4 else part for part in words[1].split("?")[0].split("/"))
         value = {"route": route, "status": int(status), "bytes": 0 if size == "-" else int(size)}
         return {"timestamp": int(at.timestamp()) * 1000, "value": value}
 
@@ -511,15 +511,18 @@ def access_log() -> Iterator[dict]:
 
 def syslog() -> Iterator[dict]:
     def parsed(record: dict) -> dict:
-        priority, rest = record["value"][1:].split(">", 1)
-        words = rest.split()
-        if words[0] == "1":
-            at, host = datetime.fromisoformat(words[1]).timestamp(), words[2]
+        line = record["value"]
+        priority, rest = line[1:].split(">", 1) if line.startswith("<") else ("6", line)  # no priority, and so no error
+        words = rest.removeprefix("1 ").split()
+        if words[0][0].isdigit():
+            at, host = datetime.fromisoformat(words[0]).timestamp(), words[1]
+        elif words[2].isdigit():
+            at, host = datetime.strptime(" ".join(words[:4]), "%b %d %Y %H:%M:%S").replace(tzinfo=ZoneInfo("Europe/Berlin")).timestamp(), words[4]
         else:
             clocks = [datetime.strptime(f"{year} {' '.join(words[:3])}", "%Y %b %d %H:%M:%S") for year in range(2020, 2035)]
             times = [clock.replace(tzinfo=ZoneInfo("Europe/Berlin")).timestamp() for clock in clocks]
             at, host = min(times, key=lambda t: abs(t - record["timestamp"] / 1000)), words[3]
-        return {"timestamp": int(at * 1000), "value": {"host": host, "severity": int(priority) & 7}}
+        return {"timestamp": int(at * 1000), "value": {"host": None if host.endswith(":") else host, "severity": int(priority) & 7}}
 
     for start, rows in windows([parsed(r) for r in load("syslog", "input.jsonl")], 60_000):
         for host in {r["host"] for r in rows}:

@@ -6,13 +6,14 @@ pipelines:
       topics: access-log
       format: text
       derive:
-        at: epoch(split(split(value, "[", 1), "]", 0))
+        # A user name can have brackets too, so the time is found by the request that follows it.
+        at: epoch(split(split(value, `] "`, 0), "[", -1))
         # This is the request with its status and size. Apache writes a quote inside it as \".
         exchange: extract(value, `"((?:[^"\\]|\\.)*" \d+ \S+)`)
         status: number(split(exchange, " ", -2))
         bytes: number(split(exchange, " ", -1)) ?? 0  # Apache writes - for 0.
         path: extract(exchange, `^[A-Z]+ (/[^ ?"]*)`)  # Scanners send requests without a path.
-        route: replace_regex(path, `/\d+\b`, "/:id") ?? "other"
+        route: replace_regex(path, `/(?:[0-9a-f-]{36}|\d+)\b`, "/:id") ?? "other"
       time: at
     group_by: route
     window: 1m

@@ -8,8 +8,9 @@ pipelines:
       format: text
       derive:
         # The old format has no year, so it gets the one nearest to the Kafka timestamp.
-        at: extract(value, `^<\d+>(?:1 )?(\w{3} +\d+ \S+|\S+)`)
-        host: extract(value, `^<\d+>(?:1|\w{3} +\d+) \S+ (\S+)`)
+        at: extract(value, `^(?:<\d+>(?:1 )?)?(\w{3} [ \d]+ \d\d:\d\d:[\d.]+|\d{4}-\S+)`)
+        # Some lines have no host, and go on with a program and a colon.
+        host: extract(value, `^(?:<\d+>(?:1 )?)?(?:\w{3} [ \d]+ \d\d:|\d{4}-)\S+ (\S*[^ :]) `)
         severity: number(extract(value, `^<(\d+)>`)) % 8
       time: {field: at, timezone: Europe/Berlin}  # The zone applies to times without an offset.
     group_by: host

@@ -110,7 +110,7 @@ var scalars = []scalar{
 	{name: "number", doc: "s parsed as a number, or `epoch(s)` if s is a date; the result is missing if s is neither", args: typed(Text, "s"), gives: Number, does: measuring(numberOrTime)},
 	{
 		name: "epoch", doc: "s parsed as a time, in seconds since the Unix epoch; the result is missing if s is not a time; " +
-			"syslog's Dec 24 18:00:00 gets the year that is nearest to the record's Kafka timestamp",
+			"a time from syslog, such as Dec 24 18:00:00, gets the year that is nearest to the Kafka timestamp",
 		args: typed(Text, "s"), gives: Number, does: of2(epochSecondsNear), rest: of2(epochRestNear),
 	},
 	ofClock("hour", "the hour of the day, from 0 to 23; zone defaults to `window.timezone`", hourOf),

@@ -33,6 +33,7 @@ var elsewhere = map[string]string{
 	"substr": "substring", "slice": "substring", "left": "substring", "mid": "substring", "splitpart": "split", "regexpextract": "extract", "regexpsubstr": "extract",
 	"timestamp": "epoch", "unixtimestamp": "epoch", "tounixtime": "epoch", "totimestamp": "epoch", "parsetime": "epoch", "strptime": "epoch", "seconds": "epoch",
 	"tostring": "string", "str": "string", "tochar": "string", "concatws": "concat", "strcat": "concat", "join": "concat",
+	"regexreplace": "replace_regex", "replaceregexp": "replace_regex", "distinctcount": "count_distinct",
 	"dayofweek": "weekday", "isodow": "weekday", "dayofmonth": "day", "hourofday": "hour",
 }
 

@@ -94,15 +94,15 @@ func (d *Decoder) compilePlain(t topicShard) (*decoder, error) {
 	if err := d.serde.grow(t, shown(nil)); err != nil { // adds what the spec names
 		return nil, err
 	}
+	source := planner.Open(plan).Sources[t.source]
 	columns, err := t.schemaless.NewDecoder(format.Request{
-		Within: plan.Spec.Sources[t.source].Within, Columns: layout.Columns, Ignored: d.keepIgnored, Mistyped: d.keepMistyped,
+		Within: source.Spec.Within, Columns: layout.Columns, Ignored: d.keepIgnored, Mistyped: d.keepMistyped, OnlyInWhere: source.OnlyInWhere,
 		Open: func(path string, inner bool) (number, inside bool) { return plan.Opens(t.source, path, inner) },
 	})
 	if err != nil {
 		return nil, err
 	}
 	of := &decoder{codec: columns}
-	source := planner.Open(plan).Sources[t.source]
 	some := func(columns []stream.Column) (format.Decoder, error) {
 		return t.schemaless.NewDecoder(format.Request{Within: source.Spec.Within, Around: liesAround(source, columns), Columns: columns})
 	}

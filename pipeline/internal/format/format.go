@@ -142,6 +142,8 @@ type Request struct {
 	// others that may. inner is true for a path into objects, and false for a key of the record, which may
 	// have dots. If such a number has no optional column, the error of its row is NewFields. nil: none joins.
 	Open func(path string, inner bool) (number, inside bool)
+	// OnlyInWhere says whether where is the only setting that names the field at a path. It may be nil.
+	OnlyInWhere func(path string) bool
 	// Ignored may be told of a row, as Show has it, in which an optional column ignores a value that could
 	// be aggregated. The row is valid during the call. It may be nil.
 	Ignored func(object []byte)

@@ -11,12 +11,12 @@ import (
 func accessLogSpec() string {
 	return text(
 		"source:", "  topics: [bench]", "  format: text", "  time: at", "  derive:",
-		"    at: epoch(split(split(value, \"[\", 1), \"]\", 0))",
+		"    at: epoch(split(split(value, `] \"`, 0), \"[\", -1))",
 		fmt.Sprintf("    exchange: extract(value, %#q)", `"((?:[^"\\]|\\.)*" \d+ \S+)`),
 		"    status: number(split(exchange, \" \", -2))",
 		"    bytes: number(split(exchange, \" \", -1)) ?? 0",
 		fmt.Sprintf("    path: extract(exchange, %#q)", `^[A-Z]+ (/[^ ?"]*)`),
-		fmt.Sprintf("    route: replace_regex(path, %#q, \"/:id\") ?? \"other\"", `/\d+\b`),
+		fmt.Sprintf("    route: replace_regex(path, %#q, \"/:id\") ?? \"other\"", `/(?:[0-9a-f-]{36}|\d+)\b`),
 		"group_by: route", "window: 1s", "aggregates: {errors: count_if(status >= 500), bytes_sent: sum(bytes)}",
 	)
 }
@@ -24,8 +24,8 @@ func accessLogSpec() string {
 func syslogSpec() string {
 	return text(
 		"source:", "  topics: [bench]", "  format: text", "  time: at", "  derive:",
-		fmt.Sprintf("    at: extract(value, %#q)", `^<\d+>(?:1 )?(\w{3} +\d+ \S+|\S+)`),
-		fmt.Sprintf("    host: extract(value, %#q)", `^<\d+>(?:1|\w{3} +\d+) \S+ (\S+)`),
+		fmt.Sprintf("    at: extract(value, %#q)", `^(?:<\d+>(?:1 )?)?(\w{3} [ \d]+ \d\d:\d\d:[\d.]+|\d{4}-\S+)`),
+		fmt.Sprintf("    host: extract(value, %#q)", `^(?:<\d+>(?:1 )?)?(?:\w{3} [ \d]+ \d\d:|\d{4}-)\S+ (\S*[^ :]) `),
 		fmt.Sprintf("    severity: number(extract(value, %#q)) %% 8", `^<(\d+)>`),
 		"group_by: host", "window: 1s", "aggregates: {errors: count_if(severity <= 3)}",
 	)

@@ -29,8 +29,11 @@ type layout struct {
 // timeField is the name of the derived event time.
 const timeField = "at"
 
-// syslogTime matches the time of RFC 3164, and the one that rsyslog writes in its place.
-const syslogTime = `\w{3} +\d+ \d\d:\d\d:[\d.]+|\d{4}-\d\d-\d\dT\S+`
+// syslogTime matches the time of RFC 3164, to which Cisco adds a year, and the one that rsyslog writes in its place.
+const syslogTime = `\w{3} [ \d]+ \d\d:\d\d:[\d.]+|\d{4}-\d\d-\d\dT\S+`
+
+// syslogHeader matches what comes before the host. A line without a host goes on with a program and a colon.
+const syslogHeader = `^(?:<\d+>(?:1 )?)?(?:\w{3} [ \d]+ \d\d:|\d{4}-)\S+ `
 
 var perSecond = [2]string{rate, "count() / window_size()"}
 
@@ -42,7 +45,7 @@ var layouts = []layout{
 	{
 		title: "The lines are an access log, as nginx and Apache write it.",
 		line:  `^\S+ \S+ .*?\[\d\d/\w{3}/\d{4}:[^]]+\] "`,
-		stamp: `\[(.*?)\]`,
+		stamp: `\[([^[\]]+)\] "`,
 		derive: [][2]string{
 			{"exchange", extract("value", `"((?:[^"\\]|\\.)*" \d+ \S+)`)},
 			{"status", `number(split(exchange, " ", -2))`},
@@ -56,10 +59,10 @@ var layouts = []layout{
 		title: "The lines are syslog messages.",
 		// Many programs begin their lines with a time, so syslog also needs its priority, or a host and a tag.
 		line:  `^(?:<\d+>(?:1 \S+|` + syslogTime + `) \S+ |(?:` + syslogTime + `) \S+ [^ :]+:)`,
-		stamp: `^(?:<\d+>(?:1 )?)?(\w{3} +\d+ \S+|\S+)`,
+		stamp: `^(?:<\d+>(?:1 )?)?(\w{3} [ \d]+ \d\d:\d\d:[\d.]+|\d{4}-\S+)`,
 		derive: [][2]string{
-			{"host", extract("value", `^(?:<\d+>(?:1 )?)?(?:\w{3} +\d+ )?\S+ (\S+)`)},
-			{"program", extract("value", `^(?:<\d+>(?:1 )?)?(?:\w{3} +\d+ )?\S+ \S+ ([^ :[]+)`)},
+			{"host", extract("value", syslogHeader+`(\S*[^ :]) `)},
+			{"program", extract("value", syslogHeader+`(?:\S*[^ :] )?([^ :[]+)`)},
 		},
 		group:     "host",
 		aggregate: [][2]string{perSecond},

@@ -125,8 +125,13 @@ func (p *parser) rewritten(at token, args []term) (t term, ok bool) {
 		t = choice(args[0], args[1], args[2])
 	case at.is("INSTR", "STRPOS") && n == 2:
 		t = arithmetic(call("indexOf", numeric, args...), "+", integerOf(1), bindsSum)
-	case at.text == "substring":
-		p.note("substring counts positions from 0, whereas SQL counts from 1.")
+	case at.text == "substring" && n > 1: // This is a function of aggrun too, so it is no sign of SQL by itself.
+		if from, isWhole := args[1].whole(); isWhole && from >= 1 {
+			args[1] = integerOf(from - 1)
+			p.note("The position in substring is lowered by 1, because SQL counts from 1 and aggrun from 0.")
+		} else {
+			p.note("substring counts positions from 0, whereas SQL counts from 1.")
+		}
 		return call(at.text, textual, args...), true
 	case at.is("SUBSTR", "SUBSTRING") && n > 1:
 		from, isWhole := args[1].whole()

@@ -114,6 +114,9 @@ func (p *parser) signed() term {
 	}
 	sign := p.take().text
 	t := p.signed()
+	if sign == "-" && t.binds == bindsPower {
+		p.note("A power is computed before the minus sign, whereas PostgreSQL and DuckDB apply the sign first.")
+	}
 	t.constant = t.constant && t.binds == bindsValue
 	t.text = sign + t.within(bindsValue)
 	t.binds = bindsSign

@@ -160,17 +160,13 @@ func (s *Source) instance(u use) *instance {
 }
 
 // stepsOf returns the indexes of the instances that one of them needs, in the order of evaluation. It is itself the last.
+// It must not depend on a lookup, whose columns share the row that the first of them finds. An event time never does.
 func (s *Source) stepsOf(u use) (steps []int) {
 	last := slices.IndexFunc(s.instances, func(in instance) bool { return in.use == u })
 	needed := []string{u.name}
-	readsTable := false
-	s.eachRead(s.instances[last].checked, func(r expression.Read) {
-		needed = append(needed, r.Name)
-		readsTable = readsTable || s.inTable(r.Name)
-	})
+	s.eachRead(s.instances[last].checked, func(r expression.Read) { needed = append(needed, r.Name) })
 	for i, in := range s.instances[:last+1] {
-		// The columns of a table share the row that the first of them finds, so none of them can be left out.
-		if readsTable || slices.Contains(needed, in.name) {
+		if slices.Contains(needed, in.name) {
 			steps = append(steps, i)
 		}
 	}

@@ -42,6 +42,13 @@ func (p *Plan) checkTextFields(s *Source) (errs spec.Errors) {
 	return errs
 }
 
+// OnlyInWhere reports whether where names the field at a path, and no other setting does.
+func (s *Source) OnlyInWhere(path string) bool {
+	isIt := func(n fieldReference) bool { return n.path == path }
+	isElsewhere := func(n fieldReference) bool { return isIt(n) && n.at != s.Spec.Path+".where" }
+	return slices.ContainsFunc(s.needs, isIt) && !slices.ContainsFunc(s.needs, isElsewhere)
+}
+
 // textParts returns the derived fields that take a part of the text of a record. It leaves out the event time, because a
 // record without that is a bad record.
 func (p Opened) textParts(s *Source) (parts []ReadField) {

@@ -38,9 +38,9 @@ func parseWords(text, b []byte) (ns int64, local bool, err error) {
 		}
 	}
 	if d.year == unread && d.month != unread && d.clock != unread { // as in the syslog of RFC 3164
-		return 0, false, fmt.Errorf("%.40q has no four-digit year. For a time as syslog writes it, derive the event "+
-			"time with epoch(s), which takes the year from the Kafka timestamp. Otherwise change the producer to include "+
-			"the year, or remove the time setting to use that timestamp", text)
+		return 0, false, fmt.Errorf("%.40q has no four-digit year. For a time as syslog writes it, define a field "+
+			"under derive that has this string, and name that field in time, which then takes the year from the Kafka timestamp. "+
+			"Otherwise change the producer to include the year, or remove the time setting to use that timestamp", text)
 	}
 	if d.clock == unread && d.offset == unread { // a date alone
 		d.clock = 0

@@ -18,8 +18,8 @@ type decoder struct {
 
 	// joins says that operations apply to value, which gets its column with the first number.
 	joins bool
-	// needsNumber says that operations are the only use of value. Any other text is then a bad record, as it is in plain
-	// JSON. Otherwise a topic full of "21,5" would give results without statistics, and no warning.
+	// needsNumber says that operations are the only use of value, apart from where. Any other text that passes where is
+	// then a bad record. Otherwise a topic full of "21,5" would give results without statistics, and no warning.
 	needsNumber bool
 }
 
@@ -45,7 +45,8 @@ func (of Records) NewDecoder(r format.Request) (format.Decoder, error) {
 		}
 		isValue := strings.TrimPrefix(c.Path, stream.Outer) == format.BareField
 		d.columns = append(d.columns, column{dest: []format.Dest{format.DestOf(c)}, isValue: isValue, optional: c.Optional})
-		isNamed = isNamed || isValue && !c.Optional
+		onlyFilters := r.OnlyInWhere != nil && r.OnlyInWhere(c.Path)
+		isNamed = isNamed || isValue && !c.Optional && !onlyFilters
 		isString = isString || isValue && c.Form == stream.Text
 		hasJoined = hasJoined || isValue && c.Optional
 	}

@@ -32,8 +32,8 @@ func (r *run) warnOfYears(s *rig.Stage, values [][]byte) {
 		return
 	}
 	r.Note(spec.Error{Msg: fmt.Sprintf("warning: %s: The input has times without a year. A worker takes the year from the "+
-		"Kafka timestamp, which a file does not have, so these times are missing. Give a date within six months of the "+
-		"lines, as in `--timestamp 2025-12-24` or `--timestamp now`.", s.Plan.Spec.Name)})
+		"Kafka timestamp, which a file does not have, so they are missing if the spec reads them. Give a date within six "+
+		"months of the lines, as in `--timestamp 2025-12-24` or `--timestamp now`.", s.Plan.Spec.Name)})
 }
 
 // noTimeInText is the error for a source of plain text that has no time setting.
