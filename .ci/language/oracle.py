@@ -1,4 +1,4 @@
-"""Compares the results in a sink with the rows of a query in DuckDB."""
+"""Compares the results in a sink with rows, which usually come from a query in DuckDB."""
 
 import json
 import math
@@ -49,7 +49,7 @@ def compare(what: str, results: list[Object], rows: list[Object], groups: list[s
     want = {place(row): row for row in rows}
     expect(len(got) == len(results), f"{what}: a result is written twice")
     expect(want and len(want) == len(rows), f"{what}: the query has no rows, or several for one result")
-    expect(got.keys() == want.keys(), f"{what}: only aggrun has {list(got.keys() - want.keys())[:5]}, only DuckDB {list(want.keys() - got.keys())[:5]}")
+    expect(got.keys() == want.keys(), f"{what}: only aggrun has {list(got.keys() - want.keys())[:5]}, and it lacks {list(want.keys() - got.keys())[:5]}")
     for key, row in want.items():
         for name, value in row.items():
             expect(name in got[key] and equal(got[key][name], value, tolerance), f"{what}: {name} of {got[key]} should be {value!r}")
