@@ -11,8 +11,8 @@ from datetime import datetime
 from typing import NamedTuple
 from zoneinfo import ZoneInfo
 
+import comparison
 import harness
-import oracle
 from harness import expect
 
 OPTIONS = harness.options(lines=100_000, seed=1)
@@ -81,7 +81,7 @@ def check(example: str, sink: str, group: str, draw: Callable[[datetime], Line])
         log = harness.run_to_end(spec, "--group", name, "--log-level", "warn")
         expect("WARN" not in log, f"{example} has to run without warnings\n{log}")
         want = [{"time": middle, group: value, **sums} for (middle, value), sums in totals.items()]
-        oracle.compare(f"{example}, {OPTIONS.lines} lines", oracle.results_without_warnings(f"{name}-out"), want, [group])
+        comparison.compare(f"{example}, {OPTIONS.lines} lines", comparison.results_without_warnings(f"{name}-out"), want, [group])
 
 
 if __name__ == "__main__":

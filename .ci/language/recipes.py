@@ -15,9 +15,9 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import NamedTuple
 
+import comparison
 import duckdb
 import harness
-import oracle
 import yaml
 from harness import Object, expect
 
@@ -110,10 +110,10 @@ def groups_by_sink(folder: Path) -> dict[str, list[str]]:
 def compare(what: str, folder: Path, records: list[Record], results: Callable[[str], list[Object]]) -> None:
     db = duckdb.connect()
     for topic in {r.topic for r in records}:
-        oracle.load(db, topic, [r.value | {"ts": r.ts} for r in records if r.topic == topic])
+        comparison.load(db, topic, [r.value | {"ts": r.ts} for r in records if r.topic == topic])
     for sink, groups in groups_by_sink(folder).items():
         db.execute(f'CREATE TABLE "{sink}" AS {(folder / f"{sink}.sql").read_text()}')
-        oracle.compare(f"{folder.name}, {what}, {sink}", results(sink), oracle.rows_of(db, sink), groups, TOLERANCE)
+        comparison.compare(f"{folder.name}, {what}, {sink}", results(sink), comparison.rows_of(db, sink), groups, TOLERANCE)
 
 
 def check_expected(folder: Path) -> None:
@@ -138,7 +138,7 @@ def check_random(folder: Path, seed: int) -> None:
         expect(producer.flush(harness.PATIENCE) == 0, "records were not written")
         log = harness.run_to_end(spec, "--group", name, "--log-level", "warn")
         expect("WARN" not in log, f"{folder.name}: a recipe has to run without warnings\n{log}")
-        compare(f"{len(records)} random records", folder, records, lambda sink: oracle.results_without_warnings(f"{name}-{sink}"))
+        compare(f"{len(records)} random records", folder, records, lambda sink: comparison.results_without_warnings(f"{name}-{sink}"))
 
 
 if __name__ == "__main__":

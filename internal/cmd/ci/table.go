@@ -214,8 +214,8 @@ var onKafka = []check{
 	},
 	{
 		name: "language", doc: "rankings, lists and rounding with kills, snapshots and rollups, and the recipes that come with SQL, against DuckDB; messy access logs and syslog", pace: waiting, kafka: oneBroker, needs: forPython,
-		small: `python .ci/language/results.py --records 10000 --kills 2; python .ci/language/recipes.py; python .ci/language/logs.py --lines 5000`,
-		full:  `for seed in 1 2 3; do for part in results recipes logs; do python .ci/language/$part.py --seed $seed; done; done`,
+		small: `python .ci/language/rankings.py --records 10000 --kills 2; python .ci/language/recipes.py; python .ci/language/logs.py --lines 5000`,
+		full:  `for seed in 1 2 3; do for part in rankings recipes logs; do python .ci/language/$part.py --seed $seed; done; done`,
 	},
 	script("schemas", "Protobuf and JSON Schema, as Confluent's Python client writes them", "--records 1000", ""),
 	script("serializers", "each format and way of carrying a schema id, by Confluent's Python client; full: also by Apicurio's Java serializers", "confluent", ""),

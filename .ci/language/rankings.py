@@ -9,9 +9,9 @@ import random
 import time
 from pathlib import Path
 
+import comparison
 import duckdb
 import harness
-import oracle
 from confluent_kafka import TopicPartition
 from harness import ADMIN, Object, expect
 
@@ -149,13 +149,13 @@ def play(records: list[Object]) -> None:
 
 def check(records: list[Object]) -> None:
     db = duckdb.connect()
-    oracle.load(db, "sales", records)
+    comparison.load(db, "sales", records)
     for size, middle in WINDOWS.items():
         db.execute(f"CREATE OR REPLACE VIEW windowed AS SELECT *, {middle} AS time FROM sales")
         for name, (_, query) in PIPELINES.items():
             db.execute(f"CREATE OR REPLACE TABLE wanted AS {query}")
-            results = oracle.results_without_warnings(f"{NAME}-{name}-{size}")
-            oracle.compare(f"{name}, {size}, {OPTIONS.kills} kills", results, oracle.rows_of(db, "wanted"), GROUPS)
+            results = comparison.results_without_warnings(f"{NAME}-{name}-{size}")
+            comparison.compare(f"{name}, {size}, {OPTIONS.kills} kills", results, comparison.rows_of(db, "wanted"), GROUPS)
 
 
 if __name__ == "__main__":
