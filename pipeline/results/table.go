@@ -229,7 +229,7 @@ func (t *table) columns(r *Record) (shown []int) {
 		}
 	}
 	for _, name := range append([]string{stream.StatusField}, t.First...) {
-		if i := slices.Index(r.Names, name); i >= from {
+		if i := slices.Index(r.Names, name); i >= from && !slices.Contains(shown, i) { // First may repeat a name.
 			shown = append(shown, i)
 		}
 	}

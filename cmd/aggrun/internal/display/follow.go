@@ -108,9 +108,7 @@ func formatter(to, out io.Writer, format string, plans []*pipeline.Plan, table r
 			table.First = append(table.First, top.Rank)
 		}
 		for _, a := range p.Spec.Aggregates {
-			if !slices.Contains(table.First, a.Name) { // Two pipelines can have aggregates of the same name.
-				table.First = append(table.First, a.Name)
-			}
+			table.First = append(table.First, a.Name)
 		}
 	}
 	if terminal := terminalOf(out); terminal != nil {
