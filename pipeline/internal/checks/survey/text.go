@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/internal/draft"
-	"github.com/aggrun/aggrun/pipeline/internal/core/timestring"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -123,11 +122,10 @@ func (p *proposal) match(l layout) (matches int, stamps []stamp) {
 }
 
 func timeOfLine(text []byte, timestamp time.Time) (at time.Time, ok bool) {
-	if yearless, isYearless := timestring.ParseYearless(text); isYearless {
-		ns, ok := yearless.Near(timestamp.UnixNano())
-		return time.Unix(0, ns), ok
+	ns, isYearless, err := format.Clock{}.OfYearless(text, float64(timestamp.Unix()))
+	if !isYearless {
+		ns, err = format.TimeOfText(text)
 	}
-	ns, err := format.TimeOfText(text)
 	return time.Unix(0, ns), err == nil
 }
 

@@ -8,9 +8,9 @@ import (
 
 // This file checks the aggregates that are lists, such as collect_list(x, 10).
 //
-// Such an aggregate is compiled like first(x), so its type is that of its items. Its expression is never evaluated,
-// because it consists of the call alone. The limit is part of the input, so a list with another limit has an accumulator
-// of its own, and never continues one that has kept fewer values.
+// Such an aggregate is compiled like first(x), so its type is that of its items. Its expression consists of the call
+// alone, and has no value. The limit is part of the input, so a list with another limit has an accumulator of its own,
+// and never continues one that has kept fewer values.
 
 // limitOf returns the limit of a call that returns a list, and 0 for any other call.
 func limitOf(c *expression.Call) int {
