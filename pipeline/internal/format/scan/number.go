@@ -203,7 +203,7 @@ func (v *Value) set(digits uint64, places int, negative bool) bool {
 
 // manyDigits is where scale takes over from division. Doubles that are printed in full lie on both
 // sides of 2^53, so a processor could not predict a choice there.
-const manyDigits = 1e13
+const manyDigits = 10_000_000_000_000
 
 var exact = [20]float64{1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18, 1e19}
 

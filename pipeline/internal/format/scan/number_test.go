@@ -24,10 +24,12 @@ func TestNumbers(t *testing.T) {
 		if whole, err := strconv.ParseInt(text, 10, 64); got.Kind == Integer && (err != nil || whole != got.Integer) {
 			t.Fatalf("%s: got %d", text, got.Integer)
 		}
-		got.Start, got.End = len(`{"a":`), len(`{"a":`+text)
-		for _, rest := range []string{`}`, `,"é1":23}`} { // digits are read by words only if enough follows
-			if values, err := s.Scan([]byte(`{"a":` + text + rest)); (err == nil) != ok || ok && values[0] != got {
-				t.Fatalf("%s: got %+v in a record, and %+v in a text: %v", text, values, got, err)
+		for _, start := range []string{`{"a":`, `{"the vector code needs enough before":0,"a":`} {
+			got.Start, got.End = len(start), len(start+text)
+			for _, rest := range []string{`}`, `,"é1":23}`} { // digits are read by words only if enough follows
+				if values, err := s.Scan([]byte(start + text + rest)); (err == nil) != ok || ok && values[0] != got {
+					t.Fatalf("%s: got %+v in a record, and %+v in a text: %v", text, values, got, err)
+				}
 			}
 		}
 	}

@@ -10,6 +10,7 @@ type member struct {
 	head    head // of text
 	first   bool // it begins the object
 	want    *want
+	skipped *want  // remembers the members of an object from which nothing is read, or is nil
 	same    string // the last text of an object or array from which nothing is read
 	changed int    // how often that text has changed since it was last the same
 }
@@ -20,6 +21,10 @@ func (s *Scanner) object(w *want, depth int) {
 	for first := true; s.err == nil; first = false {
 		if n := s.predicted(w.shape[next:], first); n > 0 {
 			next, first = next+n, false
+		}
+		if !first && s.at < len(s.b) && s.b[s.at] == '}' {
+			s.at++
+			return
 		}
 		if i := w.recall(s.b[s.at:], next, first); i >= 0 {
 			next = i + 1
@@ -68,11 +73,27 @@ func (s *Scanner) member(m *member, depth int) {
 		m.changed = 0
 		return
 	}
-	s.value(m.want, depth)
+	if m.want == nothing && rest[0] == '{' {
+		s.value(s.skippedWant(m), depth)
+	} else {
+		s.value(m.want, depth)
+	}
 	if m.want == nothing && (rest[0] == '{' || rest[0] == '[') && m.changed < 8 && s.err == nil && s.keep(s.at-from, true) {
 		m.same = string(s.b[from:s.at])
 		m.changed++
 	}
+}
+
+// skippedWant returns the want for an object from which nothing is read. Remembering its members makes it faster to
+// skip, unless it has had very many, as an object does whose keys are ids.
+func (s *Scanner) skippedWant(m *member) *want {
+	if m.skipped == nil && s.keep(0, true) {
+		m.skipped = &want{at: nowhere, nest: true}
+	}
+	if m.skipped == nil || len(m.skipped.shape) > maxSkipped {
+		return nothing
+	}
+	return m.skipped
 }
 
 // key reads a key and its colon, and returns what to read of the value.

@@ -57,17 +57,20 @@ func (s *Scanner) scalar(w *want, b []byte, at int) (end int) {
 	case 'f':
 		return s.literal(w, b, at, "false", Boolean, 0)
 	}
-	digits, places, end := plain(b, at)
-	if end == 0 || w.at == nowhere {
-		return end
+	var v *Value
+	if w.at != nowhere {
+		v = &s.values[w.at]
 	}
-	v := &s.values[w.at]
-	if !v.set(digits, places, b[at] == '-') {
-		return 0
+	if hasVectors && at >= vectorSize { // This is ReadPlain, which is too large to be inlined.
+		end = readPlainVector(v, b, at)
+	} else {
+		end = readPlain(v, b, at)
 	}
-	v.Inner = w.inner
-	v.Start = at
-	v.End = end
+	if v != nil && end > 0 {
+		v.Inner = w.inner
+		v.Start = at
+		v.End = end
+	}
 	return end
 }
 

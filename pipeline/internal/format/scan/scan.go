@@ -41,12 +41,16 @@ const (
 
 // The limits of a Scanner, for any record.
 const (
-	maxDepth = 1000
-	maxKept  = 1 << 20 // bytes
-	maxShape = 1024    // members of an object
-	ahead    = 16      // remembered members to compare with the next one: a record may lack some
-	renewal  = 4096    // records after which a full memory is emptied
+	maxDepth   = 1000
+	maxKept    = 1 << 20 // bytes
+	maxShape   = 1024    // members of an object
+	maxSkipped = 64      // members of an object from which nothing is read
+	ahead      = 16      // remembered members to compare with the next one: a record may lack some
+	renewal    = 4096    // records after which a full memory is emptied
 )
+
+// vectorSize is how many bytes the vector code reads at once (vector_amd64.go).
+const vectorSize = 32
 
 // Scanner reads records. It has a memory, so only one goroutine may use it.
 type Scanner struct {

@@ -38,7 +38,11 @@ func (s *Scanner) text() (start, end int, escaped bool) {
 // returns the place of the mistake, which may be len(b).
 func textEnd(b []byte, i int) (end int, escaped bool) {
 	for {
-		i = nextSpecial(b, i)
+		if hasVectors && len(b) >= vectorSize {
+			i = nextSpecialVector(b, i)
+		} else {
+			i = nextSpecial(b, i)
+		}
 		if i == len(b) || b[i] != '\\' {
 			return i, escaped
 		}
