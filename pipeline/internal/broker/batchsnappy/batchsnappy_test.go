@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"strings"
 	"testing"
 
 	"github.com/klauspost/compress/snappy"
@@ -37,7 +38,18 @@ func appendAvro(dst []byte, v float64) []byte {
 
 func appendJSON(dst []byte, v float64) []byte { return fmt.Appendf(dst, `,"mean_value":%v`, v) }
 
-// checkRoundTrip checks that a batch is read back, both as Encode compresses it and by the quick method alone.
+// shuffledWords returns a batch of records that repeat much, but never at the same place.
+func shuffledWords() (batch []byte) {
+	r := rand.New(rand.NewPCG(5, 6))
+	words := strings.Fields("temperature, pressure, humidity, wind_speed, voltage, current, frequency, acceleration,")
+	for len(batch) < 5*BlockSize {
+		r.Shuffle(len(words), func(i, j int) { words[i], words[j] = words[j], words[i] })
+		batch = appendRecord(batch, []byte(strings.Join(words, "")))
+	}
+	return batch
+}
+
+// checkRoundTrip checks that a batch is read back, both as Encode compresses it and by each quick method alone.
 func checkRoundTrip(t *testing.T, batch []byte) {
 	t.Helper()
 	back, err := xerial.Decode(Encode(make([]byte, 0, len(batch)), batch))
@@ -45,22 +57,25 @@ func checkRoundTrip(t *testing.T, batch []byte) {
 		t.Fatalf("a batch of %d bytes is read back as %d other bytes: %v", len(batch), len(back), err)
 	}
 	block := firstRecords(batch, BlockSize)
-	back, err = snappy.DecodeStrict(nil, appendAligned(nil, block))
-	if err != nil || !bytes.Equal(back, block) {
-		t.Fatalf("a block of %d bytes is read back as %d other bytes: %v", len(block), len(back), err)
+	for i, quick := range quickMethods {
+		back, err = snappy.DecodeStrict(nil, quick(nil, block))
+		if err != nil || !bytes.Equal(back, block) {
+			t.Fatalf("method %d: a block of %d bytes is read back as %d other bytes: %v", i, len(block), len(back), err)
+		}
 	}
 }
 
-// The quick method is used where it saves about as much as the general one, and nowhere else.
+// A quick method is used where it saves about as much as the general one, and nowhere else.
 func TestChoice(t *testing.T) {
 	for name, c := range map[string]struct {
 		batch []byte
 		quick bool
 	}{
 		"Avro":                   {results(10, appendAvro), true},
-		"JSON":                   {results(10, appendJSON), false},
+		"JSON":                   {results(10, appendJSON), true},
 		"one record in a sample": {results(100, appendAvro), false},
 		"larger than a block":    {results(1000, appendAvro), false},
+		"words in any order":     {shuffledWords(), false},
 		"small and then large":   {append(results(10, appendAvro), results(1000, appendAvro)...), true},
 	} {
 		checkRoundTrip(t, c.batch)
@@ -78,7 +93,7 @@ func similarRecords(r *rand.Rand) (batch []byte) {
 	record := make([]byte, 1+r.IntN(1<<r.IntN(14)))
 	for range r.IntN(60) {
 		for range r.IntN(1 + 4*len(record)>>r.IntN(10)) {
-			record[r.IntN(len(record))] = byte(r.Uint32())
+			record[r.IntN(len(record))] = []byte{byte(r.Uint32()), ','}[r.IntN(8)/7]
 		}
 		cut := 0
 		if r.IntN(5) == 0 {
@@ -95,6 +110,58 @@ func TestRoundTrip(t *testing.T) {
 		batch := similarRecords(r)
 		checkRoundTrip(t, batch)
 		checkRoundTrip(t, batch[:r.IntN(len(batch)+1)])
+	}
+}
+
+// The vector code writes the same bytes as the Go code, and none beyond the room that it is promised.
+func TestCopyMembersIsTheSameEverywhere(t *testing.T) {
+	r := rand.New(rand.NewPCG(7, 8))
+	written := 0
+	for range 20_000 {
+		var block []byte
+		names := make([]string, 1+r.IntN(5))
+		for i := range names {
+			names[i] = "," + strings.Repeat(string(rune('a'+i)), r.IntN(1+r.IntN(80)))
+		}
+		for i := range 2 + r.IntN(30) {
+			block = append(block, names[i%len(names)]...)
+			for range r.IntN(1 + r.IntN(40)) {
+				block = append(block, byte('0'+r.IntN(3)))
+			}
+		}
+		at := 1 + r.IntN(len(block))
+		other := r.IntN(at)
+		room := len(block) - at + reach
+		got, want := make([]byte, room+reach), make([]byte, room)
+		size, nextAt, nextOther := fastestCopyMembers(got[:room:room], block, at, other)
+		wantSize, wantAt, wantOther := copyMembers(want, block, at, other)
+		if !bytes.Equal(got[:size], want[:wantSize]) || nextAt != wantAt || nextOther != wantOther {
+			t.Fatalf("%q at %d and %d: got %q, %d, %d, want %q, %d, %d",
+				block, at, other, got[:size], nextAt, nextOther, want[:wantSize], wantAt, wantOther)
+		}
+		if !bytes.Equal(got[room:], make([]byte, reach)) {
+			t.Fatalf("%q at %d and %d: bytes were written beyond dst", block, at, other)
+		}
+		written += size
+	}
+	if written == 0 {
+		t.Error("no member was copied")
+	}
+}
+
+func BenchmarkEncode(b *testing.B) {
+	for name, batch := range map[string][]byte{"Avro": results(10, appendAvro), "JSON": results(10, appendJSON)} {
+		buffer := make([]byte, 0, 2*len(batch))
+		for way, encode := range map[string]func(dst, src []byte) []byte{"quick": Encode, "general": xerial.Encode} {
+			b.Run(name+"/"+way, func(b *testing.B) {
+				b.SetBytes(int64(len(batch)))
+				size := 0
+				for b.Loop() {
+					size = len(encode(buffer, batch))
+				}
+				b.ReportMetric(float64(size)/float64(len(batch)), "size")
+			})
+		}
 	}
 }
 

@@ -3,6 +3,9 @@ package batchsnappy
 import (
 	"encoding/binary"
 	"math/bits"
+	"slices"
+
+	"github.com/klauspost/compress/s2"
 )
 
 // This file writes one snappy block. A block is its uncompressed length, followed by literals, which are bytes as they
@@ -13,28 +16,53 @@ import (
 // is the size of an optional double in Avro.
 const stride = 6
 
-// appendAligned appends the snappy block of complete records, which have at most BlockSize bytes. Each record is
-// compared with the one before, aligned at their ends, because the keys and groups at their starts differ in length.
-func appendAligned(dst, block []byte) []byte {
-	dst = binary.AppendUvarint(dst, uint64(len(block)))
-	written := 0 // dst has the bytes of the block up to here
-	for start := 0; start < len(block); {
-		size := recordSize(block[start:])
-		end := start + size
-		for at := max(start, size); at < end; {
-			from, to := nextMatch(block[at:end], block[at-size:start])
-			if from == to {
-				break
-			}
-			dst = appendLiteral(dst, block[written:at+from])
-			dst = appendCopy(dst, size, to-from)
-			at += to
-			written = at
-		}
-		start = end
-	}
-	return appendLiteral(dst, block[written:])
+// The fewest bytes for which a copy is written, and the most that one copy can have.
+const (
+	shortestCopy = 4
+	longestCopy  = 64
+)
+
+// blockWriter writes the literals and copies of one block, which has at most BlockSize bytes.
+type blockWriter struct {
+	dst     []byte
+	block   []byte
+	written int // dst has the bytes of the block up to here
 }
+
+func beginBlock(dst, block []byte) blockWriter {
+	return blockWriter{dst: binary.AppendUvarint(dst, uint64(len(block))), block: block}
+}
+
+// repeat writes the bytes up to the index at, and then a copy of length bytes from some distance back.
+func (w *blockWriter) repeat(at, length, distance int) {
+	dst := appendLiteral(w.dst, w.block[w.written:at])
+	w.dst = appendCopy(dst, distance, length)
+	w.written = at + length
+}
+
+// compare writes copies for those bytes in [at, end) that are the same as some distance back.
+func (w *blockWriter) compare(at, end, distance int) {
+	for at = max(at, distance, w.written); at < end; {
+		from, to := nextMatch(w.block[at:end], w.block[at-distance:end-distance])
+		if from == to {
+			return
+		}
+		w.repeat(at+from, to-from, distance)
+		at += to
+	}
+}
+
+// compressStart writes the first n bytes with the general method, before anything else is written.
+func (w *blockWriter) compressStart(n int) {
+	w.dst = slices.Grow(w.dst, s2.MaxEncodedLen(n))
+	block := s2.EncodeSnappy(w.dst[len(w.dst):cap(w.dst)], w.block[:n])
+	_, header := binary.Uvarint(block)
+	w.dst = append(w.dst, block[header:]...)
+	w.written = n
+}
+
+// end writes the remaining bytes, and returns dst.
+func (w *blockWriter) end() []byte { return appendLiteral(w.dst, w.block[w.written:]) }
 
 // nextMatch returns the first range that it finds in which a and b, which are equally long, have the same bytes. The
 // range is empty if it finds none.
@@ -58,10 +86,20 @@ func nextMatch(a, b []byte) (from, to int) {
 			return from, to + bits.TrailingZeros64(d)/8
 		}
 	}
-	for to < len(a) && a[to] == b[to] {
-		to++
+	return from, to + commonLength(a[to:], b[to:])
+}
+
+// commonLength returns how many bytes at the start of a are the same in b, which is not shorter.
+func commonLength(a, b []byte) (n int) {
+	for ; n+8 <= len(a); n += 8 {
+		if d := difference(a, b, n); d != 0 {
+			return n + bits.TrailingZeros64(d)/8
+		}
 	}
-	return from, to
+	for n < len(a) && a[n] == b[n] {
+		n++
+	}
+	return n
 }
 
 // difference returns the bits in which a and b differ in the eight bytes from i on, with the first byte lowest.
@@ -82,15 +120,19 @@ func appendLiteral(dst, literal []byte) []byte {
 	return append(dst, literal...)
 }
 
-// appendCopy appends copies of length bytes in all, which is at least 4, from less than 64 KiB back.
+// The tags of copies that are followed by one and by two bytes of distance.
+const (
+	shortCopyTag = 1
+	longCopyTag  = 2
+)
+
+// appendCopy appends copies of length bytes in all, which is at least shortestCopy, from less than 64 KiB back.
 func appendCopy(dst []byte, distance, length int) []byte {
-	const shortTag, longTag = 1, 2 // one or two bytes of distance follow
-	const longest = 64
 	if length < 12 && distance < 1<<11 {
-		return append(dst, byte(distance>>8<<5|(length-4)<<2|shortTag), byte(distance))
+		return append(dst, byte(distance>>8<<5|(length-4)<<2|shortCopyTag), byte(distance))
 	}
-	for ; length > 0; length -= longest {
-		dst = append(dst, byte((min(length, longest)-1)<<2|longTag), byte(distance), byte(distance>>8))
+	for ; length > 0; length -= longestCopy {
+		dst = append(dst, byte((min(length, longestCopy)-1)<<2|longCopyTag), byte(distance), byte(distance>>8))
 	}
 	return dst
 }
