@@ -70,9 +70,9 @@ func (d *distinct) useKeys() {
 // copyWords counts the values of d.words in to.
 func (d *distinct) copyWords(to *keyCounts) {
 	var buf [wordTextLength]byte
-	for _, e := range d.words.entries {
-		key := d.form.appendKey(buf[:0], e.word)
-		to.count(key, hashOfKey(key, d.form != numberForm), e.n)
+	for i, word := range d.words.words {
+		key := d.form.appendKey(buf[:0], word)
+		to.count(key, hashOfKey(key, d.form != numberForm), d.words.countOf(i))
 	}
 }
 
@@ -129,8 +129,8 @@ func (d *distinct) Merge(other Accumulator) {
 	inWords := d.takesWords(o.form)
 	switch {
 	case inWords:
-		for _, e := range o.words.entries {
-			d.words.count(e.word, e.n, len(o.words.entries))
+		for i, word := range o.words.words {
+			d.words.count(word, o.words.countOf(i), len(o.words.words))
 		}
 	case o.form == anyForm:
 		for i, e := range o.keys.entries {
@@ -153,9 +153,9 @@ func (d *distinct) Reset() {
 // caller with many sets finds this method by a type assertion. The result means nothing.
 func (d *distinct) Warm() uint32 {
 	sum := uint32(d.form)
-	if entries := d.words.entries; len(entries) > 0 {
-		next := min(len(entries), cap(entries)-1)
-		sum += uint32(entries[:next+1][next].n)
+	if words := d.words.words; len(words) > 0 {
+		next := min(len(words), cap(words)-1)
+		sum += uint32(words[:next+1][next])
 	}
 	return sum
 }
@@ -166,7 +166,7 @@ func (d *distinct) length() int {
 		return len(d.keys.entries)
 	}
 	d.words.settle()
-	return len(d.words.entries)
+	return len(d.words.words)
 }
 
 // value appends the key of the value with the index i to buf, and also returns its type and its count. The caller
@@ -176,8 +176,7 @@ func (d *distinct) value(buf []byte, i int) (key []byte, isString bool, n int64)
 		e := d.keys.entries[i]
 		return append(buf, d.keys.key(i)...), e.hash&stringBit != 0, e.n
 	}
-	e := d.words.entries[i]
-	return d.form.appendKey(buf, e.word), d.form != numberForm, e.n
+	return d.form.appendKey(buf, d.words.words[i]), d.form != numberForm, d.words.countOf(i)
 }
 
 func (d *distinct) size() (float64, bool) { return float64(d.length()), true }

@@ -230,7 +230,7 @@ func TestGrowingSetsCountExactly(t *testing.T) {
 	r := rand.New(rand.NewPCG(33, 34))
 	for _, largestBatch := range []int{1, 2 * largeBatch, 3 * mostUnchecked} {
 		d, part := new(distinct), new(distinct)
-		for _, different := range []int{3, longestSearch, 500, 4 * cachedSlots, 100} {
+		for _, different := range []int{3, 64, 500, mostWithoutTable, 2 * mostWithoutTable, 4 * cachedSlots, 100} {
 			d.Reset()
 			counts := map[float64]int64{}
 			var order []float64
@@ -256,12 +256,11 @@ func TestGrowingSetsCountExactly(t *testing.T) {
 				}
 			}
 
-			var want []wordCount
-			for _, v := range order {
-				want = append(want, wordCount{word: math.Float64bits(v), n: counts[v]})
+			same := d.length() == len(order)
+			for i := 0; i < len(order) && same; i++ {
+				same = d.words.words[i] == math.Float64bits(order[i]) && d.words.countOf(i) == counts[order[i]]
 			}
-			d.words.settle()
-			if !slices.Equal(d.words.entries, want) {
+			if !same {
 				t.Errorf("%d different values in batches of up to %d have the wrong order or counts", different, largestBatch)
 			}
 		}

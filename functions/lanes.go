@@ -5,7 +5,7 @@ import "math"
 // This file has the arithmetic of pair.go for several columns at once, each in a lane. The code
 // here runs on any processor, and defines the bits that vector code has to give.
 //
-// With AVX2, one instruction serves four lanes. That is the only assembly in aggrun: Go's package for
+// With AVX2, one instruction serves four lanes. That is written in assembly, because Go's package for
 // vectors is still an experiment. The build tag purego turns it off.
 
 // FewColumns is the largest number of columns that one call of [Few.Compute] accepts.

@@ -170,7 +170,7 @@ func (d *distinct) EncodedSize() int {
 	if d.form == anyForm {
 		return len(d.keys.keys) + len(d.keys.entries)*perValue
 	}
-	return len(d.words.entries) * (wordTextLength + perValue)
+	return len(d.words.words) * (wordTextLength + perValue)
 }
 
 // store encodes or decodes the values and their counts. The hashes are computed again when decoding, because the hash
@@ -178,6 +178,10 @@ func (d *distinct) EncodedSize() int {
 func (d *distinct) store(c coder) {
 	var key []byte
 	length := c.count(d.length())
+	if to, ok := c.to.(keysEncoder); ok && d.form != anyForm {
+		d.encodeWords(to)
+		return
+	}
 	for i := range length {
 		var n int64
 		var isString bool
@@ -190,6 +194,20 @@ func (d *distinct) store(c coder) {
 		if c.from != nil {
 			d.addKey(key, isString, n, 1)
 		}
+	}
+}
+
+// keysEncoder is an Encoder that writes many distinct values at once, which is several times as fast. For each word,
+// it does the same as Int(isString), String(prefix followed by the word's bytes, lowest first) and Int(count(i)).
+type keysEncoder interface {
+	Keys(isString int64, prefix []byte, words []uint64, count func(i int) int64)
+}
+
+func (d *distinct) encodeWords(to keysEncoder) {
+	if d.form == numberForm {
+		to.Keys(0, nil, d.words.words, d.words.countOf)
+	} else {
+		to.Keys(1, []byte{byte(d.form - textForm)}, d.words.words, d.words.countOf)
 	}
 }
 

@@ -44,6 +44,23 @@ func (w *Writer) StringOf(b []byte) {
 	w.Bytes = append(w.Bytes, b...)
 }
 
+// Keys appends three values for each word: the integer kind, a string of prefix and the word's eight bytes, and the
+// integer count(i). Sets of distinct values are most of a large snapshot, and this is how they are stored.
+func (w *Writer) Keys(kind int64, prefix []byte, words []uint64, count func(i int) int64) {
+	before := binary.AppendVarint(make([]byte, 0, 8), kind) // what comes before each word
+	before = binary.AppendUvarint(before, uint64(len(prefix)+8))
+	before = append(before, prefix...)
+	b := w.Bytes
+	for i, word := range words {
+		for _, c := range before { // This is faster than a call of copy for so few bytes.
+			b = append(b, c)
+		}
+		b = binary.LittleEndian.AppendUint64(b, word)
+		b = binary.AppendVarint(b, count(i))
+	}
+	w.Bytes = b
+}
+
 // ErrFormat is the error of bytes that are not what their reader expects.
 var ErrFormat = errors.New("the stored state is not in the expected format")
 
