@@ -154,11 +154,12 @@ func (f Member) enter(before []Step, to Step) (inner []Member, err error) {
 
 // named returns the field of that name of a record, or none.
 func (n *Type) named(name string) []Member {
-	i := slices.IndexFunc(n.Fields, func(f Member) bool { return f.Name == name })
-	if i < 0 {
-		return nil
+	for i := range n.Fields { // slices.IndexFunc would copy each field, which is slow with thousands of them.
+		if n.Fields[i].Name == name {
+			return n.Fields[i : i+1]
+		}
 	}
-	return n.Fields[i : i+1]
+	return nil
 }
 
 func wrongStep(before []Step, to Step, typ *Type, want Kind) error {

@@ -36,10 +36,14 @@ func findSpans(ops []op) (found []*op) {
 // read reads the numbers of o for n rows, from row on.
 func (s *span) read(o *op, columns [][]float64, row, n int) {
 	rows := s[:n]
+	fours := n - n%4
+	for i := 0; i < fours; i += 4 {
+		readFour((*[4][]byte)(rows[i:]), o, columns, row+i)
+	}
 	for _, r := range o.doubles {
-		column := columns[r.slot][row : row+len(rows)]
-		for i, b := range rows {
-			column[i] = math.Float64frombits(binary.LittleEndian.Uint64(b[r.at : r.at+8]))
+		column := columns[r.slot][row+fours : row+n]
+		for i, b := range rows[fours:] {
+			column[i] = doubleAt(b, r.at)
 		}
 	}
 	for _, r := range o.floats {
@@ -48,4 +52,18 @@ func (s *span) read(o *op, columns [][]float64, row, n int) {
 			column[i] = float64(math.Float32frombits(binary.LittleEndian.Uint32(b[r.at : r.at+4])))
 		}
 	}
+}
+
+// readFour reads the doubles of o for four rows. These have the same length, so one check of bounds serves all four.
+func readFour(rows *[4][]byte, o *op, columns [][]float64, row int) {
+	n := o.n
+	a, b, c, d := rows[0][:n:n], rows[1][:n:n], rows[2][:n:n], rows[3][:n:n]
+	for _, r := range o.doubles {
+		to := (*[4]float64)(columns[r.slot][row : row+4])
+		to[0], to[1], to[2], to[3] = doubleAt(a, r.at), doubleAt(b, r.at), doubleAt(c, r.at), doubleAt(d, r.at)
+	}
+}
+
+func doubleAt(b []byte, at int) float64 {
+	return math.Float64frombits(binary.LittleEndian.Uint64(b[at : at+8]))
 }
