@@ -139,9 +139,13 @@ func moved[T any](column []T, rows int, to []T) []T {
 }
 
 // growColumns adds columns until there is one for slot.
+//
+// Large columns would all begin at the start of a page. The cells of a row would then compete for the same few lines of
+// the processor's cache, so each column begins a little later than the one before.
 func growColumns[T any](columns [][]T, slot, rows int) [][]T {
 	for len(columns) <= slot {
-		columns = append(columns, make([]T, rows))
+		shift := len(columns) % 16 * min(rows/512, 8)
+		columns = append(columns, make([]T, shift+rows)[shift:])
 	}
 	return columns
 }

@@ -56,6 +56,8 @@ type rowDecoder struct {
 	places  [gathered]int // of the records in from
 	times   [gathered]int64
 	bodies  [gathered][]byte
+
+	runPlaces [format.MaxRun]int // the place of one record, once for each row of a run (several.go)
 }
 
 // gathered is the number of records that are gathered before they are decoded.
@@ -117,6 +119,8 @@ func (rs *rowDecoder) decode() {
 		b.Times = b.Times[:row+n]
 		rs.keep(rs.places[i : i+n])
 		switch i += n; {
+		case errors.Is(err, format.ErrSeveral) && rs.several(i): // This saves asking whether it is any other error.
+			i++
 		case errors.Is(err, format.ErrNothing) && rs.nullIsDeletion(rs.bodies[i]):
 			rs.batch.Bad = append(rs.batch.Bad, stream.BadRecord{Offset: rs.from[rs.places[i]].Offset, LeftOut: true, Deleted: 1})
 			i++

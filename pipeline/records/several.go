@@ -2,6 +2,7 @@ package records
 
 import (
 	"errors"
+	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
@@ -37,7 +38,11 @@ func (rs *rowDecoder) several(i int) (ok bool) {
 	case len(m.Numbers) == 0:
 		b.Bad = append(b.Bad, stream.BadRecord{Offset: r.Offset, LeftOut: true, Objects: rows, Deleted: m.Deleted})
 	case rows > 1:
-		b.Several, b.Multi = true, append(b.Multi, m)
+		if !b.Several { // The remaining records probably have several rows too.
+			left := len(rs.from) - rs.places[i]
+			b.Several, b.Multi, rs.cuts = true, slices.Grow(b.Multi, left), slices.Grow(rs.cuts, left)
+		}
+		b.Multi = append(b.Multi, m)
 		rs.cuts = append(rs.cuts, cut{by, rs.bodies[i], rows})
 	}
 	b.Times = b.Times[:len(b.Offsets)]
@@ -51,7 +56,14 @@ func (rs *rowDecoder) addRows(i, rows int) (m stream.MultiRow, wrong int, err er
 	m = stream.MultiRow{Offset: r.Offset, Numbers: make([]int32, 0, rows)}
 	rs.rows.extend(rs.batch, len(rs.batch.Offsets)+rows)
 	by, tests := rs.decoder.codec.(format.Splitter), rowTests{tests: rs.decoder.tests, body: body}
+	inRuns := true
 	for n := 0; n < rows && rs.err == nil; n++ {
+		if inRuns {
+			n, inRuns = rs.addRuns(by, i, n, rows, &m)
+		}
+		if n == rows {
+			break
+		}
 		switch err := rs.addRow(by, i, n); {
 		case err == nil:
 			m.Numbers = append(m.Numbers, int32(n+1))
@@ -73,6 +85,35 @@ func (rs *rowDecoder) addRows(i, rows int) (m stream.MultiRow, wrong int, err er
 		}
 	}
 	return m, 0, nil
+}
+
+// addRuns adds the rows [from, to) of the gathered record i to the batch and to m, for as long as its decoder can read
+// several at once. It returns the row at which it has stopped, and whether to try again after that one. That is not
+// worthwhile once a run was decoded in vain, because the key, a header or the derived time of a row was wrong.
+func (rs *rowDecoder) addRuns(by format.Splitter, i, from, to int, m *stream.MultiRow) (next int, again bool) {
+	runs, ok := by.(format.RunSplitter)
+	if !ok {
+		return from, false
+	}
+	b := rs.batch
+	for from < to {
+		row := len(b.Offsets)
+		n := min(to-from, format.MaxRun)
+		b.Times = b.Times[:row+n]
+		fill(b.Times[row:], rs.times[i])
+		places := rs.runPlaces[:runs.DecodeRows(from, n, row, b)]
+		fill(places, rs.places[i])
+		done, err := rs.complete(row, places)
+		rs.keep(places[:done])
+		for range done {
+			from++
+			m.Numbers = append(m.Numbers, int32(from))
+		}
+		if done < n {
+			return from, err == nil
+		}
+	}
+	return to, true
 }
 
 // addRow adds the n-th row of the gathered record i.

@@ -57,6 +57,27 @@ func (s *Slots) Keep(b *stream.Batch, row int) Cells {
 	return c
 }
 
+// FillRun puts cells into the rows from row on, one column after the other.
+func (s *Slots) FillRun(cells []*Cells, b *stream.Batch, row int) {
+	for i, slot := range s.numbers {
+		column := b.Numbers[slot][row:][:len(cells)]
+		for k, c := range cells {
+			column[k] = c.numbers[i]
+		}
+	}
+	for i, slot := range s.texts {
+		column := b.Texts[slot][row:][:len(cells)]
+		for k, c := range cells {
+			column[k] = c.texts[i]
+		}
+	}
+	if s.timed {
+		for k, c := range cells {
+			b.Times[row+k] = c.time
+		}
+	}
+}
+
 // Fill puts cells into a row.
 func (s *Slots) Fill(c *Cells, b *stream.Batch, row int) {
 	for i, slot := range s.numbers {

@@ -33,6 +33,17 @@ type Splitter interface {
 	Only(body []byte, rows []int) []byte
 }
 
+// RunSplitter is a Splitter that is faster if it reads several rows in one call.
+type RunSplitter interface {
+	Splitter
+	// DecodeRows does what DecodeRow does for up to n rows from the i-th on, and returns how many it has read. It may
+	// stop before any row, and then DecodeRow has to read that one. It may overwrite all n rows of b. n is at most MaxRun.
+	DecodeRows(i, n, row int, b *stream.Batch) (done int)
+}
+
+// MaxRun is the most rows that a RunSplitter is asked for at once.
+const MaxRun = 128
+
 // The limits of records with several rows.
 const (
 	MaxRows   = 10_000 // in one record

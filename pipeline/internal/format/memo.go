@@ -3,8 +3,8 @@ package format
 // Memo remembers what a decoder has made of bytes that come again and again, such as the tags of a series.
 // Its memory is bounded. The zero value is ready.
 //
-// What it holds must follow from the bytes alone, and must never be written again once a batch has views of
-// it: then forgetting changes nothing but speed.
+// What a decoder makes of a record must be the same with and without what it holds, which must never be written again
+// once a batch has views of it. Then forgetting changes nothing but speed.
 type Memo[T any] struct {
 	entries map[string]memoEntry[T]
 	size    int // of all entries, bytes
@@ -25,7 +25,7 @@ const (
 // Get returns what was put under a key, or nil.
 func (m *Memo[T]) Get(key []byte) *T { return m.entries[string(key)].value }
 
-// Put remembers a value of some size in bytes, under a key that has none.
+// Put remembers a value of some size in bytes. It replaces any value that the key has.
 func (m *Memo[T]) Put(key []byte, value *T, size int) {
 	if size += len(key) + memoOverhead; m.entries == nil {
 		m.entries = map[string]memoEntry[T]{}
@@ -33,6 +33,7 @@ func (m *Memo[T]) Put(key []byte, value *T, size int) {
 	if m.size+size > MaxMemo {
 		m.shrink()
 	}
+	m.size -= m.entries[string(key)].size
 	m.entries[string(key)], m.size = memoEntry[T]{value, size}, m.size+size
 }
 

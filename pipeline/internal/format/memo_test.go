@@ -5,6 +5,17 @@ import (
 	"testing"
 )
 
+func TestMemoReplacesAValue(t *testing.T) {
+	var m Memo[int]
+	m.Put([]byte("other"), new(-1), 1)
+	for i := range 100 {
+		m.Put([]byte("key"), &i, MaxMemo/4)
+	}
+	if m.Get([]byte("other")) == nil || *m.Get([]byte("key")) != 99 || m.size > MaxMemo/3 {
+		t.Errorf("it has %d entries of %d bytes", len(m.entries), m.size)
+	}
+}
+
 // TestMemoOfTooManySeries has a quarter more keys than fit, which come in turn.
 func TestMemoOfTooManySeries(t *testing.T) {
 	const size, keys, rounds = MaxMemo / 1000, 1250, 10

@@ -17,13 +17,13 @@ import (
 
 const valueField = "value"
 
-// decoder implements format.Splitter.
+// decoder implements format.RunSplitter.
 type decoder struct {
 	reader
-	layers             [layers]layerDecoder
-	value, start, time []format.Dest
-	whole              format.Decoder // of rows as JSON
-	onlyWhole          bool           // the columns are such that each row is special
+	layers    [layers]layerDecoder
+	own       [ownFields][]format.Dest // the columns of each
+	whole     format.Decoder           // of rows as JSON
+	onlyWhole bool                     // the columns are such that each row is special
 }
 
 // layerDecoder decodes the parts of one layer.
@@ -37,7 +37,7 @@ func (o Records) newDecoder(r format.Request) (d *decoder, err error) {
 	if d.whole, err = plainjson.NewDecoder(r); err != nil {
 		return nil, err
 	}
-	own := map[string]*[]format.Dest{valueField: &d.value, spec.StartTimeField: &d.start, spec.OwnTime: &d.time}
+	own := map[string]*[]format.Dest{valueField: &d.own[ownValue], spec.StartTimeField: &d.own[ownStart], spec.OwnTime: &d.own[ownTime]}
 	var columns [layers][]stream.Column
 	for _, c := range r.Columns {
 		switch name, inside := memberOf(c.Path); {
@@ -109,8 +109,7 @@ func (d *decoder) DecodeRow(i, row int, b *stream.Batch) error {
 	if !r.isRead() {
 		return format.ErrFiltered
 	}
-	if !d.onlyWhole && d.storeParts(r, row, b) && store(d.value, r.value, row, b) &&
-		store(d.start, instant(r.start), row, b) && store(d.time, instant(r.time), row, b) {
+	if d.DecodeRows(i, 1, row, b) == 1 {
 		return nil
 	}
 	_, err := d.whole.DecodeRun([][]byte{r.appendJSON(nil)}, row, b)
@@ -120,23 +119,65 @@ func (d *decoder) DecodeRow(i, row int, b *stream.Batch) error {
 // Only implements format.Splitter.
 func (d *decoder) Only(body []byte, rows []int) []byte { return only(body, rows, d.histograms) }
 
-// storeParts fills the columns of all layers, and reports whether that is possible.
-func (d *decoder) storeParts(r *row, row int, b *stream.Batch) bool {
-	for i := range d.layers {
-		if !d.layers[i].store(r.parts[i], row, b) {
-			return false
+// DecodeRows implements format.RunSplitter. It stops before the first row that is special.
+func (d *decoder) DecodeRows(i, n, row int, b *stream.Batch) (done int) {
+	if d.onlyWhole {
+		return 0
+	}
+	rows := d.rows[i : i+n]
+	for at := range layers {
+		n = d.layers[at].store(rows[:n], at, row, b)
+	}
+	for field, columns := range d.own {
+		for k := range columns {
+			n = store(columns[k:k+1], rows[:n], ownField(field), row, b)
 		}
 	}
+	return n
+}
+
+// store fills the columns of a layer, and returns for how many of the rows that is possible.
+func (l *layerDecoder) store(rows []row, at layer, first int, b *stream.Batch) (done int) {
+	var cells [format.MaxRun]*format.Cells
+	for ; done < len(rows); done++ {
+		p := rows[done].parts[at]
+		if p == nil || !p.decoded && !l.decode(p, first+done, b) {
+			break
+		}
+		cells[done] = &p.cells
+	}
+	l.FillRun(cells[:done], b, first)
+	return done
+}
+
+// decode gives a part its cells, and reports whether that is possible. It overwrites a row of b.
+func (l *layerDecoder) decode(p *part, row int, b *stream.Batch) bool {
+	if _, err := l.DecodeRun([][]byte{p.json}, row, b); err != nil {
+		return false
+	}
+	p.cells = l.Keep(b, row)
+	p.decoded = true
 	return true
 }
 
-func (l *layerDecoder) store(p *part, row int, b *stream.Batch) bool {
-	if p.decoded {
-		l.Fill(&p.cells, b, row)
-	} else if _, err := l.DecodeRun([][]byte{p.json}, row, b); err == nil {
-		p.cells, p.decoded = l.Keep(b, row), true
+// ownField is one of the numbers that a data point has itself.
+type ownField int
+
+const (
+	ownValue ownField = iota
+	ownStart
+	ownTime
+	ownFields
+)
+
+func (r *row) number(field ownField) number {
+	switch field {
+	case ownStart:
+		return instant(r.start)
+	case ownTime:
+		return instant(r.time)
 	}
-	return p.decoded
+	return r.value
 }
 
 // instant returns a time of a data point. 0 is none.
@@ -147,14 +188,15 @@ func instant(ns uint64) number {
 	return unsigned(ns)
 }
 
-// store fills the columns of one of a data point's own numbers, and reports whether that is possible. The
-// common cases need no cursor, which would cost as much as all else.
-func store(columns []format.Dest, n number, row int, b *stream.Batch) (ok bool) {
-	for i := range columns {
+// store fills one column with a field of some rows, and returns for how many of them that is possible. The common cases
+// need no cursor, which would cost as much as all else.
+func store(column []format.Dest, rows []row, field ownField, first int, b *stream.Batch) (done int) {
+	c := &column[0]
+	for i := range rows {
 		var err error
-		switch c := &columns[i]; {
+		switch n, row := rows[i].number(field), first+i; {
 		case n.is == isLong || n.is == isDouble && n.bits == 1<<63: // JSON has rules of its own for these, and for -0
-			return false
+			return i
 		case c.Form == stream.Number && n.is == isDouble:
 			b.Numbers[c.Slot][row] = math.Float64frombits(n.bits)
 		case c.Form == stream.Number && n.is == isInteger:
@@ -162,13 +204,13 @@ func store(columns []format.Dest, n number, row int, b *stream.Batch) (ok bool) 
 		case c.Form == stream.Time && n.is == isInteger:
 			b.Times[row], err = format.WholeTime(int64(n.bits), c.Tick)
 		default:
-			err = storeAny(columns[i:i+1], n, row, b)
+			err = storeAny(column, n, row, b)
 		}
 		if err != nil {
-			return false
+			return i
 		}
 	}
-	return true
+	return len(rows)
 }
 
 func storeAny(columns []format.Dest, n number, row int, b *stream.Batch) error {

@@ -14,7 +14,8 @@
 // For speed, the decoder hardly ever builds that object. It walks through the Protobuf wire format directly (read.go,
 // wire.go). Apart from its two times and its value, a row consists of three parts that repeat from row to row: the
 // resource, the metric and the attributes. The decoder looks each part up by its bytes, and only a part that it has not
-// seen before is converted to JSON (part.go) and decoded (decode.go).
+// seen before is converted to JSON (part.go) and decoded (decode.go). A gauge or a sum that repeats an earlier one with
+// other numbers is not even parsed (layout.go).
 //
 // This fast reader understands Protobuf only as exporters usually write it. Any other record, including OTLP JSON, goes
 // through OpenTelemetry's own message definitions, which either convert it to the usual form or say what is wrong with

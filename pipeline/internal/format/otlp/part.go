@@ -45,10 +45,13 @@ func (r *reader) remember(json []byte) *part {
 	json = escapeInvalid(json)
 	p := &part{json: json}
 	if r.err == nil {
-		r.parts.Put(r.key, p, int(unsafe.Sizeof(*p))+2*cap(json)+r.partSize) // its cells repeat most of the JSON
+		r.parts.Put(r.key, p, p.size(r.partSize))
 	}
 	return p
 }
+
+// size returns about how many bytes a part takes, to which its decoder adds some. Its cells repeat most of the JSON.
+func (p *part) size(added int) int { return int(unsafe.Sizeof(*p)) + 2*cap(p.json) + added }
 
 func (r *reader) resourcePart(message []byte) *part {
 	r.key = append(append(r.key[:0], resourceKey), message...)

@@ -36,8 +36,9 @@ type reader struct {
 	histograms bool
 	partSize   int // what a decoder adds to a part, bytes
 
-	parts format.Memo[part]
-	key   []byte
+	parts   format.Memo[part]
+	key     []byte
+	layouts layouts
 
 	// Of the last record.
 	rows         []row
@@ -47,6 +48,7 @@ type reader struct {
 	err          error
 
 	resource *part // that of the rows that are being added
+	metrics  int   // how many of its metrics have been added
 }
 
 // row is a row of a record. One that is not read has no parts.
@@ -112,6 +114,7 @@ func (r *reader) single(message []byte, of, wanted kind) (found []byte) {
 
 func (r *reader) addResource(message []byte) {
 	r.resource = r.resourcePart(r.single(message, resourceMetrics, resource))
+	r.metrics = 0
 	for f := (fields{message: message}); r.err == nil && f.next(); {
 		if f.kindIn(resourceMetrics) == scopeMetrics {
 			r.addScope(f.bytes())
@@ -123,9 +126,24 @@ func (r *reader) addScope(message []byte) {
 	name := r.scopeName(r.single(message, scopeMetrics, scope))
 	for f := (fields{message: message}); r.err == nil && f.next(); {
 		if f.kindIn(scopeMetrics) == metric {
-			h := head{scope: name}
-			r.addMetric(&h, r.readMetric(&h, f.bytes()))
+			r.addMetric(name, f.bytes())
 		}
+	}
+}
+
+// addMetric adds the rows of a metric. It parses the message only if that has no known layout.
+func (r *reader) addMetric(scope, message []byte) {
+	l, fits := r.layouts.find(r.metrics, scope, message)
+	r.metrics++
+	if fits {
+		r.addLike(l, message)
+		return
+	}
+	first := len(r.rows)
+	h := head{scope: scope}
+	r.addPoints(&h, r.readMetric(&h, message))
+	if r.err == nil && (h.kind == gauge || h.kind == sum) {
+		r.layouts.learn(l, scope, message, r.rows[first:], r.partSize)
 	}
 }
 
@@ -184,7 +202,7 @@ func (h *head) readCounting(data []byte) {
 	}
 }
 
-func (r *reader) addMetric(h *head, data []byte) {
+func (r *reader) addPoints(h *head, data []byte) {
 	f := fields{message: data}
 	for r.err == nil && f.next() {
 		switch of := f.kindIn(h.kind); {
@@ -203,6 +221,15 @@ func (r *reader) addMetric(h *head, data []byte) {
 	r.expect(f.complete())
 }
 
+// The fields of data points. All kinds have the two times, and the others are those of gauges and sums.
+const (
+	startTag    = 2<<3 | fixed64
+	timeTag     = 3<<3 | fixed64
+	doubleTag   = 4<<3 | fixed64
+	integerTag  = 6<<3 | fixed64
+	numberFlags = 8 // This is the number of the field, and not its tag.
+)
+
 // point is what data points of all kinds have.
 type point struct {
 	start, time uint64
@@ -220,9 +247,9 @@ func (p *point) take(f *fields, of kind, flags uint64) (ok bool) {
 		p.to = f.end
 	case inner != opaque:
 		return valid(f.bytes(), inner, pointDepth+1)
-	case f.tag == 2<<3|fixed64:
+	case f.tag == startTag:
 		p.start = f.bits
-	case f.tag == 3<<3|fixed64:
+	case f.tag == timeTag:
 		p.time = f.bits
 	case f.tag == flags<<3|varint:
 		p.unrecorded = f.bits&uint64(metrics.DataPointFlags_DATA_POINT_FLAGS_NO_RECORDED_VALUE_MASK) != 0
@@ -236,12 +263,12 @@ func (r *reader) addNumber(h *head, message []byte) {
 	f := fields{message: message}
 	for f.next() {
 		switch f.tag {
-		case 4<<3 | fixed64:
+		case doubleTag:
 			value = double(math.Float64frombits(f.bits))
-		case 6<<3 | fixed64:
+		case integerTag:
 			value = number{isInteger, f.bits}
 		default:
-			r.expect(p.take(&f, numberPoint, 8))
+			r.expect(p.take(&f, numberPoint, numberFlags))
 		}
 	}
 	r.expect(f.complete())

@@ -119,7 +119,7 @@ func (w *watcher) lookAtPoint(found []format.Warning, from, to int, origin strin
 
 // readMetric reads the name, the scope and the type of a row. They are always valid strings, unlike its attributes.
 func (w *watcher) readMetric(row int) {
-	w.series.layers[ofMetric].store(w.series.rows[row].parts[ofMetric], 0, &w.one)
+	w.series.layers[ofMetric].store(w.series.rows[row:row+1], ofMetric, 0, &w.one)
 }
 
 func (w *watcher) nameOf(row int) string {
