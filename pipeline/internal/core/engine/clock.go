@@ -37,11 +37,17 @@ func (k clockKind) applyRun(
 // The caller then sorts the list by pane, which puts the late rows first.
 func (k clockKind) placeRecord(_ *partition, b *stream.Batch, r *record, rows windows.Selection, _ int64, _ bool) {
 	s := k.shard
+	var pane, paneEnd int64 // those of the previous row, which is usually in the same pane
+	var isLate bool
 	for i := range rows.Length() {
 		row := rows.At(i)
-		pane := s.plan.Pane(b.Times[row])
+		if at := b.Times[row]; at < pane || at >= paneEnd {
+			pane = s.plan.Pane(at)
+			paneEnd = s.plan.FirstEnd(pane)
+			isLate = s.plan.LastEnd(pane) <= s.committedThrough
+		}
 		r.passing = append(r.passing, paneRow{pane: pane, row: int32(row)})
-		if s.plan.LastEnd(pane) <= s.committedThrough {
+		if isLate {
 			r.finalEnd++
 		}
 	}
@@ -54,11 +60,13 @@ func (k clockKind) applyRecord(p *partition, b *stream.Batch, r *record, firstRe
 	s := k.shard
 	s.checkGroupLimits(p, b, r)
 	firstCounting := max(r.finalEnd, r.refusedEnd)
-	for _, row := range r.passing[firstCounting:] {
-		s.queueRow(p, b, row)
+	for rest := r.passing[firstCounting:]; len(rest) > 0; {
+		rows := inFirstPane(rest)
+		s.queueRows(p, b, rows)
 		if firstReading {
-			s.countOpenRow(p, r, row.pane)
+			s.countOpenRows(p, r, rows[0].pane, int64(len(rows)))
 		}
+		rest = rest[len(rows):]
 	}
 }
 

@@ -62,6 +62,15 @@ type paneRow struct {
 
 func byRow(a, b paneRow) int { return cmp.Compare(a.row, b.row) }
 
+// inFirstPane returns the rows at the start of a list that are in the same pane as the first. There must be one.
+func inFirstPane(rows []paneRow) []paneRow {
+	n := 1
+	for n < len(rows) && rows[n].pane == rows[0].pane {
+		n++
+	}
+	return rows[:n]
+}
+
 // rowQueue has rows of one pane that wait to be accumulated together, which is faster than one by one.
 type rowQueue struct {
 	pane int64
@@ -121,7 +130,10 @@ func (s *shard) placeRecord(p *partition, b *stream.Batch, r *record, timeLimit 
 	// The store has already evaluated the filter for the whole batch.
 	passing := s.store.Passing(p.Source, r.from, r.to)
 	s.kind.placeRecord(p, b, r, passing, timeLimit, firstReading)
-	slices.SortStableFunc(r.passing, func(a, b paneRow) int { return cmp.Compare(a.pane, b.pane) })
+	inOnePane := len(r.passing) == 0 || len(inFirstPane(r.passing)) == len(r.passing)
+	if !inOnePane {
+		slices.SortStableFunc(r.passing, func(a, b paneRow) int { return cmp.Compare(a.pane, b.pane) })
+	}
 }
 
 // refuseFuture refuses the whole record if the event time of a passing row is after timeLimit, and so too far ahead of
@@ -145,10 +157,12 @@ func (s *shard) checkGroupLimits(p *partition, b *stream.Batch, r *record) {
 	if !hasGroups || !hasOpenRows {
 		return
 	}
-	for _, at := range r.passing {
-		if reason := s.store.TooLong(p.Source, int(at.row)); reason != "" {
-			r.refuse(len(r.passing), at.row, Grouping, reason)
-			return
+	if s.store.MayBeTooLong(p.Source, r.from, r.to) {
+		for _, at := range r.passing {
+			if reason := s.store.TooLong(p.Source, int(at.row)); reason != "" {
+				r.refuse(len(r.passing), at.row, Grouping, reason)
+				return
+			}
 		}
 	}
 
@@ -229,14 +243,17 @@ func (s *shard) advanceEventTime(p *partition, b *stream.Batch, r *record, timeL
 	}
 }
 
-// queueRow adds a row to those that wait to be accumulated. If these are of another pane, they are accumulated first.
-func (s *shard) queueRow(p *partition, b *stream.Batch, at paneRow) {
+// queueRows adds one or more rows of the same pane to those that wait to be accumulated. If these are of another pane,
+// they are accumulated first.
+func (s *shard) queueRows(p *partition, b *stream.Batch, rows []paneRow) {
 	queue := &s.scratch.queue
-	if at.pane != queue.pane {
+	if rows[0].pane != queue.pane {
 		s.flushQueue(p, b)
 	}
-	queue.pane = at.pane
-	queue.rows = append(queue.rows, at.row)
+	queue.pane = rows[0].pane
+	for _, at := range rows {
+		queue.rows = append(queue.rows, at.row)
+	}
 }
 
 // flushQueue accumulates the rows that wait. None of them can be refused, because checkGroupLimits has let them in.
@@ -287,20 +304,20 @@ func (s *shard) countRecord(p *partition, b *stream.Batch, r *record) error {
 	return nil
 }
 
-// countOpenRow counts a row of a record that is accumulated in a pane. With hopping windows, the row may still be late
+// countOpenRows counts n rows of a record that are accumulated in a pane. With hopping windows, they may still be late
 // for the earlier windows of that pane.
-func (s *shard) countOpenRow(p *partition, r *record, pane int64) {
-	r.openRows.Aggregated++
+func (s *shard) countOpenRows(p *partition, r *record, pane, n int64) {
+	r.openRows.Aggregated += n
 	if !s.isPartlyLate(p, r.Offset, pane) {
 		return
 	}
-	r.openRows.LatePartial++
-	// This marks the written windows for a revision, if there will be one. The row does count in other windows, so it
-	// is reported as a loss only if its partition was idle, or if a recent window cannot be revised.
+	r.openRows.LatePartial += n
+	// This marks the written windows for a revision, if there will be one. The rows do count in other windows, so they
+	// are reported as a loss only if their partition was idle, or if a recent window cannot be revised.
 	why := s.noteLateRow(p, r.Offset, pane)
 	if why.concernsPartlyLate() {
 		records := r.countOnce(why)
-		s.recordLateLoss(p, why, r.Offset, records, 1, pane)
+		s.recordLateLoss(p, why, r.Offset, records, n, pane)
 	}
 }
 

@@ -19,20 +19,17 @@ func (p *Panes) Groups(paneStart int64) int {
 // TooLong returns the reason for refusing a row of a source if its group values are too long, and otherwise "".
 func (s *Store) TooLong(source, row int) (reason string) {
 	gr := &s.grouper
-	prog := s.programs[source]
-	if prog.keyBound(row) <= gr.maxKeyLength { // the usual case, which saves building the key
-		return ""
-	}
-	key := prog.groupKey(&gr.keyBuf, row)
+	key := s.programs[source].groupKey(&gr.keyBuf, row)
 	if len(key) > gr.maxKeyLength {
 		return gr.tooLongReason
 	}
 	return ""
 }
 
-// keyBound returns an upper bound of the length of a row's key, without building the key. For each part of the key, it
-// adds up what all kinds of value could take.
-func (prog *program) keyBound(row int) int {
+// MayBeTooLong is false if TooLong refuses none of the rows [from, to), which is the usual case. It is much faster,
+// because it builds no key. For each part of the key, it adds up the most that all kinds of value could take.
+func (s *Store) MayBeTooLong(source, from, to int) bool {
+	prog := s.programs[source]
 	const numberBytes = 9 // a type byte and 8 bytes
 	bound := 0
 	// There is a part for each name in group_by and series. It has a text for each row in keys, or one constant for all
@@ -41,10 +38,17 @@ func (prog *program) keyBound(row int) int {
 		c := &prog.groups[part]
 		bound += lengthBytes + numberBytes + len(c.constant)
 		if c.keys != nil {
-			bound += len(c.keys[row])
+			bound += longest(c.keys[from:to])
 		}
 	}
-	return bound
+	return bound > s.grouper.maxKeyLength
+}
+
+func longest(texts [][]byte) (length int) {
+	for _, text := range texts {
+		length = max(length, len(text))
+	}
+	return length
 }
 
 // Overflow checks whether the pane that begins at the event time paneStart has room for the groups of some rows. If not,

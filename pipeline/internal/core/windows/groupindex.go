@@ -38,6 +38,9 @@ type groupIndex struct {
 	keys []byte
 	// details is indexed like entries, but is filled only on demand (see detailsOf).
 	details []*groupDetails
+	// successors has, for each group, the group of the row that has last followed one of its rows (see findgroups.go).
+	// It is empty if singleValue is true.
+	successors []groupNumber
 	// census also counts the groups that are forgotten.
 	census census
 	// tally is nil until an estimate of memory needs it, and again whenever keys is rebuilt.
@@ -105,6 +108,7 @@ func (ix *groupIndex) forgetUnused() {
 	ix.size = 0
 	ix.freeNumbers = nil
 	ix.keys = nil
+	ix.successors = nil
 	ix.tally = nil
 	for g := groupNumber(length - 1); g > wholePane; g-- {
 		if old.entries[g].states == 0 {

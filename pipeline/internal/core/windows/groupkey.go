@@ -125,6 +125,26 @@ func (prog *program) appendGroupKey(buf *[]byte, row int) []byte {
 	return (*buf)[start:]
 }
 
+// hasKey reports whether a row has a key, without building the row's own. There must be several parts. *buf is scratch
+// memory.
+func (prog *program) hasKey(buf *[]byte, row int, key []byte) bool {
+	for part := range prog.groups {
+		var value []byte
+		if c := &prog.groups[part]; c.kind == planner.GroupKey && c.without == nil {
+			value = c.keys[row]
+		} else {
+			*buf = c.appendValue((*buf)[:0], row)
+			value = *buf
+		}
+		end := lengthBytes + int(binary.BigEndian.Uint32(key))
+		if string(value) != string(key[lengthBytes:end]) {
+			return false
+		}
+		key = key[end:]
+	}
+	return true
+}
+
 // values returns the group values in an id.
 func (id groupID) values() []stream.GroupValue { return appendValues(nil, []byte(id)) }
 
