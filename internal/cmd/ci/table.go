@@ -232,8 +232,8 @@ var onKafka = []check{
 		onlyFull: "it builds Telegraf, and only measures",
 	},
 	{
-		name: "nexmark", doc: "aggrun and Flink SQL give equal results for Nexmark's aggregations, and their CPU times (N=5 ONLY=q5,q16)", pace: alone, kafka: oneBroker, needs: []*need{aggrun},
-		full:     `flink=$(.ci/nexmark/classpath); go run ./internal/cmd/nexmark --flink "$flink" --runs "${N:-1}" --queries "${ONLY:-}"`,
+		name: "nexmark", doc: "aggrun and Flink SQL give equal results for Nexmark's aggregations, and their CPU times (N=5 ONLY=q5,q16 EVENTS=30000000)", pace: alone, kafka: oneBroker, needs: []*need{aggrun},
+		full:     `flink=$(.ci/nexmark/classpath); go run ./internal/cmd/nexmark --flink "$flink" --runs "${N:-1}" --queries "${ONLY:-}" --events "${EVENTS:-3000000}"`,
 		onlyFull: "it downloads Flink, and starts it twice for each query",
 	},
 	{
@@ -265,7 +265,7 @@ var ofCode = []check{
 		`go vet ./...
 			go vet -tags secure,failpoints ./cmd/aggrun
 			go vet -tags postgres ./pipeline/internal/export/postgres
-			go vet -tags purego ./functions
+			go vet -tags purego ./functions ./pipeline/internal/format/scan ./pipeline/internal/broker/batchsnappy
 			go vet -tags sqlite ./pipeline/internal/verify/sqlcheck
 			unformatted=$(files '*.go' | xargs gofmt -l)
 			[[ -z $unformatted ]] || { echo "not gofmt-ed: $unformatted"; exit 1; }`),

@@ -32,6 +32,7 @@ type options struct {
 	old     string
 	flink   string
 	queries string
+	codec   string
 	events  int
 	runs    int
 }
@@ -43,7 +44,8 @@ func main() {
 	flag.StringVar(&o.old, "old", "", "also measure the older aggrun at `PATH`")
 	flag.StringVar(&o.flink, "flink", "", "also measure Flink, with the `CLASSPATH` that .ci/nexmark/classpath prints")
 	flag.StringVar(&o.queries, "queries", "", "run only the queries `NAME,...`, such as q5,q16")
-	flag.IntVar(&o.events, "events", 3_000_000, "generate `N` events")
+	flag.IntVar(&o.events, "events", 30_000_000, "generate `N` events")
+	flag.StringVar(&o.codec, "compression", "lz4", "compress the events with `CODEC`: lz4, snappy, zstd, gzip or none")
 	flag.IntVar(&o.runs, "runs", 5, "run each query `N` times with each program")
 	flag.Parse()
 	ctx, cancel := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -73,7 +75,7 @@ func (o options) run(ctx context.Context) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	kafka, err := connect(o.brokers)
+	kafka, err := connect(o.brokers, o.codec)
 	if err != nil {
 		return err
 	}
@@ -91,7 +93,8 @@ func (o options) run(ctx context.Context) (err error) {
 		outcomes = append(outcomes, measured)
 	}
 	fmt.Print(tables(outcomes))
-	fmt.Printf("\nMedians of %d runs over %d events, with the range in brackets. All results were equal.\n", o.runs, o.events)
+	fmt.Printf("\nMedians of %d runs over %d events (compression: %s), with the range in brackets. All results were equal.\n",
+		o.runs, o.events, o.codec)
 	return nil
 }
 

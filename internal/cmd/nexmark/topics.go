@@ -30,11 +30,22 @@ type cluster struct {
 	created int
 }
 
-func connect(brokers string) (*cluster, error) {
+// codecs are the choices of --compression.
+var codecs = map[string]kgo.CompressionCodec{
+	"lz4": kgo.Lz4Compression(), "snappy": kgo.SnappyCompression(), "zstd": kgo.ZstdCompression(),
+	"gzip": kgo.GzipCompression(), "none": kgo.NoCompression(),
+}
+
+// connect returns a cluster whose events will be compressed with the named codec.
+func connect(brokers, compression string) (*cluster, error) {
+	codec, ok := codecs[compression]
+	if !ok {
+		return nil, fmt.Errorf("--compression: there is no codec %q", compression)
+	}
 	seeds := kgo.SeedBrokers(strings.Split(brokers, ",")...)
 	client, err := kgo.NewClient(seeds,
 		kgo.RecordPartitioner(kgo.ManualPartitioner()),
-		kgo.ProducerBatchCompression(kgo.NoCompression()),
+		kgo.ProducerBatchCompression(codec),
 		kgo.ProducerLinger(time.Second),
 		kgo.MaxBufferedRecords(1<<17),
 		kgo.MetadataMinAge(100*time.Millisecond),
