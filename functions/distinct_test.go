@@ -210,6 +210,19 @@ func BenchmarkDistinct(b *testing.B) {
 	}
 }
 
+// A small set that gets its values one by one has a hash table only if most of them are repeats.
+func TestOnlyRepeatsNeedATable(t *testing.T) {
+	for different, needsTable := range map[int]bool{3: false, 100: true, 1000: false} {
+		d := new(distinct)
+		for i := range 1000 {
+			d.Add(nil, []float64{float64(i % different)})
+		}
+		if d.length() != different || len(d.words.slots) > 0 != needsTable || cap(d.words.words) > 2*different+firstWords {
+			t.Errorf("%d values: %d words in room for %d, and %d slots", different, d.length(), cap(d.words.words), len(d.words.slots))
+		}
+	}
+}
+
 // The mode does not depend on which of equally frequent values came first.
 func TestModeOfPermutations(t *testing.T) {
 	r := rand.New(rand.NewPCG(23, 24))
@@ -230,7 +243,7 @@ func TestGrowingSetsCountExactly(t *testing.T) {
 	r := rand.New(rand.NewPCG(33, 34))
 	for _, largestBatch := range []int{1, 2 * largeBatch, 3 * mostUnchecked} {
 		d, part := new(distinct), new(distinct)
-		for _, different := range []int{3, 64, 500, mostWithoutTable, 2 * mostWithoutTable, 4 * cachedSlots, 100} {
+		for _, different := range []int{3, longestSearch, 64, 500, mostWithoutTable, 2 * mostWithoutTable, 4 * cachedSlots, 100} {
 			d.Reset()
 			counts := map[float64]int64{}
 			var order []float64

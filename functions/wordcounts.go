@@ -50,7 +50,7 @@ func (f wordForm) appendKey(dst []byte, word uint64) []byte {
 // become 7×3 9×1 7 4 when 7 and 4 arrive, and settle makes 7×4 9×1 4×1.
 //
 // A pipeline can have hundreds of thousands of sets, in which most words occur once. So a word takes little more than
-// its eight bytes: repeats are counted in a byte, and a small set that gets its words one by one has no hash table.
+// its eight bytes: repeats are counted in a byte, and a small set that gets new words one by one has no hash table.
 type wordCounts struct {
 	words []uint64
 	// unchecked is the number of words at the end that may repeat earlier ones. Each of them stands for one occurrence.
@@ -67,6 +67,8 @@ type wordCounts struct {
 const (
 	// firstWords is the number of words for which a set has memory at first.
 	firstWords = 4
+	// longestSearch is the most words that are compared with each other, instead of being hashed.
+	longestSearch = 32
 	// mostWithoutTable is the number of words beyond which a set needs a hash table of its own.
 	mostWithoutTable = 1 << 10
 	// mostUnchecked is the most words that are looked up together in that table.
@@ -129,7 +131,7 @@ func (w *wordCounts) makeRoom() {
 	n := len(w.words)
 	if len(w.slots) > 0 {
 		w.words = slices.Grow(w.words, firstWords)
-	} else if cap(w.words)-n <= n/4 { // Without a table, settle takes time for all words, so it has to be rare.
+	} else if cap(w.words)-n < max(n/4, firstWords) { // Without a table, settle takes time for all words, so it has to be rare.
 		w.words = append(slices.Grow([]uint64(nil), max(n+n/2, n+firstWords)), w.words...)
 	}
 }
@@ -142,13 +144,34 @@ func (w *wordCounts) settle() {
 	checked := len(w.words) - int(w.unchecked)
 	w.unchecked = 0
 	switch {
+	case len(w.slots) == 0 && len(w.words) <= longestSearch:
+		w.searchFrom(checked)
 	case len(w.slots) == 0 && len(w.words) <= mostWithoutTable:
+		before := len(w.words)
 		w.settleSmall()
+		// A set that hardly grows would check all its words again and again.
+		mostlyRepeats := before-len(w.words) > max((before-checked)/2, firstWords)
+		if mostlyRepeats {
+			w.index()
+		}
 	case slotsFor(len(w.words)) > len(w.slots):
 		w.index()
 	default:
 		w.insertFrom(checked)
 	}
+}
+
+// searchFrom checks the words from an index on, without a hash table.
+func (w *wordCounts) searchFrom(from int) {
+	kept := w.words[:from]
+	for _, word := range w.words[from:] {
+		if first := slices.Index(kept, word); first >= 0 {
+			w.repeats.add(first, 1)
+		} else {
+			kept = append(kept, word)
+		}
+	}
+	w.words = kept
 }
 
 // settleSmall checks all words with a hash table on the stack. A slot holds a word's index plus 1, or 0 if it is free.
