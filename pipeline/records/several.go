@@ -56,11 +56,9 @@ func (rs *rowDecoder) addRows(i, rows int) (m stream.MultiRow, wrong int, err er
 	m = stream.MultiRow{Offset: r.Offset, Numbers: make([]int32, 0, rows)}
 	rs.rows.extend(rs.batch, len(rs.batch.Offsets)+rows)
 	by, tests := rs.decoder.codec.(format.Splitter), rowTests{tests: rs.decoder.tests, body: body}
-	inRuns := true
+	runLength := format.MaxRun
 	for n := 0; n < rows && rs.err == nil; n++ {
-		if inRuns {
-			n, inRuns = rs.addRuns(by, i, n, rows, &m)
-		}
+		n, runLength = rs.addRuns(by, i, n, rows, runLength, &m)
 		if n == rows {
 			break
 		}
@@ -88,32 +86,34 @@ func (rs *rowDecoder) addRows(i, rows int) (m stream.MultiRow, wrong int, err er
 }
 
 // addRuns adds the rows [from, to) of the gathered record i to the batch and to m, for as long as its decoder can read
-// several at once. It returns the row at which it has stopped, and whether to try again after that one. That is not
-// worthwhile once a run was decoded in vain, because the key, a header or the derived time of a row was wrong.
-func (rs *rowDecoder) addRuns(by format.Splitter, i, from, to int, m *stream.MultiRow) (next int, again bool) {
+// several at once. It returns the row at which it has stopped, and the length for the next run.
+//
+// The rows of a run that follow an unusual one are decoded in vain. So a run is at most twice as long as the one before.
+func (rs *rowDecoder) addRuns(by format.Splitter, i, from, to, length int, m *stream.MultiRow) (next, nextLength int) {
 	runs, ok := by.(format.RunSplitter)
 	if !ok {
-		return from, false
+		return from, length
 	}
 	b := rs.batch
 	for from < to {
 		row := len(b.Offsets)
-		n := min(to-from, format.MaxRun)
+		n := min(to-from, length)
 		b.Times = b.Times[:row+n]
 		fill(b.Times[row:], rs.times[i])
 		places := rs.runPlaces[:runs.DecodeRows(from, n, row, b)]
 		fill(places, rs.places[i])
-		done, err := rs.complete(row, places)
+		done, _ := rs.complete(row, places) // addRow will meet the error again.
 		rs.keep(places[:done])
 		for range done {
 			from++
 			m.Numbers = append(m.Numbers, int32(from))
 		}
+		length = min(max(2*done, 1), format.MaxRun)
 		if done < n {
-			return from, err == nil
+			break
 		}
 	}
-	return to, true
+	return from, length
 }
 
 // addRow adds the n-th row of the gathered record i.

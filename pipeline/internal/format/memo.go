@@ -3,8 +3,7 @@ package format
 // Memo remembers what a decoder has made of bytes that come again and again, such as the tags of a series.
 // Its memory is bounded. The zero value is ready.
 //
-// What a decoder makes of a record must be the same with and without what it holds, which must never be written again
-// once a batch has views of it. Then forgetting changes nothing but speed.
+// Forgetting an entry must change nothing but speed. Once a batch has views of an entry, nothing may write to it.
 type Memo[T any] struct {
 	entries map[string]memoEntry[T]
 	size    int // of all entries, bytes
@@ -36,6 +35,9 @@ func (m *Memo[T]) Put(key []byte, value *T, size int) {
 	m.size -= m.entries[string(key)].size
 	m.entries[string(key)], m.size = memoEntry[T]{value, size}, m.size+size
 }
+
+// IsFull reports whether the memo will soon have to forget entries, or has just done so.
+func (m *Memo[T]) IsFull() bool { return m.size > MaxMemo-MaxMemo/4 }
 
 // shrink forgets an eighth, at random. Series come in turn, so if there are a few too many, forgetting the
 // oldest or all would mean that none is ever found.

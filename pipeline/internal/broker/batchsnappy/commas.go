@@ -12,6 +12,7 @@ import (
 //	{"count":9,"min":0.25,"max":17.5}
 //	{"count":10,"min":0.125,"max":17}     has copies of {"count": and ,"min":0. and ,"max":17
 
+// appendByCommas is that method. The first record of a block has none before it, so it is left to the general one.
 func appendByCommas(dst, block []byte) []byte {
 	w := beginBlock(dst, block)
 	start := recordSize(block)

@@ -37,6 +37,7 @@ func (s *Store) Bytes() (total, largest int64) {
 	keys := int64(cap(t.groups.keys))
 	total, largest = bytesOfSets(t.sets)
 	total += keys + int64(t.groups.size)*groupBytes + int64(s.Held)*stateBytes
+	total += 4 * int64(cap(t.groups.successors))
 	if s.plan.Carries {
 		total += int64(t.groups.size) * detailsBytes
 	}

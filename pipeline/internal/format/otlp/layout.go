@@ -40,11 +40,15 @@ type pointLayout struct {
 // nowhere is the place of a number that a data point does not have. No number begins there, since it follows its tag.
 const nowhere = 0
 
-// Some exporters write the data points of a metric in random order, or with exemplars, so that no layout ever fits.
-// After patience misses in a row, a layout is therefore replaced only once in retryEvery times.
+// Learning a layout costs about as much as parsing the metric, so it has to be rare where it does not pay.
 const (
-	patience   = 3
+	// A layout is replaced after patience misses in a row, because fewer may come from other hosts with other series.
+	patience = 4
+	// Some exporters write data points in random order or with exemplars, so that no layout ever fits. There may also be
+	// more layouts than the memo holds. In both cases, only one metric in retryEvery is learnt.
 	retryEvery = 64
+	// maxLayoutBytes is the size of the largest message that is learnt.
+	maxLayoutBytes = 256 << 10
 )
 
 // layouts remembers the layouts of one reader. The zero value is ready.
@@ -53,7 +57,10 @@ type layouts struct {
 	key   []byte
 	// recent has the layout that each metric of the previous resource had, by position, or nil. Most resources have the
 	// same metrics as the one before, so this usually saves the lookup.
+	// All of them are in byKey, which limits their memory.
 	recent [256]*layout
+	// unknown counts the metrics without a layout that were met while byKey was full.
+	unknown int
 }
 
 // find returns a layout that fits a metric, which is at some position in its resource. If there is none, it returns
@@ -89,13 +96,7 @@ func (all *layouts) setKey(scope, message []byte) bool {
 
 // learn notes the layout of a gauge or a sum that has just been parsed into rows. outdated is what find has returned.
 func (all *layouts) learn(outdated *layout, scope, message []byte, rows []row, partSize int) {
-	if outdated != nil {
-		outdated.misses++
-		if outdated.misses > patience && outdated.misses%retryEvery != 0 {
-			return
-		}
-	}
-	if len(rows) == 0 || !all.setKey(scope, message) {
+	if !all.isDue(outdated) || len(rows) == 0 || len(message) > maxLayoutBytes || !all.setKey(scope, message) {
 		return
 	}
 	l := &layout{scope: bytes.Clone(scope), message: bytes.Clone(message), name: rows[0].parts[ofMetric]}
@@ -104,6 +105,20 @@ func (all *layouts) learn(outdated *layout, scope, message []byte, rows []row, p
 	}
 	l.findPoints(rows)
 	all.byKey.Put(all.key, l, l.size(partSize))
+	clear(all.recent[:]) // Put may have removed some of them.
+}
+
+// isDue counts a metric that no layout has fitted, and reports whether to learn it.
+func (all *layouts) isDue(outdated *layout) bool {
+	switch {
+	case outdated != nil:
+		outdated.misses++
+		return outdated.misses%retryEvery == patience
+	case all.byKey.IsFull():
+		all.unknown++
+		return all.unknown%retryEvery == 0
+	}
+	return true
 }
 
 // size returns about how many bytes a layout keeps in memory, including its parts.

@@ -5,6 +5,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
+	"strconv"
 	"testing"
 
 	"github.com/aggrun/aggrun/internal/testsize"
@@ -125,5 +126,41 @@ func TestLayoutsThatNeverFitAreRarelyReplaced(t *testing.T) {
 	}
 	if _, fits := r.layouts.find(0, nil, gaugeOf(2, "abc")); !fits {
 		t.Error("the metric was not learnt again")
+	}
+}
+
+// Two hosts take turns, with series whose messages have the same length. One of them keeps its layout.
+func TestHostsDoNotReplaceEachOthersLayout(t *testing.T) {
+	r := reader{resource: &part{}}
+	r.addMetric(nil, gaugeOf(1, "sda"))
+	first, _ := r.layouts.find(0, nil, gaugeOf(1, "sda"))
+	for range 2 * retryEvery {
+		r.addMetric(nil, gaugeOf(1, "sdb"))
+		r.addMetric(nil, gaugeOf(1, "sda"))
+	}
+	if l, fits := r.layouts.find(0, nil, gaugeOf(1, "sda")); l != first || !fits {
+		t.Error("the layout was replaced")
+	}
+}
+
+// Once the memo is full, few metrics are learnt, and no layout stays in memory outside the memo.
+func TestTooManyLayouts(t *testing.T) {
+	r := reader{resource: &part{}, partSize: format.MaxMemo / 100}
+	const scopes = 1000
+	learnt := 0
+	for i := range scopes {
+		scope, message := []byte(strconv.Itoa(i)), gaugeOf(1, "idle")
+		r.addMetric(scope, message)
+		if _, fits := r.layouts.find(i, scope, message); fits {
+			learnt++
+		}
+	}
+	if learnt < 20 || learnt > scopes/10 {
+		t.Errorf("%d layouts were learnt", learnt)
+	}
+	for _, l := range r.layouts.recent {
+		if l != nil && r.layouts.setKey(l.scope, l.message) && r.layouts.byKey.Get(r.layouts.key) != l {
+			t.Errorf("the layout of scope %s is not in the memo", l.scope)
+		}
 	}
 }

@@ -85,13 +85,15 @@ func (s *Scanner) member(m *member, depth int) {
 }
 
 // skippedWant returns the want for an object from which nothing is read. Remembering its members makes it faster to
-// skip, unless it has had very many, as an object does whose keys are ids.
+// skip, unless it has had very many, as an object does whose keys are ids. Half of the memory is left to the objects
+// that are read.
 func (s *Scanner) skippedWant(m *member) *want {
-	if m.skipped == nil && s.keep(0, true) {
-		m.skipped = &want{at: nowhere, nest: true}
-	}
-	if m.skipped == nil || len(m.skipped.shape) > maxSkipped {
+	if s.kept > maxKept/2 || m.skipped != nil && len(m.skipped.shape) > maxSkipped {
 		return nothing
+	}
+	if m.skipped == nil {
+		m.skipped = &want{at: nowhere, nest: true}
+		s.kept += 160 // about the size of a want, bytes
 	}
 	return m.skipped
 }
