@@ -30,11 +30,12 @@ var distinctValues = []Function{
 // smaller and faster. The first value that does not fit moves all of them to keys, which takes any value. Neither the
 // results nor the stored form depend on where the values are.
 type distinct struct {
+	// form says what the words stand for. It is noForm while the set is empty, and anyForm once the values are in keys.
+	// It comes first, so that it shares a line of the processor's cache with the start of words.
+	form  wordForm
 	words wordCounts
 	// keys is nil until it is first needed.
 	keys *keyCounts
-	// form says what the words stand for. It is noForm while the set is empty, and anyForm once the values are in keys.
-	form wordForm
 }
 
 // takesWords reports whether values of a form can be added to d.words. If not, they can be added to d.keys.
@@ -152,7 +153,7 @@ func (d *distinct) Reset() {
 // Warm reads the memory to which the next value is likely to be added, so that the processor brings it into its cache. A
 // caller with many sets finds this method by a type assertion. The result means nothing.
 func (d *distinct) Warm() uint32 {
-	sum := uint32(d.form)
+	sum := uint32(d.form) + uint32(len(d.words.slots))
 	if words := d.words.words; len(words) > 0 {
 		next := min(len(words), cap(words)-1)
 		sum += uint32(words[:next+1][next])

@@ -132,7 +132,8 @@ func (w *wordCounts) makeRoom() {
 	if len(w.slots) > 0 {
 		w.words = slices.Grow(w.words, firstWords)
 	} else if cap(w.words)-n < max(n/4, firstWords) { // Without a table, settle takes time for all words, so it has to be rare.
-		w.words = append(slices.Grow([]uint64(nil), max(n+n/2, n+firstWords)), w.words...)
+		room := max(n/2, min(n, longestSearch), firstWords) // Only a tiny set doubles.
+		w.words = append(slices.Grow([]uint64(nil), n+room), w.words...)
 	}
 }
 
