@@ -153,7 +153,7 @@ func (d *distinct) Reset() {
 // Warm reads the memory to which the next value is likely to be added, so that the processor brings it into its cache. A
 // caller with many sets finds this method by a type assertion. The result means nothing.
 func (d *distinct) Warm() uint32 {
-	sum := uint32(d.form) + uint32(len(d.words.slots))
+	sum := uint32(d.form) + uint32(len(d.words.slots)) // These two may lie in different lines of the cache.
 	if words := d.words.words; len(words) > 0 {
 		next := min(len(words), cap(words)-1)
 		sum += uint32(words[:next+1][next])

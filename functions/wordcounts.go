@@ -131,8 +131,11 @@ func (w *wordCounts) makeRoom() {
 	n := len(w.words)
 	if len(w.slots) > 0 {
 		w.words = slices.Grow(w.words, firstWords)
-	} else if cap(w.words)-n < max(n/4, firstWords) { // Without a table, settle takes time for all words, so it has to be rare.
-		room := max(n/2, min(n, longestSearch), firstWords) // Only a tiny set doubles.
+		return
+	}
+	// Without a table, settle takes time for all words, so there has to be room for many before the next one.
+	if nearlyFull := cap(w.words)-n < max(n/4, firstWords); nearlyFull {
+		room := max(n/2, min(n, longestSearch), firstWords) // A tiny set doubles, which saves allocations.
 		w.words = append(slices.Grow([]uint64(nil), n+room), w.words...)
 	}
 }

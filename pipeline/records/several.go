@@ -88,7 +88,8 @@ func (rs *rowDecoder) addRows(i, rows int) (m stream.MultiRow, wrong int, err er
 // addRuns adds the rows [from, to) of the gathered record i to the batch and to m, for as long as its decoder can read
 // several at once. It returns the row at which it has stopped, and the length for the next run.
 //
-// The rows of a run that follow an unusual one are decoded in vain. So a run is at most twice as long as the one before.
+// If a row cannot be read in a run, the rows after it may have been decoded in vain. So a run is at most twice as long as
+// the one before.
 func (rs *rowDecoder) addRuns(by format.Splitter, i, from, to, length int, m *stream.MultiRow) (next, nextLength int) {
 	runs, ok := by.(format.RunSplitter)
 	if !ok {
@@ -102,7 +103,7 @@ func (rs *rowDecoder) addRuns(by format.Splitter, i, from, to, length int, m *st
 		fill(b.Times[row:], rs.times[i])
 		places := rs.runPlaces[:runs.DecodeRows(from, n, row, b)]
 		fill(places, rs.places[i])
-		done, _ := rs.complete(row, places) // addRow will meet the error again.
+		done, _ := rs.complete(row, places) // If a row has an error, addRow decodes it again and reports that.
 		rs.keep(places[:done])
 		for range done {
 			from++

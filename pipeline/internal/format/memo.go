@@ -36,7 +36,8 @@ func (m *Memo[T]) Put(key []byte, value *T, size int) {
 	m.entries[string(key)], m.size = memoEntry[T]{value, size}, m.size+size
 }
 
-// IsFull reports whether the memo will soon have to forget entries, or has just done so.
+// IsFull reports whether the memo is more than three quarters full. It usually stays so, because entries are forgotten
+// only to make room.
 func (m *Memo[T]) IsFull() bool { return m.size > MaxMemo-MaxMemo/4 }
 
 // shrink forgets an eighth, at random. Series come in turn, so if there are a few too many, forgetting the

@@ -12,7 +12,8 @@ import (
 //	{"count":9,"min":0.25,"max":17.5}
 //	{"count":10,"min":0.125,"max":17}     has copies of {"count": and ,"min":0. and ,"max":17
 
-// appendByCommas is that method. The first record of a block has none before it, so it is left to the general one.
+// appendByCommas is the quick method for JSON and line protocol. The first record of a block has no predecessor, so the
+// general method compresses it.
 func appendByCommas(dst, block []byte) []byte {
 	w := beginBlock(dst, block)
 	start := recordSize(block)

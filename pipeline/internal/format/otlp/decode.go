@@ -21,7 +21,7 @@ const valueField = "value"
 type decoder struct {
 	reader
 	layers    [layers]layerDecoder
-	own       [ownFields][]format.Dest // the columns of each
+	own       [ownFields][]format.Dest // the columns that read each of a data point's own numbers
 	whole     format.Decoder           // of rows as JSON
 	onlyWhole bool                     // the columns are such that each row is special
 }

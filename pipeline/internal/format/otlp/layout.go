@@ -42,13 +42,13 @@ const nowhere = 0
 
 // Learning a layout costs about as much as parsing the metric, so it has to be rare where it does not pay.
 const (
-	// A layout is replaced after patience misses in a row, because fewer may come from other hosts with other series.
+	// A layout is replaced after patience misses in a row, because a few may only mean that other hosts send other series.
 	patience = 4
 	// Some exporters write data points in random order or with exemplars, so that no layout ever fits. There may also be
 	// more layouts than the memo holds. In both cases, only one metric in retryEvery is learnt.
 	retryEvery = 64
-	// maxLayoutBytes is the size of the largest message that is learnt.
-	maxLayoutBytes = 256 << 10
+	// maxLayoutBytes is the most memory that one layout may take, which is enough for a few thousand data points.
+	maxLayoutBytes = format.MaxMemo / 8
 )
 
 // layouts remembers the layouts of one reader. The zero value is ready.
@@ -57,7 +57,7 @@ type layouts struct {
 	key   []byte
 	// recent has the layout that each metric of the previous resource had, by position, or nil. Most resources have the
 	// same metrics as the one before, so this usually saves the lookup.
-	// All of them are in byKey, which limits their memory.
+	// Every layout in recent is also in byKey, which limits their memory.
 	recent [256]*layout
 	// unknown counts the metrics without a layout that were met while byKey was full.
 	unknown int
@@ -96,7 +96,9 @@ func (all *layouts) setKey(scope, message []byte) bool {
 
 // learn notes the layout of a gauge or a sum that has just been parsed into rows. outdated is what find has returned.
 func (all *layouts) learn(outdated *layout, scope, message []byte, rows []row, partSize int) {
-	if !all.isDue(outdated) || len(rows) == 0 || len(message) > maxLayoutBytes || !all.setKey(scope, message) {
+	size := sizeOfLayout(scope, message, rows, partSize)
+	canLearn := len(rows) > 0 && size <= maxLayoutBytes && all.setKey(scope, message)
+	if !canLearn || !all.isDue(outdated) {
 		return
 	}
 	l := &layout{scope: bytes.Clone(scope), message: bytes.Clone(message), name: rows[0].parts[ofMetric]}
@@ -104,7 +106,7 @@ func (all *layouts) learn(outdated *layout, scope, message []byte, rows []row, p
 		l.misses = outdated.misses
 	}
 	l.findPoints(rows)
-	all.byKey.Put(all.key, l, l.size(partSize))
+	all.byKey.Put(all.key, l, size)
 	clear(all.recent[:]) // Put may have removed some of them.
 }
 
@@ -121,11 +123,14 @@ func (all *layouts) isDue(outdated *layout) bool {
 	return true
 }
 
-// size returns about how many bytes a layout keeps in memory, including its parts.
-func (l *layout) size(partSize int) int {
-	size := int(unsafe.Sizeof(*l)) + len(l.scope) + len(l.message) + l.name.size(partSize)
-	for _, p := range l.points {
-		size += int(unsafe.Sizeof(p)) + p.attributes.size(partSize)
+// sizeOfLayout returns about how many bytes the layout of a metric keeps in memory, including its parts.
+func sizeOfLayout(scope, message []byte, rows []row, partSize int) int {
+	size := int(unsafe.Sizeof(layout{})) + len(scope) + len(message)
+	for i := range rows {
+		if i == 0 {
+			size += rows[i].parts[ofMetric].size(partSize)
+		}
+		size += int(unsafe.Sizeof(pointLayout{})) + rows[i].parts[ofAttributes].size(partSize)
 	}
 	return size
 }

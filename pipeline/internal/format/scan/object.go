@@ -85,15 +85,18 @@ func (s *Scanner) member(m *member, depth int) {
 }
 
 // skippedWant returns the want for an object from which nothing is read. Remembering its members makes it faster to
-// skip, unless it has had very many, as an object does whose keys are ids. Half of the memory is left to the objects
-// that are read.
+// skip, unless it has had very many, as an object does whose keys are ids. To leave room for the objects that are read,
+// that also ends once half of the memory is used.
 func (s *Scanner) skippedWant(m *member) *want {
-	if s.kept > maxKept/2 || m.skipped != nil && len(m.skipped.shape) > maxSkipped {
+	const wantBytes = 160 // about
+	halfUsed := s.kept > maxKept/2
+	hasTooMany := m.skipped != nil && len(m.skipped.shape) > maxSkipped
+	if halfUsed || hasTooMany {
 		return nothing
 	}
 	if m.skipped == nil {
 		m.skipped = &want{at: nowhere, nest: true}
-		s.kept += 160 // about the size of a want, bytes
+		s.kept += wantBytes
 	}
 	return m.skipped
 }
