@@ -232,8 +232,8 @@ var onKafka = []check{
 		onlyFull: "it builds Telegraf, and only measures",
 	},
 	{
-		name: "nexmark", doc: "aggrun and Flink SQL give equal results for Nexmark's aggregations, and their CPU times (N=5 ONLY=q5,q16 EVENTS=30000000)", pace: alone, kafka: oneBroker, needs: []*need{aggrun},
-		full:     `flink=$(.ci/nexmark/classpath); go run ./internal/cmd/nexmark --flink "$flink" --runs "${N:-1}" --queries "${ONLY:-}" --events "${EVENTS:-3000000}"`,
+		name: "nexmark", doc: "aggrun and Flink SQL give equal results for Nexmark's aggregations, and their CPU times (N=5 ONLY=q5,q16 EVENTS=30000000 CODEC=lz4)", pace: alone, kafka: oneBroker, needs: []*need{aggrun},
+		full:     `flink=$(.ci/nexmark/classpath); go run ./internal/cmd/nexmark --flink "$flink" --runs "${N:-1}" --queries "${ONLY:-}" --events "${EVENTS:-3000000}" --compression "${CODEC:-none}"`,
 		onlyFull: "it downloads Flink, and starts it twice for each query",
 	},
 	{
