@@ -52,9 +52,7 @@ func (w *Writer) Keys(kind int64, prefix []byte, words []uint64, count func(i in
 	before = append(before, prefix...)
 	b := w.Bytes
 	for i, word := range words {
-		for _, c := range before { // This is faster than a call of copy for so few bytes.
-			b = append(b, c)
-		}
+		b = append(b, before...)
 		b = binary.LittleEndian.AppendUint64(b, word)
 		b = binary.AppendVarint(b, count(i))
 	}
