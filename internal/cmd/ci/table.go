@@ -232,9 +232,9 @@ var onKafka = []check{
 		onlyFull: "it builds Telegraf, and only measures",
 	},
 	{
-		name: "nexmark", doc: "aggrun and Flink SQL give equal results for Nexmark's aggregations, and their CPU times (N=5 ONLY=q5,q16 EVENTS=30000000 CODEC=lz4)", pace: alone, kafka: oneBroker, needs: []*need{aggrun},
-		full:     `flink=$(.ci/nexmark/classpath); go run ./internal/cmd/nexmark --flink "$flink" --runs "${N:-1}" --queries "${ONLY:-}" --events "${EVENTS:-3000000}" --compression "${CODEC:-none}"`,
-		onlyFull: "it downloads Flink, and starts it twice for each query",
+		name: "nexmark", doc: "aggrun and Flink SQL give equal results for Nexmark's aggregations, and their CPU times (N=5 ONLY=q5,q16 EVENTS=3000000)", pace: alone, kafka: oneBroker, needs: []*need{aggrun},
+		full:     `flink=$(.ci/nexmark/classpath); go run ./internal/cmd/nexmark --flink "$flink" --runs "${N:-1}" --queries "${ONLY:-}" --events "${EVENTS:-30000000}"`,
+		onlyFull: "it downloads Flink, and reads 30 million events three times for each query",
 	},
 	{
 		name: "databases", doc: "the snippets of the guides, with Telegraf and real databases; CHECKS=downsampling takes one part", pace: waiting, kafka: oneBroker, needs: forPython,

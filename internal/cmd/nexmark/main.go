@@ -5,7 +5,7 @@
 // run this in the root of the repository:
 //
 //	. .kafka/env
-//	go run ./internal/cmd/nexmark --aggrun PATH --old PATH --queries q5,q16 --flink "$(.ci/nexmark/classpath)"
+//	go run ./internal/cmd/nexmark --aggrun PATH --old PATH --queries q5,q16 --events 3000000 --flink "$(.ci/nexmark/classpath)"
 //
 // Every run is a process of its own (programs.go), and writes to a new topic (topics.go). The programs take turns, so
 // a machine that is slow for a while affects all of them. The results of every run are compared with those of the
@@ -32,7 +32,6 @@ type options struct {
 	old     string
 	flink   string
 	queries string
-	codec   string
 	events  int
 	runs    int
 }
@@ -44,8 +43,7 @@ func main() {
 	flag.StringVar(&o.old, "old", "", "also measure the older aggrun at `PATH`")
 	flag.StringVar(&o.flink, "flink", "", "also measure Flink, with the `CLASSPATH` that .ci/nexmark/classpath prints")
 	flag.StringVar(&o.queries, "queries", "", "run only the queries `NAME,...`, such as q5,q16")
-	flag.IntVar(&o.events, "events", 3_000_000, "generate `N` events")
-	flag.StringVar(&o.codec, "compression", "none", "compress the events with `CODEC`: lz4, snappy, zstd, gzip or none")
+	flag.IntVar(&o.events, "events", 30_000_000, "generate `N` events")
 	flag.IntVar(&o.runs, "runs", 5, "run each query `N` times with each program")
 	flag.Parse()
 	ctx, cancel := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -75,7 +73,7 @@ func (o options) run(ctx context.Context) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	kafka, err := connect(o.brokers, o.codec)
+	kafka, err := connect(o.brokers)
 	if err != nil {
 		return err
 	}
@@ -93,8 +91,7 @@ func (o options) run(ctx context.Context) (err error) {
 		outcomes = append(outcomes, measured)
 	}
 	fmt.Print(tables(outcomes))
-	fmt.Printf("\nMedians of %d runs over %d events (compression: %s), with the range in brackets. All results were equal.\n",
-		o.runs, o.events, o.codec)
+	fmt.Printf("\nMedians of %d runs over %d events, with the range in brackets. All results were equal.\n", o.runs, o.events)
 	return nil
 }
 

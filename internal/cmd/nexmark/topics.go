@@ -30,22 +30,11 @@ type cluster struct {
 	created int
 }
 
-// codecs are the choices of --compression.
-var codecs = map[string]kgo.CompressionCodec{
-	"lz4": kgo.Lz4Compression(), "snappy": kgo.SnappyCompression(), "zstd": kgo.ZstdCompression(),
-	"gzip": kgo.GzipCompression(), "none": kgo.NoCompression(),
-}
-
-// connect returns a cluster whose events will be compressed with the named codec.
-func connect(brokers, compression string) (*cluster, error) {
-	codec, ok := codecs[compression]
-	if !ok {
-		return nil, fmt.Errorf("--compression: there is no codec %q", compression)
-	}
+func connect(brokers string) (*cluster, error) {
 	seeds := kgo.SeedBrokers(strings.Split(brokers, ",")...)
 	client, err := kgo.NewClient(seeds,
 		kgo.RecordPartitioner(kgo.ManualPartitioner()),
-		kgo.ProducerBatchCompression(codec),
+		kgo.ProducerBatchCompression(kgo.Lz4Compression()),
 		kgo.ProducerLinger(time.Second),
 		kgo.MaxBufferedRecords(1<<17),
 		kgo.MetadataMinAge(100*time.Millisecond),
@@ -100,7 +89,8 @@ func (c *cluster) deleteTopics(ctx context.Context, part string) error {
 	return err
 }
 
-// fill writes events to a new topic, and returns its name. They begin at midnight, so they fall into a single day.
+// fill writes events to a new topic in batches compressed with lz4, and returns its name. They begin at midnight, so
+// they fall into a single day.
 func (c *cluster) fill(ctx context.Context, events int) (string, error) {
 	topic, err := c.createTopic(ctx)
 	if err != nil {
