@@ -139,13 +139,9 @@ func moved[T any](column []T, rows int, to []T) []T {
 }
 
 // growColumns adds columns until there is one for slot.
-//
-// Large columns would all begin at the start of a page. The cells of a row would then compete for the same few lines of
-// the processor's cache, so each column begins a little later than the one before.
 func growColumns[T any](columns [][]T, slot, rows int) [][]T {
 	for len(columns) <= slot {
-		shift := len(columns) % 16 * min(rows/512, 8)
-		columns = append(columns, make([]T, shift+rows)[shift:])
+		columns = append(columns, make([]T, rows))
 	}
 	return columns
 }

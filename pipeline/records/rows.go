@@ -119,7 +119,8 @@ func (rs *rowDecoder) decode() {
 		b.Times = b.Times[:row+n]
 		rs.keep(rs.places[i : i+n])
 		switch i += n; {
-		case errors.Is(err, format.ErrSeveral) && rs.several(i): // This saves asking whether it is any other error.
+		case errors.Is(err, format.ErrSeveral): // This comes first, because it is the rule for some formats.
+			rs.splitOrRefuse(i, err)
 			i++
 		case errors.Is(err, format.ErrNothing) && rs.nullIsDeletion(rs.bodies[i]):
 			rs.batch.Bad = append(rs.batch.Bad, stream.BadRecord{Offset: rs.from[rs.places[i]].Offset, LeftOut: true, Deleted: 1})
@@ -128,9 +129,7 @@ func (rs *rowDecoder) decode() {
 			rs.batch.Bad = append(rs.batch.Bad, stream.BadRecord{Offset: rs.from[rs.places[i]].Offset, LeftOut: true})
 			i++
 		case err != nil && !rs.joined(err, rs.decoder.tests, rs.from[rs.places[i]], rs.bodies[i]):
-			if !rs.several(i) {
-				rs.refuseGathered(i, err)
-			}
+			rs.splitOrRefuse(i, err)
 			i++
 		}
 	}

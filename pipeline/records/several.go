@@ -2,7 +2,6 @@ package records
 
 import (
 	"errors"
-	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
@@ -12,6 +11,13 @@ import (
 // This file reads records that hold several rows, or none: JSON lines, the elements of an array. All rows
 // have the record's offset. If one of them is bad, the record is, and none is a row: its dead letter can
 // then be fixed and sent again.
+
+// splitOrRefuse deals with the gathered record i, which could not be decoded as one row because of err.
+func (rs *rowDecoder) splitOrRefuse(i int, err error) {
+	if !rs.several(i) {
+		rs.refuseGathered(i, err)
+	}
+}
 
 // several decodes the gathered record i if it does not hold one row. ok is false if it does.
 func (rs *rowDecoder) several(i int) (ok bool) {
@@ -38,10 +44,7 @@ func (rs *rowDecoder) several(i int) (ok bool) {
 	case len(m.Numbers) == 0:
 		b.Bad = append(b.Bad, stream.BadRecord{Offset: r.Offset, LeftOut: true, Objects: rows, Deleted: m.Deleted})
 	case rows > 1:
-		if !b.Several { // The remaining records probably have several rows too.
-			left := len(rs.from) - rs.places[i]
-			b.Several, b.Multi, rs.cuts = true, slices.Grow(b.Multi, left), slices.Grow(rs.cuts, left)
-		}
+		b.Several = true
 		b.Multi = append(b.Multi, m)
 		rs.cuts = append(rs.cuts, cut{by, rs.bodies[i], rows})
 	}

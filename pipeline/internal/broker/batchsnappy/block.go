@@ -81,11 +81,6 @@ func nextMatch(a, b []byte) (from, to int) {
 	if from >= 8 {
 		from -= bits.LeadingZeros64(difference(a, b, from-8)) / 8
 	}
-	for ; to+8 <= len(a); to += 8 {
-		if d := difference(a, b, to); d != 0 {
-			return from, to + bits.TrailingZeros64(d)/8
-		}
-	}
 	return from, to + commonLength(a[to:], b[to:])
 }
 

@@ -26,11 +26,6 @@ func (b *Batch) RecordAt(from int) (m MultiRow, to int) {
 	for to < len(b.Offsets) && b.Offsets[to] == offset {
 		to++
 	}
-	if len(b.Multi) > 0 { // Usually all records have several rows, and their offsets have no gaps.
-		if i := uint64(offset - b.Multi[0].Offset); i < uint64(len(b.Multi)) && b.Multi[i].Offset == offset {
-			return b.Multi[i], to
-		}
-	}
 	if i, ok := slices.BinarySearchFunc(b.Multi, offset, func(m MultiRow, offset int64) int { return cmp.Compare(m.Offset, offset) }); ok {
 		return b.Multi[i], to
 	}

@@ -92,6 +92,9 @@ func (c *groupColumn) appendValue(dst []byte, row int) []byte {
 	}
 }
 
+// isEncoded reports whether keys already holds what appendValue would append, as the decoder has encoded it.
+func (c *groupColumn) isEncoded() bool { return c.kind == planner.GroupKey && c.without == nil }
+
 // appendPart appends the group value of a row as a groupID has it, after its length.
 func (c *groupColumn) appendPart(key []byte, row int) []byte {
 	key = append(key, 0, 0, 0, 0) // the length is known only afterwards
@@ -117,8 +120,8 @@ func (prog *program) appendGroupKey(buf *[]byte, row int) []byte {
 		for part := range prog.groups {
 			*buf = prog.groups[part].appendPart(*buf, row)
 		}
-	case only.kind == planner.GroupKey && only.without == nil:
-		return only.keys[row] // the decoder has encoded it already
+	case only.isEncoded():
+		return only.keys[row]
 	default:
 		*buf = only.appendValue(*buf, row)
 	}
@@ -130,7 +133,7 @@ func (prog *program) appendGroupKey(buf *[]byte, row int) []byte {
 func (prog *program) hasKey(buf *[]byte, row int, key []byte) bool {
 	for part := range prog.groups {
 		var value []byte
-		if c := &prog.groups[part]; c.kind == planner.GroupKey && c.without == nil {
+		if c := &prog.groups[part]; c.isEncoded() {
 			value = c.keys[row]
 		} else {
 			*buf = c.appendValue((*buf)[:0], row)

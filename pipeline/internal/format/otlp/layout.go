@@ -64,15 +64,13 @@ type layouts struct {
 }
 
 // find returns a layout that fits a metric, which is at some position in its resource. If there is none, it returns
-// the outdated one that should learn the metric instead, or nil.
+// the outdated one that has the metric's key, or nil, and leaves that key in all.key for learn.
 func (all *layouts) find(position int, scope, message []byte) (l *layout, fits bool) {
 	recent := &all.recent[position%len(all.recent)]
 	if *recent != nil && (*recent).fits(scope, message) {
 		return *recent, true
 	}
-	if !all.setKey(scope, message) {
-		return nil, false
-	}
+	all.setKey(scope, message)
 	l = all.byKey.Get(all.key)
 	if l != nil && l != *recent && l.fits(scope, message) {
 		*recent = l
@@ -81,24 +79,27 @@ func (all *layouts) find(position int, scope, message []byte) (l *layout, fits b
 	return l, false
 }
 
-// setKey makes the key of a metric from its scope, its name and the length of its message. It reports false if the
-// message does not begin with the name.
-func (all *layouts) setKey(scope, message []byte) bool {
+// setKey makes the key of a metric from its scope, its name and the length of its message. The key is empty if
+// the message does not begin with the name, and such a metric gets no layout.
+func (all *layouts) setKey(scope, message []byte) {
+	all.key = all.key[:0]
 	f := fields{message: message}
 	if !f.next() || f.tag != 1<<3|delimited {
-		return false
+		return
 	}
-	all.key = binary.LittleEndian.AppendUint32(all.key[:0], uint32(len(message)))
+	all.key = binary.LittleEndian.AppendUint32(all.key, uint32(len(message)))
 	all.key = append(all.key, message[:f.end]...)
 	all.key = append(all.key, scope...)
-	return true
 }
 
-// learn notes the layout of a gauge or a sum that has just been parsed into rows. outdated is what find has returned.
+// learn notes the layout of a gauge or a sum that has been parsed into rows. It must follow the call of find for the
+// same metric, which has returned outdated. The new layout replaces that one.
 func (all *layouts) learn(outdated *layout, scope, message []byte, rows []row, partSize int) {
+	if len(all.key) == 0 || len(rows) == 0 || !all.isDue(outdated) {
+		return
+	}
 	size := sizeOfLayout(scope, message, rows, partSize)
-	canLearn := len(rows) > 0 && size <= maxLayoutBytes && all.setKey(scope, message)
-	if !canLearn || !all.isDue(outdated) {
+	if size > maxLayoutBytes {
 		return
 	}
 	l := &layout{scope: bytes.Clone(scope), message: bytes.Clone(message), name: rows[0].parts[ofMetric]}

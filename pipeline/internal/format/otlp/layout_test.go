@@ -159,7 +159,11 @@ func TestTooManyLayouts(t *testing.T) {
 		t.Errorf("%d layouts were learnt", learnt)
 	}
 	for _, l := range r.layouts.recent {
-		if l != nil && r.layouts.setKey(l.scope, l.message) && r.layouts.byKey.Get(r.layouts.key) != l {
+		if l == nil {
+			continue
+		}
+		r.layouts.setKey(l.scope, l.message)
+		if r.layouts.byKey.Get(r.layouts.key) != l {
 			t.Errorf("the layout of scope %s is not in the memo", l.scope)
 		}
 	}
