@@ -119,7 +119,7 @@ func (rs *rowDecoder) decode() {
 		b.Times = b.Times[:row+n]
 		rs.keep(rs.places[i : i+n])
 		switch i += n; {
-		case errors.Is(err, format.ErrSeveral): // This comes first, because it is the rule for some formats.
+		case errors.Is(err, format.ErrSeveral): // This comes first, because some formats return it for every record.
 			rs.splitOrRefuse(i, err)
 			i++
 		case errors.Is(err, format.ErrNothing) && rs.nullIsDeletion(rs.bodies[i]):

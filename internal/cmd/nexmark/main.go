@@ -91,7 +91,7 @@ func (o options) run(ctx context.Context) (err error) {
 		outcomes = append(outcomes, measured)
 	}
 	fmt.Print(tables(outcomes))
-	fmt.Printf("\nMedians of %d runs over %d events, with the range in brackets. All results were equal.\n", o.runs, o.events)
+	fmt.Printf("\nEvents: %d. Runs: %d. The figures are medians, with the range in brackets. All results were equal.\n", o.events, o.runs)
 	return nil
 }
 

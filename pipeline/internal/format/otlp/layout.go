@@ -93,7 +93,7 @@ func (all *layouts) setKey(scope, message []byte) {
 }
 
 // learn notes the layout of a gauge or a sum that has been parsed into rows. It must follow the call of find for the
-// same metric, which has returned outdated. The new layout replaces that one.
+// same metric. outdated is the layout that find returned, which the new one replaces.
 func (all *layouts) learn(outdated *layout, scope, message []byte, rows []row, partSize int) {
 	if len(all.key) == 0 || len(rows) == 0 || !all.isDue(outdated) {
 		return
