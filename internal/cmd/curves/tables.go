@@ -45,7 +45,7 @@ const notYet = "*Not measured yet: `go run ./internal/cmd/curves` measures it.*\
 func tableOf(name string, n numbers, works []report) (string, error) {
 	switch name {
 	case stagesName:
-		return stagesTable(n), nil
+		return stagesTable(n, works), nil
 	case "memory":
 		return memoryTable(n), nil
 	case "idle":
@@ -108,7 +108,15 @@ func curveTable(c curve, m measured) string {
 	return rows(all) + m.source()
 }
 
-func stagesTable(n numbers) string {
+// threeDigits writes at least three digits of a number, without an exponent if it is large.
+func threeDigits(x float64) string {
+	if x >= 100 {
+		return fmt.Sprintf("%.0f", x)
+	}
+	return fmt.Sprintf("%.3g", x)
+}
+
+func stagesTable(n numbers, reports []report) string {
 	if len(n.Stages) == 0 {
 		return notYet
 	}
@@ -117,12 +125,12 @@ func stagesTable(n numbers) string {
 		byName[c.Stage] = c
 	}
 	all := [][]string{{"Stage", "Nanoseconds", "Per", "Measured with"}}
-	if s, ok := n.of("batch").at(1000); ok {
+	if s, ok := plainWork(reports); ok {
 		all = append(all, []string{"fetch, verify and split batches of 93-byte records", fmt.Sprintf("%.0f", 1e3*s.Summary[floorCPU].Median), "record", "the read-only consumer of `aggrun bench`"})
 	}
 	for _, s := range stages() {
 		if c, ok := byName[s.name]; ok {
-			all = append(all, []string{s.name, fmt.Sprintf("%.3g", c.Median), s.what, "`" + s.command() + "`"})
+			all = append(all, []string{s.name, threeDigits(c.Median), s.what, "`" + s.command() + "`"})
 		}
 	}
 	return rows(all)

@@ -31,6 +31,18 @@ func readReports(dir string) (all []report, err error) {
 	return all, nil
 }
 
+// plainWork returns the work of which most others are variations, as it was measured without idle pipelines.
+func plainWork(reports []report) (work, bool) {
+	for _, r := range reports {
+		for _, w := range r.Works {
+			if w.Work == "first" && w.Idle == 0 {
+				return w, true
+			}
+		}
+	}
+	return work{}, false
+}
+
 // noReport stands in the place of a table whose works no report has.
 const noReport = "*Not measured yet: `aggrun bench --json` measures it.*\n"
 
