@@ -25,6 +25,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/aggrun/aggrun/embedded"
+	"github.com/aggrun/aggrun/internal/cleanup"
 )
 
 // Cluster has the addresses of a test's Kafka and registries.
@@ -186,19 +187,8 @@ func (c *Cluster) clean(t testing.TB) {
 	defer cl.Close()
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
-	admin := kadm.NewClient(cl)
-	topics, err := admin.ListTopics(ctx)
-	if err != nil {
-		t.Error(err)
-		return
-	}
-	var mine []string
-	for _, name := range topics.Names() {
-		if strings.HasPrefix(name, c.Prefix) {
-			mine = append(mine, name)
-		}
-	}
-	if _, err := admin.DeleteTopics(ctx, mine...); err != nil {
+	isOwn := func(name string) bool { return strings.HasPrefix(name, c.Prefix) }
+	if _, err := cleanup.Topics(ctx, kadm.NewClient(cl), isOwn); err != nil {
 		t.Error(err)
 	}
 }

@@ -5,14 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/aggrun/aggrun/internal/cleanup"
 	"github.com/aggrun/aggrun/internal/nexmark"
 )
 
@@ -74,18 +73,7 @@ func (c *cluster) createTopic(ctx context.Context) (string, error) {
 
 // deleteTopics deletes the topics whose names contain part, which includes the state topics of a group of that name.
 func (c *cluster) deleteTopics(ctx context.Context, part string) error {
-	all, err := c.admin.ListTopics(ctx)
-	if err != nil {
-		return err
-	}
-	ours := slices.DeleteFunc(all.Names(), func(name string) bool { return !strings.Contains(name, part) })
-	deleted, err := c.admin.DeleteTopics(ctx, ours...)
-	for _, d := range deleted {
-		// The list may still include a topic that was deleted a moment ago.
-		if !errors.Is(d.Err, kerr.UnknownTopicOrPartition) {
-			err = errors.Join(err, d.Err)
-		}
-	}
+	_, err := cleanup.Topics(ctx, c.admin, func(name string) bool { return strings.Contains(name, part) })
 	return err
 }
 

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/sr"
+
+	"github.com/aggrun/aggrun/internal/cleanup"
 )
 
 // clear ends every process and removes what the trial made. It has a timeout of its own,
@@ -31,57 +33,22 @@ func (s *stage) clear() error {
 	return errors.Join(errs...)
 }
 
-// clearBroker deletes topics and groups. A killed member stays in its group until its
-// session times out.
 func (s *stage) clearBroker(ctx context.Context) error {
-	topics, err := s.admin.ListTopics(ctx)
-	if err != nil {
+	if _, err := cleanup.Topics(ctx, s.admin, s.owns); err != nil {
 		return err
 	}
-	if _, err := s.admin.DeleteTopics(ctx, s.mine(topics.Names())...); err != nil {
-		return err
-	}
-	groups, err := s.admin.ListGroups(ctx)
-	if err != nil {
-		return err
-	}
-	for _, group := range s.mine(groups.Groups()) {
-		err := await(ctx, 30*time.Second, "group "+group+" is deleted", func() (bool, error) {
-			_, err := s.admin.DeleteGroup(ctx, group)
-			return err == nil, nil
-		})
-		if err != nil {
-			return err
-		}
-	}
-	return nil
+	return cleanup.Groups(ctx, s.admin, s.owns)
 }
 
-// clearSubjects soft-deletes the trial's subjects. Other checks use the registry at the same time, and a permanent delete
-// could make Apicurio lose the schemas that they are registering.
 func (s *stage) clearSubjects(ctx context.Context, registry string) error {
 	client, err := sr.NewClient(sr.URLs(registry))
 	if err != nil {
 		return err
 	}
-	subjects, err := client.Subjects(ctx)
-	if err != nil {
-		return err
-	}
-	for _, subject := range s.mine(subjects) {
-		if _, err := client.DeleteSubject(ctx, subject, sr.SoftDelete); err != nil {
-			return err
-		}
-	}
-	return nil
+	return cleanup.Subjects(ctx, client, s.owns)
 }
 
-// mine returns the names that this trial made.
-func (s *stage) mine(names []string) (mine []string) {
-	for _, name := range names {
-		if strings.HasPrefix(strings.TrimPrefix(name, groupPrefix+"."), s.name) || name == groupPrefix+"-backfill-"+s.name {
-			mine = append(mine, name)
-		}
-	}
-	return mine
+// owns reports whether this trial has made a topic, a group or a subject.
+func (s *stage) owns(name string) bool {
+	return strings.HasPrefix(strings.TrimPrefix(name, groupPrefix+"."), s.name) || name == groupPrefix+"-backfill-"+s.name
 }

@@ -13,6 +13,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/aggrun/aggrun/internal/cleanup"
 )
 
 // costRun is one run of a case with one binary.
@@ -151,18 +153,9 @@ func (s *stage) createTopics(ctx context.Context, names ...string) error {
 // which must not count for the next run. It makes changes in order, so it has finished when it leads a
 // topic that was created afterwards.
 func (s *stage) deleteTopics(ctx context.Context, prefix string) error {
-	all, err := s.admin.ListTopics(ctx)
-	if err != nil {
+	found, err := cleanup.Topics(ctx, s.admin, func(name string) bool { return strings.HasPrefix(name, prefix) })
+	if err != nil || found < 100 {
 		return err
-	}
-	names := slices.DeleteFunc(all.Names(), func(name string) bool { return !strings.HasPrefix(name, prefix) })
-	for some := range slices.Chunk(names, 500) {
-		if _, err := s.admin.DeleteTopics(ctx, some...); err != nil {
-			return err
-		}
-	}
-	if len(names) < 100 {
-		return nil
 	}
 	return s.createTopics(ctx, prefix+"-deleted")
 }

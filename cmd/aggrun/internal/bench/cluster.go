@@ -10,12 +10,12 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sr"
 
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/example"
 	"github.com/aggrun/aggrun/connect"
+	"github.com/aggrun/aggrun/internal/cleanup"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -120,47 +120,12 @@ func (c Cluster) clearBroker(ctx context.Context, name string) error {
 	}
 	defer client.Close()
 	admin := kadm.NewClient(client)
-	topics, err := admin.ListTopics(ctx)
-	if err != nil {
+	if _, err := cleanup.Topics(ctx, admin, ownedBy(name)); err != nil {
 		return err
 	}
-	if mine := own(topics.Names(), name); len(mine) > 0 {
-		gone, err := admin.DeleteTopics(ctx, mine...)
-		if err = errors.Join(err, gone.Error()); err != nil {
-			return err
-		}
-	}
-	groups, err := admin.ListGroups(ctx)
-	if err != nil {
-		return err
-	}
-	for _, group := range own(groups.Groups(), name) {
-		if err := deleteGroup(ctx, admin, group); err != nil {
-			return err
-		}
-	}
-	return nil
+	return cleanup.Groups(ctx, admin, ownedBy(name))
 }
 
-// deleteGroup deletes a group. It waits for members that were killed, because their
-// sessions have to end first.
-func deleteGroup(ctx context.Context, admin *kadm.Client, group string) error {
-	for {
-		_, err := admin.DeleteGroup(ctx, group)
-		if err == nil || !errors.Is(err, kerr.NonEmptyGroup) {
-			return err
-		}
-		select {
-		case <-ctx.Done():
-			return fmt.Errorf("group %s: %w", group, err)
-		case <-time.After(200 * time.Millisecond):
-		}
-	}
-}
-
-// clearSubjects soft-deletes the subjects of a benchmark. A permanent delete is not safe in a shared registry: Apicurio
-// 3.0.9 then removes every schema that no subject refers to, including one that another client is registering at that
-// moment. That client still gets an id, but nobody can decode the records that it writes with it.
 func (c Cluster) clearSubjects(ctx context.Context, registry, url, name string) error {
 	if url == "" {
 		return nil
@@ -169,24 +134,10 @@ func (c Cluster) clearSubjects(ctx context.Context, registry, url, name string) 
 	if err != nil {
 		return err
 	}
-	subjects, err := client.Subjects(ctx)
-	if err != nil {
-		return err
-	}
-	for _, subject := range own(subjects, name) {
-		if _, err := client.DeleteSubject(ctx, subject, sr.SoftDelete); err != nil {
-			return err
-		}
-	}
-	return nil
+	return cleanup.Subjects(ctx, client, ownedBy(name))
 }
 
-// own returns the names that begin with that of a bench.
-func own(names []string, name string) (mine []string) {
-	for _, n := range names {
-		if strings.HasPrefix(strings.TrimPrefix(n, "aggrun-state."), name) { // state topics are named after their groups
-			mine = append(mine, n)
-		}
-	}
-	return mine
+// ownedBy recognises the names that begin with that of a bench. State topics are named after their groups.
+func ownedBy(bench string) func(string) bool {
+	return func(name string) bool { return strings.HasPrefix(strings.TrimPrefix(name, "aggrun-state."), bench) }
 }
