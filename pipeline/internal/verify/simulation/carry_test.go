@@ -16,24 +16,29 @@ func TestCarry(t *testing.T) {
 	report := newReport(t)
 	seeds.Run(t, seeds.Kind{
 		Count: testsize.Rounds(25, 300),
-		Failed: []uint64{
+		Stored: []uint64{
 			7, 117, // a series that had lost its last sample came back after the warning had ended
 			872,   // the judge wanted a warning for a group that had its last record before window.empty was set
 			15284, // the judge dropped the carry when where changed in a source that had not been read
 		},
 		Events: seeds.From(25, results, stateRecords),
 		Play: func(run *seeds.Schedule) error {
-			s := drawCarry(run.Seed)
-			if run.Seed%2 == 1 {
-				s.drawSnapshots(newDice(run.Seed, 40))
-			}
-			w := newWorld(s, run.Seed, run.Trace)
+			w := worldOf(run, drawCarryWithSnapshots)
 			err := report.verdict(run, w)
 			run.Counts[results] += w.judge.results
 			run.Counts[stateRecords] += int(w.state.Extent().End)
 			return err
 		},
 	})
+}
+
+// drawCarryWithSnapshots adds snapshots to every second schedule of drawCarry.
+func drawCarryWithSnapshots(seed uint64) *script {
+	s := drawCarry(seed)
+	if seed%2 == 1 {
+		s.drawSnapshots(newDice(seed, 40))
+	}
+	return s
 }
 
 // drawCarry returns the schedule of a seed with a carry.

@@ -43,7 +43,7 @@ func (s *session) Commit(c *engine.Commit) (bool, error) {
 	}
 	blocked := len(c.DeadLetters) > 0 && s.w.lasts(deadLettersDown)
 	if blocked {
-		s.w.reached[point18]++
+		s.w.reached[deadLettersWereDown]++
 	}
 	if blocked || s.armed(produceFails) {
 		return s.refuse(t, s.w.between(50*ms, sec))

@@ -29,23 +29,13 @@ func TestCuts(t *testing.T) {
 	events := []string{cutEmptied, cutShort, cutConvincing, cutExpired, cutKeptShort, cutHidden}
 	seeds.Run(t, seeds.Kind{
 		Count: testsize.Rounds(15, 300),
-		Failed: []uint64{
+		Stored: []uint64{
 			97, 151, 164, // start-estimated went by more than the first 1,000 records of a log with transactions
 			102, // the judge expected that a worker waits for an idle partition
 		},
 		Events: seeds.From(300, append(events, warningEvents(stream.StartEstimated)...)...),
 		Play: func(run *seeds.Schedule) error {
-			d := newDice(run.Seed, 121)
-			s := draw(run.Seed)
-			run.Counts[s.drawCut(d)]++
-			if s.retention != 0 {
-				run.Counts[cutExpired]++
-			}
-			if d.chance(30) {
-				s.drawRollups(d, true)
-			}
-			w := newWorld(s, run.Seed, run.Trace)
-			w.referee = newRollupJudge(w, map[string]int{})
+			w := worldOf(run, func(seed uint64) *script { return drawCutLog(seed, run.Counts) })
 			err := report.verdict(run, w)
 			if _, ofInexact := w.figures.warnings(); ofInexact.Has(stream.StartEstimated) {
 				run.Counts[cutKeptShort]++
@@ -56,6 +46,20 @@ func TestCuts(t *testing.T) {
 			return err
 		},
 	})
+}
+
+func drawCutLog(seed uint64, counts map[string]int) *script {
+	d := newDice(seed, 121)
+	s := draw(seed)
+	counts[s.drawCut(d)]++
+	if s.retention != 0 {
+		counts[cutExpired]++
+	}
+	if d.chance(30) {
+		s.drawRollups(d, true)
+	}
+	s.judging.by = judgeOfRollups
+	return s
 }
 
 // drawCut gives the first partition a new log, and returns the event that says what is left of it at the start:

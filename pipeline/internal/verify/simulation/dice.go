@@ -22,9 +22,21 @@ type chooser interface {
 }
 
 // dice are the only source of chance in a schedule. They depend only on its seed.
-type dice struct{ *rand.Rand }
+type dice struct {
+	*rand.Rand `stored:"-"`
+	source     *rand.PCG
+}
 
-func newDice(seed, stream uint64) dice { return dice{rand.New(rand.NewPCG(seed, stream))} }
+// newDice returns one of the independent streams of a seed. A feature that has a stream of its own can be added or
+// changed without any effect on the other draws.
+func newDice(seed, stream uint64) dice {
+	d := dice{source: rand.NewPCG(seed, stream)}
+	d.Restore()
+	return d
+}
+
+// Restore implements stored.Restorer.
+func (d *dice) Restore() { d.Rand = rand.New(d.source) }
 
 // between returns a number in [lo, hi).
 func (d dice) between(lo, hi int64) int64 { return lo + d.Int64N(hi-lo) }

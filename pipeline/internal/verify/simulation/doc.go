@@ -13,6 +13,11 @@
 // Package seeds runs the seeds of the tests here and in the folders below, and its comment lists the environment
 // variables that select them, such as AGGRUN_SEED.
 //
+// A schedule that has found a fault is kept as a file in testdata/schedules, so the draws are free to change. To keep a
+// new one, add -store to the command that repeats the failure, and add its seed to the test's Stored list with a comment
+// on the fault. A file holds the script, but the short delays of the model are drawn while it is played. If the model
+// gains such a draw, give it dice of its own in the script, or it will shift the timing of every stored schedule.
+//
 // Of each result, the judge asks two things. It must have the values of the records that have counted in its window. And
 // it must carry a warning unless these are all the records that belong there, including those that were deleted,
 // rejected or looked up in vain. The few exceptions are the rows of package allowance. Each warning needs a cause, so
@@ -32,8 +37,10 @@
 //
 // # Files
 //
-//   - script.go, draw.go, language.go, feed.go and fault.go draw the schedule. expressions.go has each expression that
-//     schedules use, both as text and in Go.
+//   - script.go, draw.go, language.go and feed.go draw the schedule, and fault.go has the table of all faults.
+//     expressions.go and measures.go have each expression that schedules use, both as text and in Go.
+//   - Each kind of schedules has a test that adds its feature to a script and chooses the judge. TestMixes combines
+//     these features, and adds those in mixtable_test.go. schedule_test.go reads and writes the stored schedules.
 //   - source.go models the logs, group.go and transaction.go the coordinators, and trouble.go a leader with a different
 //     balancer.
 //   - session.go, rebalance.go, poll.go, pause.go, decode.go, commit.go, denied.go and lag.go model the Kafka client,

@@ -20,8 +20,7 @@ const (
 	alertAdded     = "schedules in which having reads an aggregate that is added to windows whose records have expired"
 )
 
-// TestPartialsWithHaving plays the schedules of TestPartials, and some of TestExpiredChanges, with a condition. It has
-// dice of its own, so the seeds of those tests keep their meaning.
+// TestPartialsWithHaving plays the schedules of TestPartials, and some of TestExpiredChanges, with a condition.
 func TestPartialsWithHaving(t *testing.T) {
 	report := newReport(t)
 	seeds.Run(t, seeds.Kind{
@@ -29,24 +28,26 @@ func TestPartialsWithHaving(t *testing.T) {
 		Events: seeds.From(150, partialResults, partialCarried, partialResumed, partialLeft, leftOutByHaving, alertMadeFinal,
 			alertAdded),
 		Play: func(run *seeds.Schedule) error {
-			d := newDice(run.Seed, 140)
-			s, mixed := drawPartials(run.Seed)
-			addsAggregate := run.Seed%4 == 0
-			if addsAggregate {
-				s = drawAddedAlert(d)
-			} else {
-				s.sometimesUnique(run)
-				s.drawAlerts(d)
-			}
-			s.events = run.Counts
-			w := newWorld(s, run.Seed, run.Trace)
-			w.referee = newUpdatesJudge(w, mixed, run.Counts)
+			w := worldOf(run, drawEarlyAlerts)
+			s := w.script
 			w.logf("having %q, then %q", s.spec.Having, s.rolledOut().spec.Having)
 			err := report.verdict(run, w)
-			s.noteIf(alertAdded, addsAggregate && w.continuedInPart)
+			s.noteIf(alertAdded, s.hasSnapshots() && s.snapshots.expiresAtAnyChange && w.continuedInPart)
 			return err
 		},
 	})
+}
+
+func drawEarlyAlerts(seed uint64) *script {
+	d := newDice(seed, 140)
+	s := drawPartials(seed)
+	if seed%4 == 0 {
+		added := drawAddedAlert(d)
+		added.judging = s.judging
+		return added
+	}
+	s.drawAlerts(d)
+	return s
 }
 
 // drawAlerts gives both specs a condition. A rollout may change it.
@@ -83,14 +84,18 @@ func addExtremes(p *spec.Pipeline) {
 	}
 }
 
-// alert is a condition that cannot become false again. holds decides it from the values of a result.
+// alert is a condition that cannot become false again.
 type alert struct {
-	text  string
-	holds func(value func(name string) float64) bool
+	text       string
+	expression resultExpression
 }
 
 func reaches(name string, limit float64) alert {
-	return alert{fmt.Sprint(name, " >= ", limit), func(value func(string) float64) bool { return value(name) >= limit }}
+	outcome := name
+	if name == "count" {
+		outcome = "n"
+	}
+	return alert{fmt.Sprint(name, " >= ", limit), resultExpression{outcome: outcome, comparison: comparison{threshold: limit, ifReached: 1}}}
 }
 
 // drawAlert draws a condition with up to depth levels of and and or.
@@ -98,13 +103,14 @@ func drawAlert(d dice, p *spec.Pipeline, depth int) alert {
 	if depth > 0 && d.chance(35) {
 		a := drawAlert(d, p, depth-1)
 		b := drawAlert(d, p, depth-1)
-		both := func(value func(string) float64) bool { return a.holds(value) && b.holds(value) }
-		either := func(value func(string) float64) bool { return a.holds(value) || b.holds(value) }
-		return pick(d, alert{"(" + a.text + " and " + b.text + ")", both}, alert{"(" + a.text + " or " + b.text + ")", either})
+		operands := []resultExpression{a.expression, b.expression}
+		both := alert{"(" + a.text + " and " + b.text + ")", resultExpression{allOf: operands}}
+		either := alert{"(" + a.text + " or " + b.text + ")", resultExpression{anyOf: operands}}
+		return pick(d, both, either)
 	}
 	if d.chance(20) {
 		limit := pick(d, -1.0, 30, 300)
-		return alert{fmt.Sprint("low < ", limit), func(value func(string) float64) bool { return value("low") < limit }}
+		return alert{fmt.Sprint("low < ", limit), resultExpression{outcome: "low", comparison: comparison{threshold: limit}}}
 	}
 	if d.chance(25) {
 		return reaches("peak", pick(d, 0.0, 100, 600))
@@ -124,18 +130,7 @@ func drawAlert(d dice, p *spec.Pipeline, depth int) alert {
 
 func (s *script) setAlert(p *spec.Pipeline, a alert) {
 	p.Having = a.text
-	s.overResults[a.text] = func(g followedGroup) float64 {
-		value := func(name string) float64 {
-			if name == "count" {
-				return float64(len(g.samples))
-			}
-			return outcomeNamed(name).of(g.samples)
-		}
-		if a.holds(value) {
-			return 1
-		}
-		return 0
-	}
+	s.overResults[a.text] = a.expression
 }
 
 // qualifyingRecords returns how many records of a window belong to groups that meet having.
@@ -145,7 +140,7 @@ func (s *script) qualifyingRecords(w *window) (n int64) {
 		groups[one.group] = append(groups[one.group], one)
 	}
 	for _, samples := range groups {
-		if s.spec.Having == "" || s.overResults[s.spec.Having](followedGroup{samples: samples}) == 1 {
+		if s.spec.Having == "" || s.overResults[s.spec.Having].of(followedGroup{samples: samples}) == 1 {
 			n += int64(len(samples))
 		}
 	}

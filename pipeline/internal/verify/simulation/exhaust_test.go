@@ -80,7 +80,9 @@ func TestExhaustive(t *testing.T) {
 // tried lists the marks that the small schedules have to reach: the faults that a
 // pipeline survives, and what follows from them.
 var tried = []mark{
-	point1, point2, point3, point4, point5, point6, point7, point8, point9, point10, point13, point14, point17, point18,
+	crashedBeforeBegin, crashedAfterProduce, crashedAfterOffsets, endUnanswered, crashedAfterEnd, endWasRefused, froze,
+	transactionTimedOut, produceFailed, coordinatorMoved, crashedReplaying, shardTorn,
+	registryWasDown, deadLettersWereDown,
 	confirmed, pollFailed, lookFailed, joinedLate, committed, allIdle, lateRecord, badRecord, controlRecord, upstreamOpen, unstableFetch,
 	tornHold, replayed, movedShard, changedRefused, brokerRefused, fellBack, retried, untilEnd, expelled, swallowed, fenced, joinTimeout, hopped, partialReplayed,
 	rolledOut, straddled, stoodBy, handedOver, sinkRefused, sinkRefusedAgain, sinkHealed, othersCommitted,

@@ -23,14 +23,13 @@ func TestExpiredChanges(t *testing.T) {
 	events := warningEvents(stream.ValuesMissing | stream.WindowsOldLimits | stream.WindowsOldTable)
 	seeds.Run(t, seeds.Kind{
 		Count: testsize.Rounds(15, 300),
-		Failed: []uint64{
+		Stored: []uint64{
 			195, // a series had lost a sample of an open window, and came back after the warning had ended
 		},
 		Events: seeds.From(300, append(events, continuedCounter, raisedMaxGap)...),
 		Play: func(run *seeds.Schedule) error {
-			s := drawExpiredChange(run.Seed)
-			w := newWorld(s, run.Seed, run.Trace)
-			w.referee = newUpdatesJudge(w, false, map[string]int{})
+			w := worldOf(run, drawExpiredChange)
+			s := w.script
 			err := report.verdict(run, w)
 			if w.continuedInPart && len(w.scripts[1].columns()) > len(s.columns()) {
 				run.Counts[continuedCounter]++
@@ -51,7 +50,7 @@ func drawExpiredChange(seed uint64) *script {
 		s = draw(d.Uint64())
 	}
 	s.spec.Window.Size *= pick[time.Duration](d, 2, 4)
-	s.events = map[string]int{}
+	s.judging.by = judgeOfUpdates
 	s.editions = editions{}
 	s.fillRecords(d)
 	*s.next = s.spec

@@ -97,7 +97,7 @@ func outcomeNamed(name string) outcome {
 	return named(outcomes, hasName)
 }
 
-// extremes are only drawn for early alerts. Adding them to outcomes would change the schedules of all seeds.
+// extremes are only drawn for early alerts.
 var extremes = []outcome{
 	{"peak", "max(2 * a)", func(ss []sample) float64 { return 2 * extremeOfA(ss, slices.Max) }},
 	{"low", "min(a)", func(ss []sample) float64 { return extremeOfA(ss, slices.Min) }},

@@ -1,5 +1,18 @@
 package simulation
 
+import (
+	"fmt"
+	"slices"
+)
+
+// This file has the table of all faults that a schedule can inject. What is wrong with the records themselves, such as
+// a wrong clock or an unknown schema, is drawn with them (feed.go).
+//
+// To add a fault, give it a constant and a row here, and a mark with a name in tally.go. Then let the model ask for it at
+// the place where it strikes. process.armed does that and counts it. A fault that goes on for a while asks world.lasts,
+// and counts its mark itself. If a fault needs no such place, give its row a schedule, which must not roll the world's
+// dice for a script that lacks the fault.
+
 // fault is one thing that goes wrong. From a certain time on, it waits for the process to
 // reach the place where it strikes.
 type fault struct {
@@ -9,89 +22,156 @@ type fault struct {
 	until   int64 // the end of a fault that lasts; a fault that has not struck by then never does
 }
 
-// faultKind is a kind of fault.
+// faultKind is an index of faultKinds.
 type faultKind int
 
 const (
-	crashBeforeBegin faultKind = iota
+	_ faultKind = iota // Stored schedules omit zero values, so a fault of kind 0 would have no name in them.
+	crashBeforeBegin
 	crashAfterProduce
 	crashAfterOffsets
-	crashAwaitingEnd // EndTxn is sent, and may or may not arrive
-	crashAfterEnd
-	crashReplaying
-	kill         // at any place
-	blackout     // of all processes
-	endConfirmed // the client reports an error, but the broker did commit
+	crashAwaitingEnd
 	answerLost
 	endLost
+	endConfirmed
+	crashAfterEnd
 	endRefused
-	freeze // for longer than the session's timeout
-	twin   // frozen, while another process takes its name
+	freeze
+	twin
 	slowEnd
 	produceFails
 	coordinatorMoves
+	crashReplaying
 	tear
+	kill
+	blackout
 	registryDown
 	deadLettersDown
 	pollFails
 	lookFails
 	slowJoin
-	storm // one rebalance after another
-
-	crashPolled  // after a poll that brought something
-	freezePolled // the same place, frozen for longer than the session's timeout
+	storm
+	crashPolled
+	freezePolled
+	sinkRefuses
+	snapshotHarmed
+	pipelineHalts
+	offsetsLost
+	topicRecreated
+	retentionAdvances
+	errorsBecomeFatal
+	releaseChanges
+	faultKindCount
 )
 
-var faultNames = map[faultKind]string{
-	crashBeforeBegin: "crash before Begin", crashAfterProduce: "crash after Produce", crashAfterOffsets: "crash after TxnOffsetCommit",
-	crashAwaitingEnd: "crash with EndTxn sent", crashAfterEnd: "crash after the commit", crashReplaying: "crash while replaying",
-	kill: "kill", blackout: "kill of all", endConfirmed: "EndTxn answered by an error, found committed", answerLost: "EndTxn done, answer lost",
-	endLost: "EndTxn lost", endRefused: "End false", freeze: "frozen past the session", twin: "frozen, and another takes its name",
-	slowEnd: "slow End", produceFails: "a produce fails", coordinatorMoves: "coordinator moves", tear: "a shard is torn",
-	registryDown: "registry down", deadLettersDown: "dead letters cannot be written", pollFails: "fetch error", lookFails: "look-up error",
-	slowJoin: "joins late", storm: "storm", crashPolled: "crash after a poll", freezePolled: "frozen past the session, after a poll",
+// faultRow describes a kind of fault.
+type faultRow struct {
+	name string // in traces and stored schedules
+	// weight says how often drawFaults chooses it. If it is 0, the row's comment says what draws the fault.
+	weight  int
+	counted mark // counts how often process.armed has injected it
+	// prepare, if set, is called when the fault has been added to a script, and adds what it needs in order to strike.
+	prepare func(s *script, d dice, f fault)
+	// schedule, if set, is called at the start of every schedule, and sets the times at which the script has this fault.
+	schedule func(w *world)
 }
 
-func (m faultKind) String() string { return faultNames[m] }
+// faultKinds returns the table. It cannot be a variable, because the functions in it lead back to it.
+func faultKinds() *[faultKindCount]faultRow {
+	return &[faultKindCount]faultRow{
+		// These strike at a place in a commit.
+		crashBeforeBegin:  {name: "crash before Begin", weight: 1, counted: crashedBeforeBegin},
+		crashAfterProduce: {name: "crash after Produce", weight: 1, counted: crashedAfterProduce},
+		crashAfterOffsets: {name: "crash after TxnOffsetCommit", weight: 1, counted: crashedAfterOffsets},
+		crashAwaitingEnd:  {name: "crash with EndTxn sent", weight: 1, counted: endUnanswered}, // It may or may not arrive.
+		answerLost:        {name: "EndTxn done, answer lost", weight: 1, counted: endUnanswered},
+		endLost:           {name: "EndTxn lost", weight: 1, counted: endUnanswered},
+		endConfirmed:      {name: "EndTxn answered by an error, found committed", weight: 1, counted: confirmed},
+		crashAfterEnd:     {name: "crash after the commit", weight: 1, counted: crashedAfterEnd},
+		endRefused:        {name: "End false", weight: 2, counted: endWasRefused, prepare: (*script).repeatFault},
+		freeze:            {name: "frozen past the session", weight: 1, counted: froze},
+		twin:              {name: "frozen, and another takes its name", weight: 1, counted: froze, prepare: (*script).nameProcess},
+		slowEnd:           {name: "slow End", weight: 1, counted: transactionTimedOut},
+		produceFails:      {name: "a produce fails", weight: 1, counted: produceFailed},
+		coordinatorMoves:  {name: "coordinator moves", weight: 1, counted: coordinatorMoved},
 
-// faultKinds are the faults that a schedule draws from, each with the mark that counts
-// it. A fault that is listed twice is drawn twice as often.
-var faultKinds = []struct {
-	what faultKind
-	row  mark
-}{
-	{crashBeforeBegin, point1}, {crashAfterProduce, point2}, {crashAfterOffsets, point3},
-	{crashAwaitingEnd, point4}, {answerLost, point4}, {endLost, point4}, {endConfirmed, confirmed},
-	{crashAfterEnd, point5}, {endRefused, point6}, {endRefused, point6}, {freeze, point7}, {twin, point7},
-	{slowEnd, point8}, {produceFails, point9}, {coordinatorMoves, point10},
-	{crashReplaying, point13}, {tear, point14}, {kill, point16}, {blackout, point16}, {registryDown, point17},
-	{deadLettersDown, point18}, {pollFails, pollFailed}, {lookFails, lookFailed}, {slowJoin, joinedLate}, {storm, stormed},
+		// These strike elsewhere, or last for a while.
+		crashReplaying:  {name: "crash while replaying", weight: 1, counted: crashedReplaying, prepare: (*script).killFirst},
+		tear:            {name: "a shard is torn", weight: 1, counted: shardTorn, prepare: (*script).killFirst},
+		kill:            {name: "kill", weight: 1, counted: killed, schedule: (*world).scheduleKills},
+		blackout:        {name: "kill of all", weight: 1, counted: killed, prepare: (*script).blackOut},
+		registryDown:    {name: "registry down", weight: 1, counted: registryWasDown},
+		deadLettersDown: {name: "dead letters cannot be written", weight: 1, counted: deadLettersWereDown},
+		pollFails:       {name: "fetch error", weight: 1, counted: pollFailed},
+		lookFails:       {name: "look-up error", weight: 1, counted: lookFailed},
+		slowJoin:        {name: "joins late", weight: 1, counted: joinedLate},
+		storm:           {name: "storm", weight: 1, counted: stormed, prepare: (*script).shortenStorm, schedule: (*world).scheduleStorms},
+
+		// Only the exhaustive mode tries these, after a poll that has brought something. A kill covers them otherwise.
+		crashPolled:  {name: "crash after a poll", counted: crashedBeforeBegin},
+		freezePolled: {name: "frozen past the session, after a poll", counted: froze},
+
+		// These concern the whole pipeline. Each has a field in the script, and its file draws, plays and judges it.
+		sinkRefuses:       {name: "a sink refuses results"},                                                // denied.go
+		snapshotHarmed:    {name: "the state topic loses or damages a snapshot"},                           // snapshots.go
+		pipelineHalts:     {name: "an event that must stop the pipeline", schedule: (*world).scheduleHalt}, // halt.go
+		offsetsLost:       {name: "the group loses its offsets", schedule: (*world).scheduleLoss},          // loss.go
+		topicRecreated:    {name: "a topic is deleted and made anew", schedule: (*world).scheduleAnew},     // anew.go
+		retentionAdvances: {name: "retention removes records", schedule: (*world).scheduleTruncation},      // truncate.go
+		errorsBecomeFatal: {name: "an operator sets on_error: fail", schedule: (*world).scheduleFailing},   // failing.go
+		releaseChanges:    {name: "a rolling upgrade, or a rollback", schedule: (*world).scheduleUpgrade},  // upgrade.go
+	}
+}
+
+func (k faultKind) String() string { return faultKinds()[k].name }
+
+// MarshalText lets a stored schedule name its faults, so that the table can be reordered.
+func (k faultKind) MarshalText() ([]byte, error) { return []byte(k.String()), nil }
+
+// UnmarshalText is the reverse of MarshalText.
+func (k *faultKind) UnmarshalText(name []byte) error {
+	i := slices.IndexFunc(faultKinds()[:], func(row faultRow) bool { return row.name == string(name) })
+	if i <= 0 {
+		return fmt.Errorf("there is no fault %q", name)
+	}
+	*k = faultKind(i)
+	return nil
 }
 
 // drawFaults draws one to four faults.
 func (s *script) drawFaults(d dice) {
-	end := s.t0 + 30*sec
+	table := faultKinds()
+	var lots []faultKind
+	for what, row := range table {
+		lots = append(lots, slices.Repeat([]faultKind{faultKind(what)}, row.weight)...)
+	}
 	for range 1 + d.IntN(4) {
-		f := fault{what: faultKinds[d.IntN(len(faultKinds))].what, process: d.IntN(len(s.lives)), at: s.t0 + d.between(sec, end-s.t0)}
+		f := fault{what: pick(d, lots...), process: d.IntN(len(s.lives)), at: s.t0 + d.between(sec, 30*sec)}
 		f.until = f.at + d.between(4*sec, 15*sec)
 		s.faults = append(s.faults, f)
-		switch f.what {
-		case crashReplaying: // the process has to die first, so that something is replayed
-			s.faults = append(s.faults, fault{what: kill, process: f.process, at: f.at, until: f.until})
-		case tear: // a shard has to lose its owner first
-			s.faults = append(s.faults, fault{what: kill, process: f.process, at: f.at, until: f.until})
-		case blackout:
-			s.blackOut(d, f)
-		case storm:
-			s.faults[len(s.faults)-1].until = f.at + d.between(3*sec, 10*sec)
-		case twin:
-			s.lives[f.process].named = true
-		case endRefused:
-			for range d.IntN(4) {
-				s.faults = append(s.faults, f)
-			}
+		if prepare := table[f.what].prepare; prepare != nil {
+			prepare(s, d, f)
 		}
 	}
+}
+
+// killFirst kills the process, because nothing is replayed and no shard lacks an owner unless a process has died.
+func (s *script) killFirst(_ dice, f fault) {
+	f.what = kill
+	s.faults = append(s.faults, f)
+}
+
+// repeatFault lets a fault strike up to four times in a row.
+func (s *script) repeatFault(d dice, f fault) {
+	for range d.IntN(4) {
+		s.faults = append(s.faults, f)
+	}
+}
+
+func (s *script) nameProcess(_ dice, f fault) { s.lives[f.process].named = true }
+
+func (s *script) shortenStorm(d dice, f fault) {
+	s.faults[len(s.faults)-1].until = f.at + d.between(3*sec, 10*sec)
 }
 
 // blackOut kills every process. If a partition appears later, this happens soon after it.
@@ -110,23 +190,59 @@ func (p *process) armed(what faultKind) bool {
 	if !p.w.strikes(p, what) {
 		return false
 	}
-	p.w.reached[faultMark(what)]++
+	p.w.reached[faultKinds()[what].counted]++
 	p.w.logf("%s: %v strikes", p, what)
 	return true
 }
 
-// faultMark returns the mark that counts a fault.
-func faultMark(what faultKind) mark {
-	switch what {
-	case crashPolled:
-		return point1
-	case freezePolled:
-		return point7
-	}
-	for _, m := range faultKinds {
-		if m.what == what {
-			return m.row
+// scheduleFaults sets the times of all faults that do not wait for a process to reach some place.
+func (w *world) scheduleFaults() {
+	for _, row := range faultKinds() {
+		if row.schedule != nil {
+			row.schedule(w)
 		}
 	}
-	panic("a faultKind without a row")
+}
+
+func (w *world) scheduleKills() {
+	for i := range w.faults {
+		if f := &w.faults[i]; f.what == kill {
+			w.at(f.at, func() { w.kill(f) })
+		}
+	}
+}
+
+// kill ends a process wherever it is.
+func (w *world) kill(f *fault) {
+	if p := w.processes[f.process]; p.s != nil && !w.over {
+		w.reached[killed]++
+		p.kill()
+	}
+}
+
+// scheduleStorms lets one rebalance follow another.
+func (w *world) scheduleStorms() {
+	for _, f := range w.faults {
+		if f.what == storm {
+			w.at(f.at, w.group.blow)
+		}
+	}
+}
+
+// scheduleHalt rolls the dice even without a halt. The timing of the stored schedules depends on that.
+func (w *world) scheduleHalt()       { w.at(w.script.t0+w.between(6*sec, 14*sec), w.arrange) }
+func (w *world) scheduleLoss()       { w.atUnlessZero(w.script.loss, w.lose) }
+func (w *world) scheduleAnew()       { w.atUnlessZero(w.script.anew, w.makeAnew) }
+func (w *world) scheduleTruncation() { w.atUnlessZero(w.script.truncates, w.truncate) }
+
+func (w *world) scheduleFailing() {
+	if f := w.script.failing; f != nil {
+		w.at(f.from, w.beginFailing)
+	}
+}
+
+func (w *world) atUnlessZero(at int64, do func()) {
+	if at != 0 {
+		w.at(at, do)
+	}
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/verify/allowance"
 )
 
-// halt is an event for which a pipeline has to stop.
+// halt is an event for which a pipeline has to stop. Stored schedules have these numbers.
 type halt int
 
 const (
@@ -27,13 +27,13 @@ var halts = map[halt]struct {
 	row  mark
 	says string
 }{
-	truncated:  {point11, "truncated or recreated"},
-	trimmed:    {point12, "retention has removed"},
-	foreign:    {point15, "not committed by aggrun"},
+	truncated:  {stoppedByTruncation, "truncated or recreated"},
+	trimmed:    {stoppedByRetention, "retention has removed"},
+	foreign:    {stoppedByMetadata, "not committed by aggrun"},
 	schemaGone: {schemaLost, "the registry no longer knows schema id 2"},
 	// On Kafka, pipeline/kafka checks whether the sinks hold results. Here the model's
 	// process does the same.
-	expired: {point19, "offsets of the group are gone"},
+	expired: {stoppedByLostOffsets, "offsets of the group are gone"},
 }
 
 // arrange makes the halt happen as soon as it is possible.

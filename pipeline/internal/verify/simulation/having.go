@@ -10,10 +10,6 @@ import (
 // This file judges having and top. The judge computes their expressions from the records of each group, and never looks
 // at the values that the worker has written.
 
-// resultExpressions has the expressions of having and top.by in Go, by their text. A condition gives 1 or 0, and a
-// missing value is NaN.
-type resultExpressions map[string]func(followedGroup) float64
-
 const (
 	leftOutByHaving = "a result that having leaves out"
 	leftOutByTop    = "a result that top leaves out"
@@ -54,7 +50,7 @@ func (s *script) failsHaving(g followedGroup) bool {
 	if s.spec.Having == "" {
 		return false
 	}
-	value := s.overResults[s.spec.Having](g)
+	value := s.overResults[s.spec.Having].of(g)
 	s.noteIf(leftOutByHaving, value == 0)
 	s.noteIf(havingMissing, math.IsNaN(value))
 	return value != 1

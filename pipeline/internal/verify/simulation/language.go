@@ -209,7 +209,7 @@ var partitionKeys = func() (all [4][3]string) {
 }()
 
 // key is a value to group by: as it is in a source, and as it has to be in a result. The
-// first one is null.
+// first one is null. Stored schedules have indexes into keys, so add new ones at the end.
 type key struct {
 	value any
 	id    string // type and value

@@ -18,7 +18,7 @@ func TestLists(t *testing.T) {
 		Count:  testsize.Rounds(24, 300),
 		Events: seeds.From(24, results, snapshotRestored),
 		Play: func(run *seeds.Schedule) error {
-			w := listWorld(run)
+			w := worldOf(run, drawWithLists)
 			err := report.verdict(run, w)
 			run.Counts[results] += w.judge.results
 			if n := w.script.snapshots; n != nil {
@@ -29,24 +29,11 @@ func TestLists(t *testing.T) {
 	})
 }
 
-func listWorld(run *seeds.Schedule) *world {
-	d := newDice(run.Seed, 39)
-	switch run.Seed % 3 {
-	case 0:
-		s := draw(run.Seed)
-		s.drawSnapshots(newDice(run.Seed, 40))
-		s.drawLists(d)
-		return newWorld(s, run.Seed, run.Trace)
-	case 1:
-		s := drawRollups(run.Seed)
-		s.drawLists(d)
-		w := newWorld(s, run.Seed, run.Trace)
-		w.referee = newRollupJudge(w, run.Counts)
-		return w
-	}
-	s, exact := drawSessions(run.Seed)
-	s.drawLists(d)
-	return sessionWorld(run, s, exact, run.Counts)
+func drawWithLists(seed uint64) *script {
+	s := pickBySeed(seed, drawSnapshots, drawRollups, drawSessions)
+	s.drawLists(newDice(seed, 39))
+	s.settleSessionJudge()
+	return s
 }
 
 // drawLists adds lists to the spec. A rollout that changes other aggregates has lists of its own, under the same names.

@@ -114,7 +114,7 @@ func (s *session) readable() bool {
 func (s *session) take() ([]stream.Batch, error) {
 	if s.w.lasts(registryDown) {
 		if s.readable() {
-			s.w.reached[point17]++
+			s.w.reached[registryWasDown]++
 		}
 		if s.w.grain > 0 {
 			s.nap(s.w.grain) // an attempt takes its time

@@ -11,13 +11,12 @@ import (
 	"github.com/aggrun/aggrun/spec"
 )
 
-// TestMixesWithQueries plays the schedules of TestMixes with lookup tables, having and top. These have dice of their
-// own, and TestMixes never draws them, so its seeds keep their meaning.
+// TestMixesWithQueries plays the schedules of TestMixes with lookup tables, having and top.
 func TestMixesWithQueries(t *testing.T) {
 	report := newReport(t)
 	seeds.Run(t, seeds.Kind{
 		Count: testsize.Rounds(30, 300),
-		Failed: []uint64{
+		Stored: []uint64{
 			49,             // samples of a moved device that had the same time were not in the order of their partitions
 			145, 724, 1668, // a group that a device had left in mid-window got no empty results
 			407, 9606, // the judge expected that an edit on a truncated log brings back what the old table had filtered out
@@ -34,16 +33,17 @@ func TestMixesWithQueries(t *testing.T) {
 		},
 		Play: func(run *seeds.Schedule) error {
 			counts := run.Counts
-			mix := &seeds.Schedule{Seed: run.Seed, Trace: run.Trace, Counts: map[string]int{}}
-			w := mixedWorld(mix, &queries{dice: newDice(run.Seed, 110), counts: counts, revisesEdit: run.Seed%4 == 0})
+			w := worldOf(run, func(seed uint64) *script {
+				return drawMixed(seed, &queries{dice: newDice(seed, 110), revisesEdit: seed%4 == 0})
+			})
 			for _, s := range w.scripts {
 				p := s.spec
 				w.logf("where %q, groups %v, series %v, having %q, top %v, tables %v", p.Sources[0].Where, p.GroupBy, p.Series, p.Having, p.Top, s.tables())
 			}
 			err := report.verdict(run, w)
 			edited := w.scripts[1]
-			w.script.noteIf(lateAfterEdit, edited.hasEditedUndated() && mix.Counts[otherBasis] > 0)
-			w.script.noteIf(revisedWithEdit, edited.hasEditedPast() && !edited.hasEditedUndated() && mix.Counts[windowsRevised] > 0)
+			w.script.noteIf(lateAfterEdit, edited.hasEditedUndated() && counts[otherBasis] > 0)
+			w.script.noteIf(revisedWithEdit, edited.hasEditedPast() && !edited.hasEditedUndated() && counts[windowsRevised] > 0)
 			for _, pair := range queryPairs(w) {
 				counts[pair]++
 			}
@@ -66,7 +66,6 @@ var queryEvents = []string{
 // queries adds lookups, having and top to a schedule. A nil pointer adds nothing.
 type queries struct {
 	dice
-	counts map[string]int
 	// revisesEdit asks for a rollout that only edits the tables, under updates.revise. Chance alone gives too few.
 	revisesEdit bool
 	// ranks asks for top.per, top.rank and top.ties (ranking_test.go).
@@ -78,7 +77,6 @@ func (q *queries) drawEarly(s *script) {
 	if q == nil {
 		return
 	}
-	s.events = q.counts
 	s.editions = editions{}
 	s.overResults = resultExpressions{}
 	s.fillRecords(q.dice)

@@ -29,7 +29,7 @@ func (s *script) positions(groups []followedGroup) map[string]int {
 	var values []float64
 	var rankings []string
 	for _, g := range groups {
-		values = append(values, s.overResults[top.By](g))
+		values = append(values, s.overResults[top.By].of(g))
 		rankings = append(rankings, s.rankingOf(g.id))
 	}
 	kept := map[string]int{}

@@ -9,16 +9,14 @@ import (
 	"github.com/aggrun/aggrun/spec"
 )
 
-// TestMixesWithRankings plays the schedules of TestMixesWithQueries with top.per, top.rank and top.ties. These are drawn
-// last, and only here, so the seeds of other tests keep their meaning.
+// TestMixesWithRankings plays the schedules of TestMixesWithQueries with top.per, top.rank and top.ties.
 func TestMixesWithRankings(t *testing.T) {
 	report := newReport(t)
 	seeds.Run(t, seeds.Kind{
 		Count:  testsize.Rounds(20, 200),
 		Events: seeds.From(80, severalRankings, nullRanking, sharedRank, brokenTie, tieAgainstOrder),
 		Play: func(run *seeds.Schedule) error {
-			mix := &seeds.Schedule{Seed: run.Seed, Trace: run.Trace, Counts: map[string]int{}}
-			w := mixedWorld(mix, &queries{dice: newDice(run.Seed, 110), counts: run.Counts, ranks: true})
+			w := worldOf(run, func(seed uint64) *script { return drawMixed(seed, &queries{dice: newDice(seed, 110), ranks: true}) })
 			for _, s := range w.scripts {
 				w.logf("groups %v, series %v, having %q, top %v", s.spec.GroupBy, s.spec.Series, s.spec.Having, s.spec.Top)
 			}
@@ -30,7 +28,7 @@ func TestMixesWithRankings(t *testing.T) {
 // drawRankings gives top to each spec that can have it, with further settings that a rollout may change. A spec that has
 // no top yet ranks by count, which gives many ties.
 func (s *script) drawRankings(d dice) {
-	s.overResults["count"] = func(g followedGroup) float64 { return g.measure("count") }
+	s.overResults["count"] = resultExpression{measure: "count", factor: 1}
 	s.eachSpec(func(p *spec.Pipeline) {
 		if !canRank(p) {
 			return

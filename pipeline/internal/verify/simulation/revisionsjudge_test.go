@@ -48,7 +48,7 @@ const (
 	marksOutdated  = "marks that a change has outdated"
 )
 
-var revisionEvents = []string{windowsRevised, lateInPass, tooOld, passesFailed, passesOrphaned, passesCut, otherBasis, lateAfterLoss, marksOutdated}
+var revisionEvents = []string{windowsRevised, lateInPass, tooOld, passesFailed, passesOrphaned, passesCut, otherBasis, marksOutdated}
 
 func newRevisionsJudge(u *updatesJudge) referee {
 	return &revisionsJudge{updatesJudge: u, passes: map[*session]*playedPass{}}

@@ -16,7 +16,7 @@ func TestRollups(t *testing.T) {
 	report := newReport(t)
 	seeds.Run(t, seeds.Kind{
 		Count: testsize.Rounds(25, 300),
-		Failed: []uint64{
+		Stored: []uint64{
 			137,   // after a skip, a window that began later than the change of time carried a warning
 			153,   // a series that had lost its last sample came back after the warning had ended
 			1112,  // the judge did not know that a rollback can turn on window.empty too
@@ -26,8 +26,7 @@ func TestRollups(t *testing.T) {
 		},
 		Events: seeds.From(300, rollupEvents...),
 		Play: func(run *seeds.Schedule) error {
-			w := newWorld(drawRollups(run.Seed), run.Seed, run.Trace)
-			w.referee = newRollupJudge(w, run.Counts)
+			w := worldOf(run, drawRollups)
 			err := report.verdict(run, w)
 			if n := w.script.snapshots; n != nil {
 				run.Counts[rollupRestored] += n.restored
@@ -48,6 +47,7 @@ func drawRollups(seed uint64) *script {
 		s.drawSnapshots(newDice(seed, 41))
 	}
 	s.drawRollups(d, !carries || newDice(seed, 42).chance(50))
+	s.judging.by = judgeOfRollups
 	return s
 }
 

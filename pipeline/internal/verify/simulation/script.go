@@ -14,7 +14,8 @@ const (
 )
 
 // script is a schedule before it is played: the spec, the logs, which processes run when,
-// and what goes wrong.
+// and what goes wrong. It holds no functions, so that it can be stored (schedule_test.go). The zero value of a new field
+// must leave the stored scripts as they were.
 type script struct {
 	spec      spec.Pipeline
 	next      *spec.Pipeline // the spec that is rolled out in its place; nil: none
@@ -55,11 +56,30 @@ type script struct {
 	nearFuture    bool // some records are close to the limit of max_future, and the readings decide on them (future.go)
 	recreatesAny  bool // a topic with transactions or with removed records can be made anew too
 
-	// These are nil unless the schedule can have lookups, having or top.
-	editions    editions
+	judging judging
+
+	// These are empty unless the schedule can have lookups, having or top.
+	editions    editions `stored:"-"`
 	overResults resultExpressions
-	events      map[string]int // has a 1 for each event of these features that the schedule has reached
+	events      map[string]int `stored:"-"` // has a 1 for each event of these features that the schedule has reached
 }
+
+// judging says who referees a script.
+type judging struct {
+	by    judgeKind
+	mixed bool // for updates: every second session runs without them
+	exact bool // for sessions: the logs or the readings tell which records are late by their own partition
+}
+
+// judgeKind names a referee. It is empty for the judge of a single size of clock windows.
+type judgeKind string
+
+const (
+	judgeOfRollups   judgeKind = "rollups"
+	judgeOfUpdates   judgeKind = "updates" // It includes the judge of rollups.
+	judgeOfRevisions judgeKind = "revisions"
+	judgeOfSessions  judgeKind = "sessions"
+)
 
 const firstUnknown = 100
 

@@ -10,7 +10,7 @@ import (
 // This file adds the other features and the mishaps to schedules of sessions. It has dice of its own, so that a
 // part of the seeds keeps a plain schedule.
 
-// mixSessions is given the dice, and exact as drawSessions has returned it.
+// mixSessions is given the dice, and the value of judging.exact that drawSessions has drawn.
 func (s *script) mixSessions(d dice, exact bool) {
 	if d.chance(35) {
 		for _, src := range s.sources {

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/aggrun/aggrun/pipeline/internal/verify/simulation/seeds"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -14,15 +13,16 @@ import (
 
 const sessionStraggler = ofSessions + "a straggler at the cut"
 
-func mixedSessionWorld(run *seeds.Schedule, d dice, q *queries) *world {
-	s, _ := drawShapedSessions(run.Seed, func(s *script) { s.shapeSessionFeeds(run.Seed) })
-	s.widenSpecs(run.Seed)
+func drawMixedSessions(seed uint64, d dice, q *queries) *script {
+	s := drawShapedSessions(seed, func(s *script) { s.drawMixes(seed, sessionFeedMixes) })
+	s.drawMixes(seed, specMixes)
 	s.notesReadings = true
+	s.judging.exact = true
 	if d.chance(15) {
 		s.untilEnd = true
 		s.closeOpen = d.chance(50)
 	}
-	if clocks := newDice(run.Seed, 84); clocks.chance(30) {
+	if clocks := newDice(seed, 84); clocks.chance(30) {
 		s.adaptToSessions(clocks, false)
 	}
 	s.drawSessionSettings(d)
@@ -40,27 +40,18 @@ func mixedSessionWorld(run *seeds.Schedule, d dice, q *queries) *world {
 		s.runToEnd()
 	}
 	s.drawMishaps(d)
-	if cutting, drawn := laterDice(run.Seed, 83, 30); drawn {
+	if cutting := newDice(seed, 83); cutting.chance(30) {
 		s.cutSessionLogs(cutting)
 	}
 	s.learnNothing()
 	s.settleFuture()
 	q.drawEarly(s)
 	if d.chance(40) {
-		s.drawUnique(d, run.Counts)
+		s.drawUnique(d)
 	}
-	if learning, drawn := laterDice(run.Seed, 82, 40); drawn && s.searches() {
-		s.learnLater(learning)
-	}
-	s.drawLatestMixes(run.Seed)
-	s.drawWideMixes(run.Seed)
+	s.drawMixes(seed, finalMixes)
 	q.drawLate(s)
-	w := newWorld(s, run.Seed, run.Trace)
-	if w.hasStraggler() {
-		run.Counts[sessionStraggler]++
-	}
-	w.referee = newSessionJudge(w, true, run.Counts)
-	return w
+	return s
 }
 
 // drawSessionSettings draws the settings under which some records leave no dead letter.

@@ -16,7 +16,7 @@ func TestSessions(t *testing.T) {
 	report := newReport(t)
 	seeds.Run(t, seeds.Kind{
 		Count: testsize.Rounds(40, 300),
-		Failed: []uint64{
+		Stored: []uint64{
 			7287,                                   // a topic that was recreated after a resume from the sink ended the catching up
 			607, 835, 1361, 1385, 4191, 7438, 8787, // faults of the judge and the draw
 			1535, 1996, 2158, // a late record that was counted as skipped gave its open session no warning
@@ -24,36 +24,35 @@ func TestSessions(t *testing.T) {
 		},
 		Events: seeds.From(300, slices.Concat(sessionEvents, warningEvents(usualWarnings|stream.LateRecords))...),
 		Play: func(run *seeds.Schedule) error {
-			s, exact := drawSessions(run.Seed)
-			return report.verdict(run, sessionWorld(run, s, exact, run.Counts))
+			return report.verdict(run, worldOf(run, func(seed uint64) *script {
+				s := drawSessions(seed)
+				s.settleSessionJudge()
+				return s
+			}))
 		},
 	})
 }
 
-// sessionWorld returns the world for a schedule of drawSessions, with a judge that counts its events in seen.
-func sessionWorld(run *seeds.Schedule, s *script, exact bool, seen map[string]int) *world {
-	// A spec with other aggregates reads the log again from further back, where records that were late may count now. No
-	// dead letter tells of that, so the judge needs the readings if the logs alone do not say which records are late.
+// settleSessionJudge has to be called once the specs of a schedule of drawSessions are complete.
+//
+// A spec with other aggregates reads the log again from further back, where records that were late may count now. No
+// dead letter tells of that, so the judge needs the readings if the logs alone do not say which records are late.
+func (s *script) settleSessionJudge() {
 	readsAgain := s.next != nil && !sameContent(s.spec, *s.next)
-	if readsAgain && !exact {
+	if s.judging.by == judgeOfSessions && readsAgain && !s.judging.exact {
 		s.notesReadings = true
-		exact = true
+		s.judging.exact = true
 	}
-	w := newWorld(s, run.Seed, run.Trace)
-	w.referee = newSessionJudge(w, exact, seen)
-	return w
 }
 
-// drawSessions makes a schedule like draw. exact says that the logs alone tell which records are late by their
-// own partition: no record is ahead of a worker's clock, and grace stays the same.
-func drawSessions(seed uint64) (s *script, exact bool) {
-	return drawShapedSessions(seed, func(*script) {})
-}
+// drawSessions makes a schedule like draw. It sets judging.exact if the logs alone tell which records are late, because no
+// record is ahead of a worker's clock, and grace stays the same.
+func drawSessions(seed uint64) *script { return drawShapedSessions(seed, func(*script) {}) }
 
 // drawShapedSessions is drawSessions with a function that may change the producers before they write the logs.
-func drawShapedSessions(seed uint64, shape func(*script)) (s *script, exact bool) {
+func drawShapedSessions(seed uint64, shape func(*script)) *script {
 	d := newDice(seed, 1)
-	s = &script{
+	s := &script{
 		t0: 1_700_000_000*sec + d.between(0, 3600*sec), polls: pick(d, 3, 8, 30, 200),
 		doze: pick(d, 200*ms, 600*ms), tidy: d.chance(85), untilEnd: d.chance(12),
 	}
@@ -64,7 +63,8 @@ func drawShapedSessions(seed uint64, shape func(*script)) (s *script, exact bool
 	p := &s.spec
 	p.Window = spec.Window{Size: gap, Grace: pick(d, 0, gap/4, gap, 3*gap)} // producers aim at the edges of panes
 	p.Late, p.OnError, p.MaxFuture = spec.LateDeadLetter, spec.OnErrorDeadLetter, 30*time.Second
-	exact = d.chance(65)
+	exact := d.chance(65)
+	s.judging = judging{by: judgeOfSessions, exact: exact}
 	rollout := !s.untilEnd && d.chance(30)
 	if rollout {
 		s.next = p // for drawSources
@@ -94,7 +94,7 @@ func drawShapedSessions(seed uint64, shape func(*script)) (s *script, exact bool
 		s.offsets = 1 + d.IntN(2000)
 	}
 	s.mixSessions(newDice(seed, 7), exact)
-	return s, exact
+	return s
 }
 
 // adaptToSessions puts many event times exactly a gap apart. Unless exact is set, some are ahead of the clock.

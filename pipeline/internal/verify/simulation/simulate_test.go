@@ -20,8 +20,7 @@ func TestSimulate(t *testing.T) {
 	report := newReport(t)
 	seeds.Run(t, seeds.Kind{
 		Count: testsize.Rounds(50, 300),
-		// What a seed plays depends on the draw. When the draw changes, look for new seeds with the bug's mutant.
-		Failed: []uint64{
+		Stored: []uint64{
 			6878, 9931, // the mutant join-without-c
 			1361686, 1054100, // ended under --until-end, although a full commit had left windows over
 			1328628, 1243404, // gave up because a sink refused results, although a commit had waited while another member released a shard
@@ -32,7 +31,8 @@ func TestSimulate(t *testing.T) {
 		},
 		Events: seeds.From(5000, slices.Concat(names[:], warningEvents(usualWarnings))...),
 		Play: func(run *seeds.Schedule) error {
-			w := playSeed(run.Seed, run.Trace)
+			w := worldOf(run, draw)
+			w.playAndReread(run.Seed)
 			for event, n := range w.reached {
 				run.Counts[names[event]] += n
 			}

@@ -56,7 +56,7 @@ func (e *entry) identity() float64 { return max(e.n, e.lostN) }
 // damaged records, and for none whose schema is unknown.
 func (e *entry) hasReadableTime() bool { return e.what == garbage && e.at%2 == 0 }
 
-// content is what a reader of committed records finds at an offset.
+// content is what a reader of committed records finds at an offset. Stored schedules have these numbers.
 type content uint8
 
 const (

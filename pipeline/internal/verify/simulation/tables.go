@@ -243,9 +243,9 @@ func (j *judge) noteLookups(samples []sample) {
 	}
 }
 
-// noteIf notes that the schedule has reached an event, if it has happened.
+// noteIf notes that the schedule has reached an event, if it has happened. Nothing is noted while it is being drawn.
 func (s *script) noteIf(event string, happened bool) {
-	if happened {
+	if happened && s.events != nil {
 		s.events[event] = 1
 	}
 }

@@ -23,7 +23,7 @@ func (g *group) tear(plan assign.Assignment, said []assign.Member) {
 			if shared && !owned(said, id) && slices.Contains(to.Topics, id.Topic) {
 				plan.Members[from.ID] = slices.Delete(slices.Clone(ids), k, k+1)
 				plan.Members[to.ID] = append(plan.Members[to.ID], id)
-				g.w.reached[point14]++
+				g.w.reached[shardTorn]++
 				g.w.logf("group: %v torn from %s to %s", id, from.ID, to.ID)
 				return
 			}

@@ -20,7 +20,7 @@ type repeating struct {
 	// searched says that a worker may begin in the middle of a log, with no commit to tell what it has to remember.
 	// Whether a record that is in no window is a duplicate then depends on where it began.
 	searched bool
-	seen     map[string]int
+	seen     map[string]int `stored:"-"`
 	// cuts has the partitions whose filters have lost rows to retention, with where they went on.
 	cuts map[stream.Partition]cutFilter
 }

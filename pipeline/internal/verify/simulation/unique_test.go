@@ -17,7 +17,7 @@ func TestUnique(t *testing.T) {
 	report := newReport(t)
 	seeds.Run(t, seeds.Kind{
 		Count: testsize.Rounds(30, 300),
-		Failed: []uint64{
+		Stored: []uint64{
 			5773,      // a rollup that returned under shard: partition began after the last result of another partition
 			104, 5259, // faults of the judges
 			100, 101, // a duplicate came out of order, just after its original had been forgotten
@@ -25,41 +25,23 @@ func TestUnique(t *testing.T) {
 		Events: seeds.From(300, repeatFound, repeatChained, repeatForgotten, repeatRefused, repeatStraggler, repeatTooFar,
 			repeatOverdue, filterRebuilt, filterRestored, filterCut, warningEvent("duplicates-unchecked"), warningEvent("repeats-missed")),
 		Play: func(run *seeds.Schedule) error {
-			return report.verdict(run, uniqueWorld(run))
+			return report.verdict(run, worldOf(run, drawRepeats))
 		},
 	})
 }
 
-func uniqueWorld(run *seeds.Schedule) *world {
-	seed := run.Seed
-	begin := func(s *script) *world {
-		s.drawUnique(newDice(seed, 60), run.Counts)
-		return newWorld(s, seed, run.Trace)
-	}
-	switch seed % 6 {
-	case 0:
-		return begin(drawCarry(seed))
-	case 1:
-		w := begin(drawRollups(seed))
-		w.referee = newRollupJudge(w, map[string]int{})
-		return w
-	case 2:
-		s, exact := drawSessions(seed)
-		s.drawUnique(newDice(seed, 60), run.Counts)
-		return sessionWorld(run, s, exact, map[string]int{})
-	case 3:
-		s := draw(seed)
-		s.drawSnapshots(newDice(seed, 40))
-		return begin(s)
-	}
-	return begin(draw(seed))
+func drawRepeats(seed uint64) *script {
+	s := pickBySeed(seed, drawCarry, drawRollups, drawSessions, drawSnapshots, draw, draw)
+	s.drawUnique(newDice(seed, 60))
+	s.settleSessionJudge()
+	return s
 }
 
 // sometimesUnique adds unique to one in three schedules of any kind. It has to be called last, since it depends on
 // the rollout, the mishaps and the updates of the schedule.
-func (s *script) sometimesUnique(run *seeds.Schedule) {
-	if d := newDice(run.Seed, 75); d.chance(33) {
-		s.drawUnique(d, run.Counts)
+func (s *script) sometimesUnique(seed uint64) {
+	if d := newDice(seed, 75); d.chance(33) {
+		s.drawUnique(d)
 	}
 }
 
@@ -69,8 +51,8 @@ func (s *script) searches() bool {
 }
 
 // drawUnique gives a schedule's sources a unique, and their records identities. A rollout may add, change or remove it.
-func (s *script) drawUnique(d dice, seen map[string]int) {
-	s.repeating = &repeating{block: pick[int64](d, 1, 2, 4, 8), searched: s.searches(), seen: seen, cuts: map[stream.Partition]cutFilter{}}
+func (s *script) drawUnique(d dice) {
+	s.repeating = &repeating{block: pick[int64](d, 1, 2, 4, 8), searched: s.searches(), cuts: map[stream.Partition]cutFilter{}}
 	rule := func() *spec.Unique {
 		by := pick(d, []string{"n"}, []string{"n"}, []string{"n", spec.OwnTime})
 		within := pick[time.Duration](d, 300, 1000, 3000, 10_000, 1_000_000) * time.Millisecond

@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -15,17 +16,13 @@ func TestPartials(t *testing.T) {
 	report := newReport(t)
 	seeds.Run(t, seeds.Kind{
 		Count: testsize.Rounds(20, 300),
-		Failed: []uint64{
+		Stored: []uint64{
 			1030,          // ended under --until-end, since a partition began beyond an open transaction
 			2026122701610, // the judge expected that max_groups changes the fingerprint of a rollup without groups
 		},
 		Events: seeds.From(300, partialEvents...),
 		Play: func(run *seeds.Schedule) error {
-			s, mixed := drawPartials(run.Seed)
-			s.sometimesUnique(run)
-			w := newWorld(s, run.Seed, run.Trace)
-			w.referee = newUpdatesJudge(w, mixed, run.Counts)
-			return report.verdict(run, w)
+			return report.verdict(run, worldOf(run, drawPartials))
 		},
 	})
 }
@@ -35,27 +32,27 @@ func TestRevisions(t *testing.T) {
 	report := newReport(t)
 	seeds.Run(t, seeds.Kind{
 		Count: testsize.Rounds(20, 300),
-		Failed: []uint64{
+		Stored: []uint64{
 			51, 74, 138, 1441, 1510, 1946, 3091, 5113, 5244, 7773, 19563,
 			2026122701033, // the judge forgot the event times of a partition that a rolled-back spec had never committed
 		},
-		Events: seeds.From(300, revisionEvents...),
+		Events: func(n int) []string {
+			return slices.Concat(seeds.From(300, revisionEvents...)(n), seeds.From(1500, lateAfterLoss)(n))
+		},
 		Play: func(run *seeds.Schedule) error {
-			s := drawRevisions(run.Seed)
-			s.sometimesUnique(run)
-			w := newWorld(s, run.Seed, run.Trace)
-			w.referee = newRevisionsJudge(newUpdatesJudge(w, false, run.Counts))
-			return report.verdict(run, w)
+			return report.verdict(run, worldOf(run, drawRevisions))
 		},
 	})
 }
 
-// drawPartials adds updates.every to a schedule of any other kind. mixed says that some sessions run without it.
-func drawPartials(seed uint64) (s *script, mixed bool) {
+// drawPartials adds updates.every to a schedule of any other kind.
+func drawPartials(seed uint64) *script {
 	d := newDice(seed, 60)
-	s = pick(d, draw, drawCarry, drawRollups)(seed)
+	s := pick(d, draw, drawCarry, drawRollups)(seed)
 	s.setUpdates(d, spec.Updates{Every: pick[time.Duration](d, 100, 400, 1000, 2500) * time.Millisecond})
-	return s, d.chance(15)
+	s.judging = judging{by: judgeOfUpdates, mixed: d.chance(15)}
+	s.sometimesUnique(seed)
+	return s
 }
 
 // drawRevisions adds updates.revise to a schedule without a carry, since the spec refuses the two together.
@@ -66,6 +63,8 @@ func drawRevisions(seed uint64) *script {
 		s = draw(seed)
 	}
 	s.drawRevise(d, newDice(seed, 62))
+	s.judging.by = judgeOfRevisions
+	s.sometimesUnique(seed)
 	return s
 }
 

@@ -33,6 +33,9 @@ func (u *upgrade) isOlder(process int, now int64) bool {
 // scheduleUpgrade kills each process when it is to change its release.
 func (w *world) scheduleUpgrade() {
 	u := w.script.upgrade
+	if u == nil {
+		return
+	}
 	for number, p := range w.processes {
 		for _, at := range u.changes {
 			w.at(max(at+int64(number)*u.gap, w.now), func() {

@@ -20,7 +20,7 @@ func TestUpgrades(t *testing.T) {
 	report := newReport(t)
 	seeds.Run(t, seeds.Kind{
 		Count: testsize.Rounds(15, 300),
-		Failed: []uint64{
+		Stored: []uint64{
 			1244, 3188, 3718, 3929, 4335, 6271, // the older release had dropped the warnings of a recent start
 			3775,            // a snapshot had records that the log had lost, and the windows passed for recomputed
 			3699,            // after a resume from the sink, a duplicate of a removed record counted without a warning
@@ -29,18 +29,23 @@ func TestUpgrades(t *testing.T) {
 		},
 		Events: seeds.From(300, upgradeWarned, upgradeClean, upgradeUndone),
 		Play: func(run *seeds.Schedule) error {
-			d := newDice(run.Seed, 120)
-			var q *queries
-			if d.chance(30) {
-				q = &queries{dice: newDice(run.Seed, 110), counts: map[string]int{}}
-			}
-			w := mixedWorld(&seeds.Schedule{Seed: run.Seed, Trace: run.Trace, Counts: map[string]int{}}, q)
-			w.script.drawUpgrade(d)
+			w := worldOf(run, drawUpgrade)
 			err := report.verdict(run, w)
 			w.countUpgrade(run.Counts)
 			return err
 		},
 	})
+}
+
+func drawUpgrade(seed uint64) *script {
+	d := newDice(seed, 120)
+	var q *queries
+	if d.chance(30) {
+		q = &queries{dice: newDice(seed, 110)}
+	}
+	s := drawMixed(seed, q)
+	s.drawUpgrade(d)
+	return s
 }
 
 // drawUpgrade makes the processes begin with the older release. Some schedules go back to it for a while.

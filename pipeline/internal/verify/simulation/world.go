@@ -75,20 +75,18 @@ type kept struct {
 
 // Run plays the schedule of a seed. If trace is not nil, it logs there what happens.
 func Run(seed uint64, trace io.Writer) Outcome {
-	w := playSeed(seed, trace)
+	w := newWorld(draw(seed), seed, trace)
+	w.playAndReread(seed)
 	return Outcome{Seed: seed, Records: w.script.records(), Reached: w.reached, Violations: w.judge.violations}
 }
 
-// playSeed is like Run, but returns the world as the schedule has left it.
-func playSeed(seed uint64, trace io.Writer) *world {
-	s := draw(seed)
-	w := newWorld(s, seed, trace)
-	w.kept = s.keeps()
+// playAndReread plays the schedule. If no result can depend on when its records were read, it then reads them again.
+func (w *world) playAndReread(seed uint64) {
+	w.kept = w.script.keeps()
 	w.play()
 	if w.kept != nil && len(w.judge.violations) == 0 && w.late == 0 && w.partial == 0 && w.idles == 0 {
 		w.reread(seed)
 	}
-	return w
 }
 
 func newWorld(s *script, seed uint64, trace io.Writer) *world {
@@ -129,34 +127,9 @@ func (w *world) play() {
 	for _, l := range w.script.lives {
 		w.spawn(l)
 	}
-	for i := range w.faults {
-		if f := &w.faults[i]; f.what == kill {
-			w.at(f.at, func() { w.kill(f) })
-		}
-	}
 	w.group.later()
 	w.after(sec, w.watch)
-	for _, f := range w.faults {
-		if f.what == storm {
-			w.at(f.at, w.group.blow)
-		}
-	}
-	w.at(w.script.t0+w.between(6*sec, 14*sec), w.arrange)
-	if w.script.loss != 0 {
-		w.at(w.script.loss, w.lose)
-	}
-	if w.script.anew != 0 {
-		w.at(w.script.anew, w.makeAnew)
-	}
-	if w.script.truncates != 0 {
-		w.at(w.script.truncates, w.truncate)
-	}
-	if w.script.failing != nil {
-		w.at(w.script.failing.from, w.beginFailing)
-	}
-	if w.script.upgrade != nil {
-		w.scheduleUpgrade()
-	}
+	w.scheduleFaults()
 	for !w.over && w.step() {
 	}
 }
@@ -181,14 +154,6 @@ func (w *world) send(n note, do func()) {
 		return
 	}
 	w.post(w.grain, n, do)
-}
-
-// kill ends a process wherever it is.
-func (w *world) kill(f *fault) {
-	if p := w.processes[f.process]; p.s != nil && !w.over {
-		w.reached[point16]++
-		p.kill()
-	}
 }
 
 // watch ends the schedule once everything is done, or reports a violation if it takes too

@@ -28,7 +28,8 @@
 // Independently of these, a third of the seeds take groups and prices from a lookup table, which the operator edits
 // (tables_test.go). In a quarter, a release that keeps no warnings runs now and then (upgrade_test.go).
 //
-// Package seeds lists the environment variables that select the seeds, such as AGGRUN_SEED.
+// Package seeds lists the environment variables that select the seeds, such as AGGRUN_SEED. failed_test.go has the
+// seeds that have failed.
 //
 // The judge has to know the outcome of each record, which limits the data. Late records arrive only while the worker
 // rests and no month is closing, and neither they nor repeats come from meters that max_groups may refuse. A deploy

@@ -2,7 +2,6 @@ package months
 
 import (
 	"math/rand/v2"
-	"slices"
 	"time"
 
 	"github.com/aggrun/aggrun/spec"
@@ -112,7 +111,7 @@ func anotherWithin(o options, d dice) int64 {
 func drawFeatures(seed uint64) features {
 	d := dice{rand.New(rand.NewPCG(seed, 23))}
 	f := features{dice: d}
-	if d.oneIn(2) || slices.Contains(failedWithoutFeatures, seed) {
+	if d.oneIn(2) || !mayDraw(seed, withOptions) {
 		return f
 	}
 	f.first.byPartition = d.oneIn(3)
@@ -139,14 +138,13 @@ func drawFeatures(seed uint64) features {
 		f.first.timed = true
 		f.skew = []int64{-3 * hour, -hour / 30, hour / 3}[d.IntN(3)]
 	}
-	if !slices.Contains(failedWithoutExtras, seed) {
+	if mayDraw(seed, withExtras) {
 		f.drawExtras(dice{rand.New(rand.NewPCG(seed, 24))})
 	}
 	return f
 }
 
-// drawExtras adds a second set of features to two thirds of the schedules that have the first. It has its own dice, so
-// that the seeds which have failed with the first set keep their schedules.
+// drawExtras adds a second set of features to two thirds of the schedules that have the first.
 func (f *features) drawExtras(d dice) {
 	f.extraDice = d
 	if d.oneIn(3) {

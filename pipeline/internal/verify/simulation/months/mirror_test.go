@@ -16,10 +16,10 @@ const (
 	shortOnMirror   = "a record that a mirror lacks, in a window with a warning"
 )
 
-// drawMirrors has its own dice, and leaves the schedules alone that have failed without such a move.
+// drawMirrors decides whether a mishap may end with a move to a mirror.
 func (f *features) drawMirrors(seed uint64) {
 	f.mirrorDice = dice{rand.New(rand.NewPCG(seed, 28))}
-	f.movesToMirror = f.mirrorDice.oneIn(8) && !hasFailedBeforeWarnings(seed) && !slices.Contains(failedWithoutMirrors, seed)
+	f.movesToMirror = f.mirrorDice.oneIn(8) && mayDraw(seed, withMirrors)
 }
 
 // renumber makes a log begin at offset 0, and returns the records that it has lost before.

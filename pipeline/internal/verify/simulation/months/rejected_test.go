@@ -30,11 +30,11 @@ func (r *record) isRowless() bool { return r.rowless != hasRows }
 
 func (r *record) isBad() bool { return r.rowless >= badUndated }
 
-// drawRejections has its own dice, and leaves the schedules alone that have failed before results had warnings.
+// drawRejections decides what becomes of records from wrong clocks, and whether other records are damaged.
 func (f *features) drawRejections(seed uint64) {
 	f.damageDice = dice{rand.New(rand.NewPCG(seed, 26))}
 	f.outliers = badUndated
-	if hasFailedBeforeWarnings(seed) {
+	if !mayDraw(seed, withRejections) {
 		return
 	}
 	if f.damageDice.oneIn(2) {

@@ -3,7 +3,6 @@ package months
 import (
 	"fmt"
 	"math/rand/v2"
-	"slices"
 	"time"
 
 	"github.com/aggrun/aggrun/internal/lookup"
@@ -86,10 +85,10 @@ func (t table) applyTo(p *spec.Pipeline) {
 	}
 }
 
-// drawTable has its own dice, and leaves the schedules alone that have failed without a table.
+// drawTable gives a third of the schedules a lookup table.
 func (f *features) drawTable(seed uint64) {
 	f.tableDice = dice{rand.New(rand.NewPCG(seed, 25))}
-	if !f.tableDice.oneIn(3) || slices.Contains(slices.Concat(failedWithoutFeatures, failedWithoutExtras, failedWithoutTable), seed) {
+	if !f.tableDice.oneIn(3) || !mayDraw(seed, withTable) {
 		return
 	}
 	f.first.table.used = true

@@ -15,10 +15,10 @@ import (
 
 const olderReleaseRuns = "an older release takes over"
 
-// drawUpgrades has its own dice, and leaves the schedules alone that have failed before results had warnings.
+// drawUpgrades lets an older release run now and then in a quarter of the schedules.
 func (f *features) drawUpgrades(seed uint64) {
 	f.upgradeDice = dice{rand.New(rand.NewPCG(seed, 27))}
-	f.upgrades = f.upgradeDice.oneIn(4) && !hasFailedBeforeWarnings(seed)
+	f.upgrades = f.upgradeDice.oneIn(4) && mayDraw(seed, withUpgrades)
 }
 
 // switchRelease sometimes replaces the worker by one of the other release.

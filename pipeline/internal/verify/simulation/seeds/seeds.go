@@ -8,6 +8,7 @@
 //	AGGRUN_FIRST_SEED=S   start at seed S instead of 0
 //	AGGRUN_DAILY_SEEDS=N  also play N seeds that follow the date, so that each night tries new schedules
 //	AGGRUN_SEED=S         play only seed S, and print its trace
+//	AGGRUN_STORED=S       play only the schedule that is stored under seed S, and print its trace
 //	AGGRUN_STOP=1         stop at the first schedule that fails, and do not check which events were reached
 //	AGGRUN_TRACES=DIR     write DIR/TEST.txt, which has one line for each seed, with a hash of its trace
 //	AGGRUN_JUDGES_ONLY=1  do not check the invariants of workers and checkpoints (see package invariants)
@@ -40,7 +41,10 @@ type Kind struct {
 	Count int
 	// Failed lists the seeds that have ever failed. They are played at every size, before the others.
 	Failed []uint64
-	// Events returns the counts that n schedules must raise above zero. Without this check, a change of the
+	// Stored is like Failed for a kind that keeps these schedules in files, so that they outlive a change of the draw.
+	// A seed that is also in the chosen range is played twice: as it was stored, and as it is drawn today.
+	Stored []uint64
+	// Events returns the counts that n drawn schedules must raise above zero. Without this check, a change of the
 	// draw could stop testing something and nobody would notice.
 	Events func(n int) []string
 	// Play plays one schedule, and returns what went wrong. It is called from several goroutines at once.
@@ -50,6 +54,9 @@ type Kind struct {
 // Schedule is what the harness gives to one call of Kind.Play.
 type Schedule struct {
 	Seed uint64
+	// File is where the schedule of this seed is stored, or would be. It is to be read if Stored is set, and else drawn.
+	File   string
+	Stored bool
 	// Counts takes any named counts. The harness adds them up over all seeds, and prints the sums.
 	Counts map[string]int
 	// Trace takes all that happens, which must depend on the seed alone. It is nil if nobody reads it.
@@ -85,7 +92,7 @@ func Run(t T, k Kind) {
 
 func run(t T, k Kind, out io.Writer, began time.Time) {
 	t.Helper()
-	c, err := choose(k, began)
+	c, err := choose(k, filepath.Join("testdata", "schedules", t.Name()), began)
 	if err != nil {
 		t.Errorf("%v", err)
 		return
@@ -94,14 +101,18 @@ func run(t T, k Kind, out io.Writer, began time.Time) {
 	outcomes := c.playAll(k, out)
 
 	counts := map[string]int{}
+	drawn := map[string]int{} // A stored schedule would go on reaching an event that the draw has lost.
 	failures := 0
 	for _, o := range outcomes {
 		for name, n := range o.counts {
 			counts[name] += n
+			if !o.stored {
+				drawn[name] += n
+			}
 		}
 		if o.err != nil {
 			failures++
-			t.Errorf("seed %d: %v\nagain: AGGRUN_SEED=%[1]d go test -count=1 -v -run '^%[3]s$' %[4]s", o.seed, o.err, t.Name(), testedPackage())
+			t.Errorf("%v: %v\nagain: %s go test -count=1 -v -run '^%s$' %s", o.entry, o.err, o.variable(), t.Name(), testedPackage())
 		}
 	}
 	fmt.Fprintf(out, "%s: %d schedules in %.1f s, %d failed\n", t.Name(), len(outcomes), time.Since(began).Seconds(), failures)
@@ -116,7 +127,7 @@ func run(t T, k Kind, out io.Writer, began time.Time) {
 		return
 	}
 	for _, event := range k.Events(c.fixed) {
-		if counts[event] == 0 {
+		if drawn[event] == 0 {
 			t.Errorf("%d schedules never reached this event: %s", len(outcomes), event)
 		}
 	}
@@ -124,7 +135,7 @@ func run(t T, k Kind, out io.Writer, began time.Time) {
 
 // outcome is what became of one seed.
 type outcome struct {
-	seed   uint64
+	entry
 	counts map[string]int // nil if the seed was not played
 	hash   []byte         // of the trace
 	err    error
@@ -157,14 +168,14 @@ func (c *choice) playAll(k Kind, out io.Writer) []outcome {
 	return slices.DeleteFunc(outcomes, func(o outcome) bool { return o.counts == nil })
 }
 
-func (c *choice) play(k Kind, seed uint64, out io.Writer) outcome {
+func (c *choice) play(k Kind, e entry, out io.Writer) outcome {
 	defer func() {
 		// A panic still crashes the tests, because a crash must not count as a caught mutant.
 		if r := recover(); r != nil {
-			panic(fmt.Sprintf("with AGGRUN_SEED=%d: %v", seed, r))
+			panic(fmt.Sprintf("with %s: %v", e.variable(), r))
 		}
 	}()
-	s := &Schedule{Seed: seed, Counts: map[string]int{}}
+	s := &Schedule{Seed: e.seed, File: c.fileOf(e.seed), Stored: e.stored, Counts: map[string]int{}}
 	hash := sha256.New()
 	switch {
 	case c.single:
@@ -173,7 +184,7 @@ func (c *choice) play(k Kind, seed uint64, out io.Writer) outcome {
 		s.Trace = hash
 	}
 	err := k.Play(s)
-	return outcome{seed: seed, counts: s.Counts, hash: hash.Sum(nil), err: err}
+	return outcome{entry: e, counts: s.Counts, hash: hash.Sum(nil), err: err}
 }
 
 // writeHashes writes the file of a test into the folder of AGGRUN_TRACES, if there is one.
@@ -183,7 +194,7 @@ func writeHashes(folder, test string, outcomes []outcome) error {
 	}
 	var lines []byte
 	for _, o := range outcomes {
-		lines = fmt.Appendf(lines, "%d %x\n", o.seed, o.hash[:16])
+		lines = fmt.Appendf(lines, "%v %x\n", o.entry, o.hash[:16])
 	}
 	if err := os.MkdirAll(folder, 0o777); err != nil {
 		return err

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -43,7 +44,12 @@ var kind = Kind{
 // runWith runs the harness with only these variables, and returns its output and its errors.
 func runWith(t *testing.T, variables ...string) (output string, failures []string) {
 	t.Helper()
-	for _, name := range []string{"SEED", "SEEDS", "FIRST_SEED", "DAILY_SEEDS", "STOP", "TRACES"} {
+	return runKind(t, kind, variables...)
+}
+
+func runKind(t *testing.T, kind Kind, variables ...string) (output string, failures []string) {
+	t.Helper()
+	for _, name := range []string{"SEED", "STORED", "SEEDS", "FIRST_SEED", "DAILY_SEEDS", "STOP", "TRACES"} {
 		t.Setenv("AGGRUN_"+name, "")
 	}
 	for _, v := range variables {
@@ -96,8 +102,42 @@ func TestTraces(t *testing.T) {
 	got, err := os.ReadFile(filepath.Join(folder, "TestKind.txt"))
 	even := sha256.Sum256([]byte("the rest is 0\n"))
 	odd := sha256.Sum256([]byte("the rest is 1\n"))
-	want := fmt.Sprintf("50 %x\n1 %x\n0 %[1]x\n2 %[1]x\n", even[:16], odd[:16])
+	want := fmt.Sprintf("seed 50 %x\nseed 1 %x\nseed 0 %[1]x\nseed 2 %[1]x\n", even[:16], odd[:16])
 	if err != nil || string(got) != want {
 		t.Errorf("got %v and\n%swant\n%s", err, got, want)
 	}
+}
+
+func TestStoredSchedules(t *testing.T) {
+	t.Chdir(t.TempDir())
+	folder := filepath.Join("testdata", "schedules", "TestKind")
+	storing := Kind{Count: 3, Stored: []uint64{1}, Events: From(0), Play: func(s *Schedule) error {
+		if s.Stored {
+			return errors.New(s.File)
+		}
+		return nil
+	}}
+	f := func(variables, wantOutput, wantErrors string) {
+		t.Helper()
+		output, failures := runKind(t, storing, strings.Fields(variables)...)
+		if got := strings.Join(failures, "\n"); !strings.Contains(output, wantOutput) || got != wantErrors {
+			t.Errorf("%s: got %q and the errors %q, want %q and %q", variables, output, got, wantOutput, wantErrors)
+		}
+	}
+	failure := "stored seed 1: " + filepath.Join(folder, "1.json.gz") + "\nagain: AGGRUN_STORED=1 go test -count=1 -v -run '^TestKind$' ."
+	f("", ": 4 schedules", failure) // Seed 1 is also drawn.
+	f("STORED=1", ": 1 schedules", failure)
+	f("SEED=1", ": 1 schedules", "")
+	f("STORED=2", "", "this test has no stored seed 2")
+
+	onlyFromFile := Kind{Count: 1, Stored: []uint64{7}, Events: From(1, "seven"), Play: kind.Play}
+	if _, failures := runKind(t, onlyFromFile); !slices.Equal(failures, []string{"2 schedules never reached this event: seven"}) {
+		t.Errorf("a stored schedule has stood in for the draw: %q", failures)
+	}
+
+	unlisted := filepath.Join(folder, "2.json.gz")
+	if err := errors.Join(os.MkdirAll(folder, 0o777), os.WriteFile(unlisted, nil, 0o666)); err != nil {
+		t.Fatal(err)
+	}
+	f("", "", unlisted+" is never played: add its seed to Stored")
 }
