@@ -4,8 +4,6 @@ on:
   push:
     branches: [main]
   pull_request:
-  schedule:
-    - cron: '17 2 * * *'
 
 permissions:
   contents: read
@@ -17,7 +15,7 @@ concurrency:
 jobs:
   ci:
     runs-on: ubuntu-latest
-    timeout-minutes: ${{ github.event_name == 'schedule' && 360 || 60 }}
+    timeout-minutes: 65
     container: # as root on Debian, .ci/run installs what it needs
       image: golang:1.26
       options: --init # reaps the brokers and workers that tests kill
@@ -27,4 +25,4 @@ jobs:
           fetch-depth: 0 # older releases are built from the history
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: .ci/run ${{ github.event_name == 'schedule' && '--all' || '' }}
+      - run: .ci/run

@@ -23,6 +23,11 @@ type check struct {
 
 	// onlyFull says why a check has no small size.
 	onlyFull string
+
+	// These say where the full size runs at night (parts.go). If none is set, it shares a part with the checks of its kind.
+	part     string // the name of another shared part
+	ownParts int    // the number of parts that it has to itself; if there are several, each gets a $PART such as 2/3
+	byChance bool   // its verdict depends on chance, so it has a part of its own that cannot fail the build
 }
 
 func (c check) command(size string) string {
@@ -70,5 +75,11 @@ mutants() { AGGRUN_TEST_LONG=1 go run ./internal/cmd/mutants -only "${ONLY:-*}" 
 # The hash of the commit chooses one of several parts, so that successive commits cover all of them. There are 32
 # unless a number is given. A check that takes a sample of mutants needs at least that many, because an empty one fails.
 sample() { echo "$((0x$(git rev-parse HEAD | cut -c1-4) % ${1:-32} + 1))/${1:-32}"; }
+# seeds N makes the simulators play the slice $PART of the seeds below N.
+seeds() {
+	local part=${PART:-1/1}
+	export AGGRUN_SEEDS=$(($1 / ${part#*/}))
+	export AGGRUN_FIRST_SEED=$((AGGRUN_SEEDS * (${part%/*} - 1)))
+}
 files() { git ls-files --cached --others --exclude-standard "$@"; }
 `

@@ -5,7 +5,9 @@
 //
 //	go run ./internal/cmd/ci -list              # what there is
 //	go run ./internal/cmd/ci                    # every small size, as .ci/run does for each commit
-//	go run ./internal/cmd/ci -size full         # every full size, as .ci/run --all does each night
+//	go run ./internal/cmd/ci -size full         # every full size whose seeds are fixed, as .ci/run --all does
+//	go run ./internal/cmd/ci -parts             # the parts into which the nightly workflow divides the full sizes
+//	go run ./internal/cmd/ci -part trials       # one of these parts
 //	go run ./internal/cmd/ci lint 'trial-*'     # some of them
 //
 // A row is a shell command and what it needs. This program provides the needs (needs.go, kafka.go), decides
@@ -16,6 +18,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"flag"
 	"fmt"
 	"io"
@@ -33,12 +36,27 @@ func main() {
 	log.SetPrefix("ci: ")
 	list := flag.Bool("list", false, "list the checks, and run none")
 	size := flag.String("size", small, "`SIZE` of the checks: small or full")
+	listParts := flag.Bool("parts", false, "list the parts of the full sizes as JSON, and run none")
+	partName := flag.String("part", "", "run the full sizes in the part `NAME`")
 	flag.Parse()
 	if *list {
 		describe(os.Stdout, checks)
 		return
 	}
+	if *listParts {
+		if err := json.NewEncoder(os.Stdout).Encode(partsOf(checks)); err != nil {
+			log.Fatal(err)
+		}
+		return
+	}
 	chosen, err := choose(checks, *size, flag.Args())
+	if *partName != "" {
+		if flag.NArg() > 0 {
+			log.Fatal("give either a part or the names of checks")
+		}
+		*size = full
+		chosen, err = checksOfPart(checks, *partName)
+	}
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -55,13 +73,14 @@ func main() {
 }
 
 // choose returns the checks that match one of the globs, in the order of the table. Without globs, it returns
-// all that have the size.
+// all that have the size, except for those that find things by chance.
 func choose(all []check, size string, globs []string) ([]check, error) {
 	if size != small && size != full {
 		return nil, fmt.Errorf("size %q: want %s or %s", size, small, full)
 	}
 	if len(globs) == 0 {
 		globs = []string{"*"}
+		all = slices.DeleteFunc(slices.Clone(all), func(c check) bool { return c.byChance })
 	}
 	chosen := map[string]bool{}
 	for _, glob := range globs {

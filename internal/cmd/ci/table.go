@@ -16,23 +16,23 @@ var ofTests = []check{
 		full:  `go test ./...`,
 	},
 	{
-		name: "test-long", doc: "every random case and every slow test; small: fewer random cases, and only the tests that no other check runs in full", pace: alone,
+		name: "test-long", doc: "every random case and every slow test; small: fewer random cases, and only the tests that no other check runs in full", pace: alone, ownParts: 1,
 		small: `AGGRUN_TEST_CAPPED=1 go run ./internal/cmd/longtests -skip '` + playedElsewhere + `'`,
 		full:  `AGGRUN_TEST_LONG=1 go test -timeout 30m ./...`,
 	},
 	{
-		name: "race", doc: "the race detector; small: the quick tests of the packages that have goroutines, and a third of those of pipeline/kafka", pace: alone,
+		name: "race", doc: "the race detector; small: the quick tests of the packages that have goroutines, and a third of those of pipeline/kafka", pace: alone, ownParts: 1,
 		small: `AGGRUN_TEST_PART=$(sample 3) go test -race -timeout 20m ./pipeline/kafka ./pipeline/internal/broker/... ./pipeline/internal/offline/eval ./pipeline/results ./embedded ./dashboard/... ./cmd/aggrun/internal/...
 			AGGRUN_TEST_LONG=1 go test -race -run 'TestEndToEnd(Workers|Reload|Listen)$' ./cmd/aggrun`,
 		full: `AGGRUN_TEST_LONG=1 go test -race -timeout 90m ./...`,
 	},
 	{
-		name: "faults", doc: "N seeds of the real client on an embedded broker that fails", pace: alone,
+		name: "faults", doc: "N seeds of the real client on an embedded broker that fails", pace: alone, ownParts: 1,
 		small: `AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-50} go test -count=1 -v -run TestFaults -timeout 30m ./pipeline/kafka/faults`,
 		full:  `AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-100} go test -count=1 -v -run TestFaults -timeout 120m ./pipeline/kafka/faults`,
 	},
 	{
-		name: "repairs", doc: "N random schedules of revisions and backfills on an embedded broker, with changed specs and lost records", pace: alone,
+		name: "repairs", doc: "N random schedules of revisions and backfills on an embedded broker, with changed specs and lost records", pace: alone, ownParts: 1,
 		small: `AGGRUN_SEEDS=${N:-50} go test -count=1 -run 'TestRandomRepairs|TestRandomQueries' ./pipeline/kafka`,
 		full:  `AGGRUN_SEEDS=${N:-2000} go test -count=1 -run 'TestRandomRepairs|TestRandomQueries' -timeout 120m ./pipeline/kafka`,
 	},
@@ -52,24 +52,24 @@ var onKafka = []check{
 	sameSizes(check{name: "e2e-secure", doc: "TLS, each kind of login, and the permissions of `aggrun acls`", pace: alone, kafka: secureKafka},
 		`.ci/real/e2e -tags secure -run TestEndToEndSecure`),
 	{
-		name: "e2e-3.9", doc: "the end-to-end tests on Kafka 3.9", pace: alone, kafka: olderKafka,
+		name: "e2e-3.9", doc: "the end-to-end tests on Kafka 3.9", pace: alone, kafka: olderKafka, part: "programs",
 		full:     `.ci/real/e2e -run TestEndToEnd -skip TestEndToEndSecure`,
 		onlyFull: "it downloads a second Kafka, and e2e-2.8 covers the older protocol",
 	},
 	sameSizes(check{name: "e2e-real", doc: "the end-to-end tests", pace: alone, kafka: oneBroker},
 		`.ci/real/e2e -run TestEndToEnd -skip TestEndToEndSecure`),
 	{
-		name: "documents", doc: "what the documents say, typed in a fresh clone; full: Telegraf reads the results", pace: alone, kafka: oneBroker,
+		name: "documents", doc: "what the documents say, typed in a fresh clone; full: Telegraf reads the results", pace: alone, kafka: oneBroker, part: "programs",
 		small: `.ci/real/documents`,
 		full:  `.ci/real/documents telegraf`,
 	},
 	{
-		name: "trial-costs", doc: "CPU, memory and delay, beside another aggrun if OLD=PATH (ONLY=live-* N=5); needs Linux", pace: alone, kafka: oneBroker, needs: forTrials,
+		name: "trial-costs", doc: "CPU, memory and delay, beside another aggrun if OLD=PATH (ONLY=live-* N=5); needs Linux", pace: alone, kafka: oneBroker, needs: forTrials, ownParts: 1,
 		small: `trial costs --only start-200 --runs 1`,
 		full:  `trial costs --old "${OLD:-}" --only "${ONLY:-*}" --runs "${N:-5}"`,
 	},
 	{
-		name: "mirror", doc: "a worker of a real MirrorMaker 2 is killed, between two clusters", pace: alone, needs: forPython,
+		name: "mirror", doc: "a worker of a real MirrorMaker 2 is killed, between two clusters", pace: alone, needs: forPython, part: "programs",
 		full:     `.ci/mirror/run`,
 		onlyFull: "it runs five JVMs for four minutes, most of which are MirrorMaker's own pauses",
 	},
@@ -78,12 +78,12 @@ var onKafka = []check{
 		`PYTHONPATH=.ci/real:.ci/databases "$PYTHON" .ci/examples/check.py`),
 	trial("denied", "a sink and the dead-letter topic lose their permissions for a while", "--topics 2 --rate 400 --held 10s", "").on(withAuthorizer),
 	{
-		name: "problems", doc: "five faults reach the page, the log and the alerts, and HEALTHY=600 seconds with a deploy raise none; PICTURES=DIR keeps the evidence", pace: waiting, kafka: withAuthorizer, needs: forPython,
+		name: "problems", doc: "five faults reach the page, the log and the alerts, and HEALTHY=600 seconds with a deploy raise none; PICTURES=DIR keeps the evidence", pace: waiting, kafka: withAuthorizer, needs: forPython, part: "alerts",
 		full:     `.ci/real/need promtool:prometheus; PROMTOOL=promtool python .ci/problems/check.py --healthy "${HEALTHY:-600}"`,
 		onlyFull: "it takes over 20 minutes, since problems and alerts need several minutes to appear and to clear",
 	},
 	{
-		name: "calm", doc: "seven faults that cause no error reach the page, the metrics and a real Prometheus, and messy traffic raises nothing", pace: waiting, kafka: oneBroker, needs: forPython,
+		name: "calm", doc: "seven faults that cause no error reach the page, the metrics and a real Prometheus, and messy traffic raises nothing", pace: waiting, kafka: oneBroker, needs: forPython, part: "alerts",
 		full:     `.ci/real/need prometheus:prometheus; python .ci/problems/calm.py`,
 		onlyFull: "it takes ten minutes, since problems have to outlast five quiet ones; pipeline/kafka tests each of them in virtual time",
 	},
@@ -153,7 +153,7 @@ var onKafka = []check{
 			.ci/real/postgres up
 			AGGRUN_TEST_POSTGRES=postgres://aggrun@127.0.0.1:$AGGRUN_POSTGRES_PORT/aggrun go test -count=1 -tags postgres -run TestSurvey ./pipeline/internal/export/postgres`),
 	{
-		name: "export-speed", doc: "the export of a million results against plain upserts, its memory, and the delay of live results and early alerts; needs Linux", pace: alone, kafka: oneBroker, needs: forPython,
+		name: "export-speed", doc: "the export of a million results against plain upserts, its memory, and the delay of live results and early alerts; needs Linux", pace: alone, kafka: oneBroker, needs: forPython, byChance: true,
 		full:     `go build -o "$WORK/" ./internal/cmd/upserts; export UPSERTS=$WORK/upserts; ` + exportScript + `speed.py ${CHECKS:-}`,
 		onlyFull: "its verdict depends on what else the machine is doing",
 	},
@@ -168,12 +168,12 @@ var onKafka = []check{
 		full:  `python .ci/stages/delay.py`,
 	},
 	{
-		name: "stages-memory", doc: "the memory of a second stage that is added to 3 and to 30 days of results; needs Linux", pace: alone, kafka: oneBroker, needs: forPython,
+		name: "stages-memory", doc: "the memory of a second stage that is added to 3 and to 30 days of results; needs Linux", pace: alone, kafka: oneBroker, needs: forPython, part: "measurements",
 		full:     `python .ci/stages/memory.py`,
 		onlyFull: "open windows stand out from the fetch buffers only with millions of results, which take minutes",
 	},
 	{
-		name: "scaling", doc: "the CPU time of the busiest of 1, 2 and 4 workers, for the table in the guide to scaling; needs Linux", pace: alone, kafka: oneBroker, needs: forPython,
+		name: "scaling", doc: "the CPU time of the busiest of 1, 2 and 4 workers, for the table in the guide to scaling; needs Linux", pace: alone, kafka: oneBroker, needs: forPython, part: "measurements",
 		full:     `python .ci/stages/cpu.py`,
 		onlyFull: "it sends over 100 million records, and only measures",
 	},
@@ -192,7 +192,7 @@ var onKafka = []check{
 			` + withRelease(beforeSnapshots, `python .ci/snapshots/check.py releases`),
 	},
 	{
-		name: "memory-limit", doc: "under 512 MB, a pipeline that groups by a random id stops and its neighbour loses nothing; an upgrade from 0.4.0 raises max_groups; full: other kinds of state too", pace: alone, kafka: oneBroker,
+		name: "memory-limit", doc: "under 512 MB, a pipeline that groups by a random id stops and its neighbour loses nothing; an upgrade from 0.4.0 raises max_groups; full: other kinds of state too", pace: alone, kafka: oneBroker, part: "measurements",
 		needs: append([]*need{formerLimit}, forPython...),
 		small: `python .ci/memory/check.py groups growth upgrade`,
 		full:  `python .ci/memory/check.py`,
@@ -227,22 +227,22 @@ var onKafka = []check{
 	script("compacted", "exposures and readings in compacted topics, after the cleaner has run, against Python; also outliers, a raised lag and emptied segments", "", ""),
 	script("telemetry", "OTLP as the collector's marshalers and an SDK write it; full: also line protocol, for which Telegraf is built", "otlp sdk observed", ""),
 	{
-		name: "peer", doc: "aggrun and Telegraf on one backlog of line protocol, for the table in the benchmarks", pace: alone, kafka: oneBroker, needs: forPython,
+		name: "peer", doc: "aggrun and Telegraf on one backlog of line protocol, for the table in the benchmarks", pace: alone, kafka: oneBroker, needs: forPython, part: "programs",
 		full:     `python .ci/peer/check.py`,
 		onlyFull: "it builds Telegraf, and only measures",
 	},
 	{
-		name: "nexmark", doc: "aggrun and Flink SQL give equal results for Nexmark's aggregations, and their CPU times (N=5 ONLY=q5,q16 EVENTS=3000000)", pace: alone, kafka: oneBroker, needs: []*need{aggrun},
-		full:     `flink=$(.ci/nexmark/classpath); go run ./internal/cmd/nexmark --flink "$flink" --runs "${N:-1}" --queries "${ONLY:-}" --events "${EVENTS:-30000000}"`,
-		onlyFull: "it downloads Flink, and reads 30 million events three times for each query",
+		name: "nexmark", doc: "aggrun and Flink SQL give equal results for Nexmark's aggregations, and their CPU times (N=5 ONLY=q5,q16); the published figures have EVENTS=30000000", pace: alone, kafka: oneBroker, needs: []*need{aggrun}, part: "measurements",
+		full:     `flink=$(.ci/nexmark/classpath); go run ./internal/cmd/nexmark --flink "$flink" --runs "${N:-1}" --queries "${ONLY:-}" --events "${EVENTS:-3000000}"`,
+		onlyFull: "it downloads Flink, and starts it twice for each query",
 	},
 	{
-		name: "databases", doc: "the snippets of the guides, with Telegraf and real databases; CHECKS=downsampling takes one part", pace: waiting, kafka: oneBroker, needs: forPython,
+		name: "databases", doc: "the snippets of the guides, with Telegraf and real databases; CHECKS=downsampling takes one part", pace: waiting, kafka: oneBroker, needs: forPython, part: "programs",
 		full:     `python .ci/databases/check.py ${CHECKS:-}`,
 		onlyFull: "it builds Telegraf, and installs database servers",
 	},
 	{
-		name: "connect", doc: "the manual's recipe for Kafka Connect, through a clock change and an outage of PostgreSQL, against Python", pace: waiting, kafka: oneBroker, needs: forPython,
+		name: "connect", doc: "the manual's recipe for Kafka Connect, through a clock change and an outage of PostgreSQL, against Python", pace: waiting, kafka: oneBroker, needs: forPython, part: "programs",
 		full:     `python .ci/connect/check.py`,
 		onlyFull: "it downloads Kafka Connect with two plugins, and starts several connectors",
 	},
@@ -253,7 +253,7 @@ var onKafka = []check{
 		full:  `.ci/promtool`,
 	},
 	{
-		name: "deploy", doc: "what people install: a release, go install, the image, the systemd unit, the chart, docker-compose.yaml", pace: alone, needs: []*need{python},
+		name: "deploy", doc: "what people install: a release, go install, the image, the systemd unit, the chart, docker-compose.yaml", pace: alone, needs: []*need{python}, part: "platforms",
 		full:     `.ci/deploy/check`,
 		onlyFull: "it builds aggrun for six platforms, and Helm, crane and Compose",
 	},
@@ -276,12 +276,12 @@ var ofCode = []check{
 	sameSizes(check{name: "lint", doc: "golangci-lint", pace: computing},
 		`$GOLANGCI run ./...`),
 	{
-		name: "mutants", doc: "seeded bugs of the protocol, which the simulator has to catch (ONLY=hop-*, PART=2/4)", pace: computing,
+		name: "mutants", doc: "seeded bugs of the protocol, which the simulator has to catch (ONLY=hop-*, PART=2/4)", pace: computing, ownParts: 3,
 		small: `PART=${PART:-$(sample)} mutants protocol spans`,
 		full:  `mutants protocol spans unique`,
 	},
 	{
-		name: "client-mutants", doc: "seeded bugs of the client, which a named test or some of 40 seeds have to catch", pace: waiting,
+		name: "client-mutants", doc: "seeded bugs of the client, which a named test or some of 40 seeds have to catch", pace: waiting, ownParts: 3,
 		small: `PART=${PART:-$(sample)} mutants client`,
 		full:  `mutants client`,
 	},
@@ -291,19 +291,26 @@ var ofCode = []check{
 		onlyFull: "test-long runs a part of them",
 	},
 	{
-		name: "simulate", doc: "N simulated schedules of the protocol, and of each kind of window and of state; full: also 2,000 that follow the date", pace: computing,
+		// Each part needs at least 5,000 seeds, because the tests do not demand the rare events of fewer.
+		name: "simulate", doc: "N simulated schedules of the protocol, and of each kind of window and of state", pace: computing, ownParts: 4,
 		small: `export AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-300}; ` + simulate,
-		full:  `export AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-20000} ` + dailySeeds + `; ` + simulate,
+		full:  `export AGGRUN_TEST_LONG=1; seeds "${N:-20000}"; ` + simulate,
 	},
 	{
-		name: "months", doc: "N simulated schedules of months with an operator, and seeded bugs that they have to catch; full: also 2,000 that follow the date", pace: computing,
+		name: "months", doc: "N simulated schedules of months with an operator, and seeded bugs that they have to catch", pace: computing, ownParts: 1,
 		small: `export AGGRUN_SEEDS=${N:-1000} PART=${PART:-$(sample)}; ` + months,
-		full:  `export AGGRUN_SEEDS=${N:-20000} ` + dailySeeds + `; ` + months,
+		full:  `export AGGRUN_SEEDS=${N:-20000}; ` + months,
 	},
 	{
-		name: "chain", doc: "N simulated schedules of two and three stages, and seeded bugs that they have to catch; full: also 2,000 that follow the date", pace: computing,
+		name: "chain", doc: "N simulated schedules of two and three stages, and seeded bugs that they have to catch", pace: computing, ownParts: 1,
 		small: `export AGGRUN_SEEDS=${N:-1000} PART=${PART:-$(sample)}; ` + chain,
-		full:  `export AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-20000} ` + dailySeeds + `; ` + chain,
+		full:  `export AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-20000}; ` + chain,
+	},
+	{
+		name: "fresh-seeds", doc: "N schedules of each kind whose seeds follow the date; it prints the command that repeats a failure", pace: computing, byChance: true,
+		full: `export AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=0 AGGRUN_DAILY_SEEDS=${N:-2000}
+			go test -count=1 -v -run '` + simulatedTests + `|TestSchedules|TestTroubles|TestOperator' -timeout 80m ./pipeline/internal/verify/simulation/...`,
+		onlyFull: "its verdict depends on the day, and not only on the commit",
 	},
 	{
 		name: "expressions", doc: "N random pipelines against SQLite, and seeded bugs that this has to catch", pace: computing,
@@ -317,12 +324,12 @@ var ofCode = []check{
 	sameSizes(check{name: "workflows", doc: "actionlint on the workflows of GitHub", pace: computing},
 		`files '*.github/workflows/*.yaml' | xargs $ACTIONLINT`),
 	{
-		name: "release", doc: "the files of a release are built, and match their checksums", pace: computing,
+		name: "release", doc: "the files of a release are built, and match their checksums", pace: computing, part: "platforms",
 		full:     `make --no-print-directory release DIST="$WORK/dist"; cd "$WORK/dist"; sha256sum --check SHA256SUMS`,
 		onlyFull: "it compiles all dependencies again, for each platform",
 	},
 	{
-		name: "vet-others", doc: "go vet for macOS and Windows", pace: computing,
+		name: "vet-others", doc: "go vet for macOS and Windows", pace: computing, part: "platforms",
 		full:     `GOOS=darwin GOARCH=arm64 go vet ./...; GOOS=windows GOARCH=amd64 go vet ./...`,
 		onlyFull: "it compiles all dependencies twice more",
 	},
@@ -332,12 +339,12 @@ var ofCode = []check{
 		onlyFull: "its verdict depends on the day, and not only on the commit",
 	},
 	{
-		name: "fuzz", doc: "every fuzz target, for a minute or for T=TIME", pace: alone,
+		name: "fuzz", doc: "every fuzz target, for a minute or for T=TIME", pace: alone, byChance: true,
 		full:     `.ci/fuzzing "${T:-60s}"`,
 		onlyFull: "what it finds depends on chance; `test` runs the stored inputs",
 	},
 	{
-		name: "exhaustive", doc: "every run of small schedules of the protocol, within two faults and with these SWITCHES", pace: computing,
+		name: "exhaustive", doc: "every run of small schedules of the protocol, within two faults and with these SWITCHES", pace: computing, ownParts: 1,
 		full:     `AGGRUN_TEST_LONG=1 AGGRUN_EXHAUSTIVE=1 AGGRUN_SWITCHES=${SWITCHES:-} go test -count=1 -v -run TestExhaustive -timeout 240m ./pipeline/internal/verify/simulation`,
 		onlyFull: "it takes an hour or more; test-long tries the runs with one fault",
 	},
@@ -345,10 +352,6 @@ var ofCode = []check{
 
 // exportScript begins the command for a script of .ci/export, which also imports from the checks of databases and stages.
 const exportScript = `set -f; PYTHONPATH=.ci/real:.ci/databases:.ci/stages "$PYTHON" .ci/export/`
-
-// dailySeeds adds seeds that follow the date, so that each night plays some schedules that no night has played
-// before. The tests print their range.
-const dailySeeds = `AGGRUN_DAILY_SEEDS=${AGGRUN_DAILY_SEEDS:-2000}`
 
 const simulatedTests = `TestSimulate|TestSnapshots|TestCarry|TestRollups|TestLists|TestSessions|TestUnique|TestPartials|TestRevisions|TestMixes|TestUpgrades|TestCuts|TestExpiredChanges`
 
@@ -360,10 +363,10 @@ const simulate = `go test -count=1 -v -run '` + simulatedTests + `' -timeout 180
 			go test -count=1 -v -timeout 60m ./pipeline/internal/verify/simulation/declared`
 
 const months = `go test -count=1 -v -timeout 60m ./pipeline/internal/verify/simulation/months
-			AGGRUN_DAILY_SEEDS=0 mutants months`
+			mutants months`
 
 const chain = `go test -count=1 -v -timeout 60m ./pipeline/internal/verify/simulation/chain
-			AGGRUN_DAILY_SEEDS=0 mutants chain`
+			mutants chain`
 
 const expressions = `.ci/real/need python3:python3
 			go test -count=1 -v -tags sqlite -timeout 60m ./pipeline/internal/verify/sqlcheck

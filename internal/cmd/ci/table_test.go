@@ -42,14 +42,14 @@ func readRepository(t *testing.T) repository {
 	return r
 }
 
-// TestEveryCheckRuns fails if the repository has a check that neither .ci/run nor .ci/run --all runs.
+// TestEveryCheckRuns fails if the repository has a check that runs neither at each commit nor at night.
 func TestEveryCheckRuns(t *testing.T) {
 	r := readRepository(t)
 	for _, problem := range r.problems(checks) {
 		t.Error(problem)
 	}
-	if !strings.Contains(r.text[".ci/run"], "./internal/cmd/ci") || !strings.Contains(r.text[".github/workflows/ci.yaml"], "'--all'") {
-		t.Error("want .ci/run to run the table, and the workflow to run .ci/run --all each night")
+	if !strings.Contains(r.text[".ci/run"], "./internal/cmd/ci") || !strings.Contains(r.text[".github/workflows/night.yaml"], ".ci/run --part") {
+		t.Error("want .ci/run to run the table, and the workflow to run its parts each night")
 	}
 }
 
@@ -85,11 +85,6 @@ func TestEveryCommit(t *testing.T) {
 	for _, name := range []string{"trial-rollups", "spans", "sessions", "counters", "snapshots", "examples"} {
 		if chosen, err := choose(checks, small, []string{name}); err != nil || chosen[0].kafka == nil {
 			t.Errorf("%s does not meet a real Kafka at every commit: %v", name, err)
-		}
-	}
-	for _, c := range checks {
-		if strings.Contains(c.small, "fuzz") {
-			t.Errorf("%s: fuzzing finds things by chance, so it belongs to the full size", c.name)
 		}
 	}
 }

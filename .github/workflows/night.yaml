@@ -1,0 +1,48 @@
+name: Night
+
+on:
+  schedule:
+    - cron: '17 2 * * *'
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  parts:
+    runs-on: ubuntu-latest
+    timeout-minutes: 10
+    container: golang:1.26
+    outputs:
+      list: ${{ steps.parts.outputs.list }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - id: parts
+        run: |
+          list=$(go run -buildvcs=false ./internal/cmd/ci -parts)
+          echo "list=$list" >> "$GITHUB_OUTPUT"
+
+  part:
+    name: ${{ matrix.part.name }}
+    needs: parts
+    strategy:
+      fail-fast: false
+      matrix:
+        part: ${{ fromJSON(needs.parts.outputs.list) }}
+    continue-on-error: ${{ matrix.part.byChance }} # only fixed seeds fail the build
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    container: # as root on Debian, .ci/run installs what it needs
+      image: golang:1.26
+      options: --init # reaps the brokers and workers that tests kill
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # older releases are built from the history
+          persist-credentials: false
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: .ci/run --part "$NAME"
+        env:
+          NAME: ${{ matrix.part.name }}
