@@ -33,7 +33,8 @@ type whole struct {
 func TestValuesComeBack(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "new", "whole.json.gz")
 	want := whole{
-		name: `a "<b>"`, at: math.MaxInt64 - 1, values: []float64{0.1, 1e300, math.Inf(-1), math.NaN()}, empty: []int{},
+		name: `a "<b>"`, at: math.MaxInt64 - 1, values: []float64{0.1, 1e300, math.Inf(-1), math.NaN()},
+		absent: nil, empty: []int{},
 		parts: [2]*part{nil, {size: 255}}, byName: map[string]part{"a": {}}, byNumber: map[int]bool{},
 		began: time.Unix(1_700_000_000, 1).UTC(), source: rand.NewPCG(1, 2), scratch: func() {},
 	}
