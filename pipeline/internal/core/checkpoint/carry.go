@@ -95,6 +95,9 @@ type CarryRules struct {
 	Continues func(stored carry.Column, otherFields bool, moves Moves) []carry.Continuation
 	// Baselines returns the names of the results whose arguments have no samples in a table.
 	Baselines func(*carry.Table) []string
+	// MayAddFields reports whether operations may follow a field of a topic that has no samples in a table. otherFields is
+	// as for Continues.
+	MayAddFields func(topic string, t *carry.Table, otherFields bool) bool
 }
 
 // Carry is where the series of a shard continue. All positions of the shard share one.

@@ -260,6 +260,11 @@ func (r Rules) warnOfSeries(pos *Position, finalThrough, clock int64) {
 		lostBefore := max(finalThrough, r.begunBefore(pos, finalThrough, clock))
 		r.warnBefore(pos, stream.WindowsUncertain, warned.Later(lostBefore, r.Carry.MaxGap))
 	}
+	// Windows that continue from a snapshot keep a larger max_gap until they end. The next one inherits what their counters
+	// have concluded across longer pauses, such as the level before a glitch.
+	if r.mayChangeMaxGap(pos) && warningOfFate[pos.Takeover.Fate] != 0 {
+		r.warnBefore(pos, stream.WindowsUncertain, warned.Later(pos.Takeover.OpenThrough, 1))
+	}
 }
 
 // startsSeriesOver reports whether some result field lacks the samples from before the open windows, although the shard
@@ -273,7 +278,13 @@ func (r Rules) startsSeriesOver(pos *Position) bool {
 		return true
 	}
 	mayAddCounter := pos.Takeover != nil && slices.ContainsFunc(pos.Takeover.Changed, MayAddState)
-	return mayAddCounter && r.Carry.Baselines(c.Table) != nil
+	if !mayAddCounter {
+		return false
+	}
+	hasHadRecords := pos.commit != nil && pos.commit.Largest != stream.None
+	otherFields := hasHadRecords && pos.change >= OtherFields && pos.commit.Identity().Fields != r.Identity(pos.Topic).Fields
+	mayAddField := hasHadRecords && r.Carry.MayAddFields(pos.Topic, c.Table, otherFields)
+	return mayAddField || r.Carry.Baselines(c.Table) != nil
 }
 
 // mayChangeMaxGap reports whether a position keeps its series, but perhaps with another max_gap. That setting is both in

@@ -111,6 +111,40 @@ func TestAColumnOfTheCarryEndsIfOpenWindowsLackItsSamples(t *testing.T) {
 	}
 }
 
+// The operations of a field that is new have no earlier sample to continue from, although those of other fields do.
+func TestAFieldThatJoinsTheOperationsOfSeriesGivesAWarning(t *testing.T) {
+	for _, c := range []struct {
+		from, to  string
+		computes  string
+		isInDoubt bool
+		baselines string
+	}{
+		{"fields: [a]", "fields: [a, x], derive: {x: a * 2}", "operations: [increase]", true, "increase_x"},
+		{"derive: {y: a}", "derive: {y: a, x: a * 2}", "operations: [increase]", true, "increase_x"},
+		{"derive: {x: a * 3}", "derive: {x: a * 2}", "operations: [integral]", true, "integral_x"},
+		{"fields: [a]", "fields: [a, b]", "operations: [increase]", true, ""},
+		{"exclude_fields: [b]", "exclude_fields: []", "operations: [delta]", true, ""},
+		{"fields: [a]", "fields: [a, b]", "operations: [sum], aggregates: {i: increase(a)}", false, ""},
+		{"fields: [a, b]", "fields: [a]", "operations: [increase]", false, ""},
+		{"where: a > 0", "where: a > 1", "operations: [increase]", false, ""},
+		{"derive: {y: a, x: a * 2}", "derive: {x: a * 2}", "operations: [increase]", false, ""},
+		{"derive: {y: a * 2}", "derive: {x: a * 2}", "operations: [increase]", false, ""},
+	} {
+		rest := "; window: 10m, " + c.computes
+		r := newRig(t, longPlan(t, c.from+rest)).rounds(4)
+		plan := longPlan(t, c.to+rest)
+		positions, err := plan.Locate(both, r.commits, checkpoint.Origin{Now: r.now, KeepOpen: true}, r)
+		r.must(err)
+		ranges, _ := positions[0].Checkpoint.Warned()
+		if got := ranges.Over(r.now, r.now+minute).Has(stream.WindowsUncertain); got != c.isInDoubt {
+			t.Errorf("%s after %s, with %s: windows-uncertain is %v, want %v", c.to, c.from, c.computes, got, c.isInDoubt)
+		}
+		if got := planner.Open(plan).Baselines(positions[0].Carry.Table); !slices.Equal(got, strings.Fields(c.baselines)) {
+			t.Errorf("%s after %s: %q begin with baselines, want %q", c.to, c.from, got, c.baselines)
+		}
+	}
+}
+
 // The new accumulator has only records that came out of order.
 func TestTheCarryTakesTheLastSampleOfAllAccumulators(t *testing.T) {
 	const spec = "derive: {up: at / 1000}; window: 1h, group_by: g, aggregates: {d: delta(up)}"

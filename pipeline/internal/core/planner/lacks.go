@@ -125,12 +125,22 @@ func (p Opened) ChangeFrom(source int, old *Layout) (checkpoint.Difference, []st
 // Baselines returns the results that follow series, and whose arguments have no samples in a carry.
 func (p Opened) Baselines(t *carry.Table) (names []string) {
 	hasFields := false
+	var derived []string
 	for source := range p.Sources {
-		hasFields = hasFields || len(t.Fields(source)) > 0
+		if len(t.Fields(source)) > 0 { // Otherwise the source may belong to other shards.
+			hasFields = true
+			derived = append(derived, p.derivedWithoutColumns(source, t)...)
+		}
 	}
 	for _, fn := range p.Operations {
-		if fn.Kind.Carried() && !hasFields {
+		if !fn.Kind.Carried() {
+			continue
+		}
+		if !hasFields {
 			names = append(names, p.Naming.Fill(fn.Name, "*"))
+		}
+		for _, field := range sortedSet(derived) {
+			names = append(names, p.Naming.Of(fn.Name, field))
 		}
 	}
 	for i, a := range p.Spec.Aggregates {
@@ -139,6 +149,32 @@ func (p Opened) Baselines(t *carry.Table) (names []string) {
 		}
 	}
 	return names
+}
+
+// derivedWithoutColumns returns the derived fields of a source that have operations, but no column in a carry.
+func (p Opened) derivedWithoutColumns(source int, t *carry.Table) (names []string) {
+	for _, f := range p.Sources[source].fields {
+		if !t.Has(p.ColumnOfField(source, f).Name) {
+			names = append(names, f.Name)
+		}
+	}
+	return names
+}
+
+// mayAddFields reports whether operations may follow a field of a topic through time that has no samples in a carry.
+// otherFields says that the version which stored it may have taken other fields. A glob, or a source without the fields
+// setting, can then take a field that was left out before, and only the next records will show that.
+func (p Opened) mayAddFields(topic string, t *carry.Table, otherFields bool) bool {
+	source, isRead := p.SourceOf(topic)
+	if !isRead || !slices.ContainsFunc(p.Kinds, functions.Kind.Carried) {
+		return false
+	}
+	s := p.Sources[source]
+	mayBeNew := func(sel selector) bool {
+		return sel.glob || !s.derives(sel) && !s.excludes(sel.text) && !t.Has(carry.Name{Source: source, Text: sel.text})
+	}
+	mayTakeMore := otherFields && (len(s.take) == 0 || slices.ContainsFunc(s.take, mayBeNew))
+	return mayTakeMore || p.derivedWithoutColumns(source, t) != nil
 }
 
 func (p Opened) lacksIn(source int, link []byte, starts []int64) (lacks checkpoint.Lacks, err error) {
