@@ -5,8 +5,6 @@ import (
 	"math"
 	"slices"
 	"time"
-	"unicode"
-	"unicode/utf8"
 
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/words"
@@ -173,13 +171,5 @@ func known(ns int64) int64 {
 	return ns
 }
 
-func capital(text string) string {
-	first, n := utf8.DecodeRuneInString(text)
-	if first == utf8.RuneError {
-		return text
-	}
-	return string(unicode.ToUpper(first)) + text[n:]
-}
-
 // sentence makes a sentence of a reason.
-func sentence(text string) string { return words.Stop(capital(text)) }
+func sentence(text string) string { return words.Stop(words.Capital(text)) }

@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kversion"
 )
 
-// This file makes the broker answer as Kafka does where kfake differs, and would hide a fault.
+// This file makes the broker answer as Kafka does where kfake differs, and would hide a fault or waste time.
 
 const (
 	newestRecord = -3 // asks ListOffsets for the record with the largest timestamp
@@ -24,6 +24,10 @@ const (
 
 func answerAsKafka(fake *kfake.Cluster, versions *kversion.Versions) {
 	before(fake, kmsg.Fetch, listAborted)
+	fake.ControlKey(int16(kmsg.GetTelemetrySubscriptions), func(req kmsg.Request) (kmsg.Response, error, bool) {
+		fake.KeepControl()
+		return wantNoMetrics(req), nil, true
+	})
 	if v, _ := versions.LookupMaxKeyVersion(int16(kmsg.ListOffsets)); v < newestSince {
 		before(fake, kmsg.ListOffsets, takeNewestForATime)
 	}
@@ -58,6 +62,15 @@ func listAborted(req *kmsg.FetchRequest) {
 		}
 	}
 	req.MaxBytes = math.MaxInt32
+}
+
+// wantNoMetrics answers a client that offers its metrics (KIP-714) as a broker without a subscription does. kfake would
+// ask for all of them, and each client would compress them when it closes.
+func wantNoMetrics(req kmsg.Request) kmsg.Response {
+	resp := req.ResponseKind().(*kmsg.GetTelemetrySubscriptionsResponse)
+	resp.ClientInstanceID = [16]byte{1}
+	resp.PushIntervalMillis = int32((5 * time.Minute).Milliseconds())
+	return resp
 }
 
 // takeNewestForATime makes the broker answer with the oldest record, as Kafka does before 3.0.

@@ -169,7 +169,7 @@ func (d *Detail) lost(s *standing, now time.Time) {
 		if l.Example.Reason != "" {
 			example += ": " + l.Example.Reason
 		}
-		lost := Lost{dashboard.Digits(l.Records), capital(l.What), l.Advice, example, ""}
+		lost := Lost{dashboard.Digits(l.Records), words.Capital(l.What), l.Advice, example, ""}
 		if l.Repair != nil {
 			lost.Repair = l.Repair.Command
 		}

@@ -5,8 +5,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"unicode"
-	"unicode/utf8"
+
+	"github.com/aggrun/aggrun/internal/words"
 )
 
 // This file splits text into the pieces that templates mark up. It never returns HTML, so the templates escape
@@ -15,7 +15,7 @@ import (
 var markup = template.FuncMap{
 	"odd":         func(i int) bool { return i%2 == 1 },
 	"many":        many,
-	"capital":     capital,
+	"capital":     words.Capital,
 	"prose":       prose,
 	"nameParts":   nameParts,
 	"textParts":   textParts,
@@ -120,12 +120,4 @@ func fitsBeside(spec string) bool {
 	const rows, columns = 12, 31
 	lines := strings.Split(spec, "\n")
 	return len(lines) <= rows && !slices.ContainsFunc(lines, func(line string) bool { return len(line) > columns })
-}
-
-func capital(text string) string {
-	first, size := utf8.DecodeRuneInString(text)
-	if size == 0 {
-		return text
-	}
-	return string(unicode.ToUpper(first)) + text[size:]
 }

@@ -44,7 +44,7 @@ func (d *Detail) outlookText(b *bytes.Buffer) {
 		section(b, outlook.Title)
 	}
 	for _, e := range d.Outlook {
-		fmt.Fprintf(b, "%s\n    %s.\n", words.Line(e.String()), capital(e.Cause))
+		fmt.Fprintf(b, "%s\n    %s.\n", words.Line(e.String()), words.Capital(e.Cause))
 	}
 }
 

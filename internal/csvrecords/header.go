@@ -205,16 +205,6 @@ func indexOf(names []string, field string) int {
 	return slices.IndexFunc(names, func(name string) bool { return essence(name) == wanted })
 }
 
-// essence returns what is left of a name without case and punctuation: Power (W) is power_w.
-func essence(name string) string {
-	return strings.Map(func(r rune) rune {
-		if unicode.IsLetter(r) || unicode.IsDigit(r) {
-			return unicode.ToLower(r)
-		}
-		return -1
-	}, inUTF8(name))
-}
-
 // fieldOf returns the needed field that a column stands for, or "". A field with a column of its exact name takes no other.
 func (r *Reader) fieldOf(name string, all []string) string {
 	if _, ok := r.options.Named[name]; ok {
@@ -290,3 +280,6 @@ func (r *Reader) newColumn(i int, name string) column {
 	c.quoted, c.counts = quoted(c.name), c.use != Unnamed || r.options.Others
 	return c
 }
+
+// essence is words.Essence for a name that need not be UTF-8.
+func essence(name string) string { return words.Essence(inUTF8(name)) }

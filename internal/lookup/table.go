@@ -9,9 +9,10 @@ package lookup
 import (
 	"slices"
 	"strings"
-	"unicode"
 
 	"golang.org/x/text/unicode/norm"
+
+	"github.com/aggrun/aggrun/internal/words"
 )
 
 // Table has the rows of one file, in the order of the file. Rows and columns count from 0.
@@ -68,10 +69,10 @@ func Find(columns []string, name string) int {
 	if i := slices.Index(columns, name); i >= 0 {
 		return i
 	}
-	if i := findBy(essence, columns, name); i >= 0 {
+	if i := findBy(words.Essence, columns, name); i >= 0 {
 		return i
 	}
-	return findBy(func(name string) string { return essence(norm.NFC.String(name)) }, columns, name)
+	return findBy(func(name string) string { return words.Essence(norm.NFC.String(name)) }, columns, name)
 }
 
 // findBy returns the index of the only column that has the essence of a name, or -1.
@@ -90,13 +91,4 @@ func MayName(header []string, name string) bool {
 	distinct := slices.Compact(slices.Sorted(slices.Values(header)))
 	hasRepeats := len(distinct) < len(header)
 	return Find(distinct, name) >= 0 || hasRepeats && Find(distinct, strings.TrimRight(name, "0123456789")) >= 0
-}
-
-func essence(name string) string {
-	return strings.Map(func(r rune) rune {
-		if unicode.IsLetter(r) || unicode.IsDigit(r) {
-			return unicode.ToLower(r)
-		}
-		return -1
-	}, name)
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sr"
 
 	"github.com/aggrun/aggrun/internal/cleanup"
+	"github.com/aggrun/aggrun/internal/groupname"
 )
 
 // clear ends every process and removes what the trial made. It has a timeout of its own,
@@ -50,5 +51,6 @@ func (s *stage) clearSubjects(ctx context.Context, registry string) error {
 
 // owns reports whether this trial has made a topic, a group or a subject.
 func (s *stage) owns(name string) bool {
-	return strings.HasPrefix(strings.TrimPrefix(name, groupPrefix+"."), s.name) || name == groupPrefix+"-backfill-"+s.name
+	return strings.HasPrefix(name, s.name) || strings.HasPrefix(name, groupname.Of(groupPrefix, s.name)) ||
+		name == groupname.OfBackfill(groupPrefix, s.name)
 }

@@ -111,17 +111,17 @@ var checkpointInvariants = []struct {
 		return c.Snapshot().Offset <= offset
 	}},
 	{"the minutes of the ticks rise", func(c *Checkpoint, _ int64) bool {
-		return allNeighbors(c.Ticks, func(a, b Tick) bool { return a.Minute < b.Minute })
+		return stream.AllNeighbors(c.Ticks, func(a, b Tick) bool { return a.Minute < b.Minute })
 	}},
 	{"the offsets of the ticks do not fall", func(c *Checkpoint, _ int64) bool {
-		return allNeighbors(c.Ticks, func(a, b Tick) bool { return a.From <= b.From })
+		return stream.AllNeighbors(c.Ticks, func(a, b Tick) bool { return a.From <= b.From })
 	}},
 	{"a tick is in force where a replay begins", func(c *Checkpoint, offset int64) bool {
 		inForce := func(tick Tick) bool { return tick.From <= c.Replay }
 		return c.Replay == offset || slices.ContainsFunc(c.Ticks, inForce)
 	}},
 	{"there are at most maxUnknown unknown schema ids, in ascending order", func(c *Checkpoint, _ int64) bool {
-		ascending := allNeighbors(c.Unknown, func(a, b Unknown) bool { return a.Schema < b.Schema })
+		ascending := stream.AllNeighbors(c.Unknown, func(a, b Unknown) bool { return a.Schema < b.Schema })
 		return ascending && len(c.Unknown) <= maxUnknown
 	}},
 	{"the records that were refused for their schema id are committed", func(c *Checkpoint, offset int64) bool {
@@ -129,7 +129,7 @@ var checkpointInvariants = []struct {
 		return c.Forgotten < offset && !slices.ContainsFunc(c.Unknown, uncommitted)
 	}},
 	{"there are at most maxLeads leads, in ascending order", func(c *Checkpoint, _ int64) bool {
-		ascending := allNeighbors(c.Leads, func(a, b Lead) bool { return a.From <= b.From && a.Largest < b.Largest })
+		ascending := stream.AllNeighbors(c.Leads, func(a, b Lead) bool { return a.From <= b.From && a.Largest < b.Largest })
 		return ascending && len(c.Leads) <= maxLeads
 	}},
 	{"each lead begins at a committed record", func(c *Checkpoint, offset int64) bool {
@@ -218,16 +218,6 @@ var positionInvariants = []struct {
 	{"Lacks is set only if a snapshot is used", func(pos *Position) bool {
 		return pos.Lacks.Results == nil || pos.Snapshot != nil
 	}},
-}
-
-// allNeighbors reports whether each element of a list and the one after it are in order.
-func allNeighbors[T any](list []T, inOrder func(a, b T) bool) bool {
-	for i := 1; i < len(list); i++ {
-		if !inOrder(list[i-1], list[i]) {
-			return false
-		}
-	}
-	return true
 }
 
 // describeCheckpoint lists the values that the invariants of a checkpoint are about.

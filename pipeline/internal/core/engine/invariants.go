@@ -131,7 +131,7 @@ var shardInvariants = []struct {
 	holds func(s *shard) bool
 }{
 	{"a shard has at least one partition, and its partitions are sorted by ID", func(s *shard) bool {
-		sorted := allNeighbors(s.partitions, func(a, b *partition) bool { return a.ID.Compare(b.ID) < 0 })
+		sorted := stream.AllNeighbors(s.partitions, func(a, b *partition) bool { return a.ID.Compare(b.ID) < 0 })
 		return sorted && len(s.partitions) > 0
 	}},
 	{"the panes of a shard are those of its partitions, in the same order", func(s *shard) bool {
@@ -203,10 +203,10 @@ var partitionInvariants = []struct {
 		return p.snapshot.uncommitted || p.snapshot.Offset <= p.offsets.committed
 	}},
 	{"the minutes of the ticks rise", func(_ *Size, _ *shard, p *partition) bool {
-		return allNeighbors(p.replay.ticks, func(a, b checkpoint.Tick) bool { return a.Minute < b.Minute })
+		return stream.AllNeighbors(p.replay.ticks, func(a, b checkpoint.Tick) bool { return a.Minute < b.Minute })
 	}},
 	{"the offsets of the ticks do not fall", func(_ *Size, _ *shard, p *partition) bool {
-		return allNeighbors(p.replay.ticks, func(a, b checkpoint.Tick) bool { return a.From <= b.From })
+		return stream.AllNeighbors(p.replay.ticks, func(a, b checkpoint.Tick) bool { return a.From <= b.From })
 	}},
 
 	// The last commit, and what waits for the next one.
@@ -306,16 +306,6 @@ var partitionChangeInvariants = []changeInvariant[earlierPartition]{
 	{"a partition stays resumed", func(before, after earlierPartition) bool {
 		return !before.resumed || after.resumed
 	}},
-}
-
-// allNeighbors reports whether each element of a list and the one after it are in order.
-func allNeighbors[T any](list []T, inOrder func(a, b T) bool) bool {
-	for i := 1; i < len(list); i++ {
-		if !inOrder(list[i-1], list[i]) {
-			return false
-		}
-	}
-	return true
 }
 
 // describeShard lists the values that the invariants of a shard are about.

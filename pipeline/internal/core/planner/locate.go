@@ -13,7 +13,10 @@ func (p *Plan) rules() checkpoint.Rules {
 		Fingerprint: p.Fingerprint, Settings: p.parts.Settings, Windows: p.parts.Windows, Label: int64(p.Spec.Window.Size),
 		Grace: p.parts.Grace, MaxFuture: p.parts.MaxFuture, MaxReplay: p.Spec.MaxReplay,
 		Shard: p.Shard, Sink: p.Sink, Timed: p.timed, Kind: p.Spec.Window.Kind(), ByPartition: p.Spec.Shard == spec.ShardPartition,
-		Carry:    checkpoint.CarryRules{Mark: p.parts.CarryMark, MaxGap: p.parts.DifferenceGap, Continues: Open(p).continuations, Baselines: Open(p).Baselines},
+		Carry: checkpoint.CarryRules{
+			Mark: p.parts.CarryMark, MaxGap: p.parts.DifferenceGap,
+			Continues: Open(p).continuations, Baselines: Open(p).Baselines, MayAddFields: Open(p).mayAddFields,
+		},
 		Identity: Open(p).Identity, Snapshots: p.parts.Snapshots.Enabled, LabelUnder: Open(p).LabelUnder, Lacks: Open(p).lacksOf,
 		Unique: Open(p).UniqueOf, Basis: Open(p).basisOf, Tables: Open(p).tableMarksOf,
 		Sources:       checkpoint.SourceRules{Spec: &p.Spec, Of: p.SourceOf, PositionOf: Open(p).positionOf},

@@ -51,7 +51,7 @@ func newResultEvaluator(plan planner.Opened, e *planner.ResultExpression) *resul
 
 // bind looks up the names of operations among the fields of a shard.
 func (re *resultEvaluator) bind(e Emission) {
-	if slices.EqualFunc(re.boundTo, e.Fields, sameList) {
+	if slices.EqualFunc(re.boundTo, e.Fields, isSameList) {
 		return
 	}
 	re.boundTo = append(re.boundTo[:0], e.Fields...)
@@ -68,9 +68,6 @@ func (re *resultEvaluator) bind(e Emission) {
 		}
 	}
 }
-
-// sameList reports whether two lists of fields are the same memory. Such lists are only ever appended to.
-func sameList(a, b []stream.Field) bool { return len(a) == len(b) && (len(a) == 0 || &a[0] == &b[0]) }
 
 // readsBlank reports whether the expression reads one of the values that a window has to leave blank.
 func (re *resultEvaluator) readsBlank(e Emission, blanks *planner.Blanks) bool {

@@ -3,6 +3,8 @@ package influx
 import (
 	"bytes"
 	"fmt"
+
+	"github.com/aggrun/aggrun/pipeline/internal/format"
 )
 
 // This file cuts a record into its lines. It does not check them.
@@ -57,18 +59,8 @@ func quotedEnd(text []byte) int {
 		case c == ' ':
 			inFields = true
 		case c == '=' && inFields && i+1 < len(text) && text[i+1] == '"':
-			i = closingQuote(text, i+2)
+			i = format.ClosingQuote(text, i+2)
 		}
 	}
 	return len(text)
-}
-
-// closingQuote returns the place of the quote that ends a string whose content begins at i, or len(text).
-func closingQuote(text []byte, i int) int {
-	for ; i < len(text) && text[i] != '"'; i++ {
-		if text[i] == '\\' {
-			i++
-		}
-	}
-	return min(i, len(text))
 }

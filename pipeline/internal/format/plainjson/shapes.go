@@ -31,7 +31,7 @@ func appendShape(shape, text []byte) []byte {
 	for i := 0; i < len(text); i++ {
 		switch c := text[i]; {
 		case c == '"':
-			end := closingQuote(text, i+1)
+			end := format.ClosingQuote(text, i+1)
 			content, after := text[i+1:end], text[min(end+1, len(text)):]
 			if isKey(after) || bytes.IndexByte(content, '{') >= 0 || bytes.IndexByte(content, '[') >= 0 {
 				shape = append(append(shape, c), content...)
@@ -52,14 +52,4 @@ func isKey(after []byte) bool {
 		after = after[1:]
 	}
 	return len(after) > 0 && after[0] == ':'
-}
-
-// closingQuote returns the place of the quote that ends a string whose content begins at i, or len(text).
-func closingQuote(text []byte, i int) int {
-	for ; i < len(text) && text[i] != '"'; i++ {
-		if text[i] == '\\' {
-			i++
-		}
-	}
-	return min(i, len(text))
 }

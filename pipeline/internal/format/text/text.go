@@ -9,9 +9,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"strconv"
-	"unicode/utf8"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
@@ -46,29 +44,10 @@ func (Records) Body(value []byte) ([]byte, error) {
 	if bytes.IndexByte(body, 0) >= 0 {
 		return nil, errors.New("the value contains the byte 0x00, so it is binary data or UTF-16, and not plain text in UTF-8")
 	}
-	return escapeInvalid(body), nil
+	return format.EscapeInvalid(body, `\x`), nil
 }
 
 func isTerminator(c byte) bool { return c == '\n' || c == '\r' || c == 0 }
-
-// escapeInvalid spells out each byte that is not UTF-8, as in caf\xe9. Anybody can put such bytes into a log, for example
-// with a user name, and the line must be counted all the same. A replacement character would merge different groups.
-func escapeInvalid(text []byte) []byte {
-	if utf8.Valid(text) {
-		return text
-	}
-	var escaped []byte
-	for len(text) > 0 {
-		r, size := utf8.DecodeRune(text)
-		if r == utf8.RuneError && size == 1 {
-			escaped = fmt.Appendf(escaped, `\x%02x`, text[0])
-		} else {
-			escaped = append(escaped, text[:size]...)
-		}
-		text = text[size:]
-	}
-	return escaped
-}
 
 // Show implements format.Schemaless. A text that is a number is shown as one, since operations aggregate it.
 func (Records) Show(body []byte) [][]byte {
