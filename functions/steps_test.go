@@ -1,6 +1,7 @@
 package functions
 
 import (
+	"fmt"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -148,6 +149,9 @@ func rising(n int, step float64) []sample {
 func TestGlitchesThatArriveLateOrInOtherPartitions(t *testing.T) {
 	for _, glitch := range []float64{0, 700, 99999} {
 		for at := 8; at < 400-LateSamples; at++ {
+			if !testsize.Plays(fmt.Sprint(glitch, at), 12) {
+				continue
+			}
 			all := rising(400, 10)
 			all[at].Value = glitch
 			for partitions := 1; partitions <= 4; partitions++ {

@@ -22,4 +22,16 @@ var longOnly = []string{
 	// TestRollupReplacesPipeline, TestRollupRefusesAlone
 	"TestRollupReplacesPipelineWhoseShardsShareItsSink", "TestRollupIsAddedToShardsThatShareItsSink",
 	"TestResumeFromSinkThatShardsShare", "TestRollupBeginsItsSeriesAnew", "TestRollupsAreAdded",
+	// TestReleasedMonth, TestReloadDoesNotMixWindows, TestTopicThatMovesToOtherSettingsIsAChange, TestWarningsOfATableEdit
+	"TestUpgradeAndRearrangeSourcesAtOnce", "TestRearrangedSourcesContinueTheMonth", "TestChangesInMidMonth",
+	"TestTableEditsInMidMonth", "TestReloadOfATable",
+	// TestReleasedState, TestReleasedCounters, TestUpgradeContinuesOpenSessions
+	"TestUpgradeDoesNotCountTheLifetimeOfRejectedMeters", "TestUpgradeRaisesMaxGroups",
+	// TestEndToEndAdviceForLateRecords, TestDocumentedCommands, TestHelpExamples, TestConfigRepo, TestEndToEndDeadLetters
+	"TestEndToEndAdvice", "TestShownCommandsAndSettings", "TestConfigRepoTemplate", "TestEndToEndPoison",
+	// TestEndToEndChain, TestEndToEndStagesInSeparateSpecs, TestEndToEndSecureStagesInPlan, and the stages of pipeline/kafka
+	"TestEndToEndSecureStages", "TestEndToEndWithdrawInTwoStages", "TestEndToEndStagesSkipAPartialFirstDay",
+	"TestEndToEndStagesCountRewrittenHoursOnce", "TestEndToEndStagesAreCleanInEachFormat", "TestEndToEndStagesAfterAResize",
+	"TestEndToEndStagesWriteTheFirstDayWithCompleteFrom", "TestEndToEndStagesIgnoreUnusableTopics",
+	"TestEndToEndStagesWarnOfSkippedHours", "TestEndToEndStagesCountANewTopic",
 }

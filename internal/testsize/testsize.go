@@ -13,6 +13,7 @@ import (
 	"flag"
 	"hash/crc32"
 	"os"
+	"runtime/debug"
 	"strconv"
 )
 
@@ -33,10 +34,10 @@ func Rounds(quick, long int) int {
 
 const (
 	// cappedFactor is how many times its quick rounds a capped test plays.
-	cappedFactor = 4
+	cappedFactor = 2
 	// neverCapped is the number of rounds up to which a test plays all of them. Such small numbers are often the length
 	// of a list of cases.
-	neverCapped = 100
+	neverCapped = 20
 )
 
 // Plays reports whether a test plays a case: by default about one in nth, always the
@@ -52,6 +53,13 @@ func Seeds(quick, long int) int {
 		return n
 	}
 	return Rounds(quick, long)
+}
+
+// Allocating is for a package whose tests allocate much and keep little, as they do if they load many specs. With a heap of
+// a few megabytes, the garbage collector would take half of their time. TestMain calls it to run the tests.
+func Allocating(m interface{ Run() int }) int {
+	debug.SetGCPercent(800)
+	return m.Run()
 }
 
 // Waiting is for a package whose tests mostly wait, for brokers and for sessions to

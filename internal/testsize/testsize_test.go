@@ -13,7 +13,7 @@ func TestRounds(t *testing.T) {
 	}
 	f("", "1", 50, 2000, 50)
 	f("1", "", 50, 2000, 2000)
-	f("1", "1", 50, 2000, 200)
-	f("1", "1", 1, 40, 40)
+	f("1", "1", 50, 2000, 100)
+	f("1", "1", 1, 12, 12)
 	f("1", "1", 500, 50, 50) // Some tests ask for a step or an interval, which is smaller at full size.
 }

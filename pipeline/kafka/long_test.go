@@ -29,4 +29,7 @@ var longOnly = []string{
 	// TestCheckWithItsPermissionsAlone, TestTopicMadeAnew, TestRecordsWaitForTheirSpans, TestOutputsThatAreMeant
 	"TestCheckAgreesWithTheStart", "TestDeletedTopicComesBack", "TestSpanThatWasHeldUpIsWhole",
 	"TestGlobLeavesOutputsOfOtherSpecs",
+	// TestResultLargerThanASmallRequest, TestOrdinarySpecsFitSmallMetadata, TestMonthOutlastsItsRecords, TestMaxReplay
+	"TestTrafficOfTenSmallPipelines", "TestManyGroupsFitSmallRequests", "TestRevisionsAndBackfillsFitSmallRequests",
+	"TestMonthRefusesFutureRecordsAfterManyChanges", "TestEachKindOfStateCountsAsMemory",
 }

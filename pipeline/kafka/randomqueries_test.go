@@ -23,7 +23,7 @@ import (
 // AGGRUN_SEEDS is the number of schedules, and AGGRUN_FIRST_SEED the first of them.
 func TestRandomQueries(t *testing.T) {
 	first, _ := strconv.Atoi(os.Getenv("AGGRUN_FIRST_SEED"))
-	count := testsize.Seeds(3, 40)
+	count := testsize.Seeds(1, 40)
 	events := newScheduleEvents(t, count)
 	seeds := []int{
 		22, // --only-missing added a site whose records an earlier table had counted elsewhere.

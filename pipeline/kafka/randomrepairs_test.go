@@ -32,9 +32,10 @@ func TestRandomRepairs(t *testing.T) {
 		256, // The judge did not know that a topic which begins late can look recreated.
 		331, // The judge took results that a backfill had confirmed for those of an earlier spec.
 	}
+	seeds = seeds[:testsize.Rounds(1, len(seeds))]
 	pinned := len(seeds) // These keep the schedules that failed, which had no withdrawals.
 	first, _ := strconv.Atoi(os.Getenv("AGGRUN_FIRST_SEED"))
-	count := testsize.Seeds(3, 40)
+	count := testsize.Seeds(2, 40)
 	for i := range count {
 		seeds = append(seeds, first+i)
 	}

@@ -15,7 +15,7 @@ const (
 
 // forTestMain are the names of testsize that do not change what a test does. A Suite leaves out the tests that
 // it names, and those are found by their names.
-var forTestMain = []string{"Waiting", "Suite"}
+var forTestMain = []string{"Waiting", "Suite", "Allocating"}
 
 var testName = regexp.MustCompile(`^(Test|Fuzz|Example)`)
 

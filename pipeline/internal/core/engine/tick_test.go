@@ -62,7 +62,7 @@ func TestReplayAfterATickBeyondTheCommit(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !allNeighbors(stored.Ticks, func(a, b checkpoint.Tick) bool { return a.From <= b.From }) {
+	if !stream.AllNeighbors(stored.Ticks, func(a, b checkpoint.Tick) bool { return a.From <= b.From }) {
 		t.Errorf("the ticks are out of order: %+v", stored.Ticks)
 	}
 

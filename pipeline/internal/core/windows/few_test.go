@@ -34,7 +34,7 @@ func TestFewRecordsGiveTheSameBits(t *testing.T) {
 		func() float64 { return []float64{math.NaN(), math.Inf(1), 0, math.Copysign(0, -1)}[r.IntN(4)] },
 	}
 	light, all := 0, 0
-	for round := range testsize.Rounds(24, 80) {
+	for round := range testsize.Rounds(12, 80) {
 		plan := testkit.Compiled(t, func(p *spec.Pipeline) {
 			if p.Operations, p.MinSample = operations, 1+r.IntN(4); round%4 < 2 {
 				p.Operations = append(testkit.FirstWork, "range", "sum") // computed of the records at once

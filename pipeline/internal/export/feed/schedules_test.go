@@ -52,7 +52,7 @@ type schedule struct {
 func TestSchedules(t *testing.T) {
 	with := targetWith(t, "group_by: g, window: 1h, updates: {every: 1s, revise: 1d}")
 	without := targetWith(t, "group_by: g, window: 1h")
-	for seed := range testsize.Seeds(40, 200) {
+	for seed := range testsize.Seeds(10, 200) {
 		t.Run(strconv.Itoa(seed), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				s := &schedule{world: newWorld(t), dice: rand.New(rand.NewPCG(uint64(seed), 0)), with: with, without: without}

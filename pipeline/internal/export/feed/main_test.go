@@ -1,0 +1,10 @@
+package feed
+
+import (
+	"os"
+	"testing"
+
+	"github.com/aggrun/aggrun/internal/testsize"
+)
+
+func TestMain(m *testing.M) { os.Exit(testsize.Allocating(m)) }
