@@ -28,7 +28,7 @@ var (
 			"offsets were lost. No checkpoint has its time, so it could be in any window, and the warning would never end.",
 		Page: guarantees,
 		Sentence: "If a record that was dated in the future had been deleted or skipped by then, or the offsets had " +
-			"been lost, nothing marks that record's window.",
+			"been lost, nothing marks that record's window, or those in which a counter would continue from it.",
 	}
 	OldRecordsAtCut = &Allowance{
 		Name: "a log was cut by size or by hand at 1,000 or more old records",

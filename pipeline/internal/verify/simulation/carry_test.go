@@ -18,8 +18,9 @@ func TestCarry(t *testing.T) {
 		Count: testsize.Rounds(25, 300),
 		Stored: []uint64{
 			7, 117, // a series that had lost its last sample came back after the warning had ended
-			872,   // the judge wanted a warning for a group that had its last record before window.empty was set
-			15284, // the judge dropped the carry when where changed in a source that had not been read
+			872,            // the judge wanted a warning for a group that had its last record before window.empty was set
+			15284,          // the judge dropped the carry when where changed in a source that had not been read
+			910438, 910443, // the operations of a new derived field began without earlier samples, and without a warning
 		},
 		Events: seeds.From(25, results, stateRecords),
 		Play: func(run *seeds.Schedule) error {

@@ -19,13 +19,14 @@ import (
 
 // These are the reaches. Each says why a window can carry a warning although it begins after the fault.
 const (
-	reachOfStart  = "the loss was earlier, but only a later start has met it"
-	reachOfClocks = "clocks may differ by 5 s"
-	reachOfAhead  = "a record that was ahead of the clock had begun a later window"
-	reachOfMaxGap = "a series may be silent for max_gap"
-	reachOfWithin = "a duplicate may follow within unique.within"
-	reachOfResize = "the warning was given to a longer window of the other spec"
-	reachOfJoined = "a full checkpoint has joined the ranges on both sides"
+	reachOfStart        = "the loss was earlier, but only a later start has met it"
+	reachOfClocks       = "clocks may differ by 5 s"
+	reachOfAhead        = "a record that was ahead of the clock had begun a later window"
+	reachOfMaxGap       = "a series may be silent for max_gap"
+	reachOfFormerMaxGap = "the window follows one that has continued under the former max_gap"
+	reachOfWithin       = "a duplicate may follow within unique.within"
+	reachOfResize       = "the warning was given to a longer window of the other spec"
+	reachOfJoined       = "a full checkpoint has joined the ranges on both sides"
 )
 
 // clocksDiffer is how far apart two clocks may be and still count as correct, according to the manual.
@@ -141,7 +142,7 @@ func (j *judge) causesIn(b *partitionModel, warning stream.Warnings) []cause {
 // causesOfStart returns what a start can explain.
 func (j *judge) causesOfStart(start noticedStart) []cause {
 	causes := j.causesOfLoss(start)
-	if start.passesOver && j.s.spec.Window.Session > 0 { // The first sessions may have begun earlier.
+	if start.passesOver && j.s.hasSessions() { // The first sessions may have begun earlier.
 		causes = append(causes, start.upToIt(stream.WindowsPartial, start.moment())...)
 	}
 	if start.passesOver && j.s.spec.Start.Kind == spec.StartLatest {
@@ -202,11 +203,14 @@ func (j *judge) causesOfLoss(start noticedStart) []cause {
 func (s *script) causesOfLostState(start noticedStart) []cause {
 	var causes []cause
 	hasLost := start.lostAt != none
-	keepsSeries := len(s.columns()) > 0 && s.spec.Window.Session == 0
+	keepsSeries := len(s.columns()) > 0 && !s.hasSessions()
 	if keepsSeries && (start.changesSpec || hasLost && start.readsAfresh) {
 		lastLostSample := max(start.lastBegun(), start.finalThrough) // The samples of skipped windows are lost too.
 		causes = append(causes, start.upToIt(stream.WindowsUncertain, start.moment())...)
 		causes = append(causes, upTo(stream.WindowsUncertain, lastLostSample+s.maxGap(), reachOfMaxGap))
+	}
+	if keepsSeries && start.changesSpec && hasLost { // The open windows may continue under the former max_gap.
+		causes = append(causes, upTo(stream.WindowsUncertain, start.lastBegun()+int64(s.spec.Window.Size), reachOfFormerMaxGap))
 	}
 	rule := s.spec.Sources[s.of(start.topic)].Unique
 	if rule != nil && (hasLost || start.hasUnknownSchemas) {
@@ -246,9 +250,8 @@ func (w *world) warningsOfRollout() stream.Warnings {
 	before := w.scripts[0]
 	after := w.scripts[1]
 	var warnings stream.Warnings
-	hasSessions := before.spec.Window.Session > 0
 	changesTime := !(&judge{s: after}).sameTimes(before)
-	if changesTime || hasSessions || before.spec.MaxFuture != after.spec.MaxFuture {
+	if changesTime || before.hasSessions() || before.spec.MaxFuture != after.spec.MaxFuture {
 		warnings |= stream.WindowsUncertain
 	}
 	if !w.hasLostAnyRecords() {

@@ -24,7 +24,7 @@ const (
 func TestPartialsWithHaving(t *testing.T) {
 	report := newReport(t)
 	seeds.Run(t, seeds.Kind{
-		Count: testsize.Rounds(20, 150),
+		Count: testsize.Rounds(10, 150),
 		Events: seeds.From(150, partialResults, partialCarried, partialResumed, partialLeft, leftOutByHaving, alertMadeFinal,
 			alertAdded),
 		Play: func(run *seeds.Schedule) error {

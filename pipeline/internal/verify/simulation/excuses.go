@@ -54,6 +54,21 @@ func (j *judge) excuseOfStart(start noticedStart, r receivedRecord, w judgedWind
 	return nil
 }
 
+// excuseOfLostSample returns allowance.AheadOfStart if a change of time has moved a written record beyond the clock, and a
+// start could not know that. The windows that should continue from it are then as unknown as its own.
+func (j *judge) excuseOfLostSample(r receivedRecord) *allowance.Allowance {
+	if j.placements[r.entry].time == r.time {
+		return nil
+	}
+	own := judgedWindow{times: span{j.s.pane(r.time), r.time + 1}}
+	for _, start := range j.w.starts[r.book.id] {
+		if j.excuseOfStart(start, r, own) == allowance.AheadOfStart {
+			return allowance.AheadOfStart
+		}
+	}
+	return nil
+}
+
 // excuseOfUpgrade returns allowance.OlderRelease if the checkpoints of a release without warnings can have no trace of the
 // flaw that a record gives a window. Otherwise it returns nil.
 func (j *judge) excuseOfUpgrade(r receivedRecord, w judgedWindow) *allowance.Allowance {

@@ -24,7 +24,8 @@ func TestExpiredChanges(t *testing.T) {
 	seeds.Run(t, seeds.Kind{
 		Count: testsize.Rounds(15, 300),
 		Stored: []uint64{
-			195, // a series had lost a sample of an open window, and came back after the warning had ended
+			195,    // a series had lost a sample of an open window, and came back after the warning had ended
+			911809, // a counter handed the level that it had under a larger max_gap to the next window, which had no warning
 		},
 		Events: seeds.From(300, append(events, continuedCounter, raisedMaxGap)...),
 		Play: func(run *seeds.Schedule) error {

@@ -76,9 +76,11 @@ type faultRow struct {
 	schedule func(w *world)
 }
 
-// faultKinds returns the table. It cannot be a variable, because the functions in it lead back to it.
-func faultKinds() *[faultKindCount]faultRow {
-	return &[faultKindCount]faultRow{
+// faultKinds is the table. It is filled by init, because the functions in it lead back to it.
+var faultKinds [faultKindCount]faultRow
+
+func init() {
+	faultKinds = [...]faultRow{
 		// These strike at a place in a commit.
 		crashBeforeBegin:  {name: "crash before Begin", weight: 1, counted: crashedBeforeBegin},
 		crashAfterProduce: {name: "crash after Produce", weight: 1, counted: crashedAfterProduce},
@@ -123,14 +125,14 @@ func faultKinds() *[faultKindCount]faultRow {
 	}
 }
 
-func (k faultKind) String() string { return faultKinds()[k].name }
+func (k faultKind) String() string { return faultKinds[k].name }
 
 // MarshalText lets a stored schedule name its faults, so that the table can be reordered.
 func (k faultKind) MarshalText() ([]byte, error) { return []byte(k.String()), nil }
 
 // UnmarshalText is the reverse of MarshalText.
 func (k *faultKind) UnmarshalText(name []byte) error {
-	i := slices.IndexFunc(faultKinds()[:], func(row faultRow) bool { return row.name == string(name) })
+	i := slices.IndexFunc(faultKinds[:], func(row faultRow) bool { return row.name == string(name) })
 	if i <= 0 {
 		return fmt.Errorf("there is no fault %q", name)
 	}
@@ -140,16 +142,15 @@ func (k *faultKind) UnmarshalText(name []byte) error {
 
 // drawFaults draws one to four faults.
 func (s *script) drawFaults(d dice) {
-	table := faultKinds()
 	var lots []faultKind
-	for what, row := range table {
+	for what, row := range faultKinds {
 		lots = append(lots, slices.Repeat([]faultKind{faultKind(what)}, row.weight)...)
 	}
 	for range 1 + d.IntN(4) {
 		f := fault{what: pick(d, lots...), process: d.IntN(len(s.lives)), at: s.t0 + d.between(sec, 30*sec)}
 		f.until = f.at + d.between(4*sec, 15*sec)
 		s.faults = append(s.faults, f)
-		if prepare := table[f.what].prepare; prepare != nil {
+		if prepare := faultKinds[f.what].prepare; prepare != nil {
 			prepare(s, d, f)
 		}
 	}
@@ -190,14 +191,14 @@ func (p *process) armed(what faultKind) bool {
 	if !p.w.strikes(p, what) {
 		return false
 	}
-	p.w.reached[faultKinds()[what].counted]++
+	p.w.reached[faultKinds[what].counted]++
 	p.w.logf("%s: %v strikes", p, what)
 	return true
 }
 
 // scheduleFaults sets the times of all faults that do not wait for a process to reach some place.
 func (w *world) scheduleFaults() {
-	for _, row := range faultKinds() {
+	for _, row := range faultKinds {
 		if row.schedule != nil {
 			row.schedule(w)
 		}

@@ -7,7 +7,7 @@ import (
 
 func TestTableOfFaults(t *testing.T) {
 	for what := crashBeforeBegin; what < faultKindCount; what++ {
-		row := faultKinds()[what]
+		row := faultKinds[what]
 		var read faultKind
 		if err := read.UnmarshalText([]byte(row.name)); err != nil || read != what {
 			t.Errorf("fault %d needs a name of its own, but has %q", what, row.name)

@@ -68,7 +68,7 @@ func same(a, b []step) (n int) {
 func TestFingerprintOfAny(t *testing.T) {
 	runs, nth := testsize.Rounds(60, 200), testsize.Rounds(5, 20)
 	for i := range smalls {
-		if !testsize.Long() && i%3 != 0 {
+		if !testsize.Long() && i%9 != 0 {
 			continue
 		}
 		m, first, pairs := &smalls[i], map[step]string{}, 0

@@ -39,7 +39,8 @@ func (s *script) drawFilter(d dice, p *spec.Pipeline, shift int) {
 	threshold := m.thresholds[(d.IntN(len(m.thresholds))+shift)%len(m.thresholds)]
 	form := pick(d, havingForms...)
 	p.Having = fmt.Sprintf(form.text, m.text, threshold)
-	s.overResults[p.Having] = resultExpression{measure: m.text, comparison: comparison{threshold, form.ifReached, form.ifMissing}}
+	form.threshold = threshold
+	s.overResults[p.Having] = resultExpression{measure: m.text, comparison: form.comparison}
 }
 
 // canRank reports whether a spec may have top.
@@ -49,11 +50,11 @@ func canRank(p *spec.Pipeline) bool {
 
 // havingForms compare a measure with a threshold.
 var havingForms = []struct {
-	text                 string
-	ifReached, ifMissing float64
+	text string
+	comparison
 }{
-	{"%s >= %v", 1, nan},
-	{"%s < %v", 0, nan},
-	{"not (%s < %v)", 1, nan},
-	{"%s >= %v or %[1]s == nil", 1, 1},
+	{"%s >= %v", comparison{ifReached: 1, ifMissing: nan}},
+	{"%s < %v", comparison{ifReached: 0, ifMissing: nan}},
+	{"not (%s < %v)", comparison{ifReached: 1, ifMissing: nan}},
+	{"%s >= %v or %[1]s == nil", comparison{ifReached: 1, ifMissing: 1}},
 }

@@ -32,7 +32,6 @@ func TestLists(t *testing.T) {
 func drawWithLists(seed uint64) *script {
 	s := pickBySeed(seed, drawSnapshots, drawRollups, drawSessions)
 	s.drawLists(newDice(seed, 39))
-	s.settleSessionJudge()
 	return s
 }
 

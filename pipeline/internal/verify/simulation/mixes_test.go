@@ -37,6 +37,7 @@ func TestMixes(t *testing.T) {
 			// The judges did not expect records that count while they are far ahead of the clock.
 			3315, 5650, 5953, 9452, 28664, 30867, 52591, 61040, 93272, 234265,
 			29793, 30795, 114871, 156187, // the judge expected that a higher max_gap brings back the series that had lapsed
+			910492,     // the judge expected a series to continue from a deleted record that a change of time had moved beyond the clock
 			177334,     // the judge forgot the sink of a rollup that was removed, and came back with a resume
 			19932,      // records of sessions counted as partly late after a resume
 			15120,      // a restart found other duplicates, because the registry had learned a schema

@@ -65,7 +65,6 @@ func (s *script) hasTwoSources() bool { return len(s.spec.Sources) > 1 }
 func (s *script) hasOneSourceWithOwnSinks() bool {
 	return !s.hasTwoSources() && s.spec.Sink.Topic == ownSink
 }
-func (s *script) hasSessions() bool             { return s.spec.Window.Session > 0 }
 func (s *script) hasDevices() bool              { return s.devices != nil }
 func (s *script) hasSnapshots() bool            { return s.snapshots != nil }
 func (s *script) hasClockWindowSnapshots() bool { return s.hasSnapshots() && !s.hasSessions() }

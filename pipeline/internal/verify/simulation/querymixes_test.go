@@ -15,7 +15,7 @@ import (
 func TestMixesWithQueries(t *testing.T) {
 	report := newReport(t)
 	seeds.Run(t, seeds.Kind{
-		Count: testsize.Rounds(30, 300),
+		Count: testsize.Rounds(15, 300),
 		Stored: []uint64{
 			49,             // samples of a moved device that had the same time were not in the order of their partitions
 			145, 724, 1668, // a group that a device had left in mid-window got no empty results
@@ -80,7 +80,7 @@ func (q *queries) drawEarly(s *script) {
 	s.editions = editions{}
 	s.overResults = resultExpressions{}
 	s.fillRecords(q.dice)
-	q.revisesEdit = q.revisesEdit && s.next != nil && s.spec.Window.Session == 0 && !s.carries()
+	q.revisesEdit = q.revisesEdit && s.next != nil && !s.hasSessions() && !s.carries()
 	if q.revisesEdit {
 		*s.next = s.spec
 		s.drawRevise(q.dice, q.dice)
@@ -90,7 +90,7 @@ func (q *queries) drawEarly(s *script) {
 	}
 	if s.next != nil && q.chance(40) { // The rollout changes little but what is drawn here.
 		*s.next = s.spec
-		if s.spec.Window.Session > 0 {
+		if s.hasSessions() {
 			s.next.Window.Grace += time.Millisecond
 		}
 	}
@@ -171,7 +171,7 @@ func queryPartners() []ingredient {
 		}
 	}
 	return append(slices.Clone(ingredients), []ingredient{
-		{"sessions", func(w *world) bool { return w.script.spec.Window.Session > 0 }},
+		{"sessions", func(w *world) bool { return w.script.hasSessions() }},
 		{"empty windows", func(w *world) bool { return w.script.spec.Window.Empty }},
 		{"a column in where", func(w *world) bool { return w.script.events[tableFilter] > 0 }},
 		{"a column in group_by", func(w *world) bool { return slices.ContainsFunc(w.script.spec.GroupBy, readsTable) }},

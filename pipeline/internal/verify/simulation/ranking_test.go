@@ -13,7 +13,10 @@ import (
 func TestMixesWithRankings(t *testing.T) {
 	report := newReport(t)
 	seeds.Run(t, seeds.Kind{
-		Count:  testsize.Rounds(20, 200),
+		Count: testsize.Rounds(20, 200),
+		Stored: []uint64{
+			911624, // the judge took an empty top.per for another setting than none
+		},
 		Events: seeds.From(80, severalRankings, nullRanking, sharedRank, brokenTie, tieAgainstOrder),
 		Play: func(run *seeds.Schedule) error {
 			w := worldOf(run, func(seed uint64) *script { return drawMixed(seed, &queries{dice: newDice(seed, 110), ranks: true}) })

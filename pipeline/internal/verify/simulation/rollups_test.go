@@ -104,5 +104,9 @@ func sameButForRollups(a, b spec.Pipeline) bool {
 	b.Late = a.Late
 	b.OnError = a.OnError
 	b.Rollups = a.Rollups
+	if a.Top != nil && b.Top != nil && slices.Equal(a.Top.Per, b.Top.Per) { // DeepEqual tells an empty list from nil.
+		b.Top = new(*b.Top)
+		b.Top.Per = a.Top.Per
+	}
 	return reflect.DeepEqual(a, b)
 }

@@ -44,18 +44,21 @@ func worldOf(run *seeds.Schedule, draw func(seed uint64) *script) *world {
 }
 
 func scriptOf(run *seeds.Schedule, draw func(seed uint64) *script) (*script, error) {
-	switch {
-	case run.Stored:
+	if run.Stored {
 		return readScript(run.File)
+	}
+	s := draw(run.Seed)
+	s.settleSessionJudge()
+	switch {
 	case !*store:
-		return draw(run.Seed), nil
+		return s, nil
 	case os.Getenv("AGGRUN_SEED") == "":
 		return nil, errors.New("-store needs AGGRUN_SEED")
 	}
 	if _, err := os.Stat(run.File); err == nil {
 		return nil, fmt.Errorf("%s already holds a case: look for another seed that fails", run.File)
 	}
-	if err := writeScript(run.File, draw(run.Seed)); err != nil {
+	if err := writeScript(run.File, s); err != nil {
 		return nil, err
 	}
 	return readScript(run.File)

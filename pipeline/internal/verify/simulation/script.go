@@ -247,6 +247,8 @@ func (s *script) settleQuiet() {
 	}
 }
 
+func (s *script) hasSessions() bool { return s.spec.Window.Session > 0 }
+
 // records returns the number of records in the sources.
 func (s *script) records() (n int) {
 	for _, src := range s.sources {

@@ -24,16 +24,12 @@ func TestSessions(t *testing.T) {
 		},
 		Events: seeds.From(300, slices.Concat(sessionEvents, warningEvents(usualWarnings|stream.LateRecords))...),
 		Play: func(run *seeds.Schedule) error {
-			return report.verdict(run, worldOf(run, func(seed uint64) *script {
-				s := drawSessions(seed)
-				s.settleSessionJudge()
-				return s
-			}))
+			return report.verdict(run, worldOf(run, drawSessions))
 		},
 	})
 }
 
-// settleSessionJudge has to be called once the specs of a schedule of drawSessions are complete.
+// settleSessionJudge is called for each drawn schedule, once its specs are complete.
 //
 // A spec with other aggregates reads the log again from further back, where records that were late may count now. No
 // dead letter tells of that, so the judge needs the readings if the logs alone do not say which records are late.

@@ -195,7 +195,7 @@ func (t *tables) groupValue(name string, e *entry, at int64) string {
 
 // seriesMove reports whether a table can take a series that the spec follows from one group to another.
 func (s *script) seriesMove() bool {
-	if !slices.ContainsFunc(s.spec.GroupBy, readsTable) || s.spec.Window.Session > 0 {
+	if !slices.ContainsFunc(s.spec.GroupBy, readsTable) || s.hasSessions() {
 		return false
 	}
 	columns := s.columns()

@@ -30,7 +30,7 @@ func (s *script) drawLookups(d dice, mustEdit bool) {
 	// The planner refuses dated rows where they could take a series away unnoticed.
 	isDated := func(text string) bool { return dated || strings.Contains(text, "tariff.") }
 	followsSeries := len(s.columns())+len(s.rolledOut().columns()) > 0
-	followsInSessions := followsSeries && s.spec.Window.Session > 0
+	followsInSessions := followsSeries && s.hasSessions()
 	inWhere := d.chance(40) && !(followsSeries && isDated(where))
 	inGroups := d.chance(60) && !(followsInSessions && isDated(group))
 	inAggregates := d.chance(60) || !inGroups && !inWhere

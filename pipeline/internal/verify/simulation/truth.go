@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -222,7 +223,7 @@ func (j *judge) lostSeries(l *shardModel, w judgedWindow) []flaw {
 			if !hasValue || j.lastInHistory(l, column, group, j.series(id, r.entry)) >= r.time {
 				continue
 			}
-			excuse := j.excuseOfUpgrade(r, w)
+			excuse := cmp.Or(j.excuseOfUpgrade(r, w), j.excuseOfLostSample(r))
 			turnsOnEmpty := j.w.scripts[0].spec.Window.Empty != j.w.scripts[1].spec.Window.Empty // by a rollout or a rollback
 			if column == everyRecord && turnsOnEmpty {
 				excuse = allowance.UnknownGroup

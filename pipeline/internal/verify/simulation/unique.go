@@ -173,7 +173,7 @@ func (j *judge) countRepeat(pos checkpoint.Position, o int64) {
 	if o < pos.Checkpoint.Replay {
 		return
 	}
-	if j.s.spec.Window.Session > 0 {
+	if j.s.hasSessions() {
 		// Such a record can also make others late, so the judge of sessions goes through the whole replay again.
 		b.lostOriginals = b.lostOriginals || o < b.done
 		return

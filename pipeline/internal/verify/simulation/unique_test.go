@@ -16,7 +16,7 @@ import (
 func TestUnique(t *testing.T) {
 	report := newReport(t)
 	seeds.Run(t, seeds.Kind{
-		Count: testsize.Rounds(30, 300),
+		Count: testsize.Rounds(15, 300),
 		Stored: []uint64{
 			5773,      // a rollup that returned under shard: partition began after the last result of another partition
 			104, 5259, // faults of the judges
@@ -33,7 +33,6 @@ func TestUnique(t *testing.T) {
 func drawRepeats(seed uint64) *script {
 	s := pickBySeed(seed, drawCarry, drawRollups, drawSessions, drawSnapshots, draw, draw)
 	s.drawUnique(newDice(seed, 60))
-	s.settleSessionJudge()
 	return s
 }
 
@@ -62,7 +61,7 @@ func (s *script) drawUnique(d dice) {
 	rules := [2]*spec.Unique{rule()}
 	// Without readings, the judge of sessions cannot tell which records are late when they are read again under
 	// another grace.
-	otherGrace := !s.notesReadings && s.spec.Window.Session > 0 && s.spec.Window.Grace != s.rolledOut().spec.Window.Grace
+	otherGrace := !s.notesReadings && s.hasSessions() && s.spec.Window.Grace != s.rolledOut().spec.Window.Grace
 	if rules[1] = rules[0]; s.next != nil && !s.changesOnlyRollups() && !otherGrace && d.chance(60) {
 		rules[d.IntN(2)] = pick(d, nil, rule())
 	}

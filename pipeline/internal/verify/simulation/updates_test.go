@@ -15,7 +15,7 @@ import (
 func TestPartials(t *testing.T) {
 	report := newReport(t)
 	seeds.Run(t, seeds.Kind{
-		Count: testsize.Rounds(20, 300),
+		Count: testsize.Rounds(10, 300),
 		Stored: []uint64{
 			1030,          // ended under --until-end, since a partition began beyond an open transaction
 			2026122701610, // the judge expected that max_groups changes the fingerprint of a rollup without groups
@@ -31,7 +31,7 @@ func TestPartials(t *testing.T) {
 func TestRevisions(t *testing.T) {
 	report := newReport(t)
 	seeds.Run(t, seeds.Kind{
-		Count: testsize.Rounds(20, 300),
+		Count: testsize.Rounds(10, 300),
 		Stored: []uint64{
 			51, 74, 138, 1441, 1510, 1946, 3091, 5113, 5244, 7773, 19563,
 			2026122701033, // the judge forgot the event times of a partition that a rolled-back spec had never committed

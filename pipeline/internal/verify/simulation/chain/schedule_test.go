@@ -44,7 +44,7 @@ func TestSchedules(t *testing.T) {
 	var allowances allowance.Tally
 	defer func() { t.Log(&allowances) }()
 	seeds.Run(t, seeds.Kind{
-		Count: testsize.Rounds(60, 2000),
+		Count: testsize.Rounds(20, 2000),
 		Failed: []uint64{
 			3,         // --close-open wrote results that were ahead of the clock, and the next stage refused them
 			693, 1322, // a first stage moved the watermark ahead of the clock while a raw source was idle
@@ -67,7 +67,7 @@ func TestTroubles(t *testing.T) {
 	var allowances allowance.Tally
 	defer func() { t.Log(&allowances) }()
 	seeds.Run(t, seeds.Kind{
-		Count: testsize.Rounds(60, 1000),
+		Count: testsize.Rounds(20, 1000),
 		Failed: []uint64{
 			141, 161, // a day closed before the result came that straddles its end
 			344, 782, // a third stage did not wait for a first one whose topics were hidden

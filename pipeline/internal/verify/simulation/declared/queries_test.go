@@ -31,7 +31,7 @@ func TestSchedulesWithQueries(t *testing.T) {
 	var counted figures
 	defer counted.print()
 	seeds.Run(t, seeds.Kind{
-		Count: testsize.Rounds(40, 500),
+		Count: testsize.Rounds(20, 500),
 		Failed: []uint64{
 			4958, 7450, 13810, // --start did not notice a recreated topic if another one shared its sink
 			15109, 18665, // a restart stretched the range of a record from the future over those that were applied early

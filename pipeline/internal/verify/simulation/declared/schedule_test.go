@@ -28,7 +28,7 @@ func TestSchedules(t *testing.T) {
 	var counted figures
 	defer counted.print()
 	seeds.Run(t, seeds.Kind{
-		Count: testsize.Rounds(80, 2000),
+		Count: testsize.Rounds(30, 2000),
 		Failed: slices.Concat(failedWithoutOutliers, []uint64{
 			38, 398, // the schedule ended before the delay that a worker had learned from stragglers
 			5, 46, // a record from the future never found its next neighbour, because the gate had looked at that

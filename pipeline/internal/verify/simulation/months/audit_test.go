@@ -35,7 +35,7 @@ func (s *shard) auditWindows(size int, records []*record) error {
 		if !s.lacksWindow(size, r) {
 			continue
 		}
-		hasLeft := r.partition.Topic == secondTopic && r.at < s.named[size].left
+		hasLeft := r.partition.Topic == secondTopic && s.timeWhenRead(r) < s.named[size].left
 		if !r.unread[size] && !hasLeft && !s.movedBack(size, r) {
 			return fmt.Errorf("%s: no window has the record of %s in %v, and none was named as skipped",
 				sinks[size], moment(r.at), r.partition)

@@ -20,7 +20,7 @@ const (
 	reachOfEstimate  = "reach: start-estimated after the last lost record, until the moment of the start"
 	reachOfMaxGap    = "reach: windows-uncertain for max_gap after a change of max_gap or an added counter"
 	reachOfBaselines = "reach: windows-uncertain for max_gap after series have started over"
-	reachOfNoSeries  = "reach: windows-uncertain for max_gap after any change, if no series is stored yet"
+	reachOfNoSeries  = "reach: windows-uncertain for max_gap after any change, if some counter has no stored series yet"
 	reachOfWithin    = "reach: repeats-missed for unique.within after a start"
 	reachOfWindows   = "reach: a warning until the end of the window that the spec had before a change of windows"
 
@@ -134,7 +134,7 @@ func (o *operator) noteFaultsOfStart(s *shard, positions []checkpoint.Position) 
 		if mayLackRows && o.wanted.within != 0 {
 			all.noteWithReach(stream.RepeatsMissed, now, now+o.wanted.within, reachOfWithin)
 		}
-		if reach := o.whySeriesAreUncertain(positions); reach != "" {
+		if reach := o.whySeriesAreUncertain(positions, s.written[size]); reach != "" {
 			// If the present window is skipped, the series lack their samples until it ends.
 			lastMissed := now
 			for i := range positions {
@@ -143,6 +143,10 @@ func (o *operator) noteFaultsOfStart(s *shard, positions []checkpoint.Position) 
 				}
 			}
 			all.noteWithReach(stream.WindowsUncertain, now, lastMissed+o.wanted.maxGap, reach)
+			if reach == reachOfMaxGap && hasLost { // The open window may continue under the former max_gap.
+				_, end := o.wanted.window(size, now)
+				all.noteWithReach(stream.WindowsUncertain, now, end, reach)
+			}
 		}
 	}
 }
@@ -182,8 +186,8 @@ func (o *operator) mayChangeTimes() bool {
 }
 
 // whySeriesAreUncertain returns the reach of a start after which the next sample of a series may lack the one before,
-// or "" if all series continue.
-func (o *operator) whySeriesAreUncertain(positions []checkpoint.Position) string {
+// or "" if all series continue. inSink has the windows that the shard has written in one size.
+func (o *operator) whySeriesAreUncertain(positions []checkpoint.Position, inSink []written) string {
 	// The hashes in a commit cannot tell a change of max_gap from one of empty together with another limit.
 	seemsOtherGap := o.changes(func(v version) any { return v.empty }) && o.has(otherLimits)
 	hasOtherGap := o.changes(func(v version) any { return v.maxGap })
@@ -195,10 +199,21 @@ func (o *operator) whySeriesAreUncertain(positions []checkpoint.Position) string
 		return reachOfMaxGap
 	case o.has(otherRows | otherFrame | newRollup | mishap), o.wanted.byPartition && o.changes(func(v version) any { return v.second }):
 		return reachOfBaselines
-	case o.changesAnything() && slices.ContainsFunc(positions, hasNoSeries):
+	case o.changesAnything() && (slices.ContainsFunc(positions, hasNoSeries) || o.hasCounterSince(inSink)):
 		return reachOfNoSeries // The start cannot tell which counters the old version had.
 	}
 	return ""
+}
+
+// hasCounterSince reports whether the version that is starting has a counter that the last of some windows was written
+// without. Series are stored when a window is written, so that counter has none yet.
+func (o *operator) hasCounterSince(inSink []written) bool {
+	if len(inSink) == 0 {
+		return false
+	}
+	writer := inSink[len(inSink)-1].by
+	isNew := func(out output) bool { return out.function == "increase" && !writer.computes(out.meaning) }
+	return slices.ContainsFunc(o.wanted.outputs, isNew)
 }
 
 // hasNoSeries reports whether some window size of a position has counters, but no stored sample of any.

@@ -183,7 +183,7 @@ func (e *expectation) any(is func(*deployment) bool) bool { return slices.Contai
 func (e *expectation) ofTopic(r *record) share {
 	hasLeft := r.partition.Topic == secondTopic && !e.by.second
 	switch {
-	case hasLeft && (r.owed == 0 || e.leftBeforeRollup(e.size, r)):
+	case hasLeft && (r.owed == 0 || e.leftBeforeRollup(e.size, r) || !e.holds(e.timeWhenRead(r))):
 		return out
 	case r.partition.Topic == secondTopic && r.at < e.left && e.warnsOf(stream.WindowsPartial):
 		return doubtful

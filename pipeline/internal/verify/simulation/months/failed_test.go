@@ -72,6 +72,8 @@ var failures = []struct {
 		1982,      // the judge did not know that a shard which returns without offsets resumes from its sink
 		829, 2261, // the judge did not know that a complete mirror cannot be told from one that lacks rows
 		1135, 2889, // nor that a topic which begins after the first result looks like a mirror
+		910479, // a change of time moved the records of a topic that had left, but only for the judge
+		910734, // the judge did not know that a counter has no stored series until a window is written with it
 	}},
 }
 

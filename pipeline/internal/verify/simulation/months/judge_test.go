@@ -76,6 +76,17 @@ func (j *judge) since(t int64) []*deployment {
 	return j.history[max(sort.Search(len(j.history), func(i int) bool { return j.history[i].began >= t })-1, 0):]
 }
 
+// timeWhenRead returns the event time of a record under the last version that had its topic. A change of time does not
+// move the records of a topic that is no longer read.
+func (j *judge) timeWhenRead(r *record) int64 {
+	for _, d := range slices.Backward(j.history) {
+		if slices.Contains(d.topics(), r.partition.Topic) {
+			return r.eventTime(d.timed)
+		}
+	}
+	return r.at
+}
+
 func (j *judge) between(start, end int64) []*record {
 	search := func(t int64) int {
 		return sort.Search(len(j.records), func(i int) bool { return j.records[i].at >= t })

@@ -42,6 +42,9 @@ func (e entry) variable() string {
 	return fmt.Sprint("AGGRUN_SEED=", e.seed)
 }
 
+// quickFailures is how many of the schedules that have failed before are played by a plain `go test`.
+const quickFailures = 4
+
 // choose reads the environment. folder has the stored schedules of the kind.
 func choose(k Kind, folder string, now time.Time) (*choice, error) {
 	onlyStored := os.Getenv("AGGRUN_STORED") != ""
@@ -85,9 +88,13 @@ func choose(k Kind, folder string, now time.Time) (*choice, error) {
 	for _, seed := range k.Failed {
 		c.seeds = append(c.seeds, entry{seed: seed})
 	}
+	if os.Getenv("AGGRUN_TEST_LONG") == "" && os.Getenv("AGGRUN_SEEDS") == "" {
+		c.seeds = c.seeds[max(len(c.seeds)-quickFailures, 0):]
+	}
 	c.description = fmt.Sprintf("%d seeds that have failed before", len(c.seeds))
-	c.addRange(first, fixed, k.Failed)
-	c.addRange(firstOfDay(now), daily, k.Failed)
+	played := slices.Clone(c.seeds)
+	c.addRange(first, fixed, played)
+	c.addRange(firstOfDay(now), daily, played)
 	return c, nil
 }
 
@@ -95,13 +102,13 @@ func (c *choice) fileOf(seed uint64) string {
 	return filepath.Join(c.folder, fmt.Sprintf("%d.json.gz", seed))
 }
 
-func (c *choice) addRange(first, n uint64, played []uint64) {
+func (c *choice) addRange(first, n uint64, played []entry) {
 	if n == 0 {
 		return
 	}
 	c.description += fmt.Sprintf(", seeds %d to %d", first, first+n-1)
 	for seed := first; seed < first+n; seed++ {
-		if !slices.Contains(played, seed) {
+		if !slices.Contains(played, entry{seed: seed}) {
 			c.seeds = append(c.seeds, entry{seed: seed})
 		}
 	}

@@ -39,7 +39,8 @@ import (
 type Kind struct {
 	// Count is how many seeds are played unless AGGRUN_SEEDS is set.
 	Count int
-	// Failed lists the seeds that have ever failed. They are played at every size, before the others.
+	// Failed lists the seeds that have ever failed. They are played before the others. A plain `go test` plays only the
+	// last few, and AGGRUN_TEST_LONG or AGGRUN_SEEDS makes it play all.
 	Failed []uint64
 	// Stored is like Failed for a kind that keeps these schedules in files, so that they outlive a change of the draw.
 	// A seed that is also in the chosen range is played twice: as it was stored, and as it is drawn today.
