@@ -184,6 +184,7 @@ func TestWithdrawAfterAChangeOfGroups(t *testing.T) {
 		w.wantBackfill(byID, withdrawing, 3, 3)
 		w.wantStanding("out-updates", "a 0-1", "a 1-2", "a 24-25")
 		w.wantBackfill(byID, withdrawing, 0, 0)
+		w.wantBackfill(byID, BackfillRequest{Mode: BackfillOnlyMissing}, 0, 0)
 	})
 }
 
@@ -221,6 +222,15 @@ func TestWithdraw(t *testing.T) {
 		w.wantBackfill(grouped("id", "3h", ""), request, 3, 1)
 		w.wantStanding("out", "a 0-6", "a 3-6", "a 6-9", "a 9-12")
 	}))
+	t.Run("a result from before the updates topic is withdrawn there too", virtually(func(t *testing.T) {
+		w := hourlyWorld(t, 1)
+		w.mustRun(grouped("id", "1h", ""))
+		w.wantBackfill(grouped("site", "1h", ", updates: {every: 1m}"), withdrawing, 1, 1)
+		isTombstone := func(r *kgo.Record) bool { return r.Value == nil && nameOf(r) == "a 0-1" }
+		if !slices.ContainsFunc(w.inOrder("out-updates"), isTombstone) {
+			t.Error("the updates topic has no tombstone")
+		}
+	}))
 	t.Run("group_by is removed", virtually(func(t *testing.T) {
 		w := hourlyWorld(t, 1)
 		w.mustRun(grouped("id", "1h", ""))
@@ -256,6 +266,16 @@ func TestWithdraw(t *testing.T) {
 		w.wantLog(w.wantBackfill(grouped("site", "1h", ""), withdrawing, 3, 0), "and may be right")
 		w.wantBackfill(grouped("site", "1h", ""), withdrawing, 3, 3, completeFrom(onApril(1, 2)))
 		w.wantStanding("out", "a 0-1", "a 1-2", "s 2-3", "s 3-4", "s 4-5")
+	}))
+	t.Run("such a window keeps them even if it has no result now", virtually(func(t *testing.T) {
+		w := newWorld(t, 1, nil)
+		w.create("t1", map[string]string{"retention.ms": "-1"})
+		w.putEvery("t1", onApril(1, 0), time.Hour, 5)
+		text := grouped("id", "1h", "")
+		w.mustRun(text)
+		w.deleteBefore("t1", 1)
+		filtered := strings.Replace(text, "format: json", `format: json, where: 'id != "a"'`, 1)
+		w.wantLog(w.wantBackfill(filtered, withdrawing, 0, 0), "perhaps because of retention")
 	}))
 	t.Run("a window in which a result is kept keeps its leftovers", virtually(func(t *testing.T) {
 		text := grouped("id", "1h", "")

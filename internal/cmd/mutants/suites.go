@@ -24,6 +24,8 @@ var suites = []suite{
 	{"chain", "testdata/mutants/chain", huntChain},
 	{"unique", "testdata/mutants/unique", huntUnique},
 	{"client", "testdata/mutants/client", huntClient},
+	{"withdrawals", "testdata/mutants/withdrawals", huntWithdrawals},
+	{"export", "testdata/mutants/export", huntExport},
 	{"expressions", "testdata/mutants/expressions", huntExpressions},
 }
 
@@ -112,6 +114,18 @@ func huntClient(m mutant) (hunt, error) {
 	}
 	pkg, err := packageOf(test, "pipeline/kafka", "pipeline/internal/*/*")
 	return hunt{pkg: pkg, attempts: []attempt{{test, nil, regexp.MustCompile(regexp.QuoteMeta(says))}}}, err
+}
+
+// huntWithdrawals runs the tests of withdrawals on the embedded broker, unless the hint Test names another one there.
+func huntWithdrawals(m mutant) (hunt, error) {
+	tests := cmp.Or(m.hints["Test"], "TestWithdraw.*|TestTombstones.*")
+	return hunt{pkg: "pipeline/kafka", attempts: []attempt{{tests, nil, violation}}}, nil
+}
+
+// huntExport runs all tests of the feed, which copies results to a model of the table. The statements for PostgreSQL have
+// no mutants, because only the check export runs them.
+func huntExport(mutant) (hunt, error) {
+	return hunt{pkg: "pipeline/internal/export/feed", attempts: []attempt{{"Test.*", nil, violation}}}, nil
 }
 
 // packageOf returns the first package that has a test.

@@ -96,14 +96,19 @@ func (w *world) open(target table.Target) (*Feed, error) {
 	return Open(w.t.Context(), Config{Target: target, Log: w, Store: w, Observer: w, Slots: make(chan struct{}, 1), Start: start})
 }
 
+func (w *world) mustOpen(target table.Target) *Feed {
+	w.t.Helper()
+	f, err := w.open(target)
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	return f
+}
+
 // export copies all that the topics have with a new Feed.
 func (w *world) export(target table.Target) {
 	w.t.Helper()
-	f, err := w.open(target)
-	if err == nil {
-		err = f.CatchUp(w.t.Context())
-	}
-	if err != nil {
+	if err := w.mustOpen(target).CatchUp(w.t.Context()); err != nil {
 		w.t.Fatal(err)
 	}
 }

@@ -60,6 +60,89 @@ func TestWithdrawalSparesTheResultThatHasReplacedIt(t *testing.T) {
 	}
 }
 
+func TestResultThatIsWithdrawnInItsBatchStillRemovesTheOneBefore(t *testing.T) {
+	w := newWorld(t)
+	target := targetWith(t, "window: 1h")
+	short := ofHour("in", 1, 1)
+	long := version{key: "in", start: firstHour, end: short.end, count: 2}
+	w.produce(short.record(sinkTopic, ""))
+	w.export(target)
+	w.want("1 final")
+	w.produce(long.record(sinkTopic, "", backfilled, overwrites))
+	w.produce(long.tombstone(sinkTopic))
+	w.export(target)
+	w.want()
+}
+
+// An open transaction of another writer can hide a result in the sink while its tombstone is visible in the updates topic.
+func TestWithdrawalWaitsForItsResultInTheSink(t *testing.T) {
+	w := newWorld(t)
+	target := targetWith(t, "window: 1h, group_by: g, updates: 1s")
+	f := w.mustOpen(target)
+	if err := f.CatchUp(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	result := ofHour("[1]", 0, 1)
+	w.hidden[stream.Partition{Topic: sinkTopic, ID: w.produce(result.record(sinkTopic, ""))}] = 0
+	w.produce(result.tombstone(sinkTopic, hasTwin))
+	w.produce(result.tombstone(updatesTopic))
+	requests := 0
+	w.meddle = func() error {
+		if requests++; requests > 25 { // A round that does not wait has ended by then.
+			clear(w.hidden)
+		}
+		return nil
+	}
+	if err := f.CatchUp(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	clear(w.hidden)
+	w.export(target)
+	w.want()
+}
+
+func TestFailureAfterAFullBatchLosesNothing(t *testing.T) {
+	w := newWorld(t)
+	target := targetWith(t, "window: 1h, group_by: g")
+	w.topics[sinkTopic] = Topic{"a", 1}
+	w.fetchSize = 2 * batchRows
+	id := stream.Partition{Topic: sinkTopic}
+	for window := range batchRows + 2 { // They are of one transaction, so no marker lies between them.
+		r := ofHour("[1]", window, 1).record(sinkTopic, "")
+		r.Offset = int64(window)
+		w.logs[id] = append(w.logs[id], r)
+	}
+	f := w.mustOpen(target)
+	w.meddle = func() error {
+		if len(w.rows) > 0 {
+			return errLost
+		}
+		return nil
+	}
+	if err := f.CatchUp(t.Context()); !errors.Is(err, errLost) || len(w.rows) != batchRows {
+		t.Fatalf("got %v after %d rows, want a lost connection after one batch", err, len(w.rows))
+	}
+	w.meddle = func() error { return nil }
+	w.export(target)
+	if len(w.rows) != batchRows+2 {
+		t.Errorf("the table has %d rows, want %d", len(w.rows), batchRows+2)
+	}
+}
+
+func TestRestoredDatabaseIsNoticedWithoutNewResults(t *testing.T) {
+	w := newWorld(t)
+	f := w.mustOpen(targetWith(t, "window: 1h"))
+	backup := w.clone()
+	w.produce(ofHour("in", 0, 1).record(sinkTopic, ""))
+	if err := errors.Join(f.CatchUp(t.Context()), f.Verify(t.Context())); err != nil {
+		t.Fatal(err)
+	}
+	w.database = backup
+	if err := f.Verify(t.Context()); !errors.Is(err, ErrStale) {
+		t.Errorf("got %v, want %v", err, ErrStale)
+	}
+}
+
 func TestBackfillIsLoadedIfItsTwinHasExpired(t *testing.T) {
 	for _, followsLone := range []bool{false, true} {
 		w := newWorld(t)
