@@ -61,6 +61,8 @@ trap 'exit 143' TERM
 export PYTHONUNBUFFERED=1 # Python would lose its buffered output when it is stopped.
 export GO=${GO:-go}
 go() { command "$GO" "$@"; }
+# A hang leaves a dump of goroutines only if Go ends the test before the nightly job is ended. TIMEOUT=0 sets no limit.
+: "${TIMEOUT:=80m}"
 : "${GOLANGCI:=$GO run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0}"
 : "${GOVULNCHECK:=$GO run golang.org/x/vuln/cmd/govulncheck@v1.9.0}"
 : "${ACTIONLINT:=$GO run github.com/rhysd/actionlint/cmd/actionlint@v1.7.7}"
@@ -72,9 +74,8 @@ export COMPOSE=${COMPOSE:-$GO run github.com/compose-spec/compose-go/v2/cmd@v2.1
 trial() { "$TRIALS" "$@" --binary "$AGGRUN" --python "$PYTHON"; }
 python() { PYTHONPATH=$PWD/.ci/real "$PYTHON" "$@"; }
 mutants() { AGGRUN_TEST_LONG=1 go run ./internal/cmd/mutants -only "${ONLY:-*}" -part "${PART:-1/1}" "$@"; }
-# The hash of the commit chooses one of several parts, so that successive commits cover all of them. There are 32
-# unless a number is given. A check that takes a sample of mutants needs at least that many, because an empty one fails.
-sample() { echo "$((0x$(git rev-parse HEAD | cut -c1-4) % ${1:-32} + 1))/${1:-32}"; }
+# The hash of the commit chooses one of several parts, so that successive commits cover all of them.
+sample() { echo "$((0x$(git rev-parse HEAD | cut -c1-4) % $1 + 1))/$1"; }
 # seeds N makes the simulators play the slice $PART of the seeds below N.
 seeds() {
 	local part=${PART:-1/1}

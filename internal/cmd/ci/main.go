@@ -19,6 +19,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"flag"
 	"fmt"
 	"io"
@@ -49,11 +50,14 @@ func main() {
 		}
 		return
 	}
-	chosen, err := choose(checks, *size, flag.Args())
-	if *partName != "" {
-		if flag.NArg() > 0 {
-			log.Fatal("give either a part or the names of checks")
-		}
+	var chosen []check
+	var err error
+	switch {
+	case *partName == "":
+		chosen, err = choose(checks, *size, flag.Args())
+	case flag.NArg() > 0:
+		err = errors.New("give either a part or the names of checks")
+	default:
 		*size = full
 		chosen, err = checksOfPart(checks, *partName)
 	}

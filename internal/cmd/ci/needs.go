@@ -32,8 +32,6 @@ var (
 	failpoints = &need{"aggrun-failpoints", `go build -tags failpoints -o "$WORK/" ./cmd/aggrun; echo "export FAILPOINTS=$WORK/aggrun"`}
 	// OLD=PATH names another program.
 	older = &need{"older-release", `path=${OLD:-$(.ci/real/release ` + lastRelease + `)}; echo "export OLD=$path"`}
-	// This is for the cases that depend on the former default of max_groups, whichever release is the last.
-	formerLimit = &need{"release-0.4.0", `path=$(.ci/real/release ` + fewerGroups + `); echo "export OLD_0_4=$path"`}
 )
 
 // withRelease returns a command that runs another one with the program of an earlier release in $OLD.

@@ -41,11 +41,11 @@ func (r *runner) ended(o outcome, output string) {
 // summarize prints the time of each step, and reports whether none has failed.
 func (r *runner) summarize(checks []check) (passed bool) {
 	slices.SortStableFunc(r.outcomes, func(a, b outcome) int { return cmp.Compare(a.start, b.start) })
-	r.say("%-22s %7s %7s\n", "step", "start", "took")
+	r.say("%-22s %7s %7s %7s\n", "step", "start", "took", "CPU")
 	passed = true
 	var again []string
 	for _, o := range r.outcomes {
-		r.say("%-22s %7s %7s  %s\n", o.name, clock(o.start), clock(o.took), o.verdict())
+		r.say("%-22s %7s %7s %7s  %s\n", o.name, clock(o.start), clock(o.took), clock(o.cpu), o.verdict())
 		if o.verdict() != "FAILED" {
 			continue
 		}

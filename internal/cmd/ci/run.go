@@ -39,6 +39,7 @@ type runner struct {
 type outcome struct {
 	name        string
 	start, took time.Duration
+	cpu         time.Duration // of its command and of the processes that this has waited for, so not of a shared Kafka
 	err         error
 }
 
@@ -171,7 +172,11 @@ func (r *runner) stop(k *kafka) {
 // step runs a command with a log and a work folder of its name, records the outcome, and returns the output.
 func (r *runner) step(ctx context.Context, name, command string, p pace, env []string) (string, error) {
 	o, work := outcome{name: name, start: time.Since(r.began)}, filepath.Join(r.dir, name)
-	o.err = r.logged(shell(ctx, command, p, slices.Concat(env, []string{"WORK=" + work})), command, work)
+	cmd := shell(ctx, command, p, slices.Concat(env, []string{"WORK=" + work}))
+	o.err = r.logged(cmd, command, work)
+	if ended := cmd.ProcessState; ended != nil {
+		o.cpu = ended.UserTime() + ended.SystemTime()
+	}
 	if o.err != nil && ctx.Err() != nil {
 		o.err = context.Cause(ctx)
 	}

@@ -17,24 +17,24 @@ var ofTests = []check{
 	},
 	{
 		name: "test-long", doc: "every random case and every slow test; small: fewer random cases, and only the tests that no other check runs in full", pace: alone, ownParts: 1,
-		small: `AGGRUN_TEST_CAPPED=1 go run ./internal/cmd/longtests -skip '` + playedElsewhere + `'`,
+		small: `AGGRUN_TEST_CAPPED=1 go run ./internal/cmd/longtests -skip '` + playedElsewhere + `|` + ofExhaustiveMode + `'`,
 		full:  `AGGRUN_TEST_LONG=1 go test -timeout 30m ./...`,
 	},
 	{
-		name: "race", doc: "the race detector; small: the quick tests of the packages that have goroutines, and a third of those of pipeline/kafka", pace: alone, ownParts: 1,
-		small: `AGGRUN_TEST_PART=$(sample 3) go test -race -timeout 20m ./pipeline/kafka ./pipeline/internal/broker/... ./pipeline/internal/offline/eval ./pipeline/results ./embedded ./dashboard/... ./cmd/aggrun/internal/...
+		name: "race", doc: "the race detector on the packages that have goroutines; small: the quick tests of those in a worker, and of pipeline/kafka only a sixth", pace: alone, ownParts: 1,
+		small: `AGGRUN_TEST_PART=$(sample 6) go test -race -timeout 20m ` + inWorker + `
 			AGGRUN_TEST_LONG=1 go test -race -run 'TestEndToEnd(Workers|Reload|Listen)$' ./cmd/aggrun`,
-		full: `AGGRUN_TEST_LONG=1 go test -race -timeout 90m ./...`,
+		full: `AGGRUN_TEST_LONG=1 go test -race -timeout "$TIMEOUT" ` + inWorker + ` ` + otherGoroutines,
 	},
 	{
 		name: "faults", doc: "N seeds of the real client on an embedded broker that fails", pace: alone, ownParts: 1,
 		small: `AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-50} go test -count=1 -v -run TestFaults -timeout 30m ./pipeline/kafka/faults`,
-		full:  `AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-100} go test -count=1 -v -run TestFaults -timeout 120m ./pipeline/kafka/faults`,
+		full:  `AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-100} go test -count=1 -v -run TestFaults -timeout "$TIMEOUT" ./pipeline/kafka/faults`,
 	},
 	{
 		name: "repairs", doc: "N random schedules of revisions and backfills on an embedded broker, with changed specs and lost records", pace: alone, ownParts: 1,
-		small: `AGGRUN_SEEDS=${N:-50} go test -count=1 -run 'TestRandomRepairs|TestRandomQueries' ./pipeline/kafka`,
-		full:  `AGGRUN_SEEDS=${N:-2000} go test -count=1 -run 'TestRandomRepairs|TestRandomQueries' -timeout 120m ./pipeline/kafka`,
+		small: `AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-40} go test -count=1 -run 'TestRandomRepairs|TestRandomQueries' ./pipeline/kafka`,
+		full:  `AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-2000} go test -count=1 -run 'TestRandomRepairs|TestRandomQueries' -timeout "$TIMEOUT" ./pipeline/kafka`,
 	},
 	{
 		name: "error-codes", doc: "each error code of brokers and registries at each request; small: at the request that commits", pace: alone,
@@ -180,10 +180,8 @@ var onKafka = []check{
 	script("spans", "window.from with kills, against Python; full: also how soon live results follow", "--kills 3 --exposures 5 history", ""),
 	{
 		name: "snapshots", doc: "a month over a source that keeps two days, lost state, older releases; CHECKS=restart takes one part", pace: waiting, kafka: oneBroker,
-		needs: append([]*need{older, formerLimit}, forPython...),
-		small: `python .ci/snapshots/check.py --kills 2 ${CHECKS:-month lost releases}
-			[[ -z ${CHECKS:-} ]] || exit 0
-			OLD=$OLD_0_4 OLD_MAX_GROUPS=10000 python .ci/snapshots/check.py releases`,
+		needs: append([]*need{older}, forPython...),
+		small: `python .ci/snapshots/check.py --kills 2 ${CHECKS:-month lost releases}`,
 		full: `python .ci/snapshots/check.py ${CHECKS:-}
 			[[ -z ${CHECKS:-} ]] || exit 0
 			export OLD_MAX_GROUPS=10000
@@ -192,10 +190,10 @@ var onKafka = []check{
 			` + withRelease(beforeSnapshots, `python .ci/snapshots/check.py releases`),
 	},
 	{
-		name: "memory-limit", doc: "under 512 MB, a pipeline that groups by a random id stops and its neighbour loses nothing; an upgrade from 0.4.0 raises max_groups; full: other kinds of state too", pace: alone, kafka: oneBroker, part: "measurements",
-		needs: append([]*need{formerLimit}, forPython...),
-		small: `python .ci/memory/check.py groups growth upgrade`,
-		full:  `python .ci/memory/check.py`,
+		name: "memory-limit", doc: "under 512 MB, a pipeline that groups by a random id stops and its neighbour loses nothing; full: also other kinds of state, and an upgrade from 0.4.0 that raises max_groups", pace: alone, kafka: oneBroker, part: "measurements",
+		needs: forPython,
+		small: `python .ci/memory/check.py groups growth`,
+		full:  `OLD_0_4=$(.ci/real/release ` + fewerGroups + `); export OLD_0_4; python .ci/memory/check.py`,
 	},
 	{
 		name: "month", doc: "a month on a source of two days goes through an upgrade, six changes of the spec, a new partition and a kill; full: also from the two releases before", pace: waiting, kafka: oneBroker,
@@ -265,7 +263,7 @@ var ofCode = []check{
 		`go vet ./...
 			go vet -tags secure,failpoints ./cmd/aggrun
 			go vet -tags postgres ./pipeline/internal/export/postgres
-			go vet -tags purego ./functions ./pipeline/internal/format/scan ./pipeline/internal/broker/batchsnappy
+			go vet -tags purego `+withAssembly+`
 			go vet -tags sqlite ./pipeline/internal/verify/sqlcheck
 			unformatted=$(files '*.go' | xargs gofmt -l)
 			[[ -z $unformatted ]] || { echo "not gofmt-ed: $unformatted"; exit 1; }`),
@@ -277,13 +275,13 @@ var ofCode = []check{
 		`$GOLANGCI run ./...`),
 	{
 		name: "mutants", doc: "seeded bugs of the protocol, which the simulator has to catch (ONLY=hop-*, PART=2/4)", pace: computing, ownParts: 3,
-		small: `PART=${PART:-$(sample)} mutants protocol spans`,
-		full:  `mutants protocol spans unique`,
+		full:     `mutants protocol spans unique`,
+		onlyFull: mutantsAtNight,
 	},
 	{
-		name: "client-mutants", doc: "seeded bugs of the client, which a named test or some of 40 seeds have to catch", pace: waiting, ownParts: 3,
-		small: `PART=${PART:-$(sample)} mutants client`,
-		full:  `mutants client`,
+		name: "client-mutants", doc: "seeded bugs of the client, of withdrawals and of the export, which their tests have to catch", pace: waiting, ownParts: 3,
+		full:     `mutants client withdrawals export`,
+		onlyFull: mutantsAtNight,
 	},
 	{
 		name: "otlp", doc: "a million OTLP records, half of them damaged, against OpenTelemetry's own definitions", pace: computing,
@@ -297,28 +295,30 @@ var ofCode = []check{
 		full:  `export AGGRUN_TEST_LONG=1; seeds "${N:-20000}"; ` + simulate,
 	},
 	{
-		name: "months", doc: "N simulated schedules of months with an operator, and seeded bugs that they have to catch", pace: computing, ownParts: 1,
-		small: `export AGGRUN_SEEDS=${N:-1000} PART=${PART:-$(sample)}; ` + months,
-		full:  `export AGGRUN_SEEDS=${N:-20000}; ` + months,
+		name: "months", doc: "N simulated schedules of months with an operator; full: also seeded bugs that they have to catch", pace: computing, ownParts: 1,
+		small: `export AGGRUN_SEEDS=${N:-1000}; ` + months,
+		full:  `export AGGRUN_SEEDS=${N:-20000}; ` + months + `; mutants months`,
 	},
 	{
-		name: "chain", doc: "N simulated schedules of two and three stages, and seeded bugs that they have to catch", pace: computing, ownParts: 1,
-		small: `export AGGRUN_SEEDS=${N:-1000} PART=${PART:-$(sample)}; ` + chain,
-		full:  `export AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-20000}; ` + chain,
+		name: "chain", doc: "N simulated schedules of two and three stages; full: also seeded bugs that they have to catch", pace: computing, ownParts: 1,
+		small: `export AGGRUN_SEEDS=${N:-1000}; ` + chain,
+		full:  `export AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-20000}; ` + chain + `; mutants chain`,
 	},
 	{
 		name: "fresh-seeds", doc: "N schedules of each kind whose seeds follow the date; it prints the command that repeats a failure", pace: computing, byChance: true,
 		full: `export AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=0 AGGRUN_DAILY_SEEDS=${N:-2000}
-			go test -count=1 -v -run '` + simulatedTests + `|TestSchedules|TestTroubles|TestOperator' -timeout 80m ./pipeline/internal/verify/simulation/...`,
+			go test -count=1 -v -run '` + simulatedTests + `|TestSchedules|TestTroubles|TestOperator' -timeout "$TIMEOUT" ./pipeline/internal/verify/simulation/...`,
 		onlyFull: "its verdict depends on the day, and not only on the commit",
 	},
 	{
-		name: "expressions", doc: "N random pipelines against SQLite, and seeded bugs that this has to catch", pace: computing,
+		name: "expressions", doc: "N random pipelines against SQLite; full: also seeded bugs that this has to catch", pace: computing,
 		small: `export AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-2500}; ` + expressions,
-		full:  `export AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-20000}; ` + expressions,
+		full:  `export AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-20000}; ` + expressions + `; mutants expressions`,
 	},
 	sameSizes(check{name: "failpoints", doc: "the tests of the build that fails on demand", pace: waiting},
 		`AGGRUN_TEST_LONG=1 go test -count=1 -tags failpoints -run 'TestParseFailure|TestFailingClient' ./cmd/aggrun`),
+	sameSizes(check{name: "purego", doc: "the tests of the code that replaces assembly on other processors", pace: computing},
+		`go test -tags purego `+withAssembly),
 	sameSizes(check{name: "site", doc: "the manual builds as a site, with no broken link or anchor and with every page in the navigation", pace: computing},
 		`.ci/site/run test; .ci/site/run build "$WORK"`),
 	sameSizes(check{name: "workflows", doc: "actionlint on the workflows of GitHub", pace: computing},
@@ -345,32 +345,42 @@ var ofCode = []check{
 	},
 	{
 		name: "exhaustive", doc: "every run of small schedules of the protocol, within two faults and with these SWITCHES", pace: computing, ownParts: 1,
-		full:     `AGGRUN_TEST_LONG=1 AGGRUN_EXHAUSTIVE=1 AGGRUN_SWITCHES=${SWITCHES:-} go test -count=1 -v -run TestExhaustive -timeout 240m ./pipeline/internal/verify/simulation`,
-		onlyFull: "it takes an hour or more; test-long tries the runs with one fault",
+		full:     `AGGRUN_TEST_LONG=1 AGGRUN_EXHAUSTIVE=1 AGGRUN_SWITCHES=${SWITCHES:-} go test -count=1 -v -run TestExhaustive -timeout "$TIMEOUT" ./pipeline/internal/verify/simulation`,
+		onlyFull: "it takes an hour or more; `test` tries the runs of one schedule with one fault",
 	},
 }
+
+// These are the packages for the race detector. The core has no goroutines, so there it would only repeat test-long.
+const (
+	inWorker        = `./pipeline/kafka ./pipeline/internal/broker/{cluster,guard,member} ./dashboard`
+	otherGoroutines = `./cmd/aggrun/... ./connect ./dashboard/page ./embedded ./pipeline/{records,results,kafka/faults} ./pipeline/internal/{broker,export}/... ./pipeline/internal/offline/eval ./spec`
+)
+
+const mutantsAtNight = "it checks the tests and not aggrun, and compiles them again for each bug; mutants-apply keeps the patches up to date"
+
+const withAssembly = `./functions ./pipeline/internal/format/scan ./pipeline/internal/broker/batchsnappy`
 
 // exportScript begins the command for a script of .ci/export, which also imports from the checks of databases and stages.
 const exportScript = `set -f; PYTHONPATH=.ci/real:.ci/databases:.ci/stages "$PYTHON" .ci/export/`
 
 const simulatedTests = `TestSimulate|TestSnapshots|TestCarry|TestRollups|TestLists|TestSessions|TestUnique|TestPartials|TestRevisions|TestMixes|TestUpgrades|TestCuts|TestExpiredChanges`
 
-// playedElsewhere matches the tests of which the checks simulate, months and chain play at least as many seeds, and the
-// end-to-end tests, which e2e-real and e2e-2.8 run.
-const playedElsewhere = `/cmd/aggrun\.TestEndToEnd|/simulation\.(` + simulatedTests + `)|/months\.TestOperator$|/chain\.(TestSchedules|TestTroubles)$|/declared\.(TestSchedulesWithQueries|TestMixes)$`
+// playedElsewhere matches the tests of which the checks faults, repairs, simulate, months and chain play at least as many
+// seeds, and the end-to-end tests, which e2e-real and e2e-2.8 run.
+const playedElsewhere = `/cmd/aggrun\.TestEndToEnd|/faults\.TestFaults$|/kafka\.TestRandom(Repairs|Queries)$|/simulation\.(` + simulatedTests + `)|/months\.TestOperator$|/chain\.(TestSchedules|TestTroubles)$|/declared\.(TestSchedulesWithQueries|TestMixes)$`
 
-const simulate = `go test -count=1 -v -run '` + simulatedTests + `' -timeout 180m ./pipeline/internal/verify/simulation
+// ofExhaustiveMode matches the tests of the simulator's exhaustive mode. A commit plays them only in their quick size.
+const ofExhaustiveMode = `/simulation\.Test(Exhaustive|Fingerprint)`
+
+const simulate = `go test -count=1 -v -run '` + simulatedTests + `' -timeout "$TIMEOUT" ./pipeline/internal/verify/simulation
 			go test -count=1 -v -timeout 60m ./pipeline/internal/verify/simulation/declared`
 
-const months = `go test -count=1 -v -timeout 60m ./pipeline/internal/verify/simulation/months
-			mutants months`
+const months = `go test -count=1 -v -timeout 60m ./pipeline/internal/verify/simulation/months`
 
-const chain = `go test -count=1 -v -timeout 60m ./pipeline/internal/verify/simulation/chain
-			mutants chain`
+const chain = `go test -count=1 -v -timeout 60m ./pipeline/internal/verify/simulation/chain`
 
 const expressions = `.ci/real/need python3:python3
-			go test -count=1 -v -tags sqlite -timeout 60m ./pipeline/internal/verify/sqlcheck
-			mutants expressions`
+			go test -count=1 -v -tags sqlite -timeout 60m ./pipeline/internal/verify/sqlcheck`
 
 // sameSizes is for a check that is cheap enough to run in full at every commit.
 func sameSizes(c check, command string) check {
