@@ -1,5 +1,5 @@
 // Command curves measures what the speed of aggrun depends on. It generates the numbers, charts and tables in
-// docs/reference/benchmarks.md, docs/reference/benchmarks-curves.md, docs/operations/sizing.md and CONTRIBUTING.md.
+// docs/reference/benchmarks.md and CONTRIBUTING.md.
 //
 //	go run ./internal/cmd/curves                       # measure on an embedded broker
 //	go run ./internal/cmd/curves --only batch,stages   # measure only these again

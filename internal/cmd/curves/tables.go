@@ -80,12 +80,21 @@ func (m measured) source() string {
 	return fmt.Sprintf("\n%s\n", m.describe(m.Runs))
 }
 
+// isUsual reports whether figures were measured in the way that the benchmarks page describes once, at its top.
+func (o on) isUsual() bool {
+	return o.Version == "(devel)" && o.System == "linux/amd64" && o.CPUs == 2 && o.Cluster != "embedded"
+}
+
 func (o on) describe(runs int) string {
+	medians := fmt.Sprintf("The figures are medians of %d runs.", runs)
+	if o.isUsual() {
+		return medians
+	}
 	build := "aggrun " + o.Version
 	if o.Version == "(devel)" {
 		build = "a development build"
 	}
-	return fmt.Sprintf("The figures are medians of %d runs. We ran %s on %s with %d CPUs, against %s.", runs, build, o.System, o.CPUs, cluster(o.Cluster))
+	return fmt.Sprintf("%s We ran %s on %s with %d CPUs, against %s.", medians, build, o.System, o.CPUs, cluster(o.Cluster))
 }
 
 func cluster(name string) string {
