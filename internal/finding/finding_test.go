@@ -63,6 +63,12 @@ pipelines/dome.yaml:6:13: warning[window-changed]: dome: The window is changing,
 | warning | The deployment would work, but perhaps not as you intend. | 0, or 1 with '--strict' |
 | note | The finding is purely informational. | 0 |
 
+Where the tables below give several severities for a code, the first is the usual one, and the meaning says when the others apply. In addition, three rules lower the severity of many codes:
+
+- 'plan' reports a warning as a note if the deployed version has it too, so that an old warning does not fail every pull request. This does not apply to 'results-short-lived', 'results-compacted', 'results-refused' and 'field-type-changed', or to 'field-not-seen' if the records have a similar name.
+- An error that concerns a single source topic is a warning if the pipeline can skip that topic and read the others.
+- When open windows are going to carry a [warning on their results](../concepts/guarantees.md#warnings), 'plan' and the log announce this in a note with the same code.
+
 If a finding describes something intentional, accept it with '--allow CODE', or with '--allow CODE:PIPELINE' for a single pipeline. This changes only the exit code of 'plan', so a worker still rejects a spec that fails its startup checks.
 
 When a message suggests a setting, it uses the syntax of your spec file. You can paste the setting at the location given in the message, replacing the existing key if there is one. With '--format json', the suggestion is in the 'advice' field, where 'lines' holds the text to paste and 'edits' describes the change for tools. Each edit has a 'path' relative to the pipeline, and either a 'value' or a 'remove' field.
@@ -77,7 +83,12 @@ func TestReference(t *testing.T) {
 		section("Counters and gauges", "`aggrun plan` looks for these symptoms in recent records. `run` and `eval` monitor up to 1,000 series and warn only once. A window with a negative increase is noticed in all series. See [Counters and gauges](../guides/counters-and-gauges.md) for background information.", series) +
 		section("Running pipelines", "A worker reports these findings as [problems](../operations/monitoring.md#problems). "+
 			"`aggrun plan` can also detect some of them, such as `field-type-changed`, in recent records.",
-			slices.Concat(running, stalls, decoding, membership))
+			slices.Concat(running, stalls, decoding, membership, export))
+	for _, k := range Kinds() {
+		if !strings.Contains(want, "\n| `"+string(k.Code)+"` |") {
+			t.Errorf("no section of the reference has %s", k.Code)
+		}
+	}
 	if *update {
 		if err := os.WriteFile(path, []byte(want), 0o644); err != nil {
 			t.Fatal(err)
@@ -92,7 +103,8 @@ func section(title, text string, kinds []Kind) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "\n## %s\n\n%s\n\n| Code | Severity | Meaning | What to do |\n|---|---|---|---|\n", title, text)
 	for _, k := range kinds {
-		fmt.Fprintf(&b, "| `%s` | %s | %s | %s |\n", k.Code, k.Severity, k.Meaning, k.Action)
+		severities, meaning := describe(k)
+		fmt.Fprintf(&b, "| `%s` | %s | %s | %s |\n", k.Code, severities, meaning, k.Action)
 	}
 	return b.String()
 }

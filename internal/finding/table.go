@@ -8,7 +8,7 @@ type Code string
 // Kind is a row of the table of codes.
 type Kind struct {
 	Code     Code
-	Severity Severity // the usual one
+	Severity Severity // the usual one; severities_test.go has the others, for the reference
 	Title    string   // a headline without a full stop, for alerts and the page
 	Meaning  string   // one sentence, in Markdown
 	Action   string   // what to do, in Markdown
