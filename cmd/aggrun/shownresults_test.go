@@ -3,24 +3,27 @@
 package main
 
 import (
+	"encoding/json"
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
+	"strings"
 	"testing"
+	"time"
 )
 
 // topicAndKey matches what eval prints in addition to the value of a result.
 var topicAndKey = regexp.MustCompile(`"\$(topic|key)":"(\\.|[^"\\])*",`)
 
 // TestShownResults checks the pages that run all their specs on one set of records. The first JSON block of such a page
-// holds the records, and each later one holds the results of a spec.
+// holds the records, and each later one holds the results of a spec. The README shows its results as a table instead.
 func TestShownResults(t *testing.T) {
 	t.Parallel()
-	for path, topic := range map[string]string{"README.md": "mast-coast", "docs/coming-from-sql.md": "orders"} {
-		blocks := map[string][]string{}
-		for _, b := range documentPage(t, path).Blocks() {
-			blocks[b.Kind] = append(blocks[b.Kind], b.Text)
-		}
+	checkShownTable(t, "README.md", "masts")
+	for path, topic := range map[string]string{"docs/README.md": "mast-coast", "docs/coming-from-sql.md": "orders"} {
+		blocks := blocksByKind(t, path)
 		if len(blocks["yaml"]) == 0 || len(blocks["json"]) != len(blocks["yaml"])+1 {
 			t.Fatalf("%s has %d specs and %d JSON blocks", path, len(blocks["yaml"]), len(blocks["json"]))
 		}
@@ -36,6 +39,110 @@ func TestShownResults(t *testing.T) {
 			}
 		}
 	}
+}
+
+// blocksByKind returns the texts of a page's blocks, by the language that their fence names.
+func blocksByKind(t *testing.T, path string) map[string][]string {
+	t.Helper()
+	blocks := map[string][]string{}
+	for _, b := range documentPage(t, path).Blocks() {
+		blocks[b.Kind] = append(blocks[b.Kind], b.Text)
+	}
+	return blocks
+}
+
+// checkShownTable checks that the first table of a page has the rows that its spec would export for its records. The
+// page may leave out columns.
+func checkShownTable(t *testing.T, path, topic string) {
+	t.Helper()
+	blocks := blocksByKind(t, path)
+	table := firstTableOf(documentPage(t, path).Text)
+	if len(blocks["yaml"]) != 1 || len(blocks["json"]) != 1 || len(table) < 3 {
+		t.Fatalf("%s has %d specs, %d JSON blocks and a table of %d lines", path, len(blocks["yaml"]), len(blocks["json"]), len(table))
+	}
+	columns := table[0]
+	shown := table[2:] // The second line only underlines the names.
+	specFile := saveShown(t, "spec.yaml", blocks["yaml"][0])
+	records := saveShown(t, "records.jsonl", blocks["json"][0])
+
+	// A result's own fields keep their names in the table, but the export chooses the names of these columns.
+	statements := printedBy(t, "schema", "tables", "-f", specFile, "--offline")
+	for _, column := range []string{"window_start", "aggrun_warnings"} {
+		if !strings.Contains(statements, column) {
+			t.Errorf("%s: the exported table has no column %s:\n%s", path, column, statements)
+		}
+	}
+
+	var want [][]string
+	for line := range strings.Lines(printedBy(t, "eval", "-f", specFile, "--topic", topic, "--format", "json", records)) {
+		cells := exportedCellsOf(t, line)
+		var row []string
+		for _, column := range columns {
+			cell, ok := cells[column]
+			if !ok {
+				t.Fatalf("%s shows the column %s, for which this result has no value: %s", path, column, line)
+			}
+			row = append(row, cell)
+		}
+		want = append(want, row)
+	}
+	if !slices.EqualFunc(shown, want, slices.Equal[[]string]) {
+		t.Errorf("%s: the spec gives the rows\n%q\nbut the page shows\n%q", path, want, shown)
+	}
+}
+
+// firstTableOf returns the cells of the first Markdown table in a text, line by line.
+func firstTableOf(text string) (table [][]string) {
+	for line := range strings.Lines(text) {
+		inner, isRow := strings.CutPrefix(strings.TrimSpace(line), "|")
+		if !isRow && len(table) > 0 {
+			break
+		}
+		if !isRow {
+			continue
+		}
+		var cells []string
+		for cell := range strings.SplitSeq(strings.TrimSuffix(inner, "|"), "|") {
+			cells = append(cells, strings.TrimSpace(cell))
+		}
+		table = append(table, cells)
+	}
+	return table
+}
+
+// exportedCellsOf turns a line that eval prints into the cells of an exported row, as psql shows them in UTC. The spec
+// has to leave sink.time at its default, which is the middle of the window.
+func exportedCellsOf(t *testing.T, line string) map[string]string {
+	t.Helper()
+	var fields map[string]any
+	if err := json.Unmarshal([]byte(line), &fields); err != nil {
+		t.Fatalf("%v in %s", err, line)
+	}
+	middle, _ := fields["time"].(float64)
+	size, _ := fields["window_size"].(float64)
+	start := time.Unix(int64(middle-size/2), 0).UTC()
+	cells := map[string]string{"window_start": start.Format("2006-01-02 15:04:05-07"), "aggrun_warnings": ""}
+	for name, value := range fields {
+		switch name {
+		case "$topic", "$key", "time", "window_size": // The table has no columns for these.
+		case "$warnings":
+			codes := strings.Fields(strings.Trim(fmt.Sprint(value), "[]")) // Go prints a list as [a b].
+			cells["aggrun_warnings"] = "{" + strings.Join(codes, ",") + "}"
+		default:
+			cells[name] = fmt.Sprint(value)
+		}
+	}
+	return cells
+}
+
+// printedBy runs a command that has to succeed, and returns its standard output.
+func printedBy(t *testing.T, args ...string) string {
+	t.Helper()
+	var stdout, stderr buffer
+	if code := execute(t.Context(), args, streams{&stdout, &stderr, unset}); code != 0 {
+		t.Fatalf("%q: exit code %d:\n%s", args, code, stderr.String())
+	}
+	return stdout.String()
 }
 
 // saveShown writes a block of a page to a temporary file, and returns the path of that file.
