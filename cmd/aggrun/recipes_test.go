@@ -73,9 +73,10 @@ func quotesExample(t *testing.T, block documents.Block) bool {
 
 // TestGuideResults runs the eval commands of the guides on the files that they show, and compares the output exactly.
 func TestGuideResults(t *testing.T) {
-	for _, name := range []string{"telemetry-statistics", "downsampling", "energy-meters", "usage-metering", "having-and-top"} {
+	for _, name := range []string{"testing", "telemetry-statistics", "downsampling", "energy-meters", "usage-metering", "having-and-top",
+		"counters-and-gauges", "duplicates", "lookup-tables", "../concepts/sessions"} {
 		t.Run(name, func(t *testing.T) {
-			page := documentPage(t, "docs/guides/"+name+".md")
+			page := documentPage(t, filepath.ToSlash(filepath.Clean("docs/guides/"+name+".md")))
 			t.Chdir(saveNamedBlocks(t, page))
 			blocks := page.Blocks()
 			compared := 0
