@@ -58,7 +58,7 @@ def check_energy() -> None:
     for line in snippet(guide, "json", '"meter"', {}).splitlines():
         writer.produce(source, line, json.loads(line)["meter"])
     writer.flush()
-    harness.run_to_end(save("energy.yaml", snippet(guide, "yaml", "pipelines:", names | {"meters": source})))
+    harness.run_to_end(save("energy.yaml", snippet(guide, "yaml", "peak_kwh:", names | {"meters": source})))
     check_query(guide, names, [[46, 30, 16]])
 
 
