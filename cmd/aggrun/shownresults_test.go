@@ -22,7 +22,12 @@ var topicAndKey = regexp.MustCompile(`"\$(topic|key)":"(\\.|[^"\\])*",`)
 func TestShownResults(t *testing.T) {
 	t.Parallel()
 	checkShownTable(t, "README.md", "masts")
-	for path, topic := range map[string]string{"docs/README.md": "mast-coast", "docs/coming-from-sql.md": "orders"} {
+	topics := map[string]string{
+		"docs/README.md":              "mast-coast",
+		"docs/coming-from-sql.md":     "orders",
+		"docs/concepts/guarantees.md": "orders",
+	}
+	for path, topic := range topics {
 		blocks := blocksByKind(t, path)
 		if len(blocks["yaml"]) == 0 || len(blocks["json"]) != len(blocks["yaml"])+1 {
 			t.Fatalf("%s has %d specs and %d JSON blocks", path, len(blocks["yaml"]), len(blocks["json"]))
