@@ -74,7 +74,7 @@ func quotesExample(t *testing.T, block documents.Block) bool {
 // TestGuideResults runs the eval commands of the guides on the files that they show, and compares the output exactly.
 func TestGuideResults(t *testing.T) {
 	for _, name := range []string{"testing", "telemetry-statistics", "downsampling", "energy-meters", "usage-metering", "having-and-top",
-		"counters-and-gauges", "duplicates", "lookup-tables", "../concepts/sessions"} {
+		"counters-and-gauges", "duplicates", "lookup-tables", "../concepts/sessions", "rollups", "stages"} {
 		t.Run(name, func(t *testing.T) {
 			page := documentPage(t, filepath.ToSlash(filepath.Clean("docs/guides/"+name+".md")))
 			t.Chdir(saveNamedBlocks(t, page))
