@@ -11,6 +11,7 @@ telemetry     The sample of the telemetry guide goes from Avro to the guide's qu
 energy        The sample of the energy guide goes to the guide's query in InfluxDB.
 merging       InfluxDB keeps a partial value that the final result lacks, and the remedies in the guide prevent that.
 alert         Telegraf serves the results of examples/silent-sensor, and promtool finds that the rule fires for one sensor.
+routes        The access log of the guide to service levels goes through Telegraf, and its rule fires for the failing route.
 """
 
 import json
@@ -28,6 +29,7 @@ import harness
 import influx
 import metering
 import servers
+import servicelevels
 from confluent_kafka import TopicPartition
 from guides import NAME, await_table, consuming, save, snippet
 from harness import BROKERS, ROOT, Object, expect, until
@@ -273,6 +275,7 @@ PARTS = {
     "energy": influx.check_energy,
     "merging": influx.check_merging,
     "alert": check_alert,
+    "routes": servicelevels.check,
 }
 
 if __name__ == "__main__":

@@ -35,13 +35,22 @@ func TestRecipes(t *testing.T) {
 	stdoutOf(t, furtherCases...)
 }
 
-// TestComparingWindows checks that the guide shows only pipelines that an example tests.
+// TestComparingWindows checks that the guide to trends begins with an example that TestGuideResults runs, and then
+// shows only pipelines that an example tests.
 func TestComparingWindows(t *testing.T) {
 	page := documentPage(t, "docs/guides/comparing-windows.md")
-	if len(page.Blocks()) == 0 {
-		t.Fatalf("%s shows no spec", page.Path)
+	blocks := page.Blocks()
+	const opening = 4 // The blocks are the input, the spec, the command and its output.
+	if len(blocks) <= opening || !blocks[3].Output {
+		t.Fatalf("%s does not have an opening example with output, followed by further specs", page.Path)
 	}
-	for _, block := range page.Blocks() {
+	command := strings.Fields(blocks[2].Text)
+	for _, file := range blocks[:2] {
+		if !slices.Contains(command, file.File) {
+			t.Errorf("%s:%d is not a file that the opening command reads", page.Path, file.Line)
+		}
+	}
+	for _, block := range blocks[opening:] {
 		if !quotesExample(t, block) {
 			t.Errorf("%s:%d shows pipelines that no example has:\n%s", page.Path, block.Line, block.Text)
 		}
@@ -74,7 +83,8 @@ func quotesExample(t *testing.T, block documents.Block) bool {
 // TestGuideResults runs the eval commands of the guides on the files that they show, and compares the output exactly.
 func TestGuideResults(t *testing.T) {
 	for _, name := range []string{"testing", "telemetry-statistics", "downsampling", "energy-meters", "usage-metering", "having-and-top",
-		"counters-and-gauges", "duplicates", "lookup-tables", "../concepts/sessions", "rollups", "stages"} {
+		"counters-and-gauges", "duplicates", "lookup-tables", "../concepts/sessions", "rollups", "stages",
+		"service-levels", "comparing-windows"} {
 		t.Run(name, func(t *testing.T) {
 			page := documentPage(t, filepath.ToSlash(filepath.Clean("docs/guides/"+name+".md")))
 			t.Chdir(saveNamedBlocks(t, page))
@@ -95,6 +105,13 @@ func TestGuideResults(t *testing.T) {
 			}
 		})
 	}
+}
+
+// TestCommentedSpec runs the test that the commented spec contains.
+func TestCommentedSpec(t *testing.T) {
+	t.Parallel()
+	folder := saveNamedBlocks(t, documentPage(t, "docs/reference/commented-spec.md"))
+	stdoutOf(t, "test", "-f", filepath.Join(folder, "shop.yaml"))
 }
 
 // stdoutOf runs a command that has to succeed, and returns its standard output.
