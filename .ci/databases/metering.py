@@ -103,7 +103,8 @@ def table(db: servers.PostgreSQL) -> list[list[str]]:
 
 
 def expect_warnings(db: servers.PostgreSQL, *want: str) -> None:
-    got = sorted(code for [code] in db.rows("billing", snippet(GUIDE, "sql", "AS warning", SINKS)))
+    bills = db.rows("billing", snippet(GUIDE, "sql", "AS warnings", SINKS))
+    got = sorted({code for _, _, codes in bills for code in codes.split(",")})
     expect(got == sorted(want), f"December has the warnings {got}, want {want}")
 
 
