@@ -76,6 +76,15 @@ func TestCalendarWindowsInTheirZone(t *testing.T) {
 	}
 }
 
+func TestTableKeepsMilliseconds(t *testing.T) {
+	for value, want := range map[float64]string{1798431048.379: "1798431048.379", 1798431048.5: "1798431048.500", 1798431048: "1798431048"} {
+		r := Record{Topic: "machine", Names: []string{"at"}, Values: []any{value}}
+		if got := tableOf(t, Table{Width: 80}, r); !strings.HasSuffix(got, " "+want+"\n") {
+			t.Errorf("want %s, got\n%s", want, got)
+		}
+	}
+}
+
 func TestCellsOfCSV(t *testing.T) {
 	for value, want := range map[any]string{
 		"a;=1+1;b":              `"a;=1+1;b"`,

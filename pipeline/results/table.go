@@ -262,6 +262,10 @@ func cell(v any) string {
 	case nil:
 		return "null"
 	case float64:
+		// A number of this size is usually a Unix time in seconds, whose milliseconds tell the records apart.
+		if v >= 1e9 && v < 5e9 && v != math.Trunc(v) {
+			return strconv.FormatFloat(v, 'f', 3, 64)
+		}
 		if size := math.Abs(v); size >= 999999.5 && size < 1e13 { // 1234567 is shorter than 1.23457e+06
 			return strconv.FormatFloat(v, 'f', 0, 64)
 		}
