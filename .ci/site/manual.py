@@ -3,6 +3,7 @@
 The pages are written for GitHub, so Zensical gets a copy in which links that leave docs/ point at the repository's
 web view. The navigation comes from docs/README.md. The build fails on a broken link or anchor, on a page that
 docs/README.md does not link to, and on a list, table or picture that would work on GitHub but not on the site.
+The addresses in moved.yaml are forwarded to the pages that have replaced them.
 
 SITE_URL is the address at which the site will be published. SITE_REPOSITORY and SITE_REVISION say where links to
 other files lead.
@@ -19,9 +20,12 @@ import markdown
 import yaml
 
 from like_github import LikeGitHub
+from redirects import write_redirects
 
 HERE = Path(__file__).resolve().parent
 INDEX = "README.md"
+LOGO = HERE / "../../dashboard/page/static/icon.svg"  # that of the status page
+MOVED = ".ci/site/moved.yaml"
 REPOSITORY = os.environ.get("SITE_REPOSITORY", "https://github.com/aggrun/aggrun")
 REVISION = os.environ.get("SITE_REVISION", "main")
 
@@ -108,6 +112,8 @@ def build(root: Path, folder: Path) -> int:
     if copy.exists():
         shutil.rmtree(copy)
     shutil.copytree(docs, copy)
+    shutil.copy(LOGO, copy / config["theme"]["logo"])
+    shutil.copy(HERE / "style.css", copy)
     for page in sorted(docs.rglob("*.md")):
         text = with_repository_links(root, page, errors)
         errors.extend(f"{page.relative_to(root)} {error}" for error in rendering_errors(text))
@@ -123,6 +129,9 @@ def build(root: Path, folder: Path) -> int:
     )
     # Zensical colours every character of a warning separately, which makes a log file unreadable.
     sys.stderr.write(re.sub(r"\x1b\[[0-9;]*m", "", zensical.stderr))
+    if zensical.returncode == 0:
+        moved = yaml.safe_load((root / MOVED).read_text(encoding="utf-8"))
+        write_redirects(moved, folder / config["site_dir"], errors)
     for error in errors:
         print(error, file=sys.stderr)
     return 1 if errors else zensical.returncode

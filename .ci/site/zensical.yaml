@@ -4,6 +4,7 @@ site_name: aggrun
 site_description: Windowed aggregation for Kafka
 docs_dir: markdown
 site_dir: html
+extra_css: [style.css]
 
 validation:
   invalid_links: true
@@ -11,12 +12,12 @@ validation:
 
 theme:
   font: false # Use the reader's own fonts instead of loading them from Google.
-  icon:
-    logo: lucide/sigma
+  logo: logo.svg
+  favicon: logo.svg
   features:
     - content.code.copy
     - navigation.footer
-    - navigation.sections
+    - navigation.path
     - search.highlight
   palette:
     - media: "(prefers-color-scheme: light)"
