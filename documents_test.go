@@ -1,8 +1,10 @@
 package aggrun_test
 
 import (
+	"io/fs"
 	"os"
 	"path"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -46,6 +48,82 @@ func TestLinks(t *testing.T) {
 			}
 		}
 	}
+}
+
+// printedAddresses are the pages and headings that the messages, alerts and deployment files of releases name. Users
+// open them in the repository, where nothing forwards them, so they cannot move.
+var printedAddresses = []string{
+	"docs/operations/alerts.md#aggrunaway",
+	"docs/operations/alerts.md#aggrundeadletters",
+	"docs/operations/alerts.md#aggrunlaggrows",
+	"docs/operations/alerts.md#aggrunlateafteridle",
+	"docs/operations/alerts.md#aggrunlaterecords",
+	"docs/operations/alerts.md#aggrunpipelinenotread",
+	"docs/operations/alerts.md#aggrunpipelinestopped",
+	"docs/operations/alerts.md#aggrunproblem",
+	"docs/operations/alerts.md#aggrunprocessaway",
+	"docs/operations/alerts.md#aggrunsinkrefuses",
+	"docs/operations/alerts.md#aggruntopicunusable",
+	"docs/operations/alerts.md#aggrunwatermarkstuck",
+	"docs/operations/connecting.md",
+	"docs/operations/deploying.md",
+	"docs/operations/monitoring.md",
+	"docs/operations/sizing.md",
+	"docs/reference/expressions.md",
+	"docs/reference/findings.md",
+	"docs/reference/functions.md",
+	"docs/reference/metrics.md",
+	"docs/reference/spec.md",
+}
+
+// TestAddressesLead checks the addresses that releases print, and those in today's code and deployment files.
+func TestAddressesLead(t *testing.T) {
+	exists := map[string]bool{}
+	for _, p := range pages(t) {
+		exists[p.Path] = true
+		for _, heading := range headingsOf(p) {
+			exists[p.Path+"#"+heading] = true
+		}
+	}
+	for _, address := range printedAddresses {
+		if !exists[address] {
+			t.Errorf("a release prints %s, which is not there", address)
+		}
+	}
+	for _, file := range sourceFiles(t) {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, address := range addresses.FindAllString(string(text), -1) {
+			if !exists[address] {
+				t.Errorf("%s names %s, which is not there", file, address)
+			}
+		}
+	}
+}
+
+var addresses = regexp.MustCompile(`docs/[\w/-]+\.md(#[\w-]+)?`)
+
+// sourceFiles returns the Go, CUE and deployment files, which is where messages and comments name pages.
+func sourceFiles(t *testing.T) (files []string) {
+	t.Helper()
+	err := filepath.WalkDir(".", func(file string, entry fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case entry.IsDir() && file != "." && strings.HasPrefix(entry.Name(), "."):
+			return filepath.SkipDir
+		case entry.IsDir():
+		case strings.HasSuffix(file, ".go"), strings.HasSuffix(file, ".cue"), strings.HasPrefix(file, "deploy"):
+			files = append(files, file)
+		}
+		return nil
+	})
+	if err != nil || len(files) < 100 {
+		t.Fatalf("%d files, %v", len(files), err)
+	}
+	return files
 }
 
 var unspoken = regexp.MustCompile(`[^\p{L}\p{N} _-]`)

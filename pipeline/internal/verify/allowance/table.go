@@ -49,7 +49,7 @@ var (
 		Name: "a duplicate arrives more than unique.within after its original, with a later event time",
 		Why: "Any record that is behind the event time of its partition could repeat a row that has just been forgotten, " +
 			"so every topic with some disorder would always carry a warning.",
-		Page: guarantees,
+		Page: "guides/duplicates.md",
 		Sentence: "If a copy arrives more than `unique.within` after its original, and has been given a later event time, " +
 			"it may be counted without a warning.",
 	}
@@ -65,13 +65,13 @@ var (
 		Name: "a counter with 64 or more samples in a window misses a reset",
 		Why: "Each partition thins out its own samples, and cannot know which of them the other partitions or later " +
 			"records will make important. Every record is counted, and the warnings about counters come from a sample.",
-		Page:     "reference/limits.md",
+		Page:     "guides/counters-and-gauges.md",
 		Sentence: "Otherwise, a long window (a day, say) could miss a reset or a glitch that hourly windows would detect.",
 	}
 	RevisionDropped = &Allowance{
 		Name: "a pending revision is dropped with the offsets, the topic, the rollup or `revise`",
 		Why:  "The result was right when it was written, and the only note of its late record was in the checkpoint.",
-		Page: guarantees,
+		Page: "guides/updates.md",
 		Sentence: "A pending revision is silently dropped if the consumer group loses its offsets, the topic is deleted, " +
 			"or you turn off `revise`.",
 	}
@@ -86,7 +86,7 @@ var (
 		Name: "a duplicate counts, because its original had expired before a start",
 		Why: "The start has no commit, or the log begins with an older record, so nothing says that the original was recent. " +
 			"A warning would have to follow every start on a truncated log for `unique.within`.",
-		Page: guarantees,
+		Page: "guides/duplicates.md",
 		Sentence: "The same happens if retention deleted the original before the pipeline first read the partition, or " +
 			"if older records at the start of the log hide the deletion.",
 	}
@@ -101,7 +101,7 @@ var (
 	UnknownGroup = &Allowance{
 		Name: "a group gets no empty result, because its last record came before `window.empty` was set",
 		Why:  "The result that could carry a warning is the missing one, and those of the other groups are exact.",
-		Page: guarantees,
+		Page: "concepts/time-and-windows.md",
 		Sentence: "When you turn on `window.empty`, a group gets empty results only after it has had a record in a window " +
 			"that was still open.",
 	}
@@ -109,21 +109,21 @@ var (
 		Name: "a window of an earlier stage lacks records and has no result, although it was not skipped",
 		Why: "A later stage inherits the warnings of results, and learns of skipped windows from the commits. Storing every " +
 			"window that has a warning and no result would fill the checkpoints of pipelines with `having`.",
-		Page:     guarantees,
+		Page:     "guides/stages.md",
 		Sentence: "A window of the first stage that has no result passes no warning on, unless it was skipped.",
 	}
 	RevivedInIdleShard = &Allowance{
 		Name: "a new `where` gives an idle shard of an earlier stage a result, which comes too late for the next stage",
 		Why: "The shard had no open window, so nobody waited for it. The next stage's result was exact under the old spec, and " +
 			"had been written before the change.",
-		Page:     guarantees,
+		Page:     "guides/stages.md",
 		Sentence: "The same can happen to its last window if a change to `where` lets records count that it had left out.",
 	}
 	HoppingInput = &Allowance{
 		Name: "a later stage reads hopping windows, and is compared with their results instead of the records",
 		Why: "Such results share their records, so no single pipeline would give the same numbers. That is what a maximum " +
 			"over moving averages asks for, and `vet` and `plan` warn of a sum.",
-		Page:     guarantees,
+		Page:     "guides/stages.md",
 		Sentence: "A sum over a first stage's hopping windows counts each record several times.",
 	}
 	SpanTooLate = &Allowance{
@@ -140,7 +140,7 @@ var (
 		Name: "a schedule ends because a record counts that was rejected for one of too many schema ids",
 		Why: "Counting the record makes no result wrong. But it may count in only some window sizes, and the judge " +
 			"cannot follow which groups and duplicates each of them has from then on.",
-		Page: "reference/limits.md",
+		Page: "guides/formats.md",
 		Sentence: "If a partition has more than that, and one of the unlisted ids is registered later, a restart can " +
 			"aggregate records that were already sent to the dead-letter topic.",
 	}
@@ -148,7 +148,7 @@ var (
 		Name: "a schedule ends because a snapshot brings back rows that deduplication had lost",
 		Why: "Both verdicts on the repeats of these rows are right, and their windows carry `repeats-missed`. The judge " +
 			"cannot tell which windows have which verdict.",
-		Page:     "reference/deduplication.md",
+		Page:     "guides/duplicates.md",
 		Sentence: "Any further copies of those rows are counted again.",
 	}
 	SchemaLost = &Allowance{
@@ -162,14 +162,14 @@ var (
 		Name: "a duplicate whose windows were final at a start may be counted as late or skipped",
 		Why: "The record is in no result either way. Which metric has it depends on where deduplication began to read, " +
 			"and that only has to suit the open windows.",
-		Page: "reference/deduplication.md",
+		Page: "guides/duplicates.md",
 		Sentence: "After a restart or a change to the spec, a duplicate whose windows were already final may be " +
 			"reported as late or skipped instead.",
 	}
 	RateOfMovedSeries = &Allowance{
 		Name: "the rate of a series that a lookup table moves between groups is not checked",
 		Why:  "The judge has no second rule for dividing the rate of a device among its groups.",
-		Page: guarantees,
+		Page: "guides/lookup-tables.md",
 		Sentence: "If a lookup table moves a series to another group in the middle of a window, the `rate` of each " +
 			"group is an estimate.",
 	}
@@ -177,7 +177,7 @@ var (
 		Name: "an increase has no upper bound after a reading that may not have counted",
 		Why: "The reading belongs to an earlier window, which carries the warning or did not have its topic. The step " +
 			"from whichever reading did count is right, but the judge cannot know which one that is.",
-		Page: guarantees,
+		Page: "guides/counters-and-gauges.md",
 		Sentence: "If a window lacks a sample of a counter, the growth since the last sample that was counted goes to " +
 			"the window of the next one, which carries no warning for it.",
 	}
@@ -185,7 +185,7 @@ var (
 		Name: "the increase in a live result is not checked in schedules with lookups, having and top",
 		Why: "It depends on which readings of earlier windows were late, which this judge does not follow. It checks the " +
 			"increase in backfills, and the simulator months checks it in live results.",
-		Page:     "reference/counters.md",
+		Page:     "guides/counters-and-gauges.md",
 		Sentence: "A late sample is left out, and its growth is included in the next step.",
 	}
 	OutcomesUnchecked = &Allowance{
