@@ -45,6 +45,8 @@
 //     So an instance that is fenced twice stops only if the group has another member of its name (instance.go).
 //   - Before transaction.version=2, a broker refuses a whole transaction if we may not write to one of its topics, and
 //     does not say which. So we ask for our permissions on each topic (refused.go).
+//   - Before transaction.version=2, a dead worker's transaction can also occasionally force its successor to join the
+//     group again. That slows the takeover slightly, but does not affect the results.
 //
 // The group:
 //
