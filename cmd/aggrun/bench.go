@@ -28,7 +28,7 @@ func benchCommand(s streams) *cobra.Command {
 		Use:   "bench",
 		Short: "Measure how fast a pipeline runs on this machine",
 		Long: `Bench measures how many records per second a pipeline processes. It compares that
-with the "floor", a consumer that only reads the topics, which no pipeline can beat.
+with the "floor", a consumer that only reads the topics and computes nothing.
 It creates and fills its own topics, and deletes them at the end.
 
 --work selects the workloads (--work list shows them, and --work all measures all of
