@@ -61,6 +61,8 @@ trap 'exit 143' TERM
 export PYTHONUNBUFFERED=1 # Python would lose its buffered output when it is stopped.
 export GO=${GO:-go}
 go() { command "$GO" "$@"; }
+# On a clean machine, half of the time goes to the compiler and the linker, which are faster with fewer collections.
+export GOFLAGS="$(go env GOFLAGS) '-toolexec=env GOGC=400'"
 # A hang leaves a dump of goroutines only if Go ends the test before the nightly job is ended. TIMEOUT=0 sets no limit.
 : "${TIMEOUT:=80m}"
 : "${GOLANGCI:=$GO run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0}"

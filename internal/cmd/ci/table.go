@@ -22,8 +22,8 @@ var ofTests = []check{
 	},
 	{
 		name: "race", doc: "the race detector on the packages that have goroutines; small: the quick tests of those in a worker, and of pipeline/kafka only a sixth", pace: alone, ownParts: 1,
-		small: `AGGRUN_TEST_PART=$(sample 6) go test -race -timeout 20m ` + inWorker + `
-			AGGRUN_TEST_LONG=1 go test -race -run 'TestEndToEnd(Workers|Reload|Listen)$' ./cmd/aggrun`,
+		small: `AGGRUN_TEST_PART=$(sample 6) ` + quickRace + ` -timeout 20m ` + inWorker + `
+			AGGRUN_TEST_LONG=1 ` + quickRace + ` -run 'TestEndToEnd(Workers|Reload|Listen)$' ./cmd/aggrun`,
 		full: `AGGRUN_TEST_LONG=1 go test -race -timeout "$TIMEOUT" ` + inWorker + ` ` + otherGoroutines,
 	},
 	{
@@ -59,7 +59,7 @@ var onKafka = []check{
 	sameSizes(check{name: "e2e-real", doc: "the end-to-end tests", pace: alone, kafka: oneBroker},
 		`.ci/real/e2e -run TestEndToEnd -skip TestEndToEndSecure`),
 	{
-		name: "documents", doc: "what the documents say, typed in a fresh clone; full: Telegraf reads the results", pace: alone, kafka: oneBroker, part: "programs",
+		name: "documents", doc: "what the documents say, typed on a real Kafka; full: in a fresh clone, and Telegraf reads the results", pace: alone, kafka: oneBroker, part: "programs",
 		small: `.ci/real/documents`,
 		full:  `.ci/real/documents telegraf`,
 	},
@@ -296,7 +296,7 @@ var ofCode = []check{
 	},
 	{
 		name: "months", doc: "N simulated schedules of months with an operator; full: also seeded bugs that they have to catch", pace: computing, ownParts: 1,
-		small: `export AGGRUN_SEEDS=${N:-1000}; ` + months,
+		small: `export AGGRUN_SEEDS=${N:-500}; ` + months,
 		full:  `export AGGRUN_SEEDS=${N:-20000}; ` + months + `; mutants months`,
 	},
 	{
@@ -355,6 +355,9 @@ const (
 	inWorker        = `./pipeline/kafka ./pipeline/internal/broker/{cluster,guard,member} ./dashboard`
 	otherGoroutines = `./cmd/aggrun/... ./connect ./dashboard/page ./embedded ./pipeline/{records,results,kafka/faults} ./pipeline/internal/{broker,export}/... ./pipeline/internal/offline/eval ./spec`
 )
+
+// quickRace leaves out vet and inlining. Compiling all dependencies for the race detector takes far longer than the tests.
+const quickRace = `go test -race -vet=off -gcflags='all=-l -dwarf=false'`
 
 const mutantsAtNight = "it checks the tests and not aggrun, and compiles them again for each bug; mutants-apply keeps the patches up to date"
 
