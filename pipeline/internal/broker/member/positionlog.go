@@ -86,7 +86,8 @@ func (p *Pipeline) logTakeover(plan *planner.Plan, positions []checkpoint.Positi
 		}
 		if committedThrough != stream.None {
 			command := p.Commands.Backfill("earliest", cluster.Moment(committedThrough), "--overwrite")
-			attrs = append(attrs, "advice", "Earlier windows keep their results. To recompute them, run `"+command+"`.")
+			attrs = append(attrs, "advice", "Earlier windows keep their results. To recompute them, run `"+command+"`. "+
+				"Add --withdraw if the change leaves some groups without a result, since their old results would stay.")
 		}
 		p.Problems.Info("This worker is taking over from another version of the pipeline, which differs in "+
 			checkpoint.ListChanges(changed)+".", attrs...)
