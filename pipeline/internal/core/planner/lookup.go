@@ -108,6 +108,10 @@ func (d *sourceCompiler) checkRepeatedKeys() (errs spec.Errors) {
 }
 
 func (l *Lookup) noColumn(name string) string {
+	if strings.Contains(name, "??") {
+		return "this setting takes the name of a field, not an expression. To give a column a default, " +
+			"define it under source.derive and use that name here"
+	}
 	columns := l.Spec.Table.Columns()
 	message := fmt.Sprintf("%s has no column %s%s. Its columns are %s", l.Spec.File, name, DidYouMean(name, columns), words.List(columns, 12))
 	return words.Line(message + l.encodingHint())

@@ -188,6 +188,7 @@ func TestLookupMistakes(t *testing.T) {
 	f(chained+"derive: {unused: m.sitte}", count, unknown)
 	f(chained+"fields: [m.sitte]", "operations: [sum]", unknown)
 	f(strings.Replace(chained, "m.site", "m.sitte", 1), count, unknown)
+	f(chained, `group_by: 'm.site ?? "other"', `+count, "define it under source.derive")
 	f(chained, "aggregates: {a: 'sum(m.factor[*])'}", "has no column factor[*]")
 	f(chained+"fields: ['m.*']", "operations: [sum]", "globs do not select")
 	f(chained, "group_by: 'm.*', "+count, "m is a lookup table")
