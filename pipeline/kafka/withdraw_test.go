@@ -231,6 +231,14 @@ func TestWithdraw(t *testing.T) {
 			t.Error("the updates topic has no tombstone")
 		}
 	}))
+	t.Run("a result that follows its own tombstone in a partition stands", virtually(func(t *testing.T) {
+		w := hourlyWorld(t, 1)
+		w.mustRun(grouped("id", "1h", ""))
+		w.wantBackfill(grouped("site", "1h", ""), withdrawing, 1, 1)
+		w.wantBackfill(grouped("id", "1h", ""), withdrawing, 1, 1)
+		w.wantBackfill(grouped("id", "1h", ""), withdrawing, 0, 0)
+		w.wantStanding("out", "a 0-1")
+	}))
 	t.Run("group_by is removed", virtually(func(t *testing.T) {
 		w := hourlyWorld(t, 1)
 		w.mustRun(grouped("id", "1h", ""))
