@@ -106,6 +106,8 @@ def expect_warnings(db: servers.PostgreSQL, *want: str) -> None:
     bills = db.rows("billing", snippet(GUIDE, "sql", "AS warnings", SINKS))
     got = sorted({code for _, _, codes in bills for code in codes.split(",")})
     expect(got == sorted(want), f"December has the warnings {got}, want {want}")
+    reasons = {row[2] for row in db.rows("billing", snippet(GUIDE, "sql", "AS hold", SINKS))}
+    expect(reasons == {"has a warning"}, f"the bills are held for the reasons {reasons}")
 
 
 def check_december(db: servers.PostgreSQL) -> None:
