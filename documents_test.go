@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 
+	"go.yaml.in/yaml/v3"
+
 	"github.com/aggrun/aggrun/internal/documents"
 )
 
@@ -169,6 +171,28 @@ func TestGoCodeRuns(t *testing.T) {
 				t.Errorf("%s:%d: pipeline/example_test.go does not have this code", p.Path, b.Line)
 			}
 		}
+	}
+}
+
+var inlineSettings = regexp.MustCompile("`([\\w.]+: [{\\[][^`\n]*)`")
+
+// TestInlineSettings checks that the settings within sentences, such as `window: {size: 1h}`, can be pasted into YAML.
+// An expression between braces often needs quotes.
+func TestInlineSettings(t *testing.T) {
+	found := 0
+	for _, p := range pages(t) {
+		for _, setting := range inlineSettings.FindAllStringSubmatch(p.Text, -1) {
+			if strings.Contains(setting[1], "[string]:") { // This is a pattern constraint of CUE.
+				continue
+			}
+			found++
+			if err := yaml.Unmarshal([]byte(setting[1]), new(yaml.Node)); err != nil {
+				t.Errorf("%s: %s: %v", p.Path, setting[1], err)
+			}
+		}
+	}
+	if found < 20 {
+		t.Errorf("%d settings", found)
 	}
 }
 

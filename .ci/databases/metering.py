@@ -102,12 +102,19 @@ def table(db: servers.PostgreSQL) -> list[list[str]]:
     return sorted(db.rows("billing", TABLE))
 
 
+def expect_hold(db: servers.PostgreSQL, replaced: dict[str, str], want: str) -> None:
+    reasons = {row[2] for row in db.rows("billing", snippet(GUIDE, "sql", "AS hold", SINKS | replaced))}
+    expect(reasons == {want}, f"the bills are held for the reasons {reasons}, want {want!r}")
+
+
 def expect_warnings(db: servers.PostgreSQL, *want: str) -> None:
     bills = db.rows("billing", snippet(GUIDE, "sql", "AS warnings", SINKS))
     got = sorted({code for _, _, codes in bills for code in codes.split(",")})
     expect(got == sorted(want), f"December has the warnings {got}, want {want}")
-    reasons = {row[2] for row in db.rows("billing", snippet(GUIDE, "sql", "AS hold", SINKS))}
-    expect(reasons == {"has a warning"}, f"the bills are held for the reasons {reasons}")
+    expect_hold(db, {}, "has a warning")
+    expect_hold(db, {"now()": "timestamptz '2026-01-02 23:00 UTC'"}, "late events may still come")
+    exact = "SELECT customer, cents, window_start, window_end, window_status, aggrun_sink, NULL AS aggrun_warnings FROM usage"
+    expect_hold(db, {"FROM usage": f"FROM ({exact}) exact"}, "")
 
 
 def check_december(db: servers.PostgreSQL) -> None:

@@ -23,9 +23,10 @@ func TestShownResults(t *testing.T) {
 	t.Parallel()
 	checkShownTable(t, "README.md", "masts")
 	topics := map[string]string{
-		"docs/README.md":              "mast-coast",
-		"docs/coming-from-sql.md":     "orders",
-		"docs/concepts/guarantees.md": "orders",
+		"docs/README.md":                    "mast-coast",
+		"docs/coming-from-sql.md":           "orders",
+		"docs/concepts/guarantees.md":       "orders",
+		"docs/concepts/time-and-windows.md": "openings",
 	}
 	for path, topic := range topics {
 		blocks := blocksByKind(t, path)
@@ -71,7 +72,7 @@ func checkShownTable(t *testing.T, path, topic string) {
 	records := saveShown(t, "records.jsonl", blocks["json"][0])
 
 	// A result's own fields keep their names in the table, but the export chooses the names of these columns.
-	statements := printedBy(t, "schema", "tables", "-f", specFile, "--offline")
+	statements := stdoutOf(t, "schema", "tables", "-f", specFile, "--offline")
 	for _, column := range []string{"window_start", "aggrun_warnings"} {
 		if !strings.Contains(statements, column) {
 			t.Errorf("%s: the exported table has no column %s:\n%s", path, column, statements)
@@ -79,7 +80,7 @@ func checkShownTable(t *testing.T, path, topic string) {
 	}
 
 	var want [][]string
-	for line := range strings.Lines(printedBy(t, "eval", "-f", specFile, "--topic", topic, "--format", "json", records)) {
+	for line := range strings.Lines(stdoutOf(t, "eval", "-f", specFile, "--topic", topic, "--format", "json", records)) {
 		cells := exportedCellsOf(t, line)
 		var row []string
 		for _, column := range columns {
@@ -138,16 +139,6 @@ func exportedCellsOf(t *testing.T, line string) map[string]string {
 		}
 	}
 	return cells
-}
-
-// printedBy runs a command that has to succeed, and returns its standard output.
-func printedBy(t *testing.T, args ...string) string {
-	t.Helper()
-	var stdout, stderr buffer
-	if code := execute(t.Context(), args, streams{&stdout, &stderr, unset}); code != 0 {
-		t.Fatalf("%q: exit code %d:\n%s", args, code, stderr.String())
-	}
-	return stdout.String()
 }
 
 // saveShown writes a block of a page to a temporary file, and returns the path of that file.

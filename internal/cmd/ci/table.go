@@ -173,7 +173,7 @@ var onKafka = []check{
 		onlyFull: "open windows stand out from the fetch buffers only with millions of results, which take minutes",
 	},
 	{
-		name: "scaling", doc: "the CPU time of the busiest of 1, 2 and 4 workers, for the table in the guide to scaling; needs Linux", pace: alone, kafka: oneBroker, needs: forPython, part: "measurements",
+		name: "scaling", doc: "the CPU time of the busiest of 1, 2 and 4 workers, for the table in the benchmarks; needs Linux", pace: alone, kafka: oneBroker, needs: forPython, part: "measurements",
 		full:     `python .ci/stages/cpu.py`,
 		onlyFull: "it sends over 100 million records, and only measures",
 	},
@@ -352,7 +352,7 @@ var ofCode = []check{
 
 // These are the packages for the race detector. The core has no goroutines, so there it would only repeat test-long.
 const (
-	inWorker        = `./pipeline/kafka ./pipeline/internal/broker/{cluster,guard,member} ./dashboard`
+	inWorker        = `./pipeline/kafka ./pipeline/internal/broker/{cluster,guard,member} ./pipeline/internal/export/exporter ./dashboard`
 	otherGoroutines = `./cmd/aggrun/... ./connect ./dashboard/page ./embedded ./pipeline/{records,results,kafka/faults} ./pipeline/internal/{broker,export}/... ./pipeline/internal/offline/eval ./spec`
 )
 
