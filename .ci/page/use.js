@@ -40,6 +40,7 @@ async function demo(browser) {
   const text = fs.readFileSync(terminal, 'utf8').trimEnd().replace(/&/g, '&amp;').replace(/</g, '&lt;')
     .replace(address, 'http://127.0.0.1:8080') // the usual port, whichever was free
     .replace(/\x1b\[34m/g, '<b>').replace(/\x1b\[(39|0)m/g, '</b>').replace(/\x1b\[[0-9;]*m/g, '');
+  await page.goto('about:blank'); // The content security policy of the status page would block the style below.
   await page.setContent(`<style>
     pre { display: inline-block; margin: 0; padding: 1.2em 1.6em; background: #101215; color: #eceef1; font: 15px/1.35 'DejaVu Sans Mono', monospace; }
     b { color: #7aaeff; font-weight: 400; } body { margin: 0; }</style><pre><span>$ aggrun demo</span>\n${text}</pre>`);
