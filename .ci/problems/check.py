@@ -148,10 +148,12 @@ class Scenario:
     def expect_cleared(self, worker: Worker, fault: Fault) -> None:
         code = fault.code
         paths = ["/status.json", "/metrics", f"/?pipeline={PIPELINE}"]
+        # The counter of results with warnings has the same label, and rightly outlasts the problem.
+        shown = re.compile(rf'(?m)data-code="{code}"|^aggrun_problems\{{.*\bcode="{code}"')
 
         def cleared() -> bool:
             answers = [worker.get(path) for path in paths]
-            return all(answers) and code not in worker.problems() and f'code="{code}"' not in "".join(answers)
+            return all(answers) and code not in worker.problems() and not shown.search("\n".join(answers))
 
         check(within(fault.repaired_at + fault.clears_within - time.monotonic(), cleared), f"{code} clears", worker.problems())
         check(worker.logged("INFO", code), f"the log says that {code} has cleared")
