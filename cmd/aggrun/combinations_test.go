@@ -106,19 +106,14 @@ var featureLinks = regexp.MustCompile(`\[([^\]]+)\]\([^)]+\)`)
 // combinationTable returns the features in the rows of the page's table, and the cells by their row and column.
 func combinationTable(t *testing.T, page string) (features []string, cells map[[2]string][]string) {
 	t.Helper()
-	var rows [][]string
-	for line := range strings.Lines(featureLinks.ReplaceAllString(page, "$1")) {
-		if inner, isRow := strings.CutPrefix(line, "| "); isRow {
-			rows = append(rows, strings.Split(strings.TrimSuffix(inner, " |\n"), " | "))
-		}
-	}
-	if len(rows) == 0 {
+	rows := firstTableOf(featureLinks.ReplaceAllString(page, "$1"))
+	if len(rows) < 2 {
 		t.Fatalf("%s has no table", combinationsPage)
 	}
 	const firstCell = 2 // A row begins with the feature and its setting.
 	header := rows[0]
 	cells = map[[2]string][]string{}
-	for _, row := range rows[1:] {
+	for _, row := range rows[2:] { // The second line only underlines the names.
 		feature := row[0]
 		if featureSettings[feature] == "" || len(row) != len(header) {
 			t.Fatalf("the row %q has an unknown feature, or the wrong number of cells", row)

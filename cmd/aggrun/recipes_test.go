@@ -82,11 +82,14 @@ func quotesExample(t *testing.T, block documents.Block) bool {
 
 // TestGuideResults runs the eval commands of the guides on the files that they show, and compares the output exactly.
 func TestGuideResults(t *testing.T) {
-	for _, name := range []string{"testing", "telemetry-statistics", "downsampling", "energy-meters", "usage-metering", "having-and-top",
-		"counters-and-gauges", "duplicates", "lookup-tables", "../concepts/sessions", "rollups", "stages",
-		"service-levels", "comparing-windows"} {
+	for _, name := range []string{
+		"guides/testing", "guides/telemetry-statistics", "guides/downsampling", "guides/energy-meters",
+		"guides/usage-metering", "guides/having-and-top", "guides/counters-and-gauges", "guides/duplicates",
+		"guides/lookup-tables", "guides/rollups", "guides/stages", "guides/service-levels", "guides/comparing-windows",
+		"concepts/sessions",
+	} {
 		t.Run(name, func(t *testing.T) {
-			page := documentPage(t, filepath.ToSlash(filepath.Clean("docs/guides/"+name+".md")))
+			page := documentPage(t, "docs/"+name+".md")
 			t.Chdir(saveNamedBlocks(t, page))
 			blocks := page.Blocks()
 			compared := 0
