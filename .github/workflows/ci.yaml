@@ -15,7 +15,7 @@ concurrency:
 jobs:
   ci:
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 65
     container: # as root on Debian, .ci/run installs what it needs
       image: golang:1.26
       options: --init # reaps the brokers and workers that tests kill
