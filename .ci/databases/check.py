@@ -31,7 +31,7 @@ import metering
 import servers
 import servicelevels
 from confluent_kafka import TopicPartition
-from guides import NAME, await_table, consuming, save, snippet
+from guides import NAME, await_table, consuming, expect_alert, save, snippet
 from harness import BROKERS, ROOT, Object, expect, until
 
 
@@ -257,12 +257,7 @@ def check_alert() -> None:
         servers.await_port("to-prometheus", process, port)
         until("the last results", lambda: 'sensors_silent{sensor="cellar"} 1' in servers.ask(f"http://127.0.0.1:{port}/metrics"))
         served = re.findall(r"^(sensors_\S+) (\S+)$", servers.ask(f"http://127.0.0.1:{port}/metrics"), re.MULTILINE)
-    test = {
-        "interval": "1m", "input_series": [{"series": series, "values": f"{value}+0x5"} for series, value in served],
-        "alert_rule_test": [{"eval_time": "3m", "alertname": "SensorSilent", "exp_alerts": [{"exp_labels": {"sensor": "cellar"}}]}],
-    }
-    rules = save("rules.yaml", snippet(guide, "yaml", "SensorSilent", {}))
-    subprocess.run(["promtool", "test", "rules", save("rules_test.yaml", json.dumps({"rule_files": [rules.name], "tests": [test]}))], check=True)
+    expect_alert(guide, "SensorSilent", served, "3m", {"exp_labels": {"sensor": "cellar"}})
     print(f"ok  of {len(served)} series that Telegraf serves, the rule fires for the silent sensor alone")
 
 

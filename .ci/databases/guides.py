@@ -1,6 +1,8 @@
 """Takes blocks from the guides, and points them at the servers and topics of this check."""
 
+import json
 import re
+import subprocess
 import time
 from collections.abc import Callable, Sequence
 from pathlib import Path
@@ -42,3 +44,15 @@ def await_table(what: str, table: Callable[[], Sequence[object]], want: Sequence
         expect(time.monotonic() < deadline, f"{what}: {len(got)} rows, want {len(want)}; missing {missing[:5]}, extra {extra[:5]}")
         time.sleep(0.5)
     print(f"ok  {what} ({len(want)} rows)")
+
+
+def expect_alert(guide: str, name: str, served: list[tuple[str, str]], after: str, alert: dict[str, dict[str, str]]) -> None:
+    """Has promtool check that a guide's rule fires one alert, once some series have kept their values for a time."""
+    test = {
+        "interval": "1m",
+        "input_series": [{"series": series, "values": f"{value}+0x5"} for series, value in served],
+        "alert_rule_test": [{"eval_time": after, "alertname": name, "exp_alerts": [alert]}],
+    }
+    rules = save(f"{name}.yaml", snippet(guide, "yaml", name, {}))
+    tests = save(f"{name}_test.yaml", json.dumps({"rule_files": [rules.name], "tests": [test]}))
+    subprocess.run(["promtool", "test", "rules", tests], check=True)

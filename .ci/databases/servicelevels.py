@@ -1,12 +1,11 @@
 """Follows the guide to service levels from its access log to the alert in Prometheus."""
 
-import json
 import re
 import subprocess
 
 import harness
 import servers
-from guides import NAME, consuming, save, snippet
+from guides import NAME, consuming, expect_alert, save, snippet
 
 GUIDE = "service-levels.md"
 
@@ -36,13 +35,6 @@ def check() -> None:
         harness.until("the alert", lambda: "failing_bad_minutes{" in servers.ask(metrics))
         served = re.findall(r"^(failing_\S+) (\S+)$", servers.ask(metrics), re.MULTILINE)
     alert = {"exp_labels": {"route": "/checkout"}, "exp_annotations": {"summary": "/checkout has been failing for three minutes"}}
-    test = {
-        "interval": "1m",
-        "input_series": [{"series": series, "values": f"{value}+0x5"} for series, value in served],
-        "alert_rule_test": [{"eval_time": "1m", "alertname": "RouteFailing", "exp_alerts": [alert]}],
-    }
-    rules = save("service-rules.yaml", snippet(GUIDE, "yaml", "RouteFailing", {}))
-    tests = save("service-rules_test.yaml", json.dumps({"rule_files": [rules.name], "tests": [test]}))
-    subprocess.run(["promtool", "test", "rules", tests], check=True)
+    expect_alert(GUIDE, "RouteFailing", served, "1m", alert)
     subprocess.run(["promtool", "check", "config", save("service-scrape.yaml", snippet(GUIDE, "yaml", "scrape_configs", {}))], check=True)
     print("ok  service levels: the rule fires for the checkout alone")
