@@ -109,13 +109,14 @@ func (j *judge) deployed(d *deployment, newGroup bool) {
 		d.began = j.now
 		j.history = append(j.history, d)
 	}
-	for _, id := range j.partitions(secondTopic) {
-		for _, r := range j.logs[id].records {
-			if d.second {
-				r.owed = cmp.Or(r.owed, j.now)
-			} else if !r.read || newGroup {
-				r.owed = 0
-			}
+	// The logs would not do here, because those of a mirror have forgotten the records that it lacks.
+	for _, r := range slices.Concat(j.records, j.rowless) {
+		switch {
+		case r.partition.Topic != secondTopic:
+		case d.second && !r.isMissingFromMirror:
+			r.owed = cmp.Or(r.owed, j.now)
+		case !d.second && (!r.read || newGroup):
+			r.owed = 0
 		}
 	}
 }
