@@ -198,8 +198,8 @@ def mirror(name: str) -> None:
     p.send(hourly(october(4, 12), october(6, 2)))
     p.run("--start", "2025-10-04")
     days = p.totals("1d")
-    expect(days[october(4)] == (12, "start-estimated"), days)
-    print("ok  mirror: half a day carries start-estimated")
+    expect(days[october(4)] == (12, "start-estimated,windows-uncertain"), days)
+    print("ok  mirror: half a day carries start-estimated, and windows-uncertain for the start after earlier results")
 
 
 class Usage(Pipeline):

@@ -77,7 +77,8 @@ func (r Rules) locateWarnings(
 		r.dropOutdatedWarnings(pos, b)
 		r.warnOfMissingRecords(pos, o)
 		r.warnOfMissingValues(pos)
-		r.warnOfTakeover(pos, finalThrough, o.latestClock(b), b)
+		r.warnOfEarlierResults(pos, b, o)
+		r.warnOfTakeover(pos, finalThrough, o.latestClock(b))
 		r.warnOfSeries(pos, finalThrough, o.latestClock(b))
 	}
 	if err := r.warnOfPassedOver(positions, bounds, o, log); err != nil {
@@ -186,6 +187,27 @@ func (r Rules) warnOfMissingValues(pos *Position) {
 	}
 }
 
+// warnOfEarlierResults warns of the first windows of a shard that has no commits, and continues after the results in its
+// sink. Nothing says how those were written. The topics may have been recreated since, the spec may have had another time,
+// and other records may have been late for sessions.
+func (r Rules) warnOfEarlierResults(pos *Position, b Bounds, o Origin) {
+	if pos.Committed {
+		return
+	}
+	resumesFromSink := pos.Takeover != nil
+	// An earlier --start replaces results, as a backfill does, and so does not continue them.
+	lastEnd, hasResults := o.StartsOver[r.Sink(pos.Topic)]
+	startsAfterResults := hasResults && o.Present[pos.Partition] && pos.Checkpoint.Closed >= lastEnd
+	if !resumesFromSink && !startsAfterResults {
+		return
+	}
+	clock := o.latestClock(b)
+	r.warnBefore(pos, stream.WindowsUncertain, clock)
+	if b.Start > 0 && pos.Checkpoint.UniqueStart().Offset <= b.Start { // Removed rows may have counted.
+		r.warnOfRepeats(pos, clock)
+	}
+}
+
 // warningOfFate has the warning for open windows that continue under another version. The other fates need none.
 var warningOfFate = map[Fate]stream.Warnings{
 	OldLimits: stream.WindowsOldLimits,
@@ -195,19 +217,10 @@ var warningOfFate = map[Fate]stream.Warnings{
 }
 
 // warnOfTakeover warns of the windows on which another version has left its mark. finalThrough is the committed-through
-// time of the position's shard, clock is the latest time that a correct clock can show, and b has the bounds of the log.
-func (r Rules) warnOfTakeover(pos *Position, finalThrough, clock int64, b Bounds) {
+// time of the position's shard, and clock is the latest time that a correct clock can show.
+func (r Rules) warnOfTakeover(pos *Position, finalThrough, clock int64) {
 	t := pos.Takeover
-	if t == nil {
-		return
-	}
-	if !pos.Committed {
-		// The shard resumes from its sink, and nothing says how that was written. The topics may have been recreated since,
-		// the spec may have had another time, and other records may have been late for sessions.
-		r.warnBefore(pos, stream.WindowsUncertain, clock)
-		if b.Start > 0 && pos.Checkpoint.UniqueStart().Offset <= b.Start { // Removed rows may have counted.
-			r.warnOfRepeats(pos, clock)
-		}
+	if t == nil || !pos.Committed {
 		return
 	}
 	begunBefore := r.begunBefore(pos, finalThrough, clock)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -97,6 +98,73 @@ func TestWarningsAfterAnOlderRelease(t *testing.T) {
 		}
 		if !pos.Reevaluates {
 			t.Errorf("%s: the replay relies on the commit for the records without a readable time", c.name)
+		}
+	}
+}
+
+// The sink has the days up to 99, and the group has no offsets. If the spec that wrote them had another time, a record of
+// day 99 may be among them too.
+func TestStartAfterResults(t *testing.T) {
+	plan := testkit.Compiled(t, daily)
+	results := map[string]int64{plan.Sink(testkit.P0.Topic): 99 * day * 1e9}
+	from := func(d int64) spec.Start { return spec.Start{Kind: spec.StartTime, Time: time.Unix(d*day, 0)} }
+	for name, c := range map[string]struct {
+		start   spec.Start
+		results map[string]int64
+		want    string
+	}{
+		"where the results end":  {from(99), results, "windows-uncertain before 101"},
+		"after a gap":            {from(100), results, "windows-uncertain before 101"},
+		"writing windows again":  {from(98), results, ""},
+		"from the first record":  {spec.Start{Kind: spec.StartEarliest}, results, ""},
+		"on a sink that is new":  {from(99), nil, ""},
+		"after the present time": {from(101), results, ""},
+	} {
+		origin := checkpoint.Origin{
+			Now: noon * 1e9, Start: c.start, StartsOver: c.results, Present: map[stream.Partition]bool{testkit.P0: true},
+		}
+		positions, err := plan.Locate([]stream.Partition{testkit.P0}, nil, origin, logFrom(0, 90*day, 99*day, noon-1))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := warningsOf(positions[0]); got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+// A process remembers for as long as it runs that its source is a mirror. A partition that is added later has lost nothing.
+func TestNewPartitionOfAMirror(t *testing.T) {
+	plan := testkit.Compiled(t, func(p *spec.Pipeline) {
+		daily(p)
+		p.GroupBy = []string{"$partition"}
+		p.Shard = spec.ShardPartition
+	})
+	onlyFirst := map[stream.Partition]bool{testkit.P0: true}
+	both := map[stream.Partition]bool{testkit.P0: true, testkit.P1: true}
+	k := checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Replay: 20}
+	ofFirst := map[stream.Partition]checkpoint.Committed{testkit.P0: {Offset: 20, Metadata: k.Encode(20)}}
+	for name, c := range map[string]struct {
+		present   map[stream.Partition]bool
+		committed map[stream.Partition]checkpoint.Committed
+		want      string
+	}{
+		"added after a first start":           {onlyFirst, ofFirst, ""},
+		"added after a start with a rollup":   {nil, ofFirst, ""},
+		"there at the start":                  {both, nil, "start-estimated before 101"},
+		"there at the start, and uncommitted": {both, ofFirst, "start-estimated before 101"},
+		"of a topic that joins":               {nil, nil, "start-estimated before 101"},
+	} {
+		origin := checkpoint.Origin{
+			Now: noon * 1e9, Start: spec.Start{Kind: spec.StartEarliest}, Present: c.present,
+			RecreatedEarlier: map[string]int64{testkit.P0.Topic: 90 * day * 1e9},
+		}
+		positions, err := plan.Locate([]stream.Partition{testkit.P1}, c.committed, origin, beside(logFrom(20), 0, noon-1))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := warningsOf(positions[0]); got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}
 }

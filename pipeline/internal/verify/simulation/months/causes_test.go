@@ -111,13 +111,14 @@ func (o *operator) noteFaultsOfStart(s *shard, positions []checkpoint.Position) 
 	lastLost, hasLost := s.lastLostTime()
 	hasOtherTopics := o.changes(func(v version) any { return v.second })
 	mayResumeFromSink := hasOtherTopics && o.wanted.byPartition // A shard that returns may have lost its offsets.
+	startsAfterResults := o.flags.start != nil && len(o.ends()) > 0
 	for warning, isExplained := range map[stream.Warnings]bool{
 		stream.WindowsMixed:        hasLost && o.has(otherFields|otherRows) && o.flags.keep,
 		stream.WindowsOldLimits:    hasLost && o.has(otherLimits),
 		stream.WindowsOldTable:     hasLost && o.has(otherTable),
 		stream.ValuesMissing:       hasLost && o.addsResultField(),
 		stream.WindowsPartial:      hasOtherTopics || o.has(mishap),
-		stream.WindowsUncertain:    o.mayChangeTimes() || o.has(mishap) || mayResumeFromSink,
+		stream.WindowsUncertain:    o.mayChangeTimes() || o.has(mishap) || mayResumeFromSink || startsAfterResults,
 		stream.BegunByOlderRelease: o.hasCommitOfOlderRelease(),
 	} {
 		if isExplained {

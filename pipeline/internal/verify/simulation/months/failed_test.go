@@ -72,8 +72,11 @@ var failures = []struct {
 		1982,      // the judge did not know that a shard which returns without offsets resumes from its sink
 		829, 2261, // the judge did not know that a complete mirror cannot be told from one that lacks rows
 		1135, 2889, // nor that a topic which begins after the first result looks like a mirror
-		910479, // a change of time moved the records of a topic that had left, but only for the judge
-		910734, // the judge did not know that a counter has no stored series until a window is written with it
+		910479,                          // a change of time moved the records of a topic that had left, but only for the judge
+		910734,                          // the judge did not know that a counter has no stored series until a window is written with it
+		5374, 6912, 13032, 16601, 17503, // the judge wanted the records that a mirror lacks of a topic which had left the spec
+		12880, // under shard: partition, a partition that was added to a mirror got start-estimated
+		15406, // --start after the last result hid a change of time
 	}},
 }
 

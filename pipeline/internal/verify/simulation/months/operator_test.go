@@ -145,6 +145,7 @@ func (o *operator) origin() checkpoint.Origin {
 	}
 	if origin.StartGiven = o.flags.resume || o.flags.start != nil; o.flags.start != nil {
 		origin.Start = *o.flags.start
+		origin.StartsOver = o.endsBySink()
 		o.noteYoung(&origin, ids)
 	} else {
 		o.noteResults(&origin)

@@ -126,6 +126,17 @@ func (o *operator) ends() map[string]int64 {
 	return ends
 }
 
+// endsBySink returns the end of the last window in each sink, as Origin.StartsOver has them.
+func (o *operator) endsBySink() map[string]int64 {
+	ends := map[string]int64{}
+	for size, sink := range sinks {
+		if end := lastEnd(slices.Concat(o.judge.former, o.judge.shards), size); end != 0 {
+			ends[sink] = end
+		}
+	}
+	return ends
+}
+
 // firstResult returns the earliest of the shorter windows in the sinks, or else the earliest month.
 func (j *judge) firstResult() (first checkpoint.ResultWindow, found bool) {
 	for size := range sinks {
