@@ -35,7 +35,12 @@ func (k *kafka) given() bool { return k == oneBroker && os.Getenv("AGGRUN_TEST_B
 // so the instance of `make kafka-up` is left alone.
 func (k *kafka) settings(dir string, firstPort int) []string {
 	dir, port := filepath.Join(dir, "instances", k.name), firstPort+k.port
+	jitLevel := "1" // Only the shared broker runs for long enough to repay the JVM's optimizing compiler.
+	if k == oneBroker {
+		jitLevel = "4"
+	}
 	return append([]string{
+		"AGGRUN_JIT_LEVEL=" + jitLevel,
 		"AGGRUN_REAL_DIR=" + dir, "AGGRUN_SECURE_DIR=" + dir,
 		fmt.Sprint("AGGRUN_KAFKA_PORT=", port), fmt.Sprint("AGGRUN_SECURE_PORT=", port),
 		fmt.Sprint("AGGRUN_CONTROLLER_PORT=", port+1),
