@@ -121,27 +121,7 @@ func BenchmarkGroups(b *testing.B) {
 		b.Run(fmt.Sprint(offset), func(b *testing.B) {
 			plan := testkit.Compiled(b, func(p *spec.Pipeline) { p.Operations, p.GroupBy = testkit.FirstWork, []string{"key"} })
 			events, fields := noise(rows, step, 100, offset)
-			sh := emptyShard(plan, 4)
-			batch := testkit.BatchOf(plan, sh.partitions[0].ID, 0, events, fields...)
-			b.ReportAllocs()
-			rounds := rounds{}
-			for b.Loop() {
-				rounds.next()
-				for _, p := range sh.partitions {
-					if err := sh.applyBatch(p, batch, 1e18); err != nil {
-						b.Fatal(err)
-					}
-				}
-				sh.closeByWatermark(sh.partitions[0].progress.largestTime)
-				sh.store.ResetResults()
-				sh.commitAll()
-				for i := range batch.Offsets {
-					batch.Offsets[i] += rows
-					batch.Times[i] += rows * step
-				}
-				batch.Next += rows
-			}
-			rounds.report(b, 4*rows)
+			applyToFourPartitions(b, plan, events, fields, step)
 		})
 	}
 }
@@ -151,6 +131,12 @@ func BenchmarkSmall(b *testing.B) {
 	const rows, step = 4000, 400_000_000
 	plan := testkit.Compiled(b, func(p *spec.Pipeline) { p.Operations = testkit.FirstWork })
 	events, fields := noise(rows, step, 0, 20)
+	applyToFourPartitions(b, plan, events, fields, step)
+}
+
+// applyToFourPartitions measures a shard whose partitions each get the same events, which are step nanoseconds apart.
+func applyToFourPartitions(b *testing.B, plan *planner.Plan, events []testkit.Event, fields []string, step int64) {
+	rows := int64(len(events))
 	sh := emptyShard(plan, 4)
 	batch := testkit.BatchOf(plan, sh.partitions[0].ID, 0, events, fields...)
 	b.ReportAllocs()
@@ -171,5 +157,5 @@ func BenchmarkSmall(b *testing.B) {
 		}
 		batch.Next += rows
 	}
-	rounds.report(b, 4*rows)
+	rounds.report(b, 4*len(events))
 }
