@@ -14,7 +14,7 @@ import (
 )
 
 // mutant is a seeded bug, read from a txtar file. The first line of its comment says what is wrong,
-// and further lines such as "Seed: 7" are hints for its suite. Its sections are pairs: code that is
+// and further lines such as "Test: TestCarry" are hints for its suite. Its sections are pairs: code that is
 // once in a file of the module, and under "becomes" what replaces it.
 type mutant struct {
 	name, what string

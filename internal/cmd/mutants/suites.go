@@ -45,29 +45,26 @@ type attempt struct {
 
 var violation = regexp.MustCompile(`(?m)seed \d+: .*$|\w+_test.go:\d+: .*$`)
 
-// huntProtocol plays schedules until one fails. Few schedules catch most mutants; one that seldom
-// matters takes many. The hint Seed names a schedule that has caught the mutant before, which is
-// played first. The hint Test names the test of another kind of windows. AGGRUN_MUTANTS_BY names other tests to run instead.
+// huntProtocol plays schedules until one fails. A few schedules catch most mutants. If a mutant takes thousands, store the
+// schedule that catches it, because stored schedules are played first. The hint Test names the test of another kind of
+// windows, and AGGRUN_MUTANTS_BY names other tests to run instead.
 //
 // The hint In names another package for that test. It is for bugs that the simulator's judges accept because the wrong
 // results carry a warning, such as those in the estimate of deleted records.
 func huntProtocol(m mutant) (hunt, error) {
 	h := hunt{pkg: cmp.Or(m.hints["In"], "pipeline/internal/verify/simulation")}
 	by := os.Getenv("AGGRUN_MUTANTS_BY")
-	play := func(tests, first string, schedules int) {
-		env := []string{"AGGRUN_STOP=1", "AGGRUN_FIRST_SEED=" + first, "AGGRUN_SEEDS=" + strconv.Itoa(schedules)}
+	play := func(tests string, schedules int) {
+		env := []string{"AGGRUN_STOP=1", "AGGRUN_FIRST_SEED=0", "AGGRUN_SEEDS=" + strconv.Itoa(schedules)}
 		h.attempts = append(h.attempts, attempt{cmp.Or(by, tests), env, violation})
 	}
 	if test := m.hints["Test"]; test != "" {
-		play(test, cmp.Or(m.hints["Seed"], "0"), 2000)
+		play(test, 2000)
 		return h, nil
 	}
-	if seed := m.hints["Seed"]; seed != "" && by == "" {
-		play("TestSimulate", seed, 1)
-	}
-	play("TestSimulate", "0", 400)
-	play("TestSilence|TestNights", "0", 400)
-	play("TestSimulate", "0", 20_000)
+	play("TestSimulate", 400)
+	play("TestSilence|TestNights", 400)
+	play("TestSimulate", 20_000)
 	return h, nil
 }
 
