@@ -180,6 +180,7 @@ func (c *check) noteRecreatedEarlier(ctx context.Context, usable Topics) error {
 		return err
 	}
 	c.report.Origin.RecreatedEarlier = recreated.BeginTimes
+	c.report.Origin.Checked = bounds
 	if f, found := recreated.Doubt(); found {
 		c.warn("rollups", f)
 	}
@@ -194,6 +195,7 @@ func (c *check) noteYoung(ctx context.Context, usable Topics) error {
 	if err != nil {
 		return err
 	}
+	c.report.Origin.Checked = bounds
 	c.report.Origin.RecreatedEarlier, err = FindYoung(ctx, c.cluster, planner.Open(c.plan).Alone(), usable.Names(), bounds, logs)
 	return err
 }

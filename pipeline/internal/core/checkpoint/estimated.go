@@ -198,7 +198,7 @@ func (r Rules) mayBeRecreated(
 		case !pos.Committed && shardHasCommits:
 			// The partition is new, so it is expected to begin after the results of its shard.
 		case o.RecreatedEarlier[pos.Topic] != 0:
-			recreated[pos.Partition] = !r.isNewInTopic(pos, committedThrough, o)
+			recreated[pos.Partition] = !o.isAddedSinceCheck(pos.Partition)
 		case hasResults && !isAdded && bounds[pos.Partition].Start == 0:
 			suspects[pos.Topic] = append(suspects[pos.Topic], pos.Partition)
 			allSuspects = append(allSuspects, pos.Partition)
@@ -214,14 +214,6 @@ func (r Rules) mayBeRecreated(
 		}
 	}
 	return recreated, nil
-}
-
-// isNewInTopic reports whether the partition of a position was added to a topic that the pipeline was already reading.
-// Under shard: partition, its own shard has no commit that could show this, so the topic's first partition stands in.
-func (r Rules) isNewInTopic(pos *Position, committedThrough map[string]int64, o Origin) bool {
-	first := stream.Partition{Topic: pos.Topic, ID: 0}
-	_, topicHasCommits := committedThrough[r.Shard(first)]
-	return topicHasCommits && !pos.Committed && !o.Present[pos.Partition]
 }
 
 // Estimated says which windows of a backfill carry start-estimated: for each partition whose log or shard has lost

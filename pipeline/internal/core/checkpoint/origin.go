@@ -49,6 +49,8 @@ type Origin struct {
 	// RecreatedEarlier has the topics that Rules.FindRecreated has found, with the event time at which their logs begin.
 	// It is needed if a rollup is added, and for the warnings of a first start under --start.
 	RecreatedEarlier map[string]int64
+	// Checked has the logs that existed when RecreatedEarlier was found. If it is nil, all logs count as that old.
+	Checked map[stream.Partition]Bounds
 	// CompleteFrom is --complete-from: no record with this event time or a later one was removed. It is nil without
 	// that flag, and points to None if no removed record matters. It counts only for partitions without a commit, so
 	// that a flag which stays in a deployment does no harm once retention has passed its time.
@@ -59,6 +61,13 @@ type Origin struct {
 	Retention func(topic string) int64
 	// State has the offsets of the state topic, or is nil if they are not known.
 	State *state.Extent
+}
+
+// isAddedSinceCheck reports whether a partition is younger than RecreatedEarlier, which a process keeps for as long as it
+// runs. Such a partition has lost nothing. Under shard: partition, it has no commit in its shard that could show this.
+func (o Origin) isAddedSinceCheck(p stream.Partition) bool {
+	_, wasChecked := o.Checked[p]
+	return o.Checked != nil && !wasChecked
 }
 
 // stopOffset returns the offset before which a position stops reading under --until-end, or None in other runs. A

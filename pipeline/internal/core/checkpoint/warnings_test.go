@@ -140,31 +140,19 @@ func TestNewPartitionOfAMirror(t *testing.T) {
 		p.GroupBy = []string{"$partition"}
 		p.Shard = spec.ShardPartition
 	})
-	onlyFirst := map[stream.Partition]bool{testkit.P0: true}
-	both := map[stream.Partition]bool{testkit.P0: true, testkit.P1: true}
-	k := checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Replay: 20}
-	ofFirst := map[stream.Partition]checkpoint.Committed{testkit.P0: {Offset: 20, Metadata: k.Encode(20)}}
-	for name, c := range map[string]struct {
-		present   map[stream.Partition]bool
-		committed map[stream.Partition]checkpoint.Committed
-		want      string
-	}{
-		"added after a first start":           {onlyFirst, ofFirst, ""},
-		"added after a start with a rollup":   {nil, ofFirst, ""},
-		"there at the start":                  {both, nil, "start-estimated before 101"},
-		"there at the start, and uncommitted": {both, ofFirst, "start-estimated before 101"},
-		"of a topic that joins":               {nil, nil, "start-estimated before 101"},
-	} {
-		origin := checkpoint.Origin{
-			Now: noon * 1e9, Start: spec.Start{Kind: spec.StartEarliest}, Present: c.present,
-			RecreatedEarlier: map[string]int64{testkit.P0.Topic: 90 * day * 1e9},
-		}
-		positions, err := plan.Locate([]stream.Partition{testkit.P1}, c.committed, origin, beside(logFrom(20), 0, noon-1))
+	origin := checkpoint.Origin{
+		Now:              noon * 1e9,
+		RecreatedEarlier: map[string]int64{testkit.P0.Topic: 90 * day * 1e9},
+		Checked:          map[stream.Partition]checkpoint.Bounds{testkit.P0: {}},
+	}
+	log := beside(logFrom(0, 90*day), 0, noon-1)
+	for p, want := range map[stream.Partition]string{testkit.P0: "start-estimated before 101", testkit.P1: ""} {
+		positions, err := plan.Locate([]stream.Partition{p}, nil, origin, log)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := warningsOf(positions[0]); got != c.want {
-			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		if got := warningsOf(positions[0]); got != want {
+			t.Errorf("%v has %q, want %q", p, got, want)
 		}
 	}
 }

@@ -111,7 +111,8 @@ func (o *operator) noteFaultsOfStart(s *shard, positions []checkpoint.Position) 
 	lastLost, hasLost := s.lastLostTime()
 	hasOtherTopics := o.changes(func(v version) any { return v.second })
 	mayResumeFromSink := hasOtherTopics && o.wanted.byPartition // A shard that returns may have lost its offsets.
-	startsAfterResults := o.flags.start != nil && len(o.ends()) > 0
+	hasCommits := slices.ContainsFunc(positions, func(pos checkpoint.Position) bool { return pos.Committed })
+	startsAfterResults := o.flags.start != nil && !hasCommits && len(o.ends()) > 0
 	for warning, isExplained := range map[stream.Warnings]bool{
 		stream.WindowsMixed:        hasLost && o.has(otherFields|otherRows) && o.flags.keep,
 		stream.WindowsOldLimits:    hasLost && o.has(otherLimits),

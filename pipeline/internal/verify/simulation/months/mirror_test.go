@@ -27,6 +27,7 @@ func (l *log) renumber() []*record {
 	lost := slices.Clip(l.records[:l.start])
 	for _, r := range lost {
 		r.isMissingFromMirror = true
+		r.wasOwedAtFailover = r.owed != 0
 	}
 	l.records = l.left()
 	l.start = 0
@@ -67,6 +68,6 @@ func (o *operator) noteHiddenMirror() {
 // isLostWithoutTrace reports whether a mirror lacks a record, and a start had no way of noticing that. If the record's topic
 // has joined the spec only since the failover, the pipeline has never known another log.
 func (r *record) isLostWithoutTrace() bool {
-	joinsLater := r.partition.Topic == secondTopic && r.owed == 0
+	joinsLater := r.partition.Topic == secondTopic && !r.wasOwedAtFailover
 	return r.isMissingFromMirror && (r.isHiddenByMirror || joinsLater)
 }

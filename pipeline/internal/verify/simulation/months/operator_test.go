@@ -168,6 +168,7 @@ func (o *operator) noteResults(origin *checkpoint.Origin) {
 func (o *operator) noteRecreatedEarlier(origin *checkpoint.Origin) {
 	if first, found := o.judge.firstResult(); found {
 		origin.RecreatedEarlier = o.findRecreated(map[string]checkpoint.ResultWindow{firstTopic: first, secondTopic: first})
+		origin.Checked, _ = o.Bounds(o.partitions(o.wanted.topics()...)) // The model of the broker never fails.
 	}
 }
 
@@ -184,6 +185,7 @@ func (o *operator) noteYoung(origin *checkpoint.Origin, ids []stream.Partition) 
 			delete(firstResults, id.Topic)
 		}
 	}
+	origin.Checked = bounds
 	origin.RecreatedEarlier, _ = planner.Open(o.wanted.plan).FindYoungTopics(firstResults, bounds, logsOnly{o.source, o.broker})
 }
 

@@ -48,6 +48,7 @@ type record struct {
 
 	isMissingFromMirror bool // the source is now a mirror that begins at offset 0, and has never had the record
 	isHiddenByMirror    bool // a start without commits has found nothing that gives that mirror away
+	wasOwedAtFailover   bool // the pipeline had to count the record when it moved to that mirror
 
 	rowless rowless // A record without rows is in no result, but its timestamp can mislead a search.
 }
