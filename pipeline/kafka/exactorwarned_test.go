@@ -14,6 +14,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/records"
+	"github.com/aggrun/aggrun/spec"
 )
 
 // These tests check the header aggrun-warnings from the source to the sink, in live runs and in backfills.
@@ -243,5 +244,49 @@ func TestSessionsThatLoseATopicCarryAWarning(t *testing.T) {
 		w.deleteTopic("t2")
 		w.mustRun(text)
 		w.wantWarnings("out", "1: 1 windows-partial")
+	})
+}
+
+// startingOn is --start with a day of April.
+func startingOn(dayOfMonth int) func(*Config) {
+	return func(c *Config) { c.Start = &spec.Start{Kind: spec.StartTime, Time: onApril(dayOfMonth, 0)} }
+}
+
+// The second record is of 1 April by its time field, and of 2 April by its timestamp. So both versions count it.
+func TestStartAfterResultsOfAnotherTime(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		w := newWorld(t, 1, map[string]int32{"t1": 1})
+		w.putTexts("t1", 0, onApril(1, 6), dated(onApril(1, 6), "1"))
+		w.putTexts("t1", 0, onApril(2, 1), dated(onApril(1, 23), "1"))
+		w.mustRun(fmt.Sprintf(warnedDays, ", time: at", ""))
+		w.loseOffsets()
+		w.mustRun(fmt.Sprintf(warnedDays, "", ""), startingOn(2))
+		w.wantWarnings("out", "1: 2", "2: 1 windows-uncertain")
+	})
+}
+
+func TestPartitionThatIsAddedToAMirrorHasNoWarning(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		text := fmt.Sprintf(warnedDays, "", ", group_by: [id, $topic, $partition], shard: partition")
+		w := newWorld(t, 1, map[string]int32{"t1": 1})
+		w.putTexts("t1", 0, onApril(1, 6), `{"id":"a","x":1}`)
+		w.mustRun(text)
+		w.loseOffsets()
+		w.deleteTopic("t1")
+		w.create("t1", nil)
+		w.putTexts("t1", 0, onApril(3, 6), `{"id":"a","x":1}`)
+
+		p := w.launch(startingOn(2), testkit.Parsed(t, text))
+		time.Sleep(10 * time.Second)
+		w.growTo("t1", 2)
+		w.client.ForceMetadataRefresh()
+		time.Sleep(10 * time.Second)
+		w.putTexts("t1", 1, onApril(4, 6), `{"id":"b","x":1}`)
+		w.await("the new partition has a commit", func() bool { return w.fake.GroupInfo("g.p").Commits["t1"][1].Offset == 1 })
+		if err := p.stop(); err != nil {
+			t.Fatal(err)
+		}
+		w.mustRun(text)
+		w.wantWarnings("out", "1 a: 1", "3 a: 1 start-estimated,windows-uncertain", "4 b: 1")
 	})
 }
