@@ -2,6 +2,8 @@
 
 package main
 
+import "slices"
+
 // need is something that checks use, and that is made once for all of them.
 type need struct {
 	name string
@@ -38,6 +40,10 @@ var (
 func withRelease(commit, command string) string {
 	return `OLD=$(.ci/real/release ` + commit + `); ` + command
 }
+
+// withOlder adds the last release to some needs. It comes last, because it shares nearly all dependencies with today's
+// aggrun, and two builds that run side by side would each compile them.
+func withOlder(needs []*need) []*need { return slices.Concat(needs, []*need{older}) }
 
 // Most checks on a real Kafka are a trial, or a Python script.
 var (

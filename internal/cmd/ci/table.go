@@ -96,7 +96,7 @@ var onKafka = []check{
 
 	{
 		name: "trial-kills", doc: "workers are killed at every point of the protocol; full: also on JSON, and beside the last three releases", pace: waiting, kafka: oneBroker,
-		needs: append([]*need{older}, forTrials...),
+		needs: withOlder(forTrials),
 		small: `trial kills --kills 20`,
 		full: `trial kills --kills 20; trial kills --kills 20 --format json --seed 2; trial kills --kills 20 --old "$OLD"
 			` + withRelease(fewerGroups, `trial kills --kills 20 --old "$OLD"`) + `
@@ -113,7 +113,7 @@ var onKafka = []check{
 	trial("changed", "a spec is changed under traffic", "--changes 1 --topics 2 --rate 200", "--changes 5"),
 	{
 		name: "trial-releases", doc: "workers of the last release, or of OLD=PATH, and new ones take over from each other; full: also the two releases before", pace: waiting, kafka: oneBroker,
-		needs: append([]*need{older}, forTrials...),
+		needs: withOlder(forTrials),
 		small: `trial releases --old "$OLD" --turns 3 --topics 2 --rate 400 --least 4s`,
 		full: `trial releases --old "$OLD"; trial releases --old "$OLD" --grace ''
 			` + withRelease(fewerGroups, `trial releases --old "$OLD"; trial releases --old "$OLD" --grace ''`) + `
@@ -131,7 +131,7 @@ var onKafka = []check{
 	script("sessions", "session windows with kills, a resume from the sink and a backfill, against Python", "--keys 300 --kills 2 --live 10", ""),
 	{
 		name: "counters", doc: "counters with glitches and wraps, and integrals, through kills, a backfill, an upgrade and a rollback", pace: waiting, kafka: oneBroker,
-		needs: append([]*need{older}, forPython...),
+		needs: withOlder(forPython),
 		small: `python .ci/counters/check.py --hosts 5 --kills 3`,
 		full:  `python .ci/counters/check.py`,
 	},
@@ -180,7 +180,7 @@ var onKafka = []check{
 	script("spans", "window.from with kills, against Python; full: also how soon live results follow", "--kills 3 --exposures 5 history", ""),
 	{
 		name: "snapshots", doc: "a month over a source that keeps two days, lost state, older releases; CHECKS=restart takes one part", pace: waiting, kafka: oneBroker,
-		needs: append([]*need{older}, forPython...),
+		needs: withOlder(forPython),
 		small: `python .ci/snapshots/check.py --kills 2 ${CHECKS:-month lost releases}`,
 		full: `python .ci/snapshots/check.py ${CHECKS:-}
 			[[ -z ${CHECKS:-} ]] || exit 0
@@ -197,7 +197,7 @@ var onKafka = []check{
 	},
 	{
 		name: "month", doc: "a month on a source of two days goes through an upgrade, six changes of the spec, a new partition and a kill; full: also from the two releases before", pace: waiting, kafka: oneBroker,
-		needs: append([]*need{older}, forPython...),
+		needs: withOlder(forPython),
 		small: `python .ci/month/check.py --meters 10`,
 		full: `python .ci/month/check.py
 			` + withRelease(fewerGroups, `python .ci/month/check.py`) + `
@@ -205,7 +205,7 @@ var onKafka = []check{
 	},
 	{
 		name: "warnings", doc: "results are exact or carry a warning: cut logs, a new time field, a month with kills and an unknown customer, a repair, and an upgrade", pace: waiting, kafka: oneBroker,
-		needs: append([]*need{older}, forPython...),
+		needs: withOlder(forPython),
 		small: `python .ci/warnings/check.py --customers 20 upload rollup time mirror usage repair upgrade`,
 		full:  `python .ci/warnings/check.py`,
 	},
@@ -348,62 +348,4 @@ var ofCode = []check{
 		full:     `AGGRUN_TEST_LONG=1 AGGRUN_EXHAUSTIVE=1 AGGRUN_SWITCHES=${SWITCHES:-} go test -count=1 -v -run TestExhaustive -timeout "$TIMEOUT" ./pipeline/internal/verify/simulation`,
 		onlyFull: "it takes an hour or more; `test` tries the runs of one schedule with one fault",
 	},
-}
-
-// These are the packages for the race detector. The core has no goroutines, so there it would only repeat test-long.
-const (
-	inWorker        = `./pipeline/kafka ./pipeline/internal/broker/{cluster,guard,member} ./pipeline/internal/export/exporter ./dashboard`
-	otherGoroutines = `./cmd/aggrun/... ./connect ./dashboard/page ./embedded ./pipeline/{records,results,kafka/faults} ./pipeline/internal/{broker,export}/... ./pipeline/internal/offline/eval ./spec`
-)
-
-// quickRace leaves out vet and inlining. Compiling all dependencies for the race detector takes far longer than the tests.
-const quickRace = `go test -race -vet=off -gcflags='all=-l -dwarf=false'`
-
-const mutantsAtNight = "it checks the tests and not aggrun, and compiles them again for each bug; mutants-apply keeps the patches up to date"
-
-const withAssembly = `./functions ./pipeline/internal/format/scan ./pipeline/internal/broker/batchsnappy`
-
-// exportScript begins the command for a script of .ci/export, which also imports from the checks of databases and stages.
-const exportScript = `set -f; PYTHONPATH=.ci/real:.ci/databases:.ci/stages "$PYTHON" .ci/export/`
-
-const simulatedTests = `TestSimulate|TestSnapshots|TestCarry|TestRollups|TestLists|TestSessions|TestUnique|TestPartials|TestRevisions|TestMixes|TestUpgrades|TestCuts|TestExpiredChanges`
-
-// playedElsewhere matches the tests of which the checks faults, repairs, simulate, months and chain play at least as many
-// seeds, and the end-to-end tests, which e2e-real and e2e-2.8 run.
-const playedElsewhere = `/cmd/aggrun\.TestEndToEnd|/faults\.TestFaults$|/kafka\.TestRandom(Repairs|Queries)$|/simulation\.(` + simulatedTests + `)|/months\.TestOperator$|/chain\.(TestSchedules|TestTroubles)$|/declared\.(TestSchedulesWithQueries|TestMixes)$`
-
-// ofExhaustiveMode matches the tests of the simulator's exhaustive mode. A commit plays them only in their quick size.
-const ofExhaustiveMode = `/simulation\.Test(Exhaustive|Fingerprint)`
-
-const simulate = `go test -count=1 -v -run '` + simulatedTests + `' -timeout "$TIMEOUT" ./pipeline/internal/verify/simulation
-			go test -count=1 -v -timeout 60m ./pipeline/internal/verify/simulation/declared`
-
-const months = `go test -count=1 -v -timeout 60m ./pipeline/internal/verify/simulation/months`
-
-const chain = `go test -count=1 -v -timeout 60m ./pipeline/internal/verify/simulation/chain`
-
-const expressions = `.ci/real/need python3:python3
-			go test -count=1 -v -tags sqlite -timeout 60m ./pipeline/internal/verify/sqlcheck`
-
-// sameSizes is for a check that is cheap enough to run in full at every commit.
-func sameSizes(c check, command string) check {
-	c.small, c.full = command, command
-	return c
-}
-
-// trial is the row of a trial of internal/cmd/trials, with the flags of each size.
-func trial(name, doc, small, full string) check {
-	command := "trial " + name + " "
-	return check{name: "trial-" + name, doc: doc, pace: waiting, kafka: oneBroker, needs: forTrials, small: command + small, full: command + full}
-}
-
-// script is the row of .ci/NAME/check.py, with the arguments of each size.
-func script(name, doc, small, full string) check {
-	command := "python .ci/" + name + "/check.py "
-	return check{name: name, doc: doc, pace: waiting, kafka: oneBroker, needs: forPython, small: command + small, full: command + full}
-}
-
-func (c check) on(k *kafka) check {
-	c.kafka = k
-	return c
 }
