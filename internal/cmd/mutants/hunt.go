@@ -35,13 +35,17 @@ func (h hunt) catch(ctx context.Context, m mutant, timeout time.Duration) (strin
 	return "", errors.New("not caught: the tests pass")
 }
 
+// quickCompile leaves out inlining and debug information, because most mutants take far longer to compile than to catch.
+// A test that counts allocations may fail without inlining, so no mutant should name one.
+const quickCompile = "-gcflags=./...=-l -dwarf=false"
+
 func (h hunt) build(ctx context.Context, m mutant, dir string) (program string, err error) {
 	overlay, err := m.overlay(dir)
 	if err != nil {
 		return "", err
 	}
 	program = filepath.Join(dir, "test.exe") // Windows needs the extension, and others ignore it
-	cmd := exec.CommandContext(ctx, "go", "test", "-c", "-vet=off", "-ldflags=-s -w", "-tags="+h.tags, overlay, "-o="+program, "./"+h.pkg)
+	cmd := exec.CommandContext(ctx, "go", "test", "-c", "-vet=off", quickCompile, "-ldflags=-s -w", "-tags="+h.tags, overlay, "-o="+program, "./"+h.pkg)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("not caught: it does not compile (%w):\n%s", err, out)
 	}
