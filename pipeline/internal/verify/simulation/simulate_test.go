@@ -22,7 +22,7 @@ func TestSimulate(t *testing.T) {
 		Count: testsize.Rounds(50, 300),
 		Stored: []uint64{
 			6878, 9931, // the mutant join-without-c
-			645, 1118, 1470, 4704, 11388, // the mutants late-rows, start-of-first, clock-of-applying, early-batch and callbacks-only
+			1956, 1118, 1470, 4704, 11388, // the mutants late-rows, start-of-first, clock-of-applying, early-batch and callbacks-only
 			1022, 1343, // the mutants takeover-old-r and takeover-no-clock
 			1361686, 1054100, // ended under --until-end, although a full commit had left windows over
 			1328628, 1243404, // gave up because a sink refused results, although a commit had waited while another member released a shard
