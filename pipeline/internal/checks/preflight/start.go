@@ -57,7 +57,8 @@ func (c *check) howToStartOver(sink string, w *written) string {
 const startOverLimit = 10 * time.Second
 
 // noteStartingOver finds the sinks whose windows --start may write a second time, so that these results can be labelled for
-// a second stage. A sink that cannot be searched does not keep the pipeline from starting.
+// a second stage, and so that a start after the last of them gives windows-uncertain. A sink that cannot be searched does
+// not keep the pipeline from starting, but then there is neither a label nor a warning.
 func (c *check) noteStartingOver(ctx context.Context, usable Topics) {
 	sinks := c.existing(c.uncommitted(usable.partitions(), c.report.Commits))
 	if len(sinks) == 0 {

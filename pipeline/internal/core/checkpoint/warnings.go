@@ -195,7 +195,7 @@ func (r Rules) warnOfEarlierResults(pos *Position, b Bounds, o Origin) {
 		return
 	}
 	resumesFromSink := pos.Takeover != nil
-	// An earlier --start replaces results, as a backfill does, and so does not continue them.
+	// A --start before the last result asks for windows to be written again. Like a backfill, it gets no warning for that.
 	lastEnd, hasResults := o.StartsOver[r.Sink(pos.Topic)]
 	startsAfterResults := hasResults && o.Present[pos.Partition] && pos.Checkpoint.Closed >= lastEnd
 	if !resumesFromSink && !startsAfterResults {
