@@ -61,6 +61,9 @@ func TestEndToEndSecureStageWithAHiddenTopic(t *testing.T) {
 func TestEndToEndSecureBackfillOfASecondStage(t *testing.T) {
 	s := newSecured(t)
 	s.CreateTopic(t, "clicks", 2)
+	// The recipe's sinks would get the broker's retention, which is too short for results of April 2024.
+	s.CreateTopic(t, "parts", 2)
+	s.CreateTopic(t, "whole", 1)
 	s.putClicks(0, aprilAt(1, 0), 0, 3)
 	s.putClicks(1, aprilAt(1, 0), 0, 3)
 	path := s.spec(s.releasedStages("spec.yaml"))

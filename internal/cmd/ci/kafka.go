@@ -14,13 +14,14 @@ type kafka struct {
 	name   string
 	script string   // it has the commands up and down
 	port   int      // the first of its 30 ports, counted from AGGRUN_CHECKS_PORT
-	env    []string // further settings of the script
+	env    []string // further settings of the script, which override the common ones
 	// private is for checks that kill brokers, use fixed names or account for every subject: one runs at a time.
 	private bool
 }
 
 var (
-	oneBroker    = &kafka{name: "kafka", script: ".ci/real/stack"}
+	// Only this broker runs for long enough to repay the JVM's optimizing compiler.
+	oneBroker    = &kafka{name: "kafka", script: ".ci/real/stack", env: []string{"AGGRUN_JIT_LEVEL=4"}}
 	threeBrokers = &kafka{name: "three-brokers", script: ".ci/real/stack", port: 100, private: true, env: []string{"AGGRUN_BROKERS=3"}}
 	// Its authorizer only forbids what an ACL forbids.
 	withAuthorizer = &kafka{name: "kafka-with-acls", script: ".ci/real/stack", port: 150, private: true, env: []string{"AGGRUN_KAFKA_MORE=.ci/real/authorizer.properties"}}
@@ -35,12 +36,11 @@ func (k *kafka) given() bool { return k == oneBroker && os.Getenv("AGGRUN_TEST_B
 // so the instance of `make kafka-up` is left alone.
 func (k *kafka) settings(dir string, firstPort int) []string {
 	dir, port := filepath.Join(dir, "instances", k.name), firstPort+k.port
-	jitLevel := "1" // Only the shared broker runs for long enough to repay the JVM's optimizing compiler.
-	if k == oneBroker {
-		jitLevel = "4"
-	}
 	return append([]string{
-		"AGGRUN_JIT_LEVEL=" + jitLevel,
+		"AGGRUN_JIT_LEVEL=1",
+		// Retention waits for a week. Many checks write records with old timestamps, which it would remove at a moment that
+		// depends on the machine's speed. A check of lost records deletes them itself.
+		"AGGRUN_RETENTION_CHECK_MS=604800000",
 		"AGGRUN_REAL_DIR=" + dir, "AGGRUN_SECURE_DIR=" + dir,
 		fmt.Sprint("AGGRUN_KAFKA_PORT=", port), fmt.Sprint("AGGRUN_SECURE_PORT=", port),
 		fmt.Sprint("AGGRUN_CONTROLLER_PORT=", port+1),
