@@ -7,13 +7,14 @@ the clock and not the records' times, so it gets a grace that lets it take old r
 import json
 import os
 import random
+import signal
 import statistics
 import subprocess
 import time
 from collections.abc import Callable
 from dataclasses import dataclass
 
-from harness import BROKERS, FOR_EVER, ROOT, WORK, cleaning_up, command, create_topics, expect, options, producer, results, unique, write_spec
+from harness import BROKERS, FOR_EVER, ROOT, WORK, cleaning_up, command, create_topics, expect, options, peak_bytes, producer, results, unique, write_spec
 
 STATISTICS = ["count", "min", "max", "mean", "stdev"]
 PATIENCE = 900  # seconds for one run
@@ -43,14 +44,18 @@ def measure(line: list[str], done: Callable[[], bool] | None = None) -> Run:
     began = time.monotonic()
     with (WORK / "peer.log").open("a") as log:
         child = subprocess.Popen(line, stdout=log, stderr=log)
-    while done and not done() and time.monotonic() < began + PATIENCE:
-        time.sleep(0.05)
+    peak = 0
+    while so_far := peak_bytes(child.pid):
+        peak = so_far
+        if done and (done() or time.monotonic() > began + PATIENCE):
+            break
+        time.sleep(0.05 if done else 0.005)
     seconds = time.monotonic() - began
     if done:
-        child.terminate()
+        os.kill(child.pid, signal.SIGTERM)  # child.terminate() would reap a child that has ended.
     _, status, used = os.wait4(child.pid, 0)
     expect(done() if done else status == 0, f"{line[0]} has not finished: see {WORK / 'peer.log'}")
-    return Run(seconds if done else time.monotonic() - began, used.ru_utime + used.ru_stime, used.ru_maxrss / 1e3)
+    return Run(seconds, used.ru_utime + used.ru_stime, peak / 1e6)
 
 
 def aggrun(topic: str, records: int) -> Run:

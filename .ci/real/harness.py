@@ -7,6 +7,7 @@ import argparse
 import json
 import math
 import os
+import re
 import statistics
 import subprocess
 import sys
@@ -137,6 +138,12 @@ def start(spec: Path, log: Path, *flags: str, program: str = AGGRUN) -> subproce
     """Starts a worker, whose output is appended to a log."""
     with log.open("a") as to:
         return subprocess.Popen(command("run", spec, *flags, program=program), stdout=to, stderr=to)
+
+
+def peak_bytes(pid: int) -> int:
+    """Returns the peak resident memory of a child, or 0 once it has ended. Its rusage would include the peak of this process."""
+    found = re.search(r"VmHWM:\s*(\d+)", Path(f"/proc/{pid}/status").read_text())
+    return int(found[1]) * 1024 if found else 0
 
 
 def run_to_end(spec: Path, *flags: str, close_open: bool = True) -> str:

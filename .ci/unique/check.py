@@ -109,11 +109,10 @@ def sums(topic: str, records: list[Object]) -> None:
 
 
 def peak_memory(worker: subprocess.Popen[bytes]) -> int:
-    """Waits for a worker, and returns MB. Its rusage would have the memory of this process, from which it was forked."""
+    """Waits for a worker, and returns MB."""
     peak = 0
     while worker.poll() is None:
-        if found := re.search(r"VmHWM:\s*(\d+)", Path(f"/proc/{worker.pid}/status").read_text()):
-            peak = int(found[1]) // 1024
+        peak = max(peak, harness.peak_bytes(worker.pid) >> 20)
         time.sleep(0.02)
     return peak
 

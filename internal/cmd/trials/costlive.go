@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strconv"
 	"time"
@@ -66,9 +65,6 @@ func loadsOf(ctx context.Context, all ...*process) ([]float64, error) {
 	loads := make([]float64, len(all))
 	add := func(sign float64) (err error) {
 		for i, p := range all {
-			if p.ended() {
-				return fmt.Errorf("%s has ended:\n%s", p.name, p.said(30))
-			}
 			u, failed := p.usage()
 			loads[i], err = loads[i]+sign*100*u.cpu/liveSpan.Seconds(), cmp.Or(err, failed)
 		}

@@ -14,6 +14,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sr"
+
+	"github.com/aggrun/aggrun/internal/resident"
 )
 
 // backlog describes Avro records of doubles, in windows of 1 s.
@@ -37,13 +39,13 @@ func memoryCost(b backlog) func(context.Context, *stage, string) (measure, error
 			if err != nil {
 				return err
 			}
-			if err := w.wait(ctx); err != nil {
+			peak, err := resident.PeakUntilExit(w.cmd.Process.Pid, func() error { return w.wait(ctx) })
+			if err != nil {
 				return err
 			}
-			u, err := w.usage()
-			r.note("CPU per record, µs", u.cpu*1e6/float64(b.records()))
-			r.note("peak MB", u.peak)
-			return err
+			r.note("CPU per record, µs", w.cpuAtExit()*1e6/float64(b.records()))
+			r.note("peak MB", megabytes(peak))
+			return nil
 		}, b.fill(ctx, s, sources[0])
 	}
 }

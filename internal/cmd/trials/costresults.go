@@ -25,7 +25,7 @@ func resultsCost(ctx context.Context, s *stage, name string) (measure, error) {
 			if err := w.wait(ctx); err != nil {
 				return err
 			}
-			cpu[format] = usageOf(w.cmd.ProcessState).cpu
+			cpu[format] = w.cpuAtExit()
 			r.note("CPU with results in "+format+", s", cpu[format])
 		}
 		r.note("json / avro", cpu["json"]/cpu["avro"])

@@ -11,10 +11,10 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/aggrun/aggrun/internal/cleanup"
+	"github.com/aggrun/aggrun/internal/resident"
 )
 
 // costRun is one run of a case with one binary.
@@ -96,38 +96,38 @@ type usage struct {
 	peak float64 // resident memory, MB
 }
 
-// usage works on Linux only, both while the process runs and after it has ended.
+// usage works on Linux only, and only while the process runs.
 func (p *process) usage() (u usage, err error) {
 	if p.ended() {
-		return usageOf(p.cmd.ProcessState), nil
+		return u, fmt.Errorf("%s has ended:\n%s", p.name, p.said(30))
 	}
 	dir := "/proc/" + strconv.Itoa(p.cmd.Process.Pid)
 	threads, _ := filepath.Glob(dir + "/task/*/schedstat") // in ns, where stat has hundredths of a second
 	for _, path := range threads {
-		ns, _ := numberAfter(path, "") // a thread may have ended
+		ns, _ := firstNumberIn(path) // a thread may have ended
 		u.cpu += ns / 1e9
 	}
 	if u.cpu == 0 {
 		return u, fmt.Errorf("%s does not say how much CPU time %s has used: this needs Linux", dir, p.name)
 	}
-	kB, err := numberAfter(dir+"/status", "VmHWM:")
-	u.peak = kB / 1024
-	return u, err
+	u.peak = megabytes(resident.Peak(p.cmd.Process.Pid))
+	return u, nil
 }
 
-// numberAfter returns the number that follows a label in a file.
-func numberAfter(path, label string) (n float64, err error) {
+func megabytes(bytes int64) float64 { return float64(bytes) / (1 << 20) }
+
+func firstNumberIn(path string) (n float64, err error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
 		return 0, err
 	}
-	_, rest, _ := strings.Cut(string(text), label)
-	_, err = fmt.Sscan(rest, &n)
+	_, err = fmt.Sscan(string(text), &n)
 	return n, err
 }
 
-func usageOf(state *os.ProcessState) usage {
-	return usage{(state.UserTime() + state.SystemTime()).Seconds(), float64(state.SysUsage().(*syscall.Rusage).Maxrss) / 1024}
+// cpuAtExit returns the CPU seconds of a process that has ended.
+func (p *process) cpuAtExit() float64 {
+	return (p.cmd.ProcessState.UserTime() + p.cmd.ProcessState.SystemTime()).Seconds()
 }
 
 // createTopics creates topics of one partition that keep all records, and waits until they have leaders.

@@ -90,7 +90,7 @@ func backlogWorkersCost(n, several int) func(context.Context, *stage, string) (m
 					if err := w.wait(ctx); err != nil {
 						return err
 					}
-					used = append(used, usageOf(w.cmd.ProcessState).cpu)
+					used = append(used, w.cpuAtExit())
 				}
 			}
 			r.noteShares("CPU s", used[0], used[1:])

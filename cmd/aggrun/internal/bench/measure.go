@@ -12,8 +12,6 @@ import (
 	"os/exec"
 	"runtime"
 	"runtime/pprof"
-	"strconv"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -22,6 +20,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/collector"
+	"github.com/aggrun/aggrun/internal/resident"
 )
 
 // Job is the work of one process.
@@ -154,18 +153,11 @@ func used() usage {
 	return usage{time.Now(), cpuTime(), memory.Mallocs}
 }
 
-// peak returns the largest resident memory of the process in bytes. ru_maxrss would
-// be wrong, because it starts with that of the parent process. Without /proc, peak
+// peak returns the largest resident memory of the process in bytes. Without /proc, it
 // returns the memory that the runtime has from the system.
 func peak() int64 {
-	status, _ := os.ReadFile("/proc/self/status") // without the file the loop ends at once
-	for line := range strings.Lines(string(status)) {
-		if value, ok := strings.CutPrefix(line, "VmHWM:"); ok {
-			kB, err := strconv.ParseInt(strings.TrimSpace(strings.TrimSuffix(strings.TrimSpace(value), "kB")), 10, 64)
-			if err == nil {
-				return kB << 10
-			}
-		}
+	if size := resident.Peak(os.Getpid()); size > 0 {
+		return size
 	}
 	var memory runtime.MemStats
 	runtime.ReadMemStats(&memory)
