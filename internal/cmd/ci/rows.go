@@ -30,14 +30,14 @@ const playedElsewhere = `/cmd/aggrun\.TestEndToEnd|/faults\.TestFaults$|/kafka\.
 const ofExhaustiveMode = `/simulation\.Test(Exhaustive|Fingerprint)`
 
 const simulate = `go test -count=1 -v -run '` + simulatedTests + `' -timeout "$TIMEOUT" ./pipeline/internal/verify/simulation
-			go test -count=1 -v -timeout 60m ./pipeline/internal/verify/simulation/declared`
+			go test -count=1 -v -timeout "$TIMEOUT" ./pipeline/internal/verify/simulation/declared`
 
-const months = `go test -count=1 -v -timeout 60m ./pipeline/internal/verify/simulation/months`
+const months = `go test -count=1 -v -timeout "$TIMEOUT" ./pipeline/internal/verify/simulation/months`
 
-const chain = `go test -count=1 -v -timeout 60m ./pipeline/internal/verify/simulation/chain`
+const chain = `go test -count=1 -v -timeout "$TIMEOUT" ./pipeline/internal/verify/simulation/chain`
 
 const expressions = `.ci/real/need python3:python3
-			go test -count=1 -v -tags sqlite -timeout 60m ./pipeline/internal/verify/sqlcheck`
+			go test -count=1 -v -tags sqlite -timeout "$TIMEOUT" ./pipeline/internal/verify/sqlcheck`
 
 // sameSizes is for a check that is cheap enough to run in full at every commit.
 func sameSizes(c check, command string) check {

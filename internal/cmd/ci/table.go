@@ -18,7 +18,7 @@ var ofTests = []check{
 	{
 		name: "test-long", doc: "every random case and every slow test; small: fewer random cases, and only the tests that no other check runs in full", pace: alone, ownParts: 1,
 		small: `AGGRUN_TEST_CAPPED=1 go run ./internal/cmd/longtests -skip '` + playedElsewhere + `|` + ofExhaustiveMode + `'`,
-		full:  `AGGRUN_TEST_LONG=1 go test -timeout 30m ./...`,
+		full:  `AGGRUN_TEST_LONG=1 go test -timeout "$TIMEOUT" ./...`,
 	},
 	{
 		name: "race", doc: "the race detector on the packages that have goroutines; small: the quick tests of those in a worker, and of pipeline/kafka only a sixth", pace: alone, ownParts: 1,
@@ -39,7 +39,7 @@ var ofTests = []check{
 	{
 		name: "error-codes", doc: "each error code of brokers and registries at each request; small: at the request that commits", pace: alone,
 		small: `AGGRUN_TEST_LONG=1 AGGRUN_ALL_CODES=1 go test -count=1 -run 'TestEveryBrokerError/^EndTxn$' ./pipeline/kafka`,
-		full:  `AGGRUN_TEST_LONG=1 AGGRUN_ALL_CODES=1 go test -count=1 -v -run 'TestEvery.*Error' -timeout 30m ./pipeline/kafka`,
+		full:  `AGGRUN_TEST_LONG=1 AGGRUN_ALL_CODES=1 go test -count=1 -v -run 'TestEvery.*Error' -timeout "$TIMEOUT" ./pipeline/kafka`,
 	},
 	sameSizes(check{name: "e2e-2.8", doc: "the end-to-end tests, on an embedded broker that speaks as Kafka 2.8 did", pace: alone},
 		`AGGRUN_TEST_LONG=1 AGGRUN_TEST_EMBEDDED_VERSION=2.8 go test -count=1 -run TestEndToEnd ./cmd/aggrun`),
@@ -225,7 +225,7 @@ var onKafka = []check{
 	script("compacted", "exposures and readings in compacted topics, after the cleaner has run, against Python; also outliers, a raised lag and emptied segments", "", ""),
 	script("telemetry", "OTLP as the collector's marshalers and an SDK write it; full: also line protocol, for which Telegraf is built", "otlp sdk observed", ""),
 	{
-		name: "peer", doc: "aggrun and Telegraf on one backlog of line protocol, for the table in the benchmarks", pace: alone, kafka: oneBroker, needs: forPython, part: "programs",
+		name: "peer", doc: "aggrun and Telegraf on one backlog of line protocol, for the table in the benchmarks; needs Linux", pace: alone, kafka: oneBroker, needs: forPython, part: "programs",
 		full:     `python .ci/peer/check.py`,
 		onlyFull: "it builds Telegraf, and only measures",
 	},
@@ -285,7 +285,7 @@ var ofCode = []check{
 	},
 	{
 		name: "otlp", doc: "a million OTLP records, half of them damaged, against OpenTelemetry's own definitions", pace: computing,
-		full:     `AGGRUN_SEEDS=500000 go test -count=1 -timeout 30m ./pipeline/internal/format/otlp`,
+		full:     `AGGRUN_SEEDS=500000 go test -count=1 -timeout "$TIMEOUT" ./pipeline/internal/format/otlp`,
 		onlyFull: "test-long runs a part of them",
 	},
 	{
