@@ -223,9 +223,9 @@ func (c *counter) noteStep(from, to int64, counted float64) {
 	}
 }
 
-// longestHold is how long, in nanoseconds, a series without new samples may keep its last rate. If two windows are
-// longer, that is the limit instead.
-const longestHold = 600e9
+// LongestHold returns how long a series without new samples may keep its last rate, which is two windows or ten minutes.
+// Both durations are in nanoseconds.
+func LongestHold(windowSize float64) float64 { return max(2*windowSize, 600e9) }
 
 // addRate adds the rate of the series to the total. It divides the growth by the time between the samples rather than
 // by the window's length, because scrapes are not evenly spaced. A series that began or ended inside the window is
@@ -238,7 +238,7 @@ func (c *counter) addRate(s *Sequence) {
 	case c.counts && (ns == 0 || c.untimed || c.fallsShort(s, size-float64(ns))):
 		ns = t.End - t.Start
 	case c.counts:
-	case silent+size <= 2*interval && silent < max(2*size, longestHold):
+	case silent+size <= 2*interval && silent < LongestHold(size):
 		sum, ns = extended{pair{c.counted, 0}, c.counted}, c.interval
 	default:
 		return

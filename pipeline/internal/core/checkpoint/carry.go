@@ -88,8 +88,8 @@ func (c *Checkpoint) FirstSample() int64 {
 // CarryRules are what Locate has to know about the carry of a plan. They are zero if it has none.
 type CarryRules struct {
 	Mark CarryMark
-	// MaxGap is a duration: the longest silence after which a series still continues.
-	MaxGap int64
+	// Reach is a duration: for how long after a sample the results of its series depend on it.
+	Reach int64
 	// Continues returns the plan's columns that continue a stored one. otherFields says that the version which stored it
 	// may have taken other fields, and moves says where the sources of that version are in this one.
 	Continues func(stored carry.Column, otherFields bool, moves Moves) []carry.Continuation

@@ -257,7 +257,7 @@ func (r Rules) begunBefore(pos *Position, finalThrough, clock int64) int64 {
 }
 
 // warnOfSeries warns of the windows in which a counter or a gauge may continue from the wrong sample, or from none. That
-// can show for as long as a series may be silent, which is max_gap, because it is the next sample that lacks the lost one.
+// can show for at least max_gap, because it is the next sample that lacks the lost one.
 // finalThrough and clock are as for warnOfTakeover.
 func (r Rules) warnOfSeries(pos *Position, finalThrough, clock int64) {
 	if r.Carry.Mark == 0 {
@@ -271,7 +271,7 @@ func (r Rules) warnOfSeries(pos *Position, finalThrough, clock int64) {
 	losesSeries := hasEarlierWindows && (r.startsSeriesOver(pos) || r.mayChangeMaxGap(pos))
 	if addsCounter || losesSeries {
 		lostBefore := max(finalThrough, r.begunBefore(pos, finalThrough, clock))
-		r.warnBefore(pos, stream.WindowsUncertain, warned.Later(lostBefore, r.Carry.MaxGap))
+		r.warnBefore(pos, stream.WindowsUncertain, warned.Later(lostBefore, r.Carry.Reach))
 	}
 	// Windows that continue from a snapshot keep a larger max_gap until they end. The next one inherits what their counters
 	// have concluded across longer pauses, such as the level before a glitch.

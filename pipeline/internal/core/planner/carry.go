@@ -110,6 +110,16 @@ func (cc callCompiler) refuseElements(c *expression.Call) spec.Errors {
 // CarriedFunctions names the functions of the spec that depend on earlier windows.
 func (p Opened) CarriedFunctions() []string { return p.functionsOf(functions.Kind.Carried) }
 
+// reachOfSample returns for how long after a sample the results of its series depend on it, in ns. The next sample may
+// come after the longest gap, and rate then repeats that step for a while if the series is silent again.
+func (p Opened) reachOfSample() int64 {
+	if !slices.Contains(p.CarriedFunctions(), "rate") {
+		return p.DifferenceGap
+	}
+	hold := min(functions.LongestHold(float64(p.MaxSpan())), math.MaxInt64/2)
+	return stream.Plus(p.DifferenceGap, min(int64(hold), p.DifferenceGap))
+}
+
 func isDifference(k functions.Kind) bool { return k == functions.Counter || k == functions.Gauge }
 
 // has reports whether a function of the spec reads some kinds of accumulator.

@@ -14,7 +14,7 @@ func (p *Plan) rules() checkpoint.Rules {
 		Grace: p.parts.Grace, MaxFuture: p.parts.MaxFuture, MaxReplay: p.Spec.MaxReplay,
 		Shard: p.Shard, Sink: p.Sink, Timed: p.timed, Kind: p.Spec.Window.Kind(), ByPartition: p.Spec.Shard == spec.ShardPartition,
 		Carry: checkpoint.CarryRules{
-			Mark: p.parts.CarryMark, MaxGap: p.parts.DifferenceGap,
+			Mark: p.parts.CarryMark, Reach: Open(p).reachOfSample(),
 			Continues: Open(p).continuations, Baselines: Open(p).Baselines, MayAddFields: Open(p).mayAddFields,
 		},
 		Identity: Open(p).Identity, Snapshots: p.parts.Snapshots.Enabled, LabelUnder: Open(p).LabelUnder, Lacks: Open(p).lacksOf,

@@ -105,6 +105,11 @@ func (s *script) counts(column string) bool {
 
 func ofCounters(function string) bool { return function == "increase" || function == "rate" }
 
+func (s *script) hasRate() bool {
+	isRate := func(n spec.Named) bool { return n.Name == "rate" }
+	return slices.Contains(s.spec.Operations, "rate") || slices.ContainsFunc(s.spec.Aggregates, isRate)
+}
+
 // fieldColumn names the column of a source's i-th field.
 func (s *script) fieldColumn(source, i int) string {
 	var names []string

@@ -23,6 +23,7 @@ const (
 	reachOfClocks       = "clocks may differ by 5 s"
 	reachOfAhead        = "a record that was ahead of the clock had begun a later window"
 	reachOfMaxGap       = "a series may be silent for max_gap"
+	reachOfHeldRate     = "a series that is silent again keeps the rate of its step"
 	reachOfFormerMaxGap = "the window follows one that has continued under the former max_gap"
 	reachOfWithin       = "a duplicate may follow within unique.within"
 	reachOfResize       = "the warning was given to a longer window of the other spec"
@@ -208,6 +209,10 @@ func (s *script) causesOfLostState(start noticedStart) []cause {
 		lastLostSample := max(start.lastBegun(), start.finalThrough) // The samples of skipped windows are lost too.
 		causes = append(causes, start.upToIt(stream.WindowsUncertain, start.moment())...)
 		causes = append(causes, upTo(stream.WindowsUncertain, lastLostSample+s.maxGap(), reachOfMaxGap))
+		if s.hasRate() {
+			held := longestHold(int64(s.spec.Window.Size), s.maxGap())
+			causes = append(causes, upTo(stream.WindowsUncertain, lastLostSample+s.maxGap()+held, reachOfHeldRate))
+		}
 	}
 	if keepsSeries && start.changesSpec && hasLost { // The open windows may continue under the former max_gap.
 		causes = append(causes, upTo(stream.WindowsUncertain, start.lastBegun()+int64(s.spec.Window.Size), reachOfFormerMaxGap))

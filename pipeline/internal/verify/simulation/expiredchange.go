@@ -25,8 +25,10 @@ func (w *world) noteLostByChange(err error) {
 	before := w.scripts[0]
 	after := w.scripts[1]
 	sameRows := before.frame() == after.frame() && reflect.DeepEqual(before.sourcesWithoutTables(), after.sourcesWithoutTables())
+	// The commits of release 0.3.0 have no identity, and their hashes cannot tell another max_gap from other windows.
+	seemsOtherWindow := !n.identified() && len(before.columns()) == 0 && before.spec.MaxGap != after.spec.MaxGap
 	blamesChange := strings.Contains(err.Error(), "differs in") && strings.Contains(err.Error(), "retention has removed")
-	if sameRows || !blamesChange {
+	if sameRows && !seemsOtherWindow || !blamesChange {
 		return
 	}
 	for _, src := range w.script.sources {

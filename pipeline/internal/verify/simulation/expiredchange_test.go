@@ -26,6 +26,8 @@ func TestExpiredChanges(t *testing.T) {
 		Stored: []uint64{
 			195,    // a series had lost a sample of an open window, and came back after the warning had ended
 			911809, // a counter handed the level that it had under a larger max_gap to the next window, which had no warning
+			1940,   // the judge expected commits without an identity to show that only max_gap had changed
+			2290,   // a silent series kept the rate of a wrong step after the warning had ended
 		},
 		Events: seeds.From(300, append(events, continuedCounter, raisedMaxGap)...),
 		Play: func(run *seeds.Schedule) error {

@@ -101,10 +101,21 @@ func (j *judge) lose() {
 			j.w.reached[followed]++
 		} else {
 			j.w.reached[followedAnew]++
+			j.forgetPlacements(l)
 		}
 		for _, b := range l.books {
 			b.begun, b.done, b.largest, b.refused = false, 0, none, nil
 			clear(b.groups)
+		}
+	}
+}
+
+// forgetPlacements is for a shard with neither offsets nor results. It starts as a new pipeline, so it makes no difference
+// in which open windows an earlier spec had its records.
+func (j *judge) forgetPlacements(l *shardModel) {
+	for _, r := range j.received(l, span{none, never}) {
+		if !j.placements[r.entry].written {
+			delete(j.placements, r.entry)
 		}
 	}
 }

@@ -59,6 +59,8 @@ func TestMixes(t *testing.T) {
 			3041, 7774, 9106, 12146, 15885, 2026122700317,
 			// The judge took a shard whose committed topics were all recreated for a new one.
 			17563, 17912,
+			// The judge remembered the open windows of a shard that had neither offsets nor results left.
+			2968,
 			// These were faults of the judges.
 			205, 322, 387, 602, 2374, 2739, 3803, 6898, 6993, 8092, 13777, 14618, 16684, 17514, 19466, 19814, 20209, 20728, 29011,
 		},

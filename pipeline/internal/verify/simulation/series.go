@@ -108,6 +108,9 @@ func (t *exactTotal) add(function string, points []point, start, end, maxGap int
 	}
 }
 
+// longestHold returns for how long a silent series may keep its last rate.
+func longestHold(size, maxGap int64) int64 { return min(max(2*size, 600*sec), maxGap) }
+
 func (t *exactTotal) addRate(points []point, start, size, maxGap int64) {
 	last, sum, from := points[len(points)-1], 0.0, none
 	longest := int64(0)
@@ -122,7 +125,7 @@ func (t *exactTotal) addRate(points []point, start, size, maxGap int64) {
 	case from != none && (time == 0 || time+2*longest < size):
 		time = size
 	case from != none:
-	case silent+size <= 2*last.interval && silent < min(max(2*size, 600*sec), maxGap):
+	case silent+size <= 2*last.interval && silent < longestHold(size, maxGap):
 		sum, time = last.counted, last.interval
 	default:
 		return
