@@ -405,3 +405,15 @@ func TestEndToEndStagesAreCleanInEachFormat(t *testing.T) {
 		})
 	}
 }
+
+// The day in Dubai ends at 20:00 UTC. It closes before the first stage has written its window from 18:00 to 24:00.
+func TestEndToEndStagesWarnOfAStraddlingResultThatIsStillToCome(t *testing.T) {
+	s := newStage(t)
+	s.CreateTopic(t, "in", 1)
+	s.writeHours("in", aprilAt(1, 0), aprilAt(1, 20))
+	s.catchUp(s.specOf(
+		summing("quarters", jsonFrom("in"), "window: 6h"),
+		summing("days", jsonFrom("quarters"), "window: {size: 1d, timezone: Asia/Dubai}"),
+	))
+	s.wantDays("1: 180 windows-uncertain")
+}

@@ -144,6 +144,12 @@ func TestWindowsThatLoseATopicCarryAWarning(t *testing.T) {
 		w.mustRun(withoutSecond)
 		w.wantWarnings("out", "1: 3", "2: 1", "3: 1")
 	}))
+	t.Run("it is removed, and deleted together with its offsets", virtually(func(t *testing.T) {
+		w := twoTopics(t, 2)
+		w.deleteTopic("t2")
+		w.mustRun(withoutSecond)
+		w.wantWarnings("out", "1: 2", "2: 1 windows-partial", "3: 1 windows-partial")
+	}))
 	t.Run("it is deleted, and may have had records until now", virtually(func(t *testing.T) {
 		w := twoTopics(t, 2)
 		w.deleteTopic("t2")

@@ -39,3 +39,26 @@ func TestCloseOpenOfOneShardDoesNotSpreadToASilentOne(t *testing.T) {
 		w.wantTotal(1, 3)
 	})
 }
+
+// After an hour, the next result of the first stage is that of half past. The raw topic can still get earlier records.
+func TestFirstStageDoesNotTakeASilentRawSourcePastTheClock(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		w := newTwoStages(t)
+		w.setWindows("1h", "1m")
+		w.whole = testkit.Parsed(t, `pipelines: {whole: {source: {topics: [parts, raw], format: json}, window: 1m,
+  aggregates: {clicks: sum(n)}, sink: {topic: whole, partitions: 1}}}`)
+		w.create("raw", nil)
+		w.click(0, 0)
+		time.Sleep(time.Hour)
+		both := w.launch(w.live, w.parts, w.whole)
+		for range 60 {
+			w.click(0, 0)
+			time.Sleep(2 * time.Second)
+		}
+		w.putTexts("raw", 0, time.Now(), `{"n":1}`)
+		both.stop()
+		time.Sleep(2 * time.Hour)
+		w.runToEnd(true, w.parts, w.whole)
+		w.wantTotal(3, 62)
+	})
+}

@@ -163,3 +163,21 @@ func TestRewrittenSinkWithoutLabelsIsReported(t *testing.T) {
 		}
 	})
 }
+
+// Runs are too short to recognize noise, so the shard that gets only tombstones has to keep up with the others.
+func TestRunsAreNotStoppedByTombstones(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		w := newTwoStages(t)
+		putTombstone := func() {
+			if err := w.client.ProduceSync(t.Context(), &kgo.Record{Topic: "clicks", Partition: 2, Key: []byte("k")}).FirstErr(); err != nil {
+				t.Fatal(err)
+			}
+		}
+		w.putClicks(0, 0, 100)
+		putTombstone()
+		w.runToEnd(false, w.parts)
+		putTombstone()
+		w.runToEnd(false, w.whole)
+		w.wantTotal(99, 99)
+	})
+}

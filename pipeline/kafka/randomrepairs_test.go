@@ -20,43 +20,22 @@ import (
 // and bad records keep coming. repairjudge_test.go judges the results. AGGRUN_SEEDS is the number of schedules, and
 // AGGRUN_FIRST_SEED the first of them.
 func TestRandomRepairs(t *testing.T) {
-	// This seed has neither bad records nor backfills of all windows, so that it keeps the schedule that failed. In it,
-	// a second backfill lowered the updates topic while the sink kept its result.
-	const failedWithoutExtras = 1230
-	seeds := []int{
-		failedWithoutExtras,
-		4,   // A backfill replaced windows with the rest of a recreated topic that shared their sink.
-		12,  // A revision cleared the warning of a window that was open when a topic was recreated.
-		16,  // The judge did not let one group fall while the total of its window rose.
-		31,  // A backfill lowered the total of a window in which one group had been revised.
-		256, // The judge did not know that a topic which begins late can look recreated.
-		331, // The judge took results that a backfill had confirmed for those of an earlier spec.
-	}
-	seeds = seeds[:testsize.Rounds(1, len(seeds))]
-	pinned := len(seeds) // These keep the schedules that failed, which had no withdrawals.
 	first, _ := strconv.Atoi(os.Getenv("AGGRUN_FIRST_SEED"))
-	count := testsize.Seeds(2, 40)
-	for i := range count {
-		seeds = append(seeds, first+i)
-	}
+	count := testsize.Seeds(3, 40)
 	events := newScheduleEvents(t, count)
-	for i, seed := range seeds {
+	for seed := first; seed < first+count; seed++ {
 		t.Run(fmt.Sprint("seed ", seed), virtually(func(t *testing.T) {
 			r := &repairs{
-				world:     newWorld(t, 1, map[string]int32{"t1": 1, "t2": 1}),
-				Rand:      rand.New(rand.NewPCG(uint64(seed), 27)),
-				events:    events,
-				spec:      repairSpec{group: "id", hours: 1, second: true},
-				logs:      map[string][]*repairRecord{},
-				judged:    map[string]int{},
-				table:     map[row]repaired{},
-				writtenBy: map[time.Time]repairSpec{},
-			}
-			if seed != failedWithoutExtras {
-				r.extras = rand.New(rand.NewPCG(uint64(seed), 28))
-			}
-			if i >= pinned {
-				r.withdrawals = rand.New(rand.NewPCG(uint64(seed), 29))
+				world:       newWorld(t, 1, map[string]int32{"t1": 1, "t2": 1}),
+				Rand:        rand.New(rand.NewPCG(uint64(seed), 27)),
+				extras:      rand.New(rand.NewPCG(uint64(seed), 28)),
+				withdrawals: rand.New(rand.NewPCG(uint64(seed), 29)),
+				events:      events,
+				spec:        repairSpec{group: "id", hours: 1, second: true},
+				logs:        map[string][]*repairRecord{},
+				judged:      map[string]int{},
+				table:       map[row]repaired{},
+				writtenBy:   map[time.Time]repairSpec{},
 			}
 			for turn := 0; turn < 10 && !t.Failed(); turn++ {
 				r.turn()
@@ -122,11 +101,11 @@ func (s repairSpec) rowOf(r *repairRecord) (row, bool) {
 type repairs struct {
 	*world
 	*rand.Rand
-	extras *rand.Rand // decides on bad records and on backfills of all windows; nil if there are none
+	extras *rand.Rand // decides on bad records and on backfills of all windows
 	events *scheduleEvents
 	story  []string // is printed if the schedule fails
 
-	withdrawals *rand.Rand // decides which backfills of all windows have --withdraw; nil if none has
+	withdrawals *rand.Rand // decides which backfills of all windows have --withdraw
 
 	spec       repairSpec
 	records    []*repairRecord // the good ones
@@ -147,7 +126,7 @@ func (r *repairs) tell(format string, args ...any) {
 	r.story = append(r.story, time.Now().UTC().Format("15:04 ")+fmt.Sprintf(format, args...))
 }
 
-func (r *repairs) extraOneIn(n int) bool { return r.extras != nil && r.extras.IntN(n) == 0 }
+func (r *repairs) extraOneIn(n int) bool { return r.extras.IntN(n) == 0 }
 
 // turn lets two hours pass, runs the worker, and may run a backfill.
 func (r *repairs) turn() {
@@ -312,7 +291,7 @@ func (r *repairs) overwrite(request BackfillRequest, completeFrom *time.Time) (r
 // backfillAll backfills all windows, whichever spec has written them, and then does the same again. Half of the time,
 // the operator knows from when on the source is complete, and says so.
 func (r *repairs) backfillAll() {
-	request := BackfillRequest{To: r.closed, Withdraw: r.withdrawals != nil && r.withdrawals.IntN(2) == 0}
+	request := BackfillRequest{To: r.closed, Withdraw: r.withdrawals.IntN(2) == 0}
 	if now := time.Now(); now.Before(r.closed) {
 		request.To = now
 	}

@@ -107,3 +107,36 @@ func TestLeftoversOfEstimatedWindowsMayBeRight(t *testing.T) {
 		w.wantRemovals(text, BackfillRequest{}, 0)
 	})
 }
+
+// The other topic of the sink still has its first records, so only a look at each topic alone shows the loss.
+func TestOneOfTwoTopicsWasRecreated(t *testing.T) {
+	text := fmt.Sprintf(warnedDays, "", ", idle: off, updates: {revise: 90d}")
+	withRecreatedTopic := func(t *testing.T) *world {
+		w := newWorld(t, 1, map[string]int32{"t1": 1, "t2": 1})
+		w.putOne("t1", onApril(1, 6))
+		w.putOne("t2", onApril(1, 6))
+		w.mustRun(text)
+		w.makeAnew("t2")
+		w.putOne("t2", onApril(3, 6))
+		return w
+	}
+	t.Run("--start after lost offsets", virtually(func(t *testing.T) {
+		w := withRecreatedTopic(t)
+		w.loseOffsets()
+		w.mustRun(text, startingOn(2))
+		w.wantWarnings("out", "1: 2", "3: 1 start-estimated,windows-uncertain")
+	}))
+	t.Run("a backfill after lost offsets", virtually(func(t *testing.T) {
+		w := withRecreatedTopic(t)
+		w.loseOffsets()
+		w.mustBackfill(text, BackfillRequest{Mode: BackfillOverwrite})
+		w.wantWarnings("out", "1: 2", "3: 1 start-estimated")
+	}))
+	t.Run("a revision", virtually(func(t *testing.T) {
+		w := withRecreatedTopic(t)
+		w.mustRun(text)
+		w.putOne("t1", onApril(3, 9))
+		w.mustRun(text)
+		w.wantWarnings("out-updates", "1: 2", "3: 2 start-estimated")
+	}))
+}

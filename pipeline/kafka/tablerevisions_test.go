@@ -242,3 +242,31 @@ func TestRevisionsAfterEditsOfATableWithoutSince(t *testing.T) {
 		}))
 	}
 }
+
+// The group gold looks missing, but its records have counted in basic.
+func TestOnlyMissingDoesNotAddAGroupThatTheTableHasRenamed(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		d := &pricedDays{settings: byPlan}
+		d.begin(t)
+		moved := d.specWithRows(strings.Replace(firstPrices, "basic", "gold", 1))
+		d.wantLog(d.mustBackfill(moved, BackfillRequest{Mode: BackfillOnlyMissing}), "twice")
+		d.wantBills("basic: 2", "pro: 3")
+	})
+}
+
+// April could be computed again with the new price, but only its snapshot still knows the first record of 31 March.
+func TestEditOfATableKeepsTheRowsOfUnique(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		d := &pricedDays{world: newWorld(t, 1, map[string]int32{"t1": 1}), settings: "group_by: id", where: ", unique: {by: n, within: 2d}"}
+		monthly := strings.NewReplacer("window: 1d", "window: 1mo", ", updates: {revise: 90d}", "")
+		put := func(n int, at time.Time) { d.putTexts("t1", 0, at, fmt.Sprintf(`{"id":"a","x":1,"n":%d}`, n)) }
+		put(1, onApril(0, 6))
+		put(2, onApril(0, 7))
+		put(3, onApril(1, 6))
+		d.mustRun(monthly.Replace(d.specWithRows(firstPrices)), keepOpen)
+		d.deleteBefore("t1", 1)
+		put(1, onApril(1, 7))
+		d.mustRun(monthly.Replace(d.specWithRows(strings.Replace(firstPrices, "basic,2", "basic,5", 1))))
+		d.wantCounts("out", 2, 1)
+	})
+}

@@ -19,9 +19,9 @@ type suite struct {
 
 var suites = []suite{
 	{"protocol", "testdata/mutants", huntProtocol},
-	{"spans", "testdata/mutants/spans", huntSpans},
-	{"months", "testdata/mutants/months", huntMonths},
-	{"chain", "testdata/mutants/chain", huntChain},
+	{"spans", "testdata/mutants/spans", orSmallTest(huntSpans)},
+	{"months", "testdata/mutants/months", orSmallTest(huntMonths)},
+	{"chain", "testdata/mutants/chain", orSmallTest(huntChain)},
 	{"unique", "testdata/mutants/unique", huntUnique},
 	{"client", "testdata/mutants/client", huntClient},
 	{"withdrawals", "testdata/mutants/withdrawals", huntWithdrawals},
@@ -68,17 +68,24 @@ func huntProtocol(m mutant) (hunt, error) {
 	return h, nil
 }
 
+// orSmallTest is for simulators that cannot store a schedule. If they draw the case of a mutant too rarely, its hints In
+// and Test name another package and its test.
+func orSmallTest(simulated func(mutant) (hunt, error)) func(mutant) (hunt, error) {
+	return func(m mutant) (hunt, error) {
+		if m.hints["In"] == "" {
+			return simulated(m)
+		}
+		return hunt{pkg: m.hints["In"], attempts: []attempt{{m.hints["Test"], nil, violation}}}, nil
+	}
+}
+
 // huntSpans plays schedules of windows that another topic declares.
 func huntSpans(mutant) (hunt, error) {
 	return hunt{pkg: "pipeline/internal/verify/simulation/declared", attempts: []attempt{{"TestSchedules", []string{"AGGRUN_STOP=1", "AGGRUN_SEEDS=3000"}, violation}}}, nil
 }
 
-// huntMonths plays schedules with an operator. Only a violation counts, and not an event that has failed to occur. For a
-// case that these schedules draw too rarely, the hints In and Test name another package and its test.
-func huntMonths(m mutant) (hunt, error) {
-	if test := m.hints["Test"]; test != "" {
-		return hunt{pkg: m.hints["In"], attempts: []attempt{{test, nil, violation}}}, nil
-	}
+// huntMonths plays schedules with an operator. Only a violation counts, and not an event that has failed to occur.
+func huntMonths(mutant) (hunt, error) {
 	env, evidence := []string{"AGGRUN_STOP=1", "AGGRUN_SEEDS=3000"}, regexp.MustCompile(`(?m)seed \d+: .*$`)
 	return hunt{pkg: "pipeline/internal/verify/simulation/months", attempts: []attempt{{"TestOperator", env, evidence}}}, nil
 }

@@ -121,6 +121,7 @@ func TestTakeoverOnTrimmedLogs(t *testing.T) {
 		"a longer window, and nothing is left":  {longer, keepingLog{FakeLog: logFrom(20)}, 20, 97 * day, "skips to 104"},
 		"purged long before they would expire":  {longer, keepingLog{FakeLog: logFrom(20), days: 90}, 20, 97 * day, "skips to 104"},
 		"a longer window after the last record": {longer, keepingLog{FakeLog: logFrom(20)}, 20, 95 * day, "whole"},
+		"a longer window, and nothing was read": {longer, keepingLog{FakeLog: logFrom(20), days: 2}, 20, 0, "skips to 104"},
 	} {
 		plan := testkit.Compiled(t, func(p *spec.Pipeline) { daily(p); c.change(p) })
 		if got := outcome(plan.Locate([]stream.Partition{testkit.P0}, commitOf(t, c.replay, c.largest, 1), checkpoint.Origin{Now: noon * 1e9}, c.log)); got != c.want {

@@ -84,3 +84,15 @@ func TestNewRollupIgnoresAChangeOfAnotherSource(t *testing.T) {
 		t.Errorf("the rollup begins at %d s, want 60 s", closed/1e9)
 	}
 }
+
+func TestAnAddedSourceIsNoChangeOfTime(t *testing.T) {
+	pos := locateAfter(t, logFrom(0, eventTimes...), func(p *spec.Pipeline) {
+		p.Sources = append(p.Sources, spec.Source{Path: "sources[2]", Topics: []string{"third"}})
+	})
+	ranges, _ := pos.Checkpoint.Warned()
+	for _, r := range ranges {
+		if r.Warning.Has(stream.WindowsUncertain) {
+			t.Errorf("the first source has the warning %+v", r)
+		}
+	}
+}

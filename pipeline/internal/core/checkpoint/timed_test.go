@@ -166,3 +166,18 @@ func TestFastClocksAtTheCut(t *testing.T) {
 		}
 	}
 }
+
+// The record before the offset is passed over. It can belong in today only if its timestamp is close to midnight.
+func TestOffsetsSetBackUnderATimeField(t *testing.T) {
+	plan := testkit.Compiled(t, func(p *spec.Pipeline) {
+		byField(p)
+		daily(p)
+	})
+	o := checkpoint.Origin{Now: noon * 1e9, AcceptOffsets: true, Written: map[string]int64{plan.Sink(testkit.P0.Topic): 100 * day * 1e9}}
+	setBack := map[stream.Partition]checkpoint.Committed{testkit.P0: {Offset: 1}}
+	for passedOver, want := range map[int64]string{99*day + 60: "begins at 100", 100*day - 2: "skips to 101"} {
+		if got := outcome(plan.Locate([]stream.Partition{testkit.P0}, setBack, o, logFrom(0, passedOver, 100*day-1, noon))); got != want {
+			t.Errorf("after a record at %d s: %s, want %s", passedOver, got, want)
+		}
+	}
+}

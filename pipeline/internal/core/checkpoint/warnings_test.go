@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
@@ -153,6 +154,30 @@ func TestNewPartitionOfAMirror(t *testing.T) {
 		}
 		if got := warningsOf(positions[0]); got != want {
 			t.Errorf("%v has %q, want %q", p, got, want)
+		}
+	}
+}
+
+// A replay may clear bad-records only if it is sure to meet the bad record again.
+func TestBadRecordsOutlastAReplayThatMayMissThem(t *testing.T) {
+	filtered := func(p *spec.Pipeline) {
+		daily(p)
+		p.Sources[0].Where = "a > 1"
+	}
+	for name, c := range map[string]struct {
+		change func(*spec.Pipeline)
+		topic  checkpoint.TopicMark
+		log    FakeLog
+	}{
+		"a failover":                   {daily, 2, logFrom(0, 99*day, noon)},
+		"a new where on a trimmed log": {filtered, 1, logFrom(17, 99*day, noon-2, noon-1)},
+	} {
+		commit := commitOf(t, 18, noon-1, c.topic)[testkit.P0]
+		k, _ := checkpoint.DecodeCheckpoint(commit.Metadata, commit.Offset)
+		k.Warn(warned.Before(stream.BadRecords, noon*1e9), planner.Open(testkit.Compiled(t, daily)).Windows)
+		commit.Metadata = k.Encode(commit.Offset)
+		if got := warningsOf(locateOne(t, c.change, commit, noon, c.log)); !strings.Contains(got, "bad-records before 101") {
+			t.Errorf("%s: the warnings are %q", name, got)
 		}
 	}
 }

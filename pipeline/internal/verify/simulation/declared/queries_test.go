@@ -39,7 +39,7 @@ func TestSchedulesWithQueries(t *testing.T) {
 		},
 		Events: seeds.From(500, lookedUp, belowLeast, belowTop, tied, emptied, leftOutAtLoss),
 		Play: func(run *seeds.Schedule) error {
-			s := draw(run, false, nil, &counted)
+			s := draw(run, false, &counted)
 			s.drawQueries(dice{rand.New(rand.NewPCG(run.Seed, 25))})
 			return s.playAndJudge()
 		},

@@ -20,21 +20,17 @@ const (
 
 // TestMixes plays the schedules of TestSchedules with retention during the run.
 func TestMixes(t *testing.T) {
-	// These seeds never get outliers, so that they keep the schedules that failed.
-	withoutOutliers := []uint64{
-		41, 150, // a span that was declared late was written without the records that had expired
-	}
 	var counted figures
 	defer counted.print()
 	seeds.Run(t, seeds.Kind{
 		Count: testsize.Rounds(20, 300),
-		Failed: slices.Concat(withoutOutliers, []uint64{
+		Failed: []uint64{
 			67, 530, // the schedule ended before the delay that a worker had learned from stragglers
 			146,                                                  // a deploy dropped the warning for a bad record that had expired
 			2003, 4243, 10564, 13276, 13984, 15315, 16536, 18165, // faults of the judge
-		}),
+		},
 		Events: seeds.From(300, expiries, searchesOfCut, stragglerAtCut, futureAtCut),
-		Play:   func(run *seeds.Schedule) error { return draw(run, true, withoutOutliers, &counted).playAndJudge() },
+		Play:   func(run *seeds.Schedule) error { return draw(run, true, &counted).playAndJudge() },
 	})
 }
 

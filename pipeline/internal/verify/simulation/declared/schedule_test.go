@@ -16,39 +16,31 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/verify/simulation/seeds"
 )
 
-// failedWithoutOutliers are seeds of TestSchedules that never get outliers, so that they keep the schedules that failed.
-var failedWithoutOutliers = []uint64{
-	1955,       // a fast clock raises the watermark before early records are read again
-	5218, 6973, // after a deploy, a truncated log made the shards of other sinks skip spans
-	9898,                          // a topic that was recreated after a resume from the sink made its shard skip an open span
-	290, 6713, 8992, 13695, 19566, // faults of the judge
-}
-
 func TestSchedules(t *testing.T) {
 	var counted figures
 	defer counted.print()
 	seeds.Run(t, seeds.Kind{
 		Count: testsize.Rounds(30, 2000),
-		Failed: slices.Concat(failedWithoutOutliers, []uint64{
+		Failed: []uint64{
 			38, 398, // the schedule ended before the delay that a worker had learned from stragglers
 			5, 46, // a record from the future never found its next neighbour, because the gate had looked at that
 			159, 225, // after a restart, such a record was placed by a time that the gate had only looked at
 			195,          // a span closed without a warning while such a record waited behind a later one
 			23, 295, 721, // faults of the judge
 			5380, // it has not failed, but only one in thousands has a span with repeats-missed that begins after the start
-		}),
+		},
 		Events: seeds.From(2000, "kills", "moves", "deploys", "runs to the end", "look-backs", "results", "late records",
 			"duplicates", "records outside", "spans that may have come too late", offsetsLost, recreated, truncated, beforeStart, deltas,
 			startGiven, stragglerAtCut, futureAtCut, reachOfEstimate, reachOfWithin, carried(stream.StartEstimated),
 			carried(stream.RepeatsMissed), flawWarned+recordInFuture, flawWarned+recordRemoved, flawWarned+recordDeleted,
 			flawWarned+recordBad, flawWarned+rowRefused, flawWarned+repeatUnchecked, flawWarned+repeatOfLost),
 		Play: func(run *seeds.Schedule) error {
-			return draw(run, false, failedWithoutOutliers, &counted).playAndJudge()
+			return draw(run, false, &counted).playAndJudge()
 		},
 	})
 }
 
-func draw(run *seeds.Schedule, expires bool, withoutOutliers []uint64, counted *figures) *schedule {
+func draw(run *seeds.Schedule, expires bool, counted *figures) *schedule {
 	d := dice{rand.New(rand.NewPCG(run.Seed, 19))}
 	s := &schedule{broker: &broker{
 		world: newWorld(d), dice: d, now: epoch, trace: run.Trace, marks: map[stream.Partition]checkpoint.TopicMark{},
@@ -61,14 +53,10 @@ func draw(run *seeds.Schedule, expires bool, withoutOutliers []uint64, counted *
 		s.repeat(dice{rand.New(rand.NewPCG(run.Seed, 20))})
 	}
 	s.mix(dice{rand.New(rand.NewPCG(run.Seed, 21))}, dice{rand.New(rand.NewPCG(run.Seed, 24))})
-	if !slices.Contains(withoutOutliers, run.Seed) {
-		if run.Seed%2 == 1 {
-			s.dateBadRecords()
-		}
-		s.addOutliers(dice{rand.New(rand.NewPCG(run.Seed, 23))}, expires)
-	} else if s.byPartition {
-		s.lossAt = 0 // These seeds have failed with their offsets intact, and have to keep their schedules.
+	if run.Seed%2 == 1 {
+		s.dateBadRecords()
 	}
+	s.addOutliers(dice{rand.New(rand.NewPCG(run.Seed, 23))}, expires)
 	if expires {
 		s.cutter = dice{rand.New(rand.NewPCG(run.Seed, 22))}
 		s.expired = map[stream.Partition]int64{}
