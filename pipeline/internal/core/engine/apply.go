@@ -91,15 +91,20 @@ func (s *shard) applyBatch(p *partition, b *stream.Batch, now int64) error {
 	}
 	p.countRestOfBatch(b)
 
-	// The watermark is estimated from the rows that are not ignored, unless the client knows it, as a backfill does. In
-	// a backlog, the estimate goes by the last LastRecords of them.
 	timed, firstTimedRow := s.timedRows(b, firstNewRow)
-	p.progress.noteRecords(timed, firstTimedRow, p.endAtFetch(b, now), s.plan.LastRecords())
 	if s.gate != nil { // The rows that the gate has looked at are not among the timed ones, but they are neighbours too.
 		s.placeUndated(p, b, firstNewRow)
 	} else {
 		s.placeUndated(p, timed, firstTimedRow)
 	}
+
+	// The watermark is estimated from the rows that are not ignored, unless the client knows it, as a backfill does. In
+	// a backlog, the estimate goes by the last LastRecords of them.
+	if p.replaying() && !p.progress.isLive() {
+		s.heedFinalRows(b)
+		timed, firstTimedRow = s.timedRows(b, firstNewRow)
+	}
+	p.progress.noteRecords(timed, firstTimedRow, p.endAtFetch(b, now), s.plan.LastRecords())
 	if b.Floor != nil {
 		p.progress.watermark = *b.Floor
 	}

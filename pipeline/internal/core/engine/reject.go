@@ -2,6 +2,7 @@ package engine
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows"
@@ -232,6 +233,14 @@ func (s *shard) ignoreTimes(from, to int) {
 	for row := from; row < to; row++ {
 		s.scratch.ignoredRows = append(s.scratch.ignoredRows, int32(row))
 	}
+}
+
+// heedFinalRows stops ignoring the rows from before committed-through, so that they hold the watermark of a replay back.
+// If one producer's clock is a minute ahead, the replay begins a minute back, where only its rows have open windows.
+// Going by these alone would close the windows that the other producers are about to write to.
+func (s *shard) heedFinalRows(b *stream.Batch) {
+	isFinal := func(row int32) bool { return b.Times[row] < s.committedThrough }
+	s.scratch.ignoredRows = slices.DeleteFunc(s.scratch.ignoredRows, isFinal)
 }
 
 // timedRows returns the rows of a batch from the index from on, without those that ignoreTimes has noted. The watermark

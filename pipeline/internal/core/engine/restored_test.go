@@ -109,3 +109,48 @@ func TestRecordThatTheGateHasOnlySeenIsNoEarlierNeighbour(t *testing.T) {
 		}
 	}
 }
+
+// One of four producers is a minute ahead. So the replay begins a minute back, where only its records have open windows.
+func TestFastClockDoesNotLeadTheWatermarkOfAReplay(t *testing.T) {
+	const (
+		records = 6000
+		closed  = 60 * second
+	)
+	plan := testkit.Parsed(t, "pipelines: {p: {source: {topics: mount-az, fields: x}, operations: sum, window: 1s}}")
+	var rows []testkit.Event
+	for i := range int64(records) {
+		at := i * closed / records
+		if i%4 == 0 {
+			at += closed
+		}
+		rows = append(rows, testkit.Event{At: at, Numbers: map[string]float64{"x": 1}})
+	}
+	for _, severalRows := range []bool{false, true} {
+		end := stream.End{Stable: 2 * records, High: 2 * records, Asked: clockNow}
+		b := testkit.BatchOf(plan, testkit.P0, 0, rows, "x")
+		b.End = end
+		b.Several = severalRows
+		pos := checkpoint.Position{
+			Partition: testkit.P0, Committed: true, Offset: records, End: end, Stop: stream.None,
+			Checkpoint: checkpoint.Checkpoint{
+				Largest: 2 * closed, Closed: closed, Skipped: stream.None, Forgotten: stream.None,
+				Ticks: []checkpoint.Tick{{Minute: clockNow / checkpoint.Minute}},
+			},
+		}
+		synced := Synced{Owned: []stream.Partition{testkit.P0}, Counts: map[string]int32{"mount-az": 1}}
+		client := &told{fetches: []Fetch{
+			{Now: clockNow, Events: []Event{synced, Assigned{Positions: []checkpoint.Position{pos}}}},
+			{Now: clockNow, Batches: []stream.Batch{*b}},
+			{Now: clockNow + 2*second},
+		}}
+		w := NewWorker(plan, client, false)
+		for range 3 {
+			if err := w.Step(); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if got := w.firstSize().shards[0].partitions[0].watermark(); got == stream.None || got > closed {
+			t.Errorf("several rows: %t; the watermark is %d s, and the other producers have come to 60 s", severalRows, got/second)
+		}
+	}
+}

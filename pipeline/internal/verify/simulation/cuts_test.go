@@ -31,7 +31,8 @@ func TestCuts(t *testing.T) {
 		Count: testsize.Rounds(15, 300),
 		Stored: []uint64{
 			97, 151, 164, // start-estimated went by more than the first 1,000 records of a log with transactions
-			102, // the judge expected that a worker waits for an idle partition
+			102,        // the judge expected that a worker waits for an idle partition
+			8359, 8579, // the watermark of a replay went by a fast clock, because only its records had open windows
 		},
 		Events: seeds.From(300, append(events, warningEvents(stream.StartEstimated)...)...),
 		Play: func(run *seeds.Schedule) error {

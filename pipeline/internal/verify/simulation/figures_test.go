@@ -55,7 +55,8 @@ func (r *report) add(run *seeds.Schedule, w *world) error {
 	}
 	w.countWarningEvents(run.Counts)
 	hasRejections := w.hasRejections()
-	hasFaults := hasRejections || w.hasLossOrChange()
+	hasLateDuplicate := slices.Contains(w.allowed, allowance.ForgottenOriginal)
+	hasFaults := hasRejections || hasLateDuplicate || w.hasLossOrChange()
 	for kind, n := range w.figures.results {
 		r.all.Note(n, kind.warnings, kind.isExact)
 		if !hasRejections {
