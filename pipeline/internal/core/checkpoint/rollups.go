@@ -164,6 +164,7 @@ func (sizes Sizes) Locate(
 		positions[i].shareOffset()
 		positions[i].shareRefusals()
 		sizes.warnOfForgottenRows(&positions[i])
+		sizes.warnOfSizesWithoutResults(&positions[i], origin)
 	}
 	return positions, nil
 }

@@ -191,20 +191,40 @@ func (r Rules) warnOfMissingValues(pos *Position) {
 // sink. Nothing says how those were written. The topics may have been recreated since, the spec may have had another time,
 // and other records may have been late for sessions.
 func (r Rules) warnOfEarlierResults(pos *Position, b Bounds, o Origin) {
-	if pos.Committed {
-		return
-	}
-	resumesFromSink := pos.Takeover != nil
-	// A --start before the last result asks for windows to be written again. Like a backfill, it gets no warning for that.
-	lastEnd, hasResults := o.StartsOver[r.Sink(pos.Topic)]
-	startsAfterResults := hasResults && o.Present[pos.Partition] && pos.Checkpoint.Closed >= lastEnd
-	if !resumesFromSink && !startsAfterResults {
+	if !r.followsResults(pos, o) {
 		return
 	}
 	clock := o.latestClock(b)
 	r.warnBefore(pos, stream.WindowsUncertain, clock)
 	if b.Start > 0 && pos.Checkpoint.UniqueStart().Offset <= b.Start { // Removed rows may have counted.
 		r.warnOfRepeats(pos, clock)
+	}
+}
+
+// followsResults reports whether a position has no commit, and continues after the results in its sink.
+func (r Rules) followsResults(pos *Position, o Origin) bool {
+	resumesFromSink := pos.Takeover != nil
+	// A --start before the last result asks for windows to be written again. Like a backfill, it gets no warning for that.
+	lastEnd, hasResults := o.StartsOver[r.Sink(pos.Topic)]
+	startsAfterResults := hasResults && o.Present[pos.Partition] && pos.Checkpoint.Closed >= lastEnd
+	return !pos.Committed && (resumesFromSink || startsAfterResults)
+}
+
+// warnOfSizesWithoutResults extends warnOfEarlierResults to the sizes whose sinks are still empty. During its first month,
+// a monthly rollup looks like a new pipeline, but the results of the days show that it is not.
+func (sizes Sizes) warnOfSizesWithoutResults(pos *Position, o Origin) {
+	if pos.Committed {
+		return
+	}
+	follows := false
+	for i, size := range pos.Sizes() {
+		follows = follows || sizes[i].followsResults(size, o)
+	}
+	for i, size := range pos.Sizes() {
+		_, startsOver := o.StartsOver[sizes[i].Sink(pos.Topic)]
+		if follows && !startsOver && size.Takeover == nil {
+			sizes[i].warnBefore(size, stream.WindowsUncertain, o.latestClock(Bounds{End: pos.End}))
+		}
 	}
 }
 

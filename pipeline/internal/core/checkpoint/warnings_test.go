@@ -181,3 +181,31 @@ func TestBadRecordsOutlastAReplayThatMayMissThem(t *testing.T) {
 		}
 	}
 }
+
+// The days have results, and the first window of the rollup is still open. The topic may have been recreated meanwhile.
+func TestRollupWithoutResultsSharesTheDoubtOfAResume(t *testing.T) {
+	plan := testkit.Compiled(t, func(p *spec.Pipeline) {
+		daily(p)
+		p.Rollups = []spec.Rollup{{Name: "8d", Size: 8 * 24 * time.Hour, Sink: "long"}} // from day 96 to 104
+	})
+	results := map[string]int64{plan.Sink(testkit.P0.Topic): 96 * day * 1e9}
+	start := spec.Start{Kind: spec.StartTime, Time: time.Unix(96*day, 0)}
+	for name, c := range map[string]struct {
+		origin checkpoint.Origin
+		want   string
+	}{
+		"--resume-from-sink": {checkpoint.Origin{Written: results}, "windows-uncertain before 104"},
+		"--start":            {checkpoint.Origin{StartsOver: results, Start: start}, "windows-uncertain before 104"},
+		"a first start":      {checkpoint.Origin{Start: start}, ""},
+	} {
+		c.origin.Now = noon * 1e9
+		c.origin.Present = map[stream.Partition]bool{testkit.P0: true}
+		positions, err := plan.Locate([]stream.Partition{testkit.P0}, nil, c.origin, logFrom(0, 95*day, noon-1))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := warningsOf(positions[0].Rollups[0]); got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}

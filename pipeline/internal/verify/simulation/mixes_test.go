@@ -55,6 +55,7 @@ func TestMixes(t *testing.T) {
 			17483, 30139, // a rollup that was added after a later start began with a window that lacked records
 			31434, // in a topic that was recreated after a resume, late records counted as skipped
 			38978, // after a resume under --until-end, a late record of a rollup counted as skipped
+			8451,  // after a resume on a recreated topic, a rollup that had no results yet got no warning
 			// A resume took intact topics for recreated ones, because the spec had gained a time field.
 			3041, 7774, 9106, 12146, 15885, 2026122700317,
 			// The judge took a shard whose committed topics were all recreated for a new one.
