@@ -223,8 +223,8 @@ func (c *counter) noteStep(from, to int64, counted float64) {
 	}
 }
 
-// LongestHold returns how long a series without new samples may keep its last rate, which is two windows or ten minutes.
-// Both durations are in nanoseconds.
+// LongestHold returns how long a series without new samples may keep its last rate, which is two windows or ten minutes,
+// whichever is longer. Both durations are in nanoseconds.
 func LongestHold(windowSize float64) float64 { return max(2*windowSize, 600e9) }
 
 // addRate adds the rate of the series to the total. It divides the growth by the time between the samples rather than

@@ -216,15 +216,29 @@ func (sizes Sizes) warnOfSizesWithoutResults(pos *Position, o Origin) {
 	if pos.Committed {
 		return
 	}
-	follows := false
+	clock := o.latestClock(Bounds{End: pos.End})
 	for i, size := range pos.Sizes() {
-		follows = follows || sizes[i].followsResults(size, o)
-	}
-	for i, size := range pos.Sizes() {
-		_, startsOver := o.StartsOver[sizes[i].Sink(pos.Topic)]
-		if follows && !startsOver && size.Takeover == nil {
-			sizes[i].warnBefore(size, stream.WindowsUncertain, o.latestClock(Bounds{End: pos.End}))
+		if _, startsOver := o.StartsOver[sizes[i].Sink(pos.Topic)]; startsOver || size.Takeover != nil {
+			continue
 		}
+		for k, other := range pos.Sizes() {
+			if sizes[k].followsResults(other, o) {
+				sizes[i].shareDoubts(size, other, clock)
+			}
+		}
+	}
+}
+
+// shareDoubts warns a position of what another size of its partition has lost together with the commits.
+func (r Rules) shareDoubts(pos, other *Position, clock int64) {
+	r.warnBefore(pos, stream.WindowsUncertain, clock)
+	losesSeries := r.Carry.Mark != 0 && other.Takeover != nil
+	if losesSeries {
+		r.warnBefore(pos, stream.WindowsUncertain, warned.Later(clock, r.Carry.Reach))
+	}
+	ranges, _ := other.Checkpoint.Warned()
+	if slices.ContainsFunc(ranges, func(w warned.Range) bool { return w.Warning.Has(stream.RepeatsMissed) }) {
+		r.warnOfRepeats(pos, clock)
 	}
 }
 

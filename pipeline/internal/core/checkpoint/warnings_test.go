@@ -209,3 +209,21 @@ func TestRollupWithoutResultsSharesTheDoubtOfAResume(t *testing.T) {
 		}
 	}
 }
+
+// A repeat, or the next sample of a series, may come in the rollup's next window, which is from day 104 to 112.
+func TestRollupWithoutResultsIsWarnedOfLostState(t *testing.T) {
+	for settings, want := range map[string]string{
+		"source: {topics: mount-az, unique: {by: id, within: 5d}}, operations: sum": "repeats-missed before 112",
+		"source: mount-az, operations: increase, max_gap: 5d":                       "windows-uncertain before 112",
+	} {
+		plan := testkit.Parsed(t, "pipelines: {p: {"+settings+", window: 24h, rollups: [192h], sink: out}}")
+		origin := checkpoint.Origin{Now: noon * 1e9, Written: map[string]int64{"out": 99 * day * 1e9}}
+		positions, err := plan.Locate([]stream.Partition{testkit.P0}, nil, origin, logFrom(64, 98*day, noon-1))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := warningsOf(positions[0].Rollups[0]); !strings.Contains(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

@@ -98,12 +98,12 @@ func (s *shard) applyBatch(p *partition, b *stream.Batch, now int64) error {
 		s.placeUndated(p, timed, firstTimedRow)
 	}
 
-	// The watermark is estimated from the rows that are not ignored, unless the client knows it, as a backfill does. In
-	// a backlog, the estimate goes by the last LastRecords of them.
 	if p.replaying() && !p.progress.isLive() {
 		s.heedFinalRows(b)
 		timed, firstTimedRow = s.timedRows(b, firstNewRow)
 	}
+	// The watermark is estimated from the rows that are not ignored, unless the client knows it, as a backfill does. In
+	// a backlog, the estimate goes by the last LastRecords of them.
 	p.progress.noteRecords(timed, firstTimedRow, p.endAtFetch(b, now), s.plan.LastRecords())
 	if b.Floor != nil {
 		p.progress.watermark = *b.Floor

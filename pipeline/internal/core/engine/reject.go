@@ -135,7 +135,8 @@ func (s *shard) refuseRows(p *partition, b *stream.Batch, refused []windows.Refu
 // applyLate handles rows whose windows are all final. lastEnd is the event time at which the last of these windows ends.
 //
 // In a replay, such rows do not move event time on. max_groups may have refused them while their windows were open. And
-// if they did count, the checkpoint of the last commit has their times already.
+// if they did count, the checkpoint of the last commit has their times already. They can still hold the watermark back
+// (heedFinalRows).
 func (s *shard) applyLate(p *partition, b *stream.Batch, rows windows.Selection, lastEnd int64, firstReading bool) {
 	if firstReading {
 		s.countLate(p, b, rows, lastEnd)

@@ -56,7 +56,7 @@ func (r *report) add(run *seeds.Schedule, w *world) error {
 	w.countWarningEvents(run.Counts)
 	hasRejections := w.hasRejections()
 	hasLateDuplicate := slices.Contains(w.allowed, allowance.ForgottenOriginal)
-	hasFaults := hasRejections || hasLateDuplicate || w.hasLossOrChange()
+	hasFaults := hasRejections || w.hasLossOrChange()
 	for kind, n := range w.figures.results {
 		r.all.Note(n, kind.warnings, kind.isExact)
 		if !hasRejections {
@@ -66,7 +66,7 @@ func (r *report) add(run *seeds.Schedule, w *world) error {
 			continue
 		}
 		r.withoutFaults.Note(n, kind.warnings, kind.isExact)
-		if !kind.isExact || kind.warnings != 0 {
+		if !kind.isExact && !hasLateDuplicate || kind.warnings != 0 {
 			w.judge.violate("W3: a schedule without a fault has results that are inexact or carry warnings: %v", w.figures.results)
 		}
 	}
