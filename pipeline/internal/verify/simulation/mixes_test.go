@@ -62,6 +62,8 @@ func TestMixes(t *testing.T) {
 			17563, 17912,
 			// The judge remembered the open windows of a shard that had neither offsets nor results left.
 			2968,
+			// The judge took a record for a duplicate although its original had never counted, and was lost.
+			14629,
 			// These were faults of the judges.
 			205, 322, 387, 602, 2374, 2739, 3803, 6898, 6993, 8092, 13777, 14618, 16684, 17514, 19466, 19814, 20209, 20728, 29011,
 		},

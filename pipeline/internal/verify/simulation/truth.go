@@ -116,10 +116,14 @@ func (j *judge) latestOriginal(r receivedRecord) int64 {
 			latest = max(latest, j.s.when(topic, earlier))
 		}
 	}
+	// A record that was lost together with the offsets, or with its topic, is an original only if it was written.
+	// Otherwise its repeat takes its place.
+	lostBefore := j.lostWithOffsets(r)
 	for offset := r.book.begin(r.book.born); offset < r.offset; offset++ {
-		consider(&r.log[offset])
+		if earlier := &r.log[offset]; offset >= lostBefore || j.placements[earlier].written {
+			consider(earlier)
+		}
 	}
-	// The record of a deleted topic is an original only if it was written. Otherwise its repeat takes its place.
 	deleted := j.w.deletedLogs[r.book.id]
 	for offset := range deleted {
 		earlier := &deleted[offset]
@@ -128,6 +132,20 @@ func (j *judge) latestOriginal(r receivedRecord) int64 {
 		}
 	}
 	return latest
+}
+
+// lostWithOffsets returns where the log of a record began when it was read anew after a loss of the offsets. It returns 0 if
+// that has not happened, or if the record was gone by then too.
+func (j *judge) lostWithOffsets(r receivedRecord) (offset int64) {
+	if j.w.lostOffsetsAt == none || j.w.anew[r.book.id.Topic] > 0 {
+		return 0
+	}
+	for _, start := range j.w.starts[r.book.id] {
+		if !start.hasCommit && start.at >= j.w.lostOffsetsAt && start.logStart <= r.offset {
+			offset = start.logStart
+		}
+	}
+	return offset
 }
 
 // isOriginalOf reports whether a record of a source with unique repeats an earlier one.
