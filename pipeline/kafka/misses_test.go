@@ -221,3 +221,18 @@ func TestLookupUnmatchedAppearsAndClears(t *testing.T) {
 		w.wantMessages(p, finding.LookupUnmatched)
 	})
 }
+
+// With a row in the table, the record might have passed the filter, and its window would have got future-records.
+func TestFutureRecordThatAMissFiltersOutGivesAWarning(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		d := &pricedDays{world: newWorld(t, 1, map[string]int32{"t1": 1}), settings: "group_by: id", where: `, where: 'c.plan == "basic"'`}
+		text := d.specWithRows(firstPrices)
+		inAnHour := time.Now().Add(time.Hour)
+		d.putTexts("t1", 0, inAnHour, `{"id":"unknown","x":1}`)
+		d.mustRun(text, keepOpen)
+		time.Sleep(time.Hour)
+		d.putTexts("t1", 0, inAnHour, `{"id":"a","x":1}`)
+		d.mustRun(text)
+		d.wantWarnings("out", "1 a: 1 lookup-misses")
+	})
+}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -154,6 +155,8 @@ func (s *shard) applyFuture(p *partition, b *stream.Batch, row int, timeLimit in
 	passes := s.store.Passing(p.Source, row, row+1).Length() > 0
 	if passes {
 		s.warnOfRefusedRow(p, stream.FutureRecords, b, row, timeLimit)
+	} else if s.readsTables && b.Times[row] <= warned.Later(timeLimit, warned.FutureHorizon) {
+		s.noteMisses(p, b, row, row+1, firstReading) // A miss may be why the filter has dropped it.
 	}
 	if !firstReading {
 		return nil
