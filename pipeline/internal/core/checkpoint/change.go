@@ -227,6 +227,9 @@ type Lacks struct {
 	// Columns lists the columns of the series state, or carry, of which no accumulator has all samples of these windows.
 	// What the carry has in them may therefore not be the last sample before the next window.
 	Columns []carry.Name
+	// Counter says that one of these accumulators is that of a counter. Even if another function has its last sample, it
+	// lacks the earlier ones by which it would recognize a glitch.
+	Counter bool
 }
 
 // MayAddState reports whether a version can have accumulators or series that another one lacks, if they differ in the

@@ -62,6 +62,18 @@ func (r Rules) warnOfOlderRelease(
 	return err
 }
 
+// warnOfAddedToOlderRelease warns a rollup that is added to the commit of such a release, and so inherits no warnings. It
+// reads its records anew, but those of a recreated topic are gone, and only a change of the basis hints at that.
+func (r Rules) warnOfAddedToOlderRelease(pos *Position, clock int64) {
+	k := r.addedTo[pos.Partition]
+	if k == nil {
+		return
+	}
+	if _, known := k.Warned(); !known && k.Basis().Since != stream.None {
+		r.warnBefore(pos, stream.BegunByOlderRelease, clock)
+	}
+}
+
 // mayHaveHadDoubts reports whether an earlier start may have given a commit warnings. A start that skips windows or
 // changes the basis leaves the windows up to its own moment in doubt, and the commit does not say when that was. Sessions
 // store no basis, and their replay does not tell which records were late. Series can lose samples under the same basis.

@@ -75,6 +75,7 @@ func (r Rules) locateWarnings(
 		}
 		b := bounds[pos.Partition]
 		r.dropOutdatedWarnings(pos, b)
+		r.warnOfAddedToOlderRelease(pos, o.latestClock(b))
 		r.warnOfMissingRecords(pos, o)
 		r.warnOfMissingValues(pos)
 		r.warnOfEarlierResults(pos, b, o)
@@ -299,7 +300,7 @@ func (r Rules) warnOfSeries(pos *Position, finalThrough, clock int64) {
 	}
 	// A counter that is added to a window whose records have expired lacks the samples of that window. It may also get an
 	// old reading that arrives late, and take it for the last one before a later window.
-	addsCounter := pos.Lacks.Columns != nil && pos.Lacks.Added
+	addsCounter := (pos.Lacks.Columns != nil || pos.Lacks.Counter) && pos.Lacks.Added
 	// A series that the old max_gap has dropped looks new when it comes back, just like one that starts over.
 	hasEarlierWindows := finalThrough != stream.None
 	losesSeries := hasEarlierWindows && (r.startsSeriesOver(pos) || r.mayChangeMaxGap(pos))

@@ -192,6 +192,8 @@ func (p Opened) lacksIn(source int, link []byte, starts []int64) (lacks checkpoi
 		blanks := p.Blanks(inherited)
 		if names := blanks.names(source, layout.Fields); names != nil {
 			lacks.Results, lacks.Through = sortedSet(append(lacks.Results, names...)), p.LastEnd(p.Nearest(start))
+			isCounter := func(a shape.Accumulator) bool { return a.Kind == functions.Counter }
+			lacks.Counter = lacks.Counter || slices.ContainsFunc(inherited[source].Lacks, isCounter)
 			for _, column := range blanks.columns(source, layout.Fields) {
 				lacks.Columns = appendNew(lacks.Columns, column)
 			}

@@ -110,14 +110,11 @@ func (j *judge) makeAnew(topic string) {
 			}
 			b.replaced = b.begun
 			b.lastScript = nil
+			b.keptBefore = 0
 			b.begun, b.done, b.largest, b.delay, b.raised, b.refused = false, 0, none, 0, nil, nil
 			clear(b.groups)
-			for _, w := range l.windows {
-				delete(w.first, b.index)
-				w.samples = slices.DeleteFunc(w.samples, func(s sample) bool { return s.from == b.index })
-			}
+			l.takeOut(func(s sample) bool { return s.from == b.index })
 		}
-		l.windows = slices.DeleteFunc(l.windows, func(w *window) bool { return len(w.samples) == 0 })
 	}
 }
 

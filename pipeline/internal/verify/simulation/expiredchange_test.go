@@ -28,6 +28,8 @@ func TestExpiredChanges(t *testing.T) {
 			911809, // a counter handed the level that it had under a larger max_gap to the next window, which had no warning
 			1940,   // the judge expected commits without an identity to show that only max_gap had changed
 			2290,   // a silent series kept the rate of a wrong step after the warning had ended
+			15986,  // a counter that was added beside another function of its field missed a glitch, without a warning
+			18899,  // the judge overlooked that a second worker had finished a takeover in another way
 		},
 		Events: seeds.From(300, append(events, continuedCounter, raisedMaxGap)...),
 		Play: func(run *seeds.Schedule) error {

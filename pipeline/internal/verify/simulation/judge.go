@@ -95,6 +95,9 @@ type partitionModel struct {
 	lastScript  *script // with the spec that made the last commit of this partition; nil if there is none
 	lastLargest int64   // the largest event time as of that commit
 
+	takeover   *checkpoint.Takeover // that of the position by which its open windows were last rebuilt
+	keptBefore int64                // the offset before which they have kept the rows of an earlier spec, or 0
+
 	lostOriginals bool // under sessions: the next replay counts records that were duplicates when they were committed
 }
 
@@ -231,6 +234,9 @@ func (j *judge) enter(s *session, l *shardModel, e share, letters *letterBox, co
 	}
 	if j.skipLacking(s, l); begun && before != s.script {
 		j.takeOver(s, l, before, e.offsets)
+	} else {
+		j.takeOverRest(s, l)
+		j.replayKeptRows(s, l)
 	}
 	if loaded := s.carries[l]; loaded != nil && l.closed == wasClosed {
 		l.history = loaded

@@ -28,6 +28,7 @@ func TestMixesWithQueries(t *testing.T) {
 			31092, // the judge took a record that the old table had filtered out for the original of a duplicate
 			41784, // the judge of sessions counted a replayed record from before the start against max_groups
 			10615, // a record from the future gave no warning if where had dropped it for a lookup miss
+			18567, // the judge kept the rows of an old table, although a replay had replaced their snapshot
 		},
 		Events: func(n int) []string {
 			return slices.Concat(seeds.From(300, queryEvents...)(n), seeds.From(3000, append(queryPairs(nil), lateAfterEdit, revisedWithEdit)...)(n))

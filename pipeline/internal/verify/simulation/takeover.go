@@ -24,12 +24,7 @@ func (j *judge) takeOver(s *session, l *shardModel, before *script, offsets []en
 	if j.basis(readBefore, j.s) != j.basis(readBefore, before) {
 		l.eras = append(l.eras, era{l.closed, before})
 	}
-	continues := j.s.snapshots != nil && j.s.snapshots.expires // Such a rollout keeps the rows of the windows.
-	var oldSamples []sample
-	for _, w := range l.windows {
-		oldSamples = append(oldSamples, w.samples...)
-	}
-	counted := byRecord(oldSamples)
+	counted := l.openRecords()
 	l.windows = nil
 	l.searched = l.closed
 	for _, b := range l.books {
@@ -39,44 +34,111 @@ func (j *judge) takeOver(s *session, l *shardModel, before *script, offsets []en
 		if !j.w.script.takesOverInParts() && !slices.ContainsFunc(offsets, func(o engine.Offset) bool { return o.Partition == b.id }) {
 			j.violate("%v: the first commit of another spec leaves it out", b.id)
 		}
-		if b.committed && b.lastScript == j.s {
-			// The other spec is rolled back before its split commits have reached this partition. The checkpoint is
-			// still that of the spec which returns, and so its event times are valid.
-			b.largest = b.lastLargest
-		} else if j.forgetsTimes(before, s.taken[b.id], b.id.Topic) {
-			b.largest = none
-		}
-		clear(b.groups)
-		from := rebuiltFrom(s.taken[b.id]) // a snapshot has records that the log may have lost
-		first := min(b.begin(j.w.now), from)
-		pos := s.taken[b.id]
-		if j.w.keepsOldRows(&pos) {
-			first = pos.Checkpoint.Replay
-			j.keepCounted(l, b, counted, first)
-		}
-		// What an old table without since has filtered out is not read again, and no revision may add it.
-		if j.w.keepsOldCells(&pos) && j.w.scripts[1].hasEditedUndated() {
-			l.eras = append(l.eras, era{through: max(l.otherBasis(), pos.Takeover.OpenThrough)})
-		}
-		for o := first; o < b.done; o++ {
-			_, hasCounted := counted[&b.entries[o]]
-			// If the windows continue, a duplicate that is not read again stays out, although its originals are gone.
-			notReadAgain := continues && o < s.taken[b.id].Checkpoint.Replay
-			if notReadAgain && b.entries[o].wasDuplicate && !hasCounted {
-				continue
-			}
-			// Nor do such windows take back a record that was refused for its schema, even if a new rollup can read it now.
-			wasUnknown := b.entries[o].schema >= firstUnknown && slices.Contains(b.refused, o) && !hasCounted
-			if o < from && wasUnknown && pos.Takeover != nil && pos.Takeover.Fate == checkpoint.Continued {
-				continue
-			}
-			j.again(l, b, o, from)
-			j.between(l, b, o, before)
-		}
+		j.takeOverPartition(s, l, b, before, counted)
 	}
 	if len(l.windows) == 0 {
 		j.w.reached[tookOverIdle]++
 	}
+}
+
+// takeOverRest is for the partitions that the split commits of a new spec have not reached. If another worker takes them,
+// it decides anew whether to read them again, by what their logs have by then.
+func (j *judge) takeOverRest(s *session, l *shardModel) {
+	for _, b := range l.books {
+		isLeft := b.begun && b.lastScript != nil && b.lastScript != j.s
+		takeover := s.taken[b.id].Takeover
+		if !isLeft || takeover == nil || takeover == b.takeover {
+			continue
+		}
+		counted := l.openRecords()
+		l.takeOut(func(x sample) bool { return x.from == b.index })
+		b.largest = b.lastLargest
+		j.takeOverPartition(s, l, b, b.lastScript, counted)
+	}
+}
+
+// replayKeptRows is for the partitions that have lost a snapshot with rows of an earlier spec. Their replay treats these
+// records by the present one.
+func (j *judge) replayKeptRows(s *session, l *shardModel) {
+	for _, b := range l.books {
+		pos, isTaken := s.taken[b.id]
+		from := pos.Checkpoint.Replay
+		if !isTaken || !pos.Committed || pos.Snapshot != nil || from >= b.keptBefore {
+			continue
+		}
+		b.keptBefore = 0
+		l.takeOut(func(x sample) bool { return x.from == b.index && x.offset >= from })
+		clear(b.groups)
+		for o := from; o < b.done; o++ {
+			j.again(l, b, o, from)
+		}
+	}
+}
+
+// takeOverPartition puts the records of one partition into the windows of the new spec. counted has those that the open
+// windows had before.
+func (j *judge) takeOverPartition(s *session, l *shardModel, b *partitionModel, before *script, counted map[*entry]sample) {
+	b.takeover = s.taken[b.id].Takeover
+	b.keptBefore = 0
+	continues := j.s.snapshots != nil && j.s.snapshots.expires // Such a rollout keeps the rows of the windows.
+	if b.committed && b.lastScript == j.s {
+		// The other spec is rolled back before its split commits have reached this partition. The checkpoint is
+		// still that of the spec which returns, and so its event times are valid.
+		b.largest = b.lastLargest
+	} else if j.forgetsTimes(before, s.taken[b.id], b.id.Topic) {
+		b.largest = none
+	}
+	clear(b.groups)
+	from := rebuiltFrom(s.taken[b.id]) // a snapshot has records that the log may have lost
+	first := min(b.begin(j.w.now), from)
+	pos := s.taken[b.id]
+	if j.w.keepsOldRows(&pos) {
+		first = pos.Checkpoint.Replay
+		b.keptBefore = first
+		j.keepCounted(l, b, counted, first)
+	}
+	// What an old table without since has filtered out is not read again, and no revision may add it.
+	if j.w.keepsOldCells(&pos) && j.w.scripts[1].hasEditedUndated() {
+		l.eras = append(l.eras, era{through: max(l.otherBasis(), pos.Takeover.OpenThrough)})
+	}
+	for o := first; o < b.done; o++ {
+		_, hasCounted := counted[&b.entries[o]]
+		// If the windows continue, a duplicate that is not read again stays out, although its originals are gone.
+		notReadAgain := continues && o < s.taken[b.id].Checkpoint.Replay
+		if notReadAgain && b.entries[o].wasDuplicate && !hasCounted {
+			continue
+		}
+		// Nor do such windows take back a record that was refused for its schema, even if a new rollup can read it now.
+		wasUnknown := b.entries[o].schema >= firstUnknown && slices.Contains(b.refused, o) && !hasCounted
+		if o < from && wasUnknown && pos.Takeover != nil && pos.Takeover.Fate == checkpoint.Continued {
+			continue
+		}
+		j.again(l, b, o, from)
+		j.between(l, b, o, before)
+	}
+}
+
+// openRecords returns the records that are in the open windows of a shard.
+func (l *shardModel) openRecords() map[*entry]sample {
+	var all []sample
+	for _, w := range l.windows {
+		all = append(all, w.samples...)
+	}
+	return byRecord(all)
+}
+
+// takeOut removes some records from the open windows of a shard.
+func (l *shardModel) takeOut(isGone func(sample) bool) {
+	for _, w := range l.windows {
+		w.samples = slices.DeleteFunc(w.samples, isGone)
+		clear(w.first)
+		for _, x := range w.samples {
+			if first, ok := w.first[x.from]; !ok || x.offset < first {
+				w.first[x.from] = x.offset
+			}
+		}
+	}
+	l.windows = slices.DeleteFunc(l.windows, func(w *window) bool { return len(w.samples) == 0 })
 }
 
 // keepCounted puts the records of a partition before an offset back into their windows, as they have counted so far.

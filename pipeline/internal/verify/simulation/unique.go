@@ -130,10 +130,12 @@ func (w *world) forgetRemoved(s *session, pos *checkpoint.Position) {
 	wasDuplicate := func(o int64) bool {
 		return sizes[0].usable(first, o) && sizes[0].passes(src.id.Topic, &src.entries[o]) && len(sizes[0].originals(first, o, false)) > 0
 	}
-	var repeats []int64
+	var repeats, counted []int64
 	for o := begin; o < int64(len(src.entries)); o++ {
 		if wasDuplicate(o) {
 			repeats = append(repeats, o)
+		} else if o < first.done {
+			counted = append(counted, o)
 		}
 	}
 	for o := range first.done {
@@ -154,6 +156,14 @@ func (w *world) forgetRemoved(s *session, pos *checkpoint.Position) {
 	for _, o := range slices.DeleteFunc(repeats, wasDuplicate) {
 		for i, j := range sizes {
 			j.countRepeat(*pos.Sizes()[i], o)
+		}
+	}
+	// The time of a filter that begins at the cut lags behind, so it can also find a duplicate that the first reading missed.
+	for _, o := range counted {
+		for i, j := range sizes {
+			if o >= pos.Sizes()[i].Checkpoint.Replay && wasDuplicate(o) {
+				j.ledger(src.id).takeOut(func(x sample) bool { return x.e == &src.entries[o] })
+			}
 		}
 	}
 }
@@ -183,7 +193,8 @@ func (j *judge) countRepeat(pos checkpoint.Position, o int64) {
 		return
 	}
 	j.s.repeating.seen[repeatMissed]++
-	if o < b.done && j.admit(b, pane, j.limited(b.id, e)) {
+	// Another spec may never commit. If it does, takeOver rebuilds the windows.
+	if o < b.done && j.s == l.script && j.admit(b, pane, j.limited(b.id, e)) {
 		j.fill(l, b, o, pane, j.group(b.id, e))
 	}
 }

@@ -21,6 +21,7 @@ func TestUnique(t *testing.T) {
 			5773,      // a rollup that returned under shard: partition began after the last result of another partition
 			104, 5259, // faults of the judges
 			100, 101, // a duplicate came out of order, just after its original had been forgotten
+			17511, // the judge did not let the replay of a cut log find a duplicate that had counted
 		},
 		Events: seeds.From(300, repeatFound, repeatChained, repeatForgotten, repeatRefused, repeatStraggler, repeatTooFar,
 			repeatOverdue, filterRebuilt, filterRestored, filterCut, warningEvent("duplicates-unchecked"), warningEvent("repeats-missed")),
