@@ -227,7 +227,7 @@ type Lacks struct {
 	// Columns lists the columns of the series state, or carry, of which no accumulator has all samples of these windows.
 	// What the carry has in them may therefore not be the last sample before the next window.
 	Columns []carry.Name
-	// Counter says that one of these accumulators is that of a counter. Even if another function has its last sample, it
+	// Counter says that this version has added the accumulator of a counter. Even if another function has its last sample, it
 	// lacks the earlier ones by which it would recognize a glitch.
 	Counter bool
 }

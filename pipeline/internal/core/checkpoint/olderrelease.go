@@ -2,6 +2,7 @@ package checkpoint
 
 import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -15,6 +16,8 @@ import (
 //	the log has lost records                                 the same, unless its first records are convincing
 //	the replay may begin after a record of open windows      those that have begun
 //	none of these                                            none
+//
+// A rollup that is added to such a commit gets the warning only if the basis has changed.
 //
 // Times are in nanoseconds, and None is less than every real time.
 
@@ -70,7 +73,7 @@ func (r Rules) warnOfAddedToOlderRelease(pos *Position, clock int64) {
 		return
 	}
 	if _, known := k.Warned(); !known && k.Basis().Since != stream.None {
-		r.warnBefore(pos, stream.BegunByOlderRelease, clock)
+		r.warnBefore(pos, stream.BegunByOlderRelease, max(clock, warned.Later(k.Largest, 1)))
 	}
 }
 

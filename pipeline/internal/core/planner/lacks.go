@@ -192,13 +192,13 @@ func (p Opened) lacksIn(source int, link []byte, starts []int64) (lacks checkpoi
 		blanks := p.Blanks(inherited)
 		if names := blanks.names(source, layout.Fields); names != nil {
 			lacks.Results, lacks.Through = sortedSet(append(lacks.Results, names...)), p.LastEnd(p.Nearest(start))
-			isCounter := func(a shape.Accumulator) bool { return a.Kind == functions.Counter }
-			lacks.Counter = lacks.Counter || slices.ContainsFunc(inherited[source].Lacks, isCounter)
 			for _, column := range blanks.columns(source, layout.Fields) {
 				lacks.Columns = appendNew(lacks.Columns, column)
 			}
 		}
 	}
-	lacks.Added = lacks.Results != nil && len(t.Inherits(stream.None).Lacks) > 0 // no pane has inherited anything there
+	added := t.Inherits(stream.None).Lacks // no pane has inherited anything there
+	lacks.Added = lacks.Results != nil && len(added) > 0
+	lacks.Counter = lacks.Added && slices.ContainsFunc(added, func(a shape.Accumulator) bool { return a.Kind == functions.Counter })
 	return lacks, nil
 }

@@ -104,7 +104,9 @@ func (j *judge) startTime(s *session) int64 {
 func (j *judge) checkSkipped(s *session, positions []checkpoint.Position) {
 	for _, pos := range positions {
 		l := j.ledger(pos.Partition)
-		if pos.Committed || l.begun() || l.follows || l.closed != none {
+		hasOldCommits := slices.ContainsFunc(l.books, func(b *partitionModel) bool { return b.replaced })
+		isWarned := hasOldCommits && pos.Partial != 0 // Such a shard is not new, so it writes its windows with a warning.
+		if pos.Committed || l.begun() || l.follows || l.closed != none || isWarned {
 			continue
 		}
 		if begun := j.startTime(s); j.begunByField(s, pos) && pos.Checkpoint.Closed < j.s.pane(begun-1)+j.size() {

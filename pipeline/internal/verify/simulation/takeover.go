@@ -45,9 +45,9 @@ func (j *judge) takeOver(s *session, l *shardModel, before *script, offsets []en
 // it decides anew whether to read them again, by what their logs have by then.
 func (j *judge) takeOverRest(s *session, l *shardModel) {
 	for _, b := range l.books {
-		isLeft := b.begun && b.lastScript != nil && b.lastScript != j.s
-		takeover := s.taken[b.id].Takeover
-		if !isLeft || takeover == nil || takeover == b.takeover {
+		pos := s.taken[b.id]
+		isLeft := b.begun && pos.Committed && !pos.Added && b.lastScript != nil && b.lastScript != j.s
+		if !isLeft || pos.Takeover == nil || pos.Takeover == b.takeover {
 			continue
 		}
 		counted := l.openRecords()

@@ -161,8 +161,8 @@ func (w *world) forgetRemoved(s *session, pos *checkpoint.Position) {
 	// The time of a filter that begins at the cut lags behind, so it can also find a duplicate that the first reading missed.
 	for _, o := range counted {
 		for i, j := range sizes {
-			if o >= pos.Sizes()[i].Checkpoint.Replay && wasDuplicate(o) {
-				j.ledger(src.id).takeOut(func(x sample) bool { return x.e == &src.entries[o] })
+			if l := j.ledger(src.id); j.s == l.script && o >= pos.Sizes()[i].Checkpoint.Replay && wasDuplicate(o) {
+				l.takeOut(func(x sample) bool { return x.e == &src.entries[o] })
 			}
 		}
 	}
