@@ -222,17 +222,51 @@ func TestLookupUnmatchedAppearsAndClears(t *testing.T) {
 	})
 }
 
-// With a row in the table, the record might have passed the filter, and its window would have got future-records.
+// With a row in the table, the record would have been rejected. Either way, its window lacks it, and adding the row later
+// does not bring it back.
 func TestFutureRecordThatAMissFiltersOutGivesAWarning(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
-		d := &pricedDays{world: newWorld(t, 1, map[string]int32{"t1": 1}), settings: "group_by: id", where: `, where: 'c.plan == "basic"'`}
-		text := d.specWithRows(firstPrices)
-		inAnHour := time.Now().Add(time.Hour)
-		d.putTexts("t1", 0, inAnHour, `{"id":"unknown","x":1}`)
-		d.mustRun(text, keepOpen)
-		time.Sleep(time.Hour)
-		d.putTexts("t1", 0, inAnHour, `{"id":"a","x":1}`)
-		d.mustRun(text)
-		d.wantWarnings("out", "1 a: 1 lookup-misses")
-	})
+	for name, c := range map[string]struct{ addedRow, want string }{
+		"the table stays":  {"", "6 a: 1 future-records,lookup-misses"},
+		"the row is added": {"new,2026-01-01,basic,2\n", "6 a: 1 future-records"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inVirtualTime(t, func(t *testing.T) {
+				d := &pricedDays{world: newWorld(t, 1, map[string]int32{"t1": 1}), settings: "group_by: id"}
+				d.where = `, time: {field: at, unit: s}, where: 'c.plan == "basic"'`
+				send := func(id string, at time.Time) {
+					d.putTexts("t1", 0, time.Now(), fmt.Sprintf(`{"id":%q,"x":1,"at":%d}`, id, at.Unix()))
+				}
+				const days = 5
+				send("new", time.Now().AddDate(0, 0, days))
+				d.runWithRows(firstPrices)
+				for range days - 1 {
+					time.Sleep(24 * time.Hour)
+					send("b", time.Now())
+				}
+				time.Sleep(24 * time.Hour)
+				send("a", time.Now())
+				d.runWithRows(firstPrices)
+				d.mustRun(d.specWithRows(firstPrices + c.addedRow))
+				d.wantWarnings("out", c.want)
+			})
+		})
+	}
+}
+
+// The problem is active while an open window has the warning, and a window in ten years would keep it so for ever.
+func TestMissThatIsDatedYearsAheadLeavesNoLastingProblem(t *testing.T) {
+	for name, record := range map[string]string{"one row": `{"id":"new","at":%d}`, "two rows": `[{"id":"new","at":%d},{"id":"b","at":%[1]d}]`} {
+		t.Run(name, func(t *testing.T) {
+			inVirtualTime(t, func(t *testing.T) {
+				d := &pricedDays{world: newWorld(t, 1, map[string]int32{"t1": 1}), settings: "group_by: id"}
+				d.where = `, time: {field: at, unit: s}, where: 'c.plan == "basic"'`
+				d.putTexts("t1", 0, time.Now(), fmt.Sprintf(`{"id":"a","x":1,"at":%d}`, time.Now().Unix()))
+				d.putTexts("t1", 0, time.Now(), fmt.Sprintf(record, time.Now().AddDate(10, 0, 0).Unix()))
+				p := d.launch(withUsualTiming, testkit.Parsed(t, d.specWithRows(firstPrices)))
+				defer p.stop()
+				time.Sleep(7 * time.Minute)
+				d.wantMessages(p, finding.LookupMisses)
+			})
+		})
+	}
 }

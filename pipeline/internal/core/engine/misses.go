@@ -6,6 +6,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/join"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
 )
 
 // This file finds misses. A miss is a row that matches nothing in a lookup table, or whose match has an empty cell that an
@@ -109,6 +110,8 @@ type joinedBatch struct {
 	keys    [][]byte
 	found   []int32   // the row of the table for each row of the batch, or join.None
 	passes  []float64 // 1 for each row that passes the filter and is no duplicate; nil if all do
+
+	timeLimit int64 // the largest event time that max_future accepts
 }
 
 // counts reports whether a row that has passed the filter can be a miss. A row that a backfill has hidden cannot, because
@@ -129,8 +132,8 @@ func (j *joinedBatch) isHidden(row int) bool {
 
 // noteMisses notes the misses among the rows [from, to) of the batch that was evaluated last. Every window size gives
 // its windows their warnings, and the first one also counts the misses.
-func (s *shard) noteMisses(p *partition, b *stream.Batch, from, to int, firstReading bool) {
-	j := joinedBatch{Batch: b, deriver: s.store.Deriver(p.Source), passes: s.store.Passes(p.Source)}
+func (s *shard) noteMisses(p *partition, b *stream.Batch, from, to int, timeLimit int64, firstReading bool) {
+	j := joinedBatch{Batch: b, deriver: s.store.Deriver(p.Source), passes: s.store.Passes(p.Source), timeLimit: timeLimit}
 	for _, l := range s.plan.Sources[p.Source].Lookups {
 		if len(l.Columns) == 0 {
 			continue
@@ -182,6 +185,14 @@ func (s *shard) noteEmptyCells(p *partition, j *joinedBatch, from, to int, first
 
 // noteLack gives the windows of a row their warning, and remembers the row for the message. column is a Lack.Column.
 func (s *shard) noteLack(p *partition, j *joinedBatch, row int, column string, firstReading bool) {
+	if j.Times[row] > warned.Later(j.timeLimit, warned.FutureHorizon) {
+		return
+	}
+	// Only the filter has saved such a row from being rejected. Fixing the table clears lookup-misses, but does not bring
+	// back a row that came long before its window.
+	if j.Times[row] > j.timeLimit {
+		s.warnOfRow(p, stream.FutureRecords, j.Batch, row)
+	}
 	s.warnOfRow(p, stream.LookupMisses, j.Batch, row)
 	switch {
 	case !firstReading: // A rollup replays more than the first size does.

@@ -106,7 +106,7 @@ func (s *shard) applyRecords(p *partition, b *stream.Batch, from, to int, timeLi
 			s.warnOfRefusedRow(p, r.why.warning(), b, int(refused.row), timeLimit)
 		}
 		if s.readsTables && !r.isFullyRefused() {
-			s.noteMisses(p, b, r.from, r.to, counts)
+			s.noteMisses(p, b, r.from, r.to, timeLimit, counts)
 		}
 		if counts {
 			if err := s.countRecord(p, b, r); err != nil {

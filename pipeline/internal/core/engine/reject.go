@@ -2,10 +2,10 @@ package engine
 
 import (
 	"fmt"
+	"math"
 	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
-	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -113,7 +113,7 @@ func (s *shard) passingRows(p *partition, b *stream.Batch, from, to int, firstRe
 		p.uncommitted.counts.Duplicate += int64(len(b.DuplicatesIn(from, to)))
 	}
 	if s.readsTables {
-		s.noteMisses(p, b, from, to, firstReading)
+		s.noteMisses(p, b, from, to, math.MaxInt64, firstReading) // Rows from the future go to applyFuture.
 	}
 	return rows
 }
@@ -155,8 +155,8 @@ func (s *shard) applyFuture(p *partition, b *stream.Batch, row int, timeLimit in
 	passes := s.store.Passing(p.Source, row, row+1).Length() > 0
 	if passes {
 		s.warnOfRefusedRow(p, stream.FutureRecords, b, row, timeLimit)
-	} else if s.readsTables && b.Times[row] <= warned.Later(timeLimit, warned.FutureHorizon) {
-		s.noteMisses(p, b, row, row+1, firstReading) // A miss may be why the filter has dropped it.
+	} else if s.readsTables {
+		s.noteMisses(p, b, row, row+1, timeLimit, firstReading) // A miss may be why the filter has dropped it.
 	}
 	if !firstReading {
 		return nil

@@ -34,7 +34,8 @@ func (j *judge) causesOfRecords(s *script, topic string, log []entry, warning st
 		} else if eventTime < largest && s.mayRepeatDropped(topic, eventTime, stragglers) {
 			warnings |= stream.DuplicatesUnchecked
 		}
-		if warnings.Has(warning) {
+		isFutureMiss := warnings.Has(stream.LookupMisses) && s.mayBeFuture(topic, e) // It warns only the window of its date.
+		if warnings.Has(warning) || isFutureMiss && warning == stream.FutureRecords {
 			causes = append(causes, cause{warnings: warning, times: span{eventTime, eventTime + 1}})
 		}
 		if s.isUndated(topic, e) || s.mayBeFuture(topic, e) {
