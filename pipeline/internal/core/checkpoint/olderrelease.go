@@ -17,7 +17,7 @@ import (
 //	the replay may begin after a record of open windows      those that have begun
 //	none of these                                            none
 //
-// A rollup that is added to such a commit gets the warning only if the basis has changed.
+// A rollup that is added to such a commit, or while its windows are open, gets the warning only if the basis has changed.
 //
 // Times are in nanoseconds, and None is less than every real time.
 
@@ -66,16 +66,20 @@ func (r Rules) warnOfOlderRelease(
 }
 
 // warnOfAddedToOlderRelease warns a rollup that is added to the commit of such a release, and so inherits no warnings. It
-// reads its records anew, but those of a recreated topic are gone, and only a change of the basis hints at that.
+// reads its records anew, but those of a recreated topic are gone.
 func (r Rules) warnOfAddedToOlderRelease(pos *Position, clock int64) {
 	k := r.addedTo[pos.Partition]
 	if k == nil {
 		return
 	}
-	if _, known := k.Warned(); !known && k.Basis().Since != stream.None {
+	if _, known := k.Warned(); !known && k.mayFollowEarlierTopic() {
 		r.warnBefore(pos, stream.BegunByOlderRelease, max(clock, warned.Later(k.Largest, 1)))
 	}
 }
+
+// mayFollowEarlierTopic reports whether the topic may have been recreated under such a release. Only a change of the basis
+// hints at that.
+func (c *Checkpoint) mayFollowEarlierTopic() bool { return c.Basis().Since != stream.None }
 
 // mayHaveHadDoubts reports whether an earlier start may have given a commit warnings. A start that skips windows or
 // changes the basis leaves the windows up to its own moment in doubt, and the commit does not say when that was. Sessions

@@ -395,6 +395,10 @@ func (sizes Sizes) warnOfForgottenRows(pos *Position) {
 func inheritedWarnings(k *Checkpoint) string {
 	stored, _ := warned.DecodeSection(k.Sections[SectionWarnings])
 	ranges := stored.All()
-	ranges.Drop(^(stream.StartEstimated | stream.WindowsPartial | stream.FutureRecords))
+	inherited := stream.StartEstimated | stream.WindowsPartial | stream.FutureRecords
+	if k.mayFollowEarlierTopic() {
+		inherited |= stream.BegunByOlderRelease
+	}
+	ranges.Drop(^inherited)
 	return warned.Section{Settled: ranges, DeletedBefore: stored.DeletedBefore}.Encode()
 }

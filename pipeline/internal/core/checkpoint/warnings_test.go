@@ -2,6 +2,7 @@ package checkpoint_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -224,6 +225,35 @@ func TestRollupWithoutResultsIsWarnedOfLostState(t *testing.T) {
 		}
 		if got := warningsOf(positions[0].Rollups[0]); !strings.Contains(got, want) {
 			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+// Release 0.5.0 shows that a topic was recreated only as a change of the basis. A new rollup cannot read the old records.
+func TestRollupThatIsAddedAfterAnOlderRelease(t *testing.T) {
+	withRollup := func(p *spec.Pipeline) {
+		daily(p)
+		p.Rollups = []spec.Rollup{{Name: "8d", Size: 8 * 24 * time.Hour, Sink: "long"}} // from day 96 to 104
+	}
+	log := logFrom(0, slices.Repeat([]int64{noon - 1}, 20)...)
+	for since, want := range map[int64]stream.Warnings{99 * day * 1e9: stream.BegunByOlderRelease, stream.None: 0} {
+		old := commitOf(t, 1, noon-1, 1)[testkit.P0]
+		k, _ := checkpoint.DecodeCheckpoint(old.Metadata, old.Offset)
+		unchanged := locateOne(t, daily, old, noon, log)
+		basis := unchanged.Checkpoint.Basis()
+		basis.Since = since
+		k.Sections[checkpoint.SectionBasis] = basis.Section()
+		old.Metadata = k.Encode(old.Offset)
+
+		upgraded := old
+		k = locateOne(t, daily, old, noon, log).Checkpoint
+		upgraded.Metadata = k.Encode(old.Offset)
+
+		for when, commit := range map[string]checkpoint.Committed{"with the upgrade": old, "after it": upgraded} {
+			ranges, _ := locateOne(t, withRollup, commit, noon, log).Rollups[0].Checkpoint.Warned()
+			if got := ranges.Over(96*day*1e9, 104*day*1e9); got != want {
+				t.Errorf("%s, with a basis since %d: got %q, want %q", when, since, got, want)
+			}
 		}
 	}
 }
