@@ -43,6 +43,9 @@ func memoryCost(b backlog) func(context.Context, *stage, string) (measure, error
 			if err != nil {
 				return err
 			}
+			if peak == 0 {
+				return fmt.Errorf("the peak memory of %s is unknown: this needs Linux", w.name)
+			}
 			r.note("CPU per record, µs", w.cpuAtExit()*1e6/float64(b.records()))
 			r.note("peak MB", megabytes(peak))
 			return nil

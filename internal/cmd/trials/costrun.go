@@ -111,6 +111,9 @@ func (p *process) usage() (u usage, err error) {
 		return u, fmt.Errorf("%s does not say how much CPU time %s has used: this needs Linux", dir, p.name)
 	}
 	u.peak = megabytes(resident.Peak(p.cmd.Process.Pid))
+	if u.peak == 0 {
+		return u, fmt.Errorf("%s does not say how much memory %s has used", dir, p.name)
+	}
 	return u, nil
 }
 
