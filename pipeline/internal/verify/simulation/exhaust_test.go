@@ -59,16 +59,12 @@ func TestExhaustive(t *testing.T) {
 	defer debug.SetGCPercent(debug.SetGCPercent(1000))
 	asked := askedFor(t)
 	start := time.Now()
-	var all Tried
-	for _, o := range exhaustAll(schedules(), asked) {
-		fmt.Printf("%-24s %9d runs %7d to the end %9d states, longest %3d events\n", o.Name, o.Runs, o.Ended, o.States, o.Longest)
+	all := Tried{Name: "all"}
+	for _, o := range exhaustAll(t, schedules(), asked) {
 		all.Runs, all.Ended, all.States, all.Longest = all.Runs+o.Runs, all.Ended+o.Ended, all.States+o.States, max(all.Longest, o.Longest)
 		all.Reached.Add(&o.Reached)
-		if o.Violation != "" {
-			t.Errorf("%s, after %d runs and %d states: %s", o.Name, o.Runs, o.States, o.Violation)
-		}
 	}
-	fmt.Printf("%-24s %9d runs %7d to the end %9d states, longest %3d events, %.1f s\n", "all", all.Runs, all.Ended, all.States, all.Longest, time.Since(start).Seconds())
+	reportTried(t, &all, start)
 	for _, m := range tried {
 		fmt.Printf("%10d  %s\n", all.Reached[m], names[m])
 		if len(asked) == len(allRuns) && all.Reached[m] == 0 && !t.Failed() {
@@ -88,20 +84,30 @@ var tried = []mark{
 	rolledOut, straddled, stoodBy, handedOver, sinkRefused, sinkRefusedAgain, sinkHealed, othersCommitted,
 }
 
-// exhaustAll plays schedules on all processors.
-func exhaustAll(schedules []small, asked []Bound) []Tried {
+// exhaustAll plays schedules on all processors. It reports each when it is done, so that a timeout does not hide them.
+func exhaustAll(t *testing.T, schedules []small, asked []Bound) []Tried {
 	out := make([]Tried, len(schedules))
 	var wg sync.WaitGroup
 	free := make(chan struct{}, runtime.GOMAXPROCS(0))
 	for i := range schedules {
 		wg.Go(func() {
 			free <- struct{}{}
+			start := time.Now()
 			out[i] = schedules[i].exhaust(asked)
+			reportTried(t, &out[i], start)
 			<-free
 		})
 	}
 	wg.Wait()
 	return out
+}
+
+func reportTried(t *testing.T, o *Tried, start time.Time) {
+	fmt.Printf("%-24s %9d runs %7d to the end %9d states, longest %3d events, %.1f s\n",
+		o.Name, o.Runs, o.Ended, o.States, o.Longest, time.Since(start).Seconds())
+	if o.Violation != "" {
+		t.Errorf("%s, after %d runs and %d states: %s", o.Name, o.Runs, o.States, o.Violation)
+	}
 }
 
 // playAgain plays a run that is given by its schedule, its bound and its choices.
