@@ -104,18 +104,21 @@ func (j *judge) startTime(s *session) int64 {
 func (j *judge) checkSkipped(s *session, positions []checkpoint.Position) {
 	for _, pos := range positions {
 		l := j.ledger(pos.Partition)
-		hasOldCommits := slices.ContainsFunc(l.books, func(b *partitionModel) bool { return b.replaced })
-		isWarned := hasOldCommits && pos.Partial != 0 // Such a shard is not new, so it writes its windows with a warning.
-		if pos.Committed || l.begun() || l.follows || l.closed != none || isWarned {
+		if pos.Committed || l.begun() || l.follows || l.closed != none {
 			continue
 		}
-		if begun := j.startTime(s); j.begunByField(s, pos) && pos.Checkpoint.Closed < j.s.pane(begun-1)+j.size() {
+		covered := pos.Checkpoint.Closed
+		hasOldCommits := slices.ContainsFunc(l.books, func(b *partitionModel) bool { return b.replaced })
+		if hasOldCommits && pos.Partial != 0 { // Such a shard is not new, so it writes its windows with a warning.
+			covered = max(covered, pos.Partial)
+		}
+		if begun := j.startTime(s); j.begunByField(s, pos) && covered < j.s.pane(begun-1)+j.size() {
 			j.violate("%v: committed-through %s, and windows from before the start, %s, are not skipped", pos.Partition, j.w.clockTime(pos.Checkpoint.Closed), j.w.clockTime(begun))
 		}
 		if most := j.mostSkipped(s, l, positions); pos.Checkpoint.Closed > most {
 			j.violate("%v begins at %d with committed-through %s, should be %s at most", pos.Partition, pos.Offset, j.w.clockTime(pos.Checkpoint.Closed), j.w.clockTime(most))
 		}
-		b, covered := l.book(pos.Partition), pos.Checkpoint.Closed
+		b := l.book(pos.Partition)
 		first := b.begin(j.w.now)
 		lacking := pos.Offset
 		if first > 0 {
