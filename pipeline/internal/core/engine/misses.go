@@ -185,15 +185,7 @@ func (s *shard) noteEmptyCells(p *partition, j *joinedBatch, from, to int, first
 
 // noteLack gives the windows of a row their warning, and remembers the row for the message. column is a Lack.Column.
 func (s *shard) noteLack(p *partition, j *joinedBatch, row int, column string, firstReading bool) {
-	if j.Times[row] > warned.Later(j.timeLimit, warned.FutureHorizon) {
-		return
-	}
-	// Only the filter has saved such a row from being rejected. Fixing the table clears lookup-misses, but does not bring
-	// back a row that came long before its window.
-	if j.Times[row] > j.timeLimit {
-		s.warnOfRow(p, stream.FutureRecords, j.Batch, row)
-	}
-	s.warnOfRow(p, stream.LookupMisses, j.Batch, row)
+	s.warnOfMiss(p, j, row)
 	switch {
 	case !firstReading: // A rollup replays more than the first size does.
 		lack := s.replayedMisses.of(j.lookup).lackOf(column)
@@ -205,6 +197,18 @@ func (s *shard) noteLack(p *partition, j *joinedBatch, row int, column string, f
 		lack.fresh.add(j.keys[row], j.found[row])
 		lack.Rows++
 	}
+}
+
+func (s *shard) warnOfMiss(p *partition, j *joinedBatch, row int) {
+	if j.Times[row] > warned.Later(j.timeLimit, warned.FutureHorizon) {
+		return
+	}
+	// Only the filter has saved such a row from being rejected. Fixing the table clears lookup-misses, but does not bring
+	// back a row that came long before its window.
+	if j.Times[row] > j.timeLimit {
+		s.warnOfRow(p, stream.FutureRecords, j.Batch, row)
+	}
+	s.warnOfRow(p, stream.LookupMisses, j.Batch, row)
 }
 
 // commitMisses takes over the misses of a partition whose offset has been committed.
