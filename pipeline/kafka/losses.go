@@ -91,16 +91,19 @@ func (r *run) rollupCounts(w *engine.Worker) (all []status.Rollup) {
 // because then the spec is probably wrong rather than the records. Later runs are exempt: they may find only a few new
 // records, which can all be late or bad.
 func (r *run) lostEverything() error {
-	lost, usable, reason := int64(0), int64(0), ""
+	var lost, lostRows, allRows int64
+	var reason string
 	for why, l := range r.losses[0].before {
 		if !engine.IsLateness(engine.Reason(why)) && l.Records > 0 {
-			lost, reason = lost+l.Records, l.Example.Reason
+			lost += l.Records
+			lostRows += l.Rows
+			reason = l.Example.Reason
 		}
 	}
 	for _, c := range r.counts {
-		usable += c.Aggregated + c.Filtered + c.Late
+		allRows += c.Aggregated + c.Filtered + c.Late + c.Skipped + c.Bad
 	}
-	if !r.first || lost == 0 || usable > 0 {
+	if !r.first || lost == 0 || allRows > lostRows {
 		return nil
 	}
 	if lost == 1 {
