@@ -23,6 +23,8 @@ const recordsLost = stream.StartEstimated | stream.WindowsPartial | stream.Windo
 type repaired struct {
 	upsert
 	by repairSpec
+	// isLeftover says that a backfill of that spec has replaced the window since, and has found no record for this group.
+	isLeftover bool
 }
 
 // news returns the records of a topic that have not been judged.
@@ -146,7 +148,7 @@ func (r *repairs) judgeRun() {
 		if !isReplaced {
 			r.judgeResult(u, r.records)
 		}
-		r.table[u.row] = repaired{u, r.spec}
+		r.table[u.row] = repaired{upsert: u, by: r.spec}
 	}
 	for _, u := range r.news("out") {
 		if !slices.Contains(news, u) {
@@ -168,10 +170,32 @@ func (r *repairs) judgeRevised(late []*repairRecord, log string, hasLostOffsets 
 		case r.table[result].warnings.Has(recordsLost):
 		case hasLostOffsets || slices.ContainsFunc(r.inWindow(result, r.records), isOfDeletedTopic):
 			r.events.allowances.Use(allowance.RevisionDropped)
+		case r.lateMakeUpForLost(result):
+			r.events.allowances.Use(allowance.LateLikeLost)
 		default:
 			r.t.Errorf("%v has %d of %d records, and neither a warning nor the log says why", result, r.table[result].count, r.truth(result))
 		}
 	}
+}
+
+// lateMakeUpForLost reports whether the records that the source still has give a result the values that it has already. Its
+// last version has counted the first records of the group.
+func (r *repairs) lateMakeUpForLost(result row) bool {
+	var counted, found struct{ records, sum int64 }
+	for _, record := range r.records {
+		if of, counts := r.spec.rowOf(record); !counts || of != result {
+			continue
+		}
+		if counted.records < r.table[result].count {
+			counted.records++
+			counted.sum += int64(record.x)
+		}
+		if !record.gone {
+			found.records++
+			found.sum += int64(record.x)
+		}
+	}
+	return counted == found
 }
 
 // judgeBackfill judges what a backfill with --overwrite has written. inTime has the records that were written before it.
@@ -188,7 +212,7 @@ func (r *repairs) judgeBackfill(report BackfillReport, inTime []*repairRecord) {
 			r.t.Errorf("a backfill has lowered %v from %d to %d under the same spec: %+v", u.row, old.count, u.count, report)
 		}
 		r.events.note("a backfill that clears a warning", old.warnings != 0 && u.warnings == 0)
-		r.table[u.row] = repaired{u, r.spec}
+		r.table[u.row] = repaired{upsert: u, by: r.spec}
 	}
 	inSink := r.judgeWithdrawals(r.news("out"))
 	for _, u := range inSink {
@@ -196,13 +220,27 @@ func (r *repairs) judgeBackfill(report BackfillReport, inTime []*repairRecord) {
 		r.judgeResult(u, inTime)
 		// The updates topic gets no new version of a result that has stayed the same, but it is now one of this spec.
 		if last := r.table[u.row]; last.count == u.count {
-			r.table[u.row] = repaired{last.upsert, r.spec}
+			r.table[u.row] = repaired{upsert: last.upsert, by: r.spec}
 		}
 	}
 
 	for _, u := range slices.Concat(updates, inSink) {
 		if had, has := totalOf(u.row, before), r.totalInSource(u.row); has < had && u.warnings.Has(stream.StartEstimated) {
 			r.t.Errorf("a backfill has replaced %v, whose window had %d records, with %d and start-estimated", u.row, had, has)
+		}
+		r.markLeftovers(u.row, inTime)
+	}
+}
+
+// markLeftovers is called for a result that a backfill has written. The groups of its window that have lost all their
+// records keep their results, so the next backfill does not make the window worse by missing these records too.
+func (r *repairs) markLeftovers(written row, inTime []*repairRecord) {
+	found := slices.DeleteFunc(r.inWindow(written, inTime), isGone)
+	for id, last := range r.table {
+		isOtherGroup := id != written && id.start.Equal(written.start) && id.end.Equal(written.end)
+		if isOtherGroup && last.by == r.spec && r.countIn(id, found) == 0 {
+			last.isLeftover = true
+			r.table[id] = last
 		}
 	}
 }
@@ -244,7 +282,7 @@ func (r *repairs) judgeNoLeftovers(to time.Time, log string) {
 func totalOf(result row, table map[row]repaired) int64 {
 	bySpec := map[repairSpec]int64{}
 	for id, last := range table {
-		if id.start.Equal(result.start) && id.end.Equal(result.end) {
+		if id.start.Equal(result.start) && id.end.Equal(result.end) && !last.isLeftover {
 			bySpec[last.by] += last.count
 		}
 	}

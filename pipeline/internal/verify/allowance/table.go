@@ -75,6 +75,13 @@ var (
 		Sentence: "A pending revision is silently dropped if the consumer group loses its offsets, the topic is deleted, " +
 			"or you turn off `revise`.",
 	}
+	LateLikeLost = &Allowance{
+		Name: "late records make up for deleted ones, so a revision finds nothing new",
+		Why:  "The result was right when it was written, and the checkpoint notes only the windows of late records, not their groups.",
+		Page: "guides/updates.md",
+		Sentence: "If late records happen to make up for deleted ones, so that a group's values stay the same, " +
+			"its result gets neither a revision nor a warning.",
+	}
 	UnnoticedMirror = &Allowance{
 		Name: "a topic was recreated or mirrored, and neither a commit nor a result shows it",
 		Why: "Its log begins at offset 0, like that of a topic which has lost nothing. Only a commit for the old topic, or a " +
@@ -208,6 +215,7 @@ var All = []*Allowance{
 	EndOfSilence,
 	ThinnedCounter,
 	RevisionDropped,
+	LateLikeLost,
 	UnnoticedMirror,
 	OriginalExpired,
 	Baseline,
