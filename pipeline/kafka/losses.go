@@ -91,7 +91,7 @@ func (r *run) rollupCounts(w *engine.Worker) (all []status.Rollup) {
 // because then the spec is probably wrong rather than the records. Later runs are exempt: they may find only a few new
 // records, which can all be late or bad.
 func (r *run) lostEverything() error {
-	var lost, lostRows, allRows int64
+	var lost, lostRows, usedRows, otherRows int64
 	var reason string
 	for why, l := range r.losses[0].before {
 		if !engine.IsLateness(engine.Reason(why)) && l.Records > 0 {
@@ -101,9 +101,10 @@ func (r *run) lostEverything() error {
 		}
 	}
 	for _, c := range r.counts {
-		allRows += c.Aggregated + c.Filtered + c.Late + c.Skipped + c.Bad
+		usedRows += c.Aggregated + c.Filtered + c.Late
+		otherRows += c.Skipped + c.Bad // These also include the good rows of skipped windows.
 	}
-	if !r.first || lost == 0 || allRows > lostRows {
+	if !r.first || lost == 0 || usedRows > 0 || otherRows > lostRows {
 		return nil
 	}
 	if lost == 1 {

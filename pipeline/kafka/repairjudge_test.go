@@ -195,7 +195,7 @@ func (r *repairs) lateMakeUpForLost(result row) bool {
 			found.sum += int64(record.x)
 		}
 	}
-	return counted == found
+	return counted.records > 0 && counted == found
 }
 
 // judgeBackfill judges what a backfill with --overwrite has written. inTime has the records that were written before it.
