@@ -284,7 +284,7 @@ var ofCode = []check{
 		onlyFull: mutantsAtNight,
 	},
 	{
-		name: "otlp", doc: "a million OTLP records, half of them damaged, against OpenTelemetry's own definitions", pace: computing,
+		name: "otlp", doc: "millions of OTLP records, many of them damaged, against OpenTelemetry's own definitions", pace: computing, ownParts: 1,
 		full:     `AGGRUN_SEEDS=500000 go test -count=1 -timeout "$TIMEOUT" ./pipeline/internal/format/otlp`,
 		onlyFull: "test-long runs a part of them",
 	},
