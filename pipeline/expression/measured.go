@@ -12,6 +12,11 @@ func (c *Checked) Measures(name string) bool {
 	return c.isArgument(name, func(n *node) bool { return n.orders() || n.isCallOf("number") || n.isCallOf("epoch") })
 }
 
+// TakesNumberOf reports whether a name is, by itself, the argument of number.
+func (c *Checked) TakesNumberOf(name string) bool {
+	return c.isArgument(name, func(n *node) bool { return n.isCallOf("number") && n.args[0].op == opRead })
+}
+
 // Equates reports whether a name is compared by ==, != or in.
 func (c *Checked) Equates(name string) bool {
 	return c.isArgument(name, func(n *node) bool { return n.op == opEqual || n.op == opUnequal || n.op == opIn })

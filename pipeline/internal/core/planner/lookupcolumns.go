@@ -107,12 +107,22 @@ func (s *Source) measureCells(c *expression.Checked, as expression.Type) {
 		case r.Type == expression.Text && (c.Measures(r.Name) || as == measuredText && c.Chooses(r.Name)):
 			r.Type = measuredText
 		case r.Type != expression.Value:
-		case c.Measures(r.Name) || as == measuredValue && c.Chooses(r.Name):
+		case measuresValue(c, r.Name) || as == measuredValue && c.Chooses(r.Name):
 			r.Type = measuredValue
 		case (as == lenient || as == lenientValue) && c.Chooses(r.Name):
 			r.Type = lenientValue
 		}
 	}
+}
+
+// measuresValue reports whether an expression needs the magnitude of the Value of a name. If the name is also read as
+// text, then that is what < and epoch use, and concat or hash need the Value as it is spelled.
+func measuresValue(c *expression.Checked, name string) bool {
+	isText := func(r expression.Read) bool { return r.Name == name && plainType(r.Type) == expression.Text }
+	if slices.ContainsFunc(c.Reads, isText) {
+		return c.TakesNumberOf(name)
+	}
+	return c.Measures(name)
 }
 
 // mayBeCell reports whether a name is a column, or a derived field that can have the value of one.

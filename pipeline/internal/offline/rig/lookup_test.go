@@ -150,9 +150,14 @@ func TestLookupResults(t *testing.T) {
 	f(chained+"fields: [m.factor, x]", "operations: [sum, count_distinct]", "3 1001.5 2 14 3")
 	f(chained+"fields: ['**']", "operations: [sum], aggregates: {a: max(m.factor)}", "1 2 1.5", `{"id":7,"x":2,"m":{"factor":9}}`)
 	f(chained+"derive: {f: m.factor}", "operations: [sum], aggregates: {a: first(f)}", `3 1001.5 14 "1,5"`)
+	f(chained+`derive: {d: 'm.site >= "A" && concat(m.site, "!") == "A!"'}, where: d`, "aggregates: {s: sum(x)}", "1 2")
 	for _, where := range []string{
 		`m.site == "A"`, "m.on", "x > m.factor", "x > limit", "x > (m.factor ?? 9)", "$time < m.until", "t.price != nil",
 		`m.until > "2026-01-15"`, "epoch(m.until) > $time", "month(m.until) == 1", "m.serial - 9007199254740992 == 1",
+		// A comparison of texts does not make the cell a number for the other functions of the expression.
+		`m.site >= "A" && concat(m.site, "!") == "A!"`, `m.site >= "A" && hash(m.site) == hash("A")`,
+		`m.until > "2026-01-15" && string(m.until) contains "2026"`, `number(m.factor) == 1.5 && len(trim(m.factor)) == 3`,
+		`number(trim(m.factor)) == 1.5 && string(m.factor) == "1,5"`,
 	} {
 		f(chained+"derive: {limit: 'm.factor ?? 9'}, where: '"+where+"'", "aggregates: {s: sum(x)}", "1 2")
 	}
