@@ -12,33 +12,35 @@ import (
 
 // The test process is always over this limit, so a pipeline stops once its state is an eighth of it.
 func TestEachKindOfStateCountsAsMemory(t *testing.T) {
-	const limit = 1 << 20
-	w := newWorld(t, 1, map[string]int32{"requests": 1})
-	texts := make([]string, 20_000)
-	for i := range texts {
-		texts[i] = fmt.Sprintf(`{"id":%d,"v":1}`, i)
-	}
-	w.putTexts("requests", 0, epoch, texts...)
-	for name, c := range map[string]struct{ source, settings, says string }{
-		"groups":   {"", "window: 9m, group_by: id, aggregates: {x: sum(v)}", "such as a request id"},
-		"sessions": {"", "window: {session: 9m, max: 1h}, group_by: id, aggregates: {x: sum(v)}", "such as a request id"},
-		"distinct": {"", "window: 9m, aggregates: {x: count_distinct(id)}", "approximate functions"},
-		"samples":  {"", "window: 9m, aggregates: {x: median(id)}", "approximate functions"},
-		"unique":   {", unique: {by: id, within: 1h}", "window: 9m, aggregates: {x: sum(v)}", "Shorten unique.within"},
-	} {
-		plan := testkit.Parsed(t, fmt.Sprintf("pipelines: {%s: {source: {topics: requests, format: json%s}, idle: 1h, sink: %[1]s, %[3]s}}",
-			name, c.source, c.settings))
-		cfg := w.config(name)
-		cfg.MemoryLimits = func() (hard, soft int64) { return limit, 0 }
-		cfg.Monitor = NewMonitor()
-		ctx, cancel := context.WithTimeout(t.Context(), patient)
-		_, err := Run(ctx, cfg, []*planner.Plan{plan})
-		cancel()
-		if !isOutOfMemory(err) || !strings.Contains(err.Error(), c.says) {
-			t.Errorf("%s: got %v, want a stop that says %q", name, err, c.says)
+	inVirtualTime(t, func(t *testing.T) {
+		const limit = 1 << 20
+		w := newWorld(t, 1, map[string]int32{"requests": 1})
+		texts := make([]string, 20_000)
+		for i := range texts {
+			texts[i] = fmt.Sprintf(`{"id":%d,"v":1}`, i)
 		}
-		if cfg.Monitor.Pipelines()[0].Fatal {
-			t.Errorf("%s: the stop makes the liveness check fail", name)
+		w.putTexts("requests", 0, epoch, texts...)
+		for name, c := range map[string]struct{ source, settings, says string }{
+			"groups":   {"", "window: 9m, group_by: id, aggregates: {x: sum(v)}", "such as a request id"},
+			"sessions": {"", "window: {session: 9m, max: 1h}, group_by: id, aggregates: {x: sum(v)}", "such as a request id"},
+			"distinct": {"", "window: 9m, aggregates: {x: count_distinct(id)}", "approximate functions"},
+			"samples":  {"", "window: 9m, aggregates: {x: median(id)}", "approximate functions"},
+			"unique":   {", unique: {by: id, within: 1h}", "window: 9m, aggregates: {x: sum(v)}", "Shorten unique.within"},
+		} {
+			plan := testkit.Parsed(t, fmt.Sprintf("pipelines: {%s: {source: {topics: requests, format: json%s}, idle: 1h, sink: %[1]s, %[3]s}}",
+				name, c.source, c.settings))
+			cfg := w.config(name)
+			cfg.MemoryLimits = func() (hard, soft int64) { return limit, 0 }
+			cfg.Monitor = NewMonitor()
+			ctx, cancel := context.WithTimeout(t.Context(), patient)
+			_, err := Run(ctx, cfg, []*planner.Plan{plan})
+			cancel()
+			if !isOutOfMemory(err) || !strings.Contains(err.Error(), c.says) {
+				t.Errorf("%s: got %v, want a stop that says %q", name, err, c.says)
+			}
+			if cfg.Monitor.Pipelines()[0].Fatal {
+				t.Errorf("%s: the stop makes the liveness check fail", name)
+			}
 		}
-	}
+	})
 }

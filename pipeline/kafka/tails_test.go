@@ -22,13 +22,15 @@ func twoTails(t *testing.T) (*world, *planner.Plan) {
 
 // A batch that is too large stays so. The start does not wait for it, and the worker says what to do.
 func TestTailWithABatchThatIsTooLarge(t *testing.T) {
-	w, plan := twoTails(t)
-	w.append(stream.Partition{Topic: "b"}, zeroBatch(cluster.MaxBatch+1))
-	cfg := w.config("w")
-	cfg.UntilEnd = true
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	if _, err := Run(ctx, cfg, []*planner.Plan{plan}); err == nil || !strings.Contains(err.Error(), "set the offset of the group to 2") {
-		t.Errorf("got %v", err)
-	}
+	inVirtualTime(t, func(t *testing.T) {
+		w, plan := twoTails(t)
+		w.append(stream.Partition{Topic: "b"}, zeroBatch(cluster.MaxBatch+1))
+		cfg := w.config("w")
+		cfg.UntilEnd = true
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		if _, err := Run(ctx, cfg, []*planner.Plan{plan}); err == nil || !strings.Contains(err.Error(), "set the offset of the group to 2") {
+			t.Errorf("got %v", err)
+		}
+	})
 }
