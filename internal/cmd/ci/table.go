@@ -24,7 +24,8 @@ var ofTests = []check{
 		name: "race", doc: "the race detector on the packages that have goroutines; small: the quick tests of those in a worker, and of pipeline/kafka only a sixth", pace: alone, ownParts: 1,
 		small: `AGGRUN_TEST_PART=$(sample 6) ` + quickRace + ` -timeout 20m ` + inWorker + `
 			AGGRUN_TEST_LONG=1 ` + quickRace + ` -run 'TestEndToEnd(Workers|Reload|Listen)$' ./cmd/aggrun`,
-		full: `AGGRUN_TEST_LONG=1 go test -race -timeout "$TIMEOUT" ` + inWorker + ` ` + otherGoroutines,
+		// One package at a time: each runs eight tests at once, and the detector slows them so much that requests time out.
+		full: `AGGRUN_TEST_LONG=1 go test -race -p 1 -timeout "$TIMEOUT" ` + inWorker + ` ` + otherGoroutines,
 	},
 	{
 		name: "faults", doc: "N seeds of the real client on an embedded broker that fails", pace: alone, ownParts: 1,
