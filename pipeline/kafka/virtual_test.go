@@ -40,7 +40,10 @@ func virtually(test func(*testing.T)) func(*testing.T) {
 }
 
 // network connects the parts of a world in memory. nil stands for the machine's sockets.
-type network struct{ kfake.VirtualNetwork }
+type network struct {
+	kfake.VirtualNetwork
+	worlds int // Each world needs ports of its own.
+}
 
 func networkOf(t *testing.T) *network {
 	n, _ := virtual.Load(t)
@@ -52,7 +55,9 @@ func (n *network) brokerOptions() []kfake.Opt {
 	if n == nil {
 		return nil
 	}
-	return []kfake.Opt{kfake.Ports(9092, 9093), kfake.ListenFn(n.Listen)}
+	port := 9092 + 2*n.worlds
+	n.worlds++
+	return []kfake.Opt{kfake.Ports(port, port+1), kfake.ListenFn(n.Listen)}
 }
 
 // clientOptions returns the options that every client of a world needs.
