@@ -90,8 +90,8 @@ func exhaustAll(t *testing.T, schedules []small, asked []Bound) []Tried {
 	var wg sync.WaitGroup
 	free := make(chan struct{}, runtime.GOMAXPROCS(0))
 	for i := range schedules {
+		free <- struct{}{} // They start in their order, or else the longest might be left alone at the end.
 		wg.Go(func() {
-			free <- struct{}{}
 			start := time.Now()
 			out[i] = schedules[i].exhaust(asked)
 			reportTried(t, &out[i], start)
