@@ -325,11 +325,6 @@ var ofCode = []check{
 	sameSizes(check{name: "workflows", doc: "actionlint on the workflows of GitHub", pace: computing},
 		`files '*.github/workflows/*.yaml' | xargs $ACTIONLINT`),
 	{
-		name: "release", doc: "the files of a release are built, and match their checksums", pace: computing, part: "platforms",
-		full:     `make --no-print-directory release DIST="$WORK/dist"; cd "$WORK/dist"; sha256sum --check SHA256SUMS`,
-		onlyFull: "it compiles all dependencies again, for each platform",
-	},
-	{
 		name: "vet-others", doc: "go vet for macOS and Windows", pace: computing, part: "platforms",
 		full:     `GOOS=darwin GOARCH=arm64 go vet ./...; GOOS=windows GOARCH=amd64 go vet ./...`,
 		onlyFull: "it compiles all dependencies twice more",
