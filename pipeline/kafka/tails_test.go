@@ -27,7 +27,7 @@ func TestTailWithABatchThatIsTooLarge(t *testing.T) {
 		w.append(stream.Partition{Topic: "b"}, zeroBatch(cluster.MaxBatch+1))
 		cfg := w.config("w")
 		cfg.UntilEnd = true
-		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		ctx, cancel := context.WithTimeout(t.Context(), 9*time.Second) // A start waits 10 seconds for records that may still come.
 		defer cancel()
 		if _, err := Run(ctx, cfg, []*planner.Plan{plan}); err == nil || !strings.Contains(err.Error(), "set the offset of the group to 2") {
 			t.Errorf("got %v", err)
