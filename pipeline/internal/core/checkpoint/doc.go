@@ -67,7 +67,8 @@
 //     may be revised (basis.go), and which were written before an edit of a dated table (backdated.go).
 //  13. It finds where deduplication has to start reading (unique.go).
 //  14. It loads the carry of each shard (carry.go).
-//  15. It gives warnings to the windows that all this leaves in doubt (warnings.go, estimated.go, olderrelease.go).
+//  15. It gives warnings to the windows that all this leaves in doubt (warnings.go, estimated.go, olderrelease.go,
+//     rollupwarnings.go).
 //
 // Steps 7, 8 and 10 all ask the same function which windows may be incomplete (completeness.go), and find offsets by
 // time through search.go and leads.go. kind.go has what differs for sessions and spans. For spans, the caller finishes

@@ -151,6 +151,9 @@ func TestLookupResults(t *testing.T) {
 	f(chained+"fields: ['**']", "operations: [sum], aggregates: {a: max(m.factor)}", "1 2 1.5", `{"id":7,"x":2,"m":{"factor":9}}`)
 	f(chained+"derive: {f: m.factor}", "operations: [sum], aggregates: {a: first(f)}", `3 1001.5 14 "1,5"`)
 	f(chained+`derive: {d: 'm.site >= "A" && concat(m.site, "!") == "A!"'}, where: d`, "aggregates: {s: sum(x)}", "1 2")
+	// The manual states this limit, and how to avoid it.
+	f(chained+`where: 'x > m.factor && string(m.factor) == "1.5"'`, "aggregates: {s: sum(x)}", "1 2")
+	f(chained+`derive: {d: string(m.factor)}, where: 'x > m.factor && d == "1,5"'`, "aggregates: {s: sum(x)}", "1 2")
 	for _, where := range []string{
 		`m.site == "A"`, "m.on", "x > m.factor", "x > limit", "x > (m.factor ?? 9)", "$time < m.until", "t.price != nil",
 		`m.until > "2026-01-15"`, "epoch(m.until) > $time", "month(m.until) == 1", "m.serial - 9007199254740992 == 1",
