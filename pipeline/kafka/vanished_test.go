@@ -31,12 +31,12 @@ func TestRenamedFieldIsAProblem(t *testing.T) {
 				t.Errorf("after %v with %s, the problems are %+v", period, field, active)
 			}
 		}
-		_, stop := w.start(plan, networkOf(t).clientOptions()...)
+		_, stop := w.start(plan)
 		send(20*time.Second, "status", false)
 		send(70*time.Second, "status_code", true)
 		stop()
 
-		log, stop := w.start(plan, networkOf(t).clientOptions()...)
+		log, stop := w.start(plan)
 		defer stop()
 		send(80*time.Second, "status_code", true)
 		send(5*time.Second, "status", false)
