@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
 // This file has sinks that refuse results. The shards of such a sink stop, and the others
@@ -23,7 +24,8 @@ func (n *denial) all() bool { return n.at%2 == 0 }
 
 // stop is the state of a shard whose results were refused.
 type stop struct {
-	vague bool // the worker has had news of its assignment since, so the shard may have begun anew
+	vague      bool // the worker has had news since, after which the shard may go on
+	ofPartials bool // the refused commit was one of partial results
 }
 
 // drawDenials makes one or two sinks refuse results.
@@ -95,14 +97,13 @@ func (s *session) refused(c *engine.Commit) *engine.Refused {
 	}
 	s.w.logf("%s: %v", s, &r)
 	s.w.reached[sinkRefused]++
+	ofPartials := slices.ContainsFunc(c.Updates, func(u stream.Result) bool { return u.Status == stream.Partial })
 	for _, l := range s.w.judge.ledgers {
 		if len(s.w.judge.shareOf(l, lost).results) > 0 {
-			if at := s.stopped[l]; at != nil {
+			if s.stopped[l] != nil {
 				s.w.reached[sinkRefusedAgain]++
-				at.vague = false
-			} else {
-				s.stopped[l] = &stop{}
 			}
+			s.stopped[l] = &stop{ofPartials: ofPartials}
 		}
 	}
 	return &r
@@ -119,6 +120,23 @@ func (s *session) halted(l *shardModel) bool {
 func (s *session) toldOf(events []engine.Event) {
 	for _, at := range s.stopped {
 		at.vague = at.vague || len(events) > 0
+	}
+}
+
+// toldOfBacklog marks a shard whose partial results were refused as vague, if a poll shows that it is behind its source.
+// These results are outdated then, and it can only get current ones by reading on.
+func (s *session) toldOfBacklog(f *engine.Fetch) {
+	note := func(id stream.Partition, end stream.End) {
+		at, c := s.stopped[s.w.judge.ledger(id)], s.cursor(id)
+		if at != nil && at.ofPartials && c != nil && c.next < end.High {
+			at.vague = true
+		}
+	}
+	for i := range f.Batches {
+		note(f.Batches[i].Partition, f.Batches[i].End)
+	}
+	for id, end := range f.Ends {
+		note(id, end)
 	}
 }
 

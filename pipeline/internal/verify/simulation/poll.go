@@ -60,6 +60,7 @@ func (s *session) Poll(req engine.Request) (engine.Fetch, error) {
 	s.noteAssignments(f.Events, f.Now)
 	s.noteReadings(batches, f.Now)
 	s.toldOf(s.events)
+	s.toldOfBacklog(&f)
 	s.events, s.answers, s.told = nil, nil, s.known
 	return f, nil
 }

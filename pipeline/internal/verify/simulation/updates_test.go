@@ -19,6 +19,7 @@ func TestPartials(t *testing.T) {
 		Stored: []uint64{
 			1030,          // ended under --until-end, since a partition began beyond an open transaction
 			2026122701610, // the judge expected that max_groups changes the fingerprint of a rollup without groups
+			2026123101925, // the judge did not let a shard read on whose refused partial results were outdated
 			3864,          // the judge did not take a duplicate that came after unique.within for a fault
 		},
 		Events: seeds.From(300, partialEvents...),
