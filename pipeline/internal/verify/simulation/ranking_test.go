@@ -15,7 +15,8 @@ func TestMixesWithRankings(t *testing.T) {
 	seeds.Run(t, seeds.Kind{
 		Count: testsize.Rounds(20, 200),
 		Stored: []uint64{
-			911624, // the judge took an empty top.per for another setting than none
+			911624,        // the judge took an empty top.per for another setting than none
+			2026123101768, // the judge took a record for an original, although the old table had filtered it out
 		},
 		Events: seeds.From(80, severalRankings, nullRanking, sharedRank, brokenTie, tieAgainstOrder),
 		Play: func(run *seeds.Schedule) error {

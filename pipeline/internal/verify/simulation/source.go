@@ -44,6 +44,8 @@ type entry struct {
 	decided      bool // with readings: a commit has decided whether it is refused for its schema id (schemas.go)
 
 	future futureCheck // only if script.nearFuture is set
+	// filteredBy is set under unique, if a snapshot keeps what where has decided with the tables of that earlier spec.
+	filteredBy *script `stored:"-"`
 }
 
 // isData reports whether a reader of committed records gets the entry, as a good record or as a bad one.

@@ -95,6 +95,7 @@ func (w *world) noteFilters(s *session, positions []checkpoint.Position) {
 		cut, wasCut := r.cuts[src.id]
 		hasLostRows := begin > src.begin(src.born)
 		maySearch := slices.ContainsFunc(pos.Sizes(), func(size *checkpoint.Position) bool { return size.Takeover != nil || size.Added })
+		w.noteOldTables(s, pos)
 		switch from := pos.Earliest(); {
 		case from.HasFilter() && wasCut && from.Snapshot.Offset <= cut.committed:
 			// The snapshot of a rollup is older than the cut, and has the lost rows after all. Both verdicts on their
@@ -110,6 +111,28 @@ func (w *world) noteFilters(s *session, positions []checkpoint.Position) {
 			r.seen[filterRebuilt]++
 		}
 	}
+}
+
+// noteOldTables notes which rows of a partition's filter stay as where had decided with the tables before an edit.
+func (w *world) noteOldTables(s *session, pos *checkpoint.Position) {
+	entries, from := w.source(pos.Partition).entries, pos.Earliest()
+	for o := range entries {
+		switch e := &entries[o]; {
+		case !from.HasFilter() || int64(o) >= from.Snapshot.Offset:
+			e.filteredBy = nil
+		case e.filteredBy == nil && w.keepsOldCells(from):
+			e.filteredBy = w.scripts[1-s.version]
+		}
+	}
+}
+
+// passedWhere reports whether where had let the record at an offset pass when deduplication saw it.
+func (j *judge) passedWhere(b *partitionModel, o int64) bool {
+	e := &b.entries[o]
+	if e.filteredBy != nil {
+		j = &judge{s: e.filteredBy}
+	}
+	return j.passes(b.id.Topic, e)
 }
 
 // forgetRemoved takes the identities from the records of a partition that retention has removed, because no filter
@@ -248,8 +271,10 @@ func (j *judge) originals(b *partitionModel, o int64, note bool) (all []int64) {
 		first := &b.entries[k]
 		t := j.s.when(b.id.Topic, first)
 		switch {
-		case first.what != record || first.n != e.n || max(t-at, at-t) > within || !j.passes(b.id.Topic, first):
+		case first.what != record || first.n != e.n || max(t-at, at-t) > within || !j.passedWhere(b, k):
 		case slices.Contains(u.By, spec.OwnTime) && t != at:
+		case k < b.first && first.future.clock == 0 && j.s.mayMissAhead(b.id.Topic, first):
+			// The start has left it out, and no search by time has found it. It never counts, so its repeat does.
 		case !j.usable(b, k):
 			j.s.repeating.count(repeatRefused, note)
 		case min(t, at)+within >= now:
@@ -297,7 +322,7 @@ func (j *judge) fateOfOldRow(b *partitionModel, k, o int64) string {
 func (j *judge) isStraggler(b *partitionModel, o int64) bool {
 	topic, e := b.id.Topic, &b.entries[o]
 	within := int64(j.s.spec.Sources[j.s.of(topic)].Unique.Within)
-	return e.n != 0 && j.usable(b, o) && j.passes(topic, e) && j.s.when(topic, e)+within < j.filterTime(b, o)
+	return e.n != 0 && j.usable(b, o) && j.passedWhere(b, o) && j.s.when(topic, e)+within < j.filterTime(b, o)
 }
 
 func (r *repeating) count(event string, note bool) {
@@ -327,7 +352,7 @@ func (j *judge) filterTime(b *partitionModel, o int64) int64 {
 		var all, passed []int64
 		for k := max(end-block, first); k < end; k++ {
 			if e := &b.entries[k]; j.usable(b, k) {
-				if all = append(all, j.s.when(b.id.Topic, e)); j.passes(b.id.Topic, e) {
+				if all = append(all, j.s.when(b.id.Topic, e)); j.passedWhere(b, k) {
 					passed = append(passed, j.s.when(b.id.Topic, e))
 				}
 			}
