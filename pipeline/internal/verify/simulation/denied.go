@@ -24,8 +24,9 @@ func (n *denial) all() bool { return n.at%2 == 0 }
 
 // stop is the state of a shard whose results were refused.
 type stop struct {
-	vague      bool // the worker has had news since, after which the shard may go on
+	vague      bool // the shard may have begun anew after news of the assignment, or has dropped outdated results
 	ofPartials bool // the refused commit was one of partial results
+	isOutdated bool // a poll has shown since then that these lack records of the source
 }
 
 // drawDenials makes one or two sinks refuse results.
@@ -123,13 +124,12 @@ func (s *session) toldOf(events []engine.Event) {
 	}
 }
 
-// toldOfBacklog marks a shard whose partial results were refused as vague, if a poll shows that it is behind its source.
-// These results are outdated then, and it can only get current ones by reading on.
+// toldOfBacklog notes the refused partial results that a poll shows to be outdated.
 func (s *session) toldOfBacklog(f *engine.Fetch) {
 	note := func(id stream.Partition, end stream.End) {
 		at, c := s.stopped[s.w.judge.ledger(id)], s.cursor(id)
 		if at != nil && at.ofPartials && c != nil && c.next < end.High {
-			at.vague = true
+			at.isOutdated = true
 		}
 	}
 	for i := range f.Batches {
@@ -156,10 +156,17 @@ func (s *session) checkAlone(c *engine.Commit) {
 	}
 }
 
-// checkPaused checks that no partition of a stopped shard is read.
+// checkPaused checks that no partition of a stopped shard is read. A shard with outdated partial results may read on,
+// because it cannot get current ones in any other way.
 func (s *session) checkPaused() {
 	for _, c := range s.cursors {
-		if _, paused := s.paused[c.id]; c.resumed && !paused && s.halted(s.w.judge.ledger(c.id)) {
+		l := s.w.judge.ledger(c.id)
+		if _, paused := s.paused[c.id]; !c.resumed || paused || !s.halted(l) {
+			continue
+		}
+		if at := s.stopped[l]; at.isOutdated {
+			at.vague = true
+		} else {
 			s.w.judge.violate("%s: %v is read, of a stopped shard", s, c.id)
 		}
 	}

@@ -23,8 +23,9 @@
 // rejected or looked up in vain. The few exceptions are the rows of package allowance. Each warning needs a cause, so
 // warnings are no way out. Each test prints how often it needed an allowance, and how many exact results had a warning.
 //
-// The judge sees only what users would see. In addition, package invariants checks the state of a worker after each
-// step, and each position and checkpoint.
+// The judge computes the results from the logs. Where the engine has a choice, such as the offset at which a replay
+// begins, the judge reads it from the position or the checkpoint. In addition, package invariants checks the state of a
+// worker after each step, and each position and checkpoint.
 //
 // Where it can, the model is harsher than a real broker. Rebalance events reach the worker between any two calls, and
 // in the middle of a commit. Batches from an earlier assignment are still delivered. Callbacks for lost partitions are

@@ -101,7 +101,7 @@ func (f *fingerprint) session(s *session, id *producerID) {
 			f.all(s.taken[b.id].Offset, s.taken[b.id].Stop)
 		}
 		if at := s.stopped[l]; at != nil {
-			f.all(at.vague, at.ofPartials)
+			f.all(at.vague, at.ofPartials, at.isOutdated)
 		}
 	}
 	for i := range s.lent {

@@ -118,3 +118,11 @@ func (s *script) mayMissAhead(topic string, e *entry) bool {
 	aheadOfStart := e.future.firstRead == 0 && s.when(topic, e) > max(e.at, s.t0)
 	return wasRefused || aheadOfStart || e.future.mayStayOut
 }
+
+// isUnseenAhead reports whether a start has left out a record from the future, which a search by timestamp cannot find.
+// Such a record never counts, so its first repeat has to.
+func (j *judge) isUnseenAhead(b *partitionModel, offset int64) bool {
+	topic, e := b.id.Topic, &b.entries[offset]
+	isUnread := offset < b.first && e.future.clock == 0 && !j.placements[e].written
+	return isUnread && j.s.mayMissAhead(topic, e) && j.s.when(topic, e) > e.stamp
+}

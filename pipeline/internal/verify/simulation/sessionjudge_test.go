@@ -265,7 +265,7 @@ func (j *sessionJudge) begin(s *session, l *shardModel, b *partitionModel) {
 		j.shard(l).unread[b.index] = checkpoint.SessionsOf(k).Horizon // only for the counts
 		j.readTo(l, b, pos.Offset, nil)
 	}
-	if b.replaced { // If the deleted topic was still catching up, the new one goes on with that.
+	if b.replaced && l.closed <= j.shard(l).catchUp { // A recreated topic goes on catching up.
 		j.shard(l).unread[b.index] = checkpoint.SessionsOf(k).Horizon // only for the counts
 	}
 	j.shard(l).leftOut[b.index] = 0

@@ -120,6 +120,9 @@ func (j *judge) latestOriginal(r receivedRecord) int64 {
 	// Otherwise its repeat takes its place.
 	lostBefore := j.lostWithOffsets(r)
 	for offset := r.book.begin(r.book.born); offset < r.offset; offset++ {
+		if !r.isOfDeletedTopic && j.isUnseenAhead(r.book, offset) {
+			continue
+		}
 		if earlier := &r.log[offset]; offset >= lostBefore || j.placements[earlier].written {
 			consider(earlier)
 		}

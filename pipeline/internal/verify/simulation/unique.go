@@ -273,8 +273,7 @@ func (j *judge) originals(b *partitionModel, o int64, note bool) (all []int64) {
 		switch {
 		case first.what != record || first.n != e.n || max(t-at, at-t) > within || !j.passedWhere(b, k):
 		case slices.Contains(u.By, spec.OwnTime) && t != at:
-		case k < b.first && first.future.clock == 0 && j.s.mayMissAhead(b.id.Topic, first):
-			// The start has left it out, and no search by time has found it. It never counts, so its repeat does.
+		case j.isUnseenAhead(b, k):
 		case !j.usable(b, k):
 			j.s.repeating.count(repeatRefused, note)
 		case min(t, at)+within >= now:
