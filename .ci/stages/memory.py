@@ -18,7 +18,7 @@ import harness
 from harness import Object, expect
 from workers import Workers, lags, stage, watch
 
-OPTIONS = harness.options(("one", "several", "backlog"), devices=2000)  # devices: of each partition
+OPTIONS = harness.options(("one", "several", "backlog"), devices=4000)  # devices: of each partition
 PARTITIONS = 4
 START = 1_709_251_200  # in seconds
 IDLE = 1  # of the second stage, in seconds
