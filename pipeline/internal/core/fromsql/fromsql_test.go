@@ -67,14 +67,20 @@ func TestOtherMistakesAreLeftAlone(t *testing.T) {
 
 // FuzzTranslate checks that any text ends, and that a translation points into its source.
 func FuzzTranslate(f *testing.F) {
-	f.Add("CASE s WHEN 'a' THEN COUNT(*) FILTER (WHERE x::int IN (1, y)) ELSE NULLIF(a[0].b, 0) END AS n")
-	f.Add(`NOT "s" ILIKE '%a!_' ESCAPE '!' OR x IS NOT DISTINCT FROM SUBSTR(t, 1)`)
-	f.Fuzz(func(t *testing.T, src string) {
-		for cut := range min(len(src), 200) + 1 {
-			for _, tr := range Translate(src[:len(src)-cut], nil) {
-				if tr.Offset > len(src) || tr.Habit == "" || (tr.Text == "") == (tr.Refusal == "") {
-					t.Fatalf("%q: %+v", src[:len(src)-cut], tr)
-				}
+	for _, src := range []string{
+		"CASE s WHEN 'a' THEN COUNT(*) FILTER (WHERE x::int IN (1, y)) ELSE NULLIF(a[0].b, 0) END AS n",
+		`NOT "s" ILIKE '%a!_' ESCAPE '!' OR x IS NOT DISTINCT FROM SUBSTR(t, 1)`,
+	} {
+		for cut := range len(src) + 1 {
+			f.Add(src, uint8(cut))
+		}
+	}
+	// The fuzzer chooses the cut. All cuts of a long text together would take so long that it reports a hang.
+	f.Fuzz(func(t *testing.T, whole string, cut uint8) {
+		src := whole[:max(len(whole)-int(cut), 0)]
+		for _, tr := range Translate(src, nil) {
+			if tr.Offset > len(src) || tr.Habit == "" || (tr.Text == "") == (tr.Refusal == "") {
+				t.Fatalf("%q: %+v", src, tr)
 			}
 		}
 	})
