@@ -254,7 +254,7 @@ var onKafka = []check{
 	{
 		name: "deploy", doc: "what people install: a release, go install, the image, the systemd unit, the chart, docker-compose.yaml", pace: alone, needs: []*need{python}, part: "platforms",
 		full:     `.ci/deploy/check`,
-		onlyFull: "it builds aggrun for six platforms, and Helm, crane and Compose",
+		onlyFull: "it builds aggrun for six platforms, and Helm, crane and Compose; `test` checks the packing, the templates and the commands",
 	},
 }
 
@@ -325,9 +325,9 @@ var ofCode = []check{
 	sameSizes(check{name: "workflows", doc: "actionlint on the workflows of GitHub", pace: computing},
 		`files '*.github/workflows/*.yaml' | xargs $ACTIONLINT`),
 	{
-		name: "vet-others", doc: "go vet for macOS and Windows", pace: computing, part: "platforms",
-		full:     `GOOS=darwin GOARCH=arm64 go vet ./...; GOOS=windows GOARCH=amd64 go vet ./...`,
-		onlyFull: "it compiles all dependencies twice more",
+		name: "vet-others", doc: "go vet for macOS and Windows; small: only the types, which needs no compiler", pace: computing, part: "platforms",
+		small: `go run ./internal/cmd/typecheck darwin/arm64 windows/amd64`,
+		full:  `GOOS=darwin GOARCH=arm64 go vet ./...; GOOS=windows GOARCH=amd64 go vet ./...`,
 	},
 	{
 		name: "vulncheck", doc: "known vulnerabilities that the code reaches; VULNDB=file:///DIR uses a copy of the database", pace: computing,
