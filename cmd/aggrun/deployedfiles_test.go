@@ -13,7 +13,7 @@ import (
 // The Job that runs vet has to find what a worker finds, so a new value of the workers' pod belongs in _pod.tpl, unless
 // there is a reason against it.
 func TestDeployedHookHasWhatWorkersHave(t *testing.T) {
-	const templates = "../../deploy/helm/aggrun/templates/"
+	const templates = chartFolder + "templates/"
 	onlyForWorkers := []string{"autoscaling", "replicas", "group", "sidecars", "podAnnotations"}
 	hook := textsOf(t, templates+"vet.yaml")[0] + textsOf(t, templates+"_pod.tpl")[0]
 	for _, value := range regexp.MustCompile(`\.Values\.(\w+)`).FindAllStringSubmatch(textsOf(t, templates+"workers.yaml")[0], -1) {

@@ -189,10 +189,7 @@ func tryTyped(t *testing.T, where string, args []string) {
 		}
 		return
 	}
-	shown, rest, err := newRoot(streams{}).Find(args)
-	if err != nil || !shown.HasParent() || shown.ParseFlags(rest) != nil {
-		t.Errorf("%s: no such command or flag", typed)
-	}
+	expectCommand(t, where, args)
 	for _, word := range args {
 		if _, err := os.Stat(word); err != nil && strings.HasPrefix(word, "examples/") {
 			t.Errorf("%s: %v", typed, err)

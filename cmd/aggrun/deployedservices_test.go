@@ -1,0 +1,131 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"text/template/parse"
+
+	"go.yaml.in/yaml/v3"
+)
+
+// This file checks the files that start aggrun, as far as that is possible without systemd, Compose and Helm.
+// .ci/deploy/check does the rest.
+
+const chartFolder = "../../deploy/helm/aggrun/"
+
+func TestDeployedUnit(t *testing.T) {
+	const path = "../../deploy/systemd/aggrun.service"
+	for _, line := range capturesIn(t, textsOf(t, path)[0], `(?m)^Exec\w+=/usr/local/bin/aggrun (.*)`) {
+		expectCommand(t, path, strings.Fields(line))
+	}
+}
+
+func TestDeployedComposeFile(t *testing.T) {
+	var compose struct {
+		Services map[string]struct {
+			Build            any
+			Command, Volumes []string
+			DependsOn        map[string]any `yaml:"depends_on"`
+		}
+	}
+	decodeYAMLFile(t, "../../docker-compose.yaml", &compose)
+	if compose.Services["aggrun"].Build == nil {
+		t.Fatal("the service aggrun is not built from the checkout")
+	}
+	for name, service := range compose.Services {
+		if service.Build != nil {
+			expectCommand(t, "the service "+name, service.Command)
+		}
+		for _, volume := range service.Volumes {
+			source, _, _ := strings.Cut(volume, ":")
+			if _, err := os.Stat("../../" + source); err != nil {
+				t.Errorf("the service %s cannot mount its volume: %v", name, err)
+			}
+		}
+		for other := range service.DependsOn {
+			if _, exists := compose.Services[other]; !exists {
+				t.Errorf("the service %s depends on %s, which does not exist", name, other)
+			}
+		}
+	}
+}
+
+func TestDeployedChartCommands(t *testing.T) {
+	for _, name := range []string{"workers.yaml", "vet.yaml"} {
+		list := capturesIn(t, textsOf(t, chartFolder+"templates/"+name)[0], ` args:\n((?: +- .*\n)+)`)[0]
+		expectCommand(t, name, capturesIn(t, list, `(?m)^ +- (\S+)`))
+	}
+}
+
+// Helm renders a misspelled value as an empty one, so each value that a template reads has to be in values.yaml.
+func TestDeployedChartTemplates(t *testing.T) {
+	paths, err := filepath.Glob(chartFolder + "templates/*")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var all strings.Builder
+	defined := map[string]*parse.Tree{}
+	for _, path := range paths {
+		text := textsOf(t, path)[0]
+		all.WriteString(text)
+		tree := parse.New(path)
+		tree.Mode = parse.SkipFuncCheck // The functions are Helm's.
+		if _, err := tree.Parse(text, "", "", defined); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, name := range capturesIn(t, all.String(), `include "(.+?)"`) {
+		if defined[name] == nil {
+			t.Errorf("the template %s is included, but not defined", name)
+		}
+	}
+	var values map[string]any
+	decodeYAMLFile(t, chartFolder+"values.yaml", &values)
+	for _, path := range capturesIn(t, all.String(), `\.Values\.([\w.]+)`) {
+		if !hasChartValue(values, path) {
+			t.Errorf("values.yaml lacks %s", path)
+		}
+	}
+}
+
+// hasChartValue reports whether a path such as image.tag exists. An empty map, such as env, takes any key.
+func hasChartValue(values map[string]any, path string) bool {
+	key, rest, isNested := strings.Cut(path, ".")
+	value, exists := values[key]
+	if !isNested {
+		return exists
+	}
+	inner, isMap := value.(map[string]any)
+	return isMap && (len(inner) == 0 || hasChartValue(inner, rest))
+}
+
+// expectCommand checks that aggrun has the command and the flags of a command line.
+func expectCommand(t *testing.T, where string, args []string) {
+	t.Helper()
+	command, rest, err := newRoot(streams{}).Find(args)
+	if err != nil || !command.HasParent() || command.ParseFlags(rest) != nil {
+		t.Errorf("%s: aggrun %s: no such command or flag", where, strings.Join(args, " "))
+	}
+}
+
+// capturesIn returns the first group of each match. There has to be one, or the caller would check nothing.
+func capturesIn(t *testing.T, text, pattern string) (captures []string) {
+	t.Helper()
+	for _, match := range regexp.MustCompile(pattern).FindAllStringSubmatch(text, -1) {
+		captures = append(captures, match[1])
+	}
+	if len(captures) == 0 {
+		t.Fatalf("nothing matches %s", pattern)
+	}
+	return captures
+}
+
+func decodeYAMLFile(t *testing.T, path string, into any) {
+	t.Helper()
+	if err := yaml.Unmarshal([]byte(textsOf(t, path)[0]), into); err != nil {
+		t.Fatalf("%s: %v", path, err)
+	}
+}
