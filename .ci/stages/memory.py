@@ -22,6 +22,8 @@ OPTIONS = harness.options(("one", "several", "backlog"), devices=4000)  # device
 PARTITIONS = 4
 START = 1_709_251_200  # in seconds
 IDLE = 1  # of the second stage, in seconds
+# The second stage has many aggregates, so that its open windows outweigh its fetch buffers, whose peak depends on timing.
+AGGREGATES = {f"{function}_{field}": f"{function}({field})" for function in ("sum", "max", "first", "last") for field in ("total", "count")}
 
 
 class History:
@@ -50,7 +52,7 @@ class History:
         harness.run_to_end(harness.write_spec(self.topic, {self.sink: self.first}))
 
     def add_second_stage(self, name: str, window: Object) -> Workers:
-        second = stage(self.sink, name, window, group_by="device", idle=f"{IDLE}s", aggregates={"total": "sum(total)", "peak": "max(total)"})
+        second = stage(self.sink, name, window, group_by="device", idle=f"{IDLE}s", aggregates=AGGREGATES)
         time.sleep(IDLE)  # The silent shard is left out only after this time.
         return Workers(harness.write_spec(name, {self.sink: self.first, name: second}), 1, "--only", name)
 
