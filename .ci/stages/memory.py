@@ -22,8 +22,10 @@ OPTIONS = harness.options(("one", "several", "backlog"), devices=4000)  # device
 PARTITIONS = 4
 START = 1_709_251_200  # in seconds
 IDLE = 1  # of the second stage, in seconds
-# The second stage has many aggregates, so that its open windows outweigh its fetch buffers, whose peak depends on timing.
-AGGREGATES = {f"{function}_{field}": f"{function}({field})" for function in ("sum", "max", "first", "last") for field in ("total", "count")}
+# With few aggregates in the second stage, even a small leak for each record stands out. But the peak behind several shards
+# varies too much for that, so those cases have many aggregates, which makes windows that stay open stand out.
+FEW = {"total": "sum(total)", "peak": "max(total)"}
+MANY = {f"{function}_{field}": f"{function}({field})" for function in ("sum", "max", "first", "last") for field in ("total", "count")}
 
 
 class History:
@@ -34,6 +36,7 @@ class History:
         self.sink = topic + "-hours"
         self.hours = 0
         self.results = 0
+        self.aggregates = MANY if by_partition else FEW  # of the second stage
         self.first = stage(topic, self.sink, "1h", group_by=["$partition", "device"], aggregates={"total": "sum(v)"})
         self.first["shard"] = "partition" if by_partition else "sink"
         harness.create_topics([topic], PARTITIONS, harness.FOR_EVER)
@@ -52,7 +55,7 @@ class History:
         harness.run_to_end(harness.write_spec(self.topic, {self.sink: self.first}))
 
     def add_second_stage(self, name: str, window: Object) -> Workers:
-        second = stage(self.sink, name, window, group_by="device", idle=f"{IDLE}s", aggregates=AGGREGATES)
+        second = stage(self.sink, name, window, group_by="device", idle=f"{IDLE}s", aggregates=self.aggregates)
         time.sleep(IDLE)  # The silent shard is left out only after this time.
         return Workers(harness.write_spec(name, {self.sink: self.first, name: second}), 1, "--only", name)
 
