@@ -55,12 +55,12 @@ func TestDeployedComposeFile(t *testing.T) {
 
 func TestDeployedChartCommands(t *testing.T) {
 	for _, name := range []string{"workers.yaml", "vet.yaml"} {
-		list := capturesIn(t, textsOf(t, chartFolder+"templates/"+name)[0], ` args:\n((?: +- .*\n)+)`)[0]
-		expectCommand(t, name, capturesIn(t, list, `(?m)^ +- (\S+)`))
+		list := capturesIn(t, textsOf(t, chartFolder+"templates/"+name)[0], ` args:\n((?: +[-#{].*\n)+)`)[0]
+		expectCommand(t, name, capturesIn(t, list, `(?m)^ +- ([\w-]\S*)`))
 	}
 }
 
-// Helm renders a misspelled value as an empty one, so each value that a template reads has to be in values.yaml.
+// Helm renders a misspelled value as an empty one, so each path that begins with .Values has to be in values.yaml.
 func TestDeployedChartTemplates(t *testing.T) {
 	paths, err := filepath.Glob(chartFolder + "templates/*")
 	if err != nil {
@@ -102,12 +102,20 @@ func hasChartValue(values map[string]any, path string) bool {
 	return isMap && (len(inner) == 0 || hasChartValue(inner, rest))
 }
 
-// expectCommand checks that aggrun has the command and the flags of a command line.
+// expectCommand checks that aggrun accepts the command, the flags and the arguments of a command line.
 func expectCommand(t *testing.T, where string, args []string) {
 	t.Helper()
 	command, rest, err := newRoot(streams{}).Find(args)
-	if err != nil || !command.HasParent() || command.ParseFlags(rest) != nil {
-		t.Errorf("%s: aggrun %s: no such command or flag", where, strings.Join(args, " "))
+	if err != nil || !command.HasParent() {
+		t.Errorf("%s: aggrun %q: no such command", where, args)
+		return
+	}
+	err = command.ParseFlags(rest)
+	if err == nil {
+		err = command.ValidateArgs(command.Flags().Args())
+	}
+	if err != nil {
+		t.Errorf("%s: aggrun %q: %v", where, args, err)
 	}
 }
 

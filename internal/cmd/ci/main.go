@@ -5,7 +5,7 @@
 //
 //	go run ./internal/cmd/ci -list              # what there is
 //	go run ./internal/cmd/ci                    # every small size, as .ci/run does for each commit
-//	go run ./internal/cmd/ci -size full         # every full size whose seeds are fixed, as .ci/run --all does
+//	go run ./internal/cmd/ci -size full         # every full size that does not depend on chance, as .ci/run --all does
 //	go run ./internal/cmd/ci -parts             # the parts into which the nightly workflow divides the full sizes
 //	go run ./internal/cmd/ci -part trials       # one of these parts
 //	go run ./internal/cmd/ci lint 'trial-*'     # some of them

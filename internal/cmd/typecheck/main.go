@@ -1,5 +1,6 @@
 // Command typecheck reports the type errors that the module has on the platforms in its arguments, such as
 // windows/amd64. It takes seconds for each, whereas go vet would first compile every dependency for that platform.
+// It leaves out test files.
 package main
 
 import (

@@ -102,8 +102,9 @@ func (j *judge) flawOfRecord(r receivedRecord, w judgedWindow) string {
 func (j *judge) isRepeat(r receivedRecord) bool { return j.latestOriginal(r) != none }
 
 // latestOriginal returns the largest event time of the earlier records that a record repeats, or none. They may be
-// deleted, and deduplication may have forgotten them. But a record that was deleted before the pipeline began, or that
-// its start left out, has never counted. Its first repeat makes the event count once, so that needs no allowance.
+// deleted, and deduplication may have forgotten them. But a record that was deleted before the pipeline began has never
+// counted, and nor has a future-dated one that its start could not find. Then the first repeat makes the event count
+// once, which needs no allowance.
 func (j *judge) latestOriginal(r receivedRecord) int64 {
 	topic := r.book.id.Topic
 	rule := j.s.spec.Sources[j.s.of(topic)].Unique
