@@ -1,8 +1,8 @@
-# What a developer runs; `make help` lists it. The checks are rows of a table: internal/cmd/ci/table.go.
+# What a developer runs; `make help` lists it. The checks are rows of a table: internal/tools/ci/table.go.
 
 GO        ?= go
 CYCLONEDX ?= $(GO) run github.com/CycloneDX/cyclonedx-gomod/cmd/cyclonedx-gomod@v1.10.0
-CHECKS_CMD = GO="$(GO)" $(GO) run ./internal/cmd/ci
+CHECKS_CMD = GO="$(GO)" $(GO) run ./internal/tools/ci
 DIST       = dist
 
 .DEFAULT_GOAL := help
@@ -67,12 +67,12 @@ sbom: build ## bin/aggrun.cdx.json: what bin/aggrun is made of, in CycloneDX
 
 .PHONY: zones
 zones: ## replace the built-in time zone data by this machine's, or by that in FROM=FOLDER
-	$(GO) run ./internal/cmd/zones "$(or $(FROM),/usr/share/zoneinfo)"
+	$(GO) run ./internal/tools/zones "$(or $(FROM),/usr/share/zoneinfo)"
 
 .PHONY: release
 release: ## dist/: archives, images, the Helm chart and their checksums, for all platforms or for some (ONLY=linux/amd64)
 	rm -rf "$(DIST)"
-	GO="$(GO)" $(GO) run ./internal/cmd/release -out "$(DIST)" -bill "$(CYCLONEDX)" -only "$(ONLY)"
+	GO="$(GO)" $(GO) run ./internal/tools/release -out "$(DIST)" -bill "$(CYCLONEDX)" -only "$(ONLY)"
 
 # Aliases of `make check NAME=... SIZE=full`.
 SAME_NAME = test test-long race vet vet-others lint page simulate exhaustive faults error-codes mutants client-mutants \

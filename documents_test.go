@@ -12,7 +12,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/aggrun/aggrun/internal/documents"
+	"github.com/aggrun/aggrun/internal/tools/documents"
 )
 
 func pages(t *testing.T) []documents.Page {
@@ -221,7 +221,7 @@ func TestCommandsRun(t *testing.T) {
 				where, needs := documents.RunsIn(command), documents.Needs(command)
 				used[where], used[needs] = true, true
 				if where == "" && needs == "" && !strings.HasPrefix(command, "aggrun ") && !slices.Contains(documents.Played, p.Path) {
-					t.Errorf("%s:%d: nothing runs %q: add the page to Played in internal/documents/places.go, or to Elsewhere where the command runs", p.Path, b.Line, command)
+					t.Errorf("%s:%d: nothing runs %q: add the page to Played in internal/tools/documents/places.go, or to Elsewhere where the command runs", p.Path, b.Line, command)
 				}
 			}
 		}

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/problems"
+	"github.com/aggrun/aggrun/internal/report/problems"
 	"github.com/aggrun/aggrun/pipeline"
 	"github.com/aggrun/aggrun/pipeline/status"
 )

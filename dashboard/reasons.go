@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/words"
+	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline"
 	"github.com/aggrun/aggrun/pipeline/status"
 )

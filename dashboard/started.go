@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/status"
 )
 

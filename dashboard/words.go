@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/words"
+	"github.com/aggrun/aggrun/internal/report/words"
 )
 
 // This file writes numbers and spans for people. A narrow space that does not break stands between

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/aggrun/aggrun/internal/testsize"
+	"github.com/aggrun/aggrun/internal/tools/testsize"
 )
 
 // snapshot shows every bit of a state that results depend on.

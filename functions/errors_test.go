@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/aggrun/aggrun/internal/testsize"
+	"github.com/aggrun/aggrun/internal/tools/testsize"
 )
 
 // limit says how far a result may be from the exact answer: a number of steps from the nearest

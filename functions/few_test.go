@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/aggrun/aggrun/internal/testsize"
+	"github.com/aggrun/aggrun/internal/tools/testsize"
 )
 
 // eachArithmetic runs a test with the portable arithmetic, and with that of this processor.

@@ -12,7 +12,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/aggrun/aggrun/internal/testsize"
+	"github.com/aggrun/aggrun/internal/tools/testsize"
 )
 
 func bindQuantile(t *testing.T, params ...Literal) func(Accumulator) (float64, bool) {

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/aggrun/aggrun/internal/testsize"
+	"github.com/aggrun/aggrun/internal/tools/testsize"
 )
 
 // foldRows folds rows in up to four partitions, each cut at random, and merges these.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/aggrun/aggrun/internal/testsize"
+	"github.com/aggrun/aggrun/internal/tools/testsize"
 )
 
 // Every place holds the value of the sorted keys, whatever the values, their number, and the

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/aggrun/aggrun/internal/testsize"
+	"github.com/aggrun/aggrun/internal/tools/testsize"
 )
 
 // Every bucket contains its middle, and is no wider than promised. There is no gap between a

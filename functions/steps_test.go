@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/aggrun/aggrun/internal/testsize"
+	"github.com/aggrun/aggrun/internal/tools/testsize"
 )
 
 // twinSteps returns what the step to each sample counts. It is the rule in its plainest form, without any concern for

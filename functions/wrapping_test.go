@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/aggrun/aggrun/internal/testsize"
+	"github.com/aggrun/aggrun/internal/tools/testsize"
 )
 
 func TestStepsOfWrappingCounters(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	"cuelang.org/go/cue/ast"
 	"cuelang.org/go/cue/literal"
 
-	"github.com/aggrun/aggrun/internal/advice"
+	"github.com/aggrun/aggrun/internal/report/advice"
 )
 
 // Advise formats suggested edits of the pipeline for an error message, in the syntax of the file that defines it (YAML,

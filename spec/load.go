@@ -11,8 +11,8 @@ import (
 	"cuelang.org/go/cue/ast"
 	"cuelang.org/go/cue/cuecontext"
 
-	"github.com/aggrun/aggrun/internal/advice"
-	"github.com/aggrun/aggrun/internal/words"
+	"github.com/aggrun/aggrun/internal/report/advice"
+	"github.com/aggrun/aggrun/internal/report/words"
 )
 
 // Options configures [Load]. The zero value selects the defaults.

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aggrun/aggrun/internal/jsonlines"
-	tables "github.com/aggrun/aggrun/internal/lookup"
+	"github.com/aggrun/aggrun/internal/files/jsonlines"
+	tables "github.com/aggrun/aggrun/internal/files/lookup"
 )
 
 // Lookup is an entry of source.lookup. It finds a row of a table for each record, and offers the columns of that row as

@@ -3,7 +3,7 @@ package spec
 import (
 	"strings"
 
-	"github.com/aggrun/aggrun/internal/advice"
+	"github.com/aggrun/aggrun/internal/report/advice"
 )
 
 // origins maps the paths of a pipeline's values to where the user wrote them.

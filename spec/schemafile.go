@@ -14,7 +14,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aggrun/aggrun/internal/protoschema"
+	"github.com/aggrun/aggrun/internal/files/protoschema"
 )
 
 // schemaFile holds the contents of a schema file. Each file is read only once, even if several sources name it.

@@ -4,7 +4,7 @@ import (
 	"regexp"
 	"slices"
 
-	"github.com/aggrun/aggrun/internal/zones"
+	"github.com/aggrun/aggrun/internal/files/zones"
 )
 
 // This file has the rules for line protocol and OTLP. In these formats, each row belongs to a time series and has a

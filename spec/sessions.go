@@ -1,6 +1,6 @@
 package spec
 
-import "github.com/aggrun/aggrun/internal/words"
+import "github.com/aggrun/aggrun/internal/report/words"
 
 // This file has the fields of session windows.
 

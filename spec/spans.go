@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/words"
-	"github.com/aggrun/aggrun/internal/zones"
+	"github.com/aggrun/aggrun/internal/files/zones"
+	"github.com/aggrun/aggrun/internal/report/words"
 )
 
 // Spans describes windows that the records of another topic declare (window.from), such as the exposures of a camera or

@@ -12,9 +12,9 @@ import (
 	"slices"
 	"strings"
 
-	tables "github.com/aggrun/aggrun/internal/lookup"
-	"github.com/aggrun/aggrun/internal/tablefile"
-	"github.com/aggrun/aggrun/internal/words"
+	tables "github.com/aggrun/aggrun/internal/files/lookup"
+	"github.com/aggrun/aggrun/internal/files/tablefile"
+	"github.com/aggrun/aggrun/internal/report/words"
 )
 
 // tableUse is a lookup together with its place in the spec.

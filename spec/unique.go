@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/words"
+	"github.com/aggrun/aggrun/internal/report/words"
 )
 
 // Unique configures the deduplication of a source, so that a record which a producer sends twice is counted once. A row

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/words"
-	"github.com/aggrun/aggrun/internal/zones"
+	"github.com/aggrun/aggrun/internal/files/zones"
+	"github.com/aggrun/aggrun/internal/report/words"
 )
 
 // CalendarUnit is the unit of a window size that follows the calendar. It is empty for a size that is a plain duration.

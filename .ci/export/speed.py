@@ -4,7 +4,7 @@ load     a backlog of results against plain batched upserts from memory, and the
 latency  the time from a result being readable in Kafka to its row being committed, with and without updates
 alerts   the time from the record that makes a result qualify to its partial result, in Kafka and in the table
 
-$UPSERTS is the program in internal/cmd/upserts. All times in the database are those of its own commit log.
+$UPSERTS is the program in internal/tools/upserts. All times in the database are those of its own commit log.
 """
 
 import json

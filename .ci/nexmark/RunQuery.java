@@ -6,7 +6,7 @@ import org.apache.flink.table.api.TableEnvironment;
 /**
  * Runs a query over the Nexmark events in a topic, on a Flink cluster inside this process, and exits when all results
  * are committed. The arguments are the brokers, the source topic, the sink topic, a folder for checkpoints, and the
- * SELECT statement. internal/cmd/nexmark starts and measures it.
+ * SELECT statement. internal/tools/nexmark starts and measures it.
  */
 public class RunQuery {
     // Only the fields that some query needs are declared, so that Flink can skip the others, as aggrun does.

@@ -21,7 +21,7 @@ jobs:
           persist-credentials: false
       - id: parts
         run: |
-          list=$(go run -buildvcs=false ./internal/cmd/ci -parts)
+          list=$(go run -buildvcs=false ./internal/tools/ci -parts)
           echo "list=$list" >> "$GITHUB_OUTPUT"
 
   part:

@@ -11,7 +11,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/aggrun/aggrun/internal/advice"
+	"github.com/aggrun/aggrun/internal/report/advice"
 )
 
 // This file edits specs as a user does who follows a message: it pastes the text as it is.

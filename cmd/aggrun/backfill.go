@@ -13,11 +13,11 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/aggrun/aggrun/cmd/aggrun/internal/collector"
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/connection"
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/flags"
+	"github.com/aggrun/aggrun/cmd/aggrun/internal/gctuning"
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/progress"
-	"github.com/aggrun/aggrun/internal/words"
+	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline"
 	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/spec"
@@ -124,7 +124,7 @@ func (o *backfillOptions) run(ctx context.Context, s streams) error {
 	if err := withFailpoints(&cfg, s.env); err != nil {
 		return err
 	}
-	collector.MakeRoom(ctx)
+	gctuning.MakeRoom(ctx)
 	reports, err := kafka.Backfill(ctx, cfg, plans, request)
 	meter.Clear()
 	for _, r := range reports {

@@ -11,7 +11,7 @@ import (
 
 	dto "github.com/prometheus/client_model/go"
 
-	"github.com/aggrun/aggrun/internal/documents"
+	"github.com/aggrun/aggrun/internal/tools/documents"
 )
 
 // checkNames checks that the dashboard, the alerts and the documents name metrics, labels

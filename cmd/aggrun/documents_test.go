@@ -19,7 +19,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/embedded"
-	"github.com/aggrun/aggrun/internal/documents"
+	"github.com/aggrun/aggrun/internal/tools/documents"
 )
 
 // TestDocuments does what the pages in documents.Played say, in one folder and on one cluster: it

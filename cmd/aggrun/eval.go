@@ -15,10 +15,10 @@ import (
 
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/display"
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/flags"
-	"github.com/aggrun/aggrun/cmd/aggrun/internal/render"
-	"github.com/aggrun/aggrun/internal/csvrecords"
-	"github.com/aggrun/aggrun/internal/jsonlines"
-	"github.com/aggrun/aggrun/internal/offline"
+	"github.com/aggrun/aggrun/internal/commandapi/evalapi"
+	"github.com/aggrun/aggrun/internal/files/csvrecords"
+	"github.com/aggrun/aggrun/internal/files/jsonlines"
+	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/results"
 	"github.com/aggrun/aggrun/spec"
@@ -27,7 +27,7 @@ import (
 // evalOptions are the flags of eval.
 type evalOptions struct {
 	specs
-	offline.EvalOptions
+	evalapi.EvalOptions
 	time                   string
 	timestamp              flags.When
 	format, decimal, dates choice
@@ -118,7 +118,7 @@ func (o *evalOptions) run(ctx context.Context, s streams, path string) error {
 		rows = csv
 	}
 	o.Result, o.Flush = rows.Write, rows.Flush
-	o.Note = func(e spec.Error) { fmt.Fprintln(s.err, render.Note(e)) }
+	o.Note = func(e spec.Error) { fmt.Fprintln(s.err, words.Lines(e.Error())) }
 	o.Log = slog.New(slog.NewTextHandler(s.err, &slog.HandlerOptions{Level: slog.LevelWarn}))
 	return kafka.Eval(ctx, plans, o.EvalOptions)
 }

@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/aggrun/aggrun/cmd/aggrun/internal/migrate"
+	"github.com/aggrun/aggrun/cmd/aggrun/internal/importspec"
 	"github.com/aggrun/aggrun/pipeline"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -43,23 +43,23 @@ Settings that have no equivalent are reported on stderr and as comments in the s
 	}
 }
 
-func convert(args []string, env migrate.Env) (migrate.Result, error) {
-	path, _ := env(migrate.FileVariable)
-	from := migrate.FileVariable + " in the environment"
+func convert(args []string, env importspec.Env) (importspec.Result, error) {
+	path, _ := env(importspec.FileVariable)
+	from := importspec.FileVariable + " in the environment"
 	if len(args) > 0 {
 		path, from = args[0], "import"
 	} else if path == "" {
-		return migrate.FromEnvironment(env)
+		return importspec.FromEnvironment(env)
 	}
 	if path == "-" {
-		return migrate.FromFile("stdin", os.Stdin, env)
+		return importspec.FromFile("stdin", os.Stdin, env)
 	}
 	f, err := os.Open(path)
 	if err != nil {
-		return migrate.Result{}, fmt.Errorf("%s: %w", from, err)
+		return importspec.Result{}, fmt.Errorf("%s: %w", from, err)
 	}
 	defer f.Close()
-	return migrate.FromFile(path, f, env)
+	return importspec.FromFile(path, f, env)
 }
 
 // loadText makes the checks of vet on a spec that a command has written.

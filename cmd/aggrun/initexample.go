@@ -12,7 +12,7 @@ import (
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/connection"
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/example"
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/flags"
-	"github.com/aggrun/aggrun/internal/words"
+	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/spec"
 )
 

@@ -17,7 +17,7 @@ import (
 
 	"github.com/aggrun/aggrun/dashboard"
 	"github.com/aggrun/aggrun/embedded/testcluster"
-	"github.com/aggrun/aggrun/internal/testsize"
+	"github.com/aggrun/aggrun/internal/tools/testsize"
 	"github.com/aggrun/aggrun/pipeline/kafka"
 )
 

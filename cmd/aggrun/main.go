@@ -21,7 +21,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/aggrun/aggrun/internal/zones"
+	"github.com/aggrun/aggrun/internal/files/zones"
 )
 
 func main() {

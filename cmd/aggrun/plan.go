@@ -13,9 +13,9 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/connection"
-	"github.com/aggrun/aggrun/cmd/aggrun/internal/render"
-	"github.com/aggrun/aggrun/internal/finding"
-	"github.com/aggrun/aggrun/internal/preview"
+	"github.com/aggrun/aggrun/cmd/aggrun/internal/planprint"
+	"github.com/aggrun/aggrun/internal/commandapi/planapi"
+	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline"
 	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/spec"
@@ -78,7 +78,7 @@ func (o *planOptions) bind(fs *pflag.FlagSet) {
 	fs.StringSliceVar(&o.allow, "allow", nil, "accept the findings that match `CODE[:PIPELINE]`; repeatable")
 	fs.BoolVar(&o.keepOpen, keepOpenFlag, false, "show what the run command would do with this flag")
 	o.completeFrom.bind(fs, "show what the run command would do with this flag")
-	for _, f := range render.Formats {
+	for _, f := range planprint.Formats {
 		o.format.allowed = append(o.format.allowed, f.Name)
 	}
 	o.format.word = o.format.allowed[0]
@@ -94,9 +94,9 @@ func completeCodes(*cobra.Command, []string, string) (codes []cobra.Completion, 
 }
 
 func (o *planOptions) run(ctx context.Context, s streams) error {
-	plan := &render.Plan{Strict: o.strict}
+	plan := &planprint.Plan{Strict: o.strict}
 	for _, text := range o.allow {
-		a, err := render.ParseAllowance(text)
+		a, err := planprint.ParseAllowance(text)
 		if err != nil {
 			return fmt.Errorf("--allow: %w", err)
 		}
@@ -110,7 +110,7 @@ func (o *planOptions) run(ctx context.Context, s streams) error {
 		return err
 	}
 	plan.Report = *report
-	if err := render.Formats[slices.Index(o.format.allowed, o.format.word)].Print(s.out, plan); err != nil || plan.Passes() {
+	if err := planprint.Formats[slices.Index(o.format.allowed, o.format.word)].Print(s.out, plan); err != nil || plan.Passes() {
 		return err
 	}
 	warnOfAllowances(s.err, plan)
@@ -118,10 +118,10 @@ func (o *planOptions) run(ctx context.Context, s streams) error {
 }
 
 // report reviews the specs. Errors in them are findings, so that each format has them.
-func (o *planOptions) report(ctx context.Context, s streams) (*preview.Report, error) {
+func (o *planOptions) report(ctx context.Context, s streams) (*planapi.Report, error) {
 	loaded, plans, err := o.load()
 	if invalid, ok := errors.AsType[spec.Errors](err); ok {
-		return &preview.Report{Findings: findingsOf(finding.InvalidSpec, invalid), Unchecked: []string{"everything else, since the specs are invalid"}}, nil
+		return &planapi.Report{Findings: findingsOf(finding.InvalidSpec, invalid), Unchecked: []string{"everything else, since the specs are invalid"}}, nil
 	}
 	if err != nil {
 		return nil, err
@@ -147,7 +147,7 @@ func (o *planOptions) report(ctx context.Context, s streams) (*preview.Report, e
 		return nil, err
 	}
 	base := o.loadBase()
-	report, err := kafka.Preview(ctx, cfg, plans, base.plans, preview.Options{
+	report, err := kafka.Preview(ctx, cfg, plans, base.plans, planapi.Options{
 		Offline: o.offline, Schemas: o.schemas, KeepOpen: o.keepOpen, Only: o.only,
 		Based: base.spec != nil, Invalid: base.invalid, Group: o.group.over(cmp.Or(base.spec, loaded)), Registries: cfg.Registries,
 	})
@@ -186,14 +186,14 @@ func annotate(w io.Writer, err error) error {
 		return err
 	}
 	for _, f := range findingsOf(finding.InvalidSpec, invalid) {
-		fmt.Fprint(w, render.Annotation(f))
+		fmt.Fprint(w, planprint.Annotation(f))
 	}
 	return errPrinted
 }
 
 // warnOfAllowances points out --allow for a pipeline that there is not, since that may be why a plan
 // fails. It is no error: the pipeline may have been removed since.
-func warnOfAllowances(w io.Writer, plan *render.Plan) {
+func warnOfAllowances(w io.Writer, plan *planprint.Plan) {
 	var known []string
 	for _, p := range plan.Pipelines {
 		known = append(known, p.Name)

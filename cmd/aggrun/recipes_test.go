@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/aggrun/aggrun/internal/documents"
+	"github.com/aggrun/aggrun/internal/tools/documents"
 )
 
 // TestRecipes checks the results in docs/recipes.md. After the command at the top of the page, each recipe has three

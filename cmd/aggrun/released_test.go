@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/aggrun/aggrun/embedded/testcluster"
-	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/report/finding"
 )
 
 // These tests check a promise: later versions keep offering what a release offers.

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/dashboard"
-	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/spec"
 )

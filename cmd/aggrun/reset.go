@@ -14,7 +14,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/flags"
-	"github.com/aggrun/aggrun/internal/words"
+	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/spec"
 )

@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/aggrun/aggrun/internal/preview"
+	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/pipeline/kafka"
 )
 
@@ -66,7 +66,7 @@ func (o *topicSchemas) download(ctx context.Context, s streams, json bool) error
 }
 
 // write saves a file, and removes the one that its topic had in another format.
-func (o *topicSchemas) write(s streams, f preview.SchemaFile) error {
+func (o *topicSchemas) write(s streams, f planapi.SchemaFile) error {
 	path := filepath.Join(o.into, f.Name)
 	if err := os.WriteFile(path, f.Text, 0o666); err != nil {
 		return err

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/testsize"
+	"github.com/aggrun/aggrun/internal/tools/testsize"
 )
 
 // TestSecretsAreNotTold checks that no output of any command contains a secret,

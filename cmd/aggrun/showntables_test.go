@@ -38,8 +38,8 @@ var otherPrograms = regexp.MustCompile("(kafka-[a-z-]+\\.sh|docker compose|kcat|
 
 // notForPasting lists, by file, the snippets that only look like something to paste into aggrun or a spec.
 var notForPasting = map[string][]string{
-	"cmd/aggrun/acls.go":                      {"--add", "--allow-principal", "--operation", "--resource-pattern-type"}, // of kafka-acls.sh
-	"cmd/aggrun/internal/migrate/commands.go": {"--loglevel", "--app", "--debug", "--quiet"},                            // of kafka-aggregator
+	"cmd/aggrun/acls.go":                         {"--add", "--allow-principal", "--operation", "--resource-pattern-type"}, // of kafka-acls.sh
+	"cmd/aggrun/internal/importspec/commands.go": {"--loglevel", "--app", "--debug", "--quiet"},                            // of kafka-aggregator
 
 	// "Expected {env: NAME} or {file: PATH}" describes the syntax of secrets.
 	"schema.cue":          {"file: PATH"},

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/aggrun/aggrun/internal/testsize"
+	"github.com/aggrun/aggrun/internal/tools/testsize"
 )
 
 // wantVet compares what vet says of pipelines with a part of it. An empty want means that they are right.

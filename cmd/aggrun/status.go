@@ -15,7 +15,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/aggrun/aggrun/cmd/aggrun/internal/workers"
+	"github.com/aggrun/aggrun/cmd/aggrun/internal/statusprint"
 )
 
 func statusCommand(s streams) *cobra.Command {
@@ -93,7 +93,7 @@ func (o *statusOptions) print(ctx context.Context, w io.Writer, args []string) e
 
 // printAll shows several workers as one. The details of a pipeline follow for each worker that has it.
 func (o *statusOptions) printAll(ctx context.Context, w io.Writer, addresses []string, pages map[string]*url.URL) error {
-	answers := make([]workers.Answer, len(addresses))
+	answers := make([]statusprint.Answer, len(addresses))
 	var asking sync.WaitGroup
 	for i, address := range addresses {
 		asking.Go(func() { answers[i] = askWorker(ctx, pages[address]) })
@@ -102,8 +102,8 @@ func (o *statusOptions) printAll(ctx context.Context, w io.Writer, addresses []s
 	for i := range answers {
 		answers[i].Address = addresses[i]
 	}
-	answers = workers.Distinct(answers)
-	workers.Print(w, answers, o.pipeline)
+	answers = statusprint.Distinct(answers)
+	statusprint.Print(w, answers, o.pipeline)
 	var errs []error
 	for _, a := range answers {
 		if a.Has(o.pipeline) {
@@ -112,19 +112,19 @@ func (o *statusOptions) printAll(ctx context.Context, w io.Writer, addresses []s
 		}
 		errs = append(errs, a.Err)
 	}
-	if o.pipeline != "" && !slices.ContainsFunc(answers, func(a workers.Answer) bool { return a.Has(o.pipeline) }) {
+	if o.pipeline != "" && !slices.ContainsFunc(answers, func(a statusprint.Answer) bool { return a.Has(o.pipeline) }) {
 		errs = append(errs, fmt.Errorf("none of the workers that responded runs a pipeline named %s", o.pipeline))
 	}
 	return errors.Join(errs...)
 }
 
-func askWorker(ctx context.Context, page *url.URL) (a workers.Answer) {
+func askWorker(ctx context.Context, page *url.URL) (a statusprint.Answer) {
 	resp, body, err := getPage(ctx, page.JoinPath("status.json"), page, "application/json") //nolint:bodyclose // getPage has closed it
 	switch {
 	case err != nil:
-		return workers.Answer{Err: err}
+		return statusprint.Answer{Err: err}
 	case resp.StatusCode != http.StatusOK || json.Unmarshal(body, &a) != nil || a.Began == "":
-		return workers.Answer{Err: fmt.Errorf("%s responded, but not with aggrun's status.json (%s). "+
+		return statusprint.Answer{Err: fmt.Errorf("%s responded, but not with aggrun's status.json (%s). "+
 			"If it runs an older release of aggrun, pass its address on its own", page.Redacted(), resp.Status)}
 	}
 	return a

@@ -7,15 +7,14 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/aggrun/aggrun/cmd/aggrun/internal/render"
-	"github.com/aggrun/aggrun/internal/offline"
+	"github.com/aggrun/aggrun/internal/commandapi/testapi"
 	"github.com/aggrun/aggrun/pipeline/kafka"
 )
 
 // testOptions are the flags of test.
 type testOptions struct {
 	specs
-	offline.TestOptions
+	testapi.TestOptions
 	pattern string
 	format  choice
 }
@@ -70,7 +69,7 @@ func (o *testOptions) run(ctx context.Context, s streams) (err error) {
 	}
 	s.warn(kafka.VetStageFields(plans), o.format.word)
 	s.warn(kafka.VetTables(plans), o.format.word)
-	report := &render.Tests{To: s.out, GitHub: o.format.word == "github"}
+	report := &testPrinter{To: s.out, GitHub: o.format.word == "github"}
 	if err := kafka.RunTests(ctx, plans, loaded.Tests, o.TestOptions, report.Add); err != nil {
 		return err
 	}

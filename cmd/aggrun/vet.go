@@ -6,9 +6,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/aggrun/aggrun/cmd/aggrun/internal/render"
-	"github.com/aggrun/aggrun/internal/finding"
-	"github.com/aggrun/aggrun/internal/words"
+	"github.com/aggrun/aggrun/cmd/aggrun/internal/planprint"
+	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline"
 	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/spec"
@@ -65,7 +65,7 @@ func (f *specs) vet() (warnings []finding.Finding, err error) {
 func (s streams) warn(found []finding.Finding, format string) {
 	for _, f := range found {
 		if format == "github" {
-			fmt.Fprint(s.out, render.Annotation(f))
+			fmt.Fprint(s.out, planprint.Annotation(f))
 		} else {
 			fmt.Fprintln(s.err, words.Line(f.String()))
 		}

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/testsize"
+	"github.com/aggrun/aggrun/internal/tools/testsize"
 )
 
 // TestEndToEndWorkers runs two workers of one group, and restarts each while

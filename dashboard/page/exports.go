@@ -7,7 +7,7 @@ import (
 	"net/url"
 
 	"github.com/aggrun/aggrun/dashboard"
-	"github.com/aggrun/aggrun/internal/words"
+	"github.com/aggrun/aggrun/internal/report/words"
 )
 
 // This file shows how far the tables of an export are behind. The workers divide the export among themselves

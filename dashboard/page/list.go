@@ -5,7 +5,7 @@ import (
 	"strconv"
 
 	"github.com/aggrun/aggrun/dashboard"
-	"github.com/aggrun/aggrun/internal/words"
+	"github.com/aggrun/aggrun/internal/report/words"
 )
 
 // This file has what lists share: pages, a search, and links that keep what is chosen.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aggrun/aggrun/internal/words"
+	"github.com/aggrun/aggrun/internal/report/words"
 )
 
 // This file splits text into the pieces that templates mark up. It never returns HTML, so the templates escape

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/dashboard"
-	"github.com/aggrun/aggrun/internal/outlook"
-	"github.com/aggrun/aggrun/internal/words"
+	"github.com/aggrun/aggrun/internal/report/outlook"
+	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/status"
 )
 

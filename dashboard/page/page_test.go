@@ -21,7 +21,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/dashboard"
-	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline"
 	"github.com/aggrun/aggrun/pipeline/results"
 	"github.com/aggrun/aggrun/pipeline/status"

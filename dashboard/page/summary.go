@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/dashboard"
-	"github.com/aggrun/aggrun/internal/outlook"
-	"github.com/aggrun/aggrun/internal/problems"
+	"github.com/aggrun/aggrun/internal/report/outlook"
+	"github.com/aggrun/aggrun/internal/report/problems"
 )
 
 // This file serves the overview as JSON, so that aggrun status can add up several workers.

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aggrun/aggrun/internal/outlook"
-	"github.com/aggrun/aggrun/internal/words"
+	"github.com/aggrun/aggrun/internal/report/outlook"
+	"github.com/aggrun/aggrun/internal/report/words"
 )
 
 // This file shows the warnings of results in the plots, and lists the windows that will carry one. Neither affects the

@@ -25,7 +25,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/aggrun/aggrun/embedded"
-	"github.com/aggrun/aggrun/internal/cleanup"
+	"github.com/aggrun/aggrun/internal/benchmark/cleanup"
 )
 
 // Cluster has the addresses of a test's Kafka and registries.

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/words"
+	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/spec"
 )
 

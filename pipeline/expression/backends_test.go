@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/aggrun/aggrun/internal/testsize"
+	"github.com/aggrun/aggrun/internal/tools/testsize"
 	"github.com/aggrun/aggrun/spec"
 	"github.com/expr-lang/expr/ast"
 	"github.com/expr-lang/expr/parser"

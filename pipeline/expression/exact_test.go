@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/aggrun/aggrun/functions"
-	"github.com/aggrun/aggrun/internal/testsize"
+	"github.com/aggrun/aggrun/internal/tools/testsize"
 )
 
 // TestLongsAreComparedExactly compares both back ends with integer arithmetic, on random

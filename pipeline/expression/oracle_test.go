@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/zones"
+	"github.com/aggrun/aggrun/internal/files/zones"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
 )
 

@@ -7,14 +7,14 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/internal/groupname"
-	"github.com/aggrun/aggrun/internal/retry"
-	"github.com/aggrun/aggrun/internal/words"
-	"github.com/aggrun/aggrun/pipeline/internal/broker/backfill"
+	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/guard"
-	"github.com/aggrun/aggrun/pipeline/internal/broker/member"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/retry"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/worker/backfill"
+	"github.com/aggrun/aggrun/pipeline/internal/worker/member"
 )
 
 // This file runs backfills. A backfill starts, restarts and commits like a live pipeline, but in a consumer group of

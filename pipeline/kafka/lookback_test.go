@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/pipeline/internal/broker/backfill"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+	"github.com/aggrun/aggrun/pipeline/internal/worker/backfill"
 )
 
 const metersSpec = `pipelines: {m: {source: {topics: meters, format: json, where: '%s'}, group_by: meter, window: 6h,

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/finding"
-	"github.com/aggrun/aggrun/internal/problems"
+	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/internal/report/problems"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"

@@ -3,13 +3,14 @@ package kafka
 import (
 	"context"
 
-	"github.com/aggrun/aggrun/internal/finding"
-	"github.com/aggrun/aggrun/internal/offline"
-	"github.com/aggrun/aggrun/pipeline/internal/checks/preflight"
+	"github.com/aggrun/aggrun/internal/commandapi/evalapi"
+	"github.com/aggrun/aggrun/internal/commandapi/testapi"
+	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/pipeline/internal/command/eval"
+	"github.com/aggrun/aggrun/pipeline/internal/command/spectest"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/format/formats"
-	"github.com/aggrun/aggrun/pipeline/internal/offline/eval"
-	"github.com/aggrun/aggrun/pipeline/internal/offline/spectest"
+	"github.com/aggrun/aggrun/pipeline/internal/startup/preflight"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -59,13 +60,13 @@ func VetTables(plans []*planner.Plan) (found []finding.Finding) {
 // RunTests runs the tests of a spec in order and without a broker, as "aggrun test" does, and calls report with the
 // outcome of each. It returns spec.Errors if a test is malformed, and an error if there is no test to run. Its options
 // are an internal type, so it is meant for aggrun's own commands.
-func RunTests(ctx context.Context, plans []*planner.Plan, tests []spec.Data, o offline.TestOptions, report func(offline.TestResult)) error {
+func RunTests(ctx context.Context, plans []*planner.Plan, tests []spec.Data, o testapi.TestOptions, report func(testapi.TestResult)) error {
 	return spectest.Run(ctx, plans, tests, o, report)
 }
 
 // Eval runs the plans on records from files, without a broker, as "aggrun eval" does. Its options are an internal type,
 // so it is meant for aggrun's own commands.
-func Eval(ctx context.Context, plans []*planner.Plan, o offline.EvalOptions) error {
+func Eval(ctx context.Context, plans []*planner.Plan, o evalapi.EvalOptions) error {
 	return eval.Run(ctx, plans, o)
 }
 

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/finding"
-	"github.com/aggrun/aggrun/internal/preview"
+	"github.com/aggrun/aggrun/internal/commandapi/planapi"
+	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
 )
@@ -42,7 +42,7 @@ func TestPlanWarnsOfChangedFieldTypes(t *testing.T) {
 				w.putAs(fmt.Sprintf(schema, typ), "dome", 0, "", at, fields{"wind": 1.0, "temperature": values[typ]})
 			}
 			plans := []*planner.Plan{testkit.Parsed(t, "pipelines: {p: {source: {topics: dome"+c.source+"}, window: 1s, operations: max}}")}
-			report, err := Preview(t.Context(), w.config("plan"), plans, plans, preview.Options{Based: true})
+			report, err := Preview(t.Context(), w.config("plan"), plans, plans, planapi.Options{Based: true})
 			if err != nil {
 				t.Fatal(err)
 			}

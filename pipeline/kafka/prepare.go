@@ -10,14 +10,14 @@ import (
 	"strings"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/groupname"
-	"github.com/aggrun/aggrun/internal/retry"
-	"github.com/aggrun/aggrun/internal/words"
+	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
-	"github.com/aggrun/aggrun/pipeline/internal/checks/preflight"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/retry"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/startup/preflight"
 )
 
 // This file starts a pipeline and discovers new source topics while it runs. Both call preflight.Check, and then apply

@@ -5,15 +5,15 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/aggrun/aggrun/internal/finding"
-	"github.com/aggrun/aggrun/internal/preview"
-	"github.com/aggrun/aggrun/pipeline/internal/checks/survey"
+	"github.com/aggrun/aggrun/internal/commandapi/planapi"
+	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/pipeline/internal/command/initspec"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/registry"
 	"github.com/aggrun/aggrun/spec"
 )
 
-// This file gives "aggrun init" access to pipeline/internal/checks/survey, which the command cannot import itself.
+// This file gives "aggrun init" access to pipeline/internal/command/initspec, which the command cannot import itself.
 
 // Propose samples the records of a topic and returns a commented YAML spec for it, as "aggrun init" does. It also
 // returns the warnings and errors that "aggrun plan" would report for that spec. It writes nothing to the cluster, and
@@ -26,16 +26,16 @@ func Propose(ctx context.Context, cfg Config, topic string) (string, []finding.F
 		return "", nil, err
 	}
 	defer in.Close()
-	sample, err := survey.Read(ctx, in.Cluster(), in.reachedRegistries(ctx), topic)
+	sample, err := initspec.Read(ctx, in.Cluster(), in.reachedRegistries(ctx), topic)
 	if err != nil {
 		return "", nil, err
 	}
-	return survey.Propose(sample, func(text string) ([]finding.Finding, error) { return problemsOf(ctx, cfg, text) })
+	return initspec.Propose(sample, func(text string) ([]finding.Finding, error) { return problemsOf(ctx, cfg, text) })
 }
 
 // reachedRegistries returns a lookup function that connects to a registry when it is first needed, and fails if the
 // registry does not answer within reachLimit.
-func (in *Inspector) reachedRegistries(ctx context.Context) survey.Registries {
+func (in *Inspector) reachedRegistries(ctx context.Context) initspec.Registries {
 	reached := map[string]*registry.Client{}
 	return func(name string) (r *registry.Client, err error) {
 		if reached[name] == nil && in.cfg.Registries[name] != "" {
@@ -63,7 +63,7 @@ func problemsOf(ctx context.Context, cfg Config, text string) (found []finding.F
 	if err != nil {
 		return nil, err
 	}
-	report, err := Preview(ctx, cfg, []*planner.Plan{plan}, nil, preview.Options{Registries: cfg.Registries})
+	report, err := Preview(ctx, cfg, []*planner.Plan{plan}, nil, planapi.Options{Registries: cfg.Registries})
 	if err != nil {
 		return nil, err
 	}

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/protoschema"
+	"github.com/aggrun/aggrun/internal/files/protoschema"
 	"github.com/aggrun/aggrun/pipeline/codec"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/aggrun/aggrun/internal/advice"
+	"github.com/aggrun/aggrun/internal/report/advice"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"

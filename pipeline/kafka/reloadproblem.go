@@ -4,8 +4,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/finding"
-	"github.com/aggrun/aggrun/internal/words"
+	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/internal/report/words"
 )
 
 // This file reports a rejected reload as a problem. A reload is all or nothing, so it concerns every pipeline of the

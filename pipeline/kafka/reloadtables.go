@@ -3,7 +3,7 @@ package kafka
 import (
 	"log/slog"
 
-	"github.com/aggrun/aggrun/internal/lookup"
+	"github.com/aggrun/aggrun/internal/files/lookup"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 )
 

@@ -5,12 +5,12 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
-	"github.com/aggrun/aggrun/pipeline/internal/broker/reset"
+	"github.com/aggrun/aggrun/pipeline/internal/command/reset"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/spec"
 )
 
-// This file gives "aggrun reset" access to pipeline/internal/broker/reset, which the command cannot import itself.
+// This file gives "aggrun reset" access to pipeline/internal/command/reset, which the command cannot import itself.
 
 type (
 	// ResetList lists the Items that a reset would delete or keep. Its method Doomed returns those that would be

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/connect"
-	"github.com/aggrun/aggrun/internal/retry"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/retry"
 )
 
 // This file restarts a pipeline after an error. Each attempt prepares the pipeline as a new process would, and then

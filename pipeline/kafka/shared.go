@@ -6,8 +6,8 @@ import (
 
 	"github.com/aggrun/aggrun/connect"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
-	"github.com/aggrun/aggrun/pipeline/internal/broker/member"
 	"github.com/aggrun/aggrun/pipeline/internal/export/exporter"
+	"github.com/aggrun/aggrun/pipeline/internal/worker/member"
 	"github.com/aggrun/aggrun/pipeline/registry"
 	"github.com/twmb/franz-go/pkg/kgo"
 )

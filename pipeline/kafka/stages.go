@@ -5,12 +5,12 @@ import (
 	"log/slog"
 	"slices"
 
-	"github.com/aggrun/aggrun/pipeline/internal/broker/backfill"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stages"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/worker/backfill"
 )
 
 // This file connects the pipelines that read each other's results. Under --until-end, such a pipeline starts only when

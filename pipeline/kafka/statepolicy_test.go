@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/finding"
-	"github.com/aggrun/aggrun/internal/preview"
+	"github.com/aggrun/aggrun/internal/commandapi/planapi"
+	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
@@ -75,7 +75,7 @@ func (w *world) planFinds(text string, code finding.Code) string {
 	w.t.Helper()
 	cfg := w.config("plan")
 	cfg.Registries = nil
-	report, err := Preview(w.t.Context(), cfg, []*planner.Plan{testkit.Parsed(w.t, text)}, nil, preview.Options{})
+	report, err := Preview(w.t.Context(), cfg, []*planner.Plan{testkit.Parsed(w.t, text)}, nil, planapi.Options{})
 	if err != nil {
 		w.t.Fatal(err)
 	}

@@ -4,8 +4,8 @@ import (
 	"context"
 	"sync"
 
-	"github.com/aggrun/aggrun/internal/finding"
-	"github.com/aggrun/aggrun/internal/words"
+	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/internal/report/words"
 )
 
 // This file decides what a pipeline that has stopped means for its process.

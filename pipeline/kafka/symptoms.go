@@ -3,7 +3,7 @@ package kafka
 import (
 	"slices"
 
-	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 )
 

@@ -5,9 +5,9 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
-	"github.com/aggrun/aggrun/pipeline/internal/checks/preflight"
+	"github.com/aggrun/aggrun/pipeline/internal/startup/preflight"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 

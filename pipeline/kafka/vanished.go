@@ -1,7 +1,7 @@
 package kafka
 
 import (
-	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 )
 

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/testsize"
+	"github.com/aggrun/aggrun/internal/tools/testsize"
 	"github.com/aggrun/aggrun/pipeline/registry"
 
 	"github.com/aggrun/aggrun/pipeline/codec"

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 

@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/finding"
-	"github.com/aggrun/aggrun/internal/words"
+	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"

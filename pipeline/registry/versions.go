@@ -5,8 +5,8 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/aggrun/aggrun/internal/retry"
 	"github.com/aggrun/aggrun/pipeline/codec"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/retry"
 	"github.com/twmb/franz-go/pkg/sr"
 )
 

@@ -3,7 +3,7 @@ package status
 import (
 	"time"
 
-	"github.com/aggrun/aggrun/internal/words"
+	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 )
 

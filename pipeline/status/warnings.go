@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/outlook"
+	"github.com/aggrun/aggrun/internal/report/outlook"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"

@@ -1,12 +1,10 @@
-// Package broker has no code of its own. Its folder holds the packages that talk to Kafka and carry out what the core
-// decides. Begin with member, which runs a live pipeline.
+// Package broker has no code of its own. Its folder holds the packages that ask Kafka for something, and those that
+// every client of Kafka in aggrun shares. Begin with cluster.
 //
-//   - member is one membership of a pipeline's consumer group. It reads records ahead of the engine, and commits
-//     results and offsets in transactions.
 //   - cluster reads topics, their settings, offsets and last records, and schemas.
 //   - statetopic writes and reads the state topic, which holds snapshots and the series state, or carry.
-//   - backfill recomputes past windows while the live pipeline keeps running.
-//   - reset deletes the topics, consumer groups and subjects of a pipeline.
+//   - retry says for each error of a broker or registry whether to retry, wait or stop.
+//   - batchsnappy compresses batches of results.
 //   - memory stops the largest pipeline before the process runs out of memory.
 //   - guard keeps a panic in one pipeline from ending the others.
 package broker

@@ -14,7 +14,7 @@
 //   - join finds the rows of lookup tables.
 //   - unique finds duplicate rows.
 //   - stages gives a pipeline that reads another one's results its watermark, from that pipeline's commits.
-//   - symptoms watches counters and gauges for signs that a spec does not fit the devices that send them.
+//   - serieschecks watches counters and gauges for signs that a spec does not fit the devices that send them.
 //   - fromsql translates expressions that were typed as SQL, for the planner's error messages.
 //   - stream defines the types that the other packages exchange.
 //   - timestring parses times.

@@ -15,7 +15,7 @@ import (
 
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/example"
 	"github.com/aggrun/aggrun/connect"
-	"github.com/aggrun/aggrun/internal/cleanup"
+	"github.com/aggrun/aggrun/internal/benchmark/cleanup"
 	"github.com/aggrun/aggrun/spec"
 )
 

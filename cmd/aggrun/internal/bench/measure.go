@@ -19,8 +19,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/aggrun/aggrun/cmd/aggrun/internal/collector"
-	"github.com/aggrun/aggrun/internal/resident"
+	"github.com/aggrun/aggrun/cmd/aggrun/internal/gctuning"
+	"github.com/aggrun/aggrun/internal/benchmark/resident"
 )
 
 // Job is the work of one process.
@@ -69,7 +69,7 @@ func (j Job) Work(ctx context.Context, log *slog.Logger, w io.Writer) error {
 		return err
 	}
 	if j.Pipeline != nil {
-		collector.MakeRoom(ctx) // like the command run; the floor is an ordinary client
+		gctuning.MakeRoom(ctx) // like the command run; the floor is an ordinary client
 	}
 	m := newMeter(j.Pipeline != nil)
 	s, last, err := j.read(ctx, log, m)

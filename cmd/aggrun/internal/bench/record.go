@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/nexmark"
+	"github.com/aggrun/aggrun/internal/benchmark/nexmark"
 	"github.com/aggrun/aggrun/pipeline/codec"
 	"github.com/aggrun/aggrun/spec"
 )

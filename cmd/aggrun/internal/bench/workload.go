@@ -13,7 +13,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/aggrun/aggrun/internal/nexmark"
+	"github.com/aggrun/aggrun/internal/benchmark/nexmark"
 	"github.com/aggrun/aggrun/spec"
 )
 

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/zones"
+	"github.com/aggrun/aggrun/internal/files/zones"
 )
 
 func TestWhen(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/connect"
-	"github.com/aggrun/aggrun/internal/retry"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/retry"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/twmb/franz-go/pkg/kadm"

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/retry"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/retry"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stages"

@@ -3,7 +3,7 @@ package cluster
 import (
 	"time"
 
-	"github.com/aggrun/aggrun/internal/advice"
+	"github.com/aggrun/aggrun/internal/report/advice"
 )
 
 // This file says how old the timestamp of a record may be when it is produced. The rule depends on Kafka's version:

@@ -6,7 +6,7 @@ import (
 	"math"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/retry"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/retry"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"

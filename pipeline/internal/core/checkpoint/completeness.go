@@ -3,7 +3,7 @@ package checkpoint
 import (
 	"slices"
 
-	"github.com/aggrun/aggrun/internal/words"
+	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 

@@ -2,8 +2,8 @@ package engine
 
 import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/serieschecks"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
-	"github.com/aggrun/aggrun/pipeline/internal/core/symptoms"
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows"
 )
 
@@ -24,7 +24,7 @@ type carrying struct {
 	keeper    *keeper
 	// watched checks some of the series for signs that the spec does not fit them. It changes no result, and is nil if
 	// no series is watched.
-	watched *symptoms.Shard
+	watched *serieschecks.Shard
 	// lapsesDue is the event time up to which no held value in the carry can lapse, or None if that is not known.
 	lapsesDue int64
 }

@@ -4,7 +4,7 @@
 // The engine is a state machine that reads no clock and starts no goroutine. It learns everything from Client.Poll.
 // Results, dead letters and offsets go out through Client.Commit. Its other effects, such as pausing a partition or
 // uploading a snapshot, are in the Request that it passes to Poll. In production the client is Kafka (package
-// broker/member). In the simulator it is a model that can crash at any point, and in aggrun test it is a list of
+// worker/member). In the simulator it is a model that can crash at any point, and in aggrun test it is a list of
 // records. So all three run the same rules.
 //
 // # Terms

@@ -5,8 +5,8 @@ import (
 	"errors"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/serieschecks"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
-	"github.com/aggrun/aggrun/pipeline/internal/core/symptoms"
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows"
 )
 
@@ -68,7 +68,7 @@ type common struct {
 	plan  planner.Opened
 	store *windows.Store // evaluates the spec's expressions, accumulates rows, and computes results
 	// observer watches counters and gauges for signs of a wrong spec. It is nil unless the plan has such series.
-	observer *symptoms.Observer
+	observer *serieschecks.Observer
 	scratch  scratch       // reused memory for the batch that is being applied
 	declared declaredSpans // the windows that the topic of window.from has declared
 	// closeOpen makes a run under --until-end close the windows that are still open when everything has been read.

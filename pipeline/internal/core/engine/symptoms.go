@@ -3,7 +3,7 @@ package engine
 import (
 	"slices"
 
-	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/report/finding"
 )
 
 // EndSymptoms tells a worker that its input has ended, so that [Symptoms] includes the signs that were still waiting for

@@ -3,11 +3,11 @@ package engine
 import (
 	"slices"
 
-	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/serieschecks"
 	"github.com/aggrun/aggrun/pipeline/internal/core/state"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
-	"github.com/aggrun/aggrun/pipeline/internal/core/symptoms"
 )
 
 // This file has the worker and its poll loop.
@@ -60,7 +60,7 @@ func NewWorker(plan *planner.Plan, client Client, closeOpen bool) *Worker {
 		w.sizes = append(w.sizes, size)
 	}
 	// The observers look for signs that the spec does not fit its counters and gauges.
-	w.firstSize().observer = symptoms.NewObserver(planner.Open(plan))
+	w.firstSize().observer = serieschecks.NewObserver(planner.Open(plan))
 	for _, rollup := range w.sizes[1:] {
 		rollup.observer = w.firstSize().observer.ForRollup(rollup.plan)
 	}

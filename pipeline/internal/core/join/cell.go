@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/aggrun/aggrun/functions"
-	"github.com/aggrun/aggrun/internal/lookup"
+	"github.com/aggrun/aggrun/internal/files/lookup"
 	"github.com/aggrun/aggrun/pipeline/internal/core/timestring"
 )
 

@@ -5,7 +5,7 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
-	"github.com/aggrun/aggrun/internal/lookup"
+	"github.com/aggrun/aggrun/internal/files/lookup"
 )
 
 // This file matches keys whose accents are encoded in different ways. Most programs write ö as one character, which is

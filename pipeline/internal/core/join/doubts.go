@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/aggrun/aggrun/internal/lookup"
+	"github.com/aggrun/aggrun/internal/files/lookup"
 )
 
 // This file finds the numbers of a table that deserve a warning. They cannot be refused, because they may be right.

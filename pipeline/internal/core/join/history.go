@@ -8,7 +8,7 @@ import (
 	"slices"
 	"sort"
 
-	"github.com/aggrun/aggrun/internal/lookup"
+	"github.com/aggrun/aggrun/internal/files/lookup"
 )
 
 // This file hashes the rows of a table that apply up to some event time. Checkpoints store these hashes, so the way in

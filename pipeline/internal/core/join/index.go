@@ -16,7 +16,7 @@ import (
 	"math/bits"
 	"slices"
 
-	"github.com/aggrun/aggrun/internal/lookup"
+	"github.com/aggrun/aggrun/internal/files/lookup"
 	"github.com/aggrun/aggrun/pipeline/internal/core/timestring"
 )
 

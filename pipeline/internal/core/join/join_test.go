@@ -4,7 +4,7 @@ import (
 	"maps"
 	"testing"
 
-	"github.com/aggrun/aggrun/internal/lookup"
+	"github.com/aggrun/aggrun/internal/files/lookup"
 )
 
 func indexOf(t *testing.T, keys ...string) *Index {

@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/aggrun/aggrun/internal/lookup"
+	"github.com/aggrun/aggrun/internal/files/lookup"
 )
 
 // This file finds cells that an expression would misread. In level == meter.level, the cell has to stay text, because

@@ -3,8 +3,8 @@ package join
 import (
 	"fmt"
 
-	"github.com/aggrun/aggrun/internal/lookup"
-	"github.com/aggrun/aggrun/internal/words"
+	"github.com/aggrun/aggrun/internal/files/lookup"
+	"github.com/aggrun/aggrun/internal/report/words"
 )
 
 // Mistake says what is wrong with a row of a table.

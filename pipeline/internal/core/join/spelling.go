@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"slices"
 
-	"github.com/aggrun/aggrun/internal/lookup"
+	"github.com/aggrun/aggrun/internal/files/lookup"
 )
 
 // This file matches keys that a program has respelled when it saved a table. pandas writes 7.0 for 7 if a column has an

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aggrun/aggrun/internal/lookup"
-	"github.com/aggrun/aggrun/internal/words"
+	"github.com/aggrun/aggrun/internal/files/lookup"
+	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/expression"
 	"github.com/aggrun/aggrun/pipeline/internal/core/join"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/aggrun/aggrun/functions"
-	"github.com/aggrun/aggrun/internal/advice"
+	"github.com/aggrun/aggrun/internal/report/advice"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
 )

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/zones"
+	"github.com/aggrun/aggrun/internal/files/zones"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
 )

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"math"
 
-	"github.com/aggrun/aggrun/internal/advice"
+	"github.com/aggrun/aggrun/internal/report/advice"
 )
 
 // Seventies is the end of the 1970s, ns. Earlier event times are rarely meant.

@@ -3,7 +3,7 @@ package stream
 import (
 	"fmt"
 
-	"github.com/aggrun/aggrun/internal/advice"
+	"github.com/aggrun/aggrun/internal/report/advice"
 )
 
 // Stop is an error that a retry does not solve: somebody has to decide. The pipeline ends, and

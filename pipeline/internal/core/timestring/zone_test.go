@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/zones"
+	"github.com/aggrun/aggrun/internal/files/zones"
 )
 
 // Whatever a clock shows is read as the time at which it did, given a timestamp within 14 minutes.

@@ -6,8 +6,8 @@ import (
 
 	"github.com/aggrun/aggrun/functions"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/serieschecks"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
-	"github.com/aggrun/aggrun/pipeline/internal/core/symptoms"
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows/carry"
 )
 
@@ -59,7 +59,7 @@ type follower struct {
 	moved map[string]*movedSeries
 
 	// negatives has windows of the shard in which a counter has a negative increase (negatives.go).
-	negatives []symptoms.NegativeWindow
+	negatives []serieschecks.NegativeWindow
 }
 
 // trackedInput is one accumulator of an input that keeps the samples of a series, and what is computed from it.

@@ -3,8 +3,8 @@ package windows
 import (
 	"slices"
 
+	"github.com/aggrun/aggrun/pipeline/internal/core/serieschecks"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
-	"github.com/aggrun/aggrun/pipeline/internal/core/symptoms"
 )
 
 // This file has the name that the results of a group get. A group is the records that have the same values of group_by.
@@ -16,8 +16,8 @@ type groupDetails struct {
 	id groupID
 	// cachedName is nil until the group's first result needs its name.
 	cachedName *groupName
-	// watchVerdict lets package symptoms remember that it does not watch this series, which saves looking it up.
-	watchVerdict symptoms.Mark
+	// watchVerdict lets package serieschecks remember that it does not watch this series, which saves looking it up.
+	watchVerdict serieschecks.Mark
 }
 
 // groupName is what a result says about its group.

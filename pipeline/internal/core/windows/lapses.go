@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/functions"
+	"github.com/aggrun/aggrun/pipeline/internal/core/serieschecks"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
-	"github.com/aggrun/aggrun/pipeline/internal/core/symptoms"
 )
 
 // This file finds values of integral and time_weighted_mean that have lapsed, because their series had no sample for
@@ -51,7 +51,7 @@ func (f *follower) noteLapse(t *trackedInput, key string) {
 //
 // No sample in the carry can lapse by the time due, so the walk through all series waits until then. ShowLapses returns
 // the next such time. The first call passes None.
-func (s *Store) ShowLapses(watcher *symptoms.Shard, through, due int64) (nextDue int64) {
+func (s *Store) ShowLapses(watcher *serieschecks.Shard, through, due int64) (nextDue int64) {
 	f := &s.emitter.follower
 	for i := range f.tracked {
 		if t := &f.tracked[i]; t.lapsed != nil {

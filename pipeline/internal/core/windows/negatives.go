@@ -4,12 +4,12 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/functions"
-	"github.com/aggrun/aggrun/pipeline/internal/core/symptoms"
+	"github.com/aggrun/aggrun/pipeline/internal/core/serieschecks"
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows/carry"
 )
 
 // This file finds series of counters that have a negative increase in a window. That leads to a warning, and never
-// changes a result. Package symptoms watches only some series, and knows nothing from before the worker started, while
+// changes a result. Package serieschecks watches only some series, and knows nothing from before the worker started, while
 // the follower has all of them, each with its last sample from the series state.
 
 // mostNegatives limits the windows that are noted in one listing of results. The watcher needs only one that matters.
@@ -37,7 +37,7 @@ func (f *follower) noteNegative(t *trackedInput, key string, before float64) {
 	if !takesBack || len(f.negatives) == mostNegatives || slices.ContainsFunc(series.Marks, mayFall) {
 		return
 	}
-	w := symptoms.NegativeWindow{Input: t.input, Key: key, Values: groupValuesOf(key), Increase: grown}
+	w := serieschecks.NegativeWindow{Input: t.input, Key: key, Values: groupValuesOf(key), Increase: grown}
 	w.From = series.Points[0]
 	w.To = series.Points[len(series.Points)-1]
 	if t.source != carry.Argument {
@@ -51,7 +51,7 @@ func (f *follower) noteNegative(t *trackedInput, key string, before float64) {
 }
 
 // ShowNegatives tells watcher of the windows with a negative increase. It has to be called right after Emit.
-func (s *Store) ShowNegatives(watcher *symptoms.Shard) {
+func (s *Store) ShowNegatives(watcher *serieschecks.Shard) {
 	f := &s.emitter.follower
 	for _, w := range f.negatives {
 		watcher.Negative(w)

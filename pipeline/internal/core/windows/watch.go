@@ -4,26 +4,26 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/functions"
+	"github.com/aggrun/aggrun/pipeline/internal/core/serieschecks"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
-	"github.com/aggrun/aggrun/pipeline/internal/core/symptoms"
 )
 
 // This file shows the samples of counters and gauges to checks, which can warn but never change a result. Package
-// symptoms watches a limited number of series for signs that the spec does not fit its devices. A series is the samples
+// serieschecks watches a limited number of series for signs that the spec does not fit its devices. A series is the samples
 // of one counter or gauge, and is identified by the values of group_by and series.
 
 // Show hands the rows that Accumulate has just taken to those of their series that watcher watches. It has to be called
 // right after Accumulate, with the same partition, batch and rows, because it reads how that call has sorted the rows
 // by series.
-func (s *Store) Show(watcher *symptoms.Shard, p *Panes, b *stream.Batch, rows Selection) {
+func (s *Store) Show(watcher *serieschecks.Shard, p *Panes, b *stream.Batch, rows Selection) {
 	prog := s.programs[p.Source]
 	gr := &s.grouper
-	evaluated := symptoms.Batch{Batch: b, Source: p.Source, Inputs: prog.columns}
+	evaluated := serieschecks.Batch{Batch: b, Source: p.Source, Inputs: prog.columns}
 
 	// Without group_by and series, all rows are of one series, whose key is "". There is no group that could remember a
 	// verdict, and the grouper is not in use, so its memory is free for the list of rows.
 	if len(prog.groups) == 0 {
-		series := watcher.Series("", new(symptoms.Mark), groupValuesOf)
+		series := watcher.Series("", new(serieschecks.Mark), groupValuesOf)
 		if series != nil {
 			series.Add(evaluated, rows.listedIn(&gr.sortedRows))
 		}
@@ -49,7 +49,7 @@ func (s *Store) Show(watcher *symptoms.Shard, p *Panes, b *stream.Batch, rows Se
 
 // watched returns what watcher knows of a series, or nil. A device that moves between groups is watched as one series,
 // because that is how it is counted.
-func (s *Store) watched(watcher *symptoms.Shard, g *groupDetails) *symptoms.Series {
+func (s *Store) watched(watcher *serieschecks.Shard, g *groupDetails) *serieschecks.Series {
 	if s.plan.Moving == nil {
 		return watcher.Series(string(g.id), &g.watchVerdict, groupValuesOf)
 	}

@@ -15,8 +15,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/advice"
-	"github.com/aggrun/aggrun/internal/problems"
+	"github.com/aggrun/aggrun/internal/report/advice"
+	"github.com/aggrun/aggrun/internal/report/problems"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/guard"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"

@@ -4,7 +4,7 @@ import (
 	"os"
 	"testing"
 
-	"github.com/aggrun/aggrun/internal/testsize"
+	"github.com/aggrun/aggrun/internal/tools/testsize"
 )
 
 func TestMain(m *testing.M) { os.Exit(testsize.Allocating(m)) }

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/aggrun/aggrun/internal/testsize"
+	"github.com/aggrun/aggrun/internal/tools/testsize"
 )
 
 // TestDecodeRun checks that many bodies at once give the same as each alone, up to

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
 )
 

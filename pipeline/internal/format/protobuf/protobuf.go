@@ -20,7 +20,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/aggrun/aggrun/internal/protoschema"
+	"github.com/aggrun/aggrun/internal/files/protoschema"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
 	"github.com/aggrun/aggrun/spec"
 )

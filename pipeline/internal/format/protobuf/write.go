@@ -11,7 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/dynamicpb"
 
-	"github.com/aggrun/aggrun/internal/protoschema"
+	"github.com/aggrun/aggrun/internal/files/protoschema"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
 )
 

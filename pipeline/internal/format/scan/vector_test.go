@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/aggrun/aggrun/internal/testsize"
+	"github.com/aggrun/aggrun/internal/tools/testsize"
 )
 
 // compareVectors checks the vector code against the Go code, at each place of a text at which it may be called. The

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/testsize"
+	"github.com/aggrun/aggrun/internal/tools/testsize"
 )
 
 // The bounds within which everything is tried: someRuns by default, and allRuns under

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/testsize"
+	"github.com/aggrun/aggrun/internal/tools/testsize"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 

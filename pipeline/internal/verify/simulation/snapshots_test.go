@@ -3,7 +3,7 @@ package simulation
 import (
 	"testing"
 
-	"github.com/aggrun/aggrun/internal/testsize"
+	"github.com/aggrun/aggrun/internal/tools/testsize"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/simulation/seeds"
 )
 

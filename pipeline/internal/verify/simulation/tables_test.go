@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/lookup"
+	"github.com/aggrun/aggrun/internal/files/lookup"
 	"github.com/aggrun/aggrun/spec"
 )
 

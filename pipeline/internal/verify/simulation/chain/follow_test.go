@@ -11,7 +11,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// This file models how the client gets its marks, as the files stages.go of broker/cluster and broker/member do. Each
+// This file models how the client gets its marks, as the files stages.go of broker/cluster and worker/member do. Each
 // request of a look is answered at its own time, so the earlier stages go on working in between.
 
 // listAge is how many units a cached list of topics is used for.

@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/aggrun/aggrun/pipeline/internal/checks/cost"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/state"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/startup/openwindows"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/simulation/invariants"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/simulation/trace"
 )
@@ -144,7 +144,7 @@ func (p *process) assign() ([]checkpoint.Position, error) {
 		return nil, err
 	}
 	reads := func(topic string) bool { return counts[topic] > 0 }
-	cost.WarnOfLeavers(p.plan, cost.Start{Positions: positions, Commits: p.commits, Reads: reads})
+	openwindows.WarnOfLeavers(p.plan, openwindows.Start{Positions: positions, Commits: p.commits, Reads: reads})
 	p.invariants.CheckPositions(positions)
 	p.tables.own = &p.table
 	p.judge.tables = &p.tables

@@ -10,11 +10,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/finding"
-	"github.com/aggrun/aggrun/pipeline/internal/checks/cost"
+	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/startup/openwindows"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -225,7 +225,7 @@ func (o *operator) readLeavers(positions []checkpoint.Position) error {
 		return nil
 	}
 	reads := func(topic string) bool { return topic != secondTopic }
-	for _, c := range cost.Of(o.wanted.plan, cost.Start{Positions: positions, Commits: o.commits, Reads: reads}) {
+	for _, c := range openwindows.Of(o.wanted.plan, openwindows.Start{Positions: positions, Commits: o.commits, Reads: reads}) {
 		date := untilDate.FindStringSubmatch(c.Text)
 		if c.Code != finding.WindowsPartial || date == nil || !strings.Contains(c.Text, "without the records of") {
 			continue

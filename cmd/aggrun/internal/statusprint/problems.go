@@ -1,0 +1,75 @@
+package statusprint
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/internal/report/problems"
+)
+
+// sharedProblem is a problem together with the workers that report it.
+type sharedProblem struct {
+	problems.Problem
+	at []string
+}
+
+// addProblems merges the problems and the notes of one worker.
+func (m *merged) addProblems(p Pipeline, address string) {
+	m.active = withProblems(m.active, p.Problems, finding.Warning, address)
+	m.notes = withProblems(m.notes, p.Notes, finding.Note, address)
+}
+
+// withProblems adds the problems of one worker to a list, and keeps errors first. Any other problem gets the severity least.
+func withProblems(list []sharedProblem, more []Problem, least finding.Severity, address string) []sharedProblem {
+	for _, p := range more {
+		code := finding.Code(p.Code)
+		i := slices.IndexFunc(list, func(s sharedProblem) bool { return s.Code == code && s.Title == p.Title })
+		if i < 0 {
+			i = len(list)
+			list = append(list, sharedProblem{Problem: problems.Problem{Code: code, Title: p.Title, Severity: least}})
+		}
+		list[i].add(p, address)
+	}
+	slices.SortStableFunc(list, func(a, b sharedProblem) int { return int(b.Severity - a.Severity) })
+	return list
+}
+
+func (s *sharedProblem) add(p Problem, address string) {
+	// Workers have different partitions, so their counts usually add up. If two name the same subject, however, they
+	// see the same thing, such as a silent registry or the unusable topics of the pipeline.
+	seen := slices.ContainsFunc(p.Examples, func(e problems.Example) bool {
+		return slices.ContainsFunc(s.Examples, func(known problems.Example) bool { return known.Subject == e.Subject })
+	})
+	if seen {
+		s.Count = max(s.Count, p.Count)
+	} else {
+		s.Count += p.Count
+	}
+	if p.Severity == finding.Error.String() && s.Severity != finding.Error {
+		s.Severity = finding.Error
+		s.Examples = slices.Concat(p.Examples, s.Examples)
+	} else {
+		s.Examples = append(s.Examples, p.Examples...)
+	}
+	s.at = append(s.at, address)
+}
+
+// details returns the lines below the verdict of a pipeline that needs attention.
+func (m *merged) details() (lines []string) {
+	if len(m.Problems) == 0 { // Otherwise the verdict is one of the problems below.
+		lines = append(lines, strings.TrimSpace("At "+strings.Join(m.at, ", ")+". "+m.More))
+	}
+	return append(lines, linesOf(m.active)...)
+}
+
+func linesOf(list []sharedProblem) (lines []string) {
+	for _, p := range list {
+		lines = append(lines, fmt.Sprintf("%s[%s] at %s: %s", p.Severity, p.Code, strings.Join(p.at, ", "), p.Headline()))
+		for _, line := range p.First().Lines() {
+			lines = append(lines, "    "+line)
+		}
+	}
+	return lines
+}

@@ -1,0 +1,39 @@
+// Package evalapi defines the options of `aggrun eval`, which pipeline/internal/command/eval implements.
+package evalapi
+
+import (
+	"io"
+	"log/slog"
+	"time"
+
+	"github.com/aggrun/aggrun/pipeline/results"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// EvalOptions say what aggrun eval reads, and where its output goes.
+type EvalOptions struct {
+	Name    string // of the input, for messages
+	Input   io.Reader
+	Waits   bool            // the input can make its reader wait, as a pipe does
+	Topic   string          // of the records; "": the only one that is possible
+	Only    string          // the only pipeline whose results are printed; "": all
+	Schemas string          // a folder with the schemas of topics; "": none
+	Time    *spec.TimeField // replaces that of the sources; may be nil
+	Decimal string          // of a table: one of csvrecords.Decimals; "": as its values show
+	Dates   string          // of a table: one of csvrecords.DateOrders; "": as its values show
+
+	Encoding string // of the input: a name that jsonlines.CheckEncoding accepts; "": UTF-8 or UTF-16
+
+	Timestamp time.Time // the Kafka timestamp of every record; zero: they have none
+
+	Spans     io.Reader // the records of window.from; nil: none are given
+	SpansName string
+
+	Result func(*results.Record) error
+	Flush  func() error     // after the results that came together
+	Note   func(spec.Error) // of lines that are in no result, and of doubts about the spec
+	Log    *slog.Logger     // for what a worker would log
+
+	// Release is called when the input pauses or ends, so that the output can print what it holds back. It may be nil.
+	Release func() error
+}

@@ -1,0 +1,63 @@
+//go:build unix
+
+package main
+
+// This file has the commands that the rows of table.go share, and the functions that make whole rows.
+
+// These are the packages for the race detector. The core has no goroutines, so there it would only repeat test-long.
+const (
+	inWorker        = `./pipeline/kafka ./pipeline/internal/{broker/cluster,broker/guard,worker/member} ./pipeline/internal/export/exporter ./dashboard`
+	otherGoroutines = `./cmd/aggrun/... ./connect ./dashboard/page ./embedded ./pipeline/{records,results,kafka/faults} ./pipeline/internal/{broker,export,worker}/... ./pipeline/internal/command/{eval,reset} ./spec`
+)
+
+// quickRace leaves out vet and inlining. Compiling all dependencies for the race detector takes far longer than the tests.
+const quickRace = `go test -race -vet=off -gcflags='all=-l -dwarf=false'`
+
+const mutantsAtNight = "it checks the tests and not aggrun, and compiles them again for each bug; mutants-apply keeps the patches up to date"
+
+const withAssembly = `./functions ./pipeline/internal/format/scan ./pipeline/internal/broker/batchsnappy`
+
+// exportScript begins the command for a script of .ci/export, which also imports from the checks of databases and stages.
+const exportScript = `set -f; PYTHONPATH=.ci/real:.ci/databases:.ci/stages "$PYTHON" .ci/export/`
+
+const simulatedTests = `TestSimulate|TestSnapshots|TestCarry|TestRollups|TestLists|TestSessions|TestUnique|TestPartials|TestRevisions|TestMixes|TestUpgrades|TestCuts|TestExpiredChanges`
+
+// playedElsewhere matches the tests of which the checks faults, repairs, simulate, months and chain play at least as many
+// seeds, and the end-to-end tests, which e2e-real and e2e-2.8 run.
+const playedElsewhere = `/cmd/aggrun\.TestEndToEnd|/faults\.TestFaults$|/kafka\.TestRandom(Repairs|Queries)$|/simulation\.(` + simulatedTests + `)|/months\.TestOperator$|/chain\.(TestSchedules|TestTroubles)$|/declared\.(TestSchedulesWithQueries|TestMixes)$`
+
+// ofExhaustiveMode matches the tests of the simulator's exhaustive mode. A commit plays them only in their quick size.
+const ofExhaustiveMode = `/simulation\.Test(Exhaustive|Fingerprint)`
+
+const simulate = `go test -count=1 -v -run '` + simulatedTests + `' -timeout "$TIMEOUT" ./pipeline/internal/verify/simulation
+			go test -count=1 -v -timeout "$TIMEOUT" ./pipeline/internal/verify/simulation/declared`
+
+const months = `go test -count=1 -v -timeout "$TIMEOUT" ./pipeline/internal/verify/simulation/months`
+
+const chain = `go test -count=1 -v -timeout "$TIMEOUT" ./pipeline/internal/verify/simulation/chain`
+
+const expressions = `.ci/real/need python3:python3
+			go test -count=1 -v -tags sqlite -timeout "$TIMEOUT" ./pipeline/internal/verify/sqlcheck`
+
+// sameSizes is for a check that is cheap enough to run in full at every commit.
+func sameSizes(c check, command string) check {
+	c.small, c.full = command, command
+	return c
+}
+
+// trial is the row of a trial of internal/tools/trials, with the flags of each size.
+func trial(name, doc, small, full string) check {
+	command := "trial " + name + " "
+	return check{name: "trial-" + name, doc: doc, pace: waiting, kafka: oneBroker, needs: forTrials, small: command + small, full: command + full}
+}
+
+// script is the row of .ci/NAME/check.py, with the arguments of each size.
+func script(name, doc, small, full string) check {
+	command := "python .ci/" + name + "/check.py "
+	return check{name: name, doc: doc, pace: waiting, kafka: oneBroker, needs: forPython, small: command + small, full: command + full}
+}
+
+func (c check) on(k *kafka) check {
+	c.kafka = k
+	return c
+}

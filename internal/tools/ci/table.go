@@ -1,0 +1,347 @@
+//go:build unix
+
+package main
+
+import "slices"
+
+// checks are all checks. They start in this order, as far as their pace allows, so the long ones of a pace come first.
+// Variables such as N, ONLY and OLD come from the user: `make simulate N=500`.
+var checks = slices.Concat(ofTests, onKafka, ofCode)
+
+// ofTests are tests on the embedded broker.
+var ofTests = []check{
+	{
+		name: "test", doc: "the README's test command, as a newcomer types it", pace: alone,
+		small: `go test ./...`,
+		full:  `go test ./...`,
+	},
+	{
+		name: "test-long", doc: "every random case and every slow test; small: fewer random cases, and only the tests that no other check runs in full", pace: alone, ownParts: 1,
+		small: `AGGRUN_TEST_CAPPED=1 go run ./internal/tools/longtests -skip '` + playedElsewhere + `|` + ofExhaustiveMode + `'`,
+		full:  `AGGRUN_TEST_LONG=1 go test -timeout "$TIMEOUT" ./...`,
+	},
+	{
+		name: "race", doc: "the race detector on the packages that have goroutines; small: the quick tests of those in a worker, and of pipeline/kafka only a sixth", pace: alone, ownParts: 1,
+		small: `AGGRUN_TEST_PART=$(sample 6) ` + quickRace + ` -timeout 20m ` + inWorker + `
+			AGGRUN_TEST_LONG=1 ` + quickRace + ` -run 'TestEndToEnd(Workers|Reload|Listen)$' ./cmd/aggrun`,
+		// One package at a time: each runs eight tests at once, and the detector slows them so much that requests time out.
+		full: `AGGRUN_TEST_LONG=1 go test -race -p 1 -timeout "$TIMEOUT" ` + inWorker + ` ` + otherGoroutines,
+	},
+	{
+		name: "faults", doc: "N seeds of the real client on an embedded broker that fails", pace: alone, ownParts: 1,
+		small: `AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-50} go test -count=1 -v -run TestFaults -timeout 30m ./pipeline/kafka/faults`,
+		full:  `AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-100} go test -count=1 -v -run TestFaults -timeout "$TIMEOUT" ./pipeline/kafka/faults`,
+	},
+	{
+		name: "repairs", doc: "N random schedules of revisions and backfills on an embedded broker, with changed specs and lost records", pace: alone, ownParts: 1,
+		small: `AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-40} go test -count=1 -run 'TestRandomRepairs|TestRandomQueries' ./pipeline/kafka`,
+		full:  `AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-2000} go test -count=1 -run 'TestRandomRepairs|TestRandomQueries' -timeout "$TIMEOUT" ./pipeline/kafka`,
+	},
+	{
+		name: "error-codes", doc: "each error code of brokers and registries at each request; small: at the request that commits", pace: alone,
+		small: `AGGRUN_TEST_LONG=1 AGGRUN_ALL_CODES=1 go test -count=1 -run 'TestEveryBrokerError/^EndTxn$' ./pipeline/kafka`,
+		full:  `AGGRUN_TEST_LONG=1 AGGRUN_ALL_CODES=1 go test -count=1 -v -run 'TestEvery.*Error' -timeout "$TIMEOUT" ./pipeline/kafka`,
+	},
+	sameSizes(check{name: "e2e-2.8", doc: "the end-to-end tests, on an embedded broker that speaks as Kafka 2.8 did", pace: alone},
+		`AGGRUN_TEST_LONG=1 AGGRUN_TEST_EMBEDDED_VERSION=2.8 go test -count=1 -run TestEndToEnd ./cmd/aggrun`),
+	sameSizes(check{name: "page", doc: "the page in a headless browser; PICTURES=DIR keeps pictures of it", pace: alone, needs: []*need{aggrun}},
+		`.ci/page/run "${PICTURES:-}"`),
+}
+
+// onKafka need a real Kafka.
+var onKafka = []check{
+	sameSizes(check{name: "e2e-secure", doc: "TLS, each kind of login, and the permissions of `aggrun acls`", pace: alone, kafka: secureKafka},
+		`.ci/real/e2e -tags secure -run TestEndToEndSecure`),
+	{
+		name: "e2e-3.9", doc: "the end-to-end tests on Kafka 3.9", pace: alone, kafka: olderKafka, part: "programs",
+		full:     `.ci/real/e2e -run TestEndToEnd -skip TestEndToEndSecure`,
+		onlyFull: "it downloads a second Kafka, and e2e-2.8 covers the older protocol",
+	},
+	sameSizes(check{name: "e2e-real", doc: "the end-to-end tests", pace: alone, kafka: oneBroker},
+		`.ci/real/e2e -run TestEndToEnd -skip TestEndToEndSecure`),
+	{
+		name: "documents", doc: "what the documents say, typed on a real Kafka; full: in a fresh clone, and Telegraf reads the results", pace: alone, kafka: oneBroker, part: "programs",
+		small: `.ci/real/documents`,
+		full:  `.ci/real/documents telegraf`,
+	},
+	{
+		name: "trial-costs", doc: "CPU, memory and delay, beside another aggrun if OLD=PATH (ONLY=live-* N=5); needs Linux", pace: alone, kafka: oneBroker, needs: forTrials, ownParts: 1,
+		small: `trial costs --only start-200 --runs 1`,
+		full:  `trial costs --old "${OLD:-}" --only "${ONLY:-*}" --runs "${N:-5}"`,
+	},
+	{
+		name: "mirror", doc: "a worker of a real MirrorMaker 2 is killed, between two clusters", pace: alone, needs: forPython, part: "programs",
+		full:     `.ci/mirror/run`,
+		onlyFull: "it runs five JVMs for four minutes, most of which are MirrorMaker's own pauses",
+	},
+
+	sameSizes(check{name: "examples", doc: "each example's input gives its expected results", pace: waiting, kafka: withAuthorizer, needs: forPython},
+		`PYTHONPATH=.ci/real:.ci/databases "$PYTHON" .ci/examples/check.py`),
+	trial("denied", "a sink and the dead-letter topic lose their permissions for a while", "--topics 2 --rate 400 --held 10s", "").on(withAuthorizer),
+	{
+		name: "problems", doc: "five faults reach the page, the log and the alerts, and HEALTHY=600 seconds with a deploy raise none; PICTURES=DIR keeps the evidence", pace: waiting, kafka: withAuthorizer, needs: forPython, part: "alerts",
+		full:     `.ci/real/need promtool:prometheus; PROMTOOL=promtool python .ci/problems/check.py --healthy "${HEALTHY:-600}"`,
+		onlyFull: "it takes over 20 minutes, since problems and alerts need several minutes to appear and to clear",
+	},
+	{
+		name: "calm", doc: "seven faults that cause no error reach the page, the metrics and a real Prometheus, and messy traffic raises nothing", pace: waiting, kafka: oneBroker, needs: forPython, part: "alerts",
+		full:     `.ci/real/need prometheus:prometheus; python .ci/problems/calm.py`,
+		onlyFull: "it takes ten minutes, since problems have to outlast five quiet ones; pipeline/kafka tests each of them in virtual time",
+	},
+
+	// verify wants the registries empty, so it is the first on its Kafka.
+	sameSizes(check{name: "verify", doc: "every value of a run against Python's statistics", pace: waiting, kafka: threeBrokers, needs: forPython},
+		`.ci/verify/run`),
+	trial("exact", "every value against Python's statistics, without grace", "--topics 2 --messages 1000", "").on(threeBrokers),
+	trial("brokers", "one of three brokers is killed and started again", "--kills 1", "--kills 3").on(threeBrokers),
+
+	{
+		name: "trial-kills", doc: "workers are killed at every point of the protocol; full: also on JSON, and beside the last three releases", pace: waiting, kafka: oneBroker,
+		needs: withOlder(forTrials),
+		small: `trial kills --kills 20`,
+		full: `trial kills --kills 20; trial kills --kills 20 --format json --seed 2; trial kills --kills 20 --old "$OLD"
+			` + withRelease(fewerGroups, `trial kills --kills 20 --old "$OLD"`) + `
+			` + withRelease(firstSnapshots, `trial kills --kills 20 --old "$OLD"`),
+	},
+	trial("registry", "registries are down, slow or wrong while topics appear", "--rate 20", ""),
+	trial("rebalances", "workers come and go faster than their group settles", "--changes 10", "--restarts"),
+	trial("frozen", "workers sleep for longer than their group waits, and wake", "--freezes 1 --topics 2 --rate 400", ""),
+	{
+		name: "trial-rollups", doc: "several window sizes, under kills", pace: waiting, kafka: oneBroker, needs: forTrials,
+		small: `trial rollups --counters`, // with fewer kills, it might end before the longest size has two windows
+		full:  `trial rollups --counters --kills 30; trial rollups --kills 30`,
+	},
+	trial("changed", "a spec is changed under traffic", "--changes 1 --topics 2 --rate 200", "--changes 5"),
+	{
+		name: "trial-releases", doc: "workers of the last release, or of OLD=PATH, and new ones take over from each other; full: also the two releases before", pace: waiting, kafka: oneBroker,
+		needs: withOlder(forTrials),
+		small: `trial releases --old "$OLD" --turns 3 --topics 2 --rate 400 --least 4s`,
+		full: `trial releases --old "$OLD"; trial releases --old "$OLD" --grace ''
+			` + withRelease(fewerGroups, `trial releases --old "$OLD"; trial releases --old "$OLD" --grace ''`) + `
+			` + withRelease(firstSnapshots, `trial releases --old "$OLD"; trial releases --old "$OLD" --grace ''`),
+	},
+	// Each of the two workers needs a topic, because an idle one would never reach the point at which it is to be killed.
+	trial("arrays", "kills, on records that hold arrays of readings", "--kills 2 --topics 2", ""),
+	trial("lone", "a lone worker is killed and restarted", "--kills 2 --topics 2 --rate 400 --least 1s --most 3s --steer 2", ""),
+	trial("silence", "all sources are silent, and then deliver everything at once", "--lead 8s --held 2m --topics 1", ""),
+	trial("deadletter", "the dead-letter topic goes missing", "--bad 3", ""),
+	trial("backfill", "a backfill beside the live pipeline is killed twice", "--records 400000", ""),
+	trial("retention", "records are removed that open windows need", "", ""),
+	trial("expired", "the offsets of a group are gone", "", ""),
+
+	script("sessions", "session windows with kills, a resume from the sink and a backfill, against Python", "--keys 300 --kills 2 --live 10", ""),
+	{
+		name: "counters", doc: "counters with glitches and wraps, and integrals, through kills, a backfill, an upgrade and a rollback", pace: waiting, kafka: oneBroker,
+		needs: withOlder(forPython),
+		small: `python .ci/counters/check.py --hosts 5 --kills 3`,
+		full:  `python .ci/counters/check.py`,
+	},
+	script("unique", "records that are sent again, with kills and a backfill, against Python; full: also the memory of hours and months", "--records 20000 --kills 2 sums", ""),
+	script("billing", "a month of bills with edits of dated tables, retries, late events, kills and reloads, against Python", "--events 400 --stride 4", ""),
+	{
+		name: "updates", doc: "partial and revised results of two workers with kills, against a backfill and Python", pace: waiting, kafka: oneBroker, needs: forPython,
+		full:     `python .ci/updates/check.py`,
+		onlyFull: "it takes a minute even with two kills; the simulator and the tests of pipeline/kafka cover the same rules",
+	},
+	{
+		name: "export", doc: "the export to PostgreSQL under faults, with new versions, odd values, early alerts and few privileges, against Python; CHECKS='versions/grow*' takes some cases", pace: waiting, kafka: oneBroker, needs: forPython,
+		small: exportScript + `judge.py --faults 4 --customers 10 --parallel 4 ${CHECKS:-faults versions/export-later versions/grow versions/gap versions/warnings values/groups values/sessions values/constraint values/retyped alerts/early access/pooler access/password}`,
+		full:  exportScript + `judge.py ${CHECKS:-}`,
+	},
+	sameSizes(check{name: "export-privileges", doc: "on a real PostgreSQL, the statements that `aggrun plan` recommends are all that an export needs", pace: waiting},
+		`export AGGRUN_POSTGRES_DIR=$WORK/postgres AGGRUN_POSTGRES_PORT=$((${AGGRUN_CHECKS_PORT:-29100} + 390))
+			trap '.ci/real/postgres down' EXIT
+			.ci/real/postgres up
+			AGGRUN_TEST_POSTGRES=postgres://aggrun@127.0.0.1:$AGGRUN_POSTGRES_PORT/aggrun go test -count=1 -tags postgres -run TestSurvey ./pipeline/internal/export/postgres`),
+	{
+		name: "export-speed", doc: "the export of a million results against plain upserts, its memory, and the delay of live results and early alerts; needs Linux", pace: alone, kafka: oneBroker, needs: forPython, byChance: true,
+		full:     `go build -o "$WORK/" ./internal/tools/upserts; export UPSERTS=$WORK/upserts; ` + exportScript + `speed.py ${CHECKS:-}`,
+		onlyFull: "its verdict depends on what else the machine is doing",
+	},
+	{
+		name: "stages", doc: "two stages on 16 uneven partitions, with three workers and 20 kills, against Python; full: also a worker that stays away", pace: waiting, kafka: oneBroker, needs: forPython,
+		small: `python .ci/stages/exact.py --rate 4 kills`,
+		full:  `python .ci/stages/exact.py`,
+	},
+	{
+		name: "stages-delay", doc: "a live second stage closes its windows by the commits of the first, and how soon; full: windows of a minute", pace: waiting, kafka: oneBroker, needs: forPython,
+		small: `python .ci/stages/delay.py --window 4 --windows 2`,
+		full:  `python .ci/stages/delay.py`,
+	},
+	{
+		name: "stages-memory", doc: "the memory of a second stage that is added to 3 and to 30 days of results; needs Linux", pace: alone, kafka: oneBroker, needs: forPython, part: "measurements",
+		full:     `python .ci/stages/memory.py`,
+		onlyFull: "open windows stand out from the fetch buffers only with millions of results, which take minutes",
+	},
+	{
+		name: "scaling", doc: "the CPU time of the busiest of 1, 2 and 4 workers, for the table in the benchmarks; needs Linux", pace: alone, kafka: oneBroker, needs: forPython, part: "measurements",
+		full:     `python .ci/stages/cpu.py`,
+		onlyFull: "it sends over 100 million records, and only measures",
+	},
+	script("spans", "window.from with kills, against Python; full: also how soon live results follow", "--kills 3 --exposures 5 history", ""),
+	{
+		name: "snapshots", doc: "a month over a source that keeps two days, lost state, older releases; CHECKS=restart takes one part", pace: waiting, kafka: oneBroker,
+		needs: withOlder(forPython),
+		small: `python .ci/snapshots/check.py --kills 2 ${CHECKS:-month lost releases}`,
+		full: `python .ci/snapshots/check.py ${CHECKS:-}
+			[[ -z ${CHECKS:-} ]] || exit 0
+			export OLD_MAX_GROUPS=10000
+			` + withRelease(fewerGroups, `python .ci/snapshots/check.py releases`) + `
+			` + withRelease(firstSnapshots, `python .ci/snapshots/check.py releases`) + `
+			` + withRelease(beforeSnapshots, `python .ci/snapshots/check.py releases`),
+	},
+	{
+		name: "memory-limit", doc: "under 512 MB, a pipeline that groups by a random id stops and its neighbour loses nothing; full: also other kinds of state, and an upgrade from 0.4.0 that raises max_groups", pace: alone, kafka: oneBroker, part: "measurements",
+		needs: forPython,
+		small: `python .ci/memory/check.py groups growth`,
+		full:  `OLD_0_4=$(.ci/real/release ` + fewerGroups + `); export OLD_0_4; python .ci/memory/check.py`,
+	},
+	{
+		name: "month", doc: "a month on a source of two days goes through an upgrade, six changes of the spec, a new partition and a kill; full: also from the two releases before", pace: waiting, kafka: oneBroker,
+		needs: withOlder(forPython),
+		small: `python .ci/month/check.py --meters 10`,
+		full: `python .ci/month/check.py
+			` + withRelease(fewerGroups, `python .ci/month/check.py`) + `
+			` + withRelease(firstSnapshots, `python .ci/month/check.py`),
+	},
+	{
+		name: "warnings", doc: "results are exact or carry a warning: cut logs, a new time field, a month with kills and an unknown customer, a repair, and an upgrade", pace: waiting, kafka: oneBroker,
+		needs: withOlder(forPython),
+		small: `python .ci/warnings/check.py --customers 20 upload rollup time mirror usage repair upgrade`,
+		full:  `python .ci/warnings/check.py`,
+	},
+	{
+		name: "queries", doc: "Nexmark's q5, q7 and q8 and the Yahoo Streaming Benchmark, on three workers with kills, against SQLite", pace: waiting, kafka: oneBroker,
+		needs: []*need{failpoints, python},
+		small: `AGGRUN=$FAILPOINTS python .ci/queries/check.py --events 200000 --rate 500 --rounds 8`,
+		full:  `AGGRUN=$FAILPOINTS python .ci/queries/check.py`,
+	},
+	{
+		name: "language", doc: "rankings, lists and rounding with kills, snapshots and rollups, and the recipes that come with SQL, against DuckDB; messy access logs and syslog", pace: waiting, kafka: oneBroker, needs: forPython,
+		small: `python .ci/language/rankings.py --records 10000 --kills 2; python .ci/language/recipes.py; python .ci/language/logs.py --lines 5000`,
+		full:  `for seed in 1 2 3; do for part in rankings recipes logs; do python .ci/language/$part.py --seed $seed; done; done`,
+	},
+	script("schemas", "Protobuf and JSON Schema, as Confluent's Python client writes them", "--records 1000", ""),
+	script("serializers", "each format and way of carrying a schema id, by Confluent's Python client; full: also by Apicurio's Java serializers", "confluent", ""),
+	script("compacted", "exposures and readings in compacted topics, after the cleaner has run, against Python; also outliers, a raised lag and emptied segments", "", ""),
+	script("telemetry", "OTLP as the collector's marshalers and an SDK write it; full: also line protocol, for which Telegraf is built", "otlp sdk observed", ""),
+	{
+		name: "peer", doc: "aggrun and Telegraf on one backlog of line protocol, for the table in the benchmarks; needs Linux", pace: alone, kafka: oneBroker, needs: forPython, part: "programs",
+		full:     `python .ci/peer/check.py`,
+		onlyFull: "it builds Telegraf, and only measures",
+	},
+	{
+		name: "nexmark", doc: "aggrun and Flink SQL give equal results for Nexmark's aggregations, and their CPU times (N=5 ONLY=q5,q16); the published figures have EVENTS=30000000", pace: alone, kafka: oneBroker, needs: []*need{aggrun}, part: "measurements",
+		full:     `flink=$(.ci/nexmark/classpath); go run ./internal/tools/nexmark --flink "$flink" --runs "${N:-1}" --queries "${ONLY:-}" --events "${EVENTS:-3000000}"`,
+		onlyFull: "it downloads Flink, and starts it twice for each query",
+	},
+	{
+		name: "databases", doc: "the snippets of the guides, with Telegraf and real databases; CHECKS=downsampling takes one part", pace: waiting, kafka: oneBroker, needs: forPython, part: "programs",
+		full:     `python .ci/databases/check.py ${CHECKS:-}`,
+		onlyFull: "it builds Telegraf, and installs database servers",
+	},
+	{
+		name: "connect", doc: "the manual's recipe for Kafka Connect, through a clock change and an outage of PostgreSQL, against Python", pace: waiting, kafka: oneBroker, needs: forPython, part: "programs",
+		full:     `python .ci/connect/check.py`,
+		onlyFull: "it downloads Kafka Connect with two plugins, and starts several connectors",
+	},
+
+	{
+		name: "metrics", doc: "promtool on the alerts, the dashboard's queries and the metrics of a demo; small: Debian's promtool", pace: waiting, needs: []*need{aggrun},
+		small: `.ci/real/need promtool:prometheus; PROMTOOL=promtool .ci/promtool`,
+		full:  `.ci/promtool`,
+	},
+	{
+		name: "deploy", doc: "what people install: a release, go install, the image, the systemd unit, the chart, docker-compose.yaml", pace: alone, needs: []*need{python}, part: "platforms",
+		full:     `.ci/deploy/check`,
+		onlyFull: "it builds aggrun for six platforms, and Helm, crane and Compose; `test` checks the packing, the templates and the commands",
+	},
+}
+
+// ofCode are the linters, the simulator, mutants and builds.
+var ofCode = []check{
+	sameSizes(check{name: "vet", doc: "go vet with every build tag, and gofmt changes nothing", pace: computing},
+		`go vet ./...
+			go vet -tags secure,failpoints ./cmd/aggrun
+			go vet -tags postgres ./pipeline/internal/export/postgres
+			go vet -tags purego `+withAssembly+`
+			go vet -tags sqlite ./pipeline/internal/verify/sqlcheck
+			unformatted=$(files '*.go' | xargs gofmt -l)
+			[[ -z $unformatted ]] || { echo "not gofmt-ed: $unformatted"; exit 1; }`),
+	sameSizes(check{name: "mutants-apply", doc: "the patch of every mutant applies; run it after moving or renaming code", pace: computing},
+		`mutants -apply`),
+	sameSizes(check{name: "scripts", doc: "ruff, mypy and shellcheck on all scripts", pace: computing, needs: []*need{python}},
+		`.ci/lint`),
+	sameSizes(check{name: "lint", doc: "golangci-lint", pace: computing},
+		`$GOLANGCI run ./...`),
+	{
+		name: "mutants", doc: "seeded bugs of the protocol, which the simulator has to catch (ONLY=hop-*, PART=2/4)", pace: computing, ownParts: 3,
+		full:     `mutants protocol spans unique`,
+		onlyFull: mutantsAtNight,
+	},
+	{
+		name: "client-mutants", doc: "seeded bugs of the client, of withdrawals and of the export, which their tests have to catch", pace: waiting, ownParts: 3,
+		full:     `mutants client withdrawals export`,
+		onlyFull: mutantsAtNight,
+	},
+	{
+		name: "otlp", doc: "millions of OTLP records, many of them damaged, against OpenTelemetry's own definitions", pace: computing, ownParts: 1,
+		full:     `AGGRUN_SEEDS=500000 go test -count=1 -timeout "$TIMEOUT" ./pipeline/internal/format/otlp`,
+		onlyFull: "test-long runs a part of them",
+	},
+	{
+		// Each part needs at least 5,000 seeds, because the tests do not demand the rare events of fewer.
+		name: "simulate", doc: "N simulated schedules of the protocol, and of each kind of window and of state", pace: computing, ownParts: 4,
+		small: `export AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-300}; ` + simulate,
+		full:  `export AGGRUN_TEST_LONG=1; seeds "${N:-20000}"; ` + simulate,
+	},
+	{
+		name: "months", doc: "N simulated schedules of months with an operator; full: also seeded bugs that they have to catch", pace: computing, ownParts: 1,
+		small: `export AGGRUN_SEEDS=${N:-500}; ` + months,
+		full:  `export AGGRUN_SEEDS=${N:-20000}; ` + months + `; mutants months`,
+	},
+	{
+		name: "chain", doc: "N simulated schedules of two and three stages; full: also seeded bugs that they have to catch", pace: computing, ownParts: 1,
+		small: `export AGGRUN_SEEDS=${N:-1000}; ` + chain,
+		full:  `export AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-20000}; ` + chain + `; mutants chain`,
+	},
+	{
+		name: "fresh-seeds", doc: "N schedules of each kind whose seeds follow the date; it prints the command that repeats a failure", pace: computing, byChance: true,
+		full: `export AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=0 AGGRUN_DAILY_SEEDS=${N:-2000}
+			go test -count=1 -v -run '` + simulatedTests + `|TestSchedules|TestTroubles|TestOperator' -timeout "$TIMEOUT" ./pipeline/internal/verify/simulation/...`,
+		onlyFull: "its verdict depends on the day, and not only on the commit",
+	},
+	{
+		name: "expressions", doc: "N random pipelines against SQLite; full: also seeded bugs that this has to catch", pace: computing,
+		small: `export AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-2500}; ` + expressions,
+		full:  `export AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-20000}; ` + expressions + `; mutants expressions`,
+	},
+	sameSizes(check{name: "failpoints", doc: "the tests of the build that fails on demand", pace: waiting},
+		`AGGRUN_TEST_LONG=1 go test -count=1 -tags failpoints -run 'TestParseFailure|TestFailingClient' ./cmd/aggrun`),
+	sameSizes(check{name: "purego", doc: "the tests of the code that replaces assembly on other processors", pace: computing},
+		`go test -tags purego `+withAssembly),
+	sameSizes(check{name: "site", doc: "the manual builds as a site, with no broken link or anchor and with every page in the navigation", pace: computing},
+		`.ci/site/run test; .ci/site/run build "$WORK"`),
+	sameSizes(check{name: "workflows", doc: "actionlint on the workflows of GitHub", pace: computing},
+		`files '*.github/workflows/*.yaml' | xargs $ACTIONLINT`),
+	{
+		name: "vet-others", doc: "go vet for macOS and Windows; small: only the types, and not in tests", pace: computing, part: "platforms",
+		small: `go run ./internal/tools/typecheck darwin/arm64 windows/amd64`,
+		full:  `GOOS=darwin GOARCH=arm64 go vet ./...; GOOS=windows GOARCH=amd64 go vet ./...`,
+	},
+	{
+		name: "vulncheck", doc: "known vulnerabilities that the code reaches; VULNDB=file:///DIR uses a copy of the database", pace: computing,
+		full:     `.ci/vulncheck $GOVULNCHECK`,
+		onlyFull: "its verdict depends on the day, and not only on the commit",
+	},
+	{
+		name: "fuzz", doc: "every fuzz target, for a minute or for T=TIME", pace: alone, byChance: true,
+		full:     `.ci/fuzzing "${T:-60s}"`,
+		onlyFull: "what it finds depends on chance; `test` runs the stored inputs",
+	},
+	{
+		name: "exhaustive", doc: "every run of small schedules of the protocol, within two faults and with these SWITCHES", pace: computing, ownParts: 1,
+		full:     `AGGRUN_TEST_LONG=1 AGGRUN_EXHAUSTIVE=1 AGGRUN_SWITCHES=${SWITCHES:-} go test -count=1 -v -run TestExhaustive -timeout "$TIMEOUT" ./pipeline/internal/verify/simulation`,
+		onlyFull: "it takes an hour or more; `test` tries the runs of one schedule with one fault",
+	},
+}

@@ -1,0 +1,6 @@
+// Package command has no code of its own. Its folder holds one package for each command that needs the other folders:
+// plan, initspec (`aggrun init`), eval, spectest (`aggrun test`) and reset. Only reset deletes anything.
+//
+// The flags and the output of a command are in cmd/aggrun, which cannot import these packages. It calls them through
+// pipeline/kafka/commands.go, with the options and reports that internal/commandapi defines.
+package command

@@ -1,0 +1,10 @@
+package eval
+
+import (
+	"os"
+	"testing"
+
+	"github.com/aggrun/aggrun/internal/tools/testsize"
+)
+
+func TestMain(m *testing.M) { os.Exit(testsize.Allocating(m)) }

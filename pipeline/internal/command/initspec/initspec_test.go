@@ -1,0 +1,144 @@
+package initspec
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/pipeline/registry"
+	"github.com/aggrun/aggrun/spec"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// sampleOf returns the sample of 60 records, a second apart, that have the values in turn. <i> is the
+// number of the record, <g> that modulo 3, <x> a fraction that goes up and down, and <ms> and <iso> are its time.
+func sampleOf(t *testing.T, values ...string) (*Sample, error) {
+	const n = 60
+	s := &Sample{topic: "wells", taken: time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC), order: map[string]int{}}
+	var all []*kgo.Record
+	for i := range n {
+		at := s.taken.Add(time.Duration(i-n) * time.Second)
+		value := strings.NewReplacer("<i>", fmt.Sprint(10+i), "<g>", fmt.Sprint(i%3), "<x>", fmt.Sprint(float64(i*7%30)+0.5),
+			"<ms>", fmt.Sprint(at.UnixMilli()), "<iso>", at.Format(time.RFC3339)).Replace(values[i%len(values)])
+		all = append(all, &kgo.Record{Topic: s.topic, Offset: int64(i), Timestamp: at, Value: []byte(value)})
+	}
+	noRegistry := func(string) (*registry.Client, error) { return nil, nil }
+	return s, s.decode(t.Context(), noRegistry, all, all)
+}
+
+// proposed returns the spec for some values, which has to be valid, and the findings that are left.
+func proposed(t *testing.T, check Check, values ...string) (string, []finding.Finding) {
+	t.Helper()
+	s, err := sampleOf(t, values...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	text, left, err := Propose(s, check)
+	if err == nil {
+		_, err = spec.LoadYAML("proposed", []byte(text))
+	}
+	if err != nil {
+		t.Fatalf("%v\n%s", err, text)
+	}
+	return text, left
+}
+
+func TestFirstGuesses(t *testing.T) {
+	f := func(value string, want ...string) {
+		t.Helper()
+		text, _ := proposed(t, func(string) ([]finding.Finding, error) { return nil, nil }, value)
+		for _, part := range want {
+			if !strings.Contains(text, part) {
+				t.Errorf("want %s in:\n%s", part, text)
+			}
+		}
+	}
+	f(`{"sensorId":<g>,"seq":<i>,"ts":<ms>,"temp":"<x>","gps":{"speed":<x>},"zip":"01234"}`,
+		"format: json", "time: {field: ts, unit: ms}", "fields: [temp, gps.speed]", "# group_by: sensorId", "window: 1m",
+		"  time: start\n", "  timestamps: true\n", "# types: {sensorId: string}")
+	f(`{"schema":{"type":"struct"},"payload":{"level":<x>,"at":"<iso>"}}`, "within: payload\n", "time: at", "fields: [level]")
+	f(`[{"name":"a","value":<x>},{"name":"b","value":2}]`, "  group_by: [name]", "  types: {name: string}")
+	f("<x>", "fields: [value]")
+	f(`{"message":"line <i>"}`, "count() / window_size()")
+}
+
+func TestRemedyIsKeptOnlyIfItHelps(t *testing.T) {
+	const value, guess = `{"ts":<ms>,"v":<x>}`, "time: {field: ts, unit: ms}"
+	wrongUnit := []finding.Finding{finding.New(finding.WrongTimeUnit, "the unit is wrong")}
+	text, left := proposed(t, func(text string) ([]finding.Finding, error) {
+		if strings.Contains(text, guess) {
+			return wrongUnit, nil
+		}
+		return nil, nil
+	}, value)
+	if strings.Contains(text, guess) || len(left) > 0 {
+		t.Errorf("want Kafka's timestamps and no finding, got %v for:\n%s", left, text)
+	}
+	text, left = proposed(t, func(string) ([]finding.Finding, error) { return wrongUnit, nil }, value)
+	if !strings.Contains(text, guess) || len(left) != 1 {
+		t.Errorf("want the first guess and its finding, got %v for:\n%s", left, text)
+	}
+}
+
+func TestRecordsThatTeachNothing(t *testing.T) {
+	for value, want := range map[string]string{
+		"":                        "are all tombstones",
+		"\x08\x1b[2J":             `one begins with "\b\x1b[2J"`,
+		"\x00\x00\x00\x01\x00abc": "no registry is configured. Set --source-registry",
+	} {
+		if _, err := sampleOf(t, value); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: got %v, want %s", value, err, want)
+		}
+	}
+}
+
+// meters returns 60 records of three meters, whose readings are far apart.
+func meters(format string) (values []string) {
+	for i := range 60 {
+		values = append(values, strings.NewReplacer("<kwh>", fmt.Sprint(float64(1000*(i%3))+float64(i)/8), "<n>", fmt.Sprint(i/3)).Replace(format))
+	}
+	return values
+}
+
+// repeating returns records of which every tenth is sent twice.
+func repeating(format string) (values []string) {
+	for i := range 60 {
+		n := i - (i+1)/10
+		values = append(values, strings.NewReplacer("<n>", fmt.Sprint(n), "<d>", fmt.Sprint(n%3), "<t>", fmt.Sprint(1767268000+n/3)).Replace(format))
+	}
+	return values
+}
+
+func TestCountersConstantsAndRepeats(t *testing.T) {
+	f := func(values []string, want ...string) {
+		t.Helper()
+		text, _ := proposed(t, func(string) ([]finding.Finding, error) { return nil, nil }, values...)
+		for _, part := range want {
+			if part, not := strings.CutPrefix(part, "!"); strings.Contains(text, part) == not {
+				t.Errorf("%s is %v in:\n%s", part, not, text)
+			}
+		}
+	}
+	f(meters(`{"site":"a","meter":"m<g>","ts":<ms>,"kwh":<kwh>,"watts":<x>,"fw":1.2,"lat":52.<g>5,"solar":0}`),
+		"series: [meter]", `increase_kwh: "increase(kwh)"`, "fields: [watts, solar]", "do not change: lat.", "versions: fw.", "!unique")
+	f(meters(`{"line":"l<g>","made":"<kwh>"}`), "series: [line]", `"increase(made)"`, "!operations", "!per_second")
+	f(meters(`{"made":<i>,"temp":<i>.5}`), `"increase(made)"`, "!series:", "fields: [temp]")
+	f(meters(`{"meter":"m<i>","kwh":<kwh>}`), "!aggregates:", "may be counters", "fields: [kwh]")
+	f(meters(`{"meter":"m<g>","kwh":<x>}`), "!increase", "!series")
+	f(meters(`power,meter=m<g> kwh=<kwh>,watts=<x>`), `"increase(kwh)"`, "exclude_fields: [kwh]", "!series:")
+	f(meters(`mem,host=h<g> total=800<g>i,used=<x>`), "!may be counters", "!increase")
+	f(meters(`power,meter=m<g> total_kwh=800<g>,watts=<x>`), "may be counters") // The meters may be idle.
+	f(meters(`http,host=h<i> total=<kwh>`), "may be counters")
+	f([]string{`{"v":1.5}`}, "fields: [v]", "!unique")
+
+	f(repeating(`{"device":"d<d>","ts":<t>,"v":-<n>.5,"received":<ms>}`), "unique: [device, $time]", "has 6 duplicates")
+	f(repeating(`{"host":"h<d>","request_id":"r<n>","ts":<t>,"v":-<n>.5}`), "unique: [request_id]", "group_by: host", "!request_id (")
+	f(repeating(`{"host":"h<d>","messageId":<n>,"ts":<t>,"v":-<n>.5}`), "unique: [host, messageId]", "!messageId (")
+	f(repeating(`{"request_id":"r<n>","v":<x>}`), "!unique", "!group_by: request_id") // A request has several events.
+	f(repeating(`{"event_id":"e<d>","v":<x>}`), "group_by: event_id")
+	f(repeating(`{"order_id":"o<n>","v":-<n>.5}`), "unique: [order_id]")
+	f(repeating(`{"device":"d<d>","ts":<t>,"v":<x>}`), "!unique") // these are other readings of the same second
+	f(repeating(`{"v":-<n>.5}`), "!unique")
+}

@@ -1,0 +1,118 @@
+package initspec
+
+// This file reads the last records of a topic, or says why it cannot be a source.
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/format"
+	"github.com/aggrun/aggrun/pipeline/registry"
+	"github.com/aggrun/aggrun/spec"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// The size of a sample.
+const (
+	sampleRecords = 500
+	sampleBytes   = 8 << 20
+)
+
+// Sample is the last records of a topic, as plain data.
+type Sample struct {
+	topic     string
+	taken     time.Time
+	retention time.Duration // 0: for ever
+	encoding
+	schemas    []*format.Schema
+	order      map[string]int // of the fields, by the names of their paths
+	rows       []row          // in the order of offsets within each partition
+	records    int
+	unreadable int // records of another encoding, or of none
+}
+
+// row is a record, or one of several objects in it.
+type row struct {
+	of     *kgo.Record
+	value  any
+	recent bool // every check of startup looks at its record
+}
+
+// Registries returns the registry with a name, or nil if it is not given.
+type Registries func(name string) (*registry.Client, error)
+
+// Read samples a topic.
+func Read(ctx context.Context, c *cluster.Client, registries Registries, topic string) (*Sample, error) {
+	if err := exists(ctx, c, topic); err != nil {
+		return nil, err
+	}
+	settings := c.Settings(ctx, []string{topic})[topic]
+	if settings.Err != nil {
+		return nil, settings.Err
+	}
+	if settings.Compacted() && settings.Lag() == 0 {
+		return nil, fmt.Errorf("topic %s is compacted (cleanup.policy=%s) with no compaction lag, so it cannot be a "+
+			"source. After a restart, aggrun rereads the records of open windows, and compaction may have removed "+
+			"them. Set its min.compaction.lag.ms, or use a topic with cleanup.policy=delete, which is the only way on "+
+			"services that do not offer this setting, such as MSK Serverless", topic, settings.Value[cluster.CleanupPolicy])
+	}
+	tail := c.Tails(ctx, []string{topic}, sampleRecords)[topic]
+	if tail.Err != nil {
+		return nil, tail.Err
+	}
+	if len(tail.Records) == 0 {
+		return nil, fmt.Errorf("topic %s has no committed records to infer a spec from. Produce some records, and try again", topic)
+	}
+	s := &Sample{topic: topic, taken: time.Now(), order: map[string]int{}}
+	s.retention, _ = settings.Whole()
+	return s, s.decode(ctx, registries, newest(tail), tail.Last(cluster.TailLeast))
+}
+
+func exists(ctx context.Context, c *cluster.Client, topic string) error {
+	list, err := c.List(ctx, 0)
+	if err != nil {
+		return cluster.Denied(err, "list topics")
+	}
+	if _, ok := list[topic]; ok {
+		return nil
+	}
+	if strings.ContainsAny(topic, "*?[") {
+		return fmt.Errorf("%q is a pattern, but init needs a single topic. Name one matching topic, and then put the "+
+			"pattern in the generated spec", topic)
+	}
+	missing, errs := c.Missing(ctx, []string{topic})
+	if err := cmp.Or(errs[topic], missing[topic]); denied(err) {
+		return err
+	}
+	if near := spec.Suggest(topic, list.Names()); near != "" {
+		return fmt.Errorf("topic %q does not exist (did you mean %s?)", topic, near)
+	}
+	return fmt.Errorf("topic %q does not exist: check the spelling and the brokers", topic)
+}
+
+func denied(err error) bool { return errors.Is(err, kerr.TopicAuthorizationFailed) }
+
+// newest returns as many of the last records as fit into a sample.
+func newest(tail *cluster.Tail) []*kgo.Record {
+	size := func(r *kgo.Record) int { return len(r.Value) }
+	records := tail.Records
+	for few := int64(sampleRecords / 2); few > 0 && sum(records, size) > sampleBytes; few /= 2 {
+		if fewer := tail.Last(few); len(fewer) > 0 {
+			records = fewer
+		}
+	}
+	return records
+}
+
+func sum[T any](all []T, of func(T) int) (total int) {
+	for _, one := range all {
+		total += of(one)
+	}
+	return total
+}

@@ -1,0 +1,176 @@
+package initspec
+
+// This file recognizes times, and chooses the event time.
+
+import (
+	"math"
+	"regexp"
+	"slices"
+	"time"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/timestring"
+	"github.com/aggrun/aggrun/pipeline/internal/format"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// timing is what a column holds of times.
+type timing struct {
+	isTime bool
+	unit   spec.TimeUnit // "": the values say it themselves
+	stamps []stamp       // of the cells that are plausible times
+}
+
+// stamp is the time of a row.
+type stamp struct {
+	partition int32
+	at        time.Time
+}
+
+// eventTime is the choice of the event time.
+type eventTime struct {
+	timeField  string // "": the record's timestamp
+	timeUnit   spec.TimeUnit
+	stamps     []stamp
+	times      map[*row]time.Time // in timeField
+	otherTimes []string
+}
+
+var (
+	timeName    = regexp.MustCompile(`(^| )(t|ts|at|on|when|utc|tai|epoch|unix|millis|created|updated|modified|seen)( |$)|time|stamp|date`)
+	onlyTime    = regexp.MustCompile(`^(time|timestamp|ts|date|datetime)$`)
+	ofEvent     = regexp.MustCompile(`^(t|ts|time|timestamp|datetime)( (s|ms|us|ns|utc))?$|event|measur|observ|sampl|record|occur|read`)
+	ofTransport = regexp.MustCompile(`receiv|rcv|ingest|insert|process|publish|creat|kafka|efd|sync|load`)
+	ofFuture    = regexp.MustCompile(`expir|due|next|until|deadline|birth|boot|install`)
+)
+
+// units are in the order of their size. Plausible times are so close together that only one unit fits.
+var units = []struct {
+	name spec.TimeUnit
+	ns   float64
+}{{"s", 1e9}, {"ms", 1e6}, {"us", 1e3}, {"ns", 1}}
+
+// The range of plausible times, in ns: from 1990 to 2100.
+const earliest, latest = 631152000e9, 4102444800e9
+
+// time reads a cell as a plausible time.
+func (v cell) time() (at time.Time, unit spec.TimeUnit, ok bool) {
+	if math.IsNaN(v.number) {
+		ns, err := format.TimeOfText([]byte(v.text))
+		return time.Unix(0, ns), "", err == nil
+	}
+	if ns, ok := timestring.Digits(int64(v.number)); ok && ns >= earliest && ns < latest {
+		return time.Unix(0, ns), "", true
+	}
+	for _, u := range units {
+		if ns := v.number * u.ns; ns >= earliest && ns < latest {
+			return time.Unix(0, int64(ns)), u.name, true
+		}
+	}
+	return at, "", false
+}
+
+// readTimes reads a column as times. Large counters can look like them, so numbers also need the name
+// or the type of a time, or have to be near the timestamps of their records.
+func (c *column) readTimes(s *Sample) (t timing) {
+	by, near := map[spec.TimeUnit][]stamp{}, 0
+	for _, v := range c.cells {
+		at, unit, ok := v.time()
+		if !ok {
+			continue
+		}
+		if by[unit] = append(by[unit], stamp{v.row.of.Partition, at}); len(by[unit]) > len(by[t.unit]) {
+			t.unit = unit
+		}
+		if v.row.of.Timestamp.Sub(at).Abs() < 24*time.Hour {
+			near++
+		}
+	}
+	t.stamps = by[t.unit]
+	typed := slices.ContainsFunc(s.schemas, func(schema *format.Schema) bool { return schema.AreTimes([]string{c.path.join("[0]")}) })
+	if typed {
+		t.unit = ""
+	}
+	mostly := func(n int) bool { return 2*n > len(c.cells) }
+	t.isTime = typed || c.path.says(onlyTime) || mostly(len(t.stamps)) && (mostly(c.words) || mostly(near) || c.path.says(timeName))
+	return t
+}
+
+// Limits of an event time.
+const (
+	mostRows    = 0.95            // have to have one, since the others are bad records
+	maxAhead    = 5 * time.Minute // the default of max_future
+	maxDisorder = time.Hour       // with more, it is no time of the event, such as a date of birth
+)
+
+func (p *proposal) chooseTime() {
+	for _, r := range p.rows {
+		p.stamps = append(p.stamps, stamp{r.of.Partition, r.of.Timestamp})
+	}
+	if p.hasSeries() {
+		if c := p.byName[spec.OwnTime]; c != nil && len(c.stamps) > 0 {
+			p.takeTime(spec.OwnTime, c)
+		}
+		return
+	}
+	best := math.MinInt
+	for _, c := range p.columns {
+		name, ok := p.reference(c)
+		if !ok || c.role != moment {
+			continue
+		}
+		p.otherTimes = append(p.otherTimes, name)
+		if score := p.timeScore(c); score > best && p.suitsAsTime(c) {
+			best = score
+			p.takeTime(name, c)
+		}
+	}
+	p.otherTimes = slices.DeleteFunc(p.otherTimes, func(name string) bool { return name == p.timeField })
+}
+
+func (p *proposal) takeTime(name string, c *column) {
+	p.timeField, p.timeUnit, p.stamps, p.times = name, c.unit, c.stamps, map[*row]time.Time{}
+	for _, v := range c.cells {
+		if at, _, ok := v.time(); ok {
+			p.times[v.row] = at
+		}
+	}
+}
+
+func (p *proposal) suitsAsTime(c *column) bool {
+	usable, moves := 0, len(c.stamps) < 10
+	for _, s := range c.stamps {
+		if s.at.Sub(p.taken) < maxAhead {
+			usable++
+		}
+		moves = moves || !s.at.Equal(c.stamps[0].at) && s.at.Unix()%86400 != 0
+	}
+	share := p.coverage(c) * float64(usable) / float64(max(len(c.cells), 1))
+	return !p.has(kafkaTime) && moves && share >= mostRows && disorder(c.stamps) <= maxDisorder && p.takes(c, stream.Time) && !c.path.says(ofFuture)
+}
+
+// timeScore prefers the time of the measurement to those of its transport, and that of a row to that of
+// its envelope.
+func (p *proposal) timeScore(c *column) int {
+	score := 4 * c.path.shared(p.within)
+	switch {
+	case c.path.says(ofTransport):
+		score -= 2
+	case c.path.says(ofEvent):
+		score++
+	}
+	return score
+}
+
+// disorder returns how far most rows are behind the newest one before them in their partition, at most.
+func disorder(stamps []stamp) time.Duration {
+	newest, behind := map[int32]time.Time{}, []time.Duration{0}
+	for _, s := range stamps {
+		if s.at.After(newest[s.partition]) {
+			newest[s.partition] = s.at
+		}
+		behind = append(behind, newest[s.partition].Sub(s.at))
+	}
+	slices.Sort(behind)
+	return behind[int(mostRows*float64(len(behind)))]
+}

@@ -1,0 +1,138 @@
+package plan
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/internal/report/words"
+	"github.com/aggrun/aggrun/internal/specfields"
+	"github.com/aggrun/aggrun/pipeline/internal/export/postgres"
+)
+
+// This file says whether an export could write to its tables, and what it would do to them. exportchanges.go has what a
+// change leaves in them.
+
+// checkExport runs after the pipeline has been described. An export only reads the results, so even its errors do not
+// mean that startup would refuse the pipeline, or that the results change.
+func (c *change) checkExport() {
+	tables := c.next.exportTables()
+	c.reportUnchecked()
+	for _, t := range tables {
+		if !t.isUnnamed {
+			c.checkTable(t)
+		}
+	}
+	c.checkLoadedSinks(tables)
+	c.checkExportChanges(tables)
+}
+
+func (c *change) reportUnchecked() {
+	failure := c.next.export.failure
+	if failure == nil {
+		return
+	}
+	f := finding.New(finding.ExportUnchecked, "The tables of pipeline %s in database %s were not checked: %s",
+		c.name(), c.next.Spec.Export.To, explanation(failure))
+	if c.same {
+		f = as(finding.Note, f)
+	}
+	c.report(f, "export")
+}
+
+// reportOn adds a finding about a table. If each topic has a table of its own, the report can merge those of many.
+func (c *change) reportOn(t *exportTable, f finding.Finding) {
+	if c.next.hasTablePerTopic() {
+		f = f.On(t.topics[0].name)
+	}
+	c.report(f, "export")
+}
+
+func (c *change) checkTable(t *exportTable) {
+	const blocked = "Pipeline %s could not export to table %s: %s"
+	if err := t.name.Check(); err != nil {
+		c.reportOn(t, finding.New(finding.ExportBlocked, blocked, c.name(), t.name, explanation(err)))
+		return
+	}
+	survey := c.next.export.surveys[t.name]
+	if survey.Obstacle != nil {
+		c.reportOn(t, finding.New(finding.ExportBlocked, blocked, c.name(), t.name, explanation(survey.Obstacle)))
+	}
+	if len(survey.Grants) > 0 {
+		sql := lines(survey.Grants)
+		if survey.IsPartial {
+			sql += "\n-- Then plan again, because the table can be checked only with this privilege."
+		}
+		c.reportOn(t, finding.New(finding.ExportDenied, "The role of database %s lacks privileges that the export to table %s "+
+			"needs. If the workers use the same role, run:\n%s", c.next.Spec.Export.To, t.name, sql))
+	}
+	c.reportStatements(t, survey)
+}
+
+func (c *change) reportStatements(t *exportTable, survey postgres.Survey) {
+	if len(survey.Statements) == 0 {
+		return
+	}
+	sql := lines(survey.Statements)
+	for _, doubt := range t.doubts[:min(len(t.doubts), 2)] {
+		sql += "\n" + strings.TrimSuffix(comment(doubt), "\n")
+	}
+	if c.next.Spec.Export.Create {
+		c.reportOn(t, finding.New(finding.ExportStatements, "To export to table %s, pipeline %s will run this in database %s:\n%s",
+			t.name, c.name(), c.next.Spec.Export.To, sql))
+		return
+	}
+	c.reportOn(t, finding.New(finding.ExportBlocked, "Pipeline %s could not export to table %s, because export.create is false. "+
+		"Run this in database %s first:\n%s", c.name(), t.name, c.next.Spec.Export.To, sql))
+}
+
+// lines joins SQL statements, and shortens a long list.
+func lines(statements []string) string {
+	const most = 10
+	if len(statements) <= most {
+		return strings.Join(statements, "\n")
+	}
+	return strings.Join(statements[:most], "\n") + "\n-- and " + words.Plural(len(statements)-most, "more statement") + " like these"
+}
+
+// checkLoadedSinks warns of sinks that are about to be loaded into a table, and no longer have all their results.
+func (c *change) checkLoadedSinks(tables []*exportTable) {
+	var compacted, trimmed []string
+	for _, t := range tables {
+		for _, sink := range t.sinks {
+			switch {
+			case !c.loads(t, sink):
+			case slices.Contains(c.next.export.compacted, sink):
+				compacted = append(compacted, sink)
+			case slices.Contains(c.next.export.trimmed, sink):
+				trimmed = append(trimmed, sink)
+			}
+		}
+	}
+	target := specfields.Text(c.next.Spec, "export.table")
+	if len(compacted) > 0 {
+		c.report(finding.New(finding.ExportIncomplete, "Table %s will lack earlier windows, because it is loaded from %s, "+
+			"where compaction keeps only the last result of each group. Turn compaction off, and then backfill the windows "+
+			"that you need.", target, list(compacted)), "export")
+	}
+	if len(trimmed) > 0 {
+		c.report(finding.New(finding.ExportIncomplete, "Table %s will lack the oldest results, because it is loaded from %s, "+
+			"where retention has already removed some. If the source still has their records, restore them after the "+
+			"deployment with `%s`.", target, list(trimmed), c.commands(c.next).Backfill("earliest", "now", "--only-missing")), "export")
+	}
+}
+
+// loads reports whether a sink is known to be exported to a table for the first time.
+func (c *change) loads(t *exportTable, sink string) bool {
+	if survey := c.next.export.surveys[t.name]; survey.HasSinks {
+		return !slices.Contains(survey.Sinks, sink)
+	}
+	if c.base == nil {
+		return c.hasBase() || c.next.deployed == nil
+	}
+	if c.same {
+		return false
+	}
+	old := c.formerTable(t)
+	return old == nil || !slices.Contains(old.sinks, sink)
+}

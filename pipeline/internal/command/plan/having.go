@@ -1,0 +1,58 @@
+package plan
+
+import (
+	"slices"
+
+	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/internal/specfields"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/startup/localrun"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file checks having and top, which decide which results a sink gets.
+
+// checkHaving reports a change of having or top that is more than another spelling.
+func (c *change) checkHaving(sinks []string) {
+	check := func(path, old, next string) {
+		if old != next {
+			c.report(finding.New(finding.ValuesChanged, "The setting %s changes from %s to %s, which affects which "+
+				"results are written to %s. This also applies to the windows that are open now.",
+				path, shown(old), shown(next), list(sinks)), path)
+		}
+	}
+	old := c.base.Spec
+	next := c.next.Spec
+	check("having", meaning(spec.Source{}, old.Having), meaning(spec.Source{}, next.Having))
+	check("top", topMeaning(old.Top), topMeaning(next.Top))
+}
+
+// topMeaning leaves out top.rank, which is reported like any other field of the results.
+func topMeaning(top *spec.Top) string {
+	if top == nil {
+		return ""
+	}
+	return specfields.TopText(&spec.Top{N: top.N, By: meaning(spec.Source{}, top.By), Per: top.Per, Ties: top.Ties})
+}
+
+func (v *version) leavesOutResults() bool { return planner.Open(v.Plan).LeavesOutResults() }
+
+// unknownResultNames compares the names in having and top.by with the schemas of the topics. If there are recent
+// records, their trial does that instead.
+func (v *version) unknownResultNames() []finding.Finding {
+	if !v.leavesOutResults() {
+		return nil
+	}
+	var names []string
+	for _, topics := range v.bySink() {
+		out, err := v.output(topics, v)
+		if err != nil || slices.ContainsFunc(topics, func(t *topic) bool { return !t.known() }) {
+			return nil
+		}
+		names = append(names, columnNames(columnsOf(out))...)
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	return localrun.UnknownNames(v.Plan, names)
+}

@@ -1,0 +1,48 @@
+package plan
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/aggrun/aggrun/internal/report/finding"
+)
+
+func TestManyTopicsGiveOneFinding(t *testing.T) {
+	c := &change{}
+	for i := range 10_000 {
+		topic := fmt.Sprintf("t%04d", i)
+		c.state = append(c.state, finding.New(finding.SchemaForeign, "Topic %s is odd.", topic).On(topic))
+	}
+	c.state = append(c.state, finding.New(finding.SinkShared, "A.").On("a"), finding.New(finding.SinkShared, "B.").On("b"))
+	r := &review{changes: []*change{c}}
+	const want = "[warning[schema-foreign]: Topic t0000 is odd. There are 10,000 topics like this, including t0000, " +
+		"t0001, t0002. warning[sink-shared]: A. warning[sink-shared]: B.]"
+	if got := fmt.Sprint(r.report().Findings); got != want {
+		t.Errorf("got %.500s", got)
+	}
+
+	// The only topic that the base does not have must still fail --strict.
+	c.demote(among(slices.Clone(c.state[1:])))
+	if got := r.report().Findings; len(got) != 4 || got[0].String() != "warning[schema-foreign]: Topic t0000 is odd." {
+		t.Errorf("got %.500s", fmt.Sprint(got))
+	}
+}
+
+func TestOnlyFindingsThatSayTheSameAreMerged(t *testing.T) {
+	topics := []string{"a", "dome", "mast", "site.wind", "t5", "roof"}
+	fields := []string{"x", "y", "value0", "value1", "speed", "time"}
+	var different, alike change
+	for i, topic := range topics {
+		different.state = append(different.state, finding.New(finding.SchemaForeign, "Topic %s lacks field %s.", topic, fields[i]).On(topic))
+		alike.state = append(alike.state, finding.New(finding.SchemaForeign,
+			"Schema %d of subject %s-aggregated-value does not suit topic %s.", 7*i, topic, topic).On(topic))
+	}
+	if got := (&review{changes: []*change{&different}}).report().Findings; len(got) != len(topics) {
+		t.Errorf("got %v", got)
+	}
+	got := (&review{changes: []*change{&alike}}).report().Findings
+	if len(got) != 1 || len(got[0].Attrs) != 2 || len(got[0].Attrs[1].([]string)) != len(topics) {
+		t.Errorf("got %v with the attributes %v", got, got[0].Attrs)
+	}
+}

@@ -1,0 +1,198 @@
+package plan
+
+import (
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/aggrun/aggrun/internal/commandapi/planapi"
+	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/internal/report/words"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file judges what a version has made of recent records.
+
+// wantsMoreRecords reports whether a pipeline that may have changed has a warning that rare records would lift.
+func (c *change) wantsMoreRecords() bool {
+	if c.next == nil || c.same || c.next.sample == nil || c.next.deployed != nil && c.next.deployed.isOf(c.next) {
+		return false
+	}
+	s := c.next.sample
+	return s.Used == 0 && s.Filtered > 0 || len(c.next.alwaysNull()) > 0
+}
+
+// sampleFindings judges the sample of v. Bad records are judged by checkBadRecords.
+func (v *version) sampleFindings() (found []finding.Finding) {
+	s, source := v.sample, v.Spec.Sources[0]
+	switch {
+	case v.stopped != nil:
+		return []finding.Finding{finding.New(finding.WouldStop, "Recent records would stop the pipeline: %s",
+			words.Stop(v.stopped.Error())).At(v.Spec, "")}
+	case s == nil || s.Records() == 0:
+		return v.unknownResultNames()
+	case s.Bad > 0 && v.Spec.OnError == spec.OnErrorFail && v.deployed == nil:
+		found = append(found, finding.New(finding.WouldStop, "The pipeline would stop, because on_error is fail and %s",
+			v.badText()).At(v.Spec, "on_error"))
+	}
+	switch {
+	case v.startupSays(finding.StandingBy, finding.NoResults):
+	case s.Used == 0 && s.Bad > s.Filtered:
+		found = append(found, finding.New(finding.OnlyBadRecords, "Pipeline %s cannot use any recent record: %s",
+			v.Spec.Name, v.badText()).On(s.FirstBad.Partition.Topic).At(v.Spec, v.badPath()))
+	case s.Used == 0:
+		found = append(found, finding.New(finding.NoResults, "Pipeline %s would write nothing, because it filters out "+
+			"all of the last %s. Check the where condition.",
+			v.Spec.Name, words.Count(s.Records(), "record")).At(v.Spec, source.Path+".where"))
+	default:
+		found = slices.Concat(found, v.silentSources(), v.lateRecords())
+	}
+	found = append(found, s.Symptoms...) // Keys that a lookup table lacks may be why all records are filtered out.
+	for _, null := range v.alwaysNull() {
+		path, _ := v.definition(null)
+		what := null.name
+		if null.op != "" {
+			what = "every statistic of " + null.field.Name
+			if path == v.Spec.Sources[null.source].Path+".map" {
+				path = v.Spec.Sources[null.source].Path + ".fields"
+			}
+		}
+		found = append(found, finding.New(finding.AlwaysNull, "In a trial with recent records, %s is null in all "+
+			"results. Check the field names and the formula.", what).At(v.Spec, path))
+	}
+	return found
+}
+
+// startupSays reports whether the checks of startup have a finding with one of the codes.
+func (v *version) startupSays(codes ...finding.Code) bool {
+	return slices.ContainsFunc(v.findings, func(f finding.Finding) bool { return slices.Contains(codes, f.Code) })
+}
+
+// silentSources finds sources that give no result while others do, and topics that have only bad records.
+func (v *version) silentSources() (found []finding.Finding) {
+	used, filtered := make([]int64, len(v.Spec.Sources)), make([]int64, len(v.Spec.Sources))
+	for _, t := range v.topics {
+		fates := v.sample.Topics[t.name]
+		used[t.source], filtered[t.source] = used[t.source]+fates.Used, filtered[t.source]+fates.Filtered
+	}
+	for i, s := range v.Spec.Sources {
+		if used[i] == 0 && filtered[i] > 0 {
+			found = append(found, finding.New(finding.NoResults, "The source %s adds nothing to the results, "+
+				"because it filters out all of its last %s. Check its where condition.",
+				s.Path, words.Count(filtered[i], "record")).At(v.Spec, s.Path+".where"))
+		}
+	}
+	return found
+}
+
+func (v *version) badText() string {
+	s := v.sample
+	return fmt.Sprintf("%d of the last %s cannot be used, such as offset %d of topic %s, partition %d: %s",
+		s.Bad, words.Count(s.Records(), "record"), s.FirstBad.Offset, s.FirstBad.Partition.Topic, s.FirstBad.Partition.ID,
+		words.Stop(s.FirstBad.Reason))
+}
+
+// badPath returns the source of the first bad record.
+func (v *version) badPath() string {
+	source, _ := v.SourceOf(v.sample.FirstBad.Partition.Topic)
+	return v.Spec.Sources[source].Path
+}
+
+// checkBadRecords warns of bad records that the change causes. A few are normal in many topics.
+func (c *change) checkBadRecords() {
+	s := c.next.sample
+	if s == nil || s.Bad == 0 || c.next.startupSays(finding.StandingBy) || s.Used == 0 && s.Bad > s.Filtered {
+		return
+	}
+	f := finding.New(finding.BadRecords, "%s", c.next.badText()).On(s.FirstBad.Partition.Topic).At(c.next.Spec, c.next.badPath())
+	switch {
+	case c.base != nil && c.base.sample != nil && s.Bad > c.base.sample.Bad:
+		c.findings = append(c.findings, f)
+	case c.base == nil && 10*s.Bad >= s.Records():
+		c.state = append(c.state, f)
+	default:
+		c.state = append(c.state, as(finding.Note, f))
+	}
+}
+
+// alwaysNull returns the columns that the spec asks for by name, and that have no value in any sink:
+// aggregates, and one column for each listed or derived field none of whose operations has a value.
+func (v *version) alwaysNull() (found []column) {
+	hasValue := map[string]bool{}
+	mixed := false
+	for _, sink := range v.sample.Sinks {
+		mixed = mixed || sink.Mixed && len(sink.Results) > 0
+		if len(sink.Results) > 0 {
+			for _, name := range without(sink.Names, sink.AlwaysNull()) {
+				hasValue[name] = true
+			}
+		}
+	}
+	if !mixed || slices.ContainsFunc(v.topics, func(t *topic) bool { return v.sample.Topics[t.name].Used == 0 }) && len(v.Spec.Sources) > 1 {
+		return nil // a source has had no chance to give a value
+	}
+	for _, a := range v.Spec.Aggregates {
+		if !hasValue[a.Name] {
+			found = append(found, column{name: a.Name})
+		}
+	}
+	return append(found, v.nullFields(hasValue)...)
+}
+
+// nullFields returns a column of each field that the spec names, if its operations have no value.
+// Counts do not tell: they are 0 then.
+func (v *version) nullFields(hasValue map[string]bool) (found []column) {
+	empty := v.Empty()
+	for source := range v.Spec.Sources {
+		listed := v.Select(source, nil, func(path string) (stream.Field, bool) { return stream.Field{Path: path}, true })
+		for _, f := range slices.Concat(v.NewLayout(source).Fields, listed) {
+			var nullable []column
+			for i, op := range v.Operations {
+				if math.IsNaN(empty[i]) {
+					nullable = append(nullable, column{v.naming().Of(op.Name, f.Name), op.Name, f, source})
+				}
+			}
+			if len(nullable) > 0 && !slices.ContainsFunc(nullable, func(c column) bool { return hasValue[c.name] }) {
+				found = append(found, nullable[0])
+			}
+		}
+	}
+	return found
+}
+
+func (c *change) describeSample() {
+	s := c.next.sample
+	if s == nil {
+		return
+	}
+	c.entry.Sample = &planapi.Sample{Used: s.Used, Filtered: s.Filtered, Duplicate: s.Duplicate, Bad: s.Bad, Results: s.Results()}
+	if c.entry.Action == planapi.Keep {
+		return
+	}
+	if s.Records() == 0 {
+		c.detail("sample", "no records to try")
+		return
+	}
+	text := fmt.Sprintf("last %s: %d used", words.Count(s.Records(), "record"), s.Used)
+	if s.Filtered > 0 {
+		text += fmt.Sprintf(", %d filtered", s.Filtered)
+	}
+	if s.Duplicate > 0 {
+		text += ", " + words.Count(s.Duplicate, "duplicate")
+	}
+	if s.Late > 0 {
+		text += fmt.Sprintf(", %d late", s.Late)
+	}
+	if s.Bad > 0 {
+		text += fmt.Sprintf(", %d bad", s.Bad)
+	}
+	text += ", " + words.Count(s.Results(), "result")
+	if s.LeftOut > 0 {
+		text += fmt.Sprintf(", %d more left out by having or top", s.LeftOut)
+	}
+	if c.base != nil && c.base.sample != nil && (c.base.sample.Used != s.Used || c.base.sample.Results() != s.Results()) {
+		text += fmt.Sprintf(" (before: %d used, %s)", c.base.sample.Used, words.Count(c.base.sample.Results(), "result"))
+	}
+	c.detail("sample", "%s", text)
+}

@@ -1,0 +1,38 @@
+package plan
+
+import (
+	"errors"
+	"path/filepath"
+
+	"github.com/aggrun/aggrun/pipeline/internal/format/formats"
+	"github.com/aggrun/aggrun/pipeline/internal/startup/preflight"
+	"github.com/aggrun/aggrun/pipeline/internal/startup/schemafiles"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file turns the folder of --schemas into topics that the checks of startup can look at.
+
+var avroFile = formats.Of(spec.FormatAvro).Extension
+
+const jsonFile = schemafiles.ExamplesExtension
+
+type schemaFiles map[string]preflight.Described
+
+// readSchemaFiles fails for any wrong file of Avro or of examples. A file of another format may be there
+// for another purpose, as an import is, so its error counts only if a spec reads its topic.
+func readSchemaFiles(dir string) (schemaFiles, error) {
+	folder, err := schemafiles.OpenFlag(dir)
+	if err != nil {
+		return nil, err
+	}
+	files := schemaFiles{}
+	var errs []error
+	for _, topic := range folder.Topics() {
+		file, err := folder.Describe(topic)
+		files[topic] = preflight.Described{Name: topic, Schemas: file.Schemas(), Values: file.Examples, Err: err}
+		if kind := filepath.Ext(file.Path); kind == avroFile || kind == jsonFile {
+			errs = append(errs, err)
+		}
+	}
+	return files, errors.Join(errs...)
+}

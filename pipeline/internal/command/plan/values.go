@@ -1,0 +1,155 @@
+package plan
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/internal/specfields"
+	"github.com/aggrun/aggrun/pipeline/internal/startup/localrun"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file finds result fields that keep their names, but not their meaning.
+
+// checkValues compares how the fields that both versions have are computed.
+func (c *change) checkValues(sinks []string, kept []both) {
+	differences, compared := c.differences(sinks)
+	if len(differences) > 0 {
+		c.detail("values", "%s", differencesText(differences))
+	}
+	v := valueChanges{c, sinks, differences, compared}
+	for _, pair := range c.pairSources() {
+		v.checkSource(pair[0], pair[1])
+	}
+	old, next := c.base.Spec, c.next.Spec
+	if len(next.Operations) > 0 && len(old.Operations) > 0 {
+		v.check("min_sample_size", fmt.Sprint(old.MinSample), fmt.Sprint(next.MinSample), nil)
+		v.check("small_sample", string(old.SmallSample), string(next.SmallSample), nil)
+	}
+	v.checkColumns(kept)
+	if len(differences) > 0 && !slices.ContainsFunc(c.findings, func(f finding.Finding) bool { return f.Severity > finding.Note }) {
+		c.report(finding.New(finding.ValuesChanged, "Recent records give different results with this change: %s.",
+			differencesText(differences)), "")
+	}
+}
+
+// valueChanges reports the settings that change values.
+type valueChanges struct {
+	*change
+	sinks       []string
+	differences []localrun.Difference
+	compared    bool // both versions were tried on recent records
+}
+
+// pairSources returns the sources of the base and of the next version that read the same topic.
+func (c *change) pairSources() (pairs [][2]spec.Source) {
+	seen := map[[2]int]bool{}
+	for _, t := range c.next.topics {
+		if source, ok := c.base.sourceOf(t); ok && !seen[[2]int{source, t.source}] {
+			seen[[2]int{source, t.source}] = true
+			pairs = append(pairs, [2]spec.Source{c.base.Spec.Sources[source], c.next.Spec.Sources[t.source]})
+		}
+	}
+	return pairs
+}
+
+func (v valueChanges) checkSource(old, next spec.Source) {
+	v.check(next.Path+".where", meaning(old, old.Where), meaning(next, next.Where), nil)
+	v.check(next.Path+".unique", uniqueMeaning(old), uniqueMeaning(next), nil)
+	v.check(next.Path+".time", timeMeaning(old), timeMeaning(next), nil)
+	v.check(next.Path+".within", old.Within, next.Within, nil)
+	v.check(next.Path+".key", string(old.Key), string(next.Key), nil)
+	v.check(next.Path+".format", specfields.FormatText(old.Format), specfields.FormatText(next.Format), nil)
+	if old.Schema != nil && next.Schema != nil {
+		v.check(next.Path+".format.message", old.Schema.Message, next.Schema.Message, nil)
+	}
+	v.check(next.Path+".registry", old.Registry, next.Registry, nil)
+}
+
+// checkColumns reports each aggregate, and each field with operations, whose definition changes.
+func (v valueChanges) checkColumns(kept []both) {
+	type change struct{ path, old, next string }
+	var order []change
+	names := map[change][]string{}
+	for _, k := range kept {
+		_, old := v.base.definition(k.old)
+		path, next := v.next.definition(k.next)
+		if k.old.op != k.next.op {
+			old, next = v.base.asAggregate(k.old, old), v.next.asAggregate(k.next, next)
+			if k.old.op != "" && k.next.op != "" { // sink.fields does not have the operation
+				path = "operations"
+			}
+		}
+		if key := (change{path, old, next}); old != next {
+			if names[key] == nil {
+				order = append(order, key)
+			}
+			names[key] = append(names[key], k.next.name)
+		}
+	}
+	for _, key := range order {
+		v.check(key.path, key.old, key.next, without(names[key], nil))
+	}
+}
+
+// check reports a setting whose meaning changes. It affects some fields, or with nil all.
+func (v valueChanges) check(path, old, next string, fields []string) {
+	if old == next {
+		return
+	}
+	differences := slices.DeleteFunc(slices.Clone(v.differences), func(d localrun.Difference) bool { return fields != nil && !slices.Contains(fields, d.Name) })
+	f := finding.New(finding.ValuesChanged, "The setting %s changes from %s to %s, which affects the values in %s.",
+		path, shown(old), shown(next), list(v.sinks))
+	if fields != nil {
+		f.Message = fmt.Sprintf("The values of %s in %s will be computed from %s instead of %s, under the same name.",
+			list(fields), list(v.sinks), next, old)
+	}
+	switch {
+	case len(differences) > 0:
+		f.Message += " In recent records: " + differencesText(differences) + "."
+	case v.compared && v.base.sample.Used == v.next.sample.Used && v.base.sample.Results() == v.next.sample.Results():
+		f.Message += " Recent records give the same results."
+		if isRearranged(old, next) {
+			f.Severity = finding.Note
+		}
+	}
+	if v.base.sample != nil && v.base.sample.Used == 0 && v.next.sample != nil && v.next.sample.Used > 0 {
+		f.Severity = finding.Note // it fixes a pipeline that makes nothing
+	}
+	v.report(f, path)
+}
+
+// differences returns the fields whose values differ when both versions are tried on recent records.
+// compared is false if either has no results.
+func (c *change) differences(sinks []string) (all []localrun.Difference, compared bool) {
+	if c.base.sample == nil || c.next.sample == nil {
+		return nil, false
+	}
+	for _, sink := range sinks {
+		old, next := c.base.sample.Sinks[sink], c.next.sample.Sinks[sink]
+		if old == nil || next == nil || len(old.Results) == 0 || len(next.Results) == 0 {
+			continue
+		}
+		compared = true
+		for _, d := range next.Differences(old) {
+			if !slices.ContainsFunc(all, func(known localrun.Difference) bool { return known.Name == d.Name }) {
+				all = append(all, d)
+			}
+		}
+	}
+	return all, compared
+}
+
+// differencesText has an example of each of the first few fields.
+func differencesText(all []localrun.Difference) string {
+	const examples = 3
+	var parts []string
+	for i, d := range all {
+		if i < examples {
+			d.Name += " " + shortened(d.Old) + " -> " + shortened(d.New)
+		}
+		parts = append(parts, d.Name)
+	}
+	return list(parts)
+}

@@ -1,0 +1,210 @@
+package localrun
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/aggrun/aggrun/functions"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
+
+// This file names the values of results, and compares them.
+
+// Sink holds the results of one sink topic.
+type Sink struct {
+	Names   []string // of the values: count, the operations of the fields that the records had, the aggregates
+	Results []Result // in the order of their windows, within each shard
+	Mixed   bool     // some window had records of every source that has a topic in this sink
+
+	fields [][]stream.Field // by source
+	empty  []float64        // the operations of a field without a value
+}
+
+// Result is one group of one window.
+type Result struct {
+	Key        string
+	Start, End int64     // ns
+	Values     []float64 // by Sink.Names; NaN is null, a string or a list
+
+	texts map[int]string // the strings and lists in JSON, by their indexes in Values
+}
+
+// id leaves out the sink and the pause that ends a session, so that versions which differ in these can be compared.
+func (r Result) id() stream.ResultID {
+	return stream.IDOf(&stream.Result{Key: r.Key, Start: r.Start, End: r.End})
+}
+
+// newSinks returns the sinks of the batches, without results.
+func newSinks(plan *planner.Plan, batches []stream.Batch) map[string]*Sink {
+	sinks, of := map[string]*Sink{}, map[string][]*stream.Batch{}
+	for i := range batches {
+		for _, name := range plan.Sinks(batches[i].Partition.Topic) {
+			of[name] = append(of[name], &batches[i])
+		}
+	}
+	for name, batches := range of {
+		s := &Sink{fields: make([][]stream.Field, len(plan.Spec.Sources)), empty: plan.Empty(), Mixed: mixed(plan, batches)}
+		for _, b := range batches {
+			if source, _ := plan.SourceOf(b.Partition.Topic); len(b.Fields) > len(s.fields[source]) {
+				s.fields[source] = b.Fields // fields are only ever added
+			}
+		}
+		s.Names, sinks[name] = names(plan, s.fields), s
+	}
+	return sinks
+}
+
+func names(plan *planner.Plan, fields [][]stream.Field) []string {
+	all := []string{"count"}
+	for _, f := range slices.Concat(fields...) {
+		for _, op := range plan.Operations {
+			all = append(all, planner.Open(plan).Naming.Of(op.Name, f.Name))
+		}
+	}
+	for _, a := range plan.Spec.Aggregates {
+		all = append(all, a.Name)
+	}
+	if rank := planner.Open(plan).RankField(); rank != "" {
+		all = append(all, rank)
+	}
+	return all
+}
+
+// mixed reports whether one pane has rows of all sources of the batches. The last records of a
+// fast topic and of a slow one may share no window.
+func mixed(plan *planner.Plan, batches []*stream.Batch) bool {
+	if plan.Spec.Window.Spans != nil { // the trial has one span
+		return true
+	}
+	panes, windows := map[int]map[int64]bool{}, planner.Open(plan).Windows // by source
+	if gap := int64(plan.Spec.Window.Session); gap > 0 {
+		windows = stream.Windows{Size: gap, Advance: gap}
+	}
+	for _, b := range batches {
+		source, _ := plan.SourceOf(b.Partition.Topic)
+		if panes[source] == nil {
+			panes[source] = map[int64]bool{}
+		}
+		for _, at := range b.Times {
+			panes[source][windows.Pane(at)] = true
+		}
+	}
+	sources := map[int64]int{} // by pane
+	for _, of := range panes {
+		for pane := range of {
+			if sources[pane]++; sources[pane] == len(panes) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+func (s *Sink) add(r *stream.Result) {
+	values := append(make([]float64, 0, len(s.Names)), float64(r.Count))
+	for source, fields := range s.fields {
+		end := len(values) + len(fields)*len(s.empty)
+		if source < len(r.Fields) {
+			values = append(values, r.Fields[source]...)
+		}
+		for len(values) < end {
+			values = append(values, s.empty...)
+		}
+	}
+	texts := map[int]string{}
+	for i, text := range r.Strings {
+		if text != nil {
+			texts[len(values)+i] = string(stream.AppendJSONString(nil, text))
+		}
+	}
+	for i := range r.Lists {
+		if r.Items(i) != nil {
+			texts[len(values)+i] = listText(r.Items(i))
+		}
+	}
+	s.Results = append(s.Results, Result{Key: r.Key, Start: r.Start, End: r.End, Values: append(values, r.Aggregates...), texts: texts})
+}
+
+func listText(items []functions.Item) string {
+	texts := make([]string, len(items))
+	for i, item := range items {
+		texts[i] = numberText(item.Number)
+		if item.Text != nil {
+			texts[i] = string(stream.AppendJSONString(nil, item.Text))
+		}
+	}
+	return "[" + strings.Join(texts, ", ") + "]"
+}
+
+// numberText leaves out the last digits, which change if a formula is written in another order.
+func numberText(v float64) string {
+	if math.IsNaN(v) {
+		return "null"
+	}
+	return fmt.Sprintf("%.10g", v)
+}
+
+// shown returns the i-th value for a message.
+func (r Result) shown(i int) string { return cmp.Or(r.texts[i], numberText(r.Values[i])) }
+
+// AlwaysNull returns the names that have no value in any result, if there are results.
+func (s *Sink) AlwaysNull() (names []string) {
+	for i, name := range s.Names {
+		hasValue := func(r Result) bool { return !math.IsNaN(r.Values[i]) || r.texts[i] != "" }
+		if len(s.Results) > 0 && !slices.ContainsFunc(s.Results, hasValue) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// Difference is a name whose values differ between two versions of a sink.
+type Difference struct {
+	Name     string
+	Old, New string // its values in the first result in which they differ
+}
+
+// Differences compares the values that s and an older version both have, in the results of the
+// same window and group.
+func (s *Sink) Differences(old *Sink) (all []Difference) {
+	pairs := s.pairs(old)
+	for i, name := range s.Names {
+		j := slices.Index(old.Names, name)
+		if j < 0 {
+			continue
+		}
+		differs := func(p pair) bool { return !same(p.old.Values[j], p.new.Values[i]) || p.old.texts[j] != p.new.texts[i] }
+		if at := slices.IndexFunc(pairs, differs); at >= 0 {
+			all = append(all, Difference{name, pairs[at].old.shown(j), pairs[at].new.shown(i)})
+		}
+	}
+	return all
+}
+
+// pair has one result in two versions.
+type pair struct{ old, new Result }
+
+func (s *Sink) pairs(old *Sink) (all []pair) {
+	before := map[stream.ResultID]Result{}
+	for _, r := range old.Results {
+		before[r.id()] = r
+	}
+	for _, r := range s.Results {
+		if earlier, ok := before[r.id()]; ok {
+			all = append(all, pair{earlier, r})
+		}
+	}
+	return all
+}
+
+// same allows for rounding: a formula that is written in another order changes the last digits.
+func same(a, b float64) bool {
+	if a == b || math.IsNaN(a) && math.IsNaN(b) {
+		return true
+	}
+	return math.Abs(a-b) <= 1e-9*min(math.Abs(a), math.Abs(b))
+}

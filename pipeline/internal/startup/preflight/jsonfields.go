@@ -1,0 +1,55 @@
+package preflight
+
+import (
+	"context"
+	"errors"
+
+	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/internal/report/words"
+	"github.com/aggrun/aggrun/pipeline/internal/format/formats"
+	"github.com/aggrun/aggrun/pipeline/records"
+)
+
+// This file reads the last records of topics of plain JSON at the start, to warn of names in
+// the spec that none of them has. They may be right, since a field may come seldom. So
+// no result depends on these records.
+
+// sampleJSON reads the last records of those topics that are plain JSON. The worker will meet an error again.
+func sampleJSON(ctx context.Context, c *check, all Topics) {
+	all = all.where(c.isPlain)
+	c.readTails(ctx, all)
+	for _, a := range all {
+		source, told := c.source(a), false
+		c.trial(source.Path).WarnOfDecimals(a.Name, a.Last())
+		for _, rec := range all.sampleOf(a) {
+			shown := formats.AsJSON(*source, rec.Value)
+			found, err := records.SamplesOf(shown, source.Within)
+			for _, s := range found {
+				c.samples[a.Source] = append(c.samples[a.Source], s)
+			}
+			if err != nil && !told {
+				told = true
+				c.warn(source.Path+".within", noObjectWithin(a.Name, source.Within, records.ObjectsOf(shown)))
+			}
+		}
+	}
+}
+
+// warnOfJSONFields reports the names in the spec that no sample has in a type that fits.
+func (c *check) warnOfJSONFields(ctx context.Context) {
+	c.warnOfTextParts(ctx)
+	c.addRareSamples()
+	if err := errors.Join(c.plan.CheckFields(bySource(c.samples)), c.plan.CheckNames(bySource(c.samples))); err != nil {
+		c.reportMisfits("Recent records", err, c.samples, c.expectsKey(ctx), c.wasInEarlierRecord)
+	}
+}
+
+// noObjectWithin returns the warning about a record that has objects at some paths, but none at the path of within.
+func noObjectWithin(topic, within string, objects []string) finding.Finding {
+	f := finding.New(finding.WithinUnmatched, "Some recent records from topic %s have no object at the path %s, "+
+		"so they cannot be used. Check the within setting of the source.", topic, within)
+	if len(objects) > 0 {
+		f.Message += " The records have objects at: " + words.List(objects, mostListed) + "."
+	}
+	return f.On(topic).With("topic", topic, "within", within, "objects", objects)
+}

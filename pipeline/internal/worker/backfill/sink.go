@@ -1,0 +1,280 @@
+package backfill
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/startup/preflight"
+	"github.com/aggrun/aggrun/pipeline/records"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// This file finds which results of the job's windows the sinks have already, and who wrote them.
+//
+// Each result of aggrun has headers with the id of its pipeline and the end of its window. A result of a backfill also
+// has a header with its provenance: the version of the spec, and how many records it was computed from (provenance.go).
+// The mode Elsewhere is a backfill with --sink, whose sink must not be a live one. The mode revising is a revision run,
+// in which a live worker computes windows again after late records. Times are nanoseconds since the epoch.
+//
+// A windowRange has the windows that end in (writeAfter, endTime], and needs the source records from its startTime on.
+// That can be before the first of these windows, if counters need earlier samples.
+
+// Sinks returns the topics that results go to.
+func (j *Job) Sinks() []string {
+	var sinks []string
+	for _, topicsOfSink := range j.Topics.BySink() {
+		sinks = append(sinks, topicsOfSink[0].Sink)
+	}
+	return sinks
+}
+
+// writerSampleOffsets is how many offsets at the end of a sink's partition are read to find out who writes to it.
+const writerSampleOffsets = 100
+
+// checkElsewhere refuses a --sink that is the live sink of another pipeline, because what a backfill writes there
+// cannot be taken back. The command has checked the pipelines in its own spec files. Any other pipeline can only be
+// recognized by its results.
+func (j *Job) checkElsewhere(ctx context.Context) error {
+	if j.request.Mode != Elsewhere {
+		return nil
+	}
+	// StableBounds waits for the transactions that are open in the sinks, for at most SinkLimit (2 minutes).
+	bounds, err := j.Cluster.StableBounds(ctx, j.Sinks(), cluster.SinkLimit, j.Log)
+	if err != nil {
+		return err
+	}
+	lastOffsets := cluster.LastOf(bounds, func(string) int64 { return writerSampleOffsets })
+	return j.readRanges(ctx, "", lastOffsets, func(r *kgo.Record) error {
+		writer := cluster.WriterOf(r) // the id of a pipeline, or "" if another program has written the record
+		isOfOtherPipeline := writer != "" && writer != j.Plan.Spec.Identity()
+		// The results of another pipeline's backfill do not make the topic a live sink.
+		if isOfOtherPipeline && records.BackfillMark(r) == nil {
+			return stream.Stopf("%s is the sink of pipeline %q, so choose another --sink. To share the topic on purpose, "+
+				"make it the sink.topic of the spec, and use --only-missing instead", r.Topic, writer)
+		}
+		return nil
+	})
+}
+
+// sinkContents is what a run knows about the results that the sinks had at its start.
+type sinkContents struct {
+	// inSink has the results of the job's windows that the sinks had at the start. A result is removed once it has been
+	// computed and its commit has succeeded. So those that are left at the end have no counterpart in this run.
+	inSink map[resultID]provenance
+	// excuses has the results in inSink that may be right even if this run does not yield them (leftovers.go). It is
+	// empty unless the mode is Overwrite.
+	excuses map[resultID]excuse
+	// conflicts shows which windows have results with other groups or sizes. It is empty unless the mode is OnlyMissing.
+	conflicts conflicts
+	// ranked has the number of results in each window, by windowID. It is empty unless the plan has top (top.go).
+	ranked map[resultID]int
+	// hasOtherTime has the results that were written under another sink.time. It is empty unless the mode is Overwrite.
+	hasOtherTime map[resultID]bool
+	// totals has the number of records in each window. It is empty unless the job compares totals (totals.go).
+	totals windowTotals
+	// hadFutureRecords has the windows in which any result has carried future-records (future.go).
+	hadFutureRecords map[totalsKey]bool
+	// formerIDs has the other pipelines whose results count as those of this one, as they do after a change of its id.
+	formerIDs map[string]bool
+	// history has the windows that have ever had results (labels.go).
+	history sinkHistory
+
+	offsetsRead  cluster.Ranges      // where all this was found
+	withdrawn    cluster.Withdrawals // the tombstones in these offsets
+	metTombstone bool                // the reading has met a tombstone of which it did not know at its start
+	refusal      error               // why the mode Elsewhere must not write to this sink, or nil
+}
+
+// precedingOffsets is how many offsets a backfill reads before the job's windows. The timestamp of a result is the middle
+// of its window, so an earlier and longer window can reach into the range from before it.
+const precedingOffsets = 100
+
+// readSinks returns the results that the sinks have of the job's windows, each with the provenance of its last record.
+// Withdrawn results count as missing. In the mode Elsewhere, it fails unless a backfill of this very spec has written
+// all results.
+func (j *Job) readSinks(ctx context.Context) (sinkContents, error) {
+	offsetsBefore := int64(precedingOffsets)
+	if j.request.Mode == revising {
+		offsetsBefore = 0
+	}
+	toRead, err := j.offsetsOfResults(ctx, j.windowsBySink(), offsetsBefore)
+	if err != nil {
+		return sinkContents{}, err
+	}
+	contents, err := j.readSinksOnce(ctx, toRead, cluster.Withdrawals{})
+	if err == nil && contents.metTombstone {
+		// The first reading has taken in the withdrawn results before it came to their tombstones.
+		contents, err = j.readSinksOnce(ctx, toRead, contents.withdrawn)
+	}
+	if err != nil {
+		return contents, err
+	}
+	if contents.refusal != nil {
+		return contents, contents.refusal
+	}
+	// This comes last, so that it includes what retention has removed in the meantime.
+	contents.history.losses, err = j.findSinkLosses(ctx)
+	return contents, err
+}
+
+// readSinksOnce reads some offsets of the sinks, and leaves out the results that are known to be withdrawn.
+func (j *Job) readSinksOnce(
+	ctx context.Context, toRead cluster.Ranges, withdrawn cluster.Withdrawals,
+) (sinkContents, error) {
+	contents := sinkContents{
+		inSink:       map[resultID]provenance{},
+		excuses:      map[resultID]excuse{},
+		conflicts:    newConflicts(),
+		ranked:       map[resultID]int{},
+		hasOtherTime: map[resultID]bool{},
+		totals:       windowTotals{},
+		formerIDs:    map[string]bool{},
+		history:      sinkHistory{ends: periods{}, others: periods{}},
+		offsetsRead:  toRead,
+		withdrawn:    withdrawn,
+
+		hadFutureRecords: map[totalsKey]bool{},
+	}
+	avoidsConflicts := j.avoidsConflicts()
+	windowsBySink := j.windowsBySink()
+
+	// The judge returns the end of a record's window if the record counts as a result of this plan, and otherwise None,
+	// which is in no range. It also recognizes the same results from another writer, but has to decode them for that.
+	judge := preflight.NewJudge(j.Plan, j.Cluster, j.Schemas, j.Known, j.Topics)
+	err := j.readRanges(ctx, stepSink, maps.Clone(toRead), func(r *kgo.Record) error {
+		windows := windowsBySink[r.Topic]
+		writer := cluster.WriterOf(r)
+		if closes, isOurs := records.WindowEnd(r, j.Plan.Spec.Identity()); isOurs {
+			contents.history.note(j, resultOf(r, closes))
+		}
+		if contents.withdrawn.Note(r) {
+			contents.metTombstone = true
+		}
+		if contents.withdrawn.Hides(r) {
+			return nil
+		}
+		if avoidsConflicts {
+			contents.conflicts.noteRecord(j, r, windows)
+		}
+
+		// Tombstones, and records whose headers name another window, are skipped without decoding.
+		headerEnd, hasHeaderEnd := records.WindowEnd(r, writer)
+		isOfOtherWindow := hasHeaderEnd && !windows.hasWindowEnd(headerEnd)
+		if isOfOtherWindow || len(r.Value) == 0 {
+			return nil
+		}
+		// A revision run reads the sink only to compare counts with what this pipeline has written.
+		if j.request.Mode == revising && writer != j.Plan.Spec.Identity() {
+			return nil
+		}
+
+		windowEnd, err := judge(ctx, r)
+		if err != nil || !windows.hasWindowEnd(windowEnd) {
+			return err
+		}
+		if writer != j.Plan.Spec.Identity() {
+			contents.history.note(j, resultOf(r, windowEnd))
+			contents.formerIDs[writer] = true
+		}
+		existing := provenanceOfRecord(r)
+		existing.isOfOtherShard = j.isOfOtherShard(r)
+		if j.request.Mode == Elsewhere && existing.specVersion != j.specVersion {
+			contents.refusal = stream.Stopf("%s already has results of these windows, from a worker or from another "+
+				"version of the spec. Choose another --sink, or delete the topic. To repair the sink of the spec, use "+
+				"--only-missing or --overwrite instead", r.Topic)
+			return nil // A tombstone may follow.
+		}
+		_, sizeSeconds := cluster.WindowOf(r)
+		fullID := stream.NewResultID(r.Topic, j.keyInSink(r), windowEnd, sizeSeconds)
+		id := j.idOf(fullID)
+		isLast := true
+		if previous, isKnown := contents.inSink[id]; isKnown {
+			existing, isLast = j.lastVersion(r, previous, existing)
+		} else if j.Plan.Spec.Top != nil {
+			contents.ranked[j.windowID(fullID)]++
+		}
+		window := j.totalsKeyOf(fullID, records.ShardOf(r))
+		if j.comparesTotals() {
+			contents.totals.replace(j, window, contents.inSink[id], existing)
+		}
+		if existing.warnings.Has(stream.FutureRecords) {
+			contents.hadFutureRecords[window] = true
+		}
+		contents.inSink[id] = existing
+		if j.request.Mode == Overwrite && isLast {
+			contents.noteSinkTime(j, id, r)
+			if reason := j.excuseFor(resultOf(r, windowEnd)); reason != noExcuse {
+				contents.excuses[id] = reason
+			}
+		}
+		return nil
+	})
+	contents.conflicts.mergeOtherSizes()
+	return contents, err
+}
+
+// windowsBySink returns, for each sink, a range that covers the windows of all source partitions that feed it. A sink
+// for which there is no window to compute is left out. The ranges only serve to read results, so their other fields
+// are not set.
+func (j *Job) windowsBySink() map[string]*windowRange {
+	bySink := map[string]*windowRange{}
+	for id, p := range j.partitions {
+		if p.windows.isEmpty() {
+			continue
+		}
+		sink := j.Plan.Sink(id.Topic)
+		covering := bySink[sink]
+		if covering == nil {
+			bySink[sink] = &windowRange{
+				startTime:  p.windows.startTime,
+				writeAfter: p.windows.writeAfter,
+				endTime:    p.windows.endTime,
+			}
+			continue
+		}
+		covering.startTime = min(covering.startTime, p.windows.startTime)
+		covering.writeAfter = min(covering.writeAfter, p.windows.writeAfter)
+		covering.endTime = max(covering.endTime, p.windows.endTime)
+	}
+	return bySink
+}
+
+// offsetsOfResults returns the offsets that may hold results of the given windows, in sinks or in updates topics. It
+// first waits for the transactions that are open in these topics.
+//
+// No result has a timestamp before its window, so each range begins at the first timestamp from startTime on. It goes
+// to the last stable offset, because an earlier backfill may have written a result at any time since.
+// offsetsBefore makes each range begin that much earlier.
+func (j *Job) offsetsOfResults(
+	ctx context.Context, windowsByTopic map[string]*windowRange, offsetsBefore int64,
+) (cluster.Ranges, error) {
+	topics := slices.Sorted(maps.Keys(windowsByTopic))
+	bounds, err := j.Cluster.StableBounds(ctx, topics, cluster.SinkLimit, j.Log)
+	if err != nil {
+		return nil, err
+	}
+
+	// Kafka's timestamps are whole milliseconds, and AtTimes rounds up, so the search begins a millisecond early. It
+	// gives the end of the log if no record is that late.
+	const millisecond = 1e6
+	fromTimes := map[stream.Partition]int64{}
+	for id := range bounds {
+		j.countPartitions(id.Topic, id.ID)
+		fromTimes[id] = windowsByTopic[id.Topic].startTime - millisecond
+	}
+	found, err := j.Cluster.Logs(ctx, cluster.NewClock()).AtTimes(fromTimes)
+
+	ranges := cluster.Ranges{}
+	for id, first := range found {
+		firstOffset := max(first.Offset-offsetsBefore, bounds[id].Start)
+		endOffset := bounds[id].End.Stable
+		if firstOffset < endOffset {
+			ranges[id] = checkpoint.Range{From: firstOffset, To: endOffset}
+		}
+	}
+	return ranges, err
+}

@@ -1,0 +1,233 @@
+package backfill
+
+import (
+	"context"
+	"slices"
+
+	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stages"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
+	"github.com/aggrun/aggrun/pipeline/records"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// This file finds the warnings of a second stage, which reads the results of another pipeline. A live worker has to decide
+// as it reads. The scan, which is the first reading of the source, sees everything, and so can tell what a repair of the
+// first stage has made good:
+//
+//	the first stage                  the windows of this run carry            unless
+//	wrote a result with a warning    that warning                             a later record replaces or withdraws it
+//	has skipped some windows         windows-partial                          the sink has results of all of them by now
+//	cannot be followed               start-estimated, before its first result
+//	has commits that are denied      stage-not-followed, since any window may have been skipped
+//
+// --complete-from overrules the last two. It overrules the skipped windows only if the same command has backfilled the
+// first stage, because only then does a window without a result show that it had no records.
+//
+// Times are event times in nanoseconds, and None is less than any other.
+
+// FirstStages is what is known about the pipelines whose results a plan reads.
+type FirstStages struct {
+	Standings []stages.Standing
+	Untiled   []string // the result of stages.Untiled
+}
+
+// earlierStages is what a job knows about the results in its source.
+type earlierStages struct {
+	FirstStages
+	// inherited has the warnings of results, which apply unless all results of their run turn out to be replaced.
+	inherited []inheritedWarning
+	// present has the times of the results that the scan has found, for each shard of a first stage that has skipped any.
+	present map[resultOrigin]warned.Ranges
+	// completeFrom has, for each partition with results, the least stages.CompleteFrom of those that were scanned.
+	completeFrom map[stream.Partition]int64
+	// isLive says that a live pipeline has commits.
+	isLive bool
+}
+
+type inheritedWarning struct {
+	warned.Range
+	partition *scannedPartition
+	offsets   checkpoint.Range
+}
+
+// lookAtFirstStages fetches the commits of the first stages. That has to happen before the bounds of the logs are read, so
+// that these include all results which the commits speak of. isLive says that the live pipeline has commits.
+func (j *Job) lookAtFirstStages(ctx context.Context, isLive bool) error {
+	j.earlier = earlierStages{present: map[resultOrigin]warned.Ranges{}, completeFrom: map[stream.Partition]int64{}, isLive: isLive}
+	if j.Source.FirstStages == nil {
+		return nil
+	}
+	var err error
+	j.earlier.FirstStages, err = j.Source.FirstStages(ctx)
+	for _, s := range j.earlier.Standings {
+		if j.isDenied(s.Topic) {
+			j.Log.Warn("The commits of pipeline "+s.Writer.Spec.Name+" cannot be read in full, so it is not known which "+
+				"windows it has skipped, and the results carry the warning stage-not-followed. Allow Describe on its consumer "+
+				"group and its source topics, or give the time from which its results are complete with --complete-from.",
+				"code", string(finding.StageNotFollowed), "topic", s.Topic)
+		}
+	}
+	return err
+}
+
+// isDenied reports whether a backfill lacks a permission to follow the first stage that writes a topic. A revision run has
+// the permissions of its worker, so it knows as much as the results that it replaces.
+func (j *Job) isDenied(topic string) bool {
+	return j.request.Mode != revising && slices.ContainsFunc(j.earlier.Standings, func(s stages.Standing) bool {
+		return s.Topic == topic && (s.Fallback == stages.Denied || s.HiddenTopics > 0)
+	})
+}
+
+// standingOf returns the standing of the first stage that writes a topic, or nil if its commits are not known.
+func (in *earlierStages) standingOf(topic string) *stages.Standing {
+	for i := range in.Standings {
+		if s := &in.Standings[i]; s.Topic == topic && s.History != nil {
+			return s
+		}
+	}
+	return nil
+}
+
+// noteResultRuns notes what the results in a scanned batch say. b is the decoded form of s.pending.
+func (s *scanner) noteResultRuns(p *scannedPartition, b *stream.Batch) {
+	if len(b.Results) == 0 {
+		return
+	}
+	input := stages.NewInput(planner.Open(s.Plan), b.Partition.Topic, s.earlier.Untiled)
+	standing := s.earlier.standingOf(b.Partition.Topic)
+	for _, run := range b.Results {
+		at, _ := slices.BinarySearchFunc(s.pending, run.From, func(r *kgo.Record, offset int64) int { return int(r.Offset - offset) })
+		record := s.pending[at]
+		if standing != nil {
+			s.earlier.notePresent(standing, records.ShardOf(record), &run)
+		}
+		if run.Withdrawn {
+			continue
+		}
+		if known, ok := s.earlier.completeFrom[b.Partition]; !ok || stages.CompleteFrom(&run) < known {
+			s.earlier.completeFrom[b.Partition] = stages.CompleteFrom(&run)
+		}
+		if records.BackfillMark(record) != nil { // The scan finds out what it replaces, even if it has no label.
+			run.Rewrite = stream.Unlabelled
+		}
+		input.Warnings(b, &run, func(r warned.Range) {
+			if s.concernsWindows(p, r) {
+				offsets := checkpoint.Range{From: run.From, To: run.To}
+				s.earlier.inherited = append(s.earlier.inherited, inheritedWarning{Range: r, partition: p, offsets: offsets})
+			}
+		})
+	}
+}
+
+// notePresent notes that a shard of a first stage has results of the window of a run.
+func (in *earlierStages) notePresent(standing *stages.Standing, shard string, run *stream.ResultRun) {
+	if _, hasSkipped := standing.History.ByShard[shard]; !hasSkipped {
+		return
+	}
+	// The result stands for the time since the end of the window before it.
+	size := standing.Size()
+	end := run.End
+	previousEnd := run.Start
+	if size.Size > size.Advance {
+		previousEnd = end - size.Advance
+	}
+	origin := resultOrigin{sink: standing.Topic, shard: shard}
+	present := in.present[origin]
+	present.Add(warned.Range{Warning: stream.WindowsPartial, From: previousEnd - stages.Precision, To: end + stages.Precision}, 0)
+	in.present[origin] = present
+}
+
+// warnOfStageInputs gives the partitions the warnings of their results. It is called after the scan.
+func (j *Job) warnOfStageInputs() {
+	for _, w := range j.earlier.inherited {
+		for offset := w.offsets.From; offset < w.offsets.To; offset++ {
+			if !w.partition.isReplaced(offset) {
+				j.warn(w.partition, w.Range)
+				break
+			}
+		}
+	}
+	j.earlier.inherited = nil
+
+	warnVouched := func(p *scannedPartition, r warned.Range) {
+		if j.Known.CompleteFrom != nil {
+			r.To = min(r.To, *j.Known.CompleteFrom)
+		}
+		j.warn(p, r)
+	}
+	beginnings := j.beginningsOfInputs()
+	for id, p := range j.partitions {
+		standing := j.earlier.standingOf(id.Topic)
+		if standing != nil {
+			for _, missing := range j.earlier.missingIn(standing) {
+				if j.Handover.hasBackfilled(id.Topic) {
+					warnVouched(p, missing)
+				} else {
+					j.warn(p, missing)
+				}
+			}
+			j.warnOfUnwritten(p, standing)
+		}
+		if j.isDenied(id.Topic) {
+			warnVouched(p, warned.Before(stream.StageNotFollowed, warned.Farthest))
+		}
+		knowsBeginning := standing != nil && standing.History.KnowsBeginning()
+		if begins, ok := beginnings[inputOfShard{id.Topic, p.windows}]; ok && !knowsBeginning {
+			warnVouched(p, warned.Before(stream.StartEstimated, begins))
+		}
+	}
+}
+
+// missingIn returns the times for which a first stage has skipped results, and the scan has found none.
+func (in *earlierStages) missingIn(standing *stages.Standing) []warned.Range {
+	var missing []warned.Range
+	for shard, history := range standing.History.ByShard {
+		skipped := slices.Clone(history.Gaps)
+		skipped.Add(warned.Before(stream.WindowsPartial, history.Begins), 0)
+		for _, gap := range skipped {
+			for _, r := range gap.Without(in.present[resultOrigin{sink: standing.Topic, shard: shard}]) {
+				r.From = stages.ResultsAfter(standing.Size(), r.From)
+				r.To = stages.ResultsAfter(standing.Size(), r.To)
+				missing = append(missing, r)
+			}
+		}
+	}
+	return missing
+}
+
+// warnOfUnwritten gives windows-partial to the windows whose results a first stage has yet to write. A run usually stops
+// where the live pipeline is, which has waited for these results.
+func (j *Job) warnOfUnwritten(p *scannedPartition, standing *stages.Standing) {
+	stopsWithLivePipeline := j.earlier.isLive && j.request.Mode != Elsewhere
+	if !stopsWithLivePipeline && standing.HasOpenWindows {
+		j.warn(p, warned.Range{Warning: stream.WindowsPartial, From: standing.Reached, To: warned.Farthest})
+	}
+}
+
+// inputOfShard is a source topic, as far as one shard reads it. All partitions of a shard share their windowRange.
+type inputOfShard struct {
+	topic   string
+	windows *windowRange
+}
+
+// beginningsOfInputs returns the time from which on each input is complete according to its first result. It leaves out the
+// inputs whose logs have earlier records than those that were scanned.
+func (j *Job) beginningsOfInputs() map[inputOfShard]int64 {
+	beginnings := map[inputOfShard]int64{}
+	for id, from := range j.earlier.completeFrom {
+		input := inputOfShard{id.Topic, j.partitions[id].windows}
+		if known, ok := beginnings[input]; !ok || from < known {
+			beginnings[input] = from
+		}
+	}
+	for id, p := range j.partitions {
+		if p.firstNeededOffset > 0 {
+			delete(beginnings, inputOfShard{id.Topic, p.windows})
+		}
+	}
+	return beginnings
+}
