@@ -18,7 +18,7 @@ build: ## bin/aggrun
 
 .PHONY: docs
 docs: ## bin/site/html: the manual as a searchable site; needs Python 3.11 or later
-	@.ci/site/run build bin/site
+	@.ci/tools/site/run build bin/site
 	@echo "To read it, run: python3 -m http.server --bind 127.0.0.1 --directory bin/site/html"
 
 .PHONY: checks
@@ -31,35 +31,35 @@ check: ## run the checks NAME='lint trial-*', in their small size or in SIZE=ful
 
 .PHONY: kafka-up
 kafka-up: ## a real Kafka and two registries on 127.0.0.1, from java and mvn alone
-	@.ci/real/stack up
+	@.ci/harness/stack up
 
 .PHONY: kafka-down
 kafka-down: ## stop what kafka-up started and delete its data
-	@.ci/real/stack down
+	@.ci/harness/stack down
 
 .PHONY: secure-up
 secure-up: ## a real Kafka with TLS, logins and an authorizer
-	@.ci/real/secure up
+	@.ci/harness/secure up
 
 .PHONY: secure-down
 secure-down: ## stop what secure-up started and delete its data
-	@.ci/real/secure down
+	@.ci/harness/secure down
 
 .PHONY: postgres-up
 postgres-up: ## a real PostgreSQL on 127.0.0.1, to export results to
-	@.ci/real/postgres up
+	@.ci/harness/postgres up
 
 .PHONY: postgres-down
 postgres-down: ## stop what postgres-up started and delete its data
-	@.ci/real/postgres down
+	@.ci/harness/postgres down
 
 .PHONY: connect-up
 connect-up: ## a Kafka Connect worker with a JDBC sink on 127.0.0.1, for the Kafka of kafka-up
-	@.ci/real/connect up
+	@.ci/harness/connect up
 
 .PHONY: connect-down
 connect-down: ## stop what connect-up started
-	@.ci/real/connect down
+	@.ci/harness/connect down
 
 .PHONY: sbom
 sbom: build ## bin/aggrun.cdx.json: what bin/aggrun is made of, in CycloneDX

@@ -8,7 +8,7 @@ import (
 )
 
 // This file checks the chart, the dashboard and the alerts as far as that is possible without Helm and Prometheus.
-// .ci/deploy and .ci/promtool do the rest.
+// .ci/integrations/deploy and .ci/integrations/promtool do the rest.
 
 // The Job that runs vet has to find what a worker finds, so a new value of the workers' pod belongs in _pod.tpl, unless
 // there is a reason against it.

@@ -12,7 +12,7 @@ import (
 )
 
 // This file checks the files that start aggrun, as far as that is possible without systemd, Compose and Helm.
-// .ci/deploy/check does the rest.
+// .ci/integrations/deploy/check does the rest.
 
 const chartFolder = "../../deploy/helm/aggrun/"
 

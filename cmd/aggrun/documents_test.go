@@ -27,7 +27,7 @@ import (
 // output has to be there.
 //
 // AGGRUN_TEST_TOOLS has folders with aggrun and with Kafka's own tools. The cluster is then that of
-// AGGRUN_TEST_BROKERS. .ci/real/documents sets both.
+// AGGRUN_TEST_BROKERS. .ci/integrations/documents sets both.
 func TestDocuments(t *testing.T) {
 	t.Parallel()
 	r := newPageReader(t)

@@ -22,7 +22,7 @@ import (
 	"github.com/aggrun/aggrun/embedded/testcluster"
 )
 
-// These tests need the Kafka and the KDC of .ci/real/secure: the embedded broker has neither
+// These tests need the Kafka and the KDC of .ci/harness/secure: the embedded broker has neither
 // OAUTHBEARER nor GSSAPI.
 
 const loginSpec = `

@@ -12,7 +12,7 @@ import (
 // These tests check what a second stage writes if it lacks a permission to follow its first stage. The stages and the
 // records are those of stagetotals_test.go.
 //
-// They need the Kafka of .ci/real/secure. The embedded broker shows the commits of a topic even to a user who may not
+// They need the Kafka of .ci/harness/secure. The embedded broker shows the commits of a topic even to a user who may not
 // describe it, so a second stage sees a denied topic there instead of a hidden one.
 
 // Topic in-b is half a day behind when the second stage closes 1 April, which has 480 records in the end.

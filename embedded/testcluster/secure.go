@@ -16,7 +16,7 @@ import (
 
 // Secure is a cluster whose brokers authenticate clients and check ACLs. If
 // AGGRUN_TEST_LOGIN and the related variables are set, it is the real cluster that
-// .ci/real/secure starts, else an embedded one. Cluster connects as the
+// .ci/harness/secure starts, else an embedded one. Cluster connects as the
 // administrator.
 type Secure struct {
 	*Cluster

@@ -1,4 +1,4 @@
-// Command certificates writes the TLS certificates that .ci/real/secure needs into the folder given as its
+// Command certificates writes the TLS certificates that .ci/harness/secure needs into the folder given as its
 // argument. It creates a certificate authority (ca), which signs a broker certificate (broker), an expired one
 // (expired) and a client certificate (aggrun). It also creates a second authority (stranger) that nobody trusts.
 package main

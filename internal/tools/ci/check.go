@@ -59,6 +59,7 @@ const prelude = `set -euo pipefail
 # With a trap, bash waits for the current command, so the log includes what a stopped check prints as it ends.
 trap 'exit 143' TERM
 export PYTHONUNBUFFERED=1 # Python would lose its buffered output when it is stopped.
+export PYTHONPATH=$PWD/.ci/harness # A script imports from its own folder and from this one.
 export GO=${GO:-go}
 go() { command "$GO" "$@"; }
 # On a clean machine, half of the time goes to the compiler and the linker, which are faster with fewer collections.
@@ -74,7 +75,7 @@ export CRANE=${CRANE:-$GO run github.com/google/go-containerregistry/cmd/crane@v
 export COMPOSE=${COMPOSE:-$GO run github.com/compose-spec/compose-go/v2/cmd@v2.16.2}
 
 trial() { "$TRIALS" "$@" --binary "$AGGRUN" --python "$PYTHON"; }
-python() { PYTHONPATH=$PWD/.ci/real "$PYTHON" "$@"; }
+python() { "$PYTHON" "$@"; }
 mutants() { AGGRUN_TEST_LONG=1 go run ./internal/tools/mutants -only "${ONLY:-*}" -part "${PART:-1/1}" "$@"; }
 # The hash of the commit chooses one of several parts, so that successive commits cover all of them.
 sample() { echo "$((0x$(git rev-parse HEAD | cut -c1-4) % $1 + 1))/$1"; }

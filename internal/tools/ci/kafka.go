@@ -21,12 +21,12 @@ type kafka struct {
 
 var (
 	// Only this broker runs for long enough to repay the JVM's optimizing compiler.
-	oneBroker    = &kafka{name: "kafka", script: ".ci/real/stack", env: []string{"AGGRUN_JIT_LEVEL=4"}}
-	threeBrokers = &kafka{name: "three-brokers", script: ".ci/real/stack", port: 100, private: true, env: []string{"AGGRUN_BROKERS=3"}}
+	oneBroker    = &kafka{name: "kafka", script: ".ci/harness/stack", env: []string{"AGGRUN_JIT_LEVEL=4"}}
+	threeBrokers = &kafka{name: "three-brokers", script: ".ci/harness/stack", port: 100, private: true, env: []string{"AGGRUN_BROKERS=3"}}
 	// Its authorizer only forbids what an ACL forbids.
-	withAuthorizer = &kafka{name: "kafka-with-acls", script: ".ci/real/stack", port: 150, private: true, env: []string{"AGGRUN_KAFKA_MORE=.ci/real/authorizer.properties"}}
-	olderKafka     = &kafka{name: "kafka-3.9", script: ".ci/real/stack", port: 200, env: []string{"AGGRUN_KAFKA_VERSION=3.9.2"}}
-	secureKafka    = &kafka{name: "secure-kafka", script: ".ci/real/secure", port: 300}
+	withAuthorizer = &kafka{name: "kafka-with-acls", script: ".ci/harness/stack", port: 150, private: true, env: []string{"AGGRUN_KAFKA_MORE=.ci/harness/authorizer.properties"}}
+	olderKafka     = &kafka{name: "kafka-3.9", script: ".ci/harness/stack", port: 200, env: []string{"AGGRUN_KAFKA_VERSION=3.9.2"}}
+	secureKafka    = &kafka{name: "secure-kafka", script: ".ci/harness/secure", port: 300}
 )
 
 // given reports whether the user has a Kafka for the checks that only need one broker, by `. .kafka/env`, say.

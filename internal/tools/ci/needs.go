@@ -29,16 +29,16 @@ const beforeSnapshots = "7ad1e4d9"
 var (
 	aggrun = &need{"aggrun", `[[ -n ${AGGRUN:-} ]] || { AGGRUN=$WORK/aggrun; go build -o "$AGGRUN" ./cmd/aggrun; }; echo "export AGGRUN=$AGGRUN"`}
 	trials = &need{"trials", `go build -o "$WORK/" ./internal/tools/trials; echo "export TRIALS=$WORK/trials"`}
-	python = &need{"python", `path=$(.ci/real/python); echo "export PYTHON=$path"`}
+	python = &need{"python", `path=$(.ci/harness/python); echo "export PYTHON=$path"`}
 	// This build of aggrun kills itself where AGGRUN_FAIL says.
 	failpoints = &need{"aggrun-failpoints", `go build -tags failpoints -o "$WORK/" ./cmd/aggrun; echo "export FAILPOINTS=$WORK/aggrun"`}
 	// OLD=PATH names another program.
-	older = &need{"older-release", `path=${OLD:-$(.ci/real/release ` + lastRelease + `)}; echo "export OLD=$path"`}
+	older = &need{"older-release", `path=${OLD:-$(.ci/harness/release ` + lastRelease + `)}; echo "export OLD=$path"`}
 )
 
 // withRelease returns a command that runs another one with the program of an earlier release in $OLD.
 func withRelease(commit, command string) string {
-	return `OLD=$(.ci/real/release ` + commit + `); ` + command
+	return `OLD=$(.ci/harness/release ` + commit + `); ` + command
 }
 
 // withOlder adds the last release to some needs. It comes last, because it shares nearly all dependencies with today's

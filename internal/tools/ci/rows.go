@@ -17,9 +17,6 @@ const mutantsAtNight = "it checks the tests and not aggrun, and compiles them ag
 
 const withAssembly = `./functions ./pipeline/internal/format/scan ./pipeline/internal/broker/batchsnappy`
 
-// exportScript begins the command for a script of .ci/export, which also imports from the checks of databases and stages.
-const exportScript = `set -f; PYTHONPATH=.ci/real:.ci/databases:.ci/stages "$PYTHON" .ci/export/`
-
 const simulatedTests = `TestSimulate|TestSnapshots|TestCarry|TestRollups|TestLists|TestSessions|TestUnique|TestPartials|TestRevisions|TestMixes|TestUpgrades|TestCuts|TestExpiredChanges`
 
 // playedElsewhere matches the tests of which the checks faults, repairs, simulate, months and chain play at least as many
@@ -36,7 +33,7 @@ const months = `go test -count=1 -v -timeout "$TIMEOUT" ./pipeline/internal/veri
 
 const chain = `go test -count=1 -v -timeout "$TIMEOUT" ./pipeline/internal/verify/simulation/chain`
 
-const expressions = `.ci/real/need python3:python3
+const expressions = `.ci/harness/need python3:python3
 			go test -count=1 -v -tags sqlite -timeout "$TIMEOUT" ./pipeline/internal/verify/sqlcheck`
 
 // sameSizes is for a check that is cheap enough to run in full at every commit.
@@ -51,9 +48,9 @@ func trial(name, doc, small, full string) check {
 	return check{name: "trial-" + name, doc: doc, pace: waiting, kafka: oneBroker, needs: forTrials, small: command + small, full: command + full}
 }
 
-// script is the row of .ci/NAME/check.py, with the arguments of each size.
-func script(name, doc, small, full string) check {
-	command := "python .ci/" + name + "/check.py "
+// script is the row of a Python script on a real Kafka, with the arguments of each size.
+func script(name, file, doc, small, full string) check {
+	command := "python " + file + " "
 	return check{name: name, doc: doc, pace: waiting, kafka: oneBroker, needs: forPython, small: command + small, full: command + full}
 }
 

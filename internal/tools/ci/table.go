@@ -45,24 +45,24 @@ var ofTests = []check{
 	sameSizes(check{name: "e2e-2.8", doc: "the end-to-end tests, on an embedded broker that speaks as Kafka 2.8 did", pace: alone},
 		`AGGRUN_TEST_LONG=1 AGGRUN_TEST_EMBEDDED_VERSION=2.8 go test -count=1 -run TestEndToEnd ./cmd/aggrun`),
 	sameSizes(check{name: "page", doc: "the page in a headless browser; PICTURES=DIR keeps pictures of it", pace: alone, needs: []*need{aggrun}},
-		`.ci/page/run "${PICTURES:-}"`),
+		`.ci/integrations/page/run "${PICTURES:-}"`),
 }
 
 // onKafka need a real Kafka.
 var onKafka = []check{
 	sameSizes(check{name: "e2e-secure", doc: "TLS, each kind of login, and the permissions of `aggrun acls`", pace: alone, kafka: secureKafka},
-		`.ci/real/e2e -tags secure -run TestEndToEndSecure`),
+		`.ci/integrations/e2e -tags secure -run TestEndToEndSecure`),
 	{
 		name: "e2e-3.9", doc: "the end-to-end tests on Kafka 3.9", pace: alone, kafka: olderKafka, part: "programs",
-		full:     `.ci/real/e2e -run TestEndToEnd -skip TestEndToEndSecure`,
+		full:     `.ci/integrations/e2e -run TestEndToEnd -skip TestEndToEndSecure`,
 		onlyFull: "it downloads a second Kafka, and e2e-2.8 covers the older protocol",
 	},
 	sameSizes(check{name: "e2e-real", doc: "the end-to-end tests", pace: alone, kafka: oneBroker},
-		`.ci/real/e2e -run TestEndToEnd -skip TestEndToEndSecure`),
+		`.ci/integrations/e2e -run TestEndToEnd -skip TestEndToEndSecure`),
 	{
 		name: "documents", doc: "what the documents say, typed on a real Kafka; full: in a fresh clone, and Telegraf reads the results", pace: alone, kafka: oneBroker, part: "programs",
-		small: `.ci/real/documents`,
-		full:  `.ci/real/documents telegraf`,
+		small: `.ci/integrations/documents`,
+		full:  `.ci/integrations/documents telegraf`,
 	},
 	{
 		name: "trial-costs", doc: "CPU, memory and delay, beside another aggrun if OLD=PATH (ONLY=live-* N=5); needs Linux", pace: alone, kafka: oneBroker, needs: forTrials, ownParts: 1,
@@ -71,27 +71,27 @@ var onKafka = []check{
 	},
 	{
 		name: "mirror", doc: "a worker of a real MirrorMaker 2 is killed, between two clusters", pace: alone, needs: forPython, part: "programs",
-		full:     `.ci/mirror/run`,
+		full:     `.ci/integrations/mirror/run`,
 		onlyFull: "it runs five JVMs for four minutes, most of which are MirrorMaker's own pauses",
 	},
 
 	sameSizes(check{name: "examples", doc: "each example's input gives its expected results", pace: waiting, kafka: withAuthorizer, needs: forPython},
-		`PYTHONPATH=.ci/real:.ci/databases "$PYTHON" .ci/examples/check.py`),
+		`python .ci/results/examples_on_kafka.py`),
 	trial("denied", "a sink and the dead-letter topic lose their permissions for a while", "--topics 2 --rate 400 --held 10s", "").on(withAuthorizer),
 	{
 		name: "problems", doc: "five faults reach the page, the log and the alerts, and HEALTHY=600 seconds with a deploy raise none; PICTURES=DIR keeps the evidence", pace: waiting, kafka: withAuthorizer, needs: forPython, part: "alerts",
-		full:     `.ci/real/need promtool:prometheus; PROMTOOL=promtool python .ci/problems/check.py --healthy "${HEALTHY:-600}"`,
+		full:     `.ci/harness/need promtool:prometheus; PROMTOOL=promtool python .ci/faults/problems/check.py --healthy "${HEALTHY:-600}"`,
 		onlyFull: "it takes over 20 minutes, since problems and alerts need several minutes to appear and to clear",
 	},
 	{
 		name: "calm", doc: "seven faults that cause no error reach the page, the metrics and a real Prometheus, and messy traffic raises nothing", pace: waiting, kafka: oneBroker, needs: forPython, part: "alerts",
-		full:     `.ci/real/need prometheus:prometheus; python .ci/problems/calm.py`,
+		full:     `.ci/harness/need prometheus:prometheus; python .ci/faults/problems/calm.py`,
 		onlyFull: "it takes ten minutes, since problems have to outlast five quiet ones; pipeline/kafka tests each of them in virtual time",
 	},
 
 	// verify wants the registries empty, so it is the first on its Kafka.
 	sameSizes(check{name: "verify", doc: "every value of a run against Python's statistics", pace: waiting, kafka: threeBrokers, needs: forPython},
-		`.ci/verify/run`),
+		`.ci/results/verify/run`),
 	trial("exact", "every value against Python's statistics, without grace", "--topics 2 --messages 1000", "").on(threeBrokers),
 	trial("brokers", "one of three brokers is killed and started again", "--kills 1", "--kills 3").on(threeBrokers),
 
@@ -129,131 +129,131 @@ var onKafka = []check{
 	trial("retention", "records are removed that open windows need", "", ""),
 	trial("expired", "the offsets of a group are gone", "", ""),
 
-	script("sessions", "session windows with kills, a resume from the sink and a backfill, against Python", "--keys 300 --kills 2 --live 10", ""),
+	script("sessions", ".ci/results/sessions.py", "session windows with kills, a resume from the sink and a backfill, against Python", "--keys 300 --kills 2 --live 10", ""),
 	{
 		name: "counters", doc: "counters with glitches and wraps, and integrals, through kills, a backfill, an upgrade and a rollback", pace: waiting, kafka: oneBroker,
 		needs: withOlder(forPython),
-		small: `python .ci/counters/check.py --hosts 5 --kills 3`,
-		full:  `python .ci/counters/check.py`,
+		small: `python .ci/results/counters/check.py --hosts 5 --kills 3`,
+		full:  `python .ci/results/counters/check.py`,
 	},
-	script("unique", "records that are sent again, with kills and a backfill, against Python; full: also the memory of hours and months", "--records 20000 --kills 2 sums", ""),
-	script("billing", "a month of bills with edits of dated tables, retries, late events, kills and reloads, against Python", "--events 400 --stride 4", ""),
+	script("unique", ".ci/results/unique.py", "records that are sent again, with kills and a backfill, against Python; full: also the memory of hours and months", "--records 20000 --kills 2 sums", ""),
+	script("billing", ".ci/results/billing.py", "a month of bills with edits of dated tables, retries, late events, kills and reloads, against Python", "--events 400 --stride 4", ""),
 	{
 		name: "updates", doc: "partial and revised results of two workers with kills, against a backfill and Python", pace: waiting, kafka: oneBroker, needs: forPython,
-		full:     `python .ci/updates/check.py`,
+		full:     `python .ci/results/updates.py`,
 		onlyFull: "it takes a minute even with two kills; the simulator and the tests of pipeline/kafka cover the same rules",
 	},
 	{
 		name: "export", doc: "the export to PostgreSQL under faults, with new versions, odd values, early alerts and few privileges, against Python; CHECKS='versions/grow*' takes some cases", pace: waiting, kafka: oneBroker, needs: forPython,
-		small: exportScript + `judge.py --faults 4 --customers 10 --parallel 4 ${CHECKS:-faults versions/export-later versions/grow versions/gap versions/warnings values/groups values/sessions values/constraint values/retyped alerts/early access/pooler access/password}`,
-		full:  exportScript + `judge.py ${CHECKS:-}`,
+		small: `set -f; python .ci/integrations/export/judge.py --faults 4 --customers 10 --parallel 4 ${CHECKS:-faults versions/export-later versions/grow versions/gap versions/warnings values/groups values/sessions values/constraint values/retyped alerts/early access/pooler access/password}`,
+		full:  `set -f; python .ci/integrations/export/judge.py ${CHECKS:-}`,
 	},
 	sameSizes(check{name: "export-privileges", doc: "on a real PostgreSQL, the statements that `aggrun plan` recommends are all that an export needs", pace: waiting},
 		`export AGGRUN_POSTGRES_DIR=$WORK/postgres AGGRUN_POSTGRES_PORT=$((${AGGRUN_CHECKS_PORT:-29100} + 390))
-			trap '.ci/real/postgres down' EXIT
-			.ci/real/postgres up
+			trap '.ci/harness/postgres down' EXIT
+			.ci/harness/postgres up
 			AGGRUN_TEST_POSTGRES=postgres://aggrun@127.0.0.1:$AGGRUN_POSTGRES_PORT/aggrun go test -count=1 -tags postgres -run TestSurvey ./pipeline/internal/export/postgres`),
 	{
 		name: "export-speed", doc: "the export of a million results against plain upserts, its memory, and the delay of live results and early alerts; needs Linux", pace: alone, kafka: oneBroker, needs: forPython, byChance: true,
-		full:     `go build -o "$WORK/" ./internal/tools/upserts; export UPSERTS=$WORK/upserts; ` + exportScript + `speed.py ${CHECKS:-}`,
+		full:     `go build -o "$WORK/" ./internal/tools/upserts; export UPSERTS=$WORK/upserts; set -f; python .ci/integrations/export/speed.py ${CHECKS:-}`,
 		onlyFull: "its verdict depends on what else the machine is doing",
 	},
 	{
 		name: "stages", doc: "two stages on 16 uneven partitions, with three workers and 20 kills, against Python; full: also a worker that stays away", pace: waiting, kafka: oneBroker, needs: forPython,
-		small: `python .ci/stages/exact.py --rate 4 kills`,
-		full:  `python .ci/stages/exact.py`,
+		small: `python .ci/results/stages.py --rate 4 kills`,
+		full:  `python .ci/results/stages.py`,
 	},
 	{
 		name: "stages-delay", doc: "a live second stage closes its windows by the commits of the first, and how soon; full: windows of a minute", pace: waiting, kafka: oneBroker, needs: forPython,
-		small: `python .ci/stages/delay.py --window 4 --windows 2`,
-		full:  `python .ci/stages/delay.py`,
+		small: `python .ci/speed/stages_delay.py --window 4 --windows 2`,
+		full:  `python .ci/speed/stages_delay.py`,
 	},
 	{
 		name: "stages-memory", doc: "the memory of a second stage that is added to 3 and to 30 days of results; needs Linux", pace: alone, kafka: oneBroker, needs: forPython, part: "measurements",
-		full:     `python .ci/stages/memory.py`,
+		full:     `python .ci/speed/stages_memory.py`,
 		onlyFull: "open windows stand out from the fetch buffers only with millions of results, which take minutes",
 	},
 	{
 		name: "scaling", doc: "the CPU time of the busiest of 1, 2 and 4 workers, for the table in the benchmarks; needs Linux", pace: alone, kafka: oneBroker, needs: forPython, part: "measurements",
-		full:     `python .ci/stages/cpu.py`,
+		full:     `python .ci/speed/scaling.py`,
 		onlyFull: "it sends over 100 million records, and only measures",
 	},
-	script("spans", "window.from with kills, against Python; full: also how soon live results follow", "--kills 3 --exposures 5 history", ""),
+	script("spans", ".ci/results/spans.py", "window.from with kills, against Python; full: also how soon live results follow", "--kills 3 --exposures 5 history", ""),
 	{
 		name: "snapshots", doc: "a month over a source that keeps two days, lost state, older releases; CHECKS=restart takes one part", pace: waiting, kafka: oneBroker,
 		needs: withOlder(forPython),
-		small: `python .ci/snapshots/check.py --kills 2 ${CHECKS:-month lost releases}`,
-		full: `python .ci/snapshots/check.py ${CHECKS:-}
+		small: `python .ci/faults/snapshots.py --kills 2 ${CHECKS:-month lost releases}`,
+		full: `python .ci/faults/snapshots.py ${CHECKS:-}
 			[[ -z ${CHECKS:-} ]] || exit 0
 			export OLD_MAX_GROUPS=10000
-			` + withRelease(fewerGroups, `python .ci/snapshots/check.py releases`) + `
-			` + withRelease(firstSnapshots, `python .ci/snapshots/check.py releases`) + `
-			` + withRelease(beforeSnapshots, `python .ci/snapshots/check.py releases`),
+			` + withRelease(fewerGroups, `python .ci/faults/snapshots.py releases`) + `
+			` + withRelease(firstSnapshots, `python .ci/faults/snapshots.py releases`) + `
+			` + withRelease(beforeSnapshots, `python .ci/faults/snapshots.py releases`),
 	},
 	{
 		name: "memory-limit", doc: "under 512 MB, a pipeline that groups by a random id stops and its neighbour loses nothing; full: also other kinds of state, and an upgrade from 0.4.0 that raises max_groups", pace: alone, kafka: oneBroker, part: "measurements",
 		needs: forPython,
-		small: `python .ci/memory/check.py groups growth`,
-		full:  `OLD_0_4=$(.ci/real/release ` + fewerGroups + `); export OLD_0_4; python .ci/memory/check.py`,
+		small: `python .ci/faults/memory_limit.py groups growth`,
+		full:  `OLD_0_4=$(.ci/harness/release ` + fewerGroups + `); export OLD_0_4; python .ci/faults/memory_limit.py`,
 	},
 	{
 		name: "month", doc: "a month on a source of two days goes through an upgrade, six changes of the spec, a new partition and a kill; full: also from the two releases before", pace: waiting, kafka: oneBroker,
 		needs: withOlder(forPython),
-		small: `python .ci/month/check.py --meters 10`,
-		full: `python .ci/month/check.py
-			` + withRelease(fewerGroups, `python .ci/month/check.py`) + `
-			` + withRelease(firstSnapshots, `python .ci/month/check.py`),
+		small: `python .ci/faults/month.py --meters 10`,
+		full: `python .ci/faults/month.py
+			` + withRelease(fewerGroups, `python .ci/faults/month.py`) + `
+			` + withRelease(firstSnapshots, `python .ci/faults/month.py`),
 	},
 	{
 		name: "warnings", doc: "results are exact or carry a warning: cut logs, a new time field, a month with kills and an unknown customer, a repair, and an upgrade", pace: waiting, kafka: oneBroker,
 		needs: withOlder(forPython),
-		small: `python .ci/warnings/check.py --customers 20 upload rollup time mirror usage repair upgrade`,
-		full:  `python .ci/warnings/check.py`,
+		small: `python .ci/faults/result_warnings.py --customers 20 upload rollup time mirror usage repair upgrade`,
+		full:  `python .ci/faults/result_warnings.py`,
 	},
 	{
 		name: "queries", doc: "Nexmark's q5, q7 and q8 and the Yahoo Streaming Benchmark, on three workers with kills, against SQLite", pace: waiting, kafka: oneBroker,
 		needs: []*need{failpoints, python},
-		small: `AGGRUN=$FAILPOINTS python .ci/queries/check.py --events 200000 --rate 500 --rounds 8`,
-		full:  `AGGRUN=$FAILPOINTS python .ci/queries/check.py`,
+		small: `AGGRUN=$FAILPOINTS python .ci/results/queries/check.py --events 200000 --rate 500 --rounds 8`,
+		full:  `AGGRUN=$FAILPOINTS python .ci/results/queries/check.py`,
 	},
 	{
 		name: "language", doc: "rankings, lists and rounding with kills, snapshots and rollups, and the recipes that come with SQL, against DuckDB; messy access logs and syslog", pace: waiting, kafka: oneBroker, needs: forPython,
-		small: `python .ci/language/rankings.py --records 10000 --kills 2; python .ci/language/recipes.py; python .ci/language/logs.py --lines 5000`,
-		full:  `for seed in 1 2 3; do for part in rankings recipes logs; do python .ci/language/$part.py --seed $seed; done; done`,
+		small: `python .ci/results/language/rankings.py --records 10000 --kills 2; python .ci/results/language/recipes.py; python .ci/results/language/logs.py --lines 5000`,
+		full:  `for seed in 1 2 3; do for part in rankings recipes logs; do python .ci/results/language/$part.py --seed $seed; done; done`,
 	},
-	script("schemas", "Protobuf and JSON Schema, as Confluent's Python client writes them", "--records 1000", ""),
-	script("serializers", "each format and way of carrying a schema id, by Confluent's Python client; full: also by Apicurio's Java serializers", "confluent", ""),
-	script("compacted", "exposures and readings in compacted topics, after the cleaner has run, against Python; also outliers, a raised lag and emptied segments", "", ""),
-	script("telemetry", "OTLP as the collector's marshalers and an SDK write it; full: also line protocol, for which Telegraf is built", "otlp sdk observed", ""),
+	script("schemas", ".ci/integrations/schemas.py", "Protobuf and JSON Schema, as Confluent's Python client writes them", "--records 1000", ""),
+	script("serializers", ".ci/integrations/serializers/check.py", "each format and way of carrying a schema id, by Confluent's Python client; full: also by Apicurio's Java serializers", "confluent", ""),
+	script("compacted", ".ci/faults/compacted.py", "exposures and readings in compacted topics, after the cleaner has run, against Python; also outliers, a raised lag and emptied segments", "", ""),
+	script("telemetry", ".ci/integrations/telemetry/check.py", "OTLP as the collector's marshalers and an SDK write it; full: also line protocol, for which Telegraf is built", "otlp sdk observed", ""),
 	{
 		name: "peer", doc: "aggrun and Telegraf on one backlog of line protocol, for the table in the benchmarks; needs Linux", pace: alone, kafka: oneBroker, needs: forPython, part: "programs",
-		full:     `python .ci/peer/check.py`,
+		full:     `python .ci/speed/peer.py`,
 		onlyFull: "it builds Telegraf, and only measures",
 	},
 	{
 		name: "nexmark", doc: "aggrun and Flink SQL give equal results for Nexmark's aggregations, and their CPU times (N=5 ONLY=q5,q16); the published figures have EVENTS=30000000", pace: alone, kafka: oneBroker, needs: []*need{aggrun}, part: "measurements",
-		full:     `flink=$(.ci/nexmark/classpath); go run ./internal/tools/nexmark --flink "$flink" --runs "${N:-1}" --queries "${ONLY:-}" --events "${EVENTS:-3000000}"`,
+		full:     `flink=$(.ci/speed/nexmark/classpath); go run ./internal/tools/nexmark --flink "$flink" --runs "${N:-1}" --queries "${ONLY:-}" --events "${EVENTS:-3000000}"`,
 		onlyFull: "it downloads Flink, and starts it twice for each query",
 	},
 	{
 		name: "databases", doc: "the snippets of the guides, with Telegraf and real databases; CHECKS=downsampling takes one part", pace: waiting, kafka: oneBroker, needs: forPython, part: "programs",
-		full:     `python .ci/databases/check.py ${CHECKS:-}`,
+		full:     `python .ci/integrations/databases/check.py ${CHECKS:-}`,
 		onlyFull: "it builds Telegraf, and installs database servers",
 	},
 	{
 		name: "connect", doc: "the manual's recipe for Kafka Connect, through a clock change and an outage of PostgreSQL, against Python", pace: waiting, kafka: oneBroker, needs: forPython, part: "programs",
-		full:     `python .ci/connect/check.py`,
+		full:     `python .ci/integrations/connect.py`,
 		onlyFull: "it downloads Kafka Connect with two plugins, and starts several connectors",
 	},
 
 	{
 		name: "metrics", doc: "promtool on the alerts, the dashboard's queries and the metrics of a demo; small: Debian's promtool", pace: waiting, needs: []*need{aggrun},
-		small: `.ci/real/need promtool:prometheus; PROMTOOL=promtool .ci/promtool`,
-		full:  `.ci/promtool`,
+		small: `.ci/harness/need promtool:prometheus; PROMTOOL=promtool .ci/integrations/promtool`,
+		full:  `.ci/integrations/promtool`,
 	},
 	{
 		name: "deploy", doc: "what people install: a release, go install, the image, the systemd unit, the chart, docker-compose.yaml", pace: alone, needs: []*need{python}, part: "platforms",
-		full:     `.ci/deploy/check`,
+		full:     `.ci/integrations/deploy/check`,
 		onlyFull: "it builds aggrun for six platforms, and Helm, crane and Compose; `test` checks the packing, the templates and the commands",
 	},
 }
@@ -271,7 +271,7 @@ var ofCode = []check{
 	sameSizes(check{name: "mutants-apply", doc: "the patch of every mutant applies; run it after moving or renaming code", pace: computing},
 		`mutants -apply`),
 	sameSizes(check{name: "scripts", doc: "ruff, mypy and shellcheck on all scripts", pace: computing, needs: []*need{python}},
-		`.ci/lint`),
+		`.ci/tools/lint`),
 	sameSizes(check{name: "lint", doc: "golangci-lint", pace: computing},
 		`$GOLANGCI run ./...`),
 	{
@@ -321,7 +321,7 @@ var ofCode = []check{
 	sameSizes(check{name: "purego", doc: "the tests of the code that replaces assembly on other processors", pace: computing},
 		`go test -tags purego `+withAssembly),
 	sameSizes(check{name: "site", doc: "the manual builds as a site, with no broken link or anchor and with every page in the navigation", pace: computing},
-		`.ci/site/run test; .ci/site/run build "$WORK"`),
+		`.ci/tools/site/run test; .ci/tools/site/run build "$WORK"`),
 	sameSizes(check{name: "workflows", doc: "actionlint on the workflows of GitHub", pace: computing},
 		`files '*.github/workflows/*.yaml' | xargs $ACTIONLINT`),
 	{
@@ -331,12 +331,12 @@ var ofCode = []check{
 	},
 	{
 		name: "vulncheck", doc: "known vulnerabilities that the code reaches; VULNDB=file:///DIR uses a copy of the database", pace: computing,
-		full:     `.ci/vulncheck $GOVULNCHECK`,
+		full:     `.ci/tools/vulncheck $GOVULNCHECK`,
 		onlyFull: "its verdict depends on the day, and not only on the commit",
 	},
 	{
 		name: "fuzz", doc: "every fuzz target, for a minute or for T=TIME", pace: alone, byChance: true,
-		full:     `.ci/fuzzing "${T:-60s}"`,
+		full:     `.ci/tools/fuzzing "${T:-60s}"`,
 		onlyFull: "what it finds depends on chance; `test` runs the stored inputs",
 	},
 	{

@@ -66,8 +66,9 @@ func TestForgottenChecksAreFound(t *testing.T) {
 		return slices.DeleteFunc(slices.Clone(checks), func(c check) bool { return c.name == name })
 	}
 	f(r, without("trial-lone"), "trial lone is in no row")
-	f(r, without("counters"), ".ci/counters/check.py is in no row")
-	f(r, without("page"), ".ci/page/use.js is in no row")
+	f(r, without("counters"), ".ci/results/counters/check.py is in no row")
+	f(r, without("sessions"), ".ci/results/sessions.py is in no row")
+	f(r, without("page"), ".ci/integrations/page/use.js is in no row")
 	f(r, without("client-mutants"), "mutants client is in no row")
 	f(r, without("lint"), "make lint is no alias")
 	f(r, append(without(""), check{name: "new", doc: "new", pace: alone, full: "true"}), "new has no small size")
@@ -151,18 +152,20 @@ func (r repository) unused(commands string) []string {
 
 func (r repository) usedByTrial(script string) bool {
 	for name, text := range r.text {
-		if path.Dir(name) == "internal/tools/trials" && path.Dir(script) == ".ci/verify" && strings.Contains(text, `"`+path.Base(script)+`"`) {
+		if path.Dir(name) == "internal/tools/trials" && path.Dir(script) == ".ci/results/verify" && strings.Contains(text, `"`+path.Base(script)+`"`) {
 			return true
 		}
 	}
 	return false
 }
 
-// uses reports whether a script calls or imports another.
+// uses reports whether a script calls or imports another. Python finds only the modules that are beside a script or in
+// the harness.
 func (r repository) uses(user, script string) bool {
 	text, base, beside := r.text[user], path.Base(script), path.Dir(user) == path.Dir(script)
-	module, imported := strings.CutSuffix(base, ".py")
-	imported = imported && (strings.Contains(text, "\nimport "+module+"\n") || strings.Contains(text, "\nfrom "+module+" "))
+	module, isPython := strings.CutSuffix(base, ".py")
+	importable := isPython && (beside || path.Dir(script) == ".ci/harness")
+	imported := importable && (strings.Contains(text, "\nimport "+module+"\n") || strings.Contains(text, "\nfrom "+module+" "))
 	return imported || strings.Contains(text, script+`"`) || beside && strings.Contains(text, `$here/`+base+`"`)
 }
 

@@ -3,7 +3,7 @@ package documents
 import "strings"
 
 // Played are the pages that TestDocuments in cmd/aggrun plays on an embedded broker: it saves their
-// files and types their commands, from the first page to the last. .ci/real/documents does the
+// files and types their commands, from the first page to the last. .ci/integrations/documents does the
 // same on a real Kafka, with Kafka's own tools.
 var Played = []string{"docs/tutorial.md", "docs/operations/troubleshooting.md", "docs/guides/exporting-results.md", "docs/guides/formats.md", "docs/guides/changing-a-spec.md"}
 
@@ -12,22 +12,22 @@ var Played = []string{"docs/tutorial.md", "docs/operations/troubleshooting.md", 
 var Elsewhere = []struct{ Command, Where string }{
 	{"aggrun dev & ", "cmd/aggrun/testdata/script/dev.txtar"}, // played pages have a cluster already
 	{"bash ci/plan ", "cmd/aggrun/configrepo_test.go"},
-	{"curl --fail-with-body ", ".ci/connect/check.py"},
+	{"curl --fail-with-body ", ".ci/integrations/connect.py"},
 	{"cue ", "spec/schema_test.go"},
 	{"mkdir -p cue.mod/", "spec/schema_test.go"},
-	{"export DATABASE_URL=postgres://aggrun:secret@", ".ci/databases/metering.py"},
-	{"export PATH=$PWD/bin:", ".ci/real/documents"},
-	{"go build -o bin/ ./cmd/aggrun", ".ci/real/documents"},
+	{"export DATABASE_URL=postgres://aggrun:secret@", ".ci/integrations/databases/metering.py"},
+	{"export PATH=$PWD/bin:", ".ci/integrations/documents"},
+	{"go build -o bin/ ./cmd/aggrun", ".ci/integrations/documents"},
 	{"go run ./cmd/aggrun demo", "cmd/aggrun/testdata/script/demo.txtar"},
 	{"go test ./...", "internal/tools/ci/table.go"},
-	{"kafka-configs.sh ", ".ci/real/secure"},
-	{"tar -xzf aggrun_", ".ci/deploy/check"},
-	{"sudo install ", ".ci/deploy/check"},
-	{"sha256sum --check ", ".ci/deploy/check"},
-	{"crane ", ".ci/deploy/check"},
+	{"kafka-configs.sh ", ".ci/harness/secure"},
+	{"tar -xzf aggrun_", ".ci/integrations/deploy/check"},
+	{"sudo install ", ".ci/integrations/deploy/check"},
+	{"sha256sum --check ", ".ci/integrations/deploy/check"},
+	{"crane ", ".ci/integrations/deploy/check"},
 }
 
-// Unavailable says which commands need what no machine of the tests has. .ci/deploy/check
+// Unavailable says which commands need what no machine of the tests has. .ci/integrations/deploy/check
 // tries what they start by other means: it runs containers in an unpacked image, and a service by
 // its command.
 var Unavailable = []struct{ Command, Needs string }{

@@ -5,7 +5,7 @@
 // run this in the root of the repository:
 //
 //	. .kafka/env
-//	go run ./internal/tools/nexmark --aggrun PATH --old PATH --queries q5,q16 --events 3000000 --flink "$(.ci/nexmark/classpath)"
+//	go run ./internal/tools/nexmark --aggrun PATH --old PATH --queries q5,q16 --events 3000000 --flink "$(.ci/speed/nexmark/classpath)"
 //
 // Every run is a process of its own (programs.go), and writes to a new topic (topics.go). The programs take turns, so
 // a machine that is slow for a while affects all of them. The results of every run are compared with those of the
@@ -41,7 +41,7 @@ func main() {
 	flag.StringVar(&o.brokers, "brokers", os.Getenv("AGGRUN_TEST_BROKERS"), "the Kafka brokers, as `HOST:PORT,...`")
 	flag.StringVar(&o.aggrun, "aggrun", os.Getenv("AGGRUN"), "measure the aggrun at `PATH`")
 	flag.StringVar(&o.old, "old", "", "also measure the older aggrun at `PATH`")
-	flag.StringVar(&o.flink, "flink", "", "also measure Flink, with the `CLASSPATH` that .ci/nexmark/classpath prints")
+	flag.StringVar(&o.flink, "flink", "", "also measure Flink, with the `CLASSPATH` that .ci/speed/nexmark/classpath prints")
 	flag.StringVar(&o.queries, "queries", "", "run only the queries `NAME,...`, such as q5,q16")
 	flag.IntVar(&o.events, "events", 30_000_000, "generate `N` events")
 	flag.IntVar(&o.runs, "runs", 5, "run each query `N` times with each program")

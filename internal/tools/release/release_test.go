@@ -19,7 +19,7 @@ import (
 	"time"
 )
 
-// These tests pack a few bytes in place of the program. .ci/deploy/check builds, installs and runs a real release.
+// These tests pack a few bytes in place of the program. .ci/integrations/deploy/check builds, installs and runs a real release.
 
 const programText = "the program"
 

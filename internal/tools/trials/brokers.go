@@ -16,7 +16,7 @@ import (
 
 // brokers is the trial of a cluster of three brokers. One after another is killed and
 // started again. It needs an instance that was started by AGGRUN_BROKERS=3
-// .ci/real/stack up, and finds its variables in the environment.
+// .ci/harness/stack up, and finds its variables in the environment.
 type brokers struct {
 	kills, topics int
 	rate          float64
@@ -36,7 +36,7 @@ func bindBrokers(fs *flag.FlagSet) func(context.Context, *stage) error {
 func (b *brokers) run(ctx context.Context, s *stage) error {
 	all := strings.Split(s.brokers, ",")
 	if len(all) < 3 {
-		return fmt.Errorf("%d brokers (%s): want three (AGGRUN_BROKERS=3 .ci/real/stack up)", len(all), s.brokers)
+		return fmt.Errorf("%d brokers (%s): want three (AGGRUN_BROKERS=3 .ci/harness/stack up)", len(all), s.brokers)
 	}
 	// A producer waits for a leader as long as necessary, and no partition becomes idle
 	// meanwhile. So a kill makes no record late.
@@ -102,9 +102,9 @@ func (b *brokers) roll(ctx context.Context, d *disturbed, i, n int) error {
 	return err
 }
 
-// stack runs .ci/real/stack.
+// stack runs .ci/harness/stack.
 func (s *stage) stack(ctx context.Context, args ...string) error {
-	out, err := exec.CommandContext(ctx, filepath.Join(s.root, ".ci/real/stack"), args...).CombinedOutput()
+	out, err := exec.CommandContext(ctx, filepath.Join(s.root, ".ci/harness/stack"), args...).CombinedOutput()
 	if err != nil {
 		return fmt.Errorf("stack %s: %w\n%s", strings.Join(args, " "), err, out)
 	}

@@ -23,7 +23,7 @@ import (
 // given back. First it denies one sink, whose shard has to stop alone. Then it denies the
 // dead-letter topic, for which the pipeline has to wait. It needs a broker with an
 // authorizer that allows everything by default:
-// AGGRUN_KAFKA_MORE=.ci/real/authorizer.properties .ci/real/stack up.
+// AGGRUN_KAFKA_MORE=.ci/harness/authorizer.properties .ci/harness/stack up.
 type denied struct {
 	topics, bad int
 	rate        float64
@@ -182,7 +182,7 @@ func (s *stage) deny(ctx context.Context, topic string) error {
 			err = cmp.Or(err, r.Err)
 		}
 		if err != nil {
-			return fmt.Errorf("denying Write on %s (has the broker an authorizer? AGGRUN_KAFKA_MORE=.ci/real/authorizer.properties): %w", topic, err)
+			return fmt.Errorf("denying Write on %s (has the broker an authorizer? AGGRUN_KAFKA_MORE=.ci/harness/authorizer.properties): %w", topic, err)
 		}
 	}
 	s.say("       %s  Write on %s is denied", s.at(), topic)

@@ -11,7 +11,7 @@
 //	go run ./internal/tools/trials kills --old PATH      # have an older release in the group (also for rebalances)
 //
 // Two trials need a special cluster: brokers needs three brokers, and denied needs an authorizer
-// (.ci/real/authorizer.properties). Each trial has a row in internal/tools/ci, so a command such as
+// (.ci/harness/authorizer.properties). Each trial has a row in internal/tools/ci, so a command such as
 // `make check NAME=trial-kills` starts whatever the trial needs.
 //
 // A trial connects only to this machine, and uses names of its own. When it ends, it stops the processes that it

@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// python runs one of the checkers of .ci/verify, prints its output, and adopts its
+// python runs one of the checkers of .ci/results/verify, prints its output, and adopts its
 // verdict.
 func (s *stage) python(ctx context.Context, script string, args ...string) error {
 	program := s.python3
@@ -20,7 +20,7 @@ func (s *stage) python(ctx context.Context, script string, args ...string) error
 	if _, err := os.Stat(program); err != nil {
 		return err
 	}
-	p, err := s.start(fmt.Sprintf("%s-%d", script, len(s.procs)), program, append([]string{filepath.Join(s.root, ".ci/verify", script), "--brokers", s.brokers}, args...)...)
+	p, err := s.start(fmt.Sprintf("%s-%d", script, len(s.procs)), program, append([]string{filepath.Join(s.root, ".ci/results/verify", script), "--brokers", s.brokers}, args...)...)
 	if err != nil {
 		return err
 	}

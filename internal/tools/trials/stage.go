@@ -54,7 +54,7 @@ func (s *stage) bind(fs *flag.FlagSet) {
 	fs.StringVar(&s.sourceRegistry, "source-registry", os.Getenv("AGGRUN_TEST_SOURCE_REGISTRY"), "`URL` of the source registry")
 	fs.StringVar(&s.sinkRegistry, "sink-registry", os.Getenv("AGGRUN_TEST_SINK_REGISTRY"), "`URL` of the sink registry")
 	fs.StringVar(&s.binary, "binary", "", "`PATH` of aggrun; built from ./cmd/aggrun by default")
-	fs.StringVar(&s.python3, "python", ".kafka/venv/bin/python", "`PATH` of a Python that has .ci/requirements.txt; .ci/real/python makes one")
+	fs.StringVar(&s.python3, "python", ".kafka/venv/bin/python", "`PATH` of a Python that has .ci/harness/requirements.txt; .ci/harness/python makes one")
 	fs.BoolVar(&s.keep, "keep", false, "leave everything as it is at the end, for a look")
 	if s.trial == "kills" || s.trial == "rebalances" {
 		fs.StringVar(&s.format, "format", "avro", "`FORMAT` of the source topics: avro or json; results are Avro")

@@ -1,4 +1,4 @@
-// Command upserts is the baseline of the export's benchmark, .ci/export/speed.py.
+// Command upserts is the baseline of the export's benchmark, .ci/integrations/export/speed.py.
 //
 // It reads the table usage of the database in $DATABASE_URL into memory, empties the table, and writes the same rows
 // again in the same order. Each transaction is one prepared upsert of arrays in PostgreSQL's binary format, so there
