@@ -23,6 +23,7 @@ var releasedCommands = []string{
 	"help", "--help", "-h", "help run", "help connections", "version", "--version", "functions", "functions mean",
 	"completion bash", "completion zsh", "completion fish", "completion powershell", "schema",
 	"import testdata/released/aggregator.yaml",
+	"schema tables -f testdata/released/exports.yaml --offline --database billing",
 	"-f testdata/released/spec.yaml --dry-run", // without a command this is run
 }
 

@@ -33,7 +33,7 @@ func TestReleasedMetrics(t *testing.T) {
 	apart := s.families("apart")
 	s.env = map[string]string{"AGGRUN_PARTITION_METRICS": ""}
 	plain := s.families("plain")
-	ofPartitions := []string{"topic", "partition", "sink", "shard"}
+	ofPartitions := []string{"topic", "partition", "sink", "shard", "table"}
 	for _, line := range releasedLines(t, "metrics.txt") {
 		words := strings.Fields(line)
 		name, kind, labels := words[0], words[1], words[2:]

@@ -61,6 +61,7 @@ var _ = spec.CalendarUnit(*new(string))
 var _ = *new(spec.CalendarUnit) == *new(spec.CalendarUnit)
 var _ func(string) (iter.Seq2[int64, int64], error) = spec.ClockOf
 var _ = spec.Data{Name: *new(string), Pos: *new(spec.Position), JSON: *new(json.RawMessage), Parts: *new([]spec.Data)}
+var _ = spec.Database{Postgres: *new(spec.Secret)}
 
 const _ = spec.DefaultMemory
 
@@ -86,6 +87,11 @@ var _ func(*spec.Errors) string = (*spec.Errors).Error
 var _ func(spec.Errors) string = spec.Errors.Error
 var _ func(*spec.Errors) spec.Errors = (*spec.Errors).Sort
 var _ func(spec.Errors) spec.Errors = spec.Errors.Sort
+var _ = spec.Export{To: *new(string), Database: *new(spec.Database), Schema: *new(string), Table: *new(string), Create: *new(bool)}
+var _ func(*spec.Export) bool = (*spec.Export).Enabled
+var _ func(spec.Export) bool = spec.Export.Enabled
+var _ func(*spec.Export, string) string = (*spec.Export).TableOf
+var _ func(spec.Export, string) string = spec.Export.TableOf
 
 const _ spec.SmallSample = spec.FirstValue
 
@@ -122,6 +128,10 @@ var _ = map[bool]bool{false: true, spec.FormatOTLP == "otlp": true}
 const _ spec.Format = spec.FormatProtobuf
 
 var _ = map[bool]bool{false: true, spec.FormatProtobuf == "protobuf": true}
+
+const _ spec.Format = spec.FormatText
+
+var _ = map[bool]bool{false: true, spec.FormatText == "text": true}
 
 const _ spec.Mechanism = spec.GSSAPI
 
@@ -161,12 +171,16 @@ const _ spec.Late = spec.LateDrop
 var _ = map[bool]bool{false: true, spec.LateDrop == "drop": true}
 var _ func([]string, spec.Options) (*spec.Spec, error) = spec.Load
 var _ func(string, []byte) (*spec.Spec, error) = spec.LoadYAML
-var _ = spec.Lookup{Name: *new(string), File: *new(string), Key: *new([]spec.LookupKey), Since: *new(string), Table: new(spec.Lookup).Table}
+var _ = spec.Lookup{Name: *new(string), File: *new(string), Encoding: *new(string), Key: *new([]spec.LookupKey), Since: *new(string), Table: new(spec.Lookup).Table}
 var _ = spec.LookupKey{Column: *new(string), Field: *new(string)}
 
 const _ spec.Mechanism = spec.MSKIAM
 
 var _ = map[bool]bool{false: true, spec.MSKIAM == "AWS_MSK_IAM": true}
+
+const _ = spec.MaxTableName
+
+var _ = map[bool]bool{false: true, spec.MaxTableName == 63: true}
 
 const _ = spec.Measurement
 
@@ -245,7 +259,7 @@ var _ func(string) (time.Duration, error) = spec.ParseDuration
 var _ func(string) (spec.Start, error) = spec.ParseStart
 var _ = spec.Partitioner(*new(string))
 var _ = *new(spec.Partitioner) == *new(spec.Partitioner)
-var _ = spec.Pipeline{Name: *new(string), ID: *new(string), Description: *new(string), Sources: *new([]spec.Source), Start: *new(spec.Start), GroupBy: *new([]string), Without: *new([]string), Series: *new([]string), MaxGap: *new(time.Duration), Baseline: *new(spec.Baseline), Window: *new(spec.Window), Rollups: *new([]spec.Rollup), Operations: *new([]string), Aggregates: *new([]spec.Named), Having: *new(string), Top: *new(*spec.Top), MinSample: *new(int), SmallSample: *new(spec.SmallSample), Idle: *new(time.Duration), MaxFuture: *new(time.Duration), MaxReplay: *new(int64), MaxGroups: *new(int), MaxSamples: *new(int64), Late: *new(spec.Late), OnError: *new(spec.OnError), DeadLetters: *new(string), Shard: *new(spec.Shard), Partitioner: *new(spec.Partitioner), Sink: *new(spec.Sink), Updates: *new(spec.Updates)}
+var _ = spec.Pipeline{Name: *new(string), ID: *new(string), Description: *new(string), Sources: *new([]spec.Source), Start: *new(spec.Start), GroupBy: *new([]string), Without: *new([]string), Series: *new([]string), MaxGap: *new(time.Duration), Baseline: *new(spec.Baseline), Window: *new(spec.Window), Rollups: *new([]spec.Rollup), Operations: *new([]string), Aggregates: *new([]spec.Named), Having: *new(string), Top: *new(*spec.Top), MinSample: *new(int), SmallSample: *new(spec.SmallSample), Idle: *new(time.Duration), MaxFuture: *new(time.Duration), MaxReplay: *new(int64), MaxGroups: *new(int), MaxSamples: *new(int64), Late: *new(spec.Late), OnError: *new(spec.OnError), DeadLetters: *new(string), Shard: *new(spec.Shard), Partitioner: *new(spec.Partitioner), Sink: *new(spec.Sink), Updates: *new(spec.Updates), Export: *new(spec.Export)}
 var _ = (*spec.Pipeline).Advise
 var _ = spec.Pipeline.Advise
 var _ func(*spec.Pipeline) []spec.Source = (*spec.Pipeline).AllSources
@@ -276,7 +290,7 @@ var _ = spec.Position{File: *new(string), Line: *new(int), Column: *new(int)}
 var _ func(*spec.Position) string = (*spec.Position).String
 var _ func(spec.Position) string = spec.Position.String
 var _ = spec.Registry{URL: *new(string), Username: *new(spec.Name), Password: *new(spec.Secret), Token: *new(spec.Secret), Tenant: *new(spec.Tenant), TLS: *new(*spec.TLS), OAuth: *new(spec.OAuth)}
-var _ = spec.Rollup{Name: *new(string), Size: *new(time.Duration), Unit: *new(spec.CalendarUnit), Sink: *new(string), SinkName: *new(string)}
+var _ = spec.Rollup{Name: *new(string), Size: *new(time.Duration), Unit: *new(spec.CalendarUnit), Sink: *new(string), SinkName: *new(string), Table: *new(string)}
 var _ = spec.SASL{Mechanism: *new(spec.Mechanism), Username: *new(spec.Name), Password: *new(spec.Secret), Token: *new(spec.Secret), Tenant: *new(spec.Tenant), OAuth: *new(spec.OAuth), Region: *new(string), Keytab: *new(string), ServiceName: *new(string), KRB5Conf: *new(string)}
 
 const _ spec.Mechanism = spec.SCRAM256
@@ -314,7 +328,7 @@ var _ = map[bool]bool{false: true, spec.ShardPartition == "partition": true}
 const _ spec.Shard = spec.ShardSink
 
 var _ = map[bool]bool{false: true, spec.ShardSink == "sink": true}
-var _ = spec.Sink{Topic: *new(string), Partitions: *new(int), Replication: *new(int), Config: *new(map[string]string), Create: *new(bool), Name: *new(string), Fields: *new(string), Namespace: *new(string), Nulls: *new(spec.Nulls), Format: *new(spec.Format), Time: *new(spec.SinkTime)}
+var _ = spec.Sink{Topic: *new(string), Partitions: *new(int), Replication: *new(int), Config: *new(map[string]string), Create: *new(bool), Name: *new(string), Fields: *new(string), Namespace: *new(string), Nulls: *new(spec.Nulls), Format: *new(spec.Format), Time: *new(spec.SinkTime), Timestamps: *new(bool), Types: *new(map[string]spec.ValueType)}
 var _ func(*spec.Sink) []string = (*spec.Sink).NamedBy
 var _ func(spec.Sink) []string = spec.Sink.NamedBy
 var _ func(*spec.Sink) bool = (*spec.Sink).NeedsRegistry
@@ -326,6 +340,10 @@ var _ = map[bool]bool{false: true, spec.SinkRegistry == "sink": true}
 var _ = spec.SinkTime(*new(string))
 var _ = *new(spec.SinkTime) == *new(spec.SinkTime)
 
+const _ spec.SinkTime = spec.SinkTimeEnd
+
+var _ = map[bool]bool{false: true, spec.SinkTimeEnd == "end": true}
+
 const _ spec.SinkTime = spec.SinkTimeMiddle
 
 var _ = map[bool]bool{false: true, spec.SinkTimeMiddle == "middle": true}
@@ -335,7 +353,7 @@ const _ spec.SinkTime = spec.SinkTimeStart
 var _ = map[bool]bool{false: true, spec.SinkTimeStart == "start": true}
 var _ = spec.SmallSample(*new(string))
 var _ = *new(spec.SmallSample) == *new(spec.SmallSample)
-var _ = spec.Source{Path: *new(string), Topics: *new([]string), Regex: *new(string), Exclude: *new([]string), Where: *new(string), Unique: *new(*spec.Unique), Fields: *new([]string), ExcludeFields: *new([]string), Map: *new(map[string]string), Derive: *new([]spec.Named), Lookups: *new([]spec.Lookup), Time: *new(*spec.TimeField), Within: *new(string), Registry: *new(string), Format: *new(spec.Format), Schema: *new(*spec.SchemaFile), Histograms: *new(bool), IgnoreStartTimes: *new(bool), Key: *new(spec.KeyType)}
+var _ = spec.Source{Path: *new(string), Topics: *new([]string), Regex: *new(string), Exclude: *new([]string), Where: *new(string), Unique: *new(*spec.Unique), Fields: *new([]string), ExcludeFields: *new([]string), Map: *new(map[string]string), Derive: *new([]spec.Named), Lookups: *new([]spec.Lookup), Time: *new(*spec.TimeField), Within: *new(string), Registry: *new(string), Format: *new(spec.Format), Schema: *new(*spec.SchemaFile), Histograms: *new(bool), IgnoreStartTimes: *new(bool), Key: *new(spec.KeyType), MaxSilence: *new(time.Duration)}
 var _ func(*spec.Source) bool = (*spec.Source).NeedsRegistry
 var _ func(spec.Source) bool = spec.Source.NeedsRegistry
 
@@ -344,7 +362,7 @@ const _ = spec.SourceRegistry
 var _ = map[bool]bool{false: true, spec.SourceRegistry == "source": true}
 var _ = spec.Spans{From: *new(spec.Source), Start: *new(spec.TimeField), End: *new(spec.TimeField), Keep: *new([]string), Scale: *new(spec.TimeScale), Wait: *new(time.Duration), Overlap: *new(bool)}
 var _ func(*spec.Spans) string = (*spec.Spans).Topic
-var _ = spec.Spec{Kafka: *new(spec.Kafka), Registries: *new(map[string]spec.Registry), Pipelines: *new([]spec.Pipeline), UnusedTags: *new([]string), Tests: *new([]spec.Data)}
+var _ = spec.Spec{Kafka: *new(spec.Kafka), Registries: *new(map[string]spec.Registry), Databases: *new(map[string]spec.Database), Pipelines: *new([]spec.Pipeline), UnusedTags: *new([]string), Tests: *new([]spec.Data)}
 var _ func(*spec.Spec, string) spec.Position = (*spec.Spec).Pos
 var _ = spec.Start{Kind: *new(spec.StartKind), Time: *new(time.Time), Ago: *new(time.Duration)}
 
@@ -372,6 +390,16 @@ var _ = map[bool]bool{false: true, spec.StartTimeField == "start_time": true}
 var _ func(string, []string) string = spec.Suggest
 var _ = spec.TLS{CA: *new(string), Cert: *new(string), Key: *new(string), Password: *new(spec.Secret), ServerName: *new(string)}
 var _ = spec.Tenant{LogicalCluster: *new(string), IdentityPool: *new(string)}
+var _ = spec.Ties(*new(string))
+var _ = *new(spec.Ties) == *new(spec.Ties)
+
+const _ spec.Ties = spec.TiesBreak
+
+var _ = map[bool]bool{false: true, spec.TiesBreak == "break": true}
+
+const _ spec.Ties = spec.TiesKeep
+
+var _ = map[bool]bool{false: true, spec.TiesKeep == "keep": true}
 var _ = spec.TimeField{Field: *new(string), Unit: *new(spec.TimeUnit), Timezone: *new(*time.Location)}
 var _ func(*spec.TimeField) iter.Seq2[int64, int64] = (*spec.TimeField).Clock
 var _ func(spec.TimeField) iter.Seq2[int64, int64] = spec.TimeField.Clock
@@ -379,7 +407,23 @@ var _ = spec.TimeScale(*new(string))
 var _ = *new(spec.TimeScale) == *new(spec.TimeScale)
 var _ = spec.TimeUnit(*new(string))
 var _ = *new(spec.TimeUnit) == *new(spec.TimeUnit)
-var _ = spec.Top{N: *new(int), By: *new(string)}
+var _ = spec.Top{N: *new(int), By: *new(string), Per: *new([]string), Rank: *new(string), Ties: *new(spec.Ties)}
+
+const _ spec.ValueType = spec.TypeBoolean
+
+var _ = map[bool]bool{false: true, spec.TypeBoolean == "boolean": true}
+
+const _ spec.ValueType = spec.TypeDouble
+
+var _ = map[bool]bool{false: true, spec.TypeDouble == "double": true}
+
+const _ spec.ValueType = spec.TypeLong
+
+var _ = map[bool]bool{false: true, spec.TypeLong == "long": true}
+
+const _ spec.ValueType = spec.TypeString
+
+var _ = map[bool]bool{false: true, spec.TypeString == "string": true}
 var _ = spec.Unique{By: *new([]string), Within: *new(time.Duration)}
 
 const _ spec.CalendarUnit = spec.UnitMonth
@@ -396,6 +440,8 @@ var _ func(*spec.Updates, string) (string, bool) = (*spec.Updates).SinkOf
 var _ func(spec.Updates, string) (string, bool) = spec.Updates.SinkOf
 var _ func(*spec.Updates, string) string = (*spec.Updates).TopicOf
 var _ func(spec.Updates, string) string = spec.Updates.TopicOf
+var _ = spec.ValueType(*new(string))
+var _ = *new(spec.ValueType) == *new(spec.ValueType)
 var _ = spec.Window{Size: *new(time.Duration), Advance: *new(time.Duration), Grace: *new(time.Duration), Offset: *new(time.Duration), Empty: *new(bool), Spans: *new(*spec.Spans), Session: *new(time.Duration), Max: *new(time.Duration), Unit: *new(spec.CalendarUnit), Timezone: *new(*time.Location)}
 var _ func(*spec.Window) iter.Seq2[int64, int64] = (*spec.Window).Clock
 var _ func(spec.Window) iter.Seq2[int64, int64] = spec.Window.Clock
@@ -417,6 +463,8 @@ var _ func(*connect.Cluster) error = (*connect.Cluster).Check
 var _ func(*connect.Cluster, error) error = (*connect.Cluster).Explain
 var _ func(*connect.Cluster) []kgo.Opt = (*connect.Cluster).Options
 var _ func(*connect.Cluster, context.Context, *kgo.Client) error = (*connect.Cluster).Reach
+var _ func(*connect.Cluster, spec.Secret, string) (connect.Value, error) = (*connect.Cluster).Secret
+var _ func(connect.Cluster, spec.Secret, string) (connect.Value, error) = connect.Cluster.Secret
 var _ func(*connect.Cluster) string = (*connect.Cluster).String
 var _ *(error) = &connect.ErrAnswer
 
@@ -430,9 +478,13 @@ var _ = connect.Registry{Name: *new(string), Registry: *new(spec.Registry), Surr
 var _ func(*connect.Registry) error = (*connect.Registry).Check
 var _ func(*connect.Registry, error) error = (*connect.Registry).Explain
 var _ func(*connect.Registry) string = (*connect.Registry).Root
+var _ func(*connect.Registry, spec.Secret, string) (connect.Value, error) = (*connect.Registry).Secret
+var _ func(connect.Registry, spec.Secret, string) (connect.Value, error) = connect.Registry.Secret
 var _ func(*connect.Registry) string = (*connect.Registry).String
 var _ func(*connect.Registry, *http.Transport) http.RoundTripper = (*connect.Registry).Transport
 var _ = connect.Surroundings{Place: *new(func(path string) string), Env: *new(func(string) (string, bool)), Log: *new(*slog.Logger)}
+var _ func(*connect.Surroundings, spec.Secret, string) (connect.Value, error) = (*connect.Surroundings).Secret
+var _ func(connect.Surroundings, spec.Secret, string) (connect.Value, error) = connect.Surroundings.Secret
 var _ = connect.Value{}
 var _ func(*connect.Value, fmt.State, rune) = (*connect.Value).Format
 var _ func(connect.Value, fmt.State, rune) = connect.Value.Format
@@ -486,6 +538,27 @@ const _ functions.Kind = functions.Cardinality
 
 var _ = map[bool]bool{false: true, functions.Cardinality == 10: true}
 
+type functions_Collector struct{}
+
+func (functions_Collector) Add([]int64, []float64)      { panic(0) }
+func (functions_Collector) AddRows(*functions.Rows)     { panic(0) }
+func (functions_Collector) Free()                       { panic(0) }
+func (functions_Collector) Kept() int64                 { panic(0) }
+func (functions_Collector) Merge(functions.Accumulator) { panic(0) }
+func (functions_Collector) Reset()                      { panic(0) }
+func (functions_Collector) Room() int                   { panic(0) }
+func (functions_Collector) SetLimit(int)                { panic(0) }
+
+var _ functions.Collector = functions_Collector{}
+var _ func(functions.Collector, []int64, []float64) = functions.Collector.Add
+var _ func(functions.Collector, *functions.Rows) = functions.Collector.AddRows
+var _ func(functions.Collector) = functions.Collector.Free
+var _ func(functions.Collector) int64 = functions.Collector.Kept
+var _ func(functions.Collector, functions.Accumulator) = functions.Collector.Merge
+var _ func(functions.Collector) = functions.Collector.Reset
+var _ func(functions.Collector) int = functions.Collector.Room
+var _ func(functions.Collector, int) = functions.Collector.SetLimit
+
 const _ functions.Kind = functions.Comoments
 
 var _ = map[bool]bool{false: true, functions.Comoments == 9: true}
@@ -505,6 +578,8 @@ var _ = functions.CounterState{}
 var _ func(*functions.CounterState, functions.Encoder) = (*functions.CounterState).Encode
 var _ func(functions.CounterState, functions.Encoder) = functions.CounterState.Encode
 var _ func(*functions.CounterState) bool = (*functions.CounterState).IsZero
+var _ func(*functions.CounterState, float64) = (*functions.CounterState).SetShift
+var _ func(*functions.CounterState) float64 = (*functions.CounterState).Shift
 var _ func(functions.Accumulator, functions.Decoder) = functions.Decode
 var _ func(functions.Decoder) functions.CounterState = functions.DecodeCounterState
 
@@ -528,6 +603,10 @@ var _ = map[bool]bool{false: true, functions.DeltaPoint == -1: true}
 const _ functions.Kind = functions.Distinct
 
 var _ = map[bool]bool{false: true, functions.Distinct == 5: true}
+
+const _ functions.Kind = functions.Earliest
+
+var _ = map[bool]bool{false: true, functions.Earliest == 15: true}
 var _ func(functions.Accumulator, functions.Encoder) = functions.Encode
 
 type functions_Encoder struct{}
@@ -563,7 +642,9 @@ var _ func(*functions.Few, int) int = (*functions.Few).Count
 const _ = functions.FewColumns
 
 var _ = map[bool]bool{false: true, functions.FewColumns == 16: true}
-var _ = functions.Function{Name: *new(string), Doc: *new(string), Formula: *new(string), Empty: *new(string), Source: *new(string), Example: *new(string), Unit: *new(functions.Unit), Takes: *new(functions.Argument), Operation: *new(bool), FirstValue: *new(bool), Params: *new([]functions.Param), Kind: *new(functions.Kind), TextKind: *new(functions.Kind), Value: *new(func(functions.Accumulator) (float64, bool)), Text: *new(func(functions.Accumulator) []byte), OfWindow: *new(func(start int64, end int64) float64), OfTotal: *new(func(*functions.Total) (float64, bool)), With: *new(func(params []functions.Literal) (func(functions.Accumulator) (float64, bool), error))}
+var _ = functions.Function{Name: *new(string), Doc: *new(string), Formula: *new(string), Empty: *new(string), Source: *new(string), Example: *new(string), Unit: *new(functions.Unit), Takes: *new(functions.Argument), Operation: *new(bool), FirstValue: *new(bool), Params: *new([]functions.Param), Kind: *new(functions.Kind), TextKind: *new(functions.Kind), Value: *new(func(functions.Accumulator) (float64, bool)), Text: *new(func(functions.Accumulator) []byte), Items: *new(func(functions.Accumulator) []functions.Item), OfWindow: *new(func(start int64, end int64) float64), OfTotal: *new(func(*functions.Total) (float64, bool)), With: *new(func(params []functions.Literal) (func(functions.Accumulator) (float64, bool), error))}
+var _ func(*functions.Function) bool = (*functions.Function).ReturnsValues
+var _ func(functions.Function) bool = functions.Function.ReturnsValues
 var _ func(*functions.Function) string = (*functions.Function).Signature
 var _ func(functions.Function) string = functions.Function.Signature
 
@@ -574,6 +655,7 @@ var _ = map[bool]bool{false: true, functions.Gauge == 13: true}
 const _ functions.Kind = functions.Held
 
 var _ = map[bool]bool{false: true, functions.Held == 14: true}
+var _ = functions.Item{Number: *new(float64), Text: *new([]byte)}
 
 type functions_Keeper struct{}
 
@@ -587,16 +669,23 @@ var _ = functions.Kind(*new(int))
 var _ = *new(functions.Kind) == *new(functions.Kind)
 var _ func(*functions.Kind) bool = (*functions.Kind).Carried
 var _ func(functions.Kind) bool = functions.Kind.Carried
+var _ func(*functions.Kind) bool = (*functions.Kind).Collects
+var _ func(functions.Kind) bool = functions.Kind.Collects
 
 const _ = functions.LateSamples
 
 var _ = map[bool]bool{false: true, functions.LateSamples == 24: true}
 var _ = functions.Literal{Number: *new(float64), Text: *new(string), IsText: *new(bool)}
+var _ func(float64) float64 = functions.LongestHold
 var _ func(string) (functions.Function, bool) = functions.Lookup
 var _ func(functions.Kind, int) []functions.Accumulator = functions.Make
 var _ = functions.Mark{Start: *new(float64), Off: *new(bool)}
 var _ func(*functions.Mark) bool = (*functions.Mark).IsDelta
 var _ func(functions.Mark) bool = functions.Mark.IsDelta
+
+const _ = functions.MaxListLength
+
+var _ = map[bool]bool{false: true, functions.MaxListLength == 30000: true}
 var _ func([]functions.Literal) float64 = functions.MaxRate
 
 const _ functions.Kind = functions.Moments
@@ -687,11 +776,16 @@ var _ func(*functions.Series, functions.Accumulator) = (*functions.Series).Appen
 var _ func(*functions.Series) = (*functions.Series).Reset
 var _ func(*functions.Series, int) = (*functions.Series).Sort
 var _ func(functions.Track, float64) = functions.SetMaxRate
+var _ func(functions.Track, float64) = functions.SetModulus
 var _ = functions.Since{Starts: *new(int64), Zero: *new(int64)}
 
 const _ functions.Kind = functions.Sketch
 
 var _ = map[bool]bool{false: true, functions.Sketch == 7: true}
+
+const _ functions.Kind = functions.Smallest
+
+var _ = map[bool]bool{false: true, functions.Smallest == 16: true}
 var _ func([]functions.Point) = functions.SortPoints
 
 const _ functions.Unit = functions.SquaredUnit
@@ -715,6 +809,14 @@ var _ = map[bool]bool{false: true, functions.StepRefused == 4: true}
 const _ functions.StepKind = functions.StepRestart
 
 var _ = map[bool]bool{false: true, functions.StepRestart == 2: true}
+
+const _ functions.StepKind = functions.StepResumed
+
+var _ = map[bool]bool{false: true, functions.StepResumed == 7: true}
+
+const _ functions.StepKind = functions.StepSentAgain
+
+var _ = map[bool]bool{false: true, functions.StepSentAgain == 8: true}
 
 const _ functions.StepKind = functions.StepStarted
 
@@ -752,7 +854,7 @@ var _ = map[bool]bool{false: true, functions.TextEnds == 11: true}
 const _ functions.Unit = functions.TimesSecondsUnit
 
 var _ = map[bool]bool{false: true, functions.TimesSecondsUnit == 5: true}
-var _ = functions.Total{Kind: *new(functions.Kind), Start: *new(int64), End: *new(int64), MaxGap: *new(int64), DifferenceGap: *new(int64), MaxRate: *new(float64), Resets: *new(int64), LastStep: *new(functions.StepKind)}
+var _ = functions.Total{Kind: *new(functions.Kind), Start: *new(int64), End: *new(int64), MaxGap: *new(int64), DifferenceGap: *new(int64), MaxRate: *new(float64), Modulus: *new(float64), Resets: *new(int64), LastStep: *new(functions.StepKind)}
 var _ func(*functions.Total, []functions.Point) = (*functions.Total).Add
 var _ func(*functions.Total, *functions.Series, int) functions.CounterState = (*functions.Total).Follow
 var _ func(*functions.Total, *functions.Series, int) functions.CounterState = (*functions.Total).FollowPart
@@ -787,6 +889,7 @@ var _ = *new(functions.Unit) == *new(functions.Unit)
 var _ func(*functions.Unit) string = (*functions.Unit).String
 var _ func(functions.Unit) string = functions.Unit.String
 var _ func([]float64) (int, bool) = functions.Unsettled
+var _ func([]float64, float64) (int, bool) = functions.UnsettledWrapping
 
 const _ functions.Argument = functions.ValueAndNumber
 
@@ -795,6 +898,10 @@ var _ = map[bool]bool{false: true, functions.ValueAndNumber == 5: true}
 const _ functions.Argument = functions.Values
 
 var _ = map[bool]bool{false: true, functions.Values == 4: true}
+
+const _ = functions.ValuesPerItem
+
+var _ = map[bool]bool{false: true, functions.ValuesPerItem == 5: true}
 var _ func([]byte, int32, ...float64) []byte = codec.AppendDoubles
 var _ func([]byte, int32) []byte = codec.AppendHeader
 var _ func([]byte, int32) ([]byte, bool) = codec.BodyOf
@@ -902,7 +1009,7 @@ var _ = map[bool]bool{false: true, expression.Any == 0: true}
 const _ expression.Type = expression.Boolean
 
 var _ = map[bool]bool{false: true, expression.Boolean == 2: true}
-var _ = expression.Call{Function: *new(functions.Function), Arg: *new(*expression.Tree), Y: *new(*expression.Call), Value: *new(func(functions.Accumulator) (float64, bool)), Params: *new([]functions.Literal), Key: *new(string), ArgKey: *new(string), Offset: *new(int)}
+var _ = expression.Call{Function: *new(functions.Function), Arg: *new(*expression.Tree), Modulus: *new(float64), Y: *new(*expression.Call), Value: *new(func(functions.Accumulator) (float64, bool)), Params: *new([]functions.Literal), Key: *new(string), ArgKey: *new(string), Offset: *new(int)}
 var _ func(*expression.Call, expression.Scope) (*expression.Checked, error) = (*expression.Call).Check
 var _ func(*expression.Call, expression.Scope, expression.Type) (*expression.Checked, error) = (*expression.Call).Infer
 var _ = expression.Checked{Type: *new(expression.Type), Reads: *new([]expression.Read)}
@@ -911,9 +1018,13 @@ var _ func(*expression.Checked, func(expression.Read) int, expression.Options) *
 var _ func(*expression.Checked, string) bool = (*expression.Checked).Equates
 var _ func(*expression.Checked) bool = (*expression.Checked).HasParts
 var _ func(*expression.Checked) *expression.Checked = (*expression.Checked).Lenient
+var _ func(*expression.Checked, string) bool = (*expression.Checked).MayJoin
 var _ func(*expression.Checked, string) bool = (*expression.Checked).Measures
 var _ func(*expression.Checked, string, string) bool = (*expression.Checked).Orders
+var _ func(*expression.Checked) bool = (*expression.Checked).ReadsStamps
+var _ func(*expression.Checked, int, expression.Reliance) (*expression.Checked, bool) = (*expression.Checked).Relies
 var _ func(*expression.Checked, string) bool = (*expression.Checked).Requires
+var _ func(*expression.Checked, string) bool = (*expression.Checked).TakesNumberOf
 var _ = expression.Error{Offset: *new(int), Msg: *new(string)}
 var _ func(*expression.Error) string = (*expression.Error).Error
 var _ = expression.Errors(*new([]*expression.Error))
@@ -932,7 +1043,7 @@ var _ func(*expression.Expression) expression.Type = (*expression.Expression).Ty
 const _ expression.Type = expression.Float
 
 var _ = map[bool]bool{false: true, expression.Float == 9: true}
-var _ = expression.Input{Rows: *new(int), Numbers: *new([][]float64), Texts: *new([][][]byte)}
+var _ = expression.Input{Rows: *new(int), Numbers: *new([][]float64), Texts: *new([][][]byte), Stamps: *new([]float64)}
 
 const _ expression.Type = expression.Number
 
@@ -947,12 +1058,30 @@ var _ func(*expression.Parser, string) (*expression.Tree, []*expression.Call, er
 var _ func(expression.Parser, string) (*expression.Tree, []*expression.Call, error) = expression.Parser.ParseAggregates
 var _ func(*expression.Parser, string) (*expression.Tree, error) = (*expression.Parser).ParseResults
 var _ func(expression.Parser, string) (*expression.Tree, error) = expression.Parser.ParseResults
+var _ = expression.Part{}
+var _ func(*expression.Part, func(path string) uint64) uint64 = (*expression.Part).Digest
+var _ func(expression.Part, func(path string) uint64) uint64 = expression.Part.Digest
+var _ func(*expression.Part) bool = (*expression.Part).IsHash
+var _ func(expression.Part) bool = expression.Part.IsHash
+var _ func(*expression.Part) (string, bool) = (*expression.Part).Name
+var _ func(expression.Part) (string, bool) = expression.Part.Name
+var _ func(*expression.Part) (float64, bool) = (*expression.Part).Number
+var _ func(expression.Part) (float64, bool) = expression.Part.Number
+var _ func(*expression.Part) int = (*expression.Part).Offset
+var _ func(expression.Part) int = expression.Part.Offset
+var _ func(*expression.Part) []expression.Part = (*expression.Part).Operands
+var _ func(expression.Part) []expression.Part = expression.Part.Operands
+var _ func(*expression.Part) string = (*expression.Part).Operator
+var _ func(expression.Part) string = expression.Part.Operator
+var _ func(*expression.Part) string = (*expression.Part).String
+var _ func(expression.Part) string = expression.Part.String
 var _ func(string) (float64, bool) = expression.Percentile
 
 const _ expression.Type = expression.Presence
 
 var _ = map[bool]bool{false: true, expression.Presence == 7: true}
 var _ = expression.Read{Name: *new(string), Call: *new(int), Type: *new(expression.Type), Open: *new(bool), Guarded: *new(bool), Offset: *new(int), Clock: *new(bool)}
+var _ = expression.Reliance{Supplied: *new(func(expression.Read) bool), Strict: *new(bool), DespiteDefaults: *new(bool), DespiteTests: *new(bool), HasDefault: *new(bool)}
 
 const _ expression.Type = expression.Rest
 
@@ -978,6 +1107,7 @@ var _ func(*expression.Tree, func(path string) uint64) uint64 = (*expression.Tre
 var _ func(*expression.Tree) (string, bool) = (*expression.Tree).Field
 var _ func(*expression.Tree, expression.Scope, expression.Type) (*expression.Checked, error) = (*expression.Tree).Infer
 var _ func(*expression.Tree) []expression.Read = (*expression.Tree).Names
+var _ func(*expression.Tree) expression.Part = (*expression.Tree).Root
 var _ func(*expression.Tree) string = (*expression.Tree).String
 var _ = expression.Type(*new(uint8))
 var _ = *new(expression.Type) == *new(expression.Type)
@@ -994,7 +1124,7 @@ const _ expression.Type = expression.Whole
 
 var _ = map[bool]bool{false: true, expression.Whole == 5: true}
 var _ = pipeline.Accumulated{Of: *new(string), Readers: *new([][]string), Backends: *new([]string)}
-var _ = pipeline.Aggregate{Name: *new(string), Text: *new(string), Units: *new(string), Strings: *new(bool), Numbers: *new(bool)}
+var _ = pipeline.Aggregate{Name: *new(string), Text: *new(string), Units: *new(string), Strings: *new(bool), Numbers: *new(bool), List: *new(bool)}
 var _ func([]byte, bool) []byte = pipeline.AppendKeyBoolean
 var _ func([]byte, int64) []byte = pipeline.AppendKeyInteger
 var _ func([]byte, float64) []byte = pipeline.AppendKeyNumber
@@ -1003,12 +1133,12 @@ var _ func([]byte, []byte) []byte = pipeline.AppendKeyText[[]byte]
 var _ = pipeline.Assigned{Positions: *new([]pipeline.Position), Counts: *new(map[string]int32), Marks: new(pipeline.Assigned).Marks}
 var _ = pipeline.Assignment{Members: *new(map[string][]pipeline.Partition), Counts: *new(map[string]int32), Version: *new(string), Moving: *new(bool)}
 var _ func(string) string = pipeline.AvroName
-var _ = pipeline.BadRecord{Offset: *new(int64), LeftOut: *new(bool), Kind: new(pipeline.BadRecord).Kind, Reason: *new(string), Unknown: *new(bool), Schema: *new(int32), Record: *new(any), Objects: *new(int), Deleted: *new(int)}
+var _ = pipeline.BadRecord{Offset: *new(int64), LeftOut: *new(bool), Kind: new(pipeline.BadRecord).Kind, Reason: *new(string), Unknown: *new(bool), Schema: *new(int32), Record: *new(any), Objects: *new(int), Deleted: *new(int), Timestamp: *new(int64), Times: *new([]int64)}
 var _ func(*pipeline.BadRecord, error) = (*pipeline.BadRecord).Classify
 var _ func(*pipeline.BadRecord) string = (*pipeline.BadRecord).OtherUnit
 var _ func(*pipeline.BadRecord) int = (*pipeline.BadRecord).Rows
 var _ func(func(pipeline.Partition) string, []pipeline.Member, map[string]int32) pipeline.Assignment = pipeline.Balance
-var _ = pipeline.Batch{Partition: *new(pipeline.Partition), Offsets: *new([]int64), Times: *new([]int64), Schemas: *new([]int32), Bad: *new([]pipeline.BadRecord), Next: *new(int64), Epoch: *new(int32), Several: *new(bool), End: *new(pipeline.End), Numbers: *new([][]float64), Texts: *new([][][]byte), Arena: *new([]byte), Fields: *new([]pipeline.Field), Record: *new(func(row int) any), Tombstones: *new([]int64), Multi: *new([]pipeline.MultiRow), Part: *new(func(rows []int) any), Leading: *new([]int), Floor: *new(*int64), OwnTimes: *new([]int64), Duplicates: *new([]int32)}
+var _ = pipeline.Batch{Partition: *new(pipeline.Partition), Offsets: *new([]int64), Times: *new([]int64), Schemas: *new([]int32), Bad: *new([]pipeline.BadRecord), Next: *new(int64), Epoch: *new(int32), Several: *new(bool), End: *new(pipeline.End), Numbers: *new([][]float64), Texts: *new([][][]byte), Arena: *new([]byte), Fields: *new([]pipeline.Field), Record: *new(func(row int) any), Tombstones: *new([]int64), Multi: *new([]pipeline.MultiRow), Part: *new(func(rows []int) any), Leading: *new([]int), Floor: *new(*int64), OwnTimes: *new([]int64), Duplicates: *new([]int32), Results: new(pipeline.Batch).Results}
 var _ func(*pipeline.Batch, int64) (int64, int64, int64) = (*pipeline.Batch).Count
 var _ func(*pipeline.Batch, int, int) []int32 = (*pipeline.Batch).DuplicatesIn
 var _ func(*pipeline.Batch, int) int64 = (*pipeline.Batch).Further
@@ -1027,14 +1157,18 @@ var _ = (*pipeline.Checkpoint).Basis
 var _ = (*pipeline.Checkpoint).Carried
 var _ func(*pipeline.Checkpoint, int64) string = (*pipeline.Checkpoint).Encode
 var _ func(pipeline.Checkpoint, int64) string = pipeline.Checkpoint.Encode
+var _ func(*pipeline.Checkpoint) int64 = (*pipeline.Checkpoint).FirstResult
 var _ func(*pipeline.Checkpoint) int64 = (*pipeline.Checkpoint).FirstSample
 var _ = (*pipeline.Checkpoint).Identity
 var _ = (*pipeline.Checkpoint).Rollups
 var _ = (*pipeline.Checkpoint).ShardTopics
+var _ = (*pipeline.Checkpoint).SinkHistory
 var _ = (*pipeline.Checkpoint).Snapshot
 var _ = (*pipeline.Checkpoint).Spans
 var _ = (*pipeline.Checkpoint).UniqueStart
 var _ func(*pipeline.Checkpoint) (int64, int64) = (*pipeline.Checkpoint).Unrevised
+var _ = (*pipeline.Checkpoint).Warn
+var _ = (*pipeline.Checkpoint).Warned
 var _ = (*pipeline.Checkpoint).Written
 
 type pipeline_Client struct{}
@@ -1046,7 +1180,7 @@ var _ pipeline.Client = pipeline_Client{}
 var _ func(pipeline.Client, *pipeline.Commit) (bool, error) = pipeline.Client.Commit
 var _ func(pipeline.Client, pipeline.Request) (pipeline.Fetch, error) = pipeline.Client.Poll
 var _ = pipeline.Column{Path: *new(string), Form: *new(pipeline.Form), Slot: *new(int), Unit: *new(string), Zone: new(pipeline.Column).Zone, Optional: *new(bool), Undeclared: *new(bool)}
-var _ = pipeline.Commit{Generation: *new(int64), Results: *new([]pipeline.Result), LeftOut: new(pipeline.Commit).LeftOut, Updates: *new([]pipeline.Result), DeadLetters: *new([]pipeline.DeadLetter), Offsets: *new([]pipeline.Offset), State: new(pipeline.Commit).State, Rollup: *new(bool), Unlisted: *new(int), NextPage: *new(func() []pipeline.Result)}
+var _ = pipeline.Commit{Generation: *new(int64), Results: *new([]pipeline.Result), LeftOut: new(pipeline.Commit).LeftOut, Updates: *new([]pipeline.Result), DeadLetters: *new([]pipeline.DeadLetter), Offsets: *new([]pipeline.Offset), State: new(pipeline.Commit).State, Rollup: *new(bool), Unlisted: *new(int), UnlistedUnfit: *new(int), NextPage: *new(func() []pipeline.Result)}
 var _ = pipeline.Committed{Offset: *new(int64), Epoch: *new(int32), Metadata: *new(string), Topic: *new(pipeline.TopicMark)}
 var _ func(spec.Pipeline, pipeline.Options) (*pipeline.Plan, error) = pipeline.Compile
 var _ = pipeline.Counts{Aggregated: *new(int64), Filtered: *new(int64), Late: *new(int64), Skipped: *new(int64), Bad: *new(int64), Other: *new(int64), Further: *new(int64), LatePartial: *new(int64), Deleted: *new(int64), Outside: *new(int64), Duplicate: *new(int64), Tombstones: *new(int64), Early: *new(int64), Extra: *new(pipeline.Fates)}
@@ -1070,7 +1204,7 @@ var _ *(error) = &pipeline.ErrTorn
 var _ = pipeline.Fates{Aggregated: *new(int64), Filtered: *new(int64), Deleted: *new(int64), Outside: *new(int64), Duplicate: *new(int64), Late: *new(int64), Skipped: *new(int64), Bad: *new(int64), Tombstones: *new(int64), Other: *new(int64), LatePartial: *new(int64)}
 var _ func(*pipeline.Fates) int64 = (*pipeline.Fates).Sum
 var _ func(pipeline.Fates) int64 = pipeline.Fates.Sum
-var _ = pipeline.Fetch{Now: *new(int64), Generation: *new(int64), Busy: *new(bool), Most: *new(int), Events: *new([]pipeline.Event), Ends: *new(map[pipeline.Partition]pipeline.End), Batches: *new([]pipeline.Batch), Saves: *new(bool), Saved: new(pipeline.Fetch).Saved, Spans: new(pipeline.Fetch).Spans, Marks: new(pipeline.Fetch).Marks, State: new(pipeline.Fetch).State}
+var _ = pipeline.Fetch{Now: *new(int64), Generation: *new(int64), Busy: *new(bool), Relaxed: *new(bool), Most: *new(int), Events: *new([]pipeline.Event), Ends: *new(map[pipeline.Partition]pipeline.End), Batches: *new([]pipeline.Batch), Saves: *new(bool), Saved: new(pipeline.Fetch).Saved, Spans: new(pipeline.Fetch).Spans, Marks: new(pipeline.Fetch).Marks, Unused: *new([]string), Untiled: *new([]string), State: new(pipeline.Fetch).State}
 var _ = pipeline.Field{Path: *new(string), Name: *new(string), Doc: *new(string), Units: *new(string), Description: *new(string), Slot: *new(int), Rests: *new(int), Input: *new(int)}
 var _ uint32 = new(pipeline.Fingerprint)[0]
 var _ func(*pipeline.Fingerprint, pipeline.Fingerprint) []string = (*pipeline.Fingerprint).Changed
@@ -1098,6 +1232,8 @@ var _ func(*pipeline.GroupValue, []byte, []string) []byte = (*pipeline.GroupValu
 var _ func(pipeline.GroupValue, []byte, []string) []byte = pipeline.GroupValue.AppendWithout
 var _ func(*pipeline.GroupValue) bool = (*pipeline.GroupValue).Boolean
 var _ func(pipeline.GroupValue) bool = pipeline.GroupValue.Boolean
+var _ func(*pipeline.GroupValue, pipeline.GroupValue) int = (*pipeline.GroupValue).Compare
+var _ func(pipeline.GroupValue, pipeline.GroupValue) int = pipeline.GroupValue.Compare
 var _ func(*pipeline.GroupValue) iter.Seq2[[]byte, pipeline.GroupValue] = (*pipeline.GroupValue).Entries
 var _ func(pipeline.GroupValue) iter.Seq2[[]byte, pipeline.GroupValue] = pipeline.GroupValue.Entries
 var _ func(*pipeline.GroupValue, string) pipeline.GroupValue = (*pipeline.GroupValue).Entry
@@ -1166,7 +1302,7 @@ var _ func(*pipeline.Losses, *pipeline.Losses) = (*pipeline.Losses).Add
 var _ = pipeline.Lost{Partitions: *new([]pipeline.Partition)}
 var _ = pipeline.Member{ID: *new(string), Topics: *new([]string), Owned: *new([]pipeline.Partition), Generation: *new(int32), Counts: *new(map[string]int32), Version: *new(string), Loaded: *new(int64), Worker: *new(string), Rank: *new(int)}
 var _ = pipeline.MultiRow{Offset: *new(int64), Numbers: *new([]int32), Filtered: *new(int), Deleted: *new(int)}
-var _ = pipeline.NamedField{Path: *new(string), Form: *new(pipeline.Form), Shared: *new(bool)}
+var _ = pipeline.NamedField{Path: *new(string), Form: *new(pipeline.Form), Shared: *new(bool), AnyType: *new(bool)}
 var _ func(*pipeline.Plan, pipeline.Client, bool) *pipeline.Worker = pipeline.NewWorker
 
 const _ = pipeline.None
@@ -1191,12 +1327,12 @@ var _ func(pipeline.Numbers, string) (pipeline.Field, bool) = pipeline.Numbers.N
 var _ func(pipeline.Numbers, string) []string = pipeline.Numbers.Offer
 var _ = pipeline.Offset{Partition: *new(pipeline.Partition), At: *new(int64), Epoch: *new(int32), Metadata: *new(string)}
 var _ = pipeline.Options{VM: *new(bool), Results: *new(int), Offsets: *new(int), Cells: *new(int)}
-var _ = pipeline.Origin{Start: *new(spec.Start), Now: *new(int64), Present: *new(map[pipeline.Partition]bool), AcceptOffsets: *new(bool), KeepOpen: *new(bool), StartGiven: *new(bool), Recreated: *new(map[string]int64), Written: *new(map[string]int64), Stops: *new(map[pipeline.Partition]int64), UntilEnd: *new(bool), FollowedSinks: *new([]string), FirstResults: new(pipeline.Origin).FirstResults, RecreatedEarlier: *new(map[string]int64), CompleteFrom: *new(*int64), Retention: *new(func(topic string) int64), State: new(pipeline.Origin).State}
+var _ = pipeline.Origin{Start: *new(spec.Start), Now: *new(int64), Present: *new(map[pipeline.Partition]bool), AcceptOffsets: *new(bool), KeepOpen: *new(bool), StartGiven: *new(bool), Recreated: *new(map[string]int64), Written: *new(map[string]int64), StartsOver: *new(map[string]int64), Stops: *new(map[pipeline.Partition]int64), UntilEnd: *new(bool), FollowedSinks: *new([]string), FirstResults: new(pipeline.Origin).FirstResults, RecreatedEarlier: *new(map[string]int64), Checked: *new(map[pipeline.Partition]pipeline.Bounds), CompleteFrom: *new(*int64), Retention: *new(func(topic string) int64), State: new(pipeline.Origin).State}
 
 const _ = pipeline.Outer
 
 var _ = map[bool]bool{false: true, pipeline.Outer == "$record.": true}
-var _ = pipeline.Output{Group: *new([]pipeline.GroupField), Sources: *new([][]pipeline.Field), Operations: *new([]functions.Function), Naming: new(pipeline.Output).Naming, Aggregates: *new([]pipeline.Aggregate), Formerly: *new([]string), Twins: new(pipeline.Output).Twins, TimeIsStart: *new(bool)}
+var _ = pipeline.Output{Group: *new([]pipeline.GroupField), Sources: *new([][]pipeline.Field), Operations: *new([]functions.Function), Naming: new(pipeline.Output).Naming, Aggregates: *new([]pipeline.Aggregate), Formerly: *new([]string), Twins: new(pipeline.Output).Twins, TimeIsStart: *new(bool), TimeIsEnd: *new(bool), Timestamps: *new(bool), Types: *new(map[string]pipeline.KeyType)}
 var _ func(string, string) string = pipeline.OutputName
 var _ func(string) (pipeline.Fingerprint, error) = pipeline.ParseFingerprint
 var _ = pipeline.Partition{Topic: *new(string), ID: *new(int32)}
@@ -1240,7 +1376,7 @@ var _ func(*pipeline.Plan, int64) (int64, int64) = (*pipeline.Plan).WindowAfter
 var _ func(*pipeline.Plan, string) bool = (*pipeline.Plan).Writes
 var _ func(*pipeline.Plan, string) bool = (*pipeline.Plan).WritesUpdates
 var _ = pipeline.PlannedExpression{Path: *new(string), Text: *new(string), Backend: *new(string)}
-var _ = pipeline.Position{Partition: *new(pipeline.Partition), Offset: *new(int64), Checkpoint: *new(pipeline.Checkpoint), End: *new(pipeline.End), Stop: *new(int64), Committed: *new(bool), Metadata: *new(string), Epoch: *new(int32), Anew: *new(bool), Takeover: *new(*pipeline.Takeover), Incomplete: *new(int64), Compacted: new(pipeline.Position).Compacted, Emptied: *new(bool), Partial: *new(int64), Young: *new(int64), Unread: *new(int64), Forgot: *new(bool), Snapshot: new(pipeline.Position).Snapshot, NoSnapshot: *new(string), Lacks: new(pipeline.Position).Lacks, Retention: *new(int64), Carry: new(pipeline.Position).Carry, Fields: *new([]pipeline.Field), Rollups: *new([]pipeline.Position), Added: *new(bool)}
+var _ = pipeline.Position{Partition: *new(pipeline.Partition), Offset: *new(int64), Checkpoint: *new(pipeline.Checkpoint), End: *new(pipeline.End), Stop: *new(int64), Committed: *new(bool), Metadata: *new(string), Epoch: *new(int32), Anew: *new(bool), Takeover: *new(*pipeline.Takeover), Incomplete: *new(int64), Compacted: new(pipeline.Position).Compacted, Emptied: *new(bool), Partial: *new(int64), Young: *new(int64), Unread: *new(int64), Forgot: *new(bool), Reevaluates: *new(bool), Retimed: *new(bool), IsFirstStart: *new(bool), CompleteFrom: *new(*int64), Snapshot: new(pipeline.Position).Snapshot, NoSnapshot: *new(string), Lacks: new(pipeline.Position).Lacks, Retention: *new(int64), Carry: new(pipeline.Position).Carry, Fields: *new([]pipeline.Field), Rollups: *new([]pipeline.Position), Added: *new(bool)}
 var _ func(*pipeline.Position, pipeline.Partition) int = (*pipeline.Position).Compare
 var _ func(pipeline.Position, pipeline.Partition) int = pipeline.Position.Compare
 var _ func(*pipeline.Position) *pipeline.Position = (*pipeline.Position).Earliest
@@ -1252,16 +1388,18 @@ var _ = *new(pipeline.Reason) == *new(pipeline.Reason)
 var _ = pipeline.Refusal{Reason: *new(string), All: *new(bool)}
 var _ = pipeline.Refused{Sinks: *new(map[string]pipeline.Refusal)}
 var _ func(*pipeline.Refused) string = (*pipeline.Refused).Error
-var _ = pipeline.Request{Resume: *new([]pipeline.Partition), Pause: *new([]pipeline.Partition), Ends: *new([]pipeline.Partition), Save: new(pipeline.Request).Save, Again: *new([]pipeline.Offset), Decided: *new(int64), SmallFetches: *new(bool)}
+var _ = pipeline.Request{Resume: *new([]pipeline.Partition), Pause: *new([]pipeline.Partition), Ends: *new([]pipeline.Partition), Save: new(pipeline.Request).Save, Again: *new([]pipeline.Offset), Decided: *new(int64), SmallFetches: *new(bool), ResultsWait: *new(bool)}
 
 const _ pipeline.Form = pipeline.Rest
 
 var _ = map[bool]bool{false: true, pipeline.Rest == 5: true}
-var _ = pipeline.Result{Sink: *new(string), Key: *new(string), Shard: *new(string), Start: *new(int64), End: *new(int64), After: *new(int64), Count: *new(int64), Group: *new([]pipeline.GroupValue), Fields: *new([][]float64), Aggregates: *new([]float64), Strings: *new([][]byte), Rounded: *new(bool), Status: new(pipeline.Result).Status, Digest: *new(uint64)}
+var _ = pipeline.Result{Sink: *new(string), Key: *new(string), Shard: *new(string), Start: *new(int64), End: *new(int64), After: *new(int64), Count: *new(int64), Group: *new([]pipeline.GroupValue), Fields: *new([][]float64), Aggregates: *new([]float64), Strings: *new([][]byte), Lists: new(pipeline.Result).Lists, Rounded: *new(bool), Warnings: *new(pipeline.Warnings), Rewrite: new(pipeline.Result).Rewrite, Status: new(pipeline.Result).Status, Digest: *new(uint64)}
 var _ func(*pipeline.Result, int) (float64, []byte) = (*pipeline.Result).Aggregate
 var _ func(*pipeline.Result) pipeline.Result = (*pipeline.Result).Clone
 var _ func(pipeline.Result) pipeline.Result = pipeline.Result.Clone
 var _ func(*pipeline.Result) int64 = (*pipeline.Result).Closes
+var _ func(*pipeline.Result, int) []functions.Item = (*pipeline.Result).Items
+var _ func(*pipeline.Result, int, pipeline.KeyType) []functions.Item = (*pipeline.Result).ItemsAs
 
 type pipeline_Schema struct{}
 
@@ -1272,7 +1410,7 @@ var _ pipeline.Schema = pipeline_Schema{}
 var _ func(pipeline.Schema, string, pipeline.Form) (string, bool, bool) = pipeline.Schema.Describe
 var _ func(pipeline.Schema) []string = pipeline.Schema.Known
 var _ = pipeline.Selection{Taken: *new([]string), Left: *new([]string)}
-var _ = pipeline.ShardStatus{Shard: *new(string), Sink: *new(string), Need: *new(int), Owned: *new(int), Torn: *new(int64), Closed: *new(int64), Decided: *new(int64), Watermark: *new(int64), Due: *new(int64), Replaying: *new(bool), Panes: *new(int), Cells: *new(int), Results: *new(int), Letters: *new(int), Stopped: *new(pipeline.Stopped), Partitions: *new([]pipeline.PartitionStatus), HistoryDue: *new(int64), Unrevised: *new(int64), Rollups: *new([]pipeline.ShardStatus)}
+var _ = pipeline.ShardStatus{Shard: *new(string), Sink: *new(string), Need: *new(int), Owned: *new(int), Torn: *new(int64), Closed: *new(int64), Decided: *new(int64), Watermark: *new(int64), Due: *new(int64), Replaying: *new(bool), Panes: *new(int), Cells: *new(int), Results: *new(int), Letters: *new(int), Stopped: *new(pipeline.Stopped), Partitions: *new([]pipeline.PartitionStatus), HistoryDue: *new(int64), Unrevised: *new(int64), Warned: *new([]pipeline.WarnedWindows), Rollups: *new([]pipeline.ShardStatus)}
 var _ = pipeline.Status{Now: *new(int64), Joined: *new(bool), Cells: *new(int), Samples: *new(int64), Shards: *new([]pipeline.ShardStatus), Identities: *new(int64)}
 var _ = pipeline.Stop{Msg: *new(string)}
 var _ func(*pipeline.Stop) string = (*pipeline.Stop).Error
@@ -1292,6 +1430,23 @@ var _ = pipeline.TimedOffset{Offset: *new(int64), Time: *new(int64)}
 var _ = pipeline.TopicMark(*new(uint32))
 var _ = *new(pipeline.TopicMark) == *new(pipeline.TopicMark)
 var _ = pipeline.Unknown{Schema: *new(int32), Last: *new(int64)}
+var _ = pipeline.WarnedWindows{Warning: *new(pipeline.Warnings), From: *new(int64), To: *new(int64), Sparse: *new(bool), Upcoming: *new(bool)}
+var _ = pipeline.Warnings(*new(uint32))
+var _ = *new(pipeline.Warnings) == *new(pipeline.Warnings)
+var _ func(*pipeline.Warnings) []string = (*pipeline.Warnings).Codes
+var _ func(pipeline.Warnings) []string = pipeline.Warnings.Codes
+var _ func(*pipeline.Warnings) uint64 = (*pipeline.Warnings).Digest
+var _ func(pipeline.Warnings) uint64 = pipeline.Warnings.Digest
+var _ func(*pipeline.Warnings) iter.Seq[pipeline.Warnings] = (*pipeline.Warnings).Each
+var _ func(pipeline.Warnings) iter.Seq[pipeline.Warnings] = pipeline.Warnings.Each
+var _ func(*pipeline.Warnings, pipeline.Warnings) bool = (*pipeline.Warnings).Has
+var _ func(pipeline.Warnings, pipeline.Warnings) bool = pipeline.Warnings.Has
+var _ func(*pipeline.Warnings) pipeline.Warnings = (*pipeline.Warnings).Inherited
+var _ func(pipeline.Warnings) pipeline.Warnings = pipeline.Warnings.Inherited
+var _ func(*pipeline.Warnings) pipeline.Warnings = (*pipeline.Warnings).Shown
+var _ func(pipeline.Warnings) pipeline.Warnings = pipeline.Warnings.Shown
+var _ func(*pipeline.Warnings) string = (*pipeline.Warnings).String
+var _ func(pipeline.Warnings) string = pipeline.Warnings.String
 var _ = pipeline.Worker{}
 var _ func(*pipeline.Worker) bool = (*pipeline.Worker).Finished
 var _ func(*pipeline.Worker) int = (*pipeline.Worker).Held
@@ -1345,6 +1500,10 @@ var _ func(pipeline.Reason, *pipeline.Loss, *spec.Pipeline) (string, string) = s
 var _ func() string = status.ExplainOutdated
 var _ = status.ExplainSpan
 var _ = status.ExplainUnchecked
+var _ = status.Export{Database: *new(string), Table: *new(string), Sink: *new(string), Lag: *new(int64), Current: *new(time.Time), Blocked: *new(bool), Rows: *new(int64), Withdrawn: *new(int64)}
+var _ func(*status.Export, time.Time) time.Duration = (*status.Export).Behind
+var _ func(status.Export, time.Time) time.Duration = status.Export.Behind
+var _ = status.Exported{Enabled: *new(bool), Rows: *new(int64), Withdrawn: *new(int64)}
 
 const _ status.Cause = status.Fenced
 
@@ -1371,15 +1530,17 @@ var _ func(*pipeline.PartitionStatus, map[pipeline.Partition]status.Log) int64 =
 var _ = status.Log{Start: *new(int64), End: *new(int64)}
 var _ = status.Loss{Records: *new(int64), Rows: *new(int64), What: *new(string), Advice: *new(string), Example: *new(pipeline.DeadLetter), Last: *new(time.Time), Revised: *new(bool), Repair: *new(*status.Repair)}
 var _ func(pipeline.Reason) string = status.LossPhrase
+var _ func(pipeline.Reason, *spec.Pipeline) string = status.LossPhraseIn
 
 const _ status.Cause = status.Other
 
 var _ = map[bool]bool{false: true, status.Other == 0: true}
-var _ = status.Pipeline{Name: *new(string), State: *new(status.State), Since: *new(time.Time), Work: *new(status.Work), Begun: *new(time.Time), Error: *new(string), Failed: *new(time.Time), NoTopic: *new(bool), Fatal: *new(bool), Problems: *new([]status.Problem), Events: *new([]status.Event), Unusable: *new(status.Unusable), FiltersAll: *new(bool), Worker: *new(pipeline.Status), Told: *new(time.Time), Progress: *new(map[string]status.Progress), Logs: *new(map[pipeline.Partition]status.Log), Counts: *new(map[pipeline.Partition]pipeline.Counts), Offsets: *new(map[pipeline.Partition]int64), Rollups: *new([]status.Rollup), Losses: *new([]status.Loss), Spans: *new([]status.Spans), Windows: *new(int64), Delay: *new(time.Duration), Results: *new(int64), LeftOut: *new(int64), Letters: *new(int64), Updates: *new(status.Updates), Commits: *new(status.Durations), Aborted: *new(int64), InDoubt: *new(int64), Ended: *new([7]int64), Synced: *new(int64), Replayed: *new(time.Duration), Unknown: *new(int64), LookupMisses: *new(map[string]int64), Registries: *new([]status.Registry)}
+var _ = status.Pipeline{Name: *new(string), State: *new(status.State), Since: *new(time.Time), Work: *new(status.Work), Begun: *new(time.Time), Error: *new(string), Failed: *new(time.Time), NoTopic: *new(bool), Fatal: *new(bool), Problems: *new([]status.Problem), Notes: *new([]status.Problem), Events: *new([]status.Event), Unusable: *new(status.Unusable), FiltersAll: *new(bool), Worker: *new(pipeline.Status), Told: *new(time.Time), Progress: *new(map[string]status.Progress), Logs: *new(map[pipeline.Partition]status.Log), Counts: *new(map[pipeline.Partition]pipeline.Counts), Offsets: *new(map[pipeline.Partition]int64), Rollups: *new([]status.Rollup), Losses: *new([]status.Loss), Spans: *new([]status.Spans), Windows: *new(int64), Delay: *new(time.Duration), Results: *new(int64), LeftOut: *new(int64), Letters: *new(int64), Updates: *new(status.Updates), Commits: *new(status.Durations), Aborted: *new(int64), InDoubt: *new(int64), Ended: *new([7]int64), Synced: *new(int64), Replayed: *new(time.Duration), Unknown: *new(int64), LookupMisses: *new(map[string]int64), WarnedResults: *new(status.WarnedResults), Exports: *new([]status.Export), Exported: *new(status.Exported), Registries: *new([]status.Registry)}
 var _ func(*status.Pipeline, time.Time) int64 = (*status.Pipeline).Clock
 var _ func(*status.Pipeline) []status.Stall = (*status.Pipeline).RegistryStalls
 var _ func(*status.Pipeline, time.Time) time.Duration = (*status.Pipeline).RevisionLag
 var _ func(*status.Pipeline, *pipeline.ShardStatus, time.Time) (status.Stall, bool) = (*status.Pipeline).ShardStall
+var _ func(*status.Pipeline, *pipeline.Plan) []status.WindowsWithWarnings = (*status.Pipeline).WindowsWithWarnings
 var _ func(*status.Pipeline, time.Time) (status.Stall, bool) = (*status.Pipeline).WorkerStall
 
 const _ status.State = status.Preparing
@@ -1390,6 +1551,8 @@ var _ = (*status.Problem).First
 var _ = status.Problem.First
 var _ func(*status.Problem) string = (*status.Problem).Headline
 var _ func(status.Problem) string = status.Problem.Headline
+var _ func(*status.Problem) string = (*status.Problem).Note
+var _ func(status.Problem) string = status.Problem.Note
 var _ func(*status.Problem) string = (*status.Problem).Subjects
 var _ func(status.Problem) string = status.Problem.Subjects
 var _ = status.Progress{Busy: *new(bool), Since: *new(int64), Moved: *new(int64)}
@@ -1438,6 +1601,18 @@ var _ = map[bool]bool{false: true, status.Torn == 3: true}
 var _ = status.Unusable{Topics: *new(int), Why: *new(string), Since: *new(time.Time)}
 var _ = status.Updates{Enabled: *new(bool), Partial: *new(int64), Final: *new(int64), Revised: *new(int64)}
 var _ func(*status.Updates, []pipeline.Result) = (*status.Updates).Add
+var _ = status.WarnedResults(*new(map[string]int64))
+var _ func(*status.WarnedResults, *pipeline.Commit) status.WarnedResults = (*status.WarnedResults).Plus
+var _ func(status.WarnedResults, *pipeline.Commit) status.WarnedResults = status.WarnedResults.Plus
+var _ func(*status.WarnedResults) status.WarnedResults = (*status.WarnedResults).WithAllCodes
+var _ func(status.WarnedResults) status.WarnedResults = status.WarnedResults.WithAllCodes
+var _ = status.WindowsWithWarnings{Code: *new(string), Cause: *new(string), Size: *new(string), From: *new(time.Time), To: *new(time.Time), Zone: *new(string), Sparse: *new(bool), Upcoming: *new(bool), Shards: *new(int), Sinks: *new([]string), MoreSinks: *new(bool)}
+var _ func(*status.WindowsWithWarnings) string = (*status.WindowsWithWarnings).String
+var _ func(status.WindowsWithWarnings) string = status.WindowsWithWarnings.String
+var _ func(*status.WindowsWithWarnings) string = (*status.WindowsWithWarnings).Where
+var _ func(status.WindowsWithWarnings) string = status.WindowsWithWarnings.Where
+var _ func(*status.WindowsWithWarnings) string = (*status.WindowsWithWarnings).Windows
+var _ func(status.WindowsWithWarnings) string = status.WindowsWithWarnings.Windows
 var _ = status.Work(*new(int))
 var _ = *new(status.Work) == *new(status.Work)
 
@@ -1487,6 +1662,7 @@ var _ func(records.FrameError) string = records.FrameError.Error
 var _ = records.Framing{}
 var _ func(*records.Framing, []kgo.RecordHeader) bool = (*records.Framing).InHeaders
 var _ func(*records.Framing, context.Context, []byte, []kgo.RecordHeader) (registry.ID, []byte, error) = (*records.Framing).Split
+var _ func(*kgo.Record) records.ResultHead = records.HeadOf
 
 const _ = records.HeaderBackfill
 
@@ -1504,13 +1680,44 @@ const _ = records.HeaderPipeline
 
 var _ = map[bool]bool{false: true, records.HeaderPipeline == "aggrun-pipeline": true}
 
+const _ = records.HeaderRewrite
+
+var _ = map[bool]bool{false: true, records.HeaderRewrite == "aggrun-rewrite": true}
+
 const _ = records.HeaderShard
 
 var _ = map[bool]bool{false: true, records.HeaderShard == "aggrun-shard": true}
 
+const _ = records.HeaderSuperseded
+
+var _ = map[bool]bool{false: true, records.HeaderSuperseded == "aggrun-superseded": true}
+
+const _ = records.HeaderTime
+
+var _ = map[bool]bool{false: true, records.HeaderTime == "aggrun-time": true}
+
+const _ = records.HeaderUpdatesTopic
+
+var _ = map[bool]bool{false: true, records.HeaderUpdatesTopic == "aggrun-updates-topic": true}
+
+const _ = records.HeaderWarnings
+
+var _ = map[bool]bool{false: true, records.HeaderWarnings == "aggrun-warnings": true}
+
 const _ = records.HeaderWindowEnd
 
 var _ = map[bool]bool{false: true, records.HeaderWindowEnd == "aggrun-window-end": true}
+
+const _ = records.HeaderWithdrawn
+
+var _ = map[bool]bool{false: true, records.HeaderWithdrawn == "aggrun-withdrawn": true}
+
+const _ = records.HeaderWritten
+
+var _ = map[bool]bool{false: true, records.HeaderWritten == "aggrun-written-ns": true}
+var _ func(*kgo.Record) bool = records.IsDatedByWindow
+var _ func(*kgo.Record) bool = records.IsSuperseded
+var _ func(*kgo.Record) bool = records.IsWithdrawal
 var _ = records.Keys{}
 var _ func(*records.Keys, context.Context, *kgo.Record) ([]byte, error) = (*records.Keys).Text
 var _ = records.Known{Topic: *new(string), Schemas: *new([]*codec.Schema), Last: *new([]*kgo.Record)}
@@ -1525,6 +1732,10 @@ var _ func(*records.Outgoing, []pipeline.Result) = (*records.Outgoing).Continue
 var _ func(*pipeline.Result, int64) int64 = records.PartialTimestamp
 var _ func(*kgo.Record) ([]byte, spec.Format) = records.PlainResult
 var _ func(*records.Serde, string, []byte) ([]int, []pipeline.Field, error) = records.RestoreLayout
+var _ = records.ResultHead{Time: *new(float64), WindowSize: *new(float64), Count: *new(int64)}
+var _ func(*records.ResultHead, *kgo.Record) float64 = (*records.ResultHead).Middle
+var _ func(records.ResultHead, *kgo.Record) float64 = records.ResultHead.Middle
+var _ = records.RewriteOf
 var _ = records.Sample{}
 var _ func(*records.Sample, string, pipeline.Form) (string, bool, bool) = (*records.Sample).Describe
 var _ func(records.Sample, string, pipeline.Form) (string, bool, bool) = records.Sample.Describe
@@ -1560,15 +1771,34 @@ var _ func(*records.Serde, context.Context, []pipeline.Result, *records.Outgoing
 var _ func(*records.Serde, string, []pipeline.Field) ([]pipeline.Field, error) = (*records.Serde).Remember
 var _ func(*records.Serde, context.Context, string, []*kgo.Record) []records.Sample = (*records.Serde).SampleKeys
 var _ func(*records.Serde, string, pipeline.Output, *codec.Schema) (*codec.Schema, error) = (*records.Serde).SinkSchema
+var _ = (*records.Serde).VanishedFields
 var _ func(*records.Serde, string, []*kgo.Record) = (*records.Serde).WarnOfDecimals
 var _ func(*records.Serde) = (*records.Serde).WatchNumbers
 var _ func(*kgo.Record) string = records.ShardOf
+var _ func(*kgo.Record) spec.SinkTime = records.SinkTimeOf
 var _ func(*records.Serde, string) []byte = records.StoredLayout
+var _ func(*kgo.Record, string) = records.Supersede
+
+const _ = records.SupersededKey
+
+var _ = map[bool]bool{false: true, records.SupersededKey == "key": true}
+
+const _ = records.SupersededPartition
+
+var _ = map[bool]bool{false: true, records.SupersededPartition == "partition": true}
 var _ = records.TypeChanges{}
 var _ func(*records.TypeChanges, *codec.Schema, bool) = (*records.TypeChanges).Compare
 var _ = (*records.TypeChanges).Findings
+var _ func(*kgo.Record) string = records.UpdatesTopicOf
+var _ func(*kgo.Record) []string = records.WarningsOf
 var _ func(*kgo.Record, string) (int64, bool) = records.WindowEnd
+var _ func(*kgo.Record, int64, int64) *kgo.Record = records.Withdrawal
+var _ func(*kgo.Record) (int64, int64, bool) = records.Withdrawn
+var _ func(int64) kgo.RecordHeader = records.Written
+var _ func(*kgo.Record) int64 = records.WrittenAt
 var _ = results.CSV{}
+var _ func(*results.CSV) = (*results.CSV).ExpectWarnings
+var _ func(*results.CSV) bool = (*results.CSV).ShowsWarnings
 var _ func(*results.CSV, *results.Record) error = (*results.CSV).Write
 var _ = results.Cluster{Options: *new([]kgo.Opt), Registry: *new(*registry.Client)}
 var _ func(*results.Cluster) func(context.Context, *kgo.Record) (results.Record, error) = (*results.Cluster).Decoder
@@ -1597,6 +1827,8 @@ var _ results.Formatter = results_Formatter{}
 var _ func(results.Formatter, *results.Record) error = results.Formatter.Write
 var _ = results.From{Last: *new(int64), Since: *new(time.Time)}
 var _ func(string) []any = results.GroupOf
+var _ func(*kgo.Record) bool = results.HasWarnings
+var _ func(*kgo.Record) bool = results.IsWithdrawal
 var _ = results.Measure{Name: *new(string), Unit: *new(string), Mid: *new(string), Low: *new(string), High: *new(string), Operation: *new(string), Half: *new(bool), Others: *new([]string)}
 var _ func(io.Writer, []string) *results.CSV = results.NewCSV
 var _ func(string, io.Writer, []string, int) results.Formatter = results.NewFormatter
@@ -1611,9 +1843,10 @@ var _ func(*results.Reader, context.Context, *kgo.Record) (results.Record, error
 var _ func(*results.Reader, context.Context, *kgo.Record) ([]results.Record, error) = (*results.Reader).DecodeRows
 var _ func(*results.Reader, context.Context) ([]*kgo.Record, error) = (*results.Reader).Poll
 var _ func(*results.Reader, spec.Source) error = (*results.Reader).ReadAs
-var _ = results.Record{Topic: *new(string), Partition: *new(int32), Offset: *new(int64), Timestamp: *new(time.Time), Key: *new(string), Names: *new([]string), Units: *new([]string), Values: *new([]any), Replaced: *new(bool), TimeIsStart: *new(bool)}
+var _ = results.Record{Topic: *new(string), Partition: *new(int32), Offset: *new(int64), Timestamp: *new(time.Time), Key: *new(string), Names: *new([]string), Units: *new([]string), Values: *new([]any), Replaced: *new(bool), TimeIsStart: *new(bool), TimeIsEnd: *new(bool), Warnings: *new([]string)}
 var _ func(*results.Record) int = (*results.Record).Groups
 var _ func(*results.Record) bool = (*results.Record).IsResult
+var _ func(*results.Record) bool = (*results.Record).IsWithdrawal
 var _ func(*results.Record, *spec.Pipeline) []results.Measure = (*results.Record).Measures
 var _ func(*results.Record) time.Time = (*results.Record).Middle
 var _ func(*results.Record, string) float64 = (*results.Record).Number
@@ -1653,6 +1886,10 @@ var _ func(results.Views, context.Context, []string, results.From) (*results.Rea
 var _ func(*results.Views, context.Context) ([]string, error) = (*results.Views).Topics
 var _ func(results.Views, context.Context) ([]string, error) = results.Views.Topics
 
+const _ = results.WarningsName
+
+var _ = map[bool]bool{false: true, results.WarningsName == "$warnings": true}
+
 const _ = results.WindowSize
 
 var _ = map[bool]bool{false: true, results.WindowSize == "window_size": true}
@@ -1673,8 +1910,10 @@ const _ = kafka.BackfillOverwrite
 
 var _ = map[bool]bool{false: true, kafka.BackfillOverwrite == 2: true}
 var _ = kafka.BackfillProgress{Pipeline: *new(string), Step: *new(string), Done: *new(int64), Total: *new(int64)}
-var _ = kafka.BackfillReport{Pipeline: *new(string), Sinks: *new([]string), From: *new(time.Time), To: *new(time.Time), Records: *new(int64), Bad: *new(int64), Written: *new(int64), Replaced: *new(int64), Fewer: *new(int64), Present: *new(int64), Revised: *new(int64), LeftOut: *new(string)}
-var _ = kafka.BackfillRequest{From: *new(time.Time), To: *new(time.Time), Mode: new(kafka.BackfillRequest).Mode, Lateness: *new(time.Duration), Progress: *new(func(kafka.BackfillProgress))}
+var _ = kafka.BackfillReport{Pipeline: *new(string), Sinks: *new([]string), From: *new(time.Time), To: *new(time.Time), Records: *new(int64), Bad: *new(int64), Written: *new(int64), Replaced: *new(int64), Fewer: *new(int64), Present: *new(int64), Revised: *new(int64), Withdrawn: *new(int64), LeftOut: *new(string)}
+var _ = kafka.BackfillRequest{From: *new(time.Time), To: *new(time.Time), Mode: new(kafka.BackfillRequest).Mode, Lateness: *new(time.Duration), Withdraw: *new(bool), Progress: *new(func(kafka.BackfillProgress))}
+var _ func(*kafka.BackfillRequest) error = (*kafka.BackfillRequest).Check
+var _ func(kafka.BackfillRequest) error = kafka.BackfillRequest.Check
 var _ = kafka.Config{Brokers: *new([]string), Registries: *new(map[string]string), Group: *new(string), Instance: *new(string), Start: *new(*spec.Start), UntilEnd: *new(bool), CloseOpen: *new(bool), Accept: *new(bool), KeepOpen: *new(bool), FromSink: *new(bool), Loaded: *new(time.Time), CompleteFrom: *new(*time.Time), Log: *new(*slog.Logger), Timing: *new(kafka.Timing), Options: *new([]kgo.Opt), Cluster: *new(*connect.Cluster), Access: *new(map[string]*connect.Registry), Between: *new(func(pipeline.Client) pipeline.Client), Writers: *new([]*pipeline.Plan), Fatal: *new(func(error)), Monitor: *new(*kafka.Monitor), OnStop: *new(kafka.OnStop), Reloads: *new(<-chan kafka.Reload), Flags: *new([]string), MemoryLimits: *new(func() (hard int64, soft int64))}
 var _ = kafka.Eval
 var _ func(context.Context, kafka.Config, []*pipeline.Plan) (*kafka.Inspector, error) = kafka.Inspect
@@ -1685,6 +1924,7 @@ var _ = (*kafka.Inspector).Cluster
 var _ = (*kafka.Inspector).Schemas
 var _ func(*kafka.Inspector, context.Context, *pipeline.Plan) ([]string, error) = (*kafka.Inspector).Sources
 var _ = kafka.Monitor{}
+var _ func(*kafka.Monitor, error) = (*kafka.Monitor).NoteReload
 var _ func(*kafka.Monitor) []status.Pipeline = (*kafka.Monitor).Pipelines
 var _ func(*kafka.Monitor, string) *pipeline.Plan = (*kafka.Monitor).Plan
 var _ func() *kafka.Monitor = kafka.NewMonitor
@@ -1705,12 +1945,14 @@ var _ = map[bool]bool{false: true, kafka.OnStopLivez == "livez": true}
 var _ func(kafka.Config, []*pipeline.Plan) []kafka.ACL = kafka.PlanACLs
 var _ = kafka.Preview
 var _ = kafka.PreviewSchemas
+var _ = kafka.PreviewTables
 var _ = kafka.Propose
 var _ = kafka.Reload{Plans: *new([]*pipeline.Plan), Writers: *new([]*pipeline.Plan), Done: *new(func(error))}
 var _ = kafka.Report{Pipeline: *new(string), Counts: *new(map[pipeline.Partition]pipeline.Counts), Results: *new(int64), Last: *new(time.Time)}
 var _ func(context.Context, kafka.Config, []*pipeline.Plan, func(*kafka.ResetList) error) error = kafka.Reset
 var _ = kafka.ResetItem{Plan: *new(*pipeline.Plan), Kind: new(kafka.ResetItem).Kind, Name: *new(string), Kept: *new(string), Records: *new(int64), Readers: *new([]string)}
 var _ = kafka.ResetList{Items: *new([]*kafka.ResetItem)}
+var _ = (*kafka.ResetList).Cleanups
 var _ func(*kafka.ResetList, context.Context) error = (*kafka.ResetList).Delete
 var _ func(*kafka.ResetList) []*kafka.ResetItem = (*kafka.ResetList).Doomed
 var _ func(*kafka.ResetList) = (*kafka.ResetList).KeepSubjects
@@ -1720,6 +1962,10 @@ var _ func(context.Context, kafka.Config, []*pipeline.Plan) ([]kafka.Report, err
 var _ = kafka.RunTests
 var _ = kafka.Timing{Session: *new(time.Duration), Heartbeat: *new(time.Duration), Rebalance: *new(time.Duration), Transaction: *new(time.Duration), Discover: *new(time.Duration), Schema: *new(time.Duration), Refusal: *new(time.Duration), MetadataMin: *new(time.Duration)}
 var _ func([]*pipeline.Plan) spec.Errors = kafka.VetSchemaFiles
+var _ = kafka.VetSlices
+var _ = kafka.VetStageFields
+var _ = kafka.VetStageWindows
+var _ = kafka.VetTables
 var _ func([]*pipeline.Plan, []spec.Data) spec.Errors = kafka.VetTests
 var _ = embedded.Cluster{}
 var _ func(*embedded.Cluster) []string = (*embedded.Cluster).Brokers
@@ -1798,6 +2044,7 @@ var _ func(string) (net.Listener, error) = dashboard.Listen
 const _ dashboard.Grade = dashboard.Loses
 
 var _ = map[bool]bool{false: true, dashboard.Loses == 2: true}
+var _ func([]dashboard.Table) dashboard.Tables = dashboard.MergeTables
 var _ func() *dashboard.Clients = dashboard.NewClients
 var _ func(time.Time) *dashboard.Reloads = dashboard.NewReloads
 var _ func(*status.Pipeline, *pipeline.ShardStatus) bool = dashboard.Quiet
@@ -1813,6 +2060,21 @@ var _ = dashboard.Source(*new(func() []status.Pipeline))
 var _ func(time.Duration) string = dashboard.Span
 var _ func(status.Progress, int64) (int64, bool) = dashboard.Stalled
 var _ func([]status.Pipeline, time.Time) []dashboard.Trouble = dashboard.Stuck
+var _ = dashboard.Table{Database: *new(string), Name: *new(string), Sinks: *new(int), Lag: *new(int64), Seconds: *new(float64), Blocked: *new(bool), Rows: *new(int64), Withdrawn: *new(int64)}
+var _ func(*dashboard.Table) time.Duration = (*dashboard.Table).Behind
+var _ func(dashboard.Table) time.Duration = dashboard.Table.Behind
+var _ func(*dashboard.Table) dashboard.Grade = (*dashboard.Table).Grade
+var _ func(dashboard.Table) dashboard.Grade = dashboard.Table.Grade
+var _ func(*dashboard.Table) string = (*dashboard.Table).State
+var _ func(dashboard.Table) string = dashboard.Table.State
+
+const _ time.Duration = dashboard.TableBehindAfter
+
+var _ = map[bool]bool{false: true, dashboard.TableBehindAfter == 60000000000: true}
+var _ = dashboard.Tables(*new([]dashboard.Table))
+var _ func(*dashboard.Tables) string = (*dashboard.Tables).Brief
+var _ func(dashboard.Tables) string = dashboard.Tables.Brief
+var _ func(*status.Pipeline, time.Time) dashboard.Tables = dashboard.TablesOf
 var _ func(dashboard.Source, *dashboard.Clients, dashboard.Build, dashboard.Clock) prometheus.Gatherer = dashboard.Totals
 var _ = dashboard.Trend{Rate: *new(float64), Lag: *new(int64), Gain: *new(float64), Past: *new([]float64), Recent: *new(pipeline.Fates)}
 var _ = dashboard.Trouble{Pipeline: *new(string), Shard: *new(string), Why: *new(string), Since: *new(time.Time)}
@@ -1833,7 +2095,7 @@ const _ dashboard.Grade = dashboard.Well
 var _ = map[bool]bool{false: true, dashboard.Well == 4: true}
 var _ = page.Choice{Value: *new(string), Label: *new(string), Current: *new(bool)}
 var _ = page.Column{Name: *new(string), Unit: *new(string), Href: *new(string), Current: *new(bool)}
-var _ = page.Detail{Head: *new(page.Head), Name: *new(string), About: *new(string), Verdict: *new(dashboard.Verdict), Problems: new(page.Detail).Problems, Figures: *new([]page.Figure), Plots: *new(*page.Plots), Next: *new(*page.Next), Restart: *new(string), Revises: *new(string), Ledger: *new([]page.Entry), Sum: *new(page.Entry), Rows: *new([]page.Entry), RowSum: *new(page.Entry), Came: *new(string), Lost: *new([]page.Lost), Letters: *new(string), Events: *new([]page.Moment), Parts: *new(page.Parts), Spec: *new(string), Short: *new(bool), Sink: *new(string), Prefix: *new(string)}
+var _ = page.Detail{Head: *new(page.Head), Name: *new(string), About: *new(string), Verdict: *new(dashboard.Verdict), Problems: new(page.Detail).Problems, Notes: *new([]status.Problem), Outlook: new(page.Detail).Outlook, Figures: *new([]page.Figure), Exports: new(page.Detail).Exports, Plots: *new(*page.Plots), Next: *new(*page.Next), Restart: *new(string), Revises: *new(string), Ledger: *new([]page.Entry), Sum: *new(page.Entry), Rows: *new([]page.Entry), RowSum: *new(page.Entry), Came: *new(string), Lost: *new([]page.Lost), Letters: *new(string), Events: *new([]page.Moment), Parts: *new(page.Parts), Spec: *new(string), Short: *new(bool), Sink: *new(string), Prefix: *new(string)}
 var _ func(*page.Detail) string = (*page.Detail).Clock
 var _ func(page.Detail) string = page.Detail.Clock
 var _ func(*page.Detail) string = (*page.Detail).String
@@ -1847,7 +2109,7 @@ var _ = page.Filter{Name: *new(string), Href: *new(string), Count: *new(string),
 var _ = page.Head{Title: *new(string), Alert: *new(bool), Time: *new(time.Time), Up: *new(string), Self: *new(string), Build: *new(dashboard.Build), Who: *new(string), Since: *new(string)}
 var _ func(*page.Head) string = (*page.Head).Clock
 var _ func(page.Head) string = page.Head.Clock
-var _ = page.Line{Window: *new(string), Count: *new(string), Mid: *new(string), Min: *new(string), Max: *new(string)}
+var _ = page.Line{Window: *new(string), Count: *new(string), Mid: *new(string), Min: *new(string), Max: *new(string), Warnings: *new(string)}
 var _ = page.Lost{Count: *new(string), Text: *new(string), More: *new(string), Example: *new(string), Repair: *new(string)}
 var _ = page.Moment{Time: *new(time.Time), Clock: *new(string), Ago: *new(string), Text: *new(string), Detail: *new(string), Code: *new(string), Key: *new(string), Times: *new(int), Look: *new(bool)}
 var _ = page.Next{Window: *new(string), Text: *new(string), Slow: *new([]page.Slow), Rest: *new(string), Silent: *new(string)}
@@ -1857,11 +2119,11 @@ var _ func(page.Overview) string = page.Overview.Clock
 var _ = page.Pager{Text: *new(string), Back: *new(string), Next: *new(string)}
 var _ = page.Pages{Pipelines: *new(dashboard.Source), Specs: *new(map[string]page.Spec), Plans: *new(func(pipeline string) *pipeline.Plan), History: *new(*dashboard.History), Events: *new(*dashboard.Events), Results: *new(page.Results), Build: *new(dashboard.Build), Worker: *new(string), Began: *new(time.Time), Now: *new(dashboard.Clock)}
 var _ func(*page.Pages) http.Handler = (*page.Pages).Handler
-var _ = page.Part{Topic: *new(string), Href: *new(string), ID: *new(int32), State: *new(string), Look: *new(bool), Behind: *new(string), Lag: *new(string), Offset: *new(string), Problem: *new(string), Grade: *new(dashboard.Grade)}
+var _ = page.Part{Topic: *new(string), Href: *new(string), ID: *new(int32), State: *new(string), Look: *new(bool), Behind: *new(string), Lag: *new(string), Offset: *new(string), Problem: *new(string), Grade: *new(dashboard.Grade), Again: *new(bool)}
 var _ = page.Parts{Search: *new(page.Search), Count: *new(string), Rows: *new([]page.Part), Pager: *new(page.Pager)}
-var _ = page.Plot{Wide: *new(string), Band: *new(string), Line: *new(string), Open: *new(string), FirstOpen: *new(int), Bars: *new(string), Y: *new([]page.Tick), X: *new([]page.Tick), From: *new(int64), Step: *new(int64), Values: *new(string), Newest: *new(int), Out: *new(string), Rest: *new(string), Narrow: *new(bool), Size: *new(int64), Zone: *new(string), X0: *new(string), Y0: *new(string), Low: *new(float64), High: *new(float64), Mid: *new(string), Min: *new(string), Max: *new(string), Count: *new(string), Clock: *new(string), Says: *new(string)}
+var _ = page.Plot{Wide: *new(string), Band: *new(string), Line: *new(string), Open: *new(string), FirstOpen: *new(int), Bars: *new(string), Y: *new([]page.Tick), X: *new([]page.Tick), From: *new(int64), Step: *new(int64), Values: *new(string), Newest: *new(int), Out: *new(string), Rest: *new(string), Narrow: *new(bool), Size: *new(int64), Zone: *new(string), X0: *new(string), Y0: *new(string), Low: *new(float64), High: *new(float64), Mid: *new(string), Min: *new(string), Max: *new(string), Count: *new(string), Clock: *new(string), Says: *new(string), Warnings: *new(string), WarningsByWindow: *new(string), WarnedMarks: *new(string), WarnedCount: *new(int)}
 var _ func(*page.Plot) bool = (*page.Plot).HasBand
-var _ = page.Plots{Measure: *new(results.Measure), Measures: *new([]string), Series: *new(string), All: *new([]page.Choice), Sizes: *new([]page.Choice), Prefix: *new(string), More: *new(string), Plot: *new(*page.Plot), Small: *new([]page.Small), Pager: *new(page.Pager), Last: *new([]page.Line), Strings: *new(bool), CSV: *new(string), Failed: *new(string), Filters: *new(bool), Columns: *new([]page.Documented)}
+var _ = page.Plots{Measure: *new(results.Measure), Measures: *new([]string), Series: *new(string), All: *new([]page.Choice), Sizes: *new([]page.Choice), Prefix: *new(string), More: *new(string), Plot: *new(*page.Plot), Small: *new([]page.Small), Pager: *new(page.Pager), Last: *new([]page.Line), Strings: *new(bool), CSV: *new(string), Failed: *new(string), Filters: *new(bool), Settled: *new(bool), Columns: *new([]page.Documented)}
 
 type page_Results struct{}
 
@@ -1871,7 +2133,7 @@ func (page_Results) Last(context.Context, []string, func(all []results.Series) [
 
 var _ page.Results = page_Results{}
 var _ func(page.Results, context.Context, []string, func(all []results.Series) []results.Series) ([]results.Record, error) = page.Results.Last
-var _ = page.Row{Name: *new(string), Href: *new(string), Verdict: *new(dashboard.Verdict), Spark: *new(string), Figures: *new([]string), Problems: *new([]status.Problem)}
+var _ = page.Row{Name: *new(string), Href: *new(string), Verdict: *new(dashboard.Verdict), Spark: *new(string), Figures: *new([]string), Problems: *new([]status.Problem), Notes: *new([]status.Problem), Outlook: new(page.Row).Outlook, Tables: *new(dashboard.Tables)}
 var _ func(*page.Row) string = (*page.Row).String
 var _ func(page.Row) string = page.Row.String
 var _ = page.Search{Text: *new(string), Label: *new(string), Keep: *new(map[string]string)}

@@ -2,6 +2,7 @@
 #   aggrun acls -f spec.yaml --group MY-group --principal User:aggrun --format json
 # without and with --only whole. 1531f0f6 printed the same permissions without --only, and acls-only-fifth.json with it.
 # acls-backfill-fifth.json is what 1531f0f6 printed with --for backfill --only whole.
+# 782457ec printed acls-backfill-sixth.json with those flags, and the same permissions as 1531f0f6 without --for.
 pipelines:
   parts:
     source: {topics: MY-clicks, format: json}

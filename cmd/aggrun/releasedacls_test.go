@@ -1,0 +1,30 @@
+package main
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/aggrun/aggrun/pipeline/kafka"
+)
+
+// TestReleasedACLs checks that a user who was granted what a release printed lacks nothing of what aggrun acls prints now.
+// testdata/released/stages/spec.yaml says how the files were made.
+func TestReleasedACLs(t *testing.T) {
+	s := newStage(t)
+	f := func(file, spec string, flags ...string) {
+		t.Helper()
+		granted := s.parseACLs(s.releasedStages(file))
+		for _, needed := range s.printedACLs(s.spec(s.releasedStages(spec)), flags...) {
+			covers := func(a kafka.ACL) bool {
+				a.Why = needed.Why
+				return a == needed
+			}
+			if !slices.ContainsFunc(granted, covers) {
+				t.Errorf("%s lacks %v", file, needed)
+			}
+		}
+	}
+	f("acls-only-fifth.json", "spec.yaml", "--only", "whole")
+	f("acls-backfill-sixth.json", "spec.yaml", "--for", "backfill", "--only", "whole")
+	f("acls-export-sixth.json", "export.yaml")
+}
