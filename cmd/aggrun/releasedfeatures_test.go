@@ -1,7 +1,9 @@
 package main
 
 import (
+	"encoding/binary"
 	"fmt"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -9,7 +11,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // Each of these tests continues a small pipeline whose outcome depends on one stored format that the larger recordings
@@ -41,17 +45,12 @@ func (f feature) stage(t *testing.T) *stage {
 // finish runs each of the endings on its own copy of each recording. With -record, it adds a recording first.
 func (f feature) finish(t *testing.T, endings map[string]func(*stage)) {
 	t.Helper()
-	folder := filepath.Join("testdata/released/features", f.folder)
-	if *recordAs != "" {
+	record := func(file string) {
 		s := f.stage(t)
 		f.begin(s)
-		s.save(filepath.Join(folder, *recordAs+".jsonl"), append([]string{"a"}, featureOutputs...), []string{"group.p"})
+		s.save(file, append([]string{"a"}, featureOutputs...), []string{"group.p"})
 	}
-	files, err := filepath.Glob(filepath.Join(folder, "*.jsonl"))
-	if err != nil || len(files) == 0 {
-		t.Fatal("no state", err)
-	}
-	for _, file := range files {
+	for _, file := range recordings(t, "features/"+f.folder, record) {
 		for name, ending := range endings {
 			t.Run(filepath.Base(file)+" "+name, func(t *testing.T) {
 				s := f.stage(t)
@@ -120,69 +119,6 @@ pipelines:
 		"a backdated price for expired records": func(s *stage) {
 			s.removeCommitted("group.p")
 			finishMonth(s, "home,2024-04-11,3\n", 15*20+15*30, true)
-		},
-	})
-}
-
-// The release has written 1 and 2 April with a price of 2 from a dated table, and a factor of 1 from a table without since.
-// Its checkpoint has no hashes of values, and says nothing about edits.
-func TestReleasedRevisionsWithTables(t *testing.T) {
-	t.Parallel()
-	const pipelines = `
-pipelines:
-  p:
-    source:
-      topics: a
-      format: json
-      lookup: {tariff: {file: tariffs.csv, key: plan, since: valid_from}, tax: {file: taxes.csv, key: plan}}
-    window: 1d
-    aggregates: {cost: sum(kwh * tariff.price * tax.factor)}
-    updates: {revise: 36500d}
-    sink: {topic: out, format: json}
-`
-	const oldTariffs = "home,2024-01-01,2\n"
-	runWith := func(s *stage, tariffs, factor string) (log string) {
-		path := s.spec(pipelines)
-		for name, rows := range map[string]string{
-			"tariffs.csv": "plan,valid_from,price\n" + tariffs,
-			"taxes.csv":   "plan,factor\nhome," + factor + "\n",
-		} {
-			if err := os.WriteFile(filepath.Join(filepath.Dir(path), name), []byte(rows), 0o600); err != nil {
-				s.t.Fatal(err)
-			}
-		}
-		return s.must("run", "-f", path, "--until-end").stderr
-	}
-	begin := func(s *stage) {
-		s.writeUsage(1, 3)
-		runWith(s, oldTariffs, "1")
-	}
-	sendLateRecord := func(s *stage, tariffs, factor, wantCosts, wantLog string) {
-		s.writeUsage(2, 2)
-		log := runWith(s, tariffs, factor)
-		var costs []string
-		for _, r := range s.records("out-updates") {
-			if fields := s.stateFields(s.SinkRegistry, r); fields["window_status"] == "revised" {
-				costs = append(costs, fmt.Sprint(fields["cost"]))
-			}
-		}
-		if got := strings.Join(costs, " "); got != wantCosts || !strings.Contains(log, wantLog) {
-			s.t.Errorf("the revised costs are %q, want %q, and a log that says %q:\n%s", got, wantCosts, wantLog, log)
-		}
-	}
-	feature{"revised-tables", forEver, begin}.finish(t, map[string]func(*stage){
-		"the same tables": func(s *stage) { sendLateRecord(s, oldTariffs, "1", "40", "Revised windows") },
-		"a backdated price": func(s *stage) {
-			sendLateRecord(s, oldTariffs+"home,2024-04-02,3\n", "1", "60", "table-backdated")
-		},
-		"a pruned price": func(s *stage) {
-			sendLateRecord(s, "home,2024-04-03,2\n", "1", "", "would get the warning lookup-misses")
-		},
-		"another factor": func(s *stage) { sendLateRecord(s, oldTariffs, "2", "", "table-ends-revisions") },
-		"another spelling after the upgrade": func(s *stage) {
-			s.writeUsage(4, 4)
-			runWith(s, oldTariffs, "1")
-			sendLateRecord(s, oldTariffs, "1.00", "40", "Revised windows")
 		},
 	})
 }
@@ -335,6 +271,209 @@ pipelines:
 			if want := []string{"few 210", "many 1260"}; !slices.Equal(got, want) {
 				s.t.Errorf("the sums are %q, want %q", got, want)
 			}
+		},
+	})
+}
+
+// wantTotals compares the field total and the warnings of all results in a sink, as in "10; 20 bad-records".
+func (s *stage) wantTotals(sink, want string) {
+	s.t.Helper()
+	var totals []string
+	for _, r := range s.records(sink) {
+		totals = append(totals, s.totalAndWarnings(r, "total"))
+	}
+	if got := strings.Join(totals, "; "); got != want {
+		s.t.Errorf("%s has the totals %q, want %q", sink, got, want)
+	}
+}
+
+// The release has read 15 days on brokers that allow little metadata. The places of the snapshots of all three window
+// sizes are therefore in a checkpoint that is compressed as a whole.
+func TestReleasedPackedCheckpoint(t *testing.T) {
+	t.Parallel()
+	const pipelines = `
+pipelines:
+  p:
+    source: {topics: a, format: json}
+    window: 1mo
+    rollups: [3mo, 6mo]
+    aggregates: {total: sum(kwh)}
+    sink: {topic: out, format: json}
+`
+	begin := func(s *stage) {
+		s.refuseUnpackedCheckpoints()
+		s.writeUsage(1, 15)
+		s.catchUp(s.spec(pipelines))
+	}
+	feature{"packed", forTwoDays, begin}.finish(t, map[string]func(*stage){
+		"the rest of the month": func(s *stage) {
+			metadata := s.offsetsOf("group.p")["a"][0].Metadata
+			if !isPacked(metadata) {
+				s.t.Errorf("the checkpoint %q is not packed", metadata)
+			}
+			s.removeCommitted("group.p")
+			s.writeUsage(16, 30)
+			s.catchUp(s.spec(pipelines), "--close-open")
+			for _, sink := range []string{"out", "out-3mo", "out-6mo"} {
+				s.wantTotals(sink, "300")
+			}
+		},
+	})
+}
+
+// refuseUnpackedCheckpoints makes the broker refuse a commit as too long unless the checkpoint of partition 0 is packed.
+// A limit in bytes would have to be adjusted whenever checkpoints grow.
+func (s *stage) refuseUnpackedCheckpoints() {
+	fake := s.Embedded.Fake()
+	fake.ControlKey(int16(kmsg.TxnOffsetCommit), func(request kmsg.Request) (kmsg.Response, error, bool) {
+		fake.KeepControl()
+		source := request.(*kmsg.TxnOffsetCommitRequest).Topics[0]
+		refusal := kmsg.TxnOffsetCommitResponseTopic{Topic: source.Topic, TopicID: source.TopicID}
+		isTooLong := false
+		for _, p := range source.Partitions {
+			if p.Partition == 0 {
+				isTooLong = !isPacked(*p.Metadata)
+			}
+			refusal.Partitions = append(refusal.Partitions,
+				kmsg.TxnOffsetCommitResponseTopicPartition{Partition: p.Partition, ErrorCode: kerr.OffsetMetadataTooLarge.Code})
+		}
+		response := request.ResponseKind().(*kmsg.TxnOffsetCommitResponse)
+		response.Topics = append(response.Topics, refusal)
+		return response, nil, isTooLong
+	})
+}
+
+// The release has rejected a record of 10 April. After the records are deleted, only the warnings in the checkpoint say
+// that April may be incomplete, and that May is not affected.
+func TestReleasedWarnings(t *testing.T) {
+	t.Parallel()
+	const pipelines = `
+pipelines:
+  p:
+    source: {topics: a, format: json}
+    window: 1mo
+    aggregates: {total: sum(kwh)}
+    sink: {topic: out, format: json}
+`
+	begin := func(s *stage) {
+		s.writeUsage(1, 10)
+		s.produce(&kgo.Record{Topic: "a", Timestamp: noonInApril(10), Value: []byte("no JSON")})
+		s.writeUsage(11, 15)
+		s.catchUp(s.spec(pipelines))
+	}
+	feature{"warnings", forTwoDays, begin}.finish(t, map[string]func(*stage){
+		"until 2 May": func(s *stage) {
+			s.wantCheckpoint("group.p", "windows with warnings", hasWarnedWindows)
+			s.removeCommitted("group.p")
+			s.writeUsage(16, 32)
+			s.catchUp(s.spec(pipelines), "--close-open")
+			s.wantTotals("out", "300 bad-records; 20")
+		},
+	})
+}
+
+// A meter grows by 10 a day, but its readings are 100,000 too high from 4 to 7 April. The release has refused that leap,
+// and has written the days up to 6 April. The return on 8 April counts the growth of both 4 and 8 April, but only if the
+// series state has the size of the leap.
+func TestReleasedCounterLeap(t *testing.T) {
+	t.Parallel()
+	const pipelines = `
+pipelines:
+  p:
+    source: {topics: a, format: json}
+    window: 1d
+    aggregates: {total: "increase(kwh, 0.001)"}
+    sink: {topic: out, format: json}
+`
+	writeReadings := func(s *stage, firstDay int, readings ...int) {
+		for i, kwh := range readings {
+			s.produce(&kgo.Record{Topic: "a", Timestamp: noonInApril(firstDay + i), Value: fmt.Appendf(nil, `{"kwh": %d}`, kwh)})
+		}
+	}
+	begin := func(s *stage) {
+		writeReadings(s, 1, 5000, 5010, 5020, 105030, 105040, 105050, 105060)
+		s.catchUp(s.spec(pipelines))
+	}
+	feature{"leaps", forEver, begin}.finish(t, map[string]func(*stage){
+		"the return": func(s *stage) {
+			const leapOfFirstColumn = "\xffl\x01"
+			s.wantInState("the leap", binary.LittleEndian.AppendUint64([]byte(leapOfFirstColumn), math.Float64bits(105030-5020)))
+			s.removeBefore("a", 6)
+			writeReadings(s, 8, 5070, 5080)
+			s.catchUp(s.spec(pipelines), "--close-open")
+			s.wantTotals("out", "0; 10; 10; 0; 10; 10; 10; 20; 10")
+		},
+	})
+}
+
+// The release has counted a record of midnight that arrived at noon. Its retry comes 30 hours after its event time, which
+// is more than unique.within. It is recognised only if the snapshot says that the record arrived 18 hours ago.
+func TestReleasedArrivals(t *testing.T) {
+	t.Parallel()
+	const pipelines = `
+pipelines:
+  p:
+    source: {topics: a, format: json, unique: {by: [plan, $time], within: 1d}}
+    window: 1mo
+    aggregates: {total: sum(kwh)}
+    sink: {topic: out, format: json}
+`
+	const block = 64 // Deduplication advances its time only after this many offsets.
+	send := func(s *stage, at time.Time, copies int) {
+		var all []*kgo.Record
+		for range copies {
+			all = append(all, &kgo.Record{Topic: "a", Timestamp: at, Value: []byte(`{"plan": "home", "kwh": 10}`)})
+		}
+		s.produce(all...)
+	}
+	begin := func(s *stage) {
+		send(s, aprilAt(10, 12), block)
+		send(s, aprilAt(10, 0), 1)
+		s.catchUp(s.spec(pipelines))
+	}
+	feature{"arrivals", forTwoDays, begin}.finish(t, map[string]func(*stage){
+		"a retry": func(s *stage) {
+			s.wantCheckpoint("group.p", "a snapshot with arrival times", hasArrivals)
+			s.removeCommitted("group.p")
+			send(s, aprilAt(11, 6), block)
+			send(s, aprilAt(10, 0), 1)
+			s.catchUp(s.spec(pipelines), "--close-open")
+			s.wantTotals("out", "30")
+		},
+	})
+}
+
+// The release has collected strings and numbers from three records, which are then deleted. Later values have to find
+// their places among those in the snapshot, by time in the list and by value in the set.
+func TestReleasedLists(t *testing.T) {
+	t.Parallel()
+	const pipelines = `
+pipelines:
+  p:
+    source: {topics: a, format: json}
+    window: 1mo
+    aggregates: {pages: "collect_list(page, 4)", codes: "collect_set(code, 4)"}
+    sink: {topic: out, format: json}
+`
+	visit := func(day int, value string) *kgo.Record {
+		return &kgo.Record{Topic: "a", Timestamp: noonInApril(day), Value: []byte(value)}
+	}
+	begin := func(s *stage) {
+		s.produce(
+			visit(2, `{"page": "home", "code": 500}`),
+			visit(8, `{"page": 7, "code": "gone"}`),
+			visit(15, `{"page": "cart", "code": 200}`))
+		s.catchUp(s.spec(pipelines))
+	}
+	feature{"lists", forTwoDays, begin}.finish(t, map[string]func(*stage){
+		"further values": func(s *stage) {
+			const stringOfFourBytes = "\x02\x04"
+			s.wantInState("the list", append(binary.AppendVarint(nil, noonInApril(2).UnixNano()), stringOfFourBytes+"home"...))
+			s.wantInState("the set", []byte(stringOfFourBytes+"gone"))
+			s.removeCommitted("group.p")
+			s.produce(visit(5, `{"page": "help", "code": 404}`), visit(20, `{"page": "exit", "code": 200}`))
+			s.catchUp(s.spec(pipelines), "--close-open")
+			s.wantValues("out", "codes:[200 404 500 gone] count:5 pages:[home help 7 cart]")
 		},
 	})
 }

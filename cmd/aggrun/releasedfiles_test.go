@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"os"
+	"path/filepath"
 	"slices"
 	"testing"
 	"testing/fstest"
@@ -21,6 +22,23 @@ import (
 
 // This file saves the state of a cluster in a file, and loads it.
 
+// recordings returns the files in a folder of testdata/released. With -record, it first calls record to add one.
+func recordings(t *testing.T, folder string, record func(file string)) []string {
+	t.Helper()
+	folder = filepath.Join("testdata/released", folder)
+	if *recordAs != "" {
+		if err := os.MkdirAll(folder, 0o755); err != nil {
+			t.Fatal(err)
+		}
+		record(filepath.Join(folder, *recordAs+".jsonl"))
+	}
+	files, err := filepath.Glob(filepath.Join(folder, "*.jsonl"))
+	if err != nil || len(files) == 0 {
+		t.Fatal("no state", err)
+	}
+	return files
+}
+
 // stageIn returns a stage that is always embedded, and has its data in a folder. Its names have no
 // prefix, because the stored state contains them.
 func stageIn(t *testing.T, dir string) *stage {
@@ -35,6 +53,16 @@ func stageIn(t *testing.T, dir string) *stage {
 
 // forEver is the retention.ms of a topic that keeps all records.
 const forEver = "-1"
+
+// stageWithTopics returns a stage whose topics have two partitions, keep all records, and have the same ids each time.
+func stageWithTopics(t *testing.T, topics ...string) *stage {
+	t.Helper()
+	retentions := map[string]string{}
+	for _, topic := range topics {
+		retentions[topic] = forEver
+	}
+	return stageIn(t, folderWithSources(t, retentions))
+}
 
 // folderWithSources returns the folder of a broker that has the source topics, with
 // the same ids each time. Checkpoints are for a topic's id, which no request can set.

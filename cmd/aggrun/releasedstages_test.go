@@ -23,41 +23,90 @@ func TestReleasedStages(t *testing.T) {
 func finishStages(t *testing.T, name, firstStage string, sources []string, want string) {
 	t.Parallel()
 	topics := append([]string{"hours", "days"}, sources...)
-	emptyStage := func(t *testing.T) *stage {
-		retentions := map[string]string{}
-		for _, topic := range topics {
-			retentions[topic] = forEver
-		}
-		return stageIn(t, folderWithSources(t, retentions))
-	}
 	writeAndRun := func(s *stage, from, to time.Time) {
 		for _, topic := range sources {
-			s.writeHoursTo(topic, 0, from, to)
-			s.writeHoursTo(topic, 1, from, to)
+			s.writeHoursToBoth(topic, from, to)
 		}
 		s.catchUp(s.specOf(twoStages(firstStage)...))
 	}
 	upgrade := aprilAt(2, 2)
 
-	folder := filepath.Join("testdata/released/features", name)
-	if *recordAs != "" {
-		s := emptyStage(t)
+	record := func(file string) {
+		s := stageWithTopics(t, topics...)
 		writeAndRun(s, aprilAt(1, 22), upgrade)
-		s.save(filepath.Join(folder, *recordAs+".jsonl"), topics, []string{"group.hours", "group.days"})
+		s.save(file, topics, []string{"group.hours", "group.days"})
 	}
-	files, err := filepath.Glob(filepath.Join(folder, "*.jsonl"))
-	if err != nil || len(files) == 0 {
-		t.Fatal("no state", err)
-	}
-	for _, file := range files {
+	for _, file := range recordings(t, "features/"+name, record) {
 		t.Run(filepath.Base(file), func(t *testing.T) {
-			s := emptyStage(t)
+			s := stageWithTopics(t, topics...)
 			s.load(file)
 			if written := len(s.records("days")); written != 1 {
 				t.Fatalf("the release has written %d days, want 1", written)
 			}
 			writeAndRun(s, upgrade, aprilAt(4, 2))
 			s.wantDays(want)
+		})
+	}
+}
+
+// writeHoursToBoth writes ten records for each hour in [from, to) to both partitions of a topic.
+func (s *stage) writeHoursToBoth(topic string, from, to time.Time) {
+	s.t.Helper()
+	s.writeHoursTo(topic, 0, from, to)
+	s.writeHoursTo(topic, 1, from, to)
+}
+
+// The release has run only the first stage, which began at noon on 1 April and lost the hours from 09:00 to 18:00 on
+// 2 April. The rest of its checkpoint shows only the last of these skips, so a new second stage needs the history of the
+// sink to leave out the first day. A recording cannot hold a source that has lost records, so the test writes it again.
+func TestReleasedSinkHistory(t *testing.T) {
+	t.Parallel()
+	hours := summing("hours", jsonFrom("in"), startsAtNoon)
+	retainedFrom := aprilAt(2, 17).Add(30 * time.Minute)
+	record := func(file string) {
+		s := stageWithTopics(t, "in", "hours")
+		s.writeHoursToBoth("in", aprilAt(1, 0), aprilAt(2, 10))
+		s.catchUp(s.specOf(hours))
+		s.writeHoursToBoth("in", aprilAt(2, 10), aprilAt(2, 22))
+		s.removeOlderThan("in", retainedFrom)
+		s.catchUp(s.specOf(hours), "--accept-offsets")
+		s.save(file, []string{"hours"}, []string{"group.hours"})
+	}
+	for _, file := range recordings(t, "features/sink-history", record) {
+		t.Run(filepath.Base(file), func(t *testing.T) {
+			s := stageWithTopics(t, "in", "hours")
+			s.writeHoursToBoth("in", aprilAt(1, 0), aprilAt(4, 2))
+			s.removeOlderThan("in", retainedFrom)
+			s.load(file)
+			s.wantSection("group.hours", sectionSink)
+			s.catchUp(s.specOf(twoStages(hours)...))
+			s.wantDays("2: 300 start-estimated,windows-partial; 3: 480 start-estimated")
+		})
+	}
+}
+
+// The release has run each stage from a spec of its own until 18:00 on 1 April, so the second cannot follow the first.
+// Only its own checkpoint says that its input began at noon, which leaves the first day in doubt.
+func TestReleasedStageInput(t *testing.T) {
+	t.Parallel()
+	upgrade := aprilAt(1, 18)
+	writeAndRun := func(s *stage, from, to time.Time) {
+		s.writeHoursToBoth("in", from, to)
+		s.catchUp(s.specOf(hoursFrom("in")))
+		s.catchUp(s.specOf(daysFrom("hours")))
+	}
+	record := func(file string) {
+		s := stageWithTopics(t, "in", "hours", "days")
+		writeAndRun(s, aprilAt(1, 12), upgrade)
+		s.save(file, []string{"in", "hours"}, []string{"group.hours", "group.days"})
+	}
+	for _, file := range recordings(t, "features/stage-input", record) {
+		t.Run(filepath.Base(file), func(t *testing.T) {
+			s := stageWithTopics(t, "in", "hours", "days")
+			s.load(file)
+			s.wantSection("group.days", sectionInput)
+			writeAndRun(s, upgrade, aprilAt(3, 2))
+			s.wantDays("1: 240 start-estimated; 2: 480")
 		})
 	}
 }
