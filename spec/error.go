@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/aggrun/aggrun/internal/report/advice"
+	"github.com/aggrun/aggrun/internal/report/mistake"
 )
 
 // Position is a location in a spec file.
@@ -44,7 +45,17 @@ type Error struct {
 	// Offset is the byte offset of the mistake in Text.
 	Offset int
 
-	advice *advice.Advice // a pointer, so that errors can be compared
+	advice  *advice.Advice // a pointer, so that errors can be compared
+	mistake mistake.Mistake
+}
+
+// Mistake returns the kind and the subject of e. It is meant for aggrun's own commands, and may change.
+func (e Error) Mistake() mistake.Mistake { return e.mistake }
+
+// About returns e with a kind and a subject. It is meant for aggrun's own commands, and may change.
+func (e Error) About(kind mistake.Kind, subject string) Error {
+	e.mistake = mistake.Mistake{Kind: kind, Subject: subject}
+	return e
 }
 
 // Advice returns the edits that Msg suggests, if any, as data. It is meant for aggrun's own commands, and may change.

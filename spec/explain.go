@@ -27,7 +27,7 @@ func explain(err error, fallback Position, r *report) {
 			msg = p.cue.ReplaceAllString(msg, p.words)
 		}
 		path := pathOf(e.Path())
-		if strings.HasPrefix(msg, "cannot be both") {
+		if twoValues.MatchString(message(e)) {
 			if strings.HasSuffix(path, ".password") || strings.HasSuffix(path, ".token") {
 				msg = "is set to two different values"
 			}
@@ -71,13 +71,15 @@ var plain = []struct {
 	cue   *regexp.Regexp
 	words string
 }{
-	{regexp.MustCompile(`^conflicting values (.*?) and (.*?)( \(mismatched types .*\))?$`), "cannot be both $1 and $2"},
+	{twoValues, "cannot be both $1 and $2"},
 	{regexp.MustCompile(`^\d+ errors in empty disjunction.*`),
 		"matches none of the values that are allowed for it elsewhere in these files"},
 	{regexp.MustCompile(`^field not allowed$`), "is not a field of the definition (#...) that this is unified with"},
 	{regexp.MustCompile(`^reference "(.*)" not found$`), "refers to $1, which is not defined"},
 	{regexp.MustCompile(`^invalid interpolation: non-concrete value.*`), "has no concrete value, because " + notSet},
 }
+
+var twoValues = regexp.MustCompile(`^conflicting values (.*?) and (.*?)( \(mismatched types .*\))?$`)
 
 // notSet is the hint in messages about a value that CUE cannot evaluate to concrete data.
 const notSet = "a tag or a field that it depends on is not set"

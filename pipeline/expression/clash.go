@@ -1,6 +1,10 @@
 package expression
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
 
 // This file writes the messages about types.
 
@@ -16,7 +20,27 @@ func (c *inference) clash(by, n *node, t Type) string {
 	if k.flag {
 		is = Boolean
 	}
-	return fmt.Sprintf("%s, but %s is %s%s", c.taker(by, t), c.shown(n), is, advice(is, t))
+	also := advice(is, t) + c.keyAdvice(n, t)
+	if by != nil && by.op == opSubtract && n == by.args[0] && c.isHeaderText(n) {
+		also += `. If the name of the header contains a dash, write it like $header["device-id"]`
+	}
+	return fmt.Sprintf("%s, but %s is %s%s", c.taker(by, t), c.shown(n), is, also)
+}
+
+// keyAdvice says how to read a numeric key, if n is $key as a string and the other type is a number.
+func (c *inference) keyAdvice(n *node, other Type) string {
+	isKey := n.op == opRead && c.tree.names[n.name].path == "$key"
+	if !isKey || c.of(n).typ != Text || other != Number {
+		return ""
+	}
+	return ". For a numeric key, write `$key.value`, or set key to int32 or int64 in the source if the keys are written " +
+		"by Kafka's integer serializers"
+}
+
+// isHeaderText reports whether n is a header, or a string that is made from one.
+func (c *inference) isHeaderText(n *node) bool {
+	isHeader := n.op == opRead && strings.HasPrefix(c.tree.names[n.name].path, header+".")
+	return c.of(n).typ == Text && (isHeader || slices.ContainsFunc(n.args, c.isHeaderText))
 }
 
 // asNumber says how a name can be both a string and a number.
@@ -77,7 +101,12 @@ func (c *inference) unlike(n, x, y *node) string {
 		also = fmt.Sprintf(". The operator %s applies only to the next value, so put parentheses around the comparison",
 			symbols[opNot].text)
 	}
-	return fmt.Sprintf("%s, but %s is %s and %s is %s%s", what, c.shown(x), c.of(x).typ, c.shown(y), c.of(y).typ, also)
+	ofX, ofY := c.of(x).typ, c.of(y).typ
+	also += c.keyAdvice(x, ofY) + c.keyAdvice(y, ofX)
+	if c.isHeaderText(x) && ofY == Number || c.isHeaderText(y) && ofX == Number {
+		also += ". Use `number(s)` to convert a header to a number"
+	}
+	return fmt.Sprintf("%s, but %s is %s and %s is %s%s", what, c.shown(x), ofX, c.shown(y), ofY, also)
 }
 
 // shown returns a part of the expression for messages.

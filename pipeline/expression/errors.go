@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/aggrun/aggrun/internal/report/mistake"
 )
 
 // Error is one mistake in an expression. It says what is wrong, and what is
@@ -12,9 +14,14 @@ import (
 type Error struct {
 	Offset int // in bytes of the source, at most its length
 	Msg    string
+
+	mistake mistake.Mistake
 }
 
 func (e *Error) Error() string { return e.Msg }
+
+// Mistake returns the kind and the subject of e. It is meant for aggrun's own commands, and may change.
+func (e *Error) Mistake() mistake.Mistake { return e.mistake }
 
 // Errors are all mistakes that are found at once, by offset. Parse and Check return
 // errors of this type, which are never empty.
@@ -37,13 +44,14 @@ func (e Errors) Unwrap() []error {
 	return all
 }
 
-// add notes a mistake. Only the first mistake at an offset is kept, because later
+// add notes a mistake and returns it. Only the first mistake at an offset is kept, because later
 // ones there follow from it.
-func (e *Errors) add(offset int, format string, args ...any) {
-	if slices.ContainsFunc(*e, func(o *Error) bool { return o.Offset == offset }) {
-		return
+func (e *Errors) add(offset int, format string, args ...any) *Error {
+	added := &Error{Offset: offset, Msg: fmt.Sprintf(format, args...)}
+	if !slices.ContainsFunc(*e, func(o *Error) bool { return o.Offset == offset }) {
+		*e = append(*e, added)
 	}
-	*e = append(*e, &Error{Offset: offset, Msg: fmt.Sprintf(format, args...)})
+	return added
 }
 
 // err returns the mistakes in order, or nil if there are none.

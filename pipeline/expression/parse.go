@@ -25,7 +25,7 @@ func Parse(src string) (*Tree, error) { return Parser{}.Parse(src) }
 
 // ParseAggregates reads an expression over aggregates. Each call is replaced by a
 // read of its result. Equal calls are one Call. The calls are in the order of the
-// source.
+// source. With an error, they are those that could be read.
 func ParseAggregates(src string) (*Tree, []*Call, error) { return Parser{}.ParseAggregates(src) }
 
 // Parser reads expressions that are evaluated in a time zone.
@@ -66,7 +66,7 @@ func (p Parser) read(src string, where place) (*Tree, []*Call, error) {
 		r.errs = Errors{{Msg: tooMany}}
 	}
 	if err := r.errs.err(); err != nil {
-		return nil, nil, err
+		return nil, r.calls, err
 	}
 	return b.tree, r.calls, nil
 }

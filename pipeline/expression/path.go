@@ -11,6 +11,7 @@ import (
 	"github.com/expr-lang/expr/ast"
 
 	"github.com/aggrun/aggrun/functions"
+	"github.com/aggrun/aggrun/internal/report/mistake"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -43,7 +44,9 @@ func (b *builder) field(n ast.Node) *node {
 	case !ok:
 		return b.add(opNumber, at)
 	case b.place == overAggregates:
-		return b.fail(at, "%s", b.bare(path))
+		e := b.errs.add(at, "%s", b.bare(path))
+		e.mistake = mistake.Mistake{Kind: mistake.BareField, Subject: path}
+		return b.add(opNumber, at)
 	case b.place == inParam && b.outer == "increase":
 		return b.fail(at, "%s is a field, but the second argument of increase is max_rate, which must be a constant. "+
 			"To apply a condition, write `increase_if(x, condition)`", path)

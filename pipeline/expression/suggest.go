@@ -86,10 +86,10 @@ func (s *scanned) replacedCall() *Error {
 		before, t := s.tokens[i-1], s.tokens[i]
 		instead, isReplaced := replaced[strings.ToLower(before.Value)]
 		if isReplaced && before.Is(lexer.Identifier) && t.Is(lexer.Bracket, "(") {
-			return &Error{s.at(before), "unknown function " + before.Value + ": " + instead}
+			return &Error{Offset: s.at(before), Msg: "unknown function " + before.Value + ": " + instead}
 		}
 		if over == nil && before.Is(lexer.Bracket, ")") && t.Is(lexer.Identifier) && strings.EqualFold(t.Value, "over") {
-			over = &Error{s.at(t), overWindow}
+			over = &Error{Offset: s.at(t), Msg: overWindow}
 		}
 	}
 	return over

@@ -31,11 +31,12 @@ func syntaxError(src string, err error) *Error {
 		return s.lexical(s.wrong)
 	}
 	if strings.HasPrefix(e.Message, "Operator (") {
-		return &Error{at, "?? needs parentheses when it is combined with another operator; write `(a ?? b) + c` or `a ?? (b + c)`"}
+		return &Error{Offset: at, Msg: "?? needs parentheses when it is combined with another operator; write `(a ?? b) + c` or `a ?? (b + c)`"}
 	}
 	if t, ok := s.badNumber(); ok && strings.Contains(e.Message, "literal") {
-		return &Error{s.at(t), fmt.Sprintf("%s is not a valid 64-bit number. "+
+		return &Error{Offset: s.at(t), Msg: fmt.Sprintf("%s is not a valid 64-bit number. "+
 			"The maximum is 1.8e308, and numbers above 9.2e18 must be written with an exponent", t.Value)}
+
 	}
 	if strings.HasPrefix(e.Message, "expected name") {
 		return s.nameless(at)
@@ -55,20 +56,22 @@ func (s *scanned) lexical(e *file.Error) *Error {
 	begin := s.next()
 	switch {
 	case strings.HasPrefix(e.Message, "literal not terminated"):
-		return &Error{begin, fmt.Sprintf("this string is never closed; add a closing %c",
+		return &Error{Offset: begin, Msg: fmt.Sprintf("this string is never closed; add a closing %c",
 			rune(s.src[min(begin, len(s.src)-1)]))}
+
 	case strings.HasPrefix(e.Message, "bad number"):
-		return &Error{begin, fmt.Sprintf("%s is neither a number nor a name; a name begins with a letter or _", word(s.src[begin:]))}
+		return &Error{Offset: begin, Msg: fmt.Sprintf("%s is neither a number nor a name; a name begins with a letter or _", word(s.src[begin:]))}
 	case strings.Contains(s.src, "replace_regex") && groupInSQL.MatchString(s.src[begin:]):
-		return &Error{begin, `a backslash cannot stand for a group; write $1 instead of \1`}
+		return &Error{Offset: begin, Msg: `a backslash cannot stand for a group; write $1 instead of \1`}
 	case strings.HasPrefix(e.Message, "invalid char escape"), strings.HasPrefix(e.Message, "unable to unescape"):
-		return &Error{at, "unknown escape sequence in a string; " +
+		return &Error{Offset: at, Msg: "unknown escape sequence in a string; " +
 			"use \\\\, \\\", \\', \\n, \\t or \\u263a, or put the string between backticks, where \\ is a plain character"}
+
 	}
 	if at < len(s.src) {
-		return &Error{at, fmt.Sprintf("unexpected %c", []rune(s.src[at:])[0])}
+		return &Error{Offset: at, Msg: fmt.Sprintf("unexpected %c", []rune(s.src[at:])[0])}
 	}
-	return &Error{at, "the expression cannot be parsed"}
+	return &Error{Offset: at, Msg: "the expression cannot be parsed"}
 }
 
 // unexpected explains a token that is not allowed where it is.
@@ -79,25 +82,27 @@ func (s *scanned) unexpected(at int) *Error {
 	}
 	for first := max(0, i-1); first <= i; first++ {
 		if hint, ok := s.hint(first, i); ok {
-			return &Error{s.at(s.tokens[first]), hint}
+			return &Error{Offset: s.at(s.tokens[first]), Msg: hint}
 		}
 	}
 	t := s.tokens[i]
 	switch {
 	case i > 0 && s.tokens[i-1].Is(lexer.Identifier, "if"):
-		return &Error{s.at(s.tokens[i-1]), "if is not supported; use condition ? a : b"}
+		return &Error{Offset: s.at(s.tokens[i-1]), Msg: "if is not supported; use condition ? a : b"}
 	case i > 1 && t.Is(lexer.Operator, "*") && s.tokens[i-1].Is(lexer.Bracket, "(") && s.tokens[i-2].Is(lexer.Identifier):
-		return &Error{s.at(t), "* is not a field name; use `count()` for the number of records, " +
+		return &Error{Offset: s.at(t), Msg: "* is not a field name; use `count()` for the number of records, " +
 			"or a function of a field, such as `count(value0)`"}
+
 	case t.Is(lexer.Bracket, ")", "]", "}") && !s.opened(i):
-		return &Error{s.at(t), fmt.Sprintf("this %s has no matching opening bracket", t.Value)}
+		return &Error{Offset: s.at(t), Msg: fmt.Sprintf("this %s has no matching opening bracket", t.Value)}
 	case i > 0 && ends(s.tokens[i-1]) && starts(t):
-		return &Error{s.at(t), fmt.Sprintf("unexpected %s after %s; expected an operator between them",
+		return &Error{Offset: s.at(t), Msg: fmt.Sprintf("unexpected %s after %s; expected an operator between them",
 			s.shown(i), s.shown(i-1))}
+
 	case i == 0 || !ends(s.tokens[i-1]):
-		return &Error{s.at(t), fmt.Sprintf("unexpected %s; expected a value here", s.shown(i))}
+		return &Error{Offset: s.at(t), Msg: fmt.Sprintf("unexpected %s; expected a value here", s.shown(i))}
 	}
-	return &Error{s.at(t), fmt.Sprintf("unexpected %s after %s", s.shown(i), s.shown(i-1))}
+	return &Error{Offset: s.at(t), Msg: fmt.Sprintf("unexpected %s after %s", s.shown(i), s.shown(i-1))}
 }
 
 // unfinished explains a source that ends too early.
@@ -106,10 +111,10 @@ func (s *scanned) unfinished() *Error {
 	open := s.brackets(n)
 	if len(open) > 0 && ends(s.tokens[n-1]) {
 		last := open[len(open)-1]
-		return &Error{s.at(last), fmt.Sprintf("this %s is never closed; add a closing %s", last.Value, closing[last.Value])}
+		return &Error{Offset: s.at(last), Msg: fmt.Sprintf("this %s is never closed; add a closing %s", last.Value, closing[last.Value])}
 	}
 	if n == 0 {
-		return &Error{0, "the expression is empty; write one such as value0 > 3"}
+		return &Error{Offset: 0, Msg: "the expression is empty; write one such as value0 > 3"}
 	}
 	if i := slices.IndexFunc(s.tokens, func(t lexer.Token) bool { return hints[t.Value] != "" && t.Is(lexer.Operator, "let", "#") }); i >= 0 {
 		return s.unexpected(s.at(s.tokens[i]))
@@ -117,7 +122,7 @@ func (s *scanned) unfinished() *Error {
 	if s.tokens[n-1].Is(lexer.Operator, ".", "?.") {
 		return s.nameless(len(s.src))
 	}
-	return &Error{s.end(s.tokens[n-1]), "the expression is incomplete; " + s.wanted(n-1)}
+	return &Error{Offset: s.end(s.tokens[n-1]), Msg: "the expression is incomplete; " + s.wanted(n-1)}
 }
 
 // wanted says what could follow the last token.
@@ -138,7 +143,7 @@ func (s *scanned) wanted(i int) string {
 func (s *scanned) nameless(at int) *Error {
 	for i := len(s.tokens) - 1; i >= 0; i-- {
 		if t := s.tokens[i]; t.Is(lexer.Operator, ".", "?.") && s.at(t) <= at {
-			return &Error{s.end(t), fmt.Sprintf("expected a field name after this %s, as in a.b", t.Value)}
+			return &Error{Offset: s.end(t), Msg: fmt.Sprintf("expected a field name after this %s, as in a.b", t.Value)}
 		}
 	}
 	return s.unexpected(at)

@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/aggrun/aggrun/internal/groupname"
@@ -243,7 +242,7 @@ func unusable(topics preflight.Topics) []finding.Finding {
 	for _, topic := range topics {
 		own := preflight.Topics{topic}.Err()
 		reason := cmp.Or(own, topic.Err)
-		cause := strings.TrimPrefix(topic.Err.Error(), "topic "+topic.Name+", ") // The sentence already names the topic.
+		cause := stream.WithoutTopic(topic.Err, topic.Name)
 		f := finding.New(finding.TopicsUnusable, "Topic %s is not being read: %s", topic.Name, words.Stop(cause)).
 			On(topic.Name).With("topics", len(topics), "reason", reason).
 			Do("Fix this cause, and reading begins by itself. If you do not want the topic, add it to exclude in the source.")

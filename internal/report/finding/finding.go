@@ -52,6 +52,9 @@ type Finding struct {
 	Itemized      bool   // see Itemize
 	PastMessage   string // see Afterwards
 
+	// AlwaysNews keeps `aggrun plan` from turning a warning into a note because the spec has not changed.
+	AlwaysNews bool
+
 	// Key tells a finding from others with its code and topic. It is the same whenever the same thing is
 	// found, also at another time or in another version of the spec, while Message may then have other details.
 	Key string

@@ -122,7 +122,7 @@ func (r *run) onBatch(s *localrun.Stage, b *stream.Batch, closed int64) {
 func (r *run) onLoss(s *localrun.Stage, d stream.DeadLetter) error {
 	a := r.accounts[s]
 	switch {
-	case d.Partition.Topic != r.Topic && !engine.IsLate(d) && s.Plan.Spec.OnError == spec.OnErrorFail:
+	case d.Partition.Topic != r.Topic && !d.Late && s.Plan.Spec.OnError == spec.OnErrorFail:
 		return fmt.Errorf("pipeline %s stopped at a result in topic %s that it cannot process: %s (on_error: fail)",
 			s.Plan.Spec.Name, d.Partition.Topic, d.Reason)
 	case d.Partition.Topic != r.Topic:
@@ -131,7 +131,7 @@ func (r *run) onLoss(s *localrun.Stage, d stream.DeadLetter) error {
 		}
 	case r.isUnfitAt(d.Offset):
 		// The line was reported when it was read.
-	case engine.IsLate(d):
+	case d.Late:
 		a.late.add(r.lineOf(d.Offset))
 	default:
 		return r.bad(s, &a.bad, r.lineOf(d.Offset), d.Reason)

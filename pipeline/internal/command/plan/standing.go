@@ -73,9 +73,8 @@ var ofLostResults = []finding.Code{
 // demote makes standing warnings notes. Bad records alone refuse nothing, so they become a warning.
 func (c *change) demote(stands func(finding.Finding) bool) {
 	for i, f := range c.state {
-		// A producer can rename a field at any time, so that warning is news even if the spec has not changed.
-		losesResults := slices.Contains(ofLostResults, f.Code) || f.Title == preflight.SimilarName
-		if (f.Severity == finding.Warning || f.Code == finding.OnlyBadRecords) && !losesResults && stands(f) {
+		staysWarning := slices.Contains(ofLostResults, f.Code) || f.AlwaysNews
+		if (f.Severity == finding.Warning || f.Code == finding.OnlyBadRecords) && !staysWarning && stands(f) {
 			c.state[i].Severity--
 		}
 	}

@@ -11,7 +11,6 @@ import (
 
 	"github.com/aggrun/aggrun/internal/commandapi/testapi"
 	"github.com/aggrun/aggrun/internal/report/words"
-	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows/spans"
 	"github.com/aggrun/aggrun/pipeline/internal/startup/localrun"
@@ -210,7 +209,7 @@ func (r *run) onLoss(s *localrun.Stage, d stream.DeadLetter) error {
 
 // lose notes a late or bad record. If fails is set, a bad one stops the pipeline.
 func (r *run) lose(s *localrun.Stage, d stream.DeadLetter, fails bool) error {
-	key, name := lossKey{offset{d.Partition, d.Offset}, engine.IsLate(d)}, s.Plan.Spec.Name
+	key, name := lossKey{offset{d.Partition, d.Offset}, d.Late}, s.Plan.Spec.Name
 	l, rec := r.lossAt(key.offset)
 	switch {
 	case !key.late:

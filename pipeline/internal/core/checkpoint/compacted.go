@@ -63,20 +63,18 @@ func useMargins(bounds map[stream.Partition]Bounds, committed map[stream.Partiti
 
 // Compacted returns the Stop for a partition in which compaction may have removed records that are needed.
 func Compacted(p stream.Partition, gone Range) error {
-	return stream.Stopf("topic %s, partition %d: open windows need the records from offset %d to %d, but these "+
+	return stream.StopIn(p, "open windows need the records from offset %d to %d, but these "+
 		"are older than min.compaction.lag.ms, so compaction may have removed some. If it has not, raise that "+
 		"setting above their age. Otherwise use --accept-offsets once to skip the affected windows and "+
-		"continue with the next complete one",
-		p.Topic, p.ID, gone.From, gone.To)
+		"continue with the next complete one", gone.From, gone.To)
 }
 
 // Cleaned returns the Stop for a partition in which compaction is known to have removed records that are needed.
 func Cleaned(p stream.Partition, gone Range) error {
-	return stream.Stopf("topic %s, partition %d: compaction has removed records between offset %d and %d, which "+
+	return stream.StopIn(p, "compaction has removed records between offset %d and %d, which "+
 		"open windows need. They were older than min.compaction.lag.ms when the cleaner ran, and raising it "+
 		"cannot bring them back. Use --accept-offsets once to skip the affected windows and continue with the "+
-		"next complete one",
-		p.Topic, p.ID, gone.From, gone.To)
+		"next complete one", gone.From, gone.To)
 }
 
 // CompactionCut says which compacted topics cause windows to be skipped, and what would help.

@@ -83,11 +83,10 @@ func (r Rules) checkRecreated(
 	p := gaps[0].Partition
 	knownRecreated := o.Recreated[p.Topic] != 0
 	if !o.AcceptOffsets && !knownRecreated {
-		return stream.Stopf("topic %s, partition %d: the group's offset belongs to another topic with this name, "+
+		return stream.StopIn(p, "the group's offset belongs to another topic with this name, "+
 			"which happens after a failover to another cluster or when a topic is recreated. The current topic "+
 			"lacks the first records of the open windows, and their snapshots do not match its offsets. Either go "+
-			"back to the first cluster until these windows are written, or use --accept-offsets once to skip them",
-			p.Topic, p.ID)
+			"back to the first cluster until these windows are written, or use --accept-offsets once to skip them")
 	}
 	for i := range positions {
 		positions[i].Partial = 0 // The incomplete windows are skipped, instead of being written with a warning.

@@ -94,10 +94,10 @@ func (r Rules) decodeCommit(p stream.Partition, c Committed, acceptOffsets bool)
 		return k, r.mayTakeOver(k.Fingerprint)
 	}
 	if !acceptOffsets {
-		return k, stream.Stopf("topic %s, partition %d: the group's offset %d was not committed by aggrun "+
+		return k, stream.StopIn(p, "the group's offset %d was not committed by aggrun "+
 			"(metadata %.40q). Either use --accept-offsets to continue from that offset with the next complete "+
 			"window, or use another --group. Windows that are already in the sink are not written again, unless "+
-			"you run the backfill command with --overwrite", p.Topic, p.ID, c.Offset, c.Metadata)
+			"you run the backfill command with --overwrite", c.Offset, c.Metadata)
 	}
 	return Checkpoint{
 		Fingerprint: r.Fingerprint,
@@ -128,10 +128,9 @@ func (r Rules) resume(p stream.Partition, c Committed, b Bounds, o Origin) (Posi
 	}
 
 	if c.Offset > b.End.High {
-		return Position{}, stream.Stopf("topic %s, partition %d: the log ends at %d, before the committed offset "+
+		return Position{}, stream.StopIn(p, "the log ends at %d, before the committed offset "+
 			"%d, so the topic was truncated or recreated. Use another --group to start with the records that it "+
-			"has now",
-			p.Topic, p.ID, b.End.High, c.Offset)
+			"has now", b.End.High, c.Offset)
 	}
 	neededRecordsGone := k.Replay < b.Start
 	if neededRecordsGone && !o.AcceptOffsets {
@@ -182,7 +181,7 @@ func (r Rules) resume(p stream.Partition, c Committed, b Bounds, o Origin) (Posi
 
 // lostToRetention returns the Stop for a partition whose log begins after the first offset that open windows need.
 func lostToRetention(p stream.Partition, neededOffset, logStart int64) error {
-	return stream.Stopf("topic %s, partition %d: retention has removed the records from offset %d to %d, which "+
+	return stream.StopIn(p, "retention has removed the records from offset %d to %d, which "+
 		"open windows need. Use --accept-offsets once to skip the affected windows and continue with the next "+
-		"complete one, and then raise the topic's retention", p.Topic, p.ID, neededOffset, logStart)
+		"complete one, and then raise the topic's retention", neededOffset, logStart)
 }

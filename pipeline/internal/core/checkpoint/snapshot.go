@@ -301,14 +301,13 @@ func (r Rules) changesSinceSnapshot(p stream.Partition, stored *Checkpoint, keep
 // Otherwise it gives whyNot, the reason from snapshots.unusable.
 func lostWithSnapshot(p stream.Partition, neededOffset, logStart int64, changed []string, advice, whyNot string) error {
 	if len(changed) > 0 {
-		return stream.Stopf("topic %s, partition %d: the open windows are in a snapshot of another version of this "+
+		return stream.StopIn(p, "the open windows are in a snapshot of another version of this "+
 			"pipeline, which differs in %s, and retention has removed their records from offset %d to %d. %s",
-			p.Topic, p.ID, ListChanges(changed), neededOffset, logStart, advice)
+			ListChanges(changed), neededOffset, logStart, advice)
 	}
-	return stream.Stopf("topic %s, partition %d: retention has removed the records from offset %d to %d, which "+
+	return stream.StopIn(p, "retention has removed the records from offset %d to %d, which "+
 		"open windows need, and their snapshot %s. Use --accept-offsets once to skip the affected windows and "+
-		"continue with the next complete one",
-		p.Topic, p.ID, neededOffset, logStart, whyNot)
+		"continue with the next complete one", neededOffset, logStart, whyNot)
 }
 
 // shortRetention returns how long a topic keeps its records, if that is too short to rely on a replay of this window

@@ -215,10 +215,10 @@ func (b *commitBuilder) encode(part commitPart, p *partition) ([]byte, error) {
 	b.metadata = checkpoint.AppendTo(b.metadata, &cp, p.offsets.applied)
 	metadata := b.metadata[start:]
 	if len(metadata) > checkpoint.MaxMetadata {
-		return nil, stream.Stopf("topic %s, partition %d: the offset metadata would have %d bytes, but the limit is %d. "+
+		return nil, stream.StopIn(p.ID, "the offset metadata would have %d bytes, but the limit is %d. "+
 			"The windows of this partition have been open for so long that the metadata has to list %d clock readings "+
 			"for max_future. Find out why the watermark does not advance, or use a smaller window",
-			p.ID.Topic, p.ID.ID, len(metadata), checkpoint.MaxMetadata, len(p.replay.ticks))
+			len(metadata), checkpoint.MaxMetadata, len(p.replay.ticks))
 	}
 	return metadata, nil
 }

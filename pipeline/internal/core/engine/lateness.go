@@ -142,7 +142,7 @@ func (s *shard) isLateDueToIdle(p *partition, pane int64) bool {
 // returned. It also notes which windows lack them, and which setting would have helped. One of the records is at
 // offset. Only the reasons Idle and Late have such a setting: idle and grace.
 func (s *shard) recordLateLoss(p *partition, why Reason, offset, records, rows, pane int64) {
-	example := stream.DeadLetter{Partition: p.ID, Offset: offset, Reason: s.lateReason()}
+	example := stream.DeadLetter{Partition: p.ID, Offset: offset, Reason: s.lateReason(), Late: true}
 	loss := p.recordLoss(why, records, rows, example)
 	if why == Idle {
 		s.blameIdle(p, loss, pane)

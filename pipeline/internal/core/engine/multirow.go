@@ -298,6 +298,7 @@ func (s *shard) countRecord(p *partition, b *stream.Batch, r *record) error {
 	// If no row is late, the rows without an open window are skipped, and need no dead letter.
 	if outcomes.Late > 0 && len(lateRows) > 0 {
 		deadLetter.Reason = s.lateReason()
+		deadLetter.Late = true
 		deadLetter.Record = s.deadLetterRecord(b, r, lateRows)
 		p.uncommitted.deadLetters = append(p.uncommitted.deadLetters, deadLetter)
 	}

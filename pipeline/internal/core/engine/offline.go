@@ -1,10 +1,6 @@
 package engine
 
-import (
-	"strings"
-
-	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
-)
+import "github.com/aggrun/aggrun/pipeline/internal/core/stream"
 
 // This file has what a client without a broker needs, such as that of aggrun test. Such a client knows when its records
 // end, and its commits cost nothing, so there is no reason to wait for one.
@@ -57,9 +53,4 @@ func Waiting(w *Worker, id stream.Partition) []stream.DeadLetter {
 func CommittedThrough(w *Worker, id stream.Partition) int64 {
 	s, _ := w.firstSize().find(id)
 	return s.committedThrough
-}
-
-// IsLate reports whether a dead letter is that of a late record. With rollups, window sizes can follow the reason.
-func IsLate(d stream.DeadLetter) bool {
-	return strings.HasPrefix(d.Reason, lateReason) || strings.HasPrefix(d.Reason, lateReasonOfSessions)
 }

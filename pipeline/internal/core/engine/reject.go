@@ -204,23 +204,19 @@ func (s *shard) countLate(p *partition, b *stream.Batch, rows windows.Selection,
 			Partition: p.ID,
 			Offset:    b.Offsets[row],
 			Reason:    s.lateReason(),
+			Late:      true,
 			Record:    originalRecord(b, row),
 		})
 	}
 }
 
-// These are the reasons in the dead letters of late records. IsLate recognizes such dead letters by them.
-const (
-	lateReason = "late: its window was closed"
-	// A record behind the watermark could join an open session to a written one, so it is late even if its own is open.
-	lateReasonOfSessions = "late: it is behind the watermark, so it cannot join a session, even an open one"
-)
-
+// lateReason returns the reason in the dead letter of a late record.
 func (s *shard) lateReason() string {
 	if s.plan.Spec.Window.Kind() == spec.KindSessions {
-		return lateReasonOfSessions
+		// A record behind the watermark could join an open session to a written one, so it is late even if its own is open.
+		return "late: it is behind the watermark, so it cannot join a session, even an open one"
 	}
-	return lateReason
+	return "late: its window was closed"
 }
 
 // originalRecord returns the record of a row as the client has read it, or nil if the client keeps no originals.

@@ -121,9 +121,9 @@ func (w *Worker) addOtherSizes(committing *Size, c *Commit) error {
 		// the broker's default for offset.metadata.max.bytes.
 		offset.Metadata = checkpoint.Nest(nested, offset.At)
 		if len(offset.Metadata) > checkpoint.MaxMetadata {
-			return stream.Stopf("topic %s, partition %d: the offset metadata would have %d bytes for %d window sizes, but "+
+			return stream.StopIn(offset.Partition, "the offset metadata would have %d bytes for %d window sizes, but "+
 				"the limit is %d. Move the longest rollups to a separate pipeline",
-				offset.Partition.Topic, offset.Partition.ID, len(offset.Metadata), len(nested), checkpoint.MaxMetadata)
+				len(offset.Metadata), len(nested), checkpoint.MaxMetadata)
 		}
 	}
 	return nil
@@ -195,7 +195,7 @@ func (w *Worker) deadLetters(of *partition) []stream.DeadLetter {
 			if !seen {
 				indexByOffset[d.Offset] = len(merged)
 				merged = append(merged, d)
-			} else if IsLate(merged[i]) && !IsLate(d) {
+			} else if merged[i].Late && !d.Late {
 				merged[i] = d
 			}
 			sizesByOffset[d.Offset] = append(sizesByOffset[d.Offset], size.plan.Spec.Window.Length())

@@ -238,8 +238,8 @@ func (s *shard) restoreSnapshot(p *partition, pos checkpoint.Position) error {
 
 // unreadableSnapshot returns the error for a snapshot that has passed the check of its hash, but cannot be decoded.
 func unreadableSnapshot(id stream.Partition) error {
-	return stream.Stopf("topic %s, partition %d: the snapshot of its open windows is intact, but this release of "+
-		"aggrun cannot read it. Run the release that wrote it", id.Topic, id.ID)
+	return stream.StopIn(id, "the snapshot of its open windows is intact, but this release of "+
+		"aggrun cannot read it. Run the release that wrote it")
 }
 
 // section returns what a checkpoint says about the snapshot, if the open windows need the records from the offset

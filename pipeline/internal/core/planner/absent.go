@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/aggrun/aggrun/internal/report/mistake"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -52,9 +53,7 @@ func (p Opened) Absences(schemas func(source int) []Schema) (all []Absence) {
 
 // Explains reports whether an error of CheckFields or CheckNames is about this absence.
 func (a Absence) Explains(e spec.Error) bool {
-	rest, isAbsence := strings.CutPrefix(e.Msg, "no source topic has a field "+a.name)
-	endsName := rest == "" || rest[0] == ' ' || rest[0] == ';' || strings.HasPrefix(rest, ". ")
-	return isAbsence && endsName && e.Path == a.at.Path
+	return e.Mistake() == mistake.Mistake{Kind: mistake.AbsentField, Subject: a.name} && e.Path == a.at.Path
 }
 
 // Suggesting returns an error that the absence explains, with the similar name as its only suggestion.
@@ -62,7 +61,7 @@ func (a Absence) Suggesting(e spec.Error) spec.Error {
 	if a.Mistaken {
 		return e
 	}
-	e.Msg = "no source topic has a field " + a.name
+	e.Msg = noSuchField + a.name
 	if a.Similar != "" {
 		e.Msg += " (did you mean " + a.Similar + "?)"
 	}

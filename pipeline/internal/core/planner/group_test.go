@@ -41,3 +41,28 @@ func TestEmptySpansNeedOneShard(t *testing.T) {
 		}
 	}
 }
+
+// Advice follows from what an expression reads, and not from what a message happens to quote.
+func TestAdviceOnKeysAndHeaders(t *testing.T) {
+	const key, dash, convert = "For a numeric key", "contains a dash", "convert a header"
+	for where, want := range map[string]string{
+		`$key * 2 > 1`:              key,
+		`1 < $key`:                  key,
+		`$header.device-id == "a"`:  dash,
+		`($header.gain ?? "0") > 1`: convert,
+		`1 - $header.gain > 0`:      "",
+		`"$header.gain" > 1`:        "",
+		`"$key is a string" > 1`:    "",
+		`$key == (number_of > 1)`:   "",
+	} {
+		_, err := planner.Compile(testkit.Sample(func(p *spec.Pipeline) { p.Sources[0].Where = where }), planner.Options{})
+		if err == nil {
+			t.Fatalf("%s was accepted", where)
+		}
+		for _, advice := range []string{key, dash, convert} {
+			if strings.Contains(err.Error(), advice) != (advice == want) {
+				t.Errorf("%s: got %v, want the advice %q", where, err, want)
+			}
+		}
+	}
+}

@@ -23,16 +23,3 @@ func (s *Source) Headers() []string {
 func namesHeader(path string) bool {
 	return stream.IsHeader(path) && path != stream.InHeader && !strings.ContainsAny(path, "*[]")
 }
-
-// headerAdvice completes the error of an expression that uses a header as a number. A dash in its name
-// is read as a minus.
-func headerAdvice(msg string) string {
-	switch {
-	case !strings.Contains(msg, stream.InHeader) || !strings.Contains(msg, " is a string"):
-	case strings.HasPrefix(msg, "- takes"):
-		return `. If the name of the header contains a dash, write it like $header["device-id"]`
-	case strings.Contains(msg, " a number") && !strings.Contains(msg, "number(s)"):
-		return ". Use `number(s)` to convert a header to a number"
-	}
-	return ""
-}

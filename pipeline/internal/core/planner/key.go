@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aggrun/aggrun/internal/report/mistake"
 	"github.com/aggrun/aggrun/pipeline/expression"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
@@ -18,15 +19,6 @@ func (s *Source) keyType() expression.Type {
 		return expression.Whole
 	}
 	return expression.Text
-}
-
-// keyAdvice completes the error of an expression that uses $key as a number.
-func keyAdvice(msg string) string {
-	if !strings.Contains(msg, metaKey+" is a string") || !strings.Contains(msg, "number") {
-		return ""
-	}
-	return ". For a numeric key, write `$key.value`, or set key to int32 or int64 in the source if the keys are written " +
-		"by Kafka's integer serializers"
 }
 
 // keyColumn gives the slot from which an expression reads $key.
@@ -87,7 +79,8 @@ func (p Opened) CheckKeys(source int, keys []Schema) error {
 		case found:
 			errs = append(errs, p.Spec.ErrorAt(n.at, n.offset, "field %s is %s, not %s", n.name, typ, want(n.form)))
 		default:
-			errs = append(errs, p.Spec.ErrorAt(n.at, n.offset, "the keys have no field %s%s", path, suggest(path, keys)))
+			errs = append(errs, p.Spec.ErrorAt(n.at, n.offset, "the keys have no field %s%s", path, suggest(path, keys)).
+				About(mistake.AbsentKeyField, path))
 		}
 	}
 	return errs.Err()

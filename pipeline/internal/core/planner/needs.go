@@ -2,9 +2,10 @@ package planner
 
 import (
 	"fmt"
-	"regexp"
+	"slices"
 	"strings"
 
+	"github.com/aggrun/aggrun/internal/report/mistake"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -23,9 +24,35 @@ const Null = "null or NaN"
 
 // Misspelt reports whether an error of CheckFields, CheckNames or CheckKeys is about a name that no
 // schema has, and not only about types.
-func Misspelt(err error) bool { return absentName.MatchString(err.Error()) }
+func Misspelt(err error) bool {
+	return slices.ContainsFunc(SpecErrors(err), func(e spec.Error) bool {
+		return slices.Contains([]mistake.Kind{mistake.AbsentField, mistake.AbsentKeyField, mistake.EmptyGlob}, e.Mistake().Kind)
+	})
+}
 
-var absentName = regexp.MustCompile(`no source topic has a field |the keys have no field |no source topic has a number at [^;]*(\n|$)`)
+// SpecErrors returns the errors in err that have a place in a spec.
+func SpecErrors(err error) spec.Errors {
+	switch e := err.(type) { //nolint:errorlint // it walks the tree itself, to find all of them
+	case spec.Errors:
+		return e
+	case spec.Error:
+		return spec.Errors{e}
+	case interface{ Cause() error }: // stream.StopAt
+		return SpecErrors(e.Cause())
+	case interface{ Unwrap() error }:
+		return SpecErrors(e.Unwrap())
+	case interface{ Unwrap() []error }:
+		var all spec.Errors
+		for _, inner := range e.Unwrap() {
+			all = append(all, SpecErrors(inner)...)
+		}
+		return all
+	}
+	return nil
+}
+
+// noSuchField begins the message of a mistake.AbsentField, and is followed by the name.
+const noSuchField = "no source topic has a field "
 
 // CheckFields compares the fields that the spec names with the known schemas of each source. If
 // a source has any, each field has to be in one of them, with a type that fits its use. The
@@ -56,9 +83,12 @@ func (p *Plan) CheckNames(schemas func(source int) []Schema) error {
 		known := schemas(i)
 		_, idle := p.checkTaken(i, schemas)
 		errs = append(errs, idle...)
+		absent := func(at, name string) {
+			errs = append(errs, p.Spec.Errorf(at, noSuchField+"%s%s", name, suggest(name, known)).About(mistake.AbsentField, name))
+		}
 		check := func(at, name string) {
 			if _, _, found := describe(known, name, stream.Key); !found && len(known) > 0 && !stream.IsKeyField(name) && !stream.IsHeader(name) {
-				errs = append(errs, p.Spec.Errorf(s.Spec.Path+at, "no source topic has a field %s%s", name, suggest(name, known)))
+				absent(s.Spec.Path+at, name)
 			}
 		}
 		for _, name := range sortedKeys(s.Spec.Map) {
@@ -66,7 +96,7 @@ func (p *Plan) CheckNames(schemas func(source int) []Schema) error {
 		}
 		for _, path := range s.pathsWithout() {
 			if _, _, found := describe(known, path, stream.Key); !found && len(known) > 0 {
-				errs = append(errs, p.Spec.Errorf("without", "no source topic has a field %s%s", path, suggest(path, known)))
+				absent("without", path)
 			}
 		}
 		last := -1
@@ -98,19 +128,23 @@ func (p *Plan) checkNeed(source int, n fieldReference, schemas func(source int) 
 		return p.Spec.ErrorAt(n.at, n.offset, "map renames field %s to %s, so use the new name outside the source",
 			n.name, p.parts.Sources[source].Spec.Map[n.name]), true
 	}
-	if hint := p.parts.Sources[source].suggestColumn(n); hint != "" {
-		return p.Spec.ErrorAt(n.at, n.offset, "no source topic has a field %s%s", n.name, hint), true
+	return p.absentField(p.parts.Sources[source], n, known).About(mistake.AbsentField, n.name), true
+}
+
+// absentField returns the error for a name that no schema of a source has, with the best hint that there is.
+func (p *Plan) absentField(s *Source, n fieldReference, known []Schema) spec.Error {
+	if hint := s.suggestColumn(n); hint != "" {
+		return p.Spec.ErrorAt(n.at, n.offset, noSuchField+"%s%s", n.name, hint)
 	}
-	if derived := p.parts.Sources[source].indexedDerived(n.name); derived != "" {
-		return p.Spec.ErrorAt(n.at, n.offset, "no source topic has a field %s. The derived field %s is a single value, "+
-			"so it has no elements to select", n.name, derived), true
+	if derived := s.indexedDerived(n.name); derived != "" {
+		return p.Spec.ErrorAt(n.at, n.offset, noSuchField+"%s. The derived field %s is a single value, "+
+			"so it has no elements to select", n.name, derived)
 	}
-	if quoted := p.forgottenQuotes(p.parts.Sources[source], n); !quoted.IsZero() {
-		return p.Spec.ErrorAt(n.at, n.offset,
-			"no source topic has a field %s%s. If you meant a string, it needs quotes, so write %s",
-			n.name, suggest(n.name, known), quoted), true
+	if quoted := p.forgottenQuotes(s, n); !quoted.IsZero() {
+		return p.Spec.ErrorAt(n.at, n.offset, noSuchField+"%s%s. If you meant a string, it needs quotes, so write %s",
+			n.name, suggest(n.name, known), quoted)
 	}
-	return p.Spec.ErrorAt(n.at, n.offset, "no source topic has a field %s%s%s", n.name, suggest(n.name, known), spec.AsList(n.name)+globAdvice(n)), true
+	return p.Spec.ErrorAt(n.at, n.offset, noSuchField+"%s%s%s", n.name, suggest(n.name, known), spec.AsList(n.name)+globAdvice(n))
 }
 
 // globAdvice says what group_by has instead of globs.

@@ -2,10 +2,9 @@ package planner
 
 import (
 	"math"
-	"regexp"
 	"slices"
-	"strings"
 
+	"github.com/aggrun/aggrun/internal/report/mistake"
 	"github.com/aggrun/aggrun/pipeline/expression"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -21,19 +20,15 @@ import (
 const PriceAdvice = "To charge a counter at prices that change, compute its increase for each period in a first stage, " +
 	"and look up the price in a second stage, as examples/spot-prices does"
 
-// differenceCall finds increase and its like in the text of an aggregate that cannot be parsed.
-var differenceCall = regexp.MustCompile(`\b(increase|increase_if|rate|delta)\s*\(`)
-
 // advisePrices replaces the usual advice for a name outside an aggregate, which is mean, if the name is a dated column
 // and the aggregate has a counter.
-func (p *Plan) advisePrices(text string, errs spec.Errors) spec.Errors {
-	if !differenceCall.MatchString(text) {
+func (p *Plan) advisePrices(calls []*expression.Call, errs spec.Errors) spec.Errors {
+	if !slices.ContainsFunc(calls, func(c *expression.Call) bool { return isDifference(c.Function.Kind) }) {
 		return errs
 	}
 	for i, e := range errs {
-		name, _, isBare := strings.Cut(e.Msg, " is a field of a single record")
-		if isBare && p.isDatedColumn(name) {
-			errs[i].Msg = name + " is a column of a lookup table, and can have another value for each record. " + PriceAdvice
+		if m := e.Mistake(); m.Kind == mistake.BareField && p.isDatedColumn(m.Subject) {
+			errs[i].Msg = m.Subject + " is a column of a lookup table, and can have another value for each record. " + PriceAdvice
 		}
 	}
 	return errs

@@ -225,7 +225,8 @@ func (p *Plan) inExpression(at string, err error) (errs spec.Errors) {
 		return spec.Errors{p.Spec.Errorf(at, "%v", err)}
 	}
 	for _, e := range all {
-		errs = append(errs, p.Spec.ErrorAt(at, e.Offset, "%s%s", e.Msg, keyAdvice(e.Msg)+headerAdvice(e.Msg)))
+		m := e.Mistake()
+		errs = append(errs, p.Spec.ErrorAt(at, e.Offset, "%s", e.Msg).About(m.Kind, m.Subject))
 	}
 	return errs
 }

@@ -1,13 +1,13 @@
 package planner
 
 import (
-	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/aggrun/aggrun/internal/report/mistake"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -74,7 +74,7 @@ func (p *Plan) checkGlob(at, glob string, known []Schema) (e spec.Error, wrong b
 	} else if some || len(schemas) < len(known) || len(known) == 0 {
 		return e, false
 	}
-	return p.Spec.Errorf(at, "%s", noNumber(glob, known, schemas)), true
+	return p.noNumber(at, glob, known, schemas), true
 }
 
 // takesOne reports whether a glob takes a number of a schema.
@@ -90,19 +90,24 @@ func takesOne(glob string, schemas []Numbers) (some bool, err error) {
 }
 
 // noNumber says why a glob takes no number, and what to write instead.
-func noNumber(glob string, known []Schema, schemas []Numbers) string {
+func (p *Plan) noNumber(at, glob string, known []Schema, schemas []Numbers) spec.Error {
 	var others []string
 	for _, s := range schemas {
 		others = append(others, s.Offer(glob)...)
 	}
 	if len(others) > 0 {
-		return glob + " selects no field, because globs select only plain numeric fields" + instead(others)
+		return p.Spec.Errorf(at, "%s selects no field, because globs select only plain numeric fields%s", glob, instead(others))
 	}
 	elements, first := asRange(glob)
 	if slices.ContainsFunc(schemas, func(s Numbers) bool { _, ok := s.Number(first); return ok }) {
-		return glob + " selects no field, because brackets such as [a-z] match one character of a name" + instead([]string{elements})
+		return p.Spec.Errorf(at, "%s selects no field, because brackets such as [a-z] match one character of a name%s",
+			glob, instead([]string{elements}))
 	}
-	return "no source topic has a number at " + glob + cmp.Or(offers(glob, known), suggest(strings.Trim(glob, "*?"), known))
+	const message = "no source topic has a number at %s%s"
+	if offered := offers(glob, known); offered != "" {
+		return p.Spec.Errorf(at, message, glob, offered)
+	}
+	return p.Spec.Errorf(at, message, glob, suggest(strings.Trim(glob, "*?"), known)).About(mistake.EmptyGlob, glob)
 }
 
 // instead says what to write in fields.

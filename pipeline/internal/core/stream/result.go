@@ -80,7 +80,8 @@ type DeadLetter struct {
 	Partition Partition
 	Offset    int64
 	Reason    string
-	Record    any // the original, as the Batch gave it
+	Record    any  // the original, as the Batch gave it
+	Late      bool // the record came too late, and nothing else is wrong with it
 }
 
 // Output describes the records of one sink. They hold, in this order:

@@ -19,9 +19,6 @@ import (
 // of several kinds of records, so that alone is only a note. It is a warning if something else speaks against the name,
 // above all that the records have a similar one.
 
-// SimilarName is the title of a field-not-seen finding about a field that has probably been misspelt or renamed.
-const SimilarName = "Recent records have a similar name in place of a field"
-
 // mayBeRare ends the note about a field that is merely absent.
 const mayBeRare = "That is normal for an optional or rare field, but otherwise check the name."
 
@@ -29,7 +26,7 @@ const mayBeRare = "That is normal for an optional or rare field, but otherwise c
 // whether they should have a field even if they have no similar one, and wasSeen whether earlier ones had it.
 func (c *check) reportMisfits(what string, err error, schemas [][]planner.Schema, isExpected, wasSeen func(planner.Absence) bool) {
 	err = c.withoutUnwritten(err)
-	if len(specErrors(err)) == 0 {
+	if len(planner.SpecErrors(err)) == 0 {
 		c.warnOfMisfit(what, err)
 		return
 	}
@@ -40,7 +37,7 @@ func (c *check) reportMisfits(what string, err error, schemas [][]planner.Schema
 		}
 	}
 	var similar, rare, others spec.Errors
-	for _, e := range specErrors(err) {
+	for _, e := range planner.SpecErrors(err) {
 		// With several sources, the name is absent from each of them.
 		causes := slices.DeleteFunc(slices.Clone(absences), func(a planner.Absence) bool { return !a.Explains(e) })
 		renamed := slices.IndexFunc(causes, func(a planner.Absence) bool { return a.Similar != "" })
@@ -55,7 +52,9 @@ func (c *check) reportMisfits(what string, err error, schemas [][]planner.Schema
 		}
 	}
 	if err := similar.Err(); err != nil {
-		f := finding.New(finding.FieldNotSeen, "%s do not match the spec", what).Titled(SimilarName)
+		f := finding.New(finding.FieldNotSeen, "%s do not match the spec", what).
+			Titled("Recent records have a similar name in place of a field")
+		f.AlwaysNews = true // A producer can rename a field at any time.
 		c.warnAtEach(f.With("missing", err), err, "Check the spelling, and whether the producer has renamed the field.")
 	}
 	c.warnOfMisfit(what, others.Err())

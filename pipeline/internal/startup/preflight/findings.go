@@ -11,10 +11,10 @@ import (
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/retry"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/aggrun/aggrun/pipeline/registry"
-	"github.com/aggrun/aggrun/spec"
 )
 
 // This file adds findings to the report, and converts errors into findings. A path is a place in the pipeline's spec,
@@ -58,32 +58,11 @@ func codeOf(err error) (code finding.Code, path string) {
 	return finding.Unavailable, ""
 }
 
-// specErrors returns the errors in err that have a place in a spec.
-func specErrors(err error) spec.Errors {
-	switch e := err.(type) { //nolint:errorlint // it walks the tree itself, to find all of them
-	case spec.Errors:
-		return e
-	case spec.Error:
-		return spec.Errors{e}
-	case interface{ Cause() error }: // stream.StopAt
-		return specErrors(e.Cause())
-	case interface{ Unwrap() error }:
-		return specErrors(e.Unwrap())
-	case interface{ Unwrap() []error }:
-		var all spec.Errors
-		for _, inner := range e.Unwrap() {
-			all = append(all, specErrors(inner)...)
-		}
-		return all
-	}
-	return nil
-}
-
 // findingsOf returns the findings of an error: one for each place in the spec that it names, or else
 // one at path. That one has no key, since the text of an error may have anything.
 func (c *check) findingsOf(err error, path string) (all []finding.Finding) {
 	code, own := codeOf(err)
-	for _, e := range specErrors(err) {
+	for _, e := range planner.SpecErrors(err) {
 		f := finding.FromError(code, e)
 		f.Pipeline = c.plan.Spec.Name
 		all = append(all, f)
@@ -136,7 +115,7 @@ func (c *check) warnAtEach(lead finding.Finding, err error, action string) {
 		return f
 	}
 	var details []string
-	for _, e := range specErrors(err) {
+	for _, e := range planner.SpecErrors(err) {
 		f := completed(e.Msg).Advising(e.Advice())
 		f.Pos = e.Pos
 		f.Path = e.Path

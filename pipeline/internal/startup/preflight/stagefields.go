@@ -226,5 +226,5 @@ func (c *check) withoutUnwritten(err error) error {
 	isReported := func(e spec.Error) bool {
 		return slices.ContainsFunc(unwritten, func(f finding.Finding) bool { return f.Pos == e.Pos && f.Path == e.Path })
 	}
-	return slices.DeleteFunc(slices.Clone(specErrors(err)), isReported).Err()
+	return slices.DeleteFunc(slices.Clone(planner.SpecErrors(err)), isReported).Err()
 }
