@@ -1,0 +1,258 @@
+package kafka
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+
+	"github.com/aggrun/aggrun/internal/commandapi/evalapi"
+	"github.com/aggrun/aggrun/internal/commandapi/planapi"
+	"github.com/aggrun/aggrun/internal/commandapi/testapi"
+	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/pipeline/internal/command/eval"
+	"github.com/aggrun/aggrun/pipeline/internal/command/initspec"
+	"github.com/aggrun/aggrun/pipeline/internal/command/plan"
+	"github.com/aggrun/aggrun/pipeline/internal/command/reset"
+	"github.com/aggrun/aggrun/pipeline/internal/command/spectest"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/export/postgres"
+	"github.com/aggrun/aggrun/pipeline/internal/format/formats"
+	"github.com/aggrun/aggrun/pipeline/internal/startup/preflight"
+	"github.com/aggrun/aggrun/pipeline/registry"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file has the functions that are exported only because cmd/aggrun cannot import pipeline/internal. Each becomes
+// part of the released API, so a new command adds at most one, and keeps its options in internal/commandapi.
+
+// VetTests checks that the tests of a spec are well formed, without running them or reading the files that they name.
+// tests is Spec.Tests, which spec.Load fills if Options.Tests is set. VetTests returns all mistakes found.
+func VetTests(plans []*planner.Plan, tests []spec.Data) spec.Errors {
+	return spectest.Vet(plans, tests)
+}
+
+// VetStageFields returns a warning for each place where a plan names a field that the plans whose results it reads do
+// not write. Findings are an internal type, so it is meant for aggrun's own commands.
+func VetStageFields(plans []*planner.Plan) (found []finding.Finding) {
+	for _, p := range plans {
+		found = append(found, preflight.FieldWarnings(p, plans)...)
+	}
+	return finding.Sort(found)
+}
+
+// VetStageWindows returns a warning for each plan that adds up the results of another in windows that they do not fit.
+// It is meant for aggrun's own commands.
+func VetStageWindows(plans []*planner.Plan) (found []finding.Finding) {
+	for _, p := range plans {
+		found = append(found, preflight.WindowWarnings(p, plans)...)
+	}
+	return finding.Sort(found)
+}
+
+// VetSlices returns the warnings about plans that select their groups with hash. It is meant for aggrun's own commands.
+func VetSlices(plans []*planner.Plan) (found []finding.Finding) {
+	for _, p := range plans {
+		found = append(found, preflight.SliceWarnings(p, plans)...)
+	}
+	return finding.Sort(found)
+}
+
+// VetTables returns the warnings about lookup tables that may have been misread. It is meant for aggrun's own commands.
+func VetTables(plans []*planner.Plan) (found []finding.Finding) {
+	for _, p := range plans {
+		found = append(found, preflight.TableWarnings(p)...)
+	}
+	return finding.Sort(found)
+}
+
+// RunTests runs the tests of a spec in order and without a broker, as "aggrun test" does, and calls report with the
+// outcome of each. It returns spec.Errors if a test is malformed, and an error if there is no test to run. Its options
+// are an internal type, so it is meant for aggrun's own commands.
+func RunTests(ctx context.Context, plans []*planner.Plan, tests []spec.Data, o testapi.TestOptions, report func(testapi.TestResult)) error {
+	return spectest.Run(ctx, plans, tests, o, report)
+}
+
+// Eval runs the plans on records from files, without a broker, as "aggrun eval" does. Its options are an internal type,
+// so it is meant for aggrun's own commands.
+func Eval(ctx context.Context, plans []*planner.Plan, o evalapi.EvalOptions) error {
+	return eval.Run(ctx, plans, o)
+}
+
+// VetSchemaFiles checks that the decoders can use the Avro and Protobuf schema files that the plans' sources and
+// window.from name. It returns all mistakes found, each at the position where the spec names the file.
+func VetSchemaFiles(plans []*planner.Plan) (errs spec.Errors) {
+	for _, p := range plans {
+		for _, s := range p.Spec.AllSources() {
+			if _, err := formats.Load(s); err != nil {
+				errs = append(errs, p.Spec.Errorf(s.Path+".format.schema", "%s: %v", s.Schema.Path, err))
+			}
+		}
+	}
+	return errs
+}
+
+// previewLimit bounds a preview, in case a broker or registry answers at first and then hangs.
+const previewLimit = 5 * time.Minute
+
+// Preview returns the report that "aggrun plan" prints: what would happen if plans were deployed in place of base,
+// which may be nil. It writes nothing to the cluster or to the databases of exports, and gives up after five
+// minutes. If o.Offline is set, it does not connect to anything and uses only cfg.Flags.
+//
+// The options and the report are internal types, so Preview is meant for aggrun's own commands.
+func Preview(ctx context.Context, cfg Config, plans, base []*planner.Plan, o planapi.Options) (*planapi.Report, error) {
+	o.Flags = cfg.Flags
+	if o.Offline {
+		return plan.Offline(ctx, plans, base, o)
+	}
+	selected := slices.DeleteFunc(slices.Clone(plans), func(p *planner.Plan) bool {
+		return len(o.Only) > 0 && !slices.Contains(o.Only, p.Spec.Name)
+	})
+	in, err := Inspect(ctx, cfg, selected)
+	if err != nil {
+		return nil, err
+	}
+	defer in.Close()
+	ctx, cancel := context.WithTimeout(ctx, previewLimit)
+	defer cancel()
+	var databases postgres.Pools
+	defer databases.Close()
+	return plan.Online(ctx, planInspector{in}, &databases, plans, base, o)
+}
+
+// PreviewTables returns the SQL that "aggrun schema tables" prints. It never connects to a database, and if o.Offline is
+// set, it does not use cfg either. The options are an internal type, so it is meant for aggrun's own commands.
+func PreviewTables(ctx context.Context, cfg Config, plans []*planner.Plan, o planapi.MigrationOptions) (string, error) {
+	if o.Offline {
+		return plan.Migration(ctx, nil, plans, o)
+	}
+	in, err := Inspect(ctx, cfg, plans)
+	if err != nil {
+		return "", err
+	}
+	defer in.Close()
+	ctx, cancel := context.WithTimeout(ctx, previewLimit)
+	defer cancel()
+	return plan.Migration(ctx, planInspector{in}, plans, o)
+}
+
+// PreviewSchemas fetches the schemas of the plans' source topics, and returns them as the files with which an offline
+// [Preview] can check field names and types. It is meant for aggrun's own commands.
+func PreviewSchemas(ctx context.Context, cfg Config, plans []*planner.Plan) ([]planapi.SchemaFile, error) {
+	in, err := Inspect(ctx, cfg, plans)
+	if err != nil {
+		return nil, err
+	}
+	defer in.Close()
+	ctx, cancel := context.WithTimeout(ctx, previewLimit)
+	defer cancel()
+	return plan.SchemaFiles(ctx, planInspector{in}, plans)
+}
+
+// planInspector implements plan.Inspector.
+type planInspector struct{ *Inspector }
+
+func (r planInspector) Check(ctx context.Context, plans, writers []*planner.Plan, sample int) ([]preflight.Report, error) {
+	of := *r.Inspector
+	of.cfg.Writers = writers
+	return of.Check(ctx, plans, sample)
+}
+
+func (r planInspector) Group(p *planner.Plan) string { return r.cfg.groupOf(p) }
+
+// Propose samples the records of a topic and returns a commented YAML spec for it, as "aggrun init" does. It also
+// returns the warnings and errors that "aggrun plan" would report for that spec. It writes nothing to the cluster, and
+// gives up after five minutes.
+func Propose(ctx context.Context, cfg Config, topic string) (string, []finding.Finding, error) {
+	ctx, cancel := context.WithTimeout(ctx, previewLimit)
+	defer cancel()
+	in, err := Inspect(ctx, cfg, nil)
+	if err != nil {
+		return "", nil, err
+	}
+	defer in.Close()
+	sample, err := initspec.Read(ctx, in.Cluster(), in.reachedRegistries(ctx), topic)
+	if err != nil {
+		return "", nil, err
+	}
+	return initspec.Propose(sample, func(text string) ([]finding.Finding, error) { return problemsOf(ctx, cfg, text) })
+}
+
+// reachedRegistries returns a lookup function that connects to a registry when it is first needed, and fails if the
+// registry does not answer within reachLimit.
+func (in *Inspector) reachedRegistries(ctx context.Context) initspec.Registries {
+	reached := map[string]*registry.Client{}
+	return func(name string) (r *registry.Client, err error) {
+		if reached[name] == nil && in.cfg.Registries[name] != "" {
+			if reached[name], err = in.cfg.registry(true, name); err == nil {
+				err = in.reach(ctx, nil)
+			}
+		}
+		return reached[name], err
+	}
+}
+
+// problemsOf returns the warnings and errors that "aggrun plan" reports for text, a YAML spec with one pipeline.
+func problemsOf(ctx context.Context, cfg Config, text string) (found []finding.Finding, err error) {
+	loaded, err := spec.LoadYAML("proposed", []byte(text))
+	var proposed *planner.Plan
+	if err == nil {
+		proposed, err = planner.Compile(loaded.Pipelines[0], planner.Options{})
+	}
+	if invalid, ok := errors.AsType[spec.Errors](err); ok {
+		for _, e := range invalid {
+			found = append(found, finding.FromError(finding.InvalidSpec, e))
+		}
+		return found, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	report, err := Preview(ctx, cfg, []*planner.Plan{proposed}, nil, planapi.Options{Registries: cfg.Registries})
+	if err != nil {
+		return nil, err
+	}
+	return slices.DeleteFunc(report.Findings, func(f finding.Finding) bool { return f.Severity == finding.Note }), nil
+}
+
+type (
+	// ResetList lists the Items that a reset would delete or keep. Its method Doomed returns those that would be
+	// deleted, Warnings, Notes and Cleanups say what a user should know before confirming, and Delete deletes them. It
+	// is meant for aggrun's own commands, and may change.
+	ResetList = reset.List
+	// ResetItem is a consumer group, a set of committed offsets, a topic or a schema subject in a [ResetList], with its
+	// Kind and Name. Kept says why the item is not deleted, and is empty if it is.
+	ResetItem = reset.Item
+)
+
+// Reset finds the consumer groups, topics and schema subjects that belong to the plans, as "aggrun reset" does. It
+// calls use with the list, and returns the error of that call. Nothing is deleted unless use calls the list's Delete
+// method, which works only until use returns.
+//
+// The relevant fields of cfg are the connections, Group, Writers and Log.
+func Reset(ctx context.Context, cfg Config, plans []*planner.Plan, use func(*ResetList) error) error {
+	if cfg.Writers == nil {
+		cfg.Writers = plans
+	}
+	in, err := Inspect(ctx, cfg, nil) // a reset works without the registries of sources
+	if err != nil {
+		return err
+	}
+	defer in.Close()
+	r := reset.Request{Plans: plans, All: in.cfg.Writers, Prefix: cfg.Group, Cluster: in.Cluster(), Admin: kadm.NewClient(in.cfg.common.client), Log: in.cfg.Log}
+	r.Schemas = in.Schemas
+	for _, p := range plans {
+		if r.Registry == nil {
+			if r.Registry, err = in.cfg.registry(p.Spec.Sink.NeedsRegistry(), spec.SinkRegistry); err != nil {
+				return named(p, err)
+			}
+		}
+	}
+	list, err := reset.Find(ctx, r)
+	if err != nil {
+		return in.cfg.explain(err)
+	}
+	return use(list)
+}
