@@ -181,7 +181,7 @@ def isolated(folder: Path) -> list[str]:
         for url, before in subjects.items():
             for subject in set(registry(url).get_subjects()) - before:
                 registry(url).delete_subject(subject)
-                # This is safe only because no other check uses these registries meanwhile (see CONTRIBUTING.md).
+                # This is safe only because no other check uses these registries meanwhile (see .ci/README.md).
                 registry(url).delete_subject(subject, permanent=True)
 
 

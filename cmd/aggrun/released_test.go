@@ -15,7 +15,7 @@ import (
 
 // These tests check a promise: later versions keep offering what a release offers.
 // The lists in testdata/released say what that is. The tests run commands like
-// users do. CONTRIBUTING.md says what a release adds to the lists.
+// users do. docs/internals/releasing.md says what a release adds to the lists.
 
 // releasedCommands are the commands without flags, and other ways to call a
 // command.

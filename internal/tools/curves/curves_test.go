@@ -89,7 +89,7 @@ func TestTables(t *testing.T) {
 func TestDocument(t *testing.T) {
 	const dir = "../../../docs/reference/benchmarks"
 	var text []byte
-	for _, path := range []string{dir + ".md", "../../../CONTRIBUTING.md"} {
+	for _, path := range []string{dir + ".md", "../../../docs/internals/performance.md"} {
 		page, err := os.ReadFile(path)
 		if err != nil {
 			t.Fatal(err)

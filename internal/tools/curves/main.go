@@ -1,5 +1,5 @@
 // Command curves measures what the speed of aggrun depends on. It generates the numbers, charts and tables in
-// docs/reference/benchmarks.md and CONTRIBUTING.md.
+// docs/reference/benchmarks.md and docs/internals/performance.md.
 //
 //	go run ./internal/tools/curves                       # measure on an embedded broker
 //	go run ./internal/tools/curves --only batch,stages   # measure only these again
@@ -55,7 +55,7 @@ type options struct {
 func main() {
 	o := &options{progress: os.Stderr}
 	flag.StringVar(&o.out, "out", "docs/reference/benchmarks", "folder `PATH` of numbers and pictures, in the module")
-	flag.StringVar(&o.document, "doc", "docs/*/*.md,CONTRIBUTING.md", "the documents at `GLOB,...` whose tables are written")
+	flag.StringVar(&o.document, "doc", "docs/*/*.md", "the documents at `GLOB,...` whose tables are written")
 	flag.StringVar(&o.only, "only", "", "measure these `NAME,...` alone: curves, or stages")
 	flag.BoolVar(&o.draw, "draw", false, "measure nothing: draw from the numbers there are")
 	flag.StringVar(&o.brokers, "brokers", "", "`HOST:PORT,...` of the cluster; none: an embedded one")

@@ -27,7 +27,7 @@ type Block struct {
 
 // Pages returns all documents. root is the folder of the repository.
 func Pages(root string) (pages []Page, err error) {
-	for _, pattern := range []string{"*.md", "docs/*.md", "docs/*/*.md", "examples/*/README.md"} {
+	for _, pattern := range []string{"*.md", "docs/*.md", "docs/*/*.md", "examples/*/README.md", ".ci/README.md"} {
 		paths, err := filepath.Glob(filepath.Join(root, pattern))
 		if err != nil {
 			return nil, err
