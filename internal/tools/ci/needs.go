@@ -13,7 +13,11 @@ type need struct {
 }
 
 // lastRelease is the commit whose workers have to run beside today's, and to take over from them.
-const lastRelease = "1531f0f6"
+const lastRelease = "782457ec"
+
+// beforeWarnings is release 0.5.0, the last that stores neither the warnings of open windows nor the leaps that max_rate
+// has refused. The full sizes also upgrade from it.
+const beforeWarnings = "1531f0f6"
 
 // fewerGroups is release 0.4.0, the last in which max_groups defaults to 10,000. It also has the earlier rules and stored
 // forms of counters and unique. The full sizes also upgrade from it.

@@ -96,10 +96,11 @@ var onKafka = []check{
 	trial("brokers", "one of three brokers is killed and started again", "--kills 1", "--kills 3").on(threeBrokers),
 
 	{
-		name: "trial-kills", doc: "workers are killed at every point of the protocol; full: also on JSON, and beside the last three releases", pace: waiting, kafka: oneBroker,
+		name: "trial-kills", doc: "workers are killed at every point of the protocol; full: also on JSON, and beside the last four releases", pace: waiting, kafka: oneBroker,
 		needs: withOlder(forTrials),
 		small: `trial kills --kills 20`,
 		full: `trial kills --kills 20; trial kills --kills 20 --format json --seed 2; trial kills --kills 20 --old "$OLD"
+			` + withRelease(beforeWarnings, `trial kills --kills 20 --old "$OLD"`) + `
 			` + withRelease(fewerGroups, `trial kills --kills 20 --old "$OLD"`) + `
 			` + withRelease(firstSnapshots, `trial kills --kills 20 --old "$OLD"`),
 	},
@@ -113,10 +114,11 @@ var onKafka = []check{
 	},
 	trial("changed", "a spec is changed under traffic", "--changes 1 --topics 2 --rate 200", "--changes 5"),
 	{
-		name: "trial-releases", doc: "workers of the last release, or of OLD=PATH, and new ones take over from each other; full: also the two releases before", pace: waiting, kafka: oneBroker,
+		name: "trial-releases", doc: "workers of the last release, or of OLD=PATH, and new ones take over from each other; full: also the three releases before", pace: waiting, kafka: oneBroker,
 		needs: withOlder(forTrials),
 		small: `trial releases --old "$OLD" --turns 3 --topics 2 --rate 400 --least 4s`,
 		full: `trial releases --old "$OLD"; trial releases --old "$OLD" --grace ''
+			` + withRelease(beforeWarnings, `trial releases --old "$OLD"; trial releases --old "$OLD" --grace ''`) + `
 			` + withRelease(fewerGroups, `trial releases --old "$OLD"; trial releases --old "$OLD" --grace ''`) + `
 			` + withRelease(firstSnapshots, `trial releases --old "$OLD"; trial releases --old "$OLD" --grace ''`),
 	},
@@ -131,10 +133,10 @@ var onKafka = []check{
 
 	script("sessions", ".ci/results/sessions.py", "session windows with kills, a resume from the sink and a backfill, against Python", "--keys 300 --kills 2 --live 10", ""),
 	{
-		name: "counters", doc: "counters with glitches and wraps, and integrals, through kills, a backfill, an upgrade and a rollback", pace: waiting, kafka: oneBroker,
+		name: "counters", doc: "counters with glitches and wraps, and integrals, through kills, a backfill, an upgrade and a rollback; full: also with 0.5.0", pace: waiting, kafka: oneBroker,
 		needs: withOlder(forPython),
 		small: `python .ci/results/counters/check.py --hosts 5 --kills 3`,
-		full:  `python .ci/results/counters/check.py`,
+		full:  `python .ci/results/counters/check.py; ` + withRelease(beforeWarnings, `python .ci/results/counters/check.py --hosts 5 --kills 3`),
 	},
 	script("unique", ".ci/results/unique.py", "records that are sent again, with kills and a backfill, against Python; full: also the memory of hours and months", "--records 20000 --kills 2 sums", ""),
 	script("billing", ".ci/results/billing.py", "a month of bills with edits of dated tables, retries, late events, kills and reloads, against Python", "--events 400 --stride 4", ""),
@@ -185,6 +187,7 @@ var onKafka = []check{
 		small: `python .ci/faults/snapshots.py --kills 2 ${CHECKS:-month lost releases}`,
 		full: `python .ci/faults/snapshots.py ${CHECKS:-}
 			[[ -z ${CHECKS:-} ]] || exit 0
+			` + withRelease(beforeWarnings, `python .ci/faults/snapshots.py releases`) + `
 			export OLD_MAX_GROUPS=10000
 			` + withRelease(fewerGroups, `python .ci/faults/snapshots.py releases`) + `
 			` + withRelease(firstSnapshots, `python .ci/faults/snapshots.py releases`) + `
@@ -197,18 +200,19 @@ var onKafka = []check{
 		full:  `OLD_0_4=$(.ci/harness/release ` + fewerGroups + `); export OLD_0_4; python .ci/faults/memory_limit.py`,
 	},
 	{
-		name: "month", doc: "a month on a source of two days goes through an upgrade, six changes of the spec, a new partition and a kill; full: also from the two releases before", pace: waiting, kafka: oneBroker,
+		name: "month", doc: "a month on a source of two days goes through an upgrade, six changes of the spec, a new partition and a kill; full: also from the three releases before", pace: waiting, kafka: oneBroker,
 		needs: withOlder(forPython),
 		small: `python .ci/faults/month.py --meters 10`,
 		full: `python .ci/faults/month.py
+			` + withRelease(beforeWarnings, `python .ci/faults/month.py`) + `
 			` + withRelease(fewerGroups, `python .ci/faults/month.py`) + `
 			` + withRelease(firstSnapshots, `python .ci/faults/month.py`),
 	},
 	{
-		name: "warnings", doc: "results are exact or carry a warning: cut logs, a new time field, a month with kills and an unknown customer, a repair, and an upgrade", pace: waiting, kafka: oneBroker,
+		name: "warnings", doc: "results are exact or carry a warning: cut logs, a new time field, a month with kills and an unknown customer, a repair, and an upgrade; full: also from 0.5.0, which drops warnings", pace: waiting, kafka: oneBroker,
 		needs: withOlder(forPython),
 		small: `python .ci/faults/result_warnings.py --customers 20 upload rollup time mirror usage repair upgrade`,
-		full:  `python .ci/faults/result_warnings.py`,
+		full:  `OLD_0_5=$(.ci/harness/release ` + beforeWarnings + `); export OLD_0_5; python .ci/faults/result_warnings.py`,
 	},
 	{
 		name: "queries", doc: "Nexmark's q5, q7 and q8 and the Yahoo Streaming Benchmark, on three workers with kills, against SQLite", pace: waiting, kafka: oneBroker,
