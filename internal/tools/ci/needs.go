@@ -12,7 +12,8 @@ type need struct {
 	make string
 }
 
-// lastRelease is the commit whose workers have to run beside today's, and to take over from them.
+// lastRelease is the commit whose workers have to run beside today's, and to take over from them. Programs
+// that compile with its public packages also have to compile with today's.
 const lastRelease = "782457ec"
 
 // beforeWarnings is release 0.5.0, the last that stores neither the warnings of open windows nor the leaps that max_rate

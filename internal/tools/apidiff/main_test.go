@@ -1,0 +1,132 @@
+package main
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"golang.org/x/tools/txtar"
+)
+
+// released is a module whose public packages reach internal types in several ways. It has its own iter, because
+// that of the standard library would take seconds to load.
+const released = `
+-- go.mod --
+module example.com/m
+
+go 1.26
+
+require example.com/iter v1.0.0
+
+replace example.com/iter => ./iter
+-- iter/go.mod --
+module example.com/iter
+
+go 1.26
+-- iter/iter.go --
+package iter
+
+type Seq[T any] func(yield func(T) bool)
+-- spec/spec.go --
+package spec
+
+const Limit = 10
+
+var Default Top
+
+type Top struct{ N int }
+
+func Load() {}
+-- empty/empty.go --
+package empty
+-- pipeline/pipeline.go --
+package pipeline
+
+import "example.com/m/internal/core"
+
+type Plan = core.Plan
+-- kafka/kafka.go --
+package kafka
+
+import (
+	"example.com/iter"
+	"example.com/m/internal/core"
+)
+
+func Run(*core.Plan) core.Report { return core.Report{} }
+
+func Rows() iter.Seq[core.Row] { return nil }
+-- internal/core/core.go --
+package core
+
+type Plan struct{ Name string }
+
+func (*Plan) Close() {}
+
+type Twin struct{ Plan }
+
+type Report struct{ Findings []Finding }
+
+type Finding struct{ Code string }
+
+type Row struct{ Offset int }
+
+type Unreachable struct{ Secret int }
+`
+
+// writeModule writes the released module into a new folder, with pairs of old and new text replaced.
+func writeModule(t *testing.T, edits ...string) string {
+	t.Helper()
+	text := strings.NewReplacer(edits...).Replace(released)
+	if len(edits) > 0 && text == released {
+		t.Fatalf("%q changes nothing", edits)
+	}
+	files, err := txtar.FS(txtar.Parse([]byte(text)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	folder := t.TempDir()
+	if err := os.CopyFS(folder, files); err != nil {
+		t.Fatal(err)
+	}
+	return folder
+}
+
+func TestPlantedChanges(t *testing.T) {
+	before, err := loadAPI(writeModule(t))
+	if err != nil {
+		t.Fatal(err)
+	}
+	f := func(want string, edits ...string) {
+		t.Helper()
+		after, err := loadAPI(writeModule(t, edits...))
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := strings.Join(incompatibleChanges(before, after), "\n")
+		if !strings.Contains(got, want) || (want == "" && got != "") {
+			t.Errorf("%q: got %q, want %q", edits, got, want)
+		}
+	}
+	f("", "internal/core", "internal/deep/engine", "core", "engine")
+	f("", "Report", "Summary")
+	f("", "Secret int", "", "Name string", "Name, Added string")
+
+	f("package empty: removed", "-- empty/", "-- internal/empty/")
+	f("spec.Load: removed", "func Load() {}", "")
+	f("spec.Limit: value changed", "Limit = 10", "Limit = 11")
+	f("spec.Default: changed", "Default Top", "Default *Top")
+	f("spec.Top: old is comparable, new is not", "N int", "N int; By []string")
+	f("core.Plan: old is comparable, new is not", "Name string", "Name string; hidden []int")
+	f("core.Plan.Name: removed", "Name string", "", "internal/core", "internal/deep/core")
+	f("core.Plan).Close: removed", "func (*Plan) Close() {}", "")
+	f("core.Finding.Code: removed", "Code string", "")
+	f("core.Row.Offset: removed", "Offset int", "")
+	f("kafka.Run: changed", "Run(*core.Plan)", "Run(*core.Twin)")
+}
+
+func TestBrokenModuleIsAnError(t *testing.T) {
+	if _, err := loadAPI(writeModule(t, "N int", "N unknown")); err == nil {
+		t.Error("got no error for a module that does not compile")
+	}
+}
