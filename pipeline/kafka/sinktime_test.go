@@ -51,7 +51,7 @@ func TestSinkTimeChangesWithinOneSink(t *testing.T) {
 					}
 					middle, size := cluster.WindowOf(r)
 					want := april.Add(time.Duration(i)*3*day).Unix() + int64(size/2)
-					if int64(middle) != want || r.Timestamp.Unix() != want || records.SinkTimeOf(r) != times[i] || cluster.IsSession(r) == (window == "1h") {
+					if int64(middle) != want || r.Timestamp.Unix() != want || records.SinkTimeOf(r) != times[i] || cluster.RecordedWindowOf(r).IsSession() == (window == "1h") {
 						t.Errorf("result %d has the middle %.0f and the timestamp %d, want %d: %q", i, middle, r.Timestamp.Unix(), want, r.Headers)
 					}
 				}

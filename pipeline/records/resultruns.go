@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
-	"github.com/aggrun/aggrun/spec"
+	"github.com/aggrun/aggrun/pipeline/internal/format"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -60,27 +60,13 @@ func runOf(r *kgo.Record) (run stream.ResultRun, isResult bool) {
 	}
 	run.Warnings = stream.ParseWarnings(string(headerOf(r, HeaderWarnings)))
 	run.Rewrite = RewriteOf(r)
-	run.Start, run.End = boundsOf(r, run.Timestamp)
-	const headerPrecision = 1e6
-	run.IsSession = closes > run.End+headerPrecision // Only a session closes after its end.
-	return run, true
-}
-
-// boundsOf returns the window of a result, in ns. If the record's fields cannot be read, both bounds are its timestamp.
-func boundsOf(r *kgo.Record, timestamp int64) (start, end int64) {
 	head := HeadOf(r)
-	startSeconds := head.Time - head.WindowSize/2
-	switch SinkTimeOf(r) {
-	case spec.SinkTimeStart:
-		startSeconds = head.Time
-	case spec.SinkTimeEnd:
-		startSeconds = head.Time - head.WindowSize
+	window := stream.RecordedWindow{Middle: head.Middle(r), Size: head.WindowSize, Closes: closes}
+	isInRange := window.Size >= 0 && math.Abs(window.Middle)+window.Size/2 < furthest/1e3
+	if head == (ResultHead{}) || !isInRange { // The timestamp stands in for fields that cannot be read.
+		window = stream.RecordedWindow{Middle: format.Seconds(run.Timestamp), Closes: closes}
 	}
-	endSeconds := startSeconds + head.WindowSize
-	const limit = furthest / 1e3
-	isUsable := head != ResultHead{} && startSeconds > -limit && startSeconds <= endSeconds && endSeconds < limit
-	if !isUsable {
-		return timestamp, timestamp
-	}
-	return int64(math.Round(startSeconds*1e6)) * 1e3, int64(math.Round(endSeconds*1e6)) * 1e3
+	run.Start, run.End = window.Bounds()
+	run.IsSession = window.IsSession()
+	return run, true
 }

@@ -2,6 +2,7 @@ package records
 
 import (
 	"slices"
+	"strconv"
 	"testing"
 	"time"
 
@@ -63,5 +64,25 @@ func TestResultRuns(t *testing.T) {
 	}
 	if got := appendResultRuns(nil, all); !slices.Equal(got, want) {
 		t.Errorf("got\n%+v\nwant\n%+v", got, want)
+	}
+}
+
+// The header has the time at which a window closes in whole milliseconds, and only the fields have its exact bounds.
+func TestRunsOfWindowsFinerThanTheirHeader(t *testing.T) {
+	const noon = 1_798_804_800e9
+	s := encodes(t)
+	for name, r := range map[string]stream.Result{
+		"a window of 1.5ms":           {Start: noon, End: noon + 1500e3},
+		"a span":                      {Start: noon + 250e3, End: noon + 30e9 + 999e3},
+		"a session with a gap of 1ms": {Start: noon - 1e6, End: noon + 1e6, After: 1e6},
+	} {
+		r.Sink = "src-a-aggregated"
+		r.Fields = [][]float64{{1}}
+		record := encodePlainly(t, s, []stream.Result{r})[0]
+		record.Headers[1].Value = strconv.AppendInt(nil, r.Closes()/1e6, 10)
+		run, _ := runOf(record)
+		if run.Start != r.Start || run.End != r.End || run.IsSession != (r.After > 0) {
+			t.Errorf("%s from %d to %d is read as %+v", name, r.Start, r.End, run)
+		}
 	}
 }

@@ -40,25 +40,18 @@ func Closes(r *kgo.Record, middle, size float64) int64 {
 	return int64(math.Round((middle+size/2)*1e3)) * int64(time.Millisecond)
 }
 
-// IsSession reports whether a result closes after its window has ended, as only a session does.
-func IsSession(r *kgo.Record) bool {
-	const rounding = 1e-4 // s, of the doubles
+// RecordedWindowOf returns what a result or a tombstone says about its window.
+func RecordedWindowOf(r *kgo.Record) stream.RecordedWindow {
 	middle, size := WindowOf(r)
-	return float64(Closes(r, middle, size))/1e9 > middle+size/2+rounding
+	return stream.RecordedWindow{Middle: middle, Size: size, Closes: Closes(r, middle, size)}
 }
 
-// BoundsOf returns the start and the end of a result's window, ns. A record has its times in seconds, as floating-point
-// numbers, so the bounds of a session are precise only to a microsecond.
+// BoundsOf returns the start and the end of a result's window as its tombstone and its exported row have them, in ns.
 func BoundsOf(r *kgo.Record) (start, end int64) {
 	if start, end, ok := records.Withdrawn(r); ok {
 		return start, end
 	}
-	middle, size := WindowOf(r)
-	end = Closes(r, middle, size)
-	if IsSession(r) {
-		end = int64(math.Round((middle+size/2)*1e6)) * 1e3
-	}
-	return end - int64(math.Round(size*1e6))*1e3, end
+	return RecordedWindowOf(r).StoredBounds()
 }
 
 // WindowOf returns the middle and the size of a result's window, s, or zeros. For a tombstone, it returns those of the
@@ -68,12 +61,7 @@ func WindowOf(r *kgo.Record) (middle, size float64) {
 		return float64(start+(end-start)/2) / 1e9, float64(end-start) / 1e9
 	}
 	head := records.HeadOf(r)
-	return MiddleFrom(r, head.Time, head.WindowSize), head.WindowSize
-}
-
-// MiddleFrom returns the middle of a result's window, given its fields time and window_size. All are in seconds.
-func MiddleFrom(r *kgo.Record, at, size float64) float64 {
-	return records.ResultHead{Time: at, WindowSize: size}.Middle(r)
+	return head.Middle(r), head.WindowSize
 }
 
 // CountOf returns the field count of a result, or 0.

@@ -48,7 +48,8 @@ func decodeResult(ctx context.Context, c *check, r *kgo.Record) (sinkResult, err
 	}
 	if fields, _ := value.(map[string]any); fields["window_size"] != nil && fields["time"] != nil {
 		size := number(fields["window_size"])
-		return sinkResult{cluster.MiddleFrom(r, number(fields["time"]), size), size, fields}, nil
+		head := records.ResultHead{Time: number(fields["time"]), WindowSize: size}
+		return sinkResult{head.Middle(r), size, fields}, nil
 	}
 	if framing != nil {
 		return sinkResult{}, nil

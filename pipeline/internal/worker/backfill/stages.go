@@ -117,7 +117,7 @@ func (s *scanner) inputOf(r *kgo.Record) input {
 	if fullID.Key == cluster.WriterOf(r) {
 		fullID.Key = "" // The key of a result without groups changes with the id of its pipeline.
 	}
-	if cluster.IsSession(r) {
+	if cluster.RecordedWindowOf(r).IsSession() {
 		// Late records may have moved the start of the session. It still has the records of the old session with the
 		// same end, so it replaces that one, whatever their lengths are.
 		fullID.Length = 0
