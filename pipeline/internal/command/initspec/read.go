@@ -7,10 +7,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
 	"github.com/aggrun/aggrun/pipeline/registry"
 	"github.com/aggrun/aggrun/spec"
@@ -82,7 +82,7 @@ func exists(ctx context.Context, c *cluster.Client, topic string) error {
 	if _, ok := list[topic]; ok {
 		return nil
 	}
-	if strings.ContainsAny(topic, "*?[") {
+	if stream.IsGlob(topic) {
 		return fmt.Errorf("%q is a pattern, but init needs a single topic. Name one matching topic, and then put the "+
 			"pattern in the generated spec", topic)
 	}

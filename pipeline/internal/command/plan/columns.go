@@ -28,7 +28,7 @@ func isFieldGlob(name string) bool { return strings.ContainsAny(name, "*?") }
 
 // covers reports whether a field of results is the column, or may be one of those that it stands for.
 func (c column) covers(name string) bool {
-	return c.name == name || c.isPattern() && globMatches(strings.ReplaceAll(c.name, ".", "_"), name)
+	return c.name == name || c.isPattern() && stream.GlobMatches(strings.ReplaceAll(c.name, ".", "_"), name)
 }
 
 func covered(columns []column, name string) bool {

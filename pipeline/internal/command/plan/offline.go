@@ -9,6 +9,7 @@ import (
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
 	"github.com/aggrun/aggrun/pipeline/internal/format/formats"
 	"github.com/aggrun/aggrun/pipeline/internal/startup/preflight"
@@ -231,7 +232,7 @@ func (w *offline) findMisspelledExcludes(v *version) {
 // meant returns the topic for which a name or a glob without any file seems to be a slip.
 func (w *offline) meant(glob string) string {
 	known := sortedKeys(w.files)
-	if slices.ContainsFunc(known, func(name string) bool { return globMatches(glob, name) }) {
+	if slices.ContainsFunc(known, func(name string) bool { return stream.GlobMatches(glob, name) }) {
 		return ""
 	}
 	return preflight.Misspelled(glob, known)

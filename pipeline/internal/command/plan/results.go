@@ -111,7 +111,7 @@ func (c *change) mayBeWrittenOut(lost column) bool {
 	if c.base == nil || !lost.isPattern() || !slices.Contains(c.next.Spec.Operations, lost.op) {
 		return false
 	}
-	return slices.ContainsFunc(without(c.next.Listed(c.nextSource(lost)), c.base.Listed(lost.source)), func(name string) bool { return globMatches(lost.field.Path, name) })
+	return slices.ContainsFunc(without(c.next.Listed(c.nextSource(lost)), c.base.Listed(lost.source)), func(name string) bool { return stream.GlobMatches(lost.field.Path, name) })
 }
 
 // nextSource returns the source of the next version that would have a lost column, or the last one if that is removed.

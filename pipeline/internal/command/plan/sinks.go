@@ -57,7 +57,7 @@ func (v *version) hasDeadLetters() bool {
 func realOnes(topics []*topic) []*topic {
 	return slices.DeleteFunc(slices.Clone(topics), func(pattern *topic) bool {
 		return pattern.pattern && slices.ContainsFunc(topics, func(t *topic) bool {
-			return t.known() && t.source == pattern.source && (isRegex(pattern.name) || globMatches(pattern.name, t.name))
+			return t.known() && t.source == pattern.source && (isRegex(pattern.name) || stream.GlobMatches(pattern.name, t.name))
 		})
 	})
 }

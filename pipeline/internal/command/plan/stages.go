@@ -9,6 +9,7 @@ import (
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -35,7 +36,7 @@ func (r *review) feedsOf(of func(*change) *version) feeds {
 			continue
 		}
 		for _, sink := range of(c).allSinksOf(of(c).topics) {
-			if strings.ContainsAny(sink, "*?[/{") {
+			if stream.IsGlob(sink) || strings.ContainsAny(sink, "/{") {
 				all.patterns = append(all.patterns, feed{c, sink})
 			} else {
 				all.named[sink] = c
@@ -51,7 +52,7 @@ func (all feeds) find(name string) (feed, bool) {
 		return feed{c, name}, true
 	}
 	for _, f := range all.patterns {
-		if v := all.of(f.change); !isGlob(name) && planner.Open(v.Plan).WritesResults(name) {
+		if v := all.of(f.change); !stream.IsGlob(name) && planner.Open(v.Plan).WritesResults(name) {
 			return f, true
 		}
 	}

@@ -2,11 +2,11 @@ package plan
 
 import (
 	"fmt"
-	"path"
 	"regexp"
 	"slices"
 
 	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/startup/preflight"
 )
 
@@ -99,12 +99,7 @@ func (v *version) matches(source int, pattern, name string) bool {
 		i, ok := v.SourceOf(name)
 		return ok && i == source
 	}
-	return globMatches(pattern, name)
-}
-
-func globMatches(glob, name string) bool {
-	ok, _ := path.Match(glob, name) // a malformed glob matches nothing
-	return ok
+	return stream.GlobMatches(pattern, name)
 }
 
 // unusedPatterns finds globs and entries of exclude that match none of the topics that exist. If no
@@ -121,9 +116,9 @@ func (v *version) unusedPatterns(exist []string) (found []finding.Finding) {
 			}
 		}
 		for j, glob := range s.Exclude {
-			if !slices.ContainsFunc(exist, func(name string) bool { return globMatches(glob, name) }) {
+			if !slices.ContainsFunc(exist, func(name string) bool { return stream.GlobMatches(glob, name) }) {
 				f := finding.New(finding.PatternUnused, "The exclude entry %s matches no topic. Check the spelling.", glob)
-				if isGlob(glob) || preflight.Misspelled(glob, namesOf(v.topics)) == "" { // it may be there for topics to come
+				if stream.IsGlob(glob) || preflight.Misspelled(glob, namesOf(v.topics)) == "" { // it may be there for topics to come
 					f.Severity = finding.Note
 				}
 				found = append(found, f.At(v.Spec, fmt.Sprintf("%s.exclude[%d]", s.Path, j)))

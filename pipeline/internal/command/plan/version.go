@@ -122,7 +122,7 @@ func patterns(s spec.Source) []string {
 	if s.Regex != "" {
 		return []string{"/" + s.Regex + "/"}
 	}
-	return slices.DeleteFunc(slices.Clone(s.Topics), func(name string) bool { return !isGlob(name) })
+	return slices.DeleteFunc(slices.Clone(s.Topics), func(name string) bool { return !stream.IsGlob(name) })
 }
 
 func isRegex(name string) bool { return strings.HasPrefix(name, "/") }
@@ -136,8 +136,6 @@ func asRegex(pattern string) string {
 	}
 	return unquoteWildcards.Replace(regexp.QuoteMeta(pattern))
 }
-
-func isGlob(name string) bool { return strings.ContainsAny(name, "*?[") }
 
 // topicsPath is where a source names its topics.
 func topicsPath(s spec.Source) string {

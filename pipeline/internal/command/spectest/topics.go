@@ -3,12 +3,12 @@ package spectest
 import (
 	"errors"
 	"maps"
-	"path"
 	"path/filepath"
 	"slices"
 
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/startup/localrun"
 	"github.com/aggrun/aggrun/pipeline/internal/startup/localrun/producer"
 	"github.com/aggrun/aggrun/spec"
@@ -87,7 +87,7 @@ func (s *suite) address(t *test) (map[string]int32, error) {
 // excludes reports whether a pipeline leaves out a topic on purpose, which a test may show.
 func excludes(p *planner.Plan, topic string) bool {
 	return slices.ContainsFunc(p.Spec.Sources, func(s spec.Source) bool {
-		return slices.ContainsFunc(s.Exclude, func(glob string) bool { ok, _ := path.Match(glob, topic); return ok })
+		return slices.ContainsFunc(s.Exclude, func(glob string) bool { return stream.GlobMatches(glob, topic) })
 	})
 }
 

@@ -1,7 +1,6 @@
 package planner
 
 import (
-	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -185,8 +184,7 @@ func (sel selector) matches(name string) bool {
 
 // matchesText is path.Match for names in which a slash is a character like any other.
 func matchesText(glob, name string) bool {
-	ok, _ := path.Match(strings.ReplaceAll(glob, "/", "\x00"), strings.ReplaceAll(name, "/", "\x00")) // Compile checked the pattern
-	return ok
+	return stream.GlobMatches(strings.ReplaceAll(glob, "/", "\x00"), strings.ReplaceAll(name, "/", "\x00"))
 }
 
 // stars reports whether a glob takes every name.
@@ -197,5 +195,5 @@ func (sel selector) stars() bool { return strings.Trim(sel.text, "*.") == "" }
 var element = regexp.MustCompile(`\[[0-9]+\]`)
 
 func isFieldGlob(name string) bool {
-	return strings.ContainsAny(element.ReplaceAllString(name, ""), `*?[\`)
+	return stream.IsGlob(element.ReplaceAllString(name, ""))
 }

@@ -166,7 +166,7 @@ func (p Opened) MayShardByPartition() bool {
 }
 
 // oneTopic reports whether the source names one topic, and no pattern.
-func (s *Source) oneTopic() bool { return len(s.Spec.Topics) == 1 && !isGlob(s.Spec.Topics[0]) }
+func (s *Source) oneTopic() bool { return len(s.Spec.Topics) == 1 && !stream.IsGlob(s.Spec.Topics[0]) }
 
 // OneSink reports whether several topics may lead to one sink.
 func (p Opened) OneSink() bool { return !strings.Contains(p.Spec.Sink.Topic, stream.Placeholder) }

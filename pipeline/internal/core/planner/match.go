@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"path"
 	"regexp"
 	"regexp/syntax"
 	"slices"
@@ -237,7 +236,7 @@ func (p *Plan) checkExact() (errs spec.Errors) {
 	by := map[string]string{}
 	for _, s := range p.parts.Sources {
 		for i, name := range s.Spec.Topics {
-			if isGlob(name) {
+			if stream.IsGlob(name) {
 				continue
 			}
 			if other, ok := by[name]; ok && other != s.Spec.Path {
@@ -251,12 +250,7 @@ func (p *Plan) checkExact() (errs spec.Errors) {
 }
 
 func matchesAny(globs []string, name string) bool {
-	return slices.ContainsFunc(globs, func(g string) bool {
-		ok, _ := path.Match(g, name) // Compile checked the pattern
-		return ok
-	})
+	return slices.ContainsFunc(globs, func(glob string) bool { return stream.GlobMatches(glob, name) })
 }
-
-func isGlob(name string) bool { return strings.ContainsAny(name, `*?[\`) }
 
 func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }

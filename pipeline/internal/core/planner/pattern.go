@@ -23,9 +23,7 @@ func (p Opened) Patterns(topic string) []string {
 
 // HasPatterns reports whether a source has a glob or a regex, so that its topics can change while the pipeline runs.
 func (p Opened) HasPatterns() bool {
-	return slices.ContainsFunc(p.Sources, func(s *Source) bool {
-		return s.regex != nil || slices.ContainsFunc(s.Spec.Topics, isGlob)
-	})
+	return slices.ContainsFunc(p.Sources, (*Source).hasPattern)
 }
 
 // patterns returns the source's names and globs, or its regex between slashes.
@@ -66,7 +64,7 @@ func (p *Plan) coveredSink(q *Plan, writers []*Plan) (sink string, ok bool) {
 	for _, s := range p.parts.Sources {
 		for _, pattern := range s.patterns() {
 			covers := func(other *Source) bool { return other.covers(s, pattern) }
-			if (s.regex != nil || isGlob(pattern)) && p.Spec.Sink.Topic == q.Spec.Sink.Topic && slices.ContainsFunc(q.parts.Sources, covers) {
+			if (s.regex != nil || stream.IsGlob(pattern)) && p.Spec.Sink.Topic == q.Spec.Sink.Topic && slices.ContainsFunc(q.parts.Sources, covers) {
 				return strings.ReplaceAll(p.Spec.Sink.Topic, stream.Placeholder, pattern), true
 			}
 		}
@@ -86,5 +84,5 @@ func (s *Source) covers(other *Source, pattern string) bool {
 }
 
 func (s *Source) hasPattern() bool {
-	return s.regex != nil || slices.ContainsFunc(s.Spec.Topics, isGlob)
+	return s.regex != nil || slices.ContainsFunc(s.Spec.Topics, stream.IsGlob)
 }

@@ -84,7 +84,7 @@ func (p Opened) ResultFields(topic string, inputs func(source int) []string) Res
 // mayFeed reports whether the results of a source can go to a topic.
 func (p Opened) mayFeed(source int, topic string) bool {
 	s := p.Sources[source]
-	feeds := func(name string) bool { return isGlob(name) || slices.Contains(p.Outputs(name), topic) }
+	feeds := func(name string) bool { return stream.IsGlob(name) || slices.Contains(p.Outputs(name), topic) }
 	return s.regex != nil || slices.ContainsFunc(s.Spec.Topics, feeds)
 }
 
@@ -140,7 +140,7 @@ func (p Opened) resultPatterns(op, glob string) []string {
 	// The naming is applied to a field with this word in place of the wildcards, because it would replace a star.
 	const wildcard = "AggrunWildcard"
 	// The dots beside ** are not in every path that it matches.
-	begin := strings.TrimSuffix(glob[:strings.IndexAny(glob, `*?[\`)], ".")
+	begin := strings.TrimSuffix(glob[:strings.IndexAny(glob, stream.GlobCharacters)], ".")
 	end := strings.TrimPrefix(glob[strings.LastIndexAny(glob, `*?]\`)+1:], ".")
 	patterns := []string{strings.Replace(p.Naming.Of(op, begin+wildcard+end), wildcard, "*", 1)}
 

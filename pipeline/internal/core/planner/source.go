@@ -236,7 +236,7 @@ func (s *Source) named(topic string) bool {
 
 // exact are the topics that the source names without a pattern.
 func (s *Source) exact() []string {
-	return slices.DeleteFunc(slices.Clone(s.Spec.Topics), isGlob)
+	return slices.DeleteFunc(slices.Clone(s.Spec.Topics), stream.IsGlob)
 }
 
 // compileSource checks one source by itself: its patterns, names and expressions.
@@ -333,7 +333,7 @@ func (p *Plan) checkMap(s *Source) (errs spec.Errors) {
 // checkListed finds two listed fields of one topic whose results would have one name. Of several
 // topics, each may have one of the fields.
 func (p *Plan) checkListed(s *Source) (errs spec.Errors) {
-	if len(p.Operations) == 0 || len(s.Spec.Topics) != 1 || isGlob(s.Spec.Topics[0]) {
+	if len(p.Operations) == 0 || len(s.Spec.Topics) != 1 || stream.IsGlob(s.Spec.Topics[0]) {
 		return nil
 	}
 	by := map[string]string{}

@@ -1,12 +1,12 @@
 package preflight
 
 import (
-	"path"
 	"slices"
 	"strings"
 
 	"github.com/aggrun/aggrun/internal/report/advice"
 	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/twmb/franz-go/pkg/kadm"
 )
 
@@ -49,7 +49,7 @@ func nearTopic(name string, list kadm.TopicDetails) string {
 		if !isWord(name[max(i-2, 0):i+1]) && !isWord(name[i:min(i+3, len(name))]) {
 			continue
 		}
-		if k := slices.IndexFunc(known, func(k string) bool { return matches(name[:i]+"[a-z]"+name[i+1:], k) }); k >= 0 {
+		if k := slices.IndexFunc(known, func(k string) bool { return stream.GlobMatches(name[:i]+"[a-z]"+name[i+1:], k) }); k >= 0 {
 			return known[k]
 		}
 	}
@@ -58,11 +58,6 @@ func nearTopic(name string, list kadm.TopicDetails) string {
 
 func isWord(text string) bool {
 	return len(text) == 3 && !strings.ContainsFunc(text, func(c rune) bool { return c < 'a' || c > 'z' })
-}
-
-func matches(glob, name string) bool {
-	ok, _ := path.Match(glob, name) // a malformed glob matches nothing
-	return ok
 }
 
 // Misspelled returns the known name that a name, or the beginning of a glob, seems to be a slip for:
@@ -79,7 +74,7 @@ func Misspelled(name string, known []string) string {
 			if i+1 < len(text) {
 				slips = append(slips, text[:i]+text[i+1:i+2]+text[i:i+1]+text[i+2:])
 			}
-			if letter && len(text) > 3 && k != name && slices.ContainsFunc(slips, func(slip string) bool { return matches(slip, other) }) {
+			if letter && len(text) > 3 && k != name && slices.ContainsFunc(slips, func(slip string) bool { return stream.GlobMatches(slip, other) }) {
 				return k
 			}
 		}

@@ -7,6 +7,7 @@ import (
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -169,8 +170,7 @@ func (s StageFields) fieldsOf(topic string, writer *planner.Plan, later []*plann
 // readsOnlyResults reports whether all topics of a source have results of the loaded pipelines, and the source reads
 // them as they are written. A pattern never matches such a topic, and plan reports a wrong format by itself.
 func (s StageFields) readsOnlyResults(source spec.Source) bool {
-	isGlob := func(topic string) bool { return strings.ContainsAny(topic, `*?[\`) }
-	if source.Regex != "" || slices.ContainsFunc(source.Topics, isGlob) || source.Within != "" {
+	if source.Regex != "" || slices.ContainsFunc(source.Topics, stream.IsGlob) || source.Within != "" {
 		return false
 	}
 	for _, topic := range source.Topics {
