@@ -9,6 +9,8 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/internal/specfields"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/retry"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/startup/preflight"
 	"github.com/aggrun/aggrun/spec"
@@ -97,7 +99,10 @@ func (f *fleet) check(ctx context.Context, c changes) error {
 	for i, plan := range c.fresh {
 		err := withUpstream(f.refusal(ctx, plan, &reports[i]), plan, c.fresh)
 		if sinks := reports[i].Create; err == nil && len(sinks) > 0 { // all have the same settings
-			err = f.cfg.common.refusesSink(ctx, plan.Spec.Sink, sinks[0])
+			failure := preflight.ValidateNewSink(ctx, next.Cluster(), plan.SizeOf(sinks[0]).Spec, sinks[0])
+			if retry.Invalid.Has(failure) || retry.Denied.Has(failure) { // A temporary error does not stop a reload.
+				err = cluster.Denied(failure, "create topic "+sinks[0])
+			}
 		}
 		errs = append(errs, named(plan, err))
 	}

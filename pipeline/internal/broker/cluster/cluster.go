@@ -3,9 +3,9 @@
 // (group.go), the last records of topics (tails.go) and schemas (schemas.go). What to do with the answers is up to the
 // caller.
 //
-// The package produces no records and joins no consumer group. Only two of its requests change anything. With
-// Client.RemoveMembers, a restarted worker removes its predecessor from the group, and with Client.CommitPlain, an export
-// shows how far it has come.
+// The package produces no records and joins no consumer group. Only three of its requests change anything. With
+// Client.Create, a worker creates its topics. With Client.RemoveMembers, a restarted worker removes its predecessor from
+// the group, and with Client.CommitPlain, an export shows how far it has come.
 //
 // Begin with Client. One Client serves all pipelines of a process and asks about many topics in each request, so that
 // hundreds of pipelines send no more requests than one. Unlike kadm, it still returns the answers for the other topics

@@ -1,17 +1,21 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// This file builds the requests that create topics, and asks brokers how they would answer one.
+// This file creates topics, and asks brokers whether they would. Both send the same requests, so that a check cannot
+// refuse a topic that a worker could create.
 
-// NewTopic returns the CreateTopics entry for a topic. The caller fills in the topic name.
+// NewTopic returns the CreateTopics entry for a topic, without its name.
 func NewTopic(partitions, replication int, config map[string]string) kmsg.CreateTopicsRequestTopic {
 	like := kmsg.NewCreateTopicsRequestTopic()
 	like.NumPartitions = int32(partitions)
@@ -25,19 +29,9 @@ func NewTopic(partitions, replication int, config map[string]string) kmsg.Create
 	return like
 }
 
-// Creation returns the request that creates topics. With validateOnly, brokers answer it without creating anything.
-func Creation(topics []kmsg.CreateTopicsRequestTopic, validateOnly bool) *kmsg.CreateTopicsRequest {
-	const timeout = 15_000 // ms
-	req := kmsg.NewPtrCreateTopicsRequest()
-	req.TimeoutMillis = timeout
-	req.Topics = topics
-	req.ValidateOnly = validateOnly
-	return req
-}
-
-// CreationError returns the error in the answer for a topic, with the broker's explanation, such as which setting is
+// creationError returns the error in the answer for a topic, with the broker's explanation, such as which setting is
 // wrong.
-func CreationError(answer kmsg.CreateTopicsResponseTopic) error {
+func creationError(answer kmsg.CreateTopicsResponseTopic) error {
 	err := kerr.ErrorForCode(answer.ErrorCode)
 	if err != nil && answer.ErrorMessage != nil {
 		return fmt.Errorf("%w %s", err, *answer.ErrorMessage)
@@ -54,19 +48,71 @@ func RefusesSetting(err error) bool {
 // it. The result has the settings that the topic would get, as far as the brokers report them, and their refusal in
 // Err. The error says that the brokers have not answered.
 func (c *Client) ValidateCreation(ctx context.Context, name string, topic kmsg.CreateTopicsRequestTopic) (Settings, error) {
-	topic.Topic = name
-	resp, err := Creation([]kmsg.CreateTopicsRequestTopic{topic}, true).RequestWith(ctx, c.client)
-	if err != nil {
-		return Settings{}, err
+	answers, err := c.createKeepingTimes(ctx, []string{name}, topic, true)
+	return answers[name], err
+}
+
+// Create creates topics from a template, and returns the error of each that has failed. It is not an error if another
+// worker has created them first.
+func (c *Client) Create(ctx context.Context, names []string, like kmsg.CreateTopicsRequestTopic) map[string]error {
+	answers, _ := c.createKeepingTimes(ctx, names, like, false) // The answers have this error too.
+	errs := map[string]error{}
+	for name, answer := range answers {
+		if answer.Err != nil && !errors.Is(answer.Err, kerr.TopicAlreadyExists) {
+			errs[name] = Denied(answer.Err, "create topic "+name)
+		}
 	}
-	s := Settings{Value: map[string]string{}}
+	return errs
+}
+
+// createKeepingTimes is like create, but adds message.timestamp.type=CreateTime unless the template sets the type. If
+// the cluster rejects that, it tries again without the setting.
+//
+// Under LogAppendTime, a broker replaces the timestamp of a result by the time of the write. A downstream pipeline would
+// then put results that are minutes apart in event time, but were written together, into one window.
+func (c *Client) createKeepingTimes(
+	ctx context.Context, names []string, like kmsg.CreateTopicsRequestTopic, validateOnly bool,
+) (map[string]Settings, error) {
+	keeping := like
+	if !slices.ContainsFunc(like.Configs, func(c kmsg.CreateTopicsRequestTopicConfig) bool { return c.Name == TimestampType }) {
+		keeping.Configs = append(slices.Clip(like.Configs), kmsg.CreateTopicsRequestTopicConfig{Name: TimestampType, Value: new(CreateTime)})
+	}
+	answers, err := c.create(ctx, names, keeping, validateOnly)
+	refused := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !RefusesSetting(answers[name].Err) })
+	retried, retryErr := c.create(ctx, refused, like, validateOnly)
+	maps.Copy(answers, retried)
+	return answers, cmp.Or(err, retryErr)
+}
+
+// create sends one CreateTopics request, and returns the answer for each topic. With validateOnly, nothing is created.
+func (c *Client) create(
+	ctx context.Context, names []string, like kmsg.CreateTopicsRequestTopic, validateOnly bool,
+) (map[string]Settings, error) {
+	answers := map[string]Settings{}
+	if len(names) == 0 {
+		return answers, nil
+	}
+	req := kmsg.NewPtrCreateTopicsRequest()
+	req.TimeoutMillis = 15_000
+	req.ValidateOnly = validateOnly
+	for _, like.Topic = range names {
+		req.Topics = append(req.Topics, like)
+	}
+	resp, err := req.RequestWith(ctx, c.client)
+	for _, name := range names {
+		answers[name] = Settings{Err: cmp.Or(err, errNoAnswer)}
+	}
+	if err != nil {
+		return answers, err
+	}
 	for _, answer := range resp.Topics {
-		s.Err = CreationError(answer)
+		s := Settings{Value: map[string]string{}, Err: creationError(answer)}
 		for _, config := range answer.Configs {
 			if config.Value != nil {
 				s.Value[config.Name] = *config.Value
 			}
 		}
+		answers[answer.Topic] = s
 	}
-	return s, nil
+	return answers, nil
 }

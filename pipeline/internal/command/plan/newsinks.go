@@ -69,25 +69,21 @@ func (w *online) checkNewSinks(ctx context.Context, versions []*version) {
 	}
 }
 
-// refusedSinks returns an error if the brokers refuse new sinks both with the retention that a worker adds and with no
-// other settings than the spec's. All sinks have the same settings, so it asks only about one.
+// refusedSinks returns an error if the brokers refuse new sinks with all the settings that a worker would try. The sinks
+// of a window size have the same settings, so it asks only about one of each size.
 func (w *online) refusedSinks(ctx context.Context, v *version) []finding.Finding {
-	missing := slices.DeleteFunc(slices.Clone(v.sinks()), w.listed.Has)
-	if len(missing) == 0 {
-		return nil
-	}
-	sink := v.Spec.Sink
-	var settings cluster.Settings
-	for _, config := range []map[string]string{preflight.NewSinkConfig(v.Spec, ""), sink.Config} {
-		topic := cluster.NewTopic(sink.Partitions, sink.Replication, config)
-		settings, _ = w.Cluster().ValidateCreation(ctx, missing[0], topic) // Without an answer, nothing is known.
-		if !cluster.RefusesSetting(settings.Err) {
-			return nil
+	for _, size := range v.sizes() {
+		missing := slices.DeleteFunc(size.sinks(), w.listed.Has)
+		if len(missing) == 0 {
+			continue
+		}
+		if err := preflight.ValidateNewSink(ctx, w.Cluster(), size.Spec, missing[0]); cluster.RefusesSetting(err) {
+			f := finding.New(finding.SinkInvalid, "The cluster does not allow topic %s to be created: %s Change the "+
+				"sink's config, partitions or replication to what it allows.", missing[0], words.Stop(err.Error()))
+			return []finding.Finding{f.At(v.Spec, "sink")}
 		}
 	}
-	f := finding.New(finding.SinkInvalid, "The cluster does not allow topic %s to be created: %s Change the "+
-		"sink's config, partitions or replication to what it allows.", missing[0], words.Stop(settings.Err.Error()))
-	return []finding.Finding{f.At(v.Spec, "sink")}
+	return nil
 }
 
 // settingNames returns the settings that topics can have. Brokers list them all for any topic.

@@ -1,0 +1,85 @@
+package kafka
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// requireSetting makes the brokers refuse a new topic with some prefix unless the request has a setting. Like Kafka's
+// CreateTopicPolicy, it sees only the requested settings, and not the defaults.
+func (w *world) requireSetting(prefix, setting string) {
+	w.fake.ControlKey(int16(kmsg.CreateTopics), func(kreq kmsg.Request) (kmsg.Response, error, bool) {
+		w.fake.KeepControl()
+		req := kreq.(*kmsg.CreateTopicsRequest)
+		resp := req.ResponseKind().(*kmsg.CreateTopicsResponse)
+		for _, topic := range req.Topics {
+			isAllowed := !strings.HasPrefix(topic.Topic, prefix)
+			for _, c := range topic.Configs {
+				isAllowed = isAllowed || c.Name == setting
+			}
+			if !isAllowed {
+				resp.Topics = append(resp.Topics, kmsg.CreateTopicsResponseTopic{Topic: topic.Topic, ErrorCode: kerr.PolicyViolation.Code})
+			}
+		}
+		return resp, nil, len(resp.Topics) > 0
+	})
+}
+
+const dailySums = "pipelines: {p: {source: {topics: sales, format: json}, window: 1d, rollups: 2d, operations: sum, sink: out}}"
+
+func TestPlanAndWorkerAgreeOnNewTopics(t *testing.T) {
+	for name, c := range map[string]struct {
+		prefix, required string
+		isRefused        bool
+	}{
+		"sinks need a timestamp type":      {"out", cluster.TimestampType, false},
+		"all topics need a timestamp type": {"", cluster.TimestampType, false},
+		"sinks need a retention":           {"out", cluster.RetentionMS, false},
+		"sinks need another setting":       {"out", "min.insync.replicas", true},
+		"only the rollup needs it":         {"out-2d", "min.insync.replicas", true},
+	} {
+		t.Run(name, virtually(func(t *testing.T) {
+			w := newWorld(t, 1, nil)
+			w.create("sales", map[string]string{cluster.RetentionMS: daysMS(2)})
+			w.requireSetting(c.prefix, c.required)
+			planned := w.planFinds(dailySums, finding.SinkInvalid) + w.planFinds(dailySums, finding.StateTopic)
+			if (planned != "") != c.isRefused {
+				t.Errorf("plan says %q", planned)
+			}
+			if _, err := w.runLogged(dailySums); (err != nil) != c.isRefused {
+				t.Errorf("the run ends with %v", err)
+			}
+		}))
+	}
+}
+
+func TestReloadAndWorkerAgreeOnNewSinks(t *testing.T) {
+	for required, isRefused := range map[string]bool{cluster.RetentionMS: false, "min.insync.replicas": true} {
+		t.Run(required, virtually(func(t *testing.T) {
+			w := newWorld(t, 1, map[string]int32{"sales": 1})
+			w.requireSetting("out", required)
+			first := testkit.Parsed(t, "pipelines: {first: {source: {topics: sales, format: json}, window: 1m, operations: sum}}")
+			reloads := make(chan Reload)
+			worker := w.launch(func(c *Config) {
+				c.Registries = nil
+				c.Reloads = reloads
+			}, first)
+			defer worker.stop()
+			time.Sleep(time.Second)
+
+			outcome := make(chan error, 1)
+			reloads <- Reload{Plans: []*planner.Plan{first, testkit.Parsed(t, dailySums)}, Done: func(err error) { outcome <- err }}
+			if err := <-outcome; (err != nil) != isRefused {
+				t.Errorf("the reload ends with %v", err)
+			}
+		}))
+	}
+}
