@@ -133,12 +133,21 @@ func (c *Client) fetchOffsets(ctx context.Context, group string, topics []kmsg.O
 	}
 }
 
+// DescribeGroup returns the state and the members of a consumer group. A group that does not exist has no members.
+func (c *Client) DescribeGroup(ctx context.Context, group string) (kadm.DescribedGroup, error) {
+	described, err := c.admin.DescribeGroups(ctx, group)
+	err = cmp.Or(err, described[group].Err)
+	if errors.Is(err, kerr.GroupIDNotFound) {
+		return kadm.DescribedGroup{}, nil
+	}
+	return described[group], err
+}
+
 // Members returns the members of a group. ok is false while brokers do not show what the members have
 // sent, which they do only while the group is stable.
 func (c *Client) Members(ctx context.Context, group string) (members []kadm.DescribedGroupMember, ok bool) {
-	groups, err := c.admin.DescribeGroups(ctx, group)
-	g := groups[group]
-	return g.Members, err == nil && g.Err == nil && (g.State == "Stable" || len(g.Members) == 0)
+	g, err := c.DescribeGroup(ctx, group)
+	return g.Members, err == nil && (g.State == "Stable" || len(g.Members) == 0)
 }
 
 // RemoveMembers removes members from a group by their ids, and returns how many were still there.

@@ -3,13 +3,10 @@ package reset
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"sync"
-
-	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/aggrun/aggrun/internal/groupname"
 	"github.com/aggrun/aggrun/internal/specfields"
@@ -79,9 +76,8 @@ func (l *List) refuseWorkers(ctx context.Context) error {
 }
 
 func (l *List) refuseMembers(ctx context.Context, p *planner.Plan, group string) error {
-	described, err := l.request.Admin.DescribeGroups(ctx, group)
-	g := described[group]
-	if err = cmp.Or(err, g.Err); err != nil && !errors.Is(err, kerr.GroupIDNotFound) {
+	g, err := l.request.Cluster.DescribeGroup(ctx, group)
+	if err != nil {
 		return cluster.Denied(err, "find out whether workers run in group "+group)
 	}
 	if len(g.Members) > 0 {
