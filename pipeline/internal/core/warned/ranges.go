@@ -152,12 +152,17 @@ func (rs Ranges) Over(from, to int64) stream.Warnings {
 	var found stream.Warnings
 	for rest := rs; len(rest) > 0; rest = rest[rest.countOfFirstWarning():] {
 		warning := rest[0].Warning
-		i := rest.firstEndingFrom(warning, from+1)
-		if i < len(rest) && rest[i].Warning == warning && rest[i].From < to {
+		if rest.Overlap(warning, from, to) {
 			found |= warning
 		}
 	}
 	return found
+}
+
+// Overlap reports whether a range of a single warning overlaps the event times [from, to).
+func (rs Ranges) Overlap(w stream.Warnings, from, to int64) bool {
+	i := rs.firstEndingFrom(w, from+1)
+	return i < len(rs) && rs[i].Warning == w && rs[i].From < to
 }
 
 // countOfFirstWarning returns how many ranges have the warning of the first one. The list must not be empty.
@@ -183,14 +188,20 @@ func Union(all []Range) Ranges {
 	})
 	union := all[:0]
 	for _, r := range all {
-		last := len(union) - 1
-		if last >= 0 && union[last].Warning == r.Warning && r.From <= union[last].To {
-			union[last] = union[last].joinedWith(r)
-		} else {
-			union = append(union, r)
-		}
+		union = Append(union, r)
 	}
 	return union
+}
+
+// Append appends a range to a list in any order, or extends the last range if the new one continues it.
+func Append(all []Range, r Range) []Range {
+	last := len(all) - 1
+	continuesLast := last >= 0 && all[last].Warning == r.Warning && all[last].From <= r.From && r.From <= all[last].To
+	if !continuesLast {
+		return append(all, r)
+	}
+	all[last] = all[last].joinedWith(r)
+	return all
 }
 
 // Limited returns a list that has at most so many ranges, or else one for each warning. It closes the shortest gaps for

@@ -1,9 +1,6 @@
 package backfill
 
 import (
-	"cmp"
-	"maps"
-	"math"
 	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
@@ -27,17 +24,15 @@ import (
 //   - The sink has a window of another size that overlaps it. If window has changed from 1h to 10m, there is no result
 //     from 12:00 to 12:10, but its records are in that from 12:00 to 13:00.
 //
-// Only the pipeline's own results count, and only those that have records. Sessions and spans have no fixed size, and
-// are not checked. Times are event times, in nanoseconds since the epoch.
+// Only the pipeline's own results count, and only those that have records. A backfill of sessions or spans is not
+// checked, because they have no fixed size. Times are event times, in nanoseconds since the epoch.
 
 // conflicts has what the sinks show about earlier versions of the spec. Without noted records, it finds none.
 type conflicts struct {
 	// groups has the existing results of each of the job's windows.
 	groups map[shardWindow][]resultID
 	// otherSizes has the existing windows that are not windows of this plan.
-	otherSizes map[resultOrigin]map[engine.Gap]bool
-	// covered has the times in otherSizes as ranges that are sorted and do not overlap. It is set by mergeOtherSizes.
-	covered map[resultOrigin][]engine.Gap
+	otherSizes periods
 }
 
 // shardWindow is one window of a sink. Under shard: partition, the origin also names the partition, because each
@@ -53,11 +48,7 @@ func (j *Job) avoidsConflicts() bool {
 }
 
 func newConflicts() conflicts {
-	return conflicts{
-		groups:     map[shardWindow][]resultID{},
-		otherSizes: map[resultOrigin]map[engine.Gap]bool{},
-		covered:    map[resultOrigin][]engine.Gap{},
-	}
+	return conflicts{groups: map[shardWindow][]resultID{}, otherSizes: periods{}}
 }
 
 // noteRecord takes note of a record in a sink, in which the job may write the given windows.
@@ -66,44 +57,19 @@ func (c conflicts) noteRecord(j *Job, r *kgo.Record, windows *windowRange) {
 	if !isOurs || cluster.CountOf(r) == 0 {
 		return
 	}
-	origin := resultOrigin{sink: r.Topic}
-	if j.Plan.Spec.Shard == spec.ShardPartition {
-		origin.shard = records.ShardOf(r)
+	existing := resultOf(r, end)
+	if j.Plan.Spec.Shard != spec.ShardPartition {
+		existing.Shard = ""
 	}
-	// The record has its size in seconds, as a floating-point number that is precise to a microsecond.
-	_, sizeSeconds := cluster.WindowOf(r)
-	start := end - int64(math.Round(sizeSeconds*1e6))*1e3
-
-	plan := planner.Open(j.Plan)
-	isWindowOfPlan := plan.Pane(end) == end && plan.StartOf(end) == start // Pane rounds down to a window boundary.
-	overlapsRange := start < windows.endTime && end > windows.startTime
+	isWindowOfPlan := j.isWindowOfPlan(existing)
+	overlapsRange := existing.Start < windows.endTime && end > windows.startTime
 	switch {
 	case isWindowOfPlan && windows.hasWindowEnd(end):
-		id := j.idOf(stream.NewResultID(r.Topic, string(r.Key), end, sizeSeconds))
-		window := shardWindow{origin, id.closesMillis}
+		id := j.idOf(stream.IDOf(existing))
+		window := shardWindow{resultOrigin{sink: r.Topic, shard: existing.Shard}, id.closesMillis}
 		c.groups[window] = append(c.groups[window], id)
 	case !isWindowOfPlan && overlapsRange:
-		if c.otherSizes[origin] == nil {
-			c.otherSizes[origin] = map[engine.Gap]bool{}
-		}
-		c.otherSizes[origin][engine.Gap{From: start, To: end}] = true
-	}
-}
-
-// mergeOtherSizes fills c.covered, once all records have been noted.
-func (c conflicts) mergeOtherSizes() {
-	byStart := func(a, b engine.Gap) int { return cmp.Compare(a.From, b.From) }
-	for origin, windows := range c.otherSizes {
-		var merged []engine.Gap
-		for _, window := range slices.SortedFunc(maps.Keys(windows), byStart) {
-			last := len(merged) - 1
-			if last >= 0 && window.From <= merged[last].To {
-				merged[last].To = max(merged[last].To, window.To)
-			} else {
-				merged = append(merged, window)
-			}
-		}
-		c.covered[origin] = merged
+		c.otherSizes.add(existing, periodOf(existing))
 	}
 }
 
@@ -112,8 +78,7 @@ func (c conflicts) mergeOtherSizes() {
 func (c conflicts) hasConflict(j *Job, window []stream.Result, inSink map[resultID]provenance) bool {
 	first := &window[0]
 	origin := resultOrigin{sink: first.Sink, shard: first.Shard}
-	anyShard := resultOrigin{sink: first.Sink} // The results of earlier releases do not name their partition.
-	if overlaps(c.covered[origin], first) || overlaps(c.covered[anyShard], first) {
+	if c.otherSizes.overlap(first, periodOf(first)) {
 		return true
 	}
 
@@ -144,13 +109,6 @@ func (j *Job) groupsByTable() bool {
 		}
 	}
 	return false
-}
-
-// overlaps reports whether the window of a result shares some time with one of the sorted ranges.
-func overlaps(ranges []engine.Gap, r *stream.Result) bool {
-	byEnd := func(g engine.Gap, t int64) int { return cmp.Compare(g.To, t) }
-	next, _ := slices.BinarySearchFunc(ranges, r.Start+1, byEnd) // the first range that ends after the window starts
-	return next < len(ranges) && ranges[next].From < r.End
 }
 
 // warnOfConflicts warns of the windows whose missing results were not written.

@@ -40,13 +40,18 @@ func (h sinkHistory) note(j *Job, r *stream.Result) {
 	if j.request.Mode == revising {
 		return // A revision run writes no labels.
 	}
-	plan := planner.Open(j.Plan)
-	isByClock := j.Plan.Spec.Window.Kind() == spec.KindClock && r.After == 0
-	if isByClock && plan.Pane(r.End) == r.End && plan.StartOf(r.End) == r.Start { // Pane rounds down to a boundary.
+	if j.isWindowOfPlan(r) {
 		h.ends.add(r, lastMomentOf(r))
 		return
 	}
 	h.others.add(r, periodOf(r))
+}
+
+// isWindowOfPlan reports whether the plan has windows by the clock, and an existing result is for one of them.
+func (j *Job) isWindowOfPlan(r *stream.Result) bool {
+	plan := planner.Open(j.Plan)
+	isByClock := j.Plan.Spec.Window.Kind() == spec.KindClock && r.After == 0
+	return isByClock && plan.Pane(r.End) == r.End && plan.StartOf(r.End) == r.Start // Pane rounds down to a boundary.
 }
 
 func lastMomentOf(r *stream.Result) engine.Gap { return engine.Gap{From: r.End - 1, To: r.End} }

@@ -1,11 +1,9 @@
 package backfill
 
 import (
-	"cmp"
-	"slices"
-
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
 )
 
 // This file has a set of event times for each shard of each sink. A shard is the set of partitions that are aggregated
@@ -14,11 +12,15 @@ import (
 // periods is such a set.
 type periods map[resultOrigin]*timeRanges
 
-// timeRanges has half-open ranges of event time, in nanoseconds since the epoch.
+// timeRanges collects ranges of event time, and merges them when they are searched. It avoids warned.Ranges.Add, which
+// closes the gaps of a long list.
 type timeRanges struct {
-	ranges   []engine.Gap
+	ranges   warned.Ranges
 	isMerged bool // the ranges are sorted, and do not overlap
 }
+
+// included is the warning of all timeRanges. Any would do, since it never reaches a result.
+const included = stream.WindowsPartial
 
 // everyShard is the name under which the times of all shards of a sink are kept together. No shard has this name.
 const everyShard = "*"
@@ -34,7 +36,11 @@ func (p periods) add(r *stream.Result, times engine.Gap) {
 		if p[origin] == nil {
 			p[origin] = &timeRanges{}
 		}
-		p[origin].add(times)
+		// Results mostly come in the order of their windows, so this usually just extends the last range.
+		t := p[origin]
+		before := len(t.ranges)
+		t.ranges = warned.Append(t.ranges, warned.Range{Warning: included, From: times.From, To: times.To})
+		t.isMerged = t.isMerged && len(t.ranges) == before
 	}
 }
 
@@ -46,36 +52,14 @@ func (p periods) overlap(r *stream.Result, times engine.Gap) bool {
 	return p[resultOrigin{sink: r.Sink, shard: r.Shard}].overlap(times) || p[resultOrigin{sink: r.Sink}].overlap(times)
 }
 
-// add adds a range. Results mostly come in the order of their windows, so it usually just extends the last one.
-func (t *timeRanges) add(times engine.Gap) {
-	last := len(t.ranges) - 1
-	if last >= 0 && t.ranges[last].From <= times.From && times.From <= t.ranges[last].To {
-		t.ranges[last].To = max(t.ranges[last].To, times.To)
-		return
-	}
-	t.ranges = append(t.ranges, times)
-	t.isMerged = false
-}
-
 // overlap reports whether a range shares some time with those that were added. t may be nil.
 func (t *timeRanges) overlap(times engine.Gap) bool {
 	if t == nil {
 		return false
 	}
-	t.merge()
-	byEnd := func(g engine.Gap, at int64) int { return cmp.Compare(g.To, at) }
-	next, _ := slices.BinarySearchFunc(t.ranges, times.From+1, byEnd) // the first range that ends after times begins
-	return next < len(t.ranges) && t.ranges[next].From < times.To
-}
-
-func (t *timeRanges) merge() {
-	if t.isMerged {
-		return
+	if !t.isMerged {
+		t.ranges = warned.Union(t.ranges)
+		t.isMerged = true
 	}
-	sorted := slices.SortedFunc(slices.Values(t.ranges), func(a, b engine.Gap) int { return cmp.Compare(a.From, b.From) })
-	t.ranges = t.ranges[:0]
-	for _, times := range sorted {
-		t.add(times)
-	}
-	t.isMerged = true
+	return t.ranges.Overlap(included, times.From, times.To)
 }

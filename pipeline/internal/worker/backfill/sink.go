@@ -213,7 +213,6 @@ func (j *Job) readSinksOnce(
 		}
 		return nil
 	})
-	contents.conflicts.mergeOtherSizes()
 	return contents, err
 }
 
