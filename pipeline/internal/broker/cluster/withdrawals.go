@@ -20,6 +20,7 @@ import (
 // Withdrawals remembers the tombstones that a reader has met. The zero value has none.
 type Withdrawals struct {
 	lastOffsets map[placedResult]int64 // of the last tombstone of each result
+	hasNew      bool                   // the current reading has met a tombstone that withdraws more than was known
 }
 
 // placedResult identifies a result in one partition. The hash is valid only within this process.
@@ -40,23 +41,33 @@ func placedResultOf(r *kgo.Record) placedResult {
 	return placedResult{closesMillis: id.Closes, hash: maphash.Comparable(placedSeed, id)}
 }
 
-// Note takes note of any record, and reports whether it is a tombstone that withdraws more than was known.
+// Read calls read, which has to ask Stands about its records. If it has met a new tombstone, Read also calls readAgain.
 //
-// A tombstone comes after its result. So a reader that has met a new one may have used that result, and has to read
-// the same offsets again. Few sinks have tombstones, which makes that cheaper than remembering all results.
-func (w *Withdrawals) Note(r *kgo.Record) (isNew bool) {
-	if !records.IsWithdrawal(r) {
+// A tombstone comes after its result. So a reader that has met a new one may have used that result, and has to forget
+// what it has found and read the same offsets again. Few sinks have tombstones, which makes that cheaper than
+// remembering all results.
+func (w *Withdrawals) Read(read, readAgain func() error) error {
+	w.hasNew = false
+	if err := read(); err != nil || !w.hasNew {
+		return err
+	}
+	return readAgain()
+}
+
+// Stands reports whether a record is neither a withdrawal nor known to be withdrawn. It remembers the withdrawals.
+func (w *Withdrawals) Stands(r *kgo.Record) bool {
+	if w.Hides(r) {
 		return false
 	}
-	id := placedResultOf(r)
-	if known, ok := w.lastOffsets[id]; ok && known >= r.Offset {
-		return false
+	if !records.IsWithdrawal(r) {
+		return true
 	}
 	if w.lastOffsets == nil {
 		w.lastOffsets = map[placedResult]int64{}
 	}
-	w.lastOffsets[id] = r.Offset
-	return true
+	w.lastOffsets[placedResultOf(r)] = r.Offset
+	w.hasNew = true
+	return false
 }
 
 // Hides reports whether a record is one of the noted tombstones, or a result that one of them withdraws.
@@ -75,21 +86,21 @@ func (c *Client) readStanding(
 ) (failed map[string]error, err error) {
 	deadline := time.Now().Add(limit)
 	all := maps.Clone(unread)
-	metTombstone := false
-	useIfStanding := func(r *kgo.Record) {
-		if withdrawals.Note(r) {
-			metTombstone = true
-		}
-		if !withdrawals.Hides(r) {
-			use(r)
-		}
+	read := func() (err error) {
+		failed, err = c.Read(ctx, time.Until(deadline), unread, func(r *kgo.Record) {
+			if withdrawals.Stands(r) {
+				use(r)
+			}
+		})
+		return err
 	}
-	failed, err = c.Read(ctx, limit, unread, useIfStanding)
-	isComplete := err == nil && len(failed) == 0 && len(unread) == 0
-	if !metTombstone || !isComplete {
-		return failed, err
-	}
-	forget()
-	maps.Copy(unread, all)
-	return c.Read(ctx, time.Until(deadline), unread, useIfStanding)
+	err = withdrawals.Read(read, func() error {
+		if len(failed) > 0 || len(unread) > 0 {
+			return nil // The caller has to learn what the first reading has left out.
+		}
+		forget()
+		maps.Copy(unread, all)
+		return read()
+	})
+	return failed, err
 }

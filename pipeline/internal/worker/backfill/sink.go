@@ -83,10 +83,9 @@ type sinkContents struct {
 	// history has the windows that have ever had results (labels.go).
 	history sinkHistory
 
-	offsetsRead  cluster.Ranges      // where all this was found
-	withdrawn    cluster.Withdrawals // the tombstones in these offsets
-	metTombstone bool                // the reading has met a tombstone of which it did not know at its start
-	refusal      error               // why the mode Elsewhere must not write to this sink, or nil
+	offsetsRead cluster.Ranges      // where all this was found
+	withdrawn   cluster.Withdrawals // the tombstones in these offsets
+	refusal     error               // why the mode Elsewhere must not write to this sink, or nil
 }
 
 // precedingOffsets is how many offsets a backfill reads before the job's windows. The timestamp of a result is the middle
@@ -105,14 +104,16 @@ func (j *Job) readSinks(ctx context.Context) (sinkContents, error) {
 	if err != nil {
 		return sinkContents{}, err
 	}
-	contents, err := j.readSinksOnce(ctx, toRead, cluster.Withdrawals{})
-	if err == nil && contents.metTombstone {
-		// The first reading has taken in the withdrawn results before it came to their tombstones.
-		contents, err = j.readSinksOnce(ctx, toRead, contents.withdrawn)
+	var contents sinkContents
+	var withdrawn cluster.Withdrawals
+	read := func() (err error) {
+		contents, err = j.readSinksOnce(ctx, toRead, &withdrawn)
+		return err
 	}
-	if err != nil {
+	if err := withdrawn.Read(read, read); err != nil {
 		return contents, err
 	}
+	contents.withdrawn = withdrawn
 	if contents.refusal != nil {
 		return contents, contents.refusal
 	}
@@ -123,7 +124,7 @@ func (j *Job) readSinks(ctx context.Context) (sinkContents, error) {
 
 // readSinksOnce reads some offsets of the sinks, and leaves out the results that are known to be withdrawn.
 func (j *Job) readSinksOnce(
-	ctx context.Context, toRead cluster.Ranges, withdrawn cluster.Withdrawals,
+	ctx context.Context, toRead cluster.Ranges, withdrawn *cluster.Withdrawals,
 ) (sinkContents, error) {
 	contents := sinkContents{
 		inSink:       map[resultID]provenance{},
@@ -135,7 +136,6 @@ func (j *Job) readSinksOnce(
 		formerIDs:    map[string]bool{},
 		history:      sinkHistory{ends: periods{}, others: periods{}},
 		offsetsRead:  toRead,
-		withdrawn:    withdrawn,
 
 		hadFutureRecords: map[totalsKey]bool{},
 	}
@@ -151,10 +151,7 @@ func (j *Job) readSinksOnce(
 		if closes, isOurs := records.WindowEnd(r, j.Plan.Spec.Identity()); isOurs {
 			contents.history.note(j, resultOf(r, closes))
 		}
-		if contents.withdrawn.Note(r) {
-			contents.metTombstone = true
-		}
-		if contents.withdrawn.Hides(r) {
+		if !withdrawn.Stands(r) {
 			return nil
 		}
 		if avoidsConflicts {

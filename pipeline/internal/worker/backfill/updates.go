@@ -54,7 +54,6 @@ type versions struct {
 	totals         windowTotals        // of the complete versions; it stays empty unless the job compares totals
 	offsetsRead    cluster.Ranges      // the offsets of each partition that have been read
 	withdrawn      cluster.Withdrawals // the tombstones in these offsets; a withdrawn result has no version
-	metTombstone   bool                // the current reading has met a new tombstone
 
 	// overtaken says that, since the first read, a result has replaced a version that had more records.
 	overtaken bool
@@ -107,19 +106,16 @@ func (v *versions) catchUp(ctx context.Context, step string) error {
 			delete(toRead, id)
 		}
 	}
-	v.metTombstone = false
-	if err := v.job.readRanges(ctx, step, toRead, v.noteRecord); err != nil || !v.metTombstone {
+	read := func() error { return v.job.readRanges(ctx, step, toRead, v.noteRecord) }
+	return v.withdrawn.Read(read, func() error {
+		// This reading also meets the revisions that were written over before this run, which are no reason to begin again.
+		wasOvertaken := v.overtaken
+		clear(v.last)
+		clear(v.totals)
+		err := v.job.readRanges(ctx, step, maps.Clone(v.offsetsRead), v.noteRecord)
+		v.overtaken = wasOvertaken
 		return err
-	}
-
-	// The withdrawn versions were taken in before their tombstones came, so everything is read again without them. That
-	// also meets the revisions that were written over before this run, which are no reason to begin again.
-	wasOvertaken := v.overtaken
-	clear(v.last)
-	clear(v.totals)
-	err = v.job.readRanges(ctx, step, maps.Clone(v.offsetsRead), v.noteRecord)
-	v.overtaken = wasOvertaken
-	return err
+	})
 }
 
 // noteRecord takes a record of an updates topic as the last version of its result, unless it is of another pipeline or
@@ -129,10 +125,7 @@ func (v *versions) noteRecord(r *kgo.Record) error {
 	if !isOurs || !v.windowsByTopic[r.Topic].hasWindowEnd(windowEnd) {
 		return nil
 	}
-	if v.withdrawn.Note(r) {
-		v.metTombstone = true
-	}
-	if v.withdrawn.Hides(r) {
+	if !v.withdrawn.Stands(r) {
 		return nil
 	}
 	id := v.id(r.Topic, string(r.Key), windowEnd)
