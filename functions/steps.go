@@ -1,6 +1,10 @@
 package functions
 
-import "math"
+import (
+	"math"
+
+	"github.com/aggrun/aggrun/internal/maxrate"
+)
 
 // This file decides how much each step of a counter counts as growth. A step is the change from one sample to the next.
 //
@@ -89,17 +93,13 @@ func (s counterStep) onlyIf(counts bool, before, value float64) counterStep {
 	return counterStep{s.kind, before, value}
 }
 
-// mostIn returns how much a counter can grow between two samples whose times are ns nanoseconds apart. Times are often
-// rounded to whole seconds, so the samples may have been taken up to a second further apart.
-func mostIn(ns uint64, maxRate float64) float64 { return float64(maxRate * (float64(ns)/1e9 + 1)) }
-
 // isBound reports whether a max_rate limits the growth of a counter, which neither 0 nor AnyDrop does.
 func isBound(maxRate float64) bool { return maxRate > 0 && maxRate < AnyDrop }
 
 // exceeds reports whether a change is larger than credit plus what max_rate allows in ns nanoseconds. A maxRate of 0
 // allows everything.
 func exceeds(change, credit float64, ns uint64, maxRate float64) bool {
-	return isBound(maxRate) && change > credit+mostIn(ns, maxRate)
+	return isBound(maxRate) && change > credit+maxrate.MostIn(ns, maxRate)
 }
 
 func isSteady(before, value float64) bool { return math.Abs(value-before) < near*value }

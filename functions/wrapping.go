@@ -1,6 +1,10 @@
 package functions
 
-import "math"
+import (
+	"math"
+
+	"github.com/aggrun/aggrun/internal/maxrate"
+)
 
 // This file decides which steps of a counter go round its modulus, which is the value at which it wraps around to 0.
 //
@@ -79,7 +83,7 @@ func (c *CounterState) wrapsAt(before, value float64, ns uint64, l counterLimits
 // fitsOneLap reports whether max_rate allows a wrapped step of a 32-bit counter. Under a bound that allows 2^32 in one
 // step, any drop could be a wrap, so none counts as one. The second for rounded times is left out if it would do that.
 func fitsOneLap(wrapped float64, ns uint64, maxRate float64) bool {
-	most := mostIn(ns, maxRate)
+	most := maxrate.MostIn(ns, maxRate)
 	if most >= wrap {
 		most = maxRate * max(float64(ns)/1e9, 1)
 	}

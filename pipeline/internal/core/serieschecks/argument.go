@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/aggrun/aggrun/functions"
+	"github.com/aggrun/aggrun/internal/maxrate"
 	"github.com/aggrun/aggrun/internal/report/advice"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
@@ -119,7 +120,7 @@ func wrapping(counter string, modulus float64) string {
 
 // isTooFast reports whether a step exceeds max_rate by itself, without the slack that earlier steps can give it.
 func (a *argument) isTooFast(s step) bool {
-	return isBounded(a) && math.Abs(s.change()) > a.MaxRate*(float64(s.length())/1e9+1)
+	return isBounded(a) && math.Abs(s.change()) > maxrate.MostIn(uint64(s.length()), a.MaxRate)
 }
 
 // askMaxRate ends a sentence that asks for a max_rate. It names no number, because the samples of one series do not show
