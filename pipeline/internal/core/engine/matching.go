@@ -28,19 +28,6 @@ type Matching struct {
 	keys missedKeys
 }
 
-type matchings []*Matching
-
-func (all *matchings) of(l *planner.Lookup) *Matching {
-	for _, m := range *all {
-		if m.Lookup == l {
-			return m
-		}
-	}
-	m := &Matching{Lookup: l}
-	*all = append(*all, m)
-	return m
-}
-
 // note looks at the rows [from, to) of a batch.
 func (m *Matching) note(j *joinedBatch, from, to int) {
 	isDated := m.Lookup.Spec.Since != ""

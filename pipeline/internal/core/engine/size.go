@@ -82,7 +82,7 @@ type common struct {
 	// replayedMisses has the misses that replays have found, until TakeMisses returns them.
 	replayedMisses missList
 	// matchings says which tables have matched a row. Only the first size keeps track of that.
-	matchings matchings
+	matchings []*Matching
 }
 
 func newCommon(plan planner.Opened, store *windows.Store) *common {
