@@ -162,7 +162,7 @@ func (l *List) commitsByTopic(p *planner.Plan) map[string][]checkpoint.Committed
 func otherBasisThrough(item *Item, sources []string, commitsByTopic map[string][]checkpoint.Committed) int64 {
 	through := int64(stream.None)
 	topicsThen := 0
-	topicsNow := map[string]bool{} // Kafka deletes the commits of a topic together with the topic.
+	topicsNow := checkpoint.CommittedTopics{}
 	for _, topic := range sources {
 		for _, commit := range commitsByTopic[topic] {
 			k, err := checkpoint.DecodeCheckpoint(commit.Metadata, commit.Offset)
@@ -174,7 +174,7 @@ func otherBasisThrough(item *Item, sources []string, commitsByTopic map[string][
 			topicsNow[topic] = true
 		}
 	}
-	if len(topicsNow) < topicsThen { // No worker has run since a topic has left.
+	if topicsNow.HasLostOne(topicsThen) { // No worker has run since a topic has left.
 		return item.seen.newest
 	}
 	if through == stream.None {

@@ -34,6 +34,13 @@ type Basis struct {
 	Since int64
 }
 
+// CommittedTopics is the set of a shard's topics that have commits. Basis.Topics stores its size.
+type CommittedTopics map[string]bool
+
+// HasLostOne reports whether a topic has left the shard since a Basis.Topics was stored. Brokers remove the commits of a
+// deleted topic, so only that number shows it. A topic without commits does not count, since it could hide the loss.
+func (t CommittedTopics) HasLostOne(storedTopics int) bool { return len(t) < storedTopics }
+
 // Section returns the encoding of a basis, or "" if it says nothing. Sessions and spans have no hash, but they still need
 // the number of topics to notice that one of several was deleted.
 func (b Basis) Section() string {
@@ -145,7 +152,7 @@ func returnHidesDeparture(commits []topicCommit) bool {
 		)
 	})
 	all := map[string]bool{}
-	stayed := map[string]bool{}
+	stayed := CommittedTopics{}
 	for _, c := range commits {
 		all[c.topic] = true
 		if c.committedThrough == latest.committedThrough || c.topicsHash == latest.topicsHash {
@@ -153,8 +160,7 @@ func returnHidesDeparture(commits []topicCommit) bool {
 		}
 	}
 	someReturned := len(stayed) < len(all)
-	someLeft := len(stayed) < latest.topicCount
-	return someReturned && someLeft
+	return someReturned && stayed.HasLostOne(latest.topicCount)
 }
 
 // SameBasisAfter returns the event time after which the windows of a shard are known to have been written with the basis

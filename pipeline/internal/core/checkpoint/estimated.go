@@ -246,10 +246,10 @@ func (r Rules) Estimated(
 // deletedTopics returns the shards that have lost a topic, each with the event time before which it may have had records.
 // live has the checkpoints of the topics that are left.
 func (r Rules) deletedTopics(live map[stream.Partition]Checkpoint, bounds map[stream.Partition]Bounds) map[string]int64 {
-	topicsLeft := map[string]map[string]bool{} // by shard
+	topicsLeft := map[string]CommittedTopics{} // by shard
 	for p := range live {
 		if topicsLeft[r.Shard(p)] == nil {
-			topicsLeft[r.Shard(p)] = map[string]bool{}
+			topicsLeft[r.Shard(p)] = CommittedTopics{}
 		}
 		topicsLeft[r.Shard(p)][p.Topic] = true
 	}
@@ -261,7 +261,7 @@ func (r Rules) deletedTopics(live map[stream.Partition]Checkpoint, bounds map[st
 		}
 		// No worker may have run since the deletion. If the spec names other topics, it has left one out on purpose.
 		namesSameTopics := k.Settings.topicsHash() == r.Settings.topicsHash()
-		if namesSameTopics && k.Basis().Topics > len(topicsLeft[shard]) {
+		if namesSameTopics && topicsLeft[shard].HasLostOne(k.Basis().Topics) {
 			raiseTime(deletedBefore, shard, Origin{}.latestClock(bounds[p]))
 		}
 	}

@@ -50,16 +50,13 @@ func (s *shard) checkTopics(now int64) {
 	if s.basis.counted {
 		return
 	}
-	topics := 0
-	lastCounted := ""
-	for _, p := range s.partitions { // They are sorted by topic.
-		hasCommit := p.lastCommit.offset != stream.None
-		if hasCommit && p.ID.Topic != lastCounted {
-			topics++
-			lastCounted = p.ID.Topic
+	topics := checkpoint.CommittedTopics{}
+	for _, p := range s.partitions {
+		if p.lastCommit.offset != stream.None {
+			topics[p.ID.Topic] = true
 		}
 	}
-	if topics < s.basis.topics {
+	if topics.HasLostOne(s.basis.topics) {
 		// The time is later already if open windows continue with the rows of an old spec or table.
 		s.basis.since = max(s.basis.since, s.committedThrough)
 		// If the spec still names the topic, it was deleted, and may have had records until now.
@@ -72,7 +69,7 @@ func (s *shard) checkTopics(now int64) {
 			p.commitAgain() // Its checkpoint has to store the new basis, even if its offset stays the same.
 		}
 	}
-	s.basis.topics = topics
+	s.basis.topics = len(topics)
 	s.basis.counted = true
 	for _, p := range s.partitions {
 		p.warnings.hasOtherTopics = false
