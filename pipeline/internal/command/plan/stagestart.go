@@ -41,17 +41,11 @@ func (s *stageStarts) visit(v *version) {
 	}
 	s.done[v] = true
 	for _, standing := range v.standings {
-		begins := s.begins(standing)
-		if origin.CompleteFrom != nil {
-			begins = min(begins, *origin.CompleteFrom)
-		}
-		if begins == stream.None {
-			continue
-		}
+		inputBegins := s.begins(standing)
 		for i, size := range v.Sizes() {
 			sink := size.Sink(standing.Topic)
-			through := planner.Open(size).EndOfLastStartedBefore(begins)
-			if through <= s.skippedIn(v, i, sink) {
+			begins, through := stages.SkipAtFirstStart(planner.Open(size).Windows, inputBegins, origin.CompleteFrom)
+			if through == stream.None || through <= s.skippedIn(v, i, sink) {
 				continue
 			}
 			s.skipped[sink] = through

@@ -82,17 +82,10 @@ func (s *shard) mustAwaitFirstStage() bool {
 func (size *Size) skipBeforeFirstStages(s *shard) {
 	for _, p := range s.partitions {
 		history := p.marks.History()
-		if history == nil || history.Begins == stream.None {
+		if history == nil {
 			continue
 		}
-		begins := history.Begins
-		if p.input.completeFrom != nil {
-			begins = min(begins, *p.input.completeFrom)
-		}
-		if begins == stream.None { // --complete-from earliest
-			continue
-		}
-		through := s.plan.EndOfLastStartedBefore(begins)
+		begins, through := stages.SkipAtFirstStart(s.plan.Windows, history.Begins, p.input.completeFrom)
 		if through <= s.committedThrough {
 			continue
 		}

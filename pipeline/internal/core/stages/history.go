@@ -100,6 +100,19 @@ func ResultsAfter(size planner.Opened, windowEnd int64) int64 {
 	return warned.Earlier(windowEnd, (size.Size-size.Advance)/2)
 }
 
+// SkipAtFirstStart returns the time from which on a new second stage takes its input to be complete, and the end of the
+// last window that it therefore skips. Both are None if it skips nothing. begins is a History.Begins, and completeFrom is
+// the time of --complete-from, or nil.
+func SkipAtFirstStart(w stream.Windows, begins int64, completeFrom *int64) (from, through int64) {
+	if completeFrom != nil {
+		begins = min(begins, *completeFrom)
+	}
+	if begins == stream.None {
+		return stream.None, stream.None
+	}
+	return begins, w.EndOfLastStartedBefore(begins)
+}
+
 // KnowsBeginning reports whether a history, which may be nil, says where the results begin to be complete.
 func (h *History) KnowsBeginning() bool { return h != nil && !h.Continued }
 
