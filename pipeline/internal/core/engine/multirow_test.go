@@ -238,7 +238,7 @@ func (l *ledger) audit(tumbling bool) string {
 			passing++
 		}
 	}
-	bad := int64(len(slices.DeleteFunc(slices.Clone(l.letters), IsLate)))
+	bad := int64(len(slices.DeleteFunc(slices.Clone(l.letters), func(d stream.DeadLetter) bool { return d.Late })))
 	switch n := int64(len(l.log)); {
 	case records.Sum() != n || l.counts.Offsets() != n:
 		return "records do not add up"
