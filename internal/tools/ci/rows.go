@@ -2,6 +2,8 @@
 
 package main
 
+import "strconv"
+
 // This file has the commands that the rows of table.go share, and the functions that make whole rows.
 
 // These are the packages for the race detector. The core has no goroutines, so there it would only repeat test-long.
@@ -35,6 +37,15 @@ const chain = `go test -count=1 -v -timeout "$TIMEOUT" ./pipeline/internal/verif
 
 const expressions = `.ci/harness/need python3:python3
 			go test -count=1 -v -tags sqlite -timeout "$TIMEOUT" ./pipeline/internal/verify/sqlcheck`
+
+// onPostgres returns a command that runs Go tests on a PostgreSQL of their own. Its port is counted from the first port
+// of the checks.
+func onPostgres(port int, tests string) string {
+	return `export AGGRUN_POSTGRES_DIR=$WORK/postgres AGGRUN_POSTGRES_PORT=$((${AGGRUN_CHECKS_PORT:-29100} + ` + strconv.Itoa(port) + `))
+			trap '.ci/harness/postgres down' EXIT
+			.ci/harness/postgres up
+			AGGRUN_TEST_POSTGRES=postgres://aggrun@127.0.0.1:$AGGRUN_POSTGRES_PORT/aggrun go test -count=1 -tags postgres ` + tests
+}
 
 // sameSizes is for a check that is cheap enough to run in full at every commit.
 func sameSizes(c check, command string) check {

@@ -151,10 +151,9 @@ var onKafka = []check{
 		full:  `set -f; python .ci/integrations/export/judge.py ${CHECKS:-}`,
 	},
 	sameSizes(check{name: "export-privileges", doc: "on a real PostgreSQL, the statements that `aggrun plan` recommends are all that an export needs", pace: waiting},
-		`export AGGRUN_POSTGRES_DIR=$WORK/postgres AGGRUN_POSTGRES_PORT=$((${AGGRUN_CHECKS_PORT:-29100} + 390))
-			trap '.ci/harness/postgres down' EXIT
-			.ci/harness/postgres up
-			AGGRUN_TEST_POSTGRES=postgres://aggrun@127.0.0.1:$AGGRUN_POSTGRES_PORT/aggrun go test -count=1 -tags postgres -run TestSurvey ./pipeline/internal/export/postgres`),
+		onPostgres(390, `-run TestSurvey ./pipeline/internal/export/postgres`)),
+	sameSizes(check{name: "export-released", doc: "on a real PostgreSQL, the tables that releases have exported continue from their offsets", pace: computing},
+		onPostgres(391, `-run TestReleasedExport ./cmd/aggrun`)),
 	{
 		name: "export-speed", doc: "the export of a million results against plain upserts, its memory, and the delay of live results and early alerts; needs Linux", pace: alone, kafka: oneBroker, needs: forPython, byChance: true,
 		full:     `go build -o "$WORK/" ./internal/tools/upserts; export UPSERTS=$WORK/upserts; set -f; python .ci/integrations/export/speed.py ${CHECKS:-}`,
@@ -266,7 +265,7 @@ var onKafka = []check{
 var ofCode = []check{
 	sameSizes(check{name: "vet", doc: "go vet with every build tag, and gofmt changes nothing", pace: computing},
 		`go vet ./...
-			go vet -tags secure,failpoints ./cmd/aggrun
+			go vet -tags secure,failpoints,postgres ./cmd/aggrun
 			go vet -tags postgres ./pipeline/internal/export/postgres
 			go vet -tags purego `+withAssembly+`
 			go vet -tags sqlite ./pipeline/internal/verify/sqlcheck
