@@ -69,7 +69,8 @@ func (c conflicts) noteRecord(j *Job, r *kgo.Record, windows *windowRange) {
 		window := shardWindow{resultOrigin{sink: r.Topic, shard: existing.Shard}, id.closesMillis}
 		c.groups[window] = append(c.groups[window], id)
 	case !isWindowOfPlan && overlapsRange:
-		c.otherSizes.add(existing, periodOf(existing))
+		// The last record of a session is at its end, and the gap after it has none.
+		c.otherSizes.add(existing, engine.Gap{From: existing.Start, To: min(existing.End+1, end)})
 	}
 }
 

@@ -35,10 +35,16 @@ func TestWindowsConflictWithAnEarlierSession(t *testing.T) {
 	}}
 	c := newConflicts()
 	c.noteRecord(j, session, &windowRange{endTime: 600e9})
-	for start, want := range map[int64]bool{0: false, 60e9: true, 420e9: false} {
+	for start, want := range map[int64]bool{0: false, 60e9: true, 120e9: false, 360e9: false, 420e9: false} {
 		window := []stream.Result{{Sink: "out", Start: start, End: start + 60e9}}
 		if got := c.hasConflict(j, window, nil); got != want {
 			t.Errorf("the minute from %ds has a conflict: %t, want %t", start/1e9, got, want)
 		}
+	}
+
+	session.Value = []byte(`{"time":120,"window_size":0,"count":1}`)
+	c.noteRecord(j, session, &windowRange{startTime: 120e9, endTime: 600e9})
+	if !c.hasConflict(j, []stream.Result{{Sink: "out", Start: 120e9, End: 180e9}}, nil) {
+		t.Error("a minute that begins with the only record of a session has no conflict")
 	}
 }
