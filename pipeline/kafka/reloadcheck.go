@@ -98,10 +98,10 @@ func (f *fleet) check(ctx context.Context, c changes) error {
 	var errs []error
 	for i, plan := range c.fresh {
 		err := withUpstream(f.refusal(ctx, plan, &reports[i]), plan, c.fresh)
-		if sinks := reports[i].Create; err == nil && len(sinks) > 0 { // all have the same settings
-			failure := preflight.ValidateNewSink(ctx, next.Cluster(), plan.SizeOf(sinks[0]).Spec, sinks[0])
+		if err == nil {
+			sink, failure := preflight.ValidateNewSinks(ctx, next.Cluster(), plan, reports[i].Create)
 			if retry.Invalid.Has(failure) || retry.Denied.Has(failure) { // A temporary error does not stop a reload.
-				err = cluster.Denied(failure, "create topic "+sinks[0])
+				err = cluster.Denied(failure, "create topic "+sink)
 			}
 		}
 		errs = append(errs, named(plan, err))

@@ -35,17 +35,20 @@ func (w *world) requireSetting(prefix, setting string) {
 
 const dailySums = "pipelines: {p: {source: {topics: sales, format: json}, window: 1d, rollups: 2d, operations: sum, sink: out}}"
 
+// topicPolicies are arguments for requireSetting, each with whether a worker then fails to create the topics of dailySums.
+var topicPolicies = map[string]struct {
+	prefix, required string
+	isRefused        bool
+}{
+	"sinks need a timestamp type":      {"out", cluster.TimestampType, false},
+	"all topics need a timestamp type": {"", cluster.TimestampType, false},
+	"sinks need a retention":           {"out", cluster.RetentionMS, false},
+	"sinks need another setting":       {"out", "min.insync.replicas", true},
+	"only the rollup needs it":         {"out-2d", "min.insync.replicas", true},
+}
+
 func TestPlanAndWorkerAgreeOnNewTopics(t *testing.T) {
-	for name, c := range map[string]struct {
-		prefix, required string
-		isRefused        bool
-	}{
-		"sinks need a timestamp type":      {"out", cluster.TimestampType, false},
-		"all topics need a timestamp type": {"", cluster.TimestampType, false},
-		"sinks need a retention":           {"out", cluster.RetentionMS, false},
-		"sinks need another setting":       {"out", "min.insync.replicas", true},
-		"only the rollup needs it":         {"out-2d", "min.insync.replicas", true},
-	} {
+	for name, c := range topicPolicies {
 		t.Run(name, virtually(func(t *testing.T) {
 			w := newWorld(t, 1, nil)
 			w.create("sales", map[string]string{cluster.RetentionMS: daysMS(2)})
@@ -62,10 +65,10 @@ func TestPlanAndWorkerAgreeOnNewTopics(t *testing.T) {
 }
 
 func TestReloadAndWorkerAgreeOnNewSinks(t *testing.T) {
-	for required, isRefused := range map[string]bool{cluster.RetentionMS: false, "min.insync.replicas": true} {
-		t.Run(required, virtually(func(t *testing.T) {
+	for name, policy := range topicPolicies {
+		t.Run(name, virtually(func(t *testing.T) {
 			w := newWorld(t, 1, map[string]int32{"sales": 1})
-			w.requireSetting("out", required)
+			w.requireSetting(policy.prefix, policy.required)
 			first := testkit.Parsed(t, "pipelines: {first: {source: {topics: sales, format: json}, window: 1m, operations: sum}}")
 			reloads := make(chan Reload)
 			worker := w.launch(func(c *Config) {
@@ -77,7 +80,7 @@ func TestReloadAndWorkerAgreeOnNewSinks(t *testing.T) {
 
 			outcome := make(chan error, 1)
 			reloads <- Reload{Plans: []*planner.Plan{first, testkit.Parsed(t, dailySums)}, Done: func(err error) { outcome <- err }}
-			if err := <-outcome; (err != nil) != isRefused {
+			if err := <-outcome; (err != nil) != policy.isRefused {
 				t.Errorf("the reload ends with %v", err)
 			}
 		}))

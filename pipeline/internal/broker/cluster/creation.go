@@ -73,10 +73,11 @@ func (c *Client) Create(ctx context.Context, names []string, like kmsg.CreateTop
 func (c *Client) createKeepingTimes(
 	ctx context.Context, names []string, like kmsg.CreateTopicsRequestTopic, validateOnly bool,
 ) (map[string]Settings, error) {
-	keeping := like
-	if !slices.ContainsFunc(like.Configs, func(c kmsg.CreateTopicsRequestTopicConfig) bool { return c.Name == TimestampType }) {
-		keeping.Configs = append(slices.Clip(like.Configs), kmsg.CreateTopicsRequestTopicConfig{Name: TimestampType, Value: new(CreateTime)})
+	if slices.ContainsFunc(like.Configs, func(c kmsg.CreateTopicsRequestTopicConfig) bool { return c.Name == TimestampType }) {
+		return c.create(ctx, names, like, validateOnly)
 	}
+	keeping := like
+	keeping.Configs = append(slices.Clip(like.Configs), kmsg.CreateTopicsRequestTopicConfig{Name: TimestampType, Value: new(CreateTime)})
 	answers, err := c.create(ctx, names, keeping, validateOnly)
 	refused := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !RefusesSetting(answers[name].Err) })
 	retried, retryErr := c.create(ctx, refused, like, validateOnly)

@@ -69,21 +69,16 @@ func (w *online) checkNewSinks(ctx context.Context, versions []*version) {
 	}
 }
 
-// refusedSinks returns an error if the brokers refuse new sinks with all the settings that a worker would try. The sinks
-// of a window size have the same settings, so it asks only about one of each size.
+// refusedSinks returns an error if the brokers refuse new sinks with all the settings that a worker would try.
 func (w *online) refusedSinks(ctx context.Context, v *version) []finding.Finding {
-	for _, size := range v.sizes() {
-		missing := slices.DeleteFunc(size.sinks(), w.listed.Has)
-		if len(missing) == 0 {
-			continue
-		}
-		if err := preflight.ValidateNewSink(ctx, w.Cluster(), size.Spec, missing[0]); cluster.RefusesSetting(err) {
-			f := finding.New(finding.SinkInvalid, "The cluster does not allow topic %s to be created: %s Change the "+
-				"sink's config, partitions or replication to what it allows.", missing[0], words.Stop(err.Error()))
-			return []finding.Finding{f.At(v.Spec, "sink")}
-		}
+	missing := slices.DeleteFunc(v.allSinksOf(v.topics), w.listed.Has)
+	name, err := preflight.ValidateNewSinks(ctx, w.Cluster(), v.Plan, missing)
+	if !cluster.RefusesSetting(err) {
+		return nil
 	}
-	return nil
+	f := finding.New(finding.SinkInvalid, "The cluster does not allow topic %s to be created: %s Change the "+
+		"sink's config, partitions or replication to what it allows.", name, words.Stop(err.Error()))
+	return []finding.Finding{f.At(v.Spec, "sink")}
 }
 
 // settingNames returns the settings that topics can have. Brokers list them all for any topic.

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/spec"
 	"github.com/twmb/franz-go/pkg/kerr"
 )
@@ -53,9 +54,24 @@ func defaultSettings(ctx context.Context, brokers Cluster, sink spec.Sink, names
 	return nil, failure
 }
 
-// ValidateNewSink returns the error with which a worker would fail to create a sink, which may be a temporary one. p is
-// the spec of the sink's window size.
-func ValidateNewSink(ctx context.Context, brokers Cluster, p spec.Pipeline, name string) error {
+// ValidateNewSinks returns one of some missing sinks that a worker would fail to create, and the error, which may be a
+// temporary one. The sinks of a window size have the same settings, so it asks only about one of each size.
+func ValidateNewSinks(ctx context.Context, brokers Cluster, plan *planner.Plan, missing []string) (string, error) {
+	asked := map[*planner.Plan]bool{}
+	for _, name := range missing {
+		size := plan.SizeOf(name)
+		if asked[size] {
+			continue
+		}
+		asked[size] = true
+		if err := validateNewSink(ctx, brokers, size.Spec, name); err != nil {
+			return name, err
+		}
+	}
+	return "", nil
+}
+
+func validateNewSink(ctx context.Context, brokers Cluster, p spec.Pipeline, name string) error {
 	configs, err := SinkConfigsToTry(ctx, brokers, p, []string{name})
 	for _, config := range configs {
 		settings, requestErr := brokers.ValidateCreation(ctx, name, cluster.NewTopic(p.Sink.Partitions, p.Sink.Replication, config))
