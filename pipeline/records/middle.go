@@ -32,14 +32,16 @@ func SinkTimeOf(r *kgo.Record) spec.SinkTime {
 }
 
 // Middle returns the middle of the window of a result that begins with h, in seconds.
-func (h ResultHead) Middle(r *kgo.Record) float64 {
+func (h ResultHead) Middle(r *kgo.Record) float64 { return h.Time + h.toMiddle(r) }
+
+func (h ResultHead) toMiddle(r *kgo.Record) float64 {
 	switch SinkTimeOf(r) {
 	case spec.SinkTimeStart:
-		return h.Time + h.WindowSize/2
+		return h.WindowSize / 2
 	case spec.SinkTimeEnd:
-		return h.Time - h.WindowSize/2
+		return -h.WindowSize / 2
 	}
-	return h.Time
+	return 0
 }
 
 // lineWithMiddle returns the value of a record whose rows have their own time. If it is a result in line protocol that

@@ -61,10 +61,10 @@ func runOf(r *kgo.Record) (run stream.ResultRun, isResult bool) {
 	run.Warnings = stream.ParseWarnings(string(headerOf(r, HeaderWarnings)))
 	run.Rewrite = RewriteOf(r)
 	head := HeadOf(r)
-	window := stream.RecordedWindow{Middle: head.Middle(r), Size: head.WindowSize, Closes: closes}
-	isInRange := window.Size >= 0 && math.Abs(window.Middle)+window.Size/2 < furthest/1e3
+	window := stream.RecordedWindow{Time: head.Time, Size: head.WindowSize, ToMiddle: head.toMiddle(r), Closes: closes}
+	isInRange := window.Size >= 0 && math.Abs(head.Middle(r))+window.Size/2 < furthest/1e3
 	if head == (ResultHead{}) || !isInRange { // The timestamp stands in for fields that cannot be read.
-		window = stream.RecordedWindow{Middle: format.Seconds(run.Timestamp), Closes: closes}
+		window = stream.RecordedWindow{Time: format.Seconds(run.Timestamp), Closes: closes}
 	}
 	run.Start, run.End = window.Bounds()
 	run.IsSession = window.IsSession()

@@ -43,7 +43,7 @@ func Closes(r *kgo.Record, middle, size float64) int64 {
 // RecordedWindowOf returns what a result or a tombstone says about its window.
 func RecordedWindowOf(r *kgo.Record) stream.RecordedWindow {
 	middle, size := WindowOf(r)
-	return stream.RecordedWindow{Middle: middle, Size: size, Closes: Closes(r, middle, size)}
+	return stream.RecordedWindow{Time: middle, Size: size, Closes: Closes(r, middle, size)}
 }
 
 // BoundsOf returns the start and the end of a result's window as its tombstone and its exported row have them, in ns.

@@ -23,13 +23,14 @@ func IDOf(r *Result) ResultID {
 
 // RecordedWindow is what the record of a result says about its window.
 type RecordedWindow struct {
-	Middle, Size float64 // from the record's fields, in seconds
-	Closes       int64   // from its header, in ns since the epoch, but cut to whole milliseconds
+	Time, Size float64 // the record's fields, in seconds
+	ToMiddle   float64 // from Time to the middle, in seconds; it is kept apart so that each bound is rounded only once
+	Closes     int64   // from its header, in ns since the epoch, but cut to whole milliseconds
 }
 
 // Bounds returns the start and the end of the window, in ns. The fields are precise only to a microsecond.
 func (w RecordedWindow) Bounds() (start, end int64) {
-	return wholeMicros(w.Middle-w.Size/2) * 1e3, wholeMicros(w.Middle+w.Size/2) * 1e3
+	return wholeMicros(w.Time+(w.ToMiddle-w.Size/2)) * 1e3, wholeMicros(w.Time+(w.ToMiddle+w.Size/2)) * 1e3
 }
 
 // StoredBounds returns the bounds that exported rows and tombstones have, which must not change. They have the length
@@ -45,7 +46,7 @@ func (w RecordedWindow) StoredBounds() (start, end int64) {
 // IsSession reports whether the window closes after it has ended, as only a session does.
 func (w RecordedWindow) IsSession() bool {
 	const rounding = 1e-4 // s, of the doubles
-	return float64(w.Closes)/1e9 > w.Middle+w.Size/2+rounding
+	return float64(w.Closes)/1e9 > w.Time+w.ToMiddle+w.Size/2+rounding
 }
 
 func wholeMicros(seconds float64) int64 { return int64(math.Round(seconds * 1e6)) }
