@@ -63,6 +63,7 @@ func (c *Call) Infer(scope Scope, want Type) (*Checked, error) {
 
 // aggregate replaces a call by a read of its result.
 func (b *builder) aggregate(f functions.Function, args []ast.Node, at int) *node {
+	b.callsCounter = b.callsCounter || f.Kind == functions.Counter || f.Kind == functions.Gauge
 	switch b.place {
 	case inRecord:
 		return b.fail(at, "%s is an aggregate over all records of a window, but this expression is computed for each "+

@@ -25,7 +25,7 @@ func Parse(src string) (*Tree, error) { return Parser{}.Parse(src) }
 
 // ParseAggregates reads an expression over aggregates. Each call is replaced by a
 // read of its result. Equal calls are one Call. The calls are in the order of the
-// source. With an error, they are those that could be read.
+// source.
 func ParseAggregates(src string) (*Tree, []*Call, error) { return Parser{}.ParseAggregates(src) }
 
 // Parser reads expressions that are evaluated in a time zone.
@@ -65,8 +65,11 @@ func (p Parser) read(src string, where place) (*Tree, []*Call, error) {
 	if r.left < 0 {
 		r.errs = Errors{{Msg: tooMany}}
 	}
+	for _, e := range r.errs {
+		e.mistake.BesideCounter = r.callsCounter
+	}
 	if err := r.errs.err(); err != nil {
-		return nil, r.calls, err
+		return nil, nil, err
 	}
 	return b.tree, r.calls, nil
 }
@@ -128,12 +131,13 @@ func offsets(src string) []int {
 // reader is the state of reading one source.
 type reader struct {
 	Parser
-	src        string
-	offsets    []int
-	aggregates bool
-	left       int // nodes that may still be made
-	errs       Errors
-	calls      []*Call
+	src          string
+	offsets      []int
+	aggregates   bool
+	left         int // nodes that may still be made
+	errs         Errors
+	calls        []*Call
+	callsCounter bool // the source calls increase or its like, even if wrongly
 }
 
 func (r *reader) at(l file.Location) int { return r.offsets[min(l.From, len(r.offsets)-1)] }

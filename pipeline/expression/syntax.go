@@ -36,7 +36,6 @@ func syntaxError(src string, err error) *Error {
 	if t, ok := s.badNumber(); ok && strings.Contains(e.Message, "literal") {
 		return &Error{Offset: s.at(t), Msg: fmt.Sprintf("%s is not a valid 64-bit number. "+
 			"The maximum is 1.8e308, and numbers above 9.2e18 must be written with an exponent", t.Value)}
-
 	}
 	if strings.HasPrefix(e.Message, "expected name") {
 		return s.nameless(at)
@@ -58,7 +57,6 @@ func (s *scanned) lexical(e *file.Error) *Error {
 	case strings.HasPrefix(e.Message, "literal not terminated"):
 		return &Error{Offset: begin, Msg: fmt.Sprintf("this string is never closed; add a closing %c",
 			rune(s.src[min(begin, len(s.src)-1)]))}
-
 	case strings.HasPrefix(e.Message, "bad number"):
 		return &Error{Offset: begin, Msg: fmt.Sprintf("%s is neither a number nor a name; a name begins with a letter or _", word(s.src[begin:]))}
 	case strings.Contains(s.src, "replace_regex") && groupInSQL.MatchString(s.src[begin:]):
@@ -66,7 +64,6 @@ func (s *scanned) lexical(e *file.Error) *Error {
 	case strings.HasPrefix(e.Message, "invalid char escape"), strings.HasPrefix(e.Message, "unable to unescape"):
 		return &Error{Offset: at, Msg: "unknown escape sequence in a string; " +
 			"use \\\\, \\\", \\', \\n, \\t or \\u263a, or put the string between backticks, where \\ is a plain character"}
-
 	}
 	if at < len(s.src) {
 		return &Error{Offset: at, Msg: fmt.Sprintf("unexpected %c", []rune(s.src[at:])[0])}
@@ -92,13 +89,11 @@ func (s *scanned) unexpected(at int) *Error {
 	case i > 1 && t.Is(lexer.Operator, "*") && s.tokens[i-1].Is(lexer.Bracket, "(") && s.tokens[i-2].Is(lexer.Identifier):
 		return &Error{Offset: s.at(t), Msg: "* is not a field name; use `count()` for the number of records, " +
 			"or a function of a field, such as `count(value0)`"}
-
 	case t.Is(lexer.Bracket, ")", "]", "}") && !s.opened(i):
 		return &Error{Offset: s.at(t), Msg: fmt.Sprintf("this %s has no matching opening bracket", t.Value)}
 	case i > 0 && ends(s.tokens[i-1]) && starts(t):
 		return &Error{Offset: s.at(t), Msg: fmt.Sprintf("unexpected %s after %s; expected an operator between them",
 			s.shown(i), s.shown(i-1))}
-
 	case i == 0 || !ends(s.tokens[i-1]):
 		return &Error{Offset: s.at(t), Msg: fmt.Sprintf("unexpected %s; expected a value here", s.shown(i))}
 	}

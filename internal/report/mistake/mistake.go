@@ -15,6 +15,7 @@ const (
 
 // Mistake is the kind and the subject of an error.
 type Mistake struct {
-	Kind    Kind
-	Subject string
+	Kind          Kind
+	Subject       string
+	BesideCounter bool // the expression with the mistake also calls increase, rate or delta
 }

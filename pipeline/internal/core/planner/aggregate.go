@@ -104,7 +104,7 @@ func (p *Plan) compileAggregates(compilers []*sourceCompiler, o expression.Optio
 func (cc callCompiler) aggregate(text string, o expression.Options) (errs spec.Errors) {
 	tree, calls, err := cc.parser().ParseAggregates(text)
 	if err != nil {
-		return cc.advisePrices(calls, cc.inExpression(cc.at, err))
+		return cc.inExpression(cc.at, err)
 	}
 	if errs := cc.refuseListsInside(tree, calls); errs != nil {
 		return errs

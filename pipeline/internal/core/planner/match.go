@@ -37,7 +37,7 @@ func (p *Plan) sinkBy(template, topic string) string {
 }
 
 // Shard names what a partition moves between workers with: all partitions that feed its sink
-// topic, or under shard: partition itself alone.
+// topic, or under shard: partition itself alone. Transactional ids are made from this name, so it must not be reworded.
 func (p *Plan) Shard(id stream.Partition) string {
 	if p.Spec.Shard == spec.ShardPartition {
 		return fmt.Sprintf("topic %s, partition %d", id.Topic, id.ID)

@@ -6,7 +6,6 @@ import (
 
 	"github.com/aggrun/aggrun/internal/report/mistake"
 	"github.com/aggrun/aggrun/pipeline/expression"
-	"github.com/aggrun/aggrun/spec"
 )
 
 // This file finds the ways of charging a counter at dated prices that give a wrong bill. A meter reads 100, 101 and 104 at
@@ -20,18 +19,13 @@ import (
 const PriceAdvice = "To charge a counter at prices that change, compute its increase for each period in a first stage, " +
 	"and look up the price in a second stage, as examples/spot-prices does"
 
-// advisePrices replaces the usual advice for a name outside an aggregate, which is mean, if the name is a dated column
-// and the aggregate has a counter.
-func (p *Plan) advisePrices(calls []*expression.Call, errs spec.Errors) spec.Errors {
-	if !slices.ContainsFunc(calls, func(c *expression.Call) bool { return isDifference(c.Function.Kind) }) {
-		return errs
+// advisePrices returns the message of an error. It replaces the usual advice for a name outside an aggregate, which is
+// mean, if the name is a dated column and the aggregate has a counter.
+func (p *Plan) advisePrices(e *expression.Error) string {
+	if m := e.Mistake(); m.Kind == mistake.BareField && m.BesideCounter && p.isDatedColumn(m.Subject) {
+		return m.Subject + " is a column of a lookup table, and can have another value for each record. " + PriceAdvice
 	}
-	for i, e := range errs {
-		if m := e.Mistake(); m.Kind == mistake.BareField && p.isDatedColumn(m.Subject) {
-			errs[i].Msg = m.Subject + " is a column of a lookup table, and can have another value for each record. " + PriceAdvice
-		}
-	}
-	return errs
+	return e.Msg
 }
 
 func (p *Plan) isDatedColumn(name string) bool {

@@ -225,8 +225,7 @@ func (p *Plan) inExpression(at string, err error) (errs spec.Errors) {
 		return spec.Errors{p.Spec.Errorf(at, "%v", err)}
 	}
 	for _, e := range all {
-		m := e.Mistake()
-		errs = append(errs, p.Spec.ErrorAt(at, e.Offset, "%s", e.Msg).About(m.Kind, m.Subject))
+		errs = append(errs, p.Spec.ErrorAt(at, e.Offset, "%s", p.advisePrices(e)))
 	}
 	return errs
 }

@@ -28,9 +28,10 @@ func StopIn(p Partition, format string, args ...any) error {
 	return advice.Attach(&Stop{Msg: "topic " + p.Topic + ", " + detail, topic: p.Topic, detail: detail}, advice.In(args...))
 }
 
-// WithoutTopic returns the text of an error for a sentence that names the topic already.
+// WithoutTopic returns the text of an error for a sentence that names the topic already. If a wrapper has added to the
+// text of a Stop, all of it is kept.
 func WithoutTopic(err error, topic string) string {
-	if stop, ok := errors.AsType[*Stop](err); ok && stop.topic == topic {
+	if stop, ok := errors.AsType[*Stop](err); ok && stop.topic == topic && err.Error() == stop.Msg {
 		return stop.detail
 	}
 	return err.Error()

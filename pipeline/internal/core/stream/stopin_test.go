@@ -2,6 +2,7 @@ package stream
 
 import (
 	"errors"
+	"fmt"
 	"testing"
 )
 
@@ -15,6 +16,7 @@ func TestWithoutTopic(t *testing.T) {
 	stop := StopIn(Partition{Topic: "wind", ID: 3}, "offset %d is gone", 7)
 	f(stop, "wind", "partition 3: offset 7 is gone")
 	f(stop, "rain", "topic wind, partition 3: offset 7 is gone")
+	f(fmt.Errorf("%w. Skip it", stop), "wind", "topic wind, partition 3: offset 7 is gone. Skip it")
 	f(Stopf("the schema is unusable"), "wind", "the schema is unusable")
 	f(errors.New("the broker is down"), "wind", "the broker is down")
 }

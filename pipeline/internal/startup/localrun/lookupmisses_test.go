@@ -182,6 +182,7 @@ func TestWrongWaysToPriceACounter(t *testing.T) {
 		}
 	}
 	f("", computing("increase(kwh) * spot.price"), hourly, "spot.price is a column of a lookup table")
+	f("", computing("sum(increase(kwh)) * spot.price"), hourly, "spot.price is a column of a lookup table")
 	f("", computing("increase(kwh) * mean(spot.price)"), hourly, "ignores when the growth happened")
 	f("", computing("increase(kwh * spot.price)"), hourly, "the jump counts as growth")
 	f("", "group_by: spot.price, "+computing("increase(kwh)"), hourly, "the next period's row")
