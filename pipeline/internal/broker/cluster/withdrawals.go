@@ -41,7 +41,7 @@ func placedResultOf(r *kgo.Record) placedResult {
 	return placedResult{closesMillis: id.Closes, hash: maphash.Comparable(placedSeed, id)}
 }
 
-// Read calls read, which has to ask Stands about its records. If it has met a new tombstone, Read also calls readAgain.
+// Read calls read, which has to pass its records to Admit. If it has met a new tombstone, Read also calls readAgain.
 //
 // A tombstone comes after its result. So a reader that has met a new one may have used that result, and has to forget
 // what it has found and read the same offsets again. Few sinks have tombstones, which makes that cheaper than
@@ -54,8 +54,8 @@ func (w *Withdrawals) Read(read, readAgain func() error) error {
 	return readAgain()
 }
 
-// Stands reports whether a record is neither a withdrawal nor known to be withdrawn. It remembers the withdrawals.
-func (w *Withdrawals) Stands(r *kgo.Record) bool {
+// Admit reports whether a record is neither a withdrawal nor known to be withdrawn. It remembers the withdrawals.
+func (w *Withdrawals) Admit(r *kgo.Record) bool {
 	if w.Hides(r) {
 		return false
 	}
@@ -88,7 +88,7 @@ func (c *Client) readStanding(
 	all := maps.Clone(unread)
 	read := func() (err error) {
 		failed, err = c.Read(ctx, time.Until(deadline), unread, func(r *kgo.Record) {
-			if withdrawals.Stands(r) {
+			if withdrawals.Admit(r) {
 				use(r)
 			}
 		})

@@ -83,15 +83,17 @@ func (m *Misses) lackOf(column string) *Lack {
 type missList []*Misses
 
 func (list *missList) of(l *planner.Lookup) *Misses {
-	return findOrAdd(list, Misses{Lookup: l}, func(m *Misses) bool { return m.Lookup == l })
+	m := findOrAdd(list, func(m *Misses) bool { return m.Lookup == l })
+	m.Lookup = l
+	return m
 }
 
-// findOrAdd returns the wanted entry of a short list. If there is none, it appends a copy of blank.
-func findOrAdd[List ~[]*T, T any](list *List, blank T, isWanted func(*T) bool) *T {
+// findOrAdd returns the wanted entry of a short list. If there is none, it appends an empty one.
+func findOrAdd[List ~[]*T, T any](list *List, isWanted func(*T) bool) *T {
 	if i := slices.IndexFunc(*list, isWanted); i >= 0 {
 		return (*list)[i]
 	}
-	*list = append(*list, new(blank))
+	*list = append(*list, new(T))
 	return (*list)[len(*list)-1]
 }
 
@@ -113,16 +115,7 @@ type joinedBatch struct {
 	found   []int32   // the row of the table for each row of the batch, or join.None
 	passes  []float64 // 1 for each row that passes the filter and is no duplicate; nil if all do
 
-	timeLimit int64   // the largest event time that max_future accepts
-	entry     *Misses // the result of missesIn, or nil before the first miss
-}
-
-// missesIn returns the lookup's entry in a list. All rows of a reading go to the same list, so it is searched only once.
-func (j *joinedBatch) missesIn(list *missList) *Misses {
-	if j.entry == nil {
-		j.entry = list.of(j.lookup)
-	}
-	return j.entry
+	timeLimit int64 // the largest event time that max_future accepts
 }
 
 // counts reports whether a row that has passed the filter can be a miss. A row that a backfill has hidden cannot, because
@@ -150,10 +143,10 @@ func (s *shard) noteMisses(p *partition, b *stream.Batch, from, to int, timeLimi
 			continue
 		}
 		j.lookup = l
-		j.entry = nil
 		j.keys, j.found = j.deriver.Joined(l)
 		if l.ExpectsMatches && !s.isRollup {
-			matching := findOrAdd(&s.matchings, Matching{Lookup: l}, func(m *Matching) bool { return m.Lookup == l })
+			matching := findOrAdd(&s.matchings, func(m *Matching) bool { return m.Lookup == l })
+			matching.Lookup = l
 			matching.note(&j, from, to)
 		}
 		if !l.ExpectsMisses || firstReading && !s.isRollup {
@@ -175,7 +168,7 @@ func (s *shard) noteMissingRows(p *partition, j *joinedBatch, from, to int, firs
 			s.noteLack(p, j, row, "", firstReading)
 		}
 		if firstReading && !s.isRollup {
-			j.missesIn(&p.uncommitted.misses).Rows++
+			p.uncommitted.misses.of(j.lookup).Rows++
 		}
 	}
 }
@@ -191,7 +184,7 @@ func (s *shard) noteEmptyCells(p *partition, j *joinedBatch, from, to int, first
 			}
 		}
 		if isMiss && firstReading && !s.isRollup {
-			j.missesIn(&p.uncommitted.misses).Rows++
+			p.uncommitted.misses.of(j.lookup).Rows++
 		}
 	}
 }
@@ -201,11 +194,11 @@ func (s *shard) noteLack(p *partition, j *joinedBatch, row int, column string, f
 	s.warnOfMiss(p, j, row)
 	switch {
 	case !firstReading: // A rollup replays more than the first size does.
-		lack := j.missesIn(&s.replayedMisses).lackOf(column)
+		lack := s.replayedMisses.of(j.lookup).lackOf(column)
 		lack.Latest = max(lack.Latest, j.Times[row])
 		lack.replayed.add(j.keys[row], j.found[row])
 	case !s.isRollup:
-		lack := j.missesIn(&p.uncommitted.misses).lackOf(column)
+		lack := p.uncommitted.misses.of(j.lookup).lackOf(column)
 		lack.Latest = max(lack.Latest, j.Times[row])
 		lack.fresh.add(j.keys[row], j.found[row])
 		lack.Rows++

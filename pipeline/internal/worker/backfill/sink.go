@@ -151,7 +151,7 @@ func (j *Job) readSinksOnce(
 		if closes, isOurs := records.WindowEnd(r, j.Plan.Spec.Identity()); isOurs {
 			contents.history.note(j, resultOf(r, closes))
 		}
-		if !withdrawn.Stands(r) {
+		if !withdrawn.Admit(r) {
 			return nil
 		}
 		if avoidsConflicts {

@@ -125,7 +125,7 @@ func (v *versions) noteRecord(r *kgo.Record) error {
 	if !isOurs || !v.windowsByTopic[r.Topic].hasWindowEnd(windowEnd) {
 		return nil
 	}
-	if !v.withdrawn.Stands(r) {
+	if !v.withdrawn.Admit(r) {
 		return nil
 	}
 	id := v.id(r.Topic, string(r.Key), windowEnd)
