@@ -12,6 +12,7 @@
 //   - shape matches the accumulators in a snapshot with those of a changed spec.
 //   - assign decides which member of the consumer group gets which shards.
 //   - join finds the rows of lookup tables.
+//   - warned keeps the ranges of event time whose results carry a warning.
 //   - unique finds duplicate rows.
 //   - stages gives a pipeline that reads another one's results its watermark, from that pipeline's commits.
 //   - serieschecks watches counters and gauges for signs that a spec does not fit the devices that send them.
