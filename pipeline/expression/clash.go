@@ -21,7 +21,7 @@ func (c *inference) clash(by, n *node, t Type) string {
 		is = Boolean
 	}
 	also := advice(is, t) + c.keyAdvice(n, t)
-	if by != nil && by.op == opSubtract && c.isHeaderText(n) {
+	if by != nil && (by.op == opSubtract || by.op == opMinus) && c.isHeaderText(n) {
 		also += `. If the name of the header contains a dash, write it like $header["device-id"]`
 	}
 	return fmt.Sprintf("%s, but %s is %s%s", c.taker(by, t), c.shown(n), is, also)

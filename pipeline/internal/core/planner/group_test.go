@@ -51,6 +51,7 @@ func TestAdviceOnKeysAndHeaders(t *testing.T) {
 		`$header.device-id == "a"`:  dash,
 		`($header.gain ?? "0") > 1`: convert,
 		`x - $header.sent-at > 0`:   dash,
+		`-$header.sent-at > 0`:      dash,
 		`2 * $header.gain > 0`:      "",
 		`"$header.gain" > 1`:        "",
 		`"$key is a string" > 1`:    "",
