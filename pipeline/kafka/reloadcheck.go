@@ -99,8 +99,9 @@ func (f *fleet) check(ctx context.Context, c changes) error {
 	for i, plan := range c.fresh {
 		err := withUpstream(f.refusal(ctx, plan, &reports[i]), plan, c.fresh)
 		if err == nil {
-			sink, failure := preflight.ValidateNewSinks(ctx, next.Cluster(), plan, reports[i].Create)
-			if retry.Invalid.Has(failure) || retry.Denied.Has(failure) { // A temporary error does not stop a reload.
+			isLasting := func(err error) bool { return retry.Invalid.Has(err) || retry.Denied.Has(err) }
+			sink, failure := preflight.ValidateNewSinks(ctx, next.Cluster(), plan, reports[i].Create, isLasting)
+			if failure != nil {
 				err = cluster.Denied(failure, "create topic "+sink)
 			}
 		}

@@ -72,8 +72,8 @@ func (w *online) checkNewSinks(ctx context.Context, versions []*version) {
 // refusedSinks returns an error if the brokers refuse new sinks with all the settings that a worker would try.
 func (w *online) refusedSinks(ctx context.Context, v *version) []finding.Finding {
 	missing := slices.DeleteFunc(v.allSinksOf(v.topics), w.listed.Has)
-	name, err := preflight.ValidateNewSinks(ctx, w.Cluster(), v.Plan, missing)
-	if !cluster.RefusesSetting(err) {
+	name, err := preflight.ValidateNewSinks(ctx, w.Cluster(), v.Plan, missing, cluster.RefusesSetting)
+	if err == nil {
 		return nil
 	}
 	f := finding.New(finding.SinkInvalid, "The cluster does not allow topic %s to be created: %s Change the "+

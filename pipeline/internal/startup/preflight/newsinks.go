@@ -54,9 +54,11 @@ func defaultSettings(ctx context.Context, brokers Cluster, sink spec.Sink, names
 	return nil, failure
 }
 
-// ValidateNewSinks returns one of some missing sinks that a worker would fail to create, and the error, which may be a
-// temporary one. The sinks of a window size have the same settings, so it asks only about one of each size.
-func ValidateNewSinks(ctx context.Context, brokers Cluster, plan *planner.Plan, missing []string) (string, error) {
+// ValidateNewSinks returns one of some missing sinks that a worker would fail to create, with an error that isRefusal
+// accepts. The sinks of a window size have the same settings, so it asks only about one of each size.
+func ValidateNewSinks(
+	ctx context.Context, brokers Cluster, plan *planner.Plan, missing []string, isRefusal func(error) bool,
+) (string, error) {
 	asked := map[*planner.Plan]bool{}
 	for _, name := range missing {
 		size := plan.SizeOf(name)
@@ -64,7 +66,7 @@ func ValidateNewSinks(ctx context.Context, brokers Cluster, plan *planner.Plan, 
 			continue
 		}
 		asked[size] = true
-		if err := validateNewSink(ctx, brokers, size.Spec, name); err != nil {
+		if err := validateNewSink(ctx, brokers, size.Spec, name); isRefusal(err) {
 			return name, err
 		}
 	}
