@@ -44,14 +44,16 @@ func (e Errors) Unwrap() []error {
 	return all
 }
 
-// add notes a mistake and returns it. Only the first mistake at an offset is kept, because later
+// add notes a mistake. Only the first mistake at an offset is kept, because later
 // ones there follow from it.
-func (e *Errors) add(offset int, format string, args ...any) *Error {
-	added := &Error{Offset: offset, Msg: fmt.Sprintf(format, args...)}
-	if !slices.ContainsFunc(*e, func(o *Error) bool { return o.Offset == offset }) {
+func (e *Errors) add(offset int, format string, args ...any) {
+	e.addError(&Error{Offset: offset, Msg: fmt.Sprintf(format, args...)})
+}
+
+func (e *Errors) addError(added *Error) {
+	if !slices.ContainsFunc(*e, func(o *Error) bool { return o.Offset == added.Offset }) {
 		*e = append(*e, added)
 	}
-	return added
 }
 
 // err returns the mistakes in order, or nil if there are none.

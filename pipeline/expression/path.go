@@ -44,8 +44,7 @@ func (b *builder) field(n ast.Node) *node {
 	case !ok:
 		return b.add(opNumber, at)
 	case b.place == overAggregates:
-		e := b.errs.add(at, "%s", b.bare(path))
-		e.mistake = mistake.Mistake{Kind: mistake.BareField, Subject: path}
+		b.errs.addError(&Error{Offset: at, Msg: b.bare(path), mistake: mistake.Mistake{Kind: mistake.BareField, Subject: path}})
 		return b.add(opNumber, at)
 	case b.place == inParam && b.outer == "increase":
 		return b.fail(at, "%s is a field, but the second argument of increase is max_rate, which must be a constant. "+
