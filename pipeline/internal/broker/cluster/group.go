@@ -143,6 +143,12 @@ func (c *Client) DescribeGroup(ctx context.Context, group string) (kadm.Describe
 	return described[group], err
 }
 
+// HasMembers reports whether a consumer group has any members.
+func (c *Client) HasMembers(ctx context.Context, group string) (bool, error) {
+	g, err := c.DescribeGroup(ctx, group)
+	return len(g.Members) > 0, err
+}
+
 // Members returns the members of a group. ok is false while brokers do not show what the members have
 // sent, which they do only while the group is stable.
 func (c *Client) Members(ctx context.Context, group string) (members []kadm.DescribedGroupMember, ok bool) {

@@ -73,8 +73,8 @@ func (m *Membership) stuckFindings(ctx context.Context, stuck []stages.Standing)
 	for _, s := range stuck {
 		group := m.GroupOf(s.Writer)
 		if _, asked := isEmpty[group]; !asked {
-			described, err := m.Cluster.DescribeGroup(ctx, group)
-			isEmpty[group] = err == nil && len(described.Members) == 0
+			hasMembers, err := m.Cluster.HasMembers(ctx, group)
+			isEmpty[group] = err == nil && !hasMembers
 		}
 		if isEmpty[group] {
 			found = append(found, notRunningFinding(s, group))
