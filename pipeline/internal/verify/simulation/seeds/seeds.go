@@ -10,7 +10,7 @@
 //	AGGRUN_SEED=S         play only seed S, and print its trace
 //	AGGRUN_STORED=S       play only the schedule that is stored under seed S, and print its trace
 //	AGGRUN_STOP=1         stop at the first schedule that fails, and do not check which events were reached
-//	AGGRUN_TRACES=DIR     write DIR/TEST.txt, which has one line for each seed, with a hash of its trace
+//	AGGRUN_TRACES=DIR     write DIR/PACKAGE.TEST.txt, which has one line for each seed, with a hash of its trace
 //	AGGRUN_JUDGES_ONLY=1  do not check the invariants of workers and checkpoints (see package invariants)
 //
 // A trace has every commit with its results, dead letters, offsets and metadata. To show that a refactoring
@@ -200,7 +200,12 @@ func writeHashes(folder, test string, outcomes []outcome) error {
 	if err := os.MkdirAll(folder, 0o777); err != nil {
 		return err
 	}
-	return os.WriteFile(filepath.Join(folder, test+".txt"), lines, 0o666)
+	// A test runs in the folder of its package, and several packages have tests of the same name.
+	packageFolder, err := os.Getwd()
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(filepath.Join(folder, filepath.Base(packageFolder)+"."+test+".txt"), lines, 0o666)
 }
 
 // testedPackage returns the package of the running test, as one would type it in the module's root.

@@ -99,7 +99,7 @@ func TestFailuresEndTheRun(t *testing.T) {
 func TestTraces(t *testing.T) {
 	folder := filepath.Join(t.TempDir(), "new")
 	runWith(t, "TRACES="+folder)
-	got, err := os.ReadFile(filepath.Join(folder, "TestKind.txt"))
+	got, err := os.ReadFile(filepath.Join(folder, "seeds.TestKind.txt"))
 	even := sha256.Sum256([]byte("the rest is 0\n"))
 	odd := sha256.Sum256([]byte("the rest is 1\n"))
 	want := fmt.Sprintf("seed 50 %x\nseed 1 %x\nseed 0 %[1]x\nseed 2 %[1]x\n", even[:16], odd[:16])
