@@ -9,6 +9,7 @@ import (
 	"github.com/expr-lang/expr/ast"
 
 	"github.com/aggrun/aggrun/functions"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
 // Call is one call of an aggregate function, inside an expression over aggregates.
@@ -63,7 +64,7 @@ func (c *Call) Infer(scope Scope, want Type) (*Checked, error) {
 
 // aggregate replaces a call by a read of its result.
 func (b *builder) aggregate(f functions.Function, args []ast.Node, at int) *node {
-	b.callsCounter = b.callsCounter || f.Kind == functions.Counter || f.Kind == functions.Gauge
+	b.callsCounter = b.callsCounter || stream.IsDifference(f.Kind)
 	switch b.place {
 	case inRecord:
 		return b.fail(at, "%s is an aggregate over all records of a window, but this expression is computed for each "+

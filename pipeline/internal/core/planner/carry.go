@@ -62,7 +62,7 @@ func (p *Plan) compileCarry(compilers []*sourceCompiler) (errs spec.Errors) {
 	errs = p.checkBaseline()
 	p.parts.Carries, p.parts.FollowsInside = byClock && (follows || p.Spec.Window.Empty), !byClock && follows
 	p.parts.MaxGap = maxGapOf(p.Spec, p.parts.Windows, defaultMaxGap)
-	if p.parts.DifferenceGap = p.parts.MaxGap; Open(p).has(isDifference) {
+	if p.parts.DifferenceGap = p.parts.MaxGap; Open(p).has(stream.IsDifference) {
 		p.parts.DifferenceGap = maxGapOf(p.Spec, p.parts.Windows, defaultDifferenceGap)
 	}
 	if len(p.Spec.Series) > 0 && !follows {
@@ -119,8 +119,6 @@ func (p Opened) reachOfSample() int64 {
 	hold := min(functions.LongestHold(float64(p.MaxSpan())), math.MaxInt64/2)
 	return stream.Plus(p.DifferenceGap, min(int64(hold), p.DifferenceGap))
 }
-
-func isDifference(k functions.Kind) bool { return k == functions.Counter || k == functions.Gauge }
 
 // has reports whether a function of the spec reads some kinds of accumulator.
 func (p Opened) has(wanted func(functions.Kind) bool) bool { return len(p.functionsOf(wanted)) > 0 }

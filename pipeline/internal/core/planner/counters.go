@@ -121,11 +121,11 @@ func (p Opened) Marks(input, slot int) (condition, starts int) {
 }
 
 // TakesDifferences reports whether results can depend on samples from long before their windows.
-func (p Opened) TakesDifferences() bool { return p.Carries && p.has(isDifference) }
+func (p Opened) TakesDifferences() bool { return p.Carries && p.has(stream.IsDifference) }
 
 // DifferencesOf reports whether the differences of an input's samples count, and whether it is a counter.
 func (p Opened) DifferencesOf(input int) (count, counter bool) {
 	kinds := p.KindsOf(input)
 	presence := slices.ContainsFunc(p.Calls, func(c call) bool { return c.presence && c.Input == input })
-	return !presence && slices.ContainsFunc(kinds, isDifference), slices.ContainsFunc(kinds, isCounter)
+	return !presence && slices.ContainsFunc(kinds, stream.IsDifference), slices.ContainsFunc(kinds, isCounter)
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/report/advice"
 	"github.com/aggrun/aggrun/internal/report/words"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -130,7 +131,7 @@ func (s *Source) fieldsBeyond(known []string, name string, seen map[string]bool)
 // feedsCounter reports whether differences are taken of a value that depends on a lookup.
 func (d *sourceCompiler) feedsCounter(l *Lookup) bool {
 	for i, in := range d.plan.parts.Inputs {
-		if slices.ContainsFunc(in.Kinds, isDifference) && d.inputDependsOn(i, l) {
+		if slices.ContainsFunc(in.Kinds, stream.IsDifference) && d.inputDependsOn(i, l) {
 			return true
 		}
 	}

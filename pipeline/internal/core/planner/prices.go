@@ -6,6 +6,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/report/mistake"
 	"github.com/aggrun/aggrun/pipeline/expression"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
 // This file finds the ways of charging a counter at dated prices that give a wrong bill. A meter reads 100, 101 and 104 at
@@ -100,7 +101,7 @@ func (d *sourceCompiler) combinesWithCounter(l *Lookup) bool {
 		var hasCounter, hasTable bool
 		for _, call := range a.calls {
 			if input := parts.Calls[call].Input; input >= 0 {
-				hasCounter = hasCounter || slices.ContainsFunc(parts.Inputs[input].Kinds, isDifference)
+				hasCounter = hasCounter || slices.ContainsFunc(parts.Inputs[input].Kinds, stream.IsDifference)
 				hasTable = hasTable || d.inputDependsOn(input, l)
 			}
 		}

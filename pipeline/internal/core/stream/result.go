@@ -134,3 +134,6 @@ type Aggregate struct {
 	// List says that its value is a list. Strings and Numbers are then about the items.
 	List bool
 }
+
+// IsDifference reports whether a kind of accumulator computes its results from the differences between samples.
+func IsDifference(k functions.Kind) bool { return k == functions.Counter || k == functions.Gauge }
