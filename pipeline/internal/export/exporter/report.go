@@ -2,19 +2,15 @@ package exporter
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/aggrun/aggrun/internal/report/finding"
-	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/export/feed"
-	"github.com/aggrun/aggrun/pipeline/internal/export/postgres"
 	"github.com/aggrun/aggrun/pipeline/internal/export/table"
 	"github.com/aggrun/aggrun/pipeline/status"
 	"github.com/aggrun/aggrun/spec"
@@ -82,28 +78,6 @@ func (e *Exporter) publishAll() {
 // subject names the table for a message.
 func (j *job) subject() string {
 	return "table " + j.target.Name.String() + " in database " + j.Plan.Spec.Export.To
-}
-
-// blockage returns the problem of a feed that fails with err.
-func (j *job) blockage(err error) finding.Finding {
-	otherwise := "Results still arrive in Kafka, and the export continues by itself once the cause is gone."
-	_, isOfSecret := errors.AsType[unusableSecret](err)
-	switch {
-	case j.untilEnd:
-		otherwise = "The next run continues the export."
-	case isOfSecret && j.Plan.Spec.Export.Database.Postgres.Env != "":
-		otherwise = "Set the variable, and restart the worker. Results still arrive in Kafka, and are exported then."
-	}
-	failure, isOfDatabase := errors.AsType[*postgres.Error](err)
-	if !isOfDatabase {
-		failure = &postgres.Error{Message: err.Error()}
-	}
-	f := finding.Problem(finding.ExportBlocked, "The results in %s cannot be written to %s: %s",
-		j.target.Sink, j.subject(), words.Stop(failure.Message)).On(j.target.Sink)
-	if failure.SQL != "" {
-		return f.Do("%s", failure.Action).Run(failure.SQL)
-	}
-	return f.Do("%s", strings.TrimSpace(failure.Action+" "+otherwise))
 }
 
 // Lacks implements feed.Observer.

@@ -14,6 +14,16 @@ func DeleteOffsets(name Name, sink string) string {
 	return fmt.Sprintf("DELETE FROM %s WHERE table_name = %s AND sink = %s;", name.Offsets().SQL(), Literal(name.Table), Literal(sink))
 }
 
+// Rewind returns the statement after which all that Kafka has of a sink is loaded into its table again, in place. Unlike
+// DeleteOffsets, it keeps what the offsets say about gaps, columns and former updates topics.
+func Rewind(name Name, sink string) string {
+	return fmt.Sprintf("UPDATE %s SET %s WHERE table_name = %s AND sink = %s;",
+		name.Offsets().SQL(), RewoundOffsets, Literal(name.Table), Literal(sink))
+}
+
+// RewoundOffsets are the assignments of a rewind. feed.Unread explains the values.
+const RewoundOffsets = "next_offset = -1, moved_offset = -1"
+
 // DeleteStalePartials returns the statement that deletes the partial results of a sink whose windows have ended.
 func DeleteStalePartials(name Name, sink string) string {
 	return fmt.Sprintf("DELETE FROM %s WHERE %s = %s AND %s = %s AND %s < now();",
