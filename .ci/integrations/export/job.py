@@ -54,13 +54,20 @@ def remaining(topic: str) -> list[Message]:
     return found
 
 
+def cut(topic: str, before: dict[int, int] | None = None) -> None:
+    """Deletes the start of each partition, as retention does. By default, no record remains."""
+    offsets = workers.ends(topic) if before is None else before
+    for deleted in ADMIN.delete_records([TopicPartition(topic, p, offset) for p, offset in offsets.items()]).values():
+        deleted.result()
+
+
 class Worker:
-    def __init__(self, job: "Job", instance: str) -> None:
+    def __init__(self, job: "Job", instance: str, program: str = AGGRUN) -> None:
         self.log = WORK / f"{job.name}-{instance}.log"
         self.url = f"http://127.0.0.1:{servers.free_port()}"
         flags = ["--instance", instance, "--session-timeout", "6s", "--listen", self.url.removeprefix("http://"), *job.worker_flags]
         with self.log.open("a") as log:
-            self.process = subprocess.Popen(job.command("run", *flags), stdout=log, stderr=log, env=job.environment(instance))
+            self.process = subprocess.Popen(job.command("run", *flags, program=program), stdout=log, stderr=log, env=job.environment(instance))
 
     def get(self, path: str) -> str:
         """Returns a page of the worker, or "" if the worker does not answer."""
@@ -131,8 +138,8 @@ class Job:
             "AGGRUN_SINK_REGISTRY": harness.SINK_REGISTRY,
         }
 
-    def command(self, verb: str, *flags: str) -> list[str]:
-        return [AGGRUN, *verb.split(), "-f", str(self.spec()), *flags]
+    def command(self, verb: str, *flags: str, program: str = AGGRUN) -> list[str]:
+        return [program, *verb.split(), "-f", str(self.spec()), *flags]
 
     def attempt(self, command: list[str]) -> subprocess.CompletedProcess[str]:
         """Runs a command of aggrun, which may fail but must neither panic nor print the password."""
@@ -154,8 +161,8 @@ class Job:
     def backfill(self, *flags: str) -> str:
         return self.call("backfill", "--from", "earliest", "--to", "latest", "--overwrite", *flags)
 
-    def start(self, instance: str = "worker0") -> Worker:
-        self.workers[instance] = Worker(self, instance)
+    def start(self, instance: str = "worker0", program: str = AGGRUN) -> Worker:
+        self.workers[instance] = Worker(self, instance, program)
         return self.workers[instance]
 
     def kill(self, instance: str = "worker0") -> None:

@@ -184,6 +184,23 @@ class Database:
         columns = f"SELECT attname, format_type(atttypid, atttypmod) FROM pg_attribute WHERE attrelid = $name${table}$name$::regclass AND attnum > 0"
         return {column["attname"]: column["format_type"] for column in self.select(columns + " AND NOT attisdropped")}
 
+    def dump(self, *flags: str) -> str:
+        """Returns the SQL that pg_dump writes with some flags."""
+        ran = subprocess.run([self.server.programs / "pg_dump", *self.server.login, *flags, self.name], capture_output=True, text=True)
+        expect(ran.returncode == 0, f"pg_dump {flags}: {ran.stderr}")
+        return ran.stdout
+
+    def load(self, dump: str, *flags: str) -> str:
+        """Loads a dump as people do: psql commits each statement by itself and continues after errors, which are returned."""
+        command = [str(self.server.programs / "psql"), *self.server.login, "-d", self.name, "-Xq", *flags, "-f", "-"]
+        ran = subprocess.run(command, input=dump, capture_output=True, text=True)
+        expect(ran.returncode == 0, f"psql: {ran.stderr}")
+        return ran.stderr
+
+    def recreate(self) -> None:
+        """Replaces the database by an empty one, which records no history until a dump brings the triggers back."""
+        self.server.sql("postgres", f"DROP DATABASE {quoted(self.name)} WITH (FORCE); CREATE DATABASE {quoted(self.name)} OWNER app")
+
     def disconnect(self) -> None:
         self.server.sql("postgres", f"SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = '{self.name}' AND usename <> 'judge'")
 
