@@ -13,7 +13,8 @@ var elementEscapes = strings.NewReplacer(`\`, `\\`, `"`, `\"`)
 
 // arrayLiteral converts a JSON array of single values, such as [1,"a b"], to PostgreSQL's form, {"1","a b"}. It returns
 // any other text as it is, so that the server reports that the value does not fit its column.
-func arrayLiteral(list []byte) []byte {
+// In an array of times, numbers are converted as timeLiteral does.
+func arrayLiteral(list []byte, isOfTimes bool) []byte {
 	decoder := json.NewDecoder(bytes.NewReader(list))
 	decoder.UseNumber()
 	var items []any
@@ -28,6 +29,9 @@ func arrayLiteral(list []byte) []byte {
 		if item == nil { // JSON has null in place of an infinite number.
 			literal = append(literal, "NULL"...)
 			continue
+		}
+		if number, isNumber := item.(json.Number); isNumber && isOfTimes {
+			item = timeLiteral(number.String())
 		}
 		literal = fmt.Appendf(literal, `"%s"`, elementEscapes.Replace(fmt.Sprint(item)))
 	}

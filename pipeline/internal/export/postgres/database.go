@@ -47,6 +47,9 @@ type Database struct {
 	pool    *pgxpool.Pool
 	secret  connect.Value     // the connection string
 	redacts *strings.Replacer // removes its parts from a message
+
+	reconnecting sync.Mutex
+	reconnected  time.Time // when the connections were last replaced
 }
 
 // Open returns the database of an export, without connecting yet. It reads the connection string each time, so that a
@@ -89,35 +92,27 @@ func (p *Pools) Close() {
 
 func newDatabase(secret connect.Value) (*Database, error) {
 	text := strings.TrimSpace(strings.TrimPrefix(secret.Reveal(), "\ufeff"))
-	config, err := pgxpool.ParseConfig(text)
+	config, err := parseConfig(text)
 	if err != nil {
-		return nil, explainParse(text, err)
+		return nil, err
 	}
-	conn := config.ConnConfig
-	if hasStrangeKeyword(conn) {
-		return nil, notConnectionString(text, "")
-	}
-	if isMisread(conn) {
-		return nil, errSpecialCharacters
-	}
-	if !strings.Contains(text, "pool_max_conns") {
-		config.MaxConns = Connections
-	}
-	if conn.ConnectTimeout == 0 {
-		conn.ConnectTimeout = connectLimit
-	}
-	if conn.RuntimeParams["application_name"] == "" {
-		conn.RuntimeParams["application_name"] = "aggrun"
-	}
-	conn.RuntimeParams["client_encoding"] = "UTF8"
-	// A named prepared statement would stay behind in a server connection that a pooler then gives to another client.
-	conn.DefaultQueryExecMode = pgx.QueryExecModeCacheDescribe
-
 	pool, err := pgxpool.NewWithConfig(context.Background(), config)
 	if err != nil {
 		return nil, errors.New("has settings for the pool that cannot be used")
 	}
-	return &Database{pool: pool, secret: secret, redacts: redactorOf(text, conn)}, nil
+	return &Database{pool: pool, secret: secret, redacts: redactorOf(text, config.ConnConfig)}, nil
+}
+
+// reconnect replaces all connections, without interrupting those that are in use. After a failover, they may lead to the
+// former primary, now a standby, although its name already leads to the new one. The pool would keep them for an hour.
+func (db *Database) reconnect() {
+	db.reconnecting.Lock()
+	defer db.reconnecting.Unlock()
+	// If the server stays read-only, hundreds of tables must not each log in again for every attempt.
+	if time.Since(db.reconnected) >= time.Second {
+		db.reconnected = time.Now()
+		db.pool.Reset()
+	}
 }
 
 // exec runs statements without parameters in one transaction.

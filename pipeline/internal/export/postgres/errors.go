@@ -5,11 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"net"
 	"os"
-	"regexp"
-	"slices"
 	"strings"
 
 	"github.com/aggrun/aggrun/internal/report/words"
@@ -25,6 +22,9 @@ type Error struct {
 	Message string
 	Action  string // what to do, in whole sentences; it may be empty
 	SQL     string // statements that Action refers to; it may be empty
+
+	// isNested says that the server has named a context, such as a trigger, so the failure may concern another table.
+	isNested bool
 }
 
 func (e *Error) Error() string { return e.Message }
@@ -34,58 +34,82 @@ func (e *Error) Temporary() bool {
 	const shuttingDown, rolledBack, lockNotAvailable = "57", "40", "55P03"
 	isUnanswered := e.Code == "" && e.SQL == ""
 	return isUnanswered || strings.HasPrefix(e.Code, shuttingDown) || strings.HasPrefix(e.Code, rolledBack) ||
-		e.Code == lockNotAvailable
+		e.Code == lockNotAvailable || e.Code == readOnly
 }
 
 // The SQLSTATEs, and the classes of them, that the code looks at.
 const (
 	classDataException = "22"
 	timedOut           = "HYT00" // as in ODBC; no server sends it
+	readOnly           = "25006"
 	duplicateTable     = "42P07"
 	undefinedColumn    = "42703"
 	undefinedTable     = "42P01"
 )
 
-const tooWide = "The results have too many fields for one row of PostgreSQL, which holds about 1,000 numbers. Divide the " +
-	"fields among several pipelines, each with a new sink and a table of its own."
-
-// actions says what to do about an SQLSTATE, or about its class.
-var actions = map[string]string{
-	"22":    "Give the column a type that can hold the value.",
-	"23":    "Remove or change the constraint, because the export does not skip the row.",
-	"25006": "Connect to the primary server, because this one is read-only.",
-	"28":    "Check the role and the password in the connection string, and the server's pg_hba.conf.",
-	"3D000": "Create the database, or correct its name in the connection string.",
-	"3F000": "Create the schema, or correct export.table.",
-	"42501": "Grant the privilege. The plan command lists all that are missing.",
-	"42P10": "Give the table a primary key or a unique index on (window_end, aggrun_id).",
-	"53":    "Free the resource on the server.",
-	"54000": tooWide,
-	"54011": tooWide,
-	"55P03": "End the transaction that holds a lock on the table, or wait for it. CREATE INDEX CONCURRENTLY takes no such lock.",
-}
-
 // explain returns an error of pgx as an *Error. It returns nil for nil, and the error of a cancelled context as it is.
+// The error of every statement passes through here, so this is also where a failover is noticed.
 func (db *Database) explain(err error) error {
 	if err == nil || errors.Is(err, context.Canceled) {
 		return err
 	}
-	if server, ok := errors.AsType[*pgconn.PgError](err); ok {
-		const mostDetail = 300 // characters; it may quote a whole row
-		message := server.Message
-		if server.Detail != "" {
-			message += fmt.Sprintf(" (%.*s)", mostDetail, strings.TrimSuffix(server.Detail, "."))
-		}
-		if _, isLogin := errors.AsType[*pgconn.ConnectError](err); isLogin {
-			message = "the server refuses the connection: " + db.redacts.Replace(message)
-		}
-		action, hasAction := actions[server.Code]
-		if !hasAction && len(server.Code) > 2 {
-			action = actions[server.Code[:2]]
-		}
-		return &Error{Code: server.Code, Message: words.Line(message), Action: action}
+	if failure := db.explainUnwanted(err); failure != nil {
+		return failure
 	}
+	server, isOfServer := errors.AsType[*pgconn.PgError](err)
+	if !isOfServer {
+		return db.explainUnanswered(err)
+	}
+	if server.Code == readOnly {
+		db.reconnect()
+	}
+	if lacksPartition(server) {
+		return explainPartition(server)
+	}
+	message := messageOf(server)
+	if _, isLogin := errors.AsType[*pgconn.ConnectError](err); isLogin {
+		message = "the server refuses the connection: " + db.redacts.Replace(message)
+	}
+	return &Error{Code: server.Code, Message: words.Line(message), Action: actionFor(server), isNested: server.Where != ""}
+}
 
+// messageOf returns the server's message with its detail and its hint.
+func messageOf(server *pgconn.PgError) string {
+	const most = 300 // characters; a detail may quote a whole row
+	message := server.Message
+	if server.Detail != "" {
+		message += fmt.Sprintf(" (%.*s)", most, strings.TrimSuffix(server.Detail, "."))
+	}
+	if server.Hint != "" {
+		message = fmt.Sprintf("%s The server's hint: %.*s", words.Stop(message), most, server.Hint)
+	}
+	return message
+}
+
+// explainUnwanted returns nil unless a server has been turned down because of target_session_attrs. The failure has no
+// code and is therefore temporary, since there is no primary in the middle of a failover.
+func (db *Database) explainUnwanted(err error) *Error {
+	var kind string
+	switch {
+	case errors.Is(err, pgconn.ErrStandbyConnection):
+		kind = "a standby"
+	case errors.Is(err, pgconn.ErrReadOnlyConnection):
+		kind = "read-only"
+	case errors.Is(err, pgconn.ErrPrimaryConnection) || errors.Is(err, pgconn.ErrReadWriteConnection):
+		kind = "a primary"
+	default:
+		return nil
+	}
+	message := "the server that answers is " + kind + ", which target_session_attrs rules out"
+	// pgx goes on to the other hosts, and with sslmode=prefer it also tries each one without TLS.
+	if server, ok := errors.AsType[*pgconn.PgError](err); ok {
+		message += ", and another attempt was refused: " + db.redacts.Replace(messageOf(server))
+	}
+	return &Error{Message: words.Line(message)}
+}
+
+// explainUnanswered is for a failure that comes without a message from the server.
+func (db *Database) explainUnanswered(err error) *Error {
 	const checkServer = "Check that the database is running, and that the connection string names its host and port."
 	_, isUnresolved := errors.AsType[*net.DNSError](err)
 	network, isNetwork := errors.AsType[*net.OpError](err)
@@ -101,6 +125,8 @@ func (db *Database) explain(err error) error {
 			Message: "the server has not answered within " + words.Duration(statementLimit),
 			Action:  "Check that the database is healthy, and that no other transaction holds a lock on the table.",
 		}
+	case isNetwork && network.Op == "remote error": // This is how crypto/tls reports an alert.
+		return &Error{Message: "the server refuses the connection: " + network.Err.Error()}
 	case isNetwork:
 		cause := network.Err
 		if call, ok := errors.AsType[*os.SyscallError](cause); ok {
@@ -115,11 +141,12 @@ func (db *Database) explain(err error) error {
 		if at := strings.LastIndex(text, "): "); at >= 0 {
 			text = text[at+len("): "):]
 		}
-		return &Error{
-			Message: "the connection has failed: " + db.redacts.Replace(words.Line(text)),
-			Action: "Check sslmode and sslrootcert in the connection string. With verify-full, its host has to be one of the " +
-				"names in the server's certificate.",
+		failure := &Error{Message: "the connection has failed: " + db.redacts.Replace(words.Line(text))}
+		if strings.Contains(text, "x509: ") {
+			failure.Action = "Check the server's certificate, and sslrootcert in the connection string. With verify-full, the " +
+				"host has to be one of the names in the certificate."
 		}
+		return failure
 	}
 	return &Error{Message: db.redacts.Replace(words.Line(err.Error()))}
 }
@@ -138,56 +165,4 @@ func redactorOf(text string, conn *pgx.ConnConfig) *strings.Replacer {
 		}
 	}
 	return strings.NewReplacer(pairs...)
-}
-
-var errSpecialCharacters = errors.New("has an @ in its host or database name, so its password probably has a special " +
-	"character. In a URL, write @ as %40, / as %2F and ? as %3F")
-
-// isMisread reports whether a part of the password has been taken for the host or the database, which servers and
-// resolvers would repeat in their messages.
-func isMisread(conn *pgx.ConnConfig) bool {
-	isUnixSocket := strings.HasPrefix(conn.Host, "/") || strings.HasPrefix(conn.Host, "@")
-	return strings.Contains(conn.Host, "@") && !isUnixSocket || strings.Contains(conn.Database, "@")
-}
-
-// keyword matches the name of a setting of PostgreSQL.
-var keyword = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_.]*$`)
-
-// hasStrangeKeyword reports whether a string of another kind has been read as keyword=value. pgx would connect to the
-// default host, and send it the rest of the string as a setting.
-func hasStrangeKeyword(conn *pgx.ConnConfig) bool {
-	for name := range conn.RuntimeParams {
-		isOfDotNet := slices.Contains([]string{"host", "server", "username", "password", "database"}, strings.ToLower(name))
-		if isOfDotNet || !keyword.MatchString(name) {
-			return true
-		}
-	}
-	return false
-}
-
-// explainParse says what is wrong with a connection string. The message of pgx would quote the string, and in a malformed
-// one nobody can tell which part is the password.
-func explainParse(text string, err error) error {
-	if file, ok := errors.AsType[*fs.PathError](err); ok {
-		return fmt.Errorf("names a certificate or a key in the file %s, which cannot be read: %w", file.Path, file.Err)
-	}
-	if strings.Contains(err.Error(), "sslmode is invalid") {
-		return notConnectionString(text, "Its sslmode has to be disable, allow, prefer, require, verify-ca or verify-full")
-	}
-	return notConnectionString(text, "")
-}
-
-// notConnectionString returns the error for a text that cannot be used. If hint is empty, it looks for one in the text.
-func notConnectionString(text, hint string) error {
-	switch {
-	case strings.HasPrefix(text, "jdbc:"):
-		hint = "Remove jdbc: from its beginning"
-	case strings.HasPrefix(text, "postgresql+"):
-		hint = "Remove the name of the driver after postgresql"
-	case strings.HasPrefix(text, `"`) || strings.HasPrefix(text, "'"):
-		hint = "Remove the quotes around it"
-	case hint == "":
-		hint = "In a URL, special characters in the password have to be percent-encoded, such as / as %2F"
-	}
-	return fmt.Errorf("is not a connection string such as postgres://USER:PASSWORD@HOST:5432/DATABASE. %s", hint)
 }

@@ -2,9 +2,11 @@ package postgres
 
 import (
 	"context"
+	"math/big"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/export/feed"
@@ -66,8 +68,27 @@ func (c *column) set(row int, v feed.Value) {
 		c.values[row] = stream.AppendJSONString(nil, v.Text)
 	}
 	if !v.IsString && v.Text != nil && strings.HasSuffix(c.typ.Name, table.Array) {
-		c.values[row] = arrayLiteral(v.Text)
+		c.values[row] = arrayLiteral(v.Text, c.typ.Name == table.Timestamp+table.Array)
 	}
+	if !v.IsString && v.Text != nil && c.typ.Name == table.Timestamp {
+		c.values[row] = []byte(timeLiteral(string(v.Text)))
+	}
+}
+
+// timeLiteral converts a number of seconds since the epoch, such as last_time returns, to a time that is rounded to the
+// microsecond. It does so from 1e8 to 1e11, which are in 1973 and 5138. It returns any other text as it is, because the
+// server reads a number such as 20251201 as a date.
+func timeLiteral(number string) string {
+	seconds, err := strconv.ParseFloat(number, 64)
+	isTime := err == nil && seconds >= 1e8 && seconds <= 1e11
+	if !isTime {
+		return number
+	}
+	// The decimal digits decide, since a float64 near 1e11 can be several microseconds away from them.
+	exact, _ := new(big.Rat).SetString(number)
+	exact.Mul(exact, big.NewRat(1e6, 1))
+	microseconds, _ := strconv.ParseInt(exact.FloatString(0), 10, 64)
+	return time.UnixMicro(microseconds).UTC().Format(time.RFC3339Nano)
 }
 
 // provideFields returns the column of each field of a result, and makes sure that the table has it.
@@ -106,9 +127,10 @@ func (s *Store) provideFields(ctx context.Context, fields []string) (names []str
 }
 
 // nameMisfit adds the column to the error about a value that a column cannot hold. The server's message has only the
-// value and the type, as in: invalid input syntax for type bigint: "1.5".
+// value and the type, as in: invalid input syntax for type bigint: "1.5". If no column is to blame, as with a
+// character that the encoding of the database lacks, another type would not help, so the error gets no advice.
 func nameMisfit(failure *Error, columns []column) {
-	if !strings.HasPrefix(failure.Code, classDataException) {
+	if !strings.HasPrefix(failure.Code, classDataException) || failure.isNested {
 		return
 	}
 	var suspects []string
@@ -117,11 +139,14 @@ func nameMisfit(failure *Error, columns []column) {
 		// The message about a text that is too long has no value, and the one about a number has no type either.
 		hasType := strings.Contains(failure.Message, "type "+c.typ.Name)
 		isTooLarge := hasType && c.typ.IsText || c.typ.Name == "numeric" && strings.HasPrefix(failure.Message, "numeric field overflow")
-		if isTooLarge || hasType && slices.ContainsFunc(c.values, isQuoted) {
+		isOfTimes := c.typ.Name == "date" || strings.HasPrefix(c.typ.Name, "time")
+		isBadTime := isOfTimes && strings.HasPrefix(failure.Message, "date/time field value out of range")
+		if isTooLarge || (hasType || isBadTime) && slices.ContainsFunc(c.values, isQuoted) {
 			suspects = append(suspects, strconv.Quote(c.name))
 		}
 	}
 	if len(suspects) > 0 {
 		failure.Message = "a value does not fit the column " + strings.Join(suspects, " or ") + ": " + failure.Message
+		failure.Action = "Give the column a type that can hold the value."
 	}
 }
