@@ -62,7 +62,7 @@ func explainPartition(server *pgconn.PgError) *Error {
 		Code:    server.Code,
 		Message: words.Line(server.Message),
 		Action: "The export does not skip the row. Create the missing partition, or a default partition, which takes all " +
-			"rows that belong in no other.",
+			"rows that belong in no other. Do so as the owner of the table, who cannot add columns otherwise.",
 	}
 	if server.TableName == "" { // Older servers do not name the table.
 		return failure
