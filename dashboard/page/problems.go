@@ -20,16 +20,32 @@ import (
 // problem is an active problem as the page shows it.
 type problem struct {
 	status.Problem
-	Key      string // identifies its element across refreshes
-	Clock    string // when it began
-	Pipeline string // set only on the overview
+	Key      string   // identifies its element across refreshes
+	Clock    string   // when it began
+	Pipeline string   // set only on the overview
+	Sharing  []string // the further pipelines whose problems have the same cause
 }
+
+// Named returns the further pipelines that the problem links to.
+func (p problem) Named() []string {
+	const most = 4
+	return p.Sharing[:min(len(p.Sharing), most)]
+}
+
+// Unnamed counts the further pipelines that get no link.
+func (p problem) Unnamed() int { return len(p.Sharing) - len(p.Named()) }
+
+// Shown returns the examples that are always shown.
+func (p problem) Shown() []problems.Example { return problems.OnePerCause(p.Problem) }
 
 // Grade chooses the mark and the colour of the problem.
 func (p problem) Grade() dashboard.Grade { return gradeOf(p.Severity) }
 
 // Others returns the examples that are shown on request.
-func (p problem) Others() []problems.Example { return p.Examples[min(1, len(p.Examples)):] }
+func (p problem) Others() []problems.Example {
+	shown := p.Shown()
+	return slices.DeleteFunc(slices.Clone(p.Examples), func(e problems.Example) bool { return slices.Contains(shown, e) })
+}
 
 func gradeOf(severity finding.Severity) dashboard.Grade {
 	if severity == finding.Error {
@@ -57,17 +73,38 @@ func (s *standing) problems(now time.Time) (all []problem) {
 // overviewProblems is how many problems the overview explains in full. Its table names all of them.
 const overviewProblems = 5
 
-// worstProblems returns the worst problems of some pipelines, and the number of the others.
+// worstProblems returns the worst problems of some pipelines, and the number of the others. Problems with the same cause,
+// such as the outage of a database, count as one.
 func worstProblems(pipelines []*standing, now time.Time) (worst []problem, others int) {
 	for _, s := range pipelines {
 		for _, p := range s.problems(now) {
 			p.Pipeline = s.Name
-			worst = append(worst, p)
+			worst = withProblem(worst, p)
 		}
 	}
 	slices.SortStableFunc(worst, func(a, b problem) int { return cmp.Compare(b.Severity, a.Severity) })
 	shown := min(len(worst), overviewProblems)
 	return worst[:shown], len(worst) - shown
+}
+
+// withProblem adds the problem of a pipeline to a list, or merges it into the one that has the same cause.
+func withProblem(all []problem, p problem) []problem {
+	cause := problems.CauseOf(p.Problem)
+	i := -1
+	if cause != "" {
+		i = slices.IndexFunc(all, func(other problem) bool { return problems.CauseOf(other.Problem) == cause })
+	}
+	if i < 0 {
+		return append(all, p)
+	}
+	shared := &all[i]
+	shared.Sharing = append(shared.Sharing, p.Pipeline)
+	shared.Count += p.Count
+	if p.Since.Before(shared.Since) {
+		shared.Since = p.Since
+		shared.Clock = p.Clock
+	}
+	return all
 }
 
 // ranking orders topics by their health. The rank of a topic is the index of its worst problem in the pipeline's list.

@@ -119,3 +119,34 @@ func TestShortHistoryOfCounts(t *testing.T) {
 		t.Errorf("got %+v, want decimals only for the line", p)
 	}
 }
+
+func TestOneCardForEachCause(t *testing.T) {
+	blocked := func(name string, causes ...string) status.Pipeline {
+		var found []finding.Finding
+		for i, cause := range causes {
+			found = append(found, finding.Problem(finding.ExportBlocked, "It is %s.", cause).On(fmt.Sprint(name, i)).CausedBy(cause))
+		}
+		s := reading(name, 1, 1)
+		s.Problems = active(found...)
+		return s
+	}
+	// The last cause of z comes after more subjects than a problem has examples.
+	all := []status.Pipeline{blocked("y", "full"), blocked("z", "full", "full", "full", "full", "full", "full", "locked")}
+	for _, name := range strings.Fields("a b c d e f g") {
+		all = append(all, blocked(name, "down", "down"))
+	}
+	p := serving(t, simple, nil, all...)
+	_, html := get(t, p, "/")
+	wellFormed(t, html)
+	if cards := strings.Count(html, "<article"); cards != 3 {
+		t.Errorf("the overview has %d cards, want 3", cards)
+	}
+	shows(t, p, "/", "text/html", "and 2 more pipelines: topic a0, and 13 more", "a and 6 more: ", "It is locked.", "!more problem")
+	_, text := get(t, p, "/", "Accept", "text/plain")
+	for part, want := range map[string]int{"It is down.": 1, "the same as in pipeline a.": 6, "It is locked.": 1} {
+		if got := strings.Count(text, part); got != want {
+			t.Errorf("%q appears %d times, want %d:\n%s", part, got, want, text)
+		}
+	}
+	shows(t, p, "/?pipeline=g", "text/plain", "It is down.", "Also: topic g1")
+}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"text/tabwriter"
 
+	"github.com/aggrun/aggrun/internal/report/problems"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/status"
 )
@@ -51,26 +52,28 @@ func (v *Overview) text(b *bytes.Buffer) {
 
 // verdicts writes how each pipeline stands, and below it what to do.
 func (v *Overview) verdicts(b *bytes.Buffer) {
+	explained := problems.Explained{}
 	aligned(b, func(t io.Writer) {
 		for _, r := range v.Rows {
 			fmt.Fprintf(t, "%s\t%s\n", words.Line(r.Name), words.Line(r.Text))
 			for _, p := range r.Problems {
-				problemText(t, "\t", p)
+				problemText(t, "\t", r.Name, p, explained)
 			}
 			if r.Grade.Alarm() && r.More != "" && len(r.Problems) == 0 {
 				fmt.Fprintf(t, "\t%s\n", words.Line(r.More))
 			}
 			for _, note := range r.Notes {
-				problemText(t, "\t", note)
+				problemText(t, "\t", r.Name, note, explained)
 			}
 		}
 	})
 }
 
-// problemText writes a problem with its first example. Each line begins with indent.
-func problemText(w io.Writer, indent string, p status.Problem) {
-	fmt.Fprintf(w, "%s%s[%s]: %s\n", indent, p.Severity, p.Code, words.Line(p.Headline()))
-	for _, line := range p.First().Lines() {
+// problemText writes the problem of a pipeline. Each line begins with indent.
+func problemText(w io.Writer, indent, pipeline string, p status.Problem, explained problems.Explained) {
+	headline, lines := explained.Describe(pipeline, p)
+	fmt.Fprintf(w, "%s%s[%s]: %s\n", indent, p.Severity, p.Code, words.Line(headline))
+	for _, line := range lines {
 		fmt.Fprintf(w, "%s    %s\n", indent, line)
 	}
 }
@@ -84,9 +87,13 @@ func (d *Detail) verdictText(b *bytes.Buffer) {
 	fmt.Fprintln(b, words.Line(d.Text))
 	section(b, "Active problems")
 	for _, p := range d.Problems {
-		problemText(b, "", p.Problem)
+		problemText(b, "", d.Name, p.Problem, problems.Explained{})
 		for _, other := range p.Others() {
-			fmt.Fprintf(b, "    Also: %s\n", words.Line(other.Message))
+			text := other.Message
+			if other.Cause != "" { // Each cause has been explained above.
+				text = other.Subject
+			}
+			fmt.Fprintf(b, "    Also: %s\n", words.Line(text))
 		}
 	}
 }
@@ -95,7 +102,7 @@ func (d *Detail) text(b *bytes.Buffer) {
 	fmt.Fprintf(b, "%s: %s\n", words.Line(d.Name), words.Line(d.About))
 	d.verdictText(b)
 	for _, note := range d.Notes {
-		problemText(b, "", note)
+		problemText(b, "", d.Name, note, problems.Explained{})
 	}
 	if len(d.Figures) > 0 {
 		section(b, "")
@@ -105,6 +112,7 @@ func (d *Detail) text(b *bytes.Buffer) {
 			}
 		})
 	}
+	d.exportsText(b)
 	if d.Next != nil {
 		section(b, "Next window")
 		if d.Next.zone != "" {
@@ -124,7 +132,6 @@ func (d *Detail) text(b *bytes.Buffer) {
 			}
 		}
 	}
-	d.exportsText(b)
 	d.outlookText(b)
 	d.accountText(b)
 	d.eventsText(b)

@@ -51,6 +51,7 @@ type Finding struct {
 	SharedCommand bool   // see RunForAll
 	Itemized      bool   // see Itemize
 	PastMessage   string // see Afterwards
+	Cause         string // see CausedBy
 
 	// AlwaysNews keeps `aggrun plan` from turning a warning into a note because the spec has not changed.
 	AlwaysNews bool

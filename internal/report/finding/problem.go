@@ -1,6 +1,7 @@
 package finding
 
 import (
+	"crypto/sha256"
 	"fmt"
 	"strings"
 )
@@ -62,6 +63,14 @@ func (f Finding) Itemize() Finding {
 // whose message has a figure about the present, such as a share of the recent records.
 func (f Finding) Afterwards(message string) Finding {
 	f.PastMessage = message
+	return f
+}
+
+// CausedBy returns f with an identifier of its cause, which is made of its code and some texts. Findings with the same
+// cause are explained only once, even if they belong to different pipelines, so they must have the same advice.
+func (f Finding) CausedBy(parts ...string) Finding {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%s %q", f.Code, parts))
+	f.Cause = fmt.Sprintf("%x", sum[:8])
 	return f
 }
 

@@ -69,7 +69,7 @@ func (e *entry) add(f finding.Finding) (isNew bool) {
 		e.examples = append(e.examples, f)
 	}
 	slices.SortStableFunc(e.examples, func(a, b finding.Finding) int { return cmp.Compare(b.Severity, a.Severity) })
-	e.examples = e.examples[:min(len(e.examples), maxExamples)]
+	e.examples = trimmed(e.examples)
 	if !replace(e.unlogged, f) && !known && !f.Itemized && len(e.unlogged) < maxExamples {
 		e.unlogged = append(e.unlogged, f)
 	}
@@ -78,6 +78,20 @@ func (e *entry) add(f finding.Finding) (isNew bool) {
 		e.topics = nil
 	}
 	return !known
+}
+
+// trimmed drops an example if there is one too many. It prefers the last that repeats a cause, so that many subjects with
+// one cause do not hide another.
+func trimmed(examples []finding.Finding) []finding.Finding {
+	if len(examples) <= maxExamples {
+		return examples
+	}
+	for i, f := range slices.Backward(examples) {
+		if slices.ContainsFunc(examples[:i], func(earlier finding.Finding) bool { return earlier.Cause == f.Cause }) {
+			return slices.Delete(examples, i, i+1)
+		}
+	}
+	return examples[:maxExamples]
 }
 
 func setCommand(all []finding.Finding, command string) {
@@ -166,7 +180,7 @@ func (e *entry) problem() Problem {
 	}
 	p := Problem{Code: e.code, Severity: e.severity(), Title: e.title, Since: e.since, Count: len(e.subjects), Topics: e.topics}
 	for _, f := range e.described() {
-		p.Examples = append(p.Examples, Example{Subject: f.Subject(), Message: e.message(f), Action: f.Action, Command: f.Command})
+		p.Examples = append(p.Examples, Example{Subject: f.Subject(), Message: e.message(f), Action: f.Action, Command: f.Command, Cause: f.Cause})
 	}
 	return p
 }

@@ -58,6 +58,7 @@ type Example struct {
 	Message string `json:"message"`           // what has happened
 	Action  string `json:"action,omitempty"`  // what to do, unless Message says so
 	Command string `json:"command,omitempty"` // a shell command that Action refers to
+	Cause   string `json:"cause,omitempty"`   // an opaque identifier that examples with the same cause share; may be empty
 }
 
 // Event is an entry in the history of a pipeline: a problem that has cleared, a mentioned finding or a routine fact.

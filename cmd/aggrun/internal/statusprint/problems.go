@@ -57,17 +57,18 @@ func (s *sharedProblem) add(p Problem, address string) {
 }
 
 // details returns the lines below the verdict of a pipeline that needs attention.
-func (m *merged) details() (lines []string) {
+func (m *merged) details(explained problems.Explained) (lines []string) {
 	if len(m.Problems) == 0 { // Otherwise the verdict is one of the problems below.
 		lines = append(lines, strings.TrimSpace("At "+strings.Join(m.at, ", ")+". "+m.More))
 	}
-	return append(lines, linesOf(m.active)...)
+	return append(lines, m.linesOf(m.active, explained)...)
 }
 
-func linesOf(list []sharedProblem) (lines []string) {
+func (m *merged) linesOf(list []sharedProblem, explained problems.Explained) (lines []string) {
 	for _, p := range list {
-		lines = append(lines, fmt.Sprintf("%s[%s] at %s: %s", p.Severity, p.Code, strings.Join(p.at, ", "), p.Headline()))
-		for _, line := range p.First().Lines() {
+		headline, explanation := explained.Describe(m.Name, p.Problem)
+		lines = append(lines, fmt.Sprintf("%s[%s] at %s: %s", p.Severity, p.Code, strings.Join(p.at, ", "), headline))
+		for _, line := range explanation {
 			lines = append(lines, "    "+line)
 		}
 	}

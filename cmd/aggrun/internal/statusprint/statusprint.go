@@ -164,15 +164,16 @@ func Print(w io.Writer, answers []Answer, only string) {
 		}
 	}
 	var verdicts [][]string
+	explained := problems.Explained{}
 	for _, m := range all {
 		verdicts = append(verdicts, []string{m.Name, m.Text})
 		if m.grade().Alarm() {
 			look++
-			for _, line := range m.details() {
+			for _, line := range m.details(explained) {
 				verdicts = append(verdicts, []string{"", line})
 			}
 		}
-		for _, line := range linesOf(m.notes) {
+		for _, line := range m.linesOf(m.notes, explained) {
 			verdicts = append(verdicts, []string{"", line})
 		}
 	}

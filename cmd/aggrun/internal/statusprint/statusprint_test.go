@@ -110,3 +110,28 @@ func TestTablesOfSeveralWorkers(t *testing.T) {
 		t.Errorf("got:\n%s\nwant it to end with:%s", text, want)
 	}
 }
+
+func TestCauseIsExplainedOnce(t *testing.T) {
+	blocked := func(name, sink, cause string) Pipeline {
+		example := problems.Example{Subject: sink, Message: "It is " + cause + ".", Cause: cause}
+		return Pipeline{Name: name, Grade: "broken", Text: "Verdict", Problems: []Problem{{"blocked", "error", "Blocked", 1, []problems.Example{example}}}}
+	}
+	a := Answer{Address: "a:1", Pipelines: []Pipeline{blocked("p", "p1", "down"), blocked("r", "r1", "full")}}
+	b := Answer{Address: "b:1", Pipelines: []Pipeline{blocked("p", "p2", "down"), blocked("q", "q1", "down"), blocked("r", "r2", "locked")}}
+	var got strings.Builder
+	Print(&got, []Answer{a, b}, "")
+	const want = `
+p  Verdict
+   error[blocked] at a:1, b:1: Blocked (p1, and 1 more)
+       It is down.
+q  Verdict
+   error[blocked] at b:1: The cause is the same as in pipeline p.
+r  Verdict
+   error[blocked] at a:1, b:1: Blocked (r1, and 1 more)
+       It is full.
+       It is locked.
+`
+	if !strings.Contains(got.String(), want) {
+		t.Errorf("got:\n%s\nwant:%s", &got, want)
+	}
+}
