@@ -66,7 +66,38 @@ func (c *change) checkTable(t *exportTable) {
 		c.reportOn(t, finding.New(finding.ExportDenied, "The role of database %s lacks privileges that the export to table %s "+
 			"needs. If the workers use the same role, run:\n%s", c.next.Spec.Export.To, t.name, sql))
 	}
+	if len(survey.Policies) > 0 {
+		c.reportOn(t, finding.New(finding.ExportDenied, "In database %s, row-level security has no policy for some commands that the "+
+			"export to table %s needs. If the workers use the same role, run:\n%s", c.next.Spec.Export.To, t.name, lines(survey.Policies)))
+	}
 	c.reportStatements(t, survey)
+	c.reportPublications(t, survey)
+	c.reportExposure(t, survey)
+}
+
+func (c *change) reportPublications(t *exportTable, survey postgres.Survey) {
+	if len(survey.Publications) == 0 {
+		return
+	}
+	addition := "column"
+	sql := lines(survey.Statements)
+	if survey.PublishesNewTable {
+		addition = "table"
+		sql += "\n-- Once the publisher has the tables too, run ALTER SUBSCRIPTION name REFRESH PUBLICATION."
+	}
+	c.reportOn(t, finding.New(finding.ExportPublished, "The export to table %s needs a new %s, which database %s will publish "+
+		"through %s. Logical replication stops at a %[2]s that the subscriber lacks, so first run this on each subscriber:\n%[5]s",
+		t.name, addition, c.next.Spec.Export.To, list(survey.Publications), sql))
+}
+
+func (c *change) reportExposure(t *exportTable, survey postgres.Survey) {
+	if len(survey.Exposed) == 0 {
+		return
+	}
+	c.reportOn(t, finding.New(finding.ExportExposed, "In database %s, the role %s could read or change %s. On Supabase, anyone "+
+		"can use that role through the public API. Keep the tables in a schema that it may not use, or run:\n%s\n"+
+		"-- Do the same for Supabase's role authenticated, and for PUBLIC or any other role from which %[2]s inherits access.",
+		c.next.Spec.Export.To, postgres.AnonymousRole, strings.Join(survey.Exposed, " and "), lines(survey.Revokes)))
 }
 
 func (c *change) reportStatements(t *exportTable, survey postgres.Survey) {

@@ -64,6 +64,21 @@ func TestFindingsOfSurveys(t *testing.T) {
 	denied.Grants = []string{"GRANT;"}
 	denied.Obstacle = &postgres.Error{Message: "it has no key", Action: "Add one."}
 	f("", fakeDatabase{survey: denied}, "export-blocked table t: it has no key. Add one.", "export-denied run:\nGRANT;")
+
+	secured := loaded
+	secured.Policies = []string{"CREATE POLICY;"}
+	f("", fakeDatabase{survey: secured}, "export-denied run:\nCREATE POLICY;")
+
+	published := lacking
+	published.Publications = []string{"reports"}
+	f("", fakeDatabase{survey: published}, "export-published on each subscriber:\nALTER;", "export-statements ALTER;")
+	published.PublishesNewTable = true
+	f("create: false", fakeDatabase{survey: published}, "export-blocked ALTER;", "export-published REFRESH PUBLICATION")
+
+	exposed := loaded
+	exposed.Exposed = []string{"public.t"}
+	exposed.Revokes = []string{"REVOKE;"}
+	f("", fakeDatabase{survey: exposed}, "export-exposed the role anon could read or change public.t.")
 }
 
 func TestCommentsCannotBeEnded(t *testing.T) {

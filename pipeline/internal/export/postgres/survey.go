@@ -22,6 +22,13 @@ type Survey struct {
 	Statements []string
 	// Grants give the role of the connection the privileges that it lacks.
 	Grants []string
+	// Policies allow the role the commands that row-level security denies it.
+	Policies []string
+	// Publications are those that would include a table or a column that Statements add.
+	Publications      []string
+	PublishesNewTable bool
+	// Exposed are the tables that AnonymousRole could read or change, and Revokes are the statements that prevent it.
+	Exposed, Revokes []string
 	// IsPartial says that the role may not use the schema, so that nothing is known about the table.
 	IsPartial bool
 	// Sinks are those that the export's group has already copied to the table. They are known only if HasSinks is set,
@@ -84,7 +91,8 @@ func (s *surveyor) run(ctx context.Context) error {
 		return nil
 	}
 	s.found.Statements = existing.Statements(s.Columns)
-	for _, step := range []func(context.Context) error{s.checkCreate, s.checkTable, s.checkKey, s.checkOffsets} {
+	steps := []func(context.Context) error{s.checkCreate, s.checkTable, s.checkKey, s.checkOffsets, s.checkPublications, s.checkExposure}
+	for _, step := range steps {
 		if err := step(ctx); err != nil {
 			return err
 		}
@@ -96,6 +104,25 @@ func (s *surveyor) run(ctx context.Context) error {
 func (s *surveyor) holds(ctx context.Context, statement string, args ...any) (answer bool, err error) {
 	err = s.db.query(ctx, statement, args, []any{&answer}, func() {})
 	return answer, err
+}
+
+// texts returns the answer to a query for one column of text.
+func (s *surveyor) texts(ctx context.Context, statement string, args ...any) (all []string, err error) {
+	var text string
+	err = s.db.query(ctx, statement, args, []any{&text}, func() { all = append(all, text) })
+	return all, err
+}
+
+// lacksTable reports whether the table or the offsets have yet to be created.
+func (s *surveyor) lacksTable() bool {
+	return s.found.Existing.OID == 0 || !s.found.Existing.HasOffsets
+}
+
+func (s *surveyor) lacksColumn() bool {
+	return slices.ContainsFunc(s.Columns, func(c table.Column) bool {
+		_, exists := s.found.Existing.Columns[c.Name]
+		return !exists
+	})
 }
 
 const (
@@ -136,8 +163,7 @@ func (s *surveyor) checkNamedSchema(ctx context.Context) (isUsable bool, err err
 // checkCreate finds out whether the role may create the tables that are missing.
 func (s *surveyor) checkCreate(ctx context.Context) error {
 	e := s.found.Existing
-	hasBoth := e.OID != 0 && e.HasOffsets
-	if hasBoth || !s.Export.Create {
+	if !s.lacksTable() || !s.Export.Create {
 		return nil
 	}
 	mayCreate, err := s.holds(ctx, mayInSchema, e.Name.Schema, "CREATE")
@@ -155,11 +181,7 @@ func (s *surveyor) checkTable(ctx context.Context) error {
 	if _, err := s.require(ctx, e.Name, table.TablePrivileges); err != nil {
 		return err
 	}
-	lacksColumn := slices.ContainsFunc(s.Columns, func(c table.Column) bool {
-		_, exists := e.Columns[c.Name]
-		return !exists
-	})
-	if !lacksColumn || !s.Export.Create {
+	if !s.lacksColumn() || !s.Export.Create {
 		return nil
 	}
 	isOwner, err := s.holds(ctx, ownsTable, e.OID)
@@ -198,11 +220,12 @@ func (s *surveyor) checkOffsets(ctx context.Context) error {
 	}
 	s.found.HasSinks = true
 	statement := "SELECT DISTINCT sink FROM " + e.Name.Offsets().SQL() + " WHERE table_name = $1 AND consumer_group = $2 ORDER BY sink"
-	var sink string
-	return s.db.query(ctx, statement, []any{e.Name.Table, s.Group}, []any{&sink}, func() { s.found.Sinks = append(s.found.Sinks, sink) })
+	s.found.Sinks, err = s.texts(ctx, statement, e.Name.Table, s.Group)
+	return err
 }
 
-// require adds a grant for those of some privileges on a table that the role lacks, and returns them.
+// require adds the grant and the policies without which the role cannot use some privileges on a table, and returns the
+// privileges that need either.
 func (s *surveyor) require(ctx context.Context, name table.Name, privileges string) (missing []string, err error) {
 	for privilege := range strings.SplitSeq(privileges, ", ") {
 		has, err := s.holds(ctx, mayOnTable, name.SQL(), privilege)
@@ -216,5 +239,6 @@ func (s *surveyor) require(ctx context.Context, name table.Name, privileges stri
 	if len(missing) > 0 {
 		s.grant(table.Grant(strings.Join(missing, ", "), name, s.role))
 	}
-	return missing, nil
+	denied, err := s.requirePolicies(ctx, name, privileges)
+	return append(missing, denied...), err
 }
