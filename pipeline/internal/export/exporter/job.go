@@ -35,6 +35,7 @@ type job struct {
 	offsets   map[stream.Partition]int64 // as last read from the database or written to it
 	committed map[stream.Partition]int64 // as last committed to the consumer group
 	missing   feed.Period
+	size      feed.BatchSize
 
 	failingSince time.Time // zero while the feed works
 	staleStreak  int       // how many attempts in a row have ended with feed.ErrStale
@@ -126,7 +127,7 @@ func (j *job) open(ctx context.Context) (*feed.Feed, error) {
 	}
 	return feed.Open(ctx, feed.Config{
 		Target: j.target, Log: j.log, Store: store, Observer: j, Registry: j.Registry,
-		Slots: j.Shared.slotsOf(export.Database), Start: inBackground,
+		Size: &j.size, Slots: j.Shared.slotsOf(export.Database), Start: inBackground,
 	})
 }
 

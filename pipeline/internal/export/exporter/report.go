@@ -116,6 +116,14 @@ func (j *job) Begins(topic string) {
 		Do("Use a backfill if the table needs the older ones too."))
 }
 
+// Reloads implements feed.Observer.
+func (j *job) Reloads(topic string) {
+	j.Problems.Observe(finding.Problem(finding.ExportIncomplete, "The export to %s was rewound, but retention has already "+
+		"removed the oldest results in %s, so their rows are not repaired.", j.subject(), topic).
+		Titled("A table is loaded again only in part").On(topic).
+		Do("Use a backfill if older rows may be missing or outdated too, as they are after restoring an old dump."))
+}
+
 // ChangedText implements feed.Observer.
 func (j *job) ChangedText(field string) {
 	j.Problems.Observe(finding.Problem(finding.ExportTextChanged, "A value of %s has a zero byte or is not UTF-8, which "+

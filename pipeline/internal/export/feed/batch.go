@@ -50,14 +50,15 @@ type Reach uint8
 
 // Each reach includes those before it.
 const (
-	Partials Reach = iota
+	Nothing Reach = iota // the record only inserts a row that is absent
+	Partials
 	Finals
 	Everything
 )
 
 // Includes reports whether a version with a status is within the reach.
 func (r Reach) Includes(status stream.Status) bool {
-	return status == stream.Partial || status == stream.Final && r >= Finals || r == Everything
+	return status == stream.Partial && r >= Partials || status == stream.Final && r >= Finals || r == Everything
 }
 
 type rowKey struct {
@@ -70,15 +71,6 @@ type change struct {
 	result      Row // valid if there are no withdrawals
 	withdrawals []Row
 }
-
-// The limits of a batch. They bound the memory of a feed, and the number of rows that one transaction locks.
-const (
-	batchRows  = 5000
-	batchBytes = 8 << 20
-	valueBytes = 64 // what a value needs beside its text
-)
-
-func (b *Batch) isFull() bool { return len(b.changes) >= batchRows || b.size >= batchBytes }
 
 // changeOf returns the change of a row, and whether it has just been added.
 func (b *Batch) changeOf(row Row) (c *change, isNew bool) {
@@ -101,7 +93,8 @@ func (b *Batch) put(row Row) {
 		b.size += valueBytes + len(v.Text)
 	}
 	c, isNew := b.changeOf(row)
-	if !isNew && c.withdrawals == nil && !row.Reach.Includes(c.result.Status) {
+	// A version that would only be inserted gives way to any later one, which may have to replace the table's row.
+	if !isNew && c.withdrawals == nil && c.result.Reach != Nothing && !row.Reach.Includes(c.result.Status) {
 		return
 	}
 	// The row now also replaces whatever the earlier changes would have replaced or deleted.

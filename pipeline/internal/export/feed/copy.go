@@ -144,7 +144,7 @@ func (c *copier) copyPartition(ctx context.Context, id stream.Partition, from in
 		if err := c.apply(ctx, r, &position); err != nil {
 			return err
 		}
-		if c.batch.isFull() {
+		if c.Size.isFull(c.batch) {
 			*offset = r.Offset + 1
 			c.reached[id] = position
 			if err := c.flush(ctx); err != nil {

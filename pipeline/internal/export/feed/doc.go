@@ -23,7 +23,8 @@
 //
 // Second, each record may replace only certain versions, so that most pairs give the same row in either order
 // (versions.go). For example, a final result never replaces a revised one. A backfill writes to both topics, and its
-// record in the sink says so. That record is left to its twin in the updates topic, which is in order with the revisions.
+// record in the sink says so. That record replaces nothing, because only its twin in the updates topic is in order with the
+// revisions (twins.go).
 //
 // Third, adding partitions to a topic moves keys, and not only to the new partitions. When 4 become 6, a key with the
 // hash 8 moves from partition 0 to partition 2. A record that is not in the present partition of its key is older than

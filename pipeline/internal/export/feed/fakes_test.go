@@ -40,6 +40,7 @@ type world struct {
 	committed map[stream.Partition]int64
 	fetchSize int
 	clock     int64
+	size      BatchSize
 
 	database
 	// changed is called with each row that is written.
@@ -93,7 +94,7 @@ func targetOf(t *testing.T, settings string) table.Target {
 func (w *world) open(target table.Target) (*Feed, error) {
 	// A write takes place as late as it can, which is when the Feed waits for it.
 	start := func(write func() error) func() error { return write }
-	return Open(w.t.Context(), Config{Target: target, Log: w, Store: w, Observer: w, Slots: make(chan struct{}, 1), Start: start})
+	return Open(w.t.Context(), Config{Target: target, Log: w, Store: w, Observer: w, Size: &w.size, Slots: make(chan struct{}, 1), Start: start})
 }
 
 func (w *world) mustOpen(target table.Target) *Feed {
@@ -183,6 +184,15 @@ func (w *world) expire(topic string) {
 		if id.Topic == topic {
 			w.starts[id] = int64(len(log))
 		}
+	}
+}
+
+// rewind does what the statement of table.Rewind does.
+func (w *world) rewind() {
+	for id, p := range w.positions {
+		p.Next = Unread
+		p.Moved = Unread
+		w.positions[id] = p
 	}
 }
 
@@ -295,6 +305,7 @@ func (w *world) remove(row Row) {
 func (w *world) Moved([]Position, map[stream.Partition]stream.End, int, int) {}
 func (w *world) Lacks(missing Period)                                        { w.missing = missing }
 func (w *world) Begins(string)                                               {}
+func (w *world) Reloads(string)                                              {}
 func (w *world) ChangedText(field string)                                    { w.changedText = append(w.changedText, field) }
 
 // want compares the rows with their counts and statuses, such as "3 final", in sorted order.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/export/table"
@@ -63,6 +64,8 @@ type Observer interface {
 	Lacks(missing Period)
 	// Begins is called when a topic is first read and has already lost its oldest records.
 	Begins(topic string)
+	// Reloads is called when a topic has been rewound and has already lost its oldest records.
+	Reloads(topic string)
 	// ChangedText is called for a value that the table cannot store as it is.
 	ChangedText(field string)
 }
@@ -74,6 +77,7 @@ type Config struct {
 	Store    Store
 	Observer Observer
 	Registry *registry.Client // has the schemas of the results; nil if there is none
+	Size     *BatchSize
 	// Slots limits how many feeds of a process hold fetched records at once. Each puts a token into it for that time.
 	Slots chan struct{}
 	// Start begins a write, and returns the function that waits for its end. Meanwhile the Feed decodes the next batch.
@@ -149,9 +153,17 @@ func (f *Feed) write(ctx context.Context, batch *Batch, to []Position) error {
 		f.positions[p.Partition] = p
 	}
 	rows, withdrawn := len(batch.Rows), len(batch.Withdrawals)
-	wait := f.Start(func() error { return f.Store.Write(ctx, batch) })
+	var took time.Duration
+	wait := f.Start(func() error {
+		began := time.Now()
+		err := f.Store.Write(ctx, batch)
+		took = time.Since(began)
+		return err
+	})
 	f.pending = func() error {
-		if err := wait(); err != nil {
+		err := wait()
+		f.Size.learn(len(batch.changes), took, err)
+		if err != nil {
 			return err
 		}
 		f.report(rows, withdrawn)

@@ -16,11 +16,16 @@ import (
 // offsetsAfterLone returns the offset of the first record in each partition of a lane that was written after all the
 // lone records that have been applied (round.go). It returns nil if there are no such lone records.
 func (f *Feed) offsetsAfterLone(ctx context.Context, l lane) (map[stream.Partition]int64, error) {
+	release, err := f.takeSlot(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer release()
 	var newestLone int64
 	for _, id := range f.lanes[0].partitions {
 		p := f.positions[id]
 		applied := min(max(p.Next, p.Moved), f.ends[id].Stable)
-		_, err := f.search(ctx, id, applied, func(r *kgo.Record) bool {
+		_, err := f.search(ctx, id, 0, applied, func(r *kgo.Record) bool {
 			if records.UpdatesTopicOf(r) == "" {
 				newestLone = max(newestLone, records.WrittenAt(r))
 			}
@@ -36,7 +41,7 @@ func (f *Feed) offsetsAfterLone(ctx context.Context, l lane) (map[stream.Partiti
 
 	offsets := map[stream.Partition]int64{}
 	for _, id := range l.partitions {
-		offset, err := f.search(ctx, id, f.ends[id].Stable, func(r *kgo.Record) bool { return records.WrittenAt(r) > newestLone })
+		offset, err := f.search(ctx, id, 0, f.ends[id].Stable, func(r *kgo.Record) bool { return records.WrittenAt(r) > newestLone })
 		if err != nil {
 			return nil, err
 		}
@@ -45,14 +50,10 @@ func (f *Feed) offsetsAfterLone(ctx context.Context, l lane) (map[stream.Partiti
 	return offsets, nil
 }
 
-// search returns the offset of the first record of a partition that matches, or end if none below that offset does.
-func (f *Feed) search(ctx context.Context, id stream.Partition, end int64, matches func(*kgo.Record) bool) (int64, error) {
-	release, err := f.takeSlot(ctx)
-	if err != nil {
-		return 0, err
-	}
-	defer release()
-	for offset := f.starts[id]; offset < end; {
+// search returns the offset of the first record of a partition that matches and is in a range, or the end of the range
+// if there is none. The caller has to hold a slot.
+func (f *Feed) search(ctx context.Context, id stream.Partition, from, end int64, matches func(*kgo.Record) bool) (int64, error) {
+	for offset := max(from, f.starts[id]); offset < end; {
 		fetched, err := f.Log.Fetch(ctx, map[stream.Partition]int64{id: offset})
 		if err == nil && fetched[id].Next <= offset {
 			err = cluster.Pause(ctx, transactionPause)

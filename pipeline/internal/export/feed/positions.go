@@ -28,7 +28,16 @@ type Position struct {
 
 // Unread is the Next of a partition that had already lost its oldest records when the export was added, until it is
 // first read. That loss is not a gap in the export.
+//
+// A rewind sets both Next and Moved to Unread. The partition is then read from its start again, into a table that already
+// has rows.
 const Unread = -1
+
+// isRewoundAndCut reports whether a partition is about to be read again, and has lost its oldest records.
+func (f *Feed) isRewoundAndCut(id stream.Partition) bool {
+	p := f.positions[id]
+	return p.Next == Unread && p.Moved == Unread && f.starts[id] > 0
+}
 
 func (p Position) hasOffsetsOf(other Position) bool {
 	return p.Partition == other.Partition && p.Next == other.Next && p.Moved == other.Moved
@@ -143,7 +152,11 @@ func (f *Feed) reconcile(ctx context.Context, l lane) (changed []Position, err e
 	}
 	hasGrown := slices.ContainsFunc(l.partitions, isNew)
 	var committed, afterLone map[stream.Partition]int64
-	if !wasRead && l.role == sink {
+	isReloaded := slices.ContainsFunc(l.partitions, f.isRewoundAndCut)
+	if isReloaded {
+		f.Observer.Reloads(l.topic)
+	}
+	if !wasRead && l.role == sink || isReloaded {
 		committed, err = f.Log.Committed(ctx)
 	} else if !wasRead {
 		afterLone, err = f.offsetsAfterLone(ctx, l)
@@ -169,14 +182,14 @@ func (f *Feed) reconcile(ctx context.Context, l lane) (changed []Position, err e
 		if afterLone[id] > f.starts[id] {
 			p.Next = afterLone[id]
 		}
-		if offset, isCommitted := committed[id]; isCommitted && offset < f.starts[id] {
-			// The export was due to read these records before the database had any position of it.
+		if offset, isCommitted := committed[id]; isCommitted && offset < f.starts[id] && p.Next == Unread {
+			// The export was due to read these records before the database had any position of it, or before the rewind.
 			if p.Missing, err = f.periodBeforeStart(ctx, l, p); err != nil {
 				return nil, err
 			}
 		}
 		if hasGrown {
-			p.Moved = 0 // Other records count as moved now.
+			p.Moved = min(p.Moved, 0) // Other records count as moved now.
 		}
 		if p.Next > f.ends[id].High {
 			return nil, fmt.Errorf("partition %d of topic %s ends at offset %d, but it has been exported up to offset %d, so "+

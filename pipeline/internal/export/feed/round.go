@@ -37,6 +37,8 @@ type leg struct {
 	until int64
 	// waiting is the time at which the earliest of these records was written, or never.
 	waiting int64
+	// corrected has, for some updates topics, the rows for which they have corrections that are still to be read.
+	corrected map[string]map[rowKey]bool
 }
 
 const never = math.MaxInt64

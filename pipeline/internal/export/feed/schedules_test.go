@@ -3,6 +3,7 @@ package feed
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"strconv"
@@ -99,7 +100,27 @@ func (s *schedule) play() {
 			s.step()
 		}
 	}
+	s.settle(f)
+	s.rewindAtRandom()
+}
 
+// rewindAtRandom deletes some rows, which a rewind has to bring back whatever happens meanwhile. Rows pass through their
+// earlier versions during a rewind, so only its end is judged.
+func (s *schedule) rewindAtRandom() {
+	deleted := byte(s.dice.IntN(3))
+	maps.DeleteFunc(s.rows, func(key rowKey, _ Row) bool { return key.id[0]%3 == deleted })
+	s.rewind()
+	s.changed = func(Row) {}
+	s.meddle = s.meddleAtRandom
+	var f *Feed
+	for range 5 {
+		f = s.advance(f)
+	}
+	s.settle(f)
+}
+
+// settle lets a worker catch up in peace, and judges the table.
+func (s *schedule) settle(f *Feed) {
 	s.meddle = func() error { return nil }
 	clear(s.hidden)
 	for range 3 {

@@ -5,7 +5,6 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
@@ -31,10 +30,21 @@ func (c *copier) apply(ctx context.Context, r *kgo.Record, position *Position) e
 		position.Newest = max(position.Newest, start)
 	}
 	isInSink := c.leg.role == sink
-	if isInSink && c.hasTwin(r) || records.IsSuperseded(r) {
+	hasTwin := isInSink && c.hasTwin(r)
+	if hasTwin && records.IsWithdrawal(r) || records.IsSuperseded(r) {
 		return nil
 	}
 	row := Row{Start: start, End: end, ID: c.idOf(r, start, end), Status: stream.Revised, Reach: Everything}
+	if hasTwin {
+		corrected, err := c.correctedIn(ctx, c.laneOfTwin(r))
+		if err != nil || corrected[rowKey{row.End, row.ID}] {
+			return err
+		}
+		row.Reach = Nothing
+	} else if isInSink && (isLive || c.mayHaveLostRevision(r)) {
+		row.Status = stream.Final
+		row.Reach = Finals
+	}
 	if records.IsWithdrawal(r) {
 		c.batch.withdraw(row)
 		return nil
@@ -50,32 +60,12 @@ func (c *copier) apply(ctx context.Context, r *kgo.Record, position *Position) e
 		// A final result in an updates topic has come from the sink before, and perhaps a later version too.
 		row.Status = status
 		row.Reach = Partials
-	case isInSink && isLive:
-		row.Status = stream.Final
-		row.Reach = Finals
 	case isInSink && (rewrite == stream.RewritesNothing || rewrite == stream.AddsToWindow):
 		row.Status = stream.Final // The backfill has filled a gap.
 	}
 	row.Warnings = strings.Join(records.WarningsOf(r), ",")
 	c.batch.put(row)
 	return nil
-}
-
-// laneOfTwin returns the lane to which the backfill that has written a record of the sink has written too, or nil.
-func (f *Feed) laneOfTwin(r *kgo.Record) *lane {
-	topic := records.UpdatesTopicOf(r)
-	if i := slices.IndexFunc(f.lanes, func(l lane) bool { return l.topic == topic }); i >= 0 {
-		return &f.lanes[i]
-	}
-	return nil
-}
-
-// hasTwin reports whether the feed also reads a record of the sink in an updates topic. That is not certain if the topic
-// had lost records before the export was added, and has not been read since.
-func (f *Feed) hasTwin(r *kgo.Record) bool {
-	l := f.laneOfTwin(r)
-	isUnread := func(id stream.Partition) bool { return f.positions[id].Next == Unread }
-	return l != nil && !slices.ContainsFunc(l.partitions, isUnread)
 }
 
 // idOf returns the aggrun_id of a result or a withdrawal with the given window. The hash is a stored format: if it

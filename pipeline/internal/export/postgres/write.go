@@ -147,6 +147,7 @@ func timeIf(isValid bool, ns int64) pgtype.Timestamptz {
 
 // withinReach has, for each reach, the condition under which it includes the existing row t.
 var withinReach = [...]string{
+	feed.Nothing:    "false",
 	feed.Partials:   "t." + table.Status + " = '" + stream.Partial.String() + "'",
 	feed.Finals:     "t." + table.Status + " IS DISTINCT FROM '" + stream.Revised.String() + "'",
 	feed.Everything: "true",
