@@ -54,6 +54,20 @@ func metadataRequest(topics []string) *kmsg.MetadataRequest {
 	return req
 }
 
+// IDOf returns the id of a client's cluster, or "" if the brokers have none.
+func IDOf(ctx context.Context, c *Client) (string, error) {
+	req := kmsg.NewPtrMetadataRequest()
+	req.Topics = []kmsg.MetadataRequestTopic{} // nil would ask for all topics.
+	resp, err := req.RequestWith(ctx, c.client)
+	if err != nil {
+		return "", Denied(err, "describe the cluster")
+	}
+	if resp.ClusterID == nil {
+		return "", nil
+	}
+	return *resp.ClusterID, nil
+}
+
 // exist returns for each topic why it cannot be used, or nil if it can. There must be
 // at least one topic.
 func (c *Client) exist(ctx context.Context, topics []string) (map[string]error, error) {

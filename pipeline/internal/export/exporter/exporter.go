@@ -21,37 +21,11 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/broker/guard"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
-	"github.com/aggrun/aggrun/pipeline/internal/export/postgres"
 	"github.com/aggrun/aggrun/pipeline/internal/export/table"
 	"github.com/aggrun/aggrun/pipeline/registry"
 	"github.com/aggrun/aggrun/pipeline/status"
-	"github.com/aggrun/aggrun/spec"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
-
-// Shared is what the exports of a process have in common. The zero value is ready.
-type Shared struct {
-	pools postgres.Pools
-
-	mu    sync.Mutex
-	slots map[spec.Secret]chan struct{}
-}
-
-// slotsOf returns the feed.Config.Slots of a database. Each has its own, so that a slow one does not hold up the others.
-func (s *Shared) slotsOf(db spec.Database) chan struct{} {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.slots == nil {
-		s.slots = map[spec.Secret]chan struct{}{}
-	}
-	if s.slots[db.Postgres] == nil {
-		s.slots[db.Postgres] = make(chan struct{}, postgres.Connections)
-	}
-	return s.slots[db.Postgres]
-}
-
-// Close closes the connections to the databases, once all exports have ended.
-func (s *Shared) Close() { s.pools.Close() }
 
 // Timing has the fields of kafka.Timing that an export uses.
 type Timing struct {

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/connect"
-	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/guard"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -31,13 +30,20 @@ type job struct {
 	// commit shows offsets in the consumer group. A feed does not resume from them, so a failure is only retried.
 	commit func(context.Context, map[stream.Partition]int64) error
 
-	status    status.Export
-	offsets   map[stream.Partition]int64 // as last read from the database or written to it
-	committed map[stream.Partition]int64 // as last committed to the consumer group
-	missing   feed.Period
-	size      feed.BatchSize
+	shared *sharedDatabase
+	watch  *postgres.Watch
+	store  *postgres.Store // of the present feed
+	opened time.Time       // when that feed was opened
+
+	status        status.Export
+	offsets       map[stream.Partition]int64 // as last read from the database or written to it
+	committed     map[stream.Partition]int64 // as last committed to the consumer group
+	missing       feed.Period
+	takenOverFrom string // as last reported
+	size          feed.BatchSize
 
 	failingSince time.Time // zero while the feed works
+	mayRecur     bool      // the last failure may be due to a record that the feed has still to come to
 	staleStreak  int       // how many attempts in a row have ended with feed.ErrStale
 	wait         connect.Backoff
 }
@@ -57,7 +63,11 @@ func (e *Exporter) newJob(sink string, commit func(context.Context, map[stream.P
 // run opens one feed after another until ctx ends. With untilEnd, it returns once the table is complete, or with the
 // cause of a failure that lasts.
 func (j *job) run(ctx context.Context) error {
+	j.shared = j.Shared.use(j.Plan.Spec.Export.Database, j.Log)
+	j.watch = j.shared.monitor.Watch()
+	defer j.watch.Close()
 	for ctx.Err() == nil {
+		sizeBefore := j.size
 		err := j.follow(ctx)
 		switch {
 		case err == nil || j.untilEnd && errors.Is(err, feed.ErrNoSink):
@@ -67,7 +77,8 @@ func (j *job) run(ctx context.Context) error {
 			j.hasNothingToDo() // The pipeline itself reports a sink that is missing.
 		default:
 			j.fails(ctx, err)
-			if j.untilEnd && time.Since(j.failingSince) > 2*j.Timing.Refusal {
+			isWorthAnotherTry := errors.Is(err, postgres.ErrHolderSilent) || j.size.IsBelow(sizeBefore)
+			if j.untilEnd && time.Since(j.failingSince) > 2*j.Timing.Refusal && !isWorthAnotherTry {
 				return errors.New(j.blockage(err).Text())
 			}
 		}
@@ -83,6 +94,8 @@ func (j *job) follow(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+	j.opened = time.Now()
+	j.reportTakeover()
 	if j.untilEnd {
 		if err := f.Finish(ctx); err != nil {
 			return err
@@ -98,7 +111,7 @@ func (j *job) follow(ctx context.Context) (err error) {
 			return err
 		}
 		if time.Since(verified) >= j.Timing.Discover/4 {
-			if err := f.Verify(ctx); err != nil {
+			if err := j.verify(ctx, f); err != nil {
 				return err
 			}
 			verified = time.Now()
@@ -111,6 +124,18 @@ func (j *job) follow(ctx context.Context) (err error) {
 	}
 }
 
+// verify finds out whether somebody else has changed the table, the offsets or the lease.
+func (j *job) verify(ctx context.Context, f *feed.Feed) error {
+	if j.store.IsUndisturbed() {
+		return nil
+	}
+	if err := f.Verify(ctx); err != nil {
+		return err
+	}
+	j.reportTakeover()
+	return nil
+}
+
 // unusableSecret is the error of a connection string that cannot be read or understood.
 type unusableSecret struct{ error }
 
@@ -121,14 +146,41 @@ func (j *job) open(ctx context.Context) (*feed.Feed, error) {
 		return nil, unusableSecret{err}
 	}
 	j.target = j.targetOf(j.target.Sink) // The pipeline may have learnt more about its schemas.
-	store := &postgres.Store{
-		Database: db, Target: j.target, Group: j.Group,
-		Altered: j.altered, Renamed: j.renamed, AwaitNewerSpec: j.awaitNewerSpec,
+	clusterID, err := cluster.IDOf(ctx, j.Cluster)
+	if err != nil {
+		return nil, err
+	}
+	j.store = &postgres.Store{
+		Database: db, Target: j.target, Group: j.Group, ClusterID: clusterID, Watch: j.watch,
+		AreWhole: j.areWhole, Rewound: j.rewound, Altered: j.altered, Renamed: j.renamed, AwaitNewerSpec: j.awaitNewerSpec,
 	}
 	return feed.Open(ctx, feed.Config{
-		Target: j.target, Log: j.log, Store: store, Observer: j, Registry: j.Registry,
-		Size: &j.size, Slots: j.Shared.slotsOf(export.Database), Start: inBackground,
+		Target: j.target, Log: j.log, Store: j.store, Observer: j, Registry: j.Registry,
+		Size: &j.size, Slots: j.shared.slots, Start: inBackground,
 	})
+}
+
+// areWhole implements postgres.Store.AreWhole.
+func (j *job) areWhole(ctx context.Context, topics []string) (bool, error) {
+	existing, err := j.Cluster.LeadersOf(ctx, topics)
+	if err != nil || len(existing) < len(topics) {
+		return false, err
+	}
+	bounds, err := j.Cluster.Bounds(ctx, topics)
+	if err != nil {
+		return false, err
+	}
+	for _, b := range bounds {
+		if b.Start > 0 {
+			return false, nil
+		}
+	}
+	for _, settings := range j.Cluster.Settings(ctx, topics) {
+		if settings.Compacted() {
+			return false, nil
+		}
+	}
+	return true, nil
 }
 
 // inBackground implements feed.Config.Start.
@@ -169,79 +221,4 @@ func (j *job) showOffsets(ctx context.Context) {
 		return
 	}
 	j.committed = j.offsets
-}
-
-// works records that the feed has got past whatever has failed before.
-func (j *job) works() {
-	j.wait.Reset()
-	j.clearFailure()
-}
-
-func (j *job) hasNothingToDo() {
-	j.clearFailure()
-	j.status.Lag = 0
-	j.status.Current = time.Now()
-	j.publish(0, 0)
-}
-
-func (j *job) clearFailure() {
-	j.staleStreak = 0
-	if j.failingSince.IsZero() {
-		return
-	}
-	j.failingSince = time.Time{}
-	j.status.Blocked = false
-	j.Problems.Clear(finding.ExportBlocked, j.target.Sink)
-	j.publish(0, 0)
-}
-
-// fails records a failure. It becomes a problem once it has lasted for longer than a failover or a rebalance usually
-// does, or at once if the database has named a cause that only a person can fix.
-func (j *job) fails(ctx context.Context, err error) {
-	if j.failingSince.IsZero() {
-		j.failingSince = time.Now()
-	}
-	j.Log.Debug("The export has failed, and will be tried again.", "sink", j.target.Sink, "error", err)
-	if j.offsets == nil {
-		j.claimOffsets(ctx)
-	}
-	j.showOffsets(ctx)
-	failure, isOfDatabase := errors.AsType[*postgres.Error](err)
-	_, isOfSecret := errors.AsType[unusableSecret](err)
-	needsPerson := isOfSecret || isOfDatabase && !failure.Temporary() && !errors.Is(err, feed.ErrStale)
-	j.staleStreak++
-	if !errors.Is(err, feed.ErrStale) {
-		j.staleStreak = 0
-	}
-	const harmlessStreak = 3 // Workers that start together may each find a few times that another one was faster.
-	isHarmless := j.staleStreak > 0 && j.staleStreak <= harmlessStreak
-	if needsPerson || !isHarmless && time.Since(j.failingSince) >= j.Timing.Refusal/2 {
-		j.status.Blocked = true
-		j.Problems.Raise(j.blockage(err))
-	}
-	if ends, err := j.log.Ends(ctx, partitionsOf(j.offsets), false); err == nil {
-		j.measureLag(ends)
-	}
-	j.publish(0, 0)
-}
-
-// claimOffsets is for a job that has not reached its database yet. It takes the offsets of the sink from the consumer
-// group, so that the lag can be measured. If the group has none, it takes the start of the sink. Once that is committed, the feed can tell
-// later whether retention has removed results in the meantime. After an error, the next failure tries again.
-func (j *job) claimOffsets(ctx context.Context) {
-	ids, err := j.Cluster.Partitions(ctx, []string{j.target.Sink})
-	if err != nil {
-		return
-	}
-	committed, committedErr := j.log.Committed(ctx)
-	offsets, startsErr := j.log.Starts(ctx, ids)
-	if committedErr != nil || startsErr != nil {
-		return
-	}
-	for _, id := range ids {
-		if offset, isCommitted := committed[id]; isCommitted {
-			offsets[id] = offset
-		}
-	}
-	j.offsets = offsets
 }

@@ -25,7 +25,7 @@ func (j *job) Moved(positions []feed.Position, ends map[stream.Partition]stream.
 		j.offsets[p.Partition] = p.Next
 	}
 	if rows+withdrawn > 0 {
-		j.works()
+		j.hasWritten()
 	}
 	j.status.Rows += int64(rows)
 	j.status.Withdrawn += int64(withdrawn)
@@ -60,6 +60,7 @@ func (j *job) publish(rows, withdrawn int) {
 func (j *job) release() {
 	j.Problems.AbandonTopic(finding.ExportBlocked, j.target.Sink)
 	j.Problems.AbandonTopic(finding.ExportGap, j.target.Sink)
+	j.Problems.AbandonTopic(finding.ExportTakenOver, j.target.Sink)
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	delete(j.exports, j.target.Sink)
@@ -107,6 +108,30 @@ func (j *job) gap() finding.Finding {
 		Do("This problem stays until you run `%s` in the database. Do that after restoring the windows with a backfill.",
 			table.ForgetGap(j.target.Name, j.target.Sink)).
 		Run(j.Commands.Backfill(from, to, "--overwrite"))
+}
+
+// reportTakeover raises or clears the problem of a lease that has been taken over from another writer.
+func (j *job) reportTakeover() {
+	former, acknowledge := j.store.Takeover()
+	if former == j.takenOverFrom {
+		return
+	}
+	j.takenOverFrom = former
+	if former == "" {
+		j.Problems.Clear(finding.ExportTakenOver, j.target.Sink)
+		return
+	}
+	j.Problems.Raise(finding.Problem(finding.ExportTakenOver, "The export of %s to %s was taken over from %s, which has "+
+		"another consumer group or Kafka cluster. The table may now have results of both.", j.target.Sink, j.subject(), former).
+		On(j.target.Sink).Itemize().
+		Do("That is expected after renaming the group or moving to another cluster. Otherwise, give the wrong writer a table "+
+			"of its own, delete the rows of the windows that it has written, and load them again with `%s`. This problem stays "+
+			"until you run the following SQL.", table.Rewind(j.target.Name, j.target.Sink)).
+		Run(acknowledge))
+}
+
+func (j *job) rewound() {
+	j.Problems.Info("Rewound the export of " + j.target.Sink + ", because " + j.subject() + " was replaced without its offsets.")
 }
 
 // Begins implements feed.Observer.

@@ -1,6 +1,7 @@
 package feed
 
 import (
+	"cmp"
 	"errors"
 	"time"
 )
@@ -25,10 +26,12 @@ type BatchSize struct {
 	failedAfter time.Duration // how long the last write that was too much has taken
 }
 
-func (s *BatchSize) isFull(b *Batch) bool {
-	isAtLowerLimit := s.rows > 0 && len(b.changes) >= s.rows
-	return isAtLowerLimit || len(b.changes) >= batchRows || b.size >= batchBytes
-}
+func (s *BatchSize) limit() int { return cmp.Or(s.rows, batchRows) }
+
+// IsBelow reports whether batches have fewer rows than at another size.
+func (s *BatchSize) IsBelow(other BatchSize) bool { return s.limit() < other.limit() }
+
+func (s *BatchSize) isFull(b *Batch) bool { return len(b.changes) >= s.limit() || b.size >= batchBytes }
 
 // learn takes the outcome of a write that has changed some rows, or has tried to.
 func (s *BatchSize) learn(rows int, took time.Duration, err error) {

@@ -18,7 +18,10 @@ type Existing struct {
 	HasOffsets bool   // the schema has aggrun_offsets
 	Columns    map[string]ColumnType
 
-	typeIDs []uint32 // of the columns, in their order
+	offsetsOID     uint32
+	isView         bool
+	hasRowSecurity bool   // its policies apply to the role of the connection
+	shape          string // the value of shapeOf
 }
 
 // ColumnType is the type of an existing column.
@@ -27,11 +30,12 @@ type ColumnType struct {
 	IsText bool   // it is text, varchar or the like
 }
 
-const (
+var (
 	findTable = `
-SELECT schema, coalesce(oid, 0), to_regclass(quote_ident(schema) || '.` + table.OffsetsTable + `') IS NOT NULL
+SELECT schema, coalesce(oid, 0), coalesce(to_regclass(quote_ident(schema) || '.` + table.OffsetsTable + `')::oid, 0),
+  (relkind = 'v') IS TRUE, row_security_active(oid) IS TRUE, ` + shapeOf("$1::text") + `
 FROM (
-  SELECT c.oid, coalesce(n.nspname::text, nullif($2::text, ''), current_schema()::text) AS schema
+  SELECT c.oid, c.relkind, coalesce(n.nspname::text, nullif($2::text, ''), current_schema()::text) AS schema
   FROM (SELECT to_regclass($1::text)::oid AS oid) AS wanted
   LEFT JOIN pg_catalog.pg_class AS c ON c.oid = wanted.oid
   LEFT JOIN pg_catalog.pg_namespace AS n ON n.oid = c.relnamespace
@@ -39,25 +43,26 @@ FROM (
 
 	// With the modifier -1, the name of a type such as char does not imply a length.
 	listColumns = `
-SELECT a.attname::text, format_type(a.atttypid, -1), t.typcategory = 'S', a.atttypid
+SELECT a.attname::text, format_type(a.atttypid, -1), t.typcategory = 'S'
 FROM pg_catalog.pg_attribute AS a JOIN pg_catalog.pg_type AS t ON t.oid = a.atttypid
 WHERE a.attrelid = $1 AND a.attnum > 0 AND NOT a.attisdropped ORDER BY a.attnum`
 )
 
-// isUnchanged returns the condition that a table is the one with an OID, and still has the types in Existing.typeIDs. A
-// value that was cast to the former type of its column would be converted again, and might be rounded on the way. The
-// arguments are placeholders.
-func isUnchanged(name, oid, typeIDs string) string {
-	return fmt.Sprintf(`to_regclass(%s)::oid IS NOT DISTINCT FROM %s AND %s = ARRAY(
-    SELECT atttypid FROM pg_catalog.pg_attribute WHERE attrelid = %[2]s AND attnum > 0 AND NOT attisdropped ORDER BY attnum)`,
-		name, oid, typeIDs)
+// shapeOf returns an expression whose text changes when a table is replaced, when its columns get other types, or when
+// row-level security begins or ceases to apply. Each of these outdates a write. For example, a value that was cast to the
+// former type of its column would be converted again, and might be rounded on the way. name is an expression too.
+func shapeOf(name string) string {
+	return fmt.Sprintf(`concat(%s, row_security_active(%[1]s), ARRAY(
+    SELECT atttypid FROM pg_catalog.pg_attribute WHERE attrelid = %[1]s AND attnum > 0 AND NOT attisdropped ORDER BY attnum))`,
+		"to_regclass("+name+")::oid")
 }
 
 // Describe returns what the database has of a table. It changes nothing.
 func (db *Database) Describe(ctx context.Context, name table.Name) (Existing, error) {
 	e := Existing{Name: name, Columns: map[string]ColumnType{}}
 	var schema *string
-	err := db.query(ctx, findTable, []any{name.SQL(), name.Schema}, []any{&schema, &e.OID, &e.HasOffsets}, func() {})
+	into := []any{&schema, &e.OID, &e.offsetsOID, &e.isView, &e.hasRowSecurity, &e.shape}
+	err := db.query(ctx, findTable, []any{name.SQL(), name.Schema}, into, func() {})
 	if err != nil {
 		return e, err
 	}
@@ -69,16 +74,13 @@ func (db *Database) Describe(ctx context.Context, name table.Name) (Existing, er
 		}
 	}
 	e.Name.Schema = *schema
+	e.HasOffsets = e.offsetsOID != 0
 	if e.OID == 0 {
 		return e, nil
 	}
 	var column string
 	var typ ColumnType
-	var typeID uint32
-	err = db.query(ctx, listColumns, []any{e.OID}, []any{&column, &typ.Name, &typ.IsText, &typeID}, func() {
-		e.Columns[column] = typ
-		e.typeIDs = append(e.typeIDs, typeID)
-	})
+	err = db.query(ctx, listColumns, []any{e.OID}, []any{&column, &typ.Name, &typ.IsText}, func() { e.Columns[column] = typ })
 	return e, err
 }
 
@@ -90,14 +92,35 @@ func (e Existing) Statements(columns []table.Column) (statements []string) {
 	if e.OID == 0 {
 		return append(statements, table.Create(e.Name, columns)...)
 	}
-	missing := slices.DeleteFunc(slices.Clone(columns), func(c table.Column) bool {
-		_, exists := e.Columns[c.Name]
-		return exists
-	})
-	if len(missing) > 0 {
+	if missing := e.lacking(columns); len(missing) > 0 {
 		statements = append(statements, table.AddColumns(e.Name, missing))
 	}
 	return statements
+}
+
+// lacking returns those of some columns that the table does not have.
+func (e Existing) lacking(columns []table.Column) []table.Column {
+	return slices.DeleteFunc(slices.Clone(columns), func(c table.Column) bool {
+		_, exists := e.Columns[c.Name]
+		return exists
+	})
+}
+
+// checkKey returns an error if a table exists without its key. A dump adds the key after the rows, so this also keeps the
+// export away from a table that is still being restored.
+func (db *Database) checkKey(ctx context.Context, e Existing) error {
+	if e.OID == 0 || e.isView { // A view uses the key of its table.
+		return nil
+	}
+	found, err := db.holds(ctx, hasKey, e.OID, []string{table.WindowEnd, table.ID})
+	if err != nil || found {
+		return err
+	}
+	return &Error{
+		Code:    noMatchingKey,
+		Message: "the table has no key by which a row can be replaced",
+		Action:  actions[noMatchingKey] + " If a dump is being restored, wait for it to finish instead.",
+	}
 }
 
 // Check returns an error if the table exists, and is not one that an export can write to. The columns of groups and

@@ -1,7 +1,8 @@
 // Package postgres writes the batches of a feed to a table in PostgreSQL.
 //
 // Begin with Pools, which gives all pipelines of a process one small pool of connections for each database. A Store is
-// the table of one sink (store.go). Database.Describe reads what exists without changing anything (catalog.go).
+// the table of one sink (store.go). Database.Describe reads what exists without changing anything (catalog.go). A
+// Monitor notices what others do to the tables (monitor.go), and keeps second writers away (lease.go).
 //
 // Everything that changes the database is sent as one message, and runs in a transaction of its own. So a frozen worker
 // never holds a row lock between two statements, and nothing depends on the session, which lets a pooler in transaction
@@ -128,11 +129,21 @@ func (db *Database) query(ctx context.Context, statement string, args, into []an
 	ctx, cancel := context.WithTimeout(ctx, statementLimit)
 	defer cancel()
 	rows, _ := db.pool.Query(ctx, statement, args...) // The rows report the error too.
+	return db.explain(scan(rows, into, each))
+}
+
+func scan(rows pgx.Rows, into []any, each func()) error {
 	_, err := pgx.ForEachRow(rows, into, func() error {
 		each()
 		return nil
 	})
-	return db.explain(err)
+	return err
+}
+
+// holds returns the answer to a query for one truth value. No row means false.
+func (db *Database) holds(ctx context.Context, statement string, args ...any) (answer bool, err error) {
+	err = db.query(ctx, statement, args, []any{&answer}, func() {})
+	return answer, err
 }
 
 // parameter is the value of a placeholder, with the OID of its type.
@@ -144,6 +155,25 @@ type parameter struct {
 // limitLockWait applies to the rest of its transaction. A write that waited for a table on which an index is being built
 // would keep a connection from the other tables.
 const limitLockWait = "SELECT set_config('lock_timeout', '2s', true)"
+
+// newBatch returns a batch for send, whose statements give up soon if they have to wait for a lock.
+func newBatch() *pgx.Batch {
+	batch := &pgx.Batch{}
+	batch.Queue(limitLockWait)
+	return batch
+}
+
+// queue is like Database.query for a statement in a batch.
+func queue(batch *pgx.Batch, statement string, args, into []any, each func()) {
+	batch.Queue(statement, args...).Query(func(rows pgx.Rows) error { return scan(rows, into, each) })
+}
+
+// send runs the statements of a batch in one transaction.
+func (db *Database) send(ctx context.Context, batch *pgx.Batch) error {
+	ctx, cancel := context.WithTimeout(ctx, statementLimit)
+	defer cancel()
+	return db.explain(db.pool.SendBatch(ctx, batch).Close())
+}
 
 // decide runs a statement that writes, and returns the boolean that it selects. The types of the parameters are given,
 // because asking the server for them would already wait for the table's lock.

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/aggrun/aggrun/internal/report/words"
@@ -31,7 +32,7 @@ func (e *Error) Error() string { return e.Message }
 
 // Temporary reports whether the failure may well end by itself, as a restart or a failover does.
 func (e *Error) Temporary() bool {
-	const shuttingDown, rolledBack, lockNotAvailable = "57", "40", "55P03"
+	const shuttingDown, rolledBack = "57", "40"
 	isUnanswered := e.Code == "" && e.SQL == ""
 	return isUnanswered || strings.HasPrefix(e.Code, shuttingDown) || strings.HasPrefix(e.Code, rolledBack) ||
 		e.Code == lockNotAvailable || e.Code == readOnly
@@ -45,7 +46,19 @@ const (
 	duplicateTable     = "42P07"
 	undefinedColumn    = "42703"
 	undefinedTable     = "42P01"
+	noMatchingKey      = "42P10"
+	moreThanOneRow     = "21000"
+	limitExceeded      = "53400" // such as TimescaleDB's limit on the rows that a transaction decompresses
+	objectInUse        = "55006"
+	lockNotAvailable   = "55P03"
+	queryCanceled      = "57014"
 )
+
+// hasCode reports whether an error is an *Error with one of some codes.
+func hasCode(err error, codes ...string) bool {
+	failure, ok := errors.AsType[*Error](err)
+	return ok && slices.Contains(codes, failure.Code)
+}
 
 // explain returns an error of pgx as an *Error. It returns nil for nil, and the error of a cancelled context as it is.
 // The error of every statement passes through here, so this is also where a failover is noticed.

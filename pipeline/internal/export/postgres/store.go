@@ -5,21 +5,26 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/aggrun/aggrun/pipeline/internal/export/feed"
 	"github.com/aggrun/aggrun/pipeline/internal/export/table"
 )
 
-// This file has the Store, which creates a table and its columns, and reads the positions of a feed.
+// This file has the Store, which prepares a table and reads the positions of a feed.
 
 // Store is the table of one sink. It implements feed.Store. Only one goroutine may use it.
 type Store struct {
-	Database *Database
-	Target   table.Target
-	Group    string // the consumer group of the export
+	Database  *Database
+	Target    table.Target
+	Group     string // the consumer group of the export
+	ClusterID string // of the Kafka cluster
+	Watch     *Watch
 
+	// AreWhole reports whether Kafka still has all records that were ever written to some topics.
+	AreWhole func(ctx context.Context, topics []string) (bool, error)
+	// Rewound is called when the feed has been rewound because its table was replaced.
+	Rewound func()
 	// Altered is called with the DDL that has been run.
 	Altered func(statements []string)
 	// Renamed is called for a field whose name a column cannot have.
@@ -33,6 +38,9 @@ type Store struct {
 	// row lacks one of them, that column becomes null. All other columns are the user's, and are left alone.
 	written []string
 	stored  int // how many of written the database knows of
+
+	digest        string // the value of digestOf when the positions were read, or "" if the Store has written since
+	takenOverFrom string // see Takeover
 }
 
 // Prepare implements feed.Store.
@@ -43,72 +51,62 @@ func (s *Store) Prepare(ctx context.Context) (err error) {
 	if s.existing, err = s.Database.Describe(ctx, s.Target.Name); err != nil {
 		return err
 	}
+	s.Watch.follow(s) // A lease that this writer has is renewed even if a later step fails.
 	if err := s.existing.Check(); err != nil {
 		return err
 	}
-	return s.provide(ctx, s.Target.Layout.Columns())
-}
-
-// ddlPrelude comes before all DDL. The advisory lock keeps workers from creating the same thing at once, and its key is
-// "aggrun" in ASCII. An ALTER TABLE that waits for a long query blocks all further queries, so it gives up soon.
-const ddlPrelude = "SET LOCAL lock_timeout = '3s'; SELECT pg_advisory_xact_lock(x'61676772756e'::bigint);"
-
-// provide makes sure that the table exists and has some columns.
-func (s *Store) provide(ctx context.Context, columns []table.Column) error {
-	statements := s.existing.Statements(columns)
-	if len(statements) == 0 {
-		return nil
+	if err := s.Database.checkKey(ctx, s.existing); err != nil {
+		return err
 	}
-	if !s.Target.Plan.Spec.Export.Create {
-		return s.refuseDDL(statements)
+	if err := s.checkVanished(ctx); err != nil {
+		return err
 	}
-	err := s.Database.exec(ctx, append([]string{ddlPrelude}, statements...)...)
-	if failure, ok := errors.AsType[*Error](err); ok && failure.Code == duplicateTable {
-		if now, _ := s.Database.Describe(ctx, s.Target.Name); now.OID != 0 {
-			return feed.ErrStale // Another worker has created the table in the meantime.
-		}
-	}
+	held, err := s.awaitLease(ctx)
 	if err != nil {
 		return err
 	}
-	s.Altered(statements)
-	s.existing, err = s.Database.Describe(ctx, s.Target.Name)
-	return err
-}
-
-func (s *Store) refuseDDL(statements []string) error {
-	lack := "the table lacks columns"
 	if s.existing.OID == 0 {
-		lack = "the table does not exist"
-	} else if !s.existing.HasOffsets {
-		lack = "the table " + s.existing.Name.Offsets().String() + " does not exist"
+		held = lease{} // Creating a table deletes its leases.
 	}
-	return &Error{
-		Message: lack + ", and export.create is false",
-		Action:  "Run this SQL, and the export continues by itself.",
-		SQL:     strings.NewReplacer("\n  ", " ", "\n", " ").Replace(strings.Join(statements, " ")),
+	if err := s.provide(ctx, s.Target.Layout.Columns()); err != nil {
+		return err
 	}
+	s.Watch.follow(s) // The table may be new.
+	return s.claim(ctx, held)
 }
 
 // ofFeed selects the offsets of the feed. Its parameters are those of feedArgs.
 const ofFeed = "table_name = $1 AND consumer_group = $2 AND sink = $3"
 
-func (s *Store) feedArgs() []any { return []any{s.Target.Name.Table, s.Group, s.Target.Sink} }
+// feedArgs returns the first six parameters of the statements about the feed, which are all texts.
+func (s *Store) feedArgs() []any {
+	return []any{s.Target.Name.Table, s.Group, s.Target.Sink, s.existing.Name.SQL(), s.existing.shape, s.writer()}
+}
+
+// isPrepared returns the condition that the table and its lease are still as Prepare has left them.
+func isPrepared(offsets string) string {
+	return fmt.Sprintf(`%s = $5 AND EXISTS (SELECT FROM %s WHERE %s
+    AND topic_id = $6 AND next_offset = to_regclass($4)::oid::bigint AND moved_offset = %s::regclass::oid::bigint)`,
+		shapeOf("$4::text"), offsets, ofLease("$1", "$3"), table.Literal(offsets))
+}
 
 // Positions implements feed.Store.
 func (s *Store) Positions(ctx context.Context) (all []feed.Position, err error) {
+	offsets := s.existing.Name.Offsets().SQL()
 	statement := fmt.Sprintf(`
 SELECT topic, partition, topic_id, next_offset, moved_offset, newest_window, missing_from, missing_to, written_columns,
-  %s
-FROM %s WHERE %s`, isUnchanged("$4::text", "$5::oid", "$6::oid[]"), s.existing.Name.Offsets().SQL(), ofFeed)
-	args := append(s.feedArgs(), s.existing.Name.SQL(), s.existing.OID, s.existing.typeIDs)
+  %[3]s, %[4]s, coalesce((SELECT written_columns[1] FROM %[1]s WHERE %[5]s), '')
+FROM %[1]s WHERE %[2]s`, offsets, ofFeed, isPrepared(offsets), digestOf(offsets, "$1", "$2", "$3", "$4"), ofLease("$1", "$3"))
 
 	var p feed.Position
 	var newest, missingFrom, missingTo *time.Time
 	var written []string
 	isSameTable := true
-	into := []any{&p.Topic, &p.ID, &p.TopicID, &p.Next, &p.Moved, &newest, &missingFrom, &missingTo, &written, &isSameTable}
-	err = s.Database.query(ctx, statement, args, into, func() {
+	into := []any{
+		&p.Topic, &p.ID, &p.TopicID, &p.Next, &p.Moved, &newest, &missingFrom, &missingTo, &written,
+		&isSameTable, &s.digest, &s.takenOverFrom,
+	}
+	err = s.Database.query(ctx, statement, s.feedArgs(), into, func() {
 		p.Newest = nanoseconds(newest)
 		p.Missing = feed.Period{From: nanoseconds(missingFrom), To: nanoseconds(missingTo)}
 		all = append(all, p)
@@ -134,7 +132,7 @@ func (s *Store) noteWritten(columns []string) {
 // staleIfDropped returns feed.ErrStale for the error of a statement whose table or column is gone. The next Prepare then
 // creates it again, or says how to. The cause stays in the error, because a trigger may fail in the same way for ever.
 func staleIfDropped(err error) error {
-	if failure, ok := errors.AsType[*Error](err); ok && (failure.Code == undefinedTable || failure.Code == undefinedColumn) {
+	if hasCode(err, undefinedTable, undefinedColumn) {
 		return errors.Join(err, feed.ErrStale)
 	}
 	return err

@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,7 +18,7 @@ import (
 // This file writes a batch with a single statement, whose parts are common table expressions:
 //
 //	WITH stored    AS (lock the offsets of the feed),
-//	     verdict   AS (are they and the table as this worker has read them?),
+//	     verdict   AS (are they, the table and its lease as this worker has read them?),
 //	     advanced  AS (if so, store the new offsets),
 //	     upserted  AS (if so, upsert the rows),
 //	     withdrawn AS (if so, delete the withdrawn rows)
@@ -35,21 +36,36 @@ func (s *Store) Write(ctx context.Context, batch *feed.Batch) error {
 	for _, arg := range s.feedArgs() {
 		w.bind("text", arg)
 	}
-	w.check(batch.From, s.existing)
+	w.check(batch.From)
 	if s.stored < len(s.written) {
 		w.advanceOffsets(batch.To, s.written)
 	} else {
 		w.advanceOffsets(batch.To, nil)
 	}
 	w.upsert(batch.Rows, columns)
-	w.withdraw(batch.Withdrawals)
-	w.text.WriteString("\nSELECT is_current FROM verdict")
+	checksDeletion := s.existing.hasRowSecurity && len(batch.Withdrawals) > 0
+	countMatches := w.withdraw(batch.Withdrawals)
+	w.text.WriteString("\nSELECT is_current")
+	if checksDeletion {
+		// A policy makes DELETE pass over rows in silence. Plain SQL cannot raise an error, but this subquery fails
+		// with moreThanOneRow if any were left, and so undoes the whole write.
+		fmt.Fprintf(&w.text, ", (SELECT true FROM generate_series((SELECT count(*) FROM withdrawn), (%s)))", countMatches)
+	}
+	w.text.WriteString(" FROM verdict")
 
+	s.digest = ""
 	isCurrent, err := s.Database.decide(ctx, w.text.String(), w.params)
+	if hasCode(err, queryCanceled, timedOut, limitExceeded) {
+		return errors.Join(err, feed.ErrTooMuch)
+	}
 	if failure, ok := errors.AsType[*Error](err); ok && !failure.Temporary() {
 		// A changed column can make the statement fail before it comes to its verdict.
 		if _, err := s.Positions(ctx); errors.Is(err, feed.ErrStale) {
 			return err
+		}
+		if checksDeletion && failure.Code == moreThanOneRow && !failure.isNested {
+			failure.Message = "row-level security keeps the role from deleting the row of a withdrawn result"
+			failure.Action = "Give the role a policy that lets it delete the rows of the table."
 		}
 		nameMisfit(failure, columns)
 	}
@@ -63,7 +79,7 @@ func (s *Store) Write(ctx context.Context, batch *feed.Batch) error {
 	return nil
 }
 
-// statement builds the text of a write, and collects its parameters. The first three are those of Store.feedArgs.
+// statement builds the text of a write, and collects its parameters. The first are those of Store.feedArgs.
 type statement struct {
 	table  table.Name
 	text   strings.Builder
@@ -72,7 +88,7 @@ type statement struct {
 
 // typeIDs has the types of the parameters.
 var typeIDs = map[string]uint32{
-	"text": pgtype.TextOID, "text[]": pgtype.TextArrayOID, "oid": pgtype.OIDOID, "oid[]": pgtype.OIDArrayOID,
+	"text": pgtype.TextOID, "text[]": pgtype.TextArrayOID, "timestamptz": pgtype.TimestamptzOID,
 	"smallint[]": pgtype.Int2ArrayOID, "integer[]": pgtype.Int4ArrayOID, "bigint[]": pgtype.Int8ArrayOID,
 	"timestamptz[]": pgtype.TimestamptzArrayOID, "uuid[]": pgtype.UUIDArrayOID,
 }
@@ -104,8 +120,7 @@ func (w *statement) bindOffsets(positions []feed.Position) string {
 
 // check adds stored and verdict. If another worker is writing, FOR UPDATE waits for it, and then returns the
 // offsets that it has committed.
-func (w *statement) check(from []feed.Position, e Existing) {
-	isSameTable := isUnchanged(w.bind("text", e.Name.SQL()), w.bind("oid", e.OID), w.bind("oid[]", e.typeIDs))
+func (w *statement) check(from []feed.Position) {
 	fmt.Fprintf(&w.text, `WITH stored AS (
   SELECT topic, partition, next_offset, moved_offset FROM %s WHERE %s ORDER BY topic, partition FOR UPDATE
 ), expected AS (
@@ -113,7 +128,7 @@ func (w *statement) check(from []feed.Position, e Existing) {
 ), verdict AS (
   SELECT NOT EXISTS (TABLE stored EXCEPT TABLE expected) AND NOT EXISTS (TABLE expected EXCEPT TABLE stored)
     AND %s AS is_current
-)`, w.table.Offsets().SQL(), ofFeed, w.bindOffsets(from), isSameTable)
+)`, w.table.Offsets().SQL(), ofFeed, w.bindOffsets(from), isPrepared(w.table.Offsets().SQL()))
 }
 
 const ifCurrent = "(SELECT is_current FROM verdict)"
@@ -205,18 +220,23 @@ func (w *statement) upsert(rows []feed.Row, columns []column) {
 	}
 }
 
-// withdraw adds the part that deletes rows.
-func (w *statement) withdraw(rows []feed.Row) {
+// withdraw adds the part that deletes rows. It returns a query for how many rows that part ought to delete.
+func (w *statement) withdraw(rows []feed.Row) (countMatches string) {
 	if len(rows) == 0 {
-		return
+		return ""
 	}
 	var cases strings.Builder
 	for reach, condition := range withinReach {
 		fmt.Fprintf(&cases, " WHEN %d THEN %s", reach, condition)
 	}
-	fmt.Fprintf(&w.text, `, withdrawn AS (
-  DELETE FROM %s AS t USING unnest(%s) AS r (%s)
-  WHERE %s AND t.window_end = r.window_end AND t.aggrun_id = r.id
-    AND t.window_start = coalesce(r.window_start, t.window_start) AND CASE r.reach%s END
-)`, w.table.SQL(), strings.Join(w.bindRows(rows), ", "), rowKeys, ifCurrent, cases.String())
+	// Only constant bounds keep TimescaleDB from decompressing the rows of all other windows, of which it allows few.
+	byEnd := func(a, b feed.Row) int { return cmp.Compare(a.End, b.End) }
+	first := w.bind("timestamptz", timeIf(true, slices.MinFunc(rows, byEnd).End))
+	last := w.bind("timestamptz", timeIf(true, slices.MaxFunc(rows, byEnd).End))
+	matching := fmt.Sprintf(`unnest(%s) AS r (%s)
+  WHERE %s AND t.window_end BETWEEN %s AND %s AND t.window_end = r.window_end AND t.aggrun_id = r.id
+    AND t.window_start = coalesce(r.window_start, t.window_start) AND CASE r.reach%s END`,
+		strings.Join(w.bindRows(rows), ", "), rowKeys, ifCurrent, first, last, cases.String())
+	fmt.Fprintf(&w.text, ", withdrawn AS (\n  DELETE FROM %s AS t USING %s RETURNING true\n)", w.table.SQL(), matching)
+	return fmt.Sprintf("SELECT count(DISTINCT (t.window_end, t.aggrun_id)) FROM %s AS t, %s", w.table.SQL(), matching)
 }

@@ -9,7 +9,7 @@ import (
 // semicolon, so that they can be joined or pasted.
 
 // OffsetsTable is the name of the table that has a row for each partition that is exported to a table. Its columns are
-// a stored format, of which this is version 1. feed.Position describes them.
+// a stored format, of which this is version 1. feed.Position describes them, and postgres/lease.go the rows of leases.
 const OffsetsTable = "aggrun_offsets"
 
 // CreateOffsets returns the statement that creates the offsets for the exports to a table, unless they exist.
@@ -46,7 +46,9 @@ func Create(name Name, columns []Column) []string {
 	fmt.Fprintf(&create, "  PRIMARY KEY (%s, %s)\n);", Quote(WindowEnd), Quote(ID))
 	resetOffsets := fmt.Sprintf("DELETE FROM %s WHERE table_name = %s /* so that it is loaded from the start */;",
 		name.Offsets().SQL(), Literal(name.Table))
-	return []string{create.String(), resetOffsets}
+	// The key serves only queries by the end of a window, and most people ask for its start.
+	index := fmt.Sprintf("CREATE INDEX ON %s (%s);", name.SQL(), Quote(WindowStart))
+	return []string{create.String(), index, resetOffsets}
 }
 
 // AddColumns returns the statement that adds columns to a table.
