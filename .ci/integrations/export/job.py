@@ -63,7 +63,7 @@ def cut(topic: str, before: dict[int, int] | None = None) -> None:
 
 class Worker:
     def __init__(self, job: "Job", instance: str, program: str = AGGRUN) -> None:
-        self.log = WORK / f"{job.name}-{instance}.log"
+        self.log = WORK / f"{job.label}-{instance}.log"
         self.url = f"http://127.0.0.1:{servers.free_port()}"
         flags = ["--instance", instance, "--session-timeout", "6s", "--listen", self.url.removeprefix("http://"), *job.worker_flags]
         with self.log.open("a") as log:
@@ -91,11 +91,19 @@ def said(problem: Object) -> str:
     return "\n".join(example.get(part) or "" for example in problem["examples"] for part in ("subject", "message", "action", "command"))
 
 
+def command_of(problem: Object) -> str:
+    """Returns the command that a problem offers as its repair."""
+    command = problem["examples"][0].get("command")
+    expect(command, f"{problem['code']} has no command: {said(problem)}")
+    return command
+
+
 class Job:
     """By default, the pipeline adds up the field v for each customer and day, and exports to the table usage."""
 
     def __init__(self, name: str, database: Database) -> None:
         self.name = name
+        self.label = name  # The names of the spec and the logs begin with it.
         self.database = database
         self.url = database.url()
         self.sink = f"{name}-1d"
@@ -111,7 +119,10 @@ class Job:
             "sink": {"topic": name + "-{size}", "config": harness.FOR_EVER},
             "export": "usage",
         }
-        harness.create_topics([name], 1, harness.FOR_EVER)
+        self.create_source()
+
+    def create_source(self) -> None:
+        harness.create_topics([self.name], 1, harness.FOR_EVER)
 
     def send(self, events: Iterable[Object], topic: str = "") -> None:
         for event in events:
@@ -119,7 +130,7 @@ class Job:
         PRODUCER.flush()
 
     def spec(self) -> Path:
-        path = WORK / f"{self.name}.json"
+        path = WORK / f"{self.label}.json"
         text = json.dumps({"databases": {"billing": {"postgres": {"env": "DATABASE_URL"}}}, "pipelines": {self.name: self.pipeline}})
         if not path.exists() or path.read_text() != text:  # A worker that is starting must not find an empty file.
             path.write_text(text)
@@ -145,7 +156,7 @@ class Job:
         """Runs a command of aggrun, which may fail but must neither panic nor print the password."""
         ran = subprocess.run(command, capture_output=True, text=True, timeout=2 * PATIENCE, env=self.environment())
         output = ran.stdout + ran.stderr
-        with (WORK / f"{self.name}-commands.log").open("a") as log:
+        with (WORK / f"{self.label}-commands.log").open("a") as log:
             log.write(f"$ {' '.join(command)}\n{output}")
         expect_harmless(" ".join(command), output)
         return ran
@@ -190,6 +201,19 @@ class Job:
                 expect(False, f"waited {PATIENCE} s for {what}: {explain()}\n    problems: {problems}")
             time.sleep(pause)
             pause = min(pause * 1.2, 1)
+
+    def throughout(self, seconds: float, check: Callable[[], object]) -> None:
+        """Repeats a check for some time, to show that something does not happen."""
+        end = time.monotonic() + seconds
+
+        def is_over() -> bool:
+            check()
+            return time.monotonic() > end
+
+        self.until(f"{seconds} s to pass", is_over)
+
+    def has_problem(self, code: str) -> bool:
+        return any(p["code"] == code for worker in self.workers.values() for p in worker.problems() or [])
 
     def await_rows(self, want: list[Object], got: Callable[[], list[Object]] | None = None) -> None:
         read = got or (lambda: self.database.rows("usage"))

@@ -170,6 +170,17 @@ class Database:
     def sql(self, sql: str) -> str:
         return self.server.sql(self.name, sql)
 
+    @contextmanager
+    def session(self, sql: str) -> Iterator[None]:
+        """Starts some SQL in a session that stays open until the end of a `with` block."""
+        with subprocess.Popen(self.server.psql_command(self.name), stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, text=True) as psql:
+            try:
+                print(sql, file=psql.stdin, flush=True)
+                yield
+                expect(psql.poll() is None, f"the session has ended early: {sql}")
+            finally:
+                psql.kill()
+
     def select(self, query: str) -> list[Object]:
         return [json.loads(line) for line in self.sql(f"SELECT to_jsonb(found) FROM ({query}) found").split("\n") if line]
 
