@@ -20,7 +20,9 @@ from functools import partial
 
 import access
 import alerts
+import connections
 import faults
+import guide
 import harness
 import postgres
 import surprises
@@ -77,6 +79,8 @@ CASES: dict[str, Callable[[Job], str]] = {
     "access/password": access.wrong_password,
     "access/certificate": access.wrong_certificate,
     **{f"access/malformed-{name}": partial(access.malformed, template=template) for name, template in access.MALFORMED.items()},
+    **connections.CASES,
+    **guide.CASES,
 }
 
 

@@ -21,6 +21,8 @@ var Elsewhere = []struct{ Command, Where string }{
 	{"go run ./cmd/aggrun demo", "cmd/aggrun/testdata/script/demo.txtar"},
 	{"go test ./...", "internal/tools/ci/table.go"},
 	{"kafka-configs.sh ", ".ci/harness/secure"},
+	{"pg_dump ", ".ci/integrations/export/guide.py"},
+	{"psql --dbname ", ".ci/integrations/export/guide.py"},
 	{"tar -xzf aggrun_", ".ci/integrations/deploy/check"},
 	{"sudo install ", ".ci/integrations/deploy/check"},
 	{"sha256sum --check ", ".ci/integrations/deploy/check"},

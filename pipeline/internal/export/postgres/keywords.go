@@ -30,7 +30,7 @@ var libpqKeywords = []struct {
 	apply    func(c *connector, value string) error
 }{
 	{"fallback_application_name", "", (*connector).setFallbackName},
-	{"hostaddr", "PGHOSTADDR", (*connector).setAddress},
+	{"hostaddr", "", (*connector).setAddress}, // PGHOSTADDR restricts nothing, and would redirect exports that have ignored it.
 	{"keepalives", "", keepAlive(func(k *net.KeepAliveConfig, n int) { k.Enable = n != 0 })},
 	{"keepalives_count", "", keepAlive(func(k *net.KeepAliveConfig, n int) { k.Count = n })},
 	{"keepalives_idle", "", keepAlive(func(k *net.KeepAliveConfig, n int) { k.Idle = time.Duration(n) * time.Second })},

@@ -64,7 +64,7 @@ func TestRefusedKeywordsAreNamed(t *testing.T) {
 }
 
 func TestRefusedVariablesAreAllNamed(t *testing.T) {
-	variables := strings.Fields(`PGHOSTADDR PGSSLMINPROTOCOLVERSION PGSSLMAXPROTOCOLVERSION PGGSSENCMODE PGREQUIREPEER
+	variables := strings.Fields(`PGSSLMINPROTOCOLVERSION PGSSLMAXPROTOCOLVERSION PGGSSENCMODE PGREQUIREPEER
 		PGREQUIRESSL PGSSLCRL PGSSLCRLDIR`)
 	for _, variable := range variables {
 		t.Setenv(variable, "1")

@@ -123,8 +123,9 @@ func TestTargets(t *testing.T) {
 
 func TestNamesStayText(t *testing.T) {
 	name := Name{Table: `it's\`}
-	got := AddColumns(name, []Column{{`x"; DROP TABLE t; --`, Text}}) + " " + Create(name, nil)[1]
+	got := AddColumns(name, []Column{{`x"; DROP TABLE t; --`, Text}}) + " " + strings.Join(Create(name, nil)[1:], " ")
 	const want = `ALTER TABLE "it's\" ADD COLUMN IF NOT EXISTS "x""; DROP TABLE t; --" text; ` +
+		`CREATE INDEX ON "it's\" ("window_start"); ` +
 		`DELETE FROM "aggrun_offsets" WHERE table_name = E'it''s\\' /* so that it is loaded from the start */;`
 	if got != want {
 		t.Errorf("got %s", got)
