@@ -18,14 +18,19 @@ import (
 // fetchBytes limits a fetch, as it is compressed. With the limits of a batch, it bounds the memory of a feed.
 const fetchBytes = 512 << 10
 
+// followerPause is how long only leaders are read after a follower has failed, so that it does not delay every fetch.
+const followerPause = 30 * time.Second
+
 // topicLog implements feed.Log. Only one goroutine may use it.
 type topicLog struct {
 	cluster *cluster.Client
 	group   string
 	listAge time.Duration // how old the shared list of topics may be
 
-	leaders map[string]cluster.Leaders // as of the last fresh answer
-	batches *cluster.Decompressor
+	leaders  map[string]cluster.Leaders // as of the last fresh answer
+	batches  *cluster.Decompressor
+	marks    map[stream.Partition]mark // what has been read, by this feed and by those before it (epochs.go)
+	fellBack time.Time                 // when a follower last failed
 }
 
 func (l *topicLog) Topics(ctx context.Context, names []string, fresh bool) (map[string]feed.Topic, error) {
@@ -34,7 +39,11 @@ func (l *topicLog) Topics(ctx context.Context, names []string, fresh bool) (map[
 		list, err := l.cluster.List(ctx, l.listAge)
 		for _, name := range names {
 			if details, exists := list[name]; exists && details.Err == nil {
-				topics[name] = feed.Topic{ID: textOf(details.ID), Partitions: len(details.Partitions)}
+				topic := feed.Topic{ID: textOf(details.ID), Partitions: len(details.Partitions)}
+				for _, p := range details.Partitions {
+					topic.Elections += int64(p.LeaderEpoch)
+				}
+				topics[name] = topic
 			}
 		}
 		return topics, err
@@ -46,7 +55,11 @@ func (l *topicLog) Topics(ctx context.Context, names []string, fresh bool) (map[
 	}
 	l.leaders = all
 	for name, leaders := range all {
-		topics[name] = feed.Topic{ID: textOf(leaders.ID), Partitions: len(leaders.Nodes)}
+		topic := feed.Topic{ID: textOf(leaders.ID), Partitions: len(leaders.Nodes)}
+		for _, epoch := range leaders.Epochs {
+			topic.Elections += int64(epoch)
+		}
+		topics[name] = topic
 	}
 	return topics, nil
 }
@@ -79,20 +92,33 @@ func (l *topicLog) Committed(ctx context.Context) (map[stream.Partition]int64, e
 	return l.cluster.PlainOffsets(ctx, l.group)
 }
 
-func (l *topicLog) Fetch(ctx context.Context, from map[stream.Partition]int64) (_ map[stream.Partition]feed.Fetched, err error) {
+func (l *topicLog) Fetch(ctx context.Context, from map[stream.Partition]int64) (map[stream.Partition]feed.Fetched, error) {
+	fetched, err := l.fetch(ctx, from, fetchBytes)
+	if errors.Is(err, kerr.OffsetOutOfRange) || errors.Is(err, kerr.FencedLeaderEpoch) {
+		return nil, feed.ErrStale
+	}
+	return fetched, err
+}
+
+// fetch reads about the given number of bytes, and returns the errors of the brokers as they are.
+func (l *topicLog) fetch(ctx context.Context, from map[stream.Partition]int64, bytes int32) (_ map[stream.Partition]feed.Fetched, err error) {
 	if l.batches == nil {
 		if l.batches, err = cluster.NewDecompressor(); err != nil {
 			return nil, err
 		}
 	}
-	topic := partitionsOf(from)[0].Topic
-	parts, err := l.cluster.Fetch(ctx, l.leaders[topic], from, fetchBytes, l.batches)
-	if errors.Is(err, kerr.OffsetOutOfRange) {
-		return nil, feed.ErrStale
+	topic := l.leaders[partitionsOf(from)[0].Topic]
+	if time.Since(l.fellBack) < followerPause {
+		topic.Rack = ""
 	}
+	parts, err := l.cluster.Fetch(ctx, topic, from, bytes, l.batches)
 	fetched := map[stream.Partition]feed.Fetched{}
 	for id, part := range parts {
-		fetched[id] = feed.Fetched(part)
+		if part.FellBack {
+			l.fellBack = time.Now()
+		}
+		l.remember(id, part)
+		fetched[id] = feed.Fetched{Records: part.Records, Next: part.Next}
 	}
 	return fetched, err
 }

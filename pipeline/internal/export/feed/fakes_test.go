@@ -40,7 +40,9 @@ type world struct {
 	committed map[stream.Partition]int64
 	fetchSize int
 	clock     int64
-	size      BatchSize
+	// diverged has the offset at which the leader epochs show a log to be truncated, until it is fetched again.
+	diverged map[stream.Partition]int64
+	size     BatchSize
 
 	database
 	// changed is called with each row that is written.
@@ -61,7 +63,7 @@ func newWorld(t *testing.T) *world {
 	return &world{
 		t:         t,
 		meddle:    func() error { return nil },
-		topics:    map[string]Topic{sinkTopic: {"a", 4}, updatesTopic: {"b", 4}},
+		topics:    map[string]Topic{sinkTopic: {ID: "a", Partitions: 4}, updatesTopic: {ID: "b", Partitions: 4}},
 		logs:      map[stream.Partition][]*kgo.Record{},
 		starts:    map[stream.Partition]int64{},
 		hidden:    map[stream.Partition]int64{},
@@ -240,11 +242,22 @@ func (w *world) Fetch(_ context.Context, from map[stream.Partition]int64) (map[s
 		if offset < w.starts[id] || offset > w.endOf(id).High {
 			return nil, ErrStale
 		}
+		delete(w.diverged, id)
 		next := max(offset, min(offset+int64(w.fetchSize), w.endOf(id).Stable))
 		isMarker := func(r *kgo.Record) bool { return r == nil }
 		found[id] = Fetched{Records: slices.DeleteFunc(slices.Clone(w.logs[id][offset:next]), isMarker), Next: next}
 	}
 	return found, nil
+}
+
+func (w *world) Intact(_ context.Context, id stream.Partition, offset int64) (int64, error) {
+	if end, isKnown := w.diverged[id]; isKnown {
+		return min(offset, end), nil
+	}
+	if offset > w.endOf(id).High {
+		return Unread, nil
+	}
+	return offset, nil
 }
 
 func (w *world) Prepare(context.Context) error { return w.meddle() }

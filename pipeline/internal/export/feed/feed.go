@@ -24,14 +24,20 @@ type Log interface {
 	// Committed returns the offsets of the export's consumer group.
 	Committed(ctx context.Context) (map[stream.Partition]int64, error)
 	// Fetch returns committed records from the given offsets of some partitions of one topic, without waiting for new
-	// ones. It may leave partitions out. It returns ErrStale if an offset is not in its log.
+	// ones. It may leave partitions out. It returns ErrStale if an offset is not in its log. It fails if there has been an
+	// election since the last fresh answer of Topics.
 	Fetch(ctx context.Context, from map[stream.Partition]int64) (map[stream.Partition]Fetched, error)
+	// Intact takes the offset up to which a partition has been read, and returns it unless the log has been truncated below
+	// it. In that case it returns the offset of the first lost record, or Unread if that is not known. After an election, it
+	// has to be called before the partition is fetched again.
+	Intact(ctx context.Context, id stream.Partition, offset int64) (int64, error)
 }
 
 // Topic describes a topic. ID is empty if the brokers have no topic ids.
 type Topic struct {
 	ID         string
 	Partitions int
+	Elections  int64 // the sum of the leader epochs, which changes with every election in any partition
 }
 
 // Fetched is what a fetch has brought from one partition. Next is the offset after the records, and after any aborted

@@ -104,7 +104,7 @@ func TestWithdrawalWaitsForItsResultInTheSink(t *testing.T) {
 func TestFailureAfterAFullBatchLosesNothing(t *testing.T) {
 	w := newWorld(t)
 	target := targetWith(t, "window: 1h, group_by: g")
-	w.topics[sinkTopic] = Topic{"a", 1}
+	w.topics[sinkTopic] = Topic{ID: "a", Partitions: 1}
 	w.fetchSize = 2 * batchRows
 	id := stream.Partition{Topic: sinkTopic}
 	for window := range batchRows + 2 { // They are of one transaction, so no marker lies between them.
@@ -202,12 +202,12 @@ func TestRecreatedSinkIsReadFromItsBeginning(t *testing.T) {
 	for _, ids := range [][2]string{{"a", "b"}, {"", ""}} {
 		w := newWorld(t)
 		target := targetWith(t, "window: 1h, group_by: g")
-		w.topics[sinkTopic] = Topic{ids[0], 4}
+		w.topics[sinkTopic] = Topic{ID: ids[0], Partitions: 4}
 		w.produce(ofHour("[1]", 0, 1).record(sinkTopic, ""))
 		w.produce(ofHour("[1]", 1, 2).record(sinkTopic, ""))
 		w.export(target)
 		clear(w.logs)
-		w.topics[sinkTopic] = Topic{ids[1], 2}
+		w.topics[sinkTopic] = Topic{ID: ids[1], Partitions: 2}
 		w.produce(ofHour("[1]", 0, 3).record(sinkTopic, ""))
 		w.export(target)
 		w.want("2 final", "3 final")

@@ -70,6 +70,9 @@ func Open(ctx context.Context, cfg Config) (*Feed, error) {
 	if f.ends, err = f.Log.Ends(ctx, f.Partitions(), true); err != nil {
 		return nil, err
 	}
+	if err := f.repairTruncations(ctx); err != nil {
+		return nil, err
+	}
 
 	var changed []Position
 	for _, l := range f.lanes {
@@ -190,11 +193,6 @@ func (f *Feed) reconcile(ctx context.Context, l lane) (changed []Position, err e
 		}
 		if hasGrown {
 			p.Moved = min(p.Moved, 0) // Other records count as moved now.
-		}
-		if p.Next > f.ends[id].High {
-			return nil, fmt.Errorf("partition %d of topic %s ends at offset %d, but it has been exported up to offset %d, so "+
-				"the brokers have lost records. To load the topic again, delete its rows from aggrun_offsets",
-				id.ID, id.Topic, f.ends[id].High, p.Next)
 		}
 		if p.Next != Unread && p.Next < f.starts[id] {
 			if p.Missing, err = f.periodBeforeStart(ctx, l, p); err != nil {

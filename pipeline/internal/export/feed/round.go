@@ -95,6 +95,9 @@ func (f *Feed) round(ctx context.Context, legs []*leg, awaitsOpen bool) error {
 	if err := f.checkTopics(ctx, awaitsOpen); err != nil {
 		return err
 	}
+	if err := f.checkEnds(ctx); err != nil {
+		return err
+	}
 	f.report(0, 0)
 	waitingUpdate := int64(never)
 	for i, l := range legs {
@@ -151,7 +154,8 @@ func (f *Feed) chooseStops(ctx context.Context, legs []*leg, awaitsOpen bool) er
 	return nil
 }
 
-// checkTopics returns ErrStale if a topic has been created, deleted or given more partitions since the Feed was opened.
+// checkTopics returns ErrStale if a topic has been created, deleted or given more partitions since the Feed was opened,
+// or has had a leader election.
 func (f *Feed) checkTopics(ctx context.Context, fresh bool) error {
 	topics, err := f.Log.Topics(ctx, f.names, fresh)
 	switch {

@@ -183,8 +183,8 @@ func (s *schedule) step() {
 	switch {
 	case s.oneIn(40) && !s.hasGrown:
 		s.hasGrown = true
-		s.topics[sinkTopic] = Topic{"a", 5 + s.dice.IntN(4)}
-		s.topics[updatesTopic] = Topic{"b", 4 + s.dice.IntN(5)}
+		s.topics[sinkTopic] = Topic{ID: "a", Partitions: 5 + s.dice.IntN(4)}
+		s.topics[updatesTopic] = Topic{ID: "b", Partitions: 4 + s.dice.IntN(5)}
 	case s.oneIn(20) && (!s.hasUpdates || knowsUpdates(s.database)):
 		s.hasUpdates = !s.hasUpdates
 	case s.oneIn(30):
