@@ -141,6 +141,18 @@ def anonymous(job: Job) -> str:
     return "the printed statements keep anon out of existing tables and new ones"
 
 
+def other_writer(job: Job) -> str:
+    tables.send(job, [{"a": 1}])
+    job.run()
+    expect_no(job, "export-taken-over")
+    offsets = job.database.rows("aggrun_offsets")
+    planned = job.attempt(job.command("plan", "--group", "staging")).stdout
+    words = ["warning[export-taken-over]", f"aggrun.{job.name}.export@", f"staging.{job.name}.export@"]
+    expect(all(word in planned for word in words), f"plan does not name both writers: {planned}")
+    expect(job.database.rows("aggrun_offsets") == offsets, "plan has changed the offsets")
+    return "plan warns of the lease of another group, and not of its own"
+
+
 def html(worker: Worker, path: str) -> str:
     direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
     with direct.open(urllib.request.Request(worker.url + path, headers={"Accept": "text/html"}), timeout=PATIENCE) as answer:
@@ -197,5 +209,6 @@ CASES: dict[str, Callable[[Job], str]] = {
     "plans/row-security": row_security,
     "plans/subscriber": subscriber,
     "plans/anonymous": anonymous,
+    "plans/other-writer": other_writer,
     "plans/one-card": one_card,
 }

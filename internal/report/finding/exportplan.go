@@ -1,6 +1,6 @@
 package finding
 
-// The codes of what aggrun plan finds out about an export. It also reports ExportBlocked.
+// The codes of what aggrun plan finds out about an export. It also reports ExportBlocked and ExportTakenOver.
 const (
 	ExportStatements  Code = "export-statements"
 	ExportDenied      Code = "export-denied"

@@ -73,6 +73,21 @@ func (c *change) checkTable(t *exportTable) {
 	c.reportStatements(t, survey)
 	c.reportPublications(t, survey)
 	c.reportExposure(t, survey)
+	c.reportHolders(t, survey)
+}
+
+func (c *change) reportHolders(t *exportTable, survey postgres.Survey) {
+	sinksOf := map[string][]string{}
+	for _, sink := range sortedKeys(survey.Holders) {
+		holder := survey.Holders[sink]
+		sinksOf[holder] = append(sinksOf[holder], sink)
+	}
+	for _, holder := range sortedKeys(sinksOf) {
+		c.reportOn(t, finding.New(finding.ExportTakenOver, "Another writer, %s, has been exporting %s to table %s in database %s. "+
+			"This one, %s, has another consumer group or Kafka cluster, so it will be blocked while the other is active, and can "+
+			"then take over and overwrite its rows. Unless it is meant to replace the other, give it its own database, schema or table.",
+			holder, list(sinksOf[holder]), t.name, c.next.Spec.Export.To, survey.Writer))
+	}
 }
 
 func (c *change) reportPublications(t *exportTable, survey postgres.Survey) {

@@ -37,7 +37,7 @@ func TestFindingsOfSurveys(t *testing.T) {
 		v := &version{Plan: plan, topics: []*topic{{name: "a"}}}
 		v.export = exportState{surveys: map[table.Name]postgres.Survey{}, trimmed: []string{"out"}}
 		w := &online{Inspector: groupOnly{}, databases: database}
-		v.export.failure = w.survey(t.Context(), v, v.exportTables()[0])
+		v.export.failure = w.survey(t.Context(), v, v.exportTables()[0], "cluster")
 		c := &change{review: &review{}, next: v}
 		c.checkExport()
 		if len(c.findings) != len(want) {
@@ -74,6 +74,10 @@ func TestFindingsOfSurveys(t *testing.T) {
 	f("", fakeDatabase{survey: published}, "export-published on each subscriber:\nALTER;", "export-statements ALTER;")
 	published.PublishesNewTable = true
 	f("create: false", fakeDatabase{survey: published}, "export-blocked ALTER;", "export-published REFRESH PUBLICATION")
+
+	held := loaded
+	held.Holders = map[string]string{"out": "staging", "out-1h": "staging"}
+	f("", fakeDatabase{survey: held}, "export-taken-over Another writer, staging, has been exporting out")
 
 	exposed := loaded
 	exposed.Exposed = []string{"public.t"}

@@ -31,6 +31,13 @@ type exportState struct {
 
 // surveyExports fills in the exportState of versions that are to be deployed.
 func (w *online) surveyExports(ctx context.Context, versions []*version) error {
+	if !slices.ContainsFunc(versions, func(v *version) bool { return v.Spec.Export.Enabled() }) {
+		return ctx.Err()
+	}
+	clusterID, err := cluster.IDOf(ctx, w.Cluster())
+	if err != nil {
+		return err
+	}
 	// A database that does not answer costs seconds, so it is asked only once.
 	failures := map[spec.Database]error{}
 	for _, v := range versions {
@@ -44,7 +51,7 @@ func (w *online) surveyExports(ctx context.Context, versions []*version) error {
 		for _, t := range tables {
 			sinks = append(sinks, t.sinks...)
 			if failures[database] == nil && !t.isUnnamed && t.name.Check() == nil {
-				failures[database] = w.survey(ctx, v, t)
+				failures[database] = w.survey(ctx, v, t, clusterID)
 			}
 		}
 		v.export.failure = failures[database]
@@ -55,8 +62,11 @@ func (w *online) surveyExports(ctx context.Context, versions []*version) error {
 	return ctx.Err()
 }
 
-func (w *online) survey(ctx context.Context, v *version, t *exportTable) error {
-	wanted := postgres.Wanted{Export: v.Spec.Export, Group: groupname.OfExport(w.Group(v.Plan)), Name: t.name, Columns: t.columns}
+func (w *online) survey(ctx context.Context, v *version, t *exportTable, clusterID string) error {
+	wanted := postgres.Wanted{
+		Export: v.Spec.Export, Group: groupname.OfExport(w.Group(v.Plan)), ClusterID: clusterID,
+		Name: t.name, Sinks: t.sinks, Columns: t.columns,
+	}
 	survey, err := w.databases.Survey(ctx, wanted)
 	if err == nil {
 		v.export.surveys[t.name] = survey

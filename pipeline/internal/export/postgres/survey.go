@@ -35,14 +35,19 @@ type Survey struct {
 	// since the role may lack the privilege to read the offsets.
 	Sinks    []string
 	HasSinks bool
+	// Holders has, by sink, the other writers that hold its lease. Writer is the name that this one would have in a lease.
+	Holders map[string]string
+	Writer  string
 }
 
 // Wanted describes the export that a Survey is about.
 type Wanted struct {
-	Export  spec.Export
-	Group   string // the consumer group of the export
-	Name    table.Name
-	Columns []table.Column
+	Export    spec.Export
+	Group     string // the consumer group of the export
+	ClusterID string // of the Kafka cluster
+	Name      table.Name
+	Sinks     []string
+	Columns   []table.Column
 }
 
 // Survey examines a table. It returns an error if the database cannot be asked.
@@ -215,13 +220,32 @@ func (s *surveyor) checkOffsets(ctx context.Context) error {
 		privileges += ", DELETE"
 	}
 	missing, err := s.require(ctx, e.Name.Offsets(), privileges)
-	if err != nil || e.OID == 0 || slices.Contains(missing, "SELECT") {
+	if err != nil || slices.Contains(missing, "SELECT") {
+		return err
+	}
+	if err := s.checkLeases(ctx); err != nil || e.OID == 0 {
 		return err
 	}
 	s.found.HasSinks = true
 	statement := "SELECT DISTINCT sink FROM " + e.Name.Offsets().SQL() + " WHERE table_name = $1 AND consumer_group = $2 ORDER BY sink"
 	s.found.Sinks, err = s.texts(ctx, statement, e.Name.Table, s.Group)
 	return err
+}
+
+// checkLeases finds the sinks that another writer exports to the table. One look cannot tell whether it is still active.
+func (s *surveyor) checkLeases(ctx context.Context) error {
+	s.found.Writer = writerOf(s.Group, s.ClusterID)
+	s.found.Holders = map[string]string{}
+	for _, sink := range s.Sinks {
+		held, err := s.db.readLease(ctx, s.found.Existing.Name, s.Group, sink, "")
+		if err != nil {
+			return err
+		}
+		if held.holder != "" && held.holder != s.found.Writer {
+			s.found.Holders[sink] = held.holder
+		}
+	}
+	return nil
 }
 
 // require adds the grant and the policies without which the role cannot use some privileges on a table, and returns the

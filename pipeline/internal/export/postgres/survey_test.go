@@ -62,7 +62,7 @@ func TestSurvey(t *testing.T) {
 	expect("does not exist", "", 0)
 	run("CREATE SCHEMA NAME")
 	run(expect("", "GRANT USAGE ON SCHEMA NAME TO NAME;", 0).Grants...)
-	run(expect("", "GRANT CREATE ON SCHEMA NAME TO NAME;", 3).Statements...)
+	run(expect("", "GRANT CREATE ON SCHEMA NAME TO NAME;", 4).Statements...)
 	denied := expect("", `GRANT SELECT, INSERT, UPDATE, DELETE ON NAME."Usage" TO NAME; `+
 		`GRANT `+table.OffsetsPrivileges+` ON NAME."aggrun_offsets" TO NAME;`, 0)
 	if denied.HasSinks {

@@ -183,3 +183,24 @@ func TestSurveyOfPublications(t *testing.T) {
 	f(true, partition+publish+"TABLE t WITH (publish_via_partition_root)")
 	f(false, partition+publish+"TABLE t (window_end, aggrun_id) WITH (publish_via_partition_root)")
 }
+
+func TestSurveyOfLeases(t *testing.T) {
+	f := func(want, rows string) {
+		const insert = "INSERT INTO aggrun_offsets (table_name, consumer_group, sink, topic, partition, topic_id, next_offset, moved_offset) VALUES "
+		administer(t, insert+rows, func(a *administered) {
+			a.wanted.Group = "g"
+			a.wanted.ClusterID = "here"
+			a.wanted.Sinks = []string{"unexported", "out"}
+			if got := fmt.Sprint(a.survey().Holders); got != "map["+want+"]" {
+				a.Errorf("got %s, want %q", got, want)
+			}
+		})
+	}
+	f("", "('t', '', '', 'lease of out', -1, 'g@here', 0, 0)")
+	f("out:g@there", "('t', '', '', 'lease of out', -1, 'g@there', 0, 0)")
+	f("out:h@here", "('t', '', '', 'lease of out', -1, 'h@here', 0, 0); DROP TABLE t")
+	f("", "('t', '', '', 'lease of other', -1, 'h@here', 0, 0), ('u', '', '', 'lease of out', -1, 'h@here', 0, 0)")
+	// Version 0.6.0 has written offsets, but no lease.
+	f("out:h", "('t', 'h', 'out', 'out', 0, '', 1, 1)")
+	f("", "('t', 'h', 'out', 'out', 0, '', 1, 1), ('t', 'g', 'out', 'out', 0, '', 1, 1)")
+}
