@@ -105,12 +105,6 @@ func (s *surveyor) run(ctx context.Context) error {
 	return nil
 }
 
-// holds returns the answer to a query for one truth value. No row means false.
-func (s *surveyor) holds(ctx context.Context, statement string, args ...any) (answer bool, err error) {
-	err = s.db.query(ctx, statement, args, []any{&answer}, func() {})
-	return answer, err
-}
-
 // texts returns the answer to a query for one column of text.
 func (s *surveyor) texts(ctx context.Context, statement string, args ...any) (all []string, err error) {
 	var text string
@@ -149,7 +143,7 @@ WHERE i.indrelid = $1 AND i.indisunique AND i.indisvalid AND i.indimmediate AND 
 func (s *surveyor) grant(statement string) { s.found.Grants = append(s.found.Grants, statement) }
 
 func (s *surveyor) checkNamedSchema(ctx context.Context) (isUsable bool, err error) {
-	exists, err := s.holds(ctx, schemaExists, s.Name.Schema)
+	exists, err := s.db.holds(ctx, schemaExists, s.Name.Schema)
 	if err != nil {
 		return false, err
 	}
@@ -157,7 +151,7 @@ func (s *surveyor) checkNamedSchema(ctx context.Context) (isUsable bool, err err
 		s.found.Obstacle = &Error{Message: "the schema " + s.Name.Schema + " does not exist", Action: actions[invalidSchemaName]}
 		return false, nil
 	}
-	isUsable, err = s.holds(ctx, mayInSchema, s.Name.Schema, "USAGE")
+	isUsable, err = s.db.holds(ctx, mayInSchema, s.Name.Schema, "USAGE")
 	if err == nil && !isUsable {
 		s.grant(table.GrantOnSchema("USAGE", s.Name.Schema, s.role))
 		s.found.IsPartial = true
@@ -171,7 +165,7 @@ func (s *surveyor) checkCreate(ctx context.Context) error {
 	if !s.lacksTable() || !s.Export.Create {
 		return nil
 	}
-	mayCreate, err := s.holds(ctx, mayInSchema, e.Name.Schema, "CREATE")
+	mayCreate, err := s.db.holds(ctx, mayInSchema, e.Name.Schema, "CREATE")
 	if err == nil && !mayCreate {
 		s.grant(table.GrantOnSchema("CREATE", e.Name.Schema, s.role))
 	}
@@ -189,7 +183,7 @@ func (s *surveyor) checkTable(ctx context.Context) error {
 	if !s.lacksColumn() || !s.Export.Create {
 		return nil
 	}
-	isOwner, err := s.holds(ctx, ownsTable, e.OID)
+	isOwner, err := s.db.holds(ctx, ownsTable, e.OID)
 	if err == nil && !isOwner {
 		s.grant(table.ChangeOwner(e.Name, s.role))
 	}
@@ -197,13 +191,10 @@ func (s *surveyor) checkTable(ctx context.Context) error {
 }
 
 func (s *surveyor) checkKey(ctx context.Context) error {
-	if s.found.Existing.OID == 0 {
+	err := s.db.checkKey(ctx, s.found.Existing)
+	if failure, ok := errors.AsType[*Error](err); ok && failure.Code == noMatchingKey {
+		s.found.Obstacle = failure
 		return nil
-	}
-	found, err := s.holds(ctx, hasKey, s.found.Existing.OID, []string{table.WindowEnd, table.ID})
-	if err == nil && !found {
-		const noMatchingConstraint = "42P10"
-		s.found.Obstacle = &Error{Message: "the table has no key by which a row can be replaced", Action: actions[noMatchingConstraint]}
 	}
 	return err
 }
@@ -252,7 +243,7 @@ func (s *surveyor) checkLeases(ctx context.Context) error {
 // privileges that need either.
 func (s *surveyor) require(ctx context.Context, name table.Name, privileges string) (missing []string, err error) {
 	for privilege := range strings.SplitSeq(privileges, ", ") {
-		has, err := s.holds(ctx, mayOnTable, name.SQL(), privilege)
+		has, err := s.db.holds(ctx, mayOnTable, name.SQL(), privilege)
 		if err != nil {
 			return nil, err
 		}

@@ -30,7 +30,7 @@ WHERE r.rolname::text = $1::text AND c.oid = to_regclass($2::text)
 // requirePolicies adds a policy for each of some commands that row-level security denies to the role, and returns them.
 func (s *surveyor) requirePolicies(ctx context.Context, name table.Name, commands string) (denied []string, err error) {
 	for command := range strings.SplitSeq(commands, ", ") {
-		isDenied, err := s.holds(ctx, isKeptOut, s.role, name.SQL(), command)
+		isDenied, err := s.db.holds(ctx, isKeptOut, s.role, name.SQL(), command)
 		if err != nil {
 			return nil, err
 		}
@@ -77,7 +77,7 @@ ORDER BY 1`
 // checkExposure finds out whether AnonymousRole could read or change the table or the offsets.
 func (s *surveyor) checkExposure(ctx context.Context) error {
 	e := s.found.Existing
-	usesSchema, err := s.holds(ctx, roleUsesSchema, AnonymousRole, e.Name.Schema)
+	usesSchema, err := s.db.holds(ctx, roleUsesSchema, AnonymousRole, e.Name.Schema)
 	if err != nil || !usesSchema {
 		return err
 	}
@@ -114,14 +114,14 @@ func (s *surveyor) checkExposure(ctx context.Context) error {
 // TRUNCATE is left out, because the API does not offer it.
 func (s *surveyor) isExposed(ctx context.Context, name table.Name) (bool, error) {
 	for command := range strings.SplitSeq(table.TablePrivileges, ", ") {
-		isGranted, err := s.holds(ctx, roleMayOnTable, AnonymousRole, name.SQL(), command)
+		isGranted, err := s.db.holds(ctx, roleMayOnTable, AnonymousRole, name.SQL(), command)
 		if err != nil {
 			return false, err
 		}
 		if !isGranted {
 			continue
 		}
-		isDenied, err := s.holds(ctx, isKeptOut, AnonymousRole, name.SQL(), command)
+		isDenied, err := s.db.holds(ctx, isKeptOut, AnonymousRole, name.SQL(), command)
 		if err != nil {
 			return false, err
 		}

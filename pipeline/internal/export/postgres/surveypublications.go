@@ -55,7 +55,7 @@ func (s *surveyor) checkPublications(ctx context.Context) error {
 
 // publishingNewTables returns the publications that include every table of the export's schema.
 func (s *surveyor) publishingNewTables(ctx context.Context) ([]string, error) {
-	hasSchemas, err := s.holds(ctx, canPublishSchemas)
+	hasSchemas, err := s.db.holds(ctx, canPublishSchemas)
 	if err != nil {
 		return nil, err
 	}
