@@ -13,11 +13,13 @@ import subprocess
 import threading
 import time
 import zoneinfo
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 
 import harness
 import table
-from harness import Object, expect
+from confluent_kafka import ConsumerGroupState
+from harness import ADMIN, Object, expect
 from job import PRODUCER, UPDATES, Job, produce, remaining
 from table import DAY
 
@@ -59,6 +61,18 @@ class Traffic:
         while not self.stopped.wait(0.25):
             self.step()
 
+    @contextmanager
+    def flowing(self) -> Iterator[None]:
+        sender = threading.Thread(target=self.flow)
+        sender.start()
+        try:
+            yield
+        finally:
+            self.stopped.set()
+            sender.join()
+        while self.now < START + 10 * DAY:  # October has to end, however fast the faults were.
+            self.step()
+
     def rows(self) -> list[Object]:
         values = collections.defaultdict(list)
         with_late_events = set()
@@ -73,6 +87,21 @@ class Traffic:
             results = {"customer": customer, "count": len(vs), "total": sum(vs), "largest": max(vs)}
             rows.append(table.row(sink, start, end, results, table.PARTIAL if end > self.now else status))
         return rows
+
+
+def prepare_sites(job: Job, letters: str) -> list[str]:
+    """Gives a job the pipeline that Traffic calculates, and returns its topics, one for each letter."""
+    sites = [f"{job.name}-{site}" for site in letters]
+    harness.create_topics(sites, PARTITIONS, harness.FOR_EVER)
+    job.source["topics"] = sites
+    job.pipeline |= {
+        "window": {"size": "1d", "timezone": "Europe/Berlin"},
+        "rollups": ["1mo"],
+        "updates": UPDATES,
+        "aggregates": {"total": "sum(v)", "largest": "max(v)"},
+        "sink": {"topic": "{topic}-{size}", "config": harness.FOR_EVER},
+    }
+    return sites
 
 
 class Faults:
@@ -93,6 +122,11 @@ class Faults:
         """Waits until the table has a closed day of each site that was still open when the wait began."""
         query = f"SELECT count(DISTINCT aggrun_sink) FROM usage WHERE aggrun_sink LIKE '%-1d' AND window_status <> 'partial' AND window_end > '{table.stamp(self.traffic.now)}'"
         self.job.until("new rows of every site", lambda: self.database.has("usage") and int(self.database.sql(query)) == len(self.traffic.sites))
+
+    def await_workers(self) -> None:
+        """Waits until all workers have joined the export's group, and the table has progressed since."""
+        await_members(self.job)
+        self.await_progress()
 
     def kill_worker(self) -> None:
         instance = self.any_worker()
@@ -180,39 +214,57 @@ class Faults:
         return chosen
 
 
+def await_members(job: Job) -> None:
+    def all_joined() -> bool:
+        [answer] = ADMIN.describe_consumer_groups([f"aggrun.{job.name}.export"]).values()
+        if answer.exception():  # The group does not exist yet.
+            return False
+        group = answer.result()
+        return group.state == ConsumerGroupState.STABLE and len(group.members) == len(job.workers)
+
+    job.until("all workers to answer", lambda: all(worker.problems() is not None for worker in job.workers.values()))
+    job.until("all workers to join the export's group", all_joined)
+
+
+def exporters(job: Job) -> list[str]:
+    """Returns the workers that export a sink."""
+    statuses = {instance: json.loads(worker.get("/status.json") or "{}") for instance, worker in job.workers.items()}
+    return [instance for instance, status in statuses.items() if any(pipeline.get("exports") for pipeline in status.get("pipelines") or [])]
+
+
 def last_window_end(topic: str) -> int:
     ends = [dict(m.headers() or {})["aggrun-window-end"] for m in remaining(topic)]
     return max((int(end or 0) for end in ends), default=0)
 
 
-def rewind_in_place(job: Job) -> None:
-    """Puts older rows and offsets back in one transaction. No connection breaks and no result arrives to tell the export."""
+def hasten_revisions(job: Job) -> None:
+    """Revision runs are a minute apart, but a worker that has just started does not wait."""
+    for instance in list(job.workers):
+        job.kill(instance)
+        job.start(instance)
+
+
+def restore_in_place(job: Job) -> None:
+    """Puts older rows and offsets back in one transaction. No connection breaks and no result arrives to tell the export.
+
+    The leases, whose partition is -1, stay. An old one may name a table that was dropped since, and the export would then
+    load everything again instead of having to notice the older offsets.
+    """
     job.database.sql("""
         BEGIN;
         LOCK aggrun_offsets, usage;
         DELETE FROM usage; INSERT INTO usage SELECT * FROM audit.old_rows;
-        DELETE FROM aggrun_offsets; INSERT INTO aggrun_offsets SELECT * FROM audit.old_offsets;
+        DELETE FROM aggrun_offsets WHERE partition >= 0; INSERT INTO aggrun_offsets SELECT * FROM audit.old_offsets WHERE partition >= 0;
         DELETE FROM audit.history WHERE operation = 'DELETE' OR xmin <> pg_current_xact_id()::xid;
         COMMIT""")
 
 
 def check(job: Job, count: int, seed: int) -> str:
-    sites = [f"{job.name}-{site}" for site in "abc"]
-    harness.create_topics(sites, PARTITIONS, harness.FOR_EVER)
-    job.source["topics"] = sites
-    job.pipeline |= {
-        "window": {"size": "1d", "timezone": "Europe/Berlin"},
-        "rollups": ["1mo"],
-        "updates": UPDATES,
-        "aggregates": {"total": "sum(v)", "largest": "max(v)"},
-        "sink": {"topic": "{topic}-{size}", "config": harness.FOR_EVER},
-    }
+    sites = prepare_sites(job, "abc")
     traffic = Traffic(sites, seed)
     faults = Faults(job, traffic, seed)
     database = job.database
-    sender = threading.Thread(target=traffic.flow)
-    sender.start()
-    try:
+    with traffic.flowing():
         for n in range(3):
             job.start(f"worker{n}")
         faults.await_progress()
@@ -228,20 +280,12 @@ def check(job: Job, count: int, seed: int) -> str:
                 table.expect_no_step_back(database)  # The older copy has lost this part of the history.
             fault()
             print(f"    {fault.__name__} took {time.monotonic() - began:.0f} s")
-    finally:
-        traffic.stopped.set()
-        sender.join()
-    while traffic.now < START + 10 * DAY:  # October has to end, however fast the faults were.
-        traffic.step()
 
-    # Revision runs are a minute apart, but a worker that has just started does not wait.
-    for instance in list(job.workers):
-        job.kill(instance)
-        job.start(instance)
+    hasten_revisions(job)
     want = traffic.rows()
     job.await_rows(want)
     changes = table.expect_no_step_back(database)
-    rewind_in_place(job)
+    restore_in_place(job)
     job.await_rows(want)
     job.await_cleared("export-blocked")
     for instance in list(job.workers):

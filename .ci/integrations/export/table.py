@@ -56,6 +56,15 @@ def expect_equal(what: str, got: list[Object], want: list[Object]) -> None:
     expect(not found, f"{what}: {summary(found)}")
 
 
+def has_start_index(database: Database) -> bool:
+    return database.sql("SELECT count(*) FROM pg_indexes WHERE tablename = 'usage' AND indexdef LIKE '%(window_start)'") != "0"
+
+
+def rewind(sink: str) -> str:
+    """Returns the statement with which the guide loads a sink again."""
+    return f"UPDATE aggrun_offsets SET next_offset = -1, moved_offset = -1 WHERE table_name = 'usage' AND sink = '{sink}'"
+
+
 def step_back(before: Object, after: Object) -> str:
     """Says how a change of a row brings an older version back, or returns "" if it does not.
 
