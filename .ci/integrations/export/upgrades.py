@@ -1,0 +1,181 @@
+"""A table that the release in $OLD has written continues, and the workers of one group never hold each other up.
+
+The tables and the privileges are those that the release prints, and the workers may run no DDL.
+"""
+
+import os
+import signal
+from collections.abc import Callable
+
+import table
+from faults import Faults, Traffic, await_members, exporters, hasten_revisions, prepare_sites
+from harness import AGGRUN, WORK, expect
+from job import Job, cut
+from postgres import PASSWORD, quoted
+from tables import send
+
+
+def old() -> str:
+    return os.environ["OLD"]
+
+
+def call(job: Job, program: str, verb: str, *flags: str) -> str:
+    ran = job.attempt(job.command(verb, *flags, program=program))
+    expect(ran.returncode == 0, f"{program} {verb} ends with {ran.returncode}\n{ran.stdout[-2000:]}{ran.stderr[-2000:]}")
+    return ran.stdout
+
+
+def run(job: Job, program: str) -> None:
+    call(job, program, "run", "--until-end", "--instance", "worker0")
+
+
+def migrate(job: Job) -> None:
+    """Runs the SQL that the release prints, for a role that has the name of the job and could only connect before."""
+    job.pipeline["export"] = {"table": "usage", "create": False}
+    job.url = job.database.url(job.name, options="sslmode=require")
+    job.database.sql(f"""
+        CREATE ROLE {quoted(job.name)} LOGIN PASSWORD '{PASSWORD}';
+        REVOKE ALL ON DATABASE {quoted(job.database.name)} FROM PUBLIC;
+        REVOKE CREATE ON SCHEMA public FROM PUBLIC;
+        GRANT CONNECT ON DATABASE {quoted(job.database.name)} TO {quoted(job.name)}""")
+    job.database.sql(call(job, old(), "schema tables", "--role", job.name))
+
+
+def expect_never_held_up(job: Job) -> None:
+    """Searches the output of all workers and commands so far."""
+    for log in WORK.glob(f"{job.name}-*.log"):
+        found = [line for line in log.read_text().splitlines() if any(code in line for code in ["export-blocked", "export-taken-over", "export-gap"])]
+        expect(not found, f"{log}: {found[:3]}")
+
+
+def continues(job: Job) -> str:
+    """Only the table has the row of `expired`. The row of `deleted` would return if a worker started over."""
+    migrate(job)
+    want = send(job, [{"expired": 1}])
+    run(job, old())
+    cut(job.sink)
+    want += send(job, [{"deleted": 2, "withdrawn": 3}], first=1)
+    run(job, old())
+    job.expect_rows(want)
+    job.database.sql("DELETE FROM usage WHERE customer = 'deleted'")
+
+    job.call("plan")
+    for n, program in enumerate([AGGRUN, old(), AGGRUN], 2):
+        want += send(job, [{"a": n}], first=n)
+        run(job, program)
+        job.expect_rows([r for r in want if r["customer"] != "deleted"])
+    call(job, old(), "plan")
+
+    job.start()
+    want += send(job, [{"a": 5}], first=5)
+    job.await_rows([r for r in want if r["customer"] != "deleted"])
+    job.database.sql(f"SET ROLE {quoted(job.name)}; {table.rewind(job.sink)}")
+    job.await_rows(want)
+    job.stop()
+
+    job.source["where"] = 'customer != "withdrawn"'
+    job.run()
+    job.backfill("--withdraw")
+    job.run()
+    job.expect_rows([r | {"window_status": table.CLOSED} for r in want if r["customer"] != "withdrawn"])
+    expect_never_held_up(job)
+    return "an upgrade, a rollback, a rewind and a withdrawal need only the privileges that the release printed"
+
+
+def owned(job: Job) -> str:
+    """Here the workers may run DDL, but building an index would lock a table that may be large."""
+
+    def layout() -> object:
+        indexes = job.database.sql("SELECT indexdef FROM pg_indexes WHERE schemaname = 'public' ORDER BY 1")
+        return indexes, job.database.types("usage"), job.database.types("aggrun_offsets")
+
+    want = send(job, [{"a": 1}])
+    run(job, old())
+    before = layout()
+    want += send(job, [{"a": 2}], first=1)
+    job.run()
+    job.expect_rows(want)
+    expect(layout() == before, f"the upgrade has changed {before} to {layout()}")
+
+    for n, (creator, successor) in enumerate([(AGGRUN, old()), (old(), AGGRUN)], 2):
+        job.database.sql("DROP TABLE usage")
+        run(job, creator)
+        want += send(job, [{"a": n}], first=n)
+        run(job, successor)
+        job.expect_rows(want)
+    expect_never_held_up(job)
+    return "an upgrade leaves the tables as they are, and each program continues a table that the other has created"
+
+
+def rolling(job: Job) -> str:
+    """Three workers are upgraded one by one, rolled back and upgraded again. One of the three is killed instead of stopped."""
+    traffic = Traffic(prepare_sites(job, "abc"), seed=1)
+    faults = Faults(job, traffic, seed=1)
+    migrate(job)
+    programs = {f"worker{n}": old() for n in range(3)}
+    mixed_steps = 0
+    with traffic.flowing():
+        for instance, program in programs.items():
+            job.start(instance, program)
+        faults.await_workers()
+        for program in [AGGRUN, old(), AGGRUN]:
+            for instance, end in zip(programs, [job.stop, job.kill, job.stop]):
+                end(instance)
+                job.start(instance, program)
+                programs[instance] = program
+                faults.await_workers()
+                if len({programs[exporter] for exporter in exporters(job)}) > 1:
+                    mixed_steps += 1
+    hasten_revisions(job)
+    want = traffic.rows()
+    job.await_rows(want)
+    changes = table.expect_no_step_back(job.database)
+    expect_never_held_up(job)
+    expect(mixed_steps, "the two programs have never exported at the same time")
+    return f"{changes} changes of {len(want)} rows, and both programs exported in {mixed_steps} of 9 steps"
+
+
+def handover(job: Job) -> str:
+    """The exporting worker is stopped, killed and frozen. Each successor has a new name, as the pods of a Deployment do."""
+    migrate(job)
+    want = send(job, [{"a": 1}])
+    job.start()
+    job.await_rows(want)
+    for n, number in enumerate([signal.SIGTERM, signal.SIGKILL, signal.SIGSTOP], 1):
+        job.start(f"worker{n}")
+        await_members(job)
+        want += send(job, [{"a": n}], first=2 * n - 1)
+        job.await_rows(want)
+        job.until("one worker to export", lambda: len(exporters(job)) == 1)
+        [instance] = exporters(job)
+        process = job.workers[instance].process
+        if number == signal.SIGTERM:
+            job.stop(instance)
+        elif number == signal.SIGKILL:
+            job.kill(instance)
+        else:
+            process.send_signal(number)
+        want += send(job, [{"a": n}], first=2 * n)
+        job.await_rows(want)
+        expect_never_held_up(job)
+
+    # The frozen worker wakes up, and has to take the sink back from its own successor.
+    [successor] = job.workers.keys() - {instance}
+    job.kill(successor)
+    process.send_signal(signal.SIGCONT)
+    want += send(job, [{"a": 7}], first=7)
+    job.await_rows(want)
+    job.kill(instance)
+    want += send(job, [{"a": 8}], first=8)
+    job.run()
+    job.expect_rows(want)
+    expect_never_held_up(job)
+    return "no successor of a stopped, killed or frozen worker is taken for a second writer"
+
+
+CASES: dict[str, Callable[[Job], str]] = {
+    "upgrades/continues": continues,
+    "upgrades/owned": owned,
+    "upgrades/rolling": rolling,
+    "upgrades/handover": handover,
+}
