@@ -1,6 +1,7 @@
 """Measures the export on a real Kafka and a durable PostgreSQL. It needs Linux. The parts are:
 
 load     a backlog of results against plain batched upserts from memory, and the worker's memory for a tenth of it
+release  the same backlog against the release in $OLD, in alternating order
 latency  the time from a result being readable in Kafka to its row being committed, with and without updates
 alerts   the time from the record that makes a result qualify to its partial result, in Kafka and in the table
 
@@ -22,10 +23,10 @@ import harness
 import postgres
 import table
 import workers
-from harness import expect
+from harness import AGGRUN, expect
 from job import PRODUCER, Job, day, new_job, produce
 
-OPTIONS = harness.options(["load", "latency", "alerts"], results=1_000_000, rounds=3, seconds=30)
+OPTIONS = harness.options(["load", "release", "latency", "alerts"], results=1_000_000, rounds=3, seconds=30)
 CUSTOMERS = 10_000
 COMMITTED = "extract(epoch FROM pg_xact_commit_timestamp(xmin))"
 
@@ -61,13 +62,14 @@ def commit_rate(job: Job) -> tuple[float, float]:
     return sum(commit["count"] for commit in commits[1:]) / (commits[-1]["at"] - commits[0]["at"]), commits[-1]["at"]
 
 
-def export(job: Job, results: int, total: int) -> Load:
-    job.database.sql("DROP TABLE IF EXISTS usage; CHECKPOINT")
+def export(job: Job, results: int, total: int, program: str = AGGRUN) -> Load:
+    job.database.sql("DROP TABLE IF EXISTS usage, aggrun_offsets; CHECKPOINT")
     began = time.time()
-    worker = job.start()
+    worker = job.start(program=program)
     # Counting rows would compete with the export, so the wait begins with the rows of the last day, which the key finds.
     last_day = f"SELECT count(*) FROM usage WHERE window_end = '{table.stamp(day(0))}'"
     job.until("the table", lambda: job.database.has("usage"))
+    expect(program != AGGRUN or table.has_start_index(job.database), "the table was created without an index on window_start")
     job.until("the last day", lambda: int(job.database.sql(last_day)) == CUSTOMERS)
     job.until("all rows", lambda: job.database.sql("SELECT count(*), sum(total) FROM usage") == f"{results}|{total}")
     peak = re.findall(r"VmHWM:\s*(\d+)", Path(f"/proc/{worker.process.pid}/status").read_text())[0]
@@ -77,7 +79,9 @@ def export(job: Job, results: int, total: int) -> Load:
 
 
 def upsert(job: Job, results: int, total: int) -> float:
+    """The baseline empties the table that the export has created, so both maintain the same indexes."""
     subprocess.run([os.environ["UPSERTS"]], env=job.environment(), check=True)
+    expect(table.has_start_index(job.database), "the baseline has written to a table without the index on window_start")
     expect(job.database.sql("SELECT count(*), sum(total) FROM usage") == f"{results}|{total}", "the baseline has not written the same rows")
     return commit_rate(job)[0]
 
@@ -102,6 +106,26 @@ def load(server: postgres.Server) -> list[bool]:
     return [
         verdict(ratio >= 0.7, f"the export loads {OPTIONS.results:,} results at {ratio:.0%} of the speed of plain upserts (at least 70%)"),
         verdict(large <= 1.25 * small, f"the worker needs {small:.0f} MB for {tenth:,} results, and {large:.0f} MB for ten times as many (at most 25% more)"),
+    ]
+
+
+def release(server: postgres.Server) -> list[bool]:
+    """Each program creates its own table. The second verdict leaves out the start, which could hide slower writes."""
+    old: list[Load] = []
+    new: list[Load] = []
+    turns = [(os.environ["OLD"], old), (AGGRUN, new)]
+    with new_job(server, "release", history=False) as job:
+        total = write_backlog(job, OPTIONS.results)
+        for _ in range(OPTIONS.rounds):
+            for program, loads in turns:
+                loads.append(export(job, OPTIONS.results, total, program))
+            turns.reverse()
+            print(f"    {new[-1].seconds:.1f} s and {new[-1].rate:,.0f} rows/s, the release {old[-1].seconds:.1f} s and {old[-1].rate:,.0f} rows/s")
+    whole = statistics.median(run.seconds for run in new) / statistics.median(run.seconds for run in old)
+    writing = statistics.median(run.rate for run in old) / statistics.median(run.rate for run in new)
+    return [
+        verdict(whole <= 1.25, f"loading {OPTIONS.results:,} results takes {whole:.2f} times as long as with the release (at most 1.25)"),
+        verdict(writing <= 1.25, f"from the first commit to the last, it takes {writing:.2f} times as long (at most 1.25)"),
     ]
 
 
@@ -173,7 +197,7 @@ def verdict(holds: bool, what: str) -> bool:
 
 
 def main() -> None:
-    parts = {"load": load, "latency": latency, "alerts": early_alerts}
+    parts = {"load": load, "release": release, "latency": latency, "alerts": early_alerts}
     with postgres.server(durable=True) as server:
         verdicts = [holds for part in OPTIONS.parts for holds in parts[part](server)]
     expect(all(verdicts), "the export has missed a target")
