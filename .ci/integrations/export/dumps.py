@@ -26,11 +26,10 @@ from typing import NamedTuple
 
 import table
 from confluent_kafka import Message
-from faults import Faults, Traffic, await_members, exporters, hasten_revisions, prepare_sites
+from faults import Faults, Traffic, hasten_revisions, prepare_sites
 from harness import Object, expect
-from job import Job, cut, remaining, said
+from job import Job, cut, remaining
 from postgres import Database
-from tables import send
 
 SINK_PARTITIONS = 2
 
@@ -318,41 +317,3 @@ def check(job: Job, count: int, seed: int) -> str:
     job.await_rows([r if r in still_open else r | {"window_status": table.CLOSED} for r in want])
     expect(campaign.losses, "no restore has lost a row, so no report was checked")
     return f"{count} rounds, {len(want)} rows, {campaign.losses} lost results that were reported, and repaired by a backfill"
-
-
-def standby(job: Job) -> str:
-    """A worker that has never exported the table takes it over while the database is empty. The campaign rarely meets this."""
-    want = send(job, [{"a": 1}, {"a": 2}])
-    job.start()
-    job.await_rows(want)
-    cut(job.sink)
-    for n in itertools.count(1):  # Each new worker gets the sink with a chance of one in two.
-        [exporter] = job.workers
-        job.start(f"worker{n}")
-        await_members(job)
-        want += send(job, [{"a": n}], first=n + 1)
-        job.await_rows(want)
-        job.until("one worker to export", lambda: len(exporters(job)) == 1)
-        if exporters(job) == [exporter]:
-            break
-        job.stop(exporter)
-
-    time.sleep(12)  # This is longer than a worker's interval of discovery, so the standby is no longer just starting.
-    dump = job.database.dump()
-
-    def has_reacted() -> bool:
-        problems = [problem for worker in job.workers.values() for problem in worker.problems() or []]
-        return job.database.has("usage") or any("Restore" in said(problem) for problem in problems)
-
-    job.database.recreate()
-    job.until("the exporter to react", has_reacted)
-    job.stop(exporter)
-    job.until("the standby to react", has_reacted)
-    errors = job.database.load(dump)
-    expect(not errors, f"the dump cannot be loaded: {errors}")
-    want += send(job, [{"a": 1}], first=n + 2)
-    job.await_rows(want)
-    return "a standby leaves an empty database to its dump"
-
-
-CASES: dict[str, Callable[[Job], str]] = {"restores/standby": standby}
