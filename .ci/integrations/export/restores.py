@@ -92,6 +92,26 @@ def shared_table(job: Job) -> str:
     return "a table waits for its dump if only one of its sinks was cut"
 
 
+def standby(job: Job) -> str:
+    """The export passes to workers that have been running all along, at least one of which has never had it."""
+    ledger = Ledger(job)
+    for n in range(3):
+        job.start(f"worker{n}")
+    ledger.export(6)
+    cut(job.sink)
+    ledger.export(2)
+    job.throughout(SETTLING, lambda: None)
+    dump = job.database.dump()
+    job.database.recreate()
+    while len(job.workers) > 1:
+        await_choice(job)
+        job.stop(next(name for name, worker in job.workers.items() if any(p["code"] == "export-blocked" for p in worker.problems() or [])))
+    await_choice(job)
+    load(job, dump)
+    ledger.export(1)
+    return "a standby worker that takes the export over waits for the dump too"
+
+
 def renamed(job: Job) -> str:
     ledger = with_history(job)
     job.database.sql(RENAME)
@@ -115,7 +135,7 @@ def given_up(job: Job, is_renamed: bool) -> str:
         job.database.sql(RENAME)
     else:
         job.database.recreate()
-    job.database.sql("SET ROLE app;" + command_of(await_choice(job)))
+    job.database.sql(command_of(await_choice(job)))
     ledger.export(1, since=6)
     job.await_cleared("export-blocked")
     return "the problem's SQL creates a table, which gets all that Kafka has"
@@ -175,13 +195,17 @@ def deleted_and_backfilled(job: Job) -> str:
     """The backfill's results equal the last ones in the updates topic, so only the sink gets them again."""
     story = Story(job, customers=5)
     story.play("+export +updates days")
-    for _ in range(2):
-        job.database.sql("DELETE FROM usage WHERE window_status <> 'partial'")
-        story.backfill()
-        story.sync()
-        story.late()
-        story.sync()
-    return "with updates, a backfill brings deleted rows back, and later revisions still replace them"
+    delete = "DELETE FROM usage WHERE window_status <> 'partial'"
+    job.database.sql(delete)
+    story.backfill()
+    story.sync()
+    story.late()
+    story.sync()
+    # A backfill does not write what an earlier backfill has left in the sink, so the second repair takes a rewind.
+    job.database.sql(delete)
+    rewind(job)
+    story.sync()
+    return "with updates, a backfill or a rewind brings deleted rows back, and revisions still replace them"
 
 
 def rewind(job: Job) -> None:
@@ -251,6 +275,7 @@ CASES: dict[str, Callable[[Job], str]] = {
     "restores/recreated": recreated,
     "restores/slow-dump": slow_dump,
     "restores/shared-table": shared_table,
+    "restores/standby": standby,
     "restores/renamed": renamed,
     "restores/create-after-loss": partial(given_up, is_renamed=False),
     "restores/create-after-rename": partial(given_up, is_renamed=True),

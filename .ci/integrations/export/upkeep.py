@@ -118,7 +118,7 @@ def dropped_partition(job: Job, has_updates: bool) -> str:
     log = job.workers["worker0"].log.read_text()
     cleared = [line for line in log.splitlines() if "Cleared" in line and "export-blocked" in line]
     expect(not cleared, f"the problem was cleared {len(cleared)} times while its cause remained")
-    job.database.sql(command_of(job.await_problem("export-blocked", "default partition")))
+    job.database.sql("SET ROLE app;" + command_of(job.await_problem("export-blocked", "default partition")))
     story.sync()
     job.await_cleared("export-blocked")
     return "a backfill of a dropped partition raises one steady problem, whose SQL repairs the table"

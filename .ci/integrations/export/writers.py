@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import signal
 import subprocess
 from collections.abc import Callable, Iterable, Iterator
@@ -9,10 +10,11 @@ from contextlib import contextmanager
 from functools import partial
 
 import harness
+import restores
 import servers
 from confluent_kafka.admin import AdminClient, NewTopic
 from harness import ADMIN, PATIENCE, ROOT, WORK, Object, expect
-from job import Job, command_of
+from job import Job, command_of, cut, said
 from ledger import Ledger
 
 STAGING_CLUSTER = "aggrunStagingCluster_A"
@@ -133,12 +135,36 @@ def takeover(job: Job, group: str) -> str:
         job.start()
         job.await_problem("export-blocked", STAGING_CLUSTER)
         job.expect_rows(staging.rows())
-        job.stop()
         staging.job.stop()
-        output = job.run()
+        advice = said(job.await_problem("export-taken-over", STAGING_CLUSTER))
+        rewinds = re.findall(r"UPDATE [^`;]*next_offset[^`;]*;", advice)
+        expect(rewinds, f"the problem names no rewind: {advice}")
+        job.database.sql(f"DELETE FROM usage WHERE total >= {STAGING_LEAST}; {rewinds[0]}")
+        job.await_rows(production.rows())
+    return "a takeover is reported until it is acknowledged, and its advice gives the first writer its rows back"
+
+
+def silent_holder(job: Job) -> str:
+    with rivals(job, "staging") as (_, staging):
+        staging.job.stop()
+        job.stop()
+        output = staging.job.run("--group", "staging")
         expect("export-taken-over" in output, f"a run to the end takes over silently: {output}")
-        job.expect_rows(production.rows())
-    return "a takeover is reported until it is acknowledged, and the first writer gets its rows back when it takes over again"
+        job.expect_rows(staging.rows())
+    return "a run to the end waits for the lease of a stopped writer, and reports the takeover"
+
+
+def recreated(job: Job) -> str:
+    """The lease vanishes with the database. Production waits for the dump, while staging's sink could fill a new table."""
+    with rivals(job) as (production, staging):
+        cut(job.sink)
+        production.export(1)
+        dump = job.database.dump()
+        job.database.recreate()
+        staging.job.throughout(BEYOND_LEASE, lambda: expect(not job.database.has("usage"), "a worker has created the table before the dump"))
+        restores.load(job, dump)
+        expect_still_holder(production)
+    return "a blocked writer does not get the table while the database waits for its dump"
 
 
 def outage(job: Job) -> str:
@@ -170,6 +196,8 @@ CASES: dict[str, Callable[[Job], str]] = {
     "writers/other-group": partial(second_writer, group="staging"),
     "writers/takeover-same-group": partial(takeover, group="aggrun"),
     "writers/takeover-other-group": partial(takeover, group="staging"),
+    "writers/silent-holder": silent_holder,
+    "writers/recreated": recreated,
     "writers/outage": outage,
     "writers/blocked-holder": blocked_holder,
 }
