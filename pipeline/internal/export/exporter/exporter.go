@@ -146,6 +146,12 @@ func (e *Exporter) Run(ctx context.Context) {
 		}
 	}()
 
+	ctx, cancel := context.WithCancel(ctx)
+	var noticing guard.Group
+	noticing.Go(func() { e.noticeTables(ctx) })
+	defer noticing.Wait()
+	defer cancel()
+
 	check := time.NewTicker(e.Timing.Discover / 10)
 	defer check.Stop()
 	orphansAdded := false
@@ -197,25 +203,35 @@ func (e *Exporter) Finish(ctx context.Context) error {
 		return stream.Stopf("the results are in Kafka, but cannot be exported: %v", err)
 	}
 	sinks, _ := e.state()
-	var mu sync.Mutex
-	var errs []error
-	cluster.Each(sinks, func(sink string) {
-		j := e.newJob(sink, e.commitWithoutMember)
-		j.untilEnd = true
-		err := j.run(ctx)
-		if err == nil && !j.missing.IsZero() {
-			err = errors.New(j.gap().Text())
-		}
-		mu.Lock()
-		defer mu.Unlock()
-		errs = append(errs, err)
-	})
+	// All jobs run at once, as in Run, so that they do not wait for their leases one after the other.
+	errs := make([]error, len(sinks))
+	var running guard.Group
+	for i, sink := range sinks {
+		running.Go(func() { errs[i] = e.finish(ctx, sink) })
+	}
+	running.Wait()
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
 	e.publishAll()
 	if err := errors.Join(errs...); err != nil {
 		return stream.Stopf("the results are in Kafka, but not all of them are in their table. %v", err)
+	}
+	return nil
+}
+
+// finish exports one sink to its present end. A single takeover is no error, since renaming the group causes one.
+func (e *Exporter) finish(ctx context.Context, sink string) error {
+	j := e.newJob(sink, e.commitWithoutMember)
+	j.untilEnd = true
+	err := j.run(ctx)
+	switch {
+	case err != nil:
+		return err
+	case j.takeover.IsBack:
+		return errors.New(j.takenOver().Text())
+	case !j.missing.IsZero():
+		return errors.New(j.gap().Text())
 	}
 	return nil
 }

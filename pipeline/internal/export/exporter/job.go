@@ -35,12 +35,12 @@ type job struct {
 	store  *postgres.Store // of the present feed
 	opened time.Time       // when that feed was opened
 
-	status        status.Export
-	offsets       map[stream.Partition]int64 // as last read from the database or written to it
-	committed     map[stream.Partition]int64 // as last committed to the consumer group
-	missing       feed.Period
-	takenOverFrom string // as last reported
-	size          feed.BatchSize
+	status    status.Export
+	offsets   map[stream.Partition]int64 // as last read from the database or written to it
+	committed map[stream.Partition]int64 // as last committed to the consumer group
+	missing   feed.Period
+	takeover  postgres.Takeover // as last reported
+	size      feed.BatchSize
 
 	failingSince time.Time // zero while the feed works
 	mayRecur     bool      // the last failure may be due to a record that the feed has still to come to
@@ -152,35 +152,12 @@ func (j *job) open(ctx context.Context) (*feed.Feed, error) {
 	}
 	j.store = &postgres.Store{
 		Database: db, Target: j.target, Group: j.Group, ClusterID: clusterID, Watch: j.watch,
-		AreWhole: j.areWhole, Rewound: j.rewound, Altered: j.altered, Renamed: j.renamed, AwaitNewerSpec: j.awaitNewerSpec,
+		CanRefill: j.canRefill, Rewound: j.rewound, Altered: j.altered, Renamed: j.renamed, AwaitNewerSpec: j.awaitNewerSpec,
 	}
 	return feed.Open(ctx, feed.Config{
 		Target: j.target, Log: j.log, Store: j.store, Observer: j, Registry: j.Registry,
 		Size: &j.size, Slots: j.shared.slots, Start: inBackground,
 	})
-}
-
-// areWhole implements postgres.Store.AreWhole.
-func (j *job) areWhole(ctx context.Context, topics []string) (bool, error) {
-	existing, err := j.Cluster.LeadersOf(ctx, topics)
-	if err != nil || len(existing) < len(topics) {
-		return false, err
-	}
-	bounds, err := j.Cluster.Bounds(ctx, topics)
-	if err != nil {
-		return false, err
-	}
-	for _, b := range bounds {
-		if b.Start > 0 {
-			return false, nil
-		}
-	}
-	for _, settings := range j.Cluster.Settings(ctx, topics) {
-		if settings.Compacted() {
-			return false, nil
-		}
-	}
-	return true, nil
 }
 
 // inBackground implements feed.Config.Start.

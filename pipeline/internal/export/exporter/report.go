@@ -112,22 +112,27 @@ func (j *job) gap() finding.Finding {
 
 // reportTakeover raises or clears the problem of a lease that has been taken over from another writer.
 func (j *job) reportTakeover() {
-	former, acknowledge := j.store.Takeover()
-	if former == j.takenOverFrom {
+	takeover := j.store.Takeover()
+	if takeover == j.takeover {
 		return
 	}
-	j.takenOverFrom = former
-	if former == "" {
+	j.takeover = takeover
+	if takeover.From == "" {
 		j.Problems.Clear(finding.ExportTakenOver, j.target.Sink)
 		return
 	}
-	j.Problems.Raise(finding.Problem(finding.ExportTakenOver, "The export of %s to %s was taken over from %s, which has "+
-		"another consumer group or Kafka cluster. The table may now have results of both.", j.target.Sink, j.subject(), former).
+	j.Problems.Raise(j.takenOver())
+}
+
+// takenOver returns the problem of j.takeover.
+func (j *job) takenOver() finding.Finding {
+	return finding.Problem(finding.ExportTakenOver, "The export of %s to %s was taken over from %s, which has another "+
+		"consumer group or Kafka cluster. The table may now have results of both.", j.target.Sink, j.subject(), j.takeover.From).
 		On(j.target.Sink).Itemize().
 		Do("That is expected after renaming the group or moving to another cluster. Otherwise, give the wrong writer a table "+
-			"of its own, delete the rows of the windows that it has written, and load them again with `%s`. This problem stays "+
-			"until you run the following SQL.", table.Rewind(j.target.Name, j.target.Sink)).
-		Run(acknowledge))
+			"of its own. Once the right one has taken over, delete the wrong rows and run `%s`, or backfill the windows that "+
+			"Kafka no longer has. This problem stays until you run the following SQL.", table.Rewind(j.target.Name, j.target.Sink)).
+		Run(j.takeover.Acknowledge)
 }
 
 func (j *job) rewound() {

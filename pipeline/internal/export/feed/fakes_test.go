@@ -45,6 +45,7 @@ type world struct {
 	size     BatchSize
 
 	database
+	isInherited bool
 	// changed is called with each row that is written.
 	changed func(Row)
 
@@ -261,6 +262,8 @@ func (w *world) Intact(_ context.Context, id stream.Partition, offset int64) (in
 }
 
 func (w *world) Prepare(context.Context) error { return w.meddle() }
+
+func (w *world) IsInherited() bool { return w.isInherited }
 
 func (w *world) Positions(context.Context) ([]Position, error) {
 	err := w.meddle()

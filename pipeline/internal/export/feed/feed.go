@@ -53,6 +53,8 @@ type Store interface {
 	Prepare(ctx context.Context) error
 	// Positions returns the stored positions, or ErrStale if the table is no longer the one that was prepared.
 	Positions(ctx context.Context) ([]Position, error)
+	// IsInherited reports whether another consumer group has filled the table, so that a first load is like a rewind.
+	IsInherited() bool
 	// Write applies all of a batch or nothing. It returns ErrStale unless the stored offsets are those of batch.From.
 	Write(ctx context.Context, batch *Batch) error
 }

@@ -62,7 +62,9 @@ func (f *Feed) periodBeforeStart(ctx context.Context, l lane, p Position) (Perio
 	for _, r := range fetched[p.Partition].Records {
 		if isResult(r) && records.BackfillMark(r) == nil {
 			_, end := cluster.BoundsOf(r)
-			period.From = min(period.From, end-1)
+			if period.From >= end { // The partition is being read again, and Newest is from before the rewind.
+				period.From = 0
+			}
 			period.To = end
 			break
 		}

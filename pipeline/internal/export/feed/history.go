@@ -56,7 +56,9 @@ func (f *Feed) search(ctx context.Context, id stream.Partition, from, end int64,
 	for offset := max(from, f.starts[id]); offset < end; {
 		fetched, err := f.Log.Fetch(ctx, map[stream.Partition]int64{id: offset})
 		if err == nil && fetched[id].Next <= offset {
+			<-f.Slots // An open transaction must not hold up the other feeds.
 			err = cluster.Pause(ctx, transactionPause)
+			f.Slots <- struct{}{}
 		}
 		if err != nil {
 			return 0, err

@@ -182,6 +182,9 @@ func (f *Feed) reconcile(ctx context.Context, l lane) (changed []Position, err e
 		if !wasRead && f.starts[id] > 0 {
 			p.Next = Unread
 		}
+		if !wasRead && f.starts[id] > 0 && f.Store.IsInherited() {
+			p.Moved = Unread
+		}
 		if afterLone[id] > f.starts[id] {
 			p.Next = afterLone[id]
 		}

@@ -73,6 +73,46 @@ func TestRewindKeepsARevisionThatKafkaHasLost(t *testing.T) {
 	}
 }
 
+func TestLostRevisionOutlastsItsTopicAndItsGroup(t *testing.T) {
+	revised := func() *world {
+		w := newWorld(t)
+		w.backfill(ofHour("[1]", 0, 1))
+		w.produce(ofHour("[1]", 0, 2).update(stream.Revised, backfilled))
+		w.export(targetWith(t, revising))
+		return w
+	}
+	w := revised()
+	delete(w.topics, updatesTopic)
+	w.rewind()
+	w.export(targetWith(t, "window: 1h, group_by: g"))
+	w.want("2 revised")
+
+	w = revised()
+	w.expire(updatesTopic)
+	clear(w.positions)
+	w.isInherited = true
+	w.export(targetWith(t, revising))
+	w.want("2 revised")
+}
+
+func TestGapDuringARewindCoversTheLostWindows(t *testing.T) {
+	w := newWorld(t)
+	target := targetWith(t, "window: 1h, group_by: g")
+	var id stream.Partition
+	for window := range 9 {
+		id = stream.Partition{Topic: sinkTopic, ID: w.produce(ofHour("[1]", window, 1).record(sinkTopic, ""))}
+	}
+	w.export(target)
+	p := w.positions[id]
+	p.Next = 2 // The first window has been read again when the next two expire.
+	w.positions[id] = p
+	w.starts[id] = 6
+	w.export(target)
+	if want := (Period{To: firstHour + 4*hour}); w.missing != want {
+		t.Errorf("got the gap %v, want %v", w.missing, want)
+	}
+}
+
 func TestRewindWithoutRevisionsTrustsTheSink(t *testing.T) {
 	w := newWorld(t)
 	target := targetWith(t, "window: 1h, group_by: g, updates: 1s")

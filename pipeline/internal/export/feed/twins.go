@@ -77,6 +77,9 @@ func (c *copier) correctedIn(ctx context.Context, l *lane) (map[rowKey]bool, err
 // replace the only copy of 21. So it is applied as a final result, which leaves revised rows alone, and which the record of
 // a later backfill still replaces.
 func (f *Feed) mayHaveLostRevision(r *kgo.Record) bool {
+	if f.laneOfTwin(r) == nil && f.positions[stream.Partition{Topic: records.UpdatesTopicOf(r)}].Moved == Unread {
+		return true // The topic has been deleted.
+	}
 	return slices.ContainsFunc(f.lanes[1:], func(l lane) bool {
 		hasRevisions := l.role == formerUpdates || f.Target.Plan.Spec.Updates.Revise > 0
 		home := kgo.StickyKeyPartitioner(nil).ForTopic(l.topic).Partition(r, len(l.partitions))

@@ -56,13 +56,12 @@ func lacksPartition(server *pgconn.PgError) bool {
 	return server.Code == checkViolation && server.Routine == "ExecFindPartition"
 }
 
-// explainPartition leaves out the server's detail, because it quotes a row, which may be another one in each attempt.
 func explainPartition(server *pgconn.PgError) *Error {
 	failure := &Error{
 		Code:    server.Code,
-		Message: words.Line(server.Message),
+		Message: words.Line(messageOf(server)),
 		Action: "The export does not skip the row. Create the missing partition, or a default partition, which takes all " +
-			"rows that belong in no other. Do so as the owner of the table, who cannot add columns otherwise.",
+			"rows that belong in no other. Do so as the table's owner, or the export cannot add columns later.",
 	}
 	if server.TableName == "" { // Older servers do not name the table.
 		return failure

@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -70,10 +71,11 @@ func oneLine(statements []string) string {
 // listUsers returns the transactions that are using a table or its partitions, apart from maintenance such as a vacuum.
 // Unlike the age of a transaction, these are visible to every role.
 const listUsers = `
-SELECT DISTINCT virtualtransaction FROM pg_catalog.pg_locks
+SELECT DISTINCT virtualtransaction, coalesce(pid, 0) FROM pg_catalog.pg_locks
 WHERE granted AND mode <> 'ShareUpdateExclusiveLock'
   AND database = (SELECT oid FROM pg_catalog.pg_database WHERE datname = current_database())
-  AND (relation = $1 OR relation IN (SELECT inhrelid FROM pg_catalog.pg_inherits WHERE inhparent = $1))`
+  AND (relation = $1 OR relation IN (SELECT inhrelid FROM pg_catalog.pg_inherits WHERE inhparent = $1))
+ORDER BY 2`
 
 // awaitShortTransactions returns an error if a long transaction is using the table. An ALTER TABLE that waits for one
 // blocks all further queries, and one that never waits would starve among short queries that overlap.
@@ -89,18 +91,23 @@ func (s *Store) awaitShortTransactions(ctx context.Context) error {
 // awaitPresentUsers waits for the transactions that are using the table now, for as long as ddlPrelude would.
 func (s *Store) awaitPresentUsers(ctx context.Context) error {
 	const looks, pause = 7, 500 * time.Millisecond
-	var first []string
+	type transaction struct {
+		id  string
+		pid int // 0 for a prepared transaction
+	}
+	var remaining []transaction
 	for range looks {
-		var users []string
-		var user string
-		err := s.Database.query(ctx, listUsers, []any{s.existing.OID}, []any{&user}, func() { users = append(users, user) })
+		var users []transaction
+		var user transaction
+		err := s.Database.query(ctx, listUsers, []any{s.existing.OID}, []any{&user.id, &user.pid}, func() { users = append(users, user) })
 		if err != nil {
 			return err
 		}
-		if first == nil {
-			first = users
+		if remaining != nil {
+			users = slices.DeleteFunc(users, func(user transaction) bool { return !slices.Contains(remaining, user) })
 		}
-		if !slices.ContainsFunc(users, func(user string) bool { return slices.Contains(first, user) }) {
+		remaining = users
+		if len(remaining) == 0 {
 			return nil
 		}
 		if err := cluster.Pause(ctx, pause); err != nil {
@@ -109,7 +116,7 @@ func (s *Store) awaitPresentUsers(ctx context.Context) error {
 	}
 	return &Error{
 		Code:    lockNotAvailable,
-		Message: "the table needs a new column, but a long query, transaction or dump holds a lock on it",
+		Message: fmt.Sprintf("the table needs a new column, but a long query, transaction or dump (pid %d) has a lock on it", remaining[0].pid),
 		Action:  "Wait for it to finish, or end it. Other readers are not held up meanwhile.",
 	}
 }

@@ -4,11 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/internal/export/feed"
 	"github.com/aggrun/aggrun/pipeline/internal/export/table"
+	"github.com/jackc/pgx/v5"
 )
 
 // This file lets only one writer at a time export a sink to a table. A writer is a consumer group on a Kafka cluster, so
@@ -23,7 +24,7 @@ import (
 //	newest_window          the time of the last renewal
 //	next_offset            the OID of the table
 //	moved_offset           the OID of aggrun_offsets
-//	written_columns        the former writer, from a takeover until an operator has acknowledged it
+//	written_columns        up to two former writers, the later one first, until an operator acknowledges the takeover
 
 const (
 	renewEvery = 10 * time.Second
@@ -57,12 +58,30 @@ func ofLease(tableName, sink string) string {
 	return fmt.Sprintf("table_name = %s AND consumer_group = '' AND topic = '%s' || %s::text", tableName, leasePrefix, sink)
 }
 
-// Takeover returns the writer from which the lease has been taken over, and the statement that acknowledges this. former
-// is empty if there was nothing to acknowledge when the positions were last read.
-func (s *Store) Takeover() (former, acknowledge string) {
-	return s.takenOverFrom, fmt.Sprintf("UPDATE %s SET written_columns = NULL WHERE table_name = %s AND topic = %s;",
-		s.existing.Name.Offsets().SQL(), table.Literal(s.Target.Name.Table), table.Literal(leasePrefix+s.Target.Sink))
+// Takeover describes a change of writer that no operator has acknowledged yet. The zero value says that there is none.
+type Takeover struct {
+	From string // the former writer
+	// IsBack says that this writer had the lease before that one, so the two are taking turns.
+	IsBack bool
+	// Acknowledge is a statement. It covers all sinks in the schema that have passed between the same two writers.
+	Acknowledge string
 }
+
+// Takeover returns what the lease said when it was last read.
+func (s *Store) Takeover() Takeover {
+	if len(s.formerWriters) == 0 {
+		return Takeover{}
+	}
+	return Takeover{
+		From:   s.formerWriters[0],
+		IsBack: slices.Contains(s.formerWriters, s.writer()),
+		Acknowledge: fmt.Sprintf("UPDATE %s SET written_columns = NULL WHERE topic_id = %s AND written_columns[1] = %s;",
+			s.existing.Name.Offsets().SQL(), table.Literal(s.writer()), table.Literal(s.formerWriters[0])),
+	}
+}
+
+// IsInherited implements feed.Store.
+func (s *Store) IsInherited() bool { return len(s.formerWriters) > 0 }
 
 // readLease returns the lease of a sink. lock is a locking clause, or empty.
 func (db *Database) readLease(ctx context.Context, name table.Name, group, sink, lock string) (l lease, err error) {
@@ -82,18 +101,14 @@ func (db *Database) readLease(ctx context.Context, name table.Name, group, sink,
 // awaitLease returns the lease if this writer may claim it, and an error for as long as it may not.
 func (s *Store) awaitLease(ctx context.Context) (lease, error) {
 	if !s.existing.HasOffsets {
-		return lease{}, nil
+		return lease{}, s.Watch.monitor.observe(s.id(), lease{}, false)
 	}
 	// The lock fails whenever the holder could not renew either, as on a standby, so such a time is not taken for silence.
 	held, err := s.Database.readLease(ctx, s.existing.Name, s.Group, s.Target.Sink, "FOR SHARE")
 	if err != nil {
 		return held, staleIfDropped(err)
 	}
-	if held.holder == "" || held.holder == s.writer() {
-		s.Watch.rival = rival{}
-		return held, nil
-	}
-	return held, s.Watch.rival.observe(held, s.writer(), time.Now())
+	return held, s.Watch.monitor.observe(s.id(), held, s.existing.OID != 0)
 }
 
 // rival is what a writer has seen of another one that holds its lease.
@@ -105,8 +120,15 @@ type rival struct {
 }
 
 // observe takes a look at the lease of another writer. It returns nil if the lease may be taken over.
-func (r *rival) observe(held lease, self string, now time.Time) error {
+func (r *rival) observe(held lease, self string, hasTable bool, now time.Time) error {
+	// A lease vanishes with its database or its table, and the holder may then be waiting for a restore.
+	isPaused := held.holder == "" && !hasTable
+	if held.holder == "" {
+		held = r.lease
+	}
 	switch {
+	case isPaused:
+		r.silentFor = 0
 	case held.holder != r.holder:
 		*r = rival{firstLook: now}
 	case held.pulse != r.pulse:
@@ -123,10 +145,10 @@ func (r *rival) observe(held lease, self string, now time.Time) error {
 		Code: objectInUse,
 		Message: fmt.Sprintf("another writer, %s, exports the same sink to the table, and this one, %s, would overwrite its "+
 			"rows. Writers are named by their consumer group and the id of their Kafka cluster", held.holder, self),
-		Action: advice + ", and this one takes over " + words.Duration(takeOverAfter) + " later.",
+		Action: advice + ", and this one takes over a minute later.",
 	}
 	switch {
-	case r.activeFor > longestHandover:
+	case r.activeFor > longestHandover || isPaused:
 		failure.Action = advice + ", and then restart these workers."
 	case r.silentFor >= takeOverAfter:
 		return nil
@@ -148,9 +170,9 @@ WITH claimed AS (
   ON CONFLICT (table_name, consumer_group, topic, partition) DO UPDATE SET
     topic_id = excluded.topic_id, newest_window = excluded.newest_window,
     next_offset = excluded.next_offset, moved_offset = excluded.moved_offset,
-    written_columns = coalesce(excluded.written_columns, o.written_columns)
+    written_columns = (excluded.written_columns || o.written_columns)[1:2]
   WHERE o.topic_id = $7 AND o.next_offset = $8
-  RETURNING true
+  RETURNING written_columns
 ), rewound AS (
   UPDATE %[1]s SET ` + table.RewoundOffsets + ` WHERE ` + ofFeed + ` AND $11 AND EXISTS (TABLE claimed)
 )
@@ -167,28 +189,31 @@ func (s *Store) claim(ctx context.Context, held lease) error {
 	args := append(s.feedArgs(), held.holder, held.tableOID, tableOID, offsetsOID, isReplaced)
 	isClaimed := false
 	batch := newBatch()
-	queue(batch, statement, args, []any{&isClaimed}, func() {})
+	queue(batch, statement, args, []any{&s.formerWriters}, func() { isClaimed = true })
 	if err := s.Database.send(ctx, batch); err != nil {
 		return staleIfDropped(err)
 	}
 	if !isClaimed {
 		return feed.ErrStale
 	}
-	s.Watch.rival = rival{}
-	if held.holder != "" && held.holder != s.writer() {
-		s.takenOverFrom = held.holder // A new group has no positions yet with which it would read this.
-	}
+	s.Watch.monitor.forgetRival(s.id())
 	if isReplaced {
 		s.Rewound()
 	}
 	return nil
 }
 
-// renewLeases returns the statement that renews those leases that their writers hold. Its parameters are arrays of tables,
-// sinks and writers. A lease that somebody has locked must not hold up the others.
-func renewLeases(offsets string) string {
-	return fmt.Sprintf(`
+// queueRenewal renews the leases that some feeds of one schema hold. One that is locked must not hold up the others.
+func queueRenewal(batch *pgx.Batch, feeds []*watched) {
+	var names, sinks, writers []string
+	for _, f := range feeds {
+		names = append(names, f.name.Table)
+		sinks = append(sinks, f.sink)
+		writers = append(writers, f.writer)
+	}
+	statement := fmt.Sprintf(`
 UPDATE %s SET newest_window = now() WHERE (table_name, consumer_group, topic) IN (
   SELECT table_name, consumer_group, topic FROM %[1]s AS o, unnest($1::text[], $2::text[], $3::text[]) AS f (name, sink, writer)
-  WHERE %[2]s AND topic_id = f.writer FOR UPDATE OF o SKIP LOCKED)`, offsets, ofLease("f.name", "f.sink"))
+  WHERE %[2]s AND topic_id = f.writer FOR UPDATE OF o SKIP LOCKED)`, feeds[0].name.Offsets().SQL(), ofLease("f.name", "f.sink"))
+	batch.Queue(statement, names, sinks, writers)
 }

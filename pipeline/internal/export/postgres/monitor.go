@@ -28,29 +28,47 @@ type Monitor struct {
 	db    *Database // with the newest connection string
 	feeds map[*Watch]*watched
 	// These outlast the feeds, and so a reload of the spec and a rebalance.
-	tables map[table.Name]Existing        // as each was last seen, by its name in the spec
+	tables map[table.Name]seenTable       // by their names in the spec
 	topics map[table.Name]map[string]bool // all that any worker has exported to each table, by its name with the schema
+	rivals map[feedID]*rival
+}
+
+// seenTable is a table as it was last seen.
+type seenTable struct {
+	name      table.Name // with the schema
+	oid       uint32
+	oldestEnd int64 // see History
 }
 
 // NewMonitor returns a Monitor without feeds.
 func NewMonitor() *Monitor {
-	return &Monitor{feeds: map[*Watch]*watched{}, tables: map[table.Name]Existing{}, topics: map[table.Name]map[string]bool{}}
+	return &Monitor{
+		feeds:  map[*Watch]*watched{},
+		tables: map[table.Name]seenTable{},
+		topics: map[table.Name]map[string]bool{},
+		rivals: map[feedID]*rival{},
+	}
+}
+
+// feedID identifies a feed within a database.
+type feedID struct {
+	name                table.Name // with the schema
+	group, sink, writer string
+}
+
+func (s *Store) id() feedID {
+	return feedID{name: s.existing.Name, group: s.Group, sink: s.Target.Sink, writer: s.writer()}
 }
 
 // watched is a feed with the outcome of the last look. Only digest and seen change, under the lock of the Monitor.
 type watched struct {
-	name                table.Name
-	group, sink, writer string
-
+	feedID
 	digest string
 	seen   time.Time
 }
 
-// Watch is what the successive Stores of one sink have in common. Only one goroutine may use it.
-type Watch struct {
-	monitor *Monitor
-	rival   rival
-}
+// Watch is the place of one sink in a Monitor, which its successive Stores share.
+type Watch struct{ monitor *Monitor }
 
 // Watch returns a Watch for a sink. Its lease is renewed until Close is called.
 func (m *Monitor) Watch() *Watch { return &Watch{monitor: m} }
@@ -70,11 +88,17 @@ func (w *Watch) follow(s *Store) {
 	m.db = s.Database
 	delete(m.feeds, w)
 	if s.existing.HasOffsets {
-		m.feeds[w] = &watched{name: s.existing.Name, group: s.Group, sink: s.Target.Sink, writer: s.writer()}
+		m.feeds[w] = &watched{feedID: s.id()}
 	}
-	if s.existing.OID != 0 && s.existing.HasOffsets && s.existing.Check() == nil {
-		m.tables[s.Target.Name] = s.existing
-		m.addTopic(s.existing.Name, s.Target.Sink)
+}
+
+func (m *Monitor) remember(target table.Target, seen seenTable) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.tables[target.Name] = seen
+	m.addTopic(seen.name, target.Sink)
+	if target.Updates != "" {
+		m.addTopic(seen.name, target.Updates)
 	}
 }
 
@@ -86,12 +110,31 @@ func (m *Monitor) addTopic(name table.Name, topic string) {
 	m.topics[name][topic] = true
 }
 
-// recall returns the OID that a table had when this process last saw it, or 0, and the topics from which it was filled.
-func (m *Monitor) recall(name table.Name) (oid uint32, topics []string) {
+// recall returns the OID that a table had when this process last saw it, or 0, and what it had in it.
+func (m *Monitor) recall(name table.Name) (oid uint32, history History) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	former := m.tables[name]
-	return former.OID, slices.Sorted(maps.Keys(m.topics[former.Name]))
+	return former.oid, History{Topics: slices.Sorted(maps.Keys(m.topics[former.name])), OldestEnd: former.oldestEnd}
+}
+
+// observe takes a look at the lease of a feed. It returns nil if the feed's writer may claim it.
+func (m *Monitor) observe(id feedID, held lease, hasTable bool) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if held.holder == "" && m.rivals[id] == nil || held.holder == id.writer {
+		return nil
+	}
+	if m.rivals[id] == nil {
+		m.rivals[id] = &rival{}
+	}
+	return m.rivals[id].observe(held, id.writer, hasTable, time.Now())
+}
+
+func (m *Monitor) forgetRival(id feedID) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	delete(m.rivals, id)
 }
 
 // IsUndisturbed reports whether the Monitor has recently seen just what Positions has last read.
@@ -103,37 +146,44 @@ func (s *Store) IsUndisturbed() bool {
 	return f != nil && f.digest == s.digest && time.Since(f.seen) < 2*LookEvery
 }
 
+// allPositions aggregates the offsets of a feed for digestOf.
+const allPositions = `array_agg((next_offset, moved_offset, extract(epoch FROM missing_from), extract(epoch FROM missing_to))::text
+    ORDER BY topic, partition)`
+
 // digestOf returns an expression whose text changes with all that Store.Positions depends on, but not with a renewal of
-// the lease. The arguments after the first are expressions for the first four of Store.feedArgs.
-func digestOf(offsets, tableName, group, sink, quotedName string) string {
-	return fmt.Sprintf(`(SELECT encode(sha256(textsend(concat(%[2]s,
-    (SELECT (tableoid, topic_id, next_offset, moved_offset, written_columns)::text FROM %[1]s WHERE %[3]s),
-    ARRAY(SELECT (next_offset, moved_offset, extract(epoch FROM missing_from), extract(epoch FROM missing_to))::text
-      FROM %[1]s WHERE table_name = %[4]s AND consumer_group = %[5]s AND sink = %[6]s ORDER BY topic, partition)))), 'hex'))`,
-		offsets, shapeOf(quotedName), ofLease(tableName, sink), tableName, group, sink)
+// the lease. The arguments after the first are expressions.
+func digestOf(offsets, tableName, quotedName, sink, positions string) string {
+	return fmt.Sprintf(`(SELECT encode(sha256(textsend(concat(%s, %s,
+    (SELECT (tableoid, topic_id, next_offset, moved_offset, written_columns)::text FROM %s WHERE %s)))), 'hex'))`,
+		shapeOf(quotedName), positions, offsets, ofLease(tableName, sink))
 }
 
-// Look reads the state of all feeds, and renews their leases when that is due.
+// Look reads the state of all feeds, and renews their leases when that is due. The renewal is a transaction of its own,
+// because one that also read the offsets would abort the feeds' writes under serializable isolation.
 func (m *Monitor) Look(ctx context.Context) {
-	db, schemas := m.bySchema()
-	if len(schemas) == 0 {
-		return
+	if time.Since(m.renewed) >= renewEvery {
+		m.renewed = time.Now()
+		m.inEachSchema(ctx, queueRenewal)
 	}
-	renews := time.Since(m.renewed) >= renewEvery
-	lookAt := func(schemas ...[]*watched) error {
+	m.inEachSchema(ctx, m.queueLook)
+}
+
+// inEachSchema sends the statements that add gives for the feeds of each schema.
+func (m *Monitor) inEachSchema(ctx context.Context, add func(*pgx.Batch, []*watched)) {
+	db, schemas := m.bySchema()
+	send := func(schemas ...[]*watched) error {
 		batch := newBatch()
 		for _, feeds := range schemas {
-			m.queueLook(batch, feeds, renews)
+			add(batch, feeds)
 		}
 		return db.send(ctx, batch)
 	}
-	err := lookAt(schemas...)
-	if err == nil && renews {
-		m.renewed = time.Now()
+	if len(schemas) == 0 {
+		return
 	}
-	if err != nil && len(schemas) > 1 { // One schema that is locked or gone must not cost the others their leases.
+	if err := send(schemas...); err != nil && len(schemas) > 1 { // One schema that is locked or gone must not cost the others their leases.
 		for _, feeds := range schemas {
-			_ = lookAt(feeds)
+			_ = send(feeds)
 		}
 	}
 }
@@ -149,19 +199,22 @@ func (m *Monitor) bySchema() (*Database, [][]*watched) {
 }
 
 // queueLook adds the statements for the feeds of one schema to a batch.
-func (m *Monitor) queueLook(batch *pgx.Batch, feeds []*watched, renews bool) {
-	var names, groups, sinks, quotedNames, writers []string
+func (m *Monitor) queueLook(batch *pgx.Batch, feeds []*watched) {
+	var names, groups, sinks, quotedNames []string
 	for _, f := range feeds {
 		names = append(names, f.name.Table)
 		groups = append(groups, f.group)
 		sinks = append(sinks, f.sink)
 		quotedNames = append(quotedNames, f.name.SQL())
-		writers = append(writers, f.writer)
 	}
 	offsets := feeds[0].name.Offsets().SQL()
 
-	digests := "SELECT n - 1, " + digestOf(offsets, "f.name", "f.reader", "f.sink", "f.quoted") +
-		" FROM unnest($1::text[], $2::text[], $3::text[], $4::text[]) WITH ORDINALITY AS f (name, reader, sink, quoted, n)"
+	// The key of the offsets has no sink, so a subquery for each feed would read those of all sinks of its table.
+	digests := fmt.Sprintf(`
+SELECT n - 1, %s FROM unnest($1::text[], $2::text[], $3::text[], $4::text[]) WITH ORDINALITY AS f (name, reader, sink, quoted, n)
+LEFT JOIN (SELECT table_name, consumer_group, sink, %s FROM %s WHERE table_name = ANY ($1) GROUP BY 1, 2, 3)
+  AS o (name, reader, sink, positions) USING (name, reader, sink)`,
+		digestOf(offsets, "f.name", "f.quoted", "f.sink", "o.positions"), allPositions, offsets)
 	var index int
 	var digest string
 	queue(batch, digests, []any{names, groups, sinks, quotedNames}, []any{&index, &digest}, func() {
@@ -179,8 +232,4 @@ func (m *Monitor) queueLook(batch *pgx.Batch, feeds []*watched, renews bool) {
 		defer m.mu.Unlock()
 		m.addTopic(name, topic)
 	})
-
-	if renews {
-		batch.Queue(renewLeases(offsets), names, sinks, writers)
-	}
 }

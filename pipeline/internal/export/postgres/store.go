@@ -21,8 +21,8 @@ type Store struct {
 	ClusterID string // of the Kafka cluster
 	Watch     *Watch
 
-	// AreWhole reports whether Kafka still has all records that were ever written to some topics.
-	AreWhole func(ctx context.Context, topics []string) (bool, error)
+	// CanRefill reports whether Kafka still has all that a table had.
+	CanRefill func(context.Context, History) (bool, error)
 	// Rewound is called when the feed has been rewound because its table was replaced.
 	Rewound func()
 	// Altered is called with the DDL that has been run.
@@ -39,8 +39,8 @@ type Store struct {
 	written []string
 	stored  int // how many of written the database knows of
 
-	digest        string // the value of digestOf when the positions were read, or "" if the Store has written since
-	takenOverFrom string // see Takeover
+	digest        string   // the value of digestOf when the positions were read, or "" if the Store has written since
+	formerWriters []string // of the lease
 }
 
 // Prepare implements feed.Store.
@@ -58,20 +58,25 @@ func (s *Store) Prepare(ctx context.Context) (err error) {
 	if err := s.Database.checkKey(ctx, s.existing); err != nil {
 		return err
 	}
-	if err := s.checkVanished(ctx); err != nil {
+	if err := s.Watch.monitor.readHistory(ctx, s.Database, s.Target, s.existing); err != nil {
 		return err
 	}
 	held, err := s.awaitLease(ctx)
 	if err != nil {
 		return err
 	}
-	if s.existing.OID == 0 {
-		held = lease{} // Creating a table deletes its leases.
+	if err := s.checkVanished(ctx); err != nil {
+		return err
 	}
+	isNew := s.existing.OID == 0
 	if err := s.provide(ctx, s.Target.Layout.Columns()); err != nil {
 		return err
 	}
-	s.Watch.follow(s) // The table may be new.
+	if isNew {
+		held = lease{} // Creating a table deletes its leases.
+		s.Watch.monitor.remember(s.Target, seenTable{name: s.existing.Name, oid: s.existing.OID})
+	}
+	s.Watch.follow(s) // The offsets may be new.
 	return s.claim(ctx, held)
 }
 
@@ -93,10 +98,11 @@ func isPrepared(offsets string) string {
 // Positions implements feed.Store.
 func (s *Store) Positions(ctx context.Context) (all []feed.Position, err error) {
 	offsets := s.existing.Name.Offsets().SQL()
+	digest := digestOf(offsets, "$1", "$4", "$3", "(SELECT "+allPositions+" FROM "+offsets+" WHERE "+ofFeed+")")
 	statement := fmt.Sprintf(`
 SELECT topic, partition, topic_id, next_offset, moved_offset, newest_window, missing_from, missing_to, written_columns,
-  %[3]s, %[4]s, coalesce((SELECT written_columns[1] FROM %[1]s WHERE %[5]s), '')
-FROM %[1]s WHERE %[2]s`, offsets, ofFeed, isPrepared(offsets), digestOf(offsets, "$1", "$2", "$3", "$4"), ofLease("$1", "$3"))
+  %[3]s, %[4]s, (SELECT written_columns FROM %[1]s WHERE %[5]s)
+FROM %[1]s WHERE %[2]s`, offsets, ofFeed, isPrepared(offsets), digest, ofLease("$1", "$3"))
 
 	var p feed.Position
 	var newest, missingFrom, missingTo *time.Time
@@ -104,7 +110,7 @@ FROM %[1]s WHERE %[2]s`, offsets, ofFeed, isPrepared(offsets), digestOf(offsets,
 	isSameTable := true
 	into := []any{
 		&p.Topic, &p.ID, &p.TopicID, &p.Next, &p.Moved, &newest, &missingFrom, &missingTo, &written,
-		&isSameTable, &s.digest, &s.takenOverFrom,
+		&isSameTable, &s.digest, &s.formerWriters,
 	}
 	err = s.Database.query(ctx, statement, s.feedArgs(), into, func() {
 		p.Newest = nanoseconds(newest)

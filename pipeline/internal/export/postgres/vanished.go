@@ -2,6 +2,8 @@ package postgres
 
 import (
 	"context"
+	"fmt"
+	"slices"
 	"time"
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
@@ -18,16 +20,52 @@ import (
 // restorePause is the time that a script gets between dropping a table and creating it again.
 const restorePause = 5 * time.Second
 
+// History says what a table had in it.
+type History struct {
+	Topics []string // from which it was filled
+	// OldestEnd is the earliest end of a window when a feed was last opened, in ns since the epoch, or 0. A table can be
+	// older than its topics, for example after a move to another cluster.
+	OldestEnd int64
+}
+
+// Notice makes the Monitor remember a table that another worker exports to, so that this one does not create it when it
+// takes over in the middle of a restore. It reports whether the table exists.
+func (m *Monitor) Notice(ctx context.Context, db *Database, target table.Target) (exists bool, err error) {
+	existing, err := db.Describe(ctx, target.Name)
+	if err != nil {
+		return false, err
+	}
+	if err := existing.Check(); err != nil {
+		return false, err
+	}
+	return existing.OID != 0, m.readHistory(ctx, db, target, existing)
+}
+
+// readHistory remembers a table, if it exists.
+func (m *Monitor) readHistory(ctx context.Context, db *Database, target table.Target, e Existing) error {
+	if _, hasEnd := e.Columns[table.WindowEnd]; !hasEnd {
+		return nil
+	}
+	var oldest *time.Time
+	batch := newBatch()
+	queue(batch, "SELECT min(window_end) FROM "+e.Name.SQL(), nil, []any{&oldest}, func() {})
+	if err := db.send(ctx, batch); err != nil {
+		return staleIfDropped(err)
+	}
+	m.remember(target, seenTable{name: e.Name, oid: e.OID, oldestEnd: nanoseconds(oldest)})
+	return nil
+}
+
 // checkVanished returns an error if the table is gone, and creating it could cost rows that somebody means to bring back.
 func (s *Store) checkVanished(ctx context.Context) error {
 	if s.existing.OID != 0 {
 		return nil
 	}
-	formerOID, topics := s.Watch.monitor.recall(s.Target.Name)
+	formerOID, history := s.Watch.monitor.recall(s.Target.Name)
 	if formerOID == 0 {
 		return nil
 	}
-	if areWhole, err := s.AreWhole(ctx, topics); err != nil || areWhole {
+	if canRefill, err := s.CanRefill(ctx, history); err != nil || canRefill {
 		return err
 	}
 	if err := s.checkOnlyDropped(ctx, formerOID); err != nil {
@@ -52,11 +90,13 @@ func (s *Store) checkOnlyDropped(ctx context.Context, formerOID uint32) error {
 	if !s.existing.HasOffsets {
 		return s.refuseCreation(ctx, withOffsets)
 	}
-	statement := "SELECT EXISTS (SELECT FROM " + s.existing.Name.Offsets().SQL() + " WHERE table_name = $1), " +
-		"coalesce((SELECT oid::regclass::text FROM pg_catalog.pg_class WHERE oid = $2), '')"
+	// A lease knows the OID better than a worker that has noticed the table long ago.
+	statement := fmt.Sprintf(`SELECT EXISTS (SELECT FROM %s WHERE table_name = $1), coalesce((
+  SELECT oid::regclass::text FROM pg_catalog.pg_class WHERE oid::bigint = coalesce((SELECT next_offset FROM %[1]s WHERE %[2]s), $3)), '')`,
+		s.existing.Name.Offsets().SQL(), ofLease("$1", "$2"))
 	var hasOffsets bool
 	var newName string
-	err := s.Database.query(ctx, statement, []any{s.Target.Name.Table, formerOID}, []any{&hasOffsets, &newName}, func() {})
+	err := s.Database.query(ctx, statement, []any{s.Target.Name.Table, s.Target.Sink, formerOID}, []any{&hasOffsets, &newName}, func() {})
 	switch {
 	case err != nil:
 		return staleIfDropped(err)
@@ -76,9 +116,11 @@ func (s *Store) refuseCreation(ctx context.Context, cause string) error {
 	}
 	// Whoever runs the statements, the role has to end up with the rights that it had.
 	name := s.existing.Name
+	onSchema := "USAGE"
 	onTable := table.Grant(table.TablePrivileges, name, role)
 	onOffsets := table.Grant(table.OffsetsPrivileges, name.Offsets(), role)
 	if s.Target.Plan.Spec.Export.Create {
+		onSchema = "USAGE, CREATE"
 		onTable = table.ChangeOwner(name, role)
 		onOffsets = table.ChangeOwner(name.Offsets(), role)
 	}
@@ -86,10 +128,17 @@ func (s *Store) refuseCreation(ctx context.Context, cause string) error {
 	if !s.existing.HasOffsets {
 		statements = append(statements, onOffsets)
 	}
+	hasSchema, err := s.Database.holds(ctx, schemaExists, name.Schema)
+	if err != nil {
+		return err
+	}
+	if !hasSchema {
+		statements = slices.Insert(statements, 0, "CREATE SCHEMA "+table.Quote(name.Schema)+";", table.GrantOnSchema(onSchema, name.Schema, role))
+	}
 	return &Error{
 		Message: cause + ", and Kafka no longer has all of its results",
-		Action: "Restore the table under its name, and the export continues by itself. Start no further worker until then." +
-			" Or run this SQL to create a new table, which gets only what Kafka still has.",
+		Action: "Restore the table under its name, and the export continues by itself. Until then, do not start or restart a " +
+			"worker, because it may create the table. To do without the older rows, run this SQL instead.",
 		SQL: oneLine(statements),
 	}
 }

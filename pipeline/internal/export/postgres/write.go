@@ -43,7 +43,8 @@ func (s *Store) Write(ctx context.Context, batch *feed.Batch) error {
 		w.advanceOffsets(batch.To, nil)
 	}
 	w.upsert(batch.Rows, columns)
-	checksDeletion := s.existing.hasRowSecurity && len(batch.Withdrawals) > 0
+	mayHavePolicies := s.existing.hasRowSecurity || s.existing.isView
+	checksDeletion := mayHavePolicies && len(batch.Withdrawals) > 0
 	countMatches := w.withdraw(batch.Withdrawals)
 	w.text.WriteString("\nSELECT is_current")
 	if checksDeletion {
