@@ -24,11 +24,15 @@ import connections
 import faults
 import guide
 import harness
+import plans
 import postgres
+import restores
 import surprises
 import tables
+import upkeep
 import values
 import versions
+import writers
 from job import Job, new_job
 
 # A topic has to hold more versions than the export writes in one batch, or an old version would never reach the table
@@ -80,6 +84,10 @@ CASES: dict[str, Callable[[Job], str]] = {
     "access/certificate": access.wrong_certificate,
     **{f"access/malformed-{name}": partial(access.malformed, template=template) for name, template in access.MALFORMED.items()},
     **connections.CASES,
+    **plans.CASES,
+    **restores.CASES,
+    **writers.CASES,
+    **upkeep.CASES,
     **guide.CASES,
 }
 

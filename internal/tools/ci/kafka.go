@@ -26,6 +26,7 @@ var (
 	// Its authorizer only forbids what an ACL forbids.
 	withAuthorizer = &kafka{name: "kafka-with-acls", script: ".ci/harness/stack", port: 150, private: true, env: []string{"AGGRUN_KAFKA_MORE=.ci/harness/authorizer.properties"}}
 	olderKafka     = &kafka{name: "kafka-3.9", script: ".ci/harness/stack", port: 200, env: []string{"AGGRUN_KAFKA_VERSION=3.9.2"}}
+	growingKafka   = &kafka{name: "growing-kafka", script: ".ci/harness/stack", port: 250, private: true, env: []string{"AGGRUN_REGISTRIES=no"}} // Its check adds brokers.
 	secureKafka    = &kafka{name: "secure-kafka", script: ".ci/harness/secure", port: 300}
 )
 

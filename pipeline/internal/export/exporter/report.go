@@ -103,7 +103,7 @@ func (j *job) gap() finding.Finding {
 		from = cluster.Moment(time.Unix(0, j.missing.From).Truncate(time.Second).UnixNano())
 		period = "from " + from + " to " + to
 	}
-	return finding.Problem(finding.ExportGap, "Results in %s or its updates topic were deleted before they were exported, "+
+	return finding.Problem(finding.ExportGap, "Results in %s or its updates topic were deleted or lost before they were exported, "+
 		"so %s may lack windows %s.", j.target.Sink, j.subject(), period).On(j.target.Sink).Itemize().
 		Do("This problem stays until you run `%s` in the database. Do that after restoring the windows with a backfill.",
 			table.ForgetGap(j.target.Name, j.target.Sink)).
