@@ -3,6 +3,7 @@
 from collections.abc import Callable
 from functools import partial
 
+import harness
 import table
 from harness import Object, expect
 from job import Job, command_of, cut, day, remaining
@@ -92,6 +93,22 @@ def shared_table(job: Job) -> str:
     return "a table waits for its dump if only one of its sinks was cut"
 
 
+def older_than_sink(job: Job) -> str:
+    """The sink was replaced, so it begins at offset 0 although it lacks the table's first days."""
+    ledger = Ledger(job)
+    ledger.close(4)
+    job.run()
+    harness.delete_topics({job.sink})
+    job.start()
+    ledger.export(2)
+    dump = job.database.dump()
+    job.database.recreate()
+    await_reaction(job)
+    load(job, dump)
+    ledger.export(1)
+    return "a table that is older than its sink waits for its dump"
+
+
 def standby(job: Job) -> str:
     """The export passes to workers that have been running all along, at least one of which has never had it."""
     ledger = Ledger(job)
@@ -139,6 +156,22 @@ def given_up(job: Job, is_renamed: bool) -> str:
     ledger.export(1, since=6)
     job.await_cleared("export-blocked")
     return "the problem's SQL creates a table, which gets all that Kafka has"
+
+
+def lost_schema(job: Job) -> str:
+    job.database.sql("CREATE SCHEMA billing AUTHORIZATION app")
+    job.pipeline["export"] = "billing.usage"
+    rows = partial(job.database.rows, "billing.usage")
+    ledger = Ledger(job)
+    ledger.close(2)
+    job.start()
+    job.await_rows(ledger.rows(), rows)
+    cut(job.sink)
+    job.database.recreate()
+    ledger.close(2)
+    job.database.sql(command_of(job.await_problem("export-blocked", "Restore", "CREATE TABLE")))
+    job.await_rows(ledger.rows(since=2), rows)
+    return "the problem's SQL also creates the table's schema"
 
 
 def dropped(job: Job) -> str:
@@ -275,10 +308,12 @@ CASES: dict[str, Callable[[Job], str]] = {
     "restores/recreated": recreated,
     "restores/slow-dump": slow_dump,
     "restores/shared-table": shared_table,
+    "restores/older-than-sink": older_than_sink,
     "restores/standby": standby,
     "restores/renamed": renamed,
     "restores/create-after-loss": partial(given_up, is_renamed=False),
     "restores/create-after-rename": partial(given_up, is_renamed=True),
+    "restores/create-schema": lost_schema,
     "restores/dropped": dropped,
     "restores/table-only": partial(table_only, is_running=True),
     "restores/table-only-stopped": partial(table_only, is_running=False),

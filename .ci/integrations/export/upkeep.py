@@ -18,7 +18,7 @@ from versions import Story
 READERS = "SELECT count(*) FROM pg_locks WHERE relation = 'usage'::regclass AND mode = 'AccessShareLock' AND granted"
 
 
-def row_security(job: Job, policy: str) -> str:
+def row_security(job: Job, policy: str, is_behind_view: bool = False) -> str:
     ledger = Ledger(job)
     ledger.close(2)
     job.run()
@@ -28,6 +28,8 @@ def row_security(job: Job, policy: str) -> str:
         CREATE POLICY inserts ON usage FOR INSERT WITH CHECK (true);
         CREATE POLICY updates ON usage FOR UPDATE USING (true);
         {policy}""")
+    if is_behind_view:
+        job.database.sql("ALTER TABLE usage RENAME TO stored; CREATE VIEW usage WITH (security_invoker) AS TABLE stored; GRANT ALL ON usage TO app")
     job.source["where"] = 'customer != "c1"'
     ledger.close(1)
     job.run()
@@ -41,7 +43,7 @@ def row_security(job: Job, policy: str) -> str:
     job.stop()
     job.start()
     job.await_problem("export-blocked", "row-level security")
-    job.database.sql("CREATE POLICY deletes ON usage FOR DELETE USING (true)")
+    job.database.sql(f"CREATE POLICY deletes ON {'stored' if is_behind_view else 'usage'} FOR DELETE USING (true)")
     job.await_rows(want)
     job.await_cleared("export-blocked")
     return "a withdrawal blocks the export until a policy lets it delete its row"
@@ -143,6 +145,20 @@ def statement_timeout(job: Job, until_end: bool) -> str:
     return "5,800 results get past a trigger of 1 ms and a statement_timeout of 2 s"
 
 
+def serializable(job: Job) -> str:
+    """The write takes so long that the worker renews its lease meanwhile, which must not make the two conflict."""
+    create(job, "customer text, count bigint, total double precision")
+    job.database.sql(f"""ALTER ROLE app IN DATABASE {quoted(job.name)} SET default_transaction_isolation = 'serializable';
+        CREATE FUNCTION slow() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN PERFORM pg_sleep(15); RETURN NEW; END $$;
+        CREATE TRIGGER slow BEFORE INSERT ON usage FOR EACH ROW EXECUTE FUNCTION slow()""")
+    ledger = Ledger(job, customers=1)
+    worker = job.start()
+    ledger.export(1)
+    ledger.export(1)
+    expect("could not serialize" not in worker.log.read_text(), f"a write has had a conflict: {worker.log.read_text()[-2000:]}")
+    return "slow writes succeed if the role's transactions are serializable"
+
+
 def idle_tables(job: Job, count: int) -> str:
     job.database.sql("DROP EVENT TRIGGER watch")
     topics = [f"{job.name}.{n}" for n in range(count)]
@@ -221,12 +237,14 @@ def index(job: Job) -> str:
 CASES: dict[str, Callable[[Job], str]] = {
     "upkeep/no-policy": partial(row_security, policy=""),
     "upkeep/false-policy": partial(row_security, policy="CREATE POLICY never ON usage FOR DELETE USING (false)"),
+    "upkeep/policy-behind-view": partial(row_security, policy="", is_behind_view=True),
     "upkeep/long-query": long_query,
     "upkeep/short-queries": short_queries,
     "upkeep/dropped-partition": partial(dropped_partition, has_updates=False),
     "upkeep/dropped-partition-updates": partial(dropped_partition, has_updates=True),
     "upkeep/timeout": partial(statement_timeout, until_end=False),
     "upkeep/timeout-until-end": partial(statement_timeout, until_end=True),
+    "upkeep/serializable": serializable,
     "upkeep/idle": partial(idle_tables, count=200),
     "upkeep/index": index,
 }

@@ -151,7 +151,9 @@ def silent_holder(job: Job) -> str:
         output = staging.job.run("--group", "staging")
         expect("export-taken-over" in output, f"a run to the end takes over silently: {output}")
         job.expect_rows(staging.rows())
-    return "a run to the end waits for the lease of a stopped writer, and reports the takeover"
+        ran = job.attempt(job.command("run", "--until-end", "--instance", "worker0"))
+        expect(ran.returncode != 0 and STAGING_CLUSTER in ran.stderr, f"writers that take turns end with {ran.returncode}: {ran.stderr}")
+    return "a run to the end takes over from a stopped writer, but fails if the two take turns"
 
 
 def recreated(job: Job) -> str:
