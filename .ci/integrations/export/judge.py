@@ -72,6 +72,8 @@ CASES: dict[str, Callable[[Job], str]] = {
     "values/reset": tables.reset,
     "values/retyped": surprises.retyped,
     "values/locked": surprises.locked,
+    "values/locked-table": partial(surprises.locked_exclusively, name="usage"),
+    "values/locked-offsets": partial(surprises.locked_exclusively, name="aggrun_offsets"),
     "versions/blocked-from-the-start": surprises.blocked_from_the_start,
     "versions/deleted-source": surprises.deleted_source,
     "alerts/early": alerts.early,

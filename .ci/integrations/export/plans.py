@@ -202,6 +202,10 @@ def one_card(job: Job) -> str:
     job.database.sql("ALTER TABLE usage_0 ADD CONSTRAINT small_totals CHECK (total < 2); REVOKE INSERT ON usage_1 FROM app")
     tables.send(job, [{"a": 2}], first=1)
     expect_cards(2, ["small_totals", "permission denied"])
+
+    # The same fault in two tables needs two repairs.
+    job.database.sql("ALTER TABLE usage_0 DROP CONSTRAINT usage_0_pkey; ALTER TABLE usage_1 DROP CONSTRAINT usage_1_pkey")
+    job.until("each table to be explained", lambda: job.attempt([AGGRUN, "status", worker.url]).stdout.count("has no key") == 2)
     return "an outage of ten sinks in five pipelines has one card, and two causes have two"
 
 

@@ -40,6 +40,21 @@ def locked(job: Job) -> str:
     return "a write gives up waiting for a locked table, and frees its connection"
 
 
+def locked_exclusively(job: Job, name: str) -> str:
+    """As under VACUUM FULL, even the queries that open a feed wait for this lock. They would keep all connections."""
+    want = send(job, [{"a": 1}])
+    job.run()
+    with job.database.session(f"BEGIN; LOCK {name};"):
+        held = f"SELECT count(*) FROM pg_locks WHERE relation = '{name}'::regclass AND mode = 'AccessExclusiveLock' AND granted"
+        job.until("the lock", lambda: job.database.sql(held) == "1")
+        want += send(job, [{"a": 2}], first=1)
+        job.start()
+        job.await_problem("export-blocked", "lock timeout")
+    job.await_rows(want)
+    job.await_cleared("export-blocked")
+    return f"a worker that starts while {name} is locked frees its connections"
+
+
 def blocked_from_the_start(job: Job) -> str:
     job.database.set_open(False)
     send(job, [{"a": 1}, {"a": 2}])

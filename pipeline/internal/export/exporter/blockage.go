@@ -29,7 +29,11 @@ func (j *job) blockage(err error) finding.Finding {
 		j.target.Sink, j.subject(), words.Stop(failure.Message)).On(j.target.Sink)
 	// Two specs can give the same name to different databases, so the place of the connection string counts too.
 	export := j.Plan.Spec.Export
-	f = f.CausedBy(export.To, export.Database.Postgres.String(), failure.Message, failure.Action, failure.SQL)
+	affected := j.target.Name.String()
+	if failure.AffectsAllTables() {
+		affected = ""
+	}
+	f = f.CausedBy(export.To, export.Database.Postgres.String(), affected, failure.Message, failure.Action, failure.SQL)
 	if failure.SQL != "" {
 		return f.Do("%s", failure.Action).Run(failure.SQL)
 	}

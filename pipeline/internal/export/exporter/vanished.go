@@ -2,6 +2,7 @@ package exporter
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
@@ -29,6 +30,9 @@ func (e *Exporter) noticeTables(ctx context.Context) {
 				break
 			}
 			exists, err := monitor.Notice(ctx, db, e.targetOf(sink))
+			if failure, ok := errors.AsType[*postgres.Error](err); ok && failure.AffectsAllTables() {
+				break
+			}
 			noticed[sink] = exists && err == nil
 		}
 	}

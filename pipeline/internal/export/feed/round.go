@@ -161,10 +161,17 @@ func (f *Feed) checkTopics(ctx context.Context, fresh bool) error {
 	switch {
 	case err != nil:
 		return err
-	case !maps.Equal(topics, f.topics) && !fresh:
+	case !fresh && maps.EqualFunc(topics, f.topics, Topic.isSameOrBeforeElection):
+		return nil
+	case !fresh:
 		return f.checkTopics(ctx, true) // The answer may be older than the Feed.
 	case !maps.Equal(topics, f.topics):
 		return ErrStale
 	}
 	return nil
+}
+
+// isSameOrBeforeElection spares all feeds a request in each round until the shared list of topics has seen an election.
+func (t Topic) isSameOrBeforeElection(known Topic) bool {
+	return t.ID == known.ID && t.Partitions == known.Partitions && t.Elections <= known.Elections
 }

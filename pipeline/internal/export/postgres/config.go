@@ -41,7 +41,8 @@ func parseConfig(text string) (*pgxpool.Config, error) {
 	}
 	conn.RuntimeParams["client_encoding"] = "UTF8"
 	// A named prepared statement would stay behind in a server connection that a pooler then gives to another client.
-	conn.DefaultQueryExecMode = pgx.QueryExecModeCacheDescribe
+	// Describing a statement first would wait for its locks before limitLockWait applies.
+	conn.DefaultQueryExecMode = pgx.QueryExecModeExec
 	return config, nil
 }
 

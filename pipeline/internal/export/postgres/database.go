@@ -126,18 +126,9 @@ func (db *Database) exec(ctx context.Context, statements ...string) error {
 
 // query runs a statement. For each row that it returns, it fills the values that into points to, and calls each.
 func (db *Database) query(ctx context.Context, statement string, args, into []any, each func()) error {
-	ctx, cancel := context.WithTimeout(ctx, statementLimit)
-	defer cancel()
-	rows, _ := db.pool.Query(ctx, statement, args...) // The rows report the error too.
-	return db.explain(scan(rows, into, each))
-}
-
-func scan(rows pgx.Rows, into []any, each func()) error {
-	_, err := pgx.ForEachRow(rows, into, func() error {
-		each()
-		return nil
-	})
-	return err
+	batch := newBatch()
+	queue(batch, statement, args, into, each)
+	return db.send(ctx, batch)
 }
 
 // holds returns the answer to a query for one truth value. No row means false.
@@ -159,13 +150,22 @@ const limitLockWait = "SELECT set_config('lock_timeout', '2s', true)"
 // newBatch returns a batch for send, whose statements give up soon if they have to wait for a lock.
 func newBatch() *pgx.Batch {
 	batch := &pgx.Batch{}
+	// If the server's default is serializable, the renewal of a lease would abort every write that it overlaps. Unlike other
+	// settings, this one ends with its transaction.
+	batch.Queue("SET transaction_isolation = 'read committed'")
 	batch.Queue(limitLockWait)
 	return batch
 }
 
 // queue is like Database.query for a statement in a batch.
 func queue(batch *pgx.Batch, statement string, args, into []any, each func()) {
-	batch.Queue(statement, args...).Query(func(rows pgx.Rows) error { return scan(rows, into, each) })
+	batch.Queue(statement, args...).Query(func(rows pgx.Rows) error {
+		_, err := pgx.ForEachRow(rows, into, func() error {
+			each()
+			return nil
+		})
+		return err
+	})
 }
 
 // send runs the statements of a batch in one transaction.

@@ -26,6 +26,7 @@ type Error struct {
 
 	// isNested says that the server has named a context, such as a trigger, so the failure may concern another table.
 	isNested bool
+	isLogin  bool // the server has refused the connection
 }
 
 func (e *Error) Error() string { return e.Message }
@@ -33,10 +34,18 @@ func (e *Error) Error() string { return e.Message }
 // Temporary reports whether the failure may well end by itself, as a restart or a failover does.
 func (e *Error) Temporary() bool {
 	const shuttingDown, rolledBack = "57", "40"
-	isUnanswered := e.Code == "" && e.SQL == ""
-	return isUnanswered || strings.HasPrefix(e.Code, shuttingDown) || strings.HasPrefix(e.Code, rolledBack) ||
+	return e.isUnanswered() || strings.HasPrefix(e.Code, shuttingDown) || strings.HasPrefix(e.Code, rolledBack) ||
 		e.Code == lockNotAvailable || e.Code == readOnly
 }
+
+// AffectsAllTables reports whether the failure is one of the connection or of the whole server.
+func (e *Error) AffectsAllTables() bool {
+	const connection, diskFull, shutdown = "08", "53100", "57P"
+	codes := []string{connection, diskFull, shutdown, readOnly, timedOut}
+	return e.isUnanswered() || e.isLogin || slices.ContainsFunc(codes, func(code string) bool { return strings.HasPrefix(e.Code, code) })
+}
+
+func (e *Error) isUnanswered() bool { return e.Code == "" && e.SQL == "" }
 
 // The SQLSTATEs, and the classes of them, that the code looks at.
 const (
@@ -80,10 +89,11 @@ func (db *Database) explain(err error) error {
 		return explainPartition(server)
 	}
 	message := messageOf(server)
-	if _, isLogin := errors.AsType[*pgconn.ConnectError](err); isLogin {
+	_, isLogin := errors.AsType[*pgconn.ConnectError](err)
+	if isLogin {
 		message = "the server refuses the connection: " + db.redacts.Replace(message)
 	}
-	return &Error{Code: server.Code, Message: words.Line(message), Action: actionFor(server), isNested: server.Where != ""}
+	return &Error{Code: server.Code, Message: words.Line(message), Action: actionFor(server), isNested: server.Where != "", isLogin: isLogin}
 }
 
 // messageOf returns the server's message with its detail and its hint.

@@ -188,9 +188,7 @@ func (s *Store) claim(ctx context.Context, held lease) error {
 	statement := fmt.Sprintf(claimLease, s.existing.Name.Offsets().SQL(), shapeOf("$4::text"))
 	args := append(s.feedArgs(), held.holder, held.tableOID, tableOID, offsetsOID, isReplaced)
 	isClaimed := false
-	batch := newBatch()
-	queue(batch, statement, args, []any{&s.formerWriters}, func() { isClaimed = true })
-	if err := s.Database.send(ctx, batch); err != nil {
+	if err := s.Database.query(ctx, statement, args, []any{&s.formerWriters}, func() { isClaimed = true }); err != nil {
 		return staleIfDropped(err)
 	}
 	if !isClaimed {

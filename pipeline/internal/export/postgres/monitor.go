@@ -110,12 +110,17 @@ func (m *Monitor) addTopic(name table.Name, topic string) {
 	m.topics[name][topic] = true
 }
 
-// recall returns the OID that a table had when this process last saw it, or 0, and what it had in it.
-func (m *Monitor) recall(name table.Name) (oid uint32, history History) {
+// lastSeen returns a table as this process last saw it, or the zero value.
+func (m *Monitor) lastSeen(nameInSpec table.Name) seenTable {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	former := m.tables[name]
-	return former.oid, History{Topics: slices.Sorted(maps.Keys(m.topics[former.name])), OldestEnd: former.oldestEnd}
+	return m.tables[nameInSpec]
+}
+
+func (m *Monitor) topicsOf(name table.Name) []string {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return slices.Sorted(maps.Keys(m.topics[name]))
 }
 
 // observe takes a look at the lease of a feed. It returns nil if the feed's writer may claim it.
@@ -159,7 +164,7 @@ func digestOf(offsets, tableName, quotedName, sink, positions string) string {
 }
 
 // Look reads the state of all feeds, and renews their leases when that is due. The renewal is a transaction of its own,
-// because one that also read the offsets would abort the feeds' writes under serializable isolation.
+// so that it does not depend on the larger query.
 func (m *Monitor) Look(ctx context.Context) {
 	if time.Since(m.renewed) >= renewEvery {
 		m.renewed = time.Now()

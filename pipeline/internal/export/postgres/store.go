@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
+	"strings"
 
 	"github.com/aggrun/aggrun/pipeline/internal/export/feed"
 	"github.com/aggrun/aggrun/pipeline/internal/export/table"
@@ -99,22 +99,22 @@ func isPrepared(offsets string) string {
 func (s *Store) Positions(ctx context.Context) (all []feed.Position, err error) {
 	offsets := s.existing.Name.Offsets().SQL()
 	digest := digestOf(offsets, "$1", "$4", "$3", "(SELECT "+allPositions+" FROM "+offsets+" WHERE "+ofFeed+")")
-	statement := fmt.Sprintf(`
-SELECT topic, partition, topic_id, next_offset, moved_offset, newest_window, missing_from, missing_to, written_columns,
-  %[3]s, %[4]s, (SELECT written_columns FROM %[1]s WHERE %[5]s)
-FROM %[1]s WHERE %[2]s`, offsets, ofFeed, isPrepared(offsets), digest, ofLease("$1", "$3"))
+	columns := []string{
+		"topic", "partition", "topic_id", "next_offset", "moved_offset",
+		nanoseconds("newest_window"), nanoseconds("missing_from"), nanoseconds("missing_to"), "written_columns",
+		isPrepared(offsets), digest, "(SELECT written_columns FROM " + offsets + " WHERE " + ofLease("$1", "$3") + ")",
+	}
+	statement := "SELECT " + strings.Join(columns, ", ") + " FROM " + offsets + " WHERE " + ofFeed
 
 	var p feed.Position
-	var newest, missingFrom, missingTo *time.Time
 	var written []string
 	isSameTable := true
 	into := []any{
-		&p.Topic, &p.ID, &p.TopicID, &p.Next, &p.Moved, &newest, &missingFrom, &missingTo, &written,
+		&p.Topic, &p.ID, &p.TopicID, &p.Next, &p.Moved,
+		&p.Newest, &p.Missing.From, &p.Missing.To, &written,
 		&isSameTable, &s.digest, &s.formerWriters,
 	}
 	err = s.Database.query(ctx, statement, s.feedArgs(), into, func() {
-		p.Newest = nanoseconds(newest)
-		p.Missing = feed.Period{From: nanoseconds(missingFrom), To: nanoseconds(missingTo)}
 		all = append(all, p)
 		if !slices.Equal(written, s.written) {
 			s.noteWritten(written)
@@ -144,10 +144,7 @@ func staleIfDropped(err error) error {
 	return err
 }
 
-// nanoseconds returns a time since the epoch, or 0 for null.
-func nanoseconds(t *time.Time) int64 {
-	if t == nil {
-		return 0
-	}
-	return t.UnixNano()
+// nanoseconds returns an expression for a time since the epoch, or 0 for null. The text of a time would depend on DateStyle.
+func nanoseconds(timestamp string) string {
+	return "coalesce((extract(epoch FROM " + timestamp + ") * 1000000)::bigint * 1000, 0)"
 }

@@ -117,12 +117,7 @@ func (s *surveyor) lacksTable() bool {
 	return s.found.Existing.OID == 0 || !s.found.Existing.HasOffsets
 }
 
-func (s *surveyor) lacksColumn() bool {
-	return slices.ContainsFunc(s.Columns, func(c table.Column) bool {
-		_, exists := s.found.Existing.Columns[c.Name]
-		return !exists
-	})
-}
+func (s *surveyor) lacksColumn() bool { return len(s.found.Existing.lacking(s.Columns)) > 0 }
 
 const (
 	schemaExists = "SELECT true FROM pg_catalog.pg_namespace WHERE nspname::text = $1::text"

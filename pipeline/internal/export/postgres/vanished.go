@@ -3,6 +3,7 @@ package postgres
 import (
 	"context"
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -23,8 +24,8 @@ const restorePause = 5 * time.Second
 // History says what a table had in it.
 type History struct {
 	Topics []string // from which it was filled
-	// OldestEnd is the earliest end of a window when a feed was last opened, in ns since the epoch, or 0. A table can be
-	// older than its topics, for example after a move to another cluster.
+	// OldestEnd is the earliest end of a window in ns since the epoch, 0 if the table was empty, or the lowest number if
+	// that took too long to find. A table can be older than its topics, for example after a move to another cluster.
 	OldestEnd int64
 }
 
@@ -46,13 +47,21 @@ func (m *Monitor) readHistory(ctx context.Context, db *Database, target table.Ta
 	if _, hasEnd := e.Columns[table.WindowEnd]; !hasEnd {
 		return nil
 	}
-	var oldest *time.Time
+	if seen := m.lastSeen(target.Name); seen.oid == e.OID && seen.oldestEnd != 0 {
+		m.remember(target, seen)
+		return nil
+	}
+	seen := seenTable{name: e.Name, oid: e.OID}
 	batch := newBatch()
-	queue(batch, "SELECT min(window_end) FROM "+e.Name.SQL(), nil, []any{&oldest}, func() {})
-	if err := db.send(ctx, batch); err != nil {
+	batch.Queue("SELECT set_config('statement_timeout', '3s', true)") // The user's key may not begin with the time.
+	queue(batch, "SELECT "+nanoseconds("min(window_end)")+" FROM "+e.Name.SQL(), nil, []any{&seen.oldestEnd}, func() {})
+	err := db.send(ctx, batch)
+	if hasCode(err, queryCanceled) {
+		seen.oldestEnd = math.MinInt64
+	} else if err != nil {
 		return staleIfDropped(err)
 	}
-	m.remember(target, seenTable{name: e.Name, oid: e.OID, oldestEnd: nanoseconds(oldest)})
+	m.remember(target, seen)
 	return nil
 }
 
@@ -61,14 +70,15 @@ func (s *Store) checkVanished(ctx context.Context) error {
 	if s.existing.OID != 0 {
 		return nil
 	}
-	formerOID, history := s.Watch.monitor.recall(s.Target.Name)
-	if formerOID == 0 {
+	former := s.Watch.monitor.lastSeen(s.Target.Name)
+	if former.oid == 0 {
 		return nil
 	}
+	history := History{Topics: s.Watch.monitor.topicsOf(former.name), OldestEnd: former.oldestEnd}
 	if canRefill, err := s.CanRefill(ctx, history); err != nil || canRefill {
 		return err
 	}
-	if err := s.checkOnlyDropped(ctx, formerOID); err != nil {
+	if err := s.checkOnlyDropped(ctx, former.oid); err != nil {
 		return err
 	}
 	if err := cluster.Pause(ctx, restorePause); err != nil {
