@@ -1,10 +1,16 @@
 """Judges the export to PostgreSQL from outside, by a calculation from the raw events. The parts are:
 
-faults    three workers export days and months with updates, while workers and the database fail
-versions  backfills, withdrawals, gaps and changes of the spec or the partitions never bring an old version back
-values    unusual groups, names, windows and tables give the right rows or a clear message
-alerts    with having and updates, a result is written as soon as it qualifies, and never before
-access    the least privileges, PgBouncer and TLS work, and no output shows the password
+faults       three workers export days and months with updates, while workers and the database fail and dumps are restored
+versions     backfills, withdrawals, gaps and changes of the spec or the partitions never bring an old version back
+values       unusual groups, names, windows and tables give the right rows or a clear message
+alerts       with having and updates, a result is written as soon as it qualifies, and never before
+access       the least privileges, PgBouncer and TLS work, and no output shows the password
+connections  a failover and libpq's settings work, and the server's errors come with the right advice
+plans        a plan warns of policies, subscribers, public access and other writers, and an outage is shown once
+restores     restores and rewinds keep the rows that Kafka no longer has
+writers      a second Kafka cluster does not overwrite the rows of the first
+upkeep       policies, partitions, timeouts, long queries, idle tables, and the recipes of the guide
+upgrades     the tables of the last release continue, also while both programs run
 
 An argument is a part, or a pattern for some of its cases, such as 'versions/grow*'.
 """
@@ -21,6 +27,7 @@ from functools import partial
 import access
 import alerts
 import connections
+import dumps
 import faults
 import guide
 import harness
@@ -29,15 +36,18 @@ import postgres
 import restores
 import surprises
 import tables
+import upgrades
 import upkeep
 import values
 import versions
 import writers
 from job import Job, new_job
 
+PARTS = ["faults", "versions", "values", "alerts", "access", "connections", "plans", "restores", "writers", "upkeep", "upgrades"]
+
 # A topic has to hold more versions than the export writes in one batch, or an old version would never reach the table
 # even if it was read in the wrong order. This is why the full size has thousands of customers.
-OPTIONS = harness.options(["faults", "versions", "values", "alerts", "access"], faults=30, seed=1, customers=3000, stories=30, parallel=3)
+OPTIONS = harness.options(PARTS, faults=30, restores=18, seed=1, customers=3000, stories=30, parallel=3)
 
 
 def story(job: Job, steps: str, customers: int) -> str:
@@ -47,6 +57,7 @@ def story(job: Job, steps: str, customers: int) -> str:
 SEEDS = range(OPTIONS.seed, OPTIONS.seed + OPTIONS.stories)
 CASES: dict[str, Callable[[Job], str]] = {
     "faults/all": partial(faults.check, count=OPTIONS.faults, seed=OPTIONS.seed),
+    "faults/dumps": partial(dumps.check, count=OPTIONS.restores, seed=OPTIONS.seed),
     **{f"versions/{name}": partial(story, steps=steps, customers=OPTIONS.customers) for name, steps in versions.STORIES.items()},
     **{f"versions/random-{seed}": partial(story, steps=versions.random_story(seed), customers=40) for seed in SEEDS},
     "versions/warnings": versions.warnings,
@@ -91,6 +102,7 @@ CASES: dict[str, Callable[[Job], str]] = {
     **writers.CASES,
     **upkeep.CASES,
     **guide.CASES,
+    **upgrades.CASES,
 }
 
 

@@ -38,6 +38,12 @@ const chain = `go test -count=1 -v -timeout "$TIMEOUT" ./pipeline/internal/verif
 const expressions = `.ci/harness/need python3:python3
 			go test -count=1 -v -tags sqlite -timeout "$TIMEOUT" ./pipeline/internal/verify/sqlcheck`
 
+// someExportCases run at each commit. Most of the others take long because they wait for a lease or a timeout.
+const someExportCases = `faults versions/export-later versions/grow versions/gap versions/warnings values/groups values/sessions ` +
+	`values/constraint values/retyped values/locked-table alerts/early access/pooler access/password connections/failover ` +
+	`connections/unix-seconds plans/row-security plans/one-card restores/recreated restores/backfilled restores/rewind-cut-updates ` +
+	`writers/same-group upkeep/no-policy upkeep/timeout upkeep/guide upgrades/continues upgrades/handover`
+
 // onPostgres returns a command that runs Go tests on a PostgreSQL of their own. Its port is counted from the first port
 // of the checks.
 func onPostgres(port int, tests string) string {
