@@ -263,8 +263,7 @@ class Campaign:
         self.forget_gaps()
 
     def examples(self, code: str) -> list[Object]:
-        problems = [problem for worker in self.job.workers.values() for problem in worker.problems() or []]
-        return [example for problem in problems if problem["code"] == code for example in problem["examples"]]
+        return [example for problem in self.job.problems() if problem["code"] == code for example in problem["examples"]]
 
     def await_reports(self, lost: list[Key]) -> None:
         def unreported() -> list[str]:

@@ -69,11 +69,11 @@ class Worker:
         with self.log.open("a") as log:
             self.process = subprocess.Popen(job.command("run", *flags, program=program), stdout=log, stderr=log, env=job.environment(instance))
 
-    def get(self, path: str) -> str:
+    def get(self, path: str, accept: str = "*/*") -> str:
         """Returns a page of the worker, or "" if the worker does not answer."""
         direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
         try:
-            with direct.open(self.url + path, timeout=10) as answer:
+            with direct.open(urllib.request.Request(self.url + path, headers={"Accept": accept}), timeout=10) as answer:
                 return answer.read().decode()
         except OSError:
             return ""
@@ -161,13 +161,13 @@ class Job:
         expect_harmless(" ".join(command), output)
         return ran
 
-    def call(self, verb: str, *flags: str) -> str:
-        ran = self.attempt(self.command(verb, *flags))
+    def call(self, verb: str, *flags: str, program: str = AGGRUN) -> str:
+        ran = self.attempt(self.command(verb, *flags, program=program))
         expect(ran.returncode == 0, f"{verb} {' '.join(flags)} ends with {ran.returncode}\n{ran.stdout[-2000:]}{ran.stderr[-2000:]}")
         return ran.stdout + ran.stderr
 
-    def run(self, *flags: str) -> str:
-        return self.call("run", "--until-end", "--instance", "worker0", *flags)
+    def run(self, *flags: str, program: str = AGGRUN) -> str:
+        return self.call("run", "--until-end", "--instance", "worker0", *flags, program=program)
 
     def backfill(self, *flags: str) -> str:
         return self.call("backfill", "--from", "earliest", "--to", "latest", "--overwrite", *flags)
@@ -197,7 +197,7 @@ class Job:
                 if worker.process.poll() is not None:
                     expect(False, f"a worker has ended before {what}: {worker.log.read_text()[-2000:]}")
             if time.monotonic() > deadline:
-                problems = [f"{p['code']}: {said(p)[:600]}" for worker in self.workers.values() for p in worker.problems() or []]
+                problems = [f"{p['code']}: {said(p)[:600]}" for p in self.problems()]
                 expect(False, f"waited {PATIENCE} s for {what}: {explain()}\n    problems: {problems}")
             time.sleep(pause)
             pause = min(pause * 1.2, 1)
@@ -212,8 +212,11 @@ class Job:
 
         self.until(f"{seconds} s to pass", is_over)
 
+    def problems(self) -> list[Object]:
+        return [problem for worker in self.workers.values() for problem in worker.problems() or []]
+
     def has_problem(self, code: str) -> bool:
-        return any(p["code"] == code for worker in self.workers.values() for p in worker.problems() or [])
+        return any(p["code"] == code for p in self.problems())
 
     def await_rows(self, want: list[Object], got: Callable[[], list[Object]] | None = None) -> None:
         read = got or (lambda: self.database.rows("usage"))
@@ -227,8 +230,7 @@ class Job:
         found: list[Object] = []
 
         def reported() -> bool:
-            problems = [p for worker in self.workers.values() for p in worker.problems() or []]
-            found.extend(p for p in problems if p["code"] == code and all(word in said(p) for word in words))
+            found.extend(p for p in self.problems() if p["code"] == code and all(word in said(p) for word in words))
             return bool(found)
 
         self.until(f"the problem {code} with the words {words}", reported)

@@ -2,15 +2,14 @@
 
 import json
 import re
-import urllib.request
 from collections.abc import Callable
 from pathlib import Path
 
 import postgres
 import table
 import tables
-from harness import AGGRUN, PATIENCE, WORK, expect
-from job import Job, Worker
+from harness import AGGRUN, WORK, expect
+from job import Job
 from postgres import Database
 
 
@@ -153,12 +152,6 @@ def other_writer(job: Job) -> str:
     return "plan warns of the lease of another group, and not of its own"
 
 
-def html(worker: Worker, path: str) -> str:
-    direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-    with direct.open(urllib.request.Request(worker.url + path, headers={"Accept": "text/html"}), timeout=PATIENCE) as answer:
-        return answer.read().decode()
-
-
 def further_pipelines(job: Job, count: int) -> Path:
     """Writes a spec with copies of the job's pipeline. Each has sinks and a table of its own in the same database."""
     spec = json.loads(job.spec().read_text())
@@ -185,7 +178,7 @@ def one_card(job: Job) -> str:
             return len(messages) == sinks and all(any(cause in message for cause in causes) for message in messages)
 
         job.until(f"{sinks} sinks to be blocked by {causes}", is_settled)
-        cards = re.findall(r'<article [^>]*data-code="export-blocked"', html(worker, "/"))
+        cards = re.findall(r'<article [^>]*data-code="export-blocked"', worker.get("/", "text/html"))
         expect(len(cards) == len(causes), f"the page has {len(cards)} cards for {causes}")
         for addresses in [[worker.url], [worker.url, worker.url]]:  # With several addresses, the command merges their JSON.
             text = job.attempt([AGGRUN, "status", *addresses]).stdout
@@ -193,7 +186,7 @@ def one_card(job: Job) -> str:
 
     job.database.set_open(False)
     expect_cards(10, ["too many connections"])
-    page = html(worker, f"/?pipeline={job.name}")
+    page = worker.get(f"/?pipeline={job.name}", "text/html")
     expect(page.index('data-key="exports"') < page.index('data-key="results"'), "the export's table is below the charts")
     details = job.attempt([AGGRUN, "status", worker.url, "--pipeline", job.name]).stdout
     expect(details.partition("RECENT EVENTS")[0].count("too many connections") == 1, details)

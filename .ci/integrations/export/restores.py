@@ -242,7 +242,7 @@ def deleted_and_backfilled(job: Job) -> str:
 
 
 def rewind(job: Job) -> None:
-    job.database.sql(f"UPDATE aggrun_offsets SET next_offset = -1, moved_offset = -1 WHERE table_name = 'usage' AND sink = '{job.sink}';")
+    job.database.sql(table.rewind(job.sink))
 
 
 def rewind_in_place(job: Job) -> str:

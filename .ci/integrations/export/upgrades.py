@@ -19,16 +19,6 @@ def old() -> str:
     return os.environ["OLD"]
 
 
-def call(job: Job, program: str, verb: str, *flags: str) -> str:
-    ran = job.attempt(job.command(verb, *flags, program=program))
-    expect(ran.returncode == 0, f"{program} {verb} ends with {ran.returncode}\n{ran.stdout[-2000:]}{ran.stderr[-2000:]}")
-    return ran.stdout
-
-
-def run(job: Job, program: str) -> None:
-    call(job, program, "run", "--until-end", "--instance", "worker0")
-
-
 def migrate(job: Job) -> None:
     """Runs the SQL that the release prints, for a role that has the name of the job and could only connect before."""
     job.pipeline["export"] = {"table": "usage", "create": False}
@@ -38,7 +28,7 @@ def migrate(job: Job) -> None:
         REVOKE ALL ON DATABASE {quoted(job.database.name)} FROM PUBLIC;
         REVOKE CREATE ON SCHEMA public FROM PUBLIC;
         GRANT CONNECT ON DATABASE {quoted(job.database.name)} TO {quoted(job.name)}""")
-    job.database.sql(call(job, old(), "schema tables", "--role", job.name))
+    job.database.sql(job.attempt(job.command("schema tables", "--role", job.name, program=old())).stdout)
 
 
 def expect_never_held_up(job: Job) -> None:
@@ -52,19 +42,19 @@ def continues(job: Job) -> str:
     """Only the table has the row of `expired`. The row of `deleted` would return if a worker started over."""
     migrate(job)
     want = send(job, [{"expired": 1}])
-    run(job, old())
+    job.run(program=old())
     cut(job.sink)
     want += send(job, [{"deleted": 2, "withdrawn": 3}], first=1)
-    run(job, old())
+    job.run(program=old())
     job.expect_rows(want)
     job.database.sql("DELETE FROM usage WHERE customer = 'deleted'")
 
     job.call("plan")
     for n, program in enumerate([AGGRUN, old(), AGGRUN], 2):
         want += send(job, [{"a": n}], first=n)
-        run(job, program)
+        job.run(program=program)
         job.expect_rows([r for r in want if r["customer"] != "deleted"])
-    call(job, old(), "plan")
+    job.call("plan", program=old())
 
     job.start()
     want += send(job, [{"a": 5}], first=5)
@@ -90,7 +80,7 @@ def owned(job: Job) -> str:
         return indexes, job.database.types("usage"), job.database.types("aggrun_offsets")
 
     want = send(job, [{"a": 1}])
-    run(job, old())
+    job.run(program=old())
     before = layout()
     want += send(job, [{"a": 2}], first=1)
     job.run()
@@ -99,9 +89,9 @@ def owned(job: Job) -> str:
 
     for n, (creator, successor) in enumerate([(AGGRUN, old()), (old(), AGGRUN)], 2):
         job.database.sql("DROP TABLE usage")
-        run(job, creator)
+        job.run(program=creator)
         want += send(job, [{"a": n}], first=n)
-        run(job, successor)
+        job.run(program=successor)
         job.expect_rows(want)
     expect_never_held_up(job)
     return "an upgrade leaves the tables as they are, and each program continues a table that the other has created"

@@ -80,9 +80,9 @@ def long_query(job: Job) -> str:
     with job.database.session("BEGIN; SELECT count(*) FROM usage;"):
         job.until("the long query", lambda: job.database.sql(READERS) != "0")
         job.start()
+        job.await_problem("export-blocked", "usage")
         share = int(job.database.sql(sampling)) / samples
         expect(share < 0.05, f"other readers are blocked {share:.0%} of the time")
-        job.await_problem("export-blocked", "usage")
     await_new_column(ledger)
     return f"while a new column waits for a long query, other readers are blocked {share:.1%} of the time"
 
@@ -98,13 +98,51 @@ def short_queries(job: Job) -> str:
     return "a column is added although some short query always has the table"
 
 
-def dropped_partition(job: Job, has_updates: bool) -> str:
-    """If the refused row is in the updates topic, each attempt still writes the sink's new rows before it fails."""
+def create_partitioned(job: Job) -> None:
     job.database.sql(f"""DROP EVENT TRIGGER watch; SET ROLE app;
         CREATE TABLE usage (window_start timestamptz, window_end timestamptz, window_status text, aggrun_warnings text[], aggrun_sink text,
             aggrun_id uuid, PRIMARY KEY (window_end, aggrun_id)) PARTITION BY RANGE (window_end);
         CREATE TABLE usage_old PARTITION OF usage FOR VALUES FROM (MINVALUE) TO ('{table.stamp(day(3))}');
         CREATE TABLE usage_new PARTITION OF usage FOR VALUES FROM ('{table.stamp(day(3))}') TO (MAXVALUE)""")
+
+
+def bounded_delete(job: Job) -> str:
+    """The planner skips the locked partition only if the delete has constant bounds, which TimescaleDB needs too."""
+    create_partitioned(job)
+    ledger = Ledger(job)
+    ledger.close(5)
+    job.run()
+    want = [r for r in ledger.rows(status=table.CLOSED, since=2) if r["customer"] != "c1" or r["window_start"] < table.stamp(day(3))]
+    job.source["where"] = 'customer != "c1"'
+    job.start()
+    ledger.close(1)
+    want += [r for r in ledger.rows(since=5) if r["customer"] != "c1"]
+    job.until("the worker to export", lambda: any(r["window_start"] == table.stamp(day(5)) for r in job.database.rows("usage")))
+    with job.database.session("BEGIN; LOCK usage_old;"):
+        locked = "SELECT count(*) FROM pg_locks WHERE relation = 'usage_old'::regclass AND mode = 'AccessExclusiveLock' AND granted"
+        job.until("the lock", lambda: job.database.sql(locked) == "1")
+        job.call("backfill", "--from", table.stamp(day(3)), "--to", table.stamp(day(5)), "--overwrite", "--withdraw")
+        job.await_rows(want, lambda: job.database.rows("usage_new"))
+    return "a withdrawal touches only the partitions of its windows"
+
+
+def slow_history(job: Job) -> str:
+    """A policy makes the oldest rows slow to read, as if the table were large and had no index that begins with the time."""
+    ledger = Ledger(job)
+    ledger.close(1)
+    job.run()
+    job.database.sql(f"""ALTER TABLE usage ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
+        CREATE POLICY slow ON usage USING (CASE WHEN window_end > '{table.stamp(day(1))}' THEN true ELSE pg_sleep(600) IS NOT NULL END)""")
+    job.start()
+    ledger.export(1)
+    job.database.recreate()
+    job.await_problem("export-blocked", "Restore")
+    return "a table whose age takes too long to find is still written, and is not created again without asking"
+
+
+def dropped_partition(job: Job, has_updates: bool) -> str:
+    """If the refused row is in the updates topic, each attempt still writes the sink's new rows before it fails."""
+    create_partitioned(job)
     story = Story(job, customers=4)
     story.live()
     story.add_export()
@@ -242,6 +280,8 @@ CASES: dict[str, Callable[[Job], str]] = {
     "upkeep/short-queries": short_queries,
     "upkeep/dropped-partition": partial(dropped_partition, has_updates=False),
     "upkeep/dropped-partition-updates": partial(dropped_partition, has_updates=True),
+    "upkeep/bounded-delete": bounded_delete,
+    "upkeep/slow-history": slow_history,
     "upkeep/timeout": partial(statement_timeout, until_end=False),
     "upkeep/timeout-until-end": partial(statement_timeout, until_end=True),
     "upkeep/serializable": serializable,

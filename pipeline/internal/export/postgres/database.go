@@ -176,7 +176,8 @@ func (db *Database) send(ctx context.Context, batch *pgx.Batch) error {
 }
 
 // decide runs a statement that writes, and returns the boolean that it selects. The types of the parameters are given,
-// because asking the server for them would already wait for the table's lock.
+// because asking the server for them would already wait for the table's lock. Unlike a query, it keeps the server's
+// isolation level, on which the user's triggers may rely.
 func (db *Database) decide(ctx context.Context, statement string, params []parameter) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, statementLimit)
 	defer cancel()
