@@ -4,10 +4,8 @@ import subprocess
 
 import harness
 import table
-import workers
-from confluent_kafka import TopicPartition
 from harness import ADMIN, expect
-from job import Job, day, remaining
+from job import Job, cut, day, remaining
 from tables import create, send
 
 
@@ -62,8 +60,7 @@ def blocked_from_the_start(job: Job) -> str:
     job.await_problem("export-blocked")
     job.until("the results", lambda: len(remaining(job.sink)) == 2)
     job.stop()
-    for deleted in ADMIN.delete_records([TopicPartition(job.sink, p, end) for p, end in workers.ends(job.sink).items()]).values():
-        deleted.result()
+    cut(job.sink)
     job.database.set_open(True)
     job.start()
     job.await_problem("export-gap")

@@ -14,10 +14,9 @@ import shlex
 import harness
 import table
 import workers
-from confluent_kafka import TopicPartition
 from confluent_kafka.admin import NewPartitions
 from harness import ADMIN, AGGRUN, WORK, Object, expect
-from job import UPDATES, Job, day, remaining, said
+from job import UPDATES, Job, cut, day, remaining, said
 
 STORIES = {
     "backfill": "+export days sync correct sync withdraw sync",
@@ -245,9 +244,8 @@ class Story:
     def cut(self) -> None:
         """Deletes all results, as retention would."""
         self.job.stop()
-        ends = [TopicPartition(topic, p, end) for topic in self.topics() for p, end in workers.ends(topic).items()]
-        for deleted in ADMIN.delete_records(ends).values():
-            deleted.result()
+        for topic in self.topics():
+            cut(topic)
 
     def restore(self) -> None:
         """Does what the message about the gap says, after a restart which must not make the export forget the gap."""

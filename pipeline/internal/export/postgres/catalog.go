@@ -13,16 +13,17 @@ import (
 // Existing describes a table as it is in the database.
 type Existing struct {
 	// Name has the schema in which the table is, or in which it would be created.
-	Name       table.Name
-	OID        uint32 // 0 if the table does not exist
-	HasOffsets bool   // the schema has aggrun_offsets
-	Columns    map[string]ColumnType
+	Name    table.Name
+	OID     uint32 // 0 if the table does not exist
+	Columns map[string]ColumnType
 
-	offsetsOID     uint32
+	offsetsOID     uint32 // 0 if the schema has no aggrun_offsets
 	isView         bool
 	hasRowSecurity bool   // its policies apply to the role of the connection
 	shape          string // the value of shapeOf
 }
+
+func (e Existing) hasOffsets() bool { return e.offsetsOID != 0 }
 
 // ColumnType is the type of an existing column.
 type ColumnType struct {
@@ -57,6 +58,12 @@ func shapeOf(name string) string {
 		"to_regclass("+name+")::oid")
 }
 
+// role returns the role of the connections.
+func (db *Database) role(ctx context.Context) (name string, err error) {
+	err = db.query(ctx, "SELECT current_user::text", nil, []any{&name}, func() {})
+	return name, err
+}
+
 // Describe returns what the database has of a table. It changes nothing.
 func (db *Database) Describe(ctx context.Context, name table.Name) (Existing, error) {
 	e := Existing{Name: name, Columns: map[string]ColumnType{}}
@@ -74,7 +81,6 @@ func (db *Database) Describe(ctx context.Context, name table.Name) (Existing, er
 		}
 	}
 	e.Name.Schema = *schema
-	e.HasOffsets = e.offsetsOID != 0
 	if e.OID == 0 {
 		return e, nil
 	}
@@ -86,7 +92,7 @@ func (db *Database) Describe(ctx context.Context, name table.Name) (Existing, er
 
 // Statements returns the DDL after which the table has the given columns. It is empty if nothing is missing.
 func (e Existing) Statements(columns []table.Column) (statements []string) {
-	if !e.HasOffsets {
+	if !e.hasOffsets() {
 		statements = append(statements, table.CreateOffsets(e.Name))
 	}
 	if e.OID == 0 {

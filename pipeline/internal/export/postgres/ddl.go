@@ -53,7 +53,7 @@ func (s *Store) refuseDDL(statements []string) error {
 	lack := "the table lacks columns"
 	if s.existing.OID == 0 {
 		lack = "the table does not exist"
-	} else if !s.existing.HasOffsets {
+	} else if !s.existing.hasOffsets() {
 		lack = "the table " + s.existing.Name.Offsets().String() + " does not exist"
 	}
 	return &Error{

@@ -100,7 +100,7 @@ func (db *Database) readLease(ctx context.Context, name table.Name, group, sink,
 
 // awaitLease returns the lease if this writer may claim it, and an error for as long as it may not.
 func (s *Store) awaitLease(ctx context.Context) (lease, error) {
-	if !s.existing.HasOffsets {
+	if !s.existing.hasOffsets() {
 		return lease{}, s.Watch.monitor.observe(s.id(), lease{}, false)
 	}
 	// The lock fails whenever the holder could not renew either, as on a standby, so such a time is not taken for silence.

@@ -15,7 +15,8 @@ import (
 // This file looks after all tables that a process exports to one database, with one transaction every few seconds. A feed
 // that has nothing to write still has to notice a restore and to keep its lease, and there may be hundreds of them.
 //
-// The Monitor judges nothing and reports no error. It only spares a feed its own query while nothing has changed.
+// A look reports no error. It only spares a feed its own query while nothing has changed. The Monitor also keeps what the
+// process has seen of tables (vanished.go) and of other writers (lease.go).
 
 // LookEvery is how often Monitor.Look has to be called.
 const LookEvery = 2 * time.Second
@@ -87,7 +88,7 @@ func (w *Watch) follow(s *Store) {
 	defer m.mu.Unlock()
 	m.db = s.Database
 	delete(m.feeds, w)
-	if s.existing.HasOffsets {
+	if s.existing.hasOffsets() {
 		m.feeds[w] = &watched{feedID: s.id()}
 	}
 }

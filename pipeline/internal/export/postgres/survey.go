@@ -71,8 +71,8 @@ type surveyor struct {
 
 const invalidSchemaName = "3F000"
 
-func (s *surveyor) run(ctx context.Context) error {
-	if err := s.db.query(ctx, "SELECT current_user::text", nil, []any{&s.role}, func() {}); err != nil {
+func (s *surveyor) run(ctx context.Context) (err error) {
+	if s.role, err = s.db.role(ctx); err != nil {
 		return err
 	}
 	// Without access to a schema, even looking a table up in it is an error.
@@ -114,7 +114,7 @@ func (s *surveyor) texts(ctx context.Context, statement string, args ...any) (al
 
 // lacksTable reports whether the table or the offsets have yet to be created.
 func (s *surveyor) lacksTable() bool {
-	return s.found.Existing.OID == 0 || !s.found.Existing.HasOffsets
+	return s.found.Existing.OID == 0 || !s.found.Existing.hasOffsets()
 }
 
 func (s *surveyor) lacksColumn() bool { return len(s.found.Existing.lacking(s.Columns)) > 0 }
@@ -197,8 +197,8 @@ func (s *surveyor) checkKey(ctx context.Context) error {
 // checkOffsets checks the privileges on the offsets, and reads which sinks have some.
 func (s *surveyor) checkOffsets(ctx context.Context) error {
 	e := s.found.Existing
-	s.found.HasSinks = !e.HasOffsets || e.OID == 0 // Creating a table resets its offsets.
-	if !e.HasOffsets {
+	s.found.HasSinks = !e.hasOffsets() || e.OID == 0 // Creating a table resets its offsets.
+	if !e.hasOffsets() {
 		return nil
 	}
 	privileges := table.OffsetsPrivileges

@@ -86,7 +86,7 @@ func (s *surveyor) checkExposure(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	exists := map[table.Name]bool{e.Name: e.OID != 0, e.Name.Offsets(): e.HasOffsets}
+	exists := map[table.Name]bool{e.Name: e.OID != 0, e.Name.Offsets(): e.hasOffsets()}
 	for _, name := range []table.Name{e.Name, e.Name.Offsets()} {
 		isExposed := len(defaults) > 0
 		if exists[name] {

@@ -97,7 +97,7 @@ func (s *Store) checkVanished(ctx context.Context) error {
 // checkOnlyDropped returns nil if the table was dropped and its offsets remain, which is a way to ask for a new one.
 func (s *Store) checkOnlyDropped(ctx context.Context, formerOID uint32) error {
 	const withOffsets = "the table has vanished together with its offsets"
-	if !s.existing.HasOffsets {
+	if !s.existing.hasOffsets() {
 		return s.refuseCreation(ctx, withOffsets)
 	}
 	// A lease knows the OID better than a worker that has noticed the table long ago.
@@ -120,8 +120,8 @@ func (s *Store) checkOnlyDropped(ctx context.Context, formerOID uint32) error {
 
 // refuseCreation returns the error that offers both ways on.
 func (s *Store) refuseCreation(ctx context.Context, cause string) error {
-	var role string
-	if err := s.Database.query(ctx, "SELECT current_user::text", nil, []any{&role}, func() {}); err != nil {
+	role, err := s.Database.role(ctx)
+	if err != nil {
 		return err
 	}
 	// Whoever runs the statements, the role has to end up with the rights that it had.
@@ -135,7 +135,7 @@ func (s *Store) refuseCreation(ctx context.Context, cause string) error {
 		onOffsets = table.ChangeOwner(name.Offsets(), role)
 	}
 	statements := append(s.existing.Statements(s.Target.Layout.Columns()), onTable)
-	if !s.existing.HasOffsets {
+	if !s.existing.hasOffsets() {
 		statements = append(statements, onOffsets)
 	}
 	hasSchema, err := s.Database.holds(ctx, schemaExists, name.Schema)
