@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -85,6 +86,9 @@ func (d *disturbed) lettersThere(ctx context.Context, letters string, due int) e
 	return await(ctx, 2*time.Minute, fmt.Sprintf("%d dead letters are there", due), func() (bool, error) {
 		n := 0
 		err := d.read(ctx, []string{letters}, func(record) { n++ })
+		if kerr.IsRetriable(err) { // Brokers learn of a new topic a moment after the controller has confirmed it.
+			return false, d.fallen()
+		}
 		return n >= due, cmp.Or(err, d.fallen())
 	})
 }
