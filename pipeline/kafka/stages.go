@@ -75,10 +75,14 @@ func (cfg Config) sinksWithFollowers(plan *planner.Plan) []string {
 
 // firstStages looks once at the pipelines whose results the plan reads, for a backfill or a revision run.
 func (r *run) firstStages(ctx context.Context) (backfill.FirstStages, error) {
-	loaded := r.cfg.writers()
-	follower := stages.NewFollower(r.plan, loaded, true)
-	_, standings, err := r.cluster.FollowStages(ctx, follower, r.cfg.groupOf, r.cfg.Timing.Discover, cluster.NewClock())
-	return backfill.FirstStages{Standings: standings, Untiled: stages.Untiled(r.plan, loaded)}, err
+	return r.cfg.firstStagesOf(ctx, r.plan)
+}
+
+func (cfg Config) firstStagesOf(ctx context.Context, plan *planner.Plan) (backfill.FirstStages, error) {
+	loaded := cfg.writers()
+	follower := stages.NewFollower(plan, loaded, true)
+	_, standings, err := cfg.common.cluster.FollowStages(ctx, follower, cfg.groupOf, cfg.Timing.Discover, cluster.NewClock())
+	return backfill.FirstStages{Standings: standings, Untiled: stages.Untiled(plan, loaded)}, err
 }
 
 // lateResultsAdvice replaces the usual advice on late records in a topic that the pipeline follows. That advice is about

@@ -3,6 +3,7 @@ package feed
 import (
 	"slices"
 
+	"github.com/aggrun/aggrun/pipeline/internal/broker/resultvalues"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
@@ -40,10 +41,7 @@ type Row struct {
 type Fields struct{ Names []string }
 
 // Value is a value of a result, as text that PostgreSQL can store.
-type Value struct {
-	Text     []byte // nil for null
-	IsString bool   // otherwise Text is a number, a boolean, an object or a list, as JSON writes it
-}
+type Value = resultvalues.Value
 
 // Reach says which versions of a row a record may replace or delete.
 type Reach uint8

@@ -90,6 +90,9 @@ type Source struct {
 	Log     *slog.Logger
 	// FirstStages looks at the pipelines whose results the plan reads. It may be nil.
 	FirstStages func(context.Context) (FirstStages, error)
-	// Handover is shared by the backfills of one command. It is nil only in a revision run.
+	// Handover is shared by the backfills of one command. It is nil in a revision run and in a dry run.
 	Handover *Handover
+
+	// fixed is nil unless the source is that of a dry run (dryrun.go).
+	fixed *fixedMoment
 }

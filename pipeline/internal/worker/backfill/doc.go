@@ -65,6 +65,12 @@
 // Backfills and revision runs have different transactional ids, so they do not exclude each other. A run that has
 // written over a newer revision notices that at its end, and has to begin again (updates.go).
 //
+// # A dry run
+//
+// The commands audit and explain take the same steps without writing anything. Locate returns a DryRun, which hands the
+// results to its caller (dryrun.go), says which windows it covers (drycoverage.go), why a backfill would keep a stored
+// result (dryreasons.go), and which records it has rejected (dryrejections.go). It compares no values.
+//
 // # Windows that are not written
 //
 // A repair must not replace a good result with a worse one. So a run leaves out, and reports:
@@ -83,7 +89,7 @@
 //	job.go          the Job, and the loop of scans that builds it
 //	windowrange.go  the windows that a request asks for; timezone.go explains a range that has none
 //	locate.go       the windows of each shard, and the offsets to scan; leftout.go shortens them and says why
-//	scan.go         the scan; read.go has its loop over records, which also reads the sinks
+//	scan.go         the scan
 //	sink.go         the results that the sinks have; resultid.go and provenance.go identify and compare them
 //	partitions.go   the last version of a result in a topic that has gained partitions
 //	client.go       what goes into the engine, and which results are written; report.go accounts for them

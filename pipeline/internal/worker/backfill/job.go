@@ -7,13 +7,14 @@ import (
 	"slices"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows"
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // This file builds a Job by scanning the source, and tells the engine where to read for it.
@@ -75,6 +76,12 @@ type Job struct {
 
 	// dedupIncomplete says that retention may have removed rows which the first records of the windows repeat.
 	dedupIncomplete bool
+
+	// These are kept for a dry run, which reports what a backfill would log.
+	requested    windowRange // the windows of the request, before they are shortened for each shard
+	lossReason   string      // why the first of them are left out, as a clause that can follow "because"
+	changedParts []string    // the settings in which the live pipeline differs
+	rejections   Rejections
 
 	badRecords          int64  // how many of the scanned records cannot be used
 	firstBadReason      string // why the first of them cannot be used
@@ -145,7 +152,8 @@ func scanShard(ctx context.Context, src Source, request Request, shard string) (
 }
 
 // scanOnce decides which offsets may hold records of the windows, and scans them. A backfill fails if it finds no
-// record of the windows, and bad records are the likely reason. A revision run, whose mode is revising, does not.
+// record of the windows, and bad records are the likely reason. A revision run, whose mode is revising, does not,
+// and neither does a dry run.
 func (j *Job) scanOnce(ctx context.Context) error {
 	toScan, err := j.locate(ctx)
 	if err != nil {
@@ -154,7 +162,7 @@ func (j *Job) scanOnce(ctx context.Context) error {
 	if err := j.scanSource(ctx, toScan); err != nil {
 		return err
 	}
-	if j.request.Mode == revising || j.offsetsToRead() != 0 {
+	if j.request.Mode == revising || j.fixed != nil || j.offsetsToRead() != 0 {
 		return nil
 	}
 
@@ -228,4 +236,9 @@ func (j *Job) reportProgress(step string, done, total int64) {
 	if j.request.Progress != nil && step != "" {
 		j.request.Progress(Progress{Pipeline: j.Plan.Spec.Name, Step: step, Done: done, Total: total})
 	}
+}
+
+// readRanges is cluster.ReadAll. It reports its progress under the name step, unless that is "".
+func (j *Job) readRanges(ctx context.Context, step string, ranges cluster.Ranges, use func(*kgo.Record) error) error {
+	return cluster.ReadAll(ctx, j.Cluster, ranges, func(done, total int64) { j.reportProgress(step, done, total) }, use)
 }

@@ -3,6 +3,8 @@ package backfill
 import (
 	"context"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
@@ -10,7 +12,6 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/aggrun/aggrun/spec"
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // This file gives each result for a sink its label, the header aggrun-rewrite. A live second stage counts a result of a
@@ -103,14 +104,19 @@ func (j *Job) findSinkLosses(ctx context.Context) (sinkLosses, error) {
 	if j.request.Mode == revising {
 		return nil, nil
 	}
+	return j.findLosses(ctx, j.Sinks())
+}
+
+// findLosses finds out which records some sinks or updates topics may have lost.
+func (j *Job) findLosses(ctx context.Context, topics []string) (sinkLosses, error) {
 	losses := sinkLosses{}
-	settings := j.Cluster.Settings(ctx, j.Sinks())
-	for _, sink := range j.Sinks() {
+	settings := j.Cluster.Settings(ctx, topics)
+	for _, sink := range topics {
 		mayBeCompacted := settings[sink].Err != nil || settings[sink].Compacted()
 		losses[sink] = sinkLoss{isCompacted: mayBeCompacted, firstCloses: map[int32]map[string]int64{}}
 	}
 
-	bounds, err := j.Cluster.Bounds(ctx, j.Sinks())
+	bounds, err := j.Cluster.Bounds(ctx, topics)
 	if err != nil {
 		return nil, err
 	}
@@ -129,7 +135,8 @@ func (j *Job) findSinkLosses(ctx context.Context) (sinkLosses, error) {
 		closes, isOurs := records.WindowEnd(r, j.Plan.Spec.Identity())
 		byShard := losses[r.Topic].firstCloses[r.Partition]
 		_, isKnown := byShard[records.ShardOf(r)]
-		if isOurs && !isKnown && records.RewriteOf(r) == stream.Unlabelled {
+		isInOrder := records.RewriteOf(r) == stream.Unlabelled && records.BackfillMark(r) == nil
+		if isOurs && !isKnown && isInOrder {
 			byShard[records.ShardOf(r)] = closes
 		}
 		return nil

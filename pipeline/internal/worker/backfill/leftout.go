@@ -97,6 +97,7 @@ func (j *Job) reportLeftOut(left leftOut, shardCount int) error {
 	case hasLostWindows && (!asksForWholeLog || isGuess):
 		reason = "retention has removed some of their records" + checkpoint.ExplainEmptied(left.emptiedTopics)
 	}
+	j.lossReason = reason
 	if reason != "" {
 		completeFrom := cluster.Moment(left.completeFrom)
 		j.Log.Warn("The windows before "+completeFrom+" are left out, because "+words.Stop(reason), "complete_from", completeFrom)

@@ -61,17 +61,20 @@ const (
 	perhapsRejected
 )
 
+// leavesOut reports whether the window of an existing result is not among those of a shard.
+func (j *Job) leavesOut(windows *windowRange, r *stream.Result) bool {
+	// A span is a window that a record of another topic declares. The engine skips one that begins before the
+	// range, even if it ends within it.
+	isSkippedSpan := j.Plan.Spec.Window.Spans != nil && r.Start < windows.computeAfter
+	// A window of an earlier, larger size can end within the range, and have records from before it.
+	isByClock := j.Plan.Spec.Window.Kind() == spec.KindClock
+	beginsEarlier := isByClock && r.Start < planner.Open(j.Plan).EarliestOpenStart(windows.writeAfter)
+	return !windows.hasWindowEnd(r.Closes()) || isSkippedSpan || beginsEarlier
+}
+
 // excuseFor returns the excuse of an existing result, as far as that is known before anything is computed.
 func (j *Job) excuseFor(r *stream.Result) excuse {
-	leavesOut := func(windows *windowRange) bool {
-		// A span is a window that a record of another topic declares. The engine skips one that begins before the
-		// range, even if it ends within it.
-		isSkippedSpan := j.Plan.Spec.Window.Spans != nil && r.Start < windows.computeAfter
-		// A window of an earlier, larger size can end within the range, and have records from before it.
-		isByClock := j.Plan.Spec.Window.Kind() == spec.KindClock
-		beginsEarlier := isByClock && r.Start < planner.Open(j.Plan).EarliestOpenStart(windows.writeAfter)
-		return !windows.hasWindowEnd(r.Closes()) || isSkippedSpan || beginsEarlier
-	}
+	leavesOut := func(windows *windowRange) bool { return j.leavesOut(windows, r) }
 	ranges := j.rangesOf(r)
 	// isRequested is false only for a session that begins after the request, or may have lost its first records.
 	if len(ranges) == 0 || slices.ContainsFunc(ranges, leavesOut) || !j.isRequested(r) {

@@ -33,6 +33,7 @@ func (j *Job) locate(ctx context.Context) (cluster.Ranges, error) {
 		return nil, err
 	}
 
+	j.requested = requested
 	// The checkpoints are read before the bounds of the logs. That way the bounds include all records of the windows
 	// that the live pipeline has committed.
 	live, err := j.liveCheckpoints(ctx)
@@ -57,6 +58,7 @@ func (j *Job) locate(ctx context.Context) (cluster.Ranges, error) {
 	if err != nil {
 		return nil, err
 	}
+	j.fixed.limitEnds(bounds)
 	shards := j.partitionsByShard(bounds)
 
 	// The head of a truncated log, which is its first records, shows how recent the removed records may be. The heads
@@ -180,7 +182,13 @@ func (j *Job) locateShard(
 		}
 	}
 
-	windows := left.rangeOfShard(plan.Windows, incompleteThrough, j.liveCommittedThrough(ids, live))
+	committedThrough := j.liveCommittedThrough(ids, live)
+	computedThrough := committedThrough
+	if j.includesOpenWindows() {
+		computedThrough = farthestTime
+	}
+	windows := left.rangeOfShard(plan.Windows, incompleteThrough, computedThrough)
+	windows.committedThrough = committedThrough
 	windows.incompleteThrough = history.IncompleteThrough
 	windows.estimatedBefore = stream.None
 	windows.sameBasisAfter = farthestTime
@@ -227,7 +235,7 @@ func (j *Job) locateShard(
 // liveCheckpoints returns the checkpoints that the live pipeline has committed for the source topics. Commits whose
 // metadata is no checkpoint are ignored. It warns if the live pipeline is missing, or runs another version of the spec.
 func (j *Job) liveCheckpoints(ctx context.Context) (map[stream.Partition]checkpoint.Checkpoint, error) {
-	commits, err := j.Cluster.Commits(ctx, j.Known.Group)
+	commits, err := j.liveCommits(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -247,6 +255,7 @@ func (j *Job) liveCheckpoints(ctx context.Context) (map[stream.Partition]checkpo
 		changedParts = append(changedParts, checkpoint.NameChanges(&j.Plan.Spec, other, j.Plan.Fingerprint.Changed(other))...)
 	}
 	slices.Sort(changedParts)
+	j.changedParts = slices.Compact(changedParts)
 
 	switch {
 	case j.request.Mode == Elsewhere:
@@ -259,7 +268,7 @@ func (j *Job) liveCheckpoints(ctx context.Context) (map[stream.Partition]checkpo
 	case len(changedParts) > 0:
 		j.Log.Warn("The live pipeline runs another version of the spec. Deploy this version too, or the sink will have "+
 			"results of both.",
-			"differs_in", slices.Compact(changedParts))
+			"differs_in", j.changedParts)
 	}
 	return live, nil
 }

@@ -7,12 +7,13 @@ import (
 	"math"
 	"slices"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
 	"github.com/aggrun/aggrun/pipeline/records"
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // This file has the scan, which reads the source a first time to find the records of the windows. A late record can
@@ -38,12 +39,16 @@ type scannedPartition struct {
 	windows *windowRange
 	// offsets go from the first record of the windows to just after the last one. From equals To if there is none.
 	offsets checkpoint.Range
+	// latestTime is the largest event time of these records, if there are any.
+	latestTime int64
 	// firstNeededOffset is an offset before which the log has no record that the windows or their deduplication need.
 	firstNeededOffset int64
 	// warned has the warnings that the engine would not find, and undated places the records without a usable time for
 	// them (warnings.go).
 	warned  warned.Ranges
 	undated warned.Undated
+	// unplaced has the records that wait in undated. Only a dry run lists them (dryrejections.go).
+	unplaced Rejections
 	// dedupSection is the checkpoint.SectionUnique that tells the engine at which offset deduplication starts. It is ""
 	// if the partition is not deduplicated (unique.go).
 	dedupSection string
@@ -74,6 +79,7 @@ func (p *scannedPartition) noteBatch(b *stream.Batch) {
 		}
 		p.offsets.To = b.Offsets[row] + 1
 		earliestTime = min(earliestTime, eventTime)
+		p.latestTime = max(p.latestTime, eventTime)
 	}
 	if earliestTime == noRow {
 		return

@@ -62,7 +62,7 @@ func (j *Job) sessionMayBeIncomplete(r *stream.Result) bool {
 func (j *Job) computesAllSessionsAround(r *stream.Result) bool {
 	reach := planner.Open(j.Plan).Reach // A session closes at most this long after it begins.
 	isInRequest := r.Start >= boundedNanos(j.request.From) && r.End < boundedNanos(j.request.To)
-	mayCloseLater := slices.ContainsFunc(j.rangesOf(r), func(w *windowRange) bool { return r.End+reach > w.endTime })
+	mayCloseLater := slices.ContainsFunc(j.rangesOf(r), func(w *windowRange) bool { return r.End+reach > min(w.endTime, w.committedThrough) })
 	earliest := *r
 	earliest.Start -= reach
 	return isInRequest && !mayCloseLater && !j.sessionMayBeIncomplete(&earliest)

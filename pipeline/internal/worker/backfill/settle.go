@@ -4,12 +4,13 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // This file decides, at the end of a backfill with --overwrite, what becomes of each existing result that the run has
@@ -115,12 +116,8 @@ type settlement struct {
 	earlierTotals    map[totalsKey]int64 // the sum of the counts that each had before the backfills of this spec
 }
 
-// SettleLeftovers withdraws the leftovers if the request says so, and tells later stages of those that stay. It is
-// called when the worker has finished.
-func (c *Client) SettleLeftovers(w *engine.Worker, to Withdrawer) error {
-	if c.job.request.Mode != Overwrite {
-		return nil
-	}
+// newSettlement begins a settlement. w is the worker that has finished.
+func (c *Client) newSettlement(w *engine.Worker) (*settlement, error) {
 	s := &settlement{
 		Client:           c,
 		withdrawals:      map[resultID]*withdrawal{},
@@ -129,8 +126,21 @@ func (c *Client) SettleLeftovers(w *engine.Worker, to Withdrawer) error {
 	}
 	if len(c.inSink) > 0 && s.hasRejections() {
 		if err := s.readEarlierTotals(); err != nil {
-			return err
+			return nil, err
 		}
+	}
+	return s, nil
+}
+
+// SettleLeftovers withdraws the leftovers if the request says so, and tells later stages of those that stay. It is
+// called when the worker has finished.
+func (c *Client) SettleLeftovers(w *engine.Worker, to Withdrawer) error {
+	if c.job.request.Mode != Overwrite {
+		return nil
+	}
+	s, err := c.newSettlement(w)
+	if err != nil {
+		return err
 	}
 	if len(c.inSink) > 0 {
 		if err := s.read(maps.Clone(c.offsetsRead), &c.withdrawn, s.noteInSink); err != nil {
@@ -214,11 +224,8 @@ func (s *settlement) noteInUpdates(record *kgo.Record, r *stream.Result) {
 	fullID.Sink = r.Sink
 	id := j.idOf(fullID)
 	if s.withdrawals[id] == nil {
-		// A revision can add a group that the sink has never had. If it is of this spec, it may be newer than the scan
-		// of the source, unless something other than a lack of records can explain why the run has not yielded it.
-		canVanish := planner.Open(j.Plan).LeavesOutResults() || j.replacedRecordsIn(r) > 0
 		existing := provenanceOfRecord(record)
-		mayBeNewer := existing.specVersion == j.specVersion && !canVanish
+		mayBeNewer := j.mayBeNewerThanScan(r, existing)
 		_, staysInSink := s.inSink[id]
 		if s.outcomes.yielded[id] || staysInSink || mayBeNewer || s.finalExcuseFor(r, existing.warnings) != noExcuse {
 			return
@@ -226,6 +233,14 @@ func (s *settlement) noteInUpdates(record *kgo.Record, r *stream.Result) {
 	}
 	w := s.withdrawalOf(id)
 	w.inUpdates = withTombstone(w.inUpdates, s.tombstoneFor(record, r))
+}
+
+// mayBeNewerThanScan is about a group that a revision has added, and that the sink has never had. If it is of this spec, it
+// may be newer than the scan of the source, unless something other than a lack of records can explain why the run has not
+// yielded it.
+func (j *Job) mayBeNewerThanScan(r *stream.Result, existing provenance) bool {
+	canVanish := planner.Open(j.Plan).LeavesOutResults() || j.replacedRecordsIn(r) > 0
+	return existing.specVersion == j.specVersion && !canVanish
 }
 
 func (s *settlement) withdrawalOf(id resultID) *withdrawal {

@@ -3,14 +3,13 @@ package backfill
 import (
 	"context"
 	"maps"
-	"slices"
+
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
-	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/startup/preflight"
 	"github.com/aggrun/aggrun/pipeline/records"
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // This file finds which results of the job's windows the sinks have already, and who wrote them.
@@ -239,38 +238,17 @@ func (j *Job) windowsBySink() map[string]*windowRange {
 	return bySink
 }
 
-// offsetsOfResults returns the offsets that may hold results of the given windows, in sinks or in updates topics. It
-// first waits for the transactions that are open in these topics.
-//
-// No result has a timestamp before its window, so each range begins at the first timestamp from startTime on. It goes
-// to the last stable offset, because an earlier backfill may have written a result at any time since.
-// offsetsBefore makes each range begin that much earlier.
+// offsetsOfResults is cluster.OffsetsOfResults for the given windows.
 func (j *Job) offsetsOfResults(
 	ctx context.Context, windowsByTopic map[string]*windowRange, offsetsBefore int64,
 ) (cluster.Ranges, error) {
-	topics := slices.Sorted(maps.Keys(windowsByTopic))
-	bounds, err := j.Cluster.StableBounds(ctx, topics, cluster.SinkLimit, j.Log)
-	if err != nil {
-		return nil, err
+	startTimes := map[string]int64{}
+	for topic, windows := range windowsByTopic {
+		startTimes[topic] = windows.startTime
 	}
-
-	// Kafka's timestamps are whole milliseconds, and AtTimes rounds up, so the search begins a millisecond early. It
-	// gives the end of the log if no record is that late.
-	const millisecond = 1e6
-	fromTimes := map[stream.Partition]int64{}
-	for id := range bounds {
+	ranges, partitions, err := cluster.OffsetsOfResults(ctx, j.Cluster, startTimes, offsetsBefore, j.Log)
+	for _, id := range partitions {
 		j.countPartitions(id.Topic, id.ID)
-		fromTimes[id] = windowsByTopic[id.Topic].startTime - millisecond
-	}
-	found, err := j.Cluster.Logs(ctx, cluster.NewClock()).AtTimes(fromTimes)
-
-	ranges := cluster.Ranges{}
-	for id, first := range found {
-		firstOffset := max(first.Offset-offsetsBefore, bounds[id].Start)
-		endOffset := bounds[id].End.Stable
-		if firstOffset < endOffset {
-			ranges[id] = checkpoint.Range{From: firstOffset, To: endOffset}
-		}
 	}
 	return ranges, err
 }

@@ -7,13 +7,14 @@ import (
 	"slices"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/retry"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // This file connects the engine to Kafka for a revision run, in which a live worker computes windows of one shard again
@@ -23,7 +24,8 @@ import (
 // would take seconds to join, and would be left behind in the cluster. The run reads the offsets that its scan of the
 // source has found, and commits no offsets. It writes only to the updates topic, which gets every version of a result.
 
-// standaloneClient takes the place of a membership in a revision run. It implements engine.Client.
+// standaloneClient takes the place of a membership in a revision run. It implements engine.Client. A dry run
+// uses only its Poll, and gives it no producer.
 type standaloneClient struct {
 	job      *Job
 	ctx      context.Context

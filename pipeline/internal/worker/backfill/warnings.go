@@ -87,15 +87,27 @@ func (s *scanner) warnOfRejections(p *scannedPartition, b *stream.Batch) {
 	}
 	slices.SortStableFunc(rejections, func(a, b warned.Rejection) int { return cmp.Compare(a.Offset, b.Offset) })
 
-	warn := func(r warned.Range) { s.warnOfRejected(p, r) }
-	var undated []warned.Rejection
-	for _, r := range rejections {
-		r.AddDated(warn)
+	place := func(r warned.Range) { s.placeUndated(p, r) }
+	walked := 0 // how many rows p.undated has been told of
+	for i, r := range rejections {
+		r.AddDated(func(dated warned.Range) { s.warnOfRejected(p, dated) })
 		if r.IsUndated() {
-			undated = append(undated, r)
+			before, _ := slices.BinarySearch(b.Offsets, r.Offset)
+			p.undated.Walk(b.Offsets[walked:before], b.Times[walked:before], timeLimit, rejections[i:i+1], place)
+			walked = before
 		}
+		s.listRejection(p, b, r)
 	}
-	p.undated.Walk(b.Offsets, b.Times, timeLimit, undated, warn)
+	p.undated.Walk(b.Offsets[walked:], b.Times[walked:], timeLimit, nil, place)
+}
+
+// placeUndated is called with the times that the waiting undated records of a partition are taken to have.
+func (j *Job) placeUndated(p *scannedPartition, r warned.Range) {
+	j.warnOfRejected(p, r)
+	if j.overlapsRequest(p, r.From, r.To) {
+		j.rejections.addAll(p.unplaced)
+	}
+	p.unplaced = Rejections{}
 }
 
 // futureRejections returns the rows of a batch that pass the filter, and whose event time is after timeLimit.
@@ -121,7 +133,7 @@ func futureRejections(source *planner.Source, b *stream.Batch, timeLimit, now in
 // warnOfLastRejections places the undated records that no usable record has followed. It is called after the scan.
 func (j *Job) warnOfLastRejections() {
 	for _, p := range j.partitions {
-		j.warnOfRejected(p, p.undated.Unsettled())
+		j.placeUndated(p, p.undated.Unsettled())
 	}
 }
 

@@ -32,6 +32,9 @@ type windowRange struct {
 	writeAfter int64
 	// endTime is the end of the last window. All records of the windows are before it.
 	endTime int64
+	// committedThrough is the result of liveCommittedThrough. It is before endTime only in a dry run that includes open
+	// windows.
+	committedThrough int64
 	// incompleteThrough is the end of the shard's last window of which retention or compaction may have removed
 	// records, or None. It is set by locateShard.
 	incompleteThrough int64
@@ -106,6 +109,10 @@ func (j *Job) requestedRange() (windowRange, error) {
 	}
 	if j.request.Mode == revising {
 		// A live worker revises only windows that it has written, so they have ended, whatever the clock says.
+		return requested, nil
+	}
+
+	if j.includesOpenWindows() {
 		return requested, nil
 	}
 

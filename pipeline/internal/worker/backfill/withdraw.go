@@ -7,10 +7,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // This file has --withdraw, which writes a tombstone for each leftover: an existing result that the spec no longer
@@ -40,6 +41,11 @@ func (j *Job) checkWithdraw(ctx context.Context) error {
 	if !j.request.Withdraw {
 		return nil
 	}
+	return j.refuseWithdrawal(ctx)
+}
+
+// refuseWithdrawal returns the reason why the pipeline cannot use --withdraw, or nil.
+func (j *Job) refuseWithdrawal(ctx context.Context) error {
 	if j.Plan.Spec.Window.Spans != nil {
 		return stream.Stopf("--withdraw cannot be used with window.from, because a result may be right although that " +
 			"topic no longer has the record that declared its span. Run the backfill without --withdraw")

@@ -1,0 +1,131 @@
+package backfill
+
+import (
+	"cmp"
+
+	"github.com/aggrun/aggrun/internal/report/words"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
+
+// This file says which windows a dry run covers. A shard is the set of partitions that are aggregated together, and each has
+// its own range of windows. Times are event times, in nanoseconds since the epoch.
+
+// Periods returns, for each sink that has windows to compute, a period in which all of them begin and close.
+func (d *DryRun) Periods() map[string]engine.Gap {
+	periods := map[string]engine.Gap{}
+	for sink, w := range d.job.windowsBySink() {
+		periods[sink] = engine.Gap{From: planner.Open(d.job.Plan).EarliestOpenStart(w.writeAfter), To: w.endTime}
+	}
+	return periods
+}
+
+// requestedPeriod returns the part of the request that the windows of a shard cover.
+func (j *Job) requestedPeriod(w *windowRange) engine.Gap {
+	firstStart := planner.Open(j.Plan).EarliestOpenStart(w.writeAfter)
+	return engine.Gap{From: max(firstStart, boundedNanos(j.request.From)), To: min(w.endTime, boundedNanos(j.request.To))}
+}
+
+// Covers reports whether the window of a stored result has been computed, and is closed. If the result does not name one of
+// the run's shards, that may hold in some shards of its sink and not in all. It can be called after Compute.
+func (d *DryRun) Covers(r *stream.Result) (inSome, inAll bool) {
+	j := d.job
+	ranges := j.rangesOf(r)
+	if len(ranges) == 0 {
+		ranges = j.rangesOf(&stream.Result{Sink: r.Sink})
+	}
+	precedesSpans := d.hasLostSpans && j.request.From.IsZero() && r.Closes() < d.firstCloses
+	if precedesSpans || !j.isRequested(r) {
+		return false, false
+	}
+	covering := 0
+	for _, w := range ranges {
+		if !j.leavesOut(w, r) && r.Closes() <= w.committedThrough {
+			covering++
+		}
+	}
+	return covering > 0, covering == len(ranges)
+}
+
+// Expired returns the first part of the request if some shard of a sink no longer has all its records, with a clause that
+// says why. The period is zero if nothing is missing, or if the request is from the beginning of the logs.
+func (d *DryRun) Expired(sink string) (period engine.Gap, reason string) {
+	j := d.job
+	if j.request.From.IsZero() {
+		return period, ""
+	}
+	requested := j.requestedPeriod(&j.requested)
+	for _, w := range j.rangesOf(&stream.Result{Sink: sink}) {
+		through := w.writeAfter
+		hasLost := w.writeAfter > j.requested.writeAfter
+		if j.hasSessionWindows() {
+			through = w.incompleteThrough + int64(j.Plan.Spec.Window.Session)
+			hasLost = through > requested.From
+		}
+		if hasLost {
+			period = period.With(engine.Gap{From: requested.From, To: min(through, requested.To)})
+		}
+	}
+	return period, cmp.Or(j.lossReason, "retention has removed some of their records")
+}
+
+// Unclosed returns the last part of the request if the live pipeline has not closed it in some shard of a sink that has
+// records there. Otherwise the period is zero. It can be called after Compute.
+func (d *DryRun) Unclosed(sink string) (period engine.Gap) {
+	j := d.job
+	plan := planner.Open(j.Plan)
+	for id, p := range j.partitions {
+		open := j.requestedPeriod(p.windows)
+		firstOpenStart := plan.EarliestOpenStart(max(p.windows.committedThrough, p.windows.writeAfter))
+		open.From = max(open.From, firstOpenStart+plan.Reach) // Reach is a margin of sessions and spans, and otherwise 0.
+		hasOpenRecords := p.offsets.From < p.offsets.To && p.latestTime >= open.From
+		if plan.Sink(id.Topic) == sink && p.windows.committedThrough < open.To && hasOpenRecords {
+			period = period.With(open)
+		}
+	}
+	return period
+}
+
+// HasLeftOutResults reports whether having or top has left out any result. It can be called after Compute.
+func (d *DryRun) HasLeftOutResults() bool { return d.leftOutResults > 0 }
+
+// Offsets returns the offsets of the source that the run reads.
+func (d *DryRun) Offsets() cluster.Ranges {
+	read := cluster.Ranges{}
+	for id, p := range d.job.partitions {
+		end := d.job.fixed.ends[id]
+		read[id] = checkpoint.Range{From: min(p.firstNeededOffset, end), To: end}
+	}
+	return read
+}
+
+// MayHaveExpired reports whether a sink or an updates topic may have lost a computed result. isOld says that the window
+// also begins before the first result that a cut partition of the topic still has, as it would if retention were the cause.
+func (d *DryRun) MayHaveExpired(topic string, r *stream.Result) (may, isOld bool) {
+	for _, byShard := range d.losses[topic].firstCloses {
+		if closes, isKnown := byShard[r.Shard]; isKnown && r.Start < closes {
+			isOld = true
+		}
+	}
+	return d.losses.mayInclude(&stream.Result{Sink: topic, Shard: r.Shard, Start: r.Start}), isOld
+}
+
+// Changes returns the settings in which the live pipeline differs from the plan. The windows that end by olderThrough are
+// known to have been written with other rows, groups, windows or lookup tables. It is None if there are none.
+func (d *DryRun) Changes() (settings []string, olderThrough int64) {
+	olderThrough = stream.None
+	for _, p := range d.job.partitions {
+		if p.windows.sameBasisAfter != farthestTime {
+			olderThrough = max(olderThrough, p.windows.sameBasisAfter)
+		}
+	}
+	return d.job.changedParts, olderThrough
+}
+
+// NotWritten returns the NoWindow error for a plan whose sinks or updates topics do not all exist.
+func NotWritten(missing []string) error {
+	return noWindowf("%s %s not exist, so there is nothing to compare with", words.List(missing, 8), words.Choose(len(missing), "does", "do"))
+}

@@ -1,0 +1,81 @@
+package kafka
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"slices"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/startup/localrun"
+	"github.com/aggrun/aggrun/pipeline/internal/startup/preflight"
+	"github.com/aggrun/aggrun/pipeline/internal/worker/backfill"
+	"github.com/aggrun/aggrun/pipeline/records"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file prepares the dry runs of audit and explain. It runs the checks of a backfill, and applies nothing.
+
+// drySource prepares one window size of a pipeline, as bySize returns it. The error is a backfill.NoWindow if the pipeline
+// has run, but has not created the topics for these results.
+func (in *Inspector) drySource(ctx context.Context, live *planner.Plan) (src backfill.DrySource, err error) {
+	plan := backfill.DryPlanOf(live)
+	isLive := func(p *planner.Plan) bool {
+		return p.Spec.Name == live.Spec.Name && p.Spec.Sink.Topic == live.Spec.Sink.Topic
+	}
+	cfg := in.cfg
+	cfg.Writers = append(slices.DeleteFunc(bySize(cfg.Writers), isLive), plan)
+	cfg.UntilEnd = true
+	cfg.backfill = true
+
+	clients, err := cfg.registries(plan)
+	if err != nil {
+		return src, err
+	}
+	src.Live = live
+	src.Source = backfill.Source{Plan: plan, Known: cfg.known(plan), Cluster: in.Cluster(), Schemas: clients.schemas(plan)}
+	src.FirstStages = func(ctx context.Context) (backfill.FirstStages, error) { return cfg.firstStagesOf(ctx, plan) }
+	if src.Topics, err = checkedTopics(ctx, src.Source); err != nil {
+		return src, err
+	}
+	// A sink that is JSON now may still have results in Avro.
+	if src.StoredSchemas, err = cfg.registry(cfg.Registries[spec.SinkRegistry] != "", spec.SinkRegistry); err != nil {
+		return src, err
+	}
+
+	src.ComputedSchemas = localrun.NewRegistry().Client
+	src.Serde = records.New(plan, clients.source, src.ComputedSchemas, slog.New(slog.DiscardHandler))
+	src.Serde.PlainKeys = clients.keys
+	src.Serde.Count = in.Cluster().CountPartitions
+	for _, topic := range src.Topics {
+		if err := topic.Teach(src.Serde); err != nil {
+			return src, err
+		}
+	}
+	return src, nil
+}
+
+// checkedTopics returns the source topics of a pipeline that has run. It fails unless all of them can be read.
+func checkedTopics(ctx context.Context, src backfill.Source) (preflight.Topics, error) {
+	report, err := preflight.Check(ctx, src.Plan, src.Cluster, src.Schemas, src.Known)
+	if err := cmp.Or(err, report.Refusal, report.Topics.Excluded().Err()); err != nil {
+		return nil, err
+	}
+	if len(report.Topics) == 0 {
+		return nil, stream.Stopf("no topic matches the source")
+	}
+	commits, err := src.Cluster.Commits(ctx, src.Known.Group)
+	if err != nil {
+		return nil, err
+	}
+	isCommitted := func(topic *preflight.Topic) bool { return slices.ContainsFunc(topic.Partitions, commits.Has) }
+	if !slices.ContainsFunc(report.Topics, isCommitted) {
+		return nil, stream.Stopf("the consumer group %s has no offsets for the source, so it is not known which windows are "+
+			"closed. Check that --group is the same as for the workers, and that the pipeline has run", src.Known.Group)
+	}
+	if len(report.Create) > 0 {
+		return nil, backfill.NotWritten(report.Create)
+	}
+	return report.Topics, nil
+}
