@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -41,7 +42,10 @@ with its topic and key. CSV output shows window times as dates, for spreadsheets
 If a backfill has withdrawn a result, --latest leaves out the result and its tombstone.
 
 A result that may not be exact is printed with its warnings, such as lookup-misses.
-In JSON and CSV, they are called $warnings.`,
+In JSON and CSV, they are called $warnings.
+
+A damaged record is skipped, and named on standard error with its offset and the cause.
+Tail prints the other records, and then exits with 1.`,
 		Example: `  # Print the last three results.
   aggrun tail example-000-aggregated -n 3 --brokers localhost:9092 --sink-registry http://localhost:28081
 
@@ -120,9 +124,10 @@ func (o *tailOptions) run(ctx context.Context, s streams, args []string) error {
 	}
 	to := display.Rows(s.out, o.format.word, plans, len(topics) == 1)
 	t := &tailing{from: from, topics: topics, source: source, to: to, latest: o.latest, follow: o.follow}
+	t.skipped.notes = s.err
 	if o.format.word == "csv" {
 		t.csv = display.NewCSV(s.out, s.err)
-		t.to = t.csv
+		t.to = &skippingCSV{CSV: t.csv, skipped: &t.skipped}
 	}
 	return o.print(ctx, s, zone, t)
 }
@@ -151,13 +156,18 @@ func concerned(plans []*pipeline.Plan, topic string) []*pipeline.Plan {
 	return slices.DeleteFunc(slices.Clone(plans), func(p *pipeline.Plan) bool { return !p.Matches(topic, plans) })
 }
 
-// sourceOf returns the first source that names a schema file for a topic, or reads it as plain text.
+// sourceOf returns the first source that names a schema file for a topic, or reads it as plain text or line protocol.
 // A pipeline's name comes first.
 func sourceOf(plans []*pipeline.Plan, name string) spec.Source {
 	if !slices.ContainsFunc(plans, func(p *pipeline.Plan) bool { return p.Spec.Name == name || p.Writes(name) }) {
 		for _, p := range plans {
-			if i, ok := p.SourceOf(name); ok && (p.Spec.Sources[i].Schema != nil || p.Spec.Sources[i].Format == spec.FormatText) {
-				return p.Spec.Sources[i]
+			i, ok := p.SourceOf(name)
+			if !ok {
+				continue
+			}
+			source := p.Spec.Sources[i]
+			if source.Schema != nil || source.Format == spec.FormatText || source.Format == spec.FormatInflux {
+				return source
 			}
 		}
 	}
@@ -229,7 +239,7 @@ func (o *tailOptions) print(ctx context.Context, s streams, zone *time.Location,
 		fmt.Fprintf(s.err, "note: the output includes %s that later rows replace, so a sum would be too high. Use "+
 			"--latest to leave out replaced rows.\n", words.Count(t.replaced, "row"))
 	}
-	return err
+	return cmp.Or(err, t.skipped.err())
 }
 
 // sinksAmong returns the topics among these that the plans write results to.

@@ -18,10 +18,11 @@ type tailing struct {
 	topics []string
 	source spec.Source
 	to     display.Display
-	csv    *display.CSV // the same as to, or nil for other formats
+	csv    *display.CSV // what to writes to, or nil for other formats
 	latest bool         // leave out replaced results
 	follow bool
 
+	skipped     skipped
 	versions    results.Versions
 	replaced    int  // how many such results were printed
 	sawWarnings bool // findVersions has read a result with warnings
@@ -174,14 +175,14 @@ func (t *tailing) show(ctx context.Context, reader *results.Reader, records []*k
 			t.replaced++
 		}
 	}
-	_, err := display.Show(ctx, reader, records, t.versions.Replaced, t.to)
+	_, err := display.Show(ctx, skippingReader{reader, &t.skipped}, records, t.versions.Replaced, t.to)
 	return err
 }
 
 // goOn prints the records to come, if that is asked for and nothing has failed.
 func (t *tailing) goOn(ctx context.Context, reader *results.Reader, err error) error {
 	if err == nil && t.follow {
-		_, err = display.Follow(ctx, reader, t.to)
+		_, err = display.Follow(ctx, skippingReader{reader, &t.skipped}, t.to)
 	}
 	return err
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"math"
 	"slices"
 	"strings"
@@ -27,8 +26,12 @@ type decoder struct {
 	keys     map[string]*records.Keys    // by topic
 	registry *registry.Client            // nil: there is none, and only records without a schema id can be read
 	layouts  map[*codec.Schema]*layout
-	file     *codec.Schema // of all records, which have no schema id; nil if no spec names one
-	isText   bool          // a spec says that the records are plain text
+	file     *codec.Schema   // of all records, which have no schema id; nil if no spec names one
+	declared spec.Format     // what a spec says about the records; "" without one
+	lines    format.Splitter // checks line protocol; nil until it is needed
+
+	noSchema      map[schemaKey]error // why an id has no usable schema
+	noSchemaSince time.Time           // when noSchema was last emptied
 }
 
 // layout is what a schema's records look like, and what decodes them.
@@ -51,9 +54,6 @@ type place struct {
 
 // nested is the slot of an object or an array, which is taken from the whole value.
 const nested = -1
-
-var errNoRegistry = errors.New("the record has a schema id, but no schema registry is configured. " +
-	"Pass one, for example with --sink-registry http://localhost:28081")
 
 func newDecoder(r *registry.Client) *decoder {
 	return &decoder{registry: r, layouts: map[*codec.Schema]*layout{}, framings: map[string]*records.Framing{}, keys: map[string]*records.Keys{}}
@@ -91,7 +91,11 @@ func (d *decoder) decode(ctx context.Context, r *kgo.Record) (Record, error) {
 		return withdrawalOf(out, start, end), nil
 	}
 	if d.file != nil && r.Value != nil {
-		return d.fill(out, d.file, r.Value)
+		filled, err := d.fill(out, d.file, r.Value)
+		if err != nil {
+			return out, unreadablef("cannot decode with the schema file: %w", err)
+		}
+		return filled, nil
 	}
 	if len(r.Value) == 0 && !d.framing(r.Topic).InHeaders(r.Headers) || r.Value == nil {
 		out.Names, out.Units, out.Values = []string{tombstone}, []string{""}, []any{true}
@@ -102,28 +106,33 @@ func (d *decoder) decode(ctx context.Context, r *kgo.Record) (Record, error) {
 		text, _ := records.PlainResult(r)
 		return plainRecord(out, text)
 	}
-	id, body, err := framing.Split(ctx, r.Value, r.Headers)
-	switch {
-	case err != nil:
-		return out, err
-	case d.registry == nil:
-		return out, errNoRegistry
+	return d.decodeFramed(ctx, out, r)
+}
+
+// decodeFramed gives out the fields of a record that has a schema id.
+func (d *decoder) decodeFramed(ctx context.Context, out Record, r *kgo.Record) (Record, error) {
+	id, body, err := d.framing(r.Topic).Split(ctx, r.Value, r.Headers)
+	if errors.As(err, new(records.FrameError)) {
+		return out, &UnreadableError{Err: err}
 	}
-	schema, err := d.registry.Find(ctx, r.Topic+"-value", id)
+	if err != nil {
+		return out, err
+	}
+	schema, err := d.findSchema(ctx, r.Topic, id)
 	if errors.As(err, new(*registry.SchemaError)) && len(body) > 0 && (body[0] == '{' || body[0] == '"') { // written by a serializer of JSON Schema
 		return plainRecord(out, body)
 	}
 	if err != nil {
 		return out, err
 	}
-	if schema == nil {
-		return out, fmt.Errorf("the %s registry does not know the schema id %v; "+
-			"check that it is the right registry for this topic", d.registry.Name, id)
+	schema, body, err = schema.Message(body)
+	if err == nil {
+		out, err = d.fill(out, schema, body)
 	}
-	if schema, body, err = schema.Message(body); err != nil {
-		return out, err
+	if err != nil {
+		return out, unreadablef("cannot decode with schema %v of the %s registry: %w", id, d.registry.Name, err)
 	}
-	return d.fill(out, schema, body)
+	return out, nil
 }
 
 // HasWarnings reports whether a record is a result with warnings, without decoding it.
@@ -143,7 +152,9 @@ func (d *decoder) fill(out Record, schema *codec.Schema, body []byte) (Record, e
 		return out, err
 	}
 	out.Names, out.Units, out.Values = t.names, t.units, t.values()
-	t.addNested(out.Values, schema, body)
+	if err := t.addNested(out.Values, schema, body); err != nil {
+		return out, err
+	}
 	t.showBooleans(&out)
 	return out, nil
 }
@@ -210,8 +221,11 @@ func (d *decoder) layout(s *codec.Schema) (t *layout, err error) {
 		}
 	}
 	t.decoder, err = s.AsRecord().Compile(want)
+	if err != nil {
+		return nil, err
+	}
 	d.layouts[s] = t
-	return t, err
+	return t, nil
 }
 
 // values copies the row that was decoded.
@@ -238,13 +252,17 @@ func (t *layout) values() []any {
 func plainRecord(out Record, value []byte) (Record, error) {
 	text, err := codec.PlainBody(value)
 	if err != nil {
-		return out, err
+		return out, &UnreadableError{Err: err}
 	}
 	if text = asObject(text); !bytes.HasPrefix(text, []byte("{")) {
-		return out, fmt.Errorf("the value has no schema id, and is not JSON, line protocol, OTLP or text (it begins with "+
+		return out, unreadablef("the value has no schema id, and is not JSON, line protocol, OTLP or text (it begins with "+
 			"%+.20q). If its schema is in a file, use -f to pass a spec that names that file", value)
 	}
-	out.Names, out.Values, err = members(codec.StrictJSON(text))
+	text = codec.StrictJSON(text)
+	if err := checkJSON(text); err != nil {
+		return out, err
+	}
+	out.Names, out.Values, err = members(text)
 	out.Units = make([]string, len(out.Names))
 	return out, err
 }

@@ -154,11 +154,12 @@ func (r *Reader) Poll(ctx context.Context) (records []*kgo.Record, err error) {
 	return records, nil
 }
 
-// Decode returns a record as people read it.
+// Decode returns a record as people read it. If the error is an [UnreadableError], the caller can continue with the
+// next record.
 func (r *Reader) Decode(ctx context.Context, rec *kgo.Record) (Record, error) {
 	found, err := r.decode(ctx, rec)
 	if err != nil {
-		err = fmt.Errorf("topic %s, partition %d, offset %d: %w", rec.Topic, rec.Partition, rec.Offset, err)
+		err = located(rec, err)
 	}
 	return found, err
 }

@@ -3,6 +3,7 @@ package results
 import (
 	"cmp"
 	"context"
+	"errors"
 	"log/slog"
 	"slices"
 	"strings"
@@ -42,7 +43,7 @@ type Series struct{ Sink, Key string }
 
 // Last returns the last results of some series, the oldest first. choose is given all series that
 // the sinks have results of, sorted, and returns those that are wanted. A first look waits a moment
-// until the sinks are read.
+// until the sinks are read. Damaged records are left out, and the error then names the first of them.
 func (v *Views) Last(ctx context.Context, sinks []string, choose func(all []Series) []Series) ([]Record, error) {
 	if len(sinks) == 0 {
 		return nil, nil
@@ -256,10 +257,17 @@ func (w *view) last(ctx context.Context, choose func(all []Series) []Series) (fo
 			continue
 		}
 		record, err := w.decoder.decode(ctx, r)
-		if err != nil {
-			return found, err
+		if err == nil && !record.IsResult() && len(r.Value) > 0 {
+			err = unreadablef("the value is not the result of a window")
 		}
-		found = append(found, record)
+		switch {
+		case errors.As(err, new(*UnreadableError)):
+			failed = cmp.Or(failed, located(r, err))
+		case err != nil:
+			return found, err
+		case record.IsResult():
+			found = append(found, record)
+		}
 	}
 	return found, failed
 }

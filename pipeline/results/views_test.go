@@ -3,6 +3,7 @@ package results
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -55,5 +56,17 @@ func TestViewDropsAWithdrawnResult(t *testing.T) {
 	}
 	if want := []float64{20, 30}; err != nil || !slices.Equal(counts, want) {
 		t.Errorf("counts %v, %v; want %v", counts, err, want)
+	}
+}
+
+func TestViewPassesDamagedRecords(t *testing.T) {
+	const result = `{"time":5,"window_size":10,"count":1}`
+	w := &view{decoder: newDecoder(nil)}
+	for offset, value := range []string{result, `{"time"`, result, `unt":1}`} {
+		w.keep([]*kgo.Record{{Topic: "out", Offset: int64(offset), Value: []byte(value)}})
+	}
+	found, err := w.last(t.Context(), func(all []Series) []Series { return all })
+	if len(found) != 2 || !strings.HasPrefix(fmt.Sprint(err), "topic out, partition 0, offset 1: ") {
+		t.Errorf("got %+v, %v", found, err)
 	}
 }

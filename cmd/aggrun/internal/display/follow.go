@@ -168,8 +168,14 @@ func (s since) Write(r *results.Record) error {
 // Shown counts the results that were displayed, and the records in them.
 type Shown struct{ Results, Records int64 }
 
+// Reader is the part of a results.Reader that feeds a display.
+type Reader interface {
+	Poll(ctx context.Context) ([]*kgo.Record, error)
+	DecodeRows(ctx context.Context, record *kgo.Record) ([]results.Record, error)
+}
+
 // Follow displays what a reader reads, until ctx ends.
-func Follow(ctx context.Context, r *results.Reader, to Display) (sum Shown, err error) {
+func Follow(ctx context.Context, r Reader, to Display) (sum Shown, err error) {
 	for {
 		records, err := r.Poll(ctx)
 		if err != nil || ctx.Err() != nil {
@@ -186,7 +192,7 @@ func Follow(ctx context.Context, r *results.Reader, to Display) (sum Shown, err 
 const atOnce = 1000
 
 // Show decodes and displays records that came together.
-func Show(ctx context.Context, r *results.Reader, records []*kgo.Record, replaced func(*kgo.Record) bool, to Display) (sum Shown, err error) {
+func Show(ctx context.Context, r Reader, records []*kgo.Record, replaced func(*kgo.Record) bool, to Display) (sum Shown, err error) {
 	var all []results.Record
 	for _, raw := range records {
 		rows, err := r.DecodeRows(ctx, raw)
