@@ -14,7 +14,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/connection"
-	"github.com/aggrun/aggrun/cmd/aggrun/internal/flags"
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/gctuning"
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/progress"
 	"github.com/aggrun/aggrun/internal/report/words"
@@ -57,9 +56,9 @@ type backfillOptions struct {
 	specs
 	connection.Flags
 	logging
-	only                   []string
-	group                  groupFlag
-	from, to               flags.When
+	only  []string
+	group groupFlag
+	rangeFlags
 	completeFrom           completeFromFlag
 	sink                   string
 	onlyMissing, overwrite bool
@@ -70,8 +69,7 @@ type backfillOptions struct {
 func (o *backfillOptions) bind(fs *pflag.FlagSet) {
 	o.specs.bind(fs)
 	fs.StringSliceVar(&o.only, "only", nil, "backfill only the pipelines `NAME,...`")
-	fs.Var(&o.from, "from", "start of the range: earliest, "+flags.Times)
-	fs.Var(&o.to, "to", "end of the range: latest, or a time as for --from; a date means the start of that day")
+	o.bindRange(fs)
 	fs.StringVar(&o.sink, "sink", "", "write to `TOPIC` instead of the live sink; accepts the same template as sink.topic")
 	fs.BoolVar(&o.onlyMissing, "only-missing", false, "write only the results that are missing from the live sink")
 	fs.BoolVar(&o.overwrite, "overwrite", false, "write the results to the live sink again, with the same keys and timestamps")
@@ -79,8 +77,7 @@ func (o *backfillOptions) bind(fs *pflag.FlagSet) {
 		"spec no longer yields")
 	fs.StringVar(&o.lateness, "max-lateness", "", "stop looking for late records once timestamps are `DURATION` past "+
 		"--to; by default the source is read to its end")
-	o.completeFrom.bind(fs, "treat the sources as complete from this time, even if retention seems to have removed "+
-		"records: earliest, or a time as for --from")
+	o.completeFrom.bind(fs, completeSourcesUsage)
 	o.group.bind(fs, "the group `NAME` that the workers use, as in the run command")
 	o.bindLog(fs, "warn")
 	o.bindVM(fs)
@@ -149,8 +146,8 @@ func (o *backfillOptions) request() (r kafka.BackfillRequest, err error) {
 		return r, errors.New("specify exactly one of --sink (write to another topic), --only-missing (fill gaps in " +
 			"the live sink) or --overwrite (replace results in the live sink)")
 	}
-	if !o.from.Given() || !o.to.Given() {
-		return r, errors.New("both --from and --to are required. Each can be earliest, latest, " + flags.Times)
+	if err := o.requireRange(); err != nil {
+		return r, err
 	}
 	r.Withdraw = o.withdraw
 	if o.lateness == "" {
@@ -160,19 +157,6 @@ func (o *backfillOptions) request() (r kafka.BackfillRequest, err error) {
 		return r, fmt.Errorf("--max-lateness must be a positive duration such as 30m, but is %q", o.lateness)
 	}
 	return r, r.Check()
-}
-
-// between returns the times of --from and --to.
-func (o *backfillOptions) between(plans []*pipeline.Plan, now time.Time) (from, to time.Time, err error) {
-	zone, err := zoneFor(plans, &o.from, &o.to)
-	if err != nil {
-		return from, to, err
-	}
-	if from, to = o.from.Time(zone, now), o.to.Time(zone, now); !from.Before(to) {
-		err = fmt.Errorf("--from %s is not before --to %s%s", &o.from, &o.to, textIf(o.to.Local() && from.Equal(to), ". A date means the start "+
-			"of that day, so set --to to the following day"))
-	}
-	return from, to, err
 }
 
 // elsewhere gives the plans the sink of --sink, which must be none of the live pipelines'.

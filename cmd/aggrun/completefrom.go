@@ -12,6 +12,10 @@ import (
 // completeFromFlag is --complete-from, with which users overrule aggrun's estimate of what retention has removed.
 type completeFromFlag struct{ flags.When }
 
+// completeSourcesUsage describes the flag in the commands that compute past windows.
+const completeSourcesUsage = "treat the sources as complete from this time, even if retention seems to have removed " +
+	"records: earliest, or a time as for --from"
+
 func (f *completeFromFlag) bind(fs *pflag.FlagSet, usage string) {
 	fs.Var(&f.When, "complete-from", usage)
 }

@@ -8,7 +8,7 @@
 //	main -> execute (dispatch.go) -> newRoot (commands.go) -> the RunE of a command
 //
 // Commands write their results to stdout and everything else to stderr, so their output can be piped. The exit code is
-// 0 on success and 1 after an error.
+// 0 on success, 1 after an error, and 2 if an audit does not pass.
 package main
 
 import (

@@ -8,10 +8,13 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
 	"github.com/aggrun/aggrun/internal/commandapi/evalapi"
 	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/internal/commandapi/testapi"
 	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/guard"
+	"github.com/aggrun/aggrun/pipeline/internal/command/audit"
 	"github.com/aggrun/aggrun/pipeline/internal/command/eval"
 	"github.com/aggrun/aggrun/pipeline/internal/command/initspec"
 	"github.com/aggrun/aggrun/pipeline/internal/command/plan"
@@ -149,6 +152,30 @@ func PreviewSchemas(ctx context.Context, cfg Config, plans []*planner.Plan) ([]p
 	ctx, cancel := context.WithTimeout(ctx, previewLimit)
 	defer cancel()
 	return plan.SchemaFiles(ctx, planInspector{in}, plans)
+}
+
+// Audit computes the results of the plans again, and compares them with those in Kafka and in exported tables, as "aggrun
+// audit" does. It writes nothing. The options and the summary are internal types, so it is meant for aggrun's own commands.
+func Audit(ctx context.Context, cfg Config, plans []*planner.Plan, o auditapi.Options) (_ *auditapi.Summary, err error) {
+	in, err := Inspect(ctx, cfg, plans)
+	if err != nil {
+		return nil, err
+	}
+	defer in.Close()
+	defer guard.Recover(in.cfg.Log, &err) // A panic would exit with 2, which means that the audit has finished.
+	request := audit.Request{
+		Options:      o,
+		Loaded:       inStages(bySize(in.cfg.Writers)),
+		Prepare:      in.drySource,
+		Commands:     in.cfg.commands,
+		CompleteFrom: cfg.CompleteFrom,
+		Patience:     in.cfg.Timing.Transaction / 3,
+	}
+	for _, p := range plans {
+		request.Pipelines = append(request.Pipelines, p.Spec.Name)
+	}
+	summary, err := audit.Run(ctx, request)
+	return summary, in.cfg.explain(err)
 }
 
 // planInspector implements plan.Inspector.

@@ -127,13 +127,13 @@ func layoutOf(fields []format.FieldInfo) string {
 	return layout.String()
 }
 
-// MarshalJSON implements json.Marshaler.
-func (v Value) MarshalJSON() ([]byte, error) {
+// JSON returns the value as JSON writes it.
+func (v Value) JSON() string {
 	switch {
 	case v.Text == nil:
-		return []byte("null"), nil
+		return "null"
 	case v.IsString:
-		return stream.AppendJSONString(nil, v.Text), nil
+		return string(stream.AppendJSONString(nil, v.Text))
 	}
-	return v.Text, nil
+	return string(v.Text)
 }

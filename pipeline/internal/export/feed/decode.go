@@ -71,7 +71,7 @@ func (d *decoder) add(name []byte, v Value) {
 		d.status = v.Text
 		return
 	}
-	if storable, isChanged := storable(v); isChanged {
+	if storable, isChanged := Storable(v); isChanged {
 		v = storable
 		d.observer.ChangedText(string(name))
 	}

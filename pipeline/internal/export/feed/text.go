@@ -12,8 +12,8 @@ var (
 	escapedZero = []byte(`\u0000`)
 )
 
-// storable returns a value in a form that PostgreSQL can store, and whether that differs from the value.
-func storable(v Value) (_ Value, isChanged bool) {
+// Storable returns a value in a form that PostgreSQL can store, and whether that differs from the value.
+func Storable(v Value) (_ Value, isChanged bool) {
 	if !utf8.Valid(v.Text) {
 		v.Text = bytes.ToValidUTF8(v.Text, replacement)
 		isChanged = true

@@ -4,10 +4,11 @@ import (
 	"context"
 	"slices"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // This file is about the records that a backfill writes to the sink of a pipeline with updates. Each has a twin with the
@@ -54,7 +55,7 @@ func (c *copier) correctedIn(ctx context.Context, l *lane) (map[rowKey]bool, err
 	collect := func(r *kgo.Record) (isEnough bool) {
 		if isResult(r) && records.BackfillMark(r) != nil && !records.IsSuperseded(r) {
 			start, end := cluster.BoundsOf(r)
-			rows[rowKey{end, c.idOf(r, start, end)}] = true
+			rows[rowKey{end, IDOf(&c.Target, r, start, end)}] = true
 		}
 		return len(rows) >= mostCorrected
 	}

@@ -7,11 +7,13 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/export/table"
 	"github.com/aggrun/aggrun/pipeline/records"
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // This file says which row a record belongs to, and which versions of that row it may replace.
@@ -34,7 +36,7 @@ func (c *copier) apply(ctx context.Context, r *kgo.Record, position *Position) e
 	if hasTwin && records.IsWithdrawal(r) || records.IsSuperseded(r) {
 		return nil
 	}
-	row := Row{Start: start, End: end, ID: c.idOf(r, start, end), Status: stream.Revised, Reach: Everything}
+	row := Row{Start: start, End: end, ID: IDOf(&c.Target, r, start, end), Status: stream.Revised, Reach: Everything}
 	if hasTwin {
 		corrected, err := c.correctedIn(ctx, c.laneOfTwin(r))
 		if err != nil || corrected[rowKey{row.End, row.ID}] {
@@ -68,14 +70,14 @@ func (c *copier) apply(ctx context.Context, r *kgo.Record, position *Position) e
 	return nil
 }
 
-// idOf returns the aggrun_id of a result or a withdrawal with the given window. The hash is a stored format: if it
+// IDOf returns the aggrun_id of a result or a withdrawal with the given window. The hash is a stored format: if it
 // changed, new versions would no longer replace the rows that tables already have.
-func (f *Feed) idOf(r *kgo.Record, start, end int64) [16]byte {
+func IDOf(target *table.Target, r *kgo.Record, start, end int64) [16]byte {
 	closes, _ := records.WindowEnd(r, cluster.WriterOf(r))
-	id := stream.NewResultID(f.Target.Sink, string(r.Key), closes, float64(end-start)/1e9)
-	id = cluster.Essential(id, strings.HasPrefix(id.Key, "["), f.Target.Plan)
+	id := stream.NewResultID(target.Sink, string(r.Key), closes, float64(end-start)/1e9)
+	id = cluster.Essential(id, strings.HasPrefix(id.Key, "["), target.Plan)
 	shard := ""
-	if planner.Open(f.Target.Plan).ShardsByKey() {
+	if planner.Open(target.Plan).ShardsByKey() {
 		shard = records.ShardOf(r) // Both shards of a key write a result when the source gets more partitions.
 	}
 

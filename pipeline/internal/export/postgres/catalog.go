@@ -29,6 +29,7 @@ func (e Existing) hasOffsets() bool { return e.offsetsOID != 0 }
 type ColumnType struct {
 	Name   string // as SQL writes it, without a length or a precision
 	IsText bool   // it is text, varchar or the like
+	exact  string // like Name, but with the length or the precision
 }
 
 var (
@@ -44,7 +45,7 @@ FROM (
 
 	// With the modifier -1, the name of a type such as char does not imply a length.
 	listColumns = `
-SELECT a.attname::text, format_type(a.atttypid, -1), t.typcategory = 'S'
+SELECT a.attname::text, format_type(a.atttypid, -1), format_type(a.atttypid, a.atttypmod), t.typcategory = 'S'
 FROM pg_catalog.pg_attribute AS a JOIN pg_catalog.pg_type AS t ON t.oid = a.atttypid
 WHERE a.attrelid = $1 AND a.attnum > 0 AND NOT a.attisdropped ORDER BY a.attnum`
 )
@@ -86,7 +87,7 @@ func (db *Database) Describe(ctx context.Context, name table.Name) (Existing, er
 	}
 	var column string
 	var typ ColumnType
-	err = db.query(ctx, listColumns, []any{e.OID}, []any{&column, &typ.Name, &typ.IsText}, func() { e.Columns[column] = typ })
+	err = db.query(ctx, listColumns, []any{e.OID}, []any{&column, &typ.Name, &typ.exact, &typ.IsText}, func() { e.Columns[column] = typ })
 	return e, err
 }
 

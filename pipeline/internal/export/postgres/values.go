@@ -8,10 +8,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/jackc/pgx/v5/pgtype"
+
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/export/feed"
 	"github.com/aggrun/aggrun/pipeline/internal/export/table"
-	"github.com/jackc/pgx/v5/pgtype"
 )
 
 // This file sorts the groups and results of a batch into columns. The values are bound as text, and the server converts
@@ -56,23 +57,25 @@ func (s *Store) columnsOf(ctx context.Context, rows []feed.Row) ([]column, error
 			}
 		}
 		for field, v := range row.Values {
-			targets[field].set(i, v)
+			targets[field].values[i] = targets[field].typ.Literal(v)
 		}
 	}
 	return columns, nil
 }
 
-func (c *column) set(row int, v feed.Value) {
-	c.values[row] = v.Text
-	if v.IsString && (c.typ.Name == table.JSONB || c.typ.Name == "json") {
-		c.values[row] = stream.AppendJSONString(nil, v.Text)
+// Literal returns the text from which the server makes the value for a column of the type. It is nil for null.
+func (typ ColumnType) Literal(v feed.Value) []byte {
+	switch {
+	case v.IsString && (typ.Name == table.JSONB || typ.Name == "json"):
+		return stream.AppendJSONString(nil, v.Text)
+	case v.IsString || v.Text == nil:
+		return v.Text
+	case strings.HasSuffix(typ.Name, table.Array):
+		return arrayLiteral(v.Text, typ.Name == table.Timestamp+table.Array)
+	case typ.Name == table.Timestamp:
+		return []byte(timeLiteral(string(v.Text)))
 	}
-	if !v.IsString && v.Text != nil && strings.HasSuffix(c.typ.Name, table.Array) {
-		c.values[row] = arrayLiteral(v.Text, c.typ.Name == table.Timestamp+table.Array)
-	}
-	if !v.IsString && v.Text != nil && c.typ.Name == table.Timestamp {
-		c.values[row] = []byte(timeLiteral(string(v.Text)))
-	}
+	return v.Text
 }
 
 // timeLiteral converts a number of seconds since the epoch, such as last_time returns, to a time that is rounded to the

@@ -3,6 +3,7 @@ package table
 import (
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
@@ -28,6 +29,22 @@ const RewoundOffsets = "next_offset = -1, moved_offset = -1"
 func DeleteStalePartials(name Name, sink string) string {
 	return fmt.Sprintf("DELETE FROM %s WHERE %s = %s AND %s = %s AND %s < now();",
 		name.SQL(), Sink, Literal(sink), Status, Literal(stream.Partial.String()), WindowEnd)
+}
+
+// Key identifies a row. End is that of its window, in ns since the epoch.
+type Key struct {
+	End int64
+	ID  [16]byte
+}
+
+// DeleteKeys returns the statement that deletes some rows.
+func DeleteKeys(name Name, keys []Key) string {
+	var rows []string
+	for _, k := range keys {
+		end := time.Unix(0, k.End).UTC().Format(time.RFC3339Nano)
+		rows = append(rows, fmt.Sprintf("('%s', '%x-%x-%x-%x-%x')", end, k.ID[:4], k.ID[4:6], k.ID[6:8], k.ID[8:10], k.ID[10:]))
+	}
+	return fmt.Sprintf("DELETE FROM %s WHERE (%s, %s) IN (%s);", name.SQL(), WindowEnd, ID, strings.Join(rows, ", "))
 }
 
 // Grant returns the statement that gives a role some privileges on a table. They are separated by commas.

@@ -163,6 +163,9 @@ func (l Layout) Columns() []Column {
 	return append(columns, own[2:]...)
 }
 
+// Groups returns the fields that name the group of a result.
+func (l Layout) Groups() []string { return l.fields[:slices.Index(l.fields, "count")] }
+
 // ColumnOf returns the column for a field of a result. isKnown is false if this spec cannot have written the field, and
 // the column is then of the type text, which can hold any value.
 func (l Layout) ColumnOf(field string) (c Column, isKnown bool) {

@@ -2,6 +2,7 @@ package backfill
 
 import (
 	"cmp"
+	"time"
 
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
@@ -129,3 +130,6 @@ func (d *DryRun) Changes() (settings []string, olderThrough int64) {
 func NotWritten(missing []string) error {
 	return noWindowf("%s %s not exist, so there is nothing to compare with", words.List(missing, 8), words.Choose(len(missing), "does", "do"))
 }
+
+// Nanos converts a time of a request to nanoseconds since the epoch, within the bounds that the arithmetic of windows needs.
+func Nanos(t time.Time) int64 { return boundedNanos(t) }

@@ -1,0 +1,193 @@
+package auditprint
+
+import (
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
+	"github.com/aggrun/aggrun/internal/report/words"
+)
+
+// examples is how many results of one kind, or rejected records of one pipeline, are shown.
+const examples = 5
+
+// textPrinter prints nothing before the summary.
+type textPrinter struct {
+	out   io.Writer
+	kinds map[string][]*kind // by sink
+	text  strings.Builder
+}
+
+// areAlike reports whether two results are of one kind. One bad record changes the warnings of a whole window, and these
+// results must not crowd out the one whose values differ.
+func areAlike(a, b *auditapi.Result) bool {
+	onlyWarnings := []string{auditapi.WarningsField}
+	return a.Verdict == b.Verdict && a.Reason == b.Reason && slices.Equal(a.Fields, onlyWarnings) == slices.Equal(b.Fields, onlyWarnings)
+}
+
+// kind has the results of a sink that are alike.
+type kind struct {
+	first []*auditapi.Result
+	more  int
+}
+
+func (p *textPrinter) Result(r *auditapi.Result) error {
+	kinds := p.kinds[r.Sink]
+	i := slices.IndexFunc(kinds, func(k *kind) bool { return areAlike(k.first[0], r) })
+	switch {
+	case i < 0:
+		p.kinds[r.Sink] = append(kinds, &kind{first: []*auditapi.Result{r}})
+	case len(kinds[i].first) < examples:
+		kinds[i].first = append(kinds[i].first, r)
+	default:
+		kinds[i].more++
+	}
+	return nil
+}
+
+// line adds a line. The values of records may be in it, so it escapes control characters.
+func (p *textPrinter) line(format string, args ...any) {
+	p.text.WriteString(words.Line(fmt.Sprintf(format, args...)) + "\n")
+}
+
+func (p *textPrinter) Summary(s *auditapi.Summary) error {
+	width := 0
+	for _, size := range s.Sizes {
+		for _, sink := range size.Sinks {
+			width = max(width, len(sink.Sink))
+		}
+	}
+	var notes []string
+	for _, size := range s.Sizes {
+		for _, sink := range size.Sinks {
+			p.printSink(sink, width, size.Zone)
+		}
+		for _, note := range notesOf(size, len(s.Sizes) > 1) {
+			notes = append(notes, fmt.Sprintf("%s (%s): %s", size.Pipeline, size.Window, note))
+		}
+	}
+	p.paragraph(notes...)
+	p.printRejected(s.Rejected)
+	p.printRepairs(s.Repairs)
+	p.paragraph(outcomeOf(s))
+	_, err := io.WriteString(p.out, p.text.String())
+	return err
+}
+
+// paragraph adds some lines, if there are any, after an empty one.
+func (p *textPrinter) paragraph(lines ...string) {
+	if len(lines) > 0 && p.text.Len() > 0 {
+		p.line("")
+	}
+	for _, line := range lines {
+		p.line("%s", line)
+	}
+}
+
+func (p *textPrinter) printSink(sink *auditapi.Sink, width int, zone *time.Location) {
+	counts := []string{words.Number(sink.Equal) + " equal"}
+	for _, verdict := range []auditapi.Verdict{auditapi.Different, auditapi.Missing, auditapi.Extra, auditapi.Unchecked} {
+		if n := *sink.Count(verdict); n > 0 {
+			counts = append(counts, words.Number(n)+" "+string(verdict))
+		}
+	}
+	p.line("%-*s  %s", width, sink.Sink, strings.Join(counts, ", "))
+	for _, k := range p.kinds[sink.Sink] {
+		for _, r := range k.first {
+			p.line("  %s", lineOf(r, sink.Table, zone))
+		}
+		if k.more > 0 {
+			p.line("  and %s more like these, which --format json lists", words.Number(k.more))
+		}
+		if reason := k.first[0].Reason; reason != "" {
+			p.line("    %s", reason)
+		}
+	}
+}
+
+func notesOf(size *auditapi.Size, isOneOfSeveral bool) []string {
+	notes := slices.Clone(size.Notes)
+	if !size.Checked {
+		note := "No window was checked, because the range has no closed window with results that can be compared."
+		if isOneOfSeveral {
+			note += " To audit only the others, use --window or --only."
+		}
+		notes = append(notes, note)
+	}
+	codes := slices.AppendSeq(slices.Collect(maps.Keys(size.Warnings)), maps.Keys(size.Rejected))
+	slices.Sort(codes)
+	for _, code := range slices.Compact(codes) {
+		note := "The warning " + code + " applies to " + words.Plural(size.Warnings[code], "result")
+		if n := size.Rejected[code]; n > 0 {
+			note += " and " + words.Plural(n, "rejected record")
+		}
+		if slices.Contains(size.NotAllowed, code) {
+			notes = append(notes, note+". To accept that, pass `--allow "+code+"`.")
+		} else {
+			notes = append(notes, note+", and is allowed.")
+		}
+	}
+	return notes
+}
+
+func (p *textPrinter) printRejected(all []auditapi.Rejected) {
+	if len(all) == 0 {
+		return
+	}
+	p.paragraph("These records were rejected, so no result counts them:")
+	seen := map[string]int{}
+	for _, r := range all {
+		seen[r.Pipeline]++
+		switch {
+		case seen[r.Pipeline] <= examples:
+			p.line("  %s: topic %s, partition %d, offset %d: %s", r.Pipeline, r.Topic, r.Partition, r.Offset, r.Reason)
+		case seen[r.Pipeline] == examples+1:
+			p.line("  %s: and more, which --format json lists", r.Pipeline)
+		}
+	}
+}
+
+func (p *textPrinter) printRepairs(all []auditapi.Repair) {
+	var cautions []string
+	heading := ""
+	for _, repair := range all {
+		own := "To correct these results:"
+		if repair.Kind == auditapi.SQL {
+			own = "To correct the rows, run this in the database " + repair.Database + ":"
+		}
+		if own != heading {
+			heading = own
+			p.paragraph(heading)
+		}
+		p.text.WriteString("  " + repair.Command + "\n")
+		for _, caution := range repair.Cautions {
+			if !slices.Contains(cautions, caution) {
+				cautions = append(cautions, caution)
+			}
+		}
+	}
+	p.paragraph(cautions...)
+}
+
+func outcomeOf(s *auditapi.Summary) string {
+	if !s.Passed {
+		return "The audit did not pass."
+	}
+	var from, to time.Time
+	for _, size := range s.Sizes {
+		if !size.From.IsZero() && (from.IsZero() || size.From.Before(from)) {
+			from = size.From
+		}
+		if size.To.After(to) {
+			to = size.To
+		}
+	}
+	if from.IsZero() {
+		return "The audit passed."
+	}
+	return "The audit passed. It has checked the results of " + periodText(from, to, s.Sizes[0].Zone) + "."
+}

@@ -1,0 +1,48 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"github.com/aggrun/aggrun/cmd/aggrun/internal/flags"
+	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// rangeFlags are --from and --to, which select past windows.
+type rangeFlags struct{ from, to flags.When }
+
+func (o *rangeFlags) bindRange(fs *pflag.FlagSet) {
+	fs.Var(&o.from, "from", "start of the range: earliest, "+flags.Times)
+	fs.Var(&o.to, "to", "end of the range: latest, or a time as for --from; a date means the start of that day")
+}
+
+func (o *rangeFlags) requireRange() error {
+	if !o.from.Given() || !o.to.Given() {
+		return errors.New("both --from and --to are required. Each can be earliest, latest, " + flags.Times)
+	}
+	return nil
+}
+
+// between returns the times of --from and --to.
+func (o *rangeFlags) between(plans []*pipeline.Plan, now time.Time) (from, to time.Time, err error) {
+	zone, err := zoneFor(plans, &o.from, &o.to)
+	if err != nil {
+		return from, to, err
+	}
+	if from, to = o.from.Time(zone, now), o.to.Time(zone, now); !from.Before(to) {
+		err = fmt.Errorf("--from %s is not before --to %s%s", &o.from, &o.to, textIf(o.to.Local() && from.Equal(to), ". A date means the start "+
+			"of that day, so set --to to the following day"))
+	}
+	return from, to, err
+}
+
+// hasSize reports whether the value of --window names the size of a window.
+func hasSize(window spec.Window, size string) bool {
+	length, _ := spec.ParseDuration(size) // Months are no durations, and are compared by name.
+	isSame := window.Length() == size || window.Size == length && window.Unit != spec.UnitMonth
+	return window.Kind() == spec.KindClock && isSame
+}

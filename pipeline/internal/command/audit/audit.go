@@ -1,0 +1,111 @@
+// Package audit computes stored results again and compares them, as `aggrun audit` does. It only reads.
+//
+//	source topics            -> backfill.DryRun   \
+//	sinks and updates topics -> published.Results  > a verdict on each result, and the repairs
+//	exported tables          -> tables            /
+//
+// Each window size of each pipeline is audited by itself (size.go), and earlier stages come first. Workers and backfills may
+// be writing meanwhile, so all three sides are taken at nearly the same moment, before the long work begins:
+//
+//  1. The dry run fixes the commits of the live pipeline, and the end offsets of the source.
+//  2. Once the revisions for these records have been written, the results are read from Kafka.
+//  3. Once the export has these results, the rows are read in one snapshot with the export's offsets (tables.go). Kafka is
+//     then read up to these offsets, so that no row is newer than what is known of Kafka.
+//  4. The windows are computed. Each result is compared with Kafka (compare.go), and Kafka's version with the row (rows.go).
+//     verdict.go draws the conclusion.
+//  5. Whatever is left of the stored results may be extra (leftovers.go).
+//
+// periods.go names the windows that cannot be computed, stages.go carries differences to later stages, and repairs.go
+// builds the commands. Times are event times, in nanoseconds since the epoch.
+package audit
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
+	"github.com/aggrun/aggrun/internal/report/advice"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/export/postgres"
+	"github.com/aggrun/aggrun/pipeline/internal/worker/backfill"
+)
+
+// Request is what Run needs.
+type Request struct {
+	auditapi.Options
+	// Loaded has a plan for each window size of each pipeline of the specs, with earlier stages first.
+	Loaded []*planner.Plan
+	// Pipelines has the names of those to audit.
+	Pipelines []string
+	// Prepare checks one of Loaded against the cluster.
+	Prepare func(context.Context, *planner.Plan) (backfill.DrySource, error)
+	// Commands builds the commands for one of Loaded.
+	Commands     func(*planner.Plan) advice.Commands
+	CompleteFrom *time.Time
+	// Patience is how long to wait for a revision, or for an export that does not advance.
+	Patience time.Duration
+}
+
+// audit is one call of Run.
+type audit struct {
+	Request
+	summary   auditapi.Summary
+	databases postgres.Pools
+	// backfills has what each pipeline needs, by its name.
+	backfills map[string]*neededBackfill
+	// wrongWindows has an entry for each audited sink, with the windows that a backfill has to correct.
+	wrongWindows map[string]map[engine.Gap]bool
+	isListed     map[auditapi.Rejected]bool // Rollups reject the same records.
+}
+
+// Run audits the pipelines. An error means that it could not finish.
+func Run(ctx context.Context, request Request) (*auditapi.Summary, error) {
+	a := &audit{
+		Request:      request,
+		summary:      auditapi.Summary{Began: time.Now().UTC(), From: request.From.UTC(), To: request.To.UTC()},
+		backfills:    map[string]*neededBackfill{},
+		wrongWindows: map[string]map[engine.Gap]bool{},
+		isListed:     map[auditapi.Rejected]bool{},
+	}
+	defer a.databases.Close()
+	for _, plan := range a.Loaded {
+		if !slices.Contains(a.Pipelines, plan.Spec.Name) || !a.Selects(plan.Spec.Window) {
+			continue
+		}
+		s := a.newSize(plan)
+		if err := s.run(ctx); err != nil {
+			return nil, fmt.Errorf("pipeline %s: %w", plan.Spec.Name, err)
+		}
+		a.summary.Sizes = append(a.summary.Sizes, s.conclude())
+	}
+	a.listBackfills()
+	a.summary.Passed = len(a.summary.Sizes) > 0 && !slices.ContainsFunc(a.summary.Sizes, fails)
+	return &a.summary, nil
+}
+
+func fails(s *auditapi.Size) bool {
+	hasUnequal := slices.ContainsFunc(s.Sinks, func(sink *auditapi.Sink) bool { return sink.Unequal() > 0 })
+	return !s.Checked || hasUnequal || len(s.NotAllowed) > 0
+}
+
+// pollsPerPatience is how often an audit looks while it waits.
+const pollsPerPatience = 40
+
+// await calls isDone until it reports true, or for as long as the audit has patience.
+func (a *audit) await(ctx context.Context, isDone func(context.Context) (bool, error)) error {
+	for range pollsPerPatience {
+		if done, err := isDone(ctx); done || err != nil {
+			return err
+		}
+		if err := cluster.Pause(ctx, a.Patience/pollsPerPatience); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func timeOf(ns int64) time.Time { return time.Unix(0, ns).UTC() }

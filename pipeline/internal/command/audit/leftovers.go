@@ -1,0 +1,99 @@
+package audit
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
+	"github.com/aggrun/aggrun/pipeline/internal/command/published"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/export/table"
+)
+
+// This file judges the stored results and rows that no computed result has claimed.
+
+func (s *size) judgeLeftovers(ctx context.Context) error {
+	if err := s.kafka.Rest(func(v published.Versions) error { return s.judgeLeftover(ctx, v) }); err != nil {
+		return err
+	}
+	inOrder := func(a, b table.Key) int { return cmp.Or(cmp.Compare(a.End, b.End), bytes.Compare(a.ID[:], b.ID[:])) }
+	for _, t := range s.tables.all {
+		for _, key := range slices.SortedFunc(maps.Keys(t.rows), inOrder) {
+			found, err := s.tables.take(t, key)
+			if err != nil {
+				return err
+			}
+			if err := s.judgeLeftoverRow(ctx, found); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// judgeLeftover judges a result that Kafka has or has withdrawn, together with its row.
+func (s *size) judgeLeftover(ctx context.Context, v published.Versions) (err error) {
+	c := &comparison{sink: s.sinks[v.Sink], versions: v, stored: cmp.Or(v.Latest()...)}
+	anyVersion := cmp.Or(c.stored, v.InSink, v.InUpdates)
+	c.Result = v.ResultOf(anyVersion)
+	if c.sink.table != nil {
+		if c.row, _, err = s.tables.takeRowOf(c.sink, anyVersion); err != nil {
+			return err
+		}
+	}
+	isCovered, _ := s.dry.Covers(c.Result)
+	switch {
+	case !isCovered || c.stored == nil && c.row == nil:
+		return nil
+	case !v.IsOurs:
+		s.foreign++
+		return nil
+	case c.stored == nil && c.sink.table.isBehind(v):
+		return s.record(ctx, c, unchecked(reasonExportBehind))
+	case c.stored == nil:
+		return s.recordExtraRow(ctx, c)
+	}
+
+	var onlyRevision *kgo.Record
+	if !published.IsStanding(v.InSink) {
+		onlyRevision = v.InUpdates
+	}
+	if reason := s.dry.WhyKept(c.Result, onlyRevision); reason != "" {
+		return s.record(ctx, c, unchecked(reason))
+	}
+	s.needBackfill(c.sink, periodOf(c.Result)).withdraws = true
+	return s.record(ctx, c, conclusion{verdict: auditapi.Extra})
+}
+
+// judgeLeftoverRow judges a row of which Kafka has no version.
+func (s *size) judgeLeftoverRow(ctx context.Context, found *row) error {
+	c := &comparison{sink: s.sinks[string(found.Sink)], row: found}
+	gap := int64(s.plan.Spec.Window.Session)
+	c.Result = &stream.Result{Sink: string(found.Sink), Start: found.Start, End: found.End, After: gap, Warnings: found.warnings}
+
+	// A row does not say which shard it is from. That matters if it may be of a window that is open in its shard, or if it
+	// may be the last copy of a result whose records are gone.
+	inSomeShard, inAllShards := s.dry.Covers(c.Result)
+	mayBeLastCopy, _ := s.mayHaveExpired(c)
+	isPartial := found.hasStatus(stream.Partial)
+	if !inSomeShard || !inAllShards && (isPartial || mayBeLastCopy) {
+		return nil
+	}
+	if reason := s.dry.WhyKept(c.Result, nil); reason != "" && mayBeLastCopy && !isPartial {
+		return s.record(ctx, c, unchecked(reason))
+	}
+	return s.recordExtraRow(ctx, c)
+}
+
+func (s *size) recordExtraRow(ctx context.Context, c *comparison) error {
+	c.sink.table.toDelete = append(c.sink.table.toDelete, c.row.Key)
+	if c.row.hasStatus(stream.Partial) {
+		return s.record(ctx, c, conclusion{auditapi.Extra, reasonPartial})
+	}
+	return s.record(ctx, c, conclusion{verdict: auditapi.Extra})
+}

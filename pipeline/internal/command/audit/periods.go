@@ -1,0 +1,97 @@
+package audit
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/aggrun/aggrun/internal/report/words"
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/worker/backfill"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file names the parts of the range that have no computed results to stand for them. Within explicit bounds they are
+// unchecked, whereas earliest and latest ask only for the windows that can be checked.
+
+const reasonFuture = "The windows have not ended yet. Use `--to latest` to leave them out."
+
+func (s *size) reportPeriods() error {
+	for _, counts := range s.report.Sinks {
+		k := s.sinks[counts.Sink]
+		expired, cause := s.dry.Expired(counts.Sink)
+		reason := "The windows cannot be computed again, because " + words.Stop(cause) + " Use `--from earliest` to leave them out."
+		err := errors.Join(
+			s.recordPeriod(k, expired, unchecked(reason)),
+			s.recordPeriod(k, s.openWithoutResults(k), unchecked(reasonOpen)),
+			s.recordPeriod(k, s.futureWindows(), unchecked(reasonFuture)),
+			s.reportUnseenInputs(k),
+		)
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// openWithoutResults returns the open windows of a sink that have records, unless some result has shown that there are any.
+func (s *size) openWithoutResults(k *sink) engine.Gap {
+	if s.To.IsZero() || k.hasOpenResults || !s.plan.LeavesOutResults() {
+		return engine.Gap{}
+	}
+	return s.dry.Unclosed(k.target.Sink)
+}
+
+// futureWindows returns the windows of the range that end after the beginning of the audit.
+func (s *size) futureWindows() engine.Gap {
+	now := s.summary.Began.UnixNano()
+	firstOpenStart := s.plan.EarliestOpenStart(s.plan.Pane(now)) + s.plan.Reach // Reach is a margin of sessions and spans.
+	future := engine.Gap{From: max(firstOpenStart, s.plan.Ceil(backfill.Nanos(s.From))), To: s.plan.Pane(backfill.Nanos(s.To))}
+	if future.To <= max(now, future.From) {
+		return engine.Gap{}
+	}
+	return future
+}
+
+// reportNoWindow reports that no window of the range can be computed.
+func (s *size) reportNoWindow(cause error) error {
+	period := engine.Gap{From: max(backfill.Nanos(s.From), 0), To: backfill.Nanos(cmp.Or(s.To, s.summary.Began))}
+	reason := words.Capital(words.Stop(cause.Error()))
+	if future := s.futureWindows(); future != (engine.Gap{}) && future.From <= s.plan.Ceil(period.From) {
+		reason = "No window of the range has ended yet."
+	}
+	if len(s.sinks) == 0 {
+		s.note(reason)
+	}
+	for _, counts := range s.report.Sinks {
+		if err := s.recordPeriod(s.sinks[counts.Sink], period, unchecked(reason)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// noteStraddlers names the windows that lie only partly within the range. A session need only overlap it.
+func (s *size) noteStraddlers(flag string, bound time.Time) {
+	if bound.IsZero() {
+		return
+	}
+	at := backfill.Nanos(bound)
+	switch s.plan.Spec.Window.Kind() {
+	case spec.KindClock:
+		start := s.plan.EarliestOpenStart(s.plan.Pane(at))
+		end := s.plan.EndOfLastStartedBefore(at)
+		if start >= at {
+			return
+		}
+		format := "The windows between %s and %s that straddle %s were not checked."
+		if s.plan.StartOf(end) == start {
+			format = "The window from %s to %s straddles %s, and was not checked."
+		}
+		s.note(fmt.Sprintf(format, flagValue(s.plan.Plan, start), flagValue(s.plan.Plan, end), flag))
+	case spec.KindSpans:
+		s.note("Any span that straddles " + flag + " was not checked.")
+	default:
+	}
+}

@@ -1,0 +1,232 @@
+package audit
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
+	"github.com/aggrun/aggrun/internal/report/words"
+	"github.com/aggrun/aggrun/internal/specfields"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/resultvalues"
+	"github.com/aggrun/aggrun/pipeline/internal/command/published"
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/export/table"
+	"github.com/aggrun/aggrun/pipeline/internal/worker/backfill"
+	"github.com/aggrun/aggrun/pipeline/results"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file turns what the audit of a window size has found into its report.
+
+// describe returns the report of a size before anything is compared.
+func describe(plan *planner.Plan) *auditapi.Size {
+	report := &auditapi.Size{
+		Pipeline:   plan.Spec.Name,
+		Window:     plan.Spec.Window.Length(),
+		Zone:       cmp.Or(plan.Spec.Window.Timezone, time.UTC),
+		Sinks:      []*auditapi.Sink{},
+		Warnings:   map[string]int64{},
+		Rejected:   map[string]int64{},
+		SpecDigest: fmt.Sprintf("%08x", checkpoint.ResultVersion(plan.Fingerprint, plan.Spec.Sink)),
+		Tables:     map[string]string{},
+		Offsets:    []auditapi.Offsets{},
+	}
+	if plan.Spec.Window.Kind() != spec.KindClock {
+		report.Window = specfields.WindowText(plan.Spec.Window)
+	}
+	for _, source := range plan.Spec.Sources {
+		for _, l := range source.Lookups {
+			report.Tables[source.Path+".lookup."+l.Name] = l.Table.Digest().String()
+		}
+	}
+	return report
+}
+
+func (s *size) note(text string) { s.report.Notes = append(s.report.Notes, text) }
+
+// record counts a verdict, and reports the result unless it is equal and has no warning.
+func (s *size) record(ctx context.Context, c *comparison, found conclusion) (err error) {
+	*c.sink.counts.Count(found.verdict)++
+	if found.verdict != auditapi.Unchecked {
+		s.report.Checked = true
+		s.checked = s.checked.With(periodOf(c.Result))
+	}
+	warnings := c.storedWarnings() | c.Warnings.Shown()&^ofLostRecords
+	if found.verdict == auditapi.Equal && warnings == 0 {
+		return nil
+	}
+	result := s.newResult(c.sink, periodOf(c.Result), found)
+	result.Warnings = warnings.Codes()
+	for _, code := range result.Warnings {
+		s.report.Warnings[code]++
+	}
+	result.Fields = c.inKafka
+	for _, name := range slices.Sorted(slices.Values(c.inTable)) {
+		if !slices.Contains(result.Fields, name) {
+			result.Fields = append(result.Fields, name)
+		}
+	}
+	if result.Source, err = valuesOf(ctx, s.ofComputed, c.sink, c.Record); err != nil {
+		return err
+	}
+	if result.Kafka, err = valuesOf(ctx, s.ofStored, c.sink, c.stored); err != nil {
+		return err
+	}
+	result.Table = valuesOfRow(c)
+	result.Group = groupOf(c, result)
+	return s.Report(result)
+}
+
+// recordPeriod is like record for all windows of a period. It does nothing if the period is zero.
+func (s *size) recordPeriod(k *sink, period engine.Gap, found conclusion) error {
+	if period == (engine.Gap{}) {
+		return nil
+	}
+	*k.counts.Count(found.verdict)++
+	return s.Report(s.newResult(k, period, found))
+}
+
+func (s *size) newResult(k *sink, window engine.Gap, found conclusion) *auditapi.Result {
+	return &auditapi.Result{
+		Pipeline: s.plan.Spec.Name,
+		Sink:     k.target.Sink,
+		Start:    timeOf(window.From),
+		End:      timeOf(window.To),
+		Verdict:  found.verdict,
+		Reason:   found.reason,
+	}
+}
+
+// valuesOf returns the fields and warnings of a record, which may be nil.
+func valuesOf(ctx context.Context, by *resultvalues.Decoder, k *sink, r *kgo.Record) (values auditapi.Values, err error) {
+	if r == nil {
+		return nil, nil
+	}
+	fields, err := fieldsOf(ctx, by, &k.target, r)
+	for _, f := range fields {
+		values = append(values, auditapi.Value{Name: f.Name, JSON: f.JSON()})
+	}
+	return withWarnings(values, published.WarningsOf(r)), err
+}
+
+// valuesOfRow returns the columns of a row. They are strings, except for the numbers, booleans and JSON in columns of such types.
+func valuesOfRow(c *comparison) (values auditapi.Values) {
+	if c.row == nil {
+		return nil
+	}
+	add := func(name string, text []byte, isText bool) {
+		v := resultvalues.Value{Text: text, IsString: isText || !json.Valid(text)}
+		values = append(values, auditapi.Value{Name: name, JSON: v.JSON()})
+	}
+	for i, name := range c.sink.table.exported.Columns {
+		add(name, c.row.Values[i], c.sink.table.types[i].IsText)
+	}
+	add(table.WindowStart, []byte(cluster.Moment(c.row.Start)), true)
+	add(table.Status, c.row.Status, true)
+	return withWarnings(values, c.row.warnings)
+}
+
+func withWarnings(values auditapi.Values, warnings stream.Warnings) auditapi.Values {
+	if warnings == 0 {
+		return values
+	}
+	return append(values, auditapi.Value{Name: auditapi.WarningsField, JSON: `["` + strings.Join(warnings.Codes(), `","`) + `"]`})
+}
+
+// groupOf returns those values of a result that name its group. A leftover may have other groups than the spec, so its key
+// says how many follow the count.
+func groupOf(c *comparison, result *auditapi.Result) auditapi.Values {
+	group := auditapi.Values{}
+	for _, values := range []auditapi.Values{result.Source, result.Kafka} {
+		if len(values) > 0 {
+			return append(group, values[1:min(1+len(results.GroupOf(c.Key)), len(values))]...)
+		}
+	}
+	for _, name := range c.sink.target.Layout.Groups() {
+		if i := c.sink.table.column(name); i >= 0 {
+			group = append(group, auditapi.Value{Name: name, JSON: result.Table[i].JSON})
+		}
+	}
+	return group
+}
+
+// describeRun adds what the dry run has read and rejected, and what was not compared.
+func (s *size) describeRun() {
+	// A window in which having has left out every result was checked too.
+	s.report.Checked = s.report.Checked || s.dry.HasLeftOutResults()
+	for _, read := range []cluster.Ranges{s.dry.Offsets(), s.kafka.Offsets} {
+		for _, id := range slices.SortedFunc(maps.Keys(read), stream.Partition.Compare) {
+			s.report.Offsets = append(s.report.Offsets, auditapi.Offsets{Topic: id.Topic, Partition: id.ID, From: read[id].From, To: read[id].To})
+		}
+	}
+	s.listRejected()
+
+	if len(s.gained) > 0 {
+		s.note("Some stored results lack these fields, which were not compared: " + listOf(s.gained) + ".")
+	}
+	if len(s.dropped) > 0 {
+		s.note("The spec no longer has these fields, which were not compared: " + listOf(s.dropped) + ".")
+	}
+	noteCount := func(n int64, format string) {
+		if n > 0 {
+			s.note(fmt.Sprintf(format, words.Plural(n, "result")))
+		}
+	}
+	noteCount(s.expired, "The audit has left out %s that Kafka has probably deleted.")
+	noteCount(s.onlyInTable, "Only the table was compared for %s that Kafka may have deleted.")
+	noteCount(s.foreign, "The audit has ignored %s of other pipelines in the sink.")
+}
+
+func listOf(names map[string]bool) string { return words.List(slices.Sorted(maps.Keys(names)), 50) }
+
+func (s *size) listRejected() {
+	rejections := s.dry.Rejections()
+	for warning, n := range rejections.Counts {
+		s.report.Rejected[warning.String()] = n
+	}
+	slices.SortFunc(rejections.Listed, func(a, b backfill.Rejected) int {
+		return cmp.Or(a.Partition.Compare(b.Partition), cmp.Compare(a.Offset, b.Offset))
+	})
+	for _, r := range rejections.Listed {
+		rejected := auditapi.Rejected{
+			Pipeline:  s.plan.Spec.Name,
+			Topic:     r.Partition.Topic,
+			Partition: r.Partition.ID,
+			Offset:    r.Offset,
+			Code:      r.Warning.String(),
+			Reason:    r.Reason,
+		}
+		if !s.isListed[rejected] {
+			s.isListed[rejected] = true
+			s.summary.Rejected = append(s.summary.Rejected, rejected)
+		}
+	}
+}
+
+// conclude completes the report, and returns it.
+func (s *size) conclude() *auditapi.Size {
+	s.noteStraddlers("--from", s.From)
+	s.noteStraddlers("--to", s.To)
+	if s.checked != (engine.Gap{}) {
+		s.report.From = timeOf(s.checked.From)
+		s.report.To = timeOf(s.checked.To)
+	}
+	for _, code := range (stream.KnownWarnings.Shown() &^ s.allowed).Codes() {
+		if s.report.Warnings[code]+s.report.Rejected[code] > 0 {
+			s.report.NotAllowed = append(s.report.NotAllowed, code)
+		}
+	}
+	return s.report
+}

@@ -1,0 +1,130 @@
+package audit
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/resultvalues"
+	"github.com/aggrun/aggrun/pipeline/internal/command/published"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/export/feed"
+	"github.com/aggrun/aggrun/pipeline/internal/export/table"
+)
+
+// This file compares rows with results. A user may give a column any type, so 10.3999 may rightly be stored as 10.40, and
+// 1767225600 as a date. If a value is not plainly the same, the database is asked what it would make of it.
+
+// unconverted is a value that may still turn out to be the same as the one in its row.
+type unconverted struct {
+	of      *comparison
+	field   string
+	literal string
+	inRow   []byte
+}
+
+// compareWithTable finds the row of a computed result. c.inTable is complete only after compareConverted.
+func (s *size) compareWithTable(ctx context.Context, c *comparison) error {
+	if c.sink.table == nil {
+		return nil
+	}
+	expected, decoder := c.stored, s.ofStored
+	if c.stored == nil {
+		expected, decoder = c.Record, s.ofComputed
+	}
+	found, start, err := s.tables.takeRowOf(c.sink, expected)
+	if found == nil {
+		return err
+	}
+	c.row = found
+	fields, err := fieldsOf(ctx, decoder, &c.sink.target, expected)
+	if err != nil {
+		return err
+	}
+	s.compareColumns(c, fields)
+
+	if found.Start != start {
+		c.inTable = append(c.inTable, table.WindowStart)
+	}
+	if !found.hasStatus(stream.Final) && !found.hasStatus(stream.Revised) {
+		c.inTable = append(c.inTable, table.Status)
+	}
+	hasOtherWarnings := s.differInWarnings(c.Warnings, found.warnings)
+	if c.stored != nil {
+		hasOtherWarnings = found.warnings != published.WarningsOf(c.stored)
+	}
+	if hasOtherWarnings {
+		c.inTable = append(c.inTable, auditapi.WarningsField)
+	}
+	return nil
+}
+
+func (s *size) compareColumns(c *comparison, expected []resultvalues.Field) {
+	t := c.sink.table
+	isCompared := make([]bool, len(t.types))
+	for _, f := range expected {
+		i := t.column(f.Name)
+		switch {
+		case i >= 0 && c.row.Values[i] != nil:
+			isCompared[i] = true
+			s.tables.compareValue(c, f, i)
+		case f.Text == nil, c.stored == nil && resultvalues.IsBlank(s.plan.Plan, f):
+		case i < 0 && c.stored == nil:
+			c.gained = append(c.gained, f.Name)
+		default:
+			c.inTable = append(c.inTable, f.Name)
+		}
+	}
+	// The other columns of the spec have to be empty. The user may have filled in one that is newer than the result.
+	for i, name := range t.exported.Columns {
+		inRow := resultvalues.Field{Name: name, Value: resultvalues.Value{Text: c.row.Values[i]}}
+		if isCompared[i] || resultvalues.IsBlank(s.plan.Plan, inRow) || slices.Contains(c.gained, name) {
+			continue
+		}
+		if _, isOfSpec := c.sink.target.Layout.ColumnOf(name); isOfSpec {
+			c.inTable = append(c.inTable, name)
+		}
+	}
+}
+
+// compareValue compares a field with the value in a column of its row, which is not null.
+func (all *tables) compareValue(c *comparison, f resultvalues.Field, column int) {
+	typ := c.sink.table.types[column]
+	inRow := c.row.Values[column]
+	storable, _ := feed.Storable(f.Value)
+	literal := typ.Literal(storable)
+	if typ.Name == "bpchar" { // This is char(n), whose trailing spaces mean nothing.
+		literal = bytes.TrimRight(literal, " ")
+	}
+	isText := typ.IsText && f.IsString
+	switch {
+	case resultvalues.Equal(resultvalues.Value{Text: literal, IsString: isText}, resultvalues.Value{Text: inRow, IsString: isText}):
+	case typ.IsText || literal == nil:
+		c.inTable = append(c.inTable, f.Name)
+	default:
+		all.unconverted[typ] = append(all.unconverted[typ], unconverted{of: c, field: f.Name, literal: string(literal), inRow: inRow})
+	}
+}
+
+// compareConverted settles the values that compareValue has left open, with one query for each type.
+func (all *tables) compareConverted(ctx context.Context) error {
+	defer clear(all.unconverted)
+	for typ, values := range all.unconverted {
+		literals := make([]string, len(values))
+		for i, v := range values {
+			literals[i] = v.literal
+		}
+		converted, err := all.database.Convert(ctx, typ, literals)
+		if err != nil {
+			return fmt.Errorf("the database cannot convert results to the type %s: %w", typ.Name, err)
+		}
+		for i, v := range values {
+			if !resultvalues.Equal(resultvalues.Value{Text: converted[i]}, resultvalues.Value{Text: v.inRow}) {
+				v.of.inTable = append(v.of.inTable, v.field)
+			}
+		}
+	}
+	return nil
+}

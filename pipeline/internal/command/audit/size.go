@@ -1,0 +1,147 @@
+package audit
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/resultvalues"
+	"github.com/aggrun/aggrun/pipeline/internal/command/published"
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/export/table"
+	"github.com/aggrun/aggrun/pipeline/internal/startup/preflight"
+	"github.com/aggrun/aggrun/pipeline/internal/worker/backfill"
+)
+
+// This file takes the steps of an audit for one window size.
+
+// size is the audit of one window size of a pipeline.
+type size struct {
+	*audit
+	plan    planner.Opened  // the live one
+	allowed stream.Warnings // those that the user accepts
+	report  *auditapi.Size
+
+	source backfill.DrySource
+	dry    *backfill.DryRun
+	kafka  *published.Results
+	sinks  map[string]*sink
+	tables tables
+
+	// The schemas of computed results and of stored ones are in different registries.
+	ofComputed, ofStored *resultvalues.Decoder
+	comparisons          []comparison // the memory of compareAll
+
+	checked engine.Gap // encloses the results that have been compared
+	// gained has the fields that only computed results have, and dropped those that the spec no longer has.
+	gained, dropped map[string]bool
+	// expired counts the results that earliest has left out because Kafka has deleted them, and onlyInTable those that were
+	// compared with the table alone. foreign counts those of other pipelines.
+	expired, onlyInTable, foreign int64
+}
+
+// sink is what the audit knows about one sink.
+type sink struct {
+	target table.Target
+	counts auditapi.Sink
+	table  *storedTable // nil if none is compared
+	inputs wrongInputs
+
+	hasOpenResults bool
+	needsRewind    bool
+}
+
+func (a *audit) newSize(plan *planner.Plan) *size {
+	s := &size{
+		audit:   a,
+		plan:    planner.Open(plan),
+		report:  describe(plan),
+		sinks:   map[string]*sink{},
+		gained:  map[string]bool{},
+		dropped: map[string]bool{},
+	}
+	for warning := range stream.KnownWarnings.Shown().Each() {
+		if a.Allows(plan.Spec.Name, warning.String()) {
+			s.allowed |= warning
+		}
+	}
+	return s
+}
+
+func (s *size) run(ctx context.Context) error {
+	err := s.locate(ctx)
+	if errors.As(err, new(backfill.NoWindow)) {
+		return s.reportNoWindow(err)
+	}
+	if err != nil {
+		return err
+	}
+
+	s.kafka = published.New(published.Config{
+		Plan:     s.source.Plan,
+		Cluster:  s.source.Cluster,
+		Periods:  s.dry.Periods(),
+		Judge:    preflight.NewJudge(s.source.Plan, s.source.Cluster, s.source.Schemas, s.source.Known, s.source.Topics),
+		Progress: s.progressOf("reading the stored results"),
+	})
+	defer s.kafka.Close()
+	defer s.tables.spool.Close()
+	awaitRevisions := func(ctx context.Context) error { return s.await(ctx, s.dry.IsRevised) }
+	steps := []func(context.Context) error{
+		awaitRevisions, s.kafka.Read, s.readTables, s.findWrongInputs, s.compute, s.judgeLeftovers,
+	}
+	for _, step := range steps {
+		if err := step(ctx); err != nil {
+			return err
+		}
+	}
+	if err := s.reportPeriods(); err != nil {
+		return err
+	}
+	s.describeRun()
+	s.completeRepairs(ctx)
+	return nil
+}
+
+// locate prepares the dry run.
+func (s *size) locate(ctx context.Context) (err error) {
+	if s.source, err = s.Prepare(ctx, s.plan.Plan); err != nil {
+		return err
+	}
+	s.ofComputed = resultvalues.NewDecoder(s.source.ComputedSchemas)
+	s.ofStored = resultvalues.NewDecoder(s.source.StoredSchemas)
+	for _, shared := range s.source.Topics.BySink() {
+		output, _ := s.source.Serde.Output(shared[0].Name) // The checks have refused topics whose names clash.
+		k := &sink{target: table.Targets(s.plan.Plan, shared[0].Name, output)[0]}
+		k.counts.Sink = k.target.Sink
+		s.sinks[k.target.Sink] = k
+		s.report.Sinks = append(s.report.Sinks, &k.counts)
+		s.wrongWindows[k.target.Sink] = map[engine.Gap]bool{}
+	}
+	s.dry, err = backfill.Locate(ctx, s.source, backfill.DryRequest{
+		From:     s.From,
+		To:       s.pastEnd(),
+		WithOpen: !s.To.IsZero(),
+		Progress: func(p backfill.Progress) { s.progressOf(p.Step)(p.Done, p.Total) },
+	})
+	return err
+}
+
+// pastEnd returns the end of the range, or the beginning of the audit if that is earlier.
+func (a *audit) pastEnd() time.Time {
+	if a.To.IsZero() || a.To.After(a.summary.Began) {
+		return a.summary.Began
+	}
+	return a.To
+}
+
+func (s *size) progressOf(step string) func(done, total int64) {
+	return func(done, total int64) { s.Progress(s.report.Pipeline+" "+s.report.Window, step, done, total) }
+}
+
+func (s *size) compute(ctx context.Context) error {
+	return s.dry.Compute(ctx, backfill.DryHooks{Results: func(all []backfill.Computed) error { return s.compareAll(ctx, all) }})
+}

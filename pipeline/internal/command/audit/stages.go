@@ -1,0 +1,172 @@
+package audit
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
+	"github.com/aggrun/aggrun/internal/report/words"
+	"github.com/aggrun/aggrun/pipeline/internal/command/published"
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stages"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
+	"github.com/aggrun/aggrun/pipeline/internal/export/table"
+	"github.com/aggrun/aggrun/pipeline/internal/worker/backfill"
+	"github.com/aggrun/aggrun/pipeline/records"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file finds the windows of a second stage whose inputs are wrong. An input is a result of an earlier stage.
+//
+// Say that a late record has raised an hour from 60 to 61. The sink of the hours still has 60, even after a revision, which
+// goes only to the updates topic. So the day that is computed again from that sink agrees with the stored day, and both lack
+// the record. Only a backfill of both stages corrects that.
+
+// wrongInputs has the wrong inputs of one sink.
+type wrongInputs struct {
+	topics []string
+	times  warned.Ranges  // the event times at which they count
+	seen   []warned.Range // the windows with such times that have a computed result
+}
+
+// anyWarning stands in the ranges of this file, which only hold times.
+const anyWarning = stream.StageRewritten
+
+// concern reports whether the window of a computed result has a wrong input.
+func (in *wrongInputs) concern(r *stream.Result) bool {
+	window := warned.Range{Warning: anyWarning, From: r.Start - r.After, To: r.Closes()} // A session feels its gap.
+	if !in.times.Overlap(anyWarning, window.From, window.To) {
+		return false
+	}
+	in.seen = warned.Append(in.seen, window)
+	return true
+}
+
+func (in *wrongInputs) reason() string {
+	return "An input of this window in " + words.List(in.topics, 3) + " was revised, or differs from its own source."
+}
+
+// findWrongInputs collects what the audits of the earlier stages have found, and what these stages have revised.
+func (s *size) findWrongInputs(ctx context.Context) error {
+	for _, link := range stages.Links(s.plan.Plan, s.Loaded) {
+		name := s.plan.Sink(link.Topic)
+		period, hasWindows := s.kafka.Periods[name]
+		if !hasWindows {
+			continue
+		}
+		wrong, wasAudited := s.wrongWindows[link.Topic]
+		if !wasAudited {
+			s.note("Its inputs in " + link.Topic + " were not compared with their own source, because they are not selected.")
+		}
+		revised, err := s.findRevised(ctx, link, period)
+		if err != nil {
+			return err
+		}
+		inputs := &s.sinks[name].inputs
+		var times []warned.Range
+		for _, window := range slices.AppendSeq(revised, maps.Keys(wrong)) {
+			counted := s.timesOfInput(link.Topic, window)
+			if counted.From < period.To && counted.To > period.From {
+				times = append(times, counted)
+				s.backfillOf(link.Writer).include(link.Writer, window)
+			}
+		}
+		if len(times) > 0 {
+			inputs.topics = append(inputs.topics, link.Topic)
+			inputs.times = warned.Union(append(times, inputs.times...))
+		}
+	}
+	return nil
+}
+
+// timesOfInput returns when an input counts. That is in the middle of its window, unless a field holds the event time.
+func (s *size) timesOfInput(topic string, window engine.Gap) warned.Range {
+	source, _ := s.plan.SourceOf(topic)
+	if s.plan.Spec.Sources[source].Time != nil {
+		return warned.Range{Warning: anyWarning, From: window.From, To: window.To + 1}
+	}
+	middle := window.From + (window.To-window.From)/2
+	return warned.Range{Warning: anyWarning, From: middle, To: middle + 1}
+}
+
+// findRevised returns the windows of an earlier stage around a period in which its sink lacks the latest version of a result.
+func (s *size) findRevised(ctx context.Context, link stages.Link, period engine.Gap) (revised []engine.Gap, err error) {
+	writer := planner.Open(link.Writer)
+	if writer.Spec.Updates.Revise == 0 {
+		return nil, nil
+	}
+	around := engine.Gap{From: writer.EarliestOpenStart(writer.Pane(period.From - 1)), To: writer.EndOfLastStartedBefore(period.To)}
+	inputs := published.New(published.Config{
+		Plan:     link.Writer,
+		Cluster:  s.source.Cluster,
+		Periods:  map[string]engine.Gap{link.Topic: around},
+		Progress: s.progressOf("looking for revised inputs"),
+	})
+	defer inputs.Close()
+	if err := inputs.Read(ctx); err != nil {
+		return nil, err
+	}
+	target := &table.Target{Sink: link.Topic, Plan: link.Writer, Layout: table.LayoutOf(link.Writer, nil)}
+	err = inputs.Rest(func(v published.Versions) error {
+		isOutdated, err := s.isSinkOutdated(ctx, target, v)
+		if isOutdated {
+			revised = append(revised, periodOf(v.ResultOf(v.InUpdates)))
+		}
+		return err
+	})
+	return revised, err
+}
+
+func (s *size) isSinkOutdated(ctx context.Context, target *table.Target, v published.Versions) (bool, error) {
+	latest := cmp.Or(v.Latest()...)
+	switch {
+	case !v.IsOurs || latest == nil || latest == v.InSink || records.BackfillMark(latest) == nil:
+		return false, nil
+	case !published.IsStanding(v.InSink) || s.differInWarnings(published.WarningsOf(latest), published.WarningsOf(v.InSink)):
+		return true, nil
+	}
+	inSink, err := fieldsOf(ctx, s.ofStored, target, v.InSink)
+	if err != nil {
+		return false, err
+	}
+	inUpdates, err := fieldsOf(ctx, s.ofStored, target, latest)
+	differing, _, _ := differences(target.Plan, inSink, inUpdates)
+	return len(differing) > 0, err
+}
+
+// reportUnseenInputs reports the wrong inputs in windows without a result. Once they are corrected, there may be one.
+func (s *size) reportUnseenInputs(k *sink) error {
+	seen := warned.Union(k.inputs.seen)
+	period := s.kafka.Periods[k.target.Sink]
+	var previous engine.Gap
+	for _, times := range k.inputs.times {
+		for _, unseen := range times.Without(seen) {
+			windows := engine.Gap{From: max(s.plan.Pane(unseen.From), period.From), To: min(s.plan.Ceil(unseen.To), period.To)}
+			isRequested := windows.To > backfill.Nanos(s.From) && windows.From < backfill.Nanos(s.pastEnd())
+			if windows == previous || windows.From >= windows.To || !isRequested {
+				continue
+			}
+			previous = windows
+			s.needInputsAgain(k, windows)
+			if err := s.recordPeriod(k, windows, conclusion{auditapi.Different, k.inputs.reason()}); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// needInputsAgain notes that a window has to be backfilled after its inputs. What the corrected inputs will change is not
+// known yet. They may remove a result, and unless each record counts only in its own window, they may change other windows.
+func (s *size) needInputsAgain(k *sink, window engine.Gap) {
+	needed := s.needBackfill(k, window)
+	needed.mayWithdraw = true
+	isTumbling := s.plan.Spec.Window.Kind() == spec.KindClock && s.plan.Advance == s.plan.Size
+	if !isTumbling || s.plan.Carries {
+		needed.include(s.plan.Plan, engine.Gap{From: backfill.Nanos(s.From), To: backfill.Nanos(s.pastEnd())})
+	}
+}

@@ -1,0 +1,131 @@
+package audit
+
+import (
+	"context"
+
+	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
+	"github.com/aggrun/aggrun/pipeline/internal/command/published"
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/worker/backfill"
+	"github.com/aggrun/aggrun/pipeline/records"
+)
+
+// This file gives a computed result its verdict, and notes the repair. A result is called wrong only if that repair would
+// correct it. If a backfill would keep it, or a worker is about to replace it, it is unchecked.
+
+// conclusion is a verdict, with a reason where the values alone do not explain it.
+type conclusion struct {
+	verdict auditapi.Verdict
+	reason  string
+}
+
+func unchecked(reason string) conclusion { return conclusion{auditapi.Unchecked, reason} }
+
+const (
+	reasonOpen           = "The pipeline has not closed the window yet. Audit it later, or use `--to latest` to leave out open windows."
+	reasonRevisionBehind = "A late record is waiting for its revision, so the pipeline is behind. Check that a worker is " +
+		"running, and audit again."
+	reasonExportBehind = "The export is behind, and has not copied the latest version to the table. Check with `aggrun status` " +
+		"that it is running, and audit again."
+	reasonResultExpired = "Kafka may have deleted the latest version of this result, and there is no table to compare with."
+	reasonEstimated     = "The source has lost records, and only an estimate says that this window needs none of them. " +
+		backfill.CompleteFromAdvice
+	reasonPartial = "The table has a partial row, although the window is closed."
+)
+
+// judge counts and reports a computed result that has been compared.
+func (s *size) judge(ctx context.Context, c *comparison) error {
+	hasWrongInput := c.sink.inputs.concern(c.Result)
+	hasOnlyExpired := c.mayHaveExpired && c.sink.table == nil
+	isRowWrong := c.sink.table != nil && (c.row == nil || len(c.inTable) > 0)
+	found := conclusion{verdict: auditapi.Equal}
+	switch {
+	case c.IsOpen:
+		c.sink.hasOpenResults = true
+		found = unchecked(reasonOpen)
+	case hasWrongInput:
+		s.needInputsAgain(c.sink, periodOf(c.Result))
+		found = conclusion{auditapi.Different, c.sink.inputs.reason()}
+	case hasOnlyExpired && c.isOld && s.From.IsZero():
+		s.expired++
+		return nil
+	case hasOnlyExpired:
+		found = unchecked(reasonResultExpired)
+	case c.mayHaveExpired && !isRowWrong:
+		s.onlyInTable++
+	case c.stored == nil || len(c.inKafka) > 0:
+		found = s.concludeAgainstSource(c)
+	case isRowWrong:
+		found = concludeOfRow(c)
+	}
+	if found.verdict == auditapi.Equal { // In a result that differs, a late record may have brought the field.
+		for _, name := range c.gained {
+			s.gained[name] = true
+		}
+	}
+	return s.record(ctx, c, found)
+}
+
+// concludeAgainstSource is for a result that only a backfill can correct, because Kafka has no right version of it.
+func (s *size) concludeAgainstSource(c *comparison) conclusion {
+	isOnlyEstimated := c.Warnings.Shown()&ofLostRecords&^c.storedWarnings() != 0
+	switch {
+	case s.dry.AwaitsRevision(c.Result):
+		return unchecked(reasonRevisionBehind)
+	case c.WhyKept != "":
+		return unchecked(c.WhyKept)
+	case isOnlyEstimated:
+		return unchecked(reasonEstimated)
+	}
+	s.needBackfill(c.sink, periodOf(c.Result))
+	if c.stored != nil || c.mayHaveExpired && c.row != nil {
+		return conclusion{verdict: auditapi.Different}
+	}
+	return conclusion{verdict: auditapi.Missing}
+}
+
+// concludeOfRow is for a result that is right in Kafka and wrong in the table.
+func concludeOfRow(c *comparison) conclusion {
+	t := c.sink.table
+	switch {
+	case t.Table.OID == 0:
+		return unchecked("The table does not exist. Check that the audit and the workers use the same database and schema.")
+	case t.isBehind(c.versions):
+		return unchecked(reasonExportBehind)
+	case c.row == nil:
+		c.sink.needsRewind = true
+		return conclusion{verdict: auditapi.Missing}
+	}
+	c.sink.needsRewind = true
+	if !rewindReplaces(c) {
+		t.toDelete = append(t.toDelete, c.row.Key)
+	}
+	if c.row.hasStatus(stream.Partial) {
+		return conclusion{auditapi.Extra, reasonPartial}
+	}
+	return conclusion{verdict: auditapi.Different}
+}
+
+// rewindReplaces reports whether a rewind is sure to replace the row of a result, by the rules of feed/versions.go. Otherwise
+// the row has to be deleted first.
+func rewindReplaces(c *comparison) bool {
+	if records.BackfillMark(c.stored) != nil {
+		return c.stored == c.versions.InUpdates || c.sink.target.Updates == "" && records.UpdatesTopicOf(c.stored) == ""
+	}
+	return c.stored == c.versions.InSink && !c.row.hasStatus(stream.Revised)
+}
+
+// storedWarnings returns the warnings of the latest version in Kafka, or else those of the row.
+func (c *comparison) storedWarnings() stream.Warnings {
+	switch {
+	case c.stored != nil:
+		return published.WarningsOf(c.stored)
+	case c.row != nil:
+		return c.row.warnings
+	}
+	return 0
+}
+
+// periodOf returns the bounds of a result's window.
+func periodOf(r *stream.Result) engine.Gap { return engine.Gap{From: r.Start, To: r.End} }
