@@ -15,6 +15,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/worker/backfill"
 	"github.com/aggrun/aggrun/pipeline/internal/worker/member"
+	"github.com/aggrun/aggrun/spec"
 )
 
 // This file runs backfills. A backfill starts, restarts and commits like a live pipeline, but in a consumer group of
@@ -246,6 +247,14 @@ func (b *backfiller) awaitOthers(ctx context.Context) error {
 }
 
 func (b *backfiller) compute(ctx context.Context) error {
+	// A sink that is JSON now may still have results in Avro.
+	decodesResults := b.request.Mode == BackfillOverwrite && b.cfg.Registries[spec.SinkRegistry] != ""
+	schemas, err := b.cfg.registry(decodesResults, spec.SinkRegistry)
+	if err != nil {
+		return err
+	}
+	b.job.CompareValues(b.work.Serde, schemas)
+
 	b.watch.joins()
 	s, err := b.work.Join(ctx)
 	if err != nil {

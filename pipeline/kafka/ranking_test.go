@@ -10,6 +10,7 @@ import (
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+	"github.com/aggrun/aggrun/pipeline/records"
 )
 
 // wantRanks compares the last version of each result of the second day of April, as its id followed by its rank.
@@ -91,6 +92,17 @@ func TestBackfillRewritesARankThatHasChanged(t *testing.T) {
 		withdraw := BackfillRequest{Mode: BackfillOverwrite, Withdraw: true}
 		w.mustBackfill(text, withdraw)
 		w.wantRanks("a2 c1")
+
+		// A revision run does not decode values, so the header has to tell the two ranks apart.
+		marks := map[string]bool{}
+		for _, r := range w.inOrder("out") {
+			if mark := records.BackfillMark(r); mark != nil && string(r.Key) == `["a"]` {
+				marks[string(mark)] = true
+			}
+		}
+		if len(marks) != 2 {
+			t.Errorf("the two backfilled versions of a have the headers %v", marks)
+		}
 
 		before := len(w.inOrder("out"))
 		w.mustBackfill(text, withdraw)

@@ -25,7 +25,7 @@ const (
 	// OnlyMissing writes the results that the live sink lacks, and keeps those that it has (--only-missing).
 	OnlyMissing
 	// Overwrite also replaces the results that the live sink has, unless a backfill of the same spec has computed them
-	// from at least the same records (--overwrite).
+	// with the same values, or from more records (--overwrite).
 	Overwrite
 	// revising is the mode of a revision run (revise.go). It writes only to the updates topics, and not to the sink.
 	revising

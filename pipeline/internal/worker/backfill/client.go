@@ -58,6 +58,8 @@ type Client struct {
 	isWorse []bool
 	// editHarms has such entries too, which say whether the reason is an edit of a lookup table (reviseedits.go).
 	editHarms []editHarm
+	// hasOtherValues has the versions in either topic that seem current by their headers, but are not (values.go).
+	hasOtherValues map[resultID]bool
 
 	// These add up the commits that have succeeded, for the report and the warnings (report.go).
 	computedResults           int64           // the requested results, whether they were written or in the sink already
@@ -207,14 +209,18 @@ func (c *Client) Commit(commit *engine.Commit) (bool, error) {
 	}
 
 	c.addWindowWarnings(commit)
-	c.chooseResults(commit)
+	if err := c.chooseResults(commit); err != nil {
+		return false, err
+	}
 	if len(c.forUpdates) > 0 {
 		// Another run may have revised these results since the updates topics were read. So the topics are read up to
 		// their ends, and the choice is made again. A commit that revises nothing is spared that read.
 		if err := c.versions.catchUp(c.ctx, ""); err != nil {
 			return false, err
 		}
-		c.chooseResults(commit)
+		if err := c.chooseResults(commit); err != nil {
+			return false, err
+		}
 	}
 
 	committed, err := c.inner.Commit(&engine.Commit{
@@ -244,8 +250,11 @@ func (c *Client) Commit(commit *engine.Commit) (bool, error) {
 }
 
 // chooseResults sets c.forSinks and c.forUpdates to the results of a commit that these topics need.
-func (c *Client) chooseResults(commit *engine.Commit) {
+func (c *Client) chooseResults(commit *engine.Commit) error {
 	c.findHarmful(commit) // This sets c.wouldHarm, which mayWrite reads.
+	if err := c.findOtherValues(commit); err != nil {
+		return err
+	}
 	c.forSinks = c.forSinks[:0]
 	for i := range commit.Results {
 		r := &commit.Results[i]
@@ -256,6 +265,7 @@ func (c *Client) chooseResults(commit *engine.Commit) {
 		}
 	}
 	c.chooseRevisions(commit) // This sets c.forUpdates.
+	return nil
 }
 
 // mayWrite reports whether the i-th result of a commit may go to any topic: it was asked for, and it makes no existing
@@ -280,9 +290,10 @@ func (c *Client) sinkNeeds(r *stream.Result, existing provenance, isInSink bool)
 	case revising:
 		return false
 	case Overwrite:
-		// A version that a backfill of this spec has computed from at least the same records is current. Leaving it
-		// alone lets an interrupted backfill be repeated without writing anything twice.
-		return !isInSink || !c.job.isCoveredBy(r, existing)
+		// A version that a backfill of this spec has computed from at least the same records is current, unless its values
+		// show otherwise. Leaving it alone lets an interrupted backfill be repeated without writing anything twice.
+		hasOtherValues := len(c.hasOtherValues) > 0 && c.hasOtherValues[c.sinkID(r)]
+		return !isInSink || !c.job.isCoveredBy(r, existing) || hasOtherValues
 	default:
 		return !isInSink && !c.isRanked(r)
 	}

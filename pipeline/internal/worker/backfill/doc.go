@@ -90,7 +90,7 @@
 //	windowrange.go  the windows that a request asks for; timezone.go explains a range that has none
 //	locate.go       the windows of each shard, and the offsets to scan; leftout.go shortens them and says why
 //	scan.go         the scan
-//	sink.go         the results that the sinks have; resultid.go and provenance.go identify and compare them
+//	sink.go         the results that the sinks have; resultid.go, provenance.go and values.go identify and compare them
 //	partitions.go   the last version of a result in a topic that has gained partitions
 //	client.go       what goes into the engine, and which results are written; report.go accounts for them
 //	leftovers.go    the existing results for which --overwrite has found no records; settle.go decides about them

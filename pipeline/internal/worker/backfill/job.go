@@ -71,6 +71,9 @@ type Job struct {
 	// doubts says which results of each group may depend on samples that the scan has not seen.
 	doubts map[groupID][]windows.Doubt
 
+	// comparison is nil unless the job compares the values of stored results (values.go).
+	comparison *valueComparison
+
 	// earlier has what is known about the source records that are results of another pipeline (stagewarnings.go).
 	earlier earlierStages
 

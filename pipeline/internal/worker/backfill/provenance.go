@@ -15,13 +15,14 @@ import (
 )
 
 // This file writes and reads the header aggrun-backfill, which says what a result was computed from. With it, a later
-// run can tell whether an existing result is still current, without decoding the values.
+// run can tell whether an existing result is outdated, without decoding the values. A backfill with --overwrite also
+// compares the values of those that seem current (values.go).
 //
 // The header "5f3a09c1/60" means a spec with the hash 5f3a09c1, and 60 records. In "5f3a09c1/60/2", the field changes
 // is 2. The hash is hexadecimal, and the other numbers are decimal.
 
-// provenance says what a backfill or a revision run has computed a result from. Logs only grow, so two versions of a
-// result with the same provenance are equal. The results of live workers have no such header, so only their
+// provenance says what a backfill or a revision run has computed a result from. As long as logs only grow, two versions
+// of a result with the same provenance are equal. The results of live workers have no such header, so only their
 // count and warnings are known.
 type provenance struct {
 	// specVersion is a hash of everything in the spec that changes a result. It is 0 if the result has no header.
@@ -93,11 +94,13 @@ func (j *Job) isCoveredBy(r *stream.Result, existing provenance) bool {
 	return existing.covers(computed) && !changesWarnings(existing.warnings, computed.warnings)
 }
 
+// ofLostRecords are the warnings that a result gets because the source no longer has its earlier records.
+const ofLostRecords = stream.StartEstimated | stream.RepeatsMissed
+
 // changesWarnings reports whether a result has to be written again for its warnings, if all else is the same. A log that
 // has lost records since does not make the existing result less certain, so the warnings about that are never added in
 // this way.
 func changesWarnings(existing, computed stream.Warnings) bool {
-	const ofLostRecords = stream.StartEstimated | stream.RepeatsMissed
 	cleared := existing &^ computed
 	added := computed &^ existing &^ ofLostRecords
 	return cleared != 0 || added != 0

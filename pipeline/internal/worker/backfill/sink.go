@@ -64,6 +64,9 @@ type sinkContents struct {
 	// inSink has the results of the job's windows that the sinks had at the start. A result is removed once it has been
 	// computed and its commit has succeeded. So those that are left at the end have no counterpart in this run.
 	inSink map[resultID]provenance
+	// valueHashes has the hashes of the results in inSink that a backfill of this spec has written. It is empty unless the
+	// job compares values (values.go).
+	valueHashes map[resultID]uint64
 	// excuses has the results in inSink that may be right even if this run does not yield them (leftovers.go). It is
 	// empty unless the mode is Overwrite.
 	excuses map[resultID]excuse
@@ -127,6 +130,7 @@ func (j *Job) readSinksOnce(
 ) (sinkContents, error) {
 	contents := sinkContents{
 		inSink:       map[resultID]provenance{},
+		valueHashes:  map[resultID]uint64{},
 		excuses:      map[resultID]excuse{},
 		conflicts:    newConflicts(),
 		ranked:       map[resultID]int{},
@@ -201,6 +205,9 @@ func (j *Job) readSinksOnce(
 			contents.hadFutureRecords[window] = true
 		}
 		contents.inSink[id] = existing
+		if j.comparison != nil && isLast && existing.specVersion == j.specVersion {
+			contents.valueHashes[id] = j.comparison.Hash(ctx, r)
+		}
 		if j.request.Mode == Overwrite && isLast {
 			contents.noteSinkTime(j, id, r)
 			if reason := j.excuseFor(resultOf(r, windowEnd)); reason != noExcuse {

@@ -51,6 +51,7 @@ type versions struct {
 	job            *Job
 	windowsByTopic map[string]*windowRange // the job's windows, for each updates topic
 	last           map[resultID]version
+	valueHashes    map[resultID]uint64 // of the complete versions; it stays empty unless the job compares values
 	totals         windowTotals        // of the complete versions; it stays empty unless the job compares totals
 	offsetsRead    cluster.Ranges      // the offsets of each partition that have been read
 	withdrawn      cluster.Withdrawals // the tombstones in these offsets; a withdrawn result has no version
@@ -68,6 +69,7 @@ func (j *Job) readVersions(ctx context.Context) (*versions, error) {
 		job:            j,
 		windowsByTopic: map[string]*windowRange{},
 		last:           map[resultID]version{},
+		valueHashes:    map[resultID]uint64{},
 		totals:         windowTotals{},
 		offsetsRead:    cluster.Ranges{},
 	}
@@ -106,13 +108,15 @@ func (v *versions) catchUp(ctx context.Context, step string) error {
 			delete(toRead, id)
 		}
 	}
-	read := func() error { return v.job.readRanges(ctx, step, toRead, v.noteRecord) }
+	note := func(r *kgo.Record) error { return v.noteRecord(ctx, r) }
+	read := func() error { return v.job.readRanges(ctx, step, toRead, note) }
 	return v.withdrawn.Read(read, func() error {
 		// This reading also meets the revisions that were written over before this run, which are no reason to begin again.
 		wasOvertaken := v.overtaken
 		clear(v.last)
+		clear(v.valueHashes)
 		clear(v.totals)
-		err := v.job.readRanges(ctx, step, maps.Clone(v.offsetsRead), v.noteRecord)
+		err := v.job.readRanges(ctx, step, maps.Clone(v.offsetsRead), note)
 		v.overtaken = wasOvertaken
 		return err
 	})
@@ -120,7 +124,7 @@ func (v *versions) catchUp(ctx context.Context, step string) error {
 
 // noteRecord takes a record of an updates topic as the last version of its result, unless it is of another pipeline or
 // of another window. It never fails, and has an error result only to suit readRanges.
-func (v *versions) noteRecord(r *kgo.Record) error {
+func (v *versions) noteRecord(ctx context.Context, r *kgo.Record) error {
 	windowEnd, isOurs := records.WindowEnd(r, v.job.Plan.Spec.Identity())
 	if !isOurs || !v.windowsByTopic[r.Topic].hasWindowEnd(windowEnd) {
 		return nil
@@ -132,8 +136,10 @@ func (v *versions) noteRecord(r *kgo.Record) error {
 	previous, isKnown := v.last[id]
 	next := version{digest: records.Digest(r), provenance: provenanceOfRecord(r)}
 	next.isOfOtherShard = v.job.isOfOtherShard(r)
+	isNext := true
 	if isKnown {
-		last, isNext := v.job.lastVersion(r, previous.provenance, next.provenance)
+		var last provenance
+		last, isNext = v.job.lastVersion(r, previous.provenance, next.provenance)
 		if !isNext {
 			next = previous
 		}
@@ -147,6 +153,9 @@ func (v *versions) noteRecord(r *kgo.Record) error {
 		v.overtaken = true
 	}
 	v.last[id] = next
+	if v.job.comparison != nil && isNext && next.isComplete() {
+		v.valueHashes[id] = v.job.comparison.Hash(ctx, r)
+	}
 	if v.job.comparesTotals() {
 		window := v.job.totalsKeyOf(stream.NewResultID(r.Topic, "", windowEnd, 0), records.ShardOf(r))
 		v.totals.replace(v.job, window, previous.completeProvenance(), next.completeProvenance())
@@ -222,6 +231,9 @@ func (c *Client) mayRevise(r *stream.Result) bool {
 
 // updatesTopicNeeds reports whether a result should replace its last version. update is its copy with a digest.
 func (c *Client) updatesTopicNeeds(r *stream.Result, update stream.Result) bool {
+	if len(c.hasOtherValues) > 0 && c.hasOtherValues[c.updateID(&update)] {
+		return true
+	}
 	last := c.versions.lastOf(r)
 	hasSameValues := last.digest == withWarnings(update, last.warnings).Digest
 	if hasSameValues && !changesWarnings(last.warnings, update.Warnings.Shown()) {
