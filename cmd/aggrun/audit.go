@@ -125,6 +125,7 @@ func (o *auditOptions) run(ctx context.Context, s streams) error {
 	if err != nil {
 		return err
 	}
+	summary.CompleteFrom = o.completeFrom.String()
 	summary.Allowed = append([]string{}, o.allow...)
 	if err := printer.Summary(summary); err != nil || summary.Passed {
 		return err

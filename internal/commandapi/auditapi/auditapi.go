@@ -84,14 +84,15 @@ func (all Values) MarshalJSON() ([]byte, error) {
 
 // Summary is the outcome of an audit that has finished.
 type Summary struct {
-	Passed   bool       `json:"passed"`
-	Began    time.Time  `json:"began"`
-	From     time.Time  `json:"from,omitzero"`
-	To       time.Time  `json:"to,omitzero"`
-	Allowed  []string   `json:"allowed"` // the values of --allow
-	Sizes    []*Size    `json:"sizes"`
-	Rejected []Rejected `json:"rejected,omitempty"`
-	Repairs  []Repair   `json:"repairs,omitempty"` // in the order in which to run them
+	Passed       bool       `json:"passed"`
+	Began        time.Time  `json:"began"`
+	From         time.Time  `json:"from,omitzero"`
+	To           time.Time  `json:"to,omitzero"`
+	CompleteFrom string     `json:"complete_from,omitempty"` // the value of that flag
+	Allowed      []string   `json:"allowed"`                 // the values of --allow
+	Sizes        []*Size    `json:"sizes"`
+	Rejected     []Rejected `json:"rejected,omitempty"`
+	Repairs      []Repair   `json:"repairs,omitempty"` // in the order in which to run them
 }
 
 // Size is the outcome for one window size of a pipeline.

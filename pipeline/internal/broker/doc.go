@@ -3,6 +3,7 @@
 //
 //   - cluster reads topics, their settings, offsets and last records, and schemas. It also creates topics.
 //   - statetopic writes and reads the state topic, which holds snapshots and the series state, or carry.
+//   - resultvalues reads the fields of a stored result, and compares them.
 //   - retry says for each error of a broker or registry whether to retry, wait or stop.
 //   - batchsnappy compresses batches of results.
 //   - memory stops the largest pipeline before the process runs out of memory.

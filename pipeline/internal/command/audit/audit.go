@@ -28,7 +28,6 @@ import (
 	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
 	"github.com/aggrun/aggrun/internal/report/advice"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
-	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/export/postgres"
 	"github.com/aggrun/aggrun/pipeline/internal/worker/backfill"
@@ -57,19 +56,19 @@ type audit struct {
 	databases postgres.Pools
 	// backfills has what each pipeline needs, by its name.
 	backfills map[string]*neededBackfill
-	// wrongWindows has an entry for each audited sink, with the windows that a backfill has to correct.
-	wrongWindows map[string]map[engine.Gap]bool
-	isListed     map[auditapi.Rejected]bool // Rollups reject the same records.
+	// audited has an entry for each sink whose audit has begun.
+	audited  map[string]*asInput
+	isListed map[auditapi.Rejected]bool // Rollups reject the same records.
 }
 
 // Run audits the pipelines. An error means that it could not finish.
 func Run(ctx context.Context, request Request) (*auditapi.Summary, error) {
 	a := &audit{
-		Request:      request,
-		summary:      auditapi.Summary{Began: time.Now().UTC(), From: request.From.UTC(), To: request.To.UTC()},
-		backfills:    map[string]*neededBackfill{},
-		wrongWindows: map[string]map[engine.Gap]bool{},
-		isListed:     map[auditapi.Rejected]bool{},
+		Request:   request,
+		summary:   auditapi.Summary{Began: time.Now().UTC(), From: request.From.UTC(), To: request.To.UTC()},
+		backfills: map[string]*neededBackfill{},
+		audited:   map[string]*asInput{},
+		isListed:  map[auditapi.Rejected]bool{},
 	}
 	defer a.databases.Close()
 	for _, plan := range a.Loaded {

@@ -14,6 +14,8 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/export/table"
 	"github.com/aggrun/aggrun/pipeline/internal/worker/backfill"
+	"github.com/aggrun/aggrun/pipeline/records"
+	"github.com/aggrun/aggrun/spec"
 )
 
 // This file compares computed results with their latest versions in Kafka.
@@ -89,7 +91,7 @@ func (s *size) mayHaveExpired(c *comparison) (may, isOld bool) {
 		may, isOld = s.dry.MayHaveExpired(c.Sink, c.Result)
 	}
 	if !may && s.plan.Spec.Updates.Revise > 0 {
-		may, _ = s.dry.MayHaveExpired(c.sink.target.Updates, c.Result)
+		may, isOld = s.dry.MayHaveExpired(c.sink.target.Updates, c.Result)
 	}
 	return may, isOld
 }
@@ -116,7 +118,12 @@ func (s *size) compareRecords(ctx context.Context, c *comparison) error {
 func (s *size) compareFields(c *comparison, computed, stored []resultvalues.Field) {
 	differing, onlyComputed, onlyStored := differences(s.plan.Plan, computed, stored)
 	c.inKafka = differing
-	c.gained = onlyComputed
+	// Line protocol leaves out nulls, so there a missing field may as well be one that had no value.
+	if _, format := records.PlainResult(c.stored); format == spec.FormatInflux {
+		c.inKafka = append(c.inKafka, onlyComputed...)
+	} else {
+		c.gained = onlyComputed
+	}
 	for _, name := range onlyStored {
 		if _, isOfSpec := c.sink.target.Layout.ColumnOf(name); isOfSpec {
 			c.inKafka = append(c.inKafka, name)
@@ -133,17 +140,18 @@ func differences(plan *planner.Plan, a, b []resultvalues.Field) (differing, only
 		a = a[1:]
 		b = b[1:]
 	}
-	unmatched := make(map[string]resultvalues.Value, len(b))
+	unmatched := make(map[string]resultvalues.Field, len(b))
 	for _, f := range b {
-		unmatched[f.Name] = f.Value
+		unmatched[f.Name] = f
 	}
 	for _, f := range a {
 		other, isInB := unmatched[f.Name]
 		delete(unmatched, f.Name)
 		switch {
-		case isInB && !resultvalues.Equal(f.Value, other):
+		case resultvalues.Equal(f.Value, other.Value), resultvalues.IsBlank(plan, f) && resultvalues.IsBlank(plan, other):
+		case isInB:
 			differing = append(differing, f.Name)
-		case !isInB && !resultvalues.IsBlank(plan, f):
+		default:
 			onlyInA = append(onlyInA, f.Name)
 		}
 	}

@@ -17,6 +17,9 @@ import (
 
 // This file judges the stored results and rows that no computed result has claimed.
 
+const reasonInherited = "The source does not yield this result, which another writer stored before this pipeline began. " +
+	"If that was this pipeline under a former id, backfill with --overwrite and --withdraw from a copy of the spec that has that id."
+
 func (s *size) judgeLeftovers(ctx context.Context) error {
 	if err := s.kafka.Rest(func(v published.Versions) error { return s.judgeLeftover(ctx, v) }); err != nil {
 		return err
@@ -48,8 +51,14 @@ func (s *size) judgeLeftover(ctx context.Context, v published.Versions) (err err
 	}
 	isCovered, _ := s.dry.Covers(c.Result)
 	switch {
-	case !isCovered || c.stored == nil && c.row == nil:
+	case c.stored == nil && c.row == nil:
 		return nil
+	case !isCovered && v.IsOurs && s.dry.IsOpen(c.Result):
+		return s.record(ctx, c, unchecked(reasonOpen))
+	case !isCovered:
+		return nil
+	case v.IsInherited && c.stored != nil:
+		return s.record(ctx, c, unchecked(reasonInherited))
 	case !v.IsOurs:
 		s.foreign++
 		return nil
@@ -81,11 +90,17 @@ func (s *size) judgeLeftoverRow(ctx context.Context, found *row) error {
 	inSomeShard, inAllShards := s.dry.Covers(c.Result)
 	mayBeLastCopy, _ := s.mayHaveExpired(c)
 	isPartial := found.hasStatus(stream.Partial)
+	if !inSomeShard && !isPartial && s.dry.IsOpen(c.Result) {
+		return s.record(ctx, c, unchecked(reasonOpen))
+	}
 	if !inSomeShard || !inAllShards && (isPartial || mayBeLastCopy) {
 		return nil
 	}
 	if reason := s.dry.WhyKept(c.Result, nil); reason != "" && mayBeLastCopy && !isPartial {
 		return s.record(ctx, c, unchecked(reason))
+	}
+	if mayBeLastCopy && !isPartial {
+		c.sink.table.deletesLastCopies = true
 	}
 	return s.recordExtraRow(ctx, c)
 }

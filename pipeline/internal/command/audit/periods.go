@@ -18,13 +18,21 @@ import (
 const reasonFuture = "The windows have not ended yet. Use `--to latest` to leave them out."
 
 func (s *size) reportPeriods() error {
+	quiet := map[string]bool{} // the sinks whose open windows have no results
 	for _, counts := range s.report.Sinks {
 		k := s.sinks[counts.Sink]
 		expired, cause := s.dry.Expired(counts.Sink)
 		reason := "The windows cannot be computed again, because " + words.Stop(cause) + " Use `--from earliest` to leave them out."
+		open, openWithRecords := s.dry.Unclosed(counts.Sink)
+		if !s.plan.LeavesOutResults() || k.hasOpenResults { // Then the results have shown which windows are open.
+			openWithRecords = engine.Gap{}
+		}
+		if open != openWithRecords && !k.hasOpenResults {
+			quiet[counts.Sink] = true
+		}
 		err := errors.Join(
 			s.recordPeriod(k, expired, unchecked(reason)),
-			s.recordPeriod(k, s.openWithoutResults(k), unchecked(reasonOpen)),
+			s.recordPeriod(k, openWithRecords, unchecked(reasonOpen)),
 			s.recordPeriod(k, s.futureWindows(), unchecked(reasonFuture)),
 			s.reportUnseenInputs(k),
 		)
@@ -32,15 +40,10 @@ func (s *size) reportPeriods() error {
 			return err
 		}
 	}
-	return nil
-}
-
-// openWithoutResults returns the open windows of a sink that have records, unless some result has shown that there are any.
-func (s *size) openWithoutResults(k *sink) engine.Gap {
-	if s.To.IsZero() || k.hasOpenResults || !s.plan.LeavesOutResults() {
-		return engine.Gap{}
+	if len(quiet) > 0 {
+		s.note("The last windows of the range are still open in " + listOf(quiet) + ", but have no records so far.")
 	}
-	return s.dry.Unclosed(k.target.Sink)
+	return nil
 }
 
 // futureWindows returns the windows of the range that end after the beginning of the audit.

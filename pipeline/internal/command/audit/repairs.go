@@ -41,7 +41,7 @@ func (a *audit) backfillOf(plan *planner.Plan) *neededBackfill {
 
 // needBackfill notes that a window of a sink is wrong in Kafka.
 func (s *size) needBackfill(k *sink, window engine.Gap) *neededBackfill {
-	s.wrongWindows[k.target.Sink][window] = true
+	k.wrongWindows[window] = true
 	needed := s.backfillOf(s.plan.Plan)
 	needed.include(s.plan.Plan, window)
 	return needed
@@ -86,10 +86,16 @@ func (s *size) listStatements() {
 		s.summary.Repairs = append(s.summary.Repairs, repair)
 	}
 	for _, t := range s.tables.all {
-		for keys := range slices.Chunk(t.toDelete, keysPerDelete) {
-			add(table.DeleteKeys(t.Table.Name, keys))
+		var cautions []string
+		if t.deletesLastCopies {
+			cautions = append(cautions, "The DELETE may remove the last copy of results that were right under an earlier version "+
+				"of the spec or its lookup tables, so save these rows first.")
 		}
-		cautions := []string{"After the UPDATE, a running worker copies all that Kafka has of the sink to the table again."}
+		for keys := range slices.Chunk(t.toDelete, keysPerDelete) {
+			add(table.DeleteKeys(t.Table.Name, keys), cautions...)
+		}
+		cautions = []string{"After the UPDATE, a running worker copies all that Kafka has of the sink to the table again. That " +
+			"includes rows that you have deleted on purpose, so audit again afterwards."}
 		if t.exported.MayHideRows {
 			cautions = append(cautions, "Check first that row-level security does not merely hide the rows from this role.")
 		}

@@ -81,7 +81,7 @@ func (s *size) record(ctx context.Context, c *comparison, found conclusion) (err
 	if result.Source, err = valuesOf(ctx, s.ofComputed, c.sink, c.Record); err != nil {
 		return err
 	}
-	if result.Kafka, err = valuesOf(ctx, s.ofStored, c.sink, c.stored); err != nil {
+	if result.Kafka, err = valuesOf(ctx, s.ofStored, c.sink, cmp.Or(c.stored, cmp.Or(c.versions.Latest()...))); err != nil {
 		return err
 	}
 	result.Table = valuesOfRow(c)
@@ -184,7 +184,8 @@ func (s *size) describeRun() {
 			s.note(fmt.Sprintf(format, words.Plural(n, "result")))
 		}
 	}
-	noteCount(s.expired, "The audit has left out %s that Kafka has probably deleted.")
+	noteCount(s.expired, "The windows up to "+flagValue(s.plan.Plan, s.expiredThrough)+" were not checked in full, "+
+		"because they are so old that Kafka has probably deleted %s.")
 	noteCount(s.onlyInTable, "Only the table was compared for %s that Kafka may have deleted.")
 	noteCount(s.foreign, "The audit has ignored %s of other pipelines in the sink.")
 }
@@ -219,7 +220,11 @@ func (s *size) listRejected() {
 func (s *size) conclude() *auditapi.Size {
 	s.noteStraddlers("--from", s.From)
 	s.noteStraddlers("--to", s.To)
-	if s.checked != (engine.Gap{}) {
+	if s.expired > 0 {
+		s.checked.From = max(s.checked.From, s.expiredThrough)
+		s.report.Checked = s.checked.From < s.checked.To
+	}
+	if s.report.Checked && s.checked != (engine.Gap{}) {
 		s.report.From = timeOf(s.checked.From)
 		s.report.To = timeOf(s.checked.To)
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
 	"github.com/aggrun/aggrun/pipeline/internal/export/table"
 	"github.com/aggrun/aggrun/pipeline/internal/startup/preflight"
 	"github.com/aggrun/aggrun/pipeline/internal/worker/backfill"
@@ -41,6 +42,7 @@ type size struct {
 	// expired counts the results that earliest has left out because Kafka has deleted them, and onlyInTable those that were
 	// compared with the table alone. foreign counts those of other pipelines.
 	expired, onlyInTable, foreign int64
+	expiredThrough                int64 // the end of the last window that expired counts
 }
 
 // sink is what the audit knows about one sink.
@@ -49,6 +51,7 @@ type sink struct {
 	counts auditapi.Sink
 	table  *storedTable // nil if none is compared
 	inputs wrongInputs
+	*asInput
 
 	hasOpenResults bool
 	needsRewind    bool
@@ -116,10 +119,11 @@ func (s *size) locate(ctx context.Context) (err error) {
 	for _, shared := range s.source.Topics.BySink() {
 		output, _ := s.source.Serde.Output(shared[0].Name) // The checks have refused topics whose names clash.
 		k := &sink{target: table.Targets(s.plan.Plan, shared[0].Name, output)[0]}
+		k.asInput = &asInput{wrongWindows: map[engine.Gap]bool{}, computableFrom: warned.Farthest}
 		k.counts.Sink = k.target.Sink
 		s.sinks[k.target.Sink] = k
 		s.report.Sinks = append(s.report.Sinks, &k.counts)
-		s.wrongWindows[k.target.Sink] = map[engine.Gap]bool{}
+		s.audited[k.target.Sink] = k.asInput
 	}
 	s.dry, err = backfill.Locate(ctx, s.source, backfill.DryRequest{
 		From:     s.From,
@@ -127,7 +131,16 @@ func (s *size) locate(ctx context.Context) (err error) {
 		WithOpen: !s.To.IsZero(),
 		Progress: func(p backfill.Progress) { s.progressOf(p.Step)(p.Done, p.Total) },
 	})
-	return err
+	if err != nil {
+		return err
+	}
+	for name, period := range s.dry.Periods() {
+		s.sinks[name].computableFrom = stream.None
+		if expired, _ := s.dry.Expired(name); s.From.IsZero() || expired != (engine.Gap{}) {
+			s.sinks[name].computableFrom = period.From
+		}
+	}
+	return nil
 }
 
 // pastEnd returns the end of the range, or the beginning of the audit if that is earlier.

@@ -26,10 +26,18 @@ import (
 // goes only to the updates topic. So the day that is computed again from that sink agrees with the stored day, and both lack
 // the record. Only a backfill of both stages corrects that.
 
+// asInput is what the audit of a sink tells later stages.
+type asInput struct {
+	wrongWindows map[engine.Gap]bool
+	// computableFrom says that no backfill can correct the requested windows that begin earlier. It may be None.
+	computableFrom int64
+}
+
 // wrongInputs has the wrong inputs of one sink.
 type wrongInputs struct {
 	topics []string
 	times  warned.Ranges  // the event times at which they count
+	lost   warned.Ranges  // those of times whose inputs cannot be computed again
 	seen   []warned.Range // the windows with such times that have a computed result
 }
 
@@ -46,10 +54,6 @@ func (in *wrongInputs) concern(r *stream.Result) bool {
 	return true
 }
 
-func (in *wrongInputs) reason() string {
-	return "An input of this window in " + words.List(in.topics, 3) + " was revised, or differs from its own source."
-}
-
 // findWrongInputs collects what the audits of the earlier stages have found, and what these stages have revised.
 func (s *size) findWrongInputs(ctx context.Context) error {
 	for _, link := range stages.Links(s.plan.Plan, s.Loaded) {
@@ -58,8 +62,9 @@ func (s *size) findWrongInputs(ctx context.Context) error {
 		if !hasWindows {
 			continue
 		}
-		wrong, wasAudited := s.wrongWindows[link.Topic]
-		if !wasAudited {
+		earlier := s.audited[link.Topic]
+		if earlier == nil {
+			earlier = &asInput{computableFrom: stream.None}
 			s.note("Its inputs in " + link.Topic + " were not compared with their own source, because they are not selected.")
 		}
 		revised, err := s.findRevised(ctx, link, period)
@@ -67,17 +72,23 @@ func (s *size) findWrongInputs(ctx context.Context) error {
 			return err
 		}
 		inputs := &s.sinks[name].inputs
-		var times []warned.Range
-		for _, window := range slices.AppendSeq(revised, maps.Keys(wrong)) {
+		var times, lost []warned.Range
+		for _, window := range slices.AppendSeq(revised, maps.Keys(earlier.wrongWindows)) {
 			counted := s.timesOfInput(link.Topic, window)
-			if counted.From < period.To && counted.To > period.From {
-				times = append(times, counted)
+			if counted.From >= period.To || counted.To <= period.From {
+				continue
+			}
+			times = append(times, counted)
+			if window.From < earlier.computableFrom {
+				lost = append(lost, counted)
+			} else {
 				s.backfillOf(link.Writer).include(link.Writer, window)
 			}
 		}
 		if len(times) > 0 {
 			inputs.topics = append(inputs.topics, link.Topic)
 			inputs.times = warned.Union(append(times, inputs.times...))
+			inputs.lost = warned.Union(append(lost, inputs.lost...))
 		}
 	}
 	return nil
@@ -151,8 +162,7 @@ func (s *size) reportUnseenInputs(k *sink) error {
 				continue
 			}
 			previous = windows
-			s.needInputsAgain(k, windows)
-			if err := s.recordPeriod(k, windows, conclusion{auditapi.Different, k.inputs.reason()}); err != nil {
+			if err := s.recordPeriod(k, windows, s.concludeOfInputs(k, windows)); err != nil {
 				return err
 			}
 		}
@@ -160,13 +170,23 @@ func (s *size) reportUnseenInputs(k *sink) error {
 	return nil
 }
 
-// needInputsAgain notes that a window has to be backfilled after its inputs. What the corrected inputs will change is not
-// known yet. They may remove a result, and unless each record counts only in its own window, they may change other windows.
-func (s *size) needInputsAgain(k *sink, window engine.Gap) {
+// concludeOfInputs is for a window with a wrong input, which has to be backfilled after that input.
+func (s *size) concludeOfInputs(k *sink, window engine.Gap) conclusion {
+	reason := "An input of this window in " + words.List(k.inputs.topics, 3) + " was revised, or differs from its own source."
+	if k.inputs.lost.Overlap(anyWarning, window.From, max(window.To, window.From+1)) {
+		k.wrongWindows[window] = true
+		k.computableFrom = max(k.computableFrom, window.From+1)
+		return conclusion{auditapi.Different, reason + " No backfill can correct that any more, because the records behind " +
+			"the input have expired. Choose a later --from to leave the window out."}
+	}
+
+	// What the corrected inputs will change is not known yet. They may remove a result, and unless each record counts only
+	// in its own window, they may change other windows.
 	needed := s.needBackfill(k, window)
 	needed.mayWithdraw = true
 	isTumbling := s.plan.Spec.Window.Kind() == spec.KindClock && s.plan.Advance == s.plan.Size
 	if !isTumbling || s.plan.Carries {
 		needed.include(s.plan.Plan, engine.Gap{From: backfill.Nanos(s.From), To: backfill.Nanos(s.pastEnd())})
 	}
+	return conclusion{auditapi.Different, reason}
 }

@@ -37,7 +37,9 @@ type storedTable struct {
 	types    []postgres.ColumnType         // by exported.Columns
 	rows     map[table.Key]published.Place // those that no result has claimed yet
 	columnOf map[string]int                // the results of column
-	toDelete []table.Key
+
+	toDelete          []table.Key
+	deletesLastCopies bool // Kafka may have had the results of some of these rows, and no longer has them
 }
 
 // row is a row of a storedTable.

@@ -24,12 +24,13 @@ func unchecked(reason string) conclusion { return conclusion{auditapi.Unchecked,
 
 const (
 	reasonOpen           = "The pipeline has not closed the window yet. Audit it later, or use `--to latest` to leave out open windows."
-	reasonRevisionBehind = "A late record is waiting for its revision, so the pipeline is behind. Check that a worker is " +
-		"running, and audit again."
+	reasonRevisionBehind = "The revisions are behind, and one may be on its way for this window. Audit again in a few minutes, " +
+		"while a worker is running. If late records keep coming, end the range before the period of updates.revise."
 	reasonExportBehind = "The export is behind, and has not copied the latest version to the table. Check with `aggrun status` " +
 		"that it is running, and audit again."
-	reasonResultExpired = "Kafka may have deleted the latest version of this result, and there is no table to compare with."
-	reasonEstimated     = "The source has lost records, and only an estimate says that this window needs none of them. " +
+	reasonResultExpired = "Kafka may have deleted the latest version of this result, and there is no table to compare with. " +
+		"Choose a later --from to leave it out."
+	reasonEstimated = "The source has lost records, and only an estimate says that this window needs none of them. " +
 		backfill.CompleteFromAdvice
 	reasonPartial = "The table has a partial row, although the window is closed."
 )
@@ -45,10 +46,10 @@ func (s *size) judge(ctx context.Context, c *comparison) error {
 		c.sink.hasOpenResults = true
 		found = unchecked(reasonOpen)
 	case hasWrongInput:
-		s.needInputsAgain(c.sink, periodOf(c.Result))
-		found = conclusion{auditapi.Different, c.sink.inputs.reason()}
+		found = s.concludeOfInputs(c.sink, periodOf(c.Result))
 	case hasOnlyExpired && c.isOld && s.From.IsZero():
 		s.expired++
+		s.expiredThrough = max(s.expiredThrough, c.End)
 		return nil
 	case hasOnlyExpired:
 		found = unchecked(reasonResultExpired)

@@ -43,6 +43,7 @@ type Results struct {
 
 	sinkOf   map[string]string // for each sink and updates topic
 	isFormer map[string]bool   // for each other writer, whether Judge has recognized its last result
+	firstOwn map[string]int64  // for each sink, when the first result of the pipeline's workers closes, in ms
 	places   map[resultID]places
 	spool    Spool
 	item     Item // the memory of the record that is being stored
@@ -92,6 +93,7 @@ func New(cfg Config) *Results {
 		sinkOf:      map[string]string{},
 		places:      map[resultID]places{},
 		isFormer:    map[string]bool{},
+		firstOwn:    map[string]int64{},
 		nameIndex:   map[string]int64{},
 	}
 	for sink := range cfg.Periods {
@@ -150,6 +152,10 @@ func (all *Results) versionsAt(at places) (v Versions, err error) {
 	if r := cmp.Or(v.InSink, v.InUpdates); r != nil {
 		v.Sink = all.sinkOf[r.Topic]
 		v.IsOurs = cluster.WriterOf(r) == all.Plan.Spec.Identity()
+		if all.isFormer[cluster.WriterOf(r)] {
+			first, hasBegun := all.firstOwn[v.Sink]
+			v.IsInherited = !hasBegun || cluster.ResultIDOf(r).Closes < first
+		}
 	}
 	return v, nil
 }

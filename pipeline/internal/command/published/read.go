@@ -92,6 +92,9 @@ func (all *Results) identify(ctx context.Context, r *kgo.Record) (id identity, i
 	}
 	writer := cluster.WriterOf(r)
 	if writer == all.Plan.Spec.Identity() {
+		if first, hasBegun := all.firstOwn[sink]; !isRewrite(r) && (!hasBegun || id.Closes < first) {
+			all.firstOwn[sink] = id.Closes
+		}
 		return id, true, nil
 	}
 	if all.Judge != nil && r.Topic == sink && len(r.Value) > 0 {

@@ -20,6 +20,9 @@ type Versions struct {
 	Sink              string
 	InSink, InUpdates *kgo.Record
 	IsOurs            bool // the pipeline has written the result under its present id
+	// IsInherited says that another writer of such results has written it, before the pipeline's own workers began. That is
+	// probably the pipeline under a former id, whereas a writer that shares the sink would go on beside them.
+	IsInherited bool
 }
 
 // Latest returns the records that claim to be the current version. There are none if the result is absent or withdrawn. There

@@ -2,6 +2,7 @@ package backfill
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"github.com/aggrun/aggrun/internal/report/words"
@@ -73,21 +74,30 @@ func (d *DryRun) Expired(sink string) (period engine.Gap, reason string) {
 	return period, cmp.Or(j.lossReason, "retention has removed some of their records")
 }
 
-// Unclosed returns the last part of the request if the live pipeline has not closed it in some shard of a sink that has
-// records there. Otherwise the period is zero. It can be called after Compute.
-func (d *DryRun) Unclosed(sink string) (period engine.Gap) {
+// Unclosed returns the last part of the request if the live pipeline has not closed it in some shard of a sink, and the same
+// for the shards that have records there. Otherwise the periods are zero. It can be called after Compute.
+func (d *DryRun) Unclosed(sink string) (inAny, withRecords engine.Gap) {
 	j := d.job
 	plan := planner.Open(j.Plan)
-	for id, p := range j.partitions {
-		open := j.requestedPeriod(p.windows)
-		firstOpenStart := plan.EarliestOpenStart(max(p.windows.committedThrough, p.windows.writeAfter))
+	for _, w := range j.rangesOf(&stream.Result{Sink: sink}) {
+		open := j.requestedPeriod(w)
+		if w.committedThrough >= open.To {
+			continue
+		}
+		firstOpenStart := plan.EarliestOpenStart(max(w.committedThrough, w.writeAfter))
 		open.From = max(open.From, firstOpenStart+plan.Reach) // Reach is a margin of sessions and spans, and otherwise 0.
-		hasOpenRecords := p.offsets.From < p.offsets.To && p.latestTime >= open.From
-		if plan.Sink(id.Topic) == sink && p.windows.committedThrough < open.To && hasOpenRecords {
-			period = period.With(open)
+		inAny = inAny.With(open)
+		if w.latestTime != stream.None && w.latestTime >= open.From {
+			withRecords = withRecords.With(open)
 		}
 	}
-	return period
+	return inAny, withRecords
+}
+
+// IsOpen reports whether the window of a stored result has been computed in a shard that has not closed it.
+func (d *DryRun) IsOpen(r *stream.Result) bool {
+	isOpen := func(w *windowRange) bool { return !d.job.leavesOut(w, r) && r.Closes() > w.committedThrough }
+	return d.job.isRequested(r) && slices.ContainsFunc(d.job.rangesOf(r), isOpen)
 }
 
 // HasLeftOutResults reports whether having or top has left out any result. It can be called after Compute.
@@ -103,15 +113,22 @@ func (d *DryRun) Offsets() cluster.Ranges {
 	return read
 }
 
-// MayHaveExpired reports whether a sink or an updates topic may have lost a computed result. isOld says that the window
-// also begins before the first result that a cut partition of the topic still has, as it would if retention were the cause.
+// MayHaveExpired reports whether a sink or an updates topic may have lost a result. One quiet partition can make that true of
+// any window. isOld says that the loss is also to be expected: the result is older than retention.ms, or than all that the cut
+// partitions still have.
 func (d *DryRun) MayHaveExpired(topic string, r *stream.Result) (may, isOld bool) {
+	if !d.losses.mayInclude(&stream.Result{Sink: topic, Shard: r.Shard, Start: r.Start}) {
+		return false, false
+	}
+	var firstCloses []int64
 	for _, byShard := range d.losses[topic].firstCloses {
-		if closes, isKnown := byShard[r.Shard]; isKnown && r.Start < closes {
-			isOld = true
+		if closes, isKnown := byShard[r.Shard]; isKnown {
+			firstCloses = append(firstCloses, closes)
 		}
 	}
-	return d.losses.mayInclude(&stream.Result{Sink: topic, Shard: r.Shard, Start: r.Start}), isOld
+	precedesAll := len(firstCloses) > 0 && r.Closes() <= slices.Min(firstCloses)
+	timestamp := r.Start + (r.End-r.Start)/2
+	return true, precedesAll || timestamp < d.losses[topic].retainedFrom
 }
 
 // Changes returns the settings in which the live pipeline differs from the plan. The windows that end by olderThrough are

@@ -85,41 +85,43 @@ func (d *DryRun) IsRevised(ctx context.Context) (bool, error) {
 		return false, err
 	}
 	const onlySize = 0
-	d.revising = planner.Open(j.Plan).Commits(onlySize, commits)
-	for id, p := range j.partitions {
-		hasUnread := d.revising[id].Offset < j.fixed.ends[id]
-		if !p.windows.isEmpty() && d.mayRevise(id, p.windows.writeAfter, p.windows.endTime, hasUnread) {
-			return false, nil
+	d.pending = nil
+	for id, commit := range planner.Open(j.Plan).Commits(onlySize, commits) {
+		p := j.partitions[id]
+		live, err := checkpoint.DecodeCheckpoint(commit.Metadata, commit.Offset)
+		if err != nil || p == nil || p.windows.isEmpty() {
+			continue
+		}
+		pending := pendingRevision{partition: id, offset: commit.Offset}
+		pending.dueAfter, pending.dueThrough = live.Unrevised()
+		pending.revisableAfter = warned.Earlier(live.Closed, int64(d.source.Live.Spec.Updates.Revise))
+		if pending.concerns(p.windows.writeAfter, p.windows.endTime, commit.Offset < j.fixed.ends[id]) {
+			d.pending = append(d.pending, pending)
 		}
 	}
-	return true, nil
+	return len(d.pending) == 0, nil
 }
 
 // AwaitsRevision reports whether, at the last call of IsRevised, a revision of a computed result may have been on its way.
 func (d *DryRun) AwaitsRevision(r *stream.Result) bool {
-	for id, commit := range d.revising {
-		p := d.job.partitions[id]
-		if p == nil || !slices.Contains(d.job.rangesOf(r), p.windows) {
-			continue
-		}
-		hasUnread := p.floorAt(commit.Offset) < r.End
-		if d.mayRevise(id, r.End-1, r.End, hasUnread) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(d.pending, func(pending pendingRevision) bool {
+		p := d.job.partitions[pending.partition]
+		isOfShard := p != nil && slices.Contains(d.job.rangesOf(r), p.windows)
+		return isOfShard && pending.concerns(r.End-1, r.End, p.floorAt(pending.offset) < r.End)
+	})
 }
 
-// mayRevise reports whether the live pipeline may yet revise windows that end in (after, through] for the records of a
-// partition. hasUnread says that it has not read all of these records.
-func (d *DryRun) mayRevise(id stream.Partition, after, through int64, hasUnread bool) bool {
-	commit := d.revising[id]
-	live, err := checkpoint.DecodeCheckpoint(commit.Metadata, commit.Offset)
-	if err != nil {
-		return false
-	}
-	dueAfter, dueThrough := live.Unrevised()
-	isDue := max(after, dueAfter) < min(through, dueThrough)
-	isRecent := through > warned.Earlier(live.Closed, int64(d.source.Live.Spec.Updates.Revise))
-	return isDue || hasUnread && isRecent
+// pendingRevision is what the live pipeline has committed for a partition. The times are ends of windows.
+type pendingRevision struct {
+	partition            stream.Partition
+	offset               int64 // the first one that it has not read
+	dueAfter, dueThrough int64 // the windows for which it has read late records
+	revisableAfter       int64 // the windows for which it would still take some
+}
+
+// concerns reports whether windows that end in (after, through] may yet be revised. hasUnread says that the unread records
+// may belong to them.
+func (p pendingRevision) concerns(after, through int64, hasUnread bool) bool {
+	isDue := max(after, p.dueAfter) < min(through, p.dueThrough)
+	return isDue || hasUnread && through > p.revisableAfter
 }

@@ -84,8 +84,8 @@ type DrySource struct {
 type DryRun struct {
 	source DrySource
 	job    *Job
-	// revising has the latest commits of the live pipeline, if it revises windows of the run.
-	revising map[stream.Partition]checkpoint.Committed
+	// pending has, for each partition, what the live pipeline may yet revise of the run's windows.
+	pending []pendingRevision
 	// losses says which results the sinks and updates topics may have lost. It is set before the first results are computed.
 	losses sinkLosses
 

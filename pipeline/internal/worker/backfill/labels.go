@@ -82,6 +82,8 @@ type sinkLoss struct {
 	// firstCloses has, for each partition that has lost its beginning, the time at which the first remaining result of
 	// a worker closes, by the shard that the result names.
 	firstCloses map[int32]map[string]int64
+	// retainedFrom is the oldest timestamp that retention.ms still protects, or None if the topic has no such limit.
+	retainedFrom int64
 }
 
 // mayInclude reports whether results of the window of r may be among the lost records.
@@ -113,7 +115,11 @@ func (j *Job) findLosses(ctx context.Context, topics []string) (sinkLosses, erro
 	settings := j.Cluster.Settings(ctx, topics)
 	for _, sink := range topics {
 		mayBeCompacted := settings[sink].Err != nil || settings[sink].Compacted()
-		losses[sink] = sinkLoss{isCompacted: mayBeCompacted, firstCloses: map[int32]map[string]int64{}}
+		loss := sinkLoss{isCompacted: mayBeCompacted, firstCloses: map[int32]map[string]int64{}, retainedFrom: stream.None}
+		if kept, isLimited := settings[sink].Retention(); isLimited {
+			loss.retainedFrom = j.startedAt - int64(kept)
+		}
+		losses[sink] = loss
 	}
 
 	bounds, err := j.Cluster.Bounds(ctx, topics)
@@ -135,7 +141,8 @@ func (j *Job) findLosses(ctx context.Context, topics []string) (sinkLosses, erro
 		closes, isOurs := records.WindowEnd(r, j.Plan.Spec.Identity())
 		byShard := losses[r.Topic].firstCloses[r.Partition]
 		_, isKnown := byShard[records.ShardOf(r)]
-		isInOrder := records.RewriteOf(r) == stream.Unlabelled && records.BackfillMark(r) == nil
+		isRevision := records.BackfillMark(r) != nil && j.Plan.WritesUpdates(r.Topic)
+		isInOrder := records.RewriteOf(r) == stream.Unlabelled && !isRevision
 		if isOurs && !isKnown && isInOrder {
 			byShard[records.ShardOf(r)] = closes
 		}

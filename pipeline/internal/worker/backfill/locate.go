@@ -189,6 +189,7 @@ func (j *Job) locateShard(
 	}
 	windows := left.rangeOfShard(plan.Windows, incompleteThrough, computedThrough)
 	windows.committedThrough = committedThrough
+	windows.latestTime = stream.None
 	windows.incompleteThrough = history.IncompleteThrough
 	windows.estimatedBefore = stream.None
 	windows.sameBasisAfter = farthestTime

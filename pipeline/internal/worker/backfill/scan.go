@@ -39,8 +39,6 @@ type scannedPartition struct {
 	windows *windowRange
 	// offsets go from the first record of the windows to just after the last one. From equals To if there is none.
 	offsets checkpoint.Range
-	// latestTime is the largest event time of these records, if there are any.
-	latestTime int64
 	// firstNeededOffset is an offset before which the log has no record that the windows or their deduplication need.
 	firstNeededOffset int64
 	// warned has the warnings that the engine would not find, and undated places the records without a usable time for
@@ -79,7 +77,7 @@ func (p *scannedPartition) noteBatch(b *stream.Batch) {
 		}
 		p.offsets.To = b.Offsets[row] + 1
 		earliestTime = min(earliestTime, eventTime)
-		p.latestTime = max(p.latestTime, eventTime)
+		p.windows.latestTime = max(p.windows.latestTime, eventTime)
 	}
 	if earliestTime == noRow {
 		return

@@ -35,6 +35,8 @@ type windowRange struct {
 	// committedThrough is the result of liveCommittedThrough. It is before endTime only in a dry run that includes open
 	// windows.
 	committedThrough int64
+	// latestTime is the largest event time that the scan has found in the windows, or None.
+	latestTime int64
 	// incompleteThrough is the end of the shard's last window of which retention or compaction may have removed
 	// records, or None. It is set by locateShard.
 	incompleteThrough int64
