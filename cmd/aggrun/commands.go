@@ -29,7 +29,7 @@ func commands(s streams) []commandGroup {
 		{"Start here", []*cobra.Command{demoCommand(s), initCommand(s), importCommand(s)}},
 		{"Try specs without Kafka", []*cobra.Command{evalCommand(s), testCommand(s)}},
 		{"Run pipelines", []*cobra.Command{runCommand(s), vetCommand(s), planCommand(s), backfillCommand(s), resetCommand(s), aclsCommand(s)}},
-		{"Monitor pipelines", []*cobra.Command{statusCommand(s), tailCommand(s), auditCommand(s)}},
+		{"Monitor pipelines", []*cobra.Command{statusCommand(s), tailCommand(s), auditCommand(s), explainCommand(s)}},
 		{"Look things up", []*cobra.Command{listCommand(s), functionsCommand(s), schemaCommand(s), helpCommand(), versionCommand(s)}},
 		{"Develop and measure", []*cobra.Command{
 			devCommand(s), initExampleCommand(s), produceCommand(s), benchCommand(s), completionCommand(s),

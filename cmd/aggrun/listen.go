@@ -93,7 +93,7 @@ func (l *listening) serve(ctx context.Context, o *observed, cfg *kafka.Config) (
 	cfg.Options = append(cfg.Options, kgo.WithHooks(clients))
 	pages := &page.Pages{
 		Pipelines: o.monitor.Pipelines, Plans: o.monitor.Plan, History: o.history,
-		Results: views, Build: build, Worker: nameOf(cfg), Began: time.Now(), Now: time.Now,
+		Results: views, Build: build, Worker: nameOf(cfg), Flags: cfg.Flags, Began: time.Now(), Now: time.Now,
 	}
 	all := http.NewServeMux()
 	all.Handle("/", pages.Handler())

@@ -55,6 +55,7 @@ func TestShownCommandBuilders(t *testing.T) {
 	built := map[string][]string{
 		"ACLs":     {c.ACLs(), c.ACLs("--for", "plan"), c.ACLs("--for", "backfill")},
 		"Backfill": {c.Backfill(from, to, "--overwrite"), c.Backfill("", to, "--only-missing"), c.Backfill(from, "", "--overwrite")},
+		"Explain":  {c.Explain(from)},
 		"Plan":     {c.Plan()},
 		"ForFile":  {c.ForFile("p", "my specs", "other").Reset()},
 		"Reset":    {c.Reset()},

@@ -45,7 +45,8 @@ type Pages struct {
 	Events    *dashboard.Events // optional; shown for a pipeline whose status has no events
 	Results   Results           // nil: none are shown
 	Build     dashboard.Build
-	Worker    string // what this process is called, for people
+	Worker    string   // what this process is called, for people
+	Flags     []string // the arguments that offered commands repeat, as in kafka.Config; they must hold no secrets
 	Began     time.Time
 	Now       dashboard.Clock
 

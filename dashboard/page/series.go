@@ -35,6 +35,9 @@ type Plots struct {
 	Filters  bool   // the spec has having or top, so a window with records may have no result
 	Settled  bool   // all records have been read and written, so the windows after the plotted ones are empty
 
+	Explain   string // the command that prints the rows behind the selected result
+	Explained string // the window of that result
+
 	Columns []Documented
 }
 
@@ -53,8 +56,8 @@ type Small struct {
 	Grade       dashboard.Grade // of that problem
 }
 
-// Line is a window in figures.
-type Line struct{ Window, Count, Mid, Min, Max, Warnings string }
+// Line is a window in figures. Href selects its result.
+type Line struct{ Window, Count, Mid, Min, Max, Warnings, Href string }
 
 // Documented is a field of the sink's records, or several that are alike.
 type Documented struct{ Name, Unit, Of string }
@@ -129,7 +132,8 @@ func (p *Pages) plots(ctx context.Context, s *standing, q url.Values, now time.T
 	}
 	window := s.Plan.SizeOf(c.all[c.at].Sink).Spec.Window
 	now = inZoneOf(window, now)
-	large := points(s.recordsOf(c.all[c.at], found), v.Measure, plotted)
+	series := s.recordsOf(c.all[c.at], found)
+	large := points(series, v.Measure, plotted)
 	if v.Plot = draw(large, window.Size, stepOf(window, large), now); v.Plot == nil {
 		return v
 	}
@@ -137,8 +141,14 @@ func (p *Pages) plots(ctx context.Context, s *standing, q url.Values, now time.T
 		v.Last = append(v.Last, Line{
 			span(w.end-w.size, w.end, now) + w.remark(), dashboard.Digits(int64(w.count)),
 			w.shown(v.Plot.lineUnit), value(w.low, v.Plot.bandUnit), value(w.high, v.Plot.bandUnit), w.warnings,
+			link(q, "end", strconv.FormatInt(w.end, 10)),
 		})
 	}
+	selected := slices.IndexFunc(large, func(w point) bool { return strconv.FormatInt(w.end, 10) == q.Get("end") })
+	if selected < 0 {
+		selected = len(large) - 1
+	}
+	v.offerExplain(s, series, large[selected].end, p.Flags, now)
 	return v
 }
 
@@ -187,7 +197,7 @@ func points(found []results.Record, m results.Measure, n int) (all []point) {
 		if !r.IsResult() {
 			continue
 		}
-		w := point{size: int64(r.Size()), end: r.Middle().Add(r.Size() / 2).UnixNano(), count: r.Number(results.Count), mid: r.Number(m.Mid), low: math.NaN(), high: math.NaN()}
+		w := point{size: int64(r.Size()), end: endOf(r), count: r.Number(results.Count), mid: r.Number(m.Mid), low: math.NaN(), high: math.NaN()}
 		w.status = r.Status()
 		w.warnings = warningsText(r.Warnings)
 		w.text = textOf(r, m.Mid)

@@ -20,10 +20,10 @@ func TestUpdatesArePlotted(t *testing.T) {
 	text, all := strings.Replace(simple, "window: 1s", "window: 1s, updates: 100ms", 1), windows("dome-000-aggregated", "dome-000", 3)
 	open := versionOf(all[2], "partial", 77)
 	first := serving(t, text, kept{all: []results.Record{versionOf(all[2], "partial", 66), open}}, reading("p", 1, 1))
-	shows(t, first, "/", "text/html", "mean <b>77", "so far: the window is open", `<path class="line open"`, "(so far)<td")
+	shows(t, first, "/", "text/html", "mean <b>77", "so far: the window is open", `<path class="line open"`, "(so far)</a><td")
 
 	later := serving(t, text, kept{all: []results.Record{all[0], all[1], versionOf(all[0], "revised", 55), versionOf(all[1], "partial", 44), open}}, reading("p", 1, 1))
-	shows(t, later, "/", "text/html", "mean <b>77", `data-from="2">so far`, `(revised)<td class="n">10<td class="n">55`)
+	shows(t, later, "/", "text/html", "mean <b>77", `data-from="2">so far`, `(revised)</a><td class="n">10<td class="n">55`)
 	if _, html := get(t, later, "/"); strings.Count(html, "(so far)") != 1 {
 		t.Errorf("a partial result has replaced one of the sink:\n%s", html)
 	}

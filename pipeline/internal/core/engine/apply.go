@@ -80,7 +80,11 @@ func (s *shard) applyBatch(p *partition, b *stream.Batch, now int64) error {
 	firstNewRow, _ := slices.BinarySearch(b.Offsets, p.offsets.applied)
 	if firstNewRow < len(b.Offsets) {
 		s.store.Evaluate(p.Source, b) // It evaluates the spec's expressions for all rows at once.
-		if err := s.applyRows(p, b, firstNewRow, now); err != nil {
+		apply := s.applyRows
+		if s.witness != nil {
+			apply = s.applyWitnessed
+		}
+		if err := apply(p, b, firstNewRow, now); err != nil {
 			return err
 		}
 	}
@@ -288,6 +292,9 @@ func (s *shard) applyPlaced(
 	}
 
 	refused := s.kind.accumulate(p, b, pane, rows) // It returns the rows whose group is refused, as by max_groups.
+	if s.witness != nil {
+		s.witness.noteAccumulated(rows, refused)
+	}
 	if err := s.refuseRows(p, b, refused, firstReading); err != nil {
 		return err
 	}

@@ -83,6 +83,8 @@ type common struct {
 	replayedMisses missList
 	// matchings says which tables have matched a row. Only the first size keeps track of that.
 	matchings []*Matching
+	// witness is nil except in aggrun explain (witness.go).
+	witness *witnessing
 }
 
 func newCommon(plan planner.Opened, store *windows.Store) *common {

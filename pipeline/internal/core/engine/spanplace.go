@@ -116,7 +116,11 @@ func (k *spanKind) addToSpans(
 ) []windows.Refusal {
 	var refusals []windows.Refusal
 	for _, span := range at.open {
-		refusals = append(refusals, k.shard.store.AccumulateIn(&p.Panes, b, span, rows)...)
+		refused := k.shard.store.AccumulateIn(&p.Panes, b, span, rows)
+		if witness := k.shard.witness; witness != nil && witness.Watches(span) {
+			witness.noteAccumulated(rows, refused)
+		}
+		refusals = append(refusals, refused...)
 	}
 	slices.SortStableFunc(refusals, byRefusedRow)
 

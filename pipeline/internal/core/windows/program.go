@@ -192,3 +192,6 @@ func (prog *program) copyRow(row int, dst []float64) {
 
 // Deriver returns what has evaluated the derived fields and lookups of a source for its last batch.
 func (s *Store) Deriver(source int) *planner.Deriver { return s.programs[source].Deriver }
+
+// Inputs returns the numbers of all inputs in the last batch of a source. An entry is nil if the batch has none.
+func (s *Store) Inputs(source int) [][]float64 { return s.programs[source].columns }

@@ -1,0 +1,168 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/aggrun/aggrun/cmd/aggrun/internal/connection"
+	"github.com/aggrun/aggrun/cmd/aggrun/internal/flags"
+	"github.com/aggrun/aggrun/cmd/aggrun/internal/progress"
+	"github.com/aggrun/aggrun/internal/commandapi/explainapi"
+	"github.com/aggrun/aggrun/internal/report/words"
+	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/kafka"
+	"github.com/aggrun/aggrun/pipeline/results"
+	"github.com/aggrun/aggrun/spec"
+)
+
+func explainCommand(s streams) *cobra.Command {
+	o := &explainOptions{}
+	c := &cobra.Command{
+		Use:   "explain",
+		Short: "Print the source rows behind the results of one window",
+		Long: `Explain prints the source rows of the window that contains --at, with the fields,
+derived fields and lookup columns that the spec uses. It changes nothing on the cluster.
+
+The column $outcome says whether a row was counted, or was a duplicate, filtered or bad.
+The outcome baseline marks an earlier sample from which a counter or a gauge continues.
+
+The recomputed and the published results follow the rows. With JSON and CSV they go to
+standard error, so that the output holds only the rows of the groups that --for selects.
+The exit code is 1 if there are no such rows.`,
+		Example: `  # Show the records behind the results of five minutes ago.
+  aggrun explain -f examples/seed --at 5m
+
+  # List the events behind one line of an invoice.
+  aggrun explain -f metering.yaml --at 2025-12-01 --window 1mo \
+      --for customer=acme --format csv`,
+		RunE: func(c *cobra.Command, _ []string) error { return o.run(c.Context(), s) },
+	}
+	o.bind(c.Flags())
+	_ = c.RegisterFlagCompletionFunc("only", o.completePipelines) // the flag exists
+	return c
+}
+
+// explainOptions are the flags of explain.
+type explainOptions struct {
+	specs
+	connection.Flags
+	logging
+	only         []string
+	group        groupFlag
+	at           flags.When
+	window       string
+	conditions   []string
+	output       choice
+	completeFrom completeFromFlag
+}
+
+func (o *explainOptions) bind(fs *pflag.FlagSet) {
+	o.specs.bind(fs)
+	fs.StringSliceVar(&o.only, "only", nil, "explain the pipeline `NAME`, if the specs have several")
+	fs.Var(&o.at, "at", "any time in the window: "+flags.Times)
+	fs.StringVar(&o.window, "window", "", "choose the rollup, session or span of this `SIZE`, such as 1mo")
+	fs.StringArrayVar(&o.conditions, "for", nil, "print only the rows of the groups with `NAME=VALUE`; can be repeated")
+	o.output = choice{results.Formats[0], results.Formats}
+	fs.Var(&o.output, formatFlag, "print a table, one JSON object per line, or CSV")
+	o.completeFrom.bind(fs, "treat the sources as complete from this time, even if retention seems to have removed "+
+		"records: earliest, or a time as for --at")
+	o.group.bind(fs, "the group `NAME` that the workers use, as in the run command")
+	o.bindLog(fs, "warn")
+	o.BindAddresses(fs, spec.SourceRegistry, spec.SinkRegistry)
+	o.BindSecurity(fs, spec.SourceRegistry, spec.SinkRegistry)
+}
+
+func (o *explainOptions) run(ctx context.Context, s streams) error {
+	if o.at.Time(time.UTC, time.Now()).IsZero() {
+		return errors.New("--at must give a time in the window: " + flags.Times)
+	}
+	loaded, all, err := o.load()
+	if err != nil {
+		return err
+	}
+	plan, length, err := o.chooseSize(all)
+	if err != nil {
+		return err
+	}
+	meter := progress.New(s.err)
+	meter.Log = o.logger(meter)
+	cfg := kafka.Config{Group: o.group.over(loaded), Writers: all, Log: meter.Log, Timing: timing}
+	cfg.Flags = repeatFlags(o.flags)
+	if cfg.CompleteFrom, err = o.completeFrom.over([]*pipeline.Plan{plan}); err != nil {
+		return err
+	}
+	if err := o.Over(&cfg, loaded, s.env); err != nil {
+		return err
+	}
+	if len(cfg.Brokers) == 0 {
+		return connection.ErrNoBrokers
+	}
+
+	rows := newRowPrinter(s.out, o.output.word)
+	report, err := kafka.Explain(ctx, cfg, plan, explainapi.Options{
+		At:     o.at.Time(cmp.Or(plan.Spec.Window.Timezone, time.UTC), time.Now()),
+		Length: length,
+		For:    o.conditions,
+		Row: func(names []string, values []any) error {
+			meter.Clear()
+			return rows.print(names, values)
+		},
+		Note: func(text string) { fmt.Fprintln(meter, "note: "+words.Line(text)) },
+		Progress: func(step string, done, total int64) {
+			if rows.count == 0 { // Afterwards the meter would overwrite rows on a terminal.
+				meter.Show(plan.Spec.Name, step, done, total)
+			}
+		},
+	})
+	meter.Clear()
+	err = cmp.Or(err, rows.flush())
+	if o.output.word == "table" {
+		printExplained(s.out, report)
+	} else {
+		printExplained(s.err, report)
+	}
+	if err != nil && ctx.Err() != nil {
+		return errors.New("explain was interrupted, so its rows are incomplete")
+	}
+	return err
+}
+
+// chooseSize returns the plan of the pipeline and window size to explain. Sessions and spans have no sizes, so for them
+// it returns --window as a length.
+func (o *explainOptions) chooseSize(all []*pipeline.Plan) (*pipeline.Plan, time.Duration, error) {
+	plans, err := only(all, o.only)
+	if err != nil {
+		return nil, 0, err
+	}
+	if len(plans) != 1 {
+		return nil, 0, fmt.Errorf("choose one pipeline with --only: %s", strings.Join(planNames(plans), ", "))
+	}
+	plan := plans[0]
+	if o.window == "" {
+		return plan, 0, nil
+	}
+	length, err := spec.ParseDuration(o.window) // Months are no durations, and are compared by name.
+	if plan.Spec.Window.Kind() != spec.KindClock {
+		if err != nil || length <= 0 {
+			return nil, 0, fmt.Errorf("--window must be the length of a session or a span, such as 90s, but is %q", o.window)
+		}
+		return plan, length, nil
+	}
+	var sizes []string
+	for _, size := range plan.Sizes() {
+		window := size.Spec.Window
+		if window.Length() == o.window || window.Size == length && window.Unit != spec.UnitMonth {
+			return size, 0, nil
+		}
+		sizes = append(sizes, window.Length())
+	}
+	return nil, 0, fmt.Errorf("pipeline %s has no window of %s. Set --window to one of: %s",
+		plan.Spec.Name, o.window, strings.Join(sizes, ", "))
+}

@@ -1,0 +1,178 @@
+package explain
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"math"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/aggrun/aggrun/internal/commandapi/explainapi"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
+	"github.com/aggrun/aggrun/pipeline/records"
+)
+
+// This file handles the records that cannot be decoded as a whole. Most of them have one wrong value, such as a word in
+// place of a number, so a plan that reads only times and groups can still tell whose they are. Any other may be anybody's,
+// and is named only by its position.
+
+// recordsPerBatch is how many records are decoded together in the search for bad ones.
+const recordsPerBatch = 1024
+
+// reader decodes records outside the engine.
+type reader struct {
+	plan    planner.Opened
+	decoder *records.Decoder
+	buffer  records.Buffer
+}
+
+func (e *Explainer) newReader(plan *planner.Plan) *reader {
+	serde := e.source.Schemas.TrialOf(plan, slog.New(slog.DiscardHandler))
+	serde.Count = e.source.Cluster.CountPartitions
+	r := &reader{plan: planner.Open(plan), decoder: serde.NewDecoder()}
+	r.buffer.Reserve(recordsPerBatch)
+	return r
+}
+
+// decode decodes at least one record, all of one partition. The batch is valid until the next call.
+func (r *reader) decode(ctx context.Context, all ...*kgo.Record) (*stream.Batch, error) {
+	r.buffer.Reset()
+	if err := r.decoder.Decode(ctx, partitionOf(all[0]), all, &r.buffer); err != nil {
+		return nil, err
+	}
+	return &r.buffer.Batches[0], nil
+}
+
+func partitionOf(r *kgo.Record) stream.Partition {
+	return stream.Partition{Topic: r.Topic, ID: r.Partition}
+}
+
+// readGroups returns the rows of a record with only their times and groups, or nil if these cannot be read.
+func (p *printer) readGroups(original any) (*batch, error) {
+	record, ok := original.(*kgo.Record)
+	if !ok || p.groups == nil {
+		return nil, nil
+	}
+	b, err := p.groups.decode(p.ctx, record)
+	if err != nil || len(b.Offsets) == 0 {
+		return nil, err
+	}
+	source, _ := p.groups.plan.SourceOf(record.Topic)
+	deriver := p.groups.plan.Sources[source].NewDeriver()
+	deriver.Derive(b)
+	return newBatch(p.groups.plan, b, source, deriver), nil
+}
+
+// mayBePartial reports whether a row may have only the values that where needs, because the rest of its record cannot be
+// decoded. The group that it seems to have may then be another customer's. untested has the other columns.
+func (b *batch) mayBePartial(row int, untested []stream.Column) bool {
+	hasValue := func(c stream.Column) bool {
+		if c.Form.InTexts() || stream.HasEvery(c.Path) {
+			return b.Texts[c.Slot][row] != nil
+		}
+		return !math.IsNaN(b.Numbers[c.Slot][row])
+	}
+	if b.source.Where == nil || len(untested) == 0 || slices.ContainsFunc(untested, hasValue) {
+		return false
+	}
+	record, _ := b.RecordAt(row)
+	return record.Numbers == nil // Of a record with several objects, the decoder makes no such rows.
+}
+
+// printPartial prints such a row if its real group is selected.
+func (p *printer) printPartial(b *batch, row int, outcome string) error {
+	groups, err := p.readGroups(b.Record(row))
+	if groups == nil || !p.selects(b.sink, groups.groupOf(0), b.Times[row]) {
+		return err
+	}
+	b.eachValue(row, p.set)
+	return p.print(groups, 0, outcome, p.set)
+}
+
+// printBadRecords reads the source once more, if it has bad records. Those of the window can be anywhere in it, also
+// before and after the offsets that the engine reads.
+func (p *printer) printBadRecords() error {
+	if !p.run.HasBadRecords() {
+		return nil
+	}
+	unread := cluster.Ranges{}
+	for id, offsets := range p.run.Offsets() {
+		if offsets.From < offsets.To && p.selector.hasSink(p.plan.Sink(id.Topic)) {
+			unread[id] = offsets
+		}
+	}
+	whole := p.newReader(p.source.Plan)
+	var pending []*kgo.Record
+	flush := func() error {
+		b, err := whole.decode(p.ctx, pending...)
+		for i := 0; err == nil && i < len(b.Bad); i++ {
+			err = p.printBad(b.Partition, &b.Bad[i])
+		}
+		pending = pending[:0]
+		return err
+	}
+	err := cluster.ReadAll(p.ctx, p.source.Cluster, unread, func(int64, int64) {}, func(r *kgo.Record) (err error) {
+		if len(pending) == recordsPerBatch || len(pending) > 0 && partitionOf(r) != partitionOf(pending[0]) {
+			err = flush()
+		}
+		pending = append(pending, r)
+		return err
+	})
+	if err == nil && len(pending) > 0 {
+		err = flush()
+	}
+	return err
+}
+
+// printBad prints the selected rows of a bad record, or names its position if it may have any.
+func (p *printer) printBad(id stream.Partition, bad *stream.BadRecord) error {
+	if bad.LeftOut || !p.mayBeInWindow(id, bad) {
+		return nil
+	}
+	b, err := p.readGroups(bad.Record)
+	if err != nil {
+		return err
+	}
+	place := fmt.Sprintf("topic %s, partition %d, offset %d", id.Topic, id.ID, bad.Offset)
+	if b == nil {
+		p.Note(place + " is a bad record whose group or time cannot be read. It may be anybody's, so it is not among the rows.")
+		return nil
+	}
+	printed := 0
+	for row := range b.Offsets {
+		if !p.selects(b.sink, b.groupOf(row), b.Times[row]) {
+			continue
+		}
+		if err := p.print(b, row, explainapi.Bad, p.set); err != nil {
+			return err
+		}
+		printed++
+	}
+	if printed == len(b.Offsets) {
+		p.Note(place + " is a bad record: " + bad.Reason)
+	} else if printed > 0 { // The reason may quote a row of another group.
+		p.Note(place + " is a bad record with several rows, of which none counts.")
+	}
+	return nil
+}
+
+// mayBeInWindow goes by the event times of a bad record, or else by its neighbours.
+func (p *printer) mayBeInWindow(id stream.Partition, bad *stream.BadRecord) bool {
+	source, _ := p.plan.SourceOf(id.Topic)
+	times := warned.RejectionOf(bad, p.plan.Sources[source].Spec.Time != nil, math.MaxInt64, math.MaxInt64).Times
+	if times != nil {
+		return slices.ContainsFunc(times, func(t int64) bool { return p.holds(p.window, t) })
+	}
+	for _, rejected := range p.run.Rejections().Listed {
+		if rejected.Partition == id && rejected.Offset == bad.Offset {
+			return true
+		}
+	}
+	// That list has a limited length, and for a session it covers only the moment of --at.
+	return p.offsets[id].From <= bad.Offset && bad.Offset < p.offsets[id].To
+}

@@ -1,0 +1,272 @@
+package explain
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/aggrun/aggrun/internal/commandapi/explainapi"
+	"github.com/aggrun/aggrun/internal/report/words"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/resultvalues"
+	"github.com/aggrun/aggrun/pipeline/internal/command/published"
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/startup/preflight"
+	"github.com/aggrun/aggrun/pipeline/internal/worker/backfill"
+	"github.com/aggrun/aggrun/pipeline/records"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file puts the recomputed results beside the published ones, and says how they relate.
+
+// comparer collects the results of the report.
+type comparer struct {
+	*Explainer
+	ofComputed, ofStored *resultvalues.Decoder
+	samples              sampleSizes
+	compared             []explainapi.Result
+}
+
+func (e *Explainer) compare(ctx context.Context, samples sampleSizes) ([]explainapi.Result, error) {
+	periods := e.run.Periods()
+	maps.DeleteFunc(periods, func(sink string, _ engine.Gap) bool { return !e.selector.hasSink(sink) })
+	stored := published.New(published.Config{
+		Plan:     e.source.Live,
+		Cluster:  e.source.Cluster,
+		Periods:  periods,
+		Judge:    preflight.NewJudge(e.source.Plan, e.source.Cluster, e.source.Schemas, e.source.Known, e.source.Topics),
+		Progress: func(int64, int64) {},
+	})
+	defer stored.Close()
+	if err := stored.Read(ctx); err != nil {
+		return nil, err
+	}
+	c := &comparer{
+		Explainer:  e,
+		ofComputed: resultvalues.NewDecoder(e.source.ComputedSchemas),
+		ofStored:   resultvalues.NewDecoder(e.source.StoredSchemas),
+		samples:    samples,
+	}
+	for _, computed := range e.results {
+		versions, err := stored.Take(computed.Result)
+		if err == nil {
+			err = c.addComputed(ctx, computed, cmp.Or(versions.Latest()...))
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	err := stored.Rest(func(v published.Versions) error { return c.addStored(ctx, v) })
+	slices.SortStableFunc(c.compared, func(a, b explainapi.Result) int {
+		return cmp.Or(cmp.Compare(a.Sink, b.Sink), cmp.Compare(a.Group, b.Group))
+	})
+	return c.compared, err
+}
+
+// addComputed adds a result of the source. stored is nil if Kafka does not have it.
+func (c *comparer) addComputed(ctx context.Context, computed backfill.Computed, stored *kgo.Record) error {
+	var notes []string
+	isLeftOut := computed.Record == nil
+	if isLeftOut {
+		notes = append(notes, "The result is left out by "+c.choosers()+".")
+		var encoded records.Outgoing
+		if err := c.source.Serde.Encode(ctx, []stream.Result{*computed.Result}, &encoded); err != nil {
+			return err
+		}
+		computed.Record = encoded.All[0]
+	}
+	r, differing, err := c.sideBySide(ctx, computed.Result, computed.Record, stored)
+	if err != nil {
+		return err
+	}
+	isClosed, _ := c.run.Covers(computed.Result)
+	switch {
+	case !isClosed:
+		notes = append(notes, "The window is still open, so these are its rows so far.")
+	case stored == nil && isLeftOut:
+	case stored == nil:
+		notes = append(notes, "Kafka has no published result, and the source has "+words.Plural(computed.Count, "record")+".")
+	case cluster.CountOf(stored) != computed.Count:
+		notes = append(notes, fmt.Sprintf("The result was published with %s, and the source has %s.",
+			words.Plural(cluster.CountOf(stored), "record"), words.Number(computed.Count)))
+	case differing != nil:
+		notes = append(notes, "The published result differs in "+words.List(differing, mostListed)+".")
+	default:
+		notes = append(notes, "The published result is the same.")
+	}
+	if differing != nil && computed.WhyKept != "" {
+		notes = append(notes, computed.WhyKept)
+	}
+	if small := c.smallSamples(computed.Result); small != nil {
+		notes = append(notes, fmt.Sprintf("There are fewer values than min_sample_size (%d) in %s, so small_sample (%s) "+
+			"decides what the operations return.", c.plan.Spec.MinSample, words.List(small, mostListed), c.plan.Spec.SmallSample))
+	}
+	r.Notes = notes
+	c.compared = append(c.compared, r)
+	return nil
+}
+
+// choosers names the settings that can leave out a result.
+func (e *Explainer) choosers() string {
+	var settings []string
+	if e.plan.Having != nil {
+		settings = append(settings, "having ("+e.plan.Spec.Having+")")
+	}
+	if top := e.plan.Spec.Top; top != nil {
+		settings = append(settings, fmt.Sprintf("top (%d by %s)", top.N, top.By))
+	}
+	return strings.Join(settings, " or ")
+}
+
+// addStored adds a published result that the source does not yield, if it is selected. That includes the sessions which
+// late records have since extended or joined.
+func (c *comparer) addStored(ctx context.Context, versions published.Versions) error {
+	stored := cmp.Or(versions.Latest()...)
+	if stored == nil || !versions.IsOurs {
+		return nil
+	}
+	result := versions.ResultOf(stored)
+	var values []json.RawMessage
+	_ = json.Unmarshal(stored.Key, &values) // The key of a result without a group has none.
+	for _, value := range values {
+		result.Group = append(result.Group, groupValueOf(value))
+	}
+	if len(result.Group) != len(c.plan.ResultGroups()) || !c.selector.hasGroup(result.Group) {
+		return nil
+	}
+	w := windowOf(result)
+	isSelected := w == c.window
+	if c.window == (window{}) {
+		isSelected = c.fitsAt(w)
+	} else if c.kind == spec.KindSessions {
+		isSelected = c.owners[c.ownerOf(result.Sink, result.Group)] && w.start <= c.window.end && c.window.start <= w.end
+	}
+	if !isSelected {
+		return nil
+	}
+	r, _, err := c.sideBySide(ctx, result, nil, stored)
+	r.Notes = []string{fmt.Sprintf("The result from %s was published with %s, and the source does not yield it.",
+		c.describe(w), words.Plural(cluster.CountOf(stored), "record"))}
+	c.compared = append(c.compared, r)
+	return err
+}
+
+// groupValueOf converts a value in the key of a result, which is valid JSON.
+func groupValueOf(raw json.RawMessage) stream.GroupValue {
+	var text string
+	var elements []json.RawMessage
+	var entries map[string]json.RawMessage
+	switch {
+	case raw[0] == 'n':
+		return nil
+	case raw[0] == 't' || raw[0] == 'f':
+		return stream.AppendKeyBoolean(nil, raw[0] == 't')
+	case json.Unmarshal(raw, &text) == nil:
+		return stream.AppendKeyText(nil, text)
+	case json.Unmarshal(raw, &elements) == nil:
+		array := stream.AppendKeyArray(nil)
+		for _, element := range elements {
+			array = stream.AppendElementText(array, groupValueOf(element))
+		}
+		return array
+	case json.Unmarshal(raw, &entries) == nil:
+		var object stream.Object
+		for name, entry := range entries {
+			object.Add([]byte(name), groupValueOf(entry))
+		}
+		value, _ := object.AppendKey(nil) // Unmarshal has made all texts valid.
+		return value
+	}
+	if integer, err := strconv.ParseInt(string(raw), 10, 64); err == nil {
+		return stream.AppendKeyInteger(nil, integer)
+	}
+	number, _ := strconv.ParseFloat(string(raw), 64)
+	return stream.AppendKeyNumber(nil, number)
+}
+
+// sideBySide decodes the two records of a result, either of which may be nil, and names the fields in which they differ.
+func (c *comparer) sideBySide(
+	ctx context.Context, result *stream.Result, computed, stored *kgo.Record,
+) (r explainapi.Result, differing []string, err error) {
+	inHeading := []string{"time", "window_size", "window_start", "window_end", stream.StatusField}
+	var group []string
+	for i, field := range c.plan.ResultGroups() {
+		inHeading = append(inHeading, field.Name)
+		group = append(group, field.Name+"="+string(result.Group[i].AppendJSON(nil)))
+	}
+	r = explainapi.Result{Sink: result.Sink, Group: strings.Join(group, " ")}
+
+	var sides [2]map[string]resultvalues.Value
+	var names []string
+	decoders := [2]*resultvalues.Decoder{c.ofComputed, c.ofStored}
+	for side, record := range [2]*kgo.Record{computed, stored} {
+		if record == nil {
+			continue
+		}
+		fields, err := decoders[side].Fields(ctx, record)
+		if err != nil {
+			return r, nil, fmt.Errorf("a result in %s cannot be read: %w", record.Topic, err)
+		}
+		if warnings := strings.Join(records.WarningsOf(record), ","); warnings != "" {
+			fields = append(fields, resultvalues.Field{Name: "$warnings", Value: resultvalues.Value{Text: []byte(warnings), IsString: true}})
+		}
+		sides[side] = map[string]resultvalues.Value{}
+		for _, f := range fields {
+			sides[side][f.Name] = f.Value
+			if !slices.Contains(inHeading, f.Name) && !slices.Contains(names, f.Name) && !resultvalues.IsBlank(c.plan.Plan, f) {
+				names = append(names, f.Name)
+			}
+		}
+	}
+	for _, name := range names {
+		r.Fields = append(r.Fields, explainapi.Field{Name: name, Recomputed: sides[0][name].Text, Published: sides[1][name].Text})
+		if !resultvalues.Equal(sides[0][name], sides[1][name]) {
+			differing = append(differing, name)
+		}
+	}
+	return r, differing, nil
+}
+
+// sampleSizes counts, for each group, the values of each field of operations.
+type sampleSizes map[owner]map[string]int
+
+// sampleOwner returns the key in sampleSizes for the group of a row or a result.
+func (e *Explainer) sampleOwner(sink string, group []stream.GroupValue) owner {
+	o := e.ownerOf(sink, group)
+	if e.kind == spec.KindSpans {
+		o.key += string(stream.GroupKey(group[len(group)-len(e.plan.Groups):]))
+	}
+	return o
+}
+
+// add counts the values of a row. inputs has the numbers of its batch.
+func (sizes sampleSizes) add(o owner, fields []stream.Field, inputs [][]float64, row int) {
+	if sizes[o] == nil {
+		sizes[o] = map[string]int{}
+	}
+	for _, f := range fields {
+		if numbers := inputs[f.Input]; numbers != nil && !math.IsNaN(numbers[row]) {
+			sizes[o][f.Name]++
+		}
+	}
+}
+
+// smallSamples names the fields of a result that have values, but fewer than min_sample_size.
+func (c *comparer) smallSamples(r *stream.Result) (names []string) {
+	for name, size := range c.samples[c.sampleOwner(r.Sink, r.Group)] {
+		if size < c.plan.Spec.MinSample {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}

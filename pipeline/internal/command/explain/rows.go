@@ -1,0 +1,187 @@
+package explain
+
+import (
+	"context"
+	"encoding/json"
+	"maps"
+	"math"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/aggrun/aggrun/internal/commandapi/explainapi"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
+
+// This file has the witnesses of the two computations. The surveyor finds the columns and the baselines, and the printer
+// passes the rows on.
+
+// surveyor is the engine.Witness of the first computation.
+type surveyor struct{ *Explainer }
+
+func (surveyor) Watches(*stream.Span) bool { return false }
+
+func (e surveyor) See(d *engine.Decided) error {
+	b := newBatch(e.plan, d.Batch, d.Source, d.Deriver)
+	if !e.selector.hasSink(b.sink) {
+		return nil
+	}
+	var selected, samples []int
+	for row := d.First; row < len(b.Offsets); row++ {
+		isSelected := e.selector.hasRow(b.groupOf(row))
+		if isSelected {
+			selected = append(selected, row)
+		}
+		if d.Decisions[row] == engine.RowCounted && (isSelected || e.plan.Moving != nil) {
+			samples = append(samples, row)
+		}
+	}
+	e.noteFields(b, selected)
+	if e.plan.Carries {
+		e.noteSamples(b, d.Inputs, samples)
+	}
+	return nil
+}
+
+// noteFields gives columns to the fields of operations in the selected rows. Without a schema, a field needs a value in
+// one of them, because even its name may be another customer's data.
+func (e *Explainer) noteFields(b *batch, selected []int) {
+	for _, f := range b.Fields {
+		hasField := func(row int) bool { return !math.IsNaN(b.Numbers[f.Slot][row]) || b.source.Declares(f.Path) }
+		if f.Slot != planner.Absent && slices.ContainsFunc(selected, hasField) {
+			e.fields[b.source.ShownName(f.Path)] = true
+		}
+	}
+}
+
+// printer is the engine.Witness of the second computation.
+type printer struct {
+	*Explainer
+	ctx       context.Context
+	groups    *reader // reads only times and groups; it is nil if the spec allows no such plan
+	baselines map[position][]string
+
+	names   []string
+	columns map[string]int // the index in names of each value
+	values  []any          // the row that is being made
+
+	counts  map[string]int64 // the printed rows by outcome
+	samples sampleSizes
+	offsets cluster.Ranges // from the first to the last row in the time of the window, whatever its group
+}
+
+func (e *Explainer) newPrinter(ctx context.Context) *printer {
+	p := &printer{
+		Explainer: e,
+		ctx:       ctx,
+		baselines: e.findBaselines(),
+		names:     []string{topicName, "$partition", "$offset", "$time", "$outcome"},
+		columns:   map[string]int{},
+		counts:    map[string]int64{},
+		samples:   sampleSizes{},
+		offsets:   cluster.Ranges{},
+	}
+	if plan, err := e.plan.GroupsAlone(); err == nil {
+		p.groups = e.newReader(plan)
+	}
+	var names []string
+	for _, source := range e.plan.Sources {
+		for _, v := range source.RowValues() {
+			names = append(names, v.Name)
+		}
+	}
+	for _, name := range append(names, slices.Sorted(maps.Keys(e.fields))...) {
+		if !slices.Contains(p.names, name) {
+			p.columns[name] = len(p.names)
+			p.names = append(p.names, name)
+		}
+	}
+	p.values = make([]any, len(p.names))
+	return p
+}
+
+func (p *printer) Watches(span *stream.Span) bool {
+	return p.window == window{span.Start, span.End} && p.selector.hasGroup(span.Kept)
+}
+
+// outcomes names the engine's decisions. No row of the window is late here, so an unused one was refused.
+var outcomes = map[engine.Decision]string{
+	engine.RowCounted:   explainapi.Counted,
+	engine.RowDuplicate: explainapi.Duplicate,
+	engine.RowFiltered:  explainapi.Filtered,
+	engine.RowUnused:    explainapi.Bad,
+}
+
+func (p *printer) See(d *engine.Decided) error {
+	b := newBatch(p.plan, d.Batch, d.Source, d.Deriver)
+	untested := b.source.Untested()
+	for row := d.First; row < len(b.Offsets); row++ {
+		outcome := outcomes[d.Decisions[row]]
+		isInWindow := p.holds(p.window, b.Times[row])
+		if isInWindow {
+			p.noteOffset(b.Partition, b.Offsets[row])
+		}
+		var err error
+		switch {
+		case outcome != explainapi.Counted && isInWindow && b.mayBePartial(row, untested):
+			err = p.printPartial(b, row, outcome)
+		case p.selects(b.sink, b.groupOf(row), b.Times[row]):
+			if outcome == explainapi.Counted && len(b.Fields) > 0 {
+				p.samples.add(p.sampleOwner(b.sink, b.groupOf(row)), b.Fields, d.Inputs, row)
+			}
+			err = p.print(b, row, outcome, p.set)
+		case len(p.baselines) > 0:
+			err = p.printBaseline(b, row)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (p *printer) noteOffset(id stream.Partition, offset int64) {
+	offsets, hasBegun := p.offsets[id]
+	if !hasBegun {
+		offsets.From = offset
+	}
+	offsets.To = offset + 1
+	p.offsets[id] = offsets
+}
+
+// printBaseline prints a row if it is a baseline. Of another group's row, it shows only the device and its reading.
+func (p *printer) printBaseline(b *batch, row int) error {
+	sampleNames, isBaseline := p.baselines[b.positionOf(row)]
+	if !isBaseline {
+		return nil
+	}
+	isOwn := p.selector.hasRow(b.groupOf(row))
+	return p.print(b, row, explainapi.Baseline, func(name string, value stream.GroupValue) {
+		if isOwn || slices.Contains(sampleNames, name) || p.namesDevice(name) {
+			p.set(name, value)
+		}
+	})
+}
+
+// set puts a value into the row that is being made.
+func (p *printer) set(name string, value stream.GroupValue) {
+	if i, hasColumn := p.columns[name]; hasColumn && value != nil {
+		p.values[i] = plain(value)
+	}
+}
+
+// print completes the row that is being made by calling set for the values of a row in b, and passes it on.
+func (p *printer) print(b *batch, row int, outcome string, set func(string, stream.GroupValue)) error {
+	defer clear(p.values)
+	b.eachValue(row, set)
+	p.values[0] = b.Partition.Topic
+	p.values[1] = float64(b.Partition.ID)
+	p.values[2] = json.Number(strconv.FormatInt(b.Offsets[row], 10))
+	p.values[3] = time.Unix(0, b.Times[row]).UTC().Format(time.RFC3339Nano)
+	p.values[4] = outcome
+	p.counts[outcome]++
+	return p.Row(p.names, p.values)
+}

@@ -1,0 +1,68 @@
+package backfill
+
+import (
+	"context"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
+
+// This file computes a dry run again, for aggrun explain, which has to know the results before it can print their rows.
+
+// Repeat computes the same records as Compute has, without another scan. It applies neither having nor top, and calls use
+// for each result, which is valid only during the call. witness may be nil.
+func (d *DryRun) Repeat(ctx context.Context, witness engine.Witness, use func(*stream.Result)) error {
+	j := d.job
+	reader, err := j.newStandaloneClient(ctx, d.source.Serde, nil, nil)
+	if err != nil {
+		return err
+	}
+	defer reader.consumer.Close()
+	client := &Client{ctx: ctx, job: j, inner: reader, doneByPartition: map[stream.Partition]int64{}, totalOffsets: j.offsetsToRead()}
+	dry := &dryClient{Client: client, undecodable: map[recordPlace]bool{}}
+	if dry.ledger, err = d.readSpans(ctx, reader); err != nil {
+		return err
+	}
+
+	keepingAll := planner.Open(j.Plan).With(func(p planner.Opened) {
+		p.Having = nil
+		p.TopBy = nil
+	})
+	worker := engine.NewWorker(keepingAll, repeatClient{dry, use}, false)
+	if witness != nil {
+		engine.SetWitness(worker, witness)
+	}
+	for !worker.Finished() {
+		if err := worker.Step(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// repeatClient reads as a dry run does, and compares nothing with the sinks.
+type repeatClient struct {
+	*dryClient
+	useResult func(*stream.Result)
+}
+
+// Commit implements engine.Client.
+func (c repeatClient) Commit(commit *engine.Commit) (bool, error) {
+	clear(c.undecodable)
+	for i := range commit.Results {
+		if r := &commit.Results[i]; !c.job.isLeadIn(r) && c.job.isRequested(r) {
+			c.useResult(r)
+		}
+	}
+	return true, nil
+}
+
+// HasBadRecords reports whether the scan has met any record that cannot be decoded. It can be called after Compute.
+func (d *DryRun) HasBadRecords() bool { return d.job.badRecords > 0 }
+
+// HasLostRecords reports whether the run may leave out sessions or spans, because a topic has lost its first records. It
+// can be called after Compute.
+func (d *DryRun) HasLostRecords() bool {
+	return d.hasLostSpans || d.job.incompleteThrough != stream.None
+}

@@ -1,0 +1,30 @@
+package kafka
+
+import (
+	"context"
+
+	"github.com/aggrun/aggrun/internal/commandapi/explainapi"
+	"github.com/aggrun/aggrun/pipeline/internal/command/explain"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+)
+
+// Explain lists the source rows behind the results of one window, as "aggrun explain" does, and writes nothing to the
+// cluster. size is one of a plan's Sizes. The options and the report are internal types, so Explain is meant for aggrun's
+// own commands.
+func Explain(ctx context.Context, cfg Config, size *planner.Plan, o explainapi.Options) (explainapi.Report, error) {
+	size = planner.Open(size).Alone()[0]
+	e, err := explain.New(size, o)
+	if err != nil {
+		return explainapi.Report{}, err
+	}
+	in, err := Inspect(ctx, cfg, []*planner.Plan{size})
+	if err != nil {
+		return explainapi.Report{}, err
+	}
+	defer in.Close()
+	src, err := in.drySource(ctx, size)
+	if err != nil {
+		return explainapi.Report{}, err
+	}
+	return e.Run(ctx, src)
+}
