@@ -2,11 +2,13 @@ package cluster
 
 import (
 	"math"
+	"strings"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // This file reads which result a record in a sink is. It needs no registry.
@@ -66,3 +68,8 @@ func WindowOf(r *kgo.Record) (middle, size float64) {
 
 // CountOf returns the field count of a result, or 0.
 func CountOf(r *kgo.Record) int64 { return records.HeadOf(r).Count }
+
+// WarningsOf returns the warnings that a result carries.
+func WarningsOf(r *kgo.Record) stream.Warnings {
+	return stream.ParseWarnings(strings.Join(records.WarningsOf(r), ","))
+}

@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/resultvalues"
 	"github.com/aggrun/aggrun/pipeline/internal/command/published"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
@@ -109,7 +110,7 @@ func (s *size) compareRecords(ctx context.Context, c *comparison) error {
 		}
 		s.compareFields(c, computed, stored)
 	}
-	if s.differInWarnings(c.Warnings, published.WarningsOf(c.stored)) {
+	if s.differInWarnings(c.Warnings, cluster.WarningsOf(c.stored)) {
 		c.inKafka = append(c.inKafka, auditapi.WarningsField)
 	}
 	return nil
@@ -175,12 +176,7 @@ func fieldsOf(ctx context.Context, by *resultvalues.Decoder, target *table.Targe
 	}), nil
 }
 
-// ofLostRecords has the warnings that a computed result gets if the source has lost records since the stored one was written.
-const ofLostRecords = stream.StartEstimated | stream.RepeatsMissed
-
 // differInWarnings compares the warnings of a computed result and a stored one, apart from those that the user accepts.
 func (s *size) differInWarnings(computed, stored stream.Warnings) bool {
-	added := computed.Shown() &^ stored &^ ofLostRecords
-	cleared := stored &^ computed.Shown()
-	return (added|cleared)&^s.allowed != 0
+	return backfill.ChangesWarnings(stored&^s.allowed, computed.Shown()&^s.allowed)
 }

@@ -45,7 +45,8 @@ func (s *size) judgeLeftover(ctx context.Context, v published.Versions) (err err
 	anyVersion := cmp.Or(c.stored, v.InSink, v.InUpdates)
 	c.Result = v.ResultOf(anyVersion)
 	if c.sink.table != nil {
-		if c.row, _, err = s.tables.takeRowOf(c.sink, anyVersion); err != nil {
+		key, _ := c.sink.rowOf(anyVersion)
+		if c.row, err = s.tables.take(c.sink.table, key); err != nil {
 			return err
 		}
 	}
@@ -67,16 +68,27 @@ func (s *size) judgeLeftover(ctx context.Context, v published.Versions) (err err
 	case c.stored == nil:
 		return s.recordExtraRow(ctx, c)
 	}
+	return s.record(ctx, c, s.concludeOfLeftover(c))
+}
 
+// concludeOfLeftover is for a result of a closed window that Kafka has, and the source does not yield.
+func (s *size) concludeOfLeftover(c *comparison) conclusion {
 	var onlyRevision *kgo.Record
-	if !published.IsStanding(v.InSink) {
-		onlyRevision = v.InUpdates
+	if !published.IsStanding(c.versions.InSink) {
+		onlyRevision = c.versions.InUpdates
 	}
-	if reason := s.dry.WhyKept(c.Result, onlyRevision); reason != "" {
-		return s.record(ctx, c, unchecked(reason))
+	whyKept := s.dry.WhyKept(c.Result, onlyRevision)
+	switch {
+	case whyKept != "":
+		return unchecked(whyKept)
+	case c.Start <= c.sink.lastEstimatedStart:
+		return unchecked(s.reasonEstimated())
+	case s.backfillOf(s.plan.Plan).cannotWithdraw:
+		return conclusion{auditapi.Extra, "No backfill can remove the result, because --withdraw cannot be used with spans or " +
+			"with compacted topics. Remove it from downstream systems yourself."}
 	}
 	s.needBackfill(c.sink, periodOf(c.Result)).withdraws = true
-	return s.record(ctx, c, conclusion{verdict: auditapi.Extra})
+	return conclusion{verdict: auditapi.Extra}
 }
 
 // judgeLeftoverRow judges a row of which Kafka has no version.

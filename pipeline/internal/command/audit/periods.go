@@ -61,7 +61,9 @@ func (s *size) futureWindows() engine.Gap {
 func (s *size) reportNoWindow(cause error) error {
 	period := engine.Gap{From: max(backfill.Nanos(s.From), 0), To: backfill.Nanos(cmp.Or(s.To, s.summary.Began))}
 	reason := words.Capital(words.Stop(cause.Error()))
-	if future := s.futureWindows(); future != (engine.Gap{}) && future.From <= s.plan.Ceil(period.From) {
+	reachesPresent := s.To.IsZero() || s.futureWindows() != (engine.Gap{})
+	firstEnd := s.plan.FirstEnd(s.plan.EndOfLastStartedBefore(period.From))
+	if reachesPresent && firstEnd > s.summary.Began.UnixNano() {
 		reason = "No window of the range has ended yet."
 	}
 	if len(s.sinks) == 0 {

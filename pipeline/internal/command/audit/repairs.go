@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
-	"github.com/aggrun/aggrun/internal/report/words"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -23,9 +23,10 @@ import (
 // neededBackfill is the one backfill of a pipeline, which serves all its window sizes.
 type neededBackfill struct {
 	period engine.Gap
-	// withdraws says that Kafka has extra results, and mayWithdraw that it may have some once the inputs are corrected.
-	withdraws, mayWithdraw bool
-	refusal                error // why --withdraw cannot be used, or nil
+	// withdraws says that Kafka has extra results, or may have some once the inputs are corrected.
+	withdraws, cannotWithdraw bool
+	// lastEstimatedStart is the largest of those of the sinks.
+	lastEstimatedStart int64
 
 	// These are the results of DryRun.Changes.
 	changedSettings []string
@@ -34,7 +35,7 @@ type neededBackfill struct {
 
 func (a *audit) backfillOf(plan *planner.Plan) *neededBackfill {
 	if a.backfills[plan.Spec.Name] == nil {
-		a.backfills[plan.Spec.Name] = &neededBackfill{olderThrough: stream.None}
+		a.backfills[plan.Spec.Name] = &neededBackfill{olderThrough: stream.None, lastEstimatedStart: stream.None}
 	}
 	return a.backfills[plan.Spec.Name]
 }
@@ -61,9 +62,8 @@ func (b *neededBackfill) include(plan *planner.Plan, window engine.Gap) {
 	b.period = b.period.With(engine.Gap{From: from, To: max(windows.Ceil(window.To), windows.LastEnd(from))})
 }
 
-// completeRepairs is called when all results of the size have their verdicts.
-func (s *size) completeRepairs(ctx context.Context) {
-	s.listStatements()
+// completeBackfill is called when all results of the size have their verdicts.
+func (s *size) completeBackfill() {
 	needed := s.backfillOf(s.plan.Plan)
 	settings, olderThrough := s.dry.Changes()
 	needed.changedSettings = append(needed.changedSettings, settings...)
@@ -71,21 +71,34 @@ func (s *size) completeRepairs(ctx context.Context) {
 	if needed.period != (engine.Gap{}) && s.dry.HadFutureRecords() {
 		needed.period.From = min(needed.period.From, backfill.Nanos(s.From))
 	}
-	if needed.withdraws || needed.mayWithdraw {
-		needed.refusal = cmp.Or(needed.refusal, s.dry.RefuseWithdrawal(ctx))
+	for _, k := range s.sinks {
+		needed.lastEstimatedStart = max(needed.lastEstimatedStart, k.lastEstimatedStart)
 	}
+}
+
+// checkWithdrawal finds out whether a backfill would refuse --withdraw.
+func (s *size) checkWithdrawal(ctx context.Context) error {
+	err := s.dry.RefuseWithdrawal(ctx)
+	if cluster.IsStop(err) {
+		s.backfillOf(s.plan.Plan).cannotWithdraw = true
+		return nil
+	}
+	return err
 }
 
 // keysPerDelete keeps a statement within what a server parses and a shell passes as one argument.
 const keysPerDelete = 500
 
 // listStatements adds the repairs of the tables to the summary.
-func (s *size) listStatements() {
+func (s *size) listStatements(ctx context.Context) error {
 	add := func(statement string, cautions ...string) {
 		repair := auditapi.Repair{Kind: auditapi.SQL, Database: s.plan.Spec.Export.To, Command: statement, Cautions: cautions}
 		s.summary.Repairs = append(s.summary.Repairs, repair)
 	}
 	for _, t := range s.tables.all {
+		if err := s.findRelabelled(ctx, t); err != nil {
+			return err
+		}
 		var cautions []string
 		if t.deletesLastCopies {
 			cautions = append(cautions, "The DELETE may remove the last copy of results that were right under an earlier version "+
@@ -105,6 +118,23 @@ func (s *size) listStatements() {
 			}
 		}
 	}
+	return nil
+}
+
+// findRelabelled adds to t.toDelete if rows only look missing because their aggrun_sink was changed, which no rewind sets back.
+func (s *size) findRelabelled(ctx context.Context, t *storedTable) error {
+	for _, name := range t.Sinks {
+		for keys := range slices.Chunk(s.sinks[name].missingRows, keysPerDelete) {
+			found, err := s.tables.database.IsUnderOtherSink(ctx, t.Table.Name, name, keys)
+			if err != nil {
+				return err
+			}
+			if found {
+				t.toDelete = append(t.toDelete, keys...)
+			}
+		}
+	}
+	return nil
 }
 
 // listBackfills adds the backfills to the summary, with earlier stages first.
@@ -128,7 +158,7 @@ func (a *audit) listBackfills() {
 }
 
 func (b *neededBackfill) usesWithdraw() bool {
-	return (b.withdraws || b.mayWithdraw) && b.refusal == nil
+	return b.withdraws && !b.cannotWithdraw
 }
 
 func (b *neededBackfill) cautions(plan *planner.Plan) []string {
@@ -142,12 +172,13 @@ func (b *neededBackfill) cautions(plan *planner.Plan) []string {
 		cautions = append(cautions, "The workers wrote the windows of "+plan.Spec.Name+" up to "+flagValue(plan, b.olderThrough)+
 			" with an earlier version, which may explain their differences.")
 	}
-	switch {
-	case b.usesWithdraw():
+	if b.lastEstimatedStart >= b.period.From {
+		cautions = append(cautions, "The backfill of "+plan.Spec.Name+" also covers results whose source has lost records, and may "+
+			"give them a warning. "+backfill.CompleteFromAdvice)
+	}
+	if b.usesWithdraw() {
 		cautions = append(cautions, "--withdraw writes a tombstone for each extra result, so check first that all consumers "+
 			"can read a record without a value.")
-	case b.withdraws:
-		cautions = append(cautions, "The extra results of "+plan.Spec.Name+" will stay in Kafka: "+words.Stop(b.refusal.Error()))
 	}
 	return cautions
 }

@@ -17,7 +17,6 @@ import (
 	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/resultvalues"
-	"github.com/aggrun/aggrun/pipeline/internal/command/published"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
@@ -63,7 +62,7 @@ func (s *size) record(ctx context.Context, c *comparison, found conclusion) (err
 		s.report.Checked = true
 		s.checked = s.checked.With(periodOf(c.Result))
 	}
-	warnings := c.storedWarnings() | c.Warnings.Shown()&^ofLostRecords
+	warnings := c.storedWarnings() | c.Warnings.Shown()&^backfill.OfLostRecords
 	if found.verdict == auditapi.Equal && warnings == 0 {
 		return nil
 	}
@@ -118,7 +117,7 @@ func valuesOf(ctx context.Context, by *resultvalues.Decoder, k *sink, r *kgo.Rec
 	for _, f := range fields {
 		values = append(values, auditapi.Value{Name: f.Name, JSON: f.JSON()})
 	}
-	return withWarnings(values, published.WarningsOf(r)), err
+	return withWarnings(values, cluster.WarningsOf(r)), err
 }
 
 // valuesOfRow returns the columns of a row. They are strings, except for the numbers, booleans and JSON in columns of such types.

@@ -4,13 +4,16 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"math"
 	"slices"
+	"strconv"
 
 	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/resultvalues"
-	"github.com/aggrun/aggrun/pipeline/internal/command/published"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/export/feed"
+	"github.com/aggrun/aggrun/pipeline/internal/export/postgres"
 	"github.com/aggrun/aggrun/pipeline/internal/export/table"
 )
 
@@ -34,7 +37,8 @@ func (s *size) compareWithTable(ctx context.Context, c *comparison) error {
 	if c.stored == nil {
 		expected, decoder = c.Record, s.ofComputed
 	}
-	found, start, err := s.tables.takeRowOf(c.sink, expected)
+	key, start := c.sink.rowOf(expected)
+	found, err := s.tables.take(c.sink.table, key)
 	if found == nil {
 		return err
 	}
@@ -53,7 +57,7 @@ func (s *size) compareWithTable(ctx context.Context, c *comparison) error {
 	}
 	hasOtherWarnings := s.differInWarnings(c.Warnings, found.warnings)
 	if c.stored != nil {
-		hasOtherWarnings = found.warnings != published.WarningsOf(c.stored)
+		hasOtherWarnings = found.warnings != cluster.WarningsOf(c.stored)
 	}
 	if hasOtherWarnings {
 		c.inTable = append(c.inTable, auditapi.WarningsField)
@@ -71,7 +75,7 @@ func (s *size) compareColumns(c *comparison, expected []resultvalues.Field) {
 			isCompared[i] = true
 			s.tables.compareValue(c, f, i)
 		case f.Text == nil, c.stored == nil && resultvalues.IsBlank(s.plan.Plan, f):
-		case i < 0 && c.stored == nil:
+		case i < 0 && c.stored == nil && !t.exported.Written[table.ColumnName(f.Name)]:
 			c.gained = append(c.gained, f.Name)
 		default:
 			c.inTable = append(c.inTable, f.Name)
@@ -108,23 +112,48 @@ func (all *tables) compareValue(c *comparison, f resultvalues.Field, column int)
 	}
 }
 
-// compareConverted settles the values that compareValue has left open, with one query for each type.
+// compareConverted settles the values that compareValue has left open.
 func (all *tables) compareConverted(ctx context.Context) error {
 	defer clear(all.unconverted)
 	for typ, values := range all.unconverted {
-		literals := make([]string, len(values))
-		for i, v := range values {
-			literals[i] = v.literal
+		differing, err := all.withoutConvertible(ctx, typ, values)
+		if err == nil && typ.Name == "numeric" {
+			// If the column was a double when the row was written, ALTER TABLE has first rounded it to 15 digits. That makes
+			// 27.064999999999998 into 27.07, where the export stores 27.06.
+			for i, v := range differing {
+				if number, err := strconv.ParseFloat(v.literal, 64); err == nil && number != math.Trunc(number) {
+					differing[i].literal = strconv.FormatFloat(number, 'g', 15, 64)
+				}
+			}
+			differing, err = all.withoutConvertible(ctx, typ, differing)
 		}
-		converted, err := all.database.Convert(ctx, typ, literals)
 		if err != nil {
 			return fmt.Errorf("the database cannot convert results to the type %s: %w", typ.Name, err)
 		}
-		for i, v := range values {
-			if !resultvalues.Equal(resultvalues.Value{Text: converted[i]}, resultvalues.Value{Text: v.inRow}) {
-				v.of.inTable = append(v.of.inTable, v.field)
-			}
+		for _, v := range differing {
+			v.of.inTable = append(v.of.inTable, v.field)
 		}
 	}
 	return nil
+}
+
+// withoutConvertible returns the values that still differ from their rows once the database has converted them.
+func (all *tables) withoutConvertible(ctx context.Context, typ postgres.ColumnType, values []unconverted) (differing []unconverted, err error) {
+	if len(values) == 0 {
+		return nil, nil
+	}
+	literals := make([]string, len(values))
+	for i, v := range values {
+		literals[i] = v.literal
+	}
+	converted, err := all.database.Convert(ctx, typ, literals)
+	if err != nil {
+		return nil, err
+	}
+	for i, v := range values {
+		if !resultvalues.Equal(resultvalues.Value{Text: converted[i]}, resultvalues.Value{Text: v.inRow}) {
+			differing = append(differing, v)
+		}
+	}
+	return differing, nil
 }

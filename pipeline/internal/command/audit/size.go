@@ -55,6 +55,7 @@ type sink struct {
 
 	hasOpenResults bool
 	needsRewind    bool
+	missingRows    []table.Key
 }
 
 func (a *audit) newSize(plan *planner.Plan) *size {
@@ -94,7 +95,7 @@ func (s *size) run(ctx context.Context) error {
 	defer s.tables.spool.Close()
 	awaitRevisions := func(ctx context.Context) error { return s.await(ctx, s.dry.IsRevised) }
 	steps := []func(context.Context) error{
-		awaitRevisions, s.kafka.Read, s.readTables, s.findWrongInputs, s.compute, s.judgeLeftovers,
+		awaitRevisions, s.kafka.Read, s.readTables, s.findWrongInputs, s.checkWithdrawal, s.compute, s.judgeLeftovers,
 	}
 	for _, step := range steps {
 		if err := step(ctx); err != nil {
@@ -105,8 +106,8 @@ func (s *size) run(ctx context.Context) error {
 		return err
 	}
 	s.describeRun()
-	s.completeRepairs(ctx)
-	return nil
+	s.completeBackfill()
+	return s.listStatements(ctx)
 }
 
 // locate prepares the dry run.
@@ -119,7 +120,7 @@ func (s *size) locate(ctx context.Context) (err error) {
 	for _, shared := range s.source.Topics.BySink() {
 		output, _ := s.source.Serde.Output(shared[0].Name) // The checks have refused topics whose names clash.
 		k := &sink{target: table.Targets(s.plan.Plan, shared[0].Name, output)[0]}
-		k.asInput = &asInput{wrongWindows: map[engine.Gap]bool{}, computableFrom: warned.Farthest}
+		k.asInput = &asInput{wrongWindows: map[engine.Gap]bool{}, computableFrom: warned.Farthest, lastEstimatedStart: stream.None}
 		k.counts.Sink = k.target.Sink
 		s.sinks[k.target.Sink] = k
 		s.report.Sinks = append(s.report.Sinks, &k.counts)

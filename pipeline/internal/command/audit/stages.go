@@ -8,6 +8,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
 	"github.com/aggrun/aggrun/internal/report/words"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/command/published"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
@@ -31,6 +32,8 @@ type asInput struct {
 	wrongWindows map[engine.Gap]bool
 	// computableFrom says that no backfill can correct the requested windows that begin earlier. It may be None.
 	computableFrom int64
+	// lastEstimatedStart is the start of the last window to which a backfill would add a warning about lost records, or None.
+	lastEstimatedStart int64
 }
 
 // wrongInputs has the wrong inputs of one sink.
@@ -64,7 +67,7 @@ func (s *size) findWrongInputs(ctx context.Context) error {
 		}
 		earlier := s.audited[link.Topic]
 		if earlier == nil {
-			earlier = &asInput{computableFrom: stream.None}
+			earlier = &asInput{computableFrom: stream.None, lastEstimatedStart: stream.None}
 			s.note("Its inputs in " + link.Topic + " were not compared with their own source, because they are not selected.")
 		}
 		revised, err := s.findRevised(ctx, link, period)
@@ -79,7 +82,7 @@ func (s *size) findWrongInputs(ctx context.Context) error {
 				continue
 			}
 			times = append(times, counted)
-			if window.From < earlier.computableFrom {
+			if window.From < earlier.computableFrom || window.From <= earlier.lastEstimatedStart {
 				lost = append(lost, counted)
 			} else {
 				s.backfillOf(link.Writer).include(link.Writer, window)
@@ -137,7 +140,7 @@ func (s *size) isSinkOutdated(ctx context.Context, target *table.Target, v publi
 	switch {
 	case !v.IsOurs || latest == nil || latest == v.InSink || records.BackfillMark(latest) == nil:
 		return false, nil
-	case !published.IsStanding(v.InSink) || s.differInWarnings(published.WarningsOf(latest), published.WarningsOf(v.InSink)):
+	case !published.IsStanding(v.InSink) || s.differInWarnings(cluster.WarningsOf(latest), cluster.WarningsOf(v.InSink)):
 		return true, nil
 	}
 	inSink, err := fieldsOf(ctx, s.ofStored, target, v.InSink)
@@ -176,14 +179,14 @@ func (s *size) concludeOfInputs(k *sink, window engine.Gap) conclusion {
 	if k.inputs.lost.Overlap(anyWarning, window.From, max(window.To, window.From+1)) {
 		k.wrongWindows[window] = true
 		k.computableFrom = max(k.computableFrom, window.From+1)
-		return conclusion{auditapi.Different, reason + " No backfill can correct that any more, because the records behind " +
-			"the input have expired. Choose a later --from to leave the window out."}
+		return conclusion{auditapi.Different, reason + " No backfill is suggested, because records behind the input may " +
+			"have expired. " + backfill.CompleteFromAdvice + " Otherwise choose a later --from to leave the window out."}
 	}
 
 	// What the corrected inputs will change is not known yet. They may remove a result, and unless each record counts only
 	// in its own window, they may change other windows.
 	needed := s.needBackfill(k, window)
-	needed.mayWithdraw = true
+	needed.withdraws = true
 	isTumbling := s.plan.Spec.Window.Kind() == spec.KindClock && s.plan.Advance == s.plan.Size
 	if !isTumbling || s.plan.Carries {
 		needed.include(s.plan.Plan, engine.Gap{From: backfill.Nanos(s.From), To: backfill.Nanos(s.pastEnd())})

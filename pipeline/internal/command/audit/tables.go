@@ -213,11 +213,10 @@ func (all *tables) take(t *storedTable, key table.Key) (*row, error) {
 	return r, nil
 }
 
-// takeRowOf is take for the row to which a record of a sink is exported. It also returns the start of the record's window.
-func (all *tables) takeRowOf(k *sink, r *kgo.Record) (_ *row, start int64, err error) {
+// rowOf returns the key and the window_start of the row to which a record of the sink is exported.
+func (k *sink) rowOf(r *kgo.Record) (key table.Key, start int64) {
 	start, end := cluster.BoundsOf(r)
-	found, err := all.take(k.table, table.Key{End: end, ID: feed.IDOf(&k.target, r, start, end)})
-	return found, start, err
+	return table.Key{End: end, ID: feed.IDOf(&k.target, r, start, end)}, start
 }
 
 // column returns the index of the column for a field of a result, or -1 if the table has none.

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
-	"github.com/aggrun/aggrun/pipeline/internal/command/published"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/worker/backfill"
@@ -30,13 +30,29 @@ const (
 		"that it is running, and audit again."
 	reasonResultExpired = "Kafka may have deleted the latest version of this result, and there is no table to compare with. " +
 		"Choose a later --from to leave it out."
-	reasonEstimated = "The source has lost records, and only an estimate says that this window needs none of them. " +
-		backfill.CompleteFromAdvice
+	reasonOnlyRow = "Kafka may have deleted the latest version, so only the row was compared. A null may mean that its " +
+		"column is newer than the row."
 	reasonPartial = "The table has a partial row, although the window is closed."
 )
 
+func (s *size) reasonEstimated() string {
+	reason := "The source has lost records, and only an estimate says that this window needs none of them. " + backfill.CompleteFromAdvice
+	if s.plan.LongestWithin() > 0 {
+		reason += " It has to be at least unique.within before the window."
+	}
+	return reason
+}
+
+// isOnlyEstimated reports whether the computed result has a warning about lost records that the stored one does not have.
+func (c *comparison) isOnlyEstimated() bool {
+	return c.Warnings.Shown()&backfill.OfLostRecords&^c.storedWarnings() != 0
+}
+
 // judge counts and reports a computed result that has been compared.
 func (s *size) judge(ctx context.Context, c *comparison) error {
+	if c.isOnlyEstimated() && !c.IsOpen {
+		c.sink.lastEstimatedStart = max(c.sink.lastEstimatedStart, c.Start)
+	}
 	hasWrongInput := c.sink.inputs.concern(c.Result)
 	hasOnlyExpired := c.mayHaveExpired && c.sink.table == nil
 	isRowWrong := c.sink.table != nil && (c.row == nil || len(c.inTable) > 0)
@@ -70,17 +86,19 @@ func (s *size) judge(ctx context.Context, c *comparison) error {
 
 // concludeAgainstSource is for a result that only a backfill can correct, because Kafka has no right version of it.
 func (s *size) concludeAgainstSource(c *comparison) conclusion {
-	isOnlyEstimated := c.Warnings.Shown()&ofLostRecords&^c.storedWarnings() != 0
 	switch {
 	case s.dry.AwaitsRevision(c.Result):
 		return unchecked(reasonRevisionBehind)
 	case c.WhyKept != "":
 		return unchecked(c.WhyKept)
-	case isOnlyEstimated:
-		return unchecked(reasonEstimated)
+	case c.isOnlyEstimated():
+		return unchecked(s.reasonEstimated())
 	}
 	s.needBackfill(c.sink, periodOf(c.Result))
-	if c.stored != nil || c.mayHaveExpired && c.row != nil {
+	if c.mayHaveExpired && c.row != nil {
+		return conclusion{auditapi.Different, reasonOnlyRow}
+	}
+	if c.stored != nil {
 		return conclusion{verdict: auditapi.Different}
 	}
 	return conclusion{verdict: auditapi.Missing}
@@ -95,6 +113,8 @@ func concludeOfRow(c *comparison) conclusion {
 	case t.isBehind(c.versions):
 		return unchecked(reasonExportBehind)
 	case c.row == nil:
+		key, _ := c.sink.rowOf(c.stored)
+		c.sink.missingRows = append(c.sink.missingRows, key)
 		c.sink.needsRewind = true
 		return conclusion{verdict: auditapi.Missing}
 	}
@@ -121,7 +141,7 @@ func rewindReplaces(c *comparison) bool {
 func (c *comparison) storedWarnings() stream.Warnings {
 	switch {
 	case c.stored != nil:
-		return published.WarningsOf(c.stored)
+		return cluster.WarningsOf(c.stored)
 	case c.row != nil:
 		return c.row.warnings
 	}

@@ -2,7 +2,6 @@ package published
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -73,11 +72,6 @@ func (v Versions) ResultOf(r *kgo.Record) *stream.Result {
 		Start:    start,
 		End:      end,
 		After:    cluster.RecordedWindowOf(r).Closes - end,
-		Warnings: WarningsOf(r),
+		Warnings: cluster.WarningsOf(r),
 	}
-}
-
-// WarningsOf returns the warnings that the record of a result carries.
-func WarningsOf(r *kgo.Record) stream.Warnings {
-	return stream.ParseWarnings(strings.Join(records.WarningsOf(r), ","))
 }

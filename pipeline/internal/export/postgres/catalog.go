@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/aggrun/aggrun/pipeline/internal/export/table"
 )
@@ -50,6 +51,9 @@ FROM pg_catalog.pg_attribute AS a JOIN pg_catalog.pg_type AS t ON t.oid = a.attt
 WHERE a.attrelid = $1 AND a.attnum > 0 AND NOT a.attisdropped ORDER BY a.attnum`
 )
 
+// plainTypes removes the quotes that quote_all_identifiers puts around the names of the types that we recognize.
+var plainTypes = strings.NewReplacer(`"text"`, "text", `"uuid"`, "uuid", `"json"`, "json", `"jsonb"`, "jsonb", `"bpchar"`, "bpchar")
+
 // shapeOf returns an expression whose text changes when a table is replaced, when its columns get other types, or when
 // row-level security begins or ceases to apply. Each of these outdates a write. For example, a value that was cast to the
 // former type of its column would be converted again, and might be rounded on the way. name is an expression too.
@@ -87,7 +91,10 @@ func (db *Database) Describe(ctx context.Context, name table.Name) (Existing, er
 	}
 	var column string
 	var typ ColumnType
-	err = db.query(ctx, listColumns, []any{e.OID}, []any{&column, &typ.Name, &typ.exact, &typ.IsText}, func() { e.Columns[column] = typ })
+	err = db.query(ctx, listColumns, []any{e.OID}, []any{&column, &typ.Name, &typ.exact, &typ.IsText}, func() {
+		typ.Name = plainTypes.Replace(typ.Name)
+		e.Columns[column] = typ
+	})
 	return e, err
 }
 

@@ -32,6 +32,8 @@ type Exported struct {
 	Next map[stream.Partition]int64 // the first offset of each partition that the table lacks
 	// Columns has the existing columns of groups and results.
 	Columns []string
+	// Written has all columns that the export has written, even those that were dropped since.
+	Written map[string]bool
 	// MayHideRows says that row-level security applies to the role.
 	MayHideRows bool
 }
@@ -53,7 +55,7 @@ func (db *Database) Progress(ctx context.Context, s Selection) (*Exported, error
 
 // queueProgress returns a value that is complete once the batch has been sent.
 func (s Selection) queueProgress(batch *pgx.Batch) *Exported {
-	exported := &Exported{Next: map[stream.Partition]int64{}, MayHideRows: s.Table.hasRowSecurity}
+	exported := &Exported{Next: map[stream.Partition]int64{}, Written: map[string]bool{}, MayHideRows: s.Table.hasRowSecurity}
 	isAdded := map[string]bool{}
 	addColumns := func(names []string) {
 		for _, name := range names {
@@ -75,6 +77,9 @@ func (s Selection) queueProgress(batch *pgx.Batch) *Exported {
 	queue(batch, statement, []any{s.Table.Name.Table, s.Group, s.Sinks}, []any{&id.Topic, &id.ID, &next, &written}, func() {
 		exported.Next[id] = next
 		addColumns(written)
+		for _, name := range written {
+			exported.Written[name] = true
+		}
 	})
 	return exported
 }
@@ -139,6 +144,11 @@ func (r *StoredRow) fill(texts [][]byte) {
 	r.Start, _ = strconv.ParseInt(string(texts[0]), 10, 64)
 	r.End, _ = strconv.ParseInt(string(texts[1]), 10, 64)
 	_, _ = hex.Decode(r.ID[:], texts[2])
+}
+
+// IsUnderOtherSink reports whether a table has any of the keys of a sink in a row that names another sink.
+func (db *Database) IsUnderOtherSink(ctx context.Context, name table.Name, sink string, keys []table.Key) (bool, error) {
+	return db.holds(ctx, fmt.Sprintf("SELECT true FROM %s WHERE %s IS DISTINCT FROM $1 AND %s", name.SQL(), table.Sink, table.HasKeyIn(keys)), sink)
 }
 
 // Convert returns what a column of some type would show for each literal, as numeric(8,2) shows 10.40 for 10.3999. The

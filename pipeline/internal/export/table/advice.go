@@ -39,12 +39,17 @@ type Key struct {
 
 // DeleteKeys returns the statement that deletes some rows.
 func DeleteKeys(name Name, keys []Key) string {
+	return fmt.Sprintf("DELETE FROM %s WHERE %s;", name.SQL(), HasKeyIn(keys))
+}
+
+// HasKeyIn returns the condition that a row has one of some keys.
+func HasKeyIn(keys []Key) string {
 	var rows []string
 	for _, k := range keys {
 		end := time.Unix(0, k.End).UTC().Format(time.RFC3339Nano)
 		rows = append(rows, fmt.Sprintf("('%s', '%x-%x-%x-%x-%x')", end, k.ID[:4], k.ID[4:6], k.ID[6:8], k.ID[8:10], k.ID[10:]))
 	}
-	return fmt.Sprintf("DELETE FROM %s WHERE (%s, %s) IN (%s);", name.SQL(), WindowEnd, ID, strings.Join(rows, ", "))
+	return fmt.Sprintf("(%s, %s) IN (%s)", WindowEnd, ID, strings.Join(rows, ", "))
 }
 
 // Grant returns the statement that gives a role some privileges on a table. They are separated by commas.

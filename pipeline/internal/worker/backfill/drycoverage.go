@@ -3,7 +3,6 @@ package backfill
 import (
 	"cmp"
 	"slices"
-	"time"
 
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
@@ -28,7 +27,7 @@ func (d *DryRun) Periods() map[string]engine.Gap {
 // requestedPeriod returns the part of the request that the windows of a shard cover.
 func (j *Job) requestedPeriod(w *windowRange) engine.Gap {
 	firstStart := planner.Open(j.Plan).EarliestOpenStart(w.writeAfter)
-	return engine.Gap{From: max(firstStart, boundedNanos(j.request.From)), To: min(w.endTime, boundedNanos(j.request.To))}
+	return engine.Gap{From: max(firstStart, Nanos(j.request.From)), To: min(w.endTime, Nanos(j.request.To))}
 }
 
 // Covers reports whether the window of a stored result has been computed, and is closed. If the result does not name one of
@@ -79,13 +78,16 @@ func (d *DryRun) Expired(sink string) (period engine.Gap, reason string) {
 func (d *DryRun) Unclosed(sink string) (inAny, withRecords engine.Gap) {
 	j := d.job
 	plan := planner.Open(j.Plan)
+	if plan.Spans != nil {
+		return inAny, withRecords // The commits end with the last span, and the time after it has no window until one is declared.
+	}
 	for _, w := range j.rangesOf(&stream.Result{Sink: sink}) {
 		open := j.requestedPeriod(w)
 		if w.committedThrough >= open.To {
 			continue
 		}
 		firstOpenStart := plan.EarliestOpenStart(max(w.committedThrough, w.writeAfter))
-		open.From = max(open.From, firstOpenStart+plan.Reach) // Reach is a margin of sessions and spans, and otherwise 0.
+		open.From = max(open.From, firstOpenStart+plan.Reach) // Reach is a margin of sessions, and otherwise 0.
 		inAny = inAny.With(open)
 		if w.latestTime != stream.None && w.latestTime >= open.From {
 			withRecords = withRecords.With(open)
@@ -147,6 +149,3 @@ func (d *DryRun) Changes() (settings []string, olderThrough int64) {
 func NotWritten(missing []string) error {
 	return noWindowf("%s %s not exist, so there is nothing to compare with", words.List(missing, 8), words.Choose(len(missing), "does", "do"))
 }
-
-// Nanos converts a time of a request to nanoseconds since the epoch, within the bounds that the arithmetic of windows needs.
-func Nanos(t time.Time) int64 { return boundedNanos(t) }

@@ -7,11 +7,12 @@ import (
 	"strings"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // This file writes and reads the header aggrun-backfill, which says what a result was computed from. With it, a later
@@ -91,18 +92,18 @@ func (j *Job) isCoveredBy(r *stream.Result, existing provenance) bool {
 		return true
 	}
 	computed := j.provenanceFor(r)
-	return existing.covers(computed) && !changesWarnings(existing.warnings, computed.warnings)
+	return existing.covers(computed) && !ChangesWarnings(existing.warnings, computed.warnings)
 }
 
-// ofLostRecords are the warnings that a result gets because the source no longer has its earlier records.
-const ofLostRecords = stream.StartEstimated | stream.RepeatsMissed
+// OfLostRecords are the warnings that a result gets because the source no longer has its earlier records.
+const OfLostRecords = stream.StartEstimated | stream.RepeatsMissed
 
-// changesWarnings reports whether a result has to be written again for its warnings, if all else is the same. A log that
+// ChangesWarnings reports whether a result has to be written again for its warnings, if all else is the same. A log that
 // has lost records since does not make the existing result less certain, so the warnings about that are never added in
 // this way.
-func changesWarnings(existing, computed stream.Warnings) bool {
+func ChangesWarnings(existing, computed stream.Warnings) bool {
 	cleared := existing &^ computed
-	added := computed &^ existing &^ ofLostRecords
+	added := computed &^ existing &^ OfLostRecords
 	return cleared != 0 || added != 0
 }
 
@@ -136,7 +137,7 @@ func (p provenance) header() kgo.RecordHeader {
 // provenanceOfRecord returns the provenance of a result in a topic. If the record has no header with one, as those of
 // live workers do not, it has no specVersion, and the count is read from the record's value.
 func provenanceOfRecord(r *kgo.Record) provenance {
-	warnings := stream.ParseWarnings(strings.Join(records.WarningsOf(r), ","))
+	warnings := cluster.WarningsOf(r)
 	versionText, rest, hasHeader := strings.Cut(string(records.BackfillMark(r)), "/")
 	if !hasHeader {
 		return provenance{count: cluster.CountOf(r), warnings: warnings, partition: r.Partition}

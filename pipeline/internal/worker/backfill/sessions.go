@@ -44,7 +44,7 @@ func (j *Job) isRequested(r *stream.Result) bool {
 	if !j.hasSessionWindows() {
 		return true
 	}
-	return r.Start < boundedNanos(j.request.To) && !j.sessionMayBeIncomplete(r)
+	return r.Start < Nanos(j.request.To) && !j.sessionMayBeIncomplete(r)
 }
 
 // sessionMayBeIncomplete reports whether retention may have removed the first records of a session. Removed records can
@@ -61,7 +61,7 @@ func (j *Job) sessionMayBeIncomplete(r *stream.Result) bool {
 // pieces, of which a request from 12:00 writes only the last.
 func (j *Job) computesAllSessionsAround(r *stream.Result) bool {
 	reach := planner.Open(j.Plan).Reach // A session closes at most this long after it begins.
-	isInRequest := r.Start >= boundedNanos(j.request.From) && r.End < boundedNanos(j.request.To)
+	isInRequest := r.Start >= Nanos(j.request.From) && r.End < Nanos(j.request.To)
 	mayCloseLater := slices.ContainsFunc(j.rangesOf(r), func(w *windowRange) bool { return r.End+reach > min(w.endTime, w.committedThrough) })
 	earliest := *r
 	earliest.Start -= reach

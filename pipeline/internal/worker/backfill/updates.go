@@ -5,11 +5,12 @@ import (
 	"errors"
 	"maps"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // This file decides which results go to the updates topics. An updates topic is the companion of a sink that gets every
@@ -236,7 +237,7 @@ func (c *Client) updatesTopicNeeds(r *stream.Result, update stream.Result) bool 
 	}
 	last := c.versions.lastOf(r)
 	hasSameValues := last.digest == withWarnings(update, last.warnings).Digest
-	if hasSameValues && !changesWarnings(last.warnings, update.Warnings.Shown()) {
+	if hasSameValues && !ChangesWarnings(last.warnings, update.Warnings.Shown()) {
 		return false
 	}
 	// A revision of the same spec with at least as many records stays. If it has more, its run has scanned the source

@@ -81,7 +81,7 @@ func (c *Client) compareValues(results []stream.Result, idOf func(*stream.Result
 func (j *Job) mayKnowBetter(existing provenance, r *stream.Result) bool {
 	countedMore := existing.specVersion == j.specVersion && existing.count > r.Count
 	newWarnings := r.Warnings.Shown() &^ existing.warnings
-	return countedMore || newWarnings&ofLostRecords != 0
+	return countedMore || newWarnings&OfLostRecords != 0
 }
 
 // sinkID returns the id of a result that is addressed to a sink.

@@ -75,9 +75,9 @@ func (w *windowRange) hasWindowEnd(end int64) bool { return end > w.writeAfter &
 // since the epoch, it is in the year 2116.
 const farthestTime = 1 << 62
 
-// boundedNanos converts a time of a request to nanoseconds since the epoch, within safe bounds. The zero time, which
+// Nanos converts a time of a request to nanoseconds since the epoch, within safe bounds. The zero time, which
 // means the beginning of the logs, becomes the lower bound. Unlike UnixNano, Sub is defined for such distant times.
-func boundedNanos(t time.Time) int64 {
+func Nanos(t time.Time) int64 {
 	nanos := int64(t.Sub(time.Unix(0, 0)))
 	return min(max(nanos, -farthestTime/2), farthestTime)
 }
@@ -94,8 +94,8 @@ func noWindowf(format string, args ...any) error { return NoWindow{stream.Stopf(
 // look at the logs yet, so the range is the same for all shards.
 func (j *Job) requestedRange() (windowRange, error) {
 	plan := planner.Open(j.Plan)
-	from := boundedNanos(j.request.From)
-	to := boundedNanos(j.request.To)
+	from := Nanos(j.request.From)
+	to := Nanos(j.request.To)
 
 	requested := windowRange{startTime: plan.Ceil(from), writeAfter: plan.EndOfLastStartedBefore(from), endTime: plan.Pane(to)}
 	if j.hasSessionWindows() {
