@@ -71,8 +71,7 @@ func (o *explainOptions) bind(fs *pflag.FlagSet) {
 	fs.StringArrayVar(&o.conditions, "for", nil, "print only the rows of the groups with `NAME=VALUE`; can be repeated")
 	o.output = choice{results.Formats[0], results.Formats}
 	fs.Var(&o.output, formatFlag, "print a table, one JSON object per line, or CSV")
-	o.completeFrom.bind(fs, "treat the sources as complete from this time, even if retention seems to have removed "+
-		"records: earliest, or a time as for --at")
+	o.completeFrom.bind(fs, strings.Replace(completeSourcesUsage, "--from", "--at", 1))
 	o.group.bind(fs, "the group `NAME` that the workers use, as in the run command")
 	o.bindLog(fs, "warn")
 	o.BindAddresses(fs, spec.SourceRegistry, spec.SinkRegistry)
@@ -148,8 +147,8 @@ func (o *explainOptions) chooseSize(all []*pipeline.Plan) (*pipeline.Plan, time.
 	if o.window == "" {
 		return plan, 0, nil
 	}
-	length, err := spec.ParseDuration(o.window) // Months are no durations, and are compared by name.
 	if plan.Spec.Window.Kind() != spec.KindClock {
+		length, err := spec.ParseDuration(o.window)
 		if err != nil || length <= 0 {
 			return nil, 0, fmt.Errorf("--window must be the length of a session or a span, such as 90s, but is %q", o.window)
 		}
@@ -158,7 +157,7 @@ func (o *explainOptions) chooseSize(all []*pipeline.Plan) (*pipeline.Plan, time.
 	var sizes []string
 	for _, size := range plan.Sizes() {
 		window := size.Spec.Window
-		if window.Length() == o.window || window.Size == length && window.Unit != spec.UnitMonth {
+		if hasSize(window, o.window) {
 			return size, 0, nil
 		}
 		sizes = append(sizes, window.Length())

@@ -125,6 +125,25 @@ func TestEndToEndExplainLeftOutResults(t *testing.T) {
 	s.want(0, "--for g=c", "g,secret,x 2,13,bad,c,1,9")
 }
 
+func TestEndToEndExplainKeepsTypesApart(t *testing.T) {
+	s := newExplainStage(t, `source: {topics: MY-in, format: json, where: x > 0}, group_by: [g], window: 10s, aggregates: {total: sum(x)}`)
+	s.send("in", `1 {"g":"1","x":1}`, `2 {"g":1,"x":-1}`)
+	s.publish()
+	s.want(0, "--for g=1", "x,g 0,01,counted,1,1")
+}
+
+func TestEndToEndSecureExplain(t *testing.T) {
+	secure := newSecured(t)
+	secure.CreateTopic(t, "in", 1)
+	s := explainStage{secure.stage, secure.spec(`pipelines: {MY-p: {source: {topics: MY-in, format: json}, window: 10s,
+  aggregates: {used: increase(x)}, sink: {topic: MY-out, config: {retention.ms: -1}}}}`)}
+	s.send("in", `1 {"x":1}`, `11 {"x":3}`, `12 {"x":"many"}`)
+	s.publish()
+	secure.grant(s.printedACLs(s.path, "--for", "explain")...)
+	s.stage = secure.login(nil)
+	s.want(10, "", "x 0,01,baseline,1 1,11,counted,3 2,12,bad,", samePublished)
+}
+
 func TestEndToEndExplainSessions(t *testing.T) {
 	s := newExplainStage(t, `source: {topics: MY-in, format: json}, group_by: [g], window: {session: 5s}, aggregates: {total: sum(x)},
   having: total > 3`)

@@ -102,11 +102,17 @@ func (c *condition) matches(group []stream.GroupValue) bool {
 }
 
 // narrow keeps one condition from selecting two groups, such as the number 42 and the string "42". If a result has the
-// value that the text means as JSON, only that value matches. The other one can be written in quotes.
+// value that the text means as JSON, only that value matches, and otherwise only the string. results are the selected ones.
 func (s *selector) narrow(results []backfill.Computed) {
-	for i, c := range s.conditions {
+	if len(results) == 0 {
+		return
+	}
+	for i := range s.conditions {
+		c := &s.conditions[i]
 		c.isJSON = true
-		s.conditions[i].isJSON = slices.ContainsFunc(results, func(r backfill.Computed) bool { return c.matches(r.Group) })
+		if !slices.ContainsFunc(results, func(r backfill.Computed) bool { return c.matches(r.Group) }) {
+			c.text = string(stream.AppendJSONString(nil, []byte(c.text)))
+		}
 	}
 }
 
