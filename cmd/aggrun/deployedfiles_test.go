@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/spf13/pflag"
 )
 
 // This file checks the chart, the dashboard and the alerts as far as that is possible without Helm and Prometheus.
@@ -21,6 +23,29 @@ func TestDeployedHookHasWhatWorkersHave(t *testing.T) {
 			t.Errorf("the workers have the value %s, and the Job that runs vet does not", value[1])
 		}
 	}
+}
+
+// The chart passes some of the workers' args on to the audit. A flag that audit does not know would end it, and without
+// one of the connections it might not reach the cluster.
+func TestDeployedAuditTakesSharedFlags(t *testing.T) {
+	patterns := capturesIn(t, textsOf(t, chartFolder+"templates/_audit.tpl")[0], `\$(?:shared|only) := "(.+)"`)
+	passedOn := regexp.MustCompile(strings.Join(patterns, "|"))
+	flagsOf := func(name string) *pflag.FlagSet {
+		command, _, err := newRoot(streams{}).Find([]string{name})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return command.Flags()
+	}
+	ofAudit := flagsOf("audit")
+	// The workers' --complete-from is about their first start, and --vm does not change any result.
+	leftOut := []string{"complete-from", "vm", "help"}
+	flagsOf("run").VisitAll(func(f *pflag.Flag) {
+		want := ofAudit.Lookup(f.Name) != nil && !slices.Contains(leftOut, f.Name)
+		if got := passedOn.MatchString("--" + f.Name); got != want {
+			t.Errorf("the chart passes --%s on to the audit: %v, want %v", f.Name, got, want)
+		}
+	})
 }
 
 // PromQL's "or" takes its left side wherever that exists, even if it is 0. So the left side has to end in a comparison,

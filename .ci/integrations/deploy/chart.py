@@ -1,4 +1,4 @@
-"""Checks what the chart renders for lookup tables that an init container fetches, and for large ones.
+"""Checks what the chart renders for lookup tables that an init container fetches, for large ones, and for audits.
 
     HELM=COMMAND python chart.py CHART
 """
@@ -7,6 +7,7 @@ import json
 import os
 import re
 import shlex
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -15,24 +16,34 @@ from pathlib import Path
 import yaml
 
 HERE = Path(__file__).resolve().parent
+EVERYTHING = yaml.safe_load((HERE / "everything.yaml").read_text())
+ENABLED = {"enabled": True}
 ANNOTATION_LIMIT = 256 << 10  # what Kubernetes allows for all annotations of an object, in bytes
 SYNC_OPTIONS = "argocd.argoproj.io/sync-options"
 
 
-def render(chart: str, *options: str) -> tuple[dict[str, dict], dict[str, dict]]:
-    """Returns the objects of the workers and those of the hook that runs vet, each by their kind."""
-    command = [*shlex.split(os.environ["HELM"]), "template", "aggrun", chart, "--values", str(HERE / "everything.yaml"), *options]
+def render(chart: str, *options: str, release: str = "aggrun", audit: dict | None = None) -> tuple[dict[str, dict], dict[str, dict], dict[str, dict]]:
+    """Returns the objects of the workers, of the hook that runs vet and of the audit, each by their kind."""
+    values = {key: value for key, value in EVERYTHING.items() if key != "audit"}
+    if audit:
+        values["audit"] = audit
+    command = [*shlex.split(os.environ["HELM"]), "template", release, chart, "--values", "-", *options]
     workers: dict[str, dict] = {}
     hook: dict[str, dict] = {}
-    for o in filter(None, yaml.safe_load_all(subprocess.check_output(command))):
-        owner = hook if "helm.sh/hook" in o["metadata"].get("annotations", {}) else workers
-        owner[o["kind"]] = o
-    return workers, hook
+    of_audit: dict[str, dict] = {}
+    for o in filter(None, yaml.safe_load_all(subprocess.check_output(command, input=json.dumps(values), text=True))):
+        if "helm.sh/hook" in o["metadata"].get("annotations", {}):
+            hook[o["kind"]] = o
+        elif o["metadata"]["name"].endswith("-audit"):
+            of_audit[o["kind"]] = o
+        else:
+            workers[o["kind"]] = o
+    return workers, hook, of_audit
 
 
 def check_hook(chart: str) -> None:
     """Checks that vet finds the files and the surroundings that a worker finds."""
-    workers, hook = render(chart)
+    workers, hook, _ = render(chart)
     worker = workers["StatefulSet"]["spec"]["template"]["spec"]
     template = hook["Job"]["spec"]["template"]
     job = template["spec"]
@@ -57,7 +68,8 @@ def config_maps(chart: str, kibibytes: int) -> list[dict]:
     with tempfile.NamedTemporaryFile("w") as table:
         table.writelines(row.format(i) for i in range((kibibytes << 10) // len(row.format(0))))
         table.flush()
-        return [objects["ConfigMap"] for objects in render(chart, "--set-file", rf"specs.meters\.csv={table.name}")]
+        workers, hook, _ = render(chart, "--set-file", rf"specs.meters\.csv={table.name}")
+        return [workers["ConfigMap"], hook["ConfigMap"]]
 
 
 def check_sizes(chart: str) -> None:
@@ -72,5 +84,89 @@ def check_sizes(chart: str) -> None:
     print(f"ok: kubectl apply takes a table of {allowed} KiB, and a larger one is applied on the server")
 
 
+def job_of(audit: dict[str, dict]) -> dict:
+    return audit["CronJob"]["spec"]["jobTemplate"]["spec"]
+
+
+def variables(container: dict) -> dict[str, object]:
+    found = {e["name"]: e.get("value") or e["valueFrom"] for e in container["env"]}
+    assert len(found) == len(container["env"]), f"a variable is set twice: {container['env']}"
+    return found
+
+
+def check_audit(chart: str) -> None:
+    """Checks that an audit has the surroundings of a worker, but is not taken for one."""
+    workers, _, audit = render(chart, audit=ENABLED, release="r" * 53)
+    assert len(audit["CronJob"]["metadata"]["name"]) <= 52, "Kubernetes refuses a CronJob with such a long name"
+    worker = workers["StatefulSet"]["spec"]["template"]["spec"]
+    job = job_of(audit)
+    pod = job["template"]["spec"]
+    for key in worker.keys() - {"containers", "volumes", "terminationGracePeriodSeconds", "topologySpreadConstraints"}:
+        assert pod.get(key) == worker[key], f"the audit lacks the workers' {key}"
+    [container] = pod["containers"]
+    for key in ("image", "securityContext", "resources"):
+        assert container[key] == worker["containers"][0][key], f"the audit lacks the workers' {key}"
+    *mounts, tmp = container["volumeMounts"]
+    assert mounts == worker["containers"][0]["volumeMounts"]
+    assert pod["volumes"] == [*worker["volumes"], {"name": tmp["name"], "emptyDir": {}}]
+    assert variables(container) == variables(worker["containers"][0]) | {"TMPDIR": tmp["mountPath"]}
+
+    assert pod["restartPolicy"] == "Never"
+    assert job["podFailurePolicy"]["rules"] == [{"action": "FailJob", "onExitCodes": {"containerName": container["name"], "operator": "In", "values": [2]}}]
+
+    labels = job["template"]["metadata"]["labels"].items()
+    for kind in ("StatefulSet", "Service", "PodDisruptionBudget", "PodMonitor"):
+        selector = workers[kind]["spec"]["selector"]
+        assert not selector.get("matchLabels", selector).items() <= labels, f"the workers' {kind} selects the audit"
+    assert "prometheus.io/scrape" not in job["template"]["metadata"]["annotations"]
+    policy = audit["NetworkPolicy"]["spec"]
+    assert policy["podSelector"]["matchLabels"].items() <= labels
+    assert policy["egress"] == workers["NetworkPolicy"]["spec"]["egress"]
+    print("ok: the audit has the surroundings of the workers, and none of their selectors matches it")
+
+
+def check_audit_settings(chart: str) -> None:
+    """Checks which flags an audit takes from the workers, and that its own settings replace theirs only in its pod."""
+    args = "args={--pprof,--tls,--start,latest,--brokers,kafka:9093,--only,dome,--on-stop=exit,-tsite=a}"
+    common = "audit --spec=/etc/aggrun/pipelines --group=plant-7 --tls --brokers kafka:9093"
+    _, _, audit = render(chart, "--set", args, audit=ENABLED)
+    [container] = job_of(audit)["template"]["spec"]["containers"]
+    assert container["args"] == f"{common} --only dome -tsite=a --from=yesterday --to=today".split(), container["args"]
+
+    own = EVERYTHING["audit"]
+    workers, hook, audit = render(chart, "--set", args, audit=own)
+    assert render(chart, "--set", args) == (workers, hook, {}), "the audit is on by default, or it changes the workers"
+    assert all(audit["CronJob"]["spec"][key] == own[key] for key in ("schedule", "timeZone"))
+    assert job_of(audit)["activeDeadlineSeconds"] == own["activeDeadlineSeconds"]
+    template = job_of(audit)["template"]
+    assert template["metadata"]["labels"].items() >= (EVERYTHING["podLabels"] | own["podLabels"]).items()
+    assert template["metadata"]["annotations"].items() >= own["podAnnotations"].items()
+    pod = template["spec"]
+    assert pod["serviceAccountName"] == own["serviceAccountName"]
+    assert [v["secret"]["secretName"] for v in pod["volumes"] if "secret" in v] == [own["secret"]]
+    [container] = pod["containers"]
+    assert container["args"] == f"{common} -tsite=a".split() + own["args"], container["args"]
+    assert container["resources"] == own["resources"]
+    assert variables(container).items() >= {"AGGRUN_RACK": "reports", "AGGRUN_TLS": "false", "AGGRUN_BROKERS": own["extraEnv"][0]["valueFrom"]}.items()
+    print("ok: the audit takes the workers' connections, and can have its own login")
+
+
+def check_reused_values(chart: str) -> None:
+    """helm upgrade --reuse-values renders the new templates with the defaults of the old chart, which lack the audit."""
+    with tempfile.TemporaryDirectory() as folder:
+        shutil.unpack_archive(chart, folder)
+        older = Path(folder, "aggrun")
+        defaults = yaml.safe_load((older / "values.yaml").read_text())
+        del defaults["audit"]
+        (older / "values.yaml").write_text(json.dumps(defaults))
+        for audit in (None, ENABLED):
+            assert render(str(older), audit=audit) == render(chart, audit=audit), f"the old defaults change the objects with audit: {audit}"
+    render(chart, "--set", "autoscaling.enabled=false,env=null,extraEnv=null,args=null,podLabels=null,affinity=null,extraVolumes=null,extraVolumeMounts=null", audit=ENABLED)
+    print("ok: the values of a chart without an audit give the same objects")
+
+
 check_hook(sys.argv[1])
+check_audit(sys.argv[1])
+check_audit_settings(sys.argv[1])
+check_reused_values(sys.argv[1])
 check_sizes(sys.argv[1])

@@ -202,6 +202,21 @@ def play_chart(machine, objects, log):
     end(process)
 
 
+def play_audit(machine: Machine, objects: list[dict], log: TextIO) -> None:
+    """Runs the pod of the CronJob on the specs and the results that play_chart has left."""
+    [cron] = [o for o in objects if o["kind"] == "CronJob"]
+    [container] = cron["spec"]["jobTemplate"]["spec"]["template"]["spec"]["containers"]
+    env = {e["name"]: e.get("value", "aggrun-audit") for e in container["env"]}
+    empty_dir = Path(machine.root + env["TMPDIR"])
+    empty_dir.mkdir(parents=True)
+    empty_dir.chmod(0o777)
+    code = machine.start(machine.config["Entrypoint"] + container["args"], env, log).wait(PATIENCE)
+    # Not all results have to be equal, because the first ones are from the spec of docker-compose.yaml.
+    report = open(log.name).read()
+    assert code in (0, 2) and re.search(r"^example-\S+ +[1-9]\d* equal", report, re.M), report[-4000:]
+    print("ok: the audit of the chart compares the results of its worker")
+
+
 def main():
     image, root, dev, compose, *rendered = sys.argv[1:]
     manifests = [check_manifests(path) for path in rendered]
@@ -212,6 +227,7 @@ def main():
             play_compose(machine, json.load(open(compose)), log)
             play_hook(machine, manifests[0], log)
             play_chart(machine, manifests[0], log)
+            play_audit(machine, manifests[0], log)
         finally:
             machine.stop()
     assert re.search(r"time=\S+\+09:00 ", open(dev + ".log").read()), "the image does not know Asia/Tokyo"

@@ -36,6 +36,19 @@ tolerations: [{key: dedicated, operator: Equal, value: kafka, effect: NoSchedule
 affinity: {nodeAffinity: {preferredDuringSchedulingIgnoredDuringExecution: [{weight: 1, preference: {matchExpressions: [{key: disk, operator: Exists}]}}]}}
 enabled: true
 vet: {enabled: true, podAnnotations: {example.org/role: tables}}
+audit:
+  enabled: true
+  schedule: "*/30 6 * * *"
+  timeZone: Europe/Berlin
+  args: [--from=2d, --to=latest, --only=wind]
+  activeDeadlineSeconds: 1000000
+  env: {AGGRUN_RACK: reports, AGGRUN_TLS: false}
+  extraEnv: [{name: AGGRUN_BROKERS, valueFrom: {secretKeyRef: {name: auditor, key: brokers}}}]
+  secret: auditor
+  serviceAccountName: auditor
+  resources: {limits: {memory: 600Mi}}
+  podLabels: {sidecar.istio.io/inject: "true"}
+  podAnnotations: {example.org/role: audit}
 extraEnv: [{name: AGGRUN_RACK, valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}}]
 podMonitor: {enabled: true, labels: {release: monitoring}, interval: 30s}
 sidecars: [{name: proxy, image: registry.example.org/proxy}]

@@ -10,6 +10,8 @@ specs:
     package specs
     _site: string @tag(site)
     pipelines: site: {source: _site, window: "1s", operations: ["mean"]}
-args: [-t, "site=never-created-*", --log-level=info] # a pipeline without a topic must not keep the pod from being ready
+args: [-t, "site=never-created-*", --log-level=info, --session-timeout, 12s] # a pipeline without a topic must not keep the pod from being ready
 env:
   TZ: Asia/Tokyo
+  AGGRUN_MEMORY_LIMIT: 900MiB # Only workers know this variable and --session-timeout, which must not disturb the audit.
+audit: {enabled: true, args: [--from=earliest, --to=latest, --only=example]}

@@ -21,6 +21,28 @@ vet:
   # The check has the workers' init containers and volumes, but not their podAnnotations. List any that those need.
   podAnnotations: {}
 
+# Run `aggrun audit` as a CronJob, with the specs, the group and the connections of the workers.
+audit:
+  enabled: false
+  # Choose a time at which all of yesterday's windows have closed.
+  schedule: "0 3 * * *"
+  # The time zone of the schedule. The days in args are those of window.timezone in the specs, or of UTC.
+  timeZone: Etc/UTC
+  # The flags of `aggrun audit`. If a rollup is longer than the range, choose a shorter size, as in --window=1d.
+  args: [--from=yesterday, --to=today]
+  # End an audit after this time, so that one that hangs does not hold up the next.
+  activeDeadlineSeconds: 21600
+  # These variables are added to those of the workers, and replace any with the same name.
+  env: {}
+  extraEnv: []
+  # These replace the workers' values if you set them, for example to give the audit a read-only login.
+  secret: ""
+  serviceAccountName: ""
+  resources: {}
+  # The audit has the workers' podLabels in addition to these, but not their podAnnotations.
+  podLabels: {}
+  podAnnotations: {}
+
 # Environment variables for the workers, such as AGGRUN_BROKERS: kafka:9092. `aggrun help run` lists them.
 env: {}
 # Additional variables in Kubernetes syntax, which lets you use valueFrom.

@@ -1,4 +1,4 @@
-{{/* These settings are shared by the worker pods and the Job that checks specs before an upgrade. */}}
+{{/* These settings are shared by the worker pods, the Job that checks specs before an upgrade, and the audit. */}}
 {{- define "aggrun.pod" -}}
 automountServiceAccountToken: false
 {{- with .Values.serviceAccountName }}
