@@ -28,6 +28,8 @@ var (
 	olderKafka     = &kafka{name: "kafka-3.9", script: ".ci/harness/stack", port: 200, env: []string{"AGGRUN_KAFKA_VERSION=3.9.2"}}
 	growingKafka   = &kafka{name: "growing-kafka", script: ".ci/harness/stack", port: 250, private: true, env: []string{"AGGRUN_REGISTRIES=no"}} // Its check adds brokers.
 	secureKafka    = &kafka{name: "secure-kafka", script: ".ci/harness/secure", port: 300}
+	// Its check watches the whole cluster for changes.
+	watchedKafka = &kafka{name: "watched-kafka", script: ".ci/harness/secure", port: 350, private: true, env: []string{"AGGRUN_KAFKA_MORE=.ci/harness/autocreate.properties"}}
 )
 
 // given reports whether the user has a Kafka for the checks that only need one broker, by `. .kafka/env`, say.

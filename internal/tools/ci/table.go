@@ -165,6 +165,12 @@ var onKafka = []check{
 		full:     `go build -o "$WORK/" ./internal/tools/upserts; export UPSERTS=$WORK/upserts; set -f; python .ci/integrations/export/speed.py ${CHECKS:-}`,
 		onlyFull: "its verdict depends on what else the machine is doing",
 	},
+	script("readonly", ".ci/integrations/export/readonly.py", "audit and explain need only the printed ACLs and SELECT, change nothing, and work beside workers and backfills; full: also without each permission", "--days 1 quiet live", "").on(watchedKafka),
+	{
+		name: "audit-speed", doc: "the CPU time of an audit of 10 million records against a backfill, and the memory of audit and explain (N=3 runs); needs Linux", pace: alone, kafka: oneBroker, needs: forPython, byChance: true,
+		full:     `python .ci/speed/audit.py --runs "${N:-3}"`,
+		onlyFull: "its verdict depends on what else the machine is doing",
+	},
 	{
 		name: "stages", doc: "two stages on 16 uneven partitions, with three workers and 20 kills, against Python; full: also a worker that stays away", pace: waiting, kafka: oneBroker, needs: forPython,
 		small: `python .ci/results/stages.py --rate 4 kills`,
