@@ -54,6 +54,7 @@ func TestShownCommandBuilders(t *testing.T) {
 	to := sampleValues["--to"]
 	built := map[string][]string{
 		"ACLs":     {c.ACLs(), c.ACLs("--for", "plan"), c.ACLs("--for", "backfill")},
+		"Audit":    {c.Audit(from, to, "--window", "1m"), c.Audit("", "")},
 		"Backfill": {c.Backfill(from, to, "--overwrite"), c.Backfill("", to, "--only-missing"), c.Backfill(from, "", "--overwrite")},
 		"Explain":  {c.Explain(from)},
 		"Plan":     {c.Plan()},

@@ -285,6 +285,7 @@ groups:
           description: >-
             Late records are missing from the results. Raise window.grace in the spec to the value that the status page
             or `aggrun status` suggests. To keep late records in the dead-letter topic, set `late: dead_letter`.
+            The `aggrun audit` command on that page shows which results lack them.
 
       - alert: AggrunLateAfterIdle
         expr: sum by (namespace, job, pipeline) (increase(aggrun_records_late_idle_total[1h])) > 0
@@ -304,6 +305,7 @@ groups:
             {{- $problem := printf "{namespace=%q, job=%q, pipeline=%q, code=%q}" $labels.namespace $labels.job $labels.pipeline "late-after-idle" -}}
             {{ with printf "aggrun_problem_info%s" $problem | query | sortByLabel "instance" }}{{ $info := (first .).Labels -}}
             {{ with $info.subject }}This affects {{ . }}. {{ end }}{{ end -}}
+            `aggrun audit` shows which results lack these records.
             To repair the windows, run this command with the path of your spec in place of SPEC:
             `aggrun backfill -f SPEC --only {{ $labels.pipeline }}
             {{- range printf "min(last_over_time((aggrun_repair_from_timestamp_seconds%s != 0)[1h:1m]))" $of | query }}

@@ -145,6 +145,7 @@ tests:
               description: >-
                 Late records are missing from the results. Raise window.grace in the spec to the value that the status page
                 or `aggrun status` suggests. To keep late records in the dead-letter topic, set `late: dead_letter`.
+                The `aggrun audit` command on that page shows which results lack them.
 
   # Records of p and q are late for 30 minutes. Only the worker of p reports that as a problem.
   - name: lateness pages once
@@ -198,7 +199,8 @@ tests:
                 Pipeline p closed windows while a partition was idle, and missed 600 records that arrived later. To prevent
                 this, set `idle: 480s` in its spec.
               description: >-
-                This affects topic dome, partition 1. To repair the windows, run this command with the path of your spec in
+                This affects topic dome, partition 1. `aggrun audit` shows which results lack these records.
+                To repair the windows, run this command with the path of your spec in
                 place of SPEC: `aggrun backfill -f SPEC --only p --from 2026-01-01T00:00:00Z --to 2026-01-01T00:06:00Z
                 --overwrite`
           - exp_labels: {severity: warning, job: a, pipeline: empty}
@@ -208,6 +210,7 @@ tests:
                 Pipeline empty closed windows while a partition was idle, and missed 5 records that arrived later. To
                 prevent this, set `idle: "off"` in its spec.
               description: >-
+                `aggrun audit` shows which results lack these records.
                 To repair the windows, run this command with the path of your spec in place of SPEC: `aggrun backfill -f
                 SPEC --only empty --from 1970-01-01T00:01:00Z --to 1970-01-01T00:02:00Z --overwrite`
       - {alertname: AggrunLateRecords, eval_time: 40m} # grace would not help

@@ -1,10 +1,13 @@
 package kafka
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/internal/report/problems"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
 )
@@ -37,6 +40,53 @@ func TestLateAdviceNamesAlternatives(t *testing.T) {
 				advice := lost[0].Advice
 				if !strings.Contains(advice, "backfill") || strings.Contains(advice, "updates.revise") != canRevise {
 					t.Error(advice)
+				}
+			})
+		})
+	}
+}
+
+// Virtual time begins at midnight on 1 June 2026, and the late records belong to the second minute.
+func TestLateAdvicePointsToAudit(t *testing.T) {
+	const secondMinute = "--from 2026-06-01T00:01:00Z --to 2026-06-01T00:02:00Z"
+	for settings, c := range map[string]struct {
+		audit       string
+		hasBackfill bool
+	}{
+		"window: 1m":                        {secondMinute, false},
+		"window: 1m, rollups: [1h]":         {secondMinute + " --window 1m", false},
+		"window: 1m, updates: {revise: 1m}": {secondMinute, true},
+		"window: {session: 10s}":            {"--from earliest --to latest", false},
+	} {
+		t.Run(settings, func(t *testing.T) {
+			plan := testkit.Parsed(t, "pipelines: {p: {source: {topics: pumps, format: json}, operations: sum, "+settings+"}}")
+			inVirtualTime(t, func(t *testing.T) {
+				w := newWorld(t, 1, map[string]int32{"pumps": 1})
+				stop := w.runsLive([]*planner.Plan{plan})
+				defer stop()
+				late := time.Now().Add(90 * time.Second)
+				for range 100 {
+					w.putTexts("pumps", 0, time.Now(), `{"x":1}`)
+					time.Sleep(3 * time.Second)
+				}
+				for range fewLateRows {
+					w.putTexts("pumps", 0, late, `{"x":1}`)
+				}
+				time.Sleep(time.Minute)
+
+				p := w.monitor.Pipelines()[0]
+				i := slices.IndexFunc(p.Problems, func(found problems.Problem) bool { return found.Code == finding.LateRecords })
+				if i < 0 {
+					t.Fatalf("got the problems %v, want late-records", p.Problems)
+				}
+				problem := p.Problems[i].First()
+				for _, advice := range []string{problem.Action, p.Losses[0].Advice} {
+					if !strings.Contains(advice, "`aggrun audit -f ") || !strings.Contains(advice, " --only p "+c.audit+"`") {
+						t.Errorf("want an audit with %s: %s", c.audit, advice)
+					}
+				}
+				if strings.HasPrefix(problem.Command, "aggrun backfill ") != c.hasBackfill {
+					t.Errorf("the repair is %q", problem.Command)
 				}
 			})
 		})

@@ -68,6 +68,7 @@ func (r *run) lostSoFar(w *engine.Worker) (lost []status.Loss) {
 				if r.isLateResult(engine.Reason(why), l.Example.Partition.Topic) {
 					advice = lateResultsAdvice
 				}
+				advice = r.auditAdvice(of, engine.Reason(why), l) + advice
 				lost = append(lost, status.Loss{Records: l.Records, Rows: l.Rows, What: what, Advice: advice, Example: l.Example, Revised: engine.Reason(why) == engine.Revisable})
 				if engine.Reason(why) == engine.Idle {
 					lost[len(lost)-1].Repair = r.repair(&of.outage, size, l)

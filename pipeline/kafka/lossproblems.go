@@ -158,14 +158,15 @@ func (r *run) reportReason(l *losses, size *engine.Size, why engine.Reason, fres
 	case why == engine.Unrevisable || why == engine.Late && l.plan.Spec.Updates.Revise > 0:
 		command = r.overwrite(windows)
 	}
+	audit := r.auditAdvice(l, why, overall)
 	var serious, minor []finding.Finding
 	for _, topic := range slices.Sorted(maps.Keys(fresh)) {
 		if fresh[topic][why].Records == 0 {
 			continue
 		}
-		f := l.describe(topic, why).Do("%s", advice).RunForAll(command)
+		f := l.describe(topic, why).Do("%s", audit+advice).RunForAll(command)
 		if r.isLateResult(why, topic) {
-			f = l.describe(topic, why).Do("%s", lateResultsAdvice).RunForAll(r.overwrite(engine.WindowsOf(overall)))
+			f = l.describe(topic, why).Do("%s", audit+lateResultsAdvice).RunForAll(r.overwrite(engine.WindowsOf(overall)))
 		}
 		rows, share := l.topics[topic].recent(why)
 		switch {
@@ -198,6 +199,25 @@ func (l *losses) someAreInTime(topics map[string]*engine.Losses) bool {
 // overwrite returns the command that recomputes some windows.
 func (r *run) overwrite(windows engine.Gap) string {
 	return r.work.Commands.Backfill(cluster.Moment(windows.From), cluster.Moment(windows.To), "--overwrite")
+}
+
+// auditAdvice returns the sentence with which the advice on late records begins, or "" for other losses. The audit is not
+// the command of the problem, because the log calls that its repair, and repeats the problem whenever it changes.
+func (r *run) auditAdvice(l *losses, why engine.Reason, lost *engine.Loss) string {
+	if !engine.IsLateness(why) || why == engine.Revisable {
+		return ""
+	}
+	var from, to string
+	// A late record does not tell where its session or span begins and ends, so these are audited in full.
+	if windows := engine.WindowsOf(lost); l.plan.Spec.Window.Kind() == spec.KindClock && windows.From < windows.To {
+		from = cluster.Moment(windows.From)
+		to = cluster.Moment(windows.To)
+	}
+	var flags []string
+	if len(r.losses) > 1 { // The range may hold no complete window of a longer rollup, which would fail the audit.
+		flags = []string{"--window", l.plan.Spec.Window.Length()}
+	}
+	return "To see which results lack these records, run `" + r.work.Commands.Audit(from, to, flags...) + "`. "
 }
 
 // describe words the losses of a topic for one reason.

@@ -18,8 +18,16 @@ type Commands struct {
 // Backfill returns the command that computes the windows between two times in RFC 3339. An empty time leaves that end
 // of the range open. flags has to include a mode, such as --overwrite or --only-missing.
 func (c Commands) Backfill(from, to string, flags ...string) string {
-	args := []string{"--only", c.Pipeline, "--from", cmp.Or(from, "earliest"), "--to", cmp.Or(to, "latest")}
-	return shellLine("backfill", c.Flags, args, flags)
+	return shellLine("backfill", c.Flags, c.between(from, to), flags)
+}
+
+// Audit returns the command that compares the results between two times with the source. The times are as for Backfill.
+func (c Commands) Audit(from, to string, flags ...string) string {
+	return shellLine("audit", c.Flags, c.between(from, to), flags)
+}
+
+func (c Commands) between(from, to string) []string {
+	return []string{"--only", c.Pipeline, "--from", cmp.Or(from, "earliest"), "--to", cmp.Or(to, "latest")}
 }
 
 // Plan returns the command that checks the pipeline against its cluster. That command always checks all the pipelines
