@@ -71,6 +71,12 @@ func script(name, file, doc, small, full string) check {
 	return check{name: name, doc: doc, pace: waiting, kafka: oneBroker, needs: forPython, small: command + small, full: command + full}
 }
 
+// auditCampaign is the row of a script that also needs the last release, and the PostgreSQL of the export's checks.
+func auditCampaign(name, file, doc, small string) check {
+	command := "PYTHONPATH+=:$PWD/.ci/integrations/export; python " + file + " "
+	return check{name: name, doc: doc, pace: waiting, kafka: oneBroker, needs: withOlder(forPython), small: command + small, full: command}
+}
+
 func (c check) on(k *kafka) check {
 	c.kafka = k
 	return c
