@@ -12,7 +12,6 @@ import (
 	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
 	"github.com/aggrun/aggrun/pipeline/internal/command/published"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
-	"github.com/aggrun/aggrun/pipeline/internal/export/table"
 )
 
 // This file judges the stored results and rows that no computed result has claimed.
@@ -24,10 +23,10 @@ func (s *size) judgeLeftovers(ctx context.Context) error {
 	if err := s.kafka.Rest(func(v published.Versions) error { return s.judgeLeftover(ctx, v) }); err != nil {
 		return err
 	}
-	inOrder := func(a, b table.Key) int { return cmp.Or(cmp.Compare(a.End, b.End), bytes.Compare(a.ID[:], b.ID[:])) }
+	inOrder := func(a, b packedKey) int { return bytes.Compare(a[:], b[:]) }
 	for _, t := range s.tables.all {
 		for _, key := range slices.SortedFunc(maps.Keys(t.rows), inOrder) {
-			found, err := s.tables.take(t, key)
+			found, err := s.tables.take(t, key.unpack())
 			if err != nil {
 				return err
 			}

@@ -3,6 +3,7 @@ package audit
 import (
 	"cmp"
 	"context"
+	"encoding/binary"
 	"fmt"
 	"maps"
 	"math"
@@ -35,11 +36,24 @@ type storedTable struct {
 	postgres.Selection
 	exported *postgres.Exported
 	types    []postgres.ColumnType         // by exported.Columns
-	rows     map[table.Key]published.Place // those that no result has claimed yet
+	rows     map[packedKey]published.Place // those that no result has claimed yet
 	columnOf map[string]int                // the results of column
 
 	toDelete          []table.Key
 	deletesLastCopies bool // Kafka may have had the results of some of these rows, and no longer has them
+}
+
+// packedKey is a table.Key that needs no padding in a map, which saves a quarter of the memory. Its bytes sort by window_end.
+type packedKey [24]byte
+
+func pack(key table.Key) (packed packedKey) {
+	binary.BigEndian.PutUint64(packed[:], uint64(key.End))
+	copy(packed[8:], key.ID[:])
+	return packed
+}
+
+func (k packedKey) unpack() table.Key {
+	return table.Key{End: int64(binary.BigEndian.Uint64(k[:])), ID: [16]byte(k[8:])}
 }
 
 // row is a row of a storedTable.
@@ -105,7 +119,7 @@ func (s *size) selectTables(ctx context.Context) (err error) {
 			if err := cmp.Or(err, existing.Check()); err != nil {
 				return err
 			}
-			t = &storedTable{rows: map[table.Key]published.Place{}, columnOf: map[string]int{}}
+			t = &storedTable{rows: map[packedKey]published.Place{}, columnOf: map[string]int{}}
 			t.Selection = postgres.Selection{Table: existing, Group: groupname.OfExport(s.source.Known.Group), From: period.From, To: period.To}
 			byName[k.target.Name] = t
 			s.tables.all = append(s.tables.all, t)
@@ -172,7 +186,7 @@ func (all *tables) read(ctx context.Context, t *storedTable) (err error) {
 			it.PutBytes(v)
 		}
 		before := len(t.rows)
-		t.rows[r.Key], err = all.spool.Add(it)
+		t.rows[pack(r.Key)], err = all.spool.Add(it)
 		if len(t.rows) == before {
 			return fmt.Errorf("the table %s has lost its primary key, and has a row twice in the window that ends at %s",
 				t.Table.Name, cluster.Moment(r.End))
@@ -190,11 +204,11 @@ func (all *tables) read(ctx context.Context, t *storedTable) (err error) {
 
 // take returns the row with a key, or nil, and forgets it.
 func (all *tables) take(t *storedTable, key table.Key) (*row, error) {
-	place, exists := t.rows[key]
+	place, exists := t.rows[pack(key)]
 	if !exists {
 		return nil, nil
 	}
-	delete(t.rows, key)
+	delete(t.rows, pack(key))
 	stored, err := all.spool.Get(place)
 	if err != nil {
 		return nil, err

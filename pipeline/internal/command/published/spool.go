@@ -2,16 +2,18 @@ package published
 
 import (
 	"encoding/binary"
+	"errors"
 	"fmt"
+	"math"
 	"os"
 )
 
 // This file keeps the stored results of a long range out of memory.
 
 const (
-	spoolBuffer = 16 << 20 // bytes that are collected before they go to the file; a multiple of pageSize
+	spoolBuffer = 4 << 20 // bytes that are collected before they go to the file; a multiple of pageSize
 	pageSize    = 4 << 10
-	cachedPages = 2048
+	cachedPages = 512
 )
 
 // Spool holds items of bytes. It keeps the latest in memory, and the others in a temporary file, which it creates only if
@@ -28,24 +30,33 @@ type page struct {
 	bytes [pageSize]byte
 }
 
-// Place says where an item is in a Spool. No item has the place 0.
-type Place int64
+// Place says where an item is in a Spool. No item has the place 0. Maps hold millions of places, so they are kept
+// small by counting in units of alignment, from 1.
+type Place uint32
+
+const alignment = 16 // bytes
 
 // lengthSize is the size of the length that precedes each item.
 const lengthSize = 4
 
 // Add copies an item.
 func (s *Spool) Add(item []byte) (Place, error) {
+	place := (s.written+int64(len(s.buffer)))/alignment + 1
+	if place > math.MaxUint32 {
+		return 0, errors.New("the range has more than 64 GB of results, so choose a shorter one")
+	}
 	s.buffer = binary.LittleEndian.AppendUint32(s.buffer, uint32(len(item)))
-	place := Place(s.written) + Place(len(s.buffer))
 	s.buffer = append(s.buffer, item...)
+	for len(s.buffer)%alignment != 0 {
+		s.buffer = append(s.buffer, 0)
+	}
 	for len(s.buffer) >= spoolBuffer {
 		if err := s.flush(); err != nil {
 			return 0, fmt.Errorf("this many results need a temporary file: %w. Set TMPDIR to a writable folder with enough "+
 				"room, or choose a shorter range", err)
 		}
 	}
-	return place, nil
+	return Place(place), nil
 }
 
 func (s *Spool) flush() (err error) {
@@ -66,12 +77,13 @@ func (s *Spool) flush() (err error) {
 
 // Get returns a copy of an item.
 func (s *Spool) Get(at Place) ([]byte, error) {
+	offset := int64(at-1) * alignment
 	var length [lengthSize]byte
-	if err := s.read(length[:], int64(at)-lengthSize); err != nil {
+	if err := s.read(length[:], offset); err != nil {
 		return nil, err
 	}
 	item := make([]byte, binary.LittleEndian.Uint32(length[:]))
-	return item, s.read(item, int64(at))
+	return item, s.read(item, offset+lengthSize)
 }
 
 func (s *Spool) read(into []byte, offset int64) error {
