@@ -11,6 +11,7 @@ restores     restores and rewinds keep the rows that Kafka no longer has
 writers      a second Kafka cluster does not overwrite the rows of the first
 upkeep       policies, partitions, timeouts, long queries, idle tables, and the recipes of the guide
 upgrades     the tables of the last release continue, also while both programs run
+audits       an audit passes healthy tables, names exactly the damaged rows, and prints repairs that work
 
 An argument is a part, or a pattern for some of its cases, such as 'versions/grow*'.
 """
@@ -26,6 +27,7 @@ from functools import partial
 
 import access
 import alerts
+import audits
 import connections
 import dumps
 import faults
@@ -43,7 +45,7 @@ import versions
 import writers
 from job import Job, new_job
 
-PARTS = ["faults", "versions", "values", "alerts", "access", "connections", "plans", "restores", "writers", "upkeep", "upgrades"]
+PARTS = ["faults", "versions", "values", "alerts", "access", "connections", "plans", "restores", "writers", "upkeep", "upgrades", "audits"]
 
 # A topic has to hold more versions than the export writes in one batch, or an old version would never reach the table
 # even if it was read in the wrong order. This is why the full size has thousands of customers.
@@ -103,6 +105,7 @@ CASES: dict[str, Callable[[Job], str]] = {
     **upkeep.CASES,
     **guide.CASES,
     **upgrades.CASES,
+    **audits.CASES,
 }
 
 
