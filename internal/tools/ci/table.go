@@ -299,8 +299,8 @@ var ofCode = []check{
 		onlyFull: mutantsAtNight,
 	},
 	{
-		name: "client-mutants", doc: "seeded bugs of the client, of withdrawals and of the export, which their tests have to catch", pace: waiting, ownParts: 3,
-		full:     `mutants client withdrawals export`,
+		name: "client-mutants", doc: "seeded bugs of the client, of withdrawals, of the export and of audit, which their tests have to catch", pace: waiting, ownParts: 3,
+		full:     `mutants client withdrawals export audit`,
 		onlyFull: mutantsAtNight,
 	},
 	{

@@ -26,6 +26,7 @@ var suites = []suite{
 	{"client", "testdata/mutants/client", huntClient},
 	{"withdrawals", "testdata/mutants/withdrawals", huntWithdrawals},
 	{"export", "testdata/mutants/export", huntExport},
+	{"audit", "testdata/mutants/audit", huntAudit},
 	{"expressions", "testdata/mutants/expressions", huntExpressions},
 }
 
@@ -130,6 +131,12 @@ func huntWithdrawals(m mutant) (hunt, error) {
 // no mutants, because only the check export runs them.
 func huntExport(mutant) (hunt, error) {
 	return hunt{pkg: "pipeline/internal/export/feed", attempts: []attempt{{"Test.*", nil, violation}}}, nil
+}
+
+// huntAudit runs the tests of the command on the embedded broker, or only the one that the hint Test names.
+func huntAudit(m mutant) (hunt, error) {
+	tests := cmp.Or(m.hints["Test"], "TestEndToEndAudit.*")
+	return hunt{pkg: "cmd/aggrun", attempts: []attempt{{tests, nil, violation}}}, nil
 }
 
 // packageOf returns the first package that has a test.
