@@ -15,7 +15,7 @@ func setTemporaryFolder(t *testing.T, path string) {
 	t.Setenv("TMP", path) // Windows reads this one.
 }
 
-// The size of the first item decides whether the file ends in that item, in the length of the second, or in its bytes.
+// The size of the first item decides whether the file ends within that item, just after it, or within a later one.
 func TestSpoolAgainstMap(t *testing.T) {
 	folder := t.TempDir()
 	setTemporaryFolder(t, folder)
@@ -23,7 +23,7 @@ func TestSpoolAgainstMap(t *testing.T) {
 	rand.NewChaCha8([32]byte{}).Read(noise)
 
 	const filling = spoolBuffer - lengthSize
-	for seed, first := range []int{0, filling - lengthSize - 1, filling - lengthSize, filling - 1, filling, filling + 1, len(noise)} {
+	for seed, first := range []int{0, filling - alignment, filling - 1, filling, filling + 1, len(noise)} {
 		random := rand.New(rand.NewPCG(uint64(seed), 0))
 		var spool Spool
 		var places []Place
