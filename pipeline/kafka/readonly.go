@@ -62,6 +62,13 @@ func checkedTopics(ctx context.Context, src backfill.Source) (preflight.Topics, 
 	if err := cmp.Or(err, report.Refusal, report.Topics.Excluded().Err()); err != nil {
 		return nil, err
 	}
+	// The check takes a sink of an earlier stage that Kafka hides from us for one that has not been created yet.
+	_, denied := src.Cluster.Missing(ctx, src.Plan.Exact())
+	for _, name := range src.Plan.Exact() {
+		if err := denied[name]; err != nil {
+			return nil, err
+		}
+	}
 	if len(report.Topics) == 0 {
 		return nil, stream.Stopf("no topic matches the source")
 	}

@@ -6,6 +6,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/retry"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -116,7 +117,7 @@ func (c *Client) Missing(ctx context.Context, names []string) (missing, errs map
 	for _, name := range names {
 		switch {
 		case err != nil || retry.Denied.Has(found[name]):
-			errs[name] = Denied(cmp.Or(err, found[name]), "list topics")
+			errs[name] = Denied(cmp.Or(err, found[name]), "describe topic "+name)
 		case found[name] != nil:
 			missing[name] = found[name]
 		}
@@ -150,7 +151,7 @@ func (c *Client) Partitions(ctx context.Context, names []string) ([]stream.Parti
 func (c *Client) described(ctx context.Context, names []string) (kadm.TopicDetails, error) {
 	list, err := c.admin.ListTopics(ctx, names...)
 	if err != nil {
-		return nil, Denied(err, "list topics")
+		return nil, Denied(err, "describe "+words.List(names, 3)) // The client does not say which topic was refused.
 	}
 	for _, d := range list.Sorted() {
 		if d.Err != nil {

@@ -147,5 +147,5 @@ func (d *DryRun) Changes() (settings []string, olderThrough int64) {
 
 // NotWritten returns the NoWindow error for a plan whose sinks or updates topics do not all exist.
 func NotWritten(missing []string) error {
-	return noWindowf("%s %s not exist, so there is nothing to compare with", words.List(missing, 8), words.Choose(len(missing), "does", "do"))
+	return noWindowf("there is nothing to compare with, because %s %s not exist", words.List(missing, 8), words.Choose(len(missing), "does", "do"))
 }
