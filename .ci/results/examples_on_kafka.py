@@ -3,24 +3,30 @@
 `aggrun test` checks the same without a broker. Here Confluent's client writes the records and reads the results, and
 the schemas are in a registry. The examples have fixed names of topics, so they need a Kafka to themselves.
 
-Usage: examples_on_kafka.py [EXAMPLE...]
+Workers are killed on the way, and afterwards `aggrun audit` and `aggrun explain` have to confirm the results
+(see examples_audit.py). With --stride N, only every Nth example gets the kills and these two commands.
+
+Usage: examples_on_kafka.py [--stride N] [EXAMPLE...]
 """
 
 import io
 import json
 import os
+import signal
 import subprocess
 import sys
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import closing, contextmanager
 from pathlib import Path
 from typing import Any
 
 import fastavro
 import harness
 import servers
+import workers
 from confluent_kafka import Message
 from confluent_kafka.schema_registry import Schema, SchemaRegistryClient
+from examples_audit import Example
 from google.protobuf import descriptor_pb2, descriptor_pool, json_format, message_factory
 from harness import WORK, Object
 from opentelemetry.proto.metrics.v1.metrics_pb2 import MetricsData
@@ -106,15 +112,35 @@ def produce(records: list[Object], encoders: dict[str, Encoder]) -> None:
     harness.expect(producer.flush(harness.PATIENCE) == 0, "records were not written")
 
 
-def play(folder: Path) -> None:
-    records, spec, first = lines(folder / "input.jsonl"), next(folder.glob("pipeline.*")), BEFORE_LATE.get(folder.name, 0)
-    encoders = create_sources(folder, records)
-    flags = ["--group", harness.unique(folder.name), "--source-registry", harness.SOURCE_REGISTRY, "--sink-registry", harness.SINK_REGISTRY]
+def kill_while_writing(spec: Path, sinks: list[str], *flags: str) -> bool:
+    """Kills a worker when its first result appears, committed or not. Returns false if it had ended by then."""
+    log = WORK / f"{spec.parent.name}.log"
+    with closing(workers.watch(sinks, "read_uncommitted")) as reader, harness.start(spec, log, "--until-end", *flags) as worker:
+        try:
+            harness.until("a result", lambda: reader.poll(0.05) is not None or worker.poll() is not None, every=0)
+        finally:
+            worker.kill()
+    harness.expect(worker.returncode in (0, -signal.SIGKILL), log.read_text()[-3000:])
+    return worker.returncode != 0
+
+
+def play(spec: Path, sinks: list[str], flags: list[str], with_kills: bool) -> int:
+    """Runs an example, and returns the number of workers that were killed."""
+    records = lines(spec.parent / "input.jsonl")
+    encoders = create_sources(spec.parent, records)
+    flags = [*flags, "--instance", "worker"]  # A successor with the same name does not wait for a timeout.
+    first = BEFORE_LATE.get(spec.parent.name, 0)
     if first:
         produce(records[:first], encoders)
         harness.run_to_end(spec, *flags, close_open=False)
     produce(records[first:], encoders)
+    kills = 0
+    if with_kills:
+        kills += kill_while_writing(spec, sinks, *flags)
+        harness.run_to_end(spec, *flags, close_open=False)  # This leaves open windows for the next two to recover.
+        kills += kill_while_writing(spec, sinks, *flags, "--close-open")
     harness.run_to_end(spec, *flags)
+    return kills
 
 
 def line_fields(line: str) -> Object:
@@ -142,20 +168,30 @@ def decoded(m: Message, sinks: SchemaRegistryClient) -> Object:
     return result
 
 
-def differences(folder: Path) -> list[str]:
-    want = lines(folder / "expected.jsonl")
-    sinks = sorted({r["topic"] for r in want})
-    harness.create_topics(sinks, 1, harness.FOR_EVER)  # or retention might remove results of 2024 before they are read
-    play(folder)
+def differences(want: list[Object], sinks: list[str]) -> list[str]:
     client = registry(harness.SINK_REGISTRY)
     got = [decoded(m, client) for sink in sinks for m in harness.messages(sink)]
     for results in got, want:
         results.sort(key=lambda r: (r["topic"], r["key"]))  # only the order of a group's windows is promised
-    print(f"{'ok  ' if got == want else 'FAIL'} {folder.name}: {len(got)} results, want {len(want)}", flush=True)
     if got == want:
         return []
-    return [f"{folder.name}: has  {r}" for r in got if r not in want] + [f"{folder.name}: want {r}" for r in want if r not in got] \
-        or [f"{folder.name}: results are repeated, or in another order"]
+    return [f"has  {r}" for r in got if r not in want] + [f"want {r}" for r in want if r not in got] \
+        or ["results are repeated, or in another order"]
+
+
+def check(folder: Path, audited: bool) -> list[str]:
+    want = lines(folder / "expected.jsonl")
+    sinks = sorted({r["topic"] for r in want})
+    harness.create_topics(sinks, 1, harness.FOR_EVER)  # or retention might remove results of 2024 before they are read
+    spec = next(folder.glob("pipeline.*"))
+    flags = ["--group", harness.unique(folder.name), "--source-registry", harness.SOURCE_REGISTRY, "--sink-registry", harness.SINK_REGISTRY]
+    kills = play(spec, sinks, flags, with_kills=audited)
+    problems = differences(want, sinks)
+    if audited:
+        problems += Example(spec, flags, want).problems()
+    how = f", audited and explained; killed workers: {kills}" if audited else ""
+    print(f"{'FAIL' if problems else 'ok  '} {folder.name}: {len(want)} results{how}", flush=True)
+    return [f"{folder.name}: {problem}" for problem in problems]
 
 
 @contextmanager
@@ -169,13 +205,13 @@ def database_for(folder: Path) -> Iterator[None]:
         yield
 
 
-def isolated(folder: Path) -> list[str]:
+def isolated(folder: Path, audited: bool) -> list[str]:
     """Checks an example, and removes the topics and subjects that it has added."""
     topics = harness.topics()
     subjects = {url: set(registry(url).get_subjects()) for url in (harness.SOURCE_REGISTRY, harness.SINK_REGISTRY)}
     try:
         with database_for(folder):
-            return differences(folder)
+            return check(folder, audited)
     finally:
         harness.delete_topics({t for t in harness.topics() - topics if not t.startswith("__")})
         for url, before in subjects.items():
@@ -186,5 +222,6 @@ def isolated(folder: Path) -> list[str]:
 
 
 if __name__ == "__main__":
-    names = harness.options(sorted(path.parent.name for path in EXAMPLES.glob("*/input.jsonl"))).parts
-    sys.exit("\n".join(line for name in names for line in isolated(EXAMPLES / name)) or None)
+    options = harness.options(sorted(path.parent.name for path in EXAMPLES.glob("*/input.jsonl")), stride=1)
+    failures = [line for n, name in enumerate(options.parts) for line in isolated(EXAMPLES / name, audited=n % options.stride == 0)]
+    sys.exit("\n".join(failures) or None)

@@ -75,8 +75,7 @@ var onKafka = []check{
 		onlyFull: "it runs five JVMs for four minutes, most of which are MirrorMaker's own pauses",
 	},
 
-	sameSizes(check{name: "examples", doc: "each example's input gives its expected results", pace: waiting, kafka: withAuthorizer, needs: forPython},
-		`python .ci/results/examples_on_kafka.py`),
+	script("examples", ".ci/results/examples_on_kafka.py", "each example's input gives its expected results, also with kills, and audit and explain confirm them", "--stride 9", "").on(withAuthorizer),
 	trial("denied", "a sink and the dead-letter topic lose their permissions for a while", "--topics 2 --rate 400 --held 10s", "").on(withAuthorizer),
 	{
 		name: "problems", doc: "five faults reach the page, the log and the alerts, and HEALTHY=600 seconds with a deploy raise none; PICTURES=DIR keeps the evidence", pace: waiting, kafka: withAuthorizer, needs: forPython, part: "alerts",
@@ -139,6 +138,7 @@ var onKafka = []check{
 		full:  `python .ci/results/counters/check.py; ` + withRelease(beforeWarnings, `python .ci/results/counters/check.py --hosts 5 --kills 3`),
 	},
 	script("unique", ".ci/results/unique.py", "records that are sent again, with kills and a backfill, against Python; full: also the memory of hours and months", "--records 20000 --kills 2 sums", ""),
+	script("explain", ".ci/results/explain.py", "DuckDB reproduces the results of random specs from the CSV of explain alone", "--specs 10", ""),
 	script("billing", ".ci/results/billing.py", "a month of bills with edits of dated tables, retries, late events, kills and reloads, against Python", "--events 400 --stride 4", ""),
 	auditCampaign("audit-healthy", ".ci/results/audit/healthy.py", "random healthy pipelines pass the audit, with as many equal results as Python computes", "--seed 20 --cases 20"),
 	auditCampaign("audit-planted", ".ci/results/audit/planted.py", "the audit names exactly the results that a planted fault affects, and passes after its repairs", "--cases 18"),
