@@ -7,6 +7,7 @@ leftover spans and sessions cannot be withdrawn either, and have to be all that 
 """
 
 import random
+import re
 from collections import Counter, defaultdict
 from concurrent.futures import ThreadPoolExecutor
 
@@ -96,16 +97,29 @@ def needs_vouching(batch: Batch, fault: Fault) -> bool:
     return not fault.row and not fault.rejected and batch.cut_partitions[fault.after.name] == fault.after.partitions
 
 
+def range_of(case: Case, backfill: str) -> list[int]:
+    """Returns the times after --from and --to. A date means midnight in the time zone of the windows."""
+    midnight = "T00:00+05:30" if case.has("time zone") else "T00:00Z"
+    return [oracle.milliseconds(time if "T" in time else time + midnight) for time in re.findall(r" --(?:from|to) '?([^ ']+)", backfill)]
+
+
 def check_unvouched(batch: Batch, fault: Fault) -> None:
-    """If nobody vouches for a cut source, a backfill would add warnings. So the audit has to fail without printing one."""
+    """If nobody vouches for a cut source, a backfill adds warnings. So the audit must not print one that rewrites a result."""
     case = fault.after
     report = batch.audit([case], *campaign.between(NOON, END), *(("--complete-from", AFTER_CUT) if case.has("unique") else ()))
     if not report:
         return
     named = {key_of(line): line["verdict"] for line in report.lines if line["sink"] != case.stage}
+    source = plants.audited(case, oracle.first_stage(case, with_late=True))
     owed = {key: "unchecked" for key in fault.verdicts if key.sink != case.stage}
+    # After the last result that the source yields, a backfill writes only tombstones, so it may withdraw leftovers there.
+    last_start = {key.sink: key.start for key in sorted(source, key=lambda key: key.start)}
+    owed |= {key: "extra" for key in owed if named.get(key) == "extra" and key.start > last_start[key.sink]}
     batch.check(case, named == owed and report.code == 2, f"without the user's word, the audit ends with {report.code} and names {named}, want {owed}")
-    batch.check(case, not report.summary.get("repairs"), f"without the user's word, the audit prints {report.summary.get('repairs')}")
+    for repair in report.summary.get("repairs") or []:
+        is_first_stage = repair["kind"] == "shell" and case.stage not in repair["command"]
+        rewrites = is_first_stage and oracle.within(case, source, *range_of(case, repair["command"]))
+        batch.check(case, "extra" in owed.values() and not rewrites, f"without the user's word, the audit prints {repair['command']}")
 
 
 def audit_and_repair(batch: Batch, fault: Fault) -> list[str]:
