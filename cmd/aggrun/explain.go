@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -35,7 +36,8 @@ The outcome baseline marks an earlier sample from which a counter or a gauge con
 
 The recomputed and the published results follow the rows. With JSON and CSV they go to
 standard error, so that the output holds only the rows of the groups that --for selects.
-The exit code is 1 if there are no such rows.`,
+The exit code is 1 if there are no such rows, and 2 if the window is closed and its rows
+do not give the published results.`,
 		Example: `  # Show the records behind the results of five minutes ago.
   aggrun explain -f examples/seed --at 5m
 
@@ -90,6 +92,10 @@ func (o *explainOptions) run(ctx context.Context, s streams) error {
 	if err != nil {
 		return err
 	}
+	if o.window == "" && len(plan.Sizes()) > 1 {
+		sizes := lengthsOf(plan)
+		fmt.Fprintf(s.err, "note: this explains a window of %s. Use --window for the rollups: %s\n", sizes[0], strings.Join(sizes[1:], ", "))
+	}
 	meter := progress.New(s.err)
 	meter.Log = o.logger(meter)
 	cfg := kafka.Config{Group: o.group.over(loaded), Writers: all, Log: meter.Log, Timing: timing}
@@ -130,6 +136,9 @@ func (o *explainOptions) run(ctx context.Context, s streams) error {
 	if err != nil && ctx.Err() != nil {
 		return errors.New("explain was interrupted, so its rows are incomplete")
 	}
+	if err == nil && slices.ContainsFunc(report.Results, func(r explainapi.Result) bool { return r.Differs }) {
+		return errNotPassed
+	}
 	return err
 }
 
@@ -154,14 +163,19 @@ func (o *explainOptions) chooseSize(all []*pipeline.Plan) (*pipeline.Plan, time.
 		}
 		return plan, length, nil
 	}
-	var sizes []string
 	for _, size := range plan.Sizes() {
-		window := size.Spec.Window
-		if hasSize(window, o.window) {
+		if hasSize(size.Spec.Window, o.window) {
 			return size, 0, nil
 		}
-		sizes = append(sizes, window.Length())
 	}
 	return nil, 0, fmt.Errorf("pipeline %s has no window of %s. Set --window to one of: %s",
-		plan.Spec.Name, o.window, strings.Join(sizes, ", "))
+		plan.Spec.Name, o.window, strings.Join(lengthsOf(plan), ", "))
+}
+
+// lengthsOf names the window sizes of a plan.
+func lengthsOf(plan *pipeline.Plan) (lengths []string) {
+	for _, size := range plan.Sizes() {
+		lengths = append(lengths, size.Spec.Window.Length())
+	}
+	return lengths
 }

@@ -16,6 +16,13 @@ import (
 type explainStage struct {
 	*stage
 	path string
+	code int
+}
+
+// differing expects that the rows do not give the published result.
+func (s explainStage) differing() explainStage {
+	s.code = 2
+	return s
 }
 
 // timedJSON are the settings of a source whose rows have their second in t.
@@ -29,7 +36,7 @@ func newExplainStage(t *testing.T, settings string, topics ...string) explainSta
 	if !strings.Contains(settings, "sink:") {
 		settings += ", sink: {topic: MY-out, config: {retention.ms: -1}}"
 	}
-	return explainStage{s, s.spec("pipelines: {MY-p: {" + settings + "}}")}
+	return explainStage{stage: s, path: s.spec("pipelines: {MY-p: {" + settings + "}}")}
 }
 
 // send writes records, each given as its timestamp and its value.
@@ -52,14 +59,17 @@ func (s explainStage) table(text string) {
 }
 
 // want checks the CSV from the column $offset on, with spaces between its lines, and some texts on standard error. Without
-// rows, the command has to fail.
+// rows, the command has to fail, and with rows its exit code has to be s.code.
 func (s explainStage) want(second int, flags, rows string, said ...string) outcome {
 	s.t.Helper()
 	at := backfillEpoch.Add(time.Duration(second) * time.Second).Format(time.RFC3339)
 	o := s.run(append([]string{"explain", "-f", s.path, "--format", "csv", "--at", at}, strings.Fields(strings.ReplaceAll(flags, "MY-", s.Prefix))...)...)
 	short := strings.NewReplacer("$topic,$partition,$offset,$time,$outcome,", "", s.Prefix+"in,0,", "", s.Prefix, "", "2024-01-01T00:00:", "", "Z", "")
 	got := strings.Join(strings.Fields(short.Replace(o.stdout)), " ")
-	if got != strings.Join(strings.Fields(rows), " ") || (o.code == 0) != (rows != "") {
+	if rows == "" {
+		s.code = 1
+	}
+	if got != strings.Join(strings.Fields(rows), " ") || o.code != s.code {
 		s.t.Errorf("at %d %s: exit code %d\n got %s\nwant %s\n%s", second, flags, o.code, got, rows, o.stderr)
 	}
 	for _, text := range said {
@@ -100,7 +110,7 @@ func TestEndToEndExplainOutcomes(t *testing.T) {
 	s.want(0, "--group MY-other", "", "Check that --group")
 
 	s.send("in", `9 {"g":"a","ok":true,"id":8,"x":2}`, `21 {"g":"a","ok":true,"id":9,"x":2}`)
-	s.want(0, "--for g=a", fmt.Sprintf(rows, "10,09,counted,2,a,true,8,-0.5,-1"), "published with 2 records, and the source has 3")
+	s.differing().want(0, "--for g=a", fmt.Sprintf(rows, "10,09,counted,2,a,true,8,-0.5,-1"), "published with 2 records, and the source has 3")
 	s.want(20, "--format json", `{"$topic":"in","$partition":0,"$offset":11,"$time":"21","$outcome":"counted","x":2,"g":"a","ok":true,`+
 		`"id":9,"plan.price":-0.5,"cost":-1}`, "still open")
 	s.want(10, "--format table", `$topic $partition $offset $time $outcome x g ok id plan.price cost in 0 9 10 counted 2 a true 7 -0.5 -1
@@ -118,10 +128,10 @@ func TestEndToEndExplainOutcomes(t *testing.T) {
 func TestEndToEndExplainLeftOutResults(t *testing.T) {
 	s := newExplainStage(t, `source: {topics: MY-in, format: json}, group_by: [g], window: {size: 20s, advance: 10s}, max_groups: 2,
   operations: [max], top: {n: 1, by: max_x, rank: place}`)
-	s.send("in", `11 {"g":1,"x":1}`, `12 {"g":"1","x":5}`, `13 {"g":"c","x":9,"secret":1}`, `21 {"g":1,"x":2,"y":7}`)
+	s.send("in", `11 {"g":1,"x":1}`, `12 {"g":"1","x":5,"own":1}`, `13 {"g":"c","x":9,"secret":1}`, `21 {"g":1,"x":2,"y":7}`)
 	s.publish()
-	s.want(10, "--for g=1", "g,x,y 0,11,counted,1,1, 3,21,counted,1,2,7", "left out by top (1 by max_x)", "min_sample_size (2) in y,")
-	s.want(0, `--for g="1"`, "g,x 1,12,counted,1,5", "place 1 1", samePublished)
+	s.want(10, "--for g=1", "g,x,y 0,11,counted,1,1, 3,21,counted,1,2,7", "left out by top (1 by max_x)", "min_sample_size (2) in y,", "in double quotes")
+	s.want(0, `--for g="1"`, "g,own,x 1,12,counted,1,1,5", "place 1 1", samePublished)
 	s.want(0, "--for g=c", "g,secret,x 2,13,bad,c,1,9")
 }
 
@@ -135,7 +145,7 @@ func TestEndToEndExplainKeepsTypesApart(t *testing.T) {
 func TestEndToEndSecureExplain(t *testing.T) {
 	secure := newSecured(t)
 	secure.CreateTopic(t, "in", 1)
-	s := explainStage{secure.stage, secure.spec(`pipelines: {MY-p: {source: {topics: MY-in, format: json}, window: 10s,
+	s := explainStage{stage: secure.stage, path: secure.spec(`pipelines: {MY-p: {source: {topics: MY-in, format: json}, window: 10s,
   aggregates: {used: increase(x)}, sink: {topic: MY-out, config: {retention.ms: -1}}}}`)}
 	s.send("in", `1 {"x":1}`, `11 {"x":3}`, `12 {"x":"many"}`)
 	s.publish()
@@ -154,7 +164,9 @@ func TestEndToEndExplainSessions(t *testing.T) {
 	s.want(2, "", "x,g 1,02,counted,1,b 2,04,counted,1,b", "left out by having (total > 3)")
 	s.want(10, "--for g=a", "", "no session at 10 has rows for g=a")
 	s.send("in", `7 {"g":"a","x":2}`)
-	s.want(3, "--for g=a", "x,g 0,01,counted,1,a 3,05,counted,3,a 5,07,counted,2,a", "from 01 to 05 was published with 2 records")
+	s.differing().want(3, "--for g=a", "x,g 0,01,counted,1,a 3,05,counted,3,a 5,07,counted,2,a", "from 01 to 05 was published with 2 records")
+	s.send("in", `22 {"g":"a","x":"many"}`)
+	s.want(20, "", "x,g 4,20,counted,9,a 6,22,bad,,a", "Only its warnings differ")
 }
 
 func TestEndToEndExplainSpans(t *testing.T) {
@@ -175,8 +187,15 @@ func TestEndToEndExplainBaselines(t *testing.T) {
 	s.table("d,from,site\nm,2023-01-01,A\nm,2024-01-01T00:00:15Z,B\n")
 	s.send("in", `2 {"d":"m","x":2,"y":5}`, `4 {"d":"m","x":4}`, `3 {"d":"m","x":3}`, `12 {"d":"m","x":7,"y":1,"z":9}`, `16 {"d":"m","x":8,"y":1}`)
 	s.publish()
-	s.want(10, "--for meter.site=A", "d,x,y,z,meter.site 0,02,baseline,m,2,5,,A 1,04,baseline,m,4,,,A 3,12,counted,m,7,1,9,A", "used 6 6")
-	s.want(10, "--for meter_site=B", "d,x,y,z,meter.site 3,12,baseline,m,7,1,, 4,16,counted,m,8,1,,B", "used 2 2")
+	s.want(10, "--for meter.site=A", "d,x,y,z,meter.site 0,02,baseline,m,2,5,,A 1,04,baseline,m,4,,,A 3,12,counted,m,7,1,9,A 4,16,baseline,m,,,,", "used 6 6")
+	s.want(10, "--for meter_site=B", "d,x,y,z,meter.site 3,12,baseline,m,7,,, 4,16,counted,m,8,1,,B", "used 2 2")
+}
+
+func TestEndToEndExplainGlitchBeforeTheWindow(t *testing.T) {
+	s := newExplainStage(t, `source: {topics: MY-in, `+timedJSON+`}, window: 10s, aggregates: {used: "increase(x, 10)"}`)
+	s.send("in", `1 {"t":1,"x":100}`, `5 {"t":5,"x":110}`, `9 {"t":9,"x":0}`, `11 {"t":11,"x":120}`, `12 {"t":"oops"}`)
+	s.publish()
+	s.want(10, "", "t,x 0,01,baseline,1,100 1,05,baseline,5,110 2,09,baseline,9,0 3,11,counted,11,120", "used 10 10", "whose time cannot be read")
 }
 
 func TestEndToEndExplainSeveralSources(t *testing.T) {
@@ -198,6 +217,7 @@ func TestEndToEndExplainRollupsAndStages(t *testing.T) {
 	s.publish()
 	s.send("in", `2 {"x":[4]}`)
 	s.must(backfillArgs(s.path, 0, 10, "--only", s.Prefix+"p", "--overwrite")...)
-	s.want(50, "--only MY-p --window 1mo --for $topic=MY-in", `x[*] 0,01,counted,"[1,2]" 1,02,counted,[4]`, "total 7 3")
-	s.want(50, "--only MY-q", "total in-10s,0,2,05,counted,7", "peak 7 3", "differs in peak")
+	s.differing().want(50, "--only MY-p --window 1mo --for $topic=MY-in", `x[*] 0,01,counted,"[1,2]" 1,02,counted,[4]`, "total 7 3")
+	s.want(0, "--only MY-p --for $topic=MY-more", "x[*] more,0,0,01,counted,[9]", "Use --window for the rollups: 1mo")
+	s.differing().want(50, "--only MY-q", "total in-10s,0,2,05,counted,7", "peak 7 3", "differs in peak")
 }

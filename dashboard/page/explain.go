@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/aggrun/aggrun/internal/report/advice"
@@ -39,7 +40,18 @@ func (s *standing) explainCommand(r *results.Record, flags []string) string {
 	if topic := s.ownSourceOf(r.Topic); topic != "" && !slices.Contains(names, "$topic") {
 		args = append(args, "--for", "$topic="+topic)
 	}
-	return advice.Commands{Pipeline: s.Name, Flags: flags}.Explain(at.Format(time.RFC3339Nano), args...)
+	return advice.Commands{Pipeline: s.Name, Flags: withoutTagValues(flags)}.Explain(at.Format(time.RFC3339Nano), args...)
+}
+
+// withoutTagValues leaves the values of -t to the reader, because a spec may get a password that way.
+func withoutTagValues(flags []string) []string {
+	shown := slices.Clone(flags)
+	for i := 1; i < len(flags); i++ {
+		if name, _, hasValue := strings.Cut(flags[i], "="); flags[i-1] == "-t" && hasValue {
+			shown[i] = name + "=VALUE"
+		}
+	}
+	return shown
 }
 
 var quotedWord = regexp.MustCompile(`^"([\w@.:/-]+)"$`)

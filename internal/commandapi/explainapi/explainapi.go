@@ -42,6 +42,8 @@ type Result struct {
 	Group  string // such as customer="acme"; it is empty without groups
 	Fields []Field
 	Notes  []string // sentences that say how the two sides relate
+	// Differs says that the window is closed, and that Kafka does not have what the rows give. Warnings do not count.
+	Differs bool
 }
 
 // Field is a value of a result, as text. A side that does not have the value is nil.

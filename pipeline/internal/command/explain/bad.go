@@ -139,13 +139,17 @@ func (p *printer) printBad(id stream.Partition, bad *stream.BadRecord) error {
 		return err
 	}
 	place := fmt.Sprintf("topic %s, partition %d, offset %d", id.Topic, id.ID, bad.Offset)
+	if b == nil && p.timesOf(id, bad) == nil {
+		p.Note(place + " is a bad record whose time cannot be read. It may be of any window, so it is not among the rows.")
+		return nil
+	}
 	if b == nil {
-		p.Note(place + " is a bad record whose group or time cannot be read. It may be anybody's, so it is not among the rows.")
+		p.Note(place + " is a bad record whose group cannot be read. It may be anybody's, so it is not among the rows.")
 		return nil
 	}
 	printed := 0
 	for row := range b.Offsets {
-		if !p.selects(b.sink, b.groupOf(row), b.Times[row]) {
+		if !p.selects(b.sink, b.groupOf(row), p.joinedTime(b.Times[row])) {
 			continue
 		}
 		if err := p.print(b, row, explainapi.Bad, p.set); err != nil {
@@ -161,12 +165,25 @@ func (p *printer) printBad(id stream.Partition, bad *stream.BadRecord) error {
 	return nil
 }
 
+// joinedTime moves an event time into a session that its record would have extended. Any other time stays as it is.
+func (p *printer) joinedTime(t int64) int64 {
+	gap := int64(p.plan.Spec.Window.Session)
+	if p.window.start-gap < t && t < p.window.end+gap {
+		return min(max(t, p.window.start), p.window.end)
+	}
+	return t
+}
+
+// timesOf returns the event times of a bad record, or nil if they cannot be read.
+func (p *printer) timesOf(id stream.Partition, bad *stream.BadRecord) []int64 {
+	source, _ := p.plan.SourceOf(id.Topic)
+	return warned.RejectionOf(bad, p.plan.Sources[source].Spec.Time != nil, math.MaxInt64, math.MaxInt64).Times
+}
+
 // mayBeInWindow goes by the event times of a bad record, or else by its neighbours.
 func (p *printer) mayBeInWindow(id stream.Partition, bad *stream.BadRecord) bool {
-	source, _ := p.plan.SourceOf(id.Topic)
-	times := warned.RejectionOf(bad, p.plan.Sources[source].Spec.Time != nil, math.MaxInt64, math.MaxInt64).Times
-	if times != nil {
-		return slices.ContainsFunc(times, func(t int64) bool { return p.holds(p.window, t) })
+	if times := p.timesOf(id, bad); times != nil {
+		return slices.ContainsFunc(times, func(t int64) bool { return p.holds(p.window, p.joinedTime(t)) })
 	}
 	for _, rejected := range p.run.Rejections().Listed {
 		if rejected.Partition == id && rejected.Offset == bad.Offset {

@@ -20,7 +20,14 @@ import (
 //	stay       1    1    2    3    3    4    4
 //	baseline        yes            yes
 //
-// All samples before the window form one stay, so memory grows with the series and their moves, and not with the rows.
+// A held value does not move with its device. It ends with the first sample in the next group, here at 20, so that sample
+// is shown without its values instead.
+//
+// Only a few samples before the window are kept, so memory grows with the series and their moves, and not with the rows.
+
+// mostBaselines is how many earlier samples are shown of a counter that drops near the start of the window. The last one
+// alone may be a glitch, such as the 0 in 100, 110, 0, 120.
+const mostBaselines = 5
 
 // track identifies the samples that one device has of one input. Each input has its own baseline, since rows may lack it.
 type track struct {
@@ -30,22 +37,28 @@ type track struct {
 	field  string
 }
 
-// stay describes the last sample of a stay.
-type stay struct {
+// sample is a counted row that has a value for a track.
+type sample struct {
 	position
 	time  int64
+	value float64
 	owner owner
 }
 
-func (s stay) compare(o stay) int {
+func (s sample) compare(o sample) int {
 	return cmp.Or(cmp.Compare(s.time, o.time), s.partition.Compare(o.partition), cmp.Compare(s.offset, o.offset), cmp.Compare(s.nth, o.nth))
 }
 
-// history has the stays of a track.
+type stay struct{ first, last sample }
+
+// history has the samples of a track that can be baselines.
 type history struct {
-	before *stay // nil if no earlier sample still holds
+	before []sample // the last ones before the window, in order
 	within []stay
 	names  []string // the values that make up a sample
+
+	// These say which kinds of function read the track.
+	isDifference, isCounter, isHeld bool
 }
 
 // noteSamples adds the counted rows of a batch to the histories of their tracks. inputs has their numbers.
@@ -64,7 +77,8 @@ func (e *Explainer) noteSamples(b *batch, inputs [][]float64, counted []int) {
 			names = []string{t.field}
 		}
 		gap := e.plan.MaxGap
-		if isDifference, _ := e.plan.DifferencesOf(input); isDifference {
+		isDifference, isCounter := e.plan.DifferencesOf(input)
+		if isDifference {
 			gap = e.plan.DifferenceGap
 		}
 		for _, row := range counted {
@@ -73,10 +87,10 @@ func (e *Explainer) noteSamples(b *batch, inputs [][]float64, counted []int) {
 			}
 			t.device = b.deviceOf(row)
 			if e.histories[t] == nil {
-				e.histories[t] = &history{names: names}
+				e.histories[t] = &history{names: names, isDifference: isDifference, isCounter: isCounter, isHeld: e.plan.HoldsSamples(input)}
 			}
-			sample := stay{b.positionOf(row), b.Times[row], e.ownerOf(b.sink, b.groupOf(row))}
-			e.histories[t].add(sample, e.window.start)
+			s := sample{b.positionOf(row), b.Times[row], numbers[row], e.ownerOf(b.sink, b.groupOf(row))}
+			e.histories[t].add(s, e.window.start)
 		}
 	}
 }
@@ -91,39 +105,66 @@ func (b *batch) deviceOf(row int) string {
 	return string(key)
 }
 
-func (h *history) add(sample stay, windowStart int64) {
-	if sample.time < windowStart {
-		if h.before == nil || sample.compare(*h.before) > 0 {
-			h.before = &sample
-		}
+func (h *history) add(s sample, windowStart int64) {
+	if s.time < windowStart {
+		i, _ := slices.BinarySearchFunc(h.before, s, sample.compare)
+		h.before = slices.Insert(h.before, i, s)
+		h.before = slices.Delete(h.before, 0, max(len(h.before)-mostBaselines, 0))
 		return
 	}
 	// Partitions are read in turns, so a sample continues the last stay in its own partition.
 	i := len(h.within) - 1
-	for i >= 0 && h.within[i].partition != sample.partition {
+	for i >= 0 && h.within[i].last.partition != s.partition {
 		i--
 	}
-	if i < 0 || h.within[i].owner != sample.owner {
-		h.within = append(h.within, sample)
-	} else if sample.compare(h.within[i]) > 0 {
-		h.within[i] = sample
+	switch {
+	case i < 0 || h.within[i].last.owner != s.owner:
+		h.within = append(h.within, stay{s, s})
+	case s.compare(h.within[i].last) > 0:
+		h.within[i].last = s
+	case s.compare(h.within[i].first) < 0:
+		h.within[i].first = s
 	}
+}
+
+// earlier returns the samples before the window that explain its first step. The stays must be sorted.
+func (h *history) earlier() []sample {
+	around := slices.Clone(h.before)
+	if len(h.within) > 0 {
+		around = append(around, h.within[0].first)
+	}
+	drops := !slices.IsSortedFunc(around, func(a, b sample) int { return cmp.Compare(a.value, b.value) })
+	if h.isCounter && drops {
+		return h.before
+	}
+	return h.before[max(len(h.before)-1, 0):]
 }
 
 // findBaselines returns the baselines of the selected results, each with the names that make up its samples.
 func (e *Explainer) findBaselines() map[position][]string {
 	baselines := map[position][]string{}
+	show := func(s sample, names []string) { baselines[s.position] = append(baselines[s.position], names...) }
 	for _, h := range e.histories {
-		previous := h.before
-		if previous != nil && e.owners[previous.owner] { // A value holds even if the window has no further sample.
-			baselines[previous.position] = append(baselines[previous.position], h.names...)
-		}
-		slices.SortFunc(h.within, stay.compare)
-		for i, s := range h.within {
-			if previous != nil && e.owners[s.owner] && !e.owners[previous.owner] {
-				baselines[previous.position] = append(baselines[previous.position], h.names...)
+		slices.SortFunc(h.within, func(a, b stay) int { return a.first.compare(b.first) })
+		var previous *sample
+		for _, s := range h.earlier() {
+			if e.owners[s.owner] {
+				show(s, h.names)
 			}
-			previous = &h.within[i]
+			previous = &s
+		}
+		for _, next := range h.within {
+			isOwn := e.owners[next.first.owner]
+			hasMoved := previous != nil && e.owners[previous.owner] != isOwn
+			if hasMoved && isOwn && h.isDifference {
+				show(*previous, h.names)
+			}
+			if hasMoved && !isOwn && h.isHeld {
+				show(next.first, nil)
+			}
+			if previous == nil || next.last.compare(*previous) > 0 {
+				previous = &next.last
+			}
 		}
 	}
 	return baselines

@@ -41,9 +41,9 @@ type Explainer struct {
 	run    *backfill.DryRun
 
 	// These are what the first computation has found.
-	results   []backfill.Computed // the selected ones; those that having or top leaves out have no Record
-	owners    map[owner]bool      // of these results
-	fields    map[string]bool     // the fields of operations that get a column
+	results   []backfill.Computed     // the selected ones; those that having or top leaves out have no Record
+	owners    map[owner]bool          // of these results
+	fields    map[string]*groupFields // the fields of operations, by selector.valuesIn
 	histories map[track]*history
 }
 
@@ -54,7 +54,7 @@ func New(plan *planner.Plan, o explainapi.Options) (e *Explainer, err error) {
 		plan:      planner.Open(plan),
 		kind:      plan.Spec.Window.Kind(),
 		owners:    map[owner]bool{},
-		fields:    map[string]bool{},
+		fields:    map[string]*groupFields{},
 		histories: map[track]*history{},
 	}
 	if year := o.At.Year(); year < 1900 || year > 2100 { // A dry run reaches no further.
@@ -153,14 +153,18 @@ func (e *Explainer) survey(ctx context.Context) error {
 func cloneResult(c backfill.Computed) backfill.Computed {
 	c.Result = new(c.Clone())
 	c.Key = strings.Clone(c.Key)
-	c.Group = slices.Clone(c.Group)
-	for i := range c.Group {
-		c.Group[i] = slices.Clone(c.Group[i])
-	}
+	c.Group = cloneGroup(c.Group)
 	if c.Record != nil {
 		c.Record = records.Clone(c.Record)
 	}
 	return c
+}
+
+func cloneGroup(group []stream.GroupValue) (cloned []stream.GroupValue) {
+	for _, value := range group {
+		cloned = append(cloned, slices.Clone(value))
+	}
+	return cloned
 }
 
 // chooseResults settles the window and the groups, and drops all other results.
@@ -173,7 +177,12 @@ func (e *Explainer) chooseResults() error {
 		}
 	}
 	e.selector.narrow(e.results)
+	matching := len(e.results)
 	e.results = slices.DeleteFunc(e.results, func(c backfill.Computed) bool { return !e.selector.hasGroup(c.Group) })
+	if len(e.results) < matching {
+		e.Note("a value of --for was read as JSON, but another group has the same text as a string. To select that group, " +
+			"put the value in double quotes.")
+	}
 
 	var candidates []window
 	for _, c := range e.results {

@@ -28,6 +28,8 @@ import (
 
 // This file puts the recomputed results beside the published ones, and says how they relate.
 
+const warningsName = "$warnings"
+
 // comparer collects the results of the report.
 type comparer struct {
 	*Explainer
@@ -89,6 +91,11 @@ func (c *comparer) addComputed(ctx context.Context, computed backfill.Computed, 
 		return err
 	}
 	isClosed, _ := c.run.Covers(computed.Result)
+	valuesDiffer := slices.ContainsFunc(differing, func(name string) bool { return name != warningsName })
+	r.Differs = isClosed && valuesDiffer
+	if isLeftOut {
+		r.Differs = isClosed && stored != nil
+	}
 	switch {
 	case !isClosed:
 		notes = append(notes, "The window is still open, so these are its rows so far.")
@@ -98,6 +105,10 @@ func (c *comparer) addComputed(ctx context.Context, computed backfill.Computed, 
 	case cluster.CountOf(stored) != computed.Count:
 		notes = append(notes, fmt.Sprintf("The result was published with %s, and the source has %s.",
 			words.Plural(cluster.CountOf(stored), "record"), words.Number(computed.Count)))
+	case isLeftOut:
+		notes = append(notes, "It was published nevertheless.")
+	case differing != nil && !valuesDiffer:
+		notes = append(notes, "The published result is the same. Only its warnings differ.")
 	case differing != nil:
 		notes = append(notes, "The published result differs in "+words.List(differing, mostListed)+".")
 	default:
@@ -154,6 +165,7 @@ func (c *comparer) addStored(ctx context.Context, versions published.Versions) e
 		return nil
 	}
 	r, _, err := c.sideBySide(ctx, result, nil, stored)
+	r.Differs = true
 	r.Notes = []string{fmt.Sprintf("The result from %s was published with %s, and the source does not yield it.",
 		c.describe(w), words.Plural(cluster.CountOf(stored), "record"))}
 	c.compared = append(c.compared, r)
@@ -217,7 +229,7 @@ func (c *comparer) sideBySide(
 			return r, nil, fmt.Errorf("a result in %s cannot be read: %w", record.Topic, err)
 		}
 		if warnings := strings.Join(records.WarningsOf(record), ","); warnings != "" {
-			fields = append(fields, resultvalues.Field{Name: "$warnings", Value: resultvalues.Value{Text: []byte(warnings), IsString: true}})
+			fields = append(fields, resultvalues.Field{Name: warningsName, Value: resultvalues.Value{Text: []byte(warnings), IsString: true}})
 		}
 		sides[side] = map[string]resultvalues.Value{}
 		for _, f := range fields {

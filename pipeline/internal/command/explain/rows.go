@@ -49,12 +49,25 @@ func (e surveyor) See(d *engine.Decided) error {
 // noteFields gives columns to the fields of operations in the selected rows. Without a schema, a field needs a value in
 // one of them, because even its name may be another customer's data.
 func (e *Explainer) noteFields(b *batch, selected []int) {
-	for _, f := range b.Fields {
-		hasField := func(row int) bool { return !math.IsNaN(b.Numbers[f.Slot][row]) || b.source.Declares(f.Path) }
-		if f.Slot != planner.Absent && slices.ContainsFunc(selected, hasField) {
-			e.fields[b.source.ShownName(f.Path)] = true
+	for _, row := range selected {
+		group := b.groupOf(row)
+		key := e.selector.valuesIn(group)
+		if e.fields[key] == nil {
+			e.fields[key] = &groupFields{group: cloneGroup(group), names: map[string]bool{}}
+		}
+		for _, f := range b.Fields {
+			if f.Slot != planner.Absent && (!math.IsNaN(b.Numbers[f.Slot][row]) || b.source.Declares(f.Path)) {
+				e.fields[key].names[b.source.ShownName(f.Path)] = true
+			}
 		}
 	}
+}
+
+// groupFields has the fields of the rows that agree with group in all that --for names. There can be several of these,
+// because it is not yet known whether 42 means the number or the string.
+type groupFields struct {
+	group []stream.GroupValue
+	names map[string]bool
 }
 
 // printer is the engine.Witness of the second computation.
@@ -93,7 +106,13 @@ func (e *Explainer) newPrinter(ctx context.Context) *printer {
 			names = append(names, v.Name)
 		}
 	}
-	for _, name := range append(names, slices.Sorted(maps.Keys(e.fields))...) {
+	discovered := map[string]bool{}
+	for _, fields := range e.fields {
+		if e.selector.hasRow(fields.group) {
+			maps.Copy(discovered, fields.names)
+		}
+	}
+	for _, name := range append(names, slices.Sorted(maps.Keys(discovered))...) {
 		if !slices.Contains(p.names, name) {
 			p.columns[name] = len(p.names)
 			p.names = append(p.names, name)

@@ -116,6 +116,15 @@ func (s *selector) narrow(results []backfill.Computed) {
 	}
 }
 
+// valuesIn returns the values in the group of a row that the conditions look at.
+func (s *selector) valuesIn(group []stream.GroupValue) string {
+	var values []byte
+	for _, c := range s.conditions {
+		values = stream.AppendElementText(values, group[c.part].Entry(c.entry))
+	}
+	return string(values)
+}
+
 func (s *selector) hasSink(sink string) bool { return s.sink == "" || s.sink == sink }
 
 // hasGroup reports whether the group of a result is selected. For the kept values of a span, it checks those alone.

@@ -161,11 +161,16 @@ func (p Opened) FollowsSamples(input int) bool {
 	return !isPresence && slices.ContainsFunc(p.KindsOf(input), functions.Kind.Carried)
 }
 
-// NamesInInput returns the names that one of the plan's own inputs reads in a source.
+// HoldsSamples reports whether a function such as integral holds each sample of an input until the next.
+func (p Opened) HoldsSamples(input int) bool {
+	return slices.ContainsFunc(p.KindsOf(input), func(k functions.Kind) bool { return k.Carried() && !stream.IsDifference(k) })
+}
+
+// NamesInInput returns the names that one of the plan's own inputs reads in a source, without those that come from tables.
 func (p Opened) NamesInInput(source *Source, input int) []string {
 	arg := source.Inputs[input]
 	if arg.Expr == nil {
-		return []string{cmp.Or(arg.derived.name, source.ShownName(arg.field))}
+		return slices.DeleteFunc([]string{cmp.Or(arg.derived.name, source.ShownName(arg.field))}, source.mayBeCell)
 	}
 	tree, err := p.parser().Parse(p.Inputs[input].argument)
 	if err != nil {
@@ -175,7 +180,7 @@ func (p Opened) NamesInInput(source *Source, input int) []string {
 	for _, read := range tree.Names() {
 		names = append(names, read.Name)
 	}
-	return names
+	return slices.DeleteFunc(names, source.mayBeCell)
 }
 
 // GroupsAlone compiles a plan that reads only the event times and the groups of rows. It can tell whose a record is,
