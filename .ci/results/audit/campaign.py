@@ -20,12 +20,14 @@ import oracle
 import postgres
 import stored
 from confluent_kafka import TopicPartition
+from confluent_kafka.admin import OffsetSpec
 from generator import BEGIN, CLOSING, HOUR, PAUSE, Case
 from harness import ADMIN, AGGRUN, PATIENCE, WORK, Object, expect
 from oracle import Results
 
 FULL_SIZE = 200
-PRODUCER = harness.producer()
+# A new topic can refuse a first request and accept the second, so only one is sent at a time.
+PRODUCER = harness.producer({"max.in.flight": 1})
 OLD = os.environ["OLD"]
 # The batches take turns at these programs for their first and their second run.
 WRITERS = {"upgraded from the last release": (OLD, AGGRUN), "written by the last release": (OLD, OLD), "written by this build": (AGGRUN, AGGRUN)}
@@ -128,6 +130,10 @@ class Batch:
                     span = {"batch": f"B{number}", "began": began, "ended": ended}
                     PRODUCER.produce(case.name + "-spans", json.dumps(span).encode(), timestamp=ended)
         expect(PRODUCER.flush(PATIENCE) == 0, "some records were not sent")
+        sent = Counter((case.name, r.partition) for case in self.cases.values() for r in case.records if r.arrival < end)
+        ends = ADMIN.list_offsets({TopicPartition(*place): OffsetSpec.latest() for place in sent})
+        arrived = Counter({(place.topic, place.partition): answer.result().offset for place, answer in ends.items()})
+        expect(arrived == sent, f"the check's own producer has lost {sent - arrived}, and repeated {arrived - sent}")
 
     def play_day(self, *last_flags: str) -> None:
         """Has the day processed in two runs. Between them, the user gives some columns other types."""
