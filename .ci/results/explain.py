@@ -24,6 +24,7 @@ from explain_cases import Case, Row, iso, write_prices
 from harness import WORK, Object
 
 BATCH = 20  # This many pipelines share a worker.
+SESSION_GAP = 90_000  # In milliseconds, as in the specs of the cases.
 POSITION = ["$topic", "$partition", "$offset", "$time", "$outcome"]
 NUMBERS = {"qty", "net", "total", "article.price"}
 FORMULA_STARTS = ("=", "+", "-", "@", "\t", "\r")
@@ -142,22 +143,35 @@ def result_problems(q: Question, file: Path) -> Iterator[str]:
 
 
 def baselines(q: Question) -> list[Row]:
-    """Returns the last sample before the window of each selected counter and gauge. Sessions and spans use none."""
+    """Returns the last sample before the window of each selected counter and gauge, or five if a counter drops there."""
     if "counters" not in q.case.features or q.case.window in ("sessions", "spans"):
         return []
     counted = [row for row in q.case.rows if row.outcome == "counted" and q.selects(row.values)]
     with_result = {q.case.group_of(row) for row in counted if q.covers(row.time)}
-    earlier = [row for row in counted if row.time < q.start and q.case.group_of(row) in with_result]
-    last = {}
-    for row in sorted(earlier, key=lambda row: row.time):
+    tracks: dict[tuple[str, object, object], list[Row]] = {}
+    for row in sorted(counted, key=lambda row: row.time):
         for field in "total", "qty":
-            if row.values.get(field) is not None:
-                last[field, q.case.group_of(row), row.values["meter"]] = row
-    return [replace(row, outcome="baseline") for row in earlier if row in last.values()]
+            if row.values.get(field) is not None and q.case.group_of(row) in with_result:
+                tracks.setdefault((field, q.case.group_of(row), row.values["meter"]), []).append(row)
+    shown: list[Row] = []
+    for (field, _, _), samples in tracks.items():
+        earlier = [row for row in samples if row.time < q.start][-5:]
+        within = [row for row in samples if q.covers(row.time)]
+        values = [row.values[field] for row in earlier + within[:1]]
+        counter_drops = field == "total" and values != sorted(values)
+        shown += earlier if counter_drops else earlier[-1:]
+    return [replace(row, outcome="baseline") for row in counted if row in shown]
+
+
+def is_listed(q: Question, row: Row) -> bool:
+    """A bad row is also listed with a session that it would have extended."""
+    if q.case.window == "sessions" and row.outcome == "bad":
+        return q.start - SESSION_GAP < row.time < q.end + SESSION_GAP
+    return row.outcome != "unreadable" and q.covers(row.time)
 
 
 def expected_rows(q: Question) -> list[Row]:
-    return baselines(q) + [row for row in q.case.rows if row.outcome != "unreadable" and q.covers(row.time) and q.selects(row.values)]
+    return baselines(q) + [row for row in q.case.rows if is_listed(q, row) and q.selects(row.values)]
 
 
 def has_value(name: str, text: str, row: Row) -> bool:
