@@ -44,7 +44,8 @@ If a backfill has withdrawn a result, --latest leaves out the result and its tom
 A result that may not be exact is printed with its warnings, such as lookup-misses.
 In JSON and CSV, they are called $warnings.
 
-A damaged record is skipped, and named on standard error with its offset and the cause.
+An unreadable record is skipped, and named on standard error with its offset and the cause.
+So is a row of CSV with a column that the first row did not have.
 Tail prints the other records, and then exits with 1.`,
 		Example: `  # Print the last three results.
   aggrun tail example-000-aggregated -n 3 --brokers localhost:9092 --sink-registry http://localhost:28081
@@ -156,7 +157,7 @@ func concerned(plans []*pipeline.Plan, topic string) []*pipeline.Plan {
 	return slices.DeleteFunc(slices.Clone(plans), func(p *pipeline.Plan) bool { return !p.Matches(topic, plans) })
 }
 
-// sourceOf returns the first source that names a schema file for a topic, or reads it as plain text or line protocol.
+// sourceOf returns the first source that names a schema file for a topic, or reads it as plain text.
 // A pipeline's name comes first.
 func sourceOf(plans []*pipeline.Plan, name string) spec.Source {
 	if !slices.ContainsFunc(plans, func(p *pipeline.Plan) bool { return p.Spec.Name == name || p.Writes(name) }) {
@@ -166,7 +167,7 @@ func sourceOf(plans []*pipeline.Plan, name string) spec.Source {
 				continue
 			}
 			source := p.Spec.Sources[i]
-			if source.Schema != nil || source.Format == spec.FormatText || source.Format == spec.FormatInflux {
+			if source.Schema != nil || source.Format == spec.FormatText {
 				return source
 			}
 		}
@@ -239,7 +240,7 @@ func (o *tailOptions) print(ctx context.Context, s streams, zone *time.Location,
 		fmt.Fprintf(s.err, "note: the output includes %s that later rows replace, so a sum would be too high. Use "+
 			"--latest to leave out replaced rows.\n", words.Count(t.replaced, "row"))
 	}
-	return cmp.Or(err, t.skipped.err())
+	return cmp.Or(err, errors.Join(t.skipped.err(), t.skipped.csvErr()))
 }
 
 // sinksAmong returns the topics among these that the plans write results to.

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -19,13 +18,15 @@ import (
 
 const (
 	mostNamedInARow   = 10   // Further unreadable records are only counted, until one can be read.
+	mostMisfitsNamed  = 10   // Further rows that do not fit the CSV are only counted.
 	mostWithoutSchema = 1000 // If a topic begins with this many, tail does not search the rest for a readable one.
 )
 
 // skipped reports and counts the records that tail leaves out.
 type skipped struct {
 	notes         io.Writer
-	total         int
+	misfits       int  // rows that could be read, but have a column that the CSV lacks
+	total         int  // unreadable records
 	inARow        int  // since the last record that could be read
 	withoutSchema int  // before the first record that could be read
 	readAny       bool // Tombstones do not count, because they can be read without a registry.
@@ -94,39 +95,34 @@ func (r skippingReader) DecodeRows(ctx context.Context, record *kgo.Record) ([]r
 	return nil, nil
 }
 
-// skippingCSV leaves out bare values among records that have fields. A damaged record is often still readable as text,
-// which has the single column value. That must neither become the heading, nor end the output as an unknown column.
+// skippingCSV leaves out the rows that have a column which the first row did not have.
 type skippingCSV struct {
 	*display.CSV
 	skipped *skipped
-	columns []string // of the first record that has fields, if it came together with the first row
-	begun   bool     // A row has been written.
-}
-
-const bareColumn = "value"
-
-func isBare(r *results.Record) bool { return slices.Equal(r.Names, []string{bareColumn}) }
-
-func isTombstone(r *results.Record) bool { return slices.Contains(r.Names, "$tombstone") }
-
-// Fit sees all records that came together before the first of them is written.
-func (c *skippingCSV) Fit(r *results.Record) {
-	if !c.begun && c.columns == nil && !isBare(r) && !isTombstone(r) {
-		c.columns = r.Names
-	}
-	c.CSV.Fit(r)
 }
 
 func (c *skippingCSV) Write(r *results.Record) error {
-	hasColumn := c.columns == nil || c.begun && slices.Contains(c.columns, bareColumn)
-	if isBare(r) && !hasColumn {
-		c.skipped.add(fmt.Errorf("topic %s, partition %d, offset %d: the value %+.40q has none of the fields of the "+
-			"other records; use --format json to see it", r.Topic, r.Partition, r.Offset, fmt.Sprint(r.Values[0])), false)
+	err := c.CSV.Write(r)
+	misfit, ok := errors.AsType[*results.ColumnError](err)
+	if !ok {
+		return err
+	}
+	s := c.skipped
+	s.misfits++
+	if s.misfits <= mostMisfitsNamed {
+		fmt.Fprintf(s.notes, "skipped: topic %s, partition %d, offset %d: the CSV has no column %q, because its first "+
+			"row did not have it\n", r.Topic, r.Partition, r.Offset, misfit.Column)
+	} else if s.misfits == mostMisfitsNamed+1 {
+		fmt.Fprintln(s.notes, "note: more rows do not fit the CSV. They are only counted. Use --format json to see them.")
+	}
+	return nil
+}
+
+// csvErr is like err, for the rows that skippingCSV has left out.
+func (s *skipped) csvErr() error {
+	if s.misfits == 0 {
 		return nil
 	}
-	if !isTombstone(r) {
-		c.begun = true
-		c.skipped.inARow = 0
-	}
-	return c.CSV.Write(r)
+	return fmt.Errorf("tail: %s did not fit the columns of the CSV, and %s missing from the output. Use --format json "+
+		"to see all rows", words.Plural(s.misfits, "row"), words.Choose(s.misfits, "is", "are"))
 }

@@ -44,15 +44,11 @@ func (s *stage) wantSkipped(o outcome, topic, cause string) {
 func TestEndToEndTailPassesDamagedRecords(t *testing.T) {
 	s := newStage(t)
 	const object = `{"name":"intact"}`
-	const line = "intact qty=1"
 	const otlp = `{"resourceMetrics":[{"scopeMetrics":[{"metrics":[{"name":"intact","gauge":{"dataPoints":[{"asDouble":1}]}}]}]}]}`
 	avro := s.intactAvro(s.Prefix + "avro")
-	influx := s.spec(`pipelines: {p: {source: {topics: MY-declared, format: influx}, window: 1s, aggregates: {n: count()}}}`)
 	s.env = map[string]string{"AGGRUN_SINK_REGISTRY": ""}
 	for _, c := range []struct{ topic, intact, damaged, cause string }{
 		{"json", object, `{"qty"`, "not valid JSON: unexpected end"},
-		{"lines", line, line + "\nintact qty=", "invalid line protocol"},
-		{"declared", line, "intact qty=", "invalid line protocol"},
 		{"otlp", otlp, otlp[:40], "not valid JSON"},
 		{"text", "an intact line", "\x01\x02", "is not JSON, line protocol, OTLP or text"},
 		{"avro", avro, avro[:len(avro)-1], "cannot decode with schema"},
@@ -60,9 +56,9 @@ func TestEndToEndTailPassesDamagedRecords(t *testing.T) {
 	} {
 		topic := s.CreateTopic(t, c.topic, 1)
 		s.produceValues(topic, c.damaged, c.intact, c.damaged, c.intact)
-		s.wantSkipped(s.run("tail", topic, "-f", influx), topic, c.cause)
+		s.wantSkipped(s.run("tail", topic), topic, c.cause)
 
-		o := s.run("tail", topic, "-f", influx, "--format=json", "--since=earliest")
+		o := s.run("tail", topic, "--format=json", "--since=earliest")
 		s.wantSkipped(o, topic, c.cause)
 		for printed := range strings.Lines(o.stdout) {
 			if !json.Valid([]byte(printed)) {
@@ -70,7 +66,7 @@ func TestEndToEndTailPassesDamagedRecords(t *testing.T) {
 			}
 		}
 
-		o = s.run("tail", topic, "-f", influx, "--format=csv", "--since=earliest", "--latest")
+		o = s.run("tail", topic, "--format=csv", "--since=earliest", "--latest")
 		s.wantSkipped(o, topic, c.cause)
 		if rows, err := csv.NewReader(strings.NewReader(o.stdout)).ReadAll(); err != nil || len(rows) != 3 {
 			t.Errorf("%v in\n%s", err, o.stdout)
@@ -78,16 +74,62 @@ func TestEndToEndTailPassesDamagedRecords(t *testing.T) {
 	}
 }
 
-// A record that has lost its beginning is readable as text, but must neither choose the columns nor end the file.
-func TestEndToEndTailPassesTextInCSV(t *testing.T) {
+// Tail is more lenient than a worker, and scripts rely on its exit code for such topics.
+func TestEndToEndTailPrintsWhatIsPartlyReadable(t *testing.T) {
 	s := newStage(t)
-	topic := s.CreateTopic(t, "mixed", 1)
-	s.produceValues(topic, `ty":1}`, `{"name":"intact"}`, `ty":1}`, `{"name":"intact"}`)
-	s.wantSkipped(s.run("tail", topic, "--format=csv"), topic, "has none of the fields")
+	influx := s.spec(`pipelines: {p: {source: {topics: MY-declared, format: influx}, window: 1s, aggregates: {n: count()}}}`)
+	for _, c := range []struct {
+		topic, value string
+		rows         int
+	}{
+		{"lines", "intact v=2\nintact v=\nintact v=4", 2},
+		{"log", "intact code=5\n at foo.bar", 1},
+		{"trailing", `{"name":"intact"} trailing`, 1},
+		{"brace", `{"name":"intact"}}`, 1},
+		{"declared", "intact qty=", 1},
+	} {
+		topic := s.CreateTopic(t, c.topic, 1)
+		s.produceValues(topic, c.value)
+		for _, format := range []string{"table", "json", "csv"} {
+			o := s.run("tail", topic, "-f", influx, "--format", format)
+			if o.code != 0 || o.stderr != "" || strings.Count(o.stdout, "intact") != c.rows {
+				t.Errorf("%s as %s: exit code %d\n%s%s", c.topic, format, o.code, o.stdout, o.stderr)
+			}
+		}
+	}
+}
 
-	topic = s.CreateTopic(t, "log", 1)
-	s.produceValues(topic, "first line", "second line")
-	s.wantPrinted(s.must("tail", topic, "--format=csv"), "second line")
+// The first row chooses the columns. In each case, the second record has another one.
+func TestEndToEndTailPassesOtherColumnsInCSV(t *testing.T) {
+	s := newStage(t)
+	f := func(name, column, want string, values ...string) {
+		t.Helper()
+		topic := s.CreateTopic(t, name, 1)
+		s.produceValues(topic, values...)
+		o := s.run("tail", topic, "--format=csv")
+		printed := strings.ReplaceAll(o.stdout, topic+",,", "")
+		named := strings.Contains(o.stderr, fmt.Sprintf("%s, partition 0, offset 1: the CSV has no column %q", topic, column))
+		explained := strings.Contains(o.stderr, "1 row did not fit") && !strings.Contains(o.stderr, "could not be read")
+		if o.code != 1 || printed != "topic,key,"+want || !named || !explained {
+			t.Errorf("%s: exit code %d\n%s%s", name, o.code, o.stdout, o.stderr)
+		}
+	}
+	f("log", "$measurement", "value\nserver started\nthe end\n", "server started", "retry n=3", "the end")
+	f("wider", "u", "value\n1\n3\n", `{"value":1}`, `{"value":2,"u":"x"}`, `{"value":3}`)
+	f("key", "bq", "a,b\n1,2\n3,1\n", `{"a":1,"b":2}`, `{"a":2,"bq":1}`, `{"a":3,"b":1}`)
+	f("text", "value", "a\n1\n3\n", `{"a":1}`, `ty":1}`, `{"a":3}`)
+	f("rows", "\x1b", "a\n1\n3\n", `{"a":1}`, `[{"\u001b":2},{"a":3}]`)
+}
+
+func TestEndToEndTailCountsRowsWithOtherColumns(t *testing.T) {
+	s := newStage(t)
+	topic := s.CreateTopic(t, "two-kinds", 1)
+	s.produceValues(topic, append(slices.Repeat([]string{`{"a":1}`, `{"b":1}`}, 50), `{"qty"`)...)
+	o := s.run("tail", topic, "--format=csv", "--since=earliest")
+	counted := strings.Contains(o.stderr, "50 rows did not fit") && strings.Contains(o.stderr, "1 record could not be read")
+	if o.code != 1 || !counted || strings.Count(o.stdout, "\n") != 51 || strings.Count(o.stderr, "has no column") != 10 {
+		t.Errorf("exit code %d\n%s%s", o.code, o.stdout, o.stderr)
+	}
 }
 
 func TestEndToEndTailFollowsPastDamagedRecords(t *testing.T) {

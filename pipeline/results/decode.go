@@ -26,9 +26,8 @@ type decoder struct {
 	keys     map[string]*records.Keys    // by topic
 	registry *registry.Client            // nil: there is none, and only records without a schema id can be read
 	layouts  map[*codec.Schema]*layout
-	file     *codec.Schema   // of all records, which have no schema id; nil if no spec names one
-	declared spec.Format     // what a spec says about the records; "" without one
-	lines    format.Splitter // checks line protocol; nil until it is needed
+	file     *codec.Schema // of all records, which have no schema id; nil if no spec names one
+	isText   bool          // a spec says that the records are plain text
 
 	noSchema      map[schemaKey]error // why an id has no usable schema
 	noSchemaSince time.Time           // when noSchema was last emptied
@@ -152,9 +151,7 @@ func (d *decoder) fill(out Record, schema *codec.Schema, body []byte) (Record, e
 		return out, err
 	}
 	out.Names, out.Units, out.Values = t.names, t.units, t.values()
-	if err := t.addNested(out.Values, schema, body); err != nil {
-		return out, err
-	}
+	t.addNested(out.Values, schema, body)
 	t.showBooleans(&out)
 	return out, nil
 }
@@ -259,12 +256,12 @@ func plainRecord(out Record, value []byte) (Record, error) {
 			"%+.20q). If its schema is in a file, use -f to pass a spec that names that file", value)
 	}
 	text = codec.StrictJSON(text)
-	if err := checkJSON(text); err != nil {
-		return out, err
-	}
 	out.Names, out.Values, err = members(text)
+	if err != nil {
+		return out, invalidJSON(text, err)
+	}
 	out.Units = make([]string, len(out.Names))
-	return out, err
+	return out, nil
 }
 
 // members returns the members of a JSON object, in its order. If a name comes twice, the last value counts.

@@ -99,6 +99,15 @@ func (c *CSV) ExpectWarnings() {
 // ShowsWarnings reports whether there is a column for warnings.
 func (c *CSV) ShowsWarnings() bool { return c.withWarnings }
 
+// ColumnError means that a record was not written, because the CSV lacks one of its columns. The caller can continue
+// with the next record.
+type ColumnError struct{ Topic, Column string }
+
+func (e *ColumnError) Error() string {
+	return fmt.Sprintf("topic %s has the column %s, which the first record did not have. "+
+		"All rows of a CSV file need the same columns, so print these records separately, or as JSON", e.Topic, e.Column)
+}
+
 // Write writes a line, after the heading if it is the first one.
 func (c *CSV) Write(r *Record) error {
 	if slices.Equal(r.Names, []string{tombstone}) || r.IsWithdrawal() {
@@ -125,8 +134,7 @@ func (c *CSV) Write(r *Record) error {
 	}
 	for _, name := range r.Names {
 		if !slices.Contains(c.columns, name) {
-			return fmt.Errorf("topic %s has the column %s, which the first record did not have. "+
-				"All rows of a CSV file need the same columns, so print these records separately, or as JSON", r.Topic, name)
+			return &ColumnError{Topic: r.Topic, Column: name}
 		}
 	}
 	fields := []string{harmless(r.Topic), harmless(r.Key)}

@@ -19,14 +19,9 @@ import (
 // tombstone is the only name of a record without a value.
 const tombstone = "$tombstone"
 
-// DecodeRows is Decode for any record: it returns each row of one that holds several, such as JSON lines. If one
-// row is damaged, the whole record is unreadable, as it is for a worker.
+// DecodeRows is Decode for any record: it returns each row of one that holds several, such as JSON lines.
 func (r *Reader) DecodeRows(ctx context.Context, rec *kgo.Record) (rows []Record, err error) {
-	values, err := r.valuesIn(rec)
-	if err != nil {
-		return nil, located(rec, err)
-	}
-	for _, value := range values {
+	for _, value := range r.valuesIn(rec) {
 		one := *rec
 		one.Value = value
 		row, err := r.Decode(ctx, &one)
@@ -38,23 +33,20 @@ func (r *Reader) DecodeRows(ctx context.Context, rec *kgo.Record) (rows []Record
 	return rows, nil
 }
 
-// ReadAs makes the reader decode all records by the schema file of a source, if it has one, or as plain text or line
-// protocol if that is its format.
+// ReadAs makes the reader decode all records by the schema file of a source, if it has one, or as plain text if
+// that is its format.
 func (r *Reader) ReadAs(source spec.Source) (err error) {
-	r.declared = source.Format
+	r.isText = source.Format == spec.FormatText
 	r.file, err = formats.Load(source)
 	return err
 }
 
-// addNested fills in the fields that no column takes, as JSON.
-func (t *layout) addNested(values []any, s *format.Schema, body []byte) error {
+// addNested fills in the fields that no column takes, as JSON. They stay null if the rest of the body is damaged.
+func (t *layout) addNested(values []any, s *format.Schema, body []byte) {
 	if !slices.ContainsFunc(t.places, func(p place) bool { return p.slot == nested }) {
-		return nil
+		return
 	}
-	whole, err := s.Value(body)
-	if err != nil {
-		return err
-	}
+	whole, _ := s.Value(body)
 	fields, _ := whole.(map[string]any)
 	if s.AsRecord() != s {
 		fields = map[string]any{format.BareField: whole}
@@ -66,7 +58,6 @@ func (t *layout) addNested(values []any, s *format.Schema, body []byte) error {
 			values[i] = plain(bytes.TrimSpace(text.Bytes()))
 		}
 	}
-	return nil
 }
 
 // pointFirst sorts the columns of a point of a series, since few fit in a table: its name, its numbers, its tags.
@@ -83,32 +74,20 @@ func pointFirst(r *Record, columns []int) {
 }
 
 // valuesIn returns the rows of a record as JSON if its format has no schemas, and else its value.
-func (d *decoder) valuesIn(r *kgo.Record) ([][]byte, error) {
+func (d *decoder) valuesIn(r *kgo.Record) [][]byte {
 	_, _, _, letter := records.Origin(r)
 	result := slices.ContainsFunc(r.Headers, func(h kgo.RecordHeader) bool { return h.Key == records.HeaderWindowEnd })
 	f, ok := formats.Recognize(r.Value)
-	// A line of a log can look like another format, and damaged line protocol looks like text.
-	mayBeMistaken := d.declared == spec.FormatText || d.declared == spec.FormatInflux && f.Name == spec.FormatText
-	if mayBeMistaken && len(r.Value) > 0 {
-		f = formats.Of(d.declared)
+	if d.isText && len(r.Value) > 0 { // A line of a log can look like another format.
+		f = formats.Of(spec.FormatText)
 		ok = true
 	}
 	if ok && f.Schemaless != nil && d.file == nil && !letter && !result && !d.framing(r.Topic).InHeaders(r.Headers) {
 		if body, err := f.Schemaless.Body(r.Value); err == nil {
-			return d.show(f, body)
+			return f.Schemaless.Show(body)
 		}
 	}
-	return [][]byte{r.Value}, nil
-}
-
-// show returns the rows of a body in a format that has no schemas.
-func (d *decoder) show(f format.Format, body []byte) ([][]byte, error) {
-	if f.Name == spec.FormatInflux {
-		if err := d.checkLines(f.Schemaless, body); err != nil {
-			return nil, &UnreadableError{Err: err}
-		}
-	}
-	return f.Schemaless.Show(body), nil
+	return [][]byte{r.Value}
 }
 
 // asObject returns a bare value as the field of an object, and any other text as it is.

@@ -76,14 +76,25 @@ func TestDamagedRecordsAreUnreadable(t *testing.T) {
 			t.Errorf("%q: got %v, %v; want %s", value, rows, err, want)
 		}
 	}
-	for _, value := range []string{`{`, `{"x":1`, `{"x":1}}`, "{\"x\":1}\n{\"x\"", `[{"x":1},{"x"`, `[{"x":1},{"x"}]`} {
+	for _, value := range []string{`{`, `{"x":1`, `[{"x":1},{"x"`, `[{"x":1},{"x"}]`} {
 		f(spec.Source{}, value, "JSON")
 	}
 	f(spec.Source{}, "{\x00}\x00", "UTF-16")
 	f(spec.Source{}, "\x00\x00", "schema id")
-	f(spec.Source{}, "cpu x=1\ncpu x=", "line protocol")
 	press := spec.Source{Format: spec.FormatProtobuf, Schema: &spec.SchemaFile{Content: []byte(
 		`syntax = "proto3"; message P { message L { string site = 1; } repeated L all = 1; }`)}}
 	f(press, "\n\x03\n", "the record ends too early")
-	f(press, "\n\x03\n\x05<", "the record ends too early") // Only the inner message is cut off.
+}
+
+func TestDamagedInnerMessageIsNull(t *testing.T) {
+	r := &Reader{decoder: newDecoder(nil)}
+	err := r.ReadAs(spec.Source{Format: spec.FormatProtobuf, Schema: &spec.SchemaFile{Content: []byte(
+		`syntax = "proto3"; message P { message L { string site = 1; } repeated L all = 1; }`)}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	rows, err := r.DecodeRows(t.Context(), &kgo.Record{Value: []byte("\n\x03\n\x05<")})
+	if err != nil || len(rows) != 1 || field(&rows[0], "all") != "[null]" {
+		t.Errorf("got %v, %v", rows, err)
+	}
 }

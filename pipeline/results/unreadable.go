@@ -1,6 +1,7 @@
 package results
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -8,8 +9,6 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/pipeline/codec"
-	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
-	"github.com/aggrun/aggrun/pipeline/internal/format"
 	"github.com/aggrun/aggrun/pipeline/registry"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -74,32 +73,8 @@ func (d *decoder) findSchema(ctx context.Context, topic string, id registry.ID) 
 	return nil, d.noSchema[key]
 }
 
-// checkJSON returns what is wrong with a text that is meant to be one JSON value.
-func checkJSON(text []byte) error {
-	if json.Valid(text) {
-		return nil
-	}
-	cause := json.Unmarshal(text, new(json.RawMessage))
+// invalidJSON explains the error of a json.Decoder, which says no more than "EOF" for a truncated text.
+func invalidJSON(text []byte, err error) error {
+	cause := cmp.Or(json.Unmarshal(text, new(json.RawMessage)), err)
 	return unreadablef("the value is not valid JSON: %w (in %+.40q)", cause, text)
-}
-
-// checkLines returns what is wrong with a body in line protocol, whose Show would leave out a damaged line in silence.
-func (d *decoder) checkLines(f format.Schemaless, body []byte) error {
-	if d.lines == nil {
-		lines, err := f.NewDecoder(format.Request{})
-		if err != nil {
-			return err
-		}
-		d.lines = lines.(format.Splitter)
-	}
-	var noColumns stream.Batch
-	rows, err := d.lines.Split(body)
-	if errors.Is(err, format.ErrSingle) {
-		_, err = d.lines.DecodeRun([][]byte{body}, 0, &noColumns)
-		return err
-	}
-	for i := 0; i < rows && err == nil; i++ {
-		err = d.lines.DecodeRow(i, 0, &noColumns)
-	}
-	return err
 }
