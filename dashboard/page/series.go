@@ -92,7 +92,9 @@ func (p *Pages) plots(ctx context.Context, s *standing, q url.Values, now time.T
 	found, c, err := p.read(ctx, s, q)
 	v := &Plots{Measure: results.Measure{Name: q.Get("field")}} // The choice is kept while there are no results.
 	v.Filters = s.Plan.Spec.Having != "" || s.Plan.Spec.Top != nil
-	if err != nil {
+	if err != nil && len(found) > 0 {
+		v.Failed = "Some results cannot be read: " + err.Error()
+	} else if err != nil {
 		v.Failed = "The results cannot be read: " + err.Error()
 	}
 	if len(c.all) == 0 {
