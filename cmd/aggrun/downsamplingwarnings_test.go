@@ -27,3 +27,24 @@ func TestPlanAndRunWarnOfDownsampling(t *testing.T) {
 		}
 	}
 }
+
+// A name that window.keep shares with group_by separates both the groups and the series.
+func TestPlanWarnsOfPooledSumsInSpans(t *testing.T) {
+	t.Parallel()
+	for printers, wantWarning := range map[int]bool{150: false, 1: true} {
+		s := aprilStage(t)
+		jobs := s.CreateTopic(t, "jobs", 1)
+		var all []*kgo.Record
+		for pod := range 150 {
+			value := fmt.Appendf(nil, `{"printer":"p%d","tags":{"pod":"p%d"},"used":1}`, pod%printers, pod)
+			all = append(all, &kgo.Record{Topic: "a", Timestamp: backfillEpoch, Value: value})
+		}
+		s.produce(all...)
+		path := s.spec(`pipelines: {p: {source: {topics: a, format: json}, group_by: [printer, tags.*], without: tags.pod,
+  window: {from: ` + jobs + `, start: began, end: ended, keep: printer, wait: 1d}, aggregates: {total: sum(used)}}}`)
+		text := s.planned("-f", path)["p"].text
+		if strings.Contains(text, "may have several samples") != wantWarning {
+			t.Errorf("with %d printers:\n%s", printers, text)
+		}
+	}
+}

@@ -75,9 +75,11 @@ func withUse(all []Followed, f Followed, u Use) []Followed {
 	return all
 }
 
-// KeyNames names the values that identify a series, in their order.
+// KeyNames names the values that identify a series, in their order. The names that window.keep shares with group_by
+// are not among them, because their values belong to the span.
 func (p Opened) KeyNames() []string {
-	return slices.Concat(p.Spec.GroupBy, p.Spec.Series, p.seriesWithout())[:p.Keys]
+	groups := slices.DeleteFunc(slices.Clone(p.Spec.GroupBy), p.isMatched)
+	return slices.Concat(groups, p.Spec.Series, p.seriesWithout())[:p.Keys]
 }
 
 // HeldFunctions names the functions of the spec that keep every sample of an open window.

@@ -1,8 +1,6 @@
 package planner
 
 import (
-	"slices"
-
 	"github.com/aggrun/aggrun/pipeline/expression"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
@@ -10,7 +8,7 @@ import (
 // GroupInputs returns all that decides the group of a source's rows. Rows that agree in these fields are in one group.
 func (p Opened) GroupInputs(source int) (fields []stream.GroupInput) {
 	s := p.Sources[source]
-	for _, g := range slices.Concat(s.Groups[:len(p.Spec.GroupBy)], s.Matches) { // The other Groups are of series.
+	for _, g := range p.GroupByColumns(s) {
 		switch derived := s.instance(g.derived); {
 		case derived != nil:
 			s.eachRead(derived.checked, func(r expression.Read) {

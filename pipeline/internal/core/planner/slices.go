@@ -168,8 +168,8 @@ func (w *slicer) groupWith(digest uint64) (string, bool) {
 
 // entryOfGroup returns the outside name of a field that is an entry of an object in group_by, unless without removes it.
 func (w *slicer) entryOfGroup(path string) (string, bool) {
-	for i, group := range w.plan.Spec.GroupBy {
-		column := w.source.Groups[i]
+	for i, column := range w.plan.GroupByColumns(w.source) {
+		group := w.plan.Spec.GroupBy[i]
 		entry, isEntry := spec.EntryOf(column.path+".*", path)
 		isRemoved := slices.ContainsFunc(column.Without, func(removed string) bool {
 			return entry == removed || strings.HasPrefix(entry, removed+".")

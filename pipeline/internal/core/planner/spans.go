@@ -54,7 +54,7 @@ func (p *Plan) compileSpans(o Options) (errs spec.Errors) {
 func (p *Plan) compileMatches(compilers []*sourceCompiler) {
 	s := p.parts.Spans
 	for i, name := range slices.Backward(p.Spec.GroupBy) {
-		if s == nil || !slices.Contains(p.Spec.Window.Spans.Keep, name) {
+		if !p.isMatched(name) {
 			continue
 		}
 		s.Matched = append(s.Matched, slices.Index(p.Spec.Window.Spans.Keep, name))
@@ -64,6 +64,27 @@ func (p *Plan) compileMatches(compilers []*sourceCompiler) {
 			d.Groups = slices.Delete(d.Groups, i, i+1)
 		}
 	}
+}
+
+// isMatched reports whether a name of group_by is in window.keep too.
+func (p *Plan) isMatched(name string) bool {
+	return p.parts.Spans != nil && slices.Contains(p.Spec.Window.Spans.Keep, name)
+}
+
+// GroupByColumns returns a source's column for each name of Spec.GroupBy, in that order. Source.Groups has other
+// positions, because it lacks the columns that compileMatches has moved, and ends with those of series.
+func (p Opened) GroupByColumns(s *Source) []GroupColumn {
+	columns := make([]GroupColumn, len(p.Spec.GroupBy))
+	matched := 0
+	for i, name := range p.Spec.GroupBy {
+		if p.isMatched(name) {
+			matched++
+			columns[i] = s.Matches[len(s.Matches)-matched] // Matches are in reverse order.
+		} else {
+			columns[i] = s.Groups[i-matched]
+		}
+	}
+	return columns
 }
 
 // checkKept finds other names of window.keep and group_by that results would write alike,

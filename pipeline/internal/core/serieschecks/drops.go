@@ -101,7 +101,7 @@ func (d *drops) judge(t *track) *diagnosis {
 func lackingNames(p planner.Opened) (lacking []string) {
 	for _, s := range p.Spec.Sources {
 		for _, name := range s.Format.SeriesNames() {
-			if !slices.Contains(slices.Concat(p.KeyNames(), lacking), name) {
+			if !slices.Contains(slices.Concat(p.Spec.GroupBy, p.KeyNames(), lacking), name) {
 				lacking = append(lacking, name)
 			}
 		}

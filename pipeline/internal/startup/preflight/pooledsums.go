@@ -92,7 +92,9 @@ func (c *check) sampleSeries(ctx context.Context, bySeries *planner.Plan, a *Top
 	decoder := trial.NewDecoder()
 	source := planner.Open(bySeries).Sources[a.Source]
 	deriver := source.NewDeriver()
-	kept := planner.Open(c.plan).Sources[a.Source].Groups[:len(c.plan.Spec.GroupBy)]
+	columns := planner.Open(bySeries).GroupByColumns(source)
+	plan := planner.Open(c.plan)
+	kept := plan.GroupByColumns(plan.Sources[a.Source])
 	for _, rec := range recent {
 		b, ok := cluster.DecodeOne(ctx, decoder, rec)
 		if !ok || len(b.Offsets) == 0 {
@@ -105,7 +107,7 @@ func (c *check) sampleSeries(ctx context.Context, bySeries *planner.Plan, a *Top
 				continue
 			}
 			var series []stream.GroupValue
-			for _, column := range source.Groups {
+			for _, column := range columns {
 				series = append(series, deriver.GroupValue(column, b.Partition, row))
 			}
 			s.add(series, kept, at)
