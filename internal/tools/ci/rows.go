@@ -72,9 +72,9 @@ func script(name, file, doc, small, full string) check {
 	return check{name: name, doc: doc, pace: waiting, kafka: oneBroker, needs: forPython, small: command + small, full: command + full}
 }
 
-// auditCampaign is the row of a script that also needs the last release, and the PostgreSQL of the export's checks.
+// auditCampaign is the row of a script that also needs the last release.
 func auditCampaign(name, file, doc, small string) check {
-	command := "PYTHONPATH+=:$PWD/.ci/integrations/export; python " + file + " "
+	command := "python " + file + " "
 	return check{name: name, doc: doc, pace: waiting, kafka: oneBroker, needs: withOlder(forPython), small: command + small, full: command}
 }
 
