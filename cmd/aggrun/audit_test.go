@@ -185,6 +185,17 @@ func TestEndToEndAuditRetention(t *testing.T) {
 			s.add(3, "c")
 			s.finds(2, "", 6, "1d 3 c unchecked 100/-")
 		},
+		"whole partition of a cut sink": func(s *auditStage) {
+			s.deploy()
+			last := s.records(s.Prefix + "1d")[7]
+			s.growSink(7)
+			for _, timestamp := range []time.Time{december(-5, 0), last.Timestamp} {
+				s.produce(&kgo.Record{Topic: last.Topic, Partition: 2, Key: last.Key, Value: last.Value, Headers: last.Headers, Timestamp: timestamp})
+			}
+			s.removeOlderThan(s.Prefix+"1d", december(1, 0)) // This cuts only partition 2, and c belongs in partition 1.
+			s.add(3, "c")
+			s.finds(2, "", 8, "1d 3 c unchecked 100/-")
+		},
 		"expired revision": func(s *auditStage) {
 			s.deploy(revisingForEver)
 			s.add(2, "a")
@@ -325,6 +336,14 @@ func TestEndToEndAuditVersions(t *testing.T) {
 			s.finds(0, "", 4)
 			s.add(2, "a")
 			s.repair(s.finds(2, "", 3, "1d 2 different 364/264"), 4)
+		},
+		"another pipeline shares the sink": func(s *auditStage) {
+			s.add(3, "c")
+			s.deploy(auditedSource(onlyGroupA))
+			s.name = "other"
+			s.set(auditedSource(`where: 'g == "c"'`))
+			s.must("run", "--until-end", "--start", "earliest", "-f", s.path())
+			s.says(0, "", "1 equal", "ignored 4 results")
 		},
 		"leftovers of the old id": func(s *auditStage) {
 			rename(s)

@@ -14,6 +14,7 @@ import harness
 import table
 import tables
 import values
+import workers
 from harness import AGGRUN, Object, expect
 from job import FIRST_DAY, UPDATES, Job, cut, day, remaining
 from ledger import Ledger
@@ -190,6 +191,7 @@ def shared_table(job: Job) -> str:
     job.send(({"at": day(n) + 60, "customer": "c1", "v": 500} for n in range(7)), other)
     exported(job)
     damage(job, f"DELETE FROM usage {where(2, 'c1')} AND aggrun_sink IN ('{other}-1d', '{job.name}-2d')", ["2 c1 missing"] * 2)
+    damage(job, f"UPDATE usage SET aggrun_sink = '{other}-1d' {where(3, 'c2')}", ["3 c2 different"])
     job.database.sql(copy(1, "foreign") + f"UPDATE usage SET aggrun_sink = 'another-pipeline' {where(1, 'foreign')}")
     job.database.sql(f"DELETE FROM usage WHERE aggrun_sink = '{other}-2d'")
     audit(job, [], "--window", "1d")
@@ -228,6 +230,21 @@ def revised(job: Job, expired: list[str], is_backfilled: bool) -> str:
     want = ["1 c1 different", "1 c2 missing", "2 c1 different", "2 c2 missing", "3 ghost extra"]
     damage(job, "".join(changes) + copy(3, "ghost"), want, is_in_kafka="-updates" not in expired)
     return "wrong rows get their last revision back"
+
+
+def expired_input(job: Job) -> str:
+    """Only the table still has a revision, which a second stage has never seen."""
+    job.pipeline["updates"] = UPDATES
+    ledger = exported(job)
+    ledger.send([{"at": day(1) + 60, "customer": "c1", "v": 100}])
+    second = workers.stage(job.sink, job.name + "-all", "1d", idle="off", aggregates={"total": "sum(total)"})
+    path = harness.WORK / f"{job.name}-all.json"
+    path.write_text(json.dumps({"pipelines": {job.name + "-all": second}}))
+    job.run("-f", str(path))
+    cut(job.sink + "-updates")
+    repair(job, audit(job, ["1 None different"], "-f", str(path)))
+    audit(job, [], "-f", str(path))
+    return "the second stage is repaired after the revision of its input has expired"
 
 
 def withdrawn(job: Job) -> str:
@@ -387,6 +404,7 @@ CASES: dict[str, Callable[[Job], str]] = {
     "audits/live": live,
     **{f"audits/revised{name}": partial(revised, expired=expired, is_backfilled=False) for name, expired in EXPIRED.items()},
     **{f"audits/backfilled{name}": partial(revised, expired=expired, is_backfilled=True) for name, expired in EXPIRED.items()},
+    "audits/expired-input": expired_input,
     "audits/withdrawn": withdrawn,
     "audits/removed-warning": removed_warning,
     "audits/cut-sink": expired_sink,

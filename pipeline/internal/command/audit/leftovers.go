@@ -83,10 +83,10 @@ func (s *size) concludeOfLeftover(c *comparison) conclusion {
 	case c.Start <= c.sink.lastEstimatedStart:
 		return unchecked(s.reasonEstimated())
 	case s.backfillOf(s.plan.Plan).cannotWithdraw:
-		return conclusion{auditapi.Extra, "No backfill can remove the result, because --withdraw cannot be used with spans or " +
-			"with compacted topics. Remove it from downstream systems yourself."}
+		return conclusion{auditapi.Extra, "No backfill can remove the result, because " + whyNoWithdrawal +
+			". Remove it from downstream systems yourself."}
 	}
-	s.needBackfill(c.sink, periodOf(c.Result)).withdraws = true
+	s.needBackfill(c.sink, boundsOf(c.Result)).withdraws = true
 	return conclusion{verdict: auditapi.Extra}
 }
 

@@ -76,6 +76,8 @@ func (s *size) completeBackfill() {
 	}
 }
 
+const whyNoWithdrawal = "--withdraw cannot be used with spans or with compacted topics"
+
 // checkWithdrawal finds out whether a backfill would refuse --withdraw.
 func (s *size) checkWithdrawal(ctx context.Context) error {
 	err := s.dry.RefuseWithdrawal(ctx)
@@ -179,6 +181,8 @@ func (b *neededBackfill) cautions(plan *planner.Plan) []string {
 	if b.usesWithdraw() {
 		cautions = append(cautions, "--withdraw writes a tombstone for each extra result, so check first that all consumers "+
 			"can read a record without a value.")
+	} else if b.withdraws {
+		cautions = append(cautions, "Any extra results of "+plan.Spec.Name+" will stay, because "+whyNoWithdrawal+".")
 	}
 	return cautions
 }

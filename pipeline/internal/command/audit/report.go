@@ -60,13 +60,13 @@ func (s *size) record(ctx context.Context, c *comparison, found conclusion) (err
 	*c.sink.counts.Count(found.verdict)++
 	if found.verdict != auditapi.Unchecked {
 		s.report.Checked = true
-		s.checked = s.checked.With(periodOf(c.Result))
+		s.checked = s.checked.With(boundsOf(c.Result))
 	}
 	warnings := c.storedWarnings() | c.Warnings.Shown()&^backfill.OfLostRecords
 	if found.verdict == auditapi.Equal && warnings == 0 {
 		return nil
 	}
-	result := s.newResult(c.sink, periodOf(c.Result), found)
+	result := s.newResult(c.sink, boundsOf(c.Result), found)
 	result.Warnings = warnings.Codes()
 	for _, code := range result.Warnings {
 		s.report.Warnings[code]++
@@ -133,6 +133,7 @@ func valuesOfRow(c *comparison) (values auditapi.Values) {
 		add(name, c.row.Values[i], c.sink.table.types[i].IsText)
 	}
 	add(table.WindowStart, []byte(cluster.Moment(c.row.Start)), true)
+	add(table.Sink, c.row.Sink, true)
 	add(table.Status, c.row.Status, true)
 	return withWarnings(values, c.row.warnings)
 }

@@ -49,6 +49,9 @@ func (s *size) compareWithTable(ctx context.Context, c *comparison) error {
 	}
 	s.compareColumns(c, fields)
 
+	if string(found.Sink) != c.Sink {
+		c.inTable = append(c.inTable, table.Sink)
+	}
 	if found.Start != start {
 		c.inTable = append(c.inTable, table.WindowStart)
 	}

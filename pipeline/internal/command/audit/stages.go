@@ -68,7 +68,8 @@ func (s *size) findWrongInputs(ctx context.Context) error {
 		earlier := s.audited[link.Topic]
 		if earlier == nil {
 			earlier = &asInput{computableFrom: stream.None, lastEstimatedStart: stream.None}
-			s.note("Its inputs in " + link.Topic + " were not compared with their own source, because they are not selected.")
+			s.note("Its inputs in " + link.Topic + " were not compared with their own source, because they are not selected. " +
+				"Audit both stages before you repair either.")
 		}
 		revised, err := s.findRevised(ctx, link, period)
 		if err != nil {
@@ -128,7 +129,7 @@ func (s *size) findRevised(ctx context.Context, link stages.Link, period engine.
 	err = inputs.Rest(func(v published.Versions) error {
 		isOutdated, err := s.isSinkOutdated(ctx, target, v)
 		if isOutdated {
-			revised = append(revised, periodOf(v.ResultOf(v.InUpdates)))
+			revised = append(revised, boundsOf(v.ResultOf(v.InUpdates)))
 		}
 		return err
 	})

@@ -61,8 +61,10 @@ func (s *size) judge(ctx context.Context, c *comparison) error {
 	case c.IsOpen:
 		c.sink.hasOpenResults = true
 		found = unchecked(reasonOpen)
+	case hasWrongInput && c.isOnlyEstimated():
+		found = unchecked(s.reasonEstimated())
 	case hasWrongInput:
-		found = s.concludeOfInputs(c.sink, periodOf(c.Result))
+		found = s.concludeOfInputs(c.sink, boundsOf(c.Result))
 	case hasOnlyExpired && c.isOld && s.From.IsZero():
 		s.expired++
 		s.expiredThrough = max(s.expiredThrough, c.End)
@@ -71,6 +73,9 @@ func (s *size) judge(ctx context.Context, c *comparison) error {
 		found = unchecked(reasonResultExpired)
 	case c.mayHaveExpired && !isRowWrong:
 		s.onlyInTable++
+		if c.versions.InSink != nil { // The row has a revision, which a later stage has not seen.
+			c.sink.wrongWindows[boundsOf(c.Result)] = true
+		}
 	case c.stored == nil || len(c.inKafka) > 0:
 		found = s.concludeAgainstSource(c)
 	case isRowWrong:
@@ -94,7 +99,7 @@ func (s *size) concludeAgainstSource(c *comparison) conclusion {
 	case c.isOnlyEstimated():
 		return unchecked(s.reasonEstimated())
 	}
-	s.needBackfill(c.sink, periodOf(c.Result))
+	s.needBackfill(c.sink, boundsOf(c.Result))
 	if c.mayHaveExpired && c.row != nil {
 		return conclusion{auditapi.Different, reasonOnlyRow}
 	}
@@ -131,6 +136,9 @@ func concludeOfRow(c *comparison) conclusion {
 // rewindReplaces reports whether a rewind is sure to replace the row of a result, by the rules of feed/versions.go. Otherwise
 // the row has to be deleted first.
 func rewindReplaces(c *comparison) bool {
+	if string(c.row.Sink) != c.Sink {
+		return false
+	}
 	if records.BackfillMark(c.stored) != nil {
 		return c.stored == c.versions.InUpdates || c.sink.target.Updates == "" && records.UpdatesTopicOf(c.stored) == ""
 	}
@@ -148,5 +156,5 @@ func (c *comparison) storedWarnings() stream.Warnings {
 	return 0
 }
 
-// periodOf returns the bounds of a result's window.
-func periodOf(r *stream.Result) engine.Gap { return engine.Gap{From: r.Start, To: r.End} }
+// boundsOf returns the bounds of a result's window.
+func boundsOf(r *stream.Result) engine.Gap { return engine.Gap{From: r.Start, To: r.End} }

@@ -41,9 +41,9 @@ type Results struct {
 	// LastOffsets has the offset of the last wanted result in each partition that has one.
 	LastOffsets map[stream.Partition]int64
 
-	sinkOf   map[string]string // for each sink and updates topic
-	isFormer map[string]bool   // for each other writer, whether Judge has recognized its last result
-	firstOwn map[string]int64  // for each sink, when the first result of the pipeline's workers closes, in ms
+	sinkOf   map[string]string         // for each sink and updates topic
+	isFormer map[string]bool           // for each other writer, whether Judge has recognized its last result
+	activity map[sinkWriter]engine.Gap // when the first and the last live result of each writer close, in ms
 	places   map[resultID]places
 	spool    Spool
 	item     Item // the memory of the record that is being stored
@@ -52,6 +52,8 @@ type Results struct {
 	names     []string
 	nameIndex map[string]int64
 }
+
+type sinkWriter struct{ sink, writer string }
 
 // places is like Versions, for records that are in the spool.
 type places struct{ inSink, inUpdates Place }
@@ -93,7 +95,7 @@ func New(cfg Config) *Results {
 		sinkOf:      map[string]string{},
 		places:      map[resultID]places{},
 		isFormer:    map[string]bool{},
-		firstOwn:    map[string]int64{},
+		activity:    map[sinkWriter]engine.Gap{},
 		nameIndex:   map[string]int64{},
 	}
 	for sink := range cfg.Periods {
@@ -111,7 +113,11 @@ func (all *Results) Close() { all.spool.Close() }
 // Take returns the stored versions of a computed result, and forgets them.
 func (all *Results) Take(r *stream.Result) (Versions, error) {
 	var found places
-	for _, foreign := range [...]string{"", formerWriter} {
+	writers := []string{"", formerWriter}
+	if len(all.isFormer) == 0 {
+		writers = writers[:1]
+	}
+	for _, foreign := range writers {
 		// Releases before 0.5.0 do not name the shard.
 		for _, shard := range slices.Compact([]string{r.Shard, ""}) {
 			id := all.compact(identity{ResultID: stream.IDOf(r), shard: shard, foreign: foreign})
@@ -153,8 +159,8 @@ func (all *Results) versionsAt(at places) (v Versions, err error) {
 		v.Sink = all.sinkOf[r.Topic]
 		v.IsOurs = cluster.WriterOf(r) == all.Plan.Spec.Identity()
 		if all.isFormer[cluster.WriterOf(r)] {
-			first, hasBegun := all.firstOwn[v.Sink]
-			v.IsInherited = !hasBegun || cluster.ResultIDOf(r).Closes < first
+			own, hasBegun := all.activity[sinkWriter{v.Sink, all.Plan.Spec.Identity()}]
+			v.IsInherited = !hasBegun || all.activity[sinkWriter{v.Sink, cluster.WriterOf(r)}].To < own.From
 		}
 	}
 	return v, nil

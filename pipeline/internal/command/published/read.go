@@ -9,6 +9,7 @@ import (
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
 )
@@ -87,14 +88,15 @@ func (all *Results) identify(ctx context.Context, r *kgo.Record) (id identity, i
 	}
 	id = identity{ResultID: cluster.ResultIDOf(r), shard: records.ShardOf(r)}
 	id.Sink = sink
+	writer := cluster.WriterOf(r)
+	if !isRewrite(r) {
+		of := sinkWriter{sink, writer}
+		all.activity[of] = all.activity[of].With(engine.Gap{From: id.Closes, To: id.Closes})
+	}
 	if period := all.Periods[sink]; id.Closes < period.From/1e6 || id.Closes > period.To/1e6 {
 		return id, false, nil
 	}
-	writer := cluster.WriterOf(r)
 	if writer == all.Plan.Spec.Identity() {
-		if first, hasBegun := all.firstOwn[sink]; !isRewrite(r) && (!hasBegun || id.Closes < first) {
-			all.firstOwn[sink] = id.Closes
-		}
 		return id, true, nil
 	}
 	if all.Judge != nil && r.Topic == sink && len(r.Value) > 0 {

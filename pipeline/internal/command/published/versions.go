@@ -19,8 +19,8 @@ type Versions struct {
 	Sink              string
 	InSink, InUpdates *kgo.Record
 	IsOurs            bool // the pipeline has written the result under its present id
-	// IsInherited says that another writer of such results has written it, before the pipeline's own workers began. That is
-	// probably the pipeline under a former id, whereas a writer that shares the sink would go on beside them.
+	// IsInherited says that it is from another writer of such results, which had stopped when the pipeline's workers began.
+	// That is probably the pipeline under a former id, whereas a writer that shares the sink would go on beside them.
 	IsInherited bool
 }
 

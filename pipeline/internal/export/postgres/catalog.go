@@ -52,7 +52,9 @@ WHERE a.attrelid = $1 AND a.attnum > 0 AND NOT a.attisdropped ORDER BY a.attnum`
 )
 
 // plainTypes removes the quotes that quote_all_identifiers puts around the names of the types that we recognize.
-var plainTypes = strings.NewReplacer(`"text"`, "text", `"uuid"`, "uuid", `"json"`, "json", `"jsonb"`, "jsonb", `"bpchar"`, "bpchar")
+var plainTypes = strings.NewReplacer(
+	`"date"`, "date", `"text"`, "text", `"uuid"`, "uuid", `"json"`, "json", `"jsonb"`, "jsonb", `"bpchar"`, "bpchar",
+)
 
 // shapeOf returns an expression whose text changes when a table is replaced, when its columns get other types, or when
 // row-level security begins or ceases to apply. Each of these outdates a write. For example, a value that was cast to the

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
@@ -116,21 +118,27 @@ func (d *DryRun) Offsets() cluster.Ranges {
 }
 
 // MayHaveExpired reports whether a sink or an updates topic may have lost a result. One quiet partition can make that true of
-// any window. isOld says that the loss is also to be expected: the result is older than retention.ms, or than all that the cut
-// partitions still have.
+// any window. isOld says that the loss is also to be expected: the result is older than retention.ms, or than what remains in the
+// partition of its key. If nothing remains there, the other cut partitions stand in for it.
 func (d *DryRun) MayHaveExpired(topic string, r *stream.Result) (may, isOld bool) {
 	if !d.losses.mayInclude(&stream.Result{Sink: topic, Shard: r.Shard, Start: r.Start}) {
 		return false, false
 	}
-	var firstCloses []int64
-	for _, byShard := range d.losses[topic].firstCloses {
+	loss := d.losses[topic]
+	if timestamp := r.Start + (r.End-r.Start)/2; timestamp < loss.retainedFrom {
+		return true, true
+	}
+	home, isCut := loss.firstCloses[d.job.homeOf(&kgo.Record{Topic: topic, Key: []byte(r.Key)})]
+	if closes, isKnown := home[r.Shard]; isKnown {
+		return true, r.Closes() <= closes
+	}
+	var elsewhere []int64
+	for _, byShard := range loss.firstCloses {
 		if closes, isKnown := byShard[r.Shard]; isKnown {
-			firstCloses = append(firstCloses, closes)
+			elsewhere = append(elsewhere, closes)
 		}
 	}
-	precedesAll := len(firstCloses) > 0 && r.Closes() <= slices.Min(firstCloses)
-	timestamp := r.Start + (r.End-r.Start)/2
-	return true, precedesAll || timestamp < d.losses[topic].retainedFrom
+	return true, isCut && len(elsewhere) > 0 && r.Closes() <= slices.Min(elsewhere)
 }
 
 // Changes returns the settings in which the live pipeline differs from the plan. The windows that end by olderThrough are

@@ -143,6 +143,7 @@ func (j *Job) readSinksOnce(
 		hadFutureRecords: map[totalsKey]bool{},
 	}
 	avoidsConflicts := j.avoidsConflicts()
+	writes := j.fixed == nil // A dry run needs neither labels nor warnings about what it has replaced.
 	windowsBySink := j.windowsBySink()
 
 	// The judge returns the end of a record's window if the record counts as a result of this plan, and otherwise None,
@@ -151,7 +152,7 @@ func (j *Job) readSinksOnce(
 	err := j.readRanges(ctx, stepSink, maps.Clone(toRead), func(r *kgo.Record) error {
 		windows := windowsBySink[r.Topic]
 		writer := cluster.WriterOf(r)
-		if closes, isOurs := records.WindowEnd(r, j.Plan.Spec.Identity()); isOurs {
+		if closes, isOurs := records.WindowEnd(r, j.Plan.Spec.Identity()); isOurs && writes {
 			contents.history.note(j, resultOf(r, closes))
 		}
 		if !withdrawn.Admit(r) {
@@ -208,7 +209,7 @@ func (j *Job) readSinksOnce(
 		if j.comparison != nil && isLast && existing.specVersion == j.specVersion {
 			contents.valueHashes[id] = j.comparison.Hash(ctx, r)
 		}
-		if j.request.Mode == Overwrite && isLast {
+		if j.request.Mode == Overwrite && isLast && writes {
 			contents.noteSinkTime(j, id, r)
 			if reason := j.excuseFor(resultOf(r, windowEnd)); reason != noExcuse {
 				contents.excuses[id] = reason
