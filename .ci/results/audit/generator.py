@@ -287,7 +287,9 @@ def pipelines_spec(case: Case) -> Object:
         return {name: value for name, value in settings.items() if value}
 
     [sink_format] = case.features.intersection(FORMATS)
-    sink = {"format": sink_format, "time": case.sink_time, "partitions": case.sink_partitions, "config": FOR_EVER}
+    # The campaigns cut the partitions of a sink unevenly, as a limit on their size would.
+    config = FOR_EVER | {"retention.bytes": str(2**30)}
+    sink = {"format": sink_format, "time": case.sink_time, "partitions": case.sink_partitions, "config": config}
     sink |= only_with("timestamps", timestamps=True)
     first: Object = {
         "source": {

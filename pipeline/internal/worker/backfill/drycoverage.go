@@ -118,8 +118,9 @@ func (d *DryRun) Offsets() cluster.Ranges {
 }
 
 // MayHaveExpired reports whether a sink or an updates topic may have lost a result. One quiet partition can make that true of
-// any window. isOld says that the loss is also to be expected: the result is older than retention.ms, or than what remains in the
-// partition of its key. If nothing remains there, the other cut partitions stand in for it.
+// any window. isOld says that the loss is also to be expected: the result is older than retention.ms, or its partition is cut
+// and it is older than all that the cut partitions still have. Only retention.bytes explains a partition that is cut further
+// than the others. Otherwise that one may just be quiet, and the result may never have been written.
 func (d *DryRun) MayHaveExpired(topic string, r *stream.Result) (may, isOld bool) {
 	if !d.losses.mayInclude(&stream.Result{Sink: topic, Shard: r.Shard, Start: r.Start}) {
 		return false, false
@@ -129,16 +130,16 @@ func (d *DryRun) MayHaveExpired(topic string, r *stream.Result) (may, isOld bool
 		return true, true
 	}
 	home, isCut := loss.firstCloses[d.job.homeOf(&kgo.Record{Topic: topic, Key: []byte(r.Key)})]
-	if closes, isKnown := home[r.Shard]; isKnown {
+	if closes, isKnown := home[r.Shard]; isKnown && loss.hasSizeLimit {
 		return true, r.Closes() <= closes
 	}
-	var elsewhere []int64
+	var remaining []int64
 	for _, byShard := range loss.firstCloses {
 		if closes, isKnown := byShard[r.Shard]; isKnown {
-			elsewhere = append(elsewhere, closes)
+			remaining = append(remaining, closes)
 		}
 	}
-	return true, isCut && len(elsewhere) > 0 && r.Closes() <= slices.Min(elsewhere)
+	return true, isCut && len(remaining) > 0 && r.Closes() <= slices.Min(remaining)
 }
 
 // Changes returns the settings in which the live pipeline differs from the plan. The windows that end by olderThrough are

@@ -1,6 +1,7 @@
 package backfill
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -84,6 +85,7 @@ type sinkLoss struct {
 	firstCloses map[int32]map[string]int64
 	// retainedFrom is the oldest timestamp that retention.ms still protects, or None if the topic has no such limit.
 	retainedFrom int64
+	hasSizeLimit bool // retention.bytes is set
 }
 
 // mayInclude reports whether results of the window of r may be among the lost records.
@@ -119,6 +121,7 @@ func (j *Job) findLosses(ctx context.Context, topics []string) (sinkLosses, erro
 		if kept, isLimited := settings[sink].Retention(); isLimited {
 			loss.retainedFrom = j.startedAt - int64(kept)
 		}
+		loss.hasSizeLimit = cmp.Or(settings[sink].Value[cluster.RetentionBytes], "-1") != "-1"
 		losses[sink] = loss
 	}
 
