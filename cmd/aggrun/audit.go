@@ -12,7 +12,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/auditprint"
-	"github.com/aggrun/aggrun/cmd/aggrun/internal/connection"
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/gctuning"
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/planprint"
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/progress"
@@ -52,13 +51,9 @@ audit could not finish.`,
 
 // auditOptions are the flags of audit.
 type auditOptions struct {
-	specs
-	connection.Flags
-	logging
+	recomputing
 	rangeFlags
 	only, allow, windows []string
-	group                groupFlag
-	completeFrom         completeFromFlag
 	output               choice
 	noDatabase           bool
 }
@@ -72,11 +67,7 @@ func (o *auditOptions) bind(fs *pflag.FlagSet) {
 	fs.Var(&o.output, "format", "output format; json has a line for each finding, and then a summary")
 	fs.BoolVar(&o.noDatabase, "no-database", false, "compare only with Kafka, and not with exported tables")
 	o.completeFrom.bind(fs, completeSourcesUsage)
-	o.group.bind(fs, "the group `NAME` that the workers use, as in the run command")
-	o.bindLog(fs, "warn")
-	o.bindVM(fs)
-	o.BindAddresses(fs, spec.SourceRegistry, spec.SinkRegistry)
-	o.BindSecurity(fs, spec.SourceRegistry, spec.SinkRegistry)
+	o.bindCluster(fs)
 }
 
 func (o *auditOptions) run(ctx context.Context, s streams) error {
@@ -97,15 +88,9 @@ func (o *auditOptions) run(ctx context.Context, s streams) error {
 	}
 	meter := progress.New(s.err)
 	meter.Log = o.logger(meter)
-	cfg := kafka.Config{Group: o.group.over(loaded), Writers: all, Log: meter.Log, Timing: timing, Flags: repeatFlags(o.flags)}
-	if cfg.CompleteFrom, err = o.completeFrom.over(plans); err != nil {
+	cfg, err := o.config(s, loaded, plans, all, meter)
+	if err != nil {
 		return err
-	}
-	if err := o.Over(&cfg, loaded, s.env); err != nil {
-		return err
-	}
-	if len(cfg.Brokers) == 0 {
-		return connection.ErrNoBrokers
 	}
 
 	printer := auditprint.New(s.out, o.output.word)

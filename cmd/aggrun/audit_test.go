@@ -48,6 +48,14 @@ func TestEndToEndAuditValues(t *testing.T) {
 			s.falsify("1d", `"total":24`, `"total":25`)
 			s.repair(s.finds(2, "", 7, "1d 2 a different 24/25"), 8)
 		},
+		"explain follows the same rules": func(s *auditStage) {
+			s.deploy("aggregates: {total: sum(x), least: min(x)}")
+			s.set("aggregates: {total: sum(x), most: max(x)}")
+			explain := []string{"explain", "-f", s.path(), "--at", "2025-12-02"}
+			s.wantPrinted(s.must(explain...), "not compared: most, least")
+			s.removeBefore("1d", -1)
+			s.wantPrinted(s.run(explain...), "Kafka may have deleted")
+		},
 		"higher count": func(s *auditStage) {
 			s.deploy()
 			s.falsify("1d", `"count":24`, `"count":25`)
@@ -344,6 +352,14 @@ func TestEndToEndAuditVersions(t *testing.T) {
 			s.set(auditedSource(`where: 'g == "c"'`))
 			s.must("run", "--until-end", "--start", "earliest", "-f", s.path())
 			s.says(0, "", "1 equal", "ignored 4 results")
+		},
+		"both ids have written a window": func(s *auditStage) {
+			s.deploy()
+			s.add(6, "a")
+			s.name = "renamed"
+			s.set(auditedSource(onlyGroupA))
+			s.must("run", "--until-end", "--start", "2025-12-04", "-f", s.path())
+			s.says(2, "", "3 unchecked", "former id")
 		},
 		"leftovers of the old id": func(s *auditStage) {
 			rename(s)

@@ -13,7 +13,6 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/aggrun/aggrun/cmd/aggrun/internal/connection"
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/gctuning"
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/progress"
 	"github.com/aggrun/aggrun/internal/report/words"
@@ -53,13 +52,9 @@ that the consumers of the sink can read records without a value.`,
 
 // backfillOptions are the flags of backfill.
 type backfillOptions struct {
-	specs
-	connection.Flags
-	logging
-	only  []string
-	group groupFlag
+	recomputing
+	only []string
 	rangeFlags
-	completeFrom           completeFromFlag
 	sink                   string
 	onlyMissing, overwrite bool
 	withdraw               bool
@@ -78,11 +73,7 @@ func (o *backfillOptions) bind(fs *pflag.FlagSet) {
 	fs.StringVar(&o.lateness, "max-lateness", "", "stop looking for late records once timestamps are `DURATION` past "+
 		"--to; by default the source is read to its end")
 	o.completeFrom.bind(fs, completeSourcesUsage)
-	o.group.bind(fs, "the group `NAME` that the workers use, as in the run command")
-	o.bindLog(fs, "warn")
-	o.bindVM(fs)
-	o.BindAddresses(fs, spec.SourceRegistry, spec.SinkRegistry)
-	o.BindSecurity(fs, spec.SourceRegistry, spec.SinkRegistry)
+	o.bindCluster(fs)
 }
 
 func (o *backfillOptions) run(ctx context.Context, s streams) error {
@@ -107,16 +98,9 @@ func (o *backfillOptions) run(ctx context.Context, s streams) error {
 	meter := progress.New(s.err)
 	meter.Log = (&logging{level: choice{word: "info"}, format: o.format}).logger(meter)
 	request.Progress = func(p kafka.BackfillProgress) { meter.Show(p.Pipeline, p.Step, p.Done, p.Total) }
-	cfg := kafka.Config{Group: o.group.over(loaded), Writers: all, Log: o.logger(meter), Fatal: fatal(s), Timing: timing}
-	cfg.Flags = repeatFlags(o.flags)
-	if cfg.CompleteFrom, err = o.completeFrom.over(plans); err != nil {
+	cfg, err := o.config(s, loaded, plans, all, meter)
+	if err != nil {
 		return err
-	}
-	if err := o.Over(&cfg, loaded, s.env); err != nil {
-		return err
-	}
-	if len(cfg.Brokers) == 0 {
-		return connection.ErrNoBrokers
 	}
 	if err := withFailpoints(&cfg, s.env); err != nil {
 		return err

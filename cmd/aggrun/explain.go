@@ -12,7 +12,6 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/aggrun/aggrun/cmd/aggrun/internal/connection"
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/flags"
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/progress"
 	"github.com/aggrun/aggrun/internal/commandapi/explainapi"
@@ -53,16 +52,12 @@ do not give the published results.`,
 
 // explainOptions are the flags of explain.
 type explainOptions struct {
-	specs
-	connection.Flags
-	logging
-	only         []string
-	group        groupFlag
-	at           flags.When
-	window       string
-	conditions   []string
-	output       choice
-	completeFrom completeFromFlag
+	recomputing
+	only       []string
+	at         flags.When
+	window     string
+	conditions []string
+	output     choice
 }
 
 func (o *explainOptions) bind(fs *pflag.FlagSet) {
@@ -74,10 +69,7 @@ func (o *explainOptions) bind(fs *pflag.FlagSet) {
 	o.output = choice{results.Formats[0], results.Formats}
 	fs.Var(&o.output, formatFlag, "print a table, one JSON object per line, or CSV")
 	o.completeFrom.bind(fs, strings.Replace(completeSourcesUsage, "--from", "--at", 1))
-	o.group.bind(fs, "the group `NAME` that the workers use, as in the run command")
-	o.bindLog(fs, "warn")
-	o.BindAddresses(fs, spec.SourceRegistry, spec.SinkRegistry)
-	o.BindSecurity(fs, spec.SourceRegistry, spec.SinkRegistry)
+	o.bindCluster(fs)
 }
 
 func (o *explainOptions) run(ctx context.Context, s streams) error {
@@ -98,16 +90,9 @@ func (o *explainOptions) run(ctx context.Context, s streams) error {
 	}
 	meter := progress.New(s.err)
 	meter.Log = o.logger(meter)
-	cfg := kafka.Config{Group: o.group.over(loaded), Writers: all, Log: meter.Log, Timing: timing}
-	cfg.Flags = repeatFlags(o.flags)
-	if cfg.CompleteFrom, err = o.completeFrom.over([]*pipeline.Plan{plan}); err != nil {
+	cfg, err := o.config(s, loaded, []*pipeline.Plan{plan}, all, meter)
+	if err != nil {
 		return err
-	}
-	if err := o.Over(&cfg, loaded, s.env); err != nil {
-		return err
-	}
-	if len(cfg.Brokers) == 0 {
-		return connection.ErrNoBrokers
 	}
 
 	rows := newRowPrinter(s.out, o.output.word)

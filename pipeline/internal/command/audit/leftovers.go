@@ -99,7 +99,7 @@ func (s *size) judgeLeftoverRow(ctx context.Context, found *row) error {
 	// A row does not say which shard it is from. That matters if it may be of a window that is open in its shard, or if it
 	// may be the last copy of a result whose records are gone.
 	inSomeShard, inAllShards := s.dry.Covers(c.Result)
-	mayBeLastCopy, _ := s.mayHaveExpired(c)
+	mayBeLastCopy, _ := s.dry.MayHaveExpired(c.Result, false)
 	isPartial := found.hasStatus(stream.Partial)
 	if !inSomeShard && !isPartial && s.dry.IsOpen(c.Result) {
 		return s.record(ctx, c, unchecked(reasonOpen))

@@ -17,6 +17,7 @@ import (
 	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/resultvalues"
+	"github.com/aggrun/aggrun/pipeline/internal/command/published"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
@@ -113,7 +114,7 @@ func valuesOf(ctx context.Context, by *resultvalues.Decoder, k *sink, r *kgo.Rec
 	if r == nil {
 		return nil, nil
 	}
-	fields, err := fieldsOf(ctx, by, &k.target, r)
+	fields, err := published.FieldsOf(ctx, by, &k.target, r)
 	for _, f := range fields {
 		values = append(values, auditapi.Value{Name: f.Name, JSON: f.JSON()})
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/resultvalues"
+	"github.com/aggrun/aggrun/pipeline/internal/command/published"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/export/feed"
 	"github.com/aggrun/aggrun/pipeline/internal/export/postgres"
@@ -43,7 +44,7 @@ func (s *size) compareWithTable(ctx context.Context, c *comparison) error {
 		return err
 	}
 	c.row = found
-	fields, err := fieldsOf(ctx, decoder, &c.sink.target, expected)
+	fields, err := published.FieldsOf(ctx, decoder, &c.sink.target, expected)
 	if err != nil {
 		return err
 	}

@@ -144,13 +144,8 @@ func (s *size) isSinkOutdated(ctx context.Context, target *table.Target, v publi
 	case !published.IsStanding(v.InSink) || s.differInWarnings(cluster.WarningsOf(latest), cluster.WarningsOf(v.InSink)):
 		return true, nil
 	}
-	inSink, err := fieldsOf(ctx, s.ofStored, target, v.InSink)
-	if err != nil {
-		return false, err
-	}
-	inUpdates, err := fieldsOf(ctx, s.ofStored, target, latest)
-	differing, _, _ := differences(target.Plan, inSink, inUpdates)
-	return len(differing) > 0, err
+	found, err := published.Compare(ctx, target, latest, s.ofStored, v.InSink, s.ofStored)
+	return len(found.Differing) > 0, err
 }
 
 // reportUnseenInputs reports the wrong inputs in windows without a result. Once they are corrected, there may be one.

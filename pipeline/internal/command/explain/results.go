@@ -20,6 +20,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/command/published"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/export/table"
 	"github.com/aggrun/aggrun/pipeline/internal/startup/preflight"
 	"github.com/aggrun/aggrun/pipeline/internal/worker/backfill"
 	"github.com/aggrun/aggrun/pipeline/records"
@@ -34,6 +35,7 @@ const warningsName = "$warnings"
 type comparer struct {
 	*Explainer
 	ofComputed, ofStored *resultvalues.Decoder
+	layout               table.Layout
 	samples              sampleSizes
 	compared             []explainapi.Result
 }
@@ -56,12 +58,13 @@ func (e *Explainer) compare(ctx context.Context, samples sampleSizes) ([]explain
 		Explainer:  e,
 		ofComputed: resultvalues.NewDecoder(e.source.ComputedSchemas),
 		ofStored:   resultvalues.NewDecoder(e.source.StoredSchemas),
+		layout:     table.LayoutOf(e.plan.Plan, nil),
 		samples:    samples,
 	}
 	for _, computed := range e.results {
 		versions, err := stored.Take(computed.Result)
 		if err == nil {
-			err = c.addComputed(ctx, computed, cmp.Or(versions.Latest()...))
+			err = c.addComputed(ctx, computed, versions)
 		}
 		if err != nil {
 			return nil, err
@@ -74,8 +77,9 @@ func (e *Explainer) compare(ctx context.Context, samples sampleSizes) ([]explain
 	return c.compared, err
 }
 
-// addComputed adds a result of the source. stored is nil if Kafka does not have it.
-func (c *comparer) addComputed(ctx context.Context, computed backfill.Computed, stored *kgo.Record) error {
+// addComputed adds a result of the source.
+func (c *comparer) addComputed(ctx context.Context, computed backfill.Computed, versions published.Versions) error {
+	stored := cmp.Or(versions.Latest()...)
 	var notes []string
 	isLeftOut := computed.Record == nil
 	if isLeftOut {
@@ -86,13 +90,19 @@ func (c *comparer) addComputed(ctx context.Context, computed backfill.Computed, 
 		}
 		computed.Record = encoded.All[0]
 	}
-	r, differing, err := c.sideBySide(ctx, computed.Result, computed.Record, stored)
+	r, err := c.sideBySide(ctx, computed.Result, computed.Record, stored)
 	if err != nil {
 		return err
 	}
+	var found published.Difference
+	if stored != nil {
+		target := &table.Target{Sink: computed.Sink, Plan: c.plan.Plan, Layout: c.layout}
+		if found, err = published.Compare(ctx, target, computed.Record, c.ofComputed, stored, c.ofStored); err != nil {
+			return err
+		}
+	}
 	isClosed, _ := c.run.Covers(computed.Result)
-	valuesDiffer := slices.ContainsFunc(differing, func(name string) bool { return name != warningsName })
-	r.Differs = isClosed && valuesDiffer
+	r.Differs = isClosed && (stored == nil || found.Differing != nil)
 	if isLeftOut {
 		r.Differs = isClosed && stored != nil
 	}
@@ -107,14 +117,21 @@ func (c *comparer) addComputed(ctx context.Context, computed backfill.Computed, 
 			words.Plural(cluster.CountOf(stored), "record"), words.Number(computed.Count)))
 	case isLeftOut:
 		notes = append(notes, "It was published nevertheless.")
-	case differing != nil && !valuesDiffer:
+	case found.Differing != nil:
+		notes = append(notes, "The published result differs in "+words.List(found.Differing, mostListed)+".")
+	case cluster.WarningsOf(stored) != computed.Warnings.Shown():
 		notes = append(notes, "The published result is the same. Only its warnings differ.")
-	case differing != nil:
-		notes = append(notes, "The published result differs in "+words.List(differing, mostListed)+".")
 	default:
 		notes = append(notes, "The published result is the same.")
 	}
-	if differing != nil && computed.WhyKept != "" {
+	if changed := slices.Concat(found.Gained, found.Dropped); changed != nil {
+		notes = append(notes, "Only one side has these fields, so they were not compared: "+words.List(changed, mostListed)+".")
+	}
+	mayHaveExpired, _ := c.run.MayHaveExpired(computed.Result, versions.InSink != nil)
+	if r.Differs && mayHaveExpired && versions.InUpdates == nil {
+		notes = append(notes, "Kafka may have deleted the latest version of the result, so the stored one may have been right.")
+	}
+	if r.Differs && computed.WhyKept != "" {
 		notes = append(notes, computed.WhyKept)
 	}
 	if small := c.smallSamples(computed.Result); small != nil {
@@ -142,7 +159,7 @@ func (e *Explainer) choosers() string {
 // late records have since extended or joined.
 func (c *comparer) addStored(ctx context.Context, versions published.Versions) error {
 	stored := cmp.Or(versions.Latest()...)
-	if stored == nil || !versions.IsOurs {
+	if stored == nil || !versions.IsOurs && !versions.IsInherited {
 		return nil
 	}
 	result := versions.ResultOf(stored)
@@ -164,7 +181,7 @@ func (c *comparer) addStored(ctx context.Context, versions published.Versions) e
 	if !isSelected {
 		return nil
 	}
-	r, _, err := c.sideBySide(ctx, result, nil, stored)
+	r, err := c.sideBySide(ctx, result, nil, stored)
 	r.Differs = true
 	r.Notes = []string{fmt.Sprintf("The result from %s was published with %s, and the source does not yield it.",
 		c.describe(w), words.Plural(cluster.CountOf(stored), "record"))}
@@ -205,10 +222,10 @@ func groupValueOf(raw json.RawMessage) stream.GroupValue {
 	return stream.AppendKeyNumber(nil, number)
 }
 
-// sideBySide decodes the two records of a result, either of which may be nil, and names the fields in which they differ.
+// sideBySide decodes the two records of a result, either of which may be nil.
 func (c *comparer) sideBySide(
 	ctx context.Context, result *stream.Result, computed, stored *kgo.Record,
-) (r explainapi.Result, differing []string, err error) {
+) (r explainapi.Result, err error) {
 	inHeading := []string{"time", "window_size", "window_start", "window_end", stream.StatusField}
 	var group []string
 	for i, field := range c.plan.ResultGroups() {
@@ -226,7 +243,7 @@ func (c *comparer) sideBySide(
 		}
 		fields, err := decoders[side].Fields(ctx, record)
 		if err != nil {
-			return r, nil, fmt.Errorf("a result in %s cannot be read: %w", record.Topic, err)
+			return r, fmt.Errorf("a result in %s cannot be read: %w", record.Topic, err)
 		}
 		if warnings := strings.Join(records.WarningsOf(record), ","); warnings != "" {
 			fields = append(fields, resultvalues.Field{Name: warningsName, Value: resultvalues.Value{Text: []byte(warnings), IsString: true}})
@@ -241,11 +258,8 @@ func (c *comparer) sideBySide(
 	}
 	for _, name := range names {
 		r.Fields = append(r.Fields, explainapi.Field{Name: name, Recomputed: sides[0][name].Text, Published: sides[1][name].Text})
-		if !resultvalues.Equal(sides[0][name], sides[1][name]) {
-			differing = append(differing, name)
-		}
 	}
-	return r, differing, nil
+	return r, nil
 }
 
 // sampleSizes counts, for each group, the values of each field of operations.

@@ -160,7 +160,8 @@ func (all *Results) versionsAt(at places) (v Versions, err error) {
 		v.IsOurs = cluster.WriterOf(r) == all.Plan.Spec.Identity()
 		if all.isFormer[cluster.WriterOf(r)] {
 			own, hasBegun := all.activity[sinkWriter{v.Sink, all.Plan.Spec.Identity()}]
-			v.IsInherited = !hasBegun || all.activity[sinkWriter{v.Sink, cluster.WriterOf(r)}].To < own.From
+			hasStopped := all.activity[sinkWriter{v.Sink, cluster.WriterOf(r)}].To < own.To
+			v.IsInherited = !hasBegun || hasStopped && cluster.ResultIDOf(r).Closes < own.From
 		}
 	}
 	return v, nil

@@ -19,7 +19,7 @@ type Versions struct {
 	Sink              string
 	InSink, InUpdates *kgo.Record
 	IsOurs            bool // the pipeline has written the result under its present id
-	// IsInherited says that it is from another writer of such results, which had stopped when the pipeline's workers began.
+	// IsInherited says that it precedes the results of the pipeline's workers, and is from a writer of such results that has stopped.
 	// That is probably the pipeline under a former id, whereas a writer that shares the sink would go on beside them.
 	IsInherited bool
 }

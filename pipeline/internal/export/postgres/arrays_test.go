@@ -14,11 +14,10 @@ func TestListsFollowTheTypeOfTheirColumn(t *testing.T) {
 		{"bigint[]", `7`, `7`},
 		{"jsonb", `[1,"a"]`, `[1,"a"]`},
 	} {
-		col := column{typ: ColumnType{Name: c.typ}, values: make([][]byte, 2)}
-		col.set(0, feed.Value{Text: []byte(c.value)})
-		col.set(1, feed.Value{})
-		if string(col.values[0]) != c.want || col.values[1] != nil {
-			t.Errorf("%s as %s: %q, want %s and null", c.value, c.typ, col.values, c.want)
+		typ := ColumnType{Name: c.typ}
+		got, null := typ.Literal(feed.Value{Text: []byte(c.value)}), typ.Literal(feed.Value{})
+		if string(got) != c.want || null != nil {
+			t.Errorf("%s as %s: %q and %q, want %s and null", c.value, c.typ, got, null, c.want)
 		}
 	}
 }

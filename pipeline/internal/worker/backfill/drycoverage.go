@@ -117,11 +117,22 @@ func (d *DryRun) Offsets() cluster.Ranges {
 	return read
 }
 
-// MayHaveExpired reports whether a sink or an updates topic may have lost a result. One quiet partition can make that true of
+// MayHaveExpired is mayHaveLost for the latest version of a result that no updates topic has.
+func (d *DryRun) MayHaveExpired(r *stream.Result, isInSink bool) (may, isOld bool) {
+	if !isInSink {
+		may, isOld = d.mayHaveLost(r.Sink, r)
+	}
+	if updates := d.source.Live.Spec.Updates; !may && updates.Revise > 0 {
+		return d.mayHaveLost(updates.TopicOf(r.Sink), r)
+	}
+	return may, isOld
+}
+
+// mayHaveLost reports whether a sink or an updates topic may have lost a result. One quiet partition can make that true of
 // any window. isOld says that the loss is also to be expected: the result is older than retention.ms, or its partition is cut
 // and it is older than all that the cut partitions still have. Only retention.bytes explains a partition that is cut further
 // than the others. Otherwise that one may just be quiet, and the result may never have been written.
-func (d *DryRun) MayHaveExpired(topic string, r *stream.Result) (may, isOld bool) {
+func (d *DryRun) mayHaveLost(topic string, r *stream.Result) (may, isOld bool) {
 	if !d.losses.mayInclude(&stream.Result{Sink: topic, Shard: r.Shard, Start: r.Start}) {
 		return false, false
 	}

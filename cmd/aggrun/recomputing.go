@@ -3,14 +3,52 @@ package main
 import (
 	"errors"
 	"fmt"
+	"io"
 	"time"
 
 	"github.com/spf13/pflag"
 
+	"github.com/aggrun/aggrun/cmd/aggrun/internal/connection"
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/flags"
 	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/spec"
 )
+
+// This file has what backfill, audit and explain share, which all compute past windows beside the workers.
+
+// recomputing has the flags with which such a command finds a live pipeline.
+type recomputing struct {
+	specs
+	connection.Flags
+	logging
+	group        groupFlag
+	completeFrom completeFromFlag
+}
+
+func (o *recomputing) bindCluster(fs *pflag.FlagSet) {
+	o.group.bind(fs, "the group `NAME` that the workers use, as in the run command")
+	o.bindLog(fs, "warn")
+	o.bindVM(fs)
+	o.BindAddresses(fs, spec.SourceRegistry, spec.SinkRegistry)
+	o.BindSecurity(fs, spec.SourceRegistry, spec.SinkRegistry)
+}
+
+// config returns the configuration for some of all loaded plans.
+func (o *recomputing) config(s streams, loaded *spec.Spec, plans, all []*pipeline.Plan, log io.Writer) (cfg kafka.Config, err error) {
+	cfg = kafka.Config{Group: o.group.over(loaded), Writers: all, Log: o.logger(log), Fatal: fatal(s), Timing: timing}
+	cfg.Flags = repeatFlags(o.flags)
+	if cfg.CompleteFrom, err = o.completeFrom.over(plans); err != nil {
+		return cfg, err
+	}
+	if err := o.Over(&cfg, loaded, s.env); err != nil {
+		return cfg, err
+	}
+	if len(cfg.Brokers) == 0 {
+		return cfg, connection.ErrNoBrokers
+	}
+	return cfg, nil
+}
 
 // rangeFlags are --from and --to, which select past windows.
 type rangeFlags struct{ from, to flags.When }

@@ -1,0 +1,102 @@
+package published
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/aggrun/aggrun/pipeline/internal/broker/resultvalues"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/export/table"
+	"github.com/aggrun/aggrun/pipeline/records"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file compares the values of a computed result with those of a stored one.
+
+// Difference has the names of the fields in which two results do not agree.
+type Difference struct {
+	Differing []string
+	// The spec has gained or dropped these since the stored result was written, so they say nothing against it.
+	Gained, Dropped []string
+}
+
+// Compare compares two results of a sink. Each comes with the decoder that knows its registry.
+func Compare(
+	ctx context.Context, target *table.Target,
+	computed *kgo.Record, ofComputed *resultvalues.Decoder,
+	stored *kgo.Record, ofStored *resultvalues.Decoder,
+) (found Difference, err error) {
+	if resultvalues.HaveSameBytes(ctx, computed, ofComputed, stored, ofStored) {
+		return found, nil
+	}
+	computedFields, err := FieldsOf(ctx, ofComputed, target, computed)
+	if err != nil {
+		return found, err
+	}
+	storedFields, err := FieldsOf(ctx, ofStored, target, stored)
+	if err != nil {
+		return found, err
+	}
+	differing, onlyComputed, onlyStored := differences(target.Plan, computedFields, storedFields)
+	found.Differing = differing
+	// Line protocol leaves out nulls, so there a missing field may as well be one that had no value.
+	if _, format := records.PlainResult(stored); format == spec.FormatInflux {
+		found.Differing = append(found.Differing, onlyComputed...)
+	} else {
+		found.Gained = onlyComputed
+	}
+	for _, name := range onlyStored {
+		if _, isOfSpec := target.Layout.ColumnOf(name); isOfSpec {
+			found.Differing = append(found.Differing, name)
+		} else {
+			found.Dropped = append(found.Dropped, name)
+		}
+	}
+	return found, nil
+}
+
+// differences returns the names of the fields that differ between two results of a plan, and of those that only one has.
+func differences(plan *planner.Plan, a, b []resultvalues.Field) (differing, onlyInA, onlyInB []string) {
+	// Most results have their fields in the same order, and need no map.
+	for len(a) > 0 && len(b) > 0 && a[0].Name == b[0].Name && resultvalues.Equal(a[0].Value, b[0].Value) {
+		a = a[1:]
+		b = b[1:]
+	}
+	unmatched := make(map[string]resultvalues.Field, len(b))
+	for _, f := range b {
+		unmatched[f.Name] = f
+	}
+	for _, f := range a {
+		other, isInB := unmatched[f.Name]
+		delete(unmatched, f.Name)
+		switch {
+		case resultvalues.Equal(f.Value, other.Value), resultvalues.IsBlank(plan, f) && resultvalues.IsBlank(plan, other):
+		case isInB:
+			differing = append(differing, f.Name)
+		default:
+			onlyInA = append(onlyInA, f.Name)
+		}
+	}
+	for _, f := range b {
+		if _, isUnmatched := unmatched[f.Name]; isUnmatched && !resultvalues.IsBlank(plan, f) {
+			onlyInB = append(onlyInB, f.Name)
+		}
+	}
+	return differing, onlyInA, onlyInB
+}
+
+// FieldsOf returns the count, the groups and the values of a result, in that order.
+func FieldsOf(ctx context.Context, by *resultvalues.Decoder, target *table.Target, r *kgo.Record) ([]resultvalues.Field, error) {
+	fields, err := by.Fields(ctx, r)
+	if err != nil {
+		return nil, fmt.Errorf("the result at offset %d in partition %d of topic %s cannot be read: %w", r.Offset, r.Partition, r.Topic, err)
+	}
+	return slices.DeleteFunc(fields, func(f resultvalues.Field) bool {
+		isStatus := r.Topic != target.Sink && f.Name == stream.StatusField
+		return isStatus || target.Layout.DescribesWindow(f.Name, f.IsString)
+	}), nil
+}
