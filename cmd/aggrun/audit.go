@@ -101,7 +101,7 @@ func (o *auditOptions) run(ctx context.Context, s streams) error {
 		}
 		return printer.Result(r)
 	}
-	gctuning.MakeRoom(ctx)
+	gctuning.MakeAuditRoom(ctx)
 	summary, err := kafka.Audit(ctx, cfg, plans, options)
 	meter.Clear()
 	if ctx.Err() != nil {

@@ -7,10 +7,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
 	"github.com/aggrun/aggrun/spec"
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // Headers of results.
@@ -229,17 +230,17 @@ func (s *Serde) sinkShard(sink string) *shard {
 
 // WindowEnd returns the window end of a result, ns, and whether the pipeline with this id wrote it.
 func WindowEnd(r *kgo.Record, id string) (end int64, ours bool) {
-	var writer, text string
+	var writer, text []byte
 	for _, h := range r.Headers {
 		switch h.Key {
 		case HeaderPipeline:
-			writer = string(h.Value)
+			writer = h.Value
 		case HeaderWindowEnd:
-			text = string(h.Value)
+			text = h.Value
 		}
 	}
-	ms, err := strconv.ParseInt(text, 10, 64)
-	return ms * 1e6, writer == id && err == nil
+	ms, err := strconv.ParseInt(string(text), 10, 64)
+	return ms * 1e6, string(writer) == id && err == nil
 }
 
 // ShardOf returns the source partition that a result names as its shard, such as orders/3, or "".

@@ -4,10 +4,12 @@ import (
 	"bytes"
 	"encoding/binary"
 	"math"
+	"slices"
 	"strconv"
 
-	"github.com/aggrun/aggrun/pipeline/codec"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/aggrun/aggrun/pipeline/codec"
 )
 
 // This file reads the first fields of a result. It needs no registry.
@@ -43,6 +45,8 @@ func HeadOf(r *kgo.Record) ResultHead {
 // numberAfter returns the number after the first occurrence of a key in JSON, or 0.
 func numberAfter(text []byte, key string) float64 {
 	_, rest, _ := bytes.Cut(text, []byte(key))
-	n, _ := strconv.ParseFloat(string(bytes.Trim(rest[:max(0, bytes.IndexAny(rest, ",}"))], ": \t\r\n")), 64)
+	end := slices.IndexFunc(rest, func(c byte) bool { return c == ',' || c == '}' })
+	_, number, _ := bytes.Cut(rest[:max(0, end)], []byte(":"))
+	n, _ := strconv.ParseFloat(string(bytes.TrimSpace(number)), 64)
 	return n
 }

@@ -72,23 +72,32 @@ const (
 func MakeRoom(ctx context.Context) { MakeRoomWithin(ctx, Limit{}) }
 
 // MakeRoomWithin is like MakeRoom, and treats a size in limit like the limit of a control group.
-func MakeRoomWithin(ctx context.Context, limit Limit) {
+func MakeRoomWithin(ctx context.Context, limit Limit) { makeRoom(ctx, limit, Room) }
+
+// auditRoom takes the place of Room in an audit. The indexes of a million results and their rows take a little more than twice
+// Room, and collecting that heap tightly would cost a tenth of the CPU time.
+const auditRoom = 160 << 20
+
+// MakeAuditRoom is MakeRoom for aggrun audit.
+func MakeAuditRoom(ctx context.Context) { makeRoom(ctx, Limit{}, auditRoom) }
+
+func makeRoom(ctx context.Context, limit Limit, wanted float64) {
 	if os.Getenv("GOMEMLIMIT") != "" {
 		return
 	}
 	// The error says that there are no control groups, or that their files cannot be read.
 	_, _ = memlimit.Set(memlimit.WithProvider(limit.ofProcess), memlimit.WithRatio(ofContainer), memlimit.WithRefreshInterval(ctx, refresh))
 	if os.Getenv("GOGC") == "" {
-		go tune(ctx)
+		go tune(ctx, wanted)
 	}
 }
 
 // room returns the size to which the heap may grow under Go's current memory limit.
-func room() uint64 {
-	return uint64(min(Room, float64(debug.SetMemoryLimit(-1))*ofLimit))
+func room(wanted float64) uint64 {
+	return uint64(min(wanted, float64(debug.SetMemoryLimit(-1))*ofLimit))
 }
 
-func tune(ctx context.Context) {
+func tune(ctx context.Context, wanted float64) {
 	tick := time.NewTicker(calm)
 	defer tick.Stop()
 	defer debug.SetGCPercent(usual)
@@ -101,7 +110,7 @@ func tune(ctx context.Context) {
 		case now := <-tick.C:
 			collections, h := look()
 			had := t.set
-			if t.next(now, collections, h, room()); t.set != had {
+			if t.next(now, collections, h, room(wanted)); t.set != had {
 				debug.SetGCPercent(t.set)
 			}
 			tick.Reset(t.interval(now))

@@ -50,8 +50,8 @@ func TestPercentOfLargeHeaps(t *testing.T) {
 func TestRoomOfAContainer(t *testing.T) {
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(math.MaxInt64))
 	for limit, want := range map[int64]uint64{math.MaxInt64: Room, 1 << 30: Room, 100 << 20: 60 << 20} {
-		if debug.SetMemoryLimit(limit); room() != want {
-			t.Errorf("a limit of %d MiB leaves %d MiB, want %d", limit>>20, room()>>20, want>>20)
+		if debug.SetMemoryLimit(limit); room(Room) != want {
+			t.Errorf("a limit of %d MiB leaves %d MiB, want %d", limit>>20, room(Room)>>20, want>>20)
 		}
 	}
 	if got := percent(heap{used: 20 << 20}, 60<<20, 0); got != 200 {

@@ -41,8 +41,7 @@ type Decoder struct {
 	registry *registry.Client
 	schemas  map[int32]*avroSchema
 	members  scan.Members
-	names    map[string]string // the names that Fields has met, so that results share them
-	width    int               // how many fields the previous result had
+	names    []string // those of the previous result, which the next one usually shares
 }
 
 type avroSchema struct {
@@ -53,7 +52,7 @@ type avroSchema struct {
 
 // NewDecoder returns a Decoder that finds the schemas of Avro results in a registry, which may be nil.
 func NewDecoder(r *registry.Client) *Decoder {
-	return &Decoder{registry: r, schemas: map[int32]*avroSchema{}, names: map[string]string{}}
+	return &Decoder{registry: r, schemas: map[int32]*avroSchema{}}
 }
 
 // Each calls add for each field of a result, in order. Names and values may share the memory of the record.
@@ -65,18 +64,16 @@ func (d *Decoder) Each(ctx context.Context, r *kgo.Record, add func(name []byte,
 	return d.readJSON(text, add)
 }
 
-// Fields returns all that Each finds.
-func (d *Decoder) Fields(ctx context.Context, r *kgo.Record) ([]Field, error) {
-	fields := make([]Field, 0, d.width)
+// Fields returns all that Each finds. It overwrites reuse, which is nil or the fields of an earlier result.
+func (d *Decoder) Fields(ctx context.Context, r *kgo.Record, reuse []Field) ([]Field, error) {
+	fields := slices.Grow(reuse[:0], len(d.names))
 	err := d.Each(ctx, r, func(name []byte, v Value) {
-		shared, isKnown := d.names[string(name)]
-		if !isKnown {
-			shared = string(name)
-			d.names[shared] = shared
+		i := len(fields)
+		if i == len(d.names) || d.names[i] != string(name) {
+			d.names = append(d.names[:i], string(name))
 		}
-		fields = append(fields, Field{Name: shared, Value: v})
+		fields = append(fields, Field{Name: d.names[i], Value: v})
 	})
-	d.width = len(fields)
 	return fields, err
 }
 

@@ -39,7 +39,7 @@ func (h *Hasher) Hash(ctx context.Context, r *kgo.Record) uint64 {
 	if notAvro == nil && h.noSchema[id] {
 		return 0
 	}
-	fields, err := h.decoder.Fields(ctx, r)
+	fields, err := h.decoder.Fields(ctx, r, nil)
 	if err != nil {
 		if notAvro == nil {
 			h.noSchema[id] = h.decoder.schemas[id] == nil

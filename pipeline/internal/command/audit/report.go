@@ -114,7 +114,7 @@ func valuesOf(ctx context.Context, by *resultvalues.Decoder, k *sink, r *kgo.Rec
 	if r == nil {
 		return nil, nil
 	}
-	fields, err := published.FieldsOf(ctx, by, &k.target, r)
+	fields, err := published.FieldsOf(ctx, by, &k.target, r, nil)
 	for _, f := range fields {
 		values = append(values, auditapi.Value{Name: f.Name, JSON: f.JSON()})
 	}

@@ -44,11 +44,11 @@ func (s *size) compareWithTable(ctx context.Context, c *comparison) error {
 		return err
 	}
 	c.row = found
-	fields, err := published.FieldsOf(ctx, decoder, &c.sink.target, expected)
+	s.expected, err = published.FieldsOf(ctx, decoder, &c.sink.target, expected, s.expected)
 	if err != nil {
 		return err
 	}
-	s.compareColumns(c, fields)
+	s.compareColumns(c, s.expected)
 
 	if string(found.Sink) != c.Sink {
 		c.inTable = append(c.inTable, table.Sink)

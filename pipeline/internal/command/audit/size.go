@@ -34,7 +34,8 @@ type size struct {
 
 	// The schemas of computed results and of stored ones are in different registries.
 	ofComputed, ofStored *resultvalues.Decoder
-	comparisons          []comparison // the memory of compareAll
+	comparisons          []comparison         // the memory of compareAll
+	expected             []resultvalues.Field // the memory of compareWithTable
 
 	checked engine.Gap // encloses the results that have been compared
 	// gained has the fields that only computed results have, and dropped those that the spec no longer has.

@@ -241,7 +241,7 @@ func (c *comparer) sideBySide(
 		if record == nil {
 			continue
 		}
-		fields, err := decoders[side].Fields(ctx, record)
+		fields, err := decoders[side].Fields(ctx, record, nil)
 		if err != nil {
 			return r, fmt.Errorf("a result in %s cannot be read: %w", record.Topic, err)
 		}

@@ -33,11 +33,11 @@ func Compare(
 	if resultvalues.HaveSameBytes(ctx, computed, ofComputed, stored, ofStored) {
 		return found, nil
 	}
-	computedFields, err := FieldsOf(ctx, ofComputed, target, computed)
+	computedFields, err := FieldsOf(ctx, ofComputed, target, computed, nil)
 	if err != nil {
 		return found, err
 	}
-	storedFields, err := FieldsOf(ctx, ofStored, target, stored)
+	storedFields, err := FieldsOf(ctx, ofStored, target, stored, nil)
 	if err != nil {
 		return found, err
 	}
@@ -89,9 +89,11 @@ func differences(plan *planner.Plan, a, b []resultvalues.Field) (differing, only
 	return differing, onlyInA, onlyInB
 }
 
-// FieldsOf returns the count, the groups and the values of a result, in that order.
-func FieldsOf(ctx context.Context, by *resultvalues.Decoder, target *table.Target, r *kgo.Record) ([]resultvalues.Field, error) {
-	fields, err := by.Fields(ctx, r)
+// FieldsOf returns the count, the groups and the values of a result, in that order. reuse is as in Decoder.Fields.
+func FieldsOf(
+	ctx context.Context, by *resultvalues.Decoder, target *table.Target, r *kgo.Record, reuse []resultvalues.Field,
+) ([]resultvalues.Field, error) {
+	fields, err := by.Fields(ctx, r, reuse)
 	if err != nil {
 		return nil, fmt.Errorf("the result at offset %d in partition %d of topic %s cannot be read: %w", r.Offset, r.Partition, r.Topic, err)
 	}

@@ -39,7 +39,6 @@ var excuseReasons = map[excuse]string{
 // whyUnwritten returns Computed.WhyKept. wouldHarm is the result's entry in c.wouldHarm.
 func (c *Client) whyUnwritten(r *stream.Result, wouldHarm bool) string {
 	j := c.job
-	_, isInSink := c.inSink[j.idOf(stream.IDOf(r))]
 	revision := c.versions.lastOf(r).provenance
 	switch {
 	case j.hasLeftoverInputs(r):
@@ -48,8 +47,10 @@ func (c *Client) whyUnwritten(r *stream.Result, wouldHarm bool) string {
 		return reasonCountedMore
 	case wouldHarm:
 		return reasonLostRecords
-	case j.withholds(r, isInSink || c.isRanked(r)):
-		return reasonLostSamples
+	case j.isDoubtful(r):
+		if _, isInSink := c.inSink[c.sinkID(r)]; j.withholds(r, isInSink || c.isRanked(r)) {
+			return reasonLostSamples
+		}
 	}
 	return ""
 }

@@ -251,7 +251,7 @@ func (c *dryClient) collect(commit *engine.Commit, i int) {
 	c.computed = append(c.computed, Computed{Result: r, IsOpen: isOpen, WhyKept: c.whyUnwritten(r, c.wouldHarm[i])})
 	if !isOpen {
 		c.noteOutcome(commit, i)
-		delete(c.inSink, j.idOf(stream.IDOf(r)))
+		delete(c.inSink, c.sinkID(r))
 	}
 }
 
