@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/aggrun/aggrun/embedded/testcluster"
 )
 
 // This file has a case for each rule of audit that needs no database. auditstage_test.go explains the records and the form
@@ -375,6 +377,12 @@ func (s *auditStage) growSink(partitions int) {
 	if err != nil || grown.Error() != nil {
 		s.t.Fatal(err, grown.Error())
 	}
+	// A real broker learns of the partitions a moment later, and a client that has asked too early remembers the old number.
+	testcluster.Eventually(s.t, func() bool {
+		s.client.PurgeTopicsFromClient(s.Prefix + "1d")
+		ends, err := s.admin.ListEndOffsets(s.context(), s.Prefix+"1d")
+		return err == nil && ends.Error() == nil && len(ends[s.Prefix+"1d"]) == partitions
+	})
 }
 
 // TestEndToEndAuditWaits takes ten seconds, for which the audit waits for a worker.

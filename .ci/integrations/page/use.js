@@ -110,7 +110,8 @@ async function survivesRefresh(browser) {
   await picture(page, 'page', 1440, 900);
 
   await page.select('[name=field]', 'value3');
-  await until(page, 'a field is chosen', () => location.search.includes('field=value3'));
+  await until(page, 'a field is chosen', () =>
+    [location, document.querySelector('.small a:nth-child(2)')].every(at => at.search.includes('field=value3')));
   await page.click('.small a:nth-child(2)');
   await until(page, 'a topic is chosen, and the field stays', () =>
     document.querySelector('[name=series]').selectedOptions[0].text === 'example-001' && document.querySelector('[name=field]').value === 'value3');
