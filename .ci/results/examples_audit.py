@@ -117,7 +117,9 @@ class Example:
         published = result["value"]["count"]
         want = published + self.late(result)
         remark = "The published result is the same."
+        code = 0 if outcomes else 1
         if self.late(result):
             remark = f"published with {published} records, and the source has {want}."
-        if outcomes.count("counted") != want or ran.stderr.count(remark) != 1 or ran.returncode != (0 if outcomes else 1):
+            code = 2
+        if outcomes.count("counted") != want or ran.stderr.count(remark) != 1 or ran.returncode != code:
             yield f"explain {flags} exits with {ran.returncode} after {outcomes}, want {want} counted rows and {remark!r}: {ran.stderr}"
