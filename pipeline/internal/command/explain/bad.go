@@ -14,15 +14,13 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
+	"github.com/aggrun/aggrun/pipeline/internal/worker/backfill"
 	"github.com/aggrun/aggrun/pipeline/records"
 )
 
 // This file handles the records that cannot be decoded as a whole. Most of them have one wrong value, such as a word in
 // place of a number, so a plan that reads only times and groups can still tell whose they are. Any other may be anybody's,
 // and is named only by its position.
-
-// recordsPerBatch is how many records are decoded together in the search for bad ones.
-const recordsPerBatch = 1024
 
 // reader decodes records outside the engine.
 type reader struct {
@@ -35,21 +33,17 @@ func (e *Explainer) newReader(plan *planner.Plan) *reader {
 	serde := e.source.Schemas.TrialOf(plan, slog.New(slog.DiscardHandler))
 	serde.Count = e.source.Cluster.CountPartitions
 	r := &reader{plan: planner.Open(plan), decoder: serde.NewDecoder()}
-	r.buffer.Reserve(recordsPerBatch)
+	r.buffer.Reserve(backfill.RecordsPerBatch)
 	return r
 }
 
 // decode decodes at least one record, all of one partition. The batch is valid until the next call.
 func (r *reader) decode(ctx context.Context, all ...*kgo.Record) (*stream.Batch, error) {
 	r.buffer.Reset()
-	if err := r.decoder.Decode(ctx, partitionOf(all[0]), all, &r.buffer); err != nil {
+	if err := r.decoder.Decode(ctx, stream.Partition{Topic: all[0].Topic, ID: all[0].Partition}, all, &r.buffer); err != nil {
 		return nil, err
 	}
 	return &r.buffer.Batches[0], nil
-}
-
-func partitionOf(r *kgo.Record) stream.Partition {
-	return stream.Partition{Topic: r.Topic, ID: r.Partition}
 }
 
 // readGroups returns the rows of a record with only their times and groups, or nil if these cannot be read.
@@ -107,26 +101,13 @@ func (p *printer) printBadRecords() error {
 		}
 	}
 	whole := p.newReader(p.source.Plan)
-	var pending []*kgo.Record
-	flush := func() error {
-		b, err := whole.decode(p.ctx, pending...)
+	return backfill.ReadBatches(p.ctx, p.source.Cluster, unread, func(int64, int64) {}, func(all []*kgo.Record) error {
+		b, err := whole.decode(p.ctx, all...)
 		for i := 0; err == nil && i < len(b.Bad); i++ {
 			err = p.printBad(b.Partition, &b.Bad[i])
 		}
-		pending = pending[:0]
-		return err
-	}
-	err := cluster.ReadAll(p.ctx, p.source.Cluster, unread, func(int64, int64) {}, func(r *kgo.Record) (err error) {
-		if len(pending) == recordsPerBatch || len(pending) > 0 && partitionOf(r) != partitionOf(pending[0]) {
-			err = flush()
-		}
-		pending = append(pending, r)
 		return err
 	})
-	if err == nil && len(pending) > 0 {
-		err = flush()
-	}
-	return err
 }
 
 // printBad prints the selected rows of a bad record, or names its position if it may have any.

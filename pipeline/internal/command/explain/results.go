@@ -24,12 +24,11 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/startup/preflight"
 	"github.com/aggrun/aggrun/pipeline/internal/worker/backfill"
 	"github.com/aggrun/aggrun/pipeline/records"
+	"github.com/aggrun/aggrun/pipeline/results"
 	"github.com/aggrun/aggrun/spec"
 )
 
 // This file puts the recomputed results beside the published ones, and says how they relate.
-
-const warningsName = "$warnings"
 
 // comparer collects the results of the report.
 type comparer struct {
@@ -246,7 +245,7 @@ func (c *comparer) sideBySide(
 			return r, fmt.Errorf("a result in %s cannot be read: %w", record.Topic, err)
 		}
 		if warnings := strings.Join(records.WarningsOf(record), ","); warnings != "" {
-			fields = append(fields, resultvalues.Field{Name: warningsName, Value: resultvalues.Value{Text: []byte(warnings), IsString: true}})
+			fields = append(fields, resultvalues.Field{Name: results.WarningsName, Value: resultvalues.Value{Text: []byte(warnings), IsString: true}})
 		}
 		sides[side] = map[string]resultvalues.Value{}
 		for _, f := range fields {

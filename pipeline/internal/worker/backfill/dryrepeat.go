@@ -14,17 +14,8 @@ import (
 // for each result, which is valid only during the call. witness may be nil.
 func (d *DryRun) Repeat(ctx context.Context, witness engine.Witness, use func(*stream.Result)) error {
 	j := d.job
-	reader, err := j.newStandaloneClient(ctx, d.source.Serde, nil, nil)
-	if err != nil {
-		return err
-	}
-	defer reader.consumer.Close()
-	client := &Client{ctx: ctx, job: j, inner: reader, doneByPartition: map[stream.Partition]int64{}, totalOffsets: j.offsetsToRead()}
+	client := &Client{ctx: ctx, job: j, doneByPartition: map[stream.Partition]int64{}, totalOffsets: j.offsetsToRead()}
 	dry := &dryClient{Client: client, undecodable: map[recordPlace]bool{}}
-	if dry.ledger, err = d.readSpans(ctx, reader); err != nil {
-		return err
-	}
-
 	keepingAll := planner.Open(j.Plan).With(func(p planner.Opened) {
 		p.Having = nil
 		p.TopBy = nil
@@ -33,12 +24,7 @@ func (d *DryRun) Repeat(ctx context.Context, witness engine.Witness, use func(*s
 	if witness != nil {
 		engine.SetWitness(worker, witness)
 	}
-	for !worker.Finished() {
-		if err := worker.Step(); err != nil {
-			return err
-		}
-	}
-	return nil
+	return d.drive(ctx, dry, worker)
 }
 
 // repeatClient reads as a dry run does, and compares nothing with the sinks.

@@ -146,32 +146,39 @@ func (d *DryRun) Compute(ctx context.Context, hooks DryHooks) error {
 	}
 	maps.Copy(d.losses, client.history.losses)
 
-	reader, err := j.newStandaloneClient(ctx, d.source.Serde, nil, nil)
-	if err != nil {
-		return err
-	}
-	defer reader.consumer.Close()
-	client.inner = reader
 	dry := &dryClient{Client: client, run: d, use: hooks.Results, undecodable: map[recordPlace]bool{}}
-	if dry.ledger, err = d.readSpans(ctx, reader); err != nil {
-		return err
-	}
-
 	const closeOpenWindows = false // The client's watermarks close exactly the windows that are wanted.
 	worker := engine.NewWorker(j.Plan, dry, closeOpenWindows)
 	if hooks.Begin != nil {
 		hooks.Begin(worker)
 	}
-	for !worker.Finished() {
-		if err := worker.Step(); err != nil {
-			return err
-		}
+	if err := d.drive(ctx, dry, worker); err != nil {
+		return err
 	}
 	if d.settlement, err = client.newSettlement(worker); err != nil {
 		return err
 	}
 	if d.settlement.hasRefusedGroups {
 		j.rejections.addAll(dry.refused)
+	}
+	return nil
+}
+
+// drive connects a client to the scanned records, and steps its worker until that has finished.
+func (d *DryRun) drive(ctx context.Context, client *dryClient, worker *engine.Worker) error {
+	reader, err := d.job.newStandaloneClient(ctx, d.source.Serde, nil, nil)
+	if err != nil {
+		return err
+	}
+	defer reader.consumer.Close()
+	client.inner = reader
+	if client.ledger, err = d.readSpans(ctx, reader); err != nil {
+		return err
+	}
+	for !worker.Finished() {
+		if err := worker.Step(); err != nil {
+			return err
+		}
 	}
 	return nil
 }

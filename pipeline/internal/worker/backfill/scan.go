@@ -109,7 +109,7 @@ type scanner struct {
 	*Job
 	decoder *records.Decoder
 	buffer  records.Buffer // the memory of the decoded batch, which is used again for the next one
-	pending []*kgo.Record  // the records of the next batch, which are all of one partition, in offset order
+	pending []*kgo.Record  // the records of the current batch, which are all of one partition, in offset order
 
 	// These are for source records that are results of another pipeline, which is called an earlier stage.
 	inputs       []input                      // those of them that matter for the windows
@@ -118,8 +118,8 @@ type scanner struct {
 	liveWindows  map[shardWriter]liveWindows  // which windows the workers of their writers have written (renames.go)
 }
 
-// recordsPerBatch is the most records that are decoded together. The records of a batch share a floor.
-const recordsPerBatch = 1024
+// RecordsPerBatch is the most records that are decoded together. The records of a batch share a floor.
+const RecordsPerBatch = 1024
 
 // scanSource scans the given offsets of the source partitions.
 func (j *Job) scanSource(ctx context.Context, toScan cluster.Ranges) error {
@@ -136,7 +136,7 @@ func (j *Job) scanSource(ctx context.Context, toScan cluster.Ranges) error {
 		stageTopics:  map[string]bool{},
 		liveWindows:  map[shardWriter]liveWindows{},
 	}
-	s.buffer.Reserve(recordsPerBatch)
+	s.buffer.Reserve(RecordsPerBatch)
 
 	err := s.scanRanges(ctx, toScan)
 	// Request.Lateness ends toScan where the timestamps are that long after the last window. It does not apply to the
@@ -156,20 +156,33 @@ func (j *Job) scanSource(ctx context.Context, toScan cluster.Ranges) error {
 	return err
 }
 
-// scanRanges reads the given offsets, and cuts their records into batches of one partition each.
+// scanRanges scans the given offsets.
 func (s *scanner) scanRanges(ctx context.Context, toScan cluster.Ranges) error {
-	err := s.readRanges(ctx, stepScan, toScan, func(r *kgo.Record) error {
-		isFull := len(s.pending) == recordsPerBatch
-		isOtherPartition := len(s.pending) > 0 && partitionOf(r) != partitionOf(s.pending[0])
-		var err error
+	progress := func(done, total int64) { s.reportProgress(stepScan, done, total) }
+	return ReadBatches(ctx, s.Cluster, toScan, progress, func(batch []*kgo.Record) error {
+		s.pending = batch
+		return s.flush(ctx)
+	})
+}
+
+// ReadBatches is like cluster.ReadAll, but cuts the records into batches of one partition each. A batch is never empty, and is
+// valid only during the call of use.
+func ReadBatches(
+	ctx context.Context, c *cluster.Client, ranges cluster.Ranges, progress func(done, total int64), use func([]*kgo.Record) error,
+) error {
+	var batch []*kgo.Record
+	err := cluster.ReadAll(ctx, c, ranges, progress, func(r *kgo.Record) (err error) {
+		isFull := len(batch) == RecordsPerBatch
+		isOtherPartition := len(batch) > 0 && partitionOf(r) != partitionOf(batch[0])
 		if isFull || isOtherPartition {
-			err = s.flush(ctx)
+			err = use(batch)
+			batch = batch[:0]
 		}
-		s.pending = append(s.pending, r)
+		batch = append(batch, r)
 		return err
 	})
-	if err == nil && len(s.pending) > 0 {
-		err = s.flush(ctx)
+	if err == nil && len(batch) > 0 {
+		err = use(batch)
 	}
 	return err
 }
@@ -194,7 +207,6 @@ func (s *scanner) flush(ctx context.Context) error {
 	if len(b.Times) > 0 {
 		s.hasUsableRecord = true
 	}
-	s.pending = s.pending[:0]
 	return nil
 }
 

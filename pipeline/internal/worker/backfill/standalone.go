@@ -71,7 +71,7 @@ func (j *Job) newStandaloneClient(
 			c.unread[pos.Partition] = checkpoint.Range{From: pos.First(), To: pos.Stop}
 		}
 	}
-	c.buffer.Reserve(recordsPerBatch)
+	c.buffer.Reserve(RecordsPerBatch)
 
 	var err error
 	c.consumer, err = j.Cluster.Consume(c.unread)
@@ -161,7 +161,7 @@ func (c *standaloneClient) enqueue(id stream.Partition, fetched []*kgo.Record) e
 		return nil
 	}
 	err := c.job.Cluster.CheckGaps(c.ctx, id, remaining.From, fetched)
-	c.pending = slices.AppendSeq(c.pending, slices.Chunk(fetched, recordsPerBatch))
+	c.pending = slices.AppendSeq(c.pending, slices.Chunk(fetched, RecordsPerBatch))
 
 	remaining.From = fetched[len(fetched)-1].Offset + 1
 	if remaining.From < remaining.To {
