@@ -1,15 +1,15 @@
 package spec
 
-// This file writes out the short forms. It works on the tree after evaluation, so a
-// value behind a name (window: _usual) or from a template may be short too. CUE has
-// unified the values as they were written.
-
 import (
 	"strings"
 
 	"cuelang.org/go/cue/ast"
 	"cuelang.org/go/cue/token"
 )
+
+// This file writes out the short forms. It works on the tree after evaluation, so a
+// value behind a name (window: _usual) or from a template may be short too. CUE has
+// unified the values as they were written.
 
 // shorthand is a rule for the values at path. If into is set, a value that is not a
 // mapping stands for a mapping with into as its only field. If into is "", a value
@@ -32,6 +32,8 @@ var shorthands = []shorthand{
 	{path: "pipelines.*.source.lookup.*.key", same: true, list: true, want: "the name of a column, a list of names"},
 	{path: "pipelines.*.source.topics", list: true, want: "a topic"},
 	{path: "pipelines.*.source.exclude", list: true, want: "a topic"},
+	{path: "pipelines.*.source.expect", list: true, want: "a condition"},
+	{path: "pipelines.*.source.dismiss", list: true, want: "the position of a record"},
 	{path: "pipelines.*.source.fields", list: true, want: "a field"},
 	{path: "pipelines.*.source.exclude_fields", list: true, want: "a field"},
 	{path: "pipelines.*.group_by", list: true, want: "the name of a field"},

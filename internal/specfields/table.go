@@ -22,6 +22,7 @@ var table = slices.Concat(
 	ofSources(uniqueRows),
 	ofSources(lookupRows),
 	ofSources(counterRows),
+	ofSources(warningRows),
 	windowRows,
 	ofWindowFrom(recordRows),
 	resultRows,
@@ -75,6 +76,12 @@ var lookupRows = []row[spec.Source]{
 // counterRows say how the counters of a source are read. Like baseline, they leave the rows as they are.
 var counterRows = []row[spec.Source]{
 	one("format.start_times", "IgnoreStartTimes", Results, HashAggregates, func(s spec.Source) string { return fmt.Sprint(!s.IgnoreStartTimes) }),
+}
+
+// warningRows say which records of a source give their results a warning. They change no value.
+var warningRows = []row[spec.Source]{
+	one("expect", "Expect", Results, HashAggregates, func(s spec.Source) string { return Sequence(s.Expect) }),
+	one("dismiss", "Dismiss.Topic Dismiss.Partition Dismiss.Offset", Restart, "", dismissText),
 }
 
 // windowRows say which records are aggregated together.

@@ -172,3 +172,13 @@ func sortedEntries[T ~string](m map[string]T) (all []spec.Named) {
 	}
 	return all
 }
+
+// dismissText lists the dismissed records of a source. Their order and repetitions mean nothing.
+func dismissText(s spec.Source) string {
+	var positions []string
+	for _, p := range s.Dismiss {
+		positions = append(positions, p.String())
+	}
+	slices.Sort(positions)
+	return Sequence(slices.Compact(positions))
+}

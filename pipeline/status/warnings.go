@@ -53,9 +53,12 @@ func (counts WarnedResults) Plus(c *engine.Commit) WarnedResults {
 		first = end
 	}
 	if c.Unlisted > 0 { // These belong to the window of the last result.
-		ofWindow := c.Results[len(c.Results)-1].Warnings &^ stream.ValuesUnfit
-		add(ofWindow, c.Unlisted-c.UnlistedUnfit)
-		add(ofWindow|stream.ValuesUnfit, c.UnlistedUnfit)
+		ofWindow := (c.Results[len(c.Results)-1].Warnings &^ stream.OfSingleResults).Shown()
+		add(ofWindow, c.Unlisted)
+		add(stream.ValuesUnfit.Shown()&^ofWindow, c.UnlistedUnfit)
+		for warning, n := range c.UnlistedWarned {
+			add(warning.Shown()&^ofWindow, n)
+		}
 	}
 	if sum == nil {
 		return counts

@@ -44,6 +44,8 @@ func samples() []spec.Pipeline {
 	timed.Time = &spec.TimeField{Field: "d", Unit: spec.Seconds, Timezone: time.FixedZone("a", 0)}
 	timed.IgnoreStartTimes = true
 	timed.MaxSilence = time.Hour
+	timed.Expect = []string{"v < 9"}
+	timed.Dismiss = []spec.RecordPosition{{Topic: "a", Partition: 1, Offset: 2}}
 	timed.Unique = &spec.Unique{By: []string{"id"}, Within: time.Hour}
 	timed.Lookups = []spec.Lookup{{
 		Name: "l", File: "l.csv", Encoding: "gbk", Key: []spec.LookupKey{{Column: "c", Field: "f"}}, Since: "s",

@@ -40,8 +40,24 @@ type Commit struct {
 	Unlisted int
 	// UnlistedUnfit is how many of these have the warning ValuesUnfit. The client counts them as it takes the pages.
 	UnlistedUnfit int
+	// UnlistedWarned counts them in the same way for each other warning of single results. It is nil if none has one.
+	UnlistedWarned map[stream.Warnings]int
 	// NextPage lists some more of the unlisted results. The results that were listed before then lose their values.
 	NextPage func() []stream.Result
+}
+
+// CountUnlisted adds the warnings of an unlisted result, which must have its values, to the counts of its commit.
+func CountUnlisted(c *Commit, warnings stream.Warnings) {
+	for warning := range (warnings & stream.OfSingleResults).Each() {
+		if warning == stream.ValuesUnfit {
+			c.UnlistedUnfit++
+			continue
+		}
+		if c.UnlistedWarned == nil {
+			c.UnlistedWarned = map[stream.Warnings]int{}
+		}
+		c.UnlistedWarned[warning]++
+	}
 }
 
 // Offset is one partition's part of a commit.

@@ -236,12 +236,12 @@ func (s *shard) addWarnings(results []stream.Result) {
 // pagesLike returns a Commit.NextPage that gives the results of nextPage the warnings and the label of another result of
 // their window.
 func pagesLike(nextPage func() []stream.Result, other *stream.Result) func() []stream.Result {
-	warnings := other.Warnings &^ stream.ValuesUnfit
+	warnings := other.Warnings &^ stream.OfSingleResults
 	label := other.Rewrite
 	return func() []stream.Result {
 		page := nextPage()
 		for i := range page {
-			page[i].Warnings = warnings
+			page[i].Warnings |= warnings
 			page[i].Rewrite = label
 		}
 		return page

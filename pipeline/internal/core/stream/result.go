@@ -32,7 +32,7 @@ type Result struct {
 	// Rounded says that an aggregate read a value so large that it may be a rounded integer of 64 bits.
 	Rounded bool
 	// Warnings says why the result may not be exact. All results of one window of a shard have the same ones, apart
-	// from ValuesUnfit, which a result gets together with its values.
+	// from OfSingleResults, which a result gets together with its values.
 	Warnings Warnings
 	// Rewrite says how the result relates to those that its sink has already.
 	Rewrite Rewrite

@@ -46,20 +46,32 @@ const (
 	// see it as StartEstimated, with a cause of its own.
 	InputBeginsLater
 
+	// A whole window has these only in a second stage, which inherits them from single results of the first.
+	UnexpectedValues // a row has failed source.expect
+	CounterCorrected // a monotonic counter has a negative increase
+	IntegersRounded  // a value that is declared long may have been rounded
+
 	endOfWarnings
 )
 
-// ValuesUnfit marks a single result with a value that does not fit its type in sink.types, or with a list that is too
-// large. Users see it as ValuesMissing. It follows from the values alone, so no checkpoint stores it, and it is in none
-// of the sets below.
-const ValuesUnfit Warnings = 1 << 30
+// These mark single results, which get them together with their values. No checkpoint stores them, and users see each
+// under the code of one of the warnings above (see aliases).
+const (
+	ValuesUnfit      Warnings = 1 << (30 - iota) // a value does not fit its type in sink.types, or a list is too large
+	RowsUnexpected                               // a row has failed source.expect
+	IncreaseNegative                             // a monotonic counter has a negative increase
+	LongRounded                                  // a value that is declared long may have been rounded
+	SampleOutdated                               // a series holds a sample from before a bad record
+)
 
 // These are sets of warnings.
 const (
+	// OfSingleResults has the warnings that are not those of a whole window. They are in none of the other sets.
+	OfSingleResults = ValuesUnfit | RowsUnexpected | IncreaseNegative | LongRounded | SampleOutdated
 	// KnownWarnings has all warnings that a window can have in this release.
 	KnownWarnings = endOfWarnings - 1
 	// FromRecords has the warnings that single records cause.
-	FromRecords = StartEstimated - 1
+	FromRecords = (StartEstimated - 1) | UnexpectedValues | CounterCorrected | IntegersRounded
 	// FromStarts has the warnings that a start causes, for example one after a loss or with a changed spec.
 	FromStarts = KnownWarnings &^ FromRecords &^ BegunByOlderRelease
 )
@@ -72,8 +84,10 @@ var warningCodes = []struct {
 	cause   string
 }{
 	{"bad-records", BadRecords, "some records could not be read"},
+	{"counter-corrected", CounterCorrected, "a counter that should only grow has a negative increase"},
 	{"duplicates-unchecked", DuplicatesUnchecked, "some records were too old to be checked for duplicates"},
 	{"future-records", FutureRecords, "some records had an event time too far in the future"},
+	{"integers-rounded", IntegersRounded, "an integer is too large to be exact"},
 	{"late-records", LateRecords, "some records arrived too late to join a session"},
 	{"lookup-misses", LookupMisses, "a lookup table had no row or an empty cell for some records"},
 	{"repeats-missed", RepeatsMissed, "deduplication has lost earlier records, so duplicates may be counted"},
@@ -81,6 +95,7 @@ var warningCodes = []struct {
 	{"stage-rewritten", StageRewritten, "the first stage has replaced or withdrawn some of its results"},
 	{"start-estimated", StartEstimated, "the source has lost records, and only an estimate says that none of them are needed"},
 	{"too-many-groups", TooManyGroups, "some records exceeded a limit on groups"},
+	{"unexpected-values", UnexpectedValues, "some records do not meet the conditions in expect"},
 	{"values-missing", ValuesMissing, "some result fields have no value"},
 	{"windows-mixed", WindowsMixed, "some records were counted under an earlier version of the spec"},
 	{"windows-old-limits", WindowsOldLimits, "some records were read under earlier limits or settings"},
@@ -99,6 +114,10 @@ var aliases = []struct {
 	{InputBeginsLater, StartEstimated, "nothing says whether the first stage has skipped windows before its first result"},
 	{InputValuesMissing, ValuesMissing, "some fields of the first stage's results have no value"},
 	{ValuesUnfit, ValuesMissing, "a value does not fit its type in sink.types, or a list is too large"},
+	{RowsUnexpected, UnexpectedValues, "some records of the result do not meet the conditions in expect"},
+	{IncreaseNegative, CounterCorrected, "a counter of the result has a negative increase"},
+	{LongRounded, IntegersRounded, "a value that is declared long is too large to be exact"},
+	{SampleOutdated, BadRecords, "a series holds a sample from before a record that could not be read"},
 }
 
 // CauseOf returns why windows carry a single warning, as a clause that can follow "because".

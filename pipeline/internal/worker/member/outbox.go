@@ -3,10 +3,11 @@ package member
 import (
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // This file makes the Kafka records of a commit as they are needed. That way the client compresses the first records,
@@ -107,8 +108,8 @@ func (o *outbox) at(i int) *kgo.Record {
 	inPage := i - o.pageStart
 	o.encodeWhile(func() bool { return len(o.encoded.All) <= inPage })
 	r := o.encoded.All[inPage]
-	if o.pageStart > 0 && o.page[inPage].Warnings.Has(stream.ValuesUnfit) {
-		o.commit.UnlistedUnfit++
+	if o.pageStart > 0 && o.page[inPage].Warnings.Has(stream.OfSingleResults) {
+		engine.CountUnlisted(o.commit, o.page[inPage].Warnings)
 	}
 	if o.backfill != nil {
 		r.Headers = o.backfill.Mark(r.Headers, &o.page[inPage])
