@@ -123,6 +123,7 @@ func (r *run) reportCounts(w *engine.Worker) {
 	r.reportLosses(w)
 	r.reportMissedDuplicates(w)
 	r.reportMisses(w)
+	r.problems.Observe(engine.TakeUnexpected(w)...)
 	r.watch.loses(r.lostSoFar(w), r.rollupCounts(w))
 }
 

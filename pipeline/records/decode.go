@@ -5,12 +5,13 @@ import (
 	"context"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
 	"github.com/aggrun/aggrun/pipeline/registry"
 	"github.com/aggrun/aggrun/spec"
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // This file finds the body and the decoder of each record.
@@ -33,6 +34,8 @@ type frames struct {
 	values *Framing
 	whole  *Keys
 	key    *keyReader // nil: the spec names no field of keys
+	// checkedKeys has a reader for each field of keys that only expect reads.
+	checkedKeys []*keyReader
 }
 
 // NewDecoder makes a decoder for another goroutine.
@@ -93,7 +96,13 @@ func (d *Decoder) framesOf(t topicShard, layout planner.Layout) frames {
 	f, ok := d.frames[t.name]
 	if !ok {
 		keys := d.serde.newKeys(t)
-		f = frames{NewFraming(d.serde.source[t.source], t.name), keys, newKeyReader(d.serde, t, keys, layout.Columns)}
+		needed, checked := stream.SplitChecked(layout.Columns)
+		f = frames{values: NewFraming(d.serde.source[t.source], t.name), whole: keys, key: newKeyReader(d.serde, t, keys, needed)}
+		for _, c := range checked {
+			if k := newKeyReader(d.serde, t, keys, []stream.Column{c}); k != nil {
+				f.checkedKeys = append(f.checkedKeys, k)
+			}
+		}
 		d.frames[t.name] = f
 	}
 	return f

@@ -9,13 +9,14 @@ import (
 	"strings"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
 	"github.com/aggrun/aggrun/pipeline/internal/format/plainjson"
 	"github.com/aggrun/aggrun/pipeline/registry"
 	"github.com/aggrun/aggrun/spec"
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // This file reads fields of keys, such as $key.id. Avro is read by its schema, and any other key as a
@@ -190,8 +191,8 @@ func (s *Serde) groupByKey(topic string, schema writer) {
 }
 
 // readKey fills a row from a key of the current form.
-func (rs *rowDecoder) readKey(by format.Decoder, r *kgo.Record, row int, b *stream.Batch) (err error) {
-	switch k := rs.key; {
+func (rs *rowDecoder) readKey(k *keyReader, by format.Decoder, r *kgo.Record, row int, b *stream.Batch) (err error) {
+	switch {
 	case k.form.none:
 		err = k.read(by, noKey, row, b)
 	case k.form.avro != nil:
@@ -202,7 +203,7 @@ func (rs *rowDecoder) readKey(by format.Decoder, r *kgo.Record, row int, b *stre
 			err = k.read(by, b.Arena[from:], row, b)
 		}
 	default:
-		err = rs.readPlainKey(by, r, row, b)
+		err = rs.readPlainKey(k, by, r, row, b)
 	}
 	if err != nil {
 		return fmt.Errorf("cannot read the key: %w", err)
@@ -210,9 +211,22 @@ func (rs *rowDecoder) readKey(by format.Decoder, r *kgo.Record, row int, b *stre
 	return nil
 }
 
+// readCheckedKey fills a row in the one column of k, which only expect reads. A key that cannot be read counts as a value of the
+// wrong type.
+func (rs *rowDecoder) readCheckedKey(k *keyReader, r *kgo.Record, row int) {
+	if k.form, rs.err = k.formOf(rs.ctx, r); rs.err != nil {
+		return
+	}
+	column := &k.columns[0]
+	rs.batch.Numbers[column.Mistyped][row] = 0
+	of, err := k.decoder()
+	if err != nil || of.reason != "" || rs.readKey(k, of.codec, r, row, rs.batch) != nil {
+		stream.SetMistyped(rs.batch, column, row)
+	}
+}
+
 // readPlainKey reads a key that is no Avro. An object without an envelope is read where it is.
-func (rs *rowDecoder) readPlainKey(by format.Decoder, r *kgo.Record, row int, b *stream.Batch) (err error) {
-	k := rs.key
+func (rs *rowDecoder) readPlainKey(k *keyReader, by format.Decoder, r *kgo.Record, row int, b *stream.Batch) (err error) {
 	if body, _ := plainjson.Body(r.Key); bytes.HasPrefix(bytes.TrimSpace(body), []byte("{")) && (k.envelope || !bytes.Contains(body, []byte(`"payload"`))) {
 		if err = k.read(by, body, row, b); err == nil {
 			return nil
@@ -243,5 +257,5 @@ func (k *keyReader) read(by format.Decoder, body []byte, row int, b *stream.Batc
 // testKey fills the columns that where needs in the only row of b. It reports whether that is possible.
 func (rs *rowDecoder) testKey(r *kgo.Record, b *stream.Batch) bool {
 	k := rs.key
-	return len(k.tests) == 0 || k.of.tests != nil && rs.readKey(k.of.tests, r, 0, b) == nil
+	return len(k.tests) == 0 || k.of.tests != nil && rs.readKey(k, k.of.tests, r, 0, b) == nil
 }

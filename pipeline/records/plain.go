@@ -95,9 +95,13 @@ func (d *Decoder) compilePlain(t topicShard) (*decoder, error) {
 		return nil, err
 	}
 	source := planner.Open(plan).Sources[t.source]
-	columns, err := t.schemaless.NewDecoder(format.Request{
-		Within: source.Spec.Within, Columns: layout.Columns, Ignored: d.keepIgnored, Mistyped: d.keepMistyped, OnlyInWhere: source.OnlyInWhere,
+	request := format.Request{
+		Within: source.Spec.Within, Ignored: d.keepIgnored, Mistyped: d.keepMistyped, OnlyInWhere: source.OnlyInWhere,
 		Open: func(path string, inner bool) (number, inside bool) { return plan.Opens(t.source, path, inner) },
+	}
+	columns, err := format.WithChecks(layout.Columns, func(columns []stream.Column) (format.Decoder, error) {
+		request.Columns = columns
+		return t.schemaless.NewDecoder(request)
 	})
 	if err != nil {
 		return nil, err

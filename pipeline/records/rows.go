@@ -7,12 +7,13 @@ import (
 	"slices"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
 	"github.com/aggrun/aggrun/pipeline/registry"
 	"github.com/aggrun/aggrun/spec"
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // rowDecoder fills a batch from the records of one partition. It first gathers, for
@@ -151,8 +152,13 @@ func (rs *rowDecoder) complete(row int, places []int) (n int, err error) {
 		rs.meta(rs.batch, rs.from[places[i]], row+i)
 	}
 	for i := 0; i < n && rs.key != nil; i++ {
-		if err = rs.readKey(rs.key.of.codec, rs.from[places[i]], row+i, rs.batch); err != nil {
+		if err = rs.readKey(rs.key, rs.key.of.codec, rs.from[places[i]], row+i, rs.batch); err != nil {
 			n = i
+		}
+	}
+	for _, k := range rs.checkedKeys {
+		for i := 0; i < n && rs.err == nil; i++ {
+			rs.readCheckedKey(k, rs.from[places[i]], row+i)
 		}
 	}
 	for i := 0; i < n && len(rs.headers) > 0; i++ {

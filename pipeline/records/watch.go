@@ -6,13 +6,14 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/aggrun/aggrun/internal/report/advice"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
 	"github.com/aggrun/aggrun/pipeline/internal/format/formats"
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // This file shows samples of records to a format that can tell from them that the spec lacks a setting.
@@ -45,7 +46,8 @@ func (s *Serde) newWatchers() []*watcher {
 				metadata = append(metadata, f.Path)
 			}
 		}
-		w, err := of.NewWatcher(plan.NewLayout(i).Columns, source.Tests, groups)
+		needed, _ := stream.SplitChecked(plan.NewLayout(i).Columns)
+		w, err := of.NewWatcher(needed, source.Tests, groups)
 		if err == nil { // Otherwise no record can be read either.
 			all[i] = &watcher{Watcher: w, owner: s, metadata: metadata}
 		}

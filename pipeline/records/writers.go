@@ -104,7 +104,7 @@ func (d *Decoder) copyOf(t topicShard, w writerSchema, shared *decoder) *decoder
 			own.timing = d.serde.compileTiming(t, own.whole)
 		}
 		if own.codec != nil {
-			own.codec, _ = own.schema.Compile(t.layouts[t.source].Columns) // it has been compiled before
+			own.codec, _ = format.WithChecks(t.layouts[t.source].Columns, own.schema.Compile) // it has been compiled before
 		}
 	}
 	if shared.taken = true; len(d.own) > maxDecoders {
@@ -290,7 +290,7 @@ func (s *Serde) project(t topicShard, schema *format.Schema, w writerSchema) (fo
 			return nil, fmt.Sprintf("field %s is %s in %s, not a number", path, info.Type, t.nameOf(w))
 		}
 	}
-	d, err := schema.Compile(t.layouts[t.source].Columns)
+	d, err := format.WithChecks(t.layouts[t.source].Columns, schema.Compile)
 	if err != nil {
 		return nil, fmt.Sprintf("%s: %v", t.nameOf(w), err)
 	}

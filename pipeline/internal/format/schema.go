@@ -89,7 +89,7 @@ func asRecord(bare *Type) *Type {
 // NamesBare reports whether the spec itself names BareField in one of the columns.
 func NamesBare(columns []stream.Column) bool {
 	return slices.ContainsFunc(columns, func(c stream.Column) bool {
-		return !c.Optional && !c.Undeclared && c.Path[:strings.IndexAny(c.Path+".", ".[")] == BareField
+		return !c.Optional && !c.Undeclared && !c.Checked && c.Path[:strings.IndexAny(c.Path+".", ".[")] == BareField
 	})
 }
 

@@ -73,7 +73,10 @@ func (c *change) stateChange(old, next *version) openwindows.Change {
 		stored := old.NewLayout(t.source)
 		_ = old.addFields(stored, t, next) // startup reports fields that cannot be used
 		difference, lacks := planner.Open(next.Plan).ChangeFrom(source, stored)
-		size.Difference, size.Lacks, kept = max(size.Difference, difference), append(size.Lacks, lacks...), append(kept, t)
+		size.Difference = max(size.Difference, difference)
+		size.Lacks = append(size.Lacks, lacks.Results...)
+		size.Unchecked = size.Unchecked || lacks.Unchecked
+		kept = append(kept, t)
 	}
 	if c.editedTables() != nil {
 		size.Difference = max(size.Difference, checkpoint.OtherTables)

@@ -230,6 +230,11 @@ type Lacks struct {
 	// Counter says that this version has added the accumulator of a counter. Even if another function has its last sample, it
 	// lacks the earlier ones by which it would recognize a glitch.
 	Counter bool
+
+	// Unchecked says that a condition of source.expect has not seen the earlier records of the windows that end by
+	// UncheckedThrough. It is independent of the other fields, and gives these windows no warning.
+	Unchecked        bool
+	UncheckedThrough int64
 }
 
 // MayAddState reports whether a version can have accumulators or series that another one lacks, if they differ in the

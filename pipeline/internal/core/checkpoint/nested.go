@@ -8,6 +8,7 @@ import (
 	"io"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/state"
+	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
 )
 
 // This file stores the checkpoints of several window sizes in one commit. The metadata of the commit is the checkpoint
@@ -43,6 +44,18 @@ func Nest(sizes []Nested, committedOffset int64) string {
 	}
 	compressor, _ := flate.NewWriter(nil, flate.DefaultCompression) // The level is valid.
 	first.Sections[SectionRollups] = deflatedSection(section, compressor)
+	if metadata := first.Encode(committedOffset); len(metadata) <= MaxMetadata {
+		return metadata
+	}
+	// No warning is worth stopping the pipeline. Without their beginnings, the ranges cover the earlier open windows too.
+	if stored, ok := warned.DecodeSection(first.Sections[SectionWarnings]); ok {
+		var widened warned.Ranges
+		for _, r := range stored.Settled {
+			widened.Add(warned.Before(r.Warning, r.To), 0)
+		}
+		stored.Settled = widened
+		first.Sections[SectionWarnings] = stored.Encode()
+	}
 	return first.Encode(committedOffset)
 }
 

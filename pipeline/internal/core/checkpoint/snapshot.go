@@ -284,6 +284,9 @@ func (r Rules) checkLoadedSnapshot(
 	if s.lacks.Results != nil && recordsAreThere && replayAllowed {
 		return nil, "lacks the results that this version has added"
 	}
+	if s.lacks.Unchecked && recordsAreThere && replayAllowed {
+		return nil, "has not been checked against the conditions that this version expects"
+	}
 	return s, ""
 }
 

@@ -292,6 +292,9 @@ func (s *shard) applyPlaced(
 	}
 
 	refused := s.kind.accumulate(p, b, pane, rows) // It returns the rows whose group is refused, as by max_groups.
+	if s.plan.Failures != nil {
+		s.noteFailures(p, b, rows)
+	}
 	if s.witness != nil {
 		s.witness.noteAccumulated(rows, refused)
 	}

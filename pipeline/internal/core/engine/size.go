@@ -83,6 +83,8 @@ type common struct {
 	replayedMisses missList
 	// matchings says which tables have matched a row. Only the first size keeps track of that.
 	matchings []*Matching
+	// failures has an entry for each condition of source.expect that a row has failed.
+	failures []*failure
 	// witness is nil except in aggrun explain (witness.go).
 	witness *witnessing
 }

@@ -114,6 +114,9 @@ func (k *spanKind) count(at *stretch, outcomes *Fates, n int) {
 func (k *spanKind) addToSpans(
 	p *partition, b *stream.Batch, at *stretch, rows windows.Selection, firstReading bool,
 ) []windows.Refusal {
+	if len(at.open) > 0 {
+		k.shard.noteFailures(p, b, rows)
+	}
 	var refusals []windows.Refusal
 	for _, span := range at.open {
 		refused := k.shard.store.AccumulateIn(&p.Panes, b, span, rows)

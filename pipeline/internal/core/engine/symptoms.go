@@ -15,8 +15,8 @@ func EndSymptoms(w *Worker) {
 }
 
 // FinalSymptoms is [Symptoms] for a worker whose input has ended. It includes the signs that were still waiting for
-// further samples, and the warnings about lookup tables.
+// further samples, and the warnings about source.expect and lookup tables.
 func FinalSymptoms(w *Worker) []finding.Finding {
 	EndSymptoms(w)
-	return slices.Concat(MissWarnings(w), unmatchedWarnings(w), Symptoms(w))
+	return slices.Concat(TakeUnexpected(w), MissWarnings(w), unmatchedWarnings(w), Symptoms(w))
 }

@@ -56,10 +56,11 @@ const startTimes = "start times"
 
 func (s *Source) hasOwnTime() bool { return s.Spec.Time == nil || s.Spec.Time.Field == spec.OwnTime }
 
-// undescribedInputs is how many inputs a snapshot without a description has: those releases read no start times.
+// undescribedInputs is how many inputs a snapshot without a description has: those releases read no start times,
+// and had no expect.
 func (p Opened) undescribedInputs() int {
 	if p.Starts == Absent {
-		return len(p.Inputs)
+		return len(p.Inputs) - len(p.Failures)
 	}
 	return p.Starts
 }

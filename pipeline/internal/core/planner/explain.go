@@ -16,7 +16,7 @@ type PlannedExpression struct {
 }
 
 // Expressions lists the expressions of the spec, in its order: the derived fields and the
-// condition of each source, then the aggregates, having and top.by. Of an aggregate it gives the expression over
+// conditions of each source, then the aggregates, having and top.by. Of an aggregate it gives the expression over
 // the results of calls. Accumulated gives the arguments of the calls.
 func (p *Plan) Expressions() (all []PlannedExpression) {
 	for _, s := range p.parts.Sources {
@@ -26,6 +26,9 @@ func (p *Plan) Expressions() (all []PlannedExpression) {
 		}
 		if s.Where != nil {
 			all = append(all, PlannedExpression{s.Spec.Path + ".where", s.Spec.Where, s.Where.Backend()})
+		}
+		for _, c := range s.Expect {
+			all = append(all, PlannedExpression{c.Path, c.Text, c.Backend()})
 		}
 	}
 	for i, a := range p.Spec.Aggregates {
@@ -50,7 +53,7 @@ type Accumulated struct {
 func (p *Plan) Accumulated() []Accumulated {
 	var all []Accumulated
 	for i, in := range p.parts.Inputs {
-		if len(in.Kinds) == 0 { // rests, or the y of a pair
+		if len(in.Kinds) == 0 || slices.Contains(p.parts.Failures, i) { // rests, the y of a pair, or a condition of expect
 			continue
 		}
 		a := Accumulated{Of: in.of, Readers: make([][]string, len(in.Kinds))}

@@ -111,15 +111,15 @@ func (p Opened) lacksOf(topic string, link []byte, starts []int64) (checkpoint.L
 }
 
 // ChangeFrom compares a source with that of another version, which has the fields of a layout. It returns how their
-// rows differ, and the results that would have no value in a window which that version has begun.
-func (p Opened) ChangeFrom(source int, old *Layout) (checkpoint.Difference, []string) {
+// rows differ, and what a window would lack which that version has begun.
+func (p Opened) ChangeFrom(source int, old *Layout) (checkpoint.Difference, checkpoint.Lacks) {
 	link := shape.Description{Shape: Open(old.plan).Shape(old.index)}.AppendTo(old.Stored())
 	lacks, _ := p.lacksIn(source, link, []int64{0}) // fields whose names clash are refused at the start
 	own := p.Sources[source].identity
 	if own != (checkpoint.Identity{}) {
 		own.Frame = p.Sources[source].frameAt(old.index)
 	}
-	return own.DifferenceFrom(old.source.identity), lacks.Results
+	return own.DifferenceFrom(old.source.identity), lacks
 }
 
 // Baselines returns the results that follow series, and whose arguments have no samples in a carry.
@@ -190,6 +190,10 @@ func (p Opened) lacksIn(source int, link []byte, starts []int64) (lacks checkpoi
 	for _, start := range starts {
 		inherited[source] = t.Inherits(start)
 		blanks := p.Blanks(inherited)
+		if blanks.lacksCheck(source) {
+			lacks.Unchecked = true
+			lacks.UncheckedThrough = p.LastEnd(p.Nearest(start))
+		}
 		if names := blanks.names(source, layout.Fields); names != nil {
 			lacks.Results, lacks.Through = sortedSet(append(lacks.Results, names...)), p.LastEnd(p.Nearest(start))
 			for _, column := range blanks.columns(source, layout.Fields) {
@@ -198,6 +202,9 @@ func (p Opened) lacksIn(source int, link []byte, starts []int64) (lacks checkpoi
 		}
 	}
 	added := t.Inherits(stream.None).Lacks // no pane has inherited anything there
+	for _, input := range p.Failures {
+		added = slices.DeleteFunc(added, func(a shape.Accumulator) bool { return a.Of == p.Sources[source].Inputs[input].meaning })
+	}
 	lacks.Added = lacks.Results != nil && len(added) > 0
 	lacks.Counter = lacks.Added && slices.ContainsFunc(added, func(a shape.Accumulator) bool { return a.Kind == functions.Counter })
 	return lacks, nil

@@ -101,7 +101,7 @@ func (s *Source) sharesColumn(path string) bool { return s.lists(path) || !s.Spe
 // that is not listed do not.
 func (l *Layout) column(path string, form stream.Form, shared, optional bool) int {
 	for _, c := range l.Columns {
-		if shared && c.Path == path && c.Form == form {
+		if shared && c.Path == path && c.Form == form && !c.Checked {
 			return c.Slot
 		}
 	}

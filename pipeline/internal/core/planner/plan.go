@@ -58,6 +58,7 @@ type parts struct {
 	Kinds      []functions.Kind // the accumulators that Operations read, each once
 	Slots      []int            // the index of each operation's kind in Kinds
 	Inputs     []input
+	Failures   []int  // the last of the Inputs, which count the rows that fail source.expect (expect.go)
 	Calls      []call // each once
 	Aggregates []aggregate
 	Groups     []stream.GroupField
@@ -167,9 +168,11 @@ func compile(p spec.Pipeline, o Options) (*Plan, spec.Errors) {
 		for _, d := range compilers {
 			d.instantiateUnused()
 			errs = append(errs, plan.checkTextFields(d.Source)...)
+			errs = append(errs, d.compileExpect()...)
 			d.noteLookupUses()
 			errs = append(errs, d.errs...)
 		}
+		plan.addFailureCounts(compilers)
 		errs = append(errs, plan.checkAggregateNames()...)
 	} else {
 		errs = append(errs, plan.parseAggregates()...)

@@ -146,12 +146,14 @@ func (d *sourceCompiler) finish(o expression.Options) {
 	}
 	if d.where != nil {
 		d.Source.Where = d.where.checked.Compile(slot, o)
-		d.Tests, d.TestsTime = d.columnsOf(d.where.checked), d.readsTime(d.where.checked)
+		d.Tests, _ = stream.SplitChecked(d.columnsOf(d.where.checked))
+		d.TestsTime = d.readsTime(d.where.checked)
 		d.eachRead(d.where.checked, func(r expression.Read) { d.tested = append(d.tested, r.Name) })
 	}
 	if d.TestsTime {
 		d.Tests = d.TimedTests()
 	}
+	d.finishExpect(slot, o)
 	outside := func(r expression.Read) int {
 		if _, known := d.scope(r.Name); !known {
 			r.Name = d.path(r.Name)

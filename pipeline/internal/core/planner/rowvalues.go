@@ -219,6 +219,7 @@ func (s *Source) specForGroups(groups int) spec.Source {
 	bare := s.Spec
 	bare.Where = ""
 	bare.Unique = nil
+	bare.Expect = nil
 	bare.Fields = nil
 	bare.Derive = slices.DeleteFunc(slices.Clone(bare.Derive), func(n spec.Named) bool { return !slices.Contains(needed, n.Name) })
 	bare.Lookups = slices.DeleteFunc(slices.Clone(bare.Lookups), func(l spec.Lookup) bool {

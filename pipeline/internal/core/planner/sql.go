@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -115,6 +116,9 @@ func expressionsOf(p *spec.Pipeline) (all []specExpression) {
 			all = append(all, specExpression{at: s.Path + ".derive." + s.Derive[j].Name, text: &s.Derive[j].Text})
 		}
 		all = append(all, specExpression{at: s.Path + ".where", text: &s.Where})
+		for j := range s.Expect {
+			all = append(all, specExpression{at: s.ExpectPath(j), text: &s.Expect[j]})
+		}
 	}
 	for i := range p.Aggregates {
 		all = append(all, specExpression{at: "aggregates." + p.Aggregates[i].Name, text: &p.Aggregates[i].Text})
@@ -131,6 +135,7 @@ func withExpressions(p spec.Pipeline, texts map[string]string) spec.Pipeline {
 	p.Sources = slices.Clone(p.Sources)
 	for i := range p.Sources {
 		p.Sources[i].Derive = slices.Clone(p.Sources[i].Derive)
+		p.Sources[i].Expect = slices.Clone(p.Sources[i].Expect)
 	}
 	p.Aggregates = slices.Clone(p.Aggregates)
 	if p.Top != nil {
@@ -146,6 +151,9 @@ func withExpressions(p spec.Pipeline, texts map[string]string) spec.Pipeline {
 	isEmpty := func(n spec.Named) bool { return n.Text == "" }
 	for i := range p.Sources {
 		p.Sources[i].Derive = slices.DeleteFunc(p.Sources[i].Derive, isEmpty)
+		for j, text := range p.Sources[i].Expect { // The others have to keep their paths.
+			p.Sources[i].Expect[j] = cmp.Or(text, "true")
+		}
 	}
 	p.Aggregates = slices.DeleteFunc(p.Aggregates, isEmpty)
 	if p.Top != nil && p.Top.By == "" {

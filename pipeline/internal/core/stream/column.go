@@ -1,6 +1,7 @@
 package stream
 
 import (
+	"math"
 	"strings"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/timestring"
@@ -87,6 +88,32 @@ type Column struct {
 	Optional bool
 	// Undeclared says that a JSON Schema lacks the field, so it is missing whatever a record has.
 	Undeclared bool
+	// Checked says that only source.expect reads the column, so it must not decide whether a record can be used. A value
+	// that the form does not take is missing, and its row has 1 in the column Mistyped of Batch.Numbers.
+	Checked  bool
+	Mistyped int
+}
+
+// SplitChecked divides columns into those that results need, and those that are Checked.
+func SplitChecked(columns []Column) (needed, checked []Column) {
+	for _, c := range columns {
+		if c.Checked {
+			checked = append(checked, c)
+		} else {
+			needed = append(needed, c)
+		}
+	}
+	return needed, checked
+}
+
+// SetMistyped notes that a row has a value which a Checked column cannot take.
+func SetMistyped(b *Batch, c *Column, row int) {
+	b.Numbers[c.Mistyped][row] = 1
+	if c.Form.InTexts() || HasEvery(c.Path) {
+		b.Texts[c.Slot][row] = nil
+	} else {
+		b.Numbers[c.Slot][row] = math.NaN()
+	}
 }
 
 // Field is a field of a source whose operations are computed.

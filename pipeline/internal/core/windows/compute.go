@@ -56,6 +56,7 @@ func (em *emitter) compute(r *stream.Result, origin *resultOrigin) {
 		em.aggregates.carried = em.fillCarried(r, origin.carried)
 	}
 	em.aggregates.compute(r, em.merged.inputs)
+	em.markUnexpected(r)
 
 	if origin.blanks != nil { // an earlier version of the spec has begun the window without some of the values
 		em.blankIncomplete(r, origin)

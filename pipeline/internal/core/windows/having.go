@@ -35,6 +35,10 @@ type chooser struct {
 	ranks  []rank
 	// leftOut counts the results that the commit that is being built leaves out.
 	leftOut int
+	// unexpected has the indexes in scores of the results with a row that has failed source.expect, and leftOutUnexpected
+	// says that setRanks has left out one of them.
+	unexpected        []int
+	leftOutUnexpected bool
 
 	// Scratch memory for the groups of the window, and for the result that is being scored.
 	groups []groupNumber
@@ -95,6 +99,7 @@ func (s *Store) ChooseResults(e Emission, first int) {
 	})
 	em.assignRanks(first, c.ranks)
 	em.keepResults(first, func(origin *resultOrigin) bool { return origin.rank != notWritten })
+	em.markForLeftOut(first)
 }
 
 // keepResults removes the results from the index first on whose origins keep rejects, and counts them as left out.
@@ -153,6 +158,7 @@ func (s *Store) chooseGroups(e Emission, start, end int64, shares []share) ([]sh
 // having, top is not applied either, since results that having should have removed could displace the right ones.
 func (c *chooser) beginWindow(e Emission, blanks *planner.Blanks) {
 	c.scores = c.scores[:0]
+	c.unexpected = c.unexpected[:0]
 	c.appliesHaving = false
 	c.appliesTop = false
 	if c.having != nil {
@@ -182,7 +188,7 @@ func (em *emitter) scoreGroup(e Emission, start, end int64, shares []share) floa
 	return score
 }
 
-// score computes the values of a copy of a result, and returns its score.
+// score computes the values of a copy of a result, and returns its score, which the caller has to append to the scores.
 func (em *emitter) score(r stream.Result, origin *resultOrigin) float64 {
 	c := em.chooser
 	valuesOfCommit := em.values
@@ -194,6 +200,9 @@ func (em *emitter) score(r stream.Result, origin *resultOrigin) float64 {
 	c.fields = em.fields
 	em.values = valuesOfCommit
 	em.fields = fieldsOfCommit
+	if r.Warnings.Has(stream.RowsUnexpected) {
+		c.unexpected = append(c.unexpected, len(c.scores))
+	}
 
 	switch {
 	case c.appliesHaving && c.having.evaluate(&r) != 1:
@@ -209,12 +218,13 @@ func (c *chooser) setRanks(groupOf groupReader) {
 	c.ranks = slices.Grow(c.ranks[:0], len(c.scores))[:len(c.scores)]
 	if c.appliesTop {
 		c.ranker.rankAll(c.ranks, c.scores, groupOf)
-		return
-	}
-	for i, score := range c.scores {
-		c.ranks[i] = unranked
-		if missing(score) {
-			c.ranks[i] = notWritten
+	} else {
+		for i, score := range c.scores {
+			c.ranks[i] = unranked
+			if missing(score) {
+				c.ranks[i] = notWritten
+			}
 		}
 	}
+	c.leftOutUnexpected = slices.ContainsFunc(c.unexpected, func(i int) bool { return c.ranks[i] == notWritten })
 }

@@ -85,6 +85,7 @@ func (s *Store) listFirstPage(e Emission, start, end int64) {
 	first := len(em.results)
 	rest := s.listGroups(e, start, end, shares, limit)
 	ranks = em.assignRanks(first, ranks)
+	em.markForLeftOut(first) // The engine gives the further pages the warnings of the window.
 	if len(rest) == 0 && st.groupsLeft == 0 {
 		return
 	}

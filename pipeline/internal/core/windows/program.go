@@ -28,6 +28,8 @@ type program struct {
 	// spreaders has an entry for each of the plan's own inputs. It is nil unless the input has a value for each element
 	// of an array, as in mean(wave[*]).
 	spreaders []*spreader
+	// checkers has an entry for each condition of source.expect.
+	checkers []checker
 
 	// passes has 1 for each row that passes the filter and is no duplicate. It is nil if all rows pass.
 	passes     []float64
@@ -78,6 +80,10 @@ func newProgram(source *planner.Source) *program {
 		prog.evaluators = append(prog.evaluators, evaluator)
 		prog.spreaders = append(prog.spreaders, prog.spreaderOf(arg.Spread))
 	}
+	for i := range source.Expect {
+		c := &source.Expect[i]
+		prog.checkers = append(prog.checkers, checker{Condition: c, evaluator: c.NewEvaluator()})
+	}
 	return prog
 }
 
@@ -98,6 +104,10 @@ func (prog *program) evaluate(b *stream.Batch) {
 
 	for input, arg := range prog.source.Inputs {
 		prog.evaluateInput(input, arg)
+	}
+	for i := range prog.checkers {
+		c := &prog.checkers[i]
+		prog.numbers[c.Input] = c.failuresIn(&prog.In)
 	}
 	prog.findStarts()
 	prog.anyString = false

@@ -31,7 +31,8 @@ type Decoder struct {
 
 // field says where the value at a path goes.
 type field struct {
-	number   int // the slot, if there is one column and its form is Number; else -1
+	number   int  // the slot, if there is one column and its form is Number; else -1
+	numbers  bool // all its columns have that form
 	columns  []format.Dest
 	optional []bool // by column
 	joined   bool   // one of them is
@@ -95,6 +96,7 @@ func newDecoder(r format.Request) (*Decoder, error) {
 		if joined[name] = joined[name] || w.Optional; w.Optional && open != nil {
 			f.inner, _ = open(name, true)
 		}
+		f.numbers = w.Form == stream.Number && (f.numbers || len(f.columns) == 1)
 		if f.number = -1; len(f.columns)+len(f.every) == 1 && w.Form == stream.Number {
 			f.number = w.Slot
 		}

@@ -9,7 +9,16 @@ import (
 // storeUsual is a fast path of store for the most common values besides plain numbers: integer ids, strings as group
 // values, and event times in strings. If it returns false, store has to fill all columns of the field.
 func storeUsual(t *format.Cursor, f *field, found *scan.Value, body []byte) bool {
-	if f.joined || len(f.every) > 0 {
+	if len(f.every) > 0 {
+		return false
+	}
+	if f.numbers && found.Kind <= scan.Number && !found.Inner { // Both operations and expressions read the number.
+		for i := range f.columns {
+			t.Numbers[f.columns[i].Slot][t.Row] = found.Number
+		}
+		return true
+	}
+	if f.joined {
 		return false
 	}
 	if found.Kind == scan.Integer {

@@ -45,6 +45,9 @@ func (of Records) NewDecoder(r format.Request) (format.Decoder, error) {
 		}
 		isValue := strings.TrimPrefix(c.Path, stream.Outer) == format.BareField
 		d.columns = append(d.columns, column{dest: []format.Dest{format.DestOf(c)}, isValue: isValue, optional: c.Optional})
+		if c.Checked {
+			continue
+		}
 		onlyFilters := r.OnlyInWhere != nil && r.OnlyInWhere(c.Path)
 		isNamed = isNamed || isValue && !c.Optional && !onlyFilters
 		isString = isString || isValue && c.Form == stream.Text

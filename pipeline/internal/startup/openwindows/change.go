@@ -18,6 +18,7 @@ type Change struct {
 	Sinks      []string
 	Difference checkpoint.Difference
 	Lacks      []string // the results that read accumulators which Old does not have
+	Unchecked  bool     // Next has a condition in source.expect that Old does not have
 	Left       []string // the topics that leave sinks which other topics keep
 	KeepOpen   bool     // --keep-open-windows
 }
@@ -51,12 +52,15 @@ func OfChange(c Change) (all []Cost) {
 			text += ". This does not apply if you only add rows that take effect in the future, using the lookup's since column"
 		}
 		add(code, "they "+text)
-	case len(c.Lacks) == 0:
+	case len(c.Lacks) == 0 && !c.Unchecked:
 		all = append(all, z.cost("", w, "%s continue", open))
 	}
 	if len(c.Lacks) > 0 && c.Difference.KeepsWindows(c.KeepOpen) {
 		add(finding.ValuesMissing, fmt.Sprintf("%s %s no value in them", list(c.Lacks), verb(len(c.Lacks) == 1, "has", "have"))+
 			z.SuspendedBy(c.Lacks))
+	}
+	if c.Unchecked && c.Difference.KeepsWindows(c.KeepOpen) {
+		add("", "they continue, and their earlier records are not checked against the new conditions in expect")
 	}
 	if len(c.Left) > 0 {
 		all = append(all, z.cost(finding.WindowsPartial, w, "%s are written without the records of %s. To avoid that, keep %s in the source until they are written",

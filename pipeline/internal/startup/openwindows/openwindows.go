@@ -69,7 +69,7 @@ func Of(plan *planner.Plan, start Start) (all []Cost) {
 		} else {
 			z.shortest = plan.Spec.Window.Length()
 		}
-		all = slices.Concat(all, z.backdated(start.Now), z.fates(), z.skipped(), z.joiners(), z.young(), z.lacks(), z.series(), z.leavers(planner.Open(plan).Commits(i, start.Commits), start.Reads))
+		all = slices.Concat(all, z.backdated(start.Now), z.fates(), z.skipped(), z.joiners(), z.young(), z.lacks(), z.unchecked(), z.series(), z.leavers(planner.Open(plan).Commits(i, start.Commits), start.Reads))
 		if start.Unloaded {
 			all = append(all, z.unknown()...)
 		}
@@ -369,6 +369,21 @@ func (z size) lacks() []Cost {
 		c = note(c) // an earlier change has brought that
 	}
 	return []Cost{c}
+}
+
+// unchecked names the open windows whose earlier records a condition of source.expect has not seen.
+func (z size) unchecked() []Cost {
+	var w windows
+	for _, pos := range z.positions {
+		if pos.Lacks.Unchecked && pos.Lacks.UncheckedThrough > z.closedOf(pos) {
+			w.add(z.Sink(pos.Topic), z.closedOf(pos), pos.Lacks.UncheckedThrough)
+		}
+	}
+	if !w.exist() {
+		return nil
+	}
+	return []Cost{z.cost("", w, "the new conditions in expect are not applied to the earlier records of %s, because these "+
+		"will not be read again. The first window that is checked completely is %s", z.name(w), z.dates(z.after(w.through)))}
 }
 
 // unknown stands in for lacks and series if the state could not be loaded.

@@ -176,7 +176,7 @@ func (c *Client) logWarnings(w *engine.Worker, lateRecords int64) {
 	c.warnOfRankings()
 	c.warnOfRedated()
 	j.warnOfMissedDuplicates(w)
-	for _, f := range engine.MissWarnings(w) {
+	for _, f := range slices.Concat(engine.TakeUnexpected(w), engine.MissWarnings(w)) {
 		j.Log.Warn(f.Message+" Some of these records may be from outside the requested range.", "code", string(f.Code))
 	}
 	if c.skippedIncompleteSessions {
