@@ -76,7 +76,8 @@ type Tree struct {
 	names  []name
 	call   *Call // the call whose argument the tree is, or nil
 
-	ofResult bool // its names are the values of a result
+	ofResult     bool // its names are the values of a result
+	isAggregated bool // it is evaluated for results and not for records, so none of its values is stored with a window
 }
 
 // Read is a name that an expression reads.

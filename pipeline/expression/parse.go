@@ -61,6 +61,7 @@ func (p Parser) read(src string, where place) (*Tree, []*Call, error) {
 	}
 	r := &reader{Parser: p, src: src, offsets: offsets(src), aggregates: aggregates, left: maxNodes}
 	b := builder{reader: r, tree: &Tree{source: src, ofResult: where == inResult}, place: where}
+	b.tree.isAggregated = where == overAggregates || where == inResult
 	b.tree.root = b.node(parsed)
 	if r.left < 0 {
 		r.errs = Errors{{Msg: tooMany}}

@@ -8,19 +8,40 @@ import (
 
 // This file implements round(x, n), which rounds the decimal digits of a number and not its binary value. The double
 // nearest to 1.005 is 1.00499999999999989..., but it is printed as 1.005, and so it is rounded to 1.01.
+//
+// A computed number can also miss a half in its printed digits: 11 * 0.015 is 0.16499999999999998. So an aggregated value
+// is first rounded to a few more places than were asked for, which gives 0.165 and then 0.17. The values of a record get
+// no such step, because open windows hold values that earlier releases have rounded without it.
+
+const (
+	// guardPlaces is how many more places the first step keeps. With more, it would not remove the error that is left when
+	// a charge of a million is nearly refunded. With fewer, it would take more values for halves that really are none.
+	guardPlaces = 7
+	// trustedDigits is the number of significant digits that every double preserves.
+	trustedDigits = 15
+)
 
 // round lowers round(x, n). A field is rounded by the digits that it has, which are more than those of its float64 if
 // it is a large integer, and fewer if it is a float.
 func (l *lowering) round(x, places *node) *term {
 	n := l.value(places)
 	if !l.exact || !l.keepsRests(x) {
-		return apply(roundedComputed, l.value(x), n)
+		return apply(roundedComputed, l.toRound(l.value(x), n), n)
 	}
 	value := apply(widened, l.value(x), l.lower(x, Float))
-	return apply(roundedField, value, l.rest(x), n)
+	return apply(roundedField, l.toRound(value, n), l.rest(x), n)
+}
+
+// toRound returns the number that round(x, places) rounds.
+func (l *lowering) toRound(x, places *term) *term {
+	if !l.tree.isAggregated {
+		return x
+	}
+	return apply(denoised, x, places)
 }
 
 var (
+	denoised        = of2(withoutNoise)
 	widened         = of2(widenIf)
 	roundedComputed = of2(roundPrinted)
 	roundedField    = of3(roundWithRest)
@@ -46,14 +67,37 @@ func roundPrinted(x, places float64) float64 {
 		return x
 	}
 	var buf [32]byte
-	printed := strconv.AppendFloat(buf[:0], math.Abs(x), 'e', -1, 64) // such as 1.005e+00
+	digits, point := printedDigits(buf[:0], x)
+	return roundDigits(x, digits, point, places)
+}
+
+// withoutNoise removes the digits of x that are likely to be the error of a calculation, before x is rounded to some
+// places. It never changes a whole number, so 1,499,999,999 is not taken for a billion and a half.
+func withoutNoise(x, places float64) float64 {
+	if x != x || math.IsInf(x, 0) || places != math.Trunc(places) {
+		return x
+	}
+	var buf [32]byte
+	digits, point := printedDigits(buf[:0], x)
+	wanted := max(places, 0)
+	kept := min(wanted+guardPlaces, float64(trustedDigits-point))
+	if kept <= wanted {
+		return x
+	}
+	return roundDigits(x, digits, point, kept)
+}
+
+// printedDigits returns the digits of the shortest decimal that identifies a finite x, and its point as roundDigits takes
+// it. The digits use the memory of buf, which must be empty.
+func printedDigits(buf []byte, x float64) (digits []byte, point int) {
+	printed := strconv.AppendFloat(buf, math.Abs(x), 'e', -1, 64) // such as 1.005e+00
 	digits, exponent, _ := bytes.Cut(printed, []byte("e"))
 	power, _ := strconv.Atoi(string(exponent)) // It has just been printed.
 	if len(digits) > 1 {
 		digits[1] = digits[0] // This removes the point.
 		digits = digits[1:]
 	}
-	return roundDigits(x, digits, power+1, places)
+	return digits, power + 1
 }
 
 // roundWithRest rounds the number x + rest. If that is an integer of up to 64 bits, all of its digits count.

@@ -7,10 +7,11 @@ import os
 import signal
 from collections.abc import Callable
 
+import harness
 import table
 from faults import Faults, Traffic, await_members, exporters, hasten_revisions, prepare_sites
 from harness import AGGRUN, WORK, expect
-from job import Job, cut
+from job import UPDATES, Job, cut, day
 from postgres import PASSWORD, quoted
 from tables import send
 
@@ -163,9 +164,43 @@ def handover(job: Job) -> str:
     return "no successor of a stopped, killed or frozen worker is taken for a second writer"
 
 
+def rounding(job: Job) -> str:
+    """The release bills 0.16 for 11 times 0.015. A backfill has written its first day, and a worker the next two."""
+
+    def expect_totals(in_sink: list[float], latest: list[float]) -> None:
+        for topic, want in [(job.sink, in_sink), (job.sink + "-updates", latest)]:
+            by_day = {r["time"]: r["total"] for r in harness.results(topic) if r["customer"] == "a"}
+            expect([by_day[time] for time in sorted(by_day)] == want, f"{topic} has {by_day}, not {want}")
+        in_table = [r["total"] for r in job.database.select("SELECT total FROM usage WHERE customer = 'a' ORDER BY window_start")]
+        expect(in_table == latest, f"the table has {in_table}, not {latest}")
+
+    job.pipeline["aggregates"] = {"total": "round(sum(v * 0.015), 2)"}
+    job.pipeline["sink"]["format"] = "json"
+    job.pipeline["updates"] = {"revise": UPDATES["revise"]}
+    job.send({"at": day(n) + 3600, "customer": "a", "v": 11} for n in range(4))
+    job.run("--start", "2025-10-02T00:00:00Z", program=old())
+    job.call("backfill", "--from", "2025-10-01", "--to", "2025-10-02", "--overwrite", program=old())
+    job.run(program=old())
+    expect_totals([0.16] * 3, [0.16] * 3)
+
+    # The open day gets the new rounding, and so does the day that another customer's late record revises.
+    job.send({"at": day(n) + 3600, "customer": "b", "v": 1} for n in [2, 4])
+    job.run()
+    expect_totals([0.16, 0.16, 0.16, 0.17], [0.16, 0.16, 0.17, 0.17])
+
+    audit = ["--from", "2025-10-01", "--to", "2025-10-03"]
+    expect(job.attempt(job.command("audit", *audit)).returncode == 2, "the audit accepts the old totals")
+    job.backfill()
+    job.run()
+    expect_totals([0.17] * 4, [0.17] * 4)
+    job.call("audit", *audit)
+    return "a backfill replaces the cents that the release has lost, in the sink, the updates topic and the table"
+
+
 CASES: dict[str, Callable[[Job], str]] = {
     "upgrades/continues": continues,
     "upgrades/owned": owned,
     "upgrades/rolling": rolling,
+    "upgrades/rounding": rounding,
     "upgrades/handover": handover,
 }

@@ -42,7 +42,7 @@ const expressions = `.ci/harness/need python3:python3
 const someExportCases = `faults versions/export-later versions/grow versions/gap versions/warnings values/groups values/sessions ` +
 	`values/constraint values/retyped values/locked-table alerts/early access/pooler access/password connections/failover ` +
 	`connections/unix-seconds plans/row-security plans/one-card restores/recreated restores/backfilled restores/rewind-cut-updates ` +
-	`writers/same-group upkeep/no-policy upkeep/timeout upkeep/guide upgrades/continues upgrades/handover ` +
+	`writers/same-group upkeep/no-policy upkeep/timeout upkeep/guide upgrades/continues upgrades/handover upgrades/rounding ` +
 	`audits/rows audits/pooler audits/shared-table audits/revised-cut-updates audits/cut-sink audits/dropped-column-cut-sink`
 
 // onPostgres returns a command that runs Go tests on a PostgreSQL of their own. Its port is counted from the first port

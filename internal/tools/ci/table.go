@@ -238,6 +238,11 @@ var onKafka = []check{
 		small: `python .ci/results/language/rankings.py --records 10000 --kills 2; python .ci/results/language/recipes.py; python .ci/results/language/logs.py --lines 5000`,
 		full:  `for seed in 1 2 3; do for part in rankings recipes logs; do python .ci/results/language/$part.py --seed $seed; done; done`,
 	},
+	{
+		name: "rounding", doc: "random bills with refunds and tax, most of them at or next to a half cent, against Python's Decimal", pace: waiting, kafka: oneBroker, needs: withOlder(forPython),
+		small: `python .ci/results/language/bills.py --bills 10000`,
+		full:  `python .ci/results/language/bills.py`,
+	},
 	script("schemas", ".ci/integrations/schemas.py", "Protobuf and JSON Schema, as Confluent's Python client writes them", "--records 1000", ""),
 	script("serializers", ".ci/integrations/serializers/check.py", "each format and way of carrying a schema id, by Confluent's Python client; full: also by Apicurio's Java serializers", "confluent", ""),
 	script("compacted", ".ci/faults/compacted.py", "exposures and readings in compacted topics, after the cleaner has run, against Python; also outliers, a raised lag and emptied segments", "", ""),

@@ -78,6 +78,7 @@ var operators = grammar{
 		{"max(<number>, <constant number>, <number>)", "max($1, $2, $3)"},
 		{"round(<number>, <digit>)", "round_numeric($1, $2)"},
 		{"round(<number>, -<digit>)", "round_numeric($1, - $2)"},
+		{"round(<SIMPLE> * 0.145, 2)", "round_numeric($1 * 0.145, 2)"}, // For 3, this falls just short of a half.
 		{"round(<SIMPLE>, <digit>)", "round($1, $2)"},
 		{"clamp(<number>, 0, 2.5)", "min(max($1, 0), 2.5)"},
 		{"len(<string>)", "length($1)"},
@@ -139,6 +140,18 @@ func (g grammar) with(others ...grammar) grammar {
 	for _, other := range append(others, g) {
 		for name, rules := range other {
 			all[name] = append(all[name], rules...)
+		}
+	}
+	return all
+}
+
+// afterAggregation returns the same rules for aggregated values, which round(x, n) treats differently.
+func (g grammar) afterAggregation() grammar {
+	all := grammar{}
+	for name, rules := range g {
+		for _, r := range rules {
+			r.sql = strings.ReplaceAll(r.sql, "round_numeric(", "round_aggregated(")
+			all[name] = append(all[name], r)
 		}
 	}
 	return all

@@ -91,7 +91,7 @@ var numericColumns = []grammar{
 }
 
 // ofResults are the rules of having and top.by, for results with the aggregate x and the group d, which is a string.
-var ofResults = operators.with(grammar{
+var ofResults = operators.afterAggregation().with(grammar{
 	"SIMPLE":    {{"count", "n"}, {"len(d)", "length(d)"}},
 	"NUMBER":    {{"x", "x"}, {"x", "x"}, {"count", "n"}},
 	"STRING":    {{"d", "d"}},

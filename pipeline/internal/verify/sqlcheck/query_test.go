@@ -81,7 +81,7 @@ var dialects = map[spec.Format][]dialect{
 	spec.FormatAvro: dialectsOf(inAvro, unused, asStrings, asTheyAre),
 }
 
-var ofWindows = operators.with(aggregated)
+var ofWindows = operators.afterAggregation().with(aggregated)
 
 func drawQuery(seed uint64, tables []*table) query {
 	rng := rand.New(rand.NewPCG(seed, 0))

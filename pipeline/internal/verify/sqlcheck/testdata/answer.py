@@ -38,6 +38,13 @@ def round_numeric(number: float, places: int) -> float:
     return float(exact.quantize(decimal.Decimal(repr(number)), decimal.Decimal(1).scaleb(-places)))
 
 
+def round_aggregated(number: float, places: int) -> float:
+    """Rounds to seven more places or to 15 digits first, as the manual says of aggregated values."""
+    wanted = max(places, 0)
+    kept = min(wanted + 7, 14 - decimal.Decimal(repr(number)).adjusted())
+    return round_numeric(round_numeric(number, kept) if kept > wanted else number, places)
+
+
 def split_part(text: str, separator: str, index: int) -> str | None:
     parts = text.split(separator)
     return parts[index] if -len(parts) <= index < len(parts) else None
@@ -87,7 +94,7 @@ def encode(value: Value) -> str:
 def main() -> None:
     db = sqlite3.connect(":memory:", cached_statements=0)
     db.execute("PRAGMA case_sensitive_like = ON")  # as in standard SQL
-    for function in (regexp, regexp_extract, regexp_replace, round_numeric, split_part, to_float):
+    for function in (regexp, regexp_extract, regexp_replace, round_aggregated, round_numeric, split_part, to_float):
         db.create_function(function.__name__, -1, strict(function), deterministic=True)
     db.create_function("hash", -1, hash_values, deterministic=True)
     db.create_aggregate("list", 1, Collector)  # type: ignore[arg-type]  # The stubs allow only integers.
