@@ -25,6 +25,7 @@ func TestShownResults(t *testing.T) {
 	topics := map[string]string{
 		"docs/README.md":                    "mast-coast",
 		"docs/coming-from-sql.md":           "orders",
+		"docs/guides/bad-records.md":        "api-events",
 		"docs/concepts/guarantees.md":       "orders",
 		"docs/concepts/time-and-windows.md": "openings",
 	}
@@ -44,6 +45,15 @@ func TestShownResults(t *testing.T) {
 				t.Errorf("%s: the spec\n%sgives\n%s%sbut the page shows\n%s", path, text, got, stderr.String(), want)
 			}
 		}
+	}
+}
+
+func TestShownRepairWarnsOfUnreadAmounts(t *testing.T) {
+	t.Parallel()
+	repaired := saveShown(t, "spec.yaml", blocksByKind(t, "docs/concepts/guarantees.md")["yaml"][1])
+	records := saveShown(t, "records.jsonl", `{"at":"2025-10-03T14:00:00Z","shop":"south","amount":"1.200,50"}`)
+	if got := stdoutOf(t, "eval", "-f", repaired, records); !strings.Contains(got, "warnings: unexpected-values") {
+		t.Errorf("the amount is left out without a warning:\n%s", got)
 	}
 }
 

@@ -71,6 +71,14 @@ func VetTables(plans []*planner.Plan) (found []finding.Finding) {
 	return finding.Sort(found)
 }
 
+// VetExpect returns the warnings about conditions in source.expect that where defeats. It is meant for aggrun's own commands.
+func VetExpect(plans []*planner.Plan) (found []finding.Finding) {
+	for _, p := range plans {
+		found = append(found, preflight.ExpectWarnings(p)...)
+	}
+	return finding.Sort(found)
+}
+
 // RunTests runs the tests of a spec in order and without a broker, as "aggrun test" does, and calls report with the
 // outcome of each. It returns spec.Errors if a test is malformed, and an error if there is no test to run. Its options
 // are an internal type, so it is meant for aggrun's own commands.

@@ -61,6 +61,11 @@ type suspect struct {
 
 // keepMistyped keeps a value for the end of the batch.
 func (d *Decoder) keepMistyped(slot, row int, found format.Mistype) {
+	for i := len(d.mistyped) - 1; i >= 0 && d.mistyped[i].row == row; i-- {
+		if d.mistyped[i].slot == slot { // The row is being decoded again.
+			return
+		}
+	}
 	if found != format.NoValue && len(d.mistyped) < mostMistyped {
 		d.mistyped = append(d.mistyped, mistypedValue{slot, row, found})
 	}

@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/aggrun/aggrun/internal/commandapi/explainapi"
@@ -101,6 +102,9 @@ func (e *Explainer) newPrinter(ctx context.Context) *printer {
 		p.groups = e.newReader(plan)
 	}
 	var names []string
+	if e.plan.Failures != nil {
+		names = append(names, unexpectedName)
+	}
 	for _, source := range e.plan.Sources {
 		for _, v := range source.RowValues() {
 			names = append(names, v.Name)
@@ -151,6 +155,9 @@ func (p *printer) See(d *engine.Decided) error {
 			if outcome == explainapi.Counted && len(b.Fields) > 0 {
 				p.samples.add(p.sampleOwner(b.sink, b.groupOf(row)), b.Fields, d.Inputs, row)
 			}
+			if outcome == explainapi.Counted {
+				p.set(unexpectedName, failedConditions(b.source, d.Inputs, row))
+			}
 			err = p.print(b, row, outcome, p.set)
 		case len(p.baselines) > 0:
 			err = p.printBaseline(b, row)
@@ -160,6 +167,23 @@ func (p *printer) See(d *engine.Decided) error {
 		}
 	}
 	return nil
+}
+
+// unexpectedName is the column with the conditions of source.expect that a row has failed.
+const unexpectedName = "$unexpected"
+
+// failedConditions returns the value of that column for a row, or nil if it meets all conditions.
+func failedConditions(source *planner.Source, inputs [][]float64, row int) stream.GroupValue {
+	var failed []string
+	for _, c := range source.Expect {
+		if failures := inputs[c.Input]; failures != nil && !math.IsNaN(failures[row]) {
+			failed = append(failed, c.Text)
+		}
+	}
+	if failed == nil {
+		return nil
+	}
+	return stream.AppendKeyText(nil, strings.Join(failed, "; "))
 }
 
 func (p *printer) noteOffset(id stream.Partition, offset int64) {

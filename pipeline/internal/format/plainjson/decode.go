@@ -271,7 +271,7 @@ func valueOf(t *format.Cursor, found *scan.Value, body []byte) (v format.Value) 
 }
 
 // wants describes what each form takes, for messages.
-var wants = [...]string{
+var wants = map[stream.Form]string{
 	stream.Number:  "a number",
 	stream.Boolean: "true or false",
 	stream.Text:    "a string",
@@ -279,6 +279,7 @@ var wants = [...]string{
 	stream.Time:    "a time as a number or a string",
 	stream.Rest:    "a number",
 	stream.Seconds: "a number or a time",
+	stream.Float:   "a number",
 }
 
 // describe describes a value for messages.
