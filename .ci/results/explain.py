@@ -215,7 +215,7 @@ def unreadable_records(q: Question) -> set[tuple[int, int]]:
 
 def remark_problems(q: Question, remarks: str) -> Iterator[str]:
     """Checks what standard error says about bad records and results."""
-    named = {(int(partition), int(offset)) for partition, offset in re.findall(r"partition (\d+), offset (\d+)", remarks)}
+    named = {(int(partition), int(offset)) for partition, offset in re.findall(r"/(\d+)/(\d+) is a bad record", remarks)}
     if unnamed := unreadable_records(q) - named:
         yield f"these unreadable records are not named: {sorted(unnamed)}"
     if good := named - {(row.partition, row.offset) for row in q.case.rows if row.outcome in ("bad", "unreadable")}:

@@ -450,7 +450,7 @@ func TestEndToEndAuditWarnings(t *testing.T) {
 				s.t.Errorf("the rejected records are %v, want the one at offset %d", got, r.Offset)
 			}
 			s.wantRepairs(s.finds(0, "--allow "+code, 10, warned...), 0, `"allowed":["`+code+`"]`)
-			s.says(2, "--allow lookup-misses", "--allow "+code, fmt.Sprintf("topic MY-in, partition 0, offset %d", r.Offset))
+			s.says(2, "--allow lookup-misses", "--allow "+code, fmt.Sprintf("MY-in/0/%d: ", r.Offset))
 		}
 	}
 	ofGroupC := func(at time.Time) string { return fmt.Sprintf(`{"t":%d,"g":"c","x":1}`, at.Unix()) }

@@ -101,8 +101,8 @@ func TestEndToEndExplainOutcomes(t *testing.T) {
 	const rows = `x,g,ok,id,plan.price,cost 1,01,counted,0.30000000000000004,a,true,9007199254740993,-0.5,-0.15000000000000002
 		3,03,duplicate,4,a,true,2,-0.5,-2 4,04,filtered,6,a,false,3,-0.5,-3 7,07,counted,8,a,true,'=1+1,-0.5,-4
 		8,08,filtered,,a,false,,, %s 0,00,bad,,a,,,,`
-	o := s.want(9, "--for g=a", fmt.Sprintf(rows, ""), "total -4.15 -4.15", samePublished, "offset 0 is a bad record: ", "offset 5 is a bad record whose group")
-	if strings.Contains(o.stderr, "secret") || strings.Contains(o.stderr, "offset 6") {
+	o := s.want(9, "--for g=a", fmt.Sprintf(rows, ""), "total -4.15 -4.15", samePublished, "in/0/0 is a bad record: ", "in/0/5 is a bad record whose group")
+	if strings.Contains(o.stderr, "secret") || strings.Contains(o.stderr, "in/0/6") {
 		t.Errorf("another group shows in:\n%s", o.stderr)
 	}
 	s.want(0, "--for g=null", "", "no rows for g=null in the window from 00 to 10") // The row at offset 8 seems to have that group.

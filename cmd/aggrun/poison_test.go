@@ -257,6 +257,7 @@ func (p *poisoned) checkLetters(name string) {
 		want := map[string]string{
 			"aggrun-topic": p.topic, "aggrun-partition": "0", "aggrun-offset": h["aggrun-offset"], "aggrun-error": k.want,
 			"aggrun-pipeline": p.Prefix + name, "aggrun-timestamp": stamp, "own": "kept",
+			"aggrun-position": p.topic + "/0/" + h["aggrun-offset"],
 		}
 		kept := original.Value
 		if len(kept) > 900<<10 {

@@ -36,6 +36,8 @@ func (s *standing) entries(f pipeline.Fates) []Entry {
 	}
 	if s.Plan.Spec.OnError == spec.OnErrorSkip {
 		skipped = "invalid, or " + skipped
+	} else if slices.ContainsFunc(s.Plan.Spec.Sources, func(s spec.Source) bool { return len(s.Dismiss) > 0 }) {
+		skipped = "dismissed, or " + skipped
 	}
 	var all []Entry
 	filtered := "did not match source.where"

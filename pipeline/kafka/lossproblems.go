@@ -11,6 +11,7 @@ import (
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/status"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -235,7 +236,7 @@ func (l *losses) describe(topic string, why engine.Reason) finding.Finding {
 	example := lost.Example
 	rest := fmt.Sprintf("An example is at offset %d of partition %d.", example.Offset, example.Partition.ID)
 	if why == engine.Unusable || why == engine.Grouping {
-		rest = fmt.Sprintf("For example, at offset %d of partition %d: %s", example.Offset, example.Partition.ID, words.Stop(example.Reason))
+		rest = fmt.Sprintf("For example, at %s: %s", planner.PositionOf(example.Partition, example.Offset), words.Stop(example.Reason))
 	}
 	if l.rollup != "" {
 		what = "In the " + l.rollup + " rollup, " + what

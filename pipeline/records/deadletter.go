@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -13,6 +14,7 @@ const (
 	headerTopic     = "aggrun-topic"
 	headerPartition = "aggrun-partition"
 	headerOffset    = "aggrun-offset"
+	headerPosition  = "aggrun-position"  // the three above, as source.dismiss takes them
 	headerTimestamp = "aggrun-timestamp" // of the original, ms since the epoch; or outOfRange
 	headerError     = "aggrun-error"
 	headerTruncated = "aggrun-truncated" // the original's length, bytes, if the value was cut
@@ -38,6 +40,7 @@ func (s *Serde) DeadLetter(d stream.DeadLetter) *kgo.Record {
 		header(headerTopic, d.Partition.Topic),
 		header(headerPartition, strconv.Itoa(int(d.Partition.ID))),
 		header(headerOffset, strconv.FormatInt(d.Offset, 10)),
+		header(headerPosition, planner.PositionOf(d.Partition, d.Offset)),
 		header(headerTimestamp, timestamp(original)),
 		header(headerError, d.Reason),
 	}

@@ -88,6 +88,9 @@ func (d *Decoder) Decode(ctx context.Context, id stream.Partition, records []*kg
 	d.checkValueTypes()
 	d.checkPresence(ctx)
 	d.compareTimes()
+	for _, f := range planner.Open(d.serde.plan).CheckDismissed(rs.batch) {
+		d.serde.Problems.Observe(f)
+	}
 	return rs.err
 }
 

@@ -181,6 +181,8 @@ func letter(out Record, value []byte, reason string, from stream.Partition, offs
 	if len(value) > 0 && value[0] != 0 && utf8.Valid(value) {
 		out.Names, out.Values = append(out.Names, "value"), append(out.Values, string(value))
 	}
+	out.Names = append(out.Names, "position")
+	out.Values = append(out.Values, spec.RecordPosition{Topic: from.Topic, Partition: from.ID, Offset: offset}.String())
 	out.Units = make([]string, len(out.Names))
 	return out
 }

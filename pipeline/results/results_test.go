@@ -144,7 +144,7 @@ func TestDeadLetter(t *testing.T) {
 		header("aggrun-topic", "a"), header("aggrun-partition", "3"), header("aggrun-offset", "99"), header("aggrun-error", "it ends too early"),
 	}}
 	got, err := newDecoder(nil).decode(t.Context(), r)
-	if want := []any{"it ends too early", "a", 3.0, 99.0, `{"x":`}; err != nil || !slices.Equal(got.Values, want) {
+	if want := []any{"it ends too early", "a", 3.0, 99.0, `{"x":`, "a/3/99"}; err != nil || !slices.Equal(got.Values, want) {
 		t.Errorf("%v: %q, want %q", err, got.Values, want)
 	}
 	heading, _, _ := strings.Cut(tableOf(t, Table{}, got), "\n")

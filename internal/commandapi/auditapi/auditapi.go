@@ -161,6 +161,7 @@ type Rejected struct {
 	Topic     string `json:"topic"`
 	Partition int32  `json:"partition"`
 	Offset    int64  `json:"offset"`
+	Position  string `json:"position"` // the three above, as source.dismiss takes them
 	Code      string `json:"code"`
 	Reason    string `json:"reason"`
 }

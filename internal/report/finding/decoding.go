@@ -2,17 +2,18 @@ package finding
 
 // The codes of problems that appear while records are decoded and results are encoded.
 const (
-	FieldTypeChanged Code = "field-type-changed"
-	FieldVanished    Code = "field-vanished"
-	TimesInSeconds   Code = "times-in-seconds"
-	TimesAncient     Code = "times-ancient"
-	IntegersRounded  Code = "integers-rounded"
-	NamesAmbiguous   Code = "names-ambiguous"
-	MessageAmbiguous Code = "message-ambiguous"
-	ValuesUnfit      Code = "values-unfit"
-	UnexpectedValues Code = "unexpected-values"
-	ListTooLarge     Code = "list-too-large"
-	GroupsIndistinct Code = "groups-indistinct"
+	FieldTypeChanged  Code = "field-type-changed"
+	FieldVanished     Code = "field-vanished"
+	TimesInSeconds    Code = "times-in-seconds"
+	TimesAncient      Code = "times-ancient"
+	IntegersRounded   Code = "integers-rounded"
+	NamesAmbiguous    Code = "names-ambiguous"
+	MessageAmbiguous  Code = "message-ambiguous"
+	ValuesUnfit       Code = "values-unfit"
+	UnexpectedValues  Code = "unexpected-values"
+	DismissedReadable Code = "dismissed-readable"
+	ListTooLarge      Code = "list-too-large"
+	GroupsIndistinct  Code = "groups-indistinct"
 
 	HistogramMisnamed    Code = "histogram-misnamed"
 	HistogramBoundsMixed Code = "histogram-bounds-mixed"
@@ -22,6 +23,7 @@ var decoding = []Kind{
 	{FieldTypeChanged, Warning, "A field is no longer a number", "A field that was aggregated has a different type in recent records, so its statistics are null or cover only some records.", "Have the producer write numbers, or check whether the sensor is offline. If the other type is intended, add the field to `exclude_fields`, and convert it with `derive` if you need its values."},
 	{FieldVanished, Warning, "A field has vanished from the records", "A field that the spec names was in nearly every record of a topic and is now in none, or the records have a similar name in its place. Conditions on the field are false, its statistics are null, and grouping by it puts all records into one group.", "If the field was renamed, use the new name from the message, or `old ?? new` to read both. Otherwise fix the producer. Then backfill the affected windows. If the field is optional, give it a default with `??`."},
 	{UnexpectedValues, Warning, "Records do not meet the expectations", "A condition in `source.expect` is false or missing for some records, or reads a value of the wrong type. These records are counted as usual, and the results that contain them carry the warning `unexpected-values`.", "Look at the record that the message names. Fix the producer, or change the spec so that it reads such records as they are meant. Then run a backfill with `--overwrite`."},
+	{DismissedReadable, Warning, "A dismissed record can be read", "`source.dismiss` lists a record that can be read, so the entry has no effect. Either the spec has changed, the position is wrong, or the topic was recreated. A record that `max_future` or `max_groups` rejects cannot be dismissed.", "Correct or remove the entry. If the record was sent again, leave one of the two out with `where`, and run a backfill with `--overwrite`."},
 	{TimesInSeconds, Warning, "Times from Kafka Connect are read in seconds", "The spec reads fields whose `connect.name` identifies them as times. aggrun converts them to seconds, while other consumers see the stored unit.", "If the spec expects days, milliseconds, microseconds or nanoseconds, adjust its conversion factors and thresholds."},
 	{TimesAncient, Warning, "Event times are decades in the past", "Records have event times that are decades old, so they fall into equally old windows or are late.", "Check the producer's clock, as well as the field and unit in `time`. No action is needed if the records really are that old."},
 	{IntegersRounded, Warning, "Large integers are rounded in results", "Results are doubles, which cannot represent every integer beyond 2^53.", "Put ids in `group_by`, which keeps them exact. For times in nanoseconds, subtract a constant first."},

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
+	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/words"
 )
 
@@ -144,10 +145,13 @@ func (p *textPrinter) printRejected(all []auditapi.Rejected) {
 		seen[r.Pipeline]++
 		switch {
 		case seen[r.Pipeline] <= examples:
-			p.line("  %s: topic %s, partition %d, offset %d: %s", r.Pipeline, r.Topic, r.Partition, r.Offset, r.Reason)
+			p.line("  %s: %s: %s", r.Pipeline, r.Position, r.Reason)
 		case seen[r.Pipeline] == examples+1:
 			p.line("  %s: and more, which --format json lists", r.Pipeline)
 		}
+	}
+	if slices.ContainsFunc(all, func(r auditapi.Rejected) bool { return r.Code == string(finding.BadRecords) }) {
+		p.line("Once you have dealt with a record that cannot be read, add its position to source.dismiss, deploy the spec, and audit again.")
 	}
 }
 

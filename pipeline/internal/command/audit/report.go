@@ -173,6 +173,7 @@ func (s *size) describeRun() {
 		}
 	}
 	s.listRejected()
+	s.report.Notes = append(s.report.Notes, s.dry.DismissWarnings()...)
 
 	if len(s.gained) > 0 {
 		s.note("Some stored results lack these fields, which were not compared: " + listOf(s.gained) + ".")
@@ -207,6 +208,7 @@ func (s *size) listRejected() {
 			Topic:     r.Partition.Topic,
 			Partition: r.Partition.ID,
 			Offset:    r.Offset,
+			Position:  planner.PositionOf(r.Partition, r.Offset),
 			Code:      r.Warning.String(),
 			Reason:    r.Reason,
 		}

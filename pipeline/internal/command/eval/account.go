@@ -51,6 +51,7 @@ func (l *lines) String() string {
 type account struct {
 	where                                              *planner.Deriver // nil: it has none, or does not read the lines
 	bad, late, partial, filtered, duplicate, tombstone lines
+	dismissed                                          lines
 	latest                                             int64  // event time
 	behind                                             int64  // the most by which a late line was before latest, ns
 	lostResults                                        int64  // of other pipelines
@@ -74,6 +75,13 @@ func (r *run) lineOf(offset int64) int { return r.lines[offset-r.batch[0].Offset
 
 // isUnfitAt reports whether a record in the batch stands for a line that cannot be written as a record.
 func (r *run) isUnfitAt(offset int64) bool { return r.isUnfit[offset-r.batch[0].Offset] }
+
+// allDismiss reports whether every pipeline that reads the lines dismisses the record at an offset.
+func (r *run) allDismiss(offset int64) bool {
+	return !slices.ContainsFunc(r.rig.Stages, func(s *localrun.Stage) bool {
+		return s.Topics[r.Topic] > 0 && !planner.Open(s.Plan).Dismisses(stream.Partition{Topic: r.Topic}, offset)
+	})
+}
 
 // onBatch finds the lines that the engine only counts.
 func (r *run) onBatch(s *localrun.Stage, b *stream.Batch, closed int64) {
@@ -112,6 +120,8 @@ func (r *run) onBatch(s *localrun.Stage, b *stream.Batch, closed int64) {
 	for _, bad := range b.Bad {
 		if bad.LeftOut {
 			a.filtered.add(r.lineOf(bad.Offset))
+		} else if planner.Open(s.Plan).Dismisses(b.Partition, bad.Offset) {
+			a.dismissed.add(r.lineOf(bad.Offset))
 		}
 	}
 	for _, offset := range b.Tombstones {
@@ -200,6 +210,7 @@ func (r *run) explain(s *localrun.Stage, a *account, fates engine.Fates) {
 	}{
 		{&r.unfit, "bad", ""},
 		{&a.bad, "bad", ""},
+		{&a.dismissed, "dismissed", ""},
 		{&a.late, "late", inTime},
 		{&a.partial, "late for some of their windows", inTime},
 		{&a.filtered, "filtered by where or within", ""},

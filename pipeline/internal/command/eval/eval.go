@@ -120,7 +120,7 @@ func (r *run) add(in csvrecords.Record) error {
 			record.Value = values[from:len(values):len(values)]
 		}
 	}
-	if whyUnfit != "" {
+	if whyUnfit != "" && !r.allDismiss(record.Offset) {
 		if err := r.bad(r.rig.Stages[0], &r.unfit, line, whyUnfit); err != nil {
 			return err
 		}

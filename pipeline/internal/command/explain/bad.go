@@ -2,7 +2,6 @@ package explain
 
 import (
 	"context"
-	"fmt"
 	"log/slog"
 	"math"
 	"slices"
@@ -91,6 +90,9 @@ func (p *printer) printPartial(b *batch, row int, outcome string) error {
 // printBadRecords reads the source once more, if it has bad records. Those of the window can be anywhere in it, also
 // before and after the offsets that the engine reads.
 func (p *printer) printBadRecords() error {
+	for _, warning := range p.run.DismissWarnings() {
+		p.Note(warning)
+	}
 	if !p.run.HasBadRecords() {
 		return nil
 	}
@@ -119,7 +121,10 @@ func (p *printer) printBad(id stream.Partition, bad *stream.BadRecord) error {
 	if err != nil {
 		return err
 	}
-	place := fmt.Sprintf("topic %s, partition %d, offset %d", id.Topic, id.ID, bad.Offset)
+	place := planner.PositionOf(id, bad.Offset)
+	if p.plan.Dismisses(id, bad.Offset) {
+		place += " (dismissed)"
+	}
 	if b == nil && p.timesOf(id, bad) == nil {
 		p.Note(place + " is a bad record whose time cannot be read. It may be of any window, so it is not among the rows.")
 		return nil

@@ -74,6 +74,7 @@ func (c *change) compareWithBase() {
 	c.fields = specfields.Changes(c.base.Spec, c.next.Spec)
 	c.entry.Details = detailsOf(c.fields)
 	c.describeEdits()
+	c.describeDismissals()
 	c.checkIdentity()
 	c.checkTopics()
 	c.checkLimits()

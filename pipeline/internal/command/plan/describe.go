@@ -50,6 +50,8 @@ func (c *change) changeText() string {
 		return "changed; waits for a topic before it takes over"
 	case c.changesOnlyRollups():
 		return "changed in its rollups; the other window sizes are not affected"
+	case c.keepsResults() && slices.ContainsFunc(c.fields, isOfDismiss):
+		return "changed; values stay the same"
 	case c.keepsResults():
 		return "changed; results stay the same"
 	}

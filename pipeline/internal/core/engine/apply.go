@@ -208,7 +208,7 @@ func (s *shard) applyRun(p *partition, b *stream.Batch, from, to int, timeLimit 
 		case !firstReading && p.replay.unknownSchemas.Refused(b.Schemas[row], b.Offsets[row]):
 			// The registry did not know this schema id at the first reading, so the record was in no window then.
 			s.ignoreTimes(row, next)
-			s.warnOfRow(p, stream.BadRecords, b, row)
+			s.warnOfUnknownSchema(p, b, row)
 
 		default:
 			if row >= usableEnd {

@@ -17,7 +17,7 @@ type Counts struct {
 	Aggregated int64 // rows that are in at least one window
 	Filtered   int64 // rows for which where was false or missing, and also Deleted, Outside and Duplicate
 	Late       int64 // rows whose windows were all final
-	Skipped    int64 // rows whose windows lack records from before the start, and bad ones under on_error: skip
+	Skipped    int64 // rows whose windows lack records from before the start, dismissed ones, and bad ones under on_error: skip
 	Bad        int64 // rows of bad records that became dead letters
 	Other      int64 // tombstones, control records, and records that were aborted or compacted
 
@@ -46,7 +46,7 @@ type Fates struct {
 	Outside    int64 // it is in none of the spans that another topic declares
 	Duplicate  int64 // it repeats an earlier row, according to source.unique
 	Late       int64 // all its windows were final
-	Skipped    int64 // its windows lack records from before the start, or it is bad under on_error: skip
+	Skipped    int64 // its windows lack records from before the start, or it is dismissed, or bad under on_error: skip
 	Bad        int64 // it is in a dead letter, for another reason than being late
 	Tombstones int64 // it is a record without a value, which has no row
 	Other      int64 // it is an offset without a record: a transaction marker, or an aborted or compacted record

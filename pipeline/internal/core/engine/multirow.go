@@ -89,7 +89,7 @@ func (s *shard) applyRecords(p *partition, b *stream.Batch, from, to int, timeLi
 		if refusedBefore {
 			s.ignoreTimes(r.from, r.to)
 			for row := r.from; row < r.to; row++ {
-				s.warnOfRow(p, stream.BadRecords, b, row)
+				s.warnOfUnknownSchema(p, b, row)
 			}
 			continue
 		}

@@ -13,6 +13,7 @@ import (
 // This file handles the records that go into no window. It counts them, and makes their dead letters.
 //
 //	bad        The record cannot be decoded, or has no usable event time. on_error says what becomes of it.
+//	dismissed  It is bad, and source.dismiss lists it. It is counted as skipped, whatever on_error says.
 //	refused    It is too far ahead of the clock (max_future), or exceeds a limit on groups. on_error applies too.
 //	filtered   where leaves it out. The duplicates of source.unique are treated in the same way.
 //	late       All its windows are final, and the last one was committed without it.
@@ -29,7 +30,7 @@ import (
 func (s *shard) applyBad(p *partition, b *stream.Batch) error {
 	for i := range b.Bad {
 		bad := &b.Bad[i]
-		if bad.Offset >= p.offsets.applied && !bad.LeftOut {
+		if bad.Offset >= p.offsets.applied && s.plan.WarnsOf(p.ID, bad) {
 			s.warnOfBad(p, b, bad)
 		}
 		var err error
@@ -49,14 +50,24 @@ func (s *shard) applyBad(p *partition, b *stream.Batch) error {
 			if bad.Unknown {
 				p.replay.unknownSchemas.Add(bad.Schema, bad.Offset)
 			}
-			deadLetter := stream.DeadLetter{Partition: p.ID, Offset: bad.Offset, Reason: bad.Reason, Record: bad.Record}
-			err = s.reject(p, Unusable, deadLetter, Fates{}, bad.Rows())
+			err = s.rejectBad(p, bad)
 		}
 		if err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// rejectBad handles a bad record in its first reading.
+func (s *shard) rejectBad(p *partition, bad *stream.BadRecord) error {
+	if s.plan.Dismisses(p.ID, bad.Offset) {
+		p.uncommitted.counts.countRecord(Fates{}, Fates{Skipped: int64(bad.Rows())})
+		return nil
+	}
+	s.reviseForBad(p, bad)
+	deadLetter := stream.DeadLetter{Partition: p.ID, Offset: bad.Offset, Reason: bad.Reason, Record: bad.Record}
+	return s.reject(p, Unusable, deadLetter, Fates{}, bad.Rows())
 }
 
 // replayBad handles a bad record in a replay. If the registry does not know its schema id, the first reading must have

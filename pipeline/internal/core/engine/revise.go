@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -134,6 +136,20 @@ func (s *shard) noteLateRow(p *partition, offset, pane int64) Reason {
 		return Idle
 	}
 	return Late
+}
+
+// reviseForBad marks the final windows of a bad record for a revision, which gives them the warning that a backfill would.
+// Nothing says that a record is late if its event time cannot be read.
+func (s *shard) reviseForBad(p *partition, bad *stream.BadRecord) {
+	if s.plan.Spec.Updates.Revise == 0 {
+		return
+	}
+	hasTimeField := s.plan.Sources[p.Source].Spec.Time != nil
+	for _, eventTime := range warned.RejectionOf(bad, hasTimeField, warned.Farthest, s.scratch.now).Times {
+		if eventTime < s.committedThrough {
+			s.noteLateRow(p, bad.Offset, s.plan.Pane(eventTime))
+		}
+	}
 }
 
 // lateRowsBecomeDeadLetters reports whether the late rows of a pane become dead letters. Rows that a revision will count

@@ -134,6 +134,13 @@ func (s *shard) warnOfBad(p *partition, b *stream.Batch, bad *stream.BadRecord) 
 	s.warnOfRejection(p, warned.RejectionOf(bad, s.plan.Sources[p.Source].Spec.Time != nil, timeLimit, s.scratch.now))
 }
 
+// warnOfUnknownSchema warns of a replayed row whose record was bad in its first reading, because of an unknown schema id.
+func (s *shard) warnOfUnknownSchema(p *partition, b *stream.Batch, row int) {
+	if !s.plan.Dismisses(p.ID, b.Offsets[row]) {
+		s.warnOfRow(p, stream.BadRecords, b, row)
+	}
+}
+
 // warnOfRefusedRow warns of a row that is refused together with its record. timeLimit is the largest event time that
 // max_future accepts.
 func (s *shard) warnOfRefusedRow(p *partition, w stream.Warnings, b *stream.Batch, row int, timeLimit int64) {

@@ -46,6 +46,8 @@ type parts struct {
 	Cells                  int   // the bound of group states for alignment
 	MaxSamples             int64 // values
 
+	dismissed map[stream.Partition][]int64 // the offsets in source.dismiss, in ascending order
+
 	Carries       bool                 // results depend on earlier windows, which the state topic keeps
 	FollowsInside bool                 // sessions or spans have functions of series, over their own samples alone
 	CarryMark     checkpoint.CarryMark // 0 unless it Carries
@@ -183,7 +185,7 @@ func compile(p spec.Pipeline, o Options) (*Plan, spec.Errors) {
 		}
 	}
 	plan.compileSnapshots(o)
-	errs = slices.Concat(errs, spanErrs, plan.checkKept(), plan.checkTopics(), plan.checkUpdates())
+	errs = slices.Concat(errs, spanErrs, plan.checkKept(), plan.checkTopics(), plan.checkUpdates(), plan.compileDismiss())
 	if errs == nil {
 		errs = slices.Concat(plan.compileMoving(compilers), plan.compileHaving(vm), plan.checkTimestamps(), plan.checkSinkTypes())
 		for _, d := range compilers {

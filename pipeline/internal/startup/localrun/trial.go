@@ -93,6 +93,9 @@ func Run(ctx context.Context, plan *planner.Plan, in Input) (*Outcome, error) {
 		return nil, err
 	}
 	o.Symptoms = engine.FinalSymptoms(w)
+	for i := range batches {
+		o.Symptoms = append(o.Symptoms, planner.Open(plan).CheckDismissed(&batches[i])...)
+	}
 	for id, counts := range w.Totals() {
 		o.Counts, o.Topics[id.Topic] = o.plus(counts.Records()), o.Topics[id.Topic].plus(counts.Records())
 	}

@@ -65,6 +65,7 @@ type Client struct {
 	computedResults           int64           // the requested results, whether they were written or in the sink already
 	computedRecords           int64           // the sum of the counts of the requested results
 	outdatedResults           int64           // the results in a --sink that stay, although they are no longer current
+	markedResults             int64           // the kept results that were written again with a warning
 	redatedResults            int64           // the results that have replaced one with another sink.time
 	skippedIncompleteSessions bool            // sessions were left out because retention may have removed records
 	withheld                  doubtfulResults // results that may lack earlier samples of a counter, and were left out

@@ -64,7 +64,8 @@ func (d *DryRun) WhyKept(r *stream.Result, revision *kgo.Record) string {
 	case d.hasLostSpans && !d.settlement.outcomes.current.overlap(r, periodOf(r)):
 		return "The topic of window.from may have lost the record that declared this span."
 	}
-	return excuseReasons[d.settlement.finalExcuseFor(r, r.Warnings)]
+	existing := d.settlement.inSink[d.settlement.sinkID(r)]
+	return excuseReasons[d.settlement.finalExcuseFor(r, r.Warnings&^existing.addedWarnings)]
 }
 
 // RefuseWithdrawal returns the error with which a backfill of the plan would refuse --withdraw, or nil.

@@ -60,6 +60,14 @@ func (all *Rejections) addAll(others Rejections) {
 // Rejections returns the rejected records that belong to the windows of the request, or may belong to them.
 func (d *DryRun) Rejections() Rejections { return d.job.rejections }
 
+// DismissWarnings returns a text for the scanned records that can be read although source.dismiss lists them.
+func (d *DryRun) DismissWarnings() (texts []string) {
+	for _, f := range d.job.dismissWarnings {
+		texts = append(texts, f.Message+" ["+string(f.Code)+"]")
+	}
+	return texts
+}
+
 // listRejection lists a record of a scanned batch if it is dated in the request. An undated one waits for its neighbours.
 func (j *Job) listRejection(p *scannedPartition, b *stream.Batch, r warned.Rejection) {
 	if j.fixed == nil {

@@ -45,7 +45,7 @@ func (c repeatClient) Commit(commit *engine.Commit) (bool, error) {
 }
 
 // HasBadRecords reports whether the scan has met any record that cannot be decoded. It can be called after Compute.
-func (d *DryRun) HasBadRecords() bool { return d.job.badRecords > 0 }
+func (d *DryRun) HasBadRecords() bool { return d.job.badRecords > 0 || d.job.hasDismissedRecord }
 
 // HasLostRecords reports whether the run may leave out sessions or spans, because a topic has lost its first records. It
 // can be called after Compute.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
@@ -85,10 +86,13 @@ type Job struct {
 	lossReason   string      // why the first of them are left out, as a clause that can follow "because"
 	changedParts []string    // the settings in which the live pipeline differs
 	rejections   Rejections
+	// dismissWarnings names the scanned records that can be read although source.dismiss lists them.
+	dismissWarnings []finding.Finding
 
 	badRecords          int64  // how many of the scanned records cannot be used
 	firstBadReason      string // why the first of them cannot be used
 	hasBadRecordInRange bool   // the timestamp of a bad record lies in the windows
+	hasDismissedRecord  bool   // some scanned record is bad and dismissed, and so is left out of the fields above
 	hasUsableRecord     bool   // some scanned record was neither bad nor left out, whether it is in the windows or not
 }
 

@@ -128,6 +128,9 @@ func (c *Client) warnOfLeftovers() {
 			"To be sure, run the backfill again over a longer range, once these sessions have closed.")
 	}
 	j.warnOfRejectedLeftovers(byExcuse[perhapsRejected])
+	if c.markedResults > 0 {
+		j.warnOfCount(c.markedResults, "result", "The backfill has added the warning for the rejected records to %s that it has kept.")
+	}
 	if foreign > 0 {
 		j.warnOfCount(foreign, "result", "The sink has %s that this spec does not yield, from another pipeline or "+
 			"program. A backfill withdraws only the results of its own pipeline, so these are kept.")

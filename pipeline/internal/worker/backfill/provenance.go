@@ -35,6 +35,8 @@ type provenance struct {
 	count int64
 	// warnings are those in the header aggrun-warnings.
 	warnings stream.Warnings
+	// addedWarnings are those of them that a backfill has added without computing the result (kept.go).
+	addedWarnings stream.Warnings
 	// partition is where the record of an existing result is (partitions.go).
 	partition int32
 	// isOfOtherShard says that a revision run has read the result, but does not compute its shard (revisegroups.go).
@@ -150,10 +152,11 @@ func provenanceOfRecord(r *kgo.Record) provenance {
 	count, _ := strconv.ParseInt(countText, 10, 64)
 	changes, _ := strconv.ParseUint(changesText, 10, 32)
 	return provenance{
-		specVersion: uint32(specVersion),
-		changes:     uint32(changes),
-		count:       count,
-		warnings:    warnings,
-		partition:   r.Partition,
+		specVersion:   uint32(specVersion),
+		changes:       uint32(changes),
+		count:         count,
+		warnings:      warnings,
+		addedWarnings: addedWarningsOf(r),
+		partition:     r.Partition,
 	}
 }

@@ -98,6 +98,7 @@ func (j *Job) warnOfRejectedLeftovers(n int) {
 	}
 	j.warnOfCount(int64(n), "result", "The sink has %s that this spec does not yield, in windows with rejected records. "+
 		"Such results are kept and may be right, because their own records may be among those that could not be read, "+
-		"or that max_groups or max_future has refused. Correct the spec so that it accepts these records, or leave them "+
-		"out with where. If the same records were rejected before, run the backfill again with --complete-from.")
+		"or that max_groups or max_future has refused. Correct the spec so that it accepts these records, leave them "+
+		"out with where, or list those that cannot be read in source.dismiss. "+
+		"If the same records were rejected before, run the backfill again with --complete-from.")
 }

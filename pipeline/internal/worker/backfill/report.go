@@ -198,7 +198,7 @@ func (c *Client) logWarnings(w *engine.Worker, lateRecords int64) {
 			"records have arrived since. To get current results, choose another --sink.")
 	}
 	c.warnOfLeftovers()
-	hasChangedLiveSink := c.report.Written+c.report.Withdrawn > 0 && j.request.Mode != Elsewhere
+	hasChangedLiveSink := c.report.Written+c.report.Withdrawn+c.markedResults > 0 && j.request.Mode != Elsewhere
 	if hasChangedLiveSink {
 		j.warnOfStages()
 		j.warnOfCarry()

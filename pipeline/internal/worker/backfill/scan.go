@@ -11,6 +11,7 @@ import (
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
 	"github.com/aggrun/aggrun/pipeline/records"
@@ -204,6 +205,7 @@ func (s *scanner) flush(ctx context.Context) error {
 	s.noteBadRecords(p, b)
 	s.warnOfRejections(p, b)
 	s.noteResultRuns(p, b)
+	s.dismissWarnings = append(s.dismissWarnings, planner.Open(s.Plan).CheckDismissed(b)...)
 	if len(b.Times) > 0 {
 		s.hasUsableRecord = true
 	}
@@ -215,6 +217,10 @@ func (s *scanner) noteBadRecords(p *scannedPartition, b *stream.Batch) {
 	for _, bad := range b.Bad {
 		if bad.LeftOut {
 			continue // It is a deletion, or the where filter leaves it out, whatever else is wrong with it.
+		}
+		if planner.Open(s.Plan).Dismisses(b.Partition, bad.Offset) {
+			s.hasDismissedRecord = true
+			continue
 		}
 		s.badRecords++
 		s.firstBadReason = cmp.Or(s.firstBadReason, bad.Reason)

@@ -112,8 +112,9 @@ type settlement struct {
 	inOrder     []*withdrawal            // the same, in the order in which the results were read
 
 	// These are for the windows with rejected records (rejected.go).
-	hasRefusedGroups bool                // the engine has refused some record for its group
-	earlierTotals    map[totalsKey]int64 // the sum of the counts that each had before the backfills of this spec
+	hasRefusedGroups bool                     // the engine has refused some record for its group
+	earlierTotals    map[totalsKey]int64      // the sum of the counts that each had before the backfills of this spec
+	copies           map[resultID]*withdrawal // the kept results that are written again with a warning (kept.go)
 }
 
 // newSettlement begins a settlement. w is the worker that has finished.
@@ -123,6 +124,7 @@ func (c *Client) newSettlement(w *engine.Worker) (*settlement, error) {
 		withdrawals:      map[resultID]*withdrawal{},
 		hasRefusedGroups: w.Losses()[engine.Grouping].Records > 0,
 		earlierTotals:    map[totalsKey]int64{},
+		copies:           map[resultID]*withdrawal{},
 	}
 	if len(c.inSink) > 0 && s.hasRejections() {
 		if err := s.readEarlierTotals(); err != nil {
@@ -155,7 +157,10 @@ func (c *Client) SettleLeftovers(w *engine.Worker, to Withdrawer) error {
 	for _, pending := range s.inOrder {
 		pending.complete(c.job)
 	}
-	if err := c.withdraw(to, s.inOrder); err != nil {
+	if err := c.withdraw(to, s.inOrder, &c.report.Withdrawn); err != nil {
+		return err
+	}
+	if err := c.withdraw(to, slices.Collect(maps.Values(s.copies)), &c.markedResults); err != nil {
 		return err
 	}
 	for id := range s.withdrawals {
@@ -189,12 +194,15 @@ func (s *settlement) noteInSink(record *kgo.Record, r *stream.Result) {
 	if !isLeft {
 		return
 	}
-	reason := s.finalExcuseFor(r, existing.warnings)
+	reason := s.finalExcuseFor(r, existing.warnings&^existing.addedWarnings)
 	hasPresentID := cluster.WriterOf(record) == j.Plan.Spec.Identity()
 	if reason == noExcuse && j.request.Withdraw && hasPresentID {
 		w := s.withdrawalOf(id)
 		w.inSink = withTombstone(w.inSink, s.tombstoneFor(record, r))
 		return
+	}
+	if reason == perhapsRejected && hasPresentID && j.marksKeptResults() {
+		s.noteKept(id, record, r)
 	}
 	if s.excuses[id] == noExcuse {
 		s.excuses[id] = reason
@@ -252,7 +260,7 @@ func (s *settlement) withdrawalOf(id resultID) *withdrawal {
 }
 
 // finalExcuseFor is like Job.excuseFor, but also knows what the run has done with the window of an existing result.
-// carried has the warnings of that result.
+// carried has the warnings with which that result was computed.
 func (s *settlement) finalExcuseFor(r *stream.Result, carried stream.Warnings) excuse {
 	j := s.job
 	if s.outcomes.kept.overlap(r, periodOf(r)) || j.hasLeftoverInputs(r) {

@@ -81,7 +81,7 @@ func (s *scanner) warnOfRejections(p *scannedPartition, b *stream.Batch) {
 
 	rejections := futureRejections(source, b, timeLimit, s.startedAt)
 	for i := range b.Bad {
-		if bad := &b.Bad[i]; !bad.LeftOut {
+		if bad := &b.Bad[i]; plan.WarnsOf(b.Partition, bad) {
 			rejections = append(rejections, warned.RejectionOf(bad, source.Spec.Time != nil, timeLimit, s.startedAt))
 		}
 	}

@@ -77,7 +77,8 @@ type Withdrawer interface {
 }
 
 // withdrawal has the tombstones of one result. There is one for each partition that has a version of the result, in
-// the sink and in the updates topic. They are committed together.
+// the sink and in the updates topic. They are committed together. A result that has to be kept can have a copy with a
+// warning in their place (kept.go).
 type withdrawal struct {
 	inSink, inUpdates []*kgo.Record
 }
@@ -135,14 +136,14 @@ func (j *Job) supersedeMoved(tombstones []*kgo.Record) {
 // withdrawalsAtOnce is the most results that one transaction withdraws.
 const withdrawalsAtOnce = 10_000
 
-// withdraw commits the tombstones of some results, and adds them to the report.
-func (c *Client) withdraw(to Withdrawer, pending []*withdrawal) error {
+// withdraw commits the records of some withdrawals, and counts these in done.
+func (c *Client) withdraw(to Withdrawer, pending []*withdrawal, done *int64) error {
 	limit := withdrawalsAtOnce
 	for len(pending) > 0 {
 		next := pending[:min(limit, len(pending))]
 		committed, err := to.Withdraw(&c.emptyCommit, tombstonesOf(next))
 		if committed {
-			c.report.Withdrawn += int64(len(next))
+			*done += int64(len(next))
 			pending = pending[len(next):]
 		} else {
 			limit = (len(next) + 1) / 2 // The transaction may have been too large for a quota.

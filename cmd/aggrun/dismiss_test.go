@@ -1,0 +1,56 @@
+package main
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// addBad writes a source record, and returns its position.
+func (s *auditStage) addBad(at time.Time, value string) string {
+	r := &kgo.Record{Topic: s.Prefix + "in", Timestamp: at, Value: []byte(value)}
+	s.produce(r)
+	return fmt.Sprintf("MY-in/0/%d", r.Offset)
+}
+
+func TestAuditOfDismissedRecords(t *testing.T) {
+	mistyped := fmt.Sprintf(`{"t":%d,"g":"a","x":"one"}`, december(2, 12).Unix())
+	playAudits(t, map[string]func(*auditStage){
+		"a truncated record is sent again": func(s *auditStage) {
+			position := s.addBad(december(5, 12), `{"g":"a","x"`)
+			s.add(5, "a")
+			s.add(6, "a")
+			s.deploy()
+			s.says(2, "", position+": ", "source.dismiss")
+			s.wantPrinted(s.ask(2, "--format json"), `"position":"`+position+`"`)
+
+			s.deploy(auditedSource("dismiss: " + position))
+			s.repair(s.finds(2, "", 8, "1d 5 a different 112/112 bad-records", "1d 5 b different 120/120 bad-records"), 10)
+			s.wantPrinted(s.run("explain", "-f", s.path(), "--at", "2025-12-05"), position+" (dismissed) is a bad record")
+		},
+		"a later spec can read it": func(s *auditStage) {
+			s.deploy()
+			position := s.addBad(december(5, 12), mistyped)
+			s.set(auditedSource("dismiss: " + position))
+			s.finds(0, "", 8)
+
+			s.set("aggregates: {total: sum(number(x))}")
+			warning := "dismisses " + position + ", which can be read"
+			s.says(2, "", warning)
+			s.wantPrinted(s.run("explain", "-f", s.path(), "--at", "2025-12-02"), warning)
+			s.wantPrinted(s.run("plan", "-f", s.path()), warning)
+		},
+		"an outdated winner": func(s *auditStage) {
+			s.deploy("top: {n: 1, by: total}")
+			position := s.addBad(december(5, 12), mistyped)
+			s.produce(s.event(december(2, 12), "a", 1000))
+			s.must("backfill", "-f", s.path(), "--from", "2025-12-02", "--to", "2025-12-03", "--overwrite", "--withdraw")
+			s.finds(2, "--complete-from 2025-12-01", 4, "1d 2 a equal 1024/1024 bad-records", "1d 2 b unchecked -/240 bad-records")
+
+			s.deploy(auditedSource("dismiss: " + position))
+			s.repair(s.finds(2, "", 3, "1d 2 a different 1024/1024 bad-records", "1d 2 b extra -/240 bad-records"), 4)
+		},
+	})
+}

@@ -1,0 +1,76 @@
+package planner
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/internal/report/words"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file has source.dismiss, which lists the bad records that the user has dealt with. Such a record is decoded like
+// any other, and yields no row, so the list cannot change a number. It is only skipped without a warning.
+//
+// The list does not apply to a record that can be read. That includes one which max_future or max_groups refuses, because
+// another reading may accept it, and because a repair cannot tell which record has caused a stored future-records.
+
+// compileDismiss fills in p.parts.dismissed. It needs all sources.
+func (p *Plan) compileDismiss() (errs spec.Errors) {
+	dismissed := map[stream.Partition][]int64{}
+	for index, source := range p.Spec.Sources {
+		for i, position := range source.Dismiss {
+			if reader, isRead := p.SourceOf(position.Topic); !isRead || reader != index {
+				errs = append(errs, p.Spec.Errorf(fmt.Sprintf("%s.dismiss[%d]", source.Path, i),
+					"this source does not read topic %s%s", position.Topic, DidYouMean(position.Topic, source.Topics)))
+			}
+			id := stream.Partition{Topic: position.Topic, ID: position.Partition}
+			dismissed[id] = append(dismissed[id], position.Offset)
+		}
+	}
+	for _, offsets := range dismissed {
+		slices.Sort(offsets)
+	}
+	p.parts.dismissed = dismissed
+	return errs
+}
+
+// Dismisses reports whether the spec lists the record at an offset.
+func (p Opened) Dismisses(id stream.Partition, offset int64) bool {
+	_, isListed := slices.BinarySearch(p.dismissed[id], offset)
+	return isListed
+}
+
+// WarnsOf reports whether a record without rows gives its windows the warning bad-records.
+func (p Opened) WarnsOf(id stream.Partition, bad *stream.BadRecord) bool {
+	return !bad.LeftOut && !p.Dismisses(id, bad.Offset)
+}
+
+// CheckDismissed returns a warning if a batch has rows of records that the spec lists.
+func (p Opened) CheckDismissed(b *stream.Batch) []finding.Finding {
+	listed := p.dismissed[b.Partition]
+	if len(listed) == 0 || len(b.Offsets) == 0 {
+		return nil
+	}
+	from, _ := slices.BinarySearch(listed, b.Offsets[0])
+	to, _ := slices.BinarySearch(listed, b.Next)
+	var readable []string
+	for _, offset := range listed[from:to] {
+		if _, hasRow := slices.BinarySearch(b.Offsets, offset); hasRow {
+			readable = append(readable, PositionOf(b.Partition, offset))
+		}
+	}
+	if len(readable) == 0 {
+		return nil
+	}
+	source, _ := p.SourceOf(b.Partition.Topic)
+	f := finding.Problem(finding.DismissedReadable, "The spec dismisses %s, which can be read. Such a record is treated like "+
+		"any other, so it may count beside a corrected copy.", words.List(readable, 10))
+	return []finding.Finding{f.At(p.Spec, p.Spec.Sources[source].Path+".dismiss").On(b.Partition.Topic).Keyed(readable[0])}
+}
+
+// PositionOf returns the position of a record as source.dismiss takes it.
+func PositionOf(id stream.Partition, offset int64) string {
+	return spec.RecordPosition{Topic: id.Topic, Partition: id.ID, Offset: offset}.String()
+}
