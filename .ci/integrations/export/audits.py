@@ -348,6 +348,39 @@ def dropped_column(job: Job, is_expired: bool) -> str:
     return "a dropped column is not taken for a new field"
 
 
+def warned_customers(job: Job) -> list[str]:
+    return sorted(r["customer"] for r in closed_rows(job) if r["aggrun_warnings"])
+
+
+def dismissed(job: Job) -> str:
+    job.pipeline["updates"] = UPDATES
+    ledger = exported(job)
+    job.send([{"at": day(1), "customer": "c1", "v": "many"}])
+    job.run()
+    expect(warned_customers(job) == ["c0", "c1", "c2", "c3"], f"no revision has marked the day: {closed_rows(job)}")
+    job.source["dismiss"] = [r["position"] for r in audit(job, on([1], "equal"))["rejected"]]
+    repair(job, audit(job, on([1], "different")))
+    expect_pass(job)
+    ledger.send([{"at": day(1), "customer": "c1", "v": 100}])
+    job.run()
+    table.expect_equal("the revised table", closed_rows(job), ledger.rows(status=table.CLOSED))
+    expect_pass(job)
+    return "a late bad record marks its day until it is dismissed, and no revision brings the warning back"
+
+
+def outdated_winner(job: Job) -> str:
+    job.pipeline["top"] = {"n": 1, "by": "total"}
+    exported(job)
+    job.send([{"at": day(1), "customer": "c1", "v": v} for v in ("many", 100)])
+    job.backfill("--withdraw")
+    job.run()
+    expect(warned_customers(job) == ["c1", "c3"], f"both winners need the warning: {closed_rows(job)}")
+    job.source["dismiss"] = [r["position"] for r in audit(job, ["1 c1 equal", "1 c3 unchecked"])["rejected"]]
+    repair(job, audit(job, ["1 c1 different", "1 c3 extra"]))
+    expect_pass(job)
+    return "a winner that is kept for a bad record has the warning, and is withdrawn after dismiss"
+
+
 def dropped_table(job: Job) -> str:
     exported(job)
     job.database.sql("DROP TABLE usage")
@@ -407,6 +440,8 @@ CASES: dict[str, Callable[[Job], str]] = {
     "audits/expired-input": expired_input,
     "audits/withdrawn": withdrawn,
     "audits/removed-warning": removed_warning,
+    "audits/dismissed": dismissed,
+    "audits/outdated-winner": outdated_winner,
     "audits/cut-sink": expired_sink,
     "audits/cut-source": expired_source,
     "audits/gained-field": partial(gained_field, is_expired=False),
