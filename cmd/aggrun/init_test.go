@@ -30,6 +30,10 @@ type initCase struct {
 
 var initCases = []initCase{
 	{
+		topic: "expected", values: []string{`{"a b":<x>,"in":<x>,"c":{"d-e":"<x>"},"rare":<x>}`, `{"a b":<x>,"in":<x>,"c":{"d-e":<x>}}`},
+		want: []string{`expect: ["$record[\"a b\"] != nil", "$record.in != nil", "c[\"d-e\"] != nil"]`},
+	},
+	{
 		topic:  "wells",
 		values: []string{`{"dev":"w<g>","sensorId":<g>,"seq":<i>,"ts":<ms>,"temp":"<x>","gps":{"speed":<x>},"acc":[1,<x>],"zip":"01234","bytes":15000000<i>}`},
 		want:   []string{"format: json", "time: {field: ts, unit: ms}", `fields: [temp, gps.speed, "acc[0:2]"]`, "increase(bytes)", "series: [sensorId]", "# group_by: dev", "(3 values)", "window: 1m"},

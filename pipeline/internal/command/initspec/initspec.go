@@ -6,7 +6,8 @@
 // Read decodes the records to plain data, so the same heuristics work for every format. Propose arranges that data in
 // columns (table.go) and guesses each setting in a file of its own: where the fields are (within.go), the event time
 // (time.go), the series (series.go), the numbers to aggregate (fields.go), the grouping (groups.go), deduplication
-// (repeats.go) and the window (window.go). Plain text has no fields, and is compared with known layouts (text.go).
+// (repeats.go), the fields that every record should have (expect.go) and the window (window.go). Plain text has no
+// fields, and is compared with known layouts (text.go).
 //
 // Propose then runs the checks of `aggrun plan` on its proposal, and tries a remedy for what they find. In this way the
 // checks remain the only judge of whether a spec works, and this package does not repeat their rules.
@@ -99,7 +100,7 @@ func Propose(s *Sample, check Check) (text string, left []finding.Finding, err e
 
 // try guesses and checks, until no single field is refused or corrected.
 func try(s *Sample, t *table, c caution, check Check) (a attempt, err error) {
-	for again := true; again && err == nil; again = a.markRefused(a.found) || a.takeWraps(a.found) {
+	for again := true; again && err == nil; again = a.markRefused(a.found) || a.takeWraps(a.found) || a.markUnmet(a.found) {
 		a.proposal = guess(s, t, c)
 		a.text = a.write()
 		a.found, err = check(a.text)
@@ -123,13 +124,15 @@ type proposal struct {
 	grouping
 	repetition
 	window
-	layout layout // of plain text
+	layout   layout   // of plain text
+	expected []string // the conditions for source.expect
 }
 
 func guess(s *Sample, t *table, c caution) *proposal {
 	p := &proposal{Sample: s, table: t, caution: c}
 	if p.format == spec.FormatText {
 		p.chooseLayout()
+		p.chooseExpectedOfText()
 		p.chooseWindow()
 		return p
 	}
@@ -139,6 +142,7 @@ func guess(s *Sample, t *table, c caution) *proposal {
 	p.chooseFields()
 	p.chooseGroups()
 	p.chooseUnique()
+	p.chooseExpected()
 	p.chooseWindow()
 	return p
 }

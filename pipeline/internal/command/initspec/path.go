@@ -67,7 +67,8 @@ var keywords = strings.Fields("and or not in let if else nil null true false mat
 
 // expression returns how an expression names the place, in a source with within.
 func (p path) expression(within path) string {
-	if inner := p[len(within):]; inner[:1].plain() && !slices.Contains(keywords, inner[0].key) {
+	inner := p[p.shared(within):]
+	if p.isBelow(within) && inner[:1].plain() && !slices.Contains(keywords, inner[0].key) {
 		return inner[0].key + inner[1:].members()
 	}
 	return strings.TrimSuffix(stream.Outer, ".") + p.members()

@@ -25,6 +25,7 @@ type table struct {
 	byName  map[string]*column
 	objects map[string]*object // by the names of their paths; "": the rows
 	wrapped map[string]string  // the aggregates of counters as checks have advised them, by name
+	unmet   []string           // the conditions of expect that checks have objected to
 }
 
 // object is a place that holds objects.

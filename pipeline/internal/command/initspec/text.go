@@ -23,6 +23,9 @@ type layout struct {
 	derive    [][2]string
 	group     string
 	aggregate [][2]string
+
+	expected    string // the derived field that the results depend on, or ""
+	hasExpected string // a regular expression that recognizes a line with that field
 }
 
 // timeField is the name of the derived event time.
@@ -51,8 +54,10 @@ var layouts = []layout{
 			{"bytes", `number(split(exchange, " ", -1)) ?? 0`},
 			{"path", extract("exchange", `^[A-Z]+ (/[^ ?"]*)`) + ` ?? "other"`},
 		},
-		group:     "status",
-		aggregate: [][2]string{perSecond, {"bytes_sent", "sum(bytes)"}},
+		group:       "status",
+		expected:    "status",
+		hasExpected: `".*" \d+ \S`,
+		aggregate:   [][2]string{perSecond, {"bytes_sent", "sum(bytes)"}},
 	},
 	{
 		title: "The lines are syslog messages.",
@@ -63,14 +68,18 @@ var layouts = []layout{
 			{"host", extract("value", syslogHeader+`(\S*[^ :]) `)},
 			{"program", extract("value", syslogHeader+`(?:\S*[^ :] )?([^ :[]+)`)},
 		},
-		group:     "host",
-		aggregate: [][2]string{perSecond},
+		group:       "host",
+		expected:    "host",
+		hasExpected: syslogHeader + `\S*[^ :] `,
+		aggregate:   [][2]string{perSecond},
 	},
 	{
-		title:     "The lines are numbers. number() gives a missing value for any other text, such as \"unavailable\".",
-		line:      `^\s*[-+]?\.?\d[\d.eE+-]*\s*$`,
-		derive:    [][2]string{{"reading", "number(value)"}},
-		aggregate: [][2]string{{"mean", "mean(reading)"}, {"min", "min(reading)"}, {"max", "max(reading)"}},
+		title:       "The lines are numbers. number() gives a missing value for any other text, such as \"unavailable\".",
+		line:        `^\s*[-+]?\.?\d[\d.eE+-]*\s*$`,
+		derive:      [][2]string{{"reading", "number(value)"}},
+		expected:    "reading",
+		hasExpected: `^\s*[-+]?\d*\.?\d+([eE][-+]?\d+)?\s*$`,
+		aggregate:   [][2]string{{"mean", "mean(reading)"}, {"min", "min(reading)"}, {"max", "max(reading)"}},
 	},
 	{
 		title: "The lines have no known layout, so they are only counted. Take their fields apart under derive, with " +
@@ -136,6 +145,7 @@ func (p *proposal) writeText(s *specwriter.Spec) {
 		s.Comment("Each record is one string, named value. %s", p.layout.title)
 		s.Set("format", string(spec.FormatText))
 		p.writeParts(s)
+		p.writeExpect(s)
 		if p.timeField == "" {
 			s.Comment("Event time is the record's Kafka timestamp, because the lines show no usable time.")
 			return

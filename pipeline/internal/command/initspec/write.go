@@ -78,6 +78,7 @@ func (p *proposal) writeSource(s *specwriter.Spec) {
 	p.writeTime(s)
 	p.writeUnique(s)
 	p.writeFields(s)
+	p.writeExpect(s)
 }
 
 func (p *proposal) writeTime(s *specwriter.Spec) {
