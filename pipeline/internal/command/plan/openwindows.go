@@ -29,6 +29,9 @@ func (c *change) checkOpenWindows() (harmless []openwindows.Cost) {
 		switch {
 		case c.Offline:
 			found = slices.Concat(found, openwindows.OfChange(size), openwindows.OfSeries(size))
+			if !openwindows.HasEndedRevisions(found) {
+				found = append(found, openwindows.OfRevisions(size)...)
+			}
 		case unread:
 			lacking := slices.DeleteFunc(openwindows.OfChange(size), func(k openwindows.Cost) bool { return k.Code != finding.ValuesMissing })
 			found = slices.Concat(found, lacking, openwindows.OfSeries(size))
@@ -58,7 +61,7 @@ func (c *change) stateChanges() (all []openwindows.Change) {
 	return slices.DeleteFunc(all, func(size openwindows.Change) bool {
 		// Under the same fingerprint, a topic can still have moved to a source with other settings.
 		same := size.Old.Fingerprint == size.Next.Fingerprint && size.Difference == checkpoint.SameRows && len(size.Lacks) == 0
-		return len(size.Sinks) == 0 || same && len(size.Left) == 0
+		return len(size.Sinks) == 0 || same && len(size.Left) == 0 && openwindows.OfRevisions(size) == nil
 	})
 }
 
@@ -69,6 +72,9 @@ func (c *change) stateChange(old, next *version) openwindows.Change {
 		source, ok := next.sourceOf(t)
 		if !ok {
 			continue
+		}
+		if planner.Open(old.Plan).Sources[t.source].Basis != planner.Open(next.Plan).Sources[source].Basis {
+			size.OtherBasis = true
 		}
 		stored := old.NewLayout(t.source)
 		_ = old.addFields(stored, t, next) // startup reports fields that cannot be used

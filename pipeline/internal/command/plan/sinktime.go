@@ -57,9 +57,6 @@ func (c *change) reportSinkTime(sinks []string, old spec.SinkTime) {
 	if len(c.next.Spec.Rollups) > 0 {
 		f.Message += " The sinks of the rollups change in the same way."
 	}
-	if c.next.Spec.Updates.Revise > 0 {
-		f.Message += " Windows from before the change are no longer revised."
-	}
 	if window := c.next.Spec.Window; window.Advance < window.Size {
 		f.Message += " Because the windows overlap, a new result can also have the time of an earlier one, and overwrite it."
 	}

@@ -20,6 +20,7 @@ type Change struct {
 	Lacks      []string // the results that read accumulators which Old does not have
 	Unchecked  bool     // Next has a condition in source.expect that Old does not have
 	Left       []string // the topics that leave sinks which other topics keep
+	OtherBasis bool     // a topic that both versions read has another checkpoint.Basis.Hash
 	KeepOpen   bool     // --keep-open-windows
 }
 
