@@ -10,7 +10,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/status"
 )
 
-// This file reports when deduplication (source.unique) may have missed duplicates.
+// This file reports when deduplication (source.unique) may have missed duplicates, or dropped rows that are none.
 
 // unchecked counts the rows that were too old to be checked.
 type unchecked struct {
@@ -45,4 +45,25 @@ func (r *run) reportUnchecked(u engine.Unchecked) {
 		"Deduplication could not check %s, most recently in topic %s. Such rows are so far behind the other "+
 			"records of their partition that their originals may be forgotten, and are counted even if they are duplicates.",
 		words.Plural(seen.episode, "row"), u.Topic).On(u.Topic).With("rows", seen.episode).Do("%s", advice))
+}
+
+func (r *run) reportFaultyIDs(w *engine.Worker) {
+	found := engine.TakeFaultyIDs(w)
+	for topic, reused := range found.Reused {
+		r.problems.Observe(finding.Problem(finding.IDReused,
+			"Deduplication has dropped at least %s from topic %s that have the same id but different event times, most recently "+
+				"at offset %d of partition %d. If these are separate events, the results are too low.",
+			words.Plural(reused.Rows, "row"), topic, reused.Offset, reused.Partition.ID).
+			On(topic).With("partition", reused.Partition.ID, "offset", reused.Offset).
+			Do("Make the producer give each event its own id. To count the dropped rows, add a field that tells them " +
+				"apart to source.unique, and run a backfill."))
+	}
+	for topic, stray := range found.Stray {
+		r.problems.Observe(finding.Problem(finding.RepeatsMissed,
+			"The record at offset %d of partition %d of topic %s has the same id as one in partition %d. Deduplication works "+
+				"only within a partition, so neither is removed.", stray.Offset, stray.Partition.ID, topic, stray.Other).
+			On(topic).Titled("Duplicates are reaching other partitions").With("partition", stray.Partition.ID, "offset", stray.Offset).
+			Do("Make the producer give a record and its retries the same key. If these are separate events, add a field " +
+				"that tells them apart to source.unique."))
+	}
 }

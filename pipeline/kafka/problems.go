@@ -122,6 +122,7 @@ func (r *run) reportStatus(s *engine.Status, began time.Time) {
 func (r *run) reportCounts(w *engine.Worker) {
 	r.reportLosses(w)
 	r.reportMissedDuplicates(w)
+	r.reportFaultyIDs(w)
 	r.reportMisses(w)
 	r.problems.Observe(engine.TakeUnexpected(w)...)
 	r.watch.loses(r.lostSoFar(w), r.rollupCounts(w))

@@ -67,6 +67,8 @@ type dedupWork struct {
 	unchecked Unchecked
 	// lostSchema is what TakeLostSchema returns next, or nil.
 	lostSchema *LostSchema
+	// watch looks for constant ids, and for copies in other partitions (faultyids.go).
+	watch idWatch
 }
 
 // identifiedRow is a row with its identity.
@@ -126,6 +128,7 @@ func (w *Worker) findDuplicates(fetch *Fetch) error {
 		return nil
 	}
 	w.restoreDeduplicators(fetch.Events)
+	w.renewIDWatch(fetch.Events)
 	for i := range fetch.Batches {
 		b := &fetch.Batches[i]
 		inSizes := w.inAllSizes(b.Partition)
@@ -385,9 +388,14 @@ func (w *Worker) checkRow(p *partition, b *stream.Batch, firstRow int, r identif
 			verdict = unique.Duplicate
 		}
 	}
+	firstReading := offset >= p.offsets.committed
 	switch verdict {
 	case unique.Duplicate:
 		dedup.duplicates = append(dedup.duplicates, rowAt{offset: offset, nth: r.row - firstRow})
+		// Results are never retried, so a second stage repeats an id on purpose, for example to silence a lasting alarm.
+		if firstReading && len(b.Results) == 0 {
+			w.dedup.watch.noteDuplicate(p, offset, r)
+		}
 	case unique.Unchecked:
 		w.warnInAllSizes(p.ID, func(s *shard, p *partition) {
 			if offset >= p.offsets.applied { // Earlier records are read only for the deduplicator.
@@ -395,7 +403,6 @@ func (w *Worker) checkRow(p *partition, b *stream.Batch, firstRow int, r identif
 			}
 		})
 		// A replayed row was noted in its first reading, and a row that counts nowhere cannot make a result wrong.
-		firstReading := offset >= p.offsets.committed
 		if firstReading && w.wouldCount(p.ID, b.Times[r.row]) {
 			unchecked := &w.dedup.unchecked
 			unchecked.Rows++
@@ -404,6 +411,9 @@ func (w *Worker) checkRow(p *partition, b *stream.Batch, firstRow int, r identif
 			unchecked.Crowded = unchecked.Behind <= dedup.Within
 		}
 	case unique.First:
+		if firstReading && w.dedup.watch.lookupsLeft > 0 {
+			w.dedup.watch.noteFirst(p, offset, r)
+		}
 	}
 }
 

@@ -186,6 +186,12 @@ func (d *Deduplicator) Check(id ID, at int64) Verdict {
 	return First
 }
 
+// Remembers reports whether a row repeats a remembered one that is no straggler. Unlike Check, it changes nothing, so it
+// may be asked about the rows of another partition.
+func (d *Deduplicator) Remembers(id ID, at int64) bool {
+	return d.table.has(id, at, d.Before(d.time), d.Within)
+}
+
 func (d *Deduplicator) repeatsStraggler(id ID, at int64) bool {
 	d.stragglers.dropForgotten(d.offset-d.Reach, d.Before(d.time))
 	return d.stragglers.has(id, at, d.Within)
