@@ -243,9 +243,18 @@ func (c *counter) addRate(s *Sequence) {
 	default:
 		return
 	}
+	c.noteFall(sum)
 	if ns > 0 { // an open window has no length at its first instant
 		t.rated = true
 		t.rates.add(sum.perSecond(ns))
+	}
+}
+
+// noteFall sets Total.LastFall, given the growth of the series.
+func (c *counter) noteFall(growth extended) {
+	mayFall := c.mark.Start < 0 // delta points, and sums that are not monotonic
+	if grown, _ := growth.value(true); grown < 0 && !mayFall {
+		c.total.LastFall = -grown
 	}
 }
 

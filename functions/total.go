@@ -26,6 +26,9 @@ type Total struct {
 	Resets int64
 	// LastStep is an output: it says how the step to the last sample of the last counter was counted.
 	LastStep StepKind
+	// LastFall is an output: it says by how much the last series has fallen if it is a counter that should only grow, and
+	// is otherwise 0. For a counter without new samples, it describes the step whose rate the counter keeps.
+	LastFall float64
 
 	// known is set once a series has a sample in the window, or an earlier sample that lasts into it.
 	known bool
@@ -112,6 +115,7 @@ func (t *Total) Add(points []Point) {
 // the index at, which the caller keeps together with that point for the next window. It returns the zero state for the
 // other kinds, for a series that is ignored, and if at is -1.
 func (t *Total) Follow(s *Series, at int) CounterState {
+	t.LastFall = 0
 	if len(s.Points) == 0 {
 		return CounterState{}
 	}

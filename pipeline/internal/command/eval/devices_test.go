@@ -208,16 +208,16 @@ func (d device) check(t *testing.T, s *site) (verdict string) {
 	switch verdict = first.describe(d, s); {
 	case len(first.warnings) == 0 && first.wrong(d, s) != "":
 		t.Errorf("%s", verdict)
-	case len(first.warnings) > 0 && d.healthy:
-		t.Errorf("a false alarm: %s", first.warnings)
+	case len(first.warnings)+len(first.marks) > 0 && d.healthy:
+		t.Errorf("a false alarm: %s %s", first.warnings, first.marks)
 	case len(first.warnings) > 0:
 		advice := d.advice(first.warnings)
 		second := evaluateSite(t, s, d.settings, advice)
 		if d.remains != "" && len(second.warnings) == 1 && strings.HasSuffix(second.warnings[0], d.remains) {
 			second.warnings = nil
 		}
-		if second.wrong(d, s) != "" || len(second.warnings) > 0 {
-			t.Errorf("after %s, with %v: %s %s", first.warnings, advice, second.describe(d, s), second.warnings)
+		if second.wrong(d, s) != "" || len(second.warnings)+len(second.marks) > 0 {
+			t.Errorf("after %s, with %v: %s %s %s", first.warnings, advice, second.describe(d, s), second.warnings, second.marks)
 		}
 		verdict += fmt.Sprint("; right with ", advice)
 	}
@@ -245,6 +245,7 @@ func (d device) advice(warnings []string) settings {
 type outcome struct {
 	used     map[int]float64 // by hour, of all groups
 	warnings []string
+	marks    []string // the warnings that the results carry
 	refused  bool
 }
 
@@ -330,6 +331,7 @@ func evaluateSite(t *testing.T, s *site, others ...settings) *outcome {
 				}
 			}
 			o.add(result)
+			o.marks = append(o.marks, r.Warnings...)
 			return nil
 		},
 		Note: func(e spec.Error) { o.note(e.Msg) },

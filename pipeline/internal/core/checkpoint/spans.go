@@ -164,7 +164,7 @@ func (r Rules) replaySpansFrom(positions []*Position, neededTime int64, o Origin
 		pos.readsAllAgain = true
 		pos.Reevaluates = true
 		if pos.Takeover != nil {
-			r.dropOutdatedWarnings(pos, bounds[pos.Partition])
+			r.dropOutdatedWarnings(pos, stream.None, bounds[pos.Partition])
 		}
 	}
 	if err := r.warnOfLosses(positions, losses, bounds, o, log); err != nil {

@@ -35,10 +35,18 @@ func (c *Checkpoint) Warn(r warned.Range, w stream.Windows) {
 	c.Sections[SectionWarnings] = stored.Encode()
 }
 
-// dropWarnings removes all ranges of some warnings from a checkpoint.
-func (c *Checkpoint) dropWarnings(some stream.Warnings) {
+// dropWarnings removes the ranges of some warnings from a checkpoint. It keeps those of bad records as far as they are before
+// the event time keepBadBefore, which may be None.
+func (c *Checkpoint) dropWarnings(some stream.Warnings, keepBadBefore int64) {
 	stored, _ := warned.DecodeSection(c.Sections[SectionWarnings])
+	all := stored.All()
 	stored.Settled.Drop(some)
+	for _, r := range all {
+		if r.Warning == stream.BadRecords && some.Has(r.Warning) {
+			r.To = min(r.To, keepBadBefore)
+			stored.Settled.Add(r, 0)
+		}
+	}
 	stored.Unsettled.Warning &^= some
 	c.Sections[SectionWarnings] = stored.Encode()
 }
@@ -74,7 +82,7 @@ func (r Rules) locateWarnings(
 			finalThrough = max(finalThrough, ofShard)
 		}
 		b := bounds[pos.Partition]
-		r.dropOutdatedWarnings(pos, b)
+		r.dropOutdatedWarnings(pos, finalThrough, b)
 		r.warnOfAddedToOlderRelease(pos, o.latestClock(b))
 		r.warnOfMissingRecords(pos, o)
 		r.warnOfMissingValues(pos)
@@ -93,7 +101,7 @@ func (r Rules) locateWarnings(
 
 // dropOutdatedWarnings drops the warnings from records that a position's replay finds again, if they still apply. For
 // example, a missing customer may have been added to a table. It leaves the checkpoint with a section for warnings.
-func (r Rules) dropOutdatedWarnings(pos *Position, b Bounds) {
+func (r Rules) dropOutdatedWarnings(pos *Position, finalThrough int64, b Bounds) {
 	var outdated stream.Warnings
 	if pos.readsAllAgain {
 		outdated = stream.TooManyGroups | stream.LookupMisses | stream.DuplicatesUnchecked
@@ -110,7 +118,12 @@ func (r Rules) dropOutdatedWarnings(pos *Position, b Bounds) {
 	if pos.Snapshot == nil || pos.Snapshot.Layout != nil {
 		outdated |= stream.ValuesMissing
 	}
-	pos.Checkpoint.dropWarnings(outdated)
+	// No replay rebuilds the series state, which still lacks the bad records of the final windows.
+	keepBadBefore := int64(stream.None)
+	if r.Carry.Mark != 0 {
+		keepBadBefore = r.firstOpenTime(finalThrough)
+	}
+	pos.Checkpoint.dropWarnings(outdated, keepBadBefore)
 }
 
 // warnOfMissingRecords warns of the windows that are written although records of them are gone, or are not read.

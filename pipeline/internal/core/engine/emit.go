@@ -34,6 +34,9 @@ func (s *shard) emission() windows.Emission {
 	if s.plan.ByPartition() { // Under shard: partition, each result names the one partition that it comes from.
 		e.Shard = stream.ShardName(s.partitions[0].ID)
 	}
+	if s.plan.FollowsAcross {
+		e.Warned = s.warnedRanges()
+	}
 	return e
 }
 

@@ -85,7 +85,12 @@ func (s *shard) warn(p *partition, r warned.Range) {
 	if s.plan.Spec.Window.Kind() == spec.KindClock && s.plan.Calendar == nil {
 		bridge = s.plan.Size - 1
 	}
-	p.warnings.ranges.Add(r.OnPanes(s.plan.Windows), bridge)
+	p.warnings.ranges.Add(s.rounded(r), bridge)
+}
+
+// rounded widens a range as far as that changes the warnings of no result.
+func (s *shard) rounded(r warned.Range) warned.Range {
+	return r.Rounded(s.plan.Windows, s.plan.FollowsAcross)
 }
 
 // warnInAllSizes calls warn for a partition as each window size has it.
@@ -202,7 +207,7 @@ func (s *shard) appendWarned(dst []warned.Range, p *partition) []warned.Range {
 	dst = append(dst, p.warnings.ranges...)
 	unsettled := p.warnings.undated.Unsettled()
 	for warning := range unsettled.Warning.Each() {
-		single := unsettled.OnPanes(s.plan.Windows)
+		single := s.rounded(unsettled)
 		single.Warning = warning
 		dst = append(dst, single)
 	}
@@ -267,11 +272,25 @@ func (s *shard) warnedNeededFrom(committedThrough int64) int64 {
 	return warned.Earlier(earliest, int64(s.plan.Spec.Window.Session))
 }
 
-// forgetWarnings drops the ranges whose windows are all final.
+// lastBadOfSeries returns the time of a partition's last bad record before neededFrom, as a range. The range is empty unless
+// a series can still continue from a sample before that record. It is always stored: even if a replay could read the record
+// by now, the series state would still lack it.
+func (s *shard) lastBadOfSeries(p *partition, neededFrom int64) warned.Range {
+	bad, found := p.warnings.ranges.LastBad(neededFrom)
+	if !found || !s.plan.FollowsAcross || bad.To <= warned.Earlier(neededFrom, s.plan.DifferenceGap) {
+		return warned.Range{}
+	}
+	return warned.Range{Warning: stream.BadRecords, From: bad.To - 1, To: bad.To, Offset: warned.NotReplayed}
+}
+
+// forgetWarnings drops the ranges whose windows are all final, apart from what the series need of them.
 func (s *shard) forgetWarnings() {
 	for _, p := range s.partitions {
 		if len(p.warnings.ranges) > 0 {
-			p.warnings.ranges.Forget(s.warnedNeededFrom(s.committedThrough))
+			neededFrom := s.warnedNeededFrom(s.committedThrough)
+			lastBad := s.lastBadOfSeries(p, neededFrom)
+			p.warnings.ranges.Forget(neededFrom)
+			p.warnings.ranges.Add(lastBad, 0)
 		}
 	}
 }
@@ -284,9 +303,10 @@ func (s *shard) warningsSection(p *partition, committingThrough, restartOffset i
 		neededFrom := s.warnedNeededFrom(committingThrough)
 		isNeedless := func(r warned.Range) bool { return r.To <= neededFrom || r.Offset >= restartOffset }
 		section.Settled = slices.DeleteFunc(slices.Clone(p.warnings.ranges), isNeedless)
+		section.Settled.Add(s.lastBadOfSeries(p, neededFrom), 0)
 	}
 	if p.warnings.undated.IsWaiting() {
-		section.Unsettled = p.warnings.undated.Stored().OnPanes(s.plan.Windows)
+		section.Unsettled = s.rounded(p.warnings.undated.Stored())
 	}
 	return section.SharedBy(1 + s.rollups).Encode()
 }

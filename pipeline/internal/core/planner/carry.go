@@ -61,6 +61,7 @@ func (p *Plan) compileCarry(compilers []*sourceCompiler) (errs spec.Errors) {
 	follows, byClock := len(Open(p).CarriedFunctions()) > 0, p.Spec.Window.Kind() == spec.KindClock
 	errs = p.checkBaseline()
 	p.parts.Carries, p.parts.FollowsInside = byClock && (follows || p.Spec.Window.Empty), !byClock && follows
+	p.parts.FollowsAcross = byClock && follows
 	p.parts.MaxGap = maxGapOf(p.Spec, p.parts.Windows, defaultMaxGap)
 	if p.parts.DifferenceGap = p.parts.MaxGap; Open(p).has(stream.IsDifference) {
 		p.parts.DifferenceGap = maxGapOf(p.Spec, p.parts.Windows, defaultDifferenceGap)
@@ -109,6 +110,14 @@ func (cc callCompiler) refuseElements(c *expression.Call) spec.Errors {
 
 // CarriedFunctions names the functions of the spec that depend on earlier windows.
 func (p Opened) CarriedFunctions() []string { return p.functionsOf(functions.Kind.Carried) }
+
+// FunctionOf returns the name of the function in the call with an index, or "" for the presenceCall.
+func (p Opened) FunctionOf(call int) string {
+	if p.Calls[call].presence {
+		return ""
+	}
+	return p.Calls[call].name
+}
 
 // reachOfSample returns for how long after a sample the results of its series depend on it, in ns. The next sample may
 // come after the longest gap, and rate then repeats that step for a while if the series is silent again.

@@ -50,6 +50,7 @@ type parts struct {
 
 	Carries       bool                 // results depend on earlier windows, which the state topic keeps
 	FollowsInside bool                 // sessions or spans have functions of series, over their own samples alone
+	FollowsAcross bool                 // it Carries for functions of series, and not only for window.empty
 	CarryMark     checkpoint.CarryMark // 0 unless it Carries
 	Snapshots     Snapshots
 

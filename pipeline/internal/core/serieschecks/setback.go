@@ -26,6 +26,10 @@ type setBack struct {
 // fewFlickers is how far a flickering value can fall in one window, in its last digit.
 const fewFlickers = 2.5
 
+// IsFlicker reports whether the fall of a counter between two readings is only a flicker of their last digit. It uses nothing
+// that a worker has learned about the counter, so that a backfill comes to the same answer.
+func IsFlicker(fall, from, to float64) bool { return fall <= fewFlickers*lastDigit(from, to) }
+
 func (b *setBack) see(t *track, s step) {
 	if b.found.number > 0 {
 		return

@@ -53,6 +53,10 @@ func (s *Store) listCarriedWindow(e Emission, start, end int64, shares []share) 
 	f := &s.emitter.follower
 	// The last argument is 0, unless an earlier version of the spec has fed panes of the window under a larger max_gap.
 	f.beginWindow(start, end, s.emitter.inheritance.maxGap())
+	if bad, found := e.Warned.LastBad(start); found {
+		f.lastBadTime = bad.To - 1
+	}
+	first := len(s.emitter.results)
 
 	// A series is remembered for DifferenceGap, which for differences can be much longer than max_gap. The number of
 	// those that have been silent for longer than max_gap is limited. The second condition keeps the subtraction from
@@ -91,6 +95,9 @@ func (s *Store) listCarriedWindow(e Emission, start, end int64, shares []share) 
 		known = known[knownCount:]
 	}
 	e.Carry.Sort() // the series that were added in this window join the list
+	if s.plan.TopBy != nil {
+		shareOutdated(s.emitter.results[first:])
+	}
 }
 
 // listSeriesResult adds the result of the group with an id, and computes its functions of series. shares has the
@@ -111,6 +118,7 @@ func (s *Store) listSeriesResult(e Emission, start, end int64, id groupID, share
 	// The follower adds up the group's series, and moves them on in the carry. Compute hands out these values later.
 	carried := em.allocValues(len(em.follower.outputs))
 	em.follower.followGroup(carried, shares, known)
+	r.Warnings = em.follower.warnings
 	em.addResult(&r, e.Fields, shares, carried)
 }
 

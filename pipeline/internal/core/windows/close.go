@@ -7,6 +7,7 @@ import (
 	"github.com/aggrun/aggrun/functions"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows/carry"
 )
 
@@ -163,6 +164,8 @@ type Emission struct {
 	// Carry is the series state: the last sample of each series, which one window hands to the next. It is nil if the
 	// plan needs none. Emit moves it on to the window after the last one that it lists.
 	Carry *carry.Table
+	// Warned has the times of the shard's bad records, if the plan continues series from window to window.
+	Warned warned.Ranges
 }
 
 // Emit lists the results of a shard's windows that end in (from, to], in the order of their ends and then of their

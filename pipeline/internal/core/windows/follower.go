@@ -49,6 +49,10 @@ type follower struct {
 	// nextStart enters the carry, so none does if nextStart is None.
 	windowStart int64
 	nextStart   int64
+	// lastBadTime is the time of the last bad record before the present window, or None (outdated.go).
+	lastBadTime int64
+	// warnings has those that the series of the present group give to its result.
+	warnings stream.Warnings
 
 	// current has the samples of the series that is being added to a total.
 	current functions.Series
@@ -74,6 +78,8 @@ type trackedInput struct {
 	conditionInput, startsInput int
 	// column is the number of the column in the carry that has the last sample.
 	column int
+	// isRead is true if a function of the spec reads the accumulator, and not only window.empty. hasRate is true if rate does.
+	isRead, hasRate bool
 
 	// total adds up the series of the present group.
 	total functions.Total
@@ -85,6 +91,12 @@ type trackedInput struct {
 	// text names the input in messages. lapsed is the first held value that has lapsed in the shard's windows, or nil.
 	text   string
 	lapsed *lapse
+}
+
+// noteReader is called with the name of each function that reads the accumulator, and with "" for window.empty.
+func (t *trackedInput) noteReader(function string) {
+	t.isRead = t.isRead || function != ""
+	t.hasRate = t.hasRate || function == "rate"
 }
 
 // seriesFunction says how one output of a follower is computed.
@@ -106,6 +118,7 @@ func (f *follower) beginShard(e Emission) {
 		output := seriesFunction{value: call.OfTotal}
 		if call.OfTotal != nil {
 			output.tracked = f.track(0, f.plan.ColumnOf(i), call.Input, call.Slot)
+			f.tracked[output.tracked].noteReader(f.plan.FunctionOf(i))
 		}
 		f.outputs = append(f.outputs, output)
 	}
@@ -125,6 +138,7 @@ func (f *follower) trackField(column carry.Column) {
 	for op, fn := range f.plan.Operations {
 		if fn.OfTotal != nil {
 			tracked := f.track(firstOwn, column, column.Field.Input, f.plan.Slots[op])
+			f.tracked[tracked].noteReader(fn.Name)
 			f.outputs = append(f.outputs, seriesFunction{value: fn.OfTotal, tracked: tracked})
 		}
 	}
@@ -161,6 +175,7 @@ func (f *follower) track(searchFrom int, column carry.Column, input, slot int) i
 // With a lower limit, these stretches would pass for gaps, across which no difference counts.
 func (f *follower) beginWindow(start, end, thinnedWith int64) {
 	f.windowStart = start
+	f.lastBadTime = stream.None
 	f.nextStart = f.plan.FirstEnd(start) // the end of the window's first pane
 	for i := range f.tracked {
 		total := &f.tracked[i].total
@@ -172,11 +187,12 @@ func (f *follower) beginWindow(start, end, thinnedWith int64) {
 }
 
 // followGroup adds up the series of one group in the order of their keys, and writes a value for each of f.outputs to
-// dst. An output without a value gets NaN.
+// dst. An output without a value gets NaN. It also sets f.warnings.
 //
 // shares has the group's states in the window, and known has its series in the carry. Both are sorted by key, and a
 // series can be in either or in both.
 func (f *follower) followGroup(dst []float64, shares []share, known []*carry.Series) {
+	f.warnings = 0
 	for i := range f.tracked {
 		f.tracked[i].total.Reset()
 	}
@@ -213,12 +229,11 @@ func (f *follower) followSeries(key string, inCarry *carry.Series, shares []shar
 	moved := f.moved[key]
 	for i := range f.tracked {
 		if moved != nil {
-			f.tracked[i].addPieces(moved.pieces[i])
+			f.addPieces(&f.tracked[i], moved.pieces[i])
 		} else {
-			before := f.tracked[i].increase()
 			f.addToTotal(&f.tracked[i], inCarry, shares)
 			f.noteLapse(&f.tracked[i], key)
-			f.noteNegative(&f.tracked[i], key, before)
+			f.noteNegative(&f.tracked[i], key)
 		}
 	}
 
@@ -267,6 +282,8 @@ func (f *follower) addToTotal(t *trackedInput, inCarry *carry.Series, shares []s
 	// Follow adds all points. It returns the state that a counter has at the index last, by which the next window tells
 	// a reset from a glitch.
 	t.state = t.total.Follow(series, last)
+	f.markNegative(t, series)
+	f.markOutdated(t, series, t.total.End)
 	t.last.Time = stream.None
 	if last >= firstInWindow {
 		t.last = series.Points[last]

@@ -3,13 +3,14 @@ package windows
 import (
 	"slices"
 
+	"github.com/aggrun/aggrun/functions"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
 // This file gives a result the warning ValuesUnfit if one of its values does not fit the type in sink.types. The result
 // keeps the value, and only its encoder writes null. The warning is added here, because digests and backfills compare
-// the warnings of results before anything is encoded.
+// the warnings of results before anything is encoded. A long that fits, but may have been rounded, gives LongRounded.
 
 // fitChecker checks the results of a plan with sink.types.
 type fitChecker struct {
@@ -41,6 +42,33 @@ func (c *fitChecker) check(r *stream.Result, fields [][]stream.Field) {
 	if len(c.misfits) > 0 {
 		r.Warnings |= stream.ValuesUnfit
 	}
+	if c.hasRoundedLong(r) {
+		r.Warnings |= stream.LongRounded
+	}
+}
+
+// hasRoundedLong reports whether a value that is declared long is too large to be exact. Group values are always exact.
+func (c *fitChecker) hasRoundedLong(r *stream.Result) bool {
+	for source, values := range r.Fields {
+		for i, typ := range c.typing.Fields[source] {
+			if typ == stream.KeyInteger && i < len(values) && isRoundedLong(values[i]) {
+				return true
+			}
+		}
+	}
+	isRoundedItem := func(item functions.Item) bool { return isRoundedLong(item.Number) }
+	for i, typ := range c.typing.Aggregates {
+		number, _ := r.Aggregate(i)
+		if typ == stream.KeyInteger && (isRoundedLong(number) || slices.ContainsFunc(r.Items(i), isRoundedItem)) {
+			return true
+		}
+	}
+	return false
+}
+
+// isRoundedLong is false for a number that does not fit a long at all, because that is written as null.
+func isRoundedLong(number float64) bool {
+	return mayBeRounded(number) && stream.FitsResult(number, nil, stream.KeyInteger)
 }
 
 // typeTwins gives the second of two twins the types of the first, unless it has its own. It is written under the name

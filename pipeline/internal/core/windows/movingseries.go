@@ -270,7 +270,7 @@ func (f *follower) carriedSample(t *trackedInput, m *movedSeries) (functions.Poi
 }
 
 // addPieces is addToTotal for a series whose device has moved.
-func (t *trackedInput) addPieces(pieces []piece) {
+func (f *follower) addPieces(t *trackedInput, pieces []piece) {
 	windowEnd := t.total.End
 	t.last.Time = stream.None
 	for i := range pieces {
@@ -283,6 +283,8 @@ func (t *trackedInput) addPieces(pieces []piece) {
 			follow = t.total.FollowPart
 		}
 		state := follow(&p.Series, p.forCarry)
+		f.markNegative(t, &p.Series)
+		f.markOutdated(t, &p.Series, p.until)
 		if p.forCarry >= 0 {
 			t.last = p.Points[p.forCarry]
 			t.state = state

@@ -1,43 +1,47 @@
 package windows
 
 import (
-	"slices"
-
 	"github.com/aggrun/aggrun/functions"
 	"github.com/aggrun/aggrun/pipeline/internal/core/serieschecks"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows/carry"
 )
 
-// This file finds series of counters that have a negative increase in a window. That leads to a warning, and never
-// changes a result. Package serieschecks watches only some series, and knows nothing from before the worker started, while
-// the follower has all of them, each with its last sample from the series state.
+// This file finds series of counters that have a negative increase in a window. Their results get the warning
+// IncreaseNegative, and keep their values. Package serieschecks is told too, for the log. It watches only some series, and
+// knows nothing from before the worker started, while the follower has all of them, each with its last sample.
 
 // mostNegatives limits the windows that are noted in one listing of results. The watcher needs only one that matters.
 const mostNegatives = 256
 
-var increase, _ = functions.Lookup("increase")
-
-// increase returns the growth of the series that were added to the total so far. It is 0 unless they are counters.
-func (t *trackedInput) increase() float64 {
-	if t.total.Kind != functions.Counter {
-		return 0
-	}
-	if grown, ok := increase.OfTotal(&t.total); ok {
-		return grown
-	}
-	return 0
-}
-
-// noteNegative looks at the series that addToTotal has just added to t. before is what t.increase returned before that.
-func (f *follower) noteNegative(t *trackedInput, key string, before float64) {
-	series := &f.current
-	grown := t.increase() - before
-	takesBack := grown < 0 && series.Continues
-	mayFall := func(m functions.Mark) bool { return m.Start < 0 } // delta points, and sums that are not monotonic
-	if !takesBack || len(f.negatives) == mostNegatives || slices.ContainsFunc(series.Marks, mayFall) {
+// markNegative looks at a series that has just been added to t. Each series is judged by itself, because the growth of the
+// others in its group can hide what it has taken back.
+func (f *follower) markNegative(t *trackedInput, series *functions.Series) {
+	fall := t.total.LastFall
+	if fall == 0 {
 		return
 	}
-	w := serieschecks.NegativeWindow{Input: t.input, Key: key, Values: groupValuesOf(key), Increase: grown}
+	from := series.Points[0].Value
+	to := series.Points[len(series.Points)-1].Value
+	if isSilent := series.Continues && len(series.Points) == 1; isSilent {
+		if !t.hasRate {
+			return // Only rate repeats the last step.
+		}
+		from = to + fall
+	}
+	if !serieschecks.IsFlicker(fall, from, to) {
+		f.warnings |= stream.IncreaseNegative
+	}
+}
+
+// noteNegative keeps the series that addToTotal has just added to t for ShowNegatives, if it takes back earlier growth.
+func (f *follower) noteNegative(t *trackedInput, key string) {
+	series := &f.current
+	takesBack := t.total.LastFall > 0 && series.Continues && len(series.Points) > 1
+	if !takesBack || len(f.negatives) == mostNegatives {
+		return
+	}
+	w := serieschecks.NegativeWindow{Input: t.input, Key: key, Values: groupValuesOf(key), Increase: -t.total.LastFall}
 	w.From = series.Points[0]
 	w.To = series.Points[len(series.Points)-1]
 	if t.source != carry.Argument {

@@ -40,6 +40,10 @@ func (f followedAggregate) text() string {
 	return f.function + "(" + f.argument + ")"
 }
 
+func (s *script) hasFollowed(f followedAggregate) bool {
+	return slices.Contains(s.spec.Aggregates, spec.Named{Name: f.function, Text: f.text()})
+}
+
 func follows(operation string) bool {
 	return slices.ContainsFunc(followedAggregates, func(f followedAggregate) bool { return f.function == operation })
 }
@@ -75,7 +79,7 @@ func (s *script) columns() map[string]func(sample) float64 {
 		all[everyRecord] = func(sample) float64 { return 0 }
 	}
 	for _, f := range followedAggregates {
-		if slices.Contains(s.spec.Aggregates, spec.Named{Name: f.function, Text: f.text()}) {
+		if s.hasFollowed(f) {
 			all[f.argument] = f.of
 		}
 	}
@@ -98,7 +102,7 @@ func (s *script) columns() map[string]func(sample) float64 {
 func (s *script) counts(column string) bool {
 	if i := slices.IndexFunc(followedAggregates, func(f followedAggregate) bool { return f.argument == column }); i >= 0 {
 		f := followedAggregates[i]
-		return ofCounters(f.function) && slices.Contains(s.spec.Aggregates, spec.Named{Name: f.function, Text: f.text()})
+		return ofCounters(f.function) && s.hasFollowed(f)
 	}
 	return column != everyRecord && slices.ContainsFunc(s.spec.Operations, ofCounters)
 }
@@ -214,6 +218,7 @@ func (j *judge) decideGroups(l *shardModel, w *window, results []stream.Result) 
 	}
 	all := j.followedGroups(l, w.start, groups)
 	leftOut := j.leftOut(all)
+	exposed := j.exposures(all)
 	for _, g := range all {
 		group := g.id
 		if leftOut[group] {
@@ -224,6 +229,7 @@ func (j *judge) decideGroups(l *shardModel, w *window, results []stream.Result) 
 			j.violate("V1: %s: window %s, group %q with %d records was not emitted, or not in its order", l.sink, j.w.clockTime(w.start), split(group), len(groups[group]))
 			return nil
 		}
+		g.checkOutdated(&results[0], exposed[group])
 		g.compare(w, j.checkRank(results)[0])
 		g.remember()
 		results = results[1:]
@@ -252,6 +258,7 @@ func (g followedGroup) sortSamples() {
 
 // compare judges the functions of series, and leaves the others to the usual judge.
 func (g followedGroup) compare(w *window, r stream.Result) {
+	g.checkNegative(&r)
 	all, plain := g.s, g.s.withoutCarry()
 	others := r.Clone()
 	others.Aggregates = others.Aggregates[:len(plain.spec.Aggregates)]

@@ -22,7 +22,7 @@ func TestCarry(t *testing.T) {
 			15284,          // the judge dropped the carry when where changed in a source that had not been read
 			910438, 910443, // the operations of a new derived field began without earlier samples, and without a warning
 		},
-		Events: seeds.From(25, results, stateRecords),
+		Events: seeds.From(25, results, stateRecords, warningEvent("counter-corrected")),
 		Play: func(run *seeds.Schedule) error {
 			w := worldOf(run, drawCarryWithSnapshots)
 			err := report.verdict(run, w)

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/allowance"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/falsealarm"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/simulation/seeds"
@@ -66,7 +67,8 @@ func (r *report) add(run *seeds.Schedule, w *world) error {
 			continue
 		}
 		r.withoutFaults.Note(n, kind.warnings, kind.isExact)
-		if !kind.isExact && !hasLateDuplicate || kind.warnings != 0 {
+		// Counters have random values, so they fall in any schedule. checkNegative has judged that warning.
+		if !kind.isExact && !hasLateDuplicate || kind.warnings&^stream.IncreaseNegative != 0 {
 			w.judge.violate("W3: a schedule without a fault has results that are inexact or carry warnings: %v", w.figures.results)
 		}
 	}

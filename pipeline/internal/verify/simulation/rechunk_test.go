@@ -51,7 +51,7 @@ func TestRechunked(t *testing.T) {
 	wg.Wait()
 	fmt.Printf("%d inputs: %d results, %d batches, %d restarts (%d with a replay), %d aborted commits, %d pauses; %d grouped, %d with hops, %d fanned in, %d with where, %d with groups refused\n",
 		inputs, sum.results, sum.batches, sum.restarts, sum.replays, sum.aborts, sum.pauses, sum.grouped, sum.hops, sum.fanIn, sum.where, sum.refusals)
-	wanted := stream.BadRecords | stream.FutureRecords | stream.TooManyGroups
+	wanted := stream.BadRecords | stream.FutureRecords | stream.TooManyGroups | ofSeries
 	if sum.warnings != wanted {
 		t.Errorf("results have carried %v, want %v", sum.warnings, wanted)
 	}

@@ -206,6 +206,9 @@ func (u *updatesJudge) checkOpen(j *judge, l *shardModel, closed int64) {
 			continue
 		}
 		results := u.tables[l].of(w.start)
+		if len(columns) > 0 {
+			results = j.withPresentCause(l, w, results)
+		}
 		judged := j.clockWindow(w, results)
 		j.checkWarnings(&model, judged)
 		switch {
@@ -218,6 +221,25 @@ func (u *updatesJudge) checkOpen(j *judge, l *shardModel, closed int64) {
 			j.noneLeft(l, cut.decide(&model, w, results))
 		}
 	}
+}
+
+// withPresentCause decides for the partial results of a window whether their bad-records is that of the window, or that of an
+// outdated sample. Both look the same, so a result is not written again when one takes the place of the other.
+func (j *judge) withPresentCause(l *shardModel, w *window, results []stream.Result) []stream.Result {
+	const either = stream.BadRecords | stream.SampleOutdated
+	cause := stream.SampleOutdated
+	if !slices.ContainsFunc(results, func(r stream.Result) bool { return !r.Warnings.Has(either) }) {
+		if _, explained := j.explain(l, stream.BadRecords, span{w.start, w.start + j.size()}); explained {
+			cause = stream.BadRecords
+		}
+	}
+	results = slices.Clone(results)
+	for i := range results {
+		if r := &results[i]; r.Warnings.Has(either) {
+			r.Warnings = r.Warnings&^either | cause
+		}
+	}
+	return results
 }
 
 // next takes the first window that ends after a time, and has a result.

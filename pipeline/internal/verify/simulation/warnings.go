@@ -58,7 +58,7 @@ func (j *judge) checkWarnings(l *shardModel, w judgedWindow) {
 	if len(w.results) == 0 || j.w.forgets != 0 {
 		return
 	}
-	warnings := w.results[0].Warnings
+	warnings := w.results[0].Warnings &^ ofSeries // seriesmarks.go judges those.
 	flaws := j.flawsOf(l, w)
 	if w.isSession { // The sessions of other groups are other windows.
 		flaws = slices.DeleteFunc(flaws, func(f flaw) bool { return f.group != w.samples[0].group })
@@ -70,7 +70,7 @@ func (j *judge) checkWarnings(l *shardModel, w judgedWindow) {
 		return
 	}
 	for _, r := range w.results {
-		if r.Warnings != warnings {
+		if r.Warnings&^ofSeries != warnings {
 			j.violate("%s: the results of window %s carry both %q and %q", l.sink, j.w.clockTime(r.Start), warnings, r.Warnings)
 		}
 		isExact := !slices.ContainsFunc(flaws, func(f flaw) bool { return f.group == joined(r.Group) })
@@ -126,7 +126,8 @@ func (j *judge) noteWindowsWithoutResults(l *shardModel, results []stream.Result
 }
 
 // checkStoredWarnings checks that a checkpoint has dropped the ranges whose windows are all final. Otherwise they would
-// use up its room, and a longer window that is added later would get their warnings.
+// use up its room, and a longer window that is added later would get their warnings. Series need the last bad record for
+// max_gap longer.
 func (j *judge) checkStoredWarnings(o engine.Offset) {
 	k, err := checkpoint.DecodeCheckpoint(o.Metadata, o.At)
 	if err != nil || k.Closed == none {
@@ -134,8 +135,10 @@ func (j *judge) checkStoredWarnings(o engine.Offset) {
 	}
 	firstOpenStart := j.s.pane(k.Closed) + j.s.advance() - j.size()
 	stored, _ := warned.DecodeSection(k.Sections[checkpoint.SectionWarnings])
+	lastBad, _ := stored.Settled.LastBad(firstOpenStart)
 	for _, r := range stored.Settled {
-		if r.To <= firstOpenStart {
+		isForSeries := r == lastBad && j.s.followsSeries() && r.To > firstOpenStart-j.s.maxGap()
+		if r.To <= firstOpenStart && !isForSeries {
 			j.violate("%v: the checkpoint keeps %v for the final windows before %s", o.Partition, r.Warning, j.w.clockTime(r.To))
 		}
 	}

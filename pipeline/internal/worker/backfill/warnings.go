@@ -25,7 +25,8 @@ import (
 // warn adds a range to the warnings of a partition, unless it is far from the windows.
 func (j *Job) warn(p *scannedPartition, r warned.Range) {
 	if j.concernsWindows(p, r) {
-		p.warned.Add(r.OnPanes(planner.Open(j.Plan).Windows), 0)
+		plan := planner.Open(j.Plan)
+		p.warned.Add(r.Rounded(plan.Windows, plan.FollowsAcross), 0)
 	}
 }
 

@@ -65,7 +65,7 @@ func (e *expectation) compare(r *stream.Result, fields []stream.Field) error {
 			e.totals[1+at] += got
 		}
 	}
-	return nil
+	return e.checkMarks(&want.marks, r.Warnings)
 }
 
 // compareValue compares the i-th output of a group. got is NaN if the result has no value.

@@ -77,6 +77,7 @@ func (e *expectation) addGrowth(group *expectedGroup, i int, r *record, part sha
 	}
 	o := e.by.outputs[i]
 	grown := e.growth(r, o, part)
+	e.noteStep(&group.marks, i, r, grown)
 	group.values[i].least += grown.least
 	group.values[i].most += grown.most
 	group.samples[i].add("sum", 1, part)

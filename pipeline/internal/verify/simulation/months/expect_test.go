@@ -64,6 +64,8 @@ type expectation struct {
 	shares   map[*record]share // of its late and repeated records
 	groups   [2 * meters]expectedGroup
 
+	// warnedOf has the bad records of the window, if it carries their warning.
+	warnedOf []*record
 	// unwarned says why the window needs a warning that it does not carry, whatever its values are. It is usually nil.
 	unwarned error
 	// events are counted if the results are judged by this expectation, and not by one with other excuses.
@@ -76,6 +78,7 @@ type expectedGroup struct {
 	values  [8]bounds
 	samples [8]bounds      // how many values each output is computed from
 	first   [8][]candidate // for operations only
+	marks   expectedMarks
 }
 
 // expect computes a window. For a partial result, ahead has the records that the worker has yet to commit.

@@ -215,14 +215,17 @@ func (s *shard) window(size int, by *deployment, fields []stream.Field, results 
 	for r, part := range e.shares {
 		r.counted[size] = part
 	}
+	for _, r := range e.warnedOf {
+		r.warned[size] = true
+	}
 	s.written[size] = append(s.written[size], e.written)
 	return nil
 }
 
 // judgeResults has the checks that final and partial results share. It returns the expectation that they meet.
 func (s *shard) judgeResults(size int, w written, results []stream.Result, try attempt) (e *expectation, isExact bool, err error) {
-	warnings := results[0].Warnings
-	if slices.ContainsFunc(results, func(r stream.Result) bool { return r.Warnings != warnings }) {
+	warnings := results[0].Warnings &^ ofSeries // marks_test.go judges those.
+	if slices.ContainsFunc(results, func(r stream.Result) bool { return r.Warnings&^ofSeries != warnings }) {
 		return nil, false, errors.New("its groups have different warnings")
 	}
 	if err := cmp.Or(s.checkOpen(size, w), s.checkCauses(size, w, warnings)); err != nil {

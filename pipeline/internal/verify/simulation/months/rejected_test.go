@@ -98,6 +98,7 @@ func (e *expectation) requireWarningOfBad(s *shard, ahead map[*record]bool) {
 		hasEarlyTimestamp := e.by.timed && r.rowless == badUndated && r.stamp < e.start
 		switch {
 		case e.warnsOf(stream.BadRecords):
+			e.warnedOf = append(e.warnedOf, r)
 		case r.gone && e.warnsOf(recordsLost):
 		case r.isLostWithoutTrace() && e.allows(allowance.UnnoticedMirror):
 		case hasEarlyTimestamp && e.allows(allowance.UndatedElsewhere):

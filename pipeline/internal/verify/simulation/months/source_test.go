@@ -38,6 +38,7 @@ type record struct {
 	read, gone bool     // an offset after it was committed; it was removed
 	unread     [2]bool  // by size: it was gone when a start needed it for an open window
 	counted    [2]share // by size: whether the last written window with its time has it
+	warned     [2]bool  // it is bad, and its window was written with that warning
 	owed       int64    // since when the pipeline has to count it: the spec has had its topic; 0: never
 
 	original  *record // the record that it repeats, or nil
