@@ -150,6 +150,20 @@ def first_stage(case: Case, with_late: bool) -> Results:
     return ranked(found, case.winners) if case.has("top") else found
 
 
+def outdated_by(case: Case, bad: Record) -> set[Key]:
+    """Returns the later results that get the warning of a bad record, because a counter continues from a reading before it."""
+    if not case.has("counters") or case.has("sessions") or case.has("spans"):
+        return set()
+    rows = counted_rows(case, with_late=True)
+    of_shard = [row for row in rows if not case.has("shard: partition") or row["partition"] == bad.partition]
+    known = {row["customer"] for row in of_shard if row["at"] < bad.at}
+    next_reading = {row["customer"]: row["id"] for row in reversed(of_shard) if row["at"] >= bad.at and row["customer"] in known}
+    results = {key: own for size in [case.size, *case.rollups] for key, own in rows_by_result(case, size, rows).items()}
+    found = {key for key, own in results.items() if key.start > bad.at and any(row["id"] in next_reading.values() for row in own)}
+    windows = {key[:3] for key in found}
+    return {key for key in results if key[:3] in windows} if case.has("top") else found
+
+
 def stage_window(case: Case, key: Key) -> tuple[int, int] | None:
     """Returns the window in which the second stage counts a result, if it reads that result."""
     if not case.has("two stages") or key.sink != case.sink(case.size):

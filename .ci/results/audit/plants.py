@@ -117,7 +117,8 @@ def rejected_record(rng: random.Random, case: Case, alone: bool) -> Fault | None
             return same_shard and key.start - case.size < record.at < key.end + case.size
         return same_shard and key.start <= record.at < key.end
 
-    warned = {key for key in oracle.first_stage(case, with_late=True) if is_warned(key)}
+    later = oracle.outdated_by(case, record)
+    warned = {key for key in oracle.first_stage(case, with_late=True) if is_warned(key) or key in later}
     inherited = {oracle.stage_window(case, key) for key in warned}
     results = audited(case, oracle.truth(case))
     verdicts = {key: "equal" for key in results if key in warned or (key.sink == case.stage and (key.start, key.end) in inherited)}
