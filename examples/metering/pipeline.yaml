@@ -7,16 +7,20 @@ pipelines:
       topics: api-events
       format: json
       time: at
-      unique: id
+      unique: {by: id, within: 35d}
       lookup:
-        account: {file: plans.csv, key: customer, since: valid_from}
-      derive: {plan: account.plan}
-    group_by: [customer, plan]
+        void: {file: void.csv, key: id, since: since}
+      where: void.id == nil
+      derive:
+        quantity: number(tokens)
+      expect:
+        - quantity >= 0 and quantity < 1e6
+        - customer != nil and id != nil
+    group_by: customer
     window: {size: 1d, timezone: UTC, grace: 5m}
     rollups: [1mo]
     aggregates:
-      tokens: sum(tokens)
-      cents: sum(tokens * account.cents_per_1000) / 1000
+      tokens: sum(quantity)
     updates: {every: 1m, revise: 2d}
     late: dead_letter
     sink:

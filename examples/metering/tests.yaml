@@ -4,9 +4,17 @@ tests:
     results: expected.jsonl
     duplicate: 1
 
-  a customer without a plan is metered but not priced:
+  a huge quantity is counted, with a warning:
     records:
-      - {key: newco, value: {id: e1, at: "2025-12-01T09:00:00Z", customer: newco, tokens: 500}}
+      - {key: acme, value: {id: e1, at: "2025-12-01T09:00:00Z", customer: acme, tokens: 4000000}}
     results:
-      - {window_size: 86400, plan: null, tokens: 500, cents: null, $warnings: [lookup-misses]}
-      - {window_size: 2678400, plan: null, tokens: 500, cents: null, $warnings: [lookup-misses]}
+      - {window_size: 86400, tokens: 4000000, $warnings: [unexpected-values]}
+      - {window_size: 2678400, tokens: 4000000, $warnings: [unexpected-values]}
+
+  a cancelled event is neither counted nor checked:
+    records:
+      - {key: acme, value: {id: e1, at: "2025-12-01T09:00:00Z", customer: acme, tokens: 500}}
+      - {key: acme, value: {id: placeholder, at: "2025-12-01T10:00:00Z", customer: acme, tokens: 4000000}}
+    results:
+      - {window_size: 86400, tokens: 500, $warnings: []}
+      - {window_size: 2678400, tokens: 500, $warnings: []}

@@ -6,7 +6,6 @@ upserts       A window has a partial, a final and a revised result. PostgreSQL, 
               row with each in turn, and a stale partial result must replace neither the final nor the revised one. The same
               holds if ClickHouse gets all versions at once. If it reads the sink, it must have the final results.
 sizes         Days and months share a table in PostgreSQL and ClickHouse. December must replace neither 1 nor 16 December.
-metering      The usage metering guide, with its own commands and durations, must give the totals that Python computes.
 telemetry     The sample of the telemetry guide goes from Avro to the guide's query in InfluxDB.
 energy        The sample of the energy guide goes to the guide's query in InfluxDB.
 merging       InfluxDB keeps a partial value that the final result lacks, and the remedies in the guide prevent that.
@@ -27,7 +26,6 @@ from pathlib import Path
 
 import harness
 import influx
-import metering
 import servers
 import servicelevels
 from confluent_kafka import TopicPartition
@@ -265,7 +263,6 @@ PARTS = {
     "downsampling": check_downsampling,
     "upserts": check_upserts,
     "sizes": check_sizes,
-    "metering": metering.check,
     "telemetry": influx.check_telemetry,
     "energy": influx.check_energy,
     "merging": influx.check_merging,

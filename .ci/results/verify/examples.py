@@ -423,17 +423,18 @@ def sites() -> Iterator[dict]:
 
 
 def metering() -> Iterator[dict]:
-    """The plans are written out here. All events are from December 2025."""
+    """All events are from December 2025, and none is cancelled."""
     december, day = int(datetime.fromisoformat("2025-12-01T00:00Z").timestamp() * 1000), 86_400_000
     groups = defaultdict(list)
     for event in {r["value"]["id"]: r["value"] for r in load("metering", "input.jsonl")}.values():
-        plan = "starter" if event["customer"] == "globex" and event["at"] < "2025-12-10" else "pro"
         midnight = december + (datetime.fromisoformat(event["at"]).day - 1) * day
         for sink, start, size in ("usage-1d", midnight, day), ("usage-1mo", december, 31 * day):
-            groups[sink, start, size, event["customer"], plan].append(event["tokens"])
-    for (sink, start, size, customer, plan), tokens in groups.items():
-        fields = {"time": start / 1000, "tokens": sum(tokens), "cents": sum(tokens) * {"starter": 3, "pro": 2}[plan] / 1000}
-        yield result(sink, compact(customer, plan), start, size, tokens, fields, {"customer": customer, "plan": plan})
+            groups[sink, start, size, event["customer"]].append(event["tokens"])
+    for (sink, start, size, customer), tokens in groups.items():
+        numbers = [n for n in tokens if isinstance(n, int)]
+        fields = {"time": start / 1000, "tokens": sum(numbers) if numbers else None}
+        warnings = {"$warnings": ["unexpected-values"]} if numbers != tokens else {}
+        yield result(sink, compact(customer), start, size, tokens, fields, {"customer": customer}) | warnings
 
 
 def trucks() -> Iterator[dict]:

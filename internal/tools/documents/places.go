@@ -15,7 +15,7 @@ var Elsewhere = []struct{ Command, Where string }{
 	{"curl --fail-with-body ", ".ci/integrations/connect.py"},
 	{"cue ", "spec/schema_test.go"},
 	{"mkdir -p cue.mod/", "spec/schema_test.go"},
-	{"export DATABASE_URL=postgres://aggrun:secret@", ".ci/integrations/databases/metering.py"},
+	{"export DATABASE_URL=postgres://aggrun:secret@", ".ci/integrations/metering/reader.py"},
 	{"export PATH=$PWD/bin:", ".ci/integrations/documents"},
 	{"go build -o bin/ ./cmd/aggrun", ".ci/integrations/documents"},
 	{"go run ./cmd/aggrun demo", "cmd/aggrun/testdata/script/demo.txtar"},

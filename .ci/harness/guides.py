@@ -10,7 +10,7 @@ from pathlib import Path
 import harness
 from harness import BROKERS, ROOT, WORK, expect
 
-NAME = harness.unique("databases")
+NAME = harness.unique("guides")
 
 
 def snippet(guide: str, kind: str, holds: str, replaced: dict[str, str]) -> str:
@@ -39,9 +39,10 @@ def await_table(what: str, table: Callable[[], Sequence[object]], want: Sequence
     """Waits until a table has exactly the wanted rows, in the same order."""
     deadline = time.monotonic() + 2 * harness.PATIENCE  # Revision runs are a minute apart.
     while (got := table()) != want:
-        missing = [row for row in want if row not in got]
-        extra = [row for row in got if row not in want]
-        expect(time.monotonic() < deadline, f"{what}: {len(got)} rows, want {len(want)}; missing {missing[:5]}, extra {extra[:5]}")
+        if time.monotonic() > deadline:
+            missing = [row for row in want if row not in got]
+            extra = [row for row in got if row not in want]
+            raise SystemExit(f"FAIL {what}: {len(got)} rows, want {len(want)}; missing {missing[:5]}, extra {extra[:5]}")
         time.sleep(0.5)
     print(f"ok  {what} ({len(want)} rows)")
 
