@@ -2,6 +2,7 @@ package kafka
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -13,7 +14,7 @@ func TestOutdatedSampleIsRemembered(t *testing.T) {
 		t.Run(name, virtually(func(t *testing.T) {
 			w := newWorld(t, 1, map[string]int32{"t1": 1})
 			text := strings.Replace(fmt.Sprintf(warnedDays, "", ", idle: off, series: id, max_gap: 3650d"), "sum", function, 1)
-			if function == "increase" { // The first scan of a backfill then ends two days before its windows.
+			if function == "increase" { // The first scan of a backfill then begins only two days before its windows.
 				text = strings.Replace(text, ", max_gap: 3650d", "", 1)
 			}
 			report := func(id string, dayOfMonth, hour int) {
@@ -30,8 +31,12 @@ func TestOutdatedSampleIsRemembered(t *testing.T) {
 				w.mustRun(text, keepOpen)
 			}
 			w.wantWarnings("out", want...)
-			w.mustBackfill(text, BackfillRequest{Mode: BackfillOverwrite, From: onApril(6, 0), To: onApril(8, 0)})
+			lastDays := BackfillRequest{Mode: BackfillOverwrite, From: onApril(6, 0), To: onApril(8, 0)}
+			w.mustBackfill(text, lastDays)
 			w.wantWarnings("out", want...)
+
+			w.mustBackfill(strings.Replace(text, "format: json", "format: json, dismiss: [t1/0/1]", 1), lastDays)
+			w.wantWarnings("out", slices.Concat(want[:5], []string{"6: 2", "7: 1"})...)
 		}))
 	}
 	f("a gauge", "integral", "", "1: 2 bad-records", "2: 1 bad-records", "3: 1 bad-records", "4: 1 bad-records",

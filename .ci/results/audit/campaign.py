@@ -135,13 +135,13 @@ class Batch:
         arrived = Counter({(place.topic, place.partition): answer.result().offset for place, answer in ends.items()})
         expect(arrived == sent, f"the check's own producer has lost {sent - arrived}, and repeated {arrived - sent}")
 
-    def play_day(self, *last_flags: str) -> None:
+    def play_day(self, *last_flags: str, needs_this_build: bool = False) -> None:
         """Has the day processed in two runs. Between them, the user gives some columns other types."""
         cases = list(self.cases.values())
         partitions = {case.name: case.partitions for case in cases} | {case.name + "-spans": 1 for case in cases if case.spans}
         for count in set(partitions.values()):
             harness.create_topics([topic for topic in partitions if partitions[topic] == count], count, harness.FOR_EVER)
-        writers = list(WRITERS)[self.number % len(WRITERS)]
+        writers = "written by this build" if needs_this_build else list(WRITERS)[self.number % len(WRITERS)]
         self.tally[writers] += len(cases)
         self.send(BEGIN, PAUSE)
         self.run(cases, program=WRITERS[writers][0])

@@ -27,6 +27,7 @@ class Fault:
     column: str = ""  # The audit has to name this field as the one that differs.
     rejected: list[tuple[int, int]] = field(default_factory=list)  # These are partitions and offsets.
     kept: set[Key] = field(default_factory=set)  # No backfill withdraws these results, so the next audit names them again.
+    marks_later_windows: bool = False  # The last release does not give that warning, so its results would differ.
 
 
 def is_cut(case: Case) -> bool:
@@ -123,7 +124,8 @@ def rejected_record(rng: random.Random, case: Case, alone: bool) -> Fault | None
     results = audited(case, oracle.truth(case))
     verdicts = {key: "equal" for key in results if key in warned or (key.sink == case.stage and (key.start, key.end) in inherited)}
     offset = [other for other in case.records if other.partition == record.partition].index(record)
-    return Fault(case, case, verdicts, rejected=[(record.partition, offset)]) if alone == (not verdicts) else None
+    fault = Fault(case, case, verdicts, rejected=[(record.partition, offset)], marks_later_windows=bool(later & warned))
+    return fault if alone == (not verdicts) else None
 
 
 def draw_row(rng: random.Random, case: Case) -> Key:
