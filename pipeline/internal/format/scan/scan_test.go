@@ -297,6 +297,17 @@ func TestKeysWithPoints(t *testing.T) {
 	}
 }
 
+// TestEmptyKey checks that the path of an empty key is not taken for that of its object.
+func TestEmptyKey(t *testing.T) {
+	s := New([]string{"x", "x."}, nil)
+	for record, want := range map[string][2]int64{`{"x":7}`: {7, 0}, `{"x":{"":1}}`: {0, 1}} {
+		values, err := s.Scan([]byte(record))
+		if err != nil || values[0].Integer != want[0] || values[1].Integer != want[1] {
+			t.Errorf("%s: %+v, %v", record, values, err)
+		}
+	}
+}
+
 // TestNews checks that News lists an open key if, and only if, its value is a
 // number.
 func TestNews(t *testing.T) {

@@ -58,23 +58,23 @@ func (w *want) lead(path string, i int) {
 	w.field(path).at = i // the key that is spelt like the path
 	if end := strings.IndexByte(path, ']'); strings.HasPrefix(path, "[") && end > 0 {
 		if index, err := strconv.Atoi(path[1:end]); err == nil {
-			w.item(index).follow(strings.TrimPrefix(path[end+1:], "."), i)
+			w.item(index).follow(path[end+1:], i)
 		}
 		return
 	}
 	if end := strings.IndexAny(path, ".["); end > 0 {
-		w.field(path[:end]).follow(strings.TrimPrefix(path[end:], "."), i)
+		w.field(path[:end]).follow(path[end:], i)
 	}
 }
 
 // follow continues with the rest of a path. If nothing is left, the value here goes
-// to index i.
+// to index i. If only a point is left, the path ends with an empty key.
 func (w *want) follow(path string, i int) {
 	if path == "" {
 		w.at = i
 		return
 	}
-	w.lead(path, i)
+	w.lead(strings.TrimPrefix(path, "."), i)
 }
 
 func (w *want) field(key string) *want {
