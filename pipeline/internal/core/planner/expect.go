@@ -50,6 +50,7 @@ func (d *sourceCompiler) compileExpect() (errs spec.Errors) {
 		d.reads(e, false)
 		d.Expect = append(d.Expect, Condition{Path: e.at, Text: text, parsed: e})
 	}
+	errs = append(errs, d.plan.checkTextFields(d.Source, d.needs[len(needsBefore):])...)
 	d.needs = needsBefore
 	d.alwaysGuarded = guardedBefore
 

@@ -170,7 +170,7 @@ func compile(p spec.Pipeline, o Options) (*Plan, spec.Errors) {
 		plan.addStarts(compilers)
 		for _, d := range compilers {
 			d.instantiateUnused()
-			errs = append(errs, plan.checkTextFields(d.Source)...)
+			errs = append(errs, plan.checkTextFields(d.Source, slices.Concat(d.needs, d.listedFields()))...)
 			errs = append(errs, d.compileExpect()...)
 			d.noteLookupUses()
 			errs = append(errs, d.errs...)

@@ -19,7 +19,7 @@ const textField = "value"
 func isTextField(path string) bool { return strings.TrimPrefix(path, stream.Outer) == textField }
 
 // checkTextFields refuses the names of fields that a source of plain text cannot have.
-func (p *Plan) checkTextFields(s *Source) (errs spec.Errors) {
+func (p *Plan) checkTextFields(s *Source, fields []fieldReference) (errs spec.Errors) {
 	if s.Spec.Format != spec.FormatText {
 		return nil
 	}
@@ -27,7 +27,7 @@ func (p *Plan) checkTextFields(s *Source) (errs spec.Errors) {
 	for _, d := range s.Derived {
 		known = append(known, d.name)
 	}
-	for _, n := range slices.Concat(s.needs, s.listedFields()) {
+	for _, n := range fields {
 		_, isDerived := s.find(n.path)
 		mayBeElsewhere := n.shared && len(p.Spec.Sources) > 1
 		if n.path == "" || isDerived || mayBeElsewhere || !stream.InValue(n.path) || isTextField(n.path) {

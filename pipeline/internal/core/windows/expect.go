@@ -50,7 +50,8 @@ func (c *checker) failuresIn(in *expression.Input) []float64 {
 		}
 	}
 	for i := range c.Doubtful {
-		for row, isMistyped := range in.Numbers[c.Doubtful[i].Mistyped] {
+		flags := in.Numbers[c.Doubtful[i].Mistyped] // It has further rows if the batch was cut at the end of a bounded run.
+		for row, isMistyped := range flags[:min(len(flags), in.Rows)] {
 			if isMistyped == 1 {
 				fail(row, FailsAsMistyped+i)
 			}
