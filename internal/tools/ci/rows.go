@@ -19,7 +19,7 @@ const mutantsAtNight = "it checks the tests and not aggrun, and compiles them ag
 
 const withAssembly = `./functions ./pipeline/internal/format/scan ./pipeline/internal/broker/batchsnappy`
 
-const simulatedTests = `TestSimulate|TestSnapshots|TestCarry|TestRollups|TestLists|TestSessions|TestUnique|TestPartials|TestRevisions|TestMixes|TestUpgrades|TestCuts|TestExpiredChanges`
+const simulatedTests = `TestSimulate|TestSnapshots|TestCarry|TestRollups|TestLists|TestSessions|TestUnique|TestPartials|TestRevisions|TestMixes|TestUpgrades|TestCuts|TestExpiredChanges|TestChecks`
 
 // playedElsewhere matches the tests of which the checks faults, repairs, simulate, months and chain play at least as many
 // seeds, and the end-to-end tests, which e2e-real and e2e-2.8 run.
@@ -31,9 +31,11 @@ const ofExhaustiveMode = `/simulation\.Test(Exhaustive|Fingerprint)`
 const simulate = `go test -count=1 -v -run '` + simulatedTests + `' -timeout "$TIMEOUT" ./pipeline/internal/verify/simulation
 			go test -count=1 -v -timeout "$TIMEOUT" ./pipeline/internal/verify/simulation/declared`
 
-const months = `go test -count=1 -v -timeout "$TIMEOUT" ./pipeline/internal/verify/simulation/months`
+const months = `go test -count=1 -v -skip WithExpect -timeout "$TIMEOUT" ./pipeline/internal/verify/simulation/months`
 
-const chain = `go test -count=1 -v -timeout "$TIMEOUT" ./pipeline/internal/verify/simulation/chain`
+const chain = `go test -count=1 -v -skip WithExpect -timeout "$TIMEOUT" ./pipeline/internal/verify/simulation/chain`
+
+const simulateExpect = `go test -count=1 -v -run WithExpect -timeout "$TIMEOUT" ./pipeline/internal/verify/simulation/{months,chain}`
 
 const expressions = `.ci/harness/need python3:python3
 			go test -count=1 -v -tags sqlite -timeout "$TIMEOUT" ./pipeline/internal/verify/sqlcheck`

@@ -331,6 +331,11 @@ var ofCode = []check{
 		full:  `export AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-20000}; ` + chain + `; mutants chain`,
 	},
 	{
+		name: "simulate-expect", doc: "N simulated schedules of months, and of several stages, with source.expect", pace: computing,
+		small: `export AGGRUN_SEEDS=${N:-150}; ` + simulateExpect,
+		full:  `export AGGRUN_SEEDS=${N:-5000}; ` + simulateExpect,
+	},
+	{
 		name: "fresh-seeds", doc: "N schedules of each kind whose seeds follow the date; it prints the command that repeats a failure", pace: computing, byChance: true,
 		full: `export AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=0 AGGRUN_DAILY_SEEDS=${N:-2000}
 			go test -count=1 -v -run '` + simulatedTests + `|TestSchedules|TestTroubles|TestOperator' -timeout "$TIMEOUT" ./pipeline/internal/verify/simulation/...`,

@@ -176,7 +176,12 @@ type written struct {
 
 func write(t *testing.T, shape testkit.Shape) *written {
 	t.Helper()
-	w, dir := &written{Shape: shape, registry: localrun.NewRegistry()}, ""
+	return writeTo(t, localrun.NewRegistry(), shape)
+}
+
+func writeTo(t *testing.T, schemas *localrun.Registry, shape testkit.Shape) *written {
+	t.Helper()
+	w, dir := &written{Shape: shape, registry: schemas}, ""
 	if shape.File != "" {
 		dir = t.TempDir()
 		must(t, os.WriteFile(filepath.Join(dir, "t"+shape.File), []byte(shape.Schema), 0o600))

@@ -175,6 +175,7 @@ func (s *session) settle(t *pendingCommit) map[stream.Partition]engine.Counts {
 	}
 	w.after(w.between(0, 100*ms), func() { w.release(t) })
 	s.decideByReadings(t.Commit)
+	s.decideDismissals(t.Commit)
 	defer w.expire(t.Commit)
 	defer w.checkLeftOut(t.Commit)
 	return w.referee.commit(s, t.Commit)

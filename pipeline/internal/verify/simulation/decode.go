@@ -108,6 +108,10 @@ func (s *session) badRecord(src *source, offset int64) stream.BadRecord {
 
 // fill fills one column.
 func (s *source) fill(c stream.Column, b *stream.Batch) {
+	if c.Path == "q" {
+		s.fillQuantities(c, b)
+		return
+	}
 	switch c.Form {
 	case stream.Time:
 	case stream.Rest, stream.Float: // numbers are doubles here

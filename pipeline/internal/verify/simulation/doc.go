@@ -62,6 +62,8 @@
 //   - tables.go judges lookups, moving.go the series that they move between groups, and having.go judges having and top.
 //     ranking.go judges the positions that top gives to results.
 //     Backfills need a broker, so TestRandomQueries in pipeline/kafka draws them with these features.
+//   - expect.go judges the warning unexpected-values, with its events in expectnotes.go, and dismiss.go the dismissed
+//     records. checks_test.go draws both.
 //   - tally.go lists the situations that the schedules have to reach.
 //
 // # The exhaustive mode

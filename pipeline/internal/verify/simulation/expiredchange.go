@@ -40,12 +40,14 @@ func (w *world) noteLostByChange(err error) {
 	}
 }
 
-// sourcesWithoutTables leaves out the tables, since an edit of them must never stop a pipeline. It keeps the number
-// of lookups: a new one takes its key out of the fields that have operations, as exclude_fields would.
+// sourcesWithoutTables leaves out the tables, expect and dismiss, since an edit of them must never stop a pipeline. It
+// keeps the number of lookups: a new one takes its key out of the fields that have operations, as exclude_fields would.
 func (s *script) sourcesWithoutTables() []spec.Source {
 	sources := slices.Clone(s.spec.Sources)
 	for i := range sources {
 		sources[i].Lookups = make([]spec.Lookup, len(sources[i].Lookups))
+		sources[i].Expect = nil
+		sources[i].Dismiss = nil
 	}
 	return sources
 }

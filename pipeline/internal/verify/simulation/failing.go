@@ -92,7 +92,7 @@ func (s *session) mayRefuse(id stream.Partition, offset int64, reason string) bo
 	sizes := s.w.referee.sizesOf(s)
 	switch {
 	case e.what == garbage || r.unknown:
-		return true
+		return !dismisses(&s.script.spec, id, offset)
 	case !sizes[0].passes(id.Topic, e):
 		return false
 	case strings.Contains(reason, "max_future"):

@@ -35,7 +35,7 @@ func (j *judge) refused(b *partitionModel, e *entry, letter bool) bool {
 		learned := j.s.learned[e.schema-firstUnknown]
 		must := j.w.now < learned || j.s.notesReadings
 		can := e.at < learned
-		if must && !letter && !j.skips() || letter && !can {
+		if must && !letter && !j.skips() && !j.skipsAsDismissed(b, b.done) || letter && !can {
 			j.violate("%v offset %d: schema id %d, known from %s: refused is %v", b.id, b.done, e.schema, j.w.clockTime(learned), letter)
 		}
 		if letter || must {
@@ -70,7 +70,7 @@ func (j *judge) bad(b *partitionModel, o int64, letters *letterBox, n *engine.Co
 
 // aside judges a record that on_error applies to.
 func (j *judge) aside(b *partitionModel, o int64, letters *letterBox, n *engine.Counts, why ground, skipped, kept mark, what string) {
-	if j.skips() {
+	if j.skips() || why == unusable && j.skipsAsDismissed(b, o) {
 		j.w.reached[skipped]++
 		n.Skipped++
 		return

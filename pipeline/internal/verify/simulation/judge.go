@@ -24,7 +24,8 @@ type judge struct {
 	ledgers    []*shardModel
 	results    int
 	violations []string
-	placements map[*entry]placement // of the records that have counted (truth.go)
+	placements map[*entry]placement   // of the records that have counted (truth.go)
+	lineages   map[snapshotID]lineage // of the snapshots that commits have pointed to (expect.go)
 
 	// settings is the spec of the process whose commit is being judged. It has to be asked for late, on_error and
 	// updates, because s stands for all specs with one fingerprint, and these may differ in them.
@@ -98,13 +99,16 @@ type partitionModel struct {
 	takeover   *checkpoint.Takeover // that of the position by which its open windows were last rebuilt
 	keptBefore int64                // the offset before which they have kept the rows of an earlier spec, or 0
 
+	lineage     lineage // of the snapshot that its open windows continue, or nil
+	outlivesLog bool    // the log has lost records of these windows
+
 	lostOriginals bool // under sessions: the next replay counts records that were duplicates when they were committed
 }
 
 func newJudge(w *world) *judge { return judgeOf(w, w.scripts) }
 
 func judgeOf(w *world, scripts [2]*script) *judge {
-	j := &judge{w: w, s: scripts[0], scripts: scripts, placements: map[*entry]placement{}}
+	j := &judge{w: w, s: scripts[0], scripts: scripts, placements: map[*entry]placement{}, lineages: map[snapshotID]lineage{}}
 	for _, src := range inOrder(w.script.sources) {
 		l := j.ledger(src.id)
 		l.books = append(l.books, &partitionModel{source: src, index: len(l.books), largest: none, groups: map[int64]map[string]bool{}})
@@ -266,6 +270,7 @@ func (j *judge) enter(s *session, l *shardModel, e share, letters *letterBox, co
 		b.lastScript = s.script
 		b.lastLargest = b.largest
 	}
+	j.followSnapshots(s, l, e.offsets)
 	j.checkClosed(s, l, closed)
 	j.emit(l, e.results, closed)
 	j.noteLapsed(l)

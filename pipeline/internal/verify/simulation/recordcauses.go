@@ -29,6 +29,9 @@ func (j *judge) causesOfRecords(s *script, topic string, log []entry, warning st
 		}
 		eventTime := s.when(topic, e)
 		warnings := s.mayCause(topic, e, largest)
+		if e.dismissal.mustNotWarn {
+			warnings &^= stream.BadRecords
+		}
 		if warnings.Has(stream.DuplicatesUnchecked) {
 			stragglers = append(stragglers, eventTime)
 		} else if eventTime < largest && s.mayRepeatDropped(topic, eventTime, stragglers) {

@@ -98,12 +98,16 @@ func (s *script) changesOnlyRollups() bool {
 	return s.next != nil && !slices.Equal(s.spec.Rollups, s.next.Rollups) && sameButForRollups(s.spec, *s.next)
 }
 
-// sameButForRollups also ignores updates, late and on_error, which are not in the fingerprint and must not change any sink.
+// sameButForRollups also ignores updates, late, on_error and dismiss, which are not in the fingerprint and change no value.
 func sameButForRollups(a, b spec.Pipeline) bool {
 	b.Updates = a.Updates
 	b.Late = a.Late
 	b.OnError = a.OnError
 	b.Rollups = a.Rollups
+	b.Sources = slices.Clone(b.Sources)
+	for i := range b.Sources {
+		b.Sources[i].Dismiss = a.Sources[i].Dismiss
+	}
 	if a.Top != nil && b.Top != nil && slices.Equal(a.Top.Per, b.Top.Per) { // DeepEqual tells an empty list from nil.
 		b.Top = new(*b.Top)
 		b.Top.Per = a.Top.Per

@@ -56,6 +56,9 @@ type script struct {
 	nearFuture    bool // some records are close to the limit of max_future, and the readings decide on them (future.go)
 	recreatesAny  bool // a topic with transactions or with removed records can be made anew too
 
+	hasChecks         bool // the specs can have expect and dismiss (expect.go, dismiss.go)
+	changesOnlyChecks bool // they differ in nothing else
+
 	judging judging
 
 	// These are empty unless the schedule can have lookups, having or top.

@@ -144,7 +144,7 @@ func (g followedGroup) checkOutdated(r *stream.Result, exposed span) {
 	w := judgedWindow{times: span{g.start, g.start + g.size()}, results: []stream.Result{*r}}
 	var flaws []flaw
 	for _, bad := range g.received(g.l, exposed) {
-		if bad.what == garbage {
+		if bad.what == garbage && !bad.dismissal.needsNoWarning {
 			flaws = append(flaws, flaw{g.id, bad.String() + " is bad, and may have replaced a sample", g.excuse(bad, w)})
 		}
 	}

@@ -287,7 +287,7 @@ func (j *sessionJudge) readTo(l *shardModel, b *partitionModel, to int64, letter
 		case letters == nil && (!j.usable(b, b.done) || j.s.mayLackSchema(e)):
 		case e.what == record && !j.s.mayLackSchema(e) && !j.usable(b, b.done) && !j.passes(b.id.Topic, e):
 			n.Filtered++ // where is applied before max_future.
-		case j.skips() && !j.usable(b, b.done):
+		case j.skips() && !j.usable(b, b.done), j.skipsAsDismissed(b, b.done):
 			n.Skipped++
 		case letters != nil && letters.take(b.id, b.done, unusable):
 			if j.s.nearFuture && j.usable(b, b.done) {

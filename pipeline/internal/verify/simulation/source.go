@@ -36,6 +36,7 @@ type entry struct {
 	schema int32
 	what   content
 	g, h   uint8 // values to group by, as indexes into keys
+	q      quantity
 
 	lettered     bool // under unique, or with readings: it was refused for its time or its schema id
 	wasAhead     bool // under unique: it was refused for its time, although its schema id had been learned
@@ -43,7 +44,8 @@ type entry struct {
 	wasDuplicate bool // under unique: it was a duplicate until retention removed its originals
 	decided      bool // with readings: a commit has decided whether it is refused for its schema id (schemas.go)
 
-	future futureCheck // only if script.nearFuture is set
+	dismissal dismissal   // only if script.hasChecks is set
+	future    futureCheck // only if script.nearFuture is set
 	// filteredBy is set under unique, if a snapshot keeps what where has decided with the tables of that earlier spec.
 	filteredBy *script `stored:"-"`
 }

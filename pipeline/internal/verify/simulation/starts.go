@@ -104,6 +104,9 @@ func (s *session) noteStarts(positions []checkpoint.Position, commits map[stream
 		}
 		start.hasUnknownSchemas = slices.ContainsFunc(src.entries[:pos.Offset], func(e entry) bool { return !w.knows(e.schema) })
 		start.changesSpec = pos.Committed && w.committedBy[src.id] != s.version
+		if start.changesSpec && w.script.changesOnlyChecks {
+			start.changesSpec = s.paysForExpect(src.id)
+		}
 		start.readsAfresh = !pos.Committed || start.changesSpec || start.afterOlderRelease
 		w.starts[src.id] = append(w.starts[src.id], start)
 		if isFull(commits[src.id]) {

@@ -78,13 +78,16 @@ func (j *judge) flawsOf(l *shardModel, w judgedWindow) []flaw {
 
 // flawOfRecord says what is wrong with the part that a record has in its window, or returns "".
 func (j *judge) flawOfRecord(r receivedRecord, w judgedWindow) string {
+	sample, hasCounted := w.counted[r.entry]
+	if r.dismissal.needsNoWarning && !hasCounted {
+		return ""
+	}
 	if r.what == garbage {
 		return "cannot be decoded"
 	}
 	topic := r.book.id.Topic
 	passes := j.passes(topic, r.entry)
 	belongs := passes && !j.isRepeat(r)
-	sample, hasCounted := w.counted[r.entry]
 	switch {
 	case belongs && !hasCounted:
 		return "is missing"

@@ -58,6 +58,8 @@ func (j *judge) checkWarnings(l *shardModel, w judgedWindow) {
 	if len(w.results) == 0 || j.w.forgets != 0 {
 		return
 	}
+	w.results = j.checkUnexpected(l, w)
+	j.noteDismissed(l, w, w.results[0].Warnings)
 	warnings := w.results[0].Warnings &^ ofSeries // seriesmarks.go judges those.
 	flaws := j.flawsOf(l, w)
 	if w.isSession { // The sessions of other groups are other windows.

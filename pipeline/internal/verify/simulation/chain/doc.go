@@ -13,6 +13,8 @@
 // specs and backfills (troubles_test.go). In both kinds of world, each result has to equal what one pipeline would compute
 // from the raw records, or carry a warning. It must carry none if nothing has gone wrong near it (onepipeline_test.go).
 //
+// TestSchedulesWithExpect follows the warning unexpected-values through the stages (expect_test.go).
+//
 // The model has no clocks that disagree, and no first stage that starts over. Its backfills are those of the first stage
 // alone, and it writes their results itself.
 //

@@ -66,6 +66,7 @@ type stage struct {
 	idle        int64 // 0 means off
 	emptyFor    int64 // the max_gap of window.empty, or 0 without it
 	dropped     int   // the group that where leaves out, or -1
+	divisor     int64 // a row fails expect if its x leaves the remainder 1; 0 without expect
 	byPartition bool
 	options     planner.Options
 	startsAt    int64 // the clock time at which it is first deployed, or 0 if it runs from the start
@@ -312,6 +313,9 @@ func (s *stage) compile() (*planner.Plan, error) {
 			p.Start = spec.Start{Kind: spec.StartTime, Time: time.Unix(0, s.startFrom)}
 		}
 		p.Sources[0].Where = fmt.Sprintf("kind != %d", s.dropped)
+		if s.divisor > 0 {
+			p.Sources[0].Expect = []string{fmt.Sprintf("x %% %d != 1", s.divisor)}
+		}
 		p.GroupBy = []string{"g"}
 		p.Operations = nil
 		p.Aggregates = []spec.Named{{Name: "records", Text: "sum(n)"}, {Name: "total", Text: "sum(x)"}}

@@ -76,6 +76,7 @@ func (b *broker) noteFaultsOfRecord(id stream.Partition, offset int64) {
 	r := b.logs[id][offset]
 	note := func(w stream.Warnings, at int64) { b.noteFault(id, w, at, at) }
 	switch {
+	case b.isDismissed(place{id, offset}):
 	case r.rows == nil:
 		note(stream.BadRecords, r.stamp)
 	case r.future: // Its own time says nothing, so it is taken to be as late as the clock or any record so far.
@@ -88,7 +89,7 @@ func (b *broker) noteFaultsOfRecord(id stream.Partition, offset int64) {
 // checkCauses checks that each warning of a result has a cause.
 func (b *broker) checkCauses(r *stream.Result) error {
 	ids := b.shards()[shardOf(r)]
-	for warning := range r.Warnings.Each() {
+	for warning := range otherWarnings(r).Each() {
 		var last fault
 		for _, id := range ids {
 			f := b.faults[faultKey{id, warning}]

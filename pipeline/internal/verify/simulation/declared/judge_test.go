@@ -53,6 +53,9 @@ type verdict struct {
 	counts   map[int64]int64   // the rows of each group in that span
 	flaws    []flaw            // of that span
 	repaired bool              // a span came after records that it holds may have been counted
+
+	// These are the rows that have counted in that span, and those that its sums do not show and that may have been late.
+	countedRows, lateRows []row
 }
 
 func newVerdict(b *broker, seen map[string]int) *verdict {

@@ -20,6 +20,8 @@ import (
 func (v *verdict) span(ids []stream.Partition, s span, results []written) error {
 	v.moved = map[int64]float64{}
 	v.flaws = nil
+	v.countedRows = nil
+	v.lateRows = nil
 	clear(v.counts)
 	rows := int64(0)
 	for _, id := range ids {
@@ -36,7 +38,7 @@ func (v *verdict) span(ids []stream.Partition, s span, results []written) error 
 	if v.looksUp {
 		v.seen[lookedUp] += len(results)
 	}
-	return cmp.Or(v.checkDeltas(results), v.checkFlaws(v.flaws, results))
+	return cmp.Or(v.checkDeltas(results), v.checkUnexpected(results), v.checkFlaws(v.flaws, results))
 }
 
 // checkCounts checks that the results of a span have all its rows, unless having or top leave some out.
@@ -149,6 +151,7 @@ func (v *verdict) partition(id stream.Partition, s span, results []written) (row
 				return 0, fmt.Errorf("it lacks offset %d of %v", offset, v.logs[id][max(offset-3, 0):offset+1])
 			}
 			v.missed[at] = true
+			v.lateRows = append(v.lateRows, added...)
 			v.seen["late records"]++
 			continue
 		}
@@ -163,6 +166,7 @@ func (v *verdict) partition(id stream.Partition, s span, results []written) (row
 		}
 	}
 
+	v.countedRows = append(v.countedRows, counted...)
 	v.noteDeltas(counted)
 	for _, r := range counted {
 		v.counts[r.group]++

@@ -41,8 +41,8 @@ func (v *verdict) checkFlaws(flaws []flaw, results []written) error {
 		v.allowUnwritten(flaws)
 		return nil
 	}
-	warnings := results[0].Warnings
-	if slices.ContainsFunc(results, func(r written) bool { return r.Warnings != warnings }) {
+	warnings := otherWarnings(&results[0].Result)
+	if slices.ContainsFunc(results, func(r written) bool { return otherWarnings(&r.Result) != warnings }) {
 		return errors.New("its groups have different warnings")
 	}
 	needed := map[*allowance.Allowance]bool{}
@@ -129,6 +129,9 @@ func (v *verdict) flawsOfRejected(at place, s span) []flaw {
 	r := v.logs[at.id][at.offset]
 	f := flaw{at: at}
 	switch {
+	case v.isDismissed(at) && s.holds(r.stamp):
+		v.seen[dismissedInSpan]++
+		return nil
 	case r.rows == nil && s.holds(r.stamp):
 		f.what = recordBad
 		f.warnings = stream.BadRecords

@@ -62,6 +62,7 @@ type settings struct {
 	isSampled               bool  // a start can read the first records of a log
 	mixes
 	queries
+	checks
 }
 
 type world struct {
@@ -203,6 +204,7 @@ func (w *world) plan(version int, o planner.Options) (*planner.Plan, error) {
 		}
 		w.applyTo(p, version)
 		w.applyQueries(p, version)
+		w.applyChecks(&p.Sources[0], version)
 	}), o)
 	if err == nil {
 		planner.Open(plan).Sources[0].Unique.Block = block

@@ -1,6 +1,7 @@
 package months
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -65,7 +66,7 @@ func (e *expectation) compare(r *stream.Result, fields []stream.Field) error {
 			e.totals[1+at] += got
 		}
 	}
-	return e.checkMarks(&want.marks, r.Warnings)
+	return cmp.Or(e.checkMarks(&want.marks, r.Warnings), e.checkUnexpected(r, want.failures))
 }
 
 // compareValue compares the i-th output of a group. got is NaN if the result has no value.

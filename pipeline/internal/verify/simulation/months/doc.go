@@ -28,6 +28,8 @@
 // Independently of these, a third of the seeds take groups and prices from a lookup table, which the operator edits
 // (tables_test.go). In a quarter, a release that keeps no warnings runs now and then (upgrade_test.go).
 //
+// TestOperatorWithExpect plays the same schedules with edits of source.expect (conditions_test.go).
+//
 // Package seeds lists the environment variables that select the seeds, such as AGGRUN_SEED. failed_test.go has the
 // seeds that have failed.
 //

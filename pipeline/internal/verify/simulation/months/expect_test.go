@@ -79,6 +79,8 @@ type expectedGroup struct {
 	samples [8]bounds      // how many values each output is computed from
 	first   [8][]candidate // for operations only
 	marks   expectedMarks
+
+	failures bounds // how many of its rows are known to fail source.expect
 }
 
 // expect computes a window. For a partial result, ahead has the records that the worker has yet to commit.
@@ -148,6 +150,7 @@ func (e *expectation) add(r *record, part share) {
 		group = &e.groups[r.meter]
 	}
 	group.count.add("sum", 1, part)
+	e.addFailure(group, r, part)
 	for i, o := range e.by.outputs {
 		if o.function == "increase" {
 			e.addGrowth(group, i, r, part)

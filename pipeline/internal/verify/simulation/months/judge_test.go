@@ -224,8 +224,9 @@ func (s *shard) window(size int, by *deployment, fields []stream.Field, results 
 
 // judgeResults has the checks that final and partial results share. It returns the expectation that they meet.
 func (s *shard) judgeResults(size int, w written, results []stream.Result, try attempt) (e *expectation, isExact bool, err error) {
-	warnings := results[0].Warnings &^ ofSeries // marks_test.go judges those.
-	if slices.ContainsFunc(results, func(r stream.Result) bool { return r.Warnings&^ofSeries != warnings }) {
+	const ofResults = ofSeries | stream.RowsUnexpected // marks_test.go and conditions_test.go judge these.
+	warnings := results[0].Warnings &^ ofResults
+	if slices.ContainsFunc(results, func(r stream.Result) bool { return r.Warnings&^ofResults != warnings }) {
 		return nil, false, errors.New("its groups have different warnings")
 	}
 	if err := cmp.Or(s.checkOpen(size, w), s.checkCauses(size, w, warnings)); err != nil {

@@ -42,6 +42,8 @@ type operator struct {
 	suffered int64    // when the last mishap was, or a topic has lost its offsets
 	isCalm   bool     // the operator does nothing
 	missed   []missed // since the last revision runs
+
+	expectDice *dice // decide on edits of expect; nil if there are none
 }
 
 // deploy stops the worker, and makes a version the one that is started next.

@@ -136,7 +136,7 @@ func (o *operator) turn(pace int, eventful bool) error {
 	}
 	if eventful {
 		o.switchRelease()
-		if err := o.editTable(); err != nil {
+		if err := errors.Join(o.editTable(), o.editExpect()); err != nil {
 			return err
 		}
 	}

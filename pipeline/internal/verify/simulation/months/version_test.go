@@ -21,6 +21,8 @@ type version struct {
 	has    [4]bool // each of optional
 	factor int     // of the derived field that one of them reads
 
+	limit float64 // expect asks that v is below it; 0: there is no expect
+
 	maxGap, maxFuture int64
 	maxGroups         int
 
@@ -140,6 +142,9 @@ func (v version) source(topics ...string) spec.Source {
 	derive(v.unused, "unused", "w + 1")
 	derive(v.aliased, "reading", "c")
 	derive(v.has[3], "scaled", fmt.Sprint("v * ", v.factor))
+	if v.limit > 0 {
+		s.Expect = []string{fmt.Sprint("v < ", v.limit)}
+	}
 	switch condition := fmt.Sprint("k != ", v.without); {
 	case v.without == 0:
 	case v.derived:
