@@ -83,8 +83,8 @@ var adviceCases = []adviceCase{
 	{code: finding.SeriesMerged, settings: ofMeters + ", group_by: site", base: "p: {" + ofMeters + ", group_by: [site, meter]}"},
 	{code: finding.HeldValuesLost, settings: ofMast + "}, window: 1s, aggregates: {way: integral(speed)}"},
 	{code: finding.SettingIgnored, settings: "source: MY-lift, max_groups: 5" + maxima},
-	{code: finding.SettingIgnored, settings: ofMast + ", where: speed >= 0, expect: speed != nil}" + maxima},
-	{code: finding.SettingIgnored, settings: ofMast + ", where: speed != nil, expect: speed != nil}" + maxima},
+	{code: finding.SettingIgnored, settings: ofMast + "where: speed >= 0, expect: speed != nil}" + maxima},
+	{code: finding.SettingIgnored, settings: ofMast + "where: speed != nil, expect: speed != nil}" + maxima},
 
 	{code: finding.CounterDrops, settings: "source: {topics: MY-ports, format: influx}, group_by: $partition, window: 1s, aggregates: {n: increase(octets)}"},
 	{code: finding.CounterCorrected, settings: counted + "{n: increase(restarted), m: rate(restarted) * 8}"},

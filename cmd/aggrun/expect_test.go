@@ -22,7 +22,7 @@ func TestEndToEndExpectInEveryCommand(t *testing.T) {
 			t.Errorf("%s: want exit code %d and %q, got %d:\n%s%s", args, code, text, o.code, o.stdout, o.stderr)
 		}
 	}
-	failure := "x<100 has failed for 1 row, most recently in record " + s.Prefix + "in/0/3"
+	failure := "`x<100` has failed for 1 row, most recently in record " + s.Prefix + "in/0/3"
 	says(0, failure, "plan")
 	says(0, failure, "run", "--until-end", "--close-open")
 

@@ -97,7 +97,15 @@ func (p *textPrinter) printSink(sink *auditapi.Sink, width int, zone *time.Locat
 		}
 	}
 	p.line("%-*s  %s", width, sink.Sink, strings.Join(counts, ", "))
+	var wrong, equal []*kind
 	for _, k := range p.kinds[sink.Sink] {
+		if k.first[0].Verdict == auditapi.Equal {
+			equal = append(equal, k)
+		} else {
+			wrong = append(wrong, k)
+		}
+	}
+	for _, k := range slices.Concat(wrong, equal) {
 		for _, r := range k.first {
 			p.line("  %s", lineOf(r, sink.Table, zone))
 		}
@@ -126,11 +134,14 @@ func notesOf(size *auditapi.Size, isOneOfSeveral bool) []string {
 		if n := size.Rejected[code]; n > 0 {
 			note += " and " + words.Plural(n, "rejected record")
 		}
-		if slices.Contains(size.NotAllowed, code) {
-			notes = append(notes, note+". To accept that, pass `--allow "+code+"`.")
-		} else {
+		if !slices.Contains(size.NotAllowed, code) {
 			notes = append(notes, note+", and is allowed.")
+			continue
 		}
+		if code == string(finding.UnexpectedValues) {
+			note += ", whose failing rows the explain command shows"
+		}
+		notes = append(notes, note+". To accept that, pass `--allow "+code+"`.")
 	}
 	return notes
 }

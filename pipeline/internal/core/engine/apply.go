@@ -293,7 +293,7 @@ func (s *shard) applyPlaced(
 
 	refused := s.kind.accumulate(p, b, pane, rows) // It returns the rows whose group is refused, as by max_groups.
 	if s.plan.Failures != nil {
-		s.noteFailures(p, b, rows)
+		s.noteFailures(p, b, rows, refused)
 	}
 	if s.witness != nil {
 		s.witness.noteAccumulated(rows, refused)

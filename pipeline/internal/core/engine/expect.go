@@ -2,6 +2,7 @@ package engine
 
 import (
 	"math"
+	"slices"
 
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/words"
@@ -16,19 +17,19 @@ import (
 // A row is noted when it is accumulated, without waiting for a commit. That includes a replay, so a new worker also says why
 // its open windows will carry the warning.
 
-// failure describes the rows that have failed one condition in one window size.
+// failure describes the rows that have failed one condition in the same way, in one window size.
 type failure struct {
 	*planner.Condition
+	how  int // their value in Condition.Input
 	rows int64
-	// last is the record of the latest of them, and how is its value in Condition.Input.
-	last spec.RecordPosition
-	how  int
+	last spec.RecordPosition // of the latest of them
 	// isNew says that TakeUnexpected has not seen that row.
 	isNew bool
 }
 
-// noteFailures notes the failing ones among some rows of the batch that was evaluated last.
-func (s *shard) noteFailures(p *partition, b *stream.Batch, rows windows.Selection) {
+// noteFailures notes the failing ones among some rows of the batch that was evaluated last, apart from the refused
+// ones. Both lists ascend.
+func (s *shard) noteFailures(p *partition, b *stream.Batch, rows windows.Selection, refused []windows.Refusal) {
 	conditions := s.plan.Sources[p.Source].Expect
 	for i := range conditions {
 		c := &conditions[i]
@@ -41,14 +42,18 @@ func (s *shard) noteFailures(p *partition, b *stream.Batch, rows windows.Selecti
 			if math.IsNaN(failures[row]) {
 				continue
 			}
-			f := findOrAdd(&s.failures, func(f *failure) bool { return f.Condition == c })
+			if _, isRefused := slices.BinarySearchFunc(refused, windows.Refusal{Row: row}, byRefusedRow); isRefused {
+				continue
+			}
+			how := int(failures[row])
+			f := findOrAdd(&s.failures, func(f *failure) bool { return f.Condition == c && f.how == how })
 			last := spec.RecordPosition{Topic: p.ID.Topic, Partition: p.ID.ID, Offset: b.Offsets[row]}
-			*f = failure{Condition: c, rows: f.rows + 1, last: last, how: int(failures[row]), isNew: true}
+			*f = failure{Condition: c, rows: f.rows + 1, last: last, how: how, isNew: true}
 		}
 	}
 }
 
-// TakeUnexpected returns a warning for each condition that a row has failed since the last call.
+// TakeUnexpected returns a warning for each condition and cause by which a row has failed since the last call.
 func TakeUnexpected(w *Worker) (warnings []finding.Finding) {
 	var worst []*failure // A rollup can have more rows, because its windows stay open for longer.
 	for _, size := range w.sizes {
@@ -57,7 +62,7 @@ func TakeUnexpected(w *Worker) (warnings []finding.Finding) {
 				continue
 			}
 			f.isNew = false
-			known := findOrAdd(&worst, func(other *failure) bool { return other.Path == f.Path })
+			known := findOrAdd(&worst, func(other *failure) bool { return other.Path == f.Path && other.how == f.how })
 			if f.rows > known.rows {
 				*known = *f
 			}
@@ -77,8 +82,8 @@ func (f *failure) warning(p spec.Pipeline) finding.Finding {
 	case f.how >= windows.FailsAsMistyped:
 		why = "field " + f.Doubtful[f.how-windows.FailsAsMistyped].Path + " has the wrong type"
 	}
-	return finding.New(finding.UnexpectedValues, "The expectation %s has failed for %s, most recently in record %s, where %s. "+
+	return finding.New(finding.UnexpectedValues, "The expectation `%s` has failed for %s, most recently in record %s, where %s. "+
 		"Such rows are counted as usual, and their results carry the warning unexpected-values.",
 		words.Line(f.Text), words.Plural(f.rows, "row"), f.last, why).
-		At(p, f.Path).Keyed(f.Path).In(f.Path).With("condition", f.Text, "position", f.last.String())
+		At(p, f.Path).Keyed(f.Path, f.how).In(f.Path).With("condition", f.Text, "position", f.last.String())
 }

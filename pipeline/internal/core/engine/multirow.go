@@ -261,7 +261,7 @@ func (s *shard) flushQueue(p *partition, b *stream.Batch) {
 	queue := &s.scratch.queue
 	if len(queue.rows) > 0 {
 		s.kind.accumulate(p, b, queue.pane, windows.Listed(queue.rows))
-		s.noteFailures(p, b, windows.Listed(queue.rows))
+		s.noteFailures(p, b, windows.Listed(queue.rows), nil)
 		if s.witness != nil {
 			s.witness.noteAccumulated(windows.Listed(queue.rows), nil)
 		}

@@ -83,7 +83,7 @@ type common struct {
 	replayedMisses missList
 	// matchings says which tables have matched a row. Only the first size keeps track of that.
 	matchings []*Matching
-	// failures has an entry for each condition of source.expect that a row has failed.
+	// failures describes the rows that have failed source.expect.
 	failures []*failure
 	// witness is nil except in aggrun explain (witness.go).
 	witness *witnessing

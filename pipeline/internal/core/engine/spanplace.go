@@ -114,9 +114,6 @@ func (k *spanKind) count(at *stretch, outcomes *Fates, n int) {
 func (k *spanKind) addToSpans(
 	p *partition, b *stream.Batch, at *stretch, rows windows.Selection, firstReading bool,
 ) []windows.Refusal {
-	if len(at.open) > 0 {
-		k.shard.noteFailures(p, b, rows)
-	}
 	var refusals []windows.Refusal
 	for _, span := range at.open {
 		refused := k.shard.store.AccumulateIn(&p.Panes, b, span, rows)
@@ -143,6 +140,9 @@ func (k *spanKind) addToSpans(
 		if firstReading {
 			p.recordLoss(Grouping, 1, 1, stream.DeadLetter{Partition: p.ID, Offset: b.Offsets[r.Row], Reason: r.Reason})
 		}
+	}
+	if len(at.open) > 0 {
+		k.shard.noteFailures(p, b, rows, refusedByAll)
 	}
 	return refusedByAll
 }

@@ -67,10 +67,11 @@ func (p Opened) tellsChangesApart(s *Source, op string) bool {
 	return insertOrUpdate.MatchString(s.Spec.Where) || slices.ContainsFunc(slices.Concat(s.Spec.Derive, p.Spec.Aggregates), names) || slices.ContainsFunc(s.Groups, groups)
 }
 
-// pathsInRecord returns within and all that the source names, as paths from the record.
+// pathsInRecord returns within and all that the results need, as paths from the record.
 func (s *Source) pathsInRecord() []string {
 	paths := []string{s.inRecord("")}
-	for _, c := range s.columns {
+	needed, _ := stream.SplitChecked(s.columns)
+	for _, c := range needed {
 		paths = append(paths, s.inRecord(c.Path))
 	}
 	for _, sel := range s.take {

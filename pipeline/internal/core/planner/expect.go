@@ -48,6 +48,7 @@ func (d *sourceCompiler) compileExpect() (errs spec.Errors) {
 			continue
 		}
 		d.reads(e, false)
+		d.expected = slices.Clone(d.needs[len(needsBefore):])
 		d.Expect = append(d.Expect, Condition{Path: e.at, Text: text, parsed: e})
 	}
 	errs = append(errs, d.plan.checkTextFields(d.Source, d.needs[len(needsBefore):])...)
@@ -95,6 +96,20 @@ func (d *sourceCompiler) finishExpect(slot func(expression.Read) int, o expressi
 		c.Expression = c.parsed.checked.Compile(slot, o)
 		_, c.Doubtful = stream.SplitChecked(d.columnsOf(c.parsed.checked))
 	}
+}
+
+// CheckExpected compares the fields that the conditions name with the known schemas of each source. A mismatch is no
+// reason to stop, because no number depends on it. The error is spec.Errors.
+func (p Opened) CheckExpected(schemas func(source int) []Schema) error {
+	var errs spec.Errors
+	for i, s := range p.Sources {
+		for _, n := range s.expected {
+			if e, wrong := p.checkNeed(i, n, schemas); wrong && stream.InValue(n.path) {
+				errs = append(errs, e)
+			}
+		}
+	}
+	return errs.Err()
 }
 
 // lacksCheck reports whether a condition of a source has not seen all rows of the window.

@@ -56,6 +56,8 @@ type Source struct {
 	take  []selector // fields
 	leave []selector // exclude_fields
 	needs []fieldReference
+	// expected has the fields that the conditions of Expect name.
+	expected []fieldReference
 
 	Basis uint32 // checkpoint.Basis.Hash
 

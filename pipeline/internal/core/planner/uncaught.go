@@ -64,10 +64,17 @@ func (a lackingRow) drops(filter expression.Part) bool {
 	if isPresenceTest(filter) {
 		return a.isMissing(filter.Operands()[0])
 	}
+	operands := filter.Operands()
+	switch filter.Operator() {
+	case "&&":
+		return a.drops(operands[0]) || a.drops(operands[1])
+	case "||":
+		return a.drops(operands[0]) && a.drops(operands[1])
+	}
 	return a.isMissing(filter)
 }
 
-// isMissing reports whether an expression has no value for the row. The result of && may be false instead.
+// isMissing reports whether an expression has no value for the row.
 func (a lackingRow) isMissing(p expression.Part) bool {
 	if name, isName := p.Name(); isName {
 		if _, isKnown := a.missing[name]; !isKnown {
@@ -80,7 +87,7 @@ func (a lackingRow) isMissing(p expression.Part) bool {
 	switch p.Operator() {
 	case "==", "!=":
 		return len(operands) == 2 && slices.ContainsFunc(operands, a.isMissing)
-	case "||", "??":
+	case "&&", "||", "??":
 		return a.isMissing(operands[0]) && a.isMissing(operands[1])
 	case "?":
 		return a.isMissing(operands[1]) && a.isMissing(operands[2])

@@ -6,7 +6,6 @@ import (
 	"github.com/aggrun/aggrun/pipeline/expression"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
-	"github.com/aggrun/aggrun/spec"
 )
 
 // This file applies source.expect. Each condition has an input, which is a column of values that are aggregated, with a value
@@ -72,7 +71,7 @@ func (em *emitter) markUnexpected(r *stream.Result) {
 // markForLeftOut gives the warning to all results of a window, from the index first on, if having or top has left out a result
 // that would have carried it. That group may be missing only because of its failing rows.
 func (em *emitter) markForLeftOut(first int) {
-	isSession := em.plan.Spec.Window.Kind() == spec.KindSessions // A session is the only result of its window.
+	isSession := em.plan.Spec.Window.Session > 0 // A session is the only result of its window.
 	if em.chooser == nil || !em.chooser.leftOutUnexpected || isSession {
 		return
 	}
