@@ -22,6 +22,7 @@ const (
 	checksOfSeries    = onlyChecksChanged + ", with series"
 	checksOfRevisions = onlyChecksChanged + ", with revisions"
 	checksOfExpired   = onlyChecksChanged + ", with expired records"
+	checksReadAgain   = onlyChecksChanged + ", with a replay in place of an intact snapshot"
 )
 
 // TestChecks plays schedules with expect and dismiss, and with rollouts that add, change or remove them.
@@ -33,6 +34,7 @@ func TestChecks(t *testing.T) {
 		dismissedDated, dismissedUndated, dismissedUnknown, dismissedInSession, dismissedInRollup, dismissedLater,
 		dismissedInVain, dismissedNoLonger, dismissedUnderFail, dismissedReadable,
 		expectAdded, expectChanged, expectRemoved, checksOfSessions, checksOfSeries, checksOfRevisions, checksOfExpired,
+		checksReadAgain,
 	}
 	for _, kind := range slices.Sorted(maps.Keys(checkedResults)) {
 		events = append(events, markedResult+kind, unmarkedResult+kind)
@@ -70,6 +72,10 @@ func drawWithChecks(seed uint64) *script {
 	}
 	s := pickBySeed(seed, mixed, withQueries, rolledOut, rolledOut, drawExpiredChange, drawExpiredChange, drawEarlyAlerts)
 	s.drawChecks(newDice(seed, 150))
+	if s.hasSnapshots() && newDice(seed, 152).chance(30) { // A new condition can then be tried on the records of a snapshot.
+		s.snapshots.expires = false
+		s.snapshots.expiresAtAnyChange = false
+	}
 	return s
 }
 
@@ -180,5 +186,6 @@ func (w *world) noteRolloutOfChecks() {
 		s.noteIf(checksOfSeries, len(s.columns()) > 0)
 		s.noteIf(checksOfRevisions, s.events[windowsRevised] > 0)
 		s.noteIf(checksOfExpired, s.hasSnapshots() && s.snapshots.beyondLog > 0)
+		s.noteIf(checksReadAgain, s.hasSnapshots() && s.snapshots.unusable > 0 && !s.snapshots.harmed)
 	}
 }
