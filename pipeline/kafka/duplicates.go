@@ -64,6 +64,6 @@ func (r *run) reportFaultyIDs(w *engine.Worker) {
 				"only within a partition, so neither is removed.", stray.Offset, stray.Partition.ID, topic, stray.Other).
 			On(topic).Titled("Duplicates are reaching other partitions").With("partition", stray.Partition.ID, "offset", stray.Offset).
 			Do("Make the producer give a record and its retries the same key. If these are separate events, add a field " +
-				"that tells them apart to source.unique."))
+				"that tells them apart to source.unique, such as $partition if each partition counts its own ids."))
 	}
 }

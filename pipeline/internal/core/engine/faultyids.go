@@ -18,6 +18,8 @@ import (
 const (
 	// reusedAfter is how many duplicates with a new event time an id needs before it is taken for a constant.
 	reusedAfter = 50
+	// usualRetries is how many of these duplicates are forgiven whenever an id pauses for longer than unique.within.
+	usualRetries = 5
 	// followedIDs is how many ids a worker follows. It finds those that make up more than one in so many duplicates.
 	followedIDs = 1024
 	// lookupsPerSecond limits the search in other partitions, so that only a sample of a busy topic is checked.
@@ -65,7 +67,7 @@ type idWatch struct {
 type followedID struct {
 	id        unique.ID
 	eventTime int64 // of its last duplicate
-	lead      int64 // its duplicates with a new event time, less the duplicates of the other ids
+	lead      int64 // its duplicates with a new event time, less the forgiven ones and those of the other ids
 }
 
 // renewIDWatch allows the lookups of a new second, and keeps up with the assignment. It is called for each poll.
@@ -93,10 +95,8 @@ func (watch *idWatch) noteDuplicate(p *partition, offset int64, r identifiedRow)
 		watch.followed = make([]followedID, followedIDs)
 	}
 	f := &watch.followed[r.id[0]%followedIDs]
-	// After unique.within, the same id stands for another event, as when a sequence number wraps around.
-	isOver := f.eventTime < p.dedup.shared.Before(r.eventTime)
 	switch {
-	case f.lead == 0 || isOver:
+	case f.lead == 0:
 		*f = followedID{id: r.id, eventTime: r.eventTime, lead: 1}
 		return
 	case f.id != r.id:
@@ -104,6 +104,10 @@ func (watch *idWatch) noteDuplicate(p *partition, offset int64, r identifiedRow)
 		return
 	case r.eventTime <= f.eventTime:
 		return
+	case f.eventTime < p.dedup.shared.Before(r.eventTime):
+		// After unique.within, the id may stand for another event, as when a sequence number wraps around. Its retries
+		// must not add up over the rounds, but the batches of a producer with a constant id have to.
+		f.lead = max(f.lead-usualRetries, 0)
 	}
 	f.eventTime = r.eventTime
 	f.lead++
@@ -119,8 +123,11 @@ func (watch *idWatch) noteDuplicate(p *partition, offset int64, r identifiedRow)
 // noteFirst looks in the other partitions for a row that is new to its own.
 func (watch *idWatch) noteFirst(p *partition, offset int64, r identifiedRow) {
 	for _, other := range watch.byTopic[p.ID.Topic] {
+		if other.ID == p.ID {
+			continue
+		}
 		watch.lookupsLeft--
-		if other.ID == p.ID || !other.dedup.shared.Remembers(r.id, r.eventTime) {
+		if !other.dedup.shared.Remembers(r.id, r.eventTime) {
 			continue
 		}
 		if watch.found.Stray == nil {
