@@ -59,6 +59,10 @@ func TestRoundOfAggregatedValues(t *testing.T) {
 	// Large values have fewer than nine places among their 15 digits.
 	f("round(%s, 2)", 123456789.16499998, 123456789.16, 123456789.17)
 	f("round(%s, 2)", 123456789.164999, 123456789.16, 123456789.16)
+	f("round(%s, 3)", 1759276800.123496, 1759276800.123, 1759276800.124)
+	f("ceil(round(%s * 0.07, 9))", 1e7, 700_000, 700_000)
+	f("ceil(round(%s * 0.07, 9))", 1e8, 7_000_001, 7_000_001)
+	f("ceil(round(%s * 0.07, 6))", 1e10, 700_000_000, 700_000_000)
 	f("round(%s, 2)", 12345678901234.56, 12345678901234.56, 12345678901234.56)
 
 	// A whole number has no rounding error to remove.

@@ -123,7 +123,7 @@ def main() -> None:
     for bill, errors in wrong.items():
         expect(kinds[bill] == "in the margin" and errors == {CENT}, f"bill {bill} of {EVENTS} is {totals[bill]}, and is off by {errors}")
     expect(wrong_before["tie"], "the earlier release gets all ties right, so the bills are too easy")
-    print(f"ok  {OPTIONS.bills} bills equal Decimal")
+    print(f"ok  {OPTIONS.bills} bills equal Decimal, and {len(wrong)} of {kinds.count('in the margin')} more in the margin are a cent too high")
 
 
 if __name__ == "__main__":
