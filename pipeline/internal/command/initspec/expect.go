@@ -42,7 +42,8 @@ func (p *proposal) chooseExpected() {
 	}
 }
 
-// chooseExpectedOfText expects the main field of the layout.
+// chooseExpectedOfText expects the main field of the layout if every sampled line has it. markUnmet cannot decide
+// that, because the checks try fewer records than the sample has.
 func (p *proposal) chooseExpectedOfText() {
 	hasField := regexp.MustCompile(p.layout.hasExpected)
 	lacksField := func(r row) bool { return !hasField.Match(bytes.TrimPrefix(r.of.Value, format.ByteOrderMark)) }
