@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/aggrun/aggrun/internal/specfields"
@@ -18,7 +19,7 @@ import (
 // revisedPipeline is what the edits below are made in. NAME is the name of the pipeline, and DIR has its tables.
 const revisedPipeline = `{source: {topics: [a, b], format: json, derive: {d: v + 1, e: v + 2}, where: d > 0,
     lookup: {l: {file: DIR/one.csv, key: g}}},
-    group_by: g, window: 1m, idle: 1h, aggregates: {n: sum(e * l.factor)}, operations: [sum], updates: {revise: 36500d},
+    group_by: g, window: 1m, idle: 1h, aggregates: {n: sum(e * l.factor)}, operations: [sum], updates: {revise: 36000d},
     sink: {topic: NAME, partitions: 1, config: {retention.ms: -1}}}`
 
 // revisionEdit replaces a part of revisedPipeline. If to begins with a comma, it is added after that part.
@@ -58,7 +59,7 @@ var revisionEdits = []revisionEdit{
 	{"max_future, max_replay, max_groups, max_samples", "1m", ", max_future: 2h, max_replay: 999, max_groups: 9, max_samples: 999", false},
 	{"description, start, idle", "idle: 1h", "idle: 2h, description: text, start: latest", false},
 	{"late, on_error, dead_letter_topic", "1m", ", late: drop, on_error: skip, dead_letter_topic: letters", false},
-	{"updates.every, updates.revise, updates.topic", "36500d", "36000d, every: 1s, topic: '{sink}-latest'", false},
+	{"updates.every, updates.revise, updates.topic", "36000d", "36500d, every: 1s, topic: '{sink}-latest'", false},
 	{"sink.time", "NAME", ", time: start", true},
 	{"sink.topic, sink.format, sink.name, sink.namespace, sink.nulls", "NAME", "NAME-new, format: avro, name: R, namespace: n, nulls: nan", false},
 	{"sink.fields, sink.timestamps, sink.types", "NAME", ", fields: '{field}_{operation}', timestamps: true, types: {n: long}", false},
@@ -155,14 +156,46 @@ func TestPlanSaysThatMixedWindowsEndRevisions(t *testing.T) {
 	s := aprilStage(t)
 	within := func(period string) string {
 		return s.specOf("p: {source: {topics: a, format: json, unique: {by: $time, within: " + period + "}}, window: 1d, " +
-			"rollups: [1mo], aggregates: {total: sum(v)}, updates: {revise: 1h}, sink: {topic: out, config: {retention.ms: -1}}}")
+			"rollups: [1mo], aggregates: {total: sum(v)}, updates: {revise: " + period + "}, sink: {topic: out, config: {retention.ms: -1}}}")
 	}
 	base := within("1h")
 	s.runUntilMidApril(base)
-	args := []string{"-f", within("2h"), "--keep-open-windows"}
+	// The clock decides what can be revised, so the new period and the retention have to reach back to April.
+	forever := []kadm.AlterConfig{{Name: "retention.ms", Value: kadm.StringPtr("-1")}}
+	if _, err := s.admin.AlterTopicConfigs(s.context(), forever, "a"); err != nil {
+		t.Fatal(err)
+	}
+	args := []string{"-f", within("36500d"), "--keep-open-windows"}
 	m := meters{stage: s}
 	m.says(s.planned(args...)["p"].text, "ends the revisions of the 1mo windows that end by 2024-05-01")
 	m.says(s.planned(append(args, "--base", base, "--offline")...)["p"].text, "continue under both specs, the change ends the revisions")
+}
+
+func TestOnlyRevisableWindowsLoseRevisions(t *testing.T) {
+	t.Parallel()
+	s := aprilStage(t)
+	with := func(where, updates string) string {
+		return s.specOf("p: {source: {topics: a, format: json, where: " + where + "}, window: 1d, aggregates: {total: sum(v)}, " +
+			updates + "sink: {topic: out, config: {retention.ms: -1}}}")
+	}
+	const same, other = "v > -1", "v > -2"
+	const none, short, long = "", "updates: {revise: 5m}, ", "updates: {revise: 36000d}, "
+	s.runUntilMidApril(with(same, none))
+	f := func(old, where, next string, online, offline bool) {
+		t.Helper()
+		for flag, ends := range map[string]bool{"--offline=false": online, "--offline": offline} {
+			got := s.planned("-f", with(where, next), "--base", with(same, old), flag)["p"]
+			if endsRevisions(got) != ends {
+				t.Errorf("%q to %q with %s: that revisions end is %t, but the plan has %q", old, next, flag, ends, got.codes)
+			}
+		}
+	}
+	f(long, other, long, true, true)
+	f(none, other, long, false, false)
+	f(short, other, short, false, true) // Only the cluster shows that the last window is years old.
+	f(long, same, short, true, true)
+	f(long, same, none, true, true)
+	f(short, same, long, false, false)
 }
 
 func TestOfflinePlanSaysWhichFormatsEndRevisions(t *testing.T) {

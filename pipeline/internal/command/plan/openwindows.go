@@ -21,6 +21,10 @@ func (c *change) checkOpenWindows() (harmless []openwindows.Cost) {
 	if unread && c.next.deployed != nil && c.next.deployed.isOf(c.base) {
 		c.next.findings = slices.DeleteFunc(c.next.findings, func(f finding.Finding) bool { return f.Code == finding.StateUnread })
 	}
+	// Commits do not say whether the deployed version has revisions that could end, but the base does.
+	if c.base.Spec.Updates.Revise == 0 && c.next.deployed != nil && c.next.deployed.isOf(c.base) {
+		c.next.findings = slices.DeleteFunc(c.next.findings, func(f finding.Finding) bool { return f.Code == finding.RevisionsEnded })
+	}
 	var found []openwindows.Cost
 	if c.Offline {
 		found = slices.Concat(openwindows.OfEdits(c.next.Plan, c.editedTables()), c.backdating())

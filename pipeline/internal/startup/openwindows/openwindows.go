@@ -72,7 +72,7 @@ func Of(plan *planner.Plan, start Start) (all []Cost) {
 		commits := planner.Open(plan).Commits(i, start.Commits)
 		all = slices.Concat(all, z.backdated(start.Now), z.fates(), z.skipped(), z.joiners(), z.young(), z.lacks(), z.unchecked(), z.series(), z.leavers(commits, start.Reads))
 		if !HasEndedRevisions(all) {
-			all = append(all, z.endedRevisions(commits, start.Reads)...)
+			all = append(all, z.endedRevisions(commits, start)...)
 		}
 		if start.Unloaded {
 			all = append(all, z.unknown()...)

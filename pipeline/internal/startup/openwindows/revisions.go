@@ -21,22 +21,22 @@ func HasEndedRevisions(costs []Cost) bool {
 	return slices.ContainsFunc(costs, func(c Cost) bool { return c.Code == finding.TableEndsRevisions })
 }
 
-// endedRevisions names the windows that the commits allow to be revised, and the positions no longer do.
-func (z size) endedRevisions(commits map[stream.Partition]checkpoint.Committed, reads func(string) bool) []Cost {
+// endedRevisions names the windows that the commits and the clock allow to be revised, and the positions no longer do.
+func (z size) endedRevisions(commits map[stream.Partition]checkpoint.Committed, start Start) []Cost {
 	if z.Spec.Updates.Revise == 0 {
 		return nil
 	}
 	topics := map[string]checkpoint.CommittedTopics{} // by shard
-	revisableAfter := map[string]int64{}              // by shard, according to its commits
+	revisableAfter := map[string]int64{}              // by shard, according to its commits and the clock
 	for id, commit := range commits {
 		stored, err := checkpoint.DecodeCheckpoint(commit.Metadata, commit.Offset)
-		if err != nil || commit.Offset < 0 || !reads(id.Topic) {
+		if err != nil || commit.Offset < 0 || !start.Reads(id.Topic) {
 			continue
 		}
 		shard := z.Shard(id)
 		if topics[shard] == nil {
 			topics[shard] = checkpoint.CommittedTopics{}
-			revisableAfter[shard] = stream.None
+			revisableAfter[shard] = start.Now - int64(z.Spec.Updates.Revise)
 		}
 		topics[shard][id.Topic] = true
 		revisableAfter[shard] = max(revisableAfter[shard], stored.Basis().Since, stored.Skipped)
@@ -66,7 +66,7 @@ func OfRevisions(c Change) []Cost {
 	w := windows{sinks: c.Sinks}
 	mayBeMixed := z.Snapshots.Enabled && c.Difference.KeepsWindows(c.KeepOpen) && c.Difference.FateIfContinued() == checkpoint.Mixed
 	switch {
-	case z.Spec.Updates.Revise == 0:
+	case c.Old.Spec.Updates.Revise == 0 || z.Spec.Updates.Revise == 0:
 		return nil
 	case c.OtherBasis || len(c.Left) > 0 && z.Spec.Shard != spec.ShardPartition:
 		return []Cost{z.cost(finding.RevisionsEnded, w, "the change ends the revisions of the %s windows that are written "+
