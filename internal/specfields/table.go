@@ -78,9 +78,10 @@ var counterRows = []row[spec.Source]{
 	one("format.start_times", "IgnoreStartTimes", Results, HashAggregates, func(s spec.Source) string { return fmt.Sprint(!s.IgnoreStartTimes) }),
 }
 
-// warningRows say which records of a source give their results a warning. They change no value.
+// warningRows say which records of a source give their results a warning. They change no value, so they are in no hash, and
+// an edit is a mere restart. A snapshot says for itself which conditions have checked its rows.
 var warningRows = []row[spec.Source]{
-	one("expect", "Expect", Results, HashAggregates, func(s spec.Source) string { return Sequence(s.Expect) }),
+	one("expect", "Expect", Restart, "", func(s spec.Source) string { return Sequence(s.Expect) }),
 	one("dismiss", "Dismiss.Topic Dismiss.Partition Dismiss.Offset", Restart, "", dismissText),
 }
 

@@ -50,7 +50,7 @@ func (c *change) changeText() string {
 		return "changed; waits for a topic before it takes over"
 	case c.changesOnlyRollups():
 		return "changed in its rollups; the other window sizes are not affected"
-	case c.keepsResults() && slices.ContainsFunc(c.fields, isOfDismiss):
+	case c.keepsResults() && slices.ContainsFunc(c.fields, changesOnlyWarnings):
 		return "changed; values stay the same"
 	case c.keepsResults():
 		return "changed; results stay the same"
@@ -64,6 +64,10 @@ func (c *change) keepsResults() bool {
 	unhashed := slices.DeleteFunc(slices.Clone(c.fields), func(f specfields.Change) bool { return f.Field.Hash != "" })
 	return c.base != nil && c.base.Fingerprint == c.next.Fingerprint &&
 		specfields.Largest(unhashed) < specfields.Results && !slices.ContainsFunc(c.findings, hasEffect)
+}
+
+func changesOnlyWarnings(f specfields.Change) bool {
+	return f.Field.Path == "source.expect" || isOfDismiss(f)
 }
 
 func hasEffect(f finding.Finding) bool {

@@ -65,7 +65,7 @@ func (c *change) stateChanges() (all []openwindows.Change) {
 	return slices.DeleteFunc(all, func(size openwindows.Change) bool {
 		// Under the same fingerprint, a topic can still have moved to a source with other settings.
 		same := size.Old.Fingerprint == size.Next.Fingerprint && size.Difference == checkpoint.SameRows && len(size.Lacks) == 0
-		return len(size.Sinks) == 0 || same && len(size.Left) == 0 && openwindows.OfRevisions(size) == nil
+		return len(size.Sinks) == 0 || same && len(size.Left) == 0 && !size.Unchecked && openwindows.OfRevisions(size) == nil
 	})
 }
 

@@ -117,9 +117,6 @@ func guessChange(p spec.Pipeline, other Fingerprint, hash string) string {
 			if fits(func(g *spec.Pipeline) { g.Sources[i].IgnoreStartTimes = !s.IgnoreStartTimes }) {
 				return "format.start_times"
 			}
-			if fits(func(g *spec.Pipeline) { g.Sources[i].Expect = nil }) {
-				return "expect"
-			}
 		}
 	}
 	return ""

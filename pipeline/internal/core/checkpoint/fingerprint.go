@@ -126,9 +126,6 @@ var aspects = [...]struct {
 			if s.IgnoreStartTimes {
 				text += fmt.Sprintf(" no start times in source %d", i)
 			}
-			if len(s.Expect) > 0 {
-				text += fmt.Sprintf(" expect %q in source %d", s.Expect, i)
-			}
 		}
 		return text
 	}},

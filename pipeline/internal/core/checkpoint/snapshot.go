@@ -188,6 +188,9 @@ func (r Rules) readableSnapshot(p stream.Partition, stored *Checkpoint, keepOpen
 	return ref, sameAccumulators && sameMeanings
 }
 
+// NotChecked is why a snapshot is not used after an edit of source.expect, which no hash of a commit shows.
+const NotChecked = "has not been checked against the conditions that this version expects"
+
 // otherRules is why a snapshot is not used by a worker whose windows lie elsewhere.
 const otherRules = "was made with different time zone data"
 
@@ -284,8 +287,9 @@ func (r Rules) checkLoadedSnapshot(
 	if s.lacks.Results != nil && recordsAreThere && replayAllowed {
 		return nil, "lacks the results that this version has added"
 	}
-	if s.lacks.Unchecked && recordsAreThere && replayAllowed {
-		return nil, "has not been checked against the conditions that this version expects"
+	// A condition must not change a number, so it is not worth the rows that only the snapshot remembers for deduplication.
+	if s.lacks.Unchecked && recordsAreThere && replayAllowed && stored.UniqueStart().Offset >= b.Start {
+		return nil, NotChecked
 	}
 	return s, ""
 }

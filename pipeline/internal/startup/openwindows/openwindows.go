@@ -386,8 +386,10 @@ func (z size) unchecked() []Cost {
 	if !w.exist() {
 		return nil
 	}
-	return []Cost{z.cost("", w, "the new conditions in expect are not applied to the earlier records of %s, because these "+
-		"will not be read again. The first window that is checked completely is %s", z.name(w), z.dates(z.after(w.through)))}
+	c := z.cost(finding.UnexpectedValues, w, "the new conditions in expect are not applied to the earlier records of %s, "+
+		"because these will not be read again. The first window that is checked completely is %s",
+		z.name(w), z.dates(z.after(w.through)))
+	return []Cost{note(c)}
 }
 
 // unknown stands in for lacks and series if the state could not be loaded.

@@ -172,15 +172,13 @@ func (s *script) drawDismiss(d dice, p *spec.Pipeline) {
 func (w *world) noteRolloutOfChecks() {
 	before := w.scripts[0]
 	after := w.scripts[1]
-	sessions, _ := w.referee.(*sessionJudge)
-	hasTakenOver := w.reached[rolledOut] > 0 || sessions != nil && sessions.sawTakeover
-	if !hasTakenOver || !w.changesExpect() {
+	if !w.hasContinuedOther || !w.changesExpect() {
 		return
 	}
 	s := w.script
-	s.noteIf(expectAdded, !before.hasExpect())
-	s.noteIf(expectChanged, before.hasExpect() && after.hasExpect())
-	s.noteIf(expectRemoved, !after.hasExpect())
+	s.noteIf(expectAdded, !hasExpect(before.spec.Sources))
+	s.noteIf(expectChanged, hasExpect(before.spec.Sources) && hasExpect(after.spec.Sources))
+	s.noteIf(expectRemoved, !hasExpect(after.spec.Sources))
 	if s.changesOnlyChecks {
 		s.noteIf(checksOfSessions, s.hasSessions())
 		s.noteIf(checksOfSeries, len(s.columns()) > 0)
@@ -188,4 +186,10 @@ func (w *world) noteRolloutOfChecks() {
 		s.noteIf(checksOfExpired, s.hasSnapshots() && s.snapshots.beyondLog > 0)
 		s.noteIf(checksReadAgain, s.hasSnapshots() && s.snapshots.unusable > 0 && !s.snapshots.harmed)
 	}
+}
+
+// changesExpect reports whether the two specs have different conditions.
+func (w *world) changesExpect() bool {
+	sameExpect := func(a, b spec.Source) bool { return slices.Equal(a.Expect, b.Expect) }
+	return !slices.EqualFunc(w.scripts[0].spec.Sources, w.scripts[1].spec.Sources, sameExpect)
 }

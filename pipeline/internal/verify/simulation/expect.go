@@ -75,18 +75,27 @@ func (s *source) fillQuantities(c stream.Column, b *stream.Batch) {
 	}
 }
 
-// hasExpect reports whether a source of the spec has conditions.
-func (s *script) hasExpect() bool {
-	return slices.ContainsFunc(s.spec.Sources, func(source spec.Source) bool { return len(source.Expect) > 0 })
+// checker is a spec as far as expect is concerned. One script stands for two specs that differ only in their conditions.
+type checker struct {
+	*script
+	sources []spec.Source
+}
+
+// checker returns that of the worker whose commit is being judged.
+func (j *judge) checker() checker { return checker{j.s, j.settings.Sources} }
+
+// hasExpect reports whether any of some sources has conditions.
+func hasExpect(sources []spec.Source) bool {
+	return slices.ContainsFunc(sources, func(source spec.Source) bool { return len(source.Expect) > 0 })
 }
 
 // failedConditions returns the conditions of the spec that a row fails.
-func (s *script) failedConditions(row sample) (failed []string) {
+func (s checker) failedConditions(row sample) (failed []string) {
 	r := joinedRecord{entry: row.e}
 	if t := s.tables(); t != nil {
 		r = t.join(row.e, row.at)
 	}
-	for _, text := range s.spec.Sources[row.source].Expect {
+	for _, text := range s.sources[row.source].Expect {
 		if !named(expectations, func(e expectation) bool { return e.text == text }).holds(r) {
 			failed = append(failed, text)
 		}
@@ -98,7 +107,7 @@ func (s *script) failedConditions(row sample) (failed []string) {
 type lineage []takenSnapshot
 
 type takenSnapshot struct {
-	by     *script
+	by     checker
 	offset int64 // it holds the records before this one
 }
 
@@ -124,7 +133,7 @@ func (j *judge) followSnapshots(s *session, l *shardModel, offsets []engine.Offs
 		k, _ := checkpoint.DecodeCheckpoint(o.Metadata, o.At) // A worker has just encoded it.
 		id := snapshotID{o.Partition, k.Snapshot().Pointer}
 		if j.lineages[id] == nil {
-			j.lineages[id] = append(slices.Clone(l.book(o.Partition).lineage), takenSnapshot{j.s, k.Snapshot().Offset})
+			j.lineages[id] = append(slices.Clone(l.book(o.Partition).lineage), takenSnapshot{j.checker(), k.Snapshot().Offset})
 		}
 	}
 }
@@ -132,10 +141,10 @@ func (j *judge) followSnapshots(s *session, l *shardModel, offsets []engine.Offs
 // marksItsResult reports whether a row has failed a condition of the spec that read it last, and all specs have kept that
 // condition since. As long as the log has all records of the open windows, only the present conditions may matter.
 func (j *judge) marksItsResult(b *partitionModel, row sample) bool {
-	failsNow := len(j.s.failedConditions(row)) > 0
+	failsNow := len(j.checker().failedConditions(row)) > 0
 	first := slices.IndexFunc(b.lineage, func(t takenSnapshot) bool { return row.offset < t.offset })
 	if first < 0 {
-		j.s.noteIf(failedSinceChange, failsNow && b.outlivesLog && b.lineage != nil && !b.lineage[0].by.hasExpect())
+		j.s.noteIf(failedSinceChange, failsNow && b.outlivesLog && b.lineage != nil && !hasExpect(b.lineage[0].by.sources))
 		return failsNow
 	}
 	reader := b.lineage[first].by
@@ -144,11 +153,11 @@ func (j *judge) marksItsResult(b *partitionModel, row sample) bool {
 	}
 	failed := reader.failedConditions(row)
 	isKept := func(text string) bool {
-		lacks := func(t takenSnapshot) bool { return !slices.Contains(t.by.spec.Sources[row.source].Expect, text) }
-		return slices.Contains(j.s.spec.Sources[row.source].Expect, text) && !slices.ContainsFunc(b.lineage[first:], lacks)
+		lacks := func(t takenSnapshot) bool { return !slices.Contains(t.by.sources[row.source].Expect, text) }
+		return slices.Contains(j.settings.Sources[row.source].Expect, text) && !slices.ContainsFunc(b.lineage[first:], lacks)
 	}
 	marks := slices.ContainsFunc(failed, isKept)
-	hasChanged := !slices.Equal(reader.spec.Sources[row.source].Expect, j.s.spec.Sources[row.source].Expect)
+	hasChanged := !slices.Equal(reader.sources[row.source].Expect, j.settings.Sources[row.source].Expect)
 	j.s.noteIf(failedInSnapshot, marks)
 	j.s.noteIf(failedKeptCondition, marks && hasChanged)
 	j.s.noteIf(failedRemovedCondition, !marks && len(failed) > 0)
@@ -156,44 +165,9 @@ func (j *judge) marksItsResult(b *partitionModel, row sample) bool {
 	return marks
 }
 
-// changesExpect reports whether the two specs have different conditions.
-func (w *world) changesExpect() bool {
-	sameExpect := func(a, b spec.Source) bool { return slices.Equal(a.Expect, b.Expect) }
-	return !slices.EqualFunc(w.scripts[0].spec.Sources, w.scripts[1].spec.Sources, sameExpect)
-}
-
-// paysForExpect is for a start after an edit of the checks alone. It reports whether the start may warn as it would of a new
-// aggregate. Otherwise it has to be like a restart, which explains no warning and excuses no flaw.
-func (s *session) paysForExpect(id stream.Partition) bool {
-	if !s.w.changesExpect() {
-		return false
-	}
-	if s.script.hasSessions() { // They are found again from the log.
-		return true
-	}
-	// A commit does not tell expect from the aggregates, so a counter that has no stored sample yet looks like a new one.
-	looksNew := slices.ContainsFunc(s.w.referee.sizesOf(s), func(j *judge) bool { return j.hasEmptyColumn(j.ledger(id)) })
-	s.script.noteIf(editBeforeSamples, looksNew)
-	return looksNew
-}
-
-// hasEmptyColumn reports whether the spec follows a value of which no final window of a shard has had a sample.
-func (j *judge) hasEmptyColumn(l *shardModel) bool {
-	for column := range j.s.columns() {
-		samples := 0
-		for _, series := range l.history[column] {
-			samples += len(series)
-		}
-		if samples == 0 {
-			return true
-		}
-	}
-	return false
-}
-
 // checkUnexpected judges the warning unexpected-values in the results of a window, and returns them without it.
 func (j *judge) checkUnexpected(l *shardModel, w judgedWindow) []stream.Result {
-	if !j.s.hasExpect() { // The warning then fails for lack of a cause.
+	if !hasExpect(j.settings.Sources) { // The warning then fails for lack of a cause.
 		return w.results
 	}
 	failing := map[string]bool{} // by group

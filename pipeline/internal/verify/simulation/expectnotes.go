@@ -21,7 +21,6 @@ const (
 	failedRemovedCondition = "expired records: a row has failed a condition that is removed"
 	uncheckedRow           = "expired records: a failing row is unchecked"
 	failedSinceChange      = "expired records: a later row fails a condition that is added"
-	editBeforeSamples      = "an edit of expect that may give windows-uncertain, because a counter has no stored sample"
 )
 
 // checkedResults are the kinds of results that have to occur both with and without the warning.
@@ -58,7 +57,7 @@ func (j *judge) noteCheckedResult(r *stream.Result, isMarked bool) {
 }
 
 func (j *judge) noteFailingRow(row sample) {
-	failed := j.s.failedConditions(row)
+	failed := j.checker().failedConditions(row)
 	j.s.noteIf(failedByType, row.e.q == textQuantity && slices.Equal(failed, []string{"(q ?? 0) >= 0"}))
 	for _, e := range expectations {
 		if slices.Contains(failed, e.text) {
@@ -77,7 +76,7 @@ func (j *judge) noteUncountedRows(l *shardModel, w judgedWindow, failing map[str
 	for _, r := range j.received(l, w.times) {
 		topic := r.book.id.Topic
 		_, hasCounted := w.counted[r.entry]
-		if hasCounted || r.what != record || j.s.failedConditions(sample{e: r.entry, at: r.time, source: j.s.of(topic)}) == nil {
+		if hasCounted || r.what != record || j.checker().failedConditions(sample{e: r.entry, at: r.time, source: j.s.of(topic)}) == nil {
 			continue
 		}
 		group := j.group(r.book.id, r.entry)

@@ -98,7 +98,8 @@ func (s *script) changesOnlyRollups() bool {
 	return s.next != nil && !slices.Equal(s.spec.Rollups, s.next.Rollups) && sameButForRollups(s.spec, *s.next)
 }
 
-// sameButForRollups also ignores updates, late, on_error and dismiss, which are not in the fingerprint and change no value.
+// sameButForRollups also ignores updates, late, on_error, expect and dismiss, which are not in the fingerprint and change no
+// value.
 func sameButForRollups(a, b spec.Pipeline) bool {
 	b.Updates = a.Updates
 	b.Late = a.Late
@@ -107,6 +108,7 @@ func sameButForRollups(a, b spec.Pipeline) bool {
 	b.Sources = slices.Clone(b.Sources)
 	for i := range b.Sources {
 		b.Sources[i].Dismiss = a.Sources[i].Dismiss
+		b.Sources[i].Expect = a.Sources[i].Expect
 	}
 	if a.Top != nil && b.Top != nil && slices.Equal(a.Top.Per, b.Top.Per) { // DeepEqual tells an empty list from nil.
 		b.Top = new(*b.Top)

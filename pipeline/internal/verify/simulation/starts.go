@@ -17,8 +17,10 @@ type past struct {
 	// deletedLogs has the entries of the partitions whose topics were deleted after the pipeline had begun to read them.
 	deletedLogs map[stream.Partition][]entry
 
-	committedBy    map[stream.Partition]int  // which of the two specs has made the last commit
-	ofOlderRelease map[stream.Partition]bool // a release without warnings has made the last commit
+	committedBy map[stream.Partition]int // which of the two specs has made the last commit
+	// hasContinuedOther says that a worker has started from a commit of the other spec.
+	hasContinuedOther bool
+	ofOlderRelease    map[stream.Partition]bool // a release without warnings has made the last commit
 	// hadFullCheckpoint says that a worker has continued from a checkpoint that had no room for further ranges.
 	hadFullCheckpoint map[stream.Partition]bool
 
@@ -103,10 +105,10 @@ func (s *session) noteStarts(positions []checkpoint.Position, commits map[stream
 			}
 		}
 		start.hasUnknownSchemas = slices.ContainsFunc(src.entries[:pos.Offset], func(e entry) bool { return !w.knows(e.schema) })
-		start.changesSpec = pos.Committed && w.committedBy[src.id] != s.version
-		if start.changesSpec && w.script.changesOnlyChecks {
-			start.changesSpec = s.paysForExpect(src.id)
-		}
+		continuesOther := pos.Committed && w.committedBy[src.id] != s.version
+		w.hasContinuedOther = w.hasContinuedOther || continuesOther
+		// An edit of expect or dismiss has to be like a restart, which explains no warning and excuses no flaw.
+		start.changesSpec = continuesOther && !w.script.changesOnlyChecks
 		start.readsAfresh = !pos.Committed || start.changesSpec || start.afterOlderRelease
 		w.starts[src.id] = append(w.starts[src.id], start)
 		if isFull(commits[src.id]) {

@@ -167,7 +167,7 @@ func (m *Membership) logUnusedSnapshots(positions []*checkpoint.Position) {
 			"The records of the open windows are read again from partition %d of topic %s, because their snapshot %s",
 			pos.ID, pos.Topic, words.Stop(reason)).
 			On(pos.Topic).In(fmt.Sprint("partition ", pos.ID)).With("topic", pos.Topic, "partition", pos.ID)
-		if pos.Takeover != nil {
+		if pos.Takeover != nil || reason == checkpoint.NotChecked {
 			f.Severity = finding.Note // Another version of the spec has made the snapshot, so this is to be expected.
 		}
 		found = append(found, f)

@@ -16,7 +16,8 @@ import (
 // (costs_test.go), so it must not stop a start, end revisions, or give a window another warning.
 //
 // A result carries unexpected-values if it has a failing row that was checked, and must not if it has no failing row. A row
-// can be unchecked only if the condition is newer than the row, and its partition has lost records of the window.
+// can be unchecked only if the condition is newer than the row, and its partition has lost records of the window, or earlier
+// ones that unique may need to count the window again.
 
 const (
 	expectEdited   = "an edit of expect"
@@ -62,9 +63,13 @@ func (e *expectation) addFailure(group *expectedGroup, r *record, part share) {
 	}
 	hasOtherLimit := func(d *deployment) bool { return d.limit != e.by.limit }
 	isLost := func(other *record) bool { return other.gone && other.partition == r.partition }
+	needed := e.start
+	if e.by.within != 0 {
+		needed = stream.None // Deduplication starts at a block of offsets, which can be of any age in these sparse topics.
+	}
 	switch {
 	case !slices.ContainsFunc(e.since(r.arrived), hasOtherLimit):
-	case slices.ContainsFunc(e.between(e.start, e.end), isLost):
+	case slices.ContainsFunc(e.between(needed, e.end), isLost):
 		part = doubtful
 	default:
 		e.count(checkedAgain)

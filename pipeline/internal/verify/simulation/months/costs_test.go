@@ -101,6 +101,9 @@ func (o *operator) justifySkip(size int, pos *checkpoint.Position) error {
 }
 
 func (o *operator) justifyFate(pos *checkpoint.Position) error {
+	if pos.NoSnapshot == checkpoint.NotChecked && o.onlySnapshotHadRows(pos) {
+		return errors.New("an edit of expect makes unique forget rows")
+	}
 	if pos.Takeover == nil {
 		return nil
 	}
@@ -138,7 +141,8 @@ func (o *operator) justifyBaselines(size int, pos *checkpoint.Position) error {
 // that the log has lost.
 func (o *operator) onlySnapshotHadRows(pos *checkpoint.Position) bool {
 	stored, _ := checkpoint.DecodeCheckpoint(pos.Metadata, pos.Offset)
-	return pos.NoSnapshot == "" && stored.Snapshot().Filter != 0 && stored.UniqueStart().Offset < o.logs[pos.Partition].start
+	isUsable := pos.NoSnapshot == "" || pos.NoSnapshot == checkpoint.NotChecked
+	return isUsable && stored.Snapshot().Filter != 0 && stored.UniqueStart().Offset < o.logs[pos.Partition].start
 }
 
 // justifyLacks returns an error if a result lacks a value although each version has computed it.

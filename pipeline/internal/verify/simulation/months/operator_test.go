@@ -270,7 +270,7 @@ func (o *operator) read(positions []checkpoint.Position) error {
 				return fmt.Errorf("%s of %v: without a cause (%05b) or the flag (%+v), %w", sinks[size], pos.Partition, o.causes, o.flags, err)
 			}
 			o.judge.shardOf(pos.Partition).hear(size, pos)
-			if pos.Added || pos.Takeover != nil && pos.Takeover.Fate == checkpoint.Recomputed {
+			if pos.Added || pos.NoSnapshot == checkpoint.NotChecked || pos.Takeover != nil && pos.Takeover.Fate == checkpoint.Recomputed {
 				o.unsaved = 0
 			}
 		}
