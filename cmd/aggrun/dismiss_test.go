@@ -42,6 +42,15 @@ func TestAuditOfDismissedRecords(t *testing.T) {
 			s.wantPrinted(s.run("explain", "-f", s.path(), "--at", "2025-12-02"), warning)
 			s.wantPrinted(s.run("plan", "-f", s.path()), warning)
 		},
+		"a bad record before the range": func(s *auditStage) {
+			position := s.addBad(december(5, 13), fmt.Sprintf(`{"t":%d,"g":"a","x":"off"}`, december(5, 13).Unix()))
+			s.add(6, "a")
+			s.add(7, "a")
+			s.deploy("aggregates: {total: increase(x)}")
+			s.says(2, "--from 2025-12-06", "an earlier --from")
+			s.wantPrinted(s.run("explain", "-f", s.path(), "--at", "2025-12-06"), "an earlier --from")
+			s.says(2, "--from 2025-12-05", position+": ")
+		},
 		"an outdated winner": func(s *auditStage) {
 			s.deploy("top: {n: 1, by: total}")
 			position := s.addBad(december(5, 12), mistyped)

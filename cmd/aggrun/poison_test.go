@@ -348,7 +348,13 @@ func TestEndToEndPoisonFails(t *testing.T) {
 			name := fmt.Sprintf("%s-f%d", of.name, i)
 			pipelines[name] = p.pipeline(name, p.topic, "fail")
 			sinks[name] = p.topic + "-" + name
-			want[name] = fmt.Sprintf("pipeline %s%s: topic %s, partition 0, offset 2: %s (on_error: fail)\n", s.Prefix, name, p.topic, p.bad[2].want)
+			remedy := ". To go on without this record, add " + p.topic + "/0/2 to source.dismiss"
+			exceedsLimit := strings.Contains(k.want, "max_") || strings.Contains(k.want, "its group values have more")
+			if exceedsLimit {
+				remedy = ""
+			}
+			want[name] = fmt.Sprintf("pipeline %s%s: topic %s, partition 0, offset 2: %s (on_error: fail)%s\n",
+				s.Prefix, name, p.topic, p.bad[2].want, remedy)
 		}
 	}
 	if len(want) < 40/nth {

@@ -5,7 +5,49 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+	"github.com/aggrun/aggrun/pipeline/records"
 )
+
+func TestFallenCounterMarksRankingOfSpan(t *testing.T) {
+	virtually(func(t *testing.T) {
+		w := newSpanWorld(t, time.Minute)
+		w.putTexts("bench", 0, w.at(200), `{"id":"a","x":45000}`, `{"id":"b","x":5}`)
+		w.putTexts("bench", 0, w.at(210), `{"id":"a","x":30581}`, `{"id":"b","x":20}`)
+		w.putTexts("bench", 0, w.at(400), `{"id":"b","x":20}`)
+		w.declare("run", 190, 220, 230)
+		const ranked = "increase(x)}\n    group_by: id\n    top: {n: 1, by: sum}"
+		p := w.launch(nil, testkit.Parsed(t, strings.Replace(fmt.Sprintf(spansSpec, "1h"), "sum(x)}", ranked, 1)))
+		defer p.stop()
+		w.await("the result", func() bool { return len(w.sums()) == 1 })
+		if got := records.WarningsOf(w.inOrder("out")[0]); !slices.Equal(got, []string{"counter-corrected"}) {
+			t.Errorf("the winner has the warnings %v", got)
+		}
+	})(t)
+}
+
+// The record that has switched a heater on is bad under a later spec, so having leaves out the following hours too.
+func TestResultsAfterBadSampleAreKept(t *testing.T) {
+	f := func(name, maxGap string, withdrawn int64, standing ...string) {
+		t.Run(name, virtually(func(t *testing.T) {
+			text := strings.Replace(grouped("id", "{size: 1h, empty: true}", ", having: v > 0"), "sum", "integral", 1)
+			w := newWorld(t, 1, map[string]int32{"t1": 1})
+			w.putTexts("t1", 0, onApril(1, 0), `{"id":"a","x":0,"y":1}`)
+			w.putTexts("t1", 0, onApril(1, 0).Add(30*time.Minute), `{"id":"a","x":2000,"y":"?"}`)
+			w.putTexts("t1", 0, onApril(1, 3), `{"id":"a","x":0}`)
+			w.mustRun(text)
+
+			text = strings.Replace(text, "aggregates: {", "max_gap: "+maxGap+", aggregates: {m: max(y), ", 1)
+			w.wantBackfill(text, withdrawing, 0, withdrawn)
+			w.wantStanding("out", standing...)
+			w.wantBackfill(dismissing(text, "t1/0/1"), withdrawing, 0, 3-withdrawn)
+		}))
+	}
+	f("within max_gap", "1d", 0, "a 0-1", "a 1-2", "a 2-3")
+	f("beyond max_gap", "1h", 1, "a 0-1", "a 1-2")
+}
 
 // A bad record follows the sample of the device a on 1 April, and a is then silent until the 6th. The worker restarts every
 // day, so only its checkpoint knows of that record.

@@ -68,6 +68,7 @@ func (s *size) record(ctx context.Context, c *comparison, found conclusion) (err
 		return nil
 	}
 	result := s.newResult(c.sink, boundsOf(c.Result), found)
+	s.hasOutdatedSamples = s.hasOutdatedSamples || c.Warnings.Has(stream.SampleOutdated)
 	result.Warnings = warnings.Codes()
 	for _, code := range result.Warnings {
 		s.report.Warnings[code]++
@@ -223,6 +224,10 @@ func (s *size) listRejected() {
 func (s *size) conclude() *auditapi.Size {
 	s.noteStraddlers("--from", s.From)
 	s.noteStraddlers("--to", s.To)
+	if s.hasOutdatedSamples && s.report.Rejected[stream.BadRecords.String()] == 0 {
+		s.note("Some results carry bad-records because a bad record before the range may have been a sample of a counter " +
+			"or gauge. To see its position, audit with an earlier --from.")
+	}
 	if s.expired > 0 {
 		s.checked.From = max(s.checked.From, s.expiredThrough)
 		s.report.Checked = s.checked.From < s.checked.To

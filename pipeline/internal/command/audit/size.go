@@ -44,6 +44,8 @@ type size struct {
 	// compared with the table alone. foreign counts those of other pipelines.
 	expired, onlyInTable, foreign int64
 	expiredThrough                int64 // the end of the last window that expired counts
+
+	hasOutdatedSamples bool // some computed result has stream.SampleOutdated
 }
 
 // sink is what the audit knows about one sink.

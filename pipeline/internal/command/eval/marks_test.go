@@ -114,6 +114,18 @@ func TestNegativeIncreasesAreMarked(t *testing.T) {
 	f(hourly+ofIncrease, "a@0=42.13 b@0=42.13 c@0=999 a@70=42.11 b@70=42.10 c@70=3", "b@60")
 	f(hourly+ofIncrease, "a@0=1000 a@10=900 a@20=1001", "")
 
+	// One step of a coarse or scaled counter is a flicker too, unlike a fall between round numbers or one that is no step.
+	f(hourly+ofIncrease, "a@0=30.6 b@0=30.7 c@0=0.9 a@70=30.3 b@70=30.4 c@70=0.6", "b@60 c@60")
+	f(hourly+ofIncrease, "a@0=40000 b@0=40000 a@70=39900 b@70=39970", "a@60 b@60")
+	for _, scaled := range []string{"x*40", "x/3600"} {
+		f(hourly+"aggregates: {n: increase("+scaled+")}", "a@0=4213 b@0=4213 a@70=4212 b@70=4210", "b@60")
+	}
+
+	// The fall has cost a the first place, whereas having judges each group by itself.
+	const overtaken = "a@10=40000 b@10=5 a@65=45000 a@70=30581 b@70=20 a@130=30590"
+	f(hourly+"top: {n: 1, by: n}, "+ofIncrease, overtaken, "b@60")
+	f(hourly+"having: n > 0, "+ofIncrease, overtaken, "")
+
 	const thenSilent = "a@10=40000 a@110=30581 b@400=1"
 	f(hourlyEmpty+ofIncrease, thenSilent, "a@60")
 	f(hourlyEmpty+ofRate, thenSilent, "a@60 a@120 a@180")

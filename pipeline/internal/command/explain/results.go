@@ -133,6 +133,10 @@ func (c *comparer) addComputed(ctx context.Context, computed backfill.Computed, 
 	if r.Differs && computed.WhyKept != "" {
 		notes = append(notes, computed.WhyKept)
 	}
+	if computed.Warnings.Has(stream.SampleOutdated) {
+		notes = append(notes, "The result carries bad-records because a bad record before its window may have been a sample of "+
+			"a counter or gauge. To see its position, run `aggrun audit` with an earlier --from.")
+	}
 	if small := c.smallSamples(computed.Result); small != nil {
 		notes = append(notes, fmt.Sprintf("There are fewer values than min_sample_size (%d) in %s, so small_sample (%s) "+
 			"decides what the operations return.", c.plan.Spec.MinSample, words.List(small, mostListed), c.plan.Spec.SmallSample))

@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows"
 	"github.com/aggrun/aggrun/spec"
@@ -93,8 +94,12 @@ func (s *shard) reject(p *partition, why Reason, d stream.DeadLetter, otherRows 
 	p.recordLoss(why, 1, int64(refusedRows), d) // The user is warned of losses, whatever on_error says.
 	switch s.plan.Spec.OnError {
 	case spec.OnErrorFail:
-		return stream.Stopf("topic %s, partition %d, offset %d: %s (on_error: fail)",
-			d.Partition.Topic, d.Partition.ID, d.Offset, d.Reason)
+		remedy := ""
+		if why == Unusable {
+			remedy = ". To go on without this record, add " + planner.PositionOf(d.Partition, d.Offset) + " to source.dismiss"
+		}
+		return stream.Stopf("topic %s, partition %d, offset %d: %s (on_error: fail)%s",
+			d.Partition.Topic, d.Partition.ID, d.Offset, d.Reason, remedy)
 	case spec.OnErrorSkip:
 		p.uncommitted.counts.countRecord(otherRows, Fates{Skipped: int64(refusedRows)})
 	default:

@@ -28,7 +28,17 @@ const fewFlickers = 2.5
 
 // IsFlicker reports whether the fall of a counter between two readings is only a flicker of their last digit. It uses nothing
 // that a worker has learned about the counter, so that a backfill comes to the same answer.
-func IsFlicker(fall, from, to float64) bool { return fall <= fewFlickers*lastDigit(from, to) }
+func IsFlicker(fall, from, to float64) bool {
+	return fall <= fewFlickers*lastDigit(from, to) || isOneStep(fall, to)
+}
+
+// isOneStep reports whether a fall looks like the resolution of a coarse or scaled counter, because the reading is a large
+// multiple of it, as 30.3 is of 0.3. A fall of 1 or more needs a larger multiple, since people correct totals by round numbers.
+func isOneStep(fall, reading float64) bool {
+	steps := math.Round(reading / fall)
+	isTiny := steps >= 1000 || steps >= 100 && fall < 1
+	return isTiny && math.Abs(reading/fall-steps) < 1e-3
+}
 
 func (b *setBack) see(t *track, s step) {
 	if b.found.number > 0 {

@@ -56,7 +56,6 @@ func (s *Store) listCarriedWindow(e Emission, start, end int64, shares []share) 
 	if bad, found := e.Warned.LastBad(start); found {
 		f.lastBadTime = bad.To - 1
 	}
-	first := len(s.emitter.results)
 
 	// A series is remembered for DifferenceGap, which for differences can be much longer than max_gap. The number of
 	// those that have been silent for longer than max_gap is limited. The second condition keeps the subtraction from
@@ -95,9 +94,6 @@ func (s *Store) listCarriedWindow(e Emission, start, end int64, shares []share) 
 		known = known[knownCount:]
 	}
 	e.Carry.Sort() // the series that were added in this window join the list
-	if s.plan.TopBy != nil {
-		shareOutdated(s.emitter.results[first:])
-	}
 }
 
 // listSeriesResult adds the result of the group with an id, and computes its functions of series. shares has the

@@ -89,6 +89,9 @@ func (s *Store) ChooseResults(e Emission, first int) {
 	if c == nil || first == len(em.results) {
 		return
 	}
+	if c.topBy != nil {
+		shareSeriesWarnings(em.results[first:])
+	}
 	c.beginWindow(e, em.origins[first].blanks)
 	for i := first; i < len(em.results); i++ {
 		c.scores = append(c.scores, em.score(em.results[i], &em.origins[i]))

@@ -1,8 +1,6 @@
 package windows
 
 import (
-	"slices"
-
 	"github.com/aggrun/aggrun/functions"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
@@ -55,13 +53,14 @@ func (f *follower) dependsOnCarried(t *trackedInput, series *functions.Series, u
 	return t.hasRate && holds && float64(f.windowStart-f.lastBadTime) < longestHold
 }
 
-// shareOutdated gives the warning to all results of a window if one has it. That is needed under top, where one wrong value
-// can change the ranks of the others.
-func shareOutdated(results []stream.Result) {
-	if !slices.ContainsFunc(results, func(r stream.Result) bool { return r.Warnings.Has(stream.SampleOutdated) }) {
-		return
+// shareSeriesWarnings gives all results of a window the warnings that any of them has got from its series. That is needed
+// under top, where one wrong value can change the ranks of the others.
+func shareSeriesWarnings(results []stream.Result) {
+	var shared stream.Warnings
+	for i := range results {
+		shared |= results[i].Warnings & (stream.SampleOutdated | stream.IncreaseNegative)
 	}
 	for i := range results {
-		results[i].Warnings |= stream.SampleOutdated
+		results[i].Warnings |= shared
 	}
 }

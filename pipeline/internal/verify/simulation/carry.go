@@ -219,6 +219,9 @@ func (j *judge) decideGroups(l *shardModel, w *window, results []stream.Result) 
 	all := j.followedGroups(l, w.start, groups)
 	leftOut := j.leftOut(all)
 	exposed := j.exposures(all)
+	for i := range all {
+		all[i].noteFalls()
+	}
 	for _, g := range all {
 		group := g.id
 		if leftOut[group] {
@@ -229,6 +232,7 @@ func (j *judge) decideGroups(l *shardModel, w *window, results []stream.Result) 
 			j.violate("V1: %s: window %s, group %q with %d records was not emitted, or not in its order", l.sink, j.w.clockTime(w.start), split(group), len(groups[group]))
 			return nil
 		}
+		g.checkNegative(&results[0], all)
 		g.checkOutdated(&results[0], exposed[group])
 		g.compare(w, j.checkRank(results)[0])
 		g.remember()
@@ -246,6 +250,8 @@ type followedGroup struct {
 	samples []sample
 	columns map[string]func(sample) float64
 	whole   *wholeWindow // nil unless series can move between groups
+
+	hasFallen, mayBeThinned bool // true if that holds for any of its counters (noteFalls)
 }
 
 func (g followedGroup) seriesOf(s sample) string { return g.series(g.l.books[s.from].id, s.e) }
@@ -258,7 +264,6 @@ func (g followedGroup) sortSamples() {
 
 // compare judges the functions of series, and leaves the others to the usual judge.
 func (g followedGroup) compare(w *window, r stream.Result) {
-	g.checkNegative(&r)
 	all, plain := g.s, g.s.withoutCarry()
 	others := r.Clone()
 	others.Aggregates = others.Aggregates[:len(plain.spec.Aggregates)]

@@ -58,7 +58,7 @@ func (w *world) restartWith(settings [2]spec.OnError) {
 
 // failedAtRecord reports whether a worker has stopped because of on_error: fail.
 func failedAtRecord(err error) bool {
-	return err != nil && strings.HasSuffix(err.Error(), "(on_error: fail)")
+	return err != nil && strings.Contains(err.Error(), "(on_error: fail)")
 }
 
 // checkFailure judges the error with which a worker has stopped at a record. The first one calls the operator.

@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"math"
 	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -39,15 +40,27 @@ func (g followedGroup) eachSeries(visit func(function string, points []point)) {
 	}
 }
 
-// checkNegative checks that a result has IncreaseNegative exactly if one of its counters has fallen.
-func (g followedGroup) checkNegative(r *stream.Result) {
-	var want, mayBeThinned bool
+// noteFalls looks at the counters of the group. It has to be called before the history moves past the window.
+func (g *followedGroup) noteFalls() {
 	g.eachSeries(func(function string, points []point) {
 		if ofCounters(function) {
-			want = want || g.falls(function, points)
-			mayBeThinned = mayBeThinned || len(points) >= manyPoints
+			g.hasFallen = g.hasFallen || g.falls(function, points)
+			g.mayBeThinned = g.mayBeThinned || len(points) >= manyPoints
 		}
 	})
+}
+
+// checkNegative checks that a result has IncreaseNegative exactly if one of its counters has fallen. Under top, those of all
+// groups of the window count.
+func (g followedGroup) checkNegative(r *stream.Result, groups []followedGroup) {
+	if g.s.spec.Top == nil {
+		groups = []followedGroup{g}
+	}
+	var want, mayBeThinned bool
+	for _, group := range groups {
+		want = want || group.hasFallen
+		mayBeThinned = mayBeThinned || group.mayBeThinned
+	}
 	switch got := r.Warnings.Has(stream.IncreaseNegative); {
 	case got == want:
 	case mayBeThinned:
@@ -59,24 +72,30 @@ func (g followedGroup) checkNegative(r *stream.Result) {
 
 // falls reports whether a counter has lost more than a flicker during a stay in the group, or keeps the rate of such a step.
 func (g followedGroup) falls(function string, points []point) bool {
-	const flicker = 2 // All values are whole numbers.
 	if last := points[len(points)-1]; last.carried {
 		var kept exactTotal
 		kept.addRate([]point{last}, g.start, g.size(), g.s.maxGap())
-		return function == "rate" && !last.elsewhere && kept.rates != nil && last.counted < -flicker
+		return function == "rate" && !last.elsewhere && kept.rates != nil && exceedsFlicker(-last.counted, last.value)
 	}
-	grown := 0.0
+	var grown, reading float64
 	for _, p := range points {
 		switch {
-		case p.elsewhere && grown < -flicker:
+		case p.elsewhere && exceedsFlicker(-grown, reading):
 			return true
 		case p.elsewhere:
 			grown = 0
 		case !p.carried:
 			grown += p.grew
+			reading = p.value
 		}
 	}
-	return grown < -flicker
+	return exceedsFlicker(-grown, reading)
+}
+
+// exceedsFlicker judges the fall of a counter to a reading. All values are whole numbers.
+func exceedsFlicker(fall, reading float64) bool {
+	isOneStep := reading >= 1000*fall && math.Mod(reading, fall) == 0
+	return fall > 2 && !isOneStep
 }
 
 // exposedFrom returns the earliest time at which one more sample would have replaced one that the group's result depends on.

@@ -3,6 +3,7 @@ package backfill
 import (
 	"maps"
 
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -31,12 +32,23 @@ func (j *Job) warnOfRejected(p *scannedPartition, r warned.Range) {
 	}
 }
 
-// rejectionsIn returns the warnings for the records that the run has rejected in the window of an existing result.
+// keepsAfterBadRecords reports whether a bad record also keeps the results of later windows. A missing sample changes the
+// later values of its series, and having or top may then leave these out.
+func (j *Job) keepsAfterBadRecords() bool {
+	plan := planner.Open(j.Plan)
+	return plan.FollowsAcross && plan.LeavesOutResults()
+}
+
+// rejectionsIn returns the warnings for the records that the run has rejected in the window of an existing result, or
+// that may have been earlier samples of its series.
 func (s *settlement) rejectionsIn(r *stream.Result) stream.Warnings {
 	gap := int64(s.job.Plan.Spec.Window.Session) // A session feels a record that is this far away.
 	var found stream.Warnings
 	for _, windows := range s.job.rangesOf(r) {
 		found |= windows.rejected.Over(warned.Earlier(r.Start, gap), r.Closes())
+		if s.job.keepsAfterBadRecords() {
+			found |= windows.rejected.Over(warned.Earlier(r.Start, s.job.rules.Carry.Reach), r.Start) & stream.BadRecords
+		}
 	}
 
 	// Only the engine finds the refused groups, and only results say where. So a window without any may have had some.
@@ -96,7 +108,11 @@ func (j *Job) warnOfRejectedLeftovers(n int) {
 	if n == 0 {
 		return
 	}
-	j.warnOfCount(int64(n), "result", "The sink has %s that this spec does not yield, in windows with rejected records. "+
+	orLater := ""
+	if j.keepsAfterBadRecords() {
+		orLater = " or within max_gap after a bad one"
+	}
+	j.warnOfCount(int64(n), "result", "The sink has %s that this spec does not yield, in windows with rejected records"+orLater+". "+
 		"Such results are kept and may be right, because their own records may be among those that could not be read, "+
 		"or that max_groups or max_future has refused. Correct the spec so that it accepts these records, leave them "+
 		"out with where, or list those that cannot be read in source.dismiss. "+
