@@ -67,7 +67,7 @@ func (c *change) keepsResults() bool {
 }
 
 func changesOnlyWarnings(f specfields.Change) bool {
-	return f.Field.Path == "source.expect" || isOfDismiss(f)
+	return f.Field.Path == "source.expect" || f.Field.Path == "source.dismiss"
 }
 
 func hasEffect(f finding.Finding) bool {

@@ -1,29 +1,34 @@
 package plan
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/aggrun/aggrun/internal/specfields"
+	"github.com/aggrun/aggrun/spec"
 )
 
 // This file describes an edit of source.dismiss.
 
-func isOfDismiss(f specfields.Change) bool { return f.Field.Path == "source.dismiss" }
-
 // describeDismissals shows only the entries that differ, because the list grows for years. The details must still begin with
 // one for each of c.fields.
 func (c *change) describeDismissals() {
-	for i, f := range c.fields {
-		if !isOfDismiss(f) {
+	for old, next := range specfields.Counterparts(c.base.Spec.Sources, c.next.Spec.Sources) {
+		if next >= len(c.next.Spec.Sources) {
 			continue
 		}
-		old := positionsIn(f.Old)
-		next := positionsIn(f.New)
+		source := c.next.Spec.Sources[next]
+		i := slices.IndexFunc(c.fields, func(f specfields.Change) bool { return f.Path == source.Path+".dismiss" })
+		if i < 0 {
+			continue
+		}
+		before := dismissedBy(c.base.Spec.Sources[old])
+		after := dismissedBy(source)
 		var edits []string
-		if added := without(next, old); len(added) > 0 {
+		if added := without(after, before); len(added) > 0 {
 			edits = append(edits, "adds "+list(added))
 		}
-		if removed := without(old, next); len(removed) > 0 {
+		if removed := without(before, after); len(removed) > 0 {
 			edits = append(edits, "removes "+list(removed))
 		}
 		c.entry.Details[i].Text = strings.Join(edits, "; ")
@@ -31,7 +36,9 @@ func (c *change) describeDismissals() {
 	}
 }
 
-// positionsIn splits the canonical text of source.dismiss.
-func positionsIn(text string) []string {
-	return strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune("[, ]", r) })
+func dismissedBy(source spec.Source) (positions []string) {
+	for _, p := range source.Dismiss {
+		positions = append(positions, p.String())
+	}
+	return positions
 }

@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 
@@ -83,6 +84,7 @@ func (p *Plan) addFailureCounts(compilers []*sourceCompiler) {
 				d.Expect[i].Input = index
 				condition = d.Expect[i].parsed.tree.Digest(d.digestInside)
 			}
+			p.parts.Inputs[index].of += fmt.Sprint(" ", condition) // This goes into the label of snapshots.
 			d.args = append(d.args, nil)
 			d.Inputs = append(d.Inputs, Argument{meaning: meaningOfNumber(digest("expect", condition)), Slot: Absent})
 		}

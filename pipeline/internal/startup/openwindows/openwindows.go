@@ -78,7 +78,7 @@ func Of(plan *planner.Plan, start Start) (all []Cost) {
 			all = append(all, z.unknown()...)
 		}
 	}
-	all = append(all, forgotten(plan, start.Positions)...)
+	all = slices.Concat(all, forgotten(plan, start.Positions), unknownChecks(plan, start))
 	if start.Backfill {
 		return all
 	}
@@ -373,23 +373,6 @@ func (z size) lacks() []Cost {
 		c = note(c) // an earlier change has brought that
 	}
 	return []Cost{c}
-}
-
-// unchecked names the open windows whose earlier records a condition of source.expect has not seen.
-func (z size) unchecked() []Cost {
-	var w windows
-	for _, pos := range z.positions {
-		if pos.Lacks.Unchecked && pos.Lacks.UncheckedThrough > z.closedOf(pos) {
-			w.add(z.Sink(pos.Topic), z.closedOf(pos), pos.Lacks.UncheckedThrough)
-		}
-	}
-	if !w.exist() {
-		return nil
-	}
-	c := z.cost(finding.UnexpectedValues, w, "the new conditions in expect are not applied to the earlier records of %s, "+
-		"because these will not be read again. The first window that is checked completely is %s",
-		z.name(w), z.dates(z.after(w.through)))
-	return []Cost{note(c)}
 }
 
 // unknown stands in for lacks and series if the state could not be loaded.

@@ -22,6 +22,7 @@ func (c *check) locate(all Topics, logs cluster.Sampler) (positions []checkpoint
 	ids, commits := all.partitions(), c.commitsOf(all)
 	positions, err = c.plan.Locate(ids, commits, c.report.Origin, logs)
 	changed := slices.ContainsFunc(positions, func(pos checkpoint.Position) bool { return pos.Takeover != nil })
+	changed = changed || err == nil && openwindows.MayLackChecks(c.plan, positions)
 	if err != nil || !changed || c.State == nil || !planner.Open(c.plan).UsesState() {
 		return positions, false, err
 	}
