@@ -15,7 +15,7 @@ pipelines:
         quantity: number(tokens)
       expect:
         - quantity >= 0 and quantity < 1e6
-        - customer != nil and id != nil
+        - customer != "" and id != ""
     group_by: customer
     window: {size: 1d, timezone: UTC, grace: 5m}
     rollups: [1mo]

@@ -11,7 +11,7 @@ CREATE VIEW charges AS
 SELECT customer, (window_start AT TIME ZONE 'UTC')::date AS month, plan, tokens, amount,
   CASE WHEN window_status = 'partial' OR now() < window_end + interval '2 days' THEN 'too early'
        WHEN aggrun_warnings IS NOT NULL THEN array_to_string(aggrun_warnings, ',')
-       WHEN bool_or(customer IS NULL) OVER (PARTITION BY window_start) THEN 'events without a customer'
+       WHEN bool_or(coalesce(customer, '') = '') OVER (PARTITION BY window_start) THEN 'events without a customer'
        WHEN amount IS NULL THEN 'no price'
   END AS hold
 FROM usage

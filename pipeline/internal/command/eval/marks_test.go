@@ -117,6 +117,7 @@ func TestNegativeIncreasesAreMarked(t *testing.T) {
 	// One step of a coarse or scaled counter is a flicker too, unlike a fall between round numbers or one that is no step.
 	f(hourly+ofIncrease, "a@0=30.6 b@0=30.7 c@0=0.9 a@70=30.3 b@70=30.4 c@70=0.6", "b@60 c@60")
 	f(hourly+ofIncrease, "a@0=40000 b@0=40000 a@70=39900 b@70=39970", "a@60 b@60")
+	f(hourly+ofIncrease, "a@0=5005000 a@70=5000000", "a@60")
 	for _, scaled := range []string{"x*40", "x/3600"} {
 		f(hourly+"aggregates: {n: increase("+scaled+")}", "a@0=4213 b@0=4213 a@70=4212 b@70=4210", "b@60")
 	}

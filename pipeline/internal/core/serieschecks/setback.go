@@ -34,9 +34,10 @@ func IsFlicker(fall, from, to float64) bool {
 
 // isOneStep reports whether a fall looks like the resolution of a coarse or scaled counter, because the reading is a large
 // multiple of it, as 30.3 is of 0.3. A fall of 1 or more needs a larger multiple, since people correct totals by round numbers.
+// A large fall is never excused, because a needless warning does less harm than a clean result that is far off.
 func isOneStep(fall, reading float64) bool {
 	steps := math.Round(reading / fall)
-	isTiny := steps >= 1000 || steps >= 100 && fall < 1
+	isTiny := steps >= 1000 && fall < 100 || steps >= 100 && fall < 1
 	return isTiny && math.Abs(reading/fall-steps) < 1e-3
 }
 

@@ -61,7 +61,7 @@ func OfChange(c Change) (all []Cost) {
 			z.SuspendedBy(c.Lacks))
 	}
 	if c.Unchecked && c.Difference.KeepsWindows(c.KeepOpen) {
-		add("", "they continue, and their earlier records are not checked against the new conditions in expect")
+		add("", "they continue, and their earlier records are not checked against the new conditions in expect"+editLosesMarks)
 	}
 	if len(c.Left) > 0 {
 		all = append(all, z.cost(finding.WindowsPartial, w, "%s are written without the records of %s. To avoid that, keep %s in the source until they are written",

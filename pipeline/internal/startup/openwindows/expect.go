@@ -8,6 +8,8 @@ import (
 
 // This file says what an edit of source.expect means for the open windows.
 
+const editLosesMarks = ". An edited condition counts as new, and loses the warnings that it has given there"
+
 // MayLackChecks reports whether a snapshot may have been taken without some of the plan's conditions. No hash of a commit shows
 // that, but the label of the snapshot does, so the state need not be loaded.
 func MayLackChecks(plan *planner.Plan, positions []checkpoint.Position) bool {
@@ -34,7 +36,7 @@ func (z size) unchecked() []Cost {
 		return nil
 	}
 	c := z.cost(finding.UnexpectedValues, w, "the new conditions in expect are not applied to the earlier records of %s, "+
-		"because these will not be read again. The first window that is checked completely is %s",
+		"because these will not be read again"+editLosesMarks+". The first window that is checked completely is %s",
 		z.name(w), z.dates(z.after(w.through)))
 	return []Cost{note(c)}
 }

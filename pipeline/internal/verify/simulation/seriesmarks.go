@@ -94,7 +94,7 @@ func (g followedGroup) falls(function string, points []point) bool {
 
 // exceedsFlicker judges the fall of a counter to a reading. All values are whole numbers.
 func exceedsFlicker(fall, reading float64) bool {
-	isOneStep := reading >= 1000*fall && math.Mod(reading, fall) == 0
+	isOneStep := fall < 100 && reading >= 1000*fall && math.Mod(reading, fall) == 0
 	return fall > 2 && !isOneStep
 }
 

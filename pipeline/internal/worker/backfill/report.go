@@ -195,7 +195,7 @@ func (c *Client) logWarnings(w *engine.Worker, lateRecords int64) {
 	}
 	if c.outdatedResults > 0 {
 		j.warnOfCount(c.outdatedResults, "result", "The sink keeps %s that an earlier backfill wrote, although more "+
-			"records have arrived since. To get current results, choose another --sink.")
+			"records have arrived since, or their warnings have changed. To get current results, choose another --sink.")
 	}
 	c.warnOfLeftovers()
 	hasChangedLiveSink := c.report.Written+c.report.Withdrawn+c.markedResults > 0 && j.request.Mode != Elsewhere
