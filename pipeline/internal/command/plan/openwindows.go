@@ -84,8 +84,8 @@ func (c *change) stateChange(old, next *version) openwindows.Change {
 		_ = old.addFields(stored, t, next) // startup reports fields that cannot be used
 		difference, lacks := planner.Open(next.Plan).ChangeFrom(source, stored)
 		size.Difference = max(size.Difference, difference)
-		size.Lacks = append(size.Lacks, lacks.Results...)
-		size.Unchecked = size.Unchecked || lacks.Unchecked
+		size.Lacks = append(size.Lacks, lacks...)
+		size.Unchecked = size.Unchecked || planner.LacksAfter(planner.Open(next.Plan), source, stored).Unchecked
 		kept = append(kept, t)
 	}
 	if c.editedTables() != nil {

@@ -111,15 +111,20 @@ func (p Opened) lacksOf(topic string, link []byte, starts []int64) (checkpoint.L
 }
 
 // ChangeFrom compares a source with that of another version, which has the fields of a layout. It returns how their
-// rows differ, and what a window would lack which that version has begun.
-func (p Opened) ChangeFrom(source int, old *Layout) (checkpoint.Difference, checkpoint.Lacks) {
-	link := shape.Description{Shape: Open(old.plan).Shape(old.index)}.AppendTo(old.Stored())
-	lacks, _ := p.lacksIn(source, link, []int64{0}) // fields whose names clash are refused at the start
+// rows differ, and the results that would have no value in a window which that version has begun.
+func (p Opened) ChangeFrom(source int, old *Layout) (checkpoint.Difference, []string) {
 	own := p.Sources[source].identity
 	if own != (checkpoint.Identity{}) {
 		own.Frame = p.Sources[source].frameAt(old.index)
 	}
-	return own.DifferenceFrom(old.source.identity), lacks
+	return own.DifferenceFrom(old.source.identity), LacksAfter(p, source, old).Results
+}
+
+// LacksAfter returns what a source would lack in a window that the version with a layout has begun.
+func LacksAfter(p Opened, source int, old *Layout) checkpoint.Lacks {
+	link := shape.Description{Shape: Open(old.plan).Shape(old.index)}.AppendTo(old.Stored())
+	lacks, _ := p.lacksIn(source, link, []int64{0}) // fields whose names clash are refused at the start
+	return lacks
 }
 
 // Baselines returns the results that follow series, and whose arguments have no samples in a carry.
