@@ -59,7 +59,24 @@ func TestChecks(t *testing.T) {
 	})
 }
 
+// drawRevisedWithChecks draws a rollout that changes only the checks of a spec with updates.revise. Few other schedules have one.
+func drawRevisedWithChecks(d dice) *script {
+	for {
+		s := drawMixed(d.Uint64(), nil)
+		if s.next == nil || s.spec.Updates.Revise == 0 {
+			continue
+		}
+		s.drawChecks(d)
+		if s.changesOnlyChecks {
+			return s
+		}
+	}
+}
+
 func drawWithChecks(seed uint64) *script {
+	if d := newDice(seed, 153); d.chance(15) {
+		return drawRevisedWithChecks(d)
+	}
 	mixed := func(seed uint64) *script { return drawMixed(seed, nil) }
 	withQueries := func(seed uint64) *script { return drawMixed(seed, &queries{dice: newDice(seed, 110)}) }
 	rolledOut := func(seed uint64) *script {
