@@ -173,12 +173,17 @@ func sortedEntries[T ~string](m map[string]T) (all []spec.Named) {
 	return all
 }
 
-// dismissText lists the dismissed records of a source. Their order and repetitions mean nothing.
-func dismissText(s spec.Source) string {
-	var positions []string
+// Dismissed returns the entries of source.dismiss as a spec writes them.
+func Dismissed(s spec.Source) (positions []string) {
 	for _, p := range s.Dismiss {
 		positions = append(positions, p.String())
 	}
+	return positions
+}
+
+// dismissText lists the dismissed records of a source. Their order and repetitions mean nothing.
+func dismissText(s spec.Source) string {
+	positions := Dismissed(s)
 	slices.Sort(positions)
 	return Sequence(slices.Compact(positions))
 }

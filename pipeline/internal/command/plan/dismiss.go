@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/aggrun/aggrun/internal/specfields"
-	"github.com/aggrun/aggrun/spec"
 )
 
 // This file describes an edit of source.dismiss.
@@ -22,8 +21,8 @@ func (c *change) describeDismissals() {
 		if i < 0 {
 			continue
 		}
-		before := dismissedBy(c.base.Spec.Sources[old])
-		after := dismissedBy(source)
+		before := specfields.Dismissed(c.base.Spec.Sources[old])
+		after := specfields.Dismissed(source)
 		var edits []string
 		if added := without(after, before); len(added) > 0 {
 			edits = append(edits, "adds "+list(added))
@@ -34,11 +33,4 @@ func (c *change) describeDismissals() {
 		c.entry.Details[i].Text = strings.Join(edits, "; ")
 		c.detail("warnings", "written windows, and some open ones, keep theirs until a backfill with --overwrite")
 	}
-}
-
-func dismissedBy(source spec.Source) (positions []string) {
-	for _, p := range source.Dismiss {
-		positions = append(positions, p.String())
-	}
-	return positions
 }

@@ -49,10 +49,10 @@ func (d *sourceCompiler) compileExpect() (errs spec.Errors) {
 			continue
 		}
 		d.reads(e, false)
-		d.expected = slices.Clone(d.needs[len(needsBefore):])
 		d.Expect = append(d.Expect, Condition{Path: e.at, Text: text, parsed: e})
 	}
-	errs = append(errs, d.plan.checkTextFields(d.Source, d.needs[len(needsBefore):])...)
+	d.expected = slices.Clone(d.needs[len(needsBefore):])
+	errs = append(errs, d.plan.checkTextFields(d.Source, d.expected)...)
 	d.needs = needsBefore
 	d.alwaysGuarded = guardedBefore
 
