@@ -55,7 +55,7 @@ func (j *job) fails(ctx context.Context, err error) {
 	if j.offsets == nil {
 		j.claimOffsets(ctx)
 	}
-	j.showOffsets(ctx)
+	j.showOffsets(ctx, showPatience)
 	failure, isOfDatabase := errors.AsType[*postgres.Error](err)
 	_, isOfSecret := errors.AsType[unusableSecret](err)
 	needsPerson := isOfSecret || isOfDatabase && !failure.Temporary() && !errors.Is(err, feed.ErrStale)

@@ -101,7 +101,8 @@ func (j *job) follow(ctx context.Context) (err error) {
 			return err
 		}
 		j.works()
-		j.showOffsets(ctx)
+		// There is no second attempt, and outdated offsets would make a later rewind report a gap.
+		j.showOffsets(ctx, j.Timing.Refusal)
 		return nil
 	}
 
@@ -115,7 +116,7 @@ func (j *job) follow(ctx context.Context) (err error) {
 				return err
 			}
 			verified = time.Now()
-			j.showOffsets(ctx)
+			j.showOffsets(ctx, showPatience)
 		}
 		j.works()
 		if err := cluster.Pause(ctx, pollEvery); err != nil {
@@ -186,12 +187,15 @@ func (j *job) awaitNewerSpec(ctx context.Context) error {
 	return cluster.Pause(ctx, time.Until(end))
 }
 
+// showPatience limits how long a commit that can be retried holds up the export.
+const showPatience = time.Second
+
 // showOffsets commits the offsets to the consumer group if they have changed.
-func (j *job) showOffsets(ctx context.Context) {
+func (j *job) showOffsets(ctx context.Context, timeout time.Duration) {
 	if maps.Equal(j.offsets, j.committed) {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	if err := j.commit(ctx, j.offsets); err != nil {
 		j.Log.Debug("Could not commit the offsets of the export to its consumer group.", "error", err)

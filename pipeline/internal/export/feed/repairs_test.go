@@ -161,3 +161,33 @@ func TestBatchSize(t *testing.T) {
 	write(2, 2*time.Second, ErrTooMuch, 1)
 	write(1, time.Millisecond, nil, 2)
 }
+
+// Brokers write the marker of a commit after they have answered it, and so at any moment of the export that follows.
+func TestExpiredMarkerOfAFinishedExportIsNoGap(t *testing.T) {
+	target := targetWith(t, "window: 1h")
+	for delay := range 23 {
+		w := newWorld(t)
+		id := stream.Partition{Topic: sinkTopic, ID: w.produce(ofHour("a", 0, 1).record(sinkTopic, ""))}
+		committed := w.logs[id]
+		w.logs[id] = committed[:1]
+		w.hidden[id] = 0
+		requests := 0
+		w.meddle = func() error {
+			requests++
+			if requests > delay {
+				w.logs[id] = committed
+				clear(w.hidden)
+			}
+			return nil
+		}
+		if err := w.mustOpen(target).Finish(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		w.want("1 final")
+		w.expire(sinkTopic)
+		w.export(target)
+		if !w.missing.IsZero() {
+			t.Errorf("a marker that comes after %d requests is reported as lost results", delay)
+		}
+	}
+}

@@ -27,7 +27,14 @@ func (f *Feed) CatchUp(ctx context.Context) error {
 
 // Finish is like CatchUp, but it also waits for the transactions that are open, and for those whose commit the brokers
 // have not made visible yet.
-func (f *Feed) Finish(ctx context.Context) error { return f.rounds(ctx, true) }
+func (f *Feed) Finish(ctx context.Context) error {
+	if err := f.rounds(ctx, true); err != nil {
+		return err
+	}
+	// The markers of these transactions lie beyond the ends that were sampled. The positions have to pass them, because a
+	// marker that expires unread cannot be told from a lost result.
+	return f.rounds(ctx, true)
+}
 
 // leg is the reading of one topic in a round.
 type leg struct {
