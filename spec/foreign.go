@@ -70,9 +70,9 @@ func mayBeTable(s source) bool {
 // fileSetting matches the setting file in YAML, JSON and CUE, if its value ends in the name of a JSON or YAML file.
 var fileSetting = regexp.MustCompile(`\bfile["']?\s*:\s*["']?(?:[^"'\n,{}]*/)?([^"'\n,{}/]+\.(?i:json|ya?ml))\b`)
 
-// namedFiles returns the names, without their folders, of the files that specs name as tables. It goes by the text of
-// the specs, because they cannot be evaluated before it is known which files belong to them.
-func namedFiles(sources []source) map[string]bool {
+// mentionedFiles returns the names, without their folders, of the files that specs mention. A table may stay in its folder
+// while its lookup is commented out or needs another tag, and then the evaluated spec does not have it.
+func mentionedFiles(sources []source) map[string]bool {
 	names := map[string]bool{}
 	for _, s := range sources {
 		for _, match := range fileSetting.FindAllSubmatch(s.data, -1) {

@@ -63,24 +63,32 @@ const (
 // evaluator cannot be interrupted, so an evaluation that exceeds Options.Timeout or Options.Memory continues in the
 // background after Load has returned its error. The caller should then end the process.
 func Load(paths []string, opts Options) (*Spec, error) {
-	sources, errs := find(paths, opts.Exclude)
-	if len(errs) > 0 {
-		return nil, errs.Err()
+	f := find(paths, opts.Exclude)
+	s, err := f.evaluate(opts)
+	if s == nil {
+		return nil, err // An evaluation that has exceeded its limits is still running, and must not be repeated.
 	}
-	l := limits{cmp.Or(opts.Timeout, patience(sources)), cmp.Or(opts.Memory, DefaultMemory)}
-	return l.load(names(sources), sources, opts)
+	if f.addUnlikeSpecs(s) {
+		s, err = f.evaluate(opts)
+	}
+	return withTables(s, err)
 }
 
 // LoadYAML is like [Load] with default options, but reads a single YAML document from memory. Errors give name +
 // ".yaml" as the file name.
 func LoadYAML(name string, text []byte) (*Spec, error) {
 	sources := []source{{name: name + ".yaml", data: text}}
-	return limits{patience(sources), DefaultMemory}.load(name, sources, Options{})
+	return withTables(evaluateBounded(name, sources, Options{}))
 }
 
-// load evaluates sources within the limits, and then reads their lookup tables, which have limits of their own.
-func (l limits) load(files string, sources []source, opts Options) (*Spec, error) {
-	s, err := l.bounded(files, func() (*Spec, Errors) { return assemble(sources, opts) })
+// evaluateBounded evaluates sources within the limits of the options.
+func evaluateBounded(files string, sources []source, opts Options) (*Spec, error) {
+	l := limits{cmp.Or(opts.Timeout, patience(sources)), cmp.Or(opts.Memory, DefaultMemory)}
+	return l.bounded(files, func() (*Spec, Errors) { return assemble(sources, opts) })
+}
+
+// withTables completes a successful evaluation with its lookup tables, which have limits of their own.
+func withTables(s *Spec, err error) (*Spec, error) {
 	if err != nil {
 		return nil, err
 	}
@@ -101,7 +109,7 @@ func patience(sources []source) time.Duration {
 }
 
 // assemble parses, evaluates, checks and decodes. Each step continues with what the
-// step before accepted, so one run finds every mistake.
+// step before accepted, so one run finds every mistake. The Spec is incomplete if there are any.
 func assemble(sources []source, opts Options) (*Spec, Errors) {
 	r := &report{seen: map[string]bool{}}
 	ctx := cuecontext.New()
@@ -133,7 +141,7 @@ func assemble(sources []source, opts Options) (*Spec, Errors) {
 			"no pipelines are defined in %s; expected a mapping of names to pipelines", names(sources))
 	}
 	if len(r.errs) > 0 {
-		return nil, append(r.errs, strays(sources, r.errs)...)
+		return s, append(r.errs, strays(sources, r.errs)...)
 	}
 	s.UnusedTags = unused
 	return s, nil

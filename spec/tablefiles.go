@@ -5,16 +5,16 @@ package spec
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"maps"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/aggrun/aggrun/internal/exprsyntax"
 	tables "github.com/aggrun/aggrun/internal/files/lookup"
 	"github.com/aggrun/aggrun/internal/files/tablefile"
-	"github.com/aggrun/aggrun/internal/report/words"
 )
 
 // tableUse is a lookup together with its place in the spec.
@@ -24,49 +24,80 @@ type tableUse struct {
 	source   Source
 }
 
-// readTables fills in the tables of all lookups. It reads each file once, unless lookups give it different encodings.
-func readTables(s *Spec) (errs Errors) {
-	type encodedFile struct{ path, encoding string }
-	byFile := map[encodedFile][]tableUse{}
+// tableUses returns all lookups of a spec.
+func tableUses(s *Spec) (uses []tableUse) {
 	for i := range s.Pipelines {
 		for _, src := range s.Pipelines[i].Sources {
 			for j := range src.Lookups {
-				use := tableUse{&src.Lookups[j], &s.Pipelines[i], src}
-				file := encodedFile{realPath(use.fileName()), use.Encoding}
-				byFile[file] = append(byFile[file], use)
+				uses = append(uses, tableUse{&src.Lookups[j], &s.Pipelines[i], src})
 			}
 		}
 	}
+	return uses
+}
+
+// readTables fills in the tables of all lookups.
+func readTables(s *Spec) (errs Errors) {
+	type encodedFile struct{ path, encoding string }
+	byFile := map[encodedFile][]tableUse{}
+	for _, use := range tableUses(s) {
+		file := encodedFile{realPath(use.fileName()), use.Encoding}
+		byFile[file] = append(byFile[file], use)
+	}
 	for _, uses := range byFile {
-		errs = append(errs, readTable(uses)...)
+		errs = append(errs, readTableFile(uses)...)
 	}
 	return errs
 }
 
-// readTable reads the one file that all uses name.
-func readTable(uses []tableUse) (errs Errors) {
-	var needed, read []string
+// readTableFile reads the one file that all uses name. Each lookup gets the rows that it would find alone, so that one
+// pipeline never changes the results of another. Those that find the same rows share them.
+func readTableFile(uses []tableUse) (errs Errors) {
+	for len(uses) > 0 {
+		first := uses[0]
+		found, err := tablefile.Read(first.fileName(), first.options())
+		if err != nil {
+			return append(errs, first.unreadable(err))
+		}
+		suited, others := splitBySuits(found, uses[1:])
+		errs = append(errs, shareTable(found.Table, slices.Insert(suited, 0, first))...)
+		uses = others
+	}
+	return errs
+}
+
+// splitBySuits asks only once for equal options, because an answer can take a pass over the file.
+func splitBySuits(found *tablefile.Reading, uses []tableUse) (suited, others []tableUse) {
+	suits := map[string]bool{}
 	for _, use := range uses {
-		read = append(read, use.readColumns()...)
-		for _, column := range use.columns() {
-			needed = append(needed, column)
+		options := use.options()
+		key := fmt.Sprintf("%q", options)
+		if _, isKnown := suits[key]; !isKnown {
+			suits[key] = found.Suits(options)
+		}
+		if suits[key] {
+			suited = append(suited, use)
+		} else {
+			others = append(others, use)
 		}
 	}
-	slices.Sort(needed)
+	return suited, others
+}
 
-	first := uses[0]
-	name := first.fileName()
-	table, err := tablefile.Read(name, tablefile.Options{Needed: slices.Compact(needed), Read: read, Encoding: first.Encoding})
+func (u tableUse) unreadable(err error) Error {
 	inLine, hasLine := errors.AsType[tablefile.LineError](err)
 	switch {
 	case hasLine:
-		return Errors{errorInTable(name, inLine)}
-	case errors.Is(err, fs.ErrNotExist) && !filepath.IsAbs(first.File):
-		return Errors{first.errorf("file", "cannot read %s: %s; the path is relative to the spec file", name, reason(err))}
-	case err != nil:
-		return Errors{first.errorf("file", "cannot read %s: %s", name, reason(err))}
+		return errorInTable(u.fileName(), inLine)
+	case errors.Is(err, fs.ErrNotExist) && !filepath.IsAbs(u.File):
+		return u.errorf("file", "cannot read %s: %s; the path is relative to the spec file", u.fileName(), reason(err))
 	}
+	return u.errorf("file", "cannot read %s: %s", u.fileName(), reason(err))
+}
 
+// shareTable gives a table to some lookups, and checks it for each of them.
+func shareTable(table *tables.Table, uses []tableUse) (errs Errors) {
+	name := table.File()
 	byTable := map[*tables.Table][]tableUse{}
 	for _, use := range uses {
 		keyed, wrong := tablefile.WithKey(table, use.selectingColumns())
@@ -81,7 +112,7 @@ func readTable(uses []tableUse) (errs Errors) {
 		errs = append(errs, damagedIDs(keyed, uses)...)
 	}
 	if table.Len() == 0 && len(errs) == 0 {
-		return Errors{first.errorf("file", "%s has no rows, so no record would find a match. Check that the file is "+
+		return Errors{uses[0].errorf("file", "%s has no rows, so no record would find a match. Check that the file is "+
 			"complete. If the table is meant to be empty, add a row with a key that no record has", name)}
 	}
 	return errs
@@ -114,26 +145,42 @@ func (u tableUse) columns() map[string]string {
 	return columns
 }
 
-// readColumns returns the names that follow that of the lookup in the pipeline's expressions and groups, apart from the
-// columns that select a row. Nothing has been parsed yet, so this is a search in the text, and only serves as a hint.
-func (u tableUse) readColumns() (columns []string) {
-	texts := slices.Concat(u.pipeline.GroupBy, u.pipeline.Series, u.source.Fields, []string{u.source.Where})
+// options returns the columns by which the rows of the lookup are found in its file.
+func (u tableUse) options() tablefile.Options {
+	needed := slices.Compact(slices.Sorted(maps.Values(u.columns())))
+	read := slices.DeleteFunc(u.readColumns(), func(column string) bool { return tables.Find(needed, column) >= 0 })
+	slices.Sort(read)
+	return tablefile.Options{Needed: needed, Read: slices.Compact(read), Encoding: u.Encoding}
+}
+
+// readColumns returns the columns that the pipeline reads. A condition of expect must not change a number, so it counts
+// only if nothing else reads the table.
+func (u tableUse) readColumns() []string {
+	fields := slices.Concat(u.pipeline.GroupBy, u.pipeline.Series, u.source.Fields, exprsyntax.Paths(u.source.Where))
 	for _, named := range slices.Concat(u.source.Derive, u.pipeline.Aggregates) {
-		texts = append(texts, named.Text)
+		fields = append(fields, exprsyntax.Paths(named.Text)...)
 	}
 	for _, other := range u.source.Lookups {
 		for _, k := range other.Key {
-			texts = append(texts, k.Field)
+			fields = append(fields, k.Field)
 		}
 	}
-	selecting := slices.Collect(maps.Values(u.columns()))
-	reference := regexp.MustCompile(`(?:^|[^\pL\pN_.])` + regexp.QuoteMeta(u.Name) + `\.([\pL\pN_.]+)`)
-	for _, match := range reference.FindAllStringSubmatch(strings.Join(texts, "\n"), -1) {
-		if tables.Find(selecting, match[1]) < 0 {
-			columns = append(columns, match[1])
+	if u.namesIn(fields) == nil {
+		for _, condition := range u.source.Expect {
+			fields = append(fields, exprsyntax.Paths(condition)...)
 		}
 	}
-	return columns
+	return u.namesIn(fields)
+}
+
+// namesIn returns the names of the lookup's columns that are among fields.
+func (u tableUse) namesIn(fields []string) (names []string) {
+	for _, field := range fields {
+		if name, ok := strings.CutPrefix(field, u.Name+"."); ok {
+			names = append(names, name)
+		}
+	}
+	return names
 }
 
 // selectingColumns returns the columns of the key, or the since column if the time alone selects a row.
@@ -145,86 +192,4 @@ func (u tableUse) selectingColumns() (columns []string) {
 		return []string{u.Since}
 	}
 	return columns
-}
-
-func (u tableUse) missingColumns() (errs Errors) {
-	have := u.Table.Columns()
-	for field, column := range u.columns() {
-		if len(have) == 0 || u.Table.Column(column) >= 0 {
-			continue
-		}
-		errs = append(errs, u.errorf(field, "%s has no column %s; its %s %s%s", u.Table.File(), column,
-			words.Choose(len(have), "only column is", "columns are"), words.Line(words.List(have, 20)), u.hintFor(field, column)))
-	}
-	return errs
-}
-
-// hintFor returns the end of the message about a missing column, which names the most likely cause.
-func (u tableUse) hintFor(field, column string) string {
-	similar := didYouMean(Suggest(column, u.Table.Columns()))
-	header := tablefile.HeaderDoubt(u.Table)
-	const rename = ". If the column and the field have different names, write the key as {COLUMN: FIELD}"
-	mayLackHeader := u.Table.Len() == 0 // The rows of a CSV file are not read if no line has a needed column.
-	switch encoding := u.Table.EncodingDoubt(); {
-	case similar != "":
-		return similar
-	case encoding != nil:
-		return ". " + encoding.Msg
-	case header != "" && mayLackHeader:
-		return ". " + header
-	case field != "since" && mayLackHeader:
-		return rename + ". If these are values rather than names, add a header line to the file"
-	case field != "since":
-		return rename
-	}
-	return ""
-}
-
-// columnsIn returns the columns of the lookup that are among fields.
-func (u tableUse) columnsIn(fields ...string) (columns []int) {
-	for _, field := range fields {
-		if name, ok := strings.CutPrefix(field, u.Name+"."); ok {
-			columns = append(columns, u.Table.Column(name))
-		}
-	}
-	return columns
-}
-
-// damagedIDs checks the columns whose cells identify something: keys, groups, and the keys of other lookups.
-func damagedIDs(table *tables.Table, uses []tableUse) (errs Errors) {
-	// Rows with equal cells in a grouping column belong together. Other keys may list several spellings on purpose.
-	var keys, grouping []int
-	for _, u := range uses {
-		grouping = slices.Concat(grouping, u.columnsIn(u.pipeline.GroupBy...), u.columnsIn(u.pipeline.Series...))
-		for _, k := range u.Key {
-			keys = append(keys, table.Column(k.Column))
-			if u.Since != "" {
-				grouping = append(grouping, table.Column(k.Column))
-			}
-		}
-		for _, other := range u.source.Lookups {
-			for _, k := range other.Key {
-				keys = append(keys, u.columnsIn(k.Field)...)
-			}
-		}
-	}
-	report := func(e *tablefile.LineError) {
-		if e != nil {
-			errs = append(errs, errorInTable(table.File(), *e))
-		}
-	}
-	for column := range table.Columns() {
-		isGrouping := slices.Contains(grouping, column)
-		if isGrouping || slices.Contains(keys, column) {
-			report(tablefile.RoundedID(table, column))
-		}
-		if isGrouping {
-			report(tablefile.LookAlike(table, column))
-		}
-	}
-	return errs
-}
-
-func errorInTable(file string, e tablefile.LineError) Error {
-	return errorf(Position{file, e.Line, 1}, "", "%v", e.Err)
 }

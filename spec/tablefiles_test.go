@@ -59,3 +59,69 @@ m1: north
 		t.Errorf("a misspelled spec gives %v", err)
 	}
 }
+
+func TestATableMayHaveAComputedName(t *testing.T) {
+	files := `load ./...
+-- a.cue --
+_year: 2027
+_name: "rates" + ".yaml"
+pipelines: a: {window: "1h", operations: "sum", source: {topics: "a", lookup: {
+	p: {file: "prices-\(_year).json", key: "id"}
+	r: {file: _name, key: "id"}
+}}}
+-- prices-2027.json --
+{"a": 1}
+-- rates.yaml --
+test: 1
+`
+	if _, err := loadArchive(t, txtar.Parse([]byte(files))); err != nil {
+		t.Error(err)
+	}
+	_, err := loadArchive(t, txtar.Parse([]byte(files+"-- b.yaml --\npiplines: {}\n")))
+	if text := fmt.Sprint(err); !strings.Contains(text, "b.yaml:1") || strings.Contains(text, "prices") {
+		t.Errorf("a misspelled spec gives %v", err)
+	}
+	_, err = loadArchive(t, txtar.Parse([]byte(strings.Replace(files, `"1h"`, `"long"`, 1))))
+	if text := fmt.Sprint(err); !strings.Contains(text, "a.cue:3") || strings.Contains(text, "prices") {
+		t.Errorf("a mistake beside the lookups gives %v", err)
+	}
+}
+
+// Each case has two pipelines, and the key of the first row that the lookup of each must see.
+func TestEachLookupFindsItsOwnRows(t *testing.T) {
+	type use struct{ key, source, aggregate, want string }
+	f := func(table string, isShared bool, uses ...use) {
+		t.Helper()
+		text := "load a.yaml\n-- t --\n" + table + "\n-- a.yaml --\npipelines:\n"
+		for i, u := range uses {
+			text += fmt.Sprintf("  p%d: {source: {topics: t%[1]d, lookup: {t: {file: t, key: %s}}, %s}, window: 1h, aggregates: {x: '%s'}}\n",
+				i, u.key, u.source, u.aggregate)
+		}
+		s, err := loadArchive(t, txtar.Parse([]byte(text)))
+		if err != nil {
+			t.Error(err)
+			return
+		}
+		for i, u := range uses {
+			rows := s.Pipelines[i].Sources[0].Lookups[0].Table
+			if got := rows.Cell(0, rows.Column(u.key)); got != u.want {
+				t.Errorf("the first row for %v is %s", u, got)
+			}
+			if i > 0 && (rows == s.Pipelines[0].Sources[0].Lookups[0].Table) != isShared {
+				t.Errorf("the table for %v is shared: %t, want %t", u, !isShared, isShared)
+			}
+		}
+	}
+	const sections = `{"models": {"a": {"price": 2, "list price": 3}, "b": {"price": 5, "list price": 6}},
+		"regions": {"eu": {"tax": 0.2}, "us": {"tax": 0.1}}, "default": {"price": 1, "tax": 0}}`
+	price := use{"m", "", "sum(n * (t.price ?? 1))", "a"}
+	f(sections, false, price, use{"m", "", "max(t.tax)", "eu"})
+	f(sections, true, price, use{"m", `where: 'm != "t.tax"'`, price.aggregate, "a"})
+	f(sections, true, price, use{"m", `where: 'x[0].t.tax > 0'`, "sum(n[*] * t?.price)", "a"})
+	f(sections, true, price, use{"m", "", `sum(t["list price"])`, "a"})
+	f(sections, true, price, use{"m", "expect: ['t.tax != nil']", price.aggregate, "a"})
+	f(sections, true, price, use{"m", "expect: ['t.price != nil']", "count()", "a"})
+	f(`{"base": "EUR", "USD": 1.1}`, false, use{"base", "", "max(t.USD)", "EUR"}, use{"code", "", "last(t.value)", "base"})
+	f("id,code,p\n1,a,2", true, use{"id", "", "max(t.p)", "1"}, use{"code", "", "last(t.id)", "a"})
+	f("zone,q\nid,p\n1,2", false, use{"id", "", "max(t.p)", "1"}, use{"zone", "", "last(t.q)", "id"})
+}

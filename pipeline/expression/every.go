@@ -2,7 +2,6 @@ package expression
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 )
 
@@ -10,23 +9,6 @@ import (
 // name like any other: the caller gives each element a row.
 
 const every = "[*]"
-
-var starred = regexp.MustCompile(`^\[\s*\*\s*\]`)
-
-// withoutStars replaces the star of each [*] by a name, which expr's parser accepts. All offsets
-// stay the same.
-func withoutStars(src string) string {
-	plain := []byte(src)
-	for i := 0; i < len(src); i++ {
-		switch {
-		case src[i] == '[' && starred.MatchString(src[i:]):
-			plain[i+strings.IndexByte(src[i:], '*')] = '_'
-		case strings.IndexByte("'\"`", src[i]) >= 0:
-			i += quoted(src[i:])
-		}
-	}
-	return string(plain)
-}
 
 // allElements returns the step [*] after a path, or what is wrong with it.
 func (b *builder) allElements(path string) (step, wrong string) {

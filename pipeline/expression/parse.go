@@ -6,17 +6,15 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/expr-lang/expr/ast"
-	"github.com/expr-lang/expr/builtin"
-	"github.com/expr-lang/expr/conf"
 	"github.com/expr-lang/expr/file"
-	"github.com/expr-lang/expr/parser"
+
+	"github.com/aggrun/aggrun/internal/exprsyntax"
 )
 
 // The bounds of an expression.
 const (
-	maxBytes = 4 << 10
-	maxNodes = 500
+	maxBytes = exprsyntax.MaxBytes
+	maxNodes = exprsyntax.MaxNodes
 )
 
 // Parse reads an expression over one record, as in where and derive. It finds the
@@ -51,13 +49,13 @@ func (p Parser) read(src string, where place) (*Tree, []*Call, error) {
 	if err := bounded(src); err != nil {
 		return nil, nil, err
 	}
-	if at := commented(src); at >= 0 {
+	if at := exprsyntax.Commented(src); at >= 0 {
 		return nil, nil, Errors{{Offset: at, Msg: "comments are not supported inside an expression; " +
 			"put them in the spec instead. For integer division, write `floor(x / y)`"}}
 	}
-	parsed, err := parse(withoutStars(src), aggregates)
+	parsed, err := exprsyntax.Parse(src)
 	if err != nil {
-		return nil, nil, err
+		return nil, nil, Errors{syntaxError(exprsyntax.WithoutStars(src), err)}
 	}
 	r := &reader{Parser: p, src: src, offsets: offsets(src), aggregates: aggregates, left: maxNodes}
 	b := builder{reader: r, tree: &Tree{source: src, ofResult: where == inResult}, place: where}
@@ -91,32 +89,6 @@ func bounded(src string) error {
 		return Errors{{Offset: max(at, 0), Msg: "the expression is not valid UTF-8"}}
 	}
 	return nil
-}
-
-// parse runs expr's parser. It makes the parser read every function call as a plain
-// call, also those of expr's own builtins: our own table decides which functions
-// exist.
-func parse(src string, aggregates bool) (root ast.Node, err error) {
-	defer func() {
-		if p := recover(); p != nil { // the parser is not ours, and anybody may have written its input
-			root, err = nil, Errors{{Msg: "the expression cannot be parsed"}}
-		}
-	}()
-	c := conf.CreateNew()
-	c.MaxNodes = maxNodes
-	c.DisableIfOperator = true
-	for _, f := range builtin.Builtins {
-		c.Disabled[f.Name] = true
-		c.Functions[f.Name] = &builtin.Function{Name: f.Name}
-	}
-	tree, err := parser.ParseWithConfig(src, c)
-	if err != nil {
-		return nil, Errors{syntaxError(src, err)}
-	}
-	if tree.Node == nil {
-		return nil, Errors{{Msg: "the expression cannot be parsed"}}
-	}
-	return tree.Node, nil
 }
 
 // offsets returns the byte offset of each character, because expr counts

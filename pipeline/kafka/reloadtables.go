@@ -11,19 +11,24 @@ import (
 // two rows is still a valid table, so its size is the first sign of what happened.
 func (c changes) logTables(log *slog.Logger) {
 	previous := tablesOf(c.ending)
-	for file, table := range tablesOf(c.fresh) {
-		if old := previous[file]; old != nil && old.Digest() != table.Digest() {
-			log.Info("A lookup table has changed.", "file", file, "rows", table.Len(), "previous_rows", old.Len())
+	logged := map[*lookup.Table]bool{}
+	for name, table := range tablesOf(c.fresh) {
+		if old := previous[name]; old != nil && old.Digest() != table.Digest() && !logged[table] {
+			log.Info("A lookup table has changed.", "file", name.file, "rows", table.Len(), "previous_rows", old.Len())
+			logged[table] = true
 		}
 	}
 }
 
-func tablesOf(plans []*planner.Plan) map[string]*lookup.Table {
-	tables := map[string]*lookup.Table{}
+// lookupName tells lookups apart, because those of one file may read different sections of it.
+type lookupName struct{ pipeline, source, lookup, file string }
+
+func tablesOf(plans []*planner.Plan) map[lookupName]*lookup.Table {
+	tables := map[lookupName]*lookup.Table{}
 	for _, p := range plans {
 		for _, source := range p.Spec.Sources {
 			for _, l := range source.Lookups {
-				tables[l.Table.File()] = l.Table
+				tables[lookupName{p.Spec.Name, source.Path, l.Name, l.Table.File()}] = l.Table
 			}
 		}
 	}

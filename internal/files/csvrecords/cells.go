@@ -19,6 +19,7 @@ import (
 
 // Cells reads the rows of a table as text.
 type Cells struct {
+	head     []byte // the beginning of the file, in which the header was searched
 	rows     rows
 	header   []string // as it is written
 	line     int      // of the header
@@ -43,7 +44,7 @@ func OpenCells(in *bufio.Reader, needed []string) (*Cells, error) {
 		return nil, err
 	}
 	header, separator := bestHeader(head, needed)
-	c := &Cells{rows: rows{in: in, separator: separator}, header: textsOf(header.cells), line: header.line}
+	c := &Cells{rows: rows{in: in, separator: separator}, header: textsOf(header.cells), line: header.line, head: bytes.Clone(head)}
 	for c.rows.line < header.line {
 		c.rows.next() // bestHeader has read the same rows
 	}
@@ -55,6 +56,12 @@ func OpenCells(in *bufio.Reader, needed []string) (*Cells, error) {
 	}
 	c.notation = newNotation(separator, len(c.names))
 	return c, nil
+}
+
+// IsHeaderFor reports whether OpenCells would choose the same header for other columns.
+func (c *Cells) IsHeaderFor(needed []string) bool {
+	header, separator := bestHeader(c.head, needed)
+	return header.line == c.line && separator == c.rows.separator
 }
 
 // bestHeader tries each separator on the first lines of a file. The row is zero if these are empty.

@@ -35,12 +35,12 @@ func (t *jsonTable) table(path string) *lookup.Table { return t.builder.Table(pa
 var errNotUTF8 = errors.New("the row is not valid UTF-8. Save the file as UTF-8, or set the encoding of the lookup")
 
 // parseJSON reads rows one at a time, unless the file may be a single object, which has to be in memory as a whole.
-func parseJSON(in *bufio.Reader, path string, o Options) (*lookup.Table, error) {
+func parseJSON(in *bufio.Reader, path string, o Options) (*Reading, error) {
 	head, _ := in.Peek(in.Size()) // the next read returns the error
 	first, rest, _ := bytes.Cut(bytes.TrimSpace(head), []byte("\n"))
 	hasSeveralRows := len(rest) > 0 && json.Valid(first)
 	if !bytes.HasPrefix(first, []byte("{")) || hasSeveralRows {
-		return parseRows(in, path)
+		return forAll(parseRows(in, path))
 	}
 	text, err := io.ReadAll(in)
 	if err != nil {
@@ -52,7 +52,7 @@ func parseJSON(in *bufio.Reader, path string, o Options) (*lookup.Table, error) 
 	if json.NewDecoder(bytes.NewReader(text)).Decode(new(json.RawMessage)) != nil { // The first value is broken.
 		return nil, syntaxError(1, bytes.TrimRight(text, " \t\r\n"))
 	}
-	return parseRows(bytes.NewReader(text), path)
+	return forAll(parseRows(bytes.NewReader(text), path))
 }
 
 // parseRows reads a row from each line, or from each item of an array.

@@ -49,24 +49,51 @@ func (m member) isRows() bool { return m.isArray() && bytes.TrimSpace(m.value[1:
 func (m member) isEmptyArray() bool { return m.isArray() && bytes.TrimSpace(m.value[1:])[0] == ']' }
 
 // parseObject reads a text that is one valid JSON object.
-func parseObject(text []byte, path string, o Options) (*lookup.Table, error) {
+func parseObject(text []byte, path string, o Options) (*Reading, error) {
 	if err := checkUTF8(text); err != nil {
 		return nil, err
 	}
 	object := member{value: bytes.TrimSpace(text), line: lineAt(text, bytes.IndexByte(text, '{'))}
 	entries := object.members()
-	isRow := len(entries) <= maxColumns && object.hasAny(o.Needed) && (len(o.Read) == 0 || object.hasAny(o.Read))
-	if isRow {
-		return tableOfRows([]member{object}, path)
+	found := findRows(object, entries, o)
+	table, err := found.table(path)
+	return &Reading{table, func(other Options) bool { return findRows(object, entries, other).equals(found) }}, err
+}
+
+// place is the value that has the rows as its items or entries, or that is itself the only row.
+type place struct {
+	member
+	isRow bool
+}
+
+// findRows chooses among the shapes of an object.
+func findRows(object member, entries []member, o Options) place {
+	if len(entries) <= maxColumns && object.hasAny(o.Needed) && (len(o.Read) == 0 || object.hasAny(o.Read)) {
+		return place{member: object, isRow: true}
 	}
 	inner, isWrapped := wrapper(entries, o.Read)
 	if rows, ok := only(entries, member.isRows); ok && (!isWrapped || rows.givesAny(o.Needed)) {
-		return tableOfRows(rows.members(), path)
+		return place{member: rows}
 	}
 	if isWrapped {
-		entries = inner.members()
+		return place{member: inner}
 	}
-	return tableOfEntries(entries, path)
+	return place{member: object}
+}
+
+// equals compares two places in the same text.
+func (p place) equals(other place) bool {
+	return &p.value[0] == &other.value[0] && p.isRow == other.isRow
+}
+
+func (p place) table(path string) (*lookup.Table, error) {
+	switch {
+	case p.isRow:
+		return tableOfRows([]member{p.member}, path)
+	case p.isArray():
+		return tableOfRows(p.members(), path)
+	}
+	return tableOfEntries(p.members(), path)
 }
 
 // mostBesideWrapper is the number of entries beyond which they must be the table itself.

@@ -28,7 +28,7 @@ func TestObjects(t *testing.T) {
 		table, err := parse(strings.NewReader(text), path, Options{Needed: key})
 		got := fmt.Sprint("error: ", err)
 		if err == nil {
-			keyed, wrong := WithKey(table, key)
+			keyed, wrong := WithKey(table.Table, key)
 			got = fmt.Sprint("error: ", wrong)
 			if wrong == nil {
 				got = shown(keyed)
@@ -71,7 +71,7 @@ func TestTheColumnsThatAreReadShowTheRows(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if keyed, _ := WithKey(table, []string{"id"}); shown(keyed) != want {
+		if keyed, _ := WithKey(table.Table, []string{"id"}); shown(keyed) != want {
 			t.Errorf("%s of %s:\ngot  %s\nwant %s", read, text, shown(keyed), want)
 		}
 	}

@@ -38,20 +38,32 @@ type LineError struct {
 
 func (e LineError) Error() string { return fmt.Sprintf("line %d: %v", e.Line, e.Err) }
 
-// Options say what a spec knows about a file.
+// Options say what one lookup knows about a file.
 type Options struct {
 	// Needed names columns by which to recognize the header of a CSV file, or a JSON object that is a row.
 	Needed []string
-	// Read names columns whose values the spec seems to use. They show at which level of a JSON object the rows are.
+	// Read names columns whose values the pipeline uses. They show at which level of a JSON object the rows are.
 	Read []string
 	// Encoding is "" or a name that jsonlines.CheckEncoding accepts.
 	Encoding string
 }
 
+// Reading is the table that some Options have found in a file.
+type Reading struct {
+	*lookup.Table
+	// Suits reports whether other options with the same encoding find the same rows, so that lookups can share them.
+	Suits func(Options) bool
+}
+
+// forAll returns the Reading of a file whose rows do not depend on the options.
+func forAll(table *lookup.Table, err error) (*Reading, error) {
+	return &Reading{table, func(Options) bool { return true }}, err
+}
+
 // Read returns the table in a file, which may have no rows. If no line of a CSV file has any of the needed columns, the
 // table has the most likely header and no rows, so that the caller can say which columns there are. A lookup has to pass
 // the table through WithKey.
-func Read(path string, o Options) (*lookup.Table, error) {
+func Read(path string, o Options) (*Reading, error) {
 	info, err := os.Stat(path)
 	if err != nil {
 		return nil, err
@@ -73,7 +85,7 @@ type file interface {
 }
 
 // readUnchanged fails if another program writes to the file while it is read.
-func readUnchanged(f file, path string, o Options) (*lookup.Table, error) {
+func readUnchanged(f file, path string, o Options) (*Reading, error) {
 	before, err := f.Stat()
 	if err != nil {
 		return nil, err
@@ -81,7 +93,7 @@ func readUnchanged(f file, path string, o Options) (*lookup.Table, error) {
 	if before.Size() > maxBytes {
 		return nil, fmt.Errorf("the file is larger than %d MiB, which is the limit for a lookup table. %s", maxBytes>>20, shrink)
 	}
-	table, broken := parse(io.LimitReader(f, maxBytes), path, o)
+	found, broken := parse(io.LimitReader(f, maxBytes), path, o)
 	after, err := f.Stat()
 	if err != nil {
 		return nil, err
@@ -93,26 +105,27 @@ func readUnchanged(f file, path string, o Options) (*lookup.Table, error) {
 	if broken != nil {
 		return nil, broken
 	}
-	return table.WithCache(new(sync.Map)), nil
+	found.Table = found.WithCache(new(sync.Map))
+	return found, nil
 }
 
-func parse(r io.Reader, path string, o Options) (*lookup.Table, error) {
+func parse(r io.Reader, path string, o Options) (*Reading, error) {
 	decoder := jsonlines.NewDecoder(o.Encoding)
 	in, err := decoder.Open(r)
 	if err != nil {
 		return nil, err
 	}
-	table, err := parseUTF8(in, path, o)
+	found, err := parseUTF8(in, path, o)
 	if err != nil {
 		return nil, err
 	}
 	if line, doubt := decoder.Doubt(); doubt != "" {
-		return table.WithEncodingDoubt(&lookup.Doubt{Line: line, Msg: "The file " + doubt + ". Correct the encoding of the lookup"}), nil
+		found.Table = found.WithEncodingDoubt(&lookup.Doubt{Line: line, Msg: "The file " + doubt + ". Correct the encoding of the lookup"})
 	}
-	return table, nil
+	return found, nil
 }
 
-func parseUTF8(in *bufio.Reader, path string, o Options) (*lookup.Table, error) {
+func parseUTF8(in *bufio.Reader, path string, o Options) (*Reading, error) {
 	head, _ := in.Peek(4096) // the next read returns the error
 	if err := refuseOtherFormats(head); err != nil {
 		return nil, err
@@ -126,11 +139,19 @@ func parseUTF8(in *bufio.Reader, path string, o Options) (*lookup.Table, error) 
 	return parseCSV(in, path, o.Needed)
 }
 
-func parseCSV(in *bufio.Reader, path string, needed []string) (*lookup.Table, error) {
+func parseCSV(in *bufio.Reader, path string, needed []string) (*Reading, error) {
 	cells, err := csvrecords.OpenCells(in, needed)
 	if err != nil {
 		return nil, err
 	}
+	table, err := tableOfCells(cells, path, needed)
+	names, _ := cells.Header()
+	return &Reading{table, func(o Options) bool {
+		return cells.IsHeaderFor(o.Needed) && namesAny(names, o.Needed) == namesAny(names, needed)
+	}}, err
+}
+
+func tableOfCells(cells *csvrecords.Cells, path string, needed []string) (*lookup.Table, error) {
 	names, line := cells.Header()
 	if err := checkSize(0, len(names)); err != nil {
 		return nil, LineError{line, err}

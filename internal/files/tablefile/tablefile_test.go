@@ -19,7 +19,11 @@ import (
 )
 
 func parseText(text string) (*lookup.Table, error) {
-	return parse(strings.NewReader(text), "t.csv", Options{Needed: []string{"id"}})
+	found, err := parse(strings.NewReader(text), "t.csv", Options{Needed: []string{"id"}})
+	if err != nil {
+		return nil, err
+	}
+	return found.Table, nil
 }
 
 func mustParse(t *testing.T, text string) *lookup.Table {

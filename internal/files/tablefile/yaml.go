@@ -12,8 +12,6 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
-
-	"github.com/aggrun/aggrun/internal/files/lookup"
 )
 
 // This file reads YAML by writing it as JSON with each value on the same line, so that both formats have the same shapes
@@ -30,7 +28,7 @@ func isYAML(path string) bool {
 	return slices.Contains([]string{".yaml", ".yml"}, strings.ToLower(filepath.Ext(path)))
 }
 
-func parseYAML(in io.Reader, path string, o Options) (*lookup.Table, error) {
+func parseYAML(in io.Reader, path string, o Options) (*Reading, error) {
 	text, err := io.ReadAll(io.LimitReader(in, maxYAMLBytes+1))
 	if err != nil {
 		return nil, err
@@ -55,7 +53,7 @@ func parseYAML(in io.Reader, path string, o Options) (*lookup.Table, error) {
 	if root.Kind == yaml.MappingNode {
 		return parseObject(w.text, path, o)
 	}
-	return tableOfRows(member{value: bytes.TrimSpace(w.text), line: max(root.Line, 1)}.members(), path)
+	return forAll(tableOfRows(member{value: bytes.TrimSpace(w.text), line: max(root.Line, 1)}.members(), path))
 }
 
 // rootOf returns the only document of a text, or else a list of its documents.

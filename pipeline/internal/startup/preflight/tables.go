@@ -23,6 +23,9 @@ func TableWarnings(plan *planner.Plan) (found []finding.Finding) {
 			for _, doubt := range l.NumberDoubts() {
 				warn(finding.TableNumbers, doubt)
 			}
+			if doubt := l.Spec.Table.SectionDoubt(l.Columns); doubt != nil {
+				warn(finding.TableSections, *doubt)
+			}
 			if count, line := l.Spec.Table.ShortRows(); count > 0 {
 				f := finding.New(finding.TableShortRows, "Line %d of the lookup table %s has fewer cells than the header, so its "+
 					"last columns were read as empty (%s). If another cell is missing, the values after it are in the wrong "+

@@ -1,0 +1,83 @@
+// Package exprsyntax runs expr's parser on the expressions of a spec. Package expression gives the result its meaning.
+// Package spec, which that package imports, only needs to know which columns of a lookup table are read.
+package exprsyntax
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/expr-lang/expr/ast"
+	"github.com/expr-lang/expr/builtin"
+	"github.com/expr-lang/expr/conf"
+	"github.com/expr-lang/expr/parser"
+)
+
+// The bounds of an expression.
+const (
+	MaxBytes = 4 << 10
+	MaxNodes = 500
+)
+
+var errUnparsable = errors.New("the expression cannot be parsed")
+
+// Parse reads every function call as a plain call, also those of expr's own builtins, because our own table decides which
+// functions exist.
+func Parse(src string) (root ast.Node, err error) {
+	if len(src) > MaxBytes {
+		return nil, errUnparsable
+	}
+	defer func() {
+		if p := recover(); p != nil { // The parser is not ours, and anybody may have written its input.
+			root, err = nil, errUnparsable
+		}
+	}()
+	c := conf.CreateNew()
+	c.MaxNodes = MaxNodes
+	c.DisableIfOperator = true
+	for _, f := range builtin.Builtins {
+		c.Disabled[f.Name] = true
+		c.Functions[f.Name] = &builtin.Function{Name: f.Name}
+	}
+	tree, err := parser.ParseWithConfig(WithoutStars(src), c)
+	if err != nil {
+		return nil, err
+	}
+	if tree.Node == nil {
+		return nil, errUnparsable
+	}
+	return tree.Node, nil
+}
+
+// Paths returns the dotted paths that an expression reads, up to their first index. Both a.b.c and a["b.c"][0] give
+// a.b.c. An expression that cannot be parsed has none.
+func Paths(src string) (paths []string) {
+	root, err := Parse(src)
+	if err != nil {
+		return nil
+	}
+	found := longestPaths{}
+	ast.Walk(&root, found)
+	for n, path := range found {
+		if _, isDotted := n.(*ast.MemberNode); isDotted {
+			paths = append(paths, path)
+		}
+	}
+	slices.Sort(paths)
+	return paths
+}
+
+// longestPaths has the nodes that are paths and no part of a longer one. ast.Walk visits a node after its parts.
+type longestPaths map[ast.Node]string
+
+func (found longestPaths) Visit(visited *ast.Node) {
+	switch n := (*visited).(type) {
+	case *ast.IdentifierNode:
+		found[n] = n.Value
+	case *ast.MemberNode:
+		outer, isPath := found[n.Node]
+		if name, isNamed := n.Property.(*ast.StringNode); isPath && isNamed {
+			delete(found, n.Node)
+			found[n] = outer + "." + name.Value
+		}
+	}
+}
