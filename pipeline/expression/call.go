@@ -7,6 +7,7 @@ import (
 	"github.com/expr-lang/expr/ast"
 
 	"github.com/aggrun/aggrun/functions"
+	"github.com/aggrun/aggrun/pipeline/internal/core/textparts"
 )
 
 func aggregateNamed(name string) (functions.Function, bool) { return functions.Lookup(name) }
@@ -92,7 +93,20 @@ func (b *builder) checkConstants(n *node) *node {
 			return b.fail(n.args[1].start, "the second argument of round is a whole number of decimal places. "+
 				"To round to a multiple of %g, write `round(x / %[1]g) * %[1]g`", v)
 		}
+	case "word", "csv":
+		return b.checkIndexed(n)
+	case "logfmt":
+		return b.checkKey(n)
+	case "json":
+		return b.withPath(n)
+	case "duration":
+		if s := n.args[0]; s.op == opText && math.IsNaN(textparts.Duration([]byte(s.text))) {
+			return b.fail(s.start, `this string is not a duration; expected numbers with the units ns, us, ms, s, m, h or d, as in "1m30s"`)
+		}
 	case "epoch":
+		if len(n.args) == 2 {
+			return b.withLayout(n)
+		}
 		if _, ok := timeIn([]byte(n.args[0].text)); n.args[0].op == opText && !ok {
 			return b.fail(n.args[0].start, `this string is not a valid time; expected a time such as "2026-01-31T12:00:00Z"`)
 		}

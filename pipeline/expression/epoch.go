@@ -33,7 +33,18 @@ func (c *Checked) ReadsStamps() bool {
 }
 
 // epoch lowers a call of epoch, or its rest. A constant always has a year, so it is computed at once.
-func (l *lowering) epoch(fn *primitive, n *node) *term {
+func (l *lowering) epoch(n *node, as Type) *term {
+	read := epochNear
+	if n.layout != nil {
+		read = epochWith(n.layout)
+	}
+	fn := of2(func(s []byte, stamp float64) float64 {
+		seconds, rest := read(s, stamp)
+		if as == Rest {
+			return rest
+		}
+		return seconds
+	})
 	text := l.value(n.args[0])
 	if text.constant != nil {
 		return apply(fn, text, constant(nan))
@@ -60,12 +71,44 @@ func epochNear(s []byte, stamp float64) (seconds, rest float64) {
 	return timestring.Seconds(ns, 1e9)
 }
 
-func epochSecondsNear(s []byte, stamp float64) float64 {
-	seconds, _ := epochNear(s, stamp)
-	return seconds
+// epochWith returns the counterpart of epochNear for a layout.
+func epochWith(layout *timestring.Layout) func(s []byte, stamp float64) (seconds, rest float64) {
+	return func(s []byte, stamp float64) (seconds, rest float64) {
+		if s == nil {
+			return nan, nan
+		}
+		var near int64
+		if stamp > 0 {
+			near = int64(stamp) * 1e9
+		} else if !layout.HasYear() {
+			return nan, 0
+		}
+		ns, ok := layout.Parse(s, near)
+		if !ok {
+			return nan, 0
+		}
+		return timestring.Seconds(ns, 1e9)
+	}
 }
 
-func epochRestNear(s []byte, stamp float64) float64 {
-	_, rest := epochNear(s, stamp)
-	return rest
+// withLayout gives a call of epoch its layout.
+func (b *builder) withLayout(n *node) *node {
+	text := n.args[1]
+	if text.op != opText {
+		return b.fail(text.start, "%s", `epoch takes a constant layout, as in epoch(at, "%d.%m.%Y %H:%M:%S")`)
+	}
+	layout, err := timestring.NewLayout(text.text)
+	if err != nil {
+		return b.fail(text.start, "%v", err)
+	}
+	if s := n.args[0]; s.op == opText {
+		if !layout.HasYear() {
+			return b.fail(s.start, "a constant time needs a year")
+		}
+		if _, ok := layout.Parse([]byte(s.text), 0); !ok {
+			return b.fail(s.start, "this string is not a valid time in the layout %q", text.text)
+		}
+	}
+	n.layout = layout
+	return n
 }

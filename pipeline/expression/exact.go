@@ -43,7 +43,7 @@ func (c *inference) makeupOf(n *node) (m makeup) {
 	case opElse, opPlus, opMinus, opNil:
 	default:
 		if !n.isAbs() {
-			timed := n.op == opCall && n.fn.rest != nil
+			timed := n.isCallOf("epoch")
 			return makeup{field: timed, other: !timed}
 		}
 	}
@@ -97,8 +97,8 @@ func (l *lowering) part(n *node, as Type) *term {
 		return apply(negated, l.lower(n.args[0], Rest))
 	case n.isAbs():
 		return apply(times, apply(scalarNamed("sign").does, l.value(n.args[0])), l.lower(n.args[0], Rest))
-	case n.op == opCall && n.fn.rest != nil:
-		return l.epoch(n.fn.rest, n) // No other function has a rest.
+	case n.isCallOf("epoch"):
+		return l.epoch(n, Rest) // No other function has a rest.
 	}
 	return zero
 }

@@ -52,7 +52,10 @@ var (
 		0, math.Copysign(0, -1), 1, -1, 2, 0.5, 3, -2.5, 90, 1e-320, -5e-324, 1e-308, 2.2250738585072014e-308, 1e308, -1.7e308,
 		math.MaxFloat64, 1 << 53, 1<<53 + 2, 1e19, math.Pi, math.Pi / 2, 0.1, 1e-9, 1e9 + 1e-7,
 	}
-	someTexts    = []string{"", "a", "abc", "mount-1", "Mount-2 ", " é", "ééa", "x\"y\\", "日本", "\n", " 7 ", "2026-12-24T18:15:00Z"}
+	someTexts = []string{
+		"", "a", "abc", "mount-1", "Mount-2 ", " é", "ééa", "x\"y\\", "日本", "\n", " 7 ", "2026-12-24T18:15:00Z",
+		"4.12.2026", "1m2.5s", "a=1,2;3 b=", `{"a":7}`, `{"b":""}`,
+	}
 	somePatterns = []string{"^a", "[0-9]+$", "", "b|é", "(?i)MOUNT", "^$", "-([0-9])"}
 	// These are regular expressions with replacements that mean the same to Go's regexp package.
 	someReplacements = [][]string{{"[0-9]+", ":id"}, {"", "-"}, {"a*", "<$0>"}, {"(a)|(é)", "${2}_$1"}, {"(?P<n>[0-9])", "$$${n}"}, {".", ""}}
@@ -164,9 +167,12 @@ func (g *generator) numeric(depth int) *tree {
 			return g.of("sqrt", Number, Number, 1, depth)
 		}
 		if g.IntN(2) == 0 {
-			made := g.of(pick(g, []string{"len", "number of", "epoch"}), Number, Text, 1, depth)
-			if made.what == "epoch" {
+			made := g.of(pick(g, []string{"len", "number of", "epoch", "duration"}), Number, Text, 1, depth)
+			if made.what == "epoch" || made.what == "duration" {
 				made.args[0] = g.field(Text)
+			}
+			if made.what == "epoch" && g.IntN(2) == 0 {
+				made.args = append(made.args, g.textAmong("%FT%T%z", "%d.%m.%Y"))
 			}
 			return made
 		}
@@ -277,6 +283,9 @@ func (g *generator) textual(depth int) *tree {
 		}
 		return &tree{what: "number", typ: Number, number: float64(g.IntN(4))}
 	}
+	if g.has(Text) && g.IntN(5) == 0 {
+		return g.partOfText(position())
+	}
 	switch g.IntN(11) {
 	case 0, 1:
 		return g.of("+", Text, Text, 2, depth)
@@ -304,6 +313,22 @@ func (g *generator) textual(depth int) *tree {
 		return &tree{what: "extract", typ: Text, args: []*tree{g.expression(Text, depth), {what: "text", typ: Text, text: pick(g, somePatterns)}}}
 	}
 	return g.of(pick(g, []string{"lower", "upper", "trim"}), Text, Text, 1, depth)
+}
+
+// partOfText makes a call of word, csv, logfmt or json.
+func (g *generator) partOfText(index *tree) *tree {
+	made := &tree{what: pick(g, []string{"word", "csv", "logfmt", "json"}), typ: Text, args: []*tree{g.field(Text), index}}
+	switch {
+	case made.what == "logfmt", made.what == "json":
+		made.args[1] = g.textAmong("a", "b")
+	case made.what == "csv" && g.IntN(2) == 0:
+		made.args = append(made.args, g.textAmong(";", "é"))
+	}
+	return made
+}
+
+func (g *generator) textAmong(texts ...string) *tree {
+	return &tree{what: "text", typ: Text, text: pick(g, texts)}
 }
 
 // precedences are those of expr's documentation.

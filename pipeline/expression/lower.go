@@ -159,7 +159,11 @@ func (l *lowering) call(n *node) *term {
 	case fn.shows != nil:
 		return l.clock(n)
 	case fn.name == "epoch":
-		return l.epoch(fn.does, n)
+		return l.epoch(n, Number)
+	case fn.name == "json":
+		return l.applied(readingJSON(n.path), n.args[:1])
+	case fn.name == "csv" && len(n.args) == 2:
+		return apply(fn.does, l.value(n.args[0]), l.value(n.args[1]), constant([]byte(",")))
 	case fn.name == "hash":
 		return l.hashAll(n.args)
 	case fn.name == "string", fn.name == "concat":

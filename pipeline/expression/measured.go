@@ -7,9 +7,11 @@ import "slices"
 
 // Measures reports whether the expression needs the magnitude of a name, and not only its spelling: the name is compared
 // by < or its like, or is the argument of number or epoch. A caller that has the text 1,5 or 31.01.2026 for such a name
-// has to convert it first.
+// has to convert it first. With a layout, epoch needs the text as it is spelt.
 func (c *Checked) Measures(name string) bool {
-	return c.isArgument(name, func(n *node) bool { return n.orders() || n.isCallOf("number") || n.isCallOf("epoch") })
+	return c.isArgument(name, func(n *node) bool {
+		return n.orders() || n.isCallOf("number") || n.isCallOf("epoch") && n.layout == nil
+	})
 }
 
 // TakesNumberOf reports whether a name is, by itself, the argument of number.

@@ -3,6 +3,7 @@ package expression
 import (
 	"regexp"
 
+	"github.com/aggrun/aggrun/pipeline/internal/core/textparts"
 	"github.com/aggrun/aggrun/pipeline/internal/core/timestring"
 )
 
@@ -58,9 +59,11 @@ type node struct {
 	text    string // of opText; the pattern of opMatches; of opNumber its digits if it has a rest
 	name    int    // of opRead: index in the tree's names
 	fn      *scalar
-	pattern *regexp.Regexp   // of opMatches, and of a function that takes one
-	pieces  []piece          // of replace_regex: its replacement
-	zone    *timestring.Zone // of a function that reads a clock
+	pattern *regexp.Regexp     // of opMatches, and of a function that takes one
+	pieces  []piece            // of replace_regex: its replacement
+	zone    *timestring.Zone   // of a function that reads a clock
+	layout  *timestring.Layout // of epoch, if it has one
+	path    textparts.Path     // of json
 }
 
 // name is something that a tree reads: a field or metadata by its path, or the

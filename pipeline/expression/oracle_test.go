@@ -127,6 +127,12 @@ func (o oracle) numeric(t *tree) float64 {
 			return v
 		}
 	}
+	if t.what == "duration" {
+		return oracleDuration(o.text(t.args[0]))
+	}
+	if t.what == "epoch" && len(t.args) == 2 {
+		return oracleEpoch(o.text(t.args[0]), o.text(t.args[1]))
+	}
 	if t.what == "epoch" || t.what == "number of" {
 		if at, err := time.Parse(time.RFC3339, strings.ToUpper(strings.TrimSpace(o.text(t.args[0])))); err == nil {
 			return float64(at.Unix())
@@ -271,13 +277,22 @@ func (o oracle) textual(t *tree) any {
 		s = s[int(min(from, float64(len(s)))):]
 		return string(s[:int(min(n, float64(len(s))))])
 	case "split":
-		parts, i := strings.Split(o.text(t.args[0]), o.text(t.args[1])), o.number(t.args[2])
-		for k, part := range parts {
-			if o.text(t.args[1]) != "" && (i == float64(k) || i == float64(k-len(parts))) {
-				return part
-			}
+		if o.text(t.args[1]) == "" {
+			return nil
 		}
-		return nil
+		return oraclePart(strings.Split(o.text(t.args[0]), o.text(t.args[1])), o.number(t.args[2]))
+	case "word":
+		return oraclePart(strings.Fields(o.text(t.args[0])), o.number(t.args[1]))
+	case "csv":
+		separator := ","
+		if len(t.args) == 3 {
+			separator = o.text(t.args[2])
+		}
+		return oraclePart(strings.Split(strings.TrimSuffix(o.text(t.args[0]), "\n"), separator), o.number(t.args[1]))
+	case "logfmt":
+		return oracleLogfmt(o.text(t.args[0]), o.text(t.args[1]))
+	case "json":
+		return oracleJSON(o.text(t.args[0]), o.text(t.args[1]))
 	case "extract":
 		if found := regexp.MustCompile(t.args[1].constant.(string)).FindStringSubmatch(o.text(t.args[0])); found != nil {
 			return found[len(found)-1]

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"math"
 	"strings"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/textparts"
 )
 
 // scalar is a function of values. Parsing, checking, both back ends and the
@@ -17,7 +19,6 @@ type scalar struct {
 
 	does    *primitive
 	pattern func(call *node) *primitive // instead of does, if the second argument is a regular expression
-	rest    *primitive                  // what the result loses as a float64; nil: nothing
 	shows   func(local int64) int64     // instead of does, of a function that reads a clock
 }
 
@@ -110,8 +111,13 @@ var scalars = []scalar{
 	{name: "number", doc: "s parsed as a number, or `epoch(s)` if s is a date; the result is missing if s is neither", args: typed(Text, "s"), gives: Number, does: measuring(numberOrTime)},
 	{
 		name: "epoch", doc: "s parsed as a time, in seconds since the Unix epoch; the result is missing if s is not a time; " +
-			"a time from syslog, such as Dec 24 18:00:00, gets the year that is nearest to the Kafka timestamp",
-		args: typed(Text, "s"), gives: Number, does: of2(epochSecondsNear), rest: of2(epochRestNear),
+			"a time from syslog, such as Dec 24 18:00:00, gets the year that is nearest to the Kafka timestamp; " +
+			"for other spellings, give a constant layout of strptime, such as `\"%d.%m.%Y %H:%M:%S\"`",
+		args: typed(Text, "s", "layout"), optional: true, gives: Number,
+	},
+	{
+		name: "duration", doc: "s parsed as a length of time, such as `12ms` or `1m2s`, in seconds; the result is missing if s has no unit",
+		args: typed(Text, "s"), gives: Number, does: measuring(textparts.Duration),
 	},
 	ofClock("hour", "the hour of the day, from 0 to 23; zone defaults to `window.timezone`", hourOf),
 	ofClock("minute", "the minute of the hour, from 0 to 59", minuteOf),
@@ -131,6 +137,24 @@ var scalars = []scalar{
 		name: "split", doc: "the part at index i (0 for the first, -1 for the last) when s is split at each separator; " +
 			"the result is missing if there is no such part; you can also write `split(s, separator)[i]`",
 		args: []argument{{"s", Text}, {"separator", Text}, {"i", Number}}, gives: Text, does: of3(split),
+	},
+	{
+		name: "word", doc: "the word at index i (0 for the first, -1 for the last) when s is split at runs of spaces and tabs; " +
+			"a part in double quotes or square brackets is one word, without these marks",
+		args: []argument{{"s", Text}, {"i", Number}}, gives: Text, does: of2(wordAt),
+	},
+	{
+		name: "csv", doc: "the cell at index i (0 for the first, -1 for the last) of s, which is a row of CSV, without its quotes; " +
+			"separator defaults to a comma",
+		args: []argument{{"s", Text}, {"i", Number}, {"separator", Text}}, optional: true, gives: Text, does: of3(cellAt),
+	},
+	{
+		name: "logfmt", doc: "the value of key in s, which has pairs such as `level=info msg=\"job done\"`, without its quotes",
+		args: typed(Text, "s", "key"), gives: Text, does: of2(textparts.Logfmt),
+	},
+	{
+		name: "json", doc: "the value at a constant path, such as `\"items[0].price\"`, as text; the result is missing if s is not JSON",
+		args: typed(Text, "s", "path"), gives: Text,
 	},
 	{
 		name: "extract", doc: "the text captured by the first group in regex (which must be a constant), " +

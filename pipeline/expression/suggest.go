@@ -35,6 +35,9 @@ var elsewhere = map[string]string{
 	"tostring": "string", "str": "string", "tochar": "string", "concatws": "concat", "strcat": "concat", "join": "concat",
 	"regexreplace": "replace_regex", "replaceregexp": "replace_regex", "distinctcount": "count_distinct",
 	"dayofweek": "weekday", "isodow": "weekday", "dayofmonth": "day", "hourofday": "hour",
+	"jsonextract": "json", "jsonextractstring": "json", "jsonextractscalar": "json", "jsonvalue": "json", "extractjsonfield": "json",
+	"getjsonobject": "json", "fromjson": "json", "parsejson": "json", "parsecsv": "csv", "parselogfmt": "logfmt", "parsekeyvalue": "logfmt",
+	"parseduration": "duration", "parsetimestamp": "epoch", "strtodate": "epoch",
 	"wrap": wrapping, "unwrap": wrapping, "wraparound": wrapping, "rollover": wrapping,
 }
 
