@@ -8,8 +8,8 @@ import (
 // JSON returns the value at a path: a string without its quotes and escapes, and anything else as it is written. The
 // result is missing for null, and if any part of the text is not JSON.
 //
-// It follows the rules of the decoder in format/scan, so the last value of a repeated key counts, and NaN and the
-// infinities are null. That decoder cannot be used here, because it has a memory, and expressions are shared.
+// As in the decoder in format/scan, the last value of a repeated key counts, and the NaN and Infinity that Python
+// writes are null. That decoder cannot be used here, because it has a memory, and expressions are shared.
 func JSON(text []byte, path Path) []byte {
 	r := jsonReader{rest: withoutBOM(text)}
 	found := r.value(path, 0)

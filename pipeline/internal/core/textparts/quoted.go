@@ -59,14 +59,12 @@ func appendEscape(out, s []byte) (longer, rest []byte) {
 	}
 	head := s[:min(len(s), len(`\U0010ffff`))]
 	c, isRune, tail, err := strconv.UnquoteChar(string(head), '"')
-	if err != nil {
+	// Strings must stay UTF-8, so an escape such as \xe9 is kept. The text format writes such bytes in the same way.
+	isRawByte := !isRune && c >= utf8.RuneSelf
+	if err != nil || isRawByte {
 		return append(out, '\\'), s[1:]
 	}
-	rest = s[len(head)-len(tail):]
-	if isRune {
-		return utf8.AppendRune(out, c), rest
-	}
-	return append(out, byte(c)), rest
+	return utf8.AppendRune(out, c), s[len(head)-len(tail):]
 }
 
 const codeUnitSize = len(`\uXXXX`)

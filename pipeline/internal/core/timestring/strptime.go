@@ -55,10 +55,7 @@ func (l *Layout) read(p *parser, it *item) int64 {
 		count := max(1, p.run(it.width))
 		return p.digits(count, 0, second-1) * digitNanos[count-1]
 	case it.part == partOffset:
-		if p.skip('Z') {
-			return 0
-		}
-		return p.offset(2)
+		return p.innerOffset()
 	case it.part == partZoneName:
 		p.zoneName(l.has[partOffset])
 		return 0
@@ -97,6 +94,24 @@ func (p *parser) name(names []string) int64 {
 	return 1
 }
 
+// innerOffset takes Z or an offset, and returns seconds. A colon that no digit follows is left for the layout.
+func (p *parser) innerOffset() int64 {
+	if p.skip('Z') {
+		return 0
+	}
+	sign := p.either("+-")
+	seconds := p.digits(2, 0, 23) * 3600
+	hasColon := len(p.rest) > 1 && p.rest[0] == ':' && p.rest[1]-'0' < 10
+	if hasColon || p.run(2) == 2 {
+		p.skip(':')
+		seconds += p.digits(2, 0, 59) * 60
+	}
+	if sign == '-' {
+		return -seconds
+	}
+	return seconds
+}
+
 // zoneName takes the abbreviation of a zone. Unless the time also has an offset, it must mean UTC, because others such
 // as CST and IST stand for several zones.
 func (p *parser) zoneName(hasOffset bool) {
@@ -104,8 +119,12 @@ func (p *parser) zoneName(hasOffset bool) {
 	for end < len(p.rest) && p.rest[end]|0x20-'a' < 26 {
 		end++
 	}
+	if end == 0 && hasOffset { // A zone without an abbreviation has a name such as -03.
+		p.innerOffset()
+		return
+	}
 	name := p.rest[:end]
 	p.rest = p.rest[end:]
 	isUTC := string(name) == "UTC" || string(name) == "GMT" || string(name) == "Z"
-	p.bad = p.bad || end == 0 || !isUTC && !hasOffset
+	p.bad = p.bad || !isUTC && !hasOffset
 }
