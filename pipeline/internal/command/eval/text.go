@@ -28,7 +28,9 @@ func (r *run) warnOfYears(s *localrun.Stage, values [][]byte) {
 		return
 	}
 	i, _ := s.Plan.SourceOf(r.Topic)
-	if planner.Open(s.Plan).Sources[i].Stamps == planner.Absent || !slices.ContainsFunc(values, hasYearlessTime) {
+	source := planner.Open(s.Plan).Sources[i]
+	mayReadSyslog := source.Stamps != planner.Absent && slices.ContainsFunc(values, hasYearlessTime)
+	if !mayReadSyslog && !planner.TimeLacksYear(source) {
 		return
 	}
 	r.Note(spec.Error{Msg: fmt.Sprintf("warning: %s: The input has times without a year. A worker takes the year from the "+

@@ -82,6 +82,10 @@ func (p *Plan) checkDerivedTime(s *Source) spec.Errors {
 		return spec.Errors{p.Spec.Errorf(at,
 			"derived field %s defines the event time, so it cannot read $time. Compute it from the record's fields",
 			s.Spec.Time.Field)}
+	case s.Spec.Time.Timezone != nil && s.Derived[i].Kind == expression.Number && len(s.timeLayouts()) > 0:
+		return spec.Errors{p.Spec.Errorf(s.Spec.Path+".time.timezone", "derived field %s is a Unix time, to which no time "+
+			"zone applies, and epoch reads a time without an offset as UTC. Remove timezone if the layout has %%z. Otherwise "+
+			"derive a string that begins with the year, as docs/reference/expressions.md#time-layouts shows", s.Spec.Time.Field)}
 	// Other formats have accepted this in a release, so they still do.
 	case s.Spec.Format == spec.FormatText && s.Spec.Time.Timezone != nil && s.Derived[i].checked.ReadsStamps(): // only epoch does
 		return spec.Errors{p.Spec.Errorf(s.Spec.Path+".time.timezone", "derived field %s is a Unix time, to which no time "+

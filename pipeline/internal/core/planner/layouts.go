@@ -1,0 +1,47 @@
+package planner
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/aggrun/aggrun/pipeline/expression"
+	"github.com/aggrun/aggrun/pipeline/internal/core/timestring"
+)
+
+// This file finds the calls of epoch(s, layout) from which a source derives its event time.
+
+// TimeLacksYear reports whether the event time of a source is read with a layout that has no year.
+func TimeLacksYear(s *Source) bool {
+	return slices.ContainsFunc(s.timeLayouts(), func(l *timestring.Layout) bool { return !l.HasYear() })
+}
+
+// timeLayouts returns the layouts in the derived event time, and in the derived fields that it reads.
+func (s *Source) timeLayouts() (layouts []*timestring.Layout) {
+	i := s.TimeIndex()
+	if i < 0 {
+		return nil
+	}
+	isUsed := map[string]bool{s.Derived[i].name: true}
+	s.eachValueRead(s.Derived[i].checked, func(r expression.Read) { isUsed[r.Name] = true })
+	for _, field := range s.Derived {
+		if isUsed[field.name] && field.tree != nil {
+			layouts = append(layouts, layoutsIn(field.tree.Root())...)
+		}
+	}
+	return layouts
+}
+
+func layoutsIn(part expression.Part) (layouts []*timestring.Layout) {
+	operands := part.Operands()
+	if part.Operator() == "" && len(operands) == 2 && strings.HasPrefix(part.String(), "epoch(") {
+		// The parser has accepted the layout, so neither step can fail.
+		text, _ := strconv.Unquote(operands[1].String())
+		layout, _ := timestring.NewLayout(text)
+		return []*timestring.Layout{layout}
+	}
+	for _, operand := range operands {
+		layouts = append(layouts, layoutsIn(operand)...)
+	}
+	return layouts
+}
