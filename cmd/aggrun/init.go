@@ -15,17 +15,22 @@ import (
 
 func initCommand(s streams) *cobra.Command {
 	o := &inspection{}
+	var table string
 	c := &cobra.Command{
 		Use:   "init TOPIC",
 		Short: "Generate a starter spec from the latest records of a topic",
 		Long: `Init reads the latest records of a topic, and prints a commented spec for it. It
 detects the format, envelope, event time, numeric fields, counters and their series,
 duplicates, candidates for group_by, and a window size that suits the record rate.
-These are guesses, so read the comments.
+These are guesses, so read the comments. A filter or deduplication that could drop
+real events is only offered in a comment.
 
 It checks the spec as the plan command does, and prints any remaining problems on
-stderr. It is read-only, and does not join a consumer group.`,
+stderr. It is read-only, and does not join a consumer group or connect to a database.`,
 		Example: `  aggrun init wells --brokers localhost:9092 > wells.yaml
+
+  # The spec also copies its results to a table in PostgreSQL.
+  aggrun init wells --brokers localhost:9092 --export well_stats > wells.yaml
 
   # Records with a schema id need their registry.
   aggrun init example-000 --brokers localhost:9092 \
@@ -37,22 +42,26 @@ stderr. It is read-only, and does not join a consumer group.`,
 				return errors.New("init: no topic was given. Add the name of the topic to read, or run " +
 					"`aggrun init-example` to create example topics")
 			}
-			return propose(c.Context(), o, s, args[0], repeatFlags(c.Flags()))
+			if table == "" && c.Flags().Changed("export") {
+				return errors.New("--export: the name is empty. Name a table, such as usage or metering.usage")
+			}
+			return propose(c.Context(), o, s, args[0], table, repeatFlags(c.Flags()))
 		},
 	}
+	c.Flags().StringVar(&table, "export", "", "make the spec export its results to this `table`, in the PostgreSQL database at DATABASE_URL")
 	o.bindCluster(c.Flags())
 	return c
 }
 
 // propose prints a spec for a topic. connections has the flags that suggested commands have to repeat.
-func propose(ctx context.Context, o *inspection, s streams, topic string, connections []string) error {
+func propose(ctx context.Context, o *inspection, s streams, topic, table string, connections []string) error {
 	cfg, err := o.config(&spec.Spec{}, s)
 	if err != nil {
 		return err
 	}
 	// The spec has no file yet, so suggested commands assume the name that the example in the help uses.
 	cfg.Flags = append([]string{"-f", topic + ".yaml"}, connections...)
-	text, left, err := kafka.Propose(ctx, cfg, topic)
+	text, left, err := kafka.ProposeExport(ctx, cfg, topic, table)
 	if err != nil {
 		return err
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -27,6 +28,9 @@ type initCase struct {
 	want    []string // parts of the spec
 	refusal string   // part of the error, if there is no spec
 }
+
+// longName is too long for a table or a column in PostgreSQL.
+var longName = strings.Repeat("long", 17)
 
 var initCases = []initCase{
 	{
@@ -58,7 +62,7 @@ var initCases = []initCase{
 			`{"before":{"id":<g>,"level":<x>},"after":null,"source":{"ts_ms":<ms>},"op":"d"}`, "",
 			`{"before":null,"after":{"id":<g>,"level":<x>,"created":1700000000},"source":{"ts_ms":<ms>},"op":"u"}`,
 		},
-		want: []string{"within: after\n", "time: {field: $record.source.ts_ms, unit: ms}", "fields: [level]", `where: '$record.op in ["c", "u"]'`},
+		want: []string{"within: after\n", "time: {field: $record.source.ts_ms, unit: ms}", "fields: [level]", `# where: '$record.op == "c"'`},
 	},
 	{
 		topic: "orders",
@@ -66,7 +70,7 @@ var initCases = []initCase{
 			`{"schema":{"type":"struct"},"payload":{"before":null,"after":{"id":<i>,"amount":<x>},"op":"c"}}`,
 			`{"schema":{"type":"struct"},"payload":{"before":null,"after":{"id":<i>,"amount":<x>},"op":"u"}}`,
 		},
-		want: []string{"within: payload.after\n", `where: '$record.payload.op == "c"'`},
+		want: []string{"within: payload.after\n", `# where: '$record.payload.op == "c"'`},
 	},
 	{
 		topic: "joins",
@@ -88,6 +92,12 @@ var initCases = []initCase{
 		want: []string{"fields: [watts]", "series: [meter]", `increase_kwh: "increase(kwh)"`},
 	},
 	{topic: "wraps", every: time.Minute, values: wrapping(), want: []string{`increase_octets: "increase(wrapping(octets, 4294967296))"`}},
+	{
+		topic: "columns-" + longName,
+		values: []string{`{"xmin":"a<g>","aggrun_id":"b<g>","` + longName + `":"c<g>","zone":"d<g>","` + longName + `_a":<i>,"` +
+			longName + `_b":<i>,"` + longName + `_c":[<x>` + strings.Repeat(",1", 20) + `]}`},
+		want: []string{"# group_by: zone", "increase_long"},
+	},
 	{topic: "bare", values: []string{"<x>"}, want: []string{"fields: [value]"}},
 	{topic: "gaps", values: []string{"<x>\n", "<x>\n", "unavailable"}, want: []string{"format: text", "reading: number(value)"}},
 	{
@@ -123,7 +133,10 @@ func wrapping() (values []string) {
 	return values
 }
 
-// TestInit checks the guesses, and that each spec passes plan --strict, also with the groups that it offers.
+var offered = regexp.MustCompile(`# ((where|unique|group_by|types|export|databases): )`)
+
+// TestInit checks the guesses, and that each spec passes plan --strict, also with the groups that it offers. With
+// all of its offers, it must have a table to export to.
 func TestInit(t *testing.T) {
 	t.Parallel()
 	c, err := embedded.Start(embedded.Options{})
@@ -160,6 +173,12 @@ func TestInit(t *testing.T) {
 			}
 			if plan := completed(t, append([]string{"plan", "--strict", "-f", path}, flags...)...); plan.code != 0 {
 				t.Errorf("%s%s%s", o.stdout, plan.stdout, plan.stderr)
+			}
+			if err := os.WriteFile(path, []byte(offered.ReplaceAllString(o.stdout, "$1")), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			if tables := completed(t, append([]string{"schema", "tables", "-f", path}, flags...)...); !strings.Contains(tables.stdout, "CREATE TABLE") {
+				t.Errorf("%s%s%s", o.stdout, tables.stdout, tables.stderr)
 			}
 		})
 	}

@@ -201,6 +201,12 @@ func (r planInspector) Group(p *planner.Plan) string { return r.cfg.groupOf(p) }
 // returns the warnings and errors that "aggrun plan" would report for that spec. It writes nothing to the cluster, and
 // gives up after five minutes.
 func Propose(ctx context.Context, cfg Config, topic string) (string, []finding.Finding, error) {
+	return ProposeExport(ctx, cfg, topic, "")
+}
+
+// ProposeExport is like [Propose], but the spec also exports its results to a table in PostgreSQL, unless table is
+// empty. It does not connect to the database. It is meant for aggrun's own commands.
+func ProposeExport(ctx context.Context, cfg Config, topic, table string) (string, []finding.Finding, error) {
 	ctx, cancel := context.WithTimeout(ctx, previewLimit)
 	defer cancel()
 	in, err := Inspect(ctx, cfg, nil)
@@ -212,6 +218,7 @@ func Propose(ctx context.Context, cfg Config, topic string) (string, []finding.F
 	if err != nil {
 		return "", nil, err
 	}
+	sample.Export = table
 	return initspec.Propose(sample, func(text string) ([]finding.Finding, error) { return problemsOf(ctx, cfg, text) })
 }
 

@@ -12,6 +12,7 @@ writers      a second Kafka cluster does not overwrite the rows of the first
 upkeep       policies, partitions, timeouts, long queries, idle tables, and the recipes of the guide
 upgrades     the tables of the last release continue, also while both programs run
 audits       an audit passes healthy tables, names exactly the damaged rows, and prints repairs that work
+init         the spec from aggrun init fills a table without being edited
 
 An argument is a part, or a pattern for some of its cases, such as 'versions/grow*'.
 """
@@ -35,6 +36,7 @@ import guide
 import harness
 import plans
 import postgres
+import proposals
 import restores
 import surprises
 import tables
@@ -45,7 +47,7 @@ import versions
 import writers
 from job import Job, new_job
 
-PARTS = ["faults", "versions", "values", "alerts", "access", "connections", "plans", "restores", "writers", "upkeep", "upgrades", "audits"]
+PARTS = ["faults", "versions", "values", "alerts", "access", "connections", "plans", "restores", "writers", "upkeep", "upgrades", "audits", "init"]
 
 # A topic has to hold more versions than the export writes in one batch, or an old version would never reach the table
 # even if it was read in the wrong order. This is why the full size has thousands of customers.
@@ -106,6 +108,7 @@ CASES: dict[str, Callable[[Job], str]] = {
     **guide.CASES,
     **upgrades.CASES,
     **audits.CASES,
+    **proposals.CASES,
 }
 
 

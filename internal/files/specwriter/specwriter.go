@@ -55,6 +55,15 @@ func (s *Spec) Offer(key, value string) {
 	s.text.WriteString(s.indent + "# " + Scalar(key) + ": " + value + "\n")
 }
 
+// OfferList is like Offer for a list of strings. It uses one line, so that there is only one # to remove.
+func (s *Spec) OfferList(key string, values []string) {
+	scalars := make([]string, len(values))
+	for i, v := range values {
+		scalars[i] = Scalar(v)
+	}
+	s.Offer(key, "["+strings.Join(scalars, ", ")+"]")
+}
+
 // SetList writes a list of strings, on several lines if it is long.
 func (s *Spec) SetList(key string, values []string) {
 	var text strings.Builder

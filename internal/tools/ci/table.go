@@ -310,6 +310,11 @@ var ofCode = []check{
 		onlyFull: mutantsAtNight,
 	},
 	{
+		name: "init-streams", doc: "N random streams with retries, of which the spec from aggrun init must lose no event", pace: computing,
+		full:     `AGGRUN_SEEDS=${N:-300} go test -count=1 -run TestNoEventIsLost -timeout "$TIMEOUT" ./pipeline/internal/command/initspec`,
+		onlyFull: "test-long runs a part of them",
+	},
+	{
 		name: "otlp", doc: "millions of OTLP records, many of them damaged, against OpenTelemetry's own definitions", pace: computing, ownParts: 1,
 		full:     `AGGRUN_SEEDS=500000 go test -count=1 -timeout "$TIMEOUT" ./pipeline/internal/format/otlp`,
 		onlyFull: "test-long runs a part of them",

@@ -1,6 +1,6 @@
 package initspec
 
-// This file chooses among the changes of a database table. An update repeats the whole row.
+// This file offers a choice among the changes of a database table. An update repeats the whole row.
 
 import (
 	"slices"
@@ -12,11 +12,7 @@ import (
 // debezium is the title of the envelope of changes.
 const debezium = "Debezium"
 
-// updatesPerInsert is the most that a table of events has, such as orders whose status changes. A table with
-// more holds the latest reading of each thing.
-const updatesPerInsert = 10
-
-// writeChanges writes a where that chooses the kinds of change.
+// writeChanges offers a where. Only the user knows whether an update is a new reading or repeats an event.
 func (p *proposal) writeChanges(s *specwriter.Spec) {
 	if p.envelope != debezium {
 		return
@@ -29,23 +25,7 @@ func (p *proposal) writeChanges(s *specwriter.Spec) {
 	if !ok {
 		return
 	}
-	kinds := map[string]int{}
-	for _, v := range column.cells {
-		kinds[v.text]++
-	}
-	where := func(test string) { s.Set("where", "'"+strings.ReplaceAll(op, "'", "''")+" "+test+"'") }
-	switch {
-	case kinds["u"] > updatesPerInsert*kinds["c"]:
-		s.Comment(`Most changes are updates (u), so each counts as a reading. A sum or count would include a row ` +
-			`once per update, so keep only inserts (c) for those.`)
-		where(`in ["c", "u"]`)
-	case kinds["c"] > 0:
-		s.Comment(`Only inserts (c) are used, so each row counts once. If updates (u) are new readings, `+
-			`write %s in ["c", "u"].`, op)
-		where(`== "c"`)
-	case kinds["r"] > 0:
-		s.Comment(`Inserts (c) and the rows of a snapshot (r) are used, but not updates (u). Each further snapshot ` +
-			`counts all rows again.`)
-		where(`in ["c", "r"]`)
-	}
+	s.Comment("Each insert (c), update (u) and row of a snapshot (r) counts, so a sum or count includes a row again " +
+		"with every update. Uncomment this line to use only inserts.")
+	s.Offer("where", "'"+strings.ReplaceAll(op, "'", "''")+` == "c"'`)
 }

@@ -1,6 +1,6 @@
 package initspec
 
-// This file gives counters their aggregates, and writes what series.go and repeats.go have found.
+// This file gives counters their aggregates, and writes what series.go has found.
 
 import (
 	"cmp"
@@ -9,7 +9,6 @@ import (
 
 	"github.com/aggrun/aggrun/internal/files/specwriter"
 	"github.com/aggrun/aggrun/internal/report/finding"
-	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
@@ -34,7 +33,7 @@ func (p *proposal) takeCounter(c *column, inner path) bool {
 		value = "number(" + value + ")"
 	}
 	p.counted = append(p.counted, inner.String())
-	name := "increase_" + p.newResult(resultName(inner.String()))
+	name := "increase_" + p.newResult(shortened(resultName(inner.String())))
 	p.increases = append(p.increases, [2]string{name, cmp.Or(p.wrapped[name], "increase("+value+")")})
 	return true
 }
@@ -82,12 +81,5 @@ func (p *proposal) writeAggregates(s *specwriter.Spec) {
 	}
 	if all := slices.Concat(p.increases, p.aggregate); len(all) > 0 {
 		s.SetMap("aggregates", all)
-	}
-}
-
-func (p *proposal) writeUnique(s *specwriter.Spec) {
-	if p.repeats > 0 {
-		s.Comment("The sample has %s of earlier rows. Rows with the same values in these fields are counted only once.", words.Count(p.repeats, "duplicate"))
-		s.SetList("unique", p.unique)
 	}
 }

@@ -177,7 +177,7 @@ func (p *proposal) takeElements(c *column, inner path) {
 		p.fields = append(p.fields, fmt.Sprintf("%s[0:%d]", inner, c.length))
 		return
 	}
-	name := p.newResult(resultName(inner.String()))
+	name := p.newResult(shortened(resultName(inner.String())))
 	for _, op := range operations {
 		p.aggregate = append(p.aggregate, [2]string{op + "_" + name, op + "(" + c.path.expression(p.within) + "[*])"})
 	}

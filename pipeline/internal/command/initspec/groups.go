@@ -31,7 +31,7 @@ type candidate struct {
 }
 
 var (
-	sourceName   = regexp.MustCompile(`(^| )(id|eui|index|serial)$|device|sensor|station|host|node|machine|meter`)
+	sourceName   = regexp.MustCompile(`(^| )(id|eui|index|serial|customer|tenant|account)$|device|sensor|station|host|node|machine|meter`)
 	quantityName = regexp.MustCompile(`^((metric|measurement|sensor|signal|tag) )?(name|metric|measurement|quantity|parameter|signal|variable|n)$`)
 )
 
@@ -41,7 +41,7 @@ func (p *proposal) chooseGroups() {
 	}
 	for _, c := range p.columns {
 		name, ok := p.reference(c)
-		if !ok || c.role != label || p.coverage(c) < 0.5 || !p.takes(c, stream.Key) || p.clashes(name) {
+		if !ok || c == p.eventID || c.role != label || p.coverage(c) < 0.5 || !p.takes(c, stream.Key) || p.clashes(name) {
 			continue
 		}
 		if found, ok := c.asCandidate(name); ok {
@@ -49,7 +49,7 @@ func (p *proposal) chooseGroups() {
 				p.groupBy = []string{name}
 				continue
 			}
-			if c.path.isBelow(p.within) {
+			if c.path.isBelow(p.readings) {
 				found.score++
 			}
 			p.candidates = append(p.candidates, found)
@@ -65,12 +65,19 @@ func (p *proposal) chooseGroups() {
 // hasOneValue reports whether the only number has a name that says nothing of what it measures.
 func (p *proposal) hasOneValue() bool {
 	numbers := slices.Concat(p.fields, p.counted)
-	return len(numbers) == 1 && (numbers[0] == "value" || numbers[0] == "v")
+	if len(numbers) != 1 {
+		return false
+	}
+	name := strings.TrimPrefix(numbers[0], p.readings[len(p.within):].String()+".")
+	return name == "value" || name == "v"
 }
 
-// clashes reports whether results have another field with the name that a group would have.
+// clashes reports whether results, or the table of an export, cannot have a group under its name.
 func (p *proposal) clashes(group string) bool {
 	name := resultName(strings.TrimPrefix(group, stream.Outer))
+	if !canBeColumn(name) {
+		return true
+	}
 	op, field, _ := strings.Cut(name, "_")
 	return slices.Contains([]string{"time", "window_size", "count", stream.StartField, stream.EndField, rate}, name) || slices.Contains(operations, op) && p.results[field]
 }
@@ -78,11 +85,11 @@ func (p *proposal) clashes(group string) bool {
 // asCandidate takes a column whose values differ and repeat. The name of a source can make up for a
 // sample in which few do.
 func (c *column) asCandidate(name string) (found candidate, ok bool) {
-	if c.isEventID() {
+	if c.isShortLived() || c.path.says(bareIDName) && c.isMostlyDistinct() {
 		return found, false
 	}
 	found = candidate{name: name, values: c.distinct()}
-	if c.path.says(sourceName) {
+	if c.path.says(sourceName) && !c.claimsToBeEventID() {
 		found.score = 2
 	}
 	repeats := 2*found.values <= len(c.cells) || found.score > 0 && (found.values < len(c.cells) || len(c.cells) < 10)

@@ -9,6 +9,10 @@
 // (repeats.go), the fields that every record should have (expect.go) and the window (window.go). Plain text has no
 // fields, and is compared with known layouts (text.go).
 //
+// A sample cannot show what later records look like. So a setting that can drop records is only offered in a comment,
+// unless the format guarantees it, or it drops only records with the same id and time. Records that are late, or that
+// cannot be read like those of the sample, become dead letters.
+//
 // Propose then runs the checks of `aggrun plan` on its proposal, and tries a remedy for what they find. In this way the
 // checks remain the only judge of whether a spec works, and this package does not repeat their rules.
 package initspec
@@ -35,7 +39,7 @@ const (
 	otherSink                       // the usual sink, or the pipeline's name, is in use
 	kafkaTime                       // the time field does not work
 	noCounters                      // what seemed to grow does not
-	noUnique                        // the repeats have no identity that works
+	noUnique                        // unique does not work, or needs too much memory or retention
 )
 
 // remedy is a caution that may lift some findings. It is kept only if it does.
@@ -61,7 +65,7 @@ var remedies = []remedy{
 	{plainNames, []finding.Code{
 		finding.InvalidSpec, finding.FieldMissing, finding.FieldNotSeen, finding.FieldConflict, finding.NameUnused, finding.AlwaysNull, finding.WouldStop,
 	}},
-	{noUnique, []finding.Code{finding.InvalidSpec, finding.FieldMissing, finding.WouldStop}},
+	{noUnique, []finding.Code{finding.InvalidSpec, finding.FieldMissing, finding.WouldStop, finding.UniqueTooLarge, finding.SourceRetention}},
 	{noCounters, []finding.Code{finding.CounterDrops, finding.InvalidSpec, finding.FieldMissing, finding.WouldStop}},
 	{otherSink, []finding.Code{
 		finding.SinkShared, finding.WindowsWrittenTwice, finding.SinkIncompatible, finding.SinkInvalid, finding.SinkTimestamps, finding.SinkBusy,
@@ -75,7 +79,6 @@ var remedies = []remedy{
 // attempt is a proposal that was checked.
 type attempt struct {
 	*proposal
-	text  string
 	found []finding.Finding
 }
 
@@ -86,7 +89,8 @@ func Propose(s *Sample, check Check) (text string, left []finding.Finding, err e
 	for tried := caution(0); err == nil; {
 		i := slices.IndexFunc(remedies, func(r remedy) bool { return !tried.has(r.caution) && r.count(best.found) > 0 })
 		if i < 0 {
-			return best.text, best.found, nil
+			text, err = best.withExport(s.Export)
+			return text, best.found, err
 		}
 		var next attempt
 		r := remedies[i]
@@ -102,8 +106,7 @@ func Propose(s *Sample, check Check) (text string, left []finding.Finding, err e
 func try(s *Sample, t *table, c caution, check Check) (a attempt, err error) {
 	for again := true; again && err == nil; again = a.markRefused(a.found) || a.takeWraps(a.found) || a.markUnmet(a.found) {
 		a.proposal = guess(s, t, c)
-		a.text = a.write()
-		a.found, err = check(a.text)
+		a.found, err = check(a.write())
 	}
 	return a, err
 }
@@ -114,7 +117,7 @@ type proposal struct {
 	*table
 	caution
 	within   path
-	readings path   // where the fields are; within, unless some records lack it
+	readings path   // where the fields are; within, or a place below it
 	envelope string // what wraps the fields, if it is known
 
 	eventTime
@@ -126,6 +129,8 @@ type proposal struct {
 	window
 	layout   layout   // of plain text
 	expected []string // the conditions for source.expect
+
+	exportTable string // "": the export is only offered
 }
 
 func guess(s *Sample, t *table, c caution) *proposal {
@@ -140,8 +145,8 @@ func guess(s *Sample, t *table, c caution) *proposal {
 	p.chooseTime()
 	p.chooseSeries()
 	p.chooseFields()
-	p.chooseGroups()
 	p.chooseUnique()
+	p.chooseGroups()
 	p.chooseExpected()
 	p.chooseWindow()
 	return p

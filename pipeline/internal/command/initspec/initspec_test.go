@@ -2,6 +2,7 @@ package initspec
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -60,6 +61,7 @@ func TestFirstGuesses(t *testing.T) {
 		"  time: start\n", "  timestamps: true\n", "# types: {sensorId: string}")
 	f(`{"schema":{"type":"struct"},"payload":{"level":<x>,"at":"<iso>"}}`, "within: payload\n", "time: at", "fields: [level]")
 	f(`[{"name":"a","value":<x>},{"name":"b","value":2}]`, "  group_by: [name]", "  types: {name: string}")
+	f(`{"data":{"name":"n<g>","value":<x>}}`, "fields: [data.value]", "  group_by: [data.name]")
 	f("<x>", "fields: [value]")
 	f(`{"message":"line <i>"}`, "count() / window_size()")
 }
@@ -133,12 +135,36 @@ func TestCountersConstantsAndRepeats(t *testing.T) {
 	f(meters(`http,host=h<i> total=<kwh>`), "may be counters")
 	f([]string{`{"v":1.5}`}, "fields: [v]", "!unique")
 
-	f(repeating(`{"device":"d<d>","ts":<t>,"v":-<n>.5,"received":<ms>}`), "unique: [device, $time]", "has 6 duplicates")
-	f(repeating(`{"host":"h<d>","request_id":"r<n>","ts":<t>,"v":-<n>.5}`), "unique: [request_id]", "group_by: host", "!request_id (")
-	f(repeating(`{"host":"h<d>","messageId":<n>,"ts":<t>,"v":-<n>.5}`), "unique: [host, messageId]", "!messageId (")
+	f(repeating(`{"device":"d<d>","ts":<t>,"v":-<n>.5,"received":<ms>}`), "# unique: [device, $time]", "have 6 duplicates")
+	f(repeating(`{"host":"h<d>","request_id":"r<n>","ts":<t>,"v":-<n>.5}`), "# unique: [host, request_id, $time]", "group_by: host", "!request_id (")
+	f(repeating(`{"host":"h<d>","messageId":<n>,"ts":<t>,"v":-<n>.5,"received":<ms>}`), "  unique: [messageId, $time, host, v]", "!messageId (")
+	f(repeating(`{"id":<n>,"ts":<t>,"v":1}`), "# unique: [id, $time]", "!group_by:") // It may be a sensor of a large fleet.
+	f(repeating(`{"event_id":<n>,"v":1}`), "# unique: [event_id]")
+	f(repeating(`{"event_id":<n>,"ts":<t>,"v":[1]}`), "# unique: [event_id, $time]")
+	f(repeating(`{"event_id":<i>,"ts":<t>,"v":1}`), "# unique: [event_id, $time, v]")
+	f(repeating(`{"event_id":4624,"ts":<t>,"v":1}`), "!  unique")
+	const cloudEvent = `{"specversion":"1.0","source":"s","time":"<iso>",`
+	f(repeating(cloudEvent+`"id":"e<n>","data":{"v":1}}`), "  unique: [source, id]", "!within")
+	f(repeating(cloudEvent+`"id":"e<n>","data":[{"v":1},{"v":2}]}`), "  unique: [$record.source, $record.id]")
+	f(repeating(cloudEvent+`"id":"e<n>","data":{"v":<x>}}`), "!  unique")
+	f(repeating(cloudEvent+`"id":"unknown","data":{"v":1}}`), "!  unique")
 	f(repeating(`{"request_id":"r<n>","v":<x>}`), "!unique", "!group_by: request_id") // A request has several events.
 	f(repeating(`{"event_id":"e<d>","v":<x>}`), "group_by: event_id")
-	f(repeating(`{"order_id":"o<n>","v":-<n>.5}`), "unique: [order_id]")
+	f(repeating(`{"order_id":"o<n>","v":-<n>.5}`), "# unique: [order_id]")
 	f(repeating(`{"device":"d<d>","ts":<t>,"v":<x>}`), "!unique") // these are other readings of the same second
 	f(repeating(`{"v":-<n>.5}`), "!unique")
+}
+
+func TestOneOddTimeInTheSample(t *testing.T) {
+	f := func(oneTime, want string) {
+		t.Helper()
+		values := append(slices.Repeat([]string{`{"at":"<iso>"}`}, 59), `{"at":"2026-01-01T`+oneTime+`Z"}`)
+		if text, _ := proposed(t, findNothing, values...); !strings.Contains(text, want) {
+			t.Errorf("want %s in:\n%s", want, text)
+		}
+	}
+	f("11:59:50", "grace: 30s")
+	f("10:59:59", "wrong clock or time zone")
+	f("unknown", "no usable time in it")
+	f("01:00:00", "late: dead_letter")
 }

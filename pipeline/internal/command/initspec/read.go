@@ -26,6 +26,8 @@ const (
 
 // Sample is the last records of a topic, as plain data.
 type Sample struct {
+	Export string // the table that the proposed spec should export to, or ""
+
 	topic     string
 	taken     time.Time
 	retention time.Duration // 0: for ever

@@ -52,9 +52,8 @@ type marker struct {
 	values   int
 	isSource bool // it has the name of a device or the like, and its values repeat
 
-	isSequence bool // it has the name of a number that each device counts up
-	isEventID  bool // it names a single event, such as a request
-	isNumber   bool
+	isShortLived bool // it names something with few events, such as a request
+	mayIdentify  bool // it may be the id or the sequence number of an event
 }
 
 func newMarker(name string, c *column) marker {
@@ -62,10 +61,9 @@ func newMarker(name string, c *column) marker {
 	for _, v := range c.cells {
 		m.of[v.row] = v.text
 	}
-	m.isSequence = c.path.says(sequenceName)
-	m.isEventID = c.isEventID()
-	m.isNumber = c.numbers > 0
-	m.isSource = !m.isEventID && (c.path.says(sourceName) || name == "$key") && 2*m.values <= len(c.cells)
+	m.isShortLived = c.isShortLived()
+	m.mayIdentify = m.isShortLived || c.path.says(sequenceName) || c.path.says(bareIDName) && c.isMostlyDistinct()
+	m.isSource = !m.isShortLived && (c.path.says(sourceName) || name == "$key") && 2*m.values <= len(c.cells)
 	return m
 }
 
@@ -102,7 +100,7 @@ func (s split) names() (names []string) {
 
 // splits returns the ways to divide rows into series, the most likely first.
 func (p *proposal) splits() (all []split) {
-	markers := slices.DeleteFunc(p.markers(), func(m marker) bool { return m.values == len(m.of) || m.isEventID })
+	markers := slices.DeleteFunc(p.markers(), func(m marker) bool { return m.values == len(m.of) || m.isShortLived })
 	markers = markers[:min(len(markers), maxCandidates)]
 	sources := 0
 	for _, m := range markers {

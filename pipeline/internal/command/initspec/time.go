@@ -29,7 +29,8 @@ type stamp struct {
 
 // eventTime is the choice of the event time.
 type eventTime struct {
-	timeField  string // "": the record's timestamp
+	timeField  string  // "": the record's timestamp
+	timeColumn *column // nil if no field is used
 	timeUnit   spec.TimeUnit
 	stamps     []stamp
 	times      map[*row]time.Time // in timeField
@@ -113,22 +114,27 @@ func (p *proposal) chooseTime() {
 		}
 		return
 	}
-	best := math.MinInt
+	var best *column
 	for _, c := range p.columns {
 		name, ok := p.reference(c)
 		if !ok || c.role != moment {
 			continue
 		}
 		p.otherTimes = append(p.otherTimes, name)
-		if score := p.timeScore(c); score > best && p.suitsAsTime(c) {
-			best = score
-			p.takeTime(name, c)
+		if p.suitsAsTime(c) && (best == nil || p.timeScore(c) > p.timeScore(best)) {
+			best = c
 		}
 	}
+	if best == nil {
+		return
+	}
+	name, _ := p.reference(best)
+	p.takeTime(name, best)
 	p.otherTimes = slices.DeleteFunc(p.otherTimes, func(name string) bool { return name == p.timeField })
 }
 
 func (p *proposal) takeTime(name string, c *column) {
+	p.timeColumn = c
 	p.timeField, p.timeUnit, p.stamps, p.times = name, c.unit, c.stamps, map[*row]time.Time{}
 	for _, v := range c.cells {
 		if at, _, ok := v.time(); ok {
@@ -138,21 +144,27 @@ func (p *proposal) takeTime(name string, c *column) {
 }
 
 func (p *proposal) suitsAsTime(c *column) bool {
-	usable, moves := 0, len(c.stamps) < 10
+	differs := func(s stamp) bool { return !s.at.Equal(c.stamps[0].at) && s.at.Unix()%86400 != 0 }
+	moves := len(c.stamps) < 10 || slices.ContainsFunc(c.stamps, differs)
+	isPlausible := moves && p.usableShare(c) >= mostRows && disorder(c.stamps) <= maxDisorder && !c.path.says(ofFuture)
+	return isPlausible && !p.has(kafkaTime) && p.takes(c, stream.Time)
+}
+
+// usableShare returns the share of the rows that would not be bad records with a column as their event time.
+func (p *proposal) usableShare(c *column) float64 {
+	usable := 0
 	for _, s := range c.stamps {
 		if s.at.Sub(p.taken) < maxAhead {
 			usable++
 		}
-		moves = moves || !s.at.Equal(c.stamps[0].at) && s.at.Unix()%86400 != 0
 	}
-	share := p.coverage(c) * float64(usable) / float64(max(len(c.cells), 1))
-	return !p.has(kafkaTime) && moves && share >= mostRows && disorder(c.stamps) <= maxDisorder && p.takes(c, stream.Time) && !c.path.says(ofFuture)
+	return p.coverage(c) * float64(usable) / float64(max(len(c.cells), 1))
 }
 
 // timeScore prefers the time of the measurement to those of its transport, and that of a row to that of
 // its envelope.
 func (p *proposal) timeScore(c *column) int {
-	score := 4 * c.path.shared(p.within)
+	score := 4 * c.path.shared(p.readings)
 	switch {
 	case c.path.says(ofTransport):
 		score -= 2
@@ -164,6 +176,12 @@ func (p *proposal) timeScore(c *column) int {
 
 // disorder returns how far most rows are behind the newest one before them in their partition, at most.
 func disorder(stamps []stamp) time.Duration {
+	behind := lags(stamps)
+	return behind[int(mostRows*float64(len(behind)))]
+}
+
+// lags returns 0, and how far each row is behind the newest one before it in its partition, in ascending order.
+func lags(stamps []stamp) []time.Duration {
 	newest, behind := map[int32]time.Time{}, []time.Duration{0}
 	for _, s := range stamps {
 		if s.at.After(newest[s.partition]) {
@@ -172,5 +190,5 @@ func disorder(stamps []stamp) time.Duration {
 		behind = append(behind, newest[s.partition].Sub(s.at))
 	}
 	slices.Sort(behind)
-	return behind[int(mostRows*float64(len(behind)))]
+	return behind
 }

@@ -19,14 +19,15 @@ var (
 // window is the choice of the window.
 type window struct {
 	size, grace time.Duration
-	perSecond   float64 // rows; 0: the sample does not tell
-	shortened   bool    // the topic's retention allows no more
+	longestLag  time.Duration // of a row behind an earlier one in its partition
+	perSecond   float64       // rows; 0: the sample does not tell
+	shortened   bool          // the topic's retention allows no more
 }
 
 func (p *proposal) chooseWindow() {
-	behind := disorder(p.stamps)
-	p.grace = first(graces, func(d time.Duration) bool { return d >= behind })
-	p.perSecond, p.size = rateOf(p.stamps), time.Minute
+	stamps := p.countedStamps()
+	p.chooseGrace(stamps)
+	p.perSecond, p.size = rateOf(stamps), time.Minute
 	if p.perSecond > 0 {
 		each := p.perSecond / float64(p.sources())
 		p.size = first(sizes, func(d time.Duration) bool { return d.Seconds()*each >= 0.9*wantedRows })
@@ -38,6 +39,34 @@ func (p *proposal) chooseWindow() {
 			p.size = sizes[slices.Index(sizes, p.size)-1]
 		}
 	}
+}
+
+// countedStamps returns the times of the rows that unique does not drop. No window has to wait for the others.
+func (p *proposal) countedStamps() (stamps []stamp) {
+	if !p.deduplicates() || !p.hasFlatRows() || p.timeField == "" {
+		return p.stamps
+	}
+	for i := range p.rows {
+		r := &p.rows[i]
+		if at, ok := p.times[r]; ok && !p.copies[r] {
+			stamps = append(stamps, stamp{r.of.Partition, at})
+		}
+	}
+	return stamps
+}
+
+// chooseGrace allows for twice the longest lag in the sample, apart from those that no choice of grace would cover.
+func (p *proposal) chooseGrace(stamps []stamp) {
+	covered := slices.DeleteFunc(lags(stamps), func(lag time.Duration) bool { return lag > maxDisorder })
+	p.longestLag = slices.Max(covered)
+	needed := 2 * p.longestLag
+	// If times are cut to the minute, records for 12:00 keep coming until 12:01. The event time stands still meanwhile,
+	// so the partition counts as idle, and the clock would close the window.
+	hasSeconds := slices.ContainsFunc(stamps, func(s stamp) bool { return !s.at.Equal(s.at.Truncate(time.Minute)) })
+	if !hasSeconds {
+		needed += time.Minute
+	}
+	p.grace = first(graces, func(d time.Duration) bool { return d >= needed })
 }
 
 // first returns the first choice that is enough, or else the last.

@@ -12,26 +12,33 @@ import (
 
 // envelope is a known way to wrap fields.
 type envelope struct {
-	title  string
-	marks  []string // the keys by which it is recognized
-	inner  string   // where the fields are
-	series []string // what tells unrelated series apart, as group_by has it
+	title      string
+	marks      []string // the keys by which it is recognized
+	inner      string   // where the fields are
+	series     []string // what tells unrelated series apart, as group_by has it
+	isOptional bool     // a valid event may lack inner
 }
 
 var envelopes = []envelope{
 	{title: "Kafka Connect", marks: []string{"schema"}, inner: "payload"},
 	{title: debezium, marks: []string{"op"}, inner: "after"},
-	{title: "CloudEvents", marks: []string{"specversion"}, inner: "data"},
-	{title: "The Things Stack", marks: []string{"end_device_ids"}, inner: "uplink_message.decoded_payload"},
+	{title: "CloudEvents", marks: []string{"specversion"}, inner: "data", isOptional: true},
+	{title: "The Things Stack", marks: []string{"end_device_ids"}, inner: "uplink_message.decoded_payload", isOptional: true},
 	{title: "Telegraf", marks: []string{"name", "tags"}, inner: "fields", series: []string{"name", "tags.*"}},
 }
 
 // wrapperName matches the keys of objects that only hold the fields.
 var wrapperName = regexp.MustCompile(`^(payload|data|body|message|event|record|object|fields|values?|metrics|measurements?|readings?|telemetry)$`)
 
+// chooseWithin finds the readings. A record that has nothing at within is not counted, so within leads only as far as
+// the format guarantees, or as is needed to reach into arrays and strings. Fields are named by the rest of their path.
 func (p *proposal) chooseWithin() {
+	guaranteed := 0 // steps
 	for !p.hasSeries() {
-		next := p.knownEnvelope()
+		next, isGuaranteed := p.knownEnvelope()
+		if isGuaranteed && !p.has(noWithin) {
+			guaranteed = len(next)
+		}
 		if next == nil {
 			next = p.wrapper()
 		}
@@ -41,7 +48,7 @@ func (p *proposal) chooseWithin() {
 		p.within = next
 	}
 	p.readings = p.within
-	for n := len(p.within); p.has(noWithin) && n > 0 && !p.within[n-1:].needsWithin(); n-- {
+	for n := len(p.within); n > guaranteed && !p.within[n-1:].needsWithin(); n-- {
 		p.within = p.within[:n-1]
 	}
 }
@@ -52,7 +59,7 @@ func (p *proposal) below(keys string) string {
 }
 
 // knownEnvelope returns where the fields are, if a known envelope is at within.
-func (p *proposal) knownEnvelope() path {
+func (p *proposal) knownEnvelope() (fields path, isGuaranteed bool) {
 	lacks := func(key string) bool { return p.byName[p.below(key)] == nil && p.objects[p.below(key)] == nil }
 	for _, e := range envelopes {
 		if inner := p.objects[p.below(e.inner)]; inner != nil && !slices.ContainsFunc(e.marks, lacks) {
@@ -60,10 +67,10 @@ func (p *proposal) knownEnvelope() path {
 			for _, name := range e.series {
 				p.groupBy = append(p.groupBy, stream.Outer+strings.TrimPrefix(p.within.String()+"."+name, "."))
 			}
-			return inner.path
+			return inner.path, !e.isOptional
 		}
 	}
-	return nil
+	return nil, false
 }
 
 // wrapper returns the member of the object at within that holds the readings, or nil if that object does.

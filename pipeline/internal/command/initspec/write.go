@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/aggrun/aggrun/internal/files/specwriter"
+	"github.com/aggrun/aggrun/internal/report/advice"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format/formats"
@@ -38,8 +39,10 @@ func (p *proposal) write() string {
 				p.writeResults(&s)
 			}
 			p.writeSink(&s)
+			p.writeExport(&s)
 		})
 	})
+	p.writeDatabases(&s)
 	return s.String()
 }
 
@@ -72,7 +75,7 @@ func (p *proposal) writeSource(s *specwriter.Spec) {
 		s.Set("within", specwriter.Scalar(p.within.String()))
 	}
 	if len(p.within) < len(p.readings) {
-		s.Comment("Some records have no %s, so fields are named by their full paths, and count includes these records.", p.readings)
+		s.Comment("Fields are named by their full paths, so that a record without %s is counted too.", p.readings)
 	}
 	p.writeChanges(s)
 	p.writeTime(s)
@@ -97,6 +100,9 @@ func (p *proposal) writeTime(s *specwriter.Spec) {
 		s.Comment("This field holds the event time. Other candidates: %s.", few(p.otherTimes))
 	default:
 		s.Comment("This field holds the event time. Remove the line to use the record's Kafka timestamp.")
+	}
+	if p.timeColumn != nil && !p.hasSeries() && p.usableShare(p.timeColumn) < 1 {
+		s.Comment("A few sampled records have no usable time in it. Such records become dead letters.")
 	}
 	if p.timeUnit == "" {
 		s.Set("time", specwriter.Scalar(p.timeField))
@@ -174,10 +180,15 @@ func (p *proposal) writeWindow(s *specwriter.Spec) {
 	}
 	if p.grace == graces[0] {
 		s.Set("window", words.Duration(p.size))
-		return
+	} else {
+		s.Comment("The sampled times are out of order or have no seconds, so each result waits for a grace period.")
+		if hint := advice.CheckClocks(p.longestLag); hint != "" {
+			s.Comment("%s", hint)
+		}
+		s.Set("window", fmt.Sprintf("{size: %s, grace: %s}", words.Duration(p.size), words.Duration(p.grace)))
 	}
-	s.Comment("Records arrive out of order, so each window stays open for a grace period.")
-	s.Set("window", fmt.Sprintf("{size: %s, grace: %s}", words.Duration(p.size), words.Duration(p.grace)))
+	s.Comment("A record that arrives after its window has closed is kept in the dead-letter topic.")
+	s.Set("late", string(spec.LateDeadLetter))
 }
 
 func (p *proposal) writeResults(s *specwriter.Spec) {
