@@ -149,7 +149,7 @@ var scalars = []scalar{
 		args: []argument{{"s", Text}, {"i", Number}, {"separator", Text}}, optional: true, gives: Text, does: of3(cellAt),
 	},
 	{
-		name: "logfmt", doc: "the value of key in s, which has pairs such as `level=info msg=\"job done\"`, without its quotes",
+		name: "logfmt", doc: "the value of key in s, which has pairs such as level=info, without its quotes",
 		args: typed(Text, "s", "key"), gives: Text, does: of2(textparts.Logfmt),
 	},
 	{
