@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/statusprint"
+	"github.com/aggrun/aggrun/internal/report/words"
 )
 
 func statusCommand(s streams) *cobra.Command {
@@ -34,7 +35,10 @@ port 8080 or 9090.
 
 With several URLs, each pipeline is shown once, with its worst status, the
 problems of all workers and their combined figures. If a worker does not
-respond, status names it and exits with code 1.`,
+respond, status names it and exits with code 1.
+
+With --strict it also exits with code 1 if a warning or an error is active, or if
+a pipeline is broken in another way. Notes and past events do not count.`,
 		Example: `  aggrun status 9090
   aggrun status http://worker-1:9090 --pipeline weather
   aggrun status worker-1:9090 worker-2:9090`,
@@ -42,11 +46,18 @@ respond, status names it and exits with code 1.`,
 		RunE: func(c *cobra.Command, args []string) error { return o.run(c.Context(), s, args) },
 	}
 	c.Flags().StringVar(&o.pipeline, "pipeline", "", "show the details of the pipeline `NAME`")
+	c.Flags().BoolVar(&o.strict, "strict", false, "exit with code 1 if a warning or an error is active")
 	return c
 }
 
 // statusOptions are the flags of status.
-type statusOptions struct{ pipeline string }
+type statusOptions struct {
+	pipeline string
+	strict   bool
+}
+
+// errStrict begins the error of --strict.
+var errStrict = errors.New("status --strict")
 
 func (o *statusOptions) run(ctx context.Context, s streams, args []string) error {
 	if len(args) > 0 {
@@ -66,8 +77,8 @@ func (o *statusOptions) printFirst(ctx context.Context, w io.Writer, addresses .
 	var errs []error
 	for _, address := range addresses {
 		err := o.print(ctx, w, []string{address})
-		if err == nil {
-			return nil
+		if err == nil || errors.Is(err, errStrict) {
+			return err
 		}
 		errs = append(errs, err)
 	}
@@ -88,7 +99,23 @@ func (o *statusOptions) print(ctx context.Context, w io.Writer, args []string) e
 	if len(args) > 1 {
 		return o.printAll(ctx, w, args, pages)
 	}
-	return printPage(ctx, w, pages[args[0]])
+	if err := printPage(ctx, w, pages[args[0]]); err != nil || !o.strict {
+		return err
+	}
+	answer := askWorker(ctx, pages[args[0]]) // The text may show only the first of many pipelines.
+	if answer.Err != nil {
+		return fmt.Errorf("%w: %s", errStrict, answer.Err.Error())
+	}
+	return o.judge(answer)
+}
+
+// judge returns an error if --strict is set and a pipeline fails it.
+func (o *statusOptions) judge(answers ...statusprint.Answer) error {
+	failing := statusprint.Failing(answers, o.pipeline)
+	if !o.strict || len(failing) == 0 {
+		return nil
+	}
+	return fmt.Errorf("%w: problems are active in %s", errStrict, words.List(failing, 10))
 }
 
 // printAll shows several workers as one. The details of a pipeline follow for each worker that has it.
@@ -115,6 +142,7 @@ func (o *statusOptions) printAll(ctx context.Context, w io.Writer, addresses []s
 	if o.pipeline != "" && !slices.ContainsFunc(answers, func(a statusprint.Answer) bool { return a.Has(o.pipeline) }) {
 		errs = append(errs, fmt.Errorf("none of the workers that responded runs a pipeline named %s", o.pipeline))
 	}
+	errs = append(errs, o.judge(answers...))
 	return errors.Join(errs...)
 }
 
@@ -125,7 +153,7 @@ func askWorker(ctx context.Context, page *url.URL) (a statusprint.Answer) {
 		return statusprint.Answer{Err: err}
 	case resp.StatusCode != http.StatusOK || json.Unmarshal(body, &a) != nil || a.Began == "":
 		return statusprint.Answer{Err: fmt.Errorf("%s responded, but not with aggrun's status.json (%s). "+
-			"If it runs an older release of aggrun, pass its address on its own", page.Redacted(), resp.Status)}
+			"If it runs an older release of aggrun, pass its address on its own, without --strict", page.Redacted(), resp.Status)}
 	}
 	return a
 }

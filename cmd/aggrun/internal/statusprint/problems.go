@@ -1,18 +1,38 @@
 package statusprint
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/aggrun/aggrun/dashboard"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/problems"
+	"github.com/aggrun/aggrun/internal/report/words"
 )
 
 // sharedProblem is a problem together with the workers that report it.
 type sharedProblem struct {
 	problems.Problem
 	at []string
+}
+
+// Failing names the pipelines that have an active problem or are broken in any worker, each with the codes of its
+// problems. If only is not empty, it is the name of the one pipeline to look at.
+func Failing(answers []Answer, only string) (names []string) {
+	for _, m := range merge(answers, only) {
+		var codes []string
+		for _, p := range m.active {
+			codes = append(codes, string(p.Code))
+		}
+		slices.Sort(codes)
+		reasons := strings.Join(slices.Compact(codes), ", ")
+		if reasons != "" || m.grade() == dashboard.Broken {
+			names = append(names, words.Line(m.Name+" ("+cmp.Or(reasons, m.Text)+")"))
+		}
+	}
+	return names
 }
 
 // addProblems merges the problems and the notes of one worker.
