@@ -239,3 +239,26 @@ func TestTheBoardCanBeReadWhileItLogs(t *testing.T) {
 		t.Errorf("the log saw %d problems", seen)
 	}
 }
+
+func TestNotesOfOneKindAreOneEvent(t *testing.T) {
+	withBoard(t, func(b testBoard) {
+		b.Mention(finding.Problem(finding.SinkRetention, "One warning."))
+		b.Restart(b.log)
+		b.Mention(finding.Problem(finding.SinkRetention, "Another warning."))
+		for i := range 60 {
+			b.Restart(b.log)
+			b.InfoUnder("Taken over", fmt.Sprint("Window ", i))
+			b.Mention(finding.New(finding.UniqueMemory, "About %d ids.", i))
+			b.SetNotes(finding.HeldTooLong, finding.New(finding.HeldTooLong, "For %d minutes.", i))
+		}
+		events := b.Events()
+		if len(events) != 5 || events[0].Detail != "About 59 ids." || events[0].Times != 60 {
+			t.Fatalf("got %d events, beginning with %+v", len(events), events[0])
+		}
+
+		b.Mention(finding.New(finding.StartEstimated, "Hours.").Keyed("1h"), finding.New(finding.StartEstimated, "Days.").Keyed("1d"))
+		if events = b.Events(); len(events) != 6 || events[0].Detail != "Days. Hours." {
+			t.Errorf("got %d events, beginning with %+v", len(events), events[0])
+		}
+	})
+}

@@ -53,7 +53,16 @@ func (b *Board) Info(message string, attrs ...any) {
 	b.mu.Lock()
 	defer b.unlock()
 	b.write(slog.LevelInfo, message, attrs...)
-	b.remember(Event{Level: slog.LevelInfo, Title: message})
+	b.remember(Event{Level: slog.LevelInfo, Title: message}, false)
+}
+
+// InfoUnder is like Info for a fact that each reload repeats with other figures. All facts with the same title share one
+// event, which has the latest message as its detail.
+func (b *Board) InfoUnder(title, message string, attrs ...any) {
+	b.mu.Lock()
+	defer b.unlock()
+	b.write(slog.LevelInfo, message, attrs...)
+	b.remember(Event{Level: slog.LevelInfo, Title: title, Detail: message}, true)
 }
 
 // Events returns the recent history, with the newest event first.
@@ -117,8 +126,24 @@ func (b *Board) logFinding(e *entry, f finding.Finding, others []string) {
 	}
 	b.write(levels[f.Severity], f.Message, attributes(f)...)
 	if e.mode == mentioned {
-		b.remember(Event{Level: levels[f.Severity], Code: e.code, Title: e.title, Detail: f.Text()})
+		b.remember(Event{Level: levels[f.Severity], Code: e.code, Title: e.title, Detail: e.detail(f)}, isPlainNote(f))
 	}
+}
+
+// isPlainNote reports whether a finding shares one event with all others of its kind. Each reload repeats such notes with
+// new figures, and they would crowd out what has happened. A note with a command keeps its own event, for copying.
+func isPlainNote(f finding.Finding) bool { return f.Severity == finding.Note && f.Command == "" }
+
+// detail returns the text of a finding's event. That of a plain note includes the other current notes on its subject.
+func (e *entry) detail(f finding.Finding) string {
+	text := f.Text()
+	for _, other := range e.examples {
+		sharesEvent := isPlainNote(f) && isPlainNote(other) && other.Subject() == f.Subject()
+		if sharesEvent && other.Key != f.Key {
+			text += " " + other.Text()
+		}
+	}
+	return text
 }
 
 // logCleared logs the end of a problem, together with its final figures.
@@ -148,7 +173,7 @@ func (b *Board) logCleared(e *entry) {
 		}
 	}
 	b.write(slog.LevelInfo, title+".", attrs...)
-	b.remember(Event{Level: slog.LevelInfo, Code: e.code, Title: title, Detail: last.Text()})
+	b.remember(Event{Level: slog.LevelInfo, Code: e.code, Title: title, Detail: last.Text()}, isPlainNote(last))
 }
 
 // attributes returns the attributes of a finding's line in the log. Those of the finding itself take precedence.
@@ -166,11 +191,15 @@ func attributes(f finding.Finding) []any {
 	return attrs
 }
 
-// remember adds an event to the history, in place of an earlier one with the same text.
-func (b *Board) remember(event Event) {
+// remember adds an event to the history, in place of an earlier one with the same text. If anyDetail is set, the
+// same title and level are enough.
+func (b *Board) remember(event Event, anyDetail bool) {
 	event.Time = time.Now()
 	event.Times = 1
-	isRepeat := func(earlier Event) bool { return earlier.Title == event.Title && earlier.Detail == event.Detail }
+	isRepeat := func(earlier Event) bool {
+		isSameNote := anyDetail && earlier.Level == event.Level
+		return earlier.Title == event.Title && (isSameNote || earlier.Detail == event.Detail)
+	}
 	if i := slices.IndexFunc(b.events, isRepeat); i >= 0 {
 		event.Times += b.events[i].Times
 		b.events = slices.Delete(b.events, i, i+1)

@@ -252,7 +252,7 @@ func (p *Pipeline) logCosts(start openwindows.Start) {
 	for _, c := range openwindows.Of(p.Plan, start) {
 		message := c.Message()
 		if c.Code == "" {
-			p.Problems.Info(message, "sinks", words.Few(c.Sinks))
+			p.Problems.InfoUnder("This worker has taken over the open windows of "+words.List(c.Sinks, 3), message, "sinks", words.Few(c.Sinks))
 			continue
 		}
 		f := finding.New(c.Code, "%s", message).With("sinks", words.Few(c.Sinks))
