@@ -74,6 +74,7 @@ func VetTables(plans []*planner.Plan) (found []finding.Finding) {
 // VetExpect returns the warnings about conditions in source.expect that where defeats. It is meant for aggrun's own commands.
 func VetExpect(plans []*planner.Plan) (found []finding.Finding) {
 	for _, p := range plans {
+		found = append(found, preflight.NegationWarnings(p)...)
 		found = append(found, preflight.ExpectWarnings(p)...)
 	}
 	return finding.Sort(found)

@@ -172,6 +172,7 @@ func (c *check) checkStart(ctx context.Context, usable Topics) error {
 		return nil
 	}
 	c.report.Log = append(c.report.Log, TableWarnings(c.plan)...) // A plan asks for them itself, also without a cluster.
+	c.report.Log = append(c.report.Log, NegationWarnings(c.plan)...)
 	if err := c.checkFields(ctx); err != nil {
 		return err
 	}
