@@ -10,7 +10,8 @@ func TestEndToEndSessions(t *testing.T) {
 	s.produce(s.reading(0, 0, "a", 1), s.reading(1, 8, "a", 2), s.reading(0, 10, "b", 4), s.reading(0, 16, "a", 8),
 		s.reading(0, 4, "b", 16), s.reading(0, 24, "a", 32))
 	spec := s.pipeline("{session: 10s, max: 1m}", "sum(x)")
-	if o := s.run("plan", "-f", spec); !strings.Contains(o.stdout, "1 of the last 6 records would be late") {
+	if o := s.run("plan", "-f", spec); !strings.Contains(o.stdout, "1 of the last 6 records would be late") ||
+		!strings.Contains(o.stdout, "zone.") {
 		t.Errorf("plan does not warn of the late record:\n%s%s", o.stdout, o.stderr)
 	}
 	s.wantSaid(s.must("run", "-f", spec, "--until-end"), "grace: 17s")

@@ -92,3 +92,26 @@ func TestLateAdvicePointsToAudit(t *testing.T) {
 		})
 	}
 }
+
+func TestAdviceOnALongDelayNamesClocksAndZones(t *testing.T) {
+	f := func(settings string, delay time.Duration, want bool) {
+		t.Run(settings, virtually(func(t *testing.T) {
+			w := newWorld(t, 1, map[string]int32{"pumps": 1})
+			text := "pipelines: {p: {source: {topics: pumps, format: json}, operations: sum, " + settings + "}}"
+			w.putEvery("pumps", time.Now().Add(-2*time.Hour), time.Minute, 121)
+			stop := w.runsLive([]*planner.Plan{testkit.Parsed(t, text)})
+			defer stop()
+			time.Sleep(5 * time.Second)
+			w.putOne("pumps", time.Now().Add(-delay))
+			time.Sleep(time.Minute)
+			lost := w.monitor.Pipelines()[0].Losses
+			if len(lost) != 1 || strings.Contains(lost[0].Advice, "clock or time zone") != want {
+				t.Errorf("a delay of %v gives %+v", delay, lost)
+			}
+		}))
+	}
+	f("window: 1m", time.Hour, true)
+	f("window: {session: 10s}", time.Hour, true)
+	f("window: 1m, updates: {revise: 5m}", time.Hour, true)
+	f("window: 10s", 2*time.Minute, false)
+}

@@ -3,6 +3,7 @@ package status
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/aggrun/aggrun/internal/report/advice"
@@ -44,7 +45,7 @@ func LossPhraseIn(why engine.Reason, s *spec.Pipeline) string {
 func Explain(why engine.Reason, l *engine.Loss, s *spec.Pipeline) (what, advice string) {
 	switch why {
 	case engine.Late:
-		advice = lateAdvice(l, s)
+		advice = strings.TrimSpace(lateClockAdvice(l, s) + " " + lateAdvice(l, s))
 	case engine.Idle:
 		advice = idleAdvice(l, s) + " To repair the windows, backfill them."
 	case engine.Revisable:
@@ -74,6 +75,14 @@ func ExplainOutdated() string {
 func windowsOf(l *engine.Loss) string {
 	windows := engine.WindowsOf(l)
 	return "from " + moment(windows.From) + " to " + moment(windows.To)
+}
+
+// lateClockAdvice returns the sentence about wrong clocks if the records are late enough for it, and otherwise "".
+func lateClockAdvice(l *engine.Loss, s *spec.Pipeline) string {
+	if l.Grace() == 0 { // They are days late, which no time zone explains.
+		return ""
+	}
+	return advice.CheckClocks(s.Window.Grace + time.Duration(l.Grace()))
 }
 
 // lateAdvice names the settings with which records would have been in time that are behind the others

@@ -181,6 +181,10 @@ func (r *run) conclude() error {
 		for _, f := range slices.Concat(engine.PriceWarnings(s.Plan), s.Symptoms(), engine.UnusableNameWarnings(s.Plan, s.LeftOut)) {
 			r.Note(spec.Error{Msg: fmt.Sprintf("warning: %s: %s [%s]", s.Plan.Spec.Name, f.Message, f.Code)})
 		}
+		for _, e := range spec.DroppedNegations(s.Plan.Spec) {
+			e.Msg = "warning: " + e.Msg
+			r.Note(e)
+		}
 		if u := s.Unchecked(); u.Rows > 0 {
 			what, advice := status.ExplainUnchecked(u)
 			r.Note(spec.Error{Msg: fmt.Sprintf("warning: %s: %s (%s). %s",
@@ -202,6 +206,9 @@ func (r *run) explain(s *localrun.Stage, a *account, fates engine.Fates) {
 	inTime := "; sort the input by time, or write " + s.Plan.Spec.Advise(advice.Set("window.grace", grace.String())).String()
 	if s.Plan.Spec.Updates.Revise > 0 {
 		inTime += ". Unlike a running pipeline, eval does not revise windows"
+	}
+	if clocks := advice.CheckClocks(grace); clocks != "" {
+		inTime += ". " + clocks
 	}
 	var text []string
 	for _, kind := range []struct {

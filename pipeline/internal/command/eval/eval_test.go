@@ -103,7 +103,8 @@ func TestAdviceForALateLineWorks(t *testing.T) {
 	}
 	input.WriteString(`{"t":1704000000,"site":"a","speed":7}`)
 	rows, notes, err := evaluate(t, "window: 1s, aggregates: {top: max(speed)}", input.String())
-	if err != nil || strings.Contains(rows, "top=7") || !strings.Contains(notes, "1 late: line 13001; sort the input by time, or write `window: {size: 1s, grace: 3h36m40s}` in the pipeline") {
+	if err != nil || strings.Contains(rows, "top=7") || !strings.Contains(notes, "1 late: line 13001; sort the input by time, or write `window: {size: 1s, grace: 3h36m40s}` in the pipeline. "+
+		"A delay this long can mean that a producer has the wrong clock or time zone") {
 		t.Errorf("want the last line late, got %q, %v", notes, err)
 	}
 	rows, notes, err = evaluate(t, "window: {size: 1s, grace: 3h36m40s}, aggregates: {top: max(speed)}", input.String())

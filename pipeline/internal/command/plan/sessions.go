@@ -18,7 +18,8 @@ func (v *version) lateRecords() []finding.Finding {
 		return nil
 	}
 	f := finding.New(finding.LateRecords, "%d of the last %s would be late, by arriving more than window.grace (%s) "+
-		"behind an earlier record of the same partition. Raise window.grace to include such records.",
+		"behind an earlier record of the same partition. Raise window.grace to include such records, unless a producer "+
+		"has the wrong clock or time zone.",
 		s.Late, words.Count(s.Records(), "record"), words.Duration(v.Spec.Window.Grace))
 	if 100*s.Late < s.Records() {
 		f.Severity = finding.Note
