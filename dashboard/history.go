@@ -59,16 +59,26 @@ func (h *History) sample(all []status.Pipeline, now time.Time) {
 	h.past = make(map[string][]sample, len(all)) // without those that a reload has removed
 	for i := range all {
 		p := &all[i]
-		past := append(before[p.Name], sample{now, applied(p), Lag(p), partitionsOf(p), countsOf(p).Records()})
+		past := append(samplesOf(p, before), sample{now, applied(p), Lag(p), partitionsOf(p), countsOf(p).Records()})
 		h.past[p.Name] = past[max(0, len(past)-samples):]
 	}
+}
+
+// samplesOf returns the samples of a pipeline. If reloads have removed it and added it again, its counts have begun anew,
+// and cannot be compared with older samples.
+func samplesOf(p *status.Pipeline, all map[string][]sample) []sample {
+	past := all[p.Name]
+	for len(past) > 0 && past[0].at.Before(p.CountedSince) {
+		past = past[1:]
+	}
+	return past
 }
 
 // Of returns the trend of a pipeline. It compares the snapshot with the samples.
 func (h *History) Of(p *status.Pipeline, now time.Time) Trend {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	past := h.past[p.Name]
+	past := samplesOf(p, h.past)
 	t := Trend{Lag: Lag(p), Gain: math.NaN()}
 	for i := 1; i < len(past); i++ {
 		t.Past = append(t.Past, perSecond(max(past[i].read-past[i-1].read, 0), past[i].at.Sub(past[i-1].at)))

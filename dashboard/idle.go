@@ -22,7 +22,7 @@ func idleLosses() []metric {
 		{"aggrun_records_late_idle_total", "records", counter, nil, nil,
 			"Records that were late for some or all of their windows because those windows were written while the partition was idle. " +
 				"A longer idle timeout prevents this.",
-			one(func(p *status.Pipeline) float64 { return float64(lostToIdle(p).Records) })},
+			one(mostLostToIdle)},
 		{"aggrun_idle_needed_seconds", "seconds", gauge, nil, nil,
 			"The idle timeout that would have kept the records in aggrun_records_late_idle_total from being late. The value is +Inf " +
 				"if the timeout would have to be turned off, and 0 if there are no such records.",
@@ -41,6 +41,17 @@ func idleLosses() []metric {
 				"has made any records late.",
 			ofRepair(func(r *status.Repair) float64 { return float64(r.To.Add(time.Second - 1).Unix()) })},
 	}
+}
+
+// mostLostToIdle returns the records of the window size that has lost the most. The order of the losses changes, so the
+// count of the first one could fall.
+func mostLostToIdle(p *status.Pipeline) (most float64) {
+	for _, l := range p.Losses {
+		if l.Repair != nil {
+			most = max(most, float64(l.Records))
+		}
+	}
+	return most
 }
 
 // lostToIdle returns the loss that a backfill repairs, or the zero Loss.

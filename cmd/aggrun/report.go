@@ -35,13 +35,22 @@ func (o *observed) report(ctx context.Context, log *slog.Logger) {
 		}
 		next = reportEvery
 		now, all := time.Now(), o.monitor.Pipelines()
-		last = slices.DeleteFunc(last, func(p status.Pipeline) bool { return o.monitor.Plan(p.Name) == nil }) // removed by a reload
-		is, before := workOf(all), workOf(last)
+		is, before := workOf(all), workOf(stillCounted(last, all))
 		if is != before {
 			log.Info("Progress since the last report.", is.attributes(before, now.Sub(since), o.worst(all, now))...)
 		}
 		last, since = all, now
 	}
+}
+
+// stillCounted returns those of the earlier snapshots whose counts the current ones continue. A reload may have removed a
+// pipeline, and another may have added it again with counts that begin at zero.
+func stillCounted(earlier, current []status.Pipeline) []status.Pipeline {
+	since := map[string]time.Time{}
+	for i := range current {
+		since[current[i].Name] = current[i].CountedSince
+	}
+	return slices.DeleteFunc(earlier, func(p status.Pipeline) bool { return !p.CountedSince.Equal(since[p.Name]) })
 }
 
 func workOf(all []status.Pipeline) (w done) {
@@ -56,6 +65,9 @@ func workOf(all []status.Pipeline) (w done) {
 			w.further += c.Further
 		}
 		for _, l := range p.Losses {
+			if l.Rollup != "" { // The other counts are of the first window size too, and a record must not count twice.
+				continue
+			}
 			w.lost += l.Records
 			w.lostRows += l.Rows
 		}

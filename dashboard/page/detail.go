@@ -22,7 +22,9 @@ type Detail struct {
 	dashboard.Verdict
 	Problems []problem
 	Notes    []status.Problem
-	Outlook  outlook.List // the windows that will carry a warning
+	Outlook  outlook.List    // the windows that will carry a warning
+	Warned   outlook.Written // the windows that were written with one
+	Counted  string          // since when the counts and Warned are
 	Figures  []Figure
 	Exports  *exports // nil if the pipeline has no export
 	Plots    *Plots
@@ -84,6 +86,11 @@ func (p *Pages) detail(ctx context.Context, s *standing, q url.Values, now time.
 	d.Problems = s.problems(now)
 	d.Notes = s.Notes
 	d.Outlook = s.outlook()
+	d.Warned = s.WarnedWindows
+	d.Counted = d.Since
+	if !s.CountedSince.IsZero() {
+		d.Counted = clock(s.CountedSince, now)
+	}
 	d.Exports = s.exports(q)
 	d.Prefix = s.topicPrefix()
 	d.Events = p.events(s, now)

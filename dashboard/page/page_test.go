@@ -288,6 +288,7 @@ func TestTextStaysText(t *testing.T) {
 	s := reading("p", 1, 1)
 	s.Losses = []status.Loss{{Records: 1, What: "records cannot be read", Advice: evil, Last: now, Example: pipeline.DeadLetter{Reason: evil + "\x1b[31m"}}}
 	s.Problems = active(finding.Problem(finding.BadRecords, "%s", evil+"\x1b").In(evil+"\x1b").Do("`%s`", evil).Run(evil + "\x1b"))
+	s.WarnedWindows = []status.WindowsWithWarnings{{Sinks: []string{evil + "\x1b"}}}
 	s.Events = []status.Event{{Title: evil, Detail: evil + "\x1b"}}
 	s.Counts = map[pipeline.Partition]pipeline.Counts{{Topic: "dome-000"}: {Aggregated: 1, Bad: 1}}
 	all := windows("dome-000-aggregated", "dome-000", 3)

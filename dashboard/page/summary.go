@@ -27,6 +27,8 @@ type pipelineSummary struct {
 	Problems []problemSummary `json:"problems"`
 	Notes    []problemSummary `json:"notes,omitempty"`
 	Outlook  outlook.List     `json:"windows_with_warnings,omitempty"`
+	Warned   outlook.Written  `json:"written_with_warnings,omitempty"`
+	Counted  time.Time        `json:"counted_since,omitzero"`
 	Tables   dashboard.Tables `json:"exports,omitempty"`
 }
 
@@ -66,6 +68,8 @@ func (p *Pages) serveSummary(w http.ResponseWriter, _ *http.Request) {
 		}
 		row := rowOf(s)
 		of.Outlook = row.Outlook
+		of.Warned = s.WarnedWindows
+		of.Counted = s.CountedSince.UTC()
 		of.Tables = row.Tables
 		for j, text := range row.Figures {
 			f := figures[j]

@@ -133,6 +133,7 @@ func (d *Detail) text(b *bytes.Buffer) {
 		}
 	}
 	d.outlookText(b)
+	d.warnedText(b)
 	d.accountText(b)
 	d.eventsText(b)
 	fmt.Fprintf(b, "\n%s", routes)

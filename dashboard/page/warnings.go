@@ -11,8 +11,8 @@ import (
 	"github.com/aggrun/aggrun/internal/report/words"
 )
 
-// This file shows the warnings of results in the plots, and lists the windows that will carry one. Neither affects the
-// verdict on a pipeline.
+// This file shows the warnings of results in the plots, and lists the windows that carry one or will. None of this
+// affects the verdict on a pipeline.
 
 // warningsText returns the warnings of a result as the page shows them, or "".
 func warningsText(codes []string) string { return strings.Join(codes, ", ") }
@@ -46,6 +46,26 @@ func (d *Detail) outlookText(b *bytes.Buffer) {
 	for _, e := range d.Outlook {
 		fmt.Fprintf(b, "%s\n    %s.\n", words.Line(e.String()), words.Capital(e.Cause))
 	}
+}
+
+// WarnedScope says what the list of the windows that were written with a warning covers.
+func (d *Detail) WarnedScope() string {
+	since := "it started"
+	if d.Counted != "" {
+		since = d.Counted + " UTC"
+	}
+	return "This list covers only what this worker has written since " + since + ". A backfill or a revision does not change it."
+}
+
+func (d *Detail) warnedText(b *bytes.Buffer) {
+	if len(d.Warned) == 0 {
+		return
+	}
+	section(b, outlook.WrittenTitle)
+	for _, e := range d.Warned {
+		fmt.Fprintf(b, "%s: %s, in %s\n    %s.\n", e.Code, e.Counted(), words.Line(e.Where()), words.Capital(e.Cause))
+	}
+	fmt.Fprintln(b, d.WarnedScope())
 }
 
 func (v *Overview) outlookText(b *bytes.Buffer) {

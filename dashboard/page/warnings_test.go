@@ -73,3 +73,20 @@ func TestWindowsThatWillCarryAWarning(t *testing.T) {
 		t.Errorf("status.json has:\n%s", text)
 	}
 }
+
+// A worker that stands by still shows what it has written.
+func TestWindowsWrittenWithAWarning(t *testing.T) {
+	p := reading("p", 0, 0)
+	p.State = status.StandingBy
+	p.CountedSince = now.Add(-time.Hour)
+	p.WarnedWindows = []status.WindowsWithWarnings{{
+		Code: "bad-records", Cause: "why", Size: "1m", From: now.Add(-time.Minute), To: now, Results: 2, Sinks: []string{"out"},
+	}}
+	pages := serving(t, simple, nil, p)
+	for _, kind := range []string{"text/plain", "text/html"} {
+		shows(t, pages, "/?pipeline=p", kind, "2 results of 1m windows from 2026-01-02 11:59 to 2026-01-02 12:00 UTC, in out",
+			"only what this worker has written since 11:00:00 UTC.")
+	}
+	shows(t, pages, "/status.json", "application/json", `"written_with_warnings":[{"code":"bad-records"`, `"results":2`,
+		`"counted_since":"2026-01-02T11:00:00Z"`)
+}

@@ -13,15 +13,14 @@ import (
 
 type countsByPartition = map[stream.Partition]engine.Counts
 
-// losses tracks the records that one window size of the pipeline has lost in this process.
+// losses tracks the records that one window size of the pipeline has lost in one run.
 type losses struct {
 	plan   *planner.Plan
 	rollup string // the size of the rollup, or "" for the pipeline's own window
 	// counts and before have the outcomes and the losses of the memberships that have ended. Each membership has a new
-	// worker that counts from zero, so the totals of the process are these plus the current worker's.
+	// worker that counts from zero, so the totals of the run are these plus the current worker's.
 	counts countsByPartition
 	before engine.Losses
-	outage outage
 
 	// The following fields are for the problems in lossproblems.go.
 	episodes episodes // of all topics together
@@ -56,7 +55,7 @@ func (l *losses) explain(why engine.Reason, lost *engine.Loss) (what, advice str
 	return what, advice
 }
 
-// lostSoFar returns what was lost in this process, by reason.
+// lostSoFar returns what was lost in this run, by reason.
 func (r *run) lostSoFar(w *engine.Worker) (lost []status.Loss) {
 	for i, size := range engine.Sizes(w) {
 		of := r.losses[i]
@@ -69,9 +68,12 @@ func (r *run) lostSoFar(w *engine.Worker) (lost []status.Loss) {
 					advice = lateResultsAdvice
 				}
 				advice = r.auditAdvice(of, engine.Reason(why), l) + advice
-				lost = append(lost, status.Loss{Records: l.Records, Rows: l.Rows, What: what, Advice: advice, Example: l.Example, Revised: engine.Reason(why) == engine.Revisable})
+				lost = append(lost, status.Loss{
+					Records: l.Records, Rows: l.Rows, What: what, Advice: advice, Example: l.Example,
+					Rollup: of.rollup, Revised: engine.Reason(why) == engine.Revisable,
+				})
 				if engine.Reason(why) == engine.Idle {
-					lost[len(lost)-1].Repair = r.repair(&of.outage, size, l)
+					lost[len(lost)-1].Repair = r.repair(r.watch.outageOf(of.plan), size, l)
 				}
 			}
 		}
@@ -79,7 +81,7 @@ func (r *run) lostSoFar(w *engine.Worker) (lost []status.Loss) {
 	return lost
 }
 
-// rollupCounts returns what happened to the records in each rollup, in this process.
+// rollupCounts returns what happened to the records in each rollup, in this run.
 func (r *run) rollupCounts(w *engine.Worker) (all []status.Rollup) {
 	for i, size := range engine.Sizes(w)[1:] {
 		l := r.losses[i+1]

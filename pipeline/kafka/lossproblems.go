@@ -155,7 +155,7 @@ func (r *run) reportReason(l *losses, size *engine.Size, why engine.Reason, fres
 	command := ""
 	switch windows := engine.WindowsOf(overall); {
 	case why == engine.Idle:
-		command = r.repair(&l.outage, size, overall).Command
+		command = r.repair(r.watch.outageOf(l.plan), size, overall).Command
 	case why == engine.Unrevisable || why == engine.Late && l.plan.Spec.Updates.Revise > 0:
 		command = r.overwrite(windows)
 	}

@@ -33,6 +33,15 @@ func (o *outage) add(g engine.Gap, now time.Time) {
 	o.Gap, o.last = o.With(g), now
 }
 
+// outageOf returns the most recent outage of one window size.
+func (w *watch) outageOf(size *planner.Plan) *outage {
+	name := size.Spec.Window.Length()
+	if w.outages[name] == nil {
+		w.outages[name] = &outage{}
+	}
+	return w.outages[name]
+}
+
 // repair returns the suggested repair for records that were lost for the reason engine.Idle.
 func (r *run) repair(o *outage, size *engine.Size, l *engine.Loss) *status.Repair {
 	o.add(engine.TakeGap(size), time.Now())

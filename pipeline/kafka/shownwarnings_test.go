@@ -248,9 +248,47 @@ func TestResultsWithWarningsAreCountedOnce(t *testing.T) {
 			if got := cfg.Monitor.Pipelines()[0].WarnedResults; !maps.Equal(got, want) || !maps.Equal(w.warningsIn("out-10m", "out-20m"), want) {
 				t.Errorf("the worker has counted %v, and the sinks have %v, want %v", got, w.warningsIn("out-10m", "out-20m"), want)
 			}
+			if got := cfg.Monitor.Pipelines()[0].WarnedWindows; len(got) != 2 || got[0].Size != "20m" || got[0].Results != 50 || got[1].Results != 50 {
+				t.Errorf("the worker lists %v, want 50 results for each size", got)
+			}
 		}))
 	}
 	f("in pages", "", false)
 	f("with an updates topic", ", updates: 1s", false)
 	f("after an abort", "", true)
+}
+
+// Only one result of a window has the warning, and it may be on any page of its commit.
+func TestWindowsWithAWarningOfSingleResultsAreListed(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		w := newWorld(t, 1, map[string]int32{"wells": 1})
+		for minute := range 10 {
+			var texts []string
+			for well := range 20 {
+				isFine := well != 2*minute || !slices.Contains([]int{1, 3, 5, 7, 8}, minute)
+				texts = append(texts, fmt.Sprintf(`{"well":%d,"n":1,"ok":%t}`, well, isFine))
+			}
+			w.putTexts("wells", 0, time.Now().Add(time.Duration(minute-60)*time.Minute), texts...)
+		}
+		parsed := testkit.Parsed(t, `pipelines: {p: {source: {topics: wells, format: json, expect: ok}, window: 1m,
+  group_by: well, operations: sum, sink: out}}`)
+		plan, err := planner.Compile(parsed.Spec, planner.Options{Results: 8})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer w.runsLive([]*planner.Plan{plan})()
+		time.Sleep(time.Minute)
+		var got []string
+		for _, e := range w.monitor.Pipelines()[0].WarnedWindows {
+			got = append(got, e.Code+": "+strings.ReplaceAll(e.Counted(), "2026-05-31 ", ""))
+		}
+		want := []string{
+			"unexpected-values: 2 results of 1m windows from 23:07 to 23:09 UTC",
+			"unexpected-values: 1 result of 1m windows from 23:05 to 23:06 UTC",
+			"unexpected-values: 2 results of some 1m windows from 23:01 to 23:04 UTC",
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	})
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows/spans"
 	"github.com/aggrun/aggrun/pipeline/status"
 )
@@ -15,11 +16,29 @@ import (
 // This file counts the records of the window.from topic, each of which declares a span, and warns about spans that get
 // no result.
 
-// spanAccount counts the records of the window.from topic in this process, by outcome.
+// spanAccount counts the records of the window.from topic in one run, by outcome.
 type spanAccount struct {
 	next      map[int32]int64 // the first uncounted offset of each partition; each assignment reads earlier ones again
 	byOutcome [spans.NumOutcomes]status.Spans
 	missed    engine.Gap // covers the spans that were declared too late to be written
+}
+
+// spanCounts counts the same records for the status, across all runs. A new run reads some of them again and reports what
+// its spec makes of them, but each is counted only under its first outcome.
+type spanCounts struct {
+	next    map[stream.Partition]int64 // the first uncounted offset
+	records [spans.NumOutcomes]int64
+}
+
+func (c *spanCounts) add(topic string, e spans.Entry) {
+	if c.next == nil {
+		c.next = map[stream.Partition]int64{}
+	}
+	id := stream.Partition{Topic: topic, ID: e.Partition}
+	if e.Offset >= c.next[id] {
+		c.next[id] = e.Offset + 1
+		c.records[e.Fate]++
+	}
 }
 
 // accountSpans counts the records of the window.from topic that the worker has processed since the last call.
@@ -36,6 +55,7 @@ func (r *run) accountSpans(w *engine.Worker) {
 	for _, e := range entries {
 		a.next[e.Partition] = e.Offset + 1
 		a.byOutcome[e.Fate].Records++
+		r.watch.spans.add(r.plan.Spec.Window.Spans.Topic(), e)
 		if e.Fate.Lost() {
 			lost = append(lost, r.loseSpan(e))
 		}
@@ -47,6 +67,9 @@ func (r *run) accountSpans(w *engine.Worker) {
 	r.watch.update(func(is *status.Pipeline) {
 		if len(entries) > 0 || is.Spans == nil {
 			is.Spans = slices.Clone(a.byOutcome[:])
+			for outcome, n := range r.watch.spans.records {
+				is.Spans[outcome].Records = n
+			}
 		}
 	})
 }

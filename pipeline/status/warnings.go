@@ -67,7 +67,8 @@ func (counts WarnedResults) Plus(c *engine.Commit) WarnedResults {
 }
 
 // WindowsWithWarnings describes the windows of one Size that will carry the warning Code, in all shards of a worker. It
-// has their dates From and To, the number of Shards and the first few Sinks.
+// has their dates From and To, the number of Shards and the first few Sinks. For windows that are already written, it
+// counts their Results instead of the Shards.
 type WindowsWithWarnings = outlook.Entry
 
 // WindowsWithWarnings lists the windows that are not written yet and will carry a warning, with the longest window

@@ -3,6 +3,8 @@
 // window size and cause: one for the open windows, and one for those that have not begun yet.
 //
 //	shards -> status.WindowsWithWarnings -> List -> the page, and status.json -> the List of several workers
+//
+// Written is a similar list of the windows that are already in their sinks.
 package outlook
 
 import (
@@ -27,7 +29,7 @@ const (
 // mostSinks is how many sinks an entry names.
 const mostSinks = 3
 
-// Entry describes the windows of one size that will carry one warning. Its JSON names are those of status.json.
+// Entry describes the windows of one size that carry one warning. Its JSON names are those of status.json.
 type Entry struct {
 	Code  string `json:"code"`
 	Cause string `json:"cause"` // a clause that can follow "because"
@@ -42,8 +44,9 @@ type Entry struct {
 	Sparse   bool `json:"sparse"`   // some windows between From and To will not carry the warning, at least in some shards
 	Upcoming bool `json:"upcoming"` // the windows have not begun yet
 
-	Shards    int      `json:"shards"`
-	Sinks     []string `json:"sinks"` // the first few in alphabetical order
+	Shards    int      `json:"shards,omitempty"`  // only in a List
+	Results   int64    `json:"results,omitempty"` // only in Written
+	Sinks     []string `json:"sinks"`             // the first few in alphabetical order
 	MoreSinks bool     `json:"more_sinks"`
 }
 
@@ -69,7 +72,13 @@ func (l *List) Add(e Entry) {
 }
 
 func (e *Entry) join(other Entry) {
-	e.Sparse = e.Sparse || other.Sparse || !e.From.Equal(other.From) || !e.To.Equal(other.To)
+	e.Sparse = e.Sparse || !e.From.Equal(other.From) || !e.To.Equal(other.To)
+	e.cover(other)
+}
+
+// cover extends e to the windows, the counts and the sinks of other.
+func (e *Entry) cover(other Entry) {
+	e.Sparse = e.Sparse || other.Sparse
 	if other.From.Before(e.From) {
 		e.From = other.From
 	}
@@ -77,6 +86,7 @@ func (e *Entry) join(other Entry) {
 		e.To = other.To
 	}
 	e.Shards += other.Shards
+	e.Results += other.Results
 
 	sinks := slices.Concat(e.Sinks, other.Sinks)
 	slices.Sort(sinks)
