@@ -23,6 +23,8 @@ var (
 	// yamlPrefix matches a comment, an anchor or a tag of YAML's own, any of which may come before a value.
 	yamlPrefix = regexp.MustCompile(`^(#.*|(&|!!)[\w-]+|! +['"])`)
 	yamlLabel  = regexp.MustCompile(`^(([\pL\pN_.$</-]+ *:)\s|("[^"\n]*" *:|'[^'\n]*' *:))`)
+	// yamlNextEntry matches a comma that is followed by a key.
+	yamlNextEntry = regexp.MustCompile(`^, *\w+: `)
 	// yamlQuoted matches a string in quotes that is a whole value.
 	yamlQuoted = regexp.MustCompile(`^("(?s:[^"\\]|\\.)*"|'(?:[^']|'')*')[ \t]*([,\]}#\r\n]|$)`)
 )
@@ -148,6 +150,8 @@ func balancedValue(rest string, inFlow bool) string {
 		startsComment := strings.HasPrefix(line[i:], " #") || strings.HasPrefix(line[i:], "\t#")
 		endsValue := inFlow && (c == ',' || c == ']' || c == '}')
 		switch {
+		case inFlow && c == ',' && yamlNextEntry.MatchString(line[i:]):
+			line = line[:i] // A bracket or quote that is still open is a mistake of its own.
 		case quote != 0 && c == quote:
 			quote = 0
 		case quote != 0:
