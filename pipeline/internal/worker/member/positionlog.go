@@ -251,6 +251,10 @@ func (p *Pipeline) logCosts(start openwindows.Start) {
 	var expected, lost, warned []finding.Finding
 	for _, c := range openwindows.Of(p.Plan, start) {
 		message := c.Message()
+		if c.Code == "" && len(c.Sinks) == 0 {
+			p.Problems.Info(message)
+			continue
+		}
 		if c.Code == "" {
 			p.Problems.InfoUnder("This worker has taken over the open windows of "+words.List(c.Sinks, 3), message, "sinks", words.Few(c.Sinks))
 			continue
