@@ -6,14 +6,16 @@ pipelines:
       topics: access-log
       format: text
       derive:
-        # A user name can have brackets too, so the time is found by the request that follows it.
+        # A user name can have spaces and brackets, so the time is found by the request that follows it.
         at: epoch(split(split(value, `] "`, 0), "[", -1))
-        # This is the request with its status and size. Apache writes a quote inside it as \".
-        exchange: extract(value, `"((?:[^"\\]|\\.)*" \d+ \S+)`)
-        status: number(split(exchange, " ", -2))
-        bytes: number(split(exchange, " ", -1)) ?? 0  # Apache writes - for 0.
-        path: extract(exchange, `^[A-Z]+ (/[^ ?"]*)`)  # Scanners send requests without a path.
-        route: replace_regex(path, `/(?:[0-9a-f-]{36}|\d+)\b`, "/:id") ?? "other"
+        # The words from there on are the closing bracket, the request, the status and the size.
+        rest: substring(value, indexOf(value, `] "`))
+        status: number(word(rest, 2))
+        bytes: number(word(rest, 3)) ?? 0  # Apache writes - for 0.
+        # Scanners send requests without a path.
+        target: split(word(rest, 1), " ", 1)
+        path: 'target startsWith "/" ? split(target, "?", 0) : "other"'
+        route: replace_regex(path, `/(?:[0-9a-f-]{36}|\d+)\b`, "/:id")
       time: at
     group_by: route
     window: 1m

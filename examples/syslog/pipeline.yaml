@@ -9,9 +9,11 @@ pipelines:
       derive:
         # The old format has no year, so it gets the one nearest to the Kafka timestamp.
         at: extract(value, `^(?:<\d+>(?:1 )?)?(\w{3} [ \d]+ \d\d:\d\d:[\d.]+|\d{4}-\S+)`)
+        rest: split(value, at, 1)
+        sender: split(rest, " ", 1)
         # Some lines have no host, and go on with a program and a colon.
-        host: extract(value, `^(?:<\d+>(?:1 )?)?(?:\w{3} [ \d]+ \d\d:|\d{4}-)\S+ (\S*[^ :]) `)
-        severity: number(extract(value, `^<(\d+)>`)) % 8
+        host: 'sender == "" || sender endsWith ":" ? nil : sender'
+        severity: 'value startsWith "<" ? number(substring(split(value, ">", 0), 1)) % 8 : nil'
       time: {field: at, timezone: Europe/Berlin}  # The zone applies to times without an offset.
     group_by: host
     window: 1m

@@ -41,7 +41,7 @@ def access_line(at: datetime) -> Line:
         ("", "other"),
     ])
     client = dice.choice(["203.0.113.7", "2001:db8::17"])
-    user = dice.choice(["-", "ada", '""', "a[b]", "[2025-01-01T00:00:00Z]"])
+    user = dice.choice(["-", "ada", "a b c 500 7", "[a", '""', "a[b]", "[2025-01-01T00:00:00Z]"])
     status = dice.choice([200, 200, 304, 404, 500, 503])
     size = dice.choice([0, number])
     agent = dice.choice(["curl/8.5", 'a \\"quoted\\" [agent] 500 1', "café"])

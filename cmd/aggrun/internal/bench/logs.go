@@ -2,33 +2,30 @@ package bench
 
 import (
 	"fmt"
+	"slices"
 	"time"
+
+	"github.com/aggrun/aggrun/internal/logformat"
 )
 
 // This file writes records of plain text, and has the specs that take them apart. These are the specs of the examples
 // access-log and syslog, with shorter windows.
 
 func accessLogSpec() string {
-	return text(
-		"source:", "  topics: [bench]", "  format: text", "  time: at", "  derive:",
-		"    at: epoch(split(split(value, `] \"`, 0), \"[\", -1))",
-		fmt.Sprintf("    exchange: extract(value, %#q)", `"((?:[^"\\]|\\.)*" \d+ \S+)`),
-		"    status: number(split(exchange, \" \", -2))",
-		"    bytes: number(split(exchange, \" \", -1)) ?? 0",
-		fmt.Sprintf("    path: extract(exchange, %#q)", `^[A-Z]+ (/[^ ?"]*)`),
-		fmt.Sprintf("    route: replace_regex(path, %#q, \"/:id\") ?? \"other\"", `/(?:[0-9a-f-]{36}|\d+)\b`),
-		"group_by: route", "window: 1s", "aggregates: {errors: count_if(status >= 500), bytes_sent: sum(bytes)}",
-	)
+	return logSpec(logformat.AccessLog.Fields, "route", "{errors: count_if(status >= 500), bytes_sent: sum(bytes)}")
 }
 
 func syslogSpec() string {
-	return text(
-		"source:", "  topics: [bench]", "  format: text", "  time: at", "  derive:",
-		fmt.Sprintf("    at: extract(value, %#q)", `^(?:<\d+>(?:1 )?)?(\w{3} [ \d]+ \d\d:\d\d:[\d.]+|\d{4}-\S+)`),
-		fmt.Sprintf("    host: extract(value, %#q)", `^(?:<\d+>(?:1 )?)?(?:\w{3} [ \d]+ \d\d:|\d{4}-)\S+ (\S*[^ :]) `),
-		fmt.Sprintf("    severity: number(extract(value, %#q)) %% 8", `^<(\d+)>`),
-		"group_by: host", "window: 1s", "aggregates: {errors: count_if(severity <= 3)}",
-	)
+	isUnused := func(f logformat.Field) bool { return f.Name == "program" }
+	return logSpec(slices.DeleteFunc(slices.Clone(logformat.Syslog.Fields), isUnused), "host", "{errors: count_if(severity <= 3)}")
+}
+
+func logSpec(fields []logformat.Field, group, aggregates string) string {
+	lines := []string{"source:", "  topics: [bench]", "  format: text", "  time: " + logformat.Time, "  derive:"}
+	for _, f := range fields {
+		lines = append(lines, "    "+f.Name+": "+f.YAML())
+	}
+	return text(append(lines, "group_by: "+group, "window: 1s", "aggregates: "+aggregates)...)
 }
 
 // appendLogLine appends a line of syslog (RFC 3164), or of an access log in nginx's combined format.
