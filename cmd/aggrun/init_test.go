@@ -109,6 +109,16 @@ var initCases = []initCase{
 	},
 	{topic: "rfc3164", values: []string{"<38><syslog> web-<g> sshd[<i>]: bye", "<syslog> db cron: ran", "<30>1 <iso> db app - - - up"}, want: []string{"time: at", "group_by: host"}},
 	{topic: "rfc5424", values: []string{"<165>1 <iso> web-<g> app 7 - - started"}, want: []string{"time: at", "group_by: host"}},
+	{topic: "logfmt", values: []string{"ts=<iso> level=info bytes=<x> took=<i>ms value=<x>"}, want: []string{"  time: at", "group_by: level", "max(took_seconds)"}},
+	{
+		topic: "filebeat", values: []string{`{"host":{"name":"a"},"log":{"offset":<i>00},"message":"<syslog> web-<g> sshd[<i>]: bye"}`},
+		want: []string{"format: json", "  time: at", "group_by: host"},
+	},
+	{
+		topic: "docker", values: []string{`{"log":"::1 - - [<clf>] \"GET / HTTP/1.1\" 200 <i>\n","stream":"stdout","time":"<iso>"}`},
+		want: []string{"format: json", "  time: at", "group_by: status"},
+	},
+	{topic: "mongodb", values: []string{`{"t":{"$date":"<iso>"},"millis":<x>}`}, want: []string{"  time: event_at"}},
 	{topic: "prose", values: []string{"[INFO] job <i> is done", "GET status=200", "all is well"}, want: []string{"format: text", "no known layout"}},
 	{topic: "waves", values: []string{`{"w":[<x>` + strings.Repeat(",1", 20) + `]}`}, want: []string{`max_w: "max(w[*])"`}},
 	{topic: "logs", values: []string{`{"message":"line <i>"}`}, want: []string{"count() / window_size()"}},

@@ -3,7 +3,6 @@ package initspec
 // This file proposes source.expect for the fields that the results depend on, and that every sampled row has.
 
 import (
-	"bytes"
 	"math"
 	"regexp"
 	"slices"
@@ -11,7 +10,6 @@ import (
 
 	"github.com/aggrun/aggrun/internal/files/specwriter"
 	"github.com/aggrun/aggrun/internal/report/finding"
-	"github.com/aggrun/aggrun/pipeline/internal/format"
 )
 
 // maxExpected limits the conditions, because each is evaluated for every row, and a record may have hundreds of fields.
@@ -45,10 +43,9 @@ func (p *proposal) chooseExpected() {
 // chooseExpectedOfText expects the main field of the layout if every sampled line has it. markUnmet cannot decide
 // that, because the checks try fewer records than the sample has.
 func (p *proposal) chooseExpectedOfText() {
-	hasField := regexp.MustCompile(p.layout.hasExpected)
-	lacksField := func(r row) bool { return !hasField.Match(bytes.TrimPrefix(r.of.Value, format.ByteOrderMark)) }
-	if p.layout.expected != "" && !slices.ContainsFunc(p.rows, lacksField) {
-		p.expectValue(p.layout.expected)
+	main := p.layout.Main
+	if main != "" && p.log.With(p.layout.Fields).Run(main).Present() == len(p.rows) {
+		p.expectValue(main)
 	}
 }
 

@@ -7,7 +7,7 @@
 // columns (table.go) and guesses each setting in a file of its own: where the fields are (within.go), the event time
 // (time.go), the series (series.go), the numbers to aggregate (fields.go), the grouping (groups.go), deduplication
 // (repeats.go), the fields that every record should have (expect.go) and the window (window.go). Plain text has no
-// fields, and is compared with known layouts (text.go).
+// fields, and is compared with known formats (text.go), while the package loglines finds its time (linetime.go).
 //
 // A sample cannot show what later records look like. So a setting that can drop records is only offered in a comment,
 // unless the format guarantees it, or it drops only records with the same id and time. Records that are late, or that
@@ -21,7 +21,6 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/internal/report/finding"
-	"github.com/aggrun/aggrun/spec"
 )
 
 // Check returns the warnings and errors of aggrun plan for a spec in YAML.
@@ -127,22 +126,23 @@ type proposal struct {
 	grouping
 	repetition
 	window
-	layout   layout   // of plain text
-	expected []string // the conditions for source.expect
+	usesLineTime bool     // the event time comes from a line of text
+	expected     []string // the conditions for source.expect
 
 	exportTable string // "": the export is only offered
 }
 
 func guess(s *Sample, t *table, c caution) *proposal {
 	p := &proposal{Sample: s, table: t, caution: c}
-	if p.format == spec.FormatText {
-		p.chooseLayout()
+	if p.hasLines() {
+		p.chooseLineTime()
 		p.chooseExpectedOfText()
 		p.chooseWindow()
 		return p
 	}
 	p.chooseWithin()
 	p.chooseTime()
+	p.deriveTime()
 	p.chooseSeries()
 	p.chooseFields()
 	p.chooseUnique()

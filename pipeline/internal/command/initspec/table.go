@@ -26,6 +26,7 @@ type table struct {
 	objects map[string]*object // by the names of their paths; "": the rows
 	wrapped map[string]string  // the aggregates of counters as checks have advised them, by name
 	unmet   []string           // the conditions of expect that checks have objected to
+	lines
 }
 
 // object is a place that holds objects.
@@ -79,6 +80,7 @@ func tabulate(s *Sample) *table {
 	for _, c := range t.columns {
 		c.classify(s)
 	}
+	t.lines = findLines(s, t)
 	return t
 }
 
@@ -185,7 +187,7 @@ func (c *column) classify(s *Sample) {
 	switch c.timing = c.readTimes(s); {
 	case c.isTime:
 		c.role = moment
-	case numeric == 0 || numeric < c.words || c.path.says(versionName):
+	case numeric == 0 || numeric < c.words || c.path.says(versionName) || c.path.name() == filebeatOffset:
 		c.role = label
 	case !c.fractions && (c.numbers == 0 && !c.isQuotedMeasure() || c.path.says(idName)):
 		c.role = label

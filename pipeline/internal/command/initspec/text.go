@@ -1,181 +1,225 @@
 package initspec
 
-// This file proposes a spec for plain text. Its records have no fields to compare, so they are matched against the
-// layouts that most logs have.
+// This file proposes a spec for lines of text, which are whole records or are wrapped in JSON by a log shipper. Lines
+// have no fields to compare, so the expressions of each known format are tried on them.
 
 import (
-	"bytes"
 	"fmt"
 	"regexp"
 	"slices"
-	"time"
+	"strings"
 
 	"github.com/aggrun/aggrun/internal/files/specwriter"
+	"github.com/aggrun/aggrun/internal/logformat"
+	"github.com/aggrun/aggrun/pipeline/internal/command/initspec/loglines"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
+	"github.com/aggrun/aggrun/pipeline/internal/format/formats"
 	"github.com/aggrun/aggrun/spec"
 )
 
-// layout is a kind of line, and the settings that suit it.
-type layout struct {
-	title     string
-	line      string // a regular expression that recognizes such a line
-	stamp     string // a regular expression whose group is the time of the line, or ""
-	derive    [][2]string
-	group     string
-	aggregate [][2]string
-
-	expected    string // the derived field that the results depend on, or ""
-	hasExpected string // a regular expression that recognizes a line with that field
+// lines is what a sample shows about its lines of text.
+type lines struct {
+	log      loglines.Log // has a line for each row
+	layout   logformat.Format
+	lineTime loglines.Time
 }
 
-// timeField is the name of the derived event time.
-const timeField = "at"
+func (l lines) hasLines() bool { return l.log.Field != "" }
 
-// syslogTime matches the time of RFC 3164, to which Cisco adds a year, and the one that rsyslog writes in its place.
-const syslogTime = `\w{3} [ \d]+ \d\d:\d\d:[\d.]+|\d{4}-\d\d-\d\dT\S+`
-
-// syslogHeader matches what comes before the host. A line without a host goes on with a program and a colon.
-const syslogHeader = `^(?:<\d+>(?:1 )?)?(?:\w{3} [ \d]+ \d\d:|\d{4}-)\S+ `
-
-var perSecond = [2]string{rate, "count() / window_size()"}
-
-// extract returns a call of that function. Its pattern is in backticks, where a backslash need not be doubled.
-func extract(from, pattern string) string { return fmt.Sprintf("extract(%s, %#q)", from, pattern) }
-
-// layouts are in the order in which they are tried. The last one matches every line.
-var layouts = []layout{
-	{
-		title: "The lines are an access log, as nginx and Apache write it.",
-		line:  `^\S+ \S+ .*?\[\d\d/\w{3}/\d{4}:[^]]+\] "`,
-		stamp: `\[([^[\]]+)\] "`,
-		derive: [][2]string{
-			{"exchange", extract("value", `"((?:[^"\\]|\\.)*" \d+ \S+)`)},
-			{"status", `number(split(exchange, " ", -2))`},
-			{"bytes", `number(split(exchange, " ", -1)) ?? 0`},
-			{"path", extract("exchange", `^[A-Z]+ (/[^ ?"]*)`) + ` ?? "other"`},
-		},
-		group:       "status",
-		expected:    "status",
-		hasExpected: `".*" \d+ \S`,
-		aggregate:   [][2]string{perSecond, {"bytes_sent", "sum(bytes)"}},
-	},
-	{
-		title: "The lines are syslog messages.",
-		// Many programs begin their lines with a time, so syslog also needs its priority, or a host and a tag.
-		line:  `^(?:<\d+>(?:1 \S+|` + syslogTime + `) \S+ |(?:` + syslogTime + `) \S+ [^ :]+:)`,
-		stamp: `^(?:<\d+>(?:1 )?)?(\w{3} [ \d]+ \d\d:\d\d:[\d.]+|\d{4}-\S+)`,
-		derive: [][2]string{
-			{"host", extract("value", syslogHeader+`(\S*[^ :]) `)},
-			{"program", extract("value", syslogHeader+`(?:\S*[^ :] )?([^ :[]+)`)},
-		},
-		group:       "host",
-		expected:    "host",
-		hasExpected: syslogHeader + `\S*[^ :] `,
-		aggregate:   [][2]string{perSecond},
-	},
-	{
-		title:       "The lines are numbers. number() gives a missing value for any other text, such as \"unavailable\".",
-		line:        `^\s*[-+]?\.?\d[\d.eE+-]*\s*$`,
-		derive:      [][2]string{{"reading", "number(value)"}},
-		expected:    "reading",
-		hasExpected: `^\s*[-+]?\d*\.?\d+([eE][-+]?\d+)?\s*$`,
-		aggregate:   [][2]string{{"mean", "mean(reading)"}, {"min", "min(reading)"}, {"max", "max(reading)"}},
-	},
-	{
-		title: "The lines have no known layout, so they are only counted. Take their fields apart under derive, with " +
-			`expressions such as split(value, ",", 0) or extract(value, "user=([a-z]+)").`,
-		aggregate: [][2]string{perSecond},
-	},
+var bareNumbers = logformat.Format{
+	Title:      `numbers. number() gives a missing value for any other text, such as "unavailable"`,
+	Fields:     []logformat.Field{{Name: "reading", Expression: "number(value)"}},
+	Condition:  `reading != nil && !(value contains ":")`, // number also reads a time.
+	Main:       "reading",
+	Aggregates: [][2]string{{"mean", "mean(reading)"}, {"min", "min(reading)"}, {"max", "max(reading)"}},
 }
 
-// chooseLayout finds the layout of most lines, and takes the event time from them if nearly all have a usable one.
-func (p *proposal) chooseLayout() {
-	for _, r := range p.rows {
-		p.stamps = append(p.stamps, stamp{r.of.Partition, r.of.Timestamp})
+// findLines returns the lines of a sample, if it consists of lines.
+func findLines(s *Sample, t *table) lines {
+	if s.format == spec.FormatText {
+		return recognize(s.logOf(format.BareField, func(r *row) string {
+			body, _ := formats.Of(spec.FormatText).Schemaless.Body(r.of.Value) // An unreadable record is an empty line.
+			return string(body)
+		}))
 	}
-	for _, l := range layouts {
-		matches, stamps := p.match(l)
-		if 2*matches <= len(p.rows) {
+	if s.format != spec.FormatJSON || slices.ContainsFunc(t.columns, func(c *column) bool { return c.role == measure }) {
+		return lines{}
+	}
+	for _, name := range []string{"message", "log"} {
+		c := t.byName[name]
+		if c == nil || 2*c.words <= len(s.rows) {
 			continue
 		}
-		p.layout = l
-		isUsable := float64(len(stamps)) >= mostRows*float64(len(p.rows)) && disorder(stamps) <= maxDisorder
-		if isUsable && !p.has(kafkaTime) {
-			p.timeField = timeField
-			p.stamps = stamps
+		// An application's own JSON often has a message too, but its other fields say more.
+		found := recognize(s.logIn(c, name))
+		isShipped := t.byName[filebeatOffset] != nil || name == "log" && t.byName["stream"] != nil
+		if isShipped || found.layout.Title != "" {
+			return found
 		}
-		return
 	}
+	return lines{}
 }
 
-// match returns how many lines have a layout, and those of their times that are not in the future.
-func (p *proposal) match(l layout) (matches int, stamps []stamp) {
-	line := regexp.MustCompile(l.line)
-	timeIn := regexp.MustCompile(l.stamp)
-	for _, r := range p.rows {
-		text := bytes.TrimPrefix(r.of.Value, format.ByteOrderMark)
-		if !line.Match(text) {
-			continue
-		}
-		matches++
-		found := timeIn.FindSubmatch(text)
-		if len(found) < 2 {
-			continue
-		}
-		at, ok := timeOfLine(found[1], r.of.Timestamp)
-		if ok && at.Sub(p.taken) < maxAhead {
-			stamps = append(stamps, stamp{r.of.Partition, at})
-		}
+// filebeatOffset is the position of a line in its file. It grows, but counts nothing that a user wants to know.
+const filebeatOffset = "log.offset"
+
+func (s *Sample) logOf(field string, textOf func(*row) string) loglines.Log {
+	log := loglines.Log{Field: field, Latest: s.taken.Add(maxAhead)}
+	for i := range s.rows {
+		log.Lines = append(log.Lines, loglines.Line{Text: textOf(&s.rows[i]), Timestamp: s.rows[i].of.Timestamp})
 	}
-	return matches, stamps
+	return log
 }
 
-func timeOfLine(text []byte, timestamp time.Time) (at time.Time, ok bool) {
-	ns, isYearless, err := format.Clock{}.OfYearless(text, float64(timestamp.Unix()))
-	if !isYearless {
-		ns, err = format.TimeOfText(text)
+// logIn returns the strings of a column as a log. field is how an expression names the column.
+func (s *Sample) logIn(c *column, field string) loglines.Log {
+	texts := map[*row]string{}
+	for _, v := range c.cells {
+		texts[v.row] = v.text
 	}
-	return time.Unix(0, ns), err == nil
+	return s.logOf(field, func(r *row) string { return texts[r] })
+}
+
+// recognize finds the format of most lines, and their time.
+func recognize(log loglines.Log) lines {
+	fits := func(f logformat.Format) bool { return 2*log.With(f.Fields).Count(f.Condition) > len(log.Lines) }
+	for _, known := range logformat.All {
+		f := known.Reading(log.Field)
+		if !fits(f) {
+			continue
+		}
+		if at := log.With(f.Fields).CheckTime(logformat.Time); len(at.Readings) > 0 {
+			return lines{log, f, at}
+		}
+	}
+	if f := bareNumbers.Reading(log.Field); fits(f) {
+		return lines{log: log, layout: f}
+	}
+	return lines{log, logfmtOf(log), log.FindTime()}
+}
+
+var (
+	beginsWithKey = regexp.MustCompile(`^[\w.@-]+=`)
+	logfmtKey     = regexp.MustCompile(`(?:^|\s)([A-Za-z][\w.-]*)=`)
+	logfmtGroup   = regexp.MustCompile(`^(level|lvl|severity|status)$`)
+)
+
+// maxKeys limits the keys of logfmt that are tried, since each derived field reads the line again.
+const maxKeys = 16
+
+// logfmtOf returns a format with the level and the measurements that most lines have, or none if they are not logfmt.
+func logfmtOf(log loglines.Log) (f logformat.Format) {
+	keys := frequentKeys(log)
+	if len(keys) == 0 {
+		return f
+	}
+	f.Title = fmt.Sprintf(`in logfmt. You can read any key with logfmt(%s, "key")`, log.Field)
+	taken := map[string]bool{log.Field: true, logformat.Time: true}
+	for _, word := range keywords {
+		taken[word] = true
+	}
+	for _, key := range keys[:min(len(keys), maxKeys)] {
+		text := fmt.Sprintf("logfmt(%s, %q)", log.Field, key)
+		present := log.Run(text).Present()
+		allAre := func(function string) bool { return log.Run(function+"("+text+")").Present() == present }
+		name := specwriter.Unique(stream.AvroName(key), "_", taken)
+		place := path{{key: key}}
+		isTime := 2*log.Count("number("+text+") > 1e9") > present && place.says(timeName) || place.says(onlyTime)
+		switch {
+		case 2*present <= len(log.Lines): // The key was seen inside quoted values.
+		case f.Group == "" && logfmtGroup.MatchString(key):
+			f.Fields = append(f.Fields, logformat.Field{Name: name, Expression: text})
+			f.Group = name
+			f.Main = name
+		case isTime || place.says(idName) || place.says(versionName):
+		case allAre("number"):
+			addMeasure(&f, name, "number("+text+")")
+		case allAre("duration"):
+			addMeasure(&f, specwriter.Unique(name+"_seconds", "_", taken), "duration("+text+")")
+		}
+	}
+	return f
+}
+
+// frequentKeys returns the keys that most lines seem to have. It looks only at lines that begin with a key.
+func frequentKeys(log loglines.Log) (keys []string) {
+	seen := map[string]int{}
+	for _, line := range log.Lines {
+		if !beginsWithKey.MatchString(line.Text) {
+			continue
+		}
+		for _, match := range logfmtKey.FindAllStringSubmatch(line.Text, -1) {
+			seen[match[1]]++
+			if seen[match[1]] == len(log.Lines)/2+1 {
+				keys = append(keys, match[1])
+			}
+		}
+	}
+	return keys
+}
+
+func addMeasure(f *logformat.Format, name, source string) {
+	f.Fields = append(f.Fields, logformat.Field{Name: name, Expression: source})
+	for _, op := range operations {
+		f.Aggregates = append(f.Aggregates, [2]string{op + "_" + name, op + "(" + name + ")"})
+	}
 }
 
 // writeText writes all settings but the sink.
 func (p *proposal) writeText(s *specwriter.Spec) {
 	s.In("source", func() {
 		s.Set("topics", specwriter.Scalar(p.topic))
-		s.Comment("Each record is one string, named value. %s", p.layout.title)
-		s.Set("format", string(spec.FormatText))
+		s.Comment("%s", p.describeLines())
+		s.Set("format", string(p.format))
 		p.writeParts(s)
 		p.writeExpect(s)
-		if p.timeField == "" {
-			s.Comment("Event time is the record's Kafka timestamp, because the lines show no usable time.")
-			return
-		}
-		s.Comment("A time without an offset is read as UTC. For another zone, write `time: {field: at, timezone: Europe/Berlin}`.")
-		s.Set("time", timeField)
+		p.writeLineTime(s)
 	})
-	if p.layout.group == "" {
+	if p.layout.Group == "" {
 		s.Comment("All records are aggregated together. For a result per record key, uncomment the line below.")
 		s.Offer("group_by", "$key")
 	} else {
 		s.Comment("You can also group by the other derived fields.")
-		s.Set("group_by", p.layout.group)
+		s.Set("group_by", p.layout.Group)
 	}
 	p.writeWindow(s)
-	s.SetMap("aggregates", p.layout.aggregate)
+	s.SetMap("aggregates", append([][2]string{{rate, "count() / window_size()"}}, p.layout.Aggregates...))
 }
 
-// writeParts writes the derived fields as plain YAML, because quotes would double every backslash.
-func (p *proposal) writeParts(s *specwriter.Spec) {
-	parts := slices.Clone(p.layout.derive)
-	if p.timeField != "" {
-		parts = slices.Insert(parts, 0, [2]string{timeField, extract("value", p.layout.stamp)})
+func (p *proposal) describeLines() string {
+	where := "Each record is one string, named value. "
+	if p.format != spec.FormatText {
+		where = "Each record has a line of text in the field " + p.log.Field + ". "
 	}
-	if len(parts) == 0 {
+	if p.layout.Title != "" {
+		return where + "The lines are " + p.layout.Title + "."
+	}
+	const examples = `word(value, 2), csv(value, 1) or logfmt(value, "user").`
+	return where + "The lines have no known layout, so they are only counted. Take their fields apart under derive, " +
+		"with expressions such as " + strings.ReplaceAll(examples, "value", p.log.Field)
+}
+
+// writeParts writes the derived fields, and offers the readings of a time that is not used.
+func (p *proposal) writeParts(s *specwriter.Spec) {
+	fields := p.layout.Fields
+	offered := p.timeFields()
+	if p.usesLineTime {
+		fields = slices.Concat(offered, fields)
+		offered = nil
+	}
+	if len(fields) == 0 {
+		for _, f := range offered {
+			s.Offer("derive", fmt.Sprintf("{%s: '%s'}", f.Name, strings.ReplaceAll(f.Expression, "'", "''")))
+		}
 		return
 	}
 	s.In("derive", func() {
-		for _, part := range parts {
-			s.Set(part[0], part[1])
+		for _, f := range offered {
+			s.Offer(f.Name, f.YAML())
+		}
+		for _, f := range fields {
+			s.Set(f.Name, f.YAML())
 		}
 	})
 }

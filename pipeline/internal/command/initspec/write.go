@@ -29,7 +29,7 @@ func (p *proposal) write() string {
 	}
 	s.In("pipelines", func() {
 		s.In(p.name(), func() {
-			if p.format == spec.FormatText {
+			if p.hasLines() {
 				p.writeText(&s)
 			} else {
 				s.In("source", func() { p.writeSource(&s) })
@@ -101,7 +101,8 @@ func (p *proposal) writeTime(s *specwriter.Spec) {
 	default:
 		s.Comment("This field holds the event time. Remove the line to use the record's Kafka timestamp.")
 	}
-	if p.timeColumn != nil && !p.hasSeries() && p.usableShare(p.timeColumn) < 1 {
+	isReadDirectly := p.timeColumn != nil && len(p.timeColumn.stamps) > 0
+	if isReadDirectly && !p.hasSeries() && p.usableShare(p.timeColumn) < 1 {
 		s.Comment("A few sampled records have no usable time in it. Such records become dead letters.")
 	}
 	if p.timeUnit == "" {
@@ -129,8 +130,8 @@ func (p *proposal) writeFields(s *specwriter.Spec) {
 		s.Comment("The numeric fields to aggregate.")
 		s.SetList("fields", p.fields)
 	}
-	writePairs(s, "derive", p.derive, "These fields are strings. number() converts them, and gives a missing value "+
-		"if a string is not numeric.")
+	writePairs(s, "derive", p.derive, "These fields are strings. The expressions convert them, and give a missing value "+
+		"for a string that they cannot read.")
 	writePairs(s, "map", p.renames, "These fields are renamed, because their results would have the same "+
 		"names as other results.")
 }
@@ -236,9 +237,9 @@ func (p *proposal) writeTypes(s *specwriter.Spec) {
 	offered := p.offeredGroups()
 	switch {
 	case p.hasSeries(): // The names and tags of a series are always strings.
-	case p.layout.group != "":
+	case p.layout.Group != "":
 		s.Comment("The group is written with a single type, as a database needs it.")
-		s.Set("types", fmt.Sprintf("{%s: %s}", p.layout.group, spec.TypeString))
+		s.Set("types", fmt.Sprintf("{%s: %s}", p.layout.Group, spec.TypeString))
 	case len(p.groupBy) > 0:
 		s.Comment("The group is written with a single type, as a database needs it.")
 		s.Set("types", p.typesOf(p.groupBy[0]))

@@ -1,0 +1,140 @@
+package initspec
+
+// This file decides whether the time that loglines has found becomes the event time, and explains the consequences.
+
+import (
+	"cmp"
+	"strings"
+	"time"
+
+	"github.com/aggrun/aggrun/internal/files/specwriter"
+	"github.com/aggrun/aggrun/internal/logformat"
+	"github.com/aggrun/aggrun/pipeline/internal/command/initspec/loglines"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// chooseLineTime prefers the time in a line to that of its shipper, which may have read the line much later.
+func (p *proposal) chooseLineTime() {
+	if p.format == spec.FormatText {
+		for _, r := range p.rows {
+			p.stamps = append(p.stamps, stamp{r.of.Partition, r.of.Timestamp})
+		}
+	} else {
+		p.chooseTime()
+	}
+	if !p.lineTime.IsSure() || p.has(kafkaTime) || p.shipperKnowsBetter() {
+		return
+	}
+	p.usesLineTime = true
+	p.takeReading(logformat.Time, p.lineTime.Readings[0])
+}
+
+// shipperKnowsBetter reports whether the shipper has the same time as the lines, but also knows its zone, or has it for
+// the lines that lack one.
+func (p *proposal) shipperKnowsBetter() bool {
+	if p.timeField == "" {
+		return false
+	}
+	var shipped []time.Time
+	for i := range p.rows {
+		shipped = append(shipped, p.times[&p.rows[i]])
+	}
+	own := p.lineTime.Readings[0]
+	return own.Agrees(shipped) && (p.lineTime.IsLocal || own.Timed() < len(p.rows))
+}
+
+// takeReading makes a derived field the event time.
+func (p *proposal) takeReading(name string, r loglines.Reading) {
+	p.eventTime = eventTime{timeField: name, times: map[*row]time.Time{}}
+	for i, at := range r.Times {
+		if !at.IsZero() && at.Sub(p.taken) < maxAhead {
+			p.stamps = append(p.stamps, stamp{p.rows[i].of.Partition, at})
+			p.times[&p.rows[i]] = at
+		}
+	}
+}
+
+// deriveTime looks for a time in JSON that only an expression can read, because of its layout or its name, as with
+// MongoDB's t.$date.
+func (p *proposal) deriveTime() {
+	const name = "event_at"
+	if p.timeField != "" || p.format != spec.FormatJSON || len(p.within) > 0 || p.has(kafkaTime) || p.byName[name] != nil {
+		return
+	}
+	for _, c := range p.columns {
+		wasConsidered := len(c.stamps) > 0 && c.path.nameable()
+		if wasConsidered || c.words < len(p.rows) || c.path.needsWithin() || !c.path.says(onlyTime) {
+			continue
+		}
+		found := p.logIn(c, c.path.expression(nil)).FindTime()
+		if found.IsSure() && found.Readings[0].Timed() == len(p.rows) {
+			p.derive = append(p.derive, [2]string{name, found.Readings[0].Expression})
+			p.takeReading(name, found.Readings[0])
+			p.timeColumn = c
+			return
+		}
+	}
+}
+
+// timeFields returns a derived field for each reading of the time, unless the format has that field already.
+func (p *proposal) timeFields() (fields []logformat.Field) {
+	for _, r := range p.lineTime.Readings {
+		if r.Expression != logformat.Time {
+			fields = append(fields, logformat.Field{Name: logformat.Time, Expression: r.Expression})
+		}
+	}
+	return fields
+}
+
+func (p *proposal) writeLineTime(s *specwriter.Spec) {
+	switch {
+	case p.usesLineTime:
+		p.explainLineTime(s)
+		s.Set("time", logformat.Time)
+		p.explainUntimedLines(s)
+	case p.timeField != "":
+		if p.lineTime.Doubt != "" {
+			s.Comment("The time in the lines is not used, because %s.", p.lineTime.Doubt)
+		}
+		s.Comment("The shipper's time is used. It can be later than that of the line if the shipper falls behind.")
+		p.writeTime(s)
+	case len(p.lineTime.Readings) == 0:
+		s.Comment("Event time is the record's Kafka timestamp, because the lines show no usable time.")
+	default:
+		s.Comment("Event time is the record's Kafka timestamp, because %s. To use the time in the lines, check the "+
+			"definition of at above, keep exactly one, and uncomment the line below.",
+			cmp.Or(p.lineTime.Doubt, "the latest lines have no usable time"))
+		p.explainLineTime(s)
+		s.Offer("time", logformat.Time)
+	}
+}
+
+// explainLineTime says what is assumed about the parts that the times lack.
+func (p *proposal) explainLineTime(s *specwriter.Spec) {
+	switch {
+	case !p.lineTime.IsLocal:
+	case strings.HasPrefix(p.lineTime.Readings[0].Expression, "epoch("):
+		s.Comment("A time without an offset is read as UTC. For another zone, subtract its offset in seconds.")
+	default:
+		s.Comment("A time without an offset is read as UTC. For another zone, write `time: {field: at, timezone: Europe/Berlin}`.")
+	}
+	if p.lineTime.IsYearless {
+		s.Comment("A time without a year gets the year that is nearest to the Kafka timestamp, which is wrong for lines " +
+			"that were more than six months old when they were sent.")
+	}
+}
+
+func (p *proposal) explainUntimedLines(s *specwriter.Spec) {
+	s.Comment("A line without a usable time is not counted. It goes to the dead-letter topic, and its window carries a warning.")
+	untimed := len(p.rows) - p.lineTime.Readings[0].Timed()
+	if untimed == 0 {
+		return
+	}
+	s.Comment("This applies to %d of the %d sampled lines. To count them, remove the time setting. If they only "+
+		"continue other lines, as in a stack trace, uncomment the filter below.", untimed, len(p.rows))
+	condition := "at != nil"
+	if p.log.With(p.layout.Fields).Run(p.lineTime.Readings[0].Expression).AreTexts() {
+		condition = "epoch(at) != nil"
+	}
+	s.Offer("where", condition)
+}
