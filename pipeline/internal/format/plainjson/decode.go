@@ -41,6 +41,9 @@ type field struct {
 
 	every   []elements   // the columns of its elements
 	members scan.Members // reads all its entries
+
+	// encoded is the string that the record has here, while unwrap reads the object in it. Otherwise it is nil.
+	encoded []byte
 }
 
 // NewDecoder makes a decoder for a request. A path leads through objects and elements of arrays, and
@@ -160,7 +163,7 @@ func (d *Decoder) record(t *format.Cursor, body []byte) error {
 	}
 	if d.within != "" {
 		if base := d.scanner.Base(); base.Kind != scan.Nest {
-			return d.unwrap(t, body, base)
+			return d.unwrap(t, body, base, values)
 		}
 	}
 	if news := d.scanner.News(); len(news) > 0 {
@@ -186,15 +189,22 @@ func (d *Decoder) record(t *format.Cursor, body []byte) error {
 }
 
 // unwrap reads a record that has no object where names begin. A text there, or on the way, may hold an
-// object: then it is read in the text's place.
-func (d *Decoder) unwrap(t *format.Cursor, body []byte, base scan.Value) error {
+// object: then it is read in the text's place. Columns that want a string there still get the text, so that where can
+// tell such records from those with a plain line. values is what the scanner has found in body.
+func (d *Decoder) unwrap(t *format.Cursor, body []byte, base scan.Value, values []scan.Value) error {
 	switch base.Kind {
 	case scan.Missing:
 		return format.ErrNothing
 	case scan.Text:
 		from := len(t.Out.Arena)
 		t.Out.Arena = scan.Unescape(append(t.Out.Arena, body[:base.Start-1]...), body[base.Start:base.End])
-		if inner := bytes.TrimSpace(t.Out.Arena[from+base.Start-1:]); len(inner) > 0 && objectEnd(inner) == len(inner) {
+		text := slices.Clip(t.Out.Arena[from+base.Start-1:])
+		if inner := bytes.TrimSpace(text); len(inner) > 0 && objectEnd(inner) == len(inner) {
+			isBase := func(v scan.Value) bool { return v.Kind == scan.Text && v.Start == base.Start }
+			if i := slices.IndexFunc(values, isBase); i >= 0 {
+				d.fields[i].encoded = text
+				defer func() { d.fields[i].encoded = nil }()
+			}
 			t.Out.Arena = append(t.Out.Arena, body[base.End+1:]...)
 			return d.record(t, t.Out.Arena[from:len(t.Out.Arena):len(t.Out.Arena)])
 		}
@@ -220,6 +230,8 @@ func store(t *format.Cursor, f *field, found *scan.Value, body []byte) error {
 			continue
 		case f.optional[i] && (v.Class != format.ClassInteger && v.Class != format.ClassNumber || found.Inner && !f.inner):
 			v = format.Value{Class: format.ClassNull}
+		case f.encoded != nil && (c.Form == stream.Text || c.Form == stream.Key):
+			v = format.Value{Class: format.ClassText, Text: f.encoded}
 		case c.Form == stream.Presence && found.Kind == scan.Nest:
 			v = format.Value{Class: format.ClassBoolean}
 		case found.Kind == scan.Nest && (c.Form == stream.Time || c.Form == stream.Seconds || c.Form == stream.Rest) && timestring.IsArray(flatArray(body[found.Start:])):

@@ -3,11 +3,16 @@ package preflight
 import (
 	"context"
 	"errors"
+	"slices"
+	"sync"
 
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/words"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format/formats"
 	"github.com/aggrun/aggrun/pipeline/records"
+	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // This file reads the last records of topics of plain JSON at the start, to warn of names in
@@ -21,18 +26,25 @@ func sampleJSON(ctx context.Context, c *check, all Topics) {
 	for _, a := range all {
 		source, told := c.source(a), false
 		c.trial(source.Path).WarnOfDecimals(a.Name, a.Last())
+		decoder := sync.OnceValue(func() *records.Decoder { return c.decoder(a) })
 		for _, rec := range all.sampleOf(a) {
 			shown := formats.AsJSON(*source, rec.Value)
 			found, err := records.SamplesOf(shown, source.Within)
 			for _, s := range found {
 				c.samples[a.Source] = append(c.samples[a.Source], s)
 			}
-			if err != nil && !told {
+			if err != nil && !told && (source.Where == "" || isBad(ctx, decoder(), rec)) {
 				told = true
 				c.warn(source.Path+".within", noObjectWithin(a.Name, source.Within, records.ObjectsOf(shown)))
 			}
 		}
 	}
+}
+
+// isBad reports whether a record is rejected. One that where leaves out is not, whatever else it lacks.
+func isBad(ctx context.Context, decoder *records.Decoder, rec *kgo.Record) bool {
+	b, ok := cluster.DecodeOne(ctx, decoder, rec)
+	return !ok || slices.ContainsFunc(b.Bad, func(bad stream.BadRecord) bool { return !bad.LeftOut })
 }
 
 // warnOfJSONFields reports the names in the spec that no sample has in a type that fits.
