@@ -27,8 +27,9 @@ that a spec uses are only checked against the topics by plan, or at startup.
 If a pipeline reads the results of another, vet warns about fields that those
 results cannot have, and about sums over windows that do not fit together. It
 also warns about slices that split a group or use top, and about a where that drops
-the rows which expect is meant to catch.
-Warnings do not change the exit status.`,
+the rows which expect is meant to catch. It notes a pattern of extract that can match
+with a later group instead of the first.
+Warnings and notes do not change the exit status.`,
 		Example: `  # Check one pipeline.
   aggrun vet -f examples/wind-vector
 
@@ -59,7 +60,7 @@ func (f *specs) vet() (warnings []finding.Finding, err error) {
 		return nil, err
 	}
 	warnings = finding.Sort(slices.Concat(kafka.VetStageFields(plans), kafka.VetStageWindows(plans), kafka.VetSlices(plans),
-		kafka.VetTables(plans), kafka.VetExpect(plans)))
+		kafka.VetTables(plans), kafka.VetExpressions(plans)))
 	return warnings, slices.Concat(patternSinks(plans), kafka.VetTests(plans, s.Tests)).Err()
 }
 

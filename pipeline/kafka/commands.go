@@ -71,11 +71,13 @@ func VetTables(plans []*planner.Plan) (found []finding.Finding) {
 	return finding.Sort(found)
 }
 
-// VetExpect returns the warnings about conditions in source.expect that where defeats. It is meant for aggrun's own commands.
-func VetExpect(plans []*planner.Plan) (found []finding.Finding) {
+// VetExpressions returns the findings about conditions in source.expect that where defeats, and about patterns of extract.
+// It is meant for aggrun's own commands.
+func VetExpressions(plans []*planner.Plan) (found []finding.Finding) {
 	for _, p := range plans {
 		found = append(found, preflight.NegationWarnings(p)...)
 		found = append(found, preflight.ExpectWarnings(p)...)
+		found = append(found, preflight.ExtractNotes(p)...)
 	}
 	return finding.Sort(found)
 }

@@ -39,7 +39,7 @@ func (c *change) checkState() {
 // specWarnings returns the warnings that follow from the spec and its tables alone.
 func (v *version) specWarnings() []finding.Finding {
 	return slices.Concat(preflight.SliceWarnings(v.Plan, v.writers), preflight.TableWarnings(v.Plan), preflight.ExpectWarnings(v.Plan),
-		preflight.NegationWarnings(v.Plan))
+		preflight.NegationWarnings(v.Plan), preflight.ExtractNotes(v.Plan))
 }
 
 // ofTopics are the codes that say more about topics than about what a spec computes of them.
