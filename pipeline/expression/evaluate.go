@@ -6,6 +6,10 @@ type Expression struct {
 	typ     Type
 	columns *columns
 	machine *machine // if columns is nil
+
+	// A Probe compiles further terms with these.
+	checked *Checked
+	bind    func(*term) binding
 }
 
 // binding says where the values of a read are.
@@ -24,9 +28,9 @@ func (c *Checked) Compile(slot func(Read) int, o Options) *Expression {
 	}
 	bind := func(read *term) binding { return binding{slots[c.index[read.read]], read.bytes} }
 	if o.VM {
-		return &Expression{typ: c.Type, machine: newMachine(c.root, bind)}
+		return &Expression{typ: c.Type, machine: newMachine(c.root, bind), checked: c, bind: bind}
 	}
-	return &Expression{typ: c.Type, columns: newColumns(c.root, bind)}
+	return &Expression{typ: c.Type, columns: newColumns(c.root, bind), checked: c, bind: bind}
 }
 
 // Backend returns how the expression is evaluated: "columns" or "vm".

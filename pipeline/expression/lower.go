@@ -14,7 +14,8 @@ type term struct {
 	constant any    // float64 or []byte
 	fn       *primitive
 	args     []*term
-	bytes    bool // its values are strings or Values
+	bytes    bool  // its values are strings or Values
+	origin   *node // the operator or call whose result it is, or nil
 }
 
 // source is a name of the tree, and the type in which it is read.
@@ -91,7 +92,11 @@ func (l *lowering) make(n *node, as Type) *term {
 	case opRead:
 		return l.read(n, as)
 	}
-	return l.operation(n)
+	t := l.operation(n)
+	if t.fn != nil && t.origin == nil { // +x has the term of x, which keeps its origin.
+		t.origin = n
+	}
+	return t
 }
 
 // whole returns the type in which n is read where as is wanted of it, or one of its parts.

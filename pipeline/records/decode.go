@@ -7,6 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/aggrun/aggrun/pipeline/internal/core/conversions"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
@@ -27,6 +28,8 @@ type Decoder struct {
 	shifts   map[string]*stream.Shift         // by topic
 	mistyped []mistypedValue                  // of the current batch
 	inspector
+
+	conversions *conversions.Check // nil until checkRounding needs it
 }
 
 // frames are what a decoder has learnt about the records of one topic.
@@ -88,6 +91,7 @@ func (d *Decoder) Decode(ctx context.Context, id stream.Partition, records []*kg
 	d.checkValueTypes()
 	d.checkPresence(ctx)
 	d.compareTimes()
+	d.checkRounding()
 	for _, f := range planner.Open(d.serde.plan).CheckDismissed(rs.batch) {
 		d.serde.Problems.Observe(f)
 	}

@@ -29,6 +29,7 @@ type numbers struct {
 // WatchNumbers makes the serde report numbers that are not aggregated, each once, with what to write for
 // them, and what else records show to be missing in the spec. It must be called before anything is decoded.
 func (s *Serde) WatchNumbers() {
+	s.watchesRounding = true
 	s.watchers = s.newWatchers()
 	s.fields = newFieldWatch(s.plan)
 	if len(s.plan.Operations) == 0 {

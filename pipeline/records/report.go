@@ -33,6 +33,7 @@ func (l logOnly) Mention(found ...finding.Finding) {
 type topicHealth struct {
 	binaryKeys       atomic.Bool // keys that cannot be decoded have been reported
 	shifted, ancient throttle    // for the findings about event times
+	rounding         throttle    // for checkRounding
 	schemas          usedSchemas
 	values           valueTypes
 }

@@ -5,11 +5,13 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/pipeline/expression"
+	"github.com/aggrun/aggrun/pipeline/internal/core/conversions"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
 // Results are doubles. This file says so once for each sink where that changes ids: a long beyond
-// 2^53 comes out as a number that no record has.
+// 2^53 comes out as a number that no record has. It also reports ids that the function number rounds.
 
 // exactly are the operations whose result is one of the field's values.
 var exactly = []string{"min", "max", "first", "last", "mode"}
@@ -47,6 +49,23 @@ func (s *Serde) warnOfRounded(sh *shard, r *stream.Result) {
 			"because results are doubles.", fieldList(names), sh.sink).
 			Do("If they are ids, put them in group_by, which keeps them exact.")
 		s.Problems.Mention(f.At(s.plan.Spec, "operations").On(sh.sink).Keyed("fields").With("sink", sh.sink, "fields", names))
+	}
+}
+
+// checkRounding looks for integers that number rounds in the batch that was just decoded. Ids of one field are all alike,
+// so one batch of a topic now and then is enough.
+func (d *Decoder) checkRounding() {
+	rs := &d.rows
+	if !d.serde.watchesRounding || len(rs.batch.Offsets) == 0 || !rs.topic.health.rounding.passes(rs.now, repeatEvery) {
+		return
+	}
+	if d.conversions == nil {
+		d.conversions = conversions.New(d.serde.plan)
+	}
+	for _, c := range d.conversions.Look(rs.batch) {
+		if c.Loss == expression.Rounded {
+			d.serde.Problems.Mention(c.Finding())
+		}
 	}
 }
 

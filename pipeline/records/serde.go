@@ -58,7 +58,8 @@ type Serde struct {
 	isTrial   bool         // it only examines the last records of topics for LogNumbers
 	lookups   lookupBudget // for the earlier versions of writer schemas
 
-	watchers []*watcher // by source; nil: nobody wants their warnings
+	watchers        []*watcher // by source; nil: nobody wants their warnings
+	watchesRounding bool       // somebody wants to know of integers that number rounds
 
 	mu      sync.Mutex // guards the rest, and what is known about shards
 	byTopic map[string]topicShard

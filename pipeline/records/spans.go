@@ -32,6 +32,7 @@ func (s *Serde) newSpanDecoder() *spanDecoder {
 	of := func(reader *planner.Plan) *Serde {
 		serde := New(reader, s.source[len(s.source)-1:], nil, slog.New(slog.DiscardHandler))
 		serde.Problems = s.Problems
+		serde.watchesRounding = true // No other check sees these batches.
 		serde.Unknown, serde.Patience, serde.PlainKeys = s.Unknown, s.Patience, s.PlainKeys
 		return serde
 	}

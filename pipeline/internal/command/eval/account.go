@@ -8,7 +8,9 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/internal/report/advice"
+	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/words"
+	"github.com/aggrun/aggrun/pipeline/internal/core/conversions"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -57,10 +59,11 @@ type account struct {
 	lostResults                                        int64  // of other pipelines
 	lostReason                                         string // of the first of them
 	repeated                                           repeatedHour
+	conversions                                        *conversions.Check
 }
 
 func newAccount(s *localrun.Stage, topic string) *account {
-	a := &account{latest: stream.None}
+	a := &account{latest: stream.None, conversions: conversions.New(s.Plan)}
 	if i, _ := s.Plan.SourceOf(topic); s.Topics[topic] > 0 && planner.Open(s.Plan).Sources[i].Where != nil {
 		a.where = planner.Open(s.Plan).Sources[i].NewDeriver()
 	}
@@ -85,6 +88,7 @@ func (r *run) allDismiss(offset int64) bool {
 
 // onBatch finds the lines that the engine only counts.
 func (r *run) onBatch(s *localrun.Stage, b *stream.Batch, closed int64) {
+	r.warnOfConversions(s, b)
 	if b.Partition.Topic != r.Topic {
 		return
 	}
@@ -127,6 +131,22 @@ func (r *run) onBatch(s *localrun.Stage, b *stream.Batch, closed int64) {
 	for _, offset := range b.Tombstones {
 		a.tombstone.add(r.lineOf(offset))
 	}
+}
+
+// warnOfConversions shows the first value that each call of number or its like has lost. It does so at once, since the
+// input may never end.
+func (r *run) warnOfConversions(s *localrun.Stage, b *stream.Batch) {
+	for _, c := range r.accounts[s].conversions.Look(b) {
+		record := "a result in topic " + b.Partition.Topic
+		if b.Partition.Topic == r.Topic {
+			record = fmt.Sprint("line ", r.lineOf(c.Offset))
+		}
+		r.warn(s, c.FindingIn(record))
+	}
+}
+
+func (r *run) warn(s *localrun.Stage, f finding.Finding) {
+	r.Note(spec.Error{Msg: fmt.Sprintf("warning: %s: %s [%s]", s.Plan.Spec.Name, f.Message, f.Code)})
 }
 
 func (r *run) onLoss(s *localrun.Stage, d stream.DeadLetter) error {
@@ -179,7 +199,7 @@ func (r *run) conclude() error {
 			r.Note(spec.Error{Msg: fmt.Sprintf("%s: %s left out by having or top", s.Plan.Spec.Name, words.Plural(n, "result"))})
 		}
 		for _, f := range slices.Concat(engine.PriceWarnings(s.Plan), s.Symptoms(), engine.UnusableNameWarnings(s.Plan, s.LeftOut)) {
-			r.Note(spec.Error{Msg: fmt.Sprintf("warning: %s: %s [%s]", s.Plan.Spec.Name, f.Message, f.Code)})
+			r.warn(s, f)
 		}
 		for _, e := range spec.DroppedNegations(s.Plan.Spec) {
 			e.Msg = "warning: " + e.Msg

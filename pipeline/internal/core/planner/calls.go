@@ -223,6 +223,7 @@ func (d *sourceCompiler) outside(compilers []*sourceCompiler) expression.Scope {
 // take completes a, the argument of c, and adds it as input i: as a column if it is only a field, else
 // as an expression.
 func (d *sourceCompiler) take(i int, at string, c *expression.Call, arg *parsed, a Argument) {
+	a.at = at
 	name, bare := c.Arg.Field()
 	_, isDerived := d.find(name)
 	if arg != nil {

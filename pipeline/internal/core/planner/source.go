@@ -76,6 +76,7 @@ type Argument struct {
 	values         shape.Meaning // of x alone, without a condition, max_rate or modulus
 
 	Expr    *expression.Expression
+	at      string // the path in the spec of the first aggregate that has the argument
 	derived use
 	Slot    int    // of the column, or Absent
 	field   string // the path of the field whose numbers are in the column

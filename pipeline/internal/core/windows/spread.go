@@ -40,6 +40,17 @@ func (prog *program) spreaderOf(spread *planner.Spread) *spreader {
 	if i >= 0 {
 		return prog.spreaders[i]
 	}
+	return newSpreader(spread)
+}
+
+// Elements returns the rows of the elements of some records, and for each record the end of its rows.
+func Elements(spread *planner.Spread, records *expression.Input) (elements *expression.Input, ends []int32) {
+	sp := newSpreader(spread)
+	sp.spread(records, nil)
+	return &sp.in, sp.ends
+}
+
+func newSpreader(spread *planner.Spread) *spreader {
 	return &spreader{
 		Spread: spread,
 		in: expression.Input{

@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/pipeline/internal/core/conversions"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -49,7 +50,7 @@ type Outcome struct {
 	FirstBad stream.DeadLetter // without its record; set if Bad is not 0
 	Sinks    map[string]*Sink  // with all results, whatever having and top say
 	LeftOut  int               // how many of these results having and top leave out
-	Symptoms []finding.Finding // of counters, gauges and lookups
+	Symptoms []finding.Finding // of counters, gauges, lookups and conversions
 }
 
 // Counts say what happened to records. A record without a value is in none of them.
@@ -93,8 +94,12 @@ func Run(ctx context.Context, plan *planner.Plan, in Input) (*Outcome, error) {
 		return nil, err
 	}
 	o.Symptoms = engine.FinalSymptoms(w)
+	converted := conversions.New(plan)
 	for i := range batches {
 		o.Symptoms = append(o.Symptoms, planner.Open(plan).CheckDismissed(&batches[i])...)
+		for _, c := range converted.Look(&batches[i]) {
+			o.Symptoms = append(o.Symptoms, c.Finding())
+		}
 	}
 	for id, counts := range w.Totals() {
 		o.Counts, o.Topics[id.Topic] = o.plus(counts.Records()), o.Topics[id.Topic].plus(counts.Records())
