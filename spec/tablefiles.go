@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/aggrun/aggrun/internal/exprsyntax"
 	tables "github.com/aggrun/aggrun/internal/files/lookup"
@@ -51,37 +52,60 @@ func readTables(s *Spec) (errs Errors) {
 }
 
 // readTableFile reads the one file that all uses name. Each lookup gets the rows that it would find alone, so that one
-// pipeline never changes the results of another. Those that find the same rows share them.
+// pipeline does not change the results of another. Those that find the same rows share them.
+//
+// The exception is a lookup whose columns do not single out a section, because it reads only its key, for example. Specs
+// of release 0.6.0 rely on its getting the section that all lookups find together, so it still does, with a warning.
 func readTableFile(uses []tableUse) (errs Errors) {
+	joint, err := tablefile.Read(uses[0].fileName(), jointOptions(uses))
+	if err == nil { // Otherwise, a lookup that cannot read its own rows reports the cause below.
+		suited, others := splitBy(joint.Suits, uses)
+		borrowing, others := splitBy(joint.StandsIn, others)
+		borrowed := joint.AsBorrowed().WithCache(new(sync.Map))
+		errs = slices.Concat(shareTable(joint.Table, suited), shareTable(borrowed, borrowing))
+		uses = others
+	}
 	for len(uses) > 0 {
 		first := uses[0]
 		found, err := tablefile.Read(first.fileName(), first.options())
 		if err != nil {
 			return append(errs, first.unreadable(err))
 		}
-		suited, others := splitBySuits(found, uses[1:])
+		suited, others := splitBy(found.Suits, uses[1:])
 		errs = append(errs, shareTable(found.Table, slices.Insert(suited, 0, first))...)
 		uses = others
 	}
 	return errs
 }
 
-// splitBySuits asks only once for equal options, because an answer can take a pass over the file.
-func splitBySuits(found *tablefile.Reading, uses []tableUse) (suited, others []tableUse) {
-	suits := map[string]bool{}
+func jointOptions(uses []tableUse) (joint tablefile.Options) {
+	for _, use := range uses {
+		own := use.options()
+		joint.Needed = sortedSet(append(joint.Needed, own.Needed...))
+		joint.Read = sortedSet(append(joint.Read, own.Read...))
+		joint.Encoding = own.Encoding
+	}
+	return joint
+}
+
+func sortedSet(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }
+
+// splitBy separates the lookups whose options pass a test. It tests equal options once, since that can scan the file.
+func splitBy(test func(tablefile.Options) bool, uses []tableUse) (passed, others []tableUse) {
+	passes := map[string]bool{}
 	for _, use := range uses {
 		options := use.options()
 		key := fmt.Sprintf("%q", options)
-		if _, isKnown := suits[key]; !isKnown {
-			suits[key] = found.Suits(options)
+		if _, isKnown := passes[key]; !isKnown {
+			passes[key] = test(options)
 		}
-		if suits[key] {
-			suited = append(suited, use)
+		if passes[key] {
+			passed = append(passed, use)
 		} else {
 			others = append(others, use)
 		}
 	}
-	return suited, others
+	return passed, others
 }
 
 func (u tableUse) unreadable(err error) Error {
@@ -111,7 +135,7 @@ func shareTable(table *tables.Table, uses []tableUse) (errs Errors) {
 	for keyed, uses := range byTable {
 		errs = append(errs, damagedIDs(keyed, uses)...)
 	}
-	if table.Len() == 0 && len(errs) == 0 {
+	if table.Len() == 0 && len(errs) == 0 && len(uses) > 0 {
 		return Errors{uses[0].errorf("file", "%s has no rows, so no record would find a match. Check that the file is "+
 			"complete. If the table is meant to be empty, add a row with a key that no record has", name)}
 	}
@@ -147,10 +171,9 @@ func (u tableUse) columns() map[string]string {
 
 // options returns the columns by which the rows of the lookup are found in its file.
 func (u tableUse) options() tablefile.Options {
-	needed := slices.Compact(slices.Sorted(maps.Values(u.columns())))
+	needed := sortedSet(slices.Collect(maps.Values(u.columns())))
 	read := slices.DeleteFunc(u.readColumns(), func(column string) bool { return tables.Find(needed, column) >= 0 })
-	slices.Sort(read)
-	return tablefile.Options{Needed: needed, Read: slices.Compact(read), Encoding: u.Encoding}
+	return tablefile.Options{Needed: needed, Read: sortedSet(read), Encoding: u.Encoding}
 }
 
 // readColumns returns the columns that the pipeline reads. A condition of expect must not change a number, so it counts

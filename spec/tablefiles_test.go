@@ -87,7 +87,7 @@ test: 1
 	}
 }
 
-// Each case has two pipelines, and the key of the first row that the lookup of each must see.
+// Each case has some pipelines, and the key of the first row that the lookup of each must see.
 func TestEachLookupFindsItsOwnRows(t *testing.T) {
 	type use struct{ key, source, aggregate, want string }
 	f := func(table string, isShared bool, uses ...use) {
@@ -121,6 +121,12 @@ func TestEachLookupFindsItsOwnRows(t *testing.T) {
 	f(sections, true, price, use{"m", "", `sum(t["list price"])`, "a"})
 	f(sections, true, price, use{"m", "expect: ['t.tax != nil']", price.aggregate, "a"})
 	f(sections, true, price, use{"m", "expect: ['t.price != nil']", "count()", "a"})
+	// These find no section alone, and keep the one that release 0.6.0 gave them.
+	f(sections, false, price, use{"m", "where: t.m != nil", "sum(n)", "a"})
+	const sparse = `{"models": {"a": {"price": 2, "off": 1, "name": "A"}, "b": {"price": 5}},
+		"regions": {"eu": {"name": "E"}}, "default": {"price": 1, "off": 0}}`
+	f(sparse, false, price, use{"m", "", "last(t.name)", "a"}, use{"m", "", "sum(t.off ?? 0)", "a"})
+	f(`{"a": {"price": 1}, "regions": {"eu": {"tax": 1}, "us": {"tax": 2}}}`, false, price, use{"m", "", "max(t.tax)", "eu"})
 	f(`{"base": "EUR", "USD": 1.1}`, false, use{"base", "", "max(t.USD)", "EUR"}, use{"code", "", "last(t.value)", "base"})
 	f("id,code,p\n1,a,2", true, use{"id", "", "max(t.p)", "1"}, use{"code", "", "last(t.id)", "a"})
 	f("zone,q\nid,p\n1,2", false, use{"id", "", "max(t.p)", "1"}, use{"zone", "", "last(t.q)", "id"})

@@ -6,12 +6,25 @@ import (
 	"strings"
 )
 
-// SectionDoubt returns a doubt if an entry that was taken for a row has one of some columns only further down. That is so
-// for models and price in {"models": {"a": {"price": 2}}, "default": {"price": 1}}. A nested column that is itself among
-// the columns shows that the entry is meant as a row.
+const ownFile = "Give each section its own lookup, and if this warning stays, its own file"
+
+// AsBorrowed returns the same rows for a lookup that has found them only through the columns of other lookups.
+func (t *Table) AsBorrowed() *Table {
+	borrowed := *t
+	borrowed.isBorrowed = true
+	return &borrowed
+}
+
+// SectionDoubt returns a doubt if the rows are borrowed, or if an entry that was taken for a row has one of some columns
+// only further down. That is so for models and price in {"models": {"a": {"price": 2}}, "default": {"price": 1}}. A nested
+// column that is itself among the columns shows that the entry is meant as a row.
 func (t *Table) SectionDoubt(read []string) *Doubt {
 	if !t.HasEntries() {
 		return nil
+	}
+	if t.isBorrowed {
+		return &Doubt{Line: t.Line(0), Msg: fmt.Sprintf("The columns that this lookup reads do not show which section it "+
+			"means, so it gets the one that other lookups of the file read, which begins with %.40q. %s", t.Entry(0), ownFile)}
 	}
 	var columns []int
 	for _, name := range read {
@@ -25,8 +38,7 @@ func (t *Table) SectionDoubt(read []string) *Doubt {
 			for row := range t.Len() {
 				if nested.cell(row) != "" && t.Cell(row, column) == "" {
 					return &Doubt{Line: t.Line(row), Msg: fmt.Sprintf("The entry %.40q was read as one row without %.40q, "+
-						"although it has %.80q. A lookup reads only one section of a file, so give each section its own "+
-						"lookup or its own file", t.Entry(row), t.columns[column].name, nested.name)}
+						"although it has %.80q. %s", t.Entry(row), t.columns[column].name, nested.name, ownFile)}
 				}
 			}
 		}

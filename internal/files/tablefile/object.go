@@ -57,7 +57,17 @@ func parseObject(text []byte, path string, o Options) (*Reading, error) {
 	entries := object.members()
 	found := findRows(object, entries, o)
 	table, err := found.table(path)
-	return &Reading{table, func(other Options) bool { return findRows(object, entries, other).equals(found) }}, err
+	if err != nil {
+		return nil, err
+	}
+	r := &Reading{Table: table, Suits: func(other Options) bool { return findRows(object, entries, other).equals(found) }}
+	if whole := (place{member: object}); table.HasEntries() && !found.equals(whole) {
+		r.standsIn = func(other Options) bool {
+			lacksColumn := slices.ContainsFunc(other.Read, func(name string) bool { return table.Column(name) < 0 })
+			return len(other.Read) == 0 || !lacksColumn && findRows(object, entries, other).equals(whole)
+		}
+	}
+	return r, nil
 }
 
 // place is the value that has the rows as its items or entries, or that is itself the only row.

@@ -53,11 +53,16 @@ type Reading struct {
 	*lookup.Table
 	// Suits reports whether other options with the same encoding find the same rows, so that lookups can share them.
 	Suits func(Options) bool
+	// standsIn implements StandsIn. It is nil unless the rows are the entries of a section.
+	standsIn func(Options) bool
 }
+
+// StandsIn reports whether the rows are a section that has the columns of some options, while these do not single out any.
+func (r *Reading) StandsIn(o Options) bool { return r.standsIn != nil && r.standsIn(o) }
 
 // forAll returns the Reading of a file whose rows do not depend on the options.
 func forAll(table *lookup.Table, err error) (*Reading, error) {
-	return &Reading{table, func(Options) bool { return true }}, err
+	return &Reading{Table: table, Suits: func(Options) bool { return true }}, err
 }
 
 // Read returns the table in a file, which may have no rows. If no line of a CSV file has any of the needed columns, the
@@ -146,7 +151,7 @@ func parseCSV(in *bufio.Reader, path string, needed []string) (*Reading, error) 
 	}
 	table, err := tableOfCells(cells, path, needed)
 	names, _ := cells.Header()
-	return &Reading{table, func(o Options) bool {
+	return &Reading{Table: table, Suits: func(o Options) bool {
 		return cells.IsHeaderFor(o.Needed) && namesAny(names, o.Needed) == namesAny(names, needed)
 	}}, err
 }
