@@ -64,15 +64,25 @@ func workOf(all []status.Pipeline) (w done) {
 			w.rows += c.Rows().Sum()
 			w.further += c.Further
 		}
-		for _, l := range p.Losses {
-			if l.Rollup != "" { // The other counts are of the first window size too, and a record must not count twice.
-				continue
-			}
-			w.lost += l.Records
-			w.lostRows += l.Rows
-		}
+		records, rows := mostLost(p.Losses)
+		w.lost += records
+		w.lostRows += rows
 	}
 	return w
+}
+
+// mostLost returns the losses of the window size that has the most, so that a rollup does not count a record again.
+func mostLost(losses []status.Loss) (records, rows int64) {
+	bySize := map[string]status.Loss{}
+	for _, l := range losses {
+		sum := bySize[l.Rollup]
+		sum.Records += l.Records
+		sum.Rows += l.Rows
+		bySize[l.Rollup] = sum
+		records = max(records, sum.Records)
+		rows = max(rows, sum.Rows)
+	}
+	return records, rows
 }
 
 // attributes tells what was done since the last report, and what is left. worst is the pipeline that

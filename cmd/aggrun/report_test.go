@@ -23,4 +23,8 @@ func TestProgressCountsALostRecordOnce(t *testing.T) {
 	if got := workOf([]status.Pipeline{p}).lost; got != 5 {
 		t.Errorf("got %d lost records, want 5", got)
 	}
+	p.Losses = append(p.Losses, status.Loss{Records: 2, Rollup: "1h"})
+	if got := workOf([]status.Pipeline{p}).lost; got != 7 {
+		t.Errorf("got %d lost records after two more that only the rollup has lost, want 7", got)
+	}
 }
