@@ -1,5 +1,7 @@
 package expression
 
+import "github.com/aggrun/aggrun/pipeline/internal/core/timestring"
+
 // Part is an expression or one of the expressions inside it, for checks that look at how a value is computed.
 type Part struct {
 	tree *Tree
@@ -28,6 +30,9 @@ func (p Part) Name() (path string, ok bool) {
 
 // IsHash reports whether the part is a call of the function hash.
 func (p Part) IsHash() bool { return p.node.op == opCall && p.node.fn.name == "hash" }
+
+// Layout returns the layout of a call of epoch, or nil. It is meant for aggrun's own planner.
+func (p Part) Layout() *timestring.Layout { return p.node.layout }
 
 // Digest returns what [Tree.Digest] would if the part were the whole expression.
 func (p Part) Digest(name func(path string) uint64) uint64 { return p.tree.digest(p.node, name) }

@@ -2,8 +2,6 @@ package planner
 
 import (
 	"slices"
-	"strconv"
-	"strings"
 
 	"github.com/aggrun/aggrun/pipeline/expression"
 	"github.com/aggrun/aggrun/pipeline/internal/core/timestring"
@@ -33,14 +31,10 @@ func (s *Source) timeLayouts() (layouts []*timestring.Layout) {
 }
 
 func layoutsIn(part expression.Part) (layouts []*timestring.Layout) {
-	operands := part.Operands()
-	if part.Operator() == "" && len(operands) == 2 && strings.HasPrefix(part.String(), "epoch(") {
-		// The parser has accepted the layout, so neither step can fail.
-		text, _ := strconv.Unquote(operands[1].String())
-		layout, _ := timestring.NewLayout(text)
+	if layout := part.Layout(); layout != nil {
 		return []*timestring.Layout{layout}
 	}
-	for _, operand := range operands {
+	for _, operand := range part.Operands() {
 		layouts = append(layouts, layoutsIn(operand)...)
 	}
 	return layouts

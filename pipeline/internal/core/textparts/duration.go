@@ -60,11 +60,11 @@ func nanosecondsIn(unit []byte) float64 {
 		return 1
 	case "us", "\u00b5s", "\u03bcs": // The micro sign and the Greek letter mu look alike.
 		return 1e3
-	case "ms":
+	case "ms", "msec", "millisecond", "milliseconds":
 		return 1e6
-	case "s", "sec", "second", "seconds":
+	case "s", "sec", "secs", "second", "seconds":
 		return 1e9
-	case "m", "min", "minute", "minutes":
+	case "m", "min", "mins", "minute", "minutes":
 		return 60e9
 	case "h", "hour", "hours":
 		return 3600e9

@@ -1,6 +1,9 @@
 package textparts
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
 // IsKey reports whether s can be a key of logfmt.
 func IsKey(s []byte) bool { return len(s) > 0 && !slices.ContainsFunc(s, endsKey) }
@@ -33,7 +36,7 @@ func Logfmt(line, key []byte) []byte {
 		if isQuoted {
 			value, rest = cutQuoted(rest)
 		} else {
-			value, rest = cutAtSpace(rest)
+			value, rest = cutBare(rest)
 		}
 		if !isPair || string(name) != string(key) {
 			continue
@@ -44,4 +47,20 @@ func Logfmt(line, key []byte) []byte {
 		return value
 	}
 	return nil
+}
+
+// cutBare cuts s at the first space that is outside of quotes, so that said("a n=5") is one word. A quote opens a string
+// only after punctuation, because that of 5" disk has no partner.
+func cutBare(s []byte) (word, rest []byte) {
+	end := 0
+	for end < len(s) && !isSpace(s[end]) {
+		end++
+		if !startsWith(s[end:], '"') || strings.IndexByte("=:,([{", s[end-1]) < 0 {
+			continue
+		}
+		if inside, after := cutQuoted(s[end:]); inside != nil {
+			end = len(s) - len(after)
+		}
+	}
+	return s[:end], s[end:]
 }

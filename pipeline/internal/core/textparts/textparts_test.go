@@ -85,6 +85,10 @@ func TestLogfmt(t *testing.T) {
 		`k="cut off`:               missing,
 		`m="cut k=1`:               missing,
 		`k=1 m="cut`:               "1",
+		`said("a k=5 b") k=7`:      "7",
+		`o={m="x k=5 y"} k=7`:      "7",
+		`k={"a":"b c"} n=1`:        `{"a":"b c"}`,
+		`url=/?q=" k=7`:            "7",
 		`a 5" disk k=1`:            "1",
 	} {
 		if got := shown(Logfmt([]byte(line), []byte("k"))); got != want {
@@ -128,7 +132,7 @@ func TestJSON(t *testing.T) {
 func TestDuration(t *testing.T) {
 	for text, want := range map[string]float64{
 		"0.1ms": 0.0001, "1.1s": 1.1, "500us": 0.0005, "500\u00b5s": 0.0005, "500\u03bcs": 0.0005, "0s": 0,
-		" 12 ms\r\n": 0.012, "-1 h 30 min": -5400, "2d": 172800, "1 day 2 hours 1 minute 3 seconds": 93663,
+		" 12 ms\r\n": 0.012, "-1 h 30 min": -5400, "2d": 172800, "2 mins 5 secs": 125, "12 msec": 0.012, "1 day 2 hours 1 minute 3 seconds": 93663,
 	} {
 		if got := Duration([]byte(text)); got != want {
 			t.Errorf("%q is %v, want %v", text, got, want)

@@ -76,7 +76,7 @@ var directives = map[byte]directive{
 // synonyms rewrites the directives that stand for others. It has %% so that the F of %%F stays a letter.
 var synonyms = strings.NewReplacer(
 	"%%", "%%", "%F", "%Y-%m-%d", "%T", "%H:%M:%S", "%D", "%m/%d/%y", "%R", "%H:%M",
-	"%B", "%b", "%h", "%b", "%A", "%a", "%e", "%d", "%k", "%H", "%l", "%I", "%L", "%f", "%N", "%f", "%:z", "%z",
+	"%B", "%b", "%h", "%b", "%A", "%a", "%e", "%d", "%k", "%H", "%l", "%I", "%N", "%f", "%:z", "%z",
 )
 
 // NewLayout checks a layout. Its errors are for the author of a spec.
