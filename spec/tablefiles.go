@@ -60,9 +60,13 @@ func readTableFile(uses []tableUse) (errs Errors) {
 	joint, err := tablefile.Read(uses[0].fileName(), jointOptions(uses))
 	if err == nil { // Otherwise, a lookup that cannot read its own rows reports the cause below.
 		suited, others := splitBy(joint.Suits, uses)
+		var unsure []tableUse
+		if len(others) > 0 && joint.HasEntries() { // The file has sections, and a key alone does not choose among them.
+			unsure, suited = splitBy(func(o tablefile.Options) bool { return len(o.Read) == 0 }, suited)
+		}
 		borrowing, others := splitBy(joint.StandsIn, others)
 		borrowed := joint.AsBorrowed().WithCache(new(sync.Map))
-		errs = slices.Concat(shareTable(joint.Table, suited), shareTable(borrowed, borrowing))
+		errs = slices.Concat(shareTable(joint.Table, suited), shareTable(borrowed, slices.Concat(unsure, borrowing)))
 		uses = others
 	}
 	for len(uses) > 0 {

@@ -8,7 +8,7 @@ import (
 
 const ownFile = "Give each section its own lookup, and if this warning stays, its own file"
 
-// AsBorrowed returns the same rows for a lookup that has found them only through the columns of other lookups.
+// AsBorrowed returns the same rows for a lookup that would get other rows beside other lookups.
 func (t *Table) AsBorrowed() *Table {
 	borrowed := *t
 	borrowed.isBorrowed = true
@@ -24,7 +24,7 @@ func (t *Table) SectionDoubt(read []string) *Doubt {
 	}
 	if t.isBorrowed {
 		return &Doubt{Line: t.Line(0), Msg: fmt.Sprintf("The columns that this lookup reads do not show which section it "+
-			"means, so it gets the one that other lookups of the file read, which begins with %.40q. %s", t.Entry(0), ownFile)}
+			"means, so its rows depend on the other lookups of the file. At present they begin with %.40q. %s", t.Entry(0), ownFile)}
 	}
 	var columns []int
 	for _, name := range read {
