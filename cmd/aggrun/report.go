@@ -20,7 +20,7 @@ const (
 	reportEvery = time.Minute
 )
 
-// done is what the pipelines of a process have done and have to do.
+// done is what the pipelines of a process have done and have to do. The losses are those since the last report.
 type done struct{ read, rows, further, results, late, lost, lostRows, lag int64 }
 
 // report logs until ctx ends.
@@ -35,7 +35,9 @@ func (o *observed) report(ctx context.Context, log *slog.Logger) {
 		}
 		next = reportEvery
 		now, all := time.Now(), o.monitor.Pipelines()
-		is, before := workOf(all), workOf(stillCounted(last, all))
+		last = stillCounted(last, all)
+		is, before := workOf(all), workOf(last)
+		is.lost, is.lostRows = lostSince(last, all)
 		if is != before {
 			log.Info("Progress since the last report.", is.attributes(before, now.Sub(since), o.worst(all, now))...)
 		}
@@ -64,25 +66,39 @@ func workOf(all []status.Pipeline) (w done) {
 			w.rows += c.Rows().Sum()
 			w.further += c.Further
 		}
-		records, rows := mostLost(p.Losses)
-		w.lost += records
-		w.lostRows += rows
 	}
 	return w
 }
 
-// mostLost returns the losses of the window size that has the most, so that a rollup does not count a record again.
-func mostLost(losses []status.Loss) (records, rows int64) {
-	bySize := map[string]status.Loss{}
-	for _, l := range losses {
-		sum := bySize[l.Rollup]
-		sum.Records += l.Records
-		sum.Rows += l.Rows
-		bySize[l.Rollup] = sum
-		records = max(records, sum.Records)
-		rows = max(rows, sum.Rows)
+// lostSince returns what was lost between two snapshots. For each pipeline it takes the window size that has lost the
+// most, so that a rollup does not count a record again.
+func lostSince(earlier, current []status.Pipeline) (records, rows int64) {
+	before := map[string][]status.Loss{}
+	for i := range earlier {
+		before[earlier[i].Name] = earlier[i].Losses
+	}
+	for i := range current {
+		was := lossesBySize(before[current[i].Name])
+		var mostRecords, mostRows int64
+		for size, is := range lossesBySize(current[i].Losses) {
+			mostRecords = max(mostRecords, is.Records-was[size].Records)
+			mostRows = max(mostRows, is.Rows-was[size].Rows)
+		}
+		records += mostRecords
+		rows += mostRows
 	}
 	return records, rows
+}
+
+func lossesBySize(losses []status.Loss) map[string]status.Loss {
+	sums := map[string]status.Loss{}
+	for _, l := range losses {
+		sum := sums[l.Rollup]
+		sum.Records += l.Records
+		sum.Rows += l.Rows
+		sums[l.Rollup] = sum
+	}
+	return sums
 }
 
 // attributes tells what was done since the last report, and what is left. worst is the pipeline that
@@ -90,10 +106,10 @@ func mostLost(losses []status.Loss) (records, rows int64) {
 func (w done) attributes(before done, took time.Duration, worst string) []any {
 	all := []any{
 		"records_per_s", int64(float64(w.read-before.read) / took.Seconds()), "results", w.results - before.results,
-		"lag", w.lag, "lost", w.lost - before.lost, "of_which_late", w.late - before.late,
+		"lag", w.lag, "lost", w.lost, "of_which_late", w.late - before.late,
 	}
 	if w.further > before.further {
-		all = append(all, "rows_per_s", int64(float64(w.rows-before.rows)/took.Seconds()), "lost_rows", w.lostRows-before.lostRows)
+		all = append(all, "rows_per_s", int64(float64(w.rows-before.rows)/took.Seconds()), "lost_rows", w.lostRows)
 	}
 	if worst != "" {
 		all = append(all, "look", worst)

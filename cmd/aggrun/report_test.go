@@ -19,12 +19,13 @@ func TestProgressAfterReloads(t *testing.T) {
 }
 
 func TestProgressCountsALostRecordOnce(t *testing.T) {
-	p := status.Pipeline{Losses: []status.Loss{{Records: 5}, {Records: 5, Rollup: "1h"}}}
-	if got := workOf([]status.Pipeline{p}).lost; got != 5 {
+	lost := func(first, rollup int64) []status.Pipeline {
+		return []status.Pipeline{{Losses: []status.Loss{{Records: first}, {Records: rollup, Rollup: "1h"}}}}
+	}
+	if got, _ := lostSince(nil, lost(5, 5)); got != 5 {
 		t.Errorf("got %d lost records, want 5", got)
 	}
-	p.Losses = append(p.Losses, status.Loss{Records: 2, Rollup: "1h"})
-	if got := workOf([]status.Pipeline{p}).lost; got != 7 {
-		t.Errorf("got %d lost records after two more that only the rollup has lost, want 7", got)
+	if got, _ := lostSince(lost(100, 5), lost(100, 45)); got != 40 {
+		t.Errorf("got %d records that only the rollup has lost, want 40", got)
 	}
 }
