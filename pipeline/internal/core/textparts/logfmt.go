@@ -1,6 +1,7 @@
 package textparts
 
 import (
+	"bytes"
 	"slices"
 	"strings"
 )
@@ -58,7 +59,9 @@ func cutBare(s []byte) (word, rest []byte) {
 		if !startsWith(s[end:], '"') || strings.IndexByte("=:,([{", s[end-1]) < 0 {
 			continue
 		}
-		if inside, after := cutQuoted(s[end:]); inside != nil {
+		inside, after := cutQuoted(s[end:])
+		opensNextValue := bytes.HasSuffix(inside, []byte("=")) // as in url=/?q=" n=5 msg="ok"
+		if inside != nil && !opensNextValue {
 			end = len(s) - len(after)
 		}
 	}
