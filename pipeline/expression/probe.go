@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
-	"github.com/aggrun/aggrun/pipeline/internal/core/textparts"
 )
 
 // This file finds the rows in which number, duration or epoch loses something that matters to an expression. A Probe
@@ -16,8 +15,7 @@ import (
 type Loss uint8
 
 const (
-	// Unread means that a string has a digit, and the conversion gives no value. A string without a digit, such as - or
-	// N/A, is the usual way to say that there is none.
+	// Unread means that the conversion gives no value for a string that is no placeholder, such as - or N/A.
 	Unread Loss = iota + 1
 	// Rounded means that number was given an integer that a float64 cannot hold.
 	Rounded
@@ -29,18 +27,6 @@ type LostValue struct {
 	Row   int
 	Call  Part
 	Value string // what the call was given
-}
-
-// Alternative returns a call of another function that can read an Unread value, or "".
-func (v LostValue) Alternative() string {
-	argument := v.Call.Operands()[0].String()
-	switch {
-	case !math.IsNaN(number([]byte(v.Value))):
-		return "number(" + argument + ")"
-	case !math.IsNaN(textparts.Duration([]byte(v.Value))):
-		return "duration(" + argument + ")"
-	}
-	return ""
 }
 
 // Probe examines the conversions in an expression, for aggrun's own checks. It must have one owner.
@@ -103,12 +89,17 @@ var textAsValue = changing(func(s []byte) []byte { return stream.AppendKeyText(m
 func lossIn(argument []byte, result float64) float64 {
 	switch v := stream.GroupValue(argument); {
 	case v == nil:
-	case math.IsNaN(result) && v.Type() == stream.KeyText && bytes.ContainsAny(v.Text(), "0123456789"):
+	case math.IsNaN(result) && v.Type() == stream.KeyText && !isPlaceholder(v.Text()):
 		return float64(Unread)
 	case math.Abs(result) >= leastRounded && exactOf(v).rest != 0:
 		return float64(Rounded)
 	}
 	return 0
+}
+
+// isPlaceholder reports whether a string says that there is no value, as - does, or the zero time of MySQL or of Go.
+func isPlaceholder(s []byte) bool {
+	return !bytes.ContainsAny(s, "0123456789") || bytes.HasPrefix(s, []byte("0000-00-00")) || bytes.HasPrefix(s, []byte("0001-01-01"))
 }
 
 // Converts reports whether the expression has a conversion at all.

@@ -56,16 +56,14 @@ func (s *Serde) warnOfRounded(sh *shard, r *stream.Result) {
 // so one batch of a topic now and then is enough.
 func (d *Decoder) checkRounding() {
 	rs := &d.rows
-	if !d.serde.watchesRounding || len(rs.batch.Offsets) == 0 || !rs.topic.health.rounding.passes(rs.now, repeatEvery) {
+	if !d.serde.watchesRounding || rs.err != nil || len(rs.batch.Offsets) == 0 || !rs.topic.health.rounding.passes(rs.now, repeatEvery) {
 		return
 	}
 	if d.conversions == nil {
-		d.conversions = conversions.New(d.serde.plan)
+		d.conversions = conversions.New(d.serde.plan, expression.Rounded)
 	}
 	for _, c := range d.conversions.Look(rs.batch) {
-		if c.Loss == expression.Rounded {
-			d.serde.Problems.Mention(c.Finding())
-		}
+		d.serde.Problems.Mention(c.Finding())
 	}
 }
 

@@ -24,6 +24,7 @@ type Check struct {
 	plan     *planner.Plan
 	sources  map[int]*sourceCheck
 	reported map[site]bool
+	losses   []expression.Loss
 }
 
 // site is a call in the spec, and a kind of loss.
@@ -32,9 +33,12 @@ type site struct {
 	loss       expression.Loss
 }
 
-// New makes the check of a plan.
-func New(plan *planner.Plan) *Check {
-	return &Check{plan: plan, sources: map[int]*sourceCheck{}, reported: map[site]bool{}}
+// New makes the check of a plan for some kinds of loss, or by default for all of them.
+func New(plan *planner.Plan, losses ...expression.Loss) *Check {
+	if losses == nil {
+		losses = []expression.Loss{expression.Unread, expression.Rounded}
+	}
+	return &Check{plan: plan, sources: map[int]*sourceCheck{}, reported: map[site]bool{}, losses: losses}
 }
 
 // Look returns the cases in a batch, unless an earlier one had the same call and the same kind of loss.
@@ -43,7 +47,7 @@ func (c *Check) Look(b *stream.Batch) (found []Case) {
 	if c.sources[source] == nil {
 		c.sources[source] = newSourceCheck(planner.Open(c.plan), source)
 	}
-	for _, each := range c.sources[source].look(b) {
+	for _, each := range c.sources[source].look(b, c.losses) {
 		at := site{each.path, each.Call.String(), each.Loss}
 		if !c.reported[at] {
 			c.reported[at] = true
@@ -93,7 +97,7 @@ func (s *step) batchRow(row int) int {
 }
 
 // look returns the first case of each call and each kind of loss in a batch.
-func (c *sourceCheck) look(b *stream.Batch) (found []Case) {
+func (c *sourceCheck) look(b *stream.Batch, losses []expression.Loss) (found []Case) {
 	if !c.converts || len(b.Offsets) == 0 {
 		return nil
 	}
@@ -107,7 +111,7 @@ func (c *sourceCheck) look(b *stream.Batch) (found []Case) {
 			s.probe.Load(s.in)
 		}
 	}
-	for _, loss := range []expression.Loss{expression.Unread, expression.Rounded} {
+	for _, loss := range losses {
 		if slices.ContainsFunc(c.steps, func(s step) bool { return s.probe != nil && s.probe.Has(loss) }) {
 			found = append(found, c.follow(loss, b)...)
 		}

@@ -2,11 +2,13 @@ package conversions
 
 import (
 	"fmt"
+	"math"
 
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/expression"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/textparts"
 )
 
 // This file puts the losses into words.
@@ -30,7 +32,7 @@ func (c Case) Finding() finding.Finding {
 func (c Case) FindingIn(record string) finding.Finding {
 	var f finding.Finding
 	if c.Loss == expression.Rounded {
-		f = finding.New(finding.IntegersRounded, "%s rounds %.60s (%s), because its result is a double. Integers beyond 2^53 that "+
+		f = finding.New(finding.IntegersRounded, "%s rounds %.60q (%s), because its result is a double. Integers beyond 2^53 that "+
 			"differ only in their last digits then count as the same. If they are ids, use `%s` without the conversion.",
 			c.subject(), c.Value, record, c.Call.Operands()[0])
 	} else {
@@ -43,8 +45,8 @@ func (c Case) FindingIn(record string) finding.Finding {
 func (c Case) subject() string { return fmt.Sprintf("In %s, %s", c.path, c.Call) }
 
 func (c Case) remedy() string {
-	if call := c.Alternative(); call != "" {
-		return fmt.Sprintf("Write `%s`, which can read this one.", call)
+	if !math.IsNaN(textparts.Duration([]byte(c.Value))) {
+		return fmt.Sprintf("If every value has a unit of time, `duration(%s)` reads them as seconds.", c.Call.Operands()[0])
 	}
 	return "Change the expression so that it reads them, or give it a default with ??. A running pipeline reports them " +
 		"only if a condition under expect requires the value."

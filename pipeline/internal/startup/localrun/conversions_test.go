@@ -43,8 +43,8 @@ func TestUnreadStrings(t *testing.T) {
 		t.Helper()
 		wantConversion(t, finding.StringsUnread, source, "aggregates: {a: '"+aggregate+"'}", want,
 			`{"kind":"good","s":"0.250","all":["1","2"],"at":"2023-11-14"}`,
-			`{"kind":"good","s":"-","all":[]}`,
-			`{"kind":"good","s":true}`,
+			`{"kind":"good","s":"-","all":[],"at":"0001-01-01T00:00:00Z"}`,
+			`{"kind":"good","s":true,"at":"0000-00-00 00:00:00"}`,
 			`{"kind":"unit","s":"12ms","all":["3x","4"],"at":"the 14th"}`,
 			`{"kind":"list","s":"5.000, 0.250"}`)
 	}
@@ -84,7 +84,7 @@ func TestUnreadStrings(t *testing.T) {
 	f("expect: number(s) > 0", "count()", "")
 	f("", "sum(number(all[*]))", `"3x" (offset 3 `)
 	f("", "max(number(s))", "`duration(s)`")
-	f("", "max(duration(s))", "`number(s)`")
+	f("", "max(duration(s))", `"0.250" (offset 0 `)
 	f("", "max(epoch(at) - $time)", `"the 14th"`)
 	f("", `count_if(epoch(at) > $time)`, `"the 14th"`)
 	f("", `count_if((epoch(at) > $time) ?? false)`, "")

@@ -12,6 +12,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format/formats"
 	"github.com/aggrun/aggrun/pipeline/records"
+	"github.com/aggrun/aggrun/spec"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -35,7 +36,7 @@ func sampleJSON(ctx context.Context, c *check, all Topics) {
 			}
 			if err != nil && !told && (source.Where == "" || isBad(ctx, decoder(), rec)) {
 				told = true
-				c.warn(source.Path+".within", noObjectWithin(a.Name, source.Within, records.ObjectsOf(shown)))
+				c.warn(source.Path+".within", noObjectWithin(a.Name, source, records.ObjectsOf(shown)))
 			}
 		}
 	}
@@ -57,11 +58,16 @@ func (c *check) warnOfJSONFields(ctx context.Context) {
 }
 
 // noObjectWithin returns the warning about a record that has objects at some paths, but none at the path of within.
-func noObjectWithin(topic, within string, objects []string) finding.Finding {
+func noObjectWithin(topic string, source *spec.Source, objects []string) finding.Finding {
+	within := source.Within
 	f := finding.New(finding.WithinUnmatched, "Some recent records from topic %s have no object at the path %s, "+
 		"so they cannot be used. Check the within setting of the source.", topic, within)
 	if len(objects) > 0 {
 		f.Message += " The records have objects at: " + words.List(objects, mostListed) + "."
+	}
+	if source.Where != "" {
+		f.Message += " The where filter can leave such records out only if it reads nothing below that path. For JSON in a " +
+			"string, use the function json instead, as in `json($record.log, \"level\")`."
 	}
 	return f.On(topic).With("topic", topic, "within", within, "objects", objects)
 }
