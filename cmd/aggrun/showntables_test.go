@@ -44,6 +44,8 @@ var notForPasting = map[string][]string{
 	// "Expected {env: NAME} or {file: PATH}" describes the syntax of secrets.
 	"schema.cue":          {"file: PATH"},
 	"spec/connections.go": {"file: PATH"},
+
+	"pipeline/internal/command/initspec/export.go": {"postgres: {"}, // a part of the spec that init writes
 }
 
 func isNotForPasting(where, snippet string) bool {

@@ -16,16 +16,35 @@ import (
 // withExport returns the spec with an export to a table, unless that is "". The checks have seen the spec without it,
 // so init does not connect to the database.
 func (p *proposal) withExport(table string) (string, error) {
-	p.exportTable = table
 	text := p.write()
-	_, err := spec.LoadYAML("proposed", []byte(text))
-	mistakes, _ := errors.AsType[spec.Errors](err)
-	for _, m := range mistakes { // The checks have reported those of other settings.
-		if strings.HasPrefix(m.Path, "pipelines."+p.name()+".export") {
-			return "", fmt.Errorf("--export: %s", m.Msg)
+	if table == "" {
+		return text, nil
+	}
+	reported := mistakesIn(text)
+	p.exportTable = table
+	text = p.write()
+	for _, mistake := range mistakesIn(text) {
+		if !slices.Contains(reported, mistake) {
+			return "", fmt.Errorf("--export: %s", mistake)
 		}
 	}
 	return text, nil
+}
+
+// mistakesIn returns why a spec cannot be loaded or compiled, without the positions.
+func mistakesIn(text string) (messages []string) {
+	loaded, err := spec.LoadYAML("proposed", []byte(text))
+	if err == nil {
+		_, err = planner.Compile(loaded.Pipelines[0], planner.Options{})
+	}
+	mistakes, ok := errors.AsType[spec.Errors](err)
+	if err != nil && !ok {
+		return []string{err.Error()}
+	}
+	for _, m := range mistakes {
+		messages = append(messages, m.Msg)
+	}
+	return messages
 }
 
 func (p *proposal) writeExport(s *specwriter.Spec) {
@@ -42,10 +61,7 @@ func (p *proposal) writeExport(s *specwriter.Spec) {
 
 func (p *proposal) writeDatabases(s *specwriter.Spec) {
 	s.Comment("For the export, plan and run need DATABASE_URL, such as postgres://USER:PASSWORD@HOST/DATABASE.")
-	database := "DATABASE_URL"
-	for _, key := range []string{"env", "postgres", "main"} {
-		database = fmt.Sprintf("{%s: %s}", key, database)
-	}
+	const database = "{main: {postgres: {env: DATABASE_URL}}}"
 	if p.exportTable != "" {
 		s.Set("databases", database)
 	} else {

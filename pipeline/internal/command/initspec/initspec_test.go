@@ -136,14 +136,28 @@ func TestCountersConstantsAndRepeats(t *testing.T) {
 	f([]string{`{"v":1.5}`}, "fields: [v]", "!unique")
 
 	f(repeating(`{"device":"d<d>","ts":<t>,"v":-<n>.5,"received":<ms>}`), "# unique: [device, $time]", "have 6 duplicates")
-	f(repeating(`{"host":"h<d>","request_id":"r<n>","ts":<t>,"v":-<n>.5}`), "# unique: [host, request_id, $time]", "group_by: host", "!request_id (")
+	f(repeating(`{"host":"h<d>","request_id":"r<n>","ts":<t>,"v":-<n>.5}`), "  unique: [request_id, $time, host, v]", "group_by: host", "!request_id (")
 	f(repeating(`{"host":"h<d>","messageId":<n>,"ts":<t>,"v":-<n>.5,"received":<ms>}`), "  unique: [messageId, $time, host, v]", "!messageId (")
 	f(repeating(`{"id":<n>,"ts":<t>,"v":1}`), "# unique: [id, $time]", "!group_by:") // It may be a sensor of a large fleet.
 	f(repeating(`{"event_id":<n>,"v":1}`), "# unique: [event_id]")
-	f(repeating(`{"event_id":<n>,"ts":<t>,"v":[1]}`), "# unique: [event_id, $time]")
-	f(repeating(`{"event_id":<i>,"ts":<t>,"v":1}`), "# unique: [event_id, $time, v]")
+	f(repeating(`{"event_id":<n>,"request_id":"r<i>","attempt":<i>}`), "# unique: [event_id]")
+	f(repeating(`{"order_id":<n>,"request_id":"r<i>","ts":<t>}`), "# unique: [order_id, $time]")
+	f(repeating(`{"request_id":"r<n>","event_id":<n>,"ts":<t>}`), "  unique: [event_id, $time]")
+	f(repeating(`{"event_id":<n>,"sent_at":<ms>,"created_at":<t>}`), "  unique: [event_id, $time]")
+	f(repeating(`{"event_id":<n>,"ts":<t>,"v":[1]}`), `  unique: [event_id, $time, "v[0]"]`)
+	f(repeating(`{"event_id":<n>,"ts":<t>,"a":1,"b":1,"c":1,"d":1,"e":1,"v":<d>,"host":"h"}`), "  unique: [event_id, $time, host, v, a, b, c]")
+	f(repeating(`{"event_id":<i>,"ts":<t>,"v":1}`), "# unique: [event_id, $time]")
+	f(repeating(`{"transaction_id":<n>,"ts":<t>,"sku":"s<i>"}`), "!unique") // These are the lines of a receipt.
+	f(repeating(`{"transaction_id":<n>,"ts":<t>,"skus":["a","s<i>"]}`), "!unique")
+	f(repeating(`{"request_id":<n>,"ts":<t>,"bytes_sent":<x>}`), "!unique")
+	f(repeating(`{"event":{"id":"01JGQ4X8Z7M2N3P5R6S9T0V1<n>"},"ts":<t>}`), "  unique: [event.id, $time]")
+	f(repeating(`{"device":{"id":"01JGQ4X8Z7M2N3P5R6S9T0V1<n>"},"ts":<t>}`), "!  unique")
+	f(repeating(`{"device_id":"01JGQ4X8Z7M2N3P5R6S9T0V1<n>","ts":<t>}`), "!  unique")
 	f(repeating(`{"event_id":4624,"ts":<t>,"v":1}`), "!  unique")
 	const cloudEvent = `{"specversion":"1.0","source":"s","time":"<iso>",`
+	f(repeating(cloudEvent+`"id":"e<n>","data":{"v":1,"sent_at":<ms>}}`), "  unique: [source, id]", "time: time\n")
+	f(repeating(`{"specversion":"1.0","source":"s<d>","id":"e<t>","time":"<iso>","data":{"v":1}}`), "  unique: [source, id]")
+	f(repeating(cloudEvent+`"id":"e<i>","data":{"v":1}}`), "  unique: [source, id]", "!0 duplicates")
 	f(repeating(cloudEvent+`"id":"e<n>","data":{"v":1}}`), "  unique: [source, id]", "!within")
 	f(repeating(cloudEvent+`"id":"e<n>","data":[{"v":1},{"v":2}]}`), "  unique: [$record.source, $record.id]")
 	f(repeating(cloudEvent+`"id":"e<n>","data":{"v":<x>}}`), "!  unique")
@@ -155,15 +169,35 @@ func TestCountersConstantsAndRepeats(t *testing.T) {
 	f(repeating(`{"v":-<n>.5}`), "!unique")
 }
 
+func TestMistakesThatTheExportCauses(t *testing.T) {
+	s, err := sampleOf(t, `{"v":<x>}`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := guess(s, tabulate(s), 0)
+	p.aggregate = [][2]string{{strings.Repeat("a", spec.MaxTableName+1), "count()"}}
+	if _, err := p.withExport("results"); err == nil || !strings.Contains(err.Error(), "has 64 bytes") {
+		t.Errorf("got %v, want an error about the long name", err)
+	}
+	p = guess(s, tabulate(s), 0)
+	p.aggregate = [][2]string{{"a", "unknown()"}}
+	if _, err := p.withExport("results"); err != nil {
+		t.Errorf("the export was blamed for a mistake that the checks report: %v", err)
+	}
+}
+
 func TestOneOddTimeInTheSample(t *testing.T) {
 	f := func(oneTime, want string) {
 		t.Helper()
 		values := append(slices.Repeat([]string{`{"at":"<iso>"}`}, 59), `{"at":"2026-01-01T`+oneTime+`Z"}`)
-		if text, _ := proposed(t, findNothing, values...); !strings.Contains(text, want) {
+		text, _ := proposed(t, findNothing, values...)
+		if !strings.Contains(strings.ReplaceAll(text, "\n    # ", " "), want) {
 			t.Errorf("want %s in:\n%s", want, text)
 		}
 	}
 	f("11:59:50", "grace: 30s")
+	f("11:20:00", "grace: 1h}")
+	f("11:20:00", "waits 1h after its window ends, because 1 row in the sample came up to 39m58s late. A grace of 1s would do")
 	f("10:59:59", "wrong clock or time zone")
 	f("unknown", "no usable time in it")
 	f("01:00:00", "late: dead_letter")

@@ -5,6 +5,7 @@ package initspec
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -23,22 +24,63 @@ func TestNoEventIsLost(t *testing.T) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			r := rand.New(rand.NewPCG(uint64(seed), 0))
 			tr := drawTraffic(r)
-			all := tr.deliveries(r, sampleRecords+50_000)
-			text := proposedFor(t, all)
-			got := play(t, tr, text, all)
-			t.Logf("%+v", got)
-			if t.Failed() {
-				t.Logf("%+v\n%s", tr, text)
+			judge(t, tr, tr.deliveries(r, sampleRecords+50_000))
+
+			// Few streams have all that init needs to drop retries, so each is run again with a true id and a time.
+			if !tr.isUsualID {
+				tr.idName = "event_id"
 			}
+			tr.isUsualID = true
+			tr.idOf = "event"
+			tr.wrapping = pick(r, "plain", "payload", "array")
+			tr.resolution = pick(r, time.Millisecond, time.Second)
+			tr.retryEvery = 10
+			tr.retryAfter = min(tr.retryAfter, 100*tr.gap, 5*time.Minute)
+			judge(t, tr, tr.deliveries(r, 3*sampleRecords))
 		})
 	}
+}
+
+// judge fails if the proposed spec loses an event, or counts a retry that it should have dropped.
+func judge(t *testing.T, tr traffic, all []delivery) {
+	t.Helper()
+	text := proposedFor(t, all)
+	got := play(t, tr, text, all)
+	mustDrop := showsRetries(tr, all[:sampleRecords])
+	if mustDrop && got.missedRetries > 0 {
+		t.Errorf("%d retries were counted", got.missedRetries)
+	}
+	t.Logf("%+v, must drop retries: %v", got, mustDrop)
+	if t.Failed() {
+		t.Fatalf("%+v\n%s", tr, text)
+	}
+}
+
+// showsRetries reports whether a sample has all that the manual asks for before it promises that retries are dropped.
+func showsRetries(tr traffic, sample []delivery) bool {
+	switch tr.wrapping {
+	case "cloudevents":
+		return true
+	case "debezium", "batch":
+		return false
+	}
+	some := func(is func(delivery) bool) bool { return slices.ContainsFunc(sample, is) }
+	hasTrueID := tr.isUsualID && tr.idOf == "event" && !some(func(d delivery) bool { return d.lacksID })
+	return hasTrueID && showsTime(sample) && some(func(d delivery) bool { return d.isRetry && !d.lacksTime })
+}
+
+// showsTime reports whether a sample has event times. One that stands still, or is hours behind, may be a date of birth.
+func showsTime(sample []delivery) bool {
+	moves := slices.ContainsFunc(sample, func(d delivery) bool { return !d.lacksTime && !d.at.Equal(sample[0].at) })
+	return moves && !slices.ContainsFunc(sample, func(d delivery) bool { return d.Timestamp.Sub(d.at) > time.Hour })
 }
 
 func TestRetriesAreDropped(t *testing.T) {
 	f := func(change func(*traffic), want ...string) {
 		t.Helper()
 		tr := traffic{
-			idName: "id", idOf: "event", idForm: "uuid", sender: "customer", senders: 4, partitions: 1, wrapping: "plain", isEqual: true,
+			idName: "id", idOf: "event", idForm: "uuid", isUsualID: true,
+			sender: "customer", senders: 4, partitions: 1, wrapping: "plain", isEqual: true,
 			gap: time.Second, resolution: time.Second, burstsFrom: sampleRecords, retryEvery: 20, retryAfter: 5 * time.Minute,
 		}
 		change(&tr)
@@ -53,12 +95,19 @@ func TestRetriesAreDropped(t *testing.T) {
 			}
 		}
 	}
-	f(func(*traffic) {}, "  unique: [id, $time, qty, customer]", "# group_by: customer", "window: 1m\n")
-	f(func(tr *traffic) { tr.isKeyed, tr.partitions = true, 3 }, "  unique: [id, $time, qty, customer, $key]", "# group_by: customer")
+	f(func(*traffic) {}, "  unique: [id, $time, customer, qty]", "# group_by: customer", "window: 1m\n")
+	f(func(tr *traffic) { tr.isKeyed, tr.partitions = true, 3 }, "  unique: [id, $time, customer, qty, $key]", "# group_by: customer")
 	f(func(tr *traffic) { tr.senders = 10_000 }, "# group_by: customer")
 	f(func(tr *traffic) { tr.retryEvery, tr.retryAfter = 1, time.Millisecond }, "# group_by: customer")
 	f(func(tr *traffic) { tr.wrapping = "cloudevents" }, "  unique: [source, id]", "# group_by: data.customer")
 	f(func(tr *traffic) { tr.wrapping = "array" })
+	f(func(tr *traffic) { tr.sparse, tr.retryEvery, tr.retryAfter = "null", 2, time.Second })
+	f(func(tr *traffic) { tr.sparse = "optional" })
+	f(func(tr *traffic) { tr.extra = `,"tags":["a","b"]` })
+	f(func(tr *traffic) { tr.transport = `,"attempt":<try>,"sent_at":"<sent>","request_id":"r<n>-<try>"` }, "  unique: [id, $time, customer, qty]")
+	f(func(tr *traffic) { tr.idName = "transaction_id" })
+	f(func(tr *traffic) { tr.idName = "request_id" })
+	f(func(tr *traffic) { tr.idForm = "prefixed" })
 	f(func(tr *traffic) { tr.idName, tr.idForm = "event_id", "huge" })
 	f(func(tr *traffic) { tr.idName, tr.idOf, tr.idForm = "message_id", "sequence", "integer" })
 }
@@ -101,6 +150,7 @@ type tally struct {
 	setAside        int64 // as late or bad, including retries
 	untimedEvents   int64
 	lateEvents      int64
+	missedRetries   int64 // were counted, although they have an id and came within the default of unique.within
 }
 
 // play runs a spec on live records, and fails if an event is missing from the results. No grace period is enough for
@@ -109,7 +159,8 @@ type tally struct {
 func play(t *testing.T, tr traffic, text string, all []delivery) (got tally) {
 	t.Helper()
 	plan := compiled(t, text)
-	shown := longestShownDelay(tr, all[:sampleRecords])
+	shown := longestShownDelay(all[:sampleRecords])
+	needsSentAt := !showsTime(all[:sampleRecords]) && strings.Contains(tr.transport, "sent_at")
 	logs := map[int32][]delivery{}
 	dropped := map[*kgo.Record]int64{} // the rows that were duplicates
 	setAside := map[*kgo.Record]int64{}
@@ -133,9 +184,10 @@ func play(t *testing.T, tr traffic, text string, all []delivery) (got tally) {
 		OnLoss: func(_ *localrun.Stage, letter stream.DeadLetter) error {
 			d := logs[letter.Partition.ID][letter.Offset]
 			setAside[d.Record] = d.events
+			lacksTime := d.lacksTime || needsSentAt && !strings.Contains(string(d.Value), "sent_at")
 			switch {
 			case d.isRetry:
-			case !letter.Late && d.lacksTime && plan.Spec.Sources[0].Time != nil && plan.Spec.OnError == spec.OnErrorDeadLetter:
+			case !letter.Late && lacksTime && plan.Spec.Sources[0].Time != nil && plan.Spec.OnError == spec.OnErrorDeadLetter:
 				got.untimedEvents += d.events
 			case !letter.Late:
 				lost["as bad records"]++
@@ -169,6 +221,11 @@ func play(t *testing.T, tr traffic, text string, all []delivery) (got tally) {
 	for record, rows := range setAside {
 		got.setAside += rows - dropped[record]
 	}
+	for _, d := range all {
+		if d.isRetry && !d.lacksID && d.Timestamp.Sub(d.at) < 10*time.Minute && setAside[d.Record] == 0 {
+			got.missedRetries += d.events - dropped[d.Record]
+		}
+	}
 	if missing := got.events + got.retries - got.counted - got.duplicates - got.setAside; missing != 0 {
 		lost["without a trace"] = int(missing)
 	}
@@ -179,12 +236,11 @@ func play(t *testing.T, tr traffic, text string, all []delivery) (got tally) {
 }
 
 // longestShownDelay returns how far an event was behind an earlier record of its partition, at most.
-func longestShownDelay(tr traffic, sample []delivery) (longest time.Duration) {
-	happened := func(d delivery) time.Time { return d.Timestamp.Add(-d.heldUp).Truncate(tr.resolution) }
+func longestShownDelay(sample []delivery) (longest time.Duration) {
 	for i, d := range sample {
 		for _, before := range sample[:i] {
 			if before.Partition == d.Partition && !before.isRetry && !d.isRetry && !before.lacksTime && !d.lacksTime {
-				longest = max(longest, happened(before).Sub(happened(d)))
+				longest = max(longest, before.at.Sub(d.at))
 			}
 		}
 	}

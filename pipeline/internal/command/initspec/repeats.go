@@ -7,12 +7,12 @@ package initspec
 // and there are just two that may become a setting:
 //
 //   - The source and id of a CloudEvent, which its specification requires to be unique.
-//   - The id of an event, together with the event time and all other fields. If the id turns out to name a sensor, or
-//     each sender counts for itself, a row is still dropped only if it equals an earlier one in every field.
+//   - The id of an event, together with the event time and a few guards. These are fields that keep events apart if the
+//     id turns out to name a sensor or an order, or if each sender counts for itself.
 
 import (
+	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 
 	"github.com/aggrun/aggrun/internal/files/specwriter"
@@ -21,32 +21,8 @@ import (
 	"github.com/aggrun/aggrun/spec"
 )
 
-// maxIdentity limits the names in unique, which somebody has to read.
-const maxIdentity = 20
-
-var (
-	eventIDName = regexp.MustCompile(`^((event|message|msg) ?(id|uuid|guid)|idempotency ?key)$`)
-	bareIDName  = regexp.MustCompile(`^(id|uuid|guid)$`)
-	uuid        = regexp.MustCompile(`^[[:xdigit:]]{8}(-?[[:xdigit:]]{4}){3}-?[[:xdigit:]]{12}$`)
-
-	shortLivedName = regexp.MustCompile(`(^| )(request|req|trace|span|correlation|idempotency) ?(id|uuid|guid|key)$`)
-	// These may also name a kind of event, or something that lasts.
-	maybeShortLivedName = regexp.MustCompile(`(^| )(event|message|msg|record|transaction|txn|tx|order|payment|receipt) ?(id|uuid|guid)$`)
-)
-
-// isShortLived reports whether a column names something that has only a few events, and so is no group or series. The
-// values alone cannot tell, because a sample of a large fleet also has each device only once.
-func (c *column) isShortLived() bool {
-	return c.path.says(shortLivedName) || c.path.says(maybeShortLivedName) && c.isMostlyDistinct()
-}
-
-func (c *column) isMostlyDistinct() bool { return 3*c.distinct() > 2*len(c.cells) }
-
-// claimsToBeEventID reports whether a column has the name of an event's id. A bare "id" also has to hold UUIDs.
-func (c *column) claimsToBeEventID() bool {
-	isOther := func(v cell) bool { return !uuid.MatchString(v.text) }
-	return c.path.says(eventIDName) || c.path.says(bareIDName) && !slices.ContainsFunc(c.cells, isOther)
-}
+// maxGuards limits the names in unique, which somebody has to read.
+const maxGuards = 5
 
 // repetition is the choice of source.unique.
 type repetition struct {
@@ -57,76 +33,72 @@ type repetition struct {
 }
 
 func (p *proposal) chooseUnique() {
-	if p.hasSeries() || p.envelope == debezium {
+	if p.hasSeries() || p.envelope == debezium || p.takeCloudEventIdentity() || !p.hasFlatRows() {
 		return
 	}
-	if p.takeCloudEventIdentity() || !p.hasFlatRows() {
-		return
-	}
-	if !slices.ContainsFunc(p.columns, p.takeWholeRowIdentity) {
+	// The contents come first, so that the id of a request is taken only if the event has none of its own.
+	if !slices.ContainsFunc(slices.Concat(p.contents(), p.columns), p.takeEventID) {
 		p.suggestIdentity()
 	}
 }
 
-// deduplicates reports whether unique is a setting. It costs memory, so the sample has to show that it is needed.
-func (p *proposal) deduplicates() bool {
-	return p.eventID != nil && len(p.copies) > 0 && !p.has(noUnique)
+// deduplicates reports whether unique is a setting.
+func (p *proposal) deduplicates() bool { return p.eventID != nil && !p.has(noUnique) }
+
+// contents returns the columns that a retry repeats, apart from the event time.
+func (p *proposal) contents() []*column {
+	return slices.DeleteFunc(slices.Clone(p.columns), func(c *column) bool { return c == p.timeColumn || c.isOfDelivery() })
 }
 
 // takeCloudEventIdentity takes the source and id of CloudEvents, unless their producer gives different data one id.
 func (p *proposal) takeCloudEventIdentity() bool {
 	id := p.byName["id"]
-	identity, ok := p.identityOf(p.byName["source"], id)
-	if !ok || p.byName["specversion"] == nil {
+	identity := p.identityOf(mostRows, p.byName["source"], id)
+	if len(identity) < 2 || p.byName["specversion"] == nil {
 		return false
 	}
-	data := slices.DeleteFunc(slices.Clone(p.columns), func(c *column) bool { return !c.path.isBelow(p.readings) })
+	data := slices.DeleteFunc(p.contents(), func(c *column) bool { return !c.path.isBelow(p.readings) })
 	copies, areEqual := p.copiesBy(identity, data)
 	// A constant id with constant data looks like endless retries, but its time moves on.
 	_, haveEqualTimes := p.copiesBy(identity, []*column{p.timeColumn})
-	if !areEqual || !haveEqualTimes && !id.isMostlyDistinct() {
+	isConstant := !haveEqualTimes && !p.timeColumn.path.says(ofSending) && 3*len(copies) >= len(p.rows)
+	if !areEqual || isConstant {
 		return false
 	}
 	p.repetition = repetition{unique: identity.names(), eventID: id, isGuaranteed: true, copies: copies}
 	return true
 }
 
-// takeWholeRowIdentity takes an id together with the time and all other fields, if unique can compare them all.
-func (p *proposal) takeWholeRowIdentity(id *column) bool {
-	if p.timeField == "" || len(id.cells) < len(p.rows) || !id.claimsToBeEventID() {
+// takeEventID takes an id with the time and its guards. That costs memory, so the sample has to have retries.
+func (p *proposal) takeEventID(id *column) bool {
+	identity := p.identityOf(1, id)
+	if len(identity) == 0 || p.timeField == "" || !id.claimsToBeEventID() {
 		return false
 	}
-	compared := []*column{id}
-	for _, c := range p.columns {
-		changesInRetries := c.role == moment && c.path.says(ofTransport)
-		isOverhead := p.isOverhead(c.path[c.path.shared(p.within):])
-		if c != id && c != p.timeColumn && len(c.cells) > 0 && !changesInRetries && !isOverhead {
-			compared = append(compared, c)
-		}
-	}
-	identity, ok := p.identityOf(compared...)
-	if !ok || len(identity) > maxIdentity {
-		return false
-	}
+	guards := p.identityOf(1, slices.DeleteFunc(p.contents(), func(c *column) bool { return c == id })...)
+	slices.SortStableFunc(guards, func(a, b marker) int { return cmp.Compare(b.values, a.values) })
+	guards = guards.sourcesFirst()[:min(len(guards), maxGuards)]
 	if keys := p.keys(); len(keys.cells) == len(p.rows) {
-		identity = append(identity, newMarker("$key", keys))
+		guards = append(guards, newMarker("$key", keys))
 	}
 	// Each sender may count its own ids. But if one sender has two events with one id, the id names something else.
-	senders := slices.DeleteFunc(slices.Clone(identity[1:]), func(m marker) bool { return !m.isSource })
-	copies, areEqual := p.copiesBy(append(senders, identity[0]), append(compared, p.timeColumn))
-	if !areEqual {
+	senders := slices.DeleteFunc(slices.Clone(guards), func(m marker) bool { return !m.isSource })
+	copies, areEqual := p.copiesBy(slices.Concat(identity, senders), append(p.contents(), p.timeColumn))
+	if !areEqual || len(copies) == 0 {
 		return false
 	}
-	p.repetition = repetition{unique: slices.Insert(identity.names(), 1, spec.OwnTime), eventID: id, copies: copies}
+	p.repetition = repetition{unique: append([]string{identity[0].name, spec.OwnTime}, guards.names()...), eventID: id, copies: copies}
 	return true
 }
 
 // suggestIdentity finds the fields for a comment: the ids and sequence numbers, the source and the time.
 func (p *proposal) suggestIdentity() {
 	var identity split
-	for i, m := range p.markers() {
+	markers := p.markers()
+	hasOwnID := slices.ContainsFunc(markers, func(m marker) bool { return m.mayIdentify && !m.isOfDelivery })
+	for i, m := range markers {
 		isOfSource := m.isSource && i == 0 || slices.Contains(p.series, m.name)
-		if isOfSource || m.mayIdentify {
+		if isOfSource || m.mayIdentify && (!m.isOfDelivery || !hasOwnID) {
 			identity = append(identity, m)
 		}
 	}
@@ -134,28 +106,27 @@ func (p *proposal) suggestIdentity() {
 	if p.timeField != "" && len(identity) > 0 {
 		identity = append(identity, newMarker(spec.OwnTime, p.timeColumn))
 	}
-	values := slices.DeleteFunc(slices.Clone(p.columns), func(c *column) bool { return c.role == moment })
-	copies, areEqual := p.copiesBy(identity, values)
+	copies, areEqual := p.copiesBy(identity, p.contents())
 	hasRetries := len(identity) > 0 && p.timeField != "" && len(copies) > 0
 	if areEqual && (hasID || hasRetries) {
 		p.repetition = repetition{unique: identity.names(), copies: copies}
 	}
 }
 
-// identityOf returns some columns as unique names them. ok is false if unique cannot read one of them, or if many rows
-// lack one, because those rows would never be found to be duplicates.
-func (p *proposal) identityOf(columns ...*column) (identity split, ok bool) {
+// identityOf returns those of some columns that unique can read, and that at least a share of the rows have. A row that
+// lacks one is never found to be a duplicate. An array is represented by its first element.
+func (p *proposal) identityOf(share float64, columns ...*column) (identity split) {
 	for _, c := range columns {
-		if c == nil {
-			return nil, false
+		if c == nil || !p.takes(c, stream.Key) || p.objects[c.path.name()] != nil {
+			continue
 		}
-		name, ok := p.reference(c)
-		if !ok || p.coverage(c) < mostRows || !p.takes(c, stream.Key) || p.objects[c.path.name()] != nil {
-			return nil, false
+		name, ok := p.referenceToFirst(c)
+		m := newMarker(name, c)
+		if ok && float64(len(m.of)) >= share*float64(len(p.rows)) {
+			identity = append(identity, m)
 		}
-		identity = append(identity, newMarker(name, c))
 	}
-	return identity, true
+	return identity
 }
 
 // copiesBy returns the rows that have the identity of an earlier one. areEqual is false if such a row differs from the
@@ -196,7 +167,7 @@ func (p *proposal) writeUnique(s *specwriter.Spec) {
 	duplicates := words.Count(len(p.copies), "duplicate")
 	switch {
 	case p.deduplicates() && p.isGuaranteed:
-		s.Comment("The sample has %s. CloudEvents with the same source and id are counted once.", duplicates)
+		s.Comment("CloudEvents with the same source and id are counted once.")
 		s.SetList("unique", p.unique)
 	case p.deduplicates():
 		s.Comment("The sample has %s. Rows that are equal in all of these fields are counted once. If no two events "+

@@ -54,21 +54,23 @@ type marker struct {
 
 	isShortLived bool // it names something with few events, such as a request
 	mayIdentify  bool // it may be the id or the sequence number of an event
+	isOfDelivery bool // a retry may change it
 }
 
 func newMarker(name string, c *column) marker {
 	m := marker{name: name, of: map[*row]string{}, values: c.distinct()}
-	for _, v := range c.cells {
+	for _, v := range slices.Backward(c.cells) { // Of an array, the first element stays.
 		m.of[v.row] = v.text
 	}
 	m.isShortLived = c.isShortLived()
+	m.isOfDelivery = c.isOfDelivery()
 	m.mayIdentify = m.isShortLived || c.path.says(sequenceName) || c.path.says(bareIDName) && c.isMostlyDistinct()
 	m.isSource = !m.isShortLived && (c.path.says(sourceName) || name == "$key") && 2*m.values <= len(c.cells)
 	return m
 }
 
 // markers returns the labels that all but a few rows have: sources first, and the key after the fields.
-func (p *proposal) markers() (all []marker) {
+func (p *proposal) markers() (all split) {
 	for _, c := range p.columns {
 		if name, ok := p.reference(c); ok && c.role == label && p.coverage(c) >= mostRows && p.takes(c, stream.Key) && !c.path.says(versionName) {
 			all = append(all, newMarker(name, c))
@@ -77,8 +79,7 @@ func (p *proposal) markers() (all []marker) {
 	if keys := p.keys(); len(keys.cells) == len(p.rows) && keys.distinct() > 1 {
 		all = append(all, newMarker("$key", keys))
 	}
-	others := slices.DeleteFunc(slices.Clone(all), func(m marker) bool { return m.isSource })
-	return append(slices.DeleteFunc(all, func(m marker) bool { return !m.isSource }), others...)
+	return all.sourcesFirst()
 }
 
 // split is some markers that tell rows apart together.
@@ -89,6 +90,12 @@ func (s split) of(r *row) (key string) {
 		key += m.of[r] + "\x00"
 	}
 	return key
+}
+
+func (s split) sourcesFirst() split {
+	sources := slices.DeleteFunc(slices.Clone(s), func(m marker) bool { return !m.isSource })
+	others := slices.DeleteFunc(slices.Clone(s), func(m marker) bool { return m.isSource })
+	return slices.Concat(sources, others)
 }
 
 func (s split) names() (names []string) {

@@ -18,13 +18,16 @@ import (
 type traffic struct {
 	idName     string // "": the events have no id
 	idOf       string // what the id names: an "event", its "sender", the "sequence" number at its sender, or an "order" of several events
-	idForm     string // uuid, text, integer or huge
+	idForm     string // uuid, prefixed, text, integer or huge
+	isUsualID  bool   // a reader would take the id for that of the event, whatever it really names
 	sender     string // the field that names the sender, or ""
 	senders    int
 	isKeyed    bool // the Kafka key names the sender
 	partitions int
 	wrapping   string // plain, payload, cloudevents, debezium, array or batch
 	extra      string // further members of each event, in which <n> is its number
+	sparse     string // "null" or "optional": how some events lack a further member
+	transport  string // further members, in which <try> and <sent> change in a retry
 	isEqual    bool   // all events have the same quantity
 	lacksIDs   bool   // a few events have no id, or an empty one
 	lacksTimes bool   // a few events have no time
@@ -41,17 +44,18 @@ type traffic struct {
 func pick[T any](r *rand.Rand, choices ...T) T { return choices[r.IntN(len(choices))] }
 
 func drawTraffic(r *rand.Rand) traffic {
-	return traffic{
-		idName: pick(r, "", "id", "id", "id", "_id", "uuid", "event_id", "eventId", "message_id", "idempotency_key", "seq",
-			"request_id", "trace_id", "order_id", "transaction_id", "device_id", "customer_id"),
+	tr := traffic{
 		idOf:       pick(r, "event", "event", "sender", "sequence", "order"),
-		idForm:     pick(r, "uuid", "uuid", "text", "integer", "huge"),
+		idForm:     pick(r, "uuid", "uuid", "prefixed", "text", "integer", "huge"),
 		sender:     pick(r, "", "customer", "device", "origin"),
 		senders:    pick(r, 1, 4, 60, 10_000, 1_000_000),
 		isKeyed:    pick(r, true, false),
 		partitions: pick(r, 1, 3, 8),
 		wrapping:   pick(r, "plain", "plain", "plain", "payload", "cloudevents", "debezium", "array", "batch"),
 		extra:      pick(r, "", "", `,"region":"eu","price":0.25`, `,"items":[<n>]`, `,"meta":{"note":"n<n>"}`),
+		sparse:     pick(r, "", "null", "optional"),
+		transport:  pick(r, "", "", `,"attempt":<try>`, `,"sent_at":"<sent>"`, `,"http":{"request_id":"r<n>-<try>"}`),
+		isUsualID:  pick(r, true, false),
 		isEqual:    pick(r, true, false),
 		lacksIDs:   r.IntN(4) == 0,
 		lacksTimes: r.IntN(10) == 0,
@@ -63,6 +67,18 @@ func drawTraffic(r *rand.Rand) traffic {
 		retryEvery: pick(r, 1, 10, 50, 2000),
 		retryAfter: pick(r, time.Millisecond, time.Second, 5*time.Minute, 3*time.Hour),
 	}
+	// A name such as "id" says nothing, so a reader goes by the values.
+	isBare := r.IntN(3) == 0
+	switch {
+	case isBare:
+		tr.idName = pick(r, "id", "id", "_id", "uuid")
+		tr.isUsualID = tr.idForm == "uuid" || tr.idForm == "prefixed"
+	case tr.isUsualID:
+		tr.idName = pick(r, "event_id", "eventId", "message_id", "idempotency_key", "transaction_id", "request_id")
+	default:
+		tr.idName = pick(r, "", "seq", "trace_id", "order_id", "device_id", "customer_id")
+	}
+	return tr
 }
 
 // delivery is a record with the truth about it.
@@ -71,6 +87,8 @@ type delivery struct {
 	events    int64
 	isRetry   bool
 	lacksTime bool
+	lacksID   bool
+	at        time.Time // of the event, as it is written
 	heldUp    time.Duration
 }
 
@@ -97,15 +115,24 @@ func (tr traffic) deliveries(r *rand.Rand, n int) (all []delivery) {
 		e.sequence = sequences[e.sender] + e.sender%1000
 
 		d := tr.deliver(r, e)
-		all = append(all, d)
+		all = append(all, d.sent(1, 0))
 		if r.IntN(tr.retryEvery) == 0 {
-			again := *d.Record
-			again.Timestamp = again.Timestamp.Add(time.Duration(r.Int64N(int64(tr.retryAfter)))).Truncate(time.Millisecond)
-			all = append(all, delivery{Record: &again, events: d.events, isRetry: true})
+			all = append(all, d.sent(2, time.Duration(r.Int64N(int64(tr.retryAfter)))))
 		}
 	}
 	slices.SortStableFunc(all, func(a, b delivery) int { return a.Timestamp.Compare(b.Timestamp) })
 	return all
+}
+
+// sent returns one attempt at a delivery. The first has the number 1.
+func (d delivery) sent(try int, after time.Duration) delivery {
+	record := *d.Record
+	record.Timestamp = record.Timestamp.Add(after).Truncate(time.Millisecond)
+	value := strings.ReplaceAll(string(record.Value), "<try>", fmt.Sprint(try))
+	record.Value = []byte(strings.ReplaceAll(value, "<sent>", record.Timestamp.Format(time.RFC3339Nano)))
+	d.Record = &record
+	d.isRetry = try > 1
+	return d
 }
 
 func (tr traffic) deliver(r *rand.Rand, e event) delivery {
@@ -125,7 +152,15 @@ func (tr traffic) deliver(r *rand.Rand, e event) delivery {
 	d.Value = []byte(value)
 	d.events = events
 	d.lacksTime = tr.timeMember("at", e) == ""
+	d.lacksID = tr.wrapping != "cloudevents" && tr.countIDs(value) < int(events)
+	d.at = e.at.Truncate(tr.resolution)
 	return d
+}
+
+// countIDs returns how many events in the value of a record have an id that is neither null nor empty.
+func (tr traffic) countIDs(value string) int {
+	key := `,"` + tr.idName + `":`
+	return strings.Count(value, key) - strings.Count(value, key+"null") - strings.Count(value, key+`""`)
 }
 
 // value returns the value of a record, and the number of events in it.
@@ -168,18 +203,22 @@ func (tr traffic) object(r *rand.Rand, e event) string {
 	}
 	// Nothing could tell an event from a retry if it had the id, the time and all values of another one. So where an id
 	// passes for that of an event without being one, as an empty string does, the events differ in one value.
-	passesForEventID := slices.Contains([]string{"event_id", "eventId", "message_id", "idempotency_key"}, tr.idName) ||
-		slices.Contains([]string{"id", "_id", "uuid"}, tr.idName) && tr.idForm == "uuid"
 	differs := tr.idOf == "event" || tr.idOf == "sequence" && (tr.isKeyed || tr.sender != "") || strings.Contains(tr.extra, "<n>")
 	id := idIn(tr.idForm, map[string]int{"event": e.n, "sender": e.sender, "sequence": e.sequence, "order": e.order}[tr.idOf])
 	if tr.lacksIDs && e.n >= tr.burstsFrom && r.IntN(30) == 0 {
 		id = pick(r, "", "null", `""`)
 	}
-	if passesForEventID && (!differs || id == `""`) {
+	if tr.isUsualID && (!differs || id == `""`) {
 		quantity = e.n * 7919 % 2_000_003
 	}
 
-	members := fmt.Sprintf(`"qty":%d`, quantity) + strings.ReplaceAll(tr.extra, "<n>", fmt.Sprint(e.n))
+	members := fmt.Sprintf(`"qty":%d`, quantity) + strings.ReplaceAll(tr.extra+tr.transport, "<n>", fmt.Sprint(e.n))
+	switch {
+	case tr.sparse == "null" && e.n%50 == 3:
+		members += `,"coupon":null`
+	case tr.sparse == "null", tr.sparse == "optional" && e.n%3 == 0:
+		members += `,"coupon":"spring"`
+	}
 	if tr.idName != "" && id != "" {
 		members += fmt.Sprintf(`,%q:%s`, tr.idName, id)
 	}
@@ -205,6 +244,8 @@ func idIn(form string, n int) string {
 	case "uuid":
 		h := sha256.Sum256(fmt.Append(nil, n))
 		return fmt.Sprintf(`"%x-%x-%x-%x-%x"`, h[:4], h[4:6], h[6:8], h[8:10], h[10:16])
+	case "prefixed":
+		return fmt.Sprintf(`"evt_%x"`, n)
 	case "text":
 		return fmt.Sprintf(`"x%d"`, n)
 	case "huge": // Hundreds of these have the same nearest double.

@@ -42,6 +42,7 @@ var (
 	onlyTime    = regexp.MustCompile(`^(time|timestamp|ts|date|datetime)$`)
 	ofEvent     = regexp.MustCompile(`^(t|ts|time|timestamp|datetime)( (s|ms|us|ns|utc))?$|event|measur|observ|sampl|record|occur|read`)
 	ofTransport = regexp.MustCompile(`receiv|rcv|ingest|insert|process|publish|creat|kafka|efd|sync|load`)
+	ofSending   = regexp.MustCompile(`(^| )(sent|send)( |$)`)
 	ofFuture    = regexp.MustCompile(`expir|due|next|until|deadline|birth|boot|install`)
 )
 
@@ -166,6 +167,8 @@ func (p *proposal) usableShare(c *column) float64 {
 func (p *proposal) timeScore(c *column) int {
 	score := 4 * c.path.shared(p.readings)
 	switch {
+	case c.path.says(ofSending): // A retry has a new one, so any other time is better.
+		return math.MinInt
 	case c.path.says(ofTransport):
 		score -= 2
 	case c.path.says(ofEvent):

@@ -19,9 +19,10 @@ var (
 // window is the choice of the window.
 type window struct {
 	size, grace time.Duration
-	longestLag  time.Duration // of a row behind an earlier one in its partition
-	perSecond   float64       // rows; 0: the sample does not tell
-	shortened   bool          // the topic's retention allows no more
+	delays      []time.Duration // the lags that some choice of grace would cover, in ascending order
+	usualGrace  time.Duration   // would do for most rows
+	perSecond   float64         // rows; 0: the sample does not tell
+	shortened   bool            // the topic's retention allows no more
 }
 
 func (p *proposal) chooseWindow() {
@@ -57,16 +58,26 @@ func (p *proposal) countedStamps() (stamps []stamp) {
 
 // chooseGrace allows for twice the longest lag in the sample, apart from those that no choice of grace would cover.
 func (p *proposal) chooseGrace(stamps []stamp) {
-	covered := slices.DeleteFunc(lags(stamps), func(lag time.Duration) bool { return lag > maxDisorder })
-	p.longestLag = slices.Max(covered)
-	needed := 2 * p.longestLag
+	p.delays = slices.DeleteFunc(lags(stamps), func(lag time.Duration) bool { return lag > maxDisorder })
+	p.grace = graceFor(slices.Max(p.delays), stamps)
+	p.usualGrace = graceFor(p.delays[int(mostRows*float64(len(p.delays)))], stamps)
+}
+
+func graceFor(lag time.Duration, stamps []stamp) time.Duration {
+	needed := 2 * lag
 	// If times are cut to the minute, records for 12:00 keep coming until 12:01. The event time stands still meanwhile,
 	// so the partition counts as idle, and the clock would close the window.
 	hasSeconds := slices.ContainsFunc(stamps, func(s stamp) bool { return !s.at.Equal(s.at.Truncate(time.Minute)) })
 	if !hasSeconds {
 		needed += time.Minute
 	}
-	p.grace = first(graces, func(d time.Duration) bool { return d >= needed })
+	return first(graces, func(d time.Duration) bool { return d >= needed })
+}
+
+// rowsLaterThan counts the sampled rows that have a longer delay.
+func (w window) rowsLaterThan(delay time.Duration) int {
+	inTime, _ := slices.BinarySearch(w.delays, delay+1)
+	return len(w.delays) - inTime
 }
 
 // first returns the first choice that is enough, or else the last.

@@ -134,6 +134,15 @@ func (p *proposal) reference(c *column) (name string, ok bool) {
 	return stream.Outer + c.path.String(), true
 }
 
+// referenceToFirst is like reference, but also names the first element of an array of single values.
+func (p *proposal) referenceToFirst(c *column) (name string, ok bool) {
+	last := len(c.path) - 1
+	array := slices.Clone(c.path)
+	array[last].arrays = 0
+	name, ok = p.reference(&column{path: array})
+	return name + strings.Repeat("[0]", c.path[last].arrays), ok
+}
+
 // isOverhead reports whether a path beside within leads to what an envelope repeats.
 func (p *proposal) isOverhead(beside path) bool {
 	return p.envelope != "" && len(beside) > 1 && slices.Contains([]string{"schema", "before", "transaction"}, beside[0].key)

@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/aggrun/aggrun/internal/files/specwriter"
 	"github.com/aggrun/aggrun/internal/report/advice"
@@ -182,14 +183,31 @@ func (p *proposal) writeWindow(s *specwriter.Spec) {
 	if p.grace == graces[0] {
 		s.Set("window", words.Duration(p.size))
 	} else {
-		s.Comment("The sampled times are out of order or have no seconds, so each result waits for a grace period.")
-		if hint := advice.CheckClocks(p.longestLag); hint != "" {
-			s.Comment("%s", hint)
-		}
+		p.explainGrace(s)
 		s.Set("window", fmt.Sprintf("{size: %s, grace: %s}", words.Duration(p.size), words.Duration(p.grace)))
 	}
 	s.Comment("A record that arrives after its window has closed is kept in the dead-letter topic.")
 	s.Set("late", string(spec.LateDeadLetter))
+}
+
+// explainGrace says what the grace period costs, and which sampled rows are the reason for it.
+func (p *proposal) explainGrace(s *specwriter.Spec) {
+	const waits = "Each result waits %s after its window ends, because "
+	const cameLate = waits + "%s in the sample came up to %s late."
+	grace := words.Duration(p.grace)
+	longest := slices.Max(p.delays).Round(time.Millisecond)
+	switch stragglers := p.rowsLaterThan(p.usualGrace); {
+	case longest == 0:
+		s.Comment(waits+"the sampled times have no seconds.", grace)
+	case stragglers > 0 && p.usualGrace < p.grace:
+		s.Comment(cameLate+" A grace of %s would do for the rest, but rows that miss it would become dead letters.",
+			grace, words.Count(stragglers, "row"), words.Duration(longest), words.Duration(p.usualGrace))
+	default:
+		s.Comment(cameLate, grace, words.Count(p.rowsLaterThan(0), "row"), words.Duration(longest))
+	}
+	if hint := advice.CheckClocks(longest); hint != "" {
+		s.Comment("%s", hint)
+	}
 }
 
 func (p *proposal) writeResults(s *specwriter.Spec) {
