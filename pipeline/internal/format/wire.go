@@ -10,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/aggrun/aggrun/internal/report/words"
+	"google.golang.org/protobuf/encoding/protowire"
 )
 
 // MaxValue is the largest size of a record's value in bytes. Larger ones are
@@ -108,13 +109,18 @@ func otherFraming(value []byte) string {
 }
 
 // IsReadable reports whether a value looks like text for people. It may have colours, a zero byte at the end as in C,
-// and a few letters in another encoding than UTF-8.
+// ASCII's separators as in Linux's audit log, and a few letters in another encoding than UTF-8.
 func IsReadable(value []byte) bool {
 	const fewest = 10 // bytes for each one that is not UTF-8
 	text := bytes.TrimRight(value, "\x00")
+	// In binary formats, the bytes of the separators are lengths and tags.
+	const separators = "\x1c\x1d\x1e\x1f"
+	if i := bytes.IndexAny(text, separators); i == 0 || i > 0 && isProtobuf(value) {
+		return false
+	}
 	invalid := 0
 	for _, c := range string(text) {
-		if c < ' ' && !strings.ContainsRune("\t\n\r\x1b", c) {
+		if c < ' ' && !strings.ContainsRune("\t\n\r\x1b"+separators, c) {
 			return false
 		}
 		if c == utf8.RuneError {
@@ -123,6 +129,17 @@ func IsReadable(value []byte) bool {
 	}
 	// Protobuf messages often begin with the byte of a line feed.
 	return len(text) > 0 && text[0] != '\n' && invalid*fewest <= len(text)
+}
+
+func isProtobuf(value []byte) bool {
+	for len(value) > 0 {
+		_, _, n := protowire.ConsumeField(value)
+		if n < 0 {
+			return false
+		}
+		value = value[n:]
+	}
+	return true
 }
 
 // SizeError returns the error of a value that is larger than MaxValue.

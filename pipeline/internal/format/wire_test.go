@@ -53,3 +53,19 @@ func FuzzHeader(f *testing.F) {
 		}
 	})
 }
+
+func TestSeparatorsAreReadableOutsideProtobuf(t *testing.T) {
+	for value, want := range map[string]bool{
+		"type=LOGIN res=1\x1dUID=ada":          true,
+		"one\x1ftwo\x1ethree\x1c":              true,
+		"\x1b[32mINFO\x1b[0m up":               true,
+		"\x1dffFA":                             false, // a float in field 3
+		"\x22\x1ca string of 28 bytes, in all": false,
+		"\x28\x41\x1dffFA":                     false,
+		"\x1cstring in Avro":                   false,
+	} {
+		if IsReadable([]byte(value)) != want {
+			t.Errorf("%q: want %v", value, want)
+		}
+	}
+}
