@@ -11,12 +11,14 @@ pipelines:
         # The words from there on are the closing bracket, the request, the status and the size.
         rest: substring(value, indexOf(value, `] "`))
         status: number(word(rest, 2))
-        bytes: number(word(rest, 3)) ?? 0  # Apache writes - for 0.
+        bytes: 'status == nil ? nil : (number(word(rest, 3)) ?? 0)'  # Apache writes - for 0.
         # Scanners send requests without a path.
-        target: split(word(rest, 1), " ", 1)
-        path: 'target startsWith "/" ? split(target, "?", 0) : "other"'
+        request: word(rest, 1)
+        path: 'request matches "^[A-Z]+ /" ? split(split(request, " ", 1), "?", 0) : "other"'
         route: replace_regex(path, `/(?:[0-9a-f-]{36}|\d+)\b`, "/:id")
       time: at
+      # A line in another layout has no status, and puts a warning on its result.
+      expect: status != nil
     group_by: route
     window: 1m
     aggregates:

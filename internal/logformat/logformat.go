@@ -31,7 +31,7 @@ type Format struct {
 	Title      string      // completes the sentence "The lines are"
 	Fields     []Field     // each may read those before it
 	Condition  string      // is true for a line of this format, and may read the fields
-	Main       string      // the field that every line should have, or ""
+	Expected   []string    // the fields that every line should have
 	Group      string      // the field by which a first spec groups, or ""
 	Aggregates [][2]string // the names and expressions that a first spec computes
 }
@@ -46,14 +46,14 @@ var AccessLog = Format{
 		{Time, "epoch(split(split(value, `] \"`, 0), \"[\", -1))"},
 		{"rest", "substring(value, indexOf(value, `] \"`))"},
 		{"status", `number(word(rest, 2))`},
-		{"bytes", `number(word(rest, 3)) ?? 0`},
-		{"target", `split(word(rest, 1), " ", 1)`},
-		{"path", `target startsWith "/" ? split(target, "?", 0) : "other"`},
+		{"bytes", `status == nil ? nil : (number(word(rest, 3)) ?? 0)`},
+		{"request", `word(rest, 1)`},
+		{"path", `request matches "^[A-Z]+ /" ? split(split(request, " ", 1), "?", 0) : "other"`},
 		{"route", fmt.Sprintf(`replace_regex(path, %#q, "/:id")`, `/(?:[0-9a-f-]{36}|\d+)\b`)},
 	},
 	// Proxies that begin their lines with the time have other words after the status.
 	Condition:  "status != nil && split(value, `] \"`, 0) contains \" [\"",
-	Main:       "status",
+	Expected:   []string{"status"},
 	Group:      "status",
 	Aggregates: [][2]string{{"bytes_sent", "sum(bytes)"}},
 }
@@ -73,8 +73,8 @@ var Syslog = Format{
 	// Many programs begin their lines with a time, so syslog also needs its priority, or a host and a tag.
 	Condition: `severity != nil || word(rest, 1) endsWith ":" && !(host startsWith "[") && ` +
 		`lower(host) not in ["trace", "debug", "info", "warn", "warning", "error"]`,
-	Main:  "host",
-	Group: "host",
+	Expected: []string{"host"},
+	Group:    "host",
 }
 
 // All has the formats in the order in which `aggrun init` tries them.

@@ -17,6 +17,9 @@ func TestExamplesAndGuidesUseTheDefinitions(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		if format.Title == AccessLog.Title && !strings.Contains(string(text), " expect: status != nil\n") {
+			t.Errorf("%s does not expect a status", path)
+		}
 		derived := comment.ReplaceAllString(block.FindString(string(text)), "")
 		for _, field := range format.Fields {
 			want := " " + field.Name + ": " + field.YAML() + "\n"

@@ -192,7 +192,7 @@ func unknownFormat(value []byte, framing error) error {
 	}
 	return unreadable(fmt.Sprintf("their format is unknown (one begins with %+q). The init command recognizes "+
 		"records with a schema id%s. For Protobuf or Avro without an id, write the source by hand, and name its "+
-		"schema file under format", value[:min(len(value), 24)], known))
+		"schema file under format. For text with control characters, write `format: text`", value[:min(len(value), 24)], known))
 }
 
 // unlikeMeasurement matches a line that begins with a key or a time. "level=info bytes=3" is valid line protocol, but

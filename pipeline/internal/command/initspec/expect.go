@@ -40,12 +40,14 @@ func (p *proposal) chooseExpected() {
 	}
 }
 
-// chooseExpectedOfText expects the main field of the layout if every sampled line has it. markUnmet cannot decide
+// chooseExpectedOfText expects those fields of the layout that every sampled line has. markUnmet cannot decide
 // that, because the checks try fewer records than the sample has.
 func (p *proposal) chooseExpectedOfText() {
-	main := p.layout.Main
-	if main != "" && p.log.With(p.layout.Fields).Run(main).Present() == len(p.rows) {
-		p.expectValue(main)
+	log := p.log.With(p.layout.Fields)
+	for _, name := range p.layout.Expected {
+		if log.Run(name).Present() == len(p.rows) {
+			p.expectValue(name)
+		}
 	}
 }
 

@@ -87,6 +87,7 @@ func TestRemedyIsKeptOnlyIfItHelps(t *testing.T) {
 func TestRecordsThatTeachNothing(t *testing.T) {
 	for value, want := range map[string]string{
 		"":                        "are all tombstones",
+		"a\x01b":                  "`format: text`",
 		"\x08\x1b[2J":             `one begins with "\b\x1b[2J"`,
 		"\x00\x00\x00\x01\x00abc": "no registry is configured. Set --source-registry",
 	} {

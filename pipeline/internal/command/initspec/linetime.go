@@ -29,18 +29,10 @@ func (p *proposal) chooseLineTime() {
 	p.takeReading(logformat.Time, p.lineTime.Readings[0])
 }
 
-// shipperKnowsBetter reports whether the shipper has the same time as the lines, but also knows its zone, or has it for
-// the lines that lack one.
+// shipperKnowsBetter reports whether a shipper's time, which may be late, is still better than one that may be in
+// another zone, or that would make dead letters.
 func (p *proposal) shipperKnowsBetter() bool {
-	if p.timeField == "" {
-		return false
-	}
-	var shipped []time.Time
-	for i := range p.rows {
-		shipped = append(shipped, p.times[&p.rows[i]])
-	}
-	own := p.lineTime.Readings[0]
-	return own.Agrees(shipped) && (p.lineTime.IsLocal || own.Timed() < len(p.rows))
+	return p.timeField != "" && (p.lineTime.IsLocal || p.lineTime.Readings[0].Timed() < len(p.rows))
 }
 
 // takeReading makes a derived field the event time.
@@ -92,18 +84,18 @@ func (p *proposal) writeLineTime(s *specwriter.Spec) {
 		p.explainLineTime(s)
 		s.Set("time", logformat.Time)
 		p.explainUntimedLines(s)
+		return
 	case p.timeField != "":
-		if p.lineTime.Doubt != "" {
-			s.Comment("The time in the lines is not used, because %s.", p.lineTime.Doubt)
-		}
 		s.Comment("The shipper's time is used. It can be later than that of the line if the shipper falls behind.")
 		p.writeTime(s)
 	case len(p.lineTime.Readings) == 0:
 		s.Comment("Event time is the record's Kafka timestamp, because the lines show no usable time.")
 	default:
-		s.Comment("Event time is the record's Kafka timestamp, because %s. To use the time in the lines, check the "+
-			"definition of at above, keep exactly one, and uncomment the line below.",
-			cmp.Or(p.lineTime.Doubt, "the latest lines have no usable time"))
+		s.Comment("Event time is the record's Kafka timestamp.")
+	}
+	if len(p.lineTime.Readings) > 0 {
+		s.Comment("The time in the lines is not used, because %s. To use it, keep exactly one definition of at above, "+
+			"and make the line below the only time setting.", cmp.Or(p.lineTime.Doubt, "some lines lack a time or its zone"))
 		p.explainLineTime(s)
 		s.Offer("time", logformat.Time)
 	}
@@ -133,7 +125,7 @@ func (p *proposal) explainUntimedLines(s *specwriter.Spec) {
 	s.Comment("This applies to %d of the %d sampled lines. To count them, remove the time setting. If they only "+
 		"continue other lines, as in a stack trace, uncomment the filter below.", untimed, len(p.rows))
 	condition := "at != nil"
-	if p.log.With(p.layout.Fields).Run(p.lineTime.Readings[0].Expression).AreTexts() {
+	if p.log.With(p.layout.Fields).With(p.timeFields()).Count("epoch(at) != nil") > 0 { // The field is a string.
 		condition = "epoch(at) != nil"
 	}
 	s.Offer("where", condition)

@@ -78,7 +78,7 @@ func tabulate(s *Sample) *table {
 	}
 	slices.SortStableFunc(t.columns, func(a, b *column) int { return cmp.Compare(position(a), position(b)) })
 	for _, c := range t.columns {
-		c.classify(s)
+		c.classify(s, t.isShipped())
 	}
 	t.lines = findLines(s, t)
 	return t
@@ -182,12 +182,12 @@ var (
 	versionName = regexp.MustCompile(`(^| )(version|firmware|ver|fw|rev|build)$|^specversion$`)
 )
 
-func (c *column) classify(s *Sample) {
+func (c *column) classify(s *Sample, isShipped bool) {
 	numeric := c.numbers + c.quoted
 	switch c.timing = c.readTimes(s); {
 	case c.isTime:
 		c.role = moment
-	case numeric == 0 || numeric < c.words || c.path.says(versionName) || c.path.name() == filebeatOffset:
+	case numeric == 0 || numeric < c.words || c.path.says(versionName) || isShipped && ofShipper.MatchString(c.path.name()):
 		c.role = label
 	case !c.fractions && (c.numbers == 0 && !c.isQuotedMeasure() || c.path.says(idName)):
 		c.role = label

@@ -31,7 +31,7 @@ var bareNumbers = logformat.Format{
 	Title:      `numbers. number() gives a missing value for any other text, such as "unavailable"`,
 	Fields:     []logformat.Field{{Name: "reading", Expression: "number(value)"}},
 	Condition:  `reading != nil && !(value contains ":")`, // number also reads a time.
-	Main:       "reading",
+	Expected:   []string{"reading"},
 	Aggregates: [][2]string{{"mean", "mean(reading)"}, {"min", "min(reading)"}, {"max", "max(reading)"}},
 }
 
@@ -53,16 +53,21 @@ func findLines(s *Sample, t *table) lines {
 		}
 		// An application's own JSON often has a message too, but its other fields say more.
 		found := recognize(s.logIn(c, name))
-		isShipped := t.byName[filebeatOffset] != nil || name == "log" && t.byName["stream"] != nil
-		if isShipped || found.layout.Title != "" {
+		isKnown := slices.ContainsFunc(logformat.All, func(f logformat.Format) bool { return f.Title == found.layout.Title })
+		if t.isShipped() || isKnown {
 			return found
 		}
 	}
 	return lines{}
 }
 
-// filebeatOffset is the position of a line in its file. It grows, but counts nothing that a user wants to know.
-const filebeatOffset = "log.offset"
+// isShipped reports whether the records have the marks of Filebeat or Docker.
+func (t *table) isShipped() bool {
+	return t.byName["log.offset"] != nil || t.byName["log"] != nil && t.byName["stream"] != nil
+}
+
+// ofShipper matches the fields in which a shipper says where a line comes from. Their numbers measure nothing.
+var ofShipper = regexp.MustCompile(`^(log\.(offset|file|syslog)|kubernetes|container|docker|cloud|attrs)\b`)
 
 func (s *Sample) logOf(field string, textOf func(*row) string) loglines.Log {
 	log := loglines.Log{Field: field, Latest: s.taken.Add(maxAhead)}
@@ -122,21 +127,22 @@ func logfmtOf(log loglines.Log) (f logformat.Format) {
 	for _, key := range keys[:min(len(keys), maxKeys)] {
 		text := fmt.Sprintf("logfmt(%s, %q)", log.Field, key)
 		present := log.Run(text).Present()
-		allAre := func(function string) bool { return log.Run(function+"("+text+")").Present() == present }
-		name := specwriter.Unique(stream.AvroName(key), "_", taken)
+		withDigits := log.Count(text + ` matches "[0-9]"`) // Other values, such as "-", stand for a missing one.
+		allAre := func(function string) bool { return log.Run(function+"("+text+")").Present() >= withDigits }
+		name := specwriter.Unique(shortened(stream.AvroName(key)), "_", taken)
 		place := path{{key: key}}
-		isTime := 2*log.Count("number("+text+") > 1e9") > present && place.says(timeName) || place.says(onlyTime)
+		isTime := 2*log.Count("number("+text+") > 1e9") > present && place.says(timeName) || log.Count(text+` matches "[0-9][-/:][0-9]"`) > 0
 		switch {
 		case 2*present <= len(log.Lines): // The key was seen inside quoted values.
 		case f.Group == "" && logfmtGroup.MatchString(key):
 			f.Fields = append(f.Fields, logformat.Field{Name: name, Expression: text})
 			f.Group = name
-			f.Main = name
-		case isTime || place.says(idName) || place.says(versionName):
+			f.Expected = append(f.Expected, name)
+		case 2*withDigits <= present || isTime || place.says(onlyTime) || place.says(idName) || place.says(versionName):
 		case allAre("number"):
 			addMeasure(&f, name, "number("+text+")")
 		case allAre("duration"):
-			addMeasure(&f, specwriter.Unique(name+"_seconds", "_", taken), "duration("+text+")")
+			addMeasure(&f, specwriter.Unique(shortened(name+"_seconds"), "_", taken), "duration("+text+")")
 		}
 	}
 	return f
@@ -161,6 +167,7 @@ func frequentKeys(log loglines.Log) (keys []string) {
 
 func addMeasure(f *logformat.Format, name, source string) {
 	f.Fields = append(f.Fields, logformat.Field{Name: name, Expression: source})
+	f.Expected = append(f.Expected, name)
 	for _, op := range operations {
 		f.Aggregates = append(f.Aggregates, [2]string{op + "_" + name, op + "(" + name + ")"})
 	}
@@ -195,9 +202,8 @@ func (p *proposal) describeLines() string {
 	if p.layout.Title != "" {
 		return where + "The lines are " + p.layout.Title + "."
 	}
-	const examples = `word(value, 2), csv(value, 1) or logfmt(value, "user").`
 	return where + "The lines have no known layout, so they are only counted. Take their fields apart under derive, " +
-		"with expressions such as " + strings.ReplaceAll(examples, "value", p.log.Field)
+		fmt.Sprintf(`with expressions such as word(%s, 2), csv(%[1]s, 1) or logfmt(%[1]s, "user").`, p.log.Field)
 }
 
 // writeParts writes the derived fields, and offers the readings of a time that is not used.

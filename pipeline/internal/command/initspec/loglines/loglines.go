@@ -43,9 +43,6 @@ type Values struct {
 	texts   [][]byte
 }
 
-// AreTexts reports whether the values are strings.
-func (v Values) AreTexts() bool { return v.numbers == nil }
-
 // Present returns how many lines have a value.
 func (v Values) Present() int {
 	return count(v.texts, func(text []byte) bool { return text != nil }) + count(v.numbers, func(n float64) bool { return !math.IsNaN(n) })
@@ -112,8 +109,8 @@ func (l Log) addColumn(in *expression.Input, name string) int {
 	return len(in.Texts) - 1
 }
 
-// times runs an expression, and reads its values as event times. A line without one gets the zero time.
-func (l Log) times(source string) []time.Time {
+// read runs an expression, and takes its values as event times. A line without one gets the zero time.
+func (l Log) read(source string) Reading {
 	values := l.Run(source)
 	times := make([]time.Time, len(l.Lines))
 	for i, text := range values.texts {
@@ -124,7 +121,7 @@ func (l Log) times(source string) []time.Time {
 			times[i] = time.Unix(0, ns)
 		}
 	}
-	return times
+	return Reading{source, times}
 }
 
 // parse reads a part of the line as source.time reads a derived string.

@@ -3,6 +3,7 @@ package loglines
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -35,6 +36,10 @@ func logFrom(start time.Time, templates ...string) (Log, []time.Time) {
 	return log, times
 }
 
+func nineTimes(template string, others ...string) []string {
+	return append(slices.Repeat([]string{template}, 9), others...)
+}
+
 func expressions(t Time) string {
 	return strings.Join(distinct(t.Readings, func(r Reading) string { return r.Expression }), "\n")
 }
@@ -53,7 +58,7 @@ func TestTimeIsFound(t *testing.T) {
 		}
 		for _, start := range []time.Time{beforeNight, time.Date(2026, 1, 3, 4, 5, 0, 0, time.UTC)} {
 			log, want := logFrom(start.In(zone), templates...)
-			for i, got := range log.times(source) {
+			for i, got := range log.read(source).Times {
 				if got.Unix() != want[i].Unix() {
 					t.Errorf("%s gives %v for %s", source, got.UTC(), log.Lines[i].Text)
 					break
@@ -62,13 +67,13 @@ func TestTimeIsFound(t *testing.T) {
 		}
 	}
 	f("word", "{2006-01-02 15:04:05,000} INFO job 0 done")
-	f("word", "{2006-01-02 15:04:05.999} ERROR failed", "java.io.IOException: expired at 2020-01-01 00:00:00", "\tat Main.run(Main.java:7)")
+	f("word", nineTimes("{2006-01-02 15:04:05.999} ERROR failed", "java.io.IOException: expired at 2020-01-01 00:00:00", "\tat Main.run(Main.java:7)")...)
 	f("word", "INFO  [pool 1] {2006-01-02 15:04:05,000} up", "WARN  [main] {2006-01-02 15:04:05,000} down")
 	f("word", "{2006/01/02 15:04:05} GET /")
 	f("word", "[{Mon Jan _2 15:04:05.000000 2006}] [core:notice] up")
 	f("word", "{Mon Jan _2 15:04:05 2006} 1 192.0.2.1")
 	f("word", "{Jan _2 15:04:05} up")
-	f("word", "{Jan 2, 2006 3:04:05 PM} org.example.Main start", "INFO: up")
+	f("word", "{Jan 2, 2006 3:04:05 PM} org.example.Main start")
 	f("word", "{January 2, 2006 3:04:05 pm} up")
 	f("word", "7:M {02 Jan 2006 15:04:05.000} * ready")
 	f("word", "[7] {02 Jan 15:04:05.000} * ready")
@@ -92,8 +97,11 @@ func TestTimeIsFound(t *testing.T) {
 	f("csv", "10,{01/02/2006},{15:04:05},Assign")
 	f("csv", "{20060102-15:4:5}:250|step|3")
 	f("logfmt", "level=info ts={ms}", `msg="a b" level=warn ts={ms}`)
+	f("logfmt", "started=2001-{01-02T15:04:05Z} ts={2006-01-02T15:04:05Z}")
+	f("logfmt", "started=2001-{01-02T15:04:05Z} ts={2006-01-02T15:04:05Z}", "ts={2006-01-02T15:04:05Z}")
+	f("word", "{2006-01-02T15:04:05Z} restored ts=2001-{01-02T15:04:05Z}")
 	f("logfmt", "date={2006-01-02} time={15:04:05} action=deny")
-	f("extract", "{2006-01-02T15:04:05} up", "7 rows")
+	f("extract", nineTimes("{2006-01-02T15:04:05} up", "7 rows")...)
 	f("extract", "CEF:0|a|rt={ms} id=1", "CEF:0|a b|id=9000000000000 rt={ms}")
 	f("extract", "main {2006-01-02 15:04:05,000} up", "pool 1 {2006-01-02 15:04:05,000} up")
 	f("extract", "{2006-01-02 15:04:05}: up")
@@ -107,7 +115,7 @@ func TestTimeIsFound(t *testing.T) {
 	f("word", "{2006-01-02 15:04:05.000 MST} [7] LOG: up")
 	f("word", "{Mon Jan _2 15:04:05 MST 2006} up")
 	f("word", "[{1/2/2006 15:04:05}:250 {MST}] up")
-	f("word", "owner bucket [{02/Jan/2006:15:04:05 -0700}] 192.0.2.1")
+	f("word", "79a5f0 bucket [{02/Jan/2006:15:04:05 -0700}] 192.0.2.1")
 	f("word", "{2006-01-02 15:04:05 GMT-07:00} up")
 	f("logfmt", `time="{2006-01-02T15:04:05Z07:00}" level=info`)
 	f("logfmt", `date={2006-01-02} time={15:04:05} eventtime={ns} tz="-0800"`)
@@ -145,6 +153,15 @@ func TestDoubtfulTimeIsOnlyOffered(t *testing.T) {
 	f(1, "an id", "{ns} posted")
 	f(1, "message", "{15:04:05} copied the file of {2006-01-02 15:04:05}")
 	f(1, "message", "the token expires at {2006-01-02 15:04:05}")
+	f(1, "message", "INFO deleted backup 1 created {2006-01-02T15:04:05Z}")
+	f(1, "message", "INFO deleted backup 1 [{2006-01-02T15:04:05Z}]")
+	f(1, "message", "[7] Created {2006-01-02T15:04:05Z}")
+	f(1, "message", "INFO start time: {2006-01-02T15:04:05Z}")
+	f(1, "message", "start-time={2006-01-02T15:04:05Z} level=info")
+	f(1, "message", `app | "born": "{2006-01-02T15:04:05Z}"`)
+	f(1, "message", "owner bucket [{02/Jan/2006:15:04:05 -0700}] 192.0.2.1")
+	f(1, "no time", "{2006-01-02T15:04:05Z} up", "GET /a 200 12ms", "GET /b 200 12ms")
+	f(1, "no time", "{Jan 2, 2006 3:04:05 PM} org.example.Main start", "INFO: up")
 	f(1, "message", "build 2012-01-01 10:00:00 is running")
 	f(1, "no time", "restored {2006-01-02 15:04:05}", "up")
 	f(1, "future", "2031-{01-02 15:04:05} up")
@@ -153,7 +170,7 @@ func TestDoubtfulTimeIsOnlyOffered(t *testing.T) {
 }
 
 func TestTimestampsOfALiveTopicDecide(t *testing.T) {
-	for _, template := range []string{"{02/01/06 15:04:05} up", "{01/02/06 15:04:05} up", "{s} up"} {
+	for _, template := range []string{"{02/01/06 15:04:05} up", "{01/02/06 15:04:05} up", "{s} up", "job done at {2006-01-02T15:04:05Z}"} {
 		log, want := logFrom(time.Date(2012, 3, 4, 15, 0, 0, 0, time.UTC), template)
 		for i := range log.Lines {
 			log.Lines[i].Timestamp = want[i].Add(time.Second)
@@ -165,7 +182,7 @@ func TestTimestampsOfALiveTopicDecide(t *testing.T) {
 }
 
 func TestYearElsewhereInTheLineIsUsed(t *testing.T) {
-	for _, template := range []string{"- {s} node {Jan _2 15:04:05} up", "{Jan _2 15:04:05} gate proxy: [{02/Jan/2006:15:04:05}] up"} {
+	for _, template := range []string{"- {s} node7 {Jan _2 15:04:05} up", "{Jan _2 15:04:05} gate proxy: [{02/Jan/2006:15:04:05}] up"} {
 		log, want := logFrom(time.Date(2012, 11, 4, 15, 0, 0, 0, time.UTC), template)
 		if found := log.FindTime(); !found.IsSure() || !found.Readings[0].Times[0].Equal(want[0]) {
 			t.Errorf("%s: got %s with the doubt %q", template, expressions(found), found.Doubt)
@@ -189,6 +206,14 @@ func TestKnownFormatsReadOddLines(t *testing.T) {
 			start := "::1 - " + user + " [24/Dec/2025:18:00:00 +0100] "
 			f(logformat.AccessLog, start+`"GET /a/7?q=\" 500 1 \\" 200 12`+end, `at == 1766595600 && status == 200 && bytes == 12 && route == "/a/:id"`)
 			f(logformat.AccessLog, start+`"" 400 -`+end, `status == 400 && bytes == 0 && route == "other"`)
+		}
+	}
+	const start = "::1 - - [24/Dec/2025:18:00:00 +0100] "
+	f(logformat.AccessLog, start+`"\x16\x03 /\x01zz" 400 5`, `route == "other"`)
+	for _, request := range []string{`"example.com" "GET /a HTTP/1.1"`, `"GET /a?q=" x" HTTP/1.1"`} {
+		log := Log{Lines: []Line{{start + request + " 500 5", sent}}}.With(logformat.AccessLog.Fields)
+		if log.Count("status == nil && bytes == nil") != 1 {
+			t.Errorf("%s: a line in another layout has a status or a size", request)
 		}
 	}
 	f(logformat.Syslog, "<38>Jan  1 10:00:00 ::1 sshd[7]: at Jan  1 10:00:00", `host == "::1" && program == "sshd" && severity == 6`)

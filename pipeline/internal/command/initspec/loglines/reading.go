@@ -27,30 +27,38 @@ func (r Reading) steps() (steps []time.Duration) {
 	return steps
 }
 
-// Agrees reports whether most times are within two minutes of some others, if a difference in zones is allowed for.
-func (r Reading) Agrees(others []time.Time) bool {
-	agreeing := 0
-	for i, at := range r.Times {
-		if areAlike(at, others[i], 2*time.Minute) {
-			agreeing++
+// countTimes returns how many lines have a time that passes a test.
+func (r Reading) countTimes(passes func(line int, at time.Time) bool) (n int) {
+	for line, at := range r.Times {
+		if !at.IsZero() && passes(line, at) {
+			n++
 		}
 	}
-	return 2*agreeing > r.Timed()
+	return n
+}
+
+// agrees reports whether two readings are mostly about the same moments.
+func (r Reading) agrees(other Reading) bool {
+	return 2*r.countTimes(func(i int, at time.Time) bool { return areAlike(at, other.Times[i], usualDelay) }) > r.Timed()
 }
 
 // areAlike reports whether two times can be the same moment on the clocks of two zones.
 func areAlike(a, b time.Time, tolerance time.Duration) bool {
 	apart := a.Sub(b).Abs()
-	return !a.IsZero() && apart < widestOffset && (apart-apart.Round(15*time.Minute)).Abs() <= tolerance
+	return apart < widestOffset && (apart-apart.Round(15*time.Minute)).Abs() <= tolerance
 }
 
-// widestOffset is more than any zone differs from UTC.
-const widestOffset = 15 * time.Hour
-
-func (l Log) read(source string) Reading { return Reading{source, l.times(source)} }
+const (
+	widestOffset = 15 * time.Hour  // more than any zone differs from UTC
+	usualDelay   = 2 * time.Minute // between an event and its record, at most
+)
 
 // readings returns the readings of a candidate between which the sample cannot decide.
-func (l Log) readings(c candidate, locator string) []Reading {
+func (l Log) readings(c candidate) []Reading {
+	locator, ok := l.locate(c)
+	if !ok {
+		return nil
+	}
 	if c[0].isUnix() {
 		whole, _, _ := strings.Cut(c[0].text, ".")
 		perSecond := map[int]string{13: " / 1e3", 16: " / 1e6", 19: " / 1e9"}
@@ -86,19 +94,15 @@ func (l Log) likeliest(all []Reading, isYearless bool) []Reading {
 	if !isYearless { // Otherwise, the date may be one of last year.
 		all = preferring(all, func(r Reading) bool { return !mostly(r.Times, l.Latest.Add(widestOffset).Before) })
 	}
-	all = preferring(all, l.isLive)
+	all = preferring(all, func(r Reading) bool { return l.isSentWithin(r, widestOffset) })
 	return best(all, func(r Reading) int {
 		return count(r.steps(), func(step time.Duration) bool { return step.Abs() < time.Hour })
 	})
 }
 
-// isLive reports whether the lines were sent to Kafka at the times of a reading.
-func (l Log) isLive(r Reading) bool {
-	var timestamps []time.Time
-	for _, line := range l.Lines {
-		timestamps = append(timestamps, line.Timestamp)
-	}
-	return r.Agrees(timestamps)
+// isSentWithin reports whether most lines were sent to Kafka near the times of a reading.
+func (l Log) isSentWithin(r Reading, limit time.Duration) bool {
+	return 2*r.countTimes(func(i int, at time.Time) bool { return at.Sub(l.Lines[i].Timestamp).Abs() < limit }) > r.Timed()
 }
 
 func best(all []Reading, score func(Reading) int) []Reading {

@@ -25,12 +25,15 @@ func (t Time) IsSure() bool { return len(t.Readings) == 1 && t.Doubt == "" }
 type candidate []mention
 
 // isNearlyAll reports whether so few lines are left over that they may just be damaged.
-func isNearlyAll(lines, of int) bool { return 20*lines >= 19*of }
+func isNearlyAll(lines, of int) bool { return 10*lines >= 9*of }
 
-// position returns where in their lines the mentions begin, on average.
+// position returns where in their lines the mentions begin, on average. A message counts as behind any header.
 func (c candidate) position() (bytes int) {
 	for _, m := range c {
 		bytes += len(m.before)
+		if m.isInMessage() {
+			bytes += maxHeader
+		}
 	}
 	return bytes / len(c)
 }
@@ -48,20 +51,23 @@ func (c candidate) withoutContinuations() candidate {
 // maxCandidates limits the work for lines that are full of times.
 const maxCandidates = 6
 
-// candidates returns the candidates that a fair share of the lines have, from left to right.
+// candidates returns the candidates that a fair share of the lines have, from left to right. Those that may
+// be part of the message come last.
 func (l Log) candidates() []candidate {
 	type part struct {
-		notation *notation
-		nth      int
+		notation   *notation
+		isLabelled bool
+		nth        int
 	}
 	var all []candidate
 	indexes := map[part]int{}
 	for i, line := range l.Lines {
-		seen := map[*notation]int{}
+		seen := map[part]int{}
 		for _, m := range mentionsIn(line.Text) {
 			m.line = i
-			p := part{m.notation, seen[m.notation]}
-			seen[m.notation]++
+			p := part{m.notation, m.isLabelled(), 0}
+			seen[p]++
+			p.nth = seen[p]
 			if _, ok := indexes[p]; !ok {
 				indexes[p] = len(all)
 				all = append(all, nil)
@@ -72,83 +78,50 @@ func (l Log) candidates() []candidate {
 	for i, c := range all {
 		all[i] = c.withoutContinuations()
 	}
-	entries := l.entries()
+	entries := count(l.Lines, Line.isEntry)
 	all = slices.DeleteFunc(all, func(c candidate) bool { return 10*len(c) < entries })
 	slices.SortStableFunc(all, func(a, b candidate) int { return a.position() - b.position() })
 	return all[:min(len(all), maxCandidates)]
 }
 
-// entries returns the number of lines that are neither indented, as in a stack trace, nor comments.
-func (l Log) entries() int {
-	return count(l.Lines, func(line Line) bool { return line.Text != "" && !strings.ContainsAny(line.Text[:1], " \t#") })
+// isEntry reports whether a line is neither indented, as in a stack trace, nor a comment.
+func (line Line) isEntry() bool {
+	return line.Text != "" && !strings.ContainsAny(line.Text[:1], " \t#")
 }
 
-// readable returns the candidates that an expression can read, and the readings of each.
-func (l Log) readable() (candidates []candidate, readings [][]Reading) {
+// FindTime returns the first time that is sure, or else the first one with its doubt.
+func (l Log) FindTime() Time {
+	var candidates []candidate
+	var readings [][]Reading
 	for _, c := range l.candidates() {
-		locator, ok := l.locate(c)
-		if !ok {
-			continue
-		}
-		if found := l.readings(c, locator); len(found) > 0 {
+		if found := l.readings(c); len(found) > 0 {
 			candidates = append(candidates, c)
 			readings = append(readings, found)
 		}
 	}
-	return candidates, readings
-}
-
-// FindTime returns the leftmost time that is sure, or else the leftmost one with its doubt.
-func (l Log) FindTime() Time {
-	t := l.leftmost()
-	if dated, ok := l.inAnotherYear(t); ok {
-		return dated
-	}
-	return t
-}
-
-// inAnotherYear looks for proof that a time without a year has been given the wrong one, as happens to old files. The
-// proof is a second time in the lines that is the same to the second, apart from its year and zone.
-func (l Log) inAnotherYear(t Time) (dated Time, ok bool) {
-	if !t.IsYearless {
-		return Time{}, false
-	}
-	candidates, readings := l.readable()
+	var best Time
 	for i, c := range candidates {
-		other := readings[i][0]
-		same := 0
-		for line, at := range t.Readings[0].Times {
-			years := other.Times[line].UTC().Year() - at.UTC().Year()
-			if years != 0 && areAlike(at.UTC().AddDate(years, 0, 0), other.Times[line], time.Second) {
-				same++
-			}
-		}
-		if len(readings[i]) == 1 && isNearlyAll(same, t.Readings[0].Timed()) && l.doubtOfValues(c, other) == "" {
-			return c.time(readings[i]), true
+		t := l.judge(c, readings[i], slices.Concat(readings[i+1:]...))
+		if i == 0 || t.IsSure() && !best.IsSure() {
+			best = t
 		}
 	}
-	return Time{}, false
+	for i, c := range candidates {
+		if r := readings[i]; len(r) == 1 && best.hasWrongYear(r[0]) && l.doubtOfValues(c, r[0]) == "" {
+			return c.time(r)
+		}
+	}
+	return best
 }
 
-func (l Log) leftmost() Time {
-	candidates, readings := l.readable()
-	var leftmost Time
-	for i, c := range candidates {
-		// Two times in a message may agree with each other, so a later time needs the support of the first.
-		confirms := func(other Reading) bool { return readings[i][0].Agrees(other.Times) }
-		isConfirmed := slices.ContainsFunc(readings[0], confirms)
-		if i == 0 {
-			isConfirmed = c[0].isUnix() && slices.ContainsFunc(slices.Concat(readings[1:]...), confirms)
-		}
-		t := l.judge(c, readings[i], isConfirmed)
-		if t.IsSure() {
-			return t
-		}
-		if i == 0 {
-			leftmost = t
-		}
-	}
-	return leftmost
+// hasWrongYear reports whether a time without a year has been given the wrong one, as happens to old files. The proof
+// is another time in the lines that is the same to the second, apart from its year and zone, as HAProxy writes it.
+func (t Time) hasWrongYear(other Reading) bool {
+	same := t.Readings[0].countTimes(func(line int, at time.Time) bool {
+		years := other.Times[line].UTC().Year() - at.UTC().Year()
+		return years != 0 && areAlike(at.UTC().AddDate(years, 0, 0), other.Times[line], time.Second)
+	})
+	return t.IsYearless && isNearlyAll(same, t.Readings[0].Timed())
 }
 
 // CheckTime judges the expression that a known format has for the time. It returns no reading if the expression
@@ -167,7 +140,7 @@ func (l Log) CheckTime(source string) Time {
 		return Time{}
 	}
 	t := c.time([]Reading{r})
-	if _, isWrong := l.inAnotherYear(t); isWrong {
+	if t.IsYearless && slices.ContainsFunc(l.FindTime().Readings, t.hasWrongYear) {
 		return Time{}
 	}
 	t.Doubt = l.doubtOfValues(c, r)
@@ -179,41 +152,42 @@ func (c candidate) time(readings []Reading) Time {
 }
 
 var (
-	anyClock   = regexp.MustCompile(`(^|[^\w:]|\dT|\d{4}:)\d\d?:\d\d:\d\d($|[^\w:]|Z|:\d{3}|: )`)
-	timeLabel  = regexp.MustCompile(`(?i)\b(t|ts|rt|at|(event_?)?time(stamp)?)"?[=:] ?"?$`)
-	otherLabel = regexp.MustCompile(`(?i)\b(expir|due|next|until|since|last|deadline|born|birth|modified|scheduled|valid)[a-z_]*( [a-z]+){0,2}\W{1,3}$`)
+	anyClock  = regexp.MustCompile(`(^|[^\w:]|\dT|\d{4}:)\d\d?:\d\d:\d\d($|[^\w:]|Z|:\d{3}|: )`)
+	anyPair   = regexp.MustCompile(`(=|": ?)("[^"]*"|[^\s,]*)`)
+	timeLabel = regexp.MustCompile(`(?i)(^|[^\w.-])(t|ts|rt|at|(event_?|date)?time(stamp)?)(=|:|": ?)["\[]?$`)
+	// proseOrKey matches two plain words in a row, or a text that ends with a key or with a word other than its first.
+	proseOrKey = regexp.MustCompile(`(^| )\pL+:? \p{Ll}+ |(=|[a-z"]:| \pL+\p{Ll})[ "'(<]*$`)
 )
+
+// isLabelled reports whether the mention has a key that loggers use for the time of a line.
+func (m mention) isLabelled() bool { return timeLabel.MatchString(m.before) || m.separator == " time=" }
+
+// isInMessage reports whether the mention follows prose or another key, as in "backup created" or "started=".
+func (m mention) isInMessage() bool { return !m.isLabelled() && proseOrKey.MatchString(m.before) }
 
 // followsTime reports whether the line has something before the mention that may be its real time.
 func (m mention) followsTime() bool {
+	if m.isLabelled() { // The order of keys means nothing.
+		m.before = anyPair.ReplaceAllString(m.before, "")
+	}
 	mayBeOwn := func(earlier mention) bool { return !earlier.isUnix() || earlier.leads() }
 	return anyClock.MatchString(m.before) || slices.ContainsFunc(mentionsIn(m.before), mayBeOwn)
 }
 
-// judge looks for reasons not to use a candidate. isConfirmed says that the line has the same time in another place.
-func (l Log) judge(c candidate, readings []Reading, isConfirmed bool) Time {
+// judge looks for reasons not to use a candidate. later has the readings of the candidates after it.
+func (l Log) judge(c candidate, readings, later []Reading) Time {
 	r := readings[0]
-	leads := mostly(c, mention.leads)
-	isLabelled := mostly(c, func(m mention) bool { return timeLabel.MatchString(m.before) })
-
-	// A message can have several lines, so a time that begins its line may be rarer than one inside it.
-	isRare := 4*r.Timed() < l.entries() || !leads && 3*r.Timed() < 2*l.entries()
+	isLabelled := mostly(c, mention.isLabelled)
+	isLive := l.isSentWithin(r, usualDelay)
 	hasFraction := mostly(c, func(m mention) bool { return strings.Contains(m.text, ".") })
-	mayBeID := c[0].isUnix() && !hasFraction && !isLabelled && !isConfirmed && !l.isLive(r)
-	// A second time can stand in for an unclear first one, but only if it has a zone of its own.
-	standsIn := isConfirmed && !slices.ContainsFunc(c, mention.isLocal)
-	followsTime := mostly(c, mention.followsTime)
-	isOfOtherEvent := mostly(c, func(m mention) bool { return otherLabel.MatchString(m.before) })
-	standsStill := !leads && !isLabelled && len(distinct(c, func(m mention) string { return m.text })) == 1
+	standsStill := !mostly(c, mention.leads) && !isLabelled && len(distinct(c, func(m mention) string { return m.text })) == 1
 
 	t := c.time(readings)
 	switch {
-	case isRare:
-		t.Doubt = "too many lines have no time"
-	case mayBeID:
+	case c[0].isUnix() && !hasFraction && !isLabelled && !isLive && !slices.ContainsFunc(later, r.agrees):
 		t.Doubt = "the number that looks like a Unix time may be an id"
-	case followsTime && !standsIn || isOfOtherEvent || standsStill:
-		t.Doubt = "the time in the lines may be part of their message"
+	case mostly(c, mention.followsTime) || mostly(c, mention.isInMessage) && !isLive || standsStill:
+		t.Doubt = "it may be part of their message"
 	case len(readings) > 1:
 		t.Doubt = "the sample does not show which part of the date is the day"
 	default:
@@ -227,15 +201,21 @@ func (l Log) doubtOfValues(c candidate, r Reading) string {
 	isAhead := 20*count(r.Times, l.Latest.Before) > r.Timed()
 	steps := r.steps()
 	stepsBack := count(steps, func(step time.Duration) bool { return step < -time.Hour })
+	entries := 0
+	for i, line := range l.Lines {
+		if line.isEntry() || !r.Times[i].IsZero() {
+			entries++
+		}
+	}
 	switch {
+	case !isNearlyAll(r.Timed(), entries):
+		return "too many lines have no time"
 	case c.hasUnclearZone():
 		return "the lines seem to name a time zone that cannot be read safely"
-	case isAhead && c[0].isYearless():
-		return "the times in the lines are in the future if they are read as UTC, in the year nearest to their timestamps"
 	case isAhead:
-		return "the times in the lines are in the future, perhaps because they are local times"
+		return "the times are in the future, perhaps because they lack their zone or year"
 	case 3*stepsBack > len(steps):
-		return "the times in the lines are far out of order"
+		return "the times are far out of order"
 	}
 	return ""
 }
