@@ -60,7 +60,8 @@ func cutBare(s []byte) (word, rest []byte) {
 			continue
 		}
 		inside, after := cutQuoted(s[end:])
-		opensNextValue := bytes.HasSuffix(inside, []byte("=")) // as in url=/?q=" n=5 msg="ok"
+		isAtEnd := len(after) == 0 || isSpace(after[0]) || strings.IndexByte(",)]}", after[0]) >= 0
+		opensNextValue := !isAtEnd && bytes.HasSuffix(inside, []byte("=")) // as in url=/?q=" n=5 msg="ok"
 		if inside != nil && !opensNextValue {
 			end = len(s) - len(after)
 		}

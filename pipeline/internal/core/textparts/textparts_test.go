@@ -90,6 +90,7 @@ func TestLogfmt(t *testing.T) {
 		`k={"a":"b c"} n=1`:        `{"a":"b c"}`,
 		`url=/?q=" k=7`:            "7",
 		`url=/?q=" k=7 m="ok"`:     "7",
+		`f("a k=5 s=YQ==") k=7`:    "7",
 		`a 5" disk k=1`:            "1",
 	} {
 		if got := shown(Logfmt([]byte(line), []byte("k"))); got != want {
