@@ -14,7 +14,7 @@ var (
 	eventIDText = regexp.MustCompile(`^([[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}|[[:alnum:]]{21,}|(evt|event|msg|txn|req)[_-].+)$`)
 	headerName  = regexp.MustCompile(`^(meta|metadata|headers?)$`)
 
-	requestIDName = regexp.MustCompile(`(^| )(request|req|trace|correlation|delivery) ?(id|uuid|guid)$`)
+	requestIDName = regexp.MustCompile(`(^| )(request|req|trace|correlation) ?(id|uuid|guid)$`)
 	attemptName   = regexp.MustCompile(`(^| )(attempts?|retry|retries|redelivered|(delivery|receive) count)( |$)`)
 
 	shortLivedName = regexp.MustCompile(`(^| )(request|req|trace|span|correlation|idempotency) ?(id|uuid|guid|key)$`)

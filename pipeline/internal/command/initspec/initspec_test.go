@@ -146,7 +146,21 @@ func TestCountersConstantsAndRepeats(t *testing.T) {
 	f(repeating(`{"request_id":"r<n>","event_id":<n>,"ts":<t>}`), "  unique: [event_id, $time]")
 	f(repeating(`{"event_id":<n>,"sent_at":<ms>,"created_at":<t>}`), "  unique: [event_id, $time]")
 	f(repeating(`{"event_id":<n>,"ts":<t>,"v":[1]}`), `  unique: [event_id, $time, "v[0]"]`)
-	f(repeating(`{"event_id":<n>,"ts":<t>,"a":1,"b":1,"c":1,"d":1,"e":1,"v":<d>,"host":"h"}`), "  unique: [event_id, $time, host, v, a, b, c]")
+	f(repeating(`{"event_id":<n>,"ts":<t>,"a":1,"b":1,"c":1,"d":1,"e":1,"v":<d>,"host":"h"}`), "  unique: [event_id, $time, host, v, a, b, c, d, e]")
+	f(repeating(`{"txn_id":<n>,"ts":<t>,"a_id":1,"b_id":1,"c_id":1,"d_id":1,"e_id":1,"sku":"s"}`), "e_id, sku]")
+	f(repeating(`{"message_id":<n>,"delivery_id":"d<i>","ts":<t>}`), "!  unique")
+	var twoRequestsEach []string
+	for i := range 60 {
+		twoRequestsEach = append(twoRequestsEach, fmt.Sprintf(`{"event_id":%d,"request_id":"r<i>","ts":%d}`, i/2, 1767268700+i/2))
+	}
+	f(twoRequestsEach, "!  unique")
+	f([]string{`{"sent_at":"<iso>","chat":{"created_at":"2026-01-01T11:3<g>:00Z"}}`}, "time: sent_at")
+	// This shipper reads two hours of a log in a minute.
+	var backlog []string
+	for i := range 60 {
+		backlog = append(backlog, fmt.Sprintf(`{"@timestamp":"<iso>","log":{"offset":<i>},"message":"2025-12-31 0%d:%02d:00 up"}`, i/30, i%30*2))
+	}
+	f(backlog, "  time: at\n")
 	f(repeating(`{"event_id":<i>,"ts":<t>,"v":1}`), "# unique: [event_id, $time]")
 	f(repeating(`{"transaction_id":<n>,"ts":<t>,"sku":"s<i>"}`), "!unique") // These are the lines of a receipt.
 	f(repeating(`{"transaction_id":<n>,"ts":<t>,"skus":["a","s<i>"]}`), "!unique")

@@ -4,6 +4,8 @@ package initspec
 
 import (
 	"cmp"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -30,9 +32,21 @@ func (p *proposal) chooseLineTime() {
 }
 
 // shipperKnowsBetter reports whether a shipper's time, which may be late, is still better than one that may be in
-// another zone, or that would make dead letters.
+// another zone, or that would make dead letters. It is not if the shipper is catching up, because hours would then count
+// as seconds.
 func (p *proposal) shipperKnowsBetter() bool {
-	return p.timeField != "" && (p.lineTime.IsLocal || p.lineTime.Readings[0].Timed() < len(p.rows))
+	own := p.lineTime.Readings[0]
+	isCatchingUp := spanOf(own.Times) > 2*spanOf(slices.Collect(maps.Values(p.times)))+10*time.Minute
+	return p.timeField != "" && !isCatchingUp && (p.lineTime.IsLocal || own.Timed() < len(p.rows))
+}
+
+// spanOf returns the distance between the first and the last of some times, among which zero is ignored.
+func spanOf(times []time.Time) time.Duration {
+	times = slices.DeleteFunc(slices.Clone(times), time.Time.IsZero)
+	if len(times) == 0 {
+		return 0
+	}
+	return slices.MaxFunc(times, time.Time.Compare).Sub(slices.MinFunc(times, time.Time.Compare))
 }
 
 // takeReading makes a derived field the event time.

@@ -64,6 +64,11 @@ func showsRetries(tr traffic, sample []delivery) bool {
 	case "debezium", "batch":
 		return false
 	}
+	// If a third of the sample repeats an id under a new request id, these may be the requests of a session instead.
+	retries := slices.DeleteFunc(slices.Clone(sample), func(d delivery) bool { return !d.isRetry })
+	if strings.Contains(tr.transport, "request_id") && 3*len(retries) >= len(sample) {
+		return false
+	}
 	some := func(is func(delivery) bool) bool { return slices.ContainsFunc(sample, is) }
 	hasTrueID := tr.isUsualID && tr.idOf == "event" && !some(func(d delivery) bool { return d.lacksID })
 	return hasTrueID && showsTime(sample) && some(func(d delivery) bool { return d.isRetry && !d.lacksTime })

@@ -7,7 +7,7 @@ package initspec
 // and there are just two that may become a setting:
 //
 //   - The source and id of a CloudEvent, which its specification requires to be unique.
-//   - The id of an event, together with the event time and a few guards. These are fields that keep events apart if the
+//   - The id of an event, together with the event time and some guards. These are fields that keep events apart if the
 //     id turns out to name a sensor or an order, or if each sender counts for itself.
 
 import (
@@ -22,7 +22,7 @@ import (
 )
 
 // maxGuards limits the names in unique, which somebody has to read.
-const maxGuards = 5
+const maxGuards = 20
 
 // repetition is the choice of source.unique.
 type repetition struct {
@@ -84,7 +84,10 @@ func (p *proposal) takeEventID(id *column) bool {
 	// Each sender may count its own ids. But if one sender has two events with one id, the id names something else.
 	senders := slices.DeleteFunc(slices.Clone(guards), func(m marker) bool { return !m.isSource })
 	copies, areEqual := p.copiesBy(slices.Concat(identity, senders), append(p.contents(), p.timeColumn))
-	if !areEqual || len(copies) == 0 {
+	// So many copies with their own request ids are more likely the requests of one session.
+	requestIDs := slices.DeleteFunc(slices.Clone(p.columns), func(c *column) bool { return !c.path.says(requestIDName) })
+	_, haveEqualRequests := p.copiesBy(slices.Concat(identity, senders), requestIDs)
+	if !areEqual || len(copies) == 0 || !haveEqualRequests && 3*len(copies) >= len(p.rows) {
 		return false
 	}
 	p.repetition = repetition{unique: append([]string{identity[0].name, spec.OwnTime}, guards.names()...), eventID: id, copies: copies}

@@ -43,6 +43,7 @@ var (
 	ofEvent     = regexp.MustCompile(`^(t|ts|time|timestamp|datetime)( (s|ms|us|ns|utc))?$|event|measur|observ|sampl|record|occur|read`)
 	ofTransport = regexp.MustCompile(`receiv|rcv|ingest|insert|process|publish|creat|kafka|efd|sync|load`)
 	ofSending   = regexp.MustCompile(`(^| )(sent|send)( |$)`)
+	ofCreation  = regexp.MustCompile(`^(at|created( at)?)$`)
 	ofFuture    = regexp.MustCompile(`expir|due|next|until|deadline|birth|boot|install`)
 )
 
@@ -136,12 +137,17 @@ func (p *proposal) chooseTime() {
 
 func (p *proposal) takeTime(name string, c *column) {
 	p.timeColumn = c
-	p.timeField, p.timeUnit, p.stamps, p.times = name, c.unit, c.stamps, map[*row]time.Time{}
+	p.timeField, p.timeUnit, p.stamps, p.times = name, c.unit, c.stamps, c.timesByRow()
+}
+
+func (c *column) timesByRow() map[*row]time.Time {
+	times := map[*row]time.Time{}
 	for _, v := range c.cells {
 		if at, _, ok := v.time(); ok {
-			p.times[v.row] = at
+			times[v.row] = at
 		}
 	}
+	return times
 }
 
 func (p *proposal) suitsAsTime(c *column) bool {
@@ -167,7 +173,7 @@ func (p *proposal) usableShare(c *column) float64 {
 func (p *proposal) timeScore(c *column) int {
 	score := 4 * c.path.shared(p.readings)
 	switch {
-	case c.path.says(ofSending): // A retry has a new one, so any other time is better.
+	case c.path.says(ofSending) && p.hasOwnTimeBeside(c): // A retry has a new one.
 		return math.MinInt
 	case c.path.says(ofTransport):
 		score -= 2
@@ -175,6 +181,25 @@ func (p *proposal) timeScore(c *column) int {
 		score++
 	}
 	return score
+}
+
+// hasOwnTimeBeside reports whether events have a time besides that of their sending. It has to be named so or be close
+// to it, unlike the start of the conversation to which a message belongs.
+func (p *proposal) hasOwnTimeBeside(sent *column) bool {
+	sentAt := sent.timesByRow()
+	return slices.ContainsFunc(p.columns, func(c *column) bool {
+		if c == sent || c.role != moment || !p.suitsAsTime(c) {
+			return false
+		}
+		near := 0
+		for r, at := range c.timesByRow() {
+			if at.Sub(sentAt[r]).Abs() < 2*time.Minute {
+				near++
+			}
+		}
+		isOfSameObject := c.path.says(ofCreation) && len(c.path) <= len(sent.path)
+		return c.path.says(ofEvent) || isOfSameObject || 2*near > len(sentAt)
+	})
 }
 
 // disorder returns how far most rows are behind the newest one before them in their partition, at most.

@@ -100,6 +100,8 @@ func TestTimeIsFound(t *testing.T) {
 	f("logfmt", "started=2001-{01-02T15:04:05Z} ts={2006-01-02T15:04:05Z}")
 	f("logfmt", "started=2001-{01-02T15:04:05Z} ts={2006-01-02T15:04:05Z}", "ts={2006-01-02T15:04:05Z}")
 	f("word", "{2006-01-02T15:04:05Z} restored ts=2001-{01-02T15:04:05Z}")
+	f("logfmt", "date={2006-01-02T15:04:05Z} msg=scheduled at=2001-{01-02T15:04:05Z}")
+	f("logfmt", `msg="replayed ts=2001-{01-02T15:04:05Z} ok" logged_at={2006-01-02T15:04:05Z}`)
 	f("logfmt", "date={2006-01-02} time={15:04:05} action=deny")
 	f("extract", nineTimes("{2006-01-02T15:04:05} up", "7 rows")...)
 	f("extract", "CEF:0|a|rt={ms} id=1", "CEF:0|a b|id=9000000000000 rt={ms}")

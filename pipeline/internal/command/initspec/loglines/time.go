@@ -154,13 +154,17 @@ func (c candidate) time(readings []Reading) Time {
 var (
 	anyClock  = regexp.MustCompile(`(^|[^\w:]|\dT|\d{4}:)\d\d?:\d\d:\d\d($|[^\w:]|Z|:\d{3}|: )`)
 	anyPair   = regexp.MustCompile(`(=|": ?)("[^"]*"|[^\s,]*)`)
-	timeLabel = regexp.MustCompile(`(?i)(^|[^\w.-])(t|ts|rt|at|(event_?|date)?time(stamp)?)(=|:|": ?)["\[]?$`)
+	timeLabel = regexp.MustCompile(`(?i)(^|[^\w.-])(t|ts|rt|(logged_?)?at|date|(event_?|date)?time(stamp)?)(=|:|": ?)["\[]?$`)
+	// openMessage matches a text that ends inside a quoted value of several words.
+	openMessage = regexp.MustCompile(`="[^" ]+ [^"]*$`)
 	// proseOrKey matches two plain words in a row, or a text that ends with a key or with a word other than its first.
 	proseOrKey = regexp.MustCompile(`(^| )\pL+:? \p{Ll}+ |(=|[a-z"]:| \pL+\p{Ll})[ "'(<]*$`)
 )
 
 // isLabelled reports whether the mention has a key that loggers use for the time of a line.
-func (m mention) isLabelled() bool { return timeLabel.MatchString(m.before) || m.separator == " time=" }
+func (m mention) isLabelled() bool {
+	return (timeLabel.MatchString(m.before) || m.separator == " time=") && !openMessage.MatchString(m.before)
+}
 
 // isInMessage reports whether the mention follows prose or another key, as in "backup created" or "started=".
 func (m mention) isInMessage() bool { return !m.isLabelled() && proseOrKey.MatchString(m.before) }
