@@ -6,8 +6,11 @@ type Expression struct {
 	typ     Type
 	columns *columns
 	machine *machine // if columns is nil
+	*bound           // a pointer, so that an Expression can be compared
+}
 
-	// A Probe compiles further terms with these.
+// bound is a checked expression with the columns of its reads. A Probe compiles further terms with it.
+type bound struct {
 	checked *Checked
 	bind    func(*term) binding
 }
@@ -28,9 +31,9 @@ func (c *Checked) Compile(slot func(Read) int, o Options) *Expression {
 	}
 	bind := func(read *term) binding { return binding{slots[c.index[read.read]], read.bytes} }
 	if o.VM {
-		return &Expression{typ: c.Type, machine: newMachine(c.root, bind), checked: c, bind: bind}
+		return &Expression{typ: c.Type, machine: newMachine(c.root, bind), bound: &bound{c, bind}}
 	}
-	return &Expression{typ: c.Type, columns: newColumns(c.root, bind), checked: c, bind: bind}
+	return &Expression{typ: c.Type, columns: newColumns(c.root, bind), bound: &bound{c, bind}}
 }
 
 // Backend returns how the expression is evaluated: "columns" or "vm".
