@@ -6,6 +6,7 @@ import re
 import statistics
 import time
 import uuid
+from collections.abc import Callable
 from functools import partial
 
 import table
@@ -82,7 +83,7 @@ TEMPLATES = {
     "odd-names": '{"xmin":"a<g>","window_status":"b<g>","my site":"s<g>","PM2.5":<x>,"PM2_5":<x>,"t[C]":<x>,"T":<x>,"t":<x>,"count":<x>,"größe":<x>}',
     "long-names": '{"@":"a<g>","@_a":<x>,"@_b":<x>,"@_c":<i>,"@_d":<i>,"@_e":[<x>,1],"@_f":[<x>'.replace("@", LONG) + ",1" * 20 + "]}",
 }
-CASES = {
+CASES: dict[str, Callable[[Job], str]] = {
     "init/usage": usage,
     "init/arrays": partial(uncommented, template='{"readings":[{"name":"a","value":<x>},{"name":"b","value":2}]}', rows=2),
     **{f"init/{name}": partial(uncommented, template=template) for name, template in TEMPLATES.items()},
