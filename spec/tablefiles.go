@@ -23,6 +23,7 @@ type tableUse struct {
 	*Lookup
 	pipeline *Pipeline
 	source   Source
+	options  tablefile.Options // set by readTables
 }
 
 // tableUses returns all lookups of a spec.
@@ -30,7 +31,7 @@ func tableUses(s *Spec) (uses []tableUse) {
 	for i := range s.Pipelines {
 		for _, src := range s.Pipelines[i].Sources {
 			for j := range src.Lookups {
-				uses = append(uses, tableUse{&src.Lookups[j], &s.Pipelines[i], src})
+				uses = append(uses, tableUse{Lookup: &src.Lookups[j], pipeline: &s.Pipelines[i], source: src})
 			}
 		}
 	}
@@ -42,6 +43,7 @@ func readTables(s *Spec) (errs Errors) {
 	type encodedFile struct{ path, encoding string }
 	byFile := map[encodedFile][]tableUse{}
 	for _, use := range tableUses(s) {
+		use.options = use.findOptions()
 		file := encodedFile{realPath(use.fileName()), use.Encoding}
 		byFile[file] = append(byFile[file], use)
 	}
@@ -58,6 +60,9 @@ func readTables(s *Spec) (errs Errors) {
 // of release 0.6.0 rely on its getting the section that all lookups find together, so it still does, with a warning.
 func readTableFile(uses []tableUse) (errs Errors) {
 	joint, err := tablefile.Read(uses[0].fileName(), jointOptions(uses))
+	if _, isOfRows := errors.AsType[tablefile.LineError](err); err != nil && !isOfRows {
+		return Errors{uses[0].unreadable(err)}
+	}
 	if err == nil { // Otherwise, a lookup that cannot read its own rows reports the cause below.
 		suited, others := splitBy(joint.Suits, uses)
 		var unsure []tableUse
@@ -71,7 +76,7 @@ func readTableFile(uses []tableUse) (errs Errors) {
 	}
 	for len(uses) > 0 {
 		first := uses[0]
-		found, err := tablefile.Read(first.fileName(), first.options())
+		found, err := tablefile.Read(first.fileName(), first.options)
 		if err != nil {
 			return append(errs, first.unreadable(err))
 		}
@@ -84,7 +89,7 @@ func readTableFile(uses []tableUse) (errs Errors) {
 
 func jointOptions(uses []tableUse) (joint tablefile.Options) {
 	for _, use := range uses {
-		own := use.options()
+		own := use.options
 		joint.Needed = sortedSet(append(joint.Needed, own.Needed...))
 		joint.Read = sortedSet(append(joint.Read, own.Read...))
 		joint.Encoding = own.Encoding
@@ -98,10 +103,9 @@ func sortedSet(names []string) []string { return slices.Compact(slices.Sorted(sl
 func splitBy(test func(tablefile.Options) bool, uses []tableUse) (passed, others []tableUse) {
 	passes := map[string]bool{}
 	for _, use := range uses {
-		options := use.options()
-		key := fmt.Sprintf("%q", options)
+		key := fmt.Sprintf("%q", use.options)
 		if _, isKnown := passes[key]; !isKnown {
-			passes[key] = test(options)
+			passes[key] = test(use.options)
 		}
 		if passes[key] {
 			passed = append(passed, use)
@@ -173,8 +177,8 @@ func (u tableUse) columns() map[string]string {
 	return columns
 }
 
-// options returns the columns by which the rows of the lookup are found in its file.
-func (u tableUse) options() tablefile.Options {
+// findOptions returns the columns by which the rows of the lookup are found in its file.
+func (u tableUse) findOptions() tablefile.Options {
 	needed := sortedSet(slices.Collect(maps.Values(u.columns())))
 	read := slices.DeleteFunc(u.readColumns(), func(column string) bool { return tables.Find(needed, column) >= 0 })
 	return tablefile.Options{Needed: needed, Read: sortedSet(read), Encoding: u.Encoding}
