@@ -71,8 +71,8 @@ func VetTables(plans []*planner.Plan) (found []finding.Finding) {
 	return finding.Sort(found)
 }
 
-// VetExpressions returns the findings about conditions in source.expect that where defeats, and about patterns of extract.
-// It is meant for aggrun's own commands.
+// VetExpressions returns the findings about conditions in source.expect that where defeats, negations that YAML drops,
+// and patterns of extract. It is meant for aggrun's own commands.
 func VetExpressions(plans []*planner.Plan) (found []finding.Finding) {
 	for _, p := range plans {
 		found = append(found, preflight.NegationWarnings(p)...)

@@ -2,7 +2,6 @@ package kafka
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
@@ -15,6 +14,7 @@ import (
 // earlierRuns has the sums over the runs of a pipeline that have ended in this process.
 type earlierRuns struct {
 	losses  []status.Loss
+	advice  map[string]string        // by Loss.What, from the last run that had the loss
 	rollups map[string]engine.Counts // by size, including sizes that a reload has removed and may add again
 }
 
@@ -41,10 +41,11 @@ const adviceIsOld = "These records are from before a reload or a restart of the 
 
 // withLosses adds the earlier losses to those of the current run.
 func (e *earlierRuns) withLosses(current []status.Loss) []status.Loss {
+	own := len(current)
 	for _, old := range e.losses {
 		i := slices.IndexFunc(current, func(l status.Loss) bool { return l.What == old.What })
 		if i < 0 {
-			old.Advice = adviceIsOld + strings.TrimPrefix(old.Advice, adviceIsOld)
+			old.Advice = adviceIsOld + e.advice[old.What]
 			current = append(current, old)
 			continue
 		}
@@ -52,6 +53,12 @@ func (e *earlierRuns) withLosses(current []status.Loss) []status.Loss {
 		current[i].Rows += old.Rows
 		current[i].Advice += " The count includes " + words.Plural(old.Records, "record") +
 			" from an earlier run of the pipeline, which this advice may not cover."
+	}
+	if e.advice == nil {
+		e.advice = map[string]string{}
+	}
+	for _, l := range current[:own] {
+		e.advice[l.What] = l.Advice
 	}
 	return current
 }
