@@ -55,8 +55,13 @@ func TestLinks(t *testing.T) {
 // printedAddresses are the pages and headings that the messages, alerts and deployment files of releases name. Users
 // open them in the repository, where nothing forwards them, so they cannot move.
 var printedAddresses = []string{
+	"docs/guides/comparing-windows.md#change-since-the-previous-window", // The message quotes this heading.
+	"docs/guides/counters-and-gauges.md",
 	"docs/operations/alerts.md#aggrunaway",
 	"docs/operations/alerts.md#aggrundeadletters",
+	"docs/operations/alerts.md#aggrunexportbehind",
+	"docs/operations/alerts.md#aggrunexportblocked",
+	"docs/operations/alerts.md#aggrunexportnotrunning",
 	"docs/operations/alerts.md#aggrunlaggrows",
 	"docs/operations/alerts.md#aggrunlateafteridle",
 	"docs/operations/alerts.md#aggrunlaterecords",
@@ -64,6 +69,7 @@ var printedAddresses = []string{
 	"docs/operations/alerts.md#aggrunpipelinestopped",
 	"docs/operations/alerts.md#aggrunproblem",
 	"docs/operations/alerts.md#aggrunprocessaway",
+	"docs/operations/alerts.md#aggrunreloadrejected",
 	"docs/operations/alerts.md#aggrunsinkrefuses",
 	"docs/operations/alerts.md#aggruntopicunusable",
 	"docs/operations/alerts.md#aggrunwatermarkstuck",
