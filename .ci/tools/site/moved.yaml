@@ -13,7 +13,7 @@ spec.md: reference/spec.md
 troubleshooting.md: operations/troubleshooting.md
 reference/backfill.md: guides/backfill.md
 reference/benchmarks-curves.md: reference/benchmarks.md#cost-curves
-reference/complete-windows.md: concepts/guarantees.md#complete-windows
+reference/complete-windows.md: reference/exceptions.md#complete-windows
 reference/counters.md: guides/counters-and-gauges.md
 reference/deduplication.md: guides/duplicates.md
 reference/failures.md: operations/recovery.md
