@@ -129,28 +129,21 @@ def postgresql() -> Iterator[PostgreSQL]:
 
 
 class ClickHouse:
-    def __init__(self, port: int) -> None:
-        self.url = f"http://127.0.0.1:{port}"
+    def __init__(self, session: subprocess.Popen[str]) -> None:
+        self.session = session
 
     def rows(self, database: str, sql: str) -> list[list[str]]:
-        answers = [ask(f"{self.url}/?database={database}", statement) for statement in sql.split(";") if statement.strip()]
-        return [line.replace("\\'", "'").split("\t") for line in answers[-1].splitlines()]
+        assert self.session.stdin and self.session.stdout
+        print(json.dumps(f"USE {database}; {sql}"), file=self.session.stdin, flush=True)
+        answer = self.session.stdout.readline()
+        expect(answer, f"ClickHouse has failed at {sql}")
+        return [line.split("\t") for line in json.loads(answer).splitlines()]
 
 
 @contextmanager
 def clickhouse() -> Iterator[ClickHouse]:
-    need("clickhouse-server:clickhouse-server")
-    port = free_port()
-    (config := WORK / "clickhouse.xml").write_text(f"""<yandex>
-        <logger><console>1</console><level>warning</level></logger>
-        <listen_host>127.0.0.1</listen_host><http_port>{port}</http_port>
-        <path>{WORK}/clickhouse-{port}/</path><mark_cache_size>5368709120</mark_cache_size><timezone>UTC</timezone>
-        <kafka><auto_offset_reset>smallest</auto_offset_reset></kafka>
-        <profiles><default>
-          <stream_flush_interval_ms>500</stream_flush_interval_ms><input_format_skip_unknown_fields>1</input_format_skip_unknown_fields>
-        </default></profiles><quotas><default/></quotas>
-        <users><default><password/><networks><ip>127.0.0.1</ip></networks><profile>default</profile><quota>default</quota></default></users>
-        </yandex>""")
-    with running("clickhouse", ["clickhouse-server", f"--config-file={config}"]) as process:
-        await_port("clickhouse", process, port)
-        yield ClickHouse(port)
+    """Runs the embedded build of ClickHouse, which has no port, and ends when its input is closed."""
+    python = subprocess.check_output([ROOT / ".ci/harness/python", ROOT / ".ci/harness/chdb-requirements.txt", "chdb-venv"], text=True).strip()
+    command = [python, str(ROOT / ".ci/harness/chdb_session.py"), tempfile.mkdtemp(prefix="clickhouse-", dir=WORK)]
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as session:
+        yield ClickHouse(session)

@@ -1,4 +1,5 @@
 """Runs the snippets of the guides against real servers. Only addresses, names of topics and durations are replaced.
+ClickHouse is the exception: it is embedded, and follow_recipe says what that changes.
 
 downsampling  Telegraf writes this host's metrics, aggrun downsamples them, and Telegraf writes both into InfluxDB. The same
               queries must give the same answers. Then tail, a backfill and --resume-from-sink have to know the results.
@@ -6,6 +7,7 @@ upserts       A window has a partial, a final and a revised result. PostgreSQL, 
               row with each in turn, and a stale partial result must replace neither the final nor the revised one. The same
               holds if ClickHouse gets all versions at once. If it reads the sink, it must have the final results.
 sizes         Days and months share a table in PostgreSQL and ClickHouse. December must replace neither 1 nor 16 December.
+warnings      ClickHouse has the warnings of each result until a backfill clears them, and a tombstone does not stop it.
 telemetry     The sample of the telemetry guide goes from Avro to the guide's query in InfluxDB.
 energy        The sample of the energy guide goes to the guide's query in InfluxDB.
 merging       InfluxDB keeps a partial value that the final result lacks, and the remedies in the guide prevent that.
@@ -143,13 +145,29 @@ def exported(postgresql: servers.PostgreSQL) -> Table:
     return table
 
 
-def loaded(clickhouse: servers.ClickHouse, database: str, *topics: str) -> Table:
-    """Has ClickHouse read topics into a new database, and returns what reads its table."""
+def follow_recipe(clickhouse: servers.ClickHouse, database: str, *topics: str) -> Callable[[], list[list[str]]]:
+    """Creates the recipe's tables in a new database, and returns what loads the new results and runs the recipe's query.
+
+    Only a ClickHouse server polls Kafka in the background. Here, the query of the materialized view runs on demand instead,
+    which ClickHouse allows once the view is gone.
+    """
     clickhouse.rows("default", f"CREATE DATABASE {database}")
-    places = {"localhost:9092": BROKERS, "revenue-updates": ",".join(topics), "'clickhouse'": f"'{NAME}-clickhouse-{database}'"}
-    clickhouse.rows(database, snippet(EXPORTING, "sql", "ENGINE = Kafka", places))
+    group = f"'{NAME}-clickhouse-{database}', kafka_commit_on_select = 1"
+    places = {"localhost:9092": BROKERS, "revenue-updates": ",".join(topics), "'clickhouse'": group}
+    recipe = snippet(EXPORTING, "sql", "ENGINE = Kafka", places)
+    clickhouse.rows(database, recipe)
+
+    [(view, target, select)] = re.findall(r"CREATE MATERIALIZED VIEW (\w+) TO (\w+) AS\s(.*);", recipe, re.DOTALL)
+    columns = ", ".join(column[0] for column in clickhouse.rows(database, f"DESCRIBE {view}"))  # A view fills its table by name.
+    clickhouse.rows(database, f"DROP VIEW {view}; SET stream_like_engine_allow_direct_select = 1")
     query = snippet(EXPORTING, "sql", "FINAL", {"starts, ends": "toUInt32(starts), toUInt32(ends)"})
-    return lambda: rows_of(clickhouse.rows(database, query))
+    return lambda: clickhouse.rows(database, f"INSERT INTO {target} ({columns}) {select}; {query}")
+
+
+def loaded(clickhouse: servers.ClickHouse, database: str, *topics: str) -> Table:
+    """Has ClickHouse read topics into a new database, and returns what reads its table without the warnings."""
+    read = follow_recipe(clickhouse, database, *topics)
+    return lambda: rows_of([row[:-1] for row in read()])
 
 
 def await_rows(what: str, tables: dict[str, Table], want: list[Row]) -> None:
@@ -231,6 +249,46 @@ def check_sizes() -> None:
         await_rows("1 and 16 December stay beside December", tables, want)
 
 
+def check_warnings() -> None:
+    receipts, sink = f"{NAME}-faulty", f"{NAME}-warned"
+    updates = f"{sink}-updates"
+    harness.create_topics([receipts, sink, updates], 1, harness.FOR_EVER)
+    noon = int(datetime(2025, 12, 1, 12, tzinfo=UTC).timestamp())
+    writer = harness.producer()
+    for shop, amount in ("north", 10), ("north", "N/A"), ("south", -2), ("test", 1):
+        writer.produce(receipts, json.dumps({"shop": shop, "amount": amount}), timestamp=noon * 1000)
+    writer.flush()
+
+    def spec(settings: str) -> Path:
+        return revenue_spec(sink, {"receipts": f"{receipts}, {settings}", "    export: revenue\n": ""})
+
+    def backfill(settings: str) -> None:
+        aggrun("backfill", "-f", str(spec(settings)), "--from", "2025-12-01", "--to", "2025-12-02", "--overwrite", "--withdraw")
+
+    with servers.clickhouse() as clickhouse:
+        [[version]] = clickhouse.rows("default", "SELECT version()")
+        release = ".".join(version.split(".")[:2])
+        expect(f"ClickHouse {release}" in (ROOT / "docs/guides" / EXPORTING).read_text(), f"the guide does not name ClickHouse {release}")
+        read = follow_recipe(clickhouse, "warned", updates)
+
+        def table() -> list[tuple[str, str]]:
+            return sorted((shop, warnings) for _, _, shop, _, _, _, warnings in read())
+
+        harness.run_to_end(spec("expect: amount > 0"))
+        want = [("north", "bad-records"), ("south", "bad-records,unexpected-values"), ("test", "bad-records")]
+        await_table("ClickHouse: each row has the warnings of its result", table, want)
+
+        repaired = f"dismiss: [{receipts}/0/1], where: shop != 'test'"
+        backfill(f"{repaired}, expect: amount > 0")
+        expect(any(m.value() is None for m in harness.messages(updates)), "no result was withdrawn")
+        want = [("north", ""), ("south", "unexpected-values"), ("test", "bad-records")]
+        await_table("ClickHouse: a backfill clears a warning, and a withdrawn row stays", table, want)
+
+        backfill(repaired)
+        want = [("north", ""), ("south", ""), ("test", "bad-records")]
+        await_table("ClickHouse: the results after a tombstone arrive", table, want)
+
+
 def write_silent_sensor(guide: str) -> str:
     """Runs the example with the sink of the guide, and returns that topic."""
     example, source, sink = ROOT / "examples/silent-sensor", f"{NAME}-temperatures", f"{NAME}-sensors-1m"
@@ -263,6 +321,7 @@ PARTS = {
     "downsampling": check_downsampling,
     "upserts": check_upserts,
     "sizes": check_sizes,
+    "warnings": check_warnings,
     "telemetry": influx.check_telemetry,
     "energy": influx.check_energy,
     "merging": influx.check_merging,
