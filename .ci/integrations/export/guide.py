@@ -1,20 +1,19 @@
-"""Follows the recipes of "Looking after a table" in the manual, beside a running worker and with the worker's own role."""
+"""Follows the recipes of "Looking after a table" and "Large tables" in the manual, beside a running worker and with the worker's own role."""
 
 import os
 import re
 import subprocess
-from pathlib import Path
 
 import tables
-from harness import WORK, Object, expect
+from harness import ROOT, WORK, Object, expect
 from job import Job, cut
 
-PAGE = (Path(__file__).resolve().parents[3] / "docs/guides/postgresql.md").read_text()
-BLOCKS = re.findall(r"^```(\w*)\n(.*?)^```$", PAGE, re.DOTALL | re.MULTILINE)
+PAGES = "".join((ROOT / "docs" / page).read_text() for page in ("guides/postgresql.md", "reference/databases.md"))
+BLOCKS = re.findall(r"^```(\w*)\n(.*?)^```$", PAGES, re.DOTALL | re.MULTILINE)
 
 
 def follow(job: Job, beginning: str) -> None:
-    """Runs the block of the guide that begins with some words. The name of the sink and the present day are the check's own."""
+    """Runs the block of the manual that begins with some words. The name of the sink and the present day are the check's own."""
     [(language, text)] = [block for block in BLOCKS if block[1].startswith(beginning)]
     if language == "sql":
         text = text.replace("sink = 'usage'", f"sink = '{job.sink}'").replace("now()", "timestamptz '2026-11-02 12:00Z'")

@@ -16,7 +16,6 @@ reference/benchmarks-curves.md: reference/benchmarks.md#cost-curves
 reference/complete-windows.md: reference/exceptions.md#complete-windows
 reference/counters.md: guides/counters-and-gauges.md
 reference/deduplication.md: guides/duplicates.md
-reference/failures.md: operations/recovery.md
 reference/formats.md: guides/formats.md
 reference/having-and-top.md: guides/having-and-top.md
 reference/line-protocol.md: reference/output.md#line-protocol
@@ -28,4 +27,3 @@ reference/rollups.md: guides/rollups.md
 reference/sink-topics.md: reference/output.md#sink-topics
 reference/spec-changes.md: guides/changing-a-spec.md
 reference/stages.md: guides/stages.md
-reference/test-and-eval.md: guides/testing.md

@@ -1,7 +1,7 @@
 // Package retry classifies the errors of brokers and schema registries. For each Kind of error, its table says whether
 // a pipeline should retry, wait for an operator to fix something, or stop. Code that calls a broker or a registry looks
 // its errors up here, with Of or Kind.Has, so that the same error is handled in the same way everywhere. A test
-// generates the table in docs/operations/recovery.md from the one here.
+// generates the table in docs/reference/failures.md from the one here.
 package retry
 
 import (

@@ -17,7 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sr"
 )
 
-var update = flag.Bool("update", false, "write the table into docs/operations/recovery.md")
+var update = flag.Bool("update", false, "write the table into docs/reference/failures.md")
 
 func TestOf(t *testing.T) {
 	for err, want := range map[error]*Kind{
@@ -45,7 +45,7 @@ func TestRetriableErrorsAreTriedAgain(t *testing.T) {
 }
 
 func TestDocumentHasTheTable(t *testing.T) {
-	const path, head = "../../../../docs/operations/recovery.md", "| Meaning | Broker errors | Registry errors | At startup | While running |\n"
+	const path, head = "../../../../docs/reference/failures.md", "| Meaning | Broker errors | Registry errors | At startup | While running |\n"
 	want := head + "|---|---|---|---|---|\n"
 	for _, k := range table {
 		var brokers, registries []string

@@ -58,7 +58,7 @@ var failures = []struct {
 		1997, 3889, // a topic that left made a month with values of an old table revisable again
 		5140,       // an edit made a skipped month read records again, which cost its days the rows of unique
 		4206, 4802, // the judge wanted a value of a counter that need not have any reading
-		7600, // offsets were set back in a skipped month, on a log with too few records to recognize its straggler (recovery.md)
+		7600, // offsets were set back in a skipped month, on a log with too few records to recognize its straggler (exceptions.md)
 	}},
 	{withOptions | withExtras | withTable | withRejections | withUpgrades, []uint64{
 		23,    // a topic left the spec together with its offsets, and its windows got no warning
