@@ -86,7 +86,7 @@ func TestGuideResults(t *testing.T) {
 		"guides/testing", "guides/telemetry-statistics", "guides/downsampling", "guides/energy-meters",
 		"guides/usage-metering", "guides/having-and-top", "guides/counters-and-gauges", "guides/duplicates",
 		"guides/lookup-tables", "guides/rollups", "guides/stages", "guides/service-levels", "guides/comparing-windows",
-		"concepts/sessions",
+		"guides/event-time", "concepts/sessions",
 	} {
 		t.Run(name, func(t *testing.T) {
 			page := documentPage(t, "docs/"+name+".md")

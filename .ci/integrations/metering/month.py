@@ -198,7 +198,7 @@ class Month:
         harness.until("all bills to have bad-records", lambda: self.held("bad-records") == set(CUSTOMERS))
         self.expect_invoices("no invoice is written while a record could be anybody's", [])
         [position] = set(re.findall(rf"{self.reader.source}/\d+/\d+", self.reader.enter(AUDIT, 2).stdout))
-        letters = self.reader.enter(inline("aggrun tail")).stdout.splitlines()
+        letters = self.reader.enter(inline("aggrun tail metering-dead-letter")).stdout.splitlines()
         [letter] = [line for line in letters if position in line]
         [name] = set(re.findall(r'"(e\d+)\\"', letter))
         self.reader.send([self.story.truth[name]])

@@ -14,16 +14,12 @@ troubleshooting.md: operations/troubleshooting.md
 reference/backfill.md: guides/backfill.md
 reference/benchmarks-curves.md: reference/benchmarks.md#cost-curves
 reference/complete-windows.md: reference/exceptions.md#complete-windows
-reference/counters.md: guides/counters-and-gauges.md
 reference/deduplication.md: guides/duplicates.md
-reference/formats.md: guides/formats.md
 reference/having-and-top.md: guides/having-and-top.md
 reference/line-protocol.md: reference/output.md#line-protocol
-reference/lookup-files.md: guides/lookup-tables.md
-reference/lookups.md: guides/lookup-tables.md
+reference/lookup-files.md: reference/lookups.md#the-file
 reference/problems.md: operations/monitoring.md#problems
 reference/revisions.md: guides/updates.md#revisions
 reference/rollups.md: guides/rollups.md
 reference/sink-topics.md: reference/output.md#sink-topics
 reference/spec-changes.md: guides/changing-a-spec.md
-reference/stages.md: guides/stages.md
