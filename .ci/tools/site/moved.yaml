@@ -12,6 +12,7 @@ reliability.md: concepts/guarantees.md
 spec.md: reference/spec.md
 troubleshooting.md: operations/troubleshooting.md
 reference/backfill.md: guides/backfill.md
+concepts/glossary.md: reference/glossary.md
 reference/benchmarks-curves.md: reference/benchmarks.md#cost-curves
 reference/complete-windows.md: reference/exceptions.md#complete-windows
 reference/deduplication.md: guides/duplicates.md

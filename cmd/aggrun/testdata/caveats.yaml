@@ -1,4 +1,5 @@
-# These tests check the numbers in docs/caveats.md, both with and without the remedies that the page gives.
+# These tests check the numbers in docs/caveats.md and among the exceptions in docs/concepts/guarantees.md,
+# both with and without the remedies that these pages give.
 pipelines:
   middle:
     source: {topics: dated, format: json}

@@ -108,7 +108,7 @@ var (
 	UnknownGroup = &Allowance{
 		Name: "a group gets no empty result, because its last record came before `window.empty` was set",
 		Why:  "The result that could carry a warning is the missing one, and those of the other groups are exact.",
-		Page: "concepts/time-and-windows.md",
+		Page: exceptions,
 		Sentence: "When you turn on `window.empty`, a group gets empty results only after it has had a record in a window " +
 			"that was still open.",
 	}
