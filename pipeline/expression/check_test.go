@@ -192,6 +192,8 @@ func TestSemantics(t *testing.T) {
 		`split("GET /a HTTP/1.1", " ")[0] == "GET"`: 1, `split("a.b.c", ".")[-1] == "c"`: 1, `split("a", ".", 1) == nil`: 1, `trim(" ") == ""`: 1,
 		`extract("mount-12", "-([0-9]+)") == "12"`: 1, `extract("a", "(b)?a") == nil`: 1, `number(replace("2,5", ",", "."))`: 2.5,
 		`epoch("2026-12-24 18:25:00") - epoch("2026-12-24T19:15:00+01:00")`: 600,
+		`len("0123456789äöü0123456789")`:                                    23, `substring("0123456789äöü0123456789", 11.5, 10) == "öü01234567"`: 1, `indexOf("0123456ä89", "9")`: 9,
+		`number("999999999999999")`: 999999999999999, `number("18446744073709551617")`: 1 << 64, `number("007")`: 7, `number("") == nil`: 1,
 	} {
 		for _, vm := range []bool{false, true} {
 			if got := of(t, source, Options{VM: vm}); got != want {

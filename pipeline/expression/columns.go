@@ -100,11 +100,13 @@ func (b *bank[T]) load(columns, input [][]T, from, to int) {
 // frame holds the registers of one chunk for one evaluator.
 type frame struct {
 	of       *columns
+	in       *Input
+	from     int // the row of in at which this chunk begins
 	n        int // rows in this chunk
 	capacity int // rows for which registers have memory
 	numbers  [][]float64
 	texts    [][][]byte
-	stamps   []float64 // Input.Stamps from the first row of this chunk on
+	searcher searcher
 }
 
 func newFrame(c *columns) *frame {
@@ -114,6 +116,7 @@ func newFrame(c *columns) *frame {
 // evaluate fills out with the values of all rows.
 func evaluate[T cell](f *frame, in *Input, out []T) {
 	c := f.of
+	f.in = in
 	if n := min(in.Rows, chunk); n > f.capacity {
 		f.capacity = n
 		c.numbers.allot(f.numbers, n)
@@ -123,7 +126,7 @@ func evaluate[T cell](f *frame, in *Input, out []T) {
 		f.n = min(chunk, in.Rows-from)
 		c.numbers.load(f.numbers, in.Numbers, from, from+f.n)
 		c.texts.load(f.texts, in.Texts, from, from+f.n)
-		f.stamps = in.Stamps[min(from, len(in.Stamps)):]
+		f.from = from
 		for _, step := range c.steps {
 			step(f)
 		}

@@ -1,6 +1,8 @@
 package expression
 
 import (
+	"bytes"
+	"math"
 	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/timestring"
@@ -14,7 +16,7 @@ var stamps = &term{fn: &primitive{step: func(out int, _ []int) func(*frame) {
 	return func(f *frame) {
 		column := f.numbers[out][:f.n]
 		for row := range column {
-			column[row] = stampAt(f.stamps, row)
+			column[row] = stampAt(f.in.Stamps, f.from+row)
 		}
 	}
 }}}
@@ -38,7 +40,7 @@ func (l *lowering) epoch(n *node, as Type) *term {
 	if n.layout != nil {
 		read = epochWith(n.layout)
 	}
-	fn := of2(func(s []byte, stamp float64) float64 {
+	fn := readingTimes(func(s []byte, stamp float64) float64 {
 		seconds, rest := read(s, stamp)
 		if as == Rest {
 			return rest
@@ -50,6 +52,24 @@ func (l *lowering) epoch(n *node, as Type) *term {
 		return apply(fn, text, constant(nan))
 	}
 	return apply(fn, text, stamps)
+}
+
+// readingTimes makes the primitive of a function of a time and a timestamp, of which only the whole seconds matter. In a
+// busy log, most lines have the same time as the line before, and then it is not parsed again.
+func readingTimes(read func(s []byte, stamp float64) float64) *primitive {
+	return loop2(read, func(out []float64, texts [][]byte, stamps []float64) {
+		lastSecond := nan
+		for row := range out {
+			s, stamp := texts[row], stamps[row]
+			second := math.Floor(stamp)
+			if second == lastSecond && second > 0 && len(s) > 0 && bytes.Equal(s, texts[row-1]) {
+				out[row] = out[row-1]
+			} else {
+				out[row] = read(s, stamp)
+			}
+			lastSecond = second
+		}
+	})
 }
 
 // epochNear is epoch for a record with a timestamp, which is in seconds, or NaN if there is none.

@@ -1,5 +1,7 @@
 package expression
 
+import "github.com/aggrun/aggrun/pipeline/internal/core/textparts"
+
 // Expression is an expression that is ready to be evaluated. It is immutable, and
 // may be shared.
 type Expression struct {
@@ -55,6 +57,8 @@ type Input struct {
 	// Stamps has the Kafka timestamp of each row's record in seconds, or NaN. epoch takes the year of a time that has none
 	// from it. It may be empty if no row has a timestamp.
 	Stamps []float64
+	// Marks lets several expressions share the work of taking Texts apart. It may be nil, and only aggrun itself sets it.
+	Marks *textparts.MarkTable
 }
 
 // Evaluator evaluates an expression. It has memory of its own, so it must have one
@@ -91,7 +95,7 @@ func (ev *Evaluator) Numbers(in *Input) []float64 {
 }
 
 // Texts evaluates an expression of type Text or Value. It returns one for each row, nil
-// if it is missing. They are valid until the next call, and only as long as
+// if it is missing. The column is valid until the next call, and its strings for as long as
 // those of the input.
 func (ev *Evaluator) Texts(in *Input) [][]byte {
 	ev.texts = sized(ev.texts, in.Rows)

@@ -2,7 +2,6 @@ package expression
 
 import (
 	"math"
-	"regexp"
 )
 
 // This file turns a tree whose types are known into terms: primitives over reads and constants.
@@ -166,9 +165,9 @@ func (l *lowering) call(n *node) *term {
 	case fn.name == "epoch":
 		return l.epoch(n, Number)
 	case fn.name == "json":
-		return l.applied(readingJSON(n.path), n.args[:1])
-	case fn.name == "csv" && len(n.args) == 2:
-		return apply(fn.does, l.value(n.args[0]), l.value(n.args[1]), constant([]byte(",")))
+		return l.cutting(n, cutJSON(n.path))
+	case fn.cut != nil:
+		return l.cutting(n, fn.cut)
 	case fn.name == "hash":
 		return l.hashAll(n.args)
 	case fn.name == "string", fn.name == "concat":
@@ -196,10 +195,6 @@ func (l *lowering) call(n *node) *term {
 // isField reports whether n is a name that can be read in any type.
 func (l *lowering) isField(n *node) bool {
 	return n.op == opRead && !l.class(l.tree.nodes+n.name).known
-}
-
-func matching(pattern *regexp.Regexp) *primitive {
-	return measuring(func(s []byte) float64 { return truth(pattern.Match(s)) })
 }
 
 // read returns the term of a name.

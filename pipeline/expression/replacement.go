@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// This file implements replace_regex(s, regex, with). It reads the replacement itself, because Go's regexp package takes
+// This file reads the replacement of replace_regex(s, regex, with). We do that ourselves, because Go's regexp package takes
 // $1_x for the name of a group, and silently inserts nothing for a group that does not exist.
 
 // piece is a part of a replacement: a text, and then what a group has captured.
@@ -101,32 +101,4 @@ func noSuchGroup(reference, digits string, pattern *regexp.Regexp) string {
 		return fmt.Sprintf("%s. For group %s followed by digits, write ${%[2]s}%s", wrong, digits[:1], digits[1:])
 	}
 	return fmt.Sprintf("%s; its last group is $%d", wrong, pattern.NumSubexp())
-}
-
-func replacing(call *node) *primitive {
-	return of1(func(s []byte) []byte {
-		matches := call.pattern.FindAllSubmatchIndex(s, -1)
-		if s == nil || matches == nil {
-			return s
-		}
-		out := make([]byte, 0, len(s))
-		done := 0
-		for _, match := range matches {
-			out = append(out, s[done:match[0]]...)
-			done = match[1]
-			for _, p := range call.pieces {
-				out = append(out, p.text...)
-				if p.group >= 0 && match[2*p.group] >= 0 {
-					out = append(out, s[match[2*p.group]:match[2*p.group+1]]...)
-				}
-				if len(out) > maxReplaced {
-					return nil
-				}
-			}
-		}
-		if len(out)+len(s)-done > maxReplaced {
-			return nil
-		}
-		return append(out, s[done:]...)
-	})
 }

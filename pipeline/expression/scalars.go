@@ -19,6 +19,7 @@ type scalar struct {
 
 	does    *primitive
 	pattern func(call *node) *primitive // instead of does, if the second argument is a regular expression
+	cut     cutter                      // instead of does, if it takes a line apart
 	shows   func(local int64) int64     // instead of does, of a function that reads a clock
 }
 
@@ -136,21 +137,21 @@ var scalars = []scalar{
 	{
 		name: "split", doc: "the part at index i (0 for the first, -1 for the last) when s is split at each separator; " +
 			"the result is missing if there is no such part; you can also write `split(s, separator)[i]`",
-		args: []argument{{"s", Text}, {"separator", Text}, {"i", Number}}, gives: Text, does: of3(split),
+		args: []argument{{"s", Text}, {"separator", Text}, {"i", Number}}, gives: Text, cut: (*textparts.Marks).Split,
 	},
 	{
 		name: "word", doc: "the word at index i (0 for the first, -1 for the last) when s is split at runs of spaces and tabs; " +
 			"a part in double quotes or square brackets is one word, without these marks",
-		args: []argument{{"s", Text}, {"i", Number}}, gives: Text, does: of2(wordAt),
+		args: []argument{{"s", Text}, {"i", Number}}, gives: Text, cut: cutWord,
 	},
 	{
 		name: "csv", doc: "the cell at index i (0 for the first, -1 for the last) of s, which is a row of CSV, without its quotes; " +
 			"separator defaults to a comma",
-		args: []argument{{"s", Text}, {"i", Number}, {"separator", Text}}, optional: true, gives: Text, does: of3(cellAt),
+		args: []argument{{"s", Text}, {"i", Number}, {"separator", Text}}, optional: true, gives: Text, cut: (*textparts.Marks).CSV,
 	},
 	{
 		name: "logfmt", doc: "the value of key in s, which has pairs such as level=info, without its quotes",
-		args: typed(Text, "s", "key"), gives: Text, does: of2(textparts.Logfmt),
+		args: typed(Text, "s", "key"), gives: Text, cut: cutLogfmt,
 	},
 	{
 		name: "json", doc: "the value at a constant path, such as `\"items[0].price\"`, as text; the result is missing if s is not JSON",

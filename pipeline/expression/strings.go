@@ -2,7 +2,7 @@ package expression
 
 import (
 	"bytes"
-	"math"
+	"encoding/binary"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -15,6 +15,9 @@ import (
 
 // number takes decimal digits with a sign, a point and an exponent, and spaces around them.
 func number(s []byte) float64 {
+	if n, ok := smallInteger(s); ok {
+		return float64(n)
+	}
 	s = bytes.TrimSpace(s)
 	if bytes.ContainsFunc(s, func(c rune) bool { return !strings.ContainsRune("+-.0123456789eE", c) }) {
 		return nan
@@ -24,6 +27,17 @@ func number(s []byte) float64 {
 		return nan
 	}
 	return v
+}
+
+// smallInteger reads nothing but digits, and no more than a float64 always holds. Most numbers in logs are like that.
+func smallInteger(s []byte) (n int64, ok bool) {
+	for _, c := range s {
+		if c < '0' || c > '9' {
+			return 0, false
+		}
+		n = 10*n + int64(c-'0')
+	}
+	return n, len(s) > 0 && len(s) <= 15
 }
 
 // numberOrTime is number(s). A date counts as its seconds, so that the difference of two is not
@@ -50,7 +64,18 @@ func epochSeconds(s []byte) float64 {
 	return seconds
 }
 
-func length(s []byte) float64 { return float64(utf8.RuneCount(s)) }
+func length(s []byte) float64 {
+	ascii := leadingASCII(s)
+	return float64(ascii + utf8.RuneCount(s[ascii:]))
+}
+
+// leadingASCII skips ASCII at the start of s in steps of eight bytes, and returns how far it has come.
+func leadingASCII(s []byte) (n int) {
+	for n+8 <= len(s) && binary.LittleEndian.Uint64(s[n:])&0x8080808080808080 == 0 {
+		n += 8
+	}
+	return n
+}
 
 func indexOf(s, part []byte) float64 {
 	i := bytes.Index(s, part)
@@ -72,30 +97,15 @@ func substring(s []byte, start, length float64) []byte {
 
 // bytesOf returns the size of the first n characters of s.
 func bytesOf(s []byte, n float64) (size int) {
-	for ; n >= 1 && size < len(s); n-- {
+	if n >= float64(len(s)) {
+		return len(s)
+	}
+	size = leadingASCII(s[:int(n)])
+	for left := int(n) - size; left > 0 && size < len(s); left-- {
 		_, each := utf8.DecodeRune(s[size:])
 		size += each
 	}
 	return size
-}
-
-func split(s, separator []byte, index float64) []byte {
-	if s == nil || len(separator) == 0 || index != math.Trunc(index) {
-		return nil
-	}
-	if index < 0 {
-		index += float64(bytes.Count(s, separator) + 1)
-	}
-	for ; index >= 0; index-- {
-		part, after, found := bytes.Cut(s, separator)
-		if index == 0 {
-			return part
-		} else if !found {
-			break
-		}
-		s = after
-	}
-	return nil
 }
 
 // maxReplaced bounds what replace and replace_regex make, since nested calls would multiply the length.
@@ -111,15 +121,4 @@ func replace(s, old, by []byte) []byte {
 		return nil
 	}
 	return present(bytes.ReplaceAll(s, old, by))
-}
-
-func extracting(call *node) *primitive {
-	pattern := call.pattern
-	at := 2 * min(pattern.NumSubexp(), 1)
-	return of1(func(s []byte) []byte {
-		if found := pattern.FindSubmatchIndex(s); s != nil && found != nil && found[at] >= 0 {
-			return s[found[at]:found[at+1]]
-		}
-		return nil
-	})
 }

@@ -6,27 +6,72 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/textparts"
 )
 
-// This file connects word, csv, logfmt and json to their parsers, and checks their constant arguments.
+// This file connects split, word, csv, logfmt and json to their parsers, and checks their constant arguments.
 
-// isIndex reports whether a number can be the index of a part. No string has more parts than an int32 counts.
-func isIndex(i float64) bool { return i == math.Trunc(i) && math.Abs(i) <= math.MaxInt32 }
+// cutter returns a part of a line. i is its index and text is a separator or a key, for the functions that have them.
+type cutter func(m *textparts.Marks, line []byte, i int, text []byte) []byte
 
-func wordAt(s []byte, i float64) []byte {
-	if !isIndex(i) {
-		return nil
-	}
-	return textparts.Word(s, int(i))
+func cutWord(m *textparts.Marks, line []byte, i int, _ []byte) []byte { return m.Word(line, i) }
+
+func cutLogfmt(m *textparts.Marks, line []byte, _ int, key []byte) []byte { return m.Logfmt(line, key) }
+
+func cutJSON(path textparts.Path) cutter {
+	return func(m *textparts.Marks, line []byte, _ int, _ []byte) []byte { return m.JSON(line, path) }
 }
 
-func cellAt(s []byte, i float64, separator []byte) []byte {
-	if !isIndex(i) {
-		return nil
+// cutting lowers a call of a function that has a cutter.
+func (l *lowering) cutting(n *node, cut cutter) *term {
+	index, text := zero, constant([]byte(",")) // That is the default of csv.
+	for _, arg := range n.args[1:] {
+		if t := l.value(arg); t.bytes {
+			text = t
+		} else {
+			index = t
+		}
 	}
-	return textparts.CSV(s, int(i), separator)
+	parser := n.fn.name
+	if hasSeparator := len(n.fn.args) == 3; hasSeparator {
+		separator, isConstant := text.constant.([]byte)
+		parser += string(separator)
+		if !isConstant {
+			parser = ""
+		}
+	}
+	return apply(cut.primitive(parser), l.value(n.args[0]), index, text)
 }
 
-func readingJSON(path textparts.Path) *primitive {
-	return of1(func(s []byte) []byte { return textparts.JSON(s, path) })
+// primitive makes a primitive that shares its marks with all others that have the same parser, unless that is empty.
+func (cut cutter) primitive(parser string) *primitive {
+	one := func(m *textparts.Marks, line []byte, i float64, text []byte) []byte {
+		if float64(int32(i)) != i { // No string has more parts than an int32 counts.
+			return nil
+		}
+		return cut(m, line, int(i), text)
+	}
+	p := of3(func(line []byte, i float64, text []byte) []byte { return one(nil, line, i, text) })
+	p.step = func(out int, in []int) func(*frame) {
+		return func(f *frame) {
+			results, indexes, texts := f.texts[out], f.numbers[in[1]], f.texts[in[2]]
+			marks := f.marksOf(in[0], parser)
+			for row, line := range f.texts[in[0]][:f.n] {
+				var m *textparts.Marks
+				if marks != nil {
+					m = &marks[row]
+				}
+				results[row] = one(m, line, indexes[row], texts[row])
+			}
+		}
+	}
+	return p
+}
+
+// marksOf returns the marks for the lines in a register, or nil if no other call can have the same lines and parser.
+func (f *frame) marksOf(register int, parser string) []textparts.Marks {
+	slot := f.of.texts.registers[register].slot
+	if slot < 0 || parser == "" || f.in.Marks == nil {
+		return nil
+	}
+	return f.in.Marks.Column(slot, parser, f.in.Rows)[f.from:]
 }
 
 // checkIndexed checks a call of word or csv.

@@ -20,4 +20,5 @@
 //   - fromsql translates expressions that were typed as SQL, for the planner's error messages.
 //   - stream defines the types that the other packages exchange.
 //   - timestring parses times.
+//   - textparts takes lines of text apart, and regex matches regular expressions in them.
 package core

@@ -21,22 +21,22 @@ var parsers = map[string]struct {
 	hostile []string
 }{
 	"word": {
-		func(line []byte) { Word(line, -1) },
+		func(line []byte) { unmarked.Word(line, -1) },
 		`10.0.0.1 - - [24/Dec/2026:18:00:00 +0100] "GET /a\" HTTP/1.1" 200 512`,
 		[]string{`<a >`, `<[ >`, `<[]>`, `<">`, `"<\">`, `"<\\>"`, `< >`},
 	},
 	"csv": {
-		func(line []byte) { CSV(line, -1, []byte(",")) },
+		func(line []byte) { unmarked.CSV(line, -1, []byte(",")) },
 		`allow,"web, ""mail""",443,"20"`,
 		[]string{`<,>`, `"<"">"`, `<"",>`, `"<,>`, `< >`, `<a",>`},
 	},
 	"logfmt": {
-		func(line []byte) { Logfmt(line, []byte("a")) },
+		func(line []byte) { unmarked.Logfmt(line, []byte("a")) },
 		`level=info msg="job \"7\" done" a="b c"`,
 		[]string{`<a >`, `<=>`, `<b=" >`, `<">`, `a="<\">"`, `a="<\ud83d>"`, `a="<\uzzzz\q>"`},
 	},
 	"json": {
-		func(line []byte) { JSON(line, ".a.a[1]") },
+		func(line []byte) { unmarked.JSON(line, ".a.a[1]") },
 		`{"level":"info","msg":"caf\u00e9\n","took":0.25,"a":{"a":[1,"b"]}}`,
 		[]string{`<[>`, `<{"a":>`, `{<"a":{"a":[1,"\n"]},>"b":1}`, `{"<\ud83d>":1}`, `{"a.a":[<1,>1]}`, `<1>`, `"<\">`},
 	},

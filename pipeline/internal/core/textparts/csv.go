@@ -16,7 +16,7 @@ func IsSeparator(s []byte) bool {
 //
 // A cell is broken if its quote is never closed, or if text follows the closing quote. That cell and the later ones are
 // missing, and so are all that are counted from the end.
-func CSV(line []byte, i int, separator []byte) []byte {
+func (m *Marks) CSV(line []byte, i int, separator []byte) []byte {
 	if !IsSeparator(separator) {
 		return nil
 	}
@@ -25,13 +25,16 @@ func CSV(line []byte, i int, separator []byte) []byte {
 	if i < 0 {
 		i += countCells(rest, separator)
 	}
-	for ; i > 0 && rest != nil; i-- {
+	rest, at := m.seek(rest, i)
+	for ; at < i && rest != nil; at++ {
 		_, rest, _ = cutCell(rest, separator)
+		m.note(at+1, rest)
 	}
 	if i < 0 || rest == nil {
 		return nil
 	}
-	cell, _, isEscaped := cutCell(rest, separator)
+	cell, rest, isEscaped := cutCell(rest, separator)
+	m.note(i+1, rest)
 	if isEscaped {
 		return bytes.ReplaceAll(cell, []byte(`""`), []byte(`"`))
 	}

@@ -10,8 +10,8 @@ import (
 //
 // As in the decoder in format/scan, the last value of a repeated key counts, and the NaN and Infinity that Python
 // writes are null. That decoder cannot be used here, because it has a memory, and expressions are shared.
-func JSON(text []byte, path Path) []byte {
-	r := jsonReader{rest: withoutBOM(text)}
+func (m *Marks) JSON(text []byte, path Path) []byte {
+	r := jsonReader{rest: withoutBOM(text), whole: text, marks: m}
 	found := r.value(path, 0)
 	if r.bad || len(skipSpaces(r.rest)) > 0 {
 		return nil
@@ -29,6 +29,9 @@ const maxDepth = 1000
 type jsonReader struct {
 	rest []byte
 	bad  bool // the text is not JSON; rest is then empty, which ends every loop
+
+	whole []byte
+	marks *Marks // of whole, at the end of each valid member of the outermost object
 }
 
 // require gives up on the text unless ok is true.
@@ -89,11 +92,11 @@ func (r *jsonReader) object(path Path, depth int) (found []byte) {
 		return nil
 	}
 	var foundUnder []byte
-	for more := true; more; more = r.takeMark(',') {
+	for i := 0; i == 0 || r.takeMark(','); i++ {
 		r.require(r.takeMark('"'))
 		key := unescaped(r.text())
 		r.require(r.takeMark(':'))
-		inner := r.value(path.afterKey(key), depth)
+		inner := r.member(i, path.afterKey(key), depth)
 		// A repeated key replaces the earlier value even if the path leads nowhere in the new one.
 		if inner != nil || bytes.Equal(key, foundUnder) {
 			found = inner
@@ -101,6 +104,20 @@ func (r *jsonReader) object(path Path, depth int) (found []byte) {
 		}
 	}
 	r.require(r.takeMark('}'))
+	return found
+}
+
+// member is value for member i of an object. It jumps over one that is not needed, if an earlier search has checked it.
+func (r *jsonReader) member(i int, path Path, depth int) (found []byte) {
+	if depth > 1 {
+		return r.value(path, depth)
+	}
+	if after, known := r.marks.seek(r.whole, i+1); known > i && path == elsewhere {
+		r.rest = after
+		return nil
+	}
+	found = r.value(path, depth)
+	r.marks.note(i+1, r.rest)
 	return found
 }
 

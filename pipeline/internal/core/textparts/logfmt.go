@@ -17,11 +17,16 @@ func endsKey(c byte) bool { return c == '=' || c == '"' || isSpace(c) }
 //
 // Many lines mix pairs with prose, so it skips quoted text and words that have no equals sign. If a key is repeated, its
 // first value counts, because loggers write their own time and level before the pairs of the application.
-func Logfmt(line, key []byte) []byte {
+func (m *Marks) Logfmt(line, key []byte) []byte {
 	if len(key) == 0 {
 		return nil
 	}
-	for rest := skipSpaces(withoutBOM(line)); len(rest) > 0; rest = skipSpaces(rest) {
+	rest := skipSpaces(withoutBOM(line))
+	for at := 0; len(rest) > 0; at++ {
+		if next, known := m.seek(line, at+1); known > at && !bytes.HasPrefix(rest, key) {
+			rest = next
+			continue
+		}
 		end := 0
 		for end < len(rest) && !endsKey(rest[end]) {
 			end++
@@ -39,6 +44,8 @@ func Logfmt(line, key []byte) []byte {
 		} else {
 			value, rest = cutBare(rest)
 		}
+		rest = skipSpaces(rest)
+		m.note(at+1, rest)
 		if !isPair || string(name) != string(key) {
 			continue
 		}

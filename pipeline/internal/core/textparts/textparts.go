@@ -1,4 +1,4 @@
-// Package textparts takes lines of text apart, for the functions word, csv, logfmt, json and duration of expressions.
+// Package textparts takes lines of text apart, for the functions split, word, csv, logfmt, json and duration of expressions.
 //
 // A result is nil if the line has no such part, and empty if the part is empty. The parsers do not guess, so a part that
 // was cut off is missing too. They run for every record, on text that anybody may have written. Each therefore takes

@@ -41,15 +41,15 @@ func TestWord(t *testing.T) {
 		`sshd[7]: [a [b]][c]: "d \" e"`: {"sshd[7]:", "a [b]", "c", ":", `d \" e`},
 		`"a\\" "[" ["] 5" ]`:            {`a\\`, "[", `"`, `5"`, "]"},
 	} {
-		checkParts(t, line, Word, want, false)
+		checkParts(t, line, unmarked.Word, want, false)
 	}
 	for _, line := range []string{`a "b c`, `a "b\" c`, `a [[b] c`} {
-		checkParts(t, line, Word, []string{"a"}, true)
+		checkParts(t, line, unmarked.Word, []string{"a"}, true)
 	}
 }
 
 func cellsBy(separator string) func([]byte, int) []byte {
-	return func(line []byte, i int) []byte { return CSV(line, i, []byte(separator)) }
+	return func(line []byte, i int) []byte { return unmarked.CSV(line, i, []byte(separator)) }
 }
 
 func TestCSV(t *testing.T) {
@@ -93,7 +93,7 @@ func TestLogfmt(t *testing.T) {
 		`f("a k=5 s=YQ==") k=7`:    "7",
 		`a 5" disk k=1`:            "1",
 	} {
-		if got := shown(Logfmt([]byte(line), []byte("k"))); got != want {
+		if got := shown(unmarked.Logfmt([]byte(line), []byte("k"))); got != want {
 			t.Errorf("k of %q is %q, want %q", line, got, want)
 		}
 	}
@@ -103,7 +103,7 @@ func TestJSON(t *testing.T) {
 	f := func(text, written, want string) {
 		t.Helper()
 		path, ok := ParsePath(written)
-		if got := shown(JSON([]byte(text), path)); !ok || got != want {
+		if got := shown(unmarked.JSON([]byte(text), path)); !ok || got != want {
 			t.Errorf("%s of %.80q is %.80q, want %q", written, text, got, want)
 		}
 	}

@@ -108,7 +108,7 @@ func modelWords(line string) (words []string, isBroken bool) {
 
 func compareWords(t *testing.T, line string) bool {
 	want, isBroken := modelWords(line)
-	checkParts(t, line, Word, want, isBroken)
+	checkParts(t, line, unmarked.Word, want, isBroken)
 	return true
 }
 
@@ -150,7 +150,7 @@ func randomPairs(r *rand.Rand) string {
 }
 
 func comparePairs(t *testing.T, line string) bool {
-	if got := Logfmt([]byte(line), []byte("a")); utf8.ValidString(line) && !utf8.Valid(got) {
+	if got := unmarked.Logfmt([]byte(line), []byte("a")); utf8.ValidString(line) && !utf8.Valid(got) {
 		t.Fatalf("a of %q is %q, which is not UTF-8", line, got)
 	}
 	// go-logfmt takes control characters for spaces, replaces invalid UTF-8, and knows the escape \'.
@@ -167,7 +167,7 @@ func comparePairs(t *testing.T, line string) bool {
 		return false
 	}
 	for key, all := range values {
-		got := shown(Logfmt([]byte(line), []byte(key)))
+		got := shown(unmarked.Logfmt([]byte(line), []byte(key)))
 		// go-logfmt gives a bare key an empty value, whereas we skip it.
 		mayBeBare := strings.Contains(line+" ", key+" ") || strings.Contains(line, key+"\t")
 		all = append(all, missing)
@@ -222,9 +222,9 @@ func decodeAll(text []byte, path Path, values map[Path]string) bool {
 
 func compareJSON(t *testing.T, line string) bool {
 	if path, ok := ParsePath(line); ok {
-		JSON([]byte(`{"a":[{"b":1}]}`), path)
+		unmarked.JSON([]byte(`{"a":[{"b":1}]}`), path)
 	}
-	JSON([]byte(line), ".a.b")
+	unmarked.JSON([]byte(line), ".a.b")
 	// encoding/json replaces invalid UTF-8, and refuses NaN and the infinities.
 	if !utf8.ValidString(line) || strings.Contains(line, "NaN") || strings.Contains(line, "Infinity") {
 		return false
@@ -234,7 +234,7 @@ func compareJSON(t *testing.T, line string) bool {
 		return false
 	}
 	for path, want := range values {
-		if got := shown(JSON([]byte(line), path)); got != want {
+		if got := shown(unmarked.JSON([]byte(line), path)); got != want {
 			t.Fatalf("%q of %q is %q, want %q", path, line, got, want)
 		}
 	}

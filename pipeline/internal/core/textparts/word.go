@@ -7,17 +7,19 @@ package textparts
 //
 // If a mark is never closed, nobody knows where the later words begin. They are missing, and so are all that are
 // counted from the end.
-func Word(line []byte, i int) []byte {
+func (m *Marks) Word(line []byte, i int) []byte {
 	rest := skipSpaces(withoutBOM(line))
 	if i < 0 {
 		i += countWords(rest)
 	}
-	for ; i >= 0 && len(rest) > 0; i-- {
+	rest, at := m.seek(rest, i)
+	for ; at <= i && len(rest) > 0; at++ {
 		word, after := cutWord(rest)
-		if i == 0 {
+		rest = skipSpaces(after)
+		m.note(at+1, rest)
+		if at == i {
 			return word
 		}
-		rest = skipSpaces(after)
 	}
 	return nil
 }
