@@ -33,6 +33,7 @@ type Buffer struct {
 	numbers [][]float64
 	texts   [][][]byte
 	arena   []byte
+	early   planner.EarlyValues
 }
 
 // Reset removes the batches, and keeps the memory.
@@ -49,7 +50,9 @@ func (p *Buffer) Reset() {
 	}
 	if p.size > 8*max(p.taken, chunkRows) && p.taken > 0 { // that was for an unusual batch
 		p.allocate(0)
+		p.early = planner.EarlyValues{}
 	}
+	p.early.Reset()
 	p.used, p.taken, p.Batches, p.arena = 0, 0, p.Batches[:0], p.arena[:0]
 }
 

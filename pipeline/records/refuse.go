@@ -61,12 +61,13 @@ func (d *deriver) times(b *stream.Batch, from, to int, seconds bool) (n int, err
 	}
 	clock := format.Clock{Tick: format.Ticks[string(field.Unit)], Zone: d.source.Zone}
 	numbers, texts, values := d.Times(&d.view)
+	var yearless format.YearlessTimes
 	for n = range to - from {
 		at := &b.Times[from+n]
 		clock.Stamp = *at
 		switch {
 		case texts != nil:
-			*at, err = d.timeOfText(clock, texts[n], n)
+			*at, err = d.timeOfText(clock, &yearless, texts[n], n)
 		case values != nil:
 			*at, err = clock.OfValue(values[n])
 		default:

@@ -89,6 +89,7 @@ func (rs *rowDecoder) end() {
 	if rs.rows.seal(b, rs.from); b.Several {
 		b.Part = partsOf(*b, rs.cuts)
 	}
+	rs.deriver.DeriveEarly(b, &rs.rows.early)
 }
 
 // drop removes the references to the records.
@@ -178,6 +179,7 @@ func (rs *rowDecoder) complete(row int, places []int) (n int, err error) {
 		if timed, wrong := rs.deriver.times(rs.batch, row, row+n, rs.decoder.seconds); wrong != nil {
 			n, err = timed, wrong
 		}
+		rs.deriver.KeepTimeSteps(row)
 	}
 	return n, err
 }

@@ -28,8 +28,8 @@ func (d *deriver) readStamp(r *kgo.Record, row int, b *stream.Batch) {
 }
 
 // timeOfText reads a derived string as the event time of a row of the view.
-func (d *deriver) timeOfText(clock format.Clock, text []byte, row int) (int64, error) {
-	at, isYearless, err := clock.OfYearless(text, d.view.Numbers[d.source.Stamps][row])
+func (d *deriver) timeOfText(clock format.Clock, yearless *format.YearlessTimes, text []byte, row int) (int64, error) {
+	at, isYearless, err := yearless.Read(clock, text, d.view.Numbers[d.source.Stamps][row])
 	if isYearless {
 		return at, err
 	}

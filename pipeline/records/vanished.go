@@ -156,8 +156,7 @@ func (rs *rowDecoder) passes() []float64 {
 	if d.source.Where == nil && d.source.Spec.Format != spec.FormatText {
 		return nil
 	}
-	d.cut(rs.batch, 0, len(rs.batch.Offsets))
-	d.Derive(&d.view)
+	d.Derive(rs.batch)
 	return d.Pass()
 }
 

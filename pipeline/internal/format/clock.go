@@ -89,9 +89,21 @@ func (c Clock) OfText(text []byte) (int64, error) {
 	return c.parse(text)
 }
 
-// OfYearless reads a time without a year, as syslog writes it, in the year that brings it nearest to a timestamp. That is
+// YearlessTimes reads times without a year. In a busy log, most lines have the same one as the line before, so it
+// remembers the last. It points to that text, and must not outlive it.
+type YearlessTimes struct {
+	text   []byte
+	second float64 // of the timestamp
+	local  int64   // what the two have given, in ns, before any time zone applies
+}
+
+// Read reads a time without a year, as syslog writes it, in the year that brings it nearest to a timestamp. That is
 // in seconds, or NaN if there is none. isYearless is false for any other text.
-func (c Clock) OfYearless(text []byte, timestamp float64) (ns int64, isYearless bool, err error) {
+func (last *YearlessTimes) Read(c Clock, text []byte, timestamp float64) (ns int64, isYearless bool, err error) {
+	if len(text) > 0 && math.Trunc(timestamp) == last.second && string(text) == string(last.text) {
+		ns, err = c.local(last.local, nil)
+		return ns, true, err
+	}
 	yearless, isYearless := timestring.ParseYearless(text)
 	if !isYearless {
 		return 0, false, nil
@@ -103,6 +115,7 @@ func (c Clock) OfYearless(text []byte, timestamp float64) (ns int64, isYearless 
 	if !exists {
 		return 0, true, fmt.Errorf("%.40q is not a date in the year of the record's timestamp, or in the year before or after it", text)
 	}
+	*last = YearlessTimes{text, math.Trunc(timestamp), local}
 	ns, err = c.local(local, nil)
 	return ns, true, err
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/aggrun/aggrun/pipeline/expression"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/textparts"
 )
 
 // Deriver evaluates the derived fields of one source, and its condition, over batches. It has one
@@ -19,13 +20,17 @@ type Deriver struct {
 	number  []float64
 	times   [timeViews][]float64
 
+	timeSteps   []EarlyValues // by Source.timeSteps; see KeepTimeSteps
+	earlyPasses []float64     // the values of where, if they came with the batch
+
 	joiner   joiner
 	identity []byte // memory for the values of unique
 }
 
 // NewDeriver makes an evaluator for one owner.
 func (s *Source) NewDeriver() *Deriver {
-	r := &Deriver{source: s, joiner: newJoiner(s)}
+	r := &Deriver{source: s, joiner: newJoiner(s), timeSteps: make([]EarlyValues, len(s.timeSteps))}
+	r.In.Marks = &textparts.MarkTable{}
 	for _, in := range s.instances {
 		var evaluator *expression.Evaluator
 		if in.lookup == nil {
@@ -39,17 +44,20 @@ func (s *Source) NewDeriver() *Deriver {
 	return r
 }
 
-// Derive evaluates the derived fields for the rows of b.
+// Derive evaluates the derived fields for the rows of b, as far as the decoder has not done so (early.go).
 func (r *Deriver) Derive(b *stream.Batch) {
 	r.inputs(b)
+	hasEarly := r.takeEarly(b)
 	for i := range r.derived {
-		// The decoder has already computed the event time, which may have cost a regular expression.
-		isOnlyTime := i == r.source.timeInstance() && !r.source.instances[i].isRead
-		if !isOnlyTime {
+		isDone := hasEarly && r.source.early.instances[i]
+		if !isDone && !r.source.isOnlyTime(i) {
 			r.derive(b, i)
 		}
 	}
 }
+
+// isOnlyTime reports whether instance i serves only as the event time. The decoder computes that, so Derive skips it.
+func (s *Source) isOnlyTime(i int) bool { return i == s.timeInstance() && !s.instances[i].isRead }
 
 // derive evaluates instance i.
 func (r *Deriver) derive(b *stream.Batch, i int) {
@@ -69,6 +77,9 @@ func (r *Deriver) Pass() []float64 {
 	if r.where == nil {
 		return nil
 	}
+	if r.earlyPasses != nil {
+		return r.earlyPasses
+	}
 	return r.where.Numbers(&r.In)
 }
 
@@ -77,6 +88,8 @@ func (r *Deriver) Pass() []float64 {
 func (r *Deriver) inputs(b *stream.Batch) {
 	s, n := r.source, len(b.Offsets)
 	r.In.Rows = n
+	r.In.Marks.Reset()
+	r.earlyPasses = nil
 	r.In.Numbers = append(r.In.Numbers[:0], b.Numbers[:s.Numbers]...)
 	r.In.Texts = append(r.In.Texts[:0], b.Texts[:s.Texts]...)
 	if s.Stamps != Absent {

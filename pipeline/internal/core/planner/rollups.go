@@ -19,6 +19,9 @@ func (p *Plan) compileRollups(o Options) error {
 			return err
 		}
 		rollup.parts.shortest, p.parts.Rollups = p.parts.Windows, append(p.parts.Rollups, rollup)
+		for i, source := range rollup.parts.Sources {
+			source.early = p.parts.Sources[i].early
+		}
 	}
 	for _, size := range p.Sizes() {
 		size.parts.MaxOffsets /= len(sizes) // an offset holds the checkpoints of all

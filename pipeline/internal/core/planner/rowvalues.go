@@ -44,7 +44,7 @@ func (s *Source) RowValues() []RowValue {
 		}
 	}
 	for i, in := range s.instances {
-		if i != s.timeInstance() || in.isRead { // Derive skips a field that is only the event time.
+		if !s.isOnlyTime(i) {
 			add(in.name, stream.Column{Form: formOf(in.as), Slot: in.slot})
 		}
 	}

@@ -28,6 +28,7 @@ type Source struct {
 	Lookups   []*Lookup       // by Spec.Lookups
 	Derived   []derived       // each after those that it reads
 	instances []instance      // in the order of evaluation
+	early     *early          // nil if the decoder evaluates none of them, and no where
 	reliance  [risks]reliance // which results rely on which instances; empty without Lookups
 	Meta      bool            // an expression reads $topic or $partition
 	Where     *expression.Expression

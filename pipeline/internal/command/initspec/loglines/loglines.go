@@ -126,7 +126,7 @@ func (l Log) read(source string) Reading {
 
 // parse reads a part of the line as source.time reads a derived string.
 func (line Line) parse(text []byte) time.Time {
-	ns, isYearless, err := format.Clock{}.OfYearless(text, float64(line.Timestamp.Unix()))
+	ns, isYearless, err := new(format.YearlessTimes).Read(format.Clock{}, text, float64(line.Timestamp.Unix()))
 	if !isYearless {
 		ns, err = format.TimeOfText(text)
 	}
