@@ -168,26 +168,20 @@ func (p *Buffer) seal(b *stream.Batch, from []*kgo.Record) {
 	offsets := b.Offsets
 	b.Record = func(row int) any {
 		at, _ := slices.BinarySearchFunc(from, offsets[row], func(r *kgo.Record, offset int64) int { return cmp.Compare(r.Offset, offset) })
-		return kept(from[at])
+		return Clone(from[at])
 	}
 	p.used, p.taken, p.extra = p.used+n, p.taken+n, max(n/len(from)-1, 0)
 	p.arena = b.Arena
 }
 
-// kept returns a copy of a record that outlives its batch. kgo makes headers for each
-// record, and the bytes of keys and values belong to no pool.
-func kept(r *kgo.Record) *kgo.Record {
+// Clone returns a copy of a record that shares no memory with it. The copy stays valid when the memory of the fetch
+// is used again, and does not keep that memory alive.
+func Clone(r *kgo.Record) *kgo.Record {
 	c := *r
 	c.Context = nil
-	return &c
-}
-
-// Clone returns a copy of a record that shares no memory with it, and so does not keep its fetch alive.
-func Clone(r *kgo.Record) *kgo.Record {
-	c := kept(r)
 	c.Key, c.Value, c.Headers = bytes.Clone(r.Key), bytes.Clone(r.Value), nil
 	for _, h := range r.Headers {
 		c.Headers = append(c.Headers, kgo.RecordHeader{Key: strings.Clone(h.Key), Value: bytes.Clone(h.Value)})
 	}
-	return c
+	return &c
 }

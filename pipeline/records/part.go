@@ -43,10 +43,11 @@ func newPart(r *kgo.Record, c cut, numbers []int) part {
 		rows[i] = n - 1
 	}
 	value := c.by.Only(c.body, rows)
-	if front, ok := bytes.CutSuffix(r.Value, c.body); ok {
-		value = slices.Concat(front, value)
+	front, ok := bytes.CutSuffix(r.Value, c.body)
+	if !ok {
+		front = nil
 	}
-	r.Value = value
+	r.Value = slices.Concat(front, value) // This copies value, which may point into the fetch.
 	return part{r, fmt.Sprintf("%s of %d", ranges(numbers), c.rows)}
 }
 

@@ -32,6 +32,7 @@ type options struct {
 	old     string
 	flink   string
 	queries string
+	codec   string
 	events  int
 	runs    int
 }
@@ -43,6 +44,7 @@ func main() {
 	flag.StringVar(&o.old, "old", "", "also measure the older aggrun at `PATH`")
 	flag.StringVar(&o.flink, "flink", "", "also measure Flink, with the `CLASSPATH` that .ci/speed/nexmark/classpath prints")
 	flag.StringVar(&o.queries, "queries", "", "run only the queries `NAME,...`, such as q5,q16")
+	flag.StringVar(&o.codec, "compression", "lz4", "compress the events with `CODEC`: "+codecNames)
 	flag.IntVar(&o.events, "events", 30_000_000, "generate `N` events")
 	flag.IntVar(&o.runs, "runs", 5, "run each query `N` times with each program")
 	flag.Parse()
@@ -73,7 +75,7 @@ func (o options) run(ctx context.Context) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	kafka, err := connect(o.brokers)
+	kafka, err := connect(o.brokers, o.codec)
 	if err != nil {
 		return err
 	}
@@ -91,7 +93,8 @@ func (o options) run(ctx context.Context) (err error) {
 		outcomes = append(outcomes, measured)
 	}
 	fmt.Print(tables(outcomes))
-	fmt.Printf("\nEvents: %d. Runs: %d. The figures are medians, with the range in brackets. All results were equal.\n", o.events, o.runs)
+	fmt.Printf("\nEvents: %d. Compression: %s. Runs: %d. The figures are medians, with the range in brackets. All results were equal.\n",
+		o.events, o.codec, o.runs)
 	return nil
 }
 

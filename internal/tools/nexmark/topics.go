@@ -29,11 +29,25 @@ type cluster struct {
 	created int
 }
 
-func connect(brokers string) (*cluster, error) {
+const codecNames = "lz4, zstd, snappy, gzip or none"
+
+var codecs = map[string]kgo.CompressionCodec{
+	"lz4":    kgo.Lz4Compression(),
+	"zstd":   kgo.ZstdCompression(),
+	"snappy": kgo.SnappyCompression(),
+	"gzip":   kgo.GzipCompression(),
+	"none":   kgo.NoCompression(),
+}
+
+func connect(brokers, codecName string) (*cluster, error) {
+	codec, ok := codecs[codecName]
+	if !ok {
+		return nil, fmt.Errorf("--compression: there is no codec %q; use %s", codecName, codecNames)
+	}
 	seeds := kgo.SeedBrokers(strings.Split(brokers, ",")...)
 	client, err := kgo.NewClient(seeds,
 		kgo.RecordPartitioner(kgo.ManualPartitioner()),
-		kgo.ProducerBatchCompression(kgo.Lz4Compression()),
+		kgo.ProducerBatchCompression(codec),
 		kgo.ProducerLinger(time.Second),
 		kgo.MaxBufferedRecords(1<<17),
 		kgo.MetadataMinAge(100*time.Millisecond),
@@ -77,8 +91,7 @@ func (c *cluster) deleteTopics(ctx context.Context, part string) error {
 	return err
 }
 
-// fill writes events to a new topic in batches compressed with lz4, and returns its name. They begin at midnight, so
-// they fall into a single day.
+// fill writes events to a new topic, and returns its name. They begin at midnight, so they fall into a single day.
 func (c *cluster) fill(ctx context.Context, events int) (string, error) {
 	topic, err := c.createTopic(ctx)
 	if err != nil {

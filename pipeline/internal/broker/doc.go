@@ -5,6 +5,7 @@
 //   - statetopic writes and reads the state topic, which holds snapshots and the series state, or carry.
 //   - resultvalues reads the fields of a stored result, and compares them.
 //   - retry says for each error of a broker or registry whether to retry, wait or stop.
+//   - batchbuffers decompresses fetched batches into memory that is used again.
 //   - batchsnappy compresses batches of results.
 //   - memory stops the largest pipeline before the process runs out of memory.
 //   - guard keeps a panic in one pipeline from ending the others.

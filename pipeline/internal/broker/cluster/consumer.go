@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/aggrun/aggrun/pipeline/internal/broker/batchbuffers"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -25,11 +26,16 @@ type Consumer struct {
 }
 
 // NewConsumer returns a consumer. options name the brokers and the partitions, and win over the usual ones.
-func NewConsumer(options ...kgo.Opt) (*Consumer, error) {
+func NewConsumer(options ...kgo.Opt) (*Consumer, error) { return NewPooledConsumer(nil, options...) }
+
+// NewPooledConsumer is like NewConsumer, but decompresses into buffers unless that is nil. The caller returns the
+// batches to that pool.
+func NewPooledConsumer(buffers *batchbuffers.Pool, options ...kgo.Opt) (*Consumer, error) {
 	batch, err := NewDecompressor()
 	if err != nil {
 		return nil, err
 	}
+	batch.buffers = buffers
 	client, err := kgo.NewClient(append([]kgo.Opt{
 		kgo.FetchIsolationLevel(kgo.ReadCommitted()),
 		kgo.KeepControlRecords(),

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"sync/atomic"
 
+	"github.com/aggrun/aggrun/pipeline/internal/broker/batchbuffers"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -26,7 +27,8 @@ var ErrEnough = errors.New("the fetch has brought as much as is read at once")
 // Decompressor belongs to one client. It implements kgo.Decompressor.
 type Decompressor struct {
 	kgo.Decompressor
-	brought atomic.Int64 // bytes since the last poll
+	brought atomic.Int64       // bytes since the last poll
+	buffers *batchbuffers.Pool // nil if each batch gets new memory
 }
 
 // NewDecompressor returns a decompressor that limits batches. kgo offers one only
@@ -41,11 +43,15 @@ func NewDecompressor() (*Decompressor, error) {
 }
 
 // Decompress implements kgo.Decompressor.
-func (d *Decompressor) Decompress(batch []byte, codec kgo.CompressionCodecType) ([]byte, error) {
+func (d *Decompressor) Decompress(batch []byte, codec kgo.CompressionCodecType) (text []byte, err error) {
 	if d.brought.Load() >= FetchMost {
 		return nil, ErrEnough
 	}
-	text, err := d.Decompressor.Decompress(batch, codec)
+	if d.buffers != nil {
+		text, err = d.buffers.Decompress(batch, codec, d.Decompressor)
+	} else {
+		text, err = d.Decompressor.Decompress(batch, codec)
+	}
 	d.brought.Add(int64(len(text)))
 	return text, err
 }

@@ -56,7 +56,7 @@ func (p *chunkPool) grow(n int) {
 	}
 }
 
-// put makes a chunk free. The chunk keeps its content until a reader takes it, or until the membership is idle.
+// put makes a chunk free. The chunk keeps its content until a reader takes it or polls, or until the membership is idle.
 func (p *chunkPool) put(c *chunk) {
 	p.mu.Lock()
 	p.stack = append(p.stack, c)
@@ -95,6 +95,7 @@ type chunk struct {
 	// assignmentNumbers has, for each batch, the number of the assignment under which its partition was read. The worker
 	// drops a batch if the partition has been lost or assigned again since.
 	assignmentNumbers []int64
+	sources           [][]*kgo.Record   // for each batch, the records that it was decoded from
 	failure           *partitionFailure // why a partition cannot be read, or nil
 }
 
@@ -104,6 +105,8 @@ func (c *chunk) reset() {
 	c.poll = nil
 	c.failure = nil
 	c.assignmentNumbers = c.assignmentNumbers[:0]
+	clear(c.sources)
+	c.sources = c.sources[:0]
 }
 
 // partitionFailure is the error of a partition, with the number of the assignment under which the partition was read.

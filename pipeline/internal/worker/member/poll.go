@@ -3,6 +3,7 @@ package member
 import (
 	"cmp"
 	"context"
+	"testing"
 	"time"
 
 	"github.com/aggrun/aggrun/internal/report/finding"
@@ -45,6 +46,9 @@ func (m *Membership) Poll(req engine.Request) (engine.Fetch, error) {
 	m.askForEnds(req.Ends)
 	m.upload(req.Save)        // These snapshots of open windows are written in the background.
 	if m.workerChunk != nil { // The worker is done with the chunk of the previous poll.
+		if testing.Testing() {
+			m.workerChunk.overwriteRecords()
+		}
 		m.chunkPool.put(m.workerChunk)
 		m.workerChunk = nil
 	}
@@ -125,6 +129,7 @@ func (m *Membership) awaitInput() map[stream.Partition]stream.End {
 // unread at the assignment, so that this backlog starts no further readers.
 func (m *Membership) caughtUp() {
 	m.chunkPool.each(m.releaseChunk)
+	m.recordPool.giveUpBytes()
 	for id, start := range m.startOffsets {
 		m.startOffsets[id] = startOffset{offset: start.offset, unread: 0}
 	}

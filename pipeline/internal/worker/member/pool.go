@@ -5,6 +5,7 @@ import (
 	"sync"
 	"unsafe"
 
+	"github.com/aggrun/aggrun/pipeline/internal/broker/batchbuffers"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -31,7 +32,9 @@ import (
 // recordPool implements kgo.PoolRecords for the clients of all readers of a membership. kgo's goroutines get records
 // from it. The readers return them, and so does the worker when the membership becomes idle.
 type recordPool struct {
-	mu           sync.Mutex // guards all fields, and the counts of the slabs
+	buffers batchbuffers.Pool // the bytes of the records that were compressed (poolbytes.go)
+
+	mu           sync.Mutex // guards the following fields, and the counts of the slabs
 	slabs        []*slab    // all slabs, free or not, except those that were given up
 	current      *slab      // the slab from which the next batch is carved if it fits, or nil
 	out          int        // how many records of the slabs are out
@@ -132,6 +135,7 @@ func (p *recordPool) put(fetches kgo.Fetches) {
 			var index int
 			s, index = p.find(f.Records[i], s)
 			if s == nil { // The record's slab was given up, or kgo did not get the record from this pool.
+				p.buffers.GiveUp(someBytes(f.Records[i]))
 				i++
 				continue
 			}
@@ -193,6 +197,7 @@ func (p *recordPool) clearSlabs(allReturned []*slab) {
 		return
 	}
 	for _, s := range allReturned {
+		p.returnBytes(s)
 		clear(s.records[:s.carved])
 	}
 	p.mu.Lock()
@@ -200,6 +205,7 @@ func (p *recordPool) clearSlabs(allReturned []*slab) {
 	for _, s := range allReturned {
 		s.carved = 0
 		s.returned = 0
+		s.batchEnds = s.batchEnds[:0]
 	}
 }
 
@@ -216,16 +222,30 @@ func (p *recordPool) countPoll() {
 		return
 	}
 
-	isStale := func(s *slab) bool { return s.touched < p.period.number-1 }
-	p.slabs = slices.DeleteFunc(p.slabs, isStale)
+	p.giveUpSlabs(func(s *slab) bool { return s.touched < p.period.number-1 })
+	p.buffers.EndPeriod()
+	p.previousPeak = p.period.peak
+	p.period = period{number: p.period.number + 1, outAtStart: p.out, peak: p.out}
+}
+
+// giveUpBytes leaves all fetched bytes to the garbage collector. That includes the slabs that are not free, since a
+// record that kgo has dropped keeps a whole buffer alive. It is for an idle membership, whose period never ends.
+func (p *recordPool) giveUpBytes() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.giveUpSlabs(func(s *slab) bool { return s.returned < s.carved })
+	p.buffers.GiveUpAll()
+}
+
+// giveUpSlabs leaves some slabs to the garbage collector. The caller holds the lock.
+func (p *recordPool) giveUpSlabs(isUnwanted func(*slab) bool) {
+	p.slabs = slices.DeleteFunc(p.slabs, isUnwanted)
 	// A record of the current slab may have been dropped. As long as we carved from that slab, it would not become stale.
 	p.current = nil
 	p.out = 0
 	for _, s := range p.slabs {
 		p.out += s.carved - s.returned
 	}
-	p.previousPeak = p.period.peak
-	p.period = period{number: p.period.number + 1, outAtStart: p.out, peak: p.out}
 }
 
 // slab is memory for records. It is free if carved is 0.
@@ -234,6 +254,8 @@ type slab struct {
 	carved   int // records[:carved] have been handed out
 	returned int // how many of those have come back, in any order
 	touched  int // the number of the last period in which records were carved or returned
+	// batchEnds has, for each batch that was carved, the index after its last record.
+	batchEnds []int
 }
 
 // room returns how many more records can be carved.
@@ -244,6 +266,7 @@ func (s *slab) room() int { return len(s.records) - s.carved }
 func (s *slab) carve(n int) []kgo.Record {
 	from := s.carved
 	s.carved += n
+	s.batchEnds = append(s.batchEnds, s.carved)
 	return s.records[from:s.carved:s.carved]
 }
 

@@ -95,7 +95,7 @@ func (r *reader) connect(offsets map[string]map[int32]kgo.Offset) error {
 
 	r.polledAt = r.clock.Now() // No answer of brokers can be older than the client.
 	var err error
-	r.client, err = cluster.NewConsumer(opts...)
+	r.client, err = cluster.NewPooledConsumer(&r.recordPool.buffers, opts...)
 	if err != nil {
 		return err
 	}
@@ -138,9 +138,14 @@ func (r *reader) run() {
 // answered just now, unless the process was frozen meanwhile. Otherwise the answer came at some time after the previous
 // poll, while the reader was decoding or waiting for the worker.
 func (r *reader) poll(ctx context.Context) *pollResult {
+	r.chunkPool.each(r.releaseChunk) // A chunk that is rarely needed would otherwise hold up all memory of an old poll.
+	shortOfMemory := r.ShortOfMemory != nil && r.ShortOfMemory()
+	if shortOfMemory {
+		r.recordPool.buffers.GiveUpAll()
+	}
 	totalBytes, partitionBytes := r.fetchSize.next(fetchConditions{
 		smallResults:  r.smallResults.Load(),
-		shortOfMemory: r.ShortOfMemory != nil && r.ShortOfMemory(),
+		shortOfMemory: shortOfMemory,
 	})
 	r.client.UpdateFetchMaxBytes(totalBytes, partitionBytes)
 
@@ -216,6 +221,7 @@ func (r *reader) dispatchPartition(f kgo.FetchTopicPartition, progress *dispatch
 		}
 		c := progress.chunk
 		n := min(len(rest), c.Room()) // Room is how many more records fit into the chunk.
+		c.sources = append(c.sources, rest[:n])
 		c.assignmentNumbers = append(c.assignmentNumbers, cur.assignmentNumber)
 		err := r.decoder.Decode(r.ctx, id, rest[:n], &c.Buffer) // This adds one batch to the chunk.
 		c.Batches[len(c.Batches)-1].End = end
