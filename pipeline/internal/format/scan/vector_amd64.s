@@ -35,9 +35,17 @@ GLOBL lastBytes<>(SB), RODATA|NOPTR, $64
 #define LENGTH R8
 #define AT     DI
 
+// AHEAD is the distance of a prefetch in bytes. It is long because package records looks at 128 records before it has
+// the first of them scanned.
+#define AHEAD 65536
+
 // LOAD puts the 32 bytes from AT on into Y0. Near the end of b it takes the last 32 instead, and CX says how many of
 // them lie before AT. Shifting a mask of Y0 right by CX lines it up with AT. It changes DX.
+//
+// A fetch has left the cache by the time it is decoded. Its records lie one after the other in memory, so LOAD also asks
+// for the bytes of a later one. That is only a hint to the processor, which cannot fault, whatever lies at the address.
 #define LOAD \
+	PREFETCHT1 AHEAD(BASE)(AT*1); \
 	LEAQ    -32(LENGTH), DX; \
 	CMPQ    AT, DX; \
 	CMOVQLT AT, DX; \
