@@ -81,6 +81,7 @@ const (
 	lz4Header       = 7       // bytes: the magic number, the flags, the limit of blocks, and a checksum of the header
 	lz4UsualFlags   = 0x60    // version 1, with blocks that do not refer to each other
 	lz4ChecksumFlag = 0x04    // the frame ends with a checksum
+	lz4SizeFlag     = 0x08    // the header has two more words, for the size of the content
 	lz4Stored       = 1 << 31 // in the size of a block that is not compressed
 	lz4Word         = 4       // the bytes of a size, and of the checksum
 )
@@ -88,14 +89,17 @@ const (
 // lz4Into reads a single frame with the usual flags. The library's reader of frames would copy each block twice. It
 // would also verify the frame's checksums, which we skip because kgo has verified the CRC of the whole batch.
 func lz4Into(room, batch []byte) (n int) {
-	if len(batch) < lz4Header+lz4Word || !bytes.HasPrefix(batch, []byte(lz4Magic)) {
+	if len(batch) < lz4Header+3*lz4Word || !bytes.HasPrefix(batch, []byte(lz4Magic)) {
 		return 0
 	}
 	flags := batch[len(lz4Magic)]
-	if flags&^lz4ChecksumFlag != lz4UsualFlags {
+	if flags&^(lz4ChecksumFlag|lz4SizeFlag) != lz4UsualFlags {
 		return 0
 	}
 	rest := batch[lz4Header:]
+	if flags&lz4SizeFlag != 0 {
+		rest = rest[2*lz4Word:]
+	}
 	if flags&lz4ChecksumFlag != 0 {
 		rest = rest[:len(rest)-lz4Word]
 	}

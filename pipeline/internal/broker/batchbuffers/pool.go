@@ -21,7 +21,7 @@ import (
 
 const (
 	maxBuffer = 4 << 20 // bytes; a single batch that is out can hold up this much
-	bufferFit = 4       // a free buffer is not used if it is more than this many times as large as needed
+	bufferFit = 2       // a free buffer is not used if it is more than this many times as large as needed
 )
 
 // Pool holds the buffers. Its zero value is ready, and any goroutine may use it.
@@ -98,7 +98,7 @@ func (p *Pool) withRoom(n int) *buffer {
 	}
 
 	// Buffers grow with what is in use, so a backlog needs only a few dozen, and a quiet pipeline has only small ones.
-	size := min(max(2*n, inUse/2), maxBuffer)
+	size := min(max(2*n, inUse/4), maxBuffer)
 	for _, b := range p.buffers {
 		isFree := b.out == 0 && !b.writing
 		if isFree && cap(b.bytes) >= n && cap(b.bytes) <= bufferFit*size {

@@ -1,0 +1,105 @@
+package kafka
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// Under go test, a worker overwrites the bytes of records as soon as it has applied them (member/poolbytes.go). This
+// file has what outlives a record in one place, and reads it with each codec.
+
+const keepingSpec = `
+pipelines:
+  keeping:
+    source: {topics: events, format: json, unique: id, derive: {verb: 'word(line, 0)'}}
+    group_by: [$key, $header.site, user]
+    window: %s
+    idle: off
+    min_sample_size: 1
+    aggregates:
+      a: first(line)
+      b: last(verb)
+      c: max_by(line, x)
+      d: collect_list(verb, 5)
+      e: collect_set(id, 5)
+      f: count_distinct(verb)
+    dead_letter_topic: dead
+    sink: {topic: out, format: json}
+`
+
+// compressedBatches counts the batches that a producer has really compressed, since kgo sends the others as they are.
+type compressedBatches chan bool
+
+func (c compressedBatches) OnProduceBatchWritten(_ kgo.BrokerMetadata, _ string, _ int32, m kgo.ProduceBatchMetrics) {
+	c <- m.CompressionType != 0
+}
+
+func TestNothingKeepsFetchedBytes(t *testing.T) {
+	runBeside(t) // zstd cannot run in virtual time, because kgo closes its channels in a finalizer.
+	codecs := map[string]kgo.CompressionCodec{
+		"gzip": kgo.GzipCompression(), "snappy": kgo.SnappyCompression(), "lz4": kgo.Lz4Compression(), "zstd": kgo.ZstdCompression(),
+	}
+	for name, codec := range codecs {
+		t.Run(name, func(t *testing.T) { checkKeptBytes(t, codec, false) })
+		t.Run(name+" with spans", func(t *testing.T) { checkKeptBytes(t, codec, true) })
+	}
+}
+
+func checkKeptBytes(t *testing.T, codec kgo.CompressionCodec, withSpans bool) {
+	w := newWorld(t, 1, map[string]int32{"events": 1, "reports": 1, "out": 1, "dead": 1})
+	written := make(compressedBatches, 1)
+	producer, err := kgo.NewClient(append(w.client.Opts(), kgo.WithCompressor(nil), kgo.ProducerBatchCompression(codec), kgo.WithHooks(written))...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer producer.Close()
+	start := time.Now().Add(-time.Hour).Truncate(time.Minute)
+	headers := []kgo.RecordHeader{{Key: "site", Value: []byte("north")}, {Key: "padding", Value: make([]byte, 500)}}
+	put := func(topic string, at time.Time, value string) {
+		r := &kgo.Record{Topic: topic, Timestamp: at, Key: []byte("shop"), Value: []byte(value), Headers: headers}
+		if err := producer.ProduceSync(context.Background(), r).FirstErr(); err != nil || !<-written {
+			t.Fatalf("no compressed batch was written: %v", err)
+		}
+	}
+	event := func(id, line string, x int) string {
+		return fmt.Sprintf(`{"id":%q,"user":"ann","line":%q,"x":%d}`, id, line, x)
+	}
+
+	window := "{size: 100ms, grace: 10ms}"
+	wantKey := `["shop","north","ann"]`
+	if withSpans {
+		window = "{from: reports, start: from, end: to, keep: run, grace: 10ms}"
+		wantKey = `["night","shop","north","ann"]`
+		put("reports", start, fmt.Sprintf(`{"run":"night","from":%d,"to":%[1]d.1}`, start.Unix()))
+	}
+	future := event("l", "GET /future", 9)
+	put("events", start, event("i", "GET /a", 1))
+	put("events", start.Add(time.Millisecond), event("j", "PUT /b", 3))
+	put("events", start.Add(time.Millisecond), "{bad")
+	put("events", start.AddDate(1, 0, 0), future)
+	_, stop := w.start(testkit.Parsed(t, fmt.Sprintf(keepingSpec, window)))
+	defer stop()
+	w.await("the dead letters", func() bool { return len(w.texts("dead")) == 2 })
+
+	// These come with a later fetch, after the first records have been overwritten.
+	put("events", start, event("i", "GET /a", 1))
+	put("events", start.Add(2*time.Millisecond), event("k", "GET /c", 2))
+	put("events", start.Add(time.Second), event("m", "GET /later", 9))
+	w.await("a result", func() bool { return len(w.texts("out")) > 0 })
+
+	const want = `"a":"GET /a","b":"GET","c":"PUT /b","d":["GET","PUT","GET"],"e":["i","j","k"],"f":2`
+	if got := w.texts("out")[0]; !strings.HasPrefix(got, wantKey) || !strings.Contains(got, want) {
+		t.Errorf("the result is %s\nwant %s with %s", got, wantKey, want)
+	}
+	wantLetters := []string{"shop " + future, "shop {bad"}
+	if got := w.texts("dead"); !slices.Equal(got, wantLetters) {
+		t.Errorf("the dead letters are %q, want %q", got, wantLetters)
+	}
+}
