@@ -132,4 +132,10 @@ func evaluate[T cell](f *frame, in *Input, out []T) {
 		}
 		copy(out[from:from+f.n], registers[T](f)[c.result])
 	}
+	// The strings of temporary registers point into records, whose memory an idle evaluator must not keep alive.
+	for i, r := range c.texts.registers {
+		if r.slot < 0 && r.initial == nil {
+			clear(f.texts[i][:min(in.Rows, chunk)])
+		}
+	}
 }

@@ -75,7 +75,9 @@ func replacing(call *node) *primitive {
 			return nil
 		}
 		out = append(out, s[done:]...)
-		with.draft = out
+		if cap(out) <= maxBlock {
+			with.draft = out
+		}
 		return with.keep(out)
 	})
 }

@@ -19,28 +19,31 @@ func cutJSON(path textparts.Path) cutter {
 	return func(m *textparts.Marks, line []byte, _ int, _ []byte) []byte { return m.JSON(line, path) }
 }
 
+// unshared stands for a parser whose separator can differ from row to row, so that no other call can use its marks.
+const unshared = ""
+
 // cutting lowers a call of a function that has a cutter.
 func (l *lowering) cutting(n *node, cut cutter) *term {
 	index, text := zero, constant([]byte(",")) // That is the default of csv.
-	for _, arg := range n.args[1:] {
-		if t := l.value(arg); t.bytes {
-			text = t
-		} else {
-			index = t
-		}
-	}
 	parser := n.fn.name
-	if hasSeparator := len(n.fn.args) == 3; hasSeparator {
-		separator, isConstant := text.constant.([]byte)
-		parser += string(separator)
-		if !isConstant {
-			parser = ""
+	for i, arg := range n.args {
+		switch n.fn.args[i].name {
+		case "i":
+			index = l.value(arg)
+		case "key":
+			text = l.value(arg)
+		case "separator":
+			text = l.value(arg)
+			parser = unshared
+			if separator, isConstant := text.constant.([]byte); isConstant {
+				parser = n.fn.name + string(separator)
+			}
 		}
 	}
 	return apply(cut.primitive(parser), l.value(n.args[0]), index, text)
 }
 
-// primitive makes a primitive that shares its marks with all others that have the same parser, unless that is empty.
+// primitive makes a primitive that shares its marks with all others that have the same parser.
 func (cut cutter) primitive(parser string) *primitive {
 	one := func(m *textparts.Marks, line []byte, i float64, text []byte) []byte {
 		if float64(int32(i)) != i { // No string has more parts than an int32 counts.
@@ -52,11 +55,11 @@ func (cut cutter) primitive(parser string) *primitive {
 	p.step = func(out int, in []int) func(*frame) {
 		return func(f *frame) {
 			results, indexes, texts := f.texts[out], f.numbers[in[1]], f.texts[in[2]]
-			marks := f.marksOf(in[0], parser)
+			marks := f.marksOf(in[0], parser, p)
 			for row, line := range f.texts[in[0]][:f.n] {
 				var m *textparts.Marks
 				if marks != nil {
-					m = &marks[row]
+					m = &marks[f.from+row]
 				}
 				results[row] = one(m, line, indexes[row], texts[row])
 			}
@@ -65,13 +68,13 @@ func (cut cutter) primitive(parser string) *primitive {
 	return p
 }
 
-// marksOf returns the marks for the lines in a register, or nil if no other call can have the same lines and parser.
-func (f *frame) marksOf(register int, parser string) []textparts.Marks {
+// marksOf returns the marks for all rows of the input that a register reads, or nil if no other call has the same lines and parser.
+func (f *frame) marksOf(register int, parser string, call *primitive) []textparts.Marks {
 	slot := f.of.texts.registers[register].slot
-	if slot < 0 || parser == "" || f.in.Marks == nil {
+	if slot < 0 || parser == unshared || f.in.Marks == nil {
 		return nil
 	}
-	return f.in.Marks.Column(slot, parser, f.in.Rows)[f.from:]
+	return f.in.Marks.Column(slot, parser, f.in.Rows, call)
 }
 
 // checkIndexed checks a call of word or csv.

@@ -20,20 +20,22 @@ const chunkRows = 4096
 // columns, one batch after the other.
 type Buffer struct {
 	Batches []stream.Batch
+	// SkipDerived saves the work of filling Batch.Precomputed, for a reader that needs little more than the event times.
+	SkipDerived bool
 
 	wanted int // records that Reserve has asked for
 	taken  int // rows that the batches have
 	extra  int // how many rows more than one the last records had, on average
 
-	size    int // rows that the columns have
-	used    int // of them, by the batches that are complete
-	offsets []int64
-	times   []int64
-	schemas []int32
-	numbers [][]float64
-	texts   [][][]byte
-	arena   []byte
-	early   planner.EarlyValues
+	size        int // rows that the columns have
+	used        int // of them, by the batches that are complete
+	offsets     []int64
+	times       []int64
+	schemas     []int32
+	numbers     [][]float64
+	texts       [][][]byte
+	arena       []byte
+	precomputed planner.Values
 }
 
 // Reset removes the batches, and keeps the memory.
@@ -50,9 +52,9 @@ func (p *Buffer) Reset() {
 	}
 	if p.size > 8*max(p.taken, chunkRows) && p.taken > 0 { // that was for an unusual batch
 		p.allocate(0)
-		p.early = planner.EarlyValues{}
+		p.precomputed = planner.Values{}
 	}
-	p.early.Reset()
+	p.precomputed.Reset()
 	p.used, p.taken, p.Batches, p.arena = 0, 0, p.Batches[:0], p.arena[:0]
 }
 

@@ -89,7 +89,9 @@ func (rs *rowDecoder) end() {
 	if rs.rows.seal(b, rs.from); b.Several {
 		b.Part = partsOf(*b, rs.cuts)
 	}
-	rs.deriver.DeriveEarly(b, &rs.rows.early)
+	if !rs.rows.SkipDerived {
+		rs.deriver.Precompute(b, &rs.rows.precomputed)
+	}
 }
 
 // drop removes the references to the records.

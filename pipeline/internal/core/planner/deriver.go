@@ -20,8 +20,8 @@ type Deriver struct {
 	number  []float64
 	times   [timeViews][]float64
 
-	timeSteps   []EarlyValues // by Source.timeSteps; see KeepTimeSteps
-	earlyPasses []float64     // the values of where, if they came with the batch
+	timeSteps   []Values  // by Source.timeSteps; see KeepTimeSteps
+	knownPasses []float64 // the values of where, if they came with the batch
 
 	joiner   joiner
 	identity []byte // memory for the values of unique
@@ -29,7 +29,7 @@ type Deriver struct {
 
 // NewDeriver makes an evaluator for one owner.
 func (s *Source) NewDeriver() *Deriver {
-	r := &Deriver{source: s, joiner: newJoiner(s), timeSteps: make([]EarlyValues, len(s.timeSteps))}
+	r := &Deriver{source: s, joiner: newJoiner(s), timeSteps: make([]Values, len(s.timeSteps))}
 	r.In.Marks = &textparts.MarkTable{}
 	for _, in := range s.instances {
 		var evaluator *expression.Evaluator
@@ -44,12 +44,12 @@ func (s *Source) NewDeriver() *Deriver {
 	return r
 }
 
-// Derive evaluates the derived fields for the rows of b, as far as the decoder has not done so (early.go).
+// Derive evaluates the derived fields for the rows of b, as far as the decoder has not done so (precomputed.go).
 func (r *Deriver) Derive(b *stream.Batch) {
 	r.inputs(b)
-	hasEarly := r.takeEarly(b)
+	hasPrecomputed := r.takePrecomputed(b)
 	for i := range r.derived {
-		isDone := hasEarly && r.source.early.instances[i]
+		isDone := hasPrecomputed && r.source.precomputed.instances[i]
 		if !isDone && !r.source.isOnlyTime(i) {
 			r.derive(b, i)
 		}
@@ -77,8 +77,8 @@ func (r *Deriver) Pass() []float64 {
 	if r.where == nil {
 		return nil
 	}
-	if r.earlyPasses != nil {
-		return r.earlyPasses
+	if r.knownPasses != nil {
+		return r.knownPasses
 	}
 	return r.where.Numbers(&r.In)
 }
@@ -89,7 +89,7 @@ func (r *Deriver) inputs(b *stream.Batch) {
 	s, n := r.source, len(b.Offsets)
 	r.In.Rows = n
 	r.In.Marks.Reset()
-	r.earlyPasses = nil
+	r.knownPasses = nil
 	r.In.Numbers = append(r.In.Numbers[:0], b.Numbers[:s.Numbers]...)
 	r.In.Texts = append(r.In.Texts[:0], b.Texts[:s.Texts]...)
 	if s.Stamps != Absent {

@@ -178,7 +178,7 @@ func (d *sourceCompiler) finish(o expression.Options) {
 	for _, l := range d.Lookups {
 		d.placeGroups(l.keys)
 	}
-	d.early = d.findEarly()
+	d.precomputed = d.findPrecomputed()
 }
 
 // placeGroups gives the group values of derived fields their slots.

@@ -19,8 +19,9 @@ func (p *Plan) compileRollups(o Options) error {
 			return err
 		}
 		rollup.parts.shortest, p.parts.Rollups = p.parts.Windows, append(p.parts.Rollups, rollup)
+		// Sizes differ only in their window and their sink, so they have the same instances in the same order.
 		for i, source := range rollup.parts.Sources {
-			source.early = p.parts.Sources[i].early
+			source.precomputed = p.parts.Sources[i].precomputed
 		}
 	}
 	for _, size := range p.Sizes() {

@@ -25,18 +25,18 @@ type Source struct {
 	Texts   int               // of them in Batch.Texts
 	outside map[string]string // the paths of the fields that map renames, by their names outside the source
 
-	Lookups   []*Lookup       // by Spec.Lookups
-	Derived   []derived       // each after those that it reads
-	instances []instance      // in the order of evaluation
-	early     *early          // nil if the decoder evaluates none of them, and no where
-	reliance  [risks]reliance // which results rely on which instances; empty without Lookups
-	Meta      bool            // an expression reads $topic or $partition
-	Where     *expression.Expression
-	Expect    []Condition
-	Tests     []stream.Column  // that Where needs
-	TestsTime bool             // Where reads the event time, so Tests has Timing
-	Timing    []stream.Column  // that event time needs
-	Zone      *timestring.Zone // of event times without an offset
+	Lookups     []*Lookup       // by Spec.Lookups
+	Derived     []derived       // each after those that it reads
+	instances   []instance      // in the order of evaluation
+	precomputed *precomputed    // nil if the decoder evaluates none of them, and no where
+	reliance    [risks]reliance // which results rely on which instances; empty without Lookups
+	Meta        bool            // an expression reads $topic or $partition
+	Where       *expression.Expression
+	Expect      []Condition
+	Tests       []stream.Column  // that Where needs
+	TestsTime   bool             // Where reads the event time, so Tests has Timing
+	Timing      []stream.Column  // that event time needs
+	Zone        *timestring.Zone // of event times without an offset
 	// Stamps is the slot in Batch.Numbers of the records' timestamps in seconds, which give a year to times that have none.
 	// It is Absent unless the source needs them. No decoder fills it, so it is not among the columns.
 	Stamps int

@@ -14,14 +14,16 @@ import (
 // These limit the memory of the tables, and the depth to which a search recurses.
 const (
 	maxInstructions = 500
-	maxChoices      = 64   // Each has a bit in Matcher.tried.
-	maxText         = 2048 // bytes
+	maxChoices      = 64      // Each has a bit in Matcher.tried.
+	maxText         = 2048    // bytes
+	maxDepth        = 1 << 15 // calls of Matcher.run
 )
 
 // Pattern is a compiled regular expression. It is immutable, and may be shared.
 type Pattern struct {
 	library    *regexp.Regexp
 	start      *instruction // nil if the expression is too large
+	maxText    int          // the longest text on which a search stays within maxDepth
 	prefix     []byte       // with which every match begins
 	isAnchored bool         // a match can only begin at the start of the text
 }
@@ -49,13 +51,16 @@ func New(library *regexp.Regexp) *Pattern {
 	}
 
 	all := make([]instruction, len(program.Inst))
-	choices := 0
+	choices, captures := 0, 0
 	for i, in := range program.Inst {
 		all[i] = instruction{Inst: in, next: &all[in.Out]}
 		if in.Op == syntax.InstAlt {
 			all[i].other = &all[in.Arg]
 			all[i].bit = 1 << choices
 			choices++
+		}
+		if in.Op == syntax.InstCapture {
+			captures++
 		}
 	}
 	if choices > maxChoices {
@@ -67,6 +72,7 @@ func New(library *regexp.Regexp) *Pattern {
 
 	prefix, _ := program.Prefix()
 	p.prefix = []byte(prefix)
+	p.maxText = min(maxText, maxDepth/(choices+captures+1)) // Each of them can recurse at every byte.
 	p.start = &all[program.Start]
 	p.isAnchored = program.StartCond()&syntax.EmptyBeginText != 0
 	return p
@@ -98,4 +104,4 @@ func (in *instruction) allowFirstBytesOf(from *instruction, seen map[*instructio
 }
 
 // takes reports whether a text is matched here, and not by the library.
-func (p *Pattern) takes(text []byte) bool { return p.start != nil && len(text) <= maxText }
+func (p *Pattern) takes(text []byte) bool { return p.start != nil && len(text) <= p.maxText }

@@ -92,6 +92,7 @@ func TestLimits(t *testing.T) {
 	f(`(a|aa)+b`, maxText, true)
 	f(`(a|aa)+b`, maxText+1, false)
 	f(`(a?){64}b`, 100, true)
+	f(`(a?){64}b`, 200, false)
 	f(`(a?){65}b`, 100, false)
 	f(`a{497}b`, 600, true)
 	f(`a{498}b`, 600, false)

@@ -68,12 +68,12 @@ type Batch struct {
 	Duplicates []int32
 	// Results describes the records that are results of another pipeline, in offset order.
 	Results []ResultRun
-	// Early has what the decoder has already computed from Numbers and Texts. Whoever changes those has to zero it.
-	Early Early
+	// Precomputed has what the decoder has computed from Partition, Numbers and Texts. Whoever changes those has to zero it.
+	Precomputed Precomputed
 }
 
-// Early has the values of some derived fields and of where, one column after the other. Only the planner reads it.
-type Early struct {
+// Precomputed has the values of some derived fields and of where, one column after the other. Only the planner reads it.
+type Precomputed struct {
 	Of      any // identifies the expressions; nil if there are no values
 	Rows    int // the length of each column
 	Numbers []float64

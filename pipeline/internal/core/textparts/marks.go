@@ -38,9 +38,11 @@ type MarkTable struct {
 }
 
 type markColumn struct {
-	slot   int
-	parser string
-	marks  []Marks // by row; empty until the batch needs them
+	slot      int
+	parser    string
+	firstCall any
+	isShared  bool    // another call has asked too
+	marks     []Marks // by row; empty until the batch needs them
 }
 
 // Reset forgets all marks. It must be called whenever the lines change.
@@ -50,15 +52,17 @@ func (t *MarkTable) Reset() {
 	}
 }
 
-// Column returns the marks for the lines in a slot of the batch. parser names a parser together with its separator.
-func (t *MarkTable) Column(slot int, parser string, rows int) []Marks {
+// Column returns the marks for the lines in a slot of the batch. parser names a parser together with its separator. call
+// identifies who asks, and the result is nil for as long as only one does, since nobody would use its marks.
+func (t *MarkTable) Column(slot int, parser string, rows int, call any) []Marks {
 	i := slices.IndexFunc(t.columns, func(c markColumn) bool { return c.slot == slot && c.parser == parser })
 	if i < 0 {
 		i = len(t.columns)
-		t.columns = append(t.columns, markColumn{slot: slot, parser: parser})
+		t.columns = append(t.columns, markColumn{slot: slot, parser: parser, firstCall: call})
 	}
 	c := &t.columns[i]
-	if len(c.marks) == 0 {
+	c.isShared = c.isShared || call != c.firstCall
+	if c.isShared && len(c.marks) == 0 {
 		c.marks = slices.Grow(c.marks, rows)[:rows]
 		clear(c.marks)
 	}

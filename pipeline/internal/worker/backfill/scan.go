@@ -137,6 +137,7 @@ func (j *Job) scanSource(ctx context.Context, toScan cluster.Ranges) error {
 		stageTopics:  map[string]bool{},
 		liveWindows:  map[shardWriter]liveWindows{},
 	}
+	s.buffer.SkipDerived = true
 	s.buffer.Reserve(RecordsPerBatch)
 
 	err := s.scanRanges(ctx, toScan)

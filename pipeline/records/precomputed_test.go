@@ -6,9 +6,11 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
+	"weak"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -96,7 +98,7 @@ func messyLines(n int) (all []*kgo.Record) {
 	return all
 }
 
-// TestBatchesChangeNoDerivedValue compares large batches and their early values with records that the virtual machine
+// TestBatchesChangeNoDerivedValue compares large batches and their precomputed values with records that the virtual machine
 // evaluates one at a time. That shares no work between rows, fields or goroutines.
 func TestBatchesChangeNoDerivedValue(t *testing.T) {
 	table := filepath.Join(t.TempDir(), "kinds.csv")
@@ -114,7 +116,7 @@ func TestBatchesChangeNoDerivedValue(t *testing.T) {
   source: {topics: t, format: json, time: %s, where: '%s', lookup: {m: {file: %q, key: kind}}, derive: {
     at: 'split(line, ";", 0)', seconds: epoch(at), kind: 'split(line, ";", 1)', day: 'split(line, " ", 1)',
     any: 'split(line, sep, 2)', last: 'number(csv(line, 3, ";"))', pair: 'word(line, 3) + logfmt(line, "n")',
-    route: 'replace_regex(split(line, ";", 2), "/([0-9])[0-9]*", "/$1") + $topic',
+    route: 'replace_regex(split(line, ";", 2), "/([0-9])[0-9]*", "/$1")', place: $topic,
     cost: x * m.price, twice: 2 * cost, hours: hour($time)}}}}`, c.time, c.where, table))
 		plain, err := planner.Compile(plan.Spec, planner.Options{VM: true})
 		if err != nil {
@@ -122,7 +124,7 @@ func TestBatchesChangeNoDerivedValue(t *testing.T) {
 		}
 		single := decodeInBatches(t, plain, all, 1)
 		for i := range single {
-			single[i].Early = stream.Early{}
+			single[i].Precomputed = stream.Precomputed{}
 		}
 		want := derivedRows(plain, single...)
 
@@ -158,4 +160,28 @@ func TestOnlyTheDecoderTakesLinesApart(t *testing.T) {
 	f(plan, "1 [1]")
 	f(plan.Sizes()[1], "1 [1]")
 	f(testkit.Parsed(t, text), "2 [0]")
+}
+
+// TestDerivedFieldsKeepNoRecordAlive checks that nothing points into a fetch once its buffer has been reset.
+func TestDerivedFieldsKeepNoRecordAlive(t *testing.T) {
+	plan := testkit.Parsed(t, `pipelines: {p: {window: 1s, group_by: id, aggregates: {n: count()},
+  source: {topics: t, format: text, time: at, where: 'word(value, 1) != at',
+    derive: {at: 'word(value, 0)', id: 'split(word(value, 1), "/", 1)'}}}}`)
+	s := New(plan, []*registry.Client{nil}, nil, slog.New(slog.DiscardHandler))
+	s.Count = func(string) int { return 1 }
+	line := []byte("2026-01-01T00:00:00Z users/42")
+	fetched := weak.Make(&line[0])
+	to := &Buffer{}
+	to.Reserve(1)
+	err := s.Decode(t.Context(), stream.Partition{Topic: "t"}, []*kgo.Record{{Topic: "t", Value: line}}, to)
+	if err != nil || to.Batches[0].Precomputed.Rows != 1 {
+		t.Fatalf("got %+v, %v", to.Batches, err)
+	}
+	to.Reset()
+	runtime.GC()
+	if fetched.Value() != nil {
+		t.Error("the record's memory is still in use")
+	}
+	runtime.KeepAlive(s)
+	runtime.KeepAlive(to)
 }
