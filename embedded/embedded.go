@@ -109,6 +109,9 @@ func (o Options) kafka() []kfake.Opt {
 	if o.Dir != "" {
 		opts = append(opts, kfake.DataDir(filepath.Join(o.Dir, "kafka")))
 	}
+	if len(o.Broker) == 0 { // Further options may turn on TLS, which kfake puts on top of the listener.
+		opts = append(opts, kfake.ListenFn(listenPlaintext))
+	}
 	return append(opts, o.Broker...)
 }
 

@@ -221,9 +221,8 @@ func TestEndToEndSecureRefusals(t *testing.T) {
 	}
 }
 
-// open returns the address of a broker without TLS. An embedded broker would wait
-// for the rest of what looks like a very long request. So a listener that closes
-// the connection replaces it.
+// open returns the address of a broker without TLS. Unless the cluster is real, it is a listener that closes the
+// connection at the first request.
 func (s *secured) open() string {
 	s.t.Helper()
 	if s.Real {
