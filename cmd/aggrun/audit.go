@@ -44,8 +44,8 @@ audit could not finish.`,
 		RunE: func(c *cobra.Command, _ []string) error { return o.run(c.Context(), s) },
 	}
 	o.bind(c.Flags())
-	_ = c.RegisterFlagCompletionFunc("only", o.completePipelines) // the flag exists
-	_ = c.RegisterFlagCompletionFunc("allow", completeCodes)      // the flag exists
+	s.completeFlag(c, "only", o.completePipelines)
+	s.completeFlag(c, "allow", completeCodes)
 	return c
 }
 

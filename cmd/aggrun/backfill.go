@@ -46,7 +46,7 @@ that the consumers of the sink can read records without a value.`,
 		RunE: func(c *cobra.Command, _ []string) error { return o.run(c.Context(), s) },
 	}
 	o.bind(c.Flags())
-	_ = c.RegisterFlagCompletionFunc("only", o.completePipelines) // the flag exists
+	s.completeFlag(c, "only", o.completePipelines)
 	return c
 }
 

@@ -55,8 +55,8 @@ for CPU time.`,
 		RunE: func(c *cobra.Command, _ []string) error { return o.run(c.Context(), s) },
 	}
 	o.bind(c.Flags())
-	_ = c.RegisterFlagCompletionFunc("work", completeWork)
-	_ = c.RegisterFlagCompletionFunc("only", o.completePipelines) // the flag exists
+	s.completeFlag(c, "work", completeWork)
+	s.completeFlag(c, "only", o.completePipelines)
 	return c
 }
 

@@ -224,7 +224,7 @@ func vetCombined(t *testing.T, settings ...string) string {
 		}
 	}
 	var out buffer
-	code := execute(t.Context(), []string{"vet", "-f", filepath.Join(folder, "spec.json")}, streams{&out, &out, unset})
+	code := execute(t.Context(), []string{"vet", "-f", filepath.Join(folder, "spec.json")}, streams{out: &out, err: &out, env: unset})
 	if code == 0 {
 		return ""
 	}

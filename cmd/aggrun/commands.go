@@ -21,6 +21,8 @@ type streams struct {
 	out io.Writer // results
 	err io.Writer // everything else
 	env func(string) (string, bool)
+
+	completing bool // whether the output goes to a shell that asks how to complete a command line
 }
 
 // commands returns all commands in the order of help, with their headings.
@@ -77,7 +79,7 @@ percentile for every 10 seconds. You describe them in a few lines of YAML.`,
 			c.Flags().SetOutput(s.err)
 			c.Flags().SortFlags, c.DisableFlagsInUseLine = false, !c.HasFlags()
 			flags.AcceptAliases(c.Flags())
-			c.Flags().VisitAll(func(f *pflag.Flag) { completeChoice(c, f) })
+			c.Flags().VisitAll(func(f *pflag.Flag) { s.completeChoice(c, f) })
 			if c.Args == nil {
 				c.Args, c.ValidArgsFunction = atMost(0), cobra.NoFileCompletions
 			}

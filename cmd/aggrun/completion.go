@@ -37,3 +37,20 @@ commands, flags and many of their values.`,
 		},
 	}
 }
+
+// asksForCompletions reports whether a command line is the request of a completion script.
+func asksForCompletions(args []string) bool {
+	if len(args) == 0 {
+		return false
+	}
+	return args[0] == cobra.ShellCompRequestCmd || args[0] == cobra.ShellCompNoDescRequestCmd
+}
+
+// completeFlag registers the function that offers the values of a flag, but only if a shell is asking. Cobra keeps these
+// functions in a global map from which nothing can be removed, and they keep all options of their command in memory.
+// That adds up in the tests, which execute thousands of command lines in one process.
+func (s streams) completeFlag(c *cobra.Command, name string, values cobra.CompletionFunc) {
+	if s.completing {
+		_ = c.RegisterFlagCompletionFunc(name, values) // The flag exists, and this is its only completion.
+	}
+}

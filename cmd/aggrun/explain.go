@@ -46,7 +46,7 @@ do not give the published results.`,
 		RunE: func(c *cobra.Command, _ []string) error { return o.run(c.Context(), s) },
 	}
 	o.bind(c.Flags())
-	_ = c.RegisterFlagCompletionFunc("only", o.completePipelines) // the flag exists
+	s.completeFlag(c, "only", o.completePipelines)
 	return c
 }
 

@@ -226,6 +226,6 @@ func (tc initCase) fill(t *testing.T, client *kgo.Client) {
 // completed runs a command to its end, in an empty environment.
 func completed(t *testing.T, args ...string) outcome {
 	var out, err buffer
-	code := execute(t.Context(), args, streams{&out, &err, unset})
+	code := execute(t.Context(), args, streams{out: &out, err: &err, env: unset})
 	return outcome{code, out.String(), err.String()}
 }

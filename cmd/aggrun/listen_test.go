@@ -239,7 +239,7 @@ pipelines:
 	defer w.stop()
 	status := func(args ...string) outcome {
 		var out, err buffer
-		code := execute(t.Context(), append([]string{"status", w.at(t)}, args...), streams{&out, &err, unset})
+		code := execute(t.Context(), append([]string{"status", w.at(t)}, args...), streams{out: &out, err: &err, env: unset})
 		return outcome{code, out.String(), err.String()}
 	}
 	testcluster.Eventually(t, func() bool {

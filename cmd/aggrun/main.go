@@ -29,7 +29,7 @@ func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	context.AfterFunc(ctx, stop)       // the first signal ends the work in order, a second one ends the process at once
 	cobra.EnableCommandSorting = false // help has the order of the table
-	os.Exit(execute(ctx, os.Args[1:], streams{os.Stdout, os.Stderr, os.LookupEnv}))
+	os.Exit(execute(ctx, os.Args[1:], streams{out: os.Stdout, err: os.Stderr, env: os.LookupEnv}))
 }
 
 // setLocalZone makes a zone name in $TZ work with aggrun's built-in time zone data. Go looks for that zone only in the

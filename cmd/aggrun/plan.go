@@ -49,8 +49,8 @@ statements that the deploy would run there and the privileges that are missing.`
 		RunE: func(c *cobra.Command, _ []string) error { return o.run(c.Context(), s) },
 	}
 	o.bind(c.Flags())
-	_ = c.RegisterFlagCompletionFunc("allow", completeCodes)      // the flag exists
-	_ = c.RegisterFlagCompletionFunc("only", o.completePipelines) // the flag exists
+	s.completeFlag(c, "allow", completeCodes)
+	s.completeFlag(c, "only", o.completePipelines)
 	return c
 }
 

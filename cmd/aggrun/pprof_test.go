@@ -25,7 +25,7 @@ func TestEndToEndProfiles(t *testing.T) {
 	f(with, "/livez", http.StatusOK)
 
 	var out, stderr buffer
-	code := execute(t.Context(), []string{"run", "-f", path, "--pprof"}, streams{&out, &stderr, unset})
+	code := execute(t.Context(), []string{"run", "-f", path, "--pprof"}, streams{out: &out, err: &stderr, env: unset})
 	if code != 1 || !strings.Contains(stderr.String(), "Add `--listen") {
 		t.Errorf("without an address: exit code %d\n%s", code, stderr.String())
 	}

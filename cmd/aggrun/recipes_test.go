@@ -121,7 +121,7 @@ func TestCommentedSpec(t *testing.T) {
 func stdoutOf(t *testing.T, args ...string) string {
 	t.Helper()
 	var stdout, stderr buffer
-	code := execute(t.Context(), args, streams{&stdout, &stderr, unset})
+	code := execute(t.Context(), args, streams{out: &stdout, err: &stderr, env: unset})
 	if code != 0 {
 		t.Fatalf("aggrun %s: exit code %d\n%s%s", strings.Join(args, " "), code, stdout.String(), stderr.String())
 	}

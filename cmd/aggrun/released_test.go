@@ -48,7 +48,7 @@ func TestReleasedFindings(t *testing.T) {
 		}
 	}
 	var out buffer
-	code := execute(t.Context(), args, streams{&out, &out, unset})
+	code := execute(t.Context(), args, streams{out: &out, err: &out, env: unset})
 	if code != 0 {
 		t.Errorf("exit code %d\n%s", code, &out)
 	}
@@ -176,7 +176,7 @@ func variablesOf(t *testing.T, c *testcluster.Cluster, command string) (names []
 	for _, set := range []map[string]string{{}, {
 		"AGGRUN_BROKERS": strings.Join(c.Brokers, ","), "AGGRUN_SOURCE_REGISTRY": c.SourceRegistry, "AGGRUN_SINK_REGISTRY": c.SinkRegistry,
 	}} {
-		execute(ctx, args, streams{new(buffer), new(buffer), func(name string) (string, bool) {
+		execute(ctx, args, streams{out: new(buffer), err: new(buffer), env: func(name string) (string, bool) {
 			mu.Lock()
 			defer mu.Unlock()
 			names = append(names, name)
@@ -194,7 +194,7 @@ func released(env func(string) (string, bool), args ...string) outcome {
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
 	var out, err buffer
-	code := execute(ctx, args, streams{&out, &err, env})
+	code := execute(ctx, args, streams{out: &out, err: &err, env: env})
 	return outcome{code, out.String(), err.String()}
 }
 

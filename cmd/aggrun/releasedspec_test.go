@@ -27,7 +27,7 @@ func TestReleasedSpec(t *testing.T) {
 func TestReleasedTests(t *testing.T) {
 	for _, name := range []string{"kinds.yaml", "updates.yaml", "lookups.yaml", "exports.yaml"} {
 		var out buffer
-		code := execute(t.Context(), []string{"test", "-f", "testdata/released/" + name}, streams{&out, &out, unset})
+		code := execute(t.Context(), []string{"test", "-f", "testdata/released/" + name}, streams{out: &out, err: &out, env: unset})
 		if code != 0 {
 			t.Errorf("%s: exit code %d\n%s", name, code, &out)
 		}

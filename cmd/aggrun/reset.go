@@ -54,7 +54,7 @@ delete the exported rows, which you should run before the pipeline starts again.
 	o.bindLog(fs, "warn")
 	o.BindAddresses(fs, spec.SourceRegistry, spec.SinkRegistry)
 	o.BindSecurity(fs, spec.SourceRegistry, spec.SinkRegistry)
-	_ = c.RegisterFlagCompletionFunc("pipeline", o.completePipelines) // the flag exists
+	s.completeFlag(c, "pipeline", o.completePipelines)
 	return c
 }
 

@@ -78,7 +78,7 @@ func call(ts *testscript.TestScript, fails bool, args []string) {
 	defer cancel()
 	env := func(name string) (string, bool) { return ts.Getenv(name), ts.Getenv(name) != "" }
 	var stdout, stderr buffer
-	code := execute(ctx, args, streams{&stdout, &stderr, env})
+	code := execute(ctx, args, streams{out: &stdout, err: &stderr, env: env})
 	_, _ = ts.Stdout().Write([]byte(stdout.String()))
 	_, _ = ts.Stderr().Write([]byte(stderr.String()))
 	if (code != 0) != fails {

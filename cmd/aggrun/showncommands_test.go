@@ -37,7 +37,9 @@ func shellArguments(line string) (args []string) {
 	return args
 }
 
-func silentRoot() *cobra.Command { return newRoot(streams{io.Discard, io.Discard, unset}) }
+func silentRoot() *cobra.Command {
+	return newRoot(streams{out: io.Discard, err: io.Discard, env: unset})
+}
 
 // command pastes a command line. If it may be a name, a command without any arguments only has to exist.
 func (p *paster) command(line string, mayBeName bool) error {

@@ -38,7 +38,7 @@ func TestShownResults(t *testing.T) {
 		for i, text := range blocks["yaml"] {
 			args := []string{"eval", "-f", saveShown(t, "spec.yaml", text), "--topic", topic, "--format", "json", records}
 			var stdout, stderr buffer
-			code := execute(t.Context(), args, streams{&stdout, &stderr, unset})
+			code := execute(t.Context(), args, streams{out: &stdout, err: &stderr, env: unset})
 			got := topicAndKey.ReplaceAllString(stdout.String(), "")
 			want := blocks["json"][i+1]
 			if code != 0 || got != want {
@@ -165,7 +165,7 @@ func saveShown(t *testing.T, name, text string) string {
 func TestCaveats(t *testing.T) {
 	t.Parallel()
 	var out buffer
-	code := execute(t.Context(), []string{"test", "-f", "testdata/caveats.yaml"}, streams{&out, &out, unset})
+	code := execute(t.Context(), []string{"test", "-f", "testdata/caveats.yaml"}, streams{out: &out, err: &out, env: unset})
 	if code != 0 {
 		t.Errorf("exit code %d:\n%s", code, out.String())
 	}

@@ -105,7 +105,7 @@ func (s *stage) start(args ...string) *work {
 			defer close(audited)
 			s.audit(w.stderr, ended)
 		}()
-		code := execute(ctx, args, streams{&out, w.stderr, env})
+		code := execute(ctx, args, streams{out: &out, err: w.stderr, env: env})
 		close(ended)
 		<-audited
 		w.done <- outcome{code, out.String(), w.stderr.String()}

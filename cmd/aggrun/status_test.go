@@ -45,7 +45,7 @@ func TestStatusStrict(t *testing.T) {
 		t.Helper()
 		var out, errs strings.Builder
 		noEnv := func(string) (string, bool) { return "", false }
-		code := execute(t.Context(), append([]string{"status"}, args...), streams{&out, &errs, noEnv})
+		code := execute(t.Context(), append([]string{"status"}, args...), streams{out: &out, err: &errs, env: noEnv})
 		if (code == 1) != (want != "") || !strings.Contains(errs.String(), want) || out.Len() == 0 {
 			t.Errorf("%v exits with %d and says %q, want %q", args, code, &errs, want)
 		}

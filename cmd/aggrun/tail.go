@@ -56,7 +56,7 @@ Tail prints the other records, and then exits with 1.`,
 		RunE: func(c *cobra.Command, args []string) error { return o.run(c.Context(), s, args) },
 	}
 	o.bind(c.Flags())
-	_ = c.RegisterFlagCompletionFunc("pipeline", o.completePipelines) // the flag exists
+	s.completeFlag(c, "pipeline", o.completePipelines)
 	return c
 }
 

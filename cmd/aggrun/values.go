@@ -54,9 +54,9 @@ func recordFormat() choice {
 }
 
 // completeChoice offers the allowed words of a flag.
-func completeChoice(c *cobra.Command, f *pflag.Flag) {
+func (s streams) completeChoice(c *cobra.Command, f *pflag.Flag) {
 	if v, ok := f.Value.(*choice); ok {
-		_ = c.RegisterFlagCompletionFunc(f.Name, cobra.FixedCompletions(v.allowed, cobra.ShellCompDirectiveNoFileComp)) // the flag exists, and this is its only completion
+		s.completeFlag(c, f.Name, cobra.FixedCompletions(v.allowed, cobra.ShellCompDirectiveNoFileComp))
 	}
 }
 
