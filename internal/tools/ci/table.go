@@ -11,9 +11,9 @@ var checks = slices.Concat(ofTests, onKafka, ofCode)
 // ofTests are tests on the embedded broker.
 var ofTests = []check{
 	{
-		name: "test", doc: "the README's test command, as a newcomer types it", pace: alone,
-		small: `go test ./...`,
-		full:  `go test ./...`,
+		name: "test", doc: "the README's test command, in which no test process may need more than 1.5 GB", pace: alone,
+		small: `go run ./internal/tools/testmemory go test ./...`,
+		full:  `go run ./internal/tools/testmemory go test ./...`,
 	},
 	{
 		name: "test-long", doc: "every random case and every slow test; small: fewer random cases, and only the tests that no other check runs in full", pace: alone, ownParts: 1,
