@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -102,4 +103,40 @@ func checkKeptBytes(t *testing.T, codec kgo.CompressionCodec, withSpans bool) {
 	if got := w.texts("dead"); !slices.Equal(got, wantLetters) {
 		t.Errorf("the dead letters are %q, want %q", got, wantLetters)
 	}
+}
+
+// keepingHook keeps the values of the records that are fetched from the topic events.
+type keepingHook struct {
+	mu     sync.Mutex
+	values [][]byte
+}
+
+func (h *keepingHook) OnFetchRecordUnbuffered(r *kgo.Record, _ bool) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if r.Topic == "events" {
+		h.values = append(h.values, r.Value)
+	}
+}
+
+// A program that embeds aggrun can see the fetched records through a hook in its options, and may keep their bytes.
+func TestHooksMayKeepFetchedBytes(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		w := newWorld(t, 1, map[string]int32{"events": 1})
+		var hook keepingHook
+		plan := testkit.Parsed(t, "pipelines: {p: {source: {topics: events, format: json}, window: 1s, aggregates: {s: sum(x)}}}")
+		_, stop := w.start(plan, kgo.WithHooks(&hook))
+		const records = 100
+		value := `{"x":1,"padding":"` + strings.Repeat("a", 500) + `"}`
+		for range records {
+			w.putTexts("events", 0, time.Now(), value)
+			time.Sleep(100 * time.Millisecond)
+		}
+		time.Sleep(5 * time.Second)
+		stop()
+		isChanged := func(kept []byte) bool { return string(kept) != value }
+		if len(hook.values) < records || slices.ContainsFunc(hook.values, isChanged) {
+			t.Errorf("the hook has %d of %d values, or some were changed", len(hook.values), records)
+		}
+	})
 }

@@ -194,9 +194,12 @@ func (rs *rowDecoder) unframed(ctx context.Context, r *kgo.Record, err error) er
 			return err
 		}
 	}
-	if bad := rs.bad(r, err.Error()); rs.leavesOut(nil, r, nil) {
-		*bad = stream.BadRecord{Offset: r.Offset, LeftOut: true}
+	rs.decode() // The records before this one come first.
+	bad := stream.BadRecord{Offset: r.Offset, LeftOut: true}
+	if !rs.leavesOut(nil, r, nil) {
+		bad = badRecord(r, err.Error())
 	}
+	rs.batch.Bad = append(rs.batch.Bad, bad)
 	return nil
 }
 
@@ -204,13 +207,14 @@ func (rs *rowDecoder) unframed(ctx context.Context, r *kgo.Record, err error) er
 // It returns nil if the record has become a row, which where leaves out.
 func (rs *rowDecoder) refuse(place int, at int64, body []byte, reason string) *stream.BadRecord {
 	r := rs.from[place]
-	bad := badRecord(r, reason)
+	var bad stream.BadRecord
 	if rs.leavesOut(rs.decoder.tests, r, body) {
 		if rs.addLeftOut(place, at, body) {
 			return nil
 		}
 		bad = stream.BadRecord{Offset: r.Offset, LeftOut: true}
 	} else {
+		bad = badRecord(r, reason)
 		bad.Times = rs.timesOfBad(r, body)
 	}
 	rs.batch.Bad = append(rs.batch.Bad, bad)

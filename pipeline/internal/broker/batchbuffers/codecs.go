@@ -14,36 +14,36 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// This file decompresses a batch straight into the room that it is given. Each function returns how many bytes the
-// batch has there, or 0 if the batch does not fit or cannot be read. It may write to all of the room in either case.
+// This file decompresses a batch straight into the room that it is given, and may write to all of that room. The
+// functions for single codecs return how many bytes the batch has there, or 0 if it does not fit or cannot be read.
+//
+// This code accepts two kinds of malformed batch that kgo's decompressor refuses: an LZ4 frame with a wrong checksum or
+// a wrong statement of its sizes, and xerial snappy with up to three bytes after its last block. Only a faulty producer
+// can write them, since kgo has verified the CRC of the batch. They still fail whenever they are left to the fallback.
 
-func decompressInto(room, batch []byte, codec kgo.CompressionCodecType) int {
+// decompressInto returns the content of a batch, or nothing. The content begins where room does, unless zstd has needed
+// more room and has moved it to new memory.
+func decompressInto(room, batch []byte, codec kgo.CompressionCodecType) (content []byte) {
+	var err error
 	switch codec {
 	case kgo.CodecGzip:
-		return gzipInto(room, batch)
+		content = room[:gzipInto(room, batch)]
 	case kgo.CodecSnappy:
-		content, err := xerial.DecodeCapped(room, batch) // This reads plain snappy too.
-		return lengthIn(room, content, err)
+		content, err = xerial.DecodeCapped(room, batch) // This reads plain snappy too.
 	case kgo.CodecLz4:
-		return lz4Into(room, batch)
+		content = room[:lz4Into(room, batch)]
 	case kgo.CodecZstd:
 		decoder := zstdDecoders.Get().(*zstd.Decoder)
 		defer zstdDecoders.Put(decoder)
-		content, err := decoder.DecodeAll(batch, room[:0])
-		return lengthIn(room, content, err)
+		content, err = decoder.DecodeAll(batch, room[:0])
 	}
-	return 0
+	if err != nil {
+		return nil
+	}
+	return content
 }
 
-// lengthIn returns the length of a library's output, or 0 if the library has failed or has moved it to other memory.
-func lengthIn(room, content []byte, err error) int {
-	if err != nil || len(content) == 0 || &content[0] != &room[0] {
-		return 0
-	}
-	return len(content)
-}
-
-// maxZstd limits both the output and the window of zstd, in bytes. Only the levels above 19 have larger windows.
+// maxZstd limits both the output and the window of zstd, in bytes. Batches that need more are left to kgo.
 const maxZstd = 8 << 20
 
 // A decoder without concurrency has no goroutines, so it need not be closed.
@@ -86,8 +86,8 @@ const (
 	lz4Word         = 4       // the bytes of a size, and of the checksum
 )
 
-// lz4Into reads a single frame with the usual flags. The library's reader of frames would copy each block twice. It
-// would also verify the frame's checksums, which we skip because kgo has verified the CRC of the whole batch.
+// lz4Into reads a single frame with the usual flags. The library's reader of frames would copy each block twice, and
+// would spend much of its time on the checksum.
 func lz4Into(room, batch []byte) (n int) {
 	if len(batch) < lz4Header+3*lz4Word || !bytes.HasPrefix(batch, []byte(lz4Magic)) {
 		return 0

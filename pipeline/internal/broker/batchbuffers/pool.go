@@ -47,12 +47,11 @@ func (b *buffer) room() []byte { return b.bytes[len(b.bytes):cap(b.bytes)] }
 // of it. So it is fallback that limits the size of batches, and all errors come from there.
 func (p *Pool) Decompress(batch []byte, codec kgo.CompressionCodecType, fallback kgo.Decompressor) ([]byte, error) {
 	if b := p.beginWrite(len(batch)); b != nil {
-		room := b.room()
-		n := decompressInto(room, batch, codec)
-		p.endWrite(b, n)
-		if n > 0 {
-			p.noteSizes(len(batch), n)
-			return room[:n:n], nil // kgo zeroes a batch that it rejects up to its capacity.
+		content := decompressInto(b.room(), batch, codec)
+		p.endWrite(b, content)
+		if len(content) > 0 {
+			p.noteSizes(len(batch), len(content))
+			return slices.Clip(content), nil // kgo zeroes a batch that it rejects up to its capacity.
 		}
 	}
 	content, err := fallback.Decompress(batch, codec)
@@ -112,13 +111,13 @@ func (p *Pool) withRoom(n int) *buffer {
 	return b
 }
 
-// endWrite ends the reservation of a buffer. Unless n is 0, the first n bytes of its room have become a batch.
-func (p *Pool) endWrite(b *buffer, n int) {
+// endWrite ends the reservation of a buffer. If content lies in its room, that becomes its next batch.
+func (p *Pool) endWrite(b *buffer, content []byte) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	b.writing = false
-	if n > 0 {
-		b.bytes = b.bytes[:len(b.bytes)+n]
+	if len(content) > 0 && &content[0] == &b.room()[0] {
+		b.bytes = b.bytes[:len(b.bytes)+len(content)]
 		b.out++
 		b.age = 0
 	}
@@ -183,7 +182,8 @@ func (p *Pool) find(part []byte) int {
 }
 
 // Overwrite fills bytes with garbage. Under go test, this is done to all bytes that must no longer be used, so that
-// code which has kept a reference gives wrong results at once.
+// code which has kept a reference gives wrong results at once. That does not expose a cache which only compares new
+// bytes with kept ones: it merely misses here, but would find a false match if the memory were really used again.
 func Overwrite(bytes []byte) {
 	for i := range bytes {
 		bytes[i] = '#'

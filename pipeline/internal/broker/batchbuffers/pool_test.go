@@ -88,10 +88,11 @@ func TestDecompressInto(t *testing.T) {
 			const spare = 2000
 			for _, size := range []int{1, len(content) / 2, len(content) - 1, len(content), len(content) + spare} {
 				memory := make([]byte, size+100)
-				n := decompressInto(memory[:size:size], batch, w.codec)
+				got := decompressInto(memory[:size:size], batch, w.codec)
 				mustRead := size == len(content)+spare && !w.unusual
-				if (n > 0 || mustRead) && !bytes.Equal(memory[:n], content) || slices.Max(memory[size:]) != 0 {
-					t.Errorf("%s: %d bytes in a room of %d give %d, or other bytes", name, len(content), size, n)
+				isWrong := (len(got) > 0 || mustRead) && !bytes.Equal(got, content)
+				if isWrong || mustRead && &got[0] != &memory[0] || slices.Max(memory[size:]) != 0 {
+					t.Errorf("%s: %d bytes in a room of %d give %d, or other bytes", name, len(content), size, len(got))
 				}
 			}
 		}
@@ -109,15 +110,15 @@ func TestCorruptBatches(t *testing.T) {
 			changed := slices.Clone(batch)
 			changed[i] ^= 1 << rng.IntN(8)
 			for _, corrupt := range [][]byte{batch[:i], changed} {
-				n := decompressInto(room, corrupt, w.codec)
-				if n == 0 {
+				got := decompressInto(room, corrupt, w.codec)
+				if len(got) == 0 {
 					continue
 				}
 				want, err := plain.Decompress(corrupt, w.codec)
 				// The checksums of LZ4 are skipped, since the CRC of the batch finds a wrong bit.
 				leftToCRC := err != nil && w.codec == kgo.CodecLz4 && len(corrupt) == len(batch)
-				if !leftToCRC && (err != nil || !bytes.Equal(room[:n], want)) {
-					t.Errorf("%s, byte %d: got %q, but kgo has %q, %v", name, i, room[:n], want, err)
+				if !leftToCRC && (err != nil || !bytes.Equal(got, want)) {
+					t.Errorf("%s, byte %d: got %q, but kgo has %q, %v", name, i, got, want, err)
 				}
 			}
 		}

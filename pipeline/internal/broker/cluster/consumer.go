@@ -26,16 +26,11 @@ type Consumer struct {
 }
 
 // NewConsumer returns a consumer. options name the brokers and the partitions, and win over the usual ones.
-func NewConsumer(options ...kgo.Opt) (*Consumer, error) { return NewPooledConsumer(nil, options...) }
-
-// NewPooledConsumer is like NewConsumer, but decompresses into buffers unless that is nil. The caller returns the
-// batches to that pool.
-func NewPooledConsumer(buffers *batchbuffers.Pool, options ...kgo.Opt) (*Consumer, error) {
+func NewConsumer(options ...kgo.Opt) (*Consumer, error) {
 	batch, err := NewDecompressor()
 	if err != nil {
 		return nil, err
 	}
-	batch.buffers = buffers
 	client, err := kgo.NewClient(append([]kgo.Opt{
 		kgo.FetchIsolationLevel(kgo.ReadCommitted()),
 		kgo.KeepControlRecords(),
@@ -48,6 +43,19 @@ func NewPooledConsumer(buffers *batchbuffers.Pool, options ...kgo.Opt) (*Consume
 		return nil, fmt.Errorf("cannot create a Kafka client: %w", err)
 	}
 	return &Consumer{client, batch}, nil
+}
+
+// UseBuffers makes the consumer decompress into a pool from now on, to which the caller returns the batches. It does
+// nothing and returns false if the options have a hook that sees fetched records, because that may keep their bytes.
+func (c *Consumer) UseBuffers(buffers *batchbuffers.Pool) bool {
+	for _, hook := range c.OptValue(kgo.WithHooks).([]kgo.Hook) {
+		switch hook.(type) {
+		case kgo.HookFetchRecordBuffered, kgo.HookFetchRecordUnbuffered:
+			return false
+		}
+	}
+	c.batch.buffers.Store(buffers)
+	return true
 }
 
 // PollFetches is that of kgo. It never has ErrEnough, since the next poll brings what was left. A batch

@@ -27,8 +27,8 @@ var ErrEnough = errors.New("the fetch has brought as much as is read at once")
 // Decompressor belongs to one client. It implements kgo.Decompressor.
 type Decompressor struct {
 	kgo.Decompressor
-	brought atomic.Int64       // bytes since the last poll
-	buffers *batchbuffers.Pool // nil if each batch gets new memory
+	brought atomic.Int64                      // bytes since the last poll
+	buffers atomic.Pointer[batchbuffers.Pool] // nil if each batch gets new memory
 }
 
 // NewDecompressor returns a decompressor that limits batches. kgo offers one only
@@ -47,8 +47,8 @@ func (d *Decompressor) Decompress(batch []byte, codec kgo.CompressionCodecType) 
 	if d.brought.Load() >= FetchMost {
 		return nil, ErrEnough
 	}
-	if d.buffers != nil {
-		text, err = d.buffers.Decompress(batch, codec, d.Decompressor)
+	if buffers := d.buffers.Load(); buffers != nil {
+		text, err = buffers.Decompress(batch, codec, d.Decompressor)
 	} else {
 		text, err = d.Decompressor.Decompress(batch, codec)
 	}

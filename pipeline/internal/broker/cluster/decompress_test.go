@@ -15,10 +15,11 @@ func TestLimitsWithBuffers(t *testing.T) {
 	zeros := make([]byte, MaxBatch+1)
 	for _, c := range []kgo.CompressionCodec{kgo.GzipCompression(), kgo.SnappyCompression(), kgo.Lz4Compression(), kgo.ZstdCompression()} {
 		var buffers batchbuffers.Pool
-		consumer, err := NewPooledConsumer(&buffers)
+		consumer, err := NewConsumer()
 		if err != nil {
 			t.Fatal(err)
 		}
+		consumer.UseBuffers(&buffers)
 		consumer.Close()
 		d := consumer.batch
 		compressor, _ := kgo.DefaultCompressor(c)

@@ -95,7 +95,7 @@ type chunk struct {
 	// assignmentNumbers has, for each batch, the number of the assignment under which its partition was read. The worker
 	// drops a batch if the partition has been lost or assigned again since.
 	assignmentNumbers []int64
-	sources           [][]*kgo.Record   // for each batch, the records that it was decoded from
+	sources           [][]*kgo.Record   // the records of the batches, for overwriteRecords
 	failure           *partitionFailure // why a partition cannot be read, or nil
 }
 

@@ -128,7 +128,7 @@ func (m *Membership) awaitInput() map[stream.Partition]stream.End {
 // memory until it is used again, which may be long for an idle membership. caughtUp also forgets how many records were
 // unread at the assignment, so that this backlog starts no further readers.
 func (m *Membership) caughtUp() {
-	m.chunkPool.each(m.releaseChunk)
+	m.releaseFreeChunks()
 	m.recordPool.giveUpBytes()
 	for id, start := range m.startOffsets {
 		m.startOffsets[id] = startOffset{offset: start.offset, unread: 0}

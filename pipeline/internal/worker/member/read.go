@@ -50,6 +50,7 @@ type reader struct {
 	// Only the reader's goroutine uses the following fields. Membership.Close closes the client once that has ended.
 
 	client    *cluster.Consumer // nil until the reader begins to read its first partition
+	ownsBytes bool              // no hook of the client can keep the bytes of records, so they may be used again
 	fetchSize fetchSize
 	decoder   *records.Decoder
 	cursors   map[stream.Partition]*cursor // the next offset and the assignment number of each partition that is read
@@ -95,10 +96,11 @@ func (r *reader) connect(offsets map[string]map[int32]kgo.Offset) error {
 
 	r.polledAt = r.clock.Now() // No answer of brokers can be older than the client.
 	var err error
-	r.client, err = cluster.NewPooledConsumer(&r.recordPool.buffers, opts...)
+	r.client, err = cluster.NewConsumer(opts...)
 	if err != nil {
 		return err
 	}
+	r.ownsBytes = r.client.UseBuffers(&r.recordPool.buffers)
 	r.fetchSize = fetchSizeOf(r.client.Client)
 	return nil
 }
@@ -138,7 +140,7 @@ func (r *reader) run() {
 // answered just now, unless the process was frozen meanwhile. Otherwise the answer came at some time after the previous
 // poll, while the reader was decoding or waiting for the worker.
 func (r *reader) poll(ctx context.Context) *pollResult {
-	r.chunkPool.each(r.releaseChunk) // A chunk that is rarely needed would otherwise hold up all memory of an old poll.
+	r.releaseFreeChunks() // A chunk that is rarely needed would otherwise hold up all memory of an old poll.
 	shortOfMemory := r.ShortOfMemory != nil && r.ShortOfMemory()
 	if shortOfMemory {
 		r.recordPool.buffers.GiveUpAll()
@@ -221,7 +223,9 @@ func (r *reader) dispatchPartition(f kgo.FetchTopicPartition, progress *dispatch
 		}
 		c := progress.chunk
 		n := min(len(rest), c.Room()) // Room is how many more records fit into the chunk.
-		c.sources = append(c.sources, rest[:n])
+		if r.ownsBytes {
+			c.sources = append(c.sources, rest[:n])
+		}
 		c.assignmentNumbers = append(c.assignmentNumbers, cur.assignmentNumber)
 		err := r.decoder.Decode(r.ctx, id, rest[:n], &c.Buffer) // This adds one batch to the chunk.
 		c.Batches[len(c.Batches)-1].End = end
@@ -302,6 +306,21 @@ func (r *reader) takeChunk(poll *pollResult, wantedRecords int) (*chunk, error) 
 	c.poll = poll
 	poll.references.Add(1)
 	return c, nil
+}
+
+// releaseFreeChunks is releaseChunk for all free chunks. It releases their polls without the lock of the chunk pool,
+// for which the worker would have to wait while the records are cleared.
+func (m *Membership) releaseFreeChunks() {
+	polls := make([]*pollResult, 0, maxChunks)
+	m.chunkPool.each(func(c *chunk) {
+		if c.poll != nil {
+			polls = append(polls, c.poll)
+			c.reset()
+		}
+	})
+	for _, poll := range polls {
+		m.recordPool.release(poll)
+	}
 }
 
 // releaseChunk empties a chunk, and gives up its reference to the poll that it was decoded from. If that was the last
