@@ -31,6 +31,7 @@ pipelines:
       d: collect_list(verb, 5)
       e: collect_set(id, 5)
       f: count_distinct(verb)
+      g: first(verb)
     dead_letter_topic: dead
     sink: {topic: out, format: json}
 `
@@ -89,13 +90,14 @@ func checkKeptBytes(t *testing.T, codec kgo.CompressionCodec, withSpans bool) {
 	defer stop()
 	w.await("the dead letters", func() bool { return len(w.texts("dead")) == 2 })
 
-	// These come with a later fetch, after the first records have been overwritten.
-	put("events", start, event("i", "GET /a", 1))
+	// These come with a later fetch, after the first records have been overwritten. The duplicate has another line,
+	// so that it cannot restore the first one in memory that is used again.
+	put("events", start, event("i", "HEAD /again", 1))
 	put("events", start.Add(2*time.Millisecond), event("k", "GET /c", 2))
 	put("events", start.Add(time.Second), event("m", "GET /later", 9))
 	w.await("a result", func() bool { return len(w.texts("out")) > 0 })
 
-	const want = `"a":"GET /a","b":"GET","c":"PUT /b","d":["GET","PUT","GET"],"e":["i","j","k"],"f":2`
+	const want = `"a":"GET /a","b":"GET","c":"PUT /b","d":["GET","PUT","GET"],"e":["i","j","k"],"f":2,"g":"GET"`
 	if got := w.texts("out")[0]; !strings.HasPrefix(got, wantKey) || !strings.Contains(got, want) {
 		t.Errorf("the result is %s\nwant %s with %s", got, wantKey, want)
 	}
