@@ -4,10 +4,13 @@ import (
 	"os"
 	"runtime/debug"
 	"testing"
+
+	"github.com/aggrun/aggrun/internal/tools/testsize"
 )
 
 func TestMain(m *testing.M) {
-	// TestBombs and TestBounded hold over 100 MB, from which testsize.Allocating would let the heap grow beyond a gigabyte.
-	debug.SetGCPercent(400)
-	os.Exit(m.Run())
+	// TestBombs and TestBounded briefly hold about 200 MB on purpose. After a collection at that moment, the heap could
+	// otherwise grow to nine times as much.
+	debug.SetMemoryLimit(600 << 20)
+	os.Exit(testsize.Allocating(m))
 }
