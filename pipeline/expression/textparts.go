@@ -24,8 +24,9 @@ const unshared = ""
 
 // cutting lowers a call of a function that has a cutter.
 func (l *lowering) cutting(n *node, cut cutter) *term {
-	index, text := zero, constant([]byte(",")) // That is the default of csv.
-	parser := n.fn.name
+	const comma = "," // the default of csv, which the functions without a separator ignore
+	index, text := zero, constant([]byte(comma))
+	parser := n.fn.name + comma
 	for i, arg := range n.args {
 		switch n.fn.args[i].name {
 		case "i":

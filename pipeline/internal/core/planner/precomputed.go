@@ -61,6 +61,7 @@ func (r *Deriver) KeepTimeSteps(from int) {
 		}
 		kept := &r.timeSteps[step]
 		if in := &s.instances[i]; in.inTexts() {
+			clear(kept.texts[from:])
 			kept.texts = append(kept.texts[:from], r.In.Texts[in.slot]...)
 		} else {
 			kept.numbers = append(kept.numbers[:from], r.In.Numbers[in.slot]...)
