@@ -79,6 +79,10 @@ func TestLint(t *testing.T) {
 // Pipelines are reported side by side. Clients that come and go are counted together.
 func TestClients(t *testing.T) {
 	clients := NewClients()
+	switch kgo.Hook(clients).(type) {
+	case kgo.HookFetchRecordBuffered, kgo.HookFetchRecordUnbuffered:
+		t.Error("the hook sees fetched records, so a worker with metrics cannot reuse its buffers")
+	}
 	source := func() []status.Pipeline {
 		p, q := healthy(), healthy()
 		q.Name = "q"

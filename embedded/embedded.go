@@ -39,7 +39,8 @@ type Options struct {
 	SinkRegistryPort   int    // 0: any
 	Version            string // of Kafka, such as "2.8": newer requests are refused; "": the newest
 	AutoCreate         bool   // a producer that asks for a topic gets it, as with Kafka's auto.create.topics.enable
-	// Broker has further options of the broker for tests: TLS, users, permissions.
+	// Broker has further options of the broker for tests: TLS, users, permissions. Since they may turn on TLS, the broker
+	// then does not close connections that begin like TLS or HTTP.
 	Broker []kfake.Opt
 }
 

@@ -121,24 +121,50 @@ func (h *keepingHook) OnFetchRecordUnbuffered(r *kgo.Record, _ bool) {
 	}
 }
 
+// Decompress keeps whole batches instead, which the worker does not provide for.
+func (h *keepingHook) Decompress(batch []byte, codec kgo.CompressionCodecType) ([]byte, error) {
+	content, err := kgo.DefaultDecompressor().Decompress(batch, codec)
+	h.OnFetchRecordUnbuffered(&kgo.Record{Topic: "events", Value: content}, true)
+	return content, err
+}
+
+const paddedRecords = 100
+
+var paddedValue = `{"x":1,"padding":"` + strings.Repeat("a", 500) + `"}`
+
+// readPadded lets a worker with an option read records that are compressed one by one.
+func readPadded(t *testing.T, option kgo.Opt) {
+	w := newWorld(t, 1, map[string]int32{"events": 1})
+	plan := testkit.Parsed(t, "pipelines: {p: {source: {topics: events, format: json}, window: 1s, aggregates: {s: sum(x)}}}")
+	_, stop := w.start(plan, option)
+	for range paddedRecords {
+		w.putTexts("events", 0, time.Now(), paddedValue)
+		time.Sleep(100 * time.Millisecond)
+	}
+	time.Sleep(5 * time.Second)
+	stop()
+}
+
 // A program that embeds aggrun can see the fetched records through a hook in its options, and may keep their bytes.
 func TestHooksMayKeepFetchedBytes(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		w := newWorld(t, 1, map[string]int32{"events": 1})
 		var hook keepingHook
-		plan := testkit.Parsed(t, "pipelines: {p: {source: {topics: events, format: json}, window: 1s, aggregates: {s: sum(x)}}}")
-		_, stop := w.start(plan, kgo.WithHooks(&hook))
-		const records = 100
-		value := `{"x":1,"padding":"` + strings.Repeat("a", 500) + `"}`
-		for range records {
-			w.putTexts("events", 0, time.Now(), value)
-			time.Sleep(100 * time.Millisecond)
+		readPadded(t, kgo.WithHooks(&hook))
+		isChanged := func(kept []byte) bool { return string(kept) != paddedValue }
+		if len(hook.values) < paddedRecords || slices.ContainsFunc(hook.values, isChanged) {
+			t.Errorf("the hook has %d of %d values, or some were changed", len(hook.values), paddedRecords)
 		}
-		time.Sleep(5 * time.Second)
-		stop()
-		isChanged := func(kept []byte) bool { return string(kept) != value }
-		if len(hook.values) < records || slices.ContainsFunc(hook.values, isChanged) {
-			t.Errorf("the hook has %d of %d values, or some were changed", len(hook.values), records)
+	})
+}
+
+// Without such a hook, the bytes are really overwritten. Otherwise TestNothingKeepsFetchedBytes could not fail.
+func TestFetchedBytesAreOverwritten(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		var spy keepingHook
+		readPadded(t, kgo.WithDecompressor(&spy))
+		garbage := strings.Repeat("#", len(paddedValue))
+		if !slices.ContainsFunc(spy.values, func(batch []byte) bool { return strings.Contains(string(batch), garbage) }) {
+			t.Errorf("none of %d batches was overwritten", len(spy.values))
 		}
 	})
 }

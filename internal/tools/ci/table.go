@@ -12,8 +12,8 @@ var checks = slices.Concat(ofTests, onKafka, ofCode)
 var ofTests = []check{
 	{
 		name: "test", doc: "the README's test command, in which no test process may need more than 1.5 GB", pace: alone,
-		small: `go run ./internal/tools/testmemory go test ./...`,
-		full:  `go run ./internal/tools/testmemory go test ./...`,
+		small: `go run ./internal/tools/testmemory "$GO" test ./...`,
+		full:  `go run ./internal/tools/testmemory "$GO" test ./...`,
 	},
 	{
 		name: "test-long", doc: "every random case and every slow test; small: fewer random cases, and only the tests that no other check runs in full", pace: alone, ownParts: 1,

@@ -80,7 +80,7 @@ func TestForgottenChecksAreFound(t *testing.T) {
 
 // TestEveryCommit names what must not move to the nightly run.
 func TestEveryCommit(t *testing.T) {
-	if c := checks[0]; c.small != "go run ./internal/tools/testmemory go test ./..." {
+	if c := checks[0]; c.small != `go run ./internal/tools/testmemory "$GO" test ./...` {
 		t.Errorf("the first check is %q, want the README's test command under the limit on memory", c.small)
 	}
 	for _, name := range []string{"trial-rollups", "spans", "sessions", "counters", "snapshots", "examples"} {

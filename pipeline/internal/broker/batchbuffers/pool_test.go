@@ -90,7 +90,8 @@ func TestDecompressInto(t *testing.T) {
 				memory := make([]byte, size+100)
 				got := decompressInto(memory[:size:size], batch, w.codec)
 				mustRead := size == len(content)+spare && !w.unusual
-				isWrong := (len(got) > 0 || mustRead) && !bytes.Equal(got, content)
+				mustMove := w.codec == kgo.CodecZstd && !w.unusual // That saves decoding the batch again.
+				isWrong := (len(got) > 0 || mustRead || mustMove) && !bytes.Equal(got, content)
 				if isWrong || mustRead && &got[0] != &memory[0] || slices.Max(memory[size:]) != 0 {
 					t.Errorf("%s: %d bytes in a room of %d give %d, or other bytes", name, len(content), size, len(got))
 				}

@@ -52,3 +52,20 @@ func TestLimitsWithBuffers(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyHooksOfRecordsPreventBuffers(t *testing.T) {
+	for hook, want := range map[kgo.Hook]bool{
+		struct{ kgo.HookFetchRecordBuffered }{}:   false,
+		struct{ kgo.HookFetchRecordUnbuffered }{}: false,
+		struct{ kgo.HookFetchBatchRead }{}:        true,
+	} {
+		consumer, err := NewConsumer(kgo.WithHooks(hook))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := consumer.UseBuffers(&batchbuffers.Pool{}); got != want {
+			t.Errorf("%T: got %v", hook, got)
+		}
+		consumer.Close()
+	}
+}
