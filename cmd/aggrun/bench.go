@@ -18,6 +18,7 @@ import (
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/connection"
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/flags"
 	"github.com/aggrun/aggrun/embedded"
+	"github.com/aggrun/aggrun/internal/benchmark/compression"
 	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -135,7 +136,7 @@ func (o *benchOptions) bindLoad(fs *pflag.FlagSet) {
 	flags.Number(fs, &o.disorder, "disorder", 0, 0, 100, "give `PERCENT` of the records an earlier timestamp, so that they are out of order")
 	flags.Duration(fs, &o.disorderBy, "disorder-by", 500*time.Millisecond, "move those timestamps back by at most `TIME`, such as 400ms")
 	flags.Number(fs, &o.load.Batch, "batch", 0, 0, flags.Unbounded, "about `N` records in each batch; 0 fills the batches")
-	fs.StringVar(&o.load.Compression, "compression", "none", "compress batches with `CODEC`: gzip, snappy, lz4 or zstd")
+	fs.StringVar(&o.load.Compression, "compression", "none", "compress batches with `CODEC`: "+compression.Names)
 }
 
 // benchJob is the flag with which bench starts the processes that it measures.

@@ -23,6 +23,7 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/aggrun/aggrun/internal/benchmark/compression"
 	"github.com/aggrun/aggrun/internal/benchmark/nexmark"
 )
 
@@ -44,7 +45,7 @@ func main() {
 	flag.StringVar(&o.old, "old", "", "also measure the older aggrun at `PATH`")
 	flag.StringVar(&o.flink, "flink", "", "also measure Flink, with the `CLASSPATH` that .ci/speed/nexmark/classpath prints")
 	flag.StringVar(&o.queries, "queries", "", "run only the queries `NAME,...`, such as q5,q16")
-	flag.StringVar(&o.codec, "compression", "lz4", "compress the events with `CODEC`: "+codecNames)
+	flag.StringVar(&o.codec, "compression", "lz4", "compress the events with `CODEC`: none, "+compression.Names)
 	flag.IntVar(&o.events, "events", 30_000_000, "generate `N` events")
 	flag.IntVar(&o.runs, "runs", 5, "run each query `N` times with each program")
 	flag.Parse()

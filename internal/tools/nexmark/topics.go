@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/aggrun/aggrun/internal/benchmark/cleanup"
+	"github.com/aggrun/aggrun/internal/benchmark/compression"
 	"github.com/aggrun/aggrun/internal/benchmark/nexmark"
 )
 
@@ -29,20 +30,10 @@ type cluster struct {
 	created int
 }
 
-const codecNames = "lz4, zstd, snappy, gzip or none"
-
-var codecs = map[string]kgo.CompressionCodec{
-	"lz4":    kgo.Lz4Compression(),
-	"zstd":   kgo.ZstdCompression(),
-	"snappy": kgo.SnappyCompression(),
-	"gzip":   kgo.GzipCompression(),
-	"none":   kgo.NoCompression(),
-}
-
 func connect(brokers, codecName string) (*cluster, error) {
-	codec, ok := codecs[codecName]
-	if !ok {
-		return nil, fmt.Errorf("--compression: there is no codec %q; use %s", codecName, codecNames)
+	codec, ok := compression.Codecs()[codecName]
+	if !ok || codecName == "" {
+		return nil, fmt.Errorf("--compression: there is no codec %q; use none, %s", codecName, compression.Names)
 	}
 	seeds := kgo.SeedBrokers(strings.Split(brokers, ",")...)
 	client, err := kgo.NewClient(seeds,

@@ -13,6 +13,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/aggrun/aggrun/internal/benchmark/compression"
 	"github.com/aggrun/aggrun/internal/benchmark/nexmark"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -51,14 +52,6 @@ func (l Load) with(change func(*Load)) Load {
 	return l
 }
 
-// compressions are the codecs by name.
-func compressions() map[string]kgo.CompressionCodec {
-	return map[string]kgo.CompressionCodec{
-		"": kgo.NoCompression(), "none": kgo.NoCompression(), "gzip": kgo.GzipCompression(),
-		"snappy": kgo.SnappyCompression(), "lz4": kgo.Lz4Compression(), "zstd": kgo.ZstdCompression(),
-	}
-}
-
 // longest bounds the event time of a load, since Kafka has no timestamps before 1970.
 const longest = 55 * 365 * 24 * time.Hour
 
@@ -67,7 +60,7 @@ func (l Load) seconds() float64 { return float64(l.Records/int64(l.Topics)) / l.
 
 // Check returns an error if the settings do not go together. The flags have checked the range of each.
 func (l Load) Check() error {
-	_, known := compressions()[l.Compression]
+	_, known := compression.Codecs()[l.Compression]
 	switch {
 	case l.Records < int64(l.Topics):
 		return fmt.Errorf("--records is %d, but must be at least the number of topics", l.Records)
@@ -207,7 +200,7 @@ func (f *filler) OnProduceBatchWritten(kgo.BrokerMetadata, string, int32, kgo.Pr
 func (f *filler) options() []kgo.Opt {
 	opts := []kgo.Opt{
 		kgo.RecordPartitioner(kgo.ManualPartitioner()),
-		kgo.ProducerBatchCompression(compressions()[f.load.Compression]),
+		kgo.ProducerBatchCompression(compression.Codecs()[f.load.Compression]),
 		kgo.ProducerLinger(time.Second),
 		kgo.MaxBufferedRecords(1 << 19),
 		kgo.MetadataMinAge(100 * time.Millisecond),
