@@ -78,6 +78,7 @@ var printedAddresses = []string{
 	"docs/operations/monitoring.md",
 	"docs/operations/sizing.md",
 	"docs/reference/expressions.md",
+	"docs/reference/expressions.md#time-layouts",
 	"docs/reference/findings.md",
 	"docs/reference/functions.md",
 	"docs/reference/metrics.md",

@@ -20,7 +20,7 @@ import (
 // releasedCommands are the commands without flags, and other ways to call a
 // command.
 var releasedCommands = []string{
-	"help", "--help", "-h", "help run", "help connections", "version", "--version", "functions", "functions mean",
+	"help", "--help", "-h", "help run", "help connections", "help schema tables", "version", "--version", "functions", "functions mean",
 	"completion bash", "completion zsh", "completion fish", "completion powershell", "schema",
 	"import testdata/released/aggregator.yaml",
 	"schema tables -f testdata/released/exports.yaml --offline --database billing",
@@ -155,6 +155,7 @@ func TestReleasedVariablesWithoutFlags(t *testing.T) {
 // neededArguments are those without which a command does not get as far as its connections.
 var neededArguments = map[string][]string{
 	"init": {"topic"}, "backfill": {"--from", "-2h", "--to", "-1h", "--sink", "old"}, "schema": {"topics", "--into", os.DevNull},
+	"audit": {"--from", "-2h", "--to", "-1h"}, "explain": {"--at", "-1h"},
 }
 
 // variablesOf returns the variables that a command reads, in order: first with none

@@ -27,4 +27,8 @@ func TestReleasedACLs(t *testing.T) {
 	f("acls-only-fifth.json", "spec.yaml", "--only", "whole")
 	f("acls-backfill-sixth.json", "spec.yaml", "--for", "backfill", "--only", "whole")
 	f("acls-export-sixth.json", "export.yaml")
+	for _, command := range []string{"audit", "explain"} {
+		f("acls-audit-seventh.json", "spec.yaml", "--for", command, "--only", "whole")
+		f("acls-audit-export-seventh.json", "export.yaml", "--for", command)
+	}
 }

@@ -74,12 +74,17 @@ var _ = map[bool]bool{false: true, spec.DefaultSinkFields == "{operation}_{field
 const _ time.Duration = spec.DefaultTimeout
 
 var _ = map[bool]bool{false: true, spec.DefaultTimeout == 20000000000: true}
+var _ func(spec.Pipeline) spec.Errors = spec.DroppedNegations
 var _ func(string, string) (string, bool) = spec.EntryOf
 var _ = spec.Error{Pos: *new(spec.Position), Path: *new(string), Msg: *new(string), Source: *new(string), Text: *new(string), Offset: *new(int)}
+var _ = (*spec.Error).About
+var _ = spec.Error.About
 var _ = (*spec.Error).Advice
 var _ = spec.Error.Advice
 var _ func(*spec.Error) string = (*spec.Error).Error
 var _ func(spec.Error) string = spec.Error.Error
+var _ = (*spec.Error).Mistake
+var _ = spec.Error.Mistake
 var _ = spec.Errors(*new([]spec.Error))
 var _ func(*spec.Errors) error = (*spec.Errors).Err
 var _ func(spec.Errors) error = spec.Errors.Err
@@ -289,6 +294,9 @@ var _ = map[bool]bool{false: true, spec.Plain == "PLAIN": true}
 var _ = spec.Position{File: *new(string), Line: *new(int), Column: *new(int)}
 var _ func(*spec.Position) string = (*spec.Position).String
 var _ func(spec.Position) string = spec.Position.String
+var _ = spec.RecordPosition{Topic: *new(string), Partition: *new(int32), Offset: *new(int64)}
+var _ func(*spec.RecordPosition) string = (*spec.RecordPosition).String
+var _ func(spec.RecordPosition) string = spec.RecordPosition.String
 var _ = spec.Registry{URL: *new(string), Username: *new(spec.Name), Password: *new(spec.Secret), Token: *new(spec.Secret), Tenant: *new(spec.Tenant), TLS: *new(*spec.TLS), OAuth: *new(spec.OAuth)}
 var _ = spec.Rollup{Name: *new(string), Size: *new(time.Duration), Unit: *new(spec.CalendarUnit), Sink: *new(string), SinkName: *new(string), Table: *new(string)}
 var _ = spec.SASL{Mechanism: *new(spec.Mechanism), Username: *new(spec.Name), Password: *new(spec.Secret), Token: *new(spec.Secret), Tenant: *new(spec.Tenant), OAuth: *new(spec.OAuth), Region: *new(string), Keytab: *new(string), ServiceName: *new(string), KRB5Conf: *new(string)}
@@ -353,7 +361,9 @@ const _ spec.SinkTime = spec.SinkTimeStart
 var _ = map[bool]bool{false: true, spec.SinkTimeStart == "start": true}
 var _ = spec.SmallSample(*new(string))
 var _ = *new(spec.SmallSample) == *new(spec.SmallSample)
-var _ = spec.Source{Path: *new(string), Topics: *new([]string), Regex: *new(string), Exclude: *new([]string), Where: *new(string), Unique: *new(*spec.Unique), Fields: *new([]string), ExcludeFields: *new([]string), Map: *new(map[string]string), Derive: *new([]spec.Named), Lookups: *new([]spec.Lookup), Time: *new(*spec.TimeField), Within: *new(string), Registry: *new(string), Format: *new(spec.Format), Schema: *new(*spec.SchemaFile), Histograms: *new(bool), IgnoreStartTimes: *new(bool), Key: *new(spec.KeyType), MaxSilence: *new(time.Duration)}
+var _ = spec.Source{Path: *new(string), Topics: *new([]string), Regex: *new(string), Exclude: *new([]string), Where: *new(string), Unique: *new(*spec.Unique), Fields: *new([]string), ExcludeFields: *new([]string), Map: *new(map[string]string), Derive: *new([]spec.Named), Lookups: *new([]spec.Lookup), Time: *new(*spec.TimeField), Within: *new(string), Registry: *new(string), Format: *new(spec.Format), Schema: *new(*spec.SchemaFile), Histograms: *new(bool), IgnoreStartTimes: *new(bool), Key: *new(spec.KeyType), MaxSilence: *new(time.Duration), Expect: *new([]string), Dismiss: *new([]spec.RecordPosition)}
+var _ func(*spec.Source, int) string = (*spec.Source).ExpectPath
+var _ func(spec.Source, int) string = spec.Source.ExpectPath
 var _ func(*spec.Source) bool = (*spec.Source).NeedsRegistry
 var _ func(spec.Source) bool = spec.Source.NeedsRegistry
 
@@ -854,7 +864,7 @@ var _ = map[bool]bool{false: true, functions.TextEnds == 11: true}
 const _ functions.Unit = functions.TimesSecondsUnit
 
 var _ = map[bool]bool{false: true, functions.TimesSecondsUnit == 5: true}
-var _ = functions.Total{Kind: *new(functions.Kind), Start: *new(int64), End: *new(int64), MaxGap: *new(int64), DifferenceGap: *new(int64), MaxRate: *new(float64), Modulus: *new(float64), Resets: *new(int64), LastStep: *new(functions.StepKind)}
+var _ = functions.Total{Kind: *new(functions.Kind), Start: *new(int64), End: *new(int64), MaxGap: *new(int64), DifferenceGap: *new(int64), MaxRate: *new(float64), Modulus: *new(float64), Resets: *new(int64), LastStep: *new(functions.StepKind), LastFall: *new(float64)}
 var _ func(*functions.Total, []functions.Point) = (*functions.Total).Add
 var _ func(*functions.Total, *functions.Series, int) functions.CounterState = (*functions.Total).Follow
 var _ func(*functions.Total, *functions.Series, int) functions.CounterState = (*functions.Total).FollowPart
@@ -1027,6 +1037,7 @@ var _ func(*expression.Checked, string) bool = (*expression.Checked).Requires
 var _ func(*expression.Checked, string) bool = (*expression.Checked).TakesNumberOf
 var _ = expression.Error{Offset: *new(int), Msg: *new(string)}
 var _ func(*expression.Error) string = (*expression.Error).Error
+var _ = (*expression.Error).Mistake
 var _ = expression.Errors(*new([]*expression.Error))
 var _ func(*expression.Errors) string = (*expression.Errors).Error
 var _ func(expression.Errors) string = expression.Errors.Error
@@ -1038,12 +1049,22 @@ var _ func(*expression.Evaluator, *expression.Input) [][]byte = (*expression.Eva
 var _ = expression.Expression{}
 var _ func(*expression.Expression) string = (*expression.Expression).Backend
 var _ func(*expression.Expression) *expression.Evaluator = (*expression.Expression).NewEvaluator
+var _ func(*expression.Expression) *expression.Probe = (*expression.Expression).NewProbe
 var _ func(*expression.Expression) expression.Type = (*expression.Expression).Type
 
 const _ expression.Type = expression.Float
 
 var _ = map[bool]bool{false: true, expression.Float == 9: true}
-var _ = expression.Input{Rows: *new(int), Numbers: *new([][]float64), Texts: *new([][][]byte), Stamps: *new([]float64)}
+var _ = expression.Input{Rows: *new(int), Numbers: *new([][]float64), Texts: *new([][][]byte), Stamps: *new([]float64), Marks: new(expression.Input).Marks}
+var _ = expression.Loss(*new(uint8))
+var _ = *new(expression.Loss) == *new(expression.Loss)
+var _ = expression.LostValue{Loss: *new(expression.Loss), Row: *new(int), Call: *new(expression.Part), Value: *new(string)}
+var _ = expression.Need(*new(uint8))
+var _ = *new(expression.Need) == *new(expression.Need)
+
+const _ expression.Need = expression.Needed
+
+var _ = map[bool]bool{false: true, expression.Needed == 2: true}
 
 const _ expression.Type = expression.Number
 
@@ -1061,8 +1082,12 @@ var _ func(expression.Parser, string) (*expression.Tree, error) = expression.Par
 var _ = expression.Part{}
 var _ func(*expression.Part, func(path string) uint64) uint64 = (*expression.Part).Digest
 var _ func(expression.Part, func(path string) uint64) uint64 = expression.Part.Digest
+var _ func(*expression.Part) bool = (*expression.Part).IgnoresGroups
+var _ func(expression.Part) bool = expression.Part.IgnoresGroups
 var _ func(*expression.Part) bool = (*expression.Part).IsHash
 var _ func(expression.Part) bool = expression.Part.IsHash
+var _ = (*expression.Part).Layout
+var _ = expression.Part.Layout
 var _ func(*expression.Part) (string, bool) = (*expression.Part).Name
 var _ func(expression.Part) (string, bool) = expression.Part.Name
 var _ func(*expression.Part) (float64, bool) = (*expression.Part).Number
@@ -1080,12 +1105,22 @@ var _ func(string) (float64, bool) = expression.Percentile
 const _ expression.Type = expression.Presence
 
 var _ = map[bool]bool{false: true, expression.Presence == 7: true}
+var _ = expression.Probe{}
+var _ func(*expression.Probe) bool = (*expression.Probe).Converts
+var _ func(*expression.Probe, expression.Loss, []expression.Need, func(r expression.Read, needs []expression.Need)) = (*expression.Probe).EachRead
+var _ func(*expression.Probe, expression.Loss) bool = (*expression.Probe).Has
+var _ func(*expression.Probe, *expression.Input) = (*expression.Probe).Load
+var _ func(*expression.Probe, expression.Loss, []expression.Need) []expression.LostValue = (*expression.Probe).Losses
 var _ = expression.Read{Name: *new(string), Call: *new(int), Type: *new(expression.Type), Open: *new(bool), Guarded: *new(bool), Offset: *new(int), Clock: *new(bool)}
 var _ = expression.Reliance{Supplied: *new(func(expression.Read) bool), Strict: *new(bool), DespiteDefaults: *new(bool), DespiteTests: *new(bool), HasDefault: *new(bool)}
 
 const _ expression.Type = expression.Rest
 
 var _ = map[bool]bool{false: true, expression.Rest == 4: true}
+
+const _ expression.Loss = expression.Rounded
+
+var _ = map[bool]bool{false: true, expression.Rounded == 2: true}
 var _ = expression.Scalar{Signature: *new(string), Doc: *new(string)}
 var _ func() []expression.Scalar = expression.Scalars
 var _ = expression.Scope(*new(func(name string) (expression.Type, bool)))
@@ -1098,6 +1133,10 @@ var _ func(string, []string) string = expression.Suggest
 const _ expression.Type = expression.Text
 
 var _ = map[bool]bool{false: true, expression.Text == 3: true}
+
+const _ expression.Need = expression.Tolerated
+
+var _ = map[bool]bool{false: true, expression.Tolerated == 1: true}
 var _ = expression.Tree{}
 var _ func(*expression.Tree, expression.Scope, expression.Type) (*expression.Checked, error) = (*expression.Tree).Check
 var _ func(*expression.Tree, expression.Scope) *expression.Checked = (*expression.Tree).CheckRests
@@ -1115,6 +1154,14 @@ var _ func(*expression.Type, []byte) (float64, []byte) = (*expression.Type).Conv
 var _ func(expression.Type, []byte) (float64, []byte) = expression.Type.Convert
 var _ func(*expression.Type) string = (*expression.Type).String
 var _ func(expression.Type) string = expression.Type.String
+
+const _ expression.Loss = expression.Unread
+
+var _ = map[bool]bool{false: true, expression.Unread == 1: true}
+
+const _ expression.Need = expression.Unused
+
+var _ = map[bool]bool{false: true, expression.Unused == 0: true}
 
 const _ expression.Type = expression.Value
 
@@ -1138,7 +1185,7 @@ var _ func(*pipeline.BadRecord, error) = (*pipeline.BadRecord).Classify
 var _ func(*pipeline.BadRecord) string = (*pipeline.BadRecord).OtherUnit
 var _ func(*pipeline.BadRecord) int = (*pipeline.BadRecord).Rows
 var _ func(func(pipeline.Partition) string, []pipeline.Member, map[string]int32) pipeline.Assignment = pipeline.Balance
-var _ = pipeline.Batch{Partition: *new(pipeline.Partition), Offsets: *new([]int64), Times: *new([]int64), Schemas: *new([]int32), Bad: *new([]pipeline.BadRecord), Next: *new(int64), Epoch: *new(int32), Several: *new(bool), End: *new(pipeline.End), Numbers: *new([][]float64), Texts: *new([][][]byte), Arena: *new([]byte), Fields: *new([]pipeline.Field), Record: *new(func(row int) any), Tombstones: *new([]int64), Multi: *new([]pipeline.MultiRow), Part: *new(func(rows []int) any), Leading: *new([]int), Floor: *new(*int64), OwnTimes: *new([]int64), Duplicates: *new([]int32), Results: new(pipeline.Batch).Results}
+var _ = pipeline.Batch{Partition: *new(pipeline.Partition), Offsets: *new([]int64), Times: *new([]int64), Schemas: *new([]int32), Bad: *new([]pipeline.BadRecord), Next: *new(int64), Epoch: *new(int32), Several: *new(bool), End: *new(pipeline.End), Numbers: *new([][]float64), Texts: *new([][][]byte), Arena: *new([]byte), Fields: *new([]pipeline.Field), Record: *new(func(row int) any), Tombstones: *new([]int64), Multi: *new([]pipeline.MultiRow), Part: *new(func(rows []int) any), Leading: *new([]int), Floor: *new(*int64), OwnTimes: *new([]int64), Duplicates: *new([]int32), Results: new(pipeline.Batch).Results, Precomputed: new(pipeline.Batch).Precomputed}
 var _ func(*pipeline.Batch, int64) (int64, int64, int64) = (*pipeline.Batch).Count
 var _ func(*pipeline.Batch, int, int) []int32 = (*pipeline.Batch).DuplicatesIn
 var _ func(*pipeline.Batch, int) int64 = (*pipeline.Batch).Further
@@ -1179,8 +1226,8 @@ func (pipeline_Client) Poll(pipeline.Request) (pipeline.Fetch, error) { panic(0)
 var _ pipeline.Client = pipeline_Client{}
 var _ func(pipeline.Client, *pipeline.Commit) (bool, error) = pipeline.Client.Commit
 var _ func(pipeline.Client, pipeline.Request) (pipeline.Fetch, error) = pipeline.Client.Poll
-var _ = pipeline.Column{Path: *new(string), Form: *new(pipeline.Form), Slot: *new(int), Unit: *new(string), Zone: new(pipeline.Column).Zone, Optional: *new(bool), Undeclared: *new(bool)}
-var _ = pipeline.Commit{Generation: *new(int64), Results: *new([]pipeline.Result), LeftOut: new(pipeline.Commit).LeftOut, Updates: *new([]pipeline.Result), DeadLetters: *new([]pipeline.DeadLetter), Offsets: *new([]pipeline.Offset), State: new(pipeline.Commit).State, Rollup: *new(bool), Unlisted: *new(int), UnlistedUnfit: *new(int), NextPage: *new(func() []pipeline.Result)}
+var _ = pipeline.Column{Path: *new(string), Form: *new(pipeline.Form), Slot: *new(int), Unit: *new(string), Zone: new(pipeline.Column).Zone, Optional: *new(bool), Undeclared: *new(bool), Checked: *new(bool), Mistyped: *new(int)}
+var _ = pipeline.Commit{Generation: *new(int64), Results: *new([]pipeline.Result), LeftOut: new(pipeline.Commit).LeftOut, Updates: *new([]pipeline.Result), DeadLetters: *new([]pipeline.DeadLetter), Offsets: *new([]pipeline.Offset), State: new(pipeline.Commit).State, Rollup: *new(bool), Unlisted: *new(int), UnlistedUnfit: *new(int), UnlistedWarned: *new(map[pipeline.Warnings]int), NextPage: *new(func() []pipeline.Result)}
 var _ = pipeline.Committed{Offset: *new(int64), Epoch: *new(int32), Metadata: *new(string), Topic: *new(pipeline.TopicMark)}
 var _ func(spec.Pipeline, pipeline.Options) (*pipeline.Plan, error) = pipeline.Compile
 var _ = pipeline.Counts{Aggregated: *new(int64), Filtered: *new(int64), Late: *new(int64), Skipped: *new(int64), Bad: *new(int64), Other: *new(int64), Further: *new(int64), LatePartial: *new(int64), Deleted: *new(int64), Outside: *new(int64), Duplicate: *new(int64), Tombstones: *new(int64), Early: *new(int64), Extra: *new(pipeline.Fates)}
@@ -1191,7 +1238,7 @@ var _ func(*pipeline.Counts) pipeline.Fates = (*pipeline.Counts).Records
 var _ func(pipeline.Counts) pipeline.Fates = pipeline.Counts.Records
 var _ func(*pipeline.Counts) pipeline.Fates = (*pipeline.Counts).Rows
 var _ func(pipeline.Counts) pipeline.Fates = pipeline.Counts.Rows
-var _ = pipeline.DeadLetter{Partition: *new(pipeline.Partition), Offset: *new(int64), Reason: *new(string), Record: *new(any)}
+var _ = pipeline.DeadLetter{Partition: *new(pipeline.Partition), Offset: *new(int64), Reason: *new(string), Record: *new(any), Late: *new(bool)}
 var _ func(string, int64) (pipeline.Checkpoint, error) = pipeline.DecodeCheckpoint
 var _ func(string, []string) string = pipeline.DidYouMean
 var _ = pipeline.End{Stable: *new(int64), High: *new(int64), Asked: *new(int64)}
@@ -1457,6 +1504,7 @@ var _ func(*pipeline.Worker) pipeline.Status = (*pipeline.Worker).Status
 var _ func(*pipeline.Worker) error = (*pipeline.Worker).Step
 var _ func(*pipeline.Worker) []pipeline.Stopped = (*pipeline.Worker).Stopped
 var _ func(*pipeline.Worker) map[pipeline.Partition]pipeline.Counts = (*pipeline.Worker).Totals
+var _ func(*status.Pipeline, *pipeline.Commit, *pipeline.Plan) = status.AddWarnedWindows
 
 const _ status.Cause = status.Brokers
 
@@ -1528,14 +1576,14 @@ const _ status.State = status.Joining
 var _ = map[bool]bool{false: true, status.Joining == 1: true}
 var _ func(*pipeline.PartitionStatus, map[pipeline.Partition]status.Log) int64 = status.Lag
 var _ = status.Log{Start: *new(int64), End: *new(int64)}
-var _ = status.Loss{Records: *new(int64), Rows: *new(int64), What: *new(string), Advice: *new(string), Example: *new(pipeline.DeadLetter), Last: *new(time.Time), Revised: *new(bool), Repair: *new(*status.Repair)}
+var _ = status.Loss{Records: *new(int64), Rows: *new(int64), What: *new(string), Advice: *new(string), Example: *new(pipeline.DeadLetter), Last: *new(time.Time), Rollup: *new(string), Revised: *new(bool), Repair: *new(*status.Repair)}
 var _ func(pipeline.Reason) string = status.LossPhrase
 var _ func(pipeline.Reason, *spec.Pipeline) string = status.LossPhraseIn
 
 const _ status.Cause = status.Other
 
 var _ = map[bool]bool{false: true, status.Other == 0: true}
-var _ = status.Pipeline{Name: *new(string), State: *new(status.State), Since: *new(time.Time), Work: *new(status.Work), Begun: *new(time.Time), Error: *new(string), Failed: *new(time.Time), NoTopic: *new(bool), Fatal: *new(bool), Problems: *new([]status.Problem), Notes: *new([]status.Problem), Events: *new([]status.Event), Unusable: *new(status.Unusable), FiltersAll: *new(bool), Worker: *new(pipeline.Status), Told: *new(time.Time), Progress: *new(map[string]status.Progress), Logs: *new(map[pipeline.Partition]status.Log), Counts: *new(map[pipeline.Partition]pipeline.Counts), Offsets: *new(map[pipeline.Partition]int64), Rollups: *new([]status.Rollup), Losses: *new([]status.Loss), Spans: *new([]status.Spans), Windows: *new(int64), Delay: *new(time.Duration), Results: *new(int64), LeftOut: *new(int64), Letters: *new(int64), Updates: *new(status.Updates), Commits: *new(status.Durations), Aborted: *new(int64), InDoubt: *new(int64), Ended: *new([7]int64), Synced: *new(int64), Replayed: *new(time.Duration), Unknown: *new(int64), LookupMisses: *new(map[string]int64), WarnedResults: *new(status.WarnedResults), Exports: *new([]status.Export), Exported: *new(status.Exported), Registries: *new([]status.Registry)}
+var _ = status.Pipeline{Name: *new(string), State: *new(status.State), Since: *new(time.Time), Work: *new(status.Work), Begun: *new(time.Time), Error: *new(string), Failed: *new(time.Time), NoTopic: *new(bool), Fatal: *new(bool), CountedSince: *new(time.Time), Problems: *new([]status.Problem), Notes: *new([]status.Problem), Events: *new([]status.Event), Unusable: *new(status.Unusable), FiltersAll: *new(bool), Worker: *new(pipeline.Status), Told: *new(time.Time), Progress: *new(map[string]status.Progress), Logs: *new(map[pipeline.Partition]status.Log), Counts: *new(map[pipeline.Partition]pipeline.Counts), Offsets: *new(map[pipeline.Partition]int64), Rollups: *new([]status.Rollup), Losses: *new([]status.Loss), Spans: *new([]status.Spans), Windows: *new(int64), Delay: *new(time.Duration), Results: *new(int64), LeftOut: *new(int64), Letters: *new(int64), Updates: *new(status.Updates), Commits: *new(status.Durations), Aborted: *new(int64), InDoubt: *new(int64), Ended: *new([7]int64), Synced: *new(int64), Replayed: *new(time.Duration), Unknown: *new(int64), LookupMisses: *new(map[string]int64), WarnedResults: *new(status.WarnedResults), WarnedWindows: *new([]status.WindowsWithWarnings), Exports: *new([]status.Export), Exported: *new(status.Exported), Registries: *new([]status.Registry)}
 var _ func(*status.Pipeline, time.Time) int64 = (*status.Pipeline).Clock
 var _ func(*status.Pipeline) []status.Stall = (*status.Pipeline).RegistryStalls
 var _ func(*status.Pipeline, time.Time) time.Duration = (*status.Pipeline).RevisionLag
@@ -1606,7 +1654,9 @@ var _ func(*status.WarnedResults, *pipeline.Commit) status.WarnedResults = (*sta
 var _ func(status.WarnedResults, *pipeline.Commit) status.WarnedResults = status.WarnedResults.Plus
 var _ func(*status.WarnedResults) status.WarnedResults = (*status.WarnedResults).WithAllCodes
 var _ func(status.WarnedResults) status.WarnedResults = status.WarnedResults.WithAllCodes
-var _ = status.WindowsWithWarnings{Code: *new(string), Cause: *new(string), Size: *new(string), From: *new(time.Time), To: *new(time.Time), Zone: *new(string), Sparse: *new(bool), Upcoming: *new(bool), Shards: *new(int), Sinks: *new([]string), MoreSinks: *new(bool)}
+var _ = status.WindowsWithWarnings{Code: *new(string), Cause: *new(string), Size: *new(string), From: *new(time.Time), To: *new(time.Time), Zone: *new(string), Sparse: *new(bool), Upcoming: *new(bool), Shards: *new(int), Results: *new(int64), Sinks: *new([]string), MoreSinks: *new(bool)}
+var _ func(*status.WindowsWithWarnings) string = (*status.WindowsWithWarnings).Counted
+var _ func(status.WindowsWithWarnings) string = status.WindowsWithWarnings.Counted
 var _ func(*status.WindowsWithWarnings) string = (*status.WindowsWithWarnings).String
 var _ func(status.WindowsWithWarnings) string = status.WindowsWithWarnings.String
 var _ func(*status.WindowsWithWarnings) string = (*status.WindowsWithWarnings).Where
@@ -1647,7 +1697,7 @@ var _ = registry.SchemaError{}
 var _ func(*registry.SchemaError) string = (*registry.SchemaError).Error
 var _ func(*registry.SchemaError) error = (*registry.SchemaError).Unwrap
 var _ func(*kgo.Record) []byte = records.BackfillMark
-var _ = records.Buffer{Batches: *new([]pipeline.Batch)}
+var _ = records.Buffer{Batches: *new([]pipeline.Batch), SkipDerived: *new(bool)}
 var _ func(*records.Buffer, int) = (*records.Buffer).Reserve
 var _ func(*records.Buffer) = (*records.Buffer).Reset
 var _ func(*records.Buffer) int = (*records.Buffer).Room
@@ -1809,6 +1859,8 @@ var _ func(*results.Cluster, context.Context, []string, results.From) (*results.
 var _ func(results.Cluster, context.Context, []string, results.From) (*results.Reader, error) = results.Cluster.Tail
 var _ func(*results.Cluster, context.Context) ([]string, error) = (*results.Cluster).Topics
 var _ func(results.Cluster, context.Context) ([]string, error) = results.Cluster.Topics
+var _ = results.ColumnError{Topic: *new(string), Column: *new(string)}
+var _ func(*results.ColumnError) string = (*results.ColumnError).Error
 
 const _ = results.Count
 
@@ -1869,6 +1921,9 @@ var _ func(results.Table, io.Writer) results.Formatter = results.Table.Formatter
 const _ = results.Time
 
 var _ = map[bool]bool{false: true, results.Time == "time": true}
+var _ = results.UnreadableError{Err: *new(error), NoSchema: *new(bool)}
+var _ func(*results.UnreadableError) string = (*results.UnreadableError).Error
+var _ func(*results.UnreadableError) error = (*results.UnreadableError).Unwrap
 var _ = results.Versions{}
 var _ func(*results.Versions, []*kgo.Record) = (*results.Versions).Add
 var _ func(*results.Versions) bool = (*results.Versions).Empty
@@ -1893,8 +1948,11 @@ var _ = map[bool]bool{false: true, results.WarningsName == "$warnings": true}
 const _ = results.WindowSize
 
 var _ = map[bool]bool{false: true, results.WindowSize == "window_size": true}
+var _ func(io.Writer, []any) error = results.WriteCSVRow
 var _ = kafka.ACL{Resource: *new(string), Name: *new(string), Prefixed: *new(bool), Operation: *new(string), Why: *new(string)}
 var _ func(kafka.Config, []*pipeline.Plan) []kafka.ACL = kafka.ACLs
+var _ = kafka.Audit
+var _ func(kafka.Config, []*pipeline.Plan) []kafka.ACL = kafka.AuditACLs
 var _ func(context.Context, kafka.Config, []*pipeline.Plan, kafka.BackfillRequest) ([]kafka.BackfillReport, error) = kafka.Backfill
 var _ func(kafka.Config, []*pipeline.Plan) []kafka.ACL = kafka.BackfillACLs
 
@@ -1916,6 +1974,7 @@ var _ func(*kafka.BackfillRequest) error = (*kafka.BackfillRequest).Check
 var _ func(kafka.BackfillRequest) error = kafka.BackfillRequest.Check
 var _ = kafka.Config{Brokers: *new([]string), Registries: *new(map[string]string), Group: *new(string), Instance: *new(string), Start: *new(*spec.Start), UntilEnd: *new(bool), CloseOpen: *new(bool), Accept: *new(bool), KeepOpen: *new(bool), FromSink: *new(bool), Loaded: *new(time.Time), CompleteFrom: *new(*time.Time), Log: *new(*slog.Logger), Timing: *new(kafka.Timing), Options: *new([]kgo.Opt), Cluster: *new(*connect.Cluster), Access: *new(map[string]*connect.Registry), Between: *new(func(pipeline.Client) pipeline.Client), Writers: *new([]*pipeline.Plan), Fatal: *new(func(error)), Monitor: *new(*kafka.Monitor), OnStop: *new(kafka.OnStop), Reloads: *new(<-chan kafka.Reload), Flags: *new([]string), MemoryLimits: *new(func() (hard int64, soft int64))}
 var _ = kafka.Eval
+var _ = kafka.Explain
 var _ func(context.Context, kafka.Config, []*pipeline.Plan) (*kafka.Inspector, error) = kafka.Inspect
 var _ = kafka.Inspector{}
 var _ = (*kafka.Inspector).Check
@@ -1947,6 +2006,7 @@ var _ = kafka.Preview
 var _ = kafka.PreviewSchemas
 var _ = kafka.PreviewTables
 var _ = kafka.Propose
+var _ = kafka.ProposeExport
 var _ = kafka.Reload{Plans: *new([]*pipeline.Plan), Writers: *new([]*pipeline.Plan), Done: *new(func(error))}
 var _ = kafka.Report{Pipeline: *new(string), Counts: *new(map[pipeline.Partition]pipeline.Counts), Results: *new(int64), Last: *new(time.Time)}
 var _ func(context.Context, kafka.Config, []*pipeline.Plan, func(*kafka.ResetList) error) error = kafka.Reset
@@ -1961,6 +2021,7 @@ var _ func(*kafka.ResetList) []string = (*kafka.ResetList).Warnings
 var _ func(context.Context, kafka.Config, []*pipeline.Plan) ([]kafka.Report, error) = kafka.Run
 var _ = kafka.RunTests
 var _ = kafka.Timing{Session: *new(time.Duration), Heartbeat: *new(time.Duration), Rebalance: *new(time.Duration), Transaction: *new(time.Duration), Discover: *new(time.Duration), Schema: *new(time.Duration), Refusal: *new(time.Duration), MetadataMin: *new(time.Duration)}
+var _ = kafka.VetExpressions
 var _ func([]*pipeline.Plan) spec.Errors = kafka.VetSchemaFiles
 var _ = kafka.VetSlices
 var _ = kafka.VetStageFields
@@ -2095,11 +2156,12 @@ const _ dashboard.Grade = dashboard.Well
 var _ = map[bool]bool{false: true, dashboard.Well == 4: true}
 var _ = page.Choice{Value: *new(string), Label: *new(string), Current: *new(bool)}
 var _ = page.Column{Name: *new(string), Unit: *new(string), Href: *new(string), Current: *new(bool)}
-var _ = page.Detail{Head: *new(page.Head), Name: *new(string), About: *new(string), Verdict: *new(dashboard.Verdict), Problems: new(page.Detail).Problems, Notes: *new([]status.Problem), Outlook: new(page.Detail).Outlook, Figures: *new([]page.Figure), Exports: new(page.Detail).Exports, Plots: *new(*page.Plots), Next: *new(*page.Next), Restart: *new(string), Revises: *new(string), Ledger: *new([]page.Entry), Sum: *new(page.Entry), Rows: *new([]page.Entry), RowSum: *new(page.Entry), Came: *new(string), Lost: *new([]page.Lost), Letters: *new(string), Events: *new([]page.Moment), Parts: *new(page.Parts), Spec: *new(string), Short: *new(bool), Sink: *new(string), Prefix: *new(string)}
+var _ = page.Detail{Head: *new(page.Head), Name: *new(string), About: *new(string), Verdict: *new(dashboard.Verdict), Problems: new(page.Detail).Problems, Notes: *new([]status.Problem), Outlook: new(page.Detail).Outlook, Warned: new(page.Detail).Warned, Counted: *new(string), Figures: *new([]page.Figure), Exports: new(page.Detail).Exports, Plots: *new(*page.Plots), Next: *new(*page.Next), Restart: *new(string), Revises: *new(string), Ledger: *new([]page.Entry), Sum: *new(page.Entry), Rows: *new([]page.Entry), RowSum: *new(page.Entry), Came: *new(string), Lost: *new([]page.Lost), Letters: *new(string), Events: *new([]page.Moment), Parts: *new(page.Parts), Spec: *new(string), Short: *new(bool), Sink: *new(string), Prefix: *new(string)}
 var _ func(*page.Detail) string = (*page.Detail).Clock
 var _ func(page.Detail) string = page.Detail.Clock
 var _ func(*page.Detail) string = (*page.Detail).String
 var _ func(page.Detail) string = page.Detail.String
+var _ func(*page.Detail) string = (*page.Detail).WarnedScope
 var _ = page.Documented{Name: *new(string), Unit: *new(string), Of: *new(string)}
 var _ = page.Entry{Name: *new(string), Count: *new(string), More: *new(string)}
 var _ = page.Figure{Name: *new(string), Value: *new(string), Look: *new(bool)}
@@ -2109,7 +2171,7 @@ var _ = page.Filter{Name: *new(string), Href: *new(string), Count: *new(string),
 var _ = page.Head{Title: *new(string), Alert: *new(bool), Time: *new(time.Time), Up: *new(string), Self: *new(string), Build: *new(dashboard.Build), Who: *new(string), Since: *new(string)}
 var _ func(*page.Head) string = (*page.Head).Clock
 var _ func(page.Head) string = page.Head.Clock
-var _ = page.Line{Window: *new(string), Count: *new(string), Mid: *new(string), Min: *new(string), Max: *new(string), Warnings: *new(string)}
+var _ = page.Line{Window: *new(string), Count: *new(string), Mid: *new(string), Min: *new(string), Max: *new(string), Warnings: *new(string), Href: *new(string)}
 var _ = page.Lost{Count: *new(string), Text: *new(string), More: *new(string), Example: *new(string), Repair: *new(string)}
 var _ = page.Moment{Time: *new(time.Time), Clock: *new(string), Ago: *new(string), Text: *new(string), Detail: *new(string), Code: *new(string), Key: *new(string), Times: *new(int), Look: *new(bool)}
 var _ = page.Next{Window: *new(string), Text: *new(string), Slow: *new([]page.Slow), Rest: *new(string), Silent: *new(string)}
@@ -2117,13 +2179,13 @@ var _ = page.Overview{Head: *new(page.Head), Lead: *new(string), Search: *new(pa
 var _ func(*page.Overview) string = (*page.Overview).Clock
 var _ func(page.Overview) string = page.Overview.Clock
 var _ = page.Pager{Text: *new(string), Back: *new(string), Next: *new(string)}
-var _ = page.Pages{Pipelines: *new(dashboard.Source), Specs: *new(map[string]page.Spec), Plans: *new(func(pipeline string) *pipeline.Plan), History: *new(*dashboard.History), Events: *new(*dashboard.Events), Results: *new(page.Results), Build: *new(dashboard.Build), Worker: *new(string), Began: *new(time.Time), Now: *new(dashboard.Clock)}
+var _ = page.Pages{Pipelines: *new(dashboard.Source), Specs: *new(map[string]page.Spec), Plans: *new(func(pipeline string) *pipeline.Plan), History: *new(*dashboard.History), Events: *new(*dashboard.Events), Results: *new(page.Results), Build: *new(dashboard.Build), Worker: *new(string), Flags: *new([]string), Began: *new(time.Time), Now: *new(dashboard.Clock)}
 var _ func(*page.Pages) http.Handler = (*page.Pages).Handler
 var _ = page.Part{Topic: *new(string), Href: *new(string), ID: *new(int32), State: *new(string), Look: *new(bool), Behind: *new(string), Lag: *new(string), Offset: *new(string), Problem: *new(string), Grade: *new(dashboard.Grade), Again: *new(bool)}
 var _ = page.Parts{Search: *new(page.Search), Count: *new(string), Rows: *new([]page.Part), Pager: *new(page.Pager)}
 var _ = page.Plot{Wide: *new(string), Band: *new(string), Line: *new(string), Open: *new(string), FirstOpen: *new(int), Bars: *new(string), Y: *new([]page.Tick), X: *new([]page.Tick), From: *new(int64), Step: *new(int64), Values: *new(string), Newest: *new(int), Out: *new(string), Rest: *new(string), Narrow: *new(bool), Size: *new(int64), Zone: *new(string), X0: *new(string), Y0: *new(string), Low: *new(float64), High: *new(float64), Mid: *new(string), Min: *new(string), Max: *new(string), Count: *new(string), Clock: *new(string), Says: *new(string), Warnings: *new(string), WarningsByWindow: *new(string), WarnedMarks: *new(string), WarnedCount: *new(int)}
 var _ func(*page.Plot) bool = (*page.Plot).HasBand
-var _ = page.Plots{Measure: *new(results.Measure), Measures: *new([]string), Series: *new(string), All: *new([]page.Choice), Sizes: *new([]page.Choice), Prefix: *new(string), More: *new(string), Plot: *new(*page.Plot), Small: *new([]page.Small), Pager: *new(page.Pager), Last: *new([]page.Line), Strings: *new(bool), CSV: *new(string), Failed: *new(string), Filters: *new(bool), Settled: *new(bool), Columns: *new([]page.Documented)}
+var _ = page.Plots{Measure: *new(results.Measure), Measures: *new([]string), Series: *new(string), All: *new([]page.Choice), Sizes: *new([]page.Choice), Prefix: *new(string), More: *new(string), Plot: *new(*page.Plot), Small: *new([]page.Small), Pager: *new(page.Pager), Last: *new([]page.Line), Strings: *new(bool), CSV: *new(string), Failed: *new(string), Filters: *new(bool), Settled: *new(bool), Explain: *new(string), Explained: *new(string), Columns: *new([]page.Documented)}
 
 type page_Results struct{}
 

@@ -3,6 +3,7 @@
 # without and with --only whole. 1531f0f6 printed the same permissions without --only, and acls-only-fifth.json with it.
 # acls-backfill-fifth.json is what 1531f0f6 printed with --for backfill --only whole.
 # 782457ec printed acls-backfill-sixth.json with those flags, and the same permissions as 1531f0f6 without --for.
+# 40d32352 printed acls-audit-seventh.json with --only whole, both with --for audit and with --for explain.
 pipelines:
   parts:
     source: {topics: MY-clicks, format: json}
