@@ -137,6 +137,9 @@ func TestStoredForm(t *testing.T) {
 		{"a second", Section{Settled: Ranges{{stream.BadRecords, noon, noon + 1e9, NotReplayed}}}, "014082a9d0b40d01"},
 		{"unsettled", Section{Unsettled: Range{stream.BadRecords | stream.FutureRecords, 1, 4, NotReplayed}}, "00000803020803"},
 		{"a recreated topic", Section{DeletedBefore: noon}, "00ffa092f401"},
+		{"inherited unexpected values", Section{Settled: Ranges{Before(stream.UnexpectedValues, noon)}}, "01f4a092f401"},
+		{"an inherited correction", Section{Settled: Ranges{Before(stream.CounterCorrected, noon)}}, "01f5a092f401"},
+		{"inherited rounding", Section{Settled: Ranges{Before(stream.IntegersRounded, noon)}}, "01f6a092f401"},
 	} {
 		if got := hex.EncodeToString([]byte(c.section.Encode())); got != c.want {
 			t.Errorf("%s: got %s, want %s", c.name, got, c.want)
