@@ -185,6 +185,13 @@ func (e exportStage) restore(file string) {
 		e.t.Fatal(err)
 	}
 	e.exec(string(text))
+
+	// If aggrun_offsets happens to get the OID that it had in the recording, the export concludes that only the other table
+	// was restored, and rewinds. A second attempt gets other OIDs.
+	if len(e.query(`SELECT topic FROM aggrun_offsets WHERE partition = -1 AND moved_offset = tableoid::bigint`)) > 0 {
+		e.exec(`DROP SCHEMA public CASCADE; CREATE SCHEMA public`)
+		e.exec(string(text))
+	}
 }
 
 func (e exportStage) exec(statements string) {
