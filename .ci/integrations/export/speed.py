@@ -1,7 +1,7 @@
 """Measures the export on a real Kafka and a durable PostgreSQL. It needs Linux. The parts are:
 
 load     a backlog of results against plain batched upserts from memory, and the worker's memory for a tenth of it
-release  the same backlog against the release in $OLD, in alternating order
+release  the same backlog against release 0.6.0 in $OLD_0_6, whose tables have one index fewer, in alternating order
 latency  the time from a result being readable in Kafka to its row being committed, with and without updates
 alerts   the time from the record that makes a result qualify to its partial result, in Kafka and in the table
 
@@ -113,7 +113,7 @@ def release(server: postgres.Server) -> list[bool]:
     """Each program creates its own table. The second verdict leaves out the start, which could hide slower writes."""
     old: list[Load] = []
     new: list[Load] = []
-    turns = [(os.environ["OLD"], old), (AGGRUN, new)]
+    turns = [(os.environ["OLD_0_6"], old), (AGGRUN, new)]
     with new_job(server, "release", history=False) as job:
         total = write_backlog(job, OPTIONS.results)
         for _ in range(OPTIONS.rounds):

@@ -1,6 +1,7 @@
-"""A table that the release in $OLD has written continues, and the workers of one group never hold each other up.
+"""A table that a release has written continues, and the workers of one group never hold each other up.
 
-The tables and the privileges are those that the release prints, and the workers may run no DDL.
+The tables and the privileges are those that the release prints, and the workers may run no DDL. The last release is in
+$OLD. Release 0.6.0, in $OLD_0_6, has cases of its own, because it knows neither leases nor the index on window_start.
 """
 
 import os
@@ -16,11 +17,7 @@ from postgres import PASSWORD, quoted
 from tables import send
 
 
-def old() -> str:
-    return os.environ["OLD"]
-
-
-def migrate(job: Job) -> None:
+def migrate(job: Job, old: str) -> None:
     """Runs the SQL that the release prints, for a role that has the name of the job and could only connect before."""
     job.pipeline["export"] = {"table": "usage", "create": False}
     job.url = job.database.url(job.name, options="sslmode=require")
@@ -29,7 +26,7 @@ def migrate(job: Job) -> None:
         REVOKE ALL ON DATABASE {quoted(job.database.name)} FROM PUBLIC;
         REVOKE CREATE ON SCHEMA public FROM PUBLIC;
         GRANT CONNECT ON DATABASE {quoted(job.database.name)} TO {quoted(job.name)}""")
-    job.database.sql(job.attempt(job.command("schema tables", "--role", job.name, program=old())).stdout)
+    job.database.sql(job.attempt(job.command("schema tables", "--role", job.name, program=old)).stdout)
 
 
 def expect_never_held_up(job: Job) -> None:
@@ -39,23 +36,23 @@ def expect_never_held_up(job: Job) -> None:
         expect(not found, f"{log}: {found[:3]}")
 
 
-def continues(job: Job) -> str:
+def continues(job: Job, old: str) -> str:
     """Only the table has the row of `expired`. The row of `deleted` would return if a worker started over."""
-    migrate(job)
+    migrate(job, old)
     want = send(job, [{"expired": 1}])
-    job.run(program=old())
+    job.run(program=old)
     cut(job.sink)
     want += send(job, [{"deleted": 2, "withdrawn": 3}], first=1)
-    job.run(program=old())
+    job.run(program=old)
     job.expect_rows(want)
     job.database.sql("DELETE FROM usage WHERE customer = 'deleted'")
 
     job.call("plan")
-    for n, program in enumerate([AGGRUN, old(), AGGRUN], 2):
+    for n, program in enumerate([AGGRUN, old, AGGRUN], 2):
         want += send(job, [{"a": n}], first=n)
         job.run(program=program)
         job.expect_rows([r for r in want if r["customer"] != "deleted"])
-    job.call("plan", program=old())
+    job.call("plan", program=old)
 
     job.start()
     want += send(job, [{"a": 5}], first=5)
@@ -73,7 +70,7 @@ def continues(job: Job) -> str:
     return "an upgrade, a rollback, a rewind and a withdrawal need only the privileges that the release printed"
 
 
-def owned(job: Job) -> str:
+def owned(job: Job, old: str) -> str:
     """Here the workers may run DDL, but building an index would lock a table that may be large."""
 
     def layout() -> object:
@@ -81,14 +78,14 @@ def owned(job: Job) -> str:
         return indexes, job.database.types("usage"), job.database.types("aggrun_offsets")
 
     want = send(job, [{"a": 1}])
-    job.run(program=old())
+    job.run(program=old)
     before = layout()
     want += send(job, [{"a": 2}], first=1)
     job.run()
     job.expect_rows(want)
     expect(layout() == before, f"the upgrade has changed {before} to {layout()}")
 
-    for n, (creator, successor) in enumerate([(AGGRUN, old()), (old(), AGGRUN)], 2):
+    for n, (creator, successor) in enumerate([(AGGRUN, old), (old, AGGRUN)], 2):
         job.database.sql("DROP TABLE usage")
         job.run(program=creator)
         want += send(job, [{"a": n}], first=n)
@@ -98,18 +95,18 @@ def owned(job: Job) -> str:
     return "an upgrade leaves the tables as they are, and each program continues a table that the other has created"
 
 
-def rolling(job: Job) -> str:
+def rolling(job: Job, old: str) -> str:
     """Three workers are upgraded one by one, rolled back and upgraded again. One of the three is killed instead of stopped."""
     traffic = Traffic(prepare_sites(job, "abc"), seed=1)
     faults = Faults(job, traffic, seed=1)
-    migrate(job)
-    programs = {f"worker{n}": old() for n in range(3)}
+    migrate(job, old)
+    programs = {f"worker{n}": old for n in range(3)}
     mixed_steps = 0
     with traffic.flowing():
         for instance, program in programs.items():
             job.start(instance, program)
         faults.await_workers()
-        for program in [AGGRUN, old(), AGGRUN]:
+        for program in [AGGRUN, old, AGGRUN]:
             for instance, end in zip(programs, [job.stop, job.kill, job.stop]):
                 end(instance)
                 job.start(instance, program)
@@ -126,9 +123,9 @@ def rolling(job: Job) -> str:
     return f"{changes} changes of {len(want)} rows, and both programs exported in {mixed_steps} of 9 steps"
 
 
-def handover(job: Job) -> str:
+def handover(job: Job, old: str) -> str:
     """The exporting worker is stopped, killed and frozen. Each successor has a new name, as the pods of a Deployment do."""
-    migrate(job)
+    migrate(job, old)
     want = send(job, [{"a": 1}])
     job.start()
     job.await_rows(want)
@@ -164,8 +161,8 @@ def handover(job: Job) -> str:
     return "no successor of a stopped, killed or frozen worker is taken for a second writer"
 
 
-def rounding(job: Job) -> str:
-    """The release bills 0.16 for 11 times 0.015. A backfill has written its first day, and a worker the next two."""
+def rounding(job: Job, old: str) -> str:
+    """Release 0.6.0 bills 0.16 for 11 times 0.015. A backfill has written its first day, and a worker the next two."""
 
     def expect_totals(in_sink: list[float], latest: list[float]) -> None:
         for topic, want in [(job.sink, in_sink), (job.sink + "-updates", latest)]:
@@ -178,9 +175,9 @@ def rounding(job: Job) -> str:
     job.pipeline["sink"]["format"] = "json"
     job.pipeline["updates"] = {"revise": UPDATES["revise"]}
     job.send({"at": day(n) + 3600, "customer": "a", "v": 11} for n in range(4))
-    job.run("--start", "2025-10-02T00:00:00Z", program=old())
-    job.call("backfill", "--from", "2025-10-01", "--to", "2025-10-02", "--overwrite", program=old())
-    job.run(program=old())
+    job.run("--start", "2025-10-02T00:00:00Z", program=old)
+    job.call("backfill", "--from", "2025-10-01", "--to", "2025-10-02", "--overwrite", program=old)
+    job.run(program=old)
     expect_totals([0.16] * 3, [0.16] * 3)
 
     # The open day gets the new rounding, and so does the day that another customer's late record revises.
@@ -197,10 +194,14 @@ def rounding(job: Job) -> str:
     return "a backfill replaces the cents that the release has lost, in the sink, the updates topic and the table"
 
 
+def with_release(variable: str, case: Callable[[Job, str], str]) -> Callable[[Job], str]:
+    """Gives a case the program that an environment variable names. Only the cases that are played need their variable."""
+    return lambda job: case(job, os.environ[variable])
+
+
+FOR_ANY_RELEASE = {"continues": continues, "owned": owned, "rolling": rolling, "handover": handover}
 CASES: dict[str, Callable[[Job], str]] = {
-    "upgrades/continues": continues,
-    "upgrades/owned": owned,
-    "upgrades/rolling": rolling,
-    "upgrades/rounding": rounding,
-    "upgrades/handover": handover,
+    **{f"upgrades/{name}": with_release("OLD", case) for name, case in FOR_ANY_RELEASE.items()},
+    **{f"upgrades/{name}-0-6": with_release("OLD_0_6", case) for name, case in FOR_ANY_RELEASE.items()},
+    "upgrades/rounding": with_release("OLD_0_6", rounding),
 }

@@ -30,7 +30,7 @@ FULL_SIZE = 200
 PRODUCER = harness.producer({"max.in.flight": 1})
 OLD = os.environ["OLD"]
 # The batches take turns at these programs for their first and their second run.
-WRITERS = {"upgraded from the last release": (OLD, AGGRUN), "written by the last release": (OLD, OLD), "written by this build": (AGGRUN, AGGRUN)}
+WRITERS = {"upgraded from an older release": (OLD, AGGRUN), "written by an older release": (OLD, OLD), "written by this build": (AGGRUN, AGGRUN)}
 EVERYTHING = ("--from", "earliest", "--to", "latest")
 
 

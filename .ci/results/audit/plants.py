@@ -27,7 +27,7 @@ class Fault:
     column: str = ""  # The audit has to name this field as the one that differs.
     rejected: list[tuple[int, int]] = field(default_factory=list)  # These are partitions and offsets.
     kept: set[Key] = field(default_factory=set)  # No backfill withdraws these results, so the next audit names them again.
-    marks_later_windows: bool = False  # The last release does not give that warning, so its results would differ.
+    marks_later_windows: bool = False  # Release 0.6.0 does not give that warning, so its results would differ.
 
 
 def is_cut(case: Case) -> bool:

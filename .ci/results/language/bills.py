@@ -2,7 +2,7 @@
 
 Chance alone hardly ever puts a total next to a half cent, so most bills get a last item that takes them there. That can
 bring a bill into the margin that the manual names, where round takes it for a half. Such bills come on top of the number
-that is asked for, and may be one cent too high. The release in $OLD shows that the bills are hard enough.
+that is asked for, and may be one cent too high. Release 0.6.0, in $OLD_0_6, shows that the bills are hard enough.
 """
 
 import json
@@ -117,12 +117,12 @@ def main() -> None:
     kinds = [kind_of(total) for total in totals]
     wrong = wrong_bills(AGGRUN, totals)
     wrong_now = Counter(kinds[bill] for bill in wrong)
-    wrong_before = Counter(kinds[bill] for bill in wrong_bills(os.environ["OLD"], totals))
+    wrong_before = Counter(kinds[bill] for bill in wrong_bills(os.environ["OLD_0_6"], totals))
     for kind, count in sorted(Counter(kinds).items()):
-        print(f"{kind}: {count} bills, {wrong_now[kind]} wrong, and {wrong_before[kind]} in the earlier release")
+        print(f"{kind}: {count} bills, {wrong_now[kind]} wrong, and {wrong_before[kind]} in release 0.6.0")
     for bill, errors in wrong.items():
         expect(kinds[bill] == "in the margin" and errors == {CENT}, f"bill {bill} of {EVENTS} is {totals[bill]}, and is off by {errors}")
-    expect(wrong_before["tie"], "the earlier release gets all ties right, so the bills are too easy")
+    expect(wrong_before["tie"], "release 0.6.0 gets all ties right, so the bills are too easy")
     print(f"ok  {OPTIONS.bills} bills equal Decimal, and {len(wrong)} of {kinds.count('in the margin')} more in the margin are a cent too high")
 
 

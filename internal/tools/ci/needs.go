@@ -14,7 +14,11 @@ type need struct {
 
 // lastRelease is the commit whose workers have to run beside today's, and to take over from them. Programs
 // that compile with its public packages also have to compile with today's.
-const lastRelease = "782457ec"
+const lastRelease = "40d32352"
+
+// firstExport is release 0.6.0, whose exported tables have neither a lease nor an index on window_start. It is also the last
+// that lacks source.expect, and that can lose a cent when it rounds a sum. The full sizes also upgrade from it.
+const firstExport = "782457ec"
 
 // beforeWarnings is release 0.5.0, the last that stores neither the warnings of open windows nor the leaps that max_rate
 // has refused. The full sizes also upgrade from it.
@@ -39,6 +43,8 @@ var (
 	failpoints = &need{"aggrun-failpoints", `go build -tags failpoints -o "$WORK/" ./cmd/aggrun; echo "export FAILPOINTS=$WORK/aggrun"`}
 	// OLD=PATH names another program.
 	older = &need{"older-release", `path=${OLD:-$(.ci/harness/release ` + lastRelease + `)}; echo "export OLD=$path"`}
+	// This is for the cases that depend on how 0.6.0 behaves.
+	release06 = &need{"release-0.6", `path=$(.ci/harness/release ` + firstExport + `); echo "export OLD_0_6=$path"`}
 )
 
 // withRelease returns a command that runs another one with the program of an earlier release in $OLD.

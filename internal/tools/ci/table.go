@@ -95,10 +95,11 @@ var onKafka = []check{
 	trial("brokers", "one of three brokers is killed and started again", "--kills 1", "--kills 3").on(threeBrokers),
 
 	{
-		name: "trial-kills", doc: "workers are killed at every point of the protocol; full: also on JSON, and beside the last four releases", pace: waiting, kafka: oneBroker,
+		name: "trial-kills", doc: "workers are killed at every point of the protocol; full: also on JSON, and beside the last five releases", pace: waiting, kafka: oneBroker,
 		needs: withOlder(forTrials),
 		small: `trial kills --kills 20`,
 		full: `trial kills --kills 20; trial kills --kills 20 --format json --seed 2; trial kills --kills 20 --old "$OLD"
+			` + withRelease(firstExport, `trial kills --kills 20 --old "$OLD"`) + `
 			` + withRelease(beforeWarnings, `trial kills --kills 20 --old "$OLD"`) + `
 			` + withRelease(fewerGroups, `trial kills --kills 20 --old "$OLD"`) + `
 			` + withRelease(firstSnapshots, `trial kills --kills 20 --old "$OLD"`),
@@ -113,10 +114,11 @@ var onKafka = []check{
 	},
 	trial("changed", "a spec is changed under traffic", "--changes 1 --topics 2 --rate 200", "--changes 5"),
 	{
-		name: "trial-releases", doc: "workers of the last release, or of OLD=PATH, and new ones take over from each other; full: also the three releases before", pace: waiting, kafka: oneBroker,
+		name: "trial-releases", doc: "workers of the last release, or of OLD=PATH, and new ones take over from each other; full: also the four releases before", pace: waiting, kafka: oneBroker,
 		needs: withOlder(forTrials),
 		small: `trial releases --old "$OLD" --turns 3 --topics 2 --rate 400 --least 4s`,
 		full: `trial releases --old "$OLD"; trial releases --old "$OLD" --grace ''
+			` + withRelease(firstExport, `trial releases --old "$OLD"; trial releases --old "$OLD" --grace ''`) + `
 			` + withRelease(beforeWarnings, `trial releases --old "$OLD"; trial releases --old "$OLD" --grace ''`) + `
 			` + withRelease(fewerGroups, `trial releases --old "$OLD"; trial releases --old "$OLD" --grace ''`) + `
 			` + withRelease(firstSnapshots, `trial releases --old "$OLD"; trial releases --old "$OLD" --grace ''`),
@@ -132,15 +134,22 @@ var onKafka = []check{
 
 	script("sessions", ".ci/results/sessions.py", "session windows with kills, a resume from the sink and a backfill, against Python", "--keys 300 --kills 2 --live 10", ""),
 	{
-		name: "counters", doc: "counters with glitches and wraps, and integrals, through kills, a backfill, an upgrade and a rollback; full: also with 0.5.0", pace: waiting, kafka: oneBroker,
+		name: "counters", doc: "counters with glitches and wraps, and integrals, through kills, a backfill, an upgrade and a rollback; full: also with 0.6.0 and 0.5.0", pace: waiting, kafka: oneBroker,
 		needs: withOlder(forPython),
 		small: `python .ci/results/counters/check.py --hosts 5 --kills 3`,
-		full:  `python .ci/results/counters/check.py; ` + withRelease(beforeWarnings, `python .ci/results/counters/check.py --hosts 5 --kills 3`),
+		full: `python .ci/results/counters/check.py
+			` + withRelease(firstExport, `python .ci/results/counters/check.py --hosts 5 --kills 3`) + `
+			` + withRelease(beforeWarnings, `python .ci/results/counters/check.py --hosts 5 --kills 3`),
 	},
 	script("unique", ".ci/results/unique.py", "records that are sent again, with kills and a backfill, against Python; full: also the memory of hours and months", "--records 20000 --kills 2 sums", ""),
 	script("explain", ".ci/results/explain.py", "DuckDB reproduces the results of random specs from the CSV of explain alone", "--specs 10", ""),
 	script("billing", ".ci/results/billing.py", "a month of bills with edits of dated tables, retries, late events, kills and reloads, against Python", "--events 400 --stride 4", ""),
-	auditCampaign("metering", ".ci/integrations/metering/check.py", "a month with five faults is closed by the metering guide, against Decimal, and an open month of the last release continues", "--events 300 --kills 2 month upgrade"),
+	{
+		name: "metering", doc: "a month with five faults is closed by the metering guide, against Decimal, and an open month of 0.6.0, which lacks expect, continues; full: also one of the last release", pace: waiting, kafka: oneBroker,
+		needs: []*need{aggrun, python, older, release06},
+		small: `OLD=$OLD_0_6 python .ci/integrations/metering/check.py --events 300 --kills 2 month upgrade`,
+		full:  `OLD=$OLD_0_6 python .ci/integrations/metering/check.py; python .ci/integrations/metering/check.py upgrade`,
+	},
 	auditCampaign("audit-healthy", ".ci/results/audit/healthy.py", "random healthy pipelines pass the audit, with as many equal results as Python computes", "--seed 20 --cases 20"),
 	auditCampaign("audit-planted", ".ci/results/audit/planted.py", "the audit names exactly the results that a planted fault affects, and passes after its repairs", "--cases 18"),
 	{
@@ -150,7 +159,7 @@ var onKafka = []check{
 	},
 	{
 		name: "export", doc: "the export to PostgreSQL under faults, restores, upgrades and second writers, with odd values and few privileges, against Python; CHECKS='versions/grow*' takes some cases", pace: waiting, kafka: oneBroker,
-		needs: withOlder(forPython), ownParts: 1,
+		needs: []*need{aggrun, python, older, release06}, ownParts: 1,
 		small: `set -f; python .ci/integrations/export/judge.py --faults 4 --restores 5 --customers 10 --parallel 5 ${CHECKS:-` + someExportCases + `}`,
 		full:  `set -f; python .ci/integrations/export/judge.py --parallel 4 ${CHECKS:-}`,
 	},
@@ -164,7 +173,7 @@ var onKafka = []check{
 	sameSizes(check{name: "export-released", doc: "on a real PostgreSQL, the tables that releases have exported continue from their offsets", pace: computing},
 		onPostgres(391, `-run TestReleasedExport ./cmd/aggrun`)),
 	{
-		name: "export-speed", doc: "the export of a million results against plain upserts and the last release, its memory, and the delay of live results and early alerts; needs Linux", pace: alone, kafka: oneBroker, needs: withOlder(forPython), byChance: true,
+		name: "export-speed", doc: "the export of a million results against plain upserts and release 0.6.0, its memory, and the delay of live results and early alerts; needs Linux", pace: alone, kafka: oneBroker, needs: []*need{aggrun, python, release06}, byChance: true,
 		full:     `go build -o "$WORK/" ./internal/tools/upserts; export UPSERTS=$WORK/upserts; set -f; python .ci/integrations/export/speed.py ${CHECKS:-}`,
 		onlyFull: "its verdict depends on what else the machine is doing",
 	},
@@ -201,6 +210,7 @@ var onKafka = []check{
 		small: `python .ci/faults/snapshots.py --kills 2 ${CHECKS:-month lost releases}`,
 		full: `python .ci/faults/snapshots.py ${CHECKS:-}
 			[[ -z ${CHECKS:-} ]] || exit 0
+			` + withRelease(firstExport, `python .ci/faults/snapshots.py releases`) + `
 			` + withRelease(beforeWarnings, `python .ci/faults/snapshots.py releases`) + `
 			export OLD_MAX_GROUPS=10000
 			` + withRelease(fewerGroups, `python .ci/faults/snapshots.py releases`) + `
@@ -214,19 +224,21 @@ var onKafka = []check{
 		full:  `OLD_0_4=$(.ci/harness/release ` + fewerGroups + `); export OLD_0_4; python .ci/faults/memory_limit.py`,
 	},
 	{
-		name: "month", doc: "a month on a source of two days goes through an upgrade, six changes of the spec, a new partition and a kill; full: also from the three releases before", pace: waiting, kafka: oneBroker,
+		name: "month", doc: "a month on a source of two days goes through an upgrade, six changes of the spec, a new partition and a kill; full: also from the four releases before", pace: waiting, kafka: oneBroker,
 		needs: withOlder(forPython),
 		small: `python .ci/faults/month.py --meters 10`,
 		full: `python .ci/faults/month.py
+			` + withRelease(firstExport, `python .ci/faults/month.py`) + `
 			` + withRelease(beforeWarnings, `python .ci/faults/month.py`) + `
 			` + withRelease(fewerGroups, `python .ci/faults/month.py`) + `
 			` + withRelease(firstSnapshots, `python .ci/faults/month.py`),
 	},
 	{
-		name: "warnings", doc: "results are exact or carry a warning: cut logs, a new time field, a month with kills and an unknown customer, a repair, and an upgrade; full: also from 0.5.0, which drops warnings", pace: waiting, kafka: oneBroker,
+		name: "warnings", doc: "results are exact or carry a warning: cut logs, a new time field, a month with kills and an unknown customer, a repair, and an upgrade; full: also from 0.6.0, and from 0.5.0, which drops warnings", pace: waiting, kafka: oneBroker,
 		needs: withOlder(forPython),
 		small: `python .ci/faults/result_warnings.py --customers 20 upload rollup time mirror usage repair upgrade`,
-		full:  `OLD_0_5=$(.ci/harness/release ` + beforeWarnings + `); export OLD_0_5; python .ci/faults/result_warnings.py`,
+		full: `OLD_0_5=$(.ci/harness/release ` + beforeWarnings + `); export OLD_0_5; python .ci/faults/result_warnings.py
+			` + withRelease(firstExport, `python .ci/faults/result_warnings.py upgrade`),
 	},
 	{
 		name: "queries", doc: "Nexmark's q5, q7 and q8 and the Yahoo Streaming Benchmark, on three workers with kills, against SQLite", pace: waiting, kafka: oneBroker,
@@ -240,7 +252,7 @@ var onKafka = []check{
 		full:  `for seed in 1 2 3; do for part in rankings recipes logs; do python .ci/results/language/$part.py --seed $seed; done; done`,
 	},
 	{
-		name: "rounding", doc: "random bills with refunds and tax, most of them at or next to a half cent, against Python's Decimal", pace: waiting, kafka: oneBroker, needs: withOlder(forPython),
+		name: "rounding", doc: "random bills with refunds and tax, most of them at or next to a half cent, against Python's Decimal", pace: waiting, kafka: oneBroker, needs: []*need{aggrun, python, release06},
 		small: `python .ci/results/language/bills.py --bills 10000`,
 		full:  `python .ci/results/language/bills.py`,
 	},
