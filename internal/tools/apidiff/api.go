@@ -26,6 +26,9 @@ const (
 	valuePrefix = "Value "
 )
 
+// mergedPath is the import path of the one package.
+const mergedPath = "api"
+
 // fromSource loads the dependencies from their source, too. Without NeedDeps, the go command would compile them.
 const fromSource = packages.NeedName | packages.NeedModule | packages.NeedImports | packages.NeedDeps | packages.NeedSyntax | packages.NeedTypes
 
@@ -38,7 +41,7 @@ func loadAPI(folder string) (*types.Package, error) {
 	if packages.PrintErrors(ours) > 0 || !slices.ContainsFunc(ours, isPublic) {
 		return nil, fmt.Errorf("%s: want a module that compiles and has a public package", folder)
 	}
-	api := types.NewPackage("api", "api")
+	api := types.NewPackage(mergedPath, "api")
 	for _, p := range ours {
 		if isPublic(p) {
 			exportNames(api, p)

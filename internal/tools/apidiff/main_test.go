@@ -103,7 +103,8 @@ func TestPlantedChanges(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got := strings.Join(incompatibleChanges(before, after), "\n")
+		broken, _ := compare(before, after)
+		got := strings.Join(broken, "\n")
 		if !strings.Contains(got, want) || (want == "" && got != "") {
 			t.Errorf("%q: got %q, want %q", edits, got, want)
 		}
