@@ -66,6 +66,7 @@ func compare(before, after *types.Package) (broken, added []string) {
 			added = append(added, plainName(name))
 		}
 	}
+	broken = append(broken, narrowedFunctions(before, after)...)
 	slices.Sort(added)
 	return broken, slices.Compact(added)
 }

@@ -36,6 +36,14 @@ var Default Top
 
 type Top struct{ N int }
 
+func (Top) Valid() bool { return true }
+
+type Reader interface{ Read() }
+
+type Names []string
+
+func Abs[T int | float64](T) {}
+
 func Load() {}
 -- empty/empty.go --
 package empty
@@ -111,6 +119,7 @@ func TestPlantedChanges(t *testing.T) {
 	}
 	f("", "internal/core", "internal/deep/engine", "core", "engine")
 	f("", "Report", "Summary")
+	f("", "int | float64", "~int | float64 | string")
 	f("", "Secret int", "", "Name string", "Name, Added string")
 
 	f("package empty: removed", "-- empty/", "-- internal/empty/")
@@ -124,6 +133,21 @@ func TestPlantedChanges(t *testing.T) {
 	f("core.Finding.Code: removed", "Code string", "")
 	f("core.Row.Offset: removed", "Offset int", "")
 	f("kafka.Run: changed", "Run(*core.Plan)", "Run(*core.Twin)")
+	f("spec.Limit: removed", "const Limit = 10", "")
+	f("spec.Limit: changed", "Limit = 10", "Limit int8 = 10")
+	f("spec.Default: removed", "var Default Top", "")
+	f("pipeline.Plan: removed", "type Plan =", "type plan =")
+	f("spec.Names: removed", "type Names []string", "")
+	f("spec.Names: changed", "Names []string", "Names []int")
+	f("spec.Top.N: removed", "N int", "")
+	f("spec.Top.N: changed", "N int", "N int64")
+	f("spec.Top.N: removed", "N int }", "inner }; type inner struct{ N int }") // A literal cannot set a promoted field.
+	f("spec.Top.Valid: removed", "(Top) Valid", "(*Top) Valid")
+	f("spec.Top.Valid: changed", "Valid()", "Valid(...int)")
+	f("spec.Reader.Read: removed", "Read()", "")
+	f("spec.Reader.Close: added", "Read()", "Read(); Close()")
+	f("spec.Abs: changed", "int | float64", "int | string")
+	f("spec.Load: changed", "Load()", "Load[T any]()")
 }
 
 func TestBrokenModuleIsAnError(t *testing.T) {
