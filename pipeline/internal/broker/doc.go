@@ -1,5 +1,5 @@
-// Package broker has no code of its own. Its folder holds the packages that ask Kafka for something, and those that
-// every client of Kafka in aggrun shares. Begin with cluster.
+// Package broker holds the packages that ask Kafka for something, and those that every client of Kafka in aggrun
+// shares. Begin with cluster.
 //
 //   - cluster reads topics, their settings, offsets and last records, and schemas. It also creates topics.
 //   - statetopic writes and reads the state topic, which holds snapshots and the series state, or carry.

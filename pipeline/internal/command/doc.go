@@ -1,5 +1,5 @@
-// Package command has no code of its own. Its folder holds one package for each command that needs the other folders:
-// plan, initspec (`aggrun init`), eval, spectest (`aggrun test`), audit, explain and reset. Only reset deletes anything.
+// Package command holds the logic of the commands that need the other folders, with one package for each: plan,
+// initspec (`aggrun init`), eval, spectest (`aggrun test`), audit, explain and reset. Only reset deletes anything.
 // Package published finds the stored results for audit and explain.
 //
 // The flags and the output of a command are in cmd/aggrun, which cannot import these packages. It calls them through

@@ -1,7 +1,7 @@
-// Package core has no code of its own. Its folder holds the logic of aggregation, in packages that are pure: they use
-// no clock, goroutine, lock, I/O or log. Time is passed in as an argument, and effects are returned as data, so the
-// simulator can run the production code through millions of crashes. TestPurity in the root of the module checks this
-// for every package in the folder. Begin with engine.
+// Package core holds the logic of aggregation, in packages that are pure: they use no clock, goroutine, lock, I/O or
+// log. Time is passed in as an argument, and effects are returned as data, so the simulator can run the production code
+// through millions of crashes. TestPurity in the root of the module checks this for every package in the folder. Begin
+// with engine.
 //
 //   - planner compiles a spec to a plan.
 //   - engine runs a plan. It takes batches of rows, and returns commits with the results of closed windows.

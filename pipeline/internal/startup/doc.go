@@ -1,5 +1,5 @@
-// Package startup has no code of its own. Its folder holds what a worker checks before it runs a pipeline, which `aggrun
-// plan` checks too. These packages may read the cluster but never write to it. Begin with preflight.
+// Package startup holds the checks that a worker makes before it runs a pipeline, which `aggrun plan` makes too. The
+// packages in this folder may read the cluster but never write to it. Begin with preflight.
 //
 //   - preflight compares a plan with the topics, schemas and offsets in the cluster, and reports findings.
 //   - openwindows describes what a start does to the open windows, for both `aggrun plan` and the log of a worker.

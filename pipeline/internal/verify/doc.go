@@ -1,5 +1,5 @@
-// Package verify has no code of its own. Its folder holds the packages that test the rest of aggrun, and none of them
-// is linked into the program. Begin with simulation.
+// Package verify holds the packages that test the rest of aggrun, and none of them is linked into the program. Begin
+// with simulation.
 //
 //   - simulation runs the core against a model of a broker, in virtual time, through crashes and rebalances.
 //   - allowance is the table of the cases in which a judge accepts a wrong number without a warning.

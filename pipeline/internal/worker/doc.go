@@ -1,5 +1,5 @@
-// Package worker has no code of its own. Its folder holds the packages that run a plan on Kafka, by carrying out what
-// the core decides. Package pipeline/kafka starts them, and restarts them after errors. Begin with member.
+// Package worker holds the packages that run a plan on Kafka, by carrying out what the core decides. Package
+// pipeline/kafka starts them, and restarts them after errors. Begin with member.
 //
 //   - member is one membership of a pipeline's consumer group. It reads records ahead of the engine, and commits
 //     results and offsets in transactions.
