@@ -12,10 +12,18 @@ type Few struct {
 	of      summary
 	last    pairs // the result of the last step
 	divisor pairs
+
+	// quartiles is nil unless one of the functions is a quartile.
+	quartiles *fewQuartiles
+
+	// These are the scratch memory of merge.
+	part  summary
+	c, nc pairs
 }
 
 // NewFew returns a Few that computes the given functions. It returns nil if one of them can only be computed with an
-// accumulator. Few supports count, sum, mean, rms, min, max, range, and the variances and standard deviations.
+// accumulator. Few supports count, sum, mean, rms, min, max, range, median, q1, q3, and the variances and standard
+// deviations.
 func NewFew(functions []Function) *Few {
 	f := &Few{arithmetic: fastest()}
 	for _, fn := range functions {
@@ -23,6 +31,9 @@ func NewFew(functions []Function) *Few {
 			return nil
 		}
 		f.reads = append(f.reads, fn.ofFew)
+		if fn.Kind == Samples && f.quartiles == nil {
+			f.quartiles = &fewQuartiles{samples: New(Samples).(*samples)}
+		}
 	}
 	return f
 }
@@ -34,15 +45,63 @@ func NewFew(functions []Function) *Few {
 // There must be at least one row, and from 1 to [FewColumns] columns, but no more than stride. Compute panics
 // otherwise, or if values is too short. The results of a column are valid only if [Few.Count] is above 0 for it.
 func (f *Few) Compute(dst, values []float64, rows, stride, columns int) {
-	used := (rows-1)*stride + columns
-	if rows < 1 || columns < 1 || columns > min(stride, FewColumns) || used > len(values) {
-		panic("functions: the columns are not within the values") // vector code checks no bounds
-	}
+	f.ComputeParts(dst, values, []int{rows}, stride, columns)
+}
+
+// ComputeParts is like [Few.Compute] for a table whose rows are divided into consecutive parts, such as those of several
+// partitions. parts has the number of rows in each, which must be at least 1. The results are bit for bit those of
+// giving each part an accumulator of its own, and merging these in order.
+func (f *Few) ComputeParts(dst, values []float64, parts []int, stride, columns int) {
 	f.columns = columns
-	f.fold(&f.of, values[:used], rows, stride, columns)
+	rows := parts[0]
+	f.summarize(&f.of, values, rows, stride)
+	for _, n := range parts[1:] {
+		f.summarize(&f.part, values[rows*stride:], n, stride)
+		f.merge(&f.of, &f.part)
+		rows += n
+	}
+	if f.quartiles != nil {
+		f.findQuartiles(values, rows, stride)
+	}
 	for i, read := range f.reads {
 		interleave(dst[i:], len(f.reads), read(f)[:columns])
 	}
+}
+
+// summarize replaces a summary with that of the first rows of a table.
+func (f *Few) summarize(to *summary, values []float64, rows, stride int) {
+	used := (rows-1)*stride + f.columns
+	if rows < 1 || f.columns < 1 || f.columns > min(stride, FewColumns) || used > len(values) {
+		panic("functions: the columns are not within the values") // vector code checks no bounds
+	}
+	f.fold(to, values[:used], rows, stride, f.columns)
+}
+
+// merge adds one summary to another, with the arithmetic of moments.join and extent.Merge. A column that is empty in
+// either of them needs no special case there, because all its terms are 0.
+func (f *Few) merge(to, from *summary) {
+	for i := range f.columns {
+		if to.n.hi[i] == 0 {
+			to.k.hi[i] = from.k.hi[i]
+		}
+		if to.isExtreme(i) || from.isExtreme(i) {
+			to.n.hi[i] = 0
+		} else {
+			to.n.hi[i] += from.n.hi[i]
+		}
+		span := extent{to.least[i], to.greatest[i]}
+		span.fold(from.least[i], from.greatest[i])
+		to.least[i] = span.least
+		to.greatest[i] = span.greatest
+	}
+	f.minus(&f.c, &from.k, &to.k, f.columns)
+	f.times(&f.nc, &f.c, &from.n, f.columns)
+
+	growth := f.do(f.times, &f.c, f.do(f.plus, f.do(f.plus, &from.s1, &from.s1), &f.nc))
+	f.plus(&to.s2, &to.s2, &from.s2, f.columns)
+	f.plus(&to.s2, &to.s2, growth, f.columns)
+	f.plus(&to.s1, &to.s1, &from.s1, f.columns)
+	f.plus(&to.s1, &to.s1, &f.nc, f.columns)
 }
 
 // interleave writes values to every step-th element of dst. It must not be inlined, because its loop would then run
@@ -76,6 +135,12 @@ func (f *Few) width() *lanes {
 	}
 	return &f.last.hi
 }
+
+func (f *Few) q1() *lanes { return &f.quartiles.q1 }
+
+func (f *Few) median() *lanes { return &f.quartiles.median }
+
+func (f *Few) q3() *lanes { return &f.quartiles.q3 }
 
 func (f *Few) sum() *lanes { return &f.total().hi }
 

@@ -1,6 +1,7 @@
 package functions
 
 import (
+	"cmp"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -25,11 +26,20 @@ func eachArithmetic(t *testing.T, test func(t *testing.T, few *Few, functions []
 func TestFewIsExact(t *testing.T) {
 	eachArithmetic(t, func(t *testing.T, few *Few, functions []Function) {
 		r, got := rand.New(rand.NewPCG(9, 10)), make([]float64, FewColumns*len(functions))
-		for range testsize.Rounds(1000, 20_000) {
+		for round := range testsize.Rounds(2000, 40_000) {
 			rows, n := 1+r.IntN(20), 1+r.IntN(FewColumns)
+			if round < 600 {
+				rows = 1 + round/2
+			}
 			stride := n + r.IntN(3)
 			values, present := randomRows(r, rows, stride)
-			few.Compute(got, values, rows, stride, n)
+			parts := []int{rows}
+			if round%2 == 0 {
+				few.Compute(got, values, rows, stride, n)
+			} else {
+				parts = randomParts(r, rows)
+				few.ComputeParts(got, values, parts, stride, n)
+			}
 			for i, column := range present[:n] {
 				if slices.ContainsFunc(column, func(v float64) bool { return v != 0 && math.Abs(v) < 0x1p-340 || math.Abs(v) > 0x1p449 }) {
 					column = nil
@@ -38,17 +48,62 @@ func TestFewIsExact(t *testing.T) {
 					t.Fatalf("%v counts as %d values, want %d", present[i], few.Count(i), len(column))
 				}
 				if len(column) > 0 {
-					checkFew(t, functions, column, got[i*len(functions):])
+					checkFew(t, functions, partsOfColumn(values[i:], parts, stride), got[i*len(functions):])
 				}
 			}
 		}
 	})
 }
 
-func TestFewHasNoMedian(t *testing.T) {
-	if NewFew([]Function{sumsAndMeans[0], quantiles[0]}) != nil {
-		t.Error("a median is computed of sums")
+func TestFewRefusesOtherFunctions(t *testing.T) {
+	if last, _ := Lookup("last"); NewFew([]Function{sumsAndMeans[0], last}) != nil {
+		t.Error("the last value is computed without event times")
 	}
+}
+
+// randomParts divides a number of rows.
+func randomParts(r *rand.Rand, rows int) (parts []int) {
+	for rows > 0 {
+		n := 1 + r.IntN(rows)
+		parts = append(parts, n)
+		rows -= n
+	}
+	return parts
+}
+
+// partsOfColumn returns the values of the first column that are not missing, for each part.
+func partsOfColumn(values []float64, parts []int, stride int) [][]float64 {
+	present := make([][]float64, len(parts))
+	at := 0
+	for i, rows := range parts {
+		for range rows {
+			if !math.IsNaN(values[at]) {
+				present[i] = append(present[i], values[at])
+			}
+			at += stride
+		}
+	}
+	return present
+}
+
+// The network sorts every number of rows that it is given, and puts missing values last.
+func TestNetworkSorts(t *testing.T) {
+	eachArithmetic(t, func(t *testing.T, few *Few, _ []Function) {
+		r := rand.New(rand.NewPCG(1, 2))
+		for rows := 1; rows <= maxNetworkRows; rows++ {
+			columns := 1 + r.IntN(FewColumns)
+			values, present := randomRows(r, rows, columns)
+			got := few.sort(nil, values, rows, columns, columns)
+			for column, want := range present {
+				slices.SortFunc(want, func(a, b float64) int { return cmp.Compare(keyOf(a), keyOf(b)) })
+				for i, v := range want {
+					if math.Float64bits(got.at(i, column)) != math.Float64bits(v) {
+						t.Fatalf("of %d rows, the value at %d is %v, want %v", rows, i, got.at(i, column), v)
+					}
+				}
+			}
+		}
+	})
 }
 
 // randomRows gives rows of values, and for each column the values that are not missing.
@@ -82,23 +137,28 @@ func randomSignal(r *rand.Rand) func() float64 {
 		func() float64 { return math.Ldexp(r.NormFloat64(), r.IntN(200)-100) },
 		func() float64 { return math.Round(r.NormFloat64()) },
 		func() float64 { return two[r.IntN(2)] },
+		func() float64 { return math.Copysign([]float64{1e40, 1e20, 0.1}[r.IntN(3)], r.NormFloat64()) },
 		func() float64 { return math.Copysign(two[r.IntN(2)], r.NormFloat64()) },
 	}
 	return signals[r.IntN(len(signals))]
 }
 
 // checkFew compares results with those of accumulators.
-func checkFew(t *testing.T, functions []Function, values, got []float64) {
+func checkFew(t *testing.T, functions []Function, parts [][]float64, got []float64) {
 	t.Helper()
 	for i, f := range functions {
 		a := New(f.Kind)
-		a.Add(make([]int64, len(values)), values)
+		for _, values := range parts {
+			part := New(f.Kind)
+			part.Add(make([]int64, len(values)), values)
+			a.Merge(part)
+		}
 		want, ok := f.Value(a)
 		if !ok {
 			want = math.NaN()
 		}
 		if math.Float64bits(got[i]) != math.Float64bits(want) {
-			t.Fatalf("%s of %v is %v, want %v", f.Name, values, got[i], want)
+			t.Fatalf("%s of %v is %v, want %v", f.Name, parts, got[i], want)
 		}
 	}
 }

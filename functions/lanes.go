@@ -31,6 +31,9 @@ type summary struct {
 	least, greatest lanes
 }
 
+// isExtreme reports whether a column has a value that is not moderate. An empty column has an n of 0 too, but no extent.
+func (s *summary) isExtreme(i int) bool { return s.n.hi[i] == 0 && s.least[i] <= s.greatest[i] }
+
 // step applies a method of pair to the first n lanes. It may write anything to the other lanes.
 // to may be a or b.
 type step func(to, a, b *pairs, n int)
@@ -41,6 +44,10 @@ type arithmetic struct {
 	plus, minus, times step
 	over               step // divides a by b.hi, and ignores b.lo
 	sqrt               step // takes the square root of a, and ignores b
+
+	// These are the steps of sorting (see network.go). They may write anything to the lanes beyond the columns.
+	toKeys   func(keys []keyRow, values []float64, stride, columns int)
+	exchange func(keys []keyRow, bit, first, distance, columns int)
 }
 
 var portable = arithmetic{
@@ -74,6 +81,8 @@ var portable = arithmetic{
 			to.set(i, a.at(i).sqrt())
 		}
 	},
+	toKeys:   toKeys,
+	exchange: exchange,
 }
 
 // These are the float64 bit patterns of 2^-340 and 2^449, the smallest and the largest magnitude of a moderate value
@@ -101,6 +110,7 @@ func (s *summary) fold(i int, values []float64, stride int) {
 		if x != x {
 			continue
 		}
+		span.fold(x, x)
 		if !moderate(x) {
 			n = 0
 			break
@@ -108,7 +118,6 @@ func (s *summary) fold(i int, values []float64, stride int) {
 		if n++; n == 1 {
 			k = x
 		}
-		span.fold(x, x)
 		d, e := twoDiff(x, k)
 		s1, s2 = s1.gather(d, e), s2.gather(square(d, e))
 	}

@@ -21,6 +21,7 @@ FOUR(allButSign<>, 0x7fffffffffffffff)
 FOUR(infinity<>, 0x7ff0000000000000)
 FOUR(leastModerate<>, const_leastModerate)
 FOUR(greatestModerate<>, const_greatestModerate)
+FOUR(missingKey<>, const_missingKey)
 
 DATA  laneNumbers<>(SB)/4, $0x03020100
 GLOBL laneNumbers<>(SB), RODATA|NOPTR, $4
@@ -142,6 +143,13 @@ TEXT ·sqrtAVX2(SB), NOSPLIT, $0-32
 #define D        Y10 // x, then x - k
 #define E        Y11
 
+// FINDINSIDE sets INSIDE from the number of columns that are left. It changes Y13 and Y14.
+#define FINDINSIDE(columns) \
+	VMOVQ        columns, X13; \
+	VPBROADCASTQ X13, Y13; \
+	VPMOVZXBQ    laneNumbers<>(SB), Y14; \
+	VPCMPGTQ     Y14, Y13, INSIDE
+
 TEXT ·foldAVX2(SB), NOSPLIT, $0-56
 	MOVQ to+0(FP), DI
 	MOVQ values_base+8(FP), SI
@@ -149,10 +157,7 @@ TEXT ·foldAVX2(SB), NOSPLIT, $0-56
 	MOVQ columns+48(FP), CX
 
 fourColumns:
-	VMOVQ        CX, X13
-	VPBROADCASTQ X13, Y13
-	VPMOVZXBQ    laneNumbers<>(SB), Y14
-	VPCMPGTQ     Y14, Y13, INSIDE
+	FINDINSIDE(CX)
 	VXORPD       N, N, N
 	VXORPD       K, K, K
 	VXORPD       S1HI, S1HI, S1HI
@@ -222,5 +227,96 @@ row:
 	ADDQ     $32, DI
 	SUBQ     $4, CX
 	JGT      fourColumns
+	VZEROUPPER
+	RET
+
+// The following two functions are toKeys and exchange of network.go.
+
+#define KEYROW (const_FewColumns*8) // the size of a keyRow
+
+TEXT ·toKeysAVX2(SB), NOSPLIT, $0-64
+	MOVQ    keys_base+0(FP), DI
+	MOVQ    values_base+24(FP), SI
+	MOVQ    stride+48(FP), DX
+	MOVQ    columns+56(FP), CX
+	VPXOR   Y3, Y3, Y3
+	VMOVDQU missingKey<>(SB), Y4
+
+fourColumns:
+	FINDINSIDE(CX)
+	MOVQ SI, AX
+	MOVQ DI, R8
+	MOVQ keys_len+8(FP), BX
+
+row:
+	VMASKMOVPD (AX), INSIDE, Y0
+	VPCMPGTQ   Y0, Y3, Y1
+	VPSRLQ     $1, Y1, Y1
+	VPXOR      Y0, Y1, Y1 // flip
+	VCMPPD     ORDERED, Y0, Y0, Y2
+	VBLENDVPD  Y2, Y1, Y4, Y1
+	VMOVDQU    Y1, (R8)
+	LEAQ       (AX)(DX*8), AX
+	ADDQ       $KEYROW, R8
+	DECQ       BX
+	JGT        row
+
+	ADDQ $32, SI
+	ADDQ $32, DI
+	SUBQ $4, CX
+	JGT  fourColumns
+	VZEROUPPER
+	RET
+
+// EXCHANGE orders four columns of the rows at SI and DI, and goes to nextRow if they were the last. AVX2 has no minimum
+// of 64-bit integers, so it flips the bits in which two keys differ if they are in the wrong order.
+#define EXCHANGE(column) \
+	VMOVDQU  (column*8)(SI), Y0; \
+	VMOVDQU  (column*8)(DI), Y1; \
+	VPCMPGTQ Y1, Y0, Y2; \
+	VPXOR    Y1, Y0, Y3; \
+	VPAND    Y2, Y3, Y3; \
+	VPXOR    Y3, Y0, Y0; \
+	VPXOR    Y3, Y1, Y1; \
+	VMOVDQU  Y0, (column*8)(SI); \
+	VMOVDQU  Y1, (column*8)(DI); \
+	CMPQ     CX, $(column+4); \
+	JLE      nextRow
+
+// Rows are counted in bytes here. AX is the earlier row, and BX is the first one that has no row to be compared with.
+TEXT ·exchangeAVX2(SB), NOSPLIT, $0-56
+	MOVQ  keys_base+0(FP), R8
+	MOVQ  keys_len+8(FP), BX
+	MOVQ  bit+24(FP), R9
+	MOVQ  first+32(FP), R10
+	MOVQ  distance+40(FP), DX
+	MOVQ  columns+48(FP), CX
+	IMULQ $KEYROW, BX
+	IMULQ $KEYROW, R9
+	IMULQ $KEYROW, R10
+	IMULQ $KEYROW, DX
+	SUBQ  DX, BX
+	MOVQ  R9, R11
+	NOTQ  R11
+	MOVQ  R10, AX
+	JMP   check
+
+row:
+	LEAQ (R8)(AX*1), SI
+	LEAQ (SI)(DX*1), DI
+	EXCHANGE(0)
+	EXCHANGE(4)
+	EXCHANGE(8)
+	EXCHANGE(12)
+
+nextRow:
+	ORQ  R9, AX
+	ADDQ $KEYROW, AX
+	ANDQ R11, AX
+	ORQ  R10, AX
+
+check:
+	CMPQ AX, BX
+	JLT  row
 	VZEROUPPER
 	RET

@@ -12,19 +12,19 @@ var quantiles = []Function{
 		Name: "median", Doc: "the middle value, or the mean of the two middle values",
 		Formula: "(x[floor((n+1)/2)] + x[ceil((n+1)/2)]) / 2" + sorted, Empty: noneOfNone, Source: pythonStatistics + ".median",
 		Example: "median(x) of 3, 1, 4, 2 is 2.5",
-		Unit:    SameUnit, Operation: true, FirstValue: true, Kind: Samples, Value: of((*samples).median),
+		Unit:    SameUnit, Operation: true, FirstValue: true, Kind: Samples, Value: of((*samples).median), ofFew: (*Few).median,
 	},
 	{
 		Name: "q1", Doc: "the first quartile",
 		Formula: "the value at position `(n+1)/4`, interpolated linearly (or extrapolated if there are only two values)" + sorted, Empty: noneOfOne, Source: weibull,
 		Example: "q1(x) of 1, 2, 3, 4, 5, 6, 7, 8, 9, 10 is 2.75",
-		Unit:    SameUnit, Operation: true, FirstValue: true, Kind: Samples, Value: of((*samples).q1),
+		Unit:    SameUnit, Operation: true, FirstValue: true, Kind: Samples, Value: of((*samples).q1), ofFew: (*Few).q1,
 	},
 	{
 		Name: "q3", Doc: "the third quartile",
 		Formula: "the value at position `3*(n+1)/4`, interpolated linearly (or extrapolated if there are only two values)" + sorted, Empty: noneOfOne, Source: weibull,
 		Example: "q3(x) of 1, 2, 3, 4, 5, 6, 7, 8, 9, 10 is 8.25",
-		Unit:    SameUnit, Operation: true, FirstValue: true, Kind: Samples, Value: of((*samples).q3),
+		Unit:    SameUnit, Operation: true, FirstValue: true, Kind: Samples, Value: of((*samples).q3), ofFew: (*Few).q3,
 	},
 	{
 		Name: "quantile", Doc: "the value below which a fraction p of the values fall; setting p to 0.5 gives the median",
@@ -68,14 +68,23 @@ func (s *samples) quartile(i int) (float64, bool) {
 	if n < 2 {
 		return none()
 	}
-	j := min(max(i*(n+1)/4, 1), n-1)
-	delta := float64(i*(n+1) - 4*j)
+	j, delta := quartilePlace(i, n)
 	return between(s.at(j-1), s.at(j), delta)
 }
 
+// quartilePlace returns the place of the quartile i among n sorted values, of which there must be at least two. It is
+// delta quarters of the way from the index j-1 to j.
+func quartilePlace(i, n int) (j int, delta float64) {
+	j = min(max(i*(n+1)/4, 1), n-1)
+	return j, float64(i*(n+1) - 4*j)
+}
+
+// weighted is between for values that cannot overflow.
+func weighted(a, b, delta float64) float64 { return (float64(a*(4-delta)) + float64(b*delta)) / 4 }
+
 // between gives the value delta quarters of the way from a to b.
 func between(a, b, delta float64) (float64, bool) {
-	v := (float64(a*(4-delta)) + float64(b*delta)) / 4
+	v := weighted(a, b, delta)
 	switch {
 	case math.Abs(v) <= math.MaxFloat64:
 		return v, true
