@@ -8,7 +8,7 @@ import (
 
 // This file allocates the memory in which group states keep their few records (see few.go).
 //
-// A block has room for 3, 6, 9, 12 or 16 records of one width, which is the number of values in a record. Blocks of the
+// A block has room for a few records of one width, which is the number of values in a record. Blocks of the
 // same size and width make a class, and up to 64 of them are allocated together as a chunk. A block is known by a
 // number, so that a group state needs no pointer. For example, 130 = 2*64 + 2 is the third block of chunk 2.
 //
@@ -22,11 +22,17 @@ const (
 	// usualBlocksPerChunk is how many blocks a full chunk asks memory for. The allocator rounds that up by at most an
 	// eighth, and the further blocks use what would otherwise be wasted.
 	usualBlocksPerChunk = 56
+	// largeChunk is the most values that a chunk of several blocks asks memory for. Topics with different fields have
+	// different classes, and each class can have a chunk that is nearly unused.
+	largeChunk = 8 << 10
+	// vectorSlack is the number of unused values after the last record. functions.Few reads records in vectors of four
+	// values, and masks the lanes beyond the end. QEMU reads the masked lanes too, so there has to be memory for them.
+	vectorSlack = 3
 )
 
 // blockCapacities lists how many records the blocks of each class hold. They grow in small steps instead of doubling,
 // because there are many group states.
-var blockCapacities = [...]int{3, 6, 9, 12, maxFewRecords}
+var blockCapacities = [...]int{3, 6, 9, 12, maxFewRecords, 24, 36, 52, 72, 104, maxQuantileRecords}
 
 // blockPool hands out blocks and takes them back.
 type blockPool struct {
@@ -38,6 +44,9 @@ type blockPool struct {
 	// used is the number of blocks that states have, and spare is the number of blocks in chunks that are entirely free.
 	used  int
 	spare int
+	// usedValues and spareValues are the sizes of these blocks.
+	usedValues  int
+	spareValues int
 	// withTimes is true if each record ends with its event time.
 	withTimes bool
 }
@@ -61,6 +70,8 @@ type blockChunk struct {
 	all   uint64
 	free  uint64
 	class *blockClass
+	// samples says for each block how many of its values count against max_samples. It is nil until some do.
+	samples []int32
 }
 
 func newBlockPool(withTimes bool) blockPool {
@@ -101,7 +112,7 @@ func (bp *blockPool) get(count, width int) int32 {
 	chunk := class.open[last]
 	c := &bp.chunks[chunk]
 	if c.free == c.all {
-		bp.spare -= mathbits.Len64(c.all)
+		bp.countSpare(c, -1)
 	}
 	position := mathbits.TrailingZeros64(c.free)
 	c.free &^= 1 << position
@@ -109,6 +120,7 @@ func (bp *blockPool) get(count, width int) int32 {
 		class.open = class.open[:last]
 	}
 	bp.used++
+	bp.usedValues += c.blockSize
 	return chunk*blocksPerChunk + int32(position)
 }
 
@@ -129,10 +141,11 @@ func (bp *blockPool) classOf(count, width int) (class *blockClass, capacity int)
 
 // addChunk adds a chunk of free blocks to a class.
 func (bp *blockPool) addChunk(class *blockClass, capacity, width int) {
-	class.lastRequest = min(max(2*class.lastRequest, smallestSlab), usualBlocksPerChunk)
 	blockSize := capacity * bp.strideOf(width)
-	values := slices.Grow([]float64(nil), class.lastRequest*blockSize)
-	blocks := min(cap(values)/blockSize, blocksPerChunk)
+	mostBlocks := min(max(largeChunk/blockSize, 1), usualBlocksPerChunk)
+	class.lastRequest = min(max(2*class.lastRequest, smallestSlab), mostBlocks)
+	values := slices.Grow([]float64(nil), class.lastRequest*blockSize+vectorSlack)
+	blocks := min((cap(values)-vectorSlack)/blockSize, blocksPerChunk)
 	all := uint64(math.MaxUint64) >> (blocksPerChunk - blocks)
 
 	chunk := takeSlot(&bp.chunks, &bp.freeChunks)
@@ -146,7 +159,7 @@ func (bp *blockPool) addChunk(class *blockClass, capacity, width int) {
 		class:     class,
 	}
 	class.open = append(class.open, chunk)
-	bp.spare += blocks
+	bp.countSpare(&bp.chunks[chunk], 1)
 }
 
 // put takes back a block.
@@ -158,9 +171,40 @@ func (bp *blockPool) put(block int32) {
 	}
 	c.free |= 1 << (block % blocksPerChunk)
 	if c.free == c.all {
-		bp.spare += mathbits.Len64(c.all)
+		bp.countSpare(c, 1)
+	}
+	if c.samples != nil {
+		c.samples[block%blocksPerChunk] = 0
 	}
 	bp.used--
+	bp.usedValues -= c.blockSize
+}
+
+// countSpare adds the blocks of a chunk to the spare ones if sign is 1, and takes them away if it is -1.
+func (bp *blockPool) countSpare(c *blockChunk, sign int) {
+	bp.spare += sign * mathbits.Len64(c.all)
+	bp.spareValues += sign * len(c.values)
+}
+
+// samples returns how many values of a block count against max_samples.
+func (bp *blockPool) samples(block int32) int {
+	c := bp.chunkOf(block)
+	if c.samples == nil {
+		return 0
+	}
+	return int(c.samples[block%blocksPerChunk])
+}
+
+// addSamples notes that n more values of a block count against max_samples.
+func (bp *blockPool) addSamples(block int32, n int) {
+	if n == 0 {
+		return
+	}
+	c := bp.chunkOf(block)
+	if c.samples == nil {
+		c.samples = make([]int32, mathbits.Len64(c.all))
+	}
+	c.samples[block%blocksPerChunk] += int32(n)
 }
 
 // shrink gives up a quarter of the entirely free chunks in each class, rounded up.
@@ -188,7 +232,7 @@ func (bp *blockPool) shrinkClass(class *blockClass) {
 			kept = append(kept, chunk)
 			continue
 		}
-		bp.spare -= mathbits.Len64(c.all)
+		bp.countSpare(c, -1)
 		*c = blockChunk{}
 		bp.freeChunks = append(bp.freeChunks, chunk)
 	}

@@ -118,15 +118,14 @@ func (em *emitter) readFew(dst []float64, fields []stream.Field) int {
 		n++
 	}
 	// g.rows has one record after the other, each of stride values. So a field's values are that far apart.
-	em.few.Compute(dst, g.rows[firstInput:], int(em.merged.count), g.stride, n)
+	em.few.ComputeParts(dst, g.rows[firstInput:], em.merged.parts, g.stride, n)
 
 	// A field needs accumulators after all if it has no values, or fewer than min_sample_size. So does one with an
 	// infinite or extreme value, for which Count returns 0.
 	enough := max(em.plan.Spec.MinSample, 1)
 	for i := range n {
 		if em.few.Count(i) < enough {
-			em.scratchInput.reset()
-			g.fold(&em.scratchInput, firstInput+i, em.plan)
+			em.merged.foldGathered(&em.scratchInput, firstInput+i, em.plan)
 			em.read(dst[i*len(em.readers):], &em.scratchInput)
 		}
 	}

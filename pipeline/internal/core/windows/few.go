@@ -16,13 +16,13 @@ import (
 // and gets 5 more takes a set of accumulators. It folds the 14 into them, and the caller then folds the 5.
 //
 // Whether a state has few records depends on its records alone, and not on how they were cut into batches. So reading
-// them again after a restart gives the same bits.
+// them again after a restart gives the same bits. Plans with exact quantiles have their own rules, in fewquantiles.go.
 //
 // An input is a column of values that are aggregated, and a width is a number of inputs. A state has its records in
 // a block (see blocks.go) until it gets a set of accumulators. The store counts such states in fewStates and their
 // records in fewRecordCount, to estimate its memory. Its fewLimit is the result of fewLimitOf.
 
-// maxFewRecords is the most records that a group state keeps as they are.
+// maxFewRecords is the most records that a group state keeps as they are, unless the plan has exact quantiles.
 const maxFewRecords = 16
 
 // fewLimitOf returns how many records a group state of a plan keeps as they are. That is 0 in three cases:
@@ -30,23 +30,23 @@ const maxFewRecords = 16
 //   - An input is counted as texts, as for count_distinct. A kept record has only numbers, and the texts would have to
 //     be copied out of their batch.
 //   - An input has a value for each element of an array, and a kept record has one value for each input.
-//   - The plan has exact quantiles or lists, which keep their values anyway, and count them against max_samples.
+//   - The plan has lists, which keep their values anyway, and count them against max_samples.
 func fewLimitOf(plan planner.Opened) int {
-	// Samples is the accumulator of exact quantiles. plan.Kinds lists the accumulators that each field has for the
-	// spec's operations, and in.Kinds those of one of the plan's own inputs, such as the argument of an aggregate.
-	if slices.Contains(plan.Kinds, functions.Samples) {
-		return 0
-	}
 	for _, in := range plan.Inputs {
-		if in.Text || in.Spread || in.Limit > 0 || slices.Contains(in.Kinds, functions.Samples) {
+		if in.Text || in.Spread || in.Limit > 0 {
 			return 0
 		}
+	}
+	if hasQuantiles(plan) {
+		return quantileLimitOf(plan)
 	}
 	return maxFewRecords
 }
 
 // kindsWithoutTimes lists accumulators that never read the event times of their values.
-var kindsWithoutTimes = []functions.Kind{functions.Tally, functions.Conditions, functions.Moments, functions.Extent}
+var kindsWithoutTimes = []functions.Kind{
+	functions.Tally, functions.Conditions, functions.Moments, functions.Extent, functions.Samples,
+}
 
 // needsTimes reports whether the records that states keep as they are need their event times. Besides accumulators, two
 // things read them: a snapshot, and the choice of the earliest of several values that are fewer than min_sample_size.
@@ -75,6 +75,7 @@ func (s *Store) makeRoomForFew(gs *groupState, count, width int) {
 		blocks.view(&old, gs.contents, int(gs.count))
 		blocks.view(&moved, block, 0)
 		moved.append(&old)
+		blocks.addSamples(block, blocks.samples(gs.contents))
 		s.putBlock(gs)
 	}
 	gs.contents = block
@@ -90,7 +91,9 @@ func (s *Store) putBlock(gs *groupState) {
 	gs.contents = noBlock
 	// The next window needs about as many blocks as the open ones have, so that many may be spare even beyond the bound.
 	// Wide records count as several, by the store's weight.
-	if blocks.spare > blocks.used && blocks.spare*s.weight > maxFreeStates {
+	tooMany := blocks.spare > blocks.used && blocks.spare*s.weight > maxFreeStates
+	tooLarge := blocks.spareValues > max(blocks.usedValues, maxFreeValues)
+	if tooMany || tooLarge {
 		blocks.shrink()
 	}
 }
@@ -98,13 +101,13 @@ func (s *Store) putBlock(gs *groupState) {
 // tryKeepFew adds the rows at the positions [from, to) of a selection to a group state as they are, and reports whether
 // it could. It cannot if the records would no longer be few, or if a row has a string, which would have to be copied.
 //
-// If it returns false, the state has accumulators, and the caller has to fold the rows. In both cases, the caller has to
-// add the rows to gs.count. prog has evaluated the batch b.
+// If it returns false, the state has accumulators, and the caller has to fold the rows and add them to gs.count.
+// prog has evaluated the batch b.
 func (s *Store) tryKeepFew(gs *groupState, prog *program, b *stream.Batch, rows Selection, from, to int) bool {
 	if gs.isFolded() {
 		return false
 	}
-	staysFew := int(gs.count)+to-from <= s.fewLimit
+	staysFew := int(gs.count)+to-from <= s.fewLimitFor(prog)
 	// anyString says whether the batch has a string at all, which saves looking through the rows.
 	if !staysFew || prog.anyString && prog.hasString(rows, from, to) {
 		s.foldFew(gs, prog)
@@ -114,7 +117,11 @@ func (s *Store) tryKeepFew(gs *groupState, prog *program, b *stream.Batch, rows 
 	var records fewRecords
 	s.tables.blocks.view(&records, gs.contents, int(gs.count))
 	records.add(prog, b, rows, from, to)
+	gs.count += int64(to - from)
 	s.fewRecordCount += to - from
+	if s.hasQuantiles {
+		s.noteKept(gs, prog, records.last(to-from))
+	}
 	return true
 }
 
@@ -129,6 +136,7 @@ func (s *Store) foldFew(gs *groupState, prog *program) {
 			s.gathered.fold(&set.inputs[input], input, s.plan)
 		}
 	}
+	set.records = gs.count
 	s.fewRecordCount -= int(gs.count)
 	s.useSet(gs, set)
 }

@@ -87,7 +87,6 @@ func (s *Store) foldIntoState(gs *groupState, prog *program, b *stream.Batch, ro
 	// fold would try this too. Doing it here is the short way for small windows.
 	kept := s.tryKeepFew(gs, prog, b, rows, 0, n)
 	if kept {
-		gs.count += int64(n)
 		return
 	}
 	f := &s.buffer
@@ -106,8 +105,8 @@ func (s *Store) fold(ranges []groupRows, prog *program, b *stream.Batch, rows Se
 	for i := range ranges {
 		r := &ranges[i]
 		kept := s.tryKeepFew(r.state, prog, b, rows, from, r.end)
-		r.state.count += int64(r.end - from)
 		if !kept {
+			r.state.count += int64(r.end - from)
 			r.folded = s.tables.folded(r.state)
 			r.folded.records = r.state.count
 			r.folded.widen(s.plan, prog.width) // the batch may have fields that the state has not seen yet

@@ -16,6 +16,8 @@ import (
 // gatheredRecords holds the few records of several group states, one after the other.
 type gatheredRecords struct {
 	fewRecords
+	// copied is the memory of the records, unless they are those of a single state, which are read where they are.
+	copied []float64
 	tables *stateTables
 	// hasRests is true if any input of the plan can have rests.
 	hasRests bool
@@ -34,10 +36,14 @@ type gatheredRecords struct {
 // load replaces the records with those of some group states, in the order of shares. All these states must have few
 // records, and none more than width inputs.
 func (g *gatheredRecords) load(width int, shares []share) {
-	g.reset()
+	g.times = g.times[:0]
+	if only := shares[0].state; len(shares) == 1 && g.tables.width(only) == width {
+		g.tables.blocks.view(&g.fewRecords, only.contents, int(only.count))
+		return
+	}
+	g.rows = g.copied[:0]
 	g.width = width
 	g.stride = g.tables.blocks.strideOf(width)
-	g.times = g.times[:0]
 	if width == 0 { // The records are only counted, so there is nothing to read.
 		return
 	}
@@ -47,9 +53,8 @@ func (g *gatheredRecords) load(width int, shares []share) {
 		g.tables.blocks.view(&records, gs.contents, int(gs.count))
 		g.append(&records)
 	}
-	// functions.Few reads the records in vectors of four values, and masks the lanes beyond the end. QEMU reads the masked
-	// lanes too, so there has to be memory for them.
-	g.rows = slices.Grow(g.rows, 3)
+	g.rows = slices.Grow(g.rows, vectorSlack)
+	g.copied = g.rows
 }
 
 // fold folds the values that the records have for an input into its state. load must have been called first. Missing

@@ -9,8 +9,8 @@ import (
 //
 //   - The load counts group states, each of which holds the records of one group in one pane (a stretch of event time)
 //     of one partition. A state with accumulators counts as one full state. A state that keeps its few records as they
-//     are counts as 1/maxFewRecords (1/16) for each record. The sum is multiplied by the weight, which is above 1 if
-//     records are wide. The bound of the load is plan.Cells.
+//     are counts as 1/maxFewRecords (1/16) for each record, unless the plan has exact quantiles. The sum is multiplied
+//     by the weight, which is above 1 if records are wide. The bound of the load is plan.Cells.
 //   - Kept values are what counts against max_samples, at 8 bytes each: every value of an exact quantile, the items
 //     of lists, and the samples that the accumulators of counters and gauges keep. Their bound is a quarter of max_samples.
 //
@@ -19,12 +19,12 @@ import (
 //
 // A shard is the partitions that are aggregated together. It is blocked while its sink refuses results.
 
-// samples returns how many values a group state counts against max_samples. Few records that it keeps as they are do
-// not count.
+// samples returns how many values a group state counts against max_samples. Records that it keeps as they are count
+// only in a plan with exact quantiles.
 func (t *stateTables) samples(gs *groupState) int64 {
 	folded := t.folded(gs)
 	if folded == nil {
-		return 0
+		return int64(t.blocks.samples(gs.contents))
 	}
 	var n int64
 	for i := range folded.inputs {
@@ -127,8 +127,13 @@ func (s *Store) MostResults() int {
 }
 
 // fullStates counts the held group states by their memory. One with accumulators counts as 1, and so do maxFewRecords
-// records that states keep as they are.
-func (s *Store) fullStates() int { return s.Held - s.fewStates + s.fewRecordCount/maxFewRecords }
+// records that states keep as they are. With exact quantiles, each state counts as 1, and its values are bounded separately.
+func (s *Store) fullStates() int {
+	if s.hasQuantiles {
+		return s.Held
+	}
+	return s.Held - s.fewStates + s.fewRecordCount/maxFewRecords
+}
 
 // Share estimates how much load a number of the held group states make up, to be compared with plan.Cells. It assumes
 // that these states are as full as the average one. The engine uses it to decide whether a commit would free enough
@@ -177,7 +182,7 @@ func (s *Store) Holds(p *Panes) Holding {
 	for _, pn := range p.open {
 		for i := range pn.states {
 			gs := &pn.states[i]
-			if !gs.isFolded() {
+			if !gs.isFolded() && !s.hasQuantiles {
 				fewRecordCount += int(gs.count)
 				continue
 			}

@@ -29,8 +29,6 @@ const noSource = -1
 // mergedGroup is the sum of the shares of one result. It is used again for each result.
 type mergedGroup struct {
 	tables *stateTables
-	// count is the number of records in all shares.
-	count int64
 	// inputs has the states of the plan's own inputs. joined has those of the fields that have joined, by source and
 	// then by input - len(inputs). They are in inputsBuf and joinedBuf, or else they are the accumulators of the only
 	// share.
@@ -45,8 +43,19 @@ type mergedGroup struct {
 	// fewSource is noSource, unless that shortcut applies, because all shares have few records and the same source. It
 	// is then that source. Its fields have no states in joined, and the caller computes their operations from gathered.
 	fewSource int
-	// gathered has a copy of the few records of several shares.
+	// gathered has the few records of one or more shares.
 	gathered gatheredRecords
+	// fewShares has these shares if fewSource is a source. parts divides their records into those that are added up
+	// separately, and has the number in each part.
+	fewShares []share
+	parts     []int
+
+	// hasQuantiles is true if the plan has exact quantiles. The records of each share are then a part (see mergeEach).
+	hasQuantiles bool
+	// oneShare has the records of a part, and scratch has the states into which they are folded: one for each of the
+	// plan's own inputs, and one for any joined field.
+	oneShare gatheredRecords
+	scratch  []inputState
 }
 
 func newMerged(plan planner.Opened, tables *stateTables, canComputeFew bool) mergedGroup {
@@ -57,6 +66,9 @@ func newMerged(plan planner.Opened, tables *stateTables, canComputeFew bool) mer
 		joinedBuf:     make([][]inputState, len(plan.Sources)),
 		canComputeFew: canComputeFew,
 		gathered:      gatheredRecords{tables: tables, hasRests: plan.HasRests()},
+		hasQuantiles:  hasQuantiles(plan),
+		oneShare:      gatheredRecords{tables: tables, hasRests: plan.HasRests()},
+		scratch:       newInputStates(plan, 0, len(plan.Inputs)+1, 1),
 	}
 }
 
@@ -75,7 +87,6 @@ func (m *mergedGroup) combine(plan planner.Opened, shares []share) {
 		inputs := m.tables.folded(first).inputs
 		ownInputs := len(plan.Inputs)
 		clear(m.joined)
-		m.count = first.count
 		m.inputs = inputs[:ownInputs]
 		m.joined[shares[0].source] = inputs[ownInputs:]
 		return
@@ -98,19 +109,32 @@ func (m *mergedGroup) combine(plan planner.Opened, shares []share) {
 // m.gathered, and folds only the plan's own inputs into accumulators.
 func (m *mergedGroup) gatherFew(plan planner.Opened, shares []share) {
 	clear(m.joined)
-	m.count = 0
 	m.inputs = m.inputsBuf
 	m.fewSource = int(shares[0].source)
+	m.fewShares = shares
+	m.parts = m.parts[:0]
 	width := 0
 	for i := range shares {
-		m.count += shares[i].state.count
+		if i == 0 || m.hasQuantiles {
+			m.parts = append(m.parts, 0)
+		}
+		m.parts[len(m.parts)-1] += int(shares[i].state.count)
 		width = max(width, m.tables.width(shares[i].state))
 	}
 	m.gathered.load(width, shares)
 	for input := range m.inputs {
-		m.inputs[input].reset()
-		m.gathered.fold(&m.inputs[input], input, plan)
+		m.foldGathered(&m.inputs[input], input, plan)
 	}
+}
+
+// foldGathered replaces a state of an input with that of the records that gatherFew has gathered.
+func (m *mergedGroup) foldGathered(into *inputState, input int, plan planner.Opened) {
+	into.reset()
+	if len(m.parts) > 1 {
+		m.mergeEach(into, input, plan, m.fewShares)
+		return
+	}
+	m.gathered.fold(into, input, plan)
 }
 
 // countAlike returns how many shares in a row, from the first one on, can be added in one step. These are the shares
@@ -131,7 +155,6 @@ func countAlike(shares []share) int {
 func (m *mergedGroup) addAlike(plan planner.Opened, source int, shares []share) {
 	width := 0
 	for _, sh := range shares {
-		m.count += sh.state.count
 		width = max(width, m.tables.width(sh.state))
 	}
 	// The shares may have fields that no earlier result had.
@@ -143,6 +166,12 @@ func (m *mergedGroup) addAlike(plan planner.Opened, source int, shares []share) 
 	if folded := m.tables.folded(shares[0].state); folded != nil {
 		for input := range width {
 			m.input(source, input).merge(&folded.inputs[input])
+		}
+		return
+	}
+	if m.hasQuantiles {
+		for input := range width {
+			m.mergeEach(m.input(source, input), input, plan, shares)
 		}
 		return
 	}
@@ -158,7 +187,6 @@ func (m *mergedGroup) addAlike(plan planner.Opened, source int, shares []share) 
 // a field without a state is read from an empty state too. gathered keeps its old records, but these are not read:
 // combine has set fewSource to noSource, and addAlike loads gathered before it folds from there.
 func (m *mergedGroup) reset() {
-	m.count = 0
 	m.inputs = m.inputsBuf
 	for i := range m.inputsBuf {
 		m.inputsBuf[i].reset()

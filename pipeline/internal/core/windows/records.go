@@ -26,8 +26,26 @@ type fewRecords struct {
 // hasTimes reports whether each record ends with its event time.
 func (r *fewRecords) hasTimes() bool { return r.stride > r.width }
 
-// reset removes all records, and keeps the memory.
-func (r *fewRecords) reset() { r.rows = r.rows[:0] }
+// count returns the number of records.
+func (r *fewRecords) count() int { return len(r.rows) / r.stride }
+
+// last returns the last n records.
+func (r *fewRecords) last(n int) fewRecords {
+	return fewRecords{rows: r.rows[len(r.rows)-n*r.stride:], width: r.width, stride: r.stride}
+}
+
+// countPresent returns how many values of the inputs [from, to) are not missing.
+func (r *fewRecords) countPresent(from, to int) int {
+	n := 0
+	for at := 0; at < len(r.rows); at += r.stride {
+		for _, v := range r.rows[at+from : at+to] {
+			if !missing(v) {
+				n++
+			}
+		}
+	}
+	return n
+}
 
 // add copies the rows at the positions [from, to) of a selection. prog has evaluated the batch b.
 //
@@ -80,7 +98,7 @@ func (r *fewRecords) appendColumn(dst []float64, input int) []float64 {
 // appendTimes appends the event time of each record, or 0 for each if the times are left out.
 func (r *fewRecords) appendTimes(dst []int64) []int64 {
 	if !r.hasTimes() {
-		return append(dst, make([]int64, len(r.rows)/r.stride)...)
+		return append(dst, make([]int64, r.count())...)
 	}
 	for at := r.width; at < len(r.rows); at += r.stride {
 		dst = append(dst, int64(math.Float64bits(r.rows[at])))

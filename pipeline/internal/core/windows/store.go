@@ -38,6 +38,8 @@ type Store struct {
 
 	// fewLimit is the most records that a group state keeps as they are. It is 0 if the plan has to fold each at once.
 	fewLimit int
+	// hasQuantiles is true if the plan has exact quantiles, so that the rules of fewquantiles.go apply.
+	hasQuantiles bool
 	// weight is how many times the usual memory a group state takes because records are wide. It is at least 1.
 	weight int
 	// inPages is true if the results of a large window may be listed in pages (see ListInPages).
@@ -64,16 +66,17 @@ func NewStore(plan planner.Opened) *Store {
 	// plan.Keys counts the names in group_by and series.
 	tables := &stateTables{groups: newGroupIndex(plan.Keys == 1), blocks: newBlockPool(needsTimes(plan))}
 	s := &Store{
-		tables:      tables,
-		plan:        plan,
-		fewLimit:    fewLimitOf(plan),
-		weight:      1,
-		listItems:   plan.ListItems(),
-		freeSets:    make([][]*accumulatorSet, len(plan.Sources)),
-		lastSetSlab: make([]int, len(plan.Sources)),
-		grouper:     newGrouper(plan, &tables.groups),
-		gathered:    gatheredRecords{tables: tables, hasRests: plan.HasRests()},
-		emitter:     newEmitter(plan, tables),
+		tables:       tables,
+		plan:         plan,
+		fewLimit:     fewLimitOf(plan),
+		hasQuantiles: hasQuantiles(plan),
+		weight:       1,
+		listItems:    plan.ListItems(),
+		freeSets:     make([][]*accumulatorSet, len(plan.Sources)),
+		lastSetSlab:  make([]int, len(plan.Sources)),
+		grouper:      newGrouper(plan, &tables.groups),
+		gathered:     gatheredRecords{tables: tables, hasRests: plan.HasRests()},
+		emitter:      newEmitter(plan, tables),
 	}
 	for i, source := range plan.Sources {
 		prog := newProgram(source)
@@ -92,6 +95,8 @@ const (
 	// maxFreeStates bounds the small things: the blocks for few records, and panes without groups. It is
 	// more than one commit of a backlog usually frees.
 	maxFreeStates = 24 << 10
+	// maxFreeValues bounds the size of these blocks too, to 32 MiB.
+	maxFreeValues = 4 << 20
 )
 
 // A slab is a number of items that are allocated together. Slabs of accumulator sets and of panes double in size from
@@ -113,8 +118,8 @@ func (s *Store) getState(g groupNumber) groupState {
 func (s *Store) putState(source int, gs *groupState) {
 	s.Held--
 	s.tables.groups.entries[gs.group].states--
+	s.Samples -= s.tables.samples(gs)
 	if gs.isFolded() {
-		s.Samples -= s.tables.samples(gs)
 		set := s.tables.detachSet(gs)
 		s.putSet(source, set)
 	} else {
