@@ -8,15 +8,14 @@ which yield as many results. Only aggrun's own process is measured. `make costs`
 import json
 import os
 import random
-import statistics
-import subprocess
 from collections import defaultdict
 from datetime import UTC, datetime
-from typing import NamedTuple
 
+import costs
 import harness
 import servers
 import workers
+from costs import Cost
 from harness import WORK, expect
 
 OPTIONS = harness.options(customers=10_000, hours=100, runs=3)
@@ -31,11 +30,6 @@ def moment(hour: int) -> str:
 
 
 RANGE = ["--from", moment(0), "--to", moment(OPTIONS.hours)]
-
-
-class Cost(NamedTuple):
-    seconds: float  # This is user and system time.
-    megabytes: float  # This is the peak of resident memory.
 
 
 def send(topic: str, per_result: int) -> None:
@@ -65,13 +59,7 @@ class Pipeline:
         self.spec.write_text(json.dumps({"databases": {"billing": {"postgres": {"env": "DATABASE_URL"}}}, "pipelines": {name: pipeline}}))
 
     def measure(self, verb: str, *flags: str) -> tuple[Cost, str]:
-        """GNU time starts the command, because the peak memory of our own child would include that of Python."""
-        figures = WORK / "time"
-        command = ["/usr/bin/time", "-o", str(figures), "-f", "%U %S %M", *harness.command(verb, self.spec, *flags)]
-        ran = subprocess.run(command, capture_output=True, text=True)
-        expect(ran.returncode == 0, f"{verb} ends with {ran.returncode}: {ran.stdout[-2000:]}{ran.stderr[-2000:]}")
-        user, system, kibibytes = map(float, figures.read_text().split())
-        return Cost(user + system, kibibytes * 1024 / 1e6), ran.stdout
+        return costs.measure(harness.command(verb, self.spec, *flags))
 
     def audit(self, *flags: str) -> Cost:
         cost, report = self.measure("audit", *RANGE, "--format", "json", *flags)
@@ -103,13 +91,12 @@ def medians(server: servers.PostgreSQL, per_result: int) -> dict[str, Cost]:
             runs["audit with a table"].append(pipeline.audit())
             runs["explain"].append(pipeline.explain(per_result))
             runs["backfill"].append(pipeline.backfill())
-    for name, costs in runs.items():
-        print(f"    {RESULTS * per_result:,} records, {name}: " + ", ".join(f"{cost.seconds:.1f} s and {cost.megabytes:.0f} MB" for cost in costs))
-    return {name: Cost(*map(statistics.median, zip(*costs))) for name, costs in runs.items()}
+    for name, measured in runs.items():
+        print(f"    {RESULTS * per_result:,} records, {name}: " + ", ".join(map(str, measured)))
+    return {name: costs.median(measured) for name, measured in runs.items()}
 
 
 def main() -> None:
-    servers.need("/usr/bin/time:time")
     with servers.postgresql() as server:
         os.environ["DATABASE_URL"] = f"postgres://aggrun@{server.address}/postgres?sslmode=disable"
         few = medians(server, per_result=1)

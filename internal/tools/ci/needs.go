@@ -16,6 +16,9 @@ type need struct {
 // that compile with its public packages also have to compile with today's.
 const lastRelease = "40d32352"
 
+// slowQuartiles is release 0.7.0, the last that computes exact quartiles one field at a time.
+const slowQuartiles = "40d32352"
+
 // firstExport is release 0.6.0, whose exported tables have neither a lease nor an index on window_start. It is also the last
 // that lacks source.expect, and that can lose a cent when it rounds a sum. The full sizes also upgrade from it.
 const firstExport = "782457ec"

@@ -184,6 +184,16 @@ var onKafka = []check{
 		onlyFull: "its verdict depends on what else the machine is doing",
 	},
 	{
+		name: "quartiles", doc: "the seven statistics of 1 to 300 values equal Python's and the last release's, also across its snapshots and audits", pace: waiting, kafka: oneBroker, needs: withOlder(forPython),
+		small: `python .ci/results/quartiles.py --groups 20`,
+		full:  `python .ci/results/quartiles.py`,
+	},
+	{
+		name: "seven-speed", doc: "the CPU time and memory of the seven statistics in small windows, against 0.7.0 (N=5 runs); needs Linux", pace: alone, kafka: oneBroker, needs: forPython, byChance: true,
+		full:     `export OLD; ` + withRelease(slowQuartiles, `python .ci/speed/seven.py --runs "${N:-5}"`),
+		onlyFull: "its verdict depends on what else the machine is doing",
+	},
+	{
 		name: "stages", doc: "two stages on 16 uneven partitions, with three workers and 20 kills, against Python; full: also a worker that stays away", pace: waiting, kafka: oneBroker, needs: forPython,
 		small: `python .ci/results/stages.py --rate 4 kills`,
 		full:  `python .ci/results/stages.py`,

@@ -43,7 +43,10 @@ func ownWorks() []Work {
 		{"first", "count, min, max, mean and stdev of 10 fields at 1 kHz, in 1 s windows", 0.90, standard,
 			text(`source: {topics: [bench], fields: ["value*"]}`, "window: 1s", basic)},
 		{"quartiles", "all seven kafka-aggregator operations, including exact quartiles", 0.60, standard,
-			text(`source: {topics: [bench], fields: ["value*"]}`, "window: 1s", "operations: [min, q1, mean, median, stdev, q3, max]")},
+			text(`source: {topics: [bench], fields: ["value*"]}`, "window: 1s", seven)},
+		telemetry("telemetry", 10, 10, standard.Records),
+		telemetry("telemetry-100", 100, 10, 500_000),
+		telemetry("telemetry-50hz", 100, 50, 500_000),
 		{"groups", "the same as `first`, but at 10 kHz and grouped by 100 keys", 0.75, standard.with(func(l *Load) { l.Keys, l.Rate = 100, 10_000 }),
 			text(`source: {topics: [bench], fields: ["value*"]}`, "group_by: [salIndex]", "window: 1s", basic)},
 		{"topics", "the same as `first`, but spread over 100 topics that match a glob", 0.80, standard.with(func(l *Load) { l.Topics = 100 }),
@@ -88,6 +91,13 @@ func ownWorks() []Work {
 	}
 }
 
+// telemetry returns a work with the job of kafka-aggregator, in which each window has only a few records.
+func telemetry(name string, fields int, hertz float64, records int64) Work {
+	return Work{name, fmt.Sprintf("the same seven operations of %d fields at %g Hz, in four topics of one partition", fields, hertz), 0,
+		Load{Records: records, Fields: fields, Partitions: 1, Topics: 4, Rate: hertz},
+		text(`source: {topics: [bench], fields: ["value*"]}`, "window: 1s", seven)}
+}
+
 // manyKeys returns a work that shows the memory of groups. Each has 3 records in a window.
 func manyKeys(name, written string, keys int, records int64) Work {
 	return Work{name, "the same as `first`, but with " + written + " keys at 3 Hz each", 0,
@@ -105,7 +115,10 @@ func (l Load) ShareOf(n int64) int64 {
 	return max(int64(float64(n)*share), min(n, least))
 }
 
-const basic = "operations: [count, min, max, mean, stdev]"
+const (
+	basic = "operations: [count, min, max, mean, stdev]"
+	seven = "operations: [min, q1, mean, median, stdev, q3, max]"
+)
 
 // text returns a spec with one pipeline.
 func text(lines ...string) string {

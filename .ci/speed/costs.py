@@ -1,0 +1,31 @@
+"""The CPU time and peak memory of a command. Measuring them needs Linux."""
+
+import statistics
+import subprocess
+from collections.abc import Iterable
+from typing import NamedTuple
+
+import servers
+from harness import PATIENCE, WORK, expect
+
+
+class Cost(NamedTuple):
+    seconds: float  # This is user and system time.
+    megabytes: float  # This is the peak of resident memory.
+
+    def __str__(self) -> str:
+        return f"{self.seconds:.1f} s and {self.megabytes:.0f} MB"
+
+
+def median(costs: Iterable[Cost]) -> Cost:
+    return Cost(*map(statistics.median, zip(*costs)))
+
+
+def measure(command: list[str]) -> tuple[Cost, str]:
+    """Returns the cost and the output of a command. GNU time starts it, because the peak memory of our own child would include that of Python."""
+    servers.need("/usr/bin/time:time")
+    figures = WORK / "time"
+    ran = subprocess.run(["/usr/bin/time", "-o", str(figures), "-f", "%U %S %M", *command], capture_output=True, text=True, timeout=15 * PATIENCE)
+    expect(ran.returncode == 0, f"{command[1]} ends with {ran.returncode}: {ran.stdout[-2000:]}{ran.stderr[-2000:]}")
+    user, system, kibibytes = map(float, figures.read_text().split())
+    return Cost(user + system, kibibytes * 1024 / 1e6), ran.stdout
