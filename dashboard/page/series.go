@@ -84,6 +84,10 @@ func (p *Pages) read(ctx context.Context, s *standing, q url.Values) (found []re
 		c.pick(s)
 		return s.keysOf(c.shown, there)
 	})
+	if updates := s.Plan.Spec.Updates; updates.Enabled() {
+		shown := func([]results.Series) []results.Series { return c.shown }
+		found = results.WithUpdates(found, p.versions(ctx, updates, c.sinks(), shown))
+	}
 	return found, c, err
 }
 
@@ -103,9 +107,6 @@ func (p *Pages) plots(ctx context.Context, s *standing, q url.Values, now time.T
 	v.Series = idOf(c.all[c.at])
 	v.CSV = "results.csv" + link(nil, "pipeline", s.Name, "series", v.Series)
 	v.choose(s, &c, q)
-	if p.Results != nil {
-		found = upserted(found, p.versions(ctx, s.Plan.Spec.Updates, c.sinks(), func([]results.Series) []results.Series { return c.shown }))
-	}
 	if len(found) == 0 {
 		return v
 	}
@@ -126,7 +127,7 @@ func (p *Pages) plots(ctx context.Context, s *standing, q url.Values, now time.T
 		v.Measures = append(v.Measures, m.Name)
 	}
 	for i := range v.Small {
-		few := points(s.recordsOf(c.shown[i], found), v.Measure, sketched)
+		few := onePerEnd(points(s.recordsOf(c.shown[i], found), v.Measure, sketched))
 		if len(few) > 0 {
 			window := s.Plan.SizeOf(c.shown[i].Sink).Spec.Window
 			v.Small[i].Plot = draw(few, window.Size, stepOf(window, few), inZoneOf(window, time.Unix(0, few[len(few)-1].end)))
@@ -135,11 +136,12 @@ func (p *Pages) plots(ctx context.Context, s *standing, q url.Values, now time.T
 	window := s.Plan.SizeOf(c.all[c.at].Sink).Spec.Window
 	now = inZoneOf(window, now)
 	series := s.recordsOf(c.all[c.at], found)
-	large := points(series, v.Measure, plotted)
+	listed := points(series, v.Measure, plotted)
+	large := onePerEnd(listed)
 	if v.Plot = draw(large, window.Size, stepOf(window, large), now); v.Plot == nil {
 		return v
 	}
-	for _, w := range slices.Backward(large[max(0, len(large)-inFigures):]) {
+	for _, w := range slices.Backward(listed[max(0, len(listed)-inFigures):]) {
 		v.Last = append(v.Last, Line{
 			span(w.end-w.size, w.end, now) + w.remark(), dashboard.Digits(int64(w.count)),
 			w.shown(v.Plot.lineUnit), value(w.low, v.Plot.bandUnit), value(w.high, v.Plot.bandUnit), w.warnings,
@@ -209,7 +211,13 @@ func points(found []results.Record, m results.Measure, n int) (all []point) {
 		all = append(all, w)
 	}
 	slices.SortStableFunc(all, func(a, b point) int { return cmp.Compare(a.end, b.end) })
-	return slices.CompactFunc(all, func(a, b point) bool { return a.end == b.end })
+	return all
+}
+
+// onePerEnd returns the points that a line can connect. Overlapping spans can share their end, and so do the two results of
+// a key that has moved to another shard.
+func onePerEnd(all []point) []point {
+	return slices.CompactFunc(slices.Clone(all), func(a, b point) bool { return a.end == b.end })
 }
 
 // documented lists what a record of the sink has. Fields with the same operations share a line.
@@ -256,6 +264,9 @@ func (p *Pages) serveResults(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	found, c, err := p.read(r.Context(), s, q)
+	if s.Plan.Spec.Updates.Enabled() {
+		found = asInSink(found)
+	}
 	if err != nil && len(found) == 0 {
 		http.Error(w, "The results cannot be read: "+err.Error(), http.StatusBadGateway)
 		return

@@ -42,28 +42,20 @@ func renamed(all []results.Series, name func(topic string) string) (others []res
 	return others
 }
 
-// upserted returns the last version of each result, the oldest window first. The two topics are read apart, so a
-// partial result may seem to follow the one in the sink.
-func upserted(found, versions []results.Record) []results.Record {
-	if len(versions) == 0 {
-		return found
-	}
-	type id struct {
-		results.Series
-		middle int64
-	}
-	var all []results.Record
-	places := map[id]int{}
-	for _, r := range slices.Concat(found, versions) {
-		key := id{results.Series{Sink: r.Topic, Key: r.Key}, r.Middle().UnixMicro()}
-		if i, ok := places[key]; !ok {
-			places[key], all = len(all), append(all, r)
-		} else if r.Status() != results.Partial || all[i].Status() == results.Partial {
-			all[i] = r
+// asInSink leaves out the partial results, and gives the others the fields that they have in a sink.
+func asInSink(found []results.Record) (closed []results.Record) {
+	for _, r := range found {
+		if r.Status() == results.Partial {
+			continue
 		}
+		if i := slices.Index(r.Names, "window_status"); i >= 0 {
+			r.Names = slices.Concat(r.Names[:i], r.Names[i+1:])
+			r.Units = slices.Concat(r.Units[:i], r.Units[i+1:])
+			r.Values = slices.Concat(r.Values[:i], r.Values[i+1:])
+		}
+		closed = append(closed, r)
 	}
-	slices.SortStableFunc(all, func(a, b results.Record) int { return a.Middle().Compare(b.Middle()) })
-	return all
+	return closed
 }
 
 // revisionsText says how far revisions are behind, or returns "" if the pipeline makes none.

@@ -27,4 +27,20 @@ func TestUpdatesArePlotted(t *testing.T) {
 	if _, html := get(t, later, "/"); strings.Count(html, "(so far)") != 1 {
 		t.Errorf("a partial result has replaced one of the sink:\n%s", html)
 	}
+	_, csv := get(t, later, "/results.csv")
+	if !strings.Contains(csv, ",10,55,") || strings.Count(csv, "\n") != 3 || strings.Contains(csv, "window_status") {
+		t.Errorf("want the two closed windows with their latest values, in the columns of the sink:\n%s", csv)
+	}
+}
+
+func TestBothResultsOfAMovedKeyAreListed(t *testing.T) {
+	result := windows("dome-000-aggregated", "dome-000", 1)[0]
+	ofShard := func(mean float64) results.Record {
+		r := result
+		r.Values = slices.Clone(r.Values)
+		r.Values[3] = mean
+		return r
+	}
+	pages := serving(t, simple, kept{all: []results.Record{ofShard(55), ofShard(66)}}, reading("p", 1, 1))
+	shows(t, pages, "/", "text/html", `10<td class="n">55`, `10<td class="n">66`)
 }

@@ -1,13 +1,17 @@
 package kafka
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
-	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/aggrun/aggrun/pipeline/records"
 )
 
 // These tests repair a first stage of hours in unusual circumstances, and check what becomes of a second stage of days.
@@ -140,6 +144,13 @@ func TestSecondStageAfterARename(t *testing.T) {
 	}))
 }
 
+// withoutTimeOfWriting makes a client write results as the releases before 0.6.0 do.
+type withoutTimeOfWriting struct{}
+
+func (withoutTimeOfWriting) OnProduceRecordBuffered(r *kgo.Record) {
+	r.Headers = slices.DeleteFunc(r.Headers, func(h kgo.RecordHeader) bool { return h.Key == records.HeaderWritten })
+}
+
 func TestSecondStageAfterTheSinkHasGrown(t *testing.T) {
 	// As the sink grows from 3 partitions to 4, some of these six groups move to a lower one.
 	putAll := func(w *world) {
@@ -177,14 +188,23 @@ func TestSecondStageAfterTheSinkHasGrown(t *testing.T) {
 		w.mustBackfill(daysOfOut, overwriting)
 		w.wantSum("days", 6)
 	}))
-	t.Run("nothing shows which version is the last", virtually(func(t *testing.T) {
+	grownTwice := func(t *testing.T, flags ...func(*Config)) *world {
 		w := newWorld(t, 1, map[string]int32{"t1": 1})
 		w.putTexts("t1", 0, onApril(1, 0), `{"id":"A","x":6}`)
-		w.mustBackfill(single, overwriting)
+		w.mustBackfill(single, overwriting, flags...)
 		w.growTo("out", 4)
-		w.mustBackfill(double, overwriting)
+		w.mustBackfill(double, overwriting, flags...)
 		w.growTo("out", 23)
 		w.mustBackfill(daysOfOut, overwriting, completeFrom(onApril(1, 0)))
+		return w
+	}
+	t.Run("only the time of writing shows which version is the last", virtually(func(t *testing.T) {
+		w := grownTwice(t)
+		w.wantSum("days", 12)
+		w.wantWarnings("days", "1: 1")
+	}))
+	t.Run("nothing shows which version is the last", virtually(func(t *testing.T) {
+		w := grownTwice(t, func(cfg *Config) { cfg.Options = append(cfg.Options, kgo.WithHooks(withoutTimeOfWriting{})) })
 		w.wantWarnings("days", "1: 1 windows-uncertain")
 		w.backfillStages(overwriting, double, daysOfOut)
 		w.wantSum("days", 12)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -35,6 +36,20 @@ type Reader struct {
 	*decoder
 	client *cluster.Consumer
 	ends   map[string]map[int32]int64 // of partitions that are not read to where they ended at the start
+	// counts has the partitions that Tail has found.
+	counts cluster.PartitionCounts
+}
+
+// countsKey finds Reader.counts in the context of a record that Poll has returned.
+type countsKey struct{}
+
+// partitionsOf returns how many partitions the topic of a record has, or 0 if its reader does not know.
+func partitionsOf(r *kgo.Record) int {
+	if r.Context == nil {
+		return 0
+	}
+	counts, _ := r.Context.Value(countsKey{}).(cluster.PartitionCounts)
+	return counts[r.Topic]
 }
 
 // Follow reads topics from their beginning. Topics that do not exist yet join when they are
@@ -57,10 +72,15 @@ func (c Cluster) Tail(ctx context.Context, topics []string, from From) (*Reader,
 		return nil, err
 	}
 	r, err := c.open(kgo.ConsumePartitions(offsets))
-	if err == nil {
-		r.ends = ends
+	if err != nil {
+		return nil, err
 	}
-	return r, err
+	r.ends = ends
+	r.counts = cluster.PartitionCounts{}
+	for topic, partitions := range offsets {
+		r.counts[topic] = len(partitions)
+	}
+	return r, nil
 }
 
 func (c Cluster) open(more ...kgo.Opt) (*Reader, error) {
@@ -113,6 +133,20 @@ func (f From) locate(ctx context.Context, client *kgo.Client, options []kgo.Opt,
 	return from, ends, err
 }
 
+// awaitGrowth returns when ctx ends, or a topic has got partitions that the reader does not read.
+func (r *Reader) awaitGrowth(ctx context.Context) {
+	const checkEvery = 15 * time.Second
+	for cluster.Pause(ctx, checkEvery) == nil {
+		// If the brokers do not answer, the next turn asks again.
+		topics, _ := kadm.NewClient(r.client.Client).ListTopics(ctx, slices.Collect(maps.Keys(r.counts))...)
+		for name, topic := range topics {
+			if len(topic.Partitions) > r.counts[name] {
+				return
+			}
+		}
+	}
+}
+
 // Close ends the reader.
 func (r *Reader) Close() { r.client.Close() }
 
@@ -140,9 +174,11 @@ func (r *Reader) Poll(ctx context.Context) (records []*kgo.Record, err error) {
 			return nil, fmt.Errorf("cannot read topic %s: %w", e.Topic, e.Err)
 		}
 	}
+	withCounts := context.WithValue(context.Background(), countsKey{}, r.counts)
 	fetches.EachPartition(func(p kgo.FetchTopicPartition) {
 		for _, rec := range p.Records {
 			if !rec.Attrs.IsControl() {
+				rec.Context = withCounts
 				records = append(records, rec)
 			}
 		}

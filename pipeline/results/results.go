@@ -20,6 +20,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
@@ -58,6 +60,8 @@ type Record struct {
 	// Warnings has the codes that say why a result may not be exact, in alphabetical order. It is nil if there are none.
 	// Each version of a result has its own, so a later version without warnings clears those of an earlier one.
 	Warnings []string
+
+	stored *kgo.Record // the record as Kafka has it, if it comes from Views
 }
 
 // Number returns the number of that name, or NaN. A boolean of a result counts as 1 or 0.

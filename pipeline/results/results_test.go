@@ -227,10 +227,17 @@ func TestFormats(t *testing.T) {
 	}
 }
 
-// Results of a backfill replace those of their windows, and older ones are not among the last.
+// endingAt returns the header with the end of the window, which only aggrun's own results have.
+func endingAt(second int64) kgo.RecordHeader {
+	return kgo.RecordHeader{Key: "aggrun-window-end", Value: fmt.Append(nil, second*1000)}
+}
+
+// Results of a backfill replace those of their windows, and take their places in the order of time.
 func TestViewOfBackfill(t *testing.T) {
+	var offset int64
 	result := func(second int64, value string, headers ...kgo.RecordHeader) *kgo.Record {
-		return &kgo.Record{Timestamp: time.Unix(second, 0), Value: []byte(value), Headers: headers}
+		offset++
+		return &kgo.Record{Offset: offset, Timestamp: time.Unix(second, 0), Value: []byte(value), Headers: append(headers, endingAt(second+1))}
 	}
 	mark := kgo.RecordHeader{Key: "aggrun-backfill", Value: []byte("1/1")}
 	var w view
@@ -240,7 +247,7 @@ func TestViewOfBackfill(t *testing.T) {
 	for _, r := range w.kept {
 		got = append(got, string(r.Value))
 	}
-	if want := []string{"right", "missing", "last"}; !slices.Equal(got, want) || w.bytes != 16 {
-		t.Errorf("%q in %d bytes, want %q", got, w.bytes, want)
+	if want := []string{"old", "old", "right", "missing", "last"}; !slices.Equal(got, want) || sizeOf(w.kept...) != 22 {
+		t.Errorf("%q in %d bytes, want %q", got, sizeOf(w.kept...), want)
 	}
 }

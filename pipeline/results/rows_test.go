@@ -5,8 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/aggrun/aggrun/spec"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/aggrun/aggrun/spec"
 )
 
 func TestRowsOfRecords(t *testing.T) {
@@ -59,8 +60,8 @@ func TestViewKeepsResultsInLineProtocol(t *testing.T) {
 		Headers: []kgo.RecordHeader{{Key: "aggrun-groups", Value: []byte("host")}},
 	}})
 	got, err := newDecoder(nil).decode(t.Context(), w.kept[0])
-	if err != nil || !got.IsResult() || got.Number("mean_x") != 15 || w.bytes != len(w.kept[0].Key)+len(w.kept[0].Value) {
-		t.Errorf("got %+v in %d bytes, %v", got, w.bytes, err)
+	if err != nil || !got.IsResult() || got.Number("mean_x") != 15 || sizeOf(w.kept...) != 62 {
+		t.Errorf("got %+v in %d bytes, %v", got, sizeOf(w.kept...), err)
 	}
 }
 

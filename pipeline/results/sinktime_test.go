@@ -14,7 +14,8 @@ func TestSinkTimeOfBothKindsInAView(t *testing.T) {
 	var w view
 	w.keep([]*kgo.Record{
 		{Timestamp: middle, Value: []byte(`{"time":90,"window_size":60,"count":1}`)},
-		{Timestamp: middle, Value: []byte(`{"time":60,"window_size":60,"count":2}`), Headers: []kgo.RecordHeader{
+		{Offset: 1, Timestamp: middle, Value: []byte(`{"time":60,"window_size":60,"count":2}`), Headers: []kgo.RecordHeader{
+			endingAt(120),
 			{Key: records.HeaderMiddle, Value: []byte("90000000000")},
 			{Key: records.HeaderBackfill, Value: []byte("1/2")},
 		}},

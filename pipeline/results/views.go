@@ -13,9 +13,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/guard"
-	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
 )
 
@@ -43,7 +41,7 @@ type Series struct{ Sink, Key string }
 
 // Last returns the last results of some series, the oldest first. choose is given all series that
 // the sinks have results of, sorted, and returns those that are wanted. A first look waits a moment
-// until the sinks are read. Damaged records are left out, and the error then names the first of them.
+// until the sinks are read. Replaced versions are left out. So are damaged records, of which the error names the first.
 func (v *Views) Last(ctx context.Context, sinks []string, choose func(all []Series) []Series) ([]Record, error) {
 	if len(sinks) == 0 {
 		return nil, nil
@@ -127,17 +125,16 @@ type view struct {
 	loaded chan struct{} // closed when the last results are read, or cannot be
 	looked atomic.Int64  // when somebody last looked
 
-	mu    sync.Mutex
-	kept  []*kgo.Record // the oldest first; never changed in place
-	bytes int
-	err   error
+	mu   sync.Mutex
+	kept []*kgo.Record // the oldest first; never changed in place
+	err  error
 
 	decoding sync.Mutex
 	decoder  *decoder
 }
 
 // read keeps what is written to the sinks, until ctx ends. After an error it begins anew: a sink
-// may not exist yet.
+// may not exist yet. It also does so when a sink gets more partitions.
 func (w *view) read(ctx context.Context, c Cluster, sinks []string) {
 	var once sync.Once
 	loaded := func() { once.Do(func() { close(w.loaded) }) }
@@ -162,8 +159,15 @@ func (w *view) follow(ctx context.Context, c Cluster, sinks []string, loaded fun
 		return err
 	}
 	defer reader.Close()
+	ctx, beginAnew := context.WithCancel(ctx)
+	defer beginAnew()
+	go func() {
+		reader.awaitGrowth(ctx)
+		beginAnew()
+	}()
 	w.mu.Lock()
-	w.kept, w.bytes, w.err = nil, 0, nil
+	w.kept = nil
+	w.err = nil
 	w.mu.Unlock()
 	for {
 		if reader.AtEnd() {
@@ -185,25 +189,23 @@ func (w *view) keep(polled []*kgo.Record) {
 	backfilled := false
 	for _, r := range polled {
 		if records.BackfillMark(r) != nil {
-			isOld := len(w.kept) == 0 || r.Timestamp.Before(w.kept[0].Timestamp)
+			isOld := len(w.kept) >= firstRead && r.Timestamp.Before(w.kept[0].Timestamp)
 			if isOld && !records.IsWithdrawal(r) {
-				continue // it is not among the last windows
+				continue // It is not among the last windows. A smaller view may have all that the sinks have.
 			}
 			backfilled = true
 		}
-		value, _ := records.PlainResult(r) // line protocol needs a header, which is not kept
-		w.kept = append(w.kept, &kgo.Record{
-			Topic: r.Topic, Partition: r.Partition, Offset: r.Offset, Timestamp: r.Timestamp,
-			Key: slices.Clone(r.Key), Value: slices.Clone(value), Headers: keptHeaders(r),
-		})
-		w.bytes += len(r.Key) + len(value)
+		kept := records.Clone(r)
+		kept.Context = r.Context
+		w.kept = append(w.kept, kept)
 	}
-	if backfilled {
-		w.kept, w.bytes = upserted(w.kept)
+	if backfilled { // Its old windows must not push out the last ones.
+		w.kept = withoutReplaced(w.kept)
 	}
+	bytes := sizeOf(w.kept...)
 	drop := 0
-	for len(w.kept)-drop > viewRecords || w.bytes > viewBytes {
-		w.bytes -= len(w.kept[drop].Key) + len(w.kept[drop].Value)
+	for len(w.kept)-drop > viewRecords || bytes > viewBytes {
+		bytes -= sizeOf(w.kept[drop])
 		drop++
 	}
 	if drop > 0 {
@@ -211,34 +213,12 @@ func (w *view) keep(polled []*kgo.Record) {
 	}
 }
 
-// keptHeaders returns copies of the headers that a Record needs: the warnings, and those without which the window of a
-// result or a tombstone would be misread.
-func keptHeaders(r *kgo.Record) (kept []kgo.RecordHeader) {
-	for _, h := range r.Headers {
-		for _, key := range []string{records.HeaderMiddle, records.HeaderTime, records.HeaderWarnings, records.HeaderWithdrawn} {
-			if h.Key == key { // h.Key itself may share its memory with the fetch.
-				kept = append(kept, kgo.RecordHeader{Key: key, Value: slices.Clone(h.Value)})
-			}
-		}
+// sizeOf returns how many bytes some records count against viewBytes.
+func sizeOf(all ...*kgo.Record) (bytes int) {
+	for _, r := range all {
+		bytes += len(r.Key) + len(r.Value)
 	}
-	return kept
-}
-
-// upserted returns the last result of each series and window, the oldest window first, and their size. It leaves
-// out withdrawn results and their tombstones.
-func upserted(all []*kgo.Record) (last []*kgo.Record, bytes int) {
-	seen := map[stream.ResultID]bool{}
-	for _, r := range slices.Backward(all) {
-		id := cluster.ResultIDOf(r)
-		if !seen[id] && !records.IsWithdrawal(r) {
-			last = append(last, r)
-			bytes += len(r.Key) + len(r.Value)
-		}
-		seen[id] = true
-	}
-	slices.Reverse(last)
-	slices.SortStableFunc(last, func(a, b *kgo.Record) int { return a.Timestamp.Compare(b.Timestamp) })
-	return last, bytes
+	return bytes
 }
 
 // last decodes the kept results of the series that choose returns.
@@ -252,11 +232,10 @@ func (w *view) last(ctx context.Context, choose func(all []Series) []Series) (fo
 	}
 	w.decoding.Lock()
 	defer w.decoding.Unlock()
-	for _, r := range kept {
-		if !wanted[Series{r.Topic, string(r.Key)}] {
-			continue
-		}
+	kept = slices.DeleteFunc(slices.Clone(kept), func(r *kgo.Record) bool { return !wanted[Series{r.Topic, string(r.Key)}] })
+	for _, r := range withoutReplaced(kept) {
 		record, err := w.decoder.decode(ctx, r)
+		record.stored = r
 		if err == nil && !record.IsResult() && len(r.Value) > 0 {
 			err = unreadablef("the value is not the result of a window")
 		}
@@ -282,7 +261,7 @@ func seriesOf(kept []*kgo.Record) []Series {
 			keys = map[string]bool{}
 			seen[r.Topic] = keys
 		}
-		if !keys[string(r.Key)] {
+		if !keys[string(r.Key)] && !records.IsWithdrawal(r) {
 			s := Series{r.Topic, string(r.Key)}
 			keys[s.Key] = true
 			all = append(all, s)

@@ -16,7 +16,7 @@ import (
 func TestViewReplacesOnlyTheSameResult(t *testing.T) {
 	result := func(start, end, count int, more ...kgo.RecordHeader) *kgo.Record {
 		return &kgo.Record{
-			Topic: "out", Timestamp: time.Unix(int64(start+end)/2, 0),
+			Topic: "out", Offset: int64(count), Timestamp: time.Unix(int64(start+end)/2, 0),
 			Value:   fmt.Appendf(nil, `{"time":%d,"window_size":%d,"count":%d}`, (start+end)/2, end-start, count),
 			Headers: append(more, kgo.RecordHeader{Key: records.HeaderWindowEnd, Value: fmt.Append(nil, end*1000)}),
 		}
@@ -44,6 +44,7 @@ func TestViewDropsAWithdrawnResult(t *testing.T) {
 		}
 	}
 	tombstone := records.Withdrawal(result(0, 60), 0, 60e9)
+	tombstone.Offset = 1
 	tombstone.Headers = append(tombstone.Headers, kgo.RecordHeader{Key: records.HeaderBackfill, Value: []byte("1/0")})
 
 	w := &view{decoder: newDecoder(nil)}
@@ -68,5 +69,76 @@ func TestViewPassesDamagedRecords(t *testing.T) {
 	found, err := w.last(t.Context(), func(all []Series) []Series { return all })
 	if len(found) != 2 || !strings.HasPrefix(fmt.Sprint(err), "topic out, partition 0, offset 1: ") {
 		t.Errorf("got %+v, %v", found, err)
+	}
+}
+
+// viewed returns what a view shows after it has read some versions of one result, each in a poll and a partition of its
+// own. A version is given as its count, followed by its headers.
+func viewed(t *testing.T, topic string, versions ...string) []Record {
+	t.Helper()
+	w := &view{decoder: newDecoder(nil)}
+	for partition, text := range versions {
+		words := strings.Fields(text + " window-end=60000")
+		r := &kgo.Record{Topic: topic, Partition: int32(partition), Value: fmt.Appendf(nil, `{"time":30,"window_size":60,"count":%s}`, words[0])}
+		for _, word := range words[1:] {
+			name, value, _ := strings.Cut(word, "=")
+			r.Headers = append(r.Headers, kgo.RecordHeader{Key: "aggrun-" + name, Value: []byte(value)})
+		}
+		w.keep([]*kgo.Record{r})
+	}
+	found, err := w.last(t.Context(), func(all []Series) []Series { return all })
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i := range found {
+		found[i].Topic = "out"
+	}
+	return found
+}
+
+func TestViewsShowTheLatestVersions(t *testing.T) {
+	const (
+		earlier = "11 backfill=a/11 written-ns=1"
+		later   = "111 backfill=a/111 written-ns=2"
+	)
+	f := func(what string, found []Record, want ...float64) {
+		t.Helper()
+		var counts []float64
+		for _, r := range found {
+			counts = append(counts, r.Number(Count))
+		}
+		if !slices.Equal(counts, want) {
+			t.Errorf("%s: got the counts %v, want %v", what, counts, want)
+		}
+	}
+	f("the latest is read first", viewed(t, "out", later, earlier, "1"), 111)
+	f("a worker has started over", viewed(t, "out", "20 rewrite=window", earlier), 11)
+	f("only a backfill has written", viewed(t, "out", earlier), 11)
+	f("a key has moved", viewed(t, "out", "1 shard=t/0", "10 shard=t/1", earlier+" shard=t/1"), 1, 11)
+	f("the source is another one", viewed(t, "out", "1 shard=t/0", earlier+" shard=u/0"), 11)
+	f("revised", WithUpdates(viewed(t, "out", earlier), viewed(t, "updates", later)), 111)
+	f("backfilled without updates", WithUpdates(viewed(t, "out", later), viewed(t, "updates", earlier)), 111)
+	f("one shard is revised", WithUpdates(viewed(t, "out", "1 shard=t/0", "10 shard=t/1"), viewed(t, "updates", later+" shard=t/0")), 10, 111)
+}
+
+func TestBackfillPushesNoRecentWindowOutOfAView(t *testing.T) {
+	w := &view{}
+	w.keep([]*kgo.Record{{Timestamp: time.Unix(0, 0)}, {Timestamp: time.Unix(2*viewRecords, 0)}})
+	var old []*kgo.Record
+	for second := range int64(viewRecords) {
+		old = append(old, &kgo.Record{Timestamp: time.Unix(second, 0), Headers: []kgo.RecordHeader{{Key: records.HeaderBackfill, Value: []byte("1/1")}}})
+	}
+	w.keep(old)
+	if newest := w.kept[len(w.kept)-1].Timestamp.Unix(); len(w.kept) != viewRecords || newest != 2*viewRecords {
+		t.Errorf("the view has %d results, of which the newest is at %d", len(w.kept), newest)
+	}
+}
+
+func TestLargeViewSkipsOlderBackfills(t *testing.T) {
+	w := &view{}
+	w.keep(slices.Repeat([]*kgo.Record{{Timestamp: time.Unix(60, 0)}}, firstRead))
+	w.keep([]*kgo.Record{{Timestamp: time.Unix(1, 0), Headers: []kgo.RecordHeader{{Key: records.HeaderBackfill, Value: []byte("1/1")}}}})
+	if len(w.kept) != firstRead {
+		t.Errorf("the view has %d results, want %d", len(w.kept), firstRead)
 	}
 }

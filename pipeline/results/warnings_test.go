@@ -68,8 +68,11 @@ func TestTableLeavesRoomForWarnings(t *testing.T) {
 
 func TestViewHasTheWarningsOfTheLatestVersion(t *testing.T) {
 	w := &view{decoder: newDecoder(nil)}
+	var offset int64
 	f := func(r *kgo.Record, want ...string) {
 		t.Helper()
+		offset++
+		r.Offset = offset
 		w.keep([]*kgo.Record{r})
 		found, err := w.last(t.Context(), func(all []Series) []Series { return all })
 		if err != nil || len(found) != 1 || !slices.Equal(found[0].Warnings, want) {
@@ -78,6 +81,6 @@ func TestViewHasTheWarningsOfTheLatestVersion(t *testing.T) {
 	}
 	backfilled := kgo.RecordHeader{Key: records.HeaderBackfill, Value: []byte("1")}
 	f(resultWith("lookup-misses"), "lookup-misses")
-	f(resultWith("start-estimated", backfilled), "start-estimated")
-	f(resultWith("", backfilled))
+	f(resultWith("start-estimated", backfilled, endingAt(60)), "start-estimated")
+	f(resultWith("", backfilled, endingAt(60)))
 }

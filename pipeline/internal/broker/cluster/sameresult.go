@@ -1,6 +1,8 @@
 package cluster
 
 import (
+	"strings"
+
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
@@ -22,4 +24,15 @@ func Essential(id stream.ResultID, hasGroups bool, plan *planner.Plan) stream.Re
 		id.Length = 0
 	}
 	return id
+}
+
+// SharesShard reports whether two results with the same id, which name these shards, are versions of one result.
+//
+// They are not if they come from two partitions of one topic, such as orders/0 and orders/3. Their key has then moved when
+// the source got more partitions, and each has a part of the window. A result that names no shard covers all partitions, or
+// is from a release before 0.5.0. One that names another topic is from before the spec was given another source.
+func SharesShard(a, b string) bool {
+	topicOfA, _, _ := strings.Cut(a, "/")
+	topicOfB, _, _ := strings.Cut(b, "/")
+	return a == b || topicOfA != topicOfB
 }

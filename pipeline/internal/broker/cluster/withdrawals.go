@@ -4,23 +4,31 @@ import (
 	"context"
 	"hash/maphash"
 	"maps"
+	"slices"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // This file tells the readers of sinks which results a backfill has withdrawn.
 //
-// A tombstone withdraws the earlier records of its partition that have the same pipeline, key and window. The key alone
-// is not enough, because all windows of a group share it. For example, a partition has the hour from 12:00 of site A at
-// offset 7, its replacement at 40, a tombstone for it at 90, and the same result again at 120. Only offset 120 stands.
+// A tombstone withdraws the earlier records of its partition that have the same pipeline, key, window and shard.
+// The key alone is not enough, because all windows of a group share it. For example, a partition has the hour from 12:00
+// of site A at offset 7, its replacement at 40, a tombstone for it at 90, and the same result again at 120. Only
+// offset 120 stands.
 
 // Withdrawals remembers the tombstones that a reader has met. The zero value has none.
 type Withdrawals struct {
-	lastOffsets map[placedResult]int64 // of the last tombstone of each result
-	hasNew      bool                   // the current reading has met a tombstone that withdraws more than was known
+	tombstones map[placedResult][]tombstone
+	hasNew     bool // the current reading has met a tombstone that withdraws more than was known
+}
+
+type tombstone struct {
+	shard  string
+	offset int64
 }
 
 // placedResult identifies a result in one partition. The hash is valid only within this process.
@@ -62,21 +70,23 @@ func (w *Withdrawals) Admit(r *kgo.Record) bool {
 	if !records.IsWithdrawal(r) {
 		return true
 	}
-	if w.lastOffsets == nil {
-		w.lastOffsets = map[placedResult]int64{}
+	if w.tombstones == nil {
+		w.tombstones = map[placedResult][]tombstone{}
 	}
-	w.lastOffsets[placedResultOf(r)] = r.Offset
+	id := placedResultOf(r)
+	w.tombstones[id] = append(w.tombstones[id], tombstone{shard: records.ShardOf(r), offset: r.Offset})
 	w.hasNew = true
 	return false
 }
 
 // Hides reports whether a record is one of the noted tombstones, or a result that one of them withdraws.
 func (w *Withdrawals) Hides(r *kgo.Record) bool {
-	if len(w.lastOffsets) == 0 {
+	if len(w.tombstones) == 0 {
 		return false
 	}
-	tombstoneOffset, ok := w.lastOffsets[placedResultOf(r)]
-	return ok && r.Offset <= tombstoneOffset
+	return slices.ContainsFunc(w.tombstones[placedResultOf(r)], func(t tombstone) bool {
+		return r.Offset <= t.offset && SharesShard(t.shard, records.ShardOf(r))
+	})
 }
 
 // readStanding is like Read, but leaves out withdrawn results and their tombstones, which it adds to withdrawals. If it

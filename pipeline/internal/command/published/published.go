@@ -41,6 +41,8 @@ type Results struct {
 	// LastOffsets has the offset of the last wanted result in each partition that has one.
 	LastOffsets map[stream.Partition]int64
 
+	partitionCounts cluster.PartitionCounts
+
 	sinkOf   map[string]string         // for each sink and updates topic
 	isFormer map[string]bool           // for each other writer, whether Judge has recognized its last result
 	activity map[sinkWriter]engine.Gap // when the first and the last live result of each writer close, in ms
@@ -97,6 +99,8 @@ func New(cfg Config) *Results {
 		isFormer:    map[string]bool{},
 		activity:    map[sinkWriter]engine.Gap{},
 		nameIndex:   map[string]int64{},
+
+		partitionCounts: cluster.PartitionCounts{},
 	}
 	for sink := range cfg.Periods {
 		all.sinkOf[sink] = sink

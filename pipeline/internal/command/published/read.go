@@ -25,10 +25,11 @@ func (all *Results) ReadTo(ctx context.Context, limits map[stream.Partition]int6
 	for topic, sink := range all.sinkOf {
 		fromTimes[topic] = all.Periods[sink].From
 	}
-	unread, _, err := cluster.OffsetsOfResults(ctx, all.Cluster, fromTimes, 0, slog.New(slog.DiscardHandler))
+	unread, partitions, err := cluster.OffsetsOfResults(ctx, all.Cluster, fromTimes, 0, slog.New(slog.DiscardHandler))
 	if err != nil {
 		return err
 	}
+	all.partitionCounts.Add(partitions...)
 	for id, offsets := range unread {
 		whole, hasBegun := all.Offsets[id]
 		if hasBegun {
@@ -71,8 +72,14 @@ func (all *Results) note(ctx context.Context, r *kgo.Record) error {
 		place = &at.inSink
 	}
 	previous, err := all.load(*place)
-	if err != nil || previous != nil && !isLater(r, previous) {
+	if err != nil {
 		return err
+	}
+	if previous != nil {
+		partitions := all.partitionCounts[r.Topic]
+		if isLater, _ := cluster.VersionOf(r, partitions).After(cluster.VersionOf(previous, partitions)); !isLater {
+			return nil
+		}
 	}
 	*place, err = all.store(r)
 	all.places[key] = at

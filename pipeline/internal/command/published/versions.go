@@ -10,7 +10,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/records"
 )
 
-// This file decides which version of a result is the latest. An updates topic is the companion of a sink that gets every
+// This file holds the latest versions of a result. An updates topic is the companion of a sink that gets every
 // version, whereas the sink gets only those of workers and backfills.
 
 // Versions has the last record of a result in each of its topics. Either may be a tombstone, or nil if there is none.
@@ -29,10 +29,8 @@ type Versions struct {
 func (v Versions) Latest() []*kgo.Record {
 	latest := []*kgo.Record{v.InSink, v.InUpdates}
 	if v.InSink != nil && v.InUpdates != nil {
-		// A backfill names the updates topic if it keeps that topic up to date. A worker's result in a sink has no time.
-		isSinkNewer := records.WrittenAt(v.InSink) > records.WrittenAt(v.InUpdates)
 		switch {
-		case isSinkNewer && records.UpdatesTopicOf(v.InSink) != v.InUpdates.Topic:
+		case cluster.IsSinkAhead(v.InSink, v.InUpdates):
 			latest = latest[:1]
 		case isRewrite(v.InUpdates):
 			latest = latest[1:]
@@ -46,21 +44,6 @@ func IsStanding(r *kgo.Record) bool { return r != nil && len(r.Value) > 0 }
 
 // isRewrite reports whether a backfill or a revision run has written a record.
 func isRewrite(r *kgo.Record) bool { return records.BackfillMark(r) != nil }
-
-// isLater reports whether a record was written after another version in the same topic. They are in different partitions
-// only if the topic has gained some. Releases before 0.6.0 do not say when they wrote a result, but late records only ever
-// raise its count.
-func isLater(r, other *kgo.Record) bool {
-	switch {
-	case r.Partition == other.Partition:
-		return r.Offset > other.Offset
-	case records.WrittenAt(r) != records.WrittenAt(other):
-		return records.WrittenAt(r) > records.WrittenAt(other)
-	case isRewrite(r) != isRewrite(other):
-		return isRewrite(r)
-	}
-	return cluster.CountOf(r) > cluster.CountOf(other)
-}
 
 // ResultOf returns the window, key, shard and warnings of a record in one of the topics.
 func (v Versions) ResultOf(r *kgo.Record) *stream.Result {

@@ -9,7 +9,6 @@ import (
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // This file copies the records of one topic to the table, a fetch at a time.
@@ -116,7 +115,6 @@ type copier struct {
 func (c *copier) copyPartition(ctx context.Context, id stream.Partition, from int64, fetched Fetched) error {
 	position := c.positions[id]
 	offset := c.pass.offsetOf(&position)
-	partitioner := kgo.StickyKeyPartitioner(nil).ForTopic(id.Topic)
 	metResult := false
 	for _, r := range fetched.Records {
 		if r.Offset >= c.leg.stops[id] {
@@ -129,7 +127,7 @@ func (c *copier) copyPartition(ctx context.Context, id stream.Partition, from in
 			break
 		}
 		metResult = true
-		isMoved := r.Key != nil && partitioner.Partition(r, len(c.leg.partitions)) != int(id.ID)
+		isMoved := r.Key != nil && cluster.HomeOf(r, len(c.leg.partitions)) != id.ID
 		isPending := isMoved && r.Offset >= c.positions[id].Moved
 		if c.pass == movedPass && !isMoved || c.pass == mainPass && isMoved && !isPending {
 			continue

@@ -29,4 +29,7 @@
 // Third, adding partitions to a topic moves keys, and not only to the new partitions. When 4 become 6, a key with the
 // hash 8 moves from partition 0 to partition 2. A record that is not in the present partition of its key is older than
 // those that are. So a Feed begins with a pass that applies only these moved records (copy.go).
+//
+// A feed cannot compare two versions with cluster.Version.After, as other readers do, because it has only one at a time.
+// TestSchedules checks that both ways end with the same rows.
 package feed

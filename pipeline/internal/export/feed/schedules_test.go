@@ -1,6 +1,7 @@
 package feed
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"maps"
@@ -10,11 +11,13 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/aggrun/aggrun/internal/tools/testsize"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/export/table"
 	"github.com/aggrun/aggrun/pipeline/records"
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // This file plays random schedules. Between any two requests of a feed, workers and backfills may write further versions,
@@ -294,7 +297,55 @@ func (s *schedule) judgeEnd() {
 	}
 	slices.Sort(want)
 	s.want(want...)
+	s.compareWithOtherReaders()
 	if !s.missing.IsZero() {
 		s.t.Error("a gap was reported, although nothing has expired")
 	}
+}
+
+// compareWithOtherReaders checks that the table has the versions that tail, the page and an audit take for the latest.
+func (s *schedule) compareWithOtherReaders() {
+	latest := s.latestIn(sinkTopic)
+	for id, inUpdates := range s.latestIn(updatesTopic) {
+		isPartial := bytes.Contains(inUpdates.Value, []byte(stream.Partial.String()))
+		if inSink := latest[id]; inSink == nil || !isPartial && !cluster.IsSinkAhead(inSink, inUpdates) {
+			latest[id] = inUpdates
+		}
+	}
+	var got, want []int
+	for _, r := range latest {
+		if !records.IsWithdrawal(r) {
+			want = append(want, int(cluster.CountOf(r)))
+		}
+	}
+	for _, row := range s.rows {
+		got = append(got, countOf(row))
+	}
+	slices.Sort(got)
+	slices.Sort(want)
+	if !slices.Equal(got, want) {
+		s.t.Errorf("the table has the versions %v, but other readers find %v", got, want)
+	}
+}
+
+func (s *schedule) latestIn(topic string) map[stream.ResultID]*kgo.Record {
+	latest := map[stream.ResultID]*kgo.Record{}
+	partitions := s.topics[topic].Partitions
+	for partition := range int32(partitions) {
+		for _, r := range s.logs[stream.Partition{Topic: topic, ID: partition}] {
+			if r == nil { // This is the marker of a transaction.
+				continue
+			}
+			id := cluster.ResultIDOf(r)
+			id.Sink = ""
+			isLater := latest[id] == nil
+			if !isLater {
+				isLater, _ = cluster.VersionOf(r, partitions).After(cluster.VersionOf(latest[id], partitions))
+			}
+			if isLater {
+				latest[id] = r
+			}
+		}
+	}
+	return latest
 }

@@ -83,7 +83,7 @@ func (f *Feed) mayHaveLostRevision(r *kgo.Record) bool {
 	}
 	return slices.ContainsFunc(f.lanes[1:], func(l lane) bool {
 		hasRevisions := l.role == formerUpdates || f.Target.Plan.Spec.Updates.Revise > 0
-		home := kgo.StickyKeyPartitioner(nil).ForTopic(l.topic).Partition(r, len(l.partitions))
+		home := max(cluster.HomeOf(r, len(l.partitions)), 0)
 		return hasRevisions && f.isRewoundAndCut(l.partitions[home])
 	})
 }

@@ -280,7 +280,7 @@ func (c *Client) mayWrite(commit *engine.Commit, i int) bool {
 // writesToSink reports whether the sink needs a result, and the result is not withheld because it may lack earlier
 // samples of a counter (lookback.go).
 func (c *Client) writesToSink(r *stream.Result) bool {
-	existing, isInSink := c.inSink[c.job.idOf(stream.IDOf(r))]
+	existing, isInSink := c.inSink[c.job.sinkID(r)]
 	return c.sinkNeeds(r, existing, isInSink) && !c.job.withholds(r, isInSink || c.isRanked(r))
 }
 
@@ -293,8 +293,8 @@ func (c *Client) sinkNeeds(r *stream.Result, existing provenance, isInSink bool)
 	case Overwrite:
 		// A version that a backfill of this spec has computed from at least the same records is current, unless its values
 		// show otherwise. Leaving it alone lets an interrupted backfill be repeated without writing anything twice.
-		hasOtherValues := len(c.hasOtherValues) > 0 && c.hasOtherValues[c.sinkID(r)]
-		return !isInSink || !c.job.isCoveredBy(r, existing) || hasOtherValues
+		hasOtherValues := len(c.hasOtherValues) > 0 && c.hasOtherValues[c.job.sinkID(r)]
+		return !isInSink || !c.job.isCoveredBy(r, existing) || hasOtherValues || c.job.mixesShards(r)
 	default:
 		return !isInSink && !c.isRanked(r)
 	}

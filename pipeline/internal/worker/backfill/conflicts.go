@@ -3,13 +3,14 @@ package backfill
 import (
 	"slices"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/aggrun/aggrun/spec"
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // This file keeps --only-missing from writing records a second time, in results that only look missing because the spec
@@ -65,7 +66,7 @@ func (c conflicts) noteRecord(j *Job, r *kgo.Record, windows *windowRange) {
 	overlapsRange := existing.Start < windows.endTime && end > windows.startTime
 	switch {
 	case isWindowOfPlan && windows.hasWindowEnd(end):
-		id := j.idOf(stream.IDOf(existing))
+		id := j.sinkID(existing)
 		window := shardWindow{resultOrigin{sink: r.Topic, shard: existing.Shard}, id.closesMillis}
 		c.groups[window] = append(c.groups[window], id)
 	case !isWindowOfPlan && overlapsRange:
@@ -93,8 +94,8 @@ func (c conflicts) hasConflict(j *Job, window []stream.Result, inSink map[result
 	computed := make(map[resultID]bool, len(window))
 	for i := range window {
 		r := &window[i]
-		id := j.idOf(stream.IDOf(r))
-		isUnchanged := r.Count > 0 && r.Count == inSink[id].count
+		id := j.sinkID(r)
+		isUnchanged := r.Count > 0 && r.Count == inSink[id].Count
 		if isUnchanged {
 			return false
 		}

@@ -101,10 +101,10 @@ func leadingWindow(results []stream.Result) []stream.Result {
 func (c *Client) lastCount(r *stream.Result) (count int64, found bool) {
 	last := c.versions.lastOf(r)
 	if last.isComplete() {
-		return last.count, true
+		return last.Count, true
 	}
-	existing, isInSink := c.inSink[c.job.idOf(stream.IDOf(r))]
-	return existing.count, isInSink
+	existing, isInSink := c.inSink[c.job.sinkID(r)]
+	return existing.Count, isInSink
 }
 
 // hasFewerRecords reports whether a result has fewer records than its last complete version.
@@ -116,9 +116,9 @@ func (c *Client) hasFewerRecords(r *stream.Result) bool {
 // sameSpecCountedMore reports whether a result would lower the count in the sink, although an earlier backfill or
 // revision shows that the spec is not the reason. Either topic may be the only one that has that version.
 func (c *Client) sameSpecCountedMore(r *stream.Result) bool {
-	isBetter := func(p provenance) bool { return p.count > r.Count && c.job.isCoveredBy(r, p) }
-	existing := c.inSink[c.job.idOf(stream.IDOf(r))]
-	return existing.count > r.Count && (isBetter(existing) || isBetter(c.versions.lastOf(r).provenance))
+	isBetter := func(p provenance) bool { return p.Count > r.Count && c.job.isCoveredBy(r, p) }
+	existing := c.inSink[c.job.sinkID(r)]
+	return existing.Count > r.Count && (isBetter(existing) || isBetter(c.versions.lastOf(r).provenance))
 }
 
 // hasLostRecords reports whether the source lacks records that it once had for a window. window has the newly computed

@@ -140,7 +140,7 @@ func (d *DryRun) mayHaveLost(topic string, r *stream.Result) (may, isOld bool) {
 	if timestamp := r.Start + (r.End-r.Start)/2; timestamp < loss.retainedFrom {
 		return true, true
 	}
-	home, isCut := loss.firstCloses[d.job.homeOf(&kgo.Record{Topic: topic, Key: []byte(r.Key)})]
+	home, isCut := loss.firstCloses[cluster.HomeOf(&kgo.Record{Key: []byte(r.Key)}, d.job.partitionCounts[topic])]
 	if closes, isKnown := home[r.Shard]; isKnown && loss.hasSizeLimit {
 		return true, r.Closes() <= closes
 	}

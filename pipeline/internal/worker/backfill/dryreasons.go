@@ -43,12 +43,12 @@ func (c *Client) whyUnwritten(r *stream.Result, wouldHarm bool) string {
 	switch {
 	case j.hasLeftoverInputs(r):
 		return "An earlier stage has leftover results in this window. Backfill that stage with --overwrite and --withdraw."
-	case wouldHarm && c.sameSpecCountedMore(r), revision.count > r.Count && j.isCoveredBy(r, revision):
+	case wouldHarm && c.sameSpecCountedMore(r), revision.Count > r.Count && j.isCoveredBy(r, revision):
 		return reasonCountedMore
 	case wouldHarm:
 		return reasonLostRecords
 	case j.isDoubtful(r):
-		if _, isInSink := c.inSink[c.sinkID(r)]; j.withholds(r, isInSink || c.isRanked(r)) {
+		if _, isInSink := c.inSink[c.job.sinkID(r)]; j.withholds(r, isInSink || c.isRanked(r)) {
 			return reasonLostSamples
 		}
 	}
@@ -59,12 +59,12 @@ func (c *Client) whyUnwritten(r *stream.Result, wouldHarm bool) string {
 // its record if only an updates topic has the result, and otherwise nil. It can be called after Compute.
 func (d *DryRun) WhyKept(r *stream.Result, revision *kgo.Record) string {
 	switch {
-	case revision != nil && d.job.mayBeNewerThanScan(r, provenanceOfRecord(revision)):
+	case revision != nil && d.job.mayBeNewerThanScan(r, d.job.provenanceOfRecord(revision)):
 		return reasonCountedMore
 	case d.hasLostSpans && !d.settlement.outcomes.current.overlap(r, periodOf(r)):
 		return "The topic of window.from may have lost the record that declared this span."
 	}
-	existing := d.settlement.inSink[d.settlement.sinkID(r)]
+	existing := d.settlement.inSink[d.job.sinkID(r)]
 	return excuseReasons[d.settlement.finalExcuseFor(r, r.Warnings&^existing.addedWarnings)]
 }
 

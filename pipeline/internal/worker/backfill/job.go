@@ -40,10 +40,10 @@ type Job struct {
 	partitions map[stream.Partition]*scannedPartition
 	// rangesByOrigin has the windows of the shards from which a result may come (leftovers.go).
 	rangesByOrigin map[resultOrigin][]*windowRange
-	// partitionCounts has the number of partitions of each topic that the job has read, and partitioner places keys in
-	// them as the producers of results do (partitions.go).
-	partitionCounts map[string]int
-	partitioner     kgo.TopicPartitioner
+	// partitionCounts has the number of partitions of each topic that the job has read.
+	partitionCounts cluster.PartitionCounts
+	// shardsMet is empty unless keys decide the shards (movedkeys.go).
+	shardsMet map[resultID]shardsOfResult
 	// unscanned has the offsets at the ends of the logs that Request.Lateness has excluded from the scan.
 	unscanned cluster.Ranges
 	// replacedTimes has, for each sink, the event times of the source records that later records replace, in ascending
@@ -106,8 +106,8 @@ func newJob(src Source, request Request, startedAt int64, longerLeadIns map[stri
 		incompleteThrough: stream.None,
 		partitions:        map[stream.Partition]*scannedPartition{},
 		rangesByOrigin:    map[resultOrigin][]*windowRange{},
-		partitionCounts:   map[string]int{},
-		partitioner:       kgo.StickyKeyPartitioner(nil).ForTopic(""),
+		partitionCounts:   cluster.PartitionCounts{},
+		shardsMet:         map[resultID]shardsOfResult{},
 		unscanned:         cluster.Ranges{},
 		replacedTimes:     map[string][]int64{},
 		leftoverTimes:     map[string][]int64{},

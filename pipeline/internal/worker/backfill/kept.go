@@ -40,7 +40,7 @@ func (j *Job) marksKeptResults() bool {
 func (s *settlement) noteKept(id resultID, record *kgo.Record, r *stream.Result) {
 	last := s.inSink[id]
 	missing := s.rejectionsIn(r) &^ last.warnings
-	mayBeLast := record.Partition == last.partition || last.partition == noPartition
+	mayBeLast := record.Partition == last.Partition || last.Partition == noPartition
 	if missing == 0 || !mayBeLast {
 		return
 	}

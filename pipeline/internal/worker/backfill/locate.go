@@ -52,7 +52,7 @@ func (j *Job) locate(ctx context.Context) (cluster.Ranges, error) {
 		return nil, err
 	}
 	for _, id := range allPartitions {
-		j.countPartitions(id.Topic, id.ID)
+		j.partitionCounts.Add(id)
 	}
 	bounds, err := logs.Bounds(allPartitions)
 	if err != nil {

@@ -3,8 +3,6 @@ package backfill
 import (
 	"fmt"
 	"math"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -15,30 +13,20 @@ import (
 	"github.com/aggrun/aggrun/pipeline/records"
 )
 
-// This file writes and reads the header aggrun-backfill, which says what a result was computed from. With it, a later
-// run can tell whether an existing result is outdated, without decoding the values. A backfill with --overwrite also
-// compares the values of those that seem current (values.go).
-//
-// The header "5f3a09c1/60" means a spec with the hash 5f3a09c1, and 60 records. In "5f3a09c1/60/2", the field changes
-// is 2. The hash is hexadecimal, and the other numbers are decimal.
+// This file writes the header aggrun-backfill, which says what a result was computed from (see cluster.VersionOf). With
+// it, a later run can tell whether an existing result is outdated, without decoding the values. A backfill with
+// --overwrite also compares the values of those that seem current (values.go).
 
 // provenance says what a backfill or a revision run has computed a result from. As long as logs only grow, two versions
 // of a result with the same provenance are equal. The results of live workers have no such header, so only their
 // count and warnings are known.
 type provenance struct {
-	// specVersion is a hash of everything in the spec that changes a result. It is 0 if the result has no header.
-	specVersion uint32
-	// changes stands for whatever can change a result and leave its count the same; see provenanceFor. It is only
-	// compared for equality, and is 0 for most pipelines.
-	changes uint32
-	// count is the number of records in the result.
-	count int64
+	// Version has the fields of that header, and for an existing result also where its record is.
+	cluster.Version
 	// warnings are those in the header aggrun-warnings.
 	warnings stream.Warnings
 	// addedWarnings are those of them that a backfill has added without computing the result (kept.go).
 	addedWarnings stream.Warnings
-	// partition is where the record of an existing result is (partitions.go).
-	partition int32
 	// isOfOtherShard says that a revision run has read the result, but does not compute its shard (revisegroups.go).
 	isOfOtherShard bool
 }
@@ -57,7 +45,8 @@ func (j *Job) provenanceFor(r *stream.Result) provenance {
 	if j.writesRanks() {
 		changes += hashOfRank(r)
 	}
-	return provenance{specVersion: j.specVersion, changes: changes, count: r.Count, warnings: r.Warnings.Shown()}
+	version := cluster.Version{SpecVersion: j.specVersion, Changes: changes, Count: r.Count}
+	return provenance{Version: version, warnings: r.Warnings.Shown()}
 }
 
 // hashOfValues returns a hash of the numbers in a result. It is a sum, so that the order of the numbers does not
@@ -81,7 +70,7 @@ func hashOfValues(r *stream.Result) uint32 {
 // the other must not replace it. p can have more records if the other's scan of the source was earlier, or was cut
 // short by --max-lateness.
 func (p provenance) covers(other provenance) bool {
-	return p.specVersion == other.specVersion && p.changes == other.changes && p.count >= other.count
+	return p.SpecVersion == other.SpecVersion && p.Changes == other.Changes && p.Count >= other.Count
 }
 
 // isCoveredBy reports whether an existing version has everything that a newly computed result has.
@@ -89,7 +78,7 @@ func (p provenance) covers(other provenance) bool {
 // With counters, a version with more records usually has other values, and so other changes. It is still the better
 // one, unless source records were replaced, since only that can rightly lower a count under the same spec.
 func (j *Job) isCoveredBy(r *stream.Result, existing provenance) bool {
-	hasMoreRecords := existing.specVersion == j.specVersion && existing.count > r.Count
+	hasMoreRecords := existing.SpecVersion == j.specVersion && existing.Count > r.Count
 	if hasMoreRecords && j.replacedRecordsIn(r) == 0 {
 		return true
 	}
@@ -129,34 +118,39 @@ func (j *Job) withUpdatesTopic(headers []kgo.RecordHeader, sink string) []kgo.Re
 }
 
 func (p provenance) header() kgo.RecordHeader {
-	value := fmt.Appendf(nil, "%08x/%d", p.specVersion, p.count)
-	if p.changes > 0 {
-		value = fmt.Appendf(value, "/%d", p.changes)
+	value := fmt.Appendf(nil, "%08x/%d", p.SpecVersion, p.Count)
+	if p.Changes > 0 {
+		value = fmt.Appendf(value, "/%d", p.Changes)
 	}
 	return kgo.RecordHeader{Key: records.HeaderBackfill, Value: value}
 }
 
-// provenanceOfRecord returns the provenance of a result in a topic. If the record has no header with one, as those of
-// live workers do not, it has no specVersion, and the count is read from the record's value.
-func provenanceOfRecord(r *kgo.Record) provenance {
-	warnings := cluster.WarningsOf(r)
-	versionText, rest, hasHeader := strings.Cut(string(records.BackfillMark(r)), "/")
-	if !hasHeader {
-		return provenance{count: cluster.CountOf(r), warnings: warnings, partition: r.Partition}
-	}
-	countText, changesText, _ := strings.Cut(rest, "/")
-
-	// The errors need no handling. A part that is missing or is no number gives 0. That is right for changes, which is
-	// left out when it is 0, and a version of 0 matches no spec.
-	specVersion, _ := strconv.ParseUint(versionText, 16, 32)
-	count, _ := strconv.ParseInt(countText, 10, 64)
-	changes, _ := strconv.ParseUint(changesText, 10, 32)
+// provenanceOfRecord returns the provenance of a result in a topic.
+func (j *Job) provenanceOfRecord(r *kgo.Record) provenance {
 	return provenance{
-		specVersion:   uint32(specVersion),
-		changes:       uint32(changes),
-		count:         count,
-		warnings:      warnings,
+		Version:       cluster.VersionOf(r, j.partitionCounts[r.Topic]),
+		warnings:      cluster.WarningsOf(r),
 		addedWarnings: addedWarningsOf(r),
-		partition:     r.Partition,
 	}
+}
+
+// noPartition is the partition of the last version if it is undecided which one that is.
+const noPartition = -1
+
+// lastVersion returns the provenance of the last version of a result in a sink or an updates topic. previous is that of
+// the last one so far, and next is that of the record which has just been read. isNext says that it is the latter.
+//
+// If their order is undecided, the provenance has no version of the spec. That makes --overwrite write the result again,
+// which settles the question.
+func lastVersion(previous, next provenance) (last provenance, isNext bool) {
+	isNext, isDecided := next.After(previous.Version)
+	last = previous
+	if isNext {
+		last = next
+	}
+	if !isDecided {
+		last.SpecVersion = 0
+		last.Partition = noPartition
+	}
+	return last, isNext
 }

@@ -3,10 +3,11 @@ package backfill
 import (
 	"maps"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // This file keeps --withdraw from removing a result whose records the backfill has rejected.
@@ -93,12 +94,12 @@ func (s *settlement) readEarlierTotals() error {
 	counts := map[resultID]int64{} // the highest count among the versions of each result
 	return s.read(maps.Clone(s.offsetsRead), &s.withdrawn, func(record *kgo.Record, r *stream.Result) {
 		id := j.idInSink(record)
-		existing := provenanceOfRecord(record)
+		existing := j.provenanceOfRecord(record)
 		_, isLeft := s.inSink[id]
-		isEarlier := isLeft || existing.specVersion != j.specVersion
-		if isEarlier && existing.count > counts[id] && s.rejectionsIn(r) != 0 {
-			s.earlierTotals[j.totalsKeyOf(stream.IDOf(r), r.Shard)] += existing.count - counts[id]
-			counts[id] = existing.count
+		isEarlier := isLeft || existing.SpecVersion != j.specVersion
+		if isEarlier && existing.Count > counts[id] && s.rejectionsIn(r) != 0 {
+			s.earlierTotals[j.totalsKeyOf(stream.IDOf(r), r.Shard)] += existing.Count - counts[id]
+			counts[id] = existing.Count
 		}
 	})
 }

@@ -5,11 +5,12 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // This file tells an earlier stage whose id has changed from two pipelines that share a sink. An earlier stage is a
@@ -37,7 +38,7 @@ type liveWindows struct{ firstCloses, lastCloses int64 }
 
 // noteLiveWindow takes note of a scanned result, whether it is in the job's windows or not.
 func (s *scanner) noteLiveWindow(r *kgo.Record, in *input) {
-	if records.BackfillMark(r) != nil || in.replaces {
+	if in.version.Replaces {
 		return
 	}
 	writer := cluster.WriterOf(r)

@@ -31,7 +31,7 @@ func (c *Client) accountFor(r *stream.Result, wouldHarm, isWorse bool, harm edit
 	if c.job.isLeadIn(r) {
 		return
 	}
-	id := c.job.idOf(stream.IDOf(r))
+	id := c.job.sinkID(r)
 	if !c.job.isRequested(r) { // Only a session gets here.
 		if c.job.sessionMayBeIncomplete(r) {
 			c.skippedIncompleteSessions = true
@@ -94,7 +94,7 @@ func (c *Client) accountFor(r *stream.Result, wouldHarm, isWorse bool, harm edit
 		c.countRedated(id, r)
 		// A revision can have more records than the sink's version. Inputs that an earlier stage has replaced or
 		// withdrawn explain a lower count.
-		hasFewer := r.Count < existing.count || c.hasFewerRecords(r)
+		hasFewer := r.Count < existing.Count || c.hasFewerRecords(r)
 		if hasFewer && c.job.replacedRecordsIn(r) == 0 {
 			c.report.Fewer++
 		}

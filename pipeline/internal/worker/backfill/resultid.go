@@ -4,11 +4,12 @@ import (
 	"hash/maphash"
 	"strings"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // This file decides when a computed result and a record in a topic are the same result, so that one replaces the other.
@@ -44,19 +45,25 @@ func resultOf(record *kgo.Record, closes int64) *stream.Result {
 
 // idOf returns the id under which this job looks a result up. It drops the parts of the full id that must not make a
 // result look missing.
-func (j *Job) idOf(id stream.ResultID) resultID {
+func (j *Job) idOf(id stream.ResultID, shard string) resultID {
 	// To a consumer of the sink, a result with another key or length is another row, so for --overwrite it is a leftover.
 	if j.request.Mode != Overwrite {
 		id = cluster.Essential(id, j.hasGroups(), j.Plan)
 	}
+	if planner.Open(j.Plan).ShardsByKey() && j.meetShard(compactID(id), shard) {
+		id.Sink += " " + shard
+	}
 	return compactID(id)
 }
+
+// sinkID is idOf for a computed result.
+func (j *Job) sinkID(r *stream.Result) resultID { return j.idOf(stream.IDOf(r), r.Shard) }
 
 // idInSink is idOf for a record of a sink.
 func (j *Job) idInSink(r *kgo.Record) resultID {
 	id := cluster.ResultIDOf(r)
 	id.Key = j.keyInSink(r)
-	return j.idOf(id)
+	return j.idOf(id, records.ShardOf(r))
 }
 
 // hasGroups reports whether the spec has any name in group_by or window.keep.

@@ -3,11 +3,12 @@ package backfill
 import (
 	"maps"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // This file finds the windows in which a revision run no longer yields a group that has a result. A revision run never
@@ -75,7 +76,7 @@ func (c *Client) missesGroups(window []stream.Result) bool {
 		if last := c.versions.lastOf(r); last.isComplete() && !last.isOfOtherShard {
 			foundInUpdates++
 		}
-		if existing, ok := c.inSink[c.job.idOf(stream.IDOf(r))]; ok && !existing.isOfOtherShard {
+		if existing, ok := c.inSink[c.job.sinkID(r)]; ok && !existing.isOfOtherShard {
 			foundInSink++
 		}
 	}

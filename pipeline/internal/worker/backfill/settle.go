@@ -70,7 +70,7 @@ func (c *Client) noteOutcome(commit *engine.Commit, i int) {
 	if j.request.Mode != Overwrite {
 		return
 	}
-	id := j.idOf(stream.IDOf(r))
+	id := j.sinkID(r)
 	if c.withdrawsUpdates() {
 		c.outcomes.yielded[id] = true
 	}
@@ -230,9 +230,9 @@ func (s *settlement) noteInUpdates(record *kgo.Record, r *stream.Result) {
 	r.Sink, _ = j.Plan.Spec.Updates.SinkOf(record.Topic)
 	fullID := cluster.ResultIDOf(record)
 	fullID.Sink = r.Sink
-	id := j.idOf(fullID)
+	id := j.idOf(fullID, r.Shard)
 	if s.withdrawals[id] == nil {
-		existing := provenanceOfRecord(record)
+		existing := j.provenanceOfRecord(record)
 		mayBeNewer := j.mayBeNewerThanScan(r, existing)
 		_, staysInSink := s.inSink[id]
 		if s.outcomes.yielded[id] || staysInSink || mayBeNewer || s.finalExcuseFor(r, existing.warnings) != noExcuse {
@@ -248,7 +248,7 @@ func (s *settlement) noteInUpdates(record *kgo.Record, r *stream.Result) {
 // yielded it.
 func (j *Job) mayBeNewerThanScan(r *stream.Result, existing provenance) bool {
 	canVanish := planner.Open(j.Plan).LeavesOutResults() || j.replacedRecordsIn(r) > 0
-	return existing.specVersion == j.specVersion && !canVanish
+	return existing.SpecVersion == j.specVersion && !canVanish
 }
 
 func (s *settlement) withdrawalOf(id resultID) *withdrawal {

@@ -181,9 +181,9 @@ func (j *Job) readSinksOnce(
 			contents.history.note(j, resultOf(r, windowEnd))
 			contents.formerIDs[writer] = true
 		}
-		existing := provenanceOfRecord(r)
+		existing := j.provenanceOfRecord(r)
 		existing.isOfOtherShard = j.isOfOtherShard(r)
-		if j.request.Mode == Elsewhere && existing.specVersion != j.specVersion {
+		if j.request.Mode == Elsewhere && existing.SpecVersion != j.specVersion {
 			contents.refusal = stream.Stopf("%s already has results of these windows, from a worker or from another "+
 				"version of the spec. Choose another --sink, or delete the topic. To repair the sink of the spec, use "+
 				"--only-missing or --overwrite instead", r.Topic)
@@ -191,10 +191,10 @@ func (j *Job) readSinksOnce(
 		}
 		_, sizeSeconds := cluster.WindowOf(r)
 		fullID := stream.NewResultID(r.Topic, j.keyInSink(r), windowEnd, sizeSeconds)
-		id := j.idOf(fullID)
+		id := j.idOf(fullID, records.ShardOf(r))
 		isLast := true
 		if previous, isKnown := contents.inSink[id]; isKnown {
-			existing, isLast = j.lastVersion(r, previous, existing)
+			existing, isLast = lastVersion(previous, existing)
 		} else if j.Plan.Spec.Top != nil {
 			contents.ranked[j.windowID(fullID)]++
 		}
@@ -206,7 +206,7 @@ func (j *Job) readSinksOnce(
 			contents.hadFutureRecords[window] = true
 		}
 		contents.inSink[id] = existing
-		if j.comparison != nil && isLast && existing.specVersion == j.specVersion {
+		if j.comparison != nil && isLast && existing.SpecVersion == j.specVersion {
 			contents.valueHashes[id] = j.comparison.Hash(ctx, r)
 		}
 		if j.request.Mode == Overwrite && isLast && writes {
@@ -255,8 +255,6 @@ func (j *Job) offsetsOfResults(
 		startTimes[topic] = windows.startTime
 	}
 	ranges, partitions, err := cluster.OffsetsOfResults(ctx, j.Cluster, startTimes, offsetsBefore, j.Log)
-	for _, id := range partitions {
-		j.countPartitions(id.Topic, id.ID)
-	}
+	j.partitionCounts.Add(partitions...)
 	return ranges, err
 }

@@ -4,11 +4,12 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/aggrun/aggrun/spec"
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 func jobOf(window spec.Window, mode Mode) *Job {
@@ -30,7 +31,7 @@ func TestResultWithAnotherStartIsNotMissing(t *testing.T) {
 		for _, mode := range []Mode{OnlyMissing, Elsewhere, Overwrite} {
 			j := jobOf(c.window, mode)
 			old, longer := &stream.Result{Start: 40e9, End: 60e9}, &stream.Result{Start: 35e9, End: 60e9}
-			client := &Client{job: j, sinkContents: sinkContents{inSink: map[resultID]provenance{j.idOf(stream.IDOf(old)): {}}}}
+			client := &Client{job: j, sinkContents: sinkContents{inSink: map[resultID]provenance{j.sinkID(old): {}}}}
 			if got, want := client.writesToSink(longer), c.apart || mode == Overwrite; got != want {
 				t.Errorf("%s, mode %v: written: %v, want %v", name, mode, got, want)
 			}

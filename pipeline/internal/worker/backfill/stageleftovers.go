@@ -48,11 +48,11 @@ func rewritesAmong(standing []*input) rewrites {
 		}
 		known := all.byWindow[in.window]
 		i := slices.IndexFunc(known, func(other *input) bool {
-			return other.version.specVersion == in.version.specVersion && other.partition == in.partition
+			return other.version.SpecVersion == in.version.SpecVersion && other.partition == in.partition
 		})
 		if i < 0 {
 			all.byWindow[in.window] = append(known, in)
-		} else if in.offset > known[i].offset {
+		} else if in.version.Offset > known[i].version.Offset {
 			known[i] = in
 		}
 		if in.window.isSession {
@@ -123,9 +123,9 @@ func (all *rewrites) supersedeInSeries(in *input, s series) bool {
 // window. Offsets of different partitions cannot be compared, so there it counts as older.
 func (in *input) isLeftOutOf(rewrite *input) bool {
 	// The results of workers have the version 0, so only the label tells those of a new start from the earlier ones.
-	version := in.version.specVersion
-	isOfSameRun := version == rewrite.version.specVersion && (version != 0 || in.label == stream.RewritesWindow)
-	isNewer := in.partition == rewrite.partition && in.offset > rewrite.offset
+	version := in.version.SpecVersion
+	isOfSameRun := version == rewrite.version.SpecVersion && (version != 0 || in.label == stream.RewritesWindow)
+	isNewer := in.partition == rewrite.partition && in.version.Offset > rewrite.version.Offset
 	return !isOfSameRun && !isNewer
 }
 

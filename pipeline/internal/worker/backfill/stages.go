@@ -7,12 +7,13 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
 	"github.com/aggrun/aggrun/pipeline/records"
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // This file handles sources that are the sinks of another pipeline, which is called an earlier stage. Its results are
@@ -30,14 +31,12 @@ type input struct {
 	writtenIn *inputWindow // the window of its own writer
 	keyHash   uint64
 	partition *scannedPartition
-	offset    int64
 	eventTime int64 // the time by which this pipeline puts the record into a window, in ns; only set if isInWindows
 
-	version placedVersion // Its specVersion is 0 if a worker wrote it.
+	version cluster.Version
 	label   stream.Rewrite
 
 	isTombstone  bool
-	replaces     bool // it takes the place of the earlier versions
 	isInWindows  bool // it has a row whose time is in the job's windows
 	counts       bool // that row also passes the where filter
 	isHandedOver bool // the backfill of its stage has found it to be a leftover (stageleftovers.go)
@@ -61,10 +60,10 @@ func stageOf(r *kgo.Record) (writer string, isResult bool) {
 	return writer, isResult
 }
 
-// exactInputID is like input.id, but tells writers apart, and sessions of different lengths.
+// exactInputID is like input.id, but tells writers and shards apart, and sessions of different lengths.
 func exactInputID(r *kgo.Record) resultID {
 	id := cluster.ResultIDOf(r)
-	id.Sink += " " + cluster.WriterOf(r)
+	id.Sink += " " + cluster.WriterOf(r) + " " + records.ShardOf(r)
 	return compactID(id)
 }
 
@@ -90,7 +89,7 @@ func (s *scanner) noteInputs(p *scannedPartition, b *stream.Batch) {
 			in.eventTime = b.Times[row]
 			in.counts = passes == nil || passes[row] == 1
 		}
-		if in.isInWindows || in.replaces || in.isTombstone { // Any other record has no effect on the windows.
+		if in.isInWindows || in.version.Replaces || in.isTombstone { // Any other record has no effect on the windows.
 			in.window = s.windowOf(r)
 			in.writtenIn = in.window
 			s.inputs = append(s.inputs, in)
@@ -122,16 +121,12 @@ func (s *scanner) inputOf(r *kgo.Record) input {
 		// same end, so it replaces that one, whatever their lengths are.
 		fullID.Length = 0
 	}
-	label := records.RewriteOf(r)
 	return input{
-		id:          compactID(fullID),
-		keyHash:     maphash.Bytes(idSeed, r.Key),
-		offset:      r.Offset,
-		version:     placedVersion{provenance: provenanceOfRecord(r), isAtHome: r.Partition == s.homeOf(r)},
-		label:       label,
-		isTombstone: records.IsWithdrawal(r),
-		// A worker that starts over writes its windows again too, and says so by the label.
-		replaces:     records.BackfillMark(r) != nil || label == stream.RewritesWindow,
+		id:           compactID(fullID),
+		keyHash:      maphash.Bytes(idSeed, r.Key),
+		version:      cluster.VersionOf(r, s.partitionCounts[r.Topic]),
+		label:        records.RewriteOf(r),
+		isTombstone:  records.IsWithdrawal(r),
 		isHandedOver: s.Handover.hasLeftover(r),
 	}
 }
@@ -168,8 +163,8 @@ func (s *scanner) resolveInputs() {
 			cmp.Compare(a.id.closesMillis, b.id.closesMillis),
 			cmp.Compare(a.id.hash, b.id.hash),
 			cmp.Compare(a.window.writer, b.window.writer),
-			cmp.Compare(a.version.partition, b.version.partition),
-			cmp.Compare(a.offset, b.offset),
+			cmp.Compare(a.version.Partition, b.version.Partition),
+			cmp.Compare(a.version.Offset, b.version.Offset),
 		)
 	})
 	var standing []*input
@@ -209,7 +204,8 @@ func (s *scanner) resolveVersions(all []input) (standing []*input) {
 	for i := range all {
 		in := &all[i]
 		withdrawsIt := func(later input) bool {
-			return later.isTombstone && later.partition == in.partition && later.window.start == in.window.start
+			isSame := later.window.start == in.window.start && cluster.SharesShard(later.window.shard, in.window.shard)
+			return later.isTombstone && later.partition == in.partition && isSame
 		}
 		switch {
 		case in.isTombstone:
@@ -219,9 +215,9 @@ func (s *scanner) resolveVersions(all []input) (standing []*input) {
 			versions = append(versions, in)
 		}
 	}
-	last := s.lastReplacement(versions)
 	for _, in := range versions {
-		isReplaced := last != nil && (in.partition != last.partition || in.offset < last.offset)
+		last := s.lastReplacement(versions, in.window.shard)
+		isReplaced := last != nil && (in.partition != last.partition || in.version.Offset < last.version.Offset)
 		if isReplaced {
 			s.noteReplaced(in)
 		} else {
@@ -231,29 +227,32 @@ func (s *scanner) resolveVersions(all []input) (standing []*input) {
 	return standing
 }
 
-// lastReplacement returns the last of those versions of a result that replace others, or nil if there is none. If they
-// are in several partitions and their order is not known (partitions.go), it chooses one and warns of that.
-func (s *scanner) lastReplacement(versions []*input) *input {
+// lastReplacement returns the last of those versions of a result that replace the others of a shard, or nil if there is
+// none. If they are in several partitions and their order is undecided, it warns of that.
+func (s *scanner) lastReplacement(versions []*input, shard string) *input {
 	var candidates []*input // the last one of each partition
 	for _, in := range slices.Backward(versions) {
 		isOfNewPartition := len(candidates) == 0 || candidates[len(candidates)-1].partition != in.partition
-		if in.replaces && isOfNewPartition {
+		if in.version.Replaces && isOfNewPartition && cluster.SharesShard(in.window.shard, shard) {
 			candidates = append(candidates, in)
 		}
 	}
 	if len(candidates) == 0 {
 		return nil
 	}
-	for _, in := range candidates {
-		mayBeLater := func(other *input) bool { return other != in && !in.version.isAsLateAs(other.version) }
-		if !slices.ContainsFunc(candidates, mayBeLater) {
-			return in
+	last := candidates[0]
+	for _, in := range candidates[1:] {
+		if isLater, _ := in.version.After(last.version); isLater {
+			last = in
 		}
 	}
 	for _, in := range candidates {
-		s.warnOfUncertain(in)
+		if isLater, isDecided := in.version.After(last.version); isLater || !isDecided {
+			s.warnOfUncertain(in)
+			s.warnOfUncertain(last)
+		}
 	}
-	return candidates[0]
+	return last
 }
 
 // warnOfUncertain gives windows-uncertain to the windows of an input of which it is not known whether it should count.
@@ -274,7 +273,7 @@ func (j *Job) noteReplaced(in *input) {
 	if p.replacedOffsets == nil {
 		p.replacedOffsets = map[int64]bool{}
 	}
-	p.replacedOffsets[in.offset] = true
+	p.replacedOffsets[in.version.Offset] = true
 	sink := j.Plan.Sink(in.window.topic)
 	j.replacedTimes[sink] = append(j.replacedTimes[sink], in.eventTime)
 }

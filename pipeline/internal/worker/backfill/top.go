@@ -23,7 +23,7 @@ import (
 // windowID returns the id that all results of one window and sink share.
 func (j *Job) windowID(id stream.ResultID) resultID {
 	id.Key = ""
-	return j.idOf(id)
+	return j.idOf(id, "")
 }
 
 // isRanked reports whether the plan has top, and the sink had any result of the same window as r at the start.
@@ -36,7 +36,7 @@ func (c *Client) isNewWinner(r *stream.Result) bool {
 	if !c.isRanked(r) {
 		return false
 	}
-	_, isInSink := c.inSink[c.job.idOf(stream.IDOf(r))]
+	_, isInSink := c.inSink[c.job.sinkID(r)]
 	return !isInSink
 }
 

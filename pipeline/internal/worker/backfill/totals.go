@@ -40,12 +40,12 @@ type windowTotal struct {
 // replace notes that a result of a window has a new last version. previous is zero if it had none.
 func (totals windowTotals) replace(j *Job, window totalsKey, previous, next provenance) {
 	total := totals[window]
-	total.all += next.count - previous.count
-	if previous.specVersion == j.specVersion {
-		total.ofThisSpec -= previous.count
+	total.all += next.Count - previous.Count
+	if previous.SpecVersion == j.specVersion {
+		total.ofThisSpec -= previous.Count
 	}
-	if next.specVersion == j.specVersion {
-		total.ofThisSpec += next.count
+	if next.SpecVersion == j.specVersion {
+		total.ofThisSpec += next.Count
 	}
 	totals[window] = total
 }

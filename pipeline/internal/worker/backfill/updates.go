@@ -133,14 +133,14 @@ func (v *versions) noteRecord(ctx context.Context, r *kgo.Record) error {
 	if !v.withdrawn.Admit(r) {
 		return nil
 	}
-	id := v.id(r.Topic, string(r.Key), windowEnd)
+	id := v.id(r.Topic, string(r.Key), records.ShardOf(r), windowEnd)
 	previous, isKnown := v.last[id]
-	next := version{digest: records.Digest(r), provenance: provenanceOfRecord(r)}
+	next := version{digest: records.Digest(r), provenance: v.job.provenanceOfRecord(r)}
 	next.isOfOtherShard = v.job.isOfOtherShard(r)
 	isNext := true
 	if isKnown {
 		var last provenance
-		last, isNext = v.job.lastVersion(r, previous.provenance, next.provenance)
+		last, isNext = lastVersion(previous.provenance, next.provenance)
 		if !isNext {
 			next = previous
 		}
@@ -149,8 +149,8 @@ func (v *versions) noteRecord(ctx context.Context, r *kgo.Record) error {
 
 	// Only the results of backfills and revision runs have a spec version. If such a result follows one of the same
 	// spec with more records, it comes from an older scan of the source.
-	isRevision := next.specVersion != 0
-	if isRevision && previous.covers(next.provenance) && previous.count > next.count {
+	isRevision := next.SpecVersion != 0
+	if isRevision && previous.covers(next.provenance) && previous.Count > next.Count {
 		v.overtaken = true
 	}
 	v.last[id] = next
@@ -175,8 +175,8 @@ func (v *versions) totalOf(r *stream.Result) windowTotal {
 
 // id returns the id of a result in an updates topic. windowEnd is in nanoseconds since the epoch. The length of the
 // window is left out, because the digest includes it: a window with another length is a version that differs.
-func (v *versions) id(topic, key string, windowEnd int64) resultID {
-	return v.job.idOf(stream.NewResultID(topic, key, windowEnd, 0))
+func (v *versions) id(topic, key, shard string, windowEnd int64) resultID {
+	return v.job.idOf(stream.NewResultID(topic, key, windowEnd, 0), shard)
 }
 
 // lastOf returns the last version of a result, or the zero version if there is none. r is addressed to a sink, and is
@@ -186,7 +186,7 @@ func (v *versions) lastOf(r *stream.Result) version {
 		return version{}
 	}
 	topic := v.job.Plan.Spec.Updates.TopicOf(r.Sink)
-	return v.last[v.id(topic, r.Key, r.End)]
+	return v.last[v.id(topic, r.Key, r.Shard, r.End)]
 }
 
 // CheckOvertaken returns ErrOvertaken if a revision that was committed has replaced a newer one. It is called when the
@@ -226,13 +226,13 @@ func (c *Client) mayRevise(r *stream.Result) bool {
 	if c.job.request.Mode == OnlyMissing {
 		return c.writesToSink(r)
 	}
-	_, isInSink := c.inSink[c.job.idOf(stream.IDOf(r))]
+	_, isInSink := c.inSink[c.job.sinkID(r)]
 	return !c.job.withholds(r, isInSink)
 }
 
 // updatesTopicNeeds reports whether a result should replace its last version. update is its copy with a digest.
 func (c *Client) updatesTopicNeeds(r *stream.Result, update stream.Result) bool {
-	if len(c.hasOtherValues) > 0 && c.hasOtherValues[c.updateID(&update)] {
+	if len(c.hasOtherValues) > 0 && c.hasOtherValues[c.updateID(&update)] || c.job.mixesShards(r) {
 		return true
 	}
 	last := c.versions.lastOf(r)

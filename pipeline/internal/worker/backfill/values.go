@@ -43,7 +43,7 @@ func (c *Client) findOtherValues(commit *engine.Commit) error {
 		if !c.mayWrite(commit, i) {
 			continue
 		}
-		existing, isInSink := c.inSink[c.sinkID(r)]
+		existing, isInSink := c.inSink[c.job.sinkID(r)]
 		if !c.sinkNeeds(r, existing, isInSink) && !c.job.mayKnowBetter(existing, r) {
 			forSinks = append(forSinks, *r)
 		}
@@ -55,7 +55,7 @@ func (c *Client) findOtherValues(commit *engine.Commit) error {
 			forUpdates = append(forUpdates, update)
 		}
 	}
-	if err := c.compareValues(forSinks, c.sinkID, c.valueHashes); err != nil {
+	if err := c.compareValues(forSinks, c.job.sinkID, c.valueHashes); err != nil {
 		return err
 	}
 	return c.compareValues(forUpdates, c.updateID, c.versions.valueHashes)
@@ -79,13 +79,12 @@ func (c *Client) compareValues(results []stream.Result, idOf func(*stream.Result
 // mayKnowBetter reports whether an existing version may have other values because it was computed from records that this run
 // lacks: the same spec has counted more, or the source has lost records since.
 func (j *Job) mayKnowBetter(existing provenance, r *stream.Result) bool {
-	countedMore := existing.specVersion == j.specVersion && existing.count > r.Count
+	countedMore := existing.SpecVersion == j.specVersion && existing.Count > r.Count
 	newWarnings := r.Warnings.Shown() &^ existing.warnings
 	return countedMore || newWarnings&OfLostRecords != 0
 }
 
-// sinkID returns the id of a result that is addressed to a sink.
-func (c *Client) sinkID(r *stream.Result) resultID { return c.job.idOf(stream.IDOf(r)) }
-
 // updateID returns the id of a result that is addressed to an updates topic.
-func (c *Client) updateID(r *stream.Result) resultID { return c.versions.id(r.Sink, r.Key, r.End) }
+func (c *Client) updateID(r *stream.Result) resultID {
+	return c.versions.id(r.Sink, r.Key, r.Shard, r.End)
+}

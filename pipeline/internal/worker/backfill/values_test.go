@@ -3,6 +3,7 @@ package backfill
 import (
 	"testing"
 
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
@@ -14,9 +15,9 @@ func TestWhichVersionsMayKnowBetter(t *testing.T) {
 			t.Errorf("%+v beside a result with %q: got %v", existing, computed, got)
 		}
 	}
-	f(provenance{specVersion: 1, count: 60}, 0, false)
-	f(provenance{specVersion: 1, count: 61}, 0, true)
-	f(provenance{count: 61}, 0, false)
-	f(provenance{specVersion: 1, count: 60}, stream.RepeatsMissed, true)
-	f(provenance{specVersion: 1, count: 60, warnings: stream.RepeatsMissed}, stream.RepeatsMissed, false)
+	f(provenance{Version: cluster.Version{SpecVersion: 1, Count: 60}}, 0, false)
+	f(provenance{Version: cluster.Version{SpecVersion: 1, Count: 61}}, 0, true)
+	f(provenance{Version: cluster.Version{Count: 61}}, 0, false)
+	f(provenance{Version: cluster.Version{SpecVersion: 1, Count: 60}}, stream.RepeatsMissed, true)
+	f(provenance{Version: cluster.Version{SpecVersion: 1, Count: 60}, warnings: stream.RepeatsMissed}, stream.RepeatsMissed, false)
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
@@ -86,7 +87,8 @@ type withdrawal struct {
 // tombstoneFor returns the tombstone for a record, which is the given result.
 func (c *Client) tombstoneFor(record *kgo.Record, r *stream.Result) *kgo.Record {
 	tombstone := records.Withdrawal(record, r.Start, r.End)
-	mark := provenance{specVersion: c.job.specVersion}.header()
+	c.job.spareFurtherShards(tombstone, r)
+	mark := provenance{Version: cluster.Version{SpecVersion: c.job.specVersion}}.header()
 	tombstone.Headers = append(tombstone.Headers, mark)
 	if c.outcomes.ungrouped[windowOf(r)] && !strings.HasPrefix(r.Key, "[") {
 		records.Supersede(tombstone, records.SupersededKey)
@@ -97,7 +99,9 @@ func (c *Client) tombstoneFor(record *kgo.Record, r *stream.Result) *kgo.Record 
 // withTombstone adds a tombstone to those of its result in one topic. It replaces one for an earlier version in the
 // same partition.
 func withTombstone(tombstones []*kgo.Record, next *kgo.Record) []*kgo.Record {
-	others := slices.DeleteFunc(tombstones, func(r *kgo.Record) bool { return r.Partition == next.Partition })
+	others := slices.DeleteFunc(tombstones, func(r *kgo.Record) bool {
+		return r.Partition == next.Partition && cluster.SharesShard(records.ShardOf(r), records.ShardOf(next))
+	})
 	return append(others, next)
 }
 
@@ -122,7 +126,7 @@ func (w *withdrawal) complete(j *Job) {
 // supersedeMoved marks the tombstones of a result in the partitions from which its key has moved, if its present partition
 // has one too. Only that one is in order with the later versions of the result.
 func (j *Job) supersedeMoved(tombstones []*kgo.Record) {
-	isAtHome := func(r *kgo.Record) bool { return r.Partition == j.homeOf(r) }
+	isAtHome := func(r *kgo.Record) bool { return r.Partition == cluster.HomeOf(r, j.partitionCounts[r.Topic]) }
 	if !slices.ContainsFunc(tombstones, isAtHome) {
 		return
 	}

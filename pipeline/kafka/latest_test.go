@@ -1,0 +1,159 @@
+package kafka
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/aggrun/aggrun/pipeline/results"
+)
+
+// wantLatest compares the values of v that tail --latest would print for a topic, in ascending order.
+func (w *world) wantLatest(topic string, want ...float64) {
+	w.t.Helper()
+	all := w.inOrder(topic)
+	var versions results.Versions
+	versions.Add(all)
+	var got []float64
+	for _, r := range all {
+		if versions.Replaced(r) || results.IsWithdrawal(r) {
+			continue
+		}
+		var value struct{ V float64 }
+		if err := json.Unmarshal(r.Value, &value); err != nil {
+			w.t.Fatal(err)
+		}
+		got = append(got, value.V)
+	}
+	slices.Sort(got)
+	if !slices.Equal(got, want) {
+		w.t.Errorf("the latest results in %s are %v, want %v", topic, got, want)
+	}
+}
+
+func TestLatestAfterTheSinkHasGrown(t *testing.T) {
+	virtually(func(t *testing.T) {
+		text := strings.Replace(grouped("id", "1h", ""), "partitions: 1", "partitions: 3", 1)
+		w := newWorld(t, 1, map[string]int32{"t1": 1})
+		add := func(x int) {
+			for id := range 20 {
+				w.putTexts("t1", 0, onApril(1, 0), fmt.Sprintf(`{"id":"%d","x":%d}`, id, x))
+			}
+			w.mustBackfill(text, overwriting)
+		}
+		add(1)
+		add(10)
+		options := append(networkOf(t).clientOptions(), kgo.SeedBrokers(w.fake.ListenAddrs()...))
+		page := &results.Views{Cluster: results.Cluster{Options: options}}
+		defer page.Close()
+		wantOnPage := func(want float64) {
+			t.Helper()
+			found, err := page.Last(t.Context(), []string{"out"}, slices.Clone)
+			differs := func(r results.Record) bool { return r.Number("v") != want }
+			if err != nil || len(found) != 20 || slices.ContainsFunc(found, differs) {
+				t.Errorf("the page has %v and the error %v, want 20 times %v", found, err, want)
+			}
+		}
+		wantOnPage(11)
+
+		w.growTo("out", 4)
+		add(100)
+		w.wantLatest("out", slices.Repeat([]float64{111}, 20)...)
+		time.Sleep(20 * time.Second) // The page stays open, and has to notice the new partition.
+		wantOnPage(111)
+	})(t)
+}
+
+// The key a was in partition 0 while the source had no other, and is now in partition 1. Each shard has a result of its own.
+func TestBothResultsOfAMovedKeyStand(t *testing.T) {
+	sharded := grouped("$key", "1h", ", shard: partition, partitioner: crc32, updates: {every: 1m}")
+	put := func(w *world, partition int32, x int) {
+		for _, topic := range []string{"t1", "t2"} {
+			r := &kgo.Record{Topic: topic, Partition: partition, Timestamp: onApril(1, 0), Key: []byte("a"), Value: fmt.Appendf(nil, `{"x":%d}`, x)}
+			if err := w.client.ProduceSync(w.t.Context(), r).FirstErr(); err != nil {
+				w.t.Fatal(err)
+			}
+		}
+	}
+	f := func(name string, test func(w *world), want ...float64) {
+		t.Run(name, virtually(func(t *testing.T) {
+			w := newWorld(t, 1, map[string]int32{"t1": 2, "t2": 2})
+			put(w, 0, 1)
+			put(w, 1, 3)
+			put(w, 1, 7)
+			test(w)
+			w.wantLatest("out", want...)
+			w.wantLatest("out-updates", want...)
+			total := 0.0
+			for _, v := range want {
+				total += v
+			}
+			w.mustBackfill(daysOfOut, overwriting, completeFrom(onApril(1, 0)))
+			w.wantSum("days", total)
+			w.wantWarnings("days", fmt.Sprint("1: ", len(want)))
+		}))
+	}
+	where := func(condition string) string {
+		return strings.Replace(sharded, "format: json", "format: json, where: "+condition, 1)
+	}
+	f("a repeated backfill", func(w *world) {
+		w.wantBackfill(sharded, withdrawing, 2, 0)
+		w.wantBackfill(sharded, withdrawing, 0, 0)
+	}, 1, 10)
+	f("a late record of the smaller one", func(w *world) {
+		put(w, 1, 0)
+		w.mustBackfill(sharded, overwriting)
+		put(w, 0, 100)
+		w.wantBackfill(sharded, overwriting, 1, 0)
+	}, 10, 101)
+	f("one is withdrawn", func(w *world) {
+		w.mustBackfill(sharded, overwriting)
+		w.wantBackfill(where("x > 1"), withdrawing, 1, 1)
+		w.wantBackfill(where("x > 1"), withdrawing, 0, 0)
+	}, 10)
+	f("one is missing", func(w *world) {
+		w.mustBackfill(where("x > 1"), overwriting)
+		w.wantBackfill(sharded, BackfillRequest{Mode: BackfillOnlyMissing}, 1, 0)
+	}, 1, 10)
+
+	whole := grouped("$key", "1h", ", updates: {every: 1m}")
+	f("they replace a result of the whole topic", func(w *world) {
+		w.mustBackfill(whole, overwriting)
+		w.wantBackfill(sharded, withdrawing, 2, 0)
+	}, 1, 10)
+	f("a result of the whole topic leaves nothing missing", func(w *world) {
+		w.mustBackfill(whole, overwriting)
+		w.wantBackfill(sharded, BackfillRequest{Mode: BackfillOnlyMissing}, 0, 0)
+	}, 11)
+	f("a result of the whole topic replaces them", func(w *world) {
+		w.mustBackfill(sharded, overwriting)
+		w.wantBackfill(whole, withdrawing, 1, 0)
+	}, 11)
+
+	const growth = ""
+	inTurn := func(steps ...string) func(*world) {
+		return func(w *world) {
+			for _, text := range steps {
+				if text == growth {
+					w.growTo("out", 23)
+				} else {
+					w.mustBackfill(text, withdrawing)
+				}
+			}
+		}
+	}
+	ofT2 := func(text string) string { return strings.Replace(text, "t1", "t2", 1) }
+	for condition, want := range map[string][]float64{"x > 0": {1, 10}, "x > 1": {10}, "x < 2": {1}} {
+		last := where(condition)
+		f("sharded again, with "+condition, inTurn(sharded, last, whole, last), want...)
+		f("sharded again and changed to "+condition, inTurn(sharded, whole, last), want...)
+		f("sharded after the sink has grown, with "+condition, inTurn(whole, growth, sharded, last), want...)
+		f("another source with "+condition, inTurn(sharded, ofT2(last)), want...)
+		f("another source, and then "+condition, inTurn(sharded, ofT2(sharded), ofT2(last)), want...)
+	}
+}
