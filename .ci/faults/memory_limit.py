@@ -19,8 +19,8 @@ import urllib.request
 from pathlib import Path
 
 import harness
-from confluent_kafka import OFFSET_END, TopicPartition
-from harness import ADMIN, WORK, Object, expect
+from harness import WORK, Object, expect
+from workers import delete_records
 
 LIMIT = 512_000_000
 PARTITIONS = 4
@@ -206,10 +206,7 @@ def upgrade(name: str, records_are_gone: bool) -> None:
     )
     expect(old.wait(harness.PATIENCE) == 0, "the release has failed")
     if records_are_gone:
-        for deleted in ADMIN.delete_records(
-            [TopicPartition(name, 0, OFFSET_END)]
-        ).values():
-            deleted.result()
+        delete_records(name)
     visit(1)
     log = harness.run_to_end(spec)
 

@@ -15,9 +15,9 @@ import zoneinfo
 from pathlib import Path
 
 import harness
-from confluent_kafka import TopicPartition
 from confluent_kafka.admin import NewPartitions
 from harness import ADMIN, AGGRUN, WORK, Object, expect
+from workers import delete_records, ends
 
 METERS = harness.options(meters=200).meters
 ZONE = zoneinfo.ZoneInfo("Europe/Berlin")  # its March has a day of 23 hours
@@ -38,7 +38,7 @@ class Site:
         self.dice = random.Random(1)
         self.totals = [0] * METERS
         self.records: list[Object] = []
-        self.ends: dict[int, list[TopicPartition]] = {}  # by day
+        self.ends: dict[int, dict[int, int]] = {}  # by day
         self.source: Object = {"topics": [name], "format": "json", "time": {"field": "at", "unit": "s"}}
         self.settings: Object = {"aggregates": {"used": "increase(total)", "peak": "max(w)", "low": "min(w)", "load": "sum(w)"}}
         harness.create_topics([name], self.partitions, {"retention.ms": str(2 * 86_400_000)})
@@ -61,15 +61,8 @@ class Site:
                 if testers:
                     PRODUCER.produce(self.name, json.dumps({"at": at, "meter": "m0", "w": 10**6, "total": 0, "test": True}), partition=0)
             PRODUCER.flush()
-            reader = harness.consumer()
-            self.ends[day] = [TopicPartition(self.name, p, reader.get_watermark_offsets(TopicPartition(self.name, p))[1]) for p in range(self.partitions)]
-            reader.close()
+            self.ends[day] = ends(self.name)
         self.day += days
-
-    def expire(self) -> None:
-        """Deletes all but the last two days, as retention would."""
-        for done in ADMIN.delete_records(self.ends[self.day - 3]).values():
-            done.result()
 
     def call(self, verb: str, *flags: str, program: str = AGGRUN, code: int = 0) -> str:
         ran = subprocess.run(harness.command(verb, self.spec(), *flags, program=program), capture_output=True, text=True, timeout=5 * harness.PATIENCE)
@@ -79,7 +72,7 @@ class Site:
     def run(self, days: int, *flags: str, program: str = AGGRUN, testers: bool = False) -> str:
         self.send(days, testers)
         said = self.call("run", "--until-end", "--instance", "a", *flags, program=program)
-        self.expire()
+        delete_records(self.name, self.ends[self.day - 3])  # The source keeps two days.
         return said
 
     def kill(self) -> None:

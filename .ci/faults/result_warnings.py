@@ -23,8 +23,8 @@ from pathlib import Path
 from typing import NamedTuple
 
 import harness
-from confluent_kafka import TopicPartition
 from harness import ADMIN, AGGRUN, WORK, Object, expect
+from workers import delete_records, ends
 
 HOUR = 3600
 DAY = 24 * HOUR
@@ -62,15 +62,6 @@ class Pipeline:
             PRODUCER.produce(self.name, json.dumps({"at": at, "v": 1}), timestamp=(at + delay) * 1000)
         PRODUCER.flush()
 
-    def ends(self) -> list[TopicPartition]:
-        reader = harness.consumer()
-        ends = []
-        for partition in range(self.partitions):
-            _, end = reader.get_watermark_offsets(TopicPartition(self.name, partition))
-            ends.append(TopicPartition(self.name, partition, end))
-        reader.close()
-        return ends
-
     def call(self, verb: str, *flags: str, program: str = AGGRUN) -> str:
         command = harness.command(verb, self.spec(), *flags, program=program)
         ran = subprocess.run(command, capture_output=True, text=True, timeout=5 * harness.PATIENCE)
@@ -99,11 +90,6 @@ class Pipeline:
         return {start: (result.value["total"], result.warnings) for (start, _), result in self.results(size).items()}
 
 
-def cut(before: list[TopicPartition]) -> None:
-    for done in ADMIN.delete_records(before).values():
-        done.result()
-
-
 def hourly(start: int, end: int) -> range:
     return range(start + 60, end, HOUR)
 
@@ -111,14 +97,14 @@ def hourly(start: int, end: int) -> range:
 def upload(name: str) -> None:
     p = Pipeline(name)
     p.send(hourly(october(1), october(7, 12)))
-    before_upload = p.ends()
+    before_upload = ends(p.name)
     p.send(october(day, hour + 0.5) for day in range(2, 6) for hour in range(5))
     p.send(hourly(october(7, 12), october(10, 2)))
     p.run()
     right = {october(day): (29 if 2 <= day <= 5 else 24, "") for day in range(1, 10)}
     expect(p.totals("1d") == right, p.totals("1d"))
 
-    cut(before_upload)
+    delete_records(p.name, before_upload)
     said = p.backfill()
     got = p.totals("1d")
     expect({start: total for start, (total, _) in got.items()} == {start: total for start, (total, _) in right.items()}, got)
@@ -137,11 +123,11 @@ def rollup(name: str) -> None:
     p = Pipeline(name)
     p.send(hourly(october(0), october(15, 12)))
     p.run()
-    before_upload = p.ends()
+    before_upload = ends(p.name)
     p.send(october(0, hour + 0.5) for hour in range(20))
     p.send(hourly(october(15, 12), october(17)))
     p.run()
-    cut(before_upload)
+    delete_records(p.name, before_upload)
 
     p.settings["rollups"] = ["1mo"]
     p.run()
@@ -177,11 +163,11 @@ def busy(name: str) -> None:
     times = range(october(1), october(8, 1), 300)
     for at in times:
         if at == october(2, 6):
-            cut_at = p.ends()
+            cut_at = ends(p.name)
         writer.begin_transaction()
         writer.produce(name, json.dumps({"v": 1}), timestamp=at * 1000)
         writer.commit_transaction()
-    cut(cut_at)
+    delete_records(p.name, cut_at)
     p.run()
     right = {october(day): (288, "start-estimated" if day <= 5 else "") for day in range(3, 8)}
     expect(p.totals("1d") == right, p.totals("1d"))
@@ -212,7 +198,7 @@ class Usage(Pipeline):
         self.plans = {f"c{n}": f"plan-{n % 3}" for n in range(customers)}
         self.customers = list(self.plans)
         self.records: list[Object] = []
-        self.ends_of_day: dict[int, list[TopicPartition]] = {}
+        self.ends_of_day: dict[int, dict[int, int]] = {}
         self.source["time"] = {"field": "at", "unit": "s"}
         self.settings |= {"rollups": ["1mo"], "group_by": "account.plan"}
         self.source["lookup"] = {"account": {"file": f"{name}.csv", "key": "customer"}}
@@ -231,7 +217,7 @@ class Usage(Pipeline):
                     self.records.append(record)
                     PRODUCER.produce(self.name, json.dumps(record), partition=n % self.partitions)
             PRODUCER.flush()
-            self.ends_of_day[day] = self.ends()
+            self.ends_of_day[day] = ends(self.name)
 
     def kill_worker(self) -> None:
         log = WORK / f"{self.name}-{len(self.ends_of_day)}.log"
@@ -272,7 +258,7 @@ def live_through_october(p: Usage, expires: bool) -> None:
         p.kill_worker()
         p.run()
         if expires:
-            cut(p.ends_of_day[first + 1])
+            delete_records(p.name, p.ends_of_day[first + 1])
     p.judge("1d", DAYS, {october(3): {"lookup-misses"}})
     p.judge("1mo", MONTH, {october(1): {"lookup-misses"}})
 
@@ -302,7 +288,7 @@ def take_turns(p: Usage, old: str, expires: bool) -> None:
         problems = [line for line in said.splitlines() if "WARN" in line and "windows-uncertain" in line]
         expect(not problems, f"an upgrade raises a problem: {problems}")
         if expires and last > 2:
-            cut(p.ends_of_day[last - 2])
+            delete_records(p.name, p.ends_of_day[last - 2])
 
 
 def upgrade(name: str) -> None:

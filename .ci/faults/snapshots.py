@@ -17,8 +17,9 @@ from collections.abc import Callable
 from typing import Any
 
 import harness
-from confluent_kafka import TopicPartition
-from harness import ADMIN, AGGRUN, WORK, expect
+from confluent_kafka import OFFSET_END
+from harness import AGGRUN, WORK, expect
+from workers import delete_records
 
 OPTIONS = harness.options(["month", "lost", "releases"], kills=5, records=int(os.environ.get("RECORDS", 50_000_000)))
 PRODUCER = harness.producer({"linger.ms": 50, "queue.buffering.max.messages": 1_000_000})
@@ -72,18 +73,8 @@ class Pipeline:
         harness.until(f"{text!r} in the log", lambda: text in self.log.read_text() or self.workers[-1].poll() is not None)
         expect(text in self.log.read_text(), f"the worker ended without {text!r} in the log")
 
-    def ends(self) -> list[TopicPartition]:
-        consumer = harness.consumer()
-        ends = [TopicPartition(self.name, p, consumer.get_watermark_offsets(TopicPartition(self.name, p))[1]) for p in range(2)]
-        consumer.close()
-        return ends
-
-    def delete(self, before: list[TopicPartition]) -> None:
-        for done in ADMIN.delete_records(before).values():
-            done.result()
-
     def lose_state(self) -> None:
-        self.delete([TopicPartition(self.state, 0, -1)])
+        delete_records(self.state, {0: OFFSET_END})
 
     def results(self) -> list[dict[str, Any]]:
         return harness.results(self.name + "-out")
@@ -125,7 +116,7 @@ def month() -> str:
             worker.kill()
             p.put(some[len(some) // 2 :])
             p.run()
-            p.delete(p.ends())
+            delete_records(p.name)
         p.put(days(31, 32))
         expect("restored open windows from snapshots" in p.run(), "no restore")
         expect_month(p, records)
@@ -138,7 +129,7 @@ def lost() -> str:
         p.run()
         p.lose_state()
         expect("records of the open windows are read again" in p.run(), "no replay")
-        p.delete(p.ends())
+        delete_records(p.name)
         p.run()
         text = p.spec.read_text()
         p.spec.write_text(text.replace("1mo", "2mo"))

@@ -1,4 +1,4 @@
-"""Worker processes for a check, the state of their consumer groups, and the manual's two stages."""
+"""Worker processes for a check, the offsets of their topics and consumer groups, and the manual's two stages."""
 
 import os
 import re
@@ -90,6 +90,13 @@ def ends(topic: str) -> dict[int, int]:
 
     harness.until(f"the end offsets of {topic}", all_answer)  # A new topic is listed before its leaders answer.
     return found
+
+
+def delete_records(topic: str, before: dict[int, int] | None = None) -> None:
+    """Deletes the records before an offset in each given partition, as retention does. By default, no record remains."""
+    offsets = ends(topic) if before is None else before
+    for deleted in ADMIN.delete_records([TopicPartition(topic, p, offset) for p, offset in offsets.items()]).values():
+        deleted.result()
 
 
 def lags(pipeline: str, topic: str) -> dict[int, int]:

@@ -16,9 +16,10 @@ import tables
 import values
 import workers
 from harness import AGGRUN, Object, expect
-from job import FIRST_DAY, UPDATES, Job, cut, day, remaining
+from job import FIRST_DAY, UPDATES, Job, day, remaining
 from ledger import Ledger
 from postgres import PASSWORD, quoted
+from workers import delete_records
 
 EVERYTHING = ["--from", "earliest", "--to", "latest"]
 
@@ -223,7 +224,7 @@ def revised(job: Job, expired: list[str], is_backfilled: bool) -> str:
         job.backfill()
         job.run()
     for suffix in expired:
-        cut(job.sink + suffix)
+        delete_records(job.sink + suffix)
     table.expect_equal("the table", closed_rows(job), ledger.rows(status=table.CLOSED))
     # The revised row of c1 gets its first version back, which the sink may still have.
     changes = [f"UPDATE usage SET total = total - 100, count = 1 {where(n, 'c1')}; DELETE FROM usage {where(n, 'c2')};" for n in (1, 2)]
@@ -241,7 +242,7 @@ def expired_input(job: Job) -> str:
     path = harness.WORK / f"{job.name}-all.json"
     path.write_text(json.dumps({"pipelines": {job.name + "-all": second}}))
     job.run("-f", str(path))
-    cut(job.sink + "-updates")
+    delete_records(job.sink + "-updates")
     repair(job, audit(job, ["1 None different"], "-f", str(path)))
     audit(job, [], "-f", str(path))
     return "the second stage is repaired after the revision of its input has expired"
@@ -264,14 +265,14 @@ def removed_warning(job: Job) -> str:
     job.database.sql("UPDATE usage SET aggrun_warnings = NULL")
     repair(job, audit(job, ["0 c0 different"], *allow))
     audit(job, ["0 c0 equal"], *allow, code=0)
-    cut(job.sink)
+    delete_records(job.sink)
     audit(job, ["0 c0 equal"], says="too-many-groups")
     return "a row that has lost its warning differs, even if the warning is allowed"
 
 
 def expired_sink(job: Job) -> str:
     ledger = exported(job)
-    cut(job.sink)
+    delete_records(job.sink)
     expect_pass(job)
     audit(job, on(range(4), "unchecked"), "--no-database", "--from", table.stamp(day(0)))
     ledger.send([{"at": day(3) + 60, "customer": "c1", "v": 100}])
@@ -284,8 +285,8 @@ def expired_sink(job: Job) -> str:
 
 def expired_source(job: Job) -> str:
     exported(job)
-    cut(job.sink)
-    cut(job.name, {0: 5})  # The first day is gone, and one record of the second.
+    delete_records(job.sink)
+    delete_records(job.name, {0: 5})  # The first day is gone, and one record of the second.
     audit(job, [])
     summary = audit(job, ["0 None unchecked"], "--from", table.stamp(day(0)))
     expect(not summary.get("repairs"), f"the last copy of a result must stay: {summary}")
@@ -295,7 +296,7 @@ def expired_source(job: Job) -> str:
 def gained_field(job: Job, is_expired: bool) -> str:
     ledger = exported(job)
     if is_expired:
-        cut(job.sink)
+        delete_records(job.sink)
     job.pipeline["aggregates"]["most"] = "max(v)"
     audit(job, [], says="not compared: most")
     ledger.close(1)
@@ -333,7 +334,7 @@ def old_dump(job: Job) -> str:
     dump = job.database.dump("--clean", "--table", "usage")
     ledger.close(1)
     job.run()
-    cut(job.sink)
+    delete_records(job.sink)
     ledger.close(1)
     job.run()
     damage(job, dump, on([4, 5], "missing"), is_in_kafka=False)
@@ -343,7 +344,7 @@ def old_dump(job: Job) -> str:
 def dropped_column(job: Job, is_expired: bool) -> str:
     exported(job)
     if is_expired:
-        cut(job.sink)
+        delete_records(job.sink)
     damage(job, "ALTER TABLE usage DROP COLUMN total", on(range(4), "different"), is_in_kafka=not is_expired)
     return "a dropped column is not taken for a new field"
 

@@ -28,8 +28,9 @@ import table
 from confluent_kafka import Message
 from faults import Faults, Traffic, hasten_revisions, prepare_sites
 from harness import Object, expect
-from job import Job, cut, remaining
+from job import Job, remaining
 from postgres import Database
+from workers import delete_records
 
 SINK_PARTITIONS = 2
 
@@ -135,7 +136,7 @@ class Campaign:
                 if expired:
                     before[partition] = expired[-1] + 1
             if before:
-                cut(topic, before)
+                delete_records(topic, before)
 
     def pg_restore(self, path: Path, *flags: str) -> subprocess.CompletedProcess[str]:
         return subprocess.run([self.server.programs / "pg_restore", *self.server.login, *flags, path], capture_output=True, text=True)

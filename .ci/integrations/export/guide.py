@@ -6,7 +6,8 @@ import subprocess
 
 import tables
 from harness import ROOT, WORK, Object, expect
-from job import Job, cut
+from job import Job
+from workers import delete_records
 
 PAGES = "".join((ROOT / "docs" / page).read_text() for page in ("guides/postgresql.md", "reference/databases.md"))
 BLOCKS = re.findall(r"^```(\w*)\n(.*?)^```$", PAGES, re.DOTALL | re.MULTILINE)
@@ -47,7 +48,7 @@ def recipes(job: Job) -> str:
     job.start()
     add_day()
     add_day()
-    cut(job.sink)
+    delete_records(job.sink)
     back_up_and_restore()
 
     job.database.sql("UPDATE metering.usage SET total = 0 WHERE window_start = '2025-10-03Z'")

@@ -54,13 +54,6 @@ def remaining(topic: str) -> list[Message]:
     return found
 
 
-def cut(topic: str, before: dict[int, int] | None = None) -> None:
-    """Deletes the start of each partition, as retention does. By default, no record remains."""
-    offsets = workers.ends(topic) if before is None else before
-    for deleted in ADMIN.delete_records([TopicPartition(topic, p, offset) for p, offset in offsets.items()]).values():
-        deleted.result()
-
-
 class Worker:
     def __init__(self, job: "Job", instance: str, program: str = AGGRUN) -> None:
         self.log = WORK / f"{job.label}-{instance}.log"

@@ -6,9 +6,10 @@ from functools import partial
 import harness
 import table
 from harness import Object, expect
-from job import Job, command_of, cut, day, remaining
+from job import Job, command_of, day, remaining
 from ledger import Ledger
 from versions import Story
+from workers import delete_records
 
 RENAME = "ALTER TABLE usage RENAME TO usage_before"
 SETTLING = 12  # In this many seconds, an idle worker looks at its table at least twice.
@@ -19,7 +20,7 @@ def with_history(job: Job) -> Ledger:
     ledger = Ledger(job)
     job.start()
     ledger.export(6)
-    cut(job.sink)
+    delete_records(job.sink)
     ledger.export(2)
     return ledger
 
@@ -81,7 +82,7 @@ def shared_table(job: Job) -> str:
     job.start("worker0")
     job.start("worker1")
     ledger.export(6, 1, 2)
-    cut(job.sink)
+    delete_records(job.sink)
     ledger.export(2, 1, 2)
     dump = job.database.dump()
     job.database.recreate()
@@ -115,7 +116,7 @@ def standby(job: Job) -> str:
     for n in range(3):
         job.start(f"worker{n}")
     ledger.export(6)
-    cut(job.sink)
+    delete_records(job.sink)
     ledger.export(2)
     job.throughout(SETTLING, lambda: None)
     dump = job.database.dump()
@@ -166,7 +167,7 @@ def lost_schema(job: Job) -> str:
     ledger.close(2)
     job.start()
     job.await_rows(ledger.rows(), rows)
-    cut(job.sink)
+    delete_records(job.sink)
     job.database.recreate()
     ledger.close(2)
     job.database.sql(command_of(job.await_problem("export-blocked", "Restore", "CREATE TABLE")))
@@ -182,7 +183,7 @@ def dropped(job: Job) -> str:
     job.await_rows(ledger.rows())
     job.database.sql(RENAME)
     job.await_rows(ledger.rows())
-    cut(job.sink)
+    delete_records(job.sink)
     ledger.export(2)
     job.database.sql("DROP TABLE usage")
     job.await_rows(ledger.rows(since=2))
@@ -270,7 +271,7 @@ def rewind_with_gap(job: Job) -> str:
     ledger.close(2)
     job.until("the results", lambda: len(remaining(job.sink)) == len(ledger.rows()))
     job.stop()
-    cut(job.sink)
+    delete_records(job.sink)
     job.database.set_open(True)
     ledger.close(2)
     job.start()
@@ -294,7 +295,7 @@ def rewind_versions(job: Job, steps: str, expired: str | None) -> str:
     story = Story(job, customers=6)
     story.play(steps)
     if expired is not None:
-        cut(job.sink + expired)
+        delete_records(job.sink + expired)
     story.days()
     job.database.sql(f"DELETE FROM usage WHERE window_start >= '{table.stamp(day(story.open_day - 2))}'")
     rewind(job)

@@ -5,8 +5,9 @@ import subprocess
 import harness
 import table
 from harness import ADMIN, expect
-from job import Job, cut, day, remaining
+from job import Job, day, remaining
 from tables import create, send
+from workers import delete_records
 
 
 def retyped(job: Job) -> str:
@@ -60,7 +61,7 @@ def blocked_from_the_start(job: Job) -> str:
     job.await_problem("export-blocked")
     job.until("the results", lambda: len(remaining(job.sink)) == 2)
     job.stop()
-    cut(job.sink)
+    delete_records(job.sink)
     job.database.set_open(True)
     job.start()
     job.await_problem("export-gap")

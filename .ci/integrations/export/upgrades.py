@@ -12,9 +12,10 @@ import harness
 import table
 from faults import Faults, Traffic, await_members, exporters, hasten_revisions, prepare_sites
 from harness import AGGRUN, WORK, expect
-from job import UPDATES, Job, cut, day
+from job import UPDATES, Job, day
 from postgres import PASSWORD, quoted
 from tables import send
+from workers import delete_records
 
 
 def migrate(job: Job, old: str) -> None:
@@ -41,7 +42,7 @@ def continues(job: Job, old: str) -> str:
     migrate(job, old)
     want = send(job, [{"expired": 1}])
     job.run(program=old)
-    cut(job.sink)
+    delete_records(job.sink)
     want += send(job, [{"deleted": 2, "withdrawn": 3}], first=1)
     job.run(program=old)
     job.expect_rows(want)

@@ -16,7 +16,8 @@ import table
 import workers
 from confluent_kafka.admin import NewPartitions
 from harness import ADMIN, AGGRUN, WORK, Object, expect
-from job import UPDATES, Job, cut, day, remaining, said
+from job import UPDATES, Job, day, remaining, said
+from workers import delete_records
 
 STORIES = {
     "backfill": "+export days sync correct sync withdraw sync",
@@ -245,7 +246,7 @@ class Story:
         """Deletes all results, as retention would."""
         self.job.stop()
         for topic in self.topics():
-            cut(topic)
+            delete_records(topic)
 
     def restore(self) -> None:
         """Does what the message about the gap says, after a restart which must not make the export forget the gap."""

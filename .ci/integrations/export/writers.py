@@ -14,8 +14,9 @@ import restores
 import servers
 from confluent_kafka.admin import AdminClient, NewTopic
 from harness import ADMIN, PATIENCE, ROOT, WORK, Object, expect
-from job import Job, command_of, cut, said
+from job import Job, command_of, said
 from ledger import Ledger
+from workers import delete_records
 
 STAGING_CLUSTER = "aggrunStagingCluster_A"
 STAGING_LEAST = 5000  # Production's totals are all below this, and staging's are not.
@@ -159,7 +160,7 @@ def silent_holder(job: Job) -> str:
 def recreated(job: Job) -> str:
     """The lease vanishes with the database. Production waits for the dump, while staging's sink could fill a new table."""
     with rivals(job) as (production, staging):
-        cut(job.sink)
+        delete_records(job.sink)
         production.export(1)
         dump = job.database.dump()
         job.database.recreate()

@@ -21,10 +21,10 @@ from decimal import ROUND_HALF_UP, Decimal
 
 import harness
 import servers
-from confluent_kafka import TopicPartition
 from guides import await_table
 from harness import Object, expect
 from reader import ADJUSTMENTS, AUDIT, AUDIT_WITH_HOLDS, BACKFILL, BILLS, DAY, DECEMBER, EXPLAIN, RETENTION, SCHEMA, WRITE_INVOICES, Reader, block, event, inline
+from workers import delete_records, ends
 
 CUSTOMERS = [f"customer-{n:03}" for n in range(200)]
 # Each of these customers has one fault and no other, so that no fault can hide behind another.
@@ -122,12 +122,12 @@ class Month:
         self.reader = reader
         self.story = story
         self.expiring = expiring
-        self.offsets: dict[int, list[TopicPartition]] = {}  # These are the first offsets of some days.
+        self.offsets: dict[int, dict[int, int]] = {}  # These are the first offsets of some days.
 
     def send(self, days: Iterable[int]) -> None:
         for day in days:
             if day in (KEPT_AT_CLOSE, KEPT_AT_DISPUTE):
-                self.offsets[day] = self.reader.ends()
+                self.offsets[day] = ends(self.reader.source)
             for at, key, value in sorted(self.story.arrivals[day]):
                 seconds = at.timestamp() if self.expiring else time.time()
                 self.reader.writer.produce(self.reader.source, value, key, timestamp=int(seconds * 1000))
@@ -164,7 +164,7 @@ class Month:
             first = last + 1
         self.send(range(first, LAST_DAY + 1))
         if self.expiring:
-            self.reader.expire(self.offsets[KEPT_AT_CLOSE])
+            delete_records(self.reader.source, self.offsets[KEPT_AT_CLOSE])
 
         # A change of the plan counts for December if it is made on its last day, but not a day later.
         upgrades = dict.fromkeys(CUSTOMERS[10:30], "pro")
@@ -247,7 +247,7 @@ class Month:
 
     def settle_disputes(self, worker: subprocess.Popen[bytes]) -> None:
         if self.expiring:
-            self.reader.expire(self.offsets[KEPT_AT_DISPUTE])
+            delete_records(self.reader.source, self.offsets[KEPT_AT_DISPUTE])
         invoiced = self.story.invoices(CUSTOMERS)
         rows = self.explain(DISPUTING)
         counted = sum(int(row["quantity"]) for row in rows if row["$outcome"] == "counted")

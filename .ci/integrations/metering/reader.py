@@ -12,10 +12,8 @@ from pathlib import Path
 
 import harness
 import servers
-import workers
-from confluent_kafka import TopicPartition
 from guides import NAME, snippet
-from harness import ADMIN, BROKERS, ROOT, WORK, Object, expect
+from harness import BROKERS, ROOT, WORK, Object, expect
 
 GUIDE = "usage-metering.md"
 PAGE = (ROOT / "docs/guides" / GUIDE).read_text()
@@ -102,13 +100,6 @@ class Reader:
         for e in events:
             self.writer.produce(self.source, json.dumps(e), e["customer"])
         self.writer.flush()
-
-    def ends(self) -> list[TopicPartition]:
-        return [TopicPartition(self.source, p, end) for p, end in workers.ends(self.source).items()]
-
-    def expire(self, before: list[TopicPartition]) -> None:
-        for deleted in ADMIN.delete_records(before).values():
-            deleted.result()
 
     def shell(self, command: str) -> list[str]:
         return ["bash", "-c", "\n".join([*self.exports, f"exec {self.renamed(command)}"])]

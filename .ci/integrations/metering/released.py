@@ -15,6 +15,7 @@ import servers
 from guides import await_table, snippet
 from harness import Object, expect
 from reader import BACKFILL, DAY, DECEMBER, RETENTION, Reader, event
+from workers import delete_records, ends
 
 HERE = Path(__file__).parent
 CUSTOMERS = [f"customer-{n}" for n in range(10)]
@@ -90,11 +91,11 @@ def check_upgrade(db: servers.PostgreSQL, add_expect: bool, expired: bool) -> No
     early, afterwards, in_january, late = CUSTOMERS[:4]
     reader.install(os.environ["OLD"])
     send(*history(-3, 4, CUSTOMERS), negative(4, early), *history(4, 12, CUSTOMERS))
-    first_days = reader.ends()
+    first_days = ends(reader.source)
     send(*history(12, 20, CUSTOMERS))
     catch_up(reader, f"{label}: the release leaves December open", totals(sent, PLANS))
     if expired:
-        reader.expire(first_days)
+        delete_records(reader.source, first_days)
 
     reader.install(harness.AGGRUN)
     if add_expect:

@@ -24,6 +24,7 @@ from confluent_kafka.admin import OffsetSpec
 from generator import BEGIN, CLOSING, HOUR, PAUSE, Case
 from harness import ADMIN, AGGRUN, PATIENCE, WORK, Object, expect
 from oracle import Results
+from workers import delete_records
 
 FULL_SIZE = 200
 # A new topic can refuse a first request and accept the second, so only one is sent at a time.
@@ -157,18 +158,17 @@ class Batch:
                 times[case.name] = case.cut
             if case.has("cut results"):
                 times |= {topic: case.cut for sink in case.sizes() for topic in (sink, case.latest_topic(sink))}
-        starts = []
         for topic, log in stored.logs(set(times)).items():
+            starts = {}
             for partition in {message.partition() or 0 for message in log}:
                 own = [(message.timestamp()[1] < times[topic], message.offset() or 0) for message in log if message.partition() == partition]
                 expired = [offset for _, offset in itertools.takewhile(lambda pair: pair[0], own)]
                 if len(expired) > 1:
-                    starts.append(TopicPartition(topic, partition, expired[-1]))
-        if starts:
-            for deleted in ADMIN.delete_records(starts).values():
-                deleted.result()
-        self.cut_partitions.update(start.topic for start in starts)
-        self.tally["partitions that were cut"] += len(starts)
+                    starts[partition] = expired[-1]
+            if starts:
+                delete_records(topic, starts)
+                self.cut_partitions[topic] += len(starts)
+            self.tally["partitions that were cut"] += len(starts)
 
     def check_kafka(self, when: str, want: Callable[[Case], Results], select: Callable[[Case, Results], Results]) -> None:
         """Compares some of the results in Kafka with the oracle, so that no verdict rests on the audit alone."""

@@ -11,8 +11,8 @@ from collections import Counter, defaultdict
 from datetime import UTC, datetime, timedelta
 
 import harness
-from confluent_kafka import TopicPartition
 from harness import AGGRUN, Object
+from workers import delete_records
 
 HOUR = timedelta(hours=1)
 
@@ -68,12 +68,6 @@ def run(name: str, program: str, records: list[Object], *flags: str) -> None:
     harness.expect(worker.wait(5 * harness.PATIENCE) == 0, log.read_text()[-3000:])
 
 
-def expire(name: str, sent: int) -> None:
-    """Deletes all but the last two days of the source of `kept`, as retention would."""
-    for done in harness.ADMIN.delete_records([TopicPartition(f"{name}-kept", 0, sent - 48)]).values():
-        done.result()
-
-
 def judge(name: str, growth: dict[datetime, int]) -> None:
     for size, label in (("1d", "%m-%d"), ("1mo", "%m")):
         want: dict[str, Counter[str]] = defaultdict(Counter)
@@ -93,9 +87,9 @@ def check(name: str) -> None:
     harness.create_topics([f"{name}-kept"], 1, {"retention.ms": str(2 * 86_400_000)})
     harness.create_topics([f"{name}-wrapped"], 1, harness.FOR_EVER)
     run(name, os.environ["OLD"], records[:upgrade])
-    expire(name, upgrade)
+    delete_records(f"{name}-kept", {0: upgrade - 48})  # This source keeps two days of hourly records.
     run(name, AGGRUN, records[upgrade:rollback])
-    expire(name, rollback)
+    delete_records(f"{name}-kept", {0: rollback - 48})
     stored = harness.messages(f"aggrun-state.{name}.kept")
     harness.expect(any(STORED_LEAP in (m.value() or b"") for m in stored), "the state topic has no refused leap")
     run(name, os.environ["OLD"], records[rollback:], "--close-open")

@@ -12,8 +12,8 @@ from pathlib import Path
 import comparison
 import duckdb
 import harness
-from confluent_kafka import TopicPartition
-from harness import ADMIN, Object, expect
+from harness import Object, expect
+from workers import delete_records
 
 OPTIONS = harness.options(records=60_000, kills=10, seed=1)
 NAME = harness.unique("language")
@@ -128,11 +128,6 @@ def start_and_kill(spec: Path) -> None:
         worker.wait()
 
 
-def delete_records() -> None:
-    for deleted in ADMIN.delete_records([TopicPartition(NAME, p, -1) for p in range(PARTITIONS)]).values():
-        deleted.result()
-
-
 def play(records: list[Object]) -> None:
     spec = write_spec()
     halves = 2 * OPTIONS.kills
@@ -142,7 +137,7 @@ def play(records: list[Object]) -> None:
         start_and_kill(spec)
         send(after)
         harness.run_to_end(spec, "--instance", "a", close_open=False)
-        delete_records()
+        delete_records(NAME)
     log = harness.run_to_end(spec, "--instance", "a")
     expect("restored open windows from snapshots" in log, f"the month has not come from a snapshot\n{log}")
 
