@@ -30,6 +30,10 @@ AGGRUN = os.environ["AGGRUN"]
 WORK = Path(os.environ["WORK"])
 ROOT = Path(__file__).resolve().parents[2]
 
+# A check can tell aggrun where the servers are with flags, or in its environment.
+REGISTRY_FLAGS = ["--source-registry", SOURCE_REGISTRY, "--sink-registry", SINK_REGISTRY]
+SERVER_VARIABLES = {"AGGRUN_BROKERS": BROKERS, "AGGRUN_SOURCE_REGISTRY": SOURCE_REGISTRY, "AGGRUN_SINK_REGISTRY": SINK_REGISTRY}
+
 CLIENT: Object = {"bootstrap.servers": BROKERS, "log_level": 3}  # errors only
 ADMIN = AdminClient(CLIENT)
 PATIENCE = 120  # seconds

@@ -20,6 +20,7 @@ from contextlib import closing, contextmanager
 from pathlib import Path
 from typing import Any
 
+import avro_records
 import fastavro
 import harness
 import servers
@@ -58,13 +59,7 @@ def plain(value: Any) -> bytes:
 
 def avro(file: Path) -> Encoder:
     schema = json.loads(file.read_text())
-
-    def encode(value: Any) -> bytes:
-        out = io.BytesIO()
-        fastavro.schemaless_writer(out, schema, value)
-        return out.getvalue()
-
-    return encode
+    return lambda value: avro_records.encode(schema, value)
 
 
 def protobuf(file: Path) -> Encoder:
@@ -184,7 +179,7 @@ def check(folder: Path, audited: bool) -> list[str]:
     sinks = sorted({r["topic"] for r in want})
     harness.create_topics(sinks, 1, harness.FOR_EVER)  # or retention might remove results of 2024 before they are read
     spec = next(folder.glob("pipeline.*"))
-    flags = ["--group", harness.unique(folder.name), "--source-registry", harness.SOURCE_REGISTRY, "--sink-registry", harness.SINK_REGISTRY]
+    flags = ["--group", harness.unique(folder.name), *harness.REGISTRY_FLAGS]
     kills = play(spec, sinks, flags, with_kills=audited)
     problems = differences(want, sinks)
     if audited:

@@ -13,20 +13,19 @@ import math
 import os
 import random
 import statistics
-import struct
 import subprocess
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
+import avro_records
 import fastavro
 import harness
-from confluent_kafka.schema_registry import Schema, SchemaRegistryClient
+from confluent_kafka.schema_registry import SchemaRegistryClient
 from harness import AGGRUN, Object, expect
 
 OPTIONS = harness.options(["turns", "max_samples"], groups=300)
 OLD = os.environ["OLD"]
-REGISTRIES = ["--source-registry", harness.SOURCE_REGISTRY, "--sink-registry", harness.SINK_REGISTRY]
 START = 1_759_276_800  # This is 1 October 2025, in seconds.
 DICE = random.Random(1)
 
@@ -64,13 +63,11 @@ def present(records: list[Object], field: str) -> list[float]:
 
 
 def send(topic: str, partitions: int, records: list[Object]) -> None:
-    schema_id = SchemaRegistryClient({"url": harness.SOURCE_REGISTRY}).register_schema(f"{topic}-value", Schema(json.dumps(SCHEMA), "AVRO"))
+    header = avro_records.register(topic, SCHEMA)
     schema = fastavro.parse_schema(SCHEMA)
     producer = harness.producer()
     for n, record in enumerate(records):
-        value = io.BytesIO()
-        fastavro.schemaless_writer(value, schema, record)
-        producer.produce(topic, struct.pack(">bi", 0, schema_id) + value.getvalue(), partition=n % partitions, timestamp=int(record["time"] * 1000))
+        producer.produce(topic, header + avro_records.encode(schema, record), partition=n % partitions, timestamp=int(record["time"] * 1000))
     expect(producer.flush(harness.PATIENCE) == 0, "records were not sent")
 
 
@@ -81,7 +78,7 @@ def write_spec(topic: str, name: str, **settings: object) -> Path:
 
 
 def aggrun(program: str, verb: str, spec: Path, *flags: str, code: int = 0) -> str:
-    ran = subprocess.run(harness.command(verb, spec, *REGISTRIES, *flags, program=program), capture_output=True, text=True, timeout=5 * harness.PATIENCE)
+    ran = subprocess.run(harness.command(verb, spec, *harness.REGISTRY_FLAGS, *flags, program=program), capture_output=True, text=True, timeout=5 * harness.PATIENCE)
     expect(ran.returncode == code, f"{program} {verb} ends with {ran.returncode}: {ran.stdout[-2000:]}{ran.stderr[-2000:]}")
     return ran.stdout + ran.stderr
 

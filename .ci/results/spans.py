@@ -6,7 +6,6 @@ live: exposures as they happen, with records out of order; each result has to fo
 """
 
 import bisect
-import io
 import json
 import math
 import random
@@ -17,10 +16,9 @@ import sys
 import time
 from collections.abc import Callable, Iterator
 
-import fastavro
+import avro_records
 import harness
 from confluent_kafka import TopicPartition
-from confluent_kafka.schema_registry import Schema, SchemaRegistryClient
 
 OPTIONS = harness.options(["history", "live"], kills=20, exposures=25)
 NAME = harness.unique("spans")
@@ -41,8 +39,7 @@ class Site:
         self.camera, self.sink = f"{self.name}.camera", f"{self.name}.results"
         self.producer = harness.producer({"linger.ms": linger})
         harness.create_topics([*self.topics, self.camera, self.sink], 1)
-        registry = SchemaRegistryClient({"url": harness.SOURCE_REGISTRY})
-        self.header = b"\0" + registry.register_schema(f"{self.camera}-value", Schema(json.dumps(EXPOSURE), "AVRO")).to_bytes(4, "big")
+        self.header = avro_records.register(self.camera, EXPOSURE)
         self.samples: list[list[tuple[int, float]]] = [[] for _ in rates]
         self.spec = harness.write_spec(name, {"exposures": {
             "sources": [{"topics": [t], "format": "json", "fields": [f"x{i}"]} for i, t in enumerate(self.topics)],
@@ -69,9 +66,8 @@ class Site:
         self.send(self.topics[i], b'{"x%d":%r}' % (i, x), at)
 
     def declare(self, span: Span, at: int) -> None:
-        out = io.BytesIO()
-        fastavro.schemaless_writer(out, EXPOSURE, {"imageName": span[0], "dateObs": span[1] / 1000 + TAI, "dateEnd": span[2] / 1000 + TAI})
-        self.send(self.camera, self.header + out.getvalue(), at)
+        exposure = avro_records.encode(EXPOSURE, {"imageName": span[0], "dateObs": span[1] / 1000 + TAI, "dateEnd": span[2] / 1000 + TAI})
+        self.send(self.camera, self.header + exposure, at)
 
     def read(self, seconds: float) -> None:
         until = time.time() + seconds

@@ -9,7 +9,6 @@ builds, name two programs that were built with `-tags purego` in $AGGRUN and $OL
 """
 
 import hashlib
-import io
 import json
 import math
 import os
@@ -19,16 +18,15 @@ import subprocess
 from collections.abc import Callable
 from functools import partial
 
+import avro_records
 import costs
 import fastavro
 import harness
-from confluent_kafka.schema_registry import Schema, SchemaRegistryClient
 from costs import Cost
 from harness import AGGRUN, expect
 
 OPTIONS = harness.options(["workloads", "observatory"], runs=5, topics=40, seconds=2400)
 OLD = os.environ["OLD"]
-REGISTRIES = ["--source-registry", harness.SOURCE_REGISTRY, "--sink-registry", harness.SINK_REGISTRY]
 SEVEN = ["min", "q1", "mean", "median", "stdev", "q3", "max"]
 START = 1_759_276_800  # This is 1 October 2025, in seconds.
 MOST_MEMORY = 1.2  # This is relative to the older program.
@@ -47,7 +45,7 @@ def compare(what: str, goal: float, measure: Callable[[str], Cost]) -> bool:
 def bench(fields: int, hertz: int, records: int, program: str) -> Cost:
     """Describes the load with flags, because the older program has no name for it."""
     load = f"--work quartiles --topics 4 --partitions 1 --fields {fields} --rate {hertz} --records {records}".split()
-    command = [program, "bench", *load, "--runs", "1", "--warm-up", "0", "--json", "--brokers", harness.BROKERS, *REGISTRIES]
+    command = [program, "bench", *load, "--runs", "1", "--warm-up", "0", "--json", "--brokers", harness.BROKERS, *harness.REGISTRY_FLAGS]
     ran = subprocess.run(command, capture_output=True, text=True, timeout=5 * harness.PATIENCE)
     expect(ran.returncode == 0, ran.stderr[-3000:])
     run = json.loads(ran.stdout)["works"][0]["runs"][0]["run"]
@@ -81,17 +79,9 @@ def send(topic: str, dice: random.Random) -> None:
     sensors = {f"field{n}": sensor(dice) for n in range(round(5 * 40 ** dice.random()))}
     fields = [{"name": name, "type": kind} for name, (kind, _) in sensors.items()]
     record = {"type": "record", "name": "Telemetry"}
-    schema = json.dumps(record | {"fields": [{"name": "time", "type": "double"}, *fields]})
-    schema_id = SchemaRegistryClient({"url": harness.SOURCE_REGISTRY}).register_schema(f"{topic}-value", Schema(schema, "AVRO"))
-    header = struct.pack(">bi", 0, schema_id)
+    header = avro_records.register(topic, record | {"fields": [{"name": "time", "type": "double"}, *fields]})
     without_time = fastavro.parse_schema(record | {"fields": fields})
-
-    def readings() -> bytes:
-        encoded = io.BytesIO()
-        fastavro.schemaless_writer(encoded, without_time, {name: value() for name, (_, value) in sensors.items()})
-        return encoded.getvalue()
-
-    pool = [readings() for _ in range(2003)]
+    pool = [avro_records.encode(without_time, {name: value() for name, (_, value) in sensors.items()}) for _ in range(2003)]
     hertz = dice.choice([10, 10, 20, 50])
     producer = harness.producer({"compression.type": "lz4", "linger.ms": 50, "batch.num.messages": 100, "queue.buffering.max.messages": 0})
     for n in range(OPTIONS.seconds * hertz):
@@ -108,7 +98,7 @@ def aggregate(sources: list[str], digests: set[str], program: str) -> Cost:
     with harness.cleaning_up(name):
         harness.create_topics(sinks, 1, harness.FOR_EVER)
         spec = harness.write_spec("observatory", {name: pipeline})
-        cost, _ = costs.measure(harness.command("run", spec, "--until-end", "--close-open", *REGISTRIES, program=program))
+        cost, _ = costs.measure(harness.command("run", spec, "--until-end", "--close-open", *harness.REGISTRY_FLAGS, program=program))
         digest = hashlib.sha256()
         for sink in sinks:
             results = harness.messages(sink)

@@ -23,10 +23,9 @@ class Worker:
         self.name = name
         self.log = KEPT / f"{name}.log"
         self.log.write_text("")
-        registries = ["--source-registry", harness.SOURCE_REGISTRY, "--sink-registry", harness.SINK_REGISTRY]
         # The metrics of single partitions tell the check which worker reads which topic.
         flags = ["--listen", "0", "--partition-metrics", "--group", GROUP, "--instance", name]
-        self.process = harness.start(spec, self.log, *registries, *flags)
+        self.process = harness.start(spec, self.log, *harness.REGISTRY_FLAGS, *flags)
 
     def running(self) -> bool:
         return self.process.poll() is None

@@ -1,17 +1,14 @@
 """The source topics of the check, their producer, and the faults that can be switched on and off."""
 
-import io
-import json
 import math
 import random
-import struct
 import threading
 import time
 
-import fastavro
+import avro_records
 import harness
 from confluent_kafka.admin import AclBinding, AclBindingFilter, AclOperation, AclPermissionType, ResourcePatternType, ResourceType
-from confluent_kafka.schema_registry import Schema, SchemaRegistryClient
+from confluent_kafka.schema_registry import SchemaRegistryClient
 from harness import ADMIN, Object
 
 PREFIX = "observatory.summit.telemetry."
@@ -52,14 +49,14 @@ class Sensors(threading.Thread):
         self.wrong_clock = ""  # It has a second producer, whose clock is two hours ahead.
         self.done = threading.Event()
         self.registry = SchemaRegistryClient({"url": harness.SOURCE_REGISTRY})
-        self.schema_ids: dict[tuple[str, str], int] = {}
+        self.headers: dict[tuple[str, str], bytes] = {}
         harness.create_topics(TOPICS, PARTITIONS)
         self.producer = harness.producer()
         for topic in TOPICS:
             self.register(topic, "double")
 
     def register(self, topic: str, kind: str) -> None:
-        self.schema_ids[topic, kind] = self.registry.register_schema(f"{topic}-value", Schema(json.dumps(schema(kind)), "AVRO"))
+        self.headers[topic, kind] = avro_records.register(topic, schema(kind))
 
     def change_type(self, topic: str) -> None:
         # In Apicurio, NONE on a single subject falls back to the global level. No other check runs on this registry meanwhile.
@@ -89,7 +86,4 @@ class Sensors(threading.Thread):
         if topic == self.wrong_type:
             kind = "string"
             record["temperature"] = f"{temperature:.1f} C"
-        value = io.BytesIO()
-        value.write(struct.pack(">bI", 0, self.schema_ids[topic, kind]))
-        fastavro.schemaless_writer(value, schema(kind), record)
-        self.producer.produce(topic, value.getvalue(), partition=partition)
+        self.producer.produce(topic, self.headers[topic, kind] + avro_records.encode(schema(kind), record), partition=partition)

@@ -1,11 +1,9 @@
 """Follows the guides that store results in InfluxDB."""
 
-import io
 import json
 import time
-import urllib.request
 
-import fastavro
+import avro_records
 import harness
 import servers
 from guides import NAME, await_table, consuming, save, snippet
@@ -25,25 +23,16 @@ def check_query(guide: str, names: dict[str, str], want: list[list[object]]) -> 
             await_table(f"{guide}: the query in InfluxDB", lambda: values(db, "statistics", query), want)
 
 
-def register(topic: str, schema: Object) -> int:
-    body = json.dumps({"schema": json.dumps(schema)}).encode()
-    request = urllib.request.Request(f"{harness.SOURCE_REGISTRY}/subjects/{topic}-value/versions", body, {"Content-Type": "application/json"})
-    with urllib.request.urlopen(request) as answer:
-        return json.load(answer)["id"]
-
-
 def check_telemetry() -> None:
     guide = "telemetry-statistics.md"
     names = {"telemetry": f"{NAME}-telemetry"}
     source = f"{NAME}-telemetry.mount"
     harness.create_topics([source, f"stats.{source}"], 1, harness.FOR_EVER)
     schema: Object = {"type": "record", "name": "Mount", "fields": [{"name": name, "type": "double"} for name in ("stamp", "seq", "azimuth")]}
-    header = b"\0" + register(source, schema).to_bytes(4)
+    header = avro_records.register(source, schema)
     writer = harness.producer()
     for line in snippet(guide, "json", '"stamp"', {}).splitlines():
-        body = io.BytesIO()
-        fastavro.schemaless_writer(body, schema, json.loads(line))
-        writer.produce(source, header + body.getvalue())
+        writer.produce(source, header + avro_records.encode(schema, json.loads(line)))
     writer.flush()
     harness.run_to_end(save("telemetry.yaml", snippet(guide, "yaml", "pipelines:", names)), "--source-registry", harness.SOURCE_REGISTRY)
     check_query(guide, names, [[100, 102, 104], [105, 105, 105]])

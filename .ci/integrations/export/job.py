@@ -131,15 +131,12 @@ class Job:
 
     def environment(self, instance: str = "worker0") -> dict[str, str]:
         """PGHOST and PGPORT make sure that even a malformed connection string leads to the check's own server."""
-        return os.environ | {
+        return os.environ | harness.SERVER_VARIABLES | {
             "DATABASE_URL": self.url,
             "PGHOST": "127.0.0.1",
             "PGPORT": str(self.database.server.port),
             "PGAPPNAME": instance,
             "TZ": ZONES[int(instance[-1]) % len(ZONES)],
-            "AGGRUN_BROKERS": harness.BROKERS,
-            "AGGRUN_SOURCE_REGISTRY": harness.SOURCE_REGISTRY,
-            "AGGRUN_SINK_REGISTRY": harness.SINK_REGISTRY,
         }
 
     def command(self, verb: str, *flags: str, program: str = AGGRUN) -> list[str]:

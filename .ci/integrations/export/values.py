@@ -1,16 +1,14 @@
 """Unusual groups, names, windows and formats. Each case gives the right rows or a clear message."""
 
-import io
 import json
 import random
 import string
 import zlib
 
-import fastavro
+import avro_records
 import harness
 import table
 from confluent_kafka.admin import NewPartitions
-from confluent_kafka.schema_registry import Schema, SchemaRegistryClient
 from harness import Object, expect
 from job import PRODUCER, Job, day, produce
 
@@ -240,15 +238,12 @@ def avro(job: Job) -> str:
     del job.source["format"], job.pipeline["aggregates"]
     job.pipeline |= {"group_by": ["id", "name", "paid", "labels.*"], "operations": ["sum", "count"]}
     types = {"at": "long", "id": "long", "name": ["null", "string"], "paid": "boolean", "labels": {"type": "map", "values": "string"}, "v": "double"}
-    registry = SchemaRegistryClient({"url": harness.SOURCE_REGISTRY})
 
     def send(events: list[Object], more: list[Object]) -> None:
         schema: Object = {"type": "record", "name": job.name.replace("-", "_"), "fields": [{"name": name, "type": t} for name, t in types.items()] + more}
-        header = b"\0" + registry.register_schema(f"{job.name}-value", Schema(json.dumps(schema), "AVRO")).to_bytes(4, "big")
+        header = avro_records.register(job.name, schema)
         for event in events:
-            value = io.BytesIO()
-            fastavro.schemaless_writer(value, schema, event)
-            produce(job.name, header + value.getvalue(), event["at"])
+            produce(job.name, header + avro_records.encode(schema, event), event["at"])
         PRODUCER.flush()
 
     keys: list[Object] = [{"id": 2**53 + n, "name": name, "paid": n == 1, "labels": {"k": "a"}} for n, name in enumerate([None, "x", "x"])]

@@ -7,7 +7,6 @@ apicurio2, apicurio3: Apicurio's Java serializers, which Maven downloads
 """
 
 import base64
-import io
 import json
 import random
 import re
@@ -25,7 +24,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from typing import Any
 
-import fastavro
+import avro_records
 import harness
 from confluent_kafka.schema_registry import Schema, SchemaRegistryClient, header_schema_id_serializer, prefix_schema_id_serializer
 from confluent_kafka.schema_registry.avro import AvroSerializer
@@ -178,9 +177,7 @@ def download(release: Release) -> Path:
 
 
 def in_avro(record: Object) -> bytes:
-    out = io.BytesIO()
-    fastavro.schemaless_writer(out, json.loads(AVRO), record)
-    return out.getvalue()
+    return avro_records.encode(json.loads(AVRO), record)
 
 
 def descriptors_of(part: str) -> bytes:

@@ -69,13 +69,10 @@ class Batch:
         self.folder.mkdir()
         (self.folder / "aggrun").symlink_to(Path(AGGRUN).resolve())
         (self.folder / "databases.json").write_text(json.dumps({"databases": {"billing": {"postgres": {"env": "DATABASE_URL"}}}}))
-        self.environment = os.environ | {
+        self.environment = os.environ | harness.SERVER_VARIABLES | {
             "PATH": f"{self.folder}:{os.environ['PATH']}",
             "TZ": "America/St_Johns",
             "DATABASE_URL": self.database.url(),
-            "AGGRUN_BROKERS": harness.BROKERS,
-            "AGGRUN_SOURCE_REGISTRY": harness.SOURCE_REGISTRY,
-            "AGGRUN_SINK_REGISTRY": harness.SINK_REGISTRY,
         }
 
     def check(self, case: Case, holds: object, what: str) -> None:
