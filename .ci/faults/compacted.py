@@ -9,7 +9,6 @@ Smaller topics have logs whose timestamps mislead: see MISLEADING, emptied_segme
 import json
 import random
 import re
-import subprocess
 import time
 from datetime import datetime, timezone
 from pathlib import Path
@@ -78,17 +77,10 @@ def pipeline(source: str, window: Object | str, sink: str) -> Object:
     return {"source": {"topics": source, "format": "json"}, "window": window, "operations": list(OPERATIONS), "sink": {"topic": f"{NAME}-{sink}", "partitions": 1}}
 
 
-def aggrun(verb: str, spec: Path, *flags: str) -> str:
-    """Runs a command that has to succeed, and returns what it prints."""
-    ran = subprocess.run(harness.command(verb, spec, *flags), capture_output=True, text=True, timeout=harness.PATIENCE)
-    harness.expect(ran.returncode == 0, (ran.stdout + ran.stderr)[-3000:])
-    return ran.stdout + ran.stderr
-
-
 def backfill(source: str, sink: str) -> str:
     spec = harness.write_spec(sink, {f"{NAME}-{sink}": pipeline(source, "1m", sink)})
     since, until = (datetime.fromtimestamp(ms / 1000, timezone.utc).isoformat() for ms in (BEGIN, END))
-    return aggrun("backfill", spec, "--only-missing", "--from", since, "--to", until)
+    return harness.aggrun("backfill", spec, "--only-missing", "--from", since, "--to", until).output
 
 
 def thinned_out() -> None:
@@ -202,7 +194,7 @@ def advice() -> None:
     write(topic, minutes(OLD + RECENT))
     compact(topic, LAG)
     spec, advised = spec_of("intact"), {}
-    for what, said in {"plan": aggrun("plan", spec), "run": harness.run_to_end(spec), "backfill": backfill(topic, "intact-cut")}.items():
+    for what, said in {"plan": harness.aggrun("plan", spec).output, "run": harness.run_to_end(spec), "backfill": backfill(topic, "intact-cut")}.items():
         words = " ".join(said.split())
         found = re.findall(r"min\.compaction\.lag\.ms to at least (\d+)", words)
         harness.expect(found and "cannot bring back" in words and "records are missing" not in words.lower(), f"{what} does not name the lag: {said[-3000:]}")

@@ -201,10 +201,7 @@ def upgrade(name: str, records_are_gone: bool) -> None:
         expect(producer.flush(harness.PATIENCE) == 0, "records were not sent")
 
     visit(0)
-    old = harness.start(
-        spec, WORK / f"{name}.log", "--until-end", program=os.environ["OLD_0_4"]
-    )
-    expect(old.wait(harness.PATIENCE) == 0, "the release has failed")
+    harness.aggrun("run", spec, "--until-end", program=os.environ["OLD_0_4"])
     if records_are_gone:
         delete_records(name)
     visit(1)

@@ -9,7 +9,6 @@ import datetime
 import json
 import os
 import random
-import subprocess
 import time
 import zoneinfo
 from pathlib import Path
@@ -64,14 +63,9 @@ class Site:
             self.ends[day] = ends(self.name)
         self.day += days
 
-    def call(self, verb: str, *flags: str, program: str = AGGRUN, code: int = 0) -> str:
-        ran = subprocess.run(harness.command(verb, self.spec(), *flags, program=program), capture_output=True, text=True, timeout=5 * harness.PATIENCE)
-        expect(ran.returncode == code, f"day {self.day}: {verb} {flags} ends with {ran.returncode}\n{ran.stdout[-3000:]}{ran.stderr[-3000:]}")
-        return ran.stdout + ran.stderr
-
     def run(self, days: int, *flags: str, program: str = AGGRUN, testers: bool = False) -> str:
         self.send(days, testers)
-        said = self.call("run", "--until-end", "--instance", "a", *flags, program=program)
+        said = harness.aggrun("run", self.spec(), "--until-end", "--instance", "a", *flags, program=program, log=WORK / "runs.log").output
         delete_records(self.name, self.ends[self.day - 3])  # The source keeps two days.
         return said
 
@@ -109,10 +103,10 @@ def live_through_march(site: Site) -> None:
     site.settings["max_groups"] = 50_000
     site.run(2)
     site.settings["aggregates"] |= {"middle": "median(w)"}
-    expect("middle" in site.call("plan", "--strict", code=1), "plan does not name the result that will have no value")
+    expect("middle" in harness.aggrun("plan", site.spec(), "--strict", code=1).output, "plan does not name the result that will have no value")
     expect("middle" in site.run(3), "the log does not name the result that will have no value")
     site.source["where"] = "not test"
-    expect("--keep-open-windows" in site.call("run", "--until-end", code=1), "the refusal does not name the way on")
+    expect("--keep-open-windows" in harness.aggrun("run", site.spec(), "--until-end", code=1).output, "the refusal does not name the way on")
     expect("mixed" in site.run(3, "--keep-open-windows", testers=True), "the log does not name the mixed windows")
     site.run(33 - site.day, testers=True)
 

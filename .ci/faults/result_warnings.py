@@ -16,7 +16,6 @@ import datetime
 import json
 import os
 import random
-import subprocess
 import time
 from collections.abc import Callable, Iterable
 from pathlib import Path
@@ -62,17 +61,11 @@ class Pipeline:
             PRODUCER.produce(self.name, json.dumps({"at": at, "v": 1}), timestamp=(at + delay) * 1000)
         PRODUCER.flush()
 
-    def call(self, verb: str, *flags: str, program: str = AGGRUN) -> str:
-        command = harness.command(verb, self.spec(), *flags, program=program)
-        ran = subprocess.run(command, capture_output=True, text=True, timeout=5 * harness.PATIENCE)
-        expect(ran.returncode == 0, f"{verb} {flags} ends with {ran.returncode}\n{ran.stdout[-3000:]}{ran.stderr[-3000:]}")
-        return ran.stdout + ran.stderr
-
     def run(self, *flags: str, program: str = AGGRUN) -> str:
-        return self.call("run", "--until-end", "--instance", "a", *flags, program=program)
+        return harness.aggrun("run", self.spec(), "--until-end", "--instance", "a", *flags, program=program).output
 
     def backfill(self, *flags: str) -> str:
-        return self.call("backfill", "--from", "earliest", "--to", "latest", "--overwrite", *flags)
+        return harness.aggrun("backfill", self.spec(), "--from", "earliest", "--to", "latest", "--overwrite", *flags).output
 
     def results(self, size: str, group: str = "") -> dict[tuple[int, object], Result]:
         """Returns the last result of each window and group, by the start of the window and the value of the group."""

@@ -66,8 +66,7 @@ class Pipeline:
         return self.workers[-1]
 
     def run(self, *flags: str, program: str = AGGRUN, code: int = 0) -> str:
-        expect(self.start("--until-end", *flags, program=program).wait(600) == code, f"exit code, want {code}")
-        return self.log.read_text()
+        return harness.aggrun("run", self.spec, "--instance", "a", "--until-end", *flags, program=program, code=code, log=self.log).output
 
     def await_log(self, text: str) -> None:
         harness.until(f"{text!r} in the log", lambda: text in self.log.read_text() or self.workers[-1].poll() is not None)

@@ -18,6 +18,7 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
+import processes
 from confluent_kafka import Consumer, KafkaError, Message, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
 
@@ -150,12 +151,15 @@ def peak_bytes(pid: int) -> int:
     return int(found[1]) * 1024 if found else 0
 
 
+def aggrun(verb: str, spec: Path, *flags: str, program: str = AGGRUN, code: int | None = 0, log: Path | None = None) -> processes.Ran:
+    """Runs a command on a spec and the check's Kafka. Other command lines go to processes.run, which explains `code` and `log`."""
+    return processes.run(command(verb, spec, *flags, program=program), code, log)
+
+
 def run_to_end(spec: Path, *flags: str, close_open: bool = True) -> str:
     """Has a worker read all that there is, and returns what it prints."""
     flags += ("--close-open",) if close_open else ()
-    ran = subprocess.run(command("run", spec, "--until-end", *flags), capture_output=True, text=True, timeout=5 * PATIENCE)
-    expect(ran.returncode == 0, ran.stderr[-3000:])
-    return ran.stdout + ran.stderr
+    return aggrun("run", spec, "--until-end", *flags).output
 
 
 def compare(what: str, got: dict[str, Object], want: dict[str, Object], tolerance: float = 1e-12) -> None:

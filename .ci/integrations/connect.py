@@ -258,7 +258,7 @@ def check_withdrawal(shops: Shops, recipe: Connector) -> None:
     without_north = WORK / "without-north.yaml"
     without_north.write_text(replaced(shops.spec.read_text(), {"time: at}": """time: at, where: 'shop != "north"'}"""}))
     hour = ["--from", (MIDNIGHT + HOUR).isoformat(), "--to", (MIDNIGHT + 2 * HOUR).isoformat()]
-    subprocess.run(harness.command("backfill", without_north, *hour, "--overwrite", "--withdraw", "--sink-registry", harness.SINK_REGISTRY), check=True)
+    harness.aggrun("backfill", without_north, *hour, "--overwrite", "--withdraw", "--sink-registry", harness.SINK_REGISTRY)
     expect(any(m.value() is None for m in harness.messages(UPDATES)), "the backfill has written no tombstone")
     shops.sell(range(8, 9), ["north"])
     recipe.await_rows("a tombstone is skipped", shops.rows())

@@ -3,7 +3,6 @@
 import csv
 import io
 import json
-import subprocess
 from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -11,6 +10,7 @@ from datetime import UTC, datetime
 from pathlib import Path
 
 import harness
+import processes
 from harness import WORK, Object
 
 # These results, named by their sink and start, lack this many records that were late on purpose.
@@ -51,13 +51,10 @@ class Example:
     def late(self, result: Object) -> int:
         return LATE.get(self.name, {}).get((result["topic"], start_of(result)), 0)
 
-    def run(self, verb: str, *flags: str) -> subprocess.CompletedProcess[str]:
-        ran = subprocess.run(harness.command(verb, self.spec, *self.flags, *flags), capture_output=True, text=True, timeout=harness.PATIENCE)
-        with (WORK / f"{self.name}-{verb}.log").open("a") as log:
-            print(flags, ran.stdout, ran.stderr, sep="\n", file=log)
-        return ran
+    def run(self, verb: str, *flags: str) -> processes.Ran:
+        return harness.aggrun(verb, self.spec, *self.flags, *flags, code=None, log=WORK / f"{self.name}-{verb}.log")
 
-    def audit(self, *flags: str) -> subprocess.CompletedProcess[str]:
+    def audit(self, *flags: str) -> processes.Ran:
         return self.run("audit", "--from", "earliest", "--to", "latest", "--format", "json", *flags)
 
     def problems(self) -> Iterator[str]:

@@ -10,7 +10,6 @@ import csv
 import json
 import math
 import re
-import subprocess
 from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
@@ -228,10 +227,9 @@ def remark_problems(q: Question, remarks: str) -> Iterator[str]:
 
 def ask(q: Question, file: Path) -> list[str]:
     spec = harness.write_spec(q.case.name, {q.case.name: q.case.pipeline()})
-    ran = subprocess.run(harness.command("explain", spec, *q.flags()), capture_output=True, timeout=harness.PATIENCE)
-    file.write_bytes(ran.stdout)
-    file.with_suffix(".log").write_bytes(ran.stderr)
-    remarks = ran.stderr.decode()
+    ran = harness.aggrun("explain", spec, *q.flags(), code=None, log=file.with_suffix(".log"))
+    file.write_bytes(ran.stdout.encode())
+    remarks = ran.stderr
     if not expected_rows(q):
         says_so = ran.returncode == 1 and not ran.stdout and re.search("has no rows|no span .* has rows", remarks)
         return [] if says_so else ["it has to say that there are no rows, and exit with 1"]

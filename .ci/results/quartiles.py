@@ -13,7 +13,6 @@ import math
 import os
 import random
 import statistics
-import subprocess
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
@@ -22,7 +21,7 @@ import avro_records
 import fastavro
 import harness
 from confluent_kafka.schema_registry import SchemaRegistryClient
-from harness import AGGRUN, Object, expect
+from harness import AGGRUN, REGISTRY_FLAGS, Object, expect
 
 OPTIONS = harness.options(["turns", "max_samples"], groups=300)
 OLD = os.environ["OLD"]
@@ -77,12 +76,6 @@ def write_spec(topic: str, name: str, **settings: object) -> Path:
     return harness.write_spec(name, {name: pipeline | settings})
 
 
-def aggrun(program: str, verb: str, spec: Path, *flags: str, code: int = 0) -> str:
-    ran = subprocess.run(harness.command(verb, spec, *harness.REGISTRY_FLAGS, *flags, program=program), capture_output=True, text=True, timeout=5 * harness.PATIENCE)
-    expect(ran.returncode == code, f"{program} {verb} ends with {ran.returncode}: {ran.stdout[-2000:]}{ran.stderr[-2000:]}")
-    return ran.stdout + ran.stderr
-
-
 def compare_with_python(sink: str, by_device: dict[str, list[Object]]) -> None:
     """Python's statistics are exact, so each value has to be equal. They are not defined for infinities, except for the extremes."""
     schema = json.loads(SchemaRegistryClient({"url": harness.SINK_REGISTRY}).get_latest_version(f"{sink}-value").schema.schema_str or "")
@@ -113,7 +106,7 @@ def take_turns(partitions: int, seconds: int, has_snapshots: bool) -> None:
             send(topic, partitions, some)
             for name, programs in schedules.items():
                 if programs[turn]:
-                    log = aggrun(programs[turn], "run", specs[name], "--until-end")
+                    log = harness.aggrun("run", specs[name], *REGISTRY_FLAGS, "--until-end", program=programs[turn]).output
                     restores = has_snapshots and any(programs[:turn])
                     expect(("restored open windows" in log) == restores, f"{name}, turn {turn}: {log}")
         written = {name: sorted((m.value() or b"")[5:] for m in harness.messages(f"{topic}-{name}")) for name in schedules}
@@ -121,7 +114,7 @@ def take_turns(partitions: int, seconds: int, has_snapshots: bool) -> None:
             expect(results == written["old"], f"the results of {name} differ from those of the older program")
         compare_with_python(f"{topic}-new", by_device)
         for program, name in [(OLD, "new"), (AGGRUN, "old")]:
-            report = aggrun(program, "audit", specs[name], "--from", "earliest", "--to", "latest")
+            report = harness.aggrun("audit", specs[name], *REGISTRY_FLAGS, "--from", "earliest", "--to", "latest", program=program).output
             expect(f"{len(sizes)} equal" in report, report)
     print(f"ok  {len(sizes)} windows of {seconds} s in {partitions} partitions: the same bits from both programs and from Python")
 
@@ -140,8 +133,10 @@ def max_samples() -> None:
         harness.create_topics([topic], 1, harness.FOR_EVER)
         send(topic, 1, records)
         for n, program in enumerate([OLD, AGGRUN]):
-            aggrun(program, "run", write_spec(topic, f"{topic}-fits{n}", window="1s", max_samples=values), "--until-end")
-            log = aggrun(program, "run", write_spec(topic, f"{topic}-stops{n}", window="1s", max_samples=values - 1), "--until-end", code=1)
+            fits = write_spec(topic, f"{topic}-fits{n}", window="1s", max_samples=values)
+            harness.aggrun("run", fits, *REGISTRY_FLAGS, "--until-end", program=program)
+            stops = write_spec(topic, f"{topic}-stops{n}", window="1s", max_samples=values - 1)
+            log = harness.aggrun("run", stops, *REGISTRY_FLAGS, "--until-end", program=program, code=1).output
             expect(f"requires keeping {values} values" in log, log)
     print(f"ok  both programs keep {values} values, and stop if max_samples is one less")
 

@@ -16,6 +16,7 @@ from collections import defaultdict
 from typing import NamedTuple
 
 import harness
+import processes
 from confluent_kafka import Producer
 
 OPTIONS = harness.options(keys=10_000, kills=12, live=60)
@@ -139,7 +140,7 @@ def live(producer: Producer, records: list[Record], want: Sessions) -> bool:
 
 
 def run(*words: str) -> None:
-    subprocess.run(command(*words, "--log-level", "error"), check=True)
+    processes.run(command(*words, "--log-level", "error"))
 
 
 def check() -> bool:

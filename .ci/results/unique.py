@@ -103,8 +103,7 @@ def sums(topic: str, records: list[Object]) -> None:
 
     again = topic + "-again"
     flags = "--from", "2024-03-10T03:00:00Z", "--to", "2024-03-10T09:00:00Z", "--sink", again
-    ran = subprocess.run(harness.command("backfill", spec(topic, topic, "1h"), *flags), capture_output=True, text=True, check=False)
-    expect(ran.returncode == 0, ran.stderr[-3000:])
+    harness.aggrun("backfill", spec(topic, topic, "1h"), *flags)
     harness.compare("a backfill", written(again), {key: v for key, v in hours.items() if 3 <= (int(key.split()[1]) - START // 1000) // 3600 < 9})
 
 

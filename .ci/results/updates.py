@@ -6,7 +6,6 @@ without updates. No partial result may have a lower count than the one before, o
 
 import json
 import random
-import subprocess
 import threading
 import time
 from collections import Counter, defaultdict
@@ -132,9 +131,7 @@ def main() -> None:
         harness.run_to_end(spec, *flags("one"), close_open=False)  # so the same records are late for both pipelines
         disturb(spec, devices)
         harness.run_to_end(spec, *flags("one"))
-        backfill = ["--group", NAME, "--only", "live", "--from", "earliest", "--to", "latest", "--sink", "{topic}-again-{size}"]
-        ran = subprocess.run(harness.command("backfill", spec, *backfill), capture_output=True, text=True, timeout=harness.PATIENCE)
-        expect(ran.returncode == 0, ran.stderr[-3000:])
+        harness.aggrun("backfill", spec, "--group", NAME, "--only", "live", "--from", "earliest", "--to", "latest", "--sink", "{topic}-again-{size}")
         for (site, size), truth in devices.truth.items():
             judge(site, size, truth, seen)
     print(f"ok  {OPTIONS.devices} devices, {OPTIONS.kills} kills: {dict(seen)}")

@@ -1,12 +1,12 @@
 """The CPU time and peak memory of a command. Measuring them needs Linux."""
 
 import statistics
-import subprocess
 from collections.abc import Iterable
 from typing import NamedTuple
 
+import processes
 import servers
-from harness import PATIENCE, WORK, expect
+from harness import PATIENCE, WORK
 
 
 class Cost(NamedTuple):
@@ -23,9 +23,9 @@ def median(costs: Iterable[Cost]) -> Cost:
 
 def measure(command: list[str]) -> tuple[Cost, str]:
     """Returns the cost and the output of a command. GNU time starts it, because the peak memory of our own child would include that of Python."""
-    servers.need("/usr/bin/time:time")
+    servers.need("/usr/bin/time:time", "setpriv:util-linux")
     figures = WORK / "time"
-    ran = subprocess.run(["/usr/bin/time", "-o", str(figures), "-f", "%U %S %M", *command], capture_output=True, text=True, timeout=15 * PATIENCE)
-    expect(ran.returncode == 0, f"{command[1]} ends with {ran.returncode}: {ran.stdout[-2000:]}{ran.stderr[-2000:]}")
+    # A timeout kills only GNU time, so setpriv makes the command end together with its parent.
+    ran = processes.run(["/usr/bin/time", "-o", figures, "-f", "%U %S %M", "setpriv", "--pdeathsig", "KILL", *command], timeout=15 * PATIENCE)
     user, system, kibibytes = map(float, figures.read_text().split())
     return Cost(user + system, kibibytes * 1024 / 1e6), ran.stdout

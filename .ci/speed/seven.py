@@ -14,7 +14,6 @@ import math
 import os
 import random
 import struct
-import subprocess
 from collections.abc import Callable
 from functools import partial
 
@@ -22,6 +21,7 @@ import avro_records
 import costs
 import fastavro
 import harness
+import processes
 from costs import Cost
 from harness import AGGRUN, expect
 
@@ -46,9 +46,7 @@ def bench(fields: int, hertz: int, records: int, program: str) -> Cost:
     """Describes the load with flags, because the older program has no name for it."""
     load = f"--work quartiles --topics 4 --partitions 1 --fields {fields} --rate {hertz} --records {records}".split()
     command = [program, "bench", *load, "--runs", "1", "--warm-up", "0", "--json", "--brokers", harness.BROKERS, *harness.REGISTRY_FLAGS]
-    ran = subprocess.run(command, capture_output=True, text=True, timeout=5 * harness.PATIENCE)
-    expect(ran.returncode == 0, ran.stderr[-3000:])
-    run = json.loads(ran.stdout)["works"][0]["runs"][0]["run"]
+    run = json.loads(processes.run(command).stdout)["works"][0]["runs"][0]["run"]
     return Cost(run["cpu_seconds"], run["peak_resident_bytes"] / 1e6)
 
 

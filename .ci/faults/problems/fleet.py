@@ -4,11 +4,11 @@ import http.client
 import json
 import os
 import re
-import subprocess
 import urllib.request
 from pathlib import Path
 
 import harness
+import processes
 from harness import Object
 
 PIPELINE = "summit-telemetry"
@@ -65,6 +65,6 @@ def status(name: str, workers: list[Worker], *flags: str) -> str:
     """Runs aggrun status, keeps its output under a name, and returns it as one line."""
     urls = [worker.url() for worker in workers]
     harness.expect(urls and all(urls), "a worker has not logged its address")
-    ran = subprocess.run([harness.AGGRUN, "status", *urls, *flags], capture_output=True, text=True, timeout=harness.PATIENCE)
-    (KEPT / f"status-{name}.txt").write_text(ran.stdout + ran.stderr)
+    ran = processes.run([harness.AGGRUN, "status", *urls, *flags], code=None)
+    (KEPT / f"status-{name}.txt").write_text(ran.output)
     return " ".join(ran.stdout.split())

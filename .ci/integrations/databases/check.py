@@ -19,7 +19,6 @@ import json
 import math
 import os
 import re
-import subprocess
 import time
 from collections.abc import Callable
 from contextlib import ExitStack
@@ -28,17 +27,12 @@ from pathlib import Path
 
 import harness
 import influx
+import processes
 import servers
 import servicelevels
 from confluent_kafka import TopicPartition
 from guides import NAME, await_table, consuming, expect_alert, save, snippet
 from harness import BROKERS, ROOT, Object, expect, until
-
-
-def aggrun(*arguments: str) -> str:
-    ran = subprocess.run([harness.AGGRUN, *arguments, "--brokers", BROKERS], capture_output=True, text=True)
-    expect(ran.returncode == 0, ran.stdout + ran.stderr)
-    return ran.stdout
 
 
 def write_host_metrics(topic: str) -> None:
@@ -82,9 +76,10 @@ def check_same_answers(db: servers.InfluxDB, raw: str, sink: str, query: str) ->
 
 def check_readers(spec: Path, sink: str) -> None:
     written = len(harness.messages(sink))
-    shown = [json.loads(line) for line in aggrun("tail", sink, "--since", "1h", "--format", "json").splitlines()]
+    tail = processes.run([harness.AGGRUN, "tail", sink, "--since", "1h", "--format", "json", "--brokers", BROKERS])
+    shown = [json.loads(line) for line in tail.stdout.splitlines()]
     expect(len(shown) == written and any(r["measurement"] == "cpu" and "usage_idle" in r and list(r["tags"]) == ["host"] for r in shown), shown[:3])
-    aggrun("backfill", "-f", str(spec), "--from", "earliest", "--to", "latest", "--only-missing")
+    harness.aggrun("backfill", spec, "--from", "earliest", "--to", "latest", "--only-missing")
     harness.run_to_end(spec, "--group", f"{NAME}-anew", "--resume-from-sink")
     expect(len(harness.messages(sink)) == written, "a backfill or --resume-from-sink has written results again")
     print(f"ok  tail shows the {written} results, and neither a backfill nor --resume-from-sink writes one again")
@@ -263,7 +258,7 @@ def check_warnings() -> None:
         return revenue_spec(sink, {"receipts": f"{receipts}, {settings}", "    export: revenue\n": ""})
 
     def backfill(settings: str) -> None:
-        aggrun("backfill", "-f", str(spec(settings)), "--from", "2025-12-01", "--to", "2025-12-02", "--overwrite", "--withdraw")
+        harness.aggrun("backfill", spec(settings), "--from", "2025-12-01", "--to", "2025-12-02", "--overwrite", "--withdraw")
 
     with servers.clickhouse() as clickhouse:
         [[version]] = clickhouse.rows("default", "SELECT version()")

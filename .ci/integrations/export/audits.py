@@ -69,8 +69,7 @@ def repair(job: Job, summary: Object) -> None:
         if step["kind"] == "sql":
             job.database.sql("SET ROLE app; " + step["command"])
         else:
-            ran = job.attempt([AGGRUN, *shlex.split(step["command"])[1:]])
-            expect(ran.returncode == 0, f"{step['command']}: {ran.stderr}")
+            job.attempt([AGGRUN, *shlex.split(step["command"])[1:]], code=0)
     job.run()
 
 

@@ -2,8 +2,8 @@
 
 import os
 import re
-import subprocess
 
+import processes
 import tables
 from harness import ROOT, WORK, Object, expect
 from job import Job
@@ -21,8 +21,7 @@ def follow(job: Job, beginning: str) -> None:
         job.database.sql(f"SET ROLE app; {text}")
         return
     environment = job.environment() | {"PATH": f"{job.database.server.programs}:{os.environ['PATH']}"}
-    ran = subprocess.run(["bash", "-ec", text], capture_output=True, text=True, cwd=WORK, env=environment)
-    expect(ran.returncode == 0, f"{text}: {ran.stderr}")
+    processes.run(["bash", "-ec", text], cwd=WORK, env=environment)
 
 
 def recipes(job: Job) -> str:

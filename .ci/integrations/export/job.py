@@ -11,6 +11,7 @@ from contextlib import contextmanager
 from pathlib import Path
 
 import harness
+import processes
 import servers
 import table
 import workers
@@ -142,19 +143,14 @@ class Job:
     def command(self, verb: str, *flags: str, program: str = AGGRUN) -> list[str]:
         return [program, *verb.split(), "-f", str(self.spec()), *flags]
 
-    def attempt(self, command: list[str]) -> subprocess.CompletedProcess[str]:
-        """Runs a command of aggrun, which may fail but must neither panic nor print the password."""
-        ran = subprocess.run(command, capture_output=True, text=True, timeout=2 * PATIENCE, env=self.environment())
-        output = ran.stdout + ran.stderr
-        with (WORK / f"{self.label}-commands.log").open("a") as log:
-            log.write(f"$ {' '.join(command)}\n{output}")
-        expect_harmless(" ".join(command), output)
+    def attempt(self, command: list[str], code: int | None = None) -> processes.Ran:
+        """Runs a command of aggrun, which must neither panic nor print the password. By default, it may fail."""
+        ran = processes.run(command, code, WORK / f"{self.label}-commands.log", timeout=2 * PATIENCE, env=self.environment())
+        expect_harmless(" ".join(command), ran.output)
         return ran
 
     def call(self, verb: str, *flags: str, program: str = AGGRUN) -> str:
-        ran = self.attempt(self.command(verb, *flags, program=program))
-        expect(ran.returncode == 0, f"{verb} {' '.join(flags)} ends with {ran.returncode}\n{ran.stdout[-2000:]}{ran.stderr[-2000:]}")
-        return ran.stdout + ran.stderr
+        return self.attempt(self.command(verb, *flags, program=program), code=0).output
 
     def run(self, *flags: str, program: str = AGGRUN) -> str:
         return self.call("run", "--until-end", "--instance", "worker0", *flags, program=program)

@@ -29,8 +29,7 @@ def plan_and_run(job: Job, text: str) -> None:
     spec = WORK / f"{job.name}.yaml"
     spec.write_text(text)
     for arguments in (["plan", "--strict"], ["run", "--until-end", "--close-open"]):
-        ran = job.attempt([AGGRUN, *arguments, "-f", str(spec)])
-        expect(ran.returncode == 0, text + ran.stdout + ran.stderr)
+        job.attempt([AGGRUN, *arguments, "-f", str(spec)], code=0)
 
 
 def usage(job: Job) -> str:

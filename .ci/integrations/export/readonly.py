@@ -10,12 +10,12 @@ The end offsets of Kafka's internal topics stand for all groups, commits and tra
 
 import json
 import os
-import subprocess
 import time
 from concurrent.futures import ThreadPoolExecutor
 
 import harness
 import postgres
+import processes
 import servers
 import workers
 from confluent_kafka.admin import AclBinding, AclBindingFilter
@@ -86,13 +86,12 @@ class Site:
         expect(PRODUCER.flush(PATIENCE) == 0, "records were not sent")
         self.hours += hours
 
-    def attempt(self, *args: str, login: dict[str, str] | None = None) -> subprocess.CompletedProcess[str]:
+    def attempt(self, *args: str, login: dict[str, str] | None = None, code: int | None = None) -> processes.Ran:
         """Runs a command, by default as Kafka's administrator and the owner of the table."""
-        return subprocess.run([AGGRUN, *args, "-f", self.spec], capture_output=True, text=True, timeout=2 * PATIENCE, env=os.environ | (login or {}))
+        return processes.run([AGGRUN, *args, "-f", self.spec], code, env=os.environ | (login or {}))
 
     def call(self, *args: str, login: dict[str, str] | None = None) -> tuple[str, str]:
-        ran = self.attempt(*args, login=login)
-        expect(ran.returncode == 0, f"{args} ends with {ran.returncode}\n{ran.stdout[-3000:]}{ran.stderr[-3000:]}")
+        ran = self.attempt(*args, login=login, code=0)
         return ran.stdout, ran.stderr
 
     def acls(self, *flags: str) -> list[Object]:

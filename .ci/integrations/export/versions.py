@@ -261,8 +261,7 @@ class Story:
         expect(commands, f"export-gap names no backfill: {said(problem)}")
         for command in commands:
             expect("--from" in command and "--to" in command, f"the backfill names no period: {command}")
-            ran = job.attempt([AGGRUN, *shlex.split(command)])
-            expect(ran.returncode == 0, f"{command}: {ran.stdout}{ran.stderr}")
+            job.attempt([AGGRUN, *shlex.split(command)], code=0)
         self.recalculate()
         job.await_rows(self.expected(), self.actual)
         statements = set(re.findall(r"(?:UPDATE|DELETE) [^`\n]*", said(problem)))

@@ -11,6 +11,7 @@ from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 import harness
+import processes
 import servers
 from guides import NAME, snippet
 from harness import BROKERS, ROOT, WORK, Object, expect
@@ -104,13 +105,9 @@ class Reader:
     def shell(self, command: str) -> list[str]:
         return ["bash", "-c", "\n".join([*self.exports, f"exec {self.renamed(command)}"])]
 
-    def enter(self, command: str, code: int = 0) -> subprocess.CompletedProcess[str]:
+    def enter(self, command: str, code: int = 0) -> processes.Ran:
         """Runs a command that has to end with an exit code, and adds its output to terminal.log."""
-        ran = subprocess.run(self.shell(command), capture_output=True, text=True, timeout=5 * harness.PATIENCE, **self.how)
-        shown = f"$ {command.strip()}\n{ran.stdout[-6000:]}{ran.stderr[-6000:]}\n"
-        self.append("terminal.log", shown)
-        expect(ran.returncode == code, f"exit code {ran.returncode}, want {code}: {shown}")
-        return ran
+        return processes.run(self.shell(command), code, self.folder / "terminal.log", **self.how)
 
     def sql(self, statements: str) -> list[list[str]]:
         return sorted(self.db.rows(self.name, self.renamed(statements)))

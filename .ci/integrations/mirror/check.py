@@ -20,6 +20,8 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
+import processes
+
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[2]
 EXAMPLE = ROOT / "examples/mirrored"
@@ -88,8 +90,8 @@ def tool(name: str, *args: str) -> list[str]:
     return java(ROOT / ".kafka/jars/kafka/lib", f"org.apache.kafka.tools.{name}", "--bootstrap-server", SITE, "--topic", "weather", *args)
 
 
-def aggrun(*args: str) -> subprocess.CompletedProcess[str]:
-    return subprocess.run(["aggrun", *args], capture_output=True, text=True, env=ENV, cwd=DIR, timeout=180)
+def aggrun(*args: str) -> processes.Ran:
+    return processes.run(["aggrun", *args], code=None, env=ENV, cwd=DIR)
 
 
 def produce(producer: subprocess.Popen[str]) -> None:
@@ -159,7 +161,7 @@ def check_plan() -> None:
 
 
 def trial() -> None:
-    subprocess.run(tool("TopicCommand", "--create", "--partitions", "4"), check=True, capture_output=True)
+    processes.run(tool("TopicCommand", "--create", "--partitions", "4"))
     producer = start("producer", tool("ConsoleProducer", "--reader-property", "parse.key=true", "--timeout", "50"))
     threading.Thread(target=produce, args=(producer,), daemon=True).start()
     mirror_maker(1)
@@ -188,7 +190,7 @@ def trial() -> None:
     short = wrong("defaults-results", through)
     check(short, f"with the defaults, windows have {', '.join(short)}")
     repair = aggrun(*shlex.split(advice()["repair"])[1:])
-    check(repair.returncode == 0, f"the command of the log runs: {(repair.stdout + repair.stderr).strip().splitlines()[-1]}")
+    check(repair.returncode == 0, f"the command of the log runs: {repair.output.strip().splitlines()[-1]}")
     short = wrong("defaults-results", through)
     check(not short, f"after it, all windows are whole {short or ''}")
 

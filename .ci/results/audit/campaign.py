@@ -7,7 +7,6 @@ import itertools
 import json
 import os
 import shlex
-import subprocess
 import time
 from collections import Counter
 from collections.abc import Callable, Iterable
@@ -18,6 +17,7 @@ import generator
 import harness
 import oracle
 import postgres
+import processes
 import stored
 from confluent_kafka import TopicPartition
 from confluent_kafka.admin import OffsetSpec
@@ -87,14 +87,10 @@ class Batch:
         if case.has("lookup"):
             (self.folder / f"{case.name}.csv").write_text(generator.lookup_table(case))
 
-    def shell(self, command: str) -> subprocess.CompletedProcess[str]:
-        began = time.monotonic()
-        ran = subprocess.run(["bash", "-c", command], capture_output=True, text=True, timeout=5 * PATIENCE, cwd=self.folder, env=self.environment)
-        with (self.folder / "commands.log").open("a") as log:
-            log.write(f"$ {command}\n{ran.stdout}{ran.stderr}exit {ran.returncode} after {time.monotonic() - began:.1f} s\n")
-        return ran
+    def shell(self, command: str) -> processes.Ran:
+        return processes.run(["bash", "-c", command], code=None, log=self.folder / "commands.log", cwd=self.folder, env=self.environment)
 
-    def call(self, program: str, verb: str, cases: Iterable[Case], *flags: str) -> subprocess.CompletedProcess[str]:
+    def call(self, program: str, verb: str, cases: Iterable[Case], *flags: str) -> processes.Ran:
         """The group and the second spec file are given as flags, which a printed repair has to repeat."""
         specs = [word for case in cases for word in ("-f", f"{case.name}.json")]
         return self.shell(shlex.join([program, verb, "-f", "databases.json", *specs, "--group", self.name, *flags]))

@@ -10,7 +10,6 @@ registers.py adds counters that wrap around, and upgrade.py an upgrade from the 
 
 import json
 import random
-import subprocess
 import sys
 import time
 from collections import defaultdict
@@ -157,9 +156,7 @@ def backfill(samples: dict[Series, list[Sample]]) -> list[str]:
     wrong = []
     for name in ("each", "hosts"):
         limits = [datetime.fromtimestamp(at, UTC).isoformat() for at in (since, until)]
-        command = harness.command("backfill", spec("killed"), "--group", f"{NAME}-killed", "--only", name, "--from", limits[0], "--to", limits[1], "--sink", f"{NAME}-again-{name}")
-        ran = subprocess.run(command, capture_output=True, text=True, timeout=5 * harness.PATIENCE)
-        harness.expect(ran.returncode == 0, ran.stderr[-3000:])
+        harness.aggrun("backfill", spec("killed"), "--group", f"{NAME}-killed", "--only", name, "--from", limits[0], "--to", limits[1], "--sink", f"{NAME}-again-{name}")
         live = [r for r in harness.results(f"{NAME}-killed-{name}") if since <= r["time"] - r["window_size"] / 2 <= until - r["window_size"]]
         if not live or sorted(map(json.dumps, live)) != sorted(map(json.dumps, harness.results(f"{NAME}-again-{name}"))):
             wrong.append(f"{name}: the backfill differs")

@@ -6,7 +6,6 @@ the devices have counted. check.py runs this pipeline in the same worker as its 
 
 import json
 import random
-import subprocess
 import time
 from collections import Counter, defaultdict
 from datetime import UTC, datetime
@@ -95,6 +94,5 @@ def judge(name: str, truth: Truth) -> None:
     spec.write_text("pipelines:\n" + PIPELINE.format(name=name, run="killed"))
     since, until = (datetime.fromtimestamp(START + days * DAY, UTC).isoformat() for days in (1, 2))
     flags = ["--group", f"{name}-killed", "--from", since, "--to", until, "--sink", name + "-again-registers-{size}"]
-    ran = subprocess.run(harness.command("backfill", spec, *flags), capture_output=True, text=True, timeout=5 * harness.PATIENCE)
-    harness.expect(ran.returncode == 0, ran.stderr[-3000:])
+    harness.aggrun("backfill", spec, *flags)
     compare("a backfill", f"{name}-again-registers", truth, START + DAY)

@@ -63,9 +63,8 @@ def run(name: str, program: str, records: list[Object], *flags: str) -> None:
             "sink": {"topic": topic + "-{size}", "config": harness.FOR_EVER},
         }
     producer.flush()
-    log = harness.WORK / "upgrade.log"
-    worker = harness.start(harness.write_spec("upgrade", pipelines), log, "--group", name, "--instance", "a", "--until-end", *flags, program=program)
-    harness.expect(worker.wait(5 * harness.PATIENCE) == 0, log.read_text()[-3000:])
+    spec = harness.write_spec("upgrade", pipelines)
+    harness.aggrun("run", spec, "--group", name, "--instance", "a", "--until-end", *flags, program=program, log=harness.WORK / "upgrade.log")
 
 
 def judge(name: str, growth: dict[datetime, int]) -> None:

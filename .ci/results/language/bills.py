@@ -9,13 +9,13 @@ import json
 import math
 import os
 import random
-import subprocess
 from collections import Counter
 from decimal import ROUND_HALF_UP, Decimal
 from fractions import Fraction
 from typing import NamedTuple
 
 import harness
+import processes
 from harness import AGGRUN, WORK, expect
 
 OPTIONS = harness.options(bills=100_000, seed=1)
@@ -99,8 +99,7 @@ def wrong_bills(program: str, totals: list[Decimal]) -> dict[int, set[Decimal]]:
     """Returns by how much the aggregates of a bill are too far from zero, for the bills in which any is wrong."""
     source = {"topics": "items", "format": "json", "time": {"field": "at", "unit": "s"}}
     spec = harness.write_spec("bills", {"bills": {"source": source, "group_by": "bill", "window": "1h", "aggregates": AGGREGATES}})
-    ran = subprocess.run([program, "eval", "-f", spec, EVENTS, "--format", "json"], capture_output=True, text=True)
-    expect(ran.returncode == 0, ran.stderr)
+    ran = processes.run([program, "eval", "-f", spec, EVENTS, "--format", "json"])
     results = [json.loads(line, parse_float=Decimal) for line in ran.stdout.splitlines()]
     expect(sorted(r["bill"] for r in results) == list(range(len(totals))), f"{len(results)} results for {len(totals)} bills")
     wrong = {}

@@ -1,0 +1,41 @@
+"""Runs aggrun and other programs. This module needs no Kafka, so checks that bring their own can use it too."""
+
+import shlex
+import subprocess
+import sys
+import time
+from collections.abc import Sequence
+from pathlib import Path
+from typing import Any, NamedTuple
+
+TIMEOUT = 600  # These seconds only have to end a hang, so they leave room for a full size on a busy machine.
+
+
+class Ran(NamedTuple):
+    returncode: int
+    stdout: str
+    stderr: str
+
+    @property
+    def output(self) -> str:
+        return self.stdout + self.stderr
+
+
+def run(command: Sequence[str | Path], code: int | None = 0, log: Path | None = None, timeout: float = TIMEOUT, **how: Any) -> Ran:
+    """Runs a command to its end, and fails the check unless it exits with `code`. With None, the caller judges the exit code.
+
+    The command and its output are appended to the log, if there is one. `how` has settings of Popen, such as env and cwd.
+    """
+    typed = shlex.join(map(str, command))
+    began = time.monotonic()
+    try:
+        ended = subprocess.run(command, capture_output=True, timeout=timeout, **how)
+    except subprocess.TimeoutExpired as hung:
+        sys.exit(f"FAIL waited {timeout} s for {typed}\n{(hung.stderr or b'')[-3000:].decode(errors='replace')}")
+    ran = Ran(ended.returncode, ended.stdout.decode(), ended.stderr.decode())  # Text mode would alter the line breaks in a CSV.
+    if log:
+        with log.open("a") as to:
+            to.write(f"$ {typed}\n{ran.output}exit {ran.returncode} after {time.monotonic() - began:.1f} s\n")
+    if code is not None and ran.returncode != code:
+        sys.exit(f"FAIL {typed} exits with {ran.returncode}, want {code}\n{ran.stdout[-3000:]}{ran.stderr[-3000:]}")
+    return ran
