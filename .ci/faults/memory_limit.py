@@ -14,7 +14,6 @@ import json
 import os
 import random
 import re
-import subprocess
 import urllib.request
 from pathlib import Path
 
@@ -64,10 +63,6 @@ def find(pattern: str, path: Path) -> str:
     return str(re.findall(pattern, path.read_text())[0])
 
 
-def memory(pid: int, field: str) -> int:
-    return int(find(rf"{field}:\s+(\d+) kB", Path(f"/proc/{pid}/status"))) * 1024
-
-
 def runaway(part: str, topic: str, want: collections.Counter[tuple[int, int]]) -> None:
     name = f"{topic}-{part}"
     common = {
@@ -84,28 +79,15 @@ def runaway(part: str, topic: str, want: collections.Counter[tuple[int, int]]) -
         p: common | own | {"sink": {"topic": f"{name}-{p}", "config": harness.FOR_EVER}}
         for p, own in settings.items()
     }
-    command = harness.command(
-        "run",
-        harness.write_spec(name, pipelines),
-        "--group",
-        name,
-        "--listen",
-        "127.0.0.1:0",
-        "--pprof",
-    )
+    flags = ["--group", name, "--listen", "127.0.0.1:0", "--pprof"]
     variable = "GOMEMLIMIT" if part == "gomemlimit" else "AGGRUN_MEMORY_LIMIT"
     log = WORK / f"{name}.log"
-    with log.open("w") as to:
-        worker = subprocess.Popen(
-            command, stdout=to, stderr=to, env=os.environ | {variable: str(LIMIT)}
-        )
+    worker = harness.start(harness.write_spec(name, pipelines), log, *flags, env=os.environ | {variable: str(LIMIT)})
 
     def stopped() -> list[str]:
-        expect(worker.poll() is None, f"{part}: the worker has ended; see {log}")
-        expect(
-            memory(worker.pid, "VmHWM") < LIMIT,
-            f"{part}: the peak is {memory(worker.pid, 'VmHWM')} bytes; see {log}",
-        )
+        worker.expect_running()
+        peak = harness.peak_bytes(worker.pid)
+        expect(0 < peak < LIMIT, f"{part}: the peak is {peak} bytes; see {log}")
         return sorted(
             set(
                 re.findall(
@@ -137,7 +119,7 @@ def runaway(part: str, topic: str, want: collections.Counter[tuple[int, int]]) -
             address + "/livez", timeout=harness.PATIENCE
         ) as answer:
             expect(answer.status == 200, f"{part}: /livez fails")
-        peak = memory(worker.pid, "VmHWM")
+        peak = harness.peak_bytes(worker.pid)
         with urllib.request.urlopen(
             address + "/debug/pprof/heap?gc=1&debug=1", timeout=harness.PATIENCE
         ) as answer:
@@ -148,8 +130,7 @@ def runaway(part: str, topic: str, want: collections.Counter[tuple[int, int]]) -
             flush=True,
         )
     finally:
-        worker.terminate()
-        worker.wait()
+        worker.stop()
 
 
 def growth(topic: str) -> None:

@@ -9,14 +9,13 @@ import datetime
 import json
 import os
 import random
-import time
 import zoneinfo
 from pathlib import Path
 
 import harness
 from confluent_kafka.admin import NewPartitions
 from harness import ADMIN, AGGRUN, WORK, Object, expect
-from workers import delete_records, ends
+from workers import delete_records, ends, start_and_kill
 
 METERS = harness.options(meters=200).meters
 ZONE = zoneinfo.ZoneInfo("Europe/Berlin")  # its March has a day of 23 hours
@@ -71,14 +70,7 @@ class Site:
 
     def kill(self) -> None:
         self.send(1)
-        worker = harness.start(self.spec(), self.log, "--instance", "a")
-        try:
-            harness.until("the snapshots to be restored", lambda: "restored open windows" in self.log.read_text() or worker.poll() is not None)
-            expect(worker.poll() is None, self.log.read_text())
-            time.sleep(self.dice.random())
-        finally:
-            worker.kill()
-            worker.wait()
+        start_and_kill(self.spec(), self.log, "--instance", "a", after="restored open windows", seconds=self.dice.random())
 
     def add_partition(self) -> None:
         self.partitions += 1

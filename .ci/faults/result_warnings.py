@@ -16,14 +16,13 @@ import datetime
 import json
 import os
 import random
-import time
 from collections.abc import Callable, Iterable
 from pathlib import Path
 from typing import NamedTuple
 
 import harness
 from harness import ADMIN, AGGRUN, WORK, Object, expect
-from workers import delete_records, ends
+from workers import delete_records, ends, start_and_kill
 
 HOUR = 3600
 DAY = 24 * HOUR
@@ -214,14 +213,7 @@ class Usage(Pipeline):
 
     def kill_worker(self) -> None:
         log = WORK / f"{self.name}-{len(self.ends_of_day)}.log"
-        worker = harness.start(self.spec(), log, "--instance", "a")
-        try:
-            harness.until("the worker to get its partitions", lambda: "partitions assigned" in log.read_text() or worker.poll() is not None)
-            expect(worker.poll() is None, log.read_text())
-            time.sleep(self.dice.random() / 2)
-        finally:
-            worker.kill()
-            worker.wait()
+        start_and_kill(self.spec(), log, "--instance", "a", after="partitions assigned", seconds=self.dice.random() / 2)
 
     def judge(self, size: str, bounds: list[int], warned: dict[int, set[str]], leftovers: bool = False) -> None:
         """Checks all numbers, and that exactly the windows in warned carry warnings, which are among those given."""

@@ -11,7 +11,6 @@ import datetime
 import json
 import os
 import random
-import subprocess
 import time
 from collections.abc import Callable
 from typing import Any
@@ -19,7 +18,7 @@ from typing import Any
 import harness
 from confluent_kafka import OFFSET_END
 from harness import AGGRUN, WORK, expect
-from workers import delete_records
+from workers import delete_records, start_and_kill
 
 OPTIONS = harness.options(["month", "lost", "releases"], kills=5, records=int(os.environ.get("RECORDS", 50_000_000)))
 PRODUCER = harness.producer({"linger.ms": 50, "queue.buffering.max.messages": 1_000_000})
@@ -37,7 +36,6 @@ class Pipeline:
         self.state = f"aggrun-state.aggrun.{self.name}"
         self.spec = WORK / f"{name}.yaml"
         self.log = WORK / f"{name}.log"
-        self.workers: list[subprocess.Popen[bytes]] = []
         self.spec.write_text(
             f"pipelines:\n  {self.name}: {{source: {{topics: [{self.name}], format: json, time: {{field: at, unit: s}}}},\n"
             f"    sink: {{topic: {self.name}-out, format: json, config: {{retention.ms: '-1'}}}}, min_sample_size: 1, idle: 'off', {settings}}}\n"
@@ -48,9 +46,6 @@ class Pipeline:
         return self
 
     def __exit__(self, failed: object, *_: object) -> None:
-        for worker in self.workers:
-            worker.kill()
-            worker.wait()
         if failed and self.log.exists():
             print(self.log.read_text()[-3000:])
         harness.delete_topics({topic for topic in harness.topics() if self.name in topic})
@@ -60,17 +55,8 @@ class Pipeline:
             PRODUCER.produce(self.name, json.dumps(record), partition=i % 2)
         PRODUCER.flush()
 
-    def start(self, *flags: str, program: str = AGGRUN) -> subprocess.Popen[bytes]:
-        self.log.write_text("")
-        self.workers.append(harness.start(self.spec, self.log, "--instance", "a", *flags, program=program))
-        return self.workers[-1]
-
     def run(self, *flags: str, program: str = AGGRUN, code: int = 0) -> str:
         return harness.aggrun("run", self.spec, "--instance", "a", "--until-end", *flags, program=program, code=code, log=self.log).output
-
-    def await_log(self, text: str) -> None:
-        harness.until(f"{text!r} in the log", lambda: text in self.log.read_text() or self.workers[-1].poll() is not None)
-        expect(text in self.log.read_text(), f"the worker ended without {text!r} in the log")
 
     def lose_state(self) -> None:
         delete_records(self.state, {0: OFFSET_END})
@@ -109,10 +95,7 @@ def month() -> str:
             some = days(first, last)
             records += some
             p.put(some[: len(some) // 2])
-            worker = p.start()
-            p.await_log("partitions assigned")
-            time.sleep(dice.random() * 3)
-            worker.kill()
+            start_and_kill(p.spec, p.log, "--instance", "a", after="partitions assigned", seconds=dice.random() * 3)
             p.put(some[len(some) // 2 :])
             p.run()
             delete_records(p.name)

@@ -9,7 +9,6 @@ import math
 import os
 import re
 import statistics
-import subprocess
 import sys
 import time
 import uuid
@@ -139,10 +138,9 @@ def command(verb: str, spec: Path, *flags: str, program: str = AGGRUN) -> list[s
     return [program, verb, "-f", str(spec), "--brokers", BROKERS, *flags]
 
 
-def start(spec: Path, log: Path, *flags: str, program: str = AGGRUN) -> subprocess.Popen[bytes]:
+def start(spec: Path, log: Path, *flags: str, env: dict[str, str] | None = None) -> processes.Process:
     """Starts a worker, whose output is appended to a log."""
-    with log.open("a") as to:
-        return subprocess.Popen(command("run", spec, *flags, program=program), stdout=to, stderr=to)
+    return processes.Process(command("run", spec, *flags), log, env=env)
 
 
 def peak_bytes(pid: int) -> int:

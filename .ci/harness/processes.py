@@ -1,6 +1,8 @@
 """Runs aggrun and other programs. This module needs no Kafka, so checks that bring their own can use it too."""
 
+import atexit
 import shlex
+import signal
 import subprocess
 import sys
 import time
@@ -39,3 +41,31 @@ def run(command: Sequence[str | Path], code: int | None = 0, log: Path | None = 
     if code is not None and ran.returncode != code:
         sys.exit(f"FAIL {typed} exits with {ran.returncode}, want {code}\n{ran.stdout[-3000:]}{ran.stderr[-3000:]}")
     return ran
+
+
+class Process(subprocess.Popen[Any]):
+    """A worker or a server, whose output is appended to a log. It is killed at the end of a `with` block, or else of the script."""
+
+    def __init__(self, command: Sequence[str | Path], log: Path, **how: Any) -> None:
+        self.log = log
+        with log.open("a") as to:
+            super().__init__(command, stdout=to, stderr=to, **how)
+        atexit.register(self.kill)
+
+    def __exit__(self, *_: object) -> None:
+        self.kill()
+
+    def kill(self) -> None:
+        """Sends SIGKILL unless the process has ended, and waits until it is gone."""
+        super().kill()
+        self.wait()
+
+    def stop(self, number: int = signal.SIGTERM, timeout: float = TIMEOUT) -> int:
+        """Asks the process to end, and returns its exit code. If it takes too long, it is killed and the check fails."""
+        with self:
+            self.send_signal(number)
+            return self.wait(timeout)
+
+    def expect_running(self) -> None:
+        if self.poll() is not None:
+            sys.exit(f"FAIL the process of {self.log} has ended with {self.returncode}\n{self.log.read_text()[-3000:]}")

@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import Any
 
 from harness import ROOT, WORK, Object, expect, until
+from processes import Process
 
 
 def need(*programs: str) -> None:
@@ -28,18 +29,19 @@ def free_port() -> int:
 
 
 @contextmanager
-def running(name: str, command: list[Any], **how: Any) -> Iterator[subprocess.Popen[bytes]]:
-    """Runs a program, whose output is in NAME.log."""
-    with (WORK / f"{name}.log").open("w") as log, subprocess.Popen(command, stdout=log, stderr=log, **how) as process:
-        try:
-            yield process
-        finally:
-            process.terminate()
+def running(name: str, command: list[Any], **how: Any) -> Iterator[Process]:
+    """Runs a program, whose output is in NAME.log, and stops it with SIGTERM."""
+    (log := WORK / f"{name}.log").write_text("")
+    process = Process(command, log, **how)
+    try:
+        yield process
+    finally:
+        process.stop()
 
 
-def await_port(name: str, process: subprocess.Popen[bytes], port: int) -> None:
+def await_port(name: str, process: Process, port: int) -> None:
     def listens() -> bool:
-        expect(process.poll() is None, (WORK / f"{name}.log").read_text()[-2000:])
+        process.expect_running()
         with socket.socket() as s:
             return s.connect_ex(("127.0.0.1", port)) == 0
 
@@ -56,7 +58,7 @@ def ask(url: str, body: str | None = None) -> str:
 
 
 @contextmanager
-def telegraf(name: str, config: str) -> Iterator[subprocess.Popen[bytes]]:
+def telegraf(name: str, config: str) -> Iterator[Process]:
     """Runs a Telegraf that must not log an error."""
     program = subprocess.check_output([ROOT / ".ci/harness/telegraf"], text=True).strip()
     (path := WORK / f"{name}.conf").write_text(config)

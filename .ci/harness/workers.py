@@ -2,14 +2,15 @@
 
 import os
 import re
-import subprocess
+import time
 from collections.abc import Iterable
 from pathlib import Path
 
 import harness
 from confluent_kafka import Consumer, ConsumerGroupState, ConsumerGroupTopicPartitions, KafkaException, TopicPartition
 from confluent_kafka.admin import OffsetSpec
-from harness import ADMIN, WORK, Object, expect
+from harness import ADMIN, WORK, Object
+from processes import Process
 
 
 class Workers:
@@ -18,7 +19,7 @@ class Workers:
     def __init__(self, spec: Path, count: int, *flags: str) -> None:
         self.spec = spec
         self.flags = flags
-        self.running: dict[str, subprocess.Popen[bytes]] = {}
+        self.running: dict[str, Process] = {}
         for n in range(count):
             self.start(f"worker{n}")
 
@@ -36,14 +37,12 @@ class Workers:
         self.running[instance] = harness.start(self.spec, self.log(instance), "--instance", instance, "--client-id", instance, *self.flags)
 
     def kill(self, instance: str) -> None:
-        process = self.running.pop(instance)
-        process.kill()
-        process.wait()
+        self.running.pop(instance).kill()
 
     def owners(self, pipeline: str) -> dict[int, str]:
         """Returns the worker of each assigned partition, or nothing unless the group is stable and has all workers."""
-        for instance, process in self.running.items():
-            expect(process.poll() is None, f"{instance} has ended: {self.log(instance).read_text()[-3000:]}")
+        for process in self.running.values():
+            process.expect_running()
         [answer] = ADMIN.describe_consumer_groups(["aggrun." + pipeline]).values()
         try:
             group = answer.result()
@@ -74,6 +73,15 @@ class Workers:
         """Returns the largest resident memory that a worker has had so far."""
         statuses = "".join(Path(f"/proc/{process.pid}/status").read_text() for process in self.running.values())
         return max(int(kilobytes) for kilobytes in re.findall(r"VmHWM:\s*(\d+)", statuses)) // 1024
+
+
+def start_and_kill(spec: Path, log: Path, *flags: str, after: str, seconds: float) -> None:
+    """Starts a worker with an empty log, and kills it some seconds after it has logged a text."""
+    log.write_text("")
+    with harness.start(spec, log, *flags) as worker:
+        harness.until(f"{after!r} in {log}", lambda: after in log.read_text() or worker.poll() is not None)
+        worker.expect_running()
+        time.sleep(seconds)
 
 
 def partitions(topic: str) -> list[int]:

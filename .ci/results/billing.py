@@ -201,12 +201,11 @@ class Billing:
     def kill(self) -> None:
         self.seen["kills"] += self.worker.poll() is None
         self.worker.kill()
-        self.worker.wait()
 
     def logged(self, text: str) -> int:
         """Counts a text in the log of a worker that has to be running."""
         log = self.log.read_text()
-        expect(self.worker.poll() is None, f"the worker has ended\n{log[-3000:]}")
+        self.worker.expect_running()
         return log.count(text)
 
     def reload(self) -> None:

@@ -111,10 +111,7 @@ def kill_while_writing(spec: Path, sinks: list[str], *flags: str) -> bool:
     """Kills a worker when its first result appears, committed or not. Returns false if it had ended by then."""
     log = WORK / f"{spec.parent.name}.log"
     with closing(workers.watch(sinks, "read_uncommitted")) as reader, harness.start(spec, log, "--until-end", *flags) as worker:
-        try:
-            harness.until("a result", lambda: reader.poll(0.05) is not None or worker.poll() is not None, every=0)
-        finally:
-            worker.kill()
+        harness.until("a result", lambda: reader.poll(0.05) is not None or worker.poll() is not None, every=0)
     harness.expect(worker.returncode in (0, -signal.SIGKILL), log.read_text()[-3000:])
     return worker.returncode != 0
 

@@ -9,15 +9,15 @@ import json
 import math
 import random
 import statistics
-import subprocess
 import sys
 import time
 from collections import defaultdict
+from pathlib import Path
 from typing import NamedTuple
 
 import harness
-import processes
 from confluent_kafka import Producer
+from processes import Process
 
 OPTIONS = harness.options(keys=10_000, kills=12, live=60)
 NAME = harness.unique("sessions")
@@ -83,12 +83,11 @@ def send(producer: Producer, records: list[Record]) -> None:
     producer.flush()
 
 
-def command(verb: str, sink: str, *flags: str) -> list[str]:
-    spec = harness.write_spec(sink, {f"{NAME}-{sink}": {
+def spec(sink: str) -> Path:
+    return harness.write_spec(sink, {f"{NAME}-{sink}": {
         "source": {"topics": NAME, "format": "json"}, "group_by": "vehicle", "operations": ["mean", "min", "max"],
         "window": {"session": f"{GAP}ms", "max": f"{MAX}ms", "grace": f"{GRACE}ms"}, "sink": f"{NAME}-{sink}",
     }})
-    return harness.command(verb, spec, *flags)
 
 
 def read(sink: str) -> list[dict]:
@@ -112,8 +111,8 @@ def now() -> int:
 
 def live(producer: Producer, records: list[Record], want: Sessions) -> bool:
     """Sends the records at their time, while workers are killed."""
-    def start(i: int) -> subprocess.Popen:
-        return subprocess.Popen(command("run", "live", "--instance", f"w{i}", "--log-level", "error"))
+    def start(i: int) -> Process:
+        return harness.start(spec("live"), harness.WORK / f"w{i}.log", "--instance", f"w{i}", "--log-level", "error")
 
     workers, kills, next_kill = [start(0), start(1)], 0, now() + 1500
     try:
@@ -124,7 +123,6 @@ def live(producer: Producer, records: list[Record], want: Sessions) -> bool:
             if kills < KILLS and now() >= next_kill:
                 for i in dice.choice([[0], [1], [0, 1]]):
                     workers[i].kill()
-                    workers[i].wait()
                     workers[i] = start(i)
                 kills, next_kill = kills + 1, now() + dice.randrange(1500, 8000)
             time.sleep(0.1)
@@ -134,13 +132,12 @@ def live(producer: Producer, records: list[Record], want: Sessions) -> bool:
         print(f"{kills} kills; the sink was complete when it was read {(now() - silent) / 1000:.0f} s after the last record", flush=True)
     finally:
         for w in workers:
-            w.terminate()
-            w.wait()
+            w.stop()
     return compare("live", read("live"), want)
 
 
-def run(*words: str) -> None:
-    processes.run(command(*words, "--log-level", "error"))
+def run(verb: str, sink: str, *flags: str) -> None:
+    harness.aggrun(verb, spec(sink), *flags, "--log-level", "error", log=harness.WORK / f"{sink}.log")
 
 
 def check() -> bool:

@@ -11,7 +11,6 @@ import math
 import random
 import signal
 import statistics
-import subprocess
 import sys
 import time
 from collections.abc import Callable, Iterator
@@ -19,6 +18,7 @@ from collections.abc import Callable, Iterator
 import avro_records
 import harness
 from confluent_kafka import TopicPartition
+from processes import TIMEOUT, Process
 
 OPTIONS = harness.options(["history", "live"], kills=20, exposures=25)
 NAME = harness.unique("spans")
@@ -50,7 +50,7 @@ class Site:
         self.consumer.assign([TopicPartition(self.sink, 0, 0)])
         self.results: list[tuple[float, dict]] = []
 
-    def start(self, *more: str) -> subprocess.Popen:
+    def start(self, *more: str) -> Process:
         return harness.start(self.spec, self.log, "--source-registry", harness.SOURCE_REGISTRY, "--group", self.name, "--instance", "one", *more)
 
     def send(self, topic: str, value: bytes, at: int) -> None:
@@ -92,10 +92,9 @@ class Site:
                     if have != want and (have is None or want is None or not math.isclose(have, want, rel_tol=1e-12, abs_tol=1e-12)):
                         yield f"{name}: {op}_x{i} is {have}, want {want}"
 
-    def finish(self, worker: subprocess.Popen, spans: list[Span]) -> list[str]:
+    def finish(self, worker: Process, spans: list[Span]) -> list[str]:
         self.read(3)
-        worker.send_signal(signal.SIGINT)
-        worker.wait()
+        worker.stop(signal.SIGINT)
         self.producer.flush()
         wrong = list(self.differences(spans))
         print(f"{len(spans)} exposures, {sum(map(len, self.samples))} samples: {len(wrong)} differences; the log is {self.log}")
@@ -123,9 +122,8 @@ def history() -> list[str]:
         site.await_results(len(site.results) + 1, 30)
         site.read(random.random() / 2)
         worker.kill()
-        worker.wait()
         worker = site.start() if kill < OPTIONS.kills - 1 else site.start("--until-end", "--close-open")  # else the last results wait for the clock, as of any import
-    worker.wait()
+    worker.wait(TIMEOUT)
     site.await_results(len(spans), 30)
     return site.finish(worker, spans)
 

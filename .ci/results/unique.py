@@ -10,7 +10,6 @@ import datetime
 import json
 import random
 import re
-import subprocess
 import time
 from collections.abc import Iterator
 from pathlib import Path
@@ -18,6 +17,7 @@ from pathlib import Path
 import harness
 from confluent_kafka import ConsumerGroupTopicPartitions
 from harness import ADMIN, WORK, Object, expect
+from processes import TIMEOUT, Process
 
 OPTIONS = harness.options(("sums", "memory"), records=1_000_000, kills=20)
 PARTITIONS, DEVICES, HOURS = 4, 100, 30
@@ -76,7 +76,7 @@ def parts(records: list[Object], n: int) -> Iterator[tuple[int, list[Object]]]:
         yield i * len(records) // n, records[i * len(records) // n:(i + 1) * len(records) // n]
 
 
-def await_commit(worker: subprocess.Popen[bytes], topic: str, before: int) -> None:
+def await_commit(worker: Process, topic: str, before: int) -> None:
     harness.until("a commit", lambda: worker.poll() is not None or committed(topic) > before)
 
 
@@ -87,15 +87,11 @@ def sums(topic: str, records: list[Object]) -> None:
     path, log, dice = spec(topic, topic, "1h", rollups=["1mo"], max_replay=limit), WORK / "unique.log", random.Random(2)
     for before, part in parts(records, OPTIONS.kills):
         send(topic, part[:len(part) // 2])
-        worker = harness.start(path, log, "--instance", "one")
-        try:
+        with harness.start(path, log, "--instance", "one") as worker:
             await_commit(worker, topic, before)
-            expect(worker.poll() is None, log.read_text()[-3000:])
+            worker.expect_running()
             send(topic, part[len(part) // 2:])
             time.sleep(dice.random() / 2)
-        finally:
-            worker.kill()
-            worker.wait()
     harness.run_to_end(path, "--instance", "one")
     hours = wanted(records, True)
     harness.compare(f"hours after {OPTIONS.kills} kills", written(topic + "-1h"), hours)
@@ -107,10 +103,12 @@ def sums(topic: str, records: list[Object]) -> None:
     harness.compare("a backfill", written(again), {key: v for key, v in hours.items() if 3 <= (int(key.split()[1]) - START // 1000) // 3600 < 9})
 
 
-def peak_memory(worker: subprocess.Popen[bytes]) -> int:
+def peak_memory(worker: Process) -> int:
     """Waits for a worker, and returns MB."""
     peak = 0
+    deadline = time.monotonic() + TIMEOUT
     while worker.poll() is None:
+        expect(time.monotonic() < deadline, f"waited {TIMEOUT} s for the worker of {worker.log}")
         peak = max(peak, harness.peak_bytes(worker.pid) >> 20)
         time.sleep(0.02)
     return peak

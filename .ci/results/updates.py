@@ -79,9 +79,8 @@ def disturb(spec: Path, devices: Devices) -> None:
         for _ in range(OPTIONS.kills):
             time.sleep(dice.uniform(2, 6))
             name = dice.choice(list(workers))
-            expect(workers[name].poll() is None, (WORK / f"{name}.log").read_text()[-3000:])
+            workers[name].expect_running()
             workers[name].kill()
-            workers[name].wait()
             workers[name] = harness.start(spec, WORK / f"{name}.log", *flags(name))
         harness.until("partial and revised results", lambda: all({"partial", "revised"} <= statuses(site).keys() for site in SITES), every=1)
     finally:
@@ -89,7 +88,6 @@ def disturb(spec: Path, devices: Devices) -> None:
         sender.join()
         for worker in workers.values():
             worker.kill()
-            worker.wait()
 
 
 def window_of(result: Object) -> Window:

@@ -15,6 +15,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 
 from harness import BROKERS, FOR_EVER, ROOT, WORK, cleaning_up, command, create_topics, expect, options, peak_bytes, producer, results, unique, write_spec
+from processes import Process
 
 STATISTICS = ["count", "min", "max", "mean", "stdev"]
 PATIENCE = 900  # seconds for one run
@@ -42,19 +43,19 @@ def fill(topic: str, records: int) -> None:
 def measure(line: list[str], done: Callable[[], bool] | None = None) -> Run:
     """Runs a program to its end, or ends it when it is done."""
     began = time.monotonic()
-    with (WORK / "peer.log").open("a") as log:
-        child = subprocess.Popen(line, stdout=log, stderr=log)
+    child = Process(line, WORK / "peer.log")
     peak = 0
     while so_far := peak_bytes(child.pid):
         peak = so_far
-        if done and (done() or time.monotonic() > began + PATIENCE):
+        if done and done():
             break
+        expect(time.monotonic() < began + PATIENCE, f"waited {PATIENCE} s for {line[0]}: see {child.log}")
         time.sleep(0.05 if done else 0.005)
     seconds = time.monotonic() - began
     if done:
-        os.kill(child.pid, signal.SIGTERM)  # child.terminate() would reap a child that has ended.
+        os.kill(child.pid, signal.SIGTERM)  # child.stop() would reap the child, and lose its CPU time.
     _, status, used = os.wait4(child.pid, 0)
-    expect(done() if done else status == 0, f"{line[0]} has not finished: see {WORK / 'peer.log'}")
+    expect(done() if done else status == 0, f"{line[0]} has not finished: see {child.log}")
     return Run(seconds, used.ru_utime + used.ru_stime, peak / 1e6)
 
 

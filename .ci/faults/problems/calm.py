@@ -10,7 +10,6 @@ import random
 import re
 import signal
 import socket
-import subprocess
 import threading
 import time
 import urllib.parse
@@ -25,6 +24,7 @@ import harness
 import scraper
 from fleet import KEPT, Worker
 from harness import Object
+from processes import Process
 from verdicts import FAILURES, LINGER, STEADY, check, sleep_until, within
 
 PREFIX = harness.unique("calm")
@@ -153,10 +153,7 @@ class Prometheus:
             )
         )
         flags = [f"--config.file={config}", f"--storage.tsdb.path={harness.WORK / 'tsdb'}", f"--web.listen-address={self.address}"]
-        log = cleanup.enter_context((KEPT / "prometheus.log").open("w"))
-        process = subprocess.Popen(["prometheus", *flags], stdout=log, stderr=log)
-        cleanup.callback(process.wait)
-        cleanup.callback(process.terminate)
+        cleanup.callback(Process(["prometheus", *flags], KEPT / "prometheus.log").stop)
 
     def query(self, expression: str) -> list[Object]:
         """Returns the labels of the series that a query finds."""
@@ -180,7 +177,6 @@ class Scenario:
         reloaded = pipeline("reloaded", {"lookup": {"price": lookup("rates", item="item")}}, aggregates={"cost": "sum(n * price.unit)"})
         self.workers = {"main": Worker("main", main_spec()), "other": Worker("other", harness.write_spec("other", reloaded))}
         for worker in self.workers.values():
-            cleanup.callback(worker.process.wait)
             cleanup.callback(worker.process.kill)
         for worker in self.workers.values():
             self.await_start(worker)

@@ -85,7 +85,6 @@ class Scenario:
     def start(self, name: str, spec: Path) -> None:
         worker = Worker(name, spec)
         self.workers.append(worker)
-        self.cleanup.callback(worker.process.wait)
         self.cleanup.callback(worker.process.kill)
         within(2 * harness.PATIENCE, lambda: worker.get("/startedz") or not worker.running())
         harness.expect(worker.get("/startedz"), f"{name} did not start:\n{worker.log.read_text()}")
@@ -97,8 +96,7 @@ class Scenario:
         before = {worker.name: len(worker.logged("INFO|WARN|ERROR")) for worker in self.workers}
         spec = write_spec("summit-v2", "min, mean, max, stdev")
         for old in self.running():
-            old.process.terminate()
-            check(old.process.wait(harness.PATIENCE) == 0, f"{old.name} shuts down cleanly")
+            check(old.process.stop(timeout=harness.PATIENCE) == 0, f"{old.name} shuts down cleanly")
             self.start(old.name.replace("v1", "v2"), spec)
             time.sleep(10)
         self.await_sharing()
@@ -196,7 +194,6 @@ class Scenario:
     def kill(self, victim: Worker, survivor: Worker) -> Fault:
         lost = Fault("worker-lost", [victim.name], LINGER + 40)
         victim.process.kill()
-        victim.process.wait()
         self.expect_named(survivor, lost)
         lost.repaired_at = time.monotonic()
         look("worker-lost", survivor, lost)

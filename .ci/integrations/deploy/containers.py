@@ -26,6 +26,7 @@ import kubernetes_validate
 import yaml
 from cloudcoil.models.keda.v1alpha1 import ScaledObject, TriggerAuthentication
 from cloudcoil.models.prometheus_operator.v1 import PodMonitor
+from processes import Process
 
 CUSTOM = {"ScaledObject": ScaledObject, "TriggerAuthentication": TriggerAuthentication, "PodMonitor": PodMonitor}
 PATIENCE = 180  # seconds until a container must be ready
@@ -86,14 +87,13 @@ class Machine:
             enter = ["unshare", "--user", "--map-root-user", "chroot", self.root]
         env |= dict(e.split("=", 1) for e in self.config["Env"])
         enter[0] = shutil.which(enter[0])
-        self.started.append(subprocess.Popen(enter + args, env=env, stdout=log, stderr=log, stdin=subprocess.DEVNULL))
+        self.started.append(Process(enter + args, Path(log.name), env=env, stdin=subprocess.DEVNULL))
         return self.started[-1]
 
     def stop(self):
         """Ends what still runs."""
         for process in self.started:
-            if process.poll() is None:
-                process.kill()
+            process.kill()
 
     def put(self, folder, name, text):
         folder = os.path.join(self.root, folder.lstrip("/"))
@@ -126,8 +126,7 @@ def writes_results(machine):
 
 
 def end(process):
-    process.terminate()
-    assert process.wait(PATIENCE) == 0, f"exit code {process.returncode} after SIGTERM"
+    assert process.stop(timeout=PATIENCE) == 0, f"exit code {process.returncode} after SIGTERM"
 
 
 def play_compose(machine, model, log):
@@ -148,7 +147,7 @@ def play_compose(machine, model, log):
     aggrun = start("aggrun")
     probe = services["aggrun"]["healthcheck"]["test"]
     assert probe[0] == "CMD", probe
-    until(aggrun, log, "aggrun of docker-compose.yaml is healthy", lambda: machine.start(probe[1:], {}, log).wait() == 0)
+    until(aggrun, log, "aggrun of docker-compose.yaml is healthy", lambda: machine.start(probe[1:], {}, log).wait(PATIENCE) == 0)
     until(aggrun, log, "it writes results", writes_results(machine))
     end(aggrun)
 

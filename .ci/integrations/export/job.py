@@ -3,7 +3,6 @@
 import json
 import os
 import re
-import subprocess
 import time
 import urllib.request
 from collections.abc import Callable, Iterable, Iterator
@@ -60,8 +59,7 @@ class Worker:
         self.log = WORK / f"{job.label}-{instance}.log"
         self.url = f"http://127.0.0.1:{servers.free_port()}"
         flags = ["--instance", instance, "--session-timeout", "6s", "--listen", self.url.removeprefix("http://"), *job.worker_flags]
-        with self.log.open("a") as log:
-            self.process = subprocess.Popen(job.command("run", *flags, program=program), stdout=log, stderr=log, env=job.environment(instance))
+        self.process = processes.Process(job.command("run", *flags, program=program), self.log, env=job.environment(instance))
 
     def get(self, path: str, accept: str = "*/*") -> str:
         """Returns a page of the worker, or "" if the worker does not answer."""
@@ -165,13 +163,10 @@ class Job:
     def kill(self, instance: str = "worker0") -> None:
         worker = self.workers.pop(instance)
         worker.process.kill()
-        worker.process.wait()
         expect_harmless(str(worker.log), worker.log.read_text())
 
     def stop(self, instance: str = "worker0") -> None:
-        process = self.workers[instance].process
-        process.terminate()
-        process.wait(PATIENCE)
+        self.workers[instance].process.stop(timeout=PATIENCE)
         self.kill(instance)
 
     def until(self, what: str, done: Callable[[], object], explain: Callable[[], str] = str) -> None:
@@ -180,8 +175,7 @@ class Job:
         pause = 0.2
         while not done():
             for worker in self.workers.values():
-                if worker.process.poll() is not None:
-                    expect(False, f"a worker has ended before {what}: {worker.log.read_text()[-2000:]}")
+                worker.process.expect_running()
             if time.monotonic() > deadline:
                 problems = [f"{p['code']}: {said(p)[:600]}" for p in self.problems()]
                 expect(False, f"waited {PATIENCE} s for {what}: {explain()}\n    problems: {problems}")
@@ -259,4 +253,3 @@ def new_job(server: Server, title: str, history: bool = True) -> Iterator[Job]:
         finally:
             for worker in job.workers.values():
                 worker.process.kill()
-                worker.process.wait()

@@ -57,8 +57,7 @@ class Broker:
         self.process = self.stack.enter_context(servers.running(self.name, [*self.java, "kafka.Kafka", self.config]))
 
     def stop(self) -> None:
-        self.process.terminate()
-        self.process.wait(PATIENCE)
+        self.process.stop(timeout=PATIENCE)
 
     def sent(self) -> int:
         """Returns how many bytes of records the broker has sent to workers."""

@@ -12,7 +12,6 @@ import csv
 import json
 import random
 import re
-import subprocess
 import time
 from collections import Counter, defaultdict
 from collections.abc import Iterable
@@ -23,6 +22,7 @@ import harness
 import servers
 from guides import await_table
 from harness import Object, expect
+from processes import Process
 from reader import ADJUSTMENTS, AUDIT, AUDIT_WITH_HOLDS, BACKFILL, BILLS, DAY, DECEMBER, EXPLAIN, RETENTION, SCHEMA, WRITE_INVOICES, Reader, block, event, inline
 from workers import delete_records, ends
 
@@ -193,7 +193,7 @@ class Month:
         got = self.reader.sql(WRITE_INVOICES + "SELECT customer, tokens, amount FROM invoices")
         self.expect_same(what, set(map(str, got)), set(map(str, want)))
 
-    def dismiss_truncated(self, worker: subprocess.Popen[bytes]) -> None:
+    def dismiss_truncated(self, worker: Process) -> None:
         self.await_day(LAST_DAY)
         harness.until("all bills to have bad-records", lambda: self.held("bad-records") == set(CUSTOMERS))
         self.expect_invoices("no invoice is written while a record could be anybody's", [])
@@ -228,13 +228,13 @@ class Month:
         self.reader.enter(AUDIT_WITH_HOLDS)
         self.expect_invoices("the right invoices go out while the wrong ones are held", self.story.invoices(set(CUSTOMERS) - unexpected))
 
-    def recompute(self, worker: subprocess.Popen[bytes], what: str, flags: str = "") -> None:
+    def recompute(self, worker: Process, what: str, flags: str = "") -> None:
         self.reader.reload(worker)
         self.reader.enter(f"{BACKFILL} {flags}")
         await_totals(self.reader, f"all days and months are exact {what}", self.story.truth.values(), "2026-01-01")
         self.reader.enter(f"{AUDIT} {flags}")
 
-    def repair(self, worker: subprocess.Popen[bytes]) -> None:
+    def repair(self, worker: Process) -> None:
         for customer in MISTYPED, BOGUS:
             [name] = {row["id"] for row in self.explain(customer) if row["$unexpected"] not in ("", "false")}
             self.reader.append("void.csv", inline("e5,").replace("e5", name) + "\n")
@@ -245,7 +245,7 @@ class Month:
         self.expect_invoices("the audit passes, and all invoices equal Decimal", self.story.invoices(CUSTOMERS))
         expect(not self.reader.sql(ADJUSTMENTS), "the repairs have changed invoices that had gone out")
 
-    def settle_disputes(self, worker: subprocess.Popen[bytes]) -> None:
+    def settle_disputes(self, worker: Process) -> None:
         if self.expiring:
             delete_records(self.reader.source, self.offsets[KEPT_AT_DISPUTE])
         invoiced = self.story.invoices(CUSTOMERS)

@@ -4,7 +4,6 @@ import json
 import os
 import re
 import signal
-import subprocess
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from datetime import UTC, datetime, timedelta
@@ -113,7 +112,7 @@ class Reader:
         return sorted(self.db.rows(self.name, self.renamed(statements)))
 
     @contextmanager
-    def worker(self) -> Iterator[subprocess.Popen[bytes]]:
+    def worker(self) -> Iterator[processes.Process]:
         self.starts += 1
         with servers.running(f"{self.name}/worker{self.starts}", self.shell(self.run), **self.how) as process:
             harness.until("the table", lambda: self.db.psql(self.name, "SELECT FROM usage LIMIT 0").returncode == 0, every=0.3)
@@ -122,7 +121,7 @@ class Reader:
     def log(self) -> str:
         return (self.folder / f"worker{self.starts}.log").read_text()
 
-    def reload(self, worker: subprocess.Popen[bytes]) -> None:
+    def reload(self, worker: processes.Process) -> None:
         before = self.log().count("Reloaded the specs.")
         worker.send_signal(signal.SIGHUP)
         harness.until("the reload", lambda: self.log().count("Reloaded the specs.") > before)

@@ -2,7 +2,6 @@
 
 import json
 import re
-import subprocess
 from datetime import UTC, datetime
 
 import servers
@@ -10,6 +9,7 @@ from confluent_kafka.admin import ConfigResource
 from guides import await_table
 from harness import ADMIN, FOR_EVER, ROOT, Object, expect, until
 from month import await_totals
+from processes import Process
 from reader import ADJUSTMENTS, AUDIT, AUDIT_WITH_HOLDS, BACKFILL, BILLS, DAY, DECEMBER, PAGE, SCHEMA, WRITE_INVOICES, Reader, block, event, inline
 
 SAMPLE: list[Object] = [json.loads(line) for line in block("json", '"id"').splitlines()]
@@ -24,7 +24,7 @@ def check_example() -> None:
     expect(events == SAMPLE, "the example has other events than the guide")
 
 
-def close_december(reader: Reader, worker: subprocess.Popen[bytes]) -> None:
+def close_december(reader: Reader, worker: Process) -> None:
     shown = [list(row) for row in re.findall(r"^\| (\w+) \| (\d+) \| ([\d.]+) \| ?(\S*) \|$", PAGE, re.MULTILINE)]
     expect(shown, "the guide shows no bills")
     await_table("trial: the bills are those in the guide", lambda: reader.sql(BILLS), shown)
@@ -41,7 +41,7 @@ def close_december(reader: Reader, worker: subprocess.Popen[bytes]) -> None:
     expect(reader.sql(invoices) == [["acme"], ["globex"]], "Globex has no invoice")
 
 
-def check_limits(reader: Reader, worker: subprocess.Popen[bytes]) -> None:
+def check_limits(reader: Reader, worker: Process) -> None:
     """The partition has reached today, so an event of December is later than unique.within."""
 
     def await_holds(what: str, want: list[list[str]]) -> None:

@@ -47,7 +47,6 @@ center.plugin.discovery = service_load
 
 Windows = dict[int, tuple[int, float, float]]  # count, min and max, by the start of the window
 
-started: list[subprocess.Popen[str]] = []
 sent: dict[int, list[int]] = defaultdict(list)  # the values of each window
 began = time.monotonic()
 
@@ -72,10 +71,9 @@ def until(what: str, done: Callable[[], Any], patience: float = 400) -> Any:
     return result
 
 
-def start(name: str, command: list[str]) -> subprocess.Popen[str]:
-    with open(DIR / f"{name}.log", "w") as out:
-        started.append(subprocess.Popen(command, stdin=subprocess.PIPE, stdout=out, stderr=out, text=True, env=ENV, cwd=DIR))
-    return started[-1]
+def start(name: str, command: list[str]) -> processes.Process:
+    (path := DIR / f"{name}.log").write_text("")
+    return processes.Process(command, path, stdin=subprocess.PIPE, text=True, env=ENV, cwd=DIR)
 
 
 def log(name: str) -> str:
@@ -94,7 +92,7 @@ def aggrun(*args: str) -> processes.Ran:
     return processes.run(["aggrun", *args], code=None, env=ENV, cwd=DIR)
 
 
-def produce(producer: subprocess.Popen[str]) -> None:
+def produce(producer: processes.Process) -> None:
     """Writes 20 records per second. Their event time is a field, so that their windows are known here."""
     assert producer.stdin
     n = 0
@@ -108,7 +106,7 @@ def produce(producer: subprocess.Popen[str]) -> None:
         time.sleep(0.05)
 
 
-def mirror_maker(n: int) -> subprocess.Popen[str]:
+def mirror_maker(n: int) -> processes.Process:
     """Starts a worker, and waits until it copies a partition of the topic."""
     settings = DIR / f"mm2-{n}.properties"
     settings.write_text((EXAMPLE / "mm2.properties").read_text() + OVERRIDES + f"listeners = http://127.0.0.1:{PORT + 3 + n}\n")
@@ -195,9 +193,4 @@ def trial() -> None:
     check(not short, f"after it, all windows are whole {short or ''}")
 
 
-try:
-    trial()
-finally:
-    for process in started:
-        process.kill()
-        process.wait()
+trial()

@@ -112,11 +112,10 @@ def disturb(samples: dict[Series, list[Sample]], readings: list[Object], dice: r
         producer.flush()
         if worker:
             while watcher.get_watermark_offsets(sink)[1] <= before + 1:  # one offset is the marker of an aborted transaction
-                assert worker.poll() is None, (WORK / "killed.log").read_text()[-2000:]
+                worker.expect_running()
                 time.sleep(0.005)
             time.sleep(dice.choice([0, 0.02, 0.1, 0.5, 1.5]))
             worker.kill()
-            worker.wait()
 
 
 def integrals(own: list[Sample], end: int) -> dict[int, Fraction]:

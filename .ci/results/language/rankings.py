@@ -6,14 +6,13 @@ the records that it has read are deleted in between, so the month can only come 
 
 import json
 import random
-import time
 from pathlib import Path
 
 import comparison
 import duckdb
 import harness
 from harness import Object, expect
-from workers import delete_records
+from workers import delete_records, start_and_kill
 
 OPTIONS = harness.options(records=60_000, kills=10, seed=1)
 NAME = harness.unique("language")
@@ -115,26 +114,13 @@ def send(records: list[Object]) -> None:
     expect(producer.flush(harness.PATIENCE) == 0, "records were not written")
 
 
-def start_and_kill(spec: Path) -> None:
-    log = harness.WORK / f"{NAME}.log"
-    log.write_text("")
-    worker = harness.start(spec, log, "--instance", "a")
-    try:
-        harness.until("the worker to join", lambda: "partitions assigned" in log.read_text() or worker.poll() is not None)
-        expect(worker.poll() is None, log.read_text())
-        time.sleep(dice.random() * 1.5)
-    finally:
-        worker.kill()
-        worker.wait()
-
-
 def play(records: list[Object]) -> None:
     spec = write_spec()
     halves = 2 * OPTIONS.kills
     pieces = [records[len(records) * i // halves : len(records) * (i + 1) // halves] for i in range(halves)]
     for before, after in zip(pieces[::2], pieces[1::2]):
         send(before)
-        start_and_kill(spec)
+        start_and_kill(spec, harness.WORK / f"{NAME}.log", "--instance", "a", after="partitions assigned", seconds=dice.random() * 1.5)
         send(after)
         harness.run_to_end(spec, "--instance", "a", close_open=False)
         delete_records(NAME)

@@ -5,11 +5,11 @@ import itertools
 import os
 import random
 import signal
-import subprocess
 from pathlib import Path
 
 import harness
 from harness import WORK, expect
+from processes import Process
 
 # cmd/aggrun/failpoints.go explains these points. A worker passes them only while it has work to commit.
 POINTS = ("offsets", "produced", "end-sent", "begin", "committed")
@@ -25,19 +25,18 @@ class Workers:
         self.kills: collections.Counter[str] = collections.Counter()
         self.running = {f"worker-{n}": self.start(f"worker-{n}") for n in range(count)}
 
-    def start(self, instance: str) -> tuple[subprocess.Popen[bytes], str]:
+    def start(self, instance: str) -> tuple[Process, str]:
         point = next(self.points)
         passes = self.dice.randint(self.lifetime // 2, self.lifetime)
         environment = os.environ | {"AGGRUN_FAIL": f"{point}:{passes}"}
-        command = harness.command("run", self.spec, "--instance", instance, "--session-timeout", "6s", "--on-stop", "exit")
-        with (WORK / f"{instance}.log").open("a") as log:
-            return subprocess.Popen(command, stdout=log, stderr=log, env=environment), point
+        flags = ["--instance", instance, "--session-timeout", "6s", "--on-stop", "exit"]
+        return harness.start(self.spec, WORK / f"{instance}.log", *flags, env=environment), point
 
     def restart_killed(self) -> None:
         for instance, (process, point) in self.running.items():
             if process.poll() is None:
                 continue
-            log = (WORK / f"{instance}.log").read_text()
+            log = process.log.read_text()
             expect(process.returncode == -signal.SIGKILL, f"{instance} ended with status {process.returncode}: {log[-3000:]}")
             self.kills[point] += 1
             self.running[instance] = self.start(instance)
@@ -45,4 +44,3 @@ class Workers:
     def close(self) -> None:
         for process, _ in self.running.values():
             process.kill()
-            process.wait()
