@@ -89,9 +89,11 @@ var onKafka = []check{
 	},
 
 	// verify wants the registries empty, so it is the first on its Kafka.
-	sameSizes(check{name: "verify", doc: "every value of a run against Python's statistics", pace: waiting, kafka: threeBrokers, needs: forPython},
-		`.ci/results/verify/run`),
-	trial("exact", "every value against Python's statistics, without grace", "--topics 2 --messages 1000", "").on(threeBrokers),
+	{
+		name: "verify", doc: "every value of a run against Python's statistics, with and without a grace period", pace: waiting, kafka: threeBrokers, needs: forPython,
+		small: `.ci/results/verify/run 2 1000`,
+		full:  `.ci/results/verify/run 10 6000`,
+	},
 	trial("brokers", "one of three brokers is killed and started again", "--kills 1", "--kills 3").on(threeBrokers),
 
 	{

@@ -55,7 +55,6 @@ var trials = []trial{
 	{"releases", "workers of an older release and of this one, in turns and side by side", bindReleases},
 	{"rollups", "several window sizes under kills, each against a pipeline with that window alone", bindRollups},
 	{"silence", "a long silence of all sources, then all of it at once", bindSilence},
-	{"exact", "every value of every window against Python's statistics", bindExact},
 	{"costs", "CPU, memory and delay of workers, beside those of another release", bindCosts},
 }
 
