@@ -56,7 +56,8 @@ func corrected(p spec.Pipeline) bool {
 		slices.ContainsFunc(p.Sources, isCorrectedSource)
 }
 
-// counterCall matches an aggregate that calls a function of counters.
+// counterCall matches an aggregate that calls a function of counters. It also matches such a call inside a string.
+// That has to stay so, because stored fingerprints depend on it, and so this check cannot use the aggregate's tree.
 var counterCall = regexp.MustCompile(`\b(increase|increase_if|rate)\s*\(`)
 
 // recounted reports whether a spec has counters, OTLP or unique, whose rules were corrected after the release 6f69b2dc.

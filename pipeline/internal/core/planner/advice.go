@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/aggrun/aggrun/internal/report/advice"
-	"github.com/aggrun/aggrun/pipeline/expression"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/spec"
 )
 
 // This file says what to write in a source so that numbers are aggregated.
@@ -142,7 +142,7 @@ func (s *Source) reference(l stream.Leaf) (text string) {
 			text += "[" + strconv.Quote(step.Key) + "]"
 		}
 	}
-	if tree, err := expression.Parse(text[1:]); err == nil {
+	if tree, err := Parser(spec.Window{}).Parse(text[1:]); err == nil {
 		if path, _ := tree.Field(); path == l.First() { // and no keyword
 			return text[1:]
 		}

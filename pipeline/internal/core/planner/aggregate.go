@@ -30,6 +30,8 @@ type input struct {
 	rests    int    // the input of its rests; 0: it has none
 	argument string // the x of a function of series
 	isRest   bool   // it holds the rests of another input, and has no accumulators
+
+	reads []expression.Read // the names in argument
 }
 
 // inputID is what equal inputs agree in.
@@ -123,7 +125,7 @@ func (cc callCompiler) aggregate(text string, o expression.Options) (errs spec.E
 	if errs != nil {
 		return errs
 	}
-	var a aggregate
+	a := aggregate{at: cc.at, Tree: tree, Written: calls}
 	a.Expression = checked.Compile(func(r expression.Read) int {
 		i, bad := cc.compile(calls[r.Call], r.Type)
 		if checked.MayJoin(r.Name) {

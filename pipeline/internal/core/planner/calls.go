@@ -135,6 +135,7 @@ func (cc callCompiler) input(a argument, id inputID, spreads []Spread) int {
 	i := cc.addInput(id, bare && a.as == expression.Number && a.Y == nil && !hasSettings && spreads == nil && len(cc.sources) == 1)
 	cc.parts.Inputs[i].Text, cc.parts.Inputs[i].Spread = inTexts && !id.Mixed, spreads != nil
 	cc.parts.Inputs[i].argument = a.ArgKey
+	cc.parts.Inputs[i].reads = a.Arg.Names()
 	for j, d := range cc.sources {
 		to := Argument{meaning: d.meaningOf(a.Call, cc.parts.Inputs[i]), Slot: Absent, Text: inTexts, Tagged: a.as == expression.Value}
 		to.values = meaningOfNumber(a.Arg.Digest(d.digestOutside))

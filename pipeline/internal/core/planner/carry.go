@@ -92,7 +92,7 @@ const presenceCall = "delta(0)"
 
 // trackPresence adds the presenceCall, unless the spec has the same call.
 func (p *Plan) trackPresence(compilers []*sourceCompiler) {
-	_, calls, _ := expression.ParseAggregates(presenceCall)
+	_, calls, _ := p.parser().ParseAggregates(presenceCall)
 	written := len(p.parts.Calls)
 	i, _ := callCompiler{p, "window.empty", compilers}.compile(calls[0], expression.Number) // a constant has no errors
 	p.parts.Calls[i].presence = i >= written

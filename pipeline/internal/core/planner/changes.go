@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aggrun/aggrun/pipeline/expression"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
-	"github.com/aggrun/aggrun/spec"
 )
 
 // This file finds sums over the changes of a database table. Such a record has the row before and after the
@@ -21,10 +21,7 @@ type ChangeSum struct {
 	Chooses   bool     // it tells inserts from updates
 }
 
-var (
-	afterInPath    = regexp.MustCompile(`^(.*\.)?after\.`)
-	insertOrUpdate = regexp.MustCompile(`["'][cu]["']`)
-)
+var afterInPath = regexp.MustCompile(`^(.*\.)?after\.`)
 
 // ChangeSum returns false if the source reads nothing in an object called after, or if nothing is added up.
 func (p Opened) ChangeSum(source int) (sum ChangeSum, ok bool) {
@@ -60,11 +57,13 @@ func (p Opened) addingFunctions() (names []string) {
 // tellsChangesApart reports whether op is a group, or an expression has the op of inserts or of updates. To
 // leave out snapshots or deletions is no such choice.
 func (p Opened) tellsChangesApart(s *Source, op string) bool {
-	names := func(n spec.Named) bool { return insertOrUpdate.MatchString(n.Text) }
+	isInsertOrUpdate := func(_ string, part expression.Part) bool {
+		return slices.Contains([]string{`"c"`, `"u"`, `matches "c"`, `matches "u"`}, SymbolOf(part))
+	}
 	groups := func(g GroupColumn) bool {
 		return s.inRecord(g.path) == op || slices.ContainsFunc(g.from, func(path string) bool { return s.inRecord(path) == op })
 	}
-	return insertOrUpdate.MatchString(s.Spec.Where) || slices.ContainsFunc(slices.Concat(s.Spec.Derive, p.Spec.Aggregates), names) || slices.ContainsFunc(s.Groups, groups)
+	return p.hasPart(s, isInsertOrUpdate) || slices.ContainsFunc(s.Groups, groups)
 }
 
 // pathsInRecord returns within and all that the results need, as paths from the record.

@@ -105,11 +105,6 @@ func (r *Deriver) addTimes(times []int64) {
 	}
 }
 
-// parser reads the plan's expressions.
-func (p *Plan) parser() expression.Parser {
-	return expression.Parser{Zone: zoneOf(p.Spec.Window), ClockOf: spec.ClockOf}
-}
-
 // zoneOf returns the name of a window's time zone, or "".
 func zoneOf(w spec.Window) string {
 	if w.Timezone == nil {

@@ -2,7 +2,6 @@ package planner
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
@@ -41,8 +40,8 @@ func (p *Plan) checkExport() (errs spec.Errors) {
 	for _, g := range p.parts.Groups {
 		check(g.Name, "group_by", "Rename the field with map")
 	}
-	for _, a := range p.Spec.Aggregates {
-		if !p.isOwnBound(a) {
+	for i, a := range p.Spec.Aggregates {
+		if !p.isOwnBound(i) {
 			check(a.Name, "aggregates."+a.Name, "Choose another name")
 		}
 	}
@@ -54,10 +53,8 @@ func (p *Plan) checkExport() (errs spec.Errors) {
 
 // isOwnBound reports whether an aggregate is the start or the end of its window under the name of that column, so
 // that the table loses nothing by having only the column.
-func (p *Plan) isOwnBound(a spec.Named) bool {
-	if a.Name != "window_start" && a.Name != "window_end" {
-		return false
-	}
-	isBareCall := strings.Join(strings.Fields(a.Text), "") == a.Name+"()"
-	return isBareCall || p.Spec.Window.Kind() == spec.KindSessions
+func (p *Plan) isOwnBound(aggregate int) bool {
+	name := p.Spec.Aggregates[aggregate].Name
+	isBareCall := p.parts.Aggregates[aggregate].SoleFunction() == name
+	return stream.IsBound(name) && (isBareCall || p.Spec.Window.Kind() == spec.KindSessions)
 }

@@ -96,12 +96,8 @@ func (p *Plan) compileLasting() spec.Errors {
 	if p.parts.Having == nil || p.Spec.Updates.Every == 0 {
 		return nil
 	}
-	tree, err := p.parser().ParseResults(p.Spec.Having)
-	if err != nil {
-		return p.inExpression("having", err)
-	}
 	c := lastingChecker{Plan: p}
-	p.parts.Lasting = c.condition(tree.Root(), false)
+	p.parts.Lasting = c.condition(p.parts.Having.Tree.Root(), false)
 	return c.errs
 }
 
@@ -234,11 +230,10 @@ func (c *lastingChecker) trendOf(part expression.Part) (moves trend, obstacle st
 			"few records. Give a call of %s a name under aggregates and use that name", name, operation)
 	}
 
-	tree, calls, _ := c.parser().ParseAggregates(c.Spec.Aggregates[read.Index].Text) // It has compiled already.
-	if _, isSingleCall := tree.Root().Name(); !isSingleCall {
+	function := c.parts.Aggregates[read.Index].SoleFunction()
+	switch {
+	case function == "":
 		return 0, fmt.Sprintf("Here, %s is a formula, which may both rise and fall. Use %s", name, usable)
-	}
-	switch function := calls[0].Function.Name; {
 	case trends[function] != 0:
 		return trends[function], ""
 	case function == "sum":

@@ -15,10 +15,9 @@ import (
 // sourceCompiler is a source while it is compiled.
 type sourceCompiler struct {
 	*Source
-	plan  *Plan
-	where *parsed
-	args  []*parsed   // by parts.Inputs; nil for a column
-	errs  spec.Errors // of derived fields and lookup tables that cannot be read as their uses need
+	plan *Plan
+	args []*parsed   // by parts.Inputs; nil for a column
+	errs spec.Errors // of derived fields and lookup tables that cannot be read as their uses need
 }
 
 // parsed is an expression that is being compiled, and the place in the spec that holds it.

@@ -1,12 +1,12 @@
 package planner
 
 import (
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/aggrun/aggrun/internal/report/advice"
+	"github.com/aggrun/aggrun/pipeline/expression"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -35,14 +35,20 @@ func (p *Plan) around(s *Source, n fieldReference) (before, after string, ok boo
 	return text[:at], after, ok && n.name != ""
 }
 
-// comparedWith matches the beginning of a comparison whose left side is no constant.
-var comparedWith = regexp.MustCompile(`([\pL_$][\pL\pN_]*|[\])])\s*[=!]=\s*$`)
-
 // forgottenQuotes returns the advice for a word that is no field, and that something is compared with, as in
 // site == berlin.
 func (p *Plan) forgottenQuotes(s *Source, n fieldReference) advice.Advice {
-	before, after, ok := p.around(s, n)
-	if !ok || !identifier.MatchString(n.name) || !comparedWith.MatchString(before) || strings.IndexAny(strings.TrimSpace(after), "+-*/") == 0 {
+	isName := func(part expression.Part) bool {
+		_, ok := part.Name()
+		return ok
+	}
+	comparesWithWord := func(path string, part expression.Part) bool {
+		sides := part.Operands()
+		isComparison := len(sides) == 2 && (part.Operator() == "==" || part.Operator() == "!=")
+		endsInWord := isComparison && path == n.at && isName(sides[1]) && sides[1].Offset() == n.offset
+		return endsInWord && slices.ContainsFunc(PartsOf(sides[0]), isName)
+	}
+	if !identifier.MatchString(n.name) || !Open(p).hasPart(s, comparesWithWord) {
 		return advice.Advice{}
 	}
 	return p.inPlaceOf(s, n, strconv.Quote(n.name))

@@ -172,12 +172,8 @@ func (p Opened) NamesInInput(source *Source, input int) []string {
 	if arg.Expr == nil {
 		return slices.DeleteFunc([]string{cmp.Or(arg.derived.name, source.ShownName(arg.field))}, source.mayBeCell)
 	}
-	tree, err := p.parser().Parse(p.Inputs[input].argument)
-	if err != nil {
-		return nil
-	}
 	var names []string
-	for _, read := range tree.Names() {
+	for _, read := range p.Inputs[input].reads {
 		names = append(names, read.Name)
 	}
 	return slices.DeleteFunc(names, source.mayBeCell)

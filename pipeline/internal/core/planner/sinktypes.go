@@ -58,9 +58,9 @@ func (p *Plan) checkTimestamps() (errs spec.Errors) {
 				"group of that name. Rename the group with map, or remove sink.timestamps", g.Name))
 		}
 	}
-	for _, a := range p.Spec.Aggregates {
+	for i, a := range p.Spec.Aggregates {
 		// Load gives sessions these aggregates, and the timestamps are written in their place.
-		isOfSession := p.Spec.Window.Kind() == spec.KindSessions && a.Text == a.Name+"()"
+		isOfSession := p.Spec.Window.Kind() == spec.KindSessions && p.parts.Aggregates[i].SoleFunction() == a.Name
 		if stream.IsBound(a.Name) && !isOfSession {
 			errs = append(errs, p.Spec.Errorf("aggregates."+a.Name, "this name is already used by sink.timestamps. "+
 				"Remove or rename the aggregate"))

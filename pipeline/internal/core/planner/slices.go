@@ -43,8 +43,8 @@ func (p Opened) slicerOf(s *Source) *slicer { return p.slicerWithin(s, p.Spec.Gr
 // slicerWithin is like slicerOf, but takes only some parts of group_by, or entries of them, to be the group.
 func (p Opened) slicerWithin(s *Source, groups []string) *slicer {
 	w := &slicer{plan: p, source: s, groups: groups, visited: map[string]bool{}, bases: map[string]groupBasis{}}
-	if where, err := p.parser().Parse(s.Spec.Where); err == nil { // Only an empty one fails, since the plan has compiled.
-		w.visit(where.Root(), false)
+	if s.where != nil {
+		w.visit(s.where.tree.Root(), false)
 	}
 	return w
 }

@@ -32,6 +32,7 @@ type Source struct {
 	reliance    [risks]reliance // which results rely on which instances; empty without Lookups
 	Meta        bool            // an expression reads $topic or $partition
 	Where       *expression.Expression
+	where       *parsed // nil if the source has none
 	Expect      []Condition
 	Tests       []stream.Column  // that Where needs
 	TestsTime   bool             // Where reads the event time, so Tests has Timing

@@ -15,6 +15,10 @@ type aggregate struct {
 	*expression.Expression       // over the values of calls
 	calls                  []int // that it reads
 	chooses                []int // if it has no type: the inputs whose values it may have
+
+	at      string             // its path in the spec
+	Tree    *expression.Tree   // reads each call under the call's Key
+	Written []*expression.Call // the calls in Tree
 }
 
 // chosenFields gives the paths of the fields whose values an argument without a type may have.

@@ -24,15 +24,14 @@ func (p Opened) UncaughtIn(s *Source) (all []Uncaught) {
 	if s.Where == nil {
 		return nil
 	}
-	where, _ := p.parser().Parse(s.Spec.Where) // The plan has compiled.
-	filters := conjuncts(where.Root())
+	filters := conjuncts(s.where.tree.Root())
 	for i := range s.Expect {
 		for _, part := range conjuncts(s.Expect[i].parsed.tree.Root()) {
 			if !isPresenceTest(part) {
 				continue
 			}
 			name, isName := part.Operands()[0].Name()
-			a := lackingRow{source: s, name: part.Operands()[0].String(), missing: map[string]bool{name: true}}
+			a := s.rowWithout(name)
 			if isName && slices.ContainsFunc(filters, a.drops) {
 				all = append(all, Uncaught{&s.Expect[i], name, a.passing(filters)})
 			}
@@ -57,6 +56,10 @@ type lackingRow struct {
 	source  *Source
 	name    string          // as an expression spells it
 	missing map[string]bool // whether the names that have been looked at are missing in such a row
+}
+
+func (s *Source) rowWithout(name string) lackingRow {
+	return lackingRow{source: s, name: name, missing: map[string]bool{name: true}}
 }
 
 // drops reports whether a filter is never true for the row.

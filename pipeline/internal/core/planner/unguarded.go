@@ -42,13 +42,13 @@ func (p *Plan) withDefault(s *Source, n fieldReference, value string) advice.Adv
 	return p.Spec.Advise(advice.Set(s.Spec.Path+".derive."+name, n.path+" ?? "+value), advice.Set("group_by", replaced(p.Spec.GroupBy, n.name, name)))
 }
 
-// unguarded returns the uses of fields without ?? or a comparison with nil. A field that where requires
-// is guarded everywhere.
+// unguarded returns the uses of fields without ?? or a comparison with nil. If where tests for a field and drops
+// all rows that lack it, the field is guarded everywhere.
 func (s *Source) unguarded() []fieldReference {
-	where := strings.Join(strings.Fields(s.Spec.Where), "")
 	return slices.DeleteFunc(slices.Clone(s.needs), func(n fieldReference) bool {
 		required := slices.ContainsFunc(s.needs, func(w fieldReference) bool {
-			return w.path == n.path && w.at == s.Spec.Path+".where" && strings.Contains(where, w.name+"!=nil")
+			isTest := w.path == n.path && w.at == s.Spec.Path+".where" && w.read.Guarded
+			return isTest && s.rowWithout(w.name).drops(s.where.tree.Root())
 		})
 		return n.listed || n.form == stream.Time || n.form == stream.Entries || n.path == "" || n.read.Guarded || required
 	})

@@ -116,9 +116,8 @@ func (p Opened) SumsFieldOf(source int, results ResultFields) bool {
 		return true
 	}
 	s := p.Sources[source]
-	for _, a := range p.Spec.Aggregates {
-		_, calls, _ := p.parser().ParseAggregates(a.Text) // Compile has reported any error.
-		for _, c := range calls {
+	for _, a := range p.Aggregates {
+		for _, c := range a.Written {
 			if c.Function.Name != "sum" {
 				continue
 			}

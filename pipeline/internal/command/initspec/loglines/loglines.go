@@ -20,7 +20,9 @@ import (
 
 	"github.com/aggrun/aggrun/internal/logformat"
 	"github.com/aggrun/aggrun/pipeline/expression"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
+	"github.com/aggrun/aggrun/spec"
 )
 
 // Line is the text of one record.
@@ -67,7 +69,7 @@ func (l Log) Count(condition string) int {
 // Run evaluates an expression. Parts of it may come from the lines, so it can be invalid, and then has no values.
 func (l Log) Run(source string) Values {
 	none := Values{texts: make([][]byte, len(l.Lines))}
-	tree, err := expression.Parse(source)
+	tree, err := planner.Parser(spec.Window{}).Parse(source)
 	if err != nil {
 		return none
 	}
