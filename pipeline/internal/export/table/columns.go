@@ -218,10 +218,5 @@ func typeOfAggregate(plan *planner.Plan, i int, a stream.Aggregate) string {
 	if a.Strings || !a.Numbers || followsField && lacksSchema {
 		return Text
 	}
-	tree, calls, err := expression.Parser{}.ParseAggregates(a.Text)
-	isOneCall := err == nil && len(calls) == 1 && tree.String() == calls[0].Key
-	if isOneCall {
-		return typeOfFunction(calls[0].Function.Name)
-	}
-	return Double
+	return typeOfFunction(planner.Open(plan).Aggregates[i].SoleFunction()) // A formula over counts can give a fraction.
 }
