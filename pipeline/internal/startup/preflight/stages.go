@@ -3,7 +3,6 @@ package preflight
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/aggrun/aggrun/internal/report/advice"
@@ -122,7 +121,7 @@ func timeIsInOrder(link stages.Link) bool {
 	window := link.Size().Spec.Window
 	graceCoversWindow := link.Reader.Spec.Window.Grace >= window.Longest()
 	for _, field := range timeFields(link) {
-		switch meaningOf(field, link.Writer.Spec) {
+		switch meaningOf(field, link.Writer) {
 		case "window_end":
 		case "time", "window_start", "window_size":
 			if window.Kind() != spec.KindClock && !graceCoversWindow {
@@ -169,13 +168,23 @@ func timeFields(link stages.Link) []string {
 	return fields
 }
 
-// meaningOf returns the function of an aggregate that has a single call, and the name itself for any other field.
-func meaningOf(field string, writer spec.Pipeline) string {
-	for _, a := range writer.Aggregates {
-		if a.Name == field && strings.Count(a.Text, "(") == 1 {
-			function, _, _ := strings.Cut(a.Text, "(")
-			return strings.TrimSpace(function)
+// meaningOf returns the function of an aggregate that has a single call, if it begins with that call, as
+// window_end() * 1000 does, or is named after it. It returns "" for any other aggregate with a single call, and the name
+// itself for all other fields.
+func meaningOf(field string, writer *planner.Plan) string {
+	for i, a := range planner.Open(writer).Aggregates {
+		if writer.Spec.Aggregates[i].Name != field || len(a.Written) != 1 {
+			continue
 		}
+		first := a.Tree.Root()
+		for first.Operator() != "" && len(first.Operands()) > 1 {
+			first = first.Operands()[0]
+		}
+		function := a.Written[0].Function.Name
+		if _, isCall := first.Name(); isCall || function == field {
+			return function
+		}
+		return ""
 	}
 	return field
 }

@@ -2,10 +2,10 @@ package preflight
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/words"
+	"github.com/aggrun/aggrun/pipeline/expression"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
@@ -38,8 +38,8 @@ func countedUpdates(reader *planner.Plan, topic string, revises bool) []finding.
 	source, _ := reader.SourceOf(topic)
 	s := reader.Spec.Sources[source]
 	readsStatus := slices.ContainsFunc(reader.Named(source), func(f planner.NamedField) bool { return f.Path == stream.StatusField })
-	where := strings.NewReplacer(" ", "", "'", `"`).Replace(s.Where)
-	keepsRevised := revises && strings.Contains(where, stream.StatusField+`!="partial"`) && !strings.Contains(where, `!="revised"`)
+	where := planner.Open(reader).Sources[source].Filter()
+	keepsRevised := revises && slices.Contains(unequalTo(where, `"partial"`), stream.StatusField) && unequalTo(where, `"revised"`) == nil
 	counting := planner.Open(reader).CountingFunctions()
 	if len(counting) == 0 || readsStatus && !keepsRevised {
 		return nil
@@ -49,4 +49,18 @@ func countedUpdates(reader *planner.Plan, topic string, revises bool) []finding.
 		"Read the sink instead, which has each result once. If you need partial or revised results of longer windows, "+
 		"add rollups to the first stage.", topic, reader.Spec.Name, words.List(counting, mostListed))
 	return []finding.Finding{f.Keyed(topic).On(topic).At(reader.Spec, s.Path)}
+}
+
+// unequalTo returns the expressions that a condition compares with a constant by !=. The condition may be nil.
+func unequalTo(condition *expression.Tree, constant string) (compared []string) {
+	if condition == nil {
+		return nil
+	}
+	for _, part := range planner.PartsOf(condition.Root()) {
+		sides := part.Operands()
+		if part.Operator() == "!=" && len(sides) == 2 && sides[1].String() == constant {
+			compared = append(compared, sides[0].String())
+		}
+	}
+	return compared
 }

@@ -86,7 +86,7 @@ func isTimedByWindow(link stages.Link) bool {
 	if source.Time == nil {
 		return true
 	}
-	switch meaningOf(source.Time.Field, link.Writer.Spec) {
+	switch meaningOf(source.Time.Field, link.Writer) {
 	case spec.OwnTime, "time", "window_start", "window_end", "first_time", "last_time":
 		return true
 	}
