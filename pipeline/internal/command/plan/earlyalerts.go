@@ -52,7 +52,7 @@ func (c *change) whyAlertsMayLapse() string {
 	isRedefined := func(read planner.ResultRead) bool {
 		_, was := c.base.definition(column{name: read.Name})
 		_, is := c.next.definition(column{name: read.Name})
-		return was != is
+		return c.isRedefined(was, is)
 	}
 	switch {
 	case old.Lasting == nil || !old.Lasting.Implies(next.Lasting):

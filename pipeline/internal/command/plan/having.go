@@ -14,25 +14,35 @@ import (
 
 // checkHaving reports a change of having or top that is more than another spelling.
 func (c *change) checkHaving(sinks []string) {
-	check := func(path, old, next string) {
-		if old != next {
+	check := func(path string, old, next meaning) {
+		if c.isRedefined(old, next) {
 			c.report(finding.New(finding.ValuesChanged, "The setting %s changes from %s to %s, which affects which "+
 				"results are written to %s. This also applies to the windows that are open now.",
-				path, shown(old), shown(next), list(sinks)), path)
+				path, shown(old.String()), shown(next.String()), list(sinks)), path)
 		}
 	}
-	old := c.base.Spec
-	next := c.next.Spec
-	check("having", meaning(spec.Source{}, old.Having), meaning(spec.Source{}, next.Having))
-	check("top", topMeaning(old.Top), topMeaning(next.Top))
+	check("having", c.base.havingMeaning(), c.next.havingMeaning())
+	check("top", c.base.topMeaning(), c.next.topMeaning())
+}
+
+func (v *version) havingMeaning() meaning {
+	having := planner.Open(v.Plan).Having
+	if having == nil {
+		return meaning{}
+	}
+	return meaningOf(having.Tree, literal)
 }
 
 // topMeaning leaves out top.rank, which is reported like any other field of the results.
-func topMeaning(top *spec.Top) string {
+func (v *version) topMeaning() meaning {
+	top := v.Spec.Top
 	if top == nil {
-		return ""
+		return meaning{}
 	}
-	return specfields.TopText(&spec.Top{N: top.N, By: meaning(spec.Source{}, top.By), Per: top.Per, Ties: top.Ties})
+	write := func(parts []string) string {
+		return specfields.TopText(&spec.Top{N: top.N, By: parts[0], Per: top.Per, Ties: top.Ties})
+	}
+	return composed(write, meaningOf(planner.Open(v.Plan).TopBy.Tree, literal))
 }
 
 func (v *version) leavesOutResults() bool { return planner.Open(v.Plan).LeavesOutResults() }

@@ -22,12 +22,12 @@ import (
 func TestMeaning(t *testing.T) {
 	f := func(want bool, a, b string) {
 		t.Helper()
-		definition := func(text string) string {
+		definition := func(text string) meaning {
 			v := &version{Plan: testkit.Parsed(t, "pipelines: {p: {window: 1s, "+text+"}}")}
 			_, definition := v.definition(column{name: "x"})
 			return definition
 		}
-		if x, y := definition(a), definition(b); (x == y) != want {
+		if x, y := definition(a), definition(b); (x.digest == y.digest) != want {
 			t.Errorf("%s and %s", x, y)
 		}
 	}

@@ -6,8 +6,8 @@ import (
 
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/specfields"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/startup/localrun"
-	"github.com/aggrun/aggrun/spec"
 )
 
 // This file finds result fields that keep their names, but not their meaning.
@@ -24,8 +24,8 @@ func (c *change) checkValues(sinks []string, kept []both) {
 	}
 	old, next := c.base.Spec, c.next.Spec
 	if len(next.Operations) > 0 && len(old.Operations) > 0 {
-		v.check("min_sample_size", fmt.Sprint(old.MinSample), fmt.Sprint(next.MinSample), nil)
-		v.check("small_sample", string(old.SmallSample), string(next.SmallSample), nil)
+		v.checkSetting("min_sample_size", fmt.Sprint(old.MinSample), fmt.Sprint(next.MinSample))
+		v.checkSetting("small_sample", string(old.SmallSample), string(next.SmallSample))
 	}
 	v.checkColumns(kept)
 	if len(differences) > 0 && !slices.ContainsFunc(c.findings, func(f finding.Finding) bool { return f.Severity > finding.Note }) {
@@ -43,28 +43,30 @@ type valueChanges struct {
 }
 
 // pairSources returns the sources of the base and of the next version that read the same topic.
-func (c *change) pairSources() (pairs [][2]spec.Source) {
+func (c *change) pairSources() (pairs [][2]*planner.Source) {
 	seen := map[[2]int]bool{}
 	for _, t := range c.next.topics {
 		if source, ok := c.base.sourceOf(t); ok && !seen[[2]int{source, t.source}] {
 			seen[[2]int{source, t.source}] = true
-			pairs = append(pairs, [2]spec.Source{c.base.Spec.Sources[source], c.next.Spec.Sources[t.source]})
+			pairs = append(pairs, [2]*planner.Source{planner.Open(c.base.Plan).Sources[source], planner.Open(c.next.Plan).Sources[t.source]})
 		}
 	}
 	return pairs
 }
 
-func (v valueChanges) checkSource(old, next spec.Source) {
-	v.check(next.Path+".where", meaning(old, old.Where), meaning(next, next.Where), nil)
-	v.check(next.Path+".unique", uniqueMeaning(old), uniqueMeaning(next), nil)
-	v.check(next.Path+".time", timeMeaning(old), timeMeaning(next), nil)
-	v.check(next.Path+".within", old.Within, next.Within, nil)
-	v.check(next.Path+".key", string(old.Key), string(next.Key), nil)
-	v.check(next.Path+".format", specfields.FormatText(old.Format), specfields.FormatText(next.Format), nil)
+func (v valueChanges) checkSource(was, is *planner.Source) {
+	old := was.Spec
+	next := is.Spec
+	v.check(next.Path+".where", v.base.inSource(was, was.Filter()), v.next.inSource(is, is.Filter()), nil)
+	v.check(next.Path+".unique", v.base.uniqueMeaning(was), v.next.uniqueMeaning(is), nil)
+	v.check(next.Path+".time", v.base.timeMeaning(was), v.next.timeMeaning(is), nil)
+	v.checkSetting(next.Path+".within", old.Within, next.Within)
+	v.checkSetting(next.Path+".key", string(old.Key), string(next.Key))
+	v.checkSetting(next.Path+".format", specfields.FormatText(old.Format), specfields.FormatText(next.Format))
 	if old.Schema != nil && next.Schema != nil {
-		v.check(next.Path+".format.message", old.Schema.Message, next.Schema.Message, nil)
+		v.checkSetting(next.Path+".format.message", old.Schema.Message, next.Schema.Message)
 	}
-	v.check(next.Path+".registry", old.Registry, next.Registry, nil)
+	v.checkSetting(next.Path+".registry", old.Registry, next.Registry)
 }
 
 // checkColumns reports each aggregate, and each field with operations, whose definition changes.
@@ -72,6 +74,7 @@ func (v valueChanges) checkColumns(kept []both) {
 	type change struct{ path, old, next string }
 	var order []change
 	names := map[change][]string{}
+	meanings := map[change][2]meaning{}
 	for _, k := range kept {
 		_, old := v.base.definition(k.old)
 		path, next := v.next.definition(k.next)
@@ -81,7 +84,9 @@ func (v valueChanges) checkColumns(kept []both) {
 				path = "operations"
 			}
 		}
-		if key := (change{path, old, next}); old != next {
+		if v.isRedefined(old, next) {
+			key := change{path, old.String(), next.String()}
+			meanings[key] = [2]meaning{old, next}
 			if names[key] == nil {
 				order = append(order, key)
 			}
@@ -89,18 +94,23 @@ func (v valueChanges) checkColumns(kept []both) {
 		}
 	}
 	for _, key := range order {
-		v.check(key.path, key.old, key.next, without(names[key], nil))
+		v.check(key.path, meanings[key][0], meanings[key][1], without(names[key], nil))
 	}
 }
 
+// checkSetting is check for a setting that holds no expression.
+func (v valueChanges) checkSetting(path, old, next string) {
+	v.check(path, literal(old), literal(next), nil)
+}
+
 // check reports a setting whose meaning changes. It affects some fields, or with nil all.
-func (v valueChanges) check(path, old, next string, fields []string) {
-	if old == next {
+func (v valueChanges) check(path string, old, next meaning, fields []string) {
+	if !v.isRedefined(old, next) {
 		return
 	}
 	differences := slices.DeleteFunc(slices.Clone(v.differences), func(d localrun.Difference) bool { return fields != nil && !slices.Contains(fields, d.Name) })
 	f := finding.New(finding.ValuesChanged, "The setting %s changes from %s to %s, which affects the values in %s.",
-		path, shown(old), shown(next), list(v.sinks))
+		path, shown(old.String()), shown(next.String()), list(v.sinks))
 	if fields != nil {
 		f.Message = fmt.Sprintf("The values of %s in %s will be computed from %s instead of %s, under the same name.",
 			list(fields), list(v.sinks), next, old)

@@ -9,6 +9,7 @@ import (
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/codec"
+	"github.com/aggrun/aggrun/pipeline/expression"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stages"
@@ -28,7 +29,8 @@ type version struct {
 	topics   []*topic // that it reads, by name
 	findings []finding.Finding
 
-	checkedSinks map[string]*preflight.Sink // what the checks of startup have found, by name
+	checkedSinks map[string]*preflight.Sink   // what the checks of startup have found, by name
+	meanings     map[*expression.Tree]meaning // remembered because a derived field can be reached on very many paths
 
 	// These are known only online.
 	creates   []string              // topics and subjects, in words
