@@ -2,8 +2,6 @@ package format
 
 import (
 	"math"
-
-	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
 // This file has what the encoders of all formats share for sink.types and sink.timestamps.
@@ -21,10 +19,4 @@ func OperationAt(values, empty []float64, i int) float64 {
 		return empty[i%len(empty)]
 	}
 	return math.NaN()
-}
-
-// IsTimestamp reports whether an aggregate is a bound of a session that is left out, because a timestamp of the same
-// name is written instead.
-func IsTimestamp(out stream.Output, a stream.Aggregate) bool {
-	return out.Timestamps && stream.IsBound(a.Name)
 }

@@ -7,7 +7,6 @@ import (
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
-	"github.com/aggrun/aggrun/pipeline/internal/format"
 )
 
 // This file finds the fields of results. The planner selects them as it does for a worker, from a
@@ -46,27 +45,12 @@ func (v *version) naming() stream.Naming { return planner.Open(v.Plan).Naming }
 
 // columnsOf lists the fields of an output.
 func columnsOf(out stream.Output) (all []column) {
-	for _, g := range out.Group {
-		all = append(all, column{name: g.Name})
-	}
-	if out.Timestamps {
-		all = append(all, column{name: stream.StartField}, column{name: stream.EndField})
-	}
-	for source, fields := range out.Sources {
-		for _, f := range fields {
-			for _, op := range out.Operations {
-				c := column{out.Naming.Of(op.Name, f.Name), op.Name, f, source}
-				if c.isPattern() {
-					c.name = out.Naming.Fill(op.Name, f.Name)
-				}
-				all = append(all, c)
-			}
+	for _, f := range stream.FieldsOf(out) {
+		c := column{name: f.Name, op: f.Operation, field: f.Of, source: f.Source}
+		if c.isPattern() {
+			c.name = out.Naming.Fill(c.op, c.field.Name)
 		}
-	}
-	for _, a := range out.Aggregates {
-		if !format.IsTimestamp(out, a) {
-			all = append(all, column{name: a.Name})
-		}
+		all = append(all, c)
 	}
 	return all
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/words"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -144,18 +145,19 @@ func (v *version) alwaysNull() (found []column) {
 // Counts do not tell: they are 0 then.
 func (v *version) nullFields(hasValue map[string]bool) (found []column) {
 	empty := v.Empty()
+	var fields [][]stream.Field
 	for source := range v.Spec.Sources {
 		listed := v.Select(source, nil, func(path string) (stream.Field, bool) { return stream.Field{Path: path}, true })
-		for _, f := range slices.Concat(v.NewLayout(source).Fields, listed) {
-			var nullable []column
-			for i, op := range v.Operations {
-				if math.IsNaN(empty[i]) {
-					nullable = append(nullable, column{v.naming().Of(op.Name, f.Name), op.Name, f, source})
-				}
-			}
-			if len(nullable) > 0 && !slices.ContainsFunc(nullable, func(c column) bool { return hasValue[c.name] }) {
-				found = append(found, nullable[0])
-			}
+		fields = append(fields, slices.Concat(v.NewLayout(source).Fields, listed))
+	}
+	nullable := slices.DeleteFunc(columnsOf(planner.Open(v.Plan).NamesOf(fields)), func(c column) bool {
+		return c.op == "" || !math.IsNaN(empty[slices.Index(v.Spec.Operations, c.op)])
+	})
+	for _, c := range nullable {
+		isOfField := func(other column) bool { return other.source == c.source && other.field.Path == c.field.Path }
+		hasAny := hasValue[c.name] || slices.ContainsFunc(nullable, func(o column) bool { return isOfField(o) && hasValue[o.name] })
+		if !hasAny && !slices.ContainsFunc(found, isOfField) {
+			found = append(found, c)
 		}
 	}
 	return found

@@ -106,21 +106,20 @@ func (p *Plan) groupName(i int) string {
 // checkNames finds two columns that would have the same name.
 func (p *Plan) checkNames(out stream.Output) error {
 	from := p.takenWithAggregates()
-	for s, fields := range out.Sources {
-		for _, f := range fields {
-			for _, op := range out.Operations {
-				name, origin := out.Naming.Of(op.Name, f.Name), fmt.Sprintf("%s of %s", op.Name, f.Path)
-				if len(out.Sources) > 1 {
-					origin += " in " + p.parts.Sources[s].Spec.Path
-				}
-				if other, ok := from[name]; ok {
-					return stream.StopAt(p.Spec.Errorf(p.parts.Sources[s].Spec.Path,
-						"%s and %s would both be written as %s. Rename one of them with map, or add it to "+
-							"exclude_fields", other, origin, name))
-				}
-				from[name] = origin
-			}
+	for _, f := range stream.FieldsOf(out) {
+		if f.Operation == "" {
+			continue
 		}
+		source := p.parts.Sources[f.Source].Spec.Path
+		origin := fmt.Sprintf("%s of %s", f.Operation, f.Of.Path)
+		if len(out.Sources) > 1 {
+			origin += " in " + source
+		}
+		if other, ok := from[f.Name]; ok {
+			return stream.StopAt(p.Spec.Errorf(source, "%s and %s would both be written as %s. Rename one of them with "+
+				"map, or add it to exclude_fields", other, origin, f.Name))
+		}
+		from[f.Name] = origin
 	}
 	return nil
 }

@@ -43,8 +43,13 @@ func (p Opened) ResultFields(topic string, inputs func(source int) []string) Res
 	if isLine {
 		r.Names = []string{spec.OwnTime, "window_size", "count", allTags}
 	}
-	for _, g := range p.ResultGroups() {
-		switch {
+	for _, f := range stream.FieldsOf(p.NamesOf(nil)) {
+		if f.Aggregate != nil && f.Aggregate.List {
+			r.Lists = append(r.Lists, f.Name)
+		}
+		switch g := f.Group; {
+		case g == nil:
+			r.Names = append(r.Names, f.Name)
 		case isLine && g.Entries:
 			r.AnyTag = true
 			r.Objects = []string{allTags}
@@ -55,20 +60,6 @@ func (p Opened) ResultFields(topic string, inputs func(source int) []string) Res
 		case !slices.Contains(p.Spec.Sink.NamedBy(), g.Name): // The others are only in the measurement.
 			r.Names = append(r.Names, g.Name, allTags+"."+g.Name)
 		}
-	}
-	if p.Spec.Sink.Timestamps {
-		r.Names = append(r.Names, stream.StartField, stream.EndField)
-	}
-	for i, a := range p.Spec.Aggregates {
-		if p.IsList(i) {
-			r.Lists = append(r.Lists, a.Name)
-		}
-		if !slices.Contains(r.Names, a.Name) { // The bounds of sessions may be there as timestamps.
-			r.Names = append(r.Names, a.Name)
-		}
-	}
-	if rank := p.RankField(); rank != "" {
-		r.Names = append(r.Names, rank)
 	}
 	if p.WritesUpdates(topic) {
 		r.Names = append(r.Names, stream.StatusField)
@@ -107,12 +98,12 @@ func (p Opened) operationResults(source int, inputs []string) (names []string) {
 			fields = append(fields, s.rename(stream.Field{Path: path}))
 		}
 	}
-	if !p.Naming.Verbatim {
-		nameTwins([][]stream.Field{fields})
-	}
+	results := stream.FieldsOf(p.NamesOf([][]stream.Field{fields}))
 	for _, op := range p.Operations {
-		for _, f := range fields {
-			names = append(names, p.Naming.Of(op.Name, f.Name))
+		for _, f := range results {
+			if f.Operation == op.Name {
+				names = append(names, f.Name)
+			}
 		}
 		for _, glob := range globs {
 			names = append(names, p.resultPatterns(op.Name, glob)...)

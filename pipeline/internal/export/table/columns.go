@@ -104,22 +104,24 @@ func LayoutOf(plan *planner.Plan, output *stream.Output) Layout {
 		l.add(g.Name, typeOfGroup(g))
 	}
 	l.add("count", Bigint)
+	expected := *output
+	expected.Sources = slices.Clone(output.Sources)
 	for source, fields := range output.Sources {
 		if lacksSchemas || plan.Spec.Sources[source].Format.Schemaless() {
 			// The output has a field only once a record has brought it, but the spec may list the field by its name.
 			asNumber := func(path string) (stream.Field, bool) { return stream.Field{Path: path}, true }
-			fields = slices.Concat(fields, plan.Select(source, nil, asNumber))
-		}
-		for _, f := range fields {
-			for _, op := range output.Operations {
-				l.add(output.Naming.Of(op.Name, f.Name), typeOfFunction(op.Name))
-			}
+			expected.Sources[source] = slices.Concat(fields, plan.Select(source, nil, asNumber))
 		}
 	}
-	for i, a := range output.Aggregates {
-		l.add(a.Name, typeOfAggregate(plan, i, a))
-		if a.List {
-			l.types[a.Name] += Array
+	for _, f := range stream.FieldsOf(expected) {
+		switch {
+		case f.Operation != "":
+			l.add(f.Name, typeOfFunction(f.Operation))
+		case f.Aggregate != nil:
+			l.add(f.Name, typeOfAggregate(plan, *f.Aggregate))
+			if f.Aggregate.List {
+				l.types[f.Name] += Array
+			}
 		}
 	}
 	return l
@@ -207,11 +209,12 @@ func typeOfFunction(name string) string {
 	return Double
 }
 
-// typeOfAggregate returns the type of the i-th aggregate, which a describes. For a list, that is the type of its items.
-func typeOfAggregate(plan *planner.Plan, i int, a stream.Aggregate) string {
+// typeOfAggregate returns the type of an aggregate. For a list, that is the type of its items.
+func typeOfAggregate(plan *planner.Plan, a stream.Aggregate) string {
 	if a.Name == planner.Open(plan).RankField() {
 		return Bigint
 	}
+	i := slices.IndexFunc(plan.Spec.Aggregates, func(named spec.Named) bool { return named.Name == a.Name })
 	// An aggregate such as last(x) has the type of its field, and only a schema can promise that this is a number.
 	followsField := planner.Open(plan).Aggregates[i].Type() == expression.Value
 	lacksSchema := slices.ContainsFunc(plan.Spec.Sources, func(s spec.Source) bool { return s.Format.Schemaless() })

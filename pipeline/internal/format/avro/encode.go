@@ -35,7 +35,7 @@ func NewEncoder(schemaID int32, out stream.Output, nulls spec.Nulls) *Encoder {
 	e.dating = format.DatingOf(out)
 	e.timestamps = out.Timestamps
 	e.typing = stream.TypingOf(out)
-	isSpecial := func(a stream.Aggregate) bool { return a.Strings || a.List || format.IsTimestamp(out, a) }
+	isSpecial := func(a stream.Aggregate) bool { return a.Strings || a.List || stream.IsTimestamp(out, a) }
 	e.allDoubles = e.typing.Aggregates == nil && !slices.ContainsFunc(e.aggregates, isSpecial)
 	for _, g := range out.Group {
 		e.group, e.maps = append(e.group, groupBranches(g)), append(e.maps, g.Entries)

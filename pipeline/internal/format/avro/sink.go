@@ -74,7 +74,7 @@ func SinkSchema(topic string, sink spec.Sink, out stream.Output) (*format.Schema
 	}
 	for _, a := range out.Aggregates {
 		switch {
-		case format.IsTimestamp(out, a):
+		case stream.IsTimestamp(out, a):
 		case a.List:
 			r.Fields = append(r.Fields, listField(a, out.Types[a.Name]))
 		default:

@@ -38,7 +38,7 @@ func NewEncoder(out stream.Output, operations []float64) *Encoder {
 		e.fields = append(e.fields, keys)
 	}
 	for _, a := range out.Aggregates {
-		if format.IsTimestamp(out, a) {
+		if stream.IsTimestamp(out, a) {
 			e.aggregates = append(e.aggregates, "")
 		} else {
 			e.aggregates = append(e.aggregates, key(a.Name))

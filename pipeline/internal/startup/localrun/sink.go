@@ -58,18 +58,14 @@ func newSinks(plan *planner.Plan, batches []stream.Batch) map[string]*Sink {
 	return sinks
 }
 
+// names returns Sink.Names. A Result has its groups in its key, and the bounds of a session among its aggregates.
 func names(plan *planner.Plan, fields [][]stream.Field) []string {
+	out := planner.Open(plan).NamesOf(fields)
+	out.Group = nil
+	out.Timestamps = false
 	all := []string{"count"}
-	for _, f := range slices.Concat(fields...) {
-		for _, op := range plan.Operations {
-			all = append(all, planner.Open(plan).Naming.Of(op.Name, f.Name))
-		}
-	}
-	for _, a := range plan.Spec.Aggregates {
-		all = append(all, a.Name)
-	}
-	if rank := planner.Open(plan).RankField(); rank != "" {
-		all = append(all, rank)
+	for _, f := range stream.FieldsOf(out) {
+		all = append(all, f.Name)
 	}
 	return all
 }

@@ -52,6 +52,8 @@ func TestRun(t *testing.T) {
 	values := []string{`{"x":1}`, `{"x":3}`, `{"x":5}`, `{"x":7,"y":2}`}
 	f("", "operations: [max]", nil, "0 used, 0 filtered, 0 bad")
 	f("", "operations: [max]", values, "4 used, 0 filtered, 0 bad; [count max_x max_y] [3 5 NaN] [1 7 2]; null []")
+	f("", "operations: [max]", []string{`{"1e+06":1,"1e-06":2}`},
+		"1 used, 0 filtered, 0 bad; [count max_1e_06 max_1e_minus_06] [1 1 2]; null []")
 	f("where: x > 9", "aggregates: {m: max(x)}", values, "0 used, 4 filtered, 0 bad; [count m]; null []")
 	f("", "aggregates: {m: max(z), n: sum(x)}", values, "4 used, 0 filtered, 0 bad; [count m n] [3 NaN 9] [1 NaN 7]; null [m]")
 	f("", "aggregates: {m: last(trim(s)), n: last(trim(z))}", []string{`{"s":"on"}`}, "1 used, 0 filtered, 0 bad; [count m n] [1 NaN NaN]; null [n]")
