@@ -1,7 +1,6 @@
 package plan
 
 import (
-	"maps"
 	"slices"
 	"strings"
 
@@ -19,15 +18,19 @@ type column struct {
 	op     string       // "" for an aggregate, a timestamp or a part of group_by
 	field  stream.Field // of op
 	source int          // of field
+
+	// asPath is set only if field is a glob. It is the name of the result for a field that is spelt like the glob, since
+	// temp[C] in exclude_fields also excludes the field temp[C].
+	asPath string
 }
 
-func (c column) isPattern() bool { return isFieldGlob(c.field.Path) }
+func (c column) isPattern() bool { return c.asPath != "" }
 
-func isFieldGlob(name string) bool { return strings.ContainsAny(name, "*?") }
+func (c column) isNamed(name string) bool { return c.name == name || c.isPattern() && c.asPath == name }
 
 // covers reports whether a field of results is the column, or may be one of those that it stands for.
 func (c column) covers(name string) bool {
-	return c.name == name || c.isPattern() && stream.GlobMatches(strings.ReplaceAll(c.name, ".", "_"), name)
+	return c.isNamed(name) || c.isPattern() && stream.GlobMatches(c.name, name)
 }
 
 func covered(columns []column, name string) bool {
@@ -46,41 +49,50 @@ func (v *version) naming() stream.Naming { return planner.Open(v.Plan).Naming }
 // columnsOf lists the fields of an output.
 func columnsOf(out stream.Output) (all []column) {
 	for _, f := range stream.FieldsOf(out) {
-		c := column{name: f.Name, op: f.Operation, field: f.Of, source: f.Source}
-		if c.isPattern() {
-			c.name = out.Naming.Fill(c.op, c.field.Name)
-		}
-		all = append(all, c)
+		all = append(all, column{name: f.Name, op: f.Operation, field: f.Of, source: f.Source})
 	}
 	return all
 }
 
 // output returns what the results of some topics of one sink have. other is the version that they
 // are to be compared with, or v again. The error is why startup would refuse these fields.
-func (v *version) output(topics []*topic, other *version) (stream.Output, error) {
+func (v *version) output(topics []*topic, other *version) (stream.Output, []column, error) {
 	var first error
 	layouts := make([]*planner.Layout, len(v.Spec.Sources))
+	globs := make([][]string, len(v.Spec.Sources))
 	for _, t := range realOnes(topics) {
 		if layouts[t.source] == nil {
 			layouts[t.source] = v.NewLayout(t.source)
 		}
-		if err := v.addFields(layouts[t.source], t, other); first == nil {
+		added, err := v.addFields(layouts[t.source], t, other)
+		globs[t.source] = append(globs[t.source], added...)
+		if first == nil {
 			first = err
 		}
 	}
 	out, err := v.Output(layouts)
-	if first != nil {
-		return out, first
-	}
-	return out, err
-}
-
-func (v *version) addFields(to *planner.Layout, t *topic, other *version) error {
-	if len(t.types) == 0 {
-		for _, f := range v.selectFields(t, other) {
-			_ = to.Add(f) // names that are only mentioned can clash where those of records do not
+	columns := columnsOf(out)
+	for i, c := range columns {
+		if slices.Contains(globs[c.source], c.field.Path) {
+			columns[i].asPath = c.name
+			columns[i].name = planner.Open(v.Plan).ResultGlob(c.op, c.field.Name)
 		}
 	}
+	if first != nil {
+		return out, columns, first
+	}
+	return out, columns, err
+}
+
+// addFields adds the fields with operations of a topic, and returns those that are globs.
+func (v *version) addFields(to *planner.Layout, t *topic, other *version) (globs []string, err error) {
+	if len(t.types) == 0 {
+		return v.addWithoutSchema(to, t, other), nil
+	}
+	return nil, v.addFromSchemas(to, t)
+}
+
+func (v *version) addFromSchemas(to *planner.Layout, t *topic) error {
 	for _, schema := range t.types {
 		fields, err := v.Take(t.source, schema)
 		for i := 0; i < len(fields) && err == nil; i++ {
@@ -98,27 +110,31 @@ func (v *version) addFields(to *planner.Layout, t *topic, other *version) error 
 	return nil
 }
 
-// selectFields returns the fields with operations of a topic without a schema.
-func (v *version) selectFields(t *topic, other *version) []stream.Field {
-	paths := numbersIn(t.values, v.Spec.Sources[t.source].Within)
-	if len(t.values) == 0 {
-		paths = v.mentioned(t.source)
-		if source, ok := other.sourceOf(t); ok {
-			paths = append(paths, other.mentioned(source)...)
-		}
+// addWithoutSchema adds the fields with operations of a topic without a schema, and returns those that are globs. That
+// cannot be told from a path, because records can have a field such as temp[C].
+func (v *version) addWithoutSchema(to *planner.Layout, t *topic, other *version) (globs []string) {
+	plan := planner.Open(v.Plan)
+	var paths []string
+	switch source, isShared := other.sourceOf(t); {
+	case len(t.values) > 0:
+		paths = numbersIn(t.values, v.Spec.Sources[t.source].Within)
+	case isShared:
+		paths, globs = plan.Mentioned(t.source, planner.Open(other.Plan), source)
+	default:
+		paths, globs = plan.Mentioned(t.source, plan, t.source)
 	}
 	var numbers []stream.Field
 	for _, path := range without(paths, nil) {
-		if taken, _ := v.Opens(t.source, path, strings.Contains(path, ".")); taken {
+		if plan.TakesUnlisted(t.source, path) {
 			numbers = append(numbers, stream.Field{Path: path})
 		}
 	}
-	return v.Select(t.source, numbers, func(path string) (stream.Field, bool) { return stream.Field{Path: path}, true })
-}
-
-// mentioned returns the names and globs by which a source selects or renames fields.
-func (v *version) mentioned(source int) []string {
-	s := v.Spec.Sources[source]
-	globs := slices.DeleteFunc(slices.Clone(s.Fields), func(name string) bool { return !isFieldGlob(name) })
-	return slices.Concat(v.Listed(source), slices.Sorted(maps.Keys(s.Map)), s.ExcludeFields, globs, []string{"*"})
+	fields := v.Select(t.source, numbers, func(path string) (stream.Field, bool) { return stream.Field{Path: path}, true })
+	for _, glob := range globs {
+		fields = append(fields, stream.Field{Path: glob, Name: strings.TrimPrefix(glob, stream.Outer)})
+	}
+	for _, f := range fields {
+		_ = to.Add(f) // names that are only mentioned can clash where those of records do not
+	}
+	return globs
 }

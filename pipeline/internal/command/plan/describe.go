@@ -102,8 +102,8 @@ func (c *change) describeNew() {
 	}
 	topics := v.bySink()
 	for _, sink := range sortedKeys(topics) {
-		out, _ := v.output(topics[sink], v)
-		fields = append(fields, columnNames(columnsOf(out))...)
+		_, columns, _ := v.output(topics[sink], v)
+		fields = append(fields, columnNames(columns)...)
 	}
 	for _, d := range []struct{ path, value string }{{"reads", list(reads)}, {"window", windowText(v.Spec.Window)}, {"rollups", list(rollupNames(v.Spec))},
 		{"results", list(without(fields, nil))}, {"writes", list(v.allSinksOf(realOnes(v.topics)))}, {"updates", list(v.updatesOf(realOnes(v.topics)))},

@@ -169,11 +169,11 @@ func (c *change) checkLastFields(d *deployed, sinks, aspects []string) {
 	var gained []string
 	topics := c.next.bySink()
 	for _, sink := range sinks {
-		out, err := c.next.output(topics[sink], c.next)
+		_, columns, err := c.next.output(topics[sink], c.next)
 		if err != nil || d.last[sink].names == nil || !slices.ContainsFunc(topics[sink], (*topic).known) {
 			continue
 		}
-		names := columnNames(columnsOf(out))
+		names := columnNames(columns)
 		if d.last[sink].format != spec.FormatInflux { // a line leaves out the fields without a value
 			gained = append(gained, without(names, d.last[sink].names)...)
 		}

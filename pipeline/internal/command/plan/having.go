@@ -55,11 +55,11 @@ func (v *version) unknownResultNames() []finding.Finding {
 	}
 	var names []string
 	for _, topics := range v.bySink() {
-		out, err := v.output(topics, v)
+		_, columns, err := v.output(topics, v)
 		if err != nil || slices.ContainsFunc(topics, func(t *topic) bool { return !t.known() }) {
 			return nil
 		}
-		names = append(names, columnNames(columnsOf(out))...)
+		names = append(names, columnNames(columns)...)
 	}
 	if len(names) == 0 {
 		return nil

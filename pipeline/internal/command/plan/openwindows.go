@@ -81,7 +81,7 @@ func (c *change) stateChange(old, next *version) openwindows.Change {
 			size.OtherBasis = true
 		}
 		stored := old.NewLayout(t.source)
-		_ = old.addFields(stored, t, next) // startup reports fields that cannot be used
+		_, _ = old.addFields(stored, t, next) // startup reports fields that cannot be used
 		difference, lacks := planner.Open(next.Plan).ChangeFrom(source, stored)
 		size.Difference = max(size.Difference, difference)
 		size.Lacks = append(size.Lacks, lacks...)

@@ -24,12 +24,11 @@ func (c *change) checkResults(sinks []string) {
 	before, after := c.base.bySink(), c.next.bySink()
 	for _, sink := range sinks {
 		was, is := c.alike(before[sink], after[sink])
-		oldOut, _ := c.base.output(was, c.next)
-		nextOut, err := c.next.output(is, c.base)
+		oldOut, old, _ := c.base.output(was, c.next)
+		nextOut, next, err := c.next.output(is, c.base)
 		if len(is) == 0 || err != nil && slices.ContainsFunc(is, (*topic).known) {
 			continue
 		}
-		old, next := columnsOf(oldOut), columnsOf(nextOut)
 		for _, o := range old {
 			if i := slices.IndexFunc(next, func(n column) bool { return n.name == o.name }); i >= 0 {
 				kept = append(kept, both{o, next[i]})

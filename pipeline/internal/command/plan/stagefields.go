@@ -55,8 +55,8 @@ func (f feed) topics() []*topic { return f.next.bySink()[f.next.firstSink(f.sink
 
 // columns returns the fields that the sink will have.
 func (f feed) columns() []column {
-	out, _ := f.next.output(f.topics(), f.next)
-	return columnsOf(out)
+	_, columns, _ := f.next.output(f.topics(), f.next)
+	return columns
 }
 
 // fieldsFromSchemas returns the fields of a sink if all its source topics have schemas, and otherwise nil.
@@ -76,7 +76,7 @@ func (all feeds) fieldsFromSchemas(sink string) []string {
 // loses reports whether the results lose a field. One that is lost by name is lost even if a glob may
 // stand for others like it.
 func (f feed) loses(name string, left []column) bool {
-	isLost := func(c column) bool { return c.name == name || c.covers(name) && !covered(left, name) }
+	isLost := func(c column) bool { return c.isNamed(name) || c.covers(name) && !covered(left, name) }
 	return !slices.Contains(columnNames(left), name) && slices.ContainsFunc(f.lost[f.next.firstSink(f.sink)], isLost)
 }
 

@@ -128,12 +128,10 @@ func (s *Source) globs() (globs []string) {
 // resultPatterns returns the patterns of the names that an operation has for the fields of a glob. They keep only what
 // the glob has before its first wildcard and after its last.
 func (p Opened) resultPatterns(op, glob string) []string {
-	// The naming is applied to a field with this word in place of the wildcards, because it would replace a star.
-	const wildcard = "AggrunWildcard"
 	// The dots beside ** are not in every path that it matches.
 	begin := strings.TrimSuffix(glob[:strings.IndexAny(glob, stream.GlobCharacters)], ".")
 	end := strings.TrimPrefix(glob[strings.LastIndexAny(glob, `*?]\`)+1:], ".")
-	patterns := []string{strings.Replace(p.Naming.Of(op, begin+wildcard+end), wildcard, "*", 1)}
+	patterns := []string{p.ResultGlob(op, begin+"*"+end)}
 
 	// A result has its default name if the one that sink.fields would give it is taken.
 	for _, name := range sortedKeys(p.Naming.Taken) {
