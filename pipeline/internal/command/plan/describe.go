@@ -3,7 +3,6 @@ package plan
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/internal/report/finding"
@@ -126,7 +125,7 @@ func (v *version) topicText(t *topic) string {
 	if len(v.topics) > 2 || t.partitions == 0 {
 		return ""
 	}
-	format := strings.TrimPrefix(formats.Of(v.Spec.Sources[t.source].Format).Title, "plain ")
+	format := formats.Of(v.Spec.Sources[t.source].Format).Title
 	if len(t.types) > 0 {
 		format = formats.OfSchema(t.types[0]).Title
 	}
