@@ -1,5 +1,6 @@
 // Package exprsyntax runs expr's parser on the expressions of a spec. Package expression gives the result its meaning.
-// Package spec, which that package imports, only needs to know which columns of a lookup table are read.
+// Package spec, which that package imports, only needs to know which columns of a lookup table are read, and the
+// demo which strings its records should have.
 package exprsyntax
 
 import (
@@ -64,6 +65,30 @@ func Paths(src string) (paths []string) {
 	}
 	slices.Sort(paths)
 	return paths
+}
+
+// Strings returns the values of the string constants in an expression. An expression that cannot be parsed has none.
+func Strings(src string) []string {
+	root, err := Parse(src)
+	if err != nil {
+		return nil
+	}
+	var found constants
+	ast.Walk(&root, &found)
+	return found
+}
+
+type constants []string
+
+func (found *constants) Visit(visited *ast.Node) {
+	switch n := (*visited).(type) {
+	case *ast.StringNode:
+		*found = append(*found, n.Value)
+	case *ast.MemberNode:
+		if _, isNamed := n.Property.(*ast.StringNode); isNamed { // The last string was the b of a.b.
+			*found = (*found)[:len(*found)-1]
+		}
+	}
 }
 
 // longestPaths has the nodes that are paths and no part of a longer one. ast.Walk visits a node after its parts.

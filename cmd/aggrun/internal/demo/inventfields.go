@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/example"
+	"github.com/aggrun/aggrun/internal/exprsyntax"
 	"github.com/aggrun/aggrun/pipeline"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -182,14 +183,10 @@ var units = map[spec.TimeUnit]time.Duration{
 	spec.Microseconds: time.Microsecond, spec.Nanoseconds: time.Nanosecond,
 }
 
-var literal = regexp.MustCompile(`"([^"\\]*)"|'([^'\\]*)'`)
-
 // literals returns the texts in a plan's expressions.
 func literals(p *pipeline.Plan) (words []string) {
 	for _, e := range p.Expressions() {
-		for _, found := range literal.FindAllStringSubmatch(e.Text, -1) {
-			words = append(words, found[1]+found[2])
-		}
+		words = append(words, exprsyntax.Strings(e.Text)...)
 	}
 	return words
 }
