@@ -77,8 +77,8 @@ func (f *Few) summarize(to *summary, values []float64, rows, stride int) {
 	f.fold(to, values[:used], rows, stride, f.columns)
 }
 
-// merge adds one summary to another, with the arithmetic of moments.join and extent.Merge. A column that is empty in
-// either of them needs no special case there, because all its terms are 0.
+// merge adds one summary to another, with the arithmetic of moments.join and extent.Merge. That also works for a column
+// that is empty in either of them, because all its terms are 0.
 func (f *Few) merge(to, from *summary) {
 	for i := range f.columns {
 		if to.n.hi[i] == 0 {

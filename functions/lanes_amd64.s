@@ -304,6 +304,8 @@ TEXT ·exchangeAVX2(SB), NOSPLIT, $0-56
 row:
 	LEAQ (R8)(AX*1), SI
 	LEAQ (SI)(DX*1), DI
+
+	// These four vectors are the FewColumns keys of a row.
 	EXCHANGE(0)
 	EXCHANGE(4)
 	EXCHANGE(8)

@@ -41,7 +41,7 @@ func (s sortedColumns) at(i, column int) float64 {
 func (a *arithmetic) sort(buf sortedColumns, values []float64, rows, stride, columns int) sortedColumns {
 	keys := slices.Grow(buf[:0], rows)[:rows]
 	a.toKeys(keys, values, stride, columns)
-	highestBit := 1 << bits.Len(uint(rows-1)) / 2
+	highestBit := (1 << bits.Len(uint(rows-1))) / 2
 	for bit := highestBit; bit > 0; bit /= 2 {
 		a.exchange(keys, bit, 0, bit, columns)
 		for higher := highestBit; higher > bit; higher /= 2 {

@@ -107,7 +107,7 @@ func (s *Store) tryKeepFew(gs *groupState, prog *program, b *stream.Batch, rows 
 	if gs.isFolded() {
 		return false
 	}
-	staysFew := int(gs.count)+to-from <= s.fewLimitFor(prog)
+	staysFew := s.mayKeep(gs, int(gs.count)+to-from, prog)
 	// anyString says whether the batch has a string at all, which saves looking through the rows.
 	if !staysFew || prog.anyString && prog.hasString(rows, from, to) {
 		s.foldFew(gs, prog)

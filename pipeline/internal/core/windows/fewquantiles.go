@@ -26,62 +26,65 @@ const (
 	// recordsPerField lowers that limit for narrow records, which leave the lanes of functions.Few unused. A state keeps
 	// this many records for each joined field but the first, so a topic with three fields keeps 32.
 	recordsPerField = 16
+	// maxOutgrownValues bounds the blocks that growing states leave behind, to 4 MiB.
+	maxOutgrownValues = 512 << 10
 )
 
 // hasQuantiles reports whether any operation or aggregate of a plan is an exact quantile.
 func hasQuantiles(plan planner.Opened) bool { return plan.ExactQuantiles() != "" }
 
-// quantileLimitOf is fewLimitOf for a plan with exact quantiles. It is 0 in four more cases:
+// quantileLimitOf is fewLimitOf for a plan with exact quantiles. It is 0 in five more cases:
 //
+//   - Only aggregates have quantiles, so that the values of all other fields would be kept for nothing.
 //   - An operation needs accumulators, so that there is nothing to gain.
 //   - Windows overlap, and each would add up the same records again.
-//   - The plan has counters or gauges. Only their accumulators know how many samples count against max_samples.
+//   - The plan has counters, gauges or empty windows. Only their accumulators know what counts against max_samples.
 //   - The plan takes snapshots, whose format allows only maxFewRecords. Its windows are long, so they seldom close.
 func quantileLimitOf(plan planner.Opened) int {
+	samplesFields := slices.Contains(plan.Kinds, functions.Samples)
 	needsAccumulators := functions.NewFew(plan.Operations) == nil
 	overlaps := plan.Size > plan.Advance
-	if needsAccumulators || overlaps || len(plan.CarriedFunctions()) > 0 || plan.Snapshots.Enabled {
+	if !samplesFields || needsAccumulators || overlaps || plan.Carries || plan.FollowsInside || plan.Snapshots.Enabled {
 		return 0
 	}
 	return maxQuantileRecords
 }
 
-// fewLimitFor returns how many records a state may keep after adding rows of the batch that prog has evaluated.
-func (s *Store) fewLimitFor(prog *program) int {
+// mayKeep reports whether a state may keep count records, after adding rows of the batch that prog has evaluated.
+func (s *Store) mayKeep(gs *groupState, count int, prog *program) bool {
 	if !s.hasQuantiles {
-		return s.fewLimit
+		return count <= s.fewLimit
 	}
 	joinedFields := prog.width - len(s.plan.Inputs)
-	return min(s.fewLimit, (joinedFields-1)*recordsPerField)
+	return count <= min(s.fewLimit, (joinedFields-1)*recordsPerField) && !s.growthWastesMemory(gs, count, prog.width)
 }
 
-// countKept counts the values of a state's newest records against max_samples. It returns how many values these
-// records have in all inputs, including those without quantiles.
-func (s *Store) countKept(gs *groupState, added fewRecords) (present int) {
-	ownInputs := len(s.plan.Inputs)
-	samples := 0
-	for input := range ownInputs {
-		n := added.countPresent(input, input+1)
-		present += n
-		if slices.Contains(s.plan.Inputs[input].Kinds, functions.Samples) {
-			samples += n
-		}
+// growthWastesMemory reports whether a state would leave its block for newly allocated memory, although much is unused.
+// That happens when many groups or topics get their records in turn, because they all outgrow each capacity together.
+func (s *Store) growthWastesMemory(gs *groupState, count, width int) bool {
+	blocks := &s.tables.blocks
+	if gs.contents == noBlock || blocks.spareValues <= maxOutgrownValues {
+		return false
 	}
-	n := added.countPresent(ownInputs, added.width)
-	present += n
-	if slices.Contains(s.plan.Kinds, functions.Samples) { // These are the accumulators of each field that has joined.
-		samples += n
+	chunk := blocks.chunkOf(gs.contents)
+	needed, _ := blocks.classOf(count, max(width, chunk.width))
+	return needed != chunk.class && len(needed.open) == 0
+}
+
+// noteKept counts the values of a state's newest records against max_samples. It gives the state accumulators if most of
+// its values are missing, as in a topic with many kinds of records, because only kept records need memory for those.
+func (s *Store) noteKept(gs *groupState, prog *program, added fewRecords) {
+	ownInputs := len(s.plan.Inputs)
+	samples := added.countPresent(ownInputs, added.width)
+	for input := range ownInputs {
+		if slices.Contains(s.plan.Inputs[input].Kinds, functions.Samples) {
+			samples += added.countPresent(input, input+1)
+		}
 	}
 	s.tables.blocks.addSamples(gs.contents, samples)
 	s.Samples += int64(samples)
-	return present
-}
 
-// noteKept is called when a state has added records to those that it keeps. It counts their values, and gives the state
-// accumulators if most are missing, as in a topic with many kinds of records. Only kept records need memory for those.
-func (s *Store) noteKept(gs *groupState, prog *program, added fewRecords) {
-	present := s.countKept(gs, added)
-	mostlyMissing := 2*present < added.count()*added.width
+	mostlyMissing := 2*s.tables.blocks.samples(gs.contents) < int(gs.count)*added.width
 	if mostlyMissing && gs.count > maxFewRecords {
 		s.foldFew(gs, prog)
 	}

@@ -141,6 +141,11 @@ func TestWhichQuantilesNeedAccumulators(t *testing.T) {
 		{"overlapping", window(10*time.Second, time.Second), 50, 0, true},
 		{"with snapshots", window(time.Hour, time.Hour), 17, 0, true},
 		{"with a gauge", func(p *spec.Pipeline) { p.Aggregates = []spec.Named{{Name: "area", Text: "integral(v0)"}} }, 10, 0, true},
+		{"with empty windows", func(p *spec.Pipeline) { p.Window.Empty = true }, 100, 0, true},
+		{"a quantile of one field", func(p *spec.Pipeline) {
+			p.Operations = []string{"mean"}
+			p.Aggregates = []spec.Named{{Name: "p99", Text: "quantile(v0, 0.99)"}}
+		}, 100, 0, true},
 	} {
 		f := newFilled(seedPlan(t, c.change), 1)
 		fields := fieldNames(10)
@@ -187,6 +192,30 @@ func TestSpareBlocksOfManyTopics(t *testing.T) {
 	}
 	if bytes, _ := f.states.Bytes(); bytes == 0 || bytes > 40<<20 {
 		t.Errorf("the store keeps %d bytes without an open window", bytes)
+	}
+}
+
+// Groups that get one record at a time all outgrow their blocks together, so none can use those that the others leave.
+func TestMemoryOfGroupsThatGrowTogether(t *testing.T) {
+	plan := seedPlan(t, func(p *spec.Pipeline) { p.GroupBy = []string{"key"} })
+	fields := fieldNames(100)
+	events := readings(200, 0, fields, func(int) float64 { return 1 })
+	for i := range events {
+		events[i].Numbers["key"] = float64(i)
+	}
+	f := newFilled(plan, 1)
+	b := testkit.BatchOf(plan, f.panes[0].ID, 0, events, fields...)
+	for second := range int64(3) {
+		for i := range b.Times {
+			b.Times[i] = second * 1e9
+		}
+		for range 60 {
+			f.apply(t, 0, b)
+		}
+		if spare := 8 * f.states.tables.blocks.spareValues; spare > 10<<20 {
+			t.Errorf("window %d has left %d bytes of blocks unused", second, spare)
+		}
+		f.forget((second + 1) * 1e9)
 	}
 }
 

@@ -129,7 +129,7 @@ func (rs *restorer) readState(pn *pane) {
 		records.decode(r, int(count), storedInputs)
 		gs.count = count
 		s.fewRecordCount += int(count)
-		if s.fewLimit == 0 || s.hasQuantiles { // the plan that wrote the snapshot had other rules for keeping records
+		if s.fewLimit == 0 { // the plan that wrote the snapshot had other rules for keeping records
 			s.foldFew(gs, s.programs[rs.panes.Source])
 		}
 	}
