@@ -108,6 +108,7 @@ func (v valueChanges) check(path string, old, next meaning, fields []string) {
 	if !v.isRedefined(old, next) {
 		return
 	}
+	old.legend, next.legend = without(old.legend, next.legend), without(next.legend, old.legend) // The rest is no news.
 	differences := slices.DeleteFunc(slices.Clone(v.differences), func(d localrun.Difference) bool { return fields != nil && !slices.Contains(fields, d.Name) })
 	f := finding.New(finding.ValuesChanged, "The setting %s changes from %s to %s, which affects the values in %s.",
 		path, shown(old.String()), shown(next.String()), list(v.sinks))
