@@ -195,6 +195,29 @@ def rounding(job: Job, old: str) -> str:
     return "a backfill replaces the cents that the release has lost, in the sink, the updates topic and the table"
 
 
+def count_in_zone(job: Job, old: str) -> str:
+    """Releases up to 0.7.0 give a count that names a time zone a column of doubles, whereas a new table has a bigint."""
+    job.pipeline["aggregates"] = {"total": 'count_if(hour($time, "Europe/Berlin") < 8)'}
+    want = send(job, [{"a": 1}])
+    job.run(program=old)
+    before = job.database.types("usage")
+    want += send(job, [{"a": 1}], first=1)
+    job.call("plan")
+    job.run()
+    job.expect_rows(want)
+    job.call("audit", "--from", "2025-10-01", "--to", "2025-10-03")
+    expect(job.database.types("usage") == before, "the upgrade has changed a column")
+
+    job.database.sql("DROP TABLE usage")
+    job.run()
+    types = before["total"], job.database.types("usage")["total"]
+    expect(types == ("double precision", "bigint"), f"the old and the new column have the types {types}")
+    want += send(job, [{"a": 1}], first=2)
+    job.run(program=old)
+    job.expect_rows(want)
+    return "each program continues a table in which the other has chosen another type for a count"
+
+
 def with_release(variable: str, case: Callable[[Job, str], str]) -> Callable[[Job], str]:
     """Gives a case the program that an environment variable names. Only the cases that are played need their variable."""
     return lambda job: case(job, os.environ[variable])
@@ -205,4 +228,5 @@ CASES: dict[str, Callable[[Job], str]] = {
     **{f"upgrades/{name}": with_release("OLD", case) for name, case in FOR_ANY_RELEASE.items()},
     **{f"upgrades/{name}-0-6": with_release("OLD_0_6", case) for name, case in FOR_ANY_RELEASE.items()},
     "upgrades/rounding": with_release("OLD_0_6", rounding),
+    "upgrades/count-in-zone": with_release("OLD_0_6", count_in_zone),
 }

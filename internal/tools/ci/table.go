@@ -165,6 +165,7 @@ var onKafka = []check{
 		small: `set -f; python .ci/integrations/export/judge.py --faults 4 --restores 5 --customers 10 --parallel 5 ${CHECKS:-` + someExportCases + `}`,
 		full:  `set -f; python .ci/integrations/export/judge.py --parallel 4 ${CHECKS:-}`,
 	},
+	script("latest", ".ci/results/latest.py", "after revisions, backfills, withdrawals and added partitions, tail, the page, the audit and the table all equal Python", "--histories 4", ""),
 	{
 		name: "export-replicas", doc: "the export reads from its rack, and skips nothing after an unclean leader election", pace: waiting, kafka: growingKafka, needs: forPython,
 		full:     `python .ci/integrations/export/replicas.py`,
