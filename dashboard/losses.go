@@ -2,8 +2,10 @@ package dashboard
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/problems"
 	"github.com/aggrun/aggrun/pipeline"
 	"github.com/aggrun/aggrun/pipeline/status"
@@ -11,16 +13,16 @@ import (
 
 // This file words the verdict on a pipeline that has no active problem, although its records are in no result.
 
-// manyLost is the share of lost records from which a pipeline is never judged to be well.
-const manyLost = 0.1
-
 // loses reports the largest recent loss. A running pipeline reports its losses as problems, so this matters for a
 // status that a user of the library has built.
 func loses(p *status.Pipeline, trend Trend, now time.Time) (Verdict, bool) {
+	// A worker that has found its late records to be few has counted them over another period than the trend does.
+	lateAreJudged := slices.ContainsFunc(p.Events, func(e status.Event) bool { return e.Code == finding.LateRecords })
 	var worst *status.Loss
 	for i := range p.Losses {
 		l := &p.Losses[i]
-		counts := !l.Revised && now.Sub(l.Last) < problems.Linger
+		isHarmless := l.Revised || l.Example.Late && lateAreJudged
+		counts := !isHarmless && now.Sub(l.Last) < problems.Linger
 		if counts && (worst == nil || l.Records > worst.Records) {
 			worst = l
 		}
@@ -52,7 +54,8 @@ func lossVerdict(p *status.Pipeline, l *status.Loss, recent pipeline.Fates) (v V
 		more.Command = l.Repair.Command
 	}
 	text := fmt.Sprintf("%d%s%% of the %ss are missing from the results", 100*lost/read, thin, unit)
-	return Verdict{Waits, text, more.Text()}, float64(lost)/float64(read) >= manyLost
+	level := problems.JudgeLoss(lost, lost, float64(lost)/float64(read), l.Example.Late && l.Repair == nil)
+	return Verdict{Waits, text, more.Text()}, level >= problems.LargeLoss
 }
 
 // lostOf returns how many were lost of how many. The unit is the row if records hold several objects, since

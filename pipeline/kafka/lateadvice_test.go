@@ -69,7 +69,7 @@ func TestLateAdvicePointsToAudit(t *testing.T) {
 					w.putTexts("pumps", 0, time.Now(), `{"x":1}`)
 					time.Sleep(3 * time.Second)
 				}
-				for range fewLateRows {
+				for range 10 { // Fewer late records are not a problem.
 					w.putTexts("pumps", 0, late, `{"x":1}`)
 				}
 				time.Sleep(time.Minute)

@@ -20,16 +20,8 @@ import (
 // their share among the recent rows of their own topic, so that neither a long healthy past nor many healthy topics
 // can hide them.
 
-const (
-	// A few late records are normal. Below this share or this number they are logged, but they are not an active problem.
-	fewLate     = 0.01
-	fewLateRows = 10
-	// From this share and this number of rows on, results are wrong rather than incomplete, so the loss is an error.
-	manyLost     = 0.1
-	manyLostRows = 10
-	// recentSpan is how often the count of recent rows moves on. They are the rows of the last one to two such spans.
-	recentSpan = time.Minute
-)
+// recentSpan is how often the count of recent rows moves on. They are the rows of the last one to two such spans.
+const recentSpan = time.Minute
 
 const lossReasons = len(engine.Losses{})
 
@@ -170,14 +162,14 @@ func (r *run) reportReason(l *losses, size *engine.Size, why engine.Reason, fres
 			f = l.describe(topic, why).Do("%s", audit+lateResultsAdvice).RunForAll(r.overwrite(engine.WindowsOf(overall)))
 		}
 		rows, share := l.topics[topic].recent(why)
+		level := problems.JudgeLoss(l.topics[topic].episodes.Losses[why].Rows, rows, share, why == engine.Late)
 		switch {
 		case why == engine.Revisable:
 			f.Severity = finding.Note
-		case share >= manyLost && rows >= manyLostRows:
+		case level == problems.GraveLoss:
 			f.Severity = finding.Error
 		}
-		isFew := share < fewLate || l.topics[topic].episodes.Losses[why].Rows < fewLateRows
-		if why == engine.Late && isFew {
+		if level == problems.NormalLoss {
 			minor = append(minor, f)
 		} else {
 			serious = append(serious, f)
