@@ -27,7 +27,7 @@ type decoder struct {
 	registry *registry.Client            // nil: there is none, and only records without a schema id can be read
 	layouts  map[*codec.Schema]*layout
 	file     *codec.Schema // of all records, which have no schema id; nil if no spec names one
-	isText   bool          // a spec says that the records are plain text
+	declared spec.Format   // the format that a spec gives the records, or ""
 
 	noSchema      map[schemaKey]error // why an id has no usable schema
 	noSchemaSince time.Time           // when noSchema was last emptied

@@ -33,10 +33,10 @@ func (r *Reader) DecodeRows(ctx context.Context, rec *kgo.Record) (rows []Record
 	return rows, nil
 }
 
-// ReadAs makes the reader decode all records by the schema file of a source, if it has one, or as plain text if
-// that is its format.
+// ReadAs makes the reader decode all records by the schema file of a source, if it has one, or as plain text or
+// line protocol if that is its format.
 func (r *Reader) ReadAs(source spec.Source) (err error) {
-	r.isText = source.Format == spec.FormatText
+	r.declared = source.Format
 	r.file, err = formats.Load(source)
 	return err
 }
@@ -78,8 +78,10 @@ func (d *decoder) valuesIn(r *kgo.Record) [][]byte {
 	_, _, _, letter := records.Origin(r)
 	result := slices.ContainsFunc(r.Headers, func(h kgo.RecordHeader) bool { return h.Key == records.HeaderWindowEnd })
 	f, ok := formats.Recognize(r.Value)
-	if d.isText && len(r.Value) > 0 { // A line of a log can look like another format.
-		f = formats.Of(spec.FormatText)
+	// Lines of a log and line protocol can look like each other, so the spec decides.
+	isText := d.declared == spec.FormatText && len(r.Value) > 0
+	if isText || d.declared == spec.FormatInflux && formats.Of(d.declared).Recognize(r.Value) {
+		f = formats.Of(d.declared)
 		ok = true
 	}
 	if ok && f.Schemaless != nil && d.file == nil && !letter && !result && !d.framing(r.Topic).InHeaders(r.Headers) {

@@ -47,6 +47,9 @@ func TestTablesOfSourceRecords(t *testing.T) {
 		}
 	}
 	f(spec.Source{}, "cpu,host=a idle=80,n=4i 1798135200000000000", `cpu 80 4 {"host":"a"}`)
+	f(spec.Source{}, "level=info bytes=3", "level=info bytes=3")
+	f(spec.Source{Format: spec.FormatInflux}, "level=info bytes=3", "level=info 3 {}")
+	f(spec.Source{Format: spec.FormatInflux}, "not a point", "not a point")
 	press := spec.Source{Format: spec.FormatProtobuf, Schema: &spec.SchemaFile{Content: []byte(
 		`syntax = "proto3"; message P { message L { string site = 1; } L loc = 1; int32 n = 2; repeated int32 all = 3; }`)}}
 	f(press, "\n\x03\n\x01<\x10\x07\x1a\x02\x01\x02", `{"site":"<"} 7 [1,2]`)

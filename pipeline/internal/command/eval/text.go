@@ -7,8 +7,8 @@ import (
 
 	"github.com/aggrun/aggrun/internal/report/advice"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/format/formats"
 	"github.com/aggrun/aggrun/pipeline/internal/startup/localrun"
-	"github.com/aggrun/aggrun/pipeline/internal/startup/localrun/producer"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -45,10 +45,12 @@ func noTimeInText(p spec.Pipeline, source spec.Source) error {
 		"timestamp with `--timestamp now`")}
 }
 
-// textAdvice completes the error of an input of which nothing could be used, if it looks like plain text.
+// textAdvice completes the error of an input of which nothing could be used, if it looks like plain text or line protocol.
 func (r *run) textAdvice() string {
-	if !producer.IsText(r.first) || r.source.Format == spec.FormatText {
+	f, _ := formats.Recognize(r.first)
+	isLine := f.Name == spec.FormatText || f.Name == spec.FormatInflux
+	if !isLine || r.source.Format == f.Name || r.source.Format == spec.FormatText {
 		return ""
 	}
-	return fmt.Sprintf(". If they are plain text, write %s", r.pipeline.Advise(advice.Set(r.source.Path+".format", string(spec.FormatText))))
+	return fmt.Sprintf(". If they are %s, write %s", f.Title, r.pipeline.Advise(advice.Set(r.source.Path+".format", string(f.Name))))
 }

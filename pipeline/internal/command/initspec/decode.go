@@ -9,7 +9,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
@@ -195,19 +194,12 @@ func unknownFormat(value []byte, framing error) error {
 		"schema file under format. For text with control characters, write `format: text`", value[:min(len(value), 24)], known))
 }
 
-// unlikeMeasurement matches a line that begins with a key or a time. "level=info bytes=3" is valid line protocol, but
-// nobody names a measurement "level=info".
-var unlikeMeasurement = regexp.MustCompile(`^[^\s,\\#]*(=|\d:\d\d:\d)`)
-
 // decodeSchemaless decodes a record by the first format that recognizes it. Plain JSON is tried in any
 // case, since its writers wrap it in many ways.
 func decodeSchemaless(r *kgo.Record) (d decoded, ok bool) {
 	d = decoded{of: r, encoding: encoding{format: spec.FormatJSON}}
-	if i := slices.IndexFunc(formats.All, func(f format.Format) bool { return f.Schemaless != nil && f.Recognize != nil && f.Recognize(r.Value) }); i >= 0 {
-		d.format = formats.All[i].Name
-	}
-	if d.format == spec.FormatInflux && unlikeMeasurement.Match(r.Value) {
-		d.format = spec.FormatText
+	if f, ok := formats.Recognize(r.Value); ok {
+		d.format = f.Name
 	}
 	of := formats.Of(d.format).Schemaless
 	body, err := of.Body(r.Value)

@@ -8,6 +8,7 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/format"
@@ -100,11 +101,18 @@ func AsJSON(s spec.Source, value []byte) []byte {
 	return bytes.Join(of.Show(body), []byte("\n"))
 }
 
+// unlikeMeasurement matches a line that begins with a key or a time. "level=info bytes=3" is valid line protocol, but
+// nobody names a measurement "level=info".
+var unlikeMeasurement = regexp.MustCompile(`^[^\s,\\#]*(=|\d:\d\d:\d)`)
+
 // Recognize returns the format of which all values plainly are, except the empty ones. ok is false if there is none.
 func Recognize(values ...[]byte) (f format.Format, ok bool) {
 	values = slices.DeleteFunc(slices.Clone(values), func(v []byte) bool { return len(v) == 0 })
 	for _, f := range All {
 		if f.Recognize != nil && len(values) > 0 && !slices.ContainsFunc(values, func(v []byte) bool { return !f.Recognize(v) }) {
+			if f.Name == spec.FormatInflux && slices.ContainsFunc(values, unlikeMeasurement.Match) {
+				return Of(spec.FormatText), true
+			}
 			return f, true
 		}
 	}

@@ -63,12 +63,6 @@ func Key(source spec.Source, data []byte) ([]byte, error) {
 	return binary.BigEndian.AppendUint64(nil, uint64(n))[8-bits/8:], nil
 }
 
-// IsText reports whether data is plain text, and in no other format.
-func IsText(data []byte) bool {
-	f, ok := formats.Recognize(data)
-	return ok && f.Name == spec.FormatText
-}
-
 // Producer finds and registers the schemas of topics. It reads each of them once.
 type Producer struct {
 	registry *localrun.Registry
