@@ -14,22 +14,23 @@ import (
 )
 
 // requireSetting makes the brokers refuse a new topic with some prefix unless the request has a setting. Like Kafka's
-// CreateTopicPolicy, it sees only the requested settings, and not the defaults.
+// CreateTopicPolicy, it sees only the requested settings, and not the defaults. It refuses a request as a
+// whole, because a worker would ask again for ever about a topic that the response leaves out.
 func (w *world) requireSetting(prefix, setting string) {
 	w.fake.ControlKey(int16(kmsg.CreateTopics), func(kreq kmsg.Request) (kmsg.Response, error, bool) {
 		w.fake.KeepControl()
 		req := kreq.(*kmsg.CreateTopicsRequest)
 		resp := req.ResponseKind().(*kmsg.CreateTopicsResponse)
+		isRefused := false
 		for _, topic := range req.Topics {
 			isAllowed := !strings.HasPrefix(topic.Topic, prefix)
 			for _, c := range topic.Configs {
 				isAllowed = isAllowed || c.Name == setting
 			}
-			if !isAllowed {
-				resp.Topics = append(resp.Topics, kmsg.CreateTopicsResponseTopic{Topic: topic.Topic, ErrorCode: kerr.PolicyViolation.Code})
-			}
+			isRefused = isRefused || !isAllowed
+			resp.Topics = append(resp.Topics, kmsg.CreateTopicsResponseTopic{Topic: topic.Topic, ErrorCode: kerr.PolicyViolation.Code})
 		}
-		return resp, nil, len(resp.Topics) > 0
+		return resp, nil, isRefused
 	})
 }
 
@@ -59,6 +60,29 @@ func TestPlanAndWorkerAgreeOnNewTopics(t *testing.T) {
 			}
 			if _, err := w.runLogged(dailySums); (err != nil) != c.isRefused {
 				t.Errorf("the run ends with %v", err)
+			}
+		}))
+	}
+}
+
+func TestPlanAndWorkerAgreeOnNewUpdatesTopics(t *testing.T) {
+	const text = `pipelines: {p: {source: {topics: sales, format: json}, window: 1m, operations: sum, sink: out,
+  updates: {every: 10s, topic: "live-{sink}"}}}`
+	for name, existing := range map[string]map[string]int32{
+		"the sink exists": {"sales": 1, "out": 1},
+		"the sink is new": {"sales": 1},
+	} {
+		t.Run(name, virtually(func(t *testing.T) {
+			w := newWorld(t, 1, existing)
+			if planned := w.planFinds(text, finding.SinkInvalid); planned != "" {
+				t.Errorf("without a policy, plan says %q", planned)
+			}
+			w.requireSetting("live-", "min.insync.replicas")
+			if planned := w.planFinds(text, finding.SinkInvalid); !strings.Contains(planned, "topic live-out") {
+				t.Errorf("plan says %q", planned)
+			}
+			if _, err := w.runLogged(text); err == nil {
+				t.Error("the worker has started")
 			}
 		}))
 	}

@@ -71,7 +71,7 @@ func (w *online) checkNewSinks(ctx context.Context, versions []*version) {
 
 // refusedSinks returns an error if the brokers refuse new sinks with all the settings that a worker would try.
 func (w *online) refusedSinks(ctx context.Context, v *version) []finding.Finding {
-	missing := slices.DeleteFunc(v.allSinksOf(v.topics), w.listed.Has)
+	missing := slices.DeleteFunc(slices.Concat(v.allSinksOf(v.topics), v.updatesOf(v.topics)), w.listed.Has)
 	name, err := preflight.ValidateNewSinks(ctx, w.Cluster(), v.Plan, missing, cluster.RefusesSetting)
 	if err == nil {
 		return nil

@@ -55,18 +55,22 @@ func defaultSettings(ctx context.Context, brokers Cluster, sink spec.Sink, names
 }
 
 // ValidateNewSinks returns one of some missing sinks that a worker would fail to create, with an error that isRefusal
-// accepts. The sinks of a window size have the same settings, so it asks only about one of each size.
+// accepts. The sinks of a window size are alike, so it asks only about one sink and one updates topic of each.
 func ValidateNewSinks(
 	ctx context.Context, brokers Cluster, plan *planner.Plan, missing []string, isRefusal func(error) bool,
 ) (string, error) {
-	asked := map[*planner.Plan]bool{}
+	type kind struct {
+		size      *planner.Plan
+		isUpdates bool
+	}
+	asked := map[kind]bool{}
 	for _, name := range missing {
-		size := plan.SizeOf(name)
-		if asked[size] {
+		k := kind{plan.SizeOf(name), plan.WritesUpdates(name)}
+		if asked[k] {
 			continue
 		}
-		asked[size] = true
-		if err := validateNewSink(ctx, brokers, size.Spec, name); isRefusal(err) {
+		asked[k] = true
+		if err := validateNewSink(ctx, brokers, k.size.Spec, name); isRefusal(err) {
 			return name, err
 		}
 	}
