@@ -3,6 +3,7 @@ package csvrecords
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -11,7 +12,7 @@ import (
 
 func (c *column) takesUnits() bool { return c.use == Number || c.use == Unnamed }
 
-// learnUnit notes a cell, of which n is the bare number if it has one. An amount says nothing about other columns.
+// learnUnit notes a cell, of which n is the bare number if it has one.
 func (c *column) learnUnit(text string, n number, isNumber bool) {
 	if isNumber {
 		c.units.learnBare(n)
@@ -49,9 +50,9 @@ func (r *Reader) amountNotes(c column) (notes []string) {
 		notes = append(notes, "only some of its numbers have a percent sign, and only these were divided by 100. "+
 			"Write all of them as percentages, or none")
 	}
-	// If no column at all shows a decimal mark, assumedDecimal says the same.
+	// For other units, or if no column at all shows a decimal mark, assumedDecimal says the same.
 	isUnproven := c.decimal.convention == point && c.units.decimal == "" && r.options.Decimal == "" && r.file.decimal != ""
-	if c.unit != "" && c.unit != percent && isUnproven && strings.Contains(c.decimal.text, ".") {
+	if slices.Contains(symbols, c.unit) && isUnproven && strings.Contains(c.decimal.text, ".") {
 		notes = append(notes, fmt.Sprintf("%.40q was read as %s, but no amount shows whether the point separates decimals "+
 			"or thousands. If it means thousands, remove the points", c.decimal.text, c.decimal.as))
 	}

@@ -45,26 +45,37 @@ func joined(a, b string) string {
 // learn notes the values of a row that can be read in only one way.
 func (r *Reader) learn(row row) {
 	for i := range r.columns {
+		r.learnDecimal(row.cells[i].text)
 		if c := &r.columns[i]; c.counts && c.use != Label {
 			n, isNumber := numberIn(row.cells[i].text)
 			d, _ := c.dateIn(row.cells[i].text)
-			shown := evidence{n.shows(), d.order}
-			c.own.add(shown)
-			r.file.add(shown)
+			c.own.add(evidence{n.shows(), d.order})
+			r.file.add(evidence{dates: d.order})
 			if c.takesUnits() {
 				c.learnUnit(row.cells[i].text, n, isNumber)
 			}
+			c.first = evidence{cmp.Or(c.first.decimal, c.own.decimal), cmp.Or(c.first.dates, d.order)}
 		}
 	}
 }
 
-// shown returns the convention that a column shows, or else the file. It reads ahead until the column does.
-func (r *Reader) shown(c *column, of func(*evidence) *string) string {
-	for *of(&c.own) == "" && len(r.ahead) < mostAhead && r.bytesAhead < mostBytesAhead && r.readAhead() {
+// learnDecimal notes the decimal mark of a cell in any column, so that a number means the same whichever columns a spec
+// uses. Parsing is slow, so it skips the cells that can only confirm what is known.
+func (r *Reader) learnDecimal(text string) {
+	points, commas := strings.Count(text, "."), strings.Count(text, ",")
+	confirms := points+commas == 1 && (points == 1 && r.file.decimal == point || commas == 1 && r.file.decimal == comma)
+	if points+commas > 0 && !confirms {
+		amount, _ := withoutCurrency(strings.TrimSpace(inUTF8(text)))
+		n, _ := numberIn(amount)
+		r.file.add(evidence{decimal: n.shows()})
+	}
+}
+
+// readAheadFor reads ahead until learn has filled in a convention.
+func (r *Reader) readAheadFor(convention *string) {
+	for *convention == "" && len(r.ahead) < mostAhead && r.bytesAhead < mostBytesAhead && r.readAhead() {
 		continue
 	}
-	*of(&c.own) = cmp.Or(*of(&c.own), *of(&r.file))
-	return *of(&c.own)
 }
 
 // choice is the first value of a column that could be read in two ways.
@@ -141,10 +152,11 @@ func (n number) shows() string {
 }
 
 func (r *Reader) number(c *column, n number) (string, error) {
-	if n.shows() != "" || n.withPoint == n.withComma {
+	if n.doubtfulMark() == "" {
+		c.soFar.decimal = joined(c.soFar.decimal, n.shows())
 		return cmp.Or(n.withPoint, n.withComma), nil
 	}
-	switch r.decimalOf(c, n) {
+	switch r.decimalOf(c, n.doubtfulMark()) {
 	case point:
 		return c.decimal.note(point, n.text, n.withPoint), nil
 	case comma:
@@ -154,41 +166,59 @@ func (r *Reader) number(c *column, n number) (string, error) {
 		n.text, n.withPoint, n.withComma, point, comma)
 }
 
-// decimalOf returns the decimal mark of a number such as 1,234. If the file shows none, its separator
-// may: semicolons go with decimal commas, and other separators with points.
-func (r *Reader) decimalOf(c *column, n number) string {
-	hasPoint := strings.Contains(n.text, ".")
+// decimalOf returns the decimal mark of a number such as 1,234, after reading as far ahead as decimalMark needs.
+func (r *Reader) decimalOf(c *column, mark string) string {
+	isOpen := c.soFar.decimal == "" && c.assumed == ""
 	switch {
 	case r.options.Decimal != "":
 		return r.options.Decimal
-	case hasPoint && r.rows.separator == ',' && c.own.decimal == "" && c.unit == "": // the usual case does not wait for a pipe
+	case isOpen && mark == point && r.rows.separator == ',' && c.unit == "": // The usual case does not wait for a pipe.
 		return point
-	case c.assumed != "":
-		return cmp.Or(c.own.decimal, c.assumed)
-	case r.shown(c, func(e *evidence) *string { return &e.decimal }) != "":
-	case hasPoint && r.rows.separator != ';':
-		c.assumed = point
-	case !hasPoint && r.rows.separator == ';':
-		c.assumed = comma
-	case r.rows.separator != ';' && groupsWithCommas(c.unit):
-		c.assumed = point
+	case isOpen:
+		r.readAheadFor(&c.first.decimal)
 	}
-	return cmp.Or(c.own.decimal, c.assumed)
+	c.soFar.decimal = cmp.Or(c.soFar.decimal, c.first.decimal)
+	settled := decimalMark(mark, c.soFar.decimal, r.file.decimal, c.unit, r.rows.separator)
+	if c.soFar.decimal != "" {
+		return settled
+	}
+	needsOwnProof := c.unit != "" && !slices.Contains(symbols, c.unit)
+	c.isUnproven = c.isUnproven || settled == "" || needsOwnProof
+	c.assumed = cmp.Or(c.assumed, settled, r.likelyDecimal())
+	return c.assumed
 }
 
-// assumedDecimal returns a note if the separator alone has decided the decimal mark.
+// likelyDecimal returns the mark with which to go on where the other columns contradict the separator or each other.
+func (r *Reader) likelyDecimal() string {
+	switch {
+	case r.file.decimal == "":
+		return ""
+	case r.rows.separator == ';':
+		return comma
+	case r.rows.separator == ',' || r.file.decimal == mixed:
+		return point
+	}
+	return r.file.decimal // Tabs and bars are used with either mark.
+}
+
+// assumedDecimal returns a note if the file shows no decimal mark, or too little of it for a lookup table.
 func (r *Reader) assumedDecimal() []string {
 	i := slices.IndexFunc(r.columns, func(c column) bool {
-		return c.decimal.convention != "" && c.units.decimal == "" // The evidence of the file leaves out that of amounts.
+		followsOthers := c.isUnproven && c.decimal.convention == r.file.decimal // Otherwise choice.doubts has a note.
+		return c.decimal.convention != "" && c.own.decimal == "" && (r.file.decimal == "" || followsOthers)
 	})
-	if i < 0 || r.options.Decimal != "" || r.file.decimal != "" {
+	if i < 0 || r.options.Decimal != "" {
 		return nil
+	}
+	scope := "file"
+	if r.file.decimal != "" {
+		scope = "column"
 	}
 	chosen := r.columns[i].decimal
 	n, _ := numberIn(chosen.text)
-	return []string{fmt.Sprintf("column %s: %q was read as %s, but no value shows which decimal mark the file uses. "+
+	return []string{fmt.Sprintf("column %s: %q was read as %s, but no value shows which decimal mark the %s uses. "+
 		"Use `--decimal point` if it means %s, or `--decimal comma` if it means %s",
-		r.columns[i].name, chosen.text, chosen.as, n.withPoint, n.withComma)}
+		r.columns[i].name, chosen.text, chosen.as, scope, n.withPoint, n.withComma)}
 }
 
 // date is a cell such as 31.01.2026 12:00 or 1/31/2026.
@@ -240,12 +270,16 @@ func (d date) inISO(order string) string {
 
 // date returns a date in ISO 8601. One that contradicts the option is left as it is, for its reader to refuse.
 func (r *Reader) date(c *column, d date) (string, error) {
+	c.soFar.dates = joined(c.soFar.dates, d.order)
 	order := cmp.Or(r.options.Dates, d.order)
 	if order == "" && d.first == d.second {
 		return d.inISO(dayFirst), nil
 	}
 	if order == "" {
-		order = r.shown(c, func(e *evidence) *string { return &e.dates })
+		r.readAheadFor(&c.own.dates)
+		c.own.dates = cmp.Or(c.own.dates, r.file.dates)
+		c.soFar.dates = cmp.Or(c.soFar.dates, c.first.dates, c.own.dates)
+		order = c.soFar.dates
 		c.dates.note(order, d.text, d.inISO(order))
 	}
 	if d.short && d.first > "12" && r.options.Dates == "" && c.warning == "" {

@@ -25,13 +25,18 @@ const (
 
 // column is one of the table.
 type column struct {
-	name    string // of its field; "": it is left out
-	quoted  string // the same in JSON
-	use     Use
-	counts  bool // its values may be in results
-	own     evidence
-	assumed string // the decimal mark that the separator suggests, if reading ahead has shown none
-	filled  bool   // a row has had a value in it
+	name   string // of its field; "": it is left out
+	quoted string // the same in JSON
+	use    Use
+	counts bool // its values may be in results
+	own    evidence
+	filled bool // a row has had a value in it
+
+	// Unlike own, first and soFar do not depend on how far other columns have made the reader look ahead.
+	first      evidence // the first conventions that values have shown
+	soFar      evidence // what the values up to the current row show, or first once the column has waited for it
+	assumed    string   // the decimal mark that was chosen because reading ahead has shown none
+	isUnproven bool     // a lookup table would have refused a number that was read with the assumed mark
 
 	decimal, dates choice
 	units          units  // of the rows so far, with those that were read ahead

@@ -12,9 +12,9 @@ import (
 
 // Notation is the lookup.Notation of a CSV file.
 type Notation struct {
-	usual   string // the decimal mark that goes with the separator
-	file    evidence
-	columns []columnNotation
+	separator byte
+	file      evidence
+	columns   []columnNotation
 }
 
 type columnNotation struct {
@@ -27,11 +27,7 @@ type columnNotation struct {
 }
 
 func newNotation(separator byte, columns int) *Notation {
-	n := &Notation{usual: point, columns: make([]columnNotation, columns)}
-	if separator == ';' {
-		n.usual = comma
-	}
-	return n
+	return &Notation{separator: separator, columns: make([]columnNotation, columns)}
 }
 
 func (n *Notation) learn(column int, text string) {
@@ -57,6 +53,9 @@ func (n *Notation) learn(column int, text string) {
 	c.doubtfulComma = c.doubtfulComma || x.doubtfulMark() == comma
 }
 
+// symbols are the currencies whose amounts share a decimal mark with the other columns of a file.
+var symbols = []string{"$", "€", "£", "¥", "₹"}
+
 // withoutCurrency splits what a spreadsheet saves for a cell that is formatted as money, such as -$0.30 or 0,30 €.
 // Accountants write a negative amount as ($0.30) or $(0.30), and zero as $-.
 func withoutCurrency(text string) (amount, currency string) {
@@ -66,7 +65,7 @@ func withoutCurrency(text string) (amount, currency string) {
 	if (strings.HasPrefix(text, "($") || strings.HasPrefix(text, "$(")) && strings.HasSuffix(text, ")") {
 		text = "-$" + text[2:len(text)-1]
 	}
-	for _, symbol := range [...]string{"$", "€", "£", "¥", "₹"} {
+	for _, symbol := range symbols {
 		before, after, found := strings.Cut(text, symbol)
 		if found && text != symbol && (before == "" || before == "-" || after == "") {
 			amount = strings.TrimSpace(before) + strings.TrimSpace(after)
@@ -90,26 +89,30 @@ func (n number) doubtfulMark() string {
 	return comma
 }
 
-// decimal returns the decimal mark by which to read a doubtful number that is written with mark. Any result other than
-// point and comma means that the file does not settle it.
 func (n *Notation) decimal(column int, mark string) string {
-	others := n.file.decimal
-	switch own := n.columns[column].own.decimal; {
-	case own != "":
-		return own
-	case others == mark || others == n.usual:
-		return others
-	case mark == n.usual && (others == "" || others == mixed):
-		return mark
-	case others == "" && n.usual == point && groupsWithCommas(n.columns[column].currency):
-		return point
-	}
-	return ""
+	c := &n.columns[column]
+	return decimalMark(mark, c.own.decimal, n.file.decimal, c.currency, n.separator)
 }
 
-// groupsWithCommas reports whether an amount such as $1,200 means thousands in the countries that use its symbol.
-func groupsWithCommas(currency string) bool {
-	return slices.Contains([]string{"$", "£", "¥", "₹"}, currency)
+// decimalMark returns the decimal mark by which to read a doubtful number that is written with mark, in a lookup table or
+// in records. own is what its column shows, and others is what the whole file shows. Any result other than point and
+// comma means that the file does not settle it.
+func decimalMark(mark, own, others, currency string, separator byte) string {
+	usual := point
+	if separator == ';' {
+		usual = comma
+	}
+	switch {
+	case own != "":
+		return own
+	case others == mark || others == usual:
+		return others
+	case mark == usual && (others == "" || others == mixed):
+		return mark
+	case others == "" && usual == point && slices.Contains([]string{"$", "£", "¥", "₹"}, currency):
+		return point // $1,200 means thousands in the countries that use these symbols.
+	}
+	return ""
 }
 
 // Number implements lookup.Notation.
