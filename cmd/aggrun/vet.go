@@ -24,11 +24,9 @@ func vetCommand(s streams) *cobra.Command {
 prints nothing if the specs are valid. It does not connect to Kafka, so the fields
 that a spec uses are only checked against the topics by plan, or at startup.
 
-If a pipeline reads the results of another, vet warns about fields that those
-results cannot have, and about sums over windows that do not fit together. It
-also warns about slices that split a group or use top, and about a where that drops
-the rows which expect is meant to catch. It notes a pattern of extract that can match
-with a later group instead of the first.
+Vet also prints the warnings that follow from the specs alone, as plan, eval, test
+and a worker do. Examples are a setting that has no effect, a where that drops the
+rows which expect is meant to catch, and a second stage that does not fit its first.
 Warnings and notes do not change the exit status.`,
 		Example: `  # Check one pipeline.
   aggrun vet -f examples/wind-vector
@@ -59,9 +57,7 @@ func (f *specs) vet() (warnings []finding.Finding, err error) {
 	if err != nil {
 		return nil, err
 	}
-	warnings = finding.Sort(slices.Concat(kafka.VetStageFields(plans), kafka.VetStageWindows(plans), kafka.VetSlices(plans),
-		kafka.VetTables(plans), kafka.VetExpressions(plans)))
-	return warnings, slices.Concat(patternSinks(plans), kafka.VetTests(plans, s.Tests)).Err()
+	return kafka.VetExpressions(plans), slices.Concat(patternSinks(plans), kafka.VetTests(plans, s.Tests)).Err()
 }
 
 // warn prints findings to standard error, or as annotations if the format is github.

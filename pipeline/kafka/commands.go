@@ -39,45 +39,37 @@ func VetTests(plans []*planner.Plan, tests []spec.Data) spec.Errors {
 
 // VetStageFields returns a warning for each place where a plan names a field that the plans whose results it reads do
 // not write. Findings are an internal type, so it is meant for aggrun's own commands.
-func VetStageFields(plans []*planner.Plan) (found []finding.Finding) {
-	for _, p := range plans {
-		found = append(found, preflight.FieldWarnings(p, plans)...)
-	}
-	return finding.Sort(found)
+func VetStageFields(plans []*planner.Plan) []finding.Finding {
+	return vet(plans, preflight.FieldWarnings)
 }
 
 // VetStageWindows returns a warning for each plan that adds up the results of another in windows that they do not fit.
 // It is meant for aggrun's own commands.
-func VetStageWindows(plans []*planner.Plan) (found []finding.Finding) {
-	for _, p := range plans {
-		found = append(found, preflight.WindowWarnings(p, plans)...)
-	}
-	return finding.Sort(found)
+func VetStageWindows(plans []*planner.Plan) []finding.Finding {
+	return vet(plans, preflight.WindowWarnings)
 }
 
 // VetSlices returns the warnings about plans that select their groups with hash. It is meant for aggrun's own commands.
-func VetSlices(plans []*planner.Plan) (found []finding.Finding) {
-	for _, p := range plans {
-		found = append(found, preflight.SliceWarnings(p, plans)...)
-	}
-	return finding.Sort(found)
+func VetSlices(plans []*planner.Plan) []finding.Finding {
+	return vet(plans, preflight.SliceWarnings)
 }
 
 // VetTables returns the warnings about lookup tables that may have been misread. It is meant for aggrun's own commands.
-func VetTables(plans []*planner.Plan) (found []finding.Finding) {
-	for _, p := range plans {
-		found = append(found, preflight.TableWarnings(p)...)
-	}
-	return finding.Sort(found)
+func VetTables(plans []*planner.Plan) []finding.Finding {
+	return vet(plans, func(p *planner.Plan, _ []*planner.Plan) []finding.Finding { return preflight.TableWarnings(p) })
 }
 
-// VetExpressions returns the findings about conditions in source.expect that where defeats, negations that YAML drops,
-// and patterns of extract. It is meant for aggrun's own commands.
-func VetExpressions(plans []*planner.Plan) (found []finding.Finding) {
+// VetExpressions returns all warnings and notes that follow from the specs alone: those about expressions and other
+// settings, and those of VetStageFields, VetStageWindows, VetSlices and VetTables. It is meant for aggrun's own commands.
+func VetExpressions(plans []*planner.Plan) []finding.Finding {
+	return vet(plans, preflight.SpecFindings, preflight.StageFindings, preflight.FieldWarnings)
+}
+
+func vet(plans []*planner.Plan, checks ...func(*planner.Plan, []*planner.Plan) []finding.Finding) (found []finding.Finding) {
 	for _, p := range plans {
-		found = append(found, preflight.NegationWarnings(p)...)
-		found = append(found, preflight.ExpectWarnings(p)...)
-		found = append(found, preflight.ExtractNotes(p)...)
+		for _, check := range checks {
+			found = append(found, check(p, plans)...)
+		}
 	}
 	return finding.Sort(found)
 }

@@ -46,9 +46,7 @@ type watchedTable struct {
 }
 
 // announceLookups starts the count of each lookup at 0, so that a monitoring system sees the first misses as an increase.
-// It also logs what is wrong with the way in which the spec uses its tables.
 func (r *run) announceLookups() {
-	r.problems.Mention(engine.PriceWarnings(r.plan)...)
 	for _, source := range r.plan.Spec.Sources {
 		for _, l := range source.Lookups {
 			r.watch.addMisses(l.Name, 0)

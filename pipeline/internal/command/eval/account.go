@@ -60,10 +60,11 @@ type account struct {
 	lostReason                                         string // of the first of them
 	repeated                                           repeatedHour
 	conversions                                        *conversions.Check
+	hasValue                                           map[string]bool // the fields that are not null in some printed result
 }
 
 func newAccount(s *localrun.Stage, topic string) *account {
-	a := &account{latest: stream.None, conversions: conversions.New(s.Plan)}
+	a := &account{latest: stream.None, conversions: conversions.New(s.Plan), hasValue: map[string]bool{}}
 	if i, _ := s.Plan.SourceOf(topic); s.Topics[topic] > 0 && planner.Open(s.Plan).Sources[i].Where != nil {
 		a.where = planner.Open(s.Plan).Sources[i].NewDeriver()
 	}
@@ -198,12 +199,8 @@ func (r *run) conclude() error {
 		if n := s.LeftOut.Results; n > 0 {
 			r.Note(spec.Error{Msg: fmt.Sprintf("%s: %s left out by having or top", s.Plan.Spec.Name, words.Plural(n, "result"))})
 		}
-		for _, f := range slices.Concat(engine.PriceWarnings(s.Plan), s.Symptoms(), engine.UnusableNameWarnings(s.Plan, s.LeftOut)) {
+		for _, f := range slices.Concat(s.Symptoms(), engine.UnusableNameWarnings(s.Plan, s.LeftOut), a.alwaysNull(s)) {
 			r.warn(s, f)
-		}
-		for _, e := range spec.DroppedNegations(s.Plan.Spec) {
-			e.Msg = "warning: " + e.Msg
-			r.Note(e)
 		}
 		if u := s.Unchecked(); u.Rows > 0 {
 			what, advice := status.ExplainUnchecked(u)
@@ -219,6 +216,21 @@ func (r *run) conclude() error {
 		return fmt.Errorf("none of the records in %s could be used%s", r.Name, r.textAdvice())
 	}
 	return nil
+}
+
+// alwaysNull warns of fields without a value, unless that could be in a result that was left out, or come from a source
+// that has had no records.
+func (a *account) alwaysNull(s *localrun.Stage) []finding.Finding {
+	used := map[int]bool{}
+	for topic := range s.Topics {
+		if source, _ := s.Plan.SourceOf(topic); s.Fates(topic).Aggregated > 0 {
+			used[source] = true
+		}
+	}
+	if len(a.hasValue) == 0 || s.LeftOut.Results > 0 || len(used) < len(s.Plan.Spec.Sources) {
+		return nil
+	}
+	return localrun.NullWarnings(s.Plan, a.hasValue, "With this input")
 }
 
 func (r *run) explain(s *localrun.Stage, a *account, fates engine.Fates) {

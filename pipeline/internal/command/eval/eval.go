@@ -183,6 +183,12 @@ func (r *run) onResult(s *localrun.Stage, _ *stream.Result, record *kgo.Record) 
 	if err != nil {
 		return err
 	}
+	hasValue := r.accounts[s].hasValue
+	for i, name := range decoded.Names {
+		if decoded.Values[i] != nil {
+			hasValue[name] = true
+		}
+	}
 	return r.Result(&decoded)
 }
 

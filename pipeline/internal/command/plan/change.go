@@ -64,7 +64,6 @@ func (c *change) compare() {
 	harmless := c.checkOpenWindows()
 	c.checkState()
 	c.checkCarry()
-	c.checkDatedCounters()
 	c.placeResets()
 	c.describe(harmless)
 	c.checkExport()

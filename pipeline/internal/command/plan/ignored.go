@@ -5,67 +5,12 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/aggrun/aggrun/internal/report/advice"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/specfields"
-	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/startup/preflight"
 )
 
-// This file finds settings that have no effect. Those that a spec must not have are refused when it
-// is loaded.
-
-// moot is a setting that has no effect under a condition.
-type moot struct {
-	path string
-	when bool
-	why  string
-}
-
-// ignoredSettings finds those that the rest of the spec makes moot.
-func (v *version) ignoredSettings() (found []finding.Finding) {
-	const noOperations, noCreate = "it applies only to operations", "it applies only to topics that aggrun creates, and sink.create is false"
-	p, plan := v.Spec, planner.Open(v.Plan)
-	bare := len(p.Operations) == 0
-	all := []moot{
-		{"max_groups", plan.Keys == 0, "it needs group_by"},
-		{"min_sample_size", bare, noOperations},
-		{"small_sample", bare, noOperations},
-		{"sink.fields", bare, noOperations},
-		{"max_samples", !v.keepsSamples(), "it applies only to exact quantiles, counters and gauges"},
-		{"dead_letter_topic", !v.hasDeadLetters(), "neither on_error nor late is dead_letter"},
-		{"updates.every", !slices.ContainsFunc(v.Sizes(), hasPartials), "only windows that are longer than this " +
-			"interval get partial results"},
-		{"sink.partitions", !p.Sink.Create, noCreate},
-		{"sink.replication", !p.Sink.Create, noCreate},
-		{"sink.config", !p.Sink.Create, noCreate},
-	}
-	for _, s := range plan.Sources {
-		all = append(all,
-			moot{s.Spec.Path + ".fields", bare, noOperations},
-			moot{s.Spec.Path + ".exclude_fields", bare, noOperations},
-			moot{s.Spec.Path + ".key", !s.ReadsKey(), "nothing reads $key"},
-			moot{s.Spec.Path + ".registry", !s.Spec.NeedsRegistry() && !s.ReadsKey(), "the format of the source " +
-				"needs no registry"})
-	}
-	for _, m := range all {
-		if m.when && v.hasSetting(m.path) {
-			found = append(found, v.ignored(m.path, "%s. Remove it.", m.why).Advising(p.Advise(advice.Remove(m.path))))
-		}
-	}
-	return found
-}
-
-func hasPartials(size *planner.Plan) bool { return planner.Open(size).PartialEvery() > 0 }
-
-// keepsSamples reports whether max_samples limits anything.
-func (v *version) keepsSamples() bool {
-	plan := planner.Open(v.Plan)
-	return plan.ExactQuantiles() != "" || plan.Carries || plan.LongestWithin() > 0
-}
-
-func (v *version) ignored(path, format string, args ...any) finding.Finding {
-	return finding.New(finding.SettingIgnored, "The setting %s has no effect: %s", path, fmt.Sprintf(format, args...)).At(v.Spec, path)
-}
+// This file finds settings that have no effect because the pipeline or its sink already exists.
 
 const onlyAtCreation = "aggrun does not alter topics"
 
@@ -85,7 +30,7 @@ func (v *version) ignoredAtSinks() (found []finding.Finding) {
 	differs := func(path, wanted string, has func(sinkState) string) {
 		others := slices.DeleteFunc(slices.Sorted(maps.Keys(v.existing)), func(name string) bool { return has(v.existing[name]) == wanted })
 		if sink.Create && len(others) > 0 && v.hasSetting(path) {
-			found = append(found, v.ignored(path, "it is %s, but topic %s already exists with %s, and %s. "+
+			found = append(found, preflight.Ignored(v.Spec, path, "it is %s, but topic %s already exists with %s, and %s. "+
 				"Alter the topic with Kafka's tools.", wanted, others[0], shown(has(v.existing[others[0]])), onlyAtCreation).On(others[0]))
 		}
 	}
@@ -112,7 +57,7 @@ func (c *change) checkIgnoredChanges() {
 	}
 	for _, f := range c.fields {
 		if slices.Contains([]string{"sink.config", "sink.partitions", "sink.replication"}, f.Field.Path) && next.hasSetting(f.Path) {
-			c.findings = append(c.findings, next.ignored(f.Path, "topic %s already exists if the base is deployed, "+
+			c.findings = append(c.findings, preflight.Ignored(next.Spec, f.Path, "topic %s already exists if the base is deployed, "+
 				"and %s. Alter the topic with Kafka's tools.", sinks[0], onlyAtCreation))
 		}
 	}

@@ -2,14 +2,12 @@ package plan
 
 import (
 	"fmt"
-	"math"
 	"slices"
 
 	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/words"
-	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
-	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/startup/localrun"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -50,19 +48,7 @@ func (v *version) sampleFindings() (found []finding.Finding) {
 		found = slices.Concat(found, v.silentSources(), v.lateRecords())
 	}
 	found = append(found, s.Symptoms...) // Keys that a lookup table lacks may be why all records are filtered out.
-	for _, null := range v.alwaysNull() {
-		path, _ := v.definition(null)
-		what := null.name
-		if null.op != "" {
-			what = "every statistic of " + null.field.Name
-			if path == v.Spec.Sources[null.source].Path+".map" {
-				path = v.Spec.Sources[null.source].Path + ".fields"
-			}
-		}
-		found = append(found, finding.New(finding.AlwaysNull, "In a trial with recent records, %s is null in all "+
-			"results. Check the field names and the formula.", what).At(v.Spec, path))
-	}
-	return found
+	return append(found, v.alwaysNull()...)
 }
 
 // startupSays reports whether the checks of startup have a finding with one of the codes.
@@ -117,9 +103,8 @@ func (c *change) checkBadRecords() {
 	}
 }
 
-// alwaysNull returns the columns that the spec asks for by name, and that have no value in any sink:
-// aggregates, and one column for each listed or derived field none of whose operations has a value.
-func (v *version) alwaysNull() (found []column) {
+// alwaysNull warns of the fields that have no value in any sink.
+func (v *version) alwaysNull() []finding.Finding {
 	hasValue := map[string]bool{}
 	mixed := false
 	for _, sink := range v.sample.Sinks {
@@ -133,34 +118,7 @@ func (v *version) alwaysNull() (found []column) {
 	if !mixed || slices.ContainsFunc(v.topics, func(t *topic) bool { return v.sample.Topics[t.name].Used == 0 }) && len(v.Spec.Sources) > 1 {
 		return nil // a source has had no chance to give a value
 	}
-	for _, a := range v.Spec.Aggregates {
-		if !hasValue[a.Name] {
-			found = append(found, column{name: a.Name})
-		}
-	}
-	return append(found, v.nullFields(hasValue)...)
-}
-
-// nullFields returns a column of each field that the spec names, if its operations have no value.
-// Counts do not tell: they are 0 then.
-func (v *version) nullFields(hasValue map[string]bool) (found []column) {
-	empty := v.Empty()
-	var fields [][]stream.Field
-	for source := range v.Spec.Sources {
-		listed := v.Select(source, nil, func(path string) (stream.Field, bool) { return stream.Field{Path: path}, true })
-		fields = append(fields, slices.Concat(v.NewLayout(source).Fields, listed))
-	}
-	nullable := slices.DeleteFunc(columnsOf(planner.Open(v.Plan).NamesOf(fields)), func(c column) bool {
-		return c.op == "" || !math.IsNaN(empty[slices.Index(v.Spec.Operations, c.op)])
-	})
-	for _, c := range nullable {
-		isOfField := func(other column) bool { return other.source == c.source && other.field.Path == c.field.Path }
-		hasAny := hasValue[c.name] || slices.ContainsFunc(nullable, func(o column) bool { return isOfField(o) && hasValue[o.name] })
-		if !hasAny && !slices.ContainsFunc(found, isOfField) {
-			found = append(found, c)
-		}
-	}
-	return found
+	return localrun.NullWarnings(v.Plan, hasValue, "In a trial with recent records")
 }
 
 func (c *change) describeSample() {

@@ -8,6 +8,7 @@ import (
 	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format/formats"
+	"github.com/aggrun/aggrun/pipeline/internal/startup/preflight"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -43,14 +44,10 @@ func (c *change) checkSinks() (kept []string) {
 // checkDeadLetters reports that they move. If the id changes, the default topic does, and that is reported.
 func (c *change) checkDeadLetters() {
 	old, next := c.base.DeadLetter(), c.next.DeadLetter()
-	if old != next && c.base.id() == c.next.id() && c.base.hasDeadLetters() && c.next.hasDeadLetters() {
+	if old != next && c.base.id() == c.next.id() && preflight.HasDeadLetters(c.base.Spec) && preflight.HasDeadLetters(c.next.Spec) {
 		c.report(finding.New(finding.DeadLettersMoved, "Pipeline %s will write dead letters to %s. "+
 			"Consumers of %s will get no more of them.", c.name(), next, old), "dead_letter_topic")
 	}
-}
-
-func (v *version) hasDeadLetters() bool {
-	return v.Spec.OnError == spec.OnErrorDeadLetter || v.Spec.Late == spec.LateDeadLetter
 }
 
 // realOnes leaves out the patterns that match one of the other topics.

@@ -17,7 +17,7 @@ import (
 
 func (c *change) checkState() {
 	observed := slices.Concat(c.next.findings, c.next.sampleFindings())
-	written := slices.Concat(c.next.ignoredSettings(), c.next.ignoredAtSinks(), c.atFirstStart(c.next), c.next.specWarnings())
+	written := slices.Concat(c.next.ignoredAtSinks(), c.atFirstStart(c.next), preflight.SpecFindings(c.next.Plan, c.next.writers))
 	c.state = observed
 	c.checkBadRecords()
 	if c.base == nil && c.next.deployed != nil {
@@ -31,15 +31,9 @@ func (c *change) checkState() {
 	case c.same:
 		c.demote(func(finding.Finding) bool { return true })
 	case c.base != nil:
-		before := slices.Concat(c.base.findings, c.base.sampleFindings(), c.base.ignoredSettings(), c.base.ignoredAtSinks(), c.atFirstStart(c.base), c.base.specWarnings())
+		before := slices.Concat(c.base.findings, c.base.sampleFindings(), c.base.ignoredAtSinks(), c.atFirstStart(c.base), preflight.SpecFindings(c.base.Plan, c.base.writers))
 		c.demote(among(before))
 	}
-}
-
-// specWarnings returns the warnings that follow from the spec and its tables alone.
-func (v *version) specWarnings() []finding.Finding {
-	return slices.Concat(preflight.SliceWarnings(v.Plan, v.writers), preflight.TableWarnings(v.Plan), preflight.ExpectWarnings(v.Plan),
-		preflight.NegationWarnings(v.Plan), preflight.ExtractNotes(v.Plan))
 }
 
 // ofTopics are the codes that say more about topics than about what a spec computes of them.

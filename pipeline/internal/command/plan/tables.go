@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/internal/commandapi/planapi"
-	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/join"
@@ -70,18 +69,6 @@ func (c *change) describeEdits() {
 			}
 		}
 	})
-}
-
-// checkDatedCounters warns of a counter whose results the dated rows of a table distort.
-func (c *change) checkDatedCounters() {
-	for _, source := range planner.Open(c.next.Plan).Sources {
-		for _, t := range source.UsedTables {
-			if t.Mispricing != "" {
-				f := finding.New(finding.TableShiftsSeries, "%s. %s.", t.Mispricing, planner.PriceAdvice)
-				c.state = append(c.state, f.At(c.next.Spec, t.Path+".since"))
-			}
-		}
-	}
 }
 
 // tableDiff is how two versions of a table differ. A row is identified by its key and its since.

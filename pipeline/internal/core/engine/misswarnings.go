@@ -12,20 +12,7 @@ import (
 	"github.com/aggrun/aggrun/spec"
 )
 
-// This file words the misses of lookups, and the misuse of their dated rows.
-
-// PriceWarnings returns the warnings about dated tables that distort the results of counters. They follow from the plan.
-func PriceWarnings(plan *planner.Plan) (warnings []finding.Finding) {
-	for _, source := range planner.Open(plan).Sources {
-		for _, l := range source.Lookups {
-			if l.Mispricing != "" {
-				f := finding.New(finding.TableShiftsSeries, "%s. %s.", l.Mispricing, planner.PriceAdvice)
-				warnings = append(warnings, f.At(plan.Spec, l.Path+".since"))
-			}
-		}
-	}
-	return warnings
-}
+// This file words the misses of lookups.
 
 // MissWarnings returns the warnings about the committed misses that TakeMisses has not taken.
 func MissWarnings(w *Worker) (warnings []finding.Finding) {

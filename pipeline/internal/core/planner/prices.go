@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/mistake"
 	"github.com/aggrun/aggrun/pipeline/expression"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -36,6 +37,20 @@ func (p *Plan) isDatedColumn(name string) bool {
 			return l.Spec.Since != ""
 		})
 	})
+}
+
+// PriceWarnings returns the warnings about dated tables that distort the results of counters. They follow from the plan.
+func PriceWarnings(plan *Plan) (warnings []finding.Finding) {
+	for _, source := range Open(plan).Sources {
+		for _, l := range source.Lookups {
+			if l.Mispricing != "" {
+				f := finding.New(finding.TableShiftsSeries, "%s. %s.", l.Mispricing, PriceAdvice)
+				f.AlwaysNews = true // The results are wrong, however long the spec has been deployed.
+				warnings = append(warnings, f.At(plan.Spec, l.Path+".since"))
+			}
+		}
+	}
+	return warnings
 }
 
 // noteMispricing completes the lookups of a compiled source.

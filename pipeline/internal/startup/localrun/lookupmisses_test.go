@@ -175,7 +175,7 @@ func TestWrongWaysToPriceACounter(t *testing.T) {
 		plan, err := compileLookup(t, "lookup: {spot: {file: 0.csv, "+key+"since: from}}", "rollups: [1mo], "+rest, table)
 		got := fmt.Sprint(err)
 		if err == nil {
-			got = fmt.Sprint(engine.PriceWarnings(plan))
+			got = fmt.Sprint(planner.PriceWarnings(plan))
 		}
 		if !strings.Contains(got, want) || strings.Contains(got, "examples/spot-prices") == (want == "[]") {
 			t.Errorf("%s:\ngot  %s\nwant %s", rest, got, want)
@@ -203,7 +203,7 @@ func TestOffsetDoesNotRepairHourlyPrices(t *testing.T) {
 	}
 	plan := testkit.Parsed(t, fmt.Sprintf(`pipelines: {p: {source: {topics: a, format: json, lookup: {spot: {file: %q, since: from}}},
   window: {size: 1h, offset: 1m}, aggregates: {cost: increase(kwh) * mean(spot.price)}}}`, table))
-	if got := fmt.Sprint(engine.PriceWarnings(plan)); !strings.Contains(got, "examples/spot-prices") {
+	if got := fmt.Sprint(planner.PriceWarnings(plan)); !strings.Contains(got, "examples/spot-prices") {
 		t.Errorf("the warnings are %s", got)
 	}
 }

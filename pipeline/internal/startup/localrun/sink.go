@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/aggrun/aggrun/functions"
+	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
@@ -156,6 +157,51 @@ func (s *Sink) AlwaysNull() (names []string) {
 		}
 	}
 	return names
+}
+
+// NullWarnings warns of what a spec asks for by name and no result has: aggregates, and listed or derived fields none of
+// whose operations has a value. hasValue is keyed by the names in results, and each message begins with lead.
+func NullWarnings(plan *planner.Plan, hasValue map[string]bool, lead string) (found []finding.Finding) {
+	warn := func(what, path string) {
+		f := finding.New(finding.AlwaysNull, lead+", %s is null in all results. Check the field names and the formula.", what)
+		found = append(found, f.At(plan.Spec, path))
+	}
+	for _, a := range plan.Spec.Aggregates {
+		if !hasValue[a.Name] {
+			warn(a.Name, "aggregates."+a.Name)
+		}
+	}
+	for _, f := range nullFields(plan, hasValue) {
+		source := planner.Open(plan).Sources[f.Source]
+		path := source.Spec.Path + ".fields"
+		if source.Derivation(f.Of.Path) != nil {
+			path = source.Spec.Path + ".derive." + f.Of.Path
+		}
+		warn("every statistic of "+f.Of.Name, path)
+	}
+	return found
+}
+
+// nullFields returns one result of each field that the spec names, if its operations have no value. Counts are ignored,
+// because they are 0 then.
+func nullFields(plan *planner.Plan, hasValue map[string]bool) (found []stream.ResultField) {
+	empty := plan.Empty()
+	var fields [][]stream.Field
+	for source := range plan.Spec.Sources {
+		listed := plan.Select(source, nil, func(path string) (stream.Field, bool) { return stream.Field{Path: path}, true })
+		fields = append(fields, slices.Concat(plan.NewLayout(source).Fields, listed))
+	}
+	nullable := slices.DeleteFunc(stream.FieldsOf(planner.Open(plan).NamesOf(fields)), func(f stream.ResultField) bool {
+		return f.Operation == "" || !math.IsNaN(empty[slices.Index(plan.Spec.Operations, f.Operation)])
+	})
+	for _, f := range nullable {
+		isOfField := func(other stream.ResultField) bool { return other.Source == f.Source && other.Of.Path == f.Of.Path }
+		hasAny := slices.ContainsFunc(nullable, func(other stream.ResultField) bool { return isOfField(other) && hasValue[other.Name] })
+		if !hasAny && !slices.ContainsFunc(found, isOfField) {
+			found = append(found, f)
+		}
+	}
+	return found
 }
 
 // Difference is a name whose values differ between two versions of a sink.

@@ -16,6 +16,7 @@ import (
 	"context"
 	"log/slog"
 	"math"
+	"strings"
 	"time"
 
 	"github.com/aggrun/aggrun/internal/report/finding"
@@ -171,8 +172,12 @@ func (c *check) checkStart(ctx context.Context, usable Topics) error {
 	if len(usable) == 0 {
 		return nil
 	}
-	c.report.Log = append(c.report.Log, TableWarnings(c.plan)...) // A plan asks for them itself, also without a cluster.
-	c.report.Log = append(c.report.Log, NegationWarnings(c.plan)...)
+	for _, f := range SpecFindings(c.plan, c.Writers) { // A plan asks for them itself, also without a cluster.
+		isOffInBackfill := strings.HasSuffix(f.Path, ".dead_letter_topic") || strings.HasSuffix(f.Path, ".updates.every")
+		if !c.Backfill || !isOffInBackfill {
+			c.report.Log = append(c.report.Log, f)
+		}
+	}
 	if err := c.checkFields(ctx); err != nil {
 		return err
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/registry"
+	"github.com/aggrun/aggrun/spec"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -116,5 +118,19 @@ func TestFindingsOfTopicsAndRecords(t *testing.T) {
 				t.Errorf("found %v, creates %v, %v; want %v and %v", report.Findings, report.Create, err, c.want, c.create)
 			}
 		})
+	}
+}
+
+func TestBackfillDoesNotWarnOfSettingsThatItTurnsOff(t *testing.T) {
+	plan := *testkit.Parsed(t, `pipelines: {wind: {source: {topics: mast, format: json}, window: 1m, operations: max,
+  max_groups: 5, updates: {every: 10s}, late: dead_letter, on_error: fail, dead_letter_topic: lost}}`)
+	plan.Spec.Late = spec.LateDrop
+	plan.Spec.Updates = spec.Updates{}
+	brokers := brokersInMemory{topics: []string{"mast"}, record: `{"speed":1}`}
+	known := Known{Backfill: true, Log: slog.New(slog.DiscardHandler)}
+	report, err := Check(t.Context(), &plan, brokers, cluster.NewSchemas(&plan, make([]*registry.Client, 1), nil, nil), known)
+	ignored := slices.DeleteFunc(report.Log, func(f finding.Finding) bool { return f.Code != finding.SettingIgnored })
+	if err != nil || len(ignored) != 1 || !strings.Contains(ignored[0].Message, "max_groups") {
+		t.Errorf("got %v and %v, want only the warning about max_groups", ignored, err)
 	}
 }

@@ -1,0 +1,124 @@
+package preflight
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/aggrun/aggrun/internal/report/advice"
+	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/internal/specfields"
+	"github.com/aggrun/aggrun/pipeline/expression"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// SpecFindings returns the warnings and notes that follow from a pipeline's settings and lookup tables, for vet, plan,
+// eval, test and the worker. loaded has all pipelines of its spec. How it fits its first stages is left to StageFindings
+// and StageFields, because plan and the worker combine those with what the topics show.
+func SpecFindings(plan *planner.Plan, loaded []*planner.Plan) []finding.Finding {
+	return slices.Concat(TableWarnings(plan), planner.PriceWarnings(plan), SliceWarnings(plan, loaded),
+		negationWarnings(plan), expectWarnings(plan), extractNotes(plan), ignoredSettings(planner.Open(plan)))
+}
+
+// negationWarnings returns the warnings about expressions whose leading ! YAML has dropped.
+func negationWarnings(plan *planner.Plan) (found []finding.Finding) {
+	for _, e := range spec.DroppedNegations(plan.Spec) {
+		found = append(found, finding.FromError(finding.SettingIgnored, e))
+	}
+	return found
+}
+
+// expectWarnings returns the warnings about conditions in source.expect that never see the rows which they are meant to catch.
+func expectWarnings(plan *planner.Plan) (found []finding.Finding) {
+	p := planner.Open(plan)
+	for _, source := range p.Sources {
+		where := source.Spec.Path + ".where"
+		for _, u := range p.UncaughtIn(source) {
+			const cause = "This expectation cannot catch a missing %s, because where drops such rows first. " +
+				"To count them and mark their results, "
+			f := finding.New(finding.SettingIgnored, cause+"remove where.", u.Name).Advising(p.Spec.Advise(advice.Remove(where)))
+			if u.Where != "" {
+				f = finding.New(finding.SettingIgnored, cause+"write %s.", u.Name, p.Spec.Advise(advice.Set(where, u.Where)))
+			}
+			found = append(found, f.At(p.Spec, u.Path).Keyed(u.Path, u.Name))
+		}
+	}
+	return found
+}
+
+// extractNotes returns the notes about calls of extract that lose what a later group of their pattern has matched.
+func extractNotes(plan *planner.Plan) (found []finding.Finding) {
+	planner.Open(plan).EachPart(func(path string, part expression.Part) {
+		if !part.IgnoresGroups() {
+			return
+		}
+		pattern := part.Operands()[1]
+		f := finding.New(finding.SettingIgnored, "The function extract returns only the first group of this pattern, so its "+
+			"result is missing if a later group matches without the first. For pairs whose values may be quoted, use logfmt, as in "+
+			"`logfmt(value, \"msg\")`. Otherwise write one call for each alternative and join them with ??, or begin the groups "+
+			"that you do not need with (?: instead of a plain parenthesis.")
+		f = f.At(plan.Spec, path).Keyed(path, pattern)
+		f.Pos = plan.Spec.ErrorAt(path, pattern.Offset(), "").Pos
+		f.Severity = finding.Note
+		found = append(found, f)
+	})
+	return found
+}
+
+// moot is a setting that has no effect under a condition.
+type moot struct {
+	path string
+	when bool
+	why  string
+}
+
+// ignoredSettings finds the settings that the rest of the spec makes moot.
+func ignoredSettings(plan planner.Opened) (found []finding.Finding) {
+	const noOperations, noCreate = "it applies only to operations", "it applies only to topics that aggrun creates, and sink.create is false"
+	p := plan.Spec
+	bare := len(p.Operations) == 0
+	all := []moot{
+		{"max_groups", plan.Keys == 0, "it needs group_by"},
+		{"min_sample_size", bare, noOperations},
+		{"small_sample", bare, noOperations},
+		{"sink.fields", bare, noOperations},
+		{"max_samples", !KeepsSamples(plan), "it applies only to exact quantiles, counters and gauges"},
+		{"dead_letter_topic", !HasDeadLetters(p), "neither on_error nor late is dead_letter"},
+		{"updates.every", !slices.ContainsFunc(plan.Sizes(), hasPartials), "only windows that are longer than this " +
+			"interval get partial results"},
+		{"sink.partitions", !p.Sink.Create, noCreate},
+		{"sink.replication", !p.Sink.Create, noCreate},
+		{"sink.config", !p.Sink.Create, noCreate},
+	}
+	for _, s := range plan.Sources {
+		all = append(all,
+			moot{s.Spec.Path + ".fields", bare, noOperations},
+			moot{s.Spec.Path + ".exclude_fields", bare, noOperations},
+			moot{s.Spec.Path + ".key", !s.ReadsKey(), "nothing reads $key"},
+			moot{s.Spec.Path + ".registry", !s.Spec.NeedsRegistry() && !s.ReadsKey(), "the format of the source " +
+				"needs no registry"})
+	}
+	for _, m := range all {
+		if m.when && specfields.IsSet(p, m.path) {
+			found = append(found, Ignored(p, m.path, "%s. Remove it.", m.why).Advising(p.Advise(advice.Remove(m.path))))
+		}
+	}
+	return found
+}
+
+func hasPartials(size *planner.Plan) bool { return planner.Open(size).PartialEvery() > 0 }
+
+// KeepsSamples reports whether max_samples limits anything.
+func KeepsSamples(plan planner.Opened) bool {
+	return plan.ExactQuantiles() != "" || plan.Carries || plan.LongestWithin() > 0
+}
+
+// HasDeadLetters reports whether a pipeline can write to its dead-letter topic.
+func HasDeadLetters(p spec.Pipeline) bool {
+	return p.OnError == spec.OnErrorDeadLetter || p.Late == spec.LateDeadLetter
+}
+
+// Ignored returns the warning that a setting has no effect, with the reason.
+func Ignored(p spec.Pipeline, path, format string, args ...any) finding.Finding {
+	return finding.New(finding.SettingIgnored, "The setting %s has no effect: %s", path, fmt.Sprintf(format, args...)).At(p, path)
+}
