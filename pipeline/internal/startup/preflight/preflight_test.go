@@ -134,3 +134,16 @@ func TestBackfillDoesNotWarnOfSettingsThatItTurnsOff(t *testing.T) {
 		t.Errorf("got %v and %v, want only the warning about max_groups", ignored, err)
 	}
 }
+
+func TestMaxSamplesIsIgnoredOnlyIfNothingIsKept(t *testing.T) {
+	for settings, want := range map[string]int{
+		"window: 1m, aggregates: {a: sum(x)}":                 1,
+		"window: 1m, aggregates: {a: 'collect_list(x, 5)'}":   0,
+		"window: {session: 1m}, aggregates: {a: increase(x)}": 0,
+	} {
+		plan := testkit.Parsed(t, "pipelines: {p: {source: mast, max_samples: 1000, "+settings+"}}")
+		if got := SpecFindings(plan, nil); len(got) != want {
+			t.Errorf("%s: got %v, want %d warnings", settings, got, want)
+		}
+	}
+}

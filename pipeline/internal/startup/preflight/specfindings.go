@@ -82,7 +82,7 @@ func ignoredSettings(plan planner.Opened) (found []finding.Finding) {
 		{"min_sample_size", bare, noOperations},
 		{"small_sample", bare, noOperations},
 		{"sink.fields", bare, noOperations},
-		{"max_samples", !KeepsSamples(plan), "it applies only to exact quantiles, counters and gauges"},
+		{"max_samples", !KeepsSamples(plan), "it applies only to exact quantiles, lists, counters, gauges and unique"},
 		{"dead_letter_topic", !HasDeadLetters(p), "neither on_error nor late is dead_letter"},
 		{"updates.every", !slices.ContainsFunc(plan.Sizes(), hasPartials), "only windows that are longer than this " +
 			"interval get partial results"},
@@ -110,7 +110,7 @@ func hasPartials(size *planner.Plan) bool { return planner.Open(size).PartialEve
 
 // KeepsSamples reports whether max_samples limits anything.
 func KeepsSamples(plan planner.Opened) bool {
-	return plan.ExactQuantiles() != "" || plan.Carries || plan.LongestWithin() > 0
+	return plan.ExactQuantiles() != "" || len(plan.ListFunctions()) > 0 || plan.Carries || plan.FollowsInside || plan.LongestWithin() > 0
 }
 
 // HasDeadLetters reports whether a pipeline can write to its dead-letter topic.
