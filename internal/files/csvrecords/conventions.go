@@ -64,7 +64,8 @@ func (r *Reader) learn(row row) {
 func (r *Reader) learnDecimal(text string) {
 	points, commas := strings.Count(text, "."), strings.Count(text, ",")
 	confirms := points+commas == 1 && (points == 1 && r.file.decimal == point || commas == 1 && r.file.decimal == comma)
-	if points+commas > 0 && !confirms {
+	mayBeAddress := points == 3 && commas == 0 // 192.168.100.101 is also a number with thousands.
+	if points+commas > 0 && !confirms && !mayBeAddress {
 		amount, _ := withoutCurrency(strings.TrimSpace(inUTF8(text)))
 		n, _ := numberIn(amount)
 		r.file.add(evidence{decimal: n.shows()})
@@ -201,10 +202,13 @@ func (r *Reader) likelyDecimal() string {
 	return r.file.decimal // Tabs and bars are used with either mark.
 }
 
-// assumedDecimal returns a note if the file shows no decimal mark, or too little of it for a lookup table.
+// assumedDecimal returns a note if the file shows no decimal mark, or too little of it.
 func (r *Reader) assumedDecimal() []string {
 	i := slices.IndexFunc(r.columns, func(c column) bool {
-		followsOthers := c.isUnproven && c.decimal.convention == r.file.decimal // Otherwise choice.doubts has a note.
+		// A column that is not used as a number is weak evidence, because it may hold versions such as 2.1.
+		shows := func(used column) bool { return used.own.decimal == c.decimal.convention }
+		isWeak := c.isUnproven || c.assumed != "" && !slices.ContainsFunc(r.columns, shows)
+		followsOthers := isWeak && c.decimal.convention == r.file.decimal // Otherwise choice.doubts has a note.
 		return c.decimal.convention != "" && c.own.decimal == "" && (r.file.decimal == "" || followsOthers)
 	})
 	if i < 0 || r.options.Decimal != "" {

@@ -37,12 +37,13 @@ func columnX(t *testing.T, text string, others map[string]Use) (values []string,
 	}
 }
 
+// A column that the spec does not use as a number decides alike, but never silently.
 func TestOtherColumnsCountWhetherOrNotTheyAreUsed(t *testing.T) {
 	f := func(text, want string, wantsNote bool) {
 		t.Helper()
 		for _, use := range []Use{Unnamed, Label, Number} {
 			got, hasNote, err := columnX(t, text, map[string]Use{"y": use})
-			if err != nil || got[0] != want || hasNote != wantsNote {
+			if err != nil || got[0] != want || hasNote != (wantsNote || use != Number) {
 				t.Errorf("%q with use %d of y: got %v, a note: %v, %v; want %s", text, use, got, hasNote, err, want)
 			}
 		}
@@ -52,6 +53,8 @@ func TestOtherColumnsCountWhetherOrNotTheyAreUsed(t *testing.T) {
 	f("t;x;y\n1;1.234;1,5\n", "1234", false)
 	f("t;x;y;z\n1;1.234;1,5;2.1\n", "1234", true)
 	f("t\tx\ty\n1\t1.234\t1,5\n", "1234", true)
+	f("t;x;y\n1;1.234;2.1\n", "1.234", false)
+	f("t,x,y\n1,\"$1,234\",192.168.100.101\n", "1234", true)
 	// Reading ahead for y must not change what is known about x.
 	f("t,y,x\n1,\"1,234\",1.234\n2,0.5,\"1,5\"\n", "1.234", true)
 }
