@@ -148,6 +148,8 @@ func TestBothResultsOfAMovedKeyStand(t *testing.T) {
 		}
 	}
 	ofT2 := func(text string) string { return strings.Replace(text, "t1", "t2", 1) }
+	f("only the source changes", inTurn(sharded, ofT2(sharded)), 1, 10)
+	f("the whole topic equals one shard", inTurn(sharded, strings.Replace(whole, "json", "json, where: x > 1", 1)), 10)
 	for condition, want := range map[string][]float64{"x > 0": {1, 10}, "x > 1": {10}, "x < 2": {1}} {
 		last := where(condition)
 		f("sharded again, with "+condition, inTurn(sharded, last, whole, last), want...)

@@ -118,6 +118,9 @@ func (c *Client) hasFewerRecords(r *stream.Result) bool {
 func (c *Client) sameSpecCountedMore(r *stream.Result) bool {
 	isBetter := func(p provenance) bool { return p.Count > r.Count && c.job.isCoveredBy(r, p) }
 	existing := c.inSink[c.job.sinkID(r)]
+	if existing.isOfFormerShard && c.job.mixesShards(r) {
+		return false // The two counts may be of different parts of the window.
+	}
 	return existing.Count > r.Count && (isBetter(existing) || isBetter(c.versions.lastOf(r).provenance))
 }
 

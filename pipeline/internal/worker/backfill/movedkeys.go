@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
 )
@@ -28,13 +29,21 @@ type shardsOfResult struct {
 	hasFormer bool
 }
 
+// isFormerShard reports whether a record names a shard that the present spec cannot have.
+func (j *Job) isFormerShard(shard string) bool {
+	if shard == "" {
+		return false
+	}
+	topic, _, _ := strings.Cut(shard, "/")
+	_, isSource := j.Plan.SourceOf(topic)
+	return !isSource || !planner.Open(j.Plan).ByPartition()
+}
+
 // meetShard reports whether a shard is a further one of a result.
 func (j *Job) meetShard(id resultID, shard string) (isFurther bool) {
 	met := j.shardsMet[id]
-	topic, _, isNamed := strings.Cut(shard, "/")
-	_, isSource := j.Plan.SourceOf(topic)
 	switch {
-	case !isNamed || !isSource:
+	case shard == "" || j.isFormerShard(shard):
 		met.hasMoved = met.hasMoved || met.hasFormer && !cluster.SharesShard(met.former.Value(), shard)
 		met.former = unique.Make(shard)
 		met.hasFormer = true
@@ -51,7 +60,7 @@ func (j *Job) meetShard(id resultID, shard string) (isFurther bool) {
 }
 
 // mixesShards reports whether --overwrite has met both a former version of a result and several shards. The former
-// version may have replaced those of all shards, which their ids do not show, so none of them counts as current.
+// version may have replaced those of all shards, which their ids do not show, so each such backfill writes them again.
 func (j *Job) mixesShards(r *stream.Result) bool {
 	if len(j.shardsMet) == 0 || j.request.Mode != Overwrite {
 		return false

@@ -29,6 +29,8 @@ type provenance struct {
 	addedWarnings stream.Warnings
 	// isOfOtherShard says that a revision run has read the result, but does not compute its shard (revisegroups.go).
 	isOfOtherShard bool
+	// isOfFormerShard says that the result may be only a part of what a new one replaces (movedkeys.go).
+	isOfFormerShard bool
 }
 
 // provenanceFor returns the provenance of a result that this job has computed.
@@ -131,6 +133,8 @@ func (j *Job) provenanceOfRecord(r *kgo.Record) provenance {
 		Version:       cluster.VersionOf(r, j.partitionCounts[r.Topic]),
 		warnings:      cluster.WarningsOf(r),
 		addedWarnings: addedWarningsOf(r),
+
+		isOfFormerShard: j.isFormerShard(records.ShardOf(r)),
 	}
 }
 

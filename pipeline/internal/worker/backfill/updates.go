@@ -232,10 +232,13 @@ func (c *Client) mayRevise(r *stream.Result) bool {
 
 // updatesTopicNeeds reports whether a result should replace its last version. update is its copy with a digest.
 func (c *Client) updatesTopicNeeds(r *stream.Result, update stream.Result) bool {
-	if len(c.hasOtherValues) > 0 && c.hasOtherValues[c.updateID(&update)] || c.job.mixesShards(r) {
+	if len(c.hasOtherValues) > 0 && c.hasOtherValues[c.updateID(&update)] {
 		return true
 	}
 	last := c.versions.lastOf(r)
+	if c.job.mixesShards(r) || last.isOfFormerShard && c.job.request.Mode == Overwrite {
+		return true
+	}
 	hasSameValues := last.digest == withWarnings(update, last.warnings).Digest
 	if hasSameValues && !ChangesWarnings(last.warnings, update.Warnings.Shown()) {
 		return false
