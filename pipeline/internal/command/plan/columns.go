@@ -75,7 +75,7 @@ func (v *version) output(topics []*topic, other *version) (stream.Output, []colu
 	for i, c := range columns {
 		if slices.Contains(globs[c.source], c.field.Path) {
 			columns[i].asPath = c.name
-			columns[i].name = planner.Open(v.Plan).ResultGlob(c.op, c.field.Name)
+			columns[i].name = planner.ResultGlob(planner.Open(v.Plan), c.op, c.field.Name)
 		}
 	}
 	if first != nil {
@@ -119,13 +119,13 @@ func (v *version) addWithoutSchema(to *planner.Layout, t *topic, other *version)
 	case len(t.values) > 0:
 		paths = numbersIn(t.values, v.Spec.Sources[t.source].Within)
 	case isShared:
-		paths, globs = plan.Mentioned(t.source, planner.Open(other.Plan), source)
+		paths, globs = planner.Mentioned(plan, t.source, planner.Open(other.Plan), source)
 	default:
-		paths, globs = plan.Mentioned(t.source, plan, t.source)
+		paths, globs = planner.Mentioned(plan, t.source, plan, t.source)
 	}
 	var numbers []stream.Field
 	for _, path := range without(paths, nil) {
-		if plan.TakesUnlisted(t.source, path) {
+		if planner.TakesUnlisted(plan, t.source, path) {
 			numbers = append(numbers, stream.Field{Path: path})
 		}
 	}

@@ -30,7 +30,7 @@ func (v *version) havingMeaning() meaning {
 	if having == nil {
 		return meaning{}
 	}
-	return meaningOf(having.Tree, literal)
+	return meaningOf(planner.TreeOf(having), literal)
 }
 
 // topMeaning leaves out top.rank, which is reported like any other field of the results.
@@ -42,7 +42,7 @@ func (v *version) topMeaning() meaning {
 	write := func(parts []string) string {
 		return specfields.TopText(&spec.Top{N: top.N, By: parts[0], Per: top.Per, Ties: top.Ties})
 	}
-	return composed(write, meaningOf(planner.Open(v.Plan).TopBy.Tree, literal))
+	return composed(write, meaningOf(planner.TreeOf(planner.Open(v.Plan).TopBy), literal))
 }
 
 func (v *version) leavesOutResults() bool { return planner.Open(v.Plan).LeavesOutResults() }

@@ -105,7 +105,7 @@ func (v *version) inSource(s *planner.Source, tree *expression.Tree) meaning {
 
 // inside returns what a name of a source stands for.
 func (v *version) inside(s *planner.Source, name string) meaning {
-	if tree := s.Derivation(name); tree != nil {
+	if tree := planner.Derivation(s, name); tree != nil {
 		return v.inSource(s, tree)
 	}
 	return literal(name)
@@ -133,7 +133,7 @@ func (v *version) outside(name string) meaning {
 	if len(all) == 0 {
 		return literal(name)
 	}
-	isDerived := slices.ContainsFunc(sources, func(s *planner.Source) bool { return s.Derivation(name) != nil })
+	isDerived := slices.ContainsFunc(sources, func(s *planner.Source) bool { return planner.Derivation(s, name) != nil })
 	hasGap := isDerived && len(all) < len(sources)
 	slices.SortFunc(all, byDigest)
 	all = slices.CompactFunc(all, func(a, b meaning) bool { return a.digest == b.digest })
@@ -187,7 +187,7 @@ func (v *version) definition(c column) (path string, m meaning) {
 	p := v.Spec
 	if c.op != "" {
 		s := planner.Open(v.Plan).Sources[c.source]
-		if s.Derivation(c.field.Path) != nil {
+		if planner.Derivation(s, c.field.Path) != nil {
 			return s.Spec.Path + ".derive." + c.field.Path, v.inside(s, c.field.Path)
 		}
 		return s.Spec.Path + ".map", literal(c.field.Path)
@@ -202,12 +202,12 @@ func (v *version) definition(c column) (path string, m meaning) {
 	if i < 0 {
 		return "group_by", v.outside(c.name)
 	}
-	a := planner.Open(v.Plan).Aggregates[i]
+	tree, written := planner.FormulaOf(planner.Open(v.Plan).Aggregates[i])
 	calls := map[string]meaning{}
-	for _, call := range a.Written {
+	for _, call := range written {
 		calls[call.Key] = v.callMeaning(call)
 	}
-	return "aggregates." + c.name, meaningOf(a.Tree, func(key string) meaning { return calls[key] })
+	return "aggregates." + c.name, meaningOf(tree, func(key string) meaning { return calls[key] })
 }
 
 func (v *version) callMeaning(c *expression.Call) meaning {

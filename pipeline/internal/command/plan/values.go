@@ -57,7 +57,7 @@ func (c *change) pairSources() (pairs [][2]*planner.Source) {
 func (v valueChanges) checkSource(was, is *planner.Source) {
 	old := was.Spec
 	next := is.Spec
-	v.check(next.Path+".where", v.base.inSource(was, was.Filter()), v.next.inSource(is, is.Filter()), nil)
+	v.check(next.Path+".where", v.base.inSource(was, planner.FilterOf(was)), v.next.inSource(is, planner.FilterOf(is)), nil)
 	v.check(next.Path+".unique", v.base.uniqueMeaning(was), v.next.uniqueMeaning(is), nil)
 	v.check(next.Path+".time", v.base.timeMeaning(was), v.next.timeMeaning(is), nil)
 	v.checkSetting(next.Path+".within", old.Within, next.Within)

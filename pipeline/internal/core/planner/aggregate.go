@@ -125,7 +125,7 @@ func (cc callCompiler) aggregate(text string, o expression.Options) (errs spec.E
 	if errs != nil {
 		return errs
 	}
-	a := aggregate{at: cc.at, Tree: tree, Written: calls}
+	a := aggregate{at: cc.at, tree: tree, written: calls}
 	a.Expression = checked.Compile(func(r expression.Read) int {
 		i, bad := cc.compile(calls[r.Call], r.Type)
 		if checked.MayJoin(r.Name) {

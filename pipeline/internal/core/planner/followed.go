@@ -33,12 +33,12 @@ type Use struct {
 // Followed lists the arguments of aggregates, each once.
 func (p Opened) Followed() (all []Followed) {
 	for _, a := range p.Aggregates {
-		for _, c := range a.Written {
+		for _, c := range a.written {
 			i := slices.IndexFunc(p.Calls, func(have call) bool { return have.key == c.Key })
 			if i < 0 || !c.Function.Kind.Carried() {
 				continue
 			}
-			u := Use{Path: a.at, Aggregate: a.Tree.String(), Call: c.Key, Function: c.Function.Name}
+			u := Use{Path: a.at, Aggregate: a.tree.String(), Call: c.Key, Function: c.Function.Name}
 			if c.Y != nil {
 				u.Condition = c.Y.ArgKey
 			}

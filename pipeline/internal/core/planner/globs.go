@@ -18,7 +18,7 @@ const unnamed = "\ue000"
 
 // Mentioned returns the paths and globs by which either of two versions of a source selects or renames fields. The
 // globs are only those whose fields have operations in p.
-func (p Opened) Mentioned(source int, other Opened, otherSource int) (paths, globs []string) {
+func Mentioned(p Opened, source int, other Opened, otherSource int) (paths, globs []string) {
 	own := p.Sources[source]
 	for _, s := range []*Source{own, other.Sources[otherSource]} {
 		paths = append(paths, sortedKeys(s.Spec.Map)...)
@@ -35,9 +35,9 @@ func (p Opened) Mentioned(source int, other Opened, otherSource int) (paths, glo
 		losesSome := false
 		for _, example := range examplesOf(glob) {
 			if !slices.Contains(paths, example) { // A field that is mentioned by name is compared by itself.
-				takes := p.TakesUnlisted(source, example)
+				takes := TakesUnlisted(p, source, example)
 				takesSome = takesSome || takes
-				losesSome = losesSome || !takes && other.TakesUnlisted(otherSource, example)
+				losesSome = losesSome || !takes && TakesUnlisted(other, otherSource, example)
 			}
 		}
 		// If the source's own glob loses fields, the glob that excludes them stands for that loss.
@@ -48,7 +48,7 @@ func (p Opened) Mentioned(source int, other Opened, otherSource int) (paths, glo
 }
 
 // TakesUnlisted reports whether a number at a path has operations although the source does not list it.
-func (p Opened) TakesUnlisted(source int, path string) bool {
+func TakesUnlisted(p Opened, source int, path string) bool {
 	takes, _ := p.Opens(source, path, strings.Contains(path, "."))
 	return takes
 }
@@ -91,7 +91,7 @@ func choicesFor(w string) (texts []string) {
 }
 
 // ResultGlob returns the glob for the names that an operation has for the fields of a glob, such as max_cpu_* for cpu-*.
-func (p Opened) ResultGlob(op, glob string) string {
+func ResultGlob(p Opened, op, glob string) string {
 	// The naming is applied to a field with this word in place of each wildcard, because it would replace a star.
 	const placeholder = "AggrunWildcard"
 	var wildcards []string

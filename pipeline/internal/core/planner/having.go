@@ -43,7 +43,7 @@ type ResultRead struct {
 type ResultExpression struct {
 	*expression.Expression
 	Path, Text string // as in the spec
-	Tree       *expression.Tree
+	tree       *expression.Tree
 	Reads      []ResultRead
 }
 
@@ -116,7 +116,7 @@ func (p *Plan) compileOverResults(
 	if err != nil {
 		return nil, p.inExpression(at, err)
 	}
-	e := &ResultExpression{Path: at, Text: text, Tree: tree}
+	e := &ResultExpression{Path: at, Text: text, tree: tree}
 	e.Expression = checked.Compile(func(r expression.Read) int {
 		read := reads[r.Name]
 		read.Read = r

@@ -97,7 +97,7 @@ func (p *Plan) compileLasting() spec.Errors {
 		return nil
 	}
 	c := lastingChecker{Plan: p}
-	p.parts.Lasting = c.condition(p.parts.Having.Tree.Root(), false)
+	p.parts.Lasting = c.condition(p.parts.Having.tree.Root(), false)
 	return c.errs
 }
 
@@ -230,7 +230,7 @@ func (c *lastingChecker) trendOf(part expression.Part) (moves trend, obstacle st
 			"few records. Give a call of %s a name under aggregates and use that name", name, operation)
 	}
 
-	function := c.parts.Aggregates[read.Index].SoleFunction()
+	function := SoleFunction(c.parts.Aggregates[read.Index])
 	switch {
 	case function == "":
 		return 0, fmt.Sprintf("Here, %s is a formula, which may both rise and fall. Use %s", name, usable)

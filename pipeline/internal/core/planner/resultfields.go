@@ -131,7 +131,7 @@ func (p Opened) resultPatterns(op, glob string) []string {
 	// The dots beside ** are not in every path that it matches.
 	begin := strings.TrimSuffix(glob[:strings.IndexAny(glob, stream.GlobCharacters)], ".")
 	end := strings.TrimPrefix(glob[strings.LastIndexAny(glob, `*?]\`)+1:], ".")
-	patterns := []string{p.ResultGlob(op, begin+"*"+end)}
+	patterns := []string{ResultGlob(p, op, begin+"*"+end)}
 
 	// A result has its default name if the one that sink.fields would give it is taken.
 	for _, name := range sortedKeys(p.Naming.Taken) {

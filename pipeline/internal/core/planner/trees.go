@@ -11,6 +11,8 @@ import (
 // This file gives access to the trees of a plan's expressions. Compile parses each expression once and keeps its tree.
 // A check that wants to know what an expression means has to look at that tree, because the text of the same
 // expression can have any spaces, quotes and brackets.
+//
+// These are functions because other programs can reach the plan's types, so a method would become part of the public API.
 
 // Parser returns the parser for the expressions of a pipeline with this window.
 func Parser(w spec.Window) expression.Parser {
@@ -19,8 +21,8 @@ func Parser(w spec.Window) expression.Parser {
 
 func (p *Plan) parser() expression.Parser { return Parser(p.Spec.Window) }
 
-// Filter returns the tree of the source's where, or nil if it has none.
-func (s *Source) Filter() *expression.Tree {
+// FilterOf returns the tree of the source's where, or nil if it has none.
+func FilterOf(s *Source) *expression.Tree {
 	if s.where == nil {
 		return nil
 	}
@@ -28,17 +30,23 @@ func (s *Source) Filter() *expression.Tree {
 }
 
 // Derivation returns the tree of a field in the source's derive, or nil for any other name.
-func (s *Source) Derivation(name string) *expression.Tree {
+func Derivation(s *Source, name string) *expression.Tree {
 	d, _ := s.find(name)
 	return d.tree
 }
 
+// TreeOf returns the tree of having or of top.by.
+func TreeOf(e *ResultExpression) *expression.Tree { return e.tree }
+
+// FormulaOf returns the tree of an aggregate, and the calls that it reads under their keys.
+func FormulaOf(a aggregate) (*expression.Tree, []*expression.Call) { return a.tree, a.written }
+
 // SoleFunction returns the function of an aggregate that is one call and nothing else, and "" for a formula.
-func (a aggregate) SoleFunction() string {
-	if _, isCall := a.Tree.Root().Name(); !isCall {
+func SoleFunction(a aggregate) string {
+	if _, isCall := a.tree.Root().Name(); !isCall {
 		return ""
 	}
-	return a.Written[0].Function.Name
+	return a.written[0].Function.Name
 }
 
 // PartsOf returns an expression and all expressions inside it, each before its operands.
@@ -77,7 +85,7 @@ func (p Opened) EachPart(visit func(path string, part expression.Part)) {
 	}
 	all = append(all, p.aggregateTrees()...)
 	for _, e := range p.ResultExpressions() {
-		all = append(all, parsed{at: e.Path, tree: e.Tree})
+		all = append(all, parsed{at: e.Path, tree: e.tree})
 	}
 	for _, e := range all {
 		for _, part := range PartsOf(e.tree.Root()) {
@@ -112,8 +120,8 @@ func (s *Source) trees() (all []parsed) {
 // aggregateTrees returns the aggregates and the arguments of their calls.
 func (p Opened) aggregateTrees() (all []parsed) {
 	for _, a := range p.Aggregates {
-		all = append(all, parsed{at: a.at, tree: a.Tree})
-		for _, c := range a.Written {
+		all = append(all, parsed{at: a.at, tree: a.tree})
+		for _, c := range a.written {
 			if c.Arg != nil {
 				all = append(all, parsed{at: a.at, tree: c.Arg})
 			}

@@ -17,8 +17,8 @@ type aggregate struct {
 	chooses                []int // if it has no type: the inputs whose values it may have
 
 	at      string             // its path in the spec
-	Tree    *expression.Tree   // reads each call under the call's Key
-	Written []*expression.Call // the calls in Tree
+	tree    *expression.Tree   // reads each call under the call's Key
+	written []*expression.Call // the calls in tree
 }
 
 // chosenFields gives the paths of the fields whose values an argument without a type may have.

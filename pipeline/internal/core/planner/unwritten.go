@@ -117,7 +117,7 @@ func (p Opened) SumsFieldOf(source int, results ResultFields) bool {
 	}
 	s := p.Sources[source]
 	for _, a := range p.Aggregates {
-		for _, c := range a.Written {
+		for _, c := range a.written {
 			if c.Function.Name != "sum" {
 				continue
 			}

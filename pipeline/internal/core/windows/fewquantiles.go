@@ -26,7 +26,7 @@ const (
 	// recordsPerField lowers that limit for narrow records, which leave the lanes of functions.Few unused. A state keeps
 	// this many records for each joined field but the first, so a topic with three fields keeps 32.
 	recordsPerField = 16
-	// maxOutgrownValues bounds the blocks that growing states leave behind, to 4 MiB.
+	// maxOutgrownValues is 4 MiB. While more than that is in unused blocks, growing states get no new memory.
 	maxOutgrownValues = 512 << 10
 )
 

@@ -221,5 +221,5 @@ func typeOfAggregate(plan *planner.Plan, a stream.Aggregate) string {
 	if a.Strings || !a.Numbers || followsField && lacksSchema {
 		return Text
 	}
-	return typeOfFunction(planner.Open(plan).Aggregates[i].SoleFunction()) // A formula over counts can give a fraction.
+	return typeOfFunction(planner.SoleFunction(planner.Open(plan).Aggregates[i])) // A formula over counts can give a fraction.
 }

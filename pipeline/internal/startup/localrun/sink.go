@@ -174,7 +174,7 @@ func NullWarnings(plan *planner.Plan, hasValue map[string]bool, lead string) (fo
 	for _, f := range nullFields(plan, hasValue) {
 		source := planner.Open(plan).Sources[f.Source]
 		path := source.Spec.Path + ".fields"
-		if source.Derivation(f.Of.Path) != nil {
+		if planner.Derivation(source, f.Of.Path) != nil {
 			path = source.Spec.Path + ".derive." + f.Of.Path
 		}
 		warn("every statistic of "+f.Of.Name, path)
@@ -194,10 +194,19 @@ func nullFields(plan *planner.Plan, hasValue map[string]bool) (found []stream.Re
 	nullable := slices.DeleteFunc(stream.FieldsOf(planner.Open(plan).NamesOf(fields)), func(f stream.ResultField) bool {
 		return f.Operation == "" || !math.IsNaN(empty[slices.Index(plan.Spec.Operations, f.Operation)])
 	})
+	type field struct {
+		source int
+		path   string
+	}
+	isSettled := map[field]bool{}
 	for _, f := range nullable {
-		isOfField := func(other stream.ResultField) bool { return other.Source == f.Source && other.Of.Path == f.Of.Path }
-		hasAny := slices.ContainsFunc(nullable, func(other stream.ResultField) bool { return isOfField(other) && hasValue[other.Name] })
-		if !hasAny && !slices.ContainsFunc(found, isOfField) {
+		if hasValue[f.Name] {
+			isSettled[field{f.Source, f.Of.Path}] = true
+		}
+	}
+	for _, f := range nullable {
+		if id := (field{f.Source, f.Of.Path}); !isSettled[id] {
+			isSettled[id] = true
 			found = append(found, f)
 		}
 	}

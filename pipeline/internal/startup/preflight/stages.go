@@ -173,14 +173,15 @@ func timeFields(link stages.Link) []string {
 // itself for all other fields.
 func meaningOf(field string, writer *planner.Plan) string {
 	for i, a := range planner.Open(writer).Aggregates {
-		if writer.Spec.Aggregates[i].Name != field || len(a.Written) != 1 {
+		tree, calls := planner.FormulaOf(a)
+		if writer.Spec.Aggregates[i].Name != field || len(calls) != 1 {
 			continue
 		}
-		first := a.Tree.Root()
+		first := tree.Root()
 		for first.Operator() != "" && len(first.Operands()) > 1 {
 			first = first.Operands()[0]
 		}
-		function := a.Written[0].Function.Name
+		function := calls[0].Function.Name
 		if _, isCall := first.Name(); isCall || function == field {
 			return function
 		}
