@@ -62,6 +62,11 @@ def results_in(text: str) -> list[Result]:
     return [result_of(row["time"], row) for row in csv.DictReader(text.splitlines())]
 
 
+def grow(topic: str, count: int) -> None:
+    ADMIN.create_partitions([NewPartitions(topic, count)])[topic].result()
+    harness.until(f"{topic} to grow", lambda: len(workers.ends(topic)) == count)
+
+
 class History:
     def __init__(self, seed: int, server: postgres.Server) -> None:
         self.dice = random.Random(seed)
@@ -146,9 +151,7 @@ class History:
             self.run_worker()
         self.has_grown = True
         for topic in self.topics:
-            count = len(workers.partitions(topic)) + self.dice.randint(1, 2)
-            ADMIN.create_partitions([NewPartitions(topic, count)])[topic].result()
-            harness.until(f"{topic} to grow", lambda: len(workers.ends(topic)) == count)
+            grow(topic, len(workers.partitions(topic)) + self.dice.randint(1, 2))
             self.tally["topics that have grown"] += 1
 
     def truth(self) -> dict[tuple[int, str, int], Result]:
