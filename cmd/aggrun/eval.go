@@ -88,7 +88,7 @@ func (o *evalOptions) run(ctx context.Context, s streams, path string) error {
 	if err != nil {
 		return err
 	}
-	s.warn(kafka.VetExpressions(plans), "text")
+	s.warn(kafka.Vet(plans), "text")
 	if m := timeFlag.FindStringSubmatch(o.time); m != nil {
 		o.Time = &spec.TimeField{Field: m[1], Unit: cmp.Or(spec.TimeUnit(m[2]), spec.Seconds)}
 	}

@@ -67,7 +67,7 @@ func (o *testOptions) run(ctx context.Context, s streams) (err error) {
 	if err != nil {
 		return err
 	}
-	s.warn(kafka.VetExpressions(plans), o.format.word)
+	s.warn(kafka.Vet(plans), o.format.word)
 	report := &testPrinter{To: s.out, GitHub: o.format.word == "github"}
 	if err := kafka.RunTests(ctx, plans, loaded.Tests, o.TestOptions, report.Add); err != nil {
 		return err

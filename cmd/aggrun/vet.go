@@ -57,7 +57,7 @@ func (f *specs) vet() (warnings []finding.Finding, err error) {
 	if err != nil {
 		return nil, err
 	}
-	return kafka.VetExpressions(plans), slices.Concat(patternSinks(plans), kafka.VetTests(plans, s.Tests)).Err()
+	return kafka.Vet(plans), slices.Concat(patternSinks(plans), kafka.VetTests(plans, s.Tests)).Err()
 }
 
 // warn prints findings to standard error, or as annotations if the format is github.

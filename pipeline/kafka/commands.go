@@ -59,9 +59,15 @@ func VetTables(plans []*planner.Plan) []finding.Finding {
 	return vet(plans, func(p *planner.Plan, _ []*planner.Plan) []finding.Finding { return preflight.TableWarnings(p) })
 }
 
-// VetExpressions returns all warnings and notes that follow from the specs alone: those about expressions and other
-// settings, and those of VetStageFields, VetStageWindows, VetSlices and VetTables. It is meant for aggrun's own commands.
+// VetExpressions returns the findings about conditions in source.expect that where defeats, negations that YAML drops,
+// and patterns of extract. It is meant for aggrun's own commands.
 func VetExpressions(plans []*planner.Plan) []finding.Finding {
+	return vet(plans, func(p *planner.Plan, _ []*planner.Plan) []finding.Finding { return preflight.ExpressionFindings(p) })
+}
+
+// Vet returns all warnings and notes that follow from the specs alone, including those of VetExpressions, VetStageFields,
+// VetStageWindows, VetSlices and VetTables. It is meant for aggrun's own commands.
+func Vet(plans []*planner.Plan) []finding.Finding {
 	return vet(plans, preflight.SpecFindings, preflight.StageFindings, preflight.FieldWarnings)
 }
 

@@ -17,7 +17,12 @@ import (
 // and StageFields, because plan and the worker combine those with what the topics show.
 func SpecFindings(plan *planner.Plan, loaded []*planner.Plan) []finding.Finding {
 	return slices.Concat(TableWarnings(plan), planner.PriceWarnings(plan), SliceWarnings(plan, loaded),
-		negationWarnings(plan), expectWarnings(plan), extractNotes(plan), ignoredSettings(planner.Open(plan)))
+		ExpressionFindings(plan), ignoredSettings(planner.Open(plan)))
+}
+
+// ExpressionFindings returns the part of SpecFindings that is about expressions.
+func ExpressionFindings(plan *planner.Plan) []finding.Finding {
+	return slices.Concat(negationWarnings(plan), expectWarnings(plan), extractNotes(plan))
 }
 
 // negationWarnings returns the warnings about expressions whose leading ! YAML has dropped.
