@@ -54,9 +54,16 @@ func (c *change) checkRowIDs(tables []*exportTable) {
 		return
 	}
 	const format = "Pipeline %s changes %s, which changes the %s of its results. If a backfill or a revision writes an " +
-		"earlier window again, that window gets a second row. Delete the rows of such windows first, or export to a new table."
-	if planner.Open(c.base.Plan).ShardsByKey() != planner.Open(c.next.Plan).ShardsByKey() && !c.has(finding.GroupsChanged) {
+		"earlier window again, that window gets a second row. Delete the rows of such windows first."
+	byKey := planner.Open(c.next.Plan).ShardsByKey()
+	dropped, _ := onlyIn(c.base, c.next)
+	added, _ := onlyIn(c.next, c.base)
+	switch {
+	case c.has(finding.GroupsChanged):
+	case byKey != planner.Open(c.base.Plan).ShardsByKey():
 		c.report(finding.New(finding.ExportRowsLeft, format, c.name(), "its sharding", table.ID), "shard")
+	case byKey && len(dropped) > 0 && len(added) > 0: // The name of a shard includes its topic.
+		c.report(finding.New(finding.ExportRowsLeft, format, c.name(), "its source topic", table.ID), "shard")
 	}
 	old := c.base.Spec.Window.Spans
 	next := c.next.Spec.Window.Spans
