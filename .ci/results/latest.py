@@ -1,4 +1,4 @@
-"""Plays random histories with revisions, backfills, withdrawals and added partitions, on a real Kafka and PostgreSQL.
+"""Plays random histories with revisions, backfills, withdrawals, added partitions and changed shards, on a real Kafka and PostgreSQL.
 
 At the end of each, `tail --latest`, the page, the audit and the exported table must all have the sums that Python computes
 from the records. Repeat one history with --seed SEED --histories 1.
@@ -24,7 +24,7 @@ import workers
 from confluent_kafka.admin import NewPartitions
 from harness import ADMIN, AGGRUN, WORK, Object, expect
 
-OPTIONS = harness.options(seed=0, histories=200, steps=7, together=4)
+OPTIONS = harness.options(seed=0, histories=200, steps=8, together=4)
 HOUR = 3600
 HOURS = 3
 START = (int(time.time()) // HOUR - 24) * HOUR  # Only recent windows are revised.
@@ -71,6 +71,7 @@ class History:
     def __init__(self, seed: int, server: postgres.Server) -> None:
         self.dice = random.Random(seed)
         self.name = harness.unique(f"latest-{seed}")
+        self.sources = [self.name, self.name + "-mirror"]  # Both have the same records, and the spec reads the first.
         self.sink = self.name + "-out"
         self.has_updates = seed % 2 == 1
         self.is_sharded = seed // 2 % 2 == 1
@@ -92,7 +93,7 @@ class History:
 
     def deploy(self) -> None:
         pipeline: Object = {
-            "source": {"topics": self.name, "format": "json", "where": f"kind != {self.left_out}"},
+            "source": {"topics": self.sources[0], "format": "json", "where": f"kind != {self.left_out}"},
             "group_by": "$key",
             "window": "1h",
             "idle": "off",
@@ -110,7 +111,8 @@ class History:
         record = Record(hour, key, zlib.crc32(key.encode()) % partitions, kind, self.dice.randrange(1, 10_000))
         self.records.append(record)
         value = json.dumps({"kind": kind, "x": record.x})
-        self.producer.produce(self.name, value, key, partition=record.partition, timestamp=(START + hour * HOUR) * 1000)
+        for topic in self.sources:
+            self.producer.produce(topic, value, key, partition=record.partition, timestamp=(START + hour * HOUR) * 1000)
         expect(self.producer.flush(harness.PATIENCE) == 0, "a record was not sent")
 
     def send_some(self, hour: int) -> None:
@@ -118,8 +120,8 @@ class History:
         for key in self.dice.choices(KEYS, k=10):
             self.send(hour, key, SOURCE_PARTITIONS - self.dice.randrange(2), self.dice.randrange(KINDS))
 
-    def run_worker(self) -> None:
-        self.aggrun("run", "-f", str(self.spec), "--until-end")
+    def run_worker(self, *flags: str) -> None:
+        self.aggrun("run", "-f", str(self.spec), "--until-end", *flags)
         self.has_grown = False
 
     def backfill(self, first: int, end: int, *flags: str) -> None:
@@ -144,6 +146,23 @@ class History:
         self.deploy()
         self.backfill(0, HOURS, "--withdraw")
         self.tally["withdrawn results"] += len(before.keys() - self.truth().keys())
+
+    def change_shards(self) -> None:
+        """The workers need new offsets. As `aggrun plan` advises, the rows with the former ids are deleted before the backfill."""
+        self.run_worker()
+        if self.is_sharded and self.dice.random() < 0.5:
+            self.sources.reverse()
+            self.tally["changes of the source"] += 1
+        else:
+            self.is_sharded = not self.is_sharded
+            self.tally["changes of shard"] += 1
+        self.is_edited = True
+        self.deploy()
+        self.database.sql("DELETE FROM totals")
+        for deleted in ADMIN.delete_consumer_groups([f"aggrun.{self.name}"]).values():
+            deleted.result()
+        self.run_worker("--start", moment(HOURS))
+        self.backfill(0, HOURS, "--withdraw")
 
     def add_partitions(self) -> None:
         """As the manual says, an export has to catch up before a topic grows again."""
@@ -189,14 +208,15 @@ class History:
             harness.until("the page to show the right results", lambda: self.on_page(port) == want, every=1)
 
     def play(self) -> None:
-        harness.create_topics([self.name], SOURCE_PARTITIONS, harness.FOR_EVER)
+        harness.create_topics(self.sources, SOURCE_PARTITIONS, harness.FOR_EVER)
         self.deploy()
         for hour in range(HOURS):
             self.send_some(hour)
         for key in KEYS * 3:  # These close the windows in all partitions, whatever the filter is.
             self.send(HOURS + 1, key, SOURCE_PARTITIONS, -1)
         self.run_worker()
-        for step in self.dice.choices([self.add_late_records, self.edit_filter, self.add_partitions], weights=[4, 2, 2], k=OPTIONS.steps):
+        steps = [self.add_late_records, self.edit_filter, self.add_partitions, self.change_shards]
+        for step in self.dice.choices(steps, weights=[4, 2, 2, 1], k=OPTIONS.steps):
             step()
         self.run_worker()
         self.judge()
@@ -219,7 +239,7 @@ def main() -> None:
         for played in pool.map(lambda seed: play(seed, server), range(OPTIONS.seed, OPTIONS.seed + OPTIONS.histories)):
             tally += played
     expect(not tally["failures"], f"{tally['failures']} of {OPTIONS.histories} histories")
-    required = ["revision runs", "backfills", "withdrawn results", "topics that have grown", "second results of moved keys"]
+    required = ["revision runs", "backfills", "withdrawn results", "topics that have grown", "second results of moved keys", "changes of shard"]
     expect(OPTIONS.histories == 1 or all(tally[what] for what in required), f"the histories had only {tally}")
     print(f"ok  {OPTIONS.histories} histories: " + ", ".join(f"{count} {what}" for what, count in tally.items()))
 

@@ -3,6 +3,7 @@ package kafka
 import (
 	"encoding/json"
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
@@ -10,7 +11,13 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
+	"github.com/aggrun/aggrun/internal/tools/testsize"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/results"
+	"github.com/aggrun/aggrun/spec"
 )
 
 // wantLatest compares the values of v that tail --latest would print for a topic, in ascending order.
@@ -69,17 +76,21 @@ func TestLatestAfterTheSinkHasGrown(t *testing.T) {
 	})(t)
 }
 
+// putKeyed writes a record of the key a to a partition of both t1 and t2.
+func (w *world) putKeyed(partition int32, at time.Time, x int) {
+	w.t.Helper()
+	for _, topic := range []string{"t1", "t2"} {
+		r := &kgo.Record{Topic: topic, Partition: partition, Timestamp: at, Key: []byte("a"), Value: fmt.Appendf(nil, `{"x":%d}`, x)}
+		if err := w.client.ProduceSync(w.t.Context(), r).FirstErr(); err != nil {
+			w.t.Fatal(err)
+		}
+	}
+}
+
 // The key a was in partition 0 while the source had no other, and is now in partition 1. Each shard has a result of its own.
 func TestBothResultsOfAMovedKeyStand(t *testing.T) {
 	sharded := grouped("$key", "1h", ", shard: partition, partitioner: crc32, updates: {every: 1m}")
-	put := func(w *world, partition int32, x int) {
-		for _, topic := range []string{"t1", "t2"} {
-			r := &kgo.Record{Topic: topic, Partition: partition, Timestamp: onApril(1, 0), Key: []byte("a"), Value: fmt.Appendf(nil, `{"x":%d}`, x)}
-			if err := w.client.ProduceSync(w.t.Context(), r).FirstErr(); err != nil {
-				w.t.Fatal(err)
-			}
-		}
-	}
+	put := func(w *world, partition int32, x int) { w.putKeyed(partition, onApril(1, 0), x) }
 	f := func(name string, test func(w *world), want ...float64) {
 		t.Run(name, virtually(func(t *testing.T) {
 			w := newWorld(t, 1, map[string]int32{"t1": 2, "t2": 2})
@@ -157,5 +168,104 @@ func TestBothResultsOfAMovedKeyStand(t *testing.T) {
 		f("sharded after the sink has grown, with "+condition, inTurn(whole, growth, sharded, last), want...)
 		f("another source with "+condition, inTurn(sharded, ofT2(last)), want...)
 		f("another source, and then "+condition, inTurn(sharded, ofT2(sharded), ofT2(last)), want...)
+	}
+}
+
+// The result of one shard would replace that of the whole topic, and the records of the other shard would be lost.
+func TestFormerResultIsReplacedByAllShardsOrNone(t *testing.T) {
+	whole := grouped("$key", "1h", ", updates: {every: 1m}")
+	sharded := grouped("$key", "1h", ", shard: partition, partitioner: crc32, updates: {every: 1m}")
+	for name, firstOffset := range map[string]int64{"in the first window of a cut log": 2, "before that window": 3} {
+		t.Run(name, virtually(func(t *testing.T) {
+			w := newWorld(t, 1, map[string]int32{"t1": 2, "t2": 2})
+			for _, hour := range []int{0, 1, 2, 3} {
+				w.putKeyed(0, onApril(1, hour), 0)
+			}
+			w.putKeyed(1, onApril(1, 2), 10)
+			w.mustBackfill(whole, overwriting)
+			w.deleteBefore("t1", firstOffset)
+			log := w.mustBackfill(sharded, BackfillRequest{Mode: BackfillOverwrite, From: onApril(1, 2), To: onApril(1, 3)})
+			w.wantLog(log, "--complete-from")
+			for _, topic := range []string{"out", "out-updates"} {
+				if last := w.standing(topic)["a 2-3"]; cluster.CountOf(last) != 2 {
+					t.Errorf("the last result in %s is %s, and lacks a record", topic, last.Value)
+				}
+			}
+		}))
+	}
+}
+
+// After each backfill, tail, a second stage and the audit have to agree with the records, however the source, its shards
+// and the filter have changed.
+func TestLatestInRandomHistories(t *testing.T) {
+	for seed := range uint64(testsize.Seeds(6, 100)) {
+		t.Run(fmt.Sprint(seed), virtually(func(t *testing.T) { playShardHistory(t, rand.New(rand.NewPCG(seed, 0))) }))
+	}
+}
+
+func playShardHistory(t *testing.T, rng *rand.Rand) {
+	w := newWorld(t, 1, map[string]int32{"t1": 2, "t2": 2})
+	for partition, x := range []int{1, 10} {
+		w.putKeyed(int32(partition), onApril(1, 0), x)
+		w.putKeyed(int32(partition), onApril(1, 2), x)
+	}
+	// The audit needs offsets which say that the first hour is closed.
+	w.mustRun(`pipelines: {p: {source: {topics: [t1, t2], format: json}, window: 1h, aggregates: {v: "sum(x)"}, sink: {topic: other}}}`)
+	firstHour := BackfillRequest{Mode: BackfillOverwrite, Withdraw: true, To: onApril(1, 1)}
+	more := []string{"", ", updates: {every: 1m}"}[rng.IntN(2)]
+	topic := "t1"
+	var kept []float64
+	for step := range 8 {
+		if step > 0 && rng.IntN(3) == 0 {
+			w.growTo("out", 3*step)
+		}
+		// No backfill withdraws the results of a former source, so a new source has to replace them.
+		dropped := []int{0, 0, 1, 10, 11}[rng.IntN(5)]
+		if dropped != 11 && rng.IntN(3) == 0 {
+			topic = []string{"t1", "t2"}[rng.IntN(2)]
+		}
+		kept = slices.DeleteFunc([]float64{1, 10}, func(x float64) bool { return int(x) == dropped || dropped == 11 })
+		text := grouped("$key", "1h", more)
+		if rng.IntN(3) > 0 {
+			text = grouped("$key", "1h", more+", shard: partition, partitioner: crc32")
+		} else if len(kept) == 2 {
+			kept = []float64{11}
+		}
+		text = strings.Replace(text, "t1", fmt.Sprintf(`%s, where: "x != %d && %[2]d != 11"`, topic, dropped), 1)
+		t.Log(text)
+		w.mustBackfill(text, firstHour)
+		w.wantBackfill(text, firstHour, 0, 0)
+		w.wantLatest("out", kept...)
+		if more != "" {
+			w.wantLatest("out-updates", kept...)
+		}
+		w.wantAudited(text, len(kept))
+	}
+	total := 0.0
+	for _, v := range kept {
+		total += v
+	}
+	w.mustBackfill(daysOfOut, overwriting, completeFrom(onApril(1, 0)))
+	w.wantSum("days", total)
+}
+
+// wantAudited checks that an audit of the first hour of April finds some equal results, and no others.
+func (w *world) wantAudited(text string, equal int) {
+	w.t.Helper()
+	cfg := w.config("")
+	cfg.Registries = nil
+	summary, err := Audit(w.t.Context(), cfg, []*planner.Plan{testkit.Parsed(w.t, text)}, auditapi.Options{
+		From:     onApril(1, 0),
+		To:       onApril(1, 1),
+		Selects:  func(spec.Window) bool { return true },
+		Allows:   func(string, string) bool { return false },
+		Progress: func(string, string, int64, int64) {},
+		Report:   func(*auditapi.Result) error { return nil },
+	})
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	if got := *summary.Sizes[0].Sinks[0]; got != (auditapi.Sink{Sink: "out", Equal: int64(equal)}) {
+		w.t.Errorf("the audit has counted %+v, want %d equal results", got, equal)
 	}
 }

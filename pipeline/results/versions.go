@@ -2,7 +2,6 @@ package results
 
 import (
 	"slices"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -15,48 +14,26 @@ import (
 // or the next version in an updates topic. The tombstone that withdraws a result counts as a version of it.
 // Other records have no versions. The zero value is empty.
 type Versions struct {
-	// last has the last version from each shard. Only a key that has moved between shards has several that stand.
-	last map[stream.ResultID][]version
+	last map[stream.ResultID]cluster.LastVersions
 }
 
-type version struct {
-	cluster.Version
-	shard string
-}
-
-func versionOf(r *kgo.Record) (stream.ResultID, version) {
-	return cluster.ResultIDOf(r), version{cluster.VersionOf(r, partitionsOf(r)), records.ShardOf(r)}
-}
-
-// isOwnResult reports whether aggrun has written a record as a result or as its tombstone.
-func isOwnResult(r *kgo.Record) bool {
-	_, hasWindow := records.WindowEnd(r, cluster.WriterOf(r))
-	_, _, _, isDeadLetter := records.Origin(r) // A dead letter has the headers of its original.
-	return hasWindow && !isDeadLetter
-}
-
-func (v version) replaces(other version) bool {
-	isLater, _ := v.After(other.Version)
-	return isLater && cluster.SharesShard(v.shard, other.shard)
+func versionOf(r *kgo.Record) (stream.ResultID, cluster.ShardVersion) {
+	return cluster.ResultIDOf(r), cluster.ShardVersionOf(r, partitionsOf(r))
 }
 
 // Add notes records, in any order.
 func (all *Versions) Add(polled []*kgo.Record) {
 	if all.last == nil {
-		all.last = map[stream.ResultID][]version{}
+		all.last = map[stream.ResultID]cluster.LastVersions{}
 	}
 	for _, r := range polled {
-		if !isOwnResult(r) {
+		if !cluster.IsResult(r) {
 			continue
 		}
 		id, v := versionOf(r)
 		last := all.last[id]
-		i := slices.IndexFunc(last, func(other version) bool { return other.shard == v.shard })
-		if i < 0 {
-			all.last[id] = append(last, v)
-		} else if v.replaces(last[i]) {
-			last[i] = v
-		}
+		last.Add(v)
+		all.last[id] = last
 	}
 }
 
@@ -70,19 +47,21 @@ func (all *Versions) Replaced(r *kgo.Record) bool {
 		return false
 	}
 	id, v := versionOf(r)
-	return slices.ContainsFunc(all.last[id], func(last version) bool { return last.replaces(v) })
+	return all.last[id].Supersede(v)
 }
 
 // Replaces reports whether a result is later than its last version that was added.
 func (all *Versions) Replaces(r *kgo.Record) bool {
-	if !isOwnResult(r) {
+	if !cluster.IsResult(r) {
 		return false
 	}
 	id, v := versionOf(r)
-	wasAdded := slices.ContainsFunc(all.last[id], func(last version) bool {
-		return last.Partition == v.Partition && last.Offset == v.Offset || last.replaces(v)
-	})
-	return !wasAdded && slices.ContainsFunc(all.last[id], v.replaces)
+	last := all.last[id]
+	isSameRecord := func(other cluster.ShardVersion) bool {
+		return other.Partition == v.Partition && other.Offset == v.Offset
+	}
+	wasAdded := slices.ContainsFunc(last, isSameRecord) || last.Supersede(v)
+	return !wasAdded && slices.ContainsFunc(last, v.Supersedes)
 }
 
 // withoutReplaced returns a new list of those records that none of the others replaces, including tombstones. The
@@ -98,16 +77,11 @@ func withoutReplaced(all []*kgo.Record) []*kgo.Record {
 // WithUpdates combines what [Views.Last] has found in some sinks and in their updates topics. It returns the latest
 // version of each result, the oldest window first. The records of an updates topic must name its sink as their Topic.
 func WithUpdates(inSinks, inUpdates []Record) []Record {
-	type window struct {
-		Series
-		middle int64
-		size   time.Duration
-	}
 	all := slices.Concat(inSinks, inUpdates)
-	places := map[window][]int{}
+	places := map[stream.ResultID][]int{}
 	for i := range all {
 		next := &all[i]
-		id := window{Series{next.Topic, next.Key}, next.Middle().UnixMicro(), next.Size()}
+		id := next.id()
 		for _, place := range places[id] {
 			if outdated := outdatedOf(&all[place], next); outdated != nil {
 				outdated.Replaced = true
@@ -118,6 +92,12 @@ func WithUpdates(inSinks, inUpdates []Record) []Record {
 	all = slices.DeleteFunc(all, func(r Record) bool { return r.Replaced })
 	slices.SortStableFunc(all, func(a, b Record) int { return a.Middle().Compare(b.Middle()) })
 	return all
+}
+
+// id returns the id of a decoded result. The record in Kafka does not serve, because it may be in an updates topic.
+func (r *Record) id() stream.ResultID {
+	end := r.Middle().Add(r.Size() / 2)
+	return stream.NewResultID(r.Topic, r.Key, end.UnixNano(), r.Number(WindowSize))
 }
 
 // outdatedOf returns the one of two records with the same key and window that the other replaces, or nil if both stand.

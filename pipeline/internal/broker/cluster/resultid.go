@@ -23,6 +23,16 @@ func WriterOf(r *kgo.Record) (id string) {
 	return id
 }
 
+// IsResult reports whether aggrun has written a record as a result or as its tombstone.
+func IsResult(r *kgo.Record) bool {
+	_, hasWindow := records.WindowEnd(r, WriterOf(r))
+	if !hasWindow {
+		return false
+	}
+	_, _, _, isDeadLetter := records.Origin(r) // A dead letter has the headers of its original.
+	return !isDeadLetter
+}
+
 // ResultIDOf returns the id of the result in a record. The timestamp stands in only for a window that
 // the record does not tell, since brokers may replace it.
 func ResultIDOf(r *kgo.Record) stream.ResultID {

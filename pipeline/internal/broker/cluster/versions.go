@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"cmp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -115,6 +116,46 @@ func (v Version) After(other Version) (isLater, isDecided bool) {
 
 // mayBeOfAnyTime reports whether a worker that has started over has written the version to a sink.
 func (v Version) mayBeOfAnyTime() bool { return v.Replaces && v.SpecVersion == 0 && v.WrittenAt == 0 }
+
+// ShardVersion is a version with the shard that its record names, or "".
+type ShardVersion struct {
+	Version
+	Shard string
+}
+
+// ShardVersionOf is VersionOf with the shard.
+func ShardVersionOf(r *kgo.Record, partitions int) ShardVersion {
+	return ShardVersion{VersionOf(r, partitions), records.ShardOf(r)}
+}
+
+// Supersedes reports whether v replaces another record with the same id in its topic.
+func (v ShardVersion) Supersedes(other ShardVersion) bool {
+	isLater, _ := v.After(other.Version)
+	return isLater && SharesShard(v.Shard, other.Shard)
+}
+
+// LastVersions has the last version from each shard, among the records with one id in one topic. Those that no other
+// supersedes stand. The others are kept because they may still supersede a record of a partition that is read later.
+type LastVersions []ShardVersion
+
+// Add notes a version, in any order. It returns its index, or -1 if its shard has a later one.
+func (last *LastVersions) Add(v ShardVersion) int {
+	i := slices.IndexFunc(*last, func(other ShardVersion) bool { return other.Shard == v.Shard })
+	switch {
+	case i < 0:
+		*last = append(*last, v)
+		return len(*last) - 1
+	case v.Supersedes((*last)[i]):
+		(*last)[i] = v
+		return i
+	}
+	return -1
+}
+
+// Supersede reports whether any of the versions supersedes v.
+func (last LastVersions) Supersede(v ShardVersion) bool {
+	return slices.ContainsFunc(last, func(other ShardVersion) bool { return other.Supersedes(v) })
+}
 
 // IsSinkAhead reports whether the latest version of a result in a sink is later than that in its updates topic. That is
 // so only if a backfill has run without that topic, since otherwise it names the topic and keeps it up to date.

@@ -15,38 +15,39 @@ import (
 
 // This file tells the readers of sinks which results a backfill has withdrawn.
 //
-// A tombstone withdraws the earlier records of its partition that have the same pipeline, key, window and shard.
+// A tombstone withdraws the earlier records that have the same pipeline, key, window and shard.
 // The key alone is not enough, because all windows of a group share it. For example, a partition has the hour from 12:00
 // of site A at offset 7, its replacement at 40, a tombstone for it at 90, and the same result again at 120. Only
 // offset 120 stands.
 
 // Withdrawals remembers the tombstones that a reader has met. The zero value has none.
 type Withdrawals struct {
-	tombstones map[placedResult][]tombstone
-	hasNew     bool // the current reading has met a tombstone that withdraws more than was known
+	tombstones map[hashedResult][]ShardVersion
+	hasNew     bool // the current reading has met a tombstone that was not known
 }
 
-type tombstone struct {
-	shard  string
-	offset int64
+// Withdraws reports whether a tombstone withdraws a result with the same id. Each partition that has a version of the
+// result gets a tombstone, so the order between partitions counts only where it is certain.
+func (v ShardVersion) Withdraws(result ShardVersion) bool {
+	_, isDecided := v.After(result.Version)
+	return isDecided && v.Supersedes(result)
 }
 
-// placedResult identifies a result in one partition. The hash is valid only within this process.
-type placedResult struct {
+// hashedResult identifies a result of one writer. The hash is valid only within this process.
+type hashedResult struct {
 	closesMillis int64
 	hash         uint64
 }
 
-var placedSeed = maphash.MakeSeed()
+var resultSeed = maphash.MakeSeed()
 
-func placedResultOf(r *kgo.Record) placedResult {
+func hashedResultOf(r *kgo.Record) hashedResult {
 	type identity struct {
 		stream.ResultID
-		writer    string
-		partition int32
+		writer string
 	}
-	id := identity{ResultID: ResultIDOf(r), writer: WriterOf(r), partition: r.Partition}
-	return placedResult{closesMillis: id.Closes, hash: maphash.Comparable(placedSeed, id)}
+	id := identity{ResultID: ResultIDOf(r), writer: WriterOf(r)}
+	return hashedResult{closesMillis: id.Closes, hash: maphash.Comparable(resultSeed, id)}
 }
 
 // Read calls read, which has to pass its records to Admit. If it has met a new tombstone, Read also calls readAgain.
@@ -71,10 +72,10 @@ func (w *Withdrawals) Admit(r *kgo.Record) bool {
 		return true
 	}
 	if w.tombstones == nil {
-		w.tombstones = map[placedResult][]tombstone{}
+		w.tombstones = map[hashedResult][]ShardVersion{}
 	}
-	id := placedResultOf(r)
-	w.tombstones[id] = append(w.tombstones[id], tombstone{shard: records.ShardOf(r), offset: r.Offset})
+	id := hashedResultOf(r)
+	w.tombstones[id] = append(w.tombstones[id], ShardVersionOf(r, 0))
 	w.hasNew = true
 	return false
 }
@@ -84,8 +85,11 @@ func (w *Withdrawals) Hides(r *kgo.Record) bool {
 	if len(w.tombstones) == 0 {
 		return false
 	}
-	return slices.ContainsFunc(w.tombstones[placedResultOf(r)], func(t tombstone) bool {
-		return r.Offset <= t.offset && SharesShard(t.shard, records.ShardOf(r))
+	return slices.ContainsFunc(w.tombstones[hashedResultOf(r)], func(tombstone ShardVersion) bool {
+		if records.IsWithdrawal(r) {
+			return tombstone.Partition == r.Partition && tombstone.Offset == r.Offset
+		}
+		return tombstone.Withdraws(ShardVersionOf(r, 0))
 	})
 }
 

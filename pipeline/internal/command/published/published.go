@@ -19,6 +19,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/startup/preflight"
+	"github.com/aggrun/aggrun/pipeline/records"
 )
 
 // Config says which results are wanted.
@@ -57,13 +58,13 @@ type Results struct {
 
 type sinkWriter struct{ sink, writer string }
 
-// places is like Versions, for records that are in the spool.
+// places says where the last versions of a result are in the spool. Each is a list of records, one from each shard.
 type places struct{ inSink, inUpdates Place }
 
-// identity is what the versions of a result have in common.
+// identity is what the versions of a result have in common. The two results of a key that has moved between shards
+// have the same one.
 type identity struct {
 	stream.ResultID
-	shard   string // only if keys decide the shards, because both shards of a key that has moved write a result
 	foreign string // "" for the pipeline's own results, formerWriter, or else the id of another pipeline
 }
 
@@ -78,10 +79,7 @@ type resultID struct {
 
 var idSeed = maphash.MakeSeed()
 
-func (all *Results) compact(id identity) resultID {
-	if !planner.Open(all.Plan).ShardsByKey() {
-		id.shard = ""
-	}
+func (id identity) compact() resultID {
 	if id.foreign != "" && !strings.HasPrefix(id.Key, "[") {
 		id.Key = "" // Without groups, the key may be the id of the writer.
 	}
@@ -116,20 +114,12 @@ func (all *Results) Close() { all.spool.Close() }
 
 // Take returns the stored versions of a computed result, and forgets them.
 func (all *Results) Take(r *stream.Result) (Versions, error) {
-	var found places
-	writers := []string{"", formerWriter}
-	if len(all.isFormer) == 0 {
-		writers = writers[:1]
+	found, err := all.take(identity{ResultID: stream.IDOf(r)}.compact(), r.Shard)
+	if err != nil || len(all.isFormer) == 0 {
+		return found, err
 	}
-	for _, foreign := range writers {
-		// Releases before 0.5.0 do not name the shard.
-		for _, shard := range slices.Compact([]string{r.Shard, ""}) {
-			id := all.compact(identity{ResultID: stream.IDOf(r), shard: shard, foreign: foreign})
-			found = cmp.Or(found, all.places[id])
-			delete(all.places, id)
-		}
-	}
-	return all.versionsAt(found)
+	ofFormerWriter, err := all.take(identity{ResultID: stream.IDOf(r), foreign: formerWriter}.compact(), r.Shard)
+	return cmp.Or(found, ofFormerWriter), err
 }
 
 // Rest calls use for each result that has not been taken, in the order in which their windows close.
@@ -141,24 +131,85 @@ func (all *Results) Rest(use func(Versions) error) error {
 		return cmp.Compare(all.places[a].inSink, all.places[b].inSink)
 	}
 	for _, id := range slices.SortedFunc(maps.Keys(all.places), inOrder) {
-		v, err := all.versionsAt(all.places[id])
-		if err != nil {
-			return err
-		}
-		if err := use(v); err != nil {
-			return err
+		for all.places[id] != (places{}) {
+			v, err := all.take(id, "")
+			if err != nil {
+				return err
+			}
+			if err := use(v); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
 }
 
-func (all *Results) versionsAt(at places) (v Versions, err error) {
-	if v.InSink, err = all.load(at.inSink); err != nil {
+// take returns the standing versions with an id that a result of a shard would replace, and forgets them. If there are
+// several in a topic, it takes the first.
+func (all *Results) take(id resultID, shard string) (v Versions, err error) {
+	at := all.places[id]
+	delete(all.places, id)
+	inSink, err := all.standingAt(at.inSink)
+	if err != nil {
 		return v, err
 	}
-	if v.InUpdates, err = all.load(at.inUpdates); err != nil {
+	inUpdates, err := all.standingAt(at.inUpdates)
+	if err != nil {
 		return v, err
 	}
+	v.InSink, inSink = takeOfShard(inSink, shard)
+	if v.InSink != nil {
+		shard = cmp.Or(shard, records.ShardOf(v.InSink))
+	}
+	v.InUpdates, inUpdates = takeOfShard(inUpdates, shard)
+	inUpdates = slices.DeleteFunc(inUpdates, func(r *kgo.Record) bool {
+		return v.InSink != nil && cluster.SharesShard(records.ShardOf(v.InSink), records.ShardOf(r)) && cluster.IsSinkAhead(v.InSink, r)
+	})
+	all.describeWriter(&v)
+	if len(inSink)+len(inUpdates) == 0 {
+		return v, nil
+	}
+	if at.inSink, err = all.store(inSink); err != nil {
+		return v, err
+	}
+	at.inUpdates, err = all.store(inUpdates)
+	all.places[id] = at
+	return v, err
+}
+
+// takeOfShard removes the first record that shares a shard from a list.
+func takeOfShard(list []*kgo.Record, shard string) (taken *kgo.Record, rest []*kgo.Record) {
+	for i, r := range list {
+		if cluster.SharesShard(records.ShardOf(r), shard) {
+			return r, slices.Delete(list, i, i+1)
+		}
+	}
+	return nil, list
+}
+
+// standingAt returns those records of a list in the spool that no other supersedes.
+func (all *Results) standingAt(at Place) ([]*kgo.Record, error) {
+	list, err := all.load(at)
+	if len(list) < 2 {
+		return list, err
+	}
+	last := all.versionsOf(list)
+	return slices.DeleteFunc(list, func(r *kgo.Record) bool { return last.Supersede(all.versionOf(r)) }), nil
+}
+
+func (all *Results) versionOf(r *kgo.Record) cluster.ShardVersion {
+	return cluster.ShardVersionOf(r, all.partitionCounts[r.Topic])
+}
+
+func (all *Results) versionsOf(list []*kgo.Record) (last cluster.LastVersions) {
+	for _, r := range list {
+		last = append(last, all.versionOf(r))
+	}
+	return last
+}
+
+// describeWriter sets the fields of v that follow from its records.
+func (all *Results) describeWriter(v *Versions) {
 	if r := cmp.Or(v.InSink, v.InUpdates); r != nil {
 		v.Sink = all.sinkOf[r.Topic]
 		v.IsOurs = cluster.WriterOf(r) == all.Plan.Spec.Identity()
@@ -168,55 +219,4 @@ func (all *Results) versionsAt(at places) (v Versions, err error) {
 			v.IsInherited = !hasBegun || hasStopped && cluster.ResultIDOf(r).Closes < own.From
 		}
 	}
-	return v, nil
-}
-
-func (all *Results) store(r *kgo.Record) (Place, error) {
-	it := &all.item
-	*it = (*it)[:0]
-	it.PutInt(all.indexOf(r.Topic))
-	it.PutInt(int64(r.Partition))
-	it.PutInt(r.Offset)
-	it.PutBytes(r.Key)
-	it.PutBytes(r.Value)
-	it.PutInt(int64(len(r.Headers)))
-	for _, h := range r.Headers {
-		it.PutInt(all.indexOf(h.Key))
-		it.PutBytes(h.Value)
-	}
-	return all.spool.Add(*it)
-}
-
-func (all *Results) indexOf(name string) int64 {
-	i, isKnown := all.nameIndex[name]
-	if !isKnown {
-		i = int64(len(all.names))
-		all.names = append(all.names, strings.Clone(name))
-		all.nameIndex[all.names[i]] = i
-	}
-	return i
-}
-
-// load returns a stored record without its timestamp, or nil for the place 0.
-func (all *Results) load(at Place) (*kgo.Record, error) {
-	if at == 0 {
-		return nil, nil
-	}
-	stored, err := all.spool.Get(at)
-	if err != nil {
-		return nil, err
-	}
-	it := Item(stored)
-	r := &kgo.Record{}
-	r.Topic = all.names[it.TakeInt()]
-	r.Partition = int32(it.TakeInt())
-	r.Offset = it.TakeInt()
-	r.Key = it.TakeBytes()
-	r.Value = it.TakeBytes()
-	r.Headers = make([]kgo.RecordHeader, it.TakeInt())
-	for i := range r.Headers {
-		r.Headers[i].Key = all.names[it.TakeInt()]
-		r.Headers[i].Value = it.TakeBytes()
-	}
-	return r, nil
 }

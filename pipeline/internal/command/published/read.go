@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"maps"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -58,30 +59,32 @@ func (all *Results) ReadTo(ctx context.Context, limits map[stream.Partition]int6
 	return cluster.ReadAll(ctx, all.Cluster, inUpdates, all.Progress, note)
 }
 
-// note stores a record if it is, so far, the last version of a wanted result in its topic.
+// note stores a record if it is, so far, the last version of a wanted result from its shard in its topic.
 func (all *Results) note(ctx context.Context, r *kgo.Record) error {
 	id, isWanted, err := all.identify(ctx, r)
 	if err != nil || !isWanted {
 		return err
 	}
 	all.LastOffsets[stream.Partition{Topic: r.Topic, ID: r.Partition}] = r.Offset
-	key := all.compact(id)
+	key := id.compact()
 	at := all.places[key]
 	place := &at.inUpdates
 	if r.Topic == id.Sink {
 		place = &at.inSink
 	}
-	previous, err := all.load(*place)
+	list, err := all.load(*place)
 	if err != nil {
 		return err
 	}
-	if previous != nil {
-		partitions := all.partitionCounts[r.Topic]
-		if isLater, _ := cluster.VersionOf(r, partitions).After(cluster.VersionOf(previous, partitions)); !isLater {
-			return nil
-		}
+	i := 0
+	if len(list) > 0 { // Most results have only one version, whose headers need not be read.
+		last := all.versionsOf(list)
+		i = last.Add(all.versionOf(r))
 	}
-	*place, err = all.store(r)
+	if i < 0 {
+		return nil
+	}
+	*place, err = all.store(slices.Replace(list, i, min(i+1, len(list)), r))
 	all.places[key] = at
 	return err
 }
@@ -93,7 +96,7 @@ func (all *Results) identify(ctx context.Context, r *kgo.Record) (id identity, i
 	if (isPartial || len(r.Value) == 0) && !records.IsWithdrawal(r) {
 		return id, false, nil
 	}
-	id = identity{ResultID: cluster.ResultIDOf(r), shard: records.ShardOf(r)}
+	id = identity{ResultID: cluster.ResultIDOf(r)}
 	id.Sink = sink
 	writer := cluster.WriterOf(r)
 	if !isRewrite(r) {

@@ -5,11 +5,11 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/export/postgres"
-	"github.com/aggrun/aggrun/pipeline/records"
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // This file supplies what postgres.Store needs to decide whether a table that has vanished may be created again.
@@ -66,9 +66,8 @@ func (j *job) canRefill(ctx context.Context, history postgres.History) (bool, er
 	// Only the first records of each partition are read. If a backfill has added older windows later, the user is asked.
 	isOldest := func(r *kgo.Record) bool {
 		const precision = 1000 // of a time in PostgreSQL, in ns
-		_, hasWindow := records.WindowEnd(r, cluster.WriterOf(r))
 		_, end := cluster.BoundsOf(r)
-		return hasWindow && end < history.OldestEnd+precision
+		return cluster.IsResult(r) && end < history.OldestEnd+precision
 	}
 	for id := range bounds {
 		fetched, err := log.Fetch(ctx, map[stream.Partition]int64{id: 0})

@@ -20,8 +20,7 @@ import (
 
 // isResult reports whether a record is a result or a withdrawal that aggrun has written.
 func isResult(r *kgo.Record) bool {
-	_, hasWindow := records.WindowEnd(r, cluster.WriterOf(r))
-	return hasWindow && (len(r.Value) > 0 || records.IsWithdrawal(r))
+	return cluster.IsResult(r) && (len(r.Value) > 0 || records.IsWithdrawal(r))
 }
 
 // apply adds a result or a withdrawal to the batch, and notes its window in the position of its partition.

@@ -6,13 +6,14 @@ import (
 	"slices"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/codec"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // This file finds the writers of a source that the spec does not show, from the headers of its last records: a first
@@ -114,13 +115,7 @@ func (c *check) secondWriter(a *Topic, id string) []finding.Finding {
 
 // isLiveResult reports whether a worker has written a record as a result. Backfills are out of order by design.
 func isLiveResult(r *kgo.Record) bool {
-	writer := cluster.WriterOf(r)
-	if writer == "" {
-		return false
-	}
-	_, hasWindow := records.WindowEnd(r, writer)
-	_, _, _, isDeadLetter := records.Origin(r)
-	return hasWindow && !isDeadLetter && records.BackfillMark(r) == nil
+	return cluster.IsResult(r) && records.BackfillMark(r) == nil
 }
 
 // hasStatus reports whether a result has the field that only updates topics have.

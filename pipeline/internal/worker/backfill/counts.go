@@ -34,6 +34,7 @@ import (
 // findHarmful sets c.wouldHarm, which says for each result of a commit whether the rules above keep it from being
 // written. A backfill with --only-missing replaces nothing, but it must not count records twice (conflicts.go).
 func (c *Client) findHarmful(commit *engine.Commit) {
+	c.inheritFormers(commit)
 	c.wouldHarm = append(c.wouldHarm[:0], make([]bool, len(commit.Results))...)
 	c.isWorse = append(c.isWorse[:0], make([]bool, len(commit.Results))...)
 	c.editHarms = append(c.editHarms[:0], make([]editHarm, len(commit.Results))...)
@@ -74,6 +75,9 @@ func (c *Client) isHarmfulWindow(window []stream.Result) bool {
 
 // isHarmfulResult reports whether a backfill with --overwrite keeps the existing version of a single result.
 func (c *Client) isHarmfulResult(r *stream.Result) bool {
+	if len(c.formers) > 0 && c.inSink[c.job.sinkID(r)].isOfFormerShard {
+		return c.keepsFormer(r) // The two counts may be of different parts of the window.
+	}
 	if c.sameSpecCountedMore(r) {
 		return true
 	}
@@ -118,9 +122,6 @@ func (c *Client) hasFewerRecords(r *stream.Result) bool {
 func (c *Client) sameSpecCountedMore(r *stream.Result) bool {
 	isBetter := func(p provenance) bool { return p.Count > r.Count && c.job.isCoveredBy(r, p) }
 	existing := c.inSink[c.job.sinkID(r)]
-	if existing.isOfFormerShard && c.job.mixesShards(r) {
-		return false // The two counts may be of different parts of the window.
-	}
 	return existing.Count > r.Count && (isBetter(existing) || isBetter(c.versions.lastOf(r).provenance))
 }
 

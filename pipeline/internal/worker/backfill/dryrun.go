@@ -258,7 +258,7 @@ func (c *dryClient) collect(commit *engine.Commit, i int) {
 	c.computed = append(c.computed, Computed{Result: r, IsOpen: isOpen, WhyKept: c.whyUnwritten(r, c.wouldHarm[i])})
 	if !isOpen {
 		c.noteOutcome(commit, i)
-		delete(c.inSink, c.job.sinkID(r))
+		c.forgetComputed(r)
 	}
 }
 

@@ -42,8 +42,6 @@ type Job struct {
 	rangesByOrigin map[resultOrigin][]*windowRange
 	// partitionCounts has the number of partitions of each topic that the job has read.
 	partitionCounts cluster.PartitionCounts
-	// shardsMet is empty unless keys decide the shards (movedkeys.go).
-	shardsMet map[resultID]shardsOfResult
 	// unscanned has the offsets at the ends of the logs that Request.Lateness has excluded from the scan.
 	unscanned cluster.Ranges
 	// replacedTimes has, for each sink, the event times of the source records that later records replace, in ascending
@@ -107,7 +105,6 @@ func newJob(src Source, request Request, startedAt int64, longerLeadIns map[stri
 		partitions:        map[stream.Partition]*scannedPartition{},
 		rangesByOrigin:    map[resultOrigin][]*windowRange{},
 		partitionCounts:   cluster.PartitionCounts{},
-		shardsMet:         map[resultID]shardsOfResult{},
 		unscanned:         cluster.Ranges{},
 		replacedTimes:     map[string][]int64{},
 		leftoverTimes:     map[string][]int64{},

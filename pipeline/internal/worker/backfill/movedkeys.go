@@ -1,83 +1,74 @@
 package backfill
 
 import (
-	"slices"
 	"strings"
-	"unique"
 
-	"github.com/twmb/franz-go/pkg/kgo"
-
-	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
-	"github.com/aggrun/aggrun/pipeline/records"
 )
 
-// This file keeps the results of a moved key apart. If keys decide the shards and the source has gained partitions, a
-// window can have one result from orders/0 and another from orders/3 (see cluster.SharesShard).
+// This file applies cluster.SharesShard to the ids of a backfill. If keys decide the shards and the source has gained
+// partitions, a window can have one result from orders/0 and another from orders/3, so each shard has ids of its own.
 //
-// The shard that the job meets first gets the usual id, and each further shard gets an id of its own. A former version,
-// which names no shard or one of another source, has the usual id too. So a new result replaces it, and it is no leftover.
+// A result of a former shard, which names no shard or one of another source, shares its shard with all of these. It has
+// the id without a shard, and stands in for each computed result that has no later version of its own. Say that a result
+// of the whole topic has the sum 11, and the shards now yield 1 and 10. Writing either replaces the 11, so a backfill has
+// to write both or neither.
 
-// shardsOfResult is what a job has met of one key and window.
-type shardsOfResult struct {
-	// The names are interned, since there can be millions of results. former is the last one of a former version.
-	first     unique.Handle[string]
-	former    unique.Handle[string]
-	hasFirst  bool
-	hasMoved  bool
-	hasFormer bool
-}
-
-// isFormerShard reports whether a record names a shard that the present spec cannot have.
+// isFormerShard reports whether a record that names a shard, or none, may cover other records than a computed result
+// with its key.
 func (j *Job) isFormerShard(shard string) bool {
+	plan := planner.Open(j.Plan)
 	if shard == "" {
-		return false
+		return plan.ShardsByKey()
 	}
 	topic, _, _ := strings.Cut(shard, "/")
-	_, isSource := j.Plan.SourceOf(topic)
-	return !isSource || !planner.Open(j.Plan).ByPartition()
+	_, isSource := plan.SourceOf(topic)
+	return !isSource || !plan.ByPartition()
 }
 
-// meetShard reports whether a shard is a further one of a result.
-func (j *Job) meetShard(id resultID, shard string) (isFurther bool) {
-	met := j.shardsMet[id]
-	switch {
-	case shard == "" || j.isFormerShard(shard):
-		met.hasMoved = met.hasMoved || met.hasFormer && !cluster.SharesShard(met.former.Value(), shard)
-		met.former = unique.Make(shard)
-		met.hasFormer = true
-	case met.hasFormer && j.request.Mode == OnlyMissing: // It stands for all shards, and a further result would repeat its records.
-	case !met.hasFirst:
-		met.first = unique.Make(shard)
-		met.hasFirst = true
-	case !cluster.SharesShard(met.first.Value(), shard):
-		met.hasMoved = true
-		isFurther = true
-	}
-	j.shardsMet[id] = met
-	return isFurther
-}
+// formerID returns the id of the former versions of a computed result. Unless keys decide the shards, that is its own id.
+func (j *Job) formerID(r *stream.Result) resultID { return j.idOf(stream.IDOf(r), "") }
 
-// mixesShards reports whether --overwrite has met both a former version of a result and several shards. The former
-// version may have replaced those of all shards, which their ids do not show, so each such backfill writes them again.
-func (j *Job) mixesShards(r *stream.Result) bool {
-	if len(j.shardsMet) == 0 || j.request.Mode != Overwrite {
-		return false
-	}
-	met := j.shardsMet[compactID(stream.IDOf(r))]
-	return met.hasFirst && met.hasFormer && met.hasMoved
-}
-
-// spareFurtherShards gives the tombstone for a former version of r the first shard. It would otherwise withdraw the
-// results of the further shards too.
-func (j *Job) spareFurtherShards(tombstone *kgo.Record, r *stream.Result) {
-	if !j.mixesShards(r) {
+// inheritFormers gives the computed results of a commit their former versions in c.inSink, where these are the last.
+func (c *Client) inheritFormers(commit *engine.Commit) {
+	if len(c.formers) == 0 {
 		return
 	}
-	first := j.shardsMet[compactID(stream.IDOf(r))].first.Value()
-	if cluster.SharesShard(first, r.Shard) {
-		others := slices.DeleteFunc(tombstone.Headers, func(h kgo.RecordHeader) bool { return h.Key == records.HeaderShard })
-		tombstone.Headers = slices.Concat(others, []kgo.RecordHeader{{Key: records.HeaderShard, Value: []byte(first)}})
+	for i := range commit.Results {
+		r := &commit.Results[i]
+		last, hasFormer := c.formers[c.job.formerID(r)]
+		if !hasFormer {
+			continue
+		}
+		if own, hasOwn := c.inSink[c.job.sinkID(r)]; hasOwn {
+			last, _ = lastVersion(own, last)
+		}
+		c.inSink[c.job.sinkID(r)] = last
 	}
+}
+
+// forgetComputed removes a computed result from c.inSink, together with the former version that it stands for.
+func (c *Client) forgetComputed(r *stream.Result) {
+	delete(c.inSink, c.job.sinkID(r))
+	if len(c.formers) > 0 {
+		delete(c.inSink, c.job.formerID(r))
+	}
+}
+
+// keepsFormer reports whether a result has a former version that no single shard may replace, because another shard
+// cannot supply its part. That is so whenever a backfill could not withdraw that version.
+func (c *Client) keepsFormer(r *stream.Result) bool {
+	if _, hasFormer := c.formers[c.job.formerID(r)]; !hasFormer {
+		return false
+	}
+	ofAnyShard := *r
+	ofAnyShard.Shard = ""
+	return c.job.excuseFor(&ofAnyShard) != noExcuse
+}
+
+// replacesFormer reports whether an existing version has to be written again for its shard, whatever its values are.
+func (j *Job) replacesFormer(existing provenance) bool {
+	return existing.isOfFormerShard && j.request.Mode == Overwrite
 }

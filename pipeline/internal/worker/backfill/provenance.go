@@ -29,7 +29,7 @@ type provenance struct {
 	addedWarnings stream.Warnings
 	// isOfOtherShard says that a revision run has read the result, but does not compute its shard (revisegroups.go).
 	isOfOtherShard bool
-	// isOfFormerShard says that the result may be only a part of what a new one replaces (movedkeys.go).
+	// isOfFormerShard says that the result may cover other records than the new one that replaces it (movedkeys.go).
 	isOfFormerShard bool
 }
 
@@ -80,6 +80,9 @@ func (p provenance) covers(other provenance) bool {
 // With counters, a version with more records usually has other values, and so other changes. It is still the better
 // one, unless source records were replaced, since only that can rightly lower a count under the same spec.
 func (j *Job) isCoveredBy(r *stream.Result, existing provenance) bool {
+	if j.replacesFormer(existing) {
+		return false
+	}
 	hasMoreRecords := existing.SpecVersion == j.specVersion && existing.Count > r.Count
 	if hasMoreRecords && j.replacedRecordsIn(r) == 0 {
 		return true

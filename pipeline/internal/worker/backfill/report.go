@@ -36,7 +36,7 @@ func (c *Client) accountFor(r *stream.Result, wouldHarm, isWorse bool, harm edit
 		if c.job.sessionMayBeIncomplete(r) {
 			c.skippedIncompleteSessions = true
 		}
-		delete(c.inSink, id)
+		c.forgetComputed(r)
 		return
 	}
 	c.groups.forget(id)
@@ -102,7 +102,7 @@ func (c *Client) accountFor(r *stream.Result, wouldHarm, isWorse bool, harm edit
 		// An earlier backfill wrote this result before some of its records came, and this mode replaces nothing.
 		c.outdatedResults++
 	}
-	delete(c.inSink, id)
+	c.forgetComputed(r)
 	c.extendReportedRange(r)
 }
 

@@ -50,8 +50,8 @@ func (j *Job) idOf(id stream.ResultID, shard string) resultID {
 	if j.request.Mode != Overwrite {
 		id = cluster.Essential(id, j.hasGroups(), j.Plan)
 	}
-	if planner.Open(j.Plan).ShardsByKey() && j.meetShard(compactID(id), shard) {
-		id.Sink += " " + shard
+	if planner.Open(j.Plan).ShardsByKey() && !j.isFormerShard(shard) {
+		id.Sink += " " + shard // See movedkeys.go.
 	}
 	return compactID(id)
 }

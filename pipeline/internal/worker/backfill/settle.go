@@ -73,6 +73,7 @@ func (c *Client) noteOutcome(commit *engine.Commit, i int) {
 	id := j.sinkID(r)
 	if c.withdrawsUpdates() {
 		c.outcomes.yielded[id] = true
+		c.outcomes.yielded[j.formerID(r)] = true
 	}
 	if j.isLeadIn(r) || !j.isRequested(r) {
 		return
@@ -265,6 +266,9 @@ func (s *settlement) finalExcuseFor(r *stream.Result, carried stream.Warnings) e
 	j := s.job
 	if s.outcomes.kept.overlap(r, periodOf(r)) || j.hasLeftoverInputs(r) {
 		return inKeptWindow
+	}
+	if r.Shard != "" && s.keepsFormer(r) {
+		return perhapsRemoved // Its tombstone would withdraw the former version too.
 	}
 	if reason := j.excuseFor(r); reason != noExcuse {
 		return reason

@@ -42,22 +42,16 @@ type input struct {
 	isHandedOver bool // the backfill of its stage has found it to be a leftover (stageleftovers.go)
 }
 
+func (in *input) inShard() cluster.ShardVersion {
+	return cluster.ShardVersion{Version: in.version, Shard: in.window.shard}
+}
+
 // inputWindow is a window of one shard of an earlier stage. All inputs of a window share one pointer to it.
 type inputWindow struct {
 	topic, writer, shard string
 	start, closes        int64 // in nanoseconds since the epoch
 	isSession            bool
 	isSpan               bool // This is known only of the pipelines that are loaded.
-}
-
-// stageOf returns the pipeline that has written a record, and whether the record is one of its results.
-func stageOf(r *kgo.Record) (writer string, isResult bool) {
-	writer = cluster.WriterOf(r)
-	if writer == "" {
-		return "", false // No pipeline has written this record.
-	}
-	_, isResult = records.WindowEnd(r, writer) // Each result has a header with the end of its window.
-	return writer, isResult
 }
 
 // exactInputID is like input.id, but tells writers and shards apart, and sessions of different lengths.
@@ -74,7 +68,7 @@ func exactInputID(r *kgo.Record) resultID {
 func (s *scanner) noteInputs(p *scannedPartition, b *stream.Batch) {
 	passesFilter := sync.OnceValue(func() []float64 { return s.filterOf(b) })
 	for _, r := range s.pending {
-		if _, isResult := stageOf(r); !isResult {
+		if !cluster.IsResult(r) {
 			continue
 		}
 		s.stageTopics[r.Topic] = true
@@ -203,13 +197,12 @@ func (s *scanner) resolveVersions(all []input) (standing []*input) {
 	var versions []*input // those that are not withdrawn
 	for i := range all {
 		in := &all[i]
-		withdrawsIt := func(later input) bool {
-			isSame := later.window.start == in.window.start && cluster.SharesShard(later.window.shard, in.window.shard)
-			return later.isTombstone && later.partition == in.partition && isSame
+		withdrawsIt := func(other input) bool {
+			return other.isTombstone && other.window.start == in.window.start && other.inShard().Withdraws(in.inShard())
 		}
 		switch {
 		case in.isTombstone:
-		case slices.ContainsFunc(all[i+1:], withdrawsIt):
+		case slices.ContainsFunc(all, withdrawsIt):
 			s.noteReplaced(in)
 		default:
 			versions = append(versions, in)
@@ -318,7 +311,7 @@ func (s *scanner) findUnscannedStages(ctx context.Context) error {
 	}
 	const noProgress = ""
 	return s.readRanges(ctx, noProgress, toProbe, func(r *kgo.Record) error {
-		if _, isResult := stageOf(r); isResult {
+		if cluster.IsResult(r) {
 			s.stageTopics[r.Topic] = true
 		}
 		return nil

@@ -9,6 +9,7 @@ import (
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
 )
@@ -44,6 +45,16 @@ func (v version) completeProvenance() provenance {
 		return provenance{}
 	}
 	return v.provenance
+}
+
+// orLater is lastVersion for two versions in an updates topic.
+func (v version) orLater(next version) (last version, isNext bool) {
+	last.provenance, isNext = lastVersion(v.provenance, next.provenance)
+	last.digest = v.digest
+	if isNext {
+		last.digest = next.digest
+	}
+	return last, isNext
 }
 
 // versions follows the updates topics of a job, and knows the last version of each result of the job's windows. It
@@ -139,12 +150,7 @@ func (v *versions) noteRecord(ctx context.Context, r *kgo.Record) error {
 	next.isOfOtherShard = v.job.isOfOtherShard(r)
 	isNext := true
 	if isKnown {
-		var last provenance
-		last, isNext = lastVersion(previous.provenance, next.provenance)
-		if !isNext {
-			next = previous
-		}
-		next.provenance = last
+		next, isNext = previous.orLater(next)
 	}
 
 	// Only the results of backfills and revision runs have a spec version. If such a result follows one of the same
@@ -186,7 +192,18 @@ func (v *versions) lastOf(r *stream.Result) version {
 		return version{}
 	}
 	topic := v.job.Plan.Spec.Updates.TopicOf(r.Sink)
-	return v.last[v.id(topic, r.Key, r.Shard, r.End)]
+	last, hasOwn := v.last[v.id(topic, r.Key, r.Shard, r.End)]
+	if !planner.Open(v.job.Plan).ShardsByKey() {
+		return last
+	}
+	former, hasFormer := v.last[v.id(topic, r.Key, "", r.End)] // See movedkeys.go.
+	if !hasOwn {
+		return former
+	}
+	if hasFormer {
+		last, _ = last.orLater(former)
+	}
+	return last
 }
 
 // CheckOvertaken returns ErrOvertaken if a revision that was committed has replaced a newer one. It is called when the
@@ -236,7 +253,7 @@ func (c *Client) updatesTopicNeeds(r *stream.Result, update stream.Result) bool 
 		return true
 	}
 	last := c.versions.lastOf(r)
-	if c.job.mixesShards(r) || last.isOfFormerShard && c.job.request.Mode == Overwrite {
+	if c.job.replacesFormer(last.provenance) {
 		return true
 	}
 	hasSameValues := last.digest == withWarnings(update, last.warnings).Digest

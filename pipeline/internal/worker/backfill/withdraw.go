@@ -87,7 +87,6 @@ type withdrawal struct {
 // tombstoneFor returns the tombstone for a record, which is the given result.
 func (c *Client) tombstoneFor(record *kgo.Record, r *stream.Result) *kgo.Record {
 	tombstone := records.Withdrawal(record, r.Start, r.End)
-	c.job.spareFurtherShards(tombstone, r)
 	mark := provenance{Version: cluster.Version{SpecVersion: c.job.specVersion}}.header()
 	tombstone.Headers = append(tombstone.Headers, mark)
 	if c.outcomes.ungrouped[windowOf(r)] && !strings.HasPrefix(r.Key, "[") {
