@@ -407,6 +407,15 @@ func TestTombstonesSayWhatAnExportNeeds(t *testing.T) {
 			t.Errorf("got %q, want only the tombstone of the replaced hour to be superseded", got)
 		}
 	}))
+	t.Run("only the former partition has the result", virtually(func(t *testing.T) {
+		w := hourlyWorld(t, 1)
+		w.mustRun(grouped("id", "1h", ""))
+		w.growTo("out", 7)
+		w.wantBackfill(grouped("site", "1h", ""), withdrawing, 1, 1)
+		if got := superseded(w, "out"); !slices.Equal(got, []string{"no", records.SupersededPartition}) {
+			t.Errorf("got %q, want a tombstone in the present partition too", got)
+		}
+	}))
 	t.Run("a key has moved to another partition", virtually(func(t *testing.T) {
 		const more = ", updates: {revise: 90d}"
 		w := hourlyWorld(t, 1)

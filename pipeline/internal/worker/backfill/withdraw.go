@@ -113,8 +113,8 @@ func (w *withdrawal) complete(j *Job) {
 		tombstone.Partition = -1 // The key decides.
 		w.inUpdates = []*kgo.Record{&tombstone}
 	}
-	j.supersedeMoved(w.inSink)
-	j.supersedeMoved(w.inUpdates)
+	w.inSink = j.withHomeTombstones(w.inSink)
+	w.inUpdates = j.withHomeTombstones(w.inUpdates)
 	label := kgo.RecordHeader{Key: records.HeaderRewrite, Value: []byte(stream.RewritesWindow.String())}
 	for _, tombstone := range w.inSink {
 		tombstone.Headers = append(slices.Clip(tombstone.Headers), label)
@@ -122,18 +122,22 @@ func (w *withdrawal) complete(j *Job) {
 	}
 }
 
-// supersedeMoved marks the tombstones of a result in the partitions from which its key has moved, if its present partition
-// has one too. Only that one is in order with the later versions of the result.
-func (j *Job) supersedeMoved(tombstones []*kgo.Record) {
-	isAtHome := func(r *kgo.Record) bool { return r.Partition == cluster.HomeOf(r, j.partitionCounts[r.Topic]) }
-	if !slices.ContainsFunc(tombstones, isAtHome) {
-		return
-	}
+// withHomeTombstones repeats the tombstones of a result in the present partition of its key, if the key has moved. Only
+// there are they in order with the later versions of the result, so those in the former partitions are marked as superseded.
+func (j *Job) withHomeTombstones(tombstones []*kgo.Record) []*kgo.Record {
+	all := slices.Clone(tombstones)
 	for _, tombstone := range tombstones {
-		if !isAtHome(tombstone) {
-			records.Supersede(tombstone, records.SupersededPartition)
+		home := cluster.HomeOf(tombstone, j.partitionCounts[tombstone.Topic])
+		if home < 0 || tombstone.Partition < 0 || tombstone.Partition == home {
+			continue
 		}
+		atHome := *tombstone
+		atHome.Partition = home
+		atHome.Headers = slices.Clone(tombstone.Headers)
+		all = withTombstone(all, &atHome)
+		records.Supersede(tombstone, records.SupersededPartition)
 	}
+	return all
 }
 
 // withdrawalsAtOnce is the most results that one transaction withdraws.
