@@ -3,6 +3,7 @@ package csvrecords
 import (
 	"cmp"
 	"fmt"
+	"net/netip"
 	"regexp"
 	"slices"
 	"strings"
@@ -64,12 +65,17 @@ func (r *Reader) learn(row row) {
 func (r *Reader) learnDecimal(text string) {
 	points, commas := strings.Count(text, "."), strings.Count(text, ",")
 	confirms := points+commas == 1 && (points == 1 && r.file.decimal == point || commas == 1 && r.file.decimal == comma)
-	mayBeAddress := points == 3 && commas == 0 // 192.168.100.101 is also a number with thousands.
-	if points+commas > 0 && !confirms && !mayBeAddress {
+	if points+commas > 0 && !confirms && (points != 3 || !isAddress(text)) {
 		amount, _ := withoutCurrency(strings.TrimSpace(inUTF8(text)))
 		n, _ := numberIn(amount)
 		r.file.add(evidence{decimal: n.shows()})
 	}
+}
+
+// isAddress reports whether a cell is an IP address. One such as 192.168.100.101 would also be a number with thousands.
+func isAddress(text string) bool {
+	_, err := netip.ParseAddr(strings.TrimSpace(text))
+	return err == nil
 }
 
 // readAheadFor reads ahead until learn has filled in a convention.
