@@ -14,10 +14,7 @@ import (
 	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
 	"github.com/aggrun/aggrun/internal/tools/testsize"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
-	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
-	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/results"
-	"github.com/aggrun/aggrun/spec"
 )
 
 // wantLatest compares the values of v that tail --latest would print for a topic, in ascending order.
@@ -195,6 +192,54 @@ func TestFormerResultIsReplacedByAllShardsOrNone(t *testing.T) {
 	}
 }
 
+// Few keys have moved, so the counts of a former result and of a new one can usually be compared.
+func TestCountsOfFormerResults(t *testing.T) {
+	whole := grouped("$key", "1h", "")
+	sharded := grouped("$key", "1h", ", shard: partition, partitioner: crc32")
+	f := func(name string, test func(w *world), want ...float64) {
+		t.Run(name, virtually(func(t *testing.T) {
+			w := newWorld(t, 1, map[string]int32{"t1": 2, "t2": 2})
+			w.putKeyed(1, onApril(1, 5), 1)
+			test(w)
+			w.wantLatest("out", want...)
+		}))
+	}
+	f("the new source lacks a record", func(w *world) {
+		r := &kgo.Record{Topic: "t1", Partition: 1, Timestamp: onApril(1, 5), Key: []byte("a"), Value: []byte(`{"x":100}`)}
+		if err := w.client.ProduceSync(w.t.Context(), r).FirstErr(); err != nil {
+			w.t.Fatal(err)
+		}
+		w.mustBackfill(sharded, overwriting)
+		w.wantLog(w.mustBackfill(strings.Replace(sharded, "t1", "t2", 1), overwriting), "counted more")
+	}, 101)
+	f("a late record comes after another partition has expired", func(w *world) {
+		w.putKeyed(0, onApril(1, 0), 7)
+		w.mustBackfill(whole, overwriting)
+		w.purge("t1")
+		w.putKeyed(1, onApril(1, 5), 100)
+		w.mustBackfill(sharded, overwriting)
+	}, 7, 101)
+	f("one shard has replaced the former result, and the other is missing", func(w *world) {
+		w.putKeyed(0, onApril(1, 5), 10)
+		w.mustBackfill(whole, overwriting)
+		w.mustBackfill(strings.Replace(sharded, "json", "json, where: x < 2", 1), overwriting)
+		w.wantBackfill(sharded, BackfillRequest{Mode: BackfillOnlyMissing}, 1, 0)
+	}, 1, 10)
+}
+
+func TestTombstoneSparesALaterResultOfAWorker(t *testing.T) {
+	virtually(func(t *testing.T) {
+		text := grouped("id", "1h", "")
+		w := hourlyWorld(t, 1)
+		w.mustBackfill(text, overwriting)
+		w.wantBackfill(strings.Replace(text, "json", "json, where: x < 0", 1), withdrawing, 0, 1)
+		w.growTo("out", 23)
+		w.mustRun(text, resumeFromSink)
+		w.mustBackfill(daysOfOut, overwriting, completeFrom(onApril(1, 0)))
+		w.wantSum("days", 1)
+	})(t)
+}
+
 // After each backfill, tail, a second stage and the audit have to agree with the records, however the source, its shards
 // and the filter have changed.
 func TestLatestInRandomHistories(t *testing.T) {
@@ -252,19 +297,7 @@ func playShardHistory(t *testing.T, rng *rand.Rand) {
 // wantAudited checks that an audit of the first hour of April finds some equal results, and no others.
 func (w *world) wantAudited(text string, equal int) {
 	w.t.Helper()
-	cfg := w.config("")
-	cfg.Registries = nil
-	summary, err := Audit(w.t.Context(), cfg, []*planner.Plan{testkit.Parsed(w.t, text)}, auditapi.Options{
-		From:     onApril(1, 0),
-		To:       onApril(1, 1),
-		Selects:  func(spec.Window) bool { return true },
-		Allows:   func(string, string) bool { return false },
-		Progress: func(string, string, int64, int64) {},
-		Report:   func(*auditapi.Result) error { return nil },
-	})
-	if err != nil {
-		w.t.Fatal(err)
-	}
+	summary, _ := w.audit(text, onApril(1, 0), onApril(1, 1))
 	if got := *summary.Sizes[0].Sinks[0]; got != (auditapi.Sink{Sink: "out", Equal: int64(equal)}) {
 		w.t.Errorf("the audit has counted %+v, want %d equal results", got, equal)
 	}

@@ -26,11 +26,13 @@ type Withdrawals struct {
 	hasNew     bool // the current reading has met a tombstone that was not known
 }
 
-// Withdraws reports whether a tombstone withdraws a result with the same id. Each partition that has a version of the
-// result gets a tombstone, so the order between partitions counts only where it is certain.
+// Withdraws reports whether a tombstone withdraws a result with the same id. Each partition that has a version from its
+// shard gets a tombstone, so the order between partitions counts only where it is certain. It is not for a worker's result,
+// which has no time of writing, and may have come after the tombstone.
 func (v ShardVersion) Withdraws(result ShardVersion) bool {
 	_, isDecided := v.After(result.Version)
-	return isDecided && v.Supersedes(result)
+	mayBeLater := v.Partition != result.Partition && v.Shard == result.Shard && result.WrittenAt == 0
+	return isDecided && !mayBeLater && v.Supersedes(result)
 }
 
 // hashedResult identifies a result of one writer. The hash is valid only within this process.

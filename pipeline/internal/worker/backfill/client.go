@@ -294,7 +294,7 @@ func (c *Client) sinkNeeds(r *stream.Result, existing provenance, isInSink bool)
 		// A version that a backfill of this spec has computed from at least the same records is current, unless its values
 		// show otherwise. Leaving it alone lets an interrupted backfill be repeated without writing anything twice.
 		hasOtherValues := len(c.hasOtherValues) > 0 && c.hasOtherValues[c.job.sinkID(r)]
-		return !isInSink || !c.job.isCoveredBy(r, existing) || hasOtherValues
+		return !isInSink || !c.job.isCoveredBy(r, existing) || hasOtherValues || c.job.replacesFormer(existing)
 	default:
 		return !isInSink && !c.isRanked(r)
 	}

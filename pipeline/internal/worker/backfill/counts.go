@@ -75,8 +75,8 @@ func (c *Client) isHarmfulWindow(window []stream.Result) bool {
 
 // isHarmfulResult reports whether a backfill with --overwrite keeps the existing version of a single result.
 func (c *Client) isHarmfulResult(r *stream.Result) bool {
-	if len(c.formers) > 0 && c.inSink[c.job.sinkID(r)].isOfFormerShard {
-		return c.keepsFormer(r) // The two counts may be of different parts of the window.
+	if len(c.formers.byID) > 0 && c.inSink[c.job.sinkID(r)].isOfFormerShard {
+		return c.isHarmfulToFormer(r)
 	}
 	if c.sameSpecCountedMore(r) {
 		return true
@@ -121,6 +121,9 @@ func (c *Client) hasFewerRecords(r *stream.Result) bool {
 // revision shows that the spec is not the reason. Either topic may be the only one that has that version.
 func (c *Client) sameSpecCountedMore(r *stream.Result) bool {
 	isBetter := func(p provenance) bool { return p.Count > r.Count && c.job.isCoveredBy(r, p) }
+	if former, stands := c.standingFormer(r); stands && former.hasMoved {
+		return false // The two counts may be of different parts of the window.
+	}
 	existing := c.inSink[c.job.sinkID(r)]
 	return existing.Count > r.Count && (isBetter(existing) || isBetter(c.versions.lastOf(r).provenance))
 }

@@ -80,9 +80,6 @@ func (p provenance) covers(other provenance) bool {
 // With counters, a version with more records usually has other values, and so other changes. It is still the better
 // one, unless source records were replaced, since only that can rightly lower a count under the same spec.
 func (j *Job) isCoveredBy(r *stream.Result, existing provenance) bool {
-	if j.replacesFormer(existing) {
-		return false
-	}
 	hasMoreRecords := existing.SpecVersion == j.specVersion && existing.Count > r.Count
 	if hasMoreRecords && j.replacedRecordsIn(r) == 0 {
 		return true

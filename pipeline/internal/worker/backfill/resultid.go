@@ -51,7 +51,7 @@ func (j *Job) idOf(id stream.ResultID, shard string) resultID {
 		id = cluster.Essential(id, j.hasGroups(), j.Plan)
 	}
 	if planner.Open(j.Plan).ShardsByKey() && !j.isFormerShard(shard) {
-		id.Sink += " " + shard // See movedkeys.go.
+		return compactID(id).inShard(shard) // See movedkeys.go.
 	}
 	return compactID(id)
 }

@@ -47,12 +47,12 @@ func (j *Job) isOfOtherShard(r *kgo.Record) bool {
 func (c *Client) countGroups() {
 	c.groups = existingGroups{inSink: map[int64]int{}, inUpdates: map[int64]int{}, withMisses: map[int64]bool{}}
 	for id, existing := range c.inSink {
-		if !existing.isOfOtherShard {
+		if !existing.isOfOtherShard && !c.formers.byID[id].isReplaced {
 			c.groups.inSink[id.closesMillis]++
 		}
 	}
 	for id, last := range c.versions.last {
-		if last.isComplete() && !last.isOfOtherShard {
+		if last.isComplete() && !last.isOfOtherShard && !c.versions.hasSuccessor(id) {
 			c.groups.inUpdates[id.closesMillis]++
 			if last.warnings.Has(stream.LookupMisses) {
 				c.groups.withMisses[id.closesMillis] = true
@@ -66,6 +66,19 @@ func (c *Client) countGroups() {
 			c.groups.withMisses[id.closesMillis] = true
 		}
 	}
+}
+
+// hasSuccessor reports whether an id names no shard, and the run's own shard has a version of the same result.
+func (v *versions) hasSuccessor(id resultID) bool {
+	if !v.last[id].isOfFormerShard {
+		return false
+	}
+	for partition := range v.job.partitions {
+		if _, exists := v.last[id.inShard(stream.ShardName(partition))]; exists {
+			return true
+		}
+	}
+	return false
 }
 
 // missesGroups reports whether a window has an existing group that is not among its newly computed results.

@@ -267,7 +267,7 @@ func (s *settlement) finalExcuseFor(r *stream.Result, carried stream.Warnings) e
 	if s.outcomes.kept.overlap(r, periodOf(r)) || j.hasLeftoverInputs(r) {
 		return inKeptWindow
 	}
-	if r.Shard != "" && s.keepsFormer(r) {
+	if _, hasFormer := s.standingFormer(r); hasFormer && r.Shard != "" && s.mayLackShard(r) {
 		return perhapsRemoved // Its tombstone would withdraw the former version too.
 	}
 	if reason := j.excuseFor(r); reason != noExcuse {

@@ -7,7 +7,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
-	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/startup/preflight"
 	"github.com/aggrun/aggrun/pipeline/records"
@@ -65,8 +64,8 @@ type sinkContents struct {
 	// inSink has the results of the job's windows that the sinks had at the start. A result is removed once it has been
 	// computed and its commit has succeeded. So those that are left at the end have no counterpart in this run.
 	inSink map[resultID]provenance
-	// formers has the last version of each result in a former shard. It is empty unless keys decide the shards (movedkeys.go).
-	formers map[resultID]provenance
+	// formers has the results of former shards (movedkeys.go).
+	formers formerResults
 	// valueHashes has the hashes of the results in inSink that a backfill of this spec has written. It is empty unless the
 	// job compares values (values.go).
 	valueHashes map[resultID]uint64
@@ -119,6 +118,7 @@ func (j *Job) readSinks(ctx context.Context) (sinkContents, error) {
 		return contents, err
 	}
 	contents.withdrawn = withdrawn
+	contents.formers.markReplaced(contents.inSink)
 	if contents.refusal != nil {
 		return contents, contents.refusal
 	}
@@ -133,7 +133,7 @@ func (j *Job) readSinksOnce(
 ) (sinkContents, error) {
 	contents := sinkContents{
 		inSink:       map[resultID]provenance{},
-		formers:      map[resultID]provenance{},
+		formers:      formerResults{byID: map[resultID]formerResult{}, presentShards: map[string]bool{}},
 		valueHashes:  map[resultID]uint64{},
 		excuses:      map[resultID]excuse{},
 		conflicts:    newConflicts(),
@@ -210,9 +210,7 @@ func (j *Job) readSinksOnce(
 			contents.hadFutureRecords[window] = true
 		}
 		contents.inSink[id] = existing
-		if existing.isOfFormerShard && planner.Open(j.Plan).ShardsByKey() {
-			contents.formers[id] = existing
-		}
+		contents.formers.note(j, id, records.ShardOf(r), existing)
 		if j.comparison != nil && isLast && existing.SpecVersion == j.specVersion {
 			contents.valueHashes[id] = j.comparison.Hash(ctx, r)
 		}
