@@ -64,7 +64,8 @@
 //     window (lost.go).
 //  11. It adds the ends of the logs to all positions, and the facts that warnings need (locate.go, recreated.go).
 //  12. It notes which skipped windows are in the sink (written.go) and which are not (sinkhistory.go), and which windows
-//     may be revised (basis.go), and which were written before an edit of a dated table (backdated.go).
+//     may be revised (basis.go), and which were written before an edit of a dated table (backdated.go) or before any
+//     change (unchanged.go).
 //  13. It finds where deduplication has to start reading (unique.go).
 //  14. It loads the carry of each shard (carry.go).
 //  15. It gives warnings to the windows that all this leaves in doubt (warnings.go, estimated.go, olderrelease.go,

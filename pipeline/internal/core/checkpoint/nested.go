@@ -47,6 +47,9 @@ func Nest(sizes []Nested, committedOffset int64) string {
 	if metadata := first.Encode(committedOffset); len(metadata) <= MaxMetadata {
 		return metadata
 	}
+	if first.Sections[SectionUnchanged] != "" { // Its absence only makes an audit more cautious.
+		return Nest(edited(sizes, committedOffset, Checkpoint.withoutUnchanged), committedOffset)
+	}
 	// No warning is worth stopping the pipeline. Without their beginnings, the ranges cover the earlier open windows too.
 	if stored, ok := warned.DecodeSection(first.Sections[SectionWarnings]); ok {
 		var widened warned.Ranges

@@ -1,6 +1,7 @@
 package checkpoint
 
 import (
+	"cmp"
 	"compress/flate"
 	"math"
 	"slices"
@@ -17,7 +18,8 @@ import (
 //     of this length, so their own commits of such a pipeline would usually be refused too.
 //  4. The metadata is compressed as a whole, and ranges are joined.
 //
-// No warning is dropped, and nothing else in a checkpoint changes.
+// If none fits, it tries them again without SectionUnchanged, whose absence only makes an audit more cautious. No warning
+// is dropped, and nothing else in a checkpoint changes.
 
 // Shrinker shortens metadata. It keeps its compressor, which takes about a megabyte. The zero value is ready for use.
 type Shrinker struct {
@@ -38,19 +40,29 @@ func (s *Shrinker) Shrink(metadata string, offset int64, limit int) string {
 	}
 
 	rollups := c.Rollups()
-	shortest := metadata
+	shortest := s.shortestForm(c, rollups, offset, limit)
+	if len(shortest) > limit {
+		shortest = s.shortestForm(c.withoutUnchanged(), edited(rollups, offset, Checkpoint.withoutUnchanged), offset, limit)
+	}
+	return slices.MinFunc([]string{metadata, shortest}, byLength)
+}
+
+func byLength(a, b string) int { return cmp.Compare(len(a), len(b)) }
+
+// shortestForm returns the first form of the checkpoints of all window sizes that fits, or else the shortest one.
+func (s *Shrinker) shortestForm(first Checkpoint, rollups []Nested, offset int64, limit int) string {
+	var forms []string
 	for _, encode := range []func(Checkpoint, []Nested, int64) string{s.withDeflatedRollups, s.packed} {
 		for _, mostRanges := range []int{math.MaxInt, 4, 1} {
-			shrunk := encode(c.withJoinedWarnings(mostRanges), withJoinedWarnings(rollups, offset, mostRanges), offset)
-			if len(shrunk) <= limit {
-				return shrunk
+			join := func(c Checkpoint) Checkpoint { return c.withJoinedWarnings(mostRanges) }
+			form := encode(join(first), edited(rollups, offset, join), offset)
+			if len(form) <= limit {
+				return form
 			}
-			if len(shrunk) < len(shortest) {
-				shortest = shrunk
-			}
+			forms = append(forms, form)
 		}
 	}
-	return shortest
+	return slices.MinFunc(forms, byLength)
 }
 
 // withDeflatedRollups returns the metadata of version 1 for the checkpoints of all window sizes.
@@ -84,13 +96,13 @@ func (c Checkpoint) withJoinedWarnings(most int) Checkpoint {
 	return c
 }
 
-// withJoinedWarnings does the same for each of some rollups, which are committed at an offset.
-func withJoinedWarnings(rollups []Nested, offset int64, most int) []Nested {
-	joined := slices.Clone(rollups)
-	for i, rollup := range rollups {
-		if c, err := DecodeCheckpoint(rollup.Metadata, offset); err == nil {
-			joined[i].Metadata = c.withJoinedWarnings(most).Encode(offset)
+// edited applies an edit to the checkpoints of some window sizes, which are committed at an offset.
+func edited(sizes []Nested, offset int64, edit func(Checkpoint) Checkpoint) []Nested {
+	all := slices.Clone(sizes)
+	for i, size := range sizes {
+		if c, err := DecodeCheckpoint(size.Metadata, offset); err == nil {
+			all[i].Metadata = edit(c).Encode(offset)
 		}
 	}
-	return joined
+	return all
 }

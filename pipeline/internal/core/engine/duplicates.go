@@ -388,6 +388,9 @@ func (w *Worker) checkRow(p *partition, b *stream.Batch, firstRow int, r identif
 			verdict = unique.Duplicate
 		}
 	}
+	if w.dedup.watch.observer != nil && verdict != unique.Duplicate {
+		w.dedup.watch.observer(p.ID, offset, r.id[0], r.eventTime)
+	}
 	firstReading := offset >= p.offsets.committed
 	switch verdict {
 	case unique.Duplicate:

@@ -53,10 +53,17 @@ func TakeFaultyIDs(w *Worker) FaultyIDs {
 	return found
 }
 
+// ObserveIDs makes a worker pass each row that has an id and is no duplicate to a function. That lets a client compare all
+// ids across partitions, even if it reads some partitions far ahead of others.
+func ObserveIDs(w *Worker, observer func(from stream.Partition, offset int64, idHash uint64, eventTime int64)) {
+	w.dedup.watch.observer = observer
+}
+
 // idWatch is the memory with which a worker looks for faulty ids.
 type idWatch struct {
 	found    FaultyIDs
-	followed []followedID // by a hash of the id; nil until the first duplicate
+	followed []followedID                                                              // by a hash of the id; nil until the first duplicate
+	observer func(from stream.Partition, offset int64, idHash uint64, eventTime int64) // may be nil
 
 	byTopic     map[string][]*partition // the partitions that have a deduplicator
 	lookupsLeft int

@@ -76,10 +76,11 @@ type shard struct {
 	anyPaused  bool // align may have to resume a partition; rollups and blocked shards do not keep this up to date
 	changed    bool // records, an end offset or a new assignment have come since windows were last closed
 
-	pending  pending     // what waited for a commit when the shard last changed
-	partials partials    // the partial results of open windows, under updates.every
-	basis    basis       // since when windows have been written with the present spec and topics
-	history  sinkHistory // what second stages have to know about the sink
+	pending   pending     // what waited for a commit when the shard last changed
+	partials  partials    // the partial results of open windows, under updates.every
+	basis     basis       // since when windows have been written with the present spec and topics
+	unchanged unchanged   // since when nothing at all has changed that decides their values
+	history   sinkHistory // what second stages have to know about the sink
 
 	// otherSizes are the copies of this shard in the other window sizes. They have the same partitions, with the same
 	// committed offsets.
@@ -101,6 +102,7 @@ func newShard(shared *common, name, sink string) *shard {
 		writtenThrough:   stream.None,
 		splitSince:       stream.None,
 		basis:            basis{since: stream.None, editedThrough: stream.None},
+		unchanged:        unchanged{Unchanged: checkpoint.NeverChanged()},
 		history:          sinkHistory{SinkHistory: checkpoint.NoHistory()},
 	}
 	s.windowing = newWindowing(s)
@@ -141,6 +143,7 @@ func (s *shard) restore(pos checkpoint.Position, now int64) {
 	// for committed-through is Closed.
 	s.writtenThrough = max(s.writtenThrough, pos.Checkpoint.Written().Through)
 	s.basis.restore(&pos.Checkpoint)
+	s.unchanged.restore(&pos.Checkpoint)
 	s.history.restore(&pos.Checkpoint)
 	s.committedThrough = max(s.committedThrough, pos.Checkpoint.Closed)
 	s.resetClosedThrough()

@@ -149,6 +149,9 @@ func (s *shard) warnOfUnknownSchema(p *partition, b *stream.Batch, row int) {
 // warnOfRefusedRow warns of a row that is refused together with its record. timeLimit is the largest event time that
 // max_future accepts.
 func (s *shard) warnOfRefusedRow(p *partition, w stream.Warnings, b *stream.Batch, row int, timeLimit int64) {
+	if w == stream.FutureRecords {
+		s.noteAhead(b.Times[row])
+	}
 	if b.Times[row] <= timeLimit {
 		s.warnOfRow(p, w, b, row)
 		return
