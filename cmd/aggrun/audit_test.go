@@ -187,7 +187,7 @@ func TestEndToEndAuditRetention(t *testing.T) {
 		"quiet partition of a cut sink": func(s *auditStage) {
 			s.deploy()
 			results := s.records(s.Prefix + "1d")
-			s.growSink(2)
+			s.grow("1d", 2)
 			for _, r := range []*kgo.Record{results[0], results[7]} {
 				s.produce(&kgo.Record{Topic: r.Topic, Partition: 1, Key: r.Key, Value: r.Value, Headers: r.Headers, Timestamp: r.Timestamp})
 			}
@@ -198,7 +198,7 @@ func TestEndToEndAuditRetention(t *testing.T) {
 		"whole partition of a cut sink": func(s *auditStage) {
 			s.deploy()
 			last := s.records(s.Prefix + "1d")[7]
-			s.growSink(7)
+			s.grow("1d", 7)
 			for _, timestamp := range []time.Time{december(-5, 0), last.Timestamp} {
 				s.produce(&kgo.Record{Topic: last.Topic, Partition: 2, Key: last.Key, Value: last.Value, Headers: last.Headers, Timestamp: timestamp})
 			}
@@ -324,11 +324,11 @@ func TestEndToEndAuditVersions(t *testing.T) {
 		},
 		"more partitions": func(s *auditStage) {
 			s.deploy()
-			s.growSink(7)
+			s.grow("1d", 7)
 			s.add(2, "a")
 			s.add(2, "b")
 			s.repair(s.finds(2, "", 6, "1d 2 a different 124/24", "1d 2 b different 340/240"), 8)
-			s.growSink(11)
+			s.grow("1d", 11)
 			s.set(auditedSource(onlyGroupA))
 			s.repair(s.finds(2, "--to 2025-12-03", 2, "1d 1 b extra -/240", "1d 2 b extra -/340"), 2)
 		},
@@ -371,17 +371,17 @@ func TestEndToEndAuditVersions(t *testing.T) {
 	})
 }
 
-func (s *auditStage) growSink(partitions int) {
+func (s *auditStage) grow(topic string, partitions int) {
 	s.t.Helper()
-	grown, err := s.admin.UpdatePartitions(s.context(), partitions, s.Prefix+"1d")
+	grown, err := s.admin.UpdatePartitions(s.context(), partitions, s.Prefix+topic)
 	if err != nil || grown.Error() != nil {
 		s.t.Fatal(err, grown.Error())
 	}
 	// A real broker learns of the partitions a moment later, and a client that has asked too early remembers the old number.
 	testcluster.Eventually(s.t, func() bool {
-		s.client.PurgeTopicsFromClient(s.Prefix + "1d")
-		ends, err := s.admin.ListEndOffsets(s.context(), s.Prefix+"1d")
-		return err == nil && ends.Error() == nil && len(ends[s.Prefix+"1d"]) == partitions
+		s.client.PurgeTopicsFromClient(s.Prefix + topic)
+		ends, err := s.admin.ListEndOffsets(s.context(), s.Prefix+topic)
+		return err == nil && ends.Error() == nil && len(ends[s.Prefix+topic]) == partitions
 	})
 }
 

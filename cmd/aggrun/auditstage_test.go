@@ -156,20 +156,30 @@ type auditReport struct {
 			Offset int64
 			Code   string
 		}
-		Repairs []struct{ Command string }
+		Repairs []struct {
+			Command string
+			Review  bool
+		}
 	}
 }
 
-// finds checks the exit code of an audit in JSON, the number of its equal results, and all its findings.
-func (s *auditStage) finds(code int, flags string, equal int, want ...string) auditReport {
+// reportOf checks the exit code of an audit in JSON, and returns its summary and its findings.
+func (s *auditStage) reportOf(code int, flags string) (report auditReport, findings []string) {
 	s.t.Helper()
-	report := auditReport{outcome: s.ask(code, flags+" --format json"), flags: flags}
+	report = auditReport{outcome: s.ask(code, flags+" --format json"), flags: flags}
 	lines := strings.Split(strings.TrimSpace(report.stdout), "\n")
 	if err := json.Unmarshal([]byte(lines[len(lines)-1]), &report); err != nil {
 		s.t.Fatal(err)
 	}
+	return report, lines[:len(lines)-1]
+}
+
+// finds is like reportOf, and checks the number of equal results, and all findings.
+func (s *auditStage) finds(code int, flags string, equal int, want ...string) auditReport {
+	s.t.Helper()
+	report, findings := s.reportOf(code, flags)
 	var got []string
-	for _, line := range lines[:len(lines)-1] {
+	for _, line := range findings {
 		var f auditFinding
 		if err := json.Unmarshal([]byte(line), &f); err != nil {
 			s.t.Fatal(err)

@@ -175,6 +175,8 @@ func Audit(ctx context.Context, cfg Config, plans []*planner.Plan, o auditapi.Op
 	request := audit.Request{
 		Options:      o,
 		Loaded:       inStages(bySize(in.cfg.Writers)),
+		Cluster:      in.Cluster(),
+		Log:          in.cfg.Log,
 		Prepare:      in.drySource,
 		Commands:     in.cfg.commands,
 		CompleteFrom: cfg.CompleteFrom,

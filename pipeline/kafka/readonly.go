@@ -36,7 +36,7 @@ func (in *Inspector) drySource(ctx context.Context, live *planner.Plan) (src bac
 	src.Live = live
 	src.Source = backfill.Source{Plan: plan, Known: cfg.known(plan), Cluster: in.Cluster(), Schemas: clients.schemas(plan)}
 	src.FirstStages = func(ctx context.Context) (backfill.FirstStages, error) { return cfg.firstStagesOf(ctx, plan) }
-	if src.Topics, err = checkedTopics(ctx, src.Source); err != nil {
+	if src.Topics, src.Unwritten, err = checkedTopics(ctx, src.Source); err != nil {
 		return src, err
 	}
 	// A sink that is JSON now may still have results in Avro.
@@ -56,33 +56,44 @@ func (in *Inspector) drySource(ctx context.Context, live *planner.Plan) (src bac
 	return src, nil
 }
 
-// checkedTopics returns the source topics of a pipeline that has run. It fails unless all of them can be read.
-func checkedTopics(ctx context.Context, src backfill.Source) (preflight.Topics, error) {
+// checkedTopics returns the source topics of a pipeline that has run, and apart from them those that are
+// DrySource.Unwritten. It fails unless all of them can be read.
+func checkedTopics(ctx context.Context, src backfill.Source) (topics, unwritten preflight.Topics, err error) {
 	report, err := preflight.Check(ctx, src.Plan, src.Cluster, src.Schemas, src.Known)
 	if err := cmp.Or(err, report.Refusal, report.Topics.Excluded().Err()); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	// The check takes a sink of an earlier stage that Kafka hides from us for one that has not been created yet.
 	_, denied := src.Cluster.Missing(ctx, src.Plan.Exact())
 	for _, name := range src.Plan.Exact() {
 		if err := denied[name]; err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 	}
 	if len(report.Topics) == 0 {
-		return nil, stream.Stopf("no topic matches the source")
+		return nil, nil, stream.Stopf("no topic matches the source")
 	}
 	commits, err := src.Cluster.Commits(ctx, src.Known.Group)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	isCommitted := func(topic *preflight.Topic) bool { return slices.ContainsFunc(topic.Partitions, commits.Has) }
 	if !slices.ContainsFunc(report.Topics, isCommitted) {
-		return nil, stream.Stopf("the consumer group %s has no offsets for the source, so it is not known which windows are "+
+		return nil, nil, stream.Stopf("the consumer group %s has no offsets for the source, so it is not known which windows are "+
 			"closed. Check that --group is the same as for the workers, and that the pipeline has run", src.Known.Group)
 	}
-	if len(report.Create) > 0 {
-		return nil, backfill.NotWritten(report.Create)
+	missing := report.Create
+	topics = report.Topics
+	for _, shared := range report.Topics.BySink() {
+		sink := shared[0].Sink
+		if slices.Contains(missing, sink) && !slices.ContainsFunc(shared, isCommitted) {
+			unwritten = append(unwritten, shared...)
+			topics = slices.DeleteFunc(slices.Clone(topics), func(topic *preflight.Topic) bool { return topic.Sink == sink })
+			missing = slices.DeleteFunc(missing, func(name string) bool { return name == sink || name == src.Plan.Spec.Updates.TopicOf(sink) })
+		}
 	}
-	return report.Topics, nil
+	if len(missing) > 0 {
+		return nil, nil, backfill.NotWritten(missing)
+	}
+	return topics, unwritten, nil
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -187,11 +188,14 @@ func field(r *Record, name string) string {
 	}
 }
 
+// plainDecimal matches a text such as -40.00, which a spreadsheet takes for a number. With a plus, it may be a telephone number.
+var plainDecimal = regexp.MustCompile(`^-\d+([.,]\d+)?$`)
+
 // harmless keeps a spreadsheet from taking a text for a formula, and a terminal from taking it for a command. Control
 // characters are escaped as in JSON, so that different texts stay different. Tabs and line breaks are kept.
 func harmless(text string) string {
 	var b strings.Builder
-	if text != "" && strings.ContainsRune("=+-@\t\r", rune(text[0])) {
+	if text != "" && strings.ContainsRune("=+-@\t\r", rune(text[0])) && !plainDecimal.MatchString(text) {
 		b.WriteByte('\'')
 	}
 	for i, r := range text {

@@ -4,6 +4,7 @@ package auditapi
 
 import (
 	"encoding/json"
+	"slices"
 	"strings"
 	"time"
 
@@ -54,6 +55,11 @@ type Result struct {
 	Table  Values `json:"table"`
 }
 
+// DiffersOnlyInWarnings reports whether the result is different, although all its values agree.
+func (r *Result) DiffersOnlyInWarnings() bool {
+	return r.Verdict == Different && slices.Equal(r.Fields, []string{WarningsField})
+}
+
 // WarningsField is the name under which Values have their warnings, if there are any.
 const WarningsField = "$warnings"
 
@@ -93,6 +99,8 @@ type Summary struct {
 	Sizes        []*Size    `json:"sizes"`
 	Rejected     []Rejected `json:"rejected,omitempty"`
 	Repairs      []Repair   `json:"repairs,omitempty"` // in the order in which to run them
+	// Withheld says which windows have no repair, because it would make their results worse.
+	Withheld []string `json:"withheld,omitempty"`
 }
 
 // Size is the outcome for one window size of a pipeline.
@@ -108,9 +116,11 @@ type Size struct {
 	// Warnings counts the results that carry each code, and Rejected the records that were rejected with it.
 	Warnings map[string]int64 `json:"warnings"`
 	Rejected map[string]int64 `json:"rejected"`
-	// NotAllowed has those of these codes that fail the audit.
+	// NotAllowed has those of these codes that fail the audit, and those of the notes that do.
 	NotAllowed []string `json:"not_allowed,omitempty"`
-	Notes      []string `json:"notes,omitempty"`
+	// NotCompared has the fields of the spec that some equal results are too old to have.
+	NotCompared []string `json:"not_compared,omitempty"`
+	Notes       []string `json:"notes,omitempty"`
 
 	SpecDigest string            `json:"spec_digest"`      // as in the header aggrun-backfill
 	Tables     map[string]string `json:"tables,omitempty"` // the digest of each lookup table, by its path in the spec
@@ -126,6 +136,8 @@ type Sink struct {
 	Missing   int64  `json:"missing"`
 	Extra     int64  `json:"extra"`
 	Unchecked int64  `json:"unchecked"`
+	// OnlyWarnings counts those of Different whose values agree.
+	OnlyWarnings int64 `json:"only_warnings,omitempty"`
 }
 
 // Count returns the counter of a verdict.
@@ -168,9 +180,11 @@ type Rejected struct {
 
 // Repair is a command that corrects some of the differences.
 type Repair struct {
-	Kind     string   `json:"kind"`               // Shell or SQL
-	Database string   `json:"database,omitempty"` // for SQL, its name in the spec
-	Command  string   `json:"command"`
+	Kind     string `json:"kind"`               // Shell or SQL
+	Database string `json:"database,omitempty"` // for SQL, its name in the spec
+	Command  string `json:"command"`
+	// Review says that the stored results may be right, so that a person has to decide. Cautions then says why.
+	Review   bool     `json:"review,omitempty"`
 	Cautions []string `json:"cautions,omitempty"`
 }
 

@@ -1,6 +1,7 @@
 package auditprint
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"maps"
@@ -26,8 +27,20 @@ type textPrinter struct {
 // areAlike reports whether two results are of one kind. One bad record changes the warnings of a whole window, and these
 // results must not crowd out the one whose values differ.
 func areAlike(a, b *auditapi.Result) bool {
-	onlyWarnings := []string{auditapi.WarningsField}
-	return a.Verdict == b.Verdict && a.Reason == b.Reason && slices.Equal(a.Fields, onlyWarnings) == slices.Equal(b.Fields, onlyWarnings)
+	return a.Verdict == b.Verdict && a.Reason == b.Reason && a.DiffersOnlyInWarnings() == b.DiffersOnlyInWarnings()
+}
+
+// rankOf says which results are listed first, beginning with 0.
+func rankOf(r *auditapi.Result) int {
+	switch {
+	case r.Verdict == auditapi.Equal:
+		return 3
+	case r.DiffersOnlyInWarnings():
+		return 2
+	case r.Verdict == auditapi.Unchecked:
+		return 1
+	}
+	return 0
 }
 
 // kind has the results of a sink that are alike.
@@ -74,6 +87,10 @@ func (p *textPrinter) Summary(s *auditapi.Summary) error {
 	p.paragraph(notes...)
 	p.printRejected(s.Rejected)
 	p.printRepairs(s.Repairs)
+	p.printForReview(s.Repairs)
+	for _, text := range s.Withheld {
+		p.paragraph(text)
+	}
 	p.paragraph(outcomeOf(s))
 	_, err := io.WriteString(p.out, p.text.String())
 	return err
@@ -92,20 +109,21 @@ func (p *textPrinter) paragraph(lines ...string) {
 func (p *textPrinter) printSink(sink *auditapi.Sink, width int, zone *time.Location) {
 	counts := []string{words.Number(sink.Equal) + " equal"}
 	for _, verdict := range []auditapi.Verdict{auditapi.Different, auditapi.Missing, auditapi.Extra, auditapi.Unchecked} {
-		if n := *sink.Count(verdict); n > 0 {
+		n := *sink.Count(verdict)
+		if verdict == auditapi.Different {
+			n -= sink.OnlyWarnings
+		}
+		if n > 0 {
 			counts = append(counts, words.Number(n)+" "+string(verdict))
 		}
 	}
-	p.line("%-*s  %s", width, sink.Sink, strings.Join(counts, ", "))
-	var wrong, equal []*kind
-	for _, k := range p.kinds[sink.Sink] {
-		if k.first[0].Verdict == auditapi.Equal {
-			equal = append(equal, k)
-		} else {
-			wrong = append(wrong, k)
-		}
+	if sink.OnlyWarnings > 0 {
+		counts = append(counts, words.Number(sink.OnlyWarnings)+" different only in "+words.Choose(sink.OnlyWarnings, "its", "their")+" warnings")
 	}
-	for _, k := range slices.Concat(wrong, equal) {
+	p.line("%-*s  %s", width, sink.Sink, strings.Join(counts, ", "))
+	kinds := p.kinds[sink.Sink]
+	slices.SortStableFunc(kinds, func(a, b *kind) int { return cmp.Compare(rankOf(a.first[0]), rankOf(b.first[0])) })
+	for _, k := range kinds {
 		for _, r := range k.first {
 			p.line("  %s", lineOf(r, sink.Table, zone))
 		}
@@ -166,18 +184,14 @@ func (p *textPrinter) printRejected(all []auditapi.Rejected) {
 	}
 }
 
+// printRepairs prints the repairs that need no review, all of which are backfills.
 func (p *textPrinter) printRepairs(all []auditapi.Repair) {
 	var cautions []string
-	heading := ""
-	for _, repair := range all {
-		own := "To correct these results:"
-		if repair.Kind == auditapi.SQL {
-			own = "To correct the rows, run this in the database " + repair.Database + ":"
-		}
-		if own != heading {
-			heading = own
-			p.paragraph(heading)
-		}
+	safe := slices.DeleteFunc(slices.Clone(all), func(r auditapi.Repair) bool { return r.Review })
+	if len(safe) > 0 {
+		p.paragraph("To correct these results:")
+	}
+	for _, repair := range safe {
 		p.text.WriteString("  " + repair.Command + "\n")
 		for _, caution := range repair.Cautions {
 			if !slices.Contains(cautions, caution) {
@@ -188,11 +202,38 @@ func (p *textPrinter) printRepairs(all []auditapi.Repair) {
 	p.paragraph(cautions...)
 }
 
+// printForReview prints the other repairs. The cautions follow their command, or the last of several that share them.
+func (p *textPrinter) printForReview(all []auditapi.Repair) {
+	heading := ""
+	for i, repair := range all {
+		if !repair.Review {
+			continue
+		}
+		own := "Review before you run this, because the stored results may be right:"
+		if repair.Kind == auditapi.SQL {
+			own = "Review before you run this in the database " + repair.Database + ", because the rows may be right:"
+		}
+		if own != heading {
+			heading = own
+			p.paragraph(heading)
+		}
+		p.text.WriteString("  " + repair.Command + "\n")
+		if i+1 < len(all) && slices.Equal(all[i+1].Cautions, repair.Cautions) {
+			continue
+		}
+		for _, caution := range repair.Cautions {
+			p.line("    %s", caution)
+		}
+	}
+}
+
 func outcomeOf(s *auditapi.Summary) string {
 	if !s.Passed {
 		return "The audit did not pass."
 	}
 	var from, to time.Time
+	tables := map[string]bool{}
+	notCompared := map[string]bool{}
 	for _, size := range s.Sizes {
 		if !size.From.IsZero() && (from.IsZero() || size.From.Before(from)) {
 			from = size.From
@@ -200,9 +241,25 @@ func outcomeOf(s *auditapi.Summary) string {
 		if size.To.After(to) {
 			to = size.To
 		}
+		for _, sink := range size.Sinks {
+			tables[sink.Table] = true
+		}
+		for _, field := range size.NotCompared {
+			notCompared[field] = true
+		}
 	}
 	if from.IsZero() {
 		return "The audit passed."
 	}
-	return "The audit passed. It has checked the results of " + periodText(from, to, s.Sizes[0].Zone) + "."
+	delete(tables, "")
+	return "The audit passed. It has checked the results of " + periodText(from, to, s.Sizes[0].Zone) +
+		naming(" in Kafka and in the ", "table", tables) + naming(", apart from the ", "field", notCompared) + "."
+}
+
+// naming returns a text such as ", apart from the fields a, b", or "" if there are no names.
+func naming(beginning, noun string, names map[string]bool) string {
+	if len(names) == 0 {
+		return ""
+	}
+	return beginning + words.Noun(len(names), noun) + " " + words.List(slices.Sorted(maps.Keys(names)), examples)
 }

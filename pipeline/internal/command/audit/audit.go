@@ -7,7 +7,7 @@
 // Each window size of each pipeline is audited by itself (size.go), and earlier stages come first. Workers and backfills may
 // be writing meanwhile, so all three sides are taken at nearly the same moment, before the long work begins:
 //
-//  1. The dry run fixes the commits of the live pipeline, and the end offsets of the source.
+//  1. Once open transactions have ended (unseen.go), the dry run fixes the commits of the live pipeline, and the end offsets of the source.
 //  2. Once the revisions for these records have been written, the results are read from Kafka.
 //  3. Once the export has these results, the rows are read in one snapshot with the export's offsets (tables.go). Kafka is
 //     then read up to these offsets, so that no row is newer than what is known of Kafka.
@@ -15,13 +15,15 @@
 //     verdict.go draws the conclusion.
 //  5. Whatever is left of the stored results may be extra (leftovers.go).
 //
-// periods.go names the windows that cannot be computed, stages.go carries differences to later stages, and repairs.go
-// builds the commands. Times are event times, in nanoseconds since the epoch.
+// periods.go names the windows that cannot be computed, and stages.go carries differences to later stages. risks.go says
+// whether a stored result may be the right one, needed.go collects that for each pipeline, and repairs.go and statements.go
+// build the commands. Times are event times, in nanoseconds since the epoch.
 package audit
 
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"slices"
 	"time"
 
@@ -40,6 +42,8 @@ type Request struct {
 	Loaded []*planner.Plan
 	// Pipelines has the names of those to audit.
 	Pipelines []string
+	Cluster   *cluster.Client
+	Log       *slog.Logger
 	// Prepare checks one of Loaded against the cluster.
 	Prepare func(context.Context, *planner.Plan) (backfill.DrySource, error)
 	// Commands builds the commands for one of Loaded.
@@ -56,6 +60,9 @@ type audit struct {
 	databases postgres.Pools
 	// backfills has what each pipeline needs, by its name.
 	backfills map[string]*neededBackfill
+	// isComputed has those of Loaded whose windows have been computed.
+	isComputed map[*planner.Plan]bool
+	marks      cluster.HighMarks // of the source partitions, when the audit began
 	// audited has an entry for each sink whose audit has begun.
 	audited  map[string]*asInput
 	isListed map[auditapi.Rejected]bool // Rollups reject the same records.
@@ -64,15 +71,18 @@ type audit struct {
 // Run audits the pipelines. An error means that it could not finish.
 func Run(ctx context.Context, request Request) (*auditapi.Summary, error) {
 	a := &audit{
-		Request:   request,
-		summary:   auditapi.Summary{Began: time.Now().UTC(), From: request.From.UTC(), To: request.To.UTC()},
-		backfills: map[string]*neededBackfill{},
-		audited:   map[string]*asInput{},
-		isListed:  map[auditapi.Rejected]bool{},
+		Request:    request,
+		summary:    auditapi.Summary{Began: time.Now().UTC(), From: request.From.UTC(), To: request.To.UTC()},
+		backfills:  map[string]*neededBackfill{},
+		isComputed: map[*planner.Plan]bool{},
+		marks:      cluster.HighMarks{},
+		audited:    map[string]*asInput{},
+		isListed:   map[auditapi.Rejected]bool{},
 	}
 	defer a.databases.Close()
+	a.markSources(ctx)
 	for _, plan := range a.Loaded {
-		if !slices.Contains(a.Pipelines, plan.Spec.Name) || !a.Selects(plan.Spec.Window) {
+		if !a.selects(plan) {
 			continue
 		}
 		s := a.newSize(plan)
@@ -84,6 +94,10 @@ func Run(ctx context.Context, request Request) (*auditapi.Summary, error) {
 	a.listBackfills()
 	a.summary.Passed = len(a.summary.Sizes) > 0 && !slices.ContainsFunc(a.summary.Sizes, fails)
 	return &a.summary, nil
+}
+
+func (a *audit) selects(plan *planner.Plan) bool {
+	return slices.Contains(a.Pipelines, plan.Spec.Name) && a.Selects(plan.Spec.Window)
 }
 
 func fails(s *auditapi.Size) bool {

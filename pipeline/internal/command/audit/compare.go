@@ -27,6 +27,7 @@ type comparison struct {
 	// stored, or from the source if Kafka has no version.
 	inKafka, inTable []string
 	gained           []string // the fields that stored is too old to have
+	hasDropped       bool     // stored has a field that the spec no longer has
 	// mayHaveExpired and isOld are as in DryRun.MayHaveExpired. They are set only if stored is nil.
 	mayHaveExpired, isOld bool
 }
@@ -88,6 +89,8 @@ func (s *size) compareRecords(ctx context.Context, c *comparison) error {
 	}
 	c.inKafka = found.Differing
 	c.gained = found.Gained
+	s.hasRenamedField = s.hasRenamedField || found.MayBeRenamed
+	c.hasDropped = len(found.Dropped) > 0
 	for _, name := range found.Dropped {
 		s.dropped[name] = true
 	}

@@ -51,9 +51,10 @@ func (s *size) judgeLeftover(ctx context.Context, v published.Versions) (err err
 	}
 	isCovered, _ := s.dry.Covers(c.Result)
 	switch {
-	case c.stored == nil && c.row == nil:
+	case c.stored == nil && c.row == nil, c.sink.hidden != nil:
 		return nil
 	case !isCovered && v.IsOurs && s.dry.IsOpen(c.Result):
+		c.IsOpen = true
 		return s.record(ctx, c, unchecked(reasonOpen))
 	case !isCovered:
 		return nil
@@ -79,10 +80,10 @@ func (s *size) concludeOfLeftover(c *comparison) conclusion {
 	whyKept := s.dry.WhyKept(c.Result, onlyRevision)
 	switch {
 	case whyKept != "":
-		return unchecked(whyKept)
+		return unchecked(s.reasonOfLoss(c.Result, whyKept))
 	case c.Start <= c.sink.lastEstimatedStart:
-		return unchecked(s.reasonEstimated())
-	case s.backfillOf(s.plan.Plan).cannotWithdraw:
+		return unchecked(s.reasonOfLoss(c.Result, s.reasonEstimated()))
+	case s.needed.cannotWithdraw:
 		return conclusion{auditapi.Extra, "No backfill can remove the result, because " + whyNoWithdrawal +
 			". Remove it from downstream systems yourself."}
 	}
@@ -93,6 +94,9 @@ func (s *size) concludeOfLeftover(c *comparison) conclusion {
 // judgeLeftoverRow judges a row of which Kafka has no version.
 func (s *size) judgeLeftoverRow(ctx context.Context, found *row) error {
 	c := &comparison{sink: s.sinks[string(found.Sink)], row: found}
+	if c.sink.hidden != nil {
+		return nil
+	}
 	gap := int64(s.plan.Spec.Window.Session)
 	c.Result = &stream.Result{Sink: string(found.Sink), Start: found.Start, End: found.End, After: gap, Warnings: found.warnings}
 
@@ -108,7 +112,7 @@ func (s *size) judgeLeftoverRow(ctx context.Context, found *row) error {
 		return nil
 	}
 	if reason := s.dry.WhyKept(c.Result, nil); reason != "" && mayBeLastCopy && !isPartial {
-		return s.record(ctx, c, unchecked(reason))
+		return s.record(ctx, c, unchecked(s.reasonOfLoss(c.Result, reason)))
 	}
 	if mayBeLastCopy && !isPartial {
 		c.sink.table.deletesLastCopies = true
@@ -117,6 +121,7 @@ func (s *size) judgeLeftoverRow(ctx context.Context, found *row) error {
 }
 
 func (s *size) recordExtraRow(ctx context.Context, c *comparison) error {
+	c.sink.table.wrongRows++
 	c.sink.table.toDelete = append(c.sink.table.toDelete, c.row.Key)
 	if c.row.hasStatus(stream.Partial) {
 		return s.record(ctx, c, conclusion{auditapi.Extra, reasonPartial})

@@ -1,13 +1,13 @@
 package audit
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"time"
 
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/worker/backfill"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -21,6 +21,12 @@ func (s *size) reportPeriods() error {
 	quiet := map[string]bool{} // the sinks whose open windows have no results
 	for _, counts := range s.report.Sinks {
 		k := s.sinks[counts.Sink]
+		if k.hidden != nil {
+			if err := s.reportHidden(k); err != nil {
+				return err
+			}
+			continue
+		}
 		expired, cause := s.dry.Expired(counts.Sink)
 		reason := "The windows cannot be computed again, because " + words.Stop(cause) + " Use `--from earliest` to leave them out."
 		open, openWithRecords := s.dry.Unclosed(counts.Sink)
@@ -39,6 +45,10 @@ func (s *size) reportPeriods() error {
 		if err != nil {
 			return err
 		}
+	}
+	if through := s.dry.SkippedThrough(); through != stream.None {
+		s.note("The windows before " + flagValue(s.plan.Plan, through) + " were left out, because the pipeline has skipped them " +
+			"when it started. To check them too, give --from a time.")
 	}
 	if len(quiet) > 0 {
 		s.note("The last windows of the range are still open in " + listOf(quiet) + ", but have no records so far.")
@@ -59,7 +69,7 @@ func (s *size) futureWindows() engine.Gap {
 
 // reportNoWindow reports that no window of the range can be computed.
 func (s *size) reportNoWindow(cause error) error {
-	period := engine.Gap{From: max(backfill.Nanos(s.From), 0), To: backfill.Nanos(cmp.Or(s.To, s.summary.Began))}
+	period := s.wholePeriod()
 	reason := words.Capital(words.Stop(cause.Error()))
 	reachesPresent := s.To.IsZero() || s.futureWindows() != (engine.Gap{})
 	firstEnd := s.plan.FirstEnd(s.plan.EndOfLastStartedBefore(period.From))

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
+	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
@@ -65,6 +66,7 @@ func (s *size) record(ctx context.Context, c *comparison, found conclusion) (err
 	}
 	warnings := c.storedWarnings() | c.Warnings.Shown()&^backfill.OfLostRecords
 	if found.verdict == auditapi.Equal && warnings == 0 {
+		s.assess(c, nil)
 		return nil
 	}
 	result := s.newResult(c.sink, boundsOf(c.Result), found)
@@ -87,6 +89,12 @@ func (s *size) record(ctx context.Context, c *comparison, found conclusion) (err
 	}
 	result.Table = valuesOfRow(c)
 	result.Group = groupOf(c, result)
+	if result.DiffersOnlyInWarnings() {
+		c.sink.counts.OnlyWarnings++
+	}
+	if !c.IsOpen {
+		s.assess(c, result)
+	}
 	return s.Report(result)
 }
 
@@ -102,7 +110,7 @@ func (s *size) recordPeriod(k *sink, period engine.Gap, found conclusion) error 
 func (s *size) newResult(k *sink, window engine.Gap, found conclusion) *auditapi.Result {
 	return &auditapi.Result{
 		Pipeline: s.plan.Spec.Name,
-		Sink:     k.target.Sink,
+		Sink:     k.counts.Sink,
 		Start:    timeOf(window.From),
 		End:      timeOf(window.To),
 		Verdict:  found.verdict,
@@ -175,12 +183,18 @@ func (s *size) describeRun() {
 	}
 	s.listRejected()
 	s.report.Notes = append(s.report.Notes, s.dry.DismissWarnings()...)
+	s.describeDoubts()
 
+	s.report.NotCompared = slices.Sorted(maps.Keys(s.gained))
 	if len(s.gained) > 0 {
 		s.note("Some stored results lack these fields, which were not compared: " + listOf(s.gained) + ".")
 	}
 	if len(s.dropped) > 0 {
 		s.note("The spec no longer has these fields, which were not compared: " + listOf(s.dropped) + ".")
+	}
+	if s.hasRenamedField {
+		s.require(finding.FieldRemoved, "An aggregate may have been renamed, so a query of its new name would miss the earlier "+
+			"results. If only the name has changed, a backfill with --overwrite gives them the new one.")
 	}
 	noteCount := func(n int64, format string) {
 		if n > 0 {
@@ -191,6 +205,37 @@ func (s *size) describeRun() {
 		"because they are so old that Kafka has probably deleted %s.")
 	noteCount(s.onlyInTable, "Only the table was compared for %s that Kafka may have deleted.")
 	noteCount(s.foreign, "The audit has ignored %s of other pipelines in the sink.")
+}
+
+// describeDoubts adds the records that may count twice, or wrongly not at all.
+func (s *size) describeDoubts() {
+	doubts := s.dry.Doubts()
+	if copies := doubts.StrayCopies; copies.Records > 0 {
+		s.require(finding.RepeatsMissed, "Some records, such as "+copies.Example+", have the same id as one in another partition. "+
+			"Deduplication works only within a partition, so both count.")
+	}
+	if dismissed := doubts.Dismissed; dismissed.Records > 0 {
+		s.require(finding.DismissedReadable, "The range has dismissed records that can be read, such as "+dismissed.Example+".")
+	}
+	for _, topic := range slices.Sorted(maps.Keys(doubts.ReusedIDs)) {
+		reused := doubts.ReusedIDs[topic]
+		s.note("Deduplication has dropped at least " + words.Plural(reused.Rows, "row") + " that have the same id but different " +
+			"event times, such as " + planner.PositionOf(reused.Partition, reused.Offset) + ". If these are separate events, the " +
+			"results are too low. [" + string(finding.IDReused) + "]")
+	}
+	if doubts.HasUncomparedIDs {
+		s.note("Only some of the ids were compared across partitions, because all would take more than max_samples.")
+	}
+}
+
+// require adds a note that fails the audit, unless the user allows its code.
+func (s *size) require(code finding.Code, text string) {
+	if s.Allows(s.plan.Spec.Name, string(code)) {
+		s.note(text + " That is allowed by `--allow " + string(code) + "`.")
+		return
+	}
+	s.note(text + " To accept that, pass `--allow " + string(code) + "`.")
+	s.report.NotAllowed = append(s.report.NotAllowed, string(code))
 }
 
 func listOf(names map[string]bool) string { return words.List(slices.Sorted(maps.Keys(names)), 50) }
@@ -237,7 +282,7 @@ func (s *size) conclude() *auditapi.Size {
 		s.report.To = timeOf(s.checked.To)
 	}
 	for _, code := range (stream.KnownWarnings.Shown() &^ s.allowed).Codes() {
-		if s.report.Warnings[code]+s.report.Rejected[code] > 0 {
+		if s.report.Warnings[code]+s.report.Rejected[code] > 0 && !slices.Contains(s.report.NotAllowed, code) {
 			s.report.NotAllowed = append(s.report.NotAllowed, code)
 		}
 	}

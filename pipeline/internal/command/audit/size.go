@@ -25,6 +25,7 @@ type size struct {
 	plan    planner.Opened  // the live one
 	allowed stream.Warnings // those that the user accepts
 	report  *auditapi.Size
+	needed  *neededBackfill // of the pipeline
 
 	source backfill.DrySource
 	dry    *backfill.DryRun
@@ -45,6 +46,7 @@ type size struct {
 	expired, onlyInTable, foreign int64
 	expiredThrough                int64 // the end of the last window that expired counts
 
+	hasRenamedField    bool // some result lacks a named aggregate, and has a field that the spec lacks
 	hasOutdatedSamples bool // some computed result has stream.SampleOutdated
 }
 
@@ -56,6 +58,12 @@ type sink struct {
 	inputs wrongInputs
 	*asInput
 
+	// hidden has the source partitions in which a transaction has not ended. If there are any, no result is judged.
+	hidden []stream.Partition
+	// oldWindows have a risk of changedSpec unless they are among renewedWindows, in which a backfill has written a result
+	// since the last change.
+	oldWindows, renewedWindows map[engine.Gap]bool
+
 	hasOpenResults bool
 	needsRewind    bool
 	missingRows    []table.Key
@@ -66,6 +74,7 @@ func (a *audit) newSize(plan *planner.Plan) *size {
 		audit:   a,
 		plan:    planner.Open(plan),
 		report:  describe(plan),
+		needed:  a.backfillOf(plan),
 		sinks:   map[string]*sink{},
 		gained:  map[string]bool{},
 		dropped: map[string]bool{},
@@ -98,7 +107,7 @@ func (s *size) run(ctx context.Context) error {
 	defer s.tables.spool.Close()
 	awaitRevisions := func(ctx context.Context) error { return s.await(ctx, s.dry.IsRevised) }
 	steps := []func(context.Context) error{
-		awaitRevisions, s.kafka.Read, s.readTables, s.findWrongInputs, s.checkWithdrawal, s.compute, s.judgeLeftovers,
+		awaitRevisions, s.kafka.Read, s.readTables, s.findWrongInputs, s.checkWithdrawal, s.leaveOutSkipped, s.compute, s.judgeLeftovers,
 	}
 	for _, step := range steps {
 		if err := step(ctx); err != nil {
@@ -108,8 +117,13 @@ func (s *size) run(ctx context.Context) error {
 	if err := s.reportPeriods(); err != nil {
 		return err
 	}
+	if err := s.reportUnwritten(); err != nil {
+		return err
+	}
 	s.describeRun()
-	s.completeBackfill()
+	s.assessRun()
+	s.isComputed[s.plan.Plan] = true
+	s.needed.changedSettings = append(s.needed.changedSettings, s.dry.ChangedSettings()...)
 	return s.listStatements(ctx)
 }
 
@@ -124,10 +138,15 @@ func (s *size) locate(ctx context.Context) (err error) {
 		output, _ := s.source.Serde.Output(shared[0].Name) // The checks have refused topics whose names clash.
 		k := &sink{target: table.Targets(s.plan.Plan, shared[0].Name, output)[0]}
 		k.asInput = &asInput{wrongWindows: map[engine.Gap]bool{}, computableFrom: warned.Farthest, lastEstimatedStart: stream.None}
+		k.oldWindows = map[engine.Gap]bool{}
+		k.renewedWindows = map[engine.Gap]bool{}
 		k.counts.Sink = k.target.Sink
 		s.sinks[k.target.Sink] = k
 		s.report.Sinks = append(s.report.Sinks, &k.counts)
 		s.audited[k.target.Sink] = k.asInput
+	}
+	if err := s.awaitTransactions(ctx); err != nil {
+		return err
 	}
 	s.dry, err = backfill.Locate(ctx, s.source, backfill.DryRequest{
 		From:     s.From,

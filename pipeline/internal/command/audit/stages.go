@@ -86,7 +86,8 @@ func (s *size) findWrongInputs(ctx context.Context) error {
 			if window.From < earlier.computableFrom || window.From <= earlier.lastEstimatedStart {
 				lost = append(lost, counted)
 			} else {
-				s.backfillOf(link.Writer).include(link.Writer, window)
+				s.include(link.Writer, window)
+				s.needed.earlierStages[s.backfillOf(link.Writer)] = true
 			}
 		}
 		if len(times) > 0 {
@@ -161,6 +162,7 @@ func (s *size) reportUnseenInputs(k *sink) error {
 				continue
 			}
 			previous = windows
+			s.assessOrigin(&comparison{sink: k, Computed: backfill.Computed{Result: &stream.Result{Sink: k.target.Sink, Start: windows.From, End: windows.To}}})
 			if err := s.recordPeriod(k, windows, s.concludeOfInputs(k, windows)); err != nil {
 				return err
 			}
@@ -181,11 +183,10 @@ func (s *size) concludeOfInputs(k *sink, window engine.Gap) conclusion {
 
 	// What the corrected inputs will change is not known yet. They may remove a result, and unless each record counts only
 	// in its own window, they may change other windows.
-	needed := s.needBackfill(k, window)
-	needed.withdraws = true
+	s.needBackfill(k, window).withdraws = true
 	isTumbling := s.plan.Spec.Window.Kind() == spec.KindClock && s.plan.Advance == s.plan.Size
 	if !isTumbling || s.plan.Carries {
-		needed.include(s.plan.Plan, engine.Gap{From: backfill.Nanos(s.From), To: backfill.Nanos(s.pastEnd())})
+		s.include(s.plan.Plan, engine.Gap{From: s.requested().From, To: s.plan.Pane(s.requested().To)})
 	}
 	return conclusion{auditapi.Different, reason}
 }

@@ -37,8 +37,10 @@ type storedTable struct {
 	exported *postgres.Exported
 	types    []postgres.ColumnType         // by exported.Columns
 	rows     map[packedKey]published.Place // those that no result has claimed yet
+	firstEnd int64                         // of the earliest row, if there is any
 	columnOf map[string]int                // the results of column
 
+	wrongRows         int64 // those that SQL has to delete, replace or bring back
 	toDelete          []table.Key
 	deletesLastCopies bool // Kafka may have had the results of some of these rows, and no longer has them
 }
@@ -186,6 +188,9 @@ func (all *tables) read(ctx context.Context, t *storedTable) (err error) {
 			it.PutBytes(v)
 		}
 		before := len(t.rows)
+		if before == 0 || r.End < t.firstEnd {
+			t.firstEnd = r.End
+		}
 		t.rows[pack(r.Key)], err = all.spool.Add(it)
 		if len(t.rows) == before {
 			return fmt.Errorf("the table %s has lost its primary key, and has a row twice in the window that ends at %s",

@@ -35,6 +35,14 @@ const (
 	reasonPartial = "The table has a partial row, although the window is closed."
 )
 
+// reasonOfLoss returns the reason why a result may be right although the source yields another, given the usual one.
+func (s *size) reasonOfLoss(r *stream.Result, usual string) string {
+	if s.dry.HasLostTopic(r) {
+		return "The stored result may be right, because " + topicIsDeleted + ". Choose a later --from to leave it out."
+	}
+	return usual
+}
+
 func (s *size) reasonEstimated() string {
 	reason := "The source has lost records, and only an estimate says that this window needs none of them. " + backfill.CompleteFromAdvice
 	if s.plan.LongestWithin() > 0 {
@@ -50,6 +58,9 @@ func (c *comparison) isOnlyEstimated() bool {
 
 // judge counts and reports a computed result that has been compared.
 func (s *size) judge(ctx context.Context, c *comparison) error {
+	if c.sink.hidden != nil {
+		return nil
+	}
 	if c.isOnlyEstimated() && !c.IsOpen {
 		c.sink.lastEstimatedStart = max(c.sink.lastEstimatedStart, c.Start)
 	}
@@ -62,12 +73,13 @@ func (s *size) judge(ctx context.Context, c *comparison) error {
 		c.sink.hasOpenResults = true
 		found = unchecked(reasonOpen)
 	case hasWrongInput && c.isOnlyEstimated():
-		found = unchecked(s.reasonEstimated())
+		found = unchecked(s.reasonOfLoss(c.Result, s.reasonEstimated()))
 	case hasWrongInput:
 		found = s.concludeOfInputs(c.sink, boundsOf(c.Result))
 	case hasOnlyExpired && c.isOld && s.From.IsZero():
 		s.expired++
 		s.expiredThrough = max(s.expiredThrough, c.End)
+		s.addRisk(c.Result, hasExpiredResult, "")
 		return nil
 	case hasOnlyExpired:
 		found = unchecked(reasonResultExpired)
@@ -95,11 +107,15 @@ func (s *size) concludeAgainstSource(c *comparison) conclusion {
 	case s.dry.AwaitsRevision(c.Result):
 		return unchecked(reasonRevisionBehind)
 	case c.WhyKept != "":
-		return unchecked(c.WhyKept)
+		return unchecked(s.reasonOfLoss(c.Result, c.WhyKept))
 	case c.isOnlyEstimated():
-		return unchecked(s.reasonEstimated())
+		return unchecked(s.reasonOfLoss(c.Result, s.reasonEstimated()))
 	}
 	s.needBackfill(c.sink, boundsOf(c.Result))
+	// Only a backfill from early enough reads a record that was dated ahead, and so can count it or clear its warning.
+	if c.storedWarnings().Has(stream.FutureRecords) && !c.Warnings.Has(stream.FutureRecords) || s.dry.HadRowsAhead(c.Result) {
+		s.include(s.plan.Plan, engine.Gap{From: s.requested().From, To: c.End})
+	}
 	if c.mayHaveExpired && c.row != nil {
 		return conclusion{auditapi.Different, reasonOnlyRow}
 	}
@@ -117,13 +133,14 @@ func concludeOfRow(c *comparison) conclusion {
 		return unchecked("The table does not exist. Check that the audit and the workers use the same database and schema.")
 	case t.isBehind(c.versions):
 		return unchecked(reasonExportBehind)
-	case c.row == nil:
+	}
+	t.wrongRows++
+	c.sink.needsRewind = true
+	if c.row == nil {
 		key, _ := c.sink.rowOf(c.stored)
 		c.sink.missingRows = append(c.sink.missingRows, key)
-		c.sink.needsRewind = true
 		return conclusion{verdict: auditapi.Missing}
 	}
-	c.sink.needsRewind = true
 	if !rewindReplaces(c) {
 		t.toDelete = append(t.toDelete, c.row.Key)
 	}

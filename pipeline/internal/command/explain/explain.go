@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/internal/commandapi/explainapi"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -72,6 +73,9 @@ func New(plan *planner.Plan, o explainapi.Options) (e *Explainer, err error) {
 // Run passes the rows to Options.Row. It fails if there are none, but the report then still has any results.
 func (e *Explainer) Run(ctx context.Context, source backfill.DrySource) (report explainapi.Report, err error) {
 	e.source = source
+	if err := e.awaitTransactions(ctx); err != nil {
+		return report, err
+	}
 	if err := e.locate(ctx); err != nil {
 		return report, err
 	}
@@ -95,6 +99,18 @@ func (e *Explainer) Run(ctx context.Context, source backfill.DrySource) (report 
 		err = e.noRows()
 	}
 	return report, err
+}
+
+// transactionPatience is how long explain waits for open transactions. Unlike with an audit, somebody is waiting for it.
+const transactionPatience = 10 * time.Second
+
+func (e *Explainer) awaitTransactions(ctx context.Context) error {
+	deadline := time.Now().Add(transactionPatience)
+	_, open, err := e.source.Cluster.AwaitStable(ctx, e.source.Inputs(), cluster.HighMarks{}, deadline, func([]stream.Partition) {})
+	if len(open) > 0 {
+		e.Note("an open transaction hides the last records of " + cluster.NamePartitions(open) + ", so rows may be missing.")
+	}
+	return err
 }
 
 // locate begins a dry run that covers every window which --at can mean.

@@ -22,6 +22,8 @@ type Difference struct {
 	Differing []string
 	// The spec has gained or dropped these since the stored result was written, so they say nothing against it.
 	Gained, Dropped []string
+	// MayBeRenamed says that the stored result has a dropped field, and lacks a named aggregate of the spec.
+	MayBeRenamed bool
 }
 
 // Compare compares two results of a sink. Each comes with the decoder that knows its registry.
@@ -44,7 +46,8 @@ func Compare(
 	differing, onlyComputed, onlyStored := differences(target.Plan, computedFields, storedFields)
 	found.Differing = differing
 	// Line protocol leaves out nulls, so there a missing field may as well be one that had no value.
-	if _, format := records.PlainResult(stored); format == spec.FormatInflux {
+	_, format := records.PlainResult(stored)
+	if format == spec.FormatInflux {
 		found.Differing = append(found.Differing, onlyComputed...)
 	} else {
 		found.Gained = onlyComputed
@@ -55,6 +58,11 @@ func Compare(
 		} else {
 			found.Dropped = append(found.Dropped, name)
 		}
+	}
+	if len(found.Dropped) > 0 && format != spec.FormatInflux {
+		found.MayBeRenamed = slices.ContainsFunc(target.Plan.Spec.Aggregates, func(a spec.Named) bool {
+			return !slices.ContainsFunc(storedFields, func(f resultvalues.Field) bool { return f.Name == a.Name })
+		})
 	}
 	return found, nil
 }

@@ -42,6 +42,9 @@ type Results struct {
 	// LastOffsets has the offset of the last wanted result in each partition that has one.
 	LastOffsets map[stream.Partition]int64
 
+	// FirstCloses has, for each sink that has wanted results, the time at which the first one closes, in ns.
+	FirstCloses map[string]int64
+
 	partitionCounts cluster.PartitionCounts
 
 	sinkOf   map[string]string         // for each sink and updates topic
@@ -92,6 +95,7 @@ func New(cfg Config) *Results {
 		Config:      cfg,
 		Offsets:     cluster.Ranges{},
 		LastOffsets: map[stream.Partition]int64{},
+		FirstCloses: map[string]int64{},
 		sinkOf:      map[string]string{},
 		places:      map[resultID]places{},
 		isFormer:    map[string]bool{},

@@ -66,6 +66,9 @@ func (all *Results) note(ctx context.Context, r *kgo.Record) error {
 		return err
 	}
 	all.LastOffsets[stream.Partition{Topic: r.Topic, ID: r.Partition}] = r.Offset
+	if first, isKnown := all.FirstCloses[id.Sink]; !isKnown || id.Closes*1e6 < first {
+		all.FirstCloses[id.Sink] = id.Closes * 1e6
+	}
 	key := id.compact()
 	at := all.places[key]
 	place := &at.inUpdates
@@ -99,7 +102,7 @@ func (all *Results) identify(ctx context.Context, r *kgo.Record) (id identity, i
 	id = identity{ResultID: cluster.ResultIDOf(r)}
 	id.Sink = sink
 	writer := cluster.WriterOf(r)
-	if !isRewrite(r) {
+	if !IsRewrite(r) {
 		of := sinkWriter{sink, writer}
 		all.activity[of] = all.activity[of].With(engine.Gap{From: id.Closes, To: id.Closes})
 	}

@@ -32,7 +32,7 @@ func (v Versions) Latest() []*kgo.Record {
 		switch {
 		case cluster.IsSinkAhead(v.InSink, v.InUpdates):
 			latest = latest[:1]
-		case isRewrite(v.InUpdates):
+		case IsRewrite(v.InUpdates):
 			latest = latest[1:]
 		}
 	}
@@ -42,8 +42,8 @@ func (v Versions) Latest() []*kgo.Record {
 // IsStanding reports whether there is a record, and it is no tombstone.
 func IsStanding(r *kgo.Record) bool { return r != nil && len(r.Value) > 0 }
 
-// isRewrite reports whether a backfill or a revision run has written a record.
-func isRewrite(r *kgo.Record) bool { return records.BackfillMark(r) != nil }
+// IsRewrite reports whether there is a record, and a backfill or a revision run has written it.
+func IsRewrite(r *kgo.Record) bool { return r != nil && records.BackfillMark(r) != nil }
 
 // ResultOf returns the window, key, shard and warnings of a record in one of the topics.
 func (v Versions) ResultOf(r *kgo.Record) *stream.Result {

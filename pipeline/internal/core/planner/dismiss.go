@@ -47,19 +47,27 @@ func (p Opened) WarnsOf(id stream.Partition, bad *stream.BadRecord) bool {
 	return !bad.LeftOut && !p.Dismisses(id, bad.Offset)
 }
 
-// CheckDismissed returns a warning if a batch has rows of records that the spec lists.
-func (p Opened) CheckDismissed(b *stream.Batch) []finding.Finding {
+// DismissedRows returns the first row of each record in a batch that the spec lists.
+func (p Opened) DismissedRows(b *stream.Batch) (rows []int) {
 	listed := p.dismissed[b.Partition]
 	if len(listed) == 0 || len(b.Offsets) == 0 {
 		return nil
 	}
 	from, _ := slices.BinarySearch(listed, b.Offsets[0])
 	to, _ := slices.BinarySearch(listed, b.Next)
-	var readable []string
 	for _, offset := range listed[from:to] {
-		if _, hasRow := slices.BinarySearch(b.Offsets, offset); hasRow {
-			readable = append(readable, PositionOf(b.Partition, offset))
+		if row, hasRow := slices.BinarySearch(b.Offsets, offset); hasRow {
+			rows = append(rows, row)
 		}
+	}
+	return rows
+}
+
+// CheckDismissed returns a warning if a batch has rows of records that the spec lists.
+func (p Opened) CheckDismissed(b *stream.Batch) []finding.Finding {
+	var readable []string
+	for _, row := range p.DismissedRows(b) {
+		readable = append(readable, PositionOf(b.Partition, b.Offsets[row]))
 	}
 	if len(readable) == 0 {
 		return nil

@@ -194,7 +194,7 @@ func (z size) reachOfEdit(tables []planner.UsedTable, revisable windows) []Cost 
 	}
 	return []Cost{z.cost(finding.TableBackdated, revisable, "the edit of %s is backdated, and can affect %s, which can still "+
 		"be revised. A revision applies the current rows to all records of a window, but only a late record starts one. "+
-		"To apply the edit in any case, run a backfill with --overwrite", nameTables(tables), z.name(revisable))}
+		"To apply the edit in any case, run aggrun audit, which prints the backfill for just the windows that change", nameTables(tables), z.name(revisable))}
 }
 
 // JumpAdvice explains what happens if a cell changes that is a part of a counter.

@@ -153,17 +153,8 @@ func (d *DryRun) mayHaveLost(topic string, r *stream.Result) (may, isOld bool) {
 	return true, isCut && len(remaining) > 0 && r.Closes() <= slices.Min(remaining)
 }
 
-// Changes returns the settings in which the live pipeline differs from the plan. The windows that end by olderThrough are
-// known to have been written with other rows, groups, windows or lookup tables. It is None if there are none.
-func (d *DryRun) Changes() (settings []string, olderThrough int64) {
-	olderThrough = stream.None
-	for _, p := range d.job.partitions {
-		if p.windows.sameBasisAfter != farthestTime {
-			olderThrough = max(olderThrough, p.windows.sameBasisAfter)
-		}
-	}
-	return d.job.changedParts, olderThrough
-}
+// ChangedSettings returns the settings in which the live pipeline differs from the plan.
+func (d *DryRun) ChangedSettings() []string { return d.job.changedParts }
 
 // NotWritten returns the NoWindow error for a plan whose sinks or updates topics do not all exist.
 func NotWritten(missing []string) error {

@@ -71,10 +71,6 @@ func (d *DryRun) WhyKept(r *stream.Result, revision *kgo.Record) string {
 // RefuseWithdrawal returns the error with which a backfill of the plan would refuse --withdraw, or nil.
 func (d *DryRun) RefuseWithdrawal(ctx context.Context) error { return d.job.refuseWithdrawal(ctx) }
 
-// HadFutureRecords reports whether any stored result has carried future-records, which only a backfill from an early
-// enough time clears (future.go). It can be called after Compute.
-func (d *DryRun) HadFutureRecords() bool { return len(d.settlement.hadFutureRecords) > 0 }
-
 // IsRevised looks at the commits of the live pipeline, and reports whether it has written all revisions that the records up
 // to the run's end offsets can cause in the run's windows.
 func (d *DryRun) IsRevised(ctx context.Context) (bool, error) {

@@ -82,15 +82,43 @@ func (j *Job) listRejection(p *scannedPartition, b *stream.Batch, r warned.Rejec
 	case slices.ContainsFunc(r.Times, func(t int64) bool { return j.overlapsRequest(p, t, t+1) }):
 		j.rejections.add(rejected)
 	case r.IsUndated():
-		p.unplaced.add(rejected)
+		p.beforeNextRow.add(rejected)
 	}
 }
 
+// neighbour is a row next to a rejected record.
+type neighbour struct{ offset, eventTime int64 }
+
+// passRows is called with the next rows of a partition. It lists the undated records before them if either of their
+// neighbours in the log is in the request, as when a gateway uploads old records. Otherwise they wait to be placed.
+func (j *Job) passRows(p *scannedPartition, id stream.Partition, offsets, times []int64) {
+	if len(offsets) > 0 {
+		j.placeByNeighbours(p, id, neighbour{offsets[0], times[0]})
+		p.lastRow = neighbour{offsets[len(offsets)-1], times[len(times)-1]}
+	}
+}
+
+func (j *Job) placeByNeighbours(p *scannedPartition, id stream.Partition, next neighbour) {
+	if p.beforeNextRow.Counts == nil {
+		return
+	}
+	waiting := &p.unplaced
+	for _, row := range []neighbour{p.lastRow, next} {
+		if j.suspect(&j.dryDoubts.BesideUndated, id, row.offset, row.eventTime) {
+			waiting = &j.rejections
+		}
+	}
+	waiting.addAll(p.beforeNextRow)
+	p.beforeNextRow = Rejections{}
+}
+
 // overlapsRequest reports whether the times [from, to) are in requested windows of a partition. The margins that counters
-// and sessions need do not count.
+// and sessions need do not count. The windows that the live pipeline has not closed do, because it cannot close them while
+// it rejects all records.
 func (j *Job) overlapsRequest(p *scannedPartition, from, to int64) bool {
 	period := j.requestedPeriod(p.windows)
-	return from < period.To && to > period.From
+	period.To = min(j.requested.endTime, Nanos(j.request.To))
+	return max(from, period.From) < min(to, period.To)
 }
 
 // noteUndecodable remembers the bad records of some batches, which the scan has listed already.

@@ -15,6 +15,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows/spans"
+	"github.com/aggrun/aggrun/pipeline/internal/startup/preflight"
 	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/aggrun/aggrun/pipeline/registry"
 	"github.com/aggrun/aggrun/spec"
@@ -37,6 +38,8 @@ type fixedMoment struct {
 	commits  cluster.Commits            // of the live pipeline
 	ends     map[stream.Partition]int64 // of the source partitions
 	withOpen bool
+	// firstCloses is nil unless DryRun.LeaveOutSkipped has been called.
+	firstCloses map[string]int64
 }
 
 // limitEnds gives each log the end that it had when it was first seen. f may be nil.
@@ -73,6 +76,9 @@ func DryPlanOf(live *planner.Plan) *planner.Plan {
 type DrySource struct {
 	Source               // Its Plan is the result of DryPlanOf.
 	Live   *planner.Plan // the plan that DryPlanOf was given
+	// Unwritten has the topics that a pattern matches, but that no worker has read, and whose sinks do not exist yet. They
+	// are not among Topics.
+	Unwritten preflight.Topics
 	// Serde knows the schemas of the topics. It registers those of the results in ComputedSchemas, which is in memory.
 	Serde           *records.Serde
 	ComputedSchemas *registry.Client
@@ -149,12 +155,15 @@ func (d *DryRun) Compute(ctx context.Context, hooks DryHooks) error {
 	dry := &dryClient{Client: client, run: d, use: hooks.Results, undecodable: map[recordPlace]bool{}}
 	const closeOpenWindows = false // The client's watermarks close exactly the windows that are wanted.
 	worker := engine.NewWorker(j.Plan, dry, closeOpenWindows)
+	dry.ids.byHash = map[uint64]seenID{}
+	engine.ObserveIDs(worker, dry.observeID)
 	if hooks.Begin != nil {
 		hooks.Begin(worker)
 	}
 	if err := d.drive(ctx, dry, worker); err != nil {
 		return err
 	}
+	j.noteFaultyIDs(worker)
 	if d.settlement, err = client.newSettlement(worker); err != nil {
 		return err
 	}
@@ -212,6 +221,7 @@ type dryClient struct {
 	// undecodable has the bad records whose dead letters are still to come, and refused has all other dead letters.
 	undecodable map[recordPlace]bool
 	refused     Rejections
+	ids         seenIDs
 
 	// These hold the results for the next call of use.
 	results  []stream.Result
@@ -221,6 +231,7 @@ type dryClient struct {
 
 // Poll implements engine.Client.
 func (c *dryClient) Poll(request engine.Request) (engine.Fetch, error) {
+	c.forgetIDs()
 	fetch, err := c.Client.Poll(request)
 	fetch.Spans.Ledger = c.ledger
 	c.ledger = nil
@@ -274,4 +285,13 @@ func (c *dryClient) handOver() error {
 	c.results = c.results[:0]
 	c.computed = c.computed[:0]
 	return err
+}
+
+// Inputs returns the names of all topics that a dry run reads, or would read if their sinks existed.
+func (src DrySource) Inputs() []string {
+	names := slices.Concat(src.Topics.Names(), src.Unwritten.Names())
+	if declared := planner.Open(src.Plan).Spans; declared != nil {
+		names = append(names, declared.Topic)
+	}
+	return names
 }

@@ -28,10 +28,10 @@ func (j *Job) scansAllTimes(id stream.Partition, firstOffset int64, b checkpoint
 	return isLogComplete && firstOffset <= b.Start
 }
 
-// mayMissFutureRecord reports whether the window of a result has carried future-records for a record that this run may
+// mayMissFutureRecord reports whether the window of a result carries future-records for a record that this run may
 // not have read.
 func (c *Client) mayMissFutureRecord(r *stream.Result) bool {
-	if !c.hadFutureRecords[c.job.totalsKeyOf(stream.IDOf(r), r.Shard)] {
+	if c.hadFutureRecords[c.job.totalsKeyOf(stream.IDOf(r), r.Shard)] == 0 {
 		return false
 	}
 	longestLead := warned.Later(planner.Open(c.job.Plan).MaxFuture, warned.FutureHorizon)

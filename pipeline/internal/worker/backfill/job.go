@@ -86,6 +86,10 @@ type Job struct {
 	rejections   Rejections
 	// dismissWarnings names the scanned records that can be read although source.dismiss lists them.
 	dismissWarnings []finding.Finding
+	dryDoubts       Doubts
+	// deletedBefore is the result of checkpoint.Rules.DeletedTopics, and skippedThrough that of DryRun.SkippedThrough.
+	deletedBefore  map[string]int64
+	skippedThrough int64
 
 	badRecords          int64  // how many of the scanned records cannot be used
 	firstBadReason      string // why the first of them cannot be used
@@ -102,6 +106,7 @@ func newJob(src Source, request Request, startedAt int64, longerLeadIns map[stri
 		specVersion:       checkpoint.ResultVersion(src.Plan.Fingerprint, src.Plan.Spec.Sink),
 		startedAt:         startedAt,
 		incompleteThrough: stream.None,
+		skippedThrough:    stream.None,
 		partitions:        map[stream.Partition]*scannedPartition{},
 		rangesByOrigin:    map[resultOrigin][]*windowRange{},
 		partitionCounts:   cluster.PartitionCounts{},

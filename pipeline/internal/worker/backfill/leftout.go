@@ -61,8 +61,7 @@ func (l *leftOut) explainRecreated() string {
 func (l *leftOut) rangeOfShard(windows stream.Windows, incompleteThrough, committedThrough int64) *windowRange {
 	remaining := l.requested
 	if incompleteThrough > remaining.writeAfter {
-		remaining.startTime = windows.EarliestOpenStart(incompleteThrough) // the first complete window
-		remaining.writeAfter = incompleteThrough
+		remaining.beginAfter(windows, incompleteThrough)
 		// For sessions and spans, whose starts are not known in advance, EarliestOpenStart goes back by Reach, the
 		// greatest length of a window. Messages give the time without that margin. For other windows, Reach is 0.
 		l.completeFrom = max(l.completeFrom, remaining.startTime+windows.Reach)
@@ -121,6 +120,11 @@ func (j *Job) noCompleteWindowError(left leftOut) error {
 	if left.recreatedTopics != nil {
 		return noWindowf("all windows between --from and --to may lack records. Windows can be computed from %s%s",
 			completeFrom, left.explainRecreated())
+	}
+	if plan := planner.Open(j.Plan); plan.FollowsAcross && left.completeFrom > j.startedAt+plan.MaxSpan() {
+		return noWindowf("retention has removed samples from which counters and gauges may continue. The source has to keep "+
+			"its records for max_gap (%s) longer than you want to compute windows again%s",
+			words.Nanoseconds(plan.MaxGap), checkpoint.ExplainEmptied(left.emptiedTopics))
 	}
 	if planner.Open(j.Plan).Carries {
 		// Such a plan hands the last sample of each series from window to window, so it needs earlier records too.

@@ -77,6 +77,8 @@ func (j *Job) locate(ctx context.Context) (cluster.Ranges, error) {
 		return nil, err
 	}
 
+	j.deletedBefore = j.rules.DeletedTopics(live, bounds)
+
 	toScan := cluster.Ranges{}
 	left := leftOut{requested: requested, completeFrom: stream.None, earliestEnd: requested.endTime}
 	for _, ids := range shards {
@@ -188,6 +190,7 @@ func (j *Job) locateShard(
 		computedThrough = farthestTime
 	}
 	windows := left.rangeOfShard(plan.Windows, incompleteThrough, computedThrough)
+	j.leaveOutSkipped(ids, windows, live)
 	windows.committedThrough = committedThrough
 	windows.latestTime = stream.None
 	windows.incompleteThrough = history.IncompleteThrough
@@ -217,16 +220,24 @@ func (j *Job) locateShard(
 
 			firstNeededOffset: firstOffset,
 			undated:           warned.Undated{Grace: plan.Grace, Largest: stream.None},
+			lastRow:           neighbour{eventTime: stream.None},
 		}
 		if !j.scansAllTimes(id, firstOffset, bounds[id]) {
 			windows.skipsEarlyArrivals = true
 		}
 		// A late record can be anywhere, so the scan goes to the end of the log.
-		if firstOffset < endOffset && !windows.isEmpty() {
+		// A dry run also looks for rejected records, which may be the reason why no window has closed.
+		needsScan := !windows.isEmpty() || j.fixed != nil && windows.writeAfter < j.requested.endTime
+		if firstOffset < endOffset && needsScan {
 			toScan[id] = checkpoint.Range{From: firstOffset, To: endOffset}
 		}
 	}
 
+	if j.fixed != nil {
+		if err := j.findHistory(ids, windows, live, bounds, logs); err != nil {
+			return err
+		}
+	}
 	if err := j.watchFirstWindows(ids, history.First, live, bounds, logs); err != nil {
 		return err
 	}

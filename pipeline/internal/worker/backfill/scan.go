@@ -46,8 +46,10 @@ type scannedPartition struct {
 	// them (warnings.go).
 	warned  warned.Ranges
 	undated warned.Undated
-	// unplaced has the records that wait in undated. Only a dry run lists them (dryrejections.go).
-	unplaced Rejections
+	// unplaced has the records that wait in undated. Only a dry run lists them (dryrejections.go). They are in beforeNextRow
+	// until a row follows them. lastRow is the last row before them, whose time is None if there is none.
+	unplaced, beforeNextRow Rejections
+	lastRow                 neighbour
 	// dedupSection is the checkpoint.SectionUnique that tells the engine at which offset deduplication starts. It is ""
 	// if the partition is not deduplicated (unique.go).
 	dedupSection string
@@ -206,7 +208,7 @@ func (s *scanner) flush(ctx context.Context) error {
 	s.noteBadRecords(p, b)
 	s.warnOfRejections(p, b)
 	s.noteResultRuns(p, b)
-	s.dismissWarnings = append(s.dismissWarnings, planner.Open(s.Plan).CheckDismissed(b)...)
+	s.noteDismissed(b)
 	if len(b.Times) > 0 {
 		s.hasUsableRecord = true
 	}

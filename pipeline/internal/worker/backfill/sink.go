@@ -80,8 +80,8 @@ type sinkContents struct {
 	hasOtherTime map[resultID]bool
 	// totals has the number of records in each window. It is empty unless the job compares totals (totals.go).
 	totals windowTotals
-	// hadFutureRecords has the windows in which any result has carried future-records (future.go).
-	hadFutureRecords map[totalsKey]bool
+	// hadFutureRecords counts the results in each window whose last version carries future-records (future.go).
+	hadFutureRecords map[totalsKey]int
 	// formerIDs has the other pipelines whose results count as those of this one, as they do after a change of its id.
 	formerIDs map[string]bool
 	// history has the windows that have ever had results (labels.go).
@@ -144,7 +144,7 @@ func (j *Job) readSinksOnce(
 		history:      sinkHistory{ends: periods{}, others: periods{}},
 		offsetsRead:  toRead,
 
-		hadFutureRecords: map[totalsKey]bool{},
+		hadFutureRecords: map[totalsKey]int{},
 	}
 	avoidsConflicts := j.avoidsConflicts()
 	writes := j.fixed == nil // A dry run needs neither labels nor warnings about what it has replaced.
@@ -207,7 +207,10 @@ func (j *Job) readSinksOnce(
 			contents.totals.replace(j, window, contents.inSink[id], existing)
 		}
 		if existing.warnings.Has(stream.FutureRecords) {
-			contents.hadFutureRecords[window] = true
+			contents.hadFutureRecords[window]++
+		}
+		if contents.inSink[id].warnings.Has(stream.FutureRecords) {
+			contents.hadFutureRecords[window]--
 		}
 		contents.inSink[id] = existing
 		contents.formers.note(j, id, records.ShardOf(r), existing)

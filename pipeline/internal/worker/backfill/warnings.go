@@ -94,11 +94,13 @@ func (s *scanner) warnOfRejections(p *scannedPartition, b *stream.Batch) {
 		r.AddDated(func(dated warned.Range) { s.warnOfRejected(p, dated) })
 		if r.IsUndated() {
 			before, _ := slices.BinarySearch(b.Offsets, r.Offset)
+			s.passRows(p, b.Partition, b.Offsets[walked:before], b.Times[walked:before])
 			p.undated.Walk(b.Offsets[walked:before], b.Times[walked:before], timeLimit, rejections[i:i+1], place)
 			walked = before
 		}
 		s.listRejection(p, b, r)
 	}
+	s.passRows(p, b.Partition, b.Offsets[walked:], b.Times[walked:])
 	p.undated.Walk(b.Offsets[walked:], b.Times[walked:], timeLimit, nil, place)
 }
 
@@ -133,7 +135,8 @@ func futureRejections(source *planner.Source, b *stream.Batch, timeLimit, now in
 
 // warnOfLastRejections places the undated records that no usable record has followed. It is called after the scan.
 func (j *Job) warnOfLastRejections() {
-	for _, p := range j.partitions {
+	for id, p := range j.partitions {
+		j.placeByNeighbours(p, id, neighbour{eventTime: stream.None})
 		j.placeUndated(p, p.undated.Unsettled())
 	}
 }

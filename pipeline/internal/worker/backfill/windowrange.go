@@ -60,6 +60,14 @@ type windowRange struct {
 	// window size and lookup tables of this job. It is farthestTime if that is not known of any window. It is set by
 	// locateShard.
 	sameBasisAfter int64
+	// history is set only in a dry run (dryhistory.go).
+	history shardHistory
+}
+
+// beginAfter leaves out the windows that end by a time.
+func (w *windowRange) beginAfter(windows stream.Windows, end int64) {
+	w.startTime = windows.EarliestOpenStart(end)
+	w.writeAfter = end
 }
 
 // isEmpty reports whether the range has no window to be written.

@@ -1,0 +1,99 @@
+package audit
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
+	"github.com/aggrun/aggrun/pipeline/internal/worker/backfill"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file collects which windows of a pipeline need a backfill, and what speaks against one. A backfill serves all window
+// sizes and sinks of its pipeline, so these are collected together. repairs.go turns them into commands.
+
+// neededBackfill is what the audit has found out about the backfills of one pipeline.
+type neededBackfill struct {
+	// wrong has the periods that a backfill has to cover in one piece, each of which is a window or encloses one.
+	wrong map[engine.Gap]*change
+	// risks has the windows of each risk, and details has what its text needs.
+	risks   [riskCount]warned.Ranges
+	details [riskCount]string
+
+	cannotWithdraw bool
+	// changedSettings has the results of DryRun.ChangedSettings.
+	changedSettings []string
+	// earlierStages has the pipelines whose wrong results this one has read.
+	earlierStages map[*neededBackfill]bool
+	// repairs is set by listBackfills.
+	repairs []repair
+}
+
+// change is what a backfill of some period would do.
+type change struct {
+	results int64 // how many are wrong
+	// withdraws says that Kafka has extra results, or may have some once the inputs are corrected.
+	withdraws bool
+}
+
+func (a *audit) backfillOf(plan *planner.Plan) *neededBackfill {
+	if a.backfills[plan.Spec.Name] == nil {
+		a.backfills[plan.Spec.Name] = &neededBackfill{wrong: map[engine.Gap]*change{}, earlierStages: map[*neededBackfill]bool{}}
+	}
+	return a.backfills[plan.Spec.Name]
+}
+
+// needBackfill notes that a result of a sink is wrong in Kafka.
+func (s *size) needBackfill(k *sink, window engine.Gap) *change {
+	k.wrongWindows[window] = true
+	needed := s.include(s.plan.Plan, window)
+	needed.results++
+	return needed
+}
+
+// include makes the backfills of a plan cover a stored window, which may be of another size than those of the plan.
+func (a *audit) include(plan *planner.Plan, window engine.Gap) *change {
+	var period engine.Gap
+	if plan.Spec.Window.Kind() == spec.KindClock {
+		windows := planner.Open(plan)
+		period.From = windows.Pane(window.From)
+		period.To = max(windows.Ceil(window.To), windows.LastEnd(period.From))
+	} else {
+		// The end of a session is the time of its last record, which has to be before the end of the range. A backfill
+		// writes all sessions that overlap its range, so that stays within the range of the audit.
+		period.From = max(timeOf(window.From).Truncate(time.Second).UnixNano(), a.requested().From)
+		period.To = min(timeOf(window.To).Truncate(time.Second).Add(time.Second).UnixNano(), a.requested().To)
+	}
+	b := a.backfillOf(plan)
+	if b.wrong[period] == nil {
+		b.wrong[period] = &change{}
+	}
+	return b.wrong[period]
+}
+
+// requested returns the range of the audit, as far as it has passed.
+func (a *audit) requested() engine.Gap {
+	return engine.Gap{From: backfill.Nanos(a.From), To: backfill.Nanos(a.pastEnd())}
+}
+
+// addRisk notes a risk of writing the windows that overlap a period. detail may be "".
+func (b *neededBackfill) addRisk(found risk, period engine.Gap, detail string) {
+	b.risks[found].Add(warned.Range{Warning: anyWarning, From: period.From, To: period.To}, 0)
+	b.details[found] = cmp.Or(b.details[found], detail)
+}
+
+const whyNoWithdrawal = "--withdraw cannot be used with spans or with compacted topics"
+
+// checkWithdrawal finds out whether a backfill would refuse --withdraw.
+func (s *size) checkWithdrawal(ctx context.Context) error {
+	err := s.dry.RefuseWithdrawal(ctx)
+	if cluster.IsStop(err) {
+		s.needed.cannotWithdraw = true
+		return nil
+	}
+	return err
+}

@@ -1,0 +1,254 @@
+package audit
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+
+	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
+	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/pipeline/internal/command/published"
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/worker/backfill"
+	"github.com/aggrun/aggrun/pipeline/records"
+	"github.com/aggrun/aggrun/pipeline/results"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file decides whether a backfill could destroy a right result. What the source yields today is not always the truth.
+//
+// Say that four records of 10 are stored as 40. If a late 7 makes that 47 under the same spec, records were added, and the
+// backfill is safe. If the field has been renamed, and only the late record has the new name, the source yields 7, and the
+// higher count proves nothing. If no record has the new name, it yields null, which is visibly worse.
+//
+// A backfill writes all groups of its windows, so the equal results are assessed too.
+
+// risk is a reason why a stored result may be better than the computed one.
+type risk int
+
+// A backfill with one of the first risks is not printed. One with any of the others is marked for review.
+const (
+	becomesNull risk = iota
+	newlyRejects
+	lacksTopic
+	lacksSamples
+	countsStrayCopy
+	countsDismissed
+	countsUnchecked
+
+	changedSpec
+	lowersCount
+	addsWarning
+	addsEstimate
+	hadRejections
+	hadRowsAhead
+	followsSeries
+	reusesID
+	hasUncomparedIDs
+	hasExpiredResult
+	isUnaudited
+	awaitsEarlierStage
+	riskCount
+
+	firstForReview = changedSpec
+)
+
+// risks explains each risk. In the text, {} stands for its entry in neededBackfill.details. If the user allows
+// the code, a backfill with the risk only needs a review.
+var risks = [riskCount]struct {
+	text string
+	code finding.Code
+}{
+	becomesNull: {text: "The result field {} would become null, although the count stays the same. If a field of the source " +
+		"was renamed, read both names in the spec, as in `old_name ?? new_name`."},
+	newlyRejects: {text: "The count would fall, because the pipeline now rejects records that it has counted before. Restore " +
+		"their schema in the registry, or correct the spec so that it accepts them."},
+	lacksTopic: {text: "The count would fall, because " + topicIsDeleted + "."},
+	lacksSamples: {text: "A counter or a gauge may continue from a sample within max_gap that the source has lost, whatever " +
+		"--complete-from says."},
+	countsStrayCopy: {code: finding.RepeatsMissed, text: "A record has the same id as one in another partition, so a retry " +
+		"would count twice. Leave one of the two out with where."},
+	countsDismissed: {code: finding.DismissedReadable, text: "A dismissed record can now be read, so it would count beside " +
+		"its corrected copy. Leave one of the two out with where, and remove the entry from source.dismiss."},
+	countsUnchecked: {code: finding.DuplicatesUnchecked, text: "A late record may be a retry that unique has forgotten, so all " +
+		"results of its window would get the warning duplicates-unchecked. {} Then audit again."},
+
+	changedSpec: {text: "The windows up to {} may have been written with another version of the spec or its lookup tables, " +
+		"from other topics, or by an earlier release that kept no track of that."},
+	lowersCount:   {text: "Some results would be withdrawn, or have fewer records."},
+	addsWarning:   {text: "Some results would get a warning."},
+	addsEstimate:  {text: "The source has lost records, so some results would get a warning. " + backfill.CompleteFromAdvice},
+	hadRejections: {text: "Records of these windows were rejected, and may have been sent again."},
+	hadRowsAhead: {text: "Records with these dates were rejected by max_future. They would count now, perhaps beside their " +
+		"corrected copies."},
+	followsSeries:      {text: "The results of counters and gauges also depend on samples that the source may no longer have."},
+	reusesID:           {text: "Many events have the same id, so unique may drop other ones than it did before."},
+	hasUncomparedIDs:   {text: "There are more ids than max_samples allows to compare across partitions. Audit a shorter range."},
+	hasExpiredResult:   {text: "Kafka may have deleted the latest version of some results, so the table may have their last copy."},
+	isUnaudited:        {text: "The command also writes window sizes, topics or times that were not audited."},
+	awaitsEarlierStage: {text: "The backfill of the earlier stage has to come first, and that one needs a decision."},
+}
+
+const topicIsDeleted = "a source topic that shared this sink has been deleted, and its records cannot be read again"
+
+// ofRejections are the warnings of a window that has rejected records.
+const ofRejections = stream.BadRecords | stream.FutureRecords | stream.TooManyGroups
+
+// addRisk notes a risk of writing the window of a result again.
+func (s *size) addRisk(r *stream.Result, found risk, detail string) {
+	s.needed.addRisk(found, engine.Gap{From: r.Start, To: max(r.End, r.Start+1)}, detail)
+}
+
+// assess notes the risks of writing a result of a closed window again, or of withdrawing it. reported is nil if the result is
+// equal and has no warning.
+func (s *size) assess(c *comparison, reported *auditapi.Result) {
+	s.assessOrigin(c)
+	if c.isOnlyEstimated() {
+		s.addRisk(c.Result, addsEstimate, "")
+	}
+	if c.mayHaveExpired {
+		s.addRisk(c.Result, hasExpiredResult, "")
+	}
+	agreesWithSource := c.Record != nil && len(c.inKafka) == 0 && (c.stored != nil || reported == nil || reported.Verdict == auditapi.Equal)
+	if !agreesWithSource && (c.Record != nil || c.stored != nil) {
+		s.assessWarnings(c)
+		s.assessValues(c, reported)
+	}
+}
+
+// assessOrigin notes if a stored result may have been computed in another way. A result that is absent, or is equal all the
+// same, is as recent as the last backfill of its window. A revision renews nothing, because it leaves the sink as it is.
+func (s *size) assessOrigin(c *comparison) {
+	inSink := c.versions.InSink // It may be a tombstone.
+	revision := c.versions.InUpdates
+	isRevised := published.IsRewrite(revision) && (inSink == nil || records.WrittenAt(revision) > records.WrittenAt(inSink))
+	hasOtherRevision := isRevised && s.dry.MayHaveChanged(c.Result, revision)
+	hasChanged := hasOtherRevision || s.dry.MayHaveChanged(c.Result, inSink)
+	isAbsent := inSink == nil && !hasOtherRevision
+	sharesWindow := s.plan.Spec.Window.Kind() != spec.KindSessions
+	switch {
+	case hasChanged && sharesWindow && (isAbsent || c.isEqualInKafka()):
+		c.sink.oldWindows[boundsOf(c.Result)] = true
+	case hasChanged:
+		s.addRisk(c.Result, changedSpec, "")
+	case sharesWindow && published.IsRewrite(inSink):
+		c.sink.renewedWindows[boundsOf(c.Result)] = true
+	}
+}
+
+// isEqualInKafka reports whether a backfill would write the very fields and values that Kafka has.
+func (c *comparison) isEqualInKafka() bool {
+	return c.Record != nil && c.stored != nil && len(c.inKafka)+len(c.gained) == 0 && !c.hasDropped
+}
+
+// assessWarnings is for a result that a backfill would change.
+func (s *size) assessWarnings(c *comparison) {
+	stored := c.storedWarnings()
+	computed := c.Warnings.Shown()
+	if c.Record == nil {
+		computed = stored
+	}
+	if (stored | computed).Has(ofRejections) {
+		s.addRisk(c.Result, hadRejections, "")
+	}
+	if s.dry.HadRowsAhead(c.Result) {
+		s.addRisk(c.Result, hadRowsAhead, "")
+	}
+	if added := computed &^ stored &^ s.allowed &^ backfill.OfLostRecords; added != 0 {
+		s.addRisk(c.Result, addsWarning, "")
+	}
+	if (computed &^ stored).Has(stream.DuplicatesUnchecked) {
+		s.addRisk(c.Result, countsUnchecked, "")
+	}
+}
+
+// assessValues is for a result that a backfill would change.
+func (s *size) assessValues(c *comparison, reported *auditapi.Result) {
+	stored := reported.Kafka
+	if c.stored == nil {
+		stored = reported.Table
+	}
+	if s.dry.MayLackSamples(c.Result) && stored != nil {
+		s.addRisk(c.Result, lacksSamples, "")
+	}
+	storedCount, _ := numberIn(stored, results.Count)
+	computedCount, _ := numberIn(reported.Source, results.Count)
+	if computedCount == storedCount && c.Record != nil {
+		if field, isFound := firstLostNumber(reported.Fields, stored, reported.Source); isFound {
+			s.addRisk(c.Result, becomesNull, field)
+		}
+	}
+
+	// A late record can displace a result under top or having, and can join or extend a session.
+	mayBeDisplaced := s.plan.LeavesOutResults() || s.plan.Spec.Window.Kind() == spec.KindSessions
+	hasFewer := computedCount < storedCount
+	if c.Record == nil {
+		hasFewer = !mayBeDisplaced
+	}
+	if !hasFewer {
+		return
+	}
+	s.addRisk(c.Result, lowersCount, "")
+	if s.dry.HasLostTopic(c.Result) {
+		s.addRisk(c.Result, lacksTopic, "")
+	}
+	rejections := c.Warnings & ofRejections
+	if s.dry.MayHaveChanged(c.Result, c.stored) { // Another spec can also explain the lower count.
+		rejections &^= c.storedWarnings()
+	}
+	if rejections != 0 && c.Record != nil {
+		s.addRisk(c.Result, newlyRejects, "")
+	}
+}
+
+// firstLostNumber returns the first of some fields that is a number in a stored result, and null in the computed one. Line
+// protocol leaves such a field out.
+func firstLostNumber(fields []string, stored, computed auditapi.Values) (field string, isFound bool) {
+	for _, field := range fields {
+		_, wasNumber := numberIn(stored, field)
+		hasValue := slices.ContainsFunc(computed, func(v auditapi.Value) bool { return v.Name == field && v.JSON != "null" })
+		if wasNumber && !hasValue {
+			return field, true
+		}
+	}
+	return "", false
+}
+
+// numberIn returns the value of a field, and whether it is a number. Otherwise the value is 0.
+func numberIn(values auditapi.Values, field string) (float64, bool) {
+	for _, v := range values {
+		if v.Name == field {
+			number, err := strconv.ParseFloat(v.JSON, 64)
+			return number, err == nil
+		}
+	}
+	return 0, false
+}
+
+// assessRun adds the risks that are known only when all results have been compared.
+func (s *size) assessRun() {
+	for _, k := range s.sinks {
+		for window := range k.oldWindows {
+			if !k.renewedWindows[window] {
+				s.addRisk(&stream.Result{Start: window.From, End: window.To}, changedSpec, "")
+			}
+		}
+	}
+	doubts := s.dry.Doubts()
+	for found, suspects := range map[risk]backfill.Suspects{
+		countsStrayCopy: doubts.StrayCopies, countsDismissed: doubts.Dismissed, hadRejections: doubts.BesideUndated,
+	} {
+		for _, times := range suspects.Times {
+			s.needed.addRisk(found, engine.Gap{From: times.From, To: times.To}, "")
+		}
+	}
+	for found, applies := range map[risk]bool{
+		followsSeries: len(s.plan.CarriedFunctions()) > 0, reusesID: len(doubts.ReusedIDs) > 0, hasUncomparedIDs: doubts.HasUncomparedIDs,
+	} {
+		if applies {
+			s.needed.addRisk(found, s.requested(), "")
+		}
+	}
+	s.needed.details[countsUnchecked] = cmp.Or(doubts.UncheckedAdvice, s.needed.details[countsUnchecked])
+}
