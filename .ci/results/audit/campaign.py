@@ -1,4 +1,4 @@
-"""What healthy.py and planted.py share. They play their cases in batches, each with one worker and one database.
+"""What healthy.py, planted.py and histories.py share. They play their cases in batches, each with one worker and one database.
 
 The module postgres is that of .ci/integrations/export, which has to be in PYTHONPATH.
 """
@@ -6,6 +6,7 @@ The module postgres is that of .ci/integrations/export, which has to be in PYTHO
 import itertools
 import json
 import os
+import re
 import shlex
 import time
 from collections import Counter
@@ -23,7 +24,7 @@ from confluent_kafka import TopicPartition
 from confluent_kafka.admin import OffsetSpec
 from generator import BEGIN, CLOSING, HOUR, PAUSE, Case
 from harness import ADMIN, AGGRUN, PATIENCE, WORK, Object, expect
-from oracle import Results
+from oracle import Key, Results
 from workers import delete_records
 
 FULL_SIZE = 200
@@ -33,10 +34,41 @@ OLD = os.environ["OLD"]
 # The batches take turns at these programs for their first and their second run.
 WRITERS = {"upgraded from an older release": (OLD, AGGRUN), "written by an older release": (OLD, OLD), "written by this build": (AGGRUN, AGGRUN)}
 EVERYTHING = ("--from", "earliest", "--to", "latest")
+# The full size of a campaign that uses play_day and cut_logs has to have all of these.
+VARIETY = [*generator.FEATURES, *WRITERS, "partitions that were cut"]
 
 
 def between(begin: int, end: int) -> tuple[str, ...]:
     return ("--from", oracle.stamp(begin), "--to", oracle.stamp(end))
+
+
+def key_of(line: Object) -> Key:
+    group = oracle.WHOLE_WINDOW if line["group"] is None else oracle.group_of(line["group"], line["group"])
+    return Key(line["sink"], oracle.milliseconds(line["window_start"]), oracle.milliseconds(line["window_end"]), group)
+
+
+def bounds_of(backfill: str, midnight: str = "T00:00Z") -> list[int]:
+    """Returns the times after --from and --to."""
+    times = re.findall(r" --(?:from|to) '?([^ ']+)", backfill)
+    return [0 if time == "earliest" else oracle.milliseconds(time if "T" in time else time + midnight) for time in times]
+
+
+def range_of(case: Case, backfill: str) -> list[int]:
+    """A date means midnight in the time zone of the windows."""
+    return bounds_of(backfill, "T00:00+05:30" if case.has("time zone") else "T00:00Z")
+
+
+def pipeline_of(backfill: str) -> str:
+    words = shlex.split(backfill)
+    return words[words.index("--only") + 1] if "--only" in words else ""
+
+
+def confirm_delivery(sent: Counter[tuple[str, int]]) -> None:
+    """Waits for the producer, and checks that some partitions have all the records that were ever sent to them."""
+    expect(PRODUCER.flush(PATIENCE) == 0, "some records were not sent")
+    ends = ADMIN.list_offsets({TopicPartition(*place): OffsetSpec.latest() for place in sent})
+    arrived = Counter({(place.topic, place.partition): answer.result().offset for place, answer in ends.items()})
+    expect(arrived == sent, f"the check's own producer has lost {sent - arrived}, and repeated {arrived - sent}")
 
 
 @dataclass
@@ -46,6 +78,10 @@ class Report:
     code: int
     lines: list[Object]
     summary: Object
+
+    @property
+    def repairs(self) -> list[Object]:
+        return self.summary.get("repairs") or []
 
     def counts(self) -> dict[str, Counter[str]]:
         """Returns how many results of each sink have each verdict."""
@@ -63,6 +99,7 @@ class Batch:
         self.cases: dict[str, Case] = {}
         self.failed: set[str] = set()
         self.tally: Counter[str] = Counter()
+        self.writers = ""  # play_day sets this to a key of WRITERS.
         self.cut_partitions: Counter[str] = Counter()  # This counts them for each topic.
         self.database = postgres.Database(server, name, history=False)
         self.folder = WORK / name
@@ -81,9 +118,10 @@ class Batch:
             self.failed.add(case.name)
             print(f"FAIL {case.name} ({', '.join(sorted(case.features))}): {what[:2000]}")
 
-    def deploy(self, case: Case) -> None:
+    def deploy(self, case: Case, pipelines: Object | None = None) -> None:
+        """Writes the files of a case. By default, its spec is that of the generator."""
         self.cases[case.name] = case
-        (self.folder / f"{case.name}.json").write_text(json.dumps({"pipelines": generator.pipelines_spec(case)}))
+        (self.folder / f"{case.name}.json").write_text(json.dumps({"pipelines": pipelines or generator.pipelines_spec(case)}))
         if case.has("lookup"):
             (self.folder / f"{case.name}.csv").write_text(generator.lookup_table(case))
 
@@ -123,11 +161,7 @@ class Batch:
                 if begin <= began < end:
                     span = {"batch": f"B{number}", "began": began, "ended": ended}
                     PRODUCER.produce(case.name + "-spans", json.dumps(span).encode(), timestamp=ended)
-        expect(PRODUCER.flush(PATIENCE) == 0, "some records were not sent")
-        sent = Counter((case.name, r.partition) for case in self.cases.values() for r in case.records if r.arrival < end)
-        ends = ADMIN.list_offsets({TopicPartition(*place): OffsetSpec.latest() for place in sent})
-        arrived = Counter({(place.topic, place.partition): answer.result().offset for place, answer in ends.items()})
-        expect(arrived == sent, f"the check's own producer has lost {sent - arrived}, and repeated {arrived - sent}")
+        confirm_delivery(Counter((case.name, r.partition) for case in self.cases.values() for r in case.records if r.arrival < end))
 
     def play_day(self, *last_flags: str, needs_this_build: bool = False) -> None:
         """Has the day processed in two runs. Between them, the user gives some columns other types."""
@@ -135,13 +169,13 @@ class Batch:
         partitions = {case.name: case.partitions for case in cases} | {case.name + "-spans": 1 for case in cases if case.spans}
         for count in set(partitions.values()):
             harness.create_topics([topic for topic in partitions if partitions[topic] == count], count, harness.FOR_EVER)
-        writers = "written by this build" if needs_this_build else list(WRITERS)[self.number % len(WRITERS)]
-        self.tally[writers] += len(cases)
+        self.writers = "written by this build" if needs_this_build else list(WRITERS)[self.number % len(WRITERS)]
+        self.tally[self.writers] += len(cases)
         self.send(BEGIN, PAUSE)
-        self.run(cases, program=WRITERS[writers][0])
+        self.run(cases, program=WRITERS[self.writers][0])
         self.database.sql("".join(map(retyping, cases)))
         self.send(PAUSE, CLOSING + HOUR)
-        self.run(cases, *last_flags, program=WRITERS[writers][1])
+        self.run(cases, *last_flags, program=WRITERS[self.writers][1])
 
     def cut_logs(self) -> None:
         """Deletes the start of some logs. Like retention, which deletes whole segments, it keeps a record that has expired."""
@@ -212,7 +246,6 @@ def main(title: str, play: Callable[[Batch, range], None], required: list[str]) 
     """Plays the seeds in batches. A seed has the same case, and the same kind of batch, when it is repeated alone."""
     options = harness.options(seed=0, cases=FULL_SIZE, batch=20)
     end = options.seed + options.cases
-    required = [*generator.FEATURES, *WRITERS, "partitions that were cut", *required]
     tally = Counter(dict.fromkeys(required, 0))
     failed: list[str] = []
     with postgres.server() as server:

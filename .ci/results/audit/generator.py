@@ -11,6 +11,7 @@ Times and durations are milliseconds. The day has this course:
 
 import random
 from dataclasses import dataclass, field, replace
+from typing import NamedTuple
 
 from harness import FOR_EVER, Object
 
@@ -87,6 +88,15 @@ class Record:
     late: bool = False  # All its windows have been written when it arrives.
 
 
+class Plan(NamedTuple):
+    """A row of the lookup table."""
+
+    customer: str
+    since: int  # This is 0 if the row has always applied.
+    tier: str
+    factor: int
+
+
 @dataclass
 class Case:
     """A pipeline, perhaps with a second stage. The pipeline, its source and its table are all called `name`."""
@@ -105,6 +115,7 @@ class Case:
     restart: int  # All counters start again from zero at this time.
     cut: int
     tiers: dict[str, str]  # The lookup table gives each customer a tier.
+    edited_plans: list[Plan] = field(default_factory=list)
     group_by: list[str] = field(default_factory=list)
     aggregates: list[str] = field(default_factory=list)
     column_types: dict[str, str] = field(default_factory=dict)
@@ -142,6 +153,11 @@ class Case:
         if sink == self.stage:
             return names[:1]
         return names + (["batch"] if self.has("spans") else [])
+
+    def plan(self, customer: str, at: int) -> Plan:
+        """Returns the row of the lookup table for a record. Of two rows with the same date, the later edit counts."""
+        edits = [plan for plan in reversed(self.edited_plans) if plan.customer == customer and plan.since <= at]
+        return max(edits, key=lambda plan: plan.since, default=Plan(customer, 0, self.tiers[customer], len(customer)))
 
     def with_record(self, record: Record) -> "Case":
         return replace(self, records=sorted([*self.records, record], key=lambda r: r.arrival))
@@ -258,13 +274,11 @@ def draw_case(rng: random.Random, name: str) -> Case:
     return case
 
 
-def factor(customer: str) -> int:
-    """Returns the number that the lookup table has for a customer."""
-    return len(customer)
-
-
 def lookup_table(case: Case) -> str:
-    return "customer,tier,factor\n" + "".join(f"{customer},{tier},{factor(customer)}\n" for customer, tier in case.tiers.items())
+    """The column since has Unix times. Only a spec that names it takes them into account."""
+    plans = [case.plan(customer, 0) for customer in case.tiers] + [case.plan(plan.customer, plan.since) for plan in case.edited_plans]
+    rows = [f"{plan.customer},{plan.since // 1000 or ''},{plan.tier},{plan.factor}\n" for plan in dict.fromkeys(plans)]
+    return "customer,since,tier,factor\n" + "".join(rows)
 
 
 def window_spec(case: Case) -> Object:

@@ -62,4 +62,4 @@ def play(batch: Batch, seeds: range) -> None:
 
 
 if __name__ == "__main__":
-    campaign.main("healthy", play, [CLOSE_OPEN, "partial results before the audit", "revised results before the audit"])
+    campaign.main("healthy", play, [*campaign.VARIETY, CLOSE_OPEN, "partial results before the audit", "revised results before the audit"])

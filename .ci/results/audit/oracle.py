@@ -7,13 +7,14 @@ from collections import defaultdict
 from collections.abc import Callable, Iterable
 from typing import Any, NamedTuple
 
-from generator import BEGIN, CLOSING, MINUTE, SESSION_MAX, Case, Record, factor
+from generator import BEGIN, CLOSING, MINUTE, SESSION_MAX, Case, Record
 from harness import Object
 
 KOLKATA = 330 * MINUTE  # The clocks there are this far ahead of UTC all year.
 
 # The values of a group are compared as text, because tags and columns do not keep their types.
 Group = tuple[tuple[str, str | None], ...]
+WHOLE_WINDOW = (("all groups", None),)  # This is the group of a verdict about a window that has no results.
 
 
 class Key(NamedTuple):
@@ -30,16 +31,23 @@ class Key(NamedTuple):
 
 Results = dict[Key, Object]
 
+
+def of_present(function: Callable[[list[float]], float], values: Iterable[float | None]) -> float | None:
+    """Leaves out the missing values. If none remains, the result is missing too."""
+    present = [value for value in values if value is not None]
+    return function(present) if present else None
+
+
 FUNCTIONS: dict[str, Callable[[list[Object]], Any]] = {
     "count": len,
-    "total": lambda rows: sum(r["v"] for r in rows),
+    "total": lambda rows: of_present(sum, (r["v"] for r in rows)),
     "mean_price": lambda rows: statistics.fmean(r["price"] for r in rows),
-    "middle": lambda rows: statistics.median(r["v"] for r in rows),
-    "best_tip": lambda rows: max((r["tip"] for r in rows if r["tip"] is not None), default=None),
+    "middle": lambda rows: of_present(statistics.median, (r["v"] for r in rows)),
+    "best_tip": lambda rows: of_present(max, (r["tip"] for r in rows)),
     "kinds": lambda rows: len({r["item"] for r in rows}),
     "last_item": lambda rows: rows[-1]["item"],
     "items": lambda rows: sorted({r["item"] for r in rows}),
-    "cost": lambda rows: sum(r["v"] * factor(r["customer"]) for r in rows),
+    "cost": lambda rows: of_present(sum, (r["v"] * r["plan_factor"] for r in rows if r["v"] is not None)),
     "growth": lambda rows: sum(r["step"] for r in rows),
 }
 
@@ -81,7 +89,8 @@ def counted_rows(case: Case, with_late: bool) -> list[Object]:
         filtered = case.has("where") and record.fields["status"] == "void"
         if filtered or is_rejected(record) or (record.late and not with_late):
             continue
-        added = {"partition": record.partition, "plan_tier": case.tiers[record.fields["customer"]]}
+        plan = case.plan(record.fields["customer"], record.at)
+        added = {"partition": record.partition, "plan_tier": plan.tier, "plan_factor": plan.factor}
         rows.setdefault(record.fields["id"], record.fields | added)  # Only the cases with unique repeat an id.
     return sorted(rows.values(), key=lambda row: row["at"])
 
@@ -133,6 +142,7 @@ def rows_by_result(case: Case, size: int, rows: list[Object]) -> dict[Key, list[
 
 
 def ranked(results: Results, winners: int) -> Results:
+    results = {key: values for key, values in results.items() if values["total"] is not None}
     totals = defaultdict(list)
     for key, values in results.items():
         totals[key[:3]].append(values["total"])
@@ -176,7 +186,7 @@ def second_stage(case: Case, inputs: Results) -> Results:
     for key, values in inputs.items():
         if window := stage_window(case, key):
             totals[Key(case.stage, *window, group_of(case.groups(case.stage), dict(key.group)))].append(values["total"])
-    return {key: {"count": len(own), "total": sum(own), "best": max(own)} for key, own in totals.items()}
+    return {key: {"count": len(own), "total": of_present(sum, own), "best": of_present(max, own)} for key, own in totals.items()}
 
 
 def closed(results: Results) -> Results:

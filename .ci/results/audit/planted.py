@@ -4,10 +4,12 @@ Each random case has one fault of plants.py, and is audited alone, which has to 
 as they are, and a worker exports their results. Kafka and the table then have to hold what Python computes, and the next
 audit has to pass. No command repairs a rejected record, so such a case has to pass with --allow instead. A few
 leftover spans and sessions cannot be withdrawn either, and have to be all that the next audit names.
+
+SQL and the backfills of counters have to be marked for review. The repair of a late record must not be marked if this
+build has written all results of a pipeline that has no counters.
 """
 
 import random
-import re
 from collections import Counter, defaultdict
 from concurrent.futures import ThreadPoolExecutor
 
@@ -16,14 +18,15 @@ import generator
 import oracle
 import plants
 import stored
-from campaign import Batch, Report
+from campaign import Batch, Report, key_of
 from generator import BEGIN, CLOSING, END, HOUR, NOON, Case
-from harness import Object
-from oracle import Key, Results
+from oracle import Results
 from plants import FAULTS, Fault
 
 REPAIRS = ["--overwrite", "--withdraw", "UPDATE", "DELETE"]
 UNVOUCHED = "also audited without vouching for the cut source"
+FOR_SCRIPTS = "late records whose repairs must not need review"
+OF_COUNTERS = "backfills of counters, which need review"
 AFTER_CUT = oracle.stamp(BEGIN + 5 * HOUR)
 
 
@@ -50,11 +53,6 @@ def flags_of(case: Case) -> tuple[str, ...]:
 
 def right_results(case: Case) -> Results:
     return plants.audited(case, oracle.truth(case))
-
-
-def key_of(line: Object) -> Key:
-    group = plants.WHOLE_WINDOW if line["group"] is None else oracle.group_of(line["group"], line["group"])
-    return Key(line["sink"], oracle.milliseconds(line["window_start"]), oracle.milliseconds(line["window_end"]), group)
 
 
 def check_names(batch: Batch, fault: Fault, report: Report) -> None:
@@ -97,10 +95,22 @@ def needs_vouching(batch: Batch, fault: Fault) -> bool:
     return not fault.row and not fault.rejected and batch.cut_partitions[fault.after.name] == fault.after.partitions
 
 
-def range_of(case: Case, backfill: str) -> list[int]:
-    """Returns the times after --from and --to. A date means midnight in the time zone of the windows."""
-    midnight = "T00:00+05:30" if case.has("time zone") else "T00:00Z"
-    return [oracle.milliseconds(time if "T" in time else time + midnight) for time in re.findall(r" --(?:from|to) '?([^ ']+)", backfill)]
+def is_for_scripts(batch: Batch, fault: Fault) -> bool:
+    """Reports whether the fault is a late record that a script has to be able to repair."""
+    return fault.is_late_record and batch.writers == "written by this build" and not fault.after.has("counters")
+
+
+def backfills_counters(case: Case, command: str) -> bool:
+    return case.has("counters") and "--overwrite" in command and campaign.pipeline_of(command) != case.stage
+
+
+def check_review(batch: Batch, fault: Fault, report: Report) -> None:
+    case = fault.after
+    for repair in report.repairs:
+        if repair["kind"] == "sql" or backfills_counters(case, repair["command"]):
+            batch.check(case, repair.get("review") is True, f"SQL and the repairs of counters need review, but this is not marked: {repair}")
+        elif is_for_scripts(batch, fault):
+            batch.check(case, not repair.get("review"), f"only a late record was added, but its repair is marked for review: {repair}")
 
 
 def check_unvouched(batch: Batch, fault: Fault) -> None:
@@ -118,7 +128,7 @@ def check_unvouched(batch: Batch, fault: Fault) -> None:
     batch.check(case, named == owed and report.code == 2, f"without the user's word, the audit ends with {report.code} and names {named}, want {owed}")
     for repair in report.summary.get("repairs") or []:
         is_first_stage = repair["kind"] == "shell" and case.stage not in repair["command"]
-        rewrites = is_first_stage and oracle.within(case, source, *range_of(case, repair["command"]))
+        rewrites = is_first_stage and oracle.within(case, source, *campaign.range_of(case, repair["command"]))
         batch.check(case, "extra" in owed.values() and not rewrites, f"without the user's word, the audit prints {repair['command']}")
 
 
@@ -135,12 +145,12 @@ def audit_and_repair(batch: Batch, fault: Fault) -> list[str]:
         return []
     check_names(batch, fault, report)
     check_values(batch, fault, report)
-    repairs = report.summary.get("repairs") or []
-    for repair in repairs:
+    check_review(batch, fault, report)
+    for repair in report.repairs:
         command = repair["command"]
         ran = batch.shell(command) if repair["kind"] == "shell" else batch.database.server.psql(batch.database.name, "SET ROLE app;\n" + command)
         batch.check(case, ran.returncode == 0, f"the repair {command} ends with {ran.returncode}: {ran.stderr[-600:]}")
-    return [repair["command"] for repair in repairs]
+    return [repair["command"] for repair in report.repairs]
 
 
 def check_table(batch: Batch, case: Case, want: Results) -> None:
@@ -181,7 +191,9 @@ def play(batch: Batch, seeds: range) -> None:
     batch.tally[UNVOUCHED] += sum(needs_vouching(batch, fault) for fault in faults)
 
     with ThreadPoolExecutor(4) as pool:
-        for commands in pool.map(lambda fault: audit_and_repair(batch, fault), faults):
+        for fault, commands in zip(faults, pool.map(lambda fault: audit_and_repair(batch, fault), faults)):
+            batch.tally[FOR_SCRIPTS] += bool(commands) and is_for_scripts(batch, fault)
+            batch.tally[OF_COUNTERS] += sum(backfills_counters(fault.after, command) for command in commands)
             batch.tally.update(f"repairs with {word}" for word in REPAIRS for command in commands if word in command)
     batch.run(case for case in batch.cases.values() if case.has("export"))
     check_repaired(batch, faults)
@@ -208,4 +220,4 @@ def check_repaired(batch: Batch, faults: list[Fault]) -> None:
 
 
 if __name__ == "__main__":
-    campaign.main("planted", play, [*FAULTS, UNVOUCHED, *(f"repairs with {word}" for word in REPAIRS)])
+    campaign.main("planted", play, [*campaign.VARIETY, *FAULTS, UNVOUCHED, FOR_SCRIPTS, OF_COUNTERS, *(f"repairs with {word}" for word in REPAIRS)])

@@ -12,9 +12,7 @@ from functools import partial
 import generator
 import oracle
 from generator import BEGIN, CLOSING, END, HOUR, NOON, Case
-from oracle import Key, Results
-
-WHOLE_WINDOW = (("all groups", None),)  # This is the group of a verdict about a window that has no results.
+from oracle import WHOLE_WINDOW, Key, Results
 
 
 @dataclass
@@ -28,6 +26,7 @@ class Fault:
     rejected: list[tuple[int, int]] = field(default_factory=list)  # These are partitions and offsets.
     kept: set[Key] = field(default_factory=set)  # No backfill withdraws these results, so the next audit names them again.
     marks_later_windows: bool = False  # Release 0.6.0 does not give that warning, so its results would differ.
+    is_late_record: bool = False
 
 
 def is_cut(case: Case) -> bool:
@@ -84,7 +83,8 @@ def late_record(rng: random.Random, case: Case, needs: str = "") -> Fault | None
     customers = sorted({record.fields["customer"] for record in case.records if record.at < END})
     record = generator.draw_record(rng, case, rng.choice([*customers, "ghost"]), draw_time(rng, case))
     with_late = case.with_record(replace(record, arrival=CLOSING + HOUR, late=True))
-    return outdated(with_late, with_late)
+    fault = outdated(with_late, with_late)
+    return replace(fault, is_late_record=True) if fault else None
 
 
 def leftover(rng: random.Random, case: Case, cause: str) -> Fault | None:

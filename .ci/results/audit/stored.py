@@ -61,7 +61,7 @@ def decode(case: Case, value: bytes) -> Any:
 
 
 def in_kafka(case: Case, read: Logs) -> Results:
-    """Returns the latest version of each result that has not been withdrawn."""
+    """Returns the latest version of each result that has not been withdrawn, with the codes of its warnings in $warnings."""
     latest: dict[tuple[str, int, int, object], Object] = {}
     for sink in case.sizes():
         for message in read[case.latest_topic(sink)]:
@@ -71,7 +71,7 @@ def in_kafka(case: Case, read: Logs) -> Results:
                 start, end = (round(int(part) / 1e6) for part in headers["aggrun-withdrawn"].split(b"/"))
                 latest.pop((sink, start, end, message.key()), None)
                 continue
-            values = decode(case, value)
+            values = decode(case, value) | {"$warnings": sorted(filter(None, headers.get("aggrun-warnings", b"").decode().split(",")))}
             before_time = values["window_size"] * {"start": 0, "middle": 0.5, "end": 1}[case.sink_time]
             start = round((values["time"] - before_time) * 1000)
             latest[sink, start, start + round(values["window_size"] * 1000), message.key()] = values
