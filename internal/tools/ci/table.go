@@ -8,6 +8,9 @@ import "slices"
 // Variables such as N, ONLY and OLD come from the user: `make simulate N=500`.
 var checks = slices.Concat(ofTests, onKafka, ofCode)
 
+// beforeReviews is release 0.7.0, the last that does not record since when a spec is unchanged.
+const beforeReviews = "40d32352"
+
 // ofTests are tests on the embedded broker.
 var ofTests = []check{
 	{
@@ -154,6 +157,18 @@ var onKafka = []check{
 	},
 	auditCampaign("audit-healthy", ".ci/results/audit/healthy.py", "random healthy pipelines pass the audit, with as many equal results as Python computes", "--seed 20 --cases 20"),
 	auditCampaign("audit-planted", ".ci/results/audit/planted.py", "the audit names exactly the results that a planted fault affects, and passes after its repairs", "--cases 18"),
+	{
+		name: "audit-histories", doc: "after edits, lost schemas and topics, and new partitions, the repairs that need no review do no harm, and still correct late records", pace: waiting, kafka: oneBroker,
+		needs: withOlder(forPython),
+		small: `python .ci/results/audit/histories.py --cases 16`,
+		full:  withRelease(beforeReviews, `python .ci/results/audit/histories.py`),
+	},
+	{
+		name: "audit-operations", doc: "the audit waits for open transactions, and takes an edit during a rollback to 0.7.0 for a change", pace: waiting, kafka: oneBroker,
+		needs: withOlder(forPython),
+		small: withRelease(beforeReviews, `python .ci/results/audit/operations.py --period 5`),
+		full:  withRelease(beforeReviews, `python .ci/results/audit/operations.py`),
+	},
 	{
 		name: "updates", doc: "partial and revised results of two workers with kills, against a backfill and Python", pace: waiting, kafka: oneBroker, needs: forPython,
 		full:     `python .ci/results/updates.py`,
