@@ -79,7 +79,8 @@ class Trial:
         return sink if sink == self.case.stage else self.case.name
 
     def is_before_change(self, key: Key) -> bool:
-        return truth.closing_step(self.history, key) < truth.last_change(self.history, self.pipeline(key.sink), self.upgrade)
+        change = truth.last_change(self.history, self.pipeline(key.sink), self.upgrade, with_future_rows=False)
+        return truth.closing_step(self.history, key) < change
 
     def covered(self, repair: Object, results: Results) -> Results:
         """Returns the results that a repair would write again."""

@@ -80,16 +80,26 @@ def is_predictable(history: History, key: Key) -> bool:
     return not history.case.has("sessions") or not any(key.start - margin <= pause <= key.end + margin for pause in history.pauses)
 
 
-def last_change(history: History, pipeline: str, upgrade: int) -> int:
-    """Returns the last step that has edited a pipeline, its table or its topics, or has upgraded the worker. It may be 0."""
+def last_change(history: History, pipeline: str, upgrade: int, with_future_rows: bool = True) -> int:
+    """Returns the last step that has edited a pipeline, its table or its topics, or has upgraded the worker. It may be 0.
 
-    def state(step: int) -> object:
+    A future row is a dated one that begins after all records so far. It cannot affect a window that has been written, so the
+    audit may ignore its edit. It does not have to, because a commit does not always show which rows have changed.
+    """
+
+    def state(step: int, now: int) -> object:
         version = history.versions[step]
         if pipeline == history.case.stage:
             return version.stage_scale
-        return replace(version, stage_scale=1), [topic for topic in version.topics if topic in history.partitions[step]]
+        plans = [plan for plan in version.case.edited_plans if with_future_rows or plan.since < now]
+        first_stage = replace(version, case=replace(version.case, edited_plans=plans), stage_scale=1)
+        return first_stage, [topic for topic in version.topics if topic in history.partitions[step]]
 
-    return max([upgrade, *(step for step in STEPS[1:] if state(step) != state(step - 1))])
+    def is_change(step: int) -> bool:
+        now = history.pauses[step - 1]
+        return state(step, now) != state(step - 1, now)
+
+    return max([upgrade, *filter(is_change, STEPS[1:])])
 
 
 def reach(history: History, right: Results, period: Period) -> Period:

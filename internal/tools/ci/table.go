@@ -8,9 +8,6 @@ import "slices"
 // Variables such as N, ONLY and OLD come from the user: `make simulate N=500`.
 var checks = slices.Concat(ofTests, onKafka, ofCode)
 
-// beforeReviews is release 0.7.0, the last that does not record since when a spec is unchanged.
-const beforeReviews = "40d32352"
-
 // ofTests are tests on the embedded broker.
 var ofTests = []check{
 	{
