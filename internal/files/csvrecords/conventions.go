@@ -3,9 +3,9 @@ package csvrecords
 import (
 	"cmp"
 	"fmt"
-	"net/netip"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -72,10 +72,15 @@ func (r *Reader) learnDecimal(text string) {
 	}
 }
 
-// isAddress reports whether a cell is an IP address. One such as 192.168.100.101 would also be a number with thousands.
+// isAddress reports whether a cell with three points is an IP address, perhaps with leading zeros. One such as
+// 192.168.100.101 would also be a number with thousands.
 func isAddress(text string) bool {
-	_, err := netip.ParseAddr(strings.TrimSpace(text))
-	return err == nil
+	for group := range strings.SplitSeq(strings.TrimSpace(text), ".") {
+		if _, err := strconv.ParseUint(group, 10, 8); err != nil {
+			return false
+		}
+	}
+	return true
 }
 
 // readAheadFor reads ahead until learn has filled in a convention.

@@ -56,6 +56,7 @@ func TestOtherColumnsCountWhetherOrNotTheyAreUsed(t *testing.T) {
 	f("t;x;y\n1;1.234;2.1\n", "1.234", false)
 	f("t;x;y\n1;1.234;1.234.567.890\n", "1234", false)
 	f("t,x,y\n1,\"$1,234\",192.168.100.101\n", "1234", true)
+	f("t,x,y\n1,\"$1,234\",192.168.001.010\n", "1234", true)
 	// Reading ahead for y must not change what is known about x.
 	f("t,y,x\n1,\"1,234\",1.234\n2,0.5,\"1,5\"\n", "1.234", true)
 }
