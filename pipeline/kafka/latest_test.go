@@ -204,14 +204,18 @@ func TestCountsOfFormerResults(t *testing.T) {
 			w.wantLatest("out", want...)
 		}))
 	}
-	f("the new source lacks a record", func(w *world) {
-		r := &kgo.Record{Topic: "t1", Partition: 1, Timestamp: onApril(1, 5), Key: []byte("a"), Value: []byte(`{"x":100}`)}
-		if err := w.client.ProduceSync(w.t.Context(), r).FirstErr(); err != nil {
-			w.t.Fatal(err)
-		}
-		w.mustBackfill(sharded, overwriting)
-		w.wantLog(w.mustBackfill(strings.Replace(sharded, "t1", "t2", 1), overwriting), "counted more")
-	}, 101)
+	for name, specs := range map[string][]string{"sharded": {sharded}, "first whole and then sharded": {whole, sharded}} {
+		f("the new source lacks a record, and the old one was "+name, func(w *world) {
+			r := &kgo.Record{Topic: "t1", Partition: 1, Timestamp: onApril(1, 5), Key: []byte("a"), Value: []byte(`{"x":100}`)}
+			if err := w.client.ProduceSync(w.t.Context(), r).FirstErr(); err != nil {
+				w.t.Fatal(err)
+			}
+			for _, text := range specs {
+				w.mustBackfill(text, overwriting)
+			}
+			w.wantLog(w.mustBackfill(strings.Replace(sharded, "t1", "t2", 1), overwriting), "counted more")
+		}, 101)
+	}
 	f("a late record comes after another partition has expired", func(w *world) {
 		w.putKeyed(0, onApril(1, 0), 7)
 		w.mustBackfill(whole, overwriting)

@@ -1,6 +1,7 @@
 package backfill
 
 import (
+	"cmp"
 	"hash/maphash"
 	"strings"
 
@@ -27,7 +28,7 @@ type formerResults struct {
 // formerResult describes the versions of one key and window in former shards.
 type formerResult struct {
 	last       provenance
-	shard      string // of the first one that was read
+	shard      string // the first one that any of them names
 	hasMoved   bool   // another one names another shard, so last may have only a part of the records
 	isReplaced bool   // a present shard has a later version
 }
@@ -62,12 +63,10 @@ func (f *formerResults) note(j *Job, id resultID, shard string, last provenance)
 		f.presentShards[shard] = true
 		return
 	}
-	former, isKnown := f.byID[id]
-	if !isKnown {
-		former.shard = shard
-	}
+	former := f.byID[id]
 	former.last = last
-	former.hasMoved = former.hasMoved || shard != former.shard
+	former.shard = cmp.Or(former.shard, shard)
+	former.hasMoved = former.hasMoved || shard != "" && shard != former.shard
 	f.byID[id] = former
 }
 
