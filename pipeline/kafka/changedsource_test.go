@@ -290,7 +290,8 @@ func TestBackfillCountsALoweredRevision(t *testing.T) {
 		w.deleteTopic("t3")
 
 		text := strings.Replace(revisedHours, "operations: sum", "operations: [sum, max]", 1)
-		report, _, err := w.backfill(text, BackfillRequest{Mode: BackfillOverwrite})
+		w.wantLog(w.mustBackfill(text, overwriting), "found fewer records for 1 window")
+		report, _, err := w.backfill(text, BackfillRequest{Mode: BackfillOverwrite}, completeFrom(start))
 		if err != nil || report.Fewer != 1 {
 			t.Errorf("%v, %+v; want one result with fewer records", err, report)
 		}
