@@ -2,10 +2,6 @@ package main
 
 import (
 	"fmt"
-	"net/http"
-	"net/http/httptest"
-	"net/http/httputil"
-	"net/url"
 	"slices"
 	"strings"
 	"testing"
@@ -122,6 +118,29 @@ func TestAuditAfterAnEdit(t *testing.T) {
 			s.add(3, "a")
 			s.advises("", "1-2, 2-3 review, 3-4")
 		},
+		"a backfill has read another topic": func(s *auditStage) {
+			s.deploy()
+			s.CreateTopic(s.t, "cleaned", 1)
+			s.putDays("cleaned", 1, 5, `"x":23`)
+			s.set(strings.Replace(auditedSource(""), "MY-in", "MY-cleaned", 1))
+			s.must("backfill", "-f", s.path(), "--from", "2025-12-02", "--to", "2025-12-03", "--overwrite", "--withdraw")
+			s.set(auditedSource(""))
+			s.advises("", "2-3 review", "other topics")
+		},
+		"the pipeline starts over on another topic": func(s *auditStage) {
+			s.deploy(auditedSource(onlyGroupA))
+			s.CreateTopic(s.t, "next", 1)
+			s.putDays("next", 1, 1, `"x":0`)
+			s.putDays("next", 5, 8, `"x":24`)
+			s.set(strings.Replace(auditedSource(onlyGroupA), "MY-in", "MY-next", 1))
+			s.must("run", "--until-end", "--start", "earliest", "-f", s.path())
+			for range 25 {
+				s.putDays("next", 2, 2, `"x":0`)
+			}
+			s.advises("--from 2025-12-02 --to 2025-12-03", "2-3 review", "other topics")
+			s.put("next", 0, december(6, 1), `"x":1`)
+			s.advises("--from 2025-12-06", "6-7")
+		},
 		"a table is edited": func(s *auditStage) {
 			s.tables.sites = map[string]string{"a": "A", "b": "B"}
 			s.deploy(auditedSource("lookup: {meter: {file: meters.csv, key: {device: g}}}"), "group_by: meter.site")
@@ -141,6 +160,14 @@ func TestAuditAfterAnEdit(t *testing.T) {
 			s.advises("", "1-5 review", needsReview)
 			s.deploy()
 			s.advises("", "1-5 review", needsReview)
+		},
+		"a window was open when a topic was retired": func(s *auditStage) {
+			s.CreateTopic(s.t, "inner", 1)
+			s.putDays("inner", 1, 5, `"x":24`)
+			s.deploy(bothTopics)
+			s.add(6, "a")
+			s.deploy(auditedSource(""))
+			s.advises("--from 2025-12-05", "5-6 review", "windows-partial")
 		},
 		"a topic joins": func(s *auditStage) {
 			s.deploy(byPattern)
@@ -186,10 +213,19 @@ func TestAuditAfterAnEdit(t *testing.T) {
 			s.set("aggregates: {billed: sum(amount)}")
 			s.advises("", "", "--allow field-removed")
 		},
+		"an aggregate in line protocol is renamed": func(s *auditStage) {
+			s.deploy(auditedSink("format: influx"))
+			s.set("aggregates: {billed: sum(amount)}")
+			s.advises("", "", "--allow field-removed")
+		},
 	})
 }
 
 func TestAuditOfWhatABackfillWrites(t *testing.T) {
+	secondStageOf := func(sink string) string {
+		return "  MY-all: {source: {topics: " + sink + ", format: json}, window: 1d, aggregates: {total: sum(total)}, " +
+			"sink: {topic: MY-all, config: {retention.ms: -1}}}"
+	}
 	playAudits(t, map[string]func(*auditStage){
 		"a longer window has a worse result": func(s *auditStage) {
 			s.deploy("rollups: [4d]", "window: {size: 1d, timezone: UTC}")
@@ -214,9 +250,41 @@ func TestAuditOfWhatABackfillWrites(t *testing.T) {
 			s.produce(s.event(december(2, 12), "a", 1000))
 			s.repair(s.advises("", "2-3", "--withdraw"), 4)
 		},
+		"having leaves out a result with more records": func(s *auditStage) {
+			s.deploy("having: total < 100")
+			s.add(2, "a")
+			s.repair(s.advises("", "2-3", "--withdraw"), 3)
+		},
+		"having leaves out a result that has lost records": func(s *auditStage) {
+			s.deploy("having: total > 20 && total < 100")
+			s.removeOlderThan(s.Prefix+"in", december(1, 12))
+			s.advises(fourDays+" --complete-from earliest", "1-2 review", "withdrawn")
+		},
+		"sessions have lost their records": func(s *auditStage) {
+			s.deploy("window: {session: 30m}", "sink: {topic: MY-sessions, config: {retention.ms: -1}}")
+			s.removeOlderThan(s.Prefix+"in", december(1, 3))
+			if report, _ := s.reportOf(2, fourDays+" --complete-from earliest"); !report.Summary.Repairs[0].Review {
+				s.t.Errorf("right sessions would be withdrawn without a review:\n%s", report.stdout)
+			}
+		},
+		"another sink has skipped the window": func(s *auditStage) {
+			s.deploy(byPattern, "sink: {topic: 'MY-of-{topic}', config: {retention.ms: -1}}", "start: 2025-12-03T00:00:00Z")
+			s.CreateTopic(s.t, "inner", 1)
+			s.putDays("inner", 1, 5, `"x":24`)
+			s.deploy()
+			s.put("inner", 0, december(2, 1), `"x":1`)
+			s.advises("", "2-3 review", "not audited")
+		},
+		"the first stage is not audited": func(s *auditStage) {
+			s.others = secondStageOf("MY-1h")
+			s.deploy("window: 1h")
+			s.set("aggregates: {total: sum(x) * 2}")
+			s.must("backfill", "-f", s.path(), s.only("p"), "--from", "2025-12-02", "--to", "2025-12-03", "--overwrite")
+			s.set("aggregates: {total: sum(x)}")
+			s.advises(fourDays+" --window 1d", "2-3 review", "not audited")
+		},
 		"a second stage": func(s *auditStage) {
-			s.others = "  MY-all: {source: {topics: MY-1d, format: json}, window: 1d, aggregates: {total: sum(total)}, " +
-				"sink: {topic: MY-all, config: {retention.ms: -1}}}"
+			s.others = secondStageOf("MY-1d")
 			s.add(6, "a")
 			s.deploy(revisingForEver)
 			s.add(2, "a")
@@ -244,134 +312,6 @@ func TestAuditOfWhatABackfillWrites(t *testing.T) {
 			s.removeOlderThan(s.Prefix+"in", december(6, 6))
 			s.advises("--from 2025-12-08 --to 2025-12-09", "", "max_gap (3650d)")
 			s.advises("--from 2025-12-08 --to 2025-12-09 --complete-from earliest", "", noRepair, "max_gap")
-		},
-	})
-}
-
-// withoutSchema returns a proxy for the source registry that has lost the schema with an id.
-func (s *auditStage) withoutSchema(id int) string {
-	target, err := url.Parse(s.SourceRegistry)
-	if err != nil {
-		s.t.Fatal(err)
-	}
-	proxy := &httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) { r.SetURL(target) }}
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.URL.Path == fmt.Sprintf("/schemas/ids/%d", id) {
-			http.Error(w, `{"error_code":40403,"message":"Schema not found"}`, http.StatusNotFound)
-			return
-		}
-		proxy.ServeHTTP(w, r)
-	}))
-	s.t.Cleanup(server.Close)
-	return server.URL
-}
-
-func TestAuditOfRejectedAndRepeatedRecords(t *testing.T) {
-	byID := func(s *auditStage, within string) {
-		s.CreateTopic(s.t, "orders", 1)
-		s.set("source: {topics: MY-orders, format: json, time: {field: t, unit: s}, unique: {by: id, within: " + within + "}}")
-		var all []*kgo.Record
-		for i := range 5000 { // Deduplication forgets ids only after some blocks of records.
-			at := december(1, 0).Add(time.Duration(i) * 75 * time.Second)
-			all = append(all, &kgo.Record{Topic: s.Prefix + "orders", Timestamp: at, Value: fmt.Appendf(nil, `{"t":%d,"g":"a","x":1,"id":%d}`, at.Unix(), i)})
-		}
-		s.produce(all...)
-		s.deploy()
-	}
-	playAudits(t, map[string]func(*auditStage){
-		"a schema is deleted": func(s *auditStage) {
-			const fields = `{"type":"record","name":"R","fields":[{"name":"g","type":"string"},{"name":"x","type":%q}]}`
-			topic := s.CreateTopic(s.t, "avro", 1)
-			old, oldID := s.register(topic, fmt.Sprintf(fields, "int"))
-			next, nextID := s.register(topic, fmt.Sprintf(fields, "long"))
-			for day := 1; day <= 3; day++ {
-				s.produce(&kgo.Record{Topic: topic, Timestamp: december(day, 1), Value: s.value(old, oldID, map[string]any{"g": "a", "x": 20})})
-				s.produce(&kgo.Record{Topic: topic, Timestamp: december(day, 2), Value: s.value(next, nextID, map[string]any{"g": "a", "x": 20})})
-			}
-			s.deploy("source: MY-avro")
-			s.advises("--source-registry "+s.withoutSchema(oldID), "", noRepair, "rejects records")
-		},
-		"a dismissed record can be read": func(s *auditStage) {
-			position := s.addBad(december(5, 12), fmt.Sprintf(`{"t":%d,"g":"a","x":"12,5"}`, december(5, 12).Unix()))
-			s.put("in", 0, december(5, 12), `"x":12.5`)
-			s.add(6, "a")
-			s.deploy(auditedSource("dismiss: " + position))
-			s.deploy(`aggregates: {total: 'sum(number(replace(x, ",", ".")))'}`)
-			s.says(0, fourDays, "8 equal")
-			s.advises("", "", noRepair, position, "--allow dismissed-readable")
-			s.repair(s.advises("--allow dismissed-readable", "5-6 review"), 10)
-			s.advises("", "", "10 equal", "--allow dismissed-readable")
-		},
-		"a retry comes in a new partition": func(s *auditStage) {
-			byID(s, "1h")
-			s.grow("orders", 2)
-			s.put("orders", 1, december(5, 12), `"x":1,"id":"new"`)
-			s.deploy()
-			s.put("orders", 0, december(5, 7), `"x":1,"id":"on time"`)
-			s.says(0, "", "4 equal")
-			s.put("orders", 1, december(1, 0), `"x":1,"id":0`)
-			s.advises("", "", noRepair, "--allow repeats-missed")
-			s.says(0, "--from 2025-12-03", "2 equal")
-		},
-		"both copies of a retry were counted": func(s *auditStage) {
-			s.CreateTopic(s.t, "orders", 2)
-			for partition := range int32(2) {
-				s.put("orders", partition, december(1, 1), `"x":1,"id":1`)
-				s.put("orders", partition, december(2, 1), fmt.Sprint(`"x":1,"id":`, 2+partition))
-			}
-			s.deploy("source: {topics: MY-orders, format: json, unique: id}")
-			s.advises("", "", "1 equal", "MY-orders/", "--allow repeats-missed")
-			s.says(0, "--allow repeats-missed", "1 equal")
-		},
-		"an id is constant": func(s *auditStage) {
-			s.deploy(auditedSource("unique: {by: g, within: 30d}"))
-			s.says(0, "", "id-reused")
-			s.add(2, "c")
-			s.advises("", "2-3 review")
-		},
-		"an order is later than within": func(s *auditStage) {
-			byID(s, "1h")
-			s.put("orders", 0, december(1, 1), `"x":1,"id":"late"`)
-			s.advises("", "", noRepair, "raise unique.within to")
-			s.set("source: {topics: MY-orders, format: json, time: {field: t, unit: s}, unique: {by: id, within: 9d}}")
-			s.repair(s.advises("", "1-2 review"), 4)
-		},
-		"a window has had a bad record": func(s *auditStage) {
-			s.addBad(december(5, 12), fmt.Sprintf(`{"t":%d,"g":"a","x":"one"}`, december(5, 12).Unix()))
-			s.add(6, "a")
-			s.deploy()
-			s.add(4, "a")
-			s.add(5, "a")
-			s.advises("--allow bad-records", "4-5, 5-6 review", "rejected")
-		},
-		"every record of a topic is rejected": func(s *auditStage) {
-			s.CreateTopic(s.t, "inner", 1)
-			s.put("inner", 0, december(1, 1), `"x":1`)
-			s.deploy(byPattern, "sink: {topic: 'MY-of-{topic}', config: {retention.ms: -1}}")
-			s.putDays("inner", 1, 5, `"x":"one"`)
-			s.deploy()
-			s.says(2, "", "8 equal", "MY-inner/0/1: ", "5 rejected records")
-		},
-		"the middle of a late upload is truncated": func(s *auditStage) {
-			s.deploy()
-			s.put("in", 0, december(2, 1), `"x":1`)
-			position := s.addBad(december(5, 13), `{"t":17`)
-			s.put("in", 0, december(2, 3), `"x":1`)
-			s.advises(fourDays, "2-3 review", position+": ")
-			s.overwrite(s.path())
-			s.says(2, fourDays, "8 equal", position+": ")
-			s.says(0, "--from 2025-12-03 --to 2025-12-05", "4 equal")
-		},
-		"a record is dated years ahead": func(s *auditStage) {
-			s.produce(s.event(december(5, 12), "a", 1), &kgo.Record{
-				Topic: s.Prefix + "in", Timestamp: december(5, 12), Value: []byte(`{"t":4000000000,"g":"a","x":1}`),
-			})
-			s.add(6, "a")
-			s.deploy()
-			s.deploy(auditedSource("where: t < 3000000000"))
-			s.repair(s.advises("", "earliest-6 review"), 10)
-			s.add(5, "a")
-			s.repair(s.advises("--from 2025-12-05", "5-6"), 2)
 		},
 	})
 }

@@ -41,6 +41,7 @@ const (
 	lowersCount
 	addsWarning
 	addsEstimate
+	clearsPartial
 	hadRejections
 	hadRowsAhead
 	followsSeries
@@ -79,14 +80,15 @@ var risks = [riskCount]struct {
 	lowersCount:   {text: "Some results would be withdrawn, or have fewer records."},
 	addsWarning:   {text: "Some results would get a warning."},
 	addsEstimate:  {text: "The source has lost records, so some results would get a warning. " + backfill.CompleteFromAdvice},
+	clearsPartial: {text: "Some results would lose the warning windows-partial, even if the source still lacks their records."},
 	hadRejections: {text: "Records of these windows were rejected, and may have been sent again."},
-	hadRowsAhead: {text: "Records with these dates were rejected by max_future. They would count now, perhaps beside their " +
-		"corrected copies."},
+	hadRowsAhead: {text: "max_future has rejected records that may have these dates. They would count now, perhaps beside " +
+		"their corrected copies."},
 	followsSeries:      {text: "The results of counters and gauges also depend on samples that the source may no longer have."},
 	reusesID:           {text: "Many events have the same id, so unique may drop other ones than it did before."},
 	hasUncomparedIDs:   {text: "There are more ids than max_samples allows to compare across partitions. Audit a shorter range."},
 	hasExpiredResult:   {text: "Kafka may have deleted the latest version of some results, so the table may have their last copy."},
-	isUnaudited:        {text: "The command also writes window sizes, topics or times that were not audited."},
+	isUnaudited:        {text: "The command also depends on stages, or writes window sizes, topics or times, that were not audited."},
 	awaitsEarlierStage: {text: "The backfill of the earlier stage has to come first, and that one needs a decision."},
 }
 
@@ -104,6 +106,9 @@ func (s *size) addRisk(r *stream.Result, found risk, detail string) {
 // equal and has no warning.
 func (s *size) assess(c *comparison, reported *auditapi.Result) {
 	s.assessOrigin(c)
+	if (c.storedWarnings() | c.Warnings).Has(ofRejections) {
+		s.addRisk(c.Result, hadRejections, "")
+	}
 	if c.isOnlyEstimated() {
 		s.addRisk(c.Result, addsEstimate, "")
 	}
@@ -149,9 +154,6 @@ func (s *size) assessWarnings(c *comparison) {
 	if c.Record == nil {
 		computed = stored
 	}
-	if (stored | computed).Has(ofRejections) {
-		s.addRisk(c.Result, hadRejections, "")
-	}
 	if s.dry.HadRowsAhead(c.Result) {
 		s.addRisk(c.Result, hadRowsAhead, "")
 	}
@@ -160,6 +162,10 @@ func (s *size) assessWarnings(c *comparison) {
 	}
 	if (computed &^ stored).Has(stream.DuplicatesUnchecked) {
 		s.addRisk(c.Result, countsUnchecked, "")
+	}
+	isVouchedFor := s.CompleteFrom != nil && c.Start >= backfill.Nanos(*s.CompleteFrom)
+	if (stored &^ computed).Has(stream.WindowsPartial) && !isVouchedFor {
+		s.addRisk(c.Result, clearsPartial, "")
 	}
 }
 
@@ -180,25 +186,27 @@ func (s *size) assessValues(c *comparison, reported *auditapi.Result) {
 		}
 	}
 
-	// A late record can displace a result under top or having, and can join or extend a session.
-	mayBeDisplaced := s.plan.LeavesOutResults() || s.plan.Spec.Window.Kind() == spec.KindSessions
-	hasFewer := computedCount < storedCount
-	if c.Record == nil {
-		hasFewer = !mayBeDisplaced
+	if c.Record == nil && !s.noteDisplaced(c.Result, int64(storedCount)) {
+		s.assessLowerCount(c.Result)
 	}
-	if !hasFewer {
+	if c.Record == nil || computedCount >= storedCount {
 		return
 	}
-	s.addRisk(c.Result, lowersCount, "")
-	if s.dry.HasLostTopic(c.Result) {
-		s.addRisk(c.Result, lacksTopic, "")
-	}
+	s.assessLowerCount(c.Result)
 	rejections := c.Warnings & ofRejections
 	if s.dry.MayHaveChanged(c.Result, c.stored) { // Another spec can also explain the lower count.
 		rejections &^= c.storedWarnings()
 	}
-	if rejections != 0 && c.Record != nil {
+	if rejections != 0 {
 		s.addRisk(c.Result, newlyRejects, "")
+	}
+}
+
+// assessLowerCount is for a result that would lose records, or all of them.
+func (s *size) assessLowerCount(r *stream.Result) {
+	s.addRisk(r, lowersCount, "")
+	if s.dry.HasLostTopic(r) {
+		s.addRisk(r, lacksTopic, "")
 	}
 }
 
@@ -234,6 +242,9 @@ func (s *size) assessRun() {
 				s.addRisk(&stream.Result{Start: window.From, End: window.To}, changedSpec, "")
 			}
 		}
+	}
+	if skipped := s.dry.SkippedThrough(); skipped != stream.None {
+		s.needed.addRisk(isUnaudited, engine.Gap{From: s.requested().From, To: skipped}, "")
 	}
 	doubts := s.dry.Doubts()
 	for found, suspects := range map[risk]backfill.Suspects{

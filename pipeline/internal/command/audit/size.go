@@ -46,6 +46,8 @@ type size struct {
 	expired, onlyInTable, foreign int64
 	expiredThrough                int64 // the end of the last window that expired counts
 
+	displaced map[keyInSink][]*extraResult
+
 	hasRenamedField    bool // some result lacks a named aggregate, and has a field that the spec lacks
 	hasOutdatedSamples bool // some computed result has stream.SampleOutdated
 }
@@ -71,13 +73,14 @@ type sink struct {
 
 func (a *audit) newSize(plan *planner.Plan) *size {
 	s := &size{
-		audit:   a,
-		plan:    planner.Open(plan),
-		report:  describe(plan),
-		needed:  a.backfillOf(plan),
-		sinks:   map[string]*sink{},
-		gained:  map[string]bool{},
-		dropped: map[string]bool{},
+		audit:     a,
+		displaced: map[keyInSink][]*extraResult{},
+		plan:      planner.Open(plan),
+		report:    describe(plan),
+		needed:    a.backfillOf(plan),
+		sinks:     map[string]*sink{},
+		gained:    map[string]bool{},
+		dropped:   map[string]bool{},
 	}
 	for warning := range stream.KnownWarnings.Shown().Each() {
 		if a.Allows(plan.Spec.Name, warning.String()) {
@@ -107,7 +110,8 @@ func (s *size) run(ctx context.Context) error {
 	defer s.tables.spool.Close()
 	awaitRevisions := func(ctx context.Context) error { return s.await(ctx, s.dry.IsRevised) }
 	steps := []func(context.Context) error{
-		awaitRevisions, s.kafka.Read, s.readTables, s.findWrongInputs, s.checkWithdrawal, s.leaveOutSkipped, s.compute, s.judgeLeftovers,
+		awaitRevisions, s.kafka.Read, s.readTables, s.findWrongInputs, s.checkWithdrawal, s.leaveOutSkipped, s.compute,
+		s.judgeLeftovers, s.assessDisplaced,
 	}
 	for _, step := range steps {
 		if err := step(ctx); err != nil {
@@ -179,5 +183,6 @@ func (s *size) progressOf(step string) func(done, total int64) {
 }
 
 func (s *size) compute(ctx context.Context) error {
-	return s.dry.Compute(ctx, backfill.DryHooks{Results: func(all []backfill.Computed) error { return s.compareAll(ctx, all) }})
+	compare := func(all []backfill.Computed) error { return s.compareAll(ctx, all) }
+	return s.dry.Compute(ctx, backfill.DryHooks{Results: compare, ComparesIDs: true})
 }

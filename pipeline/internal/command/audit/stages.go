@@ -70,6 +70,7 @@ func (s *size) findWrongInputs(ctx context.Context) error {
 			earlier = &asInput{computableFrom: stream.None, lastEstimatedStart: stream.None}
 			s.note("Its inputs in " + link.Topic + " were not compared with their own source, because they are not selected. " +
 				"Audit both stages before you repair either.")
+			s.needed.addRisk(isUnaudited, s.requested(), "")
 		}
 		revised, err := s.findRevised(ctx, link, period)
 		if err != nil {

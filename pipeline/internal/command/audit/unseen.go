@@ -32,10 +32,15 @@ func (a *audit) markSources(ctx context.Context) {
 	listed, _ := a.Cluster.List(ctx, 0)
 	topics := slices.DeleteFunc(listed.Names(), func(topic string) bool {
 		return listed[topic].Err != nil || !slices.ContainsFunc(a.Loaded, func(plan *planner.Plan) bool {
-			return a.selects(plan) && plan.Matches(topic, a.Loaded)
+			return a.selects(plan) && (plan.Matches(topic, a.Loaded) || declaresWindows(plan, topic))
 		})
 	})
 	_, _, _ = a.Cluster.AwaitStable(ctx, topics, a.marks, time.Time{}, nil)
+}
+
+func declaresWindows(plan *planner.Plan, topic string) bool {
+	spans := planner.Open(plan).Spans
+	return spans != nil && spans.Topic == topic
 }
 
 // awaitTransactions waits until the source records of the beginning can be read, and notes the sinks for which they cannot.
@@ -47,8 +52,7 @@ func (s *size) awaitTransactions(ctx context.Context) error {
 	})
 	for _, id := range open {
 		for name, k := range s.sinks {
-			declaresWindows := s.plan.Spans != nil && s.plan.Spans.Topic == id.Topic
-			if declaresWindows || name == s.plan.Sink(id.Topic) {
+			if declaresWindows(s.plan.Plan, id.Topic) || name == s.plan.Sink(id.Topic) {
 				k.hidden = append(k.hidden, id)
 			}
 		}

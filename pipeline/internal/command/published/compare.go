@@ -46,8 +46,7 @@ func Compare(
 	differing, onlyComputed, onlyStored := differences(target.Plan, computedFields, storedFields)
 	found.Differing = differing
 	// Line protocol leaves out nulls, so there a missing field may as well be one that had no value.
-	_, format := records.PlainResult(stored)
-	if format == spec.FormatInflux {
+	if _, format := records.PlainResult(stored); format == spec.FormatInflux {
 		found.Differing = append(found.Differing, onlyComputed...)
 	} else {
 		found.Gained = onlyComputed
@@ -59,7 +58,7 @@ func Compare(
 			found.Dropped = append(found.Dropped, name)
 		}
 	}
-	if len(found.Dropped) > 0 && format != spec.FormatInflux {
+	if len(found.Dropped) > 0 {
 		found.MayBeRenamed = slices.ContainsFunc(target.Plan.Spec.Aggregates, func(a spec.Named) bool {
 			return !slices.ContainsFunc(storedFields, func(f resultvalues.Field) bool { return f.Name == a.Name })
 		})

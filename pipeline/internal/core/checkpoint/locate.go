@@ -93,7 +93,7 @@ func (r Rules) Locate(
 	r.locateSinkHistory(positions, committed, committedThrough, origin)
 	r.locateBases(positions, committed, committedThrough)
 	r.locateEdits(positions, committed, committedThrough)
-	r.locateUnchanged(positions, committedThrough, origin.Now)
+	r.locateUnchanged(positions, committedThrough, origin)
 	if err := r.locateDedupStarts(positions, committedThrough, bounds, log); err != nil {
 		return nil, err
 	}

@@ -18,8 +18,8 @@ import (
 //     of this length, so their own commits of such a pipeline would usually be refused too.
 //  4. The metadata is compressed as a whole, and ranges are joined.
 //
-// If none fits, it tries them again without SectionUnchanged, whose absence only makes an audit more cautious. No warning
-// is dropped, and nothing else in a checkpoint changes.
+// Before any ranges are joined, it drops SectionUnchanged, whose absence only makes an audit more cautious. No warning is
+// dropped, and nothing else in a checkpoint changes.
 
 // Shrinker shortens metadata. It keeps its compressor, which takes about a megabyte. The zero value is ready for use.
 type Shrinker struct {
@@ -40,9 +40,9 @@ func (s *Shrinker) Shrink(metadata string, offset int64, limit int) string {
 	}
 
 	rollups := c.Rollups()
-	shortest := s.shortestForm(c, rollups, offset, limit)
+	shortest := s.shortestForm(c, rollups, offset, limit, math.MaxInt)
 	if len(shortest) > limit {
-		shortest = s.shortestForm(c.withoutUnchanged(), edited(rollups, offset, Checkpoint.withoutUnchanged), offset, limit)
+		shortest = s.shortestForm(c.withoutUnchanged(), edited(rollups, offset, Checkpoint.withoutUnchanged), offset, limit, math.MaxInt, 4, 1)
 	}
 	return slices.MinFunc([]string{metadata, shortest}, byLength)
 }
@@ -50,10 +50,11 @@ func (s *Shrinker) Shrink(metadata string, offset int64, limit int) string {
 func byLength(a, b string) int { return cmp.Compare(len(a), len(b)) }
 
 // shortestForm returns the first form of the checkpoints of all window sizes that fits, or else the shortest one.
-func (s *Shrinker) shortestForm(first Checkpoint, rollups []Nested, offset int64, limit int) string {
+// rangeCounts has the numbers of ranges of warnings to try.
+func (s *Shrinker) shortestForm(first Checkpoint, rollups []Nested, offset int64, limit int, rangeCounts ...int) string {
 	var forms []string
 	for _, encode := range []func(Checkpoint, []Nested, int64) string{s.withDeflatedRollups, s.packed} {
-		for _, mostRanges := range []int{math.MaxInt, 4, 1} {
+		for _, mostRanges := range rangeCounts {
 			join := func(c Checkpoint) Checkpoint { return c.withJoinedWarnings(mostRanges) }
 			form := encode(join(first), edited(rollups, offset, join), offset)
 			if len(form) <= limit {

@@ -30,9 +30,6 @@ type Unchanged struct {
 	Since int64
 	// Topics is the CommittedTopics.Hash of the shard, or 0 until the engine has seen the commits of a topic.
 	Topics uint32
-	// TopicsChangedAt is the clock time of the last change of the topics, or 0. The result of a backfill has a hash of its
-	// spec and tables, so only this time is needed to tell whether it is still up to date.
-	TopicsChangedAt int64
 	// Ahead has the event times of the rows that max_future has rejected. Once such a time has passed, nothing else
 	// shows that the row must not count.
 	Ahead warned.Ranges
@@ -57,11 +54,8 @@ func (t CommittedTopics) Hash() uint32 {
 // NeverChanged returns the Unchanged of a shard that has written all windows in the same way.
 func NeverChanged() Unchanged { return Unchanged{Since: stream.None} }
 
-// ChangeTopics notes that the windows up to an event time may have had other topics. now is the clock time.
-func (u *Unchanged) ChangeTopics(through, now int64) {
-	u.Since = max(u.Since, through)
-	u.TopicsChangedAt = max(u.TopicsChangedAt, now)
-}
+// ChangeThrough notes that the windows up to an event time may have been computed in another way.
+func (u *Unchanged) ChangeThrough(through int64) { u.Since = max(u.Since, through) }
 
 // AddAhead notes a range of times that max_future has rejected.
 func (u *Unchanged) AddAhead(r warned.Range) {
@@ -73,7 +67,7 @@ func (u *Unchanged) AddAhead(r warned.Range) {
 // Merge adds what another checkpoint of the same shard knows. They can differ, because the offsets of a large shard are
 // split over several commits.
 func (u *Unchanged) Merge(other Unchanged) {
-	u.ChangeTopics(other.Since, other.TopicsChangedAt)
+	u.ChangeThrough(other.Since)
 	if u.Topics != 0 && other.Topics != 0 && u.Topics != other.Topics {
 		u.Topics = mixedTopics
 	}
@@ -86,11 +80,10 @@ func (u *Unchanged) Merge(other Unchanged) {
 // Section returns the encoding of u. In most pipelines, that is only the hash of the topics.
 func (u Unchanged) Section() string {
 	b := binary.BigEndian.AppendUint32(nil, u.Topics)
-	if u.Since == stream.None && u.TopicsChangedAt == 0 && len(u.Ahead) == 0 {
+	if u.Since == stream.None && len(u.Ahead) == 0 {
 		return string(b)
 	}
 	b = binary.AppendVarint(b, u.Since)
-	b = binary.AppendVarint(b, u.TopicsChangedAt)
 	return string(b) + u.Ahead.Encode()
 }
 
@@ -102,7 +95,6 @@ func (c *Checkpoint) Unchanged() (u Unchanged, isKnown bool) {
 	hasRanges := true
 	if r.Left() > 0 {
 		u.Since = r.Int()
-		u.TopicsChangedAt = r.Int()
 		u.Ahead, hasRanges = warned.Decode(string(r.Bytes(r.Left())))
 	}
 	if r.Err() != nil || !hasRanges {
@@ -112,14 +104,17 @@ func (c *Checkpoint) Unchanged() (u Unchanged, isKnown bool) {
 }
 
 // locateUnchanged gives each position the section with which it continues. The engine merges those of a shard, and
-// notices when its topics change. committedThrough has the time of each shard with commits, and now is the clock time.
-func (r Rules) locateUnchanged(positions []Position, committedThrough map[string]int64, now int64) {
+// notices when its topics change. committedThrough has the time of each shard with commits.
+func (r Rules) locateUnchanged(positions []Position, committedThrough map[string]int64, o Origin) {
 	for i := range positions {
 		pos := &positions[i]
 		through := pos.Checkpoint.Closed
 		ofShard, shardHasCommits := committedThrough[r.Shard(pos.Partition)]
 		if shardHasCommits {
 			through = max(through, ofShard)
+		} else {
+			_, inSink := r.historyOfSink(pos.Partition, o) // Another version may have left these results.
+			through = max(through, inSink)
 		}
 		if pos.Snapshot != nil { // The open windows continue from what the version of the commit has computed.
 			through = max(through, r.lastEndOf(pos.Checkpoint.Largest))
@@ -129,9 +124,9 @@ func (r Rules) locateUnchanged(positions []Position, committedThrough map[string
 		beginsAfterWindows := !shardHasCommits && through != stream.None
 		switch {
 		case pos.commit != nil:
-			u = r.unchangedAfter(pos.Partition, &pos.commit.Checkpoint, through, now)
+			u = r.unchangedAfter(pos.Partition, &pos.commit.Checkpoint, through)
 		case pos.Committed || pos.Anew || beginsAfterWindows:
-			u.ChangeTopics(through, now)
+			u.ChangeThrough(through)
 		}
 		pos.Checkpoint.Sections[SectionUnchanged] = u.Section()
 	}
@@ -147,24 +142,21 @@ func (r Rules) UnchangedIn(partitions []stream.Partition, live map[stream.Partit
 		topics[p.Topic] = true
 		if stored, ok := live[p]; ok {
 			committed[p.Topic] = true
-			u.Merge(r.unchangedAfter(p, &stored, warned.Farthest, warned.Farthest))
+			u.Merge(r.unchangedAfter(p, &stored, warned.Farthest))
 		}
 	}
 	if len(committed) < len(topics) || u.Topics != 0 && u.Topics != topics.Hash() {
-		u.ChangeTopics(warned.Farthest, warned.Farthest)
+		u.ChangeThrough(warned.Farthest)
 	}
 	return u
 }
 
-// unchangedAfter returns the Unchanged of a partition once this version has taken over a stored checkpoint at the clock
-// time now. The version of that checkpoint has had a part in the windows that end by through.
-func (r Rules) unchangedAfter(p stream.Partition, stored *Checkpoint, through, now int64) Unchanged {
+// unchangedAfter returns the Unchanged of a partition once this version has taken over a stored checkpoint. The version of
+// that checkpoint has had a part in the windows that end by through.
+func (r Rules) unchangedAfter(p stream.Partition, stored *Checkpoint, through int64) Unchanged {
 	u, isKnown := stored.Unchanged()
-	switch {
-	case !isKnown:
-		u.ChangeTopics(through, now)
-	case r.computesOtherwise(p, stored, through):
-		u.Since = max(u.Since, through)
+	if !isKnown || r.computesOtherwise(p, stored, through) {
+		u.ChangeThrough(through)
 	}
 	return u
 }

@@ -13,9 +13,9 @@ import (
 func TestStoredUnchanged(t *testing.T) {
 	ahead := warned.Ranges{{Warning: stream.FutureRecords, From: 7e9, To: 9e9, Offset: warned.NotReplayed}}
 	for digits, want := range map[string]Unchanged{
-		"00000102":               {Topics: 258, Since: stream.None},
-		"00000102d00f0e00":       {Topics: 258, Since: 1000, TopicsChangedAt: 7},
-		"00000102d00f0001421202": {Topics: 258, Since: 1000, Ahead: ahead},
+		"00000102":             {Topics: 258, Since: stream.None},
+		"00000102d00f00":       {Topics: 258, Since: 1000},
+		"00000102d00f01421202": {Topics: 258, Since: 1000, Ahead: ahead},
 	} {
 		content, _ := hex.DecodeString(digits)
 		k := &Checkpoint{}
@@ -37,10 +37,10 @@ func TestStoredUnchanged(t *testing.T) {
 
 func TestCheckpointsOfAShardAreMerged(t *testing.T) {
 	u := NeverChanged()
-	for _, other := range []Unchanged{{Since: 5, Topics: 7}, {Since: 3, Topics: 7, TopicsChangedAt: 9}, NeverChanged()} {
+	for _, other := range []Unchanged{{Since: 5, Topics: 7}, {Since: 3, Topics: 7}, NeverChanged()} {
 		u.Merge(other)
 	}
-	if want := (Unchanged{Since: 5, Topics: 7, TopicsChangedAt: 9}); !reflect.DeepEqual(u, want) {
+	if want := (Unchanged{Since: 5, Topics: 7}); !reflect.DeepEqual(u, want) {
 		t.Errorf("got %+v, want %+v", u, want)
 	}
 	u.Merge(Unchanged{Topics: 8})
@@ -54,7 +54,7 @@ func TestCheckpointsOfAShardAreMerged(t *testing.T) {
 func TestUnchangedGivesWayInLongCommits(t *testing.T) {
 	const offset = 100
 	first := Checkpoint{Replay: offset}
-	first.Sections[SectionUnchanged] = Unchanged{Topics: 0xdeadbeef, Since: 1_764_547_200e9, TopicsChangedAt: 1_764_547_212_345_678_912}.Section()
+	first.Sections[SectionUnchanged] = Unchanged{Topics: 0xdeadbeef, Since: 1_764_547_200e9}.Section()
 	var shrinker Shrinker
 	limit := len(shrinker.Shrink(first.withoutUnchanged().Encode(offset), offset, 0))
 	if got := len(shrinker.Shrink(first.Encode(offset), offset, limit)); got > limit {

@@ -69,7 +69,7 @@ func (s *shard) checkTopics(now int64) {
 			p.commitAgain() // Its checkpoint has to store the new basis, even if its offset stays the same.
 		}
 	}
-	s.noteTopics(topics, now)
+	s.noteTopics(topics)
 	s.basis.topics = len(topics)
 	s.basis.counted = true
 	for _, p := range s.partitions {

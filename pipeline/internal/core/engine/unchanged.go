@@ -23,15 +23,15 @@ func (u *unchanged) restore(c *checkpoint.Checkpoint) {
 	u.section = u.Section()
 }
 
-// noteTopics is called with the topics of the shard that have commits. now is the clock time.
-func (s *shard) noteTopics(topics checkpoint.CommittedTopics, now int64) {
+// noteTopics is called with the topics of the shard that have commits.
+func (s *shard) noteTopics(topics checkpoint.CommittedTopics) {
 	u := &s.unchanged
 	hash := topics.Hash()
 	if hash == 0 || hash == u.Topics {
 		return
 	}
 	if u.Topics != 0 {
-		u.ChangeTopics(s.committedThrough, now)
+		u.ChangeThrough(s.committedThrough)
 		for _, p := range s.partitions {
 			p.commitAgain()
 		}

@@ -62,9 +62,7 @@ func (d *DryRun) MayHaveChanged(r *stream.Result, stored *kgo.Record) bool {
 	if stored == nil || records.BackfillMark(stored) == nil {
 		return d.anyHistory(r, func(h *shardHistory) bool { return r.Closes() <= h.Since })
 	}
-	version := cluster.VersionOf(stored, 0)
-	hadOtherTopics := func(h *shardHistory) bool { return version.WrittenAt < h.TopicsChangedAt }
-	return version.SpecVersion != d.job.specVersion || d.anyHistory(r, hadOtherTopics)
+	return cluster.VersionOf(stored, 0).SpecVersion != d.job.specVersion || !d.job.isOfSameTopics(stored, r.Sink)
 }
 
 // HadRowsAhead reports whether max_future has rejected rows that are dated in the window of a result.

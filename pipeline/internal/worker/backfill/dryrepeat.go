@@ -8,7 +8,8 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// This file computes a dry run again, for aggrun explain, which has to know the results before it can print their rows.
+// This file computes a dry run again. aggrun explain has to know the results before it can print their rows, and an audit
+// has to know what has become of the stored results that the run has not yielded.
 
 // Repeat computes the same records as Compute has, without another scan. It applies neither having nor top, and calls use
 // for each result, which is valid only during the call. witness may be nil.

@@ -134,6 +134,8 @@ type DryHooks struct {
 	Begin func(*engine.Worker)
 	// Results is called with the next few results of the request, which are valid only during the call.
 	Results func([]Computed) error
+	// ComparesIDs makes the run look for Doubts.StrayCopies, which takes memory.
+	ComparesIDs bool
 }
 
 // Compute scans the source and computes the windows. It can be called once.
@@ -155,8 +157,10 @@ func (d *DryRun) Compute(ctx context.Context, hooks DryHooks) error {
 	dry := &dryClient{Client: client, run: d, use: hooks.Results, undecodable: map[recordPlace]bool{}}
 	const closeOpenWindows = false // The client's watermarks close exactly the windows that are wanted.
 	worker := engine.NewWorker(j.Plan, dry, closeOpenWindows)
-	dry.ids.byHash = map[uint64]seenID{}
-	engine.ObserveIDs(worker, dry.observeID)
+	if hooks.ComparesIDs {
+		dry.ids.byHash = map[uint64]seenID{}
+		engine.ObserveIDs(worker, dry.observeID)
+	}
 	if hooks.Begin != nil {
 		hooks.Begin(worker)
 	}

@@ -28,10 +28,11 @@ import (
 // Job is a backfill or a revision run whose source has been scanned. It implements member.Backfill.
 type Job struct {
 	Source
-	request     Request
-	onlyShard   string // the one shard that a revision run computes; "" means all shards
-	specVersion uint32 // a hash of everything in the spec that changes a result; it is never 0
-	startedAt   int64  // the clock time at which the first scan began
+	request       Request
+	onlyShard     string                      // the one shard that a revision run computes; "" means all shards
+	specVersion   uint32                      // a hash of everything in the spec that changes a result; it is never 0
+	topicsHeaders map[string]kgo.RecordHeader // by the topic of the results
+	startedAt     int64                       // the clock time at which the first scan began
 
 	// incompleteThrough is the end of the last window, in any shard, of which retention or compaction may have removed
 	// records. It is None if there is no such window.
@@ -104,6 +105,7 @@ func newJob(src Source, request Request, startedAt int64, longerLeadIns map[stri
 		Source:            src,
 		request:           request,
 		specVersion:       checkpoint.ResultVersion(src.Plan.Fingerprint, src.Plan.Spec.Sink),
+		topicsHeaders:     topicsHeadersOf(src),
 		startedAt:         startedAt,
 		incompleteThrough: stream.None,
 		skippedThrough:    stream.None,

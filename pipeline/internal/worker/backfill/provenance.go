@@ -1,13 +1,16 @@
 package backfill
 
 import (
+	"bytes"
 	"fmt"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
@@ -102,12 +105,39 @@ func ChangesWarnings(existing, computed stream.Warnings) bool {
 
 // Mark implements member.Backfill. It appends the provenance of a result that is about to be written.
 func (j *Job) Mark(headers []kgo.RecordHeader, r *stream.Result) []kgo.RecordHeader {
-	headers = append(headers, j.provenanceFor(r).header())
+	headers = append(headers, j.provenanceFor(r).header(), j.topicsHeaders[r.Sink])
 	if isForSink := r.Status == 0; isForSink {
 		headers = append(headers, records.Written(time.Now().UnixNano()))
 		headers = j.withUpdatesTopic(headers, r.Sink)
 	}
 	return headers
+}
+
+// headerTopics has a hash of the source topics of a result, which the version of its spec leaves out. It tells an audit
+// that somebody has corrected a window from another topic.
+const headerTopics = "aggrun-topics"
+
+// topicsHeadersOf returns the headerTopics of each sink and updates topic.
+func topicsHeadersOf(src Source) map[string]kgo.RecordHeader {
+	headers := map[string]kgo.RecordHeader{}
+	for _, shared := range src.Topics.BySink() {
+		names := checkpoint.CommittedTopics{}
+		for _, topic := range shared {
+			names[topic.Name] = true
+		}
+		sink := shared[0].Sink
+		headers[sink] = kgo.RecordHeader{Key: headerTopics, Value: fmt.Appendf(nil, "%08x", names.Hash())}
+		if updates := src.Plan.Spec.Updates; updates.Enabled() {
+			headers[updates.TopicOf(sink)] = headers[sink]
+		}
+	}
+	return headers
+}
+
+// isOfSameTopics reports whether a backfill or a revision run has computed a record of a sink from the job's topics.
+func (j *Job) isOfSameTopics(r *kgo.Record, sink string) bool {
+	own := j.topicsHeaders[sink]
+	return slices.ContainsFunc(r.Headers, func(h kgo.RecordHeader) bool { return h.Key == own.Key && bytes.Equal(h.Value, own.Value) })
 }
 
 // withUpdatesTopic appends the header that names the updates topic of a sink, if it has one.
