@@ -3,9 +3,9 @@ package csvrecords
 import (
 	"cmp"
 	"fmt"
+	"net/netip"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 )
 
@@ -72,16 +72,18 @@ func (r *Reader) learnDecimal(text string) {
 	}
 }
 
-// isAddress reports whether a cell with three points is an IP address, perhaps with leading zeros. One such as
+// isAddress reports whether a cell is an IP address, perhaps with all its groups padded to three digits. One such as
 // 192.168.100.101 would also be a number with thousands.
 func isAddress(text string) bool {
-	for group := range strings.SplitSeq(strings.TrimSpace(text), ".") {
-		if _, err := strconv.ParseUint(group, 10, 8); err != nil {
-			return false
-		}
+	text = strings.TrimSpace(text)
+	if len(text) == len("192.168.001.010") {
+		text = paddingOfAddress.ReplaceAllString(text, "$1")
 	}
-	return true
+	_, err := netip.ParseAddr(text)
+	return err == nil
 }
+
+var paddingOfAddress = regexp.MustCompile(`\b0+(\d)`)
 
 // readAheadFor reads ahead until learn has filled in a convention.
 func (r *Reader) readAheadFor(convention *string) {

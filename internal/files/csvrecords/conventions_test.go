@@ -55,6 +55,7 @@ func TestOtherColumnsCountWhetherOrNotTheyAreUsed(t *testing.T) {
 	f("t\tx\ty\n1\t1.234\t1,5\n", "1234", true)
 	f("t;x;y\n1;1.234;2.1\n", "1.234", false)
 	f("t;x;y\n1;1.234;1.234.567.890\n", "1234", false)
+	f("t;x;y\n1;1.234;1.000.000.000\n", "1234", false)
 	f("t,x,y\n1,\"$1,234\",192.168.100.101\n", "1234", true)
 	f("t,x,y\n1,\"$1,234\",192.168.001.010\n", "1234", true)
 	// Reading ahead for y must not change what is known about x.
