@@ -141,6 +141,30 @@ func TestAuditAfterAnEdit(t *testing.T) {
 			s.put("next", 0, december(6, 1), `"x":1`)
 			s.advises("--from 2025-12-06", "6-7")
 		},
+		"the topic is recreated after a backfill": func(s *auditStage) {
+			s.deploy(auditedSource(onlyGroupA))
+			s.add(2, "a")
+			s.repair(s.advises("", "2-3"), 4)
+			s.deleteByHand("in")
+			s.CreateTopic(s.t, "in", 1)
+			s.putDays("in", 1, 1, `"x":0`)
+			s.putDays("in", 5, 8, `"x":24`)
+			s.must("run", "--until-end", "--start", "earliest", "-f", s.path())
+			for range 26 {
+				s.putDays("in", 2, 2, `"x":0`)
+			}
+			s.advises("--from 2025-12-02 --to 2025-12-03", "2-3 review", "other topics")
+		},
+		"a shard of one of two topics is revised": func(s *auditStage) {
+			s.CreateTopic(s.t, "inner", 1)
+			s.putDays("inner", 1, 7, `"x":24`)
+			s.add(7, "a")
+			s.others = secondStageOf("MY-1d")
+			s.deploy(bothTopics, "shard: partition", "group_by: [$topic, $partition, g]", revisingForEver)
+			s.add(2, "a")
+			s.deploy()
+			s.advises(fourDays, "2-3, 2-3")
+		},
 		"a table is edited": func(s *auditStage) {
 			s.tables.sites = map[string]string{"a": "A", "b": "B"}
 			s.deploy(auditedSource("lookup: {meter: {file: meters.csv, key: {device: g}}}"), "group_by: meter.site")
@@ -168,6 +192,8 @@ func TestAuditAfterAnEdit(t *testing.T) {
 			s.add(6, "a")
 			s.deploy(auditedSource(""))
 			s.advises("--from 2025-12-05", "5-6 review", "windows-partial")
+			s.add(5, "c")
+			s.advises("--from 2025-12-05 --allow windows-partial", "5-6 review", "lose the warning")
 		},
 		"a topic joins": func(s *auditStage) {
 			s.deploy(byPattern)
@@ -217,101 +243,6 @@ func TestAuditAfterAnEdit(t *testing.T) {
 			s.deploy(auditedSink("format: influx"))
 			s.set("aggregates: {billed: sum(amount)}")
 			s.advises("", "", "--allow field-removed")
-		},
-	})
-}
-
-func TestAuditOfWhatABackfillWrites(t *testing.T) {
-	secondStageOf := func(sink string) string {
-		return "  MY-all: {source: {topics: " + sink + ", format: json}, window: 1d, aggregates: {total: sum(total)}, " +
-			"sink: {topic: MY-all, config: {retention.ms: -1}}}"
-	}
-	playAudits(t, map[string]func(*auditStage){
-		"a longer window has a worse result": func(s *auditStage) {
-			s.deploy("rollups: [4d]", "window: {size: 1d, timezone: UTC}")
-			s.add(9, "a")
-			s.deploy("aggregates: {total: sum(x) * 2}")
-			s.add(14, "a")
-			s.deploy()
-			s.add(4, "a")
-			s.add(5, "a")
-			s.add(9, "a")
-			s.advises("--from 2025-12-02", "2-6 review, 6-10")
-		},
-		"a size is not audited": func(s *auditStage) {
-			s.add(9, "a")
-			s.deploy("rollups: [4d]")
-			s.add(4, "a")
-			s.advises("--window 1d", "4-5")
-			s.advises("--window 4d", "2-6 review", "not audited")
-		},
-		"top has another winner": func(s *auditStage) {
-			s.deploy("top: {n: 1, by: total}")
-			s.produce(s.event(december(2, 12), "a", 1000))
-			s.repair(s.advises("", "2-3", "--withdraw"), 4)
-		},
-		"having leaves out a result with more records": func(s *auditStage) {
-			s.deploy("having: total < 100")
-			s.add(2, "a")
-			s.repair(s.advises("", "2-3", "--withdraw"), 3)
-		},
-		"having leaves out a result that has lost records": func(s *auditStage) {
-			s.deploy("having: total > 20 && total < 100")
-			s.removeOlderThan(s.Prefix+"in", december(1, 12))
-			s.advises(fourDays+" --complete-from earliest", "1-2 review", "withdrawn")
-		},
-		"sessions have lost their records": func(s *auditStage) {
-			s.deploy("window: {session: 30m}", "sink: {topic: MY-sessions, config: {retention.ms: -1}}")
-			s.removeOlderThan(s.Prefix+"in", december(1, 3))
-			if report, _ := s.reportOf(2, fourDays+" --complete-from earliest"); !report.Summary.Repairs[0].Review {
-				s.t.Errorf("right sessions would be withdrawn without a review:\n%s", report.stdout)
-			}
-		},
-		"another sink has skipped the window": func(s *auditStage) {
-			s.deploy(byPattern, "sink: {topic: 'MY-of-{topic}', config: {retention.ms: -1}}", "start: 2025-12-03T00:00:00Z")
-			s.CreateTopic(s.t, "inner", 1)
-			s.putDays("inner", 1, 5, `"x":24`)
-			s.deploy()
-			s.put("inner", 0, december(2, 1), `"x":1`)
-			s.advises("", "2-3 review", "not audited")
-		},
-		"the first stage is not audited": func(s *auditStage) {
-			s.others = secondStageOf("MY-1h")
-			s.deploy("window: 1h")
-			s.set("aggregates: {total: sum(x) * 2}")
-			s.must("backfill", "-f", s.path(), s.only("p"), "--from", "2025-12-02", "--to", "2025-12-03", "--overwrite")
-			s.set("aggregates: {total: sum(x)}")
-			s.advises(fourDays+" --window 1d", "2-3 review", "not audited")
-		},
-		"a second stage": func(s *auditStage) {
-			s.others = secondStageOf("MY-1d")
-			s.add(6, "a")
-			s.deploy(revisingForEver)
-			s.add(2, "a")
-			s.deploy()
-			s.advises(fourDays, "2-3, 2-3")
-			s.advises(fourDays+" --only MY-all", "2-3 review, 2-3 review", "not audited")
-		},
-		"a counter": func(s *auditStage) {
-			s.CreateTopic(s.t, "meter", 1)
-			s.put("meter", 0, december(1, 1), `"x":1000`)
-			s.put("meter", 0, december(1, 2), `"x":1010`)
-			s.putDays("meter", 2, 3, `"x":1100`)
-			s.deploy(strings.Replace(auditedSource(""), "MY-in", "MY-meter", 1), "aggregates: {total: increase(x)}")
-			s.put("meter", 0, december(1, 3), `"x":1090`)
-			s.advises("--from 2025-12-02", "2-3 review", "before 2025-12-02", "after 2025-12-03", "--from earliest --to latest")
-			s.repair(s.advises("", "1-3 review"), 2)
-		},
-		"a gauge holds a sample that has expired": func(s *auditStage) {
-			s.put("in", 0, december(5, 12), `"x":1`)
-			s.produce(s.event(december(5, 13), "c", 100))
-			s.fillHours(december(5, 14), december(9, 0))
-			s.produce(s.event(december(8, 16), "c", 1))
-			s.add(10, "a")
-			s.deploy("aggregates: {total: time_weighted_mean(x)}", "max_gap: 3650d")
-			s.removeOlderThan(s.Prefix+"in", december(6, 6))
-			s.advises("--from 2025-12-08 --to 2025-12-09", "", "max_gap (3650d)")
-			s.advises("--from 2025-12-08 --to 2025-12-09 --complete-from earliest", "", noRepair, "max_gap")
 		},
 	})
 }

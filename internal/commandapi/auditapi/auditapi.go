@@ -55,8 +55,8 @@ type Result struct {
 	Table  Values `json:"table"`
 }
 
-// DiffersOnlyInWarnings reports whether the result is different, although all its values agree.
-func (r *Result) DiffersOnlyInWarnings() bool {
+// DiffersOnlyInWarnings reports whether a result is different, although all its values agree.
+func DiffersOnlyInWarnings(r *Result) bool {
 	return r.Verdict == Different && slices.Equal(r.Fields, []string{WarningsField})
 }
 

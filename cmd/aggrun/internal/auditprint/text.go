@@ -27,7 +27,7 @@ type textPrinter struct {
 // areAlike reports whether two results are of one kind. One bad record changes the warnings of a whole window, and these
 // results must not crowd out the one whose values differ.
 func areAlike(a, b *auditapi.Result) bool {
-	return a.Verdict == b.Verdict && a.Reason == b.Reason && a.DiffersOnlyInWarnings() == b.DiffersOnlyInWarnings()
+	return a.Verdict == b.Verdict && a.Reason == b.Reason && auditapi.DiffersOnlyInWarnings(a) == auditapi.DiffersOnlyInWarnings(b)
 }
 
 // rankOf says which results are listed first, beginning with 0.
@@ -35,7 +35,7 @@ func rankOf(r *auditapi.Result) int {
 	switch {
 	case r.Verdict == auditapi.Equal:
 		return 3
-	case r.DiffersOnlyInWarnings():
+	case auditapi.DiffersOnlyInWarnings(r):
 		return 2
 	case r.Verdict == auditapi.Unchecked:
 		return 1

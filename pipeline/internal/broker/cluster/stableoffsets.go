@@ -21,8 +21,8 @@ type HighMarks map[stream.Partition]int64
 // AwaitStable waits until all records of some topics that are below their marks can be read, or until a deadline. It adds
 // the missing marks, and does not wait for what others write meanwhile. It calls waiting before its first pause. open has
 // the partitions in which a transaction still hides records, sorted.
-func (c *Client) AwaitStable(
-	ctx context.Context, topics []string, marks HighMarks, deadline time.Time, waiting func(open []stream.Partition),
+func AwaitStable(
+	ctx context.Context, c *Client, topics []string, marks HighMarks, deadline time.Time, waiting func(open []stream.Partition),
 ) (bounds map[stream.Partition]checkpoint.Bounds, open []stream.Partition, err error) {
 	wait := connect.Backoff{Least: 20 * time.Millisecond, Most: time.Second}
 	for attempt := 0; ; attempt++ {
@@ -54,7 +54,7 @@ const FindHangingAdvice = "Wait until they end, or find their producer with the 
 
 // StableBounds returns the bounds of the sinks' partitions, once everything that was in them at first can be read.
 func (c *Client) StableBounds(ctx context.Context, sinks []string, limit time.Duration, log *slog.Logger) (map[stream.Partition]checkpoint.Bounds, error) {
-	bounds, open, err := c.AwaitStable(ctx, sinks, HighMarks{}, time.Now().Add(limit), func(open []stream.Partition) {
+	bounds, open, err := AwaitStable(ctx, c, sinks, HighMarks{}, time.Now().Add(limit), func(open []stream.Partition) {
 		log.Info("Waiting for open transactions in the sink topics to end, in order to find the last results.", "sinks", TopicsOf(open))
 	})
 	if len(open) > 0 {

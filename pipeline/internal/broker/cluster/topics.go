@@ -6,12 +6,14 @@ import (
 	"math"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/report/words"
-	"github.com/aggrun/aggrun/pipeline/internal/broker/retry"
-	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/aggrun/aggrun/internal/report/words"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/retry"
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
 // Forget makes the next List ask brokers.
@@ -133,17 +135,24 @@ func (c *Client) CountBrokers(ctx context.Context) (int, error) {
 
 // Partitions returns the partitions of some topics.
 func (c *Client) Partitions(ctx context.Context, names []string) ([]stream.Partition, error) {
+	ids, _, err := MarkedPartitions(ctx, c, names)
+	return ids, err
+}
+
+// MarkedPartitions is like Partitions, but also returns the mark of each topic.
+func MarkedPartitions(ctx context.Context, c *Client, names []string) (ids []stream.Partition, marks map[string]checkpoint.TopicMark, err error) {
 	list, err := c.described(ctx, names)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	var ids []stream.Partition
+	marks = map[string]checkpoint.TopicMark{}
 	for _, d := range list.Sorted() {
+		marks[d.Topic] = checkpoint.MarkOf(d.ID)
 		for _, p := range d.Partitions.Sorted() {
 			ids = append(ids, stream.Partition{Topic: d.Topic, ID: p.Partition})
 		}
 	}
-	return ids, nil
+	return ids, marks, nil
 }
 
 // described lists topics. It fails if a broker cannot describe one of them at the

@@ -23,14 +23,15 @@ type extraResult struct {
 	unfound int64 // how many of its records no computed result has
 }
 
-// noteDisplaced leaves the risks of withdrawing a result to assessDisplaced. It returns false if nothing can displace it.
-func (s *size) noteDisplaced(r *stream.Result, count int64) bool {
-	if !s.plan.LeavesOutResults() && s.plan.Spec.Window.Kind() != spec.KindSessions {
-		return false
+// assessWithdrawal is for an extra result with some number of records.
+func (s *size) assessWithdrawal(r *stream.Result, count int64) {
+	mayBeDisplaced := s.plan.LeavesOutResults() || s.plan.Spec.Window.Kind() == spec.KindSessions
+	if !mayBeDisplaced {
+		s.assessLowerCount(r)
+		return
 	}
 	id := keyInSink{r.Sink, r.Key}
 	s.displaced[id] = append(s.displaced[id], &extraResult{Result: r, unfound: count})
-	return true
 }
 
 func (s *size) assessDisplaced(ctx context.Context) error {
@@ -38,9 +39,12 @@ func (s *size) assessDisplaced(ctx context.Context) error {
 		return nil
 	}
 	err := s.dry.Repeat(ctx, nil, func(computed *stream.Result) {
+		left := computed.Count // A session may have joined several, which are in the order of their times.
 		for _, extra := range s.displaced[keyInSink{computed.Sink, computed.Key}] {
 			if s.takesPlaceOf(computed, extra.Result) {
-				extra.unfound -= computed.Count
+				found := min(left, extra.unfound)
+				extra.unfound -= found
+				left -= found
 			}
 		}
 	})

@@ -89,7 +89,7 @@ func (s *size) record(ctx context.Context, c *comparison, found conclusion) (err
 	}
 	result.Table = valuesOfRow(c)
 	result.Group = groupOf(c, result)
-	if result.DiffersOnlyInWarnings() {
+	if auditapi.DiffersOnlyInWarnings(result) {
 		c.sink.counts.OnlyWarnings++
 	}
 	if !c.IsOpen {

@@ -49,6 +49,7 @@ const (
 	hasUncomparedIDs
 	hasExpiredResult
 	isUnaudited
+	hasUnauditedInputs
 	awaitsEarlierStage
 	riskCount
 
@@ -88,7 +89,8 @@ var risks = [riskCount]struct {
 	reusesID:           {text: "Many events have the same id, so unique may drop other ones than it did before."},
 	hasUncomparedIDs:   {text: "There are more ids than max_samples allows to compare across partitions. Audit a shorter range."},
 	hasExpiredResult:   {text: "Kafka may have deleted the latest version of some results, so the table may have their last copy."},
-	isUnaudited:        {text: "The command also depends on stages, or writes window sizes, topics or times, that were not audited."},
+	isUnaudited:        {text: "The command also writes window sizes, topics or times that were not audited."},
+	hasUnauditedInputs: {text: "The inputs come from an earlier stage, and have not been confirmed by its own source."},
 	awaitsEarlierStage: {text: "The backfill of the earlier stage has to come first, and that one needs a decision."},
 }
 
@@ -109,6 +111,10 @@ func (s *size) assess(c *comparison, reported *auditapi.Result) {
 	if (c.storedWarnings() | c.Warnings).Has(ofRejections) {
 		s.addRisk(c.Result, hadRejections, "")
 	}
+	isVouchedFor := s.CompleteFrom != nil && c.Start >= backfill.Nanos(*s.CompleteFrom)
+	if (c.storedWarnings() &^ c.Warnings).Has(stream.WindowsPartial) && !isVouchedFor {
+		s.addRisk(c.Result, clearsPartial, "")
+	}
 	if c.isOnlyEstimated() {
 		s.addRisk(c.Result, addsEstimate, "")
 	}
@@ -119,6 +125,7 @@ func (s *size) assess(c *comparison, reported *auditapi.Result) {
 	if !agreesWithSource && (c.Record != nil || c.stored != nil) {
 		s.assessWarnings(c)
 		s.assessValues(c, reported)
+		s.assessAsStage(c, reported.Verdict)
 	}
 }
 
@@ -163,10 +170,6 @@ func (s *size) assessWarnings(c *comparison) {
 	if (computed &^ stored).Has(stream.DuplicatesUnchecked) {
 		s.addRisk(c.Result, countsUnchecked, "")
 	}
-	isVouchedFor := s.CompleteFrom != nil && c.Start >= backfill.Nanos(*s.CompleteFrom)
-	if (stored &^ computed).Has(stream.WindowsPartial) && !isVouchedFor {
-		s.addRisk(c.Result, clearsPartial, "")
-	}
 }
 
 // assessValues is for a result that a backfill would change.
@@ -179,17 +182,18 @@ func (s *size) assessValues(c *comparison, reported *auditapi.Result) {
 		s.addRisk(c.Result, lacksSamples, "")
 	}
 	storedCount, _ := numberIn(stored, results.Count)
+	if c.Record == nil {
+		s.assessWithdrawal(c.Result, int64(storedCount))
+		return
+	}
 	computedCount, _ := numberIn(reported.Source, results.Count)
-	if computedCount == storedCount && c.Record != nil {
+	if computedCount == storedCount {
 		if field, isFound := firstLostNumber(reported.Fields, stored, reported.Source); isFound {
 			s.addRisk(c.Result, becomesNull, field)
 		}
 	}
 
-	if c.Record == nil && !s.noteDisplaced(c.Result, int64(storedCount)) {
-		s.assessLowerCount(c.Result)
-	}
-	if c.Record == nil || computedCount >= storedCount {
+	if computedCount >= storedCount {
 		return
 	}
 	s.assessLowerCount(c.Result)
@@ -243,8 +247,8 @@ func (s *size) assessRun() {
 			}
 		}
 	}
-	if skipped := s.dry.SkippedThrough(); skipped != stream.None {
-		s.needed.addRisk(isUnaudited, engine.Gap{From: s.requested().From, To: skipped}, "")
+	if skipped := s.dry.SkippedThrough(); skipped != stream.None { // A backfill writes only the windows that begin in its range.
+		s.needed.addRisk(isUnaudited, engine.Gap{From: s.requested().From, To: s.plan.StartOf(skipped) + 1}, "")
 	}
 	doubts := s.dry.Doubts()
 	for found, suspects := range map[risk]backfill.Suspects{

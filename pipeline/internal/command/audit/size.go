@@ -47,6 +47,7 @@ type size struct {
 	expiredThrough                int64 // the end of the last window that expired counts
 
 	displaced map[keyInSink][]*extraResult
+	isLinked  map[string]bool // has the source topics that are the sinks of loaded pipelines
 
 	hasRenamedField    bool // some result lacks a named aggregate, and has a field that the spec lacks
 	hasOutdatedSamples bool // some computed result has stream.SampleOutdated
@@ -75,6 +76,7 @@ func (a *audit) newSize(plan *planner.Plan) *size {
 	s := &size{
 		audit:     a,
 		displaced: map[keyInSink][]*extraResult{},
+		isLinked:  map[string]bool{},
 		plan:      planner.Open(plan),
 		report:    describe(plan),
 		needed:    a.backfillOf(plan),

@@ -35,7 +35,7 @@ func (a *audit) markSources(ctx context.Context) {
 			return a.selects(plan) && (plan.Matches(topic, a.Loaded) || declaresWindows(plan, topic))
 		})
 	})
-	_, _, _ = a.Cluster.AwaitStable(ctx, topics, a.marks, time.Time{}, nil)
+	_, _, _ = cluster.AwaitStable(ctx, a.Cluster, topics, a.marks, time.Time{}, nil)
 }
 
 func declaresWindows(plan *planner.Plan, topic string) bool {
@@ -46,7 +46,7 @@ func declaresWindows(plan *planner.Plan, topic string) bool {
 // awaitTransactions waits until the source records of the beginning can be read, and notes the sinks for which they cannot.
 func (s *size) awaitTransactions(ctx context.Context) error {
 	deadline := s.summary.Began.Add(transactionPatience)
-	_, open, err := s.Cluster.AwaitStable(ctx, s.source.Inputs(), s.marks, deadline, func(open []stream.Partition) {
+	_, open, err := cluster.AwaitStable(ctx, s.Cluster, s.source.Inputs(), s.marks, deadline, func(open []stream.Partition) {
 		s.Log.Info("Waiting for open transactions to end, because they hide later records of the source.",
 			"partitions", cluster.NamePartitions(open), "at_most", words.Duration(time.Until(deadline).Round(time.Second)))
 	})
@@ -62,6 +62,7 @@ func (s *size) awaitTransactions(ctx context.Context) error {
 
 // reportHidden reports a sink whose source has a transaction that has not ended.
 func (s *size) reportHidden(k *sink) error {
+	k.addUnconfirmed(s.requested())
 	s.needed.addRisk(isUnaudited, s.requested(), "")
 	return s.recordPeriod(k, s.wholePeriod(), unchecked("Transactions have been open for "+words.Duration(transactionPatience)+
 		" in "+cluster.NamePartitions(k.hidden)+", and hide later records. "+cluster.FindHangingAdvice+"."))

@@ -106,7 +106,7 @@ const transactionPatience = 10 * time.Second
 
 func (e *Explainer) awaitTransactions(ctx context.Context) error {
 	deadline := time.Now().Add(transactionPatience)
-	_, open, err := e.source.Cluster.AwaitStable(ctx, e.source.Inputs(), cluster.HighMarks{}, deadline, func([]stream.Partition) {})
+	_, open, err := cluster.AwaitStable(ctx, e.source.Cluster, e.source.Inputs(), cluster.HighMarks{}, deadline, func([]stream.Partition) {})
 	if len(open) > 0 {
 		e.Note("an open transaction hides the last records of " + cluster.NamePartitions(open) + ", so rows may be missing.")
 	}

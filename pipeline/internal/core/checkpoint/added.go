@@ -287,6 +287,7 @@ func (a addition) addCommits(
 		k.Settings = a.Settings
 		// The other sections describe the state of the first size, such as its snapshot.
 		k.Sections = Sections{SectionWarnings: inheritedWarnings(&k)}
+		clear(k.laterSections[:])
 		k.Warn(warned.Before(stream.WindowsUncertain, a.missesBefore), a.Windows)
 		k.Closed = skippedThrough
 		k.Skipped = skippedThrough

@@ -101,7 +101,8 @@ type Checkpoint struct {
 	// shard, and a partition that has joined later skips nothing itself.
 	// Invariant: the windows that wait for a revision end at or before Closed.
 	// Invariant: each of Rollups() is a checkpoint of the same offset and Topic, without rollups of its own.
-	Sections Sections
+	Sections      Sections
+	laterSections [sectionCount - SectionUnchanged]string
 }
 
 // TopicMark is a hash of a topic's id. It tells the topic from others that had its name before or will have it later.

@@ -81,7 +81,7 @@ func (c *Checkpoint) appendBytes(b []byte, offset int64) []byte {
 	b = append(b, checkpointVersion)
 
 	const startWords = 1
-	words := firstLeadWord + leadWords*len(c.Leads) + startWords + len(c.Settings) + c.Sections.words()
+	words := firstLeadWord + leadWords*len(c.Leads) + startWords + len(c.Settings) + c.sectionWords()
 	b = binary.AppendUvarint(b, uint64(words))
 	for _, hash := range c.Fingerprint {
 		b = binary.BigEndian.AppendUint32(b, hash)
@@ -99,7 +99,7 @@ func (c *Checkpoint) appendBytes(b []byte, offset int64) []byte {
 	for _, hash := range c.Settings {
 		b = binary.BigEndian.AppendUint32(b, hash)
 	}
-	b = c.Sections.appendWords(b)
+	b = c.appendSections(b)
 
 	b = binary.AppendUvarint(b, uint64(offset-c.Replay))
 	b = binary.AppendVarint(b, c.Largest)
@@ -210,7 +210,7 @@ func (r reader) words(c *Checkpoint) {
 			settingsRead++
 		default:
 			// The word is the header of a section. The result is the number of words that its content took.
-			i += r.section(&c.Sections, word, wordsLeft)
+			i += r.section(c, word, wordsLeft)
 		}
 	}
 }

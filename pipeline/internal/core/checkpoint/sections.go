@@ -38,7 +38,20 @@ const (
 // The sections are stored after the Settings. Each has a header word with its number and its length in bytes, followed
 // by its bytes, which are padded with zeros to whole words. Earlier releases skip these words, and leave them out of
 // their own commits. This release does the same with sections that it does not know.
-type Sections [sectionCount]string
+//
+// The length of the array is a part of a released type, so Checkpoint.laterSections has those from SectionUnchanged on.
+type Sections [SectionUnchanged]string
+
+// section returns where a checkpoint keeps the bytes of a section.
+func (c *Checkpoint) section(number Section) *string {
+	if int(number) < len(c.Sections) {
+		return &c.Sections[number]
+	}
+	return &c.laterSections[int(number)-len(c.Sections)]
+}
+
+// SetSection stores the bytes of any section in a checkpoint.
+func SetSection(c *Checkpoint, number Section, content string) { *c.section(number) = content }
 
 const (
 	// wordSize is the number of bytes in a word.
@@ -50,22 +63,22 @@ const (
 // wordsOf returns how many words are needed to hold some bytes.
 func wordsOf(bytes int) int { return (bytes + wordSize - 1) / wordSize }
 
-// words returns how many words appendWords appends.
-func (s *Sections) words() int {
+// sectionWords returns how many words appendSections appends.
+func (c *Checkpoint) sectionWords() int {
 	n := 0
-	for _, content := range s {
-		if content != "" {
+	for number := range sectionCount {
+		if content := *c.section(number); content != "" {
 			n += 1 + wordsOf(len(content))
 		}
 	}
 	return n
 }
 
-// appendWords appends the header word and the padded bytes of each section that is not empty.
-func (s *Sections) appendWords(b []byte) []byte {
-	for number, content := range s {
-		if content != "" {
-			b = binary.BigEndian.AppendUint32(b, uint32(number<<lengthBits|len(content)))
+// appendSections appends the header word and the padded bytes of each section that is not empty.
+func (c *Checkpoint) appendSections(b []byte) []byte {
+	for number := range sectionCount {
+		if content := *c.section(number); content != "" {
+			b = binary.BigEndian.AppendUint32(b, uint32(number)<<lengthBits|uint32(len(content)))
 			b = append(b, content...)
 			padding := wordSize*wordsOf(len(content)) - len(content)
 			b = append(b, "\x00\x00\x00"[:padding]...)
@@ -76,7 +89,7 @@ func (s *Sections) appendWords(b []byte) []byte {
 
 // section reads the content of a section whose header word has just been read. wordsLeft is how many words the
 // checkpoint has after the header. The result is how many of them the section took.
-func (r reader) section(into *Sections, header uint32, wordsLeft int) int {
+func (r reader) section(into *Checkpoint, header uint32, wordsLeft int) int {
 	number := Section(header >> lengthBits)
 	length := int(header & (1<<lengthBits - 1))
 	words := wordsOf(length)
@@ -85,7 +98,7 @@ func (r reader) section(into *Sections, header uint32, wordsLeft int) int {
 	}
 	content := r.Bytes(wordSize * words)
 	if number < sectionCount {
-		into[number] = string(content[:length])
+		SetSection(into, number, string(content[:length]))
 	}
 	return words
 }

@@ -18,8 +18,9 @@ import (
 //     of this length, so their own commits of such a pipeline would usually be refused too.
 //  4. The metadata is compressed as a whole, and ranges are joined.
 //
-// Before any ranges are joined, it drops SectionUnchanged, whose absence only makes an audit more cautious. No warning is
-// dropped, and nothing else in a checkpoint changes.
+// Only forms 1 and 3 are tried with SectionUnchanged, and then all four without it. Its absence makes an audit ask for a
+// review of the windows so far, and forget the dates that max_future has rejected. No warning is dropped, and nothing else
+// in a checkpoint changes.
 
 // Shrinker shortens metadata. It keeps its compressor, which takes about a megabyte. The zero value is ready for use.
 type Shrinker struct {

@@ -87,9 +87,9 @@ func (u Unchanged) Section() string {
 	return string(b) + u.Ahead.Encode()
 }
 
-// Unchanged returns the content of SectionUnchanged, and whether the checkpoint has it.
-func (c *Checkpoint) Unchanged() (u Unchanged, isKnown bool) {
-	r := reader{state.NewReader([]byte(c.Sections[SectionUnchanged]))}
+// UnchangedOf returns the content of SectionUnchanged, and whether the checkpoint has it.
+func UnchangedOf(c *Checkpoint) (u Unchanged, isKnown bool) {
+	r := reader{state.NewReader([]byte(*c.section(SectionUnchanged)))}
 	u = NeverChanged()
 	u.Topics = r.word()
 	hasRanges := true
@@ -128,13 +128,13 @@ func (r Rules) locateUnchanged(positions []Position, committedThrough map[string
 		case pos.Committed || pos.Anew || beginsAfterWindows:
 			u.ChangeThrough(through)
 		}
-		pos.Checkpoint.Sections[SectionUnchanged] = u.Section()
+		SetSection(&pos.Checkpoint, SectionUnchanged, u.Section())
 	}
 }
 
 // UnchangedIn returns what is known of the windows that the live pipeline has written for the partitions of a shard, as
 // seen from this version. live has the checkpoints of that pipeline.
-func (r Rules) UnchangedIn(partitions []stream.Partition, live map[stream.Partition]Checkpoint) Unchanged {
+func UnchangedIn(r Rules, partitions []stream.Partition, live map[stream.Partition]Checkpoint) Unchanged {
 	u := NeverChanged()
 	topics := CommittedTopics{}
 	committed := CommittedTopics{}
@@ -154,7 +154,7 @@ func (r Rules) UnchangedIn(partitions []stream.Partition, live map[stream.Partit
 // unchangedAfter returns the Unchanged of a partition once this version has taken over a stored checkpoint. The version of
 // that checkpoint has had a part in the windows that end by through.
 func (r Rules) unchangedAfter(p stream.Partition, stored *Checkpoint, through int64) Unchanged {
-	u, isKnown := stored.Unchanged()
+	u, isKnown := UnchangedOf(stored)
 	if !isKnown || r.computesOtherwise(p, stored, through) {
 		u.ChangeThrough(through)
 	}
@@ -180,6 +180,6 @@ func (r Rules) computesOtherwise(p stream.Partition, stored *Checkpoint, through
 
 // withoutUnchanged returns a checkpoint without its SectionUnchanged, for a commit that would otherwise be too long.
 func (c Checkpoint) withoutUnchanged() Checkpoint {
-	c.Sections[SectionUnchanged] = ""
+	SetSection(&c, SectionUnchanged, "")
 	return c
 }

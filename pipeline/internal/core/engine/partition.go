@@ -201,7 +201,7 @@ func (p *partition) checkpoint(s *shard, committingThrough int64) checkpoint.Che
 	c.Sections[checkpoint.SectionRevise] = checkpoint.ReviseSection(p.unrevised.all.From, p.unrevised.all.To)
 	c.Sections[checkpoint.SectionBasis] = s.basisSection(p)
 	c.Sections[checkpoint.SectionEdited] = checkpoint.EditedSection(s.basis.editedThrough)
-	c.Sections[checkpoint.SectionUnchanged] = s.unchanged.section
+	checkpoint.SetSection(&c, checkpoint.SectionUnchanged, s.unchanged.section)
 	c.Sections[checkpoint.SectionWritten] = s.writtenWindows(p).Section()
 	c.Sections[checkpoint.SectionSink] = s.history.section
 	c.Sections[checkpoint.SectionInput] = s.inputSection(p, committingThrough)

@@ -48,7 +48,7 @@ func (p Opened) WarnsOf(id stream.Partition, bad *stream.BadRecord) bool {
 }
 
 // DismissedRows returns the first row of each record in a batch that the spec lists.
-func (p Opened) DismissedRows(b *stream.Batch) (rows []int) {
+func DismissedRows(p Opened, b *stream.Batch) (rows []int) {
 	listed := p.dismissed[b.Partition]
 	if len(listed) == 0 || len(b.Offsets) == 0 {
 		return nil
@@ -66,7 +66,7 @@ func (p Opened) DismissedRows(b *stream.Batch) (rows []int) {
 // CheckDismissed returns a warning if a batch has rows of records that the spec lists.
 func (p Opened) CheckDismissed(b *stream.Batch) []finding.Finding {
 	var readable []string
-	for _, row := range p.DismissedRows(b) {
+	for _, row := range DismissedRows(p, b) {
 		readable = append(readable, PositionOf(b.Partition, b.Offsets[row]))
 	}
 	if len(readable) == 0 {

@@ -34,7 +34,7 @@ func (j *Job) findHistory(
 	bounds map[stream.Partition]checkpoint.Bounds,
 	logs checkpoint.Log,
 ) error {
-	windows.history = shardHistory{Unchanged: j.rules.UnchangedIn(ids, live), deletedBefore: stream.None, heldSamplesThrough: stream.None}
+	windows.history = shardHistory{Unchanged: checkpoint.UnchangedIn(j.rules, ids, live), deletedBefore: stream.None, heldSamplesThrough: stream.None}
 	if before, hasLostTopic := j.deletedBefore[j.Plan.Shard(ids[0])]; hasLostTopic {
 		windows.history.deletedBefore = before
 	}
@@ -62,8 +62,11 @@ func (d *DryRun) MayHaveChanged(r *stream.Result, stored *kgo.Record) bool {
 	if stored == nil || records.BackfillMark(stored) == nil {
 		return d.anyHistory(r, func(h *shardHistory) bool { return r.Closes() <= h.Since })
 	}
-	return cluster.VersionOf(stored, 0).SpecVersion != d.job.specVersion || !d.job.isOfSameTopics(stored, r.Sink)
+	return cluster.VersionOf(stored, 0).SpecVersion != d.job.specVersion || !d.job.isOfSameTopics(r, stored)
 }
+
+// HasReplacedInputs reports whether an earlier stage has replaced or withdrawn a record in the window of a result.
+func (d *DryRun) HasReplacedInputs(r *stream.Result) bool { return d.job.replacedRecordsIn(r) > 0 }
 
 // HadRowsAhead reports whether max_future has rejected rows that are dated in the window of a result.
 func (d *DryRun) HadRowsAhead(r *stream.Result) bool {

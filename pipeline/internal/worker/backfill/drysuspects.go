@@ -63,7 +63,7 @@ func (j *Job) suspect(list *Suspects, id stream.Partition, offset, eventTime int
 func (j *Job) noteDismissed(b *stream.Batch) {
 	plan := planner.Open(j.Plan)
 	j.dismissWarnings = append(j.dismissWarnings, plan.CheckDismissed(b)...)
-	for _, row := range plan.DismissedRows(b) {
+	for _, row := range planner.DismissedRows(plan, b) {
 		j.suspect(&j.dryDoubts.Dismissed, b.Partition, b.Offsets[row], b.Times[row])
 	}
 }

@@ -28,11 +28,11 @@ import (
 // Job is a backfill or a revision run whose source has been scanned. It implements member.Backfill.
 type Job struct {
 	Source
-	request       Request
-	onlyShard     string                      // the one shard that a revision run computes; "" means all shards
-	specVersion   uint32                      // a hash of everything in the spec that changes a result; it is never 0
-	topicsHeaders map[string]kgo.RecordHeader // by the topic of the results
-	startedAt     int64                       // the clock time at which the first scan began
+	request     Request
+	onlyShard   string                          // the one shard that a revision run computes; "" means all shards
+	specVersion uint32                          // a hash of everything in the spec that changes a result; it is never 0
+	topicMarks  map[string]checkpoint.TopicMark // of the source topics
+	startedAt   int64                           // the clock time at which the first scan began
 
 	// incompleteThrough is the end of the last window, in any shard, of which retention or compaction may have removed
 	// records. It is None if there is no such window.
@@ -88,7 +88,7 @@ type Job struct {
 	// dismissWarnings names the scanned records that can be read although source.dismiss lists them.
 	dismissWarnings []finding.Finding
 	dryDoubts       Doubts
-	// deletedBefore is the result of checkpoint.Rules.DeletedTopics, and skippedThrough that of DryRun.SkippedThrough.
+	// deletedBefore is the result of checkpoint.DeletedTopics, and skippedThrough that of DryRun.SkippedThrough.
 	deletedBefore  map[string]int64
 	skippedThrough int64
 
@@ -105,7 +105,6 @@ func newJob(src Source, request Request, startedAt int64, longerLeadIns map[stri
 		Source:            src,
 		request:           request,
 		specVersion:       checkpoint.ResultVersion(src.Plan.Fingerprint, src.Plan.Spec.Sink),
-		topicsHeaders:     topicsHeadersOf(src),
 		startedAt:         startedAt,
 		incompleteThrough: stream.None,
 		skippedThrough:    stream.None,

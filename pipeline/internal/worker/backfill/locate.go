@@ -47,10 +47,11 @@ func (j *Job) locate(ctx context.Context) (cluster.Ranges, error) {
 
 	// These logs can also decode records for their event times, with a decoder that leaves no trace.
 	logs := j.Cluster.Logs(ctx, cluster.NewClock()).Decoding(j.Schemas.Trial)
-	allPartitions, err := j.Cluster.Partitions(ctx, j.Topics.Names())
+	allPartitions, marks, err := cluster.MarkedPartitions(ctx, j.Cluster, j.Topics.Names())
 	if err != nil {
 		return nil, err
 	}
+	j.topicMarks = marks
 	for _, id := range allPartitions {
 		j.partitionCounts.Add(id)
 	}
@@ -77,7 +78,7 @@ func (j *Job) locate(ctx context.Context) (cluster.Ranges, error) {
 		return nil, err
 	}
 
-	j.deletedBefore = j.rules.DeletedTopics(live, bounds)
+	j.deletedBefore = checkpoint.DeletedTopics(j.rules, live, bounds)
 
 	toScan := cluster.Ranges{}
 	left := leftOut{requested: requested, completeFrom: stream.None, earliestEnd: requested.endTime}
@@ -191,6 +192,7 @@ func (j *Job) locateShard(
 	}
 	windows := left.rangeOfShard(plan.Windows, incompleteThrough, computedThrough)
 	j.leaveOutSkipped(ids, windows, live)
+	windows.topicsHash = hashOfTopics(cluster.TopicsOf(ids), j.topicMarks)
 	windows.committedThrough = committedThrough
 	windows.latestTime = stream.None
 	windows.incompleteThrough = history.IncompleteThrough

@@ -3,6 +3,7 @@ package backfill
 import (
 	"bytes"
 	"fmt"
+	"hash/crc32"
 	"math"
 	"slices"
 	"time"
@@ -105,7 +106,7 @@ func ChangesWarnings(existing, computed stream.Warnings) bool {
 
 // Mark implements member.Backfill. It appends the provenance of a result that is about to be written.
 func (j *Job) Mark(headers []kgo.RecordHeader, r *stream.Result) []kgo.RecordHeader {
-	headers = append(headers, j.provenanceFor(r).header(), j.topicsHeaders[r.Sink])
+	headers = append(headers, j.provenanceFor(r).header(), j.topicsHeader(r))
 	if isForSink := r.Status == 0; isForSink {
 		headers = append(headers, records.Written(time.Now().UnixNano()))
 		headers = j.withUpdatesTopic(headers, r.Sink)
@@ -114,30 +115,32 @@ func (j *Job) Mark(headers []kgo.RecordHeader, r *stream.Result) []kgo.RecordHea
 }
 
 // headerTopics has a hash of the source topics of a result, which the version of its spec leaves out. It tells an audit
-// that somebody has corrected a window from another topic.
+// that a window was computed from another topic, even from one that had the same name.
 const headerTopics = "aggrun-topics"
 
-// topicsHeadersOf returns the headerTopics of each sink and updates topic.
-func topicsHeadersOf(src Source) map[string]kgo.RecordHeader {
-	headers := map[string]kgo.RecordHeader{}
-	for _, shared := range src.Topics.BySink() {
-		names := checkpoint.CommittedTopics{}
-		for _, topic := range shared {
-			names[topic.Name] = true
-		}
-		sink := shared[0].Sink
-		headers[sink] = kgo.RecordHeader{Key: headerTopics, Value: fmt.Appendf(nil, "%08x", names.Hash())}
-		if updates := src.Plan.Spec.Updates; updates.Enabled() {
-			headers[updates.TopicOf(sink)] = headers[sink]
-		}
+// hashOfTopics returns the value of headerTopics for a shard.
+func hashOfTopics(names []string, marks map[string]checkpoint.TopicMark) []byte {
+	var text []byte
+	for _, name := range slices.Sorted(slices.Values(names)) {
+		text = fmt.Appendf(text, "%s/%d ", name, marks[name])
 	}
-	return headers
+	return fmt.Appendf(nil, "%08x", crc32.ChecksumIEEE(text))
 }
 
-// isOfSameTopics reports whether a backfill or a revision run has computed a record of a sink from the job's topics.
-func (j *Job) isOfSameTopics(r *kgo.Record, sink string) bool {
-	own := j.topicsHeaders[sink]
-	return slices.ContainsFunc(r.Headers, func(h kgo.RecordHeader) bool { return h.Key == own.Key && bytes.Equal(h.Value, own.Value) })
+// topicsHeader returns the headerTopics of a result. It is empty for a stored one whose shard the job does not have.
+func (j *Job) topicsHeader(r *stream.Result) kgo.RecordHeader {
+	header := kgo.RecordHeader{Key: headerTopics, Value: []byte{}}
+	if ranges := j.rangesByOrigin[resultOrigin{sink: j.sinkOf(r), shard: r.Shard}]; len(ranges) == 1 {
+		header.Value = ranges[0].topicsHash
+	}
+	return header
+}
+
+// isOfSameTopics reports whether a backfill or a revision run has computed a version of a result from the job's topics.
+func (j *Job) isOfSameTopics(r *stream.Result, stored *kgo.Record) bool {
+	own := j.topicsHeader(r).Value
+	isOwn := func(h kgo.RecordHeader) bool { return h.Key == headerTopics && bytes.Equal(h.Value, own) }
+	return len(own) > 0 && slices.ContainsFunc(stored.Headers, isOwn)
 }
 
 // withUpdatesTopic appends the header that names the updates topic of a sink, if it has one.

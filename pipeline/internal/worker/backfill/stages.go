@@ -281,15 +281,19 @@ func (p *scannedPartition) isReplaced(offset int64) bool {
 // Each of them may have changed the values of the result while it left the count as it was. The scan must have ended,
 // since it fills in j.replacedTimes at its end.
 func (j *Job) replacedRecordsIn(r *stream.Result) int {
-	sink := r.Sink
-	isForUpdatesTopic := r.Status != 0 // Only these are marked as partial, final or revised.
-	if isForUpdatesTopic {
-		// r.Sink then names the updates topic, while the times are kept under the sink that this topic accompanies.
-		sink, _ = j.Plan.Spec.Updates.SinkOf(sink)
-	}
+	sink := j.sinkOf(r)
 	first, _ := slices.BinarySearch(j.replacedTimes[sink], r.Start)
 	end, _ := slices.BinarySearch(j.replacedTimes[sink], r.End)
 	return end - first
+}
+
+// sinkOf returns the sink of a result, even if r.Sink names the updates topic that accompanies it.
+func (j *Job) sinkOf(r *stream.Result) string {
+	if isForUpdatesTopic := r.Status != 0; isForUpdatesTopic { // Only these are marked as partial, final or revised.
+		sink, _ := j.Plan.Spec.Updates.SinkOf(r.Sink)
+		return sink
+	}
+	return r.Sink
 }
 
 // probedOffsets is how many offsets of a partition findUnscannedStages reads. One would not be enough, because it may

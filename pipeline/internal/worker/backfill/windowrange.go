@@ -60,6 +60,8 @@ type windowRange struct {
 	// window size and lookup tables of this job. It is farthestTime if that is not known of any window. It is set by
 	// locateShard.
 	sameBasisAfter int64
+	// topicsHash is the value of headerTopics for the shard.
+	topicsHash []byte
 	// history is set only in a dry run (dryhistory.go).
 	history shardHistory
 }

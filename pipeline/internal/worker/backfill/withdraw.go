@@ -88,7 +88,7 @@ type withdrawal struct {
 func (c *Client) tombstoneFor(record *kgo.Record, r *stream.Result) *kgo.Record {
 	tombstone := records.Withdrawal(record, r.Start, r.End)
 	mark := provenance{Version: cluster.Version{SpecVersion: c.job.specVersion}}.header()
-	tombstone.Headers = append(tombstone.Headers, mark, c.job.topicsHeaders[r.Sink])
+	tombstone.Headers = append(tombstone.Headers, mark, c.job.topicsHeader(r))
 	if c.outcomes.ungrouped[windowOf(r)] && !strings.HasPrefix(r.Key, "[") {
 		records.Supersede(tombstone, records.SupersededKey)
 	}
