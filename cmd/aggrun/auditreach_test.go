@@ -6,22 +6,9 @@ import (
 	"time"
 )
 
-// This file tests that a repair is marked for all that it would write, in other groups, sizes, sinks and stages too.
-
-func secondStageOf(sink string) string {
-	return "  MY-all: {source: {topics: " + sink + ", format: json}, window: 1d, aggregates: {total: sum(total)}, " +
-		"sink: {topic: MY-all, config: {retention.ms: -1}}}"
-}
+// This file tests that a repair is marked for all that it would write, in other groups, sizes and sinks too.
 
 func TestAuditOfWhatABackfillWrites(t *testing.T) {
-	// spoilHours backfills the first stage with a wrong formula. The second one still has the right total.
-	spoilHours := func(s *auditStage) {
-		s.others = secondStageOf("MY-1h")
-		s.deploy("window: 1h")
-		s.set("aggregates: {total: sum(x) * 2}")
-		s.must("backfill", "-f", s.path(), s.only("p"), "--from", "2025-12-02", "--to", "2025-12-03", "--overwrite")
-		s.set("aggregates: {total: sum(x)}")
-	}
 	const inSessions, sessionSink = "window: {session: 30m}", "sink: {topic: MY-sessions, config: {retention.ms: -1}}"
 	wantReview := func(s *auditStage, flags string) {
 		if report, _ := s.reportOf(2, flags); !report.Summary.Repairs[0].Review {
@@ -94,30 +81,6 @@ func TestAuditOfWhatABackfillWrites(t *testing.T) {
 			s.deploy("start: 2025-12-03T00:00:00Z", "rollups: [4d]")
 			s.add(4, "a")
 			s.advises("", "4-5")
-		},
-		"the first stage is not selected": func(s *auditStage) {
-			spoilHours(s)
-			s.advises(fourDays+" --window 1d", "2-3 review", "earlier stage")
-		},
-		"the first stage has lost its source": func(s *auditStage) {
-			spoilHours(s)
-			s.removeOlderThan(s.Prefix+"in", december(3, 6))
-			s.advises("", "2-3 review", "earlier stage")
-			s.advises(fourDays, "2-3 review", "earlier stage")
-		},
-		"the first stage is in another file": func(s *auditStage) {
-			spoilHours(s)
-			o := s.run("audit", "-f", s.spec("pipelines:\n"+s.others), "--from", "2025-12-01", "--to", "2025-12-05")
-			s.wantPrinted(o, needsReview, "earlier stage")
-		},
-		"a second stage": func(s *auditStage) {
-			s.others = secondStageOf("MY-1d")
-			s.add(6, "a")
-			s.deploy(revisingForEver)
-			s.add(2, "a")
-			s.deploy()
-			s.advises(fourDays, "2-3, 2-3")
-			s.advises(fourDays+" --only MY-all", "2-3 review, 2-3 review", "not audited")
 		},
 		"a counter": func(s *auditStage) {
 			s.CreateTopic(s.t, "meter", 1)

@@ -159,7 +159,7 @@ func TestAuditAfterAnEdit(t *testing.T) {
 			s.CreateTopic(s.t, "inner", 1)
 			s.putDays("inner", 1, 7, `"x":24`)
 			s.add(7, "a")
-			s.others = secondStageOf("MY-1d")
+			s.others = stageOf("all", "1d", "1d")
 			s.deploy(bothTopics, "shard: partition", "group_by: [$topic, $partition, g]", revisingForEver)
 			s.add(2, "a")
 			s.deploy()

@@ -15,9 +15,9 @@
 //     verdict.go draws the conclusion.
 //  5. Whatever is left of the stored results may be extra (leftovers.go).
 //
-// periods.go names the windows that cannot be computed, and stages.go carries differences to later stages. risks.go and
-// displaced.go say whether a stored result may be the right one, needed.go collects that for each pipeline, and repairs.go and
-// statements.go build the commands. Times are event times, in nanoseconds since the epoch.
+// periods.go names the windows that cannot be computed, and stages.go carries differences to later stages. risks.go,
+// displaced.go and unconfirmed.go say whether a stored result may be the right one, needed.go collects that for each pipeline,
+// and repairs.go and statements.go build the commands. Times are event times, in nanoseconds since the epoch.
 package audit
 
 import (

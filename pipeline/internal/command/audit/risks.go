@@ -108,6 +108,7 @@ func (s *size) addRisk(r *stream.Result, found risk, detail string) {
 // equal and has no warning.
 func (s *size) assess(c *comparison, reported *auditapi.Result) {
 	s.assessOrigin(c)
+	s.assessReplacedInputs(c)
 	if (c.storedWarnings() | c.Warnings).Has(ofRejections) {
 		s.addRisk(c.Result, hadRejections, "")
 	}
@@ -125,7 +126,9 @@ func (s *size) assess(c *comparison, reported *auditapi.Result) {
 	if !agreesWithSource && (c.Record != nil || c.stored != nil) {
 		s.assessWarnings(c)
 		s.assessValues(c, reported)
-		s.assessAsStage(c, reported.Verdict)
+		if reported.Verdict == auditapi.Unchecked {
+			c.sink.addUnconfirmed(boundsOf(c.Result))
+		}
 	}
 }
 

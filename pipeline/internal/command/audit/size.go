@@ -47,7 +47,8 @@ type size struct {
 	expiredThrough                int64 // the end of the last window that expired counts
 
 	displaced map[keyInSink][]*extraResult
-	isLinked  map[string]bool // has the source topics that are the sinks of loaded pipelines
+	// auditedInputs has the period in which all windows of an earlier stage have been audited, by the sink of that stage.
+	auditedInputs map[string]engine.Gap
 
 	hasRenamedField    bool // some result lacks a named aggregate, and has a field that the spec lacks
 	hasOutdatedSamples bool // some computed result has stream.SampleOutdated
@@ -74,15 +75,15 @@ type sink struct {
 
 func (a *audit) newSize(plan *planner.Plan) *size {
 	s := &size{
-		audit:     a,
-		displaced: map[keyInSink][]*extraResult{},
-		isLinked:  map[string]bool{},
-		plan:      planner.Open(plan),
-		report:    describe(plan),
-		needed:    a.backfillOf(plan),
-		sinks:     map[string]*sink{},
-		gained:    map[string]bool{},
-		dropped:   map[string]bool{},
+		audit:         a,
+		displaced:     map[keyInSink][]*extraResult{},
+		auditedInputs: map[string]engine.Gap{},
+		plan:          planner.Open(plan),
+		report:        describe(plan),
+		needed:        a.backfillOf(plan),
+		sinks:         map[string]*sink{},
+		gained:        map[string]bool{},
+		dropped:       map[string]bool{},
 	}
 	for warning := range stream.KnownWarnings.Shown().Each() {
 		if a.Allows(plan.Spec.Name, warning.String()) {
@@ -165,7 +166,8 @@ func (s *size) locate(ctx context.Context) (err error) {
 	}
 	for name, period := range s.dry.Periods() {
 		s.sinks[name].computableFrom = stream.None
-		if expired, _ := s.dry.Expired(name); s.From.IsZero() || expired != (engine.Gap{}) {
+		beginsLater := s.From.IsZero() && period.From > s.plan.Ceil(s.requested().From)
+		if expired, _ := s.dry.Expired(name); beginsLater || expired != (engine.Gap{}) {
 			s.sinks[name].computableFrom = period.From
 		}
 	}

@@ -16,7 +16,6 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
 	"github.com/aggrun/aggrun/pipeline/internal/export/table"
-	"github.com/aggrun/aggrun/pipeline/internal/startup/preflight"
 	"github.com/aggrun/aggrun/pipeline/internal/worker/backfill"
 	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/aggrun/aggrun/spec"
@@ -37,10 +36,6 @@ type asInput struct {
 	lastEstimatedStart int64
 	// unconfirmed has the later windows that may be wrong, although they are not among wrongWindows.
 	unconfirmed warned.Ranges
-}
-
-func (in *asInput) addUnconfirmed(period engine.Gap) {
-	in.unconfirmed.Add(warned.Range{Warning: anyWarning, From: period.From, To: max(period.To, period.From+1)}, 0)
 }
 
 // wrongInputs has the wrong inputs of one sink.
@@ -79,7 +74,7 @@ func (s *size) findWrongInputs(ctx context.Context) error {
 				"Audit both stages before you repair either.")
 			earlier.addUnconfirmed(s.requested())
 		}
-		s.assessInputs(link.Topic, earlier)
+		s.assessInputs(link, earlier)
 		revised, err := s.findRevised(ctx, link, period)
 		if err != nil {
 			return err
@@ -106,29 +101,6 @@ func (s *size) findWrongInputs(ctx context.Context) error {
 		}
 	}
 	return nil
-}
-
-// assessInputs notes the risk of adding up inputs in a topic that the audit of their own stage has not confirmed.
-func (s *size) assessInputs(topic string, earlier *asInput) {
-	s.isLinked[topic] = true
-	if earlier.computableFrom > s.requested().From {
-		s.needed.addRisk(hasUnauditedInputs, engine.Gap{From: s.requested().From, To: earlier.computableFrom}, "")
-	}
-	for _, period := range earlier.unconfirmed {
-		s.needed.addRisk(hasUnauditedInputs, engine.Gap{From: period.From, To: period.To}, "")
-	}
-}
-
-// assessAsStage is for a result that a backfill would change. It may be an input itself, or have inputs from a stage that is
-// not loaded, of which only replaced records are a sign.
-func (s *size) assessAsStage(c *comparison, verdict auditapi.Verdict) {
-	if verdict == auditapi.Unchecked {
-		c.sink.addUnconfirmed(boundsOf(c.Result))
-	}
-	isUnlinked := func(topic *preflight.Topic) bool { return topic.Sink == c.Sink && !s.isLinked[topic.Name] }
-	if s.dry.HasReplacedInputs(c.Result) && slices.ContainsFunc(s.source.Topics, isUnlinked) {
-		s.addRisk(c.Result, hasUnauditedInputs, "")
-	}
 }
 
 // timesOfInput returns when an input counts. That is in the middle of its window, unless a field holds the event time.

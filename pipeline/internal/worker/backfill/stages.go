@@ -14,6 +14,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
 	"github.com/aggrun/aggrun/pipeline/records"
+	"github.com/aggrun/aggrun/spec"
 )
 
 // This file handles sources that are the sinks of another pipeline, which is called an earlier stage. Its results are
@@ -283,7 +284,11 @@ func (p *scannedPartition) isReplaced(offset int64) bool {
 func (j *Job) replacedRecordsIn(r *stream.Result) int {
 	sink := j.sinkOf(r)
 	first, _ := slices.BinarySearch(j.replacedTimes[sink], r.Start)
-	end, _ := slices.BinarySearch(j.replacedTimes[sink], r.End)
+	after := r.End
+	if j.Plan.Spec.Window.Kind() == spec.KindSessions { // Their end is the time of their last record.
+		after++
+	}
+	end, _ := slices.BinarySearch(j.replacedTimes[sink], after)
 	return end - first
 }
 
