@@ -27,6 +27,7 @@ SESSION_GAP = 90_000  # In milliseconds, as in the specs of the cases.
 POSITION = ["$topic", "$partition", "$offset", "$time", "$outcome"]
 NUMBERS = {"qty", "net", "total", "article.price"}
 FORMULA_STARTS = ("=", "+", "-", "@", "\t", "\r")
+NEGATIVE_NUMBER = re.compile(r"-[0-9]+([.,][0-9]+)?")  # A spreadsheet has to add up a refund such as -40.00.
 
 
 def milliseconds(text: str) -> int:
@@ -35,7 +36,7 @@ def milliseconds(text: str) -> int:
 
 def cell(value: Any) -> str:
     """Returns a text or an id as the file must have it. An apostrophe keeps a spreadsheet from running a formula."""
-    if isinstance(value, str) and value.startswith(FORMULA_STARTS):
+    if isinstance(value, str) and value.startswith(FORMULA_STARTS) and not NEGATIVE_NUMBER.fullmatch(value):
         return "'" + value
     return "" if value is None else str(value)
 

@@ -22,7 +22,7 @@ FEATURES = ["where", "unique", "derive", "lookup", "counters", "having", "top", 
 CUSTOMERS: list[list[str | int]] = [
     ["acme", "acme2", "Acme", "acme "],
     ["a,b", 'say "a"', "a\nb", "a=b"],
-    ["=1+1", "-2", "@müller;株", "+49 30"],
+    ["=1+1", "-2", "-2+3", "@müller;株", "+49 30"],
     ["7", "007", "7.0", "7e0"],
     [2**60, 2**60 + 1, 2**60 + 2, -2**60],
 ]
