@@ -239,6 +239,9 @@ func WindowEnd(r *kgo.Record, id string) (end int64, ours bool) {
 			text = h.Value
 		}
 	}
+	if text == nil { // A backfill asks this of every source record, and a failed parse allocates.
+		return 0, false
+	}
 	ms, err := strconv.ParseInt(string(text), 10, 64)
 	return ms * 1e6, string(writer) == id && err == nil
 }

@@ -23,6 +23,10 @@ const (
 	WideSize   = 9
 )
 
+// errPlainJSON is made only once, because readers of results get it for every result in JSON.
+var errPlainJSON = errors.New("the value begins with {, but a record with a schema id begins with 0x00; " +
+	"if the topic has plain JSON, write `format: json` in its source")
+
 // Header splits a record's value in Confluent's wire format into the id of its
 // writer schema and its Avro body, which shares the memory of value. A null value
 // and one over MaxValue are errors.
@@ -36,8 +40,7 @@ func Header(value []byte) (id int32, body []byte, err error) {
 		return 0, nil, fmt.Errorf("the value has %s, so it is shorter than the %d-byte header with the schema id",
 			words.Plural(len(value), "byte"), HeaderSize)
 	case value[0] == '{':
-		return 0, nil, errors.New("the value begins with {, but a record with a schema id begins with 0x00; " +
-			"if the topic has plain JSON, write `format: json` in its source")
+		return 0, nil, errPlainJSON
 	case value[0] != 0:
 		return 0, nil, fmt.Errorf("the value begins with byte 0x%02x, but a record with a schema id begins with 0x00%s", value[0], otherFraming(value))
 	}
