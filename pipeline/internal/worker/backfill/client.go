@@ -280,7 +280,7 @@ func (c *Client) mayWrite(commit *engine.Commit, i int) bool {
 // writesToSink reports whether the sink needs a result, and the result is not withheld because it may lack earlier
 // samples of a counter (lookback.go).
 func (c *Client) writesToSink(r *stream.Result) bool {
-	existing, isInSink := c.inSink[c.job.sinkID(r)]
+	existing, isInSink := c.inSink.lookUp(c.job.sinkID(r))
 	return c.sinkNeeds(r, existing, isInSink) && !c.job.withholds(r, isInSink || c.isRanked(r))
 }
 

@@ -77,7 +77,7 @@ func (c conflicts) noteRecord(j *Job, r *kgo.Record, windows *windowRange) {
 
 // hasConflict reports whether the sink may have the records of a window in other results. window has the newly computed
 // results of all its groups, and inSink has the counts of the existing ones.
-func (c conflicts) hasConflict(j *Job, window []stream.Result, inSink map[resultID]provenance) bool {
+func (c conflicts) hasConflict(j *Job, window []stream.Result, inSink *provenances) bool {
 	first := &window[0]
 	origin := resultOrigin{sink: first.Sink, shard: first.Shard}
 	if c.otherSizes.overlap(first, periodOf(first)) {
@@ -95,7 +95,7 @@ func (c conflicts) hasConflict(j *Job, window []stream.Result, inSink map[result
 	for i := range window {
 		r := &window[i]
 		id := j.sinkID(r)
-		isUnchanged := r.Count > 0 && r.Count == inSink[id].Count
+		isUnchanged := r.Count > 0 && r.Count == inSink.of(id).Count
 		if isUnchanged {
 			return false
 		}

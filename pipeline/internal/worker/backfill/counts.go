@@ -65,7 +65,7 @@ func (c *Client) isHarmfulWindow(window []stream.Result) bool {
 		}
 		return c.hasLostRecords(window)
 	case OnlyMissing:
-		return c.conflicts.hasConflict(c.job, window, c.inSink)
+		return c.conflicts.hasConflict(c.job, window, &c.inSink)
 	case Overwrite:
 		return c.isWorseWindow(window)
 	default:
@@ -75,7 +75,7 @@ func (c *Client) isHarmfulWindow(window []stream.Result) bool {
 
 // isHarmfulResult reports whether a backfill with --overwrite keeps the existing version of a single result.
 func (c *Client) isHarmfulResult(r *stream.Result) bool {
-	if len(c.formers.byID) > 0 && c.inSink[c.job.sinkID(r)].isOfFormerShard {
+	if len(c.formers.byID) > 0 && c.inSink.of(c.job.sinkID(r)).isOfFormerShard {
 		return c.isHarmfulToFormer(r)
 	}
 	if c.sameSpecCountedMore(r) {
@@ -107,7 +107,7 @@ func (c *Client) lastCount(r *stream.Result) (count int64, found bool) {
 	if last.isComplete() {
 		return last.Count, true
 	}
-	existing, isInSink := c.inSink[c.job.sinkID(r)]
+	existing, isInSink := c.inSink.lookUp(c.job.sinkID(r))
 	return existing.Count, isInSink
 }
 
@@ -124,7 +124,7 @@ func (c *Client) sameSpecCountedMore(r *stream.Result) bool {
 	if former, stands := c.standingFormer(r); stands && former.hasMoved {
 		return false // The two counts may be of different parts of the window.
 	}
-	existing := c.inSink[c.job.sinkID(r)]
+	existing := c.inSink.of(c.job.sinkID(r))
 	return existing.Count > r.Count && (isBetter(existing) || isBetter(c.versions.lastOf(r).provenance))
 }
 

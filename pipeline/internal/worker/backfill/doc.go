@@ -92,6 +92,7 @@
 //	locate.go       the windows of each shard, and the offsets to scan; leftout.go shortens them and says why
 //	scan.go         the scan
 //	sink.go         the results that the sinks have; resultid.go, provenance.go and values.go identify and compare them
+//	provenances.go  how millions of them are kept in memory
 //	movedkeys.go    the results that one key has in several shards
 //	client.go       what goes into the engine, and which results are written; report.go accounts for them
 //	leftovers.go    the existing results for which --overwrite has found no records; settle.go decides about them

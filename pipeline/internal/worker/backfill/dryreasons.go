@@ -48,7 +48,7 @@ func (c *Client) whyUnwritten(r *stream.Result, wouldHarm bool) string {
 	case wouldHarm:
 		return reasonLostRecords
 	case j.isDoubtful(r):
-		if _, isInSink := c.inSink[c.job.sinkID(r)]; j.withholds(r, isInSink || c.isRanked(r)) {
+		if j.withholds(r, c.inSink.has(c.job.sinkID(r)) || c.isRanked(r)) {
 			return reasonLostSamples
 		}
 	}
@@ -64,7 +64,7 @@ func (d *DryRun) WhyKept(r *stream.Result, revision *kgo.Record) string {
 	case d.hasLostSpans && !d.settlement.outcomes.current.overlap(r, periodOf(r)):
 		return "The topic of window.from may have lost the record that declared this span."
 	}
-	existing := d.settlement.inSink[d.job.sinkID(r)]
+	existing := d.settlement.inSink.of(d.job.sinkID(r))
 	return excuseReasons[d.settlement.finalExcuseFor(r, r.Warnings&^existing.addedWarnings)]
 }
 

@@ -38,7 +38,7 @@ func (j *Job) marksKeptResults() bool {
 
 // noteKept is called for each version of a result that is kept for rejected records, in the order of their offsets.
 func (s *settlement) noteKept(id resultID, record *kgo.Record, r *stream.Result) {
-	last := s.inSink[id]
+	last := s.inSink.of(id)
 	missing := s.rejectionsIn(r) &^ last.warnings
 	mayBeLast := record.Partition == last.Partition || last.Partition == noPartition
 	if missing == 0 || !mayBeLast {

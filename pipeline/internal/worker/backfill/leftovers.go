@@ -102,7 +102,7 @@ func (c *Client) warnOfLeftovers() {
 	}
 	byExcuse := map[excuse]int{}
 	var foreign int64 // the leftovers that another pipeline has written, such as this one under a former id
-	for id := range c.inSink {
+	for id := range c.inSink.all() {
 		if j.request.Withdraw && c.excuses[id] == noExcuse && !c.ownLeftovers[id] {
 			foreign++
 			continue

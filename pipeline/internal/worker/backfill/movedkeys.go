@@ -71,10 +71,10 @@ func (f *formerResults) note(j *Job, id resultID, shard string, last provenance)
 }
 
 // markReplaced is called when the sinks have been read. inSink has the last versions.
-func (f *formerResults) markReplaced(inSink map[resultID]provenance) {
+func (f *formerResults) markReplaced(inSink *provenances) {
 	for id, former := range f.byID {
 		for shard := range f.presentShards {
-			if own, exists := inSink[id.inShard(shard)]; exists {
+			if own, exists := inSink.lookUp(id.inShard(shard)); exists {
 				isLater, _ := own.After(former.last.Version)
 				former.isReplaced = former.isReplaced || isLater
 			}
@@ -101,12 +101,13 @@ func (c *Client) inheritFormers(commit *engine.Commit) {
 		r := &commit.Results[i]
 		id := c.job.sinkID(r)
 		former, hasFormer := c.formers.byID[c.job.formerID(r)]
-		own, hasOwn := c.inSink[id]
+		own, hasOwn := c.inSink.lookUp(id)
 		switch {
 		case hasFormer && hasOwn:
-			c.inSink[id], _ = lastVersion(own, former.last)
+			last, _ := lastVersion(own, former.last)
+			c.inSink.set(id, last)
 		case hasFormer && !former.isReplaced:
-			c.inSink[id] = former.last
+			c.inSink.set(id, former.last)
 			c.hasOtherTime[id] = c.hasOtherTime[c.job.formerID(r)]
 		}
 	}
@@ -114,9 +115,9 @@ func (c *Client) inheritFormers(commit *engine.Commit) {
 
 // forgetComputed removes a computed result from c.inSink, together with the former version that it stands for.
 func (c *Client) forgetComputed(r *stream.Result) {
-	delete(c.inSink, c.job.sinkID(r))
+	c.inSink.remove(c.job.sinkID(r))
 	if len(c.formers.byID) > 0 {
-		delete(c.inSink, c.job.formerID(r))
+		c.inSink.remove(c.job.formerID(r))
 	}
 }
 

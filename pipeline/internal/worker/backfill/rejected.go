@@ -95,7 +95,7 @@ func (s *settlement) readEarlierTotals() error {
 	return s.read(maps.Clone(s.offsetsRead), &s.withdrawn, func(record *kgo.Record, r *stream.Result) {
 		id := j.idInSink(record)
 		existing := j.provenanceOfRecord(record)
-		_, isLeft := s.inSink[id]
+		isLeft := s.inSink.has(id)
 		isEarlier := isLeft || existing.SpecVersion != j.specVersion
 		if isEarlier && existing.Count > counts[id] && s.rejectionsIn(r) != 0 {
 			s.earlierTotals[j.totalsKeyOf(stream.IDOf(r), r.Shard)] += existing.Count - counts[id]

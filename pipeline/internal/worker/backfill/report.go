@@ -45,7 +45,7 @@ func (c *Client) accountFor(r *stream.Result, wouldHarm, isWorse bool, harm edit
 
 	// existing says what the version in the sink was computed from. sinkNeeds says whether the mode wants the result
 	// there, and writesToSink also requires that it is not withheld.
-	existing, isInSink := c.inSink[id]
+	existing, isInSink := c.inSink.lookUp(id)
 	switch {
 	case c.job.hasLeftoverInputs(r):
 		c.holdWindow(r.Sink, engine.Gap{From: r.Start, To: r.End})

@@ -46,7 +46,7 @@ func (j *Job) isOfOtherShard(r *kgo.Record) bool {
 // countGroups fills in c.groups. Partial results, which were written while the window was open, do not count.
 func (c *Client) countGroups() {
 	c.groups = existingGroups{inSink: map[int64]int{}, inUpdates: map[int64]int{}, withMisses: map[int64]bool{}}
-	for id, existing := range c.inSink {
+	for id, existing := range c.inSink.all() {
 		if !existing.isOfOtherShard && !c.formers.byID[id].isReplaced {
 			c.groups.inSink[id.closesMillis]++
 		}
@@ -60,7 +60,7 @@ func (c *Client) countGroups() {
 		}
 	}
 	// The sink counts only for a window that was written before updates were turned on, since it has no revisions.
-	for id, existing := range c.inSink {
+	for id, existing := range c.inSink.all() {
 		isLastVersion := c.groups.inUpdates[id.closesMillis] == 0 && !existing.isOfOtherShard
 		if isLastVersion && existing.warnings.Has(stream.LookupMisses) {
 			c.groups.withMisses[id.closesMillis] = true
@@ -89,7 +89,7 @@ func (c *Client) missesGroups(window []stream.Result) bool {
 		if last := c.versions.lastOf(r); last.isComplete() && !last.isOfOtherShard {
 			foundInUpdates++
 		}
-		if existing, ok := c.inSink[c.job.sinkID(r)]; ok && !existing.isOfOtherShard {
+		if existing, ok := c.inSink.lookUp(c.job.sinkID(r)); ok && !existing.isOfOtherShard {
 			foundInSink++
 		}
 	}

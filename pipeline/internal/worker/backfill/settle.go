@@ -79,7 +79,7 @@ func (c *Client) noteOutcome(commit *engine.Commit, i int) {
 		return
 	}
 
-	existing, isInSink := c.inSink[id]
+	existing, isInSink := c.inSink.lookUp(id)
 	isWithheld := c.sinkNeeds(r, existing, isInSink) && !c.writesToSink(r)
 	if c.wouldHarm[i] || isWithheld {
 		c.outcomes.kept.add(r, periodOf(r))
@@ -127,7 +127,7 @@ func (c *Client) newSettlement(w *engine.Worker) (*settlement, error) {
 		earlierTotals:    map[totalsKey]int64{},
 		copies:           map[resultID]*withdrawal{},
 	}
-	if len(c.inSink) > 0 && s.hasRejections() {
+	if !c.inSink.isEmpty() && s.hasRejections() {
 		if err := s.readEarlierTotals(); err != nil {
 			return nil, err
 		}
@@ -145,7 +145,7 @@ func (c *Client) SettleLeftovers(w *engine.Worker, to Withdrawer) error {
 	if err != nil {
 		return err
 	}
-	if len(c.inSink) > 0 {
+	if !c.inSink.isEmpty() {
 		if err := s.read(maps.Clone(c.offsetsRead), &c.withdrawn, s.noteInSink); err != nil {
 			return err
 		}
@@ -165,7 +165,7 @@ func (c *Client) SettleLeftovers(w *engine.Worker, to Withdrawer) error {
 		return err
 	}
 	for id := range s.withdrawals {
-		delete(c.inSink, id)
+		c.inSink.remove(id)
 	}
 	return nil
 }
@@ -191,7 +191,7 @@ func (s *settlement) read(
 func (s *settlement) noteInSink(record *kgo.Record, r *stream.Result) {
 	j := s.job
 	id := j.idInSink(record)
-	existing, isLeft := s.inSink[id]
+	existing, isLeft := s.inSink.lookUp(id)
 	if !isLeft {
 		return
 	}
@@ -235,7 +235,7 @@ func (s *settlement) noteInUpdates(record *kgo.Record, r *stream.Result) {
 	if s.withdrawals[id] == nil {
 		existing := j.provenanceOfRecord(record)
 		mayBeNewer := j.mayBeNewerThanScan(r, existing)
-		_, staysInSink := s.inSink[id]
+		staysInSink := s.inSink.has(id)
 		if s.outcomes.yielded[id] || staysInSink || mayBeNewer || s.finalExcuseFor(r, existing.warnings) != noExcuse {
 			return
 		}

@@ -63,7 +63,7 @@ func (j *Job) checkElsewhere(ctx context.Context) error {
 type sinkContents struct {
 	// inSink has the results of the job's windows that the sinks had at the start. A result is removed once it has been
 	// computed and its commit has succeeded. So those that are left at the end have no counterpart in this run.
-	inSink map[resultID]provenance
+	inSink provenances
 	// formers has the results of former shards (movedkeys.go).
 	formers formerResults
 	// valueHashes has the hashes of the results in inSink that a backfill of this spec has written. It is empty unless the
@@ -118,7 +118,7 @@ func (j *Job) readSinks(ctx context.Context) (sinkContents, error) {
 		return contents, err
 	}
 	contents.withdrawn = withdrawn
-	contents.formers.markReplaced(contents.inSink)
+	contents.formers.markReplaced(&contents.inSink)
 	if contents.refusal != nil {
 		return contents, contents.refusal
 	}
@@ -132,7 +132,6 @@ func (j *Job) readSinksOnce(
 	ctx context.Context, toRead cluster.Ranges, withdrawn *cluster.Withdrawals,
 ) (sinkContents, error) {
 	contents := sinkContents{
-		inSink:       map[resultID]provenance{},
 		formers:      formerResults{byID: map[resultID]formerResult{}, presentShards: map[string]bool{}},
 		valueHashes:  map[resultID]uint64{},
 		excuses:      map[resultID]excuse{},
@@ -197,22 +196,23 @@ func (j *Job) readSinksOnce(
 		fullID := stream.NewResultID(r.Topic, j.keyInSink(r), windowEnd, sizeSeconds)
 		id := j.idOf(fullID, records.ShardOf(r))
 		isLast := true
-		if previous, isKnown := contents.inSink[id]; isKnown {
+		previous, isKnown := contents.inSink.lookUp(id)
+		if isKnown {
 			existing, isLast = lastVersion(previous, existing)
 		} else if j.Plan.Spec.Top != nil {
 			contents.ranked[j.windowID(fullID)]++
 		}
 		window := j.totalsKeyOf(fullID, records.ShardOf(r))
 		if j.comparesTotals() {
-			contents.totals.replace(j, window, contents.inSink[id], existing)
+			contents.totals.replace(j, window, previous, existing)
 		}
 		if existing.warnings.Has(stream.FutureRecords) {
 			contents.hadFutureRecords[window]++
 		}
-		if contents.inSink[id].warnings.Has(stream.FutureRecords) {
+		if previous.warnings.Has(stream.FutureRecords) {
 			contents.hadFutureRecords[window]--
 		}
-		contents.inSink[id] = existing
+		contents.inSink.set(id, existing)
 		contents.formers.note(j, id, records.ShardOf(r), existing)
 		if j.comparison != nil && isLast && existing.SpecVersion == j.specVersion {
 			contents.valueHashes[id] = j.comparison.Hash(ctx, r)

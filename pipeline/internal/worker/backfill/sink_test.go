@@ -31,7 +31,8 @@ func TestResultWithAnotherStartIsNotMissing(t *testing.T) {
 		for _, mode := range []Mode{OnlyMissing, Elsewhere, Overwrite} {
 			j := jobOf(c.window, mode)
 			old, longer := &stream.Result{Start: 40e9, End: 60e9}, &stream.Result{Start: 35e9, End: 60e9}
-			client := &Client{job: j, sinkContents: sinkContents{inSink: map[resultID]provenance{j.sinkID(old): {}}}}
+			client := &Client{job: j}
+			client.inSink.set(j.sinkID(old), provenance{})
 			if got, want := client.writesToSink(longer), c.apart || mode == Overwrite; got != want {
 				t.Errorf("%s, mode %v: written: %v, want %v", name, mode, got, want)
 			}

@@ -36,7 +36,7 @@ func (c *Client) isNewWinner(r *stream.Result) bool {
 	if !c.isRanked(r) {
 		return false
 	}
-	_, isInSink := c.inSink[c.job.sinkID(r)]
+	isInSink := c.inSink.has(c.job.sinkID(r))
 	return !isInSink
 }
 

@@ -243,7 +243,7 @@ func (c *Client) mayRevise(r *stream.Result) bool {
 	if c.job.request.Mode == OnlyMissing {
 		return c.writesToSink(r)
 	}
-	_, isInSink := c.inSink[c.job.sinkID(r)]
+	isInSink := c.inSink.has(c.job.sinkID(r))
 	return !c.job.withholds(r, isInSink)
 }
 

@@ -43,7 +43,7 @@ func (c *Client) findOtherValues(commit *engine.Commit) error {
 		if !c.mayWrite(commit, i) {
 			continue
 		}
-		existing, isInSink := c.inSink[c.job.sinkID(r)]
+		existing, isInSink := c.inSink.lookUp(c.job.sinkID(r))
 		if !c.sinkNeeds(r, existing, isInSink) && !c.job.mayKnowBetter(existing, r) {
 			forSinks = append(forSinks, *r)
 		}
