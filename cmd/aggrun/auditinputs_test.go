@@ -1,8 +1,12 @@
 package main
 
 import (
+	"fmt"
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // This file tests which repairs of a later stage need a review for the sake of its inputs.
@@ -13,17 +17,18 @@ func stageOf(name, sink, window string) string {
 		", aggregates: {total: sum(total)}, sink: {topic: MY-" + name + ", format: json, config: {retention.ms: -1}}}\n"
 }
 
+// spoil backfills the first stage with a wrong formula. The later ones still have the right totals.
+func (s *auditStage) spoil(from, to string) {
+	s.set("aggregates: {total: sum(x) * 2}")
+	s.must("backfill", "-f", s.path(), s.only("p"), "--from", from, "--to", to, "--overwrite")
+	s.set("aggregates: {total: sum(x)}")
+}
+
 func TestAuditOfTheInputsOfARepair(t *testing.T) {
-	// spoil backfills the first stage with a wrong formula. The later ones still have the right totals.
-	spoil := func(s *auditStage, from, to string) {
-		s.set("aggregates: {total: sum(x) * 2}")
-		s.must("backfill", "-f", s.path(), s.only("p"), "--from", from, "--to", to, "--overwrite")
-		s.set("aggregates: {total: sum(x)}")
-	}
 	spoilHours := func(s *auditStage) {
 		s.others = stageOf("all", "1h", "1d")
 		s.deploy("window: 1h")
-		spoil(s, "2025-12-02", "2025-12-03")
+		s.spoil("2025-12-02", "2025-12-03")
 	}
 	playAudits(t, map[string]func(*auditStage){
 		"the first stage is not selected": func(s *auditStage) {
@@ -46,14 +51,14 @@ func TestAuditOfTheInputsOfARepair(t *testing.T) {
 			s.add(9, "a")
 			s.add(10, "a")
 			s.deploy("window: 1h")
-			spoil(s, "2025-12-05T11:00:00Z", "2025-12-05T12:00:00Z")
+			s.spoil("2025-12-05T11:00:00Z", "2025-12-05T12:00:00Z")
 			o := s.run("audit", "-f", s.spec("pipelines:\n"+s.others), "--from", "earliest", "--to", "latest")
 			s.wantPrinted(o, needsReview, "earlier stage")
 		},
 		"the first of three stages has lost its source": func(s *auditStage) {
 			s.others = stageOf("mid", "1h", "6h") + stageOf("all", "mid", "1d")
 			s.deploy("window: 1h")
-			spoil(s, "2025-12-02", "2025-12-03")
+			s.spoil("2025-12-02", "2025-12-03")
 			s.must("backfill", "-f", s.path(), s.only("mid"), "--from", "2025-12-02", "--to", "2025-12-03", "--overwrite")
 			s.removeOlderThan(s.Prefix+"in", december(3, 6))
 			s.advises("", "2-3 review", "earlier stage")
@@ -62,7 +67,7 @@ func TestAuditOfTheInputsOfARepair(t *testing.T) {
 			s.others = stageOf("all", "1d", "1d")
 			s.add(9, "a")
 			s.deploy("window: {size: 1d, timezone: America/New_York}")
-			spoil(s, "2025-12-04", "2025-12-05")
+			s.spoil("2025-12-04", "2025-12-05")
 			s.advises("--from 2025-12-02T00:00:00Z --to 2025-12-05T00:00:00Z", "4-5 review", "earlier stage")
 		},
 		"sessions have a late input": func(s *auditStage) {
@@ -83,6 +88,109 @@ func TestAuditOfTheInputsOfARepair(t *testing.T) {
 			s.deploy()
 			s.advises(fourDays, "2-3, 2-3")
 			s.advises(fourDays+" --only MY-all", "2-3 review, 2-3 review", "not audited")
+		},
+	})
+}
+
+// In each case, the last stage has right results, which a backfill would compute again from spoiled inputs.
+func TestAuditOfInputsThatReachIntoOtherWindows(t *testing.T) {
+	wantReview := func(s *auditStage, path, flags string) {
+		s.t.Helper()
+		o := s.run(append([]string{"audit", "-f", path}, strings.Fields(flags)...)...)
+		forScripts, forReview, _ := strings.Cut(o.stdout, needsReview)
+		if strings.Contains(forScripts, "aggrun backfill") || !strings.Contains(forReview, "aggrun backfill") {
+			s.t.Errorf("every repair needs a review:\n%s%s", o.stdout, o.stderr)
+		}
+	}
+	addDays := func(s *auditStage, days ...int) {
+		for _, day := range days {
+			s.add(day, "a")
+		}
+	}
+	byEnd := func(stage string) string {
+		return strings.Replace(stage, "format: json}", "format: json, time: window_end}", 1)
+	}
+	const everything = "--from earliest --to latest"
+	playAudits(t, map[string]func(*auditStage){
+		"one shard has lost its source": func(s *auditStage) {
+			s.CreateTopic(s.t, "inner", 1)
+			s.put("inner", 0, december(1, 12), `"x":24`)
+			s.putDays("inner", 3, 7, `"x":24`)
+			s.add(7, "a")
+			s.others = stageOf("all", "1d", "1d")
+			s.deploy(bothTopics, "shard: partition", "group_by: [$topic, $partition, g]")
+			s.spoil("2025-12-02", "2025-12-03")
+			s.removeOlderThan(s.Prefix+"in", december(3, 6))
+			wantReview(s, s.path(), fourDays)
+			wantReview(s, s.path(), everything)
+		},
+		"a span straddles the end of the range": func(s *auditStage) {
+			s.CreateTopic(s.t, "jobs", 1)
+			for day := 1; day <= 8; day++ {
+				start, end := december(day, 6), december(day+1, 6)
+				span := fmt.Appendf(nil, `{"s":%q,"e":%q}`, start.Format(time.RFC3339), end.Format(time.RFC3339))
+				s.produce(&kgo.Record{Topic: s.Prefix + "jobs", Timestamp: end, Value: span})
+			}
+			s.fillHours(december(5, 12), december(12, 0))
+			s.others = stageOf("all", "sp", "1d")
+			s.deploy("window: {from: {topic: MY-jobs, format: json}, start: s, end: e, wait: 2d}",
+				"sink: {topic: MY-sp, partitions: 1, config: {retention.ms: -1}}")
+			s.deploy()
+			s.spoil("2025-12-03T06:00:00Z", "2025-12-04T06:00:00Z")
+			wantReview(s, s.path(), "--from 2025-12-02 --to 2025-12-04")
+		},
+		"the middle stage has hopping windows": func(s *auditStage) {
+			addDays(s, 9, 12, 15)
+			s.others = stageOf("mid", "1h", "{size: 3d, advance: 1d}") +
+				strings.Replace(stageOf("all", "mid", "1d"), "sum(total)", "max(total)", 1)
+			s.deploy("window: 1h")
+			s.spoil("2025-12-02", "2025-12-03")
+			s.must("backfill", "-f", s.path(), s.only("mid"), "--from", "2025-11-30", "--to", "2025-12-05", "--overwrite")
+			s.removeOlderThan(s.Prefix+"in", december(2, 20))
+			wantReview(s, s.path(), everything)
+		},
+		"the middle stage has sessions": func(s *auditStage) {
+			addDays(s, 9, 12, 15, 28, 31)
+			s.others = stageOf("mid", "1h", "{session: 2h, max: 7d}") + byEnd(stageOf("all", "mid", "1d"))
+			s.deploy("window: 1h")
+			s.spoil("2025-12-02T01:00:00Z", "2025-12-02T10:00:00Z")
+			s.must("backfill", "-f", s.path(), s.only("mid"), "--from", "2025-12-01", "--to", "2025-12-06", "--overwrite")
+			s.removeOlderThan(s.Prefix+"in", december(2, 14))
+			wantReview(s, s.path(), everything)
+		},
+		"an input from before the range counts at its end": func(s *auditStage) {
+			s.others = byEnd(stageOf("all", "1h", "1d"))
+			s.deploy("window: 1h", auditedSink("timestamps: true, format: json"))
+			s.spoil("2025-12-02T23:00:00Z", "2025-12-03")
+			wantReview(s, s.path(), "--from 2025-12-03 --to 2025-12-05")
+		},
+		"an input that has lost its source counts at its end": func(s *auditStage) {
+			addDays(s, 9, 12)
+			s.others = byEnd(stageOf("all", "1d", "1d"))
+			s.deploy(auditedSink("timestamps: true, format: json"))
+			s.spoil("2025-12-02", "2025-12-03")
+			s.removeOlderThan(s.Prefix+"in", december(2, 6))
+			wantReview(s, s.path(), everything)
+		},
+		"a session ends where the range begins": func(s *auditStage) {
+			s.others = stageOf("all", "1h", "{session: 2h}")
+			addDays(s, 9, 10)
+			s.deploy("window: 1h")
+			s.spoil("2025-12-05T05:00:00Z", "2025-12-05T06:00:00Z")
+			wantReview(s, s.path(), "--from 2025-12-05T11:30:00Z --to 2025-12-06")
+		},
+		"a stage in another file shares the sink": func(s *auditStage) {
+			s.CreateTopic(s.t, "inner", 1)
+			s.putDays("inner", 1, 7, `"x":24`)
+			s.add(7, "a")
+			const neighbour = "pipelines:\n  MY-q: {source: {topics: MY-inner, format: json, time: {field: t, unit: s}}, window: 1d, idle: off, " +
+				"group_by: [g, $topic], aggregates: {total: sum(x)}, sink: {topic: MY-1d, partitions: 1, config: {retention.ms: -1}}}\n"
+			withLastStage := s.spec(neighbour + stageOf("all", "1d", "{size: 1d, grace: 1d}"))
+			s.deploy()
+			s.must("run", "--until-end", "-f", s.spec(neighbour))
+			s.must("run", "--until-end", "-f", withLastStage)
+			s.spoil("2025-12-02", "2025-12-03")
+			wantReview(s, withLastStage, fourDays)
 		},
 	})
 }

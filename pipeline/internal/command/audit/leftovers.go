@@ -62,6 +62,7 @@ func (s *size) judgeLeftover(ctx context.Context, v published.Versions) (err err
 		return s.record(ctx, c, unchecked(reasonInherited))
 	case !v.IsOurs:
 		s.foreign++
+		c.sink.hasOtherWriter = true
 		return nil
 	case c.stored == nil && c.sink.table.isBehind(v):
 		return s.record(ctx, c, unchecked(reasonExportBehind))

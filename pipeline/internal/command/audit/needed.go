@@ -82,7 +82,7 @@ func (a *audit) requested() engine.Gap {
 
 // addRisk notes a risk of writing the windows that overlap a period. detail may be "".
 func (b *neededBackfill) addRisk(found risk, period engine.Gap, detail string) {
-	b.risks[found].Add(warned.Range{Warning: anyWarning, From: period.From, To: period.To}, 0)
+	addPeriod(&b.risks[found], period)
 	b.details[found] = cmp.Or(b.details[found], detail)
 }
 

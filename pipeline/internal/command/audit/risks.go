@@ -101,14 +101,22 @@ const ofRejections = stream.BadRecords | stream.FutureRecords | stream.TooManyGr
 
 // addRisk notes a risk of writing the window of a result again.
 func (s *size) addRisk(r *stream.Result, found risk, detail string) {
-	s.needed.addRisk(found, engine.Gap{From: r.Start, To: max(r.End, r.Start+1)}, detail)
+	s.needed.addRisk(found, s.timesIn(r), detail)
+}
+
+// timesIn returns the event times in the window of a result. The end of a session is the time of its last record.
+func (s *size) timesIn(r *stream.Result) engine.Gap {
+	if s.plan.Spec.Window.Kind() == spec.KindSessions {
+		return engine.Gap{From: r.Start, To: r.End + 1}
+	}
+	return engine.Gap{From: r.Start, To: max(r.End, r.Start+1)}
 }
 
 // assess notes the risks of writing a result of a closed window again, or of withdrawing it. reported is nil if the result is
 // equal and has no warning.
 func (s *size) assess(c *comparison, reported *auditapi.Result) {
 	s.assessOrigin(c)
-	s.assessReplacedInputs(c)
+	s.assessInputsOf(c)
 	if (c.storedWarnings() | c.Warnings).Has(ofRejections) {
 		s.addRisk(c.Result, hadRejections, "")
 	}
@@ -127,7 +135,7 @@ func (s *size) assess(c *comparison, reported *auditapi.Result) {
 		s.assessWarnings(c)
 		s.assessValues(c, reported)
 		if reported.Verdict == auditapi.Unchecked {
-			c.sink.addUnconfirmed(boundsOf(c.Result))
+			addPeriod(&c.sink.unconfirmed, s.timesIn(c.Result))
 		}
 	}
 }

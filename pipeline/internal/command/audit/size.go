@@ -61,6 +61,8 @@ type sink struct {
 	table  *storedTable // nil if none is compared
 	inputs wrongInputs
 	*asInput
+	// unconfirmedInputs has the event times at which an input may count that the audit of its stage has not confirmed.
+	unconfirmedInputs warned.Ranges
 
 	// hidden has the source partitions in which a transaction has not ended. If there are any, no result is judged.
 	hidden []stream.Partition
@@ -165,6 +167,9 @@ func (s *size) locate(ctx context.Context) (err error) {
 		return err
 	}
 	for name, period := range s.dry.Periods() {
+		if lost := s.dry.Lost(name); lost != (engine.Gap{}) { // Other shards may still be computable there.
+			addPeriod(&s.sinks[name].unconfirmed, lost)
+		}
 		s.sinks[name].computableFrom = stream.None
 		beginsLater := s.From.IsZero() && period.From > s.plan.Ceil(s.requested().From)
 		if expired, _ := s.dry.Expired(name); beginsLater || expired != (engine.Gap{}) {

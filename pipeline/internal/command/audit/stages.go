@@ -34,8 +34,10 @@ type asInput struct {
 	computableFrom int64
 	// lastEstimatedStart is the start of the last window to which a backfill would add a warning about lost records, or None.
 	lastEstimatedStart int64
-	// unconfirmed has the later windows that may be wrong, although they are not among wrongWindows.
+	// The windows that overlap unconfirmed may be wrong, although they are not among wrongWindows.
 	unconfirmed warned.Ranges
+	// hasOtherWriter says that the sink also has results of another pipeline, which have not been audited.
+	hasOtherWriter bool
 }
 
 // wrongInputs has the wrong inputs of one sink.
@@ -72,7 +74,7 @@ func (s *size) findWrongInputs(ctx context.Context) error {
 			earlier = &asInput{computableFrom: stream.None, lastEstimatedStart: stream.None}
 			s.note("Its inputs in " + link.Topic + " were not compared with their own source, because they are not selected. " +
 				"Audit both stages before you repair either.")
-			earlier.addUnconfirmed(s.requested())
+			addPeriod(&earlier.unconfirmed, s.requested())
 		}
 		s.assessInputs(link, earlier)
 		revised, err := s.findRevised(ctx, link, period)
@@ -105,12 +107,16 @@ func (s *size) findWrongInputs(ctx context.Context) error {
 
 // timesOfInput returns when an input counts. That is in the middle of its window, unless a field holds the event time.
 func (s *size) timesOfInput(topic string, window engine.Gap) warned.Range {
-	source, _ := s.plan.SourceOf(topic)
-	if s.plan.Spec.Sources[source].Time != nil {
+	if s.hasTimeField(topic) {
 		return warned.Range{Warning: anyWarning, From: window.From, To: window.To + 1}
 	}
 	middle := window.From + (window.To-window.From)/2
 	return warned.Range{Warning: anyWarning, From: middle, To: middle + 1}
+}
+
+func (s *size) hasTimeField(topic string) bool {
+	source, _ := s.plan.SourceOf(topic)
+	return s.plan.Spec.Sources[source].Time != nil
 }
 
 // findRevised returns the windows of an earlier stage around a period in which its sink lacks the latest version of a result.

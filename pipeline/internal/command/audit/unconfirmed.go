@@ -8,7 +8,6 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stages"
 	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
 	"github.com/aggrun/aggrun/pipeline/internal/startup/preflight"
-	"github.com/aggrun/aggrun/spec"
 )
 
 // This file finds the windows of a later stage whose inputs the audit has not confirmed.
@@ -17,40 +16,52 @@ import (
 // If the hours are audited too, their repair needs a review, and so does that of the day. If they are not selected, or their
 // source has expired, nothing else shows that the day's backfill would do harm.
 
-func (in *asInput) addUnconfirmed(period engine.Gap) {
-	in.unconfirmed.Add(warned.Range{Warning: anyWarning, From: period.From, To: max(period.To, period.From+1)}, 0)
-}
-
-// distrustInputs notes that the inputs of a period are not confirmed, and so neither are the windows that have them.
-func (s *size) distrustInputs(k *sink, period engine.Gap) {
-	s.needed.addRisk(hasUnauditedInputs, period, "")
-	k.addUnconfirmed(period.With(engine.Gap{From: s.plan.Pane(period.From), To: s.plan.Ceil(period.To)}))
+func addPeriod(to *warned.Ranges, period engine.Gap) {
+	to.Add(warned.Range{Warning: anyWarning, From: period.From, To: period.To}, 0)
 }
 
 // assessInputs takes over what the audit of an earlier stage could not confirm.
 func (s *size) assessInputs(link stages.Link, earlier *asInput) {
 	k := s.sinks[s.plan.Sink(link.Topic)]
 	requested := s.requested()
+	unconfirmed := slices.Clone(earlier.unconfirmed)
 	if earlier.computableFrom > requested.From {
-		s.distrustInputs(k, engine.Gap{From: requested.From, To: earlier.computableFrom})
+		addPeriod(&unconfirmed, engine.Gap{From: requested.From, To: min(earlier.computableFrom, requested.To)})
 	}
-	for _, period := range earlier.unconfirmed {
-		s.distrustInputs(k, engine.Gap{From: period.From, To: period.To})
+	for _, period := range unconfirmed {
+		times := s.timesOfInputsIn(link, engine.Gap{From: period.From, To: period.To})
+		s.needed.addRisk(hasUnauditedInputs, times, "")
+		addPeriod(&k.unconfirmedInputs, times)
+		addPeriod(&k.unconfirmed, times)
 	}
-	if writer := planner.Open(link.Writer); writer.Spec.Window.Kind() == spec.KindClock { // Straddling windows are not audited.
-		requested = engine.Gap{From: writer.EndOfLastStartedBefore(requested.From), To: writer.FirstOpenPane(requested.To)}
+	if !earlier.hasOtherWriter { // The windows that straddle a bound are not audited.
+		atStart := s.timesOfInputsIn(link, engine.Gap{From: requested.From, To: requested.From})
+		atEnd := s.timesOfInputsIn(link, engine.Gap{From: requested.To, To: requested.To})
+		s.auditedInputs[link.Topic] = engine.Gap{From: atStart.To, To: atEnd.From}
 	}
-	s.auditedInputs[link.Topic] = requested
 }
 
-// assessReplacedInputs is for a result of a closed window. Its inputs may lie outside the range, or come from a stage that is
-// not loaded. That matters only if some have been replaced.
-func (s *size) assessReplacedInputs(c *comparison) {
+// timesOfInputsIn is timesOfInput for all windows that an earlier stage can have in a period, or in a part of it.
+func (s *size) timesOfInputsIn(link stages.Link, period engine.Gap) engine.Gap {
+	writer := planner.Open(link.Writer)
+	times := engine.Gap{From: writer.EarliestOpenStart(period.From), To: writer.EndOfLastStartedBefore(period.To) + writer.Reach}
+	if s.hasTimeField(link.Topic) {
+		times.To++
+	}
+	return times
+}
+
+// assessInputsOf is for a result of a closed window. Its inputs may lie outside the range, or come from a stage that is not
+// loaded. That matters only if some have been replaced.
+func (s *size) assessInputsOf(c *comparison) {
+	times := s.timesIn(c.Result)
 	mayBeUnaudited := func(topic *preflight.Topic) bool {
 		audited := s.auditedInputs[topic.Name]
-		return topic.Sink == c.Sink && (c.Start < audited.From || c.End > audited.To)
+		return topic.Sink == c.Sink && (times.From < audited.From || times.To > audited.To)
 	}
-	if s.dry.HasReplacedInputs(c.Result) && slices.ContainsFunc(s.source.Topics, mayBeUnaudited) {
-		s.distrustInputs(c.sink, engine.Gap{From: c.Start, To: max(c.End, c.Start+1)})
+	hasUnauditedReplacement := s.dry.HasReplacedInputs(c.Result) && slices.ContainsFunc(s.source.Topics, mayBeUnaudited)
+	if hasUnauditedReplacement || c.sink.unconfirmedInputs.Overlap(anyWarning, times.From, times.To) {
+		s.addRisk(c.Result, hasUnauditedInputs, "")
+		addPeriod(&c.sink.unconfirmed, times)
 	}
 }

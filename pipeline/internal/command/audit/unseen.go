@@ -62,7 +62,7 @@ func (s *size) awaitTransactions(ctx context.Context) error {
 
 // reportHidden reports a sink whose source has a transaction that has not ended.
 func (s *size) reportHidden(k *sink) error {
-	k.addUnconfirmed(s.requested())
+	addPeriod(&k.unconfirmed, s.requested())
 	s.needed.addRisk(isUnaudited, s.requested(), "")
 	return s.recordPeriod(k, s.wholePeriod(), unchecked("Transactions have been open for "+words.Duration(transactionPatience)+
 		" in "+cluster.NamePartitions(k.hidden)+", and hide later records. "+cluster.FindHangingAdvice+"."))

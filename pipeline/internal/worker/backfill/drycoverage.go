@@ -53,13 +53,18 @@ func (d *DryRun) Covers(r *stream.Result) (inSome, inAll bool) {
 	return covering > 0, covering == len(ranges)
 }
 
-// Expired returns the first part of the request if some shard of a sink no longer has all its records, with a clause that
-// says why. The period is zero if nothing is missing, or if the request is from the beginning of the logs.
+// Expired is Lost with a clause that says why. The period is also zero if the request is from the beginning of the logs.
 func (d *DryRun) Expired(sink string) (period engine.Gap, reason string) {
 	j := d.job
 	if j.request.From.IsZero() {
 		return period, ""
 	}
+	return d.Lost(sink), cmp.Or(j.lossReason, "retention has removed some of their records")
+}
+
+// Lost returns the first part of the request if some shard of a sink no longer has all its records, and otherwise zero.
+func (d *DryRun) Lost(sink string) (period engine.Gap) {
+	j := d.job
 	requested := j.requestedPeriod(&j.requested)
 	for _, w := range j.rangesOf(&stream.Result{Sink: sink}) {
 		through := w.writeAfter
@@ -72,7 +77,7 @@ func (d *DryRun) Expired(sink string) (period engine.Gap, reason string) {
 			period = period.With(engine.Gap{From: requested.From, To: min(through, requested.To)})
 		}
 	}
-	return period, cmp.Or(j.lossReason, "retention has removed some of their records")
+	return period
 }
 
 // Unclosed returns the last part of the request if the live pipeline has not closed it in some shard of a sink, and the same
