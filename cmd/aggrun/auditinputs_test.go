@@ -179,6 +179,15 @@ func TestAuditOfInputsThatReachIntoOtherWindows(t *testing.T) {
 			s.spoil("2025-12-05T05:00:00Z", "2025-12-05T06:00:00Z")
 			wantReview(s, s.path(), "--from 2025-12-05T11:30:00Z --to 2025-12-06")
 		},
+		"a counter continues from an input before the range": func(s *auditStage) {
+			addDays(s, 9, 12, 15)
+			counter := strings.Replace(stageOf("mid", "1h", "1d"), "aggregates: {total: sum(", "group_by: g, aggregates: {total: increase(", 1)
+			s.others = counter + stageOf("all", "mid", "1d")
+			s.deploy("window: 1h")
+			s.spoil("2025-12-02T23:00:00Z", "2025-12-03")
+			s.must("backfill", "-f", s.path(), s.only("mid"), "--from", "2025-12-02", "--to", "2025-12-04", "--overwrite")
+			wantReview(s, s.path(), "--from 2025-12-03 --to 2025-12-05")
+		},
 		"a stage in another file shares the sink": func(s *auditStage) {
 			s.CreateTopic(s.t, "inner", 1)
 			s.putDays("inner", 1, 7, `"x":24`)
@@ -191,6 +200,51 @@ func TestAuditOfInputsThatReachIntoOtherWindows(t *testing.T) {
 			s.must("run", "--until-end", "-f", withLastStage)
 			s.spoil("2025-12-02", "2025-12-03")
 			wantReview(s, withLastStage, fourDays)
+		},
+	})
+}
+
+func TestAuditOfConfirmedInputsNearABound(t *testing.T) {
+	wantNoReview := func(s *auditStage, flags string) {
+		s.t.Helper()
+		if o := s.ask(2, flags); strings.Count(o.stdout, "aggrun backfill") != 2 || strings.Contains(o.stdout, needsReview) {
+			s.t.Errorf("both stages need a backfill, and no review:\n%s", o.stdout)
+		}
+	}
+	// addTwice repairs one late record, so that an input has been replaced when the next one comes.
+	addTwice := func(s *auditStage, day int, flags string) {
+		s.add(day, "a")
+		report, _ := s.reportOf(2, flags)
+		for _, repair := range report.Summary.Repairs {
+			s.must(strings.Fields(strings.ReplaceAll(repair.Command, "'", ""))[1:]...)
+		}
+		s.add(day, "a")
+		wantNoReview(s, flags)
+	}
+	const firstSink = "sink: {topic: MY-first, partitions: 1, config: {retention.ms: -1}}"
+	playAudits(t, map[string]func(*auditStage){
+		"inputs count at their start": func(s *auditStage) {
+			s.add(9, "a")
+			s.add(12, "a")
+			s.others = strings.Replace(stageOf("all", "1h", "1d"), "format: json}", "format: json, time: window_start}", 1)
+			s.deploy("window: 1h", auditedSink("timestamps: true, format: json"))
+			addTwice(s, 3, "--from 2025-12-03 --to 2025-12-04")
+		},
+		"inputs are sessions": func(s *auditStage) {
+			for day := 6; day < 16; day++ {
+				s.add(day, "a")
+			}
+			s.others = stageOf("all", "first", "1d")
+			s.deploy("window: {session: 30m}", firstSink)
+			addTwice(s, 8, "--from 2025-12-08 --to 2025-12-10")
+		},
+		"inputs overlap a hopping window that has lost its source": func(s *auditStage) {
+			s.fillHours(december(5, 12), december(16, 0))
+			s.others = stageOf("all", "first", "1d")
+			s.deploy("window: {size: 3d, advance: 1d}", firstSink)
+			s.removeOlderThan(s.Prefix+"in", december(2, 6))
+			s.add(7, "a")
+			wantNoReview(s, "--complete-from 2025-12-03")
 		},
 	})
 }

@@ -167,9 +167,7 @@ func (s *size) locate(ctx context.Context) (err error) {
 		return err
 	}
 	for name, period := range s.dry.Periods() {
-		if lost := s.dry.Lost(name); lost != (engine.Gap{}) { // Other shards may still be computable there.
-			addPeriod(&s.sinks[name].unconfirmed, lost)
-		}
+		s.noteLostWindows(s.sinks[name])
 		s.sinks[name].computableFrom = stream.None
 		beginsLater := s.From.IsZero() && period.From > s.plan.Ceil(s.requested().From)
 		if expired, _ := s.dry.Expired(name); beginsLater || expired != (engine.Gap{}) {

@@ -107,16 +107,16 @@ func (s *size) findWrongInputs(ctx context.Context) error {
 
 // timesOfInput returns when an input counts. That is in the middle of its window, unless a field holds the event time.
 func (s *size) timesOfInput(topic string, window engine.Gap) warned.Range {
-	if s.hasTimeField(topic) {
+	if s.timeFieldOf(topic) != nil {
 		return warned.Range{Warning: anyWarning, From: window.From, To: window.To + 1}
 	}
 	middle := window.From + (window.To-window.From)/2
 	return warned.Range{Warning: anyWarning, From: middle, To: middle + 1}
 }
 
-func (s *size) hasTimeField(topic string) bool {
+func (s *size) timeFieldOf(topic string) *spec.TimeField {
 	source, _ := s.plan.SourceOf(topic)
-	return s.plan.Spec.Sources[source].Time != nil
+	return s.plan.Spec.Sources[source].Time
 }
 
 // findRevised returns the windows of an earlier stage around a period in which its sink lacks the latest version of a result.

@@ -8,6 +8,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stages"
 	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
 	"github.com/aggrun/aggrun/pipeline/internal/startup/preflight"
+	"github.com/aggrun/aggrun/spec"
 )
 
 // This file finds the windows of a later stage whose inputs the audit has not confirmed.
@@ -18,6 +19,20 @@ import (
 
 func addPeriod(to *warned.Ranges, period engine.Gap) {
 	to.Add(warned.Range{Warning: anyWarning, From: period.From, To: period.To}, 0)
+}
+
+// noteLostWindows notes the windows whose source some shard of a sink has lost, even if other shards still have theirs.
+func (s *size) noteLostWindows(k *sink) {
+	lost := s.dry.Lost(k.target.Sink)
+	if lost == (engine.Gap{}) {
+		return
+	}
+	if s.plan.Spec.Window.Kind() == spec.KindClock { // A hopping window that ends later is complete.
+		lost.To = s.plan.FirstOpenPane(lost.To)
+	}
+	if lost.From < lost.To {
+		addPeriod(&k.unconfirmed, lost)
+	}
 }
 
 // assessInputs takes over what the audit of an earlier stage could not confirm.
@@ -34,18 +49,31 @@ func (s *size) assessInputs(link stages.Link, earlier *asInput) {
 		addPeriod(&k.unconfirmedInputs, times)
 		addPeriod(&k.unconfirmed, times)
 	}
-	if !earlier.hasOtherWriter { // The windows that straddle a bound are not audited.
-		atStart := s.timesOfInputsIn(link, engine.Gap{From: requested.From, To: requested.From})
-		atEnd := s.timesOfInputsIn(link, engine.Gap{From: requested.To, To: requested.To})
-		s.auditedInputs[link.Topic] = engine.Gap{From: atStart.To, To: atEnd.From}
+	if s.plan.Carries { // A counter or a gauge continues from inputs before its window, and even before the range.
+		addPeriod(&k.unconfirmed, requested)
 	}
+	if !earlier.hasOtherWriter {
+		s.auditedInputs[link.Topic] = s.timesOfAuditedInputs(link)
+	}
+}
+
+// timesOfAuditedInputs returns the part of the range in which no window counts that the audit of an earlier stage has left
+// out for straddling a bound. Sessions are not left out.
+func (s *size) timesOfAuditedInputs(link stages.Link) engine.Gap {
+	requested := s.requested()
+	if link.Writer.Spec.Window.Kind() == spec.KindSessions {
+		return requested
+	}
+	atStart := s.timesOfInputsIn(link, engine.Gap{From: requested.From, To: requested.From})
+	atEnd := s.timesOfInputsIn(link, engine.Gap{From: requested.To, To: requested.To})
+	return engine.Gap{From: atStart.To, To: atEnd.From}
 }
 
 // timesOfInputsIn is timesOfInput for all windows that an earlier stage can have in a period, or in a part of it.
 func (s *size) timesOfInputsIn(link stages.Link, period engine.Gap) engine.Gap {
 	writer := planner.Open(link.Writer)
 	times := engine.Gap{From: writer.EarliestOpenStart(period.From), To: writer.EndOfLastStartedBefore(period.To) + writer.Reach}
-	if s.hasTimeField(link.Topic) {
+	if field := s.timeFieldOf(link.Topic); field != nil && field.Field != "window_start" { // It may be the very end.
 		times.To++
 	}
 	return times
