@@ -17,6 +17,9 @@ func stageOf(name, sink, window string) string {
 		", aggregates: {total: sum(total)}, sink: {topic: MY-" + name + ", format: json, config: {retention.ms: -1}}}\n"
 }
 
+// firstSink names the sink of a first stage that has no window size.
+const firstSink = "sink: {topic: MY-first, partitions: 1, config: {retention.ms: -1}}"
+
 // spoil backfills the first stage with a wrong formula. The later ones still have the right totals.
 func (s *auditStage) spoil(from, to string) {
 	s.set("aggregates: {total: sum(x) * 2}")
@@ -110,6 +113,23 @@ func TestAuditOfInputsThatReachIntoOtherWindows(t *testing.T) {
 	byEnd := func(stage string) string {
 		return strings.Replace(stage, "format: json}", "format: json, time: window_end}", 1)
 	}
+	spoilBaseline := func(s *auditStage) {
+		addDays(s, 9, 12, 15)
+		counter := strings.Replace(stageOf("mid", "1h", "1d"), "aggregates: {total: sum(", "group_by: g, aggregates: {total: increase(", 1)
+		s.others = counter + stageOf("all", "mid", "1d")
+		s.deploy("window: 1h")
+		s.spoil("2025-12-02T23:00:00Z", "2025-12-03")
+		s.must("backfill", "-f", s.path(), s.only("mid"), "--from", "2025-12-02", "--to", "2025-12-04", "--overwrite")
+	}
+	shortenSession := func(s *auditStage) {
+		addDays(s, 9, 12, 15, 28, 31)
+		s.others = stageOf("mid", "1h", "{session: 2h, max: 7d}") + stageOf("all", "mid", "1d")
+		s.deploy("window: 1h")
+		s.set(auditedSource("where: 'x < 0'"))
+		s.must("backfill", "-f", s.path(), s.only("p"), "--from", "2025-12-01", "--to", "2025-12-01T06:00:00Z", "--overwrite", "--withdraw")
+		s.set(auditedSource(""))
+		s.must("backfill", "-f", s.path(), s.only("mid"), "--from", "2025-11-30", "--to", "2025-12-07", "--overwrite", "--withdraw")
+	}
 	const everything = "--from earliest --to latest"
 	playAudits(t, map[string]func(*auditStage){
 		"one shard has lost its source": func(s *auditStage) {
@@ -179,14 +199,38 @@ func TestAuditOfInputsThatReachIntoOtherWindows(t *testing.T) {
 			s.spoil("2025-12-05T05:00:00Z", "2025-12-05T06:00:00Z")
 			wantReview(s, s.path(), "--from 2025-12-05T11:30:00Z --to 2025-12-06")
 		},
-		"a counter continues from an input before the range": func(s *auditStage) {
-			addDays(s, 9, 12, 15)
-			counter := strings.Replace(stageOf("mid", "1h", "1d"), "aggregates: {total: sum(", "group_by: g, aggregates: {total: increase(", 1)
-			s.others = counter + stageOf("all", "mid", "1d")
-			s.deploy("window: 1h")
-			s.spoil("2025-12-02T23:00:00Z", "2025-12-03")
-			s.must("backfill", "-f", s.path(), s.only("mid"), "--from", "2025-12-02", "--to", "2025-12-04", "--overwrite")
+		"a session has lost its source before the range": func(s *auditStage) {
+			addDays(s, 9, 12, 15, 28, 31)
+			s.others = stageOf("all", "first", "1d")
+			s.deploy("window: {session: 2h, max: 7d}", firstSink)
+			s.spoil("2025-12-01", "2025-12-06")
+			s.removeOlderThan(s.Prefix+"in", december(1, 6))
+			wantReview(s, s.path(), "--from 2025-12-03 --to 2025-12-04")
+		},
+		"a session has lost its first inputs": func(s *auditStage) {
+			shortenSession(s)
+			wantReview(s, s.path(), "--from 2025-12-03 --to 2025-12-04")
+		},
+		"a session has lost its first inputs from another file": func(s *auditStage) {
+			shortenSession(s)
+			wantReview(s, s.spec("pipelines:\n"+s.others), "--from 2025-11-20 --to 2025-12-20")
+		},
+		"an aggregate is named window_start, but holds the end": func(s *auditStage) {
+			const right = "aggregates: {total: sum(x), window_start: window_end()}"
+			s.others = strings.Replace(stageOf("all", "1h", "1d"), "format: json}", "format: json, time: window_start}", 1)
+			s.deploy("window: 1h", right)
+			s.set(strings.Replace(right, "sum(x)", "sum(x) * 2", 1))
+			s.must("backfill", "-f", s.path(), s.only("p"), "--from", "2025-12-02T23:00:00Z", "--to", "2025-12-03", "--overwrite")
+			s.set(right)
 			wantReview(s, s.path(), "--from 2025-12-03 --to 2025-12-05")
+		},
+		"a counter continues from an input before the range": func(s *auditStage) {
+			spoilBaseline(s)
+			wantReview(s, s.path(), "--from 2025-12-03 --to 2025-12-05")
+		},
+		"a counter continues from an input of another file": func(s *auditStage) {
+			spoilBaseline(s)
+			wantReview(s, s.spec("pipelines:\n"+s.others), "--from 2025-12-03 --to 2025-12-05")
 		},
 		"a stage in another file shares the sink": func(s *auditStage) {
 			s.CreateTopic(s.t, "inner", 1)
@@ -221,7 +265,6 @@ func TestAuditOfConfirmedInputsNearABound(t *testing.T) {
 		s.add(day, "a")
 		wantNoReview(s, flags)
 	}
-	const firstSink = "sink: {topic: MY-first, partitions: 1, config: {retention.ms: -1}}"
 	playAudits(t, map[string]func(*auditStage){
 		"inputs count at their start": func(s *auditStage) {
 			s.add(9, "a")

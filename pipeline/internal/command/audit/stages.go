@@ -36,6 +36,8 @@ type asInput struct {
 	lastEstimatedStart int64
 	// The windows that overlap unconfirmed may be wrong, although they are not among wrongWindows.
 	unconfirmed warned.Ranges
+	// The sessions that begin before sessionsCompleteFrom may not have been audited. It means nothing for other windows.
+	sessionsCompleteFrom int64
 	// hasOtherWriter says that the sink also has results of another pipeline, which have not been audited.
 	hasOtherWriter bool
 }
@@ -84,7 +86,7 @@ func (s *size) findWrongInputs(ctx context.Context) error {
 		inputs := &s.sinks[name].inputs
 		var times, lost []warned.Range
 		for _, window := range slices.AppendSeq(revised, maps.Keys(earlier.wrongWindows)) {
-			counted := s.timesOfInput(link.Topic, window)
+			counted := s.timesOfInput(link, window)
 			if counted.From >= period.To || counted.To <= period.From {
 				continue
 			}
@@ -106,12 +108,23 @@ func (s *size) findWrongInputs(ctx context.Context) error {
 }
 
 // timesOfInput returns when an input counts. That is in the middle of its window, unless a field holds the event time.
-func (s *size) timesOfInput(topic string, window engine.Gap) warned.Range {
-	if s.timeFieldOf(topic) != nil {
-		return warned.Range{Warning: anyWarning, From: window.From, To: window.To + 1}
+func (s *size) timesOfInput(link stages.Link, window engine.Gap) warned.Range {
+	if s.timeFieldOf(link.Topic) != nil {
+		times := s.withEndIfItCounts(link, window)
+		return warned.Range{Warning: anyWarning, From: times.From, To: max(times.To, times.From+1)}
 	}
 	middle := window.From + (window.To-window.From)/2
 	return warned.Range{Warning: anyWarning, From: middle, To: middle + 1}
+}
+
+// withEndIfItCounts adds the very end to the period of some inputs, if their time field may hold it. Only the window_start
+// of sink.timestamps is known not to: an aggregate of that name can hold anything.
+func (s *size) withEndIfItCounts(link stages.Link, period engine.Gap) engine.Gap {
+	field := s.timeFieldOf(link.Topic)
+	if field != nil && (field.Field != stream.StartField || !link.Writer.Spec.Sink.Timestamps) {
+		period.To++
+	}
+	return period
 }
 
 func (s *size) timeFieldOf(topic string) *spec.TimeField {

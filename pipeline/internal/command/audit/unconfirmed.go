@@ -35,6 +35,17 @@ func (s *size) noteLostWindows(k *sink) {
 	}
 }
 
+// noteLimitsForLaterStages notes what the finished comparison of this size cannot confirm.
+func (s *size) noteLimitsForLaterStages() {
+	for _, k := range s.sinks {
+		k.sessionsCompleteFrom = s.dry.SessionsCompleteFrom()
+		// Counters, gauges and window.empty continue from inputs before their window, and even before the range.
+		if s.plan.Carries && s.dry.ReadsResults() {
+			addPeriod(&k.unconfirmed, s.requested())
+		}
+	}
+}
+
 // assessInputs takes over what the audit of an earlier stage could not confirm.
 func (s *size) assessInputs(link stages.Link, earlier *asInput) {
 	k := s.sinks[s.plan.Sink(link.Topic)]
@@ -49,20 +60,18 @@ func (s *size) assessInputs(link stages.Link, earlier *asInput) {
 		addPeriod(&k.unconfirmedInputs, times)
 		addPeriod(&k.unconfirmed, times)
 	}
-	if s.plan.Carries { // A counter or a gauge continues from inputs before its window, and even before the range.
-		addPeriod(&k.unconfirmed, requested)
-	}
 	if !earlier.hasOtherWriter {
-		s.auditedInputs[link.Topic] = s.timesOfAuditedInputs(link)
+		s.auditedInputs[link.Topic] = s.timesOfAuditedInputs(link, earlier)
 	}
 }
 
-// timesOfAuditedInputs returns the part of the range in which no window counts that the audit of an earlier stage has left
-// out for straddling a bound. Sessions are not left out.
-func (s *size) timesOfAuditedInputs(link stages.Link) engine.Gap {
+// timesOfAuditedInputs returns the part of the range in which all inputs from an earlier stage have been audited. That
+// audit leaves out the windows that straddle a bound, and the sessions that may have lost their first records.
+func (s *size) timesOfAuditedInputs(link stages.Link, earlier *asInput) engine.Gap {
 	requested := s.requested()
 	if link.Writer.Spec.Window.Kind() == spec.KindSessions {
-		return requested
+		afterIncomplete := earlier.sessionsCompleteFrom + planner.Open(link.Writer).Reach
+		return engine.Gap{From: max(requested.From, afterIncomplete), To: requested.To}
 	}
 	atStart := s.timesOfInputsIn(link, engine.Gap{From: requested.From, To: requested.From})
 	atEnd := s.timesOfInputsIn(link, engine.Gap{From: requested.To, To: requested.To})
@@ -73,21 +82,22 @@ func (s *size) timesOfAuditedInputs(link stages.Link) engine.Gap {
 func (s *size) timesOfInputsIn(link stages.Link, period engine.Gap) engine.Gap {
 	writer := planner.Open(link.Writer)
 	times := engine.Gap{From: writer.EarliestOpenStart(period.From), To: writer.EndOfLastStartedBefore(period.To) + writer.Reach}
-	if field := s.timeFieldOf(link.Topic); field != nil && field.Field != "window_start" { // It may be the very end.
-		times.To++
-	}
-	return times
+	return s.withEndIfItCounts(link, times)
 }
 
 // assessInputsOf is for a result of a closed window. Its inputs may lie outside the range, or come from a stage that is not
 // loaded. That matters only if some have been replaced.
 func (s *size) assessInputsOf(c *comparison) {
 	times := s.timesIn(c.Result)
+	withGap := *c.Result // An input that was withdrawn within the gap of a session would have belonged to it.
+	withGap.Start -= int64(s.plan.Spec.Window.Session)
+	withGap.End += int64(s.plan.Spec.Window.Session)
+	deciding := s.timesIn(&withGap)
 	mayBeUnaudited := func(topic *preflight.Topic) bool {
 		audited := s.auditedInputs[topic.Name]
-		return topic.Sink == c.Sink && (times.From < audited.From || times.To > audited.To)
+		return topic.Sink == c.Sink && (deciding.From < audited.From || deciding.To > audited.To)
 	}
-	hasUnauditedReplacement := s.dry.HasReplacedInputs(c.Result) && slices.ContainsFunc(s.source.Topics, mayBeUnaudited)
+	hasUnauditedReplacement := s.dry.HasReplacedInputs(&withGap) && slices.ContainsFunc(s.source.Topics, mayBeUnaudited)
 	if hasUnauditedReplacement || c.sink.unconfirmedInputs.Overlap(anyWarning, times.From, times.To) {
 		s.addRisk(c.Result, hasUnauditedInputs, "")
 		addPeriod(&c.sink.unconfirmed, times)

@@ -80,6 +80,12 @@ func (d *DryRun) Lost(sink string) (period engine.Gap) {
 	return period
 }
 
+// SessionsCompleteFrom returns the time from which a session has to begin so that no shard can have lost its first records.
+// Earlier sessions may be left out, even if they reach into the request. It can be called after Compute.
+func (d *DryRun) SessionsCompleteFrom() int64 {
+	return d.job.incompleteThrough + int64(d.job.Plan.Spec.Window.Session)
+}
+
 // Unclosed returns the last part of the request if the live pipeline has not closed it in some shard of a sink, and the same
 // for the shards that have records there. Otherwise the periods are zero. It can be called after Compute.
 func (d *DryRun) Unclosed(sink string) (inAny, withRecords engine.Gap) {

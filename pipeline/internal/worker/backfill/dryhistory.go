@@ -65,6 +65,9 @@ func (d *DryRun) MayHaveChanged(r *stream.Result, stored *kgo.Record) bool {
 	return cluster.VersionOf(stored, 0).SpecVersion != d.job.specVersion || !d.job.isOfSameTopics(r, stored)
 }
 
+// ReadsResults reports whether the source holds results of an earlier stage. It can be called after Compute.
+func (d *DryRun) ReadsResults() bool { return d.job.earlier.areRead }
+
 // HasReplacedInputs reports whether an earlier stage has replaced or withdrawn a record in the window of a result.
 func (d *DryRun) HasReplacedInputs(r *stream.Result) bool { return d.job.replacedRecordsIn(r) > 0 }
 

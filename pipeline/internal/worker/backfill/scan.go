@@ -154,6 +154,7 @@ func (j *Job) scanSource(ctx context.Context, toScan cluster.Ranges) error {
 	if err == nil && len(restOfStages) > 0 {
 		err = s.scanRanges(ctx, restOfStages)
 	}
+	j.earlier.areRead = len(s.stageTopics) > 0
 	s.resolveInputs()
 	j.warnOfLastRejections()
 	j.warnOfStageInputs()
