@@ -207,6 +207,31 @@ func TestAuditOfInputsThatReachIntoOtherWindows(t *testing.T) {
 			s.removeOlderThan(s.Prefix+"in", december(1, 6))
 			wantReview(s, s.path(), "--from 2025-12-03 --to 2025-12-04")
 		},
+		"a session has moved to another day, and then lost its source": func(s *auditStage) {
+			s.produce(s.event(december(-5, 0), "a", 1))
+			addDays(s, 9, 12, 15, 28, 31)
+			s.others = stageOf("all", "first", "1d")
+			s.deploy("window: {session: 2h, max: 7d}", firstSink)
+			s.set(auditedSource(fmt.Sprintf("where: 't < %d || t > %d'", december(3, 3).Unix(), december(6, 6).Unix())))
+			s.must("backfill", "-f", s.path(), s.only("p"), "--from", "2025-12-01", "--to", "2025-12-06", "--overwrite", "--withdraw")
+			s.set(auditedSource(""))
+			s.removeOlderThan(s.Prefix+"in", december(1, 6))
+			wantReview(s, s.path(), "--from 2025-12-02 --to 2025-12-03")
+		},
+		"a session is split because of inputs before the range": func(s *auditStage) {
+			for hour := range 45 {
+				s.produce(s.event(december(7, hour), "a", min(hour/6, 1)))
+			}
+			addDays(s, 12, 15, 20, 28, 31)
+			positive := strings.Replace(stageOf("mid", "1h", "{session: 2h}"), "format: json}", "format: json, where: 'total > 0'}", 1)
+			s.others = positive + stageOf("all", "mid", "1d")
+			s.deploy("window: 1h")
+			s.set("aggregates: {total: sum(x) + 1}")
+			s.must("backfill", "-f", s.path(), s.only("p"), "--from", "2025-12-07", "--to", "2025-12-07T06:00:00Z", "--overwrite")
+			s.set("aggregates: {total: sum(x)}")
+			s.must("backfill", "-f", s.path(), s.only("mid"), "--from", "2025-12-06", "--to", "2025-12-10", "--overwrite", "--withdraw")
+			wantReview(s, s.path(), "--from 2025-12-08 --to 2025-12-09")
+		},
 		"a session has lost its first inputs": func(s *auditStage) {
 			shortenSession(s)
 			wantReview(s, s.path(), "--from 2025-12-03 --to 2025-12-04")
@@ -272,6 +297,24 @@ func TestAuditOfConfirmedInputsNearABound(t *testing.T) {
 			s.others = strings.Replace(stageOf("all", "1h", "1d"), "format: json}", "format: json, time: window_start}", 1)
 			s.deploy("window: 1h", auditedSink("timestamps: true, format: json"))
 			addTwice(s, 3, "--from 2025-12-03 --to 2025-12-04")
+		},
+		"inputs count at an aggregate that is their start": func(s *auditStage) {
+			s.add(9, "a")
+			s.add(12, "a")
+			s.others = strings.Replace(stageOf("all", "1h", "1d"), "format: json}", "format: json, time: begins}", 1)
+			s.deploy("window: 1h", "aggregates: {total: sum(x), begins: window_start()}")
+			addTwice(s, 3, "--from 2025-12-03 --to 2025-12-04")
+		},
+		"a session begins within a gap of the range": func(s *auditStage) {
+			for hour := 1; hour <= 14; hour++ {
+				s.produce(s.event(december(7, hour), "a", 1))
+			}
+			for _, day := range []int{12, 15, 20} {
+				s.add(day, "a")
+			}
+			s.others = stageOf("all", "1h", "{session: 2h}")
+			s.deploy("window: 1h")
+			addTwice(s, 7, "--from 2025-12-07 --to 2025-12-08")
 		},
 		"inputs are sessions": func(s *auditStage) {
 			for day := 6; day < 16; day++ {

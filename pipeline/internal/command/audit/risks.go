@@ -258,7 +258,7 @@ func (s *size) assessRun() {
 			}
 		}
 	}
-	s.noteLimitsForLaterStages()
+	s.noteCarriedInputs()
 	if skipped := s.dry.SkippedThrough(); skipped != stream.None { // A backfill writes only the windows that begin in its range.
 		s.needed.addRisk(isUnaudited, engine.Gap{From: s.requested().From, To: s.plan.StartOf(skipped) + 1}, "")
 	}

@@ -36,8 +36,6 @@ type asInput struct {
 	lastEstimatedStart int64
 	// The windows that overlap unconfirmed may be wrong, although they are not among wrongWindows.
 	unconfirmed warned.Ranges
-	// The sessions that begin before sessionsCompleteFrom may not have been audited. It means nothing for other windows.
-	sessionsCompleteFrom int64
 	// hasOtherWriter says that the sink also has results of another pipeline, which have not been audited.
 	hasOtherWriter bool
 }
@@ -117,14 +115,22 @@ func (s *size) timesOfInput(link stages.Link, window engine.Gap) warned.Range {
 	return warned.Range{Warning: anyWarning, From: middle, To: middle + 1}
 }
 
-// withEndIfItCounts adds the very end to the period of some inputs, if their time field may hold it. Only the window_start
-// of sink.timestamps is known not to: an aggregate of that name can hold anything.
+// withEndIfItCounts adds the very end to the period of some inputs, if their time field may hold it.
 func (s *size) withEndIfItCounts(link stages.Link, period engine.Gap) engine.Gap {
-	field := s.timeFieldOf(link.Topic)
-	if field != nil && (field.Field != stream.StartField || !link.Writer.Spec.Sink.Timestamps) {
+	if field := s.timeFieldOf(link.Topic); field != nil && !holdsWindowStart(field.Field, link.Writer) {
 		period.To++
 	}
 	return period
+}
+
+// holdsWindowStart reports whether a field of a pipeline's results is exactly the start of their window.
+func holdsWindowStart(field string, writer *planner.Plan) bool {
+	for i, a := range planner.Open(writer).Aggregates {
+		if writer.Spec.Aggregates[i].Name == field {
+			return planner.SoleFunction(a) == "window_start"
+		}
+	}
+	return field == stream.StartField && writer.Spec.Sink.Timestamps
 }
 
 func (s *size) timeFieldOf(topic string) *spec.TimeField {

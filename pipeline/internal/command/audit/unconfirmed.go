@@ -6,6 +6,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stages"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
 	"github.com/aggrun/aggrun/pipeline/internal/startup/preflight"
 	"github.com/aggrun/aggrun/spec"
@@ -23,6 +24,9 @@ func addPeriod(to *warned.Ranges, period engine.Gap) {
 
 // noteLostWindows notes the windows whose source some shard of a sink has lost, even if other shards still have theirs.
 func (s *size) noteLostWindows(k *sink) {
+	if start := s.dry.FirstCompleteSession(k.target.Sink); start != stream.None { // It may be before the range.
+		addPeriod(&k.unconfirmed, engine.Gap{From: start - 1, To: start})
+	}
 	lost := s.dry.Lost(k.target.Sink)
 	if lost == (engine.Gap{}) {
 		return
@@ -35,14 +39,14 @@ func (s *size) noteLostWindows(k *sink) {
 	}
 }
 
-// noteLimitsForLaterStages notes what the finished comparison of this size cannot confirm.
-func (s *size) noteLimitsForLaterStages() {
+// noteCarriedInputs is for counters, gauges and window.empty over results. They continue from inputs before their window,
+// and even before the range, which no audit has confirmed.
+func (s *size) noteCarriedInputs() {
+	if !s.plan.Carries || !s.dry.ReadsResults() {
+		return
+	}
 	for _, k := range s.sinks {
-		k.sessionsCompleteFrom = s.dry.SessionsCompleteFrom()
-		// Counters, gauges and window.empty continue from inputs before their window, and even before the range.
-		if s.plan.Carries && s.dry.ReadsResults() {
-			addPeriod(&k.unconfirmed, s.requested())
-		}
+		addPeriod(&k.unconfirmed, s.requested())
 	}
 }
 
@@ -61,17 +65,16 @@ func (s *size) assessInputs(link stages.Link, earlier *asInput) {
 		addPeriod(&k.unconfirmed, times)
 	}
 	if !earlier.hasOtherWriter {
-		s.auditedInputs[link.Topic] = s.timesOfAuditedInputs(link, earlier)
+		s.auditedInputs[link.Topic] = s.timesOfAuditedInputs(link)
 	}
 }
 
 // timesOfAuditedInputs returns the part of the range in which all inputs from an earlier stage have been audited. That
-// audit leaves out the windows that straddle a bound, and the sessions that may have lost their first records.
-func (s *size) timesOfAuditedInputs(link stages.Link, earlier *asInput) engine.Gap {
+// audit leaves out the windows that straddle a bound, unless they are sessions.
+func (s *size) timesOfAuditedInputs(link stages.Link) engine.Gap {
 	requested := s.requested()
 	if link.Writer.Spec.Window.Kind() == spec.KindSessions {
-		afterIncomplete := earlier.sessionsCompleteFrom + planner.Open(link.Writer).Reach
-		return engine.Gap{From: max(requested.From, afterIncomplete), To: requested.To}
+		return requested
 	}
 	atStart := s.timesOfInputsIn(link, engine.Gap{From: requested.From, To: requested.From})
 	atEnd := s.timesOfInputsIn(link, engine.Gap{From: requested.To, To: requested.To})
@@ -89,17 +92,30 @@ func (s *size) timesOfInputsIn(link stages.Link, period engine.Gap) engine.Gap {
 // loaded. That matters only if some have been replaced.
 func (s *size) assessInputsOf(c *comparison) {
 	times := s.timesIn(c.Result)
-	withGap := *c.Result // An input that was withdrawn within the gap of a session would have belonged to it.
-	withGap.Start -= int64(s.plan.Spec.Window.Session)
-	withGap.End += int64(s.plan.Spec.Window.Session)
-	deciding := s.timesIn(&withGap)
-	mayBeUnaudited := func(topic *preflight.Topic) bool {
+	deciding := s.timesThatDecide(c.Result)
+	hasUnauditedReplacement := slices.ContainsFunc(s.source.Topics, func(topic *preflight.Topic) bool {
 		audited := s.auditedInputs[topic.Name]
-		return topic.Sink == c.Sink && (deciding.From < audited.From || deciding.To > audited.To)
-	}
-	hasUnauditedReplacement := s.dry.HasReplacedInputs(&withGap) && slices.ContainsFunc(s.source.Topics, mayBeUnaudited)
+		before := engine.Gap{From: deciding.From, To: min(deciding.To, audited.From)}
+		after := engine.Gap{From: max(deciding.From, audited.To), To: deciding.To}
+		return topic.Sink == c.Sink && (s.dry.HasReplacedInputs(c.Sink, before) || s.dry.HasReplacedInputs(c.Sink, after))
+	})
 	if hasUnauditedReplacement || c.sink.unconfirmedInputs.Overlap(anyWarning, times.From, times.To) {
 		s.addRisk(c.Result, hasUnauditedInputs, "")
 		addPeriod(&c.sink.unconfirmed, times)
 	}
+}
+
+// timesThatDecide returns the event times at which another input would change a result. A session would take one within its
+// gap. If it begins where max may have split it off, it also depends on how long the part before it has lasted.
+func (s *size) timesThatDecide(r *stream.Result) engine.Gap {
+	times := s.timesIn(r)
+	window := s.plan.Spec.Window
+	if window.Kind() != spec.KindSessions {
+		return times
+	}
+	gap := int64(window.Session)
+	if mayBeSplitOff := r.Start%int64(window.Max) <= gap; mayBeSplitOff {
+		times.From -= s.plan.Reach
+	}
+	return engine.Gap{From: times.From - gap, To: times.To + gap}
 }

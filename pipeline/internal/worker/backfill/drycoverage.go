@@ -70,7 +70,7 @@ func (d *DryRun) Lost(sink string) (period engine.Gap) {
 		through := w.writeAfter
 		hasLost := w.writeAfter > j.requested.writeAfter
 		if j.hasSessionWindows() {
-			through = w.incompleteThrough + int64(j.Plan.Spec.Window.Session)
+			through = j.firstCompleteSession(w)
 			hasLost = through > requested.From
 		}
 		if hasLost {
@@ -80,10 +80,16 @@ func (d *DryRun) Lost(sink string) (period engine.Gap) {
 	return period
 }
 
-// SessionsCompleteFrom returns the time from which a session has to begin so that no shard can have lost its first records.
-// Earlier sessions may be left out, even if they reach into the request. It can be called after Compute.
-func (d *DryRun) SessionsCompleteFrom() int64 {
-	return d.job.incompleteThrough + int64(d.job.Plan.Spec.Window.Session)
+// FirstCompleteSession returns the time from which a session of a sink has to begin so that no shard can have lost its first
+// records. Earlier sessions are left out, even if they reach into the request. It is None if nothing was removed.
+func (d *DryRun) FirstCompleteSession(sink string) int64 {
+	start := int64(stream.None)
+	for _, w := range d.job.rangesOf(&stream.Result{Sink: sink}) {
+		if d.job.hasSessionWindows() && w.incompleteThrough != stream.None {
+			start = max(start, d.job.firstCompleteSession(w))
+		}
+	}
+	return start
 }
 
 // Unclosed returns the last part of the request if the live pipeline has not closed it in some shard of a sink, and the same

@@ -7,6 +7,7 @@ import (
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
@@ -68,8 +69,10 @@ func (d *DryRun) MayHaveChanged(r *stream.Result, stored *kgo.Record) bool {
 // ReadsResults reports whether the source holds results of an earlier stage. It can be called after Compute.
 func (d *DryRun) ReadsResults() bool { return d.job.earlier.areRead }
 
-// HasReplacedInputs reports whether an earlier stage has replaced or withdrawn a record in the window of a result.
-func (d *DryRun) HasReplacedInputs(r *stream.Result) bool { return d.job.replacedRecordsIn(r) > 0 }
+// HasReplacedInputs reports whether an earlier stage has replaced or withdrawn a record of a sink at some event times.
+func (d *DryRun) HasReplacedInputs(sink string, times engine.Gap) bool {
+	return d.job.replacedRecordsAt(sink, times.From, times.To) > 0
+}
 
 // HadRowsAhead reports whether max_future has rejected rows that are dated in the window of a result.
 func (d *DryRun) HadRowsAhead(r *stream.Result) bool {

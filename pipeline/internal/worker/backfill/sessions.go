@@ -52,8 +52,11 @@ func (j *Job) isRequested(r *stream.Result) bool {
 // may really have begun with one of them. If nothing was removed, that time is None, the least int64, and the answer is
 // false. rangesOf gives the range of that shard, or of all shards that an existing result may have come from.
 func (j *Job) sessionMayBeIncomplete(r *stream.Result) bool {
-	gap := int64(j.Plan.Spec.Window.Session)
-	return slices.ContainsFunc(j.rangesOf(r), func(w *windowRange) bool { return r.Start < w.incompleteThrough+gap })
+	return slices.ContainsFunc(j.rangesOf(r), func(w *windowRange) bool { return r.Start < j.firstCompleteSession(w) })
+}
+
+func (j *Job) firstCompleteSession(w *windowRange) int64 {
+	return w.incompleteThrough + int64(j.Plan.Spec.Window.Session)
 }
 
 // computesAllSessionsAround reports whether the job writes every session that could have a record of an existing result.

@@ -282,14 +282,18 @@ func (p *scannedPartition) isReplaced(offset int64) bool {
 // Each of them may have changed the values of the result while it left the count as it was. The scan must have ended,
 // since it fills in j.replacedTimes at its end.
 func (j *Job) replacedRecordsIn(r *stream.Result) int {
-	sink := j.sinkOf(r)
-	first, _ := slices.BinarySearch(j.replacedTimes[sink], r.Start)
 	after := r.End
 	if j.Plan.Spec.Window.Kind() == spec.KindSessions { // Their end is the time of their last record.
 		after++
 	}
-	end, _ := slices.BinarySearch(j.replacedTimes[sink], after)
-	return end - first
+	return j.replacedRecordsAt(j.sinkOf(r), r.Start, after)
+}
+
+// replacedRecordsAt is replacedRecordsIn for the event times in [from, to).
+func (j *Job) replacedRecordsAt(sink string, from, to int64) int {
+	first, _ := slices.BinarySearch(j.replacedTimes[sink], from)
+	end, _ := slices.BinarySearch(j.replacedTimes[sink], to)
+	return max(end-first, 0)
 }
 
 // sinkOf returns the sink of a result, even if r.Sink names the updates topic that accompanies it.
