@@ -130,6 +130,12 @@ func TestAuditOfInputsThatReachIntoOtherWindows(t *testing.T) {
 		s.set(auditedSource(""))
 		s.must("backfill", "-f", s.path(), s.only("mid"), "--from", "2025-11-30", "--to", "2025-12-07", "--overwrite", "--withdraw")
 	}
+	withoutTests := auditedSource(`where: 'g != "test"'`)
+	backfillTests := func(s *auditStage, from, to string) {
+		s.set(auditedSource(""))
+		s.must("backfill", "-f", s.path(), s.only("p"), "--from", from, "--to", to, "--overwrite")
+		s.set(withoutTests)
+	}
 	const everything = "--from earliest --to latest"
 	playAudits(t, map[string]func(*auditStage){
 		"one shard has lost its source": func(s *auditStage) {
@@ -231,6 +237,42 @@ func TestAuditOfInputsThatReachIntoOtherWindows(t *testing.T) {
 			s.set("aggregates: {total: sum(x)}")
 			s.must("backfill", "-f", s.path(), s.only("mid"), "--from", "2025-12-06", "--to", "2025-12-10", "--overwrite", "--withdraw")
 			wantReview(s, s.path(), "--from 2025-12-08 --to 2025-12-09")
+		},
+		"a backfill has added inputs before the range": func(s *auditStage) {
+			for hour := -4; hour < 0; hour++ {
+				s.produce(s.event(december(7, hour), "test", 1000))
+			}
+			for hour := range 10 {
+				s.produce(s.event(december(7, hour), "a", 1))
+			}
+			addDays(s, 12, 15, 20)
+			s.others = stageOf("all", "1h", "{session: 2h}")
+			s.deploy("window: 1h", withoutTests)
+			backfillTests(s, "2025-12-06", "2025-12-07")
+			wantReview(s, s.path(), "--from 2025-12-07 --to 2025-12-08")
+		},
+		"a backfill has added an input that straddles a bound": func(s *auditStage) {
+			s.produce(s.event(december(7, 12), "test", 1000), s.event(december(6, 12), "a", 1))
+			addDays(s, 12, 15, 20)
+			s.others = stageOf("all", "1d", "2d")
+			s.deploy("window: {size: 1d, timezone: America/New_York}", withoutTests)
+			backfillTests(s, "2025-12-06", "2025-12-08")
+			wantReview(s, s.path(), "--from 2025-12-06T00:00:00Z --to 2025-12-08T00:00:00Z")
+		},
+		"an input within the gap of a session is withdrawn, and has lost its source": func(s *auditStage) {
+			const vouched = "--complete-from=2025-12-07T01:00:00Z"
+			s.produce(s.event(december(7, 0), "a", 5), s.event(december(7, 10), "a", 1), s.event(december(7, 14), "a", 1))
+			addDays(s, 12, 15, 20, 28)
+			s.others = stageOf("all", "first", "{session: 12h, max: 2d}")
+			s.deploy("window: {session: 10m, max: 1h}", firstSink)
+			s.set(auditedSource("where: 'x != 5'"))
+			s.must("backfill", "-f", s.path(), s.only("p"), "--from", "2025-12-06", "--to", "2025-12-07T05:00:00Z", "--overwrite", "--withdraw")
+			s.set(auditedSource(""))
+			s.must("backfill", "-f", s.path(), s.only("all"), "--from", "2025-12-06", "--to", "2025-12-11", "--overwrite", "--withdraw")
+			s.removeOlderThan(s.Prefix+"in", december(7, 1))
+			s.produce(s.event(december(7, 14), "a", 100))
+			s.must("backfill", "-f", s.path(), s.only("p"), "--from", "2025-12-07T13:00:00Z", "--to", "2025-12-07T15:00:00Z", "--overwrite", vouched)
+			wantReview(s, s.path(), "--from 2025-12-06T22:00:00Z --to 2025-12-08 "+vouched)
 		},
 		"a session has lost its first inputs": func(s *auditStage) {
 			shortenSession(s)

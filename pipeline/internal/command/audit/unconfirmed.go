@@ -89,19 +89,18 @@ func (s *size) timesOfInputsIn(link stages.Link, period engine.Gap) engine.Gap {
 }
 
 // assessInputsOf is for a result of a closed window. Its inputs may lie outside the range, or come from a stage that is not
-// loaded. That matters only if some have been replaced.
+// loaded. That matters only if some have been rewritten.
 func (s *size) assessInputsOf(c *comparison) {
-	times := s.timesIn(c.Result)
 	deciding := s.timesThatDecide(c.Result)
-	hasUnauditedReplacement := slices.ContainsFunc(s.source.Topics, func(topic *preflight.Topic) bool {
+	hasUnauditedRewrite := slices.ContainsFunc(s.source.Topics, func(topic *preflight.Topic) bool {
 		audited := s.auditedInputs[topic.Name]
 		before := engine.Gap{From: deciding.From, To: min(deciding.To, audited.From)}
 		after := engine.Gap{From: max(deciding.From, audited.To), To: deciding.To}
-		return topic.Sink == c.Sink && (s.dry.HasReplacedInputs(c.Sink, before) || s.dry.HasReplacedInputs(c.Sink, after))
+		return topic.Sink == c.Sink && (s.dry.HasRewrittenInputs(c.Sink, before) || s.dry.HasRewrittenInputs(c.Sink, after))
 	})
-	if hasUnauditedReplacement || c.sink.unconfirmedInputs.Overlap(anyWarning, times.From, times.To) {
+	if hasUnauditedRewrite || c.sink.unconfirmedInputs.Overlap(anyWarning, deciding.From, deciding.To) {
 		s.addRisk(c.Result, hasUnauditedInputs, "")
-		addPeriod(&c.sink.unconfirmed, times)
+		addPeriod(&c.sink.unconfirmed, s.timesIn(c.Result))
 	}
 }
 

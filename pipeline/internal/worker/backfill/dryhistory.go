@@ -69,9 +69,11 @@ func (d *DryRun) MayHaveChanged(r *stream.Result, stored *kgo.Record) bool {
 // ReadsResults reports whether the source holds results of an earlier stage. It can be called after Compute.
 func (d *DryRun) ReadsResults() bool { return d.job.earlier.areRead }
 
-// HasReplacedInputs reports whether an earlier stage has replaced or withdrawn a record of a sink at some event times.
-func (d *DryRun) HasReplacedInputs(sink string, times engine.Gap) bool {
-	return d.job.replacedRecordsAt(sink, times.From, times.To) > 0
+// HasRewrittenInputs reports whether an earlier stage has replaced, withdrawn or later added a source record of a sink at
+// some event times.
+func (d *DryRun) HasRewrittenInputs(sink string, times engine.Gap) bool {
+	j := d.job
+	return countBetween(j.replacedTimes[sink], times.From, times.To) > 0 || countBetween(j.replacingTimes[sink], times.From, times.To) > 0
 }
 
 // HadRowsAhead reports whether max_future has rejected rows that are dated in the window of a result.

@@ -174,7 +174,21 @@ func (s *scanner) resolveInputs() {
 	for _, times := range s.replacedTimes {
 		slices.Sort(times) // replacedRecordsIn searches these event times of one sink's replaced records.
 	}
+	s.noteReplacingInputs(standing)
 	s.noteLeftoverInputs(standing)
+}
+
+// noteReplacingInputs fills in j.replacingTimes.
+func (j *Job) noteReplacingInputs(standing []*input) {
+	for _, in := range standing {
+		if in.isInWindows && in.version.Replaces {
+			sink := j.Plan.Sink(in.window.topic)
+			j.replacingTimes[sink] = append(j.replacingTimes[sink], in.eventTime)
+		}
+	}
+	for _, times := range j.replacingTimes {
+		slices.Sort(times)
+	}
 }
 
 // resolveWriters returns those of some records with the same id that stand. The records are sorted by their writers, each
@@ -286,13 +300,13 @@ func (j *Job) replacedRecordsIn(r *stream.Result) int {
 	if j.Plan.Spec.Window.Kind() == spec.KindSessions { // Their end is the time of their last record.
 		after++
 	}
-	return j.replacedRecordsAt(j.sinkOf(r), r.Start, after)
+	return countBetween(j.replacedTimes[j.sinkOf(r)], r.Start, after)
 }
 
-// replacedRecordsAt is replacedRecordsIn for the event times in [from, to).
-func (j *Job) replacedRecordsAt(sink string, from, to int64) int {
-	first, _ := slices.BinarySearch(j.replacedTimes[sink], from)
-	end, _ := slices.BinarySearch(j.replacedTimes[sink], to)
+// countBetween returns how many of some ascending times are in [from, to).
+func countBetween(times []int64, from, to int64) int {
+	first, _ := slices.BinarySearch(times, from)
+	end, _ := slices.BinarySearch(times, to)
 	return max(end-first, 0)
 }
 
