@@ -17,6 +17,17 @@ func stageOf(name, sink, window string) string {
 		", aggregates: {total: sum(total)}, sink: {topic: MY-" + name + ", format: json, config: {retention.ms: -1}}}\n"
 }
 
+// withSource adds a setting to the source of a pipeline from stageOf.
+func withSource(stage, setting string) string {
+	return strings.Replace(stage, "format: json}", "format: json, "+setting+"}", 1)
+}
+
+func (s *auditStage) addDays(days ...int) {
+	for _, day := range days {
+		s.add(day, "a")
+	}
+}
+
 // firstSink names the sink of a first stage that has no window size.
 const firstSink = "sink: {topic: MY-first, partitions: 1, config: {retention.ms: -1}}"
 
@@ -95,7 +106,7 @@ func TestAuditOfTheInputsOfARepair(t *testing.T) {
 	})
 }
 
-// In each case, the last stage has right results, which a backfill would compute again from spoiled inputs.
+// In each case, a backfill would compute the results of the last stage again from spoiled inputs.
 func TestAuditOfInputsThatReachIntoOtherWindows(t *testing.T) {
 	wantReview := func(s *auditStage, path, flags string) {
 		s.t.Helper()
@@ -105,16 +116,8 @@ func TestAuditOfInputsThatReachIntoOtherWindows(t *testing.T) {
 			s.t.Errorf("every repair needs a review:\n%s%s", o.stdout, o.stderr)
 		}
 	}
-	addDays := func(s *auditStage, days ...int) {
-		for _, day := range days {
-			s.add(day, "a")
-		}
-	}
-	byEnd := func(stage string) string {
-		return strings.Replace(stage, "format: json}", "format: json, time: window_end}", 1)
-	}
 	spoilBaseline := func(s *auditStage) {
-		addDays(s, 9, 12, 15)
+		s.addDays(9, 12, 15)
 		counter := strings.Replace(stageOf("mid", "1h", "1d"), "aggregates: {total: sum(", "group_by: g, aggregates: {total: increase(", 1)
 		s.others = counter + stageOf("all", "mid", "1d")
 		s.deploy("window: 1h")
@@ -122,7 +125,7 @@ func TestAuditOfInputsThatReachIntoOtherWindows(t *testing.T) {
 		s.must("backfill", "-f", s.path(), s.only("mid"), "--from", "2025-12-02", "--to", "2025-12-04", "--overwrite")
 	}
 	shortenSession := func(s *auditStage) {
-		addDays(s, 9, 12, 15, 28, 31)
+		s.addDays(9, 12, 15, 28, 31)
 		s.others = stageOf("mid", "1h", "{session: 2h, max: 7d}") + stageOf("all", "mid", "1d")
 		s.deploy("window: 1h")
 		s.set(auditedSource("where: 'x < 0'"))
@@ -166,7 +169,7 @@ func TestAuditOfInputsThatReachIntoOtherWindows(t *testing.T) {
 			wantReview(s, s.path(), "--from 2025-12-02 --to 2025-12-04")
 		},
 		"the middle stage has hopping windows": func(s *auditStage) {
-			addDays(s, 9, 12, 15)
+			s.addDays(9, 12, 15)
 			s.others = stageOf("mid", "1h", "{size: 3d, advance: 1d}") +
 				strings.Replace(stageOf("all", "mid", "1d"), "sum(total)", "max(total)", 1)
 			s.deploy("window: 1h")
@@ -176,8 +179,8 @@ func TestAuditOfInputsThatReachIntoOtherWindows(t *testing.T) {
 			wantReview(s, s.path(), everything)
 		},
 		"the middle stage has sessions": func(s *auditStage) {
-			addDays(s, 9, 12, 15, 28, 31)
-			s.others = stageOf("mid", "1h", "{session: 2h, max: 7d}") + byEnd(stageOf("all", "mid", "1d"))
+			s.addDays(9, 12, 15, 28, 31)
+			s.others = stageOf("mid", "1h", "{session: 2h, max: 7d}") + withSource(stageOf("all", "mid", "1d"), "time: window_end")
 			s.deploy("window: 1h")
 			s.spoil("2025-12-02T01:00:00Z", "2025-12-02T10:00:00Z")
 			s.must("backfill", "-f", s.path(), s.only("mid"), "--from", "2025-12-01", "--to", "2025-12-06", "--overwrite")
@@ -185,14 +188,14 @@ func TestAuditOfInputsThatReachIntoOtherWindows(t *testing.T) {
 			wantReview(s, s.path(), everything)
 		},
 		"an input from before the range counts at its end": func(s *auditStage) {
-			s.others = byEnd(stageOf("all", "1h", "1d"))
+			s.others = withSource(stageOf("all", "1h", "1d"), "time: window_end")
 			s.deploy("window: 1h", auditedSink("timestamps: true, format: json"))
 			s.spoil("2025-12-02T23:00:00Z", "2025-12-03")
 			wantReview(s, s.path(), "--from 2025-12-03 --to 2025-12-05")
 		},
 		"an input that has lost its source counts at its end": func(s *auditStage) {
-			addDays(s, 9, 12)
-			s.others = byEnd(stageOf("all", "1d", "1d"))
+			s.addDays(9, 12)
+			s.others = withSource(stageOf("all", "1d", "1d"), "time: window_end")
 			s.deploy(auditedSink("timestamps: true, format: json"))
 			s.spoil("2025-12-02", "2025-12-03")
 			s.removeOlderThan(s.Prefix+"in", december(2, 6))
@@ -200,13 +203,13 @@ func TestAuditOfInputsThatReachIntoOtherWindows(t *testing.T) {
 		},
 		"a session ends where the range begins": func(s *auditStage) {
 			s.others = stageOf("all", "1h", "{session: 2h}")
-			addDays(s, 9, 10)
+			s.addDays(9, 10)
 			s.deploy("window: 1h")
 			s.spoil("2025-12-05T05:00:00Z", "2025-12-05T06:00:00Z")
 			wantReview(s, s.path(), "--from 2025-12-05T11:30:00Z --to 2025-12-06")
 		},
 		"a session has lost its source before the range": func(s *auditStage) {
-			addDays(s, 9, 12, 15, 28, 31)
+			s.addDays(9, 12, 15, 28, 31)
 			s.others = stageOf("all", "first", "1d")
 			s.deploy("window: {session: 2h, max: 7d}", firstSink)
 			s.spoil("2025-12-01", "2025-12-06")
@@ -215,7 +218,7 @@ func TestAuditOfInputsThatReachIntoOtherWindows(t *testing.T) {
 		},
 		"a session has moved to another day, and then lost its source": func(s *auditStage) {
 			s.produce(s.event(december(-5, 0), "a", 1))
-			addDays(s, 9, 12, 15, 28, 31)
+			s.addDays(9, 12, 15, 28, 31)
 			s.others = stageOf("all", "first", "1d")
 			s.deploy("window: {session: 2h, max: 7d}", firstSink)
 			s.set(auditedSource(fmt.Sprintf("where: 't < %d || t > %d'", december(3, 3).Unix(), december(6, 6).Unix())))
@@ -228,8 +231,8 @@ func TestAuditOfInputsThatReachIntoOtherWindows(t *testing.T) {
 			for hour := range 45 {
 				s.produce(s.event(december(7, hour), "a", min(hour/6, 1)))
 			}
-			addDays(s, 12, 15, 20, 28, 31)
-			positive := strings.Replace(stageOf("mid", "1h", "{session: 2h}"), "format: json}", "format: json, where: 'total > 0'}", 1)
+			s.addDays(12, 15, 20, 28, 31)
+			positive := withSource(stageOf("mid", "1h", "{session: 2h}"), "where: 'total > 0'")
 			s.others = positive + stageOf("all", "mid", "1d")
 			s.deploy("window: 1h")
 			s.set("aggregates: {total: sum(x) + 1}")
@@ -245,7 +248,7 @@ func TestAuditOfInputsThatReachIntoOtherWindows(t *testing.T) {
 			for hour := range 10 {
 				s.produce(s.event(december(7, hour), "a", 1))
 			}
-			addDays(s, 12, 15, 20)
+			s.addDays(12, 15, 20)
 			s.others = stageOf("all", "1h", "{session: 2h}")
 			s.deploy("window: 1h", withoutTests)
 			backfillTests(s, "2025-12-06", "2025-12-07")
@@ -253,7 +256,7 @@ func TestAuditOfInputsThatReachIntoOtherWindows(t *testing.T) {
 		},
 		"a backfill has added an input that straddles a bound": func(s *auditStage) {
 			s.produce(s.event(december(7, 12), "test", 1000), s.event(december(6, 12), "a", 1))
-			addDays(s, 12, 15, 20)
+			s.addDays(12, 15, 20)
 			s.others = stageOf("all", "1d", "2d")
 			s.deploy("window: {size: 1d, timezone: America/New_York}", withoutTests)
 			backfillTests(s, "2025-12-06", "2025-12-08")
@@ -262,7 +265,7 @@ func TestAuditOfInputsThatReachIntoOtherWindows(t *testing.T) {
 		"an input within the gap of a session is withdrawn, and has lost its source": func(s *auditStage) {
 			const vouched = "--complete-from=2025-12-07T01:00:00Z"
 			s.produce(s.event(december(7, 0), "a", 5), s.event(december(7, 10), "a", 1), s.event(december(7, 14), "a", 1))
-			addDays(s, 12, 15, 20, 28)
+			s.addDays(12, 15, 20, 28)
 			s.others = stageOf("all", "first", "{session: 12h, max: 2d}")
 			s.deploy("window: {session: 10m, max: 1h}", firstSink)
 			s.set(auditedSource("where: 'x != 5'"))
@@ -284,7 +287,7 @@ func TestAuditOfInputsThatReachIntoOtherWindows(t *testing.T) {
 		},
 		"an aggregate is named window_start, but holds the end": func(s *auditStage) {
 			const right = "aggregates: {total: sum(x), window_start: window_end()}"
-			s.others = strings.Replace(stageOf("all", "1h", "1d"), "format: json}", "format: json, time: window_start}", 1)
+			s.others = withSource(stageOf("all", "1h", "1d"), "time: window_start")
 			s.deploy("window: 1h", right)
 			s.set(strings.Replace(right, "sum(x)", "sum(x) * 2", 1))
 			s.must("backfill", "-f", s.path(), s.only("p"), "--from", "2025-12-02T23:00:00Z", "--to", "2025-12-03", "--overwrite")
@@ -326,9 +329,7 @@ func TestAuditOfConfirmedInputsNearABound(t *testing.T) {
 	addTwice := func(s *auditStage, day int, flags string) {
 		s.add(day, "a")
 		report, _ := s.reportOf(2, flags)
-		for _, repair := range report.Summary.Repairs {
-			s.must(strings.Fields(strings.ReplaceAll(repair.Command, "'", ""))[1:]...)
-		}
+		s.runRepairs(report)
 		s.add(day, "a")
 		wantNoReview(s, flags)
 	}
@@ -336,14 +337,14 @@ func TestAuditOfConfirmedInputsNearABound(t *testing.T) {
 		"inputs count at their start": func(s *auditStage) {
 			s.add(9, "a")
 			s.add(12, "a")
-			s.others = strings.Replace(stageOf("all", "1h", "1d"), "format: json}", "format: json, time: window_start}", 1)
+			s.others = withSource(stageOf("all", "1h", "1d"), "time: window_start")
 			s.deploy("window: 1h", auditedSink("timestamps: true, format: json"))
 			addTwice(s, 3, "--from 2025-12-03 --to 2025-12-04")
 		},
 		"inputs count at an aggregate that is their start": func(s *auditStage) {
 			s.add(9, "a")
 			s.add(12, "a")
-			s.others = strings.Replace(stageOf("all", "1h", "1d"), "format: json}", "format: json, time: begins}", 1)
+			s.others = withSource(stageOf("all", "1h", "1d"), "time: begins")
 			s.deploy("window: 1h", "aggregates: {total: sum(x), begins: window_start()}")
 			addTwice(s, 3, "--from 2025-12-03 --to 2025-12-04")
 		},
@@ -351,9 +352,7 @@ func TestAuditOfConfirmedInputsNearABound(t *testing.T) {
 			for hour := 1; hour <= 14; hour++ {
 				s.produce(s.event(december(7, hour), "a", 1))
 			}
-			for _, day := range []int{12, 15, 20} {
-				s.add(day, "a")
-			}
+			s.addDays(12, 15, 20)
 			s.others = stageOf("all", "1h", "{session: 2h}")
 			s.deploy("window: 1h")
 			addTwice(s, 7, "--from 2025-12-07 --to 2025-12-08")

@@ -200,13 +200,19 @@ func (s *auditStage) finds(code int, flags string, equal int, want ...string) au
 	return report
 }
 
-// repair runs the commands of a report. The same audit then has to pass.
-func (s *auditStage) repair(report auditReport, equal int, want ...string) {
+// runRepairs runs the commands of a report.
+func (s *auditStage) runRepairs(report auditReport) {
 	s.t.Helper()
 	for _, repair := range report.Summary.Repairs {
 		args := strings.Fields(strings.ReplaceAll(repair.Command, "'", ""))
 		s.must(args[1:]...)
 	}
+}
+
+// repair runs the commands of a report. The same audit then has to pass.
+func (s *auditStage) repair(report auditReport, equal int, want ...string) {
+	s.t.Helper()
+	s.runRepairs(report)
 	s.wantRepairs(s.finds(0, report.flags, equal, want...), 0)
 }
 

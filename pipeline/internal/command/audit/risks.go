@@ -104,12 +104,11 @@ func (s *size) addRisk(r *stream.Result, found risk, detail string) {
 	s.needed.addRisk(found, s.timesIn(r), detail)
 }
 
-// timesIn returns the event times in the window of a result. The end of a session is the time of its last record.
+// timesIn is backfill.TimesIn, but never empty. A stored result may be a session of one record from an earlier spec.
 func (s *size) timesIn(r *stream.Result) engine.Gap {
-	if s.plan.Spec.Window.Kind() == spec.KindSessions {
-		return engine.Gap{From: r.Start, To: r.End + 1}
-	}
-	return engine.Gap{From: r.Start, To: max(r.End, r.Start+1)}
+	times := backfill.TimesIn(s.plan.Plan, r)
+	times.To = max(times.To, times.From+1)
+	return times
 }
 
 // assess notes the risks of writing a result of a closed window again, or of withdrawing it. reported is nil if the result is

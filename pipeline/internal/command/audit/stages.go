@@ -84,7 +84,7 @@ func (s *size) findWrongInputs(ctx context.Context) error {
 		inputs := &s.sinks[name].inputs
 		var times, lost []warned.Range
 		for _, window := range slices.AppendSeq(revised, maps.Keys(earlier.wrongWindows)) {
-			counted := s.timesOfInput(link, window)
+			counted := timesOfInput(link, window)
 			if counted.From >= period.To || counted.To <= period.From {
 				continue
 			}
@@ -106,9 +106,9 @@ func (s *size) findWrongInputs(ctx context.Context) error {
 }
 
 // timesOfInput returns when an input counts. That is in the middle of its window, unless a field holds the event time.
-func (s *size) timesOfInput(link stages.Link, window engine.Gap) warned.Range {
-	if s.timeFieldOf(link.Topic) != nil {
-		times := s.withEndIfItCounts(link, window)
+func timesOfInput(link stages.Link, window engine.Gap) warned.Range {
+	if planner.SourceSpec(link.Reader, link.Topic).Time != nil {
+		times := withEndIfItCounts(link, window)
 		return warned.Range{Warning: anyWarning, From: times.From, To: max(times.To, times.From+1)}
 	}
 	middle := window.From + (window.To-window.From)/2
@@ -116,8 +116,8 @@ func (s *size) timesOfInput(link stages.Link, window engine.Gap) warned.Range {
 }
 
 // withEndIfItCounts adds the very end to the period of some inputs, if their time field may hold it.
-func (s *size) withEndIfItCounts(link stages.Link, period engine.Gap) engine.Gap {
-	if field := s.timeFieldOf(link.Topic); field != nil && !holdsWindowStart(field.Field, link.Writer) {
+func withEndIfItCounts(link stages.Link, period engine.Gap) engine.Gap {
+	if field := planner.SourceSpec(link.Reader, link.Topic).Time; field != nil && !holdsWindowStart(field.Field, link.Writer) {
 		period.To++
 	}
 	return period
@@ -131,11 +131,6 @@ func holdsWindowStart(field string, writer *planner.Plan) bool {
 		}
 	}
 	return field == stream.StartField && writer.Spec.Sink.Timestamps
-}
-
-func (s *size) timeFieldOf(topic string) *spec.TimeField {
-	source, _ := s.plan.SourceOf(topic)
-	return s.plan.Spec.Sources[source].Time
 }
 
 // findRevised returns the windows of an earlier stage around a period in which its sink lacks the latest version of a result.

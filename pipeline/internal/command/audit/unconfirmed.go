@@ -59,7 +59,7 @@ func (s *size) assessInputs(link stages.Link, earlier *asInput) {
 		addPeriod(&unconfirmed, engine.Gap{From: requested.From, To: min(earlier.computableFrom, requested.To)})
 	}
 	for _, period := range unconfirmed {
-		times := s.timesOfInputsIn(link, engine.Gap{From: period.From, To: period.To})
+		times := timesOfInputsIn(link, engine.Gap{From: period.From, To: period.To})
 		s.needed.addRisk(hasUnauditedInputs, times, "")
 		addPeriod(&k.unconfirmedInputs, times)
 		addPeriod(&k.unconfirmed, times)
@@ -76,32 +76,40 @@ func (s *size) timesOfAuditedInputs(link stages.Link) engine.Gap {
 	if link.Writer.Spec.Window.Kind() == spec.KindSessions {
 		return requested
 	}
-	atStart := s.timesOfInputsIn(link, engine.Gap{From: requested.From, To: requested.From})
-	atEnd := s.timesOfInputsIn(link, engine.Gap{From: requested.To, To: requested.To})
+	atStart := timesOfInputsIn(link, engine.Gap{From: requested.From, To: requested.From})
+	atEnd := timesOfInputsIn(link, engine.Gap{From: requested.To, To: requested.To})
 	return engine.Gap{From: atStart.To, To: atEnd.From}
 }
 
 // timesOfInputsIn is timesOfInput for all windows that an earlier stage can have in a period, or in a part of it.
-func (s *size) timesOfInputsIn(link stages.Link, period engine.Gap) engine.Gap {
+func timesOfInputsIn(link stages.Link, period engine.Gap) engine.Gap {
 	writer := planner.Open(link.Writer)
 	times := engine.Gap{From: writer.EarliestOpenStart(period.From), To: writer.EndOfLastStartedBefore(period.To) + writer.Reach}
-	return s.withEndIfItCounts(link, times)
+	return withEndIfItCounts(link, times)
 }
 
 // assessInputsOf is for a result of a closed window. Its inputs may lie outside the range, or come from a stage that is not
 // loaded. That matters only if some have been rewritten.
 func (s *size) assessInputsOf(c *comparison) {
 	deciding := s.timesThatDecide(c.Result)
-	hasUnauditedRewrite := slices.ContainsFunc(s.source.Topics, func(topic *preflight.Topic) bool {
-		audited := s.auditedInputs[topic.Name]
-		before := engine.Gap{From: deciding.From, To: min(deciding.To, audited.From)}
-		after := engine.Gap{From: max(deciding.From, audited.To), To: deciding.To}
-		return topic.Sink == c.Sink && (s.dry.HasRewrittenInputs(c.Sink, before) || s.dry.HasRewrittenInputs(c.Sink, after))
-	})
-	if hasUnauditedRewrite || c.sink.unconfirmedInputs.Overlap(anyWarning, deciding.From, deciding.To) {
+	if s.hasUnauditedRewrite(c.Sink, deciding) || c.sink.unconfirmedInputs.Overlap(anyWarning, deciding.From, deciding.To) {
 		s.addRisk(c.Result, hasUnauditedInputs, "")
 		addPeriod(&c.sink.unconfirmed, s.timesIn(c.Result))
 	}
+}
+
+// hasUnauditedRewrite reports whether an input of a sink was rewritten at some event times that the audit of its stage has
+// not covered.
+func (s *size) hasUnauditedRewrite(sink string, times engine.Gap) bool {
+	if !s.dry.HasRewrittenInputs(sink, times) { // This is asked for every result, and a pipeline can have many topics.
+		return false
+	}
+	return slices.ContainsFunc(s.source.Topics, func(topic *preflight.Topic) bool {
+		audited := s.auditedInputs[topic.Name]
+		before := engine.Gap{From: times.From, To: min(times.To, audited.From)}
+		after := engine.Gap{From: max(times.From, audited.To), To: times.To}
+		return topic.Sink == sink && (s.dry.HasRewrittenInputs(sink, before) || s.dry.HasRewrittenInputs(sink, after))
+	})
 }
 
 // timesThatDecide returns the event times at which another input would change a result. A session would take one within its

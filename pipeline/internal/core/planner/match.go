@@ -66,6 +66,12 @@ func (p *Plan) SourceOf(topic string) (int, bool) {
 	return 0, false
 }
 
+// SourceSpec returns the source with which a plan reads one of its topics.
+func SourceSpec(p *Plan, topic string) *spec.Source {
+	source, _ := p.SourceOf(topic)
+	return &p.Spec.Sources[source]
+}
+
 // CheckTopic refuses a topic that patterns of two sources match, or whose sink has another use.
 func (p *Plan) CheckTopic(topic string) error {
 	if err := p.checkSinkIsNoUpdates(topic); err != nil {

@@ -82,8 +82,7 @@ func (l Link) Size() planner.Opened { return planner.Open(l.Writer.SizeOf(l.Topi
 // findObstacle returns the obstacle of a link with a single writer. A mark promises that no later result has an event time
 // before the middle of the writer's next window, and each obstacle is a way in which that could be false or of no use.
 func (l Link) findObstacle(loaded []*planner.Plan) Obstacle {
-	source, _ := l.Reader.SourceOf(l.Topic)
-	field := l.Reader.Spec.Sources[source].Time
+	field := planner.SourceSpec(l.Reader, l.Topic).Time
 	switch {
 	case dependsOn(l.Writer, l.Reader, loaded, map[*planner.Plan]bool{}):
 		return Cycle

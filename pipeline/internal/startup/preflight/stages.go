@@ -39,7 +39,7 @@ func StageFindings(reader *planner.Plan, loaded []*planner.Plan) []finding.Findi
 func obstacleFinding(link stages.Link) (_ finding.Finding, loses bool) {
 	reader := link.Reader.Spec
 	writer := link.Writer.Spec
-	source := sourceSpec(link.Reader, link.Topic)
+	source := planner.SourceSpec(link.Reader, link.Topic)
 	risk := Disorder(link)
 	var cause, action string
 	var edit advice.Advice
@@ -85,7 +85,7 @@ func unordered(reader *planner.Plan, topic, writer, cause, risk, action string) 
 	f := finding.New(finding.StageUnordered, "Pipeline %s cannot follow the commits of pipeline %s, which writes topic %s, "+
 		"because %s. It estimates its watermark from the records instead, and can lose results as late when %s. %s",
 		reader.Spec.Name, writer, topic, cause, risk, action)
-	return f.Keyed(topic, risk).On(topic).At(reader.Spec, sourceSpec(reader, topic).Path)
+	return f.Keyed(topic, risk).On(topic).At(reader.Spec, planner.SourceSpec(reader, topic).Path)
 }
 
 // The occasions on which results reach a second stage out of order.
@@ -188,10 +188,4 @@ func meaningOf(field string, writer *planner.Plan) string {
 		return ""
 	}
 	return field
-}
-
-// sourceSpec returns the source with which a plan reads a topic.
-func sourceSpec(reader *planner.Plan, topic string) spec.Source {
-	source, _ := reader.SourceOf(topic)
-	return reader.Spec.Sources[source]
 }

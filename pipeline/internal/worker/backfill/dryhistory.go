@@ -73,7 +73,7 @@ func (d *DryRun) ReadsResults() bool { return d.job.earlier.areRead }
 // some event times.
 func (d *DryRun) HasRewrittenInputs(sink string, times engine.Gap) bool {
 	j := d.job
-	return countBetween(j.replacedTimes[sink], times.From, times.To) > 0 || countBetween(j.replacingTimes[sink], times.From, times.To) > 0
+	return countBetween(j.replacedTimes[sink], times) > 0 || countBetween(j.replacingTimes[sink], times) > 0
 }
 
 // HadRowsAhead reports whether max_future has rejected rows that are dated in the window of a result.

@@ -150,9 +150,7 @@ func (j *Job) noteLeftoverInputs(standing []*input) {
 
 // hasLeftoverInputs reports whether the window of a result has a leftover of an earlier stage, in any group.
 func (j *Job) hasLeftoverInputs(r *stream.Result) bool {
-	times := j.leftoverTimes[r.Sink]
-	first, _ := slices.BinarySearch(times, r.Start)
-	return first < len(times) && times[first] < r.Closes()
+	return countBetween(j.leftoverTimes[r.Sink], periodOf(r)) > 0
 }
 
 // holdWindow notes that a window is left as it is for its leftovers, and tells later stages so.

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
@@ -296,17 +297,21 @@ func (p *scannedPartition) isReplaced(offset int64) bool {
 // Each of them may have changed the values of the result while it left the count as it was. The scan must have ended,
 // since it fills in j.replacedTimes at its end.
 func (j *Job) replacedRecordsIn(r *stream.Result) int {
-	after := r.End
-	if j.Plan.Spec.Window.Kind() == spec.KindSessions { // Their end is the time of their last record.
-		after++
-	}
-	return countBetween(j.replacedTimes[j.sinkOf(r)], r.Start, after)
+	return countBetween(j.replacedTimes[j.sinkOf(r)], TimesIn(j.Plan, r))
 }
 
-// countBetween returns how many of some ascending times are in [from, to).
-func countBetween(times []int64, from, to int64) int {
-	first, _ := slices.BinarySearch(times, from)
-	end, _ := slices.BinarySearch(times, to)
+// TimesIn returns the event times in the window of a result. The end of a session is the time of its last record.
+func TimesIn(plan *planner.Plan, r *stream.Result) engine.Gap {
+	if plan.Spec.Window.Kind() == spec.KindSessions {
+		return engine.Gap{From: r.Start, To: r.End + 1}
+	}
+	return engine.Gap{From: r.Start, To: r.End}
+}
+
+// countBetween returns how many of some ascending times are in a period.
+func countBetween(times []int64, period engine.Gap) int {
+	first, _ := slices.BinarySearch(times, period.From)
+	end, _ := slices.BinarySearch(times, period.To)
 	return max(end-first, 0)
 }
 

@@ -36,8 +36,7 @@ func (c *Client) isNewWinner(r *stream.Result) bool {
 	if !c.isRanked(r) {
 		return false
 	}
-	isInSink := c.inSink.has(c.job.sinkID(r))
-	return !isInSink
+	return !c.inSink.has(c.job.sinkID(r))
 }
 
 // writesRanks reports whether the results have the field of top.rank.
