@@ -165,13 +165,23 @@ func TestWithdrawAfterAChangeOfGroups(t *testing.T) {
 			w.wantStanding(topic, "s 0-24", "s 24-48")
 		}
 		all := w.inOrder("out")
-		tombstone := all[slices.IndexFunc(all, func(r *kgo.Record) bool { return r.Value == nil })]
-		start, end, _ := records.Withdrawn(tombstone)
-		_, isOurs := records.WindowEnd(tombstone, "p")
-		if string(tombstone.Key) != string(original.Key) || tombstone.Partition != original.Partition ||
-			!tombstone.Timestamp.Equal(original.Timestamp) || !isOurs || records.BackfillMark(tombstone) == nil ||
-			start != onApril(1, 0).UnixNano() || end != onApril(1, 1).UnixNano() {
-			t.Errorf("the tombstone of %+v is %+v", original, tombstone)
+		// The result has a tombstone in its own partition and in the present one of its key. Partitions are read in any order.
+		var partitions []int32
+		for _, tombstone := range all {
+			if tombstone.Value != nil || nameOf(tombstone) != nameOf(original) {
+				continue
+			}
+			partitions = append(partitions, tombstone.Partition)
+			start, end, _ := records.Withdrawn(tombstone)
+			_, isOurs := records.WindowEnd(tombstone, "p")
+			if string(tombstone.Key) != string(original.Key) || !tombstone.Timestamp.Equal(original.Timestamp) || !isOurs ||
+				records.BackfillMark(tombstone) == nil || start != onApril(1, 0).UnixNano() || end != onApril(1, 1).UnixNano() {
+				t.Errorf("the tombstone of %+v is %+v", original, tombstone)
+			}
+		}
+		slices.Sort(partitions)
+		if want := []int32{original.Partition, cluster.HomeOf(original, 5)}; !slices.Equal(partitions, want) {
+			t.Errorf("the tombstones of %s are in the partitions %v, want %v", nameOf(original), partitions, want)
 		}
 
 		updates := len(w.inOrder("out-updates"))
