@@ -139,6 +139,19 @@ func TestAuditOfInputsThatReachIntoOtherWindows(t *testing.T) {
 		s.must("backfill", "-f", s.path(), s.only("p"), "--from", from, "--to", to, "--overwrite")
 		s.set(withoutTests)
 	}
+	// A late 100 is too little for having, unless the 1000 of a test count too.
+	spoilWithoutResult := func(s *auditStage, window string, lastDay int) {
+		s.produce(s.event(december(lastDay, 12), "test", 1000))
+		s.addDays(12, 15, 20)
+		s.others = strings.Replace(stageOf("all", "1d", window), "aggregates:", "having: 'total > 1050', aggregates:", 1)
+		s.deploy("window: {size: 1d, timezone: America/New_York}", withoutTests)
+		backfillTests(s, "2025-12-06", "2025-12-10")
+		s.add(6, "a")
+		o := s.ask(2, "--from 2025-12-04T00:00:00Z --to "+december(lastDay+1, 0).Format(time.RFC3339))
+		if _, forReview, _ := strings.Cut(o.stdout, needsReview); !strings.Contains(forReview, "--only "+s.Prefix+"all") {
+			s.t.Errorf("the repair of the last stage needs a review:\n%s", o.stdout)
+		}
+	}
 	const everything = "--from earliest --to latest"
 	playAudits(t, map[string]func(*auditStage){
 		"one shard has lost its source": func(s *auditStage) {
@@ -262,6 +275,13 @@ func TestAuditOfInputsThatReachIntoOtherWindows(t *testing.T) {
 			backfillTests(s, "2025-12-06", "2025-12-08")
 			wantReview(s, s.path(), "--from 2025-12-06T00:00:00Z --to 2025-12-08T00:00:00Z")
 		},
+		"a backfill has added an input to a window without a result": func(s *auditStage) {
+			spoilWithoutResult(s, "2d", 7)
+		},
+		"a backfill has added an input to a hopping window without a result": func(s *auditStage) {
+			s.produce(s.event(december(5, 13), "a", 2000)) // So the previous window has one.
+			spoilWithoutResult(s, "{size: 4d, advance: 2d}", 9)
+		},
 		"an input within the gap of a session is withdrawn, and has lost its source": func(s *auditStage) {
 			const vouched = "--complete-from=2025-12-07T01:00:00Z"
 			s.produce(s.event(december(7, 0), "a", 5), s.event(december(7, 10), "a", 1), s.event(december(7, 14), "a", 1))
@@ -356,6 +376,15 @@ func TestAuditOfConfirmedInputsNearABound(t *testing.T) {
 			s.others = stageOf("all", "1h", "{session: 2h}")
 			s.deploy("window: 1h")
 			addTwice(s, 7, "--from 2025-12-07 --to 2025-12-08")
+		},
+		"backfilled inputs count beside plain records": func(s *auditStage) {
+			s.addDays(9, 12)
+			s.CreateTopic(s.t, "inner", 1)
+			s.putDays("inner", 1, 12, `"total":24`)
+			s.others = strings.Replace(stageOf("all", "1h", "{size: 1d, grace: 1d}"), "topics: MY-1h", "topics: [MY-1h, MY-inner]", 1)
+			s.deploy("window: 1h", "start: 2025-12-05T00:00:00Z")
+			s.must("backfill", "-f", s.path(), "--from", "2025-12-01", "--to", "2025-12-05", "--overwrite")
+			addTwice(s, 2, fourDays)
 		},
 		"inputs are sessions": func(s *auditStage) {
 			for day := 6; day < 16; day++ {

@@ -104,7 +104,8 @@ func (s *size) addRisk(r *stream.Result, found risk, detail string) {
 	s.needed.addRisk(found, s.timesIn(r), detail)
 }
 
-// timesIn is backfill.TimesIn, but never empty. A stored result may be a session of one record from an earlier spec.
+// timesIn is backfill.TimesIn, but never empty. If the spec no longer has sessions, a stored one of a single record
+// would have no length.
 func (s *size) timesIn(r *stream.Result) engine.Gap {
 	times := backfill.TimesIn(s.plan.Plan, r)
 	times.To = max(times.To, times.From+1)

@@ -179,6 +179,8 @@ func (s *size) reportUnseenInputs(k *sink) error {
 	period := s.kafka.Periods[k.target.Sink]
 	var previous engine.Gap
 	for _, times := range k.inputs.times {
+		// Even if one hopping window has a result with the input, another may have none.
+		s.assessInputsOf(absentResult(k, s.windowsAround(times)))
 		for _, unseen := range times.Without(seen) {
 			windows := engine.Gap{From: max(s.plan.Pane(unseen.From), period.From), To: min(s.plan.Ceil(unseen.To), period.To)}
 			isRequested := windows.To > backfill.Nanos(s.From) && windows.From < backfill.Nanos(s.pastEnd())
@@ -186,13 +188,26 @@ func (s *size) reportUnseenInputs(k *sink) error {
 				continue
 			}
 			previous = windows
-			s.assessOrigin(&comparison{sink: k, Computed: backfill.Computed{Result: &stream.Result{Sink: k.target.Sink, Start: windows.From, End: windows.To}}})
+			s.assessOrigin(absentResult(k, windows))
 			if err := s.recordPeriod(k, windows, s.concludeOfInputs(k, windows)); err != nil {
 				return err
 			}
 		}
 	}
 	return nil
+}
+
+// absentResult stands for some windows that may have no result, either from the source or in Kafka.
+func absentResult(k *sink, windows engine.Gap) *comparison {
+	return &comparison{sink: k, Computed: backfill.Computed{Result: &stream.Result{Sink: k.target.Sink, Start: windows.From, End: windows.To}}}
+}
+
+// windowsAround widens some event times to the clock windows that contain them.
+func (s *size) windowsAround(times warned.Range) engine.Gap {
+	if s.plan.Spec.Window.Kind() != spec.KindClock {
+		return engine.Gap{From: times.From, To: times.To}
+	}
+	return engine.Gap{From: s.plan.EarliestOpenStart(s.plan.Pane(times.From)), To: s.plan.EndOfLastStartedBefore(s.plan.Ceil(times.To))}
 }
 
 // concludeOfInputs is for a window with a wrong input, which has to be backfilled after that input.

@@ -8,7 +8,6 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stages"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
-	"github.com/aggrun/aggrun/pipeline/internal/startup/preflight"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -101,15 +100,15 @@ func (s *size) assessInputsOf(c *comparison) {
 // hasUnauditedRewrite reports whether an input of a sink was rewritten at some event times that the audit of its stage has
 // not covered.
 func (s *size) hasUnauditedRewrite(sink string, times engine.Gap) bool {
-	if !s.dry.HasRewrittenInputs(sink, times) { // This is asked for every result, and a pipeline can have many topics.
-		return false
-	}
-	return slices.ContainsFunc(s.source.Topics, func(topic *preflight.Topic) bool {
-		audited := s.auditedInputs[topic.Name]
+	for topic := range s.dry.RewrittenTopics() {
+		audited := s.auditedInputs[topic]
 		before := engine.Gap{From: times.From, To: min(times.To, audited.From)}
 		after := engine.Gap{From: max(times.From, audited.To), To: times.To}
-		return topic.Sink == sink && (s.dry.HasRewrittenInputs(sink, before) || s.dry.HasRewrittenInputs(sink, after))
-	})
+		if (s.dry.HasRewrittenInputs(topic, before) || s.dry.HasRewrittenInputs(topic, after)) && s.plan.Sink(topic) == sink {
+			return true
+		}
+	}
+	return false
 }
 
 // timesThatDecide returns the event times at which another input would change a result. A session would take one within its

@@ -1,6 +1,8 @@
 package backfill
 
 import (
+	"iter"
+	"maps"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -69,11 +71,12 @@ func (d *DryRun) MayHaveChanged(r *stream.Result, stored *kgo.Record) bool {
 // ReadsResults reports whether the source holds results of an earlier stage. It can be called after Compute.
 func (d *DryRun) ReadsResults() bool { return d.job.earlier.areRead }
 
-// HasRewrittenInputs reports whether an earlier stage has replaced, withdrawn or later added a source record of a sink at
-// some event times.
-func (d *DryRun) HasRewrittenInputs(sink string, times engine.Gap) bool {
-	j := d.job
-	return countBetween(j.replacedTimes[sink], times) > 0 || countBetween(j.replacingTimes[sink], times) > 0
+// RewrittenTopics returns the source topics in which an earlier stage has replaced, withdrawn or later added a record.
+func (d *DryRun) RewrittenTopics() iter.Seq[string] { return maps.Keys(d.job.rewrittenTimes) }
+
+// HasRewrittenInputs reports whether a topic has such a record at some event times.
+func (d *DryRun) HasRewrittenInputs(topic string, times engine.Gap) bool {
+	return countBetween(d.job.rewrittenTimes[topic], times) > 0
 }
 
 // HadRowsAhead reports whether max_future has rejected rows that are dated in the window of a result.

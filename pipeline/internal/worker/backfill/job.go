@@ -48,11 +48,11 @@ type Job struct {
 	// replacedTimes has, for each sink, the event times of the source records that later records replace, in ascending
 	// order. Only the results of another pipeline can be replaced (stages.go).
 	replacedTimes map[string][]int64
-	// replacingTimes is the same for the source records that stand, and that a backfill, a revision run or a worker that
-	// has started over has written. They need not have an earlier version.
-	replacingTimes map[string][]int64
 	// leftoverTimes is the same for the source records that are leftovers of another pipeline (stageleftovers.go).
 	leftoverTimes map[string][]int64
+	// rewrittenTimes has, for each source topic, the ascending event times of the records that are replaced or withdrawn, or
+	// that a backfill, a revision run or a worker that has started over has written.
+	rewrittenTimes map[string][]int64
 	// predecessors has the former ids of earlier stages under which any of these leftovers were written (renames.go).
 	predecessors map[string]bool
 
@@ -116,7 +116,7 @@ func newJob(src Source, request Request, startedAt int64, longerLeadIns map[stri
 		partitionCounts:   cluster.PartitionCounts{},
 		unscanned:         cluster.Ranges{},
 		replacedTimes:     map[string][]int64{},
-		replacingTimes:    map[string][]int64{},
+		rewrittenTimes:    map[string][]int64{},
 		leftoverTimes:     map[string][]int64{},
 		predecessors:      map[string]bool{},
 		longerLeadIns:     longerLeadIns,

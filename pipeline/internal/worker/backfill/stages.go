@@ -175,19 +175,19 @@ func (s *scanner) resolveInputs() {
 	for _, times := range s.replacedTimes {
 		slices.Sort(times) // replacedRecordsIn searches these event times of one sink's replaced records.
 	}
-	s.noteReplacingInputs(standing)
+	s.noteRewrittenInputs()
 	s.noteLeftoverInputs(standing)
 }
 
-// noteReplacingInputs fills in j.replacingTimes.
-func (j *Job) noteReplacingInputs(standing []*input) {
-	for _, in := range standing {
-		if in.isInWindows && in.version.Replaces {
-			sink := j.Plan.Sink(in.window.topic)
-			j.replacingTimes[sink] = append(j.replacingTimes[sink], in.eventTime)
+// noteRewrittenInputs fills in s.rewrittenTimes, once it is known which inputs are replaced.
+func (s *scanner) noteRewrittenInputs() {
+	for i := range s.inputs {
+		in := &s.inputs[i]
+		if in.isInWindows && (in.version.Replaces || in.partition.isReplaced(in.version.Offset)) {
+			s.rewrittenTimes[in.window.topic] = append(s.rewrittenTimes[in.window.topic], in.eventTime)
 		}
 	}
-	for _, times := range j.replacingTimes {
+	for _, times := range s.rewrittenTimes {
 		slices.Sort(times)
 	}
 }
