@@ -16,6 +16,8 @@ import (
 type sharedProblem struct {
 	problems.Problem
 	at []string
+	// firsts has the first example of each worker. Its repair covers only the partitions of that worker.
+	firsts []problems.Example
 }
 
 // Failing names the pipelines that have an active problem or are broken in any worker, each with the codes of its
@@ -74,6 +76,18 @@ func (s *sharedProblem) add(p Problem, address string) {
 		s.Examples = append(s.Examples, p.Examples...)
 	}
 	s.at = append(s.at, address)
+	s.firsts = append(s.firsts, p.Examples[:min(1, len(p.Examples))]...)
+}
+
+// withOtherRepairs adds the first example of each worker whose advice or command is not among some lines yet.
+func (s *sharedProblem) withOtherRepairs(lines []string) []string {
+	for _, e := range s.firsts {
+		unsaid := slices.DeleteFunc(e.Lines(), func(line string) bool { return slices.Contains(lines, line) })
+		if slices.Contains(unsaid, words.Line(e.Action)) || slices.Contains(unsaid, words.Line(e.Command)) {
+			lines = append(lines, unsaid...)
+		}
+	}
+	return lines
 }
 
 // details returns the lines below the verdict of a pipeline that needs attention.
@@ -88,6 +102,9 @@ func (m *merged) linesOf(list []sharedProblem, explained problems.Explained) (li
 	for _, p := range list {
 		headline, explanation := explained.Describe(m.Name, p.Problem)
 		lines = append(lines, fmt.Sprintf("%s[%s] at %s: %s", p.Severity, p.Code, strings.Join(p.at, ", "), headline))
+		if explanation != nil { // Otherwise another pipeline has the same cause, and therefore the same advice.
+			explanation = p.withOtherRepairs(explanation)
+		}
 		for _, line := range explanation {
 			lines = append(lines, "    "+line)
 		}

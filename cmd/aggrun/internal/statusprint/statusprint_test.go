@@ -135,3 +135,22 @@ r  Verdict
 		t.Errorf("got:\n%s\nwant:%s", &got, want)
 	}
 }
+
+func TestEachWorkerShowsItsRepair(t *testing.T) {
+	worker := func(address, topic, action, command string) Answer {
+		example := problems.Example{Subject: "topic " + topic, Message: "Late in " + topic + ".", Action: action, Command: command}
+		late := Problem{"late", "warning", "Late", 1, []problems.Example{example}}
+		return Answer{Address: address, Pipelines: []Pipeline{{Name: "p", Grade: "broken", Text: "Verdict", Problems: []Problem{late}}}}
+	}
+	for want, answers := range map[string][]Answer{
+		"Late in a.|Repair.|run a|Late in b.|run b||": {worker("a:1", "a", "Repair.", "run a"), worker("b:1", "b", "Repair.", "run b")},
+		"Late in a.|Audit a.|Late in b.|Audit b.||":   {worker("a:1", "a", "Audit a.", ""), worker("b:1", "b", "Audit b.", "")},
+		"Late in a.|Repair.|run||":                    {worker("a:1", "a", "Repair.", "run"), worker("b:1", "b", "Repair.", "run")},
+	} {
+		var got strings.Builder
+		Print(&got, answers, "")
+		if !strings.Contains(strings.NewReplacer("\n       ", "|", "\n", "|").Replace(got.String()), want) {
+			t.Errorf("got:\n%s\nwant %s", &got, want)
+		}
+	}
+}
