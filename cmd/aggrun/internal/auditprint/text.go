@@ -17,6 +17,9 @@ import (
 // examples is how many results of one kind, or rejected records of one pipeline, are shown.
 const examples = 5
 
+// mostSinks is how many sinks are listed even if there is nothing to say about them.
+const mostSinks = 10
+
 // textPrinter prints nothing before the summary.
 type textPrinter struct {
 	out   io.Writer
@@ -69,17 +72,9 @@ func (p *textPrinter) line(format string, args ...any) {
 }
 
 func (p *textPrinter) Summary(s *auditapi.Summary) error {
-	width := 0
-	for _, size := range s.Sizes {
-		for _, sink := range size.Sinks {
-			width = max(width, len(sink.Sink))
-		}
-	}
+	p.printSinks(s.Sizes)
 	var notes []string
 	for _, size := range s.Sizes {
-		for _, sink := range size.Sinks {
-			p.printSink(sink, width, size.Zone)
-		}
 		for _, note := range notesOf(size, len(s.Sizes) > 1) {
 			notes = append(notes, fmt.Sprintf("%s (%s): %s", size.Pipeline, size.Window, note))
 		}
@@ -106,9 +101,45 @@ func (p *textPrinter) paragraph(lines ...string) {
 	}
 }
 
-func (p *textPrinter) printSink(sink *auditapi.Sink, width int, zone *time.Location) {
+// printSinks prints each sink with its findings. Of many, it prints those that have any, and a total.
+func (p *textPrinter) printSinks(sizes []*auditapi.Size) {
+	var total auditapi.Sink
+	sinks, width := 0, 0
+	for _, size := range sizes {
+		for _, sink := range size.Sinks {
+			sinks++
+			width = max(width, len(sink.Sink))
+			total.OnlyWarnings += sink.OnlyWarnings
+			for _, verdict := range append(unequal, auditapi.Equal) {
+				*total.Count(verdict) += *sink.Count(verdict)
+			}
+		}
+	}
+	hasUnlisted := false
+	for _, size := range sizes {
+		for _, sink := range size.Sinks {
+			if sinks > mostSinks && len(p.kinds[sink.Sink]) == 0 {
+				hasUnlisted = true
+			} else {
+				p.printSink(sink, width, size.Zone)
+			}
+		}
+	}
+	if sinks <= mostSinks {
+		return
+	}
+	text := fmt.Sprintf("In all %s sinks: %s.", words.Number(sinks), countsOf(&total))
+	if hasUnlisted {
+		text += " Sinks without findings are not listed, except with --format json."
+	}
+	p.paragraph(text)
+}
+
+var unequal = []auditapi.Verdict{auditapi.Different, auditapi.Missing, auditapi.Extra, auditapi.Unchecked}
+
+func countsOf(sink *auditapi.Sink) string {
 	counts := []string{words.Number(sink.Equal) + " equal"}
-	for _, verdict := range []auditapi.Verdict{auditapi.Different, auditapi.Missing, auditapi.Extra, auditapi.Unchecked} {
+	for _, verdict := range unequal {
 		n := *sink.Count(verdict)
 		if verdict == auditapi.Different {
 			n -= sink.OnlyWarnings
@@ -120,7 +151,11 @@ func (p *textPrinter) printSink(sink *auditapi.Sink, width int, zone *time.Locat
 	if sink.OnlyWarnings > 0 {
 		counts = append(counts, words.Number(sink.OnlyWarnings)+" different only in "+words.Choose(sink.OnlyWarnings, "its", "their")+" warnings")
 	}
-	p.line("%-*s  %s", width, sink.Sink, strings.Join(counts, ", "))
+	return strings.Join(counts, ", ")
+}
+
+func (p *textPrinter) printSink(sink *auditapi.Sink, width int, zone *time.Location) {
+	p.line("%-*s  %s", width, sink.Sink, countsOf(sink))
 	kinds := p.kinds[sink.Sink]
 	slices.SortStableFunc(kinds, func(a, b *kind) int { return cmp.Compare(rankOf(a.first[0]), rankOf(b.first[0])) })
 	for _, k := range kinds {
