@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -14,7 +13,6 @@ import (
 
 	"github.com/aggrun/aggrun/connect"
 	"github.com/aggrun/aggrun/internal/report/finding"
-	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
@@ -54,7 +52,8 @@ func (r *run) CheckDeleted(ctx context.Context, age time.Duration) error {
 	if len(found) == 0 {
 		return nil
 	}
-	return fmt.Errorf("source topics were deleted: %s", strings.Join(words.Few(slices.Sorted(maps.Keys(found))), ", "))
+	// More may be going at this moment, so it is left to followReplaced to count them.
+	return fmt.Errorf("source topic %s was deleted", slices.Min(slices.Collect(maps.Keys(found))))
 }
 
 // followReplaced updates the pipeline's topics for any that were deleted or recreated. It runs before each new
@@ -62,9 +61,15 @@ func (r *run) CheckDeleted(ctx context.Context, age time.Duration) error {
 func (r *run) followReplaced(ctx context.Context) error {
 	for wait := (connect.Backoff{Least: r.cfg.Timing.MetadataMin, Most: r.cfg.Timing.Discover / 2}); ; wait.Sleep(ctx) {
 		found, err := r.replaced(ctx, 0)
-		for name, id := range found {
-			err = errors.Join(err, r.replace(ctx, name, id))
+		var replaced []finding.Finding
+		for _, name := range slices.Sorted(maps.Keys(found)) { // Workers with the same examples count as one in aggrun status.
+			failure := r.replace(ctx, name, found[name])
+			if failure == nil {
+				replaced = append(replaced, deleted(name, found[name] != nil))
+			}
+			err = errors.Join(err, failure)
 		}
+		r.problems.Observe(replaced...)
 		if err == nil || ctx.Err() != nil || cluster.IsStop(err) {
 			return err
 		}
@@ -89,16 +94,17 @@ func (r *run) replace(ctx context.Context, topic string, id *kadm.TopicID) error
 	maps.DeleteFunc(r.work.Origin.Stops, func(p stream.Partition, _ int64) bool { return p.Topic == topic })
 	if id == nil {
 		r.work.Topics.Remove(topic)
-		r.problems.Observe(deleted(topic, "was deleted", "The other topics continue."))
-		return nil
+	} else {
+		r.work.Topics.Add(topic, *id)
 	}
-	r.work.Topics.Add(topic, *id)
-	r.problems.Observe(deleted(topic, "was deleted and recreated", "The new topic is read from its beginning.").
-		Titled("A source topic was recreated"))
 	return nil
 }
 
-func deleted(topic, what, next string) finding.Finding {
+func deleted(topic string, isRecreated bool) finding.Finding {
+	what, next, title := "was deleted", "The other topics continue.", ""
+	if isRecreated {
+		what, next, title = "was deleted and recreated", "The new topic is read from its beginning.", "A source topic was recreated"
+	}
 	return finding.Problem(finding.TopicDeleted, "Topic %s %s, so the records of its open windows are lost. %s", topic, what, next).
-		On(topic).Do("If this was not intended, find out who deleted the topic.")
+		Titled(title).On(topic).Do("If this was not intended, find out who deleted the topic.")
 }
