@@ -53,14 +53,15 @@ audit could not finish.`,
 type auditOptions struct {
 	recomputing
 	rangeFlags
-	only, allow, windows []string
-	output               choice
-	noDatabase           bool
+	only, topics, allow, windows []string
+	output                       choice
+	noDatabase                   bool
 }
 
 func (o *auditOptions) bind(fs *pflag.FlagSet) {
 	o.specs.bind(fs)
 	fs.StringSliceVar(&o.only, "only", nil, "audit only the pipelines `NAME,...`")
+	fs.StringSliceVar(&o.topics, "topic", nil, "audit"+topicUsage)
 	o.bindRange(fs)
 	fs.StringSliceVar(&o.windows, "window", nil, "audit only the windows and rollups of this `SIZE`, such as 1mo; repeatable")
 	fs.StringSliceVar(&o.allow, "allow", nil, "accept the warnings and rejected records that match `CODE[:PIPELINE]`; repeatable")
@@ -159,7 +160,7 @@ func (o *auditOptions) selects(w spec.Window) bool {
 
 // options returns what the flags ask of the selected plans.
 func (o *auditOptions) options(plans, all []*pipeline.Plan) (options auditapi.Options, err error) {
-	options = auditapi.Options{NoDatabase: o.noDatabase, Selects: o.selects}
+	options = auditapi.Options{NoDatabase: o.noDatabase, Topics: o.topics, Selects: o.selects}
 	now := time.Now()
 	if options.From, options.To, err = o.between(plans, now); err != nil {
 		return options, err

@@ -53,7 +53,7 @@ that the consumers of the sink can read records without a value.`,
 // backfillOptions are the flags of backfill.
 type backfillOptions struct {
 	recomputing
-	only []string
+	only, topics []string
 	rangeFlags
 	sink                   string
 	onlyMissing, overwrite bool
@@ -64,6 +64,7 @@ type backfillOptions struct {
 func (o *backfillOptions) bind(fs *pflag.FlagSet) {
 	o.specs.bind(fs)
 	fs.StringSliceVar(&o.only, "only", nil, "backfill only the pipelines `NAME,...`")
+	fs.StringSliceVar(&o.topics, "topic", nil, "backfill"+topicUsage)
 	o.bindRange(fs)
 	fs.StringVar(&o.sink, "sink", "", "write to `TOPIC` instead of the live sink; accepts the same template as sink.topic")
 	fs.BoolVar(&o.onlyMissing, "only-missing", false, "write only the results that are missing from the live sink")
@@ -134,6 +135,7 @@ func (o *backfillOptions) request() (r kafka.BackfillRequest, err error) {
 		return r, err
 	}
 	r.Withdraw = o.withdraw
+	r.Topics = o.topics
 	if o.lateness == "" {
 		return r, r.Check()
 	}

@@ -29,6 +29,7 @@ func explainCommand(s streams) *cobra.Command {
 		Short: "Print the source rows behind the results of one window",
 		Long: `Explain prints the source rows of the window that contains --at, with the fields,
 derived fields and lookup columns that the spec uses. It changes nothing on the cluster.
+If each topic has its own sink, choose one with --for '$topic=NAME'.
 
 The column $outcome says whether a row was counted, or was a duplicate, filtered or bad.
 The outcome baseline marks an earlier sample from which a counter or a gauge continues.
@@ -84,10 +85,6 @@ func (o *explainOptions) run(ctx context.Context, s streams) error {
 	if err != nil {
 		return err
 	}
-	if o.window == "" && len(plan.Sizes()) > 1 {
-		sizes := lengthsOf(plan)
-		fmt.Fprintf(s.err, "note: this explains a window of %s. Use --window for the rollups: %s\n", sizes[0], strings.Join(sizes[1:], ", "))
-	}
 	meter := progress.New(s.err)
 	meter.Log = o.logger(meter)
 	cfg, err := o.config(s, loaded, []*pipeline.Plan{plan}, all, meter)
@@ -113,6 +110,10 @@ func (o *explainOptions) run(ctx context.Context, s streams) error {
 	})
 	meter.Clear()
 	err = cmp.Or(err, rows.flush())
+	if o.window == "" && len(plan.Sizes()) > 1 {
+		sizes := lengthsOf(plan)
+		fmt.Fprintf(s.err, "note: this explains a window of %s. Use --window for the rollups: %s\n", sizes[0], strings.Join(sizes[1:], ", "))
+	}
 	if o.output.word == "table" {
 		printExplained(s.out, report)
 	} else {

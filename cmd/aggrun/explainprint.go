@@ -6,6 +6,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
+	"slices"
 	"strings"
 	"text/tabwriter"
 	"time"
@@ -98,7 +100,8 @@ func printExplained(w io.Writer, report explainapi.Report) {
 		fmt.Fprintf(w, "\nRows of the window from %s to %s: %s\n",
 			report.Start.Format(time.RFC3339Nano), report.End.Format(time.RFC3339Nano), strings.Join(counts, ", "))
 	}
-	for _, r := range report.Results {
+	shown, summaries := abridged(report.Results)
+	for _, r := range shown {
 		fmt.Fprintf(w, "\n%s\n", words.Line(strings.TrimSpace(r.Sink+" "+r.Group)))
 		table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 		printCells(table, "", "", "recomputed", "published")
@@ -110,4 +113,36 @@ func printExplained(w io.Writer, report explainapi.Report) {
 			fmt.Fprintln(w, "  "+words.Line(note))
 		}
 	}
+	for _, summary := range summaries {
+		fmt.Fprintf(w, "\n%s\n", words.Line(summary))
+	}
+}
+
+// mostExplainedSinks is the number of sinks up to which all results are printed.
+const mostExplainedSinks = 10
+
+// abridged returns the results to print. Of many sinks, these are the ones that differ, and the first of the others that
+// begin with the same note. The summaries count the rest.
+func abridged(all []explainapi.Result) (shown []explainapi.Result, summaries []string) {
+	sinks := slices.CompactFunc(slices.Clone(all), func(a, b explainapi.Result) bool { return a.Sink == b.Sink })
+	if len(sinks) <= mostExplainedSinks {
+		return all, nil
+	}
+	alike := map[string]int{}
+	for _, r := range all {
+		if r.Differs {
+			shown = append(shown, r)
+			continue
+		}
+		alike[r.Notes[0]]++
+		if alike[r.Notes[0]] == 1 {
+			shown = append(shown, r)
+		}
+	}
+	for _, note := range slices.Sorted(maps.Keys(alike)) {
+		if more := alike[note] - 1; more > 0 {
+			summaries = append(summaries, words.Plural(more, "more result")+", which --for can select: "+note)
+		}
+	}
+	return shown, summaries
 }

@@ -17,6 +17,8 @@ import (
 
 // This file has what backfill, audit and explain share, which all compute past windows beside the workers.
 
+const topicUsage = " only the sinks that the source topics matching `GLOB` feed, and their later stages; repeatable"
+
 // recomputing has the flags with which such a command finds a live pipeline.
 type recomputing struct {
 	specs

@@ -31,6 +31,8 @@ type (
 	//     is that long after the end of the last window. Zero scans to the end of the topics.
 	//   - Withdraw (bool) writes a tombstone for each existing result that the plan no longer yields. It needs
 	//     [BackfillOverwrite], and cannot be used with Lateness, with spans or with compacted sinks.
+	//   - Topics ([]string) has globs, as in --topic. They limit the backfill to the sinks that the matching source topics
+	//     feed, directly or through other plans of the call. If it is empty, all sinks are computed.
 	//   - Progress, if it is not nil, is called often with a [BackfillProgress], from one goroutine.
 	BackfillRequest = backfill.Request
 	// BackfillProgress says how far the backfill of a Pipeline has come. Step describes the current step, such as "1/3
@@ -80,11 +82,6 @@ func Backfill(ctx context.Context, cfg Config, plans []*planner.Plan, request Ba
 		return nil, err
 	}
 	cfg = cfg.withDefaults(plans)
-	var rollups []*planner.Plan
-	for _, plan := range plans {
-		rollups = append(rollups, plan.Sizes()[1:]...)
-	}
-	plans, cfg.Writers = bySize(plans), bySize(cfg.Writers)
 	cfg.Instance, cfg.named, cfg.UntilEnd, cfg.backfill, cfg.Monitor = backfillInstance, false, true, true, nil
 	if cfg.common, err = newShared(cfg); err != nil {
 		return nil, err
@@ -93,6 +90,14 @@ func Backfill(ctx context.Context, cfg Config, plans []*planner.Plan, request Ba
 	if err := cfg.awaitBrokers(ctx, plans); err != nil {
 		return nil, err
 	}
+	if plans, err = cfg.selectTopics(ctx, request.Topics, plans); err != nil {
+		return nil, err
+	}
+	var rollups []*planner.Plan
+	for _, plan := range plans {
+		rollups = append(rollups, plan.Sizes()[1:]...)
+	}
+	plans, cfg.Writers = bySize(plans), bySize(cfg.Writers)
 	handover := &backfill.Handover{}
 	for _, plan := range plans {
 		handover.Pipelines = append(handover.Pipelines, plan.Spec.Identity())

@@ -172,8 +172,13 @@ func Audit(ctx context.Context, cfg Config, plans []*planner.Plan, o auditapi.Op
 	}
 	defer in.Close()
 	defer guard.Recover(in.cfg.Log, &err) // A panic would exit with 2, which means that the audit has finished.
+	if plans, err = in.cfg.selectTopics(ctx, o.Topics, plans); err != nil {
+		return nil, in.cfg.explain(err)
+	}
 	request := audit.Request{
 		Options:      o,
+		Pipelines:    namesOf(plans),
+		Reads:        in.cfg.selects,
 		Loaded:       inStages(bySize(in.cfg.Writers)),
 		Cluster:      in.Cluster(),
 		Log:          in.cfg.Log,
@@ -181,9 +186,6 @@ func Audit(ctx context.Context, cfg Config, plans []*planner.Plan, o auditapi.Op
 		Commands:     in.cfg.commands,
 		CompleteFrom: cfg.CompleteFrom,
 		Patience:     in.cfg.Timing.Transaction / 3,
-	}
-	for _, p := range plans {
-		request.Pipelines = append(request.Pipelines, p.Spec.Name)
 	}
 	summary, err := audit.Run(ctx, request)
 	return summary, in.cfg.explain(err)

@@ -22,6 +22,7 @@ func Explain(ctx context.Context, cfg Config, size *planner.Plan, o explainapi.O
 		return explainapi.Report{}, err
 	}
 	defer in.Close()
+	in.cfg.selects = e.Selects()
 	src, err := in.drySource(ctx, size)
 	if err != nil {
 		return explainapi.Report{}, err

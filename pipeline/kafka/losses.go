@@ -67,13 +67,14 @@ func (r *run) lostSoFar(w *engine.Worker) (lost []status.Loss) {
 				if r.isLateResult(engine.Reason(why), l.Example.Partition.Topic) {
 					advice = lateResultsAdvice
 				}
-				advice = r.auditAdvice(of, engine.Reason(why), l) + advice
+				commands := r.commandsFor(of.topicsWith(engine.Reason(why)))
+				advice = r.auditAdvice(commands, of, engine.Reason(why), l) + advice
 				lost = append(lost, status.Loss{
 					Records: l.Records, Rows: l.Rows, What: what, Advice: advice, Example: l.Example,
 					Rollup: of.rollup, Revised: engine.Reason(why) == engine.Revisable,
 				})
 				if engine.Reason(why) == engine.Idle {
-					lost[len(lost)-1].Repair = r.repair(r.watch.outageOf(of.plan), size, l)
+					lost[len(lost)-1].Repair = r.repair(of, size, l)
 				}
 			}
 		}

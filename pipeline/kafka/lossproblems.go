@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/report/advice"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/problems"
 	"github.com/aggrun/aggrun/internal/report/words"
@@ -42,16 +43,19 @@ var lossKinds = [lossReasons]struct {
 // episodes sums up the losses of each reason since its problem appeared.
 type episodes struct {
 	engine.Losses
-	last [lossReasons]time.Time
+	last   [lossReasons]time.Time
+	topics [lossReasons][]string // those that have had the losses
 }
 
-func (e *episodes) add(more *engine.Losses, now time.Time) {
+func (e *episodes) add(topic string, more *engine.Losses, now time.Time) {
 	for why := range more {
 		if now.Sub(e.last[why]) >= problems.Linger {
 			e.Losses[why] = engine.Loss{}
+			e.topics[why] = nil
 		}
 		if more[why].Records > 0 {
 			e.last[why] = now
+			e.topics[why] = withTopics(e.topics[why], topic)
 		}
 	}
 	e.Add(more)
@@ -114,8 +118,8 @@ func (l *losses) count(size *engine.Size, fresh map[string]*engine.Losses, now t
 		if t.episodes == nil {
 			t.episodes = &episodes{}
 		}
-		t.episodes.add(lost, now)
-		l.episodes.add(lost, now)
+		t.episodes.add(name, lost, now)
+		l.episodes.add(name, lost, now)
 		for why := range lost {
 			t.total.lostRecords[why] += lost[why].Records
 			t.total.lostRows[why] += lost[why].Rows
@@ -130,28 +134,39 @@ func (l *losses) topic(name string) *topicLosses {
 	return l.topics[name]
 }
 
+// topicsWith returns the topics that have lost records for a reason in this run.
+func (l *losses) topicsWith(why engine.Reason) (names []string) {
+	for name, t := range l.topics {
+		if t.total.lostRecords[why] > 0 {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
 // recent returns how many rows were recently lost for a reason, and their share of the rows that were read.
 func (t *topicLosses) recent(why engine.Reason) (rows int64, share float64) {
 	rows = t.total.lostRows[why] - t.older.lostRows[why]
 	return rows, float64(rows) / float64(max(t.total.rows-t.older.rows, rows, 1))
 }
 
-// reportReason reports each topic that has fresh losses for a reason. The advice and the command cover all topics,
-// because the operator sees only a few of them.
+// reportReason reports each topic that has fresh losses for a reason. The advice and the command cover all those of the
+// episode, because the operator sees only a few of them.
 func (r *run) reportReason(l *losses, size *engine.Size, why engine.Reason, fresh map[string]*engine.Losses) {
 	overall := &l.episodes.Losses[why]
 	_, advice := l.explain(why, overall)
 	if why == engine.Future && l.someAreInTime(fresh) {
 		advice = status.ClockAdvice(&l.plan.Spec) // Other records have usable times, so the format of the time is right.
 	}
+	commands := r.commandsFor(l.episodes.topics[why])
 	command := ""
 	switch windows := engine.WindowsOf(overall); {
 	case why == engine.Idle:
-		command = r.repair(r.watch.outageOf(l.plan), size, overall).Command
+		command = r.repair(l, size, overall).Command
 	case why == engine.Unrevisable || why == engine.Late && l.plan.Spec.Updates.Revise > 0:
-		command = r.overwrite(windows)
+		command = overwriteCommand(commands, windows)
 	}
-	audit := r.auditAdvice(l, why, overall)
+	audit := r.auditAdvice(commands, l, why, overall)
 	var serious, minor []finding.Finding
 	for _, topic := range slices.Sorted(maps.Keys(fresh)) {
 		if fresh[topic][why].Records == 0 {
@@ -159,7 +174,7 @@ func (r *run) reportReason(l *losses, size *engine.Size, why engine.Reason, fres
 		}
 		f := l.describe(topic, why).Do("%s", audit+advice).RunForAll(command)
 		if r.isLateResult(why, topic) {
-			f = l.describe(topic, why).Do("%s", audit+lateResultsAdvice).RunForAll(r.overwrite(engine.WindowsOf(overall)))
+			f = l.describe(topic, why).Do("%s", audit+lateResultsAdvice).RunForAll(overwriteCommand(commands, engine.WindowsOf(overall)))
 		}
 		rows, share := l.topics[topic].recent(why)
 		level := problems.JudgeLoss(l.topics[topic].episodes.Losses[why].Rows, rows, share, why == engine.Late)
@@ -189,14 +204,9 @@ func (l *losses) someAreInTime(topics map[string]*engine.Losses) bool {
 	return true
 }
 
-// overwrite returns the command that recomputes some windows.
-func (r *run) overwrite(windows engine.Gap) string {
-	return r.work.Commands.Backfill(cluster.Moment(windows.From), cluster.Moment(windows.To), "--overwrite")
-}
-
 // auditAdvice returns the sentence with which the advice on late records begins, or "" for other losses. The audit is not
 // the command of the problem, because the log calls that its repair, and repeats the problem whenever it changes.
-func (r *run) auditAdvice(l *losses, why engine.Reason, lost *engine.Loss) string {
+func (r *run) auditAdvice(commands advice.Commands, l *losses, why engine.Reason, lost *engine.Loss) string {
 	if !engine.IsLateness(why) || why == engine.Revisable {
 		return ""
 	}
@@ -210,7 +220,7 @@ func (r *run) auditAdvice(l *losses, why engine.Reason, lost *engine.Loss) strin
 	if len(r.losses) > 1 { // The range may hold no complete window of a longer rollup, which would fail the audit.
 		flags = []string{"--window", l.plan.Spec.Window.Length()}
 	}
-	return "To see which results lack these records, run `" + r.work.Commands.Audit(from, to, flags...) + "`. "
+	return "To see which results lack these records, run `" + commands.Audit(from, to, flags...) + "`. "
 }
 
 // describe words the losses of a topic for one reason.

@@ -74,6 +74,7 @@ func (cfg Config) known(plan *planner.Plan) preflight.Known {
 		Group: cfg.groupOf(plan), Writers: cfg.writers(), Log: cfg.logOf(plan),
 		Start: cfg.Start, Accept: cfg.Accept, KeepOpen: cfg.KeepOpen, FromSink: cfg.FromSink, UntilEnd: cfg.UntilEnd, Backfill: cfg.backfill,
 		Commands:     cfg.commands(plan),
+		Selects:      cfg.selects,
 		CompleteFrom: cfg.completeFrom(),
 		Limits:       preflight.Limits{ListAge: cfg.Timing.Discover / 4, Registry: cfg.Timing.Transaction, Schema: cfg.Timing.Schema},
 	}

@@ -66,9 +66,12 @@ func checkedTopics(ctx context.Context, src backfill.Source) (topics, unwritten 
 	// The check takes a sink of an earlier stage that Kafka hides from us for one that has not been created yet.
 	_, denied := src.Cluster.Missing(ctx, src.Plan.Exact())
 	for _, name := range src.Plan.Exact() {
-		if err := denied[name]; err != nil {
+		if err := denied[name]; err != nil && preflight.IsSelected(src.Known, src.Plan, name) {
 			return nil, nil, err
 		}
+	}
+	if len(report.Topics) == 0 && src.Known.Selects != nil {
+		return nil, nil, stream.Stopf("the selected topic does not exist, or is not a source of the pipeline")
 	}
 	if len(report.Topics) == 0 {
 		return nil, nil, stream.Stopf("no topic matches the source")

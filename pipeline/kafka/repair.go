@@ -2,11 +2,14 @@ package kafka
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"github.com/aggrun/aggrun/internal/report/advice"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/worker/member"
 	"github.com/aggrun/aggrun/pipeline/status"
 )
 
@@ -20,17 +23,29 @@ const outageOver = time.Hour
 // outage is the range of windows that the most recent outage has left incomplete.
 type outage struct {
 	engine.Gap
-	last time.Time // the clock time at which late records were last added to the outage
+	topics []string  // those whose records were late
+	last   time.Time // the clock time at which late records were last added to the outage
 }
 
-func (o *outage) add(g engine.Gap, now time.Time) {
+func (o *outage) add(g engine.Gap, topics []string, now time.Time) {
 	if g == (engine.Gap{}) {
 		return
 	}
 	if now.Sub(o.last) > outageOver {
-		o.Gap = engine.Gap{}
+		*o = outage{}
 	}
 	o.Gap, o.last = o.With(g), now
+	o.topics = withTopics(o.topics, topics...)
+}
+
+// withTopics adds topics to a sorted list, unless it has them.
+func withTopics(list []string, topics ...string) []string {
+	for _, topic := range topics {
+		if i, isListed := slices.BinarySearch(list, topic); !isListed {
+			list = slices.Insert(list, i, topic)
+		}
+	}
+	return list
 }
 
 // outageOf returns the most recent outage of one window size.
@@ -43,10 +58,25 @@ func (w *watch) outageOf(size *planner.Plan) *outage {
 }
 
 // repair returns the suggested repair for records that were lost for the reason engine.Idle.
-func (r *run) repair(o *outage, size *engine.Size, l *engine.Loss) *status.Repair {
-	o.add(engine.TakeGap(size), time.Now())
+func (r *run) repair(of *losses, size *engine.Size, l *engine.Loss) *status.Repair {
+	o := r.watch.outageOf(of.plan)
+	o.add(engine.TakeGap(size), of.episodes.topics[engine.Idle], time.Now())
 	from, to := time.Unix(0, o.From).UTC(), time.Unix(0, o.To).UTC()
-	return &status.Repair{Idle: status.IdleFor(l), From: from, To: to, Command: r.overwrite(o.Gap)}
+	return &status.Repair{Idle: status.IdleFor(l), From: from, To: to, Command: overwriteCommand(r.commandsFor(o.topics), o.Gap)}
+}
+
+// overwriteCommand returns the command that recomputes some windows.
+func overwriteCommand(commands advice.Commands, windows engine.Gap, flags ...string) string {
+	return commands.Backfill(cluster.Moment(windows.From), cluster.Moment(windows.To), append([]string{"--overwrite"}, flags...)...)
+}
+
+// commandsFor returns commands whose backfills and audits cover the sinks of some source topics.
+func (r *run) commandsFor(topics []string) advice.Commands {
+	var sinks []string
+	for _, topic := range topics {
+		sinks = append(sinks, r.plan.Sink(topic))
+	}
+	return member.CommandsFor(r.work, sinks...)
 }
 
 // commands returns the builder of the commands that messages about a plan recommend.

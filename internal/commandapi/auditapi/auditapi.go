@@ -16,6 +16,8 @@ type Options struct {
 	// From and To select windows as in a backfill. A zero From means earliest, and a zero To means latest.
 	From, To   time.Time
 	NoDatabase bool
+	// Topics has the globs of --topic.
+	Topics []string
 	// Selects reports whether a window size is audited.
 	Selects func(spec.Window) bool
 	// Allows reports whether the user accepts a warning in a pipeline.
@@ -96,6 +98,7 @@ type Summary struct {
 	To           time.Time  `json:"to,omitzero"`
 	CompleteFrom string     `json:"complete_from,omitempty"` // the value of that flag
 	Allowed      []string   `json:"allowed"`                 // the values of --allow
+	Topics       []string   `json:"topics,omitempty"`        // the values of --topic
 	Sizes        []*Size    `json:"sizes"`
 	Rejected     []Rejected `json:"rejected,omitempty"`
 	Repairs      []Repair   `json:"repairs,omitempty"` // in the order in which to run them

@@ -13,6 +13,14 @@ type Commands struct {
 	Brokers  []string // their addresses, for the tools of Kafka
 	Pipeline string
 	Flags    []string // the arguments that choose the specs, the group and the connections
+
+	topics []string // the values of --topic
+}
+
+// ForTopics returns commands whose backfills and audits cover only the sinks of some source topics, or all without any.
+func ForTopics(c Commands, topics []string) Commands {
+	c.topics = topics
+	return c
 }
 
 // Backfill returns the command that computes the windows between two times in RFC 3339. An empty time leaves that end
@@ -27,7 +35,11 @@ func (c Commands) Audit(from, to string, flags ...string) string {
 }
 
 func (c Commands) between(from, to string) []string {
-	return []string{"--only", c.Pipeline, "--from", cmp.Or(from, "earliest"), "--to", cmp.Or(to, "latest")}
+	args := []string{"--only", c.Pipeline}
+	for _, topic := range c.topics {
+		args = append(args, "--topic", topic)
+	}
+	return append(args, "--from", cmp.Or(from, "earliest"), "--to", cmp.Or(to, "latest"))
 }
 
 // Plan returns the command that checks the pipeline against its cluster. That command always checks all the pipelines

@@ -16,7 +16,7 @@
 //  5. Whatever is left of the stored results may be extra (leftovers.go).
 //
 // periods.go names the windows that cannot be computed, and stages.go carries differences to later stages. risks.go,
-// displaced.go and unconfirmed.go say whether a stored result may be the right one, needed.go collects that for each pipeline,
+// displaced.go and unconfirmed.go say whether a stored result may be the right one, needed.go collects that for each sink,
 // and repairs.go and statements.go build the commands. Times are event times, in nanoseconds since the epoch.
 package audit
 
@@ -42,8 +42,10 @@ type Request struct {
 	Loaded []*planner.Plan
 	// Pipelines has the names of those to audit.
 	Pipelines []string
-	Cluster   *cluster.Client
-	Log       *slog.Logger
+	// Reads reports whether the audit covers a source topic of one of them. If it is nil, it covers all.
+	Reads   func(pipeline, topic string) bool
+	Cluster *cluster.Client
+	Log     *slog.Logger
 	// Prepare checks one of Loaded against the cluster.
 	Prepare func(context.Context, *planner.Plan) (backfill.DrySource, error)
 	// Commands builds the commands for one of Loaded.
@@ -58,11 +60,10 @@ type audit struct {
 	Request
 	summary   auditapi.Summary
 	databases postgres.Pools
-	// backfills has what each pipeline needs, by its name.
-	backfills map[string]*neededBackfill
-	// isComputed has those of Loaded whose windows have been computed.
-	isComputed map[*planner.Plan]bool
-	marks      cluster.HighMarks // of the source partitions, when the audit began
+	// backfills has what each pipeline needs, by its name and by the sink of any one window size.
+	backfills map[string]map[string]*neededBackfill
+	topics    []string          // those of the cluster when the audit began, sorted
+	marks     cluster.HighMarks // of the source partitions, at the same moment
 	// audited has an entry for each sink whose audit has begun.
 	audited  map[string]*asInput
 	isListed map[auditapi.Rejected]bool // Rollups reject the same records.
@@ -71,13 +72,12 @@ type audit struct {
 // Run audits the pipelines. An error means that it could not finish.
 func Run(ctx context.Context, request Request) (*auditapi.Summary, error) {
 	a := &audit{
-		Request:    request,
-		summary:    auditapi.Summary{Began: time.Now().UTC(), From: request.From.UTC(), To: request.To.UTC()},
-		backfills:  map[string]*neededBackfill{},
-		isComputed: map[*planner.Plan]bool{},
-		marks:      cluster.HighMarks{},
-		audited:    map[string]*asInput{},
-		isListed:   map[auditapi.Rejected]bool{},
+		Request:   request,
+		summary:   auditapi.Summary{Began: time.Now().UTC(), From: request.From.UTC(), To: request.To.UTC(), Topics: request.Topics},
+		backfills: map[string]map[string]*neededBackfill{},
+		marks:     cluster.HighMarks{},
+		audited:   map[string]*asInput{},
+		isListed:  map[auditapi.Rejected]bool{},
 	}
 	defer a.databases.Close()
 	a.markSources(ctx)

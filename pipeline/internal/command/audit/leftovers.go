@@ -84,7 +84,7 @@ func (s *size) concludeOfLeftover(c *comparison) conclusion {
 		return unchecked(s.reasonOfLoss(c.Result, whyKept))
 	case c.Start <= c.sink.lastEstimatedStart:
 		return unchecked(s.reasonOfLoss(c.Result, s.reasonEstimated()))
-	case s.needed.cannotWithdraw:
+	case c.sink.needed.cannotWithdraw:
 		return conclusion{auditapi.Extra, "No backfill can remove the result, because " + whyNoWithdrawal +
 			". Remove it from downstream systems yourself."}
 	}

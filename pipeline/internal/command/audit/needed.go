@@ -3,21 +3,27 @@ package audit
 import (
 	"cmp"
 	"context"
+	"slices"
 	"time"
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stages"
 	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
 	"github.com/aggrun/aggrun/pipeline/internal/worker/backfill"
 	"github.com/aggrun/aggrun/spec"
 )
 
-// This file collects which windows of a pipeline need a backfill, and what speaks against one. A backfill serves all window
-// sizes and sinks of its pipeline, so these are collected together. repairs.go turns them into commands.
+// This file collects which windows of a sink need a backfill, and what speaks against one. A backfill serves all window sizes
+// of its source topics, so a sink and those of its rollups are collected together. repairs.go turns them into commands.
 
-// neededBackfill is what the audit has found out about the backfills of one pipeline.
+// neededBackfill is what the audit has found out about the backfills of one sink and its rollups.
 type neededBackfill struct {
+	// topic selects the sink as a value of --topic. It is "" if no source of the sink exists.
+	topic string
+	// isComputed has those of Loaded whose windows have been computed for the sink.
+	isComputed map[*planner.Plan]bool
 	// wrong has the periods that a backfill has to cover in one piece, each of which is a window or encloses one.
 	wrong map[engine.Gap]*change
 	// risks has the windows of each risk, and details has what its text needs.
@@ -27,7 +33,7 @@ type neededBackfill struct {
 	cannotWithdraw bool
 	// changedSettings has the results of DryRun.ChangedSettings.
 	changedSettings []string
-	// earlierStages has the pipelines whose wrong results this one has read.
+	// earlierStages has the sinks whose wrong results were read for this one.
 	earlierStages map[*neededBackfill]bool
 	// repairs is set by listBackfills.
 	repairs []repair
@@ -40,23 +46,45 @@ type change struct {
 	withdraws bool
 }
 
-func (a *audit) backfillOf(plan *planner.Plan) *neededBackfill {
-	if a.backfills[plan.Spec.Name] == nil {
-		a.backfills[plan.Spec.Name] = &neededBackfill{wrong: map[engine.Gap]*change{}, earlierStages: map[*neededBackfill]bool{}}
+// backfillOf returns what is known about the sinks of a source topic in one of Loaded.
+func (a *audit) backfillOf(plan *planner.Plan, topic string) *neededBackfill {
+	name := plan.Spec.Name
+	if a.backfills[name] == nil {
+		a.backfills[name] = map[string]*neededBackfill{}
 	}
-	return a.backfills[plan.Spec.Name]
+	firstSize := a.Loaded[slices.IndexFunc(a.Loaded, func(size *planner.Plan) bool { return size.Spec.Name == name })]
+	sink := firstSize.Sink(topic)
+	if a.backfills[name][sink] == nil {
+		a.backfills[name][sink] = &neededBackfill{
+			topic:         topic,
+			isComputed:    map[*planner.Plan]bool{},
+			wrong:         map[engine.Gap]*change{},
+			earlierStages: map[*neededBackfill]bool{},
+		}
+	}
+	return a.backfills[name][sink]
+}
+
+// sourceOf returns a source topic of an earlier stage's sink, or "" if it has none.
+func (a *audit) sourceOf(link stages.Link) string {
+	for _, topic := range append(link.Writer.Exact(), a.topics...) {
+		if link.Writer.Sink(topic) == link.Topic && link.Writer.Matches(topic, a.Loaded) {
+			return topic
+		}
+	}
+	return ""
 }
 
 // needBackfill notes that a result of a sink is wrong in Kafka.
 func (s *size) needBackfill(k *sink, window engine.Gap) *change {
 	k.wrongWindows[window] = true
-	needed := s.include(s.plan.Plan, window)
+	needed := s.include(k.needed, s.plan.Plan, window)
 	needed.results++
 	return needed
 }
 
-// include makes the backfills of a plan cover a stored window, which may be of another size than those of the plan.
-func (a *audit) include(plan *planner.Plan, window engine.Gap) *change {
+// include makes the backfills of a plan's sink cover a stored window, which may be of another size than those of the plan.
+func (a *audit) include(b *neededBackfill, plan *planner.Plan, window engine.Gap) *change {
 	var period engine.Gap
 	if plan.Spec.Window.Kind() == spec.KindClock {
 		windows := planner.Open(plan)
@@ -68,7 +96,6 @@ func (a *audit) include(plan *planner.Plan, window engine.Gap) *change {
 		period.From = max(timeOf(window.From).Truncate(time.Second).UnixNano(), a.requested().From)
 		period.To = min(timeOf(window.To).Truncate(time.Second).Add(time.Second).UnixNano(), a.requested().To)
 	}
-	b := a.backfillOf(plan)
 	if b.wrong[period] == nil {
 		b.wrong[period] = &change{}
 	}
@@ -91,9 +118,11 @@ const whyNoWithdrawal = "--withdraw cannot be used with spans or with compacted 
 // checkWithdrawal finds out whether a backfill would refuse --withdraw.
 func (s *size) checkWithdrawal(ctx context.Context) error {
 	err := s.dry.RefuseWithdrawal(ctx)
-	if cluster.IsStop(err) {
-		s.needed.cannotWithdraw = true
-		return nil
+	if !cluster.IsStop(err) {
+		return err
 	}
-	return err
+	for _, k := range s.sinks {
+		k.needed.cannotWithdraw = true
+	}
+	return nil
 }

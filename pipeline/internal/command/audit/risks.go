@@ -101,7 +101,7 @@ const ofRejections = stream.BadRecords | stream.FutureRecords | stream.TooManyGr
 
 // addRisk notes a risk of writing the window of a result again.
 func (s *size) addRisk(r *stream.Result, found risk, detail string) {
-	s.needed.addRisk(found, s.timesIn(r), detail)
+	s.sinks[r.Sink].needed.addRisk(found, s.timesIn(r), detail)
 }
 
 // timesIn is backfill.TimesIn, but never empty. If the spec no longer has sessions, a stored one of a single record
@@ -251,31 +251,36 @@ func numberIn(values auditapi.Values, field string) (float64, bool) {
 
 // assessRun adds the risks that are known only when all results have been compared.
 func (s *size) assessRun() {
+	s.noteCarriedInputs()
+	doubts := s.dry.Doubts()
 	for _, k := range s.sinks {
 		for window := range k.oldWindows {
 			if !k.renewedWindows[window] {
-				s.addRisk(&stream.Result{Start: window.From, End: window.To}, changedSpec, "")
+				s.addRisk(&stream.Result{Sink: k.target.Sink, Start: window.From, End: window.To}, changedSpec, "")
 			}
 		}
+		s.assessDoubts(k.needed, doubts)
 	}
-	s.noteCarriedInputs()
+}
+
+// assessDoubts adds the risks that the dry run knows only for all its sinks together.
+func (s *size) assessDoubts(needed *neededBackfill, doubts backfill.Doubts) {
 	if skipped := s.dry.SkippedThrough(); skipped != stream.None { // A backfill writes only the windows that begin in its range.
-		s.needed.addRisk(isUnaudited, engine.Gap{From: s.requested().From, To: s.plan.StartOf(skipped) + 1}, "")
+		needed.addRisk(isUnaudited, engine.Gap{From: s.requested().From, To: s.plan.StartOf(skipped) + 1}, "")
 	}
-	doubts := s.dry.Doubts()
 	for found, suspects := range map[risk]backfill.Suspects{
 		countsStrayCopy: doubts.StrayCopies, countsDismissed: doubts.Dismissed, hadRejections: doubts.BesideUndated,
 	} {
 		for _, times := range suspects.Times {
-			s.needed.addRisk(found, engine.Gap{From: times.From, To: times.To}, "")
+			needed.addRisk(found, engine.Gap{From: times.From, To: times.To}, "")
 		}
 	}
 	for found, applies := range map[risk]bool{
 		followsSeries: len(s.plan.CarriedFunctions()) > 0, reusesID: len(doubts.ReusedIDs) > 0, hasUncomparedIDs: doubts.HasUncomparedIDs,
 	} {
 		if applies {
-			s.needed.addRisk(found, s.requested(), "")
+			needed.addRisk(found, s.requested(), "")
 		}
 	}
-	s.needed.details[countsUnchecked] = cmp.Or(doubts.UncheckedAdvice, s.needed.details[countsUnchecked])
+	needed.details[countsUnchecked] = cmp.Or(doubts.UncheckedAdvice, needed.details[countsUnchecked])
 }

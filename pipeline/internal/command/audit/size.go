@@ -25,7 +25,6 @@ type size struct {
 	plan    planner.Opened  // the live one
 	allowed stream.Warnings // those that the user accepts
 	report  *auditapi.Size
-	needed  *neededBackfill // of the pipeline
 
 	source backfill.DrySource
 	dry    *backfill.DryRun
@@ -60,6 +59,7 @@ type sink struct {
 	counts auditapi.Sink
 	table  *storedTable // nil if none is compared
 	inputs wrongInputs
+	needed *neededBackfill
 	*asInput
 	// unconfirmedInputs has the event times at which an input may count that the audit of its stage has not confirmed.
 	unconfirmedInputs warned.Ranges
@@ -82,7 +82,6 @@ func (a *audit) newSize(plan *planner.Plan) *size {
 		auditedInputs: map[string]engine.Gap{},
 		plan:          planner.Open(plan),
 		report:        describe(plan),
-		needed:        a.backfillOf(plan),
 		sinks:         map[string]*sink{},
 		gained:        map[string]bool{},
 		dropped:       map[string]bool{},
@@ -131,8 +130,11 @@ func (s *size) run(ctx context.Context) error {
 	}
 	s.describeRun()
 	s.assessRun()
-	s.isComputed[s.plan.Plan] = true
-	s.needed.changedSettings = append(s.needed.changedSettings, s.dry.ChangedSettings()...)
+	changedSettings := s.dry.ChangedSettings()
+	for _, k := range s.sinks {
+		k.needed.isComputed[s.plan.Plan] = true
+		k.needed.changedSettings = append(k.needed.changedSettings, changedSettings...)
+	}
 	return s.listStatements(ctx)
 }
 
@@ -147,6 +149,7 @@ func (s *size) locate(ctx context.Context) (err error) {
 		output, _ := s.source.Serde.Output(shared[0].Name) // The checks have refused topics whose names clash.
 		k := &sink{target: table.Targets(s.plan.Plan, shared[0].Name, output)[0]}
 		k.asInput = &asInput{wrongWindows: map[engine.Gap]bool{}, computableFrom: warned.Farthest, lastEstimatedStart: stream.None}
+		k.needed = s.backfillOf(s.plan.Plan, shared[0].Name)
 		k.oldWindows = map[engine.Gap]bool{}
 		k.renewedWindows = map[engine.Gap]bool{}
 		k.counts.Sink = k.target.Sink

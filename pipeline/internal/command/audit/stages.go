@@ -5,6 +5,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"sync"
 
 	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
 	"github.com/aggrun/aggrun/internal/report/words"
@@ -82,6 +83,7 @@ func (s *size) findWrongInputs(ctx context.Context) error {
 			return err
 		}
 		inputs := &s.sinks[name].inputs
+		source := sync.OnceValue(func() string { return s.sourceOf(link) })
 		var times, lost []warned.Range
 		for _, window := range slices.AppendSeq(revised, maps.Keys(earlier.wrongWindows)) {
 			counted := timesOfInput(link, window)
@@ -92,8 +94,9 @@ func (s *size) findWrongInputs(ctx context.Context) error {
 			if window.From < earlier.computableFrom || window.From <= earlier.lastEstimatedStart {
 				lost = append(lost, counted)
 			} else {
-				s.include(link.Writer, window)
-				s.needed.earlierStages[s.backfillOf(link.Writer)] = true
+				ofInputs := s.backfillOf(link.Writer, source())
+				s.include(ofInputs, link.Writer, window)
+				s.sinks[name].needed.earlierStages[ofInputs] = true
 			}
 		}
 		if len(times) > 0 {
@@ -225,7 +228,7 @@ func (s *size) concludeOfInputs(k *sink, window engine.Gap) conclusion {
 	s.needBackfill(k, window).withdraws = true
 	isTumbling := s.plan.Spec.Window.Kind() == spec.KindClock && s.plan.Advance == s.plan.Size
 	if !isTumbling || s.plan.Carries {
-		s.include(s.plan.Plan, engine.Gap{From: s.requested().From, To: s.plan.Pane(s.requested().To)})
+		s.include(k.needed, s.plan.Plan, engine.Gap{From: s.requested().From, To: s.plan.Pane(s.requested().To)})
 	}
 	return conclusion{auditapi.Different, reason}
 }

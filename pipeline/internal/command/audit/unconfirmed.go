@@ -59,7 +59,7 @@ func (s *size) assessInputs(link stages.Link, earlier *asInput) {
 	}
 	for _, period := range unconfirmed {
 		times := timesOfInputsIn(link, engine.Gap{From: period.From, To: period.To})
-		s.needed.addRisk(hasUnauditedInputs, times, "")
+		k.needed.addRisk(hasUnauditedInputs, times, "")
 		addPeriod(&k.unconfirmedInputs, times)
 		addPeriod(&k.unconfirmed, times)
 	}

@@ -30,12 +30,17 @@ const transactionPatience = 15 * time.Minute
 // marks are taken later, and the checks of the pipeline report the cause.
 func (a *audit) markSources(ctx context.Context) {
 	listed, _ := a.Cluster.List(ctx, 0)
+	a.topics = listed.Names()
 	topics := slices.DeleteFunc(listed.Names(), func(topic string) bool {
 		return listed[topic].Err != nil || !slices.ContainsFunc(a.Loaded, func(plan *planner.Plan) bool {
-			return a.selects(plan) && (plan.Matches(topic, a.Loaded) || declaresWindows(plan, topic))
+			return a.selects(plan) && (a.reads(plan, topic) || declaresWindows(plan, topic))
 		})
 	})
 	_, _, _ = cluster.AwaitStable(ctx, a.Cluster, topics, a.marks, time.Time{}, nil)
+}
+
+func (a *audit) reads(plan *planner.Plan, topic string) bool {
+	return plan.Matches(topic, a.Loaded) && (a.Reads == nil || a.Reads(plan.Spec.Name, topic))
 }
 
 func declaresWindows(plan *planner.Plan, topic string) bool {
@@ -63,7 +68,7 @@ func (s *size) awaitTransactions(ctx context.Context) error {
 // reportHidden reports a sink whose source has a transaction that has not ended.
 func (s *size) reportHidden(k *sink) error {
 	addPeriod(&k.unconfirmed, s.requested())
-	s.needed.addRisk(isUnaudited, s.requested(), "")
+	k.needed.addRisk(isUnaudited, s.requested(), "")
 	return s.recordPeriod(k, s.wholePeriod(), unchecked("Transactions have been open for "+words.Duration(transactionPatience)+
 		" in "+cluster.NamePartitions(k.hidden)+", and hide later records. "+cluster.FindHangingAdvice+"."))
 }
@@ -76,7 +81,7 @@ func (s *size) reportUnwritten() error {
 			return slices.ContainsFunc(topic.Partitions, func(id stream.Partition) bool { return s.marks[id] > 0 })
 		})
 		if hasRecords {
-			s.needed.addRisk(isUnaudited, s.requested(), "")
+			s.backfillOf(s.plan.Plan, shared[0].Name).addRisk(isUnaudited, s.requested(), "")
 		}
 		if !hasRecords || s.To.IsZero() {
 			for _, topic := range shared {

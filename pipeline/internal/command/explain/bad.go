@@ -3,12 +3,14 @@ package explain
 import (
 	"context"
 	"log/slog"
+	"maps"
 	"math"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/aggrun/aggrun/internal/commandapi/explainapi"
+	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -112,6 +114,23 @@ func (p *printer) printBadRecords() error {
 	})
 }
 
+// noteBad names a bad record of some kind, unless enough of that kind have been named.
+func (p *printer) noteBad(place, kind, rest string) {
+	p.badByKind[kind]++
+	if p.badByKind[kind] <= mostListed {
+		p.Note(place + " is a bad record" + kind + rest)
+	}
+}
+
+// countUnsaid counts the bad records that noteBad has not named.
+func (p *printer) countUnsaid() {
+	for _, kind := range slices.Sorted(maps.Keys(p.badByKind)) {
+		if more := p.badByKind[kind] - mostListed; more > 0 {
+			p.Note("the notes leave out " + words.Plural(more, "more bad record") + kind + ". To list all, run aggrun audit with --format json.")
+		}
+	}
+}
+
 // printBad prints the selected rows of a bad record, or names its position if it may have any.
 func (p *printer) printBad(id stream.Partition, bad *stream.BadRecord) error {
 	if bad.LeftOut || !p.mayBeInWindow(id, bad) {
@@ -126,11 +145,11 @@ func (p *printer) printBad(id stream.Partition, bad *stream.BadRecord) error {
 		place += " (dismissed)"
 	}
 	if b == nil && p.timesOf(id, bad) == nil {
-		p.Note(place + " is a bad record whose time cannot be read. It may be of any window, so it is not among the rows.")
+		p.noteBad(place, " whose time cannot be read", ". It may be of any window, so it is not among the rows.")
 		return nil
 	}
 	if b == nil {
-		p.Note(place + " is a bad record whose group cannot be read. It may be anybody's, so it is not among the rows.")
+		p.noteBad(place, " whose group cannot be read", ". It may be anybody's, so it is not among the rows.")
 		return nil
 	}
 	printed := 0
@@ -144,9 +163,9 @@ func (p *printer) printBad(id stream.Partition, bad *stream.BadRecord) error {
 		printed++
 	}
 	if printed == len(b.Offsets) {
-		p.Note(place + " is a bad record: " + bad.Reason)
+		p.noteBad(place, "", ": "+bad.Reason)
 	} else if printed > 0 { // The reason may quote a row of another group.
-		p.Note(place + " is a bad record with several rows, of which none counts.")
+		p.noteBad(place, " with several rows", ", of which none counts.")
 	}
 	return nil
 }

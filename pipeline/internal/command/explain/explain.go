@@ -70,9 +70,20 @@ func New(plan *planner.Plan, o explainapi.Options) (e *Explainer, err error) {
 	return e, err
 }
 
+// Selects returns the preflight.Known.Selects that leaves the topics of the selected sink.
+func (e *Explainer) Selects() func(pipeline, topic string) bool {
+	if e.selector.sink == "" {
+		return nil
+	}
+	return func(_, topic string) bool { return e.selector.hasSink(e.plan.Sink(topic)) }
+}
+
 // Run passes the rows to Options.Row. It fails if there are none, but the report then still has any results.
 func (e *Explainer) Run(ctx context.Context, source backfill.DrySource) (report explainapi.Report, err error) {
 	e.source = source
+	if sinks := len(source.Topics.BySink()); sinks > 1 {
+		e.Note(fmt.Sprintf("this explains the results of %d sinks. For those of one topic, add --for '$topic=%s'.", sinks, source.Topics[0].Name))
+	}
 	if err := e.awaitTransactions(ctx); err != nil {
 		return report, err
 	}
@@ -93,6 +104,7 @@ func (e *Explainer) Run(ctx context.Context, source backfill.DrySource) (report 
 	if err := p.printBadRecords(); err != nil {
 		return report, err
 	}
+	p.countUnsaid()
 	report = explainapi.Report{Start: e.local(e.window.start), End: e.local(e.window.end), Rows: p.counts}
 	report.Results, err = e.compare(ctx, p.samples)
 	if err == nil && len(p.counts) == 0 {

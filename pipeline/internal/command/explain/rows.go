@@ -82,9 +82,10 @@ type printer struct {
 	columns map[string]int // the index in names of each value
 	values  []any          // the row that is being made
 
-	counts  map[string]int64 // the printed rows by outcome
-	samples sampleSizes
-	offsets cluster.Ranges // from the first to the last row in the time of the window, whatever its group
+	counts    map[string]int64 // the printed rows by outcome
+	badByKind map[string]int   // the bad records that may be in the window, by the words that describe them
+	samples   sampleSizes
+	offsets   cluster.Ranges // from the first to the last row in the time of the window, whatever its group
 }
 
 func (e *Explainer) newPrinter(ctx context.Context) *printer {
@@ -95,6 +96,7 @@ func (e *Explainer) newPrinter(ctx context.Context) *printer {
 		names:     []string{topicName, "$partition", "$offset", "$time", "$outcome"},
 		columns:   map[string]int{},
 		counts:    map[string]int64{},
+		badByKind: map[string]int{},
 		samples:   sampleSizes{},
 		offsets:   cluster.Ranges{},
 	}

@@ -46,13 +46,15 @@ func newSelector(plan planner.Opened, written []string) (*selector, error) {
 		seen = append(seen, name)
 
 		part, entry := findPart(plan, name)
-		switch {
-		case part >= 0:
-			s.conditions = append(s.conditions, condition{part: part, entry: entry, text: text, ofSpan: isOfSpan(plan, part)})
-		case name == topicName && !plan.OneSink():
-			s.sink = plan.Sink(text)
-		default:
+		choosesSink := name == topicName && planner.HasSeveralSinks(plan.Plan)
+		if part < 0 && !choosesSink {
 			return nil, unknownName(plan, name)
+		}
+		if part >= 0 {
+			s.conditions = append(s.conditions, condition{part: part, entry: entry, text: text, ofSpan: isOfSpan(plan, part)})
+		}
+		if choosesSink {
+			s.sink = plan.Sink(strings.Trim(text, `"`))
 		}
 	}
 	return s, nil
@@ -81,7 +83,7 @@ func isOfSpan(plan planner.Opened, part int) bool {
 
 func unknownName(plan planner.Opened, name string) error {
 	known := slices.Clone(plan.Spec.Keys())
-	if !plan.OneSink() && !slices.Contains(known, topicName) {
+	if planner.HasSeveralSinks(plan.Plan) && !slices.Contains(known, topicName) {
 		known = append(known, topicName)
 	}
 	if len(known) == 0 {

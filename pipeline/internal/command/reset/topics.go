@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
-	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -67,7 +66,7 @@ func (l *List) sourcesByOutput(p *planner.Plan) map[string][]string {
 	slices.Sort(sources)
 
 	byOutput := map[string][]string{}
-	if hasFixedSink(p) {
+	if !planner.HasSeveralSinks(p) {
 		for _, output := range p.Outputs("") {
 			byOutput[output] = nil
 		}
@@ -81,11 +80,6 @@ func (l *List) sourcesByOutput(p *planner.Plan) map[string][]string {
 		}
 	}
 	return byOutput
-}
-
-// hasFixedSink reports whether the names of a pipeline's sinks are the same for all source topics.
-func hasFixedSink(p *planner.Plan) bool {
-	return planner.Open(p).OneSink() && !stream.Captures.MatchString(p.Spec.Sink.Topic)
 }
 
 // checkSpecs keeps a topic that is not only a product of its pipeline.

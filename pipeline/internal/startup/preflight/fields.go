@@ -26,7 +26,7 @@ func (c *check) checkFields(ctx context.Context) error {
 			latest[a.Source] = append(latest[a.Source], described{s})
 		}
 	}
-	if err := c.plan.CheckNames(bySource(latest)); err != nil {
+	if err := c.plan.CheckNames(bySource(latest)); err != nil && c.Selects == nil { // Other topics may have these names.
 		f := finding.New(finding.NameUnused, "Some names in fields, map, without or exclude_fields have no effect")
 		c.warnAtEach(f.With("missing", err), err, spelling(err))
 	}
@@ -49,10 +49,24 @@ func (c *check) checkFields(ctx context.Context) error {
 	case cluster.IsUserError(err) && (c.Joined || len(c.report.Topics.Transient()) > 0):
 		f := finding.New(finding.FieldNotSeen, "The topics that are currently being read do not match the spec")
 		c.warnAtEach(f.With("missing", err), err, "")
+	case cluster.IsUserError(err) && c.Selects != nil:
+		return c.checkFieldsOfAll(ctx)
 	default:
 		return c.refuse(finding.FieldMissing, "", err)
 	}
 	return nil
+}
+
+// checkFieldsOfAll is for a field that the selected topics lack. Only the other topics can tell it from a misspelled one.
+func (c *check) checkFieldsOfAll(ctx context.Context) error {
+	known := c.Known
+	known.Selects = nil
+	known.Memory = nil
+	whole, err := Check(ctx, c.plan, c.cluster, c.schemas, known)
+	if slices.ContainsFunc(whole.Findings, func(f finding.Finding) bool { return f.Code == finding.FieldMissing }) {
+		c.report.Refusal = whole.Refusal
+	}
+	return err
 }
 
 // warnOfNewestSchemas reports the fields that only older schemas have, or may have. listed is from withVersions.

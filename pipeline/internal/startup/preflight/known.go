@@ -30,6 +30,10 @@ type Known struct {
 
 	CompleteFrom *int64 // as in checkpoint.Origin
 
+	// Selects limits a command to some source topics, of which it has either all or none for each sink. The checks ask
+	// nothing about the others. It may be nil.
+	Selects func(pipeline, topic string) bool
+
 	// Sample is about how many of the last records of each topic the report is to have. If it is not
 	// 0, the report also has what a worker finds out only after it has joined its group.
 	Sample int64
@@ -65,6 +69,11 @@ func (k Known) reads(topic string) bool {
 	}
 	_, ok := slices.BinarySearch(k.Running.Topics, topic)
 	return ok
+}
+
+// IsSelected reports whether Known.Selects leaves a source topic to a plan.
+func IsSelected(k Known, plan *planner.Plan, topic string) bool {
+	return k.Selects == nil || k.Selects(plan.Spec.Name, topic)
 }
 
 // origin decides where topics without a commit begin.

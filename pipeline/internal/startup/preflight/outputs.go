@@ -109,7 +109,8 @@ func isOriginal(r *kgo.Record) bool {
 func isMeant(c *check, a *Topic, list kadm.TopicDetails) bool {
 	written := a.content == output || strings.HasSuffix(strings.TrimSuffix(a.Name, "-updates"), "-aggregated") || strings.HasSuffix(a.Name, "-dead-letter")
 	return a.content == original || slices.ContainsFunc(patterns(c, a.Name), func(pattern string) bool {
-		return (!written || !c.Memory.mixed[pattern]) && !extendsMatch(c, a.Name, pattern, list)
+		mayBeMixed := c.Memory.mixed[pattern] || c.Selects != nil // The topics that are not selected are not looked at.
+		return (!written || !mayBeMixed) && !extendsMatch(c, a.Name, pattern, list)
 	})
 }
 

@@ -42,6 +42,8 @@ type Request struct {
 	Lateness time.Duration
 	// Withdraw asks for a tombstone for each existing result that the spec no longer yields. It needs the mode Overwrite.
 	Withdraw bool
+	// Topics has the globs of --topic. The caller applies them when it finds Source.Topics.
+	Topics []string
 	// Progress is called often, always by one goroutine. It may be nil.
 	Progress func(Progress)
 }

@@ -1,0 +1,279 @@
+package main
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// This file tests --topic, and the commands that are printed with it. The pipeline is that of auditstage_test.go, but reads
+// the topics MY-in-dome, MY-in-mount and MY-in-wind, each of which has its own sink, such as MY-dome.1d.
+
+var instruments = []string{"dome", "mount", "wind"}
+
+// playTopics is playAudits for these topics. Each has the records of group a, and a field that the others lack.
+func playTopics(t *testing.T, cases map[string]func(*auditStage)) {
+	for name, play := range cases {
+		cases[name] = func(s *auditStage) {
+			s.set("source: {regex: 'MY-in-([a-z]+)[0-9]*', format: json, time: {field: t, unit: s}}",
+				"sink: {topic: 'MY-{1}.{size}', partitions: 1, config: {retention.ms: -1}}")
+			for _, name := range instruments {
+				s.addInstrument(name)
+			}
+			play(s)
+		}
+	}
+	playAudits(t, cases)
+}
+
+func (s *auditStage) addInstrument(name string) {
+	s.CreateTopic(s.t, "in-"+name, 1)
+	var all []*kgo.Record
+	for at := december(1, 0); at.Before(december(5, 12)); at = at.Add(time.Hour) {
+		all = append(all, s.reading(name, at, 1))
+	}
+	s.produce(all...)
+}
+
+func (s *auditStage) reading(instrument string, at time.Time, x int) *kgo.Record {
+	value := fmt.Appendf(nil, `{"t":%d,"g":"a","x":%d,%q:1}`, at.Unix(), x, instrument)
+	return &kgo.Record{Topic: s.Prefix + "in-" + instrument, Timestamp: at, Value: value}
+}
+
+// addLate writes a record that adds 100 to a day.
+func (s *auditStage) addLate(instrument string, day int) {
+	s.produce(s.reading(instrument, december(day, 12).Add(30*time.Minute), 100))
+}
+
+// wantWritten compares how many records a function adds to some sinks.
+func (s *auditStage) wantWritten(want map[string]int, write func()) {
+	s.t.Helper()
+	got := map[string]int{}
+	for sink := range want {
+		got[sink] = -len(s.records(s.Prefix + sink))
+	}
+	write()
+	for sink := range want {
+		got[sink] += len(s.records(s.Prefix + sink))
+	}
+	if !maps.Equal(got, want) {
+		s.t.Errorf("the sinks have gained %v records, want %v", got, want)
+	}
+}
+
+func (s *auditStage) backfills(flags string) outcome {
+	args := []string{"backfill", "-f", s.path(), "--from", "2025-12-01", "--to", "2025-12-05"}
+	return s.run(append(args, strings.Fields(strings.ReplaceAll(flags, "MY-", s.Prefix))...)...)
+}
+
+func (s *auditStage) mustBackfill(flags string) {
+	s.t.Helper()
+	if o := s.backfills(flags); o.code != 0 {
+		s.t.Fatalf("backfill %s exits with %d:\n%s%s", flags, o.code, o.stdout, o.stderr)
+	}
+}
+
+// wantCommands compares the repairs of a report, from --only on. Those that need a review end with a question mark.
+func (s *auditStage) wantCommands(report auditReport, want ...string) {
+	s.t.Helper()
+	var got []string
+	for _, repair := range report.Summary.Repairs {
+		_, flags, _ := strings.Cut(strings.ReplaceAll(repair.Command, s.Prefix, ""), "--only ")
+		got = append(got, flags+textIf(repair.Review, "?"))
+	}
+	if !slices.Equal(got, want) {
+		s.t.Errorf("the repairs are %q, want %q:\n%s", got, want, report.stdout)
+	}
+}
+
+// laterStage adds up the days of the dome and the mount over two days.
+const laterStage = `  MY-q:
+    source: {topics: [MY-dome.1d, MY-mount.1d], format: json}
+    window: 2d
+    idle: off
+    group_by: g
+    aggregates: {total: sum(total)}
+    sink: {topic: MY-both, partitions: 1, config: {retention.ms: -1}}
+`
+
+func TestEndToEndSelectedBackfill(t *testing.T) {
+	playTopics(t, map[string]func(*auditStage){
+		"other sinks stay as they are, and no hash changes": func(s *auditStage) {
+			s.deploy("rollups: [2d]")
+			s.wantWritten(map[string]int{"dome.1d": 4, "dome.2d": 1, "mount.1d": 0, "mount.2d": 0, "wind.1d": 4}, func() {
+				s.mustBackfill("--overwrite --topic *-dome --topic MY-in-w?nd")
+			})
+			s.wantWritten(map[string]int{"dome.1d": 0, "dome.2d": 0, "mount.1d": 4, "wind.1d": 0}, func() { s.mustBackfill("--overwrite") })
+			s.wantWritten(map[string]int{"mount.1d": 0}, func() { s.mustBackfill("--overwrite --topic *-mount") })
+		},
+		"withdraw": func(s *auditStage) {
+			s.deploy()
+			s.set("group_by: x")
+			s.wantWritten(map[string]int{"dome.1d": 8, "mount.1d": 0, "wind.1d": 0}, func() {
+				s.mustBackfill("--overwrite --withdraw --topic *-dome")
+			})
+			s.finds(0, "--topic *-dome", 4)
+		},
+		"a shared sink has all its inputs": func(s *auditStage) {
+			s.addInstrument("dome2")
+			s.deploy()
+			s.mustBackfill("--overwrite --topic *-dome2")
+			s.finds(0, "", 12)
+			s.finds(0, "--topic *-dome", 4)
+		},
+		"another sink gets only the selected topics": func(s *auditStage) {
+			s.deploy()
+			s.mustBackfill("--sink MY-trial --topic *-dome")
+			trial := s.records(s.Prefix + "trial")
+			if len(trial) != 4 || !strings.Contains(string(trial[0].Value), `"total":24`) {
+				s.t.Errorf("want the four days of the dome, but got %v", trial)
+			}
+		},
+		"later stages": func(s *auditStage) {
+			s.others = laterStage
+			s.deploy()
+			s.wantWritten(map[string]int{"wind.1d": 4, "both": 0}, func() { s.mustBackfill("--overwrite --topic *-wind") })
+			s.wantWritten(map[string]int{"dome.1d": 4, "mount.1d": 0, "both": 1}, func() { s.mustBackfill("--overwrite --topic *-dome") })
+			s.finds(0, "--only MY-q", 2)
+		},
+		"a glob that selects nothing": func(s *auditStage) {
+			s.others = laterStage
+			s.deploy()
+			s.wantWritten(map[string]int{"dome.1d": 0}, func() {
+				for _, flags := range []string{"--topic *-dome --topic MY-in-mout", "--topic MY-in", "--only MY-q --topic *-dome"} {
+					if o := s.backfills("--overwrite " + flags); o.code != 1 || !strings.Contains(o.stderr, "matches no source topic") {
+						s.t.Errorf("backfill %s exits with %d:\n%s", flags, o.code, o.stderr)
+					}
+				}
+			})
+			s.says(1, "--topic MY-in-mout", "matches no source topic", "MY-in-mount")
+		},
+	})
+}
+
+func TestEndToEndSelectedAudit(t *testing.T) {
+	playTopics(t, map[string]func(*auditStage){
+		"a repair writes only what is wrong": func(s *auditStage) {
+			s.deploy()
+			s.addLate("dome", 1)
+			s.addLate("wind", 4)
+			s.finds(0, "--topic *-mount", 4)
+			report := s.finds(2, "", 10, "dome.1d 1 a different 124/24", "wind.1d 4 a different 124/24")
+			s.wantCommands(report,
+				"p --topic in-dome --from 2025-12-01 --to 2025-12-02 --overwrite",
+				"p --topic in-wind --from 2025-12-04 --to 2025-12-05 --overwrite")
+			s.wantWritten(map[string]int{"dome.1d": 1, "mount.1d": 0, "wind.1d": 1}, func() { s.repair(report, 12) })
+		},
+		"topics with the same windows share a command": func(s *auditStage) {
+			s.deploy()
+			s.addLate("dome", 2)
+			s.addLate("wind", 2)
+			report, _ := s.reportOf(2, "")
+			s.wantCommands(report, "p --topic in-dome --topic in-wind --from 2025-12-02 --to 2025-12-03 --overwrite")
+			report, _ = s.reportOf(2, "--topic *-wind")
+			s.wantCommands(report, "p --topic in-wind --from 2025-12-02 --to 2025-12-03 --overwrite")
+			s.addLate("mount", 2)
+			report, _ = s.reportOf(2, "")
+			s.wantCommands(report, "p --from 2025-12-02 --to 2025-12-03 --overwrite")
+		},
+		"the risk of one topic stays with that topic": func(s *auditStage) {
+			s.deploy()
+			s.produce(&kgo.Record{Topic: s.Prefix + "in-dome", Timestamp: december(2, 0), Value: fmt.Appendf(nil, `{"t":%d,"g":"a","x":[]}`, december(2, 0).Unix())})
+			s.addLate("dome", 2)
+			s.addLate("mount", 2)
+			s.addLate("mount", 3)
+			s.addLate("wind", 1)
+			s.addLate("wind", 3)
+			report, _ := s.reportOf(2, "")
+			s.wantCommands(report,
+				"p --topic in-mount --topic in-wind --from 2025-12-01 --to 2025-12-04 --overwrite",
+				"p --topic in-dome --from 2025-12-02 --to 2025-12-03 --overwrite?")
+		},
+		"a shared command takes in no window that needs a review": func(s *auditStage) {
+			s.deploy()
+			s.produce(&kgo.Record{Topic: s.Prefix + "in-dome", Timestamp: december(2, 0), Value: fmt.Appendf(nil, `{"t":%d,"g":"a","x":[]}`, december(2, 0).Unix())})
+			s.addLate("dome", 1)
+			s.addLate("wind", 1)
+			s.addLate("wind", 2)
+			report, _ := s.reportOf(2, "")
+			s.wantCommands(report,
+				"p --topic in-dome --from 2025-12-01 --to 2025-12-02 --overwrite",
+				"p --topic in-wind --from 2025-12-01 --to 2025-12-03 --overwrite",
+				"p --topic in-dome --from 2025-12-02 --to 2025-12-03 --overwrite?")
+		},
+		"a new topic is not repaired with the others": func(s *auditStage) {
+			s.deploy()
+			for _, name := range instruments {
+				s.addLate(name, 2)
+			}
+			s.addInstrument("camera")
+			report, _ := s.reportOf(2, "")
+			s.wantCommands(report, "p --topic in-dome --topic in-mount --topic in-wind --from 2025-12-02 --to 2025-12-03 --overwrite")
+		},
+		"later stages": func(s *auditStage) {
+			s.others = laterStage
+			s.deploy()
+			s.addLate("dome", 2)
+			s.finds(0, "--topic *-wind", 4)
+			report, _ := s.reportOf(2, "--topic *-dome")
+			s.wantCommands(report,
+				"p --topic in-dome --from 2025-12-02 --to 2025-12-03 --overwrite",
+				"q --from 2025-12-02 --to 2025-12-04 --overwrite --withdraw?")
+			s.wantPrinted(report.outcome, "MY-mount.1d were not compared")
+			report, _ = s.reportOf(2, "")
+			s.wantWritten(map[string]int{"dome.1d": 1, "mount.1d": 0, "both": 1}, func() { s.repair(report, 14) })
+		},
+		"many sinks have a total": func(s *auditStage) {
+			s.deploy("rollups: [2d, 3d, 4d]")
+			s.addLate("dome", 4)
+			o := s.ask(2, "")
+			s.wantPrinted(o, "MY-dome.1d", "12 sinks", "are not listed")
+			if strings.Contains(o.stdout, "mount.1d") {
+				s.t.Errorf("a sink whose results are all equal is listed:\n%s", o.stdout)
+			}
+		},
+	})
+}
+
+func TestEndToEndExplainOfManyTopics(t *testing.T) {
+	explain := func(s *auditStage, flags ...string) outcome {
+		return s.run(append([]string{"explain", "-f", s.path(), "--at", "2025-12-02"}, flags...)...)
+	}
+	playTopics(t, map[string]func(*auditStage){
+		"results that are alike are counted": func(s *auditStage) {
+			for _, name := range strings.Fields("a b c d e f g h") {
+				s.addInstrument(name)
+			}
+			s.deploy("rollups: [2d]")
+			s.addLate("wind", 2)
+			o := explain(s)
+			if first, _, _ := strings.Cut(o.stderr, "\n"); o.code != 2 || !strings.Contains(first, "--for '$topic=") {
+				s.t.Errorf("explain exits with %d, and its first note is %q", o.code, first)
+			}
+			s.wantPrinted(o, "MY-wind.1d", "the source has 25", "9 more results")
+			if n := strings.Count(o.stdout, "recomputed"); n != 2 {
+				s.t.Errorf("%d results are printed, want 2", n)
+			}
+			if o := explain(s, "--window", "1d", "--for", "$topic="+s.Prefix+"in-dome"); o.code != 0 || o.stderr != "" || strings.Contains(o.stdout, "in-wind") {
+				s.t.Errorf("the explanation of one topic is %+v", o)
+			}
+			s.wantPrinted(explain(s, "--for", "$topic=typo"), "does not exist")
+		},
+		"bad records that are alike are counted": func(s *auditStage) {
+			for range 25 {
+				s.produce(&kgo.Record{Topic: s.Prefix + "in-dome", Timestamp: december(2, 0), Value: []byte("{")})
+			}
+			s.deploy()
+			o := explain(s)
+			s.wantPrinted(o, "leave out 5 more bad records whose")
+			if n := strings.Count(o.stderr, "is a bad record"); n != 20 {
+				s.t.Errorf("%d bad records are named, want 20:\n%s", n, o.stderr)
+			}
+		},
+	})
+}

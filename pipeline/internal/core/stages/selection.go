@@ -1,0 +1,129 @@
+package stages
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
+
+// This file says what the option --topic of audit and backfill selects, and which topics a printed command has to name.
+//
+// A result cannot be computed from a part of its records, so the option selects whole sinks. If dome-1 and dome-2 both feed
+// the sink dome-1m, --topic dome-1 also reads dome-2. If a second pipeline of the command adds dome-1m and mount-1m up to
+// site-1h, that sink is selected too, but the sink mount-1m is only read.
+
+// Selection has the sinks that a command is limited to.
+type Selection struct {
+	plans  map[string]*planner.Plan // those of the command, by name
+	loaded []*planner.Plan
+	sinks  map[selectedSink]bool
+}
+
+// selectedSink is a sink of the first window size. Rollups share its source topics.
+type selectedSink struct{ pipeline, sink string }
+
+// Select returns the sinks of the named pipelines that are fed by the topics which match the globs. existing has the
+// topics of the cluster. A glob that selects nothing is an error, since the user would take its topics for checked.
+func Select(globs, existing, pipelines []string, loaded []*planner.Plan) (*Selection, error) {
+	s := &Selection{plans: map[string]*planner.Plan{}, loaded: loaded, sinks: map[selectedSink]bool{}}
+	sources := slices.Clone(existing)
+	for _, plan := range loaded {
+		if slices.Contains(pipelines, plan.Spec.Name) {
+			s.plans[plan.Spec.Name] = plan
+			sources = append(sources, plan.Exact()...)
+		}
+	}
+	for _, glob := range globs {
+		isUsed := false
+		for _, topic := range sources {
+			if stream.GlobMatches(glob, topic) && s.addReaders(topic, nil) {
+				isUsed = true
+			}
+		}
+		if !isUsed {
+			return nil, fmt.Errorf("--topic %s matches no source topic of the selected pipelines%s", glob, planner.DidYouMean(glob, s.readAmong(sources)))
+		}
+	}
+	return s, nil
+}
+
+// addReaders selects the sinks that a topic feeds, and reports whether there are any. writer is the plan that writes the
+// topic, or nil. Its own sinks are left out, so that the topics of a command for one pipeline say all that it writes.
+func (s *Selection) addReaders(topic string, writer *planner.Plan) (isRead bool) {
+	for _, reader := range s.plans {
+		var sources []string
+		if reader != writer && reader.Matches(topic, s.loaded) {
+			sources = []string{topic}
+		} else if reader != writer && planner.Open(reader).Declares(topic) {
+			sources = reader.Exact()
+		}
+		for _, source := range sources {
+			s.add(reader, source)
+			isRead = true
+		}
+	}
+	return isRead
+}
+
+// add selects the sinks of a source topic, and those of the later stages.
+func (s *Selection) add(plan *planner.Plan, source string) {
+	id := selectedSink{plan.Spec.Name, plan.Sink(source)}
+	if s.sinks[id] {
+		return
+	}
+	s.sinks[id] = true
+	for _, sink := range plan.Sinks(source) {
+		s.addReaders(sink, plan)
+		if updates := plan.Spec.Updates.TopicOf(sink); updates != "" {
+			s.addReaders(updates, plan)
+		}
+	}
+}
+
+func (s *Selection) readAmong(topics []string) (read []string) {
+	for _, plan := range s.plans {
+		read = append(read, slices.DeleteFunc(slices.Clone(topics), func(topic string) bool { return !plan.Matches(topic, s.loaded) })...)
+	}
+	slices.Sort(read)
+	return read
+}
+
+// HasPipeline reports whether any sink of a pipeline is selected.
+func (s *Selection) HasPipeline(name string) bool {
+	for id := range s.sinks {
+		if id.pipeline == name {
+			return true
+		}
+	}
+	return false
+}
+
+// Has reports whether the sinks of a source topic are selected in one of the command's pipelines.
+func (s *Selection) Has(pipeline, source string) bool {
+	return s.sinks[selectedSink{pipeline, s.plans[pipeline].Sink(source)}]
+}
+
+// mostNamed is how many topics a worker's command names. One for more than that covers the whole pipeline.
+const mostNamed = 20
+
+// TopicsFor returns the values of --topic that select some sinks of a plan, which may be of any window size. sources has
+// the topics that the plan reads, sorted. It returns nil if the command should cover the whole pipeline.
+func TopicsFor(plan *planner.Plan, sources, sinks []string) (topics []string) {
+	if len(sinks) > mostNamed {
+		return nil
+	}
+	isSeen := map[string]bool{}
+	for _, source := range sources {
+		own := plan.Sinks(source)
+		if !isSeen[own[0]] && slices.ContainsFunc(own, func(sink string) bool { return slices.Contains(sinks, sink) }) {
+			topics = append(topics, source)
+		}
+		isSeen[own[0]] = true
+	}
+	if len(topics) == len(isSeen) || len(topics) > mostNamed {
+		return nil
+	}
+	return topics
+}

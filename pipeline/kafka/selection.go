@@ -1,0 +1,35 @@
+package kafka
+
+import (
+	"context"
+	"slices"
+
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stages"
+)
+
+// selectTopics limits a command to the sinks that the globs of --topic select, and returns the plans that have any. Without
+// globs, it changes nothing. The loaded plans decide, so that another --sink does not change what a glob means.
+func (cfg *Config) selectTopics(ctx context.Context, globs []string, plans []*planner.Plan) ([]*planner.Plan, error) {
+	if len(globs) == 0 {
+		return plans, nil
+	}
+	list, err := cfg.common.cluster.List(ctx, 0)
+	if err != nil {
+		return nil, cluster.Denied(err, "list topics")
+	}
+	selection, err := stages.Select(globs, list.Names(), namesOf(plans), cfg.Writers)
+	if err != nil {
+		return nil, err
+	}
+	cfg.selects = selection.Has
+	return slices.DeleteFunc(slices.Clone(plans), func(p *planner.Plan) bool { return !selection.HasPipeline(p.Spec.Name) }), nil
+}
+
+func namesOf(plans []*planner.Plan) (names []string) {
+	for _, p := range plans {
+		names = append(names, p.Spec.Name)
+	}
+	return names
+}
