@@ -18,9 +18,6 @@ import (
 // Sink is the topic that results of a source topic go to.
 func (p *Plan) Sink(topic string) string { return p.sinkBy(p.Spec.Sink.Topic, topic) }
 
-// HasSeveralSinks reports whether the sink of a plan depends on the source topic, through its name or a capture group.
-func HasSeveralSinks(p *Plan) bool { return p.Sink("") != p.Spec.Sink.Topic }
-
 // sinkBy fills in a template like sink.topic.
 func (p *Plan) sinkBy(template, topic string) string {
 	name := strings.ReplaceAll(template, stream.Placeholder, topic)

@@ -8,7 +8,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// This file says what the option --topic of audit and backfill selects, and which topics a printed command has to name.
+// This file says what the option --topic of audit and backfill selects.
 //
 // A result cannot be computed from a part of its records, so the option selects whole sinks. If dome-1 and dome-2 both feed
 // the sink dome-1m, --topic dome-1 also reads dome-2. If a second pipeline of the command adds dome-1m and mount-1m up to
@@ -103,27 +103,4 @@ func (s *Selection) HasPipeline(name string) bool {
 // Has reports whether the sinks of a source topic are selected in one of the command's pipelines.
 func (s *Selection) Has(pipeline, source string) bool {
 	return s.sinks[selectedSink{pipeline, s.plans[pipeline].Sink(source)}]
-}
-
-// mostNamed is how many topics a worker's command names. One for more than that covers the whole pipeline.
-const mostNamed = 20
-
-// TopicsFor returns the values of --topic that select some sinks of a plan, which may be of any window size. sources has
-// the topics that the plan reads, sorted. It returns nil if the command should cover the whole pipeline.
-func TopicsFor(plan *planner.Plan, sources, sinks []string) (topics []string) {
-	if len(sinks) > mostNamed {
-		return nil
-	}
-	isSeen := map[string]bool{}
-	for _, source := range sources {
-		own := plan.Sinks(source)
-		if !isSeen[own[0]] && slices.ContainsFunc(own, func(sink string) bool { return slices.Contains(sinks, sink) }) {
-			topics = append(topics, source)
-		}
-		isSeen[own[0]] = true
-	}
-	if len(topics) == len(isSeen) || len(topics) > mostNamed {
-		return nil
-	}
-	return topics
 }

@@ -20,7 +20,6 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/guard"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
-	"github.com/aggrun/aggrun/pipeline/internal/core/stages"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/export/table"
 	"github.com/aggrun/aggrun/pipeline/registry"
@@ -123,7 +122,7 @@ func (e *Exporter) signal() {
 func (e *Exporter) commandsFor(sink string) advice.Commands {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return advice.ForTopics(e.Commands, stages.TopicsFor(e.Plan, slices.Sorted(maps.Keys(e.sources)), []string{sink}))
+	return advice.ForTopics(e.Commands, planner.TopicsFor(e.Plan, slices.Sorted(maps.Keys(e.sources)), []string{sink}))
 }
 
 func (e *Exporter) targetOf(sink string) table.Target {

@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"github.com/aggrun/aggrun/internal/report/advice"
-	"github.com/aggrun/aggrun/pipeline/internal/core/stages"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 )
 
 // This file keeps the set of a pipeline's source topics, which grows when a new topic matches a source's pattern.
@@ -22,7 +22,7 @@ type Topics struct {
 
 // CommandsFor returns commands whose backfills and audits cover some sinks of the pipeline, and as few others as possible.
 func CommandsFor(p *Pipeline, sinks ...string) advice.Commands {
-	return advice.ForTopics(p.Commands, stages.TopicsFor(p.Plan, p.Topics.Names(), sinks))
+	return advice.ForTopics(p.Commands, planner.TopicsFor(p.Plan, p.Topics.Names(), sinks))
 }
 
 // SetUnused notes which topics match the sources, but are left out until somebody changes them or the spec.
