@@ -202,15 +202,35 @@ func (w *view) keep(polled []*kgo.Record) {
 	if backfilled { // Its old windows must not push out the last ones.
 		w.kept = withoutReplaced(w.kept)
 	}
-	bytes := sizeOf(w.kept...)
-	drop := 0
-	for len(w.kept)-drop > viewRecords || bytes > viewBytes {
-		bytes -= sizeOf(w.kept[drop])
-		drop++
+	if len(w.kept) > viewRecords || sizeOf(w.kept...) > viewBytes {
+		w.kept = trimmed(w.kept)
 	}
-	if drop > 0 {
-		w.kept = slices.Clone(w.kept[drop:])
+}
+
+// trimmed drops the oldest results until the rest fit into a view. It takes them only from sinks that have more than
+// their share, so that a busy topic does not push out the few results of a quiet one.
+func trimmed(all []*kgo.Record) (kept []*kgo.Record) {
+	counts := map[string]int{}
+	sizes := map[string]int{}
+	for _, r := range all {
+		counts[r.Topic]++
+		sizes[r.Topic] += sizeOf(r)
 	}
+	count := len(all)
+	size := sizeOf(all...)
+	for _, r := range all {
+		tooMany := count > viewRecords && counts[r.Topic] > viewRecords/len(counts)
+		tooLarge := size > viewBytes && sizes[r.Topic] > viewBytes/len(sizes)
+		if !tooMany && !tooLarge {
+			kept = append(kept, r)
+			continue
+		}
+		count--
+		counts[r.Topic]--
+		size -= sizeOf(r)
+		sizes[r.Topic] -= sizeOf(r)
+	}
+	return kept
 }
 
 // sizeOf returns how many bytes some records count against viewBytes.

@@ -142,3 +142,16 @@ func TestLargeViewSkipsOlderBackfills(t *testing.T) {
 		t.Errorf("the view has %d results, want %d", len(w.kept), firstRead)
 	}
 }
+
+func TestBusySinkPushesNoQuietOneOutOfAView(t *testing.T) {
+	for size, n := range map[int]int{1: viewRecords, viewBytes / 16: 16} {
+		w := &view{}
+		w.keep([]*kgo.Record{{Topic: "quiet", Value: []byte("1")}})
+		for offset := range 2 {
+			w.keep(slices.Repeat([]*kgo.Record{{Topic: "busy", Offset: int64(offset), Value: make([]byte, size)}}, n))
+		}
+		if len(w.kept) != n || w.kept[0].Topic != "quiet" || w.kept[1].Offset != 1 {
+			t.Errorf("with results of %d bytes, the view has %d, and begins with %s", size, len(w.kept), w.kept[0].Topic)
+		}
+	}
+}
