@@ -23,6 +23,9 @@ type chosen struct {
 	size  int                    // 0 for window.size, 1 for the first rollup, and so on
 	asked results.Series         // the series that the address names, in that size
 	ranks map[results.Series]int // by sink and source topic; an empty key stands for the whole sink
+
+	sought       []string // the words of the search, in lower case
+	severalSinks bool
 }
 
 // sinksOf returns the sink of a shard for each window size.
@@ -67,7 +70,9 @@ func (s *standing) expected(q url.Values) chosen {
 		c.all = append(c.all, series)
 		c.addRanks(shard, health)
 	}
-	c.sort()
+	c.sought = strings.Fields(strings.ToLower(q.Get("find")))
+	c.severalSinks = slices.ContainsFunc(c.all, func(other results.Series) bool { return other.Sink != c.all[0].Sink })
+	c.arrange()
 	return c
 }
 
@@ -97,7 +102,23 @@ func (c *chosen) rankOf(series results.Series) int {
 	return c.ranks[results.Series{Sink: series.Sink}]
 }
 
-func (c *chosen) sort() {
+// matches reports whether the name of a series has all words of the search. A group is also found by its sink, if that
+// tells the topics apart.
+func (c *chosen) matches(series results.Series) bool {
+	name := series.Name()
+	if c.severalSinks && results.GroupOf(series.Key) != nil {
+		name += " " + series.Sink
+	}
+	name = strings.ToLower(name)
+	return !slices.ContainsFunc(c.sought, func(word string) bool { return !strings.Contains(name, word) })
+}
+
+// arrange sorts the series, and keeps those that the search finds. If it finds none, all of them stay, because the
+// groups in a sink are not known until it has been read.
+func (c *chosen) arrange() {
+	if len(c.sought) > 0 && slices.ContainsFunc(c.all, c.matches) {
+		c.all = slices.DeleteFunc(c.all, func(s results.Series) bool { return !c.matches(s) })
+	}
 	slices.SortFunc(c.all, func(a, b results.Series) int { return cmp.Or(cmp.Compare(c.rankOf(a), c.rankOf(b)), a.Compare(b)) })
 	c.all = slices.Compact(c.all)
 }
@@ -109,7 +130,7 @@ func (c *chosen) know(there []results.Series) {
 		return slices.Contains(read, s.Sink) && slices.ContainsFunc(there, func(t results.Series) bool { return t.Sink == s.Sink })
 	})
 	c.all = append(c.all, there...)
-	c.sort()
+	c.arrange()
 }
 
 // pick chooses the series that is asked for. Otherwise it takes the first one, unless results are delayed without an

@@ -38,12 +38,13 @@ func pagerOf(n, last, from, to, all int, parameter string, q url.Values) (p Page
 
 // Search is what is looked for, and the other parameters of the page.
 type Search struct {
+	Name        string // of its parameter
 	Text, Label string
 	Keep        map[string]string
 }
 
-func searchFor(q url.Values, label string, keep ...string) Search {
-	s := Search{q.Get("q"), label, map[string]string{}}
+func searchFor(q url.Values, parameter, label string, keep ...string) Search {
+	s := Search{parameter, q.Get(parameter), label, map[string]string{}}
 	for _, name := range keep {
 		if value := q.Get(name); value != "" {
 			s.Keep[name] = value

@@ -119,7 +119,7 @@ func kindOf(g dashboard.Grade) string {
 const overviewRows = 50
 
 func (p *Pages) overview(all []standing, q url.Values, now time.Time) *Overview {
-	v := &Overview{Head: p.head(q, now), Search: searchFor(q, "Find a pipeline", "only", "sort")}
+	v := &Overview{Head: p.head(q, now), Search: searchFor(q, "q", "Find a pipeline", "only", "sort")}
 	count, read := map[string]int{"": len(all)}, 0.0
 	for i := range all {
 		count[kindOf(all[i].Grade)]++

@@ -163,7 +163,7 @@ func TestOnePipeline(t *testing.T) {
 	wellFormed(t, html)
 	for _, want := range []string{
 		"<title>p · aggrun", "Keeping up", "statistics for dome-*, every 1", "<option selected>t<option>u", "mean <b>59<", "from <b>58</b> to <b>60</b> K",
-		`href="?series=dome-001-aggregated&#43;dome-001"`, "matches the sum above", "6 partitions", "dome-000/0</span>", "source: &#34;dome-*&#34;",
+		`href="?field=t&amp;series=dome-001-aggregated&#43;dome-001"`, "matches the sum above", "6 partitions", "dome-000/0</span>", "source: &#34;dome-*&#34;",
 	} {
 		if !strings.Contains(html, want) {
 			t.Errorf("the page lacks %q:\n%s", want, html)

@@ -68,7 +68,7 @@ func (s partState) String() string {
 }
 
 func (s *standing) parts(q url.Values, now time.Time) Parts {
-	p := Parts{Search: searchFor(q, "Find a topic", "pipeline", "field", "series", "size")}
+	p := Parts{Search: searchFor(q, "q", "Find a topic", "pipeline", "field", "series", "size", "find")}
 	health := s.ranking()
 	var rows []placed
 	n, text := 0, strings.ToLower(strings.TrimSpace(q.Get("q")))
@@ -169,7 +169,7 @@ func (s *standing) partOf(r placed, q url.Values, now time.Time) Part {
 		}
 	}
 	if len(s.Plan.Spec.GroupBy) == 0 {
-		p.Href = link(q, "series", idOf(results.Series{Sink: r.shard.Sink, Key: r.Topic}))
+		p.Href = link(q, "series", idOf(results.Series{Sink: r.shard.Sink, Key: r.Topic}), "find", "")
 	}
 	if r.Committed != pipeline.None {
 		p.Offset = dashboard.Digits(r.Committed)

@@ -27,6 +27,9 @@ type Plots struct {
 	More     string   // how many are not in All
 	Plot     *Plot
 	Small    []Small
+	Mixed    bool    // the small plots show different fields, so each names its own
+	Search   *Search // nil if all series fit beside the plot
+	NoMatch  bool    // the search has found nothing, so all series are offered
 	Pager    Pager
 	Last     []Line
 	Strings  bool   // the measure has strings, which no curve shows
@@ -50,6 +53,7 @@ type Choice struct {
 // Small is a small plot, which is a link to the large one.
 type Small struct {
 	Label, Href string
+	Field       string
 	Plot        *Plot
 	Current     bool
 	Problem     string          // the title of the worst problem of its topic, if any
@@ -107,35 +111,19 @@ func (p *Pages) plots(ctx context.Context, s *standing, q url.Values, now time.T
 	v.Series = idOf(c.all[c.at])
 	v.CSV = "results.csv" + link(nil, "pipeline", s.Name, "series", v.Series)
 	v.choose(s, &c, q)
-	if len(found) == 0 {
-		return v
-	}
-	newest := &found[len(found)-1]
-	all := newest.Measures(&s.Plan.Spec)
-	v.Columns = documented(newest, all)
-	if len(all) == 0 {
-		return v
-	}
-	i := slices.IndexFunc(all, func(m results.Measure) bool { return m.Name == q.Get("field") })
-	if i < 0 { // a field that names the group is the same in all of its windows, and their bounds are the time axis
-		dull := append([]string{"window_start", "window_end"}, s.Plan.Spec.GroupBy...)
-		i = slices.IndexFunc(all, func(m results.Measure) bool { return !slices.Contains(dull, m.Name) })
-	}
-	v.Measure = all[max(i, 0)]
-	v.Strings = textOf(newest, v.Measure.Mid) != ""
-	for _, m := range all {
-		v.Measures = append(v.Measures, m.Name)
-	}
-	for i := range v.Small {
-		few := onePerEnd(points(s.recordsOf(c.shown[i], found), v.Measure, sketched))
-		if len(few) > 0 {
-			window := s.Plan.SizeOf(c.shown[i].Sink).Spec.Window
-			v.Small[i].Plot = draw(few, window.Size, stepOf(window, few), inZoneOf(window, time.Unix(0, few[len(few)-1].end)))
+	series := s.recordsOf(c.all[c.at], found)
+	if len(series) > 0 {
+		all := s.measuresOf(series)
+		v.Columns = documented(columnsOf(series), all)
+		v.Measure = s.measureFor(q.Get("field"), all, series)
+		v.Strings = textOf(&series[len(series)-1], v.Measure.Mid) != ""
+		for _, m := range all {
+			v.Measures = append(v.Measures, m.Name)
 		}
 	}
+	v.sketch(s, c.shown, found, q)
 	window := s.Plan.SizeOf(c.all[c.at].Sink).Spec.Window
 	now = inZoneOf(window, now)
-	series := s.recordsOf(c.all[c.at], found)
 	listed := points(series, v.Measure, plotted)
 	large := onePerEnd(listed)
 	if v.Plot = draw(large, window.Size, stepOf(window, large), now); v.Plot == nil {
@@ -156,12 +144,38 @@ func (p *Pages) plots(ctx context.Context, s *standing, q url.Values, now time.T
 	return v
 }
 
+// sketch draws the small plots. A series that lacks the chosen field shows one of its own.
+func (v *Plots) sketch(s *standing, shown []results.Series, found []results.Record, q url.Values) {
+	for i := range v.Small {
+		series := s.recordsOf(shown[i], found)
+		if len(series) == 0 {
+			continue
+		}
+		m := s.measureFor(v.Measure.Name, s.measuresOf(series), series)
+		few := onePerEnd(points(series, m, sketched))
+		window := s.Plan.SizeOf(shown[i].Sink).Spec.Window
+		tile := &v.Small[i]
+		tile.Plot = draw(few, window.Size, stepOf(window, few), inZoneOf(window, time.Unix(0, few[len(few)-1].end)))
+		tile.Field = m.Name
+		tile.Href = link(q, "series", idOf(shown[i]), "field", m.Name)
+		v.Mixed = v.Mixed || m.Name != v.Measure.Name
+	}
+}
+
 // choose lists the series to choose from: as small plots, and by name.
 func (v *Plots) choose(is *standing, c *chosen, q url.Values) {
 	for i, size := range is.sizes() {
 		v.Sizes = append(v.Sizes, Choice{size, size, i == c.size})
 	}
-	if len(c.all) < 2 {
+	if len(c.all) > beside || len(c.sought) > 0 {
+		search := searchFor(q, "find", "Find a topic to plot", "pipeline", "field", "size", "q")
+		search.Keep["series"] = v.Series // The address may name another one, which the last search has left out.
+		if len(is.Plan.Spec.GroupBy) > 0 {
+			search.Label = "Find a group to plot"
+		}
+		v.Search = &search
+		v.NoMatch = !slices.ContainsFunc(c.all, c.matches)
+	} else if len(c.all) < 2 {
 		return
 	}
 	names := c.names()
@@ -190,7 +204,7 @@ func (v *Plots) choose(is *standing, c *chosen, q url.Values) {
 		v.All = append(v.All, Choice{idOf(s), shortened(names[from+i], v.Prefix), idOf(s) == v.Series})
 	}
 	if more := len(c.all) - choices; more > 0 {
-		v.More = dashboard.Digits(int64(more)) + " more on the pages below the plot"
+		v.More = dashboard.Digits(int64(more)) + " more, which the search finds"
 	}
 }
 
@@ -237,6 +251,9 @@ func documented(r *results.Record, all []results.Measure) (lines []Documented) {
 		lines = append(lines, Documented{name, r.Units[i], of})
 	}
 	for _, m := range all {
+		if m.Mid == results.Count {
+			continue // It is listed above.
+		}
 		name := strings.Join(m.Others, ", ")
 		if name == "" {
 			lines = append(lines, Documented{m.Name, m.Unit, "an aggregate"})
@@ -273,19 +290,19 @@ func (p *Pages) serveResults(w http.ResponseWriter, r *http.Request) {
 	}
 	w.Header().Set("Content-Type", "text/csv; charset=utf-8")
 	w.Header().Set("Content-Disposition", `attachment; filename="results.csv"`)
+	if len(found) > 0 {
+		found = s.recordsOf(c.all[c.at], found)
+	}
 	if len(found) == 0 {
 		return
 	}
-	out := results.NewCSV(w, found[len(found)-1].Names)
-	found = slices.DeleteFunc(found, func(r results.Record) bool {
-		return s.seriesOf(results.Series{Sink: r.Topic, Key: r.Key}) != c.all[c.at]
-	})
+	out := results.NewCSV(w, columnsOf(found).Names)
 	if slices.ContainsFunc(found, func(r results.Record) bool { return len(r.Warnings) > 0 }) {
 		out.ExpectWarnings()
 	}
 	for i := range found {
 		if err := out.Write(&found[i]); err != nil {
-			return // the reader has gone, or a field was removed
+			return // the reader has gone
 		}
 	}
 }

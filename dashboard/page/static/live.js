@@ -103,7 +103,10 @@ timer = setTimeout(refresh, 1000);
 // What is chosen changes the page in place, and its address.
 async function go(url) {
   if (url !== location.href) history.pushState(null, '', url);
+  for (const box of document.querySelectorAll('[type=search]')) box.value = new URLSearchParams(location.search).get(box.name) ?? '';
+  const mine = turn + 1;
   await refresh(url);
+  if (mine !== turn) return; // the keys have already moved on in a list
   for (const list of document.querySelectorAll('select')) list.value = list.querySelector('[selected]')?.value ?? list.value;
 }
 addEventListener('popstate', () => go(location.href));
