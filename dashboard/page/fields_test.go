@@ -79,6 +79,15 @@ func TestFirstFieldWithValuesIsShown(t *testing.T) {
 	shows(t, p, "/?field=broken", "text/html", "<option selected>broken", "mean <b>null")
 }
 
+func TestHundredsOfFieldsAreListedOnlyInTheMenu(t *testing.T) {
+	var pairs []string
+	for i := range 400 {
+		pairs = append(pairs, fmt.Sprintf("f%d=1", i))
+	}
+	p := serving(t, means, kept{all: resultsOf(0, strings.Join(pairs, " "))}, reading("p", 1, 1))
+	shows(t, p, "/", "text/html", "<option>f399</select>", "f18, f19 and 380 more<")
+}
+
 func TestTopicWithoutNumbersShowsItsCount(t *testing.T) {
 	p := serving(t, means, kept{all: resultsOf(0, "")}, reading("p", 1, 1))
 	shows(t, p, "/", "text/html", "count <b>10<", "!No window has been written", "!an aggregate")
@@ -135,6 +144,15 @@ func TestFindATopic(t *testing.T) {
 	shows(t, p, "/?find=gate&series=dome-599-aggregated", "text/html", "Nothing matches", "mean <b>180<")
 	shows(t, p, "/?find="+url.QueryEscape(`"><script>`), "text/html", "Nothing matches", "!<script>")
 	shows(t, serving(t, means, kept{}, reading("p", beside, 1)), "/", "text/html", `!name="find"`)
+}
+
+func TestSearchDoesNotShortenNamesFurther(t *testing.T) {
+	s := reading("p", 2, 1)
+	s.Worker.Shards[0].Partitions[0].Topic = "observatory.summit.dome.position"
+	s.Worker.Shards[1].Partitions[0].Topic = "observatory.summit.mount.position"
+	if got := menu(t, serving(t, means, kept{}, s), "/?find=mount"); got != "*…mount.position" {
+		t.Errorf("the search offers %q", got)
+	}
 }
 
 func TestFindAGroup(t *testing.T) {

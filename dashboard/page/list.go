@@ -38,13 +38,13 @@ func pagerOf(n, last, from, to, all int, parameter string, q url.Values) (p Page
 
 // Search is what is looked for, and the other parameters of the page.
 type Search struct {
-	Name        string // of its parameter
 	Text, Label string
 	Keep        map[string]string
+	parameter   string // of the text, in the address
 }
 
 func searchFor(q url.Values, parameter, label string, keep ...string) Search {
-	s := Search{parameter, q.Get(parameter), label, map[string]string{}}
+	s := Search{q.Get(parameter), label, map[string]string{}, parameter}
 	for _, name := range keep {
 		if value := q.Get(name); value != "" {
 			s.Keep[name] = value

@@ -21,6 +21,12 @@ var markup = template.FuncMap{
 	"textParts":   textParts,
 	"shortened":   shortened,
 	"shortenedIn": shortenedIn,
+
+	// Templates cannot read unexported fields, and an exported one could never be removed again.
+	"parameterOf": func(s Search) string { return s.parameter },
+	"finderOf":    func(v *Plots) *finder { return v.finder },
+	"isMixed":     func(v *Plots) bool { return v.mixed },
+	"fieldOf":     func(s Small) string { return s.field },
 }
 
 // piece is a part of a message.

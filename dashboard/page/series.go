@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/dashboard"
+	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/results"
 )
 
@@ -27,9 +28,6 @@ type Plots struct {
 	More     string   // how many are not in All
 	Plot     *Plot
 	Small    []Small
-	Mixed    bool    // the small plots show different fields, so each names its own
-	Search   *Search // nil if all series fit beside the plot
-	NoMatch  bool    // the search has found nothing, so all series are offered
 	Pager    Pager
 	Last     []Line
 	Strings  bool   // the measure has strings, which no curve shows
@@ -42,6 +40,15 @@ type Plots struct {
 	Explained string // the window of that result
 
 	Columns []Documented
+
+	mixed  bool    // the small plots show different fields, so each names its own
+	finder *finder // nil if all series fit beside the plot
+}
+
+// finder is the search for a series.
+type finder struct {
+	Search
+	NoMatch bool // it has found nothing, so all series are offered
 }
 
 // Choice is a series to choose.
@@ -53,11 +60,11 @@ type Choice struct {
 // Small is a small plot, which is a link to the large one.
 type Small struct {
 	Label, Href string
-	Field       string
 	Plot        *Plot
 	Current     bool
 	Problem     string          // the title of the worst problem of its topic, if any
 	Grade       dashboard.Grade // of that problem
+	field       string
 }
 
 // Line is a window in figures. Href selects its result.
@@ -72,6 +79,8 @@ const (
 	beside    = 8   // small plots
 	choices   = 250 // series in the list
 	inFigures = 12  // windows
+
+	listedFields = 20 // in a line of the table of result fields; the menu has all of them
 )
 
 // read returns the last results of the series that is chosen, and of those beside it.
@@ -113,10 +122,11 @@ func (p *Pages) plots(ctx context.Context, s *standing, q url.Values, now time.T
 	v.choose(s, &c, q)
 	series := s.recordsOf(c.all[c.at], found)
 	if len(series) > 0 {
-		all := s.measuresOf(series)
-		v.Columns = documented(columnsOf(series), all)
-		v.Measure = s.measureFor(q.Get("field"), all, series)
-		v.Strings = textOf(&series[len(series)-1], v.Measure.Mid) != ""
+		columns := merged(series)
+		all := s.measuresOf(columns)
+		v.Columns = documented(columns, all)
+		v.Measure = s.measureFor(q.Get("field"), all, columns)
+		v.Strings = textOf(columns, v.Measure.Mid) != ""
 		for _, m := range all {
 			v.Measures = append(v.Measures, m.Name)
 		}
@@ -151,14 +161,15 @@ func (v *Plots) sketch(s *standing, shown []results.Series, found []results.Reco
 		if len(series) == 0 {
 			continue
 		}
-		m := s.measureFor(v.Measure.Name, s.measuresOf(series), series)
+		columns := merged(series)
+		m := s.measureFor(v.Measure.Name, s.measuresOf(columns), columns)
 		few := onePerEnd(points(series, m, sketched))
 		window := s.Plan.SizeOf(shown[i].Sink).Spec.Window
 		tile := &v.Small[i]
 		tile.Plot = draw(few, window.Size, stepOf(window, few), inZoneOf(window, time.Unix(0, few[len(few)-1].end)))
-		tile.Field = m.Name
+		tile.field = m.Name
 		tile.Href = link(q, "series", idOf(shown[i]), "field", m.Name)
-		v.Mixed = v.Mixed || m.Name != v.Measure.Name
+		v.mixed = v.mixed || m.Name != v.Measure.Name
 	}
 }
 
@@ -173,13 +184,15 @@ func (v *Plots) choose(is *standing, c *chosen, q url.Values) {
 		if len(is.Plan.Spec.GroupBy) > 0 {
 			search.Label = "Find a group to plot"
 		}
-		v.Search = &search
-		v.NoMatch = !slices.ContainsFunc(c.all, c.matches)
+		v.finder = &finder{search, !slices.ContainsFunc(c.all, c.matches)}
 	} else if len(c.all) < 2 {
 		return
 	}
 	names := c.names()
 	v.Prefix = commonPrefix(names)
+	if ofAll := is.topicPrefix(); len(c.sought) > 0 && strings.HasPrefix(v.Prefix, ofAll) {
+		v.Prefix = ofAll // The matches may have more in common, but that is what was searched for.
+	}
 	for i, s := range c.shown {
 		name := names[c.at/beside*beside+i]
 		tile := Small{Label: shortened(name, v.Prefix), Href: link(q, "series", idOf(s)), Current: idOf(s) == v.Series}
@@ -250,6 +263,8 @@ func documented(r *results.Record, all []results.Measure) (lines []Documented) {
 		}
 		lines = append(lines, Documented{name, r.Units[i], of})
 	}
+	lineOf := map[string]int{}   // by the operations
+	fields := map[int][]string{} // by line
 	for _, m := range all {
 		if m.Mid == results.Count {
 			continue // It is listed above.
@@ -263,11 +278,14 @@ func documented(r *results.Record, all []results.Measure) (lines []Documented) {
 		if m.Unit != "" {
 			of += " (" + m.Unit + ")"
 		}
-		if i := slices.IndexFunc(lines, func(l Documented) bool { return l.Name == name }); i >= 0 {
-			lines[i].Of += ", " + of
-			continue
+		if _, known := lineOf[name]; !known {
+			lineOf[name] = len(lines)
+			lines = append(lines, Documented{name, "", "statistics with names such as " + m.Mid + ", computed for "})
 		}
-		lines = append(lines, Documented{name, "", "statistics with names such as " + m.Mid + ", computed for " + of})
+		fields[lineOf[name]] = append(fields[lineOf[name]], of)
+	}
+	for i, of := range fields {
+		lines[i].Of += words.List(of, listedFields)
 	}
 	return lines
 }
@@ -296,7 +314,7 @@ func (p *Pages) serveResults(w http.ResponseWriter, r *http.Request) {
 	if len(found) == 0 {
 		return
 	}
-	out := results.NewCSV(w, columnsOf(found).Names)
+	out := results.NewCSV(w, merged(found).Names)
 	if slices.ContainsFunc(found, func(r results.Record) bool { return len(r.Warnings) > 0 }) {
 		out.ExpectWarnings()
 	}
