@@ -1,8 +1,10 @@
-// node use.js URL PID [FOLDER TERMINAL] uses the page, ends the server PID, and prints what holds and what does not.
+// node use.js URL PID TOPICS_URL EXPECTED [FOLDER TERMINAL] uses the page, ends the server PID, and prints what holds and
+// what does not. TOPICS_URL and EXPECTED are for topics.js.
 'use strict';
 const fs = require('fs');
 const puppeteer = require('puppeteer-core');
-const [url, pid, pictures, terminal] = process.argv.slice(2);
+const differentTopics = require('./topics.js');
+const [url, pid, topicsURL, expected, pictures, terminal] = process.argv.slice(2);
 const rest = ms => new Promise(done => setTimeout(done, ms));
 
 let passed = 0, failed = 0;
@@ -49,13 +51,13 @@ async function demo(browser) {
 }
 
 // accessible reports what axe-core finds that is serious.
-async function accessible(page, path) {
+async function accessible(page, path, base = url, schemes = ['light', 'dark']) {
   const source = fs.readFileSync(require.resolve('axe-core/axe.min.js'), 'utf8');
-  for (const scheme of ['light', 'dark']) {
+  for (const scheme of schemes) {
     for (const width of [1440, 390]) {
       await page.setViewport({width, height: 900});
       await page.emulateMediaFeatures([{name: 'prefers-color-scheme', value: scheme}]);
-      await page.goto(url + path);
+      await page.goto(base + path);
       await page.evaluate(source);
       const {violations} = await page.evaluate(() => axe.run(document, {runOnly: ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa', 'best-practice']}));
       const found = violations.map(v => `${v.impact} ${v.id}: ${v.nodes[0].html.slice(0, 120)}`);
@@ -144,6 +146,7 @@ async function survivesRefresh(browser) {
   await picture(page, 'overview-dark', 1440, 900, 'dark');
   await picture(page, 'overview-phone', 390, 844);
 
+  await differentTopics(page, topicsURL, expected, {check, until, picture, accessible});
   await survivesRefresh(browser);
   for (const path of ['', '?pipeline=all', '?pipeline=groups', '?pipeline=nothing']) await accessible(page, path);
 

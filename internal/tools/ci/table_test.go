@@ -166,7 +166,8 @@ func (r repository) uses(user, script string) bool {
 	module, isPython := strings.CutSuffix(base, ".py")
 	importable := isPython && (beside || path.Dir(script) == ".ci/harness")
 	imported := importable && (strings.Contains(text, "\nimport "+module+"\n") || strings.Contains(text, "\nfrom "+module+" "))
-	return imported || strings.Contains(text, script+`"`) || beside && strings.Contains(text, `$here/`+base+`"`)
+	required := beside && strings.Contains(text, "require('./"+base+"')")
+	return imported || required || strings.Contains(text, script+`"`) || beside && strings.Contains(text, `$here/`+base+`"`)
 }
 
 // tools are the targets of the Makefile that check nothing.
