@@ -61,7 +61,7 @@ type auditOptions struct {
 func (o *auditOptions) bind(fs *pflag.FlagSet) {
 	o.specs.bind(fs)
 	fs.StringSliceVar(&o.only, "only", nil, "audit only the pipelines `NAME,...`")
-	fs.StringSliceVar(&o.topics, "topic", nil, "audit"+topicUsage)
+	fs.StringArrayVar(&o.topics, "topic", nil, "audit"+topicUsage)
 	o.bindRange(fs)
 	fs.StringSliceVar(&o.windows, "window", nil, "audit only the windows and rollups of this `SIZE`, such as 1mo; repeatable")
 	fs.StringSliceVar(&o.allow, "allow", nil, "accept the warnings and rejected records that match `CODE[:PIPELINE]`; repeatable")

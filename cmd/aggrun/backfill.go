@@ -64,7 +64,7 @@ type backfillOptions struct {
 func (o *backfillOptions) bind(fs *pflag.FlagSet) {
 	o.specs.bind(fs)
 	fs.StringSliceVar(&o.only, "only", nil, "backfill only the pipelines `NAME,...`")
-	fs.StringSliceVar(&o.topics, "topic", nil, "backfill"+topicUsage)
+	fs.StringArrayVar(&o.topics, "topic", nil, "backfill"+topicUsage)
 	o.bindRange(fs)
 	fs.StringVar(&o.sink, "sink", "", "write to `TOPIC` instead of the live sink; accepts the same template as sink.topic")
 	fs.BoolVar(&o.onlyMissing, "only-missing", false, "write only the results that are missing from the live sink")

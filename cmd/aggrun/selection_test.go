@@ -128,8 +128,8 @@ func TestEndToEndSelectedBackfill(t *testing.T) {
 		},
 		"another sink gets only the selected topics": func(s *auditStage) {
 			s.deploy()
-			s.mustBackfill("--sink MY-trial --topic *-dome")
-			trial := s.records(s.Prefix + "trial")
+			s.mustBackfill("--sink MY-trial-{1} --topic *-dome")
+			trial := s.records(s.Prefix + "trial-dome")
 			if len(trial) != 4 || !strings.Contains(string(trial[0].Value), `"total":24`) {
 				s.t.Errorf("want the four days of the dome, but got %v", trial)
 			}
@@ -262,7 +262,7 @@ func TestEndToEndExplainOfManyTopics(t *testing.T) {
 			if o := explain(s, "--window", "1d", "--for", "$topic="+s.Prefix+"in-dome"); o.code != 0 || o.stderr != "" || strings.Contains(o.stdout, "in-wind") {
 				s.t.Errorf("the explanation of one topic is %+v", o)
 			}
-			s.wantPrinted(explain(s, "--for", "$topic=typo"), "does not exist")
+			s.wantPrinted(explain(s, "--for", "$topic=typo"), "do not exist")
 		},
 		"bad records that are alike are counted": func(s *auditStage) {
 			for range 25 {
@@ -276,4 +276,99 @@ func TestEndToEndExplainOfManyTopics(t *testing.T) {
 			}
 		},
 	})
+}
+
+
+func TestEndToEndEdgesOfASelection(t *testing.T) {
+	playTopics(t, map[string]func(*auditStage){
+		"a trial that several topics share has all of them": func(s *auditStage) {
+			s.deploy()
+			first := s.backfills("--sink MY-trial --topic *-dome")
+			second := s.backfills("--sink MY-trial")
+			trial := s.records(s.Prefix + "trial")
+			if second.code == 0 && !strings.Contains(string(trial[len(trial)-1].Value), `"total":72`) {
+				s.t.Errorf("the trial ends with %s after\n%s%s", trial[len(trial)-1].Value, first.stdout, second.stdout)
+			}
+		},
+		"an empty glob": func(s *auditStage) {
+			s.deploy()
+			s.wantWritten(map[string]int{"dome.1d": 0}, func() {
+				s.run("backfill", "-f", s.path(), "--from", "2025-12-01", "--to", "2025-12-05", "--overwrite", "--topic", "")
+			})
+		},
+		"a topic that no worker has read": func(s *auditStage) {
+			s.deploy()
+			s.addInstrument("camera")
+			s.says(2, fourDays, "no worker has found its source")
+			s.says(2, fourDays+" --topic *-camera", "MY-camera.1d does not exist")
+		},
+		"a backfill of a topic that no worker has read": func(s *auditStage) {
+			s.deploy()
+			s.addInstrument("camera")
+			if o := s.backfills("--only-missing --topic *-camera"); strings.Contains(o.stderr, "has no offsets") {
+				s.t.Errorf("the group is blamed:\n%s", o.stderr)
+			}
+		},
+		"a pattern for the results of another spec": func(s *auditStage) {
+			s.deploy()
+			s.name = "q"
+			s.set("source: {topics: 'MY-*.1d', format: json}", "window: 2d", "aggregates: {total: sum(total)}",
+				"sink: {topic: 'MY-of-{topic}-x', partitions: 1, config: {retention.ms: -1}}")
+			s.mustBackfill("--sink MY-all-{topic}-x")
+			s.mustBackfill("--sink MY-one-{topic}-x --topic MY-dome.1d")
+		},
+		"the spans of an earlier stage, for a pattern": func(s *auditStage) {
+			s.others = `  MY-q:
+    source: {topics: 'MY-in-w*', format: json, time: {field: t, unit: s}}
+    window: {from: {topic: MY-dome.1d, format: json}, start: {field: window_start, unit: s}, end: {field: window_end, unit: s}, wait: 3d}
+    idle: off
+    aggregates: {total: sum(x)}
+    sink: {topic: MY-sp, partitions: 1, config: {retention.ms: -1}}
+`
+			s.deploy()
+			if o := s.backfills("--overwrite --topic *-dome"); !strings.Contains(o.stdout, s.Prefix+"q: ") {
+				s.t.Errorf("the later stage is left out:\n%s%s", o.stdout, o.stderr)
+			}
+		},
+		"the source of a revised input is deleted": func(s *auditStage) {
+			s.others = laterStage
+			s.deploy("updates: {revise: 3650d}")
+			s.addLate("dome", 2)
+			s.deploy()
+			s.deleteByHand("in-dome")
+			s.set("aggregates: {total: sum(x), more: 'sum(x)'}")
+			report, _ := s.reportOf(2, "")
+			for _, repair := range report.Summary.Repairs {
+				if strings.Contains(repair.Command, "--only "+s.Prefix+"p --from") {
+					s.t.Errorf("%s rewrites two healthy sinks, and not the wrong one", repair.Command)
+				}
+			}
+		},
+	})
+}
+
+// TestEndToEndSelectionChangesNoResult repairs one topic, and then wants a backfill of all to find nothing to do for it.
+func TestEndToEndSelectionChangesNoResult(t *testing.T) {
+	cases := map[string]func(*auditStage){}
+	for name, lines := range map[string][]string{
+		"partitions": {"shard: partition", "group_by: [g, $topic, $partition]"},
+		"sessions":   {"window: {session: 2h, max: 1d}", "sink: {topic: 'MY-{1}.1d', partitions: 1, config: {retention.ms: -1}}"},
+		"hopping":    {"window: {size: 2d, advance: 1d}", "sink: {topic: 'MY-{1}.1d', partitions: 1, config: {retention.ms: -1}}"},
+		"updates":    {"updates: 1s", "rollups: [2d]"},
+		"counters":   {"aggregates: {total: sum(x), grown: increase(t)}"},
+		"unique":     {"source: {regex: 'MY-in-([a-z]+)', format: json, time: {field: t, unit: s}, unique: {by: t, within: 10d}}"},
+	} {
+		cases[name] = func(s *auditStage) {
+			s.deploy(lines...)
+			s.addLate("dome", 2)
+			report, _ := s.reportOf(2, "")
+			s.wantWritten(map[string]int{"mount.1d": 0, "wind.1d": 0}, func() { s.runRepairs(report) })
+			s.reportOf(0, "")
+			s.mustBackfill("--overwrite --withdraw --topic *-dome")
+			s.wantWritten(map[string]int{"dome.1d": 0}, func() { s.mustBackfill("--overwrite --withdraw") })
+			s.produce(&kgo.Record{Topic: s.Prefix + "in-wind", Value: []byte("{")})
+			s.reportOf(0, "--topic *-dome")
+		}
+	}
+	playTopics(t, cases)
 }

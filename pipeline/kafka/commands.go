@@ -177,7 +177,6 @@ func Audit(ctx context.Context, cfg Config, plans []*planner.Plan, o auditapi.Op
 	}
 	request := audit.Request{
 		Options:      o,
-		Pipelines:    namesOf(plans),
 		Reads:        in.cfg.selects,
 		Loaded:       inStages(bySize(in.cfg.Writers)),
 		Cluster:      in.Cluster(),
@@ -186,6 +185,9 @@ func Audit(ctx context.Context, cfg Config, plans []*planner.Plan, o auditapi.Op
 		Commands:     in.cfg.commands,
 		CompleteFrom: cfg.CompleteFrom,
 		Patience:     in.cfg.Timing.Transaction / 3,
+	}
+	for _, p := range plans {
+		request.Pipelines = append(request.Pipelines, p.Spec.Name)
 	}
 	summary, err := audit.Run(ctx, request)
 	return summary, in.cfg.explain(err)

@@ -71,7 +71,8 @@ func checkedTopics(ctx context.Context, src backfill.Source) (topics, unwritten 
 		}
 	}
 	if len(report.Topics) == 0 && src.Known.Selects != nil {
-		return nil, nil, stream.Stopf("the selected topic does not exist, or is not a source of the pipeline")
+		return nil, nil, stream.Stopf("the selected topics do not exist, or are not sources of the pipeline. `%s` lists its topics",
+			src.Known.Commands.Plan())
 	}
 	if len(report.Topics) == 0 {
 		return nil, nil, stream.Stopf("no topic matches the source")
@@ -81,11 +82,12 @@ func checkedTopics(ctx context.Context, src backfill.Source) (topics, unwritten 
 		return nil, nil, err
 	}
 	isCommitted := func(topic *preflight.Topic) bool { return slices.ContainsFunc(topic.Partitions, commits.Has) }
-	if !slices.ContainsFunc(report.Topics, isCommitted) {
+	hasReadOthers := src.Known.Selects != nil && len(commits) > 0
+	if !slices.ContainsFunc(report.Topics, isCommitted) && !hasReadOthers {
 		return nil, nil, stream.Stopf("the consumer group %s has no offsets for the source, so it is not known which windows are "+
 			"closed. Check that --group is the same as for the workers, and that the pipeline has run", src.Known.Group)
 	}
-	missing := report.Create
+	missing := slices.Clone(report.Create)
 	topics = report.Topics
 	for _, shared := range report.Topics.BySink() {
 		sink := shared[0].Sink
@@ -94,6 +96,9 @@ func checkedTopics(ctx context.Context, src backfill.Source) (topics, unwritten 
 			topics = slices.DeleteFunc(slices.Clone(topics), func(topic *preflight.Topic) bool { return topic.Sink == sink })
 			missing = slices.DeleteFunc(missing, func(name string) bool { return name == sink || name == src.Plan.Spec.Updates.TopicOf(sink) })
 		}
+	}
+	if len(topics) == 0 {
+		missing = report.Create
 	}
 	if len(missing) > 0 {
 		return nil, nil, backfill.NotWritten(missing)

@@ -9,7 +9,6 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
-	"github.com/aggrun/aggrun/pipeline/internal/worker/member"
 	"github.com/aggrun/aggrun/pipeline/status"
 )
 
@@ -70,13 +69,29 @@ func overwriteCommand(commands advice.Commands, windows engine.Gap, flags ...str
 	return commands.Backfill(cluster.Moment(windows.From), cluster.Moment(windows.To), append([]string{"--overwrite"}, flags...)...)
 }
 
-// commandsFor returns commands whose backfills and audits cover the sinks of some source topics.
+// mostNamed is how many topics a command names. One for more than that covers the whole pipeline.
+const mostNamed = 20
+
+// commandsFor returns commands whose backfills and audits cover the sinks of some source topics. These must be all topics of
+// the problem, because an operator sees only the command of its first example.
 func (r *run) commandsFor(topics []string) advice.Commands {
-	var sinks []string
+	isAffected := map[string]bool{} // by sink
 	for _, topic := range topics {
-		sinks = append(sinks, r.plan.Sink(topic))
+		isAffected[r.plan.Sink(topic)] = true
 	}
-	return member.CommandsFor(r.work, sinks...)
+	var named []string // They are taken from the present topics, since --topic refuses one that has been deleted.
+	isSeen := map[string]bool{}
+	for _, topic := range r.work.Topics.Names() {
+		sink := r.plan.Sink(topic)
+		if isAffected[sink] && !isSeen[sink] {
+			named = append(named, topic)
+		}
+		isSeen[sink] = true
+	}
+	if len(named) == len(isSeen) || len(named) > mostNamed {
+		return r.work.Commands
+	}
+	return advice.ForTopics(r.work.Commands, named)
 }
 
 // commands returns the builder of the commands that messages about a plan recommend.

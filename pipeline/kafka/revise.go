@@ -141,11 +141,10 @@ func (v *reviser) rest(took time.Duration, now time.Time) {
 // tellRevised logs what a revision run has written, and reports each reason for which it has left windows out.
 func (r *run) tellRevised(rev *revisionRun) {
 	plan := planner.Open(rev.Plan)
-	commands := r.commandsFor(rev.Topics)
 	none := engine.Gap{}
 	if rev.Outdated != none {
 		windows := engine.Gap{From: min(plan.EarliestOpenStart(rev.Outdated.From), rev.Outdated.From), To: rev.Outdated.To}
-		r.problems.Observe(rev.skipped(windows, status.ExplainOutdated()).Run(overwriteCommand(commands, windows)))
+		r.problems.Observe(rev.skipped(windows, status.ExplainOutdated()).Run(overwriteCommand(r.work.Commands, windows)))
 	}
 	if windows := rev.revised.Cut; windows != none {
 		r.problems.Observe(rev.skipped(windows, "retention or compaction has removed some of their records.").
@@ -155,7 +154,7 @@ func (r *run) tellRevised(rev *revisionRun) {
 		r.problems.Observe(rev.skipped(windows, "they would have fewer records than their last results, which are kept. "+
 			"This usually means that the source has lost some of their records.").
 			Do("Only if the spec now leaves out more records on purpose, for example with a longer unique.within, run `%s`.",
-				overwriteCommand(commands, windows)))
+				overwriteCommand(r.work.Commands, windows)))
 	}
 	if windows := rev.revised.Doubled; windows != none {
 		r.problems.Observe(rev.skipped(windows, "an earlier stage has leftover results for them, whose records would be "+
@@ -163,7 +162,7 @@ func (r *run) tellRevised(rev *revisionRun) {
 			Do("Backfill the earlier stages over these windows with --overwrite and --withdraw, and then this pipeline."))
 	}
 	if windows := rev.revised.Regrouped; windows != none {
-		command := overwriteCommand(commands, windows, "--withdraw")
+		command := overwriteCommand(r.work.Commands, windows, "--withdraw")
 		r.problems.Observe(rev.skipped(windows, "an earlier stage has replaced or withdrawn their inputs, so that some "+
 			"of their groups no longer have a result. A revision cannot withdraw these groups.").
 			Do("Backfill these windows with --overwrite --withdraw.").Run(command))
@@ -173,10 +172,10 @@ func (r *run) tellRevised(rev *revisionRun) {
 			"for some of their records. They would get the warning lookup-misses, or begin before the table's first row, so "+
 			"their results are kept.").
 			Do("Add the missing rows, or restore them if they were pruned. Then reload, and backfill these windows.").
-			Run(overwriteCommand(commands, windows)))
+			Run(overwriteCommand(r.work.Commands, windows)))
 	}
 	if windows := rev.revised.Moved; windows != none {
-		command := overwriteCommand(commands, windows, "--withdraw")
+		command := overwriteCommand(r.work.Commands, windows, "--withdraw")
 		r.problems.Observe(rev.skipped(windows, "a lookup table has been edited since they were written, and some of their "+
 			"groups would lose records or vanish. Their results are kept.").
 			Do("Check that the table is right for these dates, and that the source still has all their records. Then " +
@@ -184,7 +183,7 @@ func (r *run) tellRevised(rev *revisionRun) {
 	}
 	if windows := rev.revised.Refused; windows != none {
 		r.problems.Observe(rev.skipped(windows, "the updates topic refuses their results: "+words.Stop(fmt.Sprint(rev.revised.Refusal))).
-			With("error", rev.revised.Refusal).Do("Fix this cause, and then backfill these windows.").Run(overwriteCommand(commands, windows)))
+			With("error", rev.revised.Refusal).Do("Fix this cause, and then backfill these windows.").Run(overwriteCommand(r.work.Commands, windows)))
 	}
 	if rev.After >= rev.Through {
 		return

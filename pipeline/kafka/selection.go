@@ -10,7 +10,7 @@ import (
 )
 
 // selectTopics limits a command to the sinks that the globs of --topic select, and returns the plans that have any. Without
-// globs, it changes nothing. The loaded plans decide, so that another --sink does not change what a glob means.
+// globs, it changes nothing. If --sink has put several topics into one sink, it is computed from all of them.
 func (cfg *Config) selectTopics(ctx context.Context, globs []string, plans []*planner.Plan) ([]*planner.Plan, error) {
 	if len(globs) == 0 {
 		return plans, nil
@@ -19,17 +19,10 @@ func (cfg *Config) selectTopics(ctx context.Context, globs []string, plans []*pl
 	if err != nil {
 		return nil, cluster.Denied(err, "list topics")
 	}
-	selection, err := stages.Select(globs, list.Names(), namesOf(plans), cfg.Writers)
+	selection, err := stages.Select(globs, list.Names(), plans, cfg.Writers)
 	if err != nil {
 		return nil, err
 	}
 	cfg.selects = selection.Has
 	return slices.DeleteFunc(slices.Clone(plans), func(p *planner.Plan) bool { return !selection.HasPipeline(p.Spec.Name) }), nil
-}
-
-func namesOf(plans []*planner.Plan) (names []string) {
-	for _, p := range plans {
-		names = append(names, p.Spec.Name)
-	}
-	return names
 }

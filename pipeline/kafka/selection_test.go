@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
+
 	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
 	"github.com/aggrun/aggrun/internal/commandapi/explainapi"
 	"github.com/aggrun/aggrun/internal/report/finding"
@@ -160,4 +162,65 @@ func TestDeletedTopicsAreCounted(t *testing.T) {
 			t.Error(err)
 		}
 	})
+}
+
+// wantRepairOfAll checks that the log has a backfill for each topic, in the lines with a code.
+func wantRepairOfAll(t *testing.T, log, code string, topics int) {
+	t.Helper()
+	var commands string
+	for line := range strings.Lines(log) {
+		if strings.Contains(line, "code="+code) {
+			commands += line
+		}
+	}
+	for i := range topics {
+		topic := fmt.Sprintf("site-%03d", i)
+		if !strings.Contains(commands, "--only p --from") && !strings.Contains(commands, "--topic "+topic) {
+			t.Fatalf("no command covers %s:\n%s", topic, commands)
+		}
+	}
+}
+
+func TestWorkerRepairsAllSinksOfAProblem(t *testing.T) {
+	const topics = 8
+	const text = `pipelines: {p: {source: {topics: "site-*", format: json}, window: 1d, operations: sum,
+  sink: {topic: "out-{topic}", format: json, config: {retention.ms: -1}}}}`
+	filled := func(t *testing.T) *world {
+		w := newWorld(t, 1, nil)
+		first := time.Date(2026, 5, 28, 12, 0, 0, 0, time.UTC)
+		for i := range topics {
+			topic := fmt.Sprintf("site-%03d", i)
+			w.create(topic, map[string]string{"retention.ms": "-1"})
+			w.putEvery(topic, first, time.Hour, int(time.Since(first)/time.Hour)+1)
+		}
+		return w
+	}
+	logOfWorker := func(w *world) string {
+		p := w.launch(func(c *Config) { c.Accept = true }, testkit.Parsed(w.t, text))
+		time.Sleep(10 * time.Minute)
+		if err := p.stop(); err != nil {
+			w.t.Error(err)
+		}
+		return p.log.String()
+	}
+	t.Run("results with warnings", virtually(func(t *testing.T) {
+		w := filled(t)
+		for i := range topics {
+			w.deleteBefore(fmt.Sprintf("site-%03d", i), 2)
+		}
+		wantRepairOfAll(t, logOfWorker(w), "results-with-warnings", topics)
+	}))
+	t.Run("moved offsets", virtually(func(t *testing.T) {
+		w := filled(t)
+		logOfWorker(w)
+		var offsets kadm.Offsets
+		for i := range topics {
+			offsets.Add(kadm.Offset{Topic: fmt.Sprintf("site-%03d", i), LeaderEpoch: -1})
+		}
+		group := w.config("").withDefaults(nil).groupOf(testkit.Parsed(t, text))
+		if err := kadm.NewClient(w.client).CommitAllOffsets(t.Context(), group, offsets); err != nil {
+			t.Fatal(err)
+		}
+		wantRepairOfAll(t, logOfWorker(w), "offsets-moved", topics)
+	}))
 }

@@ -20,7 +20,7 @@ import (
 
 // neededBackfill is what the audit has found out about the backfills of one sink and its rollups.
 type neededBackfill struct {
-	// topic selects the sink as a value of --topic. It is "" if no source of the sink exists.
+	// topic selects the sink as a value of --topic.
 	topic string
 	// isComputed has those of Loaded whose windows have been computed for the sink.
 	isComputed map[*planner.Plan]bool

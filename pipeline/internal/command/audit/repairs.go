@@ -233,9 +233,6 @@ func (a *audit) topicsOf(plan *planner.Plan, r repair) (topics []string) {
 		return nil
 	}
 	for _, needed := range r.sinks {
-		if needed.topic == "" { // No window of this sink has been computed, so the repair needs a review.
-			return nil
-		}
 		topics = append(topics, needed.topic)
 	}
 	return topics

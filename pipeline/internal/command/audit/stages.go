@@ -84,6 +84,7 @@ func (s *size) findWrongInputs(ctx context.Context) error {
 		}
 		inputs := &s.sinks[name].inputs
 		source := sync.OnceValue(func() string { return s.sourceOf(link) })
+		hasNoSource := func() bool { return planner.HasSeveralSinks(link.Writer) && source() == "" }
 		var times, lost []warned.Range
 		for _, window := range slices.AppendSeq(revised, maps.Keys(earlier.wrongWindows)) {
 			counted := timesOfInput(link, window)
@@ -91,7 +92,7 @@ func (s *size) findWrongInputs(ctx context.Context) error {
 				continue
 			}
 			times = append(times, counted)
-			if window.From < earlier.computableFrom || window.From <= earlier.lastEstimatedStart {
+			if window.From < earlier.computableFrom || window.From <= earlier.lastEstimatedStart || hasNoSource() {
 				lost = append(lost, counted)
 			} else {
 				ofInputs := s.backfillOf(link.Writer, source())

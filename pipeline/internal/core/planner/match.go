@@ -18,6 +18,10 @@ import (
 // Sink is the topic that results of a source topic go to.
 func (p *Plan) Sink(topic string) string { return p.sinkBy(p.Spec.Sink.Topic, topic) }
 
+// HasSeveralSinks reports whether the sink of a plan depends on the source topic. Unlike OneSink, which decides whether
+// results are named after their source topic, it counts capture groups too.
+func HasSeveralSinks(p *Plan) bool { return p.Sink("") != p.Spec.Sink.Topic }
+
 // sinkBy fills in a template like sink.topic.
 func (p *Plan) sinkBy(template, topic string) string {
 	name := strings.ReplaceAll(template, stream.Placeholder, topic)

@@ -18,32 +18,30 @@ import (
 type Selection struct {
 	plans  map[string]*planner.Plan // those of the command, by name
 	loaded []*planner.Plan
+	topics []string // those that exist, or that the plans name
 	sinks  map[selectedSink]bool
 }
 
 // selectedSink is a sink of the first window size. Rollups share its source topics.
 type selectedSink struct{ pipeline, sink string }
 
-// Select returns the sinks of the named pipelines that are fed by the topics which match the globs. existing has the
+// Select returns the sinks of some plans that are fed by the topics which match the globs. existing has the
 // topics of the cluster. A glob that selects nothing is an error, since the user would take its topics for checked.
-func Select(globs, existing, pipelines []string, loaded []*planner.Plan) (*Selection, error) {
-	s := &Selection{plans: map[string]*planner.Plan{}, loaded: loaded, sinks: map[selectedSink]bool{}}
-	sources := slices.Clone(existing)
-	for _, plan := range loaded {
-		if slices.Contains(pipelines, plan.Spec.Name) {
-			s.plans[plan.Spec.Name] = plan
-			sources = append(sources, plan.Exact()...)
-		}
+func Select(globs, existing []string, plans, loaded []*planner.Plan) (*Selection, error) {
+	s := &Selection{plans: map[string]*planner.Plan{}, loaded: loaded, topics: slices.Clone(existing), sinks: map[selectedSink]bool{}}
+	for _, plan := range plans {
+		s.plans[plan.Spec.Name] = plan
+		s.topics = append(s.topics, plan.Exact()...)
 	}
 	for _, glob := range globs {
 		isUsed := false
-		for _, topic := range sources {
+		for _, topic := range s.topics {
 			if stream.GlobMatches(glob, topic) && s.addReaders(topic, nil) {
 				isUsed = true
 			}
 		}
 		if !isUsed {
-			return nil, fmt.Errorf("--topic %s matches no source topic of the selected pipelines%s", glob, planner.DidYouMean(glob, s.readAmong(sources)))
+			return nil, fmt.Errorf("--topic %s matches no source topic of the selected pipelines%s", glob, planner.DidYouMean(glob, s.allSources()))
 		}
 	}
 	return s, nil
@@ -57,7 +55,7 @@ func (s *Selection) addReaders(topic string, writer *planner.Plan) (isRead bool)
 		if reader != writer && reader.Matches(topic, s.loaded) {
 			sources = []string{topic}
 		} else if reader != writer && planner.Open(reader).Declares(topic) {
-			sources = reader.Exact()
+			sources = s.sourcesOf(reader)
 		}
 		for _, source := range sources {
 			s.add(reader, source)
@@ -82,9 +80,13 @@ func (s *Selection) add(plan *planner.Plan, source string) {
 	}
 }
 
-func (s *Selection) readAmong(topics []string) (read []string) {
+func (s *Selection) sourcesOf(plan *planner.Plan) []string {
+	return slices.DeleteFunc(slices.Clone(s.topics), func(topic string) bool { return !plan.Matches(topic, s.loaded) })
+}
+
+func (s *Selection) allSources() (read []string) {
 	for _, plan := range s.plans {
-		read = append(read, slices.DeleteFunc(slices.Clone(topics), func(topic string) bool { return !plan.Matches(topic, s.loaded) })...)
+		read = append(read, s.sourcesOf(plan)...)
 	}
 	slices.Sort(read)
 	return read

@@ -58,7 +58,6 @@ type Exporter struct {
 
 	mu       sync.Mutex
 	targets  map[string]table.Target // by sink
-	sources  map[string]bool         // the topics that Add was given
 	assigned []string                // the sinks that the group has given to this worker
 	exports  map[string]status.Export
 	// unpublished counts what the jobs have sent since the last call of Publish.
@@ -73,7 +72,6 @@ func New(cfg Config) *Exporter {
 		Config:  cfg,
 		changed: make(chan struct{}, 1),
 		targets: map[string]table.Target{},
-		sources: map[string]bool{},
 		exports: map[string]status.Export{},
 	}
 }
@@ -84,7 +82,6 @@ func (e *Exporter) Add(outputs map[string]*stream.Output) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	for topic, output := range outputs {
-		e.sources[topic] = true
 		for _, target := range table.Targets(e.Plan, topic, output) {
 			e.targets[target.Sink] = target
 		}
@@ -116,13 +113,6 @@ func (e *Exporter) signal() {
 	case e.changed <- struct{}{}:
 	default:
 	}
-}
-
-// commandsFor returns commands whose backfills cover a sink, and as few others as possible.
-func (e *Exporter) commandsFor(sink string) advice.Commands {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	return advice.ForTopics(e.Commands, planner.TopicsFor(e.Plan, slices.Sorted(maps.Keys(e.sources)), []string{sink}))
 }
 
 func (e *Exporter) targetOf(sink string) table.Target {

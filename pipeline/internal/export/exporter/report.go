@@ -107,7 +107,7 @@ func (j *job) gap() finding.Finding {
 		"so %s may lack windows %s.", j.target.Sink, j.subject(), period).On(j.target.Sink).Itemize().
 		Do("This problem stays until you run `%s` in the database. Do that after restoring the windows with a backfill.",
 			table.ForgetGap(j.target.Name, j.target.Sink)).
-		Run(j.commandsFor(j.target.Sink).Backfill(from, to, "--overwrite"))
+		Run(j.Commands.Backfill(from, to, "--overwrite"))
 }
 
 // reportTakeover raises or clears the problem of a lease that has been taken over from another writer.

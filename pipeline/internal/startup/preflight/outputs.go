@@ -50,8 +50,11 @@ func withoutOutputs(ctx context.Context, c *check, found Topics, list kadm.Topic
 	isKnownOutput := func(a *Topic) bool { return c.Memory.skipped[skippedTopic{a.Name, a.ID}] == output }
 	c.report.skippedBefore = found.where(isKnownOutput).Names()
 	found = found.where(func(a *Topic) bool { return !isKnownOutput(a) })
-	suspects := found.Usable().where(func(a *Topic) bool { return len(patterns(c, a.Name)) > 0 && c.source(a).Registry != spec.SinkRegistry })
+	suspects := mayBeOutputs(c, found)
 	findContents(ctx, c, suspects)
+	if c.Selects != nil && slices.ContainsFunc(suspects.Usable(), looksWritten) { // The other topics tell what the patterns mean.
+		findContents(ctx, c, c.unselected(list))
+	}
 	skipped := neverRead(ctx, c, suspects.Usable().where(func(a *Topic) bool { return !isMeant(c, a, list) }))
 	skip(c, skipped, output, "Patterns in the source skip topics that hold results or dead letters of aggrun: %s. "+
 		"To read such a topic, list it by its exact name.")
@@ -107,11 +110,30 @@ func isOriginal(r *kgo.Record) bool {
 // result, so only its name tells at first. Otherwise two specs would make sinks of each other's sinks
 // without end.
 func isMeant(c *check, a *Topic, list kadm.TopicDetails) bool {
-	written := a.content == output || strings.HasSuffix(strings.TrimSuffix(a.Name, "-updates"), "-aggregated") || strings.HasSuffix(a.Name, "-dead-letter")
 	return a.content == original || slices.ContainsFunc(patterns(c, a.Name), func(pattern string) bool {
-		mayBeMixed := c.Memory.mixed[pattern] || c.Selects != nil // The topics that are not selected are not looked at.
-		return (!written || !mayBeMixed) && !extendsMatch(c, a.Name, pattern, list)
+		return (!looksWritten(a) || !c.Memory.mixed[pattern]) && !extendsMatch(c, a.Name, pattern, list)
 	})
+}
+
+// looksWritten reports whether a topic holds results or dead letters, or is named like one that does.
+func looksWritten(a *Topic) bool {
+	isNamedSo := strings.HasSuffix(strings.TrimSuffix(a.Name, "-updates"), "-aggregated") || strings.HasSuffix(a.Name, "-dead-letter")
+	return a.content == output || a.content == undecided && isNamedSo
+}
+
+// unselected returns the topics that the sources match, but that Known.Selects leaves out.
+func (c *check) unselected(list kadm.TopicDetails) (others Topics) {
+	for name, d := range list {
+		if c.plan.Matches(name, c.Writers) && !IsSelected(c.Known, c.plan, name) {
+			others = append(others, c.newTopic(d))
+		}
+	}
+	return mayBeOutputs(c, others)
+}
+
+// mayBeOutputs returns the topics that a pattern matches, unless their source asks for results.
+func mayBeOutputs(c *check, all Topics) Topics {
+	return all.Usable().where(func(a *Topic) bool { return len(patterns(c, a.Name)) > 0 && c.source(a).Registry != spec.SinkRegistry })
 }
 
 // extendsMatch reports whether a topic is named after another one that the pattern matches.

@@ -6,12 +6,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/report/advice"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
-	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -110,10 +108,9 @@ func (c *check) checkMoved(ctx context.Context, usable Topics) error {
 		if end := found[sink].end; end != stream.None {
 			last[sink] = end
 			through := cluster.Moment(end)
-			commands := advice.ForTopics(c.Commands, planner.TopicsFor(c.plan, usable.Names(), []string{sink}))
 			f := finding.New(finding.OffsetsMoved, "Another program has set the offsets of consumer group %s. "+
 				"Sink %s already has results up to %s, and these windows are not written again. To recompute them, run `%s`.",
-				c.Group, sink, through, commands.Backfill("earliest", through, "--overwrite"))
+				c.Group, sink, through, c.Commands.Backfill("earliest", through, "--overwrite"))
 			c.warn("", f.On(sink).Keyed().With("sink", sink, "written_through", through))
 		}
 	}

@@ -36,12 +36,12 @@ func (j *Job) locate(ctx context.Context) (cluster.Ranges, error) {
 	j.requested = requested
 	// The checkpoints are read before the bounds of the logs. That way the bounds include all records of the windows
 	// that the live pipeline has committed.
-	live, err := j.liveCheckpoints(ctx)
+	live, isLive, err := j.liveCheckpoints(ctx)
 	if err != nil {
 		return nil, err
 	}
 	j.noteFirstSamples(live) // This lets the backfill tell new counters from old ones as the live pipeline did.
-	if err := j.lookAtFirstStages(ctx, len(live) > 0); err != nil {
+	if err := j.lookAtFirstStages(ctx, isLive); err != nil {
 		return nil, err
 	}
 
@@ -248,14 +248,15 @@ func (j *Job) locateShard(
 
 // liveCheckpoints returns the checkpoints that the live pipeline has committed for the source topics. Commits whose
 // metadata is no checkpoint are ignored. It warns if the live pipeline is missing, or runs another version of the spec.
-func (j *Job) liveCheckpoints(ctx context.Context) (map[stream.Partition]checkpoint.Checkpoint, error) {
+// isLive says that there are any, or that there are commits of topics which are not selected.
+func (j *Job) liveCheckpoints(ctx context.Context) (live map[stream.Partition]checkpoint.Checkpoint, isLive bool, err error) {
 	commits, err := j.liveCommits(ctx)
 	if err != nil {
-		return nil, err
+		return nil, false, err
 	}
 
 	const firstSize = 0 // The plan of a job has only one window size.
-	live := map[stream.Partition]checkpoint.Checkpoint{}
+	live = map[stream.Partition]checkpoint.Checkpoint{}
 	versions := map[checkpoint.Fingerprint]bool{}
 	for id, commit := range planner.Open(j.Plan).Commits(firstSize, commits) {
 		decoded, err := checkpoint.DecodeCheckpoint(commit.Metadata, commit.Offset)
@@ -271,10 +272,11 @@ func (j *Job) liveCheckpoints(ctx context.Context) (map[stream.Partition]checkpo
 	slices.Sort(changedParts)
 	j.changedParts = slices.Compact(changedParts)
 
+	isLive = len(live) > 0 || j.Known.Selects != nil && len(commits) > 0
 	switch {
 	case j.request.Mode == Elsewhere:
 		// Both warnings are about sharing a sink with the live pipeline, which this mode does not do.
-	case len(live) == 0:
+	case !isLive:
 		j.Log.Warn("The consumer group of the live pipeline has no offsets. If the pipeline is running, check that "+
 			"--group is the same as for its workers. If you start it later, pass --resume-from-sink so that it does "+
 			"not write these windows again.",
@@ -284,7 +286,7 @@ func (j *Job) liveCheckpoints(ctx context.Context) (map[stream.Partition]checkpo
 			"results of both.",
 			"differs_in", j.changedParts)
 	}
-	return live, nil
+	return live, isLive, nil
 }
 
 // liveCommittedThrough returns the event time after which the windows of a shard are left to the live pipeline. That

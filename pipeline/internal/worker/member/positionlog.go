@@ -156,7 +156,7 @@ func (p *Pipeline) warnOfGaps(positions []checkpoint.Position) {
 				pos.ID, pos.Topic, words.Plural(pos.Unread, "record")).
 				Titled("The old records of a new partition are skipped").On(pos.Topic).In(partition).
 				Do("To include the skipped records in the results, run the backfill command.").
-				Run(CommandsFor(p, p.Plan.Sink(pos.Topic)).Backfill("earliest", "latest", "--overwrite")).
+				Run(p.Commands.Backfill("earliest", "latest", "--overwrite")).
 				With("topic", pos.Topic, "partition", pos.ID, "records_not_read", pos.Unread))
 		}
 		if pos.Anew {

@@ -6,9 +6,6 @@ import (
 	"sync"
 
 	"github.com/twmb/franz-go/pkg/kadm"
-
-	"github.com/aggrun/aggrun/internal/report/advice"
-	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 )
 
 // This file keeps the set of a pipeline's source topics, which grows when a new topic matches a source's pattern.
@@ -18,11 +15,6 @@ type Topics struct {
 	mu     sync.Mutex              // guards the other fields
 	ids    map[string]kadm.TopicID // by topic name; an id is zero if the brokers have no topic ids
 	unused []string
-}
-
-// CommandsFor returns commands whose backfills and audits cover some sinks of the pipeline, and as few others as possible.
-func CommandsFor(p *Pipeline, sinks ...string) advice.Commands {
-	return advice.ForTopics(p.Commands, planner.TopicsFor(p.Plan, p.Topics.Names(), sinks))
 }
 
 // SetUnused notes which topics match the sources, but are left out until somebody changes them or the spec.

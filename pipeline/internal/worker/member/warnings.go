@@ -107,26 +107,25 @@ func (p *Pipeline) describeWarned(sink string, window *spec.Window, e *warnedEpi
 		words.Noun(len(codes), "warning"), strings.Join(codes, ", "), strings.Join(causes, ", and because ")).
 		On(sink).With("sink", sink, "from", from, "to", to, "warnings", e.warnings.String())
 
-	commands := CommandsFor(p, sink)
 	const check = "Check these results before you rely on them. "
 	if e.warnings.Shown() == stream.StartEstimated {
 		return f.Do(check+"If you know that the source has all their records from %s on, "+
 			"run the backfill command to write them again without the warning.", from).
-			Run(commands.Backfill(from, to, "--overwrite", "--complete-from", from))
+			Run(p.Commands.Backfill(from, to, "--overwrite", "--complete-from", from))
 	}
 	if e.warnings.Has(stream.InputStraddles) { // A backfill would only give the same results again.
 		return f.Do("%s", check+"Choose the first stage's windows so that each lies within one window of this pipeline.")
 	}
 	if e.warnings.Has(stream.StageRewritten) {
 		return f.Do("%s", check+"Run the backfill command to recompute them from the first stage's new results.").
-			Run(commands.Backfill(from, to, "--overwrite"))
+			Run(p.Commands.Backfill(from, to, "--overwrite"))
 	}
 	action := check + "If the source still has all their records, run the backfill command to recompute them."
 	if e.warnings.Shown().Has(stream.StartEstimated) {
 		// Records may be known to be missing, so the command does not vouch for the source.
 		action += " To clear start-estimated too, add --complete-from with the time from which the source is complete."
 	}
-	return f.Do("%s", action).Run(commands.Backfill(from, to, "--overwrite"))
+	return f.Do("%s", action).Run(p.Commands.Backfill(from, to, "--overwrite"))
 }
 
 // localMoment writes an event time in the time zone of a window, where its days and months begin at midnight.
