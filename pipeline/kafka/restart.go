@@ -8,6 +8,7 @@ import (
 	"github.com/aggrun/aggrun/connect"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/retry"
+	"github.com/aggrun/aggrun/pipeline/internal/startup/preflight"
 )
 
 // This file restarts a pipeline after an error. Each attempt prepares the pipeline as a new process would, and then
@@ -67,6 +68,7 @@ const stoppedLooks = 6
 // prepareAfter returns final again, unless a topic that was being read is now excluded. In that case the topic may have
 // caused the Stop, and the other topics can continue.
 func (r *run) prepareAfter(ctx context.Context, final error) error {
+	preflight.RememberUnreadable(r.memory, final)
 	before := r.work.Topics.Names()
 	if err := r.prepare(ctx); err != nil {
 		return err

@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"maps"
 	"sync"
+	"time"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -81,6 +82,32 @@ func (l Logs) sample(ranges map[stream.Partition]checkpoint.Range, eventTimes fu
 		}
 	}
 	return samples, nil
+}
+
+// DecodeEach calls use with the offset and the batch of each record in some ranges, which it consumes. It goes on for as
+// long as it makes progress. It gives up on a partition that cannot be read, or whose record is not decoded within limit.
+func DecodeEach(s Sampler, unread Ranges, limit time.Duration, use func(offset int64, b stream.Batch)) {
+	decoder := sync.OnceValue(s.decoder)
+	for advanced := true; advanced; {
+		advanced = false
+		_, _ = s.client.Read(s.ctx, tailLimit, unread, func(rec *kgo.Record) {
+			id := stream.Partition{Topic: rec.Topic, ID: rec.Partition}
+			rest, wanted := unread[id]
+			if !wanted {
+				return
+			}
+			ctx, cancel := context.WithTimeout(s.ctx, limit)
+			defer cancel()
+			b, ok := DecodeOne(ctx, decoder(), rec)
+			if !ok {
+				delete(unread, id)
+				return
+			}
+			use(rec.Offset, b)
+			unread[id] = checkpoint.Range{From: rec.Offset + 1, To: rest.To}
+			advanced = true
+		})
+	}
 }
 
 // DecodeOne returns the batch of one record. ok is false after an error.

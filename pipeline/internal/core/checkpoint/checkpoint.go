@@ -64,7 +64,8 @@ type Checkpoint struct {
 	// Invariant: each Last is below the committed offset.
 	Unknown []Unknown
 	// Forgotten is the last offset that may have been refused for a schema id which Unknown does not list, or None.
-	// It is set when Unknown has no room, and when a takeover moves Replay back to records of which nothing is known.
+	// It is set when Unknown has no room, when a takeover moves Replay back to records of which nothing is known, and
+	// when the windows of records that have lost their schema are skipped.
 	//
 	// Invariant: Forgotten is below the committed offset.
 	Forgotten int64

@@ -57,7 +57,8 @@
 //  6. It reads the samples of records that the next steps are likely to need, in one go (samples.go).
 //  7. It takes over the commits of other versions (takeover.go), which may mean a longer replay (takeoverreplay.go).
 //     change.go says what each change of the spec costs.
-//  8. Under --accept-offsets, it skips the windows whose records are missing (accept.go).
+//  8. Under --accept-offsets, it skips the windows whose records are missing (accept.go) or have lost their schema
+//     (unreadable.go).
 //  9. It refuses a replay of more than max_replay records (resume.go).
 //  10. It places the partitions without a commit (start.go): they join a shard with commits, resume after the last
 //     result in the sink (takeover.go), or begin at the spec's start. It stops if a recreated topic would cost a long

@@ -64,6 +64,7 @@ func (r Rules) Locate(
 	if err := r.skipIncomplete(positions, bounds, origin, log); err != nil {
 		return nil, err
 	}
+	r.skipUnreadable(positions, bounds, origin)
 	if err := r.checkReplay(positions); err != nil {
 		return nil, err
 	}

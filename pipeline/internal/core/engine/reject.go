@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows"
@@ -72,17 +73,15 @@ func (s *shard) rejectBad(p *partition, bad *stream.BadRecord) error {
 }
 
 // replayBad handles a bad record in a replay. If the registry does not know its schema id, the first reading must have
-// refused it too. Otherwise the record has counted before, and the pipeline stops so that it is not silently lost.
+// refused it too. Otherwise the record has counted before, and the worker stops so that it is not silently lost. The
+// checks of its next attempt then exclude the topic.
 func (p *partition) replayBad(bad *stream.BadRecord) error {
 	if !bad.Unknown {
 		return nil
 	}
 	// Explains is true if the last commit lists the refusal, or may have left it out, for example for lack of room.
 	if !p.replay.unknownSchemas.Explains(bad.Schema, bad.Offset) {
-		return stream.Stopf("topic %s, partition %d, offset %d: the registry no longer knows schema id %d, which is "+
-			"needed to read this record again for its open window. Restore the schema in the registry, and restart the "+
-			"worker",
-			p.ID.Topic, p.ID.ID, bad.Offset, bad.Schema)
+		return &checkpoint.Unreadable{Partition: p.ID, Offset: bad.Offset, Schema: bad.Schema}
 	}
 	p.replay.unknownSchemas.Again(bad.Schema, bad.Offset) // This lists it for the next replay, if there is room.
 	return nil

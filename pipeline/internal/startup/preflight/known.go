@@ -104,11 +104,15 @@ type Memory struct {
 	read    map[string]*Topic        // the topics that the process has read, with their schemas
 	mixed   map[string]bool          // the patterns that match a topic of original records
 	skipped map[skippedTopic]content // the topics that patterns match and do not take
+
+	unreadable unreadableRecords // those at which a replay has stopped
 }
 
 // NewMemory returns the memory of a pipeline that has not been checked yet.
 func NewMemory() *Memory {
-	return &Memory{read: map[string]*Topic{}, mixed: map[string]bool{}, skipped: map[skippedTopic]content{}}
+	return &Memory{
+		read: map[string]*Topic{}, mixed: map[string]bool{}, skipped: map[skippedTopic]content{}, unreadable: unreadableRecords{},
+	}
 }
 
 // Reads notes that the process reads a topic from now on.

@@ -37,9 +37,12 @@ func (c *check) checkShards(ctx context.Context, all Topics) error {
 	if err := c.plan.CheckTakeover(all.partitions(), c.commitsOf(all), c.report.Origin, l.Decoding(c.schemas.Trial)); err != nil {
 		return c.refuse(finding.TakeoverRefused, "", c.withStakes(err, all, l))
 	}
-	if c.checkPositions(all, l) != nil {
+	positions, err := c.checkPositions(all, l)
+	if err != nil {
 		c.checkEachSink(all, l)
+		positions, _ = c.checkPositions(all.Usable(), l) // After another error, the records are left to the worker.
 	}
+	c.checkUnreadable(ctx, all.Usable(), positions)
 	c.forSizes(all, func(usable Topics) { c.warnOfReplay(ctx, usable, l) })
 	return c.checkReturning(ctx, all.Usable())
 }
@@ -77,18 +80,17 @@ func (c *check) checkReturning(ctx context.Context, all Topics) error {
 // checkEachSink finds the sinks for whose topics checkPositions fails.
 func (c *check) checkEachSink(all Topics, l cluster.Logs) {
 	cluster.Each(all.BySink(), func(shared Topics) {
-		if err := c.checkPositions(shared, l); err != nil {
+		if _, err := c.checkPositions(shared, l); err != nil {
 			shared[0].Err = &located{withCode(finding.OffsetsUnusable, "", err)}
 			shared.Hold()
 		}
 	})
 }
 
-// checkPositions returns why some topics cannot be read from where the group has left them.
-func (c *check) checkPositions(all Topics, l cluster.Logs) error {
+// checkPositions returns where the group has left some topics, or why they cannot be read from there.
+func (c *check) checkPositions(all Topics, l cluster.Logs) ([]checkpoint.Position, error) {
 	commits := c.commitsOf(all)
-	_, err := c.plan.Locate(slices.SortedFunc(maps.Keys(commits), stream.Partition.Compare), commits, c.report.Origin, l)
-	return err
+	return c.plan.Locate(slices.SortedFunc(maps.Keys(commits), stream.Partition.Compare), commits, c.report.Origin, l)
 }
 
 // commitsOf returns the commits of some topics, each with the topic that has the name today.

@@ -1,0 +1,233 @@
+package kafka
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+	"github.com/aggrun/aggrun/pipeline/records"
+)
+
+// These tests take a schema out of the registry while the worker is stopped, and a window has records of that schema.
+
+// domeAndMount is a spec whose verbs take the window, and the name of the sink.
+const domeAndMount = `pipelines: {t: {source: "tel-*", %s, min_sample_size: 1,
+  sink: {topic: "%s", format: json, partitions: 1, time: start}}}`
+
+const minuteSums = "window: 1m, operations: sum"
+
+// The dome has had three versions of its schema. The mount keeps its own.
+var (
+	domeVersions = []string{
+		record(`{"name":"x","type":"double"}`),
+		record(`{"name":"x","type":"double","doc":"second"}`),
+		record(`{"name":"x","type":"double","doc":"third"}`),
+	}
+	mountSchema = record(`{"name":"x","type":"double","doc":"mount"}`)
+	runSchema   = record(`{"name":"from","type":"long"},{"name":"to","type":"long"}`)
+)
+
+// putBoth writes a record with x = 1 to each topic, at some seconds after the start of an hour.
+func (w *world) putBoth(domeVersion int, seconds ...int) {
+	for _, s := range seconds {
+		at := onApril(1, 0).Add(time.Duration(s) * time.Second)
+		w.putAs(domeVersions[domeVersion], "tel-dome", 0, "", at, fields{"x": 1.0})
+		w.putAs(mountSchema, "tel-mount", 0, "", at, fields{"x": 1.0})
+	}
+}
+
+// loseDomeSchema leaves a stopped pipeline whose second minute is open, with a record of each of the dome's first two
+// versions. One of these versions is then deleted for good, and records of the third version follow.
+func loseDomeSchema(t *testing.T, text string, lost int) (w *world, restore func()) {
+	w = newWorld(t, 1, map[string]int32{})
+	w.create("tel-dome", nil)
+	w.create("tel-mount", nil)
+	w.create("runs", nil)
+	for _, run := range [][2]int64{{0, 30}, {60, 150}, {390, 420}} { // Only a spec with window.from reads these.
+		hour := onApril(1, 0).Unix()
+		w.putAs(runSchema, "runs", 0, "", onApril(1, 0), fields{"from": hour + run[0], "to": hour + run[1]})
+	}
+	w.putBoth(0, 10, 70)
+	w.putBoth(1, 100)
+	w.mustRun(text, w.withRegistry, leavingOpen)
+	id := w.register(domeVersions[lost], "tel-dome")
+	w.putBoth(2, 110, 130, 400, 3700)
+	// The embedded registry never forgets an id, so a proxy answers as a real one does.
+	var restored atomic.Bool
+	w.source = failing(t, w.source, 40403, func(r *http.Request) bool {
+		return r.URL.Path == fmt.Sprint("/schemas/ids/", id) && !restored.Load()
+	})
+	return w, func() { restored.Store(true) }
+}
+
+// wantStarts compares all results of a sink with texts such as "60: 3", which have the second at which the window
+// starts, its count and any warnings.
+func (w *world) wantStarts(sink string, want ...string) {
+	w.t.Helper()
+	var got []string
+	for _, r := range w.inOrder(sink) {
+		var value struct{ Time, Count float64 }
+		if err := json.Unmarshal(r.Value, &value); err != nil {
+			w.t.Fatal(err)
+		}
+		start := int64(value.Time) - onApril(1, 0).Unix()
+		got = append(got, strings.TrimSpace(fmt.Sprintf("%d: %v %s", start, value.Count, strings.Join(records.WarningsOf(r), ","))))
+	}
+	if !slices.Equal(got, want) {
+		w.t.Errorf("%s has %q, want %q", sink, got, want)
+	}
+}
+
+var allMinutes = []string{"0: 1", "60: 3", "120: 1", "360: 1", "3660: 1"}
+
+func acceptingOffsets(c *Config) { c.Accept = true }
+func leavingOpen(c *Config)      { c.CloseOpen = false }
+
+func (w *world) withRegistry(c *Config) { c.Registries = map[string]string{"source": w.source} }
+
+// forEachLostVersion runs a test for the schema of the first record to replay, and for that of a later one.
+func forEachLostVersion(t *testing.T, test func(t *testing.T, lost int)) {
+	for lost, name := range []string{"first record", "later record"} {
+		t.Run(name, func(t *testing.T) { test(t, lost) })
+	}
+}
+
+func TestLostSchemaHoldsUpOneTopic(t *testing.T) {
+	forEachLostVersion(t, func(t *testing.T, lost int) {
+		text := fmt.Sprintf(domeAndMount, minuteSums, "out-{topic}")
+		w, restore := loseDomeSchema(t, text, lost)
+		p := w.launch(nil, testkit.Parsed(t, text))
+		w.leavesOut(p, 1, "topic tel-dome, partition 0: the registry no longer knows schema id")
+		w.caughtUp(stream.Partition{Topic: "tel-mount"})
+		w.wantStarts("out-tel-dome", "0: 1")
+
+		// The topic continues by itself once the schema is back.
+		restore()
+		w.caughtUp(stream.Partition{Topic: "tel-dome"})
+		if err := p.stop(); err != nil {
+			t.Error(err)
+		}
+		w.mustRun(text, w.withRegistry)
+		w.wantStarts("out-tel-dome", allMinutes...)
+		w.wantStarts("out-tel-mount", allMinutes...)
+	})
+}
+
+func TestLostSchemaIsAccepted(t *testing.T) {
+	cases := map[string]struct {
+		window string
+		want   map[string][]string // by sink
+	}{
+		"minutes": {minuteSums, map[string][]string{
+			"out-tel-dome":  {"0: 1", "120: 1", "360: 1", "3660: 1"},
+			"out-tel-mount": allMinutes,
+		}},
+		"rollup": {minuteSums + ", rollups: [1h]", map[string][]string{
+			"out-tel-dome":     {"0: 1", "120: 1", "360: 1", "3660: 1"},
+			"out-tel-dome-1h":  {"3600: 1"},
+			"out-tel-mount-1h": {"0: 6", "3600: 1"},
+		}},
+		"hopping": {"window: {size: 2m, advance: 1m}, operations: sum", map[string][]string{
+			"out-tel-dome": {"-60: 1", "120: 1", "300: 1", "360: 1", "3600: 1", "3660: 1"},
+		}},
+		"counter": {`window: 1m, aggregates: {grown: "increase(x)"}`, map[string][]string{ // It starts from a new baseline.
+			"out-tel-dome":  {"0: 1", "120: 1 windows-uncertain", "360: 1 windows-uncertain", "3660: 1 windows-uncertain"},
+			"out-tel-mount": allMinutes,
+		}},
+	}
+	for name, c := range cases {
+		t.Run(name, func(t *testing.T) {
+			forEachLostVersion(t, func(t *testing.T, lost int) {
+				text := fmt.Sprintf(domeAndMount, c.window, "out-{topic}")
+				w, _ := loseDomeSchema(t, text, lost)
+				_, err := w.runWith(text, w.withRegistry)
+				if err == nil || !strings.Contains(err.Error(), "--accept-offsets") || !strings.Contains(err.Error(), "The other topics were processed") {
+					t.Errorf("without the flag: %v", err)
+				}
+				w.wantLog(w.mustRun(text, w.withRegistry, acceptingOffsets, leavingOpen), "code=records-missing")
+				w.mustRun(text, w.withRegistry)
+				for sink, want := range c.want {
+					w.wantStarts(sink, want...)
+				}
+			})
+		})
+	}
+}
+
+// As after a loss to retention, a session is not skipped, but written with warnings.
+func TestLostSchemaInASession(t *testing.T) {
+	forEachLostVersion(t, func(t *testing.T, lost int) {
+		text := fmt.Sprintf(domeAndMount, "window: {session: 45s, max: 10m}, operations: sum", "out-{topic}")
+		w, _ := loseDomeSchema(t, text, lost)
+		w.mustRun(text, w.withRegistry, acceptingOffsets)
+		start := []string{"100", "70"}[lost]
+		w.wantStarts("out-tel-dome", "10: 1", start+": 3 bad-records,windows-partial", "400: 1", "3700: 1")
+		w.wantStarts("out-tel-mount", "10: 1", "70: 4", "400: 1", "3700: 1")
+	})
+}
+
+func TestLostSchemaInASpan(t *testing.T) {
+	forEachLostVersion(t, func(t *testing.T, lost int) {
+		const spans = "window: {from: runs, start: {field: from, unit: s}, end: {field: to, unit: s}}, operations: sum"
+		text := fmt.Sprintf(domeAndMount, spans, "out-{topic}")
+		w, _ := loseDomeSchema(t, text, lost)
+		w.mustRun(text, w.withRegistry, acceptingOffsets)
+		w.wantStarts("out-tel-dome", "0: 1", "390: 1")
+		w.wantStarts("out-tel-mount", "0: 1", "60: 4", "390: 1")
+	})
+}
+
+// A changed spec may be deployed together with the flag.
+func TestLostSchemaAndAChangedSpec(t *testing.T) {
+	forEachLostVersion(t, func(t *testing.T, lost int) {
+		w, _ := loseDomeSchema(t, fmt.Sprintf(domeAndMount, minuteSums, "out-{topic}"), lost)
+		changed := fmt.Sprintf(domeAndMount, "window: 1m, operations: [sum, max], rollups: [1h]", "out-{topic}")
+		w.mustRun(changed, w.withRegistry, acceptingOffsets)
+		w.wantStarts("out-tel-dome", "0: 1", "120: 1", "360: 1", "3660: 1")
+		w.wantStarts("out-tel-dome-1h", "3600: 1")
+		w.wantStarts("out-tel-mount", allMinutes...)
+	})
+}
+
+// The flag skips nothing in a topic that has its schemas, nor in a window size that needs no lost record.
+func TestLostSchemaCostsOnlyItsWindows(t *testing.T) {
+	text := fmt.Sprintf(domeAndMount, "window: {size: 20s, grace: 0s}, operations: sum, rollups: [1m]", "out-{topic}")
+	w, _ := loseDomeSchema(t, text, 0)
+	w.mustRun(text, w.withRegistry, acceptingOffsets)
+	w.wantStarts("out-tel-dome", "0: 1", "60: 1", "100: 2", "120: 1", "400: 1", "3700: 1")
+	w.wantStarts("out-tel-dome-1m", "0: 1", "120: 1", "360: 1", "3660: 1")
+	w.wantStarts("out-tel-mount-1m", allMinutes...)
+}
+
+func TestLostSchemaStopsASharedSink(t *testing.T) {
+	forEachLostVersion(t, func(t *testing.T, lost int) {
+		text := fmt.Sprintf(domeAndMount, minuteSums, "out")
+		w, _ := loseDomeSchema(t, text, lost)
+		if _, err := w.runWith(text, w.withRegistry); err == nil || !strings.Contains(err.Error(), "no longer knows schema id") {
+			t.Errorf("got %v", err)
+		}
+		w.wantStarts("out", "0: 2")
+		w.mustRun(text, w.withRegistry, acceptingOffsets)
+		w.wantStarts("out", "0: 2", "120: 2", "360: 2", "3660: 2")
+	})
+}
+
+func TestPlanTriesTheFirstRecordToReplay(t *testing.T) {
+	text := fmt.Sprintf(domeAndMount, minuteSums, "out-{topic}")
+	w, _ := loseDomeSchema(t, text, 0)
+	report := w.inspect(text)
+	isRefusal := func(f finding.Finding) bool {
+		return f.Code == finding.OffsetsUnusable && f.Severity == finding.Error && strings.Contains(f.Message, "no longer knows schema id")
+	}
+	if usable := report.Topics.Usable().Names(); !slices.Equal(usable, []string{"tel-mount"}) || !slices.ContainsFunc(report.Findings, isRefusal) {
+		t.Errorf("the usable topics are %v, and the findings %v", usable, report.Findings)
+	}
+}
