@@ -14,7 +14,6 @@ import (
 	"github.com/aggrun/aggrun/connect"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
-	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
@@ -93,7 +92,6 @@ func (r *run) replace(ctx context.Context, topic string, id *kadm.TopicID) error
 	r.work.Origin.Written, r.work.Origin.Recreated = written, recreated
 	maps.DeleteFunc(r.work.Origin.Present, func(p stream.Partition, _ bool) bool { return p.Topic == topic })
 	maps.DeleteFunc(r.work.Origin.Stops, func(p stream.Partition, _ int64) bool { return p.Topic == topic })
-	checkpoint.ForgetUnreadable(&r.work.Origin, topic)
 	if id == nil {
 		r.work.Topics.Remove(topic)
 	} else {

@@ -1,10 +1,6 @@
 package checkpoint
 
-import (
-	"maps"
-
-	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
-)
+import "github.com/aggrun/aggrun/pipeline/internal/core/stream"
 
 // This file handles records that have counted, and that a replay cannot read again because the registry has lost their
 // schema.
@@ -57,19 +53,14 @@ func (pos *Position) replays(offset int64) bool {
 // each partition, and the origin keeps that map.
 func AcceptUnreadable(o *Origin, last map[stream.Partition]*Unreadable) { o.unreadable = last }
 
-// ForgetUnreadable undoes AcceptUnreadable for a topic that was deleted, since its offsets may be used again.
-func ForgetUnreadable(o *Origin, topic string) {
-	o.unreadable = maps.Clone(o.unreadable) // Checks may be reading the old map.
-	maps.DeleteFunc(o.unreadable, func(p stream.Partition, _ *Unreadable) bool { return p.Topic == topic })
-}
-
 // skipUnreadable makes the shards whose replay has unreadable records skip all windows that can hold these.
 func (r Rules) skipUnreadable(positions []Position, bounds map[stream.Partition]Bounds, o Origin) {
 	skippedThrough := map[string]int64{} // by shard
 	for i := range positions {
 		pos := &positions[i]
 		last := o.unreadable[pos.Partition]
-		if last == nil || !pos.replays(last.Offset) {
+		ofEarlierTopic := o.Recreated[pos.Topic] != 0 // The origin outlives a topic, whose offsets are then used again.
+		if last == nil || ofEarlierTopic || !pos.replays(last.Offset) {
 			continue
 		}
 		pos.Checkpoint.Forgotten = max(pos.Checkpoint.Forgotten, last.Offset) // The replay does not stop for these records.
