@@ -14,6 +14,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/problems"
+	"github.com/aggrun/aggrun/pipeline/codec"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/registry"
@@ -209,4 +210,34 @@ func TestSensorThatIsOffline(t *testing.T) {
 		w.mustNotClaimAChange()
 		w.read("t", "", `{"x":7}`)
 	})
+}
+
+func TestAdviceSaysWhatElseItExcludes(t *testing.T) {
+	const (
+		elements = "the statistics of x[0], x[1]"
+		others   = "the source's other topics"
+	)
+	parse := func(typ string) *codec.Schema {
+		schema, err := codec.ParseSchema(`{"type": "record", "name": "R", "fields": [{"name": "x", "type": ` + typ + `}]}`)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return schema
+	}
+	for source, want := range map[string][]string{
+		`topics: "t*", fields: ["*", "*[0:2]"]`: {elements, others},
+		`topics: t, fields: ["*", "*[0:2]"]`:    {elements},
+		`topics: [t, u]`:                        {others},
+		`topics: t, fields: ["*", "x[0:2]"]`:    nil, // Elements that are listed by name stay.
+	} {
+		plan := testkit.Parsed(t, "pipelines: {p: {window: 1s, operations: sum, source: {"+source+"}}}")
+		changes := NewTypeChanges(plan, 0, "t", parse(`{"type": "array", "items": "double"}`), "schema 2")
+		changes.Compare(parse(`"double"`), true)
+		action := changes.Findings()[0].Action
+		for _, phrase := range []string{elements, others} {
+			if strings.Contains(action, phrase) != slices.Contains(want, phrase) {
+				t.Errorf("%s: got %q, want it to name %q", source, action, want)
+			}
+		}
+	}
 }

@@ -202,7 +202,7 @@ func (d *Decoder) observeChange(value mistypedValue) {
 	if kind, ok := convertible[value.found]; ok {
 		coverage.Add([]stream.Leaf{{Steps: steps, Kind: stream.LeafPlain}, {Steps: steps, Kind: kind}}, nil)
 	}
-	f := describeMistype(t.name, path, value.found, typeRemedy(d.serde.plan, t.source, []string{path}, coverage))
+	f := describeMistype(t.name, path, value.found, typeRemedy(d.serde.plan, t.source, []string{path}, nil, coverage))
 	d.serde.Problems.Observe(d.serde.aboutField(t, path, f))
 }
 

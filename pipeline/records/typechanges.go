@@ -3,9 +3,11 @@ package records
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/aggrun/aggrun/internal/report/advice"
 	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
@@ -127,15 +129,39 @@ func (t *TypeChanges) remedy() string {
 		coverage.Add([]stream.Leaf{{Steps: leaf.Steps, Kind: stream.LeafPlain}}, c.other)
 		coverage.Add([]stream.Leaf{leaf}, t.schema)
 	}
-	return typeRemedy(t.plan, t.source, paths, coverage)
+	return typeRemedy(t.plan, t.source, paths, t.takenWithin(paths), coverage)
+}
+
+// takenWithin returns the elements and members of some fields that are aggregated only because a glob selects them.
+func (t *TypeChanges) takenWithin(paths []string) (inner []string) {
+	listed := t.plan.Listed(t.source)
+	for _, taken := range planner.Open(t.plan).Taken(t.source, t.schema) {
+		holdsIt := func(path string) bool { return strings.HasPrefix(taken, path+"[") || strings.HasPrefix(taken, path+".") }
+		if slices.ContainsFunc(paths, holdsIt) && !slices.Contains(listed, taken) {
+			inner = append(inner, taken)
+		}
+	}
+	return inner
 }
 
 // typeRemedy returns a clause with the settings that accept the other type of some fields. coverage has seen both types.
-func typeRemedy(plan *planner.Plan, source int, paths []string, coverage *planner.Coverage) string {
+// inner has what is aggregated within these fields, and would be excluded with them.
+func typeRemedy(plan *planner.Plan, source int, paths, inner []string, coverage *planner.Coverage) string {
 	if news := coverage.News(); len(news) > 0 && len(news[0].Paths) == len(paths) && !news[0].Write.IsZero() {
 		return fmt.Sprintf("you can convert the values by writing %s", news[0].Write)
 	}
 	from := &plan.Spec.Sources[source]
 	exclude := plan.Spec.Advise(advice.Set(from.Path+".exclude_fields", slices.Concat(from.ExcludeFields, paths)))
-	return fmt.Sprintf("write %s", exclude)
+	var losses []string
+	if len(inner) > 0 {
+		losses = append(losses, words.List(inner, 3))
+	}
+	if hasOneTopic := len(from.Topics) == 1 && !stream.IsGlob(from.Topics[0]); !hasOneTopic {
+		losses = append(losses, words.List(paths, 3)+" in the source's other topics")
+	}
+	if len(losses) == 0 {
+		return fmt.Sprintf("write %s", exclude)
+	}
+	return fmt.Sprintf("write %s. That also removes the statistics of %s. To keep them, give this topic its own entry in "+
+		"sources instead, and list the fields that you want there", exclude, strings.Join(losses, ", and of "))
 }

@@ -34,7 +34,7 @@ def check_telemetry() -> None:
     for line in snippet(guide, "json", '"stamp"', {}).splitlines():
         writer.produce(source, header + avro_records.encode(schema, json.loads(line)))
     writer.flush()
-    harness.run_to_end(save("telemetry.yaml", snippet(guide, "yaml", "pipelines:", names)), "--source-registry", harness.SOURCE_REGISTRY)
+    harness.run_to_end(save("telemetry.yaml", snippet(guide, "yaml", "    source:", names)), "--source-registry", harness.SOURCE_REGISTRY)
     check_query(guide, names, [[100, 102, 104], [105, 105, 105]])
 
 
