@@ -20,6 +20,7 @@ import (
 func TestConfigRepo(t *testing.T) {
 	t.Parallel()
 	const weather = "teams/weather/pipelines.yaml"
+	const facilities = "teams/facilities/pipelines.cue"
 	var (
 		github, gitlab = configRepo.onGitHub, configRepo.onGitLab
 		added          = replacing(weather, "[mean, max]", "[mean, max, min]")
@@ -45,6 +46,7 @@ func TestConfigRepo(t *testing.T) {
 		{name: "accepted earlier", review: github, before: "echo sink-changed >>allow.txt", change: moved, report: "sink-changed"},
 		{name: "edited table", review: github, before: withTable, change: "echo y,20 >>teams/weather/masts.csv", passes: true, report: "lookup.m"},
 		{name: "broken table", review: github, before: withTable, change: "echo y,20,5 >>teams/weather/masts.csv", report: "masts.csv", log: "::error file=teams/weather/masts.csv,line=3"},
+		{name: "refreshed schemas", review: github, before: replacing(facilities, `fields: ["power_kw", "cooling_k"]`, ""), change: replacing("schemas/chiller-1.avsc", "power_kw", "power_w"), report: "no longer writes", log: "mean_power_kw"},
 		{name: "first specs", review: github, before: "git rm -qr teams env", change: "git checkout -q HEAD^ -- teams env", passes: true, report: "nothing to compare"},
 	}
 	for _, c := range requests[:testsize.Rounds(1, len(requests))] {

@@ -41,7 +41,8 @@ statements that the deploy would run there and the privileges that are missing.`
       --source-registry http://localhost:8081 --sink-registry http://localhost:28081
 
   # In CI that cannot reach Kafka, with the target branch checked out in base.
-  aggrun plan -f pipelines --base base/pipelines --offline --schemas schemas --strict
+  aggrun plan -f pipelines --base base/pipelines --base base/schemas \
+      --offline --schemas schemas --strict
 
   # Accept an intended change, and make a comment for the pull request.
   aggrun plan -f pipelines --base base/pipelines --strict \
@@ -69,7 +70,8 @@ type planOptions struct {
 func (o *planOptions) bind(fs *pflag.FlagSet) {
 	o.specs.bind(fs)
 	fs.StringSliceVar(&o.only, "only", nil, "preview only the pipelines `NAME,...`")
-	fs.StringArrayVar(&o.base, "base", nil, "`PATH` of the specs before the change, as for -f; repeatable")
+	fs.StringArrayVar(&o.base, "base", nil, "`PATH` of the specs before the change, as for -f, or of their schemas, in a folder "+
+		"named like that of --schemas; repeatable")
 	fs.BoolVar(&o.offline, "offline", false, "do not connect; check only against --base and --schemas")
 	fs.StringVar(&o.schemas, "schemas", "", "with --offline, read topic schemas from `DIR`, as written by "+
 		"aggrun schema topics")
@@ -149,6 +151,7 @@ func (o *planOptions) report(ctx context.Context, s streams) (*planapi.Report, e
 	base := o.loadBase()
 	report, err := kafka.Preview(ctx, cfg, plans, base.plans, planapi.Options{
 		Offline: o.offline, Schemas: o.schemas, KeepOpen: o.keepOpen, Only: o.only,
+		BaseSchemas: base.schemas, Brief: o.format.word != "json",
 		Based: base.spec != nil, Invalid: base.invalid, Group: o.group.over(cmp.Or(base.spec, loaded)), Registries: cfg.Registries,
 	})
 	if err != nil {

@@ -196,6 +196,9 @@ func (t topicShard) nameOf(w writerSchema) string {
 	if !t.framed {
 		return "the schema file"
 	}
+	if w == (writerSchema{}) { // Misfit does not know the id.
+		return "its schema"
+	}
 	return "schema id " + w.id.String()
 }
 

@@ -9,6 +9,10 @@ import "github.com/aggrun/aggrun/internal/report/finding"
 type Options struct {
 	Offline bool   // do not connect
 	Schemas string // with Offline: the folder with a file for each source topic; "": none
+	// BaseSchemas is like Schemas, for the base. If it is empty, the base has the same schemas.
+	BaseSchemas string
+	// Brief abbreviates long SQL, for a report that people read.
+	Brief bool
 	// Based says that the base is known. Invalid has the ids of its pipelines that cannot be compiled.
 	Based    bool
 	Invalid  []string

@@ -25,10 +25,10 @@ const whenManyAreLost = "A worker reports an error if at least 10 rows and 10% o
 // introduction instead.
 var variations = map[Code]variation{
 	NoTopic:              {orNote, "It is only a note if another pipeline in the specs will create the topic."},
-	SchemaUnusable:       {orWarning, "It is a warning if a running pipeline meets such a schema, because the records of other schemas are still read."},
+	SchemaUnusable:       {orWarning, "It is a warning if a running pipeline meets such a schema, or if the schema of one topic does not fit its source, because the records of other schemas are still read."},
 	FieldMissing:         {orWarning, "With `--schemas`, it is only a warning if a topic without a schema file may have the field."},
 	FieldNotSeen:         {orNote, "It is always a warning for the event time, for a key such as a field in `group_by`, and if a new version of the schema has dropped a field that has no default in the spec."},
-	NumbersNotAggregated: {orNote, "It is only a note for values that merely could be read as numbers, such as booleans and times."},
+	NumbersNotAggregated: {orNote, "It is only a note for values that merely could be read as numbers, such as booleans and times, and for the elements beyond a range such as `\"*[0:8]\"`."},
 	SinkInvalid:          {orWarning, "An unknown setting is only a warning unless it looks misspelled, because some services accept settings that they do not list."},
 	KeysMoved:            {orWarning, "It is a warning if a pipeline that keeps running reads records from before the partitions were added."},
 	WindowsWrittenTwice:  {orWarning, ""},
@@ -47,6 +47,7 @@ var variations = map[Code]variation{
 	OnlyBadRecords:  {orWarning, "It is only a warning if the change has not caused it."},
 	BadRecords:      {orNoteOrError, "Otherwise `plan` gives a note. " + whenManyAreLost},
 	LateRecords:     {orNoteOrError, "It is a note if `plan` finds fewer, or if a revision will include the records. " + whenManyAreLost},
+	ExportBlocked:   {orNote, "`plan` gives a note if a table is so wide that a row without nulls may not fit."},
 	NoSchemaFile:    {orWarning, ""},
 	ExportUnchecked: {orNote, "It is only a note if `--base` shows that the pipeline is unchanged."},
 

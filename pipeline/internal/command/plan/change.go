@@ -14,7 +14,9 @@ type change struct {
 	*review
 	next *version // nil: the pipeline is removed
 	base *version // nil: the base does not have it, or there is no base
-	same bool     // both have the same settings
+	same bool     // both have the same settings, and their topics have the same schemas
+
+	otherSchemas bool // the base has other schemas for its topics
 
 	fields   []specfields.Change // those that differ from the base
 	entry    planapi.Pipeline

@@ -47,6 +47,8 @@ func (c *change) changeText() string {
 		return "changed; startup would refuse it"
 	case c.next.has(finding.NoTopic):
 		return "changed; waits for a topic before it takes over"
+	case c.otherSchemas && len(c.fields) == 0:
+		return "the schemas of its topics change"
 	case c.changesOnlyRollups():
 		return "changed in its rollups; the other window sizes are not affected"
 	case c.keepsResults() && slices.ContainsFunc(c.fields, changesOnlyWarnings):
@@ -61,7 +63,7 @@ func (c *change) changeText() string {
 // is more exact than the effect of a field: that of max_groups, for one, stays the same without group_by.
 func (c *change) keepsResults() bool {
 	unhashed := slices.DeleteFunc(slices.Clone(c.fields), func(f specfields.Change) bool { return f.Field.Hash != "" })
-	return c.base != nil && c.base.Fingerprint == c.next.Fingerprint &&
+	return c.base != nil && !c.otherSchemas && c.base.Fingerprint == c.next.Fingerprint &&
 		specfields.Largest(unhashed) < specfields.Results && !slices.ContainsFunc(c.findings, hasEffect)
 }
 

@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -8,6 +9,7 @@ import (
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/internal/export/postgres"
+	"github.com/aggrun/aggrun/pipeline/internal/export/table"
 )
 
 // This file says whether an export could write to its tables, and what it would do to them. exportchanges.go has what a
@@ -54,6 +56,16 @@ func (c *change) checkTable(t *exportTable) {
 		c.reportOn(t, finding.New(finding.ExportBlocked, blocked, c.name(), t.name, explanation(err)))
 		return
 	}
+	const narrower = "Aggregate fewer fields or use fewer operations, or divide them among several pipelines with their own tables."
+	if err := table.CheckWidth(t.columns); err != nil {
+		c.reportOn(t, finding.New(finding.ExportBlocked, blocked, c.name(), t.name, explanation(err)+" "+narrower))
+		return
+	}
+	if table.MayOverflow(t.columns) {
+		c.reportOn(t, as(finding.Note, finding.New(finding.ExportBlocked, "A row of table %s may not fit into PostgreSQL's page of "+
+			"8 kB, because it has %s. Nulls take no space, but a result with about 1,000 values would block the export. %s",
+			t.name, words.Plural(len(t.columns), "column"), narrower)))
+	}
 	survey := c.next.export.surveys[t.name]
 	if survey.Obstacle != nil {
 		c.reportOn(t, finding.New(finding.ExportBlocked, blocked, c.name(), t.name, explanation(survey.Obstacle)))
@@ -95,7 +107,7 @@ func (c *change) reportPublications(t *exportTable, survey postgres.Survey) {
 		return
 	}
 	addition := "column"
-	sql := lines(survey.Statements)
+	sql := c.statementsText(t, survey)
 	if survey.PublishesNewTable {
 		addition = "table"
 		sql += "\n-- Once the publisher has the tables too, run ALTER SUBSCRIPTION name REFRESH PUBLICATION."
@@ -119,7 +131,7 @@ func (c *change) reportStatements(t *exportTable, survey postgres.Survey) {
 	if len(survey.Statements) == 0 {
 		return
 	}
-	sql := lines(survey.Statements)
+	sql := c.statementsText(t, survey)
 	for _, doubt := range t.doubts[:min(len(t.doubts), 2)] {
 		sql += "\n" + strings.TrimSuffix(comment(doubt), "\n")
 	}
@@ -130,6 +142,24 @@ func (c *change) reportStatements(t *exportTable, survey postgres.Survey) {
 	}
 	c.reportOn(t, finding.New(finding.ExportBlocked, "Pipeline %s could not export to table %s, because export.create is false. "+
 		"Run this in database %s first:\n%s", c.name(), t.name, c.next.Spec.Export.To, sql))
+}
+
+// statementsText returns the DDL of a survey. A brief report leaves out the columns of a new table if it has many, or if
+// the pipeline has so many tables that their findings should be merged.
+func (c *change) statementsText(t *exportTable, survey postgres.Survey) string {
+	const mostColumns = 25
+	name := survey.Existing.Name
+	create := slices.Index(survey.Statements, table.Create(name, t.columns)[0])
+	hasManyTables := c.next.hasTablePerTopic() && len(c.next.topics) > mostSeparate
+	if !c.Brief || create < 0 || len(t.columns) <= mostColumns && !hasManyTables {
+		return lines(survey.Statements)
+	}
+	short := slices.Clone(survey.Statements)
+	short[create] = fmt.Sprintf("CREATE TABLE %s (... %s ...);", name.SQL(), words.Plural(len(t.columns), "column"))
+	if offsets := slices.Index(short, table.CreateOffsets(name)); offsets >= 0 {
+		short[offsets] = fmt.Sprintf("CREATE TABLE IF NOT EXISTS %s (...);", name.Offsets().SQL())
+	}
+	return lines(short) + "\n-- The command `aggrun schema tables` prints these statements in full."
 }
 
 // lines joins SQL statements, and shortens a long list.

@@ -3,13 +3,17 @@ package plan
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 
+	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/pipeline/codec"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/export/postgres"
 	"github.com/aggrun/aggrun/pipeline/internal/export/table"
+	"github.com/aggrun/aggrun/pipeline/internal/startup/preflight"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
 )
 
@@ -92,4 +96,76 @@ func TestCommentsCannotBeEnded(t *testing.T) {
 			t.Errorf("a line is not a comment: %q", line)
 		}
 	}
+}
+
+// planOfWideTables checks the export of some topics that have a number of fields each, into tables that do not exist.
+func planOfWideTables(t *testing.T, topics, fields int, o planapi.Options) []finding.Finding {
+	plan := testkit.Parsed(t, "databases: {main: {postgres: {env: URL}}}\n"+
+		"pipelines: {p: {source: 't*', sink: 'out-{topic}', window: 1s, operations: [min, mean, max, stdev, median], export: '{topic}'}}")
+	var described []preflight.Described
+	v := &version{Plan: plan, export: exportState{surveys: map[table.Name]postgres.Survey{}}}
+	for i := range topics {
+		var all []string
+		for k := range fields {
+			all = append(all, fmt.Sprintf(`{"name": "%c_%d", "type": "double"}`, 'a'+i, k))
+		}
+		schema, err := codec.ParseSchema(`{"type": "record", "name": "R", "fields": [` + strings.Join(all, ",") + `]}`)
+		if err != nil {
+			t.Fatal(err)
+		}
+		described = append(described, preflight.Described{Name: fmt.Sprint("t", i), Schemas: []*codec.Schema{schema}})
+		v.topics = append(v.topics, &topic{name: described[i].Name, types: described[i].Schemas})
+	}
+	checked, err := preflight.CheckOffline(t.Context(), plan, described)
+	if err != nil {
+		t.Fatal(err)
+	}
+	v.checkedSinks = checked.Sinks
+	for _, each := range v.exportTables() {
+		existing := postgres.Existing{Name: each.name}
+		v.export.surveys[each.name] = postgres.Survey{Existing: existing, Statements: existing.Statements(each.columns)}
+	}
+	c := &change{review: &review{Options: o}, next: v}
+	c.changes = []*change{c}
+	c.checkExport()
+	return c.review.report().Findings
+}
+
+func TestLimitsOfPostgreSQL(t *testing.T) {
+	// Each table has five columns for a field, and seven more.
+	for fields, want := range map[int]string{
+		190: "",
+		200: "note: A row of table t0 may not fit",
+		318: "note: A row of table t0 may not fit",
+		319: "error: Pipeline p could not export to table t0: it needs 1,602 columns, and PostgreSQL allows 1,600.",
+	} {
+		got := ""
+		for _, f := range planOfWideTables(t, 1, fields, planapi.Options{}) {
+			if f.Code == finding.ExportBlocked {
+				got += fmt.Sprintf("%v: %s", f.Severity, f.Message)
+			}
+		}
+		if !strings.HasPrefix(got, want) || want == "" && got != "" {
+			t.Errorf("%d fields: got %q, want %q", fields, got, want)
+		}
+	}
+}
+
+func TestLongStatementsAreAbbreviated(t *testing.T) {
+	f := func(topics, fields int, brief bool, wantFindings int, want string) {
+		t.Helper()
+		found := planOfWideTables(t, topics, fields, planapi.Options{Brief: brief})
+		if len(found) != wantFindings || !strings.Contains(found[0].Message, want) {
+			t.Fatalf("got %v, want %d with %q", found, wantFindings, want)
+		}
+		isShort := strings.Count(found[0].Message, "\n") <= 5
+		if isShort != strings.Contains(found[0].Message, "aggrun schema tables") {
+			t.Errorf("the message is short: %t\n%s", isShort, found[0].Message)
+		}
+	}
+	f(1, 1, true, 1, `"median_a_0" double precision`)
+	f(1, 30, true, 1, `CREATE TABLE "t0" (... 157 columns ...);`)
+	f(1, 30, false, 1, `"median_a_29" double precision`)
+	f(20, 1, true, 1, "There are 20 topics like this")
+	f(20, 1, false, 20, `"median_a_0" double precision`)
 }

@@ -72,7 +72,7 @@ func (m *migration) add(v *version) {
 		if t.isUnnamed {
 			continue
 		}
-		if err := t.name.Check(); err != nil {
+		if err := cmp.Or(t.name.Check(), table.CheckWidth(t.columns)); err != nil {
 			m.remark("Table %s is left out, because %v.", t.name, err)
 			continue
 		}

@@ -26,6 +26,8 @@ type offline struct {
 	series  []string // those of a format for which there are no files
 
 	needsFiles bool // some source has neither such a format nor its own schema file
+
+	ofBase *offline // the world of the base, if that has a folder of its own
 }
 
 // Offline reviews plans without a connection.
@@ -34,9 +36,17 @@ func Offline(ctx context.Context, plans, base []*planner.Plan, o planapi.Options
 	if err != nil {
 		return nil, err
 	}
+	var baseErr error
+	if o.BaseSchemas != "" {
+		w.ofBase, baseErr = newOffline(plans, base, o.BaseSchemas)
+	}
 	report, err := run(ctx, w, plans, base, o)
 	if err != nil {
 		return nil, err
+	}
+	if baseErr != nil { // It must not block the change that fixes the files.
+		report.Findings = append(report.Findings, finding.New(finding.BaseUnusable,
+			"The base schemas could not be read for comparison: %s", words.Stop(baseErr.Error())))
 	}
 	report.Unchecked = w.unchecked(o)
 	if slices.ContainsFunc(plans, func(p *planner.Plan) bool { return p.Spec.Export.Enabled() }) {
@@ -81,24 +91,41 @@ func (w *offline) unchecked(o planapi.Options) []string {
 
 func (w *offline) try(context.Context, []*version, int64) error { return nil }
 
+func (w *offline) changesSchemas(v *version) bool {
+	if w.ofBase == nil {
+		return false
+	}
+	return slices.ContainsFunc(slices.Concat(w.names, w.ofBase.names), func(name string) bool {
+		return v.Matches(name, v.writers) && !sameShape(w.files[name], w.ofBase.files[name])
+	})
+}
+
 func (w *offline) inspect(ctx context.Context, versions []*version) error {
 	for _, v := range versions {
-		w.findTopics(v)
-		w.noteFormats(v)
-		v.findings = append(v.findings, preflight.StageFindings(v.Plan, v.writers)...)
-		if err := w.check(ctx, v); err != nil {
-			return err
+		own := w
+		if v.isBase && w.ofBase != nil {
+			own = w.ofBase
 		}
-		if w.given {
-			w.findMissing(v)
-			w.findMisspelledExcludes(v)
-			w.findTaken(v)
-		}
-		if err := w.checkSpans(ctx, v); err != nil {
+		if err := own.inspectOne(ctx, v); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+func (w *offline) inspectOne(ctx context.Context, v *version) error {
+	w.findTopics(v)
+	w.noteFormats(v)
+	v.findings = append(v.findings, preflight.StageFindings(v.Plan, v.writers)...)
+	if err := w.check(ctx, v); err != nil {
+		return err
+	}
+	if w.given {
+		w.findMissing(v)
+		w.findMisspelledExcludes(v)
+		w.findTaken(v)
+	}
+	return w.checkSpans(ctx, v)
 }
 
 // checkSpans checks the topic of window.from, as the source of the two plans that read it.

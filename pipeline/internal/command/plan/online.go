@@ -47,6 +47,8 @@ func Online(ctx context.Context, from Inspector, databases Databases, plans, bas
 	return report, err
 }
 
+func (w *online) changesSchemas(*version) bool { return false }
+
 func (w *online) inspect(ctx context.Context, versions []*version) error {
 	next := slices.DeleteFunc(slices.Clone(versions), func(v *version) bool { return v.isBase })
 	base := slices.DeleteFunc(slices.Clone(versions), func(v *version) bool { return !v.isBase })

@@ -35,6 +35,8 @@ type world interface {
 	inspect(ctx context.Context, versions []*version) error
 	// try runs about n recent records of each topic through versions, the same ones through all.
 	try(ctx context.Context, versions []*version, n int64) error
+	// changesSchemas reports whether the base has other schemas than a version for some of its topics.
+	changesSchemas(v *version) bool
 }
 
 // How many records of each topic are tried. More are read only for a changed pipeline that makes
@@ -56,6 +58,10 @@ func run(ctx context.Context, w world, plans, base []*planner.Plan, o planapi.Op
 	r := &review{Options: o}
 	selected, selectedBase, others := r.selectVersions(versionsOf(plans), versionsOf(base))
 	r.pairByID(selected, selectedBase)
+	for _, c := range r.changes {
+		c.otherSchemas = c.base != nil && c.next != nil && w.changesSchemas(c.next)
+		c.same = c.same && !c.otherSchemas
+	}
 	versions := r.versions(func(*change) bool { return true })
 	if err := w.inspect(ctx, versions); err != nil {
 		return nil, err

@@ -1,9 +1,12 @@
 package plan
 
 import (
+	"bytes"
 	"errors"
 	"path/filepath"
+	"slices"
 
+	"github.com/aggrun/aggrun/pipeline/internal/format"
 	"github.com/aggrun/aggrun/pipeline/internal/format/formats"
 	"github.com/aggrun/aggrun/pipeline/internal/startup/preflight"
 	"github.com/aggrun/aggrun/pipeline/internal/startup/schemafiles"
@@ -17,6 +20,12 @@ var avroFile = formats.Of(spec.FormatAvro).Extension
 const jsonFile = schemafiles.ExamplesExtension
 
 type schemaFiles map[string]preflight.Described
+
+// sameShape reports whether two files describe a topic in the same way. A missing file is the zero value.
+func sameShape(a, b preflight.Described) bool {
+	sameText := func(x, y *format.Schema) bool { return x.Text() == y.Text() }
+	return slices.EqualFunc(a.Schemas, b.Schemas, sameText) && slices.EqualFunc(a.Values, b.Values, bytes.Equal)
+}
 
 // readSchemaFiles fails for any wrong file of Avro or of examples. A file of another format may be there
 // for another purpose, as an import is, so its error counts only if a spec reads its topic.

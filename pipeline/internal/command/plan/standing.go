@@ -52,7 +52,7 @@ func (c *change) deployedHas(f finding.Finding) bool {
 		return d.namesSameTopics(c.next)
 	case c.entry.Action == planapi.Keep:
 		return true
-	case len(c.findings) > 0 || slices.Contains(ofOpenWindows, f.Code):
+	case len(c.findings) > 0 || slices.Contains(ofOpenWindows, f.Code) || f.Code == finding.SchemaUnusable:
 		return false
 	}
 	harmless := []string{specfields.HashOperations, specfields.HashGrace, specfields.HashErrors, specfields.HashLimits, checkpoint.OrderOfSources}

@@ -26,6 +26,7 @@ type usedSchema struct {
 	*codec.Schema
 	name string      // for messages, such as "schema 17"
 	last *kgo.Record // nil if the topic has no records
+	body []byte      // what follows the schema id in last
 }
 
 func (c *check) findChangedTypes(ctx context.Context, all Topics) {
@@ -95,10 +96,10 @@ func (c *check) usedSchemas(ctx context.Context, a *Topic) (used []usedSchema) {
 		if byID[id] == nil {
 			continue
 		}
-		schema, _, err := byID[id].Message(body)
+		schema, body, err := byID[id].Message(body)
 		isSame := func(s usedSchema) bool { return s.Schema == schema && s.last.Partition == r.Partition }
 		if err == nil && !slices.ContainsFunc(used, isSame) {
-			used = append(used, usedSchema{schema, "schema " + id.String(), r})
+			used = append(used, usedSchema{schema, "schema " + id.String(), r, body})
 		}
 	}
 	return used

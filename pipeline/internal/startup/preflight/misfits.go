@@ -1,0 +1,68 @@
+package preflight
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+
+	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/internal/report/words"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/records"
+)
+
+// This file finds single topics that the spec of their source does not suit. Only plan runs these checks.
+
+// findMisfits warns of each topic whose schema does not fit the spec, even if the topic is still empty. checkFields is
+// content if a field fits in any one topic of its source. A worker reports such a schema at its first record.
+func (c *check) findMisfits(all Topics) {
+	if c.report.Refusal != nil {
+		return
+	}
+	trial := c.schemas.Trial(slog.New(slog.DiscardHandler))
+	for _, a := range all {
+		if a.Teach(trial) != nil {
+			continue // checkSinkSchemas has reported that.
+		}
+		for _, schema := range a.Schemas {
+			if reason := records.Misfit(trial, a.Name, schema); reason != "" {
+				f := finding.New(finding.SchemaUnusable, "The records of topic %s cannot be used: %s Change the source so that "+
+					"it fits all its topics, or give this one its own entry in sources.", a.Name, words.Stop(reason))
+				f.Severity = finding.Warning // The pipeline starts all the same.
+				c.find(c.source(a).Path, f.On(a.Name).Keyed(reason))
+			}
+		}
+	}
+}
+
+// findCutArrays notes the arrays that are longer than a glob such as "*[0:8]" reaches. That may be meant. A schema
+// does not say how long an array is, so this goes by the most recent record of each topic.
+func (c *check) findCutArrays(ctx context.Context, all Topics) {
+	plan := planner.Open(c.plan)
+	for i, source := range c.plan.Spec.Sources {
+		if !source.NeedsRegistry() || !planner.HasElementGlobs(plan, i) {
+			continue
+		}
+		var cuts []string
+		for _, a := range all.where(func(a *Topic) bool { return a.Source == i }) {
+			limited, cancel := context.WithTimeout(ctx, c.Limits.Registry)
+			current := currentSchemas(c.usedSchemas(limited, a))
+			cancel()
+			for _, used := range current {
+				inner, err := unwrapped(c, i, used.Schema)
+				if err != nil {
+					continue
+				}
+				for _, cut := range planner.CutArrays(plan, i, inner[0], inner[0].Leaves(used.body)) {
+					cuts = append(cuts, fmt.Sprintf("%d of %d in %s of topic %s", cut.Left, cut.Length, cut.Name, a.Name))
+				}
+			}
+		}
+		if len(cuts) > 0 {
+			f := finding.New(finding.NumbersNotAggregated, "Some arrays have more elements than the globs in fields select, so "+
+				"the results leave out %s. Widen the range if you need these elements too.", words.List(cuts, mostNamed))
+			f.Severity = finding.Note
+			c.find(source.Path+".fields", f)
+		}
+	}
+}

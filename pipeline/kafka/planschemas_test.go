@@ -1,0 +1,146 @@
+package kafka
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/aggrun/aggrun/internal/commandapi/planapi"
+	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/internal/tools/documents"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+)
+
+// These tests plan one spec for topics with different schemas.
+
+// planned returns the severities and messages of a plan's findings with one code.
+func (w *world) planned(text string, code finding.Code) string {
+	w.t.Helper()
+	report, err := Preview(w.t.Context(), w.config("plan"), []*planner.Plan{testkit.Parsed(w.t, text)}, nil, planapi.Options{})
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	var all []string
+	for _, f := range report.Findings {
+		if f.Code == code {
+			all = append(all, fmt.Sprintf("%v: %s", f.Severity, f.Message))
+		}
+	}
+	return strings.Join(all, "\n")
+}
+
+const withFields = `pipelines: {t: {source: {topics: "tel-*", fields: %s}, window: 1s, operations: max, sink: "out-{topic}"}}`
+
+func TestPlanWarnsOfAnEmptyTopicThatDoesNotFit(t *testing.T) {
+	w := newWorld(t, 1, nil)
+	w.create("tel-fans", nil)
+	w.create("tel-lamps", nil)
+	w.putAs(record(`{"name":"x","type":"double"},{"name":"on","type":"boolean"}`), "tel-fans", 0, "", epoch, fields{"x": 1.0, "on": true})
+	w.register(record(`{"name":"x","type":"double"},{"name":"on","type":{"type":"array","items":"boolean"}}`), "tel-lamps")
+	const want = "warning: The records of topic tel-lamps cannot be used: field on is "
+	all, listed := fmt.Sprintf(withFields, `"*"`), fmt.Sprintf(withFields, `["*", "on"]`)
+	if got := w.planned(all, finding.SchemaUnusable); got != "" {
+		t.Errorf("without the field: %s", got)
+	}
+	if got := w.planned(listed, finding.SchemaUnusable); !strings.HasPrefix(got, want) {
+		t.Errorf("for a new pipeline: %s", got)
+	}
+	if err := w.runSpec(all, 1); err != nil {
+		t.Fatal(err)
+	}
+	if got := w.planned(listed, finding.SchemaUnusable); !strings.HasPrefix(got, want) {
+		t.Errorf("for a change of a deployed pipeline: %s", got)
+	}
+	if err := w.runSpec(listed, 1); err != nil {
+		t.Errorf("the spec does not start: %v", err)
+	}
+}
+
+func TestPlanNotesElementsThatAGlobLeavesOut(t *testing.T) {
+	w := newWorld(t, 1, nil)
+	w.create("tel-mirror", nil)
+	const array = `{"name":%q,"type":{"type":"array","items":"double"}}`
+	schema := record(fmt.Sprintf(array+","+array, "force", "tilt"))
+	w.putAs(schema, "tel-mirror", 0, "", epoch, fields{"force": make([]float64, 72), "tilt": make([]float64, 3)})
+	for selection, want := range map[string]string{
+		`["*", "*[0:8]"]`:                   "leave out 64 of 72 in force[] of topic tel-mirror. ",
+		`"*[2:8]"`:                          "leave out 66 of 72 in force[] of topic tel-mirror, 2 of 3 in tilt[] of topic tel-mirror. ",
+		`"*[0:72]"`:                         "",
+		`["*[0:8]", "*[8:80]"]`:             "",
+		`["*[0:3]", "force[0:8]"]`:          "", // Whoever names an array has chosen its elements.
+		`"*[0:8]", exclude_fields: [force]`: "",
+	} {
+		got := w.planned(fmt.Sprintf(withFields, selection), finding.NumbersNotAggregated)
+		if want == "" && got != "" || want != "" && !(strings.HasPrefix(got, "note: ") && strings.Contains(got, want)) {
+			t.Errorf("fields: %s gives %q, want %q", selection, got, want)
+		}
+	}
+}
+
+// TestRecipeForANumberThatBecomesAnArray deploys the first spec of the guide, and then its recipe, while a window is open.
+func TestRecipeForANumberThatBecomesAnArray(t *testing.T) {
+	guide, err := os.ReadFile("../../docs/guides/telemetry-statistics.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var before, recipe string
+	for _, block := range (documents.Page{Text: string(guide)}).Blocks() {
+		if strings.Contains(block.Text, "    source:\n") && before == "" {
+			before = block.Text
+		} else if strings.Contains(block.Text, "    sources:\n") {
+			recipe = block.Text
+		}
+	}
+
+	w := newWorld(t, 1, nil)
+	w.create("telemetry.dome", nil)
+	w.create("telemetry.mount", nil)
+	start := time.Now().Add(-time.Hour).Truncate(time.Second)
+	put := func(topic string, second int64, temperature any) {
+		typ := `"double"`
+		if _, isArray := temperature.([]float64); isArray {
+			typ = `{"type":"array","items":"double"}`
+		}
+		schema := record(`{"name":"stamp","type":"double"},{"name":"seq","type":"long"},{"name":"wind","type":"double"},` +
+			`{"name":"humidity","type":"double"},{"name":"temperature","type":` + typ + `}`)
+		stamp := start.Unix() + second
+		w.putAs(schema, topic, 0, "", time.Unix(stamp, 0), fields{
+			"stamp": float64(stamp), "seq": second, "wind": 5.0, "humidity": 40.0, "temperature": temperature,
+		})
+	}
+	put("telemetry.dome", 0, 1.0)
+	put("telemetry.dome", 10, 1.0) // The open window has a record from before the change.
+	put("telemetry.dome", 10, []float64{1, 2, 3, 4})
+	put("telemetry.mount", 0, 7.0)
+	put("telemetry.mount", 10, 7.0)
+	w.mustRun(before, w.withRegistry, leavingOpen)
+	if got := w.planned(before, finding.FieldTypeChanged); !strings.Contains(got, "its own entry in sources") {
+		t.Errorf("before the change: %s", got)
+	}
+	if got := w.planned(recipe, finding.FieldTypeChanged); got != "" {
+		t.Errorf("with the recipe: %s", got)
+	}
+
+	put("telemetry.dome", 10, []float64{3, 4, 5, 6})
+	put("telemetry.mount", 10, 9.0)
+	w.wantNoLog(w.mustRun(recipe, w.withRegistry), "level=WARN")
+	for sink, want := range map[string][]string{
+		"stats.telemetry.dome":  {"count=3", "mean_wind=5", "mean_temperature_0=2", "mean_temperature_3=5"},
+		"stats.telemetry.mount": {"count=2", "mean_wind=5", "mean_temperature=8"},
+	} {
+		results := w.inOrder(sink)
+		warnings := w.warningsIn(sink)
+		delete(warnings, string(finding.WindowsUncertain)) // The guide announces this one.
+		if len(results) != 2 || len(warnings) > 0 {
+			t.Fatalf("%s has %d results, with the warnings %v", sink, len(results), warnings)
+		}
+		for _, field := range want {
+			if !strings.Contains(string(results[1].Value), field) {
+				t.Errorf("%s lacks %s in %s", sink, field, results[1].Value)
+			}
+		}
+	}
+}
