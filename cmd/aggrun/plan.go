@@ -149,11 +149,12 @@ func (o *planOptions) report(ctx context.Context, s streams) (*planapi.Report, e
 		return nil, err
 	}
 	base := o.loadBase()
-	report, err := kafka.Preview(ctx, cfg, plans, base.plans, planapi.Options{
+	options := planapi.Options{
 		Offline: o.offline, Schemas: o.schemas, KeepOpen: o.keepOpen, Only: o.only,
-		BaseSchemas: base.schemas, Brief: o.format.word != "json",
 		Based: base.spec != nil, Invalid: base.invalid, Group: o.group.over(cmp.Or(base.spec, loaded)), Registries: cfg.Registries,
-	})
+	}
+	options = planapi.WithPrivate(options, planapi.Private{BaseSchemas: base.schemas, Brief: o.format.word != "json"})
+	report, err := kafka.Preview(ctx, cfg, plans, base.plans, options)
 	if err != nil {
 		return nil, err
 	}

@@ -136,7 +136,9 @@ func (t *TypeChanges) remedy() string {
 func (t *TypeChanges) takenWithin(paths []string) (inner []string) {
 	listed := t.plan.Listed(t.source)
 	for _, taken := range planner.Open(t.plan).Taken(t.source, t.schema) {
-		holdsIt := func(path string) bool { return strings.HasPrefix(taken, path+"[") || strings.HasPrefix(taken, path+".") }
+		holdsIt := func(path string) bool {
+			return strings.HasPrefix(taken, path+"[") || strings.HasPrefix(taken, path+".")
+		}
 		if slices.ContainsFunc(paths, holdsIt) && !slices.Contains(listed, taken) {
 			inner = append(inner, taken)
 		}

@@ -196,9 +196,6 @@ func (t topicShard) nameOf(w writerSchema) string {
 	if !t.framed {
 		return "the schema file"
 	}
-	if w == (writerSchema{}) { // Misfit does not know the id.
-		return "its schema"
-	}
 	return "schema id " + w.id.String()
 }
 
@@ -288,14 +285,5 @@ func (s *Serde) grow(t topicShard, schema writer) error {
 // project compiles a decoder for the layout's columns. Columns that the schema does not
 // have are missing in its records.
 func (s *Serde) project(t topicShard, schema *format.Schema, w writerSchema) (format.Decoder, string) {
-	for _, path := range s.plan.Listed(t.source) {
-		if info, ok, err := schema.Field(path); err == nil && ok && !info.Forms.Has(stream.Number) && !schema.Aliased(path) {
-			return nil, fmt.Sprintf("field %s is %s in %s, not a number", path, info.Type, t.nameOf(w))
-		}
-	}
-	d, err := format.WithChecks(t.layouts[t.source].Columns, schema.Compile)
-	if err != nil {
-		return nil, fmt.Sprintf("%s: %v", t.nameOf(w), err)
-	}
-	return d, ""
+	return format.Project(schema, t.nameOf(w), t.layouts[t.source].Columns, s.plan.Listed(t.source))
 }

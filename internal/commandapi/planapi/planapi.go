@@ -9,10 +9,6 @@ import "github.com/aggrun/aggrun/internal/report/finding"
 type Options struct {
 	Offline bool   // do not connect
 	Schemas string // with Offline: the folder with a file for each source topic; "": none
-	// BaseSchemas is like Schemas, for the base. If it is empty, the base has the same schemas.
-	BaseSchemas string
-	// Brief abbreviates long SQL, for a report that people read.
-	Brief bool
 	// Based says that the base is known. Invalid has the ids of its pipelines that cannot be compiled.
 	Based    bool
 	Invalid  []string
@@ -22,7 +18,24 @@ type Options struct {
 	Flags    []string // those that the recommended commands repeat
 
 	Registries map[string]string // their URLs by name, as far as they are known
+
+	private Private
 }
+
+// Private has the options that other programs cannot reach through kafka.Preview, so that no release has to keep them.
+type Private struct {
+	BaseSchemas string // like Options.Schemas, for the base; "": the base has the same schemas
+	Brief       bool   // abbreviate long SQL, for a report that people read
+}
+
+// WithPrivate returns o with further options.
+func WithPrivate(o Options, p Private) Options {
+	o.private = p
+	return o
+}
+
+// PrivateOf returns what WithPrivate has set.
+func PrivateOf(o Options) Private { return o.private }
 
 // MigrationOptions are the options of `aggrun schema tables`.
 type MigrationOptions struct {

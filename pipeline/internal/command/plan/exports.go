@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/internal/specfields"
@@ -151,7 +152,7 @@ func (c *change) statementsText(t *exportTable, survey postgres.Survey) string {
 	name := survey.Existing.Name
 	create := slices.Index(survey.Statements, table.Create(name, t.columns)[0])
 	hasManyTables := c.next.hasTablePerTopic() && len(c.next.topics) > mostSeparate
-	if !c.Brief || create < 0 || len(t.columns) <= mostColumns && !hasManyTables {
+	if !planapi.PrivateOf(c.Options).Brief || create < 0 || len(t.columns) <= mostColumns && !hasManyTables {
 		return lines(survey.Statements)
 	}
 	short := slices.Clone(survey.Statements)

@@ -3,12 +3,11 @@ package preflight
 import (
 	"context"
 	"fmt"
-	"log/slog"
 
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
-	"github.com/aggrun/aggrun/pipeline/records"
+	"github.com/aggrun/aggrun/pipeline/internal/format"
 )
 
 // This file finds single topics that the spec of their source does not suit. Only plan runs these checks.
@@ -19,13 +18,27 @@ func (c *check) findMisfits(all Topics) {
 	if c.report.Refusal != nil {
 		return
 	}
-	trial := c.schemas.Trial(slog.New(slog.DiscardHandler))
-	for _, a := range all {
-		if a.Teach(trial) != nil {
-			continue // checkSinkSchemas has reported that.
+	for _, shared := range all.BySink() {
+		for source := range c.plan.Spec.Sources {
+			c.findMisfitsAmong(shared.where(func(a *Topic) bool { return a.Source == source }), source)
 		}
+	}
+}
+
+// findMisfitsAmong checks topics with the same source and sink, from all of which a worker decodes the same columns.
+func (c *check) findMisfitsAmong(topics Topics, source int) {
+	layout := c.plan.NewLayout(source)
+	for _, a := range topics {
 		for _, schema := range a.Schemas {
-			if reason := records.Misfit(trial, a.Name, schema); reason != "" {
+			fields, _ := c.plan.Take(source, schema) // checkSinkSchemas reports the errors of both calls.
+			for _, f := range fields {
+				_ = layout.Add(f)
+			}
+		}
+	}
+	for _, a := range topics {
+		for _, schema := range a.Schemas {
+			if _, reason := format.Project(schema, "its schema", layout.Columns, c.plan.Listed(source)); reason != "" {
 				f := finding.New(finding.SchemaUnusable, "The records of topic %s cannot be used: %s Change the source so that "+
 					"it fits all its topics, or give this one its own entry in sources.", a.Name, words.Stop(reason))
 				f.Severity = finding.Warning // The pipeline starts all the same.
