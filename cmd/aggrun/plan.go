@@ -41,8 +41,8 @@ statements that the deploy would run there and the privileges that are missing.`
       --source-registry http://localhost:8081 --sink-registry http://localhost:28081
 
   # In CI that cannot reach Kafka, with the target branch checked out in base.
-  aggrun plan -f pipelines --base base/pipelines --base base/schemas \
-      --offline --schemas schemas --strict
+  aggrun plan -f pipelines --base base/pipelines --offline --strict \
+      --schemas schemas --base-schemas base/schemas
 
   # Accept an intended change, and make a comment for the pull request.
   aggrun plan -f pipelines --base base/pipelines --strict \
@@ -61,6 +61,7 @@ type planOptions struct {
 	base, allow     []string
 	only            []string
 	schemas         string
+	baseSchemas     string
 	offline, strict bool
 	keepOpen        bool
 	completeFrom    completeFromFlag
@@ -70,12 +71,13 @@ type planOptions struct {
 func (o *planOptions) bind(fs *pflag.FlagSet) {
 	o.specs.bind(fs)
 	fs.StringSliceVar(&o.only, "only", nil, "preview only the pipelines `NAME,...`")
-	fs.StringArrayVar(&o.base, "base", nil, "`PATH` of the specs before the change, as for -f, or of their schemas, in a folder "+
-		"named like that of --schemas; repeatable")
+	fs.StringArrayVar(&o.base, "base", nil, "`PATH` of the specs before the change, as for -f; repeatable")
 	fs.BoolVar(&o.offline, "offline", false, "do not connect; check only against --base and --schemas")
 	fs.StringVar(&o.schemas, "schemas", "", "with --offline, read topic schemas from `DIR`, as written by "+
 		"aggrun schema topics")
 	_ = cobra.MarkFlagDirname(fs, "schemas") // the flag exists
+	fs.StringVar(&o.baseSchemas, "base-schemas", "", "read the schemas of --base from `DIR`, and not from that of --schemas")
+	_ = cobra.MarkFlagDirname(fs, "base-schemas")
 	fs.BoolVar(&o.strict, "strict", false, "exit with status 1 on warnings as well as errors")
 	fs.StringSliceVar(&o.allow, "allow", nil, "accept the findings that match `CODE[:PIPELINE]`; repeatable")
 	fs.BoolVar(&o.keepOpen, keepOpenFlag, false, "show what the run command would do with this flag")
@@ -103,6 +105,9 @@ func (o *planOptions) run(ctx context.Context, s streams) error {
 			return fmt.Errorf("--allow: %w", err)
 		}
 		plan.Allow = append(plan.Allow, a)
+	}
+	if o.baseSchemas != "" && (o.schemas == "" || len(o.base) == 0) {
+		return errors.New("--base-schemas needs both --base and --schemas, with which it is compared")
 	}
 	if o.schemas != "" && !o.offline {
 		fmt.Fprintln(s.err, "aggrun: --schemas is ignored without --offline, because schemas are read from the registries")
@@ -149,12 +154,11 @@ func (o *planOptions) report(ctx context.Context, s streams) (*planapi.Report, e
 		return nil, err
 	}
 	base := o.loadBase()
-	options := planapi.Options{
+	report, err := kafka.Preview(ctx, cfg, plans, base.plans, planapi.Options{
 		Offline: o.offline, Schemas: o.schemas, KeepOpen: o.keepOpen, Only: o.only,
 		Based: base.spec != nil, Invalid: base.invalid, Group: o.group.over(cmp.Or(base.spec, loaded)), Registries: cfg.Registries,
-	}
-	options = planapi.WithPrivate(options, planapi.Private{BaseSchemas: base.schemas, Brief: o.format.word != "json"})
-	report, err := kafka.Preview(ctx, cfg, plans, base.plans, options)
+		BaseSchemas: o.baseSchemas, Brief: o.format.word != "json",
+	})
 	if err != nil {
 		return nil, err
 	}

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"maps"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -22,25 +21,12 @@ type base struct {
 	spec     *spec.Spec // nil: nothing
 	plans    []*pipeline.Plan
 	invalid  []string // the ids of the pipelines that cannot be compiled
-	schemas  string   // its folder of schemas; "": it has none of its own
 	findings []finding.Finding
-}
-
-// splitBase divides the paths of --base into those of specs, and the folder of schemas, which may be "". That folder has
-// the same name as the one of --schemas. If -f has a path with this name too, such a folder holds specs.
-func (o *planOptions) splitBase() (specPaths []string, schemas string) {
-	isNamedAlike := func(path string) bool { return o.schemas != "" && filepath.Base(path) == filepath.Base(o.schemas) }
-	i := slices.IndexFunc(o.base, isNamedAlike)
-	if i < 0 || slices.ContainsFunc(o.specs.paths, isNamedAlike) {
-		return o.base, ""
-	}
-	return slices.Delete(slices.Clone(o.base), i, i+1), o.base[i]
 }
 
 func (o *planOptions) loadBase() (b base) {
 	before := specs{tags: o.tags, exclude: o.exclude}
-	before.paths, b.schemas = o.splitBase()
-	for len(before.paths) > 0 && b.spec == nil {
+	for before.paths = o.base; len(before.paths) > 0 && b.spec == nil; {
 		loaded, _, err := before.load()
 		if b.spec = loaded; loaded == nil {
 			b.note("The base specs could not be loaded for comparison", err)

@@ -19,23 +19,9 @@ type Options struct {
 
 	Registries map[string]string // their URLs by name, as far as they are known
 
-	private Private
-}
-
-// Private has the options that other programs cannot reach through kafka.Preview, so that no release has to keep them.
-type Private struct {
-	BaseSchemas string // like Options.Schemas, for the base; "": the base has the same schemas
+	BaseSchemas string // like Schemas, for the base; "": the base has the same schemas
 	Brief       bool   // abbreviate long SQL, for a report that people read
 }
-
-// WithPrivate returns o with further options.
-func WithPrivate(o Options, p Private) Options {
-	o.private = p
-	return o
-}
-
-// PrivateOf returns what WithPrivate has set.
-func PrivateOf(o Options) Private { return o.private }
 
 // MigrationOptions are the options of `aggrun schema tables`.
 type MigrationOptions struct {

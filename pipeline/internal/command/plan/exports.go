@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/internal/specfields"
@@ -152,7 +151,7 @@ func (c *change) statementsText(t *exportTable, survey postgres.Survey) string {
 	name := survey.Existing.Name
 	create := slices.Index(survey.Statements, table.Create(name, t.columns)[0])
 	hasManyTables := c.next.hasTablePerTopic() && len(c.next.topics) > mostSeparate
-	if !planapi.PrivateOf(c.Options).Brief || create < 0 || len(t.columns) <= mostColumns && !hasManyTables {
+	if !c.Brief || create < 0 || len(t.columns) <= mostColumns && !hasManyTables {
 		return lines(survey.Statements)
 	}
 	short := slices.Clone(survey.Statements)
@@ -160,7 +159,7 @@ func (c *change) statementsText(t *exportTable, survey postgres.Survey) string {
 	if offsets := slices.Index(short, table.CreateOffsets(name)); offsets >= 0 {
 		short[offsets] = fmt.Sprintf("CREATE TABLE IF NOT EXISTS %s (...);", name.Offsets().SQL())
 	}
-	return lines(short) + "\n-- The command `aggrun schema tables` prints these statements in full."
+	return lines(short) + "\n-- The schema tables command prints these statements in full."
 }
 
 // lines joins SQL statements, and shortens a long list.

@@ -154,7 +154,7 @@ func TestLimitsOfPostgreSQL(t *testing.T) {
 func TestLongStatementsAreAbbreviated(t *testing.T) {
 	f := func(topics, fields int, brief bool, wantFindings int, want string) {
 		t.Helper()
-		found := planOfWideTables(t, topics, fields, planapi.WithPrivate(planapi.Options{}, planapi.Private{Brief: brief}))
+		found := planOfWideTables(t, topics, fields, planapi.Options{Brief: brief})
 		if len(found) != wantFindings || !strings.Contains(found[0].Message, want) {
 			t.Fatalf("got %v, want %d with %q", found, wantFindings, want)
 		}

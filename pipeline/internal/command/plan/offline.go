@@ -37,8 +37,8 @@ func Offline(ctx context.Context, plans, base []*planner.Plan, o planapi.Options
 		return nil, err
 	}
 	var baseErr error
-	if folder := planapi.PrivateOf(o).BaseSchemas; folder != "" {
-		w.ofBase, baseErr = newOffline(plans, base, folder)
+	if o.BaseSchemas != "" {
+		w.ofBase, baseErr = newOffline(plans, base, o.BaseSchemas)
 	}
 	report, err := run(ctx, w, plans, base, o)
 	if err != nil {
