@@ -1,7 +1,6 @@
 package avro
 
 import (
-	"bytes"
 	"encoding/json"
 	"fmt"
 	"strings"
@@ -45,18 +44,58 @@ type avroField struct {
 	Description string          `json:"description,omitempty"`
 }
 
-// schema writes the record's text, and checks it by parsing it.
+// schema writes the record's text, and returns its schema. Results can have thousands of fields but have only a few
+// types, so the parser gets to see one field of each type.
 func (r avroRecord) schema() (*format.Schema, error) {
 	for part := range strings.SplitSeq(r.Namespace, ".") {
 		if r.Namespace != "" && stream.AvroName(part) != part { // readers are stricter than ParseSchema
 			return nil, fmt.Errorf("%s is not a valid Avro namespace", r.Namespace)
 		}
 	}
-	var b bytes.Buffer
-	e := json.NewEncoder(&b)
-	e.SetEscapeHTML(false) // < and & in a doc stay readable
-	if err := e.Encode(r); err != nil {
+	text, err := r.text()
+	if err != nil {
 		return nil, err
 	}
-	return ParseSchema(string(bytes.TrimSpace(b.Bytes())))
+	few := r
+	few.Fields = nil
+	places := map[string]int{} // in few.Fields, by type
+	placeOf := make([]int, len(r.Fields))
+	names := map[string]bool{}
+	for i, f := range r.Fields {
+		typ := fmt.Sprint(f.Type)
+		if _, ok := places[typ]; !ok {
+			places[typ] = len(few.Fields)
+			few.Fields = append(few.Fields, f)
+		}
+		placeOf[i] = places[typ]
+		names[f.Name] = true
+	}
+	if len(names) < len(r.Fields) || names[""] || len(r.Fields) > format.MaxFields || len(text) > format.MaxSchema {
+		return ParseSchema(text) // The parser says what is wrong.
+	}
+	short, err := few.text()
+	if err != nil {
+		return nil, err
+	}
+	parsed, err := ParseSchema(short)
+	if err != nil {
+		return nil, err
+	}
+	root := *parsed.Root()
+	root.Fields = make([]format.Member, len(r.Fields))
+	for i, f := range r.Fields {
+		root.Fields[i] = format.Member{
+			Name: f.Name, Type: parsed.Root().Fields[placeOf[i]].Type, Default: string(f.Default),
+			Doc: f.Doc, Units: f.Units, Description: f.Description,
+		}
+	}
+	return format.NewSchema(&root, encoding{}, text, nil), nil
+}
+
+func (r avroRecord) text() (string, error) {
+	var b strings.Builder
+	e := json.NewEncoder(&b)
+	e.SetEscapeHTML(false) // < and & in a doc stay readable
+	err := e.Encode(r)
+	return strings.TrimSpace(b.String()), err
 }

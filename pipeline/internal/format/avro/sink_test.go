@@ -5,6 +5,8 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"reflect"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -92,6 +94,7 @@ func TestSinkSchema(t *testing.T) {
 		if err != nil {
 			return "error: " + err.Error() + "\n"
 		}
+		wantAsParsed(t, s)
 		again, err := SinkSchema(c.topic, c.sink, c.out)
 		if err != nil || again.Text() != s.Text() {
 			t.Error("a second derivation differs")
@@ -184,5 +187,34 @@ func TestSinkSchemaTypesFromRegistered(t *testing.T) {
 		if again.Text() != s.Text() {
 			t.Errorf("types %q: the schema of what came back differs", letters)
 		}
+	}
+}
+
+// wantAsParsed fails unless a derived schema is what the parser makes of its text.
+func wantAsParsed(t *testing.T, derived *format.Schema) {
+	t.Helper()
+	parsed, err := ParseSchema(derived.Text())
+	if err != nil || !reflect.DeepEqual(derived, parsed) {
+		t.Errorf("the schema differs from its parsed text (%v): %s", err, derived.Text())
+	}
+}
+
+func TestSinkSchemaIsNotParsedInFull(t *testing.T) {
+	out := stream.Output{
+		Operations: lookup(t, "mean", "max"), Sources: make([][]stream.Field, 1), Timestamps: true, Formerly: []string{"old"},
+		Group:      []stream.GroupField{{Name: "g", Types: []stream.KeyType{stream.KeyInteger}}, {Name: "tags", Entries: true}},
+		Aggregates: []stream.Aggregate{{Name: "numbers", List: true}, {Name: "mixed", List: true, Strings: true, Numbers: true}},
+		Types:      map[string]stream.KeyType{"max_f7": stream.KeyInteger},
+	}
+	for i := range 500 {
+		out.Sources[0] = append(out.Sources[0], stream.Field{Name: "f" + strconv.Itoa(i), Units: "m", Description: "a < b"})
+	}
+	s := mustSink(t, spec.NullsUnion, out)
+	wantAsParsed(t, s)
+	wantAsParsed(t, mustSink(t, spec.NullsNaN, out))
+	deriving := testing.AllocsPerRun(3, func() { mustSink(t, spec.NullsUnion, out) })
+	parsing := testing.AllocsPerRun(3, func() { ParseSchema(s.Text()) })
+	if deriving > parsing/2 {
+		t.Errorf("deriving takes %v allocations, and parsing %v", deriving, parsing)
 	}
 }
