@@ -14,6 +14,7 @@ import (
 	"github.com/aggrun/aggrun/internal/commandapi/testapi"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/guard"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/inquiry"
 	"github.com/aggrun/aggrun/pipeline/internal/command/audit"
 	"github.com/aggrun/aggrun/pipeline/internal/command/eval"
 	"github.com/aggrun/aggrun/pipeline/internal/command/initspec"
@@ -106,12 +107,12 @@ func VetSchemaFiles(plans []*planner.Plan) (errs spec.Errors) {
 	return errs
 }
 
-// previewLimit bounds a preview, in case a broker or registry answers at first and then hangs.
+// previewLimit is how long a preview may go without progress, in case a broker or registry answers at first and then hangs.
 const previewLimit = 5 * time.Minute
 
 // Preview returns the report that "aggrun plan" prints: what would happen if plans were deployed in place of base,
 // which may be nil. It writes nothing to the cluster or to the databases of exports, and gives up after five
-// minutes. If o.Offline is set, it does not connect to anything and uses only cfg.Flags.
+// minutes without progress. If o.Offline is set, it does not connect to anything and uses only cfg.Flags.
 //
 // The options and the report are internal types, so Preview is meant for aggrun's own commands.
 func Preview(ctx context.Context, cfg Config, plans, base []*planner.Plan, o planapi.Options) (*planapi.Report, error) {
@@ -127,11 +128,20 @@ func Preview(ctx context.Context, cfg Config, plans, base []*planner.Plan, o pla
 		return nil, err
 	}
 	defer in.Close()
-	ctx, cancel := context.WithTimeout(ctx, previewLimit)
-	defer cancel()
 	var databases postgres.Pools
 	defer databases.Close()
-	return plan.Online(ctx, planInspector{in}, &databases, plans, base, o)
+	return inquiry.Limit(ctx, previewLimit, func(ctx context.Context) (*planapi.Report, error) {
+		return plan.Online(ctx, planInspector{in}, awaitedDatabases{&databases}, plans, base, o)
+	})
+}
+
+// awaitedDatabases tells the limit of a preview when it is waiting for a database.
+type awaitedDatabases struct{ plan.Databases }
+
+func (d awaitedDatabases) Survey(ctx context.Context, wanted postgres.Wanted) (postgres.Survey, error) {
+	inquiry.Awaits(ctx, "the database of an export")
+	defer inquiry.Progress(ctx)
+	return d.Databases.Survey(ctx, wanted)
 }
 
 // PreviewTables returns the SQL that "aggrun schema tables" prints. It never connects to a database, and if o.Offline is
@@ -145,9 +155,9 @@ func PreviewTables(ctx context.Context, cfg Config, plans []*planner.Plan, o pla
 		return "", err
 	}
 	defer in.Close()
-	ctx, cancel := context.WithTimeout(ctx, previewLimit)
-	defer cancel()
-	return plan.Migration(ctx, planInspector{in}, plans, o)
+	return inquiry.Limit(ctx, previewLimit, func(ctx context.Context) (string, error) {
+		return plan.Migration(ctx, planInspector{in}, plans, o)
+	})
 }
 
 // PreviewSchemas fetches the schemas of the plans' source topics, and returns them as the files with which an offline
@@ -158,9 +168,9 @@ func PreviewSchemas(ctx context.Context, cfg Config, plans []*planner.Plan) ([]p
 		return nil, err
 	}
 	defer in.Close()
-	ctx, cancel := context.WithTimeout(ctx, previewLimit)
-	defer cancel()
-	return plan.SchemaFiles(ctx, planInspector{in}, plans)
+	return inquiry.Limit(ctx, previewLimit, func(ctx context.Context) ([]planapi.SchemaFile, error) {
+		return plan.SchemaFiles(ctx, planInspector{in}, plans)
+	})
 }
 
 // Audit computes the results of the plans again, and compares them with those in Kafka and in exported tables, as "aggrun
@@ -189,7 +199,7 @@ func Audit(ctx context.Context, cfg Config, plans []*planner.Plan, o auditapi.Op
 	for _, p := range plans {
 		request.Pipelines = append(request.Pipelines, p.Spec.Name)
 	}
-	summary, err := audit.Run(ctx, request)
+	summary, err := audit.Run(inquiry.Join(ctx), request)
 	return summary, in.cfg.explain(err)
 }
 

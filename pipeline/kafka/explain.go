@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/aggrun/aggrun/internal/commandapi/explainapi"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/inquiry"
 	"github.com/aggrun/aggrun/pipeline/internal/command/explain"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 )
@@ -23,7 +24,7 @@ func Explain(ctx context.Context, cfg Config, size *planner.Plan, o explainapi.O
 	}
 	defer in.Close()
 	in.cfg.selects = e.Selects()
-	src, err := in.drySource(ctx, size)
+	src, err := in.drySource(inquiry.Join(ctx), size)
 	if err != nil {
 		return explainapi.Report{}, err
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/guard"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/inquiry"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/statetopic"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/startup/preflight"
@@ -109,6 +110,7 @@ func (in *Inspector) Check(ctx context.Context, plans []*planner.Plan, sample in
 			defer func() { <-slots }()
 			reports[i], errs[i] = in.check(ctx, plan, from)
 			errs[i] = named(plan, in.cfg.explain(errs[i]))
+			inquiry.Progress(ctx)
 		})
 	}
 	wg.Wait()

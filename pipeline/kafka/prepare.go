@@ -13,6 +13,7 @@ import (
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/inquiry"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/retry"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -27,6 +28,7 @@ import (
 func (r *run) prepare(ctx context.Context) error {
 	for {
 		r.reset()
+		ctx := inquiry.With(ctx, r.cfg.takeAnswers())
 		report, err := r.check(ctx, nil)
 		if err == nil && r.standsBy(ctx, report.Refusal) {
 			continue
@@ -51,6 +53,15 @@ func (r *run) prepare(ctx context.Context) error {
 	}
 }
 
+// takeAnswers returns the answers with which a start begins. The first start after a reload continues with those of its
+// check. Any other start has none, because subjects may have got new versions in the meantime.
+func (cfg Config) takeAnswers() *inquiry.Answers {
+	if cfg.checked == nil {
+		return &inquiry.Answers{}
+	}
+	return cmp.Or(cfg.checked.Swap(nil), &inquiry.Answers{})
+}
+
 // check runs the preflight checks. running is nil at a start. For a running pipeline it describes the topics that are
 // already read, so that only new ones are checked.
 func (r *run) check(ctx context.Context, running *preflight.Running) (preflight.Report, error) {
@@ -73,6 +84,7 @@ func (cfg Config) known(plan *planner.Plan) preflight.Known {
 	return preflight.Known{
 		Group: cfg.groupOf(plan), Writers: cfg.writers(), Log: cfg.logOf(plan),
 		Start: cfg.Start, Accept: cfg.Accept, KeepOpen: cfg.KeepOpen, FromSink: cfg.FromSink, UntilEnd: cfg.UntilEnd, Backfill: cfg.backfill,
+		Reload:       cfg.checksReload,
 		Commands:     cfg.commands(plan),
 		Selects:      cfg.selects,
 		CompleteFrom: cfg.completeFrom(),
@@ -200,6 +212,7 @@ var errUsable = errors.New("a source topic can be used again, so the pipeline re
 // Discover implements member.Owner. It checks the topics that match the source and are not read yet,
 // and adds those that can be used. The next call checks the others again.
 func (r *run) Discover(ctx context.Context) (added []string, err error) {
+	ctx = inquiry.Join(ctx)
 	report, err := r.check(ctx, &preflight.Running{Topics: r.work.Topics.Names(), Excluded: r.excluded, Origin: r.work.Origin})
 	preflight.Tell(r.problems, report.Log[:report.StartLog])
 	if err = cmp.Or(err, report.Refusal); err == nil {

@@ -4,9 +4,11 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/guard"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/inquiry"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 )
 
@@ -34,7 +36,8 @@ type Reload struct {
 func (f *fleet) reload(ctx context.Context, r Reload) error {
 	f.cfg.KeepOpen = false   // it was given for the specs of the start, and must not mix windows after later changes
 	f.cfg.CompleteFrom = nil // the user has said nothing about the topics of pipelines that come later
-	c, err := f.admit(ctx, r)
+	answers := &inquiry.Answers{}
+	c, err := f.admit(inquiry.With(ctx, answers), r)
 	if err != nil {
 		return err
 	}
@@ -45,6 +48,8 @@ func (f *fleet) reload(ctx context.Context, r Reload) error {
 	f.stopped.follow(c.ids, c.ending)
 	f.cfg.Monitor.follow(r.Plans, c.ending)
 	for _, plan := range c.starting {
+		f.cfg.checked = &atomic.Pointer[inquiry.Answers]{} // Each pipeline gets a copy of f.cfg.
+		f.cfg.checked.Store(answers)
 		f.members[plan.Spec.Identity()] = f.start(ctx, newRunning(plan), nil)
 	}
 	f.order = nil

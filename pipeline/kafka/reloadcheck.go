@@ -10,6 +10,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/inquiry"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/retry"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/startup/preflight"
@@ -86,14 +87,22 @@ func (f *fleet) check(ctx context.Context, c changes) error {
 	if len(c.fresh) == 0 {
 		return ctx.Err()
 	}
-	ctx, cancel := context.WithTimeout(ctx, 2*f.cfg.Timing.Transaction)
-	defer cancel()
+	refusal, err := inquiry.Limit(ctx, 2*f.cfg.Timing.Transaction, func(ctx context.Context) (error, error) { return f.refusals(ctx, c) })
+	if err != nil {
+		return fmt.Errorf("the changes cannot be checked: %w", err)
+	}
+	return refusal
+}
+
+// refusals returns why added or changed pipelines could not start, or in err why that cannot be found out.
+func (f *fleet) refusals(ctx context.Context, c changes) (refusal, err error) {
 	next := &Inspector{f.cfg}
+	next.cfg.checksReload = true
 	next.cfg.Writers, next.cfg.reloaded = c.writers, nil
 	next.Cluster().Forget() // topics may have been created for this change just now
 	reports, err := next.Check(ctx, c.fresh, 1)
 	if err != nil {
-		return fmt.Errorf("the changes cannot be checked: %w", err)
+		return nil, err
 	}
 	var errs []error
 	for i, plan := range c.fresh {
@@ -106,8 +115,9 @@ func (f *fleet) check(ctx context.Context, c changes) error {
 			}
 		}
 		errs = append(errs, named(plan, err))
+		inquiry.Progress(ctx)
 	}
-	return errors.Join(errs...)
+	return errors.Join(errs...), nil
 }
 
 // refusal returns the reason why plan must not start or replace its old version, according to its preflight report. It

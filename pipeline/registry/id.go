@@ -75,17 +75,7 @@ func (r *Client) findWhole(ctx context.Context, subject string, id ID) (*codec.S
 		return r.ByID(ctx, subject, id.Number)
 	}
 	name := named{id.String(), id.Number} // these ids are the same in all contexts
-	r.mu.Lock()
-	schema := r.known[name]
-	r.mu.Unlock()
-	if schema != nil {
-		return schema, nil
-	}
-	schema, err := r.byOtherID(ctx, id)
-	if schema != nil {
-		r.learn(name, schema)
-	}
-	return schema, err
+	return r.cached(ctx, name, func() (*codec.Schema, error) { return r.byOtherID(ctx, id) })
 }
 
 // fetch asks for a schema by get, and parses it. After any 404 it returns nil.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/aggrun/aggrun/pipeline/codec"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/inquiry"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
 	"github.com/aggrun/aggrun/pipeline/internal/format/formats"
 	"github.com/twmb/franz-go/pkg/sr"
@@ -21,7 +22,10 @@ var errUnknown = errors.New("which the registry does not know")
 
 // follow is the follower of Confluent's API. A version that is soft-deleted still serves those that refer to it.
 func (r *Client) follow(ctx context.Context, ref sr.SchemaReference) (sr.Schema, error) {
-	s, err := r.client.SchemaByVersion(sr.WithParams(ctx, sr.ShowDeleted), ref.Subject, ref.Version)
+	type referenceTo versionOf
+	s, err := inquiry.Once(ctx, referenceTo{r, ref.Subject, ref.Version}, func() (sr.SubjectSchema, error) {
+		return r.client.SchemaByVersion(sr.WithParams(ctx, sr.ShowDeleted), ref.Subject, ref.Version)
+	})
 	if isNotFound(err) {
 		err = &SchemaError{fmt.Errorf("the schema refers to version %d of subject %s, %w", ref.Version, ref.Subject, errUnknown)}
 	}

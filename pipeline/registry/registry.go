@@ -4,10 +4,14 @@
 // If the registry is down, the Client keeps retrying until it answers or the context ends, so a record is never treated
 // as bad merely because its schema cannot be fetched at the moment. Besides Confluent's schema ids, the Client can look
 // up GUIDs and Apicurio's global ids (id.go).
+//
+// The schema of an id is cached for good. What a subject holds can change, so it is only remembered during one start,
+// reload or command of aggrun (versions.go).
 package registry
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -20,8 +24,10 @@ import (
 	"github.com/aggrun/aggrun/connect"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/codec"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/inquiry"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/retry"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/format"
 	"github.com/aggrun/aggrun/pipeline/status"
 	"github.com/twmb/franz-go/pkg/sr"
 )
@@ -36,6 +42,8 @@ type Client struct {
 
 	mu    sync.Mutex
 	known map[named]*codec.Schema // none ever changes
+
+	numbers sync.Map // the version numbers, by named, of the schemas that were the latest of their subjects
 
 	outage   outage
 	patience patience
@@ -74,25 +82,36 @@ type named struct {
 // ByID returns the writer schema of records whose subject is given, or nil if the registry does
 // not know the id.
 func (r *Client) ByID(ctx context.Context, subject string, id int32) (*codec.Schema, error) {
+	return r.cached(ctx, named{subject, id}, func() (schema *codec.Schema, err error) {
+		err = r.ask(ctx, func() error {
+			s, err := r.byID(ctx, subject, id)
+			if isNotFound(err) {
+				return nil
+			}
+			if err != nil {
+				return err
+			}
+			schema, err = parse(ctx, s, r.follow)
+			return err
+		})
+		return schema, err
+	})
+}
+
+// cached returns the schema of an id, and calls fetch if it is not known yet.
+func (r *Client) cached(ctx context.Context, id named, fetch func() (*codec.Schema, error)) (*codec.Schema, error) {
+	if inquiry.IsRecheck(ctx) {
+		return fetch()
+	}
 	r.mu.Lock()
-	schema := r.known[named{subject, id}]
+	schema := r.known[id]
 	r.mu.Unlock()
 	if schema != nil {
 		return schema, nil
 	}
-	err := r.ask(ctx, func() error {
-		s, err := r.byID(ctx, subject, id)
-		if isNotFound(err) {
-			return nil
-		}
-		if err != nil {
-			return err
-		}
-		schema, err = parse(ctx, s, r.follow)
-		return err
-	})
+	schema, err := fetch()
 	if schema != nil {
-		r.learn(named{subject, id}, schema)
+		r.learn(id, schema)
 	}
 	return schema, err
 }
@@ -111,21 +130,8 @@ func (r *Client) byID(ctx context.Context, subject string, id int32) (sr.Schema,
 
 // Latest returns the newest schema of a subject, or nil if there is none.
 func (r *Client) Latest(ctx context.Context, subject string) (*codec.Schema, error) {
-	var schema *codec.Schema
-	err := r.ask(ctx, func() error {
-		s, err := r.client.SchemaByVersion(ctx, subject, latestVersion)
-		if isNotFound(err) {
-			return nil
-		}
-		if err != nil {
-			return err
-		}
-		if schema, err = parse(ctx, s.Schema, r.follow); err == nil {
-			r.learn(named{subject, int32(s.ID)}, schema)
-		}
-		return err
-	})
-	return schema, err
+	latest, err := r.version(ctx, subject, latestVersion)
+	return latest.schema, err
 }
 
 // Reach returns why the registry does not answer, or refuses the login. It asks once, for a subject
@@ -154,6 +160,13 @@ func (r *Client) learn(id named, schema *codec.Schema) {
 // Register registers the schema of a sink topic, once the registry says that it is
 // compatible with what is there already. It returns the schema's id.
 func (r *Client) Register(ctx context.Context, subject string, derived *codec.Schema) (id int32, err error) {
+	if latest := r.knownLatest(ctx, subject); latest.schema != nil && format.SameText(latest.schema.Text(), derived.Text()) {
+		return latest.id, nil
+	}
+	// The subject is about to change. If the registry refuses the schema, another worker may have changed it.
+	defer inquiry.Forget(ctx, versionOf{r, subject, latestVersion})
+	defer inquiry.Forget(ctx, versionsOf{r, subject})
+	defer inquiry.Forget(ctx, compatibility{r, subject, sha256.Sum256([]byte(derived.Text()))})
 	schema := sr.Schema{Schema: derived.Text()}
 	err = r.ask(ctx, func() error {
 		if err := r.compatible(ctx, subject, derived); err != nil {
@@ -174,8 +187,18 @@ func (r *Client) Compatible(ctx context.Context, subject string, derived *codec.
 	return r.ask(ctx, func() error { return r.compatible(ctx, subject, derived) })
 }
 
+// compatibility is the question whether a schema may follow the latest of a subject.
+type compatibility struct {
+	registry *Client
+	subject  string
+	schema   [sha256.Size]byte
+}
+
 func (r *Client) compatible(ctx context.Context, subject string, derived *codec.Schema) error {
-	check, err := r.client.CheckCompatibility(ctx, subject, latestVersion, sr.Schema{Schema: derived.Text()})
+	question := compatibility{r, subject, sha256.Sum256([]byte(derived.Text()))}
+	check, err := inquiry.Once(ctx, question, func() (sr.CheckCompatibilityResult, error) {
+		return r.client.CheckCompatibility(ctx, subject, latestVersion, sr.Schema{Schema: derived.Text()})
+	})
 	if err != nil && !isNotFound(err) {
 		return refusal(subject, err)
 	}
@@ -231,6 +254,7 @@ func (r *Client) ask(ctx context.Context, call func() error) error {
 	defer func() { r.outage.over(waiting) }()
 	var lastFailure error // the error of the last attempt that ctx did not cut short
 	for {
+		inquiry.Awaits(ctx, "the "+r.Name+" registry")
 		err := call()
 		if errors.Is(err, connect.ErrAnswer) {
 			err = &SchemaError{connect.ErrAnswer}
@@ -238,6 +262,10 @@ func (r *Client) ask(ctx context.Context, call func() error) error {
 		if err == nil || isAnswer(err) {
 			r.answered.Store(true)
 			r.outage.answered()
+			inquiry.Progress(ctx)
+			return err
+		}
+		if inquiry.IsRecheck(ctx) {
 			return err
 		}
 		if ctx.Err() != nil {

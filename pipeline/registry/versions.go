@@ -3,43 +3,98 @@ package registry
 import (
 	"context"
 	"errors"
+	"net/http"
 	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/codec"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/inquiry"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/retry"
-	"github.com/twmb/franz-go/pkg/sr"
 )
 
 // mostVersions limits the versions of a subject that are read: each is a request.
 const mostVersions = 100
 
+// These are the questions about a subject that an inquiry asks only once.
+type (
+	versionsOf struct {
+		registry *Client
+		subject  string
+	}
+	versionOf struct {
+		registry *Client
+		subject  string
+		number   int
+	}
+)
+
+// stored is a version of a subject. It is zero if there is no such version.
+type stored struct {
+	schema *codec.Schema
+	id     int32
+	number int
+}
+
+// version returns the version of a subject that has a number, or the latest one.
+func (r *Client) version(ctx context.Context, subject string, number int) (stored, error) {
+	return inquiry.Once(ctx, versionOf{r, subject, number}, func() (v stored, err error) {
+		err = r.ask(ctx, func() error {
+			s, err := r.client.SchemaByVersion(ctx, subject, number)
+			if isNotFound(err) || number != latestVersion && hasStatus(err, http.StatusNotFound) {
+				return nil
+			}
+			if err != nil {
+				return err
+			}
+			v = stored{id: int32(s.ID), number: s.Version}
+			v.schema, err = parse(ctx, s.Schema, r.follow)
+			return err
+		})
+		if v.schema != nil && number == latestVersion {
+			r.learn(named{subject, v.id}, v.schema)
+			r.numbers.Store(named{subject, v.id}, v.number)
+		}
+		return v, err
+	})
+}
+
+// knownLatest returns the latest version of a subject if the current inquiry has asked for it.
+func (r *Client) knownLatest(ctx context.Context, subject string) stored {
+	return inquiry.Known[stored](ctx, versionOf{r, subject, latestVersion})
+}
+
 // Versions returns the last versions of a subject, the oldest first. It leaves out those that cannot
 // be used.
 func (r *Client) Versions(ctx context.Context, subject string) (schemas []*codec.Schema, err error) {
+	latest := r.knownLatest(ctx, subject)
+	if latest.number == 1 {
+		return []*codec.Schema{latest.schema}, nil
+	}
 	numbers, err := r.versionNumbers(ctx, subject)
 	for _, n := range numbers[max(0, len(numbers)-mostVersions):] {
-		schema, err := r.fetch(ctx, func() (sr.Schema, error) {
-			s, err := r.client.SchemaByVersion(ctx, subject, n)
-			return s.Schema, err
-		}, r.follow)
+		if n == latest.number {
+			n = latestVersion
+		}
+		v, err := r.version(ctx, subject, n)
 		if err != nil && !errors.As(err, new(*SchemaError)) {
 			return nil, err
 		}
-		if schema != nil {
-			schemas = append(schemas, schema)
+		if v.schema != nil {
+			schemas = append(schemas, v.schema)
 		}
 	}
 	return schemas, err
 }
 
-func (r *Client) versionNumbers(ctx context.Context, subject string) (numbers []int, err error) {
-	err = r.ask(ctx, func() (err error) {
-		if numbers, err = r.client.SubjectVersions(ctx, subject); isNotFound(err) {
-			return nil
-		}
-		return err
+func (r *Client) versionNumbers(ctx context.Context, subject string) ([]int, error) {
+	return inquiry.Once(ctx, versionsOf{r, subject}, func() (numbers []int, err error) {
+		err = r.ask(ctx, func() (err error) {
+			if numbers, err = r.client.SubjectVersions(ctx, subject); isNotFound(err) {
+				return nil
+			}
+			return err
+		})
+		return numbers, err
 	})
-	return numbers, err
 }
 
 // mostEarlier limits the versions of a subject that Earlier reads.
@@ -51,6 +106,10 @@ const mostEarlier = 10
 // Unlike other methods, Earlier does not retry, and a failure does not count as an outage. With an error, it returns
 // the versions that it has found so far.
 func (r *Client) Earlier(ctx context.Context, subject string, id ID, schema *codec.Schema) (earlier []*codec.Schema, err error) {
+	own, isKnown := r.numbers.Load(named{subject, id.Number})
+	if own == 1 {
+		return nil, nil
+	}
 	numbers, err := r.client.SubjectVersions(ctx, subject)
 	if isNotFound(err) || retry.Denied.Has(err) {
 		return nil, nil
@@ -61,6 +120,10 @@ func (r *Client) Earlier(ctx context.Context, subject string, id ID, schema *cod
 	slices.Sort(numbers)
 	found := false
 	for _, n := range slices.Backward(numbers[max(0, len(numbers)-mostEarlier):]) {
+		if isKnown && !found {
+			found = own == n
+			continue
+		}
 		version, err := r.client.SchemaByVersion(ctx, subject, n)
 		if err != nil {
 			return earlier, err

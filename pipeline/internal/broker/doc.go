@@ -4,6 +4,7 @@
 //   - cluster reads topics, their settings, offsets and last records, and schemas. It also creates topics.
 //   - statetopic writes and reads the state topic, which holds snapshots and the series state, or carry.
 //   - resultvalues reads the fields of a stored result, and compares them.
+//   - inquiry lets the steps of one start, reload or command share the answers of registries.
 //   - retry says for each error of a broker or registry whether to retry, wait or stop.
 //   - batchbuffers decompresses fetched batches into memory that is used again.
 //   - batchsnappy compresses batches of results.

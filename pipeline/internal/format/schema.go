@@ -1,7 +1,9 @@
 package format
 
 import (
+	"encoding/json"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -39,6 +41,12 @@ func (s *Schema) Encoding() Encoding { return s.encoding }
 
 // Text returns the schema as it was parsed.
 func (s *Schema) Text() string { return s.text }
+
+// SameText reports whether two texts are the same schema. Registries may change its spaces and the order of its keys.
+func SameText(a, b string) bool {
+	var x, y any
+	return a == b || json.Unmarshal([]byte(a), &x) == nil && json.Unmarshal([]byte(b), &y) == nil && reflect.DeepEqual(x, y)
+}
 
 // References returns the texts of the schemas that it refers to.
 func (s *Schema) References() []string { return slices.Clone(s.refs) }

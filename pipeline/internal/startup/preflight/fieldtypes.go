@@ -30,7 +30,7 @@ type usedSchema struct {
 }
 
 func (c *check) findChangedTypes(ctx context.Context, all Topics) {
-	if len(c.plan.Operations) == 0 {
+	if len(c.plan.Operations) == 0 || c.Reload {
 		return
 	}
 	var mu sync.Mutex

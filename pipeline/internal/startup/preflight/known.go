@@ -37,6 +37,7 @@ type Known struct {
 	// Sample is about how many of the last records of each topic the report is to have. If it is not
 	// 0, the report also has what a worker finds out only after it has joined its group.
 	Sample int64
+	Reload bool         // with Sample: a running worker only asks whether the plan could start
 	State  state.Loader // with Sample: reads the state topic if the spec has changed; may be nil
 
 	Memory     *Memory                   // of earlier checks; nil: there were none

@@ -3,15 +3,14 @@ package preflight
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"log/slog"
-	"reflect"
 
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/codec"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/format"
 	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/aggrun/aggrun/pipeline/registry"
 )
@@ -132,10 +131,7 @@ func deriveSchema(ctx context.Context, c *check, trial *records.Serde, sink *Sin
 	return c.schemas.Compatible(ctx, sink.Name, sink.Schema)
 }
 
-// sameSchema reports whether a schema is the registered one. Registries may change its spaces and the
-// order of its keys.
+// sameSchema reports whether a schema is the registered one.
 func sameSchema(derived, registered *codec.Schema) bool {
-	var a, b any
-	return registered != nil && (derived.Text() == registered.Text() ||
-		json.Unmarshal([]byte(derived.Text()), &a) == nil && json.Unmarshal([]byte(registered.Text()), &b) == nil && reflect.DeepEqual(a, b))
+	return registered != nil && format.SameText(derived.Text(), registered.Text())
 }

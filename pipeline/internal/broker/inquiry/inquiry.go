@@ -1,0 +1,79 @@
+// Package inquiry lets the steps of one start, reload or command share the answers of schema registries. An inquiry
+// travels in the context, so its answers end with that work, and the next start asks again for the latest version of a
+// subject. The package also limits how long such work may wait for a service (limit.go).
+package inquiry
+
+import (
+	"context"
+	"sync"
+)
+
+// Answers is what the registries have answered in one inquiry. Several goroutines can use it at once.
+type Answers struct{ byQuestion sync.Map }
+
+type answer struct {
+	turn  chan struct{} // held by the goroutine that asks, or reads value
+	value any           // nil until the question is answered
+}
+
+type (
+	answersKey struct{}
+	recheckKey struct{}
+)
+
+// With returns a context whose requests share answers.
+func With(ctx context.Context, answers *Answers) context.Context {
+	return context.WithValue(ctx, answersKey{}, answers)
+}
+
+// Join returns ctx if it belongs to an inquiry, and otherwise begins one.
+func Join(ctx context.Context) context.Context {
+	if ctx.Value(answersKey{}) != nil {
+		return ctx
+	}
+	return With(ctx, &Answers{})
+}
+
+// Once returns the answer to a question, and calls ask unless the inquiry has it. An error is not kept. Outside an
+// inquiry, Once always calls ask.
+func Once[T any](ctx context.Context, question any, ask func() (T, error)) (value T, err error) {
+	answers, ok := ctx.Value(answersKey{}).(*Answers)
+	if !ok {
+		return ask()
+	}
+	entry, _ := answers.byQuestion.LoadOrStore(question, &answer{turn: make(chan struct{}, 1)})
+	a := entry.(*answer)
+	select {
+	case a.turn <- struct{}{}:
+		defer func() { <-a.turn }()
+	case <-ctx.Done():
+		return ask() // It fails at once, with an error that names the service.
+	}
+	if a.value != nil {
+		return a.value.(T), nil
+	}
+	if value, err = ask(); err == nil {
+		a.value = value
+	}
+	return value, err
+}
+
+// Known returns the answer that the inquiry has to a question, or the zero value.
+func Known[T any](ctx context.Context, question any) T {
+	value, _ := Once(ctx, question, func() (none T, _ error) { return none, context.Canceled })
+	return value
+}
+
+// Forget drops an answer that may no longer be true.
+func Forget(ctx context.Context, question any) {
+	if answers, ok := ctx.Value(answersKey{}).(*Answers); ok {
+		answers.byQuestion.Delete(question)
+	}
+}
+
+// Recheck returns a context for finding out whether a registry still says what it said before. Schemas are then neither
+// taken from the client's cache of ids nor added to it by their id, and a failed request is not repeated and is no outage.
+func Recheck(ctx context.Context) context.Context { return context.WithValue(ctx, recheckKey{}, true) }
+
+// IsRecheck reports whether ctx comes from Recheck.
+func IsRecheck(ctx context.Context) bool { return ctx.Value(recheckKey{}) != nil }

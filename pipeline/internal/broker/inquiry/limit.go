@@ -1,0 +1,57 @@
+package inquiry
+
+import (
+	"context"
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"github.com/aggrun/aggrun/internal/report/words"
+)
+
+// This file ends work that makes no progress. A fixed deadline would also end the check of a thousand topics whose
+// registry is merely far away.
+
+type progress struct {
+	timer   *time.Timer
+	limit   time.Duration
+	awaited atomic.Pointer[string] // the service that was last asked since the last progress; nil stands for the brokers
+}
+
+type progressKey struct{}
+
+// Limit calls work in an inquiry, and cancels it if it goes without progress for as long as limit. The error then names
+// the service that it was waiting for.
+func Limit[T any](ctx context.Context, limit time.Duration, work func(context.Context) (T, error)) (value T, err error) {
+	limited, cancel := context.WithCancelCause(Join(ctx))
+	defer cancel(nil)
+	p := &progress{limit: limit}
+	p.timer = time.AfterFunc(limit, func() {
+		service := "the Kafka brokers"
+		if name := p.awaited.Load(); name != nil {
+			service = *name
+		}
+		cancel(fmt.Errorf("there was no answer from %s for %s", service, words.Duration(limit)))
+	})
+	defer p.timer.Stop()
+	result, err := work(context.WithValue(limited, progressKey{}, p))
+	if limited.Err() != nil && ctx.Err() == nil {
+		return value, context.Cause(limited)
+	}
+	return result, err
+}
+
+// Awaits notes that the work is about to ask a service other than the brokers, such as "the sink registry".
+func Awaits(ctx context.Context, service string) {
+	if p, ok := ctx.Value(progressKey{}).(*progress); ok {
+		p.awaited.Store(&service)
+	}
+}
+
+// Progress notes that a registry has answered, or that a part of the work is done.
+func Progress(ctx context.Context) {
+	if p, ok := ctx.Value(progressKey{}).(*progress); ok {
+		p.awaited.Store(nil)
+		p.timer.Reset(p.limit)
+	}
+}

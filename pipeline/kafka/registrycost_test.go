@@ -1,0 +1,390 @@
+package kafka
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/aggrun/aggrun/internal/commandapi/planapi"
+	"github.com/aggrun/aggrun/internal/tools/testsize"
+	"github.com/aggrun/aggrun/pipeline/codec"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/inquiry"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/export/postgres"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+	"github.com/aggrun/aggrun/pipeline/status"
+	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/sr"
+	"github.com/twmb/franz-go/pkg/sr/srfake"
+)
+
+// This file counts the requests that registries get for topics whose schemas all differ.
+
+// countedRegistry is a registry that counts its requests, and can be slow, fail or lose its contents.
+type countedRegistry struct {
+	mu      sync.Mutex
+	store   *srfake.Registry
+	asked   map[string]int // by method and path
+	latency time.Duration
+	failure func(*http.Request) (status int) // may be nil; 0 lets a request pass
+}
+
+func newCountedRegistry() *countedRegistry {
+	return &countedRegistry{store: srfake.NewRegistry(), asked: map[string]int{}}
+}
+
+func (c *countedRegistry) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	c.mu.Lock()
+	c.asked[r.Method+" "+r.URL.Path]++
+	store, latency, failure := c.store, c.latency, c.failure
+	c.mu.Unlock()
+	time.Sleep(latency)
+	if failure != nil && failure(r) != 0 {
+		http.Error(w, `{"message":"not now"}`, failure(r))
+		return
+	}
+	store.Handler().ServeHTTP(w, r)
+}
+
+func (c *countedRegistry) change(do func()) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	do()
+}
+
+func (c *countedRegistry) empty() { c.change(func() { c.store = srfake.NewRegistry() }) }
+
+func (c *countedRegistry) slow(latency time.Duration) { c.change(func() { c.latency = latency }) }
+
+func (c *countedRegistry) fail(with func(*http.Request) int) { c.change(func() { c.failure = with }) }
+
+// register adds a version to a subject, and returns its id. The request is not counted.
+func (c *countedRegistry) register(t *testing.T, subject, text string) int32 {
+	t.Helper()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	id, _, err := c.store.RegisterSchema(subject, sr.Schema{Schema: text})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return int32(id)
+}
+
+// observatory is a world of topics that each have a schema of their own. Every fourth has an earlier version too.
+type observatory struct {
+	*world
+	sources, sinks *countedRegistry
+	names          []string
+	reloads        chan Reload
+}
+
+const observatorySpec = `pipelines: {p: {source: "src-*", window: 1s, rollups: 1m, operations: [%s]}}`
+
+func observatoryPlan(t *testing.T, operations string) *planner.Plan {
+	return testkit.Parsed(t, fmt.Sprintf(observatorySpec, operations))
+}
+
+// deviceSchema has a string, and then numbers.
+func deviceSchema(numbers ...string) string {
+	fields := `{"name":"origin","type":"string"}`
+	for _, name := range numbers {
+		fields += fmt.Sprintf(`,{"name":%q,"type":"double"}`, name)
+	}
+	return record(fields)
+}
+
+func newObservatory(t *testing.T, topics int) *observatory {
+	o := &observatory{world: newWorld(t, 1, nil), sources: newCountedRegistry(), sinks: newCountedRegistry(), reloads: make(chan Reload)}
+	o.source, o.sink = serverFor(t, o.sources), serverFor(t, o.sinks)
+	for i := range topics {
+		name, own := fmt.Sprintf("src-%04d", i), fmt.Sprint("own", i)
+		o.names = append(o.names, name)
+		o.create(name, nil)
+		if i%4 == 3 {
+			o.evolve(name, own)
+		}
+		o.evolve(name, own, "value0")
+	}
+	o.send(o.names...)
+	return o
+}
+
+// evolve registers a version of a topic's schema, with which its records are written from now on.
+func (o *observatory) evolve(topic string, numbers ...string) {
+	o.ids[topic] = o.sources.register(o.t, topic+"-value", deviceSchema(numbers...))
+	o.widths[topic] = len(numbers)
+}
+
+// send writes a record of the present to each topic.
+func (o *observatory) send(topics ...string) {
+	o.t.Helper()
+	var records []*kgo.Record
+	for _, topic := range topics {
+		numbers := codec.AppendDoubles(nil, o.ids[topic], make([]float64, o.widths[topic])...)
+		records = append(records, &kgo.Record{Topic: topic, Value: withEmptyString(numbers)})
+	}
+	if err := o.client.ProduceSync(o.t.Context(), records...).FirstErr(); err != nil {
+		o.t.Fatal(err)
+	}
+}
+
+// withEmptyString puts the string of a deviceSchema between the schema id and the numbers.
+func withEmptyString(numbers []byte) []byte { return slices.Insert(numbers, 5, 0) }
+
+// run starts a worker with the default timing, and returns once it reads.
+func (o *observatory) run(operations string) *process {
+	o.t.Helper()
+	p := o.launch(func(cfg *Config) {
+		cfg.Timing = Timing{}
+		cfg.Reloads = o.reloads
+	}, observatoryPlan(o.t, operations))
+	o.t.Cleanup(func() {
+		if !p.hasEnded() {
+			p.cancel()
+		}
+	})
+	o.awaitReading(p)
+	return p
+}
+
+func (o *observatory) awaitReading(p *process) {
+	o.t.Helper()
+	time.Sleep(5 * time.Second)
+	for began := time.Now(); p.state("p").State != status.Reading; time.Sleep(time.Second) {
+		if time.Since(began) > 10*time.Minute {
+			o.t.Fatalf("the worker does not read: %+v", p.state("p").Problems)
+		}
+	}
+	time.Sleep(5 * time.Second)
+}
+
+func (o *observatory) reload(operations string) error {
+	done := make(chan error)
+	o.reloads <- Reload{Plans: []*planner.Plan{observatoryPlan(o.t, operations)}, Done: func(err error) { done <- err }}
+	return <-done
+}
+
+func (o *observatory) preview(operations string) error {
+	plans, base := []*planner.Plan{observatoryPlan(o.t, operations)}, []*planner.Plan{observatoryPlan(o.t, "sum")}
+	cfg := o.config("plan")
+	cfg.Timing = Timing{}
+	_, err := Preview(o.t.Context(), cfg, plans, base, planapi.Options{Based: true})
+	return err
+}
+
+// asked returns the requests of both registries since the last call, and their number.
+func (o *observatory) asked() (all map[string]int, total int) {
+	all = map[string]int{}
+	for name, c := range map[string]*countedRegistry{"source": o.sources, "sink": o.sinks} {
+		c.change(func() {
+			for request, n := range c.asked {
+				all[name+" "+request] = n
+				total += n
+			}
+			clear(c.asked)
+		})
+	}
+	return all, total
+}
+
+// wantEachOnce fails if a request was repeated since the last call of asked. It returns the number of requests.
+func (o *observatory) wantEachOnce(what string) int {
+	o.t.Helper()
+	all, total := o.asked()
+	for _, request := range slices.Sorted(maps.Keys(all)) {
+		if all[request] > 1 {
+			o.t.Errorf("%s made %d requests, and %d of them are %s", what, total, all[request], request)
+			break
+		}
+	}
+	return total
+}
+
+func TestEachQuestionIsAskedOnce(t *testing.T) {
+	const few, many = 4, 40
+	totals := map[int]map[string]int{few: {}, many: {}}
+	for topics, total := range totals {
+		inVirtualTime(t, func(t *testing.T) {
+			o := newObservatory(t, topics)
+			p := o.run("sum")
+			total["the first start"] = o.wantEachOnce("the first start")
+			o.must(p.stop())
+			o.must(o.preview("sum, max"))
+			total["plan"] = o.wantEachOnce("plan")
+
+			p = o.run("sum")
+			o.send(o.names...)
+			time.Sleep(5 * time.Second)
+			total["a start"] = o.wantEachOnce("a start")
+			// There are three subjects for each topic, and two more requests if it has an earlier version.
+			if most := 3*topics + 2*topics/4; total["a start"] > most {
+				t.Errorf("a start of %d unchanged topics made %d requests, want %d", topics, total["a start"], most)
+			}
+
+			o.must(o.reload("sum, max"))
+			o.awaitReading(p)
+			total["a reload"] = o.wantEachOnce("a reload")
+			o.must(p.stop())
+		})
+	}
+	t.Log(totals)
+	for what, n := range totals[few] {
+		if totals[many][what] > 12*n {
+			t.Errorf("%s makes %d requests for %d topics, and %d for %d", what, n, few, totals[many][what], many)
+		}
+	}
+}
+
+func (o *observatory) must(err error) {
+	o.t.Helper()
+	if err != nil {
+		o.t.Fatal(err)
+	}
+}
+
+// wantField fails unless the latest schema of a topic's sink has a field.
+func (o *observatory) wantField(topic, field string) {
+	o.t.Helper()
+	client, err := sr.NewClient(sr.URLs(o.sink), sr.HTTPClient(http.DefaultClient))
+	o.must(err)
+	latest, err := client.SchemaByVersion(o.t.Context(), topic+"-aggregated-value", -1)
+	o.must(err)
+	if !strings.Contains(latest.Schema.Schema, `"`+field+`"`) {
+		o.t.Errorf("the sink of %s lacks %s: %s", topic, field, latest.Schema.Schema)
+	}
+}
+
+// No record has the new versions, so only the subjects tell about them.
+func TestReloadsAndRestartsSeeTheLatestVersions(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		o := newObservatory(t, 3)
+		p := o.run("sum")
+		recreated, evolved, other := o.names[0], o.names[1], o.names[2]
+		o.evolve(evolved, "second")
+		o.must(o.reload("sum, max"))
+		o.awaitReading(p)
+		o.wantField(evolved, "max_second")
+
+		o.send(o.names...)
+		time.Sleep(5 * time.Second)
+		o.send(o.names...)
+		o.await("there is a result", func() bool { return p.state("p").Results >= 3 })
+		// The worker is stopped for the deletion, during which its client would wait for a lock and halt virtual time.
+		o.must(p.stop())
+		o.must(o.fake.DeleteTopic(recreated))
+		p = o.run("sum, max")
+		o.evolve(evolved, "third")
+		o.asked()
+		o.create(recreated, nil)
+		o.await("the pipeline restarts", func() bool { return p.log.count("restarts to include it") > 0 })
+		o.awaitReading(p)
+		all, _ := o.asked()
+		for request, n := range all {
+			if strings.Contains(request, other) && (n > 1 || !strings.HasSuffix(request, "/versions/latest")) {
+				t.Errorf("the restart has asked %d times about a topic that has not changed: %s", n, request)
+			}
+		}
+		o.wantField(evolved, "max_third")
+		o.must(p.stop())
+	})
+}
+
+// The check takes longer than a minute in both sizes.
+func TestReloadWithASlowRegistry(t *testing.T) {
+	topics, latency := 50, 3*time.Second
+	if testsize.Long() {
+		topics, latency = 1000, 100*time.Millisecond
+	}
+	inVirtualTime(t, func(t *testing.T) {
+		o := newObservatory(t, topics)
+		p := o.run("sum")
+		o.sources.slow(latency)
+		o.sinks.slow(latency)
+		began := time.Now()
+		o.must(o.reload("sum, max"))
+		if took := time.Since(began); took <= time.Minute {
+			t.Errorf("the check took only %v, so this test shows nothing", took)
+		}
+		o.awaitReading(p)
+		o.wantField(o.names[topics-1], "max_value0")
+		o.must(p.stop())
+	})
+}
+
+func TestPlanWithASlowRegistry(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		o := newObservatory(t, 100)
+		o.sources.slow(9 * time.Second)
+		o.sinks.slow(9 * time.Second)
+		began := time.Now()
+		o.must(o.preview("sum"))
+		if took := time.Since(began); took <= previewLimit {
+			t.Errorf("the plan took only %v, so this test shows nothing", took)
+		}
+	})
+}
+
+func TestReloadThatTimesOutNamesTheService(t *testing.T) {
+	unavailable := func(*http.Request) int { return http.StatusServiceUnavailable }
+	for service, stall := range map[string]func(*observatory){
+		"the source registry": func(o *observatory) { o.sources.fail(unavailable) },
+		"the sink registry":   func(o *observatory) { o.sinks.slow(time.Minute) },
+		"the Kafka brokers": func(o *observatory) {
+			o.fake.ControlKey(kmsg.ListOffsets.Int16(), silent(o.fake))
+			o.fake.ControlKey(kmsg.DescribeConfigs.Int16(), silent(o.fake))
+			o.fake.ControlKey(kmsg.OffsetFetch.Int16(), silent(o.fake))
+		},
+	} {
+		t.Run(service, virtually(func(t *testing.T) {
+			o := newObservatory(t, 24)
+			p := o.run("sum")
+			stall(o)
+			err := o.reload("sum, max")
+			if want := "the changes cannot be checked: there was no answer from " + service + " for 1m"; fmt.Sprint(err) != want {
+				t.Errorf("got %v\nwant %s", err, want)
+			}
+			o.must(p.stop())
+		}))
+	}
+}
+
+// silent returns a control function that never answers.
+func silent(fake *kfake.Cluster) func(kmsg.Request) (kmsg.Response, error, bool) {
+	return func(kmsg.Request) (kmsg.Response, error, bool) {
+		fake.KeepControl()
+		return nil, nil, true
+	}
+}
+
+// slowDatabases takes a minute for each table.
+type slowDatabases struct{}
+
+func (slowDatabases) Survey(ctx context.Context, _ postgres.Wanted) (postgres.Survey, error) {
+	return postgres.Survey{}, cluster.Pause(ctx, time.Minute)
+}
+
+func TestPlanWithASlowDatabase(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		surveyTen := func(ctx context.Context) (survey postgres.Survey, err error) {
+			for i := 0; i < 10 && err == nil; i++ {
+				survey, err = awaitedDatabases{slowDatabases{}}.Survey(ctx, postgres.Wanted{})
+			}
+			return survey, err
+		}
+		if _, err := inquiry.Limit(t.Context(), previewLimit, surveyTen); err != nil {
+			t.Error(err)
+		}
+		if _, err := inquiry.Limit(t.Context(), time.Second, surveyTen); !strings.Contains(fmt.Sprint(err), "the database of an export") {
+			t.Errorf("got %v", err)
+		}
+	})
+}
