@@ -87,6 +87,7 @@ func (d *Decoder) Decode(ctx context.Context, id stream.Partition, records []*kg
 	if hasHeaders {
 		rs.batch.Results = appendResultRuns(rs.batch.Results, records)
 	}
+	d.checkReusedIDs(ctx)
 	d.inspect(ctx, records)
 	d.checkValueTypes()
 	d.checkPresence(ctx)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/aggrun/aggrun/pipeline/internal/broker/inquiry"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
 	"github.com/aggrun/aggrun/pipeline/internal/format/formats"
@@ -75,11 +76,23 @@ func (s *Serde) learn(topic string, partitions int, schema *format.Schema) (*sha
 func (s *Serde) encoding(ctx context.Context, sh *shard, sink string) (format.Encoder, error) {
 	sh.registering.Lock()
 	defer sh.registering.Unlock()
-	encoder, out, grown, err := s.output(sh, sink)
-	if encoder != nil || err != nil {
-		return encoder, err
+	s.mu.Lock()
+	encoder := sh.encoders[sink]
+	s.mu.Unlock()
+	if encoder != nil {
+		return encoder, nil
 	}
-	if encoder, err = s.newEncoder(ctx, sink, out); err != nil {
+	return s.replaceEncoder(ctx, sh, sink)
+}
+
+// replaceEncoder gives a sink a new encoder. After an error it keeps the old one. The caller holds sh.registering.
+func (s *Serde) replaceEncoder(ctx context.Context, sh *shard, sink string) (format.Encoder, error) {
+	out, grown, err := s.output(sh)
+	if err != nil {
+		return nil, err
+	}
+	encoder, err := s.newEncoder(ctx, sink, out)
+	if err != nil {
 		return nil, err
 	}
 	encoder = s.withTwins(encoder, sink, out)
@@ -89,6 +102,15 @@ func (s *Serde) encoding(ctx context.Context, sh *shard, sink string) (format.En
 		sh.encoders[sink] = encoder
 	}
 	return encoder, nil
+}
+
+// registerAgain registers the schema of a sink although it has an encoder.
+func (s *Serde) registerAgain(ctx context.Context, sink string) error {
+	sh := s.sinkShard(sink)
+	sh.registering.Lock()
+	defer sh.registering.Unlock()
+	_, err := s.replaceEncoder(ctx, sh, sink)
+	return err
 }
 
 // newEncoder makes an encoder for what out has. If the format has schemas, it registers
@@ -110,19 +132,17 @@ func (s *Serde) newEncoder(ctx context.Context, sink string, out stream.Output) 
 	return f.NewEncoder(results), nil
 }
 
-// output returns the encoder of a sink. If there is none, it returns what to make one
-// for, and how often the sink had grown by then.
-func (s *Serde) output(sh *shard, sink string) (encoder format.Encoder, out stream.Output, grown int, err error) {
+// output returns what to make the encoder of a sink for, and how often the sink had grown by then.
+func (s *Serde) output(sh *shard) (out stream.Output, grown int, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if sh.encoders[sink] == nil {
-		out, err = s.outputOf(sh)
-	}
-	return sh.encoders[sink], out, sh.grown, err
+	out, err = s.outputOf(sh)
+	return out, sh.grown, err
 }
 
 // registerOutput registers the schema of a sink's records.
 func (s *Serde) registerOutput(ctx context.Context, sink string, out stream.Output) (int32, error) {
+	ctx = inquiry.Join(ctx) // Register has nothing to do if the schema is the latest one.
 	registered, err := s.sink.Latest(ctx, sink+"-value")
 	if err != nil && !isSchemaError(err) { // a schema that is not ours: registering reports that
 		return 0, err
@@ -131,7 +151,11 @@ func (s *Serde) registerOutput(ctx context.Context, sink string, out stream.Outp
 	if err != nil {
 		return 0, err
 	}
-	return s.sink.Register(ctx, sink+"-value", schema)
+	id, err := s.sink.Register(ctx, sink+"-value", schema)
+	if watcher, ok := s.Problems.(sinkWatcher); ok && err == nil {
+		watcher.Registered(sink, id, schema, func(ctx context.Context) error { return s.registerAgain(ctx, sink) })
+	}
+	return id, err
 }
 
 // SinkSchema derives the schema of a sink's records. If one is registered, it keeps the names that the

@@ -1,12 +1,15 @@
 package records
 
 import (
+	"context"
+	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/problems"
 	"github.com/aggrun/aggrun/internal/report/words"
+	"github.com/aggrun/aggrun/pipeline/internal/format"
 )
 
 // This file has what the checks of this package need to report their findings.
@@ -15,6 +18,12 @@ import (
 type reporter interface {
 	Observe(found ...finding.Finding)
 	Mention(found ...finding.Finding)
+}
+
+// sinkWatcher is the reporter of a worker, which checks now and then that the registry still has the schemas of its sinks.
+// registerAgain registers the schema of the sink once more, and makes later results use the id that it gets.
+type sinkWatcher interface {
+	Registered(sink string, id int32, schema *format.Schema, registerAgain func(context.Context) error)
 }
 
 // logOnly is the default reporter. Nobody calls Tick on its board, so it logs every new finding at once.
@@ -36,6 +45,7 @@ type topicHealth struct {
 	rounding         throttle    // for checkRounding
 	schemas          usedSchemas
 	values           valueTypes
+	ids              sync.Map // an idCheck for each subjectID
 }
 
 // repeatEvery is how often a lasting problem is observed again, so that it stays active.

@@ -10,6 +10,8 @@ const (
 	DiscoveryFailed     Code = "discovery-failed"
 	TopicDeleted        Code = "topic-deleted"
 	SinkBlocked         Code = "sink-blocked"
+	SinkSchemaLost      Code = "sink-schema-lost"
+	SchemaIDReused      Code = "schema-id-reused"
 	PartitionStopped    Code = "partition-stopped"
 	TopicSilent         Code = "topic-silent"
 	ReloadRejected      Code = "reload-rejected"
@@ -36,6 +38,8 @@ var running = []Kind{
 	{DiscoveryFailed, Warning, "New topics cannot be discovered", "The periodic search for new source topics is failing. Topics that are already being read are not affected.", "Check the broker, registry or permission mentioned in the message."},
 	{TopicDeleted, Warning, "A source topic was deleted", "A source topic was deleted while it was being read, so its records are lost from the open windows.", "If the deletion was not intended, create the topic again and check its producers."},
 	{SinkBlocked, Error, "Results cannot be written", "A sink topic is rejecting results. aggrun keeps retrying, so nothing is lost as long as Kafka keeps the source records.", "Fix the cause given in the message. It is usually a missing ACL or a limit on the topic."},
+	{SinkSchemaLost, Error, "The sink registry has lost the schema of the results", "The registry no longer has a sink's schema under the id that its results carry, so consumers cannot decode them, or read them with another schema. The worker registers the schema again for later results.", "Run the backfill command in the message to write the earlier results again."},
+	{SchemaIDReused, Error, "A registry has given a schema id to another schema", "Records cannot be decoded, and the registry now has another schema under their id than the one that the worker has cached. The registry has probably lost its contents.", "Restore the registry with its original ids, or else restart the producers and then the workers. Then backfill the windows that lack records."},
 	{PartitionStopped, Warning, "A busy partition has stopped receiving records", "A partition that was receiving records steadily has been silent for at least a minute, and for at least ten times the length of its usual pauses. The other partitions are still active but have not taken over its traffic, so results cover only part of the data. If an entire topic goes silent, the finding is `topic-silent`.", "Check the producers that write to the partition. If they were shut down on purpose, the problem clears after a day or a restart."},
 	{TopicSilent, Error, "A topic has stopped receiving records", "A topic has had no record for longer than `source.max_silence` allows. Without that setting, a busy topic that goes silent gets only a note, because it may have been switched off on purpose.", "Check the producers of the topic. If it may be silent for this long, raise `max_silence`."},
 	{ReloadRejected, Error, "A reload was rejected", "The last reload of the specs failed, so all pipelines of the worker still run with their previous specs and lookup tables.", "Fix the error given in the message, or undo the change, and reload again."},

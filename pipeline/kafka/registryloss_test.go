@@ -1,0 +1,295 @@
+package kafka
+
+import (
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/internal/report/problems"
+	"github.com/aggrun/aggrun/pipeline/codec"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/sr"
+	"github.com/twmb/franz-go/pkg/sr/srfake"
+)
+
+// This file tests registries that come back empty, and give their ids to other schemas.
+
+// activeProblem returns the active problem with a code, or nil.
+func activeProblem(p *process, code finding.Code) *problems.Problem {
+	all := p.state("p").Problems
+	if i := slices.IndexFunc(all, func(a problems.Problem) bool { return a.Code == code }); i >= 0 {
+		return &all[i]
+	}
+	return nil
+}
+
+// keepSending writes a record to each topic every ten seconds.
+func (o *observatory) keepSending(d time.Duration) {
+	for range d / (10 * time.Second) {
+		o.send(o.names...)
+		time.Sleep(10 * time.Second)
+	}
+}
+
+// readable reports for each result in the sink of a topic whether the registry now has its schema under its id.
+func (o *observatory) readable(topic string) (all []bool) {
+	o.t.Helper()
+	r, err := newRun(o.config("reader"), o.plan(nil))
+	o.must(err)
+	defer r.close()
+	sink := topic + "-aggregated"
+	results := o.readAll(o.t.Context(), r, sink)
+	slices.SortStableFunc(results, func(a, b *kgo.Record) int { return a.Timestamp.Compare(b.Timestamp) })
+	for i, result := range results {
+		if i+1 < len(results) && results[i+1].Timestamp.Equal(result.Timestamp) {
+			continue // It has been replaced.
+		}
+		id, _, err := codec.Header(result.Value)
+		o.must(err)
+		schema, err := r.registries.sink.ByID(o.t.Context(), sink+"-value", id)
+		o.must(err)
+		all = append(all, schema != nil && schema.Names()[0] == strings.ReplaceAll(sink, "-", "_"))
+	}
+	return all
+}
+
+// loseSinkSchemas empties the sink's registry, and lets other subjects take the first ids.
+func (o *observatory) loseSinkSchemas(taken int) {
+	o.sinks.empty()
+	for i := range taken {
+		name := "other" + strings.Repeat("s", i)
+		o.sinks.register(o.t, name+"-value", deviceSchema(name))
+	}
+}
+
+func TestSinkRegistryComesBackEmpty(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		o := newObservatory(t, 15) // These have more sinks than one check looks at.
+		p := o.run("sum")
+		o.keepSending(20 * time.Second)
+		o.loseSinkSchemas(30)
+		o.keepSending(90 * time.Second)
+
+		problem := activeProblem(p, finding.SinkSchemaLost)
+		if problem == nil || problem.Count != 30 || problem.Severity != finding.Error {
+			t.Fatalf("got %+v, want an error for 30 sinks", problem)
+		}
+		if command := problem.Examples[0].Command; !strings.HasSuffix(command, "--only p --from earliest --to latest --overwrite") {
+			t.Errorf("the command is %s", command)
+		}
+		for _, topic := range o.names {
+			if readable := o.readable(topic); readable[0] || !readable[len(readable)-1] {
+				t.Errorf("the results of %s are readable as %v, want the last and not the first", topic, readable)
+			}
+		}
+
+		request := BackfillRequest{Mode: BackfillOverwrite, To: time.Now().Add(-30 * time.Second)}
+		_, err := Backfill(t.Context(), o.config(""), []*planner.Plan{observatoryPlan(t, "sum")}, request)
+		o.must(err)
+		if readable := o.readable(o.names[0]); slices.Contains(readable, false) {
+			t.Errorf("after the backfill, the results are readable as %v", readable)
+		}
+		time.Sleep(problems.Linger)
+		if problem := activeProblem(p, finding.SinkSchemaLost); problem != nil {
+			t.Errorf("the problem stays: %+v", problem)
+		}
+		o.must(p.stop())
+	})
+}
+
+func TestSinkRegistryThatIsEmptyAndRefusesSchemas(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		o := newObservatory(t, 1)
+		p := o.run("sum")
+		o.loseSinkSchemas(2)
+		o.sinks.fail(func(r *http.Request) int {
+			if r.Method == http.MethodPost {
+				return http.StatusForbidden
+			}
+			return 0
+		})
+		o.keepSending(2 * problems.Linger)
+		if problem := activeProblem(p, finding.SinkSchemaLost); problem == nil || !strings.Contains(problem.Examples[0].Message, "registering it again has failed") {
+			t.Errorf("got %+v", problem)
+		}
+		o.sinks.fail(nil)
+		o.keepSending(90 * time.Second)
+		if readable := o.readable(o.names[0]); !readable[len(readable)-1] {
+			t.Errorf("the results are readable as %v", readable)
+		}
+		o.must(p.stop())
+	})
+}
+
+// A new field makes the worker register a schema before any check has seen the empty registry.
+func TestSinkSchemaGrowsBeforeTheCheck(t *testing.T) {
+	for _, isLost := range []bool{true, false} {
+		t.Run(fmt.Sprint(isLost), virtually(func(t *testing.T) {
+			o := newObservatory(t, 1)
+			p := o.run("sum")
+			if isLost {
+				o.loseSinkSchemas(2)
+			}
+			o.evolve(o.names[0], "own0", "value0", "added")
+			o.keepSending(80 * time.Second)
+			problem := activeProblem(p, finding.SinkSchemaLost)
+			if isLost != (problem != nil) || isLost && problem.Count != 2 {
+				t.Errorf("got %+v", problem)
+			}
+			o.must(p.stop())
+		}))
+	}
+}
+
+func TestOneSinkAmongManyLosesItsSchema(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		o := newObservatory(t, 15)
+		p := o.run("sum")
+		last := o.names[14] + "-aggregated"
+		o.sinks.change(func() { // It is restored from a backup that lacks one subject.
+			restored, plan := srfake.NewRegistry(), observatoryPlan(t, "sum")
+			for _, topic := range o.names {
+				for _, sink := range plan.Outputs(topic) {
+					if s, _ := o.sinks.store.GetSchema(sink+"-value", 1); sink != last {
+						restored.SeedSchema(s.Subject, 1, s.ID, s.Schema)
+					}
+				}
+			}
+			restored.SeedSchema("other-value", 1, 100, sr.Schema{Schema: deviceSchema()})
+			o.sinks.store = restored
+		})
+		time.Sleep(2 * time.Minute)
+		if problem := activeProblem(p, finding.SinkSchemaLost); problem == nil || !slices.Equal(problem.Topics, []string{last}) {
+			t.Errorf("got %+v", problem)
+		}
+		o.must(p.stop())
+	})
+}
+
+// Confluent's registry writes the aliases of a record without its namespace, for example.
+func TestSinkSchemaThatTheRegistryHasRewrittenIsNotLost(t *testing.T) {
+	const text = `{"type":"record","name":"r","namespace":"n","aliases":[%q],"fields":[{"name":"count","type":%q}]}`
+	shape := func(alias, typ string) string {
+		schema, err := codec.ParseSchema(fmt.Sprintf(text, alias, typ))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return shapeOf(schema)
+	}
+	if ours := shape("n.old", "long"); ours != shape("old", "long") || ours == shape("n.old", "double") {
+		t.Errorf("the shape %q depends on the spelling, or not on the types", ours)
+	}
+}
+
+func TestCheckOfSinksThatPassesOrFailsChangesNothing(t *testing.T) {
+	for _, status := range []int{0, http.StatusServiceUnavailable, http.StatusForbidden, http.StatusUnauthorized, http.StatusNotFound} {
+		t.Run(http.StatusText(status), virtually(func(t *testing.T) {
+			o := newObservatory(t, 2)
+			p := o.run("sum")
+			o.sinks.fail(func(*http.Request) int { return status })
+			o.asked()
+			o.keepSending(2 * time.Minute)
+			all, total := o.asked()
+			for request := range all {
+				if !strings.HasPrefix(request, "sink GET /schemas/ids/") {
+					t.Errorf("the worker has asked %s", request)
+				}
+			}
+			const sinks, checks, requestsEach = 4, 2, 2
+			if total == 0 || total > sinks*checks*requestsEach {
+				t.Errorf("the worker has made %d requests", total)
+			}
+			if is := p.state("p"); len(is.Problems) > 0 || is.Results < 20 {
+				t.Errorf("there are %d results, and the problems %+v", is.Results, is.Problems)
+			}
+			o.must(p.stop())
+		}))
+	}
+}
+
+func TestSourceRegistryUsesAnIDAgain(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		o := newObservatory(t, 1)
+		p := o.run("sum")
+		topic := o.names[0]
+		o.sources.empty()
+		o.evolve(topic, "a", "b", "c")
+		o.asked()
+		o.keepSending(2 * time.Minute)
+		problem := activeProblem(p, finding.SchemaIDReused)
+		if problem == nil || !strings.Contains(problem.Examples[0].Message, "source registry now has another schema under id 1") {
+			t.Fatalf("got %+v", problem)
+		}
+		if bad := activeProblem(p, finding.BadRecords); bad == nil || !strings.Contains(bad.Examples[0].Message, "source registry") {
+			t.Errorf("the bad records are reported as %+v", bad)
+		}
+		if all, _ := o.asked(); all["source GET /schemas/ids/1"] > 2 {
+			t.Errorf("the worker has asked %v", all)
+		}
+
+		// A producer that has cached the old schema is still understood.
+		o.widths[topic] = 2
+		before := accounts(p.state("p")).Aggregated
+		o.keepSending(problems.Linger + 20*time.Second)
+		if is := p.state("p"); accounts(is).Aggregated <= before || activeProblem(p, finding.SchemaIDReused) != nil {
+			t.Errorf("the counts are %+v, and the problems %+v", accounts(is), is.Problems)
+		}
+		o.must(p.stop())
+	})
+}
+
+func TestBadRecordsAreNotBlamedOnTheRegistry(t *testing.T) {
+	for name, change := range map[string]func(*countedRegistry){
+		"healthy": func(*countedRegistry) {},
+		"empty":   (*countedRegistry).empty,
+		"down":    func(c *countedRegistry) { c.fail(func(*http.Request) int { return http.StatusServiceUnavailable }) },
+	} {
+		t.Run(name, virtually(func(t *testing.T) {
+			o := newObservatory(t, 1)
+			p := o.run("sum")
+			change(o.sources)
+			o.widths[o.names[0]] = 1
+			o.asked()
+			o.keepSending(2 * time.Minute)
+			if active := p.state("p").Problems; activeProblem(p, finding.BadRecords) == nil || activeProblem(p, finding.SchemaIDReused) != nil ||
+				activeProblem(p, finding.RegistrySilent) != nil {
+				t.Errorf("the problems are %+v", active)
+			}
+			const checks, requestsEach = 2, 2
+			if all, _ := o.asked(); all["source GET /schemas/ids/1"] > checks*requestsEach {
+				t.Errorf("the worker has asked %v", all)
+			}
+			o.must(p.stop())
+		}))
+	}
+}
+
+func TestSourceRegistryUsesTheIDOfAKeyAgain(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		o := newObservatory(t, 1)
+		topic := o.names[0]
+		send := func(numbers ...string) {
+			key := codec.AppendDoubles(nil, o.sources.register(t, topic+"-key", deviceSchema(numbers...)), make([]float64, len(numbers))...)
+			value := codec.AppendDoubles(nil, o.ids[topic], 0, 0)
+			r := &kgo.Record{Topic: topic, Key: withEmptyString(key), Value: withEmptyString(value)}
+			o.must(o.client.ProduceSync(t.Context(), r).FirstErr())
+			time.Sleep(2 * time.Minute)
+		}
+		p := o.launch(func(cfg *Config) { cfg.Timing = Timing{} },
+			testkit.Parsed(t, `pipelines: {p: {source: "src-*", window: 1s, operations: sum, group_by: $key.unit}}`))
+		send("unit")
+		o.sources.empty()
+		o.evolve(topic, "own0", "value0")
+		send("site", "unit")
+		if problem := activeProblem(p, finding.SchemaIDReused); problem == nil || !strings.Contains(problem.Examples[0].Message, "under id 2") {
+			t.Errorf("the problems are %+v", p.state("p").Problems)
+		}
+		o.must(p.stop())
+	})
+}

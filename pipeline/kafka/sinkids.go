@@ -1,0 +1,158 @@
+package kafka
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/internal/report/problems"
+	"github.com/aggrun/aggrun/internal/report/words"
+	"github.com/aggrun/aggrun/pipeline/codec"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/guard"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/inquiry"
+	"github.com/aggrun/aggrun/pipeline/registry"
+)
+
+// This file notices that the sink's registry has lost the schemas of the results.
+//
+// Suppose that the results of a sink have id 7, and that the registry comes back empty and gives 7 to another subject.
+// No write fails, so only asking for id 7 shows that consumers now misread the results. The schema is then registered
+// again and gets id 31, with which the next results are written. All earlier ones need a backfill.
+
+const (
+	// sinkChecksEvery is the pause between two checks, as a multiple of Timing.Discover.
+	sinkChecksEvery = 6
+	// sinksPerCheck limits the requests of a healthy worker. An empty registry shows in any of its sinks.
+	sinksPerCheck = 20
+)
+
+// sinkIDs holds the ids with which results are written. A serde reports to it in place of the board.
+type sinkIDs struct {
+	*problems.Board
+
+	mu      sync.Mutex
+	current map[string]sinkID // by sink
+	// replaced has the first id of a sink that has been replaced since the last check. A restart or a new field may be
+	// the first to meet the empty registry, and then only the replaced id shows the loss.
+	replaced map[string]sinkID
+}
+
+// sinkID is one registration of a sink's schema.
+type sinkID struct {
+	id            int32
+	shape         string
+	since         time.Time
+	registerAgain func(context.Context) error
+}
+
+// shapeOf returns the names and types in a schema of results. Texts cannot be compared, since registries rewrite them.
+func shapeOf(schema *codec.Schema) string {
+	shape := []string{schema.Root().Name}
+	for _, f := range schema.Root().Fields {
+		shape = append(shape, f.Name, f.Type.String())
+	}
+	return strings.Join(shape, " ")
+}
+
+// Registered notes the id with which the results of a sink are written from now on.
+func (s *sinkIDs) Registered(sink string, id int32, schema *codec.Schema, registerAgain func(context.Context) error) {
+	now := sinkID{id: id, shape: shapeOf(schema), since: time.Now(), registerAgain: registerAgain}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	old, hadID := s.current[sink]
+	_, awaitsCheck := s.replaced[sink]
+	if hadID && !awaitsCheck && (old.id != now.id || old.shape != now.shape) {
+		s.replaced[sink] = old
+	}
+	s.current[sink] = now
+}
+
+// of returns the ids of a sink. An id that the sink does not have is zero.
+func (s *sinkIDs) of(sink string) (current, replaced sinkID) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.current[sink], s.replaced[sink]
+}
+
+// watchSinkIDs checks the sinks in turn in the background, until stop is called. After a loss it checks all of them.
+func (r *run) watchSinkIDs(ctx context.Context) (stop func()) {
+	ctx, cancel := context.WithCancel(inquiry.Recheck(ctx))
+	var watcher guard.Group
+	watcher.Go(func() {
+		anyLost := false
+		for turn := 0; cluster.Pause(ctx, sinkChecksEvery*r.cfg.Timing.Discover) == nil; turn++ {
+			var all []string
+			for _, topic := range r.work.Topics.Names() {
+				all = append(all, r.plan.Outputs(topic)...)
+			}
+			slices.Sort(all)
+			all = slices.Compact(all)
+			parts := slices.Collect(slices.Chunk(all, sinksPerCheck))
+			if anyLost || len(parts) > 0 && r.checkSinkIDs(ctx, parts[turn%len(parts)]) {
+				anyLost = r.checkSinkIDs(ctx, all)
+			}
+		}
+	})
+	return func() {
+		cancel()
+		watcher.Wait()
+	}
+}
+
+// checkSinkIDs reports whether the registry has lost the schema of any of some sinks.
+func (r *run) checkSinkIDs(ctx context.Context, sinks []string) bool {
+	var anyLost atomic.Bool
+	cluster.Each(sinks, func(sink string) {
+		if f := r.checkSinkID(ctx, sink); f.Code != "" && ctx.Err() == nil {
+			anyLost.Store(true)
+			r.problems.Observe(f.On(sink))
+		}
+	})
+	return anyLost.Load()
+}
+
+// checkSinkID registers the schema of a sink again if it is lost. The finding is zero if no results are affected, or
+// if the registry does not answer.
+func (r *run) checkSinkID(ctx context.Context, sink string) (f finding.Finding) {
+	current, _ := r.sinkIDs.of(sink)
+	if lost, _ := r.isLost(ctx, sink, current); lost {
+		if err := current.registerAgain(ctx); err != nil {
+			return finding.Problem(finding.SinkSchemaLost, "The sink registry has lost schema id %d, with which the results in "+
+				"topic %s are still being written, and registering it again has failed: %s", current.id, sink, words.Stop(err.Error())).
+				Do("Restore the registry with its original ids, or fix this cause and then backfill the results.")
+		}
+	}
+	current, replaced := r.sinkIDs.of(sink)
+	lost, answered := r.isLost(ctx, sink, replaced)
+	if answered {
+		r.sinkIDs.mu.Lock()
+		delete(r.sinkIDs.replaced, sink)
+		r.sinkIDs.mu.Unlock()
+	}
+	if !lost {
+		return f
+	}
+	return finding.Problem(finding.SinkSchemaLost, "The sink registry has lost schema id %d, so consumers cannot decode or may "+
+		"misread the results that were written to topic %s before %s. Later results have schema id %d.",
+		replaced.id, sink, cluster.Moment(current.since.UnixNano()), current.id).
+		Do("Once all workers have reported this, run the backfill command to write the earlier results again.").
+		Run(r.work.Commands.Backfill("", "", "--overwrite")).Itemize()
+}
+
+// isLost reports whether the registry has no schema under an id, or another one.
+func (r *run) isLost(ctx context.Context, sink string, ours sinkID) (lost, answered bool) {
+	if ours.shape == "" {
+		return false, false
+	}
+	found, err := r.registries.sink.ByID(ctx, sink+"-value", ours.id)
+	if err != nil && !errors.As(err, new(*registry.SchemaError)) {
+		return false, false
+	}
+	return found == nil || shapeOf(found) != ours.shape, true
+}
