@@ -1,11 +1,14 @@
 package kafka
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -24,35 +27,86 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/sr"
-	"github.com/twmb/franz-go/pkg/sr/srfake"
 )
 
 // This file counts the requests that registries get for topics whose schemas all differ.
 
+// schemaStore has the contents of a registry. With srfake, registering thousands of schemas would take minutes.
+type schemaStore struct {
+	texts    []string         // by id, less 1
+	versions map[string][]int // their ids, by subject
+}
+
+func newSchemaStore() *schemaStore { return &schemaStore{versions: map[string][]int{}} }
+
+func (s *schemaStore) add(subject, text string) (id int) {
+	if !slices.Contains(s.texts, text) {
+		s.texts = append(s.texts, text)
+	}
+	id = slices.Index(s.texts, text) + 1
+	if !slices.Contains(s.versions[subject], id) {
+		s.versions[subject] = append(s.versions[subject], id)
+	}
+	return id
+}
+
+// answer returns nil if a schema or subject does not exist.
+func (s *schemaStore) answer(r *http.Request) any {
+	path := strings.Split(r.URL.Path, "/")[1:]
+	number, _ := strconv.Atoi(path[len(path)-1])
+	ids := s.versions[path[1]]
+	switch {
+	case path[0] == "compatibility":
+		return sr.CheckCompatibilityResult{Is: true}
+	case r.Method == http.MethodPost:
+		var schema sr.Schema
+		json.NewDecoder(r.Body).Decode(&schema)
+		return map[string]int{"id": s.add(path[1], schema.Schema)}
+	case path[0] == "schemas" && number <= len(s.texts) && s.texts[number-1] != "":
+		return sr.Schema{Schema: s.texts[number-1]}
+	case len(ids) == 0:
+		return nil
+	case len(path) == 3:
+		var numbers []int
+		for i := range ids {
+			numbers = append(numbers, i+1)
+		}
+		return numbers
+	}
+	number = cmp.Or(number, len(ids))
+	return map[string]any{"version": number, "id": ids[number-1], "schema": s.texts[ids[number-1]-1]}
+}
+
 // countedRegistry is a registry that counts its requests, and can be slow, fail or lose its contents.
 type countedRegistry struct {
 	mu      sync.Mutex
-	store   *srfake.Registry
+	store   *schemaStore
 	asked   map[string]int // by method and path
 	latency time.Duration
 	failure func(*http.Request) (status int) // may be nil; 0 lets a request pass
 }
 
 func newCountedRegistry() *countedRegistry {
-	return &countedRegistry{store: srfake.NewRegistry(), asked: map[string]int{}}
+	return &countedRegistry{store: newSchemaStore(), asked: map[string]int{}}
 }
 
 func (c *countedRegistry) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	c.mu.Lock()
 	c.asked[r.Method+" "+r.URL.Path]++
-	store, latency, failure := c.store, c.latency, c.failure
+	latency, failure := c.latency, c.failure
 	c.mu.Unlock()
 	time.Sleep(latency)
 	if failure != nil && failure(r) != 0 {
 		http.Error(w, `{"message":"not now"}`, failure(r))
 		return
 	}
-	store.Handler().ServeHTTP(w, r)
+	var answer any
+	c.change(func() { answer = c.store.answer(r) })
+	if answer == nil {
+		http.Error(w, `{"error_code":40401}`, http.StatusNotFound)
+		return
+	}
+	json.NewEncoder(w).Encode(answer)
 }
 
 func (c *countedRegistry) change(do func()) {
@@ -61,22 +115,16 @@ func (c *countedRegistry) change(do func()) {
 	do()
 }
 
-func (c *countedRegistry) empty() { c.change(func() { c.store = srfake.NewRegistry() }) }
+func (c *countedRegistry) empty() { c.change(func() { c.store = newSchemaStore() }) }
 
 func (c *countedRegistry) slow(latency time.Duration) { c.change(func() { c.latency = latency }) }
 
 func (c *countedRegistry) fail(with func(*http.Request) int) { c.change(func() { c.failure = with }) }
 
 // register adds a version to a subject, and returns its id. The request is not counted.
-func (c *countedRegistry) register(t *testing.T, subject, text string) int32 {
-	t.Helper()
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	id, _, err := c.store.RegisterSchema(subject, sr.Schema{Schema: text})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return int32(id)
+func (c *countedRegistry) register(subject, text string) (id int32) {
+	c.change(func() { id = int32(c.store.add(subject, text)) })
+	return id
 }
 
 // observatory is a world of topics that each have a schema of their own. Every fourth has an earlier version too.
@@ -120,7 +168,7 @@ func newObservatory(t *testing.T, topics int) *observatory {
 
 // evolve registers a version of a topic's schema, with which its records are written from now on.
 func (o *observatory) evolve(topic string, numbers ...string) {
-	o.ids[topic] = o.sources.register(o.t, topic+"-value", deviceSchema(numbers...))
+	o.ids[topic] = o.sources.register(topic+"-value", deviceSchema(numbers...))
 	o.widths[topic] = len(numbers)
 }
 

@@ -14,8 +14,6 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/sr"
-	"github.com/twmb/franz-go/pkg/sr/srfake"
 )
 
 // This file tests registries that come back empty, and give their ids to other schemas.
@@ -64,7 +62,7 @@ func (o *observatory) loseSinkSchemas(taken int) {
 	o.sinks.empty()
 	for i := range taken {
 		name := "other" + strings.Repeat("s", i)
-		o.sinks.register(o.t, name+"-value", deviceSchema(name))
+		o.sinks.register(name+"-value", deviceSchema(name))
 	}
 }
 
@@ -152,17 +150,10 @@ func TestOneSinkAmongManyLosesItsSchema(t *testing.T) {
 		o := newObservatory(t, 15)
 		p := o.run("sum")
 		last := o.names[14] + "-aggregated"
-		o.sinks.change(func() { // It is restored from a backup that lacks one subject.
-			restored, plan := srfake.NewRegistry(), observatoryPlan(t, "sum")
-			for _, topic := range o.names {
-				for _, sink := range plan.Outputs(topic) {
-					if s, _ := o.sinks.store.GetSchema(sink+"-value", 1); sink != last {
-						restored.SeedSchema(s.Subject, 1, s.ID, s.Schema)
-					}
-				}
-			}
-			restored.SeedSchema("other-value", 1, 100, sr.Schema{Schema: deviceSchema()})
-			o.sinks.store = restored
+		o.sinks.change(func() { // The subject is deleted for good.
+			store := o.sinks.store
+			store.texts[store.versions[last+"-value"][0]-1] = ""
+			delete(store.versions, last+"-value")
 		})
 		time.Sleep(2 * time.Minute)
 		if problem := activeProblem(p, finding.SinkSchemaLost); problem == nil || !slices.Equal(problem.Topics, []string{last}) {
@@ -275,7 +266,7 @@ func TestSourceRegistryUsesTheIDOfAKeyAgain(t *testing.T) {
 		o := newObservatory(t, 1)
 		topic := o.names[0]
 		send := func(numbers ...string) {
-			key := codec.AppendDoubles(nil, o.sources.register(t, topic+"-key", deviceSchema(numbers...)), make([]float64, len(numbers))...)
+			key := codec.AppendDoubles(nil, o.sources.register(topic+"-key", deviceSchema(numbers...)), make([]float64, len(numbers))...)
 			value := codec.AppendDoubles(nil, o.ids[topic], 0, 0)
 			r := &kgo.Record{Topic: topic, Key: withEmptyString(key), Value: withEmptyString(value)}
 			o.must(o.client.ProduceSync(t.Context(), r).FirstErr())
