@@ -159,7 +159,7 @@ func TestLongStatementsAreAbbreviated(t *testing.T) {
 			t.Fatalf("got %v, want %d with %q", found, wantFindings, want)
 		}
 		isShort := strings.Count(found[0].Message, "\n") <= 5
-		if isShort != strings.Contains(found[0].Message, "aggrun schema tables") {
+		if isShort != strings.Contains(found[0].Message, "schema tables command") {
 			t.Errorf("the message is short: %t\n%s", isShort, found[0].Message)
 		}
 	}
