@@ -95,6 +95,7 @@ var onKafka = []check{
 		full:  `.ci/results/verify/run 10 6000`,
 	},
 	trial("brokers", "one of three brokers is killed and started again", "--kills 1", "--kills 3").on(threeBrokers),
+	script("release-day", ".ci/faults/release/check.py", "topics that all differ get new schemas or are recreated, a broker, a worker and the registries fail, and single topics are repaired, against Python", "--topics 16 --releases 1", "").on(threeBrokers),
 
 	{
 		name: "trial-kills", doc: "workers are killed at every point of the protocol; full: also on JSON, and beside the last five releases", pace: waiting, kafka: oneBroker,
@@ -227,6 +228,11 @@ var onKafka = []check{
 		name: "scaling", doc: "the CPU time of the busiest of 1, 2 and 4 workers, for the table in the benchmarks; needs Linux", pace: alone, kafka: oneBroker, needs: forPython, part: "measurements",
 		full:     `python .ci/speed/scaling.py`,
 		onlyFull: "it sends over 100 million records, and only measures",
+	},
+	{
+		name: "topics-cost", doc: "the CPU time, memory and registry requests of commands with 100 and 1,000 schemas, against 0.7.0 (N=3 runs); needs Linux", pace: alone, kafka: oneBroker, needs: forPython, part: "measurements",
+		full:     `export OLD; ` + withRelease(repeatedRequests, `python .ci/speed/topics.py --runs "${N:-3}"`),
+		onlyFull: "it creates over 3,000 topics and subjects, which takes minutes; the tests of pipeline/kafka count the requests for fewer",
 	},
 	script("spans", ".ci/results/spans.py", "window.from with kills, against Python; full: also how soon live results follow", "--kills 3 --exposures 5 history", ""),
 	{
