@@ -24,7 +24,7 @@ GRACE = 2000
 SIZES = {"1s": 1000, "4s": ROLLUP}
 
 # Something happens to each of the first topics. The others are called steady, or quiet if they are nearly silent.
-ROLES = ["gains", "loses", "narrows", "retypes", "orphaned", "hasty", "recreated", "late", "withdrawn"]
+ROLES = ["gains", "narrows", "loses", "retypes", "orphaned", "hasty", "recreated", "late", "withdrawn"]
 
 
 def role_of(number: int) -> str:

@@ -230,9 +230,9 @@ var onKafka = []check{
 		onlyFull: "it sends over 100 million records, and only measures",
 	},
 	{
-		name: "topics-cost", doc: "the CPU time, memory and registry requests of commands with 100 and 1,000 schemas, against 0.7.0 (N=3 runs); needs Linux", pace: alone, kafka: oneBroker, needs: forPython, part: "measurements",
+		name: "topics-cost", doc: "the CPU time, memory and registry requests of commands with 100 and 1,000 schemas, against 0.7.0 (N=3 runs); needs Linux", pace: alone, kafka: oneBroker, needs: forPython, byChance: true,
 		full:     `export OLD; ` + withRelease(repeatedRequests, `python .ci/speed/topics.py --runs "${N:-3}"`),
-		onlyFull: "it creates over 3,000 topics and subjects, which takes minutes; the tests of pipeline/kafka count the requests for fewer",
+		onlyFull: "it creates over 3,000 topics and subjects, and its CPU times depend on what else the machine is doing; the tests of pipeline/kafka count the requests for fewer",
 	},
 	script("spans", ".ci/results/spans.py", "window.from with kills, against Python; full: also how soon live results follow", "--kills 3 --exposures 5 history", ""),
 	{
