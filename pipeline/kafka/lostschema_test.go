@@ -10,6 +10,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
@@ -230,4 +234,75 @@ func TestPlanTriesTheFirstRecordToReplay(t *testing.T) {
 	if usable := report.Topics.Usable().Names(); !slices.Equal(usable, []string{"tel-mount"}) || !slices.ContainsFunc(report.Findings, isRefusal) {
 		t.Errorf("the usable topics are %v, and the findings %v", usable, report.Findings)
 	}
+}
+
+// Deduplication cannot remember a record that has lost its schema, so a repeat of it counts in a later window.
+func TestLostSchemaWarnsOfRepeats(t *testing.T) {
+	text := fmt.Sprintf(domeAndMount, "window: {size: 10s, grace: 0s}, operations: sum", "out-{topic}")
+	text = strings.Replace(text, `"tel-*"`, `{topics: "tel-*", unique: {by: x, within: 15s}}`, 1)
+	w, _ := loseDomeSchema(t, text, 1) // The record at second 110 repeats the lost one at second 100.
+	w.mustRun(text, w.withRegistry, acceptingOffsets)
+	w.wantStarts("out-tel-dome", "10: 1", "70: 1", "110: 1 "+string(finding.RepeatsMissed), "130: 1", "400: 1", "3700: 1")
+	w.wantStarts("out-tel-mount", "10: 1", "70: 1", "100: 1", "130: 1", "400: 1", "3700: 1")
+}
+
+// A long session keeps the lost record in the replay. A worker that joins its group again must not skip once more.
+func TestLostSchemaIsAcceptedOnlyOnce(t *testing.T) {
+	const sessions = "window: {session: 1h, max: 10h, grace: 3h}, idle: off, group_by: x, aggregates: {n: count()}"
+	text := fmt.Sprintf(domeAndMount, sessions, "out-{topic}")
+	w, _ := loseDomeSchema(t, text, 1)
+	put := func(second time.Duration, x float64) {
+		w.putAs(domeVersions[2], "tel-dome", 0, "", onApril(1, 0).Add(second*time.Second), fields{"x": x})
+		w.caughtUp(stream.Partition{Topic: "tel-dome"})
+	}
+	p := w.launch(acceptingOffsets, testkit.Parsed(t, text))
+	put(3800, 2) // This session is over by second 10,000, and waits for its grace.
+	put(7000, 1)
+	put(10000, 1)
+
+	var rejoined atomic.Bool
+	w.fake.ControlKey(int16(kmsg.JoinGroup), func(kmsg.Request) (kmsg.Response, error, bool) {
+		rejoined.Store(true)
+		return nil, nil, false
+	})
+	w.fake.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Heartbeat}, Err: kerr.UnknownMemberID, Count: 1})
+	w.await("the worker joins again", rejoined.Load)
+	put(10001, 1)
+	if err := p.stop(); err != nil {
+		t.Error(err)
+	}
+	w.mustRun(text, w.withRegistry)
+	if got := w.texts("out-tel-dome"); len(got) != 2 {
+		t.Errorf("got %q, want a session for each x", got)
+	}
+}
+
+// The registry fails while the start looks for the records that the flag is meant for, so the worker meets one of them.
+func TestLostSchemaIsAcceptedAfterAnOutage(t *testing.T) {
+	text := fmt.Sprintf(domeAndMount, minuteSums, "out-{topic}")
+	w, _ := loseDomeSchema(t, text, 1)
+	path := fmt.Sprint("/schemas/ids/", w.register(domeVersions[1], "tel-dome"))
+	var joined atomic.Bool
+	w.fake.ControlKey(int16(kmsg.JoinGroup), func(kmsg.Request) (kmsg.Response, error, bool) {
+		joined.Store(true)
+		return nil, nil, false
+	})
+	w.source = failing(t, w.source, http.StatusServiceUnavailable, func(r *http.Request) bool { return r.URL.Path == path && !joined.Load() })
+	// If the mount commits first, that ends the effect of the flag, and the dome is excluded instead.
+	if _, err := w.runWith(text, func(c *Config) { w.withRegistry(c); acceptingOffsets(c) }); err == nil {
+		w.wantStarts("out-tel-dome", "0: 1", "120: 1", "360: 1", "3660: 1")
+	}
+	w.wantStarts("out-tel-mount", allMinutes...)
+}
+
+// A run with --until-end has no later look, so it waits for a node of the registry that is behind, as its worker does.
+func TestLaggingRegistryHasLostNoSchema(t *testing.T) {
+	text := fmt.Sprintf(domeAndMount, minuteSums, "out-{topic}")
+	w, restore := loseDomeSchema(t, text, 0)
+	restore()
+	path := fmt.Sprint("/schemas/ids/", w.register(domeVersions[0], "tel-dome"))
+	var asked atomic.Int32
+	w.source = failing(t, w.source, 40403, func(r *http.Request) bool { return r.URL.Path == path && asked.Add(1) <= 4 })
+	w.mustRun(text, w.withRegistry, func(c *Config) { c.Timing.Schema = patient })
+	w.wantStarts("out-tel-dome", allMinutes...)
 }

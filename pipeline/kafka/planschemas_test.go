@@ -144,3 +144,30 @@ func TestRecipeForANumberThatBecomesAnArray(t *testing.T) {
 		}
 	}
 }
+
+// A subject has two record types, and where leaves out the one that was registered last and does not fit.
+func TestPlanAcceptsATypeThatWhereLeavesOut(t *testing.T) {
+	w := newWorld(t, 1, nil)
+	w.create("tel-fans", nil)
+	const typ = `{"type":"record","name":%q,"fields":[{"name":"x","type":"double"},{"name":"value","type":%q}]}`
+	w.putAs(fmt.Sprintf(typ, "reading", "double"), "tel-fans", 0, "", epoch, fields{"x": 1.0, "value": 1.0})
+	w.putAs(fmt.Sprintf(typ, "remark", "string"), "tel-fans", 0, "", epoch, fields{"x": 0.0, "value": "oiled"})
+	text := fmt.Sprintf(withFields, `[x, value], where: "x > 0"`)
+	if got := w.planned(text, finding.SchemaUnusable); got != "" {
+		t.Error(got)
+	}
+	w.wantNoLog(w.mustRun(text, func(c *Config) { c.Registries = w.config("").Registries }), "code=bad-records")
+}
+
+// The latest version of a subject is of a type without the within path, so the checks look at all its versions.
+func TestPlanAcceptsAnOldVersionThatDoesNotFit(t *testing.T) {
+	w := newWorld(t, 1, nil)
+	w.create("tel-fans", nil)
+	const reading = `{"name":"data","type":{"type":"record","name":"data","fields":[{"name":"value","type":%q}]}}`
+	w.register(record(fmt.Sprintf(reading, "string")), "tel-fans")
+	w.putAs(record(fmt.Sprintf(reading, "double")), "tel-fans", 0, "", epoch, fields{"data": map[string]any{"value": 1.0}})
+	w.register(`{"type":"record","name":"remark","fields":[{"name":"text","type":"string"}]}`, "tel-fans")
+	if got := w.planned(fmt.Sprintf(withFields, "value, within: data"), finding.SchemaUnusable); got != "" {
+		t.Error(got)
+	}
+}

@@ -8,6 +8,7 @@ import (
 	"github.com/aggrun/aggrun/connect"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/retry"
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/startup/preflight"
 )
 
@@ -66,12 +67,15 @@ const stoppedLooks = 6
 
 // prepareAfter prepares an attempt. final is the Stop that ended the memberships of the previous attempt, or nil.
 // prepareAfter returns final again, unless a topic that was being read is now excluded. In that case the topic may have
-// caused the Stop, and the other topics can continue.
+// caused the Stop, and the other topics can continue. All of them continue if --accept-offsets now skips its cause.
 func (r *run) prepareAfter(ctx context.Context, final error) error {
 	preflight.RememberUnreadable(r.memory, final)
 	before := r.work.Topics.Names()
 	if err := r.prepare(ctx); err != nil {
 		return err
+	}
+	if checkpoint.IsAccepted(r.work.Origin, final) {
+		return nil
 	}
 	for _, name := range before {
 		if !r.work.Topics.Has(name) {

@@ -116,6 +116,8 @@ type Position struct {
 	// Forgot says that retention has removed rows which deduplication has to remember, so that their duplicates will
 	// be counted again. It is set only if Committed.
 	Forgot bool
+	// passesUnreadable says that the replay passes over records that have counted and have lost their schema.
+	passesUnreadable bool
 
 	// What the worker has to know in order to warn of windows. The warnings themselves are in the checkpoint.
 

@@ -1,6 +1,10 @@
 package checkpoint
 
-import "github.com/aggrun/aggrun/pipeline/internal/core/stream"
+import (
+	"errors"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
 
 // This file handles records that have counted, and that a replay cannot read again because the registry has lost their
 // schema.
@@ -53,6 +57,12 @@ func (pos *Position) replays(offset int64) bool {
 // each partition, and the origin keeps that map.
 func AcceptUnreadable(o *Origin, last map[stream.Partition]*Unreadable) { o.unreadable = last }
 
+// IsAccepted reports whether err is about an unreadable record whose windows Locate now skips.
+func IsAccepted(o Origin, err error) bool {
+	met, ok := errors.AsType[*Unreadable](err)
+	return ok && o.unreadable[met.Partition] != nil && o.unreadable[met.Partition].Offset >= met.Offset
+}
+
 // skipUnreadable makes the shards whose replay has unreadable records skip all windows that can hold these.
 func (r Rules) skipUnreadable(positions []Position, bounds map[stream.Partition]Bounds, o Origin) {
 	skippedThrough := map[string]int64{} // by shard
@@ -63,6 +73,10 @@ func (r Rules) skipUnreadable(positions []Position, bounds map[stream.Partition]
 		if last == nil || ofEarlierTopic || !pos.replays(last.Offset) {
 			continue
 		}
+		if pos.commit != nil && pos.commit.Forgotten >= last.Offset { // The loss is committed, and a session has stayed open.
+			continue
+		}
+		pos.passesUnreadable = true
 		pos.Checkpoint.Forgotten = max(pos.Checkpoint.Forgotten, last.Offset) // The replay does not stop for these records.
 		latest := pos.Checkpoint.Largest
 		if latest == stream.None { // The spec takes the event time from elsewhere now.

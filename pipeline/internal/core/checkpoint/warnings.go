@@ -355,7 +355,8 @@ func HasForgotten(pos *Position) bool {
 // warnOfForgottenRows warns of the windows, in all sizes, whose records may repeat rows that deduplication has lost. A
 // row that has counted is no later than the largest event time, and its duplicates follow within unique.within.
 func (sizes Sizes) warnOfForgottenRows(pos *Position) {
-	if !HasForgotten(pos) {
+	passesUnreadable := slices.ContainsFunc(pos.Sizes(), func(size *Position) bool { return size.passesUnreadable })
+	if !HasForgotten(pos) && !passesUnreadable {
 		return
 	}
 	largest := int64(stream.None)

@@ -10,7 +10,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/format"
 )
 
-// This file finds single topics that the spec of their source does not suit. Only plan runs these checks.
+// This file finds single topics that the spec of their source does not suit. Only plan and the check of a reload run these.
 
 // findMisfits warns of each topic whose schema does not fit the spec, even if the topic is still empty. checkFields is
 // content if a field fits in any one topic of its source. A worker reports such a schema at its first record.
@@ -36,14 +36,22 @@ func (c *check) findMisfitsAmong(topics Topics, source int) {
 			}
 		}
 	}
+	hasWhere := planner.Open(c.plan).Sources[source].Where != nil
 	for _, a := range topics {
-		for _, schema := range a.Schemas {
-			if _, reason := format.Project(schema, "its schema", layout.Columns, c.plan.Listed(source)); reason != "" {
-				f := finding.New(finding.SchemaUnusable, "The records of topic %s cannot be used: %s Change the source so that "+
-					"it fits all its topics, or give this one its own entry in sources.", a.Name, words.Stop(reason))
-				f.Severity = finding.Warning // The pipeline starts all the same.
-				c.find(c.source(a).Path, f.On(a.Name).Keyed(reason))
+		if hasWhere && len(a.Tail.Records) > 0 { // It may leave out the records that do not fit, which the sample shows.
+			continue
+		}
+		reason := ""
+		for _, schema := range a.Schemas { // If one fits, the others may be old versions, or types that where leaves out.
+			if _, reason = format.Project(schema, "its schema", layout.Columns, c.plan.Listed(source)); reason == "" {
+				break
 			}
+		}
+		if reason != "" {
+			f := finding.New(finding.SchemaUnusable, "The records of topic %s cannot be used: %s Change the source so that "+
+				"it fits all its topics, or give this one its own entry in sources.", a.Name, words.Stop(reason))
+			f.Severity = finding.Warning // The pipeline starts all the same.
+			c.find(c.source(a).Path, f.On(a.Name).Keyed(reason))
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
 )
@@ -65,7 +66,8 @@ func (c *check) findUnreadable(ctx context.Context, positions []checkpoint.Posit
 			tried.From = met.Offset
 		case tried.From >= tried.To:
 			continue
-		case !thorough && !c.plan.Spec.Sources[source].NeedsRegistry(): // At most its keys have schemas.
+		case !c.plan.Spec.Sources[source].NeedsRegistry() && !(thorough && planner.Open(c.plan).Sources[source].ReadsKey()):
+			// At most its keys have schemas, which are left to the worker unless a loss has to be accepted now.
 			continue
 		}
 		if !thorough {
@@ -77,7 +79,7 @@ func (c *check) findUnreadable(ctx context.Context, positions []checkpoint.Posit
 
 	trial := func(log *slog.Logger) *records.Serde {
 		serde := c.schemas.Trial(log)
-		if thorough { // A node of the registry that is behind must not cost windows.
+		if thorough || c.UntilEnd { // A node of the registry that is behind must not cost windows, or fail a batch run.
 			serde.Patience = c.Limits.Schema
 		}
 		return serde
