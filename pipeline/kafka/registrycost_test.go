@@ -368,6 +368,30 @@ func TestReloadWithASlowRegistry(t *testing.T) {
 	})
 }
 
+func TestCheckWithSlowBrokers(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		o := newObservatory(t, 2)
+		o.must(o.run("sum").stop())
+		plans := []*planner.Plan{observatoryPlan(t, "sum, max")}
+		cfg := o.config("check")
+		cfg.Timing = Timing{}
+		in, err := Inspect(t.Context(), cfg, plans)
+		o.must(err)
+		defer in.Close()
+		o.fake.ControlKey(kmsg.ListOffsets.Int16(), func(kmsg.Request) (kmsg.Response, error, bool) {
+			o.fake.SleepControl(func() { time.Sleep(time.Second) })
+			return nil, nil, false
+		})
+		const limit = 2500 * time.Millisecond
+		began := time.Now()
+		_, err = inquiry.Limit(t.Context(), limit, func(ctx context.Context) (any, error) { return in.Check(ctx, plans, 1) })
+		if took := time.Since(began); err != nil || took <= limit {
+			t.Errorf("got %v after %v, want success after more than %v", err, took, limit)
+		}
+		time.Sleep(time.Second) // A request that was cancelled may still be asleep.
+	})
+}
+
 func TestPlanWithASlowRegistry(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		o := newObservatory(t, 100)

@@ -11,6 +11,7 @@ import (
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/problems"
 	"github.com/aggrun/aggrun/pipeline/codec"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/resultvalues"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -158,6 +159,48 @@ func TestOneSinkAmongManyLosesItsSchema(t *testing.T) {
 		time.Sleep(2 * time.Minute)
 		if problem := activeProblem(p, finding.SinkSchemaLost); problem == nil || !slices.Equal(problem.Topics, []string{last}) {
 			t.Errorf("got %+v", problem)
+		}
+		o.must(p.stop())
+	})
+}
+
+// An export reads all sinks with one decoder, and the sinks get each other's ids when they are registered again.
+func TestDecoderOfResultsFollowsIDsThatSinksHaveSwapped(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		o := newObservatory(t, 1)
+		r, err := newRun(o.config("export"), o.plan(nil))
+		o.must(err)
+		defer r.close()
+		decoder := resultvalues.NewDecoder(r.registries.sink)
+		for _, sinks := range [][]string{{"dome", "mount"}, {"mount", "dome"}} {
+			o.sinks.empty()
+			for _, sink := range sinks {
+				value := withEmptyString(codec.AppendDoubles(nil, o.sinks.register(sink+"-value", deviceSchema(sink)), 1))
+				fields, err := decoder.Fields(t.Context(), &kgo.Record{Topic: sink, Value: value}, nil)
+				if o.must(err); fields[1].Name != sink {
+					t.Errorf("the value of %s is read as that of %s", sink, fields[1].Name)
+				}
+			}
+		}
+	})
+}
+
+// The leader takes the registrations, while ids are looked up on a node that has none of the worker's schemas yet.
+func TestRegistryNodeThatLagsHasLostNothing(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		o := newObservatory(t, 1)
+		o.sink = serverFor(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if strings.HasPrefix(r.URL.Path, "/schemas/ids/") {
+				http.Error(w, `{"error_code":40403}`, http.StatusNotFound)
+			} else {
+				o.sinks.ServeHTTP(w, r)
+			}
+		}))
+		p := o.run("sum")
+		o.evolve(o.names[0], "own0", "value0", "added")
+		o.keepSending(80 * time.Second)
+		if problem := activeProblem(p, finding.SinkSchemaLost); problem != nil {
+			t.Errorf("got %s", problem.Examples[0].Message)
 		}
 		o.must(p.stop())
 	})

@@ -129,6 +129,12 @@ func (r *run) checkSinkID(ctx context.Context, sink string) (f finding.Finding) 
 		}
 	}
 	current, replaced := r.sinkIDs.of(sink)
+	if replaced.shape == "" {
+		return f
+	}
+	if lags, answered := r.isLost(ctx, sink, current); lags || !answered {
+		return f // A node that lacks the new id may just not have received the old one either.
+	}
 	lost, answered := r.isLost(ctx, sink, replaced)
 	if answered {
 		r.sinkIDs.mu.Lock()
@@ -141,7 +147,8 @@ func (r *run) checkSinkID(ctx context.Context, sink string) (f finding.Finding) 
 	return finding.Problem(finding.SinkSchemaLost, "The sink registry has lost schema id %d, so consumers cannot decode or may "+
 		"misread the results that were written to topic %s before %s. Later results have schema id %d.",
 		replaced.id, sink, cluster.Moment(current.since.UnixNano()), current.id).
-		Do("Once all workers have reported this, run the backfill command to write the earlier results again.").
+		Do("Once all workers have reported this, run the backfill command to write the earlier results again. " +
+			"Restart the consumers and the workers too, because they have cached the old ids.").
 		Run(r.work.Commands.Backfill("", "", "--overwrite")).Itemize()
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/aggrun/aggrun/pipeline/internal/broker/inquiry"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -61,6 +62,9 @@ func (c *Client) offsets(ctx context.Context, isolation int8, at map[stream.Part
 				found[id] = listed{p.Offset, p.Timestamp, err}
 			}
 		}
+	}
+	if failed(found) == nil {
+		inquiry.Progress(ctx)
 	}
 	return found
 }

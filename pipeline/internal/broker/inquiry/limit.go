@@ -48,7 +48,7 @@ func Awaits(ctx context.Context, service string) {
 	}
 }
 
-// Progress notes that a registry has answered, or that a part of the work is done.
+// Progress notes that a service has answered, or that a part of the work is done.
 func Progress(ctx context.Context) {
 	if p, ok := ctx.Value(progressKey{}).(*progress); ok {
 		p.awaited.Store(nil)

@@ -39,9 +39,15 @@ type Field struct {
 // Decoder reads results. Only one goroutine may use it.
 type Decoder struct {
 	registry *registry.Client
-	schemas  map[int32]*avroSchema
+	schemas  map[schemaKey]*avroSchema
 	members  scan.Members
 	names    []string // those of the previous result, which the next one usually shares
+}
+
+// schemaKey identifies a schema. After a registry has lost its contents, a sink can get the former id of another.
+type schemaKey struct {
+	topic string
+	id    int32
 }
 
 type avroSchema struct {
@@ -52,7 +58,7 @@ type avroSchema struct {
 
 // NewDecoder returns a Decoder that finds the schemas of Avro results in a registry, which may be nil.
 func NewDecoder(r *registry.Client) *Decoder {
-	return &Decoder{registry: r, schemas: map[int32]*avroSchema{}}
+	return &Decoder{registry: r, schemas: map[schemaKey]*avroSchema{}}
 }
 
 // Each calls add for each field of a result, in order. Names and values may share the memory of the record.
@@ -138,7 +144,8 @@ func (d *Decoder) readAvro(ctx context.Context, topic string, id int32, body []b
 }
 
 func (d *Decoder) schemaOf(ctx context.Context, topic string, id int32) (*avroSchema, error) {
-	if schema := d.schemas[id]; schema != nil {
+	key := schemaKey{topic, id}
+	if schema := d.schemas[key]; schema != nil {
 		return schema, nil
 	}
 	if d.registry == nil {
@@ -153,6 +160,6 @@ func (d *Decoder) schemaOf(ctx context.Context, topic string, id int32) (*avroSc
 		return nil, fmt.Errorf("the sink registry does not know its schema id %d", id)
 	}
 	fields := schema.All()
-	d.schemas[id] = &avroSchema{Schema: schema, fields: fields, layout: layoutOf(fields)}
-	return d.schemas[id], nil
+	d.schemas[key] = &avroSchema{Schema: schema, fields: fields, layout: layoutOf(fields)}
+	return d.schemas[key], nil
 }

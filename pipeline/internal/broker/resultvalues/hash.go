@@ -42,7 +42,7 @@ func (h *Hasher) Hash(ctx context.Context, r *kgo.Record) uint64 {
 	fields, err := h.decoder.Fields(ctx, r, nil)
 	if err != nil {
 		if notAvro == nil {
-			h.noSchema[id] = h.decoder.schemas[id] == nil
+			h.noSchema[id] = h.decoder.schemas[schemaKey{r.Topic, id}] == nil
 		}
 		return 0
 	}
