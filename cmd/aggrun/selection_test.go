@@ -278,7 +278,6 @@ func TestEndToEndExplainOfManyTopics(t *testing.T) {
 	})
 }
 
-
 func TestEndToEndEdgesOfASelection(t *testing.T) {
 	playTopics(t, map[string]func(*auditStage){
 		"a trial that several topics share has all of them": func(s *auditStage) {

@@ -8,7 +8,6 @@ import (
 	"github.com/aggrun/aggrun/connect"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/retry"
-	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/startup/preflight"
 )
 
@@ -74,7 +73,7 @@ func (r *run) prepareAfter(ctx context.Context, final error) error {
 	if err := r.prepare(ctx); err != nil {
 		return err
 	}
-	if checkpoint.IsAccepted(r.work.Origin, final) {
+	if preflight.AcceptsUnreadable(r.work.Origin, final) {
 		return nil
 	}
 	for _, name := range before {

@@ -29,6 +29,9 @@ func RememberUnreadable(m *Memory, err error) {
 	}
 }
 
+// AcceptsUnreadable reports whether err is about an unreadable record whose windows a start has decided to skip.
+func AcceptsUnreadable(o checkpoint.Origin, err error) bool { return checkpoint.IsAccepted(o, err) }
+
 // checkUnreadable excludes the sinks whose open windows need unreadable records, unless that loss is accepted.
 func (c *check) checkUnreadable(ctx context.Context, all Topics, positions []checkpoint.Position) {
 	accepts := c.report.Origin.AcceptOffsets && c.Running == nil
