@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -201,6 +202,31 @@ func TestRegistryNodeThatLagsHasLostNothing(t *testing.T) {
 		o.keepSending(80 * time.Second)
 		if problem := activeProblem(p, finding.SinkSchemaLost); problem != nil {
 			t.Errorf("got %s", problem.Examples[0].Message)
+		}
+		o.must(p.stop())
+	})
+}
+
+// Ids are looked up on a node that learns of each new one a second after the leader has given it out.
+func TestEmptyRegistryWithANodeThatLags(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		o := newObservatory(t, 35) // Taking turns, their sinks need four checks.
+		var lastPost atomic.Int64
+		o.sink = serverFor(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.Method == http.MethodPost {
+				lastPost.Store(time.Now().UnixNano())
+			}
+			if strings.HasPrefix(r.URL.Path, "/schemas/ids/") && time.Since(time.Unix(0, lastPost.Load())) < time.Second {
+				http.Error(w, `{"error_code":40403}`, http.StatusNotFound)
+			} else {
+				o.sinks.ServeHTTP(w, r)
+			}
+		}))
+		p := o.run("sum")
+		o.loseSinkSchemas(70)
+		time.Sleep(150 * time.Second)
+		if problem := activeProblem(p, finding.SinkSchemaLost); problem == nil || problem.Count != 70 {
+			t.Errorf("got %+v, want an error for 70 sinks", problem)
 		}
 		o.must(p.stop())
 	})

@@ -105,11 +105,15 @@ func (r *run) watchSinkIDs(ctx context.Context) (stop func()) {
 	}
 }
 
-// checkSinkIDs reports whether the registry has lost the schema of any of some sinks.
+// checkSinkIDs reports whether the registry has lost the schema of any of some sinks, or may have.
 func (r *run) checkSinkIDs(ctx context.Context, sinks []string) bool {
 	var anyLost atomic.Bool
 	cluster.Each(sinks, func(sink string) {
-		if f := r.checkSinkID(ctx, sink); f.Code != "" && ctx.Err() == nil {
+		f, lags := r.checkSinkID(ctx, sink)
+		if lags {
+			anyLost.Store(true)
+		}
+		if f.Code != "" && ctx.Err() == nil {
 			anyLost.Store(true)
 			r.problems.Observe(f.On(sink))
 		}
@@ -118,22 +122,23 @@ func (r *run) checkSinkIDs(ctx context.Context, sinks []string) bool {
 }
 
 // checkSinkID registers the schema of a sink again if it is lost. The finding is zero if no results are affected, or
-// if the registry does not answer.
-func (r *run) checkSinkID(ctx context.Context, sink string) (f finding.Finding) {
+// if the registry does not answer. lags says that it lacks the sink's new id, so that only a later check can tell.
+func (r *run) checkSinkID(ctx context.Context, sink string) (f finding.Finding, lags bool) {
 	current, _ := r.sinkIDs.of(sink)
 	if lost, _ := r.isLost(ctx, sink, current); lost {
 		if err := current.registerAgain(ctx); err != nil {
 			return finding.Problem(finding.SinkSchemaLost, "The sink registry has lost schema id %d, with which the results in "+
 				"topic %s are still being written, and registering it again has failed: %s", current.id, sink, words.Stop(err.Error())).
-				Do("Restore the registry with its original ids, or fix this cause and then backfill the results.")
+				Do("Restore the registry with its original ids, or fix this cause and then backfill the results."), false
 		}
 	}
 	current, replaced := r.sinkIDs.of(sink)
 	if replaced.shape == "" {
-		return f
+		return f, false
 	}
-	if lags, answered := r.isLost(ctx, sink, current); lags || !answered {
-		return f // A node that lacks the new id may just not have received the old one either.
+	lags, answered := r.isLost(ctx, sink, current)
+	if lags || !answered {
+		return f, lags // A node that lacks the new id may just not have received the old one either.
 	}
 	lost, answered := r.isLost(ctx, sink, replaced)
 	if answered {
@@ -142,14 +147,14 @@ func (r *run) checkSinkID(ctx context.Context, sink string) (f finding.Finding) 
 		r.sinkIDs.mu.Unlock()
 	}
 	if !lost {
-		return f
+		return f, false
 	}
 	return finding.Problem(finding.SinkSchemaLost, "The sink registry has lost schema id %d, so consumers cannot decode or may "+
 		"misread the results that were written to topic %s before %s. Later results have schema id %d.",
 		replaced.id, sink, cluster.Moment(current.since.UnixNano()), current.id).
 		Do("Once all workers have reported this, run the backfill command to write the earlier results again. " +
 			"Restart the consumers and the workers too, because they have cached the old ids.").
-		Run(r.work.Commands.Backfill("", "", "--overwrite")).Itemize()
+		Run(r.work.Commands.Backfill("", "", "--overwrite")).Itemize(), false
 }
 
 // isLost reports whether the registry has no schema under an id, or another one.
