@@ -26,6 +26,7 @@ type chosen struct {
 
 	sought       []string // the words of the search, in lower case
 	severalSinks bool
+	seeksGroups  bool // the search names no sink, and there are more sinks with groups than a page reads
 }
 
 // sinksOf returns the sink of a shard for each window size.
@@ -73,6 +74,7 @@ func (s *standing) expected(q url.Values) chosen {
 	c.sought = strings.Fields(strings.ToLower(q.Get("find")))
 	c.severalSinks = slices.ContainsFunc(c.all, func(other results.Series) bool { return other.Sink != c.all[0].Sink })
 	c.arrange()
+	c.seeksGroups = len(s.Plan.Spec.GroupBy) > 0 && len(c.all) > beside && !slices.ContainsFunc(c.all, c.matches)
 	return c
 }
 

@@ -172,4 +172,11 @@ func TestFindAGroup(t *testing.T) {
 	if got := menu(t, p, "/?find=dome-017"); got != "*left only17" {
 		t.Errorf("the search for a topic offers %q", got)
 	}
+
+	// Only the sinks of one page are read, so the page must not say that the worker has no such group.
+	const partial = "Only the groups in 8 sinks were searched"
+	shows(t, p, "/?find=only17", "text/html", partial, "!on this worker.")
+	shows(t, p, "/?find=left", "text/html", partial, "!Nothing matches")
+	shows(t, p, "/?find=dome-01", "text/html", "!were searched")
+	shows(t, serving(t, text, kept{all: all}, reading("p", beside, 1)), "/?find=only17", "text/html", "on this worker.", "!were searched")
 }

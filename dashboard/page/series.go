@@ -48,7 +48,8 @@ type Plots struct {
 // finder is the search for a series.
 type finder struct {
 	Search
-	NoMatch bool // it has found nothing, so all series are offered
+	NoMatch bool   // it has found nothing, so all series are offered
+	Within  string // such as "8 sinks", if it has not seen the groups of the others
 }
 
 // Choice is a series to choose.
@@ -184,7 +185,10 @@ func (v *Plots) choose(is *standing, c *chosen, q url.Values) {
 		if len(is.Plan.Spec.GroupBy) > 0 {
 			search.Label = "Find a group to plot"
 		}
-		v.finder = &finder{search, !slices.ContainsFunc(c.all, c.matches)}
+		v.finder = &finder{Search: search, NoMatch: !slices.ContainsFunc(c.all, c.matches)}
+		if c.seeksGroups {
+			v.finder.Within = many(len(c.sinks()), "sink")
+		}
 	} else if len(c.all) < 2 {
 		return
 	}
