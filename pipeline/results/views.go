@@ -186,10 +186,14 @@ func (w *view) follow(ctx context.Context, c Cluster, sinks []string, loaded fun
 func (w *view) keep(polled []*kgo.Record) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	first := map[string]time.Time{} // the timestamp of the first result that is kept of each sink
+	for _, r := range slices.Backward(w.kept) {
+		first[r.Topic] = r.Timestamp
+	}
 	backfilled := false
 	for _, r := range polled {
 		if records.BackfillMark(r) != nil {
-			isOld := len(w.kept) >= firstRead && r.Timestamp.Before(w.kept[0].Timestamp)
+			isOld := len(w.kept) >= firstRead && r.Timestamp.Before(first[r.Topic])
 			if isOld && !records.IsWithdrawal(r) {
 				continue // It is not among the last windows. A smaller view may have all that the sinks have.
 			}

@@ -155,3 +155,18 @@ func TestBusySinkPushesNoQuietOneOutOfAView(t *testing.T) {
 		}
 	}
 }
+
+// The last windows of a quiet sink are older than all that a view has of a busy one.
+func TestBackfillOfAQuietSinkIsKeptBesideABusyOne(t *testing.T) {
+	w := &view{}
+	w.keep(slices.Repeat([]*kgo.Record{{Topic: "busy", Timestamp: time.Unix(60, 0)}}, firstRead))
+	w.keep([]*kgo.Record{{Topic: "quiet", Timestamp: time.Unix(1, 0)}})
+	for _, sink := range []string{"quiet", "empty"} {
+		mark := []kgo.RecordHeader{{Key: records.HeaderBackfill, Value: []byte("1/1")}}
+		w.keep([]*kgo.Record{{Topic: sink, Timestamp: time.Unix(1, 0), Headers: mark}})
+		if !slices.ContainsFunc(w.kept, func(r *kgo.Record) bool { return r.Topic == sink && records.BackfillMark(r) != nil }) {
+			t.Errorf("the view lacks the backfill of sink %s", sink)
+		}
+		w.kept = slices.DeleteFunc(w.kept, func(r *kgo.Record) bool { return r.Topic != "busy" })
+	}
+}
