@@ -171,3 +171,20 @@ func TestPlanAcceptsAnOldVersionThatDoesNotFit(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+// A release has registered a version in which a listed number is an array, and no record has that version yet.
+func TestPlanWarnsOfANewVersionThatDoesNotFit(t *testing.T) {
+	for _, selection := range []string{`[x, value]`, `[x, value], where: "x > 0"`} {
+		w := newWorld(t, 1, nil)
+		const typ = `{"type":"record","name":"reading","fields":[{"name":"x","type":"double"},{"name":"value","type":%s}]}`
+		for _, topic := range []string{"tel-dome", "tel-fans"} {
+			w.create(topic, nil)
+			w.putAs(fmt.Sprintf(typ, `"double"`), topic, 0, "", epoch, fields{"x": 1.0, "value": 1.0})
+		}
+		w.register(fmt.Sprintf(typ, `{"type":"array","items":"double"}`), "tel-fans")
+		got := w.planned(fmt.Sprintf(withFields, selection), finding.SchemaUnusable)
+		if !strings.Contains(got, "tel-fans") || strings.Contains(got, "tel-dome") {
+			t.Errorf("fields: %s: got %q, want a warning of tel-fans alone", selection, got)
+		}
+	}
+}

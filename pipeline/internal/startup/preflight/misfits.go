@@ -6,6 +6,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/words"
+	"github.com/aggrun/aggrun/pipeline/codec"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
 )
@@ -14,19 +15,19 @@ import (
 
 // findMisfits warns of each topic whose schema does not fit the spec, even if the topic is still empty. checkFields is
 // content if a field fits in any one topic of its source. A worker reports such a schema at its first record.
-func (c *check) findMisfits(all Topics) {
+func (c *check) findMisfits(ctx context.Context, all Topics) {
 	if c.report.Refusal != nil {
 		return
 	}
 	for _, shared := range all.BySink() {
 		for source := range c.plan.Spec.Sources {
-			c.findMisfitsAmong(shared.where(func(a *Topic) bool { return a.Source == source }), source)
+			c.findMisfitsAmong(ctx, shared.where(func(a *Topic) bool { return a.Source == source }), source)
 		}
 	}
 }
 
 // findMisfitsAmong checks topics with the same source and sink, from all of which a worker decodes the same columns.
-func (c *check) findMisfitsAmong(topics Topics, source int) {
+func (c *check) findMisfitsAmong(ctx context.Context, topics Topics, source int) {
 	layout := c.plan.NewLayout(source)
 	for _, a := range topics {
 		for _, schema := range a.Schemas {
@@ -36,24 +37,50 @@ func (c *check) findMisfitsAmong(topics Topics, source int) {
 			}
 		}
 	}
-	hasWhere := planner.Open(c.plan).Sources[source].Where != nil
-	for _, a := range topics {
-		if hasWhere && len(a.Tail.Records) > 0 { // It may leave out the records that do not fit, which the sample shows.
-			continue
-		}
-		reason := ""
-		for _, schema := range a.Schemas { // If one fits, the others may be old versions, or types that where leaves out.
+	// If one schema fits, the others may be old versions, or types that where leaves out.
+	whyNoneFits := func(schemas []*codec.Schema) (reason string) {
+		for _, schema := range schemas {
 			if _, reason = format.Project(schema, "its schema", layout.Columns, c.plan.Listed(source)); reason == "" {
 				break
 			}
 		}
-		if reason != "" {
-			f := finding.New(finding.SchemaUnusable, "The records of topic %s cannot be used: %s Change the source so that "+
-				"it fits all its topics, or give this one its own entry in sources.", a.Name, words.Stop(reason))
-			f.Severity = finding.Warning // The pipeline starts all the same.
-			c.find(c.source(a).Path, f.On(a.Name).Keyed(reason))
+		return reason
+	}
+	hasWhere := planner.Open(c.plan).Sources[source].Where != nil
+	for _, a := range topics {
+		reason := whyNoneFits(a.Schemas)
+		if reason == "" {
+			continue
+		}
+		// A where may leave out the records that do not fit, which the sample shows. But the sample cannot show a version
+		// that has no records yet, so a type that has fitted until now gets the warning.
+		if hasWhere && len(a.Tail.Records) > 0 {
+			written := c.writtenVersions(ctx, a)
+			if len(written) == 0 || whyNoneFits(written) != "" {
+				continue
+			}
+		}
+		f := finding.New(finding.SchemaUnusable, "The records of topic %s cannot be used: %s Change the source so that "+
+			"it fits all its topics, or give this one its own entry in sources.", a.Name, words.Stop(reason))
+		f.Severity = finding.Warning // The pipeline starts all the same.
+		c.find(c.source(a).Path, f.On(a.Name).Keyed(reason))
+	}
+}
+
+// writtenVersions returns the schema of the most recent record that has the type of the subject's latest version, if any.
+func (c *check) writtenVersions(ctx context.Context, a *Topic) (written []*codec.Schema) {
+	if a.registered == nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, c.Limits.Registry)
+	defer cancel()
+	for _, used := range currentSchemas(c.usedSchemas(ctx, a)) {
+		if sameType(a.registered, used.Schema) {
+			inner, _ := unwrapped(c, a.Source, used.Schema)
+			written = append(written, inner...)
 		}
 	}
+	return written
 }
 
 // findCutArrays notes the arrays that are longer than a glob such as "*[0:8]" reaches. That may be meant. A schema

@@ -42,7 +42,7 @@ func CheckOffline(ctx context.Context, plan *planner.Plan, topics []Described) (
 	c.settle()
 	c.logFields(ctx, all.Usable())
 	err := c.checkFields(ctx)
-	c.findMisfits(all.Usable())
+	c.findMisfits(ctx, all.Usable())
 	c.warnOfChanges(ctx, all.Usable())
 	c.warnOfJSONFields(ctx)
 	c.warnOfPooledSums(ctx, all.Usable())

@@ -22,7 +22,7 @@ func (c *check) preview(ctx context.Context) error {
 		a.Err = a.Tail.Err
 	}
 	c.findChangedTypes(ctx, usable.Usable())
-	c.findMisfits(usable.Usable())
+	c.findMisfits(ctx, usable.Usable())
 	c.findCutArrays(ctx, usable.Usable())
 	if _, err := c.commits(ctx); err != nil || c.report.Refusal != nil || c.logged >= 0 {
 		return err
