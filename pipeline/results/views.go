@@ -186,14 +186,12 @@ func (w *view) follow(ctx context.Context, c Cluster, sinks []string, loaded fun
 func (w *view) keep(polled []*kgo.Record) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	first := map[string]time.Time{} // the timestamp of the first result that is kept of each sink
-	for _, r := range slices.Backward(w.kept) {
-		first[r.Topic] = r.Timestamp
-	}
+	earlier := w.kept
+	first := sync.OnceValue(func() map[string]time.Time { return firstTimes(earlier) }) // Only backfills need it.
 	backfilled := false
 	for _, r := range polled {
 		if records.BackfillMark(r) != nil {
-			isOld := len(w.kept) >= firstRead && r.Timestamp.Before(first[r.Topic])
+			isOld := len(w.kept) >= firstRead && r.Timestamp.Before(first()[r.Topic])
 			if isOld && !records.IsWithdrawal(r) {
 				continue // It is not among the last windows. A smaller view may have all that the sinks have.
 			}
@@ -209,6 +207,15 @@ func (w *view) keep(polled []*kgo.Record) {
 	if len(w.kept) > viewRecords || sizeOf(w.kept...) > viewBytes {
 		w.kept = trimmed(w.kept)
 	}
+}
+
+// firstTimes returns the timestamp of the first result of each sink.
+func firstTimes(all []*kgo.Record) map[string]time.Time {
+	first := map[string]time.Time{}
+	for _, r := range slices.Backward(all) {
+		first[r.Topic] = r.Timestamp
+	}
+	return first
 }
 
 // trimmed drops the oldest results until the rest fit into a view. It takes them only from sinks that have more than
