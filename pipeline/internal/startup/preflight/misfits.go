@@ -72,15 +72,20 @@ func (c *check) writtenVersions(ctx context.Context, a *Topic) (written []*codec
 	if a.registered == nil {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, c.Limits.Registry)
-	defer cancel()
-	for _, used := range currentSchemas(c.usedSchemas(ctx, a)) {
+	for _, used := range c.currentSchemasOf(ctx, a) {
 		if sameType(a.registered, used.Schema) {
 			inner, _ := unwrapped(c, a.Source, used.Schema)
 			written = append(written, inner...)
 		}
 	}
 	return written
+}
+
+// currentSchemasOf returns the currentSchemas of a topic's sample, as far as the registry answers within its time limit.
+func (c *check) currentSchemasOf(ctx context.Context, a *Topic) []usedSchema {
+	ctx, cancel := context.WithTimeout(ctx, c.Limits.Registry)
+	defer cancel()
+	return currentSchemas(c.usedSchemas(ctx, a))
 }
 
 // findCutArrays notes the arrays that are longer than a glob such as "*[0:8]" reaches. That may be meant. A schema
@@ -93,10 +98,7 @@ func (c *check) findCutArrays(ctx context.Context, all Topics) {
 		}
 		var cuts []string
 		for _, a := range all.where(func(a *Topic) bool { return a.Source == i }) {
-			limited, cancel := context.WithTimeout(ctx, c.Limits.Registry)
-			current := currentSchemas(c.usedSchemas(limited, a))
-			cancel()
-			for _, used := range current {
+			for _, used := range c.currentSchemasOf(ctx, a) {
 				inner, err := unwrapped(c, i, used.Schema)
 				if err != nil {
 					continue
