@@ -13,9 +13,9 @@ import (
 //
 // A topic that is discovered later is read from its beginning. Topics are therefore postponed only at a first start
 // from the earliest offsets, where this makes no difference, even if the process ends in between.
-func (r *run) postpone(report *preflight.Report) {
+func (r *run) postpone(report *preflight.Report) (postponed bool) {
 	if !report.First || report.Origin.Start.Kind != spec.StartEarliest || r.cfg.UntilEnd || r.cfg.backfill {
-		return
+		return false
 	}
 	now, later := map[string]bool{}, map[string]bool{} // the sinks to create; the first sinks of the other topics
 	for _, shared := range report.Topics.Usable().BySink() {
@@ -29,11 +29,12 @@ func (r *run) postpone(report *preflight.Report) {
 		}
 	}
 	if len(later) == 0 {
-		return
+		return false
 	}
 	r.log.Info("Creating this many sink topics takes a while, so the pipeline starts with some source topics and adds "+
 		"the others as their sinks are created.",
 		"sinks_now", len(now), "sinks_later", len(report.Create)-len(now))
 	report.Topics = slices.DeleteFunc(report.Topics, func(a *preflight.Topic) bool { return later[a.Sink] })
 	report.Create = slices.DeleteFunc(report.Create, func(name string) bool { return !now[name] })
+	return true
 }

@@ -45,3 +45,22 @@ func TestManySinksArePostponed(t *testing.T) {
 		f(spec.StartEarliest, true, 3)
 	})
 }
+
+func TestPostponedTopicsAreAskedAboutOnce(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		o := newObservatory(t, 4)
+		plan := observatoryPlan(t, "sum")
+		plan.Spec.Sink.Partitions = mostCreated / 4
+		cfg := o.config("w")
+		cfg.Timing = cfg.Timing.withDefaults()
+		cfg.Writers = []*planner.Plan{plan}
+		r, err := newRun(cfg, plan)
+		o.must(err)
+		defer r.close()
+		o.must(r.prepare(t.Context()))
+		if added, err := r.Discover(t.Context()); err != nil || !slices.Equal(added, o.names[2:]) {
+			t.Fatalf("the first discovery adds %v: %v", added, err)
+		}
+		o.wantEachOnce("the first start")
+	})
+}

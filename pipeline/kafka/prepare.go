@@ -28,7 +28,8 @@ import (
 func (r *run) prepare(ctx context.Context) error {
 	for {
 		r.reset()
-		ctx := inquiry.With(ctx, r.cfg.takeAnswers())
+		r.answers = r.cfg.takeAnswers()
+		ctx := inquiry.With(ctx, r.answers)
 		report, err := r.check(ctx, nil)
 		if err == nil && r.standsBy(ctx, report.Refusal) {
 			continue
@@ -121,7 +122,9 @@ func (r *run) admit(ctx context.Context, report *preflight.Report) error {
 		preflight.Tell(r.problems, report.Log[report.StartLog:])
 		return report.Refusal
 	}
-	r.postpone(report)
+	if !r.postpone(report) {
+		r.answers = nil
+	}
 	r.apply(ctx, report)
 	r.excluded = report.Topics.Excluded()
 	return awaits() // brokers or the registry may have refused a sink
@@ -212,7 +215,8 @@ var errUsable = errors.New("a source topic can be used again, so the pipeline re
 // Discover implements member.Owner. It checks the topics that match the source and are not read yet,
 // and adds those that can be used. The next call checks the others again.
 func (r *run) Discover(ctx context.Context) (added []string, err error) {
-	ctx = inquiry.Join(ctx)
+	ctx = inquiry.With(ctx, cmp.Or(r.answers, &inquiry.Answers{}))
+	r.answers = nil
 	report, err := r.check(ctx, &preflight.Running{Topics: r.work.Topics.Names(), Excluded: r.excluded, Origin: r.work.Origin})
 	preflight.Tell(r.problems, report.Log[:report.StartLog])
 	if err = cmp.Or(err, report.Refusal); err == nil {
