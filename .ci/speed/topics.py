@@ -58,15 +58,17 @@ class Site:
         self.pipeline = instruments.pipeline(self.name, {"size": "1s"}, "1m")
         self.spec = harness.write_spec(self.name, {self.name: self.pipeline})
         self.minute = (int(time.time()) // 60 - 5) * 60
-        for first in range(0, count, 100):  # A broker takes too long for thousands at once.
-            names = [topic.topic for topic in self.topics[first : first + 100]]
-            harness.create_topics(names + [f"stats-{size}.{name}" for name in names for size in ("1s", "1m")], 1)
+        for first in range(0, count, 300):  # A broker takes too long for thousands at once.
+            harness.create_topics([topic.topic for topic in self.topics[first : first + 300]], 1)
         producer = harness.producer()
         for topic in self.topics:
             topic.register()
             for n in range(8):
                 producer.produce(topic.topic, topic.encode(topic.measure(self.minute * 1000 + n * 250)))
         expect(producer.flush(harness.PATIENCE) == 0, "the broker does not take the records")
+        worker = Worker(self)
+        self.first_start = worker.start()  # It creates the sinks, and registers their schemas.
+        worker.stop()
         processes.run(harness.command("run", self.spec, *FLAGS, "--until-end", "--close-open"), log=WORK / "commands.log", timeout=LONGEST_WAIT)
         take_requests(f"the first run of {self.name}")
 
@@ -110,9 +112,19 @@ class Worker:
         self.process.send_signal(signal.SIGHUP)
         return self.step("a reload", logged, seconds)
 
-    def step(self, what: str, logged: int, seconds: float) -> Cost:
+    def recreate(self, count: int) -> float:
+        """Deletes some topics, and creates them again once the worker has noticed. Returns the requests that this causes."""
+        names = [topic.topic for topic in self.site.topics[:count]]
+        logged = len(self.log.read_text())
+        harness.delete_topics(set(names))
+        requests = self.step("a deletion", logged, 0, missing=count).requests
+        logged = len(self.log.read_text())
+        harness.create_topics(names, 1)
+        return requests + self.step("a recreation", logged, 0).requests
+
+    def step(self, what: str, logged: int, seconds: float, missing: int = 0) -> Cost:
         deadline = time.monotonic() + LONGEST_WAIT
-        while sum(map(int, re.findall(r"assigned to this worker: .* partitions=(\d+)", news := self.log.read_text()[logged:]))) < len(self.site.topics):
+        while sum(map(int, re.findall(r"assigned to this worker: .* partitions=(\d+)", news := self.log.read_text()[logged:]))) < len(self.site.topics) - missing:
             self.process.expect_running()
             expect("reload was rejected" not in news and time.monotonic() < deadline, f"{what} of {self.site.name} has failed:\n{news[-3000:]}")
             time.sleep(0.1)
@@ -128,7 +140,7 @@ class Worker:
 
 
 def measure(site: Site, runs: int) -> dict[str, Cost]:
-    found: dict[str, list[Cost]] = {"plan": [], "start": [], "reload": [], "audit": []}
+    found: dict[str, list[Cost]] = {"first start": [site.first_start], "plan": [], "start": [], "reload": [], "audit": []}
     for _ in range(runs):
         found["plan"].append(site.command("plan"))
         found["audit"].append(site.command("audit", *EVERYTHING))
@@ -153,6 +165,14 @@ def reload_slowly(site: Site) -> None:
     worker.stop()
 
 
+def start_and_recreate(site: Site, program: str) -> dict[str, float]:
+    worker = Worker(site, program)
+    count = len(site.topics) * 2 // 5
+    requests = {"a start": worker.start().requests, f"the recreation of {count} topics": worker.recreate(count)}
+    worker.stop()
+    return requests
+
+
 def main() -> None:
     options = harness.options(topics=100, runs=3)
     failures = []
@@ -166,10 +186,9 @@ def main() -> None:
         smaller = Site(name, options.topics)
         before = measure(smaller, options.runs)
         reload_slowly(smaller)
-        old = Worker(smaller, os.environ["OLD"])
-        asked = old.start().requests
-        old.stop()
-        judge(2 * before["start"].requests <= asked, f"a start makes {before['start'].requests:.0f} requests, and one of 0.7.0 makes {asked}")
+        now, formerly = (start_and_recreate(smaller, program) for program in (harness.AGGRUN, os.environ["OLD"]))
+        for what, requests in now.items():
+            judge(2 * requests <= formerly[what], f"{what} makes {requests} requests, and {formerly[what]} with 0.7.0")
 
         larger = Site(name, 10 * options.topics)
         for what, cost in measure(larger, options.runs).items():
