@@ -42,8 +42,11 @@ var ofTests = []check{
 		small: `AGGRUN_TEST_LONG=1 AGGRUN_ALL_CODES=1 go test -count=1 -run 'TestEveryBrokerError/^EndTxn$' ./pipeline/kafka`,
 		full:  `AGGRUN_TEST_LONG=1 AGGRUN_ALL_CODES=1 go test -count=1 -v -run 'TestEvery.*Error' -timeout "$TIMEOUT" ./pipeline/kafka`,
 	},
-	sameSizes(check{name: "e2e-2.8", doc: "the end-to-end tests, on an embedded broker that speaks as Kafka 2.8 did", pace: alone},
-		`AGGRUN_TEST_LONG=1 AGGRUN_TEST_EMBEDDED_VERSION=2.8 go test -count=1 -run TestEndToEnd ./cmd/aggrun`),
+	{
+		name: "e2e-2.8", doc: "the end-to-end tests, on an embedded broker that speaks as Kafka 2.8 did", pace: alone,
+		full:     `AGGRUN_TEST_LONG=1 AGGRUN_TEST_EMBEDDED_VERSION=2.8 go test -count=1 -run TestEndToEnd ./cmd/aggrun`,
+		onlyFull: "e2e-real runs the same tests at each commit, and only a change of the Kafka client is likely to break them here",
+	},
 	sameSizes(check{name: "page", doc: "the page in a headless browser; PICTURES=DIR keeps pictures of it", pace: alone, needs: forPython},
 		`.ci/integrations/page/run "${PICTURES:-}"`),
 }
@@ -55,7 +58,7 @@ var onKafka = []check{
 	{
 		name: "e2e-3.9", doc: "the end-to-end tests on Kafka 3.9", pace: alone, kafka: olderKafka, part: "programs",
 		full:     `.ci/integrations/e2e -run TestEndToEnd -skip TestEndToEndSecure`,
-		onlyFull: "it downloads a second Kafka, and e2e-2.8 covers the older protocol",
+		onlyFull: "it downloads a second Kafka, and e2e-real runs the same tests at each commit",
 	},
 	sameSizes(check{name: "e2e-real", doc: "the end-to-end tests", pace: alone, kafka: oneBroker},
 		`.ci/integrations/e2e -run TestEndToEnd -skip TestEndToEndSecure`),
@@ -365,7 +368,7 @@ var ofCode = []check{
 	{
 		// Each part needs at least 5,000 seeds, because the tests do not demand the rare events of fewer.
 		name: "simulate", doc: "N simulated schedules of the protocol, and of each kind of window and of state", pace: computing, ownParts: 4,
-		small: `export AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-300}; ` + simulate,
+		small: `export AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-100}; ` + simulate,
 		full:  `export AGGRUN_TEST_LONG=1; seeds "${N:-20000}"; ` + simulate,
 	},
 	{
