@@ -187,11 +187,11 @@ func (w *view) keep(polled []*kgo.Record) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	earlier := w.kept
-	first := sync.OnceValue(func() map[string]time.Time { return firstTimes(earlier) }) // Only backfills need it.
+	oldest := sync.OnceValue(func() map[string]time.Time { return oldestTimes(earlier, polled) }) // Only backfills need it.
 	backfilled := false
 	for _, r := range polled {
 		if records.BackfillMark(r) != nil {
-			isOld := len(w.kept) >= firstRead && r.Timestamp.Before(first()[r.Topic])
+			isOld := len(w.kept) >= firstRead && r.Timestamp.Before(oldest()[r.Topic])
 			if isOld && !records.IsWithdrawal(r) {
 				continue // It is not among the last windows. A smaller view may have all that the sinks have.
 			}
@@ -209,13 +209,17 @@ func (w *view) keep(polled []*kgo.Record) {
 	}
 }
 
-// firstTimes returns the timestamp of the first result of each sink.
-func firstTimes(all []*kgo.Record) map[string]time.Time {
-	first := map[string]time.Time{}
-	for _, r := range slices.Backward(all) {
-		first[r.Topic] = r.Timestamp
+// oldestTimes returns the timestamp of the oldest result of each sink, apart from the backfills in polled. That need not
+// be its first result, because a busy partition may be read before a quiet one.
+func oldestTimes(kept, polled []*kgo.Record) map[string]time.Time {
+	oldest := map[string]time.Time{}
+	live := slices.DeleteFunc(slices.Clone(polled), func(r *kgo.Record) bool { return records.BackfillMark(r) != nil })
+	for _, r := range slices.Concat(kept, live) {
+		if known, ok := oldest[r.Topic]; !ok || r.Timestamp.Before(known) {
+			oldest[r.Topic] = r.Timestamp
+		}
 	}
-	return first
+	return oldest
 }
 
 // trimmed drops the oldest results until the rest fit into a view. It takes them only from sinks that have more than

@@ -170,3 +170,23 @@ func TestBackfillOfAQuietSinkIsKeptBesideABusyOne(t *testing.T) {
 		w.kept = slices.DeleteFunc(w.kept, func(r *kgo.Record) bool { return r.Topic != "busy" })
 	}
 }
+
+// Partitions are read one after another, so the first result that a view has of a sink need not be its oldest.
+func TestBackfillOfAQuietPartitionIsKeptBesideABusyOne(t *testing.T) {
+	busy := slices.Repeat([]*kgo.Record{{Topic: "out", Timestamp: time.Unix(60, 0)}}, firstRead)
+	result := &kgo.Record{Topic: "out", Partition: 1, Timestamp: time.Unix(1, 0)}
+	mark := []kgo.RecordHeader{{Key: records.HeaderBackfill, Value: []byte("1/1")}}
+	backfill := &kgo.Record{Topic: "out", Partition: 1, Offset: 1, Timestamp: time.Unix(1, 0), Headers: mark}
+	for name, polls := range map[string][][]*kgo.Record{
+		"in a later poll than its result": {busy, {result}, {backfill}},
+		"in the same poll as its result":  {busy, {result, backfill}},
+	} {
+		w := &view{}
+		for _, polled := range polls {
+			w.keep(polled)
+		}
+		if !slices.ContainsFunc(w.kept, func(r *kgo.Record) bool { return records.BackfillMark(r) != nil }) {
+			t.Errorf("the view lacks a backfill that comes %s", name)
+		}
+	}
+}
