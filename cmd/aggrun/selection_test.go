@@ -128,7 +128,10 @@ func TestEndToEndSelectedBackfill(t *testing.T) {
 		},
 		"another sink gets only the selected topics": func(s *auditStage) {
 			s.deploy()
-			s.mustBackfill("--sink MY-trial-{1} --topic *-dome")
+			o := s.backfills("--sink MY-trial-{1} --topic *-dome")
+			if o.code != 0 || !strings.Contains(o.stdout, "trial-dome") || strings.Contains(o.stdout+o.stderr, "trial-mount") {
+				s.t.Errorf("want a backfill of the dome alone, but it exits with %d:\n%s%s", o.code, o.stdout, o.stderr)
+			}
 			trial := s.records(s.Prefix + "trial-dome")
 			if len(trial) != 4 || !strings.Contains(string(trial[0].Value), `"total":24`) {
 				s.t.Errorf("want the four days of the dome, but got %v", trial)
@@ -235,6 +238,9 @@ func TestEndToEndSelectedAudit(t *testing.T) {
 			s.wantPrinted(o, "MY-dome.1d", "12 sinks", "are not listed")
 			if strings.Contains(o.stdout, "mount.1d") {
 				s.t.Errorf("a sink whose results are all equal is listed:\n%s", o.stdout)
+			}
+			if report, _ := s.reportOf(2, ""); !strings.Contains(report.stdout, "mount.1d") {
+				s.t.Errorf("JSON leaves out a sink whose results are all equal:\n%s", report.stdout)
 			}
 		},
 	})
