@@ -202,10 +202,21 @@ def one_card(job: Job) -> str:
     return "an outage of ten sinks in five pipelines has one card, and two causes have two"
 
 
+def wide_table(job: Job) -> str:
+    job.pipeline["aggregates"] = {f"total_{n}": f"sum(v) * {n}" for n in range(1, 41)}
+    tables.send(job, [{"a": 1}])
+    text = output_of_plan(job)
+    expect("columns ...);" in text and '"total_40" double precision' not in text, text)
+    findings = json.loads(job.attempt(job.command("plan", "--format", "json")).stdout)["findings"]
+    expect(any('"total_40" double precision' in f["message"] for f in findings), findings)
+    return "the text of a plan abbreviates a wide table, and its JSON does not"
+
+
 CASES: dict[str, Callable[[Job], str]] = {
     "plans/row-security": row_security,
     "plans/subscriber": subscriber,
     "plans/anonymous": anonymous,
     "plans/other-writer": other_writer,
     "plans/one-card": one_card,
+    "plans/wide-table": wide_table,
 }

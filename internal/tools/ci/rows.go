@@ -43,7 +43,7 @@ const expressions = `.ci/harness/need python3:python3
 // someExportCases run at each commit. Most of the others take long because they wait for a lease or a timeout.
 const someExportCases = `faults versions/export-later versions/grow versions/gap versions/warnings values/groups values/sessions ` +
 	`values/constraint values/retyped values/locked-table alerts/early access/pooler access/password connections/failover ` +
-	`connections/unix-seconds plans/row-security plans/one-card restores/recreated restores/backfilled restores/rewind-cut-updates ` +
+	`connections/unix-seconds plans/row-security plans/one-card plans/wide-table restores/recreated restores/backfilled restores/rewind-cut-updates ` +
 	`writers/same-group upkeep/no-policy upkeep/timeout upkeep/guide upgrades/continues upgrades/continues-0-6 upgrades/handover-0-6 upgrades/rounding ` +
 	`upgrades/count-in-zone init/usage audits/rows audits/pooler audits/shared-table audits/revised-cut-updates audits/cut-sink audits/dropped-column-cut-sink`
 
