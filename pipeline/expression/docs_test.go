@@ -66,3 +66,25 @@ func TestDocsExamples(t *testing.T) {
 		}
 	}
 }
+
+// TestDocsExamplesForText evaluates the table in the section "Taking text apart".
+func TestDocsExamplesForText(t *testing.T) {
+	text, err := os.ReadFile(docs)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, section, _ := strings.Cut(string(text), "### Taking text apart")
+	section, _, _ = strings.Cut(section, "###")
+	if !strings.Contains(section, "[::1]:50759") {
+		t.Error("the section does not show how word reads an IPv6 address with a port")
+	}
+	rows := regexp.MustCompile("(?m)^\\| `(.+)` \\| `(.+)` \\| `(.+)` \\|$").FindAllStringSubmatch(section, -1)
+	if examples := strings.Count(section, "\n| `"); len(rows) != examples {
+		t.Errorf("only %d of %d examples could be read", len(rows), examples)
+	}
+	for _, row := range rows {
+		if got := evaluateOnText(t, row[1], []byte(row[2]), 0, Options{}); got != row[3] {
+			t.Errorf("%s of %s is %s, but the page says %s", row[1], row[2], got, row[3])
+		}
+	}
+}

@@ -23,6 +23,9 @@ func (m *Marks) Logfmt(line, key []byte) []byte {
 	}
 	rest := skipSpaces(withoutBOM(line))
 	for at := 0; len(rest) > 0; at++ {
+		if rest[0] == '<' && key[0] != '<' { // A spec may have the priority in its key.
+			rest = withoutPriority(rest)
+		}
 		if next, known := m.seek(line, at+1); known > at && !bytes.HasPrefix(rest, key) {
 			rest = next
 			continue
@@ -55,6 +58,15 @@ func (m *Marks) Logfmt(line, key []byte) []byte {
 		return value
 	}
 	return nil
+}
+
+// withoutPriority removes the priority that syslog puts directly before a message, as in <189>date=2025-12-01.
+func withoutPriority(s []byte) []byte {
+	digits, rest := cutDigits(s[1:])
+	if len(digits) < 1 || len(digits) > 3 || !startsWith(rest, '>') {
+		return s
+	}
+	return rest[1:]
 }
 
 // cutBare cuts s at the first space that is outside of quotes, so that said("a n=5") is one word. A quote opens a string

@@ -1,6 +1,9 @@
 package timestring
 
-import "bytes"
+import (
+	"bytes"
+	"unicode/utf8"
+)
 
 // parser takes parts off the start of a text.
 type parser struct {
@@ -161,7 +164,10 @@ func (p *parser) looseClock() (seconds int64) {
 	} else {
 		seconds = p.clock()
 	}
-	if pm := p.word(" PM"); pm || p.word(" AM") {
+	space, size := utf8.DecodeRune(p.rest)
+	after := parser{rest: p.rest[size:]}
+	if pm := after.word("PM"); isBlank(space) && (pm || after.word("AM")) {
+		p.rest = after.rest
 		return p.half(seconds, pm)
 	}
 	return seconds

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"unicode"
 )
 
 // This file checks layouts of strptime, such as "%d.%m.%Y %H:%M", and strptime.go reads times with them. Libraries for
@@ -110,7 +111,10 @@ func NewLayout(text string) (*Layout, error) {
 	return l, nil
 }
 
-func isBlank(c rune) bool { return c == ' ' || c == '\t' }
+// isBlank reports whether c is a tab or a space of any width. Since version 20, Java writes U+202F before AM and PM.
+func isBlank(c rune) bool {
+	return c == ' ' || c == '\t' || c > unicode.MaxASCII && unicode.Is(unicode.Zs, c)
+}
 
 // cutItem splits a layout after its first item.
 func cutItem(text string) (first item, rest string, err error) {

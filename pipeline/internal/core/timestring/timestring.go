@@ -10,6 +10,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"unicode/utf8"
 )
 
 const second = 1_000_000_000 // ns
@@ -99,8 +100,10 @@ func errZone(text []byte) error {
 
 // trimSpaces removes the spaces around a text.
 func trimSpaces(b []byte) []byte {
-	if len(b) > 0 && (b[0] <= ' ' || b[len(b)-1] <= ' ') {
+	if len(b) > 0 && (mayBeSpace(b[0]) || mayBeSpace(b[len(b)-1])) {
 		return bytes.TrimSpace(b)
 	}
 	return b
 }
+
+func mayBeSpace(c byte) bool { return c <= ' ' || c >= utf8.RuneSelf }
