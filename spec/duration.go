@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/aggrun/aggrun/internal/files/zones"
 )
 
 var inDays = regexp.MustCompile(`([0-9]+\.?[0-9]*|\.[0-9]+)d`)
@@ -51,8 +53,14 @@ func daysAdvice(s string) string {
 
 // ParseStart parses the value of start. It accepts "earliest", "latest", a time in RFC 3339 such as
 // "2026-01-31T12:00:00Z", or an age such as "-1h". A time may have a space in place of the T, and an offset without a
-// colon. It is returned in UTC.
-func ParseStart(s string) (Start, error) {
+// colon. It is returned in UTC. A date, or a time without an offset, is read as UTC too, whereas [Load] reads it in the
+// time zone of the pipeline's windows.
+func ParseStart(s string) (Start, error) { return parseStartIn(time.UTC, s) }
+
+func parseStartIn(zone *time.Location, s string) (Start, error) {
+	if clock, ok := zones.ParseLocal(s); ok {
+		return Start{Kind: StartTime, Time: zones.FirstShowing(clock, zone)}, nil
+	}
 	switch kind := StartKind(s); kind {
 	case StartEarliest, StartLatest:
 		return Start{Kind: kind}, nil
@@ -68,5 +76,5 @@ func ParseStart(s string) (Start, error) {
 		}
 	}
 	return Start{}, errors.New("found " + strconv.Quote(s) +
-		", but expected earliest, latest, a time such as 2026-01-31T12:00:00Z, or an age such as -1h" + daysAdvice(s))
+		", but expected earliest, latest, a date, a time such as 2026-01-31T12:00:00Z, or an age such as -1h" + daysAdvice(s))
 }

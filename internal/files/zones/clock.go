@@ -3,6 +3,7 @@ package zones
 import (
 	"fmt"
 	"iter"
+	"strings"
 	"time"
 )
 
@@ -46,4 +47,31 @@ func Clock(zone *time.Location) iter.Seq2[int64, int64] {
 			}
 		}
 	}
+}
+
+// ParseLocal reads a date, or a date and a time without an offset. It returns what the clocks show, as a time in UTC.
+func ParseLocal(text string) (clock time.Time, ok bool) {
+	for _, layout := range []string{time.DateOnly, "2006-01-02T15:04", "2006-01-02T15:04:05"} {
+		if clock, err := time.Parse(layout, strings.Replace(text, " ", "T", 1)); err == nil && !clock.IsZero() {
+			return clock, true
+		}
+	}
+	return time.Time{}, false
+}
+
+// FirstShowing returns when the clocks of a zone first show a time or a later one. That is where a
+// calendar window begins. time.Date leaves open what it does if clocks skip the time, or show it twice.
+func FirstShowing(clock time.Time, zone *time.Location) time.Time {
+	before := clock.Add(-24 * time.Hour).In(zone)
+	_, ahead := before.Zone()
+	_, change := before.ZoneBounds()
+	at := clock.Add(-time.Duration(ahead) * time.Second)
+	if change.IsZero() || at.Before(change) {
+		return at
+	}
+	_, ahead = change.Zone()
+	if at = clock.Add(-time.Duration(ahead) * time.Second); at.Before(change) {
+		return change.UTC()
+	}
+	return at
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/files/zones"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -12,8 +13,8 @@ import (
 const Times = "a date such as 2026-01-31, today or yesterday, an age such as 1d, or a time such as 2026-01-31T12:00:00Z"
 
 // When is the value of every flag that takes a point in time. It takes what start takes in a spec,
-// ages without their sign, and dates and times without an offset. These need a zone, which is known
-// only after the specs are read.
+// ages without their sign, and the words now, today and yesterday. Days, and times without an offset,
+// need a zone, which is known only after the specs are read.
 type When struct {
 	OnlyPast bool // no time to come makes sense, so +1h is an age too
 
@@ -24,8 +25,6 @@ type When struct {
 	clock time.Time // what clocks of the zone show, as a time in UTC; zero: midnight, some days ago
 	days  int
 }
-
-var localLayouts = []string{time.DateOnly, "2006-01-02T15:04", "2006-01-02T15:04:05"}
 
 // Set implements pflag.Value.
 func (w *When) Set(text string) error {
@@ -47,14 +46,12 @@ func parseWhen(text string) (_ When, ok bool) {
 	case "yesterday":
 		return When{local: true, days: 1}, true
 	}
+	if clock, ok := zones.ParseLocal(text); ok {
+		return When{local: true, clock: clock}, true
+	}
 	for _, form := range []string{text, "-" + text} {
 		if start, err := spec.ParseStart(form); err == nil {
 			return When{start: start}, true
-		}
-	}
-	for _, layout := range localLayouts {
-		if clock, err := time.Parse(layout, strings.Replace(text, " ", "T", 1)); err == nil && !clock.IsZero() {
-			return When{local: true, clock: clock}, true
 		}
 	}
 	return When{}, false
@@ -85,7 +82,7 @@ func (w *When) Start(zone *time.Location, now time.Time) *spec.Start {
 		year, month, day := now.In(zone).Date()
 		clock = time.Date(year, month, day-w.days, 0, 0, 0, 0, time.UTC)
 	}
-	return &spec.Start{Kind: spec.StartTime, Time: firstShowing(clock, zone)}
+	return &spec.Start{Kind: spec.StartTime, Time: zones.FirstShowing(clock, zone)}
 }
 
 // Time returns the time that the flag stands for: now for latest, and zero for earliest or if it was not set.
@@ -98,21 +95,4 @@ func (w *When) Time(zone *time.Location, now time.Time) time.Time {
 	default:
 		return start.Time
 	}
-}
-
-// firstShowing returns when the clocks of a zone first show a time or a later one. That is where a
-// calendar window begins. time.Date leaves open what it does if clocks skip the time, or show it twice.
-func firstShowing(clock time.Time, zone *time.Location) time.Time {
-	before := clock.Add(-24 * time.Hour).In(zone)
-	_, ahead := before.Zone()
-	_, change := before.ZoneBounds()
-	at := clock.Add(-time.Duration(ahead) * time.Second)
-	if change.IsZero() || at.Before(change) {
-		return at
-	}
-	_, ahead = change.Zone()
-	if at = clock.Add(-time.Duration(ahead) * time.Second); at.Before(change) {
-		return change.UTC()
-	}
-	return at
 }
