@@ -24,7 +24,9 @@ func list(path string, without exclusions) ([]string, error) {
 			err = errors.New("matches no .cue, .yaml, .yml or .json file")
 		}
 	case err != nil:
-	case info.IsDir() || deep:
+	case deep && !info.IsDir():
+		err = errors.New("not a directory")
+	case info.IsDir():
 		if found, err = walk(dir, deep, without); err == nil && len(found) == 0 {
 			err = errors.New("contains no .cue, .yaml, .yml or .json file")
 		}
@@ -106,6 +108,9 @@ func (w *walker) folder(dir string) error {
 	}
 	w.seen[resolved] = true
 	entries, err := os.ReadDir(dir)
+	if err != nil {
+		return unreadableFolder{dir, err}
+	}
 	for _, e := range entries {
 		name := filepath.Join(dir, e.Name())
 		switch mode := modeOf(name, e); {
@@ -119,6 +124,16 @@ func (w *walker) folder(dir string) error {
 		}
 	}
 	return err
+}
+
+// unreadableFolder is the error for a folder that cannot be listed, such as the lost+found of a volume.
+type unreadableFolder struct {
+	name  string
+	cause error
+}
+
+func (e unreadableFolder) Error() string {
+	return "cannot read this folder: " + reason(e.cause) + ". If it has no specs, skip it with --exclude " + filepath.Base(e.name)
 }
 
 // modeOf returns the type of an entry or, for a link, of its target. A broken link counts as a
