@@ -61,6 +61,9 @@ func (t *throttle) passes(now time.Time, period time.Duration) bool {
 	return now.UnixNano() >= next && t.next.CompareAndSwap(next, now.Add(period).UnixNano())
 }
 
+// isDue reports whether passes would return true, but does not begin a new period.
+func (t *throttle) isDue(now time.Time) bool { return now.UnixNano() >= t.next.Load() }
+
 // atSource returns f at the place of a source in the spec.
 func (s *Serde) atSource(source int, f finding.Finding) finding.Finding {
 	return f.At(s.plan.Spec, s.plan.Spec.Sources[source].Path)

@@ -3,8 +3,10 @@ package records
 import (
 	"fmt"
 	"sort"
+	"strings"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/report/advice"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
@@ -48,7 +50,8 @@ func (d *Decoder) compareTimes() {
 		return
 	}
 	d.watchShift()
-	place, doubted := 0, false
+	place := 0
+	var ancient []timedRow
 	for row, offset := range b.Offsets {
 		for rs.from[place].Offset < offset {
 			place++
@@ -57,11 +60,30 @@ func (d *Decoder) compareTimes() {
 		if stream.Leads(at, stamp) {
 			b.Leading = append(b.Leading, row)
 		}
-		if at < recent && !doubted && (at < stream.Seventies || stamp > at+decades) {
-			doubted = true
-			d.warnOfTime(row, stamp)
+		if isAncient(at, stamp) && rs.topic.health.ancient.isDue(rs.now) {
+			ancient = append(ancient, timedRow{row, stamp})
 		}
 	}
+	if len(ancient) == 0 || rs.err != nil {
+		return
+	}
+	passes := rs.passes()
+	for _, a := range ancient {
+		if passes == nil || passes[a.row] == 1 { // A row that where leaves out is in no window.
+			d.warnOfTime(a.row, a.stamp)
+			return
+		}
+	}
+}
+
+// timedRow is a row of a batch, with the timestamp of its record in ns.
+type timedRow struct {
+	row   int
+	stamp int64
+}
+
+func isAncient(at, stamp int64) bool {
+	return at < recent && (at < stream.Seventies || stamp > at+decades)
 }
 
 // watchShift reports event times that seem to be in another time zone. The first and
@@ -126,5 +148,18 @@ func (d *Decoder) timeAdvice(at, stamp int64) (action string, isMistake bool) {
 	action = fmt.Sprintf("No action is needed if the records really are that old. A number in field %s is read as %s since 1970. "+
 		"If it is an uptime or a placeholder, name another field in source.time, or remove that setting to use the "+
 		"record's timestamp.", field.Field, field.Unit)
-	return action, at >= 0 && at < stream.Seventies
+	if !stream.IsUnset(at) {
+		return action, false
+	}
+	return fmt.Sprintf("%s To leave out only these records, write %s.", action, d.whereTimeIsSet()), true
+}
+
+// whereTimeIsSet returns the advice to add a condition to where that leaves out the times before stream.Seventies.
+func (d *Decoder) whereTimeIsSet() advice.Advice {
+	source := d.rows.deriver.source.Spec
+	condition := `$time >= epoch("1980-01-01")`
+	if source.Where != "" {
+		condition = "(" + strings.TrimSpace(source.Where) + ") && " + condition
+	}
+	return d.serde.plan.Spec.Advise(advice.Set(source.Path+".where", condition))
 }

@@ -10,6 +10,10 @@ import (
 // Seventies is the end of the 1970s, ns. Earlier event times are rarely meant.
 const Seventies = int64(315532800e9)
 
+// IsUnset reports whether an event time, in ns, is like that of a placeholder or of a clock that was never set. It
+// includes the day before 1970, for -1 and for a midnight east of Greenwich.
+func IsUnset(at int64) bool { return -86400e9 <= at && at < Seventies }
+
 // epochs are other ways to count time: a number n stands for (n - start) * seconds since 1970.
 var epochs = []struct {
 	name, formula  string

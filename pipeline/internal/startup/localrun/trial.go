@@ -50,7 +50,7 @@ type Outcome struct {
 	FirstBad stream.DeadLetter // without its record; set if Bad is not 0
 	Sinks    map[string]*Sink  // with all results, whatever having and top say
 	LeftOut  int               // how many of these results having and top leave out
-	Symptoms []finding.Finding // of counters, gauges, lookups and conversions
+	Symptoms []finding.Finding // of event times, counters, gauges, lookups and conversions
 }
 
 // Counts say what happened to records. A record without a value is in none of them.
@@ -81,6 +81,8 @@ func (o *Outcome) Results() (n int) {
 // reason than on_error: fail. Any other error is a registry's.
 func Run(ctx context.Context, plan *planner.Plan, in Input) (*Outcome, error) {
 	lenient := planner.Open(plan).With(func(size planner.Opened) { size.Spec.OnError = spec.OnErrorDeadLetter })
+	var ancient ancientTimes
+	in.Serde.Problems = &ancient
 	batches, err := decode(ctx, in)
 	if err != nil {
 		return nil, err
@@ -93,7 +95,7 @@ func Run(ctx context.Context, plan *planner.Plan, in Input) (*Outcome, error) {
 	if err != nil {
 		return nil, err
 	}
-	o.Symptoms = engine.FinalSymptoms(w)
+	o.Symptoms = slices.Concat(ancient, engine.FinalSymptoms(w))
 	converted := conversions.New(plan)
 	for i := range batches {
 		o.Symptoms = append(o.Symptoms, planner.Open(plan).CheckDismissed(&batches[i])...)
@@ -109,6 +111,22 @@ func Run(ctx context.Context, plan *planner.Plan, in Input) (*Outcome, error) {
 	}
 	return o, nil
 }
+
+// ancientTimes collects the warnings of a serde about event times that seem to be unset. The serde only mentions times
+// that may be historical, and its other warnings are left to the checks of startup.
+type ancientTimes []finding.Finding
+
+func (a *ancientTimes) Observe(found ...finding.Finding) {
+	for _, f := range found {
+		if f.Code == finding.TimesAncient {
+			f.Message = f.Text() // The formats of plan print only the message.
+			f.Action = ""
+			*a = append(*a, f)
+		}
+	}
+}
+
+func (*ancientTimes) Mention(...finding.Finding) {}
 
 // take keeps what a commit would write.
 func (o *Outcome) take(c *engine.Commit) {

@@ -36,7 +36,7 @@ func refuseToRepeat(ctx context.Context, c *check, sinks map[string]*written) er
 	twice := map[string]bool{}
 	for _, pos := range positions {
 		sink := c.plan.Sink(pos.Topic)
-		twice[sink] = twice[sink] || pos.Offset < pos.End.High && max(pos.Checkpoint.Closed, c.report.Sinks[sink].Oldest) < sinks[sink].end
+		twice[sink] = twice[sink] || pos.Offset < pos.End.High && max(pos.Checkpoint.Closed, c.report.Sinks[sink].earliest) < sinks[sink].end
 	}
 	maps.DeleteFunc(sinks, func(sink string, w *written) bool { return !twice[sink] && !isAtWork(ctx, c, w) })
 	return repeated(c, sinks)

@@ -23,9 +23,16 @@ func (c *check) checkSinkRetention(all Topics, l cluster.Logs) error {
 	if err != nil {
 		return err
 	}
-	for id, t := range first {
-		if sink := c.report.Sinks[c.plan.Sink(id.Topic)]; sink.Oldest == stream.None || t < sink.Oldest {
-			sink.Oldest = t
+	bySink := map[*Sink][]int64{}
+	for id, times := range first {
+		sink := c.report.Sinks[c.plan.Sink(id.Topic)]
+		bySink[sink] = append(bySink[sink], times...)
+	}
+	for sink, times := range bySink {
+		sink.earliest = slices.Min(times)
+		sink.Oldest = sink.earliest
+		if set := slices.DeleteFunc(times, stream.IsUnset); len(set) > 0 {
+			sink.Oldest = slices.Min(set)
 		}
 	}
 	for _, shared := range all.BySink() {
@@ -79,8 +86,8 @@ func (c *check) oldestRead(sink *Sink) (oldest time.Time, readsHistory bool) {
 	return oldest, true
 }
 
-// firstTimes returns the event time of the first record of each partition that has one.
-func firstTimes(c *check, ids []stream.Partition, l cluster.Logs) (map[stream.Partition]int64, error) {
+// firstTimes returns the event times of the first records of each partition that has any.
+func firstTimes(c *check, ids []stream.Partition, l cluster.Logs) (map[stream.Partition][]int64, error) {
 	bounds, err := l.Bounds(slices.DeleteFunc(slices.Clone(ids), func(id stream.Partition) bool { return !c.timed(id.Topic) }))
 	if err != nil {
 		return nil, err
@@ -94,12 +101,12 @@ func firstTimes(c *check, ids []stream.Partition, l cluster.Logs) (map[stream.Pa
 		return nil, err
 	}
 	stamps, err := l.First(ids)
-	first := map[stream.Partition]int64{}
+	first := map[stream.Partition][]int64{}
 	for id, stamp := range stamps {
 		if times := sampled[id]; len(times) > 0 {
-			first[id] = slices.Min(times)
+			first[id] = times
 		} else if stamp.Time != stream.None && !c.timed(id.Topic) {
-			first[id] = stamp.Time
+			first[id] = []int64{stamp.Time}
 		}
 	}
 	return first, err

@@ -19,7 +19,7 @@ func findSinks(ctx context.Context, c *check, all Topics, list kadm.TopicDetails
 	var unlisted []string
 	for _, shared := range all.BySink() {
 		name := shared[0].Sink
-		c.report.Sinks[name] = &Sink{Name: name, Oldest: stream.None}
+		c.report.Sinks[name] = &Sink{Name: name, Oldest: stream.None, earliest: stream.None}
 		if d, ok := list[name]; !ok || d.Err != nil {
 			unlisted = append(unlisted, name)
 		}

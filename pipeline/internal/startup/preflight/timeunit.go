@@ -3,6 +3,7 @@ package preflight
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/aggrun/aggrun/internal/report/advice"
 	"github.com/aggrun/aggrun/internal/report/finding"
@@ -71,7 +72,7 @@ func otherEpoch(ctx context.Context, c *check, a *Topic) (reason string, cure ad
 		return "", cure, nil
 	}
 	first, err := firstTimes(c, []stream.Partition{id}, c.cluster.Logs(ctx, cluster.NewClock()))
-	if err != nil || first[id] < newest/2 {
+	if err != nil || len(first[id]) == 0 || slices.Min(first[id]) < newest/2 {
 		return "", cure, err
 	}
 	cure = c.plan.Spec.Advise(stream.TimeFrom(c.source(a).Path, formula)...)
