@@ -3,9 +3,11 @@ package tablefile
 import (
 	"bytes"
 	"errors"
+	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/aggrun/aggrun/internal/files/csvrecords"
 	"github.com/aggrun/aggrun/internal/files/lookup"
 )
 
@@ -45,4 +47,15 @@ func refuseOtherFormats(head []byte) error {
 		}
 	}
 	return nil
+}
+
+var leadingComments = regexp.MustCompile(`^\s*((?:(?:(?://|#).*|/\*(?s:.*?)\*/)\s*)+)`)
+
+// commentBeforeJSON returns the line of the first comment if a file begins with comments and then JSON, and otherwise 0.
+func commentBeforeJSON(head []byte) int {
+	match := leadingComments.FindSubmatchIndex(head)
+	if match == nil || !csvrecords.IsJSON(head[match[1]:]) {
+		return 0
+	}
+	return lineAt(head, match[2])
 }

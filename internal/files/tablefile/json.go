@@ -12,6 +12,7 @@ import (
 	"github.com/aggrun/aggrun/internal/files/csvrecords"
 	"github.com/aggrun/aggrun/internal/files/jsonlines"
 	"github.com/aggrun/aggrun/internal/files/lookup"
+	"github.com/aggrun/aggrun/internal/nonfinite"
 	"github.com/aggrun/aggrun/internal/report/words"
 )
 
@@ -38,7 +39,7 @@ var errNotUTF8 = errors.New("the row is not valid UTF-8. Save the file as UTF-8,
 func parseJSON(in *bufio.Reader, path string, o Options) (*Reading, error) {
 	head, _ := in.Peek(in.Size()) // the next read returns the error
 	first, rest, _ := bytes.Cut(bytes.TrimSpace(head), []byte("\n"))
-	hasSeveralRows := len(rest) > 0 && json.Valid(first)
+	hasSeveralRows := len(rest) > 0 && json.Valid(nonfinite.Strict(first))
 	if !bytes.HasPrefix(first, []byte("{")) || hasSeveralRows {
 		return forAll(parseRows(in, path))
 	}
@@ -46,6 +47,7 @@ func parseJSON(in *bufio.Reader, path string, o Options) (*Reading, error) {
 	if err != nil {
 		return nil, err
 	}
+	text = nonfinite.Strict(text)
 	if json.Valid(text) {
 		return parseObject(text, path, o)
 	}
@@ -67,6 +69,7 @@ func parseRows(in io.Reader, path string) (*lookup.Table, error) {
 		if err != nil {
 			return nil, LineError{line, err}
 		}
+		value = nonfinite.Strict(value)
 		if !json.Valid(value) {
 			return nil, syntaxError(line, value)
 		}

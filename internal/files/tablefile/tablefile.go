@@ -141,7 +141,12 @@ func parseUTF8(in *bufio.Reader, path string, o Options) (*Reading, error) {
 	case isYAML(path):
 		return parseYAML(in, path, o)
 	}
-	return parseCSV(in, path, o.Needed)
+	commentLine := commentBeforeJSON(head)
+	found, err := parseCSV(in, path, o.Needed)
+	if commentLine > 0 && (err != nil || found.Len() == 0) { // A CSV file may have any titles above its header.
+		return nil, LineError{commentLine, errors.New("the file is not valid JSON, which has no comments. Remove them")}
+	}
+	return found, err
 }
 
 func parseCSV(in *bufio.Reader, path string, needed []string) (*Reading, error) {

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 
+	"github.com/aggrun/aggrun/internal/nonfinite"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
 	"github.com/aggrun/aggrun/pipeline/internal/format/scan"
 )
@@ -69,4 +70,4 @@ func isWide(value []byte) bool {
 
 // Strict returns a JSON text with null for each NaN and infinity that has no quotes. A JSONDecoder
 // reads them as null, and encoding/json refuses them.
-func Strict(text []byte) []byte { return scan.Strict(text) }
+func Strict(text []byte) []byte { return nonfinite.Strict(text) }

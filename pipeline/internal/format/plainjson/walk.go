@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aggrun/aggrun/internal/nonfinite"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
 	"github.com/aggrun/aggrun/pipeline/internal/format/scan"
 )
@@ -147,7 +148,7 @@ func encodedIn(quoted []byte) []byte {
 	if inner := trim(quoted[1:]); inner[0] != '{' && inner[0] != '[' && inner[0] != '\\' {
 		return quoted
 	}
-	if inner := trim(scan.Unescape(nil, quoted[1:len(quoted)-1])); json.Valid(scan.Strict(inner)) && (inner[0] == '{' || inner[0] == '[') {
+	if inner := trim(scan.Unescape(nil, quoted[1:len(quoted)-1])); json.Valid(nonfinite.Strict(inner)) && (inner[0] == '{' || inner[0] == '[') {
 		return inner
 	}
 	return quoted

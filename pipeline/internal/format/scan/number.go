@@ -9,6 +9,7 @@ import (
 	"strconv"
 
 	"github.com/aggrun/aggrun/functions"
+	"github.com/aggrun/aggrun/internal/nonfinite"
 )
 
 var missing = Value{Number: math.NaN()}
@@ -43,7 +44,7 @@ func (s *Scanner) number(w *want) {
 // noNumber handles a text that begins like a number and has a mistake at end. It may be
 // -Infinity.
 func (s *Scanner) noNumber(w *want, end int, wrong string) {
-	if isNone(s.b[s.at:wordEnd(s.b, s.at)]) {
+	if nonfinite.IsWord(s.b[s.at:nonfinite.WordEnd(s.b, s.at)]) {
 		s.word(w)
 		return
 	}
@@ -56,7 +57,7 @@ func (s *Scanner) noNumber(w *want, end int, wrong string) {
 // Missing. ok is false for any other text.
 func ParseNumber(text []byte) (v Value, ok bool) {
 	text = bytes.TrimSpace(text)
-	if isNone(text) {
+	if nonfinite.IsWord(text) {
 		return missing, true
 	}
 	for _, c := range text {

@@ -13,7 +13,11 @@
 // as null.
 package scan
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/aggrun/aggrun/internal/nonfinite"
+)
 
 // Value is what a record has at a path.
 type Value struct {
@@ -246,7 +250,7 @@ func (v *Value) setText(start, end int, escaped bool) {
 
 // word reads null, true, false, NaN or Infinity.
 func (s *Scanner) word(w *want) {
-	end, v := wordEnd(s.b, s.at), missing
+	end, v := nonfinite.WordEnd(s.b, s.at), missing
 	switch text := s.b[s.at:end]; {
 	case string(text) == "true":
 		v.Kind, v.Integer = Boolean, 1
@@ -256,7 +260,7 @@ func (s *Scanner) word(w *want) {
 		if w.leads {
 			s.found.Kind = Missing
 		}
-	case !isNone(text):
+	case !nonfinite.IsWord(text):
 		s.fail("a value")
 		return
 	}

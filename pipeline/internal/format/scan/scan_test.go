@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aggrun/aggrun/internal/nonfinite"
 	"github.com/aggrun/aggrun/internal/tools/testsize"
 )
 
@@ -271,7 +272,7 @@ func TestWords(t *testing.T) {
 		if v, ok := ParseNumber([]byte(word)); !ok || v.Kind != Missing {
 			t.Errorf("%q: %+v, %t", word, v, ok)
 		}
-		if got := string(Strict([]byte(record))); got != `{"a":null,"b":2,"c":[null ],"nan":"\" inf"}` {
+		if got := string(nonfinite.Strict([]byte(record))); got != `{"a":null,"b":2,"c":[null ],"nan":"\" inf"}` {
 			t.Errorf("%s: Strict gives %s", word, got)
 		}
 	}
@@ -423,7 +424,7 @@ func FuzzScan(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, record []byte) {
 		trimmed := bytes.TrimLeft(record, " \n\t\r")
-		want := len(trimmed) > 0 && trimmed[0] == '{' && json.Valid(Strict(record))
+		want := len(trimmed) > 0 && trimmed[0] == '{' && json.Valid(nonfinite.Strict(record))
 		s := New(paths, func(string, bool) (number, inside bool) { return true, false })
 		around := Envelope{Within: "w[1].in"}.New(paths, func(string, bool) (number, inside bool) { return true, false })
 		unpredicted := outcome(s, record)
