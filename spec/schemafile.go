@@ -15,6 +15,7 @@ import (
 	"strings"
 
 	"github.com/aggrun/aggrun/internal/files/protoschema"
+	"github.com/aggrun/aggrun/internal/files/specpath"
 )
 
 // schemaFile holds the contents of a schema file. Each file is read only once, even if several sources name it.
@@ -60,10 +61,8 @@ func readSchemaFiles(s *Spec, r *report) {
 			if src.Schema == nil || r.seen[p.path(path)] || r.seen[p.path(src.Path+".format.type")] {
 				continue
 			}
-			k := key{filepath.FromSlash(src.Schema.Path), filepath.Dir(p.Pos(path).File), src.Format}
-			if !filepath.IsAbs(k.name) {
-				k.name = filepath.Join(k.from, k.name)
-			}
+			name, _ := specpath.Resolve(p.Pos(path).File, src.Schema.Path)
+			k := key{name, filepath.Dir(p.Pos(path).File), src.Format}
 			if files[k] == nil {
 				files[k] = readSchemaFile(k.name, k.from, k.format)
 				r.errs = append(r.errs, files[k].errs...)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/exprsyntax"
 	tables "github.com/aggrun/aggrun/internal/files/lookup"
+	"github.com/aggrun/aggrun/internal/files/specpath"
 	"github.com/aggrun/aggrun/internal/files/tablefile"
 )
 
@@ -158,11 +159,8 @@ func (u tableUse) errorf(field, format string, args ...any) Error {
 
 // fileName returns the path of the table from the working directory.
 func (u tableUse) fileName() string {
-	name := filepath.FromSlash(u.File)
-	if filepath.IsAbs(name) {
-		return name
-	}
-	return filepath.Join(filepath.Dir(u.pipeline.Pos(u.path("file")).File), name)
+	name, _ := specpath.Resolve(u.pipeline.Pos(u.path("file")).File, u.File)
+	return name
 }
 
 // columns returns the columns that the lookup's definition names, by the path of their setting.

@@ -129,7 +129,8 @@ func (s *suite) update(t *test, all []result) (changed bool, err error) {
 	for i := range all {
 		text = append(all[i].appendLine(text), '\n')
 	}
-	path, err := filepath.Abs(t.resultsFile)
+	path := t.resultsFile
+	absolute, err := filepath.Abs(path) // only a key, since it leads elsewhere if the working directory is a link
 	if err != nil {
 		return false, err
 	}
@@ -137,11 +138,11 @@ func (s *suite) update(t *test, all []result) (changed bool, err error) {
 		return false, t.resultsAt.errorf("%s contains %s, so --update will not overwrite it; "+
 			"use a separate file for the results", t.resultsFile, has)
 	}
-	if other, ok := s.updated[path]; ok && !bytes.Equal(other.text, text) {
+	if other, ok := s.updated[absolute]; ok && !bytes.Equal(other.text, text) {
 		return false, t.resultsAt.errorf("test %s writes different results to %s; use a separate file for each test",
 			other.by, t.resultsFile)
 	}
-	s.updated[path] = update{t.name, text}
+	s.updated[absolute] = update{t.name, text}
 	if old, err := os.ReadFile(path); err == nil && bytes.Equal(bytes.ReplaceAll(old, []byte("\r\n"), []byte("\n")), text) {
 		return false, nil
 	}

@@ -4,13 +4,13 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/files/specpath"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
@@ -160,8 +160,8 @@ func (p *parser) listOrFile(f place, each func(place)) (file string) {
 	case !p.into(f, &file, want):
 	case file == "":
 		p.wrong(f, want)
-	case !filepath.IsAbs(file):
-		return filepath.Join(filepath.Dir(f.Pos.File), file)
+	default:
+		file, _ = specpath.Resolve(f.Pos.File, file)
 	}
 	return file
 }
