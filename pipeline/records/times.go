@@ -148,8 +148,9 @@ func (d *Decoder) timeAdvice(at, stamp int64) (action string, isMistake bool) {
 	action = fmt.Sprintf("No action is needed if the records really are that old. A number in field %s is read as %s since 1970. "+
 		"If it is an uptime or a placeholder, name another field in source.time, or remove that setting to use the "+
 		"record's timestamp.", field.Field, field.Unit)
-	if !stream.IsUnset(at) {
-		return action, false
+	declaresSpans := d.rows.deriver.source.Spec.Path == "window.from" // Its where cannot read $time.
+	if !stream.IsUnset(at) || declaresSpans {
+		return action, stream.IsUnset(at)
 	}
 	return fmt.Sprintf("%s To leave out only these records, write %s.", action, d.whereTimeIsSet()), true
 }
