@@ -1,6 +1,6 @@
 // Package exprsyntax runs expr's parser on the expressions of a spec. Package expression gives the result its meaning.
-// Package spec, which that package imports, only needs to know which columns of a lookup table are read, and the
-// demo which strings its records should have.
+// Package spec, which that package imports, only needs to know which columns of a lookup table are read, the
+// demo which strings its records should have, and the planner how these are written.
 package exprsyntax
 
 import (
@@ -88,6 +88,36 @@ func (found *constants) Visit(visited *ast.Node) {
 		if _, isNamed := n.Property.(*ast.StringNode); isNamed { // The last string was the b of a.b.
 			*found = (*found)[:len(*found)-1]
 		}
+	}
+}
+
+// Literal is a string constant as it is written, with its quotes and escapes.
+type Literal struct {
+	Offset  int // in bytes of the source
+	Written string
+}
+
+// Literals returns the string constants of an expression, including those that name a field, as in a["b"]. An expression
+// that cannot be parsed has none.
+func Literals(src string) []Literal {
+	root, err := Parse(src)
+	if err != nil {
+		return nil
+	}
+	found := literals{src: []rune(src)}
+	ast.Walk(&root, &found)
+	return found.all
+}
+
+type literals struct {
+	src []rune // The parser counts in runes.
+	all []Literal
+}
+
+func (found *literals) Visit(visited *ast.Node) {
+	if n, isString := (*visited).(*ast.StringNode); isString {
+		at := n.Location()
+		found.all = append(found.all, Literal{len(string(found.src[:at.From])), string(found.src[at.From:at.To])})
 	}
 }
 

@@ -16,6 +16,12 @@ func Hidden(r rune) bool {
 	return r != '\u200c' && r != '\u200d' && unicode.In(r, unicode.Cc, unicode.Cf, unicode.Zl, unicode.Zp, unicode.Noncharacter_Code_Point)
 }
 
+// LooksLikeNothing reports whether a user cannot see c, or takes it for a plain
+// space. Text copied from a web page often has such characters.
+func LooksLikeNothing(c rune) bool {
+	return c != ' ' && (unicode.IsSpace(c) || unicode.Is(unicode.Cf, c))
+}
+
 // Line returns text as one line. Tabs and line breaks become spaces, and other hidden characters U+FFFD.
 func Line(text string) string { return strings.ReplaceAll(Lines(text), "\n", " ") }
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/aggrun/aggrun/internal/files/specpath"
 	"github.com/aggrun/aggrun/internal/report/advice"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/specfields"
@@ -17,12 +18,33 @@ import (
 // and StageFields, because plan and the worker combine those with what the topics show.
 func SpecFindings(plan *planner.Plan, loaded []*planner.Plan) []finding.Finding {
 	return slices.Concat(TableWarnings(plan), planner.PriceWarnings(plan), SliceWarnings(plan, loaded),
-		ExpressionFindings(plan), ignoredSettings(planner.Open(plan)))
+		ExpressionFindings(plan), ignoredSettings(planner.Open(plan)), ignoredZones(planner.Open(plan)), ambiguousFiles(plan.Spec))
+}
+
+// ambiguousFiles warns of the paths of tables and schemas that lead to two files, because the spec's folder is a link.
+func ambiguousFiles(p spec.Pipeline) (found []finding.Finding) {
+	check := func(path, name string) {
+		if read, shadowed := specpath.Resolve(p.Pos(path).File, name); shadowed != "" {
+			f := finding.New(finding.FileAmbiguous, "The folder of this spec is reached through a link, so %s can mean two "+
+				"files. aggrun reads %s, which is beside the link, and not %s. Remove the one that you do not mean, or write "+
+				"an absolute path.", name, read, shadowed)
+			found = append(found, f.At(p, path).Keyed(path))
+		}
+	}
+	for _, source := range p.AllSources() {
+		for _, l := range source.Lookups {
+			check(source.Path+".lookup."+l.Name+".file", l.File)
+		}
+		if source.Schema != nil {
+			check(source.Path+".format.schema", source.Schema.Path)
+		}
+	}
+	return found
 }
 
 // ExpressionFindings returns the part of SpecFindings that is about expressions.
 func ExpressionFindings(plan *planner.Plan) []finding.Finding {
-	return slices.Concat(negationWarnings(plan), expectWarnings(plan), extractNotes(plan))
+	return slices.Concat(negationWarnings(plan), expectWarnings(plan), extractNotes(plan), planner.InvisibleNotes(plan))
 }
 
 // negationWarnings returns the warnings about expressions whose leading ! YAML has dropped.
@@ -106,6 +128,19 @@ func ignoredSettings(plan planner.Opened) (found []finding.Finding) {
 	for _, m := range all {
 		if m.when && specfields.IsSet(p, m.path) {
 			found = append(found, Ignored(p, m.path, "%s. Remove it.", m.why).Advising(p.Advise(advice.Remove(m.path))))
+		}
+	}
+	return found
+}
+
+// ignoredZones warns of a time.timezone beside an event time that is derived as a number.
+func ignoredZones(plan planner.Opened) (found []finding.Finding) {
+	for _, s := range plan.Sources {
+		i := s.TimeIndex()
+		if i >= 0 && s.Derived[i].Kind == expression.Number && s.Spec.Time.Timezone != nil {
+			found = append(found, Ignored(plan.Spec, s.Spec.Path+".time.timezone", "derived field %s is a Unix time, and epoch "+
+				"reads a time without an offset as UTC. If your times are local, derive the string without epoch. Otherwise "+
+				"remove timezone.", s.Spec.Time.Field))
 		}
 	}
 	return found
