@@ -51,7 +51,7 @@ func (d *Decoder) compareTimes() {
 	}
 	d.watchShift()
 	place := 0
-	var ancient []timedRow
+	var passes []float64
 	for row, offset := range b.Offsets {
 		for rs.from[place].Offset < offset {
 			place++
@@ -60,30 +60,17 @@ func (d *Decoder) compareTimes() {
 		if stream.Leads(at, stamp) {
 			b.Leading = append(b.Leading, row)
 		}
-		if isAncient(at, stamp) && rs.topic.health.ancient.isDue(rs.now) {
-			ancient = append(ancient, timedRow{row, stamp})
+		isAncient := at < recent && (at < stream.Seventies || stamp > at+decades)
+		if !isAncient || rs.err != nil || !rs.topic.health.ancient.isDue(rs.now) {
+			continue
+		}
+		if passes == nil {
+			passes = rs.passes()
+		}
+		if passes == nil || passes[row] == 1 { // A row that where leaves out is in no window.
+			d.warnOfTime(row, stamp)
 		}
 	}
-	if len(ancient) == 0 || rs.err != nil {
-		return
-	}
-	passes := rs.passes()
-	for _, a := range ancient {
-		if passes == nil || passes[a.row] == 1 { // A row that where leaves out is in no window.
-			d.warnOfTime(a.row, a.stamp)
-			return
-		}
-	}
-}
-
-// timedRow is a row of a batch, with the timestamp of its record in ns.
-type timedRow struct {
-	row   int
-	stamp int64
-}
-
-func isAncient(at, stamp int64) bool {
-	return at < recent && (at < stream.Seventies || stamp > at+decades)
 }
 
 // watchShift reports event times that seem to be in another time zone. The first and
@@ -148,19 +135,16 @@ func (d *Decoder) timeAdvice(at, stamp int64) (action string, isMistake bool) {
 	action = fmt.Sprintf("No action is needed if the records really are that old. A number in field %s is read as %s since 1970. "+
 		"If it is an uptime or a placeholder, name another field in source.time, or remove that setting to use the "+
 		"record's timestamp.", field.Field, field.Unit)
-	declaresSpans := d.rows.deriver.source.Spec.Path == "window.from" // Its where cannot read $time.
-	if !stream.IsUnset(at) || declaresSpans {
+	source := d.rows.deriver.source.Spec
+	if !stream.IsUnset(at) || source.Path == "window.from" { // Spans have no $time.
 		return action, stream.IsUnset(at)
 	}
-	return fmt.Sprintf("%s To leave out only these records, write %s.", action, d.whereTimeIsSet()), true
-}
-
-// whereTimeIsSet returns the advice to add a condition to where that leaves out the times before stream.Seventies.
-func (d *Decoder) whereTimeIsSet() advice.Advice {
-	source := d.rows.deriver.source.Spec
-	condition := `$time >= epoch("1980-01-01")`
+	condition, caveat := `$time >= epoch("1980-01-01")`, ""
 	if source.Where != "" {
 		condition = "(" + strings.TrimSpace(source.Where) + ") && " + condition
+		caveat = " If the present condition leaves out records that have no time, test the field instead of $time, " +
+			"or they become bad records."
 	}
-	return d.serde.plan.Spec.Advise(advice.Set(source.Path+".where", condition))
+	where := d.serde.plan.Spec.Advise(advice.Set(source.Path+".where", condition))
+	return fmt.Sprintf("%s To leave out only the old records, write %s.%s", action, where, caveat), true
 }

@@ -84,8 +84,8 @@ type Sink struct {
 	Settings   cluster.Settings // with its size limit; empty unless it exists
 	Registered *codec.Schema    // the latest of its subject; nil if there is none, or Schema is not known
 	Schema     *codec.Schema    // of the results; nil for plain JSON, and while no field is known
-	Oldest     int64            // at a first start, the first event time in its sources, ns; else None
-	earliest   int64            // like Oldest, which passes over unset times (stream.IsUnset) if there are others, but with these
+	Oldest     int64            // at a first start, the first event time in its sources that is not unset, ns; else None
+	earliest   int64            // like Oldest, but it may be unset (stream.IsUnset), which Oldest is only if all times are
 
 	// These are set only for a pipeline with an export, and are nil if nothing is known. Described has what schemas say
 	// about the results, and Sampled also what the last records show.
