@@ -53,14 +53,9 @@ func daysAdvice(s string) string {
 
 // ParseStart parses the value of start. It accepts "earliest", "latest", a time in RFC 3339 such as
 // "2026-01-31T12:00:00Z", or an age such as "-1h". A time may have a space in place of the T, and an offset without a
-// colon. It is returned in UTC. A date, or a time without an offset, is read as UTC too, whereas [Load] reads it in the
-// time zone of the pipeline's windows.
-func ParseStart(s string) (Start, error) { return parseStartIn(time.UTC, s) }
-
-func parseStartIn(zone *time.Location, s string) (Start, error) {
-	if clock, ok := zones.ParseLocal(s); ok {
-		return Start{Kind: StartTime, Time: zones.FirstShowing(clock, zone)}, nil
-	}
+// colon. It is returned in UTC. It refuses a date or a local time, which only [Load] can read, because their meaning
+// depends on the time zone of the pipeline's windows.
+func ParseStart(s string) (Start, error) {
 	switch kind := StartKind(s); kind {
 	case StartEarliest, StartLatest:
 		return Start{Kind: kind}, nil
@@ -76,5 +71,17 @@ func parseStartIn(zone *time.Location, s string) (Start, error) {
 		}
 	}
 	return Start{}, errors.New("found " + strconv.Quote(s) +
-		", but expected earliest, latest, a date, a time such as 2026-01-31T12:00:00Z, or an age such as -1h" + daysAdvice(s))
+		", but expected earliest, latest, a time such as 2026-01-31T12:00:00Z, or an age such as -1h" + daysAdvice(s))
+}
+
+// parseStartIn is like ParseStart, but also reads a date or a local time in a zone.
+func parseStartIn(zone *time.Location, s string) (Start, error) {
+	if clock, ok := zones.ParseLocal(s); ok {
+		return Start{Kind: StartTime, Time: zones.FirstShowing(clock, zone)}, nil
+	}
+	if start, err := ParseStart(s); err == nil {
+		return start, nil
+	}
+	return Start{}, errors.New("found " + strconv.Quote(s) +
+		", but expected earliest, latest, a date, a time such as 2026-01-31T12:00:00Z, or an age such as -1h")
 }

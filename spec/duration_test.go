@@ -59,7 +59,6 @@ func TestParseStart(t *testing.T) {
 		"latest":                    {Kind: StartLatest},
 		"-1h":                       {Kind: StartAgo, Ago: time.Hour},
 		"-1d12h":                    {Kind: StartAgo, Ago: 36 * time.Hour},
-		"2026-01-31":                {Kind: StartTime, Time: time.Date(2026, 1, 31, 0, 0, 0, 0, time.UTC)},
 		"2026-01-31T12:00:00Z":      {Kind: StartTime, Time: time.Date(2026, 1, 31, 12, 0, 0, 0, time.UTC)},
 		"2026-01-31T12:00:00.5Z":    {Kind: StartTime, Time: time.Date(2026, 1, 31, 12, 0, 0, 5e8, time.UTC)},
 		"2026-01-31T12:00:00-01:00": {Kind: StartTime, Time: time.Date(2026, 1, 31, 13, 0, 0, 0, time.UTC)},
@@ -68,7 +67,7 @@ func TestParseStart(t *testing.T) {
 			t.Errorf("%q: got %v, %v", text, got, err)
 		}
 	}
-	for _, text := range []string{"", "time", "ago", "1h", "--1h", "-0s", "-", "now", "2026-02-30", "2026-02-30T00:00:00Z"} {
+	for _, text := range []string{"", "time", "ago", "1h", "--1h", "-0s", "-", "now", "2026-01-31", "2026-01-31T12:00:00", "2026-02-30T00:00:00Z"} {
 		if got, err := ParseStart(text); err == nil {
 			t.Errorf("%q: got %v", text, got)
 		}
