@@ -133,15 +133,21 @@ func ignoredSettings(plan planner.Opened) (found []finding.Finding) {
 	return found
 }
 
-// ignoredZones warns of a time.timezone beside an event time that is derived as a number.
+// ignoredZones warns of a time zone beside a time that is derived with epoch.
 func ignoredZones(plan planner.Opened) (found []finding.Finding) {
-	for _, s := range plan.Sources {
-		i := s.TimeIndex()
-		if i >= 0 && s.Derived[i].Kind == expression.Number && s.Spec.Time.Timezone != nil {
-			found = append(found, Ignored(plan.Spec, s.Spec.Path+".time.timezone", "derived field %s is a Unix time, and epoch "+
+	check := func(path string, s *planner.Source) {
+		if planner.TimeIsFromEpoch(s) && s.Spec.Time.Timezone != nil {
+			found = append(found, Ignored(plan.Spec, path+".timezone", "derived field %s is a Unix time, and epoch "+
 				"reads a time without an offset as UTC. If your times are local, derive the string without epoch. Otherwise "+
 				"remove timezone.", s.Spec.Time.Field))
 		}
+	}
+	for _, s := range plan.Sources {
+		check(s.Spec.Path+".time", s)
+	}
+	if spans := plan.Spans; spans != nil {
+		check("window.start", planner.Open(spans.Start).Sources[0])
+		check("window.end", planner.Open(spans.End).Sources[0])
 	}
 	return found
 }
