@@ -22,8 +22,9 @@ func InvisibleNotes(p *Plan) (found []finding.Finding) {
 			}
 			c, _ := utf8.DecodeRuneInString(literal.Written[at:])
 			f := finding.New(finding.SettingIgnored, "This string contains the character %U, which is invisible or looks like "+
-				"a space, so it differs from the text that you see. Type the string again, or write the character as %s "+
-				"between double quotes if you mean it.", c, strings.Trim(strconv.QuoteRuneToASCII(c), "'"))
+				"a space, so it differs from the text that you see. Type the string again. If you mean the character, write it "+
+				"as %s, or as \\%[2]s if the whole expression is in double quotes. A string in backticks has no escapes.",
+				c, strings.Trim(strconv.QuoteRuneToASCII(c), "'"))
 			f = f.At(p.Spec, e.at).Keyed(e.at, literal.Written)
 			f.Pos = p.Spec.ErrorAt(e.at, literal.Offset+at, "").Pos
 			f.Severity = finding.Note
