@@ -136,14 +136,16 @@ func (d *Decoder) timeAdvice(at, stamp int64) (action string, isMistake bool) {
 		"If it is an uptime or a placeholder, name another field in source.time, or remove that setting to use the "+
 		"record's timestamp.", field.Field, field.Unit)
 	source := d.rows.deriver.source.Spec
-	if !stream.IsUnset(at) || source.Path == "window.from" { // Spans have no $time.
+	// Spans have no $time. In line protocol and OTLP, it is in another unit, and missing if a row has no time of its own.
+	hasTimeInSeconds := source.Path != "window.from" && !source.Format.HasOwn(spec.OwnTime)
+	if !stream.IsUnset(at) || !hasTimeInSeconds {
 		return action, stream.IsUnset(at)
 	}
 	condition, caveat := `$time >= epoch("1980-01-01")`, ""
 	if source.Where != "" {
 		condition = "(" + strings.TrimSpace(source.Where) + ") && " + condition
-		caveat = " If the present condition leaves out records that have no time, test the field instead of $time, " +
-			"or they become bad records."
+		caveat = " If your where now leaves out records that have no time, they would become bad records, so in that " +
+			"case test the field instead of $time."
 	}
 	where := d.serde.plan.Spec.Advise(advice.Set(source.Path+".where", condition))
 	return fmt.Sprintf("%s To leave out only the old records, write %s.%s", action, where, caveat), true
