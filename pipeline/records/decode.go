@@ -29,7 +29,8 @@ type Decoder struct {
 	mistyped []mistypedValue                  // of the current batch
 	inspector
 
-	conversions *conversions.Check // nil until checkRounding needs it
+	conversions  *conversions.Check // nil until checkRounding needs it
+	ancientLooks map[string]budget  // by topic; limits the rows for which compareTimes evaluates where
 }
 
 // frames are what a decoder has learnt about the records of one topic.
@@ -45,6 +46,7 @@ type frames struct {
 func (s *Serde) NewDecoder() *Decoder {
 	d := &Decoder{serde: s, plain: map[*planner.Layout]plainDecoder{}, own: map[writerSchema]ownDecoder{}, frames: map[string]frames{}}
 	d.rows.join, d.met, d.shifts = d.join, map[registry.ID]*decoder{}, map[string]*stream.Shift{}
+	d.ancientLooks = map[string]budget{}
 	return d
 }
 

@@ -50,6 +50,9 @@ func (d *Decoder) compareTimes() {
 		return
 	}
 	d.watchShift()
+	// Finding out whether where leaves a row out means evaluating it a second time, so a busy topic is only sampled.
+	looks := d.ancientLooks[rs.topic.name]
+	mayWarn := rs.err == nil && rs.topic.health.ancient.isDue(rs.now) && looks.allows(rs.now)
 	place := 0
 	var passes []float64
 	for row, offset := range b.Offsets {
@@ -61,14 +64,17 @@ func (d *Decoder) compareTimes() {
 			b.Leading = append(b.Leading, row)
 		}
 		isAncient := at < recent && (at < stream.Seventies || stamp > at+decades)
-		if !isAncient || rs.err != nil || !rs.topic.health.ancient.isDue(rs.now) {
+		if !isAncient || !mayWarn {
 			continue
 		}
 		if passes == nil {
 			passes = rs.passes()
+			looks.spend(rs.now, time.Duration(len(passes))*rowCost, mostSavedRows*rowCost)
+			d.ancientLooks[rs.topic.name] = looks
 		}
 		if passes == nil || passes[row] == 1 { // A row that where leaves out is in no window.
 			d.warnOfTime(row, stamp)
+			mayWarn = false
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -40,4 +41,35 @@ func TestLocalTimesInAnotherZoneAreWarnedOf(t *testing.T) {
 			t.Errorf("%s: want %q once in the log:\n%s", c.source, c.want, &log)
 		}
 	}
+}
+
+// A where that leaves out unset times ends the warning. It must not be evaluated twice for every batch from then on, so
+// a busy topic is only sampled.
+func TestAncientRowsThatAreLeftOutAreSampled(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const leftOut, kept = `{"ts": 0, "site": "b"}`, `{"ts": 0, "site": "a"}`
+		f := newTraffic(t, `format: json, time: ts, where: 'site == "a"'`, "aggregates: {n: count()}")
+		var log strings.Builder
+		f.serde = New(f.serde.plan, []*registry.Client{nil}, nil, slog.New(slog.NewTextHandler(&log, nil)))
+		expect := func(warnings int, when string) {
+			t.Helper()
+			if got := strings.Count(log.String(), "code=times-ancient"); got != warnings {
+				t.Fatalf("%s: got %d warnings, want %d\n%s", when, got, warnings, &log)
+			}
+		}
+
+		f.batch(mostSavedRows+1, time.Now(), leftOut)
+		f.batch(1, time.Now(), kept)
+		expect(0, "directly after a large batch")
+
+		f.to.Topic = "u"
+		f.batch(1000, time.Now(), leftOut)
+		f.batch(1, time.Now(), kept)
+		expect(1, "after a small batch of another topic")
+
+		time.Sleep(time.Second)
+		f.to.Topic = "t"
+		f.batch(1, time.Now(), kept)
+		expect(2, "a second later")
+	})
 }
