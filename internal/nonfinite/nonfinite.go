@@ -1,5 +1,5 @@
-// Package nonfinite recognizes NaN and the infinities, which JSON does not have and programs write all the same. They are
-// missing values, both in records and in lookup tables.
+// Package nonfinite recognizes NaN and the infinities, which JSON does not have and programs write all the same. In
+// records, they are all missing values. In lookup tables only NaN is, because an infinity is the bound of an open range.
 package nonfinite
 
 import "bytes"
@@ -36,7 +36,25 @@ func WordEnd(b []byte, at int) int {
 
 // Strict returns a copy of a text with null for each NaN and infinity that has no quotes, so that any parser of JSON
 // reads it.
-func Strict(text []byte) (strict []byte) {
+func Strict(text []byte) []byte {
+	return replace(text, func([]byte) string { return "null" })
+}
+
+// StrictTable is like Strict, but puts an infinity in quotes, so that a lookup table reads it as it does in a CSV file.
+func StrictTable(text []byte) []byte {
+	return replace(text, func(word []byte) string {
+		isInfinite := bytes.Contains(bytes.ToLower(word), []byte("inf")) || bytes.HasSuffix(word, []byte("∞"))
+		switch {
+		case !isInfinite:
+			return "null"
+		case word[0] == '-':
+			return `"-Infinity"`
+		}
+		return `"Infinity"`
+	})
+}
+
+func replace(text []byte, with func(word []byte) string) (strict []byte) {
 	copied := 0
 	for at := 0; at < len(text); {
 		switch from := at; text[at] {
@@ -48,7 +66,7 @@ func Strict(text []byte) (strict []byte) {
 			at = WordEnd(text, from+1)
 			if IsWord(text[from:at]) {
 				strict = append(strict, text[copied:from]...)
-				strict = append(strict, "null"...)
+				strict = append(strict, with(text[from:at])...)
 				copied = at
 			}
 		}

@@ -39,7 +39,7 @@ var errNotUTF8 = errors.New("the row is not valid UTF-8. Save the file as UTF-8,
 func parseJSON(in *bufio.Reader, path string, o Options) (*Reading, error) {
 	head, _ := in.Peek(in.Size()) // the next read returns the error
 	first, rest, _ := bytes.Cut(bytes.TrimSpace(head), []byte("\n"))
-	hasSeveralRows := len(rest) > 0 && json.Valid(nonfinite.Strict(first))
+	hasSeveralRows := len(rest) > 0 && json.Valid(nonfinite.StrictTable(first))
 	if !bytes.HasPrefix(first, []byte("{")) || hasSeveralRows {
 		return forAll(parseRows(in, path))
 	}
@@ -47,7 +47,7 @@ func parseJSON(in *bufio.Reader, path string, o Options) (*Reading, error) {
 	if err != nil {
 		return nil, err
 	}
-	text = nonfinite.Strict(text)
+	text = nonfinite.StrictTable(text)
 	if json.Valid(text) {
 		return parseObject(text, path, o)
 	}
@@ -69,7 +69,7 @@ func parseRows(in io.Reader, path string) (*lookup.Table, error) {
 		if err != nil {
 			return nil, LineError{line, err}
 		}
-		value = nonfinite.Strict(value)
+		value = nonfinite.StrictTable(value)
 		if !json.Valid(value) {
 			return nil, syntaxError(line, value)
 		}
