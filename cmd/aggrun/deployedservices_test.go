@@ -21,6 +21,10 @@ func TestDeployedUnit(t *testing.T) {
 	for _, line := range capturesIn(t, textsOf(t, path)[0], `(?m)^Exec\w+=/usr/local/bin/aggrun (.*)`) {
 		expectCommand(t, path, strings.Fields(line))
 	}
+	// A reload can come before the process has a handler, and systemd takes an end by SIGHUP for a clean exit.
+	if !strings.Contains(textsOf(t, path)[0], "\nRestartForceExitStatus=SIGHUP\n") {
+		t.Error("the unit does not restart a worker that SIGHUP has ended")
+	}
 }
 
 func TestDeployedComposeFile(t *testing.T) {
