@@ -3,9 +3,11 @@ package cluster
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"sync/atomic"
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/batchbuffers"
+	"github.com/klauspost/compress/zstd"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -47,6 +49,9 @@ func (d *Decompressor) Decompress(batch []byte, codec kgo.CompressionCodecType) 
 	if d.brought.Load() >= FetchMost {
 		return nil, ErrEnough
 	}
+	if codec == kgo.CodecZstd {
+		batch = withSmallWindow(batch)
+	}
 	if buffers := d.buffers.Load(); buffers != nil {
 		text, err = buffers.Decompress(batch, codec, d.Decompressor)
 	} else {
@@ -54,6 +59,25 @@ func (d *Decompressor) Decompress(batch []byte, codec kgo.CompressionCodecType) 
 	}
 	d.brought.Add(int64(len(text)))
 	return text, err
+}
+
+// withSmallWindow returns a batch of zstd whose header announces a window of at most MaxBatch.
+//
+// The window says how far back the content may refer to itself. Java's producer announces 64 MiB at level 21, however
+// small the batch is, and the decoder refuses a window beyond its limit on the output. Content within that limit cannot
+// refer back any further, so the smaller window changes nothing in it. The checksum of zstd does not cover the header.
+func withSmallWindow(batch []byte) []byte {
+	const (
+		windowAt = 5              // the index of the Window_Descriptor of RFC 8878
+		window   = (25 - 10) << 3 // its value for 2^25 bytes, which is MaxBatch
+	)
+	var header zstd.Header
+	if header.Decode(batch) != nil || header.WindowSize <= MaxBatch {
+		return batch
+	}
+	batch = slices.Clone(batch)
+	batch[windowAt] = window
+	return batch
 }
 
 // Polled resets the count: the worker now has what was brought.

@@ -3,6 +3,7 @@ package cluster
 import (
 	"bytes"
 	"errors"
+	"slices"
 	"testing"
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/batchbuffers"
@@ -67,5 +68,43 @@ func TestOnlyHooksOfRecordsPreventBuffers(t *testing.T) {
 			t.Errorf("%T: got %v", hook, got)
 		}
 		consumer.Close()
+	}
+}
+
+// zstdRuns returns a frame that does not state its size, as Java's producer writes it. It has a window of 2^windowLog
+// bytes, and blocks that each repeat the letter x 128 Ki times.
+func zstdRuns(windowLog byte, blocks int) []byte {
+	frame := []byte{0x28, 0xb5, 0x2f, 0xfd, 0, (windowLog - 10) << 3}
+	frame = append(frame, bytes.Repeat([]byte{0x02, 0x00, 0x10, 'x'}, blocks)...)
+	frame[len(frame)-4] |= 1 // This marks the last block.
+	return frame
+}
+
+// The levels 20, 21 and 22 announce windows of 2^25, 2^26 and 2^27 bytes, however small the batch is.
+func TestZstdWindowDoesNotLimitABatch(t *testing.T) {
+	const blockSize = 128 << 10
+	d, err := NewDecompressor()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, buffers := range []*batchbuffers.Pool{nil, {}} {
+		d.buffers.Store(buffers)
+		for _, windowLog := range []byte{25, 26, 27, 31} {
+			batch := zstdRuns(windowLog, 2)
+			sent := slices.Clone(batch)
+			content, err := d.Decompress(batch, kgo.CodecZstd)
+			if err != nil || !bytes.Equal(content, bytes.Repeat([]byte("x"), 2*blockSize)) {
+				t.Errorf("a window of 2^%d: %d bytes, %v", windowLog, len(content), err)
+			}
+			if !bytes.Equal(batch, sent) {
+				t.Errorf("a window of 2^%d: the batch was changed", windowLog)
+			}
+		}
+	}
+	if content, err := d.Decompress(zstdRuns(27, MaxBatch/blockSize), kgo.CodecZstd); err != nil || len(content) != MaxBatch {
+		t.Errorf("at the limit of a batch: %d bytes, %v", len(content), err)
+	}
+	if _, err := d.Decompress(zstdRuns(27, MaxBatch/blockSize+1), kgo.CodecZstd); !errors.Is(err, kgo.ErrMaxDecompress) {
+		t.Errorf("beyond the limit of a batch: %v", err)
 	}
 }
