@@ -4,10 +4,12 @@ from collections.abc import Callable
 from functools import partial
 
 import harness
+import postgres
 import table
 from harness import Object, expect
 from job import Job, command_of, day, remaining
 from ledger import Ledger
+from postgres import Database
 from versions import Story
 from workers import delete_records
 
@@ -225,6 +227,41 @@ def expired_rows(job: Job) -> str:
     return "deleted and truncated rows stay away, also after a restart and a restore of the whole database"
 
 
+def other_server(job: Job, flags: list[str]) -> str:
+    """New servers give out the same OIDs, so aggrun_offsets keeps its own. The table does not, because a dump adds keys last."""
+    oids = "SELECT 'aggrun_offsets'::regclass::oid AS offsets, 'usage'::regclass::oid AS usage"
+    ledger = Ledger(job)
+    ledger.close(4)
+    with postgres.server() as first, postgres.server() as second:
+        job.database = Database(first, job.name, history=False)
+        job.url = job.database.url()
+        job.run()
+        job.database.sql(f"DELETE FROM usage WHERE window_end <= '{table.stamp(day(2))}'; UPDATE usage SET total = 0 WHERE customer = 'c1'")
+        [before] = job.database.select(oids)
+        dump = job.database.dump()
+
+        job.database = Database(second, job.name, history=False)
+        job.url = job.database.url()
+        expect(not job.database.load(dump, *flags), "the dump was not loaded")
+        [after] = job.database.select(oids)
+        expect(after["offsets"] == before["offsets"] and after["usage"] != before["usage"], f"the OIDs were {before}, and are {after}")
+        job.database.sql("SET ROLE app; CREATE TABLE spare (LIKE usage INCLUDING ALL)")
+        corrected = [r | {"total": 0} if r["customer"] == "c1" else r for r in ledger.rows(since=2)]
+        ledger.close(1)
+        job.run()
+        job.expect_rows(corrected + ledger.rows(since=4))
+
+        # After another restore, both tables are older than the key of aggrun_offsets.
+        dump = job.database.dump()
+        job.database.recreate()
+        load(job, dump)
+        job.run()
+        job.database.sql("DROP TABLE usage; ALTER TABLE spare RENAME TO usage")
+        job.run()
+        job.expect_rows(ledger.rows())
+    return "a restore on another server rewinds nothing although an OID is the same, but a swap of the table still does"
+
+
 def deleted_and_backfilled(job: Job) -> str:
     """The backfill's results equal the last ones in the updates topic, so only the sink gets them again."""
     story = Story(job, customers=5)
@@ -319,6 +356,8 @@ CASES: dict[str, Callable[[Job], str]] = {
     "restores/table-only": partial(table_only, is_running=True),
     "restores/table-only-stopped": partial(table_only, is_running=False),
     "restores/expired-rows": expired_rows,
+    "restores/other-server": partial(other_server, flags=[]),
+    "restores/other-server-at-once": partial(other_server, flags=["--single-transaction"]),
     "restores/backfilled": deleted_and_backfilled,
     "restores/rewind": rewind_in_place,
     "restores/rewind-gap": rewind_with_gap,

@@ -178,13 +178,34 @@ WITH claimed AS (
 )
 TABLE claimed`
 
-// claim takes or renews the lease that awaitLease has returned.
+// precedesOffsetsKey holds if the table $1 was there, under its name, before aggrun_offsets ($2) got its primary key.
+// The OIDs give the order of creation. The row of the table's type is written again when the table is renamed, so its
+// transaction also shows an older table that was swapped in. OIDs and transaction ids wrap around, but not together.
+const precedesOffsetsKey = `SELECT EXISTS (
+  SELECT FROM pg_catalog.pg_class AS c JOIN pg_catalog.pg_type AS t ON t.oid = c.reltype, pg_catalog.pg_constraint AS k
+  WHERE c.oid = $1 AND k.conrelid = $2 AND k.contype = 'p' AND c.oid < k.oid AND age(t.xmin) >= age(k.xmin))`
+
+// isReplaced reports whether the table has been replaced since a lease was claimed, and aggrun_offsets has not. If both
+// are new, they come from the same dump.
 //
-// If the table has been replaced and aggrun_offsets has not, the offsets do not describe the table's rows, so the feed is
-// rewound. If both are new, they come from the same dump.
+// New servers all count their OIDs from 16384, so a restored aggrun_offsets may have its former OID by chance. But a
+// dump adds the keys after all tables, whereas a table that is replaced alone comes after the key of aggrun_offsets.
+func (s *Store) isReplaced(ctx context.Context, held lease) (bool, error) {
+	if held.offsetsOID != int64(s.existing.offsetsOID) || held.tableOID == int64(s.existing.OID) {
+		return false, nil
+	}
+	isFromSameDump, err := s.Database.holds(ctx, precedesOffsetsKey, s.existing.OID, s.existing.offsetsOID)
+	return !isFromSameDump, err
+}
+
+// claim takes or renews the lease that awaitLease has returned. The offsets do not describe the rows of a table that has
+// been replaced, so the feed is then rewound.
 func (s *Store) claim(ctx context.Context, held lease) error {
+	isReplaced, err := s.isReplaced(ctx, held)
+	if err != nil {
+		return err
+	}
 	tableOID, offsetsOID := int64(s.existing.OID), int64(s.existing.offsetsOID)
-	isReplaced := held.offsetsOID == offsetsOID && held.tableOID != tableOID
 	statement := fmt.Sprintf(claimLease, s.existing.Name.Offsets().SQL(), shapeOf("$4::text"))
 	args := append(s.feedArgs(), held.holder, held.tableOID, tableOID, offsetsOID, isReplaced)
 	isClaimed := false
