@@ -124,7 +124,7 @@ def pooler(job: Job, create: bool) -> str:
         role = prepare_role(job)
         grant(job, role)
     with pgbouncer(job.database.server, role) as port:
-        job.url = job.database.url(role, host="localhost", port=port, options=verified(job.database.server))
+        job.url = job.database.url(role, host="localhost", port=port, options=verified(job.database.server) + "&tcp_user_timeout=90000")
         job.call("plan")
         for n in range(2):
             job.start(f"worker{n}")

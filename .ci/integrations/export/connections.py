@@ -199,15 +199,16 @@ def restrictions(job: Job) -> str:
         server.start()
         for keyword, value, words in [
             ("ssl_min_protocol_version", "TLSv1.3", "refuses the connection: tls: protocol version"),
-            ("sslcrl", server.folder / "revoked.crl", "revoked certificates"),
+            ("sslcrl", server.certificate, "revoked certificates"),
             ("sslcrldir", server.folder, "revoked certificates"),
             ("gssencmode", "require", "encrypts only with TLS"),
             ("require_auth", "md5", "require_auth"),
             ("sslcertmode", "require", "sslcertmode"),
         ]:
-            job.url = job.database.url(options="sslmode=require")
+            mode = f"sslmode=require sslrootcert={server.certificate}"
+            job.url = job.database.url(options=mode.replace(" ", "&"))
             expect_planned(job, words, f"PG{keyword.replace('_', '').upper()}={value}")
-            for url in both_forms(job, f"sslmode=require {keyword}={value}"):
+            for url in both_forms(job, f"{mode} {keyword}={value}"):
                 job.url = url
                 expect_planned(job, words)
     return "no restriction is ignored, whether it is in the connection string or in a variable"

@@ -43,6 +43,7 @@ import tables
 import upgrades
 import upkeep
 import values
+import variables
 import versions
 import writers
 from job import Job, new_job
@@ -101,6 +102,7 @@ CASES: dict[str, Callable[[Job], str]] = {
     "access/certificate": access.wrong_certificate,
     **{f"access/malformed-{name}": partial(access.malformed, template=template) for name, template in access.MALFORMED.items()},
     **connections.CASES,
+    **variables.CASES,
     **plans.CASES,
     **restores.CASES,
     **writers.CASES,

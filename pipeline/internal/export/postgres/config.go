@@ -17,6 +17,9 @@ import (
 
 func parseConfig(text string) (*pgxpool.Config, error) {
 	config, err := pgxpool.ParseConfig(text)
+	if err == nil && isTLSImplied(text, config.ConnConfig) {
+		config, err = pgxpool.ParseConfig(requiringTLS(text))
+	}
 	if err != nil {
 		return nil, explainParse(text, err)
 	}
@@ -44,6 +47,20 @@ func parseConfig(text string) (*pgxpool.Config, error) {
 	// Describing a statement first would wait for its locks before limitLockWait applies.
 	conn.DefaultQueryExecMode = pgx.QueryExecModeExec
 	return config, nil
+}
+
+// urlStart matches a URL up to its host. The password may have a question mark, which does not begin the query.
+var urlStart = regexp.MustCompile(`^postgres(ql)?://([^@/]*@)?`)
+
+// requiringTLS adds sslmode=require to a connection string that has no sslmode. If it has an empty one, that wins, and
+// requiressl then gets the string refused.
+func requiringTLS(text string) string {
+	start := urlStart.FindString(text)
+	if start == "" {
+		return "sslmode=require requiressl=1 " + text
+	}
+	address, query, _ := strings.Cut(text[len(start):], "?")
+	return start + address + "?sslmode=require&requiressl=1&" + query
 }
 
 var errSpecialCharacters = errors.New("has an @ in its host or database name, so its password probably has a special " +

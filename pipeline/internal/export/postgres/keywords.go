@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/netip"
 	"os"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -22,8 +23,8 @@ import (
 // the keywords to the server as settings, which the server refuses. One that restricts TLS or authentication is either
 // enforced or refused here, but never ignored.
 
-// libpqKeywords lacks replication and tcp_user_timeout, which the server understands. An error of apply continues the
-// words "sets KEYWORD, which", and must not quote the value.
+// libpqKeywords lacks replication, which libpq sends to the server too. An error of apply continues the words "sets
+// KEYWORD, which", and must not quote the value.
 var libpqKeywords = []struct {
 	name     string
 	variable string // applies unless the connection string or its service has the keyword; it may be empty
@@ -37,12 +38,13 @@ var libpqKeywords = []struct {
 	{"keepalives_interval", "", keepAlive(func(k *net.KeepAliveConfig, n int) { k.Interval = time.Duration(n) * time.Second })},
 	{"ssl_min_protocol_version", "PGSSLMINPROTOCOLVERSION", (*connector).setMinTLS},
 	{"ssl_max_protocol_version", "PGSSLMAXPROTOCOLVERSION", (*connector).setMaxTLS},
+	{"tcp_user_timeout", "", (*connector).setUserTimeout},
 
 	// These are refused wherever they would restrict the connection.
 	{"gssencmode", "PGGSSENCMODE", (*connector).checkGSS},
 	{"requirepeer", "PGREQUIREPEER", (*connector).checkPeer},
-	{"requiressl", "PGREQUIRESSL", (*connector).checkRequireSSL},
-	{"sslcrl", "PGSSLCRL", (*connector).checkRevocations},
+	{"requiressl", "", (*connector).checkRequireSSL}, // PGREQUIRESSL is a default for sslmode; see isTLSImplied.
+	{"sslcrl", "PGSSLCRL", (*connector).checkRevocationFile},
 	{"sslcrldir", "PGSSLCRLDIR", (*connector).checkRevocations},
 
 	{"oauth_client_id", "", refuseKeyword},
@@ -64,15 +66,20 @@ var libpqKeywords = []struct {
 type connector struct {
 	conn *pgx.ConnConfig
 	// attempts are the ways in which pgx tries to connect. With sslmode=prefer, each host has one with TLS and one without.
-	attempts  []*pgconn.FallbackConfig
-	tls       []*tls.Config // of the attempts that have one
-	keepAlive net.KeepAliveConfig
+	attempts []*pgconn.FallbackConfig
+	tls      []*tls.Config // of the attempts that have one
+	dialer   net.Dialer
+}
+
+func attemptsOf(conn *pgx.ConnConfig) []*pgconn.FallbackConfig {
+	return append([]*pgconn.FallbackConfig{{Host: conn.Host, TLSConfig: conn.TLSConfig}}, conn.Fallbacks...)
 }
 
 // applyKeywords takes libpqKeywords out of the settings for the server, and applies them.
 func applyKeywords(conn *pgx.ConnConfig) error {
-	c := &connector{conn: conn, keepAlive: net.KeepAliveConfig{Enable: true}}
-	c.attempts = append([]*pgconn.FallbackConfig{{Host: conn.Host, TLSConfig: conn.TLSConfig}}, conn.Fallbacks...)
+	c := &connector{conn: conn, attempts: attemptsOf(conn)}
+	// The negative KeepAlive turns the probes off unless KeepAliveConfig enables them. pgx limits the time with a context.
+	c.dialer = net.Dialer{KeepAlive: -1, KeepAliveConfig: net.KeepAliveConfig{Enable: true}}
 	for _, attempt := range c.attempts {
 		if attempt.TLSConfig != nil {
 			c.tls = append(c.tls, attempt.TLSConfig)
@@ -98,10 +105,7 @@ func applyKeywords(conn *pgx.ConnConfig) error {
 	if len(refusals) > 0 {
 		return errors.New(strings.Join(refusals, ". It also "))
 	}
-
-	// The negative KeepAlive turns the probes off unless KeepAliveConfig enables them. pgx limits the time with a context.
-	dialer := &net.Dialer{KeepAlive: -1, KeepAliveConfig: c.keepAlive}
-	conn.DialFunc = dialer.DialContext
+	conn.DialFunc = c.dialer.DialContext
 	return nil
 }
 
@@ -117,9 +121,20 @@ func keepAlive(set func(*net.KeepAliveConfig, int)) func(*connector, string) err
 		if err != nil {
 			return errors.New("has to be a whole number, and not negative")
 		}
-		set(&c.keepAlive, int(n))
+		set(&c.dialer.KeepAliveConfig, int(n))
 		return nil
 	}
+}
+
+// setUserTimeout takes milliseconds, as libpq does. The server has a setting of the same name, which gets any other
+// value, such as 30s.
+func (c *connector) setUserTimeout(value string) error {
+	if milliseconds, err := strconv.ParseInt(value, 10, 32); err == nil {
+		limitUnacknowledged(&c.dialer, max(int(milliseconds), 0))
+	} else {
+		c.conn.RuntimeParams["tcp_user_timeout"] = value
+	}
+	return nil
 }
 
 func (c *connector) setFallbackName(name string) error {
@@ -187,16 +202,49 @@ func (c *connector) checkPeer(string) error {
 	return nil
 }
 
+func isPlainTCP(attempt *pgconn.FallbackConfig) bool {
+	return attempt.TLSConfig == nil && !usesSocket(attempt)
+}
+
 func (c *connector) checkRequireSSL(value string) error {
-	isPlain := func(a *pgconn.FallbackConfig) bool { return a.TLSConfig == nil && !usesSocket(a) }
-	if value != "0" && slices.ContainsFunc(c.attempts, isPlain) {
+	if value != "0" && slices.ContainsFunc(c.attempts, isPlainTCP) {
 		return errors.New("is obsolete. Write sslmode=require instead")
 	}
 	return nil
 }
 
+// modeKeyword matches a keyword that sets the sslmode, in either form of a connection string.
+var modeKeyword = regexp.MustCompile(`(^|[?&\s])(sslmode|requiressl)\s*=\s*'?\w`)
+
+// isTLSImplied reports whether PGREQUIRESSL turns the default sslmode into require. As in libpq, its value has to begin
+// with 1, and any other source of an sslmode wins. conn is what pgx has made of the connection string text.
+//
+// pgx does not say where the sslmode came from, so a service that sets prefer cannot be told from the default.
+func isTLSImplied(text string, conn *pgx.ConnConfig) bool {
+	hasMode := modeKeyword.MatchString(text) || os.Getenv("PGSSLMODE") != ""
+	if hasMode || !strings.HasPrefix(os.Getenv("PGREQUIRESSL"), "1") {
+		return false
+	}
+	attempts := slices.DeleteFunc(attemptsOf(conn), usesSocket)
+	isPrefer := slices.ContainsFunc(attempts, isPlainTCP) && !isPlainTCP(attempts[0])
+	return isPrefer
+}
+
+// checkRevocationFile passes over a file that does not exist, as libpq does. A missing sslcrldir is not passed over.
+func (c *connector) checkRevocationFile(path string) error {
+	if _, err := os.Stat(path); errors.Is(err, os.ErrNotExist) {
+		return nil
+	}
+	return c.checkRevocations(path)
+}
+
+// checkRevocations accepts a connection that has no root certificates, because libpq then reads no revocations either.
 func (c *connector) checkRevocations(string) error {
-	if len(c.tls) > 0 {
+	hasRoots := func(config *tls.Config) bool {
+		usesSystemRoots := !config.InsecureSkipVerify || config.VerifyPeerCertificate != nil
+		return config.RootCAs != nil || usesSystemRoots
+	}
+	if slices.ContainsFunc(c.tls, hasRoots) {
 		return errors.New("aggrun does not support. Remove it only if you can do without the check for revoked certificates")
 	}
 	return nil

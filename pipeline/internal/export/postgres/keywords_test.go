@@ -2,6 +2,8 @@ package postgres
 
 import (
 	"crypto/tls"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -15,14 +17,16 @@ func bothForms(settings string) []string {
 }
 
 func TestKeywordsOfTheClientDoNotReachTheServer(t *testing.T) {
+	t.Setenv("HOME", t.TempDir()) // A ~/.postgresql/root.crt would make sslcrl count.
 	for _, settings := range []string{
 		"port=1 passfile=/none connect_timeout=3 target_session_attrs=primary load_balance_hosts=random hostaddr=::1",
 		"keepalives=0 keepalives_idle=1 keepalives_interval=2 keepalives_count=3 fallback_application_name=x",
+		"tcp_user_timeout=90000", "tcp_user_timeout=-1",
 		"sslmode=require requiressl=1 sslnegotiation=direct sslcompression=1 sslsni=0 sslcertmode=allow sslpassword=x",
 		"ssl_min_protocol_version=TLSv1 ssl_max_protocol_version=tlsv1.3 min_protocol_version=3.0 max_protocol_version=latest",
 		"gssencmode=prefer gsslib=gssapi gssdelegation=0 krbsrvname=x require_auth=md5 channel_binding=require",
 		"sslmode=disable sslcrl=x sslcrldir=x requiressl=0 requirepeer=x",
-		"sslcrl=",
+		"sslcrl=", "sslmode=require sslcrl=keywords.go sslcrldir=.", "sslmode=verify-full sslcrl=/none",
 	} {
 		for _, text := range bothForms(settings) {
 			config, err := parseConfig(text)
@@ -43,12 +47,12 @@ func TestRefusedKeywordsAreNamed(t *testing.T) {
 		"gssencmode=require", "requiressl=1", "requirepeer=hunter host=/none",
 		"hostaddr=127.0.0.1 host=/none", "hostaddr=127.0.0.1 host=a,b", "hostaddr=127.0.0.1,::1",
 		"ssl_max_protocol_version=TLSv1.1", "ssl_max_protocol_version=TLSv1.2 ssl_min_protocol_version=TLSv1.3",
-		"sslrootcert=keywords.go",
+		"sslrootcert=keywords.go", "sslcrl=keywords.go sslmode=verify-full", "sslcrldir=hunter sslmode=verify-ca",
 	}
 	for name := range strings.FieldsSeq(`channel_binding connect_timeout gssencmode hostaddr keepalives keepalives_count
 		keepalives_idle keepalives_interval max_protocol_version min_protocol_version oauth_client_id oauth_client_secret
 		oauth_issuer oauth_scope pool_max_conns port require_auth scram_client_key scram_server_key service
-		ssl_max_protocol_version ssl_min_protocol_version sslcert sslcertmode sslcrl sslcrldir sslkey sslkeylogfile sslmode
+		ssl_max_protocol_version ssl_min_protocol_version sslcert sslcertmode sslkey sslkeylogfile sslmode
 		target_session_attrs`) {
 		refused = append(refused, name+"=hunter")
 	}
@@ -65,11 +69,11 @@ func TestRefusedKeywordsAreNamed(t *testing.T) {
 
 func TestRefusedVariablesAreAllNamed(t *testing.T) {
 	variables := strings.Fields(`PGSSLMINPROTOCOLVERSION PGSSLMAXPROTOCOLVERSION PGGSSENCMODE PGREQUIREPEER
-		PGREQUIRESSL PGSSLCRL PGSSLCRLDIR`)
+		PGSSLCRL PGSSLCRLDIR`)
 	for _, variable := range variables {
-		t.Setenv(variable, "1")
+		t.Setenv(variable, "keywords.go")
 	}
-	_, err := parseConfig("host=localhost,/none")
+	_, err := parseConfig("host=localhost,/none sslmode=verify-full")
 	for _, variable := range variables {
 		if err == nil || !strings.Contains(err.Error(), variable+",") {
 			t.Errorf("got %v, want %s", err, variable)
@@ -87,5 +91,72 @@ func TestKeywordOverridesItsVariableForEveryHost(t *testing.T) {
 		if got.MinVersion != tls.VersionTLS13 {
 			t.Errorf("%s: got %s", got.ServerName, tls.VersionName(got.MinVersion))
 		}
+	}
+}
+
+// The check connections/variables compares these rules with psql.
+func TestVariableThatRequiresTLS(t *testing.T) {
+	check := func(value, text, want string) {
+		t.Helper()
+		t.Setenv("PGREQUIRESSL", value)
+		config, err := parseConfig(text)
+		if err != nil {
+			t.Errorf("PGREQUIRESSL=%s, %s: %v", value, text, err)
+			return
+		}
+		var got []string
+		for _, attempt := range attemptsOf(config.ConnConfig) {
+			switch {
+			case attempt.TLSConfig == nil:
+				got = append(got, "plain")
+			case attempt.TLSConfig.InsecureSkipVerify:
+				got = append(got, "tls")
+			default:
+				got = append(got, "verified")
+			}
+		}
+		if strings.Join(got, " ") != want {
+			t.Errorf("PGREQUIRESSL=%s, %s: got %s, want %s", value, text, got, want)
+		}
+	}
+	for _, text := range []string{
+		"host=a", "host=a application_name=", "host=a password=sslmode=x",
+		"postgres://a", "postgresql://a/db?", "postgres://a/db?port=1", "postgres://a/db?port=1&", "postgres://u:p?w@a/db",
+	} {
+		check("1", text, "tls")
+		check("10", text, "tls")
+		check("false", text, "tls plain")
+		check("true", text, "tls plain")
+	}
+	check("1", "host=a,/none,b", "tls plain tls")
+	check("1", "host=a sslmode = prefer", "tls plain")
+	check("1", "host=a requiressl=0", "tls plain")
+	check("1", "postgres://a?sslmode=disable", "plain")
+	check("1", "postgres://a?port=1&sslmode=allow", "plain tls")
+
+	for _, text := range []string{"postgres://a?sslmode=", "host=a sslmode=''"} {
+		if _, err := parseConfig(text); err == nil {
+			t.Errorf("%s: an empty sslmode has undone the variable", text)
+		}
+	}
+
+	services := filepath.Join(t.TempDir(), "services")
+	if err := os.WriteFile(services, []byte("[off]\nsslmode=disable\n[full]\nsslmode=verify-full\n[none]\nport=1\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("PGSERVICEFILE", services)
+	check("1", "host=a service=off", "plain")
+	check("1", "host=a service=full", "verified")
+	check("1", "host=a service=none", "tls")
+
+	t.Setenv("PGSSLMODE", "prefer")
+	check("1", "host=a", "tls plain")
+}
+
+// Only the server understands a unit, and earlier releases have sent it every value.
+func TestUserTimeoutWithAUnitIsLeftToTheServer(t *testing.T) {
+	config, err := parseConfig("host=a tcp_user_timeout=1min")
+	if err != nil || config.ConnConfig.RuntimeParams["tcp_user_timeout"] != "1min" {
+		t.Errorf("got %v, %v", config, err)
 	}
 }
