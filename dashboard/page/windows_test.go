@@ -113,3 +113,51 @@ func TestAxisInZone(t *testing.T) {
 		t.Errorf("the marks are %v, want %v as in UTC", got, want)
 	}
 }
+
+// A device has uploaded a day of readings at 12:00, which has made their median age the usual delay of partition 0.
+// Partition 1 has an even longer one, but no open window.
+func TestIdleWindowSaysWhenItCloses(t *testing.T) {
+	uploaded := func(change func(*pipeline.ShardStatus)) status.Pipeline {
+		s := reading("p", 1, 2)
+		shard := &s.Worker.Shards[0]
+		shard.Closed = now.Add(-8*time.Hour - 11*time.Second).UnixNano()
+		shard.Due = now.Add(-8*time.Hour + time.Second).UnixNano()
+		for i, delay := range []time.Duration{8 * time.Hour, 20 * time.Hour} {
+			q := &shard.Partitions[i]
+			q.Idle = true
+			q.Delay = int64(delay)
+			q.Watermark = now.Add(-delay).UnixNano()
+		}
+		shard.Partitions[1].Largest = shard.Partitions[1].Watermark
+		change(shard)
+		return s
+	}
+	check := func(window string, change func(*pipeline.ShardStatus), texts ...string) {
+		t.Helper()
+		text := `pipelines: {p: {source: dome-000, operations: [mean], window: ` + window + `}}`
+		for _, accept := range []string{"text/html", "text/plain"} {
+			shows(t, serving(t, text, nil, uploaded(change)), "/", accept, texts...)
+		}
+	}
+	later := func(shard *pipeline.ShardStatus) {
+		shard.Closed += int64(20 * time.Minute)
+		shard.Due += int64(time.Hour)
+	}
+	const why = "Recent records have usually arrived 8 h after their event time"
+	check("1h", func(*pipeline.ShardStatus) {}, "the window will close by the wall clock in about 11 s.", why)
+	check("1h", later, "in about 1 h.", why)
+	check("{session: 30m}", later, "the next session will close by the wall clock in about 1 h.", why)
+	check("1h", func(shard *pipeline.ShardStatus) { shard.Due = pipeline.None }, "by the wall clock.", "!Recent records")
+
+	// Without a delay, only the end of the window, grace and idle count.
+	check("1h", func(shard *pipeline.ShardStatus) {
+		shard.Closed = now.UnixNano()
+		shard.Due = now.Add(time.Hour + time.Second).UnixNano()
+		shard.Partitions[0].Delay = 0
+		shard.Partitions[0].Largest = now.UnixNano()
+	}, "in about 1 h.", "!Recent records")
+
+	// The windows of an import and of a second stage do not close by the usual delay.
+	check("1h", func(shard *pipeline.ShardStatus) { shard.HistoryDue = now.Add(time.Minute).UnixNano() }, "by the wall clock.", "!Recent records")
+	check("1h", func(shard *pipeline.ShardStatus) { shard.Partitions[0].Watermark = now.UnixNano() }, "by the wall clock.", "!Recent records")
+}
