@@ -293,6 +293,7 @@ var onKafka = []check{
 	script("schemas", ".ci/integrations/schemas.py", "Protobuf and JSON Schema, as Confluent's Python client writes them", "--records 1000", ""),
 	script("serializers", ".ci/integrations/serializers/check.py", "each format and way of carrying a schema id, by Confluent's Python client; full: also by Apicurio's Java serializers", "confluent", ""),
 	script("compacted", ".ci/faults/compacted.py", "exposures and readings in compacted topics, after the cleaner has run, against Python; also outliers, a raised lag and emptied segments", "", ""),
+	script("compressed", ".ci/results/compressed.py", "a live worker on all four codecs, with text groups and unique, against Python; full: also zstd at Java's highest levels", "--minutes 6 live", ""),
 	script("telemetry", ".ci/integrations/telemetry/check.py", "OTLP as the collector's marshalers and an SDK write it; full: also line protocol, for which Telegraf is built", "otlp sdk observed", ""),
 	{
 		name: "peer", doc: "aggrun and Telegraf on one backlog of line protocol, for the table in the benchmarks; needs Linux", pace: alone, kafka: oneBroker, needs: forPython, part: "programs",
