@@ -17,7 +17,7 @@ import (
 
 func parseConfig(text string) (*pgxpool.Config, error) {
 	config, err := pgxpool.ParseConfig(text)
-	if err == nil && isTLSImplied(text, config.ConnConfig) {
+	if err == nil && isTLSImplied(config.ConnConfig) {
 		config, err = pgxpool.ParseConfig(requiringTLS(text))
 	}
 	if err != nil {
@@ -52,15 +52,25 @@ func parseConfig(text string) (*pgxpool.Config, error) {
 // urlStart matches a URL up to its host. The password may have a question mark, which does not begin the query.
 var urlStart = regexp.MustCompile(`^postgres(ql)?://([^@/]*@)?`)
 
-// requiringTLS adds sslmode=require to a connection string that has no sslmode. If it has an empty one, that wins, and
-// requiressl then gets the string refused.
-func requiringTLS(text string) string {
+// withDefault puts a keyword before all others of a connection string, so that it applies unless the string has it too.
+func withDefault(text, name, value string) string {
 	start := urlStart.FindString(text)
 	if start == "" {
-		return "sslmode=require requiressl=1 " + text
+		return name + "='" + value + "' " + text
 	}
 	address, query, _ := strings.Cut(text[len(start):], "?")
-	return start + address + "?sslmode=require&requiressl=1&" + query
+	return start + address + "?" + name + "=" + value + "&" + query
+}
+
+// emptyMode matches an sslmode without a value, which libpq refuses and pgx takes for prefer.
+var emptyMode = regexp.MustCompile(`sslmode\s*=\s*(''|&|$)`)
+
+// requiringTLS makes require the default sslmode. An empty sslmode would undo that, so requiressl then gets it refused.
+func requiringTLS(text string) string {
+	if emptyMode.MatchString(text) {
+		return withDefault(text, "requiressl", "1")
+	}
+	return withDefault(text, "sslmode", "require")
 }
 
 var errSpecialCharacters = errors.New("has an @ in its host or database name, so its password probably has a special " +

@@ -9,7 +9,6 @@ import (
 	"net"
 	"net/netip"
 	"os"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -213,16 +212,13 @@ func (c *connector) checkRequireSSL(value string) error {
 	return nil
 }
 
-// modeKeyword matches a keyword that sets the sslmode, in either form of a connection string.
-var modeKeyword = regexp.MustCompile(`(^|[?&\s])(sslmode|requiressl)\s*=\s*'?\w`)
-
 // isTLSImplied reports whether PGREQUIRESSL turns the default sslmode into require. As in libpq, its value has to begin
-// with 1, and any other source of an sslmode wins. conn is what pgx has made of the connection string text.
+// with 1, and any other source of an sslmode wins.
 //
 // pgx does not say where the sslmode came from, so a service that sets prefer cannot be told from the default.
-func isTLSImplied(text string, conn *pgx.ConnConfig) bool {
-	hasMode := modeKeyword.MatchString(text) || os.Getenv("PGSSLMODE") != ""
-	if hasMode || !strings.HasPrefix(os.Getenv("PGREQUIRESSL"), "1") {
+func isTLSImplied(conn *pgx.ConnConfig) bool {
+	_, hasKeyword := conn.RuntimeParams["requiressl"]
+	if hasKeyword || os.Getenv("PGSSLMODE") != "" || !strings.HasPrefix(os.Getenv("PGREQUIRESSL"), "1") {
 		return false
 	}
 	attempts := slices.DeleteFunc(attemptsOf(conn), usesSocket)

@@ -122,6 +122,7 @@ func TestVariableThatRequiresTLS(t *testing.T) {
 	for _, text := range []string{
 		"host=a", "host=a application_name=", "host=a password=sslmode=x",
 		"postgres://a", "postgresql://a/db?", "postgres://a/db?port=1", "postgres://a/db?port=1&", "postgres://u:p?w@a/db",
+		"host=a password='x sslmode=y'", "host=a password=x&requiressl=0", "postgres://u:p&sslmode=x@a/db",
 	} {
 		check("1", text, "tls")
 		check("10", text, "tls")
@@ -130,11 +131,12 @@ func TestVariableThatRequiresTLS(t *testing.T) {
 	}
 	check("1", "host=a,/none,b", "tls plain tls")
 	check("1", "host=a sslmode = prefer", "tls plain")
+	check("1", "postgres://a?sslmode=prefer", "tls plain")
 	check("1", "host=a requiressl=0", "tls plain")
 	check("1", "postgres://a?sslmode=disable", "plain")
 	check("1", "postgres://a?port=1&sslmode=allow", "plain tls")
 
-	for _, text := range []string{"postgres://a?sslmode=", "host=a sslmode=''"} {
+	for _, text := range []string{"postgres://a?sslmode=", "postgres://a?sslmode=&port=1", "host=a sslmode=''", "host=a sslmode= "} {
 		if _, err := parseConfig(text); err == nil {
 			t.Errorf("%s: an empty sslmode has undone the variable", text)
 		}
