@@ -114,6 +114,9 @@ func (s *standing) why(shard *pipeline.ShardStatus, waited []*pipeline.Partition
 // can a watermark be ahead of the records.
 func (s *standing) byClock(shard *pipeline.ShardStatus, subject string, openFrom, closes int64, now time.Time) string {
 	text := "All partitions are idle, so " + subject + " will close by the wall clock"
+	if s.Plan.Spec.Window.Empty { // Empty windows follow a record for max_gap, which is a day by default.
+		openFrom -= int64(cmp.Or(s.Plan.Spec.MaxGap, 24*time.Hour))
+	}
 	var delay time.Duration
 	followsStage := false
 	for _, q := range shard.Partitions {

@@ -157,6 +157,15 @@ func TestIdleWindowSaysWhenItCloses(t *testing.T) {
 		shard.Partitions[0].Largest = now.UnixNano()
 	}, "in about 1 h.", "!Recent records")
 
+	// An empty window waits for the delay of the partitions that have had records within max_gap.
+	silent := func(shard *pipeline.ShardStatus) {
+		later(shard)
+		shard.Partitions[0].Largest = now.Add(-9 * time.Hour).UnixNano()
+		shard.Partitions[0].Watermark = shard.Partitions[0].Largest
+	}
+	check("{size: 1h, empty: true}, max_gap: 3h", silent, "in about 1 h.", why)
+	check("{size: 1h, empty: true}", silent, "in about 13 h.")
+
 	// The windows of an import and of a second stage do not close by the usual delay.
 	check("1h", func(shard *pipeline.ShardStatus) { shard.HistoryDue = now.Add(time.Minute).UnixNano() }, "by the wall clock.", "!Recent records")
 	check("1h", func(shard *pipeline.ShardStatus) { shard.Partitions[0].Watermark = now.UnixNano() }, "by the wall clock.", "!Recent records")
