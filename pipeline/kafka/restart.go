@@ -105,7 +105,8 @@ func (r *run) actionFor(err error) retry.Action {
 	if r.work.Joined.Load() {
 		action = kind.Running
 	}
-	if action == retry.Wait && r.cfg.UntilEnd {
+	needsOperator := action == retry.Wait || errors.Is(err, cluster.ErrCorrupt)
+	if needsOperator && r.cfg.UntilEnd {
 		action = retry.Stop // nobody watches a batch run, so it fails rather than waits
 	}
 	if !r.streak.lasts(kind, r.cfg.Timing.Refusal) {

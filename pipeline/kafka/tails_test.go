@@ -34,3 +34,23 @@ func TestTailWithABatchThatIsTooLarge(t *testing.T) {
 		}
 	})
 }
+
+// The checks at the start meet a corrupt batch before the worker does, and must not keep a batch run waiting either.
+func TestTailWithACorruptBatch(t *testing.T) {
+	for _, corrupt := range [][]string{{"b"}, {"a", "b"}} {
+		inVirtualTime(t, func(t *testing.T) {
+			w, plan := twoTails(t)
+			for _, topic := range corrupt {
+				w.append(stream.Partition{Topic: topic}, gzipBatch([]byte("this is not gzip")))
+			}
+			cfg := w.config("w")
+			cfg.UntilEnd = true
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			defer cancel()
+			_, err := Run(ctx, cfg, []*planner.Plan{plan})
+			if ctx.Err() != nil || err == nil || !strings.Contains(err.Error(), "unable to decompress batch") {
+				t.Errorf("in %v: got %v, and the context has %v", corrupt, err, ctx.Err())
+			}
+		})
+	}
+}

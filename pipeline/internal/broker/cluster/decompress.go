@@ -26,6 +26,9 @@ const FetchMost = 64 << 20
 // it has of the partition before the batch, and fetches the batch again.
 var ErrEnough = errors.New("the fetch has brought as much as is read at once")
 
+// ErrCorrupt is part of the error of a batch that its codec cannot read.
+var ErrCorrupt = errors.New("its content is corrupt")
+
 // Decompressor belongs to one client. It implements kgo.Decompressor.
 type Decompressor struct {
 	kgo.Decompressor
@@ -58,6 +61,9 @@ func (d *Decompressor) Decompress(batch []byte, codec kgo.CompressionCodecType) 
 		text, err = d.Decompressor.Decompress(batch, codec)
 	}
 	d.brought.Add(int64(len(text)))
+	if err != nil && !errors.Is(err, kgo.ErrMaxDecompress) {
+		err = fmt.Errorf("%w: %w", ErrCorrupt, err)
+	}
 	return text, err
 }
 
