@@ -36,6 +36,7 @@ VARIABLES = [
     "PGREQUIRESSL=1 PGSSLMODE=prefer",
     "PGREQUIRESSL=1 PGSSLROOTCERT=server.crt",
     "PGREQUIRESSL=1 PGSSLROOTCERT=other.crt",
+    "PGSSLROOTCERT=missing.crt",
     "PGSSLCRL=revoked.crl",
     "PGSSLCRL=revoked.crl PGSSLROOTCERT=server.crt",
     "PGSSLCRL=missing.crl PGSSLROOTCERT=server.crt",
@@ -121,6 +122,8 @@ def expected(of_psql: str, has_tls: bool, mode: str, variables: str) -> str:
     checks_revocations = "PGSSLCRL" in variables and "PGSSLROOTCERT" in variables and "missing.crl" not in variables
     if checks_revocations and mode != "disable":
         return REFUSED  # aggrun cannot check them. psql may still connect, because it can do without TLS.
+    if "missing.crt" in variables and mode == "require":
+        return REFUSED  # psql silently does without the check of the certificate.
     if "other.crt" in variables and mode == "prefer" and has_tls:
         return ENCRYPTED  # psql does without TLS, because it does not trust the certificate.
     if "PGCHANNELBINDING" in variables and mode == "allow" and has_tls:

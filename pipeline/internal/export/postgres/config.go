@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -16,9 +17,9 @@ import (
 // This file reads a connection string. Its errors continue the words "the value of DATABASE_URL", and never quote it.
 
 func parseConfig(text string) (*pgxpool.Config, error) {
-	config, err := pgxpool.ParseConfig(text)
+	config, err := parseWithOptionalRoots(text)
 	if err == nil && isTLSImplied(config.ConnConfig) {
-		config, err = pgxpool.ParseConfig(requiringTLS(text))
+		config, err = parseWithOptionalRoots(requiringTLS(text))
 	}
 	if err != nil {
 		return nil, explainParse(text, err)
@@ -47,6 +48,20 @@ func parseConfig(text string) (*pgxpool.Config, error) {
 	// Describing a statement first would wait for its locks before limitLockWait applies.
 	conn.DefaultQueryExecMode = pgx.QueryExecModeExec
 	return config, nil
+}
+
+// parseWithOptionalRoots passes over a missing PGSSLROOTCERT, as libpq does, if the sslmode does not even require TLS.
+// Under require, libpq would silently skip the check of the server's certificate, so that remains an error.
+func parseWithOptionalRoots(text string) (*pgxpool.Config, error) {
+	config, err := pgxpool.ParseConfig(text)
+	file, isOfFile := errors.AsType[*fs.PathError](err)
+	if isOfFile && file.Path == os.Getenv("PGSSLROOTCERT") && errors.Is(file, fs.ErrNotExist) {
+		without, withoutErr := pgxpool.ParseConfig(withDefault(text, "sslrootcert", ""))
+		if withoutErr == nil && slices.ContainsFunc(attemptsOf(without.ConnConfig), isPlainTCP) {
+			return without, nil
+		}
+	}
+	return config, err
 }
 
 // urlStart matches a URL up to its host. The password may have a question mark, which does not begin the query.

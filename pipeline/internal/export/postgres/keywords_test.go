@@ -162,3 +162,27 @@ func TestUserTimeoutWithAUnitIsLeftToTheServer(t *testing.T) {
 		t.Errorf("got %v, %v", config, err)
 	}
 }
+
+// A root certificate that is missing must never turn off a check of the server's certificate.
+func TestMissingRootCertificateOfTheEnvironment(t *testing.T) {
+	missing := filepath.Join(t.TempDir(), "root.crt")
+	t.Setenv("PGSSLROOTCERT", missing)
+	check := func(settings string, isRefused bool) {
+		t.Helper()
+		for _, text := range bothForms(settings) {
+			_, err := parseConfig(text)
+			if (err != nil) != isRefused || isRefused && !strings.Contains(err.Error(), missing) {
+				t.Errorf("%s: got %v, want a refusal: %t", text, err, isRefused)
+			}
+		}
+	}
+	for _, settings := range []string{"port=1", "sslmode=disable", "sslmode=allow", "sslmode=prefer"} {
+		check(settings, false)
+	}
+	for _, settings := range []string{"sslmode=require", "sslmode=verify-ca", "sslmode=verify-full", "sslrootcert=" + missing} {
+		check(settings, true)
+	}
+	t.Setenv("PGREQUIRESSL", "1")
+	check("port=1", true)
+	check("sslmode=prefer", false)
+}
