@@ -259,6 +259,12 @@ def other_server(job: Job, flags: list[str]) -> str:
         job.database.sql("DROP TABLE usage; ALTER TABLE spare RENAME TO usage")
         job.run()
         job.expect_rows(ledger.rows())
+
+        # The key can also be younger than a new table without any dump, as it is after pg_upgrade.
+        job.database.sql("SET ROLE app; CREATE TABLE spare (LIKE usage INCLUDING ALL); DROP TABLE usage; ALTER TABLE spare RENAME TO usage")
+        job.database.sql("ALTER TABLE aggrun_offsets DROP CONSTRAINT aggrun_offsets_pkey, ADD PRIMARY KEY (table_name, consumer_group, topic, partition)")
+        job.run()
+        job.expect_rows(ledger.rows())
     return "a restore on another server rewinds nothing although an OID is the same, but a swap of the table still does"
 
 

@@ -178,12 +178,15 @@ WITH claimed AS (
 )
 TABLE claimed`
 
-// precedesOffsetsKey holds if the table $1 was there, under its name, before aggrun_offsets ($2) got its primary key.
+// precedesOffsets holds if the table $1 was there, under its name, before aggrun_offsets ($2) got its primary key and
+// before the lease was last written. The key alone would mislead after pg_upgrade, which creates all keys again.
+//
 // The OIDs give the order of creation. The row of the table's type is written again when the table is renamed, so its
 // transaction also shows an older table that was swapped in. OIDs and transaction ids wrap around, but not together.
-const precedesOffsetsKey = `SELECT EXISTS (
+const precedesOffsets = `SELECT EXISTS (
   SELECT FROM pg_catalog.pg_class AS c JOIN pg_catalog.pg_type AS t ON t.oid = c.reltype, pg_catalog.pg_constraint AS k
-  WHERE c.oid = $1 AND k.conrelid = $2 AND k.contype = 'p' AND c.oid < k.oid AND age(t.xmin) >= age(k.xmin))`
+  WHERE c.oid = $1 AND k.conrelid = $2 AND k.contype = 'p' AND c.oid < k.oid AND age(t.xmin) >= age(k.xmin)
+    AND age(t.xmin) >= (SELECT max(age(xmin)) FROM %s WHERE %s))`
 
 // isReplaced reports whether the table has been replaced since a lease was claimed, and aggrun_offsets has not. If both
 // are new, they come from the same dump.
@@ -194,8 +197,9 @@ func (s *Store) isReplaced(ctx context.Context, held lease) (bool, error) {
 	if held.offsetsOID != int64(s.existing.offsetsOID) || held.tableOID == int64(s.existing.OID) {
 		return false, nil
 	}
-	isFromSameDump, err := s.Database.holds(ctx, precedesOffsetsKey, s.existing.OID, s.existing.offsetsOID)
-	return !isFromSameDump, err
+	statement := fmt.Sprintf(precedesOffsets, s.existing.Name.Offsets().SQL(), ofLease("$3", "$4"))
+	isFromSameDump, err := s.Database.holds(ctx, statement, s.existing.OID, s.existing.offsetsOID, s.Target.Name.Table, s.Target.Sink)
+	return !isFromSameDump, staleIfDropped(err)
 }
 
 // claim takes or renews the lease that awaitLease has returned. The offsets do not describe the rows of a table that has
