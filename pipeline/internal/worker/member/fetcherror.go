@@ -2,7 +2,6 @@ package member
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
@@ -55,9 +54,6 @@ func (m *Membership) fetchError(fetchErr kgo.FetchError) error {
 	attempted := "use consumer group " + m.Group
 	if fetchErr.Topic != "" {
 		attempted = fmt.Sprintf("fetch topic %s, partition %d", fetchErr.Topic, fetchErr.Partition)
-	}
-	if m.UntilEnd && errors.Is(fetchErr.Err, cluster.ErrCorrupt) { // Nobody watches a batch run.
-		return stream.Stopf("cannot %s: %v", attempted, fetchErr.Err)
 	}
 	if retry.Denied.Has(fetchErr.Err) { // We lack a permission.
 		m.ReadDenied.Store(true) // This makes the next start check which topics we may read.
