@@ -242,6 +242,9 @@ def other_server(job: Job, flags: list[str]) -> str:
 
         job.database = Database(second, job.name, history=False)
         job.url = job.database.url()
+        # The sinks race to create the tables, which can waste some OIDs. The second server has to skip as many.
+        wasted = f"SELECT {before['offsets']} - max(oid)::bigint - 1 FROM pg_database"
+        job.database.sql(f"SELECT lo_unlink(lo_create(0)) FROM generate_series(1, ({wasted}))")
         expect(not job.database.load(dump, *flags), "the dump was not loaded")
         [after] = job.database.select(oids)
         expect(after["offsets"] == before["offsets"] and after["usage"] != before["usage"], f"the OIDs were {before}, and are {after}")
