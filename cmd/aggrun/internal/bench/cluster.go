@@ -51,7 +51,7 @@ const patience = 30 * time.Second
 // brokers wait a minute, and would delete the files of one work while they measure
 // another.
 func topicConfig() map[string]string {
-	return map[string]string{"retention.ms": "-1", "file.delete.delay.ms": "1000"}
+	return map[string]string{"retention.ms": "-1", "cleanup.policy": "delete", "file.delete.delay.ms": "1000"}
 }
 
 // prepare creates the topics and registers their schemas. It returns the ids of the

@@ -48,14 +48,14 @@ func RefusesSetting(err error) bool {
 // it. The result has the settings that the topic would get, as far as the brokers report them, and their refusal in
 // Err. The error says that the brokers have not answered.
 func (c *Client) ValidateCreation(ctx context.Context, name string, topic kmsg.CreateTopicsRequestTopic) (Settings, error) {
-	answers, err := c.createKeepingTimes(ctx, []string{name}, topic, true)
+	answers, err := c.createPreferring(ctx, []string{name}, topic, preferredSettings, true)
 	return answers[name], err
 }
 
 // Create creates topics from a template, and returns the error of each that has failed. It is not an error if another
 // worker has created them first.
 func (c *Client) Create(ctx context.Context, names []string, like kmsg.CreateTopicsRequestTopic) map[string]error {
-	answers, _ := c.createKeepingTimes(ctx, names, like, false) // The answers have this error too.
+	answers, _ := c.createPreferring(ctx, names, like, preferredSettings, false) // The answers have this error too.
 	errs := map[string]error{}
 	for name, answer := range answers {
 		if answer.Err != nil && !errors.Is(answer.Err, kerr.TopicAlreadyExists) {
@@ -65,22 +65,32 @@ func (c *Client) Create(ctx context.Context, names []string, like kmsg.CreateTop
 	return errs
 }
 
-// createKeepingTimes is like create, but adds message.timestamp.type=CreateTime unless the template sets the type. If
-// the cluster rejects that, it tries again without the setting.
-//
-// Under LogAppendTime, a broker replaces the timestamp of a result by the time of the write. A downstream pipeline would
-// then put results that are minutes apart in event time, but were written together, into one window.
-func (c *Client) createKeepingTimes(
-	ctx context.Context, names []string, like kmsg.CreateTopicsRequestTopic, validateOnly bool,
+// preferredSettings replace the brokers' defaults in every topic that aggrun creates, the most important first.
+var preferredSettings = []kmsg.CreateTopicsRequestTopicConfig{
+	// Under LogAppendTime, a broker replaces the timestamp of a result by the time of the write. A downstream pipeline
+	// would then put results that are minutes apart in event time, but were written together, into one window.
+	{Name: TimestampType, Value: new(CreateTime)},
+	// A compacted topic keeps only one window of each group, and refuses a dead letter that has no key.
+	{Name: CleanupPolicy, Value: new("delete")},
+}
+
+// createPreferring is like create, but adds those preferred settings that the template does not have. If the cluster
+// rejects them, it tries again with fewer: for the settings A and B, it tries both, then A, then B, and then neither.
+func (c *Client) createPreferring(
+	ctx context.Context, names []string, like kmsg.CreateTopicsRequestTopic, preferred []kmsg.CreateTopicsRequestTopicConfig, validateOnly bool,
 ) (map[string]Settings, error) {
-	if slices.ContainsFunc(like.Configs, func(c kmsg.CreateTopicsRequestTopicConfig) bool { return c.Name == TimestampType }) {
+	if len(preferred) == 0 {
 		return c.create(ctx, names, like, validateOnly)
 	}
-	keeping := like
-	keeping.Configs = append(slices.Clip(like.Configs), kmsg.CreateTopicsRequestTopicConfig{Name: TimestampType, Value: new(CreateTime)})
-	answers, err := c.create(ctx, names, keeping, validateOnly)
+	first, others := preferred[0], preferred[1:]
+	if slices.ContainsFunc(like.Configs, func(c kmsg.CreateTopicsRequestTopicConfig) bool { return c.Name == first.Name }) {
+		return c.createPreferring(ctx, names, like, others, validateOnly)
+	}
+	withFirst := like
+	withFirst.Configs = append(slices.Clip(like.Configs), first)
+	answers, err := c.createPreferring(ctx, names, withFirst, others, validateOnly)
 	refused := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !RefusesSetting(answers[name].Err) })
-	retried, retryErr := c.create(ctx, refused, like, validateOnly)
+	retried, retryErr := c.createPreferring(ctx, refused, like, others, validateOnly)
 	maps.Copy(answers, retried)
 	return answers, cmp.Or(err, retryErr)
 }

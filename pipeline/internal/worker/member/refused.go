@@ -85,9 +85,10 @@ var refusals = []struct {
 		remedy: cluster.TimestampRemedy,
 	},
 	{
-		err:    kerr.InvalidRecord,
-		cause:  "the broker rejects a record as invalid (INVALID_RECORD)",
-		remedy: "Check the topic's settings, and look for the reason in the broker's log",
+		err:   kerr.InvalidRecord,
+		cause: "the broker rejects a record as invalid (INVALID_RECORD)",
+		remedy: "If the topic is compacted, it refuses records without a key, so set cleanup.policy=delete. " +
+			"Otherwise, look for the reason in the broker's log",
 	},
 	{
 		err:    kerr.UnsupportedForMessageFormat,
