@@ -31,7 +31,7 @@ const (
 // Settings holds the settings of a topic, by name.
 type Settings struct {
 	Value   map[string]string
-	Default map[string]string // those that the topic takes from its broker, as a new topic would
+	Default map[string]string // those that the topic takes from its broker, and the broker's retention if it is known
 	Err     error             // says what was tried
 }
 
@@ -54,6 +54,7 @@ func (c *Client) NamedSettings(ctx context.Context, topics, names []string) map[
 		return nil
 	}
 	req := kmsg.NewPtrDescribeConfigsRequest()
+	req.IncludeSynonyms = true // for defaultRetention
 	for _, topic := range slices.Compact(slices.Sorted(slices.Values(topics))) {
 		r := kmsg.NewDescribeConfigsRequestResource()
 		r.ResourceType, r.ResourceName = kmsg.ConfigResourceTypeTopic, topic
@@ -88,9 +89,28 @@ func settingsOf(r kmsg.DescribeConfigsResponseResource) Settings {
 		}
 		if s.Value[c.Name] = *c.Value; c.Source != kmsg.ConfigSourceDynamicTopicConfig {
 			s.Default[c.Name] = *c.Value
+		} else if ms, found := defaultRetention(c.ConfigSynonyms); found {
+			s.Default[RetentionMS] = ms
 		}
 	}
 	return s
+}
+
+// defaultRetention finds the broker's retention, in ms, among the values that a topic's own setting overrides. They come
+// with the strongest first, but a setting in a finer unit wins wherever it is set.
+func defaultRetention(overridden []kmsg.DescribeConfigsResponseResourceConfigConfigSynonym) (ms string, found bool) {
+	for _, unit := range []struct {
+		name string
+		ms   int64
+	}{{"log.retention.ms", 1}, {"log.retention.minutes", 60_000}, {"log.retention.hours", 3_600_000}} {
+		for _, synonym := range overridden {
+			if synonym.Name == unit.name && synonym.Value != nil {
+				n, err := strconv.ParseInt(*synonym.Value, 10, 64)
+				return strconv.FormatInt(max(n*unit.ms, -1), 10), err == nil
+			}
+		}
+	}
+	return "", false
 }
 
 // Retention returns how long a topic keeps records, by their timestamps. limited is

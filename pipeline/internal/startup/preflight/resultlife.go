@@ -100,7 +100,7 @@ func (c *check) warnOfShortLived(all Topics) {
 }
 
 // settingsOf returns the settings that a sink has, or would be created with. The broker's default is known only
-// if the source has it. Otherwise it is assumed to be Kafka's.
+// from the source's settings. Otherwise it is assumed to be Kafka's.
 func (c *check) settingsOf(sink *Sink, source *Topic) cluster.Settings {
 	if sink.Exists {
 		return sink.Settings
