@@ -10,6 +10,7 @@ const (
 	TopicsDropped     Code = "topics-dropped"
 	PatternUnused     Code = "pattern-unused"
 	SourceMirrored    Code = "source-mirrored"
+	TooFewBrokers     Code = "too-few-brokers"
 	SinkChanged       Code = "sink-changed"
 	SinkCompacted     Code = "sink-compacted"
 	DeadLettersMoved  Code = "dead-letters-moved"
@@ -60,6 +61,7 @@ var changes = []Kind{
 	{TopicsDropped, Warning, "Some topics are no longer read", "The pipeline no longer reads some topics.", allow},
 	{PatternUnused, Warning, "A pattern matches no topic", "A glob or an entry in `exclude` does not match any topic.", "Check the spelling. If the topics will be created later, accept the finding with `--allow`."},
 	{SourceMirrored, Warning, "A mirrored source needs a longer idle timeout", "A source topic is, or may be, mirrored from another cluster, and `idle` is left at its default value. If the replicator pauses, windows are written without the delayed records.", "Set `idle` to a duration that exceeds the replicator's longest pause, such as `15m`. Setting it explicitly to any value silences the warning."},
+	{TooFewBrokers, Warning, "The cluster has too few brokers for transactions", "The transaction log is set up with more replicas than there are brokers, so workers would wait for ever. `plan` can tell only if it may read the brokers' settings.", "Lower `transaction.state.log.replication.factor` and `transaction.state.log.min.isr` on the brokers."},
 	{SinkChanged, Warning, "Results move to another topic", "Results will go to a different topic. The old topic will no longer receive them, and the new one has no history.", "Switch the consumers to the new topic, then accept the finding with `--allow`."},
 	{SinkCompacted, Warning, "A new sink would be compacted", "`sink.config` turns on compaction for a new sink. Kafka then keeps only the last result for each key, so earlier windows are lost.", "Remove `cleanup.policy`. If only the latest results matter, accept the finding with `--allow`."},
 	{UpdatesStopped, Warning, "An updates topic will no longer receive records", "The `updates` setting has been removed, or its `topic` has changed. The old updates topic will no longer receive records.", "Move the consumers off the old topic, then accept the finding with `--allow`."},

@@ -8,6 +8,8 @@ const (
 	TopicAwaited        Code = "topic-awaited"
 	WritesFailing       Code = "writes-failing"
 	WritesThrottled     Code = "writes-throttled"
+	ReadsThrottled      Code = "reads-throttled"
+	BrokersDown         Code = "brokers-down"
 	DeadLettersBlocked  Code = "dead-letters-blocked"
 	TransactionsAborted Code = "transactions-aborted"
 	TransactionsSlow    Code = "transactions-slow"
@@ -26,6 +28,8 @@ var membership = []Kind{
 	{TopicAwaited, Note, "Waiting for a topic that another worker has read", "The consumer group has offsets for a topic that this worker has not discovered yet. Results that depend on the topic are delayed until the worker finds it.", "No action is needed. The worker normally finds the topic the next time it checks for new ones."},
 	{WritesFailing, Warning, "Writes to Kafka are failing", "Writes are failing with a broker error that is usually temporary. The pipeline is paused while aggrun retries.", "Check the brokers and the topic's in-sync replicas."},
 	{WritesThrottled, Warning, "A quota is delaying results", "The brokers are throttling this worker's writes, so results are delayed.", "Raise the client's `producer_byte_rate` quota."},
+	{ReadsThrottled, Warning, "A quota is slowing down reading", "The brokers keep throttling this worker's reads. A batch or a part of a snapshot that exceeds 10 seconds of the quota is never delivered.", "Raise the client's `consumer_byte_rate` quota, to at least 100 kB/s if the pipeline has state."},
+	{BrokersDown, Error, "Kafka brokers are down", "The pipeline or its export is held up, and some brokers do not answer. This problem replaces the others that the outage causes.", "Start the brokers in the message, or repair the network. The pipeline then continues by itself."},
 	{DeadLettersBlocked, Error, "Dead letters cannot be written", "The dead-letter topic cannot be created or written to. The whole pipeline is paused while aggrun retries.", "Create the topic, or grant the Write permission on it."},
 	{TransactionsAborted, Warning, "The broker keeps aborting transactions", "Transactions are being aborted with no reason given, perhaps because their offsets are too large for one batch. The worker responds by committing fewer partitions at a time.", "Raise `max.message.bytes` on `__consumer_offsets` if it is below the default."},
 	{TransactionsSlow, Warning, "Transactions are timing out", "Writing the results of one window takes longer than the transaction timeout. The timeout is raised as far as the brokers allow.", "Give the worker more CPU or a larger quota, or reduce the number of groups in a window."},

@@ -129,17 +129,32 @@ func (b *Board) Flush() {
 }
 
 // Active returns the active problems. The most severe come first, and among equals the oldest.
-func (b *Board) Active() []Problem { return b.list(raised, observed) }
+func (b *Board) Active() []Problem { return b.list(nil, raised, observed) }
+
+// ActiveExcept is like Active, but leaves out the problems of which all examples are hidden.
+func (b *Board) ActiveExcept(hidden func(finding.Finding) bool) []Problem {
+	return b.list(hidden, raised, observed)
+}
+
+// Has reports whether an active problem has an example that matches.
+func (b *Board) Has(matches func(finding.Finding) bool) bool {
+	b.mu.Lock()
+	defer b.unlock()
+	return slices.ContainsFunc(b.entries, func(e *entry) bool {
+		return (e.mode == raised || e.mode == observed) && slices.ContainsFunc(e.examples, matches)
+	})
+}
 
 // Notes returns what SetNotes has set, the oldest first.
-func (b *Board) Notes() []Problem { return b.list(noted) }
+func (b *Board) Notes() []Problem { return b.list(nil, noted) }
 
-func (b *Board) list(modes ...mode) []Problem {
+func (b *Board) list(hidden func(finding.Finding) bool, modes ...mode) []Problem {
 	b.mu.Lock()
 	defer b.unlock()
 	var all []Problem
 	for _, e := range b.entries {
-		if slices.Contains(modes, e.mode) {
+		isHidden := hidden != nil && !slices.ContainsFunc(e.examples, func(f finding.Finding) bool { return !hidden(f) })
+		if slices.Contains(modes, e.mode) && !isHidden {
 			all = append(all, e.problem())
 		}
 	}

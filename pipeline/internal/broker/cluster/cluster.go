@@ -13,6 +13,7 @@
 package cluster
 
 import (
+	"slices"
 	"sync"
 	"time"
 
@@ -30,6 +31,7 @@ type Client struct {
 	ends    *ends
 	lags    sync.Map // of compacted topics, by name (compacted.go)
 	holes   sync.Map // the last known hole of compacted logs, by partition (holes.go)
+	pauses  readPauses
 
 	listing chan struct{}     // held by the goroutine that asks for the topics or reads the fields below
 	topics  kadm.TopicDetails // must not be changed
@@ -47,9 +49,10 @@ type Config struct {
 // New returns a Client that sends its requests through client.
 func New(client *kgo.Client, cfg Config) *Client {
 	c := &Client{
-		client: client, admin: kadm.NewClient(client), options: cfg.Options, retry: cfg.Retry, limit: cfg.Limit,
+		client: client, admin: kadm.NewClient(client), retry: cfg.Retry, limit: cfg.Limit,
 		listing: make(chan struct{}, 1),
 	}
+	c.options = append(slices.Clip(cfg.Options), WatchQuota(c))
 	c.ends = newEnds(c)
 	return c
 }

@@ -94,7 +94,7 @@ func (c *Client) Fetch(
 	ctx context.Context, topic Leaders, from map[stream.Partition]int64, bytes int32, batches *Decompressor,
 ) (map[stream.Partition]Fetched, error) {
 	defer batches.Polled()
-	f := fetcher{client: c.client, topic: topic, from: from, bytes: bytes, batches: batches, found: map[stream.Partition]Fetched{}}
+	f := fetcher{client: c.client, pauses: &c.pauses, topic: topic, from: from, bytes: bytes, batches: batches, found: map[stream.Partition]Fetched{}}
 	byLeader := map[int32][]stream.Partition{}
 	for id := range from {
 		byLeader[topic.Nodes[id.ID]] = append(byLeader[topic.Nodes[id.ID]], id)
@@ -123,6 +123,7 @@ func (c *Client) Fetch(
 // fetcher has the arguments of one call of Fetch, and what it has brought so far.
 type fetcher struct {
 	client  *kgo.Client
+	pauses  *readPauses
 	topic   Leaders
 	from    map[stream.Partition]int64
 	bytes   int32
@@ -196,6 +197,10 @@ func (f *fetcher) ask(ctx context.Context, node int32, ids []stream.Partition, r
 	}
 	if err != nil {
 		return fetchAnswer{}, Denied(err, "read topic "+topic.Topic)
+	}
+	// A hook on the shared client would also see the pauses that follow other requests, such as CreateTopics.
+	if resp.ThrottleMillis > 0 {
+		f.pauses.OnBrokerThrottle(kgo.BrokerMetadata{}, time.Duration(resp.ThrottleMillis)*time.Millisecond, true)
 	}
 
 	answer := fetchAnswer{found: map[stream.Partition]Fetched{}, referred: map[int32][]stream.Partition{}}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/aggrun/aggrun/connect"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/retry"
@@ -108,13 +109,14 @@ func OffsetsByName() kgo.Opt {
 }
 
 // fetchOffsets asks for some topics, or with nil for all, until the coordinator is ready to answer.
-// A group that does not exist has committed nothing.
+// It gives up if there is no coordinator for long. A group that does not exist has committed nothing.
 func (c *Client) fetchOffsets(ctx context.Context, group string, topics []kmsg.OffsetFetchRequestGroupTopic, stable bool) (Commits, error) {
 	of := kmsg.NewOffsetFetchRequestGroup()
 	of.Group, of.Topics = group, topics
 	req := kmsg.NewPtrOffsetFetchRequest()
 	req.RequireStable, req.Groups = stable, append(req.Groups, of)
 	wait := connect.Backoff{Least: c.retry / 10, Most: c.retry}
+	began := time.Now()
 	for {
 		commits := Commits{}
 		resp, err := req.RequestWith(ctx, c.client)
@@ -126,6 +128,8 @@ func (c *Client) fetchOffsets(ctx context.Context, group string, topics []kmsg.O
 			return commits, nil
 		case !retry.Loading.Has(err):
 			return commits, Denied(err, "read the offsets of group "+group)
+		case errors.Is(err, kerr.CoordinatorNotAvailable) && time.Since(began) > coordinatorPatience:
+			return commits, Denied(ExplainNoCoordinator(err, offsetReplicas), "read the offsets of group "+group)
 		}
 		if wait.Sleep(ctx); ctx.Err() != nil {
 			return commits, errors.Join(ctx.Err(), err)

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/internal/commandapi/planapi"
+	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/retry"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
@@ -81,11 +83,27 @@ func (w *online) inspect(ctx context.Context, versions []*version) error {
 		}
 	}
 	w.checkNewSinks(ctx, creators)
+	if len(next) > 0 { // What concerns the whole cluster is said only once.
+		next[0].findings = append(next[0].findings, w.checkTransactions(ctx)...)
+	}
 	if err := w.readDeployed(ctx, versions, reports); err != nil {
 		return err
 	}
 	findStageSkips(next, reports)
 	return w.surveyExports(ctx, next)
+}
+
+// checkTransactions warns if the cluster is too small for its own settings, so that no worker could begin a transaction.
+func (w *online) checkTransactions(ctx context.Context) []finding.Finding {
+	wanted, brokers := cluster.TransactionReplicas(ctx, w.Cluster())
+	if wanted <= brokers {
+		return nil
+	}
+	f := finding.New(finding.TooFewBrokers, "Workers cannot write results, because the cluster has %s, but is set up to keep "+
+		"%d replicas of its transaction log. Set %s to at most %d on the brokers, and restart them.",
+		words.Count(brokers, "broker"), wanted, cluster.TransactionSettings, brokers)
+	f.AlwaysNews = true
+	return []finding.Finding{f}
 }
 
 // check runs the checks of startup on versions of the same specs.

@@ -95,7 +95,7 @@ func (m *member) reportFailure() {
 		return
 	}
 	cause := cluster.Denied(failure.err, "join the consumer group "+m.Group)
-	m.Problems.Raise(finding.Problem(finding.ExportBlocked, "The export cannot run: %s", words.Stop(cause.Error())).
+	m.Problems.Raise(finding.Problem(finding.ExportBlocked, "The export cannot run: %s", words.Stop(cause.Error())).With("error", cause).
 		Do("Check the brokers, and that the worker has the permissions that this command prints.").Run(m.Commands.ACLs()))
 }
 

@@ -224,6 +224,7 @@ func (m *Membership) takeOverTransactionalID() error {
 	_, _, err := m.tx.Client().ProducerID(m.ctx)
 	m.overrun.noteAnswer(err) // The same request asks for the transaction timeout, which the broker may refuse.
 	if err != nil {
+		err = cluster.ExplainNoCoordinator(err, cluster.TransactionSettings)
 		return cluster.Denied(err, "take over transactional id "+m.transactionalID())
 	}
 	return nil

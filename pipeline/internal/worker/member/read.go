@@ -88,6 +88,7 @@ func (r *reader) connect(offsets map[string]map[int32]kgo.Offset) error {
 		kgo.FetchMaxPartitionBytes(largestFetch()),
 		kgo.FetchMaxBytes(largestFetch()),
 		kgo.MetadataMinAge(r.Timing.MetadataMin),
+		cluster.WatchQuota(r.Cluster),
 	}
 	opts = slices.Concat(r.connectionOptions(), opts, r.Options)
 	if !r.UntilEnd { // Only the fetches of a pipeline that follows new records are spaced out.
