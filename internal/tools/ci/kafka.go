@@ -26,7 +26,7 @@ var (
 	// Its authorizer only forbids what an ACL forbids.
 	withAuthorizer = &kafka{name: "kafka-with-acls", script: ".ci/harness/stack", port: 150, private: true, env: []string{"AGGRUN_KAFKA_MORE=.ci/harness/authorizer.properties"}}
 	olderKafka     = &kafka{name: "kafka-3.9", script: ".ci/harness/stack", port: 200, env: []string{"AGGRUN_KAFKA_VERSION=3.9.2"}}
-	growingKafka   = &kafka{name: "growing-kafka", script: ".ci/harness/stack", port: 250, private: true, env: []string{"AGGRUN_REGISTRIES=no"}} // Its check adds brokers.
+	growingKafka   = &kafka{name: "growing-kafka", script: ".ci/harness/stack", port: 250, private: true, env: []string{"AGGRUN_REGISTRIES=no"}} // Its checks add brokers, or replace them.
 	secureKafka    = &kafka{name: "secure-kafka", script: ".ci/harness/secure", port: 300}
 	// Its check watches the whole cluster for changes.
 	watchedKafka = &kafka{name: "watched-kafka", script: ".ci/harness/secure", port: 350, private: true, env: []string{"AGGRUN_KAFKA_MORE=.ci/harness/autocreate.properties"}}

@@ -25,6 +25,9 @@ const beforeReviews = "40d32352"
 // repeatedRequests is release 0.7.0, the last that asks a registry the same question several times in one start.
 const repeatedRequests = "40d32352"
 
+// brokersCleanupPolicy is release 0.7.0, the last that creates sinks with the brokers' cleanup.policy.
+const brokersCleanupPolicy = "40d32352"
+
 // firstExport is release 0.6.0, whose exported tables have neither a lease nor an index on window_start. It is also the last
 // that lacks source.expect, and that can lose a cent when it rounds a sum. The full sizes also upgrade from it.
 const firstExport = "782457ec"
