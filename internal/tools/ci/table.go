@@ -189,7 +189,7 @@ var onKafka = []check{
 	},
 	{
 		name: "clusters", doc: "unusual defaults for new topics with the permissions of 0.7.0, too few brokers, consumer quotas and an outage: results are exact, or the cause is named", pace: waiting, kafka: growingKafka, needs: forPython, part: "alerts",
-		full:     withRelease(brokersCleanupPolicy, `python .ci/faults/clusters.py ${CHECKS:-}`),
+		full:     withRelease(brokersCleanupPolicy, `OLD=$OLD python .ci/faults/clusters.py ${CHECKS:-}`),
 		onlyFull: "it starts Kafka six times, and waits minutes for problems to appear; pipeline/kafka tests each case in virtual time",
 	},
 	sameSizes(check{name: "export-privileges", doc: "on a real PostgreSQL, the statements that `aggrun plan` recommends are all that an export needs", pace: waiting},
