@@ -179,11 +179,12 @@ groups:
             {{- end }}
 
       - alert: AggrunExportBehind
-        # A blocked export falls behind too, but has its own alert.
+        # A blocked export falls behind too, and so does one whose brokers are down, but these have their own alerts.
         expr: |
           max by (namespace, job, pipeline) (aggrun_export_behind_seconds) > 300
             unless on (namespace, job, pipeline)
           ALERTS{alertname="AggrunExportBlocked", alertstate="firing"}
+            unless on (namespace, job, pipeline) aggrun_problems{code="brokers-down"}
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -198,7 +199,7 @@ groups:
         expr: |
           sum by (namespace, job, pipeline) (aggrun_export_sinks) == 0
             and on (namespace, job, pipeline) aggrun_partitions > 0
-            unless on (namespace, job, pipeline) aggrun_problems{code="export-blocked"}
+            unless on (namespace, job, pipeline) aggrun_problems{code=~"export-blocked|brokers-down"}
         for: 10m
         labels: {severity: critical}
         annotations:

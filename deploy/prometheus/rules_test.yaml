@@ -351,6 +351,23 @@ tests:
                 p-dead-letter unless the spec names another. This affects topic dome. Fix the producer. For details, run
                 `aggrun status w1:9090 --pipeline p`.
 
+  # Brokers are down, so the table of p falls behind, and the export of q cannot join its group. The databases work.
+  - name: exports during an outage
+    interval: 1m
+    input_series:
+      - {series: 'aggrun_export_blocked{job="a", instance="w1", pipeline="p"}', values: '0x30'}
+      - {series: 'aggrun_export_behind_seconds{job="a", instance="w1", pipeline="p"}', values: '0+60x30'}
+      - {series: 'aggrun_problems{job="a", instance="w1", pipeline="p", code="brokers-down", severity="error"}', values: '1x30'}
+      - {series: 'aggrun_partitions{job="a", instance="w1", pipeline="q", state="reading"}', values: '3x30'}
+      - {series: 'aggrun_export_sinks{job="a", instance="w1", pipeline="q"}', values: '0x30'}
+      - {series: 'aggrun_problems{job="a", instance="w1", pipeline="q", code="brokers-down", severity="error"}', values: '1x30'}
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 20m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="AggrunProblem", alertstate="firing", severity="critical", job="a", pipeline="p", code="brokers-down"}', value: 1}
+          - {labels: 'ALERTS{alertname="AggrunProblem", alertstate="firing", severity="critical", job="a", pipeline="q", code="brokers-down"}', value: 1}
+
   # The database of p is down for good, and that of q for three minutes. The table of r is slow, and that of s keeps up
   # on a worker without partitions. Nobody exports t. The export of u cannot even join its group.
   - name: exports
