@@ -43,9 +43,11 @@ func (cfg Config) reportQuota() {
 
 func (cfg Config) reportOutage(ctx context.Context) {
 	var affected []*watch
+	var topics []string
 	for _, w := range cfg.Monitor.watches() {
 		if w.problems.Has(isSymptomOfOutage) {
 			affected = append(affected, w)
+			topics = append(topics, topicsInUse(w.snapshot())...)
 		} else {
 			w.problems.Clear(finding.BrokersDown)
 		}
@@ -53,7 +55,8 @@ func (cfg Config) reportOutage(ctx context.Context) {
 	if len(affected) == 0 {
 		return
 	}
-	down, err := cluster.BrokersDown(ctx, cfg.common.cluster)
+	slices.Sort(topics)
+	down, err := cluster.BrokersDown(ctx, cfg.common.cluster, slices.Compact(topics))
 	// kgo may give up on a request after trying only brokers that are down, whereas a ping tries them all.
 	wasUnlucky := cluster.IsOutage(err) && cfg.common.client.Ping(ctx) == nil
 	if wasUnlucky || ctx.Err() != nil {
@@ -62,6 +65,20 @@ func (cfg Config) reportOutage(ctx context.Context) {
 	for _, w := range affected {
 		w.problems.Set(finding.BrokersDown, cfg.describeOutage(down, err)...)
 	}
+}
+
+// topicsInUse returns the sources and sinks that the status of a pipeline mentions. It may repeat them.
+func topicsInUse(is status.Pipeline) (topics []string) {
+	for id := range is.Counts {
+		topics = append(topics, id.Topic)
+	}
+	for _, shard := range is.Worker.Shards {
+		topics = append(topics, shard.Sink)
+	}
+	for _, export := range is.Exports {
+		topics = append(topics, export.Sink)
+	}
+	return topics
 }
 
 // describeOutage returns one finding if the results of cluster.BrokersDown show an outage, and otherwise none.
@@ -84,7 +101,7 @@ func (cfg Config) describeOutage(down []string, err error) []finding.Finding {
 // isSymptomOfOutage reports whether brokers that are down would explain a finding.
 func isSymptomOfOutage(f finding.Finding) bool {
 	switch f.Code {
-	case finding.CommitStalled, finding.ShardStalled, finding.EndOffsetsUnknown, finding.WritesFailing, finding.TransactionsSlow:
+	case finding.CommitStalled, finding.ShardStalled, finding.EndOffsetsUnknown, finding.WritesFailing:
 		return true
 	case finding.PipelineWaiting, finding.GroupRejoined, finding.TopicsUnusable, finding.DiscoveryFailed,
 		finding.StateBlocked, finding.SnapshotsFailing, finding.RevisionFailed, finding.ExportBlocked:

@@ -18,7 +18,9 @@ import (
 	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/status"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -336,24 +338,83 @@ func TestOutageIsOneProblemThatNamesTheBrokers(t *testing.T) {
 	}
 }
 
-// Controllers leave a broker out of the metadata once it has missed its heartbeats.
-func TestOutageNamesABrokerThatTheClusterHasRemoved(t *testing.T) {
+// stalledReader returns the configuration of a process whose pipeline p reads the topic sales, and cannot commit.
+func (w *world) stalledReader() Config {
+	cfg := w.config("worker").withDefaults(nil)
+	cfg.Monitor = NewMonitor()
+	var err error
+	if cfg.common, err = newShared(cfg); err != nil {
+		w.t.Fatal(err)
+	}
+	watch := cfg.Monitor.of("p")
+	watch.is.Counts = map[stream.Partition]engine.Counts{{Topic: "sales"}: {}}
+	watch.problems.Raise(finding.Problem(finding.CommitStalled, "It stalls."))
+	return cfg
+}
+
+// Controllers leave a broker out of the metadata once it has stopped. Only its id remains among the replicas, and it
+// does so for ever if the broker was removed without a reassignment.
+func TestOutageOfBrokersThatTheClusterHasRemoved(t *testing.T) {
+	for name, c := range map[string]struct {
+		topic    string
+		replicas []int32 // The cluster has the brokers 0 and 1.
+		want     string
+	}{
+		"two of three replicas are gone": {"sales", []int32{0, 7, 8}, "brokers 7, 8 are down"},
+		"the only replica is gone":       {"sales", []int32{7}, "broker 7 is down"},
+		"one of three replicas restarts": {"sales", []int32{0, 1, 7}, "It stalls."},
+		"one of two replicas restarts":   {"sales", []int32{0, 7}, "It stalls."},
+		"another topic was abandoned":    {"other", []int32{7}, "It stalls."},
+	} {
+		t.Run(name, virtually(func(t *testing.T) {
+			w := newWorld(t, 1, map[string]int32{"sales": 1, "other": 1})
+			all, err := kmsg.NewPtrMetadataRequest().RequestWith(t.Context(), w.client)
+			if err != nil {
+				t.Fatal(err)
+			}
+			w.fake.ControlKey(int16(kmsg.Metadata), func(req kmsg.Request) (kmsg.Response, error, bool) {
+				w.fake.KeepControl()
+				asked := req.(*kmsg.MetadataRequest).Topics
+				resp := *all
+				resp.Version = req.GetVersion()
+				resp.Topics = nil
+				for _, topic := range all.Topics {
+					if *topic.Topic == c.topic {
+						topic.Partitions[0].Replicas = c.replicas
+					}
+					if asked == nil || slices.ContainsFunc(asked, func(a kmsg.MetadataRequestTopic) bool { return *a.Topic == *topic.Topic }) {
+						resp.Topics = append(resp.Topics, topic)
+					}
+				}
+				return &resp, nil, true
+			})
+			cfg := w.stalledReader()
+			defer cfg.common.close()
+			cfg.reportOutage(t.Context())
+			if got := cfg.Monitor.of("p").snapshot().Problems; len(got) != 1 || !strings.Contains(got[0].First().Text(), c.want) {
+				t.Errorf("the problems are %v, want %q", got, c.want)
+			}
+		}))
+	}
+}
+
+// A request for metadata may fail although some broker answers.
+func TestFailedMetadataIsNotAnOutageOfAllBrokers(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		w := newWorld(t, 1, map[string]int32{"sales": 1})
-		metadata, err := kmsg.NewPtrMetadataRequest().RequestWith(t.Context(), w.client)
-		if err != nil {
-			t.Fatal(err)
-		}
-		metadata.Topics[0].Partitions[0].Replicas = []int32{0, 7, 8}
 		w.fake.ControlKey(int16(kmsg.Metadata), func(req kmsg.Request) (kmsg.Response, error, bool) {
 			w.fake.KeepControl()
-			metadata.Version = req.GetVersion()
-			return metadata, nil, true
+			topics := req.(*kmsg.MetadataRequest).Topics
+			if isPing := topics != nil && len(topics) == 0; isPing {
+				return nil, nil, false
+			}
+			return nil, io.EOF, true // The broker closes the connection.
 		})
-		time.Sleep(time.Second) // The client forgets the real metadata.
-		down, err := cluster.BrokersDown(t.Context(), cluster.New(w.client, cluster.Config{Limit: time.Second}))
-		if !slices.Equal(down, []string{"7", "8"}) {
-			t.Errorf("got %v, %v", down, err)
+		cfg := w.stalledReader()
+		defer cfg.common.close()
+		cfg.reportOutage(t.Context())
+		if got := cfg.Monitor.of("p").snapshot().Problems; len(got) != 1 || got[0].Code != finding.CommitStalled {
+			t.Errorf("the problems are %v", got)
 		}
 	})
 }
@@ -368,6 +429,9 @@ func TestOutageHidesOnlyItsSymptoms(t *testing.T) {
 	}{
 		"a topic has no leader":    {finding.TopicsUnusable, []any{"reason", cluster.Denied(kerr.LeaderNotAvailable, "read")}, true},
 		"a topic is denied":        {finding.TopicsUnusable, []any{"reason", cluster.Denied(kerr.TopicAuthorizationFailed, "read")}, false},
+		"a topic was deleted":      {finding.TopicsUnusable, []any{"reason", cluster.Denied(kerr.UnknownTopicOrPartition, "read")}, false},
+		"a batch is corrupt":       {finding.GroupRejoined, []any{"error", kerr.CorruptMessage}, false},
+		"a window is too large":    {finding.TransactionsSlow, nil, false},
 		"the registry is down":     {finding.PipelineWaiting, []any{"error", &url.Error{Err: refused}}, false},
 		"an export lacks Kafka":    {finding.ExportBlocked, []any{"error", refused}, true},
 		"an export lacks a table":  {finding.ExportBlocked, nil, false},
