@@ -30,7 +30,7 @@ func ExplainNoCoordinator(err error, settings string) error {
 	if !errors.Is(err, kerr.CoordinatorNotAvailable) {
 		return err
 	}
-	return fmt.Errorf("%w If the cluster has fewer than three brokers, set their %s to 1, and restart them", err, settings)
+	return fmt.Errorf("%w If this is a new cluster with fewer than three brokers, set their %s to 1, and restart them", err, settings)
 }
 
 // TransactionReplicas returns how many replicas the brokers want for the topic of transactions that they have yet
