@@ -20,7 +20,7 @@ func problemMetrics() []metric {
 			"The number of topics, partitions or fields affected by an active problem, or 1 if the problem affects the whole " +
 				"pipeline. The severity label is warning or error. The series exists only while the problem is active.",
 			func(p *status.Pipeline, _ time.Time, out *values) {
-				for _, problem := range mergedByCode(p.Problems) {
+				for _, problem := range mergedByCode(slices.Concat(p.Problems, p.Symptoms)) {
 					out.add(float64(problem.Count), string(problem.Code), problem.Severity.String())
 				}
 			}},
@@ -28,7 +28,7 @@ func problemMetrics() []metric {
 			"Always 1, with one series for each code in aggrun_problems. The labels hold text for alerts: the title and first subject " +
 				"of the most severe problem with that code, and what to do about it.",
 			func(p *status.Pipeline, _ time.Time, out *values) {
-				for _, problem := range mergedByCode(p.Problems) {
+				for _, problem := range mergedByCode(slices.Concat(p.Problems, p.Symptoms)) {
 					kind, _ := finding.Lookup(problem.Code)
 					out.add(1, string(problem.Code), labelValue(problem.Title), labelValue(problem.First().Subject), kind.Action)
 				}

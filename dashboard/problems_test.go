@@ -45,6 +45,19 @@ func TestProblemsHaveOneSeriesPerCode(t *testing.T) {
 	f(10_001, "error", "Worse", "\ufffd "+strings.Repeat("é", maxLabel-3)+"…")
 }
 
+// Users have alert rules for single codes, which must not fall silent during an outage.
+func TestSymptomsKeepTheirSeries(t *testing.T) {
+	p := healthy()
+	p.Problems = active(finding.Problem(finding.BrokersDown, "They are down."))
+	p.Symptoms = active(finding.Problem(finding.CommitStalled, "It stalls."))
+	got := valuesOf(t, false, p)
+	for _, problem := range append(p.Problems, p.Symptoms...) {
+		if series := fmt.Sprintf("aggrun_problems{code=%q,severity=%q}", problem.Code, problem.Severity); got[series] != 1 {
+			t.Errorf("%s is missing from %v", series, got)
+		}
+	}
+}
+
 // Only lasting stalls become problems, and they clear when the pipeline recovers.
 func TestStallsReachTheBoard(t *testing.T) {
 	f := func(name string, p status.Pipeline, want finding.Code) {

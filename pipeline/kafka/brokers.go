@@ -56,14 +56,12 @@ func (cfg Config) reportOutage(ctx context.Context) {
 		return
 	}
 	slices.Sort(topics)
-	down, err := cluster.BrokersDown(ctx, cfg.common.cluster, slices.Compact(topics))
-	// kgo may give up on a request after trying only brokers that are down, whereas a ping tries them all.
-	wasUnlucky := cluster.IsOutage(err) && cfg.common.client.Ping(ctx) == nil
-	if wasUnlucky || ctx.Err() != nil {
-		return
+	found, err := cfg.findOutage(ctx, slices.Compact(topics))
+	if err != nil || ctx.Err() != nil {
+		return // The next look will tell.
 	}
 	for _, w := range affected {
-		w.problems.Set(finding.BrokersDown, cfg.describeOutage(down, err)...)
+		w.problems.Set(finding.BrokersDown, found...)
 	}
 }
 
@@ -81,20 +79,24 @@ func topicsInUse(is status.Pipeline) (topics []string) {
 	return topics
 }
 
-// describeOutage returns one finding if the results of cluster.BrokersDown show an outage, and otherwise none.
-func (cfg Config) describeOutage(down []string, err error) []finding.Finding {
-	var what string
-	switch {
-	case cluster.IsOutage(err):
-		what = "no broker answers at " + strings.Join(cfg.Brokers, ",")
-	case len(down) == 1:
-		what = "broker " + down[0] + " is down or cannot be reached"
-	case len(down) > 1:
-		what = "brokers " + words.List(down, 5) + " are down or cannot be reached"
-	default:
-		return nil
+// findOutage returns one finding if brokers are down, and otherwise none.
+func (cfg Config) findOutage(ctx context.Context, topics []string) ([]finding.Finding, error) {
+	// A ping tries all brokers, whereas another request may fail after trying only those that are down.
+	if cluster.IsOutage(cfg.common.client.Ping(ctx)) {
+		return brokersDown("no broker answers at " + strings.Join(cfg.Brokers, ",")), nil
 	}
-	return []finding.Finding{finding.Problem(finding.BrokersDown, "Results are delayed, because %s.", what).CausedBy(what).
+	down, err := cluster.BrokersDown(ctx, cfg.common.cluster, topics)
+	switch len(down) {
+	case 0:
+		return nil, err
+	case 1:
+		return brokersDown("broker " + down[0] + " is down or cannot be reached"), nil
+	}
+	return brokersDown("brokers " + words.List(down, 5) + " are down or cannot be reached"), nil
+}
+
+func brokersDown(cause string) []finding.Finding {
+	return []finding.Finding{finding.Problem(finding.BrokersDown, "Results are delayed, because %s.", cause).CausedBy(cause).
 		Do("Start these brokers, or repair the network. The pipeline then continues by itself.")}
 }
 
@@ -114,7 +116,8 @@ func isSymptomOfOutage(f finding.Finding) bool {
 	return false
 }
 
-// hideSymptoms removes the symptoms from the status of a pipeline whose brokers are known to be down.
+// hideSymptoms moves the symptoms out of the problems of a pipeline whose brokers are known to be down. A blocked export
+// is dropped altogether, because its alert would send somebody to a database that works.
 func (w *watch) hideSymptoms(is *status.Pipeline) {
 	has := func(code finding.Code) bool {
 		return slices.ContainsFunc(is.Problems, func(p problems.Problem) bool { return p.Code == code })
@@ -122,8 +125,10 @@ func (w *watch) hideSymptoms(is *status.Pipeline) {
 	if !has(finding.BrokersDown) {
 		return
 	}
+	all := is.Problems
 	is.Problems = w.problems.ActiveExcept(isSymptomOfOutage)
-	if !has(finding.ExportBlocked) { // Otherwise an alert would send somebody to a database that works.
+	is.Symptoms = slices.DeleteFunc(all, func(p problems.Problem) bool { return has(p.Code) || p.Code == finding.ExportBlocked })
+	if !has(finding.ExportBlocked) {
 		is.Exports = slices.Clone(is.Exports)
 		for i := range is.Exports {
 			is.Exports[i].Blocked = false

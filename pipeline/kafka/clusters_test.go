@@ -398,8 +398,8 @@ func TestOutageOfBrokersThatTheClusterHasRemoved(t *testing.T) {
 	}
 }
 
-// A request for metadata may fail although some broker answers.
-func TestFailedMetadataIsNotAnOutageOfAllBrokers(t *testing.T) {
+// A request for metadata may fail although some broker answers. That neither shows an outage nor ends one.
+func TestFailedMetadataSaysNothingAboutAnOutage(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		w := newWorld(t, 1, map[string]int32{"sales": 1})
 		w.fake.ControlKey(int16(kmsg.Metadata), func(req kmsg.Request) (kmsg.Response, error, bool) {
@@ -415,6 +415,11 @@ func TestFailedMetadataIsNotAnOutageOfAllBrokers(t *testing.T) {
 		cfg.reportOutage(t.Context())
 		if got := cfg.Monitor.of("p").snapshot().Problems; len(got) != 1 || got[0].Code != finding.CommitStalled {
 			t.Errorf("the problems are %v", got)
+		}
+		cfg.Monitor.of("p").problems.Set(finding.BrokersDown, brokersDown("broker 7 is down")...)
+		cfg.reportOutage(t.Context())
+		if got := cfg.Monitor.of("p").snapshot().Problems; len(got) != 1 || !strings.Contains(got[0].First().Text(), "broker 7") {
+			t.Errorf("during an outage, the problems are %v", got)
 		}
 	})
 }
@@ -448,6 +453,9 @@ func TestOutageHidesOnlyItsSymptoms(t *testing.T) {
 		is := w.snapshot()
 		if isHidden := len(is.Problems) == 1; isHidden != c.isHidden {
 			t.Errorf("%s: the problems are %v", name, is.Problems)
+		}
+		if isKept := len(is.Symptoms) == 1 && is.Symptoms[0].Code == c.code; isKept != (c.isHidden && c.code != finding.ExportBlocked) {
+			t.Errorf("%s: the symptoms are %v", name, is.Symptoms)
 		}
 		if c.code == finding.ExportBlocked && is.Exports[0].Blocked == c.isHidden {
 			t.Errorf("%s: the export is %+v", name, is.Exports[0])
