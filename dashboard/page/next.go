@@ -92,7 +92,11 @@ func (s *standing) why(shard *pipeline.ShardStatus, waited []*pipeline.Partition
 	case shard.Replaying:
 		return "The window is being restored by reading its records again."
 	case len(waited) == 0:
-		return s.byClock(shard, "the window", start, closes, now)
+		openFrom := start
+		if s.Plan.Spec.Window.Empty { // Empty windows follow a record for max_gap, by default a day or two windows.
+			openFrom -= cmp.Or(int64(s.Plan.Spec.MaxGap), max(int64(24*time.Hour), 2*(end-start)))
+		}
+		return s.byClock(shard, "the window", openFrom, closes, now)
 	case late < dashboard.BehindAfter && s.Plan.Spec.Window.Advance < 5*time.Second:
 		return "Each window is written once every partition has passed its end time" + grace + "."
 	case late < 0 && clock >= end:
@@ -114,9 +118,6 @@ func (s *standing) why(shard *pipeline.ShardStatus, waited []*pipeline.Partition
 // can a watermark be ahead of the records.
 func (s *standing) byClock(shard *pipeline.ShardStatus, subject string, openFrom, closes int64, now time.Time) string {
 	text := "All partitions are idle, so " + subject + " will close by the wall clock"
-	if s.Plan.Spec.Window.Empty { // Empty windows follow a record for max_gap, which is a day by default.
-		openFrom -= int64(cmp.Or(s.Plan.Spec.MaxGap, 24*time.Hour))
-	}
 	var delay time.Duration
 	followsStage := false
 	for _, q := range shard.Partitions {

@@ -165,6 +165,15 @@ func TestIdleWindowSaysWhenItCloses(t *testing.T) {
 	}
 	check("{size: 1h, empty: true}, max_gap: 3h", silent, "in about 1 h.", why)
 	check("{size: 1h, empty: true}", silent, "in about 13 h.")
+	// The default of max_gap is at least two windows.
+	check("{size: 2d, empty: true}", func(shard *pipeline.ShardStatus) {
+		shard.Closed = now.UnixNano()
+		shard.Due = now.Add(48 * time.Hour).UnixNano()
+		for i := range shard.Partitions {
+			shard.Partitions[i].Largest = now.Add(-80 * time.Hour).UnixNano()
+			shard.Partitions[i].Watermark = shard.Partitions[i].Largest
+		}
+	}, "Recent records have usually arrived 20 h after their event time")
 
 	// The windows of an import and of a second stage do not close by the usual delay.
 	check("1h", func(shard *pipeline.ShardStatus) { shard.HistoryDue = now.Add(time.Minute).UnixNano() }, "by the wall clock.", "!Recent records")
