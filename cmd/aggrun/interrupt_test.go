@@ -2,6 +2,8 @@ package main
 
 import (
 	"context"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
@@ -85,5 +87,26 @@ func TestExitCodeAfterASignal(t *testing.T) {
 
 	check("run -f SPEC", "Starting aggrun.", 0)
 	check("tail TOPIC --follow --format json", "value0", 0)
+	check("tail TOPIC --follow", "", 0)
 	check("produce --name NAME --topics 1 --frequency 1000 --rate max --start 2024-01-02", "", 0)
+}
+
+// A registry that was not given the time to answer must not be blamed.
+func TestTailIsInterruptedWhileItAsksTheRegistry(t *testing.T) {
+	s := newStage(t)
+	topic := s.history("asks", 1, "1", "--max-messages", "1", "--rate", "max", "--start", "2024-01-01T00:00:00Z")[0]
+	ctx, cancel := context.WithCancel(s.context())
+	defer cancel()
+	silent := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		cancel()
+		<-r.Context().Done()
+	}))
+	defer silent.Close()
+
+	var out buffer
+	noEnvironment := func(string) (string, bool) { return "", false }
+	args := []string{"tail", topic, "--follow", "--brokers", strings.Join(s.Brokers, ","), "--sink-registry", silent.URL}
+	if code := execute(ctx, args, streams{out: &out, err: &out, env: noEnvironment}); code != 0 {
+		t.Errorf("exit code %d\n%s", code, out.String())
+	}
 }

@@ -53,7 +53,13 @@ Tail prints the other records, and then exits with 1.`,
   # Export the latest version of each result since yesterday, for a spreadsheet.
   aggrun tail -f examples/seed --since yesterday --latest --format csv --brokers localhost:9092`,
 		Args: cobra.ArbitraryArgs,
-		RunE: func(c *cobra.Command, args []string) error { return o.run(c.Context(), s, args) },
+		RunE: func(c *cobra.Command, args []string) error {
+			err := o.run(c.Context(), s, args)
+			if o.follow && errors.Is(err, context.Canceled) {
+				return nil // Ctrl-C is the normal way to end it, even while it is still connecting.
+			}
+			return err
+		},
 	}
 	o.bind(c.Flags())
 	s.completeFlag(c, "pipeline", o.completePipelines)
@@ -218,6 +224,9 @@ func (o *tailOptions) schemas(ctx context.Context, topic string, loaded *spec.Sp
 		schema, err := client.Latest(ctx, topic+"-value")
 		if schema != nil || err != nil && ctx.Err() == nil {
 			return client, nil //nolint:nilerr // the registry has the subject, although its schema cannot be read
+		}
+		if errors.Is(ctx.Err(), context.Canceled) {
+			return nil, ctx.Err()
 		}
 		if ctx.Err() != nil {
 			return nil, fmt.Errorf("tail: the %s registry at %s did not respond. Check its URL and that it is running", name, connect.Open(name, access.URL))
