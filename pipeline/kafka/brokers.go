@@ -82,7 +82,10 @@ func topicsInUse(is status.Pipeline) (topics []string) {
 // findOutage returns one finding if brokers are down, and otherwise none.
 func (cfg Config) findOutage(ctx context.Context, topics []string) ([]finding.Finding, error) {
 	// A ping tries all brokers, whereas another request may fail after trying only those that are down.
-	if cluster.IsOutage(cfg.common.client.Ping(ctx)) {
+	if err := cfg.common.client.Ping(ctx); err != nil {
+		if !cluster.IsOutage(err) {
+			return nil, nil // A broker that refuses us is running.
+		}
 		return brokersDown("no broker answers at " + strings.Join(cfg.Brokers, ",")), nil
 	}
 	down, err := cluster.BrokersDown(ctx, cfg.common.cluster, topics)

@@ -2,6 +2,7 @@ package kafka
 
 import (
 	"context"
+	"crypto/x509"
 	"fmt"
 	"io"
 	"net"
@@ -339,8 +340,9 @@ func TestOutageIsOneProblemThatNamesTheBrokers(t *testing.T) {
 }
 
 // stalledReader returns the configuration of a process whose pipeline p reads the topic sales, and cannot commit.
-func (w *world) stalledReader() Config {
+func (w *world) stalledReader(options ...kgo.Opt) Config {
 	cfg := w.config("worker").withDefaults(nil)
+	cfg.Options = slices.Concat(cfg.Options, options)
 	cfg.Monitor = NewMonitor()
 	var err error
 	if cfg.common, err = newShared(cfg); err != nil {
@@ -420,6 +422,22 @@ func TestFailedMetadataSaysNothingAboutAnOutage(t *testing.T) {
 		cfg.reportOutage(t.Context())
 		if got := cfg.Monitor.of("p").snapshot().Problems; len(got) != 1 || !strings.Contains(got[0].First().Text(), "broker 7") {
 			t.Errorf("during an outage, the problems are %v", got)
+		}
+	})
+}
+
+// Brokers may come back with a certificate or a password that does not fit. Starting them again would not help.
+func TestOutageEndsIfTheBrokersRefuseTheWorker(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		w := newWorld(t, 1, map[string]int32{"sales": 1})
+		cfg := w.stalledReader(kgo.Dialer(func(context.Context, string, string) (net.Conn, error) {
+			return nil, x509.UnknownAuthorityError{}
+		}))
+		defer cfg.common.close()
+		cfg.Monitor.of("p").problems.Set(finding.BrokersDown, brokersDown("no broker answers")...)
+		cfg.reportOutage(t.Context())
+		if got := cfg.Monitor.of("p").snapshot().Problems; len(got) != 1 || got[0].Code != finding.CommitStalled {
+			t.Errorf("the problems are %v", got)
 		}
 	})
 }
