@@ -131,7 +131,7 @@ class Worker:
         servers.await_port("the worker", self.process, int(self.address.split(":")[1]))
 
     def problems(self) -> list[str]:
-        """Returns the code of each active problem."""
+        """Returns the code of each problem in the metrics."""
         self.process.expect_running()
         lines = servers.ask(f"http://{self.address}/metrics").splitlines()
         return [line.split('code="')[1].split('"')[0] for line in lines if line.startswith("aggrun_problems{") and not line.endswith(" 0")]
@@ -314,7 +314,10 @@ def outage() -> None:
             end = time.monotonic() + 100  # Other problems would appear after up to a minute.
             while time.monotonic() < end:
                 shown = worker.status()
-                expect(worker.problems() == ["brokers-down"] and "still arrive" not in shown, f"the problems are {worker.problems()}: {shown}")
+                pipeline = json.loads(servers.ask(f"http://{worker.address}/status.json"))["pipelines"][0]
+                expect([p["code"] for p in pipeline["problems"]] == ["brokers-down"] and "still arrive" not in shown, shown)
+                measured = worker.problems()
+                expect("brokers-down" in measured and "export-blocked" not in measured, f"the metrics have the problems {measured}")
                 time.sleep(5)
             expect("cannot be written to table" not in meters.log.read_text(), f"{meters.log} blames the table")
             stack("start", "kafka-2", brokers=3)

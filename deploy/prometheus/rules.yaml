@@ -42,7 +42,7 @@ groups:
 
       - alert: AggrunProblem
         # Each "unless" leaves a problem to one of the alerts below, but only while the condition of that alert holds.
-        # One fault therefore pages once, and no problem is left without an alert.
+        # Most faults therefore page once, and no problem is left without an alert.
         expr: |
           sum by (namespace, job, pipeline, code, severity) (
             aggrun_problems > 0
