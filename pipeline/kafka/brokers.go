@@ -45,7 +45,7 @@ func (cfg Config) reportOutage(ctx context.Context) {
 	var affected []*watch
 	var topics []string
 	for _, w := range cfg.Monitor.watches() {
-		if w.problems.Has(isSymptomOfOutage) {
+		if problems.Has(w.problems, isSymptomOfOutage) {
 			affected = append(affected, w)
 			topics = append(topics, topicsInUse(w.snapshot())...)
 		} else {
@@ -129,7 +129,7 @@ func (w *watch) hideSymptoms(is *status.Pipeline) {
 		return
 	}
 	all := is.Problems
-	is.Problems = w.problems.ActiveExcept(isSymptomOfOutage)
+	is.Problems = problems.ActiveExcept(w.problems, isSymptomOfOutage)
 	is.Symptoms = slices.DeleteFunc(all, func(p problems.Problem) bool { return has(p.Code) || p.Code == finding.ExportBlocked })
 	if !has(finding.ExportBlocked) {
 		is.Exports = slices.Clone(is.Exports)

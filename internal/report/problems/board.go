@@ -131,13 +131,13 @@ func (b *Board) Flush() {
 // Active returns the active problems. The most severe come first, and among equals the oldest.
 func (b *Board) Active() []Problem { return b.list(nil, raised, observed) }
 
-// ActiveExcept is like Active, but leaves out the problems of which all examples are hidden.
-func (b *Board) ActiveExcept(hidden func(finding.Finding) bool) []Problem {
+// ActiveExcept is like Board.Active, but leaves out the problems of which all examples are hidden.
+func ActiveExcept(b *Board, hidden func(finding.Finding) bool) []Problem {
 	return b.list(hidden, raised, observed)
 }
 
 // Has reports whether an active problem has an example that matches.
-func (b *Board) Has(matches func(finding.Finding) bool) bool {
+func Has(b *Board, matches func(finding.Finding) bool) bool {
 	b.mu.Lock()
 	defer b.unlock()
 	return slices.ContainsFunc(b.entries, func(e *entry) bool {
