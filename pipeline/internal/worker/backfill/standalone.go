@@ -145,32 +145,37 @@ func (c *standaloneClient) fetch() error {
 		return cluster.Denied(failed[0].Err, "read topic "+failed[0].Topic)
 	}
 	var firstErr error
+	var finished []stream.Partition
 	fetches.EachPartition(func(p kgo.FetchTopicPartition) {
-		err := c.enqueue(stream.Partition{Topic: p.Topic, ID: p.Partition}, p.Records)
+		id := stream.Partition{Topic: p.Topic, ID: p.Partition}
+		isFinished, err := c.enqueue(id, p.Records)
 		firstErr = cmp.Or(firstErr, err)
+		if isFinished {
+			finished = append(finished, id)
+		}
 	})
+	c.pause(finished) // One call is much cheaper than many, because each copies all partitions that are paused.
 	return firstErr
 }
 
-// enqueue adds the fetched records of a partition to c.pending, and pauses the partition for good once its range has
-// been fetched. The last records may lie beyond the range, and the engine drops those. It returns an error if
+// enqueue adds the fetched records of a partition to c.pending, and reports whether they complete its range.
+// The last records may lie beyond the range, and the engine drops those. It returns an error if
 // compaction has removed records among the fetched ones.
-func (c *standaloneClient) enqueue(id stream.Partition, fetched []*kgo.Record) error {
+func (c *standaloneClient) enqueue(id stream.Partition, fetched []*kgo.Record) (isFinished bool, err error) {
 	remaining, isUnfinished := c.unread[id]
 	if !isUnfinished || len(fetched) == 0 {
-		return nil
+		return false, nil
 	}
-	err := c.job.Cluster.CheckGaps(c.ctx, id, remaining.From, fetched)
+	err = c.job.Cluster.CheckGaps(c.ctx, id, remaining.From, fetched)
 	c.pending = slices.AppendSeq(c.pending, slices.Chunk(fetched, RecordsPerBatch))
 
 	remaining.From = fetched[len(fetched)-1].Offset + 1
 	if remaining.From < remaining.To {
 		c.unread[id] = remaining
-	} else {
-		delete(c.unread, id)
-		c.pause([]stream.Partition{id})
+		return false, err
 	}
-	return err
+	delete(c.unread, id)
+	return true, err
 }
 
 // Commit implements engine.Client. It writes commit.Updates, the revised results, and ignores the rest of the commit.
