@@ -118,11 +118,15 @@ func (c *standaloneClient) assignment() []engine.Event {
 // pauseAndResume pauses and resumes the partitions that the engine names, so that none runs far ahead of the others. A
 // partition that has been read to the end of its range is not resumed.
 func (c *standaloneClient) pauseAndResume(request engine.Request) {
+	var unfinished []stream.Partition
 	for _, id := range request.Resume {
 		if _, ok := c.unread[id]; ok {
 			c.resumed[id] = true
-			c.consumer.ResumeFetchPartitions(cluster.ByTopic([]stream.Partition{id}))
+			unfinished = append(unfinished, id)
 		}
+	}
+	if len(unfinished) > 0 {
+		c.consumer.ResumeFetchPartitions(cluster.ByTopic(unfinished))
 	}
 	c.pause(request.Pause)
 }
