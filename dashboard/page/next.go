@@ -58,7 +58,7 @@ func (s *standing) next(shard *pipeline.ShardStatus, now time.Time) *Next {
 	closes := min(end, math.MaxInt64-int64(window.Grace)) + int64(window.Grace) // The min prevents an overflow.
 	local := inZoneOf(window, now)
 	n.Window, n.zone = span(start, end, local), zoneName(local)
-	n.Text = s.why(shard, waited, start, end, closes, now)
+	n.Text = s.why(shard, waited, end, closes, now)
 	n.list(s, waited, closes, now)
 	return n
 }
@@ -74,7 +74,7 @@ func waitedFor(shard *pipeline.ShardStatus) (waited []*pipeline.PartitionStatus)
 }
 
 // why says why a window is not written yet.
-func (s *standing) why(shard *pipeline.ShardStatus, waited []*pipeline.PartitionStatus, start, end, closes int64, now time.Time) string {
+func (s *standing) why(shard *pipeline.ShardStatus, waited []*pipeline.PartitionStatus, end, closes int64, now time.Time) string {
 	short := 0
 	for _, q := range waited {
 		if q.Watermark < closes {
@@ -92,11 +92,7 @@ func (s *standing) why(shard *pipeline.ShardStatus, waited []*pipeline.Partition
 	case shard.Replaying:
 		return "The window is being restored by reading its records again."
 	case len(waited) == 0:
-		openFrom := start
-		if s.Plan.Spec.Window.Empty { // Empty windows follow a record for max_gap, by default a day or two windows.
-			openFrom -= cmp.Or(int64(s.Plan.Spec.MaxGap), max(int64(24*time.Hour), 2*(end-start)))
-		}
-		return s.byClock(shard, "the window", openFrom, closes, now)
+		return s.byClock(shard, "the window", closes)
 	case late < dashboard.BehindAfter && s.Plan.Spec.Window.Advance < 5*time.Second:
 		return "Each window is written once every partition has passed its end time" + grace + "."
 	case late < 0 && clock >= end:
@@ -110,29 +106,16 @@ func (s *standing) why(shard *pipeline.ShardStatus, waited []*pipeline.Partition
 	return fmt.Sprintf("The window ended %s ago, and is waiting for %s of %s.", dashboard.Seconds(time.Duration(clock-end)), dashboard.Digits(int64(short)), many(len(waited), "partition"))
 }
 
-// byClock says when a window closes if all partitions of its shard are idle. closes is its end plus grace, which the clock
-// has to pass by idle and by the usual delay. Only the partitions with open windows count, which are those with records
-// from the event time openFrom on.
-//
-// It names no time for an import, which the verdict explains, or for a second stage, which goes by the first. Only there
-// can a watermark be ahead of the records.
-func (s *standing) byClock(shard *pipeline.ShardStatus, subject string, openFrom, closes int64, now time.Time) string {
+// byClock says when a window closes if all partitions of its shard are idle. closes is its end plus grace. It names no
+// time for an import, because the verdict does that.
+func (s *standing) byClock(shard *pipeline.ShardStatus, subject string, closes int64) string {
 	text := "All partitions are idle, so " + subject + " will close by the wall clock"
-	var delay time.Duration
-	followsStage := false
-	for _, q := range shard.Partitions {
-		followsStage = followsStage || q.Watermark > q.Largest
-		if q.Largest >= openFrom {
-			delay = max(delay, time.Duration(q.Delay))
-		}
-	}
-	wait := time.Unix(0, closes).Add(delay + s.Plan.Spec.Idle).Sub(time.Unix(0, s.Clock(now)))
-	goesByDelay := !followsStage && shard.HistoryDue == 0 && s.Plan.Spec.Idle > 0
-	if !goesByDelay || shard.Due == pipeline.None || wait < time.Second {
+	wait := time.Unix(0, closes).Sub(time.Unix(0, shard.ByClock))
+	if shard.ByClock == pipeline.None || shard.HistoryDue != 0 || wait < time.Second {
 		return text + "."
 	}
 	text += " in about " + dashboard.Seconds(wait) + "."
-	if delay > dashboard.BehindAfter {
+	if delay := time.Duration(s.Worker.Now-shard.ByClock) - s.Plan.Spec.Idle; delay > dashboard.BehindAfter {
 		text += " Recent records have usually arrived " + dashboard.Seconds(delay) + " after their event time, so aggrun waits that long for more."
 	}
 	return text

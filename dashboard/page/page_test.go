@@ -62,7 +62,7 @@ func reading(name string, topics, partitions int) status.Pipeline {
 		topic := fmt.Sprintf("dome-%03d", i)
 		s := pipeline.ShardStatus{
 			Shard: topic + "-aggregated", Sink: topic + "-aggregated", Need: partitions, Owned: partitions,
-			Torn: pipeline.None, Closed: at - 1e9, Decided: at - 1e9, Watermark: at,
+			Torn: pipeline.None, Closed: at - 1e9, Decided: at - 1e9, Watermark: at, ByClock: pipeline.None,
 		}
 		for n := range partitions {
 			id := pipeline.Partition{Topic: topic, ID: int32(n)}

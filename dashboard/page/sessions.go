@@ -21,8 +21,7 @@ func (s *standing) nextSession(shard *pipeline.ShardStatus, now time.Time) *Next
 	case shard.Due == pipeline.None:
 		n.Text = "No session is open."
 	case len(waited) == 0:
-		openFrom := max(shard.Closed, 0) - int64(w.Session)
-		n.Text = s.byClock(shard, "the next session", openFrom, shard.Due, now)
+		n.Text = s.byClock(shard, "the next session", shard.Due)
 	default:
 		n.Text = fmt.Sprintf("A session is written once all partitions are %s past its last record.", dashboard.Span(w.Session+w.Grace))
 	}

@@ -114,29 +114,21 @@ func TestAxisInZone(t *testing.T) {
 	}
 }
 
-// A device has uploaded a day of readings at 12:00, which has made their median age the usual delay of partition 0.
-// Partition 1 has an even longer one, but no open window.
+// A device has uploaded a day of readings, which has made 8 hours the usual delay.
 func TestIdleWindowSaysWhenItCloses(t *testing.T) {
-	uploaded := func(change func(*pipeline.ShardStatus)) status.Pipeline {
-		s := reading("p", 1, 2)
-		shard := &s.Worker.Shards[0]
-		shard.Closed = now.Add(-8*time.Hour - 11*time.Second).UnixNano()
-		shard.Due = now.Add(-8*time.Hour + time.Second).UnixNano()
-		for i, delay := range []time.Duration{8 * time.Hour, 20 * time.Hour} {
-			q := &shard.Partitions[i]
-			q.Idle = true
-			q.Delay = int64(delay)
-			q.Watermark = now.Add(-delay).UnixNano()
-		}
-		shard.Partitions[1].Largest = shard.Partitions[1].Watermark
-		change(shard)
-		return s
-	}
+	const idle = 10 * time.Second
 	check := func(window string, change func(*pipeline.ShardStatus), texts ...string) {
 		t.Helper()
-		text := `pipelines: {p: {source: dome-000, operations: [mean], window: ` + window + `}}`
+		s := reading("p", 1, 1)
+		shard := &s.Worker.Shards[0]
+		shard.Partitions[0].Idle = true
+		shard.Closed = now.Add(-8*time.Hour - idle - time.Second).UnixNano()
+		shard.Due = now.Add(-8*time.Hour + time.Second).UnixNano()
+		shard.ByClock = now.Add(-8*time.Hour - idle).UnixNano()
+		change(shard)
+		text := `pipelines: {p: {source: dome-000, operations: [mean], idle: 10s, window: ` + window + `}}`
 		for _, accept := range []string{"text/html", "text/plain"} {
-			shows(t, serving(t, text, nil, uploaded(change)), "/", accept, texts...)
+			shows(t, serving(t, text, nil, s), "/", accept, texts...)
 		}
 	}
 	later := func(shard *pipeline.ShardStatus) {
@@ -147,35 +139,14 @@ func TestIdleWindowSaysWhenItCloses(t *testing.T) {
 	check("1h", func(*pipeline.ShardStatus) {}, "the window will close by the wall clock in about 11 s.", why)
 	check("1h", later, "in about 1 h.", why)
 	check("{session: 30m}", later, "the next session will close by the wall clock in about 1 h.", why)
-	check("1h", func(shard *pipeline.ShardStatus) { shard.Due = pipeline.None }, "by the wall clock.", "!Recent records")
 
 	// Without a delay, only the end of the window, grace and idle count.
 	check("1h", func(shard *pipeline.ShardStatus) {
 		shard.Closed = now.UnixNano()
-		shard.Due = now.Add(time.Hour + time.Second).UnixNano()
-		shard.Partitions[0].Delay = 0
-		shard.Partitions[0].Largest = now.UnixNano()
+		shard.ByClock = now.Add(-idle).UnixNano()
 	}, "in about 1 h.", "!Recent records")
 
-	// An empty window waits for the delay of the partitions that have had records within max_gap.
-	silent := func(shard *pipeline.ShardStatus) {
-		later(shard)
-		shard.Partitions[0].Largest = now.Add(-9 * time.Hour).UnixNano()
-		shard.Partitions[0].Watermark = shard.Partitions[0].Largest
-	}
-	check("{size: 1h, empty: true}, max_gap: 3h", silent, "in about 1 h.", why)
-	check("{size: 1h, empty: true}", silent, "in about 13 h.")
-	// The default of max_gap is at least two windows.
-	check("{size: 2d, empty: true}", func(shard *pipeline.ShardStatus) {
-		shard.Closed = now.UnixNano()
-		shard.Due = now.Add(48 * time.Hour).UnixNano()
-		for i := range shard.Partitions {
-			shard.Partitions[i].Largest = now.Add(-80 * time.Hour).UnixNano()
-			shard.Partitions[i].Watermark = shard.Partitions[i].Largest
-		}
-	}, "Recent records have usually arrived 20 h after their event time")
-
-	// The windows of an import and of a second stage do not close by the usual delay.
+	// The verdict explains an import, and the engine names no time for a second stage.
 	check("1h", func(shard *pipeline.ShardStatus) { shard.HistoryDue = now.Add(time.Minute).UnixNano() }, "by the wall clock.", "!Recent records")
-	check("1h", func(shard *pipeline.ShardStatus) { shard.Partitions[0].Watermark = now.UnixNano() }, "by the wall clock.", "!Recent records")
+	check("1h", func(shard *pipeline.ShardStatus) { shard.ByClock = pipeline.None }, "by the wall clock.", "!Recent records")
 }

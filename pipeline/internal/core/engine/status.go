@@ -52,6 +52,9 @@ type ShardStatus struct {
 	// Due is the end of the oldest window that has records and is not written, plus grace. That window may be closed
 	// already. Due is None if there is no such window.
 	Due int64
+	// ByClock is the watermark that closes the open windows while all partitions are idle. It keeps pace with the clock,
+	// which it follows by idle plus the usual delay of the records. It is None if the windows do not close that way.
+	ByClock int64
 
 	// Replaying is set while committed records are being read again.
 	Replaying bool
@@ -183,6 +186,7 @@ func (s *shard) status(now int64) ShardStatus {
 		Decided:    s.committedThrough,
 		Watermark:  s.watermark(now),
 		Due:        s.nextDueTime(),
+		ByClock:    s.watermarkByClock(),
 		HistoryDue: s.historyDue(),
 		Unrevised:  s.unrevised().since,
 		Warned:     s.warnedWindows(now),

@@ -46,6 +46,7 @@ func TestStatus(t *testing.T) {
 	is := func(closed int64, s ShardStatus, partitions ...PartitionStatus) Status {
 		s.Shard, s.Sink, s.Need, s.Closed, s.Decided = "mount-az-aggregated", "mount-az-aggregated", 2, closed, closed
 		s.Partitions = partitions
+		s.ByClock = stream.None
 		return Status{Joined: true, Cells: s.Cells, Shards: []ShardStatus{s}}
 	}
 	for i, want := range []Status{

@@ -58,12 +58,23 @@ func (s *shard) advanceClosedThrough(now int64) {
 		// allIdle stays set until a record comes, even if the end offsets are not known for a while. That record then
 		// restarts the idle timeouts of all partitions.
 		s.allIdle = true
-		if byClock := s.silentWatermark(); byClock != stream.None {
-			// Closed-through does not go beyond the open windows, so that records which are held up upstream are
-			// still in time for the later windows when they come.
-			s.closeByWatermark(min(byClock-s.plan.Idle, stream.Plus(s.lastOpenEnd(), s.plan.Grace)))
-		}
+		// Closed-through does not go beyond the open windows, so that records which are held up upstream are still in
+		// time for the later windows when they come.
+		s.closeByWatermark(min(s.watermarkByClock(), stream.Plus(s.lastOpenEnd(), s.plan.Grace)))
 	}
+}
+
+// watermarkByClock returns the watermark by which the windows of an idle shard close. It is None if a partition is not
+// idle, if no window is open, and in a second stage, which goes by the first.
+func (s *shard) watermarkByClock() int64 {
+	if !s.allIdle || s.followsStage() {
+		return stream.None
+	}
+	silent := s.silentWatermark()
+	if silent == stream.None {
+		return stream.None
+	}
+	return silent - s.plan.Idle
 }
 
 // watermark returns the lowest watermark of the partitions that are not idle. If all are idle, it returns the highest

@@ -68,6 +68,38 @@ func TestSilenceWaitsForTheUsualDelay(t *testing.T) {
 	}
 }
 
+// The status of an idle shard tells how long its window stays open. Partition 1 has had a longer delay, but its window
+// is written, so it no longer counts.
+func TestStatusPredictsWhenSilenceClosesAWindow(t *testing.T) {
+	const hour = 3600
+	sh := watching(t, 2, time.Hour, 10*time.Second)
+	sh.reads(t, sh.partitions[1], today+1, today+1-20*hour)
+	sh.waits(today+1, today+2*hour)
+	if got := sh.status((today + 2*hour) * 1e9).ByClock; got != stream.None {
+		t.Errorf("without an open window, the watermark by the clock is %d", got)
+	}
+
+	const uploaded = today + 2*hour + 1
+	p := sh.partitions[0]
+	sh.reads(t, p, uploaded, uploaded-8*hour)
+	if got := sh.status(uploaded * 1e9).ByClock; got != stream.None {
+		t.Errorf("beside an active partition, the watermark by the clock is %d", got)
+	}
+	const asked = uploaded + 60
+	sh.waits(uploaded, asked)
+	status := sh.status(asked * 1e9)
+	closes := asked + (status.Due-status.ByClock)/1e9
+	if closes <= asked || closes > uploaded+hour+11 {
+		t.Fatalf("the window is said to close %d s after its record came", closes-uploaded)
+	}
+	if sh.waits(asked, closes-1); p.Count() != 1 {
+		t.Error("the window has closed before its time")
+	}
+	if sh.waits(closes-1, closes); p.Count() != 0 {
+		t.Error("the window is still open at its time")
+	}
+}
+
 // A partition whose records do not move event time on holds up the others for idle at most,
 // however many records come.
 func TestPartitionsWithoutARightClock(t *testing.T) {
