@@ -59,6 +59,25 @@ func TestPlanWarnsOfAnEmptyTopicThatDoesNotFit(t *testing.T) {
 	}
 }
 
+// Other fields become null, but a field that the spec lists by name makes the whole record unusable.
+func TestPlanSaysWhatHappensIfAListedFieldBecomesAnArray(t *testing.T) {
+	w := newWorld(t, 1, nil)
+	w.create("tel-fans", nil)
+	w.create("tel-lamps", nil)
+	const x = `{"name":"x","type":"double"},`
+	for _, topic := range []string{"tel-fans", "tel-lamps"} {
+		w.putAs(record(x+`{"name":"y","type":"double"}`), topic, 0, "", epoch, fields{"x": 1.0, "y": 1.0})
+	}
+	w.putAs(record(x+`{"name":"y","type":{"type":"array","items":"double"}}`), "tel-lamps", 0, "", epoch, fields{"x": 1.0, "y": []float64{1}})
+	if got := w.planned(fmt.Sprintf(withFields, `"*"`), finding.FieldTypeChanged); !strings.Contains(got, "its statistics are null") {
+		t.Errorf("with a glob: %s", got)
+	}
+	listed := fmt.Sprintf(withFields, `["*", "y"]`)
+	if got := w.planned(listed, finding.FieldTypeChanged); !strings.Contains(got, "these records cannot be used") {
+		t.Errorf("with the name: %s", got)
+	}
+}
+
 func TestPlanNotesElementsThatAGlobLeavesOut(t *testing.T) {
 	w := newWorld(t, 1, nil)
 	w.create("tel-mirror", nil)

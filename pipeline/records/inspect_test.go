@@ -63,7 +63,7 @@ func TestNumbersOfLaterRecordsAreLoggedOnce(t *testing.T) {
 	}
 	many := slices.Repeat([]string{`{"w":1,"a":{"b":2}}`}, 1000)
 	many[501] = `{"w":"30"}`
-	if _, log := w.decode(many...); strings.Count(log, "\n") != 1 || !strings.Contains(log, `WARN msg="The statistics for field w are partial`) {
+	if _, log := w.decode(many...); strings.Count(log, "\n") != 1 || !strings.Contains(log, `WARN msg="The statistics for field w leave out some records`) {
 		t.Errorf("got %s", log)
 	}
 	if _, log := w.decode(many...); log != "" {
@@ -92,7 +92,7 @@ func TestRecordsBeforeANewSchemaAreLookedAt(t *testing.T) {
 		{Topic: "t", Value: []byte(withID(1, "\x0410")), Timestamp: time.Unix(17e8, 0)},
 		{Topic: "t", Value: []byte(withID(2, "\x02")), Timestamp: time.Unix(17e8, 0), Offset: 1},
 	}, &to)
-	if got := log.String(); err != nil || !strings.Contains(got, "partial") || !strings.Contains(got, "number(x)") {
+	if got := log.String(); err != nil || !strings.Contains(got, "leave out some records") || !strings.Contains(got, "number(x)") {
 		t.Errorf("got %s, %v", got, err)
 	}
 }

@@ -26,7 +26,7 @@ var omissionKinds = [...]struct {
 	},
 	planner.Partial: {
 		finding.Warning, "Some statistics cover only a part of the records",
-		"The statistics for %s are partial, because some records have values of a type that is not aggregated.",
+		"The statistics for %s leave out some records or topics, whose values are of a type that is not aggregated.",
 	},
 }
 
