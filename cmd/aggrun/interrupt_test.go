@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/spf13/pflag"
 )
 
 // interrupter is an output that cancels its command as soon as it gets a certain text.
@@ -108,5 +110,22 @@ func TestTailIsInterruptedWhileItAsksTheRegistry(t *testing.T) {
 	args := []string{"tail", topic, "--follow", "--brokers", strings.Join(s.Brokers, ","), "--sink-registry", silent.URL}
 	if code := execute(ctx, args, streams{out: &out, err: &out, env: noEnvironment}); code != 0 {
 		t.Errorf("exit code %d\n%s", code, out.String())
+	}
+}
+
+func TestTailNamesTheRegistryThatDoesNotRespond(t *testing.T) {
+	silent := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }))
+	defer silent.Close()
+	var o tailOptions
+	fs := pflag.NewFlagSet("tail", pflag.ContinueOnError)
+	o.bind(fs)
+	if err := fs.Parse([]string{"--sink-registry", silent.URL}); err != nil {
+		t.Fatal(err)
+	}
+	expired, cancel := context.WithTimeout(t.Context(), 0)
+	defer cancel()
+	_, err := o.schemas(expired, "topic", nil, streams{env: func(string) (string, bool) { return "", false }})
+	if err == nil || !strings.Contains(err.Error(), "the sink registry at "+silent.URL+" did not respond") {
+		t.Errorf("got %v", err)
 	}
 }

@@ -94,6 +94,9 @@ func (o *produceOptions) run(ctx context.Context, s streams) error {
 	if done.Written > 0 {
 		printProgress(s.err, done)
 	}
+	if err == nil && load.Messages > 0 {
+		return ctx.Err() // A signal is the normal end only if there is no other.
+	}
 	return err
 }
 

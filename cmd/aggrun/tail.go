@@ -16,7 +16,6 @@ import (
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/connection"
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/display"
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/flags"
-	"github.com/aggrun/aggrun/connect"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline"
 	"github.com/aggrun/aggrun/pipeline/registry"
@@ -55,7 +54,10 @@ Tail prints the other records, and then exits with 1.`,
 		Args: cobra.ArbitraryArgs,
 		RunE: func(c *cobra.Command, args []string) error {
 			err := o.run(c.Context(), s, args)
-			if o.follow && errors.Is(err, context.Canceled) {
+			if !o.follow {
+				return cmp.Or(err, c.Context().Err())
+			}
+			if errors.Is(err, context.Canceled) {
 				return nil // Ctrl-C is the normal way to end it, even while it is still connecting.
 			}
 			return err
@@ -229,7 +231,7 @@ func (o *tailOptions) schemas(ctx context.Context, topic string, loaded *spec.Sp
 			return nil, ctx.Err()
 		}
 		if ctx.Err() != nil {
-			return nil, fmt.Errorf("tail: the %s registry at %s did not respond. Check its URL and that it is running", name, connect.Open(name, access.URL))
+			return nil, fmt.Errorf("tail: the %s registry at %s did not respond. Check its URL and that it is running", name, access.URL)
 		}
 		if found == nil {
 			found = client
