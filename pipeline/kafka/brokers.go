@@ -10,6 +10,7 @@ import (
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/guard"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/retry"
 	"github.com/aggrun/aggrun/pipeline/status"
 )
 
@@ -83,7 +84,7 @@ func topicsInUse(is status.Pipeline) (topics []string) {
 func (cfg Config) findOutage(ctx context.Context, topics []string) ([]finding.Finding, error) {
 	// A ping tries all brokers, whereas another request may fail after trying only those that are down.
 	if err := cfg.common.client.Ping(ctx); err != nil {
-		if !cluster.IsOutage(err) {
+		if !retry.IsOutage(err) {
 			return nil, nil // A broker that refuses us is running.
 		}
 		return brokersDown("no broker answers at " + strings.Join(cfg.Brokers, ",")), nil
@@ -103,17 +104,18 @@ func brokersDown(cause string) []finding.Finding {
 		Do("Start these brokers, or repair the network. The pipeline then continues by itself.")}
 }
 
-// isSymptomOfOutage reports whether brokers that are down would explain a finding.
+// isSymptomOfOutage reports whether brokers that are down would explain a finding. Its error alone cannot tell, because
+// a record that is cut short gives the same error as a connection that is.
 func isSymptomOfOutage(f finding.Finding) bool {
 	switch f.Code {
 	case finding.CommitStalled, finding.ShardStalled, finding.EndOffsetsUnknown, finding.WritesFailing:
 		return true
-	case finding.PipelineWaiting, finding.GroupRejoined, finding.TopicsUnusable, finding.DiscoveryFailed,
+	case finding.PipelineWaiting, finding.GroupRejoined, finding.TopicsUnusable, finding.DiscoveryFailed, finding.StageBehind,
 		finding.StateBlocked, finding.SnapshotsFailing, finding.RevisionFailed, finding.ExportBlocked:
 		// These have other causes too, such as a missing permission, so the error among their attributes decides.
 		return slices.ContainsFunc(f.Attrs, func(attr any) bool {
 			err, isError := attr.(error)
-			return isError && cluster.IsOutage(err)
+			return isError && retry.IsOutage(err)
 		})
 	}
 	return false

@@ -3,6 +3,7 @@ package kafka
 import (
 	"context"
 	"crypto/x509"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -19,6 +20,7 @@ import (
 	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/retry"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -459,6 +461,8 @@ func TestOutageHidesOnlyItsSymptoms(t *testing.T) {
 		"an export lacks Kafka":    {finding.ExportBlocked, []any{"error", refused}, true},
 		"an export lacks a table":  {finding.ExportBlocked, nil, false},
 		"a record ends too early":  {finding.BadRecords, []any{"error", io.ErrUnexpectedEOF}, false},
+		"a stage cannot be asked":  {finding.StageBehind, []any{"error", refused}, true},
+		"a batch is cut short":     {finding.PipelineWaiting, []any{"error", errors.Join(retry.ErrCorrupt, io.EOF)}, false},
 		"a commit does not finish": {finding.CommitStalled, nil, true},
 	} {
 		w := NewMonitor().of("p")

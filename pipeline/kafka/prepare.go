@@ -160,12 +160,10 @@ var errNothing = errors.New("nothing to read")
 // Timing.Refusal, and then goes ahead with those. With --until-end, it keeps waiting for errors that resolve by
 // themselves.
 func (r *run) awaitsTransient(err error, usable int) error {
-	kind := retry.Of(err)
-	resolvesByItself := kind.Starting == retry.Again && !errors.Is(err, cluster.ErrCorrupt)
-	switch {
+	switch kind := retry.Of(err); {
 	case err == nil || usable == 0:
 		return err
-	case !r.streak.lasts(kind, r.cfg.Timing.Refusal), r.cfg.UntilEnd && resolvesByItself:
+	case !r.streak.lasts(kind, r.cfg.Timing.Refusal), r.cfg.UntilEnd && kind.Starting == retry.Again:
 		return errors.New(err.Error()) // without its kind, so that it never stops the pipeline
 	}
 	return nil

@@ -97,10 +97,7 @@ func (r *run) sinks() map[string]bool {
 // pipeline at once. A refusal from a broker or registry stops it only if it persists, because changes of permissions,
 // tokens and settings reach the nodes one at a time.
 func (r *run) actionFor(err error) retry.Action {
-	// A corrupt batch has passed Kafka's checksum, so it stays corrupt. Waiting to see whether the error persists would
-	// never end if each attempt takes long to reach the batch, because such attempts reset the streak.
-	cannotFinish := r.cfg.UntilEnd && errors.Is(err, cluster.ErrCorrupt)
-	if cluster.IsUserError(err) || cannotFinish {
+	if cluster.IsUserError(err) {
 		return retry.Stop
 	}
 	kind := retry.Of(err)
@@ -111,7 +108,7 @@ func (r *run) actionFor(err error) retry.Action {
 	if action == retry.Wait && r.cfg.UntilEnd {
 		action = retry.Stop // nobody watches a batch run, so it fails rather than waits
 	}
-	if !r.streak.lasts(kind, r.cfg.Timing.Refusal) {
+	if !kind.Lasting && !r.streak.lasts(kind, r.cfg.Timing.Refusal) {
 		return retry.Again
 	}
 	return action

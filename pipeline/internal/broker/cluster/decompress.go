@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/batchbuffers"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/retry"
 	"github.com/klauspost/compress/zstd"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -25,9 +26,6 @@ const FetchMost = 64 << 20
 // ErrEnough is the error of a batch that is left for the next fetch. kgo returns what
 // it has of the partition before the batch, and fetches the batch again.
 var ErrEnough = errors.New("the fetch has brought as much as is read at once")
-
-// ErrCorrupt is part of the error of a batch that its codec cannot read.
-var ErrCorrupt = errors.New("its content is corrupt")
 
 // Decompressor belongs to one client. It implements kgo.Decompressor.
 type Decompressor struct {
@@ -62,7 +60,7 @@ func (d *Decompressor) Decompress(batch []byte, codec kgo.CompressionCodecType) 
 	}
 	d.brought.Add(int64(len(text)))
 	if err != nil && !errors.Is(err, kgo.ErrMaxDecompress) {
-		err = fmt.Errorf("%w: %w", ErrCorrupt, err)
+		err = fmt.Errorf("%w: %w", retry.ErrCorrupt, err)
 	}
 	return text, err
 }

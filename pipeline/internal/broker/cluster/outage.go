@@ -2,29 +2,15 @@ package cluster
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net"
-	"net/url"
 	"slices"
 	"strconv"
 	"sync"
 
-	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/retry"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
-
-// IsOutage reports whether brokers that are down can cause an error, unlike a refusal or a failure of a registry.
-func IsOutage(err error) bool {
-	isOfRegistry := errors.As(err, new(*url.Error))
-	// Kafka counts these errors as retriable too, but they come from a broker that works.
-	isOfTopic := errors.Is(err, kerr.UnknownTopicOrPartition) || errors.Is(err, kerr.UnknownTopicID) || errors.Is(err, kerr.CorruptMessage)
-	if isOfRegistry || isOfTopic {
-		return false
-	}
-	return kerr.IsRetriable(err) || kgo.IsRetryableBrokerErr(err) || errors.As(err, new(net.Error))
-}
 
 // BrokersDown names the brokers that are down, as in "2 at kafka-2:9092". It fails if no broker describes the cluster.
 //
@@ -61,7 +47,7 @@ func BrokersDown(ctx context.Context, c *Client, topics []string) ([]string, err
 		limited, cancel := context.WithTimeout(ctx, c.limit)
 		defer cancel()
 		_, err := c.client.Broker(int(broker.NodeID)).RetriableRequest(limited, kmsg.NewPtrApiVersionsRequest())
-		if IsOutage(err) {
+		if retry.IsOutage(err) {
 			mu.Lock()
 			defer mu.Unlock()
 			down = append(down, fmt.Sprintf("%d at %s", broker.NodeID, net.JoinHostPort(broker.Host, strconv.Itoa(int(broker.Port)))))

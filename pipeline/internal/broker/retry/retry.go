@@ -29,11 +29,18 @@ type Kind struct {
 	Meaning  string
 	Starting Action // before the pipeline has joined its group for the first time
 	Running  Action
+	// Lasting is set if one occurrence proves the cause. Other errors may come from a node that a change has not reached
+	// yet, so they count only if they persist.
+	Lasting bool
 
+	own      error // one that aggrun has found by itself
 	brokers  []*kerr.Error
 	statuses []int // of registries, in HTTP
 	codes    []int // of registries, in their API
 }
+
+// ErrCorrupt is part of the error of a batch that its codec cannot read.
+var ErrCorrupt = errors.New("its content is corrupt")
 
 // The kinds of errors.
 var (
@@ -61,6 +68,8 @@ var (
 			kerr.UnsupportedForMessageFormat, kerr.OffsetMetadataTooLarge,
 		},
 	}
+	// Corrupt batches have passed Kafka's checksum, so they were not damaged on their way.
+	Corrupt = &Kind{Meaning: "a batch of records cannot be decompressed", Starting: Wait, Running: Wait, Lasting: true, own: ErrCorrupt}
 	Invalid = &Kind{
 		Meaning: "a sink's name, configuration or schema was rejected", Starting: Stop, Running: Stop,
 		brokers: []*kerr.Error{
@@ -99,7 +108,7 @@ var (
 )
 
 // table has the kinds in the order in which they are looked for: a code comes before its status.
-var table = []*Kind{Busy, Denied, Login, Elsewhere, Unfit, Invalid, Session, Gone, Fenced, Loading, Passing}
+var table = []*Kind{Busy, Denied, Login, Elsewhere, Unfit, Corrupt, Invalid, Session, Gone, Fenced, Loading, Passing}
 
 // Of returns the kind of an error.
 func Of(err error) *Kind {
@@ -115,6 +124,9 @@ func Of(err error) *Kind {
 func (k *Kind) Has(err error) bool {
 	if answer, ok := errors.AsType[*sr.ResponseError](err); ok &&
 		(slices.Contains(k.statuses, answer.StatusCode) || slices.Contains(k.codes, answer.ErrorCode)) {
+		return true
+	}
+	if k.own != nil && errors.Is(err, k.own) {
 		return true
 	}
 	return slices.ContainsFunc(k.brokers, func(code *kerr.Error) bool { return errors.Is(err, code) })

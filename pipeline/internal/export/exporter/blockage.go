@@ -6,7 +6,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/words"
-	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/retry"
 	"github.com/aggrun/aggrun/pipeline/internal/export/postgres"
 )
 
@@ -23,7 +23,7 @@ func (j *job) blockage(err error) finding.Finding {
 		otherwise = "Set the variable, and restart the worker. Results still arrive in Kafka, and are exported then."
 	}
 	failure, isOfDatabase := errors.AsType[*postgres.Error](err)
-	if !isOfDatabase && cluster.IsOutage(err) {
+	if !isOfDatabase && retry.IsOutage(err) {
 		return finding.Problem(finding.ExportBlocked, "The export of %s is waiting for Kafka: %s", j.target.Sink, words.Stop(err.Error())).
 			On(j.target.Sink).With("error", err).CausedBy("Kafka").Do("Check the brokers.")
 	}
