@@ -1,11 +1,19 @@
 package kafka
 
 import (
+	"context"
 	"slices"
 
+	"github.com/aggrun/aggrun/pipeline/internal/broker/inquiry"
 	"github.com/aggrun/aggrun/pipeline/internal/startup/preflight"
 	"github.com/aggrun/aggrun/spec"
 )
+
+// postponed is the part of a start that is left to the first topic discovery, which need not check these topics again.
+type postponed struct {
+	report  preflight.Report
+	answers *inquiry.Answers // what the registries have told the start
+}
 
 // postpone limits a start to the sinks that one CreateTopics request can create. The other sinks and their source
 // topics are left to the next topic discovery. A broker needs some milliseconds to create a partition, so thousands of
@@ -13,9 +21,9 @@ import (
 //
 // A topic that is discovered later is read from its beginning. Topics are therefore postponed only at a first start
 // from the earliest offsets, where this makes no difference, even if the process ends in between.
-func (r *run) postpone(report *preflight.Report) (postponed bool) {
+func (r *run) postpone(ctx context.Context, report *preflight.Report) {
 	if !report.First || report.Origin.Start.Kind != spec.StartEarliest || r.cfg.UntilEnd || r.cfg.backfill {
-		return false
+		return
 	}
 	now, later := map[string]bool{}, map[string]bool{} // the sinks to create; the first sinks of the other topics
 	for _, shared := range report.Topics.Usable().BySink() {
@@ -29,12 +37,31 @@ func (r *run) postpone(report *preflight.Report) (postponed bool) {
 		}
 	}
 	if len(later) == 0 {
-		return false
+		return
 	}
 	r.log.Info("Creating this many sink topics takes a while, so the pipeline starts with some source topics and adds "+
 		"the others as their sinks are created.",
 		"sinks_now", len(now), "sinks_later", len(report.Create)-len(now))
-	report.Topics = slices.DeleteFunc(report.Topics, func(a *preflight.Topic) bool { return later[a.Sink] })
+	rest := *report
+	rest.Log = nil // The start logs all that it has found.
+	rest.StartLog = 0
+	rest.CreateState = false
+	rest.Topics = slices.DeleteFunc(report.Topics.Usable(), func(a *preflight.Topic) bool { return !later[a.Sink] })
+	rest.Create = slices.DeleteFunc(slices.Clone(report.Create), func(name string) bool { return now[name] })
+	r.postponed = &postponed{rest, inquiry.Of(ctx)}
+
+	report.Topics = slices.DeleteFunc(report.Topics, func(a *preflight.Topic) bool { return later[a.Sink] && a.Err == nil })
 	report.Create = slices.DeleteFunc(report.Create, func(name string) bool { return !now[name] })
-	return true
+}
+
+// checkNewTopics returns the report on the topics that are not read yet, and the context in which to apply it.
+func (r *run) checkNewTopics(ctx context.Context) (context.Context, preflight.Report, error) {
+	if rest := r.postponed; rest != nil {
+		r.postponed = nil
+		rest.report.Topics = append(rest.report.Topics, r.excluded...)
+		return inquiry.With(ctx, rest.answers), rest.report, nil
+	}
+	ctx = inquiry.Join(ctx)
+	report, err := r.check(ctx, &preflight.Running{Topics: r.work.Topics.Names(), Excluded: r.excluded, Origin: r.work.Origin})
+	return ctx, report, err
 }

@@ -6,8 +6,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/spec"
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // A first start reads the topics whose sinks one request creates, and the next look adds the others.
@@ -49,6 +51,8 @@ func TestManySinksArePostponed(t *testing.T) {
 func TestPostponedTopicsAreAskedAboutOnce(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		o := newObservatory(t, 4)
+		o.create("src-invalid", nil)
+		o.sources.register("src-invalid-value", record(`{"name":"v","type":"nosuch"}`))
 		plan := observatoryPlan(t, "sum")
 		plan.Spec.Sink.Partitions = mostCreated / 4
 		cfg := o.config("w")
@@ -58,9 +62,20 @@ func TestPostponedTopicsAreAskedAboutOnce(t *testing.T) {
 		o.must(err)
 		defer r.close()
 		o.must(r.prepare(t.Context()))
+		o.fake.ControlKey(int16(kmsg.DescribeConfigs), func(req kmsg.Request) (kmsg.Response, error, bool) {
+			for _, topic := range req.(*kmsg.DescribeConfigsRequest).Resources {
+				if slices.Contains(o.names, topic.ResourceName) {
+					t.Errorf("topic %s is checked again", topic.ResourceName)
+				}
+			}
+			return nil, nil, false
+		})
 		if added, err := r.Discover(t.Context()); err != nil || !slices.Equal(added, o.names[2:]) {
 			t.Fatalf("the first discovery adds %v: %v", added, err)
 		}
 		o.wantEachOnce("the first start")
+		if got := r.watch.snapshot().Problems; len(got) != 1 || got[0].Code != finding.TopicsUnusable {
+			t.Errorf("after the discovery, the problems are %v", got)
+		}
 	})
 }

@@ -28,8 +28,7 @@ import (
 func (r *run) prepare(ctx context.Context) error {
 	for {
 		r.reset()
-		r.answers = r.cfg.takeAnswers()
-		ctx := inquiry.With(ctx, r.answers)
+		ctx := inquiry.With(ctx, r.cfg.takeAnswers())
 		report, err := r.check(ctx, nil)
 		if err == nil && r.standsBy(ctx, report.Refusal) {
 			continue
@@ -122,9 +121,7 @@ func (r *run) admit(ctx context.Context, report *preflight.Report) error {
 		preflight.Tell(r.problems, report.Log[report.StartLog:])
 		return report.Refusal
 	}
-	if !r.postpone(report) {
-		r.answers = nil
-	}
+	r.postpone(ctx, report)
 	r.apply(ctx, report)
 	r.excluded = report.Topics.Excluded()
 	return awaits() // brokers or the registry may have refused a sink
@@ -215,9 +212,7 @@ var errUsable = errors.New("a source topic can be used again, so the pipeline re
 // Discover implements member.Owner. It checks the topics that match the source and are not read yet,
 // and adds those that can be used. The next call checks the others again.
 func (r *run) Discover(ctx context.Context) (added []string, err error) {
-	ctx = inquiry.With(ctx, cmp.Or(r.answers, &inquiry.Answers{}))
-	r.answers = nil
-	report, err := r.check(ctx, &preflight.Running{Topics: r.work.Topics.Names(), Excluded: r.excluded, Origin: r.work.Origin})
+	ctx, report, err := r.checkNewTopics(ctx)
 	preflight.Tell(r.problems, report.Log[:report.StartLog])
 	if err = cmp.Or(err, report.Refusal); err == nil {
 		r.apply(ctx, &report)

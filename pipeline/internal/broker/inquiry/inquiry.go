@@ -26,9 +26,15 @@ func With(ctx context.Context, answers *Answers) context.Context {
 	return context.WithValue(ctx, answersKey{}, answers)
 }
 
+// Of returns the answers of the inquiry that ctx belongs to, or nil.
+func Of(ctx context.Context) *Answers {
+	answers, _ := ctx.Value(answersKey{}).(*Answers)
+	return answers
+}
+
 // Join returns ctx if it belongs to an inquiry, and otherwise begins one.
 func Join(ctx context.Context) context.Context {
-	if ctx.Value(answersKey{}) != nil {
+	if Of(ctx) != nil {
 		return ctx
 	}
 	return With(ctx, &Answers{})
@@ -37,8 +43,8 @@ func Join(ctx context.Context) context.Context {
 // Once returns the answer to a question, and calls ask unless the inquiry has it. An error is not kept. Outside an
 // inquiry, Once always calls ask.
 func Once[T any](ctx context.Context, question any, ask func() (T, error)) (value T, err error) {
-	answers, ok := ctx.Value(answersKey{}).(*Answers)
-	if !ok {
+	answers := Of(ctx)
+	if answers == nil {
 		return ask()
 	}
 	entry, _ := answers.byQuestion.LoadOrStore(question, &answer{turn: make(chan struct{}, 1)})
@@ -66,7 +72,7 @@ func Known[T any](ctx context.Context, question any) T {
 
 // Forget drops an answer that may no longer be true.
 func Forget(ctx context.Context, question any) {
-	if answers, ok := ctx.Value(answersKey{}).(*Answers); ok {
+	if answers := Of(ctx); answers != nil {
 		answers.byQuestion.Delete(question)
 	}
 }
