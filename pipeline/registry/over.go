@@ -13,5 +13,6 @@ func Over(answers http.RoundTripper) *Client {
 	const url = "http://in-process"
 	r, _ := New(connect.Open("test", url), slog.New(slog.DiscardHandler)) // the URL is valid
 	r.client, _ = sr.NewClient(sr.URLs(url), sr.HTTPClient(&http.Client{Transport: answers}))
+	r.inProcess = true
 	return r
 }

@@ -40,6 +40,8 @@ type Client struct {
 	client *sr.Client
 	log    *slog.Logger
 
+	inProcess bool // see Over
+
 	mu    sync.Mutex
 	known map[named]*codec.Schema // none ever changes
 
@@ -179,6 +181,11 @@ func (r *Client) Register(ctx context.Context, subject string, derived *codec.Sc
 		id = int32(registered)
 		return nil
 	})
+	// An audit reads the results that it has just computed, and parsing their schemas would take a fifth of its time.
+	// A real registry may answer with the id of a schema that is only equivalent.
+	if err == nil && r.inProcess {
+		r.learn(named{subject, id}, derived)
+	}
 	return id, err
 }
 
