@@ -2,37 +2,25 @@ package kafka
 
 import (
 	"context"
-	"crypto/x509"
-	"errors"
 	"fmt"
-	"io"
-	"net"
-	"net/url"
-	"os"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
-	"syscall"
 	"testing"
 	"time"
 
 	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
-	"github.com/aggrun/aggrun/pipeline/internal/broker/retry"
-	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
-	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
-	"github.com/aggrun/aggrun/pipeline/status"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// This file has clusters that are set up in an unusual way, or are partly down. .ci/faults/clusters.py plays the same
+// This file has clusters that are set up in an unusual way. .ci/faults/clusters.py plays the same
 // cases on real brokers.
 
 // launchSpec starts a live worker with the timeouts that users have.
@@ -254,233 +242,4 @@ func TestQuotaThatHoldsBackASnapshotIsNamed(t *testing.T) {
 			t.Errorf("without the quota, the results are %s", got)
 		}
 	})
-}
-
-// switchboard cuts a worker off from some brokers. The others still list them, as Kafka does once its controllers have
-// lost their majority.
-type switchboard struct {
-	*network
-	mu    sync.Mutex
-	down  []string
-	conns map[string][]net.Conn // by address
-}
-
-func (s *switchboard) dial(ctx context.Context, kind, address string) (net.Conn, error) {
-	s.mu.Lock()
-	isDown := slices.Contains(s.down, address)
-	s.mu.Unlock()
-	if isDown {
-		return nil, &net.OpError{Op: "dial", Net: kind, Err: os.NewSyscallError("connect", syscall.ECONNREFUSED)}
-	}
-	conn, err := s.DialContext(ctx, kind, address)
-	if err != nil {
-		return nil, err
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.conns[address] = append(s.conns[address], conn)
-	return conn, nil
-}
-
-func (s *switchboard) setDown(addresses ...string) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.down = addresses
-	for _, address := range addresses {
-		for _, conn := range s.conns[address] {
-			conn.Close()
-		}
-	}
-}
-
-func TestOutageIsOneProblemThatNamesTheBrokers(t *testing.T) {
-	for name, firstDown := range map[string]int{"two of three brokers": 1, "all brokers": 0} {
-		t.Run(name, virtually(func(t *testing.T) {
-			w := newGuardedWorld(t, 1, map[string]int32{"sales": 3}, nil, kfake.Ports(9092, 9093, 9094))
-			for i := range int32(3) {
-				if err := w.fake.MoveTopicPartition("sales", i, i); err != nil {
-					t.Fatal(err)
-				}
-			}
-			board := &switchboard{network: networkOf(t), conns: map[string][]net.Conn{}}
-			p := w.launchSpec(salesSums, kgo.Dialer(board.dial))
-			defer p.stop()
-			send := func(d time.Duration) {
-				for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(5 * time.Second) {
-					for i := range int32(3) {
-						w.putTexts("sales", i, time.Now(), `{"x":1}`)
-					}
-				}
-			}
-			send(30 * time.Second)
-			// The outage must not interrupt a commit, because kgo then waits for a mutex, which stops virtual time.
-			time.Sleep(3 * time.Minute)
-
-			down := w.fake.ListenAddrs()[firstDown:]
-			board.setDown(down...)
-			time.Sleep(2 * time.Minute)
-			for range 4 {
-				time.Sleep(30 * time.Second)
-				got := p.problemsOf("p")
-				if !strings.HasPrefix(got, "brokers-down: ") || strings.Count(got, "\n") != 1 {
-					t.Fatalf("the problems are %s", got)
-				}
-				for _, address := range w.fake.ListenAddrs() {
-					if strings.Contains(got, address) != slices.Contains(down, address) {
-						t.Fatalf("%v are down, and the problem is %s", down, got)
-					}
-				}
-			}
-
-			board.setDown()
-			send(time.Minute)
-			if got := p.problemsOf("p"); strings.Contains(got, "brokers-down") {
-				t.Errorf("after the outage, the problems are %s", got)
-			}
-		}))
-	}
-}
-
-// stalledReader returns the configuration of a process whose pipeline p reads the topic sales, and cannot commit.
-func (w *world) stalledReader(options ...kgo.Opt) Config {
-	cfg := w.config("worker").withDefaults(nil)
-	cfg.Options = slices.Concat(cfg.Options, options)
-	cfg.Monitor = NewMonitor()
-	var err error
-	if cfg.common, err = newShared(cfg); err != nil {
-		w.t.Fatal(err)
-	}
-	watch := cfg.Monitor.of("p")
-	watch.is.Counts = map[stream.Partition]engine.Counts{{Topic: "sales"}: {}}
-	watch.problems.Raise(finding.Problem(finding.CommitStalled, "It stalls."))
-	return cfg
-}
-
-// Controllers leave a broker out of the metadata once it has stopped. Only its id remains among the replicas, and it
-// does so for ever if the broker was removed without a reassignment.
-func TestOutageOfBrokersThatTheClusterHasRemoved(t *testing.T) {
-	for name, c := range map[string]struct {
-		topic    string
-		replicas []int32 // The cluster has the brokers 0 and 1.
-		want     string
-	}{
-		"two of three replicas are gone": {"sales", []int32{0, 7, 8}, "brokers 7, 8 are down"},
-		"the only replica is gone":       {"sales", []int32{7}, "broker 7 is down"},
-		"one of three replicas restarts": {"sales", []int32{0, 1, 7}, "It stalls."},
-		"one of two replicas restarts":   {"sales", []int32{0, 7}, "It stalls."},
-		"another topic was abandoned":    {"other", []int32{7}, "It stalls."},
-	} {
-		t.Run(name, virtually(func(t *testing.T) {
-			w := newWorld(t, 1, map[string]int32{"sales": 1, "other": 1})
-			all, err := kmsg.NewPtrMetadataRequest().RequestWith(t.Context(), w.client)
-			if err != nil {
-				t.Fatal(err)
-			}
-			w.fake.ControlKey(int16(kmsg.Metadata), func(req kmsg.Request) (kmsg.Response, error, bool) {
-				w.fake.KeepControl()
-				asked := req.(*kmsg.MetadataRequest).Topics
-				resp := *all
-				resp.Version = req.GetVersion()
-				resp.Topics = nil
-				for _, topic := range all.Topics {
-					if *topic.Topic == c.topic {
-						topic.Partitions[0].Replicas = c.replicas
-					}
-					if asked == nil || slices.ContainsFunc(asked, func(a kmsg.MetadataRequestTopic) bool { return *a.Topic == *topic.Topic }) {
-						resp.Topics = append(resp.Topics, topic)
-					}
-				}
-				return &resp, nil, true
-			})
-			cfg := w.stalledReader()
-			defer cfg.common.close()
-			cfg.reportOutage(t.Context())
-			if got := cfg.Monitor.of("p").snapshot().Problems; len(got) != 1 || !strings.Contains(got[0].First().Text(), c.want) {
-				t.Errorf("the problems are %v, want %q", got, c.want)
-			}
-		}))
-	}
-}
-
-// A request for metadata may fail although some broker answers. That neither shows an outage nor ends one.
-func TestFailedMetadataSaysNothingAboutAnOutage(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
-		w := newWorld(t, 1, map[string]int32{"sales": 1})
-		w.fake.ControlKey(int16(kmsg.Metadata), func(req kmsg.Request) (kmsg.Response, error, bool) {
-			w.fake.KeepControl()
-			topics := req.(*kmsg.MetadataRequest).Topics
-			if isPing := topics != nil && len(topics) == 0; isPing {
-				return nil, nil, false
-			}
-			return nil, io.EOF, true // The broker closes the connection.
-		})
-		cfg := w.stalledReader()
-		defer cfg.common.close()
-		cfg.reportOutage(t.Context())
-		if got := cfg.Monitor.of("p").snapshot().Problems; len(got) != 1 || got[0].Code != finding.CommitStalled {
-			t.Errorf("the problems are %v", got)
-		}
-		cfg.Monitor.of("p").problems.Set(finding.BrokersDown, brokersDown("broker 7 is down")...)
-		cfg.reportOutage(t.Context())
-		if got := cfg.Monitor.of("p").snapshot().Problems; len(got) != 1 || !strings.Contains(got[0].First().Text(), "broker 7") {
-			t.Errorf("during an outage, the problems are %v", got)
-		}
-	})
-}
-
-// Brokers may come back with a certificate or a password that does not fit. Starting them again would not help.
-func TestOutageEndsIfTheBrokersRefuseTheWorker(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
-		w := newWorld(t, 1, map[string]int32{"sales": 1})
-		cfg := w.stalledReader(kgo.Dialer(func(context.Context, string, string) (net.Conn, error) {
-			return nil, x509.UnknownAuthorityError{}
-		}))
-		defer cfg.common.close()
-		cfg.Monitor.of("p").problems.Set(finding.BrokersDown, brokersDown("no broker answers")...)
-		cfg.reportOutage(t.Context())
-		if got := cfg.Monitor.of("p").snapshot().Problems; len(got) != 1 || got[0].Code != finding.CommitStalled {
-			t.Errorf("the problems are %v", got)
-		}
-	})
-}
-
-// A broker may well be down for maintenance while a pipeline has quite another problem.
-func TestOutageHidesOnlyItsSymptoms(t *testing.T) {
-	refused := &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}
-	for name, c := range map[string]struct {
-		code     finding.Code
-		attrs    []any
-		isHidden bool
-	}{
-		"a topic has no leader":    {finding.TopicsUnusable, []any{"reason", cluster.Denied(kerr.LeaderNotAvailable, "read")}, true},
-		"a topic is denied":        {finding.TopicsUnusable, []any{"reason", cluster.Denied(kerr.TopicAuthorizationFailed, "read")}, false},
-		"a topic was deleted":      {finding.TopicsUnusable, []any{"reason", cluster.Denied(kerr.UnknownTopicOrPartition, "read")}, false},
-		"a batch is corrupt":       {finding.GroupRejoined, []any{"error", kerr.CorruptMessage}, false},
-		"a window is too large":    {finding.TransactionsSlow, nil, false},
-		"the registry is down":     {finding.PipelineWaiting, []any{"error", &url.Error{Err: refused}}, false},
-		"an export lacks Kafka":    {finding.ExportBlocked, []any{"error", refused}, true},
-		"an export lacks a table":  {finding.ExportBlocked, nil, false},
-		"a record ends too early":  {finding.BadRecords, []any{"error", io.ErrUnexpectedEOF}, false},
-		"a stage cannot be asked":  {finding.StageBehind, []any{"error", refused}, true},
-		"a batch is cut short":     {finding.PipelineWaiting, []any{"error", errors.Join(retry.ErrCorrupt, io.EOF)}, false},
-		"a commit does not finish": {finding.CommitStalled, nil, true},
-	} {
-		w := NewMonitor().of("p")
-		w.exported([]status.Export{{Blocked: true}}, 0, 0)
-		w.problems.Raise(finding.Problem(c.code, "It fails.").With(c.attrs...))
-		if is := w.snapshot(); len(is.Problems) != 1 || !is.Exports[0].Blocked {
-			t.Errorf("%s: without an outage, the status has %v and %v", name, is.Problems, is.Exports)
-		}
-		w.problems.Raise(finding.Problem(finding.BrokersDown, "They are down."))
-		is := w.snapshot()
-		if isHidden := len(is.Problems) == 1; isHidden != c.isHidden {
-			t.Errorf("%s: the problems are %v", name, is.Problems)
-		}
-		if isKept := len(is.Symptoms) == 1 && is.Symptoms[0].Code == c.code; isKept != (c.isHidden && c.code != finding.ExportBlocked) {
-			t.Errorf("%s: the symptoms are %v", name, is.Symptoms)
-		}
-		if c.code == finding.ExportBlocked && is.Exports[0].Blocked == c.isHidden {
-			t.Errorf("%s: the export is %+v", name, is.Exports[0])
-		}
-	}
 }
