@@ -33,6 +33,7 @@ func (r *run) apply(ctx context.Context, report *preflight.Report) {
 	if report.CreateState && len(report.Topics.Usable()) > 0 {
 		if err := r.createNeededStateTopic(ctx, report); err != nil {
 			r.withoutState(report, err)
+			r.postponed = nil // Their check has assumed that there would be a state topic.
 		}
 	}
 	var led guard.Group

@@ -9,7 +9,8 @@ import (
 	"github.com/aggrun/aggrun/spec"
 )
 
-// postponed is the part of a start that is left to the first topic discovery, which need not check these topics again.
+// postponed is the part of a start that is left to the first topic discovery, which checks these topics again only if
+// they have changed.
 type postponed struct {
 	report  preflight.Report
 	answers *inquiry.Answers // what the registries have told the start
@@ -58,10 +59,29 @@ func (r *run) postpone(ctx context.Context, report *preflight.Report) {
 func (r *run) checkNewTopics(ctx context.Context) (context.Context, preflight.Report, error) {
 	if rest := r.postponed; rest != nil {
 		r.postponed = nil
-		rest.report.Topics = append(rest.report.Topics, r.excluded...)
-		return inquiry.With(ctx, rest.answers), rest.report, nil
+		ctx = inquiry.With(ctx, rest.answers)
+		if r.areUntouched(ctx, rest.report.Topics) {
+			rest.report.Topics = append(rest.report.Topics, r.excluded...)
+			return ctx, rest.report, nil
+		}
 	}
 	ctx = inquiry.Join(ctx)
 	report, err := r.check(ctx, &preflight.Running{Topics: r.work.Topics.Names(), Excluded: r.excluded, Origin: r.work.Origin})
 	return ctx, report, err
+}
+
+// areUntouched reports whether some topics are still those that the start has checked, and none of their sinks exists.
+// A sink that exists may have got results in the meantime, which we must not write again.
+func (r *run) areUntouched(ctx context.Context, topics preflight.Topics) bool {
+	list, err := r.cluster.List(ctx, 0)
+	if err != nil {
+		return false
+	}
+	for _, a := range topics {
+		now := list[a.Name]
+		if now.ID != a.ID || len(now.Partitions) != len(a.Partitions) || slices.ContainsFunc(r.plan.Outputs(a.Name), list.Has) {
+			return false
+		}
+	}
+	return true
 }

@@ -2,13 +2,16 @@ package kafka
 
 import (
 	"context"
+	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/spec"
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -76,6 +79,64 @@ func TestPostponedTopicsAreAskedAboutOnce(t *testing.T) {
 		o.wantEachOnce("the first start")
 		if got := r.watch.snapshot().Problems; len(got) != 1 || got[0].Code != finding.TopicsUnusable {
 			t.Errorf("after the discovery, the problems are %v", got)
+		}
+	})
+}
+
+// launchPostponing starts a worker that reads in-a at once, and leaves in-b to its first discovery.
+func (w *world) launchPostponing(settings string) *process {
+	p := w.launchSpec(fmt.Sprintf("pipelines: {m: {source: {topics: 'in-*', format: json}, %s, "+
+		"sink: {topic: 'out-{topic}', partitions: %d, config: {retention.ms: 1d}}}}", settings, mostCreated))
+	time.Sleep(2 * time.Second)
+	if !strings.Contains(p.log.String(), "sinks_later=1") {
+		w.t.Fatalf("nothing is postponed: %s", p.log.String())
+	}
+	return p
+}
+
+func TestPostponedTopicChangesBeforeItIsAdded(t *testing.T) {
+	const minutes = "window: 1m, operations: sum"
+	begin := func(t *testing.T) (*world, *process) {
+		w := newWorld(t, 1, map[string]int32{"in-a": 1, "in-b": 1})
+		w.putEvery("in-b", time.Now().Add(-time.Hour), time.Minute, 4)
+		return w, w.launchPostponing(minutes)
+	}
+	t.Run("another pipeline fills its sink", virtually(func(t *testing.T) {
+		w, p := begin(t)
+		defer p.stop()
+		w.mustRun("pipelines: {other: {source: {topics: in-b, format: json}, " + minutes + ", sink: out-in-b}}")
+		time.Sleep(time.Minute)
+		if got := len(w.texts("out-in-b")); got != 4 {
+			t.Errorf("the sink has %d results for 4 windows", got)
+		}
+	}))
+	t.Run("it is recreated", virtually(func(t *testing.T) {
+		w, p := begin(t)
+		defer p.stop()
+		if _, err := kadm.NewClient(w.client).DeleteTopic(t.Context(), "in-b"); err != nil {
+			t.Fatal(err)
+		}
+		w.create("in-b", nil)
+		time.Sleep(time.Minute)
+		if got := p.problemsOf("m"); got != "" || len(p.state("m").Worker.Shards) != 2 {
+			t.Errorf("the worker has the shards %v, and the problems %s", p.state("m").Worker.Shards, got)
+		}
+	}))
+}
+
+func TestPostponedTopicIsNotReadWithoutItsStateTopic(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		w := newWorld(t, 1, nil)
+		w.create("in-a", map[string]string{"retention.ms": "-1"})
+		w.create("in-b", map[string]string{"retention.ms": "172800000"})
+		w.putTexts("in-a", 0, time.Now(), `{"a":1}`)
+		w.putTexts("in-b", 0, time.Now(), `{"a":1}`)
+		w.enforce(retentionPolicy{days: 1, hidesRefusal: true, checksAll: true})
+		p := w.launchPostponing(month)
+		defer p.stop()
+		time.Sleep(2 * time.Minute)
+		if got := p.problemsOf("m"); !strings.HasPrefix(got, "topics-unusable: ") || strings.Count(got, "\n") != 1 {
+			t.Errorf("the problems are %s", got)
 		}
 	})
 }
