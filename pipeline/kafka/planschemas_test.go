@@ -73,7 +73,8 @@ func TestPlanSaysWhatHappensIfAListedFieldBecomesAnArray(t *testing.T) {
 		t.Errorf("with a glob: %s", got)
 	}
 	listed := fmt.Sprintf(withFields, `["*", "y"]`)
-	if got := w.planned(listed, finding.FieldTypeChanged); !strings.Contains(got, "these records cannot be used") {
+	if got := w.planned(listed, finding.FieldTypeChanged); !strings.Contains(got, "these records cannot be used") ||
+		!strings.Contains(got, "its own entry in sources") {
 		t.Errorf("with the name: %s", got)
 	}
 }

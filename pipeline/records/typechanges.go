@@ -105,7 +105,7 @@ func (t *TypeChanges) describe(c typeChange, remedy string) finding.Finding {
 	if slices.Contains(t.plan.Listed(t.source), c.path) && !t.schema.Aliased(c.path) {
 		return finding.Problem(finding.FieldTypeChanged, "Field %s of topic %s is of type %s in the records with %s. The spec "+
 			"lists it as a number, so these records cannot be used.", c.path, t.topic, c.to, t.name).
-			Do(changeBack, "take its name out of fields")
+			Do(changeBack, "give this topic its own entry in sources, and list the fields that you want there")
 	}
 	if c.isEarlier {
 		return finding.Problem(finding.FieldTypeChanged, "Field %s of topic %s changed from %s to %s in %s, "+

@@ -64,8 +64,8 @@ func (s *shard) advanceClosedThrough(now int64) {
 	}
 }
 
-// watermarkByClock returns the watermark by which the windows of an idle shard close. It is None if a partition is not
-// idle, if no window is open, and in a second stage, which goes by the first.
+// watermarkByClock returns the watermark by which the windows of an idle shard close. It is None unless allIdle is
+// set and a window is open. It is also None in a second stage, which goes by the first.
 func (s *shard) watermarkByClock() int64 {
 	if !s.allIdle || s.followsStage() {
 		return stream.None
