@@ -57,13 +57,11 @@ func (r *run) postpone(ctx context.Context, report *preflight.Report) {
 
 // checkNewTopics returns the report on the topics that are not read yet, and the context in which to apply it.
 func (r *run) checkNewTopics(ctx context.Context) (context.Context, preflight.Report, error) {
-	if rest := r.postponed; rest != nil {
-		r.postponed = nil
-		ctx = inquiry.With(ctx, rest.answers)
-		if r.areUntouched(ctx, rest.report.Topics) {
-			rest.report.Topics = append(rest.report.Topics, r.excluded...)
-			return ctx, rest.report, nil
-		}
+	rest := r.postponed
+	r.postponed = nil
+	if rest != nil && r.areUntouched(ctx, rest.report.Topics) {
+		rest.report.Topics = append(rest.report.Topics, r.excluded...)
+		return inquiry.With(ctx, rest.answers), rest.report, nil
 	}
 	ctx = inquiry.Join(ctx)
 	report, err := r.check(ctx, &preflight.Running{Topics: r.work.Topics.Names(), Excluded: r.excluded, Origin: r.work.Origin})

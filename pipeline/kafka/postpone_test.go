@@ -51,20 +51,26 @@ func TestManySinksArePostponed(t *testing.T) {
 	})
 }
 
+// postponingRun returns a prepared run that has postponed all but the first two topics.
+func (o *observatory) postponingRun() *run {
+	plan := observatoryPlan(o.t, "sum")
+	plan.Spec.Sink.Partitions = mostCreated / 4
+	cfg := o.config("w")
+	cfg.Timing = cfg.Timing.withDefaults()
+	cfg.Writers = []*planner.Plan{plan}
+	r, err := newRun(cfg, plan)
+	o.must(err)
+	o.must(r.prepare(o.t.Context()))
+	return r
+}
+
 func TestPostponedTopicsAreAskedAboutOnce(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		o := newObservatory(t, 4)
 		o.create("src-invalid", nil)
 		o.sources.register("src-invalid-value", record(`{"name":"v","type":"nosuch"}`))
-		plan := observatoryPlan(t, "sum")
-		plan.Spec.Sink.Partitions = mostCreated / 4
-		cfg := o.config("w")
-		cfg.Timing = cfg.Timing.withDefaults()
-		cfg.Writers = []*planner.Plan{plan}
-		r, err := newRun(cfg, plan)
-		o.must(err)
+		r := o.postponingRun()
 		defer r.close()
-		o.must(r.prepare(t.Context()))
 		o.fake.ControlKey(int16(kmsg.DescribeConfigs), func(req kmsg.Request) (kmsg.Response, error, bool) {
 			for _, topic := range req.(*kmsg.DescribeConfigsRequest).Resources {
 				if slices.Contains(o.names, topic.ResourceName) {
@@ -137,6 +143,24 @@ func TestPostponedTopicIsNotReadWithoutItsStateTopic(t *testing.T) {
 		time.Sleep(2 * time.Minute)
 		if got := p.problemsOf("m"); !strings.HasPrefix(got, "topics-unusable: ") || strings.Count(got, "\n") != 1 {
 			t.Errorf("the problems are %s", got)
+		}
+	})
+}
+
+func TestRecreatedPostponedTopicIsCheckedWithItsNewSchema(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		o := newObservatory(t, 3)
+		r := o.postponingRun()
+		defer r.close()
+		last := o.names[2]
+		_, err := kadm.NewClient(o.client).DeleteTopic(t.Context(), last)
+		o.must(err)
+		o.create(last, nil)
+		o.evolve(last, "fresh")
+		_, err = r.Discover(t.Context())
+		o.must(err)
+		if out, _ := r.work.Serde.Output(last); !strings.Contains(fmt.Sprint(out.Sources), "fresh") {
+			t.Errorf("the sink has the fields %v", out.Sources)
 		}
 	})
 }
