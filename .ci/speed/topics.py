@@ -52,7 +52,7 @@ def take_requests(what: str) -> int:
 class Site:
     """Some topics with a few records each, whose pipeline has already run."""
 
-    def __init__(self, name: str, count: int) -> None:
+    def __init__(self, name: str, count: int, first_starts: int = 1) -> None:
         self.name = f"{name}-{count}"
         self.topics = [Instrument(f"{self.name}.t{n}", n) for n in range(count)]
         self.pipeline = instruments.pipeline(self.name, {"size": "1s"}, "1m")
@@ -66,9 +66,13 @@ class Site:
             for n in range(8):
                 producer.produce(topic.topic, topic.encode(topic.measure(self.minute * 1000 + n * 250)))
         expect(producer.flush(harness.PATIENCE) == 0, "the broker does not take the records")
-        worker = Worker(self)
-        self.first_start = worker.start()  # It creates the sinks, and registers their schemas.
-        worker.stop()
+        self.first_starts: list[Cost] = []
+        for _ in range(first_starts):
+            if self.first_starts:
+                self.command("reset", "--yes")
+            worker = Worker(self)
+            self.first_starts.append(worker.start())  # It creates the sinks, and registers their schemas.
+            worker.stop()
         processes.run(harness.command("run", self.spec, *FLAGS, "--until-end", "--close-open"), log=WORK / "commands.log", timeout=LONGEST_WAIT)
         take_requests(f"the first run of {self.name}")
 
@@ -140,7 +144,7 @@ class Worker:
 
 
 def measure(site: Site, runs: int) -> dict[str, Cost]:
-    found: dict[str, list[Cost]] = {"first start": [site.first_start], "plan": [], "start": [], "reload": [], "audit": []}
+    found: dict[str, list[Cost]] = {"first start": site.first_starts, "plan": [], "start": [], "reload": [], "audit": []}
     for _ in range(runs):
         found["plan"].append(site.command("plan"))
         found["audit"].append(site.command("audit", *EVERYTHING))
@@ -183,14 +187,14 @@ def main() -> None:
 
     with harness.cleaning_up(name := harness.unique("cost")):
         of_few = Site(name, 10).one_topic()
-        smaller = Site(name, options.topics)
+        smaller = Site(name, options.topics, options.runs)
         before = measure(smaller, options.runs)
         reload_slowly(smaller)
         now, formerly = (start_and_recreate(smaller, program) for program in (harness.AGGRUN, os.environ["OLD"]))
         for what, requests in now.items():
             judge(2 * requests <= formerly[what], f"{what} makes {requests} requests, and {formerly[what]} with 0.7.0")
 
-        larger = Site(name, 10 * options.topics)
+        larger = Site(name, 10 * options.topics, options.runs)
         for what, cost in measure(larger, options.runs).items():
             growth = {figure: more / less for figure, more, less in zip(Cost._fields, cost, before[what])}
             judge(max(growth.values()) <= MOST_GROWTH, f"the cost of {what} grows by " + ", ".join(f"{by:.1f} in {figure}" for figure, by in growth.items()))
