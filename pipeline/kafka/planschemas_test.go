@@ -72,10 +72,29 @@ func TestPlanSaysWhatHappensIfAListedFieldBecomesAnArray(t *testing.T) {
 	if got := w.planned(fmt.Sprintf(withFields, `"*"`), finding.FieldTypeChanged); !strings.Contains(got, "its statistics are null") {
 		t.Errorf("with a glob: %s", got)
 	}
-	listed := fmt.Sprintf(withFields, `["*", "y"]`)
-	if got := w.planned(listed, finding.FieldTypeChanged); !strings.Contains(got, "these records cannot be used") ||
-		!strings.Contains(got, "its own entry in sources") {
-		t.Errorf("with the name: %s", got)
+	const (
+		layout = "pipelines: {t: {sources: [%s], window: 1s, operations: max%s}}"
+		both   = `{topics: "tel-*", fields: [x, "y"]}`
+		own    = `its own entry in sources, with the fields that you want there, and make sure that the spec sets sink.topic to "{topic}-aggregated"`
+	)
+	for _, c := range []struct {
+		source, sink string
+		mayBeSplit   bool
+	}{{both, "", true}, {both, ", sink: out", false}, {`{topics: tel-lamps, fields: [x, "y"]}`, "", false}} {
+		got := w.planned(fmt.Sprintf(layout, c.source, c.sink), finding.FieldTypeChanged)
+		if !strings.Contains(got, "these records cannot be used") || strings.Contains(got, "own entry") != c.mayBeSplit || c.mayBeSplit && !strings.Contains(got, own) {
+			t.Errorf("%v: %s", c, got)
+		}
+	}
+	for _, advised := range []string{
+		fmt.Sprintf(layout, `{topics: "tel-*", fields: [x]}`, ""),
+		fmt.Sprintf(layout, both+`, {topics: tel-lamps, fields: [x]}`, `, sink: "{topic}-aggregated"`),
+	} {
+		for _, code := range []finding.Code{finding.FieldTypeChanged, finding.SchemaUnusable, finding.FieldConflict} {
+			if got := w.planned(advised, code); got != "" {
+				t.Errorf("%s: %s", advised, got)
+			}
+		}
 	}
 }
 

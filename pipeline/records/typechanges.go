@@ -102,10 +102,10 @@ func (t *TypeChanges) Findings() []finding.Finding {
 }
 
 func (t *TypeChanges) describe(c typeChange, remedy string) finding.Finding {
-	if slices.Contains(t.plan.Listed(t.source), c.path) && !t.schema.Aliased(c.path) {
+	if slices.Contains(t.plan.Listed(t.source), c.path) && format.WhyNoNumber(t.schema, t.name, c.path) != "" {
 		return finding.Problem(finding.FieldTypeChanged, "Field %s of topic %s is of type %s in the records with %s. The spec "+
 			"lists it as a number, so these records cannot be used.", c.path, t.topic, c.to, t.name).
-			Do(changeBack, "give this topic its own entry in sources, and list the fields that you want there")
+			Do(changeBack, "remove it from fields"+sideEffects(t.plan, t.source, []string{c.path}, nil))
 	}
 	if c.isEarlier {
 		return finding.Problem(finding.FieldTypeChanged, "Field %s of topic %s changed from %s to %s in %s, "+
@@ -159,16 +159,24 @@ func typeRemedy(plan *planner.Plan, source int, paths, inner []string, coverage 
 	}
 	from := &plan.Spec.Sources[source]
 	exclude := plan.Spec.Advise(advice.Set(from.Path+".exclude_fields", slices.Concat(from.ExcludeFields, paths)))
+	return fmt.Sprintf("write %s%s", exclude, sideEffects(plan, source, paths, inner))
+}
+
+// sideEffects returns further sentences about what else is lost if a source no longer aggregates some fields, or "".
+func sideEffects(plan *planner.Plan, source int, paths, inner []string) string {
 	var losses []string
 	if len(inner) > 0 {
 		losses = append(losses, words.List(inner, 3))
 	}
-	if hasOneTopic := len(from.Topics) == 1 && !stream.IsGlob(from.Topics[0]); !hasOneTopic {
+	if !planner.HasOneTopic(plan, source) {
 		losses = append(losses, words.List(paths, 3)+" in the source's other topics")
 	}
 	if len(losses) == 0 {
-		return fmt.Sprintf("write %s", exclude)
+		return ""
 	}
-	return fmt.Sprintf("write %s. That also removes the statistics of %s. To keep them, give this topic its own entry in "+
-		"sources instead, and list the fields that you want there", exclude, strings.Join(losses, ", and of "))
+	text := ". That also removes the statistics of " + strings.Join(losses, ", and of ")
+	if separate := planner.OwnEntry(plan, source); separate != "" {
+		text += ". To keep them, " + separate
+	}
+	return text
 }

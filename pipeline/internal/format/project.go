@@ -10,8 +10,8 @@ import (
 // call the schema. listed has the fields that a spec names, which must be numbers if the schema has them.
 func Project(schema *Schema, name string, columns []stream.Column, listed []string) (d Decoder, reason string) {
 	for _, path := range listed {
-		if info, ok, err := schema.Field(path); err == nil && ok && !info.Forms.Has(stream.Number) && !schema.Aliased(path) {
-			return nil, fmt.Sprintf("field %s is %s in %s, not a number", path, info.Type, name)
+		if reason := WhyNoNumber(schema, name, path); reason != "" {
+			return nil, reason
 		}
 	}
 	d, err := WithChecks(columns, schema.Compile)
@@ -19,4 +19,12 @@ func Project(schema *Schema, name string, columns []stream.Column, listed []stri
 		return nil, fmt.Sprintf("%s: %v", name, err)
 	}
 	return d, ""
+}
+
+// WhyNoNumber returns why a field that a spec lists makes the records of a schema unusable, or "" if it does not.
+func WhyNoNumber(schema *Schema, name, path string) string {
+	if info, ok, err := schema.Field(path); err == nil && ok && !info.Forms.Has(stream.Number) && !schema.Aliased(path) {
+		return fmt.Sprintf("field %s is %s in %s, not a number", path, info.Type, name)
+	}
+	return ""
 }

@@ -60,8 +60,11 @@ func (c *check) findMisfitsAmong(ctx context.Context, topics Topics, source int)
 				continue
 			}
 		}
-		f := finding.New(finding.SchemaUnusable, "The records of topic %s cannot be used: %s Change the source so that "+
-			"it fits all its topics, or give this one its own entry in sources.", a.Name, words.Stop(reason))
+		remedy := "Change the source so that it fits all its topics"
+		if separate := planner.OwnEntry(c.plan, source); separate != "" {
+			remedy += ", or " + separate
+		}
+		f := finding.New(finding.SchemaUnusable, "The records of topic %s cannot be used: %s %s.", a.Name, words.Stop(reason), remedy)
 		f.Severity = finding.Warning // The pipeline starts all the same.
 		c.find(c.source(a).Path, f.On(a.Name).Keyed(reason))
 	}

@@ -1,0 +1,29 @@
+package planner
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
+
+// This file words the advice for a topic that differs from the others of its source.
+
+// HasOneTopic reports whether a source can match only one topic.
+func HasOneTopic(p *Plan, source int) bool {
+	topics := p.Spec.Sources[source].Topics
+	return len(topics) == 1 && !stream.IsGlob(topics[0])
+}
+
+// OwnEntry returns a clause that says how to read one topic of a source with other fields. It returns "" if the source
+// has no other topics, or if they share a sink, in which the fields of two sources would conflict.
+func OwnEntry(p *Plan, source int) string {
+	if HasOneTopic(p, source) || !strings.Contains(p.Spec.Sink.Topic, stream.Placeholder) {
+		return ""
+	}
+	clause := "give this topic its own entry in sources, with the fields that you want there"
+	if len(p.Spec.Sources) == 1 { // A second source changes the default of the sink.
+		clause += fmt.Sprintf(", and make sure that the spec sets sink.topic to %q", p.Spec.Sink.Topic)
+	}
+	return clause
+}
