@@ -80,11 +80,23 @@ func TestPlanSaysWhatHappensIfAListedFieldBecomesAnArray(t *testing.T) {
 	for _, c := range []struct {
 		source, sink string
 		mayBeSplit   bool
-	}{{both, "", true}, {both, ", sink: out", false}, {`{topics: tel-lamps, fields: [x, "y"]}`, "", false}} {
+	}{
+		{both, "", true},
+		{`{topics: "tel-*", fields: ["*", "y"]}`, "", true},
+		{both, ", sink: out", false},
+		{both, ", shard: partition, group_by: $partition", false},
+		{`{topics: tel-lamps, fields: [x, "y"]}`, "", false},
+	} {
 		got := w.planned(fmt.Sprintf(layout, c.source, c.sink), finding.FieldTypeChanged)
 		if !strings.Contains(got, "these records cannot be used") || strings.Contains(got, "own entry") != c.mayBeSplit || c.mayBeSplit && !strings.Contains(got, own) {
 			t.Errorf("%v: %s", c, got)
 		}
+		if got := w.planned(fmt.Sprintf(layout, c.source, c.sink), finding.SchemaUnusable); got == "" || strings.Contains(got, own) != c.mayBeSplit {
+			t.Errorf("%v: %s", c, got)
+		}
+	}
+	if got := w.planned(fmt.Sprintf(layout, both, `, rollups: [1m], sink: "out-{size}.{topic}"`), finding.FieldTypeChanged); !strings.Contains(got, "own entry") || strings.Contains(got, "sink.topic") {
+		t.Errorf("with a sink of its own: %s", got)
 	}
 	for _, advised := range []string{
 		fmt.Sprintf(layout, `{topics: "tel-*", fields: [x]}`, ""),

@@ -1,6 +1,7 @@
 package records
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -103,9 +104,9 @@ func (t *TypeChanges) Findings() []finding.Finding {
 
 func (t *TypeChanges) describe(c typeChange, remedy string) finding.Finding {
 	if slices.Contains(t.plan.Listed(t.source), c.path) && format.WhyNoNumber(t.schema, t.name, c.path) != "" {
+		edit := cmp.Or(planner.OwnEntry(t.plan, t.source), "change fields so that it no longer lists this one")
 		return finding.Problem(finding.FieldTypeChanged, "Field %s of topic %s is of type %s in the records with %s. The spec "+
-			"lists it as a number, so these records cannot be used.", c.path, t.topic, c.to, t.name).
-			Do(changeBack, "remove it from fields"+sideEffects(t.plan, t.source, []string{c.path}, nil))
+			"lists it as a number, so these records cannot be used.", c.path, t.topic, c.to, t.name).Do(changeBack, edit)
 	}
 	if c.isEarlier {
 		return finding.Problem(finding.FieldTypeChanged, "Field %s of topic %s changed from %s to %s in %s, "+
@@ -159,11 +160,6 @@ func typeRemedy(plan *planner.Plan, source int, paths, inner []string, coverage 
 	}
 	from := &plan.Spec.Sources[source]
 	exclude := plan.Spec.Advise(advice.Set(from.Path+".exclude_fields", slices.Concat(from.ExcludeFields, paths)))
-	return fmt.Sprintf("write %s%s", exclude, sideEffects(plan, source, paths, inner))
-}
-
-// sideEffects returns further sentences about what else is lost if a source no longer aggregates some fields, or "".
-func sideEffects(plan *planner.Plan, source int, paths, inner []string) string {
 	var losses []string
 	if len(inner) > 0 {
 		losses = append(losses, words.List(inner, 3))
@@ -172,11 +168,14 @@ func sideEffects(plan *planner.Plan, source int, paths, inner []string) string {
 		losses = append(losses, words.List(paths, 3)+" in the source's other topics")
 	}
 	if len(losses) == 0 {
-		return ""
+		return fmt.Sprintf("write %s", exclude)
 	}
-	text := ". That also removes the statistics of " + strings.Join(losses, ", and of ")
+	remedy := fmt.Sprintf("write %s. That also removes the statistics of %s", exclude, strings.Join(losses, ", and of "))
 	if separate := planner.OwnEntry(plan, source); separate != "" {
-		text += ". To keep them, " + separate
+		return remedy + ". To keep them, do not exclude anything, but " + separate
 	}
-	return text
+	if len(inner) > 0 {
+		return remedy + ". To keep some of them, list the fields that you want in fields instead"
+	}
+	return remedy
 }

@@ -16,13 +16,15 @@ func HasOneTopic(p *Plan, source int) bool {
 }
 
 // OwnEntry returns a clause that says how to read one topic of a source with other fields. It returns "" if the source
-// has no other topics, or if they share a sink, in which the fields of two sources would conflict.
+// has no other topics, if they share a sink, in which the fields of two sources would conflict, or if the pipeline can
+// have only one source.
 func OwnEntry(p *Plan, source int) string {
-	if HasOneTopic(p, source) || !strings.Contains(p.Spec.Sink.Topic, stream.Placeholder) {
+	if HasOneTopic(p, source) || !strings.Contains(p.Spec.Sink.Topic, stream.Placeholder) || Open(p).ByPartition() {
 		return ""
 	}
-	clause := "give this topic its own entry in sources, with the fields that you want there"
-	if len(p.Spec.Sources) == 1 { // A second source changes the default of the sink.
+	clause := "move this topic to its own entry in sources, with the fields that you want there"
+	mayBeDefault := len(p.Spec.Sources) == 1 && p.Spec.Sink.Topic == stream.Placeholder+"-aggregated"
+	if mayBeDefault { // A second source has another default.
 		clause += fmt.Sprintf(", and make sure that the spec sets sink.topic to %q", p.Spec.Sink.Topic)
 	}
 	return clause
