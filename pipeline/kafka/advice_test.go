@@ -245,7 +245,7 @@ func TestWarningOfFieldThatChangedItsType(t *testing.T) {
 	f := newFollower(t, avroOf(`{"name":"w","type":"string"}`, fields{"w": "30"}))
 	f.putAs(record(`{"name":"w","type":"double"}`), "mount", 0, "", epoch, fields{"w": 10.0})
 	lines, err := f.run("")
-	i := slices.IndexFunc(lines, func(l logLine) bool { return strings.Contains(l.Msg, "partial") })
+	i := slices.IndexFunc(lines, func(l logLine) bool { return strings.Contains(l.Msg, "leave out some records") })
 	if err != nil || i < 0 || lines[i].Level != "WARN" || !strings.Contains(lines[i].Write, "number(w)") {
 		t.Error(err, lines)
 	}
