@@ -176,7 +176,7 @@ func TestAdviceForNumbersLeftOut(t *testing.T) {
 				t.Fatalf("got %v and the advice %+v", err, lines)
 			}
 			level := lines[0].Level
-			if strings.Contains(lines[0].Msg, "partial") {
+			if strings.Contains(lines[0].Msg, "leave out some records") {
 				level += " partial"
 			}
 			if got := fmt.Sprint(level, " ", lines[0].Fields); got != c.named {
