@@ -310,7 +310,7 @@ def outage() -> None:
             close_hour(0)
             for node in ("kafka-2", "kafka-3"):
                 stack("kill", node, brokers=3)
-            worker.await_status(f"127.0.0.1:{PORT + 10}", f"127.0.0.1:{PORT + 20}")
+            worker.await_status("brokers-down", f"127.0.0.1:{PORT + 10}", f"127.0.0.1:{PORT + 20}")  # The first symptoms name addresses too.
             end = time.monotonic() + 100  # Other problems would appear after up to a minute.
             while time.monotonic() < end:
                 shown = worker.status()
