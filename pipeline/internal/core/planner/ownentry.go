@@ -4,16 +4,14 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
 // This file words the advice for a topic that differs from the others of its source.
 
 // HasOneTopic reports whether a source can match only one topic.
-func HasOneTopic(p *Plan, source int) bool {
-	topics := p.Spec.Sources[source].Topics
-	return len(topics) == 1 && !stream.IsGlob(topics[0])
-}
+func HasOneTopic(p *Plan, source int) bool { return Open(p).Sources[source].oneTopic() }
 
 // OwnEntry returns a clause that says how to read one topic of a source with other fields. It returns "" if the source
 // has no other topics, if they share a sink, in which the fields of two sources would conflict, or if the pipeline can
@@ -23,8 +21,7 @@ func OwnEntry(p *Plan, source int) string {
 		return ""
 	}
 	clause := "move this topic to its own entry in sources, with the fields that you want there"
-	mayBeDefault := len(p.Spec.Sources) == 1 && p.Spec.Sink.Topic == stream.Placeholder+"-aggregated"
-	if mayBeDefault { // A second source has another default.
+	if !specfields.IsSet(p.Spec, "sink.topic") { // A second source has another default.
 		clause += fmt.Sprintf(", and make sure that the spec sets sink.topic to %q", p.Spec.Sink.Topic)
 	}
 	return clause

@@ -339,7 +339,7 @@ func (p *Plan) checkMap(s *Source) (errs spec.Errors) {
 // checkListed finds two listed fields of one topic whose results would have one name. Of several
 // topics, each may have one of the fields.
 func (p *Plan) checkListed(s *Source) (errs spec.Errors) {
-	if len(p.Operations) == 0 || len(s.Spec.Topics) != 1 || stream.IsGlob(s.Spec.Topics[0]) {
+	if len(p.Operations) == 0 || !s.oneTopic() {
 		return nil
 	}
 	by := map[string]string{}
