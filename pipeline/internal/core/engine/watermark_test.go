@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aggrun/aggrun/pipeline/internal/core/stages"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
 	"github.com/aggrun/aggrun/spec"
@@ -97,6 +98,50 @@ func TestStatusPredictsWhenSilenceClosesAWindow(t *testing.T) {
 	}
 	if sh.waits(closes-1, closes); p.Count() != 0 {
 		t.Error("the window is still open at its time")
+	}
+}
+
+// After its only record, a meter gets empty windows for max_gap. The status tells when each of them closes.
+func TestStatusPredictsWhenSilenceClosesEmptyWindows(t *testing.T) {
+	m := &meter{}
+	empty := func(p *spec.Pipeline) {
+		p.Window.Empty = true
+		p.MaxGap = 35 * time.Second
+	}
+	m.wants(t, "0:1 [0]", m.start(t, false, empty), m.run(15, 100))
+	status := func() ShardStatus { return m.worker.Status().Shards[0] }
+	for _, second := range []int64{20, 30, 40} {
+		end := meterEpoch + second*1e9
+		wait := (end - status().ByClock) / 1e9
+		if wait < 1 || wait > 10 {
+			t.Fatalf("the window to %d s is said to close in %d s", second, wait)
+		}
+		for left := wait - 1; left >= 0; left-- {
+			if err := m.run(1); err != nil {
+				t.Fatal(err)
+			}
+			if closed := status().Closed >= end; closed != (left == 0) {
+				t.Fatalf("%d s before its time, the window to %d s has closed=%v", left, second, closed)
+			}
+		}
+	}
+	m.wants(t, "10:0 [0], 20:0 [0], 30:0 [0]", m.run(20))
+	if got := status().ByClock; got != stream.None {
+		t.Errorf("after max_gap, the watermark by the clock is %d", got)
+	}
+}
+
+// A second stage closes its windows by the marks of the first, so its own delay predicts nothing.
+func TestStatusPredictsNothingForASecondStage(t *testing.T) {
+	sh := watching(t, 1, time.Hour, 10*time.Second)
+	p := sh.partitions[0]
+	sh.reads(t, p, today+1, today+1)
+	const reached = (today + 1) * 1e9
+	p.marks.Add(stages.Mark{Offset: 1, Progress: stages.Progress{Reached: reached, Limit: reached, ByClock: reached}})
+	sh.waits(today+1, today+60)
+	status := sh.status((today + 60) * 1e9)
+	if !status.Partitions[0].Idle || status.Due == stream.None || status.ByClock != stream.None {
+		t.Errorf("want an idle shard with an open window and no watermark by the clock, got %+v", status)
 	}
 }
 
