@@ -75,7 +75,7 @@ func TestPlanSaysWhatHappensIfAListedFieldBecomesAnArray(t *testing.T) {
 	const (
 		layout = "pipelines: {t: {sources: [%s], window: 1s, operations: max%s}}"
 		both   = `{topics: "tel-*", fields: [x, "y"]}`
-		own    = `its own entry in sources, with the fields that you want there, and make sure that the spec sets sink.topic to "{topic}-aggregated"`
+		own    = `its own entry in sources, with the same settings but its own list of fields, and make sure that the spec sets sink.topic to "{topic}-aggregated"`
 	)
 	for _, c := range []struct {
 		source, sink string

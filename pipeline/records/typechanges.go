@@ -95,32 +95,68 @@ func (t *TypeChanges) Findings() []finding.Finding {
 	if len(t.found) == len(t.fields) {
 		return t.found
 	}
-	remedy := t.remedy()
+	leaves := t.schema.Leaves(nil)
+	remedy := t.remedy(leaves)
 	for _, c := range t.fields {
-		t.found = append(t.found, t.describe(c, remedy).On(t.topic).In("field "+c.path))
+		f := t.describe(c, remedy, listingCaution(leaves, c.path))
+		t.found = append(t.found, f.On(t.topic).In("field "+c.path))
 	}
 	return t.found
 }
 
-func (t *TypeChanges) describe(c typeChange, remedy string) finding.Finding {
+func (t *TypeChanges) describe(c typeChange, remedy, caution string) finding.Finding {
 	if slices.Contains(t.plan.Listed(t.source), c.path) && format.WhyNoNumber(t.schema, t.name, c.path) != "" {
-		edit := cmp.Or(planner.OwnEntry(t.plan, t.source), "change fields so that it no longer lists this one")
+		unlist := "change fields so that it no longer lists this one"
+		if !planner.HasOneTopic(t.plan, t.source) {
+			unlist += ". Unless a glob selects it, that also removes its statistics in the source's other topics"
+		}
+		edit := cmp.Or(planner.OwnEntry(t.plan, t.source), unlist)
 		return finding.Problem(finding.FieldTypeChanged, "Field %s of topic %s is of type %s in the records with %s. The spec "+
-			"lists it as a number, so these records cannot be used.", c.path, t.topic, c.to, t.name).Do(changeBack, edit)
+			"lists it as a number, so these records cannot be used.", c.path, t.topic, c.to, t.name).Do(changeBack+"%s", edit, caution)
 	}
 	if c.isEarlier {
 		return finding.Problem(finding.FieldTypeChanged, "Field %s of topic %s changed from %s to %s in %s, "+
-			"so its statistics are null.", c.path, t.topic, c.from, c.to, t.name).Do(changeBack, remedy)
+			"so its statistics are null.", c.path, t.topic, c.from, c.to, t.name).Do(changeBack+"%s", remedy, caution)
 	}
 	return finding.Problem(finding.FieldTypeChanged, "Field %s of topic %s is of type %s in the records with %s, so these "+
 		"records are missing from its statistics. In another schema, it is of type %s.", c.path, t.topic, c.to, t.name, c.from).
-		Titled(notAlwaysNumber).Do("Have all producers write the field as a number. If both types are intended, %s.", remedy)
+		Titled(notAlwaysNumber).Do("Have all producers write the field as a number. If both types are intended, %s.%s", remedy, caution)
+}
+
+// listingCaution returns the sentences that follow the remedy for a field that has become an array, a record or a map
+// with numbers, and otherwise "". A listed v[0] must fit every schema that has a v, whereas a glob skips the schemas
+// that it does not fit.
+func listingCaution(leaves []stream.Leaf, path string) string {
+	i := slices.IndexFunc(leaves, func(l stream.Leaf) bool {
+		return l.Kind == stream.LeafPlain && !l.Unreadable && isWithin(l.First(), path)
+	})
+	if i < 0 {
+		return ""
+	}
+	leaf := leaves[i]
+	caution := fmt.Sprintf(" If you list %s in fields, the records in which %s is a single number cannot be used.", leaf.Range(), path)
+	lastKey := 0
+	for n, step := range leaf.Steps {
+		if step.Entry {
+			return caution // No glob looks into a map.
+		}
+		if !step.Array {
+			lastKey = n
+		}
+	}
+	glob := stream.Leaf{Steps: slices.Clone(leaf.Steps)}
+	glob.Steps[lastKey].Key = "*"
+	return caution + fmt.Sprintf(" A glob such as %q keeps them usable, but selects nothing within an excluded field.", glob.Range())
+}
+
+// isWithin reports whether a path leads to an element or a member of a field, at any depth.
+func isWithin(path, field string) bool {
+	return strings.HasPrefix(path, field+"[") || strings.HasPrefix(path, field+".")
 }
 
 // remedy covers all fields at once, since each list of excluded fields would replace the others.
-func (t *TypeChanges) remedy() string {
+func (t *TypeChanges) remedy(leaves []stream.Leaf) string {
 	coverage := planner.Open(t.plan).NewCoverage(t.source)
-	leaves := t.schema.Leaves(nil)
 	var paths []string
 	for _, c := range t.fields {
 		paths = append(paths, c.path)
@@ -142,9 +178,7 @@ func (t *TypeChanges) remedy() string {
 func (t *TypeChanges) takenWithin(paths []string) (inner []string) {
 	listed := t.plan.Listed(t.source)
 	for _, taken := range planner.Open(t.plan).Taken(t.source, t.schema) {
-		holdsIt := func(path string) bool {
-			return strings.HasPrefix(taken, path+"[") || strings.HasPrefix(taken, path+".")
-		}
+		holdsIt := func(path string) bool { return isWithin(taken, path) }
 		if slices.ContainsFunc(paths, holdsIt) && !slices.Contains(listed, taken) {
 			inner = append(inner, taken)
 		}
@@ -173,9 +207,6 @@ func typeRemedy(plan *planner.Plan, source int, paths, inner []string, coverage 
 	remedy := fmt.Sprintf("write %s. That also removes the statistics of %s", exclude, strings.Join(losses, ", and of "))
 	if separate := planner.OwnEntry(plan, source); separate != "" {
 		return remedy + ". To keep them, do not exclude anything, but " + separate
-	}
-	if len(inner) > 0 {
-		return remedy + ". To keep some of them, list the fields that you want in fields instead"
 	}
 	return remedy
 }

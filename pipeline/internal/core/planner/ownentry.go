@@ -20,7 +20,7 @@ func OwnEntry(p *Plan, source int) string {
 	if HasOneTopic(p, source) || !strings.Contains(p.Spec.Sink.Topic, stream.Placeholder) || Open(p).ByPartition() {
 		return ""
 	}
-	clause := "move this topic to its own entry in sources, with the fields that you want there"
+	clause := "move this topic to its own entry in sources, with the same settings but its own list of fields"
 	if !specfields.IsSet(p.Spec, "sink.topic") { // A second source has another default.
 		clause += fmt.Sprintf(", and make sure that the spec sets sink.topic to %q", p.Spec.Sink.Topic)
 	}

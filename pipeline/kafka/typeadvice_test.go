@@ -1,0 +1,95 @@
+package kafka
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/aggrun/aggrun/internal/report/finding"
+)
+
+// These tests follow the advice for a number that has become an array or a record in one topic.
+
+// The window has records of both types. Listing v[0] or v.a would make those with a plain v unusable.
+func TestAdviceForAChangedTypeKeepsEveryRecord(t *testing.T) {
+	const (
+		x      = `{"name":"x","type":"double"},`
+		inner  = `{"type":"record","name":"V","fields":[{"name":"s","type":"string"},{"name":"a","type":"double"}]}`
+		layout = "pipelines: {t: {sources: [%s], window: 1s, operations: max, min_sample_size: 1, sink: {topic: %q, format: json}}}"
+	)
+	innerValue := fields{"s": "ok", "a": 7.0}
+	for _, changed := range []struct {
+		glob, typ, result string
+		value             any
+	}{
+		{`"*[0:8]"`, `{"type":"array","items":"double"}`, `"max_v_0":7`, []float64{7}},
+		{`"v.*"`, inner, `"max_v_a":7`, innerValue},
+		{`"v.in.*"`, `{"type":"record","name":"W","fields":[{"name":"in","type":` + inner + `}]}`, `"max_v_in_a":7`, fields{"in": innerValue}},
+		{`"v[0:8].*"`, `{"type":"array","items":` + inner + `}`, `"max_v_0_a":7`, []any{innerValue}},
+	} {
+		for _, c := range []struct {
+			before, says, after, sink string
+			count                     int
+		}{
+			{`{topics: tel-b, fields: ["*", GLOB]}`, "also removes the statistics of v", `{topics: tel-b, fields: [x, GLOB]}`, "out", 2},
+			{`{topics: tel-b, fields: [x, v]}`, "no longer lists this one", `{topics: tel-b, fields: [x, GLOB]}`, "out", 2},
+			{`{topics: "tel-*", fields: ["*", GLOB]}`, "also removes the statistics of v", `{topics: "tel-*", fields: [x, GLOB]}`, "out", 3},
+			{`{topics: "tel-*", fields: [x, v]}`, "in the source's other topics", `{topics: "tel-*", fields: [x, GLOB]}`, "out", 3},
+			{`{topics: "tel-*"}`, "the same settings", `{topics: "tel-*"}, {topics: tel-b, fields: [x, GLOB]}`, "out-{topic}", 2},
+		} {
+			specOf := func(sources string) string {
+				return fmt.Sprintf(layout, strings.ReplaceAll(sources, "GLOB", changed.glob), c.sink)
+			}
+			t.Run(changed.glob+c.before, func(t *testing.T) {
+				w := newWorld(t, 1, nil)
+				for _, topic := range []string{"tel-a", "tel-b"} {
+					w.create(topic, nil)
+					w.putAs(record(x+`{"name":"v","type":"double"}`), topic, 0, "", epoch, fields{"x": 1.0, "v": 1.0})
+				}
+				w.putAs(record(x+`{"name":"v","type":`+changed.typ+`}`), "tel-b", 0, "", epoch, fields{"x": 1.0, "v": changed.value})
+
+				got := w.planned(specOf(c.before), finding.FieldTypeChanged)
+				if !strings.Contains(got, c.says) || !strings.Contains(got, "A glob such as "+changed.glob+" keeps them usable, but selects nothing within an excluded field") {
+					t.Errorf("the advice is: %s", got)
+				}
+				if got := w.planned(specOf(c.after), finding.FieldTypeChanged); got != "" {
+					t.Errorf("after following the advice: %s", got)
+				}
+				w.mustRun(specOf(c.after), w.withRegistry)
+				results := w.inOrder(strings.ReplaceAll(c.sink, "{topic}", "tel-b"))
+				if len(results) != 1 {
+					t.Fatalf("there are %d results", len(results))
+				}
+				for _, want := range []string{fmt.Sprintf(`"count":%d,`, c.count), changed.result} {
+					if !strings.Contains(string(results[0].Value), want) {
+						t.Errorf("%s lacks %s", results[0].Value, want)
+					}
+				}
+			})
+		}
+	}
+}
+
+func TestAdviceOffersNoGlobThatSelectsNothing(t *testing.T) {
+	const x = `{"name":"x","type":"double"},`
+	for _, changed := range []struct {
+		typ         string
+		value       any
+		canBeListed bool
+	}{
+		{`{"type":"map","values":"double"}`, fields{"a": 7.0}, true},
+		{`{"type":"array","items":"string"}`, []string{"a"}, false},
+		{`["double",{"type":"array","items":"double"}]`, fields{"array": []float64{7}}, false}, // No path leads into this union.
+	} {
+		t.Run(changed.typ, func(t *testing.T) {
+			w := newWorld(t, 1, nil)
+			w.create("tel-a", nil)
+			w.putAs(record(x+`{"name":"v","type":"double"}`), "tel-a", 0, "", epoch, fields{"x": 1.0, "v": 1.0})
+			w.putAs(record(x+`{"name":"v","type":`+changed.typ+`}`), "tel-a", 0, "", epoch, fields{"x": 1.0, "v": changed.value})
+			got := w.planned(fmt.Sprintf(withFields, `"*"`), finding.FieldTypeChanged)
+			if got == "" || strings.Contains(got, "A glob") || strings.Contains(got, "If you list") != changed.canBeListed {
+				t.Errorf("the advice is: %s", got)
+			}
+		})
+	}
+}
