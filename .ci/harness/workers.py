@@ -107,10 +107,15 @@ def delete_records(topic: str, before: dict[int, int] | None = None) -> None:
         deleted.result()
 
 
+def commits(pipeline: str) -> list[TopicPartition]:
+    """Returns the offsets that a pipeline has committed."""
+    [answer] = ADMIN.list_consumer_group_offsets([ConsumerGroupTopicPartitions("aggrun." + pipeline)]).values()
+    return [p for p in answer.result().topic_partitions if p.offset >= 0]
+
+
 def lags(pipeline: str, topic: str) -> dict[int, int]:
     """Returns the number of offsets in each partition that a pipeline has not committed yet."""
-    [answer] = ADMIN.list_consumer_group_offsets([ConsumerGroupTopicPartitions("aggrun." + pipeline)]).values()
-    committed = {p.partition: max(p.offset, 0) for p in answer.result().topic_partitions}
+    committed = {p.partition: p.offset for p in commits(pipeline)}
     return {p: end - committed.get(p, 0) for p, end in ends(topic).items()}
 
 

@@ -16,6 +16,7 @@ import costs
 import harness
 import instruments
 import processes
+import workers
 from harness import WORK, expect
 from instruments import Instrument
 from registry_proxy import Proxy
@@ -73,6 +74,8 @@ class Site:
                 processes.run(harness.command("reset", self.spec, "--yes", *UNCOUNTED), log=WORK / "commands.log", timeout=LONGEST_WAIT)
             worker = Worker(self)
             self.first_starts.append(worker.start())  # It creates the sinks, and registers their schemas.
+            # reset keeps an empty sink unless a commit shows that it is this pipeline's.
+            harness.until("a commit for every topic", lambda: len(workers.commits(self.name)) == count)
             worker.stop()
         expect(all(cost.requests >= self.first_starts[0].requests for cost in self.first_starts), f"reset has left something behind: {self.first_starts}")
         processes.run(harness.command("run", self.spec, *FLAGS, "--until-end", "--close-open"), log=WORK / "commands.log", timeout=LONGEST_WAIT)
