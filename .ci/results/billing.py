@@ -23,8 +23,8 @@ from pathlib import Path
 from typing import NamedTuple
 
 import harness
-from confluent_kafka import ConsumerGroupTopicPartitions
-from harness import ADMIN, WORK, Object, expect
+from harness import WORK, Object, expect
+from workers import commits
 
 OPTIONS = harness.options(events=3000, stride=1)  # events a day, and days from one edit of the tables to the next
 NAME = harness.unique("billing")
@@ -224,8 +224,7 @@ class Billing:
 
     def has_caught_up(self) -> bool:
         expect(not self.logged("revision-skipped"), f"a revision was skipped\n{self.log.read_text()[-3000:]}")
-        [answer] = ADMIN.list_consumer_group_offsets([ConsumerGroupTopicPartitions("aggrun." + NAME)]).values()
-        return {p.partition: p.offset for p in answer.result().topic_partitions} == self.ends
+        return {p.partition: p.offset for p in commits(NAME)} == self.ends
 
     def settle(self, close_open: bool) -> None:
         """Kills the worker, and has another one finish the revisions, which a live one starts only once a minute."""

@@ -15,8 +15,8 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import harness
-from confluent_kafka import ConsumerGroupTopicPartitions
-from harness import ADMIN, WORK, Object, expect
+from harness import WORK, Object, expect
+from workers import commits
 from processes import TIMEOUT, Process
 
 OPTIONS = harness.options(("sums", "memory"), records=1_000_000, kills=20)
@@ -67,8 +67,7 @@ def written(sink: str) -> dict[str, Object]:
 
 
 def committed(name: str) -> int:
-    [answer] = ADMIN.list_consumer_group_offsets([ConsumerGroupTopicPartitions("aggrun." + name)]).values()
-    return sum(max(p.offset, 0) for p in answer.result().topic_partitions)
+    return sum(p.offset for p in commits(name))
 
 
 def parts(records: list[Object], n: int) -> Iterator[tuple[int, list[Object]]]:

@@ -24,7 +24,6 @@ from registry_proxy import Proxy
 SOURCES = Proxy(harness.SOURCE_REGISTRY)
 SINKS = Proxy(harness.SINK_REGISTRY)
 FLAGS = ["--source-registry", SOURCES.url, "--sink-registry", SINKS.url]
-UNCOUNTED = ["--source-registry", harness.SOURCE_REGISTRY, "--sink-registry", harness.SINK_REGISTRY]
 MOST_GROWTH = 12  # for ten times as many topics
 SLOW_REQUEST = 0.1  # seconds
 LONGEST_WAIT = 1800  # These seconds only have to end a hang.
@@ -71,7 +70,7 @@ class Site:
         self.first_starts: list[Cost] = []
         for _ in range(first_starts):
             if self.first_starts:
-                processes.run(harness.command("reset", self.spec, "--yes", *UNCOUNTED), log=WORK / "commands.log", timeout=LONGEST_WAIT)
+                processes.run(harness.command("reset", self.spec, "--yes", *harness.REGISTRY_FLAGS), log=WORK / "commands.log", timeout=LONGEST_WAIT)
             worker = Worker(self)
             self.first_starts.append(worker.start())  # It creates the sinks, and registers their schemas.
             # reset keeps an empty sink unless a commit shows that it is this pipeline's.
