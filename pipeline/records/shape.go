@@ -173,15 +173,12 @@ func namesKind(path string) bool {
 func (o *outline) has(path string) bool {
 	at, found := slices.BinarySearch(o.paths, path)
 	for ; !found && at < len(o.paths) && strings.HasPrefix(o.paths[at], path); at++ {
-		found = isInside(o.paths[at], path)
+		found = isAtOrInside(o.paths[at], path)
 	}
 	return found
 }
 
-func isInside(path, outer string) bool {
-	rest, ok := strings.CutPrefix(path, outer)
-	return ok && (rest == "" || rest[0] == '.' || rest[0] == '[')
-}
+func isAtOrInside(path, outer string) bool { return path == outer || stream.IsInside(path, outer) }
 
 func anyHas(shapes []*shape, path string) bool {
 	return slices.ContainsFunc(shapes, func(s *shape) bool { return s.has(path) })
@@ -306,7 +303,7 @@ func (s *shape) hasUsualFields(examples []*shape, field string) bool {
 	lacking := 0
 	for _, path := range examples[0].paths {
 		isUsual := !slices.ContainsFunc(examples, func(e *shape) bool { return !e.has(path) })
-		if !isUsual || isInside(path, field) {
+		if !isUsual || isAtOrInside(path, field) {
 			continue
 		}
 		usual++

@@ -98,13 +98,14 @@ func (t *TypeChanges) Findings() []finding.Finding {
 	leaves := t.schema.Leaves(nil)
 	remedy := t.remedy(leaves)
 	for _, c := range t.fields {
-		f := t.describe(c, remedy, listingCaution(leaves, c.path))
+		f := t.describe(c, remedy)
+		f.Action += listingCaution(leaves, c.path)
 		t.found = append(t.found, f.On(t.topic).In("field "+c.path))
 	}
 	return t.found
 }
 
-func (t *TypeChanges) describe(c typeChange, remedy, caution string) finding.Finding {
+func (t *TypeChanges) describe(c typeChange, remedy string) finding.Finding {
 	if slices.Contains(t.plan.Listed(t.source), c.path) && format.WhyNoNumber(t.schema, t.name, c.path) != "" {
 		unlist := "change fields so that it no longer lists this one"
 		if !planner.HasOneTopic(t.plan, t.source) {
@@ -112,15 +113,15 @@ func (t *TypeChanges) describe(c typeChange, remedy, caution string) finding.Fin
 		}
 		edit := cmp.Or(planner.OwnEntry(t.plan, t.source), unlist)
 		return finding.Problem(finding.FieldTypeChanged, "Field %s of topic %s is of type %s in the records with %s. The spec "+
-			"lists it as a number, so these records cannot be used.", c.path, t.topic, c.to, t.name).Do(changeBack+"%s", edit, caution)
+			"lists it as a number, so these records cannot be used.", c.path, t.topic, c.to, t.name).Do(changeBack, edit)
 	}
 	if c.isEarlier {
 		return finding.Problem(finding.FieldTypeChanged, "Field %s of topic %s changed from %s to %s in %s, "+
-			"so its statistics are null.", c.path, t.topic, c.from, c.to, t.name).Do(changeBack+"%s", remedy, caution)
+			"so its statistics are null.", c.path, t.topic, c.from, c.to, t.name).Do(changeBack, remedy)
 	}
 	return finding.Problem(finding.FieldTypeChanged, "Field %s of topic %s is of type %s in the records with %s, so these "+
 		"records are missing from its statistics. In another schema, it is of type %s.", c.path, t.topic, c.to, t.name, c.from).
-		Titled(notAlwaysNumber).Do("Have all producers write the field as a number. If both types are intended, %s.%s", remedy, caution)
+		Titled(notAlwaysNumber).Do("Have all producers write the field as a number. If both types are intended, %s.", remedy)
 }
 
 // listingCaution returns the sentences that follow the remedy for a field that has become an array, a record or a map
@@ -128,7 +129,7 @@ func (t *TypeChanges) describe(c typeChange, remedy, caution string) finding.Fin
 // that it does not fit.
 func listingCaution(leaves []stream.Leaf, path string) string {
 	i := slices.IndexFunc(leaves, func(l stream.Leaf) bool {
-		return l.Kind == stream.LeafPlain && !l.Unreadable && isWithin(l.First(), path)
+		return l.Kind == stream.LeafPlain && !l.Unreadable && stream.IsInside(l.First(), path)
 	})
 	if i < 0 {
 		return ""
@@ -147,11 +148,6 @@ func listingCaution(leaves []stream.Leaf, path string) string {
 	glob := stream.Leaf{Steps: slices.Clone(leaf.Steps)}
 	glob.Steps[lastKey].Key = "*"
 	return caution + fmt.Sprintf(" A glob such as %q keeps them usable, but selects nothing within an excluded field.", glob.Range())
-}
-
-// isWithin reports whether a path leads to an element or a member of a field, at any depth.
-func isWithin(path, field string) bool {
-	return strings.HasPrefix(path, field+"[") || strings.HasPrefix(path, field+".")
 }
 
 // remedy covers all fields at once, since each list of excluded fields would replace the others.
@@ -178,7 +174,7 @@ func (t *TypeChanges) remedy(leaves []stream.Leaf) string {
 func (t *TypeChanges) takenWithin(paths []string) (inner []string) {
 	listed := t.plan.Listed(t.source)
 	for _, taken := range planner.Open(t.plan).Taken(t.source, t.schema) {
-		holdsIt := func(path string) bool { return isWithin(taken, path) }
+		holdsIt := func(path string) bool { return stream.IsInside(taken, path) }
 		if slices.ContainsFunc(paths, holdsIt) && !slices.Contains(listed, taken) {
 			inner = append(inner, taken)
 		}

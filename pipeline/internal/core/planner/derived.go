@@ -181,7 +181,7 @@ func (s *Source) indexedDerived(path string) string {
 		if !strings.HasPrefix(path, n.Name+"[") || f.tree == nil {
 			continue
 		}
-		readsOwnName := slices.ContainsFunc(f.tree.Names(), func(r expression.Read) bool { return isInside(r.Name, n.Name) })
+		readsOwnName := slices.ContainsFunc(f.tree.Names(), func(r expression.Read) bool { return stream.IsInside(r.Name, n.Name) })
 		if !readsOwnName {
 			return n.Name
 		}

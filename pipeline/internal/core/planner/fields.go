@@ -166,7 +166,7 @@ func (s *Source) used(path string) bool {
 	}
 	return s.Spec.Time != nil && s.Spec.Time.Field == path || s.Spec.Format.HasOwn(path) ||
 		slices.ContainsFunc(slices.Concat(s.Groups, s.Matches, s.lookupKeys()), func(g GroupColumn) bool {
-			return g.path == path || g.derived.name == path || g.entries && isInside(path, g.path)
+			return g.path == path || g.derived.name == path || g.entries && stream.IsInside(path, g.path)
 		})
 }
 

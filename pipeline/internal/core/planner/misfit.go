@@ -57,7 +57,7 @@ func (s *Source) misfit(n fieldReference, typ string, known []Schema, slice *sli
 	for _, schema := range known {
 		for _, path := range schema.Known() {
 			splitsGroups := isHashed && !slice.basisOfName(path).determined
-			if isInside(path, n.path) && takes(schema, path, n.form) && !splitsGroups {
+			if stream.IsInside(path, n.path) && takes(schema, path, n.form) && !splitsGroups {
 				return wrong + "; use the path of a value inside it, such as `" + path + "`"
 			}
 		}
@@ -84,10 +84,6 @@ func (p *Plan) underAggregates(n fieldReference, known []Schema) string {
 func takes(s Schema, path string, form stream.Form) bool {
 	_, fits, ok := s.Describe(path, form)
 	return fits && ok
-}
-
-func isInside(path, outer string) bool {
-	return strings.HasPrefix(path, outer+".") || strings.HasPrefix(path, outer+"[")
 }
 
 // conversion says how to get the form that is needed from a scalar.

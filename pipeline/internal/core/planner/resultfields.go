@@ -154,7 +154,7 @@ func matchesPattern(pattern, name string) bool {
 
 // MayHave reports whether the results can have a field.
 func (r ResultFields) MayHave(path string) bool {
-	isInObject := func(object string) bool { return path == object || isInside(path, object) }
+	isInObject := func(object string) bool { return path == object || stream.IsInside(path, object) }
 	if list, _, isElement := strings.Cut(path, "["); isElement && slices.Contains(r.Lists, list) {
 		return true
 	}

@@ -71,6 +71,12 @@ func (l Leaf) First() string {
 	return l.path(func(s Step) string { return fmt.Sprintf("[%d]", s.From) })
 }
 
+// IsInside reports whether a path leads to an element or a member of another, at any depth: legs[0].load is inside legs.
+func IsInside(path, outer string) bool {
+	rest, found := strings.CutPrefix(path, outer)
+	return found && rest != "" && (rest[0] == '.' || rest[0] == '[')
+}
+
 // ExampleRange is the range that advice shows for an array of unknown length. It has a real bound, so that a spec accepts
 // the advice when it is pasted.
 const ExampleRange = "[0:8]"
