@@ -49,7 +49,7 @@ func lossVerdict(p *status.Pipeline, l *status.Loss, recent pipeline.Fates) (v V
 		unit = "recent record"
 	}
 	read = max(read, lost, 1)
-	more := problems.Example{Message: sentence(l.What), Action: l.Advice}
+	more := problems.Example{Message: sentence(l.What), Action: l.Advice, Command: l.Command}
 	if l.Repair != nil {
 		more.Command = l.Repair.Command
 	}

@@ -29,8 +29,7 @@ func problemMetrics() []metric {
 				"of the most severe problem with that code, and what to do about it.",
 			func(p *status.Pipeline, _ time.Time, out *values) {
 				for _, problem := range mergedByCode(slices.Concat(p.Problems, p.Symptoms)) {
-					kind, _ := finding.Lookup(problem.Code)
-					out.add(1, string(problem.Code), labelValue(problem.Title), labelValue(problem.First().Subject), kind.Action)
+					out.add(1, string(problem.Code), labelValue(problem.Title), labelValue(problem.First().Subject), finding.FirstStep(problem.Code))
 				}
 			}},
 	}

@@ -24,6 +24,7 @@ func TestProblemsHaveOneSeriesPerCode(t *testing.T) {
 		found = append(found, finding.Problem(finding.FieldTypeChanged, "It changed.").On(fmt.Sprint("t", i)))
 	}
 	kind, _ := finding.Lookup(finding.FieldTypeChanged)
+	const step = "Have the producer write numbers, or check whether the sensor is offline."
 	f := func(count float64, severity, title, subject string) {
 		t.Helper()
 		p := healthy()
@@ -31,7 +32,7 @@ func TestProblemsHaveOneSeriesPerCode(t *testing.T) {
 		for _, apart := range []bool{false, true} {
 			got := valuesOf(t, apart, p)
 			gauge := fmt.Sprintf("aggrun_problems{code=%q,severity=%q}", kind.Code, severity)
-			info := fmt.Sprintf("aggrun_problem_info{action=%q,code=%q,subject=%q,title=%q}", kind.Action, kind.Code, subject, title)
+			info := fmt.Sprintf("aggrun_problem_info{action=%q,code=%q,subject=%q,title=%q}", step, kind.Code, subject, title)
 			if got[gauge] != count || got[info] != 1 || len(got) != len(valuesOf(t, apart, healthy()))+2 {
 				t.Errorf("want only %s and %s in addition, got %v", gauge, info, got)
 			}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/internal/report/problems"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline"
 	"github.com/aggrun/aggrun/pipeline/status"
@@ -61,8 +62,7 @@ func Judge(p *status.Pipeline, idle time.Duration, trend Trend, now time.Time) V
 	if len(p.Problems) == 0 {
 		return v
 	}
-	// Among errors the oldest comes first, but none matters more than that the pipeline has stopped.
-	worst := p.Problems[max(0, indexOfCode(p.Problems, finding.PipelineStopped))]
+	worst := p.Problems[problems.Worst(p.Problems)]
 	grade := min(v.Grade, Loses)
 	if worst.Severity == finding.Error {
 		grade = Broken

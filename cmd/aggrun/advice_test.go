@@ -187,7 +187,7 @@ func (s *stage) findingsOf(c adviceCase, syntax string, lines ...advice.Line) []
 func TestEndToEndAdviceForLateRecords(t *testing.T) {
 	s := newStage(t)
 	topic, began := s.CreateTopic(t, "clicks", 1), time.Now().Add(-time.Hour)
-	for _, seconds := range []time.Duration{0, 40, 7, 80} {
+	for _, seconds := range []time.Duration{0, 40, 7, 8, 80} {
 		s.produce(&kgo.Record{Topic: topic, Timestamp: began.Add(seconds * time.Second), Value: []byte(`{"x": 1}`)})
 	}
 	said := regexp.MustCompile("To accept records that are this late, write `(.*)` in the (window)")

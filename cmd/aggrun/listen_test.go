@@ -244,7 +244,7 @@ pipelines:
 	}
 	testcluster.Eventually(t, func() bool {
 		o := status()
-		return o.code == 0 && strings.Contains(o.stdout, "\n"+s.Prefix+"p ") && strings.Contains(o.stdout, "/metrics /livez /readyz\n")
+		return o.code == 0 && strings.Contains(o.stdout, "\n"+s.Prefix+"p ") && strings.Contains(o.stdout, "\nPIPELINE ")
 	})
 	testcluster.Eventually(t, func() bool {
 		o := status("--pipeline", s.Prefix+"p")

@@ -2,13 +2,13 @@ package main
 
 import (
 	"context"
-	"fmt"
 	"log/slog"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/aggrun/aggrun/dashboard"
+	"github.com/aggrun/aggrun/internal/report/problems"
 	"github.com/aggrun/aggrun/pipeline/status"
 )
 
@@ -117,7 +117,7 @@ func (w done) attributes(before done, took time.Duration, worst string) []any {
 	return all
 }
 
-// worst returns the verdict on the pipeline that needs a look most, as the page shows it.
+// worst names the pipeline that needs a look most, and says why.
 func (o *observed) worst(all []status.Pipeline, now time.Time) (text string) {
 	gravest := dashboard.Begins
 	for i := range all {
@@ -126,8 +126,18 @@ func (o *observed) worst(all []status.Pipeline, now time.Time) (text string) {
 			continue
 		}
 		if v := dashboard.Judge(p, plan.Spec.Idle, o.history.Of(p, now), now); v.Grade.Alarm() && v.Grade < gravest {
-			gravest, text = v.Grade, strings.ReplaceAll(fmt.Sprintf("%s: %v", p.Name, v), "\u202f", " ")
+			gravest = v.Grade
+			text = titleOf(p, v)
 		}
 	}
 	return text
+}
+
+// titleOf leaves out the details and the advice, because a problem is logged in full when it appears.
+func titleOf(p *status.Pipeline, v dashboard.Verdict) string {
+	title := v.Text
+	if len(p.Problems) > 0 {
+		title = p.Problems[problems.Worst(p.Problems)].Title
+	}
+	return p.Name + ": " + strings.ReplaceAll(title, "\u202f", " ")
 }

@@ -4,6 +4,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aggrun/aggrun/dashboard"
+	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/internal/report/problems"
 	"github.com/aggrun/aggrun/pipeline/status"
 )
 
@@ -15,6 +18,17 @@ func TestProgressAfterReloads(t *testing.T) {
 	current := []status.Pipeline{counted("kept", 1, 11), counted("added-again", 2, 2)}
 	if got := workOf(current).results - workOf(stillCounted(earlier, current)).results; got != 3 {
 		t.Errorf("got %d new results, want 3", got)
+	}
+}
+
+func TestProgressHasOnlyTheTitleOfAProblem(t *testing.T) {
+	example := []problems.Example{{Subject: "topic orders", Message: "It is a long story.", Action: "Do this."}}
+	p := &status.Pipeline{Name: "shop", Problems: []status.Problem{
+		{Code: finding.LateRecords, Severity: finding.Error, Title: "Late", Count: 1, Examples: example},
+		{Code: finding.PipelineStopped, Severity: finding.Error, Title: "Stopped", Count: 1, Examples: example},
+	}}
+	if got := titleOf(p, dashboard.Judge(p, 0, dashboard.Trend{}, time.Time{})); got != "shop: Stopped" {
+		t.Errorf("got %q", got)
 	}
 }
 

@@ -4,10 +4,12 @@ import (
 	"context"
 	"fmt"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/aggrun/aggrun/dashboard"
+	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/outlook"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline"
@@ -59,7 +61,12 @@ func (f Figure) None() bool { return f.Value == "0" }
 type Entry struct{ Name, Count, More string }
 
 // Lost is a reason why records are in no result.
-type Lost struct{ Count, Text, More, Example, Repair string }
+type Lost struct {
+	Count, Text, Example string
+	More, Repair         string // the next step and its command, unless an active problem gives them
+
+	code finding.Code
+}
 
 // Moment is something that happened.
 type Moment struct {
@@ -69,6 +76,8 @@ type Moment struct {
 	Key              string // identifies its element across refreshes
 	Times            int
 	Look             bool // it is a warning or an error
+
+	event status.Event
 }
 
 func (p *Pages) detail(ctx context.Context, s *standing, q url.Values, now time.Time) *Detail {
@@ -171,15 +180,22 @@ func (s *standing) deadLettered() Figure {
 func (d *Detail) lost(s *standing, now time.Time) {
 	for i := range s.Losses {
 		l := &s.Losses[i]
-		example := fmt.Sprintf("Last seen %s ago. Example: topic %s, partition %d, offset %s",
+		example := fmt.Sprintf("Last seen %s ago, for example in topic %s, partition %d, offset %s",
 			dashboard.Seconds(now.Sub(l.Last)), l.Example.Partition.Topic, l.Example.Partition.ID, dashboard.Digits(l.Example.Offset))
-		if l.Example.Reason != "" {
-			example += ": " + l.Example.Reason
+		lost := Lost{Count: dashboard.Digits(l.Records), Text: words.Capital(l.What), code: l.Code}
+		// A problem covers only its own episode, so the command for all losses is shown as well if it is another one.
+		isExplained := slices.ContainsFunc(s.Problems, func(p status.Problem) bool { return p.Code == l.Code && p.First().Command == l.Command })
+		if !isExplained {
+			lost.More = l.Advice
+			lost.Repair = l.Command
 		}
-		lost := Lost{dashboard.Digits(l.Records), words.Capital(l.What), l.Advice, example, ""}
-		if l.Repair != nil {
+		if !isExplained && l.Repair != nil {
 			lost.Repair = l.Repair.Command
 		}
+		if !isExplained && l.Example.Reason != "" {
+			example += ": " + l.Example.Reason
+		}
+		lost.Example = example
 		if s.sum.Further > 0 {
 			lost.Count = many(int(l.Rows), "row")
 			lost.Example = fmt.Sprintf("This affects %s. %s", many(int(l.Records), "record"), example)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/words"
 )
 
@@ -21,11 +22,13 @@ var markup = template.FuncMap{
 	"textParts":   textParts,
 	"shortened":   shortened,
 	"shortenedIn": shortenedIn,
+	"helpFor":     finding.HelpFor,
 
 	// Templates cannot read unexported fields, and an exported one could never be removed again.
 	"parameterOf": func(s Search) string { return s.parameter },
 	"finderOf":    func(v *Plots) *finder { return v.finder },
 	"isMixed":     func(v *Plots) bool { return v.mixed },
+	"codeOf":      func(l Lost) finding.Code { return l.code },
 	"fieldOf":     func(s Small) string { return s.field },
 }
 

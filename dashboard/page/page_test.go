@@ -274,7 +274,7 @@ func TestOverview(t *testing.T) {
 	if code, html := get(t, p, "/?pipeline=nobody"); code != http.StatusNotFound || !strings.Contains(html, "There is no pipeline nobody") {
 		t.Errorf("%d %s", code, html)
 	}
-	if _, text := get(t, p, "/", "Accept", "*/*"); !strings.Contains(text, "\np077") || !strings.HasSuffix(text, "/metrics /livez /readyz\n") || strings.Contains(text, "<") {
+	if _, text := get(t, p, "/", "Accept", "*/*"); !strings.Contains(text, "\np077") || !strings.HasSuffix(text, "the next ones are at ?page=2\n") || strings.Contains(text, "<") {
 		t.Errorf("as text:\n%s", text)
 	}
 	if code, html := get(t, serving(t, simple, nil), "/"); code != http.StatusOK || !strings.Contains(html, "No pipeline has started") {

@@ -60,9 +60,10 @@ func keyOf(parts ...any) string {
 
 // problems returns the active problems, beginning with the one that the verdict names.
 func (s *standing) problems(now time.Time) (all []problem) {
-	for _, p := range s.Problems {
+	worst := problems.Worst(s.Problems)
+	for i, p := range s.Problems {
 		at := len(all)
-		if p.Headline() == s.Verdict.Text {
+		if i == worst {
 			at = 0
 		}
 		all = slices.Insert(all, at, problem{Problem: p, Key: keyOf(s.Name, p.Code, p.Title), Clock: clock(p.Since, now)})
@@ -153,6 +154,7 @@ func (p *Pages) events(s *standing, now time.Time) (all []Moment) {
 		all = append(all, Moment{
 			Time: e.Time, Clock: clock(e.Time, now), Ago: dashboard.Seconds(now.Sub(e.Time)), Text: e.Title,
 			Detail: e.Detail, Code: string(e.Code), Key: keyOf(e.Title, e.Detail), Times: e.Times, Look: e.Level >= slog.LevelWarn,
+			event: e,
 		})
 	}
 	return all

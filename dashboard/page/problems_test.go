@@ -37,7 +37,7 @@ func TestProblemsAreShownEverywhere(t *testing.T) {
 			shows(t, p, address, "text/html", fmt.Sprintf("data-code=%q", problem.Code), problem.Title)
 		}
 		shows(t, p, address, "text/html", "Found &#34;`&lt;b&gt;`&#34;.", "<code>idle: &lt;1m&gt;</code>", "&#39;x&#39;</code><button")
-		shows(t, p, address, "text/plain", "error[sink-blocked]: ", "(topic dome-017, partition 1)", "    aggrun backfill --to 'x'\n", "warning[worker-lost]")
+		shows(t, p, address, "text/plain", "error[sink-blocked]: ", "warning[partition-stopped]: It stopped.", "    aggrun backfill --to 'x'\n", "warning[worker-lost]")
 	}
 	shows(t, p, "/status.json", "*/*", `"problems":[]`, `"problems":[{"code":"sink-blocked","severity":"error","title":`,
 		`"count":1,"since":`, `"examples":[{"subject":"topic dome-025-aggregated","message":"Denied."}]`)
@@ -74,6 +74,28 @@ func TestPageOfTenThousandTopicsIsSmall(t *testing.T) {
 			}
 		}
 	}
+}
+
+// The problem, the account of losses and the events all know about late records.
+func TestLossIsExplainedOnce(t *testing.T) {
+	late := finding.Inspecting(finding.Problem(finding.LateRecords, "They were late.").Do("Look at the results."), "aggrun audit --to 2")
+	s := reading("p", 1, 1)
+	s.Losses = []status.Loss{{Records: 9, What: "late records", Code: late.Code, Advice: late.Action, Command: late.Command, Last: now}}
+	s.Events = []status.Event{{Time: now, Times: 1, Code: late.Code, Title: "Late", Detail: late.Text()}}
+	for _, s.Problems = range [][]status.Problem{nil, active(late)} {
+		p := serving(t, simple, nil, s)
+		_, text := get(t, p, "/?pipeline=p", "Accept", "text/plain")
+		for _, part := range []string{"Look at the results", "aggrun audit --to 2", "aggrun help late-records"} {
+			if got := strings.Count(text, part); got != 1 {
+				t.Errorf("%q appears %d times:\n%s", part, got, text)
+			}
+		}
+		shows(t, p, "/?pipeline=p", "text/plain", "!/livez")
+		shows(t, p, "/?pipeline=p", "text/html", "<summary>Other causes and remedies</summary>", "raise <code>window.grace</code>")
+	}
+
+	s.Losses[0].Command = "aggrun audit --from 0 --to 2" // The losses include an earlier episode.
+	shows(t, serving(t, simple, nil, s), "/?pipeline=p", "text/plain", "aggrun audit --to 2", "aggrun audit --from 0 --to 2")
 }
 
 func TestEventsHaveDetails(t *testing.T) {
@@ -143,7 +165,7 @@ func TestOneCardForEachCause(t *testing.T) {
 	}
 	shows(t, p, "/", "text/html", "and 2 more pipelines: topic a0, and 13 more", "a and 6 more: ", "It is locked.", "!more problem")
 	_, text := get(t, p, "/", "Accept", "text/plain")
-	for part, want := range map[string]int{"It is down.": 1, "the same as in pipeline a.": 6, "It is locked.": 1} {
+	for part, want := range map[string]int{"It is down.": 1, "is the same as in a.": 6, "It is locked.": 1} {
 		if got := strings.Count(text, part); got != want {
 			t.Errorf("%q appears %d times, want %d:\n%s", part, got, want, text)
 		}

@@ -4,18 +4,15 @@ import (
 	"bytes"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"text/tabwriter"
 
 	"github.com/aggrun/aggrun/internal/report/problems"
 	"github.com/aggrun/aggrun/internal/report/words"
-	"github.com/aggrun/aggrun/pipeline/status"
 )
 
 // This file writes the pages as text, for terminals.
-
-// routes names what else is served.
-const routes = "aggrun: /metrics /livez /readyz\n"
 
 func (v *Overview) text(b *bytes.Buffer) {
 	fmt.Fprintf(b, "%s. %s\n", words.Line(v.Title), v.Lead)
@@ -47,39 +44,35 @@ func (v *Overview) text(b *bytes.Buffer) {
 		v.exportsText(b)
 		v.outlookText(b)
 	}
-	fmt.Fprintf(b, "\n%s", routes)
 }
 
 // verdicts writes how each pipeline stands, and below it what to do.
 func (v *Overview) verdicts(b *bytes.Buffer) {
-	explained := problems.Explained{}
+	said := &problems.Transcript{}
 	aligned(b, func(t io.Writer) {
 		for _, r := range v.Rows {
 			fmt.Fprintf(t, "%s\t%s\n", words.Line(r.Name), words.Line(r.Text))
 			for _, p := range r.Problems {
-				problemText(t, "\t", r.Name, p, explained)
+				writeLines(t, "\t", said.Describe(r.Name, "", p))
 			}
 			if r.Grade.Alarm() && r.More != "" && len(r.Problems) == 0 {
 				fmt.Fprintf(t, "\t%s\n", words.Line(r.More))
 			}
 			for _, note := range r.Notes {
-				problemText(t, "\t", r.Name, note, explained)
+				writeLines(t, "\t", said.Describe(r.Name, "", note))
 			}
 		}
 	})
 }
 
-// problemText writes the problem of a pipeline. Each line begins with indent.
-func problemText(w io.Writer, indent, pipeline string, p status.Problem, explained problems.Explained) {
-	headline, lines := explained.Describe(pipeline, p)
-	fmt.Fprintf(w, "%s%s[%s]: %s\n", indent, p.Severity, p.Code, words.Line(headline))
+func writeLines(w io.Writer, indent string, lines []string) {
 	for _, line := range lines {
-		fmt.Fprintf(w, "%s    %s\n", indent, line)
+		fmt.Fprintln(w, indent+line)
 	}
 }
 
 // verdictText writes the verdict and the active problems.
-func (d *Detail) verdictText(b *bytes.Buffer) {
+func (d *Detail) verdictText(b *bytes.Buffer, said *problems.Transcript) {
 	if len(d.Problems) == 0 {
 		fmt.Fprintln(b, words.Line(d.Verdict.String()))
 		return
@@ -87,22 +80,24 @@ func (d *Detail) verdictText(b *bytes.Buffer) {
 	fmt.Fprintln(b, words.Line(d.Text))
 	section(b, "Active problems")
 	for _, p := range d.Problems {
-		problemText(b, "", d.Name, p.Problem, problems.Explained{})
+		writeLines(b, "", said.Describe(d.Name, "", p.Problem))
 		for _, other := range p.Others() {
-			text := other.Message
-			if other.Cause != "" { // Each cause has been explained above.
-				text = other.Subject
+			text := other.Subject
+			isOtherFact := slices.ContainsFunc(p.Shown(), func(e problems.Example) bool { return e.Subject == other.Subject })
+			if isOtherFact || text == "" {
+				text = other.Message
 			}
-			fmt.Fprintf(b, "    Also: %s\n", words.Line(text))
+			fmt.Fprintf(b, "  Also: %s\n", words.Line(text))
 		}
 	}
 }
 
 func (d *Detail) text(b *bytes.Buffer) {
 	fmt.Fprintf(b, "%s: %s\n", words.Line(d.Name), words.Line(d.About))
-	d.verdictText(b)
+	said := &problems.Transcript{}
+	d.verdictText(b, said)
 	for _, note := range d.Notes {
-		problemText(b, "", d.Name, note, problems.Explained{})
+		writeLines(b, "", said.Describe(d.Name, "", note))
 	}
 	if len(d.Figures) > 0 {
 		section(b, "")
@@ -132,11 +127,10 @@ func (d *Detail) text(b *bytes.Buffer) {
 			}
 		}
 	}
-	d.outlookText(b)
-	d.warnedText(b)
-	d.accountText(b)
-	d.eventsText(b)
-	fmt.Fprintf(b, "\n%s", routes)
+	d.outlookText(b, said)
+	d.warnedText(b, said)
+	d.accountText(b, said)
+	d.eventsText(b, said)
 }
 
 func ledgerText(b *bytes.Buffer, title string, entries []Entry, sum Entry) {
@@ -148,7 +142,7 @@ func ledgerText(b *bytes.Buffer, title string, entries []Entry, sum Entry) {
 	})
 }
 
-func (d *Detail) accountText(b *bytes.Buffer) {
+func (d *Detail) accountText(b *bytes.Buffer, said *problems.Transcript) {
 	if len(d.Ledger) > 0 {
 		ledgerText(b, "Record outcomes", d.Ledger, d.Sum)
 		if len(d.Rows) > 0 {
@@ -160,14 +154,13 @@ func (d *Detail) accountText(b *bytes.Buffer) {
 		section(b, "Records missing from the results")
 	}
 	for _, l := range d.Lost {
-		fmt.Fprintf(b, "%s: %s\n    %s\n    %s\n", words.Line(l.Text), l.Count, words.Line(l.More), words.Line(l.Example))
-		if l.Repair != "" {
-			fmt.Fprintf(b, "    To repair the windows, run: %s\n", words.Line(l.Repair))
-		}
+		fmt.Fprintf(b, "%s: %s\n  %s\n", words.Line(l.Text), l.Count, words.Line(l.Example))
+		writeLines(b, "", said.Step(problems.Example{Action: l.More, Command: l.Repair}))
+		writeLines(b, "", said.Pointer(l.code))
 	}
 }
 
-func (d *Detail) eventsText(b *bytes.Buffer) {
+func (d *Detail) eventsText(b *bytes.Buffer, said *problems.Transcript) {
 	if len(d.Events) > 0 {
 		section(b, "Recent events")
 	}
@@ -177,7 +170,7 @@ func (d *Detail) eventsText(b *bytes.Buffer) {
 			text += " (" + many(e.Times, "time") + ")"
 		}
 		fmt.Fprintf(b, "%s  %s\n", e.Clock, text)
-		if e.Detail != "" {
+		if e.Detail != "" && !said.Covers(e.event) {
 			fmt.Fprintf(b, "    %s\n", words.Line(e.Detail))
 		}
 	}

@@ -7,7 +7,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/outlook"
+	"github.com/aggrun/aggrun/internal/report/problems"
 	"github.com/aggrun/aggrun/internal/report/words"
 )
 
@@ -39,13 +41,19 @@ func (p *Plot) markWarnings(all []point, steps func(point) float64) {
 // outlook returns the windows of the pipeline that will carry a warning.
 func (s *standing) outlook() outlook.List { return s.WindowsWithWarnings(s.Plan) }
 
-func (d *Detail) outlookText(b *bytes.Buffer) {
+func (d *Detail) outlookText(b *bytes.Buffer, said *problems.Transcript) {
 	if len(d.Outlook) > 0 {
 		section(b, outlook.Title)
 	}
 	for _, e := range d.Outlook {
-		fmt.Fprintf(b, "%s\n    %s.\n", words.Line(e.String()), words.Capital(e.Cause))
+		fmt.Fprintln(b, words.Line(e.String()))
+		causeText(b, e, said)
 	}
+}
+
+func causeText(b *bytes.Buffer, e outlook.Entry, said *problems.Transcript) {
+	writeLines(b, "", said.Once(words.Capital(e.Cause)+"."))
+	writeLines(b, "", said.Pointer(finding.Code(e.Code)))
 }
 
 // WarnedScope says what the list of the windows that were written with a warning covers.
@@ -57,13 +65,14 @@ func (d *Detail) WarnedScope() string {
 	return "This list covers only what this worker has written since " + since + ". A backfill or a revision does not change it."
 }
 
-func (d *Detail) warnedText(b *bytes.Buffer) {
+func (d *Detail) warnedText(b *bytes.Buffer, said *problems.Transcript) {
 	if len(d.Warned) == 0 {
 		return
 	}
 	section(b, outlook.WrittenTitle)
 	for _, e := range d.Warned {
-		fmt.Fprintf(b, "%s: %s, in %s\n    %s.\n", e.Code, e.Counted(), words.Line(e.Where()), words.Capital(e.Cause))
+		fmt.Fprintf(b, "%s: %s, in %s\n", e.Code, e.Counted(), words.Line(e.Where()))
+		causeText(b, e, said)
 	}
 	fmt.Fprintln(b, d.WarnedScope())
 }

@@ -59,8 +59,8 @@ func TestWindowsThatWillCarryAWarning(t *testing.T) {
 	const upcoming = "bad-records: future 1s windows from 2026-01-03 12:00 to 2026-01-03 12:01 UTC, in dome-000-aggregated\n"
 	pages := serving(t, simple, nil, warnedIn("p", 3000), reading("q", 1, 1))
 	shows(t, pages, "/?pipeline=p", "text/plain",
-		"\nWINDOWS THAT WILL CARRY A WARNING\n"+open+"    Some records could not be read.\n"+upcoming)
-	shows(t, pages, "/", "text/plain", "All 2 pipelines are keeping up", "WARNING\np  "+open+"p  "+upcoming+"\n")
+		"\nWINDOWS THAT WILL CARRY A WARNING\n"+open+"  Some records could not be read.\n  For other causes and remedies, run: aggrun help bad-records\n"+upcoming)
+	shows(t, pages, "/", "text/plain", "All 2 pipelines are keeping up", "WARNING\np  "+open+"p  "+upcoming)
 	shows(t, pages, "/?pipeline=p", "text/html", "<h2>Windows that will carry a warning</h2>", "<p>Future 1s windows from")
 	shows(t, pages, "/", "text/html", "Some windows will carry a warning: bad-records</small>")
 

@@ -55,8 +55,7 @@ func (r *run) reportFaultyIDs(w *engine.Worker) {
 				"at offset %d of partition %d. If these are separate events, the results are too low.",
 			words.Plural(reused.Rows, "row"), topic, reused.Offset, reused.Partition.ID).
 			On(topic).With("partition", reused.Partition.ID, "offset", reused.Offset).
-			Do("Make the producer give each event its own id. To count the dropped rows, add a field that tells them " +
-				"apart to source.unique, and run a backfill."))
+			Do("%s", finding.FirstStep(finding.IDReused)))
 	}
 	for topic, stray := range found.Stray {
 		r.problems.Observe(finding.Problem(finding.RepeatsMissed,

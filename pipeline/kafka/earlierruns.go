@@ -51,8 +51,8 @@ func (e *earlierRuns) withLosses(current []status.Loss) []status.Loss {
 		}
 		current[i].Records += old.Records
 		current[i].Rows += old.Rows
-		current[i].Advice += " The count includes " + words.Plural(old.Records, "record") +
-			" from an earlier run of the pipeline, which this advice may not cover."
+		current[i].Advice = "The count includes " + words.Plural(old.Records, "record") +
+			" from an earlier run of the pipeline, which this advice may not cover. " + current[i].Advice
 	}
 	if e.advice == nil {
 		e.advice = map[string]string{}

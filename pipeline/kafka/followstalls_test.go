@@ -94,7 +94,7 @@ func TestGraceOfASecondStageCoversAnIdleShard(t *testing.T) {
 
 		w.click(2, -3*time.Minute) // No grace covers this one.
 		time.Sleep(2 * time.Minute)
-		if both.log.count("a shard of that pipeline was idle") == 0 {
+		if both.log.count("which was backfilled or had an idle shard") == 0 {
 			t.Error("the log does not explain the late result")
 		}
 		w.wantNoLog(both.log.String(), "idle: off")

@@ -1,6 +1,7 @@
 package kafka
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -12,13 +13,13 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
 )
 
-// A longer grace period delays every result and repairs none, so the advice names the alternatives that the spec allows.
-func TestLateAdviceNamesAlternatives(t *testing.T) {
-	for settings, canRevise := range map[string]bool{
-		"window: 1m, operations: sum":                    true,
-		"window: 1m, aggregates: {n: increase(x)}":       false,
-		"window: {session: 10s}, operations: sum":        false,
-		"window: 1m, operations: sum, having: count > 1": false,
+// One late record is no reason to change a setting. All other remedies are left to aggrun help.
+func TestLateAdviceNamesGraceOnlyForSeveralRecords(t *testing.T) {
+	for _, settings := range []string{
+		"window: 1m, operations: sum",
+		"window: 1m, aggregates: {n: increase(x)}",
+		"window: {session: 10s}, operations: sum",
+		"window: 1m, operations: sum, having: count > 1",
 	} {
 		t.Run(settings, func(t *testing.T) {
 			plan := testkit.Parsed(t, "pipelines: {p: {source: {topics: pumps, format: json}, "+settings+"}}")
@@ -31,15 +32,16 @@ func TestLateAdviceNamesAlternatives(t *testing.T) {
 					w.putTexts("pumps", 0, time.Now(), `{"x":1}`)
 					time.Sleep(3 * time.Second)
 				}
-				w.putTexts("pumps", 0, began, `{"x":1}`)
-				time.Sleep(time.Minute)
-				lost := w.monitor.Pipelines()[0].Losses
-				if len(lost) != 1 {
-					t.Fatalf("got the losses %v, want one", lost)
-				}
-				advice := lost[0].Advice
-				if !strings.Contains(advice, "backfill") || strings.Contains(advice, "updates.revise") != canRevise {
-					t.Error(advice)
+				for _, pattern := range []string{
+					`^It was \dm\d+s late. To see which results of pipeline p lack it, run this command.$`,
+					`^They were up to \dm\d+s late. To accept [^.]*grace: [^.]*. A longer grace period delays every result. To see [^.]*.$`,
+				} {
+					w.putTexts("pumps", 0, began, `{"x":1}`)
+					time.Sleep(time.Minute)
+					lost := w.monitor.Pipelines()[0].Losses
+					if len(lost) != 1 || !regexp.MustCompile(pattern).MatchString(lost[0].Advice) {
+						t.Errorf("got the losses %+v, want one with the advice %s", lost, pattern)
+					}
 				}
 			})
 		})
@@ -47,16 +49,13 @@ func TestLateAdviceNamesAlternatives(t *testing.T) {
 }
 
 // Virtual time begins at midnight on 1 June 2026, and the late records belong to the second minute.
-func TestLateAdvicePointsToAudit(t *testing.T) {
+func TestCommandForLateRecords(t *testing.T) {
 	const secondMinute = "--from 2026-06-01T00:01:00Z --to 2026-06-01T00:02:00Z"
-	for settings, c := range map[string]struct {
-		audit       string
-		hasBackfill bool
-	}{
-		"window: 1m":                        {secondMinute, false},
-		"window: 1m, rollups: [1h]":         {secondMinute + " --window 1m", false},
-		"window: 1m, updates: {revise: 1m}": {secondMinute, true},
-		"window: {session: 10s}":            {"--from earliest --to latest", false},
+	for settings, c := range map[string]struct{ verb, flags string }{
+		"window: 1m":                        {"audit", secondMinute},
+		"window: 1m, rollups: [1h]":         {"audit", secondMinute + " --window 1m"},
+		"window: 1m, updates: {revise: 1m}": {"backfill", secondMinute + " --overwrite"},
+		"window: {session: 10s}":            {"audit", "--from earliest --to latest"},
 	} {
 		t.Run(settings, func(t *testing.T) {
 			plan := testkit.Parsed(t, "pipelines: {p: {source: {topics: pumps, format: json}, operations: sum, "+settings+"}}")
@@ -79,14 +78,10 @@ func TestLateAdvicePointsToAudit(t *testing.T) {
 				if i < 0 {
 					t.Fatalf("got the problems %v, want late-records", p.Problems)
 				}
-				problem := p.Problems[i].First()
-				for _, advice := range []string{problem.Action, p.Losses[0].Advice} {
-					if !strings.Contains(advice, "`aggrun audit -f ") || !strings.Contains(advice, " --only p "+c.audit+"`") {
-						t.Errorf("want an audit with %s: %s", c.audit, advice)
+				for _, command := range []string{p.Problems[i].First().Command, p.Losses[0].Command} {
+					if !strings.HasPrefix(command, "aggrun "+c.verb+" -f ") || !strings.HasSuffix(command, " --only p "+c.flags) {
+						t.Errorf("got %q, want %s with %s", command, c.verb, c.flags)
 					}
-				}
-				if strings.HasPrefix(problem.Command, "aggrun backfill ") != c.hasBackfill {
-					t.Errorf("the repair is %q", problem.Command)
 				}
 			})
 		})
@@ -102,6 +97,7 @@ func TestAdviceOnALongDelayNamesClocksAndZones(t *testing.T) {
 			stop := w.runsLive([]*planner.Plan{testkit.Parsed(t, text)})
 			defer stop()
 			time.Sleep(5 * time.Second)
+			w.putOne("pumps", time.Now().Add(-delay))
 			w.putOne("pumps", time.Now().Add(-delay))
 			time.Sleep(time.Minute)
 			lost := w.monitor.Pipelines()[0].Losses

@@ -1,6 +1,7 @@
 package kafka
 
 import (
+	"strings"
 	"time"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
@@ -44,17 +45,6 @@ func (l *losses) tells(why engine.Reason) bool {
 	return l.rollup == "" || why != engine.Future && why != engine.Unusable
 }
 
-func (l *losses) explain(why engine.Reason, lost *engine.Loss) (what, advice string) {
-	what, advice = status.Explain(why, lost, &l.plan.Spec)
-	if why == engine.Late && l.plan.Spec.Updates.Revise == 0 && lost.Grace() > 0 && planner.Open(l.plan).AllowsRevise() {
-		advice += " To have future corrections written to an updates topic automatically, set updates.revise."
-	}
-	if l.rollup != "" {
-		what += " (" + l.rollup + " rollup)"
-	}
-	return what, advice
-}
-
 // lostSoFar returns what was lost in this run, by reason.
 func (r *run) lostSoFar(w *engine.Worker) (lost []status.Loss) {
 	for i, size := range engine.Sizes(w) {
@@ -63,23 +53,24 @@ func (r *run) lostSoFar(w *engine.Worker) (lost []status.Loss) {
 		all.Add(size.Losses())
 		for why := range all {
 			if l := &all[why]; l.Records > 0 && of.tells(engine.Reason(why)) {
-				what, advice := of.explain(engine.Reason(why), l)
-				if r.isLateResult(engine.Reason(why), l.Example.Partition.Topic) {
-					advice = lateResultsAdvice
-				}
-				commands := r.commandsFor(of.topicsWith(engine.Reason(why)))
-				advice = r.auditAdvice(commands, of, engine.Reason(why), l) + advice
-				lost = append(lost, status.Loss{
-					Records: l.Records, Rows: l.Rows, What: what, Advice: advice, Example: l.Example,
-					Rollup: of.rollup, Revised: engine.Reason(why) == engine.Revisable,
-				})
-				if engine.Reason(why) == engine.Idle {
-					lost[len(lost)-1].Repair = r.repair(of, size, l)
-				}
+				lost = append(lost, r.lossOf(of, size, engine.Reason(why), l))
 			}
 		}
 	}
 	return lost
+}
+
+func (r *run) lossOf(of *losses, size *engine.Size, why engine.Reason, l *engine.Loss) status.Loss {
+	what, _ := status.Explain(why, l, &of.plan.Spec)
+	if of.rollup != "" {
+		what += " (" + of.rollup + " rollup)"
+	}
+	step := r.stepFor(of, size, why, l, of.topicsWith(why), l.Example.Partition.Topic)
+	return status.Loss{
+		Records: l.Records, Rows: l.Rows, What: what, Example: l.Example, Rollup: of.rollup, Revised: why == engine.Revisable,
+		Code: lossKinds[why].code, Advice: strings.TrimSpace(delayOf(l, l.Records) + " " + step.action),
+		Command: step.command, Repair: step.repair,
+	}
 }
 
 // rollupCounts returns what happened to the records in each rollup, in this run.

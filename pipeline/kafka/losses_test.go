@@ -34,11 +34,11 @@ pipelines:
 		t.Error(err)
 	}
 	for _, want := range []string{
-		`code=too-many-groups records=2 of=6 topic=mount partition=0 offset=1 reason="its window has more groups than max_groups (1)" advice="Raise max_groups, which is 1,`,
+		`code=too-many-groups records=2 of=6 topic=mount partition=0 offset=1 reason="its window has more groups than max_groups (1)" advice="Check group_by for a field`,
 		`code=future-records records=1 of=6 topic=mount partition=0 offset=5`,
 		`code=late-records records=1 of=2 topic=mount partition=0 offset=6`,
 		"1 record from topic mount arrived after the window had closed, and was dropped.",
-		"write `window: {size: 1s, grace: ",
+		"lack it, run this command: `aggrun audit ",
 		`code=bad-records records=1 of=2 topic=mount partition=0 offset=7`,
 	} {
 		if strings.Count(log+again, want) != 1 {

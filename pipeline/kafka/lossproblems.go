@@ -6,11 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/report/advice"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/problems"
 	"github.com/aggrun/aggrun/internal/report/words"
-	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/status"
@@ -153,29 +151,17 @@ func (t *topicLosses) recent(why engine.Reason) (rows int64, share float64) {
 // reportReason reports each topic that has fresh losses for a reason. The advice and the command cover all those of the
 // episode, because the operator sees only a few of them.
 func (r *run) reportReason(l *losses, size *engine.Size, why engine.Reason, fresh map[string]*engine.Losses) {
-	overall := &l.episodes.Losses[why]
-	_, advice := l.explain(why, overall)
-	if why == engine.Future && l.someAreInTime(fresh) {
-		advice = status.ClockAdvice(&l.plan.Spec) // Other records have usable times, so the format of the time is right.
-	}
-	commands := r.commandsFor(l.episodes.topics[why])
-	command := ""
-	switch windows := engine.WindowsOf(overall); {
-	case why == engine.Idle:
-		command = r.repair(l, size, overall).Command
-	case why == engine.Unrevisable || why == engine.Late && l.plan.Spec.Updates.Revise > 0:
-		command = overwriteCommand(commands, windows)
-	}
-	audit := r.auditAdvice(commands, l, why, overall)
+	steps := map[bool]lossStep{} // by whether a topic has the results of a first stage
 	var serious, minor []finding.Finding
 	for _, topic := range slices.Sorted(maps.Keys(fresh)) {
 		if fresh[topic][why].Records == 0 {
 			continue
 		}
-		f := l.describe(topic, why).Do("%s", audit+advice).RunForAll(command)
-		if r.isLateResult(why, topic) {
-			f = l.describe(topic, why).Do("%s", audit+lateResultsAdvice).RunForAll(overwriteCommand(commands, engine.WindowsOf(overall)))
+		isResult := r.isLateResult(why, topic)
+		if _, known := steps[isResult]; !known {
+			steps[isResult] = r.stepFor(l, size, why, &l.episodes.Losses[why], l.episodes.topics[why], topic)
 		}
+		f := steps[isResult].addTo(l.describe(topic, why))
 		rows, share := l.topics[topic].recent(why)
 		level := problems.JudgeLoss(l.topics[topic].episodes.Losses[why].Rows, rows, share, why == engine.Late)
 		switch {
@@ -194,35 +180,6 @@ func (r *run) reportReason(l *losses, size *engine.Size, why engine.Reason, fres
 	r.problems.Observe(serious...)
 }
 
-// someAreInTime reports whether each of some topics also has records that are not too far in the future.
-func (l *losses) someAreInTime(topics map[string]*engine.Losses) bool {
-	for name := range topics {
-		if total := &l.topics[name].total; total.lostRows[engine.Future] == total.rows {
-			return false
-		}
-	}
-	return true
-}
-
-// auditAdvice returns the sentence with which the advice on late records begins, or "" for other losses. The audit is not
-// the command of the problem, because the log calls that its repair, and repeats the problem whenever it changes.
-func (r *run) auditAdvice(commands advice.Commands, l *losses, why engine.Reason, lost *engine.Loss) string {
-	if !engine.IsLateness(why) || why == engine.Revisable {
-		return ""
-	}
-	var from, to string
-	// A late record does not tell where its session or span begins and ends, so these are audited in full.
-	if windows := engine.WindowsOf(lost); l.plan.Spec.Window.Kind() == spec.KindClock && windows.From < windows.To {
-		from = cluster.Moment(windows.From)
-		to = cluster.Moment(windows.To)
-	}
-	var flags []string
-	if len(r.losses) > 1 { // The range may hold no complete window of a longer rollup, which would fail the audit.
-		flags = []string{"--window", l.plan.Spec.Window.Length()}
-	}
-	return "To see which results lack these records, run `" + commands.Audit(from, to, flags...) + "`. "
-}
-
 // describe words the losses of a topic for one reason.
 func (l *losses) describe(topic string, why engine.Reason) finding.Finding {
 	t := l.topics[topic]
@@ -235,6 +192,7 @@ func (l *losses) describe(topic string, why engine.Reason) finding.Finding {
 		attrs = append(attrs, "rows", recentRows, "rows_read", t.total.rows-t.older.rows)
 	}
 	what := fmt.Sprintf("%s from topic %s %s, and %s.", words.Plural(n, unit), topic, status.LossPhraseIn(why, &l.plan.Spec), l.outcome(why, n))
+	what += delayOf(lost, n)
 	example := lost.Example
 	rest := fmt.Sprintf("An example is at offset %d of partition %d.", example.Offset, example.Partition.ID)
 	if why == engine.Unusable || why == engine.Grouping {
@@ -252,6 +210,21 @@ func (l *losses) describe(topic string, why engine.Reason) finding.Finding {
 		f = f.Titled(f.Headline() + " (" + l.rollup + " rollup)")
 	}
 	return f
+}
+
+// delayOf returns the sentence that says how late n lost records were, or "" if that is not known.
+func delayOf(lost *engine.Loss, n int64) string {
+	delay := time.Duration(engine.LongestDelay(lost))
+	precision := time.Millisecond
+	for _, unit := range []time.Duration{time.Second, time.Minute, time.Hour, 24 * time.Hour} {
+		if delay >= 10*unit {
+			precision = unit
+		}
+	}
+	if delay < precision {
+		return ""
+	}
+	return words.Choose(n, " It was ", " They were up to ") + words.Duration(delay.Round(precision)) + " late."
 }
 
 // outcome says what has become of n lost records.

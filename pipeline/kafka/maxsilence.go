@@ -222,5 +222,5 @@ func topicSilent(topic string, last time.Time, limit time.Duration) finding.Find
 	return finding.Problem(finding.TopicSilent,
 		"Topic %s has received no records since %s or earlier, and max_silence allows %s.",
 		topic, toTheSecond(last.UnixNano()), words.Duration(limit)).On(topic).
-		Do("Check its producers. If the topic may be silent for this long, raise max_silence.")
+		Do("Check its producers.")
 }

@@ -47,7 +47,7 @@ func (r *run) prepare(ctx context.Context) error {
 			r.begin(&report)
 			return nil
 		}
-		if err := r.awaitTopics(ctx, report.Follows); err != nil {
+		if err := r.awaitTopics(ctx, &report); err != nil {
 			return err
 		}
 	}
@@ -166,13 +166,12 @@ func (r *run) awaitsTransient(err error, usable int) error {
 	return nil
 }
 
-// awaitTopics pauses when no source topic can be read yet. It returns an error if the pipeline should not wait. follows
-// says that all source topics of this plan are written by other plans.
-func (r *run) awaitTopics(ctx context.Context, follows bool) error {
+// awaitTopics pauses when no source topic can be read yet. It returns an error if the pipeline should not wait.
+func (r *run) awaitTopics(ctx context.Context, report *preflight.Report) error {
 	switch err := r.excluded.Err(); {
 	case err != nil && (r.cfg.UntilEnd || cluster.IsUserError(err)):
 		return stream.Stopf("%v", err)
-	case r.cfg.UntilEnd && follows:
+	case r.cfg.UntilEnd && report.Follows:
 		r.log.Info("There is nothing to do, because this pipeline reads the results of another one that has written none " +
 			"yet.")
 		return errNothing
@@ -181,7 +180,7 @@ func (r *run) awaitTopics(ctx context.Context, follows bool) error {
 	case r.cfg.UntilEnd:
 		return errNoTopic
 	case err == nil:
-		r.awaitsFirstTopic(follows)
+		r.awaitsFirstTopic(report)
 	default:
 		r.problems.Clear(finding.NoTopic)
 	}
@@ -196,12 +195,15 @@ var (
 )
 
 // awaitsFirstTopic reports that no topic matches the source. That is no problem if another pipeline will create it.
-func (r *run) awaitsFirstTopic(follows bool) {
+func (r *run) awaitsFirstTopic(report *preflight.Report) {
 	r.watch.waits(errNoTopicYet)
-	f := finding.Problem(finding.NoTopic, "No topic matches the source yet, so the pipeline is waiting for one to be created.").
-		Do("If the topics already exist, check the pattern in the spec, and that the worker may describe them.")
-	if follows {
+	f := finding.Problem(finding.NoTopic, "No topic matches the source yet, so the pipeline is waiting for one to be created.")
+	if report.Follows {
 		f.Severity = finding.Note
+	}
+	// The check has compared the pattern with the topics that exist, and may have found a typo.
+	if i := slices.IndexFunc(report.Findings, func(found finding.Finding) bool { return found.Code == finding.NoTopic }); i >= 0 {
+		f.Message = report.Findings[i].Message
 	}
 	r.watch.pauses(f)
 }

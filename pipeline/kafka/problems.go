@@ -67,8 +67,7 @@ func (w *watch) pauses(f finding.Finding) {
 // paused describes a pipeline that waits for an error to go away.
 func paused(err error) finding.Finding {
 	return finding.New(finding.PipelineWaiting, "The pipeline is paused, and will keep retrying: %s", words.Stop(err.Error())).
-		With("error", err).Do("Fix this cause. The pipeline then continues by itself, unless you change its connection " +
-		"settings, which needs a restart of the worker.")
+		With("error", err).Do("Fix this cause, and the pipeline continues by itself.")
 }
 
 // rejoinings counts the failed memberships that have followed each other within problems.Linger.
@@ -155,7 +154,7 @@ func (r *run) reportBlocked(blocked []engine.Stopped) {
 		// The subject is the source topic's sink, so the shards of one sink are a single case.
 		found = append(found, finding.Problem(finding.SinkBlocked, "Results are being held back: %s", words.Stop(s.Reason)).
 			On(s.Sink).With("shard", s.Shard, "reason", s.Reason).
-			Do("Fix this on the Kafka side, and the results follow within a minute. Nothing is lost meanwhile, and other sinks continue."))
+			Do("Nothing is lost meanwhile, and other sinks continue."))
 	}
 	r.problems.Set(finding.SinkBlocked, found...)
 }

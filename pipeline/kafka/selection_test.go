@@ -127,7 +127,7 @@ func TestWorkerNamesTheTopicsOfLateRecords(t *testing.T) {
 			w.putReading(instrument, onApril(1, 0))
 			w.await("an audit with --only "+want, func() bool {
 				losses := p.state("p").Losses
-				return len(losses) == 1 && strings.Contains(losses[0].Advice, want) && strings.Contains(p.log.String(), want)
+				return len(losses) == 1 && strings.Contains(losses[0].Command, want) && strings.Contains(p.log.String(), want)
 			})
 		}
 		if err := p.stop(); err != nil {

@@ -85,12 +85,6 @@ func (cfg Config) firstStagesOf(ctx context.Context, plan *planner.Plan) (backfi
 	return backfill.FirstStages{Standings: standings, Untiled: stages.Untiled(plan, loaded)}, err
 }
 
-// lateResultsAdvice replaces the usual advice on late records in a topic that the pipeline follows. That advice is about
-// the partitions of the topic, while the cause lies in the shards of the first stage.
-const lateResultsAdvice = "These are results of another pipeline. Either that pipeline was backfilled, or a shard of " +
-	"that pipeline was idle and then got old records. For the second case, give both pipelines an idle that is longer " +
-	"than the pause. A backfill of this pipeline adds the missing results."
-
 // isLateResult reports whether a loss in a topic is that of a first stage's results which came late.
 func (r *run) isLateResult(why engine.Reason, topic string) bool {
 	return (why == engine.Late || why == engine.Idle) && r.work.Follows(topic)

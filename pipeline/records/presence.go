@@ -239,20 +239,15 @@ func (p *presence) finding(topic string) finding.Finding {
 	message := fmt.Sprintf("Field %s, which the spec reads in %s, %s since %s, so results that depend on it may be wrong.",
 		p.Path, p.At, history, since)
 	const repair = "Then backfill the affected windows."
-	action := "Check whether the producer has dropped or renamed the field, and fix the producer or the spec. " + repair +
-		" If the field is optional, give it a default with ??."
+	action := "Check whether the producer has dropped or renamed the field, and fix the producer or the spec. " + repair
 	if p.IsTextPart() {
 		message = fmt.Sprintf("Derived field %s %s since %s, so results that depend on it may be wrong.", p.Path, history, since)
-		action = "Check whether the layout of the lines has changed, and fix the producer or the expression. " + repair +
-			" If only some lines have the field, give it a default with ??."
+		action = "Check whether the layout of the lines has changed, and fix the producer or the expression. " + repair
 	}
 	if name := p.gap.newName; name != "" {
 		message += " The records have " + name + ", which may be its new name."
 		action = fmt.Sprintf("If the field was renamed, use %s in the spec, or `%s ?? %[1]s` to read both old and new records. %[3]s",
 			name, p.Path, repair)
-	}
-	if p.with == 0 {
-		action += " If they are different fields, list " + p.gap.newName + " in exclude_fields, or wait for a record that has " + p.Path + "."
 	}
 	f := finding.Problem(finding.FieldVanished, "%s", message).Do("%s", action).On(topic).In("field "+p.Path).With("field", p.Path)
 	if p.gap.newName != "" {

@@ -41,11 +41,11 @@ func LossPhraseIn(why engine.Reason, s *spec.Pipeline) string {
 }
 
 // Explain says why records are missing from the results, in a phrase that begins with "records". advice says in full
-// sentences what would help.
+// sentences what would most likely help.
 func Explain(why engine.Reason, l *engine.Loss, s *spec.Pipeline) (what, advice string) {
 	switch why {
 	case engine.Late:
-		advice = strings.TrimSpace(lateClockAdvice(l, s) + " " + lateAdvice(l, s))
+		advice = lateAdvice(l, s)
 	case engine.Idle:
 		advice = idleAdvice(l, s) + " To repair the windows, backfill them."
 	case engine.Revisable:
@@ -55,9 +55,9 @@ func Explain(why engine.Reason, l *engine.Loss, s *spec.Pipeline) (what, advice 
 	case engine.Future:
 		advice = futureAdvice(s)
 	case engine.Grouping:
-		advice = fmt.Sprintf("Raise max_groups, which is %s, or group by fields with fewer or shorter values.", words.Number(s.MaxGroups))
+		advice = "Check group_by for a field with very many or very long values, such as a request id."
 	default:
-		advice = "Fix the producer of these records. If they are valid, correct the format or the fields of the source in the spec."
+		advice = "Check that the format and the fields of the source in the spec fit these records."
 	}
 	return "records " + LossPhraseIn(why, s), advice
 }
@@ -77,26 +77,21 @@ func windowsOf(l *engine.Loss) string {
 	return "from " + moment(windows.From) + " to " + moment(windows.To)
 }
 
-// lateClockAdvice returns the sentence about wrong clocks if the records are late enough for it, and otherwise "".
-func lateClockAdvice(l *engine.Loss, s *spec.Pipeline) string {
-	if l.Grace() == 0 { // They are days late, which no time zone explains.
-		return ""
-	}
-	return advice.CheckClocks(s.Window.Grace + time.Duration(l.Grace()))
-}
-
 // lateAdvice names the settings with which records would have been in time that are behind the others
-// of their partition.
+// of their partition, unless they are so late that their times are more likely to be wrong.
 func lateAdvice(l *engine.Loss, s *spec.Pipeline) string {
-	if s.Updates.Revise > 0 {
-		return "The windows " + windowsOf(l) + " are not revised, because they ended more than updates.revise ago. Raise " +
-			"updates.revise to accept such records in future. To count these ones, backfill their windows."
-	}
-	if l.Grace() == 0 {
-		return "The records are days older than the open windows. Check the producer's clock. If they are historical " +
-			"data, aggregate them with a backfill, or in a separate pipeline with its own sink."
-	}
 	grace := s.Window.Grace + time.Duration(l.Grace())
+	clocks := advice.CheckClocks(grace)
+	if l.Grace() == 0 { // No time zone explains this.
+		clocks = "The records are days older than the open windows, so check the producer's clock."
+	}
+	if s.Updates.Revise > 0 { // A backfill would count wrongly dated records, so the caution stays.
+		return strings.TrimSpace(clocks + " The windows " + windowsOf(l) + " are not revised, because they ended more than " +
+			"updates.revise ago. To count these records, backfill their windows.")
+	}
+	if clocks != "" {
+		return clocks
+	}
 	if grace > time.Second {
 		grace = (grace + time.Second - 1).Truncate(time.Second)
 	}
@@ -113,13 +108,12 @@ func lateAdvice(l *engine.Loss, s *spec.Pipeline) string {
 	if l.Rows < 10 {
 		accepted = "records"
 	}
-	return fmt.Sprintf("%sTo accept %s that are this late, write %s. A longer grace period delays every result. "+
-		"To repair the results that are already written, use the backfill command with --overwrite.", cause, accepted, settings)
+	return fmt.Sprintf("%sTo accept %s that are this late, write %s. A longer grace period delays every result.", cause, accepted, settings)
 }
 
 // ClockAdvice says what to do about a producer whose clock is ahead.
 func ClockAdvice(s *spec.Pipeline) string {
-	return fmt.Sprintf("Correct the producer's clock, or raise max_future, which allows %s.", words.Duration(s.MaxFuture))
+	return fmt.Sprintf("Check the producer's clock and time zone, since its times are more than %s ahead.", words.Duration(s.MaxFuture))
 }
 
 // futureAdvice also covers an hour in ten digits, which cannot be told from seconds of the 2030s.

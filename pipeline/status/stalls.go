@@ -135,9 +135,8 @@ var (
 func ReportStalls(board *problems.Board, p *Pipeline, now time.Time) {
 	found := map[finding.Code][]finding.Finding{}
 	for _, s := range p.rootStalls(now) {
-		kind, _ := finding.Lookup(s.Code)
 		f := finding.Problem(s.Code, "Results have been delayed since %s UTC: %s.", s.Since.UTC().Format(time.DateTime), s.Why)
-		found[s.Code] = append(found[s.Code], f.On(s.topic).In(s.part).Do("%s", kind.Action))
+		found[s.Code] = append(found[s.Code], f.On(s.topic).In(s.part).Do("%s", finding.FirstStep(s.Code)))
 	}
 	for _, code := range workerStallCodes {
 		board.Set(code, found[code]...)

@@ -53,6 +53,8 @@ type Finding struct {
 	PastMessage   string // see Afterwards
 	Cause         string // see CausedBy
 
+	inspects bool // see Inspecting
+
 	// AlwaysNews keeps `aggrun plan` from turning a warning into a note because the spec has not changed.
 	AlwaysNews bool
 

@@ -49,7 +49,7 @@ const introduction = `# Findings
 
 <!-- Generated from internal/report/finding by: go test ./internal/report/finding -update -->
 
-When aggrun notices something wrong with a spec, a cluster or a running pipeline, it reports a finding. Search this page for the finding code to see what it means and what to do about it. Codes stay the same from one release to the next, so you can rely on them in scripts and alerts, but the wording of messages may change.
+When aggrun notices something wrong with a spec, a cluster or a running pipeline, it reports a finding. To see what its code means and what to do about it, search this page or run 'aggrun help CODE'. Codes stay the same from one release to the next, so you can rely on them in scripts and alerts, but the wording of messages may change.
 
 'aggrun plan' prints each finding with its position in the spec, its severity and its code:
 
@@ -104,7 +104,38 @@ func section(title, text string, kinds []Kind) string {
 	fmt.Fprintf(&b, "\n## %s\n\n%s\n\n| Code | Severity | Meaning | What to do |\n|---|---|---|---|\n", title, text)
 	for _, k := range kinds {
 		severities, meaning := describe(k)
-		fmt.Fprintf(&b, "| `%s` | %s | %s | %s |\n", k.Code, severities, meaning, k.Action)
+		fmt.Fprintf(&b, "| `%s` | %s | %s | %s |\n", k.Code, severities, meaning, strings.ReplaceAll(k.Action, "\n", " "))
 	}
 	return b.String()
+}
+
+// TestResultWarningsInReference compares the rows of the two tables of warnings. The rest of their page is written by hand.
+func TestResultWarningsInReference(t *testing.T) {
+	const path = "../../../docs/reference/exceptions.md"
+	page, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	const head = "| Code | Why the result may be wrong | What to do |\n|---|---|---|\n"
+	parts := regexp.MustCompile(regexp.QuoteMeta(head)+`(?:\|.*\n)*`).Split(string(page), -1)
+	tables := [][]resultWarning{warningsFromRecords, warningsFromStarts}
+	if len(parts) != len(tables)+1 {
+		t.Fatalf("%s has %d tables of warnings, want %d", path, len(parts)-1, len(tables))
+	}
+	var want strings.Builder
+	want.WriteString(parts[0])
+	for i, rows := range tables {
+		want.WriteString(head)
+		for _, w := range rows {
+			fmt.Fprintf(&want, "| `%s` | %s | %s |\n", w.code, w.why, w.action)
+		}
+		want.WriteString(parts[i+1])
+	}
+	if *update {
+		if err := os.WriteFile(path, []byte(want.String()), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	} else if string(page) != want.String() {
+		t.Errorf("%s is out of date: run go test ./internal/report/finding -update", path)
+	}
 }

@@ -32,7 +32,8 @@ func (f Finding) Titled(title string) Finding {
 	return f
 }
 
-// Do returns f with the sentences that say what to do.
+// Do returns f with the sentences that say what to do. They give the likeliest next step, and any caution that prevents
+// a loss. Other remedies belong in the table of codes, unless the data points to them.
 func (f Finding) Do(format string, args ...any) Finding {
 	f.Action = fmt.Sprintf(format, args...)
 	return f
@@ -51,6 +52,15 @@ func (f Finding) RunForAll(command string) Finding {
 	f.SharedCommand = true
 	return f.Run(command)
 }
+
+// Inspecting is like RunForAll, for a command that changes nothing and only shows what the problem has affected.
+func Inspecting(f Finding, command string) Finding {
+	f.inspects = true
+	return f.RunForAll(command)
+}
+
+// Inspects reports whether the command of f was set by Inspecting.
+func Inspects(f Finding) bool { return f.inspects }
 
 // Itemize returns f as a finding that gets its own line in the log, however many similar ones there are. It is for
 // facts that are needed for a repair and cannot be found out later, such as which windows were left out.

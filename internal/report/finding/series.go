@@ -36,7 +36,9 @@ const (
 )
 
 var series = []Kind{
-	{CounterDrops, Warning, "A counter decreases unusually often", "A counter often decreases in a way that does not look like a restart. Several counters have probably been combined into one series.", "Find the field that distinguishes them and add it to `series`. For a process that keeps restarting, write `increase(x, \"any_drop\")`. For a gauge that does not wrap around, use `delta`."},
+	{CounterDrops, Warning, "A counter decreases unusually often", "A counter often decreases in a way that does not look like a restart. Several counters have probably been combined into one series.", "Find the field that distinguishes the counters, add it to `series`, and restart the worker.\n" +
+		"For a process that keeps restarting, write `increase(x, \"any_drop\")`.\n" +
+		"For a gauge that does not wrap around, use `delta`. On a counter that wraps, `delta` would subtract a whole lap at each wrap."},
 	{CounterJump, Warning, "A counter has jumped implausibly", "A counter has jumped by far more than it usually grows, and the jump was counted. The cause may be a glitch or a replaced meter.", askMaxRate},
 	{CounterCorrected, Warning, "A drop was counted as a correction", "A counter has dropped by between 10% and 50%, or by less to a value that it can reach from 0 in one step, and the drop was subtracted from the increase. This gives the wrong result if the counter has restarted or the meter was replaced. A result carries this code as a warning by a rule of its own: whenever one of its counters has a negative increase that is more than a flicker. With `top`, the whole ranking carries it.", useAnyDrop + " If the meter was replaced, set `max_rate`."},
 	{CounterSetBack, Warning, "A counter was set back", "A window has taken back growth that was already written, for example after a spike, so its increase is too low or even negative. The sum over all windows is right, unless the meter was set back or replaced.", askMaxRate},

@@ -29,6 +29,7 @@ var variations = map[Code]variation{
 	FieldMissing:         {orWarning, "With `--schemas`, it is only a warning if a topic without a schema file may have the field."},
 	FieldNotSeen:         {orNote, "It is always a warning for the event time, for a key such as a field in `group_by`, and if a new version of the schema has dropped a field that has no default in the spec."},
 	NumbersNotAggregated: {orNote, "It is only a note for values that merely could be read as numbers, such as booleans and times, and for the elements beyond a range such as `\"*[0:8]\"`."},
+	SinkMissing:          {orWarning, ""},
 	SinkInvalid:          {orWarning, "An unknown setting is only a warning unless it looks misspelled, because some services accept settings that they do not list."},
 	KeysMoved:            {orWarning, "It is a warning if a pipeline that keeps running reads records from before the partitions were added."},
 	WindowsWrittenTwice:  {orWarning, ""},

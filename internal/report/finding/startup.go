@@ -100,8 +100,10 @@ var startup = []Kind{
 	{RegistryMissing, Error, "A schema registry is not configured", "The spec needs a schema registry, but no URL has been configured for it.", "Set the URL in `registries` or with the corresponding flag. For plain JSON, write `format: json`."},
 	{Unavailable, Error, "A broker or registry is unavailable", "A request to a broker or registry timed out or failed.", "Try again, and check the service if the problem persists."},
 	{PermissionDenied, Error, "A permission is missing", "A broker or registry has denied a request.", "Grant the permissions listed by the `acls` command."},
-	{NoTopic, Warning, "No topic matches the source", "No topic matches the source, so the pipeline waits for one.", "Check the pattern. Topics that are created later are picked up automatically."},
-	{TopicMissing, Error, "A source topic does not exist", "A topic named in the spec does not exist.", "Check the spelling, create the topic, or match it with a glob so that the pipeline waits for it."},
+	{NoTopic, Warning, "No topic matches the source", "No topic matches the source, so the pipeline waits for one.", "Check the spelling of the pattern. Topics that are created later are picked up automatically.\n" +
+		"If the topics exist, check that the worker has the Describe permission on them."},
+	{TopicMissing, Error, "A source topic does not exist", "A topic named in the spec does not exist.", "Check the spelling.\n" +
+		"If the name is right, create the topic, or match it with a glob so that the pipeline waits for it."},
 	{OutputsSkipped, Note, "Topics with results are not read as sources", "A pattern matches topics that hold results or dead letters, so these topics are skipped.", "To read such a topic, list it by its exact name."},
 	{SourcesOverlap, Error, "Two sources match the same topic", "Two sources in the same pipeline have patterns that match the same topic.", "Exclude the topic from one of the sources."},
 	{SourceCompacted, Error, "A source topic is compacted", "A source topic is compacted and has no compaction lag, so Kafka could delete records that open windows still need.", "Set its `min.compaction.lag.ms`, or aggregate from a topic with `cleanup.policy=delete`. MSK Serverless does not offer the lag."},
@@ -140,7 +142,7 @@ var startup = []Kind{
 	{SinkShared, Warning, "A sink also contains other records", "A sink also holds results from another source or program, or results with different windows or fields.", "Set `sink.topic` to a different topic, or accept the finding with `--allow`."},
 	{SinkContinued, Warning, "The pipeline picks up where another writer left off", "A topic has been added to the pipeline, but the sink already contains results for that topic from another writer. The pipeline picks up where that writer left off.", "No action is needed if the topic was moved to this pipeline."},
 	{SinkBusy, Warning, "Another writer is still using the sink", "Another writer is still aggregating a topic into the same sink. This pipeline will start reading the topic once that writer has stopped.", "Stop the other writer, or remove the topic from its source."},
-	{SinkMissing, Error, "A sink topic does not exist", "A sink does not exist, and `sink.create` is false.", "Create it, or set `create: true` in the sink."},
+	{SinkMissing, Error, "A sink topic does not exist", "A sink does not exist, and `sink.create` is false. `plan` also warns if the sink of a deployed pipeline has been deleted.", "Create it, or set `create: true` in the sink."},
 	{SinkInvalid, Error, "A sink topic cannot be created", "The brokers rejected a new sink's name, its replication factor, or the name of one of its settings.", "Change `sink.topic`, `sink.replication` or `sink.config`."},
 	{SinkIncompatible, Error, "The result schema is incompatible", "The registry would reject the result schema.", "Set `sink.topic` to a different topic, or change the subject's compatibility level."},
 	{SinkRetention, Warning, "The sink would delete old results immediately", "On its first run, the pipeline would write results that are older than the sink's retention period, so Kafka would remove them immediately.", "Raise the sink's `retention.ms`, or set a later `start` time."},

@@ -11,7 +11,9 @@ type Kind struct {
 	Severity Severity // the usual one; severities_test.go has the others, for the reference
 	Title    string   // a headline without a full stop, for alerts and the page
 	Meaning  string   // one sentence, in Markdown
-	Action   string   // what to do, in Markdown
+	// Action says what to do, in Markdown. Its first line is the likeliest step, which is all that an alert shows. Each
+	// further line has another cause or remedy, which messages leave to `aggrun help CODE`.
+	Action string
 }
 
 // Kinds returns the table of codes.

@@ -99,6 +99,28 @@ func TestAChangedCommandIsLoggedAgain(t *testing.T) {
 	})
 }
 
+func TestACommandThatOnlyLooksIsNoRepair(t *testing.T) {
+	withBoard(t, func(b testBoard) {
+		b.Observe(finding.Inspecting(late(1).Do("Run this."), "audit 1"))
+		b.expect(1, "advice=\"Run this: `audit 1`\" help=\"aggrun help late-records\"")
+		b.Observe(finding.Inspecting(late(2).Do("Run this."), "audit 2"), late(3).On("b").Do("Repair it.").RunForAll("backfill"))
+		b.expect(1, "repair=backfill")
+		b.Observe(finding.Inspecting(late(4).Do("Run this."), "audit 4"))
+		b.wait(2 * newsEvery)
+		b.expect(1)
+		if examples := b.Active()[0].Examples; examples[0].Command != "audit 4" || examples[1].Command != "backfill" {
+			t.Errorf("got %+v, want each action with its own command", examples)
+		}
+	})
+}
+
+func TestACaseWithoutASubjectIsNamed(t *testing.T) {
+	withBoard(t, func(b testBoard) {
+		b.Raise(blocked("a"), blocked(""))
+		b.expect(1, "There are 2 cases like this, including the whole pipeline.")
+	})
+}
+
 func TestMentionsAndNotesAreNeverActive(t *testing.T) {
 	withBoard(t, func(b testBoard) {
 		for range 2 {

@@ -24,22 +24,3 @@ func CauseOf(p Problem) string {
 	}
 	return cause
 }
-
-// Explained has, for each cause that a text has explained, the pipeline under which it did.
-type Explained map[string]string
-
-// Describe returns the headline of a pipeline's problem and the lines below it, for a terminal. If its cause has already
-// been explained, the headline only says where.
-func (x Explained) Describe(pipeline string, p Problem) (headline string, lines []string) {
-	cause := CauseOf(p)
-	if earlier, isExplained := x[cause]; isExplained {
-		return "The cause is the same as in pipeline " + earlier + ".", nil
-	}
-	if cause != "" {
-		x[cause] = pipeline
-	}
-	for _, e := range OnePerCause(p) {
-		lines = append(lines, e.Lines()...)
-	}
-	return p.Headline(), lines
-}

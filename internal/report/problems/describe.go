@@ -1,6 +1,8 @@
 package problems
 
 import (
+	"slices"
+
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/words"
 )
@@ -13,6 +15,12 @@ func (p Problem) First() Example {
 		return Example{}
 	}
 	return p.Examples[0]
+}
+
+// Worst returns the index of the problem that a verdict names, in a list that is ordered like Board.Active. Among errors
+// the oldest comes first, but none matters more than that the pipeline has stopped.
+func Worst(active []Problem) int {
+	return max(0, slices.IndexFunc(active, func(p Problem) bool { return p.Code == finding.PipelineStopped }))
 }
 
 // Subjects names the first subject and counts the others, as in "topic dome, and 29 more". It is empty for a single
@@ -50,14 +58,4 @@ func (p Problem) Note() string {
 // Text returns the message, the action and the command as one paragraph.
 func (e Example) Text() string {
 	return finding.Finding{Message: e.Message, Action: e.Action, Command: e.Command}.Text()
-}
-
-// Lines returns the message, the action and the command for a terminal. The command has its own line, for copying.
-func (e Example) Lines() (lines []string) {
-	for _, text := range []string{e.Message, e.Action, e.Command} {
-		if text != "" {
-			lines = append(lines, words.Line(text))
-		}
-	}
-	return lines
 }

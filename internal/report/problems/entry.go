@@ -53,8 +53,8 @@ type entry struct {
 // add merges a finding, and reports whether its subject is new.
 func (e *entry) add(f finding.Finding) (isNew bool) {
 	if f.SharedCommand {
-		setCommand(e.examples, f.Command)
-		setCommand(e.unlogged, f.Command)
+		shareCommand(e.examples, f)
+		shareCommand(e.unlogged, f)
 	}
 	if e.mode == observed && f.Severity == finding.Error {
 		e.lastError = time.Now()
@@ -94,9 +94,12 @@ func trimmed(examples []finding.Finding) []finding.Finding {
 	return examples[:maxExamples]
 }
 
-func setCommand(all []finding.Finding, command string) {
+// shareCommand gives the command of f to the findings whose actions refer to the same kind of command.
+func shareCommand(all []finding.Finding, f finding.Finding) {
 	for i := range all {
-		all[i].Command = command
+		if finding.Inspects(all[i]) == finding.Inspects(f) {
+			all[i].Command = f.Command
+		}
 	}
 }
 
@@ -147,7 +150,7 @@ func (e *entry) described() []finding.Finding {
 		return cmp.Or(cmp.Compare(a.topic, b.topic), cmp.Compare(a.part, b.part))
 	})
 	kind, _ := finding.Lookup(e.code)
-	return []finding.Finding{finding.Problem(e.code, "%s", kind.Meaning).On(first.topic).In(first.part).Do("%s", kind.Action)}
+	return []finding.Finding{finding.Problem(e.code, "%s", kind.Meaning).On(first.topic).In(first.part).Do("%s", finding.FirstStep(e.code))}
 }
 
 // message returns the message of one of the entry's findings as it is true now.

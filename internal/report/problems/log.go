@@ -1,6 +1,7 @@
 package problems
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -91,7 +92,7 @@ func (b *Board) logEntry(e *entry, final bool) {
 	}
 	if len(e.examples) > 0 && len(news) == 0 {
 		first := e.examples[0]
-		changed := first.Command != e.logged.Command || first.Severity > e.logged.Severity
+		changed := repairOf(first) != repairOf(e.logged) || first.Severity > e.logged.Severity
 		hasNewFigures := e.mode != raised && first.Key == "" && first.Message != e.logged.Message
 		figuresAreDue := final || time.Since(e.loggedAt) >= figuresEvery
 		if changed || figuresAreDue && hasNewFigures {
@@ -106,8 +107,9 @@ func (b *Board) logEntry(e *entry, final bool) {
 
 	var others []string
 	for _, f := range news {
-		if f.Subject() != news[0].Subject() && !slices.Contains(others, f.Subject()) {
-			others = append(others, f.Subject())
+		other := cmp.Or(f.Subject(), "the whole pipeline")
+		if f.Subject() != news[0].Subject() && !slices.Contains(others, other) {
+			others = append(others, other)
 		}
 	}
 	// Several findings about the same subject are different facts, such as two misspelled fields, so each gets a line.
@@ -126,7 +128,7 @@ func (b *Board) logFinding(e *entry, f finding.Finding, others []string) {
 	}
 	b.write(levels[f.Severity], f.Message, attributes(f)...)
 	if e.mode == mentioned {
-		b.remember(Event{Level: levels[f.Severity], Code: e.code, Title: e.title, Detail: e.detail(f)}, isPlainNote(f))
+		b.remember(Event{Level: levels[f.Severity], Code: e.code, Title: e.title, Detail: e.detail(f), repair: repairOf(f)}, isPlainNote(f))
 	}
 }
 
@@ -168,12 +170,21 @@ func (b *Board) logCleared(e *entry) {
 		// Whatever was lost stays lost, so the problem is not called cleared, and its repair is repeated.
 		title = "No longer happening: " + e.title
 		attrs = append(attrs, "last", last.Message)
-		if last.Command != "" {
+		if repairOf(last) != "" {
 			attrs = append(attrs, "advice", last.Action, "repair", last.Command)
 		}
 	}
 	b.write(slog.LevelInfo, title+".", attrs...)
-	b.remember(Event{Level: slog.LevelInfo, Code: e.code, Title: title, Detail: last.Text()}, isPlainNote(last))
+	b.remember(Event{Level: slog.LevelInfo, Code: e.code, Title: title, Detail: last.Text(), repair: repairOf(last)}, isPlainNote(last))
+}
+
+// repairOf returns the command of a finding, unless it repairs nothing. The log repeats a problem whenever its repair
+// changes, which is not worth doing for a command that only looks.
+func repairOf(f finding.Finding) string {
+	if finding.Inspects(f) {
+		return ""
+	}
+	return f.Command
 }
 
 // attributes returns the attributes of a finding's line in the log. Those of the finding itself take precedence.
@@ -183,7 +194,15 @@ func attributes(f finding.Finding) []any {
 	for pair := range slices.Chunk(f.Attrs, 2) {
 		taken[pair[0]] = true
 	}
-	for _, usual := range [][2]string{{"topic", f.Topic}, {"advice", f.Action}, {"repair", f.Command}} {
+	advice := f.Action
+	if finding.Inspects(f) {
+		advice = Example{Action: f.Action, Command: f.Command}.Text()
+	}
+	help := ""
+	if finding.HasMoreRemedies(f.Code) {
+		help = finding.HelpCommand(f.Code)
+	}
+	for _, usual := range [][2]string{{"topic", f.Topic}, {"advice", advice}, {"repair", repairOf(f)}, {"help", help}} {
 		if key, value := usual[0], usual[1]; value != "" && !taken[key] {
 			attrs = append(attrs, key, value)
 		}

@@ -69,4 +69,6 @@ type Event struct {
 	Code   finding.Code // empty for a routine fact
 	Title  string       // one line
 	Detail string       // may be empty
+
+	repair string // the command in Detail that repairs something, if any
 }

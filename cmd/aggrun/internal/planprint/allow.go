@@ -19,12 +19,8 @@ func ParseAllowance(text string) (Allowance, error) {
 	code, name, named := strings.Cut(strings.TrimSpace(text), ":")
 	a := Allowance{finding.Code(code), name}
 	if _, ok := finding.Lookup(a.Code); !ok {
-		var known []string
-		for _, k := range finding.Kinds() {
-			known = append(known, string(k.Code))
-		}
 		return a, fmt.Errorf("unknown code %q%s; each finding shows its code in brackets, and "+
-			"docs/reference/findings.md lists them all", code, pipeline.DidYouMean(code, known))
+			"docs/reference/findings.md lists them all", code, pipeline.DidYouMean(code, finding.Names()))
 	}
 	switch {
 	case a.Code == finding.InvalidSpec:

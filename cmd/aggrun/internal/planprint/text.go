@@ -18,7 +18,17 @@ func text(p *Plan) string {
 	for _, f := range p.Findings {
 		findings.WriteString(p.findingLine(f) + "\n")
 	}
-	return paragraphs(strings.Join(p.blocks(), ""), findings.String(), p.lastLines())
+	return paragraphs(strings.Join(p.blocks(), ""), findings.String(), p.pointer(), p.lastLines())
+}
+
+// pointer names the help for the first warning or error whose code has further remedies, or returns "".
+func (p *Plan) pointer() string {
+	for _, f := range p.Findings {
+		if f.Severity > finding.Note && !p.allowed(f) && finding.HasMoreRemedies(f.Code) {
+			return finding.Pointer(f.Code) + "\n"
+		}
+	}
+	return ""
 }
 
 // paragraphs joins those that are not empty. Each ends with a line break.

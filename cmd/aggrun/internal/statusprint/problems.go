@@ -2,7 +2,6 @@ package statusprint
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -79,35 +78,17 @@ func (s *sharedProblem) add(p Problem, address string) {
 	s.firsts = append(s.firsts, p.Examples[:min(1, len(p.Examples))]...)
 }
 
-// withOtherRepairs adds the first example of each worker whose advice or command is not among some lines yet.
-func (s *sharedProblem) withOtherRepairs(lines []string) []string {
-	for _, e := range s.firsts {
-		unsaid := slices.DeleteFunc(e.Lines(), func(line string) bool { return slices.Contains(lines, line) })
-		if slices.Contains(unsaid, words.Line(e.Action)) || slices.Contains(unsaid, words.Line(e.Command)) {
-			lines = append(lines, unsaid...)
-		}
-	}
-	return lines
-}
-
 // details returns the lines below the verdict of a pipeline that needs attention.
-func (m *merged) details(explained problems.Explained) (lines []string) {
+func (m *merged) details(said *problems.Transcript) (lines []string) {
 	if len(m.Problems) == 0 { // Otherwise the verdict is one of the problems below.
 		lines = append(lines, strings.TrimSpace("At "+strings.Join(m.at, ", ")+". "+m.More))
 	}
-	return append(lines, m.linesOf(m.active, explained)...)
+	return append(lines, m.linesOf(m.active, said)...)
 }
 
-func (m *merged) linesOf(list []sharedProblem, explained problems.Explained) (lines []string) {
+func (m *merged) linesOf(list []sharedProblem, said *problems.Transcript) (lines []string) {
 	for _, p := range list {
-		headline, explanation := explained.Describe(m.Name, p.Problem)
-		lines = append(lines, fmt.Sprintf("%s[%s] at %s: %s", p.Severity, p.Code, strings.Join(p.at, ", "), headline))
-		if explanation != nil { // Otherwise another pipeline has the same cause, and therefore the same advice.
-			explanation = p.withOtherRepairs(explanation)
-		}
-		for _, line := range explanation {
-			lines = append(lines, "    "+line)
-		}
+		lines = append(lines, said.Describe(m.Name, " at "+strings.Join(p.at, ", "), p.Problem, p.firsts...)...)
 	}
 	return lines
 }

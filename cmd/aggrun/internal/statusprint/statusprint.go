@@ -164,16 +164,16 @@ func Print(w io.Writer, answers []Answer, only string) {
 		}
 	}
 	var verdicts [][]string
-	explained := problems.Explained{}
+	said := &problems.Transcript{}
 	for _, m := range all {
 		verdicts = append(verdicts, []string{m.Name, m.Text})
 		if m.grade().Alarm() {
 			look++
-			for _, line := range m.details(explained) {
+			for _, line := range m.details(said) {
 				verdicts = append(verdicts, []string{"", line})
 			}
 		}
-		for _, line := range m.linesOf(m.notes, explained) {
+		for _, line := range m.linesOf(m.notes, said) {
 			verdicts = append(verdicts, []string{"", line})
 		}
 	}

@@ -66,12 +66,11 @@ func TestProblemsOfAllWorkers(t *testing.T) {
 	Print(&got, []Answer{worker("a:1", silent, few), worker("b:1", many, silent)}, "")
 	const want = `
 p  Verdict
-   error[late] at a:1, b:1: Late (topic b, and 4 more)
-       Many.
-       Repair.
+   error[late] at a:1, b:1 (5 cases): Many.
+     Repair:
        run
-   warning[silent] at a:1, b:1: Silent (sink registry)
-       It is down.
+     For other causes and remedies, run: aggrun help late
+   warning[silent] at a:1, b:1: It is down.
 `
 	if !strings.Contains(got.String(), want) {
 		t.Errorf("got:\n%s\nwant:%s", &got, want)
@@ -122,14 +121,14 @@ func TestCauseIsExplainedOnce(t *testing.T) {
 	Print(&got, []Answer{a, b}, "")
 	const want = `
 p  Verdict
-   error[blocked] at a:1, b:1: Blocked (p1, and 1 more)
-       It is down.
+   error[blocked] at a:1, b:1 (2 cases): It is down.
+     For other causes and remedies, run: aggrun help blocked
 q  Verdict
-   error[blocked] at b:1: The cause is the same as in pipeline p.
+   error[blocked] at b:1: The cause in pipeline q is the same as in p.
 r  Verdict
-   error[blocked] at a:1, b:1: Blocked (r1, and 1 more)
-       It is full.
-       It is locked.
+   error[blocked] at a:1, b:1 (2 cases): It is full.
+     It is locked.
+
 `
 	if !strings.Contains(got.String(), want) {
 		t.Errorf("got:\n%s\nwant:%s", &got, want)
@@ -143,13 +142,13 @@ func TestEachWorkerShowsItsRepair(t *testing.T) {
 		return Answer{Address: address, Pipelines: []Pipeline{{Name: "p", Grade: "broken", Text: "Verdict", Problems: []Problem{late}}}}
 	}
 	for want, answers := range map[string][]Answer{
-		"Late in a.|Repair.|run a|Late in b.|run b||": {worker("a:1", "a", "Repair.", "run a"), worker("b:1", "b", "Repair.", "run b")},
-		"Late in a.|Audit a.|Late in b.|Audit b.||":   {worker("a:1", "a", "Audit a.", ""), worker("b:1", "b", "Audit b.", "")},
-		"Late in a.|Repair.|run||":                    {worker("a:1", "a", "Repair.", "run"), worker("b:1", "b", "Repair.", "run")},
+		"Late in a.|Repair:|  run a|Late in b.|  run b|For other": {worker("a:1", "a", "Repair.", "run a"), worker("b:1", "b", "Repair.", "run b")},
+		"Late in a.|Audit a.|Late in b.|Audit b.|For other":       {worker("a:1", "a", "Audit a.", ""), worker("b:1", "b", "Audit b.", "")},
+		"Late in a.|Repair:|  run|For other":                      {worker("a:1", "a", "Repair.", "run"), worker("b:1", "b", "Repair.", "run")},
 	} {
 		var got strings.Builder
 		Print(&got, answers, "")
-		if !strings.Contains(strings.NewReplacer("\n       ", "|", "\n", "|").Replace(got.String()), want) {
+		if !strings.Contains(strings.NewReplacer("\n     ", "|", "\n", "|").Replace(got.String()), want) {
 			t.Errorf("got:\n%s\nwant %s", &got, want)
 		}
 	}

@@ -147,7 +147,12 @@ func (r *run) warnOfConversions(s *localrun.Stage, b *stream.Batch) {
 }
 
 func (r *run) warn(s *localrun.Stage, f finding.Finding) {
-	r.Note(spec.Error{Msg: fmt.Sprintf("warning: %s: %s [%s]", s.Plan.Spec.Name, f.Message, f.Code)})
+	text := fmt.Sprintf("warning: %s: %s [%s]", s.Plan.Spec.Name, f.Message, f.Code)
+	if finding.HasMoreRemedies(f.Code) && !slices.Contains(r.explained, f.Code) {
+		r.explained = append(r.explained, f.Code)
+		text += "\n  " + finding.Pointer(f.Code)
+	}
+	r.Note(spec.Error{Msg: text})
 }
 
 func (r *run) onLoss(s *localrun.Stage, d stream.DeadLetter) error {

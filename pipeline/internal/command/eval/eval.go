@@ -20,6 +20,7 @@ import (
 	"github.com/aggrun/aggrun/internal/commandapi/evalapi"
 	"github.com/aggrun/aggrun/internal/files/csvrecords"
 	"github.com/aggrun/aggrun/internal/files/jsonlines"
+	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/startup/localrun"
@@ -38,6 +39,8 @@ type run struct {
 	decode   func(context.Context, *kgo.Record) (results.Record, error)
 	now      int64
 	accounts map[*localrun.Stage]*account
+
+	explained []finding.Code // those whose warning has pointed to aggrun help
 
 	pipeline spec.Pipeline // the first that reads the input
 	source   spec.Source   // of that pipeline; its format decides how the lines are read

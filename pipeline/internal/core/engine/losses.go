@@ -52,6 +52,8 @@ type Loss struct {
 	// Bucket i counts those that needed at most smallestGraceBucket << i, and more than the bucket before allows. The
 	// last bucket has all that needed more than about six days.
 	byGraceNeeded [graceBuckets]int64
+	// mostGraceNeeded is the largest value in that histogram, in ns.
+	mostGraceNeeded int64
 	// silence is what Silence returns as the length.
 	silence int64
 	// gap is the range of the windows that lack the rows, if these are late.
@@ -66,6 +68,10 @@ const (
 
 // WindowsOf returns the range of event time with the windows that lack the late records of a loss.
 func WindowsOf(l *Loss) Gap { return l.gap }
+
+// LongestDelay returns how long after its window had closed the latest row of a loss has arrived, in ns of event time. It
+// is 0 unless the rows were lost under Late.
+func LongestDelay(l *Loss) int64 { return l.mostGraceNeeded }
 
 // Silence returns the longest time, in ns, that a partition was silent while the windows of the late records were
 // closed without it. The length is 0 if that never happened, and can be UnknownSilence or EmptySilence. alone reports
@@ -112,6 +118,7 @@ func (l *Loss) noteGraceNeeded(rows, moreGrace int64) {
 	// Each bucket reaches twice as far as the one before, so the number of bits gives its index.
 	bucket := min(bits.Len64(uint64(multiples)), graceBuckets-1)
 	l.byGraceNeeded[bucket] += rows
+	l.mostGraceNeeded = max(l.mostGraceNeeded, moreGrace)
 }
 
 // Add adds other to l. The examples of other replace those of l, so that a warning names a recent record.
@@ -125,6 +132,7 @@ func (l *Losses) Add(other *Losses) {
 		sum.Records += more.Records
 		sum.Rows += more.Rows
 		sum.Example = more.Example
+		sum.mostGraceNeeded = max(sum.mostGraceNeeded, more.mostGraceNeeded)
 		sum.silence = max(sum.silence, more.silence)
 		sum.gap = sum.gap.With(more.gap)
 		for bucket, rows := range more.byGraceNeeded {

@@ -29,7 +29,7 @@ func (l *Lack) Warning(p spec.Pipeline) finding.Finding {
 	table := l.Lookup.Spec
 	if l.Column != "" {
 		return finding.New(finding.LookupMisses, "Lookup %s found an empty cell in column %s of %s %s Aggregates that compute "+
-			"with the cell leave such records out. %s, or use ?? to give %[1]s.%[2]s a default.",
+			"with the cell leave such records out. %s.",
 			table.Name, l.Column, table.File, l.records(), cureOfEmptyCell(table)).
 			Titled("Aggregates need cells that are empty in a lookup table").At(p, l.Lookup.Path).Keyed(l.Lookup.Path + "." + l.Column)
 	}
@@ -44,7 +44,7 @@ func (l *Lack) Warning(p spec.Pipeline) finding.Finding {
 		cure = "Add a row that applies earlier"
 	}
 	return finding.New(finding.LookupMisses, "Lookup %s found no row in %s %s The table's columns are missing in such records, "+
-		"%s. %s, or use ?? to give each column a default.", table.Name, table.File, l.records(), effect, cure).
+		"%s. %s.", table.Name, table.File, l.records(), effect, cure).
 		At(p, l.Lookup.Path).Keyed(l.Lookup.Path)
 }
 

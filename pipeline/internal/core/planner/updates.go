@@ -49,11 +49,6 @@ func (p Opened) Encoding() uint32 {
 	return checkpoint.ResultVersion(checkpoint.Fingerprint{}, p.Spec.Sink)
 }
 
-// AllowsRevise reports whether updates.revise could be added to the spec.
-func (p Opened) AllowsRevise() bool {
-	return p.Spec.Window.Kind() == spec.KindClock && !p.Carries && !p.LeavesOutResults()
-}
-
 func (p *Plan) checkUpdates() spec.Errors {
 	if !p.Spec.Updates.Enabled() {
 		return nil

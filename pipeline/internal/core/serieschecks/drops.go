@@ -16,7 +16,6 @@ import (
 // several counters does each time.
 type drops struct {
 	all, doubtful     int
-	corrections       int // drops that have counted their difference
 	windows, withDrop int
 	dropped           bool // in this window
 
@@ -62,9 +61,6 @@ func (d *drops) drop(s step) {
 	if !d.dropped {
 		d.withDrop, d.dropped = d.withDrop+1, true
 	}
-	if s.kind == functions.StepCorrection {
-		d.corrections++
-	}
 	from, to := s.from.Value, s.to.Value
 	advances := d.all == 0 || from > d.peak || from == d.peak && to > d.trough
 	restarts := d.rises > 0 && 0 <= to && to <= 2*d.meanRise() && !advances
@@ -79,19 +75,12 @@ func (d *drops) judge(t *track) *diagnosis {
 	if d.doubtful < fewDrops || 3*d.doubtful < d.all || float64(d.withDrop) < manyWindows*float64(d.windows) || d.all*stepsPerDrop < records {
 		return nil
 	}
-	otherCauses := ""
-	if d.corrections >= fewRestarts {
-		otherCauses = ifCrashes + ". "
-	}
-	if !t.mayWrap() { // delta would count each wrap as minus a whole lap.
-		otherCauses += "If the value is a gauge, use delta instead. "
-	}
 	found := &diagnosis{
 		symptom: fmt.Sprintf("decreased in %d of %d records, so its increase is probably wrong", d.all, records),
-		cure:    otherCauses + "If the records mix several counters, add the field that distinguishes them to series",
+		cure:    "If the records mix several counters, add the field that distinguishes them to series",
 	}
 	if lacking := lackingNames(t.plan); len(lacking) > 0 {
-		found.cure = otherCauses + "If the records mix several counters, write"
+		found.cure = "If the records mix several counters, write"
 		found.edits = []advice.Edit{{Path: "series", Value: slices.Concat(t.plan.Spec.Series, lacking)}}
 	}
 	return found

@@ -47,7 +47,6 @@ type track struct {
 	pace          pace
 	lapped        bool    // a step was counted across the modulus
 	fit           wrapFit // the wrap that latest may be, although the spec does not state it
-	lastFit       float64 // the modulus of the last drop that fitted a wrap, or 0
 	rising        bool    // the last change was a plain rise
 	finest        float64 // the smallest rise that has followed another one, or 0
 	lastOvertaken bool    // the last sample has arrived far out of order
@@ -190,7 +189,6 @@ func (t *track) see(s step, mark functions.Mark) {
 	isCounted := t.Kind == functions.Counter && followsRule(mark)
 	if isCounted {
 		t.fit = t.fitWrap(s)
-		t.lastFit = cmp.Or(t.fit.modulus, t.lastFit)
 	}
 	if t.rising && s.rises() && (t.finest == 0 || s.counted < t.finest) {
 		t.finest = s.counted

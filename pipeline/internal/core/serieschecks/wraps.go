@@ -1,7 +1,6 @@
 package serieschecks
 
 import (
-	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -210,10 +209,4 @@ func (w *wraps) judge(t *track) *diagnosis {
 		cure:    "If the counter has restarted, the total is right. If it wraps around, write",
 		edits:   t.withModulus(w.fit.modulus),
 	}
-}
-
-// mayWrap reports whether the value is known or suspected to wrap around, or spans a register of 16 or 32 bits.
-func (t *track) mayWrap() bool {
-	fills := func(top float64) bool { return 0.9*top < t.pace.peak && t.pace.peak < top }
-	return cmp.Or(t.Modulus, t.lastFit) > 0 || slices.ContainsFunc([]float64{1 << 15, 1 << 16, 1 << 31, 1 << 32}, fills)
 }

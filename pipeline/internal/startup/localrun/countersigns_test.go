@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows/spans"
@@ -170,9 +171,21 @@ func TestSmallDropsThatRecur(t *testing.T) {
 	for run := range 30 {
 		values = append(values, counted(8, float64(5000+run*7%10), 20, never)...)
 	}
-	wantSigns(t, "1h", "increase(x)", `(?s).*"any_drop".*`, values...)
+	// Several counters in one series drop in the same way, so the message about that leaves this cause to the help.
+	wantSigns(t, "1h", "increase(x)", `counter-drops: .*`, values...)
+	if !strings.Contains(strings.Join(finding.HelpFor(finding.CounterDrops).Remedies, " "), `"any_drop"`) {
+		t.Error("the help does not name any_drop")
+	}
 	wantSigns(t, "1m", "increase(x)", `(?s).*"any_drop".*`, values...)
 	wantSigns(t, "1m", `increase(x, "any_drop")`, "", values[:40]...)
+}
+
+func TestPooledMetersGetOneRemedy(t *testing.T) {
+	var values []float64
+	for i := range 120 {
+		values = append(values, []float64{46_000, 45_000, 44_100}[i%3]+float64(i))
+	}
+	wantSigns(t, "1h", "increase(x)", `counter-drops: [^.]*\. If the records mix several counters, add [^.]* to series\.`, values...)
 }
 
 func TestWrapsWithoutWrapping(t *testing.T) {

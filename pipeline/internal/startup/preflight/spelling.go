@@ -15,18 +15,19 @@ import (
 // missingTopic returns the error of a topic that a source names, and that is not in the list.
 func (c *check) missingTopic(a *Topic, list kadm.TopicDetails) error {
 	const text = "topic %s does not exist"
-	const orWait = "or match it with a glob so that the pipeline waits for it"
 	source := c.source(a)
+	if a.deleted {
+		return stopf(finding.TopicMissing, "", text+". Create it again, or match it with a glob so that the pipeline waits for it", a.Name)
+	}
 	near, i := nearTopic(a.Name, list), slices.Index(source.Topics, a.Name)
-	if near == "" || i < 0 || a.deleted || slices.Contains(source.Topics, near) {
-		return stopf(finding.TopicMissing, "", text+". Create it, "+orWait, a.Name)
+	if near == "" || i < 0 || slices.Contains(source.Topics, near) {
+		return stopf(finding.TopicMissing, "", text+". Check the spelling", a.Name)
 	}
 	edit := advice.Set(source.Path+".topics", near)
 	if len(source.Topics) > 1 {
 		edit.Value = slices.Replace(slices.Clone(source.Topics), i, i+1, near)
 	}
-	return stopf(finding.TopicMissing, "", text+"; did you mean %s? If so, write %s. "+
-		"Otherwise create the topic, "+orWait, a.Name, near, c.plan.Spec.Advise(edit))
+	return stopf(finding.TopicMissing, "", text+"; did you mean %s? If so, write %s", a.Name, near, c.plan.Spec.Advise(edit))
 }
 
 // didYouMean returns a question that names a topic which one of some names or globs nearly matches, or "".

@@ -68,10 +68,9 @@ var refusals = []struct {
 		remedy: "Grant aggrun's Kafka user the Write permission on the topic",
 	},
 	{
-		err:   kerr.MessageTooLarge,
-		cause: "a record is too large (MESSAGE_TOO_LARGE)",
-		remedy: "Raise the topic's max.message.bytes and restart the worker. For results, it also helps to compute fewer " +
-			"fields",
+		err:    kerr.MessageTooLarge,
+		cause:  "a record is too large (MESSAGE_TOO_LARGE)",
+		remedy: "Raise the topic's max.message.bytes and restart the worker",
 	},
 	{
 		err:    kerr.RecordListTooLarge,

@@ -1,0 +1,100 @@
+package problems
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/internal/report/words"
+)
+
+// This file gives a problem its shape in a terminal: the fact, one step, and where to read the rest.
+//
+//	warning[late-records]: 1 record from topic orders arrived after the window had closed, and was dropped.
+//	  To see which results of pipeline orders lack it, run this command:
+//	    aggrun audit -f orders.yaml --only orders --from 2026-12-30T09:00:00Z --to 2026-12-30T09:01:00Z
+//	  For other causes and remedies, run: aggrun help late-records
+
+// Transcript remembers what one output has said so far, so that it says nothing twice. Its zero value is ready for use.
+type Transcript struct {
+	explained map[string]string // the pipeline under which each cause was explained
+	steps     []Example         // only their Action and Command are set
+	codes     []finding.Code    // those for which it has pointed to aggrun help
+}
+
+// Describe returns the lines about a problem of a pipeline. where follows the code, as in " at worker-1:9090". others
+// are the examples of other workers, which are shown if they have a step of their own.
+func (t *Transcript) Describe(pipeline, where string, p Problem, others ...Example) []string {
+	label := p.Severity.String() + "[" + string(p.Code) + "]" + where
+	if p.Count > 1 {
+		label += " (" + words.Plural(p.Count, "case") + ")"
+	}
+	cause := CauseOf(p)
+	if len(p.Examples) == 1 {
+		cause = cmp.Or(cause, p.First().Text())
+	}
+	if earlier, isExplained := t.explained[cause]; isExplained && earlier != pipeline {
+		return []string{label + ": The cause in pipeline " + words.Line(pipeline) + " is the same as in " + words.Line(earlier) + "."}
+	}
+	if cause != "" {
+		t.explain(cause, pipeline)
+	}
+
+	lines := []string{label + ": " + words.Line(cmp.Or(p.First().Message, p.Title))}
+	lines = append(lines, t.Step(p.First())...)
+	distinct := OnePerCause(p)
+	for _, e := range slices.Concat(distinct, others) {
+		more := t.Step(e)
+		isNews := e.Message != p.First().Message && (more != nil || slices.Contains(distinct, e))
+		if isNews {
+			more = slices.Insert(more, 0, "  "+words.Line(e.Message))
+		}
+		more = slices.DeleteFunc(more, func(line string) bool { return slices.Contains(lines, line) })
+		lines = append(lines, more...)
+	}
+	return append(lines, t.Pointer(p.Code)...)
+}
+
+func (t *Transcript) explain(cause, pipeline string) {
+	if t.explained == nil {
+		t.explained = map[string]string{}
+	}
+	t.explained[cause] = pipeline
+}
+
+// Step returns the action and the command of an example, or nil if they have been given already. An action is repeated
+// with a new command, because it may hold a caution. The command has a line of its own, for copying.
+func (t *Transcript) Step(e Example) []string {
+	step := Example{Action: e.Action, Command: e.Command}
+	if step == (Example{}) || slices.Contains(t.steps, step) {
+		return nil
+	}
+	t.steps = append(t.steps, step)
+	action := "  " + words.Line(e.Action)
+	switch {
+	case e.Command == "":
+		return []string{action}
+	case e.Action == "":
+		return []string{"    " + words.Line(e.Command)}
+	}
+	return []string{strings.TrimSuffix(action, ".") + ":", "    " + words.Line(e.Command)}
+}
+
+// Pointer returns the line that names the help for a code, or nil if that has been given already.
+func (t *Transcript) Pointer(code finding.Code) []string {
+	if code == "" || slices.Contains(t.codes, code) {
+		return nil
+	}
+	t.codes = append(t.codes, code)
+	return []string{"  " + words.Line(finding.Pointer(code))}
+}
+
+// Once returns a sentence as an indented line, or nil if it has been returned before.
+func (t *Transcript) Once(sentence string) []string { return t.Step(Example{Action: sentence}) }
+
+// Covers reports whether the output has dealt with the code of an event, and has given the event's repair if it has one.
+func (t *Transcript) Covers(e Event) bool {
+	hasRepair := e.repair == "" || slices.ContainsFunc(t.steps, func(s Example) bool { return s.Command == e.repair })
+	return slices.Contains(t.codes, e.Code) && hasRepair
+}
