@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sr"
 
+	"github.com/aggrun/aggrun/embedded/testcluster"
 	"github.com/aggrun/aggrun/internal/tools/testsize"
 )
 
@@ -219,6 +220,20 @@ func TestEndToEndPlanAfterDeploy(t *testing.T) {
 	s.checkPlan("the same topic by a glob", "", "-f", s.spec(strings.NewReplacer("1s", "2s", "[min]", "[min, max]", "mount-*", "mount-[a]").Replace(old)))
 	s.checkPlan("rollback", "field-removed topics-added window-changed", "-f", first)
 	s.checkPlan("a base that is not deployed", "field-removed topics-added window-changed", "-f", first, "--base", first)
+}
+
+func TestEndToEndPlanOfDeletedSink(t *testing.T) {
+	s := newStage(t)
+	s.fillAvro(s.CreateTopic(t, "dome", 1), 1, 5*time.Minute)
+	deployed := s.spec(`pipelines: {p: {source: MY-dome, window: 1s, operations: [min], sink: MY-stats}}`)
+	s.must("run", "-f", deployed, "--until-end")
+	if _, err := s.admin.DeleteTopic(s.context(), s.Prefix+"stats"); err != nil {
+		t.Fatal(err)
+	}
+	testcluster.Eventually(t, func() bool {
+		return strings.Contains(s.run("plan", "-f", deployed).stdout, "until you create the topic")
+	})
+	s.checkPlan("deleted", "sink-missing", "-f", deployed)
 }
 
 // TestEndToEndPlanStandingWarnings checks that the warnings of a deployed spec do not fail harmless changes.

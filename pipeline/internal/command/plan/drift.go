@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -56,16 +57,31 @@ func (d *deployed) nameChanges(v *version, hashes ...string) []string {
 	return checkpoint.NameChanges(new(d.inItsOrder(v.Spec)), d.fingerprint, hashes)
 }
 
-// checkNewSinks finds topics that were committed with another sink. Commits of the first releases do not
-// say so; then it shows only if the sink has never had a result.
+// checkNewSinks finds topics that were committed with another sink, or whose sink has been deleted. Commits of the first
+// releases do not have the sink's name; then a change shows only if the sink has never had a result.
 func (c *change) checkNewSinks(d *deployed) {
-	moved := slices.DeleteFunc(slices.Clone(c.next.topics), func(t *topic) bool {
+	var moved, deleted []*topic
+	for _, t := range c.next.topics {
 		sink := c.next.sinkOf(t)
 		k, committed := d.commits[t.name]
 		_, exists := c.next.existing[sink]
 		renamed := slices.Contains(checkpoint.SettingsOf(c.next.Spec).Changed(k.Settings), specfields.HashSink)
-		return !committed || t.refused || exists && !renamed && !(d.empty[sink] && d.isOf(c.next) && c.next.hasResultsThrough(sink, k))
-	})
+		hasSameName := !renamed && namesSameTopics(k.Settings, c.next) // A regex can be a part of the name.
+		switch {
+		case !committed || t.refused || hasSameName && exists:
+		case hasSameName:
+			deleted = append(deleted, t)
+		case !exists || renamed || d.empty[sink] && d.isOf(c.next) && c.next.hasResultsThrough(sink, k):
+			moved = append(moved, t)
+		}
+	}
+	if sinks := c.next.sinksOf(deleted); len(sinks) > 0 {
+		f := finding.New(finding.SinkMissing, "Pipeline %s cannot write to %s, which no longer %s. A running worker holds its "+
+			"results back until you create the %s. Earlier results come back only with a backfill.",
+			c.name(), list(sinks), words.Choose(len(sinks), "exists", "exist"), words.Noun(len(sinks), "topic"))
+		f.Severity = finding.Warning // A worker that starts creates its sinks.
+		c.report(f, "sink.topic")
+	}
 	if len(moved) > 0 && !c.has(finding.SinkChanged) {
 		sinks := list(c.next.sinksOf(moved))
 		c.detail("sink", "now %s", sinks)
