@@ -15,7 +15,7 @@ from pathlib import Path
 
 import harness
 from confluent_kafka import TopicPartition
-from confluent_kafka.admin import AlterConfigOpType, ConfigEntry, ConfigResource, OffsetSpec, ResourceType
+from confluent_kafka.admin import OffsetSpec
 from harness import FOR_EVER, OPERATIONS, Object
 
 NAME = harness.unique("compacted")
@@ -127,20 +127,8 @@ def minutes(starts: list[int], key: str | None = None) -> list[tuple[int, str]]:
     return [(ms, key or str(ms)) for start in starts for ms in range(start, start + MINUTE, 1000)]
 
 
-def configure(topic: str, settings: dict[str, str]) -> None:
-    changes = [ConfigEntry(name, value, incremental_operation=AlterConfigOpType.SET) for name, value in settings.items()]
-    for changed in harness.ADMIN.incremental_alter_configs([ConfigResource(ResourceType.TOPIC, topic, incremental_configs=changes)]).values():
-        changed.result()
-
-    def applied() -> bool:
-        (described,) = harness.ADMIN.describe_configs([ConfigResource(ResourceType.TOPIC, topic)]).values()
-        return all(described.result()[name].value == value for name, value in settings.items())
-
-    harness.until(f"the settings of {topic}", applied)
-
-
 def compact(topic: str, lag: int) -> None:
-    configure(topic, {"cleanup.policy": "compact", "min.compaction.lag.ms": str(lag)})
+    harness.configure_topic(topic, {"cleanup.policy": "compact", "min.compaction.lag.ms": str(lag)})
 
 
 def spec_of(name: str) -> Path:

@@ -19,7 +19,7 @@ from typing import Any
 
 import processes
 from confluent_kafka import Consumer, KafkaError, Message, Producer, TopicPartition
-from confluent_kafka.admin import AdminClient, NewTopic
+from confluent_kafka.admin import AdminClient, AlterConfigOpType, ConfigEntry, ConfigResource, NewTopic, ResourceType
 
 Object = dict[str, Any]
 
@@ -77,6 +77,18 @@ def create_topics(names: Iterable[str], partitions: int, config: dict[str, str] 
     for created in ADMIN.create_topics(new).values():
         created.result()
     until("new topics to be listed", lambda: topics() >= {t.topic for t in new})
+
+
+def configure_topic(topic: str, settings: dict[str, str]) -> None:
+    changes = [ConfigEntry(name, value, incremental_operation=AlterConfigOpType.SET) for name, value in settings.items()]
+    for changed in ADMIN.incremental_alter_configs([ConfigResource(ResourceType.TOPIC, topic, incremental_configs=changes)]).values():
+        changed.result()
+
+    def applied() -> bool:
+        (described,) = ADMIN.describe_configs([ConfigResource(ResourceType.TOPIC, topic)]).values()
+        return all(described.result()[name].value == value for name, value in settings.items())
+
+    until(f"the settings of {topic}", applied)
 
 
 def delete_topics(names: set[str]) -> None:

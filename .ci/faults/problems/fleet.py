@@ -19,13 +19,13 @@ DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
 class Worker:
-    def __init__(self, name: str, spec: Path) -> None:
+    def __init__(self, name: str, spec: Path, registries: list[str] = harness.REGISTRY_FLAGS) -> None:
         self.name = name
         self.log = KEPT / f"{name}.log"
         self.log.write_text("")
         # The metrics of single partitions tell the check which worker reads which topic.
         flags = ["--listen", "0", "--partition-metrics", "--group", GROUP, "--instance", name]
-        self.process = harness.start(spec, self.log, *harness.REGISTRY_FLAGS, *flags)
+        self.process = harness.start(spec, self.log, *registries, *flags)
 
     def running(self) -> bool:
         return self.process.poll() is None
@@ -61,10 +61,15 @@ class Worker:
         return [line for line in lines if not code or f"code={code}" in line.split()]
 
 
-def status(name: str, workers: list[Worker], *flags: str) -> str:
-    """Runs aggrun status, keeps its output under a name, and returns it as one line."""
+def status_text(name: str, workers: list[Worker], *flags: str) -> str:
+    """Runs aggrun status, and keeps its output under a name."""
     urls = [worker.url() for worker in workers]
     harness.expect(urls and all(urls), "a worker has not logged its address")
     ran = processes.run([harness.AGGRUN, "status", *urls, *flags], code=None)
     (KEPT / f"status-{name}.txt").write_text(ran.output)
-    return " ".join(ran.stdout.split())
+    return ran.stdout
+
+
+def status(name: str, workers: list[Worker], *flags: str) -> str:
+    """Returns the output of status_text as one line."""
+    return " ".join(status_text(name, workers, *flags).split())

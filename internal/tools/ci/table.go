@@ -90,6 +90,11 @@ var onKafka = []check{
 		full:     `.ci/harness/need prometheus:prometheus; python .ci/faults/problems/calm.py`,
 		onlyFull: "it takes ten minutes, since problems have to outlast five quiet ones; pipeline/kafka tests each of them in virtual time",
 	},
+	{
+		name: "everyday", doc: "18 everyday problems are each told once and briefly, with a first step; PICTURES=DIR keeps the messages", pace: waiting, kafka: oneBroker, needs: forPython, part: "alerts",
+		full:     `python .ci/faults/problems/everyday.py`,
+		onlyFull: "it runs 18 workers for over two minutes; the tests of the page and of package problems check the same rules",
+	},
 
 	// verify wants the registries empty, so it is the first on its Kafka.
 	{
