@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -94,10 +95,14 @@ percentile for every 10 seconds. You describe them in a few lines of YAML.`,
 
 func unknownCommand(root *cobra.Command, name string) error {
 	var known []string
+	meant := name
 	for _, c := range root.Commands() {
 		known = append(known, c.Name())
+		if slices.Contains(c.SuggestFor, name) {
+			meant = c.Name()
+		}
 	}
-	return fmt.Errorf("unknown command %s%s; run `aggrun help` to list the commands", name, pipeline.DidYouMean(name, known))
+	return fmt.Errorf("unknown command %s%s; run `aggrun help` to list the commands", name, pipeline.DidYouMean(meant, known))
 }
 
 // atMost allows up to n arguments in addition to the flags.

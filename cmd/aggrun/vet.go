@@ -18,8 +18,9 @@ func vetCommand(s streams) *cobra.Command {
 	f := specs{tests: true}
 	format := choice{"text", []string{"text", "github"}}
 	c := &cobra.Command{
-		Use:   "vet",
-		Short: "Check spec files without connecting to Kafka",
+		Use:        "vet",
+		SuggestFor: []string{"lint", "validate"},
+		Short:      "Check spec files without connecting to Kafka",
 		Long: `Vet checks spec files and prints every error with its file, line and column. It
 prints nothing if the specs are valid. It does not connect to Kafka, so the fields
 that a spec uses are only checked against the topics by plan, or at startup.
