@@ -85,6 +85,43 @@ func TestTableKeepsMilliseconds(t *testing.T) {
 	}
 }
 
+func TestTableKeepsCents(t *testing.T) {
+	for value, want := range map[float64]string{
+		0.123456789:       "0.123457",
+		1234.56:           "1234.56",
+		9999.999:          "10000",
+		12345.67:          "12345.67",
+		123456.78:         "123456.78",
+		-123456.7:         "-123456.70",
+		123456:            "123456",
+		1234567.891:       "1234567.89",
+		-1234567890123.45: "-1234567890123.45",
+		1e13:              "1e+13",
+	} {
+		r := Record{Topic: "bills", Names: []string{"total"}, Values: []any{value}}
+		for _, width := range []int{-1, 80} {
+			if got := tableOf(t, Table{Width: width}, r); !strings.HasSuffix(got, " "+want+"\n") {
+				t.Errorf("want %s, got\n%s", want, got)
+			}
+		}
+	}
+}
+
+func TestTerminalCountsHiddenColumns(t *testing.T) {
+	r := Record{Topic: "orders"}
+	for i := range 12 {
+		r.Names = append(r.Names, fmt.Sprint("field", i))
+		r.Values = append(r.Values, 1.0)
+	}
+	for width := 20; width < 160; width++ {
+		heading, _, _ := strings.Cut(tableOf(t, Table{Width: width}, r), "\n")
+		hidden := len(r.Names) - strings.Count(heading, "FIELD")
+		if hidden > 0 && !strings.HasSuffix(heading, fmt.Sprintf("  +%d more", hidden)) {
+			t.Errorf("in %d columns: %s", width, heading)
+		}
+	}
+}
+
 func TestCellsOfCSV(t *testing.T) {
 	for value, want := range map[any]string{
 		"a;=1+1;b":              `"a;=1+1;b"`,

@@ -201,7 +201,11 @@ func (t *table) cellOf(r *Record, i int) (text string, most int) {
 	if r.isTimestamp(i) {
 		return cell(r.Values[i]), len(time.RFC3339Nano)
 	}
-	return cell(r.Values[i]), valueWide
+	text = cell(r.Values[i])
+	if _, isNumber := r.Values[i].(float64); isNumber { // A number without its last digits would be another number.
+		return text, len(text)
+	}
+	return text, valueWide
 }
 
 // isTimestamp reports whether a value is one that sink.timestamps has added to a result.
@@ -266,8 +270,9 @@ func cell(v any) string {
 		if v >= 1e9 && v < 5e9 && v != math.Trunc(v) {
 			return strconv.FormatFloat(v, 'f', 3, 64)
 		}
-		if size := math.Abs(v); size >= 999999.5 && size < 1e13 { // 1234567 is shorter than 1.23457e+06
-			return strconv.FormatFloat(v, 'f', 0, 64)
+		// From 10,000 on, six digits would round away the cents of an amount. A whole number needs no decimals.
+		if size := math.Abs(v); size >= 1e4 && size < 1e13 {
+			return strings.TrimSuffix(strconv.FormatFloat(v, 'f', 2, 64), ".00")
 		}
 		return strconv.FormatFloat(v, 'g', 6, 64)
 	case string:
