@@ -31,9 +31,13 @@ func tick(v, unit float64) string {
 // null is shown for a result without a value. The script live.js compares with it too.
 const null = "null"
 
-// value writes a value with as many digits as can be seen: a hundredth of the axis' unit.
+// value writes a value with as many digits as can be seen: a hundredth of the axis' unit. A value with a fraction has
+// at least two decimals, because it may be an amount with cents.
 func value(x, unit float64) string {
 	places := int(max(0, math.Ceil(-math.Log10(unit/100)-1e-9)))
+	if x != math.Trunc(x) {
+		places = max(places, 2)
+	}
 	switch {
 	case math.IsNaN(x):
 		return null
