@@ -49,3 +49,14 @@ func TestEndToEndTailSinceLeavesOutOlderRecords(t *testing.T) {
 		}
 	}
 }
+
+func TestEndToEndTailToAFileCutsNothing(t *testing.T) {
+	s := newStage(t)
+	topic := s.CreateTopic(t, "orders", 1)
+	const note = "a text that is wider than any column of a terminal"
+	s.produce(&kgo.Record{Topic: topic, Value: fmt.Appendf(nil, `{"a":1,"b":2,"c":3,"d":4,"note":%q,"total":123456.78}`, note)})
+	got := strings.Join(strings.Fields(s.must("tail", topic).stdout), " ")
+	if !strings.Contains(got, " A B C D NOTE TOTAL ") || !strings.HasSuffix(got, " 1 2 3 4 "+note+" 123456.78") {
+		t.Errorf("got %s", got)
+	}
+}

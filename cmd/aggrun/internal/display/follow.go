@@ -67,11 +67,10 @@ type buffered struct {
 
 func (b buffered) Flush() error { return b.to.Flush() }
 
-// BufferedRows is Rows for results that come faster than single lines can be written. Without a
-// terminal, its table has all columns.
+// BufferedRows is Rows for results that come faster than single lines can be written.
 func BufferedRows(out io.Writer, format string, plans []*pipeline.Plan) Display {
 	to := bufio.NewWriterSize(out, 64<<10)
-	f := formatter(to, out, format, plans, results.Table{Width: -1})
+	f := formatter(to, out, format, plans, results.Table{})
 	if _, isTable := f.(fitter); isTable && terminalOf(out) != nil {
 		return &held{to: rows{f}, flush: to.Flush}
 	}
@@ -98,7 +97,7 @@ func (h *held) Flush() error {
 	return errors.Join(err, h.flush())
 }
 
-// formatter writes lines that fit into out. Without a terminal, a table has the width that it is given.
+// formatter writes lines that fit into out if that is a terminal. A pipe or a file gets all columns in full.
 func formatter(to, out io.Writer, format string, plans []*pipeline.Plan, table results.Table) results.Formatter {
 	if format != "table" {
 		return results.NewFormatter(format, to, nil, 0)
@@ -111,6 +110,7 @@ func formatter(to, out io.Writer, format string, plans []*pipeline.Plan, table r
 			table.First = append(table.First, a.Name)
 		}
 	}
+	table.Width = -1
 	if terminal := terminalOf(out); terminal != nil {
 		table.Width, _ = sizeOf(terminal)
 	}

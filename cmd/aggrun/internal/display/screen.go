@@ -251,10 +251,10 @@ func fit(text string, width int) string {
 	return text + strings.Repeat(" ", width-len(runes))
 }
 
-// cutTo shortens a text that is too wide.
+// cutTo shortens a text that is too wide, and marks the cut.
 func cutTo(text string, width int) string {
-	if runes := []rune(text); len(runes) > width {
-		return string(runes[:max(0, width)])
+	if len([]rune(text)) > width {
+		return fit(text, width)
 	}
 	return text
 }

@@ -47,6 +47,15 @@ func TestScreenFits(t *testing.T) {
 	}
 }
 
+func TestNarrowScreenMarksItsCuts(t *testing.T) {
+	v := &screen{lines: []*curve{{name: "wind", past: []float64{1}, count: 10}}}
+	for _, line := range v.draw(30, 10) {
+		if !strings.HasSuffix(line, "…") {
+			t.Errorf("%q is cut without a mark", line)
+		}
+	}
+}
+
 func TestScreenNamesSizes(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "spec.yaml")
 	if err := os.WriteFile(path, []byte("pipelines: {p: {source: a, window: 1s, rollups: [1mo], operations: [mean]}}"), 0o600); err != nil {
