@@ -1,12 +1,17 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"io"
+	"slices"
 	"text/tabwriter"
+	"time"
 
 	"github.com/aggrun/aggrun/pipeline"
 	"github.com/aggrun/aggrun/pipeline/kafka"
+	"github.com/aggrun/aggrun/pipeline/status"
+	"github.com/aggrun/aggrun/spec"
 )
 
 // summarise prints what happened to the records that were read. A pipeline whose records hold several
@@ -37,4 +42,50 @@ func summarise(w io.Writer, reports []kafka.Report) {
 		}
 	}
 	_ = t.Flush() // an error could not be reported anywhere
+}
+
+// tellOpenWindows ends the summary with the windows that the finished pipelines have left for the next run.
+func tellOpenWindows(w io.Writer, monitor *kafka.Monitor) {
+	anyOpen := false
+	for _, p := range monitor.Pipelines() {
+		if p.State != status.Finished {
+			continue
+		}
+		plan := monitor.Plan(p.Name)
+		for _, size := range plan.Sizes() {
+			if due := dueTimes(p.Worker.Shards, plan, size); len(due) > 0 {
+				fmt.Fprintf(w, "Pipeline %s has open %s.\n", p.Name, nameWindows(size, slices.Min(due)))
+				anyOpen = true
+			}
+		}
+	}
+	if anyOpen {
+		fmt.Fprintln(w, "Their results are left for a later run. To write them now, add --close-open, but only if the "+
+			"topics are complete, because any further records for them would be late.")
+	}
+}
+
+// dueTimes returns the Due of each shard that has open windows in one of a plan's sizes.
+func dueTimes(shards []pipeline.ShardStatus, plan, size *pipeline.Plan) (all []int64) {
+	for _, s := range shards {
+		if s.Due != pipeline.None && plan.SizeOf(s.Sink) == size {
+			all = append(all, s.Due)
+		}
+		all = append(all, dueTimes(s.Rollups, plan, size)...)
+	}
+	return all
+}
+
+// nameWindows describes the open windows of one size. due is the end of the oldest one plus grace.
+func nameWindows(size *pipeline.Plan, due int64) string {
+	window := size.Spec.Window
+	switch window.Kind() {
+	case spec.KindSessions:
+		return "sessions"
+	case spec.KindSpans:
+		return "spans"
+	}
+	start, _ := size.WindowAfter(due - int64(window.Grace) - 1)
+	begins := time.Unix(0, start).In(cmp.Or(window.Timezone, time.UTC))
+	return fmt.Sprintf("%s windows, the first of which begins at %s", window.Length(), begins.Format(time.RFC3339Nano))
 }

@@ -1,8 +1,12 @@
 package main
 
 import (
+	"fmt"
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/aggrun/aggrun/pipeline"
 	"github.com/aggrun/aggrun/pipeline/kafka"
@@ -18,5 +22,43 @@ func TestSummaryOfRecordsAndRows(t *testing.T) {
 		"    (rows)           5     0        0             3      -        -        2           -\n"
 	if got.String() != want {
 		t.Errorf("got\n%swant\n%s", &got, want)
+	}
+}
+
+func TestEndToEndSummaryNamesOpenWindows(t *testing.T) {
+	s := newStage(t)
+	topic := s.CreateTopic(t, "masts", 1)
+	for _, second := range []int{1, 4, 8, 13, 17} {
+		s.produce(&kgo.Record{Topic: topic, Value: fmt.Appendf(nil, `{"at":"2026-01-01T12:00:%02dZ","speed":3}`, second)})
+	}
+	shifts := s.CreateTopic(t, "shifts", 1)
+	declared := time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
+	s.produce(&kgo.Record{Topic: shifts, Timestamp: declared, Value: []byte(`{"a":"2026-01-01T12:00:00Z","b":"2026-01-01T12:00:30Z"}`)})
+	path := s.spec(strings.ReplaceAll(`
+pipelines:
+  wind: {COMMON, window: 10s, rollups: [1h], sink: {topic: MY-wind, format: json}}
+  days: {COMMON, window: {size: 1d, timezone: Europe/Berlin}, sink: {topic: MY-days, format: json}}
+  hops: {COMMON, window: {size: 20s, advance: 10s, grace: 1m}, sink: {topic: MY-hops, format: json}}
+  shifts: {COMMON, window: {from: MY-shifts, start: a, end: b}, sink: {topic: MY-shift-results, format: json}}
+  visits: {COMMON, window: {session: 1m}, sink: {topic: MY-visits, format: json}}
+`, "COMMON", "source: {topics: "+topic+", format: json, time: at}, aggregates: {top: max(speed)}"))
+	const want = `
+Pipeline days has open 1d windows, the first of which begins at 2026-01-01T00:00:00+01:00.
+Pipeline hops has open 20s windows, the first of which begins at 2026-01-01T11:59:50Z.
+Pipeline shifts has open spans.
+Pipeline visits has open sessions.
+Pipeline wind has open 10s windows, the first of which begins at 2026-01-01T12:00:10Z.
+Pipeline wind has open 1h windows, the first of which begins at 2026-01-01T12:00:00Z.
+Their results are left for a later run. To write them now, add --close-open, but only if the topics are complete, because any further records for them would be late.
+`
+	for _, run := range []string{"first", "second"} {
+		if got := s.must("run", "-f", path, "--until-end", "--log-level", "error").stderr; !strings.HasSuffix(got, want) {
+			t.Errorf("the %s run prints\n%s\nwant it to end with%s", run, got, want)
+		}
+	}
+	for _, closeOpen := range []string{"--close-open=true", "--close-open=false"} {
+		if got := s.must("run", "-f", path, "--until-end", "--log-level", "error", closeOpen).stderr; strings.Contains(got, " open ") {
+			t.Errorf("all windows are written, but a run with %s prints\n%s", closeOpen, got)
+		}
 	}
 }
