@@ -66,6 +66,27 @@ func TestFirstGuesses(t *testing.T) {
 	f(`{"message":"line <i>"}`, "count() / window_size()")
 }
 
+func TestTimesWithoutAnOffsetAreExplained(t *testing.T) {
+	// advice is what follows the statement that the time is read as UTC, or "" if there must be no such statement.
+	f := func(value, advice string) {
+		t.Helper()
+		text, _ := proposed(t, findNothing, value)
+		comments := strings.Join(strings.Fields(strings.ReplaceAll(text, "#", "")), " ")
+		_, after, _ := strings.Cut(comments, "A time without an offset is read as UTC. For another zone, ")
+		if !strings.HasPrefix(after, advice) || advice == "" && after != "" {
+			t.Errorf("%s: want %q in:\n%s", value, advice, text)
+		}
+	}
+	f(`{"ts":"2025-10-24 22:00:0<g>","v":<x>}`, "write `time: {field: ts, timezone: Europe/Berlin}`.")
+	f(`{"@timestamp":"2025-10-24T22:00:0<g>","v":<x>}`, "write `time: {field: \"@timestamp\", timezone: Europe/Berlin}`.")
+	f(`{"ts":2025102422000<g>,"v":<x>}`, "write `time: {field: ts, timezone: Europe/Berlin}`.")
+	f(`{"time":"24.12.2025 10:00:00","v":<x>}`, "subtract its offset in seconds.")
+	f("2025-12-31 02:00:00 failed", "write `time: {field: at, timezone: Europe/Berlin}`.")
+	f(`{"ts":"2025-10-24 22:00:0<g>+02:00","v":<x>}`, "")
+	f(`{"ts":"<iso>","v":<x>}`, "")
+	f(`{"ts":<ms>,"v":<x>}`, "")
+}
+
 func TestRemedyIsKeptOnlyIfItHelps(t *testing.T) {
 	const value, guess = `{"ts":<ms>,"v":<x>}`, "time: {field: ts, unit: ms}"
 	wrongUnit := []finding.Finding{finding.New(finding.WrongTimeUnit, "the unit is wrong")}

@@ -77,6 +77,7 @@ func (p *proposal) deriveTime() {
 			p.derive = append(p.derive, [2]string{name, found.Readings[0].Expression})
 			p.takeReading(name, found.Readings[0])
 			p.timeColumn = c
+			p.derivedTime = found
 			return
 		}
 	}
@@ -95,7 +96,7 @@ func (p *proposal) timeFields() (fields []logformat.Field) {
 func (p *proposal) writeLineTime(s *specwriter.Spec) {
 	switch {
 	case p.usesLineTime:
-		p.explainLineTime(s)
+		explainDerivedTime(s, logformat.Time, p.lineTime)
 		s.Set("time", logformat.Time)
 		p.explainUntimedLines(s)
 		return
@@ -110,21 +111,21 @@ func (p *proposal) writeLineTime(s *specwriter.Spec) {
 	if len(p.lineTime.Readings) > 0 {
 		s.Comment("The time in the lines is not used, because %s. To use it, keep exactly one definition of at above, "+
 			"and make the line below the only time setting.", cmp.Or(p.lineTime.Doubt, "some lines lack a time or its zone"))
-		p.explainLineTime(s)
+		explainDerivedTime(s, logformat.Time, p.lineTime)
 		s.Offer("time", logformat.Time)
 	}
 }
 
-// explainLineTime says what is assumed about the parts that the times lack.
-func (p *proposal) explainLineTime(s *specwriter.Spec) {
+// explainDerivedTime says what is assumed about the parts that the times in a derived field lack.
+func explainDerivedTime(s *specwriter.Spec, field string, t loglines.Time) {
 	switch {
-	case !p.lineTime.IsLocal:
-	case strings.HasPrefix(p.lineTime.Readings[0].Expression, "epoch("):
+	case !t.IsLocal:
+	case strings.HasPrefix(t.Readings[0].Expression, "epoch("):
 		s.Comment("A time without an offset is read as UTC. For another zone, subtract its offset in seconds.")
 	default:
-		s.Comment("A time without an offset is read as UTC. For another zone, write `time: {field: at, timezone: Europe/Berlin}`.")
+		explainLocalTime(s, field)
 	}
-	if p.lineTime.IsYearless {
+	if t.IsYearless {
 		s.Comment("A time without a year gets the year that is nearest to the Kafka timestamp, which is wrong for lines " +
 			"that were more than six months old when they were sent.")
 	}

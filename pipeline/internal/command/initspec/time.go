@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/aggrun/aggrun/pipeline/internal/command/initspec/loglines"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/core/timestring"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
@@ -35,6 +36,8 @@ type eventTime struct {
 	stamps     []stamp
 	times      map[*row]time.Time // in timeField
 	otherTimes []string
+
+	derivedTime loglines.Time // how timeField is derived from timeColumn; zero if that is read directly
 }
 
 var (
@@ -71,6 +74,16 @@ func (v cell) time() (at time.Time, unit spec.TimeUnit, ok bool) {
 		}
 	}
 	return at, "", false
+}
+
+// isLocalTime reports whether a cell is a time without an offset, such as "2026-10-24 22:00:04" or 20261024220004.
+func (v cell) isLocalTime() bool {
+	if !math.IsNaN(v.number) {
+		_, unit, ok := v.time()
+		return ok && unit == "" // A number with a unit is a Unix time.
+	}
+	_, isLocal, err := timestring.ParseLocal([]byte(v.text))
+	return err == nil && isLocal
 }
 
 // readTimes reads a column as times. Large counters can look like them, so numbers also need the name

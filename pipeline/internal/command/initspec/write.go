@@ -106,11 +106,22 @@ func (p *proposal) writeTime(s *specwriter.Spec) {
 	if isReadDirectly && !p.hasSeries() && p.usableShare(p.timeColumn) < 1 {
 		s.Comment("A few sampled records have no usable time in it. Such records become dead letters.")
 	}
+	switch {
+	case len(p.derivedTime.Readings) > 0:
+		explainDerivedTime(s, p.timeField, p.derivedTime)
+	case isReadDirectly && slices.ContainsFunc(p.timeColumn.cells, cell.isLocalTime):
+		explainLocalTime(s, p.timeField)
+	}
 	if p.timeUnit == "" {
 		s.Set("time", specwriter.Scalar(p.timeField))
 	} else {
 		s.Set("time", fmt.Sprintf("{field: %s, unit: %s}", specwriter.Scalar(p.timeField), p.timeUnit))
 	}
+}
+
+func explainLocalTime(s *specwriter.Spec, field string) {
+	s.Comment("A time without an offset is read as UTC. For another zone, write `time: {field: %s, timezone: Europe/Berlin}`.",
+		specwriter.Scalar(field))
 }
 
 func (p *proposal) writeFields(s *specwriter.Spec) {
