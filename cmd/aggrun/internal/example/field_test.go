@@ -2,6 +2,8 @@ package example
 
 import (
 	"math/rand/v2"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -67,5 +69,23 @@ func TestFields(t *testing.T) {
 		if len(got) != 8 {
 			t.Errorf("the record has %d fields: %v", len(got), got)
 		}
+	}
+}
+
+// TestSensor checks that the readings of a sensor vary within its range, and that the schema states its unit.
+func TestSensor(t *testing.T) {
+	topic := Topic{Name: "x", Fields: []Field{{Path: "wind", Sensor: Sensor{Unit: "m/s", Mean: 70, Swing: 2, Noise: 0.5}}}}
+	text, err := topic.schema()
+	if err != nil || !strings.Contains(text, `"units":"m/s"`) {
+		t.Errorf("the schema is %s, with error %v", text, err)
+	}
+	wind := topic.tree().nest[0]
+	random := rand.New(rand.NewPCG(1, 2))
+	var readings []float64
+	for second := range 600 {
+		readings = append(readings, wind.value(time.Time{}, float64(second), random).(float64))
+	}
+	if low, high := slices.Min(readings), slices.Max(readings); low < 67 || low > 69 || high < 71 || high > 73 {
+		t.Errorf("the readings range from %v to %v, want about 68 to 72", low, high)
 	}
 }
