@@ -77,7 +77,12 @@ func sizeOf(terminal *os.File) (width, height int) {
 
 // Write takes a result over.
 func (v *screen) Write(r *results.Record) error {
-	c := v.curve(r)
+	v.curve(r).add(r)
+	return nil
+}
+
+// add makes a result the newest point of the curve.
+func (c *curve) add(r *results.Record) {
 	c.count, c.size = r.Number(results.Count), r.Size().Seconds()
 	c.low, c.high = math.NaN(), math.NaN()
 	if c.measure.Low != "" {
@@ -89,7 +94,6 @@ func (v *screen) Write(r *results.Record) error {
 	}
 	c.past = append(c.past, r.Number(c.measure.Mid))
 	c.past = c.past[max(0, len(c.past)-pastKept):]
-	return nil
 }
 
 // curve returns the line of a result's series.
@@ -119,8 +123,11 @@ func sizeName(p *pipeline.Plan, sink string) string {
 	return p.SizeOf(sink).Spec.Window.Length() + ": "
 }
 
-// Flush draws the lines over those that were drawn before.
-func (v *screen) Flush() error {
+// Flush shows the newest results.
+func (v *screen) Flush() error { return v.redraw(v.draw) }
+
+// redraw writes the lines that draw returns over those that were drawn before.
+func (v *screen) redraw(draw func(width, height int) []string) error {
 	if len(v.lines) == 0 {
 		return nil
 	}
@@ -130,7 +137,7 @@ func (v *screen) Flush() error {
 		fmt.Fprintf(&b, "\x1b[%dA\x1b[J", up)
 	}
 	v.drawn = v.drawn[:0]
-	for _, line := range v.draw(width, max(1, height-spareRows)) {
+	for _, line := range draw(width, max(1, height-spareRows)) {
 		b.WriteString(line + "\n")
 		v.drawn = append(v.drawn, width)
 	}
