@@ -2,18 +2,16 @@
 // user can see results without a Kafka cluster.
 //
 // Prepare makes up topics and fields that fit the plans (invent.go, inventfields.go) and creates the topics. Demo.Run
-// then produces records, runs the pipelines, reads their sinks and passes the results to package display. The spec in
-// demo.yaml is used unless the user gives another one.
+// then produces records, runs the pipelines, reads their sinks and passes the results to package display. Unless the
+// user gives a spec, the demo runs the one in demo.yaml on the topics in observatory.go.
 package demo
 
 import (
 	"context"
-	_ "embed"
 	"errors"
 	"fmt"
 	"io"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/display"
@@ -26,17 +24,6 @@ import (
 	"github.com/aggrun/aggrun/pipeline/results"
 	"github.com/aggrun/aggrun/spec"
 )
-
-//go:embed demo.yaml
-var ownSpec string
-
-// Spec returns the demo's own spec, in YAML, for records of a format.
-func Spec(format spec.Format) string {
-	if format == spec.FormatJSON {
-		return strings.Replace(ownSpec, `"example-*"`, `{topics: ["example-*"], format: json}`, 1)
-	}
-	return ownSpec
-}
 
 // The demo's topics. It starts with demoPast of old records, so that there is something to see at
 // once.
@@ -56,10 +43,12 @@ type Demo struct {
 	sinks    []string
 	produced example.Progress
 	reports  []kafka.Report
+	own      bool // the plans are those of the demo's own spec
 }
 
-// Prepare invents topics that the plans read, and creates them on the cluster.
-func Prepare(ctx context.Context, cluster *embedded.Cluster, plans []*pipeline.Plan) (*Demo, error) {
+// Prepare invents topics that the plans read, and creates them on the cluster. If own is set, the plans are those
+// of Spec, and get the topics of the observatory.
+func Prepare(ctx context.Context, cluster *embedded.Cluster, plans []*pipeline.Plan, own bool) (*Demo, error) {
 	for _, p := range plans {
 		if p.Spec.Window.Spans != nil {
 			return nil, p.Spec.Errorf("window.from", "the demo cannot generate spans. To try this spec on files of "+
@@ -76,7 +65,11 @@ func Prepare(ctx context.Context, cluster *embedded.Cluster, plans []*pipeline.P
 	if err != nil {
 		return nil, err
 	}
-	d := &Demo{Topics: inventFields(plans, names), cluster: cluster, plans: plans, sinks: sinks(plans, names)}
+	topics := inventFields(plans, names)
+	if own {
+		topics = observatory(plans[0].Spec.Sources[0].Format)
+	}
+	d := &Demo{Topics: topics, cluster: cluster, plans: plans, sinks: sinks(plans, example.Names(topics)), own: own}
 	d.source = example.Source{
 		Cluster:  &connect.Cluster{Brokers: cluster.Brokers()},
 		Registry: connect.Open(spec.SourceRegistry, cluster.SourceRegistry()),
@@ -165,16 +158,21 @@ func (d *Demo) conclude(w io.Writer, shown display.Shown) {
 		filtered += fmt.Sprintf("%d duplicates, ", sum.Duplicate)
 	}
 	fmt.Fprintf(w, "\n%d records produced, %d aggregated, %s%d late, %d dead letters\n", d.produced.Written, sum.Aggregated, filtered, sum.Late, sum.Bad)
+	open := max(0, sum.Aggregated-shown.Records)
+	if d.own {
+		fmt.Fprintf(w, ownConclusion, shown.Results, shown.Records, open)
+		return
+	}
 	if slices.ContainsFunc(d.plans, several) {
 		fmt.Fprintf(w, "%d results written\n", shown.Results)
 	} else {
 		fmt.Fprintf(w, "%d windows written with %d records; %d records are in windows that are still open\n",
-			shown.Results, shown.Records, max(0, sum.Aggregated-shown.Records))
+			shown.Results, shown.Records, open)
 	}
 	fmt.Fprint(w, whatNext)
 }
 
-// whatNext is what the demo ends with.
+// whatNext is what the demo of a user's spec ends with.
 const whatNext = `
 Next, try your own topics:
   aggrun help run          learn how to run pipelines, with examples

@@ -1,6 +1,5 @@
-# One-second statistics of every field of every example topic.
 pipelines:
-  example:
-    source: "example-*"
+  observatory:
+    source: {topics: "telemetry.*", time: time}
     window: 1s
-    operations: [mean, stdev, min, max, median, q1, q3]
+    operations: [mean, min, max]
