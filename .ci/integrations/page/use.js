@@ -31,13 +31,16 @@ async function picture(page, name, width, height, scheme = 'light', full = false
   await page.screenshot({path: `${pictures}/${name}.png`, fullPage: full});
 }
 
-// demo takes the pictures of a demo: of its page, and of what the terminal showed.
+// demo takes the pictures of a demo: of its page, and of what the terminal showed. The first, demo.png, is the
+// README's docs/page.png, and the second is docs/terminal.png.
 async function demo(browser) {
   if (!pictures) return;
   const page = await browser.newPage();
   const [address] = fs.readFileSync(terminal, 'utf8').match(/http:[^ ]+/);
   await page.goto(address);
-  await picture(page, 'demo', 1440, 900);
+  await page.setViewport({width: 1280, height: 750, deviceScaleFactor: 1.5});
+  await rest(1300);
+  await page.screenshot({path: `${pictures}/demo.png`});
   await page.setViewport({width: 1000, height: 400, deviceScaleFactor: 2});
   const text = fs.readFileSync(terminal, 'utf8').trimEnd().replace(/&/g, '&amp;').replace(/</g, '&lt;')
     .replace(address, 'http://127.0.0.1:8080') // the usual port, whichever was free
