@@ -64,7 +64,7 @@ func Introduce(w io.Writer, format spec.Format, frequency float64, url string) {
 const ownConclusion = `%d windows written with %d records; %d records are in open windows
 
 Next, try one of these commands:
-  aggrun functions    list everything that a spec can compute
+  aggrun help dev     learn how to start a local broker for your experiments
   aggrun help eval    learn how to run a spec on your own JSON or CSV file
   aggrun help init    learn how to generate a spec for one of your topics
 `
