@@ -36,6 +36,26 @@ func (c checker) misplaced(pos Position, p place, name string, v cue.Value) bool
 	return true
 }
 
+// otherNames maps the names that settings have in other tools to their paths in a pipeline.
+var otherNames = map[string]string{
+	"filter": "source.where", "filters": "source.where", "condition": "source.where",
+	"dedup": "source.unique", "dedupe": "source.unique", "deduplicate": "source.unique", "distinct": "source.unique",
+	"input": "source", "inputs": "sources", "output": "sink", "outputs": "sink", "destination": "sink", "target": "sink",
+	"keyby": "group_by", "partitionby": "group_by", "select": "aggregates", "metrics": "aggregates",
+}
+
+// ourName returns the setting that a name from another tool stands for, as a path from p, or "". known has the fields of p.
+func ourName(p place, name string, known []string) string {
+	ours := otherNames[bare(name)]
+	if p.general == "pipelines.*" {
+		return ours
+	}
+	if inSource, ok := strings.CutPrefix(ours, "source."); ok && slices.Contains(known, inSource) {
+		return inSource
+	}
+	return ""
+}
+
 // likelyHomes uses the value to choose between two settings of one name. For example, "time: start" belongs in the sink,
 // while any other time belongs in the source.
 func likelyHomes(homes []string, v cue.Value) []string {
