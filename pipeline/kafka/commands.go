@@ -61,7 +61,7 @@ func VetTables(plans []*planner.Plan) []finding.Finding {
 }
 
 // VetExpressions returns the findings about conditions in source.expect that where defeats, negations that YAML drops,
-// and patterns of extract. It is meant for aggrun's own commands.
+// patterns of extract, and conditions in count. It is meant for aggrun's own commands.
 func VetExpressions(plans []*planner.Plan) []finding.Finding {
 	return vet(plans, func(p *planner.Plan, _ []*planner.Plan) []finding.Finding { return preflight.ExpressionFindings(p) })
 }

@@ -44,7 +44,8 @@ func ambiguousFiles(p spec.Pipeline) (found []finding.Finding) {
 
 // ExpressionFindings returns the part of SpecFindings that is about expressions.
 func ExpressionFindings(plan *planner.Plan) []finding.Finding {
-	return slices.Concat(negationWarnings(plan), expectWarnings(plan), extractNotes(plan), planner.InvisibleNotes(plan))
+	return slices.Concat(negationWarnings(plan), expectWarnings(plan), extractNotes(plan), planner.InvisibleNotes(plan),
+		planner.CountWarnings(plan))
 }
 
 // negationWarnings returns the warnings about expressions whose leading ! YAML has dropped.
