@@ -68,7 +68,7 @@ func TestFieldsOfJSONKeys(t *testing.T) {
 	w.putRaw([]byte(`{"payload":{"id":"a"},"at":1699999990,"gain":2}`), []byte(`[{"x":1},{"x":2}]`))
 	log, err := w.runWithLog(fmt.Sprintf(debeziumSums, ", time: $key.at, derive: {y: x * $key.gain}") +
 		"    group_by: $key.payload.id\n    aggregates: {n: count($key.gian), g: max($key.gain)}\n")
-	if err != nil || !strings.Contains(log, "the keys have no field gian (did you mean gain?)") || strings.Count(log, "spelling") != 1 {
+	if err != nil || !strings.Contains(log, "the keys have no field gian (did you mean $key.gain?)") || strings.Count(log, "spelling") != 1 {
 		t.Error(log, err)
 	}
 	const want = `["a"] {"time":1699999990.5,"window_size":1,"count":2,"key_payload_id":"a","sum_y":6,"sum_x":3,"n":0,"g":2}`

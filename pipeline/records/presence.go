@@ -227,7 +227,7 @@ func (p *presence) judge(elsewhere *presence) bool {
 }
 
 // finding describes a field that has vanished from a topic.
-func (p *presence) finding(topic string) finding.Finding {
+func (p *presence) finding(topic string, source *planner.Source) finding.Finding {
 	since := time.Unix(0, p.gap.began).UTC().Format(time.RFC3339)
 	history := "was in nearly every record of topic " + topic + ", but has been missing"
 	switch {
@@ -246,8 +246,8 @@ func (p *presence) finding(topic string) finding.Finding {
 	}
 	if name := p.gap.newName; name != "" {
 		message += " The records have " + name + ", which may be its new name."
-		action = fmt.Sprintf("If the field was renamed, use %s in the spec, or `%s ?? %[1]s` to read both old and new records. %[3]s",
-			name, p.Path, repair)
+		action = fmt.Sprintf("If the field was renamed, use %s in the spec, or `%s ?? %s` to read both old and new records. %s",
+			name, planner.InExpression(source, p.Path), planner.InExpression(source, name), repair)
 	}
 	f := finding.Problem(finding.FieldVanished, "%s", message).Do("%s", action).On(topic).In("field "+p.Path).With("field", p.Path)
 	if p.gap.newName != "" {

@@ -249,7 +249,8 @@ func (s *Serde) VanishedFields(reads func(topic string) bool) (found []finding.F
 		for i := range t.fields {
 			f := &t.fields[i]
 			if f.judge(w.seen[f.Name]) {
-				found = append(found, f.finding(name).At(s.plan.Spec, f.At))
+				source, _ := s.plan.SourceOf(name)
+				found = append(found, f.finding(name, planner.Open(s.plan).Sources[source]).At(s.plan.Spec, f.At))
 			}
 		}
 	}

@@ -22,12 +22,13 @@ type Absence struct {
 	// SimilarIfUnseen takes the place of Similar if no earlier record or schema is known to have had the field either.
 	SimilarIfUnseen string
 
-	Mistaken bool // the name is the event time, or it seems to be a string, a list, a glob, a column of a table or a derived field
+	Mistaken bool // the name is the event time, or it seems to be a string, a list, a glob, a column of a table, a derived field or in an array
 	IsKey    bool // it identifies groups, series, duplicates or the rows of a table
 	Optional bool // as in ReadField
 
-	name string
-	at   spec.Error // has only the place
+	source *Source
+	use    fieldReference
+	at     spec.Error // has only the place
 }
 
 // Absences returns the places that CheckFields and CheckNames may report because no schema has their field.
@@ -40,11 +41,14 @@ func (p Opened) Absences(schemas func(source int) []Schema) (all []Absence) {
 			}
 			hasHint := s.suggestColumn(n) != "" || !p.forgottenQuotes(s, n).IsZero() || spec.AsList(n.name)+globAdvice(n) != ""
 			hasHint = hasHint || s.indexedDerived(n.name) != ""
+			if inArray := throughArray(n, known); inArray != "" && !s.Mentions(inArray) {
+				hasHint = true
+			}
 			use := ReadField{Path: n.path, Form: n.form, Optional: p.isOptional(s, n), isConditional: s.isConditional(n)}
 			similar, similarIfUnseen := s.similarIn(known, use)
 			all = append(all, Absence{
 				Source: source, Path: n.path, Similar: similar, SimilarIfUnseen: similarIfUnseen, Mistaken: hasHint || n.form == stream.Time,
-				IsKey: s.isKeyPlace(n.at), Optional: use.Optional, name: n.name, at: p.Spec.ErrorAt(n.at, n.offset, ""),
+				IsKey: s.isKeyPlace(n.at), Optional: use.Optional, source: s, use: n, at: p.Spec.ErrorAt(n.at, n.offset, ""),
 			})
 		}
 	}
@@ -53,7 +57,7 @@ func (p Opened) Absences(schemas func(source int) []Schema) (all []Absence) {
 
 // Explains reports whether an error of CheckFields or CheckNames is about this absence.
 func (a Absence) Explains(e spec.Error) bool {
-	return e.Mistake() == mistake.Mistake{Kind: mistake.AbsentField, Subject: a.name} && e.Path == a.at.Path
+	return e.Mistake() == mistake.Mistake{Kind: mistake.AbsentField, Subject: a.use.name} && e.Path == a.at.Path
 }
 
 // Suggesting returns an error that the absence explains, with the similar name as its only suggestion.
@@ -61,10 +65,7 @@ func (a Absence) Suggesting(e spec.Error) spec.Error {
 	if a.Mistaken {
 		return e
 	}
-	e.Msg = noSuchField + a.name
-	if a.Similar != "" {
-		e.Msg += " (did you mean " + a.Similar + "?)"
-	}
+	e.Msg = noSuchField + a.use.name + a.source.hint(a.use, a.Similar)
 	return e
 }
 

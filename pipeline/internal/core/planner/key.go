@@ -79,8 +79,11 @@ func (p Opened) CheckKeys(source int, keys []Schema) error {
 		case found:
 			errs = append(errs, p.Spec.ErrorAt(n.at, n.offset, "field %s is %s, not %s", n.name, typ, want(n.form)))
 		default:
-			errs = append(errs, p.Spec.ErrorAt(n.at, n.offset, "the keys have no field %s%s", path, suggest(path, keys)).
-				About(mistake.AbsentKeyField, path))
+			hint := ""
+			if near := nearestPath(fieldReference{name: path, at: n.at}, keys); near != "" {
+				hint = p.Sources[source].hint(n, stream.InKey+near)
+			}
+			errs = append(errs, p.Spec.ErrorAt(n.at, n.offset, "the keys have no field %s%s", path, hint).About(mistake.AbsentKeyField, path))
 		}
 	}
 	return errs.Err()

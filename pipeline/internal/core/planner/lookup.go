@@ -78,7 +78,7 @@ func (d *sourceCompiler) indexTable(l *Lookup) (errs spec.Errors) {
 	}
 	find := func(at, name string) int {
 		if table.Column(name) < 0 {
-			errs = append(errs, d.plan.Spec.Errorf(l.Path+at, "%s", l.noColumn(name)))
+			errs = append(errs, d.plan.Spec.Errorf(l.Path+at, "%s", d.noColumn(l, name)))
 		}
 		return table.Column(name)
 	}
@@ -107,13 +107,14 @@ func (d *sourceCompiler) checkRepeatedKeys() (errs spec.Errors) {
 	return errs
 }
 
-func (l *Lookup) noColumn(name string) string {
+func (s *Source) noColumn(l *Lookup, name string) string {
 	if strings.Contains(name, "??") {
 		return "this setting takes the name of a field, not an expression. To give a column a default, " +
 			"define it under source.derive and use that name here"
 	}
 	columns := l.Spec.Table.Columns()
-	message := fmt.Sprintf("%s has no column %s%s. Its columns are %s", l.Spec.File, name, DidYouMean(name, columns), words.List(columns, 12))
+	hint := DidYouMeanField(s, l.Spec.Name+".", name, columns)
+	message := fmt.Sprintf("%s has no column %s%s. Its columns are %s", l.Spec.File, name, hint, words.List(columns, 12))
 	return words.Line(message + l.encodingHint())
 }
 

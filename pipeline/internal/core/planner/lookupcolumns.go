@@ -65,7 +65,7 @@ func (s *Source) unknownColumn(name string) string {
 	if l == nil || l.Spec.Table.Column(column) >= 0 && !strings.ContainsAny(column, "*?[") {
 		return ""
 	}
-	return l.noColumn(column)
+	return s.noColumn(l, column)
 }
 
 // tableField returns a column of a lookup table as a derived field.

@@ -50,15 +50,18 @@ func (s *Source) misfit(n fieldReference, typ string, known []Schema, slice *sli
 	if n.listed {
 		return wrong + offers(n.path, known) + spec.AsList(n.name)
 	}
-	if _, fits, _ := describe(known, n.path+stream.Every, n.form); fits && strings.HasPrefix(n.at, "aggregates.") {
-		return fmt.Sprintf("%s; write `%s[*]` for all its elements, or `%[2]s[0]` for the first", wrong, n.name)
+	if _, fits, _ := describe(known, n.path+stream.Every, n.form); fits && n.inAggregate() {
+		return fmt.Sprintf("%s; write `%s[*]` for all its elements, or `%[2]s[0]` for the first", wrong, InExpression(s, n.name))
+	}
+	if path := throughArray(n, known); path != "" && !stream.IsInside(path, n.path) {
+		return wrong + s.hint(n, path)
 	}
 	isHashed := slices.Contains(slice.found.Basis, n.path) && strings.HasPrefix(n.at, s.Spec.Path+".")
 	for _, schema := range known {
 		for _, path := range schema.Known() {
 			splitsGroups := isHashed && !slice.basisOfName(path).determined
 			if stream.IsInside(path, n.path) && takes(schema, path, n.form) && !splitsGroups {
-				return wrong + "; use the path of a value inside it, such as `" + path + "`"
+				return wrong + "; use the path of a value inside it, such as `" + s.nameAt(n, path) + "`"
 			}
 		}
 	}

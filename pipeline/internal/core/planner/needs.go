@@ -84,7 +84,8 @@ func (p *Plan) CheckNames(schemas func(source int) []Schema) error {
 		_, idle := p.checkTaken(i, schemas)
 		errs = append(errs, idle...)
 		absent := func(at, name string) {
-			errs = append(errs, p.Spec.Errorf(at, noSuchField+"%s%s", name, suggest(name, known)).About(mistake.AbsentField, name))
+			hint := s.suggest(fieldReference{name: name}, known)
+			errs = append(errs, p.Spec.Errorf(at, noSuchField+"%s%s", name, hint).About(mistake.AbsentField, name))
 		}
 		check := func(at, name string) {
 			if _, _, found := describe(known, name, stream.Key); !found && len(known) > 0 && !stream.IsKeyField(name) && !stream.IsHeader(name) {
@@ -142,9 +143,9 @@ func (p *Plan) absentField(s *Source, n fieldReference, known []Schema) spec.Err
 	}
 	if quoted := p.forgottenQuotes(s, n); !quoted.IsZero() {
 		return p.Spec.ErrorAt(n.at, n.offset, noSuchField+"%s%s. If you meant a string, it needs quotes, so write %s",
-			n.name, suggest(n.name, known), quoted)
+			n.name, s.suggest(n, known), quoted)
 	}
-	return p.Spec.ErrorAt(n.at, n.offset, noSuchField+"%s%s%s", n.name, suggest(n.name, known), spec.AsList(n.name)+globAdvice(n))
+	return p.Spec.ErrorAt(n.at, n.offset, noSuchField+"%s%s%s", n.name, s.suggest(n, known), spec.AsList(n.name)+globAdvice(n))
 }
 
 // globAdvice says what group_by has instead of globs.

@@ -29,7 +29,7 @@ func (p *Plan) checkTaken(source int, schemas func(source int) []Schema) (errs, 
 			continue
 		}
 		at := fmt.Sprintf("%s.fields[%d]", s.Spec.Path, sel.item)
-		check := func() (spec.Error, bool) { return p.checkGlob(at, sel.text, schemas(source)) }
+		check := func() (spec.Error, bool) { return p.checkGlob(s, at, sel.text, schemas(source)) }
 		if !sel.glob {
 			n := fieldReference{path: sel.text, form: stream.Number, name: sel.text, at: at, listed: true}
 			check = func() (spec.Error, bool) { return p.checkNeed(source, n, schemas) }
@@ -59,7 +59,7 @@ func (s *Source) derives(sel selector) bool {
 
 // checkGlob finds a glob that takes no number of any schema. One of stars alone is what a source
 // without fields has, and is no mistake.
-func (p *Plan) checkGlob(at, glob string, known []Schema) (e spec.Error, wrong bool) {
+func (p *Plan) checkGlob(source *Source, at, glob string, known []Schema) (e spec.Error, wrong bool) {
 	if len(p.Operations) == 0 || strings.Trim(glob, "*") == "" {
 		return e, false
 	}
@@ -74,7 +74,7 @@ func (p *Plan) checkGlob(at, glob string, known []Schema) (e spec.Error, wrong b
 	} else if some || len(schemas) < len(known) || len(known) == 0 {
 		return e, false
 	}
-	return p.noNumber(at, glob, known, schemas), true
+	return p.noNumber(source, at, glob, known, schemas), true
 }
 
 // takesOne reports whether a glob takes a number of a schema.
@@ -90,7 +90,7 @@ func takesOne(glob string, schemas []Numbers) (some bool, err error) {
 }
 
 // noNumber says why a glob takes no number, and what to write instead.
-func (p *Plan) noNumber(at, glob string, known []Schema, schemas []Numbers) spec.Error {
+func (p *Plan) noNumber(source *Source, at, glob string, known []Schema, schemas []Numbers) spec.Error {
 	var others []string
 	for _, s := range schemas {
 		others = append(others, s.Offer(glob)...)
@@ -107,7 +107,8 @@ func (p *Plan) noNumber(at, glob string, known []Schema, schemas []Numbers) spec
 	if offered := offers(glob, known); offered != "" {
 		return p.Spec.Errorf(at, message, glob, offered)
 	}
-	return p.Spec.Errorf(at, message, glob, suggest(strings.Trim(glob, "*?"), known)).About(mistake.EmptyGlob, glob)
+	hint := source.suggest(fieldReference{name: strings.Trim(glob, "*?")}, known)
+	return p.Spec.Errorf(at, message, glob, hint).About(mistake.EmptyGlob, glob)
 }
 
 // instead says what to write in fields.
@@ -123,26 +124,34 @@ func instead(offers []string) string {
 	return text
 }
 
-// suggest suggests a name near to one that no schema has, or else where records have a number of
-// that name.
-func suggest(name string, known []Schema) string {
-	var near, inner []string
+// suggest returns a hint for a name that no schema has.
+func (s *Source) suggest(n fieldReference, known []Schema) string {
+	return s.hint(n, nearestPath(n, known))
+}
+
+// nearestPath returns a path that is near to a name, whatever their indices are, or else where records have a number of
+// that name. It returns "" if there is neither.
+func nearestPath(n fieldReference, known []Schema) string {
+	paths := map[string]string{} // by what they are without indices
+	inner := ""
 	for _, s := range known {
 		for _, path := range s.Known() {
-			near = append(near, path, path[:strings.IndexAny(path+".", ".[")])
+			top := path[:strings.IndexAny(path+".", ".[")]
+			paths[top] = top
+			if withoutIndices(path) != top || len(n.indices()) > 0 {
+				paths[withoutIndices(path)] = path
+			}
 		}
-		if n, ok := s.(Numbers); ok && len(inner) == 0 {
-			found, _ := n.Expand("**." + name) // only a suggestion
-			for _, f := range found {
-				inner = append(inner, f.Path)
+		if numbers, ok := s.(Numbers); ok && inner == "" {
+			if found, _ := numbers.Expand("**." + n.name); len(found) > 0 { // only a suggestion
+				inner = found[0].Path
 			}
 		}
 	}
-	slices.Sort(near)
-	if text := DidYouMean(name, slices.Compact(near)); text != "" || len(inner) == 0 {
-		return text
+	if near := spec.Suggest(withoutIndices(n.name), sortedKeys(paths)); near != "" {
+		return paths[near]
 	}
-	return fmt.Sprintf(" (did you mean %s?)", inner[0])
+	return inner
 }
 
 // offers says what to list instead of a record or an array, or of a path that leads wrongly into one.

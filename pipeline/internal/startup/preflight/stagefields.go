@@ -64,16 +64,17 @@ func (s StageFields) inRecords(reader *planner.Plan) (found []UnwrittenField) {
 		writers := s.writerNames(reader.Spec.Sources[u.Source])
 		lead := "Pipeline " + reader.Spec.Name + " reads " + u.Path + ", which " + strings.Join(writers, " and ") +
 			words.Choose(len(writers), " does", " do") + " not write"
+		source := planner.Open(reader).Sources[u.Source]
 		var f finding.Finding
 		switch {
 		case u.Column != "":
 			f = finding.New(finding.FieldInUse, "%s%s. Check the field name in both pipelines.", lead, u.Column)
 		case !u.Quoted.IsZero():
 			f = finding.New(finding.FieldInUse, "%s%s. If you meant a string, it needs quotes, so write %s.",
-				lead, didYouMeanField(u.Path, inputs.All(u.Source)), u.Quoted)
+				lead, didYouMeanField(source, u.Path, inputs.All(u.Source)), u.Quoted)
 		default:
 			f = finding.New(finding.FieldInUse, "%s%s Check the field name in both pipelines.",
-				lead, alternatives(u.Path, inputs.All(u.Source)))
+				lead, alternatives(source, u.Path, inputs.All(u.Source)))
 		}
 		found = append(found, unwrittenAt(f, reader, u.Path, u.At))
 	}
@@ -107,7 +108,7 @@ func (s StageFields) inHaving(reader *planner.Plan) (found []UnwrittenField) {
 			reported = append(reported, read.Name)
 			f := finding.New(finding.FieldInUse, "Pipeline %s uses %s in %s, but its operations give no such result for "+
 				"the fields of %s%s Check the field name in both pipelines.", reader.Spec.Name, read.Name, e.Path,
-				strings.Join(slices.Compact(writers), " and "), alternatives(read.Name, own.All()))
+				strings.Join(slices.Compact(writers), " and "), alternatives(plan.Sources[0], read.Name, own.All()))
 			found = append(found, unwrittenAt(f, reader, read.Name, reader.Spec.ErrorAt(e.Path, read.Offset, "")))
 		}
 	}
@@ -122,16 +123,16 @@ func unwrittenAt(f finding.Finding, reader *planner.Plan, name string, at spec.E
 }
 
 // alternatives ends a sentence about a wrong name with the name that was probably meant, or else with all there are.
-func alternatives(name string, fields []string) string {
-	if near := didYouMeanField(name, fields); near != "" {
+func alternatives(source *planner.Source, name string, fields []string) string {
+	if near := didYouMeanField(source, name, fields); near != "" {
 		return near + "."
 	}
 	return ". The results can only have the fields " + words.List(fields, mostFieldsListed) + "."
 }
 
-func didYouMeanField(name string, fields []string) string {
+func didYouMeanField(source *planner.Source, name string, fields []string) string {
 	isPattern := func(field string) bool { return strings.Contains(field, "*") }
-	return planner.DidYouMean(name, slices.DeleteFunc(slices.Clone(fields), isPattern))
+	return planner.DidYouMeanField(source, "", name, slices.DeleteFunc(slices.Clone(fields), isPattern))
 }
 
 // inputs returns what is known of the records that a pipeline reads. later has the stages that have led to this one,

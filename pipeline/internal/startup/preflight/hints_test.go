@@ -1,0 +1,48 @@
+package preflight
+
+import (
+	"testing"
+
+	"github.com/aggrun/aggrun/pipeline/codec"
+)
+
+func TestSuggestedNamesFitTheirPlace(t *testing.T) {
+	const order = `{"n":1,"items":[{"qty":2,"parts":[{"mass":1}]},{"qty":1}],"a":[{"b":1}],"wave":[1,2],"readings":{"rel-hum":4},"dew point":3}`
+	const onlyFirst = "? [0] is only the first element"
+	for _, c := range []struct{ source, rest, want string }{
+		{rest: "aggregates: {x: 'sum(items.qty)'}", want: "did you mean items[*].qty?)"},
+		{rest: "aggregates: {x: 'sum(items.qty ?? 0)'}", want: "did you mean items[*].qty?)"},
+		{rest: "aggregates: {x: 'count(items.qty)'}", want: "did you mean items[*].qty?)"},
+		{rest: "aggregates: {x: 'sum(a.b)'}", want: "did you mean a[*].b?)"},
+		{rest: "aggregates: {x: 'sum(items[*].qyt)'}", want: "did you mean items[*].qty?)"},
+		{rest: "aggregates: {x: 'sum(items[1].qyt)'}", want: "did you mean items[1].qty?)"},
+		{rest: "aggregates: {x: 'sum(waev)'}", want: "did you mean wave[*]?)"},
+		{rest: "aggregates: {x: 'sum(a)'}", want: "such as `a[*].b`"},
+		{rest: "aggregates: {x: 'sum(items.parts.mass)'}", want: "did you mean items[*].parts[0].mass" + onlyFirst},
+		{source: "derive: {q: items.qty * 2}", rest: "aggregates: {x: sum(q)}", want: "did you mean items[0].qty" + onlyFirst},
+		{rest: "group_by: items.qty, aggregates: {x: sum(n)}", want: "did you mean items[0].qty" + onlyFirst},
+		{rest: "aggregates: {x: 'sum(items.qty ?? items[0].qty)'}"}, // Some producers write a single item without its array.
+
+		{rest: "aggregates: {x: 'mean(readings.rel_hum)'}", want: `did you mean readings["rel-hum"]?`},
+		{rest: "aggregates: {x: 'mean(dew_point)'}", want: `did you mean $record["dew point"]?`},
+		{rest: "aggregates: {x: 'mean(readings)'}", want: "such as `readings[\"rel-hum\"]`"},
+		{source: "derive: {h: readings.rel_hum * 2}", rest: "aggregates: {x: sum(h)}", want: `did you mean readings["rel-hum"]?`},
+		{rest: "group_by: readings.rel_hum, aggregates: {x: sum(n)}", want: "did you mean readings.rel-hum?"},
+		{source: "map: {readings.rel-hum: humidity}", rest: "aggregates: {x: 'mean(readings.rel_hum)'}", want: "did you mean humidity?"},
+	} {
+		t.Run(c.source+c.rest, func(t *testing.T) {
+			checkWarnings(t, "format: json, "+c.source, c.rest, brokersInMemory{record: order}, c.want)
+		})
+	}
+}
+
+func TestSuggestedNamesInOtherFormats(t *testing.T) {
+	const order = `{"type":"record","name":"Order","fields":[{"name":"items","type":{"type":"array","items":
+		{"type":"record","name":"Item","fields":[{"name":"qty","type":"int"}]}}}]}`
+	empty := brokersInMemory{record: string(codec.AppendHeader(nil, 1)) + "\x00"}
+	checkWarnings(t, "", "aggregates: {x: 'sum(items.qty)'}", empty, "did you mean items[*].qty?", order)
+	checkWarnings(t, "", "aggregates: {x: 'sum(items[*].qyt)'}", empty, "did you mean items[*].qty?", order)
+
+	line := brokersInMemory{record: "cpu,host-name=a load=1"}
+	checkWarnings(t, "format: influx", "aggregates: {x: 'count_distinct(tags.host_name)'}", line, `did you mean tags["host-name"]?`)
+}
