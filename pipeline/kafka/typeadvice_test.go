@@ -93,3 +93,18 @@ func TestAdviceOffersNoGlobThatSelectsNothing(t *testing.T) {
 		})
 	}
 }
+
+// field-type-changed warns against listing the elements, so no other finding may advise it.
+func TestNoAdviceListsTheElementsOfAFormerNumber(t *testing.T) {
+	const x = `{"name":"x","type":"double"},`
+	for listed, code := range map[string]finding.Code{`[x, v]`: finding.FieldNotSeen, `"*"`: finding.NumbersNotAggregated} {
+		w := newWorld(t, 1, nil)
+		w.create("tel-a", nil)
+		w.putAs(record(x+`{"name":"v","type":"double"}`), "tel-a", 0, "", epoch, fields{"x": 1.0, "v": 1.0})
+		w.putAs(record(x+`{"name":"v","type":{"type":"array","items":"double"}}`), "tel-a", 0, "", epoch, fields{"x": 1.0, "v": []float64{7}})
+		got := w.planned(fmt.Sprintf(withFields, listed), code)
+		if got == "" || strings.Contains(got, "write") {
+			t.Errorf("with fields %s, %s says: %s", listed, code, got)
+		}
+	}
+}

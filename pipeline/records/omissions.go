@@ -37,7 +37,7 @@ func (s *Serde) omissionFinding(source int, o planner.Omission) finding.Finding 
 		Keyed(o.Concern, from.Path, words.Few(o.Paths)).With("source", from.Path, "fields", words.Few(o.Paths))
 	f.Severity = kind.severity
 	if o.Write.IsZero() {
-		f = f.Do("No setting can read them from all records, so change the producer if you need them.")
+		f = f.Do("No path in the spec can read them from all records, so change the producer if you need them.")
 	} else {
 		f = f.Do("To aggregate them, write %s.", o.Write).Advising(o.Write).With("write", o.Write.String())
 		// The settings can be long, so the line in the log has them only once.

@@ -51,10 +51,17 @@ func (c *Coverage) advise(places []*place) additions {
 }
 
 // harms reports whether each way to name a number would lose other records: if they have an object
-// there, or if some schemas have a string there and others a boolean, which number(x) does not take.
+// there, if some schemas have a single number in place of its array or record, or if some have a string there and others
+// a boolean, which number(x) does not take.
 func (c *Coverage) harms(at *place) bool {
 	if c.plain() {
 		return c.nests[at.leaf.Name()]
+	}
+	for n := 1; n < len(at.leaf.Steps); n++ {
+		outer := c.byName[stream.Leaf{Steps: at.leaf.Steps[:n]}.Name()]
+		if outer != nil && outer.has(stream.LeafPlain) {
+			return true
+		}
 	}
 	return at.has(stream.LeafString) && at.has(stream.LeafBoolean)
 }

@@ -85,8 +85,20 @@ func (c *check) warnOfNewestSchemas(ctx context.Context, latest, listed [][]plan
 	wasSeen := func(a planner.Absence) bool {
 		return slices.ContainsFunc(listed[a.Source], func(version planner.Schema) bool { return hasField(version, a.Path) })
 	}
+	for source, schemas := range newest {
+		for i := 0; i < len(schemas) && listed[source] != nil; i++ {
+			schemas[i] = changedSchema{schemas[i].(described)}
+		}
+	}
 	c.reportMisfits("The newest schemas", c.plan.CheckFields(bySource(newest)), newest, isExpected, wasSeen)
 }
+
+// changedSchema is a newest schema in a source whose older versions fit the spec.
+type changedSchema struct{ described }
+
+// Offer implements planner.Numbers. It offers nothing, because listing v[0:8] in place of a number that has become an
+// array would make the older records unusable. The finding field-type-changed says what to do.
+func (changedSchema) Offer(string) []string { return nil }
 
 // withOtherKinds adds the newest version of each record type that the latest schemas lack. A subject may hold several types,
 // and its latest version is then merely the one that was registered last. versions has the oldest first.
