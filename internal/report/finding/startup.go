@@ -30,6 +30,7 @@ const (
 	ChangesSummed        Code = "changes-summed"
 	FieldMissing         Code = "field-missing"
 	FieldNotSeen         Code = "field-not-seen"
+	OperandMissing       Code = "operand-missing"
 	FieldConflict        Code = "field-conflict"
 	NameUnused           Code = "name-unused"
 	DefaultsIgnored      Code = "defaults-ignored"
@@ -126,6 +127,7 @@ var startup = []Kind{
 	{ChangesSummed, Warning, "Updated database rows are counted again", "A sum or count reads the `after` field of a table's change events, and recent records include updates. Each update causes its row to be counted again.", "Select only inserts with `where`, or subtract the value in `before`."},
 	{FieldMissing, Error, "A field is missing or has the wrong type", "The spec names a field that is not in any schema, or that has an unsuitable type.", "Check the spelling and the type."},
 	{FieldNotSeen, Warning, "Recent records lack a field", "The spec names a field that is missing or has an unsuitable type in recent records, keys or schemas. A missing field is only a note if it may be optional or rare, and the records have no similar name.", "Check the spelling and the type, and whether the producer has renamed the field. If the field is rare, accept the finding with `--allow`."},
+	{OperandMissing, Note, "Rows without an operand are left out", "An expression such as `shipping - discount` has no value in the rows that lack one of its operands, so aggregates leave these rows out. The `eval` and `plan` commands count them.", "If a missing value means 0, give it a default, as in `shipping - (discount ?? 0)`. Otherwise no action is needed."},
 	{FieldConflict, Error, "Two result fields have the same name", "Two fields would have the same name in the results.", "Rename one of the fields with `map`, or exclude it."},
 	{NameUnused, Warning, "A field name in the spec has no effect", "A name in `fields`, `map`, `without` or `exclude_fields` has no effect, or the spec does not use any of a lookup table's columns.", "Check the spelling, or remove the unused entry."},
 	{DefaultsIgnored, Warning, "Schema defaults do not apply to older records", "A field has a default in the newest schema, but is missing from older records.", "Supply the default in the expression, using the `??` operator."},

@@ -90,6 +90,7 @@ func (r *run) allDismiss(offset int64) bool {
 // onBatch finds the lines that the engine only counts.
 func (r *run) onBatch(s *localrun.Stage, b *stream.Batch, closed int64) {
 	r.warnOfConversions(s, b)
+	r.accounts[s].conversions.CountLeftOut(b)
 	if b.Partition.Topic != r.Topic {
 		return
 	}
@@ -206,6 +207,9 @@ func (r *run) conclude() error {
 		}
 		for _, f := range slices.Concat(s.Symptoms(), engine.UnusableNameWarnings(s.Plan, s.LeftOut), a.alwaysNull(s)) {
 			r.warn(s, f)
+		}
+		for _, f := range a.conversions.LeftOutNotes() {
+			r.Note(spec.Error{Msg: fmt.Sprintf("note: %s: %s [%s]", s.Plan.Spec.Name, f.Message, f.Code)})
 		}
 		if u := s.Unchecked(); u.Rows > 0 {
 			what, advice := status.ExplainUnchecked(u)

@@ -1,4 +1,5 @@
 // Package conversions finds the values that number, duration and epoch cannot read, and the integers that number rounds.
+// It also counts the rows that a sum of fields leaves out because one of them is missing (operands.go).
 //
 //	batches -> Check.Look -> the first Case of each call -> Case.Finding
 //
@@ -25,6 +26,7 @@ type Check struct {
 	sources  map[int]*sourceCheck
 	reported map[site]bool
 	losses   []expression.Loss
+	leftOut  map[missingAddend]int // rows
 }
 
 // site is a call in the spec, and a kind of loss.
@@ -38,16 +40,12 @@ func New(plan *planner.Plan, losses ...expression.Loss) *Check {
 	if losses == nil {
 		losses = []expression.Loss{expression.Unread, expression.Rounded}
 	}
-	return &Check{plan: plan, sources: map[int]*sourceCheck{}, reported: map[site]bool{}, losses: losses}
+	return &Check{plan: plan, sources: map[int]*sourceCheck{}, reported: map[site]bool{}, losses: losses, leftOut: map[missingAddend]int{}}
 }
 
 // Look returns the cases in a batch, unless an earlier one had the same call and the same kind of loss.
 func (c *Check) Look(b *stream.Batch) (found []Case) {
-	source, _ := c.plan.SourceOf(b.Partition.Topic)
-	if c.sources[source] == nil {
-		c.sources[source] = newSourceCheck(planner.Open(c.plan), source)
-	}
-	for _, each := range c.sources[source].look(b, c.losses) {
+	for _, each := range c.sourceOf(b).look(b, c.losses) {
 		at := site{each.path, each.Call.String(), each.Loss}
 		if !c.reported[at] {
 			c.reported[at] = true
@@ -56,6 +54,14 @@ func (c *Check) Look(b *stream.Batch) (found []Case) {
 		}
 	}
 	return found
+}
+
+func (c *Check) sourceOf(b *stream.Batch) *sourceCheck {
+	source, _ := c.plan.SourceOf(b.Partition.Topic)
+	if c.sources[source] == nil {
+		c.sources[source] = newSourceCheck(planner.Open(c.plan), source)
+	}
+	return c.sources[source]
 }
 
 // sourceCheck looks at the batches of one source.
@@ -101,6 +107,22 @@ func (c *sourceCheck) look(b *stream.Batch, losses []expression.Loss) (found []C
 	if !c.converts || len(b.Offsets) == 0 {
 		return nil
 	}
+	c.load(b)
+	for _, loss := range losses {
+		if !slices.ContainsFunc(c.steps, func(s step) bool { return s.probe != nil && s.probe.Has(loss) }) {
+			continue
+		}
+		c.follow(loss, func(s step, own []expression.Need) {
+			for _, lost := range s.probe.Losses(loss, own) {
+				found = append(found, Case{LostValue: lost, Offset: b.Offsets[s.batchRow(lost.Row)], partition: b.Partition, path: s.Path})
+			}
+		})
+	}
+	return found
+}
+
+// load makes a batch the current one.
+func (c *sourceCheck) load(b *stream.Batch) {
 	c.deriver.Derive(b)
 	for i := range c.steps {
 		s := &c.steps[i]
@@ -111,16 +133,10 @@ func (c *sourceCheck) look(b *stream.Batch, losses []expression.Loss) (found []C
 			s.probe.Load(s.in)
 		}
 	}
-	for _, loss := range losses {
-		if slices.ContainsFunc(c.steps, func(s step) bool { return s.probe != nil && s.probe.Has(loss) }) {
-			found = append(found, c.follow(loss, b)...)
-		}
-	}
-	return found
 }
 
-// follow goes backwards through the steps, and returns the losses of one kind that matter.
-func (c *sourceCheck) follow(loss expression.Loss, b *stream.Batch) (found []Case) {
+// follow goes backwards through the steps, and visits each expression with how a loss matters in each row of its input.
+func (c *sourceCheck) follow(loss expression.Loss, visit func(s step, own []expression.Need)) {
 	needs := c.directNeeds(loss)
 	for i, s := range slices.Backward(c.steps) {
 		own := make([]expression.Need, s.in.Rows)
@@ -147,11 +163,8 @@ func (c *sourceCheck) follow(loss expression.Loss, b *stream.Batch) (found []Cas
 			continue
 		}
 		s.probe.EachRead(loss, own, handDown)
-		for _, lost := range s.probe.Losses(loss, own) {
-			found = append(found, Case{LostValue: lost, Offset: b.Offsets[s.batchRow(lost.Row)], partition: b.Partition, path: s.Path})
-		}
+		visit(s, own)
 	}
-	return found
 }
 
 // directNeeds returns for each step, and each row of the current batch, how the filter and the results need its value.

@@ -15,16 +15,53 @@ type Computation struct {
 	Spread *Spread                // as in Argument
 	Keys   []expression.Read      // what chooses the row of a lookup table
 
+	Operands []Operand // nil unless Expr adds or subtracts a name, and reads another number
+
 	IsFilter   bool
 	InResults  bool // an aggregate, a group, a series or unique takes its values as they are
 	TellsApart bool // and one of these tells different numbers apart, as groups and count_distinct do
+}
+
+// Operand is a number that an expression reads.
+type Operand struct {
+	expression.Read
+	Slot     int  // in the Numbers of the expression's input
+	IsAddend bool // it is added or subtracted, by itself or as a factor, so 0 is a likely default
+}
+
+// operandsOf returns the Operands of a Computation. slot is the function that the expression was compiled with.
+func operandsOf(tree *expression.Tree, checked *expression.Checked, slot func(expression.Read) int) (all []Operand) {
+	addends := addendsOf(tree.Root(), false)
+	for _, r := range checked.Reads {
+		isNumber := r.Type == expression.Number || r.Type == expression.Seconds
+		if isNumber && slot(r) != Absent {
+			all = append(all, Operand{r, slot(r), slices.Contains(addends, r.Name)})
+		}
+	}
+	givesNumbers := checked.Type == expression.Number || checked.Type == expression.Boolean
+	if !givesNumbers || len(all) < 2 || len(addends) == 0 {
+		return nil
+	}
+	return all
+}
+
+// addendsOf returns the names that are added or subtracted in a part. inSum says that the part itself is.
+func addendsOf(part expression.Part, inSum bool) (names []string) {
+	if name, isName := part.Name(); isName && inSum {
+		return []string{name}
+	}
+	isSum := len(part.Operands()) == 2 && (part.Operator() == "+" || part.Operator() == "-")
+	for _, operand := range part.Operands() {
+		names = append(names, addendsOf(operand, isSum || inSum && part.Operator() == "*")...)
+	}
+	return names
 }
 
 // Computations returns each computation after those that it reads. It leaves out expect, which changes no result.
 func (p Opened) Computations(s *Source) (all []Computation) {
 	keys := derivedReads(slices.Concat(s.Groups, s.Matches, s.Unique.by))
 	for _, in := range s.instances {
-		c := Computation{Path: s.Spec.Path + ".derive." + in.name, Expr: in.expr}
+		c := Computation{Path: s.Spec.Path + ".derive." + in.name, Expr: in.expr, Operands: in.operands}
 		if in.lookup != nil {
 			c = Computation{Path: in.lookup.Path, Keys: in.checked.Reads}
 		}
@@ -39,7 +76,7 @@ func (p Opened) Computations(s *Source) (all []Computation) {
 		in := p.Inputs[i]
 		apart := in.Text || in.ranks || tellsApart(in.Kinds)
 		if arg.Expr != nil {
-			all = append(all, Computation{Path: arg.at, Expr: arg.Expr, Spread: arg.Spread, InResults: true, TellsApart: apart})
+			all = append(all, Computation{Path: arg.at, Expr: arg.Expr, Spread: arg.Spread, Operands: arg.operands, InResults: true, TellsApart: apart})
 		} else if j := s.ComputationOf(expression.Read{Name: arg.derived.name, Type: arg.derived.as}); j >= 0 {
 			all[j].InResults = true
 			all[j].TellsApart = all[j].TellsApart || apart

@@ -26,10 +26,11 @@ type derived struct {
 // those of the decoder.
 type instance struct {
 	use
-	checked *expression.Checked
-	expr    *expression.Expression
-	slot    int
-	isRead  bool // something has asked slotOf for its column
+	checked  *expression.Checked
+	expr     *expression.Expression
+	operands []Operand // as in Computation
+	slot     int
+	isRead   bool // something has asked slotOf for its column
 	// A column of a lookup table has these instead of expr, and its checked only lists what the key reads.
 	lookup *Lookup
 	cells  *join.Cells

@@ -137,6 +137,7 @@ func (d *sourceCompiler) finish(o expression.Options) {
 	for i, in := range d.instances {
 		if in.lookup == nil {
 			d.instances[i].expr = in.checked.Compile(slot, o)
+			d.instances[i].operands = operandsOf(Derivation(d.Source, in.name), in.checked, slot)
 		}
 	}
 	if i := d.TimeIndex(); i >= 0 {
@@ -161,10 +162,13 @@ func (d *sourceCompiler) finish(o expression.Options) {
 	}
 	for i, e := range d.args {
 		in := &d.Inputs[i]
+		column := outside
 		if in.Spread != nil {
-			in.Expr = e.checked.Compile(in.Spread.slot(outside), o)
-		} else if e != nil {
-			in.Expr = e.checked.Compile(outside, o)
+			column = in.Spread.slot(outside)
+		}
+		if e != nil {
+			in.Expr = e.checked.Compile(column, o)
+			in.operands = operandsOf(e.tree, e.checked, column)
 		}
 		if in.derived.name != "" {
 			in.Slot = d.slotOf(in.derived)

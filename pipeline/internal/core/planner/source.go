@@ -77,16 +77,17 @@ type Argument struct {
 	withoutModulus shape.Meaning // what meaning would be without wrapping
 	values         shape.Meaning // of x alone, without a condition, max_rate or modulus
 
-	Expr    *expression.Expression
-	at      string // the path in the spec of the first aggregate that has the argument
-	derived use
-	Slot    int    // of the column, or Absent
-	field   string // the path of the field whose numbers are in the column
-	Text    bool
-	Tagged  bool     // the texts are group values, of any type
-	from    []string // if Tagged: the paths of the fields whose values it may have
-	columns []string // if Tagged: the columns of lookup tables whose text it may have
-	Spread  *Spread  // the columns that Expr reads, if it has a row for each element of an array
+	Expr     *expression.Expression
+	at       string    // the path in the spec of the first aggregate that has the argument
+	operands []Operand // as in Computation
+	derived  use
+	Slot     int    // of the column, or Absent
+	field    string // the path of the field whose numbers are in the column
+	Text     bool
+	Tagged   bool     // the texts are group values, of any type
+	from     []string // if Tagged: the paths of the fields whose values it may have
+	columns  []string // if Tagged: the columns of lookup tables whose text it may have
+	Spread   *Spread  // the columns that Expr reads, if it has a row for each element of an array
 }
 
 // Absent is the slot of a value that has no column.

@@ -50,7 +50,7 @@ type Outcome struct {
 	FirstBad stream.DeadLetter // without its record; set if Bad is not 0
 	Sinks    map[string]*Sink  // with all results, whatever having and top say
 	LeftOut  int               // how many of these results having and top leave out
-	Symptoms []finding.Finding // of event times, counters, gauges, lookups and conversions
+	Symptoms []finding.Finding // of event times, counters, gauges, lookups, conversions and missing operands
 }
 
 // Counts say what happened to records. A record without a value is in none of them.
@@ -102,7 +102,9 @@ func Run(ctx context.Context, plan *planner.Plan, in Input) (*Outcome, error) {
 		for _, c := range converted.Look(&batches[i]) {
 			o.Symptoms = append(o.Symptoms, c.Finding())
 		}
+		converted.CountLeftOut(&batches[i])
 	}
+	o.Symptoms = append(o.Symptoms, converted.LeftOutNotes()...)
 	for id, counts := range w.Totals() {
 		o.Counts, o.Topics[id.Topic] = o.plus(counts.Records()), o.Topics[id.Topic].plus(counts.Records())
 	}
