@@ -20,6 +20,7 @@ import (
 
 	"github.com/aggrun/aggrun/embedded"
 	"github.com/aggrun/aggrun/internal/tools/documents"
+	"github.com/aggrun/aggrun/pipeline/kafka"
 )
 
 // TestDocuments does what the pages in documents.Played say, in one folder and on one cluster: it
@@ -254,7 +255,7 @@ func TestDocumentedCommands(t *testing.T) {
 	}
 }
 
-// TestDocumentedSpecs checks that the specs in the documents are valid.
+// TestDocumentedSpecs checks that the specs in the documents are valid, and that vet has nothing to say about their expressions.
 func TestDocumentedSpecs(t *testing.T) {
 	found := 0
 	for _, p := range documentPages(t) {
@@ -267,8 +268,13 @@ func TestDocumentedSpecs(t *testing.T) {
 			if err := os.WriteFile(path, []byte(b.Text), 0o600); err != nil {
 				t.Fatal(err)
 			}
-			if _, _, err := (&specs{paths: []string{path}}).load(); err != nil {
+			_, plans, err := (&specs{paths: []string{path}}).load()
+			if err != nil {
 				t.Errorf("%s:%d: %v", p.Path, b.Line, err)
+				continue
+			}
+			for _, f := range kafka.VetExpressions(plans) {
+				t.Errorf("%s:%d: %v", p.Path, b.Line, f)
 			}
 		}
 	}

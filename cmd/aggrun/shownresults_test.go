@@ -41,7 +41,7 @@ func TestShownResults(t *testing.T) {
 			code := execute(t.Context(), args, streams{out: &stdout, err: &stderr, env: unset})
 			got := topicAndKey.ReplaceAllString(stdout.String(), "")
 			want := blocks["json"][i+1]
-			if code != 0 || got != want {
+			if code != 0 || got != want || doubtsExpression.MatchString(stderr.String()) {
 				t.Errorf("%s: the spec\n%sgives\n%s%sbut the page shows\n%s", path, text, got, stderr.String(), want)
 			}
 		}
