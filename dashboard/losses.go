@@ -50,7 +50,7 @@ func lossVerdict(p *status.Pipeline, l *status.Loss, recent pipeline.Fates) (v V
 	}
 	read = max(read, lost, 1)
 	more := problems.Example{Message: sentence(l.What), Action: l.Advice, Command: l.Command}
-	if l.Repair != nil {
+	if l.Command == "" && l.Repair != nil {
 		more.Command = l.Repair.Command
 	}
 	text := fmt.Sprintf("%d%s%% of the %ss are missing from the results", 100*lost/read, thin, unit)

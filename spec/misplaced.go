@@ -38,9 +38,9 @@ func (c checker) misplaced(pos Position, p place, name string, v cue.Value) bool
 
 // otherNames maps the names that settings have in other tools to their paths in a pipeline.
 var otherNames = map[string]string{
-	"filter": "source.where", "filters": "source.where", "condition": "source.where",
+	"filter": "source.where", "filters": "source.where",
 	"dedup": "source.unique", "dedupe": "source.unique", "deduplicate": "source.unique", "distinct": "source.unique",
-	"input": "source", "inputs": "sources", "output": "sink", "outputs": "sink", "destination": "sink", "target": "sink",
+	"input": "source", "inputs": "sources", "output": "sink", "destination": "sink",
 	"keyby": "group_by", "partitionby": "group_by", "select": "aggregates", "metrics": "aggregates",
 }
 

@@ -189,7 +189,7 @@ func (d *Detail) lost(s *standing, now time.Time) {
 			lost.More = l.Advice
 			lost.Repair = l.Command
 		}
-		if !isExplained && l.Repair != nil {
+		if l.Command == "" && l.Repair != nil {
 			lost.Repair = l.Repair.Command
 		}
 		if !isExplained && l.Example.Reason != "" {

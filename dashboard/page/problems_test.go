@@ -98,6 +98,16 @@ func TestLossIsExplainedOnce(t *testing.T) {
 	shows(t, serving(t, simple, nil, s), "/?pipeline=p", "text/plain", "aggrun audit --to 2", "aggrun audit --from 0 --to 2")
 }
 
+func TestFurtherExamplesAreBriefOnlyForSeveralTopics(t *testing.T) {
+	s := reading("p", 1, 1)
+	failed := func(condition string) finding.Finding {
+		return finding.Problem(finding.UnexpectedValues, "%s has failed.", condition).In(condition)
+	}
+	late := finding.Problem(finding.LateRecords, "They were late.")
+	s.Problems = active(failed("x"), failed("y"), late.On("a"), late.On("b"))
+	shows(t, serving(t, simple, nil, s), "/?pipeline=p", "text/plain", "Also: y has failed.\n", "Also: topic b\n")
+}
+
 func TestEventsHaveDetails(t *testing.T) {
 	s := reading("p", 1, 1)
 	s.Events = []status.Event{{Time: now, Times: 2, Title: "Joined."}, {Time: now, Times: 1, Title: "Resolved", Detail: "Set `a: b`."}}
@@ -165,7 +175,7 @@ func TestOneCardForEachCause(t *testing.T) {
 	}
 	shows(t, p, "/", "text/html", "and 2 more pipelines: topic a0, and 13 more", "a and 6 more: ", "It is locked.", "!more problem")
 	_, text := get(t, p, "/", "Accept", "text/plain")
-	for part, want := range map[string]int{"It is down.": 1, "is the same as in a.": 6, "It is locked.": 1} {
+	for part, want := range map[string]int{"It is down.": 1, "has the same problem as a.": 6, "It is locked.": 1} {
 		if got := strings.Count(text, part); got != want {
 			t.Errorf("%q appears %d times, want %d:\n%s", part, got, want, text)
 		}

@@ -2,9 +2,9 @@ package page
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 	"text/tabwriter"
 
@@ -82,10 +82,10 @@ func (d *Detail) verdictText(b *bytes.Buffer, said *problems.Transcript) {
 	for _, p := range d.Problems {
 		writeLines(b, "", said.Describe(d.Name, "", p.Problem))
 		for _, other := range p.Others() {
-			text := other.Subject
-			isOtherFact := slices.ContainsFunc(p.Shown(), func(e problems.Example) bool { return e.Subject == other.Subject })
-			if isOtherFact || text == "" {
-				text = other.Message
+			text := other.Message
+			// Each cause has been explained above, and the messages about several topics have the same sentences.
+			if other.Cause != "" || len(p.Topics) > 1 {
+				text = cmp.Or(other.Subject, text)
 			}
 			fmt.Fprintf(b, "  Also: %s\n", words.Line(text))
 		}
@@ -155,8 +155,7 @@ func (d *Detail) accountText(b *bytes.Buffer, said *problems.Transcript) {
 	}
 	for _, l := range d.Lost {
 		fmt.Fprintf(b, "%s: %s\n  %s\n", words.Line(l.Text), l.Count, words.Line(l.Example))
-		writeLines(b, "", said.Step(problems.Example{Action: l.More, Command: l.Repair}))
-		writeLines(b, "", said.Pointer(l.code))
+		writeLines(b, "", said.Loss(l.code, problems.Example{Action: l.More, Command: l.Repair}))
 	}
 }
 

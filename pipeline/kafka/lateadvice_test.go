@@ -28,16 +28,19 @@ func TestLateAdviceNamesGraceOnlyForSeveralRecords(t *testing.T) {
 				stop := w.runsLive([]*planner.Plan{plan})
 				defer stop()
 				began := time.Now()
-				for range 60 {
-					w.putTexts("pumps", 0, time.Now(), `{"x":1}`)
-					time.Sleep(3 * time.Second)
+				flowFor := func(seconds int) { // A pause of the partition would change the advice.
+					for range seconds / 3 {
+						w.putTexts("pumps", 0, time.Now(), `{"x":1}`)
+						time.Sleep(3 * time.Second)
+					}
 				}
+				flowFor(180)
 				for _, pattern := range []string{
-					`^It was \dm\d+s late. To see which results of pipeline p lack it, run this command.$`,
-					`^They were up to \dm\d+s late. To accept [^.]*grace: [^.]*. A longer grace period delays every result. To see [^.]*.$`,
+					`^It was \dm\d+s late. To see which results of pipeline p lack this record, run this command.$`,
+					`^The longest delay in this pipeline was \dm\d+s. To accept [^.]*grace: [^.]*. A longer grace period delays every result. To see [^.]*.$`,
 				} {
 					w.putTexts("pumps", 0, began, `{"x":1}`)
-					time.Sleep(time.Minute)
+					flowFor(60)
 					lost := w.monitor.Pipelines()[0].Losses
 					if len(lost) != 1 || !regexp.MustCompile(pattern).MatchString(lost[0].Advice) {
 						t.Errorf("got the losses %+v, want one with the advice %s", lost, pattern)
@@ -110,4 +113,20 @@ func TestAdviceOnALongDelayNamesClocksAndZones(t *testing.T) {
 	f("window: {session: 10s}", time.Hour, true)
 	f("window: 1m, updates: {revise: 5m}", time.Hour, true)
 	f("window: 10s", 2*time.Minute, false)
+}
+
+// A backfill would count such duplicates, so this caution stays however few and however late they are.
+func TestLateAdviceAfterAPauseWarnsOfReplicators(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		w := newWorld(t, 1, map[string]int32{"pumps": 1})
+		w.putEvery("pumps", time.Now().Add(-2*time.Hour), time.Minute, 121)
+		stop := w.runsLive([]*planner.Plan{testkit.Parsed(t, "pipelines: {p: {source: {topics: pumps, format: json}, operations: sum, window: 1m}}")})
+		defer stop()
+		time.Sleep(5 * time.Minute)
+		w.putOne("pumps", time.Now().Add(-time.Hour))
+		time.Sleep(time.Minute)
+		if lost := w.monitor.Pipelines()[0].Losses; len(lost) != 1 || !strings.Contains(lost[0].Advice, "duplicates from a replicator") {
+			t.Errorf("got the losses %+v", lost)
+		}
+	})
 }

@@ -68,7 +68,7 @@ func (r *run) lossOf(of *losses, size *engine.Size, why engine.Reason, l *engine
 	step := r.stepFor(of, size, why, l, of.topicsWith(why), l.Example.Partition.Topic)
 	return status.Loss{
 		Records: l.Records, Rows: l.Rows, What: what, Example: l.Example, Rollup: of.rollup, Revised: why == engine.Revisable,
-		Code: lossKinds[why].code, Advice: strings.TrimSpace(delayOf(l, l.Records) + " " + step.action),
+		Code: lossKinds[why].code, Advice: strings.TrimSpace(delayOf(l) + " " + step.action),
 		Command: step.command, Repair: step.repair,
 	}
 }

@@ -38,7 +38,7 @@ pipelines:
 		`code=future-records records=1 of=6 topic=mount partition=0 offset=5`,
 		`code=late-records records=1 of=2 topic=mount partition=0 offset=6`,
 		"1 record from topic mount arrived after the window had closed, and was dropped.",
-		"lack it, run this command: `aggrun audit ",
+		"lack this record, run this command: `aggrun audit ",
 		`code=bad-records records=1 of=2 topic=mount partition=0 offset=7`,
 	} {
 		if strings.Count(log+again, want) != 1 {

@@ -192,7 +192,7 @@ func (l *losses) describe(topic string, why engine.Reason) finding.Finding {
 		attrs = append(attrs, "rows", recentRows, "rows_read", t.total.rows-t.older.rows)
 	}
 	what := fmt.Sprintf("%s from topic %s %s, and %s.", words.Plural(n, unit), topic, status.LossPhraseIn(why, &l.plan.Spec), l.outcome(why, n))
-	what += delayOf(lost, n)
+	what += delayOf(&l.episodes.Losses[why]) // The next step is about all topics, so its evidence is too.
 	example := lost.Example
 	rest := fmt.Sprintf("An example is at offset %d of partition %d.", example.Offset, example.Partition.ID)
 	if why == engine.Unusable || why == engine.Grouping {
@@ -212,8 +212,8 @@ func (l *losses) describe(topic string, why engine.Reason) finding.Finding {
 	return f
 }
 
-// delayOf returns the sentence that says how late n lost records were, or "" if that is not known.
-func delayOf(lost *engine.Loss, n int64) string {
+// delayOf returns the sentence that says how late some lost records were, or "" if that is not known.
+func delayOf(lost *engine.Loss) string {
 	delay := time.Duration(engine.LongestDelay(lost))
 	precision := time.Millisecond
 	for _, unit := range []time.Duration{time.Second, time.Minute, time.Hour, 24 * time.Hour} {
@@ -224,7 +224,7 @@ func delayOf(lost *engine.Loss, n int64) string {
 	if delay < precision {
 		return ""
 	}
-	return words.Choose(n, " It was ", " They were up to ") + words.Duration(delay.Round(precision)) + " late."
+	return fmt.Sprintf(words.Choose(lost.Records, " It was %s late.", " The longest delay in this pipeline was %s."), words.Duration(delay.Round(precision)))
 }
 
 // outcome says what has become of n lost records.

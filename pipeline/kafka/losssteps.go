@@ -6,6 +6,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/report/advice"
 	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/status"
@@ -83,11 +84,10 @@ func (r *run) auditStep(commands advice.Commands, l *losses, lost *engine.Loss, 
 		results = l.plan.Spec.Window.Length() + " results"
 		flags = []string{"--window", l.plan.Spec.Window.Length()}
 	}
-	records := "these records"
-	if lost.Records == 1 { // One record is no reason to change a setting.
-		records = "it"
+	if silence, _ := lost.Silence(); lost.Records == 1 && silence == 0 { // One record is no reason to change a setting.
 		prevention = ""
 	}
+	records := words.Choose(lost.Records, "this record", "these records")
 	action := prevention + " To see which " + results + " of pipeline " + l.plan.Spec.Name + " lack " + records + ", run this command."
 	return lossStep{action: strings.TrimSpace(action), command: commands.Audit(from, to, flags...), isAudit: true}
 }

@@ -67,7 +67,7 @@ func (w *watch) pauses(f finding.Finding) {
 // paused describes a pipeline that waits for an error to go away.
 func paused(err error) finding.Finding {
 	return finding.New(finding.PipelineWaiting, "The pipeline is paused, and will keep retrying: %s", words.Stop(err.Error())).
-		With("error", err).Do("Fix this cause, and the pipeline continues by itself.")
+		With("error", err).Do("The pipeline resumes once this is fixed, but new connection settings need a restart.")
 }
 
 // rejoinings counts the failed memberships that have followed each other within problems.Linger.

@@ -89,19 +89,22 @@ func lateAdvice(l *engine.Loss, s *spec.Pipeline) string {
 		return strings.TrimSpace(clocks + " The windows " + windowsOf(l) + " are not revised, because they ended more than " +
 			"updates.revise ago. To count these records, backfill their windows.")
 	}
+	cause := ""
+	if silence, _ := l.Silence(); silence > 0 {
+		cause = "The partition went quiet, and then received records that are older than the ones it already had. " +
+			"If they are duplicates from a replicator, no action is needed. "
+	}
 	if clocks != "" {
-		return clocks
+		return cause + clocks
 	}
 	if grace > time.Second {
 		grace = (grace + time.Second - 1).Truncate(time.Second)
 	}
-	edits, flags, cause := []advice.Edit{advice.Set("window.grace", words.Duration(grace))}, "", ""
-	if silence, _ := l.Silence(); silence > 0 {
+	edits, flags := []advice.Edit{advice.Set("window.grace", words.Duration(grace))}, ""
+	if cause != "" {
 		var idle advice.Edit
 		_, idle, flags = idleCause(l)
 		edits = append(edits, idle)
-		cause = "The partition went quiet, and then received records that are older than the ones it already had. " +
-			"If they are duplicates from a replicator, no action is needed. "
 	}
 	settings := s.Advise(edits...).String() + flags
 	accepted := "90% of the records"
@@ -113,7 +116,7 @@ func lateAdvice(l *engine.Loss, s *spec.Pipeline) string {
 
 // ClockAdvice says what to do about a producer whose clock is ahead.
 func ClockAdvice(s *spec.Pipeline) string {
-	return fmt.Sprintf("Check the producer's clock and time zone, since its times are more than %s ahead.", words.Duration(s.MaxFuture))
+	return fmt.Sprintf("Check the producer's clock and time zone, because the records' times are more than %s ahead.", words.Duration(s.MaxFuture))
 }
 
 // futureAdvice also covers an hour in ten digits, which cannot be told from seconds of the 2030s.

@@ -31,11 +31,18 @@ func (p Problem) Subjects() string {
 	case p.Count <= 1:
 		return first
 	case first == "":
-		return words.Plural(p.Count, "case")
+		return p.cases()
 	case p.Count >= MaxCount:
 		return first + ", and at least " + words.Number(p.Count-1) + " more"
 	}
 	return first + ", and " + words.Number(p.Count-1) + " more"
+}
+
+func (p Problem) cases() string {
+	if p.Count >= MaxCount {
+		return "at least " + words.Plural(p.Count, "case")
+	}
+	return words.Plural(p.Count, "case")
 }
 
 // Headline returns the title together with the subjects.

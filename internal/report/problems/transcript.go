@@ -12,7 +12,7 @@ import (
 // This file gives a problem its shape in a terminal: the fact, one step, and where to read the rest.
 //
 //	warning[late-records]: 1 record from topic orders arrived after the window had closed, and was dropped.
-//	  To see which results of pipeline orders lack it, run this command:
+//	  To see which results of pipeline orders lack this record, run this command:
 //	    aggrun audit -f orders.yaml --only orders --from 2026-12-30T09:00:00Z --to 2026-12-30T09:01:00Z
 //	  For other causes and remedies, run: aggrun help late-records
 
@@ -20,7 +20,8 @@ import (
 type Transcript struct {
 	explained map[string]string // the pipeline under which each cause was explained
 	steps     []Example         // only their Action and Command are set
-	codes     []finding.Code    // those for which it has pointed to aggrun help
+	pointed   []finding.Code    // the codes for which it has named aggrun help
+	told      []finding.Code    // those of the problems and losses that it has described
 }
 
 // Describe returns the lines about a problem of a pipeline. where follows the code, as in " at worker-1:9090". others
@@ -28,24 +29,28 @@ type Transcript struct {
 func (t *Transcript) Describe(pipeline, where string, p Problem, others ...Example) []string {
 	label := p.Severity.String() + "[" + string(p.Code) + "]" + where
 	if p.Count > 1 {
-		label += " (" + words.Plural(p.Count, "case") + ")"
+		label += " (" + p.cases() + ")"
 	}
 	cause := CauseOf(p)
 	if len(p.Examples) == 1 {
 		cause = cmp.Or(cause, p.First().Text())
 	}
 	if earlier, isExplained := t.explained[cause]; isExplained && earlier != pipeline {
-		return []string{label + ": The cause in pipeline " + words.Line(pipeline) + " is the same as in " + words.Line(earlier) + "."}
+		return []string{label + ": Pipeline " + words.Line(pipeline) + " has the same problem as " + words.Line(earlier) + "."}
 	}
 	if cause != "" {
 		t.explain(cause, pipeline)
 	}
 
 	lines := []string{label + ": " + words.Line(cmp.Or(p.First().Message, p.Title))}
-	lines = append(lines, t.Step(p.First())...)
+	first := t.step(p.First())
+	if first == nil && p.First().Action != "" && slices.Contains(t.told, p.Code) {
+		first = t.Once("In pipeline " + pipeline + ", the next step is the same as above.")
+	}
+	lines = append(lines, first...)
 	distinct := OnePerCause(p)
 	for _, e := range slices.Concat(distinct, others) {
-		more := t.Step(e)
+		more := t.step(e)
 		isNews := e.Message != p.First().Message && (more != nil || slices.Contains(distinct, e))
 		if isNews {
 			more = slices.Insert(more, 0, "  "+words.Line(e.Message))
@@ -53,7 +58,14 @@ func (t *Transcript) Describe(pipeline, where string, p Problem, others ...Examp
 		more = slices.DeleteFunc(more, func(line string) bool { return slices.Contains(lines, line) })
 		lines = append(lines, more...)
 	}
+	t.told = append(t.told, p.Code)
 	return append(lines, t.Pointer(p.Code)...)
+}
+
+// Loss returns the lines that follow the count of some lost records.
+func (t *Transcript) Loss(code finding.Code, next Example) []string {
+	t.told = append(t.told, code)
+	return append(t.step(next), t.Pointer(code)...)
 }
 
 func (t *Transcript) explain(cause, pipeline string) {
@@ -63,9 +75,9 @@ func (t *Transcript) explain(cause, pipeline string) {
 	t.explained[cause] = pipeline
 }
 
-// Step returns the action and the command of an example, or nil if they have been given already. An action is repeated
+// step returns the action and the command of an example, or nil if they have been given already. An action is repeated
 // with a new command, because it may hold a caution. The command has a line of its own, for copying.
-func (t *Transcript) Step(e Example) []string {
+func (t *Transcript) step(e Example) []string {
 	step := Example{Action: e.Action, Command: e.Command}
 	if step == (Example{}) || slices.Contains(t.steps, step) {
 		return nil
@@ -83,18 +95,18 @@ func (t *Transcript) Step(e Example) []string {
 
 // Pointer returns the line that names the help for a code, or nil if that has been given already.
 func (t *Transcript) Pointer(code finding.Code) []string {
-	if code == "" || slices.Contains(t.codes, code) {
+	if code == "" || slices.Contains(t.pointed, code) {
 		return nil
 	}
-	t.codes = append(t.codes, code)
+	t.pointed = append(t.pointed, code)
 	return []string{"  " + words.Line(finding.Pointer(code))}
 }
 
 // Once returns a sentence as an indented line, or nil if it has been returned before.
-func (t *Transcript) Once(sentence string) []string { return t.Step(Example{Action: sentence}) }
+func (t *Transcript) Once(sentence string) []string { return t.step(Example{Action: sentence}) }
 
-// Covers reports whether the output has dealt with the code of an event, and has given the event's repair if it has one.
+// Covers reports whether the output has described a problem or a loss with the code of an event, and has given the event's repair if it has one.
 func (t *Transcript) Covers(e Event) bool {
 	hasRepair := e.repair == "" || slices.ContainsFunc(t.steps, func(s Example) bool { return s.Command == e.repair })
-	return slices.Contains(t.codes, e.Code) && hasRepair
+	return e.Code != "" && slices.Contains(t.told, e.Code) && hasRepair
 }

@@ -30,7 +30,8 @@ func TestTranscriptSaysEachThingOnce(t *testing.T) {
   Check its producers.
   For other causes and remedies, run: aggrun help topic-silent
 warning[topic-silent]: Topic b is silent.
-warning[topic-silent]: The cause in pipeline c is the same as in a.
+  In pipeline b, the next step is the same as above.
+warning[topic-silent]: Pipeline c has the same problem as a.
 warning[late-after-idle]: Topic a was idle.
   Wait for the producer. Then backfill:
     backfill a
@@ -42,6 +43,7 @@ warning[late-after-idle]: Topic b was idle.
 		t.Errorf("got:\n%s\nwant:\n%s", text, want)
 	}
 
+	said.Pointer(finding.BadRecords) // A list of windows with a warning does this, and describes no event.
 	for event, want := range map[Event]bool{
 		{Code: finding.TopicSilent}:                         true,
 		{Code: finding.LateAfterIdle, repair: "backfill b"}: true,

@@ -124,7 +124,7 @@ p  Verdict
    error[blocked] at a:1, b:1 (2 cases): It is down.
      For other causes and remedies, run: aggrun help blocked
 q  Verdict
-   error[blocked] at b:1: The cause in pipeline q is the same as in p.
+   error[blocked] at b:1: Pipeline q has the same problem as p.
 r  Verdict
    error[blocked] at a:1, b:1 (2 cases): It is full.
      It is locked.

@@ -25,7 +25,7 @@ func CountWarnings(p *Plan) (found []finding.Finding) {
 			if condition := p.countedCondition(c.Arg); condition != "" {
 				f := finding.New(finding.SettingIgnored, "The function count counts every row in which its argument has a value, "+
 					"even if the condition is false. To count only the rows in which it is true, write `count_if(%s)`.", condition)
-				f = f.At(p.Spec, a.at).Keyed(a.at, c.Key)
+				f = f.Titled("The condition in a count has no effect").At(p.Spec, a.at).Keyed(a.at, c.Key)
 				f.Pos = p.Spec.ErrorAt(a.at, c.Offset, "").Pos
 				found = append(found, f)
 			}

@@ -62,7 +62,11 @@ func (s *Source) hint(n fieldReference, path string) string {
 	switch {
 	case path == "" || withIndices(path, n.indices()) == n.name:
 		return ""
-	case len(anyIndex.FindAllString(path, -1)) > len(n.indices()):
+	case len(anyIndex.FindAllString(path, -1)) <= len(n.indices()):
+	case n.inAggregate():
+		return fmt.Sprintf(" (did you mean %s? [0] is only the first element, so to read an array within another, name the outer one in within)",
+			s.nameAt(n, path))
+	default:
 		return fmt.Sprintf(" (did you mean %s? [0] is only the first element, but an aggregate can read a whole array with [*])",
 			s.nameAt(n, path))
 	}

@@ -16,12 +16,9 @@ import (
 func (c *check) missingTopic(a *Topic, list kadm.TopicDetails) error {
 	const text = "topic %s does not exist"
 	source := c.source(a)
-	if a.deleted {
-		return stopf(finding.TopicMissing, "", text+". Create it again, or match it with a glob so that the pipeline waits for it", a.Name)
-	}
 	near, i := nearTopic(a.Name, list), slices.Index(source.Topics, a.Name)
-	if near == "" || i < 0 || slices.Contains(source.Topics, near) {
-		return stopf(finding.TopicMissing, "", text+". Check the spelling", a.Name)
+	if near == "" || i < 0 || a.deleted || slices.Contains(source.Topics, near) {
+		return stopf(finding.TopicMissing, "", text+". Check the spelling, or create it", a.Name)
 	}
 	edit := advice.Set(source.Path+".topics", near)
 	if len(source.Topics) > 1 {
