@@ -117,16 +117,18 @@ func TestAdviceOnALongDelayNamesClocksAndZones(t *testing.T) {
 
 // A backfill would count such duplicates, so this caution stays however few and however late they are.
 func TestLateAdviceAfterAPauseWarnsOfReplicators(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
-		w := newWorld(t, 1, map[string]int32{"pumps": 1})
-		w.putEvery("pumps", time.Now().Add(-2*time.Hour), time.Minute, 121)
-		stop := w.runsLive([]*planner.Plan{testkit.Parsed(t, "pipelines: {p: {source: {topics: pumps, format: json}, operations: sum, window: 1m}}")})
-		defer stop()
-		time.Sleep(5 * time.Minute)
-		w.putOne("pumps", time.Now().Add(-time.Hour))
-		time.Sleep(time.Minute)
-		if lost := w.monitor.Pipelines()[0].Losses; len(lost) != 1 || !strings.Contains(lost[0].Advice, "duplicates from a replicator") {
-			t.Errorf("got the losses %+v", lost)
-		}
-	})
+	for _, settings := range []string{"window: 1m", "window: 1m, updates: {revise: 5m}"} {
+		t.Run(settings, virtually(func(t *testing.T) {
+			w := newWorld(t, 1, map[string]int32{"pumps": 1})
+			w.putEvery("pumps", time.Now().Add(-2*time.Hour), time.Minute, 121)
+			stop := w.runsLive([]*planner.Plan{testkit.Parsed(t, "pipelines: {p: {source: {topics: pumps, format: json}, operations: sum, "+settings+"}}")})
+			defer stop()
+			time.Sleep(5 * time.Minute)
+			w.putOne("pumps", time.Now().Add(-time.Hour))
+			time.Sleep(time.Minute)
+			if lost := w.monitor.Pipelines()[0].Losses; len(lost) != 1 || !strings.Contains(lost[0].Advice, "duplicates from a replicator") {
+				t.Errorf("got the losses %+v", lost)
+			}
+		}))
+	}
 }

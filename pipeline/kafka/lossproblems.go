@@ -224,7 +224,7 @@ func delayOf(lost *engine.Loss) string {
 	if delay < precision {
 		return ""
 	}
-	return fmt.Sprintf(words.Choose(lost.Records, " It was %s late.", " The longest delay in this pipeline was %s."), words.Duration(delay.Round(precision)))
+	return fmt.Sprintf(words.Choose(lost.Rows, " It was %s late.", " The longest delay in this pipeline was %s."), words.Duration(delay.Round(precision)))
 }
 
 // outcome says what has become of n lost records.

@@ -84,7 +84,8 @@ func (r *run) auditStep(commands advice.Commands, l *losses, lost *engine.Loss, 
 		results = l.plan.Spec.Window.Length() + " results"
 		flags = []string{"--window", l.plan.Spec.Window.Length()}
 	}
-	if silence, _ := lost.Silence(); lost.Records == 1 && silence == 0 { // One record is no reason to change a setting.
+	// One record is no reason to change a setting, and a rollup has the settings of the first window size.
+	if silence, _ := lost.Silence(); silence == 0 && (lost.Records == 1 || l.rollup != "") {
 		prevention = ""
 	}
 	records := words.Choose(lost.Records, "this record", "these records")

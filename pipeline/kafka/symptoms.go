@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/internal/report/problems"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 )
 
@@ -29,6 +30,9 @@ func (r *run) reportSymptoms(w *engine.Worker) {
 		}
 		r.symptoms = append(r.symptoms, id)
 		f = f.With("reason", f.Message)
+		if f.Code == finding.CounterDrops { // When further meters join a series, their first steps look like glitches.
+			problems.Supersede(r.problems, f, singleSteps...)
+		}
 		if slices.Contains(singleSteps, f.Code) || f.Severity == finding.Note {
 			r.problems.Observe(f)
 		} else {

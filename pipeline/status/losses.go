@@ -85,14 +85,15 @@ func lateAdvice(l *engine.Loss, s *spec.Pipeline) string {
 	if l.Grace() == 0 { // No time zone explains this.
 		clocks = "The records are days older than the open windows, so check the producer's clock."
 	}
-	if s.Updates.Revise > 0 { // A backfill would count wrongly dated records, so the caution stays.
-		return strings.TrimSpace(clocks + " The windows " + windowsOf(l) + " are not revised, because they ended more than " +
-			"updates.revise ago. To count these records, backfill their windows.")
-	}
 	cause := ""
 	if silence, _ := l.Silence(); silence > 0 {
 		cause = "The partition went quiet, and then received records that are older than the ones it already had. " +
 			"If they are duplicates from a replicator, no action is needed. "
+	}
+	if s.Updates.Revise > 0 { // A backfill would count duplicates and wrongly dated records, so the cautions stay.
+		cautions := strings.TrimSpace(cause + clocks)
+		return strings.TrimSpace(cautions + " The windows " + windowsOf(l) + " are not revised, because they ended more than " +
+			"updates.revise ago. To count these records, backfill their windows.")
 	}
 	if clocks != "" {
 		return cause + clocks

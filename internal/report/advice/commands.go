@@ -87,6 +87,9 @@ func (c Commands) ForFile(pipeline, file, group string) Commands {
 	return Commands{Brokers: c.Brokers, Pipeline: pipeline, Flags: flags}
 }
 
+// Help returns the command that explains the code of a finding.
+func Help(code string) string { return shellLine("help", []string{code}) }
+
 var plainWord = regexp.MustCompile(`^[\w@%+=:,./-]+$`)
 
 // shellLine writes an aggrun command so that a POSIX shell reads the same arguments.

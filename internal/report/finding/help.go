@@ -3,6 +3,8 @@ package finding
 import (
 	"slices"
 	"strings"
+
+	"github.com/aggrun/aggrun/internal/report/advice"
 )
 
 // This file puts together what `aggrun help CODE` prints, and what the page folds away below a problem.
@@ -33,11 +35,8 @@ func FirstStep(code Code) string { return HelpFor(code).Remedies[0] }
 // HasMoreRemedies reports whether the help for a code has remedies that its messages leave out.
 func HasMoreRemedies(code Code) bool { return len(HelpFor(code).Remedies) > 1 }
 
-// HelpCommand returns the command that explains a code.
-func HelpCommand(code Code) string { return "aggrun help " + string(code) }
-
 // Pointer returns the line that sends the reader of a message to the rest of the explanation.
-func Pointer(code Code) string { return "For other causes and remedies, run: " + HelpCommand(code) }
+func Pointer(code Code) string { return "For other causes and remedies, run: " + advice.Help(string(code)) }
 
 // Names returns all codes as strings.
 func Names() (names []string) {

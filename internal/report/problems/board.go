@@ -42,13 +42,22 @@ func (b *Board) Abandon(code finding.Code) {
 
 // AbandonTopic is like Abandon for the findings about one topic, or with "" for those about no topic.
 func (b *Board) AbandonTopic(code finding.Code, topic string) {
+	b.abandonSome(func(e *entry) bool { return e.code == code && e.mode == raised }, func(s subject) bool { return s.topic == topic })
+}
+
+// Supersede ends the observed findings with some codes that have the same subject as f, because f explains them better.
+func Supersede(b *Board, f finding.Finding, codes ...finding.Code) {
+	b.abandonSome(func(e *entry) bool { return slices.Contains(codes, e.code) && e.mode == observed },
+		func(s subject) bool { return s == subjectOf(f) })
+}
+
+func (b *Board) abandonSome(chosen func(*entry) bool, gone func(subject) bool) {
 	b.mu.Lock()
 	defer b.unlock()
-	chosen := func(e *entry) bool { return e.code == code && e.mode == raised }
 	for _, e := range b.entries {
 		e.abandoned = chosen(e)
 	}
-	b.remove(chosen, func(_ *entry, s subject) bool { return s.topic == topic })
+	b.remove(chosen, func(_ *entry, s subject) bool { return gone(s) })
 	for _, e := range b.entries {
 		e.abandoned = false // The findings that remain may yet be repaired.
 	}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/report/advice"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/words"
 )
@@ -159,9 +160,6 @@ func (b *Board) logCleared(e *entry) {
 	last := e.described()[0]
 	last.Message = e.message(last)
 	title := "Cleared: " + e.title
-	if e.abandoned {
-		title = "No longer tracked: " + e.title
-	}
 	attrs := []any{"code", string(e.code), "lasted", time.Since(e.since).Round(time.Second).String()}
 	if last.Topic != "" {
 		attrs = append(attrs, "topic", last.Topic)
@@ -173,6 +171,9 @@ func (b *Board) logCleared(e *entry) {
 		if repairOf(last) != "" {
 			attrs = append(attrs, "advice", last.Action, "repair", last.Command)
 		}
+	}
+	if e.abandoned {
+		title = "No longer tracked: " + e.title
 	}
 	b.write(slog.LevelInfo, title+".", attrs...)
 	b.remember(Event{Level: slog.LevelInfo, Code: e.code, Title: title, Detail: last.Text(), repair: repairOf(last)}, isPlainNote(last))
@@ -194,15 +195,15 @@ func attributes(f finding.Finding) []any {
 	for pair := range slices.Chunk(f.Attrs, 2) {
 		taken[pair[0]] = true
 	}
-	advice := f.Action
+	action := f.Action
 	if finding.Inspects(f) {
-		advice = Example{Action: f.Action, Command: f.Command}.Text()
+		action = Example{Action: f.Action, Command: f.Command}.Text()
 	}
 	help := ""
 	if finding.HasMoreRemedies(f.Code) {
-		help = finding.HelpCommand(f.Code)
+		help = advice.Help(string(f.Code))
 	}
-	for _, usual := range [][2]string{{"topic", f.Topic}, {"advice", advice}, {"repair", repairOf(f)}, {"help", help}} {
+	for _, usual := range [][2]string{{"topic", f.Topic}, {"advice", action}, {"repair", repairOf(f)}, {"help", help}} {
 		if key, value := usual[0], usual[1]; value != "" && !taken[key] {
 			attrs = append(attrs, key, value)
 		}

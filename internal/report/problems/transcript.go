@@ -18,7 +18,7 @@ import (
 
 // Transcript remembers what one output has said so far, so that it says nothing twice. Its zero value is ready for use.
 type Transcript struct {
-	explained map[string]string // the pipeline under which each cause was explained
+	explained map[string]string // the pipeline under which each cause was explained, and each first step was given
 	steps     []Example         // only their Action and Command are set
 	pointed   []finding.Code    // the codes for which it has named aggrun help
 	told      []finding.Code    // those of the problems and losses that it has described
@@ -43,11 +43,7 @@ func (t *Transcript) Describe(pipeline, where string, p Problem, others ...Examp
 	}
 
 	lines := []string{label + ": " + words.Line(cmp.Or(p.First().Message, p.Title))}
-	first := t.step(p.First())
-	if first == nil && p.First().Action != "" && slices.Contains(t.told, p.Code) {
-		first = t.Once("In pipeline " + pipeline + ", the next step is the same as above.")
-	}
-	lines = append(lines, first...)
+	lines = append(lines, t.firstStep(pipeline, p.First())...)
 	distinct := OnePerCause(p)
 	for _, e := range slices.Concat(distinct, others) {
 		more := t.step(e)
@@ -66,6 +62,19 @@ func (t *Transcript) Describe(pipeline, where string, p Problem, others ...Examp
 func (t *Transcript) Loss(code finding.Code, next Example) []string {
 	t.told = append(t.told, code)
 	return append(t.step(next), t.Pointer(code)...)
+}
+
+// firstStep is like step, but refers to the pipeline under which the step has been given, if that is another one.
+func (t *Transcript) firstStep(pipeline string, e Example) []string {
+	text := Example{Action: e.Action, Command: e.Command}.Text()
+	earlier, isGiven := t.explained[text]
+	if isGiven && earlier != pipeline {
+		return t.Once("The next step for pipeline " + pipeline + " is the same as for " + earlier + ".")
+	}
+	if text != "" {
+		t.explain(text, pipeline)
+	}
+	return t.step(e)
 }
 
 func (t *Transcript) explain(cause, pipeline string) {

@@ -30,7 +30,7 @@ func TestTranscriptSaysEachThingOnce(t *testing.T) {
   Check its producers.
   For other causes and remedies, run: aggrun help topic-silent
 warning[topic-silent]: Topic b is silent.
-  In pipeline b, the next step is the same as above.
+  The next step for pipeline b is the same as for a.
 warning[topic-silent]: Pipeline c has the same problem as a.
 warning[late-after-idle]: Topic a was idle.
   Wait for the producer. Then backfill:

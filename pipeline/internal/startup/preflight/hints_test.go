@@ -18,7 +18,7 @@ func TestSuggestedNamesFitTheirPlace(t *testing.T) {
 		{rest: "aggregates: {x: 'sum(items[1].qyt)'}", want: "did you mean items[1].qty?)"},
 		{rest: "aggregates: {x: 'sum(waev)'}", want: "did you mean wave[*]?)"},
 		{rest: "aggregates: {x: 'sum(a)'}", want: "such as `a[*].b`"},
-		{rest: "aggregates: {x: 'sum(items.parts.mass)'}", want: "did you mean items[*].parts[0].mass" + onlyFirst + ", so to read an array within another"},
+		{rest: "aggregates: {x: 'sum(items.parts.mass)'}", want: "(it is in an array within another one; to read all its elements, set within to items,"},
 		{source: "derive: {q: items.qty * 2}", rest: "aggregates: {x: sum(q)}", want: "did you mean items[0].qty" + onlyFirst},
 		{rest: "group_by: items.qty, aggregates: {x: sum(n)}", want: "did you mean items[0].qty" + onlyFirst},
 		{rest: "aggregates: {x: 'sum(items.qty ?? items[0].qty)'}"}, // Some producers write a single item without its array.

@@ -24,7 +24,7 @@ func (c *check) missingTopic(a *Topic, list kadm.TopicDetails) error {
 	if len(source.Topics) > 1 {
 		edit.Value = slices.Replace(slices.Clone(source.Topics), i, i+1, near)
 	}
-	return stopf(finding.TopicMissing, "", text+"; did you mean %s? If so, write %s", a.Name, near, c.plan.Spec.Advise(edit))
+	return stopf(finding.TopicMissing, "", text+"; did you mean %s? If so, write %s. Otherwise, create it", a.Name, near, c.plan.Spec.Advise(edit))
 }
 
 // didYouMean returns a question that names a topic which one of some names or globs nearly matches, or "".
