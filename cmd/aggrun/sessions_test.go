@@ -14,7 +14,7 @@ func TestEndToEndSessions(t *testing.T) {
 		!strings.Contains(o.stdout, "zone.") {
 		t.Errorf("plan does not warn of the late record:\n%s%s", o.stdout, o.stderr)
 	}
-	s.wantSaid(s.must("run", "-f", spec, "--until-end"), "grace: 17s")
+	s.wantSaid(s.must("run", "-f", spec, "--until-end"), "It was 11s late.")
 	s.wantTotal("out", `["b"] 10`, 4)
 
 	// Another group finds the session that was open, although it began before the sink's last result.

@@ -139,7 +139,8 @@ class Scenario:
             check(title in text and fault.named_in(text), f"{code} is named on the page {path}", text)
         for view, workers, flags in ("all", self.running(), []), ("pipeline", [worker], ["--pipeline", PIPELINE]):
             text = fleet.status(f"{code}-{view}", workers, *flags)
-            check(title in text and fault.named_in(text), f"{code} is named by aggrun status ({view})", text)
+            own_lines, pointer, _ = text.partition(f"[{code}]")[2].partition(f"aggrun help {code}")
+            check(pointer and fault.named_in(own_lines), f"{code} is named by aggrun status ({view})", text)
         lines = worker.logged("WARN|ERROR", code)
         check(any(map(fault.named_in, lines)), f"{code} is named in the log", lines)
 
