@@ -36,7 +36,9 @@ func FirstStep(code Code) string { return HelpFor(code).Remedies[0] }
 func HasMoreRemedies(code Code) bool { return len(HelpFor(code).Remedies) > 1 }
 
 // Pointer returns the line that sends the reader of a message to the rest of the explanation.
-func Pointer(code Code) string { return "For other causes and remedies, run: " + advice.Help(string(code)) }
+func Pointer(code Code) string {
+	return "For other causes and remedies, run: " + advice.Help(string(code))
+}
 
 // Names returns all codes as strings.
 func Names() (names []string) {

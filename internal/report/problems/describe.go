@@ -66,3 +66,13 @@ func (p Problem) Note() string {
 func (e Example) Text() string {
 	return finding.Finding{Message: e.Message, Action: e.Action, Command: e.Command}.Text()
 }
+
+// Lines returns the message, the action and the command as separate lines for a terminal.
+func (e Example) Lines() (lines []string) {
+	for _, text := range []string{e.Message, e.Action, e.Command} {
+		if text != "" {
+			lines = append(lines, words.Line(text))
+		}
+	}
+	return lines
+}

@@ -92,14 +92,11 @@ func (t *Transcript) step(e Example) []string {
 		return nil
 	}
 	t.steps = append(t.steps, step)
-	action := "  " + words.Line(e.Action)
-	switch {
-	case e.Command == "":
-		return []string{action}
-	case e.Action == "":
-		return []string{"    " + words.Line(e.Command)}
+	lines := step.Lines()
+	if len(lines) == 1 {
+		return []string{"  " + lines[0]}
 	}
-	return []string{strings.TrimSuffix(action, ".") + ":", "    " + words.Line(e.Command)}
+	return []string{"  " + strings.TrimSuffix(lines[0], ".") + ":", "    " + lines[1]}
 }
 
 // Pointer returns the line that names the help for a code, or nil if that has been given already.

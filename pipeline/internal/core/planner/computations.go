@@ -15,7 +15,7 @@ type Computation struct {
 	Spread *Spread                // as in Argument
 	Keys   []expression.Read      // what chooses the row of a lookup table
 
-	Operands []Operand // nil unless Expr adds or subtracts a name, and reads another number
+	operands []Operand // see Operands
 
 	IsFilter   bool
 	InResults  bool // an aggregate, a group, a series or unique takes its values as they are
@@ -29,7 +29,11 @@ type Operand struct {
 	IsAddend bool // it is added or subtracted, by itself or as a factor, so 0 is a likely default
 }
 
-// operandsOf returns the Operands of a Computation. slot is the function that the expression was compiled with.
+// Operands returns the numbers that a computation reads. It is nil unless one of them is added or subtracted, and there is
+// another one.
+func Operands(c Computation) []Operand { return c.operands }
+
+// operandsOf finds the operands of an expression. slot is the function that the expression was compiled with.
 func operandsOf(tree *expression.Tree, checked *expression.Checked, slot func(expression.Read) int) (all []Operand) {
 	addends := addendsOf(tree.Root(), false)
 	for _, r := range checked.Reads {
@@ -62,7 +66,7 @@ func addendsOf(part expression.Part, inSum bool) (names []string) {
 func (p Opened) Computations(s *Source) (all []Computation) {
 	keys := derivedReads(slices.Concat(s.Groups, s.Matches, s.Unique.by))
 	for _, in := range s.instances {
-		c := Computation{Path: s.Spec.Path + ".derive." + in.name, Expr: in.expr, Operands: in.operands}
+		c := Computation{Path: s.Spec.Path + ".derive." + in.name, Expr: in.expr, operands: in.operands}
 		if in.lookup != nil {
 			c = Computation{Path: in.lookup.Path, Keys: in.checked.Reads}
 		}
@@ -77,7 +81,7 @@ func (p Opened) Computations(s *Source) (all []Computation) {
 		in := p.Inputs[i]
 		apart := in.Text || in.ranks || tellsApart(in.Kinds)
 		if arg.Expr != nil {
-			all = append(all, Computation{Path: arg.at, Expr: arg.Expr, Spread: arg.Spread, Operands: arg.operands, InResults: true, TellsApart: apart})
+			all = append(all, Computation{Path: arg.at, Expr: arg.Expr, Spread: arg.Spread, operands: arg.operands, InResults: true, TellsApart: apart})
 		} else if j := s.ComputationOf(expression.Read{Name: arg.derived.name, Type: arg.derived.as}); j >= 0 {
 			all[j].InResults = true
 			all[j].TellsApart = all[j].TellsApart || apart
