@@ -92,7 +92,7 @@ func TestCommandForLateRecords(t *testing.T) {
 }
 
 func TestAdviceOnALongDelayNamesClocksAndZones(t *testing.T) {
-	f := func(settings string, delay time.Duration, want bool) {
+	f := func(settings string, delay time.Duration, wantClocks, wantGrace bool) {
 		t.Run(settings, virtually(func(t *testing.T) {
 			w := newWorld(t, 1, map[string]int32{"pumps": 1})
 			text := "pipelines: {p: {source: {topics: pumps, format: json}, operations: sum, " + settings + "}}"
@@ -104,15 +104,16 @@ func TestAdviceOnALongDelayNamesClocksAndZones(t *testing.T) {
 			w.putOne("pumps", time.Now().Add(-delay))
 			time.Sleep(time.Minute)
 			lost := w.monitor.Pipelines()[0].Losses
-			if len(lost) != 1 || strings.Contains(lost[0].Advice, "clock or time zone") != want {
+			if len(lost) != 1 || strings.Contains(lost[0].Advice, "clock or time zone") != wantClocks || strings.Contains(lost[0].Advice, "grace: ") != wantGrace {
 				t.Errorf("a delay of %v gives %+v", delay, lost)
 			}
 		}))
 	}
-	f("window: 1m", time.Hour, true)
-	f("window: {session: 10s}", time.Hour, true)
-	f("window: 1m, updates: {revise: 5m}", time.Hour, true)
-	f("window: 10s", 2*time.Minute, false)
+	f("window: 1m", time.Hour, true, false)
+	f("window: {session: 10s}", time.Hour, true, false)
+	f("window: 1m, updates: {revise: 5m}", time.Hour, true, false)
+	f("window: 10s", 2*time.Minute, false, true)
+	f("window: {size: 1m, grace: 20m}", 23*time.Minute, true, true)
 }
 
 // A backfill would count such duplicates, so this caution stays however few and however late they are.

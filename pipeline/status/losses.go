@@ -90,13 +90,15 @@ func lateAdvice(l *engine.Loss, s *spec.Pipeline) string {
 		cause = "The partition went quiet, and then received records that are older than the ones it already had. " +
 			"If they are duplicates from a replicator, no action is needed. "
 	}
+	cautions := strings.TrimSpace(cause + clocks)
 	if s.Updates.Revise > 0 { // A backfill would count duplicates and wrongly dated records, so the cautions stay.
-		cautions := strings.TrimSpace(cause + clocks)
 		return strings.TrimSpace(cautions + " The windows " + windowsOf(l) + " are not revised, because they ended more than " +
 			"updates.revise ago. To count these records, backfill their windows.")
 	}
-	if clocks != "" {
-		return cause + clocks
+	// The user has chosen the present grace period, so only the delay beyond it can rule out a longer one.
+	isFarBeyondGrace := l.Grace() == 0 || advice.CheckClocks(time.Duration(l.Grace())) != ""
+	if isFarBeyondGrace {
+		return cautions
 	}
 	if grace > time.Second {
 		grace = (grace + time.Second - 1).Truncate(time.Second)
@@ -112,7 +114,8 @@ func lateAdvice(l *engine.Loss, s *spec.Pipeline) string {
 	if l.Rows < 10 {
 		accepted = "records"
 	}
-	return fmt.Sprintf("%sTo accept %s that are this late, write %s. A longer grace period delays every result.", cause, accepted, settings)
+	return strings.TrimSpace(fmt.Sprintf("%s To accept %s that are this late, write %s. A longer grace period delays every result.",
+		cautions, accepted, settings))
 }
 
 // ClockAdvice says what to do about a producer whose clock is ahead.

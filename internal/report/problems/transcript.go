@@ -111,7 +111,8 @@ func (t *Transcript) Pointer(code finding.Code) []string {
 // Once returns a sentence as an indented line, or nil if it has been returned before.
 func (t *Transcript) Once(sentence string) []string { return t.step(Example{Action: sentence}) }
 
-// Covers reports whether the output has described a problem or a loss with the code of an event, and has given the event's repair if it has one.
+// Covers reports whether the output has described a problem or a loss with the code of an event, and has given the
+// event's repair if it has one.
 func (t *Transcript) Covers(e Event) bool {
 	hasRepair := e.repair == "" || slices.ContainsFunc(t.steps, func(s Example) bool { return s.Command == e.repair })
 	return e.Code != "" && slices.Contains(t.told, e.Code) && hasRepair
