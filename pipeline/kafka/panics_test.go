@@ -36,7 +36,7 @@ func timedPlan(t *testing.T, name string) *planner.Plan {
 
 func TestPanicStopsOnlyItsPipeline(t *testing.T) {
 	for goroutine, c := range map[string]struct{ line, frame string }{
-		"start":      {"No topic matches the source", "awaitTopics"},
+		"start":      {"will wait for one", "awaitTopics"},
 		"assignment": {"partitions assigned", "onAssigned"},
 		"reader":     {"decades in the past", "dispatch"},
 		"worker":     {"keeps records for only", "Step"},

@@ -39,8 +39,7 @@ func operandsOf(tree *expression.Tree, checked *expression.Checked, slot func(ex
 	for _, r := range checked.Reads {
 		isNumber := r.Type == expression.Number || r.Type == expression.Seconds
 		if isNumber && slot(r) != Absent {
-			isAddend := r.Type == expression.Number && slices.Contains(addends, r.Name) // 0 is no default for a time.
-			all = append(all, Operand{r, slot(r), isAddend})
+			all = append(all, Operand{r, slot(r), slices.Contains(addends, r.Name)})
 		}
 	}
 	givesNumbers := checked.Type == expression.Number || checked.Type == expression.Boolean
