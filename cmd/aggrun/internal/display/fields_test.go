@@ -14,10 +14,11 @@ import (
 	"github.com/aggrun/aggrun/spec"
 )
 
-func fieldsPlan(t *testing.T) *pipeline.Plan {
+const telemetrySpec = `pipelines: {p: {source: "telemetry.*", window: 1s, operations: [mean, min, max]}}`
+
+func planOf(t *testing.T, text string) *pipeline.Plan {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "spec.yaml")
-	text := `pipelines: {p: {source: "telemetry.*", window: 1s, operations: [mean, min, max]}}`
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -61,7 +62,7 @@ func fieldsScreen(t *testing.T, n int) (*fields, string) {
 	t.Helper()
 	var b bytes.Buffer
 	v := &screen{w: &b, colour: true, size: func() (int, int) { return 80, 24 }}
-	f := &fields{plan: fieldsPlan(t), screen: v}
+	f := &fields{plan: planOf(t, telemetrySpec), screen: v}
 	showFields(t, f, n)
 	return f, regexp.MustCompile(`\x1b\[[0-9]*m`).ReplaceAllString(b.String(), "")
 }
@@ -103,7 +104,7 @@ telemetry.dome     azimuth      00:01:01.5   61.00   60.00   62.00     10
 `
 	var b bytes.Buffer
 	noEnvironment := func(string) (string, bool) { return "", false }
-	showFields(t, LiveFields(&b, noEnvironment, fieldsPlan(t), time.Unix(63, 0)), 62)
+	showFields(t, LiveFields(&b, noEnvironment, planOf(t, telemetrySpec), time.Unix(63, 0)), 62)
 	if b.String() != want {
 		t.Errorf("got\n%swant\n%s", b.String(), want)
 	}

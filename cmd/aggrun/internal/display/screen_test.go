@@ -4,8 +4,6 @@ import (
 	"bytes"
 	"math"
 	"math/rand/v2"
-	"os"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -13,7 +11,6 @@ import (
 
 	"github.com/aggrun/aggrun/pipeline"
 	"github.com/aggrun/aggrun/pipeline/results"
-	"github.com/aggrun/aggrun/spec"
 )
 
 // The live table fits every terminal, whatever its size and the results are.
@@ -57,18 +54,7 @@ func TestNarrowScreenMarksItsCuts(t *testing.T) {
 }
 
 func TestScreenNamesSizes(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "spec.yaml")
-	if err := os.WriteFile(path, []byte("pipelines: {p: {source: a, window: 1s, rollups: [1mo], operations: [mean]}}"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	loaded, err := spec.Load([]string{path}, spec.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	plan, err := pipeline.Compile(loaded.Pipelines[0], pipeline.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
+	plan := planOf(t, "pipelines: {p: {source: a, window: 1s, rollups: [1mo], operations: [mean]}}")
 	v := &screen{plans: []*pipeline.Plan{plan}}
 	for sink, want := range map[string]string{"a-aggregated": "1s: a", "a-aggregated-1mo": "1mo: a"} {
 		if got := v.curve(&results.Record{Topic: sink, Key: "a"}).name; got != want {
