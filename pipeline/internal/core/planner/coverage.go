@@ -94,7 +94,7 @@ func (s *Source) leafName(path string) string {
 	if path = strings.TrimPrefix(path, base); !strings.Contains(path, "[") {
 		return path
 	}
-	return element.ReplaceAllString(strings.ReplaceAll(path, stream.Every, "[]"), "[]")
+	return anyIndex.ReplaceAllString(path, "[]")
 }
 
 // Add notes the leaves of a record or a schema. schema is nil for plain JSON.

@@ -190,9 +190,12 @@ func matchesText(glob, name string) bool {
 // stars reports whether a glob takes every name.
 func (sel selector) stars() bool { return strings.Trim(sel.text, "*.") == "" }
 
-// element matches the index of an array element. wave[3] is a path, though it could be a glob
-// too.
-var element = regexp.MustCompile(`\[[0-9]+\]`)
+var (
+	// element matches the index of an array element. wave[3] is a path, though it could be a glob too.
+	element = regexp.MustCompile(`\[[0-9]+\]`)
+	// anyIndex also matches the [*] that stands for all elements.
+	anyIndex = regexp.MustCompile(element.String() + "|" + regexp.QuoteMeta(stream.Every))
+)
 
 func isFieldGlob(name string) bool {
 	return stream.IsGlob(element.ReplaceAllString(name, ""))

@@ -2,7 +2,6 @@ package planner
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -12,9 +11,6 @@ import (
 // This file writes a suggested field so that it works where the spec has the wrong name. Schemas give paths such as
 // items[0].qty and readings.rel-hum. In an aggregate, the first would silently read only one element, and the second
 // would be a subtraction, so the hints there are items[*].qty and readings["rel-hum"].
-
-// anyIndex matches what selects one element of an array, or all of them.
-var anyIndex = regexp.MustCompile(`\[([0-9]+|\*)\]`)
 
 // InExpression returns how an expression of a source names the field at a path.
 func InExpression(s *Source, path string) string {
