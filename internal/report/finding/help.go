@@ -20,7 +20,7 @@ type Help struct {
 // HelpFor returns the explanation of a code, which is empty for an unknown one.
 func HelpFor(code Code) Help {
 	kind, _ := Lookup(code)
-	help := Help{Title: kind.Title, Meaning: kind.Meaning, Remedies: strings.Split(kind.Action, "\n")}
+	help := Help{Title: kind.Title, Meaning: kind.Meaning, Remedies: remedies(code)}
 	for _, w := range slices.Concat(warningsFromRecords, warningsFromStarts) {
 		if w.code == code {
 			help.OnResult = append(help.OnResult, w.why+" "+w.action)
@@ -29,11 +29,17 @@ func HelpFor(code Code) Help {
 	return help
 }
 
+// remedies returns the lines of a code's action, which are at least one.
+func remedies(code Code) []string {
+	kind, _ := Lookup(code)
+	return strings.Split(kind.Action, "\n")
+}
+
 // FirstStep returns the likeliest remedy for a code.
-func FirstStep(code Code) string { return HelpFor(code).Remedies[0] }
+func FirstStep(code Code) string { return remedies(code)[0] }
 
 // HasMoreRemedies reports whether the help for a code has remedies that its messages leave out.
-func HasMoreRemedies(code Code) bool { return len(HelpFor(code).Remedies) > 1 }
+func HasMoreRemedies(code Code) bool { return len(remedies(code)) > 1 }
 
 // Pointer returns the line that sends the reader of a message to the rest of the explanation.
 func Pointer(code Code) string {

@@ -18,10 +18,26 @@ import (
 
 // Transcript remembers what one output has said so far, so that it says nothing twice. Its zero value is ready for use.
 type Transcript struct {
-	explained map[string]string // the pipeline under which each cause was explained, and each first step was given
-	steps     []Example         // only their Action and Command are set
-	pointed   []finding.Code    // the codes for which it has named aggrun help
-	told      []finding.Code    // those of the problems and losses that it has described
+	causes     firstSaid
+	firstSteps firstSaid
+	steps      []Example      // only their Action and Command are set
+	pointed    []finding.Code // the codes for which it has named aggrun help
+	told       []finding.Code // those of the problems and losses that it has described
+}
+
+// firstSaid has the pipeline under which each text was first said.
+type firstSaid map[string]string
+
+// note records that a text is said under a pipeline. It returns the other pipeline that had the text first, if any.
+func (s *firstSaid) note(text, pipeline string) (earlier string, isRepeat bool) {
+	if earlier, isSaid := (*s)[text]; isSaid || text == "" {
+		return earlier, isSaid && earlier != pipeline
+	}
+	if *s == nil {
+		*s = firstSaid{}
+	}
+	(*s)[text] = pipeline
+	return "", false
 }
 
 // Describe returns the lines about a problem of a pipeline. where follows the code, as in " at worker-1:9090". others
@@ -35,11 +51,8 @@ func (t *Transcript) Describe(pipeline, where string, p Problem, others ...Examp
 	if len(p.Examples) == 1 {
 		cause = cmp.Or(cause, p.First().Text())
 	}
-	if earlier, isExplained := t.explained[cause]; isExplained && earlier != pipeline {
+	if earlier, isRepeat := t.causes.note(cause, pipeline); isRepeat {
 		return []string{label + ": Pipeline " + words.Line(pipeline) + " has the same problem as " + words.Line(earlier) + "."}
-	}
-	if cause != "" {
-		t.explain(cause, pipeline)
 	}
 
 	lines := []string{label + ": " + words.Line(cmp.Or(p.First().Message, p.Title))}
@@ -67,21 +80,10 @@ func (t *Transcript) Loss(code finding.Code, next Example) []string {
 // firstStep is like step, but refers to the pipeline under which the step has been given, if that is another one.
 func (t *Transcript) firstStep(pipeline string, e Example) []string {
 	text := Example{Action: e.Action, Command: e.Command}.Text()
-	earlier, isGiven := t.explained[text]
-	if isGiven && earlier != pipeline {
+	if earlier, isRepeat := t.firstSteps.note(text, pipeline); isRepeat {
 		return t.Once("The next step for pipeline " + pipeline + " is the same as for " + earlier + ".")
 	}
-	if text != "" {
-		t.explain(text, pipeline)
-	}
 	return t.step(e)
-}
-
-func (t *Transcript) explain(cause, pipeline string) {
-	if t.explained == nil {
-		t.explained = map[string]string{}
-	}
-	t.explained[cause] = pipeline
 }
 
 // step returns the action and the command of an example, or nil if they have been given already. An action is repeated
