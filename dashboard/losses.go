@@ -49,10 +49,7 @@ func lossVerdict(p *status.Pipeline, l *status.Loss, recent pipeline.Fates) (v V
 		unit = "recent record"
 	}
 	read = max(read, lost, 1)
-	more := problems.Example{Message: sentence(l.What), Action: l.Advice, Command: l.Command}
-	if l.Command == "" && l.Repair != nil {
-		more.Command = l.Repair.Command
-	}
+	more := problems.Example{Message: sentence(l.What), Action: l.Advice, Command: l.NextCommand()}
 	text := fmt.Sprintf("%d%s%% of the %ss are missing from the results", 100*lost/read, thin, unit)
 	level := problems.JudgeLoss(lost, lost, float64(lost)/float64(read), l.Example.Late && l.Repair == nil)
 	return Verdict{Waits, text, more.Text()}, level >= problems.LargeLoss

@@ -184,13 +184,11 @@ func (d *Detail) lost(s *standing, now time.Time) {
 			dashboard.Seconds(now.Sub(l.Last)), l.Example.Partition.Topic, l.Example.Partition.ID, dashboard.Digits(l.Example.Offset))
 		lost := Lost{Count: dashboard.Digits(l.Records), Text: words.Capital(l.What), code: l.Code}
 		// A problem covers only its own episode, so the command for all losses is shown as well if it is another one.
-		isExplained := slices.ContainsFunc(s.Problems, func(p status.Problem) bool { return p.Code == l.Code && p.First().Command == l.Command })
+		command := l.NextCommand()
+		isExplained := slices.ContainsFunc(s.Problems, func(p status.Problem) bool { return p.Code == l.Code && p.First().Command == command })
 		if !isExplained {
 			lost.More = l.Advice
-			lost.Repair = l.Command
-		}
-		if l.Command == "" && l.Repair != nil {
-			lost.Repair = l.Repair.Command
+			lost.Repair = command
 		}
 		if !isExplained && l.Example.Reason != "" {
 			example += ": " + l.Example.Reason
