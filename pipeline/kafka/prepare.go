@@ -180,7 +180,8 @@ func (r *run) awaitTopics(ctx context.Context, report *preflight.Report) error {
 	case r.cfg.UntilEnd:
 		return errNoTopic
 	case err == nil:
-		r.awaitsFirstTopic(report)
+		r.watch.waits(errNoTopicYet)
+		r.watch.pauses(report.NoTopic)
 	default:
 		r.problems.Clear(finding.NoTopic)
 	}
@@ -193,20 +194,6 @@ var (
 	errNoTopic    = stream.Stopf("no topic matches the source, and --until-end does not wait for topics to be created")
 	errNoTopicYet = errors.New("no topic matches the source yet, and matching topics will be read as soon as they are created")
 )
-
-// awaitsFirstTopic reports that no topic matches the source. That is no problem if another pipeline will create it.
-func (r *run) awaitsFirstTopic(report *preflight.Report) {
-	r.watch.waits(errNoTopicYet)
-	f := finding.Problem(finding.NoTopic, "No topic matches the source yet, so the pipeline is waiting for one to be created.")
-	if report.Follows {
-		f.Severity = finding.Note
-	}
-	// The check has compared the pattern with the topics that exist, and may have found a typo.
-	if i := slices.IndexFunc(report.Findings, func(found finding.Finding) bool { return found.Code == finding.NoTopic }); i >= 0 {
-		f.Message = report.Findings[i].Message
-	}
-	r.watch.pauses(f)
-}
 
 // errUsable ends an attempt when an excluded topic has become usable again, but can only be added by a new start.
 var errUsable = errors.New("a source topic can be used again, so the pipeline restarts to include it")

@@ -27,6 +27,9 @@ type Report struct {
 	Filtering bool  // it replaces another version, and its where leaves out every recent record of a source
 	Follows   bool  // every topic that the plan names is written by another plan
 
+	// NoTopic is set if a start finds no topic at all. It is also among Findings, unless Follows explains it.
+	NoTopic finding.Finding
+
 	State   string // the state topic, if the pipeline cannot run without it
 	Origin  checkpoint.Origin
 	First   bool            // the group has committed nothing

@@ -36,12 +36,23 @@ func (c *check) findTopics(ctx context.Context) (kadm.TopicDetails, error) {
 	slices.SortFunc(found, func(a, b *Topic) int { return cmp.Compare(a.Name, b.Name) })
 	c.report.Topics = append(c.unlisted(ctx, list), withoutOutputs(ctx, c, found, list)...)
 	c.report.Follows = c.onlyFollows()
-	if len(c.report.Topics) == 0 && c.Running == nil && !c.report.Follows {
-		ending := cmp.Or(didYouMean(c.plan.Spec.Sources[0].Topics, list), ".")
-		c.find(c.topicsPath(0), finding.New(finding.NoTopic, "No topic matches the source yet, so the pipeline will "+
-			"wait for one. Check the spelling%s", ending))
+	if len(c.report.Topics) == 0 && c.Running == nil {
+		c.noTopic(list)
 	}
 	return list, nil
+}
+
+// noTopic reports that no topic matches the source. That is no problem if another pipeline will create it.
+func (c *check) noTopic(list kadm.TopicDetails) {
+	const waits = "No topic matches the source yet, so the pipeline will wait for one."
+	if c.report.Follows {
+		c.report.NoTopic = finding.New(finding.NoTopic, waits)
+		c.report.NoTopic.Severity = finding.Note
+		return
+	}
+	ending := cmp.Or(didYouMean(c.plan.Spec.Sources[0].Topics, list), ".")
+	c.report.NoTopic = finding.New(finding.NoTopic, waits+" Check the spelling%s", ending)
+	c.find(c.topicsPath(0), c.report.NoTopic)
 }
 
 func (c *check) newTopic(d kadm.TopicDetail) *Topic {
