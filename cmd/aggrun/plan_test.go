@@ -234,6 +234,12 @@ func TestEndToEndPlanOfDeletedSink(t *testing.T) {
 		return strings.Contains(s.run("plan", "-f", deployed).stdout, "until you create the topic")
 	})
 	s.checkPlan("deleted", "sink-missing", "-f", deployed)
+
+	s.CreateTopic(t, "stats", 1)
+	testcluster.Eventually(t, func() bool {
+		return strings.Contains(s.run("plan", "-f", deployed).stdout, "deleted and created again")
+	})
+	s.checkPlan("created again", "sink-changed", "-f", deployed)
 }
 
 // TestEndToEndPlanStandingWarnings checks that the warnings of a deployed spec do not fail harmless changes.

@@ -57,10 +57,10 @@ func (d *deployed) nameChanges(v *version, hashes ...string) []string {
 	return checkpoint.NameChanges(new(d.inItsOrder(v.Spec)), d.fingerprint, hashes)
 }
 
-// checkNewSinks finds topics that were committed with another sink, or whose sink has been deleted. Commits of the first
-// releases do not have the sink's name; then a change shows only if the sink has never had a result.
+// checkNewSinks finds topics that were committed with another sink, or whose sink has been deleted or created again.
+// Commits of the first releases do not have the sink's name; then a change shows only if the sink has never had a result.
 func (c *change) checkNewSinks(d *deployed) {
-	var moved, deleted []*topic
+	var moved, deleted, emptied []*topic
 	for _, t := range c.next.topics {
 		sink := c.next.sinkOf(t)
 		k, committed := d.commits[t.name]
@@ -68,11 +68,14 @@ func (c *change) checkNewSinks(d *deployed) {
 		renamed := slices.Contains(checkpoint.SettingsOf(c.next.Spec).Changed(k.Settings), specfields.HashSink)
 		hasSameName := !renamed && namesSameTopics(k.Settings, c.next) // A regex can be a part of the name.
 		switch {
-		case !committed || t.refused || hasSameName && exists:
-		case hasSameName:
-			deleted = append(deleted, t)
-		case !exists || renamed || d.empty[sink] && d.isOf(c.next) && c.next.hasResultsThrough(sink, k):
+		case !committed || t.refused:
+		case exists && !renamed && !(d.empty[sink] && d.isOf(c.next) && c.next.hasResultsThrough(sink, k)):
+		case !hasSameName:
 			moved = append(moved, t)
+		case exists:
+			emptied = append(emptied, t)
+		default:
+			deleted = append(deleted, t)
 		}
 	}
 	if sinks := c.next.sinksOf(deleted); len(sinks) > 0 {
@@ -87,6 +90,11 @@ func (c *change) checkNewSinks(d *deployed) {
 		c.detail("sink", "now %s", sinks)
 		c.report(finding.New(finding.SinkChanged, "Pipeline %s will write to %s from now on. Switch its consumers to the new topic. "+
 			"Earlier results are not copied.", c.name(), sinks), "sink.topic")
+	}
+	if sinks := c.next.sinksOf(emptied); len(sinks) > 0 {
+		c.report(finding.New(finding.SinkChanged, "Pipeline %s has committed results, but %s %s never had a record, as when a "+
+			"topic is deleted and created again. Earlier results come back only with a backfill.",
+			c.name(), list(sinks), words.Choose(len(sinks), "has", "have")), "sink.topic")
 	}
 }
 
