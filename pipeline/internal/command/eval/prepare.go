@@ -29,9 +29,7 @@ func (r *run) prepare(all []*planner.Plan) (err error) {
 	}
 	readers := slices.DeleteFunc(slices.Clone(plans), func(p *planner.Plan) bool { return !p.Matches(r.Topic, all) })
 	if len(readers) == 0 {
-		names, patterns := producer.Inputs(plans)
-		return fmt.Errorf("--topic: no pipeline reads %s%s (the source topics are %s)",
-			r.Topic, planner.DidYouMean(r.Topic, names), strings.Join(append(names, patterns...), ", "))
+		return r.errNoReader(plans)
 	}
 	if err := r.open(readers); err != nil {
 		return err
@@ -67,10 +65,7 @@ func (r *run) choose(plans []*planner.Plan) ([]*planner.Plan, error) {
 	if r.Only != "" {
 		plans = producer.Upstream(plans[slices.IndexFunc(plans, func(p *planner.Plan) bool { return p.Spec.Name == r.Only })], plans)
 	}
-	names, patterns := producer.Inputs(plans)
-	names = slices.DeleteFunc(names, func(name string) bool { // those of window.from are in --spans
-		return !slices.ContainsFunc(plans, func(p *planner.Plan) bool { return slices.Contains(p.Exact(), name) })
-	})
+	names, patterns := sourceTopics(plans)
 	switch possible := append(names, patterns...); {
 	case r.Topic != "":
 	case len(possible) != 1:
@@ -85,6 +80,26 @@ func (r *run) choose(plans []*planner.Plan) ([]*planner.Plan, error) {
 		}
 	}
 	return plans, nil
+}
+
+// sourceTopics returns the topics that the input may belong to. Those of window.from are left out, because --spans has
+// their records.
+func sourceTopics(plans []*planner.Plan) (names, patterns []string) {
+	names, patterns = producer.Inputs(plans)
+	names = slices.DeleteFunc(names, func(name string) bool {
+		return !slices.ContainsFunc(plans, func(p *planner.Plan) bool { return slices.Contains(p.Exact(), name) })
+	})
+	return names, patterns
+}
+
+// errNoReader explains that the topic of --topic is no source of the plans.
+func (r *run) errNoReader(plans []*planner.Plan) error {
+	if slices.ContainsFunc(plans, func(p *planner.Plan) bool { return planner.Open(p).Declares(r.Topic) }) {
+		return fmt.Errorf("--topic: %s is the topic of window.from, so pass the file with its records to --spans", r.Topic)
+	}
+	names, patterns := sourceTopics(plans)
+	return fmt.Errorf("--topic: no pipeline reads %s%s (the source topics are %s)",
+		r.Topic, planner.DidYouMean(r.Topic, names), strings.Join(append(names, patterns...), ", "))
 }
 
 var wildcard = regexp.MustCompile(`\.[*+]|[*?]|\[0-9\]\+?`)
