@@ -82,9 +82,9 @@ func (f *failure) warning(p spec.Pipeline) finding.Finding {
 	case f.how >= windows.FailsAsMistyped:
 		why = "field " + f.Doubtful[f.how-windows.FailsAsMistyped].Path + " has the wrong type"
 	}
-	return finding.New(finding.UnexpectedValues, "The expectation `%s` has failed for %s, most recently in record %s, where %s.",
+	return finding.New(finding.UnexpectedValues, "The expectation `%s` has failed for %s, most recently in record %s, where %s. "+
+		"Such rows are counted as usual, and their results carry the warning unexpected-values.",
 		words.Line(f.Text), words.Plural(f.rows, "row"), f.last, why).
-		Do("Look at that record, and fix its producer or the spec. Such rows are counted as usual, and their results "+
-			"carry the warning unexpected-values.").
+		Do("Look at that record, and fix its producer or the spec.").
 		At(p, f.Path).Keyed(f.Path, f.how).In(f.Path).With("condition", f.Text, "position", f.last.String())
 }
