@@ -60,14 +60,19 @@ func (s *Source) hint(n fieldReference, path string) string {
 		return ""
 	case len(anyIndex.FindAllString(path, -1)) <= len(n.indices()):
 	case n.inAggregate(): // It can read only one array with [*], so any path would leave out elements.
-		outer, _, _ := strings.Cut(path, "[")
 		return fmt.Sprintf(" (it is in an array within another one; to read all its elements, set within to %s, "+
-			"after which each element is a row, and the record's own fields need the prefix $record)", outer)
+			"after which each element is a row, and the record's own fields need the prefix $record)", s.outerArray(path))
 	default:
 		return fmt.Sprintf(" (did you mean %s? [0] is only the first element, but an aggregate can read a whole array with [*])",
 			s.nameAt(n, path))
 	}
 	return fmt.Sprintf(" (did you mean %s?)", s.nameAt(n, path))
+}
+
+// outerArray returns the array around the innermost one of a path, as within has to name it.
+func (s *Source) outerArray(path string) string {
+	indices := anyIndex.FindAllStringIndex(path, -1)
+	return s.inRecord(withoutIndices(path[:indices[len(indices)-2][0]]))
 }
 
 // throughArray returns the known path that n would be if it had an index, as items[0].qty is for items.qty, or "".

@@ -36,6 +36,13 @@ func TestSuggestedNamesFitTheirPlace(t *testing.T) {
 	}
 }
 
+// An aggregate reads one array with [*], so within has to be the array around it, named from the record.
+func TestSuggestedWithinIsTheWholePath(t *testing.T) {
+	nested := brokersInMemory{record: `{"a":[{"n":1,"b":[{"c":[{"m":1},{"m":2}]}]}]}`}
+	checkWarnings(t, "format: json", "aggregates: {x: 'sum(a.b.c.m)'}", nested, "set within to a.b,")
+	checkWarnings(t, "format: json, within: a", "aggregates: {x: 'sum(b.c.m)'}", nested, "set within to a.b,")
+}
+
 func TestSuggestedNamesInOtherFormats(t *testing.T) {
 	const order = `{"type":"record","name":"Order","fields":[{"name":"items","type":{"type":"array","items":
 		{"type":"record","name":"Item","fields":[{"name":"qty","type":"int"}]}}}]}`
