@@ -18,27 +18,14 @@ import (
 
 // Transcript remembers what one output has said so far, so that it says nothing twice. Its zero value is ready for use.
 type Transcript struct {
-	causes     firstSaid
-	firstSteps firstSaid
-	steps      []Example      // only their Action and Command are set
-	pointed    []finding.Code // the codes for which it has named aggrun help
-	told       []finding.Code // those of the problems and losses that it has described
+	explained map[string]string // the pipeline under which each cause was explained
+	steps     []givenStep
+	pointed   []finding.Code // the codes for which it has named aggrun help
+	told      []finding.Code // those of the problems and losses that it has described
 }
 
-// firstSaid has the pipeline under which each text was first said.
-type firstSaid map[string]string
-
-// note records that a text is said under a pipeline. It returns the other pipeline that had the text first, if any.
-func (s *firstSaid) note(text, pipeline string) (earlier string, isRepeat bool) {
-	if earlier, isSaid := (*s)[text]; isSaid || text == "" {
-		return earlier, isSaid && earlier != pipeline
-	}
-	if *s == nil {
-		*s = firstSaid{}
-	}
-	(*s)[text] = pipeline
-	return "", false
-}
+// givenStep is a step that the output has given. pipeline is empty if the step did not belong to a problem.
+type givenStep struct{ action, command, pipeline string }
 
 // Describe returns the lines about a problem of a pipeline. where follows the code, as in " at worker-1:9090". others
 // are the examples of other workers, which are shown if they have a step of their own.
@@ -51,15 +38,18 @@ func (t *Transcript) Describe(pipeline, where string, p Problem, others ...Examp
 	if len(p.Examples) == 1 {
 		cause = cmp.Or(cause, p.First().Text())
 	}
-	if earlier, isRepeat := t.causes.note(cause, pipeline); isRepeat {
+	if earlier, isExplained := t.explained[cause]; isExplained && earlier != pipeline {
 		return []string{label + ": Pipeline " + words.Line(pipeline) + " has the same problem as " + words.Line(earlier) + "."}
+	}
+	if cause != "" {
+		t.explain(cause, pipeline)
 	}
 
 	lines := []string{label + ": " + words.Line(cmp.Or(p.First().Message, p.Title))}
-	lines = append(lines, t.firstStep(pipeline, p.First())...)
+	lines = append(lines, t.firstStep(pipeline, p)...)
 	distinct := OnePerCause(p)
 	for _, e := range slices.Concat(distinct, others) {
-		more := t.step(e)
+		more := t.step(pipeline, e)
 		isNews := e.Message != p.First().Message && (more != nil || slices.Contains(distinct, e))
 		if isNews {
 			more = slices.Insert(more, 0, "  "+words.Line(e.Message))
@@ -74,27 +64,42 @@ func (t *Transcript) Describe(pipeline, where string, p Problem, others ...Examp
 // Loss returns the lines that follow the count of some lost records.
 func (t *Transcript) Loss(code finding.Code, next Example) []string {
 	t.told = append(t.told, code)
-	return append(t.step(next), t.Pointer(code)...)
+	return append(t.step("", next), t.Pointer(code)...)
+}
+
+func (t *Transcript) explain(cause, pipeline string) {
+	if t.explained == nil {
+		t.explained = map[string]string{}
+	}
+	t.explained[cause] = pipeline
 }
 
 // firstStep is like step, but refers to the pipeline under which the step has been given, if that is another one.
-func (t *Transcript) firstStep(pipeline string, e Example) []string {
-	text := Example{Action: e.Action, Command: e.Command}.Text()
-	if earlier, isRepeat := t.firstSteps.note(text, pipeline); isRepeat {
-		return t.Once("The next step for pipeline " + pipeline + " is the same as for " + earlier + ".")
+func (t *Transcript) firstStep(pipeline string, p Problem) []string {
+	if earlier, _ := t.given(p.First()); earlier != "" && earlier != pipeline {
+		return t.Once("For " + string(p.Code) + ", pipeline " + pipeline + " has the same next step as " + earlier + ".")
 	}
-	return t.step(e)
+	return t.step(pipeline, p.First())
+}
+
+// given reports whether the step of an example has been given, and under which pipeline.
+func (t *Transcript) given(e Example) (pipeline string, isGiven bool) {
+	for _, s := range t.steps {
+		if s.action == e.Action && s.command == e.Command {
+			return s.pipeline, true
+		}
+	}
+	return "", false
 }
 
 // step returns the action and the command of an example, or nil if they have been given already. An action is repeated
 // with a new command, because it may hold a caution. The command has a line of its own, for copying.
-func (t *Transcript) step(e Example) []string {
-	step := Example{Action: e.Action, Command: e.Command}
-	if step == (Example{}) || slices.Contains(t.steps, step) {
+func (t *Transcript) step(pipeline string, e Example) []string {
+	if _, isGiven := t.given(e); isGiven || e.Action+e.Command == "" {
 		return nil
 	}
-	t.steps = append(t.steps, step)
-	lines := step.Lines()
+	t.steps = append(t.steps, givenStep{e.Action, e.Command, pipeline})
+	lines := Example{Action: e.Action, Command: e.Command}.Lines()
 	if len(lines) == 1 {
 		return []string{"  " + lines[0]}
 	}
@@ -111,11 +116,11 @@ func (t *Transcript) Pointer(code finding.Code) []string {
 }
 
 // Once returns a sentence as an indented line, or nil if it has been returned before.
-func (t *Transcript) Once(sentence string) []string { return t.step(Example{Action: sentence}) }
+func (t *Transcript) Once(sentence string) []string { return t.step("", Example{Action: sentence}) }
 
 // Covers reports whether the output has described a problem or a loss with the code of an event, and has given the
 // event's repair if it has one.
 func (t *Transcript) Covers(e Event) bool {
-	hasRepair := e.repair == "" || slices.ContainsFunc(t.steps, func(s Example) bool { return s.Command == e.repair })
+	hasRepair := e.repair == "" || slices.ContainsFunc(t.steps, func(s givenStep) bool { return s.command == e.repair })
 	return e.Code != "" && slices.Contains(t.told, e.Code) && hasRepair
 }

@@ -7,10 +7,30 @@ import (
 	"github.com/aggrun/aggrun/internal/report/finding"
 )
 
-func TestTranscriptSaysEachThingOnce(t *testing.T) {
-	problem := func(code finding.Code, message, action, command string) Problem {
-		return Problem{Code: code, Severity: finding.Warning, Count: 1, Examples: []Example{{Message: message, Action: action, Command: command}}}
+func problem(code finding.Code, message, action, command string) Problem {
+	return Problem{Code: code, Severity: finding.Warning, Count: 1, Examples: []Example{{Message: message, Action: action, Command: command}}}
+}
+
+// Each problem of another pipeline refers to its step, even if that was not the first step of its own problem.
+func TestTranscriptRefersToEachStep(t *testing.T) {
+	var said Transcript
+	ofTwoCauses := problem(finding.SinkBlocked, "Sink a1 is full.", "Make room.", "")
+	ofTwoCauses.Examples = append(ofTwoCauses.Examples, Example{Message: "Sink a2 is denied.", Action: "Add the ACL.", Cause: "denied"})
+	said.Describe("a", "", ofTwoCauses)
+	said.Describe("a", "", problem(finding.TopicSilent, "Topic a is silent.", "Check its producers.", ""))
+
+	got := said.Describe("b", "", problem(finding.SinkBlocked, "Sink b is denied.", "Add the ACL.", ""))
+	got = append(got, said.Describe("b", "", problem(finding.TopicSilent, "Topic b is silent.", "Check its producers.", ""))...)
+	const want = `warning[sink-blocked]: Sink b is denied.
+  For sink-blocked, pipeline b has the same next step as a.
+warning[topic-silent]: Topic b is silent.
+  For topic-silent, pipeline b has the same next step as a.`
+	if text := strings.Join(got, "\n"); text != want {
+		t.Errorf("got:\n%s\nwant:\n%s", text, want)
 	}
+}
+
+func TestTranscriptSaysEachThingOnce(t *testing.T) {
 	var said Transcript
 	var got []string
 	for _, p := range []struct {
@@ -30,7 +50,7 @@ func TestTranscriptSaysEachThingOnce(t *testing.T) {
   Check its producers.
   For other causes and remedies, run: aggrun help topic-silent
 warning[topic-silent]: Topic b is silent.
-  The next step for pipeline b is the same as for a.
+  For topic-silent, pipeline b has the same next step as a.
 warning[topic-silent]: Pipeline c has the same problem as a.
 warning[late-after-idle]: Topic a was idle.
   Wait for the producer. Then backfill:
