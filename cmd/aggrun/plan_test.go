@@ -234,6 +234,9 @@ func TestEndToEndPlanOfDeletedSink(t *testing.T) {
 		return strings.Contains(s.run("plan", "-f", deployed).stdout, "until you create the topic")
 	})
 	s.checkPlan("deleted", "sink-missing", "-f", deployed)
+	s.fillAvro(s.CreateTopic(t, "mount", 1), 1, 5*time.Minute)
+	grown := s.spec(`pipelines: {p: {source: {topics: [MY-dome, MY-mount]}, window: 1s, operations: [min], sink: MY-stats}}`)
+	s.checkPlan("deleted, with another source topic", "sink-missing topics-added", "-f", grown)
 
 	s.CreateTopic(t, "stats", 1)
 	testcluster.Eventually(t, func() bool {

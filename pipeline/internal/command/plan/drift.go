@@ -66,11 +66,10 @@ func (c *change) checkNewSinks(d *deployed) {
 		k, committed := d.commits[t.name]
 		_, exists := c.next.existing[sink]
 		renamed := slices.Contains(checkpoint.SettingsOf(c.next.Spec).Changed(k.Settings), specfields.HashSink)
-		hasSameName := !renamed && namesSameTopics(k.Settings, c.next) // A regex can be a part of the name.
 		switch {
 		case !committed || t.refused:
 		case exists && !renamed && !(d.empty[sink] && d.isOf(c.next) && c.next.hasResultsThrough(sink, k)):
-		case !hasSameName:
+		case renamed || c.next.mayRenameSinks(k.Settings):
 			moved = append(moved, t)
 		case exists:
 			emptied = append(emptied, t)
@@ -96,6 +95,13 @@ func (c *change) checkNewSinks(d *deployed) {
 			"topic is deleted and created again. Earlier results come back only with a backfill.",
 			c.name(), list(sinks), words.Choose(len(sinks), "has", "have")), "sink.topic")
 	}
+}
+
+// mayRenameSinks reports whether a sink may have had another name under some committed settings, although they show no
+// change of sink.topic.
+func (v *version) mayRenameSinks(old checkpoint.Settings) bool {
+	hasCaptures := stream.Captures.MatchString(v.Spec.Sink.Topic)
+	return old == checkpoint.Settings{} || hasCaptures && !namesSameTopics(old, v)
 }
 
 // hasResultsThrough reports whether recent records give results of windows that are committed as written.
