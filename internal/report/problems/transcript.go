@@ -24,8 +24,14 @@ type Transcript struct {
 	told      []finding.Code // those of the problems and losses that it has described
 }
 
-// givenStep is a step that the output has given. pipeline is empty if the step did not belong to a problem.
-type givenStep struct{ action, command, pipeline string }
+// givenStep is a step that the output has given, or has referred to.
+type givenStep struct {
+	action, command string
+	pipeline        string       // empty unless the step belongs to a problem
+	firstFor        finding.Code // set if it is that problem's first step
+}
+
+func (s givenStep) isOf(e Example) bool { return s.action == e.Action && s.command == e.Command }
 
 // Describe returns the lines about a problem of a pipeline. where follows the code, as in " at worker-1:9090". others
 // are the examples of other workers, which are shown if they have a step of their own.
@@ -74,31 +80,30 @@ func (t *Transcript) explain(cause, pipeline string) {
 	t.explained[cause] = pipeline
 }
 
-// firstStep is like step, but refers to the pipeline under which the step has been given, if that is another one.
+// firstStep is like step, but refers to an earlier pipeline whose problem with the same code has the same first step.
+// Only such a reference cannot be mistaken, so any other step is repeated for each pipeline that needs it.
 func (t *Transcript) firstStep(pipeline string, p Problem) []string {
-	if earlier, _ := t.given(p.First()); earlier != "" && earlier != pipeline {
-		return t.Once("For " + string(p.Code) + ", pipeline " + pipeline + " has the same next step as " + earlier + ".")
-	}
-	return t.step(pipeline, p.First())
-}
-
-// given reports whether the step of an example has been given, and under which pipeline.
-func (t *Transcript) given(e Example) (pipeline string, isGiven bool) {
-	for _, s := range t.steps {
-		if s.action == e.Action && s.command == e.Command {
-			return s.pipeline, true
-		}
-	}
-	return "", false
-}
-
-// step returns the action and the command of an example, or nil if they have been given already. An action is repeated
-// with a new command, because it may hold a caution. The command has a line of its own, for copying.
-func (t *Transcript) step(pipeline string, e Example) []string {
-	if _, isGiven := t.given(e); isGiven || e.Action+e.Command == "" {
+	lines := t.step(pipeline, p.First())
+	if lines == nil {
 		return nil
 	}
-	t.steps = append(t.steps, givenStep{e.Action, e.Command, pipeline})
+	earlier := slices.IndexFunc(t.steps, func(s givenStep) bool { return s.firstFor == p.Code && s.isOf(p.First()) })
+	t.steps[len(t.steps)-1].firstFor = p.Code
+	if earlier < 0 {
+		return lines
+	}
+	return t.Once("For " + string(p.Code) + ", pipeline " + pipeline + " has the same next step as " + t.steps[earlier].pipeline + ".")
+}
+
+// step returns the action and the command of an example, or nil if they have been given already under this pipeline. If
+// pipeline is empty, any pipeline counts. An action is repeated with a new command, because it may hold a caution. The
+// command has a line of its own, for copying.
+func (t *Transcript) step(pipeline string, e Example) []string {
+	isGiven := slices.ContainsFunc(t.steps, func(s givenStep) bool { return s.isOf(e) && (pipeline == "" || s.pipeline == pipeline) })
+	if isGiven || e.Action+e.Command == "" {
+		return nil
+	}
+	t.steps = append(t.steps, givenStep{action: e.Action, command: e.Command, pipeline: pipeline})
 	lines := Example{Action: e.Action, Command: e.Command}.Lines()
 	if len(lines) == 1 {
 		return []string{"  " + lines[0]}

@@ -11,20 +11,28 @@ func problem(code finding.Code, message, action, command string) Problem {
 	return Problem{Code: code, Severity: finding.Warning, Count: 1, Examples: []Example{{Message: message, Action: action, Command: command}}}
 }
 
-// Each problem of another pipeline refers to its step, even if that was not the first step of its own problem.
-func TestTranscriptRefersToEachStep(t *testing.T) {
+// A reference could be mistaken if either problem has the step for its second cause, so such a step is repeated.
+func TestTranscriptLeavesNoProblemWithoutItsStep(t *testing.T) {
+	ofTwoCauses := func(pipeline string) Problem {
+		p := problem(finding.SinkBlocked, "Sink "+pipeline+"1 is full.", "Make room.", "")
+		p.Examples = append(p.Examples, Example{Message: "Sink " + pipeline + "2 is denied.", Action: "Add the ACL.", Cause: "denied"})
+		return p
+	}
 	var said Transcript
-	ofTwoCauses := problem(finding.SinkBlocked, "Sink a1 is full.", "Make room.", "")
-	ofTwoCauses.Examples = append(ofTwoCauses.Examples, Example{Message: "Sink a2 is denied.", Action: "Add the ACL.", Cause: "denied"})
-	said.Describe("a", "", ofTwoCauses)
+	said.Describe("a", "", ofTwoCauses("a"))
 	said.Describe("a", "", problem(finding.TopicSilent, "Topic a is silent.", "Check its producers.", ""))
 
 	got := said.Describe("b", "", problem(finding.SinkBlocked, "Sink b is denied.", "Add the ACL.", ""))
-	got = append(got, said.Describe("b", "", problem(finding.TopicSilent, "Topic b is silent.", "Check its producers.", ""))...)
+	got = append(got, said.Describe("c", "", ofTwoCauses("c"))...)
+	got = append(got, said.Describe("c", "", problem(finding.TopicSilent, "Topic c is silent.", "Check its producers.", ""))...)
 	const want = `warning[sink-blocked]: Sink b is denied.
-  For sink-blocked, pipeline b has the same next step as a.
-warning[topic-silent]: Topic b is silent.
-  For topic-silent, pipeline b has the same next step as a.`
+  Add the ACL.
+warning[sink-blocked]: Sink c1 is full.
+  For sink-blocked, pipeline c has the same next step as a.
+  Sink c2 is denied.
+  Add the ACL.
+warning[topic-silent]: Topic c is silent.
+  For topic-silent, pipeline c has the same next step as a.`
 	if text := strings.Join(got, "\n"); text != want {
 		t.Errorf("got:\n%s\nwant:\n%s", text, want)
 	}
