@@ -245,6 +245,29 @@ func TestEndToEndPlanOfDeletedSink(t *testing.T) {
 	s.checkPlan("created again", "sink-changed", "-f", deployed)
 }
 
+// In these cases a sink does not exist although sink.topic is the same, and yet no worker is waiting for it.
+func TestEndToEndPlanOfSinksThatAreNotMissed(t *testing.T) {
+	s := newStage(t)
+	for _, name := range []string{"dome", "mount"} {
+		s.fillAvro(s.CreateTopic(t, name, 1), 1, 5*time.Minute)
+	}
+	reading := func(name, source, sink string) string {
+		return s.spec(`pipelines: {` + name + `: {source: ` + source + `, window: 1s, operations: [min], sink: '` + sink + `'}}`)
+	}
+	s.must("run", "-f", reading("p", "{regex: 'MY-(dome)'}", "MY-stats-{1}"), "--until-end")
+	s.checkPlan("another capture", "sink-changed takeover-refused!", "-f", reading("p", "{regex: 'MY-(do)me'}", "MY-stats-{1}"))
+
+	// A topic is dropped, its sink is deleted, and the topic is added again.
+	both := reading("q", "{topics: [MY-dome, MY-mount]}", "{topic}-stats")
+	s.must("run", "-f", both, "--until-end")
+	s.fillAvro(s.Prefix+"dome", 1, 2*time.Minute)
+	s.must("run", "-f", reading("q", "MY-dome", "{topic}-stats"), "--until-end")
+	if _, err := s.admin.DeleteTopic(s.context(), s.Prefix+"mount-stats"); err != nil {
+		t.Fatal(err)
+	}
+	testcluster.Eventually(t, func() bool { return strings.Contains(s.run("plan", "-f", both).stdout, "mount-stats from now on") })
+}
+
 // TestEndToEndPlanStandingWarnings checks that the warnings of a deployed spec do not fail harmless changes.
 func TestEndToEndPlanStandingWarnings(t *testing.T) {
 	s := newStage(t)

@@ -69,7 +69,7 @@ func (c *change) checkNewSinks(d *deployed) {
 		switch {
 		case !committed || t.refused:
 		case exists && !renamed && !(d.empty[sink] && d.isOf(c.next) && c.next.hasResultsThrough(sink, k)):
-		case renamed || c.next.mayRenameSinks(k.Settings):
+		case renamed || !d.writesSameSink(k, c.next):
 			moved = append(moved, t)
 		case exists:
 			emptied = append(emptied, t)
@@ -81,8 +81,7 @@ func (c *change) checkNewSinks(d *deployed) {
 		f := finding.New(finding.SinkMissing, "Pipeline %s cannot write to %s, which no longer %s. A running worker holds its "+
 			"results back until you create the %s. Earlier results come back only with a backfill.",
 			c.name(), list(sinks), words.Choose(len(sinks), "exists", "exist"), words.Noun(len(sinks), "topic"))
-		f.Severity = finding.Warning // A worker that starts creates its sinks.
-		c.report(f, "sink.topic")
+		c.report(as(finding.Warning, f), "sink.topic") // A worker that starts creates its sinks.
 	}
 	if len(moved) > 0 && !c.has(finding.SinkChanged) {
 		sinks := list(c.next.sinksOf(moved))
@@ -97,11 +96,12 @@ func (c *change) checkNewSinks(d *deployed) {
 	}
 }
 
-// mayRenameSinks reports whether a sink may have had another name under some committed settings, although they show no
-// change of sink.topic.
-func (v *version) mayRenameSinks(old checkpoint.Settings) bool {
+// writesSameSink reports whether the deployed version is known to write the results of a commit's topic to the sink that
+// v has for it, given that both have the same sink.topic. An older commit may be of a topic that is no longer read.
+func (d *deployed) writesSameSink(k checkpoint.Checkpoint, v *version) bool {
+	isCurrent := k.Settings != checkpoint.Settings{} && k.Settings == d.settings
 	hasCaptures := stream.Captures.MatchString(v.Spec.Sink.Topic)
-	return old == checkpoint.Settings{} || hasCaptures && !namesSameTopics(old, v)
+	return isCurrent && (!hasCaptures || d.namesSameTopics(v))
 }
 
 // hasResultsThrough reports whether recent records give results of windows that are committed as written.
