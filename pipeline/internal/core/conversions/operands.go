@@ -65,7 +65,7 @@ func (s *step) rowsLacking(addend planner.Operand, own []expression.Need) (n int
 // LeftOutNotes returns a note for each name whose absence has left rows out of an expression.
 func (c *Check) LeftOutNotes() (found []finding.Finding) {
 	for missing, n := range c.leftOut {
-		f := finding.New(finding.OperandMissing, "The expression in %s leaves out %s in which %s is missing. If it is an "+
+		f := finding.New(finding.OperandMissing, "The expression in %s leaves out %s in which %s is missing. If %[3]s is an "+
 			"amount for which a missing value means 0, write `(%[3]s ?? 0)` in its place.", missing.path, words.Plural(n, "row"), missing.name)
 		found = append(found, f.At(c.plan.Spec, missing.path).Keyed(missing.path, missing.name))
 	}
