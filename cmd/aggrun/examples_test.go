@@ -36,6 +36,27 @@ func TestExamplesAreTested(t *testing.T) {
 // doubtsExpression matches what aggrun says about an expression that may not be what its author meant.
 var doubtsExpression = regexp.MustCompile(`setting-ignored|operand-missing|do not match the spec`)
 
+// stdoutOf runs a command that has to succeed without doubting an expression, and returns its standard output.
+func stdoutOf(t *testing.T, args ...string) string {
+	t.Helper()
+	var stdout, stderr buffer
+	code := execute(t.Context(), args, streams{out: &stdout, err: &stderr, env: unset})
+	if code != 0 || doubtsExpression.MatchString(stderr.String()) {
+		t.Fatalf("aggrun %s: exit code %d\n%s%s", strings.Join(args, " "), code, stdout.String(), stderr.String())
+	}
+	return stdout.String()
+}
+
+// saveShown writes a block of a page to a temporary file, and returns the path of that file.
+func saveShown(t *testing.T, name, text string) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), name)
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
 // TestExamplesAreNotDoubted runs eval on the records of each topic of each example. People copy the examples, so aggrun
 // must not doubt their expressions.
 func TestExamplesAreNotDoubted(t *testing.T) {

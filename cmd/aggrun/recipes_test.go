@@ -123,14 +123,3 @@ func TestServiceLevels(t *testing.T) {
 	folder := saveNamedBlocks(t, documentPage(t, "docs/guides/service-levels.md"))
 	stdoutOf(t, "test", "-f", filepath.Join(folder, "service.yaml"), "-f", "testdata/service-levels.yaml")
 }
-
-// stdoutOf runs a command that has to succeed without doubting an expression, and returns its standard output.
-func stdoutOf(t *testing.T, args ...string) string {
-	t.Helper()
-	var stdout, stderr buffer
-	code := execute(t.Context(), args, streams{out: &stdout, err: &stderr, env: unset})
-	if code != 0 || doubtsExpression.MatchString(stderr.String()) {
-		t.Fatalf("aggrun %s: exit code %d\n%s%s", strings.Join(args, " "), code, stdout.String(), stderr.String())
-	}
-	return stdout.String()
-}

@@ -5,8 +5,6 @@ package main
 import (
 	"encoding/json"
 	"fmt"
-	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -149,16 +147,6 @@ func exportedCellsOf(t *testing.T, line string) map[string]string {
 		}
 	}
 	return cells
-}
-
-// saveShown writes a block of a page to a temporary file, and returns the path of that file.
-func saveShown(t *testing.T, name, text string) string {
-	t.Helper()
-	path := filepath.Join(t.TempDir(), name)
-	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return path
 }
 
 // TestCaveats checks the behaviour and the remedies that docs/caveats.md describes.

@@ -417,7 +417,7 @@ var ofCode = []check{
 	sameSizes(check{name: "workflows", doc: "actionlint on the workflows of GitHub", pace: computing},
 		`files '*.github/workflows/*.yaml' | xargs $ACTIONLINT`),
 	{
-		name: "vet-others", doc: "go vet for macOS and Windows; small: only the types, and not in tests", pace: computing, part: "platforms",
+		name: "vet-others", doc: "go vet for macOS and Windows; small: only the types", pace: computing, part: "platforms",
 		small: `go run ./internal/tools/typecheck darwin/arm64 windows/amd64`,
 		full:  `GOOS=darwin GOARCH=arm64 go vet ./...; GOOS=windows GOARCH=amd64 go vet ./...`,
 	},

@@ -1,6 +1,6 @@
 // Command typecheck reports the type errors that the module has on the platforms in its arguments, such as
 // windows/amd64. It takes seconds for each, whereas go vet would first compile every dependency for that platform.
-// It leaves out test files.
+// It includes the test files, because a helper that they share may be in a file for Unix only.
 package main
 
 import (
@@ -22,7 +22,7 @@ func main() {
 	for _, platform := range os.Args[1:] {
 		system, arch, _ := strings.Cut(platform, "/")
 		env := append(os.Environ(), "GOOS="+system, "GOARCH="+arch, "CGO_ENABLED=0")
-		loaded, err := packages.Load(&packages.Config{Mode: fromSource, Env: env}, "./...")
+		loaded, err := packages.Load(&packages.Config{Mode: fromSource, Env: env, Tests: true}, "./...")
 		if err != nil {
 			log.Fatalf("%s: %v", platform, err)
 		}
