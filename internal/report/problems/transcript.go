@@ -16,7 +16,8 @@ import (
 //	    aggrun audit -f orders.yaml --only orders --from 2026-12-30T09:00:00Z --to 2026-12-30T09:01:00Z
 //	  For other causes and remedies, run: aggrun help late-records
 
-// Transcript remembers what one output has said so far, so that it says nothing twice. Its zero value is ready for use.
+// Transcript remembers what one output has said so far, so that it repeats as little as it can. Its zero value
+// is ready for use.
 type Transcript struct {
 	explained map[string]string // the pipeline under which each cause was explained
 	steps     []givenStep
@@ -27,8 +28,8 @@ type Transcript struct {
 // givenStep is a step that the output has given, or has referred to.
 type givenStep struct {
 	action, command string
-	pipeline        string       // empty unless the step belongs to a problem
-	firstFor        finding.Code // set if it is that problem's first step
+	pipeline        string // this and the code are empty unless the step belongs to a problem
+	code            finding.Code
 }
 
 func (s givenStep) isOf(e Example) bool { return s.action == e.Action && s.command == e.Command }
@@ -55,7 +56,7 @@ func (t *Transcript) Describe(pipeline, where string, p Problem, others ...Examp
 	lines = append(lines, t.firstStep(pipeline, p)...)
 	distinct := OnePerCause(p)
 	for _, e := range slices.Concat(distinct, others) {
-		more := t.step(pipeline, e)
+		more := t.step(pipeline, p.Code, e)
 		isNews := e.Message != p.First().Message && (more != nil || slices.Contains(distinct, e))
 		if isNews {
 			more = slices.Insert(more, 0, "  "+words.Line(e.Message))
@@ -70,7 +71,7 @@ func (t *Transcript) Describe(pipeline, where string, p Problem, others ...Examp
 // Loss returns the lines that follow the count of some lost records.
 func (t *Transcript) Loss(code finding.Code, next Example) []string {
 	t.told = append(t.told, code)
-	return append(t.step("", next), t.Pointer(code)...)
+	return append(t.step("", "", next), t.Pointer(code)...)
 }
 
 func (t *Transcript) explain(cause, pipeline string) {
@@ -80,30 +81,31 @@ func (t *Transcript) explain(cause, pipeline string) {
 	t.explained[cause] = pipeline
 }
 
-// firstStep is like step, but refers to an earlier pipeline whose problem with the same code has the same first step.
+// firstStep is like step, but refers to an earlier pipeline that has this step, and no other, for the same code.
 // Only such a reference cannot be mistaken, so any other step is repeated for each pipeline that needs it.
 func (t *Transcript) firstStep(pipeline string, p Problem) []string {
-	lines := t.step(pipeline, p.First())
-	if lines == nil {
-		return nil
-	}
-	earlier := slices.IndexFunc(t.steps, func(s givenStep) bool { return s.firstFor == p.Code && s.isOf(p.First()) })
-	t.steps[len(t.steps)-1].firstFor = p.Code
-	if earlier < 0 {
+	earlier := slices.IndexFunc(t.steps, func(s givenStep) bool { return s.code == p.Code && s.isOf(p.First()) && !t.hasOther(s) })
+	lines := t.step(pipeline, p.Code, p.First())
+	if lines == nil || earlier < 0 {
 		return lines
 	}
-	return t.Once("For " + string(p.Code) + ", pipeline " + pipeline + " has the same next step as " + t.steps[earlier].pipeline + ".")
+	return []string{"  " + words.Line("For "+string(p.Code)+", pipeline "+pipeline+" has the same next step as "+t.steps[earlier].pipeline+".")}
+}
+
+// hasOther reports whether the pipeline of a step has been given another step for the same code.
+func (t *Transcript) hasOther(step givenStep) bool {
+	return slices.ContainsFunc(t.steps, func(s givenStep) bool { return s.pipeline == step.pipeline && s.code == step.code && s != step })
 }
 
 // step returns the action and the command of an example, or nil if they have been given already under this pipeline. If
 // pipeline is empty, any pipeline counts. An action is repeated with a new command, because it may hold a caution. The
 // command has a line of its own, for copying.
-func (t *Transcript) step(pipeline string, e Example) []string {
+func (t *Transcript) step(pipeline string, code finding.Code, e Example) []string {
 	isGiven := slices.ContainsFunc(t.steps, func(s givenStep) bool { return s.isOf(e) && (pipeline == "" || s.pipeline == pipeline) })
 	if isGiven || e.Action+e.Command == "" {
 		return nil
 	}
-	t.steps = append(t.steps, givenStep{action: e.Action, command: e.Command, pipeline: pipeline})
+	t.steps = append(t.steps, givenStep{action: e.Action, command: e.Command, pipeline: pipeline, code: code})
 	lines := Example{Action: e.Action, Command: e.Command}.Lines()
 	if len(lines) == 1 {
 		return []string{"  " + lines[0]}
@@ -121,7 +123,7 @@ func (t *Transcript) Pointer(code finding.Code) []string {
 }
 
 // Once returns a sentence as an indented line, or nil if it has been returned before.
-func (t *Transcript) Once(sentence string) []string { return t.step("", Example{Action: sentence}) }
+func (t *Transcript) Once(sentence string) []string { return t.step("", "", Example{Action: sentence}) }
 
 // Covers reports whether the output has described a problem or a loss with the code of an event, and has given the
 // event's repair if it has one.

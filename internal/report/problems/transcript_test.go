@@ -11,7 +11,7 @@ func problem(code finding.Code, message, action, command string) Problem {
 	return Problem{Code: code, Severity: finding.Warning, Count: 1, Examples: []Example{{Message: message, Action: action, Command: command}}}
 }
 
-// A reference could be mistaken if either problem has the step for its second cause, so such a step is repeated.
+// A reference could be mistaken if the other pipeline has several steps for a code, so such a step is repeated.
 func TestTranscriptLeavesNoProblemWithoutItsStep(t *testing.T) {
 	ofTwoCauses := func(pipeline string) Problem {
 		p := problem(finding.SinkBlocked, "Sink "+pipeline+"1 is full.", "Make room.", "")
@@ -28,13 +28,25 @@ func TestTranscriptLeavesNoProblemWithoutItsStep(t *testing.T) {
 	const want = `warning[sink-blocked]: Sink b is denied.
   Add the ACL.
 warning[sink-blocked]: Sink c1 is full.
-  For sink-blocked, pipeline c has the same next step as a.
+  Make room.
   Sink c2 is denied.
   Add the ACL.
 warning[topic-silent]: Topic c is silent.
   For topic-silent, pipeline c has the same next step as a.`
 	if text := strings.Join(got, "\n"); text != want {
 		t.Errorf("got:\n%s\nwant:\n%s", text, want)
+	}
+}
+
+func TestTranscriptWithTwoProblemsOfOneCode(t *testing.T) {
+	var said Transcript
+	for _, pipeline := range []string{"a", "b"} {
+		for _, step := range []string{"Fix the producer.", "Convert the field."} {
+			got := said.Describe(pipeline, "", problem(finding.FieldTypeChanged, "Topic "+pipeline+" has changed.", step, ""))
+			if len(got) < 2 || got[1] != "  "+step {
+				t.Errorf("pipeline %s lacks the step %q: %q", pipeline, step, got)
+			}
+		}
 	}
 }
 
