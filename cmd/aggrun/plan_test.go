@@ -245,8 +245,8 @@ func TestEndToEndPlanOfDeletedSink(t *testing.T) {
 	s.checkPlan("created again", "sink-changed", "-f", deployed)
 }
 
-// In these cases a sink does not exist although sink.topic is the same, and yet no worker is waiting for it.
-func TestEndToEndPlanOfSinksThatAreNotMissed(t *testing.T) {
+// A sink that does not exist may be a new one although sink.topic is the same, or one that only a dropped topic has used.
+func TestEndToEndPlanTellsNewSinksFromDeletedOnes(t *testing.T) {
 	s := newStage(t)
 	for _, name := range []string{"dome", "mount"} {
 		s.fillAvro(s.CreateTopic(t, name, 1), 1, 5*time.Minute)
@@ -258,14 +258,19 @@ func TestEndToEndPlanOfSinksThatAreNotMissed(t *testing.T) {
 	s.checkPlan("another capture", "sink-changed takeover-refused!", "-f", reading("p", "{regex: 'MY-(do)me'}", "MY-stats-{1}"))
 
 	// A topic is dropped, its sink is deleted, and the topic is added again.
-	both := reading("q", "{topics: [MY-dome, MY-mount]}", "{topic}-stats")
-	s.must("run", "-f", both, "--until-end")
-	s.fillAvro(s.Prefix+"dome", 1, 2*time.Minute)
-	s.must("run", "-f", reading("q", "MY-dome", "{topic}-stats"), "--until-end")
-	if _, err := s.admin.DeleteTopic(s.context(), s.Prefix+"mount-stats"); err != nil {
-		t.Fatal(err)
+	for i, c := range []struct{ pipeline, sink, deleted string }{{"q", "{topic}-stats", "mount-stats"}, {"r", "MY-shared", "shared"}} {
+		both := reading(c.pipeline, "{topics: [MY-dome, MY-mount]}", c.sink)
+		s.must("run", "-f", both, "--until-end")
+		s.fillAvro(s.Prefix+"dome", 1, time.Duration(3-i)*time.Minute) // newer than all earlier records
+		s.must("run", "-f", reading(c.pipeline, "MY-dome", c.sink), "--until-end")
+		if _, err := s.admin.DeleteTopic(s.context(), s.Prefix+c.deleted); err != nil {
+			t.Fatal(err)
+		}
+		testcluster.Eventually(t, func() bool {
+			return strings.Contains(s.run("plan", "-f", both).stdout, "If a running worker still writes there")
+		})
+		s.checkPlan(c.sink, "sink-missing topics-added", "-f", both)
 	}
-	testcluster.Eventually(t, func() bool { return strings.Contains(s.run("plan", "-f", both).stdout, "mount-stats from now on") })
 }
 
 // TestEndToEndPlanStandingWarnings checks that the warnings of a deployed spec do not fail harmless changes.

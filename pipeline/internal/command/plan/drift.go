@@ -69,7 +69,7 @@ func (c *change) checkNewSinks(d *deployed) {
 		switch {
 		case !committed || t.refused:
 		case exists && !renamed && !(d.empty[sink] && d.isOf(c.next) && c.next.hasResultsThrough(sink, k)):
-		case renamed || !d.writesSameSink(k, c.next):
+		case renamed || c.next.mayRenameSinks(k.Settings):
 			moved = append(moved, t)
 		case exists:
 			emptied = append(emptied, t)
@@ -78,8 +78,8 @@ func (c *change) checkNewSinks(d *deployed) {
 		}
 	}
 	if sinks := c.next.sinksOf(deleted); len(sinks) > 0 {
-		f := finding.New(finding.SinkMissing, "Pipeline %s cannot write to %s, which no longer %s. A running worker holds its "+
-			"results back until you create the %s. Earlier results come back only with a backfill.",
+		f := finding.New(finding.SinkMissing, "Pipeline %s has written to %s, which no longer %s. If a running worker still writes "+
+			"there, it holds its results back until you create the %s. Earlier results come back only with a backfill.",
 			c.name(), list(sinks), words.Choose(len(sinks), "exists", "exist"), words.Noun(len(sinks), "topic"))
 		c.report(as(finding.Warning, f), "sink.topic") // A worker that starts creates its sinks.
 	}
@@ -96,12 +96,11 @@ func (c *change) checkNewSinks(d *deployed) {
 	}
 }
 
-// writesSameSink reports whether the deployed version is known to write the results of a commit's topic to the sink that
-// v has for it, given that both have the same sink.topic. An older commit may be of a topic that is no longer read.
-func (d *deployed) writesSameSink(k checkpoint.Checkpoint, v *version) bool {
-	isCurrent := k.Settings != checkpoint.Settings{} && k.Settings == d.settings
+// mayRenameSinks reports whether a sink may have had another name under some committed settings, although they show no
+// change of sink.topic.
+func (v *version) mayRenameSinks(old checkpoint.Settings) bool {
 	hasCaptures := stream.Captures.MatchString(v.Spec.Sink.Topic)
-	return isCurrent && (!hasCaptures || d.namesSameTopics(v))
+	return old == checkpoint.Settings{} || hasCaptures && !namesSameTopics(old, v)
 }
 
 // hasResultsThrough reports whether recent records give results of windows that are committed as written.
