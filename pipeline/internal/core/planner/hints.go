@@ -53,15 +53,17 @@ func (s *Source) nameAt(n fieldReference, path string) string {
 	return path
 }
 
-// hint returns the end of a message that suggests a path in place of n. It is "" if the path is, or if nothing would change.
+// hint returns the end of a message that suggests a path in place of n. It is "" if the path is, or if it would not help.
 func (s *Source) hint(n fieldReference, path string) string {
 	switch {
 	case path == "" || withIndices(path, n.indices()) == n.name:
 		return ""
 	case len(anyIndex.FindAllString(path, -1)) <= len(n.indices()):
-	case n.inAggregate() && !stream.IsKeyField(path): // It can read only one array with [*], so any path would leave out elements.
+	case n.inAggregate() && stream.IsKeyField(path): // Neither [*] nor within reaches all elements of its nested arrays.
+		return ""
+	case n.inAggregate(): // It can read only one array with [*], so any path would leave out elements.
 		return fmt.Sprintf(" (it is in an array within another one; to read all its elements, set within to %s, "+
-			"after which each element is a row, and other fields need their whole path from $record)", s.outerArray(path))
+			"after which each element is a row, and fields outside it need their whole path, starting with $record)", s.outerArray(path))
 	default:
 		return fmt.Sprintf(" (did you mean %s? [0] is only the first element, but an aggregate can read a whole array with [*])",
 			s.nameAt(n, path))

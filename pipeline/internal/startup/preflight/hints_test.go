@@ -43,6 +43,12 @@ func TestSuggestedWithinIsTheWholePath(t *testing.T) {
 	checkWarnings(t, "format: json, within: a", "aggregates: {x: 'sum(b.c.m)'}", nested, "set within to a.b,")
 }
 
+// Neither within nor [*] reaches all elements of a key's nested arrays, so any suggestion would leave some out.
+func TestNoSuggestionForNestedArraysInKeys(t *testing.T) {
+	nested := brokersInMemory{record: `{"n":1}`, key: `{"a":[{"b":[{"m":1},{"m":2}]}]}`}
+	checkWarnings(t, "format: json", "aggregates: {x: 'sum($key.a.b.m)'}", nested, "the keys have no field a.b.m. Check")
+}
+
 func TestSuggestedNamesInOtherFormats(t *testing.T) {
 	const order = `{"type":"record","name":"Order","fields":[{"name":"items","type":{"type":"array","items":
 		{"type":"record","name":"Item","fields":[{"name":"qty","type":"int"}]}}}]}`

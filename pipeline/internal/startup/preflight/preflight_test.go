@@ -29,6 +29,7 @@ type brokersInMemory struct {
 	topics   []string
 	settings map[string]string
 	record   string
+	key      string   // that of the record
 	earlier  []string // the records before the last few, which only plan reads
 }
 
@@ -70,6 +71,9 @@ func (b brokersInMemory) Tails(_ context.Context, topics []string, _ int64) map[
 			tail.Records = append(tail.Records, &kgo.Record{Topic: name, Offset: int64(i), Value: []byte(value)})
 		}
 		last := &kgo.Record{Topic: name, Offset: 999, Timestamp: time.Unix(1_700_000_000, 0), Value: []byte(b.record)}
+		if b.key != "" {
+			last.Key = []byte(b.key)
+		}
 		tail.Records = append(tail.Records, last)
 		all[name] = tail
 	}
