@@ -181,7 +181,7 @@ func (r *run) awaitTopics(ctx context.Context, report *preflight.Report) error {
 		return errNoTopic
 	case err == nil:
 		r.watch.waits(errNoTopicYet)
-		r.watch.pauses(report.NoTopic)
+		r.watch.pauses(preflight.NoTopic(report))
 	default:
 		r.problems.Clear(finding.NoTopic)
 	}

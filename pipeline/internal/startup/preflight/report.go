@@ -27,8 +27,7 @@ type Report struct {
 	Filtering bool  // it replaces another version, and its where leaves out every recent record of a source
 	Follows   bool  // every topic that the plan names is written by another plan
 
-	// NoTopic is set if a start finds no topic at all. It is also among Findings, unless Follows explains it.
-	NoTopic finding.Finding
+	noTopic finding.Finding
 
 	State   string // the state topic, if the pipeline cannot run without it
 	Origin  checkpoint.Origin
@@ -50,6 +49,10 @@ type Report struct {
 
 	skippedBefore []string // topics like those in Skipped, which an earlier check has found
 }
+
+// NoTopic returns the finding of a start that has found no topic at all. It is also among Findings, unless Follows
+// explains it. This is a function because kafka.Inspector returns a Report, which makes its fields and methods public.
+func NoTopic(r *Report) finding.Finding { return r.noTopic }
 
 // Topic is a source topic: what is known about it, or why it cannot be read.
 type Topic struct {
