@@ -21,6 +21,7 @@ import (
 type Transcript struct {
 	explained map[string]string // the pipeline under which each cause was explained
 	steps     []givenStep
+	counts    map[owner]int  // how many steps each has
 	pointed   []finding.Code // the codes for which it has named aggrun help
 	told      []finding.Code // those of the problems and losses that it has described
 }
@@ -28,8 +29,13 @@ type Transcript struct {
 // givenStep is a step that the output has given, or has referred to.
 type givenStep struct {
 	action, command string
-	pipeline        string // this and the code are empty unless the step belongs to a problem
-	code            finding.Code
+	owner
+}
+
+// owner stands for the problems of one pipeline that have one code. It is zero for a step that belongs to no problem.
+type owner struct {
+	pipeline string
+	code     finding.Code
 }
 
 func (s givenStep) isOf(e Example) bool { return s.action == e.Action && s.command == e.Command }
@@ -56,7 +62,7 @@ func (t *Transcript) Describe(pipeline, where string, p Problem, others ...Examp
 	lines = append(lines, t.firstStep(pipeline, p)...)
 	distinct := OnePerCause(p)
 	for _, e := range slices.Concat(distinct, others) {
-		more := t.step(pipeline, p.Code, e)
+		more := t.step(owner{pipeline, p.Code}, e)
 		isNews := e.Message != p.First().Message && (more != nil || slices.Contains(distinct, e))
 		if isNews {
 			more = slices.Insert(more, 0, "  "+words.Line(e.Message))
@@ -71,7 +77,7 @@ func (t *Transcript) Describe(pipeline, where string, p Problem, others ...Examp
 // Loss returns the lines that follow the count of some lost records.
 func (t *Transcript) Loss(code finding.Code, next Example) []string {
 	t.told = append(t.told, code)
-	return append(t.step("", "", next), t.Pointer(code)...)
+	return append(t.step(owner{}, next), t.Pointer(code)...)
 }
 
 func (t *Transcript) explain(cause, pipeline string) {
@@ -84,28 +90,27 @@ func (t *Transcript) explain(cause, pipeline string) {
 // firstStep is like step, but refers to an earlier pipeline that has this step, and no other, for the same code.
 // Only such a reference cannot be mistaken, so any other step is repeated for each pipeline that needs it.
 func (t *Transcript) firstStep(pipeline string, p Problem) []string {
-	earlier := slices.IndexFunc(t.steps, func(s givenStep) bool { return s.code == p.Code && s.isOf(p.First()) && !t.hasOther(s) })
-	lines := t.step(pipeline, p.Code, p.First())
+	earlier := slices.IndexFunc(t.steps, func(s givenStep) bool { return s.code == p.Code && s.isOf(p.First()) && t.counts[s.owner] == 1 })
+	lines := t.step(owner{pipeline, p.Code}, p.First())
 	if lines == nil || earlier < 0 {
 		return lines
 	}
 	return []string{"  " + words.Line("For "+string(p.Code)+", pipeline "+pipeline+" has the same next step as "+t.steps[earlier].pipeline+".")}
 }
 
-// hasOther reports whether the pipeline of a step has been given another step for the same code.
-func (t *Transcript) hasOther(step givenStep) bool {
-	return slices.ContainsFunc(t.steps, func(s givenStep) bool { return s.pipeline == step.pipeline && s.code == step.code && s != step })
-}
-
-// step returns the action and the command of an example, or nil if they have been given already under this pipeline. If
-// pipeline is empty, any pipeline counts. An action is repeated with a new command, because it may hold a caution. The
-// command has a line of its own, for copying.
-func (t *Transcript) step(pipeline string, code finding.Code, e Example) []string {
-	isGiven := slices.ContainsFunc(t.steps, func(s givenStep) bool { return s.isOf(e) && (pipeline == "" || s.pipeline == pipeline) })
+// step returns the action and the command of an example, or nil if they have been given already under the owner's
+// pipeline. Without an owner, any pipeline counts. An action is repeated with a new command, because it may hold a
+// caution. The command has a line of its own, for copying.
+func (t *Transcript) step(o owner, e Example) []string {
+	isGiven := slices.ContainsFunc(t.steps, func(s givenStep) bool { return s.isOf(e) && (o.pipeline == "" || s.pipeline == o.pipeline) })
 	if isGiven || e.Action+e.Command == "" {
 		return nil
 	}
-	t.steps = append(t.steps, givenStep{action: e.Action, command: e.Command, pipeline: pipeline, code: code})
+	t.steps = append(t.steps, givenStep{action: e.Action, command: e.Command, owner: o})
+	if t.counts == nil {
+		t.counts = map[owner]int{}
+	}
+	t.counts[o]++
 	lines := Example{Action: e.Action, Command: e.Command}.Lines()
 	if len(lines) == 1 {
 		return []string{"  " + lines[0]}
@@ -123,7 +128,9 @@ func (t *Transcript) Pointer(code finding.Code) []string {
 }
 
 // Once returns a sentence as an indented line, or nil if it has been returned before.
-func (t *Transcript) Once(sentence string) []string { return t.step("", "", Example{Action: sentence}) }
+func (t *Transcript) Once(sentence string) []string {
+	return t.step(owner{}, Example{Action: sentence})
+}
 
 // Covers reports whether the output has described a problem or a loss with the code of an event, and has given the
 // event's repair if it has one.
