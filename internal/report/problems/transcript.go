@@ -21,7 +21,7 @@ import (
 type Transcript struct {
 	explained map[string]string // the pipeline under which each cause was explained
 	steps     []givenStep
-	counts    map[owner]int  // how many steps each has
+	counts    map[owner]int  // how many steps each owner has
 	pointed   []finding.Code // the codes for which it has named aggrun help
 	told      []finding.Code // those of the problems and losses that it has described
 }
@@ -99,8 +99,8 @@ func (t *Transcript) firstStep(pipeline string, p Problem) []string {
 }
 
 // step returns the action and the command of an example, or nil if they have been given already under the owner's
-// pipeline. Without an owner, any pipeline counts. An action is repeated with a new command, because it may hold a
-// caution. The command has a line of its own, for copying.
+// pipeline. If that is empty, a step under any pipeline is enough. An action is repeated with a new command, because it
+// may hold a caution. The command has a line of its own, for copying.
 func (t *Transcript) step(o owner, e Example) []string {
 	isGiven := slices.ContainsFunc(t.steps, func(s givenStep) bool { return s.isOf(e) && (o.pipeline == "" || s.pipeline == o.pipeline) })
 	if isGiven || e.Action+e.Command == "" {
