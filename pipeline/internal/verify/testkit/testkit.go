@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -181,23 +182,23 @@ func Lay(plan *planner.Plan, b *stream.Batch, n int) {
 
 // Bits tells results so that two texts are equal where all bits are.
 func Bits(rs []stream.Result) string {
-	s := ""
+	var s strings.Builder
 	for _, r := range rs {
-		s += fmt.Sprint(r.Start, r.End, r.Count, r.Sink, r.Key)
+		fmt.Fprint(&s, r.Start, r.End, r.Count, r.Sink, r.Key)
 		for _, v := range slices.Concat(slices.Concat(r.Fields...), r.Aggregates) {
-			s += fmt.Sprintf(" %x", math.Float64bits(v))
+			fmt.Fprintf(&s, " %x", math.Float64bits(v))
 		}
 		for i, text := range r.Strings {
 			if text != nil {
-				s += fmt.Sprintf(" %d:%q", i, text)
+				fmt.Fprintf(&s, " %d:%q", i, text)
 			}
 		}
 		if r.Lists != nil {
-			s += fmt.Sprint(" ", r.Lists)
+			fmt.Fprint(&s, " ", r.Lists)
 		}
-		s += "\n"
+		s.WriteByte('\n')
 	}
-	return s
+	return s.String()
 }
 
 // SteadyBatches gives a batch of so many rows of so many keys for each partition of a
