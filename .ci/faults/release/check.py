@@ -215,15 +215,20 @@ def changing_only(day: Day, database: postgres.Database, topics: list[Instrument
         rows = database.select("SELECT aggrun_sink, array_agg(xmin::text ORDER BY aggrun_id) AS writes FROM statistics GROUP BY 1")
         return {row["aggrun_sink"]: row["writes"] for row in rows}
 
+    def rewritten() -> set[str]:
+        rows_after = versions()
+        return {sink for sink in rows_before | rows_after if rows_before.get(sink) != rows_after.get(sink)}
+
     ends_before = day.sink_ends()
     rows_before = versions()
     yield
     day.read_sinks()
     found = [fault for topic in topics for fault in faults_of(day, topic, repaired=True)]
     expect(not found, "\n".join(found[:30]))
-    rows_after = versions()
+    # A repair that only clears a warning changes nothing that await_table compares, so its rows may still be on their way.
+    day.until(f"new rows of {sinks_of(topics)}", lambda: rewritten() >= sinks_of(topics))
     written = {sink for sink, end in day.sink_ends().items() if end != ends_before[sink]}
-    exported = {sink for sink in rows_before | rows_after if rows_before.get(sink) != rows_after.get(sink)}
+    exported = rewritten()
     expect(written == exported == sinks_of(topics), f"a repair of {sinks_of(topics)} has written {written}, and the rows of {exported}")
 
 
