@@ -51,7 +51,7 @@ type cadence struct {
 	// pendingSince is when results or dead letters began to wait for a commit, or None if none wait.
 	pendingSince int64
 	// lastCommitAt is when the commit interval began: when the last commit ended, or when it was built if it was empty
-	// or failed. It is None before the first attempt.
+	// or failed. It is None before the first attempt, and after endInterval.
 	lastCommitAt int64
 	// commitBeganAt is when the last successful commit was built. The engine learns the time only from a poll, so the
 	// next poll has to show when that commit ended. From then on, this field is None.
@@ -96,6 +96,9 @@ func (c *cadence) startInterval(now int64) {
 	c.lastCommitAt = now
 	c.commitBeganAt = stream.None
 }
+
+// endInterval makes the next commit due as soon as the broker is ready for it.
+func (c *cadence) endInterval() { c.lastCommitAt = stream.None }
 
 // noteWaiting returns how many results and dead letters wait for a commit, and notes since when they have.
 func (size *Size) noteWaiting() int {

@@ -194,6 +194,7 @@ func (size *Size) applyCommitted() {
 			s.wrotePartials(size.now)
 		}
 		s.pending = s.pendingWork()
+		size.snapshots.noteCommit(s)
 	}
 	// The growth of the values that count against max_samples is measured from here, and can make a commit urgent.
 	size.cadence.samplesLeft = size.store.Samples

@@ -71,6 +71,8 @@ type snapshots struct {
 	partition *partition
 	// ref is how checkpoints will refer to upload. It lacks the Pointer, which is known only after the upload.
 	ref checkpoint.SnapshotRef
+	// nearsMaxReplay is set if that was true of the shard when upload was made.
+	nearsMaxReplay bool
 	// nextCheckAt is the clock time, in ns, from which on the worker looks again for a snapshot that is due.
 	nextCheckAt int64
 	// failures is how many uploads in a row have failed.
@@ -112,7 +114,16 @@ func (size *Size) requestSnapshot(r *Request) {
 	}
 	uploads.upload, uploads.ref = s.encodeSnapshot(p)
 	uploads.partition = p
+	uploads.nearsMaxReplay = s.nearsMaxReplay()
 	r.Save = append(r.Save, uploads.upload)
+}
+
+// noteCommit is called after a commit of a shard. If the shard nears max_replay, the next poll looks for a snapshot that
+// is due, unless the last upload has failed.
+func (uploads *snapshots) noteCommit(s *shard) {
+	if uploads.possible && uploads.failures == 0 && s.nearsMaxReplay() {
+		uploads.nextCheckAt = 0
+	}
 }
 
 // encodeSnapshot makes a snapshot of a partition at its applied offset. It also returns how checkpoints will refer to
@@ -168,6 +179,9 @@ func (size *Size) takeSaved(fetch *Fetch) error {
 			last.uncommitted = true
 			last.outdated = false
 			uploads.failures = 0
+			if uploads.nearsMaxReplay {
+				size.cadence.endInterval() // The snapshot counts only once a commit points to it.
+			}
 		case last.shortRetention == 0:
 			uploads.backOff(size.now, size.plan.Snapshots.Gap, optionalSnapshotDoublings)
 		case errors.As(saved.Err, new(*stream.Stop)):

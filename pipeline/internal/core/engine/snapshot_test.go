@@ -194,22 +194,27 @@ func messy(rng *rand.Rand, now int64) string {
 	return fmt.Sprintf(`{"at":%d,%s}`, at/1e6, strings.Join(fields, ","))
 }
 
+// offerMessy adds n records of a partition to the next poll.
+func (r *rig) offerMessy(rng *rand.Rand, id stream.Partition, n int) {
+	var some []*kgo.Record
+	for range n {
+		some = append(some, &kgo.Record{Topic: "t", Partition: id.ID, Offset: r.ends[id], Value: []byte(messy(rng, r.now))})
+		r.ends[id]++
+	}
+	var buffer records.Buffer
+	buffer.Reserve(len(some))
+	r.must(r.serde.Decode(r.t.Context(), id, some, &buffer))
+	for _, b := range buffer.Batches {
+		b.Floor, b.End = new(r.now-5*minute), stream.End{Stable: math.MaxInt64 / 2, High: math.MaxInt64 / 2, Asked: r.now}
+		r.fetch.Batches = append(r.fetch.Batches, b)
+	}
+}
+
 // round applies and commits the records of ten minutes, and lets the worker save its snapshots.
 func (r *rig) round(rng *rand.Rand) {
 	r.now += 10 * minute
 	for _, id := range both {
-		var some []*kgo.Record
-		for range 1 + rng.IntN(16) {
-			some = append(some, &kgo.Record{Topic: "t", Partition: id.ID, Offset: r.ends[id], Value: []byte(messy(rng, r.now))})
-			r.ends[id]++
-		}
-		var buffer records.Buffer
-		buffer.Reserve(len(some))
-		r.must(r.serde.Decode(r.t.Context(), id, some, &buffer))
-		for _, b := range buffer.Batches {
-			b.Floor, b.End = new(r.now-5*minute), stream.End{Stable: math.MaxInt64 / 2, High: math.MaxInt64 / 2, Asked: r.now}
-			r.fetch.Batches = append(r.fetch.Batches, b)
-		}
+		r.offerMessy(rng, id, 1+rng.IntN(16))
 	}
 	r.must(r.worker.Step())
 	r.must(engine.Flush(r.worker))
@@ -373,5 +378,29 @@ func TestSnapshotsOfSilentPartitionsAreRenewed(t *testing.T) {
 	r.state.Trim(old)
 	if err := r.restart(false); err != nil {
 		t.Fatalf("no commit points to a new snapshot: %v", err)
+	}
+}
+
+// A worker that is killed soon after a commit must not leave more to replay than max_replay allows. The clock stands
+// still here, so neither the snapshot nor the commit that points to it may wait for an interval.
+func TestSnapshotsNearMaxReplayDoNotWait(t *testing.T) {
+	for _, windows := range []string{"window: 1mo", "window: 1d, rollups: [1mo]"} {
+		plan := longPlan(t, windows+", operations: [mean], max_replay: 100")
+		planner.Open(plan).Snapshots.Gap = 10e9
+		r := newRig(t, plan)
+		rng := rand.New(rand.NewPCG(1, 1))
+		r.round(rng)
+		r.must(r.restart(false))
+		r.must(r.worker.Step()) // This finds no snapshot due, and postpones the next search.
+
+		r.offerMessy(rng, both[0], 150)
+		r.must(r.worker.Step())
+		r.must(engine.Flush(r.worker))
+		for range 3 {
+			r.must(r.worker.Step())
+		}
+		if err := r.restart(false); err != nil {
+			t.Errorf("%s: no commit points to a new snapshot: %v", windows, err)
+		}
 	}
 }

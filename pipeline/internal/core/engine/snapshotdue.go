@@ -65,16 +65,31 @@ func (s *shard) restartOffset(p *partition) int64 {
 	return max(s.kind.replayFrom(p, s.committedThrough), p.snapshot.Offset)
 }
 
+// recordsToReplay returns how many records the next owner of a partition would read again.
+func (s *shard) recordsToReplay(p *partition) int64 { return p.offsets.applied - s.restartOffset(p) }
+
+// replayLength returns the sum of recordsToReplay over the partitions of the shard.
+func (s *shard) replayLength() (records int64) {
+	for _, p := range s.partitions {
+		records += s.recordsToReplay(p)
+	}
+	return records
+}
+
+// nearsMaxReplay reports whether a restart would read again more than half of what max_replay allows. A snapshot is then
+// made at any cost, and waits for no interval: workers that are killed soon after their first commit would otherwise
+// move the offsets further and further from the last snapshot, until the pipeline cannot start.
+func (s *shard) nearsMaxReplay() bool { return s.replayLength() > s.plan.Spec.MaxReplay/2 }
+
 // longestReplay returns the partition with the most records to read again after a restart, if the shard as a whole has
 // so many that a snapshot is due. Otherwise it returns nil.
 func (s *shard) longestReplay() *partition {
 	var longest *partition
-	var longestRecords, shardRecords int64
+	var longestRecords int64
 	// First and Next are how many records a shard may have to read again, without and with a snapshot.
 	allowedRecords := s.plan.Snapshots.First
 	for _, p := range s.partitions {
-		records := p.offsets.applied - s.restartOffset(p)
-		shardRecords += records
+		records := s.recordsToReplay(p)
 		if records > longestRecords {
 			longest = p
 			longestRecords = records
@@ -86,10 +101,8 @@ func (s *shard) longestReplay() *partition {
 	if longest == nil {
 		return nil
 	}
-	// max_replay is the most records that a restart may read again. Beyond half of it, a snapshot is made at any cost.
-	nearsMaxReplay := shardRecords > s.plan.Spec.MaxReplay/2
 	cheaperThanReplay := longestRecords > longest.snapshot.Size/bytesPerRecord
-	if nearsMaxReplay || (shardRecords > allowedRecords && cheaperThanReplay) {
+	if s.nearsMaxReplay() || (s.replayLength() > allowedRecords && cheaperThanReplay) {
 		return longest
 	}
 	return nil
