@@ -381,12 +381,17 @@ func TestSnapshotsOfSilentPartitionsAreRenewed(t *testing.T) {
 	}
 }
 
-// A worker that is killed soon after a commit must not leave more to replay than max_replay allows. The clock stands
-// still here, so neither the snapshot nor the commit that points to it may wait for an interval.
-func TestSnapshotsNearMaxReplayDoNotWait(t *testing.T) {
-	for _, windows := range []string{"window: 1mo", "window: 1d, rollups: [1mo]"} {
-		plan := longPlan(t, windows+", operations: [mean], max_replay: 100")
+// The clock stands still here, so a snapshot is committed only if it waits neither for the next search nor for the
+// commit interval. The rig cannot restart without one, because its source keeps no committed records.
+func TestOnlySnapshotsNearMaxReplayDoNotWait(t *testing.T) {
+	for text, wantSnapshot := range map[string]bool{
+		"window: 1mo, max_replay: 100":                true,
+		"window: 1d, rollups: [1mo], max_replay: 100": true,
+		"window: 1mo, max_replay: 1000":               false,
+	} {
+		plan := longPlan(t, text+", operations: [mean]")
 		planner.Open(plan).Snapshots.Gap = 10e9
+		planner.Open(plan).Snapshots.Next = 100 // So the records below make a snapshot due under any max_replay.
 		r := newRig(t, plan)
 		rng := rand.New(rand.NewPCG(1, 1))
 		r.round(rng)
@@ -399,8 +404,8 @@ func TestSnapshotsNearMaxReplayDoNotWait(t *testing.T) {
 		for range 3 {
 			r.must(r.worker.Step())
 		}
-		if err := r.restart(false); err != nil {
-			t.Errorf("%s: no commit points to a new snapshot: %v", windows, err)
+		if err := r.restart(false); (err == nil) != wantSnapshot {
+			t.Errorf("%s: a restart gives the error %v, want a new snapshot: %t", text, err, wantSnapshot)
 		}
 	}
 }

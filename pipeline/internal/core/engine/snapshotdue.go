@@ -77,8 +77,9 @@ func (s *shard) replayLength() (records int64) {
 }
 
 // nearsMaxReplay reports whether a restart would read again more than half of what max_replay allows. A snapshot is then
-// made at any cost, and waits for no interval: workers that are killed soon after their first commit would otherwise
-// move the offsets further and further from the last snapshot, until the pipeline cannot start.
+// made at any cost, right after the next commit at the latest, and is committed without waiting for the interval. Workers
+// that are killed soon after their first commit would otherwise move the offsets further and further from the last
+// snapshot, until the pipeline cannot start. A kill between the two commits can still leave too long a replay.
 func (s *shard) nearsMaxReplay() bool { return s.replayLength() > s.plan.Spec.MaxReplay/2 }
 
 // longestReplay returns the partition with the most records to read again after a restart, if the shard as a whole has
