@@ -71,7 +71,7 @@ type snapshots struct {
 	partition *partition
 	// ref is how checkpoints will refer to upload. It lacks the Pointer, which is known only after the upload.
 	ref checkpoint.SnapshotRef
-	// nearsMaxReplay is set if that was true of the shard when upload was made.
+	// nearsMaxReplay is set if upload was made while the replay of its shard was beyond half of max_replay.
 	nearsMaxReplay bool
 	// nextCheckAt is the clock time, in ns, from which on the worker looks again for a snapshot that is due.
 	nextCheckAt int64
@@ -114,14 +114,14 @@ func (size *Size) requestSnapshot(r *Request) {
 	}
 	uploads.upload, uploads.ref = s.encodeSnapshot(p)
 	uploads.partition = p
-	uploads.nearsMaxReplay = s.nearsMaxReplay()
+	uploads.nearsMaxReplay = s.nextReplay().nearsMaxReplay
 	r.Save = append(r.Save, uploads.upload)
 }
 
 // noteCommit is called after a commit of a shard. If the shard nears max_replay, the next poll looks for a snapshot that
 // is due, unless the last upload has failed.
 func (uploads *snapshots) noteCommit(s *shard) {
-	if uploads.possible && uploads.failures == 0 && s.nearsMaxReplay() {
+	if uploads.possible && uploads.failures == 0 && s.nextReplay().nearsMaxReplay {
 		uploads.nextCheckAt = 0
 	}
 }

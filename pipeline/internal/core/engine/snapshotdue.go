@@ -1,5 +1,7 @@
 package engine
 
+import "slices"
+
 // This file decides when the open windows of a partition are saved in a snapshot.
 //
 // After a restart, a replay reads the records of the open windows again, except those that a snapshot holds. A snapshot
@@ -68,43 +70,46 @@ func (s *shard) restartOffset(p *partition) int64 {
 // recordsToReplay returns how many records the next owner of a partition would read again.
 func (s *shard) recordsToReplay(p *partition) int64 { return p.offsets.applied - s.restartOffset(p) }
 
-// replayLength returns the sum of recordsToReplay over the partitions of the shard.
-func (s *shard) replayLength() (records int64) {
-	for _, p := range s.partitions {
-		records += s.recordsToReplay(p)
-	}
-	return records
+// nextReplay describes what a restart would read again of one shard.
+type nextReplay struct {
+	records        int64      // in all partitions
+	longest        *partition // the one with the most records, or nil if none has any
+	longestRecords int64
+	// nearsMaxReplay is set beyond half of what max_replay allows. A snapshot is then made at any cost, right after the
+	// next commit at the latest, and is committed without waiting for the interval. Workers that are killed soon after
+	// their first commit would otherwise move the offsets further and further from the last snapshot, until the pipeline
+	// cannot start. A kill between the two commits can still leave too long a replay.
+	nearsMaxReplay bool
 }
 
-// nearsMaxReplay reports whether a restart would read again more than half of what max_replay allows. A snapshot is then
-// made at any cost, right after the next commit at the latest, and is committed without waiting for the interval. Workers
-// that are killed soon after their first commit would otherwise move the offsets further and further from the last
-// snapshot, until the pipeline cannot start. A kill between the two commits can still leave too long a replay.
-func (s *shard) nearsMaxReplay() bool { return s.replayLength() > s.plan.Spec.MaxReplay/2 }
+func (s *shard) nextReplay() (next nextReplay) {
+	for _, p := range s.partitions {
+		records := s.recordsToReplay(p)
+		next.records += records
+		if records > next.longestRecords {
+			next.longest = p
+			next.longestRecords = records
+		}
+	}
+	next.nearsMaxReplay = next.records > s.plan.Spec.MaxReplay/2
+	return next
+}
 
 // longestReplay returns the partition with the most records to read again after a restart, if the shard as a whole has
 // so many that a snapshot is due. Otherwise it returns nil.
 func (s *shard) longestReplay() *partition {
-	var longest *partition
-	var longestRecords int64
-	// First and Next are how many records a shard may have to read again, without and with a snapshot.
-	allowedRecords := s.plan.Snapshots.First
-	for _, p := range s.partitions {
-		records := s.recordsToReplay(p)
-		if records > longestRecords {
-			longest = p
-			longestRecords = records
-		}
-		if s.hasSnapshot(p) {
-			allowedRecords = s.plan.Snapshots.Next // A shard that has a snapshot already gets the next one sooner.
-		}
-	}
-	if longest == nil {
+	next := s.nextReplay()
+	if next.longest == nil {
 		return nil
 	}
-	cheaperThanReplay := longestRecords > longest.snapshot.Size/bytesPerRecord
-	if s.nearsMaxReplay() || (s.replayLength() > allowedRecords && cheaperThanReplay) {
-		return longest
+	// First and Next are how many records a shard may have to read again, without and with a snapshot.
+	allowedRecords := s.plan.Snapshots.First
+	if slices.ContainsFunc(s.partitions, s.hasSnapshot) {
+		allowedRecords = s.plan.Snapshots.Next // A shard that has a snapshot already gets the next one sooner.
+	}
+	cheaperThanReplay := next.longestRecords > next.longest.snapshot.Size/bytesPerRecord
+	if next.nearsMaxReplay || (next.records > allowedRecords && cheaperThanReplay) {
+		return next.longest
 	}
 	return nil
 }
@@ -116,7 +121,7 @@ func (s *shard) retentionNeedsSnapshot(p *partition, now int64, partitionCount i
 	switch {
 	case last.shortRetention == 0:
 		return false // The topic keeps its records long enough.
-	case p.offsets.applied <= s.restartOffset(p):
+	case s.recordsToReplay(p) <= 0:
 		return false // A restart would need no record that has been read.
 	case last.IsZero():
 		return true // The partition has no snapshot yet.
