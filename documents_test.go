@@ -55,6 +55,7 @@ func TestLinks(t *testing.T) {
 // printedAddresses are the pages and headings that the messages, alerts and deployment files of releases name. Users
 // open them in the repository, where nothing forwards them, so they cannot move.
 var printedAddresses = []string{
+	"docs/guides/comparing-windows.md",
 	"docs/guides/comparing-windows.md#change-since-the-previous-window", // The message quotes this heading.
 	"docs/guides/counters-and-gauges.md",
 	"docs/operations/alerts.md#aggrunaway",

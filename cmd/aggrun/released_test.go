@@ -21,6 +21,7 @@ import (
 // command.
 var releasedCommands = []string{
 	"help", "--help", "-h", "help run", "help connections", "help schema tables", "version", "--version", "functions", "functions mean",
+	"help late-records", "help windows-partial", // the codes of a finding and of a warning on a result
 	"completion bash", "completion zsh", "completion fish", "completion powershell", "schema",
 	"import testdata/released/aggregator.yaml",
 	"schema tables -f testdata/released/exports.yaml --offline --database billing",
