@@ -14,12 +14,13 @@ type need struct {
 
 // lastRelease is the commit whose workers have to run beside today's, and to take over from them. Programs
 // that compile with its public packages also have to compile with today's.
-const lastRelease = "40d32352"
+const lastRelease = "eb6776d8"
 
 // slowQuartiles is release 0.7.0, the last that computes exact quartiles one field at a time.
 const slowQuartiles = "40d32352"
 
-// beforeReviews is release 0.7.0, the last that does not record since when a spec is unchanged.
+// beforeReviews is release 0.7.0, the last that does not record since when a spec is unchanged. The full sizes also
+// upgrade from it.
 const beforeReviews = "40d32352"
 
 // repeatedRequests is release 0.7.0, the last that asks a registry the same question several times in one start.
@@ -55,7 +56,8 @@ var (
 	failpoints = &need{"aggrun-failpoints", `go build -tags failpoints -o "$WORK/" ./cmd/aggrun; echo "export FAILPOINTS=$WORK/aggrun"`}
 	// OLD=PATH names another program.
 	older = &need{"older-release", `path=${OLD:-$(.ci/harness/release ` + lastRelease + `)}; echo "export OLD=$path"`}
-	// This is for the cases that depend on how 0.6.0 behaves.
+	// These are for the cases that depend on how 0.7.0 or 0.6.0 behaves.
+	release07 = &need{"release-0.7", `path=$(.ci/harness/release ` + beforeReviews + `); echo "export OLD_0_7=$path"`}
 	release06 = &need{"release-0.6", `path=$(.ci/harness/release ` + firstExport + `); echo "export OLD_0_6=$path"`}
 )
 

@@ -106,10 +106,11 @@ var onKafka = []check{
 	script("release-day", ".ci/faults/release/check.py", "topics that all differ get new schemas or are recreated, a broker, a worker and the registries fail, and single topics are repaired, against Python", "--topics 16 --releases 1", "").on(threeBrokers),
 
 	{
-		name: "trial-kills", doc: "workers are killed at every point of the protocol; full: also on JSON, and beside the last five releases", pace: waiting, kafka: oneBroker,
+		name: "trial-kills", doc: "workers are killed at every point of the protocol; full: also on JSON, and beside the last six releases", pace: waiting, kafka: oneBroker,
 		needs: withOlder(forTrials),
 		small: `trial kills --kills 20`,
 		full: `trial kills --kills 20; trial kills --kills 20 --format json --seed 2; trial kills --kills 20 --old "$OLD"
+			` + withRelease(beforeReviews, `trial kills --kills 20 --old "$OLD"`) + `
 			` + withRelease(firstExport, `trial kills --kills 20 --old "$OLD"`) + `
 			` + withRelease(beforeWarnings, `trial kills --kills 20 --old "$OLD"`) + `
 			` + withRelease(fewerGroups, `trial kills --kills 20 --old "$OLD"`) + `
@@ -125,10 +126,11 @@ var onKafka = []check{
 	},
 	trial("changed", "a spec is changed under traffic", "--changes 1 --topics 2 --rate 200", "--changes 5"),
 	{
-		name: "trial-releases", doc: "workers of the last release, or of OLD=PATH, and new ones take over from each other; full: also the four releases before", pace: waiting, kafka: oneBroker,
+		name: "trial-releases", doc: "workers of the last release, or of OLD=PATH, and new ones take over from each other; full: also the five releases before", pace: waiting, kafka: oneBroker,
 		needs: withOlder(forTrials),
 		small: `trial releases --old "$OLD" --turns 3 --topics 2 --rate 400 --least 4s`,
 		full: `trial releases --old "$OLD"; trial releases --old "$OLD" --grace ''
+			` + withRelease(beforeReviews, `trial releases --old "$OLD"; trial releases --old "$OLD" --grace ''`) + `
 			` + withRelease(firstExport, `trial releases --old "$OLD"; trial releases --old "$OLD" --grace ''`) + `
 			` + withRelease(beforeWarnings, `trial releases --old "$OLD"; trial releases --old "$OLD" --grace ''`) + `
 			` + withRelease(fewerGroups, `trial releases --old "$OLD"; trial releases --old "$OLD" --grace ''`) + `
@@ -145,10 +147,11 @@ var onKafka = []check{
 
 	script("sessions", ".ci/results/sessions.py", "session windows with kills, a resume from the sink and a backfill, against Python", "--keys 300 --kills 2 --live 10", ""),
 	{
-		name: "counters", doc: "counters with glitches and wraps, and integrals, through kills, a backfill, an upgrade and a rollback; full: also with 0.6.0 and 0.5.0", pace: waiting, kafka: oneBroker,
+		name: "counters", doc: "counters with glitches and wraps, and integrals, through kills, a backfill, an upgrade and a rollback; full: also with 0.7.0, 0.6.0 and 0.5.0", pace: waiting, kafka: oneBroker,
 		needs: withOlder(forPython),
 		small: `python .ci/results/counters/check.py --hosts 5 --kills 3`,
 		full: `python .ci/results/counters/check.py
+			` + withRelease(beforeReviews, `python .ci/results/counters/check.py --hosts 5 --kills 3`) + `
 			` + withRelease(firstExport, `python .ci/results/counters/check.py --hosts 5 --kills 3`) + `
 			` + withRelease(beforeWarnings, `python .ci/results/counters/check.py --hosts 5 --kills 3`),
 	},
@@ -156,24 +159,25 @@ var onKafka = []check{
 	script("explain", ".ci/results/explain.py", "DuckDB reproduces the results of random specs from the CSV of explain alone", "--specs 10", ""),
 	script("billing", ".ci/results/billing.py", "a month of bills with edits of dated tables, retries, late events, kills and reloads, against Python", "--events 400 --stride 4", ""),
 	{
-		name: "metering", doc: "a month with five faults is closed by the metering guide, against Decimal, and an open month of 0.6.0, which lacks expect, continues; full: also one of the last release", pace: waiting, kafka: oneBroker,
+		name: "metering", doc: "a month with five faults is closed by the metering guide, against Decimal, and an open month of 0.6.0, which lacks expect, continues; full: also those of the last release and of 0.7.0", pace: waiting, kafka: oneBroker,
 		needs: []*need{aggrun, python, older, release06},
 		small: `OLD=$OLD_0_6 python .ci/integrations/metering/check.py --events 300 --kills 2 month upgrade`,
-		full:  `OLD=$OLD_0_6 python .ci/integrations/metering/check.py; python .ci/integrations/metering/check.py upgrade`,
+		full: `OLD=$OLD_0_6 python .ci/integrations/metering/check.py; python .ci/integrations/metering/check.py upgrade
+			` + withRelease(beforeReviews, `python .ci/integrations/metering/check.py upgrade`),
 	},
 	auditCampaign("audit-healthy", ".ci/results/audit/healthy.py", "random healthy pipelines pass the audit, with as many equal results as Python computes", "--seed 20 --cases 20"),
 	auditCampaign("audit-planted", ".ci/results/audit/planted.py", "the audit names exactly the results that a planted fault affects, and passes after its repairs", "--cases 18"),
 	{
 		name: "audit-histories", doc: "after edits, lost schemas and topics, and new partitions, the repairs that need no review do no harm, and still correct late records", pace: waiting, kafka: oneBroker,
-		needs: withOlder(forPython),
-		small: `python .ci/results/audit/histories.py --cases 16`,
-		full:  withRelease(beforeReviews, `python .ci/results/audit/histories.py`),
+		needs: []*need{aggrun, python, release07}, // The script counts the upgrade as a change.
+		small: `OLD=$OLD_0_7 python .ci/results/audit/histories.py --cases 16`,
+		full:  `OLD=$OLD_0_7 python .ci/results/audit/histories.py`,
 	},
 	{
 		name: "audit-operations", doc: "the audit waits for open transactions, and takes an edit during a rollback to 0.7.0 for a change", pace: waiting, kafka: oneBroker,
-		needs: withOlder(forPython),
-		small: withRelease(beforeReviews, `python .ci/results/audit/operations.py --period 5`),
-		full:  withRelease(beforeReviews, `python .ci/results/audit/operations.py`),
+		needs: []*need{aggrun, python, release07},
+		small: `OLD=$OLD_0_7 python .ci/results/audit/operations.py --period 5`,
+		full:  `OLD=$OLD_0_7 python .ci/results/audit/operations.py`,
 	},
 	{
 		name: "updates", doc: "partial and revised results of two workers with kills, against a backfill and Python", pace: waiting, kafka: oneBroker, needs: forPython,
@@ -182,7 +186,7 @@ var onKafka = []check{
 	},
 	{
 		name: "export", doc: "the export to PostgreSQL under faults, restores, upgrades and second writers, with odd values and few privileges, against Python; CHECKS='versions/grow*' takes some cases", pace: waiting, kafka: oneBroker,
-		needs: []*need{aggrun, python, older, release06}, ownParts: 1,
+		needs: []*need{aggrun, python, older, release07, release06}, ownParts: 1,
 		small: `set -f; python .ci/integrations/export/judge.py --faults 4 --restores 5 --customers 10 --parallel 5 ${CHECKS:-` + someExportCases + `}`,
 		full:  `set -f; python .ci/integrations/export/judge.py --parallel 4 ${CHECKS:-}`,
 	},
@@ -213,9 +217,9 @@ var onKafka = []check{
 		onlyFull: "its verdict depends on what else the machine is doing",
 	},
 	{
-		name: "quartiles", doc: "the seven statistics of 1 to 300 values equal Python's and the last release's, also across its snapshots and audits", pace: waiting, kafka: oneBroker, needs: withOlder(forPython),
+		name: "quartiles", doc: "the seven statistics of 1 to 300 values equal Python's and the last release's, also across its snapshots and audits; full: also those of 0.7.0", pace: waiting, kafka: oneBroker, needs: withOlder(forPython),
 		small: `python .ci/results/quartiles.py --groups 20`,
-		full:  `python .ci/results/quartiles.py`,
+		full:  `python .ci/results/quartiles.py; ` + withRelease(slowQuartiles, `python .ci/results/quartiles.py`),
 	},
 	{
 		name: "seven-speed", doc: "the CPU time and memory of the seven statistics in small windows, against 0.7.0 (N=5 runs); needs Linux", pace: alone, kafka: oneBroker, needs: forPython, byChance: true,
@@ -254,6 +258,7 @@ var onKafka = []check{
 		small: `python .ci/faults/snapshots.py --kills 2 ${CHECKS:-month lost releases}`,
 		full: `python .ci/faults/snapshots.py ${CHECKS:-}
 			[[ -z ${CHECKS:-} ]] || exit 0
+			` + withRelease(beforeReviews, `python .ci/faults/snapshots.py releases`) + `
 			` + withRelease(firstExport, `python .ci/faults/snapshots.py releases`) + `
 			` + withRelease(beforeWarnings, `python .ci/faults/snapshots.py releases`) + `
 			export OLD_MAX_GROUPS=10000
@@ -268,20 +273,22 @@ var onKafka = []check{
 		full:  `OLD_0_4=$(.ci/harness/release ` + fewerGroups + `); export OLD_0_4; python .ci/faults/memory_limit.py`,
 	},
 	{
-		name: "month", doc: "a month on a source of two days goes through an upgrade, six changes of the spec, a new partition and a kill; full: also from the four releases before", pace: waiting, kafka: oneBroker,
+		name: "month", doc: "a month on a source of two days goes through an upgrade, six changes of the spec, a new partition and a kill; full: also from the five releases before", pace: waiting, kafka: oneBroker,
 		needs: withOlder(forPython),
 		small: `python .ci/faults/month.py --meters 10`,
 		full: `python .ci/faults/month.py
+			` + withRelease(beforeReviews, `python .ci/faults/month.py`) + `
 			` + withRelease(firstExport, `python .ci/faults/month.py`) + `
 			` + withRelease(beforeWarnings, `python .ci/faults/month.py`) + `
 			` + withRelease(fewerGroups, `python .ci/faults/month.py`) + `
 			` + withRelease(firstSnapshots, `python .ci/faults/month.py`),
 	},
 	{
-		name: "warnings", doc: "results are exact or carry a warning: cut logs, a new time field, a month with kills and an unknown customer, a repair, and an upgrade; full: also from 0.6.0, and from 0.5.0, which drops warnings", pace: waiting, kafka: oneBroker,
+		name: "warnings", doc: "results are exact or carry a warning: cut logs, a new time field, a month with kills and an unknown customer, a repair, and an upgrade; full: also from 0.7.0 and 0.6.0, and from 0.5.0, which drops warnings", pace: waiting, kafka: oneBroker,
 		needs: withOlder(forPython),
 		small: `python .ci/faults/result_warnings.py --customers 20 upload rollup time mirror usage repair upgrade`,
 		full: `OLD_0_5=$(.ci/harness/release ` + beforeWarnings + `); export OLD_0_5; python .ci/faults/result_warnings.py
+			` + withRelease(beforeReviews, `python .ci/faults/result_warnings.py upgrade`) + `
 			` + withRelease(firstExport, `python .ci/faults/result_warnings.py upgrade`),
 	},
 	{
