@@ -66,7 +66,7 @@ func ofWindowFrom(rows []row[spec.Source]) (all []row[spec.Pipeline]) {
 	for _, r := range rows {
 		f := r.below("window.from", "Window.Spans.From")
 		switch f.Further = (Impact{}); r.Path {
-		case "time", "fields", "exclude_fields": // a spec cannot set them here
+		case "time", "fields", "exclude_fields", "booleans": // a spec cannot set them here
 			continue
 		case "registry", "format.schema":
 			f.Hash = ""

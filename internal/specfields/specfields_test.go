@@ -43,7 +43,7 @@ func TestEveryFieldHasARow(t *testing.T) {
 		// A spec cannot set these in window.from.
 		"Window.Spans.From.MaxSilence", "Window.Spans.From.Expect",
 		"Window.Spans.From.Dismiss.Topic", "Window.Spans.From.Dismiss.Partition", "Window.Spans.From.Dismiss.Offset",
-		"Window.Spans.From.Regex", "Window.Spans.From.Exclude", "Window.Spans.From.Fields", "Window.Spans.From.ExcludeFields", "Window.Spans.From.IgnoreStartTimes",
+		"Window.Spans.From.Regex", "Window.Spans.From.Exclude", "Window.Spans.From.Fields", "Window.Spans.From.ExcludeFields", "Window.Spans.From.Booleans", "Window.Spans.From.IgnoreStartTimes",
 		"Window.Spans.From.Time.Field", "Window.Spans.From.Time.Unit", "Window.Spans.From.Time.Timezone", "Window.Spans.From.Unique.By", "Window.Spans.From.Unique.Within",
 		"Window.Spans.From.Lookups.Name", "Window.Spans.From.Lookups.File", "Window.Spans.From.Lookups.Encoding", "Window.Spans.From.Lookups.Key.Column", "Window.Spans.From.Lookups.Key.Field", "Window.Spans.From.Lookups.Since", "Window.Spans.From.Lookups.Table",
 	}

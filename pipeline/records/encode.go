@@ -218,6 +218,7 @@ func (s *Serde) EncodeThrough(first []stream.Result, into *Outgoing) {
 		}
 		if r.Warnings.Has(stream.ValuesUnfit) {
 			s.reportLargeLists(into, r)
+			s.reportLargeArrays(into, r)
 		}
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/format"
 )
 
-// This file has what aggregates that are lists need when results are encoded.
+// This file has what lists and the results of [:] need when results are encoded.
 
 // reportLargeLists reports the lists of a result that have no value because they are too large. Each is reported once
 // for each sink in a commit.
@@ -30,6 +30,31 @@ func (s *Serde) reportLargeLists(o *Outgoing, r *stream.Result) {
 		s.Problems.Observe(f.At(s.plan.Spec, "aggregates."+name).On(r.Sink).In("field " + name))
 	}
 }
+
+// reportLargeArrays reports the arrays that a result leaves out because it is too large, once for each sink in a commit.
+func (s *Serde) reportLargeArrays(o *Outgoing, r *stream.Result) {
+	large := largeList{r.Sink, anyArray}
+	first := slices.IndexFunc(r.Arrays, func(a stream.ArrayResult) bool { return a.TooLarge })
+	if first < 0 || slices.Contains(o.largeLists, large) {
+		return
+	}
+	o.largeLists = append(o.largeLists, large)
+	a := r.Arrays[first]
+	sh := s.sinkShard(r.Sink)
+	s.mu.Lock()
+	array := stream.ArrayOf(sh.layouts[a.Source].Fields[a.Index/len(s.plan.Operations)])
+	s.mu.Unlock()
+	f := finding.Problem(finding.ListTooLarge, "In topic %s, a result does not fit in the %s bytes that its values may take, "+
+		"so its longest arrays, such as those of %s, are written as null, and it carries the warning values-missing. The result "+
+		"has the key %.200s, and its window starts at %s.", r.Sink, words.Number(stream.MaxListBytes), array, r.Key, momentOf(r.Start)).
+		Do("Divide the operations or the arrays among several pipelines, or use an Avro sink, which needs the least room. Then use "+
+			"the backfill command with --overwrite to write the affected results again.").
+		With("sink", r.Sink, "field", array)
+	s.Problems.Observe(f.At(s.plan.Spec, s.plan.Spec.Sources[a.Source].Path+".fields").On(r.Sink).In("field " + array))
+}
+
+// anyArray is the index in a largeList that stands for the results of [:].
+const anyArray = -1
 
 // largeList is a list that has been reported, by its sink and its index among the aggregates.
 type largeList struct {

@@ -65,10 +65,13 @@ func (d *Decoder) join(t topicShard, names []string) (of *decoder, layout planne
 	d.serde.mu.Lock()
 	defer d.serde.mu.Unlock()
 	to := t.layouts[t.source]
-	has := func(name string) bool {
-		return slices.ContainsFunc(to.Fields, func(f stream.Field) bool { return f.Path == name })
+	names, arrays := d.serde.splitArrays(t.source, names)
+	has := func(path string, e stream.Elementwise) bool {
+		return slices.ContainsFunc(to.Fields, func(f stream.Field) bool { return f.Path == path && f.Elements == e })
 	}
-	if names = slices.DeleteFunc(names, has); len(to.Fields)+len(names) > mostShown {
+	names = slices.DeleteFunc(names, func(name string) bool { return has(name, stream.NoElements) })
+	arrays = slices.DeleteFunc(arrays, func(f stream.Field) bool { return has(f.Path, f.Elements) })
+	if len(to.Fields)+len(names)+len(arrays) > mostShown {
 		return nil, layout, stream.Stopf("the records from topic %s have more than %d numeric fields; "+
 			"list the ones that you need in the fields setting of the source", t.name, mostShown)
 	}
@@ -78,9 +81,25 @@ func (d *Decoder) join(t topicShard, names []string) (of *decoder, layout planne
 	if err := d.serde.grow(t, shown(names)); err != nil {
 		return nil, layout, err
 	}
+	if err := t.addFields(arrays); err != nil {
+		return nil, layout, err
+	}
 	delete(d.plain, to)
 	of, err = d.compilePlain(t)
 	return of, *to, err
+}
+
+// splitArrays divides the paths of a format.NewFields into those of numbers, and the fields of arrays.
+func (s *Serde) splitArrays(source int, paths []string) (numbers []string, arrays []stream.Field) {
+	hasArrays := planner.HasArrays(planner.Open(s.plan).Sources[source])
+	for _, path := range paths {
+		if array, isArray := strings.CutSuffix(path, stream.Every); isArray && hasArrays {
+			arrays = append(arrays, planner.JoiningArrays(s.plan, source, array)...)
+		} else {
+			numbers = append(numbers, path)
+		}
+	}
+	return numbers, arrays
 }
 
 // compilePlain returns the decoder for a topic without schemas. It makes a new one if the layout has
@@ -98,6 +117,12 @@ func (d *Decoder) compilePlain(t topicShard) (*decoder, error) {
 	request := format.Request{
 		Within: source.Spec.Within, Ignored: d.keepIgnored, Mistyped: d.keepMistyped, OnlyInWhere: source.OnlyInWhere,
 		Open: func(path string, inner bool) (number, inside bool) { return plan.Opens(t.source, path, inner) },
+	}
+	request.Booleans = source.Spec.Booleans
+	if planner.HasArrays(source) {
+		request.OpenArray = func(path string, inner bool, e stream.Elementwise) bool {
+			return planner.OpensArray(plan, t.source, path, inner, e)
+		}
 	}
 	columns, err := format.WithChecks(layout.Columns, func(columns []stream.Column) (format.Decoder, error) {
 		request.Columns = columns

@@ -31,16 +31,27 @@ func (s *Serde) warnOfRounded(sh *shard, r *stream.Result) {
 		return
 	}
 	var names []string
+	noteLarge := func(source, i int) {
+		operations := len(s.plan.Operations)
+		field := sh.layouts[source].Fields[i/operations]
+		if slices.Contains(exactly, s.plan.Operations[i%operations].Name) && s.isLong(sh, source, stream.ColumnPath(field)) {
+			names = append(names, field.Name)
+		}
+	}
+	isLarge := func(v float64) bool { return math.Abs(v) >= 1<<53 }
 	for source, layout := range sh.layouts {
 		if layout == nil {
 			continue
 		}
 		for i, v := range r.Fields[source] {
-			operations := len(s.plan.Operations)
-			field := layout.Fields[i/operations]
-			if math.Abs(v) >= 1<<53 && slices.Contains(exactly, s.plan.Operations[i%operations].Name) && s.isLong(sh, source, field.Path) {
-				names = append(names, field.Name)
+			if isLarge(v) {
+				noteLarge(source, i)
 			}
+		}
+	}
+	for _, a := range r.Arrays {
+		if slices.ContainsFunc(a.Values, isLarge) {
+			noteLarge(a.Source, a.Index)
 		}
 	}
 	if names = slices.Compact(names); len(names) > 0 {

@@ -186,10 +186,27 @@ func (s Sample) Number(path string) (stream.Field, bool) {
 // Expand implements planner.Numbers. If a glob reaches only numbers in arrays, it returns them with
 // an error, because a decoder does not take them.
 func (s Sample) Expand(glob string) (numbers []stream.Field, err error) {
+	return s.ExpandWith(glob, false)
+}
+
+// ExpandWith implements planner.Expander.
+func (s Sample) ExpandWith(glob string, booleans bool) (numbers []stream.Field, err error) {
+	isPlain := func(l stream.Leaf) bool {
+		return l.Kind == stream.LeafPlain || booleans && l.Kind == stream.LeafBoolean
+	}
+	if arrays, ok := strings.CutSuffix(glob, stream.Every); ok {
+		for _, l := range s.leaves() {
+			array := stream.Leaf{Steps: l.Steps[:len(l.Steps)-1]}
+			if isPlain(l) && l.InArray() && !array.InArray() && planner.Reaches(arrays, array.Name()) {
+				numbers = append(numbers, stream.Field{Path: array.Name() + stream.Every})
+			}
+		}
+		return numbers, nil
+	}
 	var elements []stream.Field
 	offers := s.paths(func(l stream.Leaf) string {
 		switch f := (stream.Field{Path: l.First()}); {
-		case l.Kind != stream.LeafPlain || !planner.Reaches(glob, f.Path):
+		case !isPlain(l) || !planner.Reaches(glob, f.Path):
 		case l.InArray():
 			elements = append(elements, f)
 			return l.Range()

@@ -252,16 +252,11 @@ func (s *Serde) compile(t topicShard, w writerSchema, schema *format.Schema, err
 	return t.keep(w, d), nil
 }
 
-// grow adds the fields of a writer schema to the layout, and the types of its group
-// values. Decoders know only the columns that existed when they were compiled. So if
-// there are new fields, all decoders are compiled again.
-func (s *Serde) grow(t topicShard, schema writer) error {
+// addFields adds fields to the layout, unless it has them. Decoders know only the columns that existed when they were
+// compiled. So if there are new fields, all decoders are compiled again.
+func (t topicShard) addFields(fields []stream.Field) error {
 	layout := t.layouts[t.source]
 	had := len(layout.Fields)
-	fields, err := s.plan.Take(t.source, schema)
-	if err != nil {
-		return err
-	}
 	for _, f := range fields {
 		if err := layout.Add(f); err != nil {
 			return err
@@ -271,6 +266,19 @@ func (s *Serde) grow(t topicShard, schema writer) error {
 		clear(t.decoders[t.source])
 		t.grew()
 	}
+	return nil
+}
+
+// grow adds the fields of a writer schema to the layout, and the types of its group values.
+func (s *Serde) grow(t topicShard, schema writer) error {
+	fields, err := s.plan.Take(t.source, schema)
+	if err != nil {
+		return err
+	}
+	if err := t.addFields(fields); err != nil {
+		return err
+	}
+	layout := t.layouts[t.source]
 	for _, c := range layout.Columns {
 		if !c.Form.IsGroupValue() || stream.IsKeyField(c.Path) || stream.IsHeader(c.Path) {
 			continue
@@ -285,5 +293,5 @@ func (s *Serde) grow(t topicShard, schema writer) error {
 // project compiles a decoder for the layout's columns. Columns that the schema does not
 // have are missing in its records.
 func (s *Serde) project(t topicShard, schema *format.Schema, w writerSchema) (format.Decoder, string) {
-	return format.Project(schema, t.nameOf(w), t.layouts[t.source].Columns, s.plan.Listed(t.source))
+	return format.Project(schema, t.nameOf(w), t.layouts[t.source].Columns, planner.MustBeNumbers(s.plan, t.source))
 }

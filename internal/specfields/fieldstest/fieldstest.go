@@ -42,6 +42,7 @@ func samples() []spec.Pipeline {
 	timed := source()
 	timed.Regex, timed.Exclude, timed.Fields, timed.ExcludeFields = "(a)", []string{"b"}, []string{"v"}, []string{"w"}
 	timed.Time = &spec.TimeField{Field: "d", Unit: spec.Seconds, Timezone: time.FixedZone("a", 0)}
+	timed.Booleans = true
 	timed.IgnoreStartTimes = true
 	timed.MaxSilence = time.Hour
 	timed.Expect = []string{"v < 9"}

@@ -138,7 +138,7 @@ func (s *Schema) check(w stream.Column, at location) error {
 		return err
 	}
 	for _, f := range found {
-		if !f.Type.reads(w) || w.Optional && (w.Form == stream.Number || w.Form == stream.Rest) && !f.Type.Numeric() {
+		if !f.Type.reads(w) || w.Optional && (w.Form == stream.Number || w.Form == stream.Rest) && !f.Type.isPlain(w.Booleans) {
 			return fmt.Errorf("field %s is of type %s, not %s", w.Path, f.Type, wants[w.Form])
 		}
 	}

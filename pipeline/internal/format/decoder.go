@@ -61,7 +61,7 @@ var (
 )
 
 // NewFields is the error for a record that has numbers at open paths, which have no
-// column yet.
+// column yet. An array is listed with [*] after its path.
 type NewFields []string
 
 // Error lists the paths.

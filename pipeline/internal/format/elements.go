@@ -1,8 +1,13 @@
 package format
 
 import (
+	"cmp"
+	"fmt"
+	"math"
 	"slices"
+	"strings"
 
+	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
@@ -13,7 +18,16 @@ var everyStep = Step{Index: -1}
 type Elements struct {
 	Dest // its form is that of each element, its slot is in the texts
 
-	Item *Wanted // what is read of each element, if there is a schema
+	Item  *Wanted // what is read of each element, if there is a schema
+	rules *stream.ArrayRules
+}
+
+// RulesOf returns the rules of a column of elements, or empty ones if it has none.
+func RulesOf(e *Elements) *stream.ArrayRules { return e.rules }
+
+// ElementsOf returns the destination of a column whose path has [*].
+func ElementsOf(c stream.Column) Elements {
+	return Elements{Dest: Dest{Path: c.Path, Form: c.Form, Slot: c.Slot}, rules: cmp.Or(c.Array, &stream.ArrayRules{})}
 }
 
 // OfOne is the column in which one element is read.
@@ -24,7 +38,8 @@ func (e *Elements) ofNone() Dest { return Dest{Path: e.Path, Form: stream.Text, 
 
 // addElements makes w want a column whose path has [*]. Its steps may lead nowhere.
 func (w *Wanted) addElements(c stream.Column, steps []Step) {
-	e := Elements{Dest: Dest{Path: c.Path, Form: c.Form, Slot: c.Slot}, Item: &Wanted{}}
+	e := ElementsOf(c)
+	e.Item = &Wanted{}
 	if at := slices.Index(steps, everyStep); at >= 0 {
 		end := e.Item.Under(steps[at+1:])
 		end.Path, end.Columns, steps = c.Path, e.OfOne(), steps[:at]
@@ -59,6 +74,25 @@ func (t *Cursor) AppendElement(e *Elements) {
 }
 
 // EndElements stores what was appended to the arena since it had a length.
-func (t *Cursor) EndElements(e *Elements, from int) {
-	t.Out.Texts[e.Slot][t.Row] = t.Out.Arena[from:len(t.Out.Arena):len(t.Out.Arena)]
+func (t *Cursor) EndElements(e *Elements, from int) error {
+	row := t.Out.Arena[from:]
+	for _, position := range e.rules.Excluded {
+		if position < len(row)/stream.NumberSize {
+			stream.AppendElementNumber(row[:position*stream.NumberSize], math.NaN())
+		}
+	}
+	return t.StoreElements(e, row)
+}
+
+// StoreElements stores all elements of an array, which are already in the form of the column. It does not copy them, and
+// leaves out none.
+func (t *Cursor) StoreElements(e *Elements, row []byte) error {
+	length := len(row) / stream.NumberSize
+	if e.rules.Elements == stream.EachElement && length > stream.MaxElements {
+		return &FieldError{Path: strings.TrimSuffix(e.Path, stream.Every), Err: fmt.Errorf("the array has %s elements, but [:] "+
+			"allows at most %s; use [*] or a range for this array, or add it to exclude_fields",
+			words.Number(length), words.Number(stream.MaxElements))}
+	}
+	t.Out.Texts[e.Slot][t.Row] = slices.Clip(row)
+	return nil
 }

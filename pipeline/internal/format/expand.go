@@ -17,11 +17,20 @@ import (
 // is not entered. A pattern without a match is no error. [*] is an error, because no
 // schema says how long arrays are.
 func (s *Schema) Expand(pattern string) ([]stream.Field, error) {
+	if strings.HasSuffix(pattern, stream.Every) {
+		return nil, allElements(pattern)
+	}
+	return s.ExpandWith(pattern, false)
+}
+
+// ExpandWith is like Expand, but also finds booleans if asked to. The pattern may end in [*], and then finds the arrays
+// of such values, with paths such as wave[*].
+func (s *Schema) ExpandWith(pattern string, booleans bool) ([]stream.Field, error) {
 	found, err := s.matches(pattern)
 	if err != nil {
 		return nil, err
 	}
-	return s.numbersAmong(found)
+	return s.numbersAmong(found, booleans)
 }
 
 // NonNumbers returns the paths of the fields at any depth that are not plain numbers. It does not enter arrays or maps.
@@ -92,10 +101,10 @@ func (m match) member(name string) string {
 
 // numbersAmong describes each path among the matches once. In a union several
 // records may have the path; it counts only if all of them have a number there.
-func (s *Schema) numbersAmong(matches []match) (fields []stream.Field, err error) {
+func (s *Schema) numbersAmong(matches []match, booleans bool) (fields []stream.Field, err error) {
 	seen := map[string]bool{}
 	for _, m := range matches {
-		if seen[m.path] || !m.Type.Numeric() {
+		if seen[m.path] || !m.Type.isPlain(booleans) {
 			continue
 		}
 		seen[m.path] = true
@@ -104,7 +113,7 @@ func (s *Schema) numbersAmong(matches []match) (fields []stream.Field, err error
 			return nil, err
 		}
 		found, err := s.find(at)
-		if err == nil && !slices.ContainsFunc(found, func(f Member) bool { return !f.Type.Numeric() }) {
+		if err == nil && !slices.ContainsFunc(found, func(f Member) bool { return !f.Type.isPlain(booleans) }) {
 			fields = append(fields, describe(m.path, found).Field)
 		}
 	}
@@ -125,7 +134,8 @@ type match struct {
 }
 
 func parsePattern(pattern string) (parts []part, err error) {
-	for text := range strings.SplitSeq(pattern, ".") {
+	arrays, ofElements := strings.CutSuffix(pattern, stream.Every)
+	for text := range strings.SplitSeq(arrays, ".") {
 		if text == "**" {
 			if len(parts) == 0 || !parts[len(parts)-1].deep {
 				parts = append(parts, part{deep: true})
@@ -157,6 +167,9 @@ func parsePattern(pattern string) (parts []part, err error) {
 	}
 	if parts[len(parts)-1].deep {
 		parts = append(parts, part{glob: "*"})
+	}
+	if last := &parts[len(parts)-1]; ofElements {
+		last.indices = append(last.indices, everyStep)
 	}
 	return parts, nil
 }

@@ -142,6 +142,11 @@ type Request struct {
 	// others that may. inner is true for a path into objects, and false for a key of the record, which may
 	// have dots. If such a number has no optional column, the error of its row is NewFields. nil: none joins.
 	Open func(path string, inner bool) (number, inside bool)
+	// OpenArray says whether the array at a path joins, to be aggregated in the way e. If it has no such column yet,
+	// NewFields lists it with [*] after its path. nil: none joins.
+	OpenArray func(path string, inner bool, e stream.Elementwise) bool
+	// Booleans says that booleans count as numbers, both for optional columns and for fields that join.
+	Booleans bool
 	// OnlyInWhere says whether where is the only setting that names the field at a path. It may be nil.
 	OnlyInWhere func(path string) bool
 	// Ignored may be told of a row, as Show has it, in which an optional column ignores a value that could

@@ -138,9 +138,15 @@ func (n *Type) forms() Forms {
 
 // Numeric reports whether n is aggregated by default: its values are plain numbers,
 // or null. A date or a time does not count, although it is written as an int.
-func (n *Type) Numeric() bool {
+func (n *Type) Numeric() bool { return n.isPlain(false) }
+
+// isPlain is like Numeric, but can let booleans count too.
+func (n *Type) isPlain(booleans bool) bool {
 	members := n.members()
-	return len(members) > 0 && !slices.ContainsFunc(members, func(m *Type) bool {
-		return m.Class() != ClassInteger && m.Class() != ClassNumber
-	})
+	return len(members) > 0 && !slices.ContainsFunc(members, func(m *Type) bool { return !IsPlain(m.Class(), booleans) })
+}
+
+// IsPlain reports whether an optional column takes the values of a class. booleans is the setting of that name.
+func IsPlain(c class, booleans bool) bool {
+	return c == ClassInteger || c == ClassNumber || booleans && c == ClassBoolean
 }

@@ -23,7 +23,12 @@ func Project(schema *Schema, name string, columns []stream.Column, listed []stri
 
 // WhyNoNumber returns why a field that a spec lists makes the records of a schema unusable, or "" if it does not.
 func WhyNoNumber(schema *Schema, name, path string) string {
-	if info, ok, err := schema.Field(path); err == nil && ok && !info.Forms.Has(stream.Number) && !schema.Aliased(path) {
+	info, ok, err := schema.Field(path)
+	switch {
+	case schema.Aliased(path):
+	case err != nil && stream.HasEvery(path): // Otherwise it would matter whether an earlier schema has had the array.
+		return fmt.Sprintf("%s: %v", name, err)
+	case err == nil && ok && !info.Forms.Has(stream.Number):
 		return fmt.Sprintf("field %s is %s in %s, not a number", path, info.Type, name)
 	}
 	return ""

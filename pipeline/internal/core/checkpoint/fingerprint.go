@@ -59,6 +59,9 @@ var aspects = [...]struct {
 		if s.Histograms {
 			text += " histograms"
 		}
+		if s.Booleans {
+			text += " booleans"
+		}
 		if s.Key != "" {
 			text += " key " + string(s.Key)
 		}

@@ -108,8 +108,7 @@ func (size *Size) sumPending() {
 		sum.states += work.states
 		sum.deadLetters += work.deadLetters
 		sum.blockedShards += work.blockedShards
-		sum.heldBlocked.Cells += work.heldBlocked.Cells
-		sum.heldBlocked.Values += work.heldBlocked.Values
+		sum.heldBlocked.Add(work.heldBlocked)
 		sum.closedThrough = max(sum.closedThrough, work.closedThrough)
 	}
 	size.pending = sum
@@ -121,9 +120,7 @@ func (size *Size) sumPending() {
 func (s *shard) heldInWindows() windows.Holding {
 	var sum windows.Holding
 	for _, p := range s.partitions {
-		held := s.store.Holds(&p.Panes)
-		sum.Cells += held.Cells
-		sum.Values += held.Values
+		sum.Add(s.store.Holds(&p.Panes))
 	}
 	return sum
 }

@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -31,7 +32,7 @@ func (p *Plan) Names(source int) map[string]string {
 // paths are the paths and globs that the spec has for fields of the source.
 func (s *Source) paths() []string {
 	paths := sortedKeys(s.Spec.Map)
-	for _, sel := range s.take {
+	for _, sel := range slices.Concat(s.take, s.arrays) {
 		paths = append(paths, sel.text)
 	}
 	for _, n := range s.needs {

@@ -73,7 +73,7 @@ func (s *Source) pathsInRecord() []string {
 	for _, c := range needed {
 		paths = append(paths, s.inRecord(c.Path))
 	}
-	for _, sel := range s.take {
+	for _, sel := range slices.Concat(s.take, s.arrays) {
 		paths = append(paths, s.inRecord(sel.text))
 	}
 	return paths

@@ -26,6 +26,35 @@ type Numbers interface {
 	Offer(glob string) []string
 }
 
+// Expander is a Numbers that can also find booleans, and the elements of arrays.
+type Expander interface {
+	// ExpandWith is like Expand, but also finds booleans if asked to. If the glob ends in [*], it finds the arrays of such
+	// values, with paths such as wave[*].
+	ExpandWith(glob string, booleans bool) ([]stream.Field, error)
+}
+
+// withBooleans is a schema whose booleans count as plain numbers.
+type withBooleans struct {
+	Numbers
+	Expander
+}
+
+func (s withBooleans) Expand(glob string) ([]stream.Field, error) { return s.ExpandWith(glob, true) }
+
+// Fields returns the numbers at the top, followed by the booleans. Some fields may come twice.
+func (s withBooleans) Fields() []stream.Field {
+	all, _ := s.Expand("*") // This pattern is never wrong.
+	return slices.Concat(s.Numbers.Fields(), all)
+}
+
+// numbersOf returns a schema as the default selection and the globs of a source see it.
+func (s *Source) numbersOf(schema Numbers) Numbers {
+	if wide, ok := schema.(Expander); ok && s.Spec.Booleans {
+		return withBooleans{schema, wide}
+	}
+	return schema
+}
+
 // Select is Take for a schema with numbers at the top, and others that lookup finds.
 func (p *Plan) Select(source int, numeric []stream.Field, lookup func(path string) (stream.Field, bool)) []stream.Field {
 	picked, _ := p.Take(source, top{numeric, lookup}) // it has no globs to fail
@@ -45,13 +74,14 @@ func (t top) Offer(string) []string                   { return nil }
 
 // Take picks the fields of one writer schema of a source whose operations are computed, under
 // their names outside the source. These are the numbers at the top that the spec takes, in the
-// schema's order, and then others that it lists or takes by a glob, in the spec's order. A glob does
-// not take a field in a record whose results would have the names of another field's.
+// schema's order, then others that it lists or takes by a glob, in the spec's order, and then the arrays.
+// A glob does not take an array, or a field in a record, whose results would have the names of another field's.
 func (p *Plan) Take(source int, schema Numbers) (picked []stream.Field, err error) {
 	s := p.parts.Sources[source]
 	if len(p.Operations) == 0 {
 		return nil, nil
 	}
+	schema = s.numbersOf(schema)
 	met, results := map[string]bool{}, map[string]bool{}
 	for _, f := range s.fields {
 		results[stream.OutputName("", f.Name)] = true
@@ -81,6 +111,29 @@ func (p *Plan) Take(source int, schema Numbers) (picked []stream.Field, err erro
 			take(f, !s.excludesWithin(f.Path) && !s.used(f.Path) && !p.aggregated(s, f.Path) && !results[s.result(f.Path)])
 		}
 	}
+	arrays, err := p.takeArrays(s, schema, results)
+	return append(picked, arrays...), err
+}
+
+// takeArrays is Take for the arrays of a schema. results has what the names of the other fields' results have in common,
+// and gets that of the arrays too.
+func (p *Plan) takeArrays(s *Source, schema Numbers, results map[string]bool) (picked []stream.Field, err error) {
+	met := map[string]bool{}
+	for _, sel := range s.arrays {
+		found, err := p.arrayCandidates(s, sel, schema)
+		if err != nil {
+			return nil, stream.StopAt(p.Spec.Errorf(s.Spec.Path+".fields", "%v", err))
+		}
+		for _, f := range found {
+			result := stream.OutputName("", f.Name)
+			if met[f.Path] || sel.glob && results[result] {
+				continue
+			}
+			picked = append(picked, f)
+			met[f.Path] = true
+			results[result] = true
+		}
+	}
 	return picked, nil
 }
 
@@ -99,19 +152,25 @@ func (s *Source) result(path string) string {
 // takes neither a field in a record nor one with a name of the window: the first release did not
 // either, so the aggregate may be there in its place.
 func (p *Plan) aggregated(s *Source, path string) bool {
+	return p.aggregatedAs(s.rename(stream.Field{Path: path}).Name)
+}
+
+// aggregatedAs is aggregated for a field with a name outside the source.
+func (p *Plan) aggregatedAs(field string) bool {
 	return slices.ContainsFunc(p.Operations, func(op functions.Function) bool {
-		name := op.Name + s.result(path)
+		name := stream.OutputName(op.Name, field)
 		return slices.ContainsFunc(p.Spec.Aggregates, func(a spec.Named) bool { return a.Name == name })
 	})
 }
 
-// rename gives f its name outside the source.
+// rename gives f its name outside the source. The name of an array's elements follows from that of the array.
 func (s *Source) rename(f stream.Field) stream.Field {
+	f.Path = stream.ArrayOf(f)
 	f.Name = strings.TrimPrefix(f.Path, stream.Outer)
 	if to, ok := s.Spec.Map[f.Path]; ok {
 		f.Name = to
 	}
-	return f
+	return stream.OfElements(f, f.Elements)
 }
 
 // Listed gives the fields that a source names without a pattern. Each must exist, and be a
@@ -140,7 +199,15 @@ func (s *Source) selects(path string) bool {
 	case slices.Contains(reserved, path):
 		return slices.ContainsFunc(s.take, func(sel selector) bool { return !sel.stars() && sel.matches(path) })
 	}
-	return len(s.take) == 0 || slices.ContainsFunc(s.take, func(sel selector) bool { return sel.matches(path) })
+	return s.takesAll() || slices.ContainsFunc(s.take, func(sel selector) bool { return sel.matches(path) })
+}
+
+// takesAll reports whether the source has the default selection, which is all numbers at the top.
+func (s *Source) takesAll() bool { return len(s.Spec.Fields) == 0 }
+
+// hasGlobs reports whether an item of fields is a glob.
+func (s *Source) hasGlobs() bool {
+	return slices.ContainsFunc(slices.Concat(s.take, s.arrays), func(sel selector) bool { return sel.glob })
 }
 
 func (s *Source) excludes(path string) bool {

@@ -102,7 +102,12 @@ func (p *Plan) compileOverResults(
 	reads := map[string]ResultRead{}
 	for _, name := range tree.Names() {
 		read, found := p.findInResult(name.Name)
-		if !found {
+		switch {
+		case (!found || read.Part == PartOperation) && Open(p).isArrayResult(name.Name):
+			errs = append(errs, p.Spec.ErrorAt(at, name.Offset, "%s belongs to a result of [:], which is an array and cannot "+
+				"be used in %s. Add an aggregate that is a number, such as `max(wave[*])` or `mean(wave[3])`, and use that instead",
+				name.Name, at))
+		case !found:
 			errs = append(errs, p.Spec.ErrorAt(at, name.Offset, "%s", p.notInResult(name.Name)))
 		}
 		errs = append(errs, p.refuseListInResult(at, name, read)...)
@@ -202,12 +207,11 @@ func (p *Plan) fieldsInSpec() (bySource [][]stream.Field, complete bool) {
 	complete = true
 	for i, s := range p.parts.Sources {
 		fields := slices.Clone(s.fields)
-		listed := p.Listed(i)
-		for _, path := range listed {
+		for _, path := range p.Listed(i) {
 			fields = append(fields, s.rename(stream.Field{Path: path}))
 		}
-		bySource = append(bySource, fields)
-		complete = complete && len(listed) > 0 && len(listed) == len(s.take)
+		bySource = append(bySource, append(fields, ListedArrays(p, i)...))
+		complete = complete && !s.takesAll() && !s.hasGlobs()
 	}
 	return bySource, complete
 }

@@ -129,6 +129,9 @@ func (p *Plan) identify(index int, d *sourceCompiler) {
 			p.namesOfResults(d.Source), schemaText(d.Spec.Schema)),
 		Limits: hash(groups, p.parts.MaxFuture, int64(p.Spec.MaxGap), p.Spec.MinSample),
 	}
+	if d.Spec.Booleans {
+		d.identity.Fields = hash(d.identity.Fields, "booleans")
+	}
 	if u := d.Unique; u.Enabled() {
 		d.identity.Rows = hash(d.identity.Rows, u.Label)
 	}
@@ -217,7 +220,7 @@ func (s *Source) usedFields(hasOperations bool) (paths []string) {
 
 // namesOfResults returns the names of aggregates that may keep a glob from taking a field (Plan.aggregated).
 func (p *Plan) namesOfResults(s *Source) (names []string) {
-	if !slices.ContainsFunc(s.take, func(sel selector) bool { return sel.glob }) {
+	if !s.hasGlobs() {
 		return nil
 	}
 	for _, a := range p.Spec.Aggregates {

@@ -178,7 +178,7 @@ func (p Opened) mayAddFields(topic string, t *carry.Table, otherFields bool) boo
 	mayBeNew := func(sel selector) bool {
 		return sel.glob || !s.derives(sel) && !s.excludes(sel.text) && !t.Has(carry.Name{Source: source, Text: sel.text})
 	}
-	mayTakeMore := otherFields && (len(s.take) == 0 || slices.ContainsFunc(s.take, mayBeNew))
+	mayTakeMore := otherFields && (s.takesAll() || slices.ContainsFunc(s.take, mayBeNew))
 	return mayTakeMore || p.derivedWithoutColumns(source, t) != nil
 }
 

@@ -22,6 +22,7 @@ type Layout struct {
 	source *Source
 	fixed  int            // inputs of the plan
 	joined int            // inputs of the fields that have accumulators of their own
+	arrays int            // fields with Elements
 	rests  bool           // operations look at rests
 	names  map[string]int // of Fields
 	types  []inputType    // that schemas have shown so far
@@ -59,6 +60,11 @@ func (l *Layout) Add(f stream.Field) error {
 		}
 		return nil
 	}
+	l.names[f.Name] = len(l.Fields)
+	if f.Elements != stream.NoElements {
+		l.addArray(f)
+		return nil
+	}
 	listed, shared := l.source.lists(f.Path), l.source.sharesColumn(f.Path)
 	f.Slot = l.column(f.Path, stream.Number, shared, !listed)
 	if i, ok := l.source.bare[f.Path]; ok && shared {
@@ -71,9 +77,33 @@ func (l *Layout) Add(f stream.Field) error {
 			l.joined++
 		}
 	}
-	l.names[f.Name] = len(l.Fields)
 	l.Fields = append(l.Fields, f)
 	return nil
+}
+
+// addArray adds a field with Elements. It shares its column with nothing else, because it has rules of its own.
+func (l *Layout) addArray(f stream.Field) {
+	array := stream.ArrayOf(f)
+	c := stream.Column{
+		Path:     stream.ColumnPath(f),
+		Optional: !l.source.listsArray(array, f.Elements),
+		Booleans: l.source.Spec.Booleans,
+		Array:    &stream.ArrayRules{Elements: f.Elements, Excluded: l.source.excludedElements(array)},
+	}
+	addColumn := func(form stream.Form) int {
+		c.Form = form
+		c.Slot = l.Texts
+		l.Columns = append(l.Columns, c)
+		l.Texts++
+		return c.Slot
+	}
+	f.Slot = addColumn(stream.Number)
+	if l.rests {
+		f.Rests = addColumn(stream.Rest)
+	}
+	f.Input = l.fixed + l.arrays
+	l.arrays++
+	l.Fields = append(l.Fields, f)
 }
 
 // Remember adds the fields of stored state that the layout lacks.
@@ -82,7 +112,8 @@ func (l *Layout) Remember(fields []stream.Field) error {
 		if i, ok := l.names[f.Name]; ok && l.Fields[i].Path == f.Path {
 			continue
 		}
-		if err := l.Add(stream.Field{Path: f.Path, Name: f.Name, Doc: f.Doc, Units: f.Units, Description: f.Description}); err != nil {
+		described := stream.Field{Path: f.Path, Name: f.Name, Doc: f.Doc, Units: f.Units, Description: f.Description, Elements: f.Elements}
+		if err := l.Add(described); err != nil {
 			return err
 		}
 	}
@@ -105,7 +136,7 @@ func (l *Layout) column(path string, form stream.Form, shared, optional bool) in
 			return c.Slot
 		}
 	}
-	l.Columns = append(l.Columns, stream.Column{Path: path, Form: form, Slot: l.Numbers, Optional: optional})
+	l.Columns = append(l.Columns, stream.Column{Path: path, Form: form, Slot: l.Numbers, Optional: optional, Booleans: l.source.Spec.Booleans})
 	l.Numbers++
 	return l.Numbers - 1
 }

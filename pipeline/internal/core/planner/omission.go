@@ -89,7 +89,7 @@ func (c *Coverage) concern(at *place) Concern {
 		return concernIf(itself, Doubtful)
 	case !reached && !bare:
 		return noConcern
-	case !bare && len(s.take) == 0 && l.Kind == stream.LeafQuoted, path == "time", path == "window_size":
+	case !bare && s.takesAll() && l.Kind == stream.LeafQuoted, path == "time", path == "window_size":
 		return Doubtful
 	}
 	return Missing
@@ -106,7 +106,7 @@ func concernIf(holds bool, c Concern) Concern {
 // is in. A glob that ends at an array stands for its elements. A source without fields has the glob *.
 func (c *Coverage) reach(l stream.Leaf) (itself, reached bool) {
 	globs := c.source.take
-	if len(globs) == 0 {
+	if c.source.takesAll() {
 		globs = []selector{{text: "*", glob: true}}
 	}
 	var keys []string // a key with dots is one name

@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -123,3 +124,11 @@ func (p *Plan) checkNames(out stream.Output) error {
 	}
 	return nil
 }
+
+// WritesAvro reports whether the results are in Avro.
+func WritesAvro(p Opened) bool {
+	return cmp.Or(p.Spec.Sink.Format, spec.FormatAvro) == spec.FormatAvro
+}
+
+// WritesLines reports whether the results are in line protocol.
+func WritesLines(p Opened) bool { return p.Spec.Sink.Format == spec.FormatInflux }

@@ -24,12 +24,18 @@ func (p *Plan) Opens(source int, at string, inner bool) (number, inside bool) {
 		takes, enters := sel.reaches(at)
 		number, inside = number || takes, inside || enters
 	}
+	for _, sel := range s.arrays {
+		_, enters := sel.reaches(at)
+		inside = inside || enters
+	}
 	if inner {
 		number = number && !s.excludesWithin(at) && !s.used(at) && !p.aggregated(s, at)
 	} else {
 		number = p.takesTop(s, at)
 	}
-	return number && !s.lists(at), inside
+	// format.NewFields lists an array as wave[*], so a number with such a name could not be told from one.
+	looksLikeArray := HasArrays(s) && stream.HasEvery(at)
+	return number && !s.lists(at) && !looksLikeArray, inside
 }
 
 // reaches reports whether a glob takes the number at a path, and whether it takes numbers in a

@@ -30,6 +30,8 @@ type ResultFields struct {
 	// AnyTag is set if the results are line protocol, and can have tags of any name. A source reads a tag
 	// by its bare name, even as a number, so no name can be ruled out.
 	AnyTag bool
+
+	arrays []string // those of Operations that stand for the results of [:]
 }
 
 // allTags is the object in which a source of line protocol finds the tags of a line.
@@ -39,7 +41,7 @@ const allTags = "tags"
 // returns the fields that the records of a source can have, or nil if that is not known.
 func (p Opened) ResultFields(topic string, inputs func(source int) []string) ResultFields {
 	r := ResultFields{Names: slices.Clone(reserved)}
-	isLine := p.Spec.Sink.Format == spec.FormatInflux
+	isLine := WritesLines(p)
 	if isLine {
 		r.Names = []string{spec.OwnTime, "window_size", "count", allTags}
 	}
@@ -67,8 +69,17 @@ func (p Opened) ResultFields(topic string, inputs func(source int) []string) Res
 	for source := range p.Sources {
 		if topic == "" || p.mayFeed(source, topic) {
 			r.Operations = append(r.Operations, p.operationResults(source, inputs(source))...)
+			r.Operations = append(r.Operations, p.arrayResults(source, stream.AllElements)...)
+			r.arrays = append(r.arrays, p.arrayResults(source, stream.EachElement)...)
 		}
 	}
+	if isLine { // A line has a field for each element.
+		for _, name := range r.arrays {
+			r.Operations = append(r.Operations, name[:strings.IndexByte(name+"*", '*')]+"*")
+		}
+		r.arrays = nil
+	}
+	r.Operations = append(r.Operations, r.arrays...)
 	return r
 }
 
@@ -79,7 +90,41 @@ func (p Opened) mayFeed(source int, topic string) bool {
 	return s.regex != nil || slices.ContainsFunc(s.Spec.Topics, feeds)
 }
 
-// operationResults returns ResultFields.Operations for one source. inputs is nil unless its fields are known.
+// arrayResults returns the names and patterns of the results of the arrays that a source aggregates in the way e.
+func (p Opened) arrayResults(source int, e stream.Elementwise) (names []string) {
+	s := p.Sources[source]
+	fields := slices.DeleteFunc(ListedArrays(p.Plan, source), func(f stream.Field) bool { return f.Elements != e })
+	for _, path := range sortedKeys(s.Spec.Map) { // The results of a renamed array do not look like the glob that takes it.
+		if f := s.arrayField(stream.Field{}, path, e); p.mayTakeArray(s, f) {
+			fields = append(fields, f)
+		}
+	}
+	for _, op := range p.Operations {
+		for _, f := range fields {
+			names = append(names, p.Naming.Of(op.Name, f.Name))
+		}
+		for _, sel := range s.arrays {
+			if sel.glob && sel.elements == e {
+				glob := stream.OfElements(stream.Field{Name: strings.TrimPrefix(sel.text, stream.Outer)}, e).Name
+				names = append(names, p.resultPatterns(op.Name, glob)...)
+			}
+		}
+	}
+	return once(names)
+}
+
+// isArrayResult reports whether a name can be that of a result of [:], or of one of its elements.
+func (p Opened) isArrayResult(name string) bool {
+	array, _, _ := strings.Cut(name, "[")
+	for source := range p.Sources {
+		if matchesAnyPattern(p.arrayResults(source, stream.EachElement), array) {
+			return true
+		}
+	}
+	return false
+}
+
+// operationResults returns ResultFields.Operations for the single values of one source. inputs is nil unless its fields are known.
 func (p Opened) operationResults(source int, inputs []string) (names []string) {
 	s := p.Sources[source]
 	var numbers []stream.Field
@@ -101,7 +146,7 @@ func (p Opened) operationResults(source int, inputs []string) (names []string) {
 	results := stream.FieldsOf(p.NamesOf([][]stream.Field{fields}))
 	for _, op := range p.Operations {
 		for _, f := range results {
-			if f.Operation == op.Name {
+			if f.Operation == op.Name && f.Of.Elements == stream.NoElements {
 				names = append(names, f.Name)
 			}
 		}
@@ -114,7 +159,7 @@ func (p Opened) operationResults(source int, inputs []string) (names []string) {
 
 // globs returns the globs by which a source takes fields. A source without a list of fields takes all.
 func (s *Source) globs() (globs []string) {
-	if len(s.take) == 0 {
+	if s.takesAll() {
 		return []string{"*"}
 	}
 	for _, sel := range s.take {
@@ -155,15 +200,17 @@ func matchesPattern(pattern, name string) bool {
 // MayHave reports whether the results can have a field.
 func (r ResultFields) MayHave(path string) bool {
 	isInObject := func(object string) bool { return path == object || stream.IsInside(path, object) }
-	if list, _, isElement := strings.Cut(path, "["); isElement && slices.Contains(r.Lists, list) {
+	if list, _, isElement := strings.Cut(path, "["); isElement && (slices.Contains(r.Lists, list) || matchesAnyPattern(r.arrays, list)) {
 		return true
 	}
 	return r.AnyTag || slices.Contains(r.Names, path) || slices.ContainsFunc(r.Objects, isInObject) || r.MayCompute(path)
 }
 
 // MayCompute reports whether an operation can have a result with a name.
-func (r ResultFields) MayCompute(name string) bool {
-	return slices.ContainsFunc(r.Operations, func(pattern string) bool { return matchesPattern(pattern, name) })
+func (r ResultFields) MayCompute(name string) bool { return matchesAnyPattern(r.Operations, name) }
+
+func matchesAnyPattern(patterns []string, name string) bool {
+	return slices.ContainsFunc(patterns, func(pattern string) bool { return matchesPattern(pattern, name) })
 }
 
 // All returns the names and patterns of all fields. An object is written as in group_by, such as tags.*.

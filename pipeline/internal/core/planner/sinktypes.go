@@ -107,6 +107,9 @@ func (p Opened) whyUntypable(name string) string {
 		names = append(names, rank)
 	}
 	fields := p.ResultFields("", func(int) []string { return nil })
+	if !slices.Contains(names, name) && p.isArrayResult(name) {
+		return "a result of [:] is always an array of doubles. Remove this type"
+	}
 	if slices.Contains(names, name) || fields.MayCompute(name) {
 		return ""
 	}

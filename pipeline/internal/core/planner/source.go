@@ -55,9 +55,10 @@ type Source struct {
 	Starts        *Starts        // nil: its counters do not say when they started
 	fields        []stream.Field // derived fields whose operations are computed
 
-	take  []selector // fields
-	leave []selector // exclude_fields
-	needs []fieldReference
+	take   []selector // the items of fields that select single values
+	arrays []selector // the others
+	leave  []selector // exclude_fields
+	needs  []fieldReference
 	// expected has the fields that the conditions of Expect name.
 	expected []fieldReference
 
@@ -257,9 +258,9 @@ func (p *Plan) compileSource(src spec.Source) (d *sourceCompiler, errs spec.Erro
 	}{{"topics", src.Topics}, {"exclude", src.Exclude}} {
 		errs = append(errs, p.checkGlobs(src.Path+"."+list.at, list.globs)...)
 	}
-	var wrong spec.Errors
-	s.take, wrong = p.selectors(src.Path+".fields", src.Fields)
-	errs = append(errs, wrong...)
+	items, wrong := p.selectors(src.Path+".fields", src.Fields)
+	s.take, s.arrays = splitArrays(items)
+	errs = slices.Concat(errs, wrong, p.checkArrays(s))
 	s.leave, wrong = p.selectors(src.Path+".exclude_fields", everyElement(src.ExcludeFields))
 	errs = append(errs, wrong...)
 	if src.Regex != "" {
@@ -344,16 +345,17 @@ func (p *Plan) checkListed(s *Source) (errs spec.Errors) {
 		return nil
 	}
 	by := map[string]string{}
-	for _, sel := range s.take {
-		name := s.result(sel.text)
+	for _, sel := range slices.Concat(s.take, s.arrays) {
 		if sel.glob {
 			continue
 		}
-		if other, ok := by[name]; ok && other != sel.text {
+		f := s.arrayField(stream.Field{}, sel.text, sel.elements)
+		name := stream.OutputName("", f.Name)
+		if other, ok := by[name]; ok && other != f.Path {
 			errs = append(errs, p.Spec.Errorf(fmt.Sprintf("%s.fields[%d]", s.Spec.Path, sel.item),
-				"the results of %s and %s would have the same names. Rename one of them with map", other, sel.text))
+				"the results of %s and %s would have the same names. Rename one of them with map", other, f.Path))
 		}
-		by[name] = sel.text
+		by[name] = f.Path
 	}
 	return errs
 }

@@ -12,13 +12,17 @@ import (
 // matched by name. And a restored window may close before any record is read, so the schema of the sink
 // needs what the records in it have shown: fields, units and types.
 
+// elementsShift says where a stored field has its Elements, which is in the upper half of its Input. So a layout without
+// arrays has the same bytes as in the releases before them.
+const elementsShift = 32
+
 // Stored returns all that the layout has learnt from schemas and records.
 func (l *Layout) Stored() []byte {
 	var w state.Writer
 	w.Count(len(l.Fields))
 	for _, f := range l.Fields {
 		writeStrings(&w, f.Path, f.Name, f.Doc, f.Units, f.Description)
-		w.Uint(uint64(f.Input))
+		w.Uint(uint64(f.Input) | uint64(f.Elements)<<elementsShift)
 	}
 	for _, g := range l.Groups {
 		writeStrings(&w, g.Doc, g.Units, g.Description)
@@ -44,8 +48,9 @@ func writeStrings(w *state.Writer, all ...string) {
 // storedLayout is the first link of a snapshot.
 type storedLayout struct {
 	*shape.Description
-	fields []stream.Field // those that are not derived
-	taken  []stream.Field // those of them whose operations the reading plan computes too
+	fields []stream.Field // those that are neither derived nor arrays
+	arrays []stream.Field
+	taken  []stream.Field // those of both whose operations the reading plan computes too
 	inputs int
 	rest   *state.Reader // what follows the fields
 }
@@ -59,14 +64,27 @@ func (p Opened) readLayout(source int, link []byte) (l storedLayout, err error) 
 	}
 	s := p.Sources[source]
 	if d == nil {
-		d = &shape.Description{Shape: p.Shape(source)}
+		d = &shape.Description{Shape: shape.WithArrays(p.Shape(source), false)}
 		d.Inputs = d.Inputs[:p.undescribedInputs()]
 	}
 	l = storedLayout{Description: d, inputs: len(d.Inputs), rest: state.NewReader(layout)}
 	r := l.rest
 	for i := range r.Count() {
 		f := stream.Field{Path: r.String(), Name: r.String(), Doc: r.String(), Units: r.String(), Description: r.String()}
-		switch f.Input = int(r.Uint()); { // fields have joined in this order
+		input := r.Uint()
+		if elements := input >> elementsShift; elements > 0 {
+			if elements > uint64(stream.AllElements) || int(uint32(input)) != len(d.Inputs)+len(l.arrays) {
+				r.Fail()
+				break
+			}
+			f.Elements = stream.Elementwise(elements)
+			l.arrays = append(l.arrays, f)
+			if len(p.Operations) > 0 && p.mayTakeArray(s, f) {
+				l.taken = append(l.taken, s.rename(f))
+			}
+			continue
+		}
+		switch f.Input = int(input); { // fields have joined in this order
 		case f.Input < 0 || f.Input > l.inputs:
 			r.Fail()
 		case f.Input == l.inputs && d.Rests:
@@ -94,7 +112,7 @@ func (p Opened) Shape(source int) shape.Shape {
 	for i, in := range p.Inputs {
 		own.Inputs = append(own.Inputs, shape.Input{Meaning: s.Inputs[i].meaning, Kinds: in.Kinds, Rests: in.rests})
 	}
-	return own
+	return shape.WithArrays(own, HasArrays(s))
 }
 
 // Translate matches the accumulators of a source's snapshot with those of this process. link is its first link,
@@ -109,8 +127,13 @@ func (p Opened) Translate(source int, link []byte, fields []stream.Field) (*shap
 
 func (p Opened) translate(source int, stored storedLayout, fields []stream.Field) *shape.Translation {
 	inputs := make(map[string]int, len(fields))
+	arrays := map[string]int{}
 	for _, f := range fields[min(len(p.Sources[source].fields), len(fields)):] {
-		inputs[f.Path] = f.Input
+		if f.Elements == stream.NoElements {
+			inputs[f.Path] = f.Input
+		} else {
+			arrays[f.Path] = f.Input - len(p.Inputs)
+		}
 	}
 	var all []shape.Field
 	for _, f := range stored.fields {
@@ -120,7 +143,15 @@ func (p Opened) translate(source int, stored storedLayout, fields []stream.Field
 		}
 		all = append(all, shape.Field{Meaning: p.Sources[source].meaningOfField(f.Path), Stored: f.Input, Own: own})
 	}
-	return shape.Translate(stored.Description, stored.inputs, p.Shape(source), all)
+	var numbers []int
+	for _, f := range stored.arrays {
+		own, ok := arrays[f.Path]
+		if !ok {
+			own = Absent
+		}
+		numbers = append(numbers, own)
+	}
+	return shape.Translate(stored.Description, stored.inputs, p.Shape(source), all, numbers...)
 }
 
 // Restore adds what another layout of the same source has stored, as far as this plan has a use for it. It returns

@@ -21,7 +21,7 @@ import (
 func (p *Plan) checkTaken(source int, schemas func(source int) []Schema) (errs, idle spec.Errors) {
 	s := p.parts.Sources[source]
 	last, some := -1, len(s.fields) > 0
-	for _, sel := range s.take {
+	for _, sel := range slices.Concat(s.take, s.arrays) {
 		if s.derives(sel) {
 			some = true
 		}
@@ -29,10 +29,9 @@ func (p *Plan) checkTaken(source int, schemas func(source int) []Schema) (errs, 
 			continue
 		}
 		at := fmt.Sprintf("%s.fields[%d]", s.Spec.Path, sel.item)
-		check := func() (spec.Error, bool) { return p.checkGlob(s, at, sel.text, schemas(source)) }
+		check := func() (spec.Error, bool) { return p.checkGlob(s, at, sel, schemas(source)) }
 		if !sel.glob {
-			n := fieldReference{path: sel.text, form: stream.Number, name: sel.text, at: at, listed: true}
-			check = func() (spec.Error, bool) { return p.checkNeed(source, n, schemas) }
+			check = func() (spec.Error, bool) { return p.checkNeed(source, sel.reference(at), schemas) }
 		}
 		e, wrong := check()
 		switch {
@@ -52,37 +51,55 @@ func (p *Plan) checkTaken(source int, schemas func(source int) []Schema) (errs, 
 	return errs, idle
 }
 
+// reference returns the field that an item of fields names without a glob. at is the path of the item in the spec.
+func (sel selector) reference(at string) fieldReference {
+	return fieldReference{path: stream.ColumnPath(sel.field()), form: stream.Number, name: sel.field().Path, at: at, listed: true}
+}
+
+// field returns a field whose Path is the text of an item with its [:] or [*].
+func (sel selector) field() stream.Field {
+	return stream.OfElements(stream.Field{Path: sel.text}, sel.elements)
+}
+
 // derives reports whether an item of fields takes a derived field.
 func (s *Source) derives(sel selector) bool {
-	return slices.ContainsFunc(s.Derived, func(d derived) bool { return sel.text == d.name || sel.matches(d.name) })
+	return sel.elements == stream.NoElements && slices.ContainsFunc(s.Derived, func(d derived) bool { return sel.text == d.name || sel.matches(d.name) })
 }
 
 // checkGlob finds a glob that takes no number of any schema. One of stars alone is what a source
-// without fields has, and is no mistake.
-func (p *Plan) checkGlob(source *Source, at, glob string, known []Schema) (e spec.Error, wrong bool) {
-	if len(p.Operations) == 0 || strings.Trim(glob, "*") == "" {
+// without fields has, and is no mistake. Nor is it with [:] or [*], which provides for the arrays that may come.
+func (p *Plan) checkGlob(source *Source, at string, sel selector, known []Schema) (e spec.Error, wrong bool) {
+	if len(p.Operations) == 0 || strings.Trim(sel.text, "*") == "" {
 		return e, false
 	}
 	var schemas []Numbers
 	for _, s := range known {
 		if n, ok := s.(Numbers); ok {
-			schemas = append(schemas, n)
+			schemas = append(schemas, source.numbersOf(n))
 		}
 	}
-	if some, err := takesOne(glob, schemas); err != nil {
+	if some, err := source.takesOne(sel, schemas); err != nil {
 		return p.Spec.Errorf(at, "%v", err), true
 	} else if some || len(schemas) < len(known) || len(known) == 0 {
 		return e, false
 	}
-	return p.noNumber(source, at, glob, known, schemas), true
+	if sel.elements != stream.NoElements {
+		return p.Spec.Errorf(at, "no source topic has an array of numbers at %s", sel.text).About(mistake.EmptyGlob, sel.field().Path), true
+	}
+	return p.noNumber(source, at, sel.text, known, schemas), true
 }
 
-// takesOne reports whether a glob takes a number of a schema.
-func takesOne(glob string, schemas []Numbers) (some bool, err error) {
-	sel := selector{text: glob, glob: true}
-	for _, s := range schemas {
-		found, err := s.Expand(glob)
-		if err != nil || len(found) > 0 || slices.ContainsFunc(s.Fields(), func(f stream.Field) bool { return sel.matches(f.Path) }) {
+// takesOne reports whether a glob takes a number of a schema, or an array if it ends in [:] or [*].
+func (s *Source) takesOne(sel selector, schemas []Numbers) (some bool, err error) {
+	for _, schema := range schemas {
+		if sel.elements != stream.NoElements {
+			if found, err := s.expandArrays(sel, schema); err != nil || len(found) > 0 {
+				return true, err
+			}
+			continue
+		}
+		found, err := schema.Expand(sel.text)
+		if err != nil || len(found) > 0 || slices.ContainsFunc(schema.Fields(), func(f stream.Field) bool { return sel.matches(f.Path) }) {
 			return true, err
 		}
 	}

@@ -17,7 +17,7 @@ func nameTwins(sources [][]stream.Field) (twins []stream.Twins) {
 			}
 		}
 		for i, f := range fields {
-			if twin, ok := plus[strings.ReplaceAll(f.Name, "-", "+")]; ok && twin != i {
+			if twin, ok := plus[strings.ReplaceAll(f.Name, "-", "+")]; ok && twin != i && f.Elements != stream.EachElement {
 				fields[i].Name = strings.ReplaceAll(f.Name, "-", "_minus_")
 				twins = append(twins, stream.Twins{Source: source, Plus: twin, Minus: i})
 			}

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/aggrun/aggrun/internal/report/advice"
-	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -84,15 +83,14 @@ func (s *Source) takesNoneOf(names []string) bool {
 	mayTake := func(sel selector) bool {
 		return !sel.glob || strings.HasPrefix(sel.text, "$") || slices.ContainsFunc(names, sel.matches)
 	}
-	return names != nil && len(s.take) > 0 && len(s.fields) == 0 && !slices.ContainsFunc(s.take, mayTake)
+	return names != nil && len(s.take) > 0 && len(s.fields) == 0 && !slices.ContainsFunc(slices.Concat(s.take, s.arrays), mayTake)
 }
 
 // listedFields returns the fields of records that the setting fields names without a glob.
 func (s *Source) listedFields() (listed []fieldReference) {
-	for _, sel := range s.take {
+	for _, sel := range slices.Concat(s.take, s.arrays) {
 		if !sel.glob && !s.derives(sel) && !s.inTable(sel.text) {
-			at := fmt.Sprintf("%s.fields[%d]", s.Spec.Path, sel.item)
-			listed = append(listed, fieldReference{path: sel.text, form: stream.Number, name: sel.text, at: at, listed: true})
+			listed = append(listed, sel.reference(fmt.Sprintf("%s.fields[%d]", s.Spec.Path, sel.item)))
 		}
 	}
 	return listed

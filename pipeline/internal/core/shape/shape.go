@@ -38,6 +38,14 @@ type Shape struct {
 	Selection uint32           // identifies which fields are taken
 	MinSample int              // with fewer values than this, the first one is kept
 	MaxGap    int64            // with which counters and gauges drop samples, ns
+
+	arrays bool // each group state is followed by its arrays, whose elements have Kinds too
+}
+
+// WithArrays returns a shape that says whether its source selects arrays with [:] or [*].
+func WithArrays(s Shape, hasArrays bool) Shape {
+	s.arrays = hasArrays
+	return s
 }
 
 // Input is an argument with its accumulators.
@@ -83,11 +91,13 @@ type Description struct {
 //
 //	layout, description, its length in 4 bytes, tag + version
 //
-// A layout alone never ends with a byte that has the tag.
+// A layout alone never ends with a byte that has the tag. The two versions differ only in Shape.arrays, so that releases
+// which know no arrays refuse just the snapshots that have them.
 const (
-	tag     = 0x80
-	version = 1
-	trailer = 5
+	tag               = 0x80
+	version           = 1
+	versionWithArrays = 2
+	trailer           = 5
 )
 
 // ErrLater is the error for a description that this release cannot read.
@@ -118,7 +128,11 @@ func (d Description) AppendTo(layout []byte) []byte {
 			w.Uint(uint64(a.Kind))
 		}
 	}
-	return append(binary.BigEndian.AppendUint32(w.Bytes, uint32(len(w.Bytes)-len(layout))), tag|version)
+	link := binary.BigEndian.AppendUint32(w.Bytes, uint32(len(w.Bytes)-len(layout)))
+	if d.arrays {
+		return append(link, tag|versionWithArrays)
+	}
+	return append(link, tag|version)
 }
 
 func writeKinds(w *state.Writer, kinds []functions.Kind) {
@@ -134,7 +148,8 @@ func Split(link []byte) (layout []byte, d *Description, err error) {
 	if n == 0 || link[n-1]&tag == 0 {
 		return link, nil, nil
 	}
-	if n < trailer || link[n-1] != tag|version {
+	hasArrays := link[n-1] == tag|versionWithArrays
+	if n < trailer || link[n-1] != tag|version && !hasArrays {
 		return nil, nil, ErrLater
 	}
 	size := int64(binary.BigEndian.Uint32(link[n-trailer:]))
@@ -146,6 +161,7 @@ func Split(link []byte) (layout []byte, d *Description, err error) {
 	if d = readDescription(r); r.Err() != nil || r.Left() > 0 {
 		return nil, nil, ErrLater
 	}
+	d.arrays = hasArrays
 	return link[:from], d, nil
 }
 

@@ -20,10 +20,20 @@ type Translation struct {
 	Fixed     int      // how many of them are the plan's. The others are stored without accumulators if they have no values
 	MinSample int      // of the snapshot
 
-	from  *Description
-	own   Shape
-	feeds []feed
+	from   *Description
+	own    Shape
+	feeds  []feed
+	arrays *Arrays
 }
+
+// Arrays says where the arrays of stored group states go.
+type Arrays struct {
+	Numbers []int  // for each stored array, that of the plan; negative if the plan has no operations of it
+	Element Stored // the accumulators of one position, whose only target has the number 0
+}
+
+// ArraysOf returns nil if the group states of the snapshot have no arrays.
+func ArraysOf(t *Translation) *Arrays { return t.arrays }
 
 // Stored is an input of a snapshot.
 type Stored struct {
@@ -43,9 +53,13 @@ type feed struct {
 	found       bool
 }
 
-// Translate matches a snapshot with a plan's own shape. inputs is how many inputs the stored layout has.
-func Translate(from *Description, inputs int, own Shape, fields []Field) *Translation {
+// Translate matches a snapshot with a plan's own shape. inputs is how many inputs the stored layout has. arrays is
+// Arrays.Numbers.
+func Translate(from *Description, inputs int, own Shape, fields []Field, arrays ...int) *Translation {
 	t := &Translation{Fixed: len(from.Inputs), MinSample: from.MinSample, from: from, own: own, Inputs: make([]Stored, inputs)}
+	if from.arrays {
+		t.arrays = &Arrays{Numbers: arrays, Element: elementOf(from.Kinds, own.Kinds)}
+	}
 	byMeaning := map[Meaning][]int{}
 	for i := range t.Inputs {
 		switch {
@@ -75,6 +89,15 @@ func Translate(from *Description, inputs int, own Shape, fields []Field) *Transl
 		}
 	}
 	return t
+}
+
+// elementOf matches the accumulators of one element of an array.
+func elementOf(stored, own []functions.Kind) Stored {
+	var slots []int
+	for _, kind := range stored {
+		slots = append(slots, slices.Index(own, kind))
+	}
+	return Stored{Kinds: stored, To: []Target{{Slots: slots}}}
 }
 
 // holdsRests reports whether an input of the plan has the rests of another.

@@ -86,6 +86,10 @@ type Column struct {
 	// is not Optional, no record of such a schema can be used. In plain JSON, each record decides
 	// for itself.
 	Optional bool
+	// Booleans lets an Optional column of numbers take booleans too, as 0 and 1.
+	Booleans bool
+	// Array is nil unless the column belongs to a Field with Elements. Its Path then ends in Every.
+	Array *ArrayRules
 	// Undeclared says that a JSON Schema lacks the field, so it is missing whatever a record has.
 	Undeclared bool
 	// Checked says that only source.expect reads the column, so it must not decide whether a record can be used. A value
@@ -123,7 +127,10 @@ type Field struct {
 	Doc         string
 	Units       string
 	Description string
-	Slot        int // in Batch.Numbers
+	Slot        int // in Batch.Numbers, or in Batch.Texts if it has Elements
 	Rests       int // the slot of its column of form Rest; 0: it has none
 	Input       int // the index of its accumulators in a window; that of its rests is Plan.Rests
+	// Elements is set if the field is a whole array (see arrays.go). Such fields are numbered apart from the others: the
+	// Input of the first one follows those of the plan, just as that of the first single value does.
+	Elements Elementwise
 }

@@ -14,6 +14,9 @@ const Every = "[*]"
 // HasEvery reports whether a path stands for all elements of an array.
 func HasEvery(path string) bool { return strings.Contains(path, Every) }
 
+// NumberSize is how many bytes an element of a form of numbers takes.
+const NumberSize = 8
+
 // AppendElementNumber appends an element of a form of numbers: 8 bytes, as Avro writes a double.
 func AppendElementNumber(dst []byte, v float64) []byte {
 	return binary.LittleEndian.AppendUint64(dst, math.Float64bits(v))

@@ -17,7 +17,8 @@ type List struct {
 }
 
 // MaxListBytes limits the size that the lists of one result have together, when they are written as JSON. That leaves
-// room for the rest of the result in a Kafka record of the default size, which is 1 MiB.
+// room for the rest of the result in a Kafka record of the default size, which is 1 MiB. It also limits the values of a
+// result that has arrays.
 const MaxListBytes = 900_000
 
 // Items returns the items of an aggregate that is a list. It returns nil if the list has no value, or is none.

@@ -22,6 +22,9 @@ type Result struct {
 	// Fields[s][field*len(operations)+operation]. Fields that joined later may be absent, and have
 	// no values. NaN means no value.
 	Fields [][]float64
+	// Arrays has the operations of the fields that are selected with [:], ordered by their places in Fields. It lacks
+	// those that are null, because no record had an element.
+	Arrays []ArrayResult
 	// Aggregates are in the order of Output.Aggregates, so with top.rank, the rank is the last. NaN means no value.
 	Aggregates []float64
 	// Strings are the aggregates that are strings, in the same order; nil for the others. It is nil
@@ -66,6 +69,10 @@ func (r Result) Clone() Result {
 	r.Fields, r.Aggregates = slices.Clone(r.Fields), slices.Clone(r.Aggregates)
 	for i := range r.Fields {
 		r.Fields[i] = slices.Clone(r.Fields[i])
+	}
+	r.Arrays = slices.Clone(r.Arrays)
+	for i := range r.Arrays {
+		r.Arrays[i].Values = slices.Clone(r.Arrays[i].Values)
 	}
 	r.Strings = slices.Clone(r.Strings)
 	for i := range r.Strings {

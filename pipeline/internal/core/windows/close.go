@@ -66,9 +66,10 @@ type emitter struct {
 	shares  []share
 	// computedCount is the number of results, from the first one on, that have their values.
 	computedCount int
-	// fields and values are the memory into which the Fields and Aggregates of the results point.
-	fields [][]float64
-	values []float64
+	// These are the memory into which the Fields, Arrays and Aggregates of the results point.
+	fields       [][]float64
+	arrayResults []stream.ArrayResult
+	values       []float64
 
 	// These are used to compute one result after the other.
 	merged       mergedGroup       // the sum of the result's shares
@@ -76,7 +77,10 @@ type emitter struct {
 	readers      []operationReader // one for each operation of the plan, such as mean
 	few          *functions.Few    // computes operations without accumulators; nil if the plan's do not allow that
 	emptyInput   inputState        // stays empty, and stands in for a field that the window does not have
+	emptyValues  []float64         // the operations of such a field
 	scratchInput inputState        // takes the values of a field for which few has no valid results
+	arrays       arrayReader       // computes the operations of one array
+	sized        []sizedArray      // the arrays of a result that may be too large
 }
 
 // resultOrigin says what the values of a result are computed from.
@@ -106,7 +110,9 @@ func newEmitter(plan planner.Opened, tables *stateTables) emitter {
 		tables:       tables,
 		merged:       newMerged(plan, tables, canComputeFew),
 		emptyInput:   states[0],
+		emptyValues:  plan.Empty(),
 		scratchInput: states[1],
+		arrays:       newArrayReader(&tables.arrays),
 		few:          few,
 		aggregates:   newAggregateValues(plan),
 		untyped:      plan.Untyped() != nil,
@@ -138,6 +144,7 @@ func (em *emitter) beginPage() {
 	em.names.reset()
 	em.results = em.results[:0]
 	em.fields = em.fields[:0]
+	em.arrayResults = em.arrayResults[:0]
 	em.values = em.values[:0]
 	em.origins = em.origins[:0]
 	em.shares = em.shares[:0]
@@ -281,7 +288,7 @@ func (s *Store) listResult(e Emission, start, end int64, shares []share) {
 // values: the shares, and the fields and carried values that resultOrigin describes.
 func (em *emitter) addResult(r *stream.Result, fields [][]stream.Field, shares []share, carried []float64) {
 	for _, sh := range shares {
-		r.Count += sh.state.count
+		r.Count += em.tables.count(sh.state)
 	}
 	em.results = append(em.results, *r)
 	em.origins = append(em.origins, resultOrigin{

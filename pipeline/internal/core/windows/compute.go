@@ -1,6 +1,7 @@
 package windows
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/aggrun/aggrun/functions"
@@ -35,6 +36,12 @@ func (s *Store) Compute(n int) {
 		r := &em.results[em.computedCount]
 		origin := &em.origins[em.computedCount]
 		em.compute(r, origin)
+		if em.tables.arrays.positions > 0 { // Neither having nor top can read arrays, so compute leaves them out.
+			em.computeArrays(r, origin)
+		}
+		if len(r.Arrays) > 0 {
+			em.fitArrays(r, origin.fields)
+		}
 		if em.fitChecker != nil {
 			em.fitChecker.check(r, origin.fields)
 		}
@@ -43,11 +50,12 @@ func (s *Store) Compute(n int) {
 
 // compute fills in the operations, the aggregates and the rank of one result.
 func (em *emitter) compute(r *stream.Result, origin *resultOrigin) {
-	em.merged.combine(em.plan, em.shares[origin.from:origin.to])
+	shares := em.shares[origin.from:origin.to]
+	em.merged.combine(em.plan, shares)
 
 	firstList := len(em.fields)
 	for source, fields := range origin.fields {
-		em.fields = append(em.fields, em.operations(source, fields))
+		em.fields = append(em.fields, em.operations(shares, source, fields))
 	}
 	r.Fields = slices.Clip(em.fields[firstList:])
 
@@ -70,8 +78,8 @@ func (em *emitter) compute(r *stream.Result, origin *resultOrigin) {
 }
 
 // operations returns the operations of the fields of a source, from em.merged. A field that the window does not have
-// counts as a field without values.
-func (em *emitter) operations(source int, fields []stream.Field) []float64 {
+// counts as a field without values, and so does one with [:], whose results are in Result.Arrays.
+func (em *emitter) operations(shares []share, source int, fields []stream.Field) []float64 {
 	all := em.allocValues(len(fields) * len(em.readers))
 	// Each round takes one or more fields from the front of fields, and fills the front of dst.
 	dst := all
@@ -81,12 +89,15 @@ func (em *emitter) operations(source int, fields []stream.Field) []float64 {
 		// fewSource is a source only if all states of the result are of that source and have few records. Its joined
 		// fields are then in the gathered records, which have width inputs each, and have no accumulators.
 		hasJoined := field.Input >= len(em.plan.Inputs)
-		if source == em.merged.fewSource && hasJoined && field.Input < em.merged.gathered.width {
+		switch {
+		case field.Elements == stream.EachElement:
+			copy(dst, em.emptyValues)
+		case field.Elements == stream.AllElements:
+			em.readPooled(dst, shares, source, field)
+		case source == em.merged.fewSource && hasJoined && field.Input < em.merged.gathered.width:
 			fieldsRead = em.readFew(dst, fields)
-		} else if in := em.merged.fieldState(source, field); in != nil {
-			em.read(dst, in)
-		} else {
-			em.read(dst, &em.emptyInput)
+		default:
+			em.read(dst, cmp.Or(em.merged.fieldState(source, field), &em.emptyInput))
 		}
 		dst = dst[fieldsRead*len(em.readers):]
 		fields = fields[fieldsRead:]
@@ -114,22 +125,25 @@ func (em *emitter) readFew(dst []float64, fields []stream.Field) int {
 	firstInput := fields[0].Input
 	limit := min(len(fields), g.width-firstInput, functions.FewColumns)
 	n := 1
-	for n < limit && fields[n].Input == firstInput+n {
+	for n < limit && fields[n].Input == firstInput+n && fields[n].Elements == stream.NoElements {
 		n++
 	}
 	// g.rows has one record after the other, each of stride values. So a field's values are that far apart.
 	em.few.ComputeParts(dst, g.rows[firstInput:], em.merged.parts, g.stride, n)
 
-	// A field needs accumulators after all if it has no values, or fewer than min_sample_size. So does one with an
-	// infinite or extreme value, for which Count returns 0.
-	enough := max(em.plan.Spec.MinSample, 1)
 	for i := range n {
-		if em.few.Count(i) < enough {
+		if em.needsAccumulators(i) {
 			em.merged.foldGathered(&em.scratchInput, firstInput+i, em.plan)
 			em.read(dst[i*len(em.readers):], &em.scratchInput)
 		}
 	}
 	return n
+}
+
+// needsAccumulators reports whether em.few has no valid results for one of its last columns. That is so if the column has
+// no values, or fewer than min_sample_size, or an infinite or extreme one, for which Count returns 0.
+func (em *emitter) needsAccumulators(column int) bool {
+	return em.few.Count(column) < max(em.plan.Spec.MinSample, 1)
 }
 
 // read writes the operations of one field to the front of dst. in is the state of that field.

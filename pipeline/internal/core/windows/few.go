@@ -72,7 +72,7 @@ func (s *Store) makeRoomForFew(gs *groupState, count, width int) {
 	block := blocks.get(count, max(width, chunk.width))
 	if gs.contents != noBlock {
 		var old, moved fewRecords
-		blocks.view(&old, gs.contents, int(gs.count))
+		blocks.view(&old, gs.contents, int(gs.fewCount))
 		blocks.view(&moved, block, 0)
 		moved.append(&old)
 		blocks.addSamples(block, blocks.samples(gs.contents))
@@ -101,23 +101,23 @@ func (s *Store) putBlock(gs *groupState) {
 // tryKeepFew adds the rows at the positions [from, to) of a selection to a group state as they are, and reports whether
 // it could. It cannot if the records would no longer be few, or if a row has a string, which would have to be copied.
 //
-// If it returns false, the state has accumulators, and the caller has to fold the rows and add them to gs.count.
+// If it returns false, the state has accumulators, and the caller has to fold the rows and add them to its count.
 // prog has evaluated the batch b.
 func (s *Store) tryKeepFew(gs *groupState, prog *program, b *stream.Batch, rows Selection, from, to int) bool {
 	if gs.isFolded() {
 		return false
 	}
-	staysFew := s.mayKeep(gs, int(gs.count)+to-from, prog)
+	staysFew := s.mayKeep(gs, int(gs.fewCount)+to-from, prog)
 	// anyString says whether the batch has a string at all, which saves looking through the rows.
 	if !staysFew || prog.anyString && prog.hasString(rows, from, to) {
 		s.foldFew(gs, prog)
 		return false
 	}
-	s.makeRoomForFew(gs, int(gs.count)+to-from, prog.width)
+	s.makeRoomForFew(gs, int(gs.fewCount)+to-from, prog.width)
 	var records fewRecords
-	s.tables.blocks.view(&records, gs.contents, int(gs.count))
+	s.tables.blocks.view(&records, gs.contents, int(gs.fewCount))
 	records.add(prog, b, rows, from, to)
-	gs.count += int64(to - from)
+	gs.fewCount += int32(to - from)
 	s.fewRecordCount += to - from
 	if s.hasQuantiles {
 		s.noteKept(gs, prog, records.last(to-from))
@@ -130,14 +130,15 @@ func (s *Store) tryKeepFew(gs *groupState, prog *program, b *stream.Batch, rows 
 func (s *Store) foldFew(gs *groupState, prog *program) {
 	width := s.tables.width(gs)
 	set := s.getSet(prog.sourceIndex, max(width, prog.width))
-	if gs.count > 0 {
+	if gs.fewCount > 0 {
 		s.gathered.load(width, []share{{state: gs}})
 		for input := range width {
 			s.gathered.fold(&set.inputs[input], input, s.plan)
 		}
 	}
-	set.records = gs.count
-	s.fewRecordCount -= int(gs.count)
+	set.records = int64(gs.fewCount)
+	s.fewRecordCount -= int(gs.fewCount)
+	gs.fewCount = 0
 	s.useSet(gs, set)
 }
 

@@ -84,8 +84,8 @@ func (s *Store) noteKept(gs *groupState, prog *program, added fewRecords) {
 	s.tables.blocks.addSamples(gs.contents, samples)
 	s.Samples += int64(samples)
 
-	mostlyMissing := 2*s.tables.blocks.samples(gs.contents) < int(gs.count)*added.width
-	if mostlyMissing && gs.count > maxFewRecords {
+	mostlyMissing := 2*s.tables.blocks.samples(gs.contents) < int(gs.fewCount)*added.width
+	if mostlyMissing && gs.fewCount > maxFewRecords {
 		s.foldFew(gs, prog)
 	}
 }

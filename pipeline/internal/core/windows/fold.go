@@ -87,6 +87,7 @@ func (s *Store) foldIntoState(gs *groupState, prog *program, b *stream.Batch, ro
 	// fold would try this too. Doing it here is the short way for small windows.
 	kept := s.tryKeepFew(gs, prog, b, rows, 0, n)
 	if kept {
+		s.addArrays(gs, prog, b, rows, 0, n)
 		return
 	}
 	f := &s.buffer
@@ -106,12 +107,12 @@ func (s *Store) fold(ranges []groupRows, prog *program, b *stream.Batch, rows Se
 		r := &ranges[i]
 		kept := s.tryKeepFew(r.state, prog, b, rows, from, r.end)
 		if !kept {
-			r.state.count += int64(r.end - from)
 			r.folded = s.tables.folded(r.state)
-			r.folded.records = r.state.count
+			r.folded.records += int64(r.end - from)
 			r.folded.widen(s.plan, prog.width) // the batch may have fields that the state has not seen yet
 			allKept = false
 		}
+		s.addArrays(r.state, prog, b, rows, from, r.end)
 		from = r.end
 	}
 	if allKept {
@@ -138,7 +139,7 @@ func (s *Store) fold(ranges []groupRows, prog *program, b *stream.Batch, rows Se
 	ownInputs := len(s.plan.Inputs)
 	for i := range b.Fields {
 		field := &b.Fields[i]
-		if field.Input < ownInputs { // it is also an own input, and was handled above
+		if field.Input < ownInputs || field.Elements != stream.NoElements { // own inputs and arrays were handled above
 			continue
 		}
 		f.gather(field.Input, b.Numbers[field.Slot], rows)

@@ -48,7 +48,26 @@ func (s *Store) Bytes() (total, largest int64) {
 		free, _ := bytesOfSets(sets)
 		total += free
 	}
+	total += t.arrays.bytes()
 	return total, max(largest, keys)
+}
+
+// bytes estimates the memory of all arrays, without that of their future results.
+func (t *arrayTable) bytes() int64 {
+	const arrayBytes = 120 // an arrayState
+	total := 8 * int64(t.pool.spare)
+	for _, set := range t.sets {
+		total += int64(cap(set)) * arrayBytes
+		for i := range set {
+			a := &set[i]
+			total += 8 * int64(cap(a.values)+cap(a.rests)+2*cap(a.records))
+			if len(a.folded) > 0 { // The first position stands for all, apart from the values that quantiles keep.
+				first := accumulatorSet{inputs: a.folded[:1]}
+				total += (first.bytes()-8*first.measureRoom())*int64(len(a.folded)) + 8*a.samples
+			}
+		}
+	}
+	return total
 }
 
 // bytesOfSets estimates the memory of some sets, of which any may be nil, and that of the largest one.
@@ -138,14 +157,15 @@ func (s *Store) BytesToClose(groups int) int64 {
 	// how many rankings top.per makes, each of which has its own results.
 	leavesFew := em.chooser != nil && !s.plan.Carries && len(s.plan.TopPer) == 0
 	if listsOnePage || leavesFew {
-		return total + s.listBytesToClose(min(groups, s.MostResults()), groups)
+		results := min(groups, s.MostResults())
+		return total + s.listBytesToClose(results, groups) + s.arrayBytesToClose(results)
 	}
 	results := groups
 	if s.plan.Keys > len(s.plan.Groups) {
 		results = min(groups, s.groupsOfSeries())
 	}
 
-	total += s.listBytesToClose(results, results)
+	total += s.listBytesToClose(results, results) + s.arrayBytesToClose(results)
 
 	values := len(s.plan.Spec.Aggregates)
 	if em.writesRank {
@@ -161,6 +181,12 @@ func (s *Store) BytesToClose(groups int) int64 {
 		perResult *= 2
 	}
 	return total + int64(max(results-cap(em.results), 0))*int64(perResult)
+}
+
+// arrayBytesToClose estimates the further memory that the arrays of some results take until they are committed.
+func (s *Store) arrayBytesToClose(results int) int64 {
+	values := max(results*s.arrayValuesPerState()-cap(s.emitter.values), 0)
+	return 8 * resultWords * int64(values)
 }
 
 // groupTally counts the different values of group_by among the series of a groupIndex.

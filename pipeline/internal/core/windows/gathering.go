@@ -38,7 +38,7 @@ type gatheredRecords struct {
 func (g *gatheredRecords) load(width int, shares []share) {
 	g.times = g.times[:0]
 	if only := shares[0].state; len(shares) == 1 && g.tables.width(only) == width {
-		g.tables.blocks.view(&g.fewRecords, only.contents, int(only.count))
+		g.tables.blocks.view(&g.fewRecords, only.contents, int(only.fewCount))
 		return
 	}
 	g.rows = g.copied[:0]
@@ -50,7 +50,7 @@ func (g *gatheredRecords) load(width int, shares []share) {
 	var records fewRecords
 	for i := range shares {
 		gs := shares[i].state
-		g.tables.blocks.view(&records, gs.contents, int(gs.count))
+		g.tables.blocks.view(&records, gs.contents, int(gs.fewCount))
 		g.append(&records)
 	}
 	g.rows = slices.Grow(g.rows, vectorSlack)

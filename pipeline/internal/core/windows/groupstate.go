@@ -12,6 +12,7 @@ import (
 //
 //	groupState -> a few records as they are, or
 //	           -> accumulatorSet -> an inputState for each input -> an accumulator for each kind of statistic
+//	           -> and beside either, an arrayState for each field with [:] or [*]
 //
 // An input is a column of values that are aggregated. The plan's own inputs, such as the arguments of aggregates, come
 // first. They are followed by the fields that have joined at run time, when a schema or a record showed them. An
@@ -22,12 +23,14 @@ var nan = math.NaN()
 
 // groupState holds the records of one group in one pane of one partition. It has either few records or accumulators.
 type groupState struct {
-	// count is the number of records, in whichever form they are kept.
-	count int64
+	// fewCount is the number of records while they are kept as they are, and 0 afterwards (see stateTables.count).
+	fewCount int32
 	// group is wholePane if the spec has neither group_by nor series.
 	group groupNumber
 	// contents says where the records or the accumulators are (see stateTables).
 	contents int32
+	// arrays says where the arrays of the records are, or is 0 if there are none (see arrayTable).
+	arrays int32
 }
 
 // accumulatorSet has all accumulators of one group state.
@@ -37,7 +40,7 @@ type accumulatorSet struct {
 	// countedRoom is how many values the accumulators had memory for when the set was last put on the free list. That
 	// much of Store.retainedRoom is the set's.
 	countedRoom int64
-	// records is the number of records that the set had when it was last added to. It serves only to estimate memory.
+	// records is the number of records in the set. A free set keeps its last number, by which its memory is estimated.
 	records int64
 }
 

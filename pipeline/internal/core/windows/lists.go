@@ -32,7 +32,7 @@ func (av *aggregateValues) computeLists(r *stream.Result, inputs []inputState) {
 				item.Text = truncatedCopy(item.Text)
 			}
 			r.Rounded = r.Rounded || mayBeRounded(item.Number)
-			size += av.sizeInJSON(*item)
+			size += av.sizeInJSON(item.Text)
 		}
 		if size > bytesLeft {
 			r.Lists[i].TooLarge = true
@@ -44,13 +44,13 @@ func (av *aggregateValues) computeLists(r *stream.Result, inputs []inputState) {
 	}
 }
 
-// sizeInJSON returns the most bytes that an item takes in a JSON list. No other format needs more than a few bytes
-// beyond that, and using the same measure for all of them keeps a result independent of the sink's format.
-func (av *aggregateValues) sizeInJSON(item functions.Item) int {
-	if item.Text == nil {
+// sizeInJSON returns the most bytes that a string takes in a JSON list, or a number if text is nil. No other format needs
+// more than a few bytes beyond that, and using the same measure for all of them keeps a list independent of the sink's format.
+func (av *aggregateValues) sizeInJSON(text []byte) int {
+	if text == nil {
 		return maxNumberBytes
 	}
-	av.jsonBuf = stream.AppendJSONString(av.jsonBuf[:0], item.Text)
+	av.jsonBuf = stream.AppendJSONString(av.jsonBuf[:0], text)
 	return len(av.jsonBuf) + len(",")
 }
 

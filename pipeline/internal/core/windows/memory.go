@@ -10,7 +10,8 @@ import (
 //   - The load counts group states, each of which holds the records of one group in one pane (a stretch of event time)
 //     of one partition. A state with accumulators counts as one full state. A state that keeps its few records as they
 //     are counts as 1/maxFewRecords (1/16) for each record, unless the plan has exact quantiles. The sum is multiplied
-//     by the weight, which is above 1 if records are wide. The bound of the load is plan.Cells.
+//     by the weight, which is above 1 if records are wide. Arrays add to that by their size (see arraytable.go). The bound
+//     of the load is plan.Cells.
 //   - Kept values are what counts against max_samples, at 8 bytes each: every value of an exact quantile, the items
 //     of lists, and the samples that the accumulators of counters and gauges keep. Their bound is a quarter of max_samples.
 //
@@ -22,11 +23,11 @@ import (
 // samples returns how many values a group state counts against max_samples. Records that it keeps as they are count
 // only in a plan with exact quantiles.
 func (t *stateTables) samples(gs *groupState) int64 {
+	n := t.arrays.samples(gs)
 	folded := t.folded(gs)
 	if folded == nil {
-		return int64(t.blocks.samples(gs.contents))
+		return n + int64(t.blocks.samples(gs.contents))
 	}
-	var n int64
 	for i := range folded.inputs {
 		in := &folded.inputs[i]
 		// keptPerValue is 1 if the input has exact quantiles, and otherwise 0.
@@ -120,10 +121,16 @@ func (s *Store) updateWeight(prog *program) {
 	s.weight = max(inputs*operations/(usualInputs*usualOperations), 1)
 }
 
-// MostResults returns about how many results one commit should take. It is lower for wide results and for long
-// lists, and at least 1.
+// MostResults returns about how many results one commit should take. It is lower for wide results, for long
+// lists and while open windows have long arrays, and at least 1.
 func (s *Store) MostResults() int {
-	return max(s.plan.MaxResults/max(s.weight, s.listItems/usualListItems), 1)
+	items := s.listItems + s.arrayValuesPerState()
+	return max(s.plan.MaxResults/max(s.weight, items/usualListItems), 1)
+}
+
+// arrayValuesPerState returns how many values the arrays of an average group state add to a result.
+func (s *Store) arrayValuesPerState() int {
+	return int(s.tables.arrays.positions) * len(s.plan.Operations) / max(s.Held, 1)
 }
 
 // fullStates counts the held group states by their memory. One with accumulators counts as 1, and so do maxFewRecords
@@ -139,11 +146,14 @@ func (s *Store) fullStates() int {
 // that these states are as full as the average one. The engine uses it to decide whether a commit would free enough
 // memory to be urgent.
 func (s *Store) Share(states int) int {
-	return int(float64(states*s.weight) * float64(s.fullStates()) / float64(max(s.Held, 1)))
+	total := s.fullStates()*s.weight + int(s.tables.arrays.words/cellWords)
+	return int(float64(states) * float64(total) / float64(max(s.Held, 1)))
 }
 
 // load returns the load of the shards that are not blocked.
-func (s *Store) load() int { return (s.fullStates() - s.blocked.Cells) * s.weight }
+func (s *Store) load() int {
+	return (s.fullStates()-s.blocked.Cells)*s.weight + int((s.tables.arrays.words-s.blocked.ArrayWords)/cellWords)
+}
 
 // unblockedValues returns the number of kept values in the shards that are not blocked.
 func (s *Store) unblockedValues() int64 { return s.Samples - s.blocked.Values }
@@ -172,6 +182,15 @@ type Holding struct {
 	Cells int
 	// Values is the number of kept values.
 	Values int64
+	// ArrayWords is the memory of arrays, in words of 8 bytes.
+	ArrayWords int64
+}
+
+// Add adds another holding to h.
+func (h *Holding) Add(other Holding) {
+	h.Cells += other.Cells
+	h.Values += other.Values
+	h.ArrayWords += other.ArrayWords
 }
 
 // Holds returns how much the open panes of one partition hold. It walks through all their group states. The engine sums
@@ -182,8 +201,9 @@ func (s *Store) Holds(p *Panes) Holding {
 	for _, pn := range p.open {
 		for i := range pn.states {
 			gs := &pn.states[i]
+			h.ArrayWords += s.tables.arrays.wordsOfState(gs)
 			if !gs.isFolded() && !s.hasQuantiles {
-				fewRecordCount += int(gs.count)
+				fewRecordCount += int(gs.fewCount)
 				continue
 			}
 			h.Cells++

@@ -118,7 +118,7 @@ func (m *mergedGroup) gatherFew(plan planner.Opened, shares []share) {
 		if i == 0 || m.hasQuantiles {
 			m.parts = append(m.parts, 0)
 		}
-		m.parts[len(m.parts)-1] += int(shares[i].state.count)
+		m.parts[len(m.parts)-1] += int(shares[i].state.fewCount)
 		width = max(width, m.tables.width(shares[i].state))
 	}
 	m.gathered.load(width, shares)

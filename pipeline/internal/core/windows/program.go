@@ -51,6 +51,8 @@ type program struct {
 	// columns has the numbers of all inputs: those in numbers, followed by the fields that have joined. An entry is nil
 	// if the batch has no numbers for that input.
 	columns [][]float64
+	// arrays lists the fields with [:] or [*], which are not among the inputs (see arrays.go).
+	arrays []*stream.Field
 	// groups has a column for each name in group_by, and then for each name in series.
 	groups []groupColumn
 
@@ -128,6 +130,9 @@ func (prog *program) evaluate(b *stream.Batch) {
 func (prog *program) widthOf(b *stream.Batch) int {
 	width := len(prog.source.Inputs)
 	for i := range b.Fields {
+		if b.Fields[i].Elements != stream.NoElements {
+			continue
+		}
 		width = max(width, b.Fields[i].Input+1)
 		if b.Fields[i].Rests > 0 {
 			width = max(width, b.Fields[i].Input+2)
@@ -137,11 +142,17 @@ func (prog *program) widthOf(b *stream.Batch) int {
 }
 
 // listColumns fills prog.columns with the evaluated numbers, and with the batch's columns of the fields that have joined.
+// It also fills prog.arrays.
 func (prog *program) listColumns(b *stream.Batch) {
 	prog.columns = append(prog.columns[:0], prog.numbers...)
 	prog.columns = append(prog.columns, make([][]float64, prog.width-len(prog.columns))...)
+	prog.arrays = prog.arrays[:0]
 	for i := range b.Fields {
 		field := &b.Fields[i]
+		if field.Elements != stream.NoElements {
+			prog.arrays = append(prog.arrays, field)
+			continue
+		}
 		// A field that is also the argument of an aggregate is one of the plan's own inputs, and is listed already.
 		if field.Input < len(prog.numbers) {
 			continue

@@ -118,20 +118,22 @@ func (rs *restorer) readState(pn *pane) {
 		set := s.getSet(rs.panes.Source, width)
 		set.records = count
 		s.useSet(gs, set)
-		gs.count = count
 		for i, stored := range storedInputs {
 			isJoinedField := i >= rs.translation.Fixed
-			rs.readInput(set, stored, isJoinedField)
+			rs.readInput(set.inputs, stored, isJoinedField)
 		}
 	} else {
 		s.makeRoomForFew(gs, int(count), width)
 		records := s.tables.few(gs)
 		records.decode(r, int(count), storedInputs)
-		gs.count = count
+		gs.fewCount = int32(count)
 		s.fewRecordCount += int(count)
 		if s.fewLimit == 0 { // the plan that wrote the snapshot had other rules for keeping records
 			s.foldFew(gs, s.programs[rs.panes.Source])
 		}
+	}
+	if arrays := shape.ArraysOf(rs.translation); arrays != nil {
+		rs.readArrays(gs, arrays)
 	}
 	s.Samples += s.tables.samples(gs) // the values that count against max_samples
 }
@@ -176,8 +178,8 @@ func (r *fewRecords) decode(reader *state.Reader, count int, storedInputs []shap
 	}
 }
 
-// readInput reads the count and the accumulators of one stored input into its targets in set.
-func (rs *restorer) readInput(set *accumulatorSet, stored shape.Stored, isJoinedField bool) {
+// readInput reads the count and the accumulators of one stored input into its targets in inputs.
+func (rs *restorer) readInput(inputs []inputState, stored shape.Stored, isJoinedField bool) {
 	r := rs.reader
 	count := r.Int()
 	if isJoinedField && count == 0 { // a field without values is stored without accumulators
@@ -196,7 +198,7 @@ func (rs *restorer) readInput(set *accumulatorSet, stored shape.Stored, isJoined
 	}
 	for _, target := range stored.To {
 		// Of several stored inputs with the same target, the one that has seen the most values counts.
-		in := &set.inputs[target.Input]
+		in := &inputs[target.Input]
 		if count > in.count {
 			in.count = count
 			in.firstTime = firstTime
@@ -215,7 +217,7 @@ func (rs *restorer) readInput(set *accumulatorSet, stored shape.Stored, isJoined
 				continue
 			}
 			*r = atAccumulator
-			functions.Decode(set.inputs[target.Input].accumulators[slot], r)
+			functions.Decode(inputs[target.Input].accumulators[slot], r)
 			wasRead = true
 		}
 		if !wasRead {

@@ -64,7 +64,7 @@ type Store struct {
 // NewStore returns an empty store for the shards of one worker and window size.
 func NewStore(plan planner.Opened) *Store {
 	// plan.Keys counts the names in group_by and series.
-	tables := &stateTables{groups: newGroupIndex(plan.Keys == 1), blocks: newBlockPool(needsTimes(plan))}
+	tables := &stateTables{groups: newGroupIndex(plan.Keys == 1), blocks: newBlockPool(needsTimes(plan)), arrays: newArrayTable(plan)}
 	s := &Store{
 		tables:       tables,
 		plan:         plan,
@@ -119,12 +119,13 @@ func (s *Store) putState(source int, gs *groupState) {
 	s.Held--
 	s.tables.groups.entries[gs.group].states--
 	s.Samples -= s.tables.samples(gs)
+	s.tables.arrays.release(gs)
 	if gs.isFolded() {
 		set := s.tables.detachSet(gs)
 		s.putSet(source, set)
 	} else {
 		s.fewStates--
-		s.fewRecordCount -= int(gs.count)
+		s.fewRecordCount -= int(gs.fewCount)
 		s.putBlock(gs)
 	}
 	*gs = groupState{}

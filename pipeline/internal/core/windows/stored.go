@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/functions"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/state"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
@@ -23,7 +24,7 @@ import (
 //	snapshot   for each own input, whether it has had a number and whether a string; the number of panes; the panes
 //	pane       its start, the first offset that it needs, the number of states, the states
 //	state      the id of its group, its number of records, its number of inputs, whether it is folded;
-//	           then each input if it is folded, and otherwise each record
+//	           then each input if it is folded, and otherwise each record; then its arrays (storedarrays.go)
 //	input      its number of values; the time and the value of the first one, if there are some but fewer than
 //	           min_sample_size; its accumulators. A joined field without values has only the number.
 //	record     a value for each input, and its event time
@@ -50,7 +51,7 @@ func (s *Store) EncodedSize(p *Panes) int {
 	for _, pn := range p.open {
 		for i := range pn.states {
 			gs := &pn.states[i]
-			size += perState
+			size += perState + s.encodedSizeOfArrays(gs)
 			set := s.tables.folded(gs)
 			if set == nil {
 				size += 8 * len(s.tables.few(gs).rows)
@@ -86,7 +87,9 @@ func (s *Store) Encode(w *state.Writer, p *Panes, fields []stream.Field) {
 	// can have more inputs, but they have no values.
 	maxWidth := len(s.plan.Inputs)
 	for _, field := range fields {
-		maxWidth = max(maxWidth, field.Input+1, s.plan.Rests(field.Input)+1)
+		if field.Elements == stream.NoElements {
+			maxWidth = max(maxWidth, field.Input+1, s.plan.Rests(field.Input)+1)
+		}
 	}
 
 	for _, m := range s.programs[p.Source].mixed { // it has an entry for each own input
@@ -101,6 +104,9 @@ func (s *Store) Encode(w *state.Writer, p *Panes, fields []stream.Field) {
 		for i := range pn.states {
 			gs := &pn.states[i]
 			s.encodeState(w, gs, min(s.tables.width(gs), maxWidth))
+			if planner.HasArrays(s.plan.Sources[p.Source]) {
+				s.encodeArrays(w, gs)
+			}
 		}
 	}
 }
@@ -108,7 +114,7 @@ func (s *Store) Encode(w *state.Writer, p *Panes, fields []stream.Field) {
 // encodeState writes a group state with its first width inputs.
 func (s *Store) encodeState(w *state.Writer, gs *groupState, width int) {
 	w.StringOf(s.tables.groups.id(gs.group)) // "" if the spec has neither group_by nor series
-	w.Int(gs.count)
+	w.Int(s.tables.count(gs))
 	w.Uint(uint64(width))
 	w.Bool(gs.isFolded())
 	if folded := s.tables.folded(gs); folded != nil {

@@ -2,11 +2,12 @@ package windows
 
 // This file has the tables that group states refer to. A group state holds the records of one group in one pane of one
 // partition, and a worker can have millions of them. If each had pointers, the garbage collector would spend a quarter of
-// the worker's CPU time on following these. So a state has two numbers instead:
+// the worker's CPU time on following these. So a state has numbers instead:
 //
 //	groupState.group      ->  an entry of groups, which has the values of group_by
 //	groupState.contents   ->  if positive, a block of blocks, which has a few records as they are
 //	                          if negative, an entry of sets, which has accumulators
+//	groupState.arrays     ->  if positive, an entry of arrays, which has the fields with [:] or [*]
 //
 // The price is that nothing is freed automatically. Each state has to be given back with Store.putState.
 
@@ -17,6 +18,7 @@ type stateTables struct {
 	// sets has the accumulator sets that are in use. freeSetSlots lists its entries that are nil.
 	sets         []*accumulatorSet
 	freeSetSlots []int32
+	arrays       arrayTable
 }
 
 // isFolded reports whether the state has accumulators, as opposed to keeping its few records as they are.
@@ -30,10 +32,18 @@ func (t *stateTables) folded(gs *groupState) *accumulatorSet {
 	return t.sets[^gs.contents]
 }
 
+// count returns the number of records in a state, in whichever form it keeps them.
+func (t *stateTables) count(gs *groupState) int64 {
+	if set := t.folded(gs); set != nil {
+		return set.records
+	}
+	return int64(gs.fewCount)
+}
+
 // few returns the records of a state that has no accumulators. The capacity of their slice is that of the state's block.
 func (t *stateTables) few(gs *groupState) fewRecords {
 	var records fewRecords
-	t.blocks.view(&records, gs.contents, int(gs.count))
+	t.blocks.view(&records, gs.contents, int(gs.fewCount))
 	return records
 }
 

@@ -55,7 +55,7 @@ func (em *emitter) dropUnchecked(e Emission, first int) {
 func (s *Store) AppendVersions(dst []stream.Result, first int, status stream.Status) []stream.Result {
 	em := &s.emitter
 	s.Compute(len(em.results))
-	d := digester{seed: uint64(s.plan.Encoding()), emptyValues: s.plan.Empty()}
+	d := digester{seed: uint64(s.plan.Encoding()), emptyValues: em.emptyValues}
 	var sink, updatesTopic string // of the previous result, which usually has the same ones
 	for i := first; i < len(em.results); i++ {
 		r := em.results[i]
@@ -108,6 +108,16 @@ func (d digester) ofFields(em *emitter, r *stream.Result, fields [][]stream.Fiel
 				}
 			}
 		}
+	}
+	for _, a := range r.Arrays {
+		if a.TooLarge { // It is null, like one that is absent.
+			continue
+		}
+		h := mixText(mixText(0, fields[a.Source][a.Index/operations].Name), em.plan.Operations[a.Index%operations].Name)
+		for _, v := range a.Values {
+			h = mix(h, canonicalBits(v))
+		}
+		sum += h
 	}
 	return sum
 }

@@ -26,6 +26,7 @@ type Encoder struct {
 	dating     format.Dating
 	timestamps bool
 	typing     stream.Typing
+	arrays     [][]bool // as stream.ArraysOf returns them
 }
 
 // NewEncoder makes an encoder for the schema with that id. SinkSchema must have
@@ -35,6 +36,7 @@ func NewEncoder(schemaID int32, out stream.Output, nulls spec.Nulls) *Encoder {
 	e.dating = format.DatingOf(out)
 	e.timestamps = out.Timestamps
 	e.typing = stream.TypingOf(out)
+	e.arrays = stream.ArraysOf(out)
 	isSpecial := func(a stream.Aggregate) bool { return a.Strings || a.List || stream.IsTimestamp(out, a) }
 	e.allDoubles = e.typing.Aggregates == nil && !slices.ContainsFunc(e.aggregates, isSpecial)
 	for _, g := range out.Group {
@@ -84,13 +86,31 @@ func (e *Encoder) Append(dst []byte, r *stream.Result) []byte {
 		if s < len(r.Fields) {
 			values = r.Fields[s]
 		}
-		if types := e.typing.Fields[s]; types != nil {
-			dst = e.appendTypedValues(dst, values, types)
+		if e.typing.Fields[s] != nil || e.arrays[s] != nil {
+			dst = e.appendOneByOne(dst, r, s, values)
 		} else {
 			dst = e.appendValues(dst, values, columns, e.empty)
 		}
 	}
 	return e.appendAggregates(dst, r)
+}
+
+// appendOneByOne is appendValues for the operations of a source, of which some are arrays or have a type in sink.types.
+func (e *Encoder) appendOneByOne(dst []byte, r *stream.Result, source int, values []float64) []byte {
+	format.CheckResult("values", len(values) <= e.columns[source], len(values), e.columns[source])
+	arrays := e.arrays[source]
+	for i := range e.columns[source] {
+		v := format.OperationAt(values, e.empty, i)
+		switch typ := stream.TypeAt(e.typing.Fields[source], i); {
+		case arrays != nil && arrays[i]:
+			dst = appendArray(dst, stream.ArrayAt(r, source, i))
+		case typ != 0:
+			dst = appendTypedResult(dst, v, nil, typ)
+		default:
+			dst = e.write(slices.Grow(dst, valueSize), []float64{v})
+		}
+	}
+	return dst
 }
 
 // appendValues appends values. If there are more columns than values, the others

@@ -31,7 +31,8 @@ import (
 // Most clients read by the writer schema and never see it.
 //
 // An aggregate that may be a string is ["null","string"] with either setting, or
-// ["null","double","string"] if it may be a number too. A list is a union of null and an array.
+// ["null","double","string"] if it may be a number too. A list is a union of null and an array, whereas a
+// result of [:] is a bare array (sinklists.go).
 //
 // With either setting a group value is a union of null and the types of its field.
 // Their order does not depend on the order in which they were found. While no
@@ -146,6 +147,10 @@ func valueField(name, doc, units string, nulls spec.Nulls) avroField {
 func resultField(name string, f stream.Field, op functions.Function, nulls spec.Nulls) avroField {
 	what := op.Name + " of " + f.Name
 	out := valueField(name, what, unit(f.Units, op.Unit), nulls)
+	if f.Elements == stream.EachElement {
+		out.Type = arrayOf("double")
+		out.Default = json.RawMessage("[]")
+	}
 	if f.Doc != "" {
 		out.Doc += ": " + f.Doc
 	}

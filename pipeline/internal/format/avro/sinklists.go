@@ -3,6 +3,7 @@ package avro
 import (
 	"encoding/binary"
 	"encoding/json"
+	"slices"
 
 	"github.com/aggrun/aggrun/functions"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -11,6 +12,9 @@ import (
 
 // This file writes the aggregates that are lists. Such a field is a union of null and an array, whatever sink.nulls
 // says. Its items are never null. They have the type in sink.types, or else they are doubles, strings or a union of both.
+//
+// It also writes the results of [:]. These are bare arrays of doubles, because Telegraf silently drops an array that is in
+// a union. An empty array stands for null, and NaN for an element without a value.
 
 // listField returns the field of a list. typ is its type in sink.types, or 0.
 func listField(a stream.Aggregate, typ stream.KeyType) avroField {
@@ -23,11 +27,24 @@ func listField(a stream.Aggregate, typ stream.KeyType) avroField {
 	case a.Strings:
 		items = "string"
 	}
-	array := struct {
+	return avroField{Name: a.Name, Type: []any{"null", arrayOf(items)}, Default: json.RawMessage("null"), Doc: a.Text, Units: a.Units}
+}
+
+// arrayOf returns the JSON of an array type.
+func arrayOf(items any) any {
+	return struct {
 		Type  string `json:"type"`
 		Items any    `json:"items"`
 	}{"array", items}
-	return avroField{Name: a.Name, Type: []any{"null", array}, Default: json.RawMessage("null"), Doc: a.Text, Units: a.Units}
+}
+
+// appendArray appends a result of [:], which is nil if it is null.
+func appendArray(dst []byte, values []float64) []byte {
+	if len(values) > 0 {
+		dst = binary.AppendVarint(dst, int64(len(values)))
+		dst = appendDoubles(slices.Grow(dst, 8*len(values)+1), values)
+	}
+	return append(dst, 0) // An empty block ends the array.
 }
 
 func nameOfType(typ stream.KeyType) string {

@@ -55,17 +55,3 @@ func appendConverted(dst []byte, v stream.GroupValue) []byte {
 	}
 	return appendAs(append(dst, branchTyped), v.Type(), v)
 }
-
-// appendTypedValues is appendValues for the operations of a source, of which some have a type.
-func (e *Encoder) appendTypedValues(dst []byte, values []float64, types []stream.KeyType) []byte {
-	format.CheckResult("values", len(values) <= len(types), len(values), len(types))
-	for i, typ := range types {
-		v := format.OperationAt(values, e.empty, i)
-		if typ != 0 {
-			dst = appendTypedResult(dst, v, nil, typ)
-		} else {
-			dst = e.appendValues(dst, []float64{v}, 1, nil)
-		}
-	}
-	return dst
-}

@@ -174,7 +174,7 @@ func (d *decoder) match() (news format.NewFields) {
 		if k.inTags != nil && i < d.line.tags {
 			k.inTags.found = i
 		}
-		if k.joins && e.isNumber() {
+		if k.joins && d.isNumber(e) {
 			news = append(news, k.name)
 		}
 	}

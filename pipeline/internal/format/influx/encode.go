@@ -14,7 +14,8 @@ import (
 
 // encoder writes a result as one line, whose timestamp is the middle, the start or the end of the window. count is an
 // integer, and all other numbers are floats unless sink.types says otherwise, so that a field keeps its type in a
-// database. A missing value, NaN and infinity are no field.
+// database. A missing value, NaN and infinity are no field. An array becomes a field for each element, named as Telegraf
+// flattens arrays: mean_wave_each_0, mean_wave_each_1 and so on.
 type encoder struct {
 	measurement measurement
 	tags        tagWriter
@@ -52,6 +53,9 @@ func (e *encoder) Append(dst []byte, r *stream.Result) []byte {
 	dst = append(strconv.AppendInt(append(dst, ",count="...), r.Count, 10), 'i')
 	for s, values := range r.Fields {
 		dst = e.appendOperations(dst, e.fields[s], values, e.typing.Fields[s])
+	}
+	for _, a := range r.Arrays {
+		dst = appendElements(dst, e.fields[a.Source][a.Index], a.Values)
 	}
 	for i, key := range e.aggregates {
 		typ := stream.TypeAt(e.typing.Aggregates, i)
@@ -93,6 +97,21 @@ func (e *encoder) appendOperations(dst []byte, keys []string, values []float64, 
 	return dst
 }
 
+// appendElements appends the elements of an array that have a value. key is that of the array, and ends in =.
+func appendElements(dst []byte, key string, values []float64) []byte {
+	for i, v := range values {
+		if isWritable(v) {
+			dst = append(dst, key[:len(key)-1]...)
+			dst = strconv.AppendInt(append(dst, '_'), int64(i), 10)
+			dst = appendFloat(dst, "=", v)
+		}
+	}
+	return dst
+}
+
+// isWritable reports whether line protocol can hold a number.
+func isWritable(v float64) bool { return !math.IsNaN(v) && !math.IsInf(v, 0) }
+
 // appendTyped appends a field that has a type in sink.types, unless its value is missing or does not fit.
 func appendTyped(dst []byte, key string, number float64, text []byte, typ stream.KeyType) []byte {
 	var room [format.ConversionRoom]byte
@@ -111,7 +130,7 @@ func appendTyped(dst []byte, key string, number float64, text []byte, typ stream
 }
 
 func appendFloat(dst []byte, key string, v float64) []byte {
-	if math.IsNaN(v) || math.IsInf(v, 0) {
+	if !isWritable(v) {
 		return dst
 	}
 	return format.AppendJSONNumber(append(dst, key...), v)

@@ -83,14 +83,14 @@ func (d *decoder) fieldAt(s *series, n int, text []byte, i int) (k *key, value i
 
 func (d *decoder) storeField(k *key, e *entry, row int, b *stream.Batch) bool {
 	switch p := k.plain; {
-	case k.joins && e.isNumber():
+	case k.joins && d.isNumber(e):
 		return false
 	case p == nil:
 	case p.numbers && e.kind == lineprotocol.Float:
 		b.Numbers[p.columns[0].Slot][row] = e.number
 	case p.numbers && e.kind == lineprotocol.Int:
 		b.Numbers[p.columns[0].Slot][row] = float64(e.whole)
-	case p.joined && !e.isNumber(): // it is told of with the whole line
+	case p.joined && !d.isNumber(e): // it is told of with the whole line
 		return false
 	default:
 		return d.storeAlone(p, e, row, b)

@@ -54,7 +54,7 @@ func (d *decoder) store(at *format.Cursor, p *path, e *entry) error {
 		case absent && c.Form == stream.Time:
 			return fmt.Errorf("the line has no tag or field %s; to use the line's own timestamp, remove the time setting from the source", c.Path)
 		case absent:
-		case p.optional[i] && !e.isNumber():
+		case p.optional[i] && !d.isNumber(e):
 			d.noteIgnored(p)
 			d.noteMistyped(p, c, e, at.Row)
 		default:
@@ -87,7 +87,10 @@ var wants = map[stream.Form]string{
 	stream.Number: "a number", stream.Rest: "a number", stream.Boolean: "true or false", stream.Time: "a time", stream.Entries: "an object",
 }
 
-func (e *entry) isNumber() bool { return e.kind != lineprotocol.String && e.kind != lineprotocol.Bool }
+// isNumber reports whether an optional column takes a value.
+func (d *decoder) isNumber(e *entry) bool {
+	return e.kind != lineprotocol.String && (e.kind != lineprotocol.Bool || d.request.Booleans)
+}
 
 // valueIn returns the value for a column of some form.
 func (e *entry) valueIn(form stream.Form) format.Value {

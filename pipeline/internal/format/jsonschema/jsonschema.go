@@ -25,7 +25,7 @@ func (encoding) Compile(s *format.Schema, want []stream.Column) (format.Decoder,
 		if strings.HasPrefix(c.Path, "$") && !strings.HasPrefix(c.Path, stream.Outer) {
 			continue
 		}
-		numbers, _ := s.Expand(c.Path) // a malformed path has none
+		numbers, _ := s.ExpandWith(c.Path, c.Booleans) // a malformed path has none
 		_, declared, _ := s.Field(c.Path)
 		want[i].Undeclared = !declared || c.Optional && len(numbers) == 0
 		want[i].Optional = false // a number of the schema that is none makes its record bad

@@ -37,6 +37,8 @@ type field struct {
 	optional []bool // by column
 	joined   bool   // one of them is
 	inner    bool   // optional columns take numbers in objects too
+	asArray  bool   // an array in the place of the number is aggregated too, so it is no mistake
+	booleans bool   // optional columns take booleans too
 	ignored  uint   // how often they have ignored a value that could be aggregated
 
 	every   []elements   // the columns of its elements
@@ -70,6 +72,7 @@ func newDecoder(r format.Request) (*Decoder, error) {
 	around := scan.Envelope{Within: within, Outer: map[int]bool{}, Absent: map[int]bool{}}
 	declared, undeclared := map[string]int{}, map[string]int{} // indexes in paths, by name
 	joined := map[string]bool{}
+	arrays := openArrays{opens: r.OpenArray, joined: map[arrayColumn]bool{}}
 	for _, w := range want {
 		if !stream.InValue(w.Path) {
 			continue
@@ -91,13 +94,15 @@ func newDecoder(r format.Request) (*Decoder, error) {
 		}
 		f := &d.fields[at]
 		if every {
-			f.number, f.every = -1, append(f.every, newElements(w))
+			f.number, f.every = -1, append(f.every, arrays.add(w, name))
 			continue
 		}
+		f.booleans = r.Booleans
 		f.columns = append(f.columns, format.DestOf(w))
 		f.optional, f.joined = append(f.optional, w.Optional), f.joined || w.Optional
 		if joined[name] = joined[name] || w.Optional; w.Optional && open != nil {
 			f.inner, _ = open(name, true)
+			f.asArray = arrays.takes(name, f.inner && strings.Contains(name, "."))
 		}
 		f.numbers = w.Form == stream.Number && (f.numbers || len(f.columns) == 1)
 		if f.number = -1; len(f.columns)+len(f.every) == 1 && w.Form == stream.Number {
@@ -108,9 +113,11 @@ func newDecoder(r format.Request) (*Decoder, error) {
 		d.scanner = around.New(paths, nil)
 		return d, nil
 	}
+	around.Wider = scan.Wider{Booleans: r.Booleans, Array: arrays.isNew}
 	d.scanner = around.New(paths, func(path string, inner bool) (number, inside bool) {
 		number, inside = open(path, inner)
-		return number && !joined[path], inside
+		// The column of a key such as a[*] would be taken for one of elements.
+		return number && !joined[path] && !stream.HasEvery(path), inside
 	})
 	return d, nil
 }
@@ -181,11 +188,22 @@ func (d *Decoder) record(t *format.Cursor, body []byte) error {
 		if err := store(t, f, v, body); err != nil {
 			return err
 		}
-		if f.joined && v.Kind > scan.Number {
+		if f.joined && f.ignores(v, body) {
 			d.noteIgnored(f, v, body, t.Row)
 		}
 	}
 	return nil
+}
+
+// ignores reports whether a value other than null is left out of the operations of a field that has joined.
+func (f *field) ignores(v *scan.Value, body []byte) bool {
+	switch v.Kind {
+	case scan.Boolean:
+		return !f.booleans
+	case scan.Nest:
+		return !f.asArray || body[v.Start] != '['
+	}
+	return v.Kind == scan.Text
 }
 
 // unwrap reads a record that has no object where names begin. A text there, or on the way, may hold an
@@ -228,7 +246,7 @@ func store(t *format.Cursor, f *field, found *scan.Value, body []byte) error {
 				return err
 			}
 			continue
-		case f.optional[i] && (v.Class != format.ClassInteger && v.Class != format.ClassNumber || found.Inner && !f.inner):
+		case f.optional[i] && (!format.IsPlain(v.Class, f.booleans) || found.Inner && !f.inner):
 			v = format.Value{Class: format.ClassNull}
 		case f.encoded != nil && (c.Form == stream.Text || c.Form == stream.Key):
 			v = format.Value{Class: format.ClassText, Text: f.encoded}

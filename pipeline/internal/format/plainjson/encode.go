@@ -18,12 +18,14 @@ type Encoder struct {
 	dating     format.Dating
 	timestamps bool
 	typing     stream.Typing
+	arrays     [][]bool // as stream.ArraysOf returns them
 }
 
 // NewEncoder makes an encoder for the results that out describes. A result may have
 // fewer fields than out; the others are written with the values in operations.
 func NewEncoder(out stream.Output, operations []float64) *Encoder {
 	e := &Encoder{empty: operations, dating: format.DatingOf(out), timestamps: out.Timestamps, typing: stream.TypingOf(out)}
+	e.arrays = stream.ArraysOf(out)
 	key := func(name string) string { return `,"` + name + `":` }
 	for _, g := range out.Group {
 		e.groups = append(e.groups, key(g.Name))
@@ -70,8 +72,8 @@ func (e *Encoder) Append(dst []byte, r *stream.Result) []byte {
 		if s < len(r.Fields) {
 			values = r.Fields[s]
 		}
-		if types := e.typing.Fields[s]; types != nil {
-			dst = appendTypedValues(dst, keys, values, e.empty, types)
+		if e.typing.Fields[s] != nil || e.arrays[s] != nil {
+			dst = e.appendOneByOne(dst, r, s, values)
 		} else {
 			dst = appendJSONValues(dst, keys, values, e.empty)
 		}
@@ -100,6 +102,26 @@ func appendJSONValues(dst []byte, keys []string, values, empty []float64) []byte
 	format.CheckResult("values", len(values) <= len(keys), len(values), len(keys))
 	for i, key := range keys {
 		dst = format.AppendJSONNumber(append(dst, key...), format.OperationAt(values, empty, i))
+	}
+	return dst
+}
+
+// appendOneByOne is appendJSONValues for the operations of a source, of which some are arrays or have a type in sink.types.
+func (e *Encoder) appendOneByOne(dst []byte, r *stream.Result, source int, values []float64) []byte {
+	keys := e.fields[source]
+	arrays := e.arrays[source]
+	format.CheckResult("values", len(values) <= len(keys), len(values), len(keys))
+	for i, key := range keys {
+		dst = append(dst, key...)
+		v := format.OperationAt(values, e.empty, i)
+		switch typ := stream.TypeAt(e.typing.Fields[source], i); {
+		case arrays != nil && arrays[i]:
+			dst = appendArray(dst, stream.ArrayAt(r, source, i))
+		case typ != 0:
+			dst = appendTypedResult(dst, v, nil, typ)
+		default:
+			dst = format.AppendJSONNumber(dst, v)
+		}
 	}
 	return dst
 }

@@ -3,6 +3,7 @@ package plainjson
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -10,42 +11,101 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/format/scan"
 )
 
+// This file reads the columns of all elements of an array.
+//
+// An optional column belongs to an array that a glob has selected, and never makes a record bad by the type of a value.
+// It joins with the first array in which some element is a number or null, so that a list of tags gets no results. What
+// counts in a record must not depend on earlier records, so the column also passes over all other arrays once it has joined.
+
 // elements says how a column of all elements is read.
 type elements struct {
 	format.Elements
 	scanner *scan.Scanner
-	field   field
+	field   field // reads one element
+
+	// These say whether an optional column reads the array at a key of the record, and the one in an object.
+	atKey, inObject bool
 }
 
-// newElements makes the reader of a column whose path has [*].
-func newElements(c stream.Column) elements {
+// openArrays has the optional columns of arrays, and knows which further ones may join.
+type openArrays struct {
+	opens  func(path string, inner bool, e stream.Elementwise) bool // Request.OpenArray
+	joined map[arrayColumn]bool
+}
+
+type arrayColumn struct {
+	path     string
+	elements stream.Elementwise
+}
+
+// add makes the reader of a column whose path has [*]. array is the path before that.
+func (o openArrays) add(c stream.Column, array string) elements {
 	_, inner, _ := strings.Cut(c.Path, stream.Every)
-	e := elements{Elements: format.Elements{Dest: format.Dest{Path: c.Path, Form: c.Form, Slot: c.Slot}}, scanner: scan.NewForElements(inner)}
-	e.field = field{columns: e.OfOne(), optional: []bool{false}}
+	e := elements{Elements: format.ElementsOf(c), scanner: scan.NewForElements(inner)}
+	e.field = field{columns: e.OfOne(), optional: []bool{c.Optional}, booleans: c.Booleans, inner: true}
+	if c.Optional {
+		way := format.RulesOf(&e.Elements).Elements
+		o.joined[arrayColumn{array, way}] = true
+		e.atKey = o.opens == nil || o.opens(array, false, way)
+		e.inObject = o.opens == nil || o.opens(array, true, way)
+	}
 	return e
+}
+
+// takes reports whether a glob selects the array at a path in any way.
+func (o openArrays) takes(path string, inner bool) bool {
+	return o.opens != nil && slices.ContainsFunc(stream.Elementwises, func(e stream.Elementwise) bool { return o.opens(path, inner, e) })
+}
+
+// isNew reports whether a glob selects the array at a path in a way for which it has no column yet.
+func (o openArrays) isNew(path string, inner bool) bool {
+	return o.opens != nil && slices.ContainsFunc(stream.Elementwises, func(e stream.Elementwise) bool {
+		return !o.joined[arrayColumn{path, e}] && o.opens(path, inner, e)
+	})
 }
 
 // every reads a column of the array that was found.
 func every(t *format.Cursor, e *elements, found *scan.Value, body []byte) error {
-	from, one := len(t.Out.Arena), t.OfElement()
-	switch {
-	case found.Kind == scan.Missing:
+	from := len(t.Out.Arena)
+	isArray := found.Kind == scan.Nest && body[found.Start] == '['
+	isSelected := found.Inner && e.inObject || !found.Inner && e.atKey
+	switch optional := e.field.optional[0]; {
+	case found.Kind == scan.Missing, optional && (!isArray || !isSelected):
 	case found.Kind != scan.Nest:
 		return &format.FieldError{Path: e.Path, Err: fmt.Errorf("%s is not an array", describe(found, body[found.Start:found.End]))}
-	case body[found.Start] != '[':
+	case !isArray:
 		return &format.FieldError{Path: e.Path, Err: errObject}
 	default:
-		err := e.scanner.Elements(body, found.Start, func(v *scan.Value) error {
-			err := store(&one, &e.field, v, body)
-			t.AppendElement(&e.Elements)
-			return err
-		})
+		hasNumberOrNull, err := e.appendAll(t, body, found.Start)
 		if err != nil {
 			return err
 		}
+		if optional && !hasNumberOrNull {
+			t.Out.Arena = t.Out.Arena[:from]
+		}
 	}
-	t.EndElements(&e.Elements, from)
-	return nil
+	return t.EndElements(&e.Elements, from)
+}
+
+// appendAll appends the elements of the array that begins at a byte of body to the arena.
+func (e *elements) appendAll(t *format.Cursor, body []byte, start int) (hasNumberOrNull bool, err error) {
+	one := t.OfElement()
+	position := -1
+	err = e.scanner.Elements(body, start, func(v *scan.Value) error {
+		position++
+		hasNumberOrNull = hasNumberOrNull || v.Kind <= scan.Number || v.Kind == scan.Boolean && e.field.booleans
+		if v.Kind <= scan.Number && e.Form == stream.Number { // Nearly all elements take this short way.
+			t.Out.Arena = stream.AppendElementNumber(t.Out.Arena, v.Number)
+			return nil
+		}
+		err := store(&one, &e.field, v, body)
+		t.AppendElement(&e.Elements)
+		if _, isExcluded := slices.BinarySearch(format.RulesOf(&e.Elements).Excluded, position); isExcluded {
+			return nil // Whatever is there becomes a missing value.
+		}
+		return err
+	})
+	return hasNumberOrNull, err
 }
 
 var errObject = errors.New("expected an array, but found an object")

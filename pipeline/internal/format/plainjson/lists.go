@@ -6,7 +6,20 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/format"
 )
 
-// This file writes the aggregates that are lists.
+// This file writes the aggregates that are lists, and the results of [:].
+
+// appendArray appends numbers as an array, or null if there are none. An element without a value is null.
+func appendArray(dst []byte, values []float64) []byte {
+	if len(values) == 0 {
+		return append(dst, "null"...)
+	}
+	separator := byte('[')
+	for _, v := range values {
+		dst = format.AppendJSONNumber(append(dst, separator), v)
+		separator = ','
+	}
+	return append(dst, ']')
+}
 
 // appendList appends items as an array, or null if there are none. typ is their type in sink.types, or 0.
 func appendList(dst []byte, items []functions.Item, typ stream.KeyType) []byte {

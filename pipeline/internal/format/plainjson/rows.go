@@ -49,7 +49,7 @@ func (r *rows) prepare(req format.Request) error {
 	if req.Around {
 		return nil
 	}
-	inner := format.Request{Columns: levels[last], Open: req.Open}
+	inner := format.Request{Columns: levels[last], Open: req.Open, OpenArray: req.OpenArray, Booleans: req.Booleans}
 	inner.Mistyped = req.Mistyped
 	if req.Ignored != nil {
 		inner.Ignored = func([]byte) { req.Ignored(only(r.within, r.body, []int{r.current})) }

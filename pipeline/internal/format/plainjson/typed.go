@@ -46,18 +46,3 @@ func appendConverted(dst []byte, v stream.GroupValue) []byte {
 	}
 	return stream.AppendJSONString(dst, v.Text())
 }
-
-// appendTypedValues is appendJSONValues for the operations of a source, of which some have a type.
-func appendTypedValues(dst []byte, keys []string, values, empty []float64, types []stream.KeyType) []byte {
-	format.CheckResult("values", len(values) <= len(keys), len(values), len(keys))
-	for i, key := range keys {
-		dst = append(dst, key...)
-		v := format.OperationAt(values, empty, i)
-		if types[i] != 0 {
-			dst = appendTypedResult(dst, v, nil, types[i])
-		} else {
-			dst = format.AppendJSONNumber(dst, v)
-		}
-	}
-	return dst
-}

@@ -173,6 +173,8 @@ func (e *every) read(at *format.Cursor, all values) error {
 		}
 		at.AppendElement(&e.Elements)
 	}
-	at.EndElements(&e.Elements, from)
-	return all.err
+	if all.err != nil {
+		return all.err
+	}
+	return at.EndElements(&e.Elements, from)
 }

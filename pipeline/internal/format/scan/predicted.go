@@ -81,7 +81,7 @@ func (s *Scanner) literal(w *want, b []byte, at int, word string, kind Kind, int
 		return 0
 	}
 	if w.at != nowhere {
-		s.values[w.at] = Value{Kind: kind, Integer: integer, Number: missing.Number}
+		s.values[w.at] = Value{Kind: kind, Inner: w.inner && kind == Boolean, Integer: integer, Number: missing.Number}
 	}
 	return end
 }

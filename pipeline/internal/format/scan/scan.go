@@ -22,7 +22,7 @@ import (
 // Value is what a record has at a path.
 type Value struct {
 	Kind       Kind
-	Inner      bool    // of Integer, Long and Number: it is inside an object or array, so the record itself has no such key
+	Inner      bool    // of all but Missing and Text: it is inside an object or array, so the record itself has no such key
 	Escaped    bool    // of Text: it has escapes, which Unescape replaces
 	Start, End int     // of Text, Integer, Long and Number: where it is in the record; of Nest: where it begins
 	Integer    int64   // of Integer; 0 or 1 of Boolean; of Long: what Number loses of up to 64 bits
@@ -62,6 +62,7 @@ type Scanner struct {
 	base   *want // the object where paths begin
 	found  Value // what Base returns
 	open   Open
+	wider  Wider
 	values []Value
 	news   []string
 	count  int64 // records
@@ -84,11 +85,21 @@ type Envelope struct {
 	Within string       // the path of the object; "": the record itself
 	Outer  map[int]bool // paths, by index, that begin at the record itself
 	Absent map[int]bool // paths, by index, that are missing in every record
+	Wider  Wider
+}
+
+// Wider says what News lists besides numbers.
+type Wider struct {
+	// Booleans says that a boolean counts as a number.
+	Booleans bool
+	// Array reports whether News lists the array at a path, with [*] after that path. It does so only if an element is
+	// a number or null. The arguments are those of Open. nil: it lists none.
+	Array func(path string, inner bool) bool
 }
 
 // New is like the function New.
 func (e Envelope) New(paths []string, open Open) *Scanner {
-	s := &Scanner{root: want{at: nowhere, nest: true}, open: open, values: make([]Value, len(paths))}
+	s := &Scanner{root: want{at: nowhere, nest: true}, open: open, wider: e.Wider, values: make([]Value, len(paths))}
 	s.base = s.root.trail(e.Within)
 	s.base.nest, s.base.asks = true, open != nil
 	for i, path := range paths {
@@ -129,10 +140,14 @@ func (s *Scanner) askAbout(inner, w *want, key string) bool {
 	if number {
 		inner.news = w.prefix + key
 	}
+	array := s.wider.Array != nil && s.wider.Array(w.prefix+key, w != s.base)
+	if array {
+		inner.arrayNews = w.prefix + key + "[*]"
+	}
 	if inside {
 		inner.asks, inner.nest, inner.prefix = true, true, w.prefix+key+"."
 	}
-	return number || inside
+	return number || array || inside
 }
 
 // Scan reads a record, which must be an object. The values are valid until the next
@@ -212,9 +227,9 @@ func (s *Scanner) value(w *want, depth int) {
 		s.fail(fmt.Sprintf("at most %d nested values", maxDepth))
 	default:
 		if w.at != nowhere {
-			s.values[w.at] = Value{Kind: Nest, Start: s.at, End: s.at, Number: missing.Number}
+			s.values[w.at] = Value{Kind: Nest, Inner: w.inner, Start: s.at, End: s.at, Number: missing.Number}
 		}
-		if !w.nest {
+		if !w.nest && (c == '{' || w.arrayNews == "") {
 			w = nothing
 		}
 		if w == s.base && c == '{' {
@@ -264,8 +279,13 @@ func (s *Scanner) word(w *want) {
 		s.fail("a value")
 		return
 	}
-	if s.at = end; w.at != nowhere {
+	s.at = end
+	if w.at != nowhere {
+		v.Inner = w.inner && v.Kind == Boolean
 		s.values[w.at] = v
+	}
+	if w.news != "" && v.Kind == Boolean && s.wider.Booleans {
+		s.news = append(s.news, w.news)
 	}
 }
 
@@ -276,7 +296,12 @@ func (s *Scanner) array(w *want, depth int) {
 		return
 	}
 	items := w.items
+	mayBeNews := w.arrayNews != ""
 	for i := 0; s.err == nil; i++ {
+		if mayBeNews && s.beginsNumberOrNull() {
+			s.news = append(s.news, w.arrayNews)
+			mayBeNews = false
+		}
 		inner := nothing
 		if len(items) > 0 && items[0].at == i {
 			inner, items = items[0].want, items[1:]
@@ -289,4 +314,15 @@ func (s *Scanner) array(w *want, depth int) {
 			s.fail("a comma or ]")
 		}
 	}
+}
+
+// beginsNumberOrNull reports whether the next value is a number or is Missing, provided that it is valid.
+func (s *Scanner) beginsNumberOrNull() bool {
+	switch s.next() {
+	case '"', '{', '[':
+		return false
+	case 't', 'f':
+		return s.wider.Booleans
+	}
+	return true
 }

@@ -16,6 +16,8 @@ type decoder struct {
 	columns  []column
 	mistyped func(slot, row int, found format.Mistype) // Request.Mistyped
 
+	booleans bool // Request.Booleans
+
 	// joins says that operations apply to value, which gets its column with the first number.
 	joins bool
 	// needsNumber says that operations are the only use of value, apart from where. Any other text that passes where is
@@ -31,7 +33,7 @@ type column struct {
 
 // NewDecoder implements format.Schemaless.
 func (of Records) NewDecoder(r format.Request) (format.Decoder, error) {
-	d := &decoder{mistyped: r.Mistyped}
+	d := &decoder{mistyped: r.Mistyped, booleans: r.Booleans}
 	var isNamed, isString, hasJoined bool
 	for _, c := range r.Columns {
 		if !stream.InValue(c.Path) {
@@ -87,10 +89,10 @@ func (d *decoder) record(t *format.Cursor, body []byte) error {
 	}
 	if d.joins || d.needsNumber {
 		v := scalarIn(body)
-		if d.joins && isNumber(v) {
+		if d.joins && d.isNumber(v) {
 			return format.NewFields{format.BareField}
 		}
-		if d.needsNumber && !isNumber(v) && v.Class != format.ClassNull {
+		if d.needsNumber && !d.isNumber(v) && v.Class != format.ClassNull {
 			return misfit(body, "a number")
 		}
 	}
@@ -119,7 +121,7 @@ func (d *decoder) valueFor(c *column, body []byte, row int) (format.Value, error
 	}
 	v := scalarIn(body)
 	switch {
-	case c.optional && !isNumber(v):
+	case c.optional && !d.isNumber(v):
 		if d.mistyped != nil && form == stream.Number {
 			d.mistyped(c.dest[0].Slot, row, format.MistypeOf(body))
 		}
@@ -143,9 +145,7 @@ func scalarIn(body []byte) format.Value {
 	return format.NumberIn(format.Value{Class: format.ClassText, Text: body})
 }
 
-func isNumber(v format.Value) bool {
-	return v.Class == format.ClassInteger || v.Class == format.ClassNumber
-}
+func (d *decoder) isNumber(v format.Value) bool { return format.IsPlain(v.Class, d.booleans) }
 
 func misfit(body []byte, want string) error {
 	return &format.FieldError{Path: format.BareField, Err: fmt.Errorf("%.40q is not %s", body, want)}

@@ -45,7 +45,7 @@ func hasSeveralEvents(body []byte) bool {
 		return false
 	}
 	second, _, _ := bytes.Cut(rest, []byte("\n"))
-	if isNumber(scalarIn(first)) && isNumber(scalarIn(second)) {
+	if format.IsPlain(scalarIn(first).Class, false) && format.IsPlain(scalarIn(second).Class, false) {
 		return true
 	}
 	// Two lines of prose also begin alike, but an event has a time or an address near its beginning.

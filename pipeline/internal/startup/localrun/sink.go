@@ -29,9 +29,9 @@ type Sink struct {
 type Result struct {
 	Key        string
 	Start, End int64     // ns
-	Values     []float64 // by Sink.Names; NaN is null, a string or a list
+	Values     []float64 // by Sink.Names; NaN is null, a string, a list or an array
 
-	texts map[int]string // the strings and lists in JSON, by their indexes in Values
+	texts map[int]string // the strings, lists and arrays in JSON, by their indexes in Values
 }
 
 // id leaves out the sink and the pause that ends a session, so that versions which differ in these can be compared.
@@ -103,8 +103,14 @@ func mixed(plan *planner.Plan, batches []*stream.Batch) bool {
 
 func (s *Sink) add(r *stream.Result) {
 	values := append(make([]float64, 0, len(s.Names)), float64(r.Count))
+	texts := map[int]string{}
 	for source, fields := range s.fields {
 		end := len(values) + len(fields)*len(s.empty)
+		for i := range end - len(values) {
+			if array := stream.ArrayAt(r, source, i); array != nil {
+				texts[len(values)+i] = arrayText(array)
+			}
+		}
 		if source < len(r.Fields) {
 			values = append(values, r.Fields[source]...)
 		}
@@ -112,7 +118,6 @@ func (s *Sink) add(r *stream.Result) {
 			values = append(values, s.empty...)
 		}
 	}
-	texts := map[int]string{}
 	for i, text := range r.Strings {
 		if text != nil {
 			texts[len(values)+i] = string(stream.AppendJSONString(nil, text))
@@ -135,6 +140,14 @@ func listText(items []functions.Item) string {
 		}
 	}
 	return "[" + strings.Join(texts, ", ") + "]"
+}
+
+func arrayText(values []float64) string {
+	items := make([]functions.Item, len(values))
+	for i, v := range values {
+		items[i].Number = v
+	}
+	return listText(items)
 }
 
 // numberText leaves out the last digits, which change if a formula is written in another order.

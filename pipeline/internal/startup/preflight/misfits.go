@@ -40,7 +40,7 @@ func (c *check) findMisfitsAmong(ctx context.Context, topics Topics, source int)
 	// If one schema fits, the others may be old versions, or types that where leaves out.
 	whyNoneFits := func(schemas []*codec.Schema) (reason string) {
 		for _, schema := range schemas {
-			if _, reason = format.Project(schema, "its schema", layout.Columns, c.plan.Listed(source)); reason == "" {
+			if _, reason = format.Project(schema, "its schema", layout.Columns, planner.MustBeNumbers(c.plan, source)); reason == "" {
 				break
 			}
 		}

@@ -122,6 +122,7 @@ func ignoredSettings(plan planner.Opened) (found []finding.Finding) {
 		all = append(all,
 			moot{s.Spec.Path + ".fields", bare, noOperations},
 			moot{s.Spec.Path + ".exclude_fields", bare, noOperations},
+			moot{s.Spec.Path + ".booleans", bare, noOperations},
 			moot{s.Spec.Path + ".key", !s.ReadsKey(), "nothing reads $key"},
 			moot{s.Spec.Path + ".registry", !s.Spec.NeedsRegistry() && !s.ReadsKey(), "the format of the source " +
 				"needs no registry"})

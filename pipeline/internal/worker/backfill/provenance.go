@@ -57,11 +57,15 @@ func (j *Job) provenanceFor(r *stream.Result) provenance {
 
 // hashOfValues returns a hash of the numbers in a result. It is a sum, so that the order of the numbers does not
 // matter. A NaN means no value, and is left out. r.Aggregates has the values of the named aggregates, and r.Fields
-// those of the operations, for each source.
+// and r.Arrays those of the operations.
 func hashOfValues(r *stream.Result) uint32 {
 	const multiplier = 0x9E3779B97F4A7C15 // 2^64 divided by the golden ratio, as in Fibonacci hashing
 	var sum uint32
-	for _, values := range append([][]float64{r.Aggregates}, r.Fields...) {
+	lists := append([][]float64{r.Aggregates}, r.Fields...)
+	for _, a := range r.Arrays {
+		lists = append(lists, a.Values)
+	}
+	for _, values := range lists {
 		for _, v := range values {
 			if !math.IsNaN(v) {
 				bits := math.Float64bits(v)
