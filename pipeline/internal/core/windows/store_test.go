@@ -241,7 +241,7 @@ func TestPlacesOfEarlierRuns(t *testing.T) {
 	}
 	var counts []int64
 	for _, c := range f.panes[0].open[0].states {
-		counts = append(counts, f.tables.count(&c))
+		counts = append(counts, f.states.tables.count(&c))
 	}
 	if !slices.Equal(counts, []int64{4, 2, 3}) {
 		t.Errorf("the groups have %v records, want 4, 2 and 3", counts)
