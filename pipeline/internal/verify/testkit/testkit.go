@@ -39,18 +39,25 @@ type Event struct {
 	Rests   map[string]float64 // what Numbers lose of whole numbers
 	Texts   map[string]string
 	Arrays  map[string][]float64 // by a path with [*]
+	// ArrayRests has what the elements of Arrays lose of whole numbers. An array that it lacks loses nothing.
+	ArrayRests map[string][]float64
 }
 
 // BatchOf makes a batch of events of one partition, from an offset on, as a
-// decoder of schemas that have the named fields would.
+// decoder of schemas that have the named fields would. The name of an array ends in [*], and the plan has to list it.
 func BatchOf(plan *planner.Plan, id stream.Partition, offset int64, events []Event, fields ...string) *stream.Batch {
 	source, _ := plan.SourceOf(id.Topic)
 	l := plan.NewLayout(source)
 	var all []stream.Field
 	for _, f := range fields {
-		all = append(all, stream.Field{Path: f, Name: f})
+		if !stream.HasEvery(f) {
+			all = append(all, stream.Field{Path: f, Name: f})
+		}
 	}
-	for _, f := range plan.Select(source, all, func(string) (stream.Field, bool) { return stream.Field{}, false }) {
+	findArray := func(path string) (stream.Field, bool) {
+		return stream.Field{Path: path}, stream.HasEvery(path) && slices.Contains(fields, path)
+	}
+	for _, f := range plan.Select(source, all, findArray) {
 		if err := l.Add(f); err != nil {
 			panic(err)
 		}
@@ -62,6 +69,12 @@ func BatchOf(plan *planner.Plan, id stream.Partition, offset int64, events []Eve
 			b.Numbers[slot] = append(b.Numbers[slot], math.NaN())
 		}
 		for _, c := range l.Columns {
+			if c.Array != nil && c.Form == stream.Rest {
+				rests := make([]float64, len(e.Arrays[c.Path]))
+				copy(rests, e.ArrayRests[c.Path])
+				b.Texts[c.Slot] = append(b.Texts[c.Slot], elementsOf(rests, c.Form))
+				continue
+			}
 			if stream.HasEvery(c.Path) {
 				b.Texts[c.Slot] = append(b.Texts[c.Slot], elementsOf(e.Arrays[c.Path], c.Form))
 				continue
@@ -192,6 +205,9 @@ func Bits(rs []stream.Result) string {
 			if text != nil {
 				fmt.Fprintf(&s, " %d:%q", i, text)
 			}
+		}
+		for _, a := range r.Arrays {
+			fmt.Fprintf(&s, " %d/%d:%x", a.Source, a.Index, a.Values)
 		}
 		if r.Lists != nil {
 			fmt.Fprint(&s, " ", r.Lists)
