@@ -123,6 +123,9 @@ func (d *Decoder) readAvro(ctx context.Context, topic string, id int32, body []b
 	}
 	values, _ := whole.(map[string]any)
 	for _, f := range schema.fields {
+		if f.Type == bareArray {
+			values[f.Name] = withNulls(values[f.Name])
+		}
 		var v Value
 		switch value := values[f.Name].(type) {
 		case nil:
@@ -141,6 +144,23 @@ func (d *Decoder) readAvro(ctx context.Context, topic string, id int32, body []b
 		add([]byte(f.Name), v)
 	}
 	return nil
+}
+
+// bareArray is the type of a result of [:] in Avro. A list has another, since it is in a union with null.
+const bareArray = "array of double"
+
+// withNulls returns a bareArray as a JSON result has it: null in place of an empty array, and of each NaN.
+func withNulls(array any) any {
+	elements, _ := array.([]any)
+	if len(elements) == 0 {
+		return nil
+	}
+	for i, element := range elements {
+		if element == "NaN" {
+			elements[i] = nil
+		}
+	}
+	return elements
 }
 
 func (d *Decoder) schemaOf(ctx context.Context, topic string, id int32) (*avroSchema, error) {

@@ -14,7 +14,7 @@ import (
 )
 
 // This file works out the tables of an export and their columns. The types come from the same schemas and the same code
-// as in a worker. Sample records add only the names of further columns, and never decide a type.
+// as in a worker. Sample records add further columns and show which of them are arrays, but never decide another type.
 
 // exportTable is a table with all that some sinks write to it.
 type exportTable struct {
@@ -79,7 +79,11 @@ func (v *version) exportOf(sink string, topics []*topic) *exportTable {
 	layout := table.LayoutOf(v.Plan, checked.Described)
 	t := &exportTable{sinks: []string{sink}, topics: topics, columns: layout.Columns()}
 	for _, c := range columnsOf(*cmp.Or(checked.Sampled, &stream.Output{})) {
-		if column, isKnown := layout.ColumnOf(c.name); isKnown && c.op != "" {
+		column, isKnown := layout.ColumnOf(c.name)
+		if c.field.Elements == stream.EachElement {
+			column.Type = table.Doubles
+		}
+		if isKnown && c.op != "" {
 			t.addColumn(column)
 		}
 	}

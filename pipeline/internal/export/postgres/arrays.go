@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// This file converts the lists of results for columns whose type is an array.
+// This file converts lists and the results of [:] for columns whose type is an array.
 
 var elementEscapes = strings.NewReplacer(`\`, `\\`, `"`, `\"`)
 
@@ -26,7 +26,7 @@ func arrayLiteral(list []byte, isOfTimes bool) []byte {
 		if i > 0 {
 			literal = append(literal, ',')
 		}
-		if item == nil { // JSON has null in place of an infinite number.
+		if item == nil { // The element has no value, or JSON has null in place of an infinite number.
 			literal = append(literal, "NULL"...)
 			continue
 		}

@@ -33,18 +33,20 @@ func (s *Store) columnsOf(ctx context.Context, rows []feed.Row) ([]column, error
 			continue
 		}
 		var err error
-		if names[row.Fields], err = s.provideFields(ctx, row.Fields.Names); err != nil {
+		if names[row.Fields], err = s.provideFields(ctx, row.Fields, rows); err != nil {
 			return nil, err
 		}
 	}
 
 	var columns []column
-	indexOf := map[string]int{}
 	for _, name := range s.written {
 		if typ, exists := s.existing.Columns[name]; exists {
-			indexOf[name] = len(columns)
 			columns = append(columns, column{name: name, typ: typ, values: make([][]byte, len(rows))})
 		}
+	}
+	byName := map[string]*column{}
+	for i := range columns {
+		byName[columns[i].name] = &columns[i]
 	}
 	var fields *feed.Fields
 	var targets []*column // for each of fields
@@ -53,11 +55,13 @@ func (s *Store) columnsOf(ctx context.Context, rows []feed.Row) ([]column, error
 			fields = row.Fields
 			targets = targets[:0]
 			for _, name := range names[fields] {
-				targets = append(targets, &columns[indexOf[name]])
+				targets = append(targets, byName[name])
 			}
 		}
 		for field, v := range row.Values {
-			targets[field].values[i] = targets[field].typ.Literal(v)
+			if v.Text != nil { // A field that has only been null may have no column.
+				targets[field].values[i] = targets[field].typ.Literal(v)
+			}
 		}
 	}
 	return columns, nil
@@ -94,21 +98,27 @@ func timeLiteral(number string) string {
 	return time.UnixMicro(microseconds).UTC().Format(time.RFC3339Nano)
 }
 
-// provideFields returns the column of each field of a result, and makes sure that the table has it.
-func (s *Store) provideFields(ctx context.Context, fields []string) (names []string, err error) {
+// provideFields returns the column of each field of some of the rows, and makes sure that the table has it. A column is
+// left for later if its type depends on a value that none of these rows has.
+func (s *Store) provideFields(ctx context.Context, fields *feed.Fields, rows []feed.Row) (names []string, err error) {
 	var missing []table.Column
+	var written []string
 	hasUnknown := false
-	for _, field := range fields {
+	for i, field := range fields.Names {
 		name := table.ColumnName(field)
 		names = append(names, name)
 		if name != field {
 			s.Renamed(field, name)
 		}
 		if _, exists := s.existing.Columns[name]; !exists {
-			c, isKnown := s.Target.Layout.ColumnOf(field)
+			c, isKnown := table.ColumnFor(s.Target.Layout, field, firstValue(rows, fields, i))
+			if c.Type == "" {
+				continue
+			}
 			missing = append(missing, c)
 			hasUnknown = hasUnknown || !isKnown
 		}
+		written = append(written, name)
 	}
 	if hasUnknown {
 		if err := s.AwaitNewerSpec(ctx); err != nil {
@@ -123,10 +133,20 @@ func (s *Store) provideFields(ctx context.Context, fields []string) (names []str
 			return nil, feed.ErrStale // The column has been dropped again.
 		}
 	}
-	if !slices.Equal(names, s.written) {
-		s.noteWritten(names)
+	if !slices.Equal(written, s.written) {
+		s.noteWritten(written)
 	}
 	return names, nil
+}
+
+// firstValue returns the first value of fields.Names[i] that is not null in the rows with these fields, or nil.
+func firstValue(rows []feed.Row, fields *feed.Fields, i int) []byte {
+	for _, row := range rows {
+		if row.Fields == fields && row.Values[i].Text != nil {
+			return row.Values[i].Text
+		}
+	}
+	return nil
 }
 
 // nameMisfit adds the column to the error about a value that a column cannot hold. The server's message has only the

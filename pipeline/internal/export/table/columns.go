@@ -1,6 +1,7 @@
 package table
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"fmt"
 	"slices"
@@ -13,7 +14,7 @@ import (
 )
 
 // This file chooses the name and the type of each column. A type follows from the spec and from schemas, and never from
-// a value, because the next value may be of another type.
+// a value, because the next value may be of another type. ColumnFor explains the one exception.
 
 // Column is a column of a table, with its type as PostgreSQL prints it.
 type Column struct{ Name, Type string }
@@ -23,6 +24,7 @@ const (
 	Bigint    = "bigint"
 	Boolean   = "boolean"
 	Double    = "double precision"
+	Doubles   = Double + Array
 	JSONB     = "jsonb"
 	Text      = "text"
 	Texts     = "text[]"
@@ -115,6 +117,8 @@ func LayoutOf(plan *planner.Plan, output *stream.Output) Layout {
 	}
 	for _, f := range stream.FieldsOf(expected) {
 		switch {
+		case f.Of.Elements == stream.EachElement:
+			l.add(f.Name, Doubles)
 		case f.Operation != "":
 			l.add(f.Name, typeOfFunction(f.Operation))
 		case f.Aggregate != nil:
@@ -179,6 +183,31 @@ func (l Layout) ColumnOf(field string) (c Column, isKnown bool) {
 		return Column{ColumnName(field), Text}, false
 	}
 	return Column{ColumnName(field), l.declaredOr(field, typeOfFunction(op))}, true
+}
+
+// ColumnFor is ColumnOf for a field whose column is about to be added. value is one of its values as JSON writes it, or
+// nil if all have been null so far.
+//
+// If a field was not known in advance, its name does not settle the type: mean_price_each can be of the array price or of
+// the number price_each. So the value decides. While that is null, a spec that selects arrays gives the column no Type,
+// and it has to be added later.
+func ColumnFor(l Layout, field string, value []byte) (c Column, isKnown bool) {
+	c, isKnown = l.ColumnOf(field)
+	plan := planner.Open(l.plan)
+	_, isForeseen := l.types[field]
+	_, operand := plan.Naming.Split(field, plan.Spec.Operations)
+	suffix := stream.OfElements(stream.Field{}, stream.EachElement).Name
+	isArray := bytes.HasPrefix(value, []byte("["))
+	if isForeseen || !strings.HasSuffix(operand, suffix) || value != nil && !isArray {
+		return c, isKnown
+	}
+	selectsArrays := slices.ContainsFunc(plan.Sources, planner.HasArrays)
+	if isArray {
+		c.Type = Doubles
+	} else if selectsArrays {
+		c.Type = ""
+	}
+	return c, selectsArrays
 }
 
 func typeOfGroup(g stream.GroupField) string {

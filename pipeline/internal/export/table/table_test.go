@@ -94,6 +94,44 @@ func TestColumnsOfLaterFields(t *testing.T) {
 	}
 }
 
+func TestArraysHaveArrayColumns(t *testing.T) {
+	plan := planWith(t, `export: t, source: {topics: a, format: json, fields: [x, "x[:]", "x[*]"]}, window: 1h, operations: [count, max]`)
+	const want = "count bigint, count_x bigint, max_x double precision, count_x_each double precision[], " +
+		"max_x_each double precision[], count_x_all bigint, max_x_all double precision"
+	if got := resultColumns(LayoutOf(plan, nil)); got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+func TestValueDecidesWhetherALaterFieldIsAnArray(t *testing.T) {
+	check := func(fields, field, value, wantType string, wantKnown bool) {
+		t.Helper()
+		plan := planWith(t, "export: t, source: {topics: a, format: json, fields: "+fields+"}, window: 1h, operations: [count, max]")
+		var text []byte
+		if value != "null" {
+			text = []byte(value)
+		}
+		if c, isKnown := ColumnFor(LayoutOf(plan, nil), field, text); c.Type != wantType || isKnown != wantKnown {
+			t.Errorf("%s: %s of %s has the type %q and %v, want %q and %v", fields, value, field, c.Type, isKnown, wantType, wantKnown)
+		}
+	}
+	const all = `["*", "*[:]", "listed[:]", cost_each]`
+	check(all, "max_price_each", "[null]", Doubles, true)
+	check(all, "count_price_each", "[0,1]", Doubles, true)
+	check(all, "max_price_each", "1.5", Double, true)
+	check(all, "count_price_each", "0", Bigint, true)
+	check(all, "max_price_each", "null", "", true)
+	check(all, "max_price", "null", Double, true)
+	check(all, "max_listed_each", "null", Doubles, true)
+	check(all, "max_cost_each", "null", Double, true)
+	check(all, "removed_each", "[1]", Text, false)
+
+	// A newer version of the spec may have written these results.
+	check(`"*"`, "max_price_each", "[1]", Doubles, false)
+	check(`"*"`, "max_price_each", "null", Double, false)
+	check(`"*"`, "max_price_each", "1", Double, true)
+}
+
 // Tables have columns of these names, so the way in which they are shortened must not change.
 func TestLongNamesStayApart(t *testing.T) {
 	longest := strings.Repeat("a", 63)
