@@ -131,6 +131,7 @@ type view struct {
 
 	decoding sync.Mutex
 	decoder  *decoder
+	decoded  map[*kgo.Record]Record // the large results among the kept ones that somebody has looked at
 }
 
 // read keeps what is written to the sinks, until ctx ends. After an error it begins anew: a sink
@@ -177,7 +178,7 @@ func (w *view) follow(ctx context.Context, c Cluster, sinks []string, loaded fun
 		if err != nil || ctx.Err() != nil {
 			return err
 		}
-		w.keep(polled)
+		w.keep(reader.skipAhead(polled))
 	}
 }
 
@@ -267,9 +268,10 @@ func (w *view) last(ctx context.Context, choose func(all []Series) []Series) (fo
 	}
 	w.decoding.Lock()
 	defer w.decoding.Unlock()
+	w.forgetDropped(kept)
 	kept = slices.DeleteFunc(slices.Clone(kept), func(r *kgo.Record) bool { return !wanted[Series{r.Topic, string(r.Key)}] })
 	for _, r := range withoutReplaced(kept) {
-		record, err := w.decoder.decode(ctx, r)
+		record, err := w.decode(ctx, r)
 		record.stored = r
 		if err == nil && !record.IsResult() && len(r.Value) > 0 {
 			err = unreadablef("the value is not the result of a window")
