@@ -7,7 +7,7 @@ import "io"
 func WriteCSVRow(w io.Writer, values []any) error {
 	cells := make([]string, len(values))
 	for i := range values {
-		cells[i] = field(&Record{Names: []string{""}, Values: values[i : i+1]}, "")
+		cells[i] = field(&Record{Names: []string{""}, Values: values[i : i+1]}, 0)
 	}
 	return NewCSV(w, nil).writeRow(cells)
 }

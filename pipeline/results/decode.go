@@ -49,6 +49,8 @@ type place struct {
 	isTimestamp bool
 	// isBoolean marks a field of a result that has only that type. It is decoded as 1 or 0.
 	isBoolean bool
+	// isArray marks a result of [:]. Its elements are numbers, but their slot is in the texts.
+	isArray bool
 }
 
 // nested is the slot of an object or an array, which is taken from the whole value.
@@ -196,10 +198,14 @@ func (d *decoder) layout(s *codec.Schema) (t *layout, err error) {
 	var want []stream.Column
 	fields := s.AsRecord().All()
 	isResult := len(fields) >= 3 && fields[0].Name == Time && fields[1].Name == WindowSize && fields[2].Name == Count
-	for _, f := range fields {
+	for i, f := range fields {
 		p := place{form: stream.Number, slot: len(t.room.Numbers)}
 		p.isBoolean = isResult && slices.Equal(f.KeyTypes, []stream.KeyType{stream.KeyBoolean})
 		switch {
+		case isResult && isArrayResult(s.AsRecord().Root().Fields[i].Type):
+			p = place{form: stream.Number, slot: len(t.room.Texts), isArray: true}
+			t.room.Texts = append(t.room.Texts, make([][]byte, 1))
+			f.Path += stream.Every
 		case isResult && stream.IsBound(f.Name) && strings.Contains(f.Type, "timestamp-millis"):
 			p.isTimestamp = true
 			t.room.Numbers = append(t.room.Numbers, make([]float64, 1))
@@ -233,6 +239,8 @@ func (t *layout) values() []any {
 	for i, p := range t.places {
 		switch {
 		case p.slot == nested:
+		case p.isArray:
+			out[i] = arrayValue(t.room.Texts[p.slot][0])
 		case p.form == stream.Text && t.room.Texts[p.slot][0] != nil:
 			out[i] = string(t.room.Texts[p.slot][0])
 		case p.form.IsGroupValue() && t.room.Texts[p.slot][0] != nil:

@@ -82,7 +82,8 @@ func (j *jsonLines) Write(r *Record) error {
 type CSV struct {
 	w            io.Writer
 	columns      []string
-	begun        bool // the heading is written
+	places       map[string][]int // the indexes in columns, by name; it is set with the heading
+	begun        bool             // the heading is written
 	withWarnings bool
 }
 
@@ -123,7 +124,9 @@ func (c *CSV) Write(r *Record) error {
 	if !c.begun {
 		c.begun = true
 		heading := []string{"topic", "key"}
-		for _, name := range c.columns {
+		c.places = map[string][]int{}
+		for i, name := range c.columns {
+			c.places[name] = append(c.places[name], i)
 			heading = append(heading, harmless(name))
 		}
 		if c.withWarnings {
@@ -133,14 +136,14 @@ func (c *CSV) Write(r *Record) error {
 			return err
 		}
 	}
-	for _, name := range r.Names {
-		if !slices.Contains(c.columns, name) {
+	fields := append([]string{harmless(r.Topic), harmless(r.Key)}, make([]string, len(c.columns))...)
+	for i, name := range r.Names {
+		if c.places[name] == nil {
 			return &ColumnError{Topic: r.Topic, Column: name}
 		}
-	}
-	fields := []string{harmless(r.Topic), harmless(r.Key)}
-	for _, name := range c.columns {
-		fields = append(fields, field(r, name))
+		for _, place := range c.places[name] {
+			fields[2+place] = field(r, i)
+		}
 	}
 	if c.withWarnings {
 		fields = append(fields, harmless(strings.Join(r.Warnings, ",")))
@@ -163,12 +166,11 @@ func (c *CSV) writeRow(cells []string) error {
 }
 
 // field writes a value for CSV. A missing one is empty.
-func field(r *Record, name string) string {
-	i := slices.Index(r.Names, name)
-	if i < 0 || r.Values[i] == nil {
+func field(r *Record, i int) string {
+	if r.Values[i] == nil {
 		return ""
 	}
-	if name == Time && r.IsResult() {
+	if r.Names[i] == Time && r.IsResult() {
 		return r.ownTime().Format(time.RFC3339Nano)
 	}
 	switch v := r.Values[i].(type) {

@@ -98,7 +98,7 @@ func TestDamagedInnerMessageIsNull(t *testing.T) {
 		t.Fatal(err)
 	}
 	rows, err := r.DecodeRows(t.Context(), &kgo.Record{Value: []byte("\n\x03\n\x05<")})
-	if err != nil || len(rows) != 1 || field(&rows[0], "all") != "[null]" {
+	if err != nil || len(rows) != 1 || field(&rows[0], 0) != "[null]" {
 		t.Errorf("got %v, %v", rows, err)
 	}
 }

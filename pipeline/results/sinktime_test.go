@@ -27,8 +27,8 @@ func TestSinkTimeOfBothKindsInAView(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !r.Middle().Equal(middle) || field(&r, Time) != "1970-01-01T00:01:00Z" || startIn(time.UTC, &r) != "1970-01-01 00:01 +00:00" {
-		t.Errorf("got the middle %v, the time %s and the start %s", r.Middle(), field(&r, Time), startIn(time.UTC, &r))
+	if !r.Middle().Equal(middle) || field(&r, 0) != "1970-01-01T00:01:00Z" || startIn(time.UTC, &r) != "1970-01-01 00:01 +00:00" {
+		t.Errorf("got the middle %v, the time %s and the start %s", r.Middle(), field(&r, 0), startIn(time.UTC, &r))
 	}
 }
 
@@ -43,7 +43,7 @@ func TestSinkTimeEndInAView(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !r.Middle().Equal(middle) || field(&r, Time) != "1970-01-01T00:02:00Z" || startIn(time.UTC, &r) != "1970-01-01 00:01 +00:00" {
-		t.Errorf("got the middle %v, the time %s and the start %s", r.Middle(), field(&r, Time), startIn(time.UTC, &r))
+	if !r.Middle().Equal(middle) || field(&r, 0) != "1970-01-01T00:02:00Z" || startIn(time.UTC, &r) != "1970-01-01 00:01 +00:00" {
+		t.Errorf("got the middle %v, the time %s and the start %s", r.Middle(), field(&r, 0), startIn(time.UTC, &r))
 	}
 }

@@ -49,8 +49,9 @@ type column struct {
 }
 
 const (
-	tableColumns = 4  // how many values a line has if there is no terminal
-	valueWide    = 14 // characters: in a terminal at most, and else at least
+	tableColumns = 4    // how many values a line has if there is no terminal
+	valueWide    = 14   // characters: in a terminal at most, and else at least
+	paddedWide   = 1000 // characters: a longer value, such as an array in a pipe, widens no other line
 	replacedMark = "  replaced"
 	moreWide     = len(replacedMark) // for how many columns are left out, above the marks
 )
@@ -75,7 +76,7 @@ type line struct{ heading, text string }
 // terminal, a column is only as wide as what it holds.
 func (t *table) with(l line, name, text string, least int) line {
 	c := column{name, least}
-	wide := max(t.widths[c], utf8.RuneCountInString(name), utf8.RuneCountInString(text))
+	wide := max(t.widths[c], utf8.RuneCountInString(name), min(utf8.RuneCountInString(text), paddedWide))
 	if t.Width <= 0 {
 		wide = max(wide, least, -least)
 	}
@@ -101,9 +102,18 @@ func (t *table) layOut(r *Record) line {
 	if t.Width == 0 {
 		all = all[:min(len(all), tableColumns+r.Groups())]
 	}
+	if t.Width <= 0 {
+		return t.withAll(l, r, all, marks)
+	}
 	for n, i := range all {
 		text, most := t.cellOf(r, i)
-		longer := t.with(l, cutTo(headingOf(r, i), valueWide, t.Width), cutTo(text, most, t.Width), valueWide)
+		headingWide := valueWide
+		if array, isArray := abbreviated(r.Values[i]); isArray {
+			text = array
+			most = arrayWide
+			headingWide = arrayWide
+		}
+		longer := t.with(l, cutTo(headingOf(r, i), headingWide), cutTo(text, most), valueWide)
 		if n > 0 && !t.fits(longer, n == len(all)-1) {
 			l.heading += fmt.Sprintf("  +%d more", len(all)-n)
 			break
@@ -112,6 +122,19 @@ func (t *table) layOut(r *Record) line {
 	}
 	l.text += marks
 	return l
+}
+
+// withAll completes a line that has no limit. It may get thousands of columns, so it is not copied for each of them.
+func (t *table) withAll(l line, r *Record, columns []int, marks string) line {
+	headings := []string{l.heading}
+	texts := []string{l.text}
+	for _, i := range columns {
+		text, _ := t.cellOf(r, i)
+		one := t.with(line{}, headingOf(r, i), text, valueWide)
+		headings = append(headings, one.heading)
+		texts = append(texts, one.text)
+	}
+	return line{strings.Join(headings, "  "), strings.Join(texts, "  ") + marks}
 }
 
 // marksOf returns what follows the columns of a record: that it is replaced, and its warnings.
@@ -145,7 +168,7 @@ func (t *table) fits(l line, whole bool) bool {
 	if !whole {
 		reserved = max(reserved, moreWide)
 	}
-	return t.Width <= 0 || utf8.RuneCountInString(l.heading) <= t.Width-reserved
+	return utf8.RuneCountInString(l.heading) <= t.Width-reserved
 }
 
 // firstColumns returns the columns that say where a record is from, and of when.
@@ -215,8 +238,8 @@ func (r *Record) isTimestamp(i int) bool {
 }
 
 // cutTo shortens a text for a terminal.
-func cutTo(text string, wide, terminal int) string {
-	if runes := []rune(text); terminal > 0 && len(runes) > wide {
+func cutTo(text string, wide int) string {
+	if runes := []rune(text); len(runes) > wide {
 		return string(runes[:wide-1]) + "…"
 	}
 	return text
@@ -237,10 +260,11 @@ func (t *table) columns(r *Record) (shown []int) {
 			shown = append(shown, i)
 		}
 	}
+	first := slices.Clone(shown)
 	var timestamps []int // They go last, because the first columns already say when the window is.
 	for i := from; i < len(r.Names); i++ {
 		switch {
-		case slices.Contains(shown, i):
+		case slices.Contains(first, i):
 		case r.isTimestamp(i):
 			timestamps = append(timestamps, i)
 		default:

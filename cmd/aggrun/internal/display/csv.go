@@ -2,6 +2,8 @@ package display
 
 import (
 	"bufio"
+	"bytes"
+	"encoding/json"
 	"fmt"
 	"io"
 	"strings"
@@ -75,11 +77,21 @@ func (c *CSV) Write(r *results.Record) error {
 
 func (c *CSV) hold(r *results.Record) error {
 	c.held = append(c.held, *r)
-	c.valuesHeld += len(r.Values)
+	c.valuesHeld += valuesIn(r)
 	if len(r.Warnings) > 0 || c.valuesHeld >= mostValuesHeld {
 		return c.Release()
 	}
 	return nil
+}
+
+// valuesIn counts the values of a result, including the elements of its arrays.
+func valuesIn(r *results.Record) int {
+	count := len(r.Values)
+	for _, value := range r.Values {
+		nested, _ := value.(json.RawMessage)
+		count += bytes.Count(nested, []byte(","))
+	}
+	return count
 }
 
 // noteWarnings names the first result with each list of warnings.

@@ -79,13 +79,16 @@ func BufferedRows(out io.Writer, format string, plans []*pipeline.Plan) Display 
 
 // held keeps results until it is flushed, so that their narrow columns line up in a terminal.
 type held struct {
-	to    Display
-	flush func() error
-	all   []results.Record
+	to     Display
+	flush  func() error
+	all    []results.Record
+	values int // of all
 }
 
 func (h *held) Write(r *results.Record) error {
-	if h.all = append(h.all, *r); len(h.all) >= atOnce {
+	h.all = append(h.all, *r)
+	h.values += valuesIn(r)
+	if len(h.all) >= atOnce || h.values >= mostValuesHeld {
 		return h.Flush()
 	}
 	return nil
@@ -93,7 +96,8 @@ func (h *held) Write(r *results.Record) error {
 
 func (h *held) Flush() error {
 	err := writeAll(h.to, h.all)
-	h.all = h.all[:0]
+	h.all = nil
+	h.values = 0
 	return errors.Join(err, h.flush())
 }
 

@@ -1,0 +1,35 @@
+package words
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func TestElements(t *testing.T) {
+	for text, want := range map[string]string{
+		`[1.5, null,"+Inf","-Inf",-2e3]`: "[1.5 NaN +Inf -Inf -2000] true", `[ ]`: "[] true",
+		`["1"]`: "[] false", `[[1,2]]`: "[] false", `[1,true]`: "[] false", `{"a":[1]}`: "[] false", `1`: "[] false", ``: "[] false",
+	} {
+		if got := fmt.Sprint(Elements([]byte(text))); got != want {
+			t.Errorf("%s: got %s, want %s", text, got, want)
+		}
+	}
+}
+
+func TestArray(t *testing.T) {
+	f := func(text string, width int, want string) {
+		t.Helper()
+		elements, _ := Elements([]byte(text))
+		if got := Array(elements, width, func(x float64) string { return fmt.Sprint(x) }); got != want {
+			t.Errorf("%.30s in %d: got %s, want %s", text, width, got, want)
+		}
+	}
+	long := "[1.5,null" + strings.Repeat(",123456", 3022) + "]"
+	f("[]", 10, "[]")
+	f("[1,2,3,4]", 12, "[1, 2, 3, 4]")
+	f("[1,2,3,4]", 11, "[4 numbers]")
+	f(long, 25, "[1.5, null, … 3,022 more]")
+	f(long, 24, "[1.5, … 3,023 more]")
+	f(long, 5, "[3,024 numbers]")
+}
