@@ -46,6 +46,7 @@ type run struct {
 	source   spec.Source   // of that pipeline; its format decides how the lines are read
 
 	table      *csvrecords.Reader // nil: the input is none
+	arrays     []string           // the columns of the table that the specs list as arrays
 	decoder    *jsonlines.Decoder
 	lineValues *jsonlines.Reader
 

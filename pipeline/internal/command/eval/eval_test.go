@@ -3,6 +3,7 @@ package eval
 import (
 	"context"
 	"encoding/binary"
+	"encoding/json"
 	"fmt"
 	"io"
 	"log/slog"
@@ -46,7 +47,11 @@ func evaluateWith(ctx context.Context, t *testing.T, time, settings string, inpu
 			var fields []string
 			for i, name := range r.Names {
 				if name != "time" && name != "window_size" {
-					fields = append(fields, fmt.Sprint(name, "=", r.Values[i]))
+					value := r.Values[i]
+					if nested, ok := value.(json.RawMessage); ok {
+						value = string(nested)
+					}
+					fields = append(fields, fmt.Sprint(name, "=", value))
 				}
 			}
 			fmt.Fprintln(&out, strings.Join(fields, " "))

@@ -114,7 +114,13 @@ func (r *run) tableOptions(plans []*planner.Plan) csvrecords.Options {
 		for _, field := range p.Listed(i) {
 			name(field, csvrecords.Number)
 		}
-		o.Others = o.Others || len(p.Spec.Operations) > 0 && (len(source.Fields) == 0 || len(p.Listed(i)) < len(source.Fields))
+		arrays := planner.ListedArrays(p, i)
+		for _, f := range arrays { // Their cells are JSON arrays.
+			name(stream.ArrayOf(f), csvrecords.Number)
+			r.arrays = append(r.arrays, stream.ArrayOf(f))
+		}
+		hasGlobs := len(source.Fields) == 0 || len(p.Listed(i))+len(arrays) < len(source.Fields)
+		o.Others = o.Others || len(p.Spec.Operations) > 0 && hasGlobs
 		if time := cmp.Or(r.Time, source.Time); time != nil && !slices.ContainsFunc(source.Derive, func(d spec.Named) bool { return d.Name == time.Field }) {
 			o.Time = time.Field
 			name(o.Time, csvrecords.Time)
@@ -144,6 +150,9 @@ func (r *run) completeSample(rows [][]byte) {
 		example, ok := exampleOfUse[empty[name]]
 		if !ok {
 			continue
+		}
+		if slices.Contains(r.arrays, name) {
+			example = "[" + example + "]"
 		}
 		if len(object) > 1 {
 			object = append(object, ',')

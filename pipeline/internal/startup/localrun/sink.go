@@ -213,7 +213,7 @@ func nullFields(plan *planner.Plan, hasValue map[string]bool) (found []stream.Re
 	}
 	isSettled := map[field]bool{}
 	for _, f := range nullable {
-		if hasValue[f.Name] {
+		if hasValue[f.Name] || f.Of.Elements == stream.EachElement && hasElement(hasValue, f.Name) {
 			isSettled[field{f.Source, f.Of.Path}] = true
 		}
 	}
@@ -224,6 +224,16 @@ func nullFields(plan *planner.Plan, hasValue map[string]bool) (found []stream.Re
 		}
 	}
 	return found
+}
+
+// hasElement reports whether line protocol has a value for some element of an array, as in mean_wave_each_3.
+func hasElement(hasValue map[string]bool, array string) bool {
+	for name, has := range hasValue {
+		if has && strings.HasPrefix(name, array+"_") {
+			return true
+		}
+	}
+	return false
 }
 
 // Difference is a name whose values differ between two versions of a sink.
