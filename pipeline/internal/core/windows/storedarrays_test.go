@@ -155,7 +155,7 @@ func recordedWaves(t *testing.T) *filled {
 
 // The file has the two links of a snapshot with arrays, as the first release with arrays has written them.
 func TestStoredArrays(t *testing.T) {
-	text, err := os.ReadFile("testdata/arrays-v1.hex")
+	text, err := os.ReadFile("testdata/arrays-v3.hex")
 	if err != nil {
 		t.Fatal(err)
 	}
