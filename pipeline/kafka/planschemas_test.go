@@ -2,14 +2,12 @@ package kafka
 
 import (
 	"fmt"
-	"os"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/internal/report/finding"
-	"github.com/aggrun/aggrun/internal/tools/documents"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
 )
@@ -131,20 +129,45 @@ func TestPlanNotesElementsThatAGlobLeavesOut(t *testing.T) {
 	}
 }
 
-// TestRecipeForANumberThatBecomesAnArray deploys the first spec of the guide, and then its recipe, while a window is open.
-func TestRecipeForANumberThatBecomesAnArray(t *testing.T) {
-	guide, err := os.ReadFile("../../docs/guides/telemetry-statistics.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	var before, recipe string
-	for _, block := range (documents.Page{Text: string(guide)}).Blocks() {
-		if strings.Contains(block.Text, "    source:\n") && before == "" {
-			before = block.Text
-		} else if strings.Contains(block.Text, "    sources:\n") {
-			recipe = block.Text
-		}
-	}
+// A topic in which a number has become an array gets its own entry in sources, with a range, while a window is open.
+func TestOwnSourceForANumberThatBecomesAnArray(t *testing.T) {
+	const before = `
+pipelines:
+  telemetry:
+    source:
+      topics: "telemetry.*"
+      exclude: "telemetry.test*"
+      time: {field: stamp, unit: s}
+      exclude_fields: seq
+    window: {size: 1s, grace: 2s}
+    operations: [min, mean, max, stdev]
+    min_sample_size: 1
+    sink:
+      topic: "stats.{topic}"
+      format: influx
+      partitions: 1
+      config: {retention.ms: 30d}
+`
+	const recipe = `
+pipelines:
+  telemetry:
+    sources:
+      - topics: "telemetry.*"
+        exclude: ["telemetry.test*", telemetry.dome]
+        time: {field: stamp, unit: s}
+        exclude_fields: seq
+      - topics: telemetry.dome
+        time: {field: stamp, unit: s}
+        fields: [wind, humidity, "*[0:4]"]
+    window: {size: 1s, grace: 2s}
+    operations: [min, mean, max, stdev]
+    min_sample_size: 1
+    sink:
+      topic: "stats.{topic}"
+      format: influx
+      partitions: 1
+      config: {retention.ms: 30d}
+`
 
 	w := newWorld(t, 1, nil)
 	w.create("telemetry.dome", nil)
@@ -184,7 +207,7 @@ func TestRecipeForANumberThatBecomesAnArray(t *testing.T) {
 	} {
 		results := w.inOrder(sink)
 		warnings := w.warningsIn(sink)
-		delete(warnings, string(finding.WindowsUncertain)) // The guide announces this one.
+		delete(warnings, string(finding.WindowsUncertain)) // The sources have changed.
 		if len(results) != 2 || len(warnings) > 0 {
 			t.Fatalf("%s has %d results, with the warnings %v", sink, len(results), warnings)
 		}

@@ -28,14 +28,16 @@ def check_telemetry() -> None:
     names = {"telemetry": f"{NAME}-telemetry"}
     source = f"{NAME}-telemetry.mount"
     harness.create_topics([source, f"stats.{source}"], 1, harness.FOR_EVER)
-    schema: Object = {"type": "record", "name": "Mount", "fields": [{"name": name, "type": "double"} for name in ("stamp", "seq", "azimuth")]}
+    numbers = [{"name": name, "type": "double"} for name in ("stamp", "seq", "azimuth")]
+    torque = {"name": "torque", "type": {"type": "array", "items": "double"}}
+    schema: Object = {"type": "record", "name": "Mount", "fields": [*numbers, torque]}
     header = avro_records.register(source, schema)
     writer = harness.producer()
     for line in snippet(guide, "json", '"stamp"', {}).splitlines():
         writer.produce(source, header + avro_records.encode(schema, json.loads(line)))
     writer.flush()
     harness.run_to_end(save("telemetry.yaml", snippet(guide, "yaml", "    source:", names)), "--source-registry", harness.SOURCE_REGISTRY)
-    check_query(guide, names, [[100, 102, 104], [105, 105, 105]])
+    check_query(guide, names, [[100, 102, 104, 20], [105, 105, 105, 40]])
 
 
 def check_energy() -> None:
