@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	hamba "github.com/hamba/avro/v2"
+
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
 	"github.com/aggrun/aggrun/spec"
@@ -30,7 +32,8 @@ func TestResultsThatAreArrays(t *testing.T) {
 			t.Error(err)
 		}
 		_, body, _ := format.Header(NewEncoder(1, out, nulls).Append(nil, result))
-		got, err := decodeAll(s, body)
+		var got map[string]any
+		err := hamba.Unmarshal(parseHamba(s.Text()), body, &got)
 		const want = "map[count:0 mean_a_each:[1 NaN -Inf] mean_b_each:[] mean_c_each:[2] mean_d_each:[] mean_v:7 time:0 window_size:0]"
 		if err != nil || fmt.Sprint(got) != want {
 			t.Errorf("decoded %v, %v, want %s", got, err, want)
