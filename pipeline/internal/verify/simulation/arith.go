@@ -57,6 +57,7 @@ func (s sample) compare(o sample) int {
 type answer struct {
 	fields     [][]float64 // by source
 	aggregates []float64
+	arrays     []stream.ArrayResult
 }
 
 // answerOf computes the operations of the fields, and the aggregates. All values are
@@ -65,6 +66,7 @@ func (s *script) answerOf(samples []sample) (a answer) {
 	for source := range s.spec.Sources {
 		a.fields = append(a.fields, s.operations(source, samples))
 	}
+	a.arrays = s.arraysOf(samples)
 	for _, n := range s.spec.Aggregates {
 		if readsTable(n.Text) {
 			a.aggregates = append(a.aggregates, s.tables().sumOf(n.Name, samples))

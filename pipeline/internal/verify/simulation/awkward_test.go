@@ -39,7 +39,34 @@ func newRechunking(seed uint64) *rechunking {
 		}
 	}
 	s.rejectSome(newDice(seed, 9))
-	return &rechunking{script: s, seed: seed}
+	return &rechunking{script: s, seed: seed, restartPercent: 6}
+}
+
+// newRechunkingWithArrays adds arrays to an input, with elements whose sums are inexact. Most of these inputs have snapshots.
+func newRechunkingWithArrays(seed uint64) *rechunking {
+	r := newRechunking(seed)
+	r.restartPercent = 2 // Its logs are longer.
+	s := r.script
+	d := newDice(seed, 162)
+	s.drawArrays(d)
+	operations := slices.DeleteFunc(functions.Operations(), follows)
+	s.spec.Operations = some(d, 1+d.IntN(6), operations)
+	if d.chance(75) {
+		s.drawSnapshots(d)
+	}
+	for _, src := range s.sources {
+		value := awkwardValues(d)
+		for _, e := range src.entries {
+			for _, elements := range e.arrays {
+				for i, v := range elements {
+					if v == v {
+						elements[i] = value()
+					}
+				}
+			}
+		}
+	}
+	return r
 }
 
 // rejectSome gives some inputs records that are rejected whenever they are read, alone and in runs: damaged ones, those of
@@ -106,10 +133,10 @@ func everyAggregate(s *script) []string {
 	return all
 }
 
-// makeAwkward sets values whose sums are not exact.
-func makeAwkward(d dice, src *source) {
+// awkwardValues returns a function that draws values whose sums are not exact.
+func awkwardValues(d dice) func() float64 {
 	scale := pick(d, 1, 1e9, 1e-9, 1e300, 1e-310)
-	value := func() float64 {
+	return func() float64 {
 		switch d.IntN(8) {
 		case 0:
 			return scale * (1 + d.Float64()*1e-9)
@@ -124,6 +151,11 @@ func makeAwkward(d dice, src *source) {
 		}
 		return scale * (d.Float64() - 0.3)
 	}
+}
+
+// makeAwkward gives the fields a and b such values.
+func makeAwkward(d dice, src *source) {
+	value := awkwardValues(d)
 	for i := range src.entries {
 		e := &src.entries[i]
 		e.a = value()

@@ -278,6 +278,7 @@ func (g followedGroup) compare(w *window, r stream.Result) {
 		if r.Count != 0 || r.Key != all.key(g.l, g.id) {
 			g.violate("V2: %s: window %s without records has count %d and key %s", g.l.sink, g.w.clockTime(g.start), r.Count, r.Key)
 		}
+		g.compareArrays(&r, nil)
 		return
 	}
 	g.s = plain
@@ -354,7 +355,7 @@ func (g followedGroup) check(function, column string, got float64) {
 		return
 	}
 	cancels := function == "rate" && math.Abs(got) < 1e-25 // quotients that cancel leave a rest
-	missedReset := many && (got < want || got > want && g.mayMissNegativeReset(column))
+	missedReset := many && (got < want || got > want && g.mayCountTooMuch(column))
 	switch {
 	case cancels && want == 0:
 	case missedReset:
@@ -364,12 +365,13 @@ func (g followedGroup) check(function, column string, got float64) {
 	}
 }
 
-// mayMissNegativeReset reports whether a counter may have dropped a negative sample of a series that is in several
-// partitions. Beside their samples it can be a reset, which counts its new value, so missing it makes the result larger.
+// mayCountTooMuch reports whether a counter may have dropped a sample of a series that is in several partitions, without
+// which the result is larger. If the counter wraps around, that can be any sample, since the step between its neighbours may
+// look like a wrap. Otherwise it is a negative one, which beside their samples can be a reset that counts its new value.
 //
 // For example, a partition with manyPoints samples can drop -107 from a stretch in which its own values rise. If another
 // partition has 727 just before that sample and -882 just after it, the increase is 107 too large.
-func (g followedGroup) mayMissNegativeReset(column string) bool {
+func (g followedGroup) mayCountTooMuch(column string) bool {
 	valueOf := g.columns[column]
 	type track struct {
 		series    string
@@ -386,7 +388,7 @@ func (g followedGroup) mayMissNegativeReset(column string) bool {
 	}
 	for id, values := range tracks {
 		inOtherPartitions := len(values) < totals[id.series]
-		if len(values) >= manyPoints && inOtherPartitions && hasNegativeInRise(values) {
+		if len(values) >= manyPoints && inOtherPartitions && (moduli[column] > 0 || hasNegativeInRise(values)) {
 			return true
 		}
 	}

@@ -10,6 +10,9 @@ import (
 // This file has producers with wrong clocks, records that are rare, and outages of single
 // producers. It checks that these make no other producer's records late.
 
+// recentRecords is the number of records on which the watermark of a backlog depends.
+const recentRecords = 32
+
 // device is one of several producers that write to each partition.
 type device struct {
 	skew   int64 // error of its clock
@@ -37,7 +40,7 @@ func (s *script) drawClocks(d dice) {
 		s.devices[3].outage = span{from, from + d.between(5*sec, 25*sec)}
 	}
 	if d.chance(50) {
-		s.cells = 8 * 32 // the watermark of a backlog depends on 32 records
+		s.cells = 8 * recentRecords
 	}
 }
 
@@ -84,7 +87,7 @@ func (p *producer) send(at int64) {
 // and it could be read within the grace by the clocks of all workers.
 func (j *judge) punctual(b *partitionModel, o int64) bool {
 	s, e := j.w.script, &b.entries[o]
-	if s.closeOpen || s.next != nil || s.loss != 0 || s.anew != 0 || s.halt != noHalt || b.born > s.t0 || s.cells > 0 && s.cells < 8*32 {
+	if s.closeOpen || s.next != nil || s.loss != 0 || s.anew != 0 || s.halt != noHalt || b.born > s.t0 || s.cells > 0 && s.cells < 8*recentRecords {
 		return false
 	}
 	fast := int64(0)
@@ -92,7 +95,26 @@ func (j *judge) punctual(b *partitionModel, o int64) bool {
 		fast = max(fast, l.skew)
 	}
 	at := j.s.when(b.id.Topic, e)
-	return at <= e.at && b.readable(o)-at <= int64(j.s.spec.Window.Grace)-fast
+	return at <= e.at && b.readable(o)-at <= int64(j.s.spec.Window.Grace)-fast && !j.followsFastRun(b, o)
+}
+
+// followsFastRun reports whether a record comes after so many in a row from a fast clock that a backlog has nothing else to
+// go by. Its watermark follows the bulk of the recent records, and can then be later than this one by more than the grace.
+func (j *judge) followsFastRun(b *partitionModel, o int64) bool {
+	limit := j.s.when(b.id.Topic, &b.entries[o]) + int64(j.s.spec.Window.Grace)
+	run := 0
+	for i := range o {
+		e := &b.entries[i]
+		if e.what != record || j.s.when(b.id.Topic, e) <= max(e.at, limit) {
+			run = 0
+			continue
+		}
+		run++
+		if run == recentRecords {
+			return true
+		}
+	}
+	return false
 }
 
 // readable returns when readers of committed records can read an offset.

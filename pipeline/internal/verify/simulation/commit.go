@@ -178,7 +178,7 @@ func (s *session) settle(t *pendingCommit) map[stream.Partition]engine.Counts {
 	s.decideDismissals(t.Commit)
 	defer w.expire(t.Commit)
 	defer w.checkLeftOut(t.Commit)
-	return w.referee.commit(s, t.Commit)
+	return w.referee.commit(s, s.forJudge(t.Commit))
 }
 
 // store makes an offset the group's commit.

@@ -80,6 +80,7 @@ func (s *session) decode(c *cursor, end int64) stream.Batch {
 		}
 	}
 	layout := s.layout(c.id.Topic, wide)
+	s.addArrays(layout, c.source, b.Offsets)
 	b.Fields = layout.Fields
 	b.Numbers, b.Texts = make([][]float64, layout.Numbers), make([][][]byte, layout.Texts)
 	for _, column := range layout.Columns {
@@ -110,6 +111,10 @@ func (s *session) badRecord(src *source, offset int64) stream.BadRecord {
 func (s *source) fill(c stream.Column, b *stream.Batch) {
 	if c.Path == "q" {
 		s.fillQuantities(c, b)
+		return
+	}
+	if c.Array != nil {
+		s.fillArrays(c, b)
 		return
 	}
 	switch c.Form {

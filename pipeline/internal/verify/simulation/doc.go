@@ -64,6 +64,8 @@
 //     Backfills need a broker, so TestRandomQueries in pipeline/kafka draws them with these features.
 //   - expect.go judges the warning unexpected-values, with its events in expectnotes.go, and dismiss.go the dismissed
 //     records. checks_test.go draws both.
+//   - arrays.go judges the arrays that a spec selects with [:] and [*], and arraycolumns.go has the client's part in them.
+//     arrays_test.go adds them to schedules of the other kinds, in a test of its own, so that those keep their traces.
 //   - tally.go lists the situations that the schedules have to reach.
 //
 // # The exhaustive mode

@@ -97,7 +97,7 @@ func (j *judge) mayLackValues(w judgedWindow) bool {
 	return w.results[0].Warnings.Has(stream.FromStarts) || j.w.olderReleaseCommits
 }
 
-// decideWithoutValues judges only the groups and the counts of a window's results.
+// decideWithoutValues judges only the groups, the counts and the arrays of a window's results.
 func (j *judge) decideWithoutValues(l *shardModel, w *window, results []stream.Result) {
 	counts := map[string]int64{}
 	for _, s := range w.samples {
@@ -108,6 +108,7 @@ func (j *judge) decideWithoutValues(l *shardModel, w *window, results []stream.R
 		if r.Count != counts[group] {
 			j.violate("V2: %s: window %s, group %s has count %d, should be %d", l.sink, j.w.clockTime(w.start), r.Key, r.Count, counts[group])
 		}
+		j.compareRemainingArrays(&r, w.samples)
 		delete(counts, group)
 	}
 	if len(results) == 0 && len(counts) > 0 {

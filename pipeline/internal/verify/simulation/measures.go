@@ -93,5 +93,5 @@ func measuresOf(p *spec.Pipeline) []measure {
 		}
 		all = append(all, measure{"len(meter.site)", length, small})
 	}
-	return all
+	return append(all, pooledMeasures(p)...)
 }

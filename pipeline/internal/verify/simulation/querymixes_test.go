@@ -72,6 +72,8 @@ type queries struct {
 	revisesEdit bool
 	// ranks asks for top.per, top.rank and top.ties (ranking_test.go).
 	ranks bool
+	// arrays asks for arrays, whose results with [*] having and top can use (arrays_test.go).
+	arrays bool
 }
 
 // drawEarly adds the lookups. It has to come before unique is drawn, which depends on where.
@@ -108,6 +110,9 @@ func (q *queries) drawLate(s *script) {
 		return
 	}
 	s.identifyDevices()
+	if q.arrays {
+		s.drawArrays(q.dice)
+	}
 	if len(s.editions) == 0 || q.chance(60) {
 		s.drawFilters(q.dice)
 	}

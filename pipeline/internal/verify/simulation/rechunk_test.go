@@ -24,8 +24,29 @@ import (
 // interleave, what is read again after aborted commits, where the worker restarts from a
 // checkpoint, and what evaluates the expressions.
 func TestRechunked(t *testing.T) {
+	sum := rechunkAll(t, testsize.Rounds(20, 400), newRechunking)
+	wanted := stream.BadRecords | stream.FutureRecords | stream.TooManyGroups | ofSeries
+	if sum.warnings != wanted {
+		t.Errorf("results have carried %v, want %v", sum.warnings, wanted)
+	}
+	for _, n := range []int{sum.results, sum.restarts, sum.replays, sum.aborts, sum.pauses, sum.grouped, sum.hops, sum.fanIn, sum.where, sum.refusals} {
+		if n == 0 {
+			t.Error("something was never tried")
+		}
+	}
+}
+
+// TestRechunkedArrays is TestRechunked for specs with arrays. Their workers also continue from snapshots.
+func TestRechunkedArrays(t *testing.T) {
+	sum := rechunkAll(t, testsize.Rounds(8, 300), newRechunkingWithArrays)
+	if sum.arrays == 0 || sum.replays == 0 || sum.restored == 0 {
+		t.Errorf("there were %d results of arrays, %d replays and %d restored snapshots, want some of each", sum.arrays, sum.replays, sum.restored)
+	}
+}
+
+// rechunkAll reads a number of inputs in several ways, compares the results, and returns the sums of the counts.
+func rechunkAll(t *testing.T, inputs int, draw func(seed uint64) *rechunking) rechunking {
 	const runs = 2
-	inputs := testsize.Rounds(20, 400)
 	var next, failed atomic.Uint64
 	var sum rechunking
 	var mu sync.Mutex
@@ -33,7 +54,7 @@ func TestRechunked(t *testing.T) {
 	for range runtime.GOMAXPROCS(0) {
 		wg.Go(func() {
 			for seed := next.Add(1); seed <= uint64(inputs) && failed.Load() == 0; seed = next.Add(1) {
-				r := newRechunking(seed)
+				r := draw(seed)
 				want := r.run(false, false)
 				for i := range runs {
 					if got := r.run(true, i == 0); got != want {
@@ -51,23 +72,18 @@ func TestRechunked(t *testing.T) {
 	wg.Wait()
 	fmt.Printf("%d inputs: %d results, %d batches, %d restarts (%d with a replay), %d aborted commits, %d pauses; %d grouped, %d with hops, %d fanned in, %d with where, %d with groups refused\n",
 		inputs, sum.results, sum.batches, sum.restarts, sum.replays, sum.aborts, sum.pauses, sum.grouped, sum.hops, sum.fanIn, sum.where, sum.refusals)
-	wanted := stream.BadRecords | stream.FutureRecords | stream.TooManyGroups | ofSeries
-	if sum.warnings != wanted {
-		t.Errorf("results have carried %v, want %v", sum.warnings, wanted)
-	}
-	for _, n := range []int{sum.results, sum.restarts, sum.replays, sum.aborts, sum.pauses, sum.grouped, sum.hops, sum.fanIn, sum.where, sum.refusals} {
-		if n == 0 {
-			t.Error("something was never tried")
-		}
-	}
+	return sum
 }
 
 // rechunking is one input, with counts of what happened when it was read in many ways.
 type rechunking struct {
 	script *script
 	seed   uint64
+	// restartPercent is the chance of a restart after each step. If it is too high for the logs, no replay ever ends.
+	restartPercent int
 
 	results, batches, restarts, replays, aborts, refusals, pauses int
+	arrays, restored                                              int
 	grouped, hops, fanIn, where                                   int
 
 	warnings stream.Warnings // all that its results have carried
@@ -81,6 +97,10 @@ func (r *rechunking) add(o *rechunking) {
 	r.aborts += o.aborts
 	r.refusals += o.refusals
 	r.pauses += o.pauses
+	r.arrays += o.arrays
+	if n := o.script.snapshots; n != nil {
+		r.restored += n.restored
+	}
 	r.warnings |= o.warnings
 	count := func(n *int, is bool) {
 		if is {
@@ -117,7 +137,7 @@ func (r *rechunking) run(cut, vm bool) string {
 	if cut { // some partitions get ahead of others, and are paused
 		cells = 4
 	}
-	w.plan = must(planner.Compile(r.script.spec, planner.Options{VM: vm, Cells: cells}))
+	w.plan = r.script.snapshots.enable(must(planner.Compile(r.script.spec, planner.Options{VM: vm, Cells: cells})))
 	c := &reader{r: r, dice: newDice(r.seed, 2), cut: cut, offsets: map[stream.Partition]checkpoint.Committed{}}
 	if cut {
 		c.dice = newDice(r.seed, uint64(100+r.restarts+r.batches))
@@ -125,7 +145,7 @@ func (r *rechunking) run(cut, vm bool) string {
 	for {
 		c.begin(w)
 		worker := engine.NewWorker(w.plan, c, true)
-		for steps := 0; !cut || steps == 0 || !c.dice.chance(6); steps++ {
+		for steps := 0; !cut || steps == 0 || !c.dice.chance(r.restartPercent); steps++ {
 			if err := worker.Step(); err != nil {
 				panic(err)
 			}
@@ -139,14 +159,15 @@ func (r *rechunking) run(cut, vm bool) string {
 
 // begin is the start of a process, which knows only what is committed.
 func (c *reader) begin(w *world) {
-	c.session = &session{process: &process{w: w}, script: w.script, plan: w.plan, layouts: map[layoutOf]*planner.Layout{}}
+	c.session = &session{id: c.r.restarts, process: &process{w: w}, script: w.script, plan: w.plan, layouts: map[layoutOf]*planner.Layout{}}
 	c.begun, c.next, c.resumed, c.from = false, map[stream.Partition]int64{}, map[stream.Partition]bool{}, map[stream.Partition]int64{}
 }
 
 func (c *reader) Poll(req engine.Request) (engine.Fetch, error) {
 	c.takeBack()
 	c.w.now += c.dice.between(1, 300*ms)
-	f := engine.Fetch{Now: c.w.now, State: c.w.state.Extent()}
+	f := engine.Fetch{Now: c.w.now, Saves: c.script.hasSnapshots(), Saved: c.save(req.Save)}
+	f.State = c.w.state.Extent()
 	if !c.begun {
 		c.begun = true
 		f.Events = c.take()
@@ -177,6 +198,16 @@ func (c *reader) Poll(req engine.Request) (engine.Fetch, error) {
 	return f, nil
 }
 
+// save writes snapshots at once.
+func (c *reader) save(uploads []*engine.Upload) (saved []engine.Saved) {
+	for _, u := range uploads {
+		pointer, links := u.Links(c.layout(u.Partition.Topic, false).Stored(), c.w.state.Extent(), c.w.now)
+		c.w.state.Append(links...)
+		saved = append(saved, engine.Saved{Upload: u, Pointer: pointer})
+	}
+	return saved
+}
+
 // take assigns all partitions.
 func (c *reader) take() []engine.Event {
 	origin := checkpoint.Origin{Start: c.w.script.spec.Start, Now: c.w.now, UntilEnd: true, Stops: map[stream.Partition]int64{}, Present: map[stream.Partition]bool{}}
@@ -187,6 +218,7 @@ func (c *reader) take() []engine.Event {
 	}
 	positions := must(c.w.plan.Locate(ids, c.offsets, origin, look{w: c.w}))
 	c.recall(positions)
+	c.restoreLayouts(positions)
 	for _, pos := range positions {
 		c.next[pos.Partition], c.from[pos.Partition] = pos.Checkpoint.Replay, pos.Checkpoint.Replay
 		if pos.Checkpoint.Replay < pos.Offset {
@@ -211,7 +243,7 @@ func (c *reader) Commit(commit *engine.Commit) (bool, error) {
 	for _, o := range commit.Offsets {
 		c.offsets[o.Partition] = checkpoint.Committed{Offset: o.At, Epoch: o.Epoch, Metadata: o.Metadata}
 	}
-	for _, r := range commit.Results {
+	for _, r := range c.forJudge(commit).Results {
 		c.results = append(c.results, r.Clone())
 	}
 	for _, d := range commit.DeadLetters {
@@ -233,6 +265,7 @@ func (c *reader) text() string {
 		}
 		return cmp.Or(cmp.Compare(a.End, b.End), strings.Compare(a.Key, b.Key)) // they may be of several shards
 	})
+	clear(c.layouts) // The results have their arrays apart, so the encoders must not know them.
 	encoders := map[string]*encoder{}
 	empty := c.w.plan.Empty()
 	var out strings.Builder
@@ -247,7 +280,10 @@ func (c *reader) text() string {
 			}
 		}
 		c.r.warnings |= r.Warnings
-		fmt.Fprintf(&out, "%s %s %d %q %x\n", r.Sink, r.Key, r.Start, r.Warnings, encoders[r.Sink].Append(nil, r))
+		c.r.arrays += len(r.Arrays)
+		arrays := fmt.Sprint(r.Arrays) // It has all digits that tell two numbers apart.
+		r.Arrays = nil
+		fmt.Fprintf(&out, "%s %s %d %q %x %s\n", r.Sink, r.Key, r.Start, r.Warnings, encoders[r.Sink].Append(nil, r), arrays)
 	}
 	slices.Sort(c.letters)
 	return out.String() + strings.Join(c.letters, "")

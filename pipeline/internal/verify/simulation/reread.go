@@ -1,6 +1,10 @@
 package simulation
 
-import "github.com/aggrun/aggrun/spec"
+import (
+	"slices"
+
+	"github.com/aggrun/aggrun/spec"
+)
 
 // keeps returns room for results, if another group can read the records again and has to
 // get the same. This is so if no result depends on when records were read. Otherwise it
@@ -38,7 +42,8 @@ func (w *world) reread(seed uint64) {
 		w.judge.violate("a cold re-read gives %d windows, live gave %d", len(cold.kept), len(w.kept))
 	}
 	for k, v := range w.kept {
-		if again, ok := cold.kept[k]; !ok || !v.same(again.fields, again.aggregates, len(s.spec.Operations)) {
+		again, ok := cold.kept[k]
+		if !ok || !v.same(again.fields, again.aggregates, len(s.spec.Operations)) || !slices.EqualFunc(again.arrays, v.arrays, sameArray) {
 			w.judge.violate("a cold re-read gives %v for window %s of %s, live gave %v", again, w.clockTime(k.start), k.sink, v)
 		}
 	}

@@ -56,6 +56,8 @@ type script struct {
 	nearFuture    bool // some records are close to the limit of max_future, and the readings decide on them (future.go)
 	recreatesAny  bool // a topic with transactions or with removed records can be made anew too
 
+	hasArrays bool // the records have arrays, and the specs select them (arrays.go)
+
 	hasChecks         bool // the specs can have expect and dismiss (expect.go, dismiss.go)
 	changesOnlyChecks bool // they differ in nothing else
 

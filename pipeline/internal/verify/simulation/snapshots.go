@@ -154,6 +154,7 @@ func (s *session) restoreLayouts(positions []checkpoint.Position) {
 				panic(err)
 			}
 			from.Fields = layout.Fields
+			s.noteOrderOfArrays(pos.Topic, from.Layout)
 			n.restored++
 			if m, _ := readMetadata(pos.Metadata, pos.Offset); m.replay < s.w.source(pos.Partition).begin(s.w.now) {
 				n.beyondLog++

@@ -37,6 +37,7 @@ type entry struct {
 	what   content
 	g, h   uint8 // values to group by, as indexes into keys
 	q      quantity
+	arrays [][]float64 // by arrayNames, with nil for one that is absent; only if script.hasArrays is set
 
 	lettered     bool // under unique, or with readings: it was refused for its time or its schema id
 	wasAhead     bool // under unique: it was refused for its time, although its schema id had been learned

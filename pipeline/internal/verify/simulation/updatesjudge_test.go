@@ -107,7 +107,7 @@ func (u *updatesJudge) checkFinals(c *engine.Commit) int {
 }
 
 func valuesOf(r stream.Result) string {
-	return fmt.Sprint(r.Key, r.Start, r.End, r.Count, r.Fields, r.Aggregates, r.Warnings)
+	return fmt.Sprint(r.Key, r.Start, r.End, r.Count, r.Fields, r.Arrays, r.Aggregates, r.Warnings)
 }
 
 func (j *sizeJudge) partialsOf(l *shardModel, c *engine.Commit) (all []stream.Result) {

@@ -123,6 +123,8 @@ func (j *judge) compare(l *shardModel, w *window, samples []sample, results []st
 		j.violate("V2: %s: window %s, group %s has count %d and %v %v, should be %d and %v", l.sink, j.w.clockTime(w.start), r.Key, r.Count, r.Fields, r.Aggregates, len(samples), want)
 	}
 	j.compareLists(&r, samples)
+	j.compareArrays(&r, want.arrays)
+	s.noteArrays(samples)
 	j.noteResult(w, samples)
 	j.noteLookups(samples)
 	if j.w.kept != nil {

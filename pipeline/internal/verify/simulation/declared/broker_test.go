@@ -61,6 +61,7 @@ type written struct {
 	stream.Result
 	offsets map[stream.Partition]int64
 	version int
+	fields  []stream.Field // of the session that has written it
 }
 
 func (b *broker) end(id stream.Partition) stream.End {
@@ -112,9 +113,10 @@ func (b *broker) Newest(ids []stream.Partition) (map[stream.Partition]int64, err
 }
 
 // batch decodes the records in [from, to).
-func (b *broker) batch(id stream.Partition, from, to int64) stream.Batch {
-	l := b.plan.NewLayout(0)
+func (b *broker) batch(l *planner.Layout, id stream.Partition, from, to int64) stream.Batch {
+	b.addArrays(l, b.logs[id][from:to])
 	out := stream.Batch{Partition: id, Next: to, End: b.end(id), Several: b.several, Numbers: make([][]float64, l.Numbers), Texts: make([][][]byte, l.Texts)}
+	out.Fields = l.Fields
 	for offset := from; offset < to; offset++ {
 		rows := b.logs[id][offset].rows
 		b.noteFaultsOfRecord(id, offset)
@@ -125,6 +127,8 @@ func (b *broker) batch(id stream.Partition, from, to int64) stream.Batch {
 			out.Offsets, out.Times, out.Schemas = append(out.Offsets, offset), append(out.Times, r.at), append(out.Schemas, 1)
 			for _, c := range l.Columns {
 				switch {
+				case c.Array != nil:
+					out.Texts[c.Slot] = append(out.Texts[c.Slot], r.column(c))
 				case c.Form == stream.Key:
 					out.Texts[c.Slot] = append(out.Texts[c.Slot], stream.AppendKeyNumber(nil, b.field(id, r, c.Path)))
 				case c.Form == stream.Number:
@@ -191,6 +195,7 @@ func (r *spanReader) read() (news spans.News, now int64, _ error) {
 type session struct {
 	*broker
 	worker     *engine.Worker
+	layout     *planner.Layout
 	origin     checkpoint.Origin
 	owned      []stream.Partition
 	events     []engine.Event
@@ -220,6 +225,7 @@ func (b *broker) newSession(untilEnd bool) *session {
 		s.origin.Stops[id] = b.end(id).Stable
 		s.origin.Present[id] = true
 	}
+	s.layout = b.plan.NewLayout(0)
 	s.worker = engine.NewWorker(b.plan, s, false)
 	return s
 }
@@ -288,7 +294,7 @@ func (s *session) Poll(r engine.Request) (engine.Fetch, error) {
 			s.stalled[id] = s.now + s.upTo(20*second)
 		}
 		if to := min(s.next[id]+1+s.Int64N(12), s.end(id).High); s.reading[id] && to > s.next[id] && s.now >= s.stalled[id] && !s.oneIn(3) {
-			f.Batches, s.next[id] = append(f.Batches, s.batch(id, s.next[id], to)), to
+			f.Batches, s.next[id] = append(f.Batches, s.batch(s.layout, id, s.next[id], to)), to
 		}
 	}
 	return f, nil
@@ -341,7 +347,7 @@ func (s *session) Commit(c *engine.Commit) (bool, error) {
 		if err := s.checkCauses(&r); err != nil {
 			return false, err
 		}
-		s.results = append(s.results, written{r.Clone(), offsets, s.version})
+		s.results = append(s.results, written{r.Clone(), offsets, s.version, s.layout.Fields})
 	}
 	s.letters = append(s.letters, c.DeadLetters...)
 	s.logf("it has committed")

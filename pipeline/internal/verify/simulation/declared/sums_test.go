@@ -38,7 +38,7 @@ func (v *verdict) span(ids []stream.Partition, s span, results []written) error 
 	if v.looksUp {
 		v.seen[lookedUp] += len(results)
 	}
-	return cmp.Or(v.checkDeltas(results), v.checkUnexpected(results), v.checkFlaws(v.flaws, results))
+	return cmp.Or(v.checkDeltas(results), v.checkArrays(results), v.checkUnexpected(results), v.checkFlaws(v.flaws, results))
 }
 
 // checkCounts checks that the results of a span have all its rows, unless having or top leave some out.

@@ -63,6 +63,7 @@ type settings struct {
 	mixes
 	queries
 	checks
+	arrays
 }
 
 type world struct {
@@ -205,6 +206,7 @@ func (w *world) plan(version int, o planner.Options) (*planner.Plan, error) {
 		w.applyTo(p, version)
 		w.applyQueries(p, version)
 		w.applyChecks(&p.Sources[0], version)
+		w.applyArrays(p, version)
 	}), o)
 	if err == nil {
 		planner.Open(plan).Sources[0].Unique.Block = block

@@ -54,6 +54,9 @@ func result(w io.Writer, what string, r *stream.Result) {
 	if r.Lists != nil {
 		fmt.Fprintf(w, ", lists %v", r.Lists)
 	}
+	for _, a := range r.Arrays {
+		fmt.Fprintf(w, ", array %d of source %d %v", a.Index, a.Source, a.Values)
+	}
 	if r.Warnings != 0 {
 		fmt.Fprintf(w, ", warnings %v", r.Warnings)
 	}
