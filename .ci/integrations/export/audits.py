@@ -169,6 +169,36 @@ def types(job: Job) -> str:
     return f"values are compared as columns of {len(TYPES)} types store them"
 
 
+def arrays(job: Job, sink_format: str, column_type: str) -> str:
+    """Each customer has the same arrays, apart from one who has none, and each row is damaged in another way."""
+    tables.create(job, f"customer text, mean_wave_each {column_type}")
+    del job.pipeline["aggregates"]
+    job.source["fields"] = ["*[:]"]
+    job.pipeline |= {"operations": ["mean", "count"], "min_sample_size": 1, "sink": {"topic": job.sink, "format": sink_format, "config": harness.FOR_EVER}}
+    changes = {
+        "changed": ("mean_wave_each[3] = 7", ["mean_wave_each[2]"]),
+        "filled": ("mean_wave_each[2] = 'NaN'", ["mean_wave_each[1]"]),
+        "emptied": ("count_wave_each[1] = NULL", ["count_wave_each[0]"]),
+        "longer": ("mean_wave_each[5] = NULL", ["mean_wave_each[4]"]),
+        "lost": ("mean_wave_each = NULL", ["mean_wave_each"]),
+        "none": ("mean_wave_each = '{1}'", ["mean_wave_each"]),
+    }
+    wave = [10.3999, None, -1e-7, 1e30]
+    job.send({"at": day(n) + 60, "customer": name, "wave": [] if name == "none" else wave} for n in range(2) for name in changes)
+    job.run()
+    expect_pass(job)
+    job.database.sql(";".join(f"UPDATE usage SET {change} {where(0, name)}" for name, (change, _) in changes.items()))
+    printed = job.attempt(job.command("audit", *EVERYTHING, "--format", "json"), code=2).stdout
+    *findings, last = [json.loads(line) for line in printed.split("\n") if line]
+    got = {finding["group"]["customer"]: finding["fields"] for finding in findings}
+    expect(got == {name: fields for name, (_, fields) in changes.items()}, f"the audit finds {got}")
+    text = job.attempt(job.command("audit", *EVERYTHING), code=2).stdout
+    expect("mean_wave_each[2]: -" in text and " from the source and in Kafka, 7 in the table" in text, text)
+    repair(job, last["summary"])
+    expect_pass(job)
+    return f"the wrong elements in a column of {column_type} are named and repaired"
+
+
 def settings(job: Job) -> str:
     """These settings change how the server prints and reads values. Its time zone is odd in every case."""
     for setting in ["extra_float_digits = -10", "datestyle = German", "intervalstyle = iso_8601", "default_transaction_isolation = serializable", "quote_all_identifiers = on"]:
@@ -431,6 +461,9 @@ CASES: dict[str, Callable[[Job], str]] = {
     "audits/rows": rows,
     **{f"audits/changed-{name}": partial(own_column, change=change, verdicts=verdicts) for name, (change, verdicts) in OWN_COLUMNS.items()},
     "audits/types": types,
+    "audits/arrays-json": partial(arrays, sink_format="json", column_type="double precision[]"),
+    "audits/arrays-avro": partial(arrays, sink_format="avro", column_type="double precision[]"),
+    "audits/arrays-rounded": partial(arrays, sink_format="json", column_type="real[]"),
     "audits/settings": settings,
     "audits/pooler": pooler,
     "audits/shared-table": shared_table,

@@ -4,6 +4,7 @@ package auditapi
 
 import (
 	"encoding/json"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -49,7 +50,7 @@ type Result struct {
 	Group    Values    `json:"group"`
 	Verdict  Verdict   `json:"verdict"`
 	Reason   string    `json:"reason,omitempty"`
-	Fields   []string  `json:"fields,omitempty"` // those that differ
+	Fields   []string  `json:"fields,omitempty"` // those that differ, or their elements, as in ByPath
 	Warnings []string  `json:"warnings,omitempty"`
 	// Each of these is nil if that side has no result.
 	Source Values `json:"source"`
@@ -72,6 +73,22 @@ type Values []Value
 type Value struct {
 	Name string
 	JSON string
+}
+
+// ByPath returns the JSON of each field by its name, and that of each element of an array by a path such as
+// mean_wave_each[3].
+func ByPath(all Values) map[string]string {
+	byPath := map[string]string{}
+	for _, v := range all {
+		byPath[v.Name] = v.JSON
+		var elements []json.RawMessage
+		if strings.HasPrefix(v.JSON, "[") && json.Unmarshal([]byte(v.JSON), &elements) == nil {
+			for i, element := range elements {
+				byPath[fmt.Sprintf("%s[%d]", v.Name, i)] = string(element)
+			}
+		}
+	}
+	return byPath
 }
 
 // MarshalJSON implements json.Marshaler.

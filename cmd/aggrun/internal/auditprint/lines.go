@@ -3,7 +3,6 @@ package auditprint
 import (
 	"cmp"
 	"encoding/json"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -89,8 +88,8 @@ func valuesText(field string, sides []side) string {
 		value, conjunction := "none", " and "
 		if s.values == nil {
 			value, conjunction = "no result", " or "
-		} else if i := slices.IndexFunc(s.values, func(v auditapi.Value) bool { return v.Name == field }); i >= 0 {
-			value = s.values[i].JSON
+		} else if text, hasField := auditapi.ByPath(s.values)[field]; hasField {
+			value = text
 		}
 		if value == previous {
 			parts[len(parts)-1] += conjunction + s.name

@@ -45,7 +45,7 @@ func parse(text []byte) any {
 	if !json.Valid(text) {
 		return string(text)
 	}
-	if text[0] == '-' || text[0] >= '0' && text[0] <= '9' {
+	if isNumber(text) {
 		return json.Number(text)
 	}
 	var parsed any
@@ -54,6 +54,9 @@ func parse(text []byte) any {
 	_ = decoder.Decode(&parsed) // The text is valid.
 	return parsed
 }
+
+// isNumber reports whether some valid JSON is a number.
+func isNumber(text []byte) bool { return text[0] == '-' || text[0] >= '0' && text[0] <= '9' }
 
 func equalParsed(a, b any) bool {
 	switch a := a.(type) {
@@ -95,14 +98,21 @@ func IsBlank(plan *planner.Plan, f Field) bool {
 	if f.Text == nil {
 		return true
 	}
-	isAggregate := slices.ContainsFunc(plan.Spec.Aggregates, func(a spec.Named) bool { return a.Name == f.Name })
 	isZero := string(f.Text) == "0" || string(f.Text) == "false" // sink.types can make a boolean of it.
-	if isAggregate || !isZero {
+	if !isZero {
 		return false
 	}
-	operation, _ := planner.Open(plan).Naming.Split(f.Name, plan.Spec.Operations)
-	i := slices.Index(plan.Spec.Operations, operation)
+	i := operationOf(plan, f.Name)
 	return i >= 0 && plan.Empty()[i] == 0
+}
+
+// operationOf returns the index of the operation whose result has a name, or -1.
+func operationOf(plan *planner.Plan, name string) int {
+	if slices.ContainsFunc(plan.Spec.Aggregates, func(a spec.Named) bool { return a.Name == name }) {
+		return -1
+	}
+	operation, _ := planner.Open(plan).Naming.Split(name, plan.Spec.Operations)
+	return slices.Index(plan.Spec.Operations, operation)
 }
 
 // HaveSameBytes reports whether two results are spelled alike, and so need not be decoded to be compared. Each comes with

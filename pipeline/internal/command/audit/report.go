@@ -75,16 +75,13 @@ func (s *size) record(ctx context.Context, c *comparison, found conclusion) (err
 	for _, code := range result.Warnings {
 		s.report.Warnings[code]++
 	}
-	result.Fields = c.inKafka
-	for _, name := range slices.Sorted(slices.Values(c.inTable)) {
-		if !slices.Contains(result.Fields, name) {
-			result.Fields = append(result.Fields, name)
-		}
-	}
-	if result.Source, err = valuesOf(ctx, s.ofComputed, c.sink, c.Record); err != nil {
+	result.Fields = c.differingFields()
+	latest := cmp.Or(c.stored, cmp.Or(c.versions.Latest()...))
+	flatten := published.HasLine(c.Record, latest)
+	if result.Source, err = valuesOf(ctx, s.ofComputed, c.sink, c.Record, flatten); err != nil {
 		return err
 	}
-	if result.Kafka, err = valuesOf(ctx, s.ofStored, c.sink, cmp.Or(c.stored, cmp.Or(c.versions.Latest()...))); err != nil {
+	if result.Kafka, err = valuesOf(ctx, s.ofStored, c.sink, latest, flatten); err != nil {
 		return err
 	}
 	result.Table = valuesOfRow(c)
@@ -96,6 +93,23 @@ func (s *size) record(ctx context.Context, c *comparison, found conclusion) (err
 		s.assess(c, result)
 	}
 	return s.Report(result)
+}
+
+// differingFields returns c.inKafka, and then the rest of c.inTable by name. The elements of an array stay in order.
+func (c *comparison) differingFields() (fields []string) {
+	inTable := slices.SortedStableFunc(slices.Values(c.inTable), func(a, b string) int {
+		nameOfA, _, _ := strings.Cut(a, "[")
+		nameOfB, _, _ := strings.Cut(b, "[")
+		return cmp.Compare(nameOfA, nameOfB)
+	})
+	isListed := map[string]bool{}
+	for _, name := range slices.Concat(c.inKafka, inTable) {
+		if !isListed[name] {
+			isListed[name] = true
+			fields = append(fields, name)
+		}
+	}
+	return fields
 }
 
 // recordPeriod is like record for all windows of a period. It does nothing if the period is zero.
@@ -118,19 +132,23 @@ func (s *size) newResult(k *sink, window engine.Gap, found conclusion) *auditapi
 	}
 }
 
-// valuesOf returns the fields and warnings of a record, which may be nil.
-func valuesOf(ctx context.Context, by *resultvalues.Decoder, k *sink, r *kgo.Record) (values auditapi.Values, err error) {
+// valuesOf returns the fields and warnings of a record, which may be nil. flatten is as published.HasLine says.
+func valuesOf(ctx context.Context, by *resultvalues.Decoder, k *sink, r *kgo.Record, flatten bool) (values auditapi.Values, err error) {
 	if r == nil {
 		return nil, nil
 	}
 	fields, err := published.FieldsOf(ctx, by, &k.target, r, nil)
+	if flatten {
+		fields = resultvalues.Flattened(k.target.Plan, fields)
+	}
 	for _, f := range fields {
 		values = append(values, auditapi.Value{Name: f.Name, JSON: f.JSON()})
 	}
 	return withWarnings(values, cluster.WarningsOf(r)), err
 }
 
-// valuesOfRow returns the columns of a row. They are strings, except for the numbers, booleans and JSON in columns of such types.
+// valuesOfRow returns the columns of a row. They are strings, except for the numbers, booleans and JSON in columns of such
+// types, and the results of [:].
 func valuesOfRow(c *comparison) (values auditapi.Values) {
 	if c.row == nil {
 		return nil
@@ -140,7 +158,8 @@ func valuesOfRow(c *comparison) (values auditapi.Values) {
 		values = append(values, auditapi.Value{Name: name, JSON: v.JSON()})
 	}
 	for i, name := range c.sink.table.exported.Columns {
-		add(name, c.row.Values[i], c.sink.table.types[i].IsText)
+		typ := c.sink.table.types[i]
+		add(name, c.inColumn(name, typ, c.row.Values[i]).Text, typ.IsText)
 	}
 	add(table.WindowStart, []byte(cluster.Moment(c.row.Start)), true)
 	add(table.Sink, c.row.Sink, true)

@@ -2,11 +2,11 @@ package audit
 
 import (
 	"cmp"
-	"slices"
 	"strconv"
 
 	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
 	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/resultvalues"
 	"github.com/aggrun/aggrun/pipeline/internal/command/published"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -199,7 +199,7 @@ func (s *size) assessValues(c *comparison, reported *auditapi.Result) {
 	}
 	computedCount, _ := numberIn(reported.Source, results.Count)
 	if computedCount == storedCount {
-		if field, isFound := firstLostNumber(reported.Fields, stored, reported.Source); isFound {
+		if field, isFound := s.firstLostNumber(reported.Fields, stored, reported.Source); isFound {
 			s.addRisk(c.Result, becomesNull, field)
 		}
 	}
@@ -225,13 +225,16 @@ func (s *size) assessLowerCount(r *stream.Result) {
 	}
 }
 
-// firstLostNumber returns the first of some fields that is a number in a stored result, and null in the computed one. Line
-// protocol leaves such a field out.
-func firstLostNumber(fields []string, stored, computed auditapi.Values) (field string, isFound bool) {
+// firstLostNumber returns the first of some fields or elements that is a number or an array in a stored result, and null in
+// the computed one. Line protocol leaves such a field out, and an array can end before such an element.
+func (s *size) firstLostNumber(fields []string, stored, computed auditapi.Values) (field string, isFound bool) {
+	before := auditapi.ByPath(stored)
+	after := auditapi.ByPath(computed)
 	for _, field := range fields {
-		_, wasNumber := numberIn(stored, field)
-		hasValue := slices.ContainsFunc(computed, func(v auditapi.Value) bool { return v.Name == field && v.JSON != "null" })
-		if wasNumber && !hasValue {
+		_, notNumber := strconv.ParseFloat(before[field], 64)
+		wasArray := resultvalues.IsArray(s.plan.Plan, resultvalues.Field{Name: field, Value: resultvalues.Value{Text: []byte(before[field])}})
+		hasValue := after[field] != "" && after[field] != "null"
+		if (notNumber == nil || wasArray) && !hasValue {
 			return field, true
 		}
 	}

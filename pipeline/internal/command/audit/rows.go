@@ -3,10 +3,12 @@ package audit
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"fmt"
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
@@ -27,6 +29,7 @@ type unconverted struct {
 	field   string
 	literal string
 	inRow   []byte
+	shown   []byte // what the column would show for literal, once the database has been asked
 }
 
 // compareWithTable finds the row of a computed result. c.inTable is complete only after compareConverted.
@@ -101,6 +104,9 @@ func (s *size) compareColumns(c *comparison, expected []resultvalues.Field) {
 func (all *tables) compareValue(c *comparison, f resultvalues.Field, column int) {
 	typ := c.sink.table.types[column]
 	inRow := c.row.Values[column]
+	if resultvalues.IsArray(c.sink.target.Plan, f) && resultvalues.Equal(f.Value, c.inColumn(f.Name, typ, inRow).Value) {
+		return
+	}
 	storable, _ := feed.Storable(f.Value)
 	literal := typ.Literal(storable)
 	if typ.Name == "bpchar" { // This is char(n), whose trailing spaces mean nothing.
@@ -114,6 +120,22 @@ func (all *tables) compareValue(c *comparison, f resultvalues.Field, column int)
 	default:
 		all.unconverted[typ] = append(all.unconverted[typ], unconverted{of: c, field: f.Name, literal: string(literal), inRow: inRow})
 	}
+}
+
+// arrayAsJSON turns an array of numbers, as PostgreSQL prints it, into that of a result.
+var arrayAsJSON = strings.NewReplacer("{", "[", "}", "]", "NULL", "null", "NaN", `"NaN"`, "-Infinity", `"-Inf"`, "Infinity", `"+Inf"`)
+
+// inColumn returns the field that a column of some type shows. A result of [:] is converted to JSON, so that its elements
+// can be compared and named. Any other text stays as it is.
+func (c *comparison) inColumn(name string, typ postgres.ColumnType, text []byte) resultvalues.Field {
+	f := resultvalues.Field{Name: name}
+	if strings.HasSuffix(typ.Name, table.Array) {
+		f.Text = []byte(arrayAsJSON.Replace(string(text)))
+	}
+	if !resultvalues.IsArray(c.sink.target.Plan, f) || !json.Valid(f.Text) {
+		f.Text = text
+	}
+	return f
 }
 
 // compareConverted settles the values that compareValue has left open.
@@ -135,7 +157,9 @@ func (all *tables) compareConverted(ctx context.Context) error {
 			return fmt.Errorf("the database cannot convert results to the type %s: %w", typ.Name, err)
 		}
 		for _, v := range differing {
-			v.of.inTable = append(v.of.inTable, v.field)
+			c := v.of
+			paths := resultvalues.DifferingPaths(c.sink.target.Plan, c.inColumn(v.field, typ, v.shown), c.inColumn(v.field, typ, v.inRow))
+			c.inTable = append(c.inTable, paths...)
 		}
 	}
 	return nil
@@ -155,7 +179,8 @@ func (all *tables) withoutConvertible(ctx context.Context, typ postgres.ColumnTy
 		return nil, err
 	}
 	for i, v := range values {
-		if !resultvalues.Equal(resultvalues.Value{Text: converted[i]}, resultvalues.Value{Text: v.inRow}) {
+		v.shown = converted[i]
+		if !resultvalues.Equal(v.of.inColumn(v.field, typ, v.shown).Value, v.of.inColumn(v.field, typ, v.inRow).Value) {
 			differing = append(differing, v)
 		}
 	}

@@ -19,7 +19,7 @@ import (
 
 // Difference has the names of the fields in which two results do not agree.
 type Difference struct {
-	Differing []string
+	Differing []string // Of an array that both have, it has the elements, such as mean_wave_each[3].
 	// The spec has gained or dropped these since the stored result was written, so they say nothing against it.
 	Gained, Dropped []string
 	// MayBeRenamed says that the stored result has a dropped field, and lacks a named aggregate of the spec.
@@ -43,10 +43,14 @@ func Compare(
 	if err != nil {
 		return found, err
 	}
+	if HasLine(computed, stored) {
+		computedFields = resultvalues.Flattened(target.Plan, computedFields)
+		storedFields = resultvalues.Flattened(target.Plan, storedFields)
+	}
 	differing, onlyComputed, onlyStored := differences(target.Plan, computedFields, storedFields)
 	found.Differing = differing
 	// Line protocol leaves out nulls, so there a missing field may as well be one that had no value.
-	if _, format := records.PlainResult(stored); format == spec.FormatInflux {
+	if HasLine(stored) {
 		found.Differing = append(found.Differing, onlyComputed...)
 	} else {
 		found.Gained = onlyComputed
@@ -66,6 +70,18 @@ func Compare(
 	return found, nil
 }
 
+// HasLine reports whether one of some results, which may be nil, is in line protocol. If a sink has changed to or from that
+// format, the arrays of the other results can be compared with it only when they are flattened too.
+func HasLine(results ...*kgo.Record) bool {
+	return slices.ContainsFunc(results, func(r *kgo.Record) bool {
+		if r == nil {
+			return false
+		}
+		_, format := records.PlainResult(r)
+		return format == spec.FormatInflux
+	})
+}
+
 // differences returns the names of the fields that differ between two results of a plan, and of those that only one has.
 func differences(plan *planner.Plan, a, b []resultvalues.Field) (differing, onlyInA, onlyInB []string) {
 	// Most results have their fields in the same order, and need no map.
@@ -83,7 +99,7 @@ func differences(plan *planner.Plan, a, b []resultvalues.Field) (differing, only
 		switch {
 		case resultvalues.Equal(f.Value, other.Value), resultvalues.IsBlank(plan, f) && resultvalues.IsBlank(plan, other):
 		case isInB:
-			differing = append(differing, f.Name)
+			differing = append(differing, resultvalues.DifferingPaths(plan, f, other)...)
 		default:
 			onlyInA = append(onlyInA, f.Name)
 		}
