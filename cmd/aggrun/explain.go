@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/aggrun/aggrun/cmd/aggrun/internal/display"
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/flags"
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/progress"
 	"github.com/aggrun/aggrun/internal/commandapi/explainapi"
@@ -92,7 +93,7 @@ func (o *explainOptions) run(ctx context.Context, s streams) error {
 		return err
 	}
 
-	rows := newRowPrinter(s.out, o.output.word)
+	rows := newRowPrinter(s.out, o.output.word, display.IsTerminal(s.out))
 	report, err := kafka.Explain(ctx, cfg, plan, explainapi.Options{
 		At:     o.at.Time(cmp.Or(plan.Spec.Window.Timezone, time.UTC), time.Now()),
 		Length: length,
@@ -115,9 +116,9 @@ func (o *explainOptions) run(ctx context.Context, s streams) error {
 		fmt.Fprintf(s.err, "note: this explains a window of %s. Use --window for the rollups: %s\n", sizes[0], strings.Join(sizes[1:], ", "))
 	}
 	if o.output.word == "table" {
-		printExplained(s.out, report)
+		printExplained(s.out, report, display.IsTerminal(s.out))
 	} else {
-		printExplained(s.err, report)
+		printExplained(s.err, report, display.IsTerminal(s.err))
 	}
 	if err != nil && ctx.Err() != nil {
 		return errors.New("explain was interrupted, so its rows are incomplete")

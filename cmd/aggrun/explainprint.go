@@ -19,20 +19,25 @@ import (
 
 // This file prints the rows of explain as they come, and the results after them.
 
-// rowsPerHeading is how many rows of a table are held in memory and aligned with each other.
-const rowsPerHeading = 1000
+const (
+	// These limit the rows of a table that are held in memory and aligned with each other.
+	rowsPerHeading  = 1000
+	bytesPerHeading = 16 << 20
+
+	explainedArrayWidth = 48 // in a terminal, in characters
+)
 
 // rowPrinter prints rows in one of results.Formats.
 type rowPrinter struct {
 	format string
 	out    *bufio.Writer
-	table  *tabwriter.Writer
+	table  *cellTable
 	count  int64 // the rows so far
 }
 
-func newRowPrinter(w io.Writer, format string) *rowPrinter {
+func newRowPrinter(w io.Writer, format string, inTerminal bool) *rowPrinter {
 	out := bufio.NewWriterSize(w, 64<<10)
-	return &rowPrinter{format: format, out: out, table: tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)}
+	return &rowPrinter{format: format, out: out, table: newCellTable(out, inTerminal)}
 }
 
 func (p *rowPrinter) print(names []string, values []any) error {
@@ -47,17 +52,17 @@ func (p *rowPrinter) print(names []string, values []any) error {
 		}
 		return results.WriteCSVRow(p.out, values)
 	}
-	if p.count%rowsPerHeading == 1 {
-		printCells(p.table, headingOf(names)...)
+	if p.table.lines == 0 {
+		p.table.add(headingOf(names)...)
 	}
-	printCells(p.table, values...)
-	if p.count%rowsPerHeading == 0 {
+	p.table.add(values...)
+	if p.table.lines > rowsPerHeading || p.table.bytes > bytesPerHeading {
 		return p.flush()
 	}
 	return nil
 }
 
-func (p *rowPrinter) flush() error { return cmp.Or(p.table.Flush(), p.out.Flush()) }
+func (p *rowPrinter) flush() error { return cmp.Or(p.table.flush(), p.out.Flush()) }
 
 func headingOf(names []string) (cells []any) {
 	for _, name := range names {
@@ -73,8 +78,25 @@ func cellOf(text []byte) any {
 	return string(text)
 }
 
-// printCells prints one line of a table. Unlike tail, it neither rounds numbers nor cuts texts.
-func printCells(table io.Writer, values ...any) {
+// cellTable aligns lines of values. Unlike tail, it neither rounds numbers nor cuts texts. It abbreviates long arrays in a
+// terminal, and nowhere else.
+type cellTable struct {
+	aligner      *tabwriter.Writer
+	inTerminal   bool
+	lines, bytes int // since the last flush
+}
+
+func newCellTable(w io.Writer, inTerminal bool) *cellTable {
+	return &cellTable{aligner: tabwriter.NewWriter(w, 0, 0, 2, ' ', 0), inTerminal: inTerminal}
+}
+
+func (t *cellTable) flush() error {
+	t.lines = 0
+	t.bytes = 0
+	return t.aligner.Flush()
+}
+
+func (t *cellTable) add(values ...any) {
 	cells := make([]string, len(values))
 	for i, value := range values {
 		text, err := json.Marshal(value)
@@ -84,12 +106,26 @@ func printCells(table io.Writer, values ...any) {
 			text = []byte("-")
 		}
 		cells[i] = words.Line(string(text))
+		if t.inTerminal && len(text) > explainedArrayWidth {
+			if elements, isArray := words.Elements(text); isArray {
+				cells[i] = words.Array(elements, explainedArrayWidth, allDigits)
+			}
+		}
+		t.bytes += len(cells[i])
 	}
-	fmt.Fprintln(table, strings.Join(cells, "\t"))
+	t.lines++
+	fmt.Fprintln(t.aligner, strings.Join(cells, "\t"))
+}
+
+func allDigits(x float64) string {
+	if text, err := json.Marshal(x); err == nil {
+		return string(text)
+	}
+	return fmt.Sprint(x) // JSON has no infinite numbers.
 }
 
 // printExplained prints the number of rows with each outcome, and the results. It prints nothing for an empty report.
-func printExplained(w io.Writer, report explainapi.Report) {
+func printExplained(w io.Writer, report explainapi.Report, inTerminal bool) {
 	var counts []string
 	for _, outcome := range []string{explainapi.Counted, explainapi.Duplicate, explainapi.Filtered, explainapi.Bad, explainapi.Baseline} {
 		if n := report.Rows[outcome]; n > 0 {
@@ -103,12 +139,12 @@ func printExplained(w io.Writer, report explainapi.Report) {
 	shown, summaries := abridged(report.Results)
 	for _, r := range shown {
 		fmt.Fprintf(w, "\n%s\n", words.Line(strings.TrimSpace(r.Sink+" "+r.Group)))
-		table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-		printCells(table, "", "", "recomputed", "published")
+		table := newCellTable(w, inTerminal)
+		table.add("", "", "recomputed", "published")
 		for _, f := range r.Fields {
-			printCells(table, "", f.Name, cellOf(f.Recomputed), cellOf(f.Published))
+			table.add("", f.Name, cellOf(f.Recomputed), cellOf(f.Published))
 		}
-		_ = table.Flush() // Nobody could be told of the failure.
+		_ = table.flush() // Nobody could be told of the failure.
 		for _, note := range r.Notes {
 			fmt.Fprintln(w, "  "+words.Line(note))
 		}

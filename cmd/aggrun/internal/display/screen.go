@@ -67,6 +67,9 @@ func terminalOf(out io.Writer) *os.File {
 	return nil
 }
 
+// IsTerminal reports whether a person reads out, and not a program.
+func IsTerminal(out io.Writer) bool { return terminalOf(out) != nil }
+
 func sizeOf(terminal *os.File) (width, height int) {
 	width, height, err := term.GetSize(int(terminal.Fd()))
 	if err != nil || width <= 0 {

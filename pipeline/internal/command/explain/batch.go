@@ -2,6 +2,7 @@ package explain
 
 import (
 	"encoding/json"
+	"math"
 	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
@@ -69,18 +70,46 @@ func (b *batch) groupValue(column planner.GroupColumn, row int) stream.GroupValu
 // among both.
 func (b *batch) eachValue(row int, use func(name string, value stream.GroupValue)) {
 	for _, f := range b.Fields {
-		if f.Slot == planner.Absent { // It is derived.
-			continue
+		if b.hasValue(f, row) {
+			use(b.nameOf(f), b.valueOf(f, row))
 		}
-		rest := 0.0
-		if f.Rests > 0 {
-			rest = b.Numbers[f.Rests][row]
-		}
-		use(b.source.ShownName(f.Path), planner.ValueOfNumber(stream.Number, b.Numbers[f.Slot][row], rest))
 	}
 	for i := range b.named {
 		use(b.named[i].Name, b.named[i].Of(b.deriver, row))
 	}
+}
+
+// nameOf returns the column of a field of operations. That of an array ends in [:] or [*], as in the spec.
+func (b *batch) nameOf(f stream.Field) string {
+	array := stream.ArrayOf(f)
+	return b.source.ShownName(array) + f.Path[len(array):]
+}
+
+// hasValue reports whether a row has a number for a field of operations, or an array that is not empty.
+func (b *batch) hasValue(f stream.Field, row int) bool {
+	switch {
+	case f.Slot == planner.Absent: // It is derived.
+		return false
+	case f.Elements != stream.NoElements:
+		return len(b.Texts[f.Slot][row]) > 0
+	}
+	return !math.IsNaN(b.Numbers[f.Slot][row])
+}
+
+// valueOf returns the value of a field for which hasValue is true.
+func (b *batch) valueOf(f stream.Field, row int) stream.GroupValue {
+	if f.Elements != stream.NoElements {
+		var rests []byte
+		if f.Rests > 0 {
+			rests = b.Texts[f.Rests][row]
+		}
+		return planner.ValueOfNumbers(stream.Number, b.Texts[f.Slot][row], rests)
+	}
+	rest := 0.0
+	if f.Rests > 0 {
+		rest = b.Numbers[f.Rests][row]
+	}
+	return planner.ValueOfNumber(stream.Number, b.Numbers[f.Slot][row], rest)
 }
 
 // plain converts a value that is not nil to a type of results.Record.Values.

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -239,6 +238,7 @@ func (c *comparer) sideBySide(
 
 	var sides [2]map[string]resultvalues.Value
 	var names []string
+	isNamed := map[string]bool{}
 	decoders := [2]*resultvalues.Decoder{c.ofComputed, c.ofStored}
 	for side, record := range [2]*kgo.Record{computed, stored} {
 		if record == nil {
@@ -254,7 +254,8 @@ func (c *comparer) sideBySide(
 		sides[side] = map[string]resultvalues.Value{}
 		for _, f := range fields {
 			sides[side][f.Name] = f.Value
-			if !slices.Contains(inHeading, f.Name) && !slices.Contains(names, f.Name) && !resultvalues.IsBlank(c.plan.Plan, f) {
+			if !slices.Contains(inHeading, f.Name) && !isNamed[f.Name] && !resultvalues.IsBlank(c.plan.Plan, f) {
+				isNamed[f.Name] = true
 				names = append(names, f.Name)
 			}
 		}
@@ -263,39 +264,4 @@ func (c *comparer) sideBySide(
 		r.Fields = append(r.Fields, explainapi.Field{Name: name, Recomputed: sides[0][name].Text, Published: sides[1][name].Text})
 	}
 	return r, nil
-}
-
-// sampleSizes counts, for each group, the values of each field of operations.
-type sampleSizes map[owner]map[string]int
-
-// sampleOwner returns the key in sampleSizes for the group of a row or a result.
-func (e *Explainer) sampleOwner(sink string, group []stream.GroupValue) owner {
-	o := e.ownerOf(sink, group)
-	if e.kind == spec.KindSpans {
-		o.key += string(stream.GroupKey(group[len(group)-len(e.plan.Groups):]))
-	}
-	return o
-}
-
-// add counts the values of a row. inputs has the numbers of its batch.
-func (sizes sampleSizes) add(o owner, fields []stream.Field, inputs [][]float64, row int) {
-	if sizes[o] == nil {
-		sizes[o] = map[string]int{}
-	}
-	for _, f := range fields {
-		if numbers := inputs[f.Input]; numbers != nil && !math.IsNaN(numbers[row]) {
-			sizes[o][f.Name]++
-		}
-	}
-}
-
-// smallSamples names the fields of a result that have values, but fewer than min_sample_size.
-func (c *comparer) smallSamples(r *stream.Result) (names []string) {
-	for name, size := range c.samples[c.sampleOwner(r.Sink, r.Group)] {
-		if size < c.plan.Spec.MinSample {
-			names = append(names, name)
-		}
-	}
-	slices.Sort(names)
-	return names
 }

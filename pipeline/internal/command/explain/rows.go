@@ -57,8 +57,8 @@ func (e *Explainer) noteFields(b *batch, selected []int) {
 			e.fields[key] = &groupFields{group: cloneGroup(group), names: map[string]bool{}}
 		}
 		for _, f := range b.Fields {
-			if f.Slot != planner.Absent && (!math.IsNaN(b.Numbers[f.Slot][row]) || b.source.Declares(f.Path)) {
-				e.fields[key].names[b.source.ShownName(f.Path)] = true
+			if b.hasValue(f, row) || f.Slot != planner.Absent && b.source.Declares(f.Path) {
+				e.fields[key].names[b.nameOf(f)] = true
 			}
 		}
 	}
@@ -155,7 +155,7 @@ func (p *printer) See(d *engine.Decided) error {
 			err = p.printPartial(b, row, outcome)
 		case p.selects(b.sink, b.groupOf(row), b.Times[row]):
 			if outcome == explainapi.Counted && len(b.Fields) > 0 {
-				p.samples.add(p.sampleOwner(b.sink, b.groupOf(row)), b.Fields, d.Inputs, row)
+				p.samples.add(p.sampleOwner(b.sink, b.groupOf(row)), b, d.Inputs, row)
 			}
 			if outcome == explainapi.Counted {
 				p.set(unexpectedName, failedConditions(b.source, d.Inputs, row))

@@ -130,21 +130,34 @@ func valueOfText(form stream.Form, text []byte) stream.GroupValue {
 }
 
 func valueOfElements(form stream.Form, elements []byte) stream.GroupValue {
-	array := stream.AppendKeyArray(nil)
-	if form.InTexts() {
-		for _, text := range stream.ElementTexts(nil, elements) {
-			array = stream.AppendElementText(array, valueOfText(form, text))
-		}
-		return array
+	if !form.InTexts() {
+		return ValueOfNumbers(form, elements, nil)
 	}
-	for _, number := range stream.ElementNumbers(nil, elements) {
-		array = stream.AppendElementText(array, ValueOfNumber(form, number, 0))
+	array := stream.AppendKeyArray(nil)
+	for _, text := range stream.ElementTexts(nil, elements) {
+		array = stream.AppendElementText(array, valueOfText(form, text))
+	}
+	return array
+}
+
+// ValueOfNumbers is ValueOfNumber for the rows in two columns of all elements of an array. rests may be nil.
+func ValueOfNumbers(form stream.Form, numbers, rests []byte) stream.GroupValue {
+	array := stream.AppendKeyArray(nil)
+	restOf := stream.ElementNumbers(nil, rests)
+	for i, number := range stream.ElementNumbers(nil, numbers) {
+		rest := 0.0
+		if i < len(restOf) {
+			rest = restOf[i]
+		}
+		array = stream.AppendElementText(array, ValueOfNumber(form, number, rest))
 	}
 	return array
 }
 
 // Declares reports whether a field of the operations comes from the spec or a schema, and not just from some record.
-func (s *Source) Declares(path string) bool { return s.sharesColumn(path) }
+func (s *Source) Declares(path string) bool {
+	return s.sharesColumn(path) || s.listsArray(stream.CutElements(path))
+}
 
 // Untested returns the columns of the value that neither where nor the event time needs. If a filtered record cannot be
 // decoded as a whole, all of them are missing in its row.
