@@ -7,6 +7,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/startup/preflight"
 )
 
@@ -22,7 +23,7 @@ func (c *change) checkNeeds(from [][]feed, all feeds) {
 	}
 	check := preflight.StageFields{Loaded: c.next.writers, FromSchemas: all.fieldsFromSchemas}
 	for _, u := range check.Unwritten(c.next.Plan) {
-		if !slices.Contains(removed, u.Name) {
+		if !slices.Contains(removed, u.Name) && !slices.Contains(removed, withoutElements(u.Name)) {
 			c.reportUnwritten(u.Finding)
 		}
 	}
@@ -35,9 +36,16 @@ func (c *change) reportRemovedNeeds(source int, from []feed) (removed []string) 
 	for _, f := range from {
 		columns = append(columns, f.columns()...)
 	}
-	needs := c.next.Listed(source)
+	needs := planner.MustBeNumbers(c.next.Plan, source)
 	for _, f := range c.next.Named(source) {
 		needs = append(needs, f.Path)
+	}
+	for i, path := range needs {
+		isLost := slices.ContainsFunc(from, func(f feed) bool { return f.loses(path, columns) })
+		isColumn := isLost || slices.Contains(columnNames(columns), path) // With sink.fields, one can be called mean_wave[3].
+		if !isColumn {
+			needs[i] = withoutElements(path)
+		}
 	}
 	at := c.next.Spec.Pos(c.next.Spec.Sources[source].Path)
 	for _, name := range without(needs, windowFields) {
@@ -48,6 +56,12 @@ func (c *change) reportRemovedNeeds(source int, from []feed) (removed []string) 
 		}
 	}
 	return removed
+}
+
+// withoutElements returns the array of a path such as mean_wave_each[3], and any other path as it is.
+func withoutElements(path string) string {
+	array, _, _ := strings.Cut(path, "[")
+	return array
 }
 
 // topics returns the source topics whose results go to the sink.

@@ -1,6 +1,7 @@
 package spectest
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -89,7 +90,8 @@ type comparison struct {
 }
 
 // get returns a field of a result. A field of plain JSON that joined the sink later is null.
-func (c *comparison) get(r *result, name string) (value any, exact, ok bool) {
+func (c *comparison) get(r *result, f field) (value any, exact, ok bool) {
+	name := f.Name
 	if i := slices.Index(r.Names, name); i >= 0 {
 		return r.Values[i], name == results.Time || name == results.WindowSize || name == results.Count || r.IsResult() && i < 3+r.Groups(), true
 	}
@@ -104,13 +106,16 @@ func (c *comparison) get(r *result, name string) (value any, exact, ok bool) {
 	case timestampField:
 		return float64(r.Timestamp.UnixMilli()), true, true
 	}
-	return nil, false, c.names[r.Topic][name]
+	if r.arrays != nil && r.isArray(name) {
+		value = r.arrayInLine(f)
+	}
+	return value, false, c.names[r.Topic][name]
 }
 
 // wrong returns the fields in which a result is not as expected.
 func (c *comparison) wrong(e *expectation, r *result) (fields []field) {
 	for _, f := range e.fields {
-		if got, exact, ok := c.get(r, f.Name); !ok || !c.equal(f, got, exact) {
+		if got, exact, ok := c.get(r, f); !ok || !c.equal(f, got, exact) {
 			fields = append(fields, f)
 		}
 	}
@@ -125,12 +130,9 @@ func (c *comparison) equal(f field, got any, exact bool) bool {
 	switch want := f.want.(type) {
 	case float64:
 		return isNumber && (want == number || !exact && c.near(want, number))
-	case []any: // The items of a list are compared like single values.
+	case []any:
 		items, isList := got.([]any)
-		return isList && slices.EqualFunc(want, items, func(wanted, item any) bool {
-			f.want = wanted
-			return c.equal(f, item, exact)
-		})
+		return isList && slices.EqualFunc(want, items, func(wanted, item any) bool { return c.equalElement(f, wanted, item, exact) })
 	case bool:
 		return got == want || isNumber && want == (number == 1) && (number == 0 || number == 1)
 	case string:
@@ -156,7 +158,7 @@ func (c *comparison) near(want, got float64) bool {
 // differ reports the fields in which a result is not as expected.
 func (c *comparison) differ(e *expectation, r *result) {
 	for _, f := range c.wrong(e, r) {
-		got, _, ok := c.get(r, f.Name)
+		got, _, ok := c.get(r, f)
 		if known := slices.Sorted(maps.Keys(c.names[r.Topic])); !ok {
 			hint := planner.DidYouMean(f.Name, known)
 			if hint == "" {
@@ -174,7 +176,12 @@ func (c *comparison) differ(e *expectation, r *result) {
 				got = clock(r.end) + ", the end of the window"
 			}
 		}
-		c.failures = append(c.failures, f.errorf("expected %s, got %s, in %s", shortened(f.JSON), shortened(asJSON(got)), r.window()))
+		var mismatch string
+		if r.isArray(f.Name) {
+			mismatch = c.mismatchOfElements(f, got)
+		}
+		mismatch = cmp.Or(mismatch, fmt.Sprintf("expected %s, got %s", shortened(f.JSON), shortened(asJSON(got))))
+		c.failures = append(c.failures, f.errorf("%s, in %s", mismatch, r.window()))
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/commandapi/testapi"
 	"github.com/aggrun/aggrun/internal/report/words"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows/spans"
 	"github.com/aggrun/aggrun/pipeline/internal/startup/localrun"
@@ -60,6 +61,9 @@ type result struct {
 	results.Record
 	stage      int
 	start, end int64 // ns
+
+	isArray func(name string) bool // reports whether a name can be that of a result of [:]
+	arrays  map[string][]any       // the result of arraysInLine; nil unless the sink has line protocol
 }
 
 func (s *suite) run(ctx context.Context, t *test) (out testapi.TestResult) {
@@ -199,7 +203,12 @@ func (r *run) onResult(s *localrun.Stage, of *stream.Result, record *kgo.Record)
 	if of.Status != 0 {
 		to = &r.versions
 	}
-	*to = append(*to, result{decoded, slices.Index(r.rig.Stages, s), of.Start, of.End})
+	plan := planner.Open(s.Plan)
+	got := result{Record: decoded, stage: slices.Index(r.rig.Stages, s), start: of.Start, end: of.End, isArray: planner.MatchArrayResults(plan)}
+	if planner.WritesLines(plan) {
+		got.arrays = got.arraysInLine()
+	}
+	*to = append(*to, got)
 	return err
 }
 

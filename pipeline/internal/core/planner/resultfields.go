@@ -75,7 +75,8 @@ func (p Opened) ResultFields(topic string, inputs func(source int) []string) Res
 	}
 	if isLine { // A line has a field for each element.
 		for _, name := range r.arrays {
-			r.Operations = append(r.Operations, name[:strings.IndexByte(name+"*", '*')]+"*")
+			begin, _, _ := strings.Cut(name+"_", "*") // A pattern has only one star.
+			r.Operations = append(r.Operations, begin+"*")
 		}
 		r.arrays = nil
 	}
@@ -116,12 +117,16 @@ func (p Opened) arrayResults(source int, e stream.Elementwise) (names []string) 
 // isArrayResult reports whether a name can be that of a result of [:], or of one of its elements.
 func (p Opened) isArrayResult(name string) bool {
 	array, _, _ := strings.Cut(name, "[")
+	return MatchArrayResults(p)(array)
+}
+
+// MatchArrayResults returns a function that reports whether a name can be that of a result of [:].
+func MatchArrayResults(p Opened) func(name string) bool {
+	var patterns []string
 	for source := range p.Sources {
-		if matchesAnyPattern(p.arrayResults(source, stream.EachElement), array) {
-			return true
-		}
+		patterns = append(patterns, p.arrayResults(source, stream.EachElement)...)
 	}
-	return false
+	return func(name string) bool { return matchesAnyPattern(patterns, name) }
 }
 
 // operationResults returns ResultFields.Operations for the single values of one source. inputs is nil unless its fields are known.

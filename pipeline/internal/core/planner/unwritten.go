@@ -71,7 +71,7 @@ func (p Opened) Unwritten(in Inputs) (all []Unwritten) {
 		}
 		if s.takesNoneOf(in.Complete(source)) && len(p.Operations) > 0 {
 			at := p.Spec.Errorf(s.Spec.Path+".fields[0]", "")
-			all = append(all, Unwritten{Source: source, Path: s.take[0].text, At: at})
+			all = append(all, Unwritten{Source: source, Path: s.Spec.Fields[0], At: at})
 		}
 	}
 	return all
@@ -83,7 +83,8 @@ func (s *Source) takesNoneOf(names []string) bool {
 	mayTake := func(sel selector) bool {
 		return !sel.glob || strings.HasPrefix(sel.text, "$") || slices.ContainsFunc(names, sel.matches)
 	}
-	return names != nil && len(s.take) > 0 && len(s.fields) == 0 && !slices.ContainsFunc(slices.Concat(s.take, s.arrays), mayTake)
+	items := slices.Concat(s.take, s.arrays)
+	return names != nil && len(items) > 0 && len(s.fields) == 0 && !slices.ContainsFunc(items, mayTake)
 }
 
 // listedFields returns the fields of records that the setting fields names without a glob.
