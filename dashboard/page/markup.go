@@ -25,11 +25,13 @@ var markup = template.FuncMap{
 	"helpFor":     finding.HelpFor,
 
 	// Templates cannot read unexported fields, and an exported one could never be removed again.
-	"parameterOf": func(s Search) string { return s.parameter },
-	"finderOf":    func(v *Plots) *finder { return v.finder },
-	"isMixed":     func(v *Plots) bool { return v.mixed },
-	"codeOf":      func(l Lost) finding.Code { return l.code },
-	"fieldOf":     func(s Small) string { return s.field },
+	"parameterOf":  func(s Search) string { return s.parameter },
+	"finderOf":     func(v *Plots) *finder { return v.finder },
+	"isMixed":      func(v *Plots) bool { return v.mixed },
+	"operationsOf": func(v *Plots) []string { return v.operations },
+	"heatOf":       func(p *Plot) *heatMap { return p.heat },
+	"codeOf":       func(l Lost) finding.Code { return l.code },
+	"fieldOf":      func(s Small) string { return s.field },
 }
 
 // piece is a part of a message.

@@ -350,7 +350,7 @@ func TestDraw(t *testing.T) {
 		end, scale := r.Int64N(2*now.UnixNano()), math.Pow(10, float64(r.IntN(40)-20))
 		for range r.IntN(9) {
 			end += int64(time.Second) * (1 + r.Int64N(3)*r.Int64N(1000))
-			w := point{end, int64(time.Second), float64(r.IntN(3)), r.NormFloat64() * scale, r.NormFloat64() * scale, r.NormFloat64() * scale, "", "", ""}
+			w := point{end, int64(time.Second), float64(r.IntN(3)), r.NormFloat64() * scale, r.NormFloat64() * scale, r.NormFloat64() * scale, "", "", "", nil}
 			if r.IntN(4) == 0 {
 				w.mid = odd[r.IntN(len(odd))]
 			}

@@ -22,6 +22,8 @@ type point struct {
 	text           string  // the result in quotes, if it is a string; mid is NaN then
 	status         string  // its window_status, if it is of an updates topic
 	warnings       string  // their codes; "": it has none
+
+	elements []float64 // the result, if it is of [:]; see arrayPoints for the other fields
 }
 
 // longestText is how many characters of a string are shown.
@@ -75,6 +77,8 @@ type Plot struct {
 	WarningsByWindow string // for the read-out: codes;codes;...
 	WarnedMarks      string // a dot for each window with warnings, in a box 100 tall
 	WarnedCount      int
+
+	heat *heatMap // nil unless the measure is an array
 }
 
 // HasBand reports whether the newest window has both ends of the band.
@@ -99,7 +103,7 @@ func draw(all []point, size, step time.Duration, now time.Time) *Plot {
 	if rest := 1 - done/wide; rest > .07 {
 		p.Out, p.Rest, p.Narrow = percent(1-rest), percent(rest), rest < .25
 	}
-	low, high := extent(all)
+	low, high := extent(all, func(w point) []float64 { return []float64{w.mid, w.low, w.high} })
 	p.scale(all, low, high)
 	p.curves(all, steps)
 	p.bars(all, steps)
@@ -116,6 +120,7 @@ func draw(all []point, size, step time.Duration, now time.Time) *Plot {
 	if newest.text != "" {
 		p.Says = "The newest value is " + p.Mid + "."
 	}
+	p.drawHeatMap(all, steps, wide)
 	if newest.status == results.Partial {
 		p.Says += " Its window is still open."
 	}
@@ -149,11 +154,11 @@ func pending(sinceNewest, written, step time.Duration) time.Duration {
 	return min(sinceNewest, written/3)
 }
 
-// extent returns the least and the greatest value of a plot.
-func extent(all []point) (low, high float64) {
+// extent returns the least and the greatest of the values that a plot shows of its windows.
+func extent(all []point, shown func(point) []float64) (low, high float64) {
 	low, high = math.Inf(1), math.Inf(-1)
 	for _, w := range all {
-		for _, v := range []float64{w.mid, w.low, w.high} {
+		for _, v := range shown(w) {
 			if math.Abs(v) < drawable {
 				low, high = min(low, v), max(high, v)
 			}

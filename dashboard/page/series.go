@@ -41,8 +41,9 @@ type Plots struct {
 
 	Columns []Documented
 
-	mixed  bool    // the small plots show different fields, so each names its own
-	finder *finder // nil if all series fit beside the plot
+	mixed      bool     // the small plots show different fields, so each names its own
+	finder     *finder  // nil if all series fit beside the plot
+	operations []string // those to choose from, if the measure is an array
 }
 
 // finder is the search for a series.
@@ -122,12 +123,21 @@ func (p *Pages) plots(ctx context.Context, s *standing, q url.Values, now time.T
 	v.CSV = "results.csv" + link(nil, "pipeline", s.Name, "series", v.Series)
 	v.choose(s, &c, q)
 	series := s.recordsOf(c.all[c.at], found)
+	var listed []point
 	if len(series) > 0 {
-		columns := merged(series)
+		columns := s.columnsOf(series)
 		all := s.measuresOf(columns)
 		v.Columns = documented(columns, all)
 		v.Measure = s.measureFor(q.Get("field"), all, columns)
-		v.Strings = textOf(columns, v.Measure.Mid) != ""
+		if isArray(columns, v.Measure) {
+			v.Measure = s.withOperation(columns, v.Measure, q.Get("operation"))
+			v.operations = v.Measure.Others
+			listed = arrayPoints(series, v.Measure, heatWindows)
+			describeElements(listed)
+		} else {
+			v.Strings = textOf(columns, v.Measure.Mid) != ""
+			listed = points(series, v.Measure, plotted)
+		}
 		for _, m := range all {
 			v.Measures = append(v.Measures, m.Name)
 		}
@@ -135,7 +145,6 @@ func (p *Pages) plots(ctx context.Context, s *standing, q url.Values, now time.T
 	v.sketch(s, c.shown, found, q)
 	window := s.Plan.SizeOf(c.all[c.at].Sink).Spec.Window
 	now = inZoneOf(window, now)
-	listed := points(series, v.Measure, plotted)
 	large := onePerEnd(listed)
 	if v.Plot = draw(large, window.Size, stepOf(window, large), now); v.Plot == nil {
 		return v
@@ -162,9 +171,18 @@ func (v *Plots) sketch(s *standing, shown []results.Series, found []results.Reco
 		if len(series) == 0 {
 			continue
 		}
-		columns := merged(series)
+		columns := s.columnsOf(series)
 		m := s.measureFor(v.Measure.Name, s.measuresOf(columns), columns)
-		few := onePerEnd(points(series, m, sketched))
+		var few []point
+		if isArray(columns, m) {
+			few = arrayPoints(series, s.withOperation(columns, m, q.Get("operation")), sketched)
+			for i := range few {
+				few[i].elements = nil // A small plot shows only their band.
+			}
+		} else {
+			few = points(series, m, sketched)
+		}
+		few = onePerEnd(few)
 		window := s.Plan.SizeOf(shown[i].Sink).Spec.Window
 		tile := &v.Small[i]
 		tile.Plot = draw(few, window.Size, stepOf(window, few), inZoneOf(window, time.Unix(0, few[len(few)-1].end)))
@@ -180,7 +198,7 @@ func (v *Plots) choose(is *standing, c *chosen, q url.Values) {
 		v.Sizes = append(v.Sizes, Choice{size, size, i == c.size})
 	}
 	if len(c.all) > beside || len(c.sought) > 0 {
-		search := searchFor(q, "find", "Find a topic to plot", "pipeline", "field", "size", "q")
+		search := searchFor(q, "find", "Find a topic to plot", "pipeline", "field", "operation", "size", "q")
 		search.Keep["series"] = v.Series // The address may name another one, which the last search has left out.
 		if len(is.Plan.Spec.GroupBy) > 0 {
 			search.Label = "Find a group to plot"
@@ -226,19 +244,28 @@ func (v *Plots) choose(is *standing, c *chosen, q url.Values) {
 }
 
 // points returns the last n windows of a series, sorted by time.
-func points(found []results.Record, m results.Measure, n int) (all []point) {
+func points(found []results.Record, m results.Measure, n int) []point {
+	return lastPoints(found, n, func(w *point, r *results.Record) {
+		w.mid = r.Number(m.Mid)
+		w.text = textOf(r, m.Mid)
+		if m.Low != "" {
+			w.low = r.Number(m.Low)
+			w.high = r.Number(m.High)
+		}
+	})
+}
+
+// lastPoints is points with a function that gives each window its values.
+func lastPoints(found []results.Record, n int, fill func(*point, *results.Record)) (all []point) {
 	for i := len(found) - 1; i >= 0 && len(all) < n; i-- {
 		r := &found[i]
 		if !r.IsResult() {
 			continue
 		}
-		w := point{size: int64(r.Size()), end: endOf(r), count: r.Number(results.Count), mid: r.Number(m.Mid), low: math.NaN(), high: math.NaN()}
+		w := point{size: int64(r.Size()), end: endOf(r), count: r.Number(results.Count), mid: math.NaN(), low: math.NaN(), high: math.NaN()}
 		w.status = r.Status()
 		w.warnings = warningsText(r.Warnings)
-		w.text = textOf(r, m.Mid)
-		if m.Low != "" {
-			w.low, w.high = r.Number(m.Low), r.Number(m.High)
-		}
+		fill(&w, r)
 		all = append(all, w)
 	}
 	slices.SortStableFunc(all, func(a, b point) int { return cmp.Compare(a.end, b.end) })

@@ -3,6 +3,7 @@ package page
 import (
 	"encoding/json"
 	"slices"
+	"unicode/utf8"
 
 	"github.com/aggrun/aggrun/pipeline/results"
 )
@@ -19,6 +20,7 @@ func textOf(r *results.Record, column string) string {
 	case string:
 		return quoted(v)
 	case json.RawMessage:
+		v = v[:min(len(v), (longestText+1)*utf8.UTFMax)] // An array may have hundreds of kilobytes.
 		if runes := []rune(string(v)); len(runes) > longestText {
 			return string(runes[:longestText-2]) + "…]"
 		}
