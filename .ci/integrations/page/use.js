@@ -1,10 +1,11 @@
-// node use.js URL PID TOPICS_URL EXPECTED [FOLDER TERMINAL] uses the page, ends the server PID, and prints what holds and
-// what does not. TOPICS_URL and EXPECTED are for topics.js.
+// node use.js URL PID TOPICS_URL EXPECTED ARRAYS_URL [FOLDER TERMINAL] uses the page, ends the server PID, and prints what
+// holds and what does not. TOPICS_URL and EXPECTED are for topics.js, and ARRAYS_URL is for arrays.js.
 'use strict';
 const fs = require('fs');
 const puppeteer = require('puppeteer-core');
 const differentTopics = require('./topics.js');
-const [url, pid, topicsURL, expected, pictures, terminal] = process.argv.slice(2);
+const heatMaps = require('./arrays.js');
+const [url, pid, topicsURL, expected, arraysURL, pictures, terminal] = process.argv.slice(2);
 const rest = ms => new Promise(done => setTimeout(done, ms));
 
 let passed = 0, failed = 0;
@@ -150,6 +151,7 @@ async function survivesRefresh(browser) {
   await picture(page, 'overview-phone', 390, 844);
 
   await differentTopics(page, topicsURL, expected, {check, until, picture, accessible});
+  await heatMaps(page, arraysURL, {check, until, picture, accessible});
   await survivesRefresh(browser);
   for (const path of ['', '?pipeline=all', '?pipeline=groups', '?pipeline=nothing']) await accessible(page, path);
 
