@@ -6,6 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
@@ -47,17 +48,21 @@ func (w *view) decode(ctx context.Context, r *kgo.Record) (Record, error) {
 	record, err := w.decoder.decode(ctx, r)
 	if err == nil && sizeOf(r) >= largeResult {
 		w.decoded[r] = record
+		w.ids[r] = cluster.ResultIDOf(r)
 	}
 	return record, err
 }
 
 // forgetDropped forgets the decoded results that are not among the kept ones. The caller has the lock for decoding.
 func (w *view) forgetDropped(kept []*kgo.Record) {
-	remaining := map[*kgo.Record]Record{}
+	decoded := map[*kgo.Record]Record{}
+	ids := map[*kgo.Record]stream.ResultID{}
 	for _, r := range kept {
 		if record, known := w.decoded[r]; known {
-			remaining[r] = record
+			decoded[r] = record
+			ids[r] = w.ids[r]
 		}
 	}
-	w.decoded = remaining
+	w.decoded = decoded
+	w.ids = ids
 }

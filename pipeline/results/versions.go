@@ -15,10 +15,15 @@ import (
 // Other records have no versions. The zero value is empty.
 type Versions struct {
 	last map[stream.ResultID]cluster.LastVersions
+	ids  map[*kgo.Record]stream.ResultID // those that are known already
 }
 
-func versionOf(r *kgo.Record) (stream.ResultID, cluster.ShardVersion) {
-	return cluster.ResultIDOf(r), cluster.ShardVersionOf(r, partitionsOf(r))
+func (all *Versions) versionOf(r *kgo.Record) (stream.ResultID, cluster.ShardVersion) {
+	id, known := all.ids[r]
+	if !known {
+		id = cluster.ResultIDOf(r)
+	}
+	return id, cluster.ShardVersionOf(r, partitionsOf(r))
 }
 
 // Add notes records, in any order.
@@ -30,7 +35,7 @@ func (all *Versions) Add(polled []*kgo.Record) {
 		if !cluster.IsResult(r) {
 			continue
 		}
-		id, v := versionOf(r)
+		id, v := all.versionOf(r)
 		last := all.last[id]
 		last.Add(v)
 		all.last[id] = last
@@ -46,7 +51,7 @@ func (all *Versions) Replaced(r *kgo.Record) bool {
 	if all.Empty() {
 		return false
 	}
-	id, v := versionOf(r)
+	id, v := all.versionOf(r)
 	return all.last[id].Supersede(v)
 }
 
@@ -55,7 +60,7 @@ func (all *Versions) Replaces(r *kgo.Record) bool {
 	if !cluster.IsResult(r) {
 		return false
 	}
-	id, v := versionOf(r)
+	id, v := all.versionOf(r)
 	last := all.last[id]
 	isSameRecord := func(other cluster.ShardVersion) bool {
 		return other.Partition == v.Partition && other.Offset == v.Offset
@@ -65,9 +70,9 @@ func (all *Versions) Replaces(r *kgo.Record) bool {
 }
 
 // withoutReplaced returns a new list of those records that none of the others replaces, including tombstones. The
-// oldest window comes first.
-func withoutReplaced(all []*kgo.Record) []*kgo.Record {
-	var versions Versions
+// oldest window comes first. ids has the ids of some of the records, and may be nil.
+func withoutReplaced(all []*kgo.Record, ids map[*kgo.Record]stream.ResultID) []*kgo.Record {
+	versions := Versions{ids: ids}
 	versions.Add(all)
 	latest := slices.DeleteFunc(slices.Clone(all), versions.Replaced)
 	slices.SortStableFunc(latest, func(a, b *kgo.Record) int { return a.Timestamp.Compare(b.Timestamp) })
