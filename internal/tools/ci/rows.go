@@ -45,7 +45,8 @@ const someExportCases = `faults versions/export-later versions/grow versions/gap
 	`values/constraint values/retyped values/locked-table alerts/early access/pooler access/password connections/failover ` +
 	`connections/unix-seconds plans/row-security plans/one-card plans/wide-table restores/recreated restores/backfilled restores/rewind-cut-updates ` +
 	`writers/same-group upkeep/no-policy upkeep/timeout upkeep/guide upgrades/continues upgrades/continues-0-6 upgrades/handover-0-6 upgrades/rounding ` +
-	`upgrades/count-in-zone init/usage audits/rows audits/pooler audits/shared-table audits/revised-cut-updates audits/cut-sink audits/dropped-column-cut-sink`
+	`upgrades/count-in-zone init/usage audits/rows audits/pooler audits/shared-table audits/revised-cut-updates audits/cut-sink ` +
+	`audits/dropped-column-cut-sink audits/arrays-avro`
 
 // onPostgres returns a command that runs Go tests on a PostgreSQL of their own. Its port is counted from the first port
 // of the checks.
