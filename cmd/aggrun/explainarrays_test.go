@@ -26,6 +26,14 @@ func TestEndToEndExplainArrays(t *testing.T) {
 		`"absent[:]":null,"secret[:]":[1],"w[*]":null,"w[:]":null,"x":null}`)
 }
 
+// These two ids have the same double, and count_distinct tells them apart.
+func TestEndToEndExplainLongElements(t *testing.T) {
+	s := newExplainStage(t, `source: {topics: MY-in, format: json, fields: ["ids[*]"]}, window: 10s, operations: [count_distinct]`)
+	s.send("in", `1 {"ids":[9007199254740992,9007199254740993]}`)
+	s.publish()
+	s.want(0, "", `ids[*] 0,01,counted,"[9007199254740992,9007199254740993]"`, "count_distinct_ids_all 2 2")
+}
+
 func TestExplainAbbreviatesArraysOnlyInTerminals(t *testing.T) {
 	long := "[0.30000000000000004,null" + strings.Repeat(",1234567", 3000) + "]"
 	for inTerminal, want := range map[bool]string{false: long, true: "[0.30000000000000004, null, … 3,000 more]"} {

@@ -231,10 +231,11 @@ func (s *size) firstLostNumber(fields []string, stored, computed auditapi.Values
 	before := auditapi.ByPath(stored)
 	after := auditapi.ByPath(computed)
 	for _, field := range fields {
+		was := resultvalues.Field{Name: field, Value: resultvalues.Value{Text: []byte(before[field])}}
 		_, notNumber := strconv.ParseFloat(before[field], 64)
-		wasArray := resultvalues.IsArray(s.plan.Plan, resultvalues.Field{Name: field, Value: resultvalues.Value{Text: []byte(before[field])}})
+		hadNumbers := notNumber == nil || resultvalues.IsArray(s.plan.Plan, was)
 		hasValue := after[field] != "" && after[field] != "null"
-		if (notNumber == nil || wasArray) && !hasValue {
+		if hadNumbers && !hasValue {
 			return field, true
 		}
 	}

@@ -204,7 +204,8 @@ func (r *run) onResult(s *localrun.Stage, of *stream.Result, record *kgo.Record)
 		to = &r.versions
 	}
 	plan := planner.Open(s.Plan)
-	got := result{Record: decoded, stage: slices.Index(r.rig.Stages, s), start: of.Start, end: of.End, isArray: planner.MatchArrayResults(plan)}
+	got := result{Record: decoded, stage: slices.Index(r.rig.Stages, s), start: of.Start, end: of.End}
+	got.isArray = planner.MatchArrayResults(plan)
 	if planner.WritesLines(plan) {
 		got.arrays = got.arraysInLine()
 	}
