@@ -16,6 +16,9 @@ type need struct {
 // that compile with its public packages also have to compile with today's.
 const lastRelease = "eb6776d8"
 
+// beforeArrays is release 0.8.0, the last that has neither [:] nor [*] in fields, and cannot read their snapshots.
+const beforeArrays = "eb6776d8"
+
 // slowQuartiles is release 0.7.0, the last that computes exact quartiles one field at a time.
 const slowQuartiles = "40d32352"
 
@@ -56,7 +59,8 @@ var (
 	failpoints = &need{"aggrun-failpoints", `go build -tags failpoints -o "$WORK/" ./cmd/aggrun; echo "export FAILPOINTS=$WORK/aggrun"`}
 	// OLD=PATH names another program.
 	older = &need{"older-release", `path=${OLD:-$(.ci/harness/release ` + lastRelease + `)}; echo "export OLD=$path"`}
-	// These are for the cases that depend on how 0.7.0 or 0.6.0 behaves.
+	// These are for the cases that depend on how 0.8.0, 0.7.0 or 0.6.0 behaves.
+	release08 = &need{"release-0.8", `path=$(.ci/harness/release ` + beforeArrays + `); echo "export OLD_0_8=$path"`}
 	release07 = &need{"release-0.7", `path=$(.ci/harness/release ` + beforeReviews + `); echo "export OLD_0_7=$path"`}
 	release06 = &need{"release-0.6", `path=$(.ci/harness/release ` + firstExport + `); echo "export OLD_0_6=$path"`}
 )

@@ -156,6 +156,12 @@ var onKafka = []check{
 			` + withRelease(beforeWarnings, `python .ci/results/counters/check.py --hosts 5 --kills 3`),
 	},
 	script("unique", ".ci/results/unique.py", "records that are sent again, with kills and a backfill, against Python; full: also the memory of hours and months", "--records 20000 --kills 2 sums", ""),
+	{
+		name: "arrays", doc: "arrays from each format to each sink and PostgreSQL against Python, arrays past the limits, and rollbacks to 0.8.0; full: also through Telegraf", pace: waiting, kafka: oneBroker,
+		needs: []*need{aggrun, python, release08},
+		small: `python .ci/results/arrays/check.py --records 600 --refused 12 formats columns limits rollback`,
+		full:  `python .ci/results/arrays/check.py`,
+	},
 	script("explain", ".ci/results/explain.py", "DuckDB reproduces the results of random specs from the CSV of explain alone", "--specs 10", ""),
 	script("billing", ".ci/results/billing.py", "a month of bills with edits of dated tables, retries, late events, kills and reloads, against Python", "--events 400 --stride 4", ""),
 	{
