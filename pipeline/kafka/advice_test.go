@@ -93,7 +93,7 @@ func (f *follower) wantResult(source, want string) {
 
 // membersOf returns the members of a result from count on, sorted.
 func membersOf(result string) []string {
-	members := strings.Split(strings.TrimSuffix(result[strings.Index(result, `"count"`):], "}"), ",")
+	members := strings.Split(strings.TrimSuffix(result[strings.Index(result, `"count"`)+1:], "}"), `,"`)
 	return slices.Sorted(slices.Values(members))
 }
 
@@ -102,7 +102,7 @@ func asSettings(advice string) string {
 	return strings.ReplaceAll(strings.TrimSuffix(strings.ReplaceAll(advice, "`", ""), " in the source"), " and ", ", ")
 }
 
-var settingName = regexp.MustCompile(`(?:^|, )(fields|exclude_fields|derive|where|within|time): `)
+var settingName = regexp.MustCompile(`(?:^|, )(fields|booleans|exclude_fields|derive|where|within|time): `)
 
 // overwrite returns the settings of a source, with those of the advice in place of its own.
 func overwrite(source, advice string) string {
@@ -156,13 +156,26 @@ func TestAdviceForNumbersLeftOut(t *testing.T) {
 		"a name of the window":        {jsonOf(`{"idle":80,"count":7}`), "", "WARN [count]", `"count":1,"mean_idle":80,"mean_count":7`},
 		"time":                        {jsonOf(`{"x":1,"time":7,"on":true,"id":"12"}`), "", "INFO [time on id]", `"count":1,"mean_x":1,"mean_time":7,"mean_on":1,"mean_id_number":12`},
 		"in an object":                {jsonOf(`{"up":1}`, `{"up":1,"cpu":{"float":10,"t[C]":3}}`), "", "WARN [cpu.float cpu.t[C]]", `"count":2,"mean_up":1,"mean_cpu_float":10,"mean_cpu_t_C":3`},
-		"sometimes an array":          {jsonOf(`{"p":7}`, `{"p":[4]}`, `{"p":[4,26]}`), "fields: '**'", "WARN [p[0:2]]", `"count":3,"mean_p":7,"mean_p_0":4,"mean_p_1":26`},
+		"sometimes an array":          {jsonOf(`{"p":7}`, `{"p":[4]}`, `{"p":[4,26]}`), "fields: '**'", "WARN [p[0:2]]", `"count":3,"mean_p":7,"mean_p_each":[4,26]`},
 		"an array of objects":         {jsonOf(`{"x":1,"legs":[{"x":2,"y":9},{"x":3}]}`), "fields: '**.x'", "WARN [legs[0:2].x]", `"count":1,"mean_x":1,"mean_legs_0_x":2,"mean_legs_1_x":3`},
+		"several arrays":              {jsonOf(`{"a":[1],"b":[2,3],"tags":["x"]}`), "", "WARN [a[0:1] b[0:2]]", `"count":1,"mean_a_each":[1],"mean_b_each":[2,3]`},
+		"arrays under a glob":         {jsonOf(`{"x":1,"xa":[1],"xb":[2],"c":[3]}`), "fields: 'x*'", "WARN [xa[0:1] xb[0:1]]", `"count":1,"mean_x":1,"mean_xa_each":[1],"mean_xb_each":[2]`},
+		"arrays in an object":         {jsonOf(`{"o":{"a":[1],"b":[2]}}`), "", "WARN [o.a[0:1] o.b[0:1]]", `"count":1,"mean_o_a_each":[1],"mean_o_b_each":[2]`},
+		"a word in an array":          {jsonOf(`{"a":[1,"n/a"]}`), "", "WARN [a[0:1]]", `"count":1,"mean_a_each":[1,null]`},
+		"a string in an array":        {jsonOf(`{"a":[1,2]}`, `{"a":[3,"4"]}`), "fields: '*[:]'", "WARN partial [a[1:2]]", `"count":2,"mean_a_each":[2,3]`},
+		"a string among samples":      {jsonOf(`{"a":[1,"4"]}`), "fields: '*[*]'", "WARN partial [a[1:2]]", `"count":1,"mean_a_all":2.5`},
+		"an array of strings":         {jsonOf(`{"a":["1","2"],"b":[3]}`), "fields: '*[:]'", "WARN [a[0:2]]", `"count":1,"mean_a_each":[1,2],"mean_b_each":[3]`},
+		"nested arrays":               {jsonOf(`{"m":[[1,2]],"b":[3]}`), "fields: '*[:]'", "WARN [m[0:1][0:2]]", `"count":1,"mean_m_0_0":1,"mean_m_0_1":2,"mean_b_each":[3]`},
+		"an array with a taken name":  {jsonOf(`{"a_each":5,"a":[1]}`), "", "WARN [a[0:1]]", `"count":1,"mean_a_each":5,"mean_a_0":1`},
+		"booleans in an array":        {jsonOf(`{"x":1,"on":[true,false]}`), "fields: ['*', '*[:]']", "INFO [on[0:2]]", `"count":1,"mean_x":1,"mean_on_each":[1,0]`},
+		"arrays of booleans":          {jsonOf(`{"x":1,"a":[true],"b":[false]}`), "", "INFO [a[0:1] b[0:1]]", `"count":1,"mean_x":1,"mean_a_each":[1],"mean_b_each":[0]`},
+		"Avro: booleans":              {avroOf(intField+`{"name":"on","type":"boolean"},{"name":"b","type":{"type":"array","items":"boolean"}}`, fields{"n": 1, "on": true, "b": []bool{false}}), "fields: ['*', '*[:]']", "INFO [on b[0:1]]", `"count":1,"mean_n":1,"mean_on":1,"mean_b_each":[0]`},
+		"Avro: an array of decimals":  {avroOf(intField+`{"name":"d","type":{"type":"array","items":{"type":"bytes","logicalType":"decimal","precision":9,"scale":1}}}`, fields{"n": 1, "d": []any{big.NewRat(5, 2)}}), "fields: ['*', '*[:]']", "WARN [d[0:1]]", `"count":1,"mean_n":1,"mean_d_each":[2.5]`},
 		"beside NaN":                  {jsonOf(`{"env":{"t":20,"h":NaN,"p":-Infinity}}`), "", "WARN [env.t]", `"count":1,"mean_env_t":20`},
 		"within a string":             {jsonOf(`{"seq":{"n":1},"d":"{\"t-1\":\"2\"}"}`, `{"d":{"t-1":"off"}}`), "within: d", "WARN [t-1]", `"count":2,"mean_t_1_number":2`},
 		"compared in where":           {jsonOf(`{"x":1,"count":7}`, `{"x":"1","count":0,"a":[1]}`), "where: count > 0", "WARN [count]", `"count":1,"mean_x":1,"mean_count":7`},
 		"Avro: a map":                 {avroOf(intField+mapField, fields{"n": 1, "m": map[string]any{"a.b": 2.0}}, fields{"n": 1, "m": map[string]any{"c": 3.0}}), "fields: '**'", "WARN [m.a.b m.c]", `"count":2,"mean_n":1,"mean_m_a_b":2,"mean_m_c":3`},
-		"Avro: an array and a record": {avroOf(intField+waveField+","+azField, fields{"n": 1, "wave": []float64{2, 3}, "az": map[string]any{"x": 4}}), "", "WARN [wave[0:2] az.x]", `"count":1,"mean_n":1,"mean_wave_0":2,"mean_wave_1":3,"mean_az_x":4`},
+		"Avro: an array and a record": {avroOf(intField+waveField+","+azField, fields{"n": 1, "wave": []float64{2, 3}, "az": map[string]any{"x": 4}}), "", "WARN [wave[0:2] az.x]", `"count":1,"mean_n":1,"mean_wave_each":[2,3],"mean_az_x":4`},
 		"Avro: a string":              {avroOf(intField+stringField, fields{"n": 1, "s": "2.5"}), "", "INFO [s]", `"count":1,"mean_n":1,"mean_s_number":2.5`},
 		"Avro: a number or a string":  {avroOf(intField+`{"name":"u","type":["null","double","string"]}`, fields{"n": 1, "u": 10.0}, fields{"n": 1, "u": "30"}, fields{"n": 1, "u": "off"}), "", "WARN [u]", `"count":3,"mean_n":1,"mean_u_number":20`},
 		"Avro: a decimal":             {avroOf(intField+`{"name":"d","type":{"type":"bytes","logicalType":"decimal","precision":9,"scale":1}}`, fields{"n": 1, "d": big.NewRat(5, 2)}), "", "WARN [d]", `"count":1,"mean_n":1,"mean_d":2.5`},
@@ -198,28 +211,34 @@ func TestAdviceForNamesAndTypes(t *testing.T) {
 		source, wrong, advice, after string
 		misspelt                     bool
 	}{
-		"a listed string":        {word, "fields: [s]", "[s]", `write fields: \[(\S+)\] and (derive: \{.*\})`, `"count":2,"mean_s_number":2.5`, false},
-		"a string in a sum":      {word, "fields: n, derive: {d: s + 1}", "s +", `write (number\(s\))`, `"count":2,"mean_n":0.5,"mean_d":3.5`, false},
-		"a string of a time":     {others, "fields: d, derive: {d: a * 1}", "a *", `or (epoch\(a\))`, `"count":1,"mean_d":600`, false},
-		"an enum as number":      {others, "fields: d, derive: {d: '(e) * 1'}", "(e)", `as in (.*)`, `"count":1,"mean_d":1`, false},
-		"a boolean as string":    {others, `fields: on, where: on == "true"`, `on == "true"`, `as in (on == true)`, `"count":1,"mean_on":1`, false},
-		"a glob of a boolean":    {others, "fields: ['o*']", "o*", `; write (\S+)`, `"count":1,"mean_on":1`, false},
-		"a class of digits":      {nested, "fields: ['wave[0-0]']", "wave[0-0]", `; write (\S+)`, `"count":1,"mean_wave_0":2`, false},
-		"names in one string":    {nested, "fields: 'n, az.x'", "'n, az.x'", `for a list, write (.*)`, `"count":1,"mean_n":1,"mean_az_x":4`, false},
-		"a wrong within":         {nested, "within: data", "data", `the fields that hold records are (\S+)`, `"count":1,"mean_x":4`, false},
-		"JSON: a wrong within":   {jsonOf(`{"r":[{"x":1},{"x":3}],"d":{"x":"2","y":4}}`), "fields: y, within: data", "data", `objects \[r (\S+)\]`, `"count":1,"mean_y":4`, false},
-		"a number as condition":  {word, "fields: n, where: n", "where: n", `write (n != 0)`, `"count":1,"mean_n":1`, false},
-		"a string as condition":  {word, "fields: n, where: s", "where: s", `as in (s == "true")`, `"count":1,"mean_n":0`, false},
-		"a number as string":     {word, `fields: n, where: n == "1"`, `n == "1"`, `as in (n == 1)`, `"count":1,"mean_n":1`, false},
-		"a listed record":        {nested, "fields: [az]", "[az]", `write (az\.\*)`, `"count":1,"mean_az_x":4`, false},
-		"a listed array":         {nested, "fields: ['wave']", "wave", `write (\S+) instead \(adjust the range`, `"count":1,"mean_wave_0":2,"mean_wave_1":null,"mean_wave_2":null,"mean_wave_3":null,"mean_wave_4":null,"mean_wave_5":null,"mean_wave_6":null,"mean_wave_7":null`, false},
-		"a glob into a map":      {nested, "fields: ['m.*']", "m.*", `write (\S+) instead \(replace KEY `, `"count":1,"mean_m_a":3`, false},
-		"a record in a sum":      {nested, "fields: n, derive: {d: az + 1}", "az +", `such as (\S+)`, `"count":1,"mean_n":1,"mean_d":5`, false},
-		"a misspelt path":        {nested, "fields: [az.y]", "az.y", `did you mean (\S+)\?`, `"count":1,"mean_az_x":4`, false},
-		"JSON: a misspelt path":  {jsonOf(`{"x":1}`, `[{"x":1},{"gps":{"speed":2}}]`), "fields: [gps.sped]", "gps.sped", `did you mean (\S+)\?`, `"count":3,"mean_gps_speed":2`, true},
-		"JSON: a listed array":   {jsonOf(`{"wave":[1,2]}`), "fields: ['wave']", "wave", `; write (\S+)`, `"count":1,"mean_wave_0":1,"mean_wave_1":2`, false},
-		"JSON: only strings":     {jsonOf(`{"v":{"a":"1"}}`), "fields: ['v.*']", "v.*", `; write (\S+)`, `"count":1,"mean_v_a":1`, false},
-		"JSON: a word condition": {jsonOf(`{"x":1,"s":"on"}`, `{"x":2,"s":"off"}`), "where: s", "where: s", `write (s == "on")`, `"count":1,"mean_x":1`, false},
+		"a listed string":          {word, "fields: [s]", "[s]", `write fields: \[(\S+)\] and (derive: \{.*\})`, `"count":2,"mean_s_number":2.5`, false},
+		"a string in a sum":        {word, "fields: n, derive: {d: s + 1}", "s +", `write (number\(s\))`, `"count":2,"mean_n":0.5,"mean_d":3.5`, false},
+		"a string of a time":       {others, "fields: d, derive: {d: a * 1}", "a *", `or (epoch\(a\))`, `"count":1,"mean_d":600`, false},
+		"an enum as number":        {others, "fields: d, derive: {d: '(e) * 1'}", "(e)", `as in (.*)`, `"count":1,"mean_d":1`, false},
+		"a boolean as string":      {others, `fields: on, where: on == "true"`, `on == "true"`, `as in (on == true)`, `"count":1,"mean_on":1`, false},
+		"a glob of a boolean":      {others, "fields: ['o*']", "o*", `; write (\S+)`, `"count":1,"mean_on":1`, false},
+		"a class of digits":        {nested, "fields: ['wave[0-0]']", "wave[0-0]", `; write (\S+)`, `"count":1,"mean_wave_0":2`, false},
+		"names in one string":      {nested, "fields: 'n, az.x'", "'n, az.x'", `for a list, write (.*)`, `"count":1,"mean_n":1,"mean_az_x":4`, false},
+		"a wrong within":           {nested, "within: data", "data", `the fields that hold records are (\S+)`, `"count":1,"mean_x":4`, false},
+		"JSON: a wrong within":     {jsonOf(`{"r":[{"x":1},{"x":3}],"d":{"x":"2","y":4}}`), "fields: y, within: data", "data", `objects \[r (\S+)\]`, `"count":1,"mean_y":4`, false},
+		"a number as condition":    {word, "fields: n, where: n", "where: n", `write (n != 0)`, `"count":1,"mean_n":1`, false},
+		"a string as condition":    {word, "fields: n, where: s", "where: s", `as in (s == "true")`, `"count":1,"mean_n":0`, false},
+		"a number as string":       {word, `fields: n, where: n == "1"`, `n == "1"`, `as in (n == 1)`, `"count":1,"mean_n":1`, false},
+		"a listed record":          {nested, "fields: [az]", "[az]", `write (az\.\*)`, `"count":1,"mean_az_x":4`, false},
+		"a listed array":           {nested, "fields: ['wave']", "wave", `write (\S+) instead`, `"count":1,"mean_wave_each":[2]`, false},
+		"an array of samples":      {nested, "fields: ['wave']", "wave", `\(or (\S+) if`, `"count":1,"mean_wave_all":2`, false},
+		"a number as array":        {nested, "fields: ['n[:]']", "n[:]", `n\[:\] needs an array of numbers, but field n is int; write (\S+)`, `"count":1,"mean_n":1`, false},
+		"a record as array":        {nested, "fields: ['az[:]']", "az[:]", `az\[:\] needs an array .*; write (\S+)`, `"count":1,"mean_az_x":4`, false},
+		"a misspelt array":         {nested, "fields: ['wav[:]']", "wav[:]", `field wav\[:\] \(did you mean (\S+)\?`, `"count":1,"mean_wave_each":[2]`, false},
+		"JSON: a number as array":  {jsonOf(`{"x":1}`), "fields: ['x[*]']", "x[*]", `x\[\*\] needs an array of numbers, but field x is 1; write (\S+)`, `"count":1,"mean_x":1`, false},
+		"JSON: a glob of elements": {jsonOf(`{"wave":[1,2]}`), "fields: ['*[0:8]']", "*[0:8]", `or write "(\S+)"`, `"count":1,"mean_wave_each":[1,2]`, false},
+		"a glob into a map":        {nested, "fields: ['m.*']", "m.*", `write (\S+) instead \(replace KEY `, `"count":1,"mean_m_a":3`, false},
+		"a record in a sum":        {nested, "fields: n, derive: {d: az + 1}", "az +", `such as (\S+)`, `"count":1,"mean_n":1,"mean_d":5`, false},
+		"a misspelt path":          {nested, "fields: [az.y]", "az.y", `did you mean (\S+)\?`, `"count":1,"mean_az_x":4`, false},
+		"JSON: a misspelt path":    {jsonOf(`{"x":1}`, `[{"x":1},{"gps":{"speed":2}}]`), "fields: [gps.sped]", "gps.sped", `did you mean (\S+)\?`, `"count":3,"mean_gps_speed":2`, true},
+		"JSON: a listed array":     {jsonOf(`{"wave":[1,2]}`), "fields: ['wave']", "wave", `; write (\S+)`, `"count":1,"mean_wave_each":[1,2]`, false},
+		"JSON: only strings":       {jsonOf(`{"v":{"a":"1"}}`), "fields: ['v.*']", "v.*", `; write (\S+)`, `"count":1,"mean_v_a":1`, false},
+		"JSON: a word condition":   {jsonOf(`{"x":1,"s":"on"}`, `{"x":2,"s":"off"}`), "where: s", "where: s", `write (s == "on")`, `"count":1,"mean_x":1`, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFollower(t, c.topic)

@@ -117,6 +117,7 @@ func TestPlanNotesElementsThatAGlobLeavesOut(t *testing.T) {
 	for selection, want := range map[string]string{
 		`["*", "*[0:8]"]`:                   "leave out 64 of 72 in force[] of topic tel-mirror. ",
 		`"*[2:8]"`:                          "leave out 66 of 72 in force[] of topic tel-mirror, 2 of 3 in tilt[] of topic tel-mirror. ",
+		`["*[0:2]", "*[*]"]`:                "",
 		`"*[0:72]"`:                         "",
 		`["*[0:8]", "*[8:80]"]`:             "",
 		`["*[0:3]", "force[0:8]"]`:          "", // Whoever names an array has chosen its elements.
@@ -191,7 +192,7 @@ pipelines:
 	put("telemetry.mount", 0, 7.0)
 	put("telemetry.mount", 10, 7.0)
 	w.mustRun(before, w.withRegistry, leavingOpen)
-	if got := w.planned(before, finding.FieldTypeChanged); !strings.Contains(got, "its own entry in sources") {
+	if got := w.planned(before, finding.FieldTypeChanged); !strings.Contains(got, "`fields: ['*', '*[:]']`") {
 		t.Errorf("before the change: %s", got)
 	}
 	if got := w.planned(recipe, finding.FieldTypeChanged); got != "" {

@@ -8,7 +8,7 @@ import (
 	"github.com/aggrun/aggrun/internal/report/finding"
 )
 
-// These tests follow the advice for a number that has become an array or a record in one topic.
+// These tests follow the advice for a number that has become a record, or an array of records, in one topic.
 
 // The window has records of both types. Listing v[0] or v.a would make those with a plain v unusable.
 func TestAdviceForAChangedTypeKeepsEveryRecord(t *testing.T) {
@@ -22,7 +22,6 @@ func TestAdviceForAChangedTypeKeepsEveryRecord(t *testing.T) {
 		glob, typ, result string
 		value             any
 	}{
-		{`"*[0:8]"`, `{"type":"array","items":"double"}`, `"max_v_0":7`, []float64{7}},
 		{`"v.*"`, inner, `"max_v_a":7`, innerValue},
 		{`"v.in.*"`, `{"type":"record","name":"W","fields":[{"name":"in","type":` + inner + `}]}`, `"max_v_in_a":7`, fields{"in": innerValue}},
 		{`"v[0:8].*"`, `{"type":"array","items":` + inner + `}`, `"max_v_0_a":7`, []any{innerValue}},
@@ -94,7 +93,7 @@ func TestAdviceOffersNoGlobThatSelectsNothing(t *testing.T) {
 	}
 }
 
-// field-type-changed warns against listing the elements, so no other finding may advise it.
+// Listing the elements would make the records with a single number unusable, so findings may advise only a glob.
 func TestNoAdviceListsTheElementsOfAFormerNumber(t *testing.T) {
 	const x = `{"name":"x","type":"double"},`
 	for listed, code := range map[string]finding.Code{`[x, v]`: finding.FieldNotSeen, `"*"`: finding.NumbersNotAggregated} {
@@ -103,7 +102,7 @@ func TestNoAdviceListsTheElementsOfAFormerNumber(t *testing.T) {
 		w.putAs(record(x+`{"name":"v","type":"double"}`), "tel-a", 0, "", epoch, fields{"x": 1.0, "v": 1.0})
 		w.putAs(record(x+`{"name":"v","type":{"type":"array","items":"double"}}`), "tel-a", 0, "", epoch, fields{"x": 1.0, "v": []float64{7}})
 		got := w.planned(fmt.Sprintf(withFields, listed), code)
-		if got == "" || strings.Contains(got, "write") {
+		if got == "" || strings.Contains(got, "v[:]") || strings.Contains(got, "write") != strings.Contains(got, "`fields: ['*', '*[:]']`") {
 			t.Errorf("with fields %s, %s says: %s", listed, code, got)
 		}
 	}

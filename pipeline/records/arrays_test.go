@@ -70,7 +70,7 @@ func TestArraysAndBooleansWithoutSchemas(t *testing.T) {
 		{`format: json, fields: ["**[:]", "acc*[*]"]`, `{"accel":[1,2],"o":{"w":[3]}}`, "accel_all[1 2] o.w_each[3]"},
 		{`format: json, fields: ["*[*]", "w[:]"]`, `{"w":[1,"2"]}`, "w_all[1 NaN] w_each[1 2]"},
 		{`format: json, fields: "w[:]"`, `{"w":["1.5",true,null]}`, "w_each[1.5 1 NaN]"},
-		{`format: json, fields: "w[:]"`, `{"w":[1,"N/A"]}`, `field w[*]: "N/A" is not a number`},
+		{`format: json, fields: "w[:]"`, `{"w":[1,"N/A"]}`, `field w[:]: "N/A" is not a number`},
 		{`format: json, fields: "w[:]", exclude_fields: "w[1]"`, `{"w":[1,"N/A"]}`, "w_each[1 NaN]"},
 		{`format: json, fields: "w[*]"`, `{"w":3}`, "field w[*]: 3 is not an array"},
 		{`format: json`, `{"y[*]":3,"n":1}`, "n=1"},

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
 	"github.com/aggrun/aggrun/pipeline/registry"
@@ -67,9 +68,10 @@ func (s *Serde) watchSchema(t topicShard, w writerSchema, schema *format.Schema)
 	return used.watches[w]
 }
 
-// mayHaveChanged reports whether a schema has a field that a glob would select if it were a plain number.
+// mayHaveChanged reports whether a schema has a field that a glob would select if it were a plain number, or
+// an array. Any field may have been an array.
 func (s *Serde) mayHaveChanged(source int, schema *format.Schema) bool {
-	return slices.ContainsFunc(schema.NonNumbers(), func(path string) bool {
+	return planner.HasArrays(planner.Open(s.plan).Sources[source]) || slices.ContainsFunc(schema.NonNumbers(), func(path string) bool {
 		selected, _ := s.plan.Opens(source, path, strings.Contains(path, "."))
 		return selected
 	})
@@ -119,12 +121,14 @@ func (w *schemaWatch) compareWithUsed() {
 // mentionOthers reports the fields that have not changed, but are numbers only in other topics of the sink, or in
 // other kinds of records.
 func (w *schemaWatch) mentionOthers(columns []stream.Column) {
+	aggregated := sync.OnceValue(w.changes.aggregated)
 	for _, c := range columns[min(w.columns, len(columns)):] {
-		hasChanged := w.changes.index(c.Path) >= 0
+		path := strings.TrimSuffix(c.Path, stream.Every)
+		hasChanged := w.changes.index(path) >= 0
 		if !c.Optional || c.Form != stream.Number || hasChanged {
 			continue
 		}
-		if info, exists, _ := w.schema.Field(c.Path); exists && !info.Forms.Has(stream.Number) {
+		if info, exists, _ := w.schema.Field(c.Path); exists && !info.Forms.Has(stream.Number) && !aggregated()[path] {
 			f := finding.Problem(finding.NumbersNotAggregated, "Field %s of topic %s is of type %s in schema %s, but is a number in "+
 				"other schemas. Its statistics leave out the records with this schema.", c.Path, w.topic.name, info.Type, w.id).
 				Titled("A field is a number in only some schemas").

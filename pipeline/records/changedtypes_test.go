@@ -230,7 +230,8 @@ func TestAdviceSaysWhatElseItExcludes(t *testing.T) {
 		`topics: [t, u]`:                        {others},
 		`topics: t, fields: ["*", "x[0:2]"]`:    nil, // Elements that are listed by name stay.
 	} {
-		plan := testkit.Parsed(t, "pipelines: {p: {window: 1s, operations: sum, source: {"+source+"}}}")
+		// A counter cannot have [:], which would be advised otherwise.
+		plan := testkit.Parsed(t, "pipelines: {p: {window: 1s, operations: increase, source: {"+source+"}}}")
 		changes := NewTypeChanges(plan, 0, "t", parse(`{"type": "array", "items": "double"}`), "schema 2")
 		changes.Compare(parse(`"double"`), true)
 		action := changes.Findings()[0].Action
@@ -239,5 +240,71 @@ func TestAdviceSaysWhatElseItExcludes(t *testing.T) {
 				t.Errorf("%s: got %q, want it to name %q", source, action, want)
 			}
 		}
+	}
+}
+
+func TestChangesBetweenNumbersArraysAndBooleans(t *testing.T) {
+	const (
+		wide    = `fields: ["*", "*[:]"], booleans: true, `
+		notList = "x of topic t was an array of numbers, but has other values"
+	)
+	schemaOf := func(typ string) sr.Schema {
+		return sr.Schema{Schema: `{"type":"record","name":"R","fields":[{"name":"x","type":` + typ + `}]}`}
+	}
+	versions := []sr.Schema{
+		schemaOf(`"double"`), schemaOf(`{"type":"array","items":"double"}`), schemaOf(`"boolean"`), schemaOf(`"string"`),
+		schemaOf(`{"type":"array","items":"string"}`),
+	}
+	number := withID(1, eightZeros)
+	array := withID(2, "\x02"+eightZeros+"\x00")
+	boolean := withID(3, "\x01")
+	for _, c := range []struct{ source, before, after, want, advice string }{
+		{wide, number, array, "", ""},
+		{wide, array, number, "", ""},
+		{wide, number, boolean, "", ""},
+		{"", number, array, "changed from double to ", "fields: ['*', '*[:]']"},
+		{"fields: 'x*'", number, array, "changed from double to ", "fields: ['x*', 'x*[:]']"},
+		{"", number, boolean, "changed from double to boolean", "booleans: true"},
+		{wide, array, withID(4, "\x027"), "to string in schema 4", "exclude_fields: [x]"},
+		{wide, array, withID(5, "\x02\x027\x00"), "in schema 5", "exclude_fields: [x]"},
+		{"fields: '*[*]'", array, number, "is of type double", "exclude_fields: [x]"},
+
+		{wide, `{"x":7}`, `{"x":[7,8]}`, "", ""},
+		{wide, `{"x":7}`, `{"x":["n/a",8]}`, "", ""},
+		{wide, `{"x":7}`, `{"x":[ ]}`, "", ""},
+		{wide, `{"x":[7]}`, `{"x":7}`, "", ""},
+		{wide, `{"x":[7]}`, `{"x":[true]}`, "", ""},
+		{wide, `{"x":[7]}`, `{"x":[null,"NaN"]}`, "", ""},
+		{wide, `{"x":7}`, `{"x":true}`, "", ""},
+		{wide + "exclude_fields: ['x[0]']", `{"x":[7,8]}`, `{"x":["7",8]}`, "", ""},
+		{"", `{"x":7}`, `{"x":[7,8]}`, "from a number to an array", "fields: ['*', '*[:]']"},
+		{"", `{"x":7}`, `{"x":true}`, "from a number to a boolean", "booleans: true"},
+		{wide, `{"x":7}`, `{"x":["on"]}`, "to an object or an array", "exclude_fields: [x]"},
+		{wide, `{"x":[7]}`, `{"x":"7"}`, "has had strings instead of numbers", "exclude_fields: [x]"},
+		{wide, `{"x":[7]}`, `{"x":{"a":7}}`, notList, "exclude_fields: [x]"},
+		{wide, `{"x":[7]}`, `{"x":[7,"2.5"]}`, notList, "fields: ['*', '*[:]', 'x[:]']"},
+		{"fields: '**[*]'", `{"a":{"x":[7]}}`, `{"a":{"x":[7,"2.5"]}}`, notList, "fields: ['**[*]', 'a.x[*]']"},
+		{"fields: '*[:]'", `{"x":[7]}`, `{"x":[true]}`, notList, "booleans: true"},
+		{"fields: '*[:]'", `{"x":[7]}`, `{"x":7}`, notList, "exclude_fields: [x]"},
+	} {
+		t.Run(fmt.Sprintf("%s %q %q", c.source, c.before, c.after), func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				format := map[bool]string{true: "format: json, "}[c.before[0] == '{']
+				w := newChanging(t, format+c.source, versions...)
+				w.read("t", "", c.before)
+				if got := w.read("t", c.want, c.after); !strings.HasPrefix(got, c.advice) {
+					t.Fatalf("the advice is %s", got)
+				}
+				if events := fmt.Sprint(w.board.Events()); c.want == "" && strings.Contains(events, "leave out") {
+					t.Errorf("got %s", events)
+				}
+				if strings.HasPrefix(c.advice, "fields") {
+					c.source = ""
+				}
+				mended := newChanging(t, format+c.advice+map[bool]string{true: ", "}[c.advice != ""]+c.source, versions...)
+				mended.read("t", "", c.before)
+				mended.read("t", "", c.after)
+			})
+		})
 	}
 }

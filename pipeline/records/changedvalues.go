@@ -34,19 +34,38 @@ const (
 	rowsPerSecond = 2000          // after so many rows of a topic, its other batches in that second are not examined
 )
 
-// mistypedValue is a value in the current batch that a column of numbers has ignored.
-type mistypedValue struct {
-	slot, row int
-	found     format.Mistype
+// watchedColumn is a column of numbers, or one of arrays, whose slot is in Batch.Texts.
+type watchedColumn struct {
+	slot    int
+	isArray bool
 }
 
-// valueTypes is what the values of a topic have shown. Its maps are by the slot of a column.
+func columnOf(f stream.Field) watchedColumn {
+	return watchedColumn{f.Slot, f.Elements != stream.NoElements}
+}
+
+// hasValue reports whether a row has a number, or an array. The column may have joined after the batch began.
+func (c watchedColumn) hasValue(b *stream.Batch, row int) bool {
+	if c.isArray {
+		return c.slot < len(b.Texts) && len(b.Texts[c.slot][row]) > 0
+	}
+	return c.slot < len(b.Numbers) && !math.IsNaN(b.Numbers[c.slot][row])
+}
+
+// mistypedValue is a value in the current batch that a column has ignored.
+type mistypedValue struct {
+	column watchedColumn
+	row    int
+	found  format.Mistype
+}
+
+// valueTypes is what the values of a topic have shown.
 type valueTypes struct {
 	mu        sync.Mutex
 	second    throttle
 	examined  int // rows in the current second
-	wasNumber map[int]bool
-	suspects  map[int]*suspect
+	wasNumber map[watchedColumn]bool
+	suspects  map[watchedColumn]*suspect
 }
 
 // suspect is a field that has recently had values of another type.
@@ -59,15 +78,23 @@ type suspect struct {
 	repeat     throttle
 }
 
-// keepMistyped keeps a value for the end of the batch.
 func (d *Decoder) keepMistyped(slot, row int, found format.Mistype) {
+	d.keepValue(watchedColumn{slot: slot}, row, found)
+}
+
+func (d *Decoder) keepMistypedArray(slot, row int, found format.Mistype) {
+	d.keepValue(watchedColumn{slot: slot, isArray: true}, row, found)
+}
+
+// keepValue keeps a mistyped value for the end of the batch.
+func (d *Decoder) keepValue(column watchedColumn, row int, found format.Mistype) {
 	for i := len(d.mistyped) - 1; i >= 0 && d.mistyped[i].row == row; i-- {
-		if d.mistyped[i].slot == slot { // The row is being decoded again.
+		if d.mistyped[i].column == column { // The row is being decoded again.
 			return
 		}
 	}
 	if found != format.NoValue && len(d.mistyped) < mostMistyped {
-		d.mistyped = append(d.mistyped, mistypedValue{slot, row, found})
+		d.mistyped = append(d.mistyped, mistypedValue{column, row, found})
 	}
 }
 
@@ -82,7 +109,7 @@ func (d *Decoder) checkValueTypes() {
 	defer v.mu.Unlock()
 	if v.second.passes(rs.now, time.Second) {
 		v.examined = 0
-		v.noteNumbers(rs.batch)
+		v.noteNumbers(rs.batch, rs.layout.Fields)
 	}
 	if len(d.mistyped)+len(v.suspects) == 0 || v.examined >= rowsPerSecond {
 		return
@@ -92,57 +119,54 @@ func (d *Decoder) checkValueTypes() {
 	// The column of a sink with one topic proves that the field was a number, even if it was restored from a snapshot.
 	onlyTopic := rs.topic.topics.Load() == 1
 	for _, value := range d.acceptedMistyped() {
-		field := v.suspectOf(rs.batch, value.slot)
+		field := v.suspectOf(rs.batch, value.column)
 		hasChanged := field.add(value, rs.now)
-		if hasChanged && (onlyTopic || v.wasNumber[value.slot]) && field.repeat.passes(rs.now, repeatEvery) {
+		if hasChanged && (onlyTopic || v.wasNumber[value.column]) && field.repeat.passes(rs.now, repeatEvery) {
 			d.observeChange(value)
 		}
 	}
 }
 
 // noteNumbers remembers the columns in which a batch has a number.
-func (v *valueTypes) noteNumbers(b *stream.Batch) {
+func (v *valueTypes) noteNumbers(b *stream.Batch, fields []stream.Field) {
 	if v.wasNumber == nil {
-		v.wasNumber = map[int]bool{}
-		v.suspects = map[int]*suspect{}
+		v.wasNumber = map[watchedColumn]bool{}
+		v.suspects = map[watchedColumn]*suspect{}
 	}
-	for slot := range b.Numbers {
-		if !v.wasNumber[slot] && lastNumberIn(b, slot) >= 0 {
-			v.wasNumber[slot] = true
+	for _, f := range fields {
+		if column := columnOf(f); f.Slot != planner.Absent && !v.wasNumber[column] && lastNumberIn(b, column) >= 0 {
+			v.wasNumber[column] = true
 		}
 	}
 }
 
 // endRuns ends the runs of the suspects that have a number in a batch, and forgets those that have recovered.
 func (v *valueTypes) endRuns(b *stream.Batch, now time.Time) {
-	for slot, field := range v.suspects {
+	for column, field := range v.suspects {
 		if now.Sub(field.quotedAt) > problems.Linger {
 			field.quoted = 0
 		}
-		field.lastNumber = lastNumberIn(b, slot)
+		field.lastNumber = lastNumberIn(b, column)
 		if field.lastNumber >= 0 {
 			field.run = 0
 		}
 		if field.run+field.quoted == 0 && now.UnixNano() >= field.repeat.next.Load() {
-			delete(v.suspects, slot)
+			delete(v.suspects, column)
 		}
 	}
 }
 
-func (v *valueTypes) suspectOf(b *stream.Batch, slot int) *suspect {
-	if v.suspects[slot] == nil {
-		v.suspects[slot] = &suspect{lastNumber: lastNumberIn(b, slot)}
+func (v *valueTypes) suspectOf(b *stream.Batch, column watchedColumn) *suspect {
+	if v.suspects[column] == nil {
+		v.suspects[column] = &suspect{lastNumber: lastNumberIn(b, column)}
 	}
-	return v.suspects[slot]
+	return v.suspects[column]
 }
 
-// lastNumberIn returns the last row with a number in a column, or -1. The column may have joined after the batch began.
-func lastNumberIn(b *stream.Batch, slot int) int {
-	if slot >= len(b.Numbers) {
-		return -1
-	}
-	for row, x := range slices.Backward(b.Numbers[slot]) {
-		if !math.IsNaN(x) {
+// lastNumberIn returns the last row with a number in a column, or -1.
+func lastNumberIn(b *stream.Batch, column watchedColumn) int {
+	for row := range slices.Backward(b.Offsets) {
+		if column.hasValue(b, row) {
 			return row
 		}
 	}
@@ -177,7 +201,8 @@ func (d *Decoder) acceptedMistyped() []mistypedValue {
 		passes = d.rows.passes()
 	}
 	return slices.DeleteFunc(d.mistyped, func(v mistypedValue) bool {
-		isGone := v.row >= len(b.Offsets) || !math.IsNaN(b.Numbers[v.slot][v.row])
+		mayBeAmongNumbers := v.column.isArray && v.found == format.QuotedNumber
+		isGone := v.row >= len(b.Offsets) || !mayBeAmongNumbers && v.column.hasValue(b, v.row)
 		return isGone || passes != nil && passes[v.row] != 1
 	})
 }
@@ -186,33 +211,57 @@ func (d *Decoder) acceptedMistyped() []mistypedValue {
 func (d *Decoder) observeChange(value mistypedValue) {
 	t := d.rows.topic
 	fields := d.rows.layout.Fields
-	i := slices.IndexFunc(fields, func(f stream.Field) bool { return f.Slot == value.slot })
+	i := slices.IndexFunc(fields, func(f stream.Field) bool { return columnOf(f) == value.column })
 	if i < 0 {
 		return
 	}
-	path := fields[i].Path
-	coverage := planner.Open(d.serde.plan).NewCoverage(t.source)
+	path := stream.ArrayOf(fields[i])
+	f := describeMistype(t.name, fields[i], value.found, mistypeRemedy(d.serde.plan, t.source, fields[i], value.found))
+	d.serde.Problems.Observe(d.serde.aboutField(t, path, f))
+}
+
+// mistypeRemedy returns a clause with the settings that accept the other values of a field.
+func mistypeRemedy(plan *planner.Plan, source int, f stream.Field, found format.Mistype) string {
+	path := stream.ArrayOf(f)
+	isArray := f.Elements != stream.NoElements
+	isNested, _ := plan.Opens(source, path, true)
+	if isArray {
+		isNested = planner.OpensArray(plan, source, path, true, f.Elements)
+	}
 	steps := []stream.Step{{Key: path}}
-	if isNested, _ := d.serde.plan.Opens(t.source, path, true); isNested {
+	if isNested {
 		steps = nil
 		for key := range strings.SplitSeq(path, ".") {
 			steps = append(steps, stream.Step{Key: key})
 		}
 	}
-	if kind, ok := convertible[value.found]; ok {
+	elements := append(slices.Clip(steps), stream.Step{Array: true, To: 1})
+	if glob := planner.ArrayGlob(planner.Open(plan), source, stream.Leaf{Steps: elements}); glob != "" && found == format.NumberArray {
+		return arrayRemedy(plan, source, []string{glob})
+	}
+	coverage := planner.Open(plan).NewCoverage(source)
+	if isArray {
+		steps = elements
+	}
+	// Listing an array converts its quoted numbers, but any other string would make its record bad.
+	if kind, ok := convertible[found]; ok && (!isArray || found != format.OtherString) {
 		coverage.Add([]stream.Leaf{{Steps: steps, Kind: stream.LeafPlain}, {Steps: steps, Kind: kind}}, nil)
 	}
-	f := describeMistype(t.name, path, value.found, typeRemedy(d.serde.plan, t.source, []string{path}, nil, coverage))
-	d.serde.Problems.Observe(d.serde.aboutField(t, path, f))
+	return typeRemedy(plan, source, []string{path}, nil, coverage)
 }
 
-func describeMistype(topic, path string, found format.Mistype, remedy string) finding.Finding {
+func describeMistype(topic string, f stream.Field, found format.Mistype, remedy string) finding.Finding {
+	path := stream.ArrayOf(f)
 	if found == format.OtherString {
 		return finding.Problem(finding.FieldTypeChanged, "Field %s of topic %s has had strings instead of numbers for at least "+
 			"%.0f minutes, so these records are missing from its statistics.", path, topic, leastOutage.Minutes()).
 			Titled(notAlwaysNumber).
 			Do("Check whether the sensor is offline, or whether the producer has changed its format. If the strings are "+
 				"expected, %s.", remedy)
+	}
+	if f.Elements != stream.NoElements {
+		return finding.Problem(finding.FieldTypeChanged, "Field %s of topic %s was an array of numbers, but has other values in "+
+			"recent records, so its statistics are null or cover only some values.", path, topic).Do(changeBack, remedy)
 	}
 	return finding.Problem(finding.FieldTypeChanged, "Field %s of topic %s changed from a number to %s in recent records, "+
 		"so its statistics are null or cover only some records.", path, topic, found).Do(changeBack, remedy)

@@ -71,6 +71,14 @@ func TestNumbersOfLaterRecordsAreLoggedOnce(t *testing.T) {
 	}
 }
 
+// Counters and gauges cannot have [:], so they get a range, which stays below the limit of fields.
+func TestAdviceForArraysOfCounters(t *testing.T) {
+	w := watch(t, func(p *spec.Pipeline) { p.Operations = []string{"increase"} })
+	if _, log := w.decode(`{"wave":[` + strings.Repeat("1,", 5000) + `1]}`); !strings.Contains(log, "'wave[0:500]'") || strings.Contains(log, "[:]") {
+		t.Errorf("got %s", log)
+	}
+}
+
 // To list w would make the records bad in which it is an array.
 func TestNoAdviceThatMakesRecordsBad(t *testing.T) {
 	w := watch(t, func(*spec.Pipeline) {})
@@ -115,7 +123,14 @@ func TestSpellingIsDoubtedOnlyOfAbsentFields(t *testing.T) {
 func TestNumbersThatAreNotWantedAreNotLogged(t *testing.T) {
 	const record = `{"x":1,"name":"a","none":null,"id":"12","ok":true,"a":{"b":2,"on":true},"wave":[1,2]}`
 	for name, change := range map[string]func(*spec.Pipeline){
-		"listed":        func(p *spec.Pipeline) { p.Sources[0].Fields = []string{"x", "wave[0]"} },
+		"listed": func(p *spec.Pipeline) { p.Sources[0].Fields = []string{"x", "wave[0]"} },
+		"whole": func(p *spec.Pipeline) {
+			p.Sources[0].Fields = []string{"**", "*[:]"}
+			p.Sources[0].ExcludeFields = []string{"id"}
+			p.Sources[0].Booleans = true
+		},
+		"listed whole":  func(p *spec.Pipeline) { p.Sources[0].Fields = []string{"wave[*]"} },
+		"only arrays":   func(p *spec.Pipeline) { p.Sources[0].Fields = []string{"*[*]"} },
 		"another glob":  func(p *spec.Pipeline) { p.Sources[0].Fields = []string{"x*"} },
 		"excluded":      func(p *spec.Pipeline) { p.Sources[0].ExcludeFields = []string{"id", "o*", "a", "wave[*]"} },
 		"filtered":      func(p *spec.Pipeline) { p.Sources[0].Where = `name == "b"` },
@@ -152,7 +167,7 @@ func TestLogOfWideRecordsIsBounded(t *testing.T) {
 	if lines != 10 {
 		t.Errorf("got %d lines", lines)
 	}
-	if _, log := watch(t, func(*spec.Pipeline) {}).decode(`{"wave":[` + strings.Repeat("1,", 5000) + `1]}`); !strings.Contains(log, "'wave[0:500]'") {
+	if _, log := watch(t, func(*spec.Pipeline) {}).decode(`{"wave":[` + strings.Repeat("1,", 5000) + `1]}`); !strings.Contains(log, "'wave[:]'") {
 		t.Errorf("got %s", log)
 	}
 }

@@ -43,6 +43,9 @@ func (s *Serde) omissionFinding(source int, o planner.Omission) finding.Finding 
 		// The settings can be long, so the line in the log has them only once.
 		f = f.With("advice", "To aggregate them, put the settings in the attribute write into the spec.")
 	}
+	if o.HasEach {
+		f = f.Do("%s %s", f.Action, planner.WhenAll).With("if_samples_of_one_sensor", "write [*]")
+	}
 	if o.Within != "" {
 		within := s.plan.Spec.Advise(advice.Set(from.Path+".within", o.Within))
 		f = f.Do("%s If each element of the array is a separate reading, write %s instead.", f.Action, within).
@@ -60,7 +63,7 @@ func (s *Serde) droppedFinding(source int, paths []string) finding.Finding {
 	from := s.plan.Spec.Sources[source].Path
 	f := finding.New(finding.FieldsLeftOut, "The results leave out %s, because operations do not apply to strings and "+
 		"booleans.", fieldList(paths)).Keyed(from, words.Few(paths)).With("source", from, "fields", words.Few(paths)).
-		Do("To keep such a field, give it an aggregate, as in `aggregates: {state: last(state)}`. If you do not need it, " +
-			"list it in exclude_fields.")
+		Do("To keep such a field, give it an aggregate, as in `aggregates: {state: last(state)}`, or set booleans in the " +
+			"source to read booleans as 0 and 1. If you do not need it, list it in exclude_fields.")
 	return s.atSource(source, f)
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/aggrun/aggrun/internal/report/finding"
@@ -71,6 +72,9 @@ type gap struct {
 	isGuess    bool      // newName is not similar, and is only the one new field that every such record has
 	isReported bool
 }
+
+// inShapes returns the path by which shapes know the field. They have the first element of each array.
+func (p *presence) inShapes() string { return strings.ReplaceAll(p.Path, stream.Every, "[0]") }
 
 func partitionBit(b sampledBatch) uint64 { return 1 << (b.Partition.ID % 64) }
 
@@ -144,7 +148,7 @@ func (p *presence) addExample(s *shape) {
 // lookedWithout takes note of a record of the current gap. elsewhere is the same field in a topic that has had it, or nil.
 func (p *presence) lookedWithout(s *shape, source *planner.Source, b sampledBatch, elsewhere *presence) {
 	g := &p.gap
-	isOtherKind := p.with > 0 && !s.isKindOf(p.examples, p.Path, source) || p.with == 0 && !elsewhere.couldBeIn(s)
+	isOtherKind := p.with > 0 && !s.isKindOf(p.examples, p.inShapes(), source) || p.with == 0 && !elsewhere.couldBeIn(s)
 	// Nothing tells the kinds of lines apart, and a line in a new layout is just what has to be found.
 	if g.isReported || isOtherKind && !p.IsTextPart() {
 		return
@@ -171,11 +175,13 @@ func (p *presence) lookedWithout(s *shape, source *planner.Source, b sampledBatc
 
 // couldBeIn reports whether a record of another topic is like those that have the field. If it is not, a similar name in
 // it means nothing. p is nil if no topic has had the field.
-func (p *presence) couldBeIn(s *shape) bool { return p == nil || s.hasUsualFields(p.examples, p.Path) }
+func (p *presence) couldBeIn(s *shape) bool {
+	return p == nil || s.hasUsualFields(p.examples, p.inShapes())
+}
 
 // findNewName looks for the field under another name in a record that lacks it.
 func (p *presence) findNewName(s *shape, source *planner.Source) {
-	if p.with == 0 && s.declares(p.Path) {
+	if p.with == 0 && s.declares(p.inShapes()) {
 		return // The name is right, and the field has had no value yet.
 	}
 	fits := func(path string) bool { return s.fits(path, p.Form) }
@@ -236,20 +242,30 @@ func (p *presence) finding(topic string, source *planner.Source) finding.Finding
 	case !p.isCommon:
 		history = "has been missing from topic " + topic
 	}
+	// An item of fields such as wave[:] is shown as the spec has it, and so is its new name.
+	shown := p.Path
+	array, e := stream.CutElements(p.Name)
+	isItem := e != stream.NoElements && strings.HasPrefix(p.At, source.Spec.Path+".fields")
+	if isItem {
+		shown = p.Name
+	}
 	message := fmt.Sprintf("Field %s, which the spec reads in %s, %s since %s, so results that depend on it may be wrong.",
-		p.Path, p.At, history, since)
+		shown, p.At, history, since)
 	const repair = "Then backfill the affected windows."
 	action := "Check whether the producer has dropped or renamed the field, and fix the producer or the spec. " + repair
 	if p.IsTextPart() {
 		message = fmt.Sprintf("Derived field %s %s since %s, so results that depend on it may be wrong.", p.Path, history, since)
 		action = "Check whether the layout of the lines has changed, and fix the producer or the expression. " + repair
 	}
-	if name := p.gap.newName; name != "" {
+	if renamed, isArray := strings.CutSuffix(p.gap.newName, "[0]"); isItem && isArray {
+		message += " The records have " + renamed + ", which may be its new name."
+		action = fmt.Sprintf("If the array was renamed, add %s to fields. %s", renamed+p.Name[len(array):], repair)
+	} else if name := p.gap.newName; name != "" && !isItem {
 		message += " The records have " + name + ", which may be its new name."
 		action = fmt.Sprintf("If the field was renamed, use %s in the spec, or `%s ?? %s` to read both old and new records. %s",
 			name, planner.InExpression(source, p.Path), planner.InExpression(source, name), repair)
 	}
-	f := finding.Problem(finding.FieldVanished, "%s", message).Do("%s", action).On(topic).In("field "+p.Path).With("field", p.Path)
+	f := finding.Problem(finding.FieldVanished, "%s", message).Do("%s", action).On(topic).In("field "+shown).With("field", shown)
 	if p.gap.newName != "" {
 		f = f.With("new_name", p.gap.newName)
 	}

@@ -125,10 +125,11 @@ func (s Sample) Describe(path string, form stream.Form) (value string, fits, ok 
 		key = firstElement(key)
 	}
 	if err == nil && key == nil {
-		null := slices.ContainsFunc(s.leaves(), func(l stream.Leaf) bool { return l.Kind == stream.LeafNull && l.First() == path })
+		field := strings.TrimSuffix(path, stream.Every)
+		null := slices.ContainsFunc(s.leaves(), func(l stream.Leaf) bool { return l.Kind == stream.LeafNull && l.First() == field })
 		return planner.Null, false, null
 	}
-	value = "an object or an array"
+	value = planner.Nested
 	if err == nil {
 		value = string(key.AppendJSON(nil))
 	}

@@ -19,7 +19,7 @@ func TestGlobsOfArraysInJSON(t *testing.T) {
 		"az.* n":                  "",
 		"legs[0:2].load wave[:2]": "",
 		"legs[0:2].*":             "fields[0]: legs[0].* selects no field, because globs do not enter arrays of plain JSON; list the elements instead, as in `legs[0:2].load`",
-		"w*[0]":                   "fields[0]: w*[0] selects no field, because globs do not enter arrays of plain JSON; list the elements instead, as in `wave[0:2]`",
+		"w*[0]":                   "fields[0]: w*[0] selects no field, because globs do not enter arrays of plain JSON; list the elements instead, as in `wave[0:2]`, or write `\"w*[:]\"` for whole arrays",
 		"laod":                    "fields[0]: no source topic has a field laod",
 		"load":                    "fields[0]: no source topic has a field load (did you mean legs[0].load? [0] is only the first element, but an aggregate can read a whole array with [*])",
 	} {

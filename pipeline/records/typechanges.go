@@ -35,12 +35,21 @@ type TypeChanges struct {
 	found  []finding.Finding // caches Findings; nil after fields has changed
 }
 
-// typeChange is a field that is a number only in another schema.
+// typeChange is a field that is aggregated only in another schema.
 type typeChange struct {
 	path      string
 	from, to  string // the types
 	other     *format.Schema
 	isEarlier bool // the registry has other as an earlier version
+	isArray   bool // in some other schema, [:] or [*] selects the field
+}
+
+// wanted names what the spec selects.
+func (c typeChange) wanted() string {
+	if c.isArray {
+		return "an array of numbers"
+	}
+	return "a number"
 }
 
 // NewTypeChanges begins to check a schema, which has the source's names. name is for messages, such as "schema 17".
@@ -57,20 +66,28 @@ func (t *TypeChanges) Compare(other *format.Schema, isEarlier bool) {
 	if other == t.schema || !sameRecord {
 		return
 	}
-	plan := planner.Open(t.plan)
-	aggregated := map[string]bool{}
-	for _, path := range plan.Taken(t.source, t.schema) {
-		aggregated[path] = true
-	}
-	for _, path := range plan.Taken(t.source, other) {
+	aggregated := t.aggregated()
+	for _, item := range planner.Open(t.plan).Taken(t.source, other) {
+		path, _ := stream.CutElements(item)
 		if aggregated[path] {
 			continue
 		}
 		before, _, _ := other.Field(path)
 		if now, exists, _ := t.schema.Field(path); exists && now.Type != before.Type {
-			t.add(typeChange{path, before.Type, now.Type, other, isEarlier})
+			t.add(typeChange{path, before.Type, now.Type, other, isEarlier, item != path})
 		}
 	}
+}
+
+// aggregated returns the paths of the single values and the arrays that have operations in the schema. So a number that
+// has become an array is no change if [:] or [*] selects that, since none of its values is lost.
+func (t *TypeChanges) aggregated() map[string]bool {
+	paths := map[string]bool{}
+	for _, item := range planner.Open(t.plan).Taken(t.source, t.schema) {
+		path, _ := stream.CutElements(item)
+		paths[path] = true
+	}
+	return paths
 }
 
 // add keeps the first change of each field, unless only a later one is confirmed by the registry.
@@ -79,7 +96,10 @@ func (t *TypeChanges) add(c typeChange) {
 	case i < 0:
 		t.fields = append(t.fields, c)
 	case c.isEarlier && !t.fields[i].isEarlier:
+		c.isArray = c.isArray || t.fields[i].isArray
 		t.fields[i] = c
+	case c.isArray && !t.fields[i].isArray:
+		t.fields[i].isArray = true
 	default:
 		return
 	}
@@ -97,23 +117,64 @@ func (t *TypeChanges) Findings() []finding.Finding {
 	}
 	leaves := t.schema.Leaves(nil)
 	remedy := t.remedy(leaves)
+	var globs []string
 	for _, c := range t.fields {
-		f := t.describe(c, remedy)
-		f.Action += listingCaution(leaves, c.path)
+		if glob := t.arrayGlob(leaves, c.path); glob != "" {
+			globs = append(globs, glob)
+		}
+	}
+	for _, c := range t.fields {
+		var f finding.Finding
+		switch glob := t.arrayGlob(leaves, c.path); {
+		case glob == "":
+			f = t.describe(c, remedy)
+			f.Action += listingCaution(leaves, c.path)
+		case t.isListed(c.path):
+			f = t.describe(c, "")
+			f.Action += fmt.Sprintf(" Globs such as %q and %q select the field in both types.", strings.TrimSuffix(glob, stream.Each), glob)
+		default:
+			f = t.describe(c, arrayRemedy(t.plan, t.source, globs))
+		}
 		t.found = append(t.found, f.On(t.topic).In("field "+c.path))
 	}
 	return t.found
 }
 
+// arrayGlob returns the glob that would select a field which has become an array of numbers, or "".
+func (t *TypeChanges) arrayGlob(leaves []stream.Leaf, path string) string {
+	for _, l := range leaves {
+		isPlain := l.Kind == stream.LeafPlain || l.Kind == stream.LeafBoolean && t.plan.Spec.Sources[t.source].Booleans
+		if isPlain && !l.Unreadable && l.Name() == path+"[]" {
+			return planner.ArrayGlob(planner.Open(t.plan), t.source, l)
+		}
+	}
+	return ""
+}
+
+// arrayRemedy returns a clause with the globs for numbers that have become arrays. To list such an array by name would
+// make the records with a single number unusable.
+func arrayRemedy(plan *planner.Plan, source int, globs []string) string {
+	return fmt.Sprintf("aggregate the arrays too by writing %s. %s", planner.AdviseFields(planner.Open(plan), source, globs),
+		strings.TrimSuffix(planner.WhenAll, "."))
+}
+
+// isListed reports whether the records of the schema are unusable because the spec lists a field, or its elements.
+func (t *TypeChanges) isListed(path string) bool {
+	return slices.ContainsFunc(planner.MustBeNumbers(t.plan, t.source), func(listed string) bool {
+		field, _ := stream.CutElements(listed)
+		return field == path && format.WhyNoNumber(t.schema, t.name, listed) != ""
+	})
+}
+
 func (t *TypeChanges) describe(c typeChange, remedy string) finding.Finding {
-	if slices.Contains(t.plan.Listed(t.source), c.path) && format.WhyNoNumber(t.schema, t.name, c.path) != "" {
+	if t.isListed(c.path) {
 		unlist := "change fields so that it no longer lists this one"
 		if !planner.HasOneTopic(t.plan, t.source) {
 			unlist += ". Unless a glob selects it, that also removes its statistics in the source's other topics"
 		}
 		edit := cmp.Or(planner.OwnEntry(t.plan, t.source), unlist)
 		return finding.Problem(finding.FieldTypeChanged, "Field %s of topic %s is of type %s in the records with %s. The spec "+
-			"lists it as a number, so these records cannot be used.", c.path, t.topic, c.to, t.name).Do(changeBack, edit)
+			"lists it as %s, so these records cannot be used.", c.path, t.topic, c.to, t.name, c.wanted()).Do(changeBack, edit)
 	}
 	if c.isEarlier {
 		return finding.Problem(finding.FieldTypeChanged, "Field %s of topic %s changed from %s to %s in %s, "+
@@ -121,7 +182,7 @@ func (t *TypeChanges) describe(c typeChange, remedy string) finding.Finding {
 	}
 	return finding.Problem(finding.FieldTypeChanged, "Field %s of topic %s is of type %s in the records with %s, so these "+
 		"records are missing from its statistics. In another schema, it is of type %s.", c.path, t.topic, c.to, t.name, c.from).
-		Titled(notAlwaysNumber).Do("Have all producers write the field as a number. If both types are intended, %s.", remedy)
+		Titled(notAlwaysNumber).Do("Have all producers write the field as %s. If both types are intended, %s.", c.wanted(), remedy)
 }
 
 // listingCaution returns the sentences that follow the remedy for a field that has become an array, a record or a map
@@ -150,14 +211,17 @@ func listingCaution(leaves []stream.Leaf, path string) string {
 	return caution + fmt.Sprintf(" A glob such as %q keeps them usable, but selects nothing within an excluded field.", glob.Range())
 }
 
-// remedy covers all fields at once, since each list of excluded fields would replace the others.
+// remedy covers all fields that arrayRemedy does not, since each list of excluded fields would replace the others.
 func (t *TypeChanges) remedy(leaves []stream.Leaf) string {
 	coverage := planner.Open(t.plan).NewCoverage(t.source)
 	var paths []string
 	for _, c := range t.fields {
+		if t.arrayGlob(leaves, c.path) != "" {
+			continue
+		}
 		paths = append(paths, c.path)
 		i := slices.IndexFunc(leaves, func(l stream.Leaf) bool { return l.First() == c.path })
-		if i < 0 {
+		if i < 0 || c.isArray { // A formula that converts the field would make the records with an array bad.
 			continue
 		}
 		leaf := leaves[i]

@@ -345,3 +345,17 @@ func TestHistoriesOfAField(t *testing.T) {
 		})
 	}
 }
+
+func TestListedArrayVanishes(t *testing.T) {
+	const before = `{"ms":3,"wave":[1,2]}`
+	for after, want := range map[string]string{
+		`{"ms":3}`:               "Field wave[:], which the spec reads in source.fields[1], " + wasCommon,
+		`{"ms":3,"waves":[1,2]}`: "add waves[:] to fields",
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			f := newTraffic(t, asJSON+"fields: [ms, 'wave[:]']", "operations: max")
+			f.quiet(2*time.Minute, before)
+			f.alarm(want, after)
+		})
+	}
+}

@@ -19,7 +19,7 @@ var warningsFromRecords = []resultWarning{
 	{UnexpectedValues, "A record failed a condition in `source.expect`, and was counted all the same. Only the results that contain it carry the warning.", "`aggrun explain` shows the records. Fix the producer, and change the spec so that it reads these records as they are meant."},
 	{CounterCorrected, "A counter that should only grow has a negative `increase` or `rate`, as when a meter is replaced by one that reads less. Only that result carries the warning, or with `top` the whole ranking.", "If the meter was replaced, set `max_rate`, or add its serial number to `series`."},
 	{IntegersRounded, "A value that `sink.types` declares as `long` is 2^53 or more, where a double cannot hold every integer. Only that result carries the warning.", "Count in a larger unit, or subtract a constant first."},
-	{ValuesMissing, "A value does not fit its type in `sink.types`, or a list is too large for a record, so it was written as null. In this case, only that one result carries the warning.", "The problem `values-unfit` or `list-too-large` names the field. Change its type, round the value, or lower the limit of the list."},
+	{ValuesMissing, "A value does not fit its type in `sink.types`, or a list or an array is too large for a record, so it was written as null. In this case, only that one result carries the warning.", "The problem `values-unfit` or `list-too-large` names the field. Change its type, round the value, lower the limit of the list, or divide the arrays among several pipelines."},
 }
 
 var warningsFromStarts = []resultWarning{

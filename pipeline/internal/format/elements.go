@@ -27,7 +27,11 @@ func RulesOf(e *Elements) *stream.ArrayRules { return e.rules }
 
 // ElementsOf returns the destination of a column whose path has [*].
 func ElementsOf(c stream.Column) Elements {
-	return Elements{Dest: Dest{Path: c.Path, Form: c.Form, Slot: c.Slot}, rules: cmp.Or(c.Array, &stream.ArrayRules{})}
+	e := Elements{Dest: Dest{Path: c.Path, Form: c.Form, Slot: c.Slot}, rules: cmp.Or(c.Array, &stream.ArrayRules{})}
+	if e.rules.Elements == stream.EachElement { // Errors name the field as the spec does.
+		e.Path = strings.TrimSuffix(c.Path, stream.Every) + stream.Each
+	}
+	return e
 }
 
 // OfOne is the column in which one element is read.
@@ -89,7 +93,7 @@ func (t *Cursor) EndElements(e *Elements, from int) error {
 func (t *Cursor) StoreElements(e *Elements, row []byte) error {
 	length := len(row) / stream.NumberSize
 	if e.rules.Elements == stream.EachElement && length > stream.MaxElements {
-		return &FieldError{Path: strings.TrimSuffix(e.Path, stream.Every), Err: fmt.Errorf("the array has %s elements, but [:] "+
+		return &FieldError{Path: strings.TrimSuffix(e.Path, stream.Each), Err: fmt.Errorf("the array has %s elements, but [:] "+
 			"allows at most %s; use [*] or a range for this array, or add it to exclude_fields",
 			words.Number(length), words.Number(stream.MaxElements))}
 	}

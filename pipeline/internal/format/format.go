@@ -154,6 +154,8 @@ type Request struct {
 	Ignored func(object []byte)
 	// Mistyped is told of each value, other than null, that an optional column of numbers ignores. It may be nil.
 	Mistyped func(slot, row int, found Mistype)
+	// MistypedArray is the same for an optional column of elements, whose slot is in the texts. It is told once for a row.
+	MistypedArray func(slot, row int, found Mistype)
 }
 
 // Results says what an encoder writes.

@@ -4,7 +4,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// Mistype is what a record without a schema has in place of a number.
+// Mistype is what a record without a schema has in place of a number, or of an array of numbers.
 type Mistype uint8
 
 // The mistypes.
@@ -13,7 +13,8 @@ const (
 	QuotedNumber                // a string such as "21.5"
 	OtherString
 	Boolean
-	Structure // an object or an array
+	Structure   // an object or an array; in place of an array, also a number or a boolean
+	NumberArray // an array that begins with a number
 )
 
 // MistypeOf returns the mistype of a string.
@@ -29,5 +30,5 @@ func MistypeOf(text []byte) Mistype {
 
 // String names the type for messages.
 func (m Mistype) String() string {
-	return [...]string{"null", "a string", "a string", "a boolean", "an object or an array"}[m]
+	return [...]string{"null", "a string", "a string", "a boolean", "an object or an array", "an array"}[m]
 }

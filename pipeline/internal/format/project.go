@@ -2,6 +2,7 @@ package format
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
@@ -23,11 +24,16 @@ func Project(schema *Schema, name string, columns []stream.Column, listed []stri
 
 // WhyNoNumber returns why a field that a spec lists makes the records of a schema unusable, or "" if it does not.
 func WhyNoNumber(schema *Schema, name, path string) string {
-	info, ok, err := schema.Field(path)
+	column := path
+	array, e := stream.CutElements(path)
+	if e != stream.NoElements {
+		column = array + stream.Every
+	}
+	info, ok, err := schema.Field(column)
 	switch {
-	case schema.Aliased(path):
-	case err != nil && stream.HasEvery(path): // Otherwise it would matter whether an earlier schema has had the array.
-		return fmt.Sprintf("%s: %v", name, err)
+	case schema.Aliased(column):
+	case err != nil && stream.HasEvery(column): // Otherwise it would matter whether an earlier schema has had the array.
+		return fmt.Sprintf("%s: %s", name, strings.Replace(err.Error(), column, path, 1))
 	case err == nil && ok && !info.Forms.Has(stream.Number):
 		return fmt.Sprintf("field %s is %s in %s, not a number", path, info.Type, name)
 	}

@@ -18,6 +18,7 @@ import (
 type additions struct {
 	source          *Source
 	fields, exclude []string
+	booleans        bool
 	derive          []advice.Edit
 	names           map[string]bool // of the results that it adds
 }
@@ -30,7 +31,17 @@ const (
 
 // advise says what to write for some numbers, as far as the limits allow.
 func (c *Coverage) advise(places []*place) additions {
-	a := additions{source: c.source, names: map[string]bool{}}
+	a := c.noAdditions()
+	rest := c.adviseWhole(&a, places)
+	return c.adviseSingly(a, rest)
+}
+
+func (c *Coverage) noAdditions() additions {
+	return additions{source: c.source, names: map[string]bool{}}
+}
+
+// adviseSingly adds names, ranges, globs into objects and derived fields.
+func (c *Coverage) adviseSingly(a additions, places []*place) additions {
 	globs, room := c.globs(places), maxAdvised
 	for _, at := range places {
 		l := at.leaf
@@ -51,7 +62,7 @@ func (c *Coverage) advise(places []*place) additions {
 }
 
 // harms reports whether each way to name a number would lose other records: if they have an object
-// there, if some schemas have a single number in place of its array or record, or if some have a string there and others
+// there, if some schemas have an array in its place, or a single number in place of its array or record, or if some have a string there and others
 // a boolean, which number(x) does not take.
 func (c *Coverage) harms(at *place) bool {
 	if c.plain() {
@@ -63,7 +74,8 @@ func (c *Coverage) harms(at *place) bool {
 			return true
 		}
 	}
-	return at.has(stream.LeafString) && at.has(stream.LeafBoolean)
+	isArrayElsewhere := c.byName[at.leaf.Name()+"[]"] != nil
+	return isArrayElsewhere || at.has(stream.LeafString) && at.has(stream.LeafBoolean)
 }
 
 // listable reports whether fields can list a number without harm. It must not make records bad, and
@@ -166,6 +178,9 @@ func (a additions) edits() (all []advice.Edit) {
 			have = []string{"*"}
 		}
 		all = append(all, advice.Set(s.Path+".fields", slices.Concat(have, a.fields)))
+	}
+	if a.booleans {
+		all = append(all, advice.Set(s.Path+".booleans", true))
 	}
 	all = append(all, a.derive...)
 	if len(a.exclude) > 0 {

@@ -7,7 +7,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/aggrun/aggrun/functions"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -34,9 +33,19 @@ func splitArrays(all []selector) (values, arrays []selector) {
 	return values, arrays
 }
 
+// seriesOperation returns the name of the first operation that follows a counter or a gauge, or "".
+func (p *Plan) seriesOperation() string {
+	for _, fn := range p.Operations {
+		if fn.Kind.Carried() {
+			return fn.Name
+		}
+	}
+	return ""
+}
+
 // checkArrays refuses arrays in a plan whose operations follow series, since the series state has one sample of a field.
 func (p *Plan) checkArrays(s *Source) (errs spec.Errors) {
-	op := slices.IndexFunc(p.Operations, func(fn functions.Function) bool { return fn.Kind.Carried() })
+	op := p.seriesOperation()
 	last := -1
 	for _, sel := range s.arrays {
 		if sel.item == last { // A range has written the item out.
@@ -47,9 +56,9 @@ func (p *Plan) checkArrays(s *Source) (errs spec.Errors) {
 		item := s.Spec.Fields[sel.item]
 		array, _ := stream.CutElements(item)
 		switch {
-		case op >= 0:
+		case op != "":
 			errs = append(errs, p.Spec.Errorf(at, "%s selects whole arrays, but %s follows a single counter or gauge. Give "+
-				"a range, such as `%s` for the first eight elements", item, p.Operations[op].Name, array+stream.ExampleRange))
+				"a range, such as `%s` for the first eight elements", item, op, array+stream.ExampleRange))
 		case derives(s.Spec, array):
 			errs = append(errs, p.Spec.Errorf(at, "the derived field %s is a single value, so it has no elements to select", array))
 		}
@@ -133,11 +142,11 @@ func ListedArrays(p *Plan, source int) (fields []stream.Field) {
 }
 
 // MustBeNumbers returns the paths that a schema must not have with another type than a number: those of Plan.Listed,
-// and the elements of ListedArrays.
+// and those of ListedArrays, which end in [:] or [*] and stand for the elements.
 func MustBeNumbers(p *Plan, source int) []string {
 	paths := p.Listed(source)
 	for _, f := range ListedArrays(p, source) {
-		paths = append(paths, stream.ColumnPath(f))
+		paths = append(paths, f.Path)
 	}
 	return paths
 }
@@ -174,8 +183,8 @@ func (p *Plan) mayTakeArray(s *Source, f stream.Field) bool {
 
 var lastIndex = regexp.MustCompile(`\[([0-9]+)\]$`)
 
-// excludedElements returns the positions of an array that exclude_fields names, in ascending order.
-func (s *Source) excludedElements(array string) (positions []int) {
+// ExcludedElements returns the positions of an array that exclude_fields names, in ascending order.
+func ExcludedElements(s *Source, array string) (positions []int) {
 	for _, sel := range s.leave {
 		index := lastIndex.FindStringSubmatch(sel.text)
 		if index == nil {

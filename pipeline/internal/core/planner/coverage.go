@@ -71,6 +71,10 @@ func (p Opened) NewCoverage(source int) *Coverage {
 			}
 		}
 	}
+	for _, f := range ListedArrays(p.Plan, source) {
+		c.listed[s.leafName(stream.ColumnPath(f))] = true
+		c.names[s.result(stream.ArrayOf(f)+"[0]")] = true // as add notes an array
+	}
 	for _, n := range s.needs { // a number that where compares is a measurement like any other
 		if n.at != s.Spec.Path+".where" || n.form == stream.Boolean || n.form == stream.Text {
 			c.uses[s.leafName(n.path)] = true
@@ -167,24 +171,36 @@ func (c *Coverage) takenOf(schema Numbers) func(stream.Leaf) bool {
 	fields, _ := c.plan.Take(c.index, schema) // whoever reads records reports the error
 	taken := map[string]bool{}
 	for _, f := range fields {
-		taken[c.source.leafName(f.Path)] = true
+		taken[c.source.leafName(stream.ColumnPath(f))] = true
 	}
 	return func(l stream.Leaf) bool { return taken[l.Name()] || c.listed[l.Name()] }
 }
 
-// opens reports whether a leaf of plain JSON is aggregated. It asks what the decoder asks on its way.
+// opens reports whether a leaf of plain JSON is aggregated.
 func (c *Coverage) opens(l stream.Leaf) bool {
-	if c.listed[l.Name()] {
-		return true
-	}
-	if l.Kind != stream.LeafPlain || l.InArray() {
+	isPlain := l.Kind == stream.LeafPlain || l.Kind == stream.LeafBoolean && c.source.Spec.Booleans
+	return c.listed[l.Name()] || isPlain && c.globTakes(l)
+}
+
+// globTakes reports whether a glob or the default selection would take a plain number in the place of a leaf. It asks
+// what the decoder of plain JSON asks on its way.
+func (c *Coverage) globTakes(l stream.Leaf) bool {
+	array, isElement := FlatArray(l)
+	if _, key := mapOf(l); key != "" || l.InArray() && !isElement {
 		return false
+	}
+	if isElement {
+		l = array
 	}
 	for n := 1; n < len(l.Steps); n++ {
 		if _, inside := c.plan.Opens(c.index, stream.Leaf{Steps: l.Steps[:n]}.Name(), n > 1); !inside {
 			return false
 		}
 	}
-	number, _ := c.plan.Opens(c.index, l.Name(), len(l.Steps) > 1)
+	isInner := len(l.Steps) > 1
+	if isElement {
+		return slices.ContainsFunc(stream.Elementwises, func(e stream.Elementwise) bool { return OpensArray(c.plan, c.index, l.Name(), isInner, e) })
+	}
+	number, _ := c.plan.Opens(c.index, l.Name(), isInner)
 	return number
 }

@@ -14,6 +14,7 @@ import (
 type CutArray struct {
 	Name         string // as of a leaf, such as force[]
 	Length, Left int    // how many elements it has, and how many of them are left out
+	CanBeWhole   bool   // [:] could take it
 }
 
 // HasElementGlobs reports whether a glob in the fields of a source selects elements of arrays.
@@ -22,7 +23,7 @@ func HasElementGlobs(p Opened, source int) bool {
 }
 
 // CutArrays returns the arrays among the leaves of a record of which globs take only some elements. Whoever lists
-// elements by name has chosen them, so such arrays are not returned.
+// elements by name has chosen them, so such arrays are not returned, and neither are those that [:] or [*] takes.
 func CutArrays(p Opened, source int, schema Numbers, leaves []stream.Leaf) (cuts []CutArray) {
 	s := p.Sources[source]
 	taken := map[string][]string{} // paths by the name of their leaf
@@ -32,6 +33,12 @@ func CutArrays(p Opened, source int, schema Numbers, leaves []stream.Leaf) (cuts
 	}
 	for _, path := range p.Listed(source) {
 		delete(taken, s.leafName(path))
+	}
+	fields, _ := p.Take(source, schema) // Whoever reads records reports the error.
+	for _, f := range fields {
+		if f.Elements != stream.NoElements {
+			delete(taken, s.leafName(stream.ColumnPath(f)))
+		}
 	}
 	for _, l := range leaves {
 		paths := taken[l.Name()]
@@ -50,7 +57,7 @@ func CutArrays(p Opened, source int, schema Numbers, leaves []stream.Leaf) (cuts
 			}
 		}
 		if left > 0 {
-			cuts = append(cuts, CutArray{l.Name(), length, left})
+			cuts = append(cuts, CutArray{l.Name(), length, left, ArrayGlob(p, source, l) != ""})
 		}
 	}
 	return cuts

@@ -205,6 +205,9 @@ func (s *Source) selects(path string) bool {
 // takesAll reports whether the source has the default selection, which is all numbers at the top.
 func (s *Source) takesAll() bool { return len(s.Spec.Fields) == 0 }
 
+// SelectsUnlisted reports whether a source has a glob or the default selection.
+func SelectsUnlisted(s *Source) bool { return s.takesAll() || s.hasGlobs() }
+
 // hasGlobs reports whether an item of fields is a glob.
 func (s *Source) hasGlobs() bool {
 	return slices.ContainsFunc(slices.Concat(s.take, s.arrays), func(sel selector) bool { return sel.glob })

@@ -34,7 +34,11 @@ func (n fieldReference) inAggregate() bool { return strings.HasPrefix(n.at, "agg
 // indices returns the indices for a path that takes the place of n. Those that the user has written stay, and an
 // aggregate reads all elements of the next array.
 func (n fieldReference) indices() []string {
-	written := anyIndex.FindAllString(n.name, -1)
+	array, e := stream.CutElements(n.name)
+	written := anyIndex.FindAllString(array, -1)
+	if e != stream.NoElements {
+		written = append(written, n.name[len(array):])
+	}
 	if n.inAggregate() && !stream.HasEvery(n.name) {
 		return append(written, stream.Every)
 	}

@@ -88,7 +88,7 @@ func (l *Layout) addArray(f stream.Field) {
 		Path:     stream.ColumnPath(f),
 		Optional: !l.source.listsArray(array, f.Elements),
 		Booleans: l.source.Spec.Booleans,
-		Array:    &stream.ArrayRules{Elements: f.Elements, Excluded: l.source.excludedElements(array)},
+		Array:    &stream.ArrayRules{Elements: f.Elements, Excluded: ExcludedElements(l.source, array)},
 	}
 	addColumn := func(form stream.Form) int {
 		c.Form = form

@@ -16,7 +16,10 @@ import (
 
 // misfit returns the error of such a field. typ is its type, or its value in a sample.
 func (p *Plan) misfit(s *Source, n fieldReference, typ string, known []Schema) spec.Error {
-	wrong, more := s.misfit(n, typ, known, Open(p).slicerOf(s)), p.underAggregates(n, known)+globAdvice(n)
+	if array, e := stream.CutElements(n.name); n.listed && e != stream.NoElements {
+		return p.Spec.ErrorAt(n.at, n.offset, "%s needs an array of numbers, but %s", n.name, p.whyNoArray(array, typ, known))
+	}
+	wrong, more := p.describeMisfit(s, n, typ, known), p.underAggregates(n, known)+globAdvice(n)
 	if _, scalar, _ := describe(known, n.path, stream.Key); !scalar || !n.listed || !slices.Contains(s.Spec.Fields, n.name) || strings.Contains(typ, "enum ") {
 		return p.Spec.ErrorAt(n.at, n.offset, "%s%s", wrong, more)
 	}
@@ -26,13 +29,32 @@ func (p *Plan) misfit(s *Source, n fieldReference, typ string, known []Schema) s
 		"%s. To convert it, write %s (use epoch instead of number if the field holds times)%s", wrong, converted, more)
 }
 
+// whyNoArray says what the records have in place of an array that fields lists with [:] or [*], and what to write for
+// that. typ is what describe says about the elements.
+func (p *Plan) whyNoArray(array, typ string, known []Schema) string {
+	if single, isNumber, _ := describe(known, array, stream.Number); isNumber && single != Null {
+		return fmt.Sprintf("field %s is %s; write `%[1]s` instead", array, single)
+	}
+	if single, isScalar, _ := describe(known, array, stream.Key); isScalar && single != Null {
+		return fmt.Sprintf("field %s is %s", array, single)
+	}
+	if _, areScalars, _ := describe(known, array+stream.Every, stream.Key); areScalars {
+		return fmt.Sprintf("an element of %s is %s", array, typ)
+	}
+	whole, _, _ := describe(known, array, stream.Key)
+	if whole == Nested {
+		whole = "an object, or an array of other values"
+	}
+	return fmt.Sprintf("field %s is %s%s", array, whole, p.offers(array, known))
+}
+
 // first returns how an expression names a field, or its first element.
 func (s *Source) first(n fieldReference) string {
 	return s.reference(leafAt(strings.ReplaceAll(n.name, stream.Every, "[0]")))
 }
 
-// misfit describes such a field. slice knows what the source hashes.
-func (s *Source) misfit(n fieldReference, typ string, known []Schema, slice *slicer) string {
+// describeMisfit describes such a field.
+func (p *Plan) describeMisfit(s *Source, n fieldReference, typ string, known []Schema) string {
 	wrong := typ // a path that leads into a type without members
 	if !strings.HasPrefix(typ, "field ") {
 		wrong = fmt.Sprintf("field %s is %s, not %s", n.name, typ, want(n.form))
@@ -48,7 +70,7 @@ func (s *Source) misfit(n fieldReference, typ string, known []Schema, slice *sli
 			wrong, n.name)
 	}
 	if n.listed {
-		return wrong + offers(n.path, known) + spec.AsList(n.name)
+		return wrong + p.offers(n.path, known) + spec.AsList(n.name)
 	}
 	if _, fits, _ := describe(known, n.path+stream.Every, n.form); fits && n.inAggregate() {
 		return fmt.Sprintf("%s; write `%s[*]` for all its elements, or `%[2]s[0]` for the first", wrong, InExpression(s, n.name))
@@ -56,6 +78,7 @@ func (s *Source) misfit(n fieldReference, typ string, known []Schema, slice *sli
 	if path := throughArray(n, known); path != "" && !stream.IsInside(path, n.path) {
 		return wrong + s.hint(n, path)
 	}
+	slice := Open(p).slicerOf(s) // It knows what the source hashes.
 	isHashed := slices.Contains(slice.found.Basis, n.path) && strings.HasPrefix(n.at, s.Spec.Path+".")
 	for _, schema := range known {
 		for _, path := range schema.Known() {

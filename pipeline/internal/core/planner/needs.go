@@ -22,6 +22,9 @@ type Schema interface {
 // Null is the type that a sample describes where it has null or NaN.
 const Null = "null or NaN"
 
+// Nested is the type that a sample describes where it has no single value.
+const Nested = "an object or an array"
+
 // Misspelt reports whether an error of CheckFields, CheckNames or CheckKeys is about a name that no
 // schema has, and not only about types.
 func Misspelt(err error) bool {

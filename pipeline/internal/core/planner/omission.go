@@ -27,6 +27,7 @@ type Omission struct {
 	Concern Concern
 	Paths   []string
 	Write   advice.Advice // the settings that aggregate them, if there are any
+	HasEach bool          // Write adds an item with [:]
 	Within  string        // if some are in an array of objects: what within would be if each of these is a reading
 }
 
@@ -35,7 +36,9 @@ type Omission struct {
 func (c *Coverage) News() (all []Omission) {
 	for i, places := range slices.Backward(c.untold()) {
 		if len(places) > 0 && (c.told < maxTold || Concern(i) == Partial) {
-			o := Omission{Concern: Concern(i), Write: c.plan.Spec.Advise(c.advise(places).edits()...)}
+			added := c.advise(places)
+			o := Omission{Concern: Concern(i), Write: c.plan.Spec.Advise(added.edits()...)}
+			o.HasEach = slices.ContainsFunc(added.fields, func(item string) bool { return strings.HasSuffix(item, stream.Each) })
 			for _, at := range places {
 				o.Paths = append(o.Paths, at.leaf.Range())
 				o.Within = cmp.Or(o.Within, c.source.rowsAt(at.leaf))
@@ -76,7 +79,7 @@ func (c *Coverage) concern(at *place) Concern {
 	_, derived := s.find(path)
 	in, key := mapOf(l)
 	switch {
-	case at.taken:
+	case at.taken && !(c.isTakenWhole(l) && s.excludesWithin(path)):
 		return Partial
 	case derived, s.isLabel(l), s.excludesWithin(path), c.uses[l.Name()], c.plan.aggregated(s, path), key == stream.AnyKey && c.nests[in]:
 		return noConcern
@@ -103,9 +106,10 @@ func concernIf(holds bool, c Concern) Concern {
 }
 
 // reach reports whether a glob of fields matches a leaf itself, and whether one matches it or what it
-// is in. A glob that ends at an array stands for its elements. A source without fields has the glob *.
+// is in. A glob that ends at an array stands for its elements, and one with [:] or [*] matches only there. A source
+// without fields has the glob *.
 func (c *Coverage) reach(l stream.Leaf) (itself, reached bool) {
-	globs := c.source.take
+	globs := slices.Concat(c.source.take, c.source.arrays)
 	if c.source.takesAll() {
 		globs = []selector{{text: "*", glob: true}}
 	}
@@ -116,7 +120,7 @@ func (c *Coverage) reach(l stream.Leaf) (itself, reached bool) {
 		}
 		path, named := stream.Leaf{Steps: l.Steps[:n+1]}.First(), strings.Join(keys, ".")
 		itself = slices.ContainsFunc(globs, func(sel selector) bool {
-			if !sel.glob {
+			if !sel.glob || sel.elements != stream.NoElements && !step.Array {
 				return false
 			}
 			byPath, _ := sel.reaches(path)

@@ -19,7 +19,7 @@ func (p *Plan) Selection(source int, schemas ...Numbers) (sel Selection) {
 	}
 	for _, at := range c.news {
 		if c.concern(at) != noConcern {
-			sel.Left = append(sel.Left, c.advise([]*place{at}).fields...)
+			sel.Left = append(sel.Left, c.adviseSingly(c.noAdditions(), []*place{at}).fields...)
 		}
 	}
 	return Selection{Open(p).Taken(source, schemas...), once(sel.Left)}

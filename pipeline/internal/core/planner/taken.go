@@ -79,7 +79,7 @@ func (p *Plan) checkGlob(source *Source, at string, sel selector, known []Schema
 		}
 	}
 	if some, err := source.takesOne(sel, schemas); err != nil {
-		return p.Spec.Errorf(at, "%v", err), true
+		return p.Spec.Errorf(at, "%v%s", err, p.wholeGlobHint(sel)), true
 	} else if some || len(schemas) < len(known) || len(known) == 0 {
 		return e, false
 	}
@@ -87,6 +87,15 @@ func (p *Plan) checkGlob(source *Source, at string, sel selector, known []Schema
 		return p.Spec.Errorf(at, "no source topic has an array of numbers at %s", sel.text).About(mistake.EmptyGlob, sel.field().Path), true
 	}
 	return p.noNumber(source, at, sel.text, known, schemas), true
+}
+
+// wholeGlobHint offers "*[:]" in place of a glob with a range, such as "*[0:8]".
+func (p *Plan) wholeGlobHint(sel selector) string {
+	arrays := lastIndex.ReplaceAllString(sel.text, "")
+	if arrays == sel.text || element.MatchString(arrays) || sel.elements != stream.NoElements || p.seriesOperation() != "" {
+		return ""
+	}
+	return fmt.Sprintf(", or write `%q` for whole arrays", arrays+stream.Each)
 }
 
 // takesOne reports whether a glob takes a number of a schema, or an array if it ends in [:] or [*].
@@ -113,7 +122,7 @@ func (p *Plan) noNumber(source *Source, at, glob string, known []Schema, schemas
 		others = append(others, s.Offer(glob)...)
 	}
 	if len(others) > 0 {
-		return p.Spec.Errorf(at, "%s selects no field, because globs select only plain numeric fields%s", glob, instead(others))
+		return p.Spec.Errorf(at, "%s selects no field, because globs select only plain numeric fields%s", glob, instead(p.asWholeArrays(others)))
 	}
 	elements, first := asRange(glob)
 	if slices.ContainsFunc(schemas, func(s Numbers) bool { _, ok := s.Number(first); return ok }) {
@@ -121,7 +130,7 @@ func (p *Plan) noNumber(source *Source, at, glob string, known []Schema, schemas
 			glob, instead([]string{elements}))
 	}
 	const message = "no source topic has a number at %s%s"
-	if offered := offers(glob, known); offered != "" {
+	if offered := p.offers(glob, known); offered != "" {
 		return p.Spec.Errorf(at, message, glob, offered)
 	}
 	hint := source.suggest(fieldReference{name: strings.Trim(glob, "*?")}, known)
@@ -134,6 +143,9 @@ func instead(offers []string) string {
 	text := "; write `" + strings.Join(offers, ", ") + "` instead"
 	if strings.Contains(text, stream.ExampleRange) {
 		text += " (adjust the range to the length of the array)"
+	}
+	if i := slices.IndexFunc(offers, func(offer string) bool { return strings.HasSuffix(offer, stream.Each) }); i >= 0 {
+		text += fmt.Sprintf(" (or `%s[*]` if the elements are successive samples of one sensor)", strings.TrimSuffix(offers[i], stream.Each))
 	}
 	if strings.Contains(strings.Join(offers, ",")+",", "."+stream.AnyKey+",") || strings.Contains(text, "."+stream.AnyKey+".") {
 		text += " (replace KEY with a key of the map)"
@@ -172,7 +184,7 @@ func nearestPath(n fieldReference, known []Schema) string {
 }
 
 // offers says what to list instead of a record or an array, or of a path that leads wrongly into one.
-func offers(at string, known []Schema) string {
+func (p *Plan) offers(at string, known []Schema) string {
 	for end := len(at); end > 0; end = strings.LastIndexAny(at[:end], ".[") {
 		for _, s := range known {
 			if isFieldGlob(at[:end]) {
@@ -180,7 +192,7 @@ func offers(at string, known []Schema) string {
 			}
 			if schema, ok := s.(Numbers); ok {
 				if offers := schema.Offer(at[:end]); len(offers) > 0 {
-					return instead(offers)
+					return instead(p.asWholeArrays(offers))
 				}
 			}
 		}

@@ -113,7 +113,7 @@ var aliases = []struct {
 	{InputStraddles, WindowsUncertain, "a window of the first stage crosses a boundary, and counts on only one side of it"},
 	{InputBeginsLater, StartEstimated, "nothing says whether the first stage has skipped windows before its first result"},
 	{InputValuesMissing, ValuesMissing, "some fields of the first stage's results have no value"},
-	{ValuesUnfit, ValuesMissing, "a value does not fit its type in sink.types, or a list is too large"},
+	{ValuesUnfit, ValuesMissing, "a value does not fit its type in sink.types, or a list or an array is too large"},
 	{RowsUnexpected, UnexpectedValues, "some records of the result do not meet the conditions in expect"},
 	{IncreaseNegative, CounterCorrected, "a counter of the result has a negative increase"},
 	{LongRounded, IntegersRounded, "a value that is declared long is too large to be exact"},

@@ -19,14 +19,15 @@ import (
 // Decoder reads the wanted columns of JSON records. It remembers what records look
 // like, so only one goroutine may use it.
 type Decoder struct {
-	scanner  *scan.Scanner
-	fields   []field                                   // by index of the scanner's paths
-	within   string                                    // the path of the object in which names begin; "": the record
-	tell     func(body []byte)                         // Request.Ignored
-	mistyped func(slot, row int, found format.Mistype) // Request.Mistyped
-	around   bool                                      // Request.Around
-	bare     bareRule
-	rows     rows
+	scanner       *scan.Scanner
+	fields        []field                                   // by index of the scanner's paths
+	within        string                                    // the path of the object in which names begin; "": the record
+	tell          func(body []byte)                         // Request.Ignored
+	mistyped      func(slot, row int, found format.Mistype) // Request.Mistyped
+	mistypedArray func(slot, row int, found format.Mistype) // Request.MistypedArray
+	around        bool                                      // Request.Around
+	bare          bareRule
+	rows          rows
 }
 
 // field says where the value at a path goes.
@@ -68,6 +69,7 @@ func newDecoder(r format.Request) (*Decoder, error) {
 		within = ""
 	}
 	d := &Decoder{within: within, tell: r.Ignored, mistyped: r.Mistyped, around: r.Around && r.Within != "", bare: bareRuleOf(r)}
+	d.mistypedArray = r.MistypedArray
 	var paths []string
 	around := scan.Envelope{Within: within, Outer: map[int]bool{}, Absent: map[int]bool{}}
 	declared, undeclared := map[string]int{}, map[string]int{} // indexes in paths, by name
@@ -191,6 +193,9 @@ func (d *Decoder) record(t *format.Cursor, body []byte) error {
 		if f.joined && f.ignores(v, body) {
 			d.noteIgnored(f, v, body, t.Row)
 		}
+		for i := range f.every {
+			d.noteIgnoredElements(f, &f.every[i], v, body, t.Row)
+		}
 	}
 	return nil
 }
@@ -201,7 +206,9 @@ func (f *field) ignores(v *scan.Value, body []byte) bool {
 	case scan.Boolean:
 		return !f.booleans
 	case scan.Nest:
-		return !f.asArray || body[v.Start] != '['
+		isEmpty := firstInArray(body[v.Start:]) == ']'
+		isRead := slices.ContainsFunc(f.every, func(e elements) bool { return e.hadNumberOrNull })
+		return !f.asArray || !isEmpty && !isRead
 	}
 	return v.Kind == scan.Text
 }

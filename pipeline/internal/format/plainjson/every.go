@@ -1,6 +1,7 @@
 package plainjson
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -25,6 +26,10 @@ type elements struct {
 
 	// These say whether an optional column reads the array at a key of the record, and the one in an object.
 	atKey, inObject bool
+
+	// These describe the array of the latest record. Only warnings depend on them.
+	hadNumberOrNull bool
+	ignored         format.Mistype // of an element that an optional column has ignored; a quoted number comes first
 }
 
 // openArrays has the optional columns of arrays, and knows which further ones may join.
@@ -64,13 +69,19 @@ func (o openArrays) isNew(path string, inner bool) bool {
 	})
 }
 
+// selects reports whether an optional column reads the array in the place where a value was found.
+func (e *elements) selects(found *scan.Value) bool {
+	return found.Inner && e.inObject || !found.Inner && e.atKey
+}
+
 // every reads a column of the array that was found.
 func every(t *format.Cursor, e *elements, found *scan.Value, body []byte) error {
 	from := len(t.Out.Arena)
 	isArray := found.Kind == scan.Nest && body[found.Start] == '['
-	isSelected := found.Inner && e.inObject || !found.Inner && e.atKey
+	e.hadNumberOrNull = false
+	e.ignored = format.NoValue
 	switch optional := e.field.optional[0]; {
-	case found.Kind == scan.Missing, optional && (!isArray || !isSelected):
+	case found.Kind == scan.Missing, optional && (!isArray || !e.selects(found)):
 	case found.Kind != scan.Nest:
 		return &format.FieldError{Path: e.Path, Err: fmt.Errorf("%s is not an array", describe(found, body[found.Start:found.End]))}
 	case !isArray:
@@ -80,6 +91,7 @@ func every(t *format.Cursor, e *elements, found *scan.Value, body []byte) error 
 		if err != nil {
 			return err
 		}
+		e.hadNumberOrNull = hasNumberOrNull
 		if optional && !hasNumberOrNull {
 			t.Out.Arena = t.Out.Arena[:from]
 		}
@@ -102,6 +114,9 @@ func (e *elements) appendAll(t *format.Cursor, body []byte, start int) (hasNumbe
 		t.AppendElement(&e.Elements)
 		if _, isExcluded := slices.BinarySearch(format.RulesOf(&e.Elements).Excluded, position); isExcluded {
 			return nil // Whatever is there becomes a missing value.
+		}
+		if e.ignored != format.QuotedNumber && v.Kind > scan.Number && e.field.ignores(v, body) {
+			e.ignored = cmp.Or(mistypeOf(v, body), e.ignored)
 		}
 		return err
 	})

@@ -1,6 +1,7 @@
 package plainjson
 
 import (
+	"bytes"
 	"slices"
 	"strconv"
 	"strings"
@@ -85,12 +86,9 @@ func add(found *stream.Leaves, steps []stream.Step, n *scan.Node) {
 // noteIgnored is called with a value of an optional column that is not a number. If the value is a boolean or a string
 // that holds a number, its record is passed on the first, second, fourth, eighth... time.
 func (d *Decoder) noteIgnored(f *field, v *scan.Value, body []byte, row int) {
-	found := format.Structure
-	switch v.Kind {
-	case scan.Boolean:
-		found = format.Boolean
-	case scan.Text:
-		found = format.MistypeOf(body[v.Start:v.End])
+	found := mistypeOf(v, body)
+	if v.Kind == scan.Nest && strings.IndexByte("-0123456789", firstInArray(body[v.Start:])) >= 0 {
+		found = format.NumberArray
 	}
 	if d.mistyped != nil && (f.inner || !v.Inner) {
 		for i := range f.columns {
@@ -99,6 +97,48 @@ func (d *Decoder) noteIgnored(f *field, v *scan.Value, body []byte, row int) {
 			}
 		}
 	}
+	d.tellOf(f, found, body)
+}
+
+// noteIgnoredElements is noteIgnored for a column of elements. v is the value in the place of the array.
+func (d *Decoder) noteIgnoredElements(f *field, e *elements, v *scan.Value, body []byte, row int) {
+	isSingle := v.Kind <= scan.Number || v.Kind == scan.Boolean && e.field.booleans
+	isTakenSingly := isSingle && len(f.columns) > 0
+	if !e.field.optional[0] || e.Form != stream.Number || v.Kind == scan.Missing || isTakenSingly || !e.selects(v) {
+		return
+	}
+	found := e.ignored
+	switch {
+	case v.Kind == scan.Text && mistypeOf(v, body) != format.NoValue:
+		found = format.OtherString // Even a quoted number, since no setting makes it an element.
+	case v.Kind != scan.Text && (v.Kind != scan.Nest || body[v.Start] != '['):
+		found = format.Structure
+	}
+	if d.mistypedArray != nil && found != format.NoValue {
+		d.mistypedArray(e.Slot, row, found)
+	}
+	d.tellOf(f, found, body)
+}
+
+func mistypeOf(v *scan.Value, body []byte) format.Mistype {
+	switch v.Kind {
+	case scan.Boolean:
+		return format.Boolean
+	case scan.Text:
+		return format.MistypeOf(body[v.Start:v.End])
+	}
+	return format.Structure
+}
+
+// firstInArray returns the byte with which the contents of an array begin, or 0 if a valid value is not an array.
+func firstInArray(value []byte) byte {
+	if value[0] != '[' {
+		return 0
+	}
+	return bytes.TrimLeft(value[1:], " \t\r\n")[0]
+}
+
+func (d *Decoder) tellOf(f *field, found format.Mistype, body []byte) {
 	if d.tell != nil && (found == format.Boolean || found == format.QuotedNumber) {
 		if f.ignored++; f.ignored&(f.ignored-1) == 0 {
 			d.tell(body)

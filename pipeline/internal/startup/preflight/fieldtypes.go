@@ -8,6 +8,7 @@ import (
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/codec"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/aggrun/aggrun/pipeline/registry"
@@ -53,7 +54,8 @@ func (c *check) changedTypes(ctx context.Context, a *Topic) (found []finding.Fin
 	if len(current) == 0 && a.registered != nil {
 		current = []usedSchema{{Schema: a.registered, name: "the latest schema"}}
 	}
-	if !slices.ContainsFunc(current, usedSchema.hasNonNumbers) {
+	takesArrays := planner.HasArrays(planner.Open(c.plan).Sources[a.Source])
+	if !takesArrays && !slices.ContainsFunc(current, usedSchema.hasNonNumbers) {
 		return nil // This saves a request for each version of the subject.
 	}
 	versions, _ := c.schemas.Versions(ctx, a.Source, a.Name+"-value")

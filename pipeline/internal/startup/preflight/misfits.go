@@ -100,6 +100,7 @@ func (c *check) findCutArrays(ctx context.Context, all Topics) {
 			continue
 		}
 		var cuts []string
+		remedy := "Widen the range"
 		for _, a := range all.where(func(a *Topic) bool { return a.Source == i }) {
 			for _, used := range c.currentSchemasOf(ctx, a) {
 				inner, err := unwrapped(c, i, used.Schema)
@@ -108,12 +109,15 @@ func (c *check) findCutArrays(ctx context.Context, all Topics) {
 				}
 				for _, cut := range planner.CutArrays(plan, i, inner[0], inner[0].Leaves(used.body)) {
 					cuts = append(cuts, fmt.Sprintf("%d of %d in %s of topic %s", cut.Left, cut.Length, cut.Name, a.Name))
+					if cut.CanBeWhole {
+						remedy = "Write [:] in place of the range, or widen it,"
+					}
 				}
 			}
 		}
 		if len(cuts) > 0 {
 			f := finding.New(finding.NumbersNotAggregated, "Some arrays have more elements than the globs in fields select, so "+
-				"the results leave out %s. Widen the range if you need these elements too.", words.List(cuts, mostNamed))
+				"the results leave out %s. %s if you need these elements too.", words.List(cuts, mostNamed), remedy)
 			f.Severity = finding.Note
 			c.find(source.Path+".fields", f)
 		}

@@ -123,6 +123,8 @@ func ignoredSettings(plan planner.Opened) (found []finding.Finding) {
 			moot{s.Spec.Path + ".fields", bare, noOperations},
 			moot{s.Spec.Path + ".exclude_fields", bare, noOperations},
 			moot{s.Spec.Path + ".booleans", bare, noOperations},
+			moot{s.Spec.Path + ".booleans", !bare && !planner.SelectsUnlisted(s), "it applies only to globs and the default " +
+				"selection, and a boolean that fields lists by name is aggregated anyway"},
 			moot{s.Spec.Path + ".key", !s.ReadsKey(), "nothing reads $key"},
 			moot{s.Spec.Path + ".registry", !s.Spec.NeedsRegistry() && !s.ReadsKey(), "the format of the source " +
 				"needs no registry"})
