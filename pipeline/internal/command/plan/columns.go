@@ -113,28 +113,45 @@ func (v *version) addFromSchemas(to *planner.Layout, t *topic) error {
 // addWithoutSchema adds the fields with operations of a topic without a schema, and returns those that are globs. That
 // cannot be told from a path, because records can have a field such as temp[C].
 func (v *version) addWithoutSchema(to *planner.Layout, t *topic, other *version) (globs []string) {
-	plan := planner.Open(v.Plan)
-	var paths []string
-	switch source, isShared := other.sourceOf(t); {
-	case len(t.values) > 0:
-		paths = numbersIn(t.values, v.Spec.Sources[t.source].Within)
-	case isShared:
-		paths, globs = planner.Mentioned(plan, t.source, planner.Open(other.Plan), source)
-	default:
-		paths, globs = planner.Mentioned(plan, t.source, plan, t.source)
-	}
+	paths, patterns := v.unlisted(t, other, stream.NoElements)
 	var numbers []stream.Field
-	for _, path := range without(paths, nil) {
-		if planner.TakesUnlisted(plan, t.source, path) {
-			numbers = append(numbers, stream.Field{Path: path})
-		}
+	for _, path := range paths {
+		numbers = append(numbers, stream.Field{Path: path})
 	}
 	fields := v.Select(t.source, numbers, func(path string) (stream.Field, bool) { return stream.Field{Path: path}, true })
-	for _, glob := range globs {
-		fields = append(fields, stream.Field{Path: glob, Name: strings.TrimPrefix(glob, stream.Outer)})
+	for _, e := range stream.Elementwises {
+		arrays, more := v.unlisted(t, other, e)
+		patterns = append(patterns, more...)
+		for _, array := range arrays {
+			fields = append(fields, planner.JoiningArrays(v.Plan, t.source, array)...)
+		}
 	}
-	for _, f := range fields {
+	for _, f := range slices.Concat(fields, patterns) {
 		_ = to.Add(f) // names that are only mentioned can clash where those of records do not
 	}
+	for _, f := range patterns {
+		globs = append(globs, f.Path)
+	}
 	return globs
+}
+
+// unlisted returns what a topic without a schema has operations of although the spec does not list it: the paths of
+// single values, or of arrays that are aggregated in the way e. If it has no records, a field also stands for each glob.
+func (v *version) unlisted(t *topic, other *version, e stream.Elementwise) (paths []string, patterns []stream.Field) {
+	plan := planner.Open(v.Plan)
+	var globs []string
+	switch source, isShared := other.sourceOf(t); {
+	case e != stream.NoElements && !planner.HasArrays(plan.Sources[t.source]):
+	case len(t.values) > 0:
+		paths = numbersIn(t.values, v.Spec.Sources[t.source], e)
+	case isShared:
+		paths, globs = planner.Mentioned(plan, t.source, planner.Open(other.Plan), source, e)
+	default:
+		paths, globs = planner.Mentioned(plan, t.source, plan, t.source, e)
+	}
+	for _, glob := range globs {
+		patterns = append(patterns, stream.OfElements(stream.Field{Path: glob, Name: strings.TrimPrefix(glob, stream.Outer)}, e))
+	}
+	isLeftOut := func(path string) bool { return !planner.TakesUnlisted(plan, t.source, path, e) }
+	return slices.DeleteFunc(without(paths, nil), isLeftOut), patterns
 }

@@ -45,3 +45,34 @@ func TestSecondStageLosesFieldOfGlob(t *testing.T) {
 	f("fields: ['*temp*', '*hum*']", "fields: ['*hum*']", "max_temp", "no longer writes max_temp")
 	f("", "exclude_fields: ['temp[C]']", "max_temp_C", "no longer writes max_temp_C")
 }
+
+func TestChangesOfArraysAndBooleans(t *testing.T) {
+	f := func(code finding.Code, old, next, want string) {
+		t.Helper()
+		wantFinding(t, code, maximaOf(old), maximaOf(next), want)
+	}
+	const wide = "fields: ['*', '*[:]']"
+	f(finding.FieldRemoved, "", wide, "")
+	f(finding.FieldRemoved, wide, "", "no longer writes max_*_each.")
+	f(finding.FieldRemoved, wide, "fields: ['*', '*[*]']", "no longer writes max_*_each.")
+	f(finding.FieldRemoved, wide, "fields: ['*', '*[:]', 'accel*[*]']", "no longer writes max_accel*_each.")
+	f(finding.FieldRemoved, wide, "fields: ['*', '*[:]', 'wave[*]']", "no longer writes max_wave_each.")
+	f(finding.FieldRemoved, wide, "fields: ['*', '*[:]', 'wave[*]', 'wave[:]']", "")
+	f(finding.FieldRemoved, "fields: ['wave[:]']", "fields: ['*[:]']", "")
+	f(finding.FieldRemoved, "fields: ['*[:]']", "fields: ['wave[:]']", "")
+	f(finding.FieldRemoved, "fields: ['*[:]']", "fields: ['*[:]'], exclude_fields: wave", "no longer writes max_wave_each.")
+	f(finding.FieldRemoved, "fields: ['wave[0:2]']", "fields: ['wave[:]']", "no longer writes max_wave_0")
+	f(finding.FieldRemoved, wide, wide+", exclude_fields: ['wave[3]']", "")
+	f(finding.FieldRemoved, "", "booleans: true", "")
+	f(finding.FieldRemoved, "booleans: true", "", "no longer aggregates booleans")
+	f(finding.FieldRemoved, "fields: [a], booleans: true", "fields: [a]", "")
+	f(finding.ValuesChanged, wide, wide+", exclude_fields: ['wave[3]']", "from wave[:] without wave[3] instead of wave[:]")
+	f(finding.ValuesChanged, "fields: ['wave[*]']", "fields: ['*[*]']", "")
+}
+
+func TestSecondStageLosesArray(t *testing.T) {
+	for _, stage := range []string{"source: out, aggregates: {x: 'max(max_wave_each[0])'}", "source: {topics: out, fields: ['max_wave_each[:]']}, operations: max"} {
+		reader := testkit.Parsed(t, "pipelines: {q: {window: 1h, "+stage+"}}")
+		wantFinding(t, finding.FieldInUse, maximaOf("fields: [a, '*[:]']"), maximaOf("fields: [a]"), "no longer writes max_wave_each", reader)
+	}
+}

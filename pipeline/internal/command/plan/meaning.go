@@ -190,6 +190,9 @@ func (v *version) definition(c column) (path string, m meaning) {
 		if planner.Derivation(s, c.field.Path) != nil {
 			return s.Spec.Path + ".derive." + c.field.Path, v.inside(s, c.field.Path)
 		}
+		if c.field.Elements != stream.NoElements {
+			return arrayDefinition(s, c.field)
+		}
 		return s.Spec.Path + ".map", literal(c.field.Path)
 	}
 	i := slices.IndexFunc(p.Aggregates, func(a spec.Named) bool { return a.Name == c.name })
@@ -208,6 +211,21 @@ func (v *version) definition(c column) (path string, m meaning) {
 		calls[call.Key] = v.callMeaning(call)
 	}
 	return "aggregates." + c.name, meaningOf(tree, func(key string) meaning { return calls[key] })
+}
+
+// arrayDefinition is definition for a field with [:] or [*], whose results keep their names if an element is excluded.
+func arrayDefinition(s *planner.Source, f stream.Field) (path string, m meaning) {
+	array := stream.ArrayOf(f)
+	var excluded []string
+	for _, position := range planner.ExcludedElements(s, array) {
+		excluded = append(excluded, fmt.Sprintf("%s[%d]", array, position))
+	}
+	if len(excluded) == 0 {
+		return s.Spec.Path + ".fields", literal(f.Path)
+	}
+	m = literal(f.Path + " without " + strings.Join(excluded, ", "))
+	m.text = f.Path + " without " + list(excluded)
+	return s.Spec.Path + ".exclude_fields", m
 }
 
 func (v *version) callMeaning(c *expression.Call) meaning {

@@ -10,6 +10,7 @@ import (
 	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/pipeline/codec"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
 	"github.com/aggrun/aggrun/pipeline/internal/format/formats"
 	"github.com/aggrun/aggrun/pipeline/internal/startup/preflight"
@@ -113,7 +114,7 @@ func TestShapes(t *testing.T) {
 		tail.Records = append(tail.Records, &kgo.Record{Value: []byte(value)})
 	}
 	values := oneOfEachShape(spec.Source{Format: spec.FormatJSON}, tail)
-	if got := fmt.Sprint(len(values), numbersIn(values, "")); got != "5 [v0 v1]" {
+	if got := fmt.Sprint(len(values), numbersIn(values, spec.Source{}, stream.NoElements)); got != "5 [v0 v1]" {
 		t.Error(got)
 	}
 }

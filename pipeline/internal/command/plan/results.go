@@ -9,6 +9,7 @@ import (
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/codec"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
 )
@@ -42,6 +43,7 @@ func (c *change) checkResults(sinks []string) {
 		}
 	}
 	c.reportResults(gained)
+	c.checkBooleans()
 	c.checkValues(sinks, kept)
 }
 
@@ -94,6 +96,31 @@ func (c *change) reportResults(gained []string) {
 	}
 }
 
+// checkBooleans reports the results that come or go with the setting booleans, where no record or schema can name them.
+func (c *change) checkBooleans() {
+	for _, t := range c.next.topics {
+		source, isShared := c.base.sourceOf(t)
+		next := c.next.Spec.Sources[t.source]
+		hasOperations := len(c.base.Spec.Operations) > 0 && len(c.next.Spec.Operations) > 0
+		if !isShared || t.known() || !hasOperations || matchesBooleans(c.base, source) == matchesBooleans(c.next, t.source) {
+			continue
+		}
+		if matchesBooleans(c.next, t.source) {
+			c.detail("results", "+ those of any booleans in %s", t.name)
+			return
+		}
+		c.report(finding.New(finding.FieldRemoved, "Pipeline %s no longer aggregates booleans, unless fields lists them by "+
+			"name. Consumers of %s will no longer get their statistics.", c.name(), c.next.sinkOf(t)), next.Path+".booleans")
+		return
+	}
+}
+
+// matchesBooleans reports whether the setting booleans has an effect in a source.
+func matchesBooleans(v *version, source int) bool {
+	s := planner.Open(v.Plan).Sources[source]
+	return s.Spec.Booleans && planner.SelectsUnlisted(s)
+}
+
 func signed(gained, lost []string) string {
 	var parts []string
 	if len(gained) > 0 {
@@ -110,7 +137,21 @@ func (c *change) mayBeWrittenOut(lost column) bool {
 	if c.base == nil || !lost.isPattern() || !slices.Contains(c.next.Spec.Operations, lost.op) {
 		return false
 	}
-	return slices.ContainsFunc(without(c.next.Listed(c.nextSource(lost)), c.base.Listed(lost.source)), func(name string) bool { return stream.GlobMatches(lost.field.Path, name) })
+	added := without(c.next.listedAs(c.nextSource(lost), lost.field.Elements), c.base.listedAs(lost.source, lost.field.Elements))
+	return slices.ContainsFunc(added, func(name string) bool { return stream.GlobMatches(stream.ArrayOf(lost.field), name) })
+}
+
+// listedAs returns the single values that a source lists by name, or the arrays that it lists to be aggregated in the way e.
+func (v *version) listedAs(source int, e stream.Elementwise) (paths []string) {
+	if e == stream.NoElements {
+		return v.Listed(source)
+	}
+	for _, f := range planner.ListedArrays(v.Plan, source) {
+		if f.Elements == e {
+			paths = append(paths, stream.ArrayOf(f))
+		}
+	}
+	return paths
 }
 
 // nextSource returns the source of the next version that would have a lost column, or the last one if that is removed.
@@ -139,8 +180,10 @@ func (c *change) causeOf(lost column) string {
 	}
 	s := p.Sources[c.nextSource(lost)]
 	switch {
-	case s.Map[lost.field.Path] != "":
+	case s.Map[stream.ArrayOf(lost.field)] != "":
 		return s.Path + ".map"
+	case c.base != nil && c.base.Spec.Sources[lost.source].Booleans && !s.Booleans:
+		return s.Path + ".booleans"
 	case len(s.Fields) == 0:
 		return s.Path + ".exclude_fields"
 	}

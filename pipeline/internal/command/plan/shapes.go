@@ -3,6 +3,7 @@ package plan
 import (
 	"github.com/aggrun/aggrun/pipeline/codec"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format/formats"
 	"github.com/aggrun/aggrun/pipeline/internal/format/plainjson"
@@ -35,13 +36,17 @@ func oneOfEachShape(source spec.Source, tail *cluster.Tail) (values [][]byte) {
 	return values
 }
 
-// numbersIn returns the paths of the numbers in records of plain JSON.
-func numbersIn(values [][]byte, within string) (paths []string) {
+// numbersIn returns the paths of the numbers in records of plain JSON, or those of the arrays of numbers unless e is NoElements.
+func numbersIn(values [][]byte, source spec.Source, e stream.Elementwise) (paths []string) {
 	for _, value := range values {
 		for _, object := range objectsIn(value) {
-			for _, l := range codec.JSONLeaves(object, within) {
-				if l.Kind == stream.LeafPlain {
+			for _, l := range codec.JSONLeaves(object, source.Within) {
+				isNumber := l.Kind == stream.LeafPlain || l.Kind == stream.LeafBoolean && source.Booleans
+				switch array, isElement := planner.FlatArray(l); {
+				case isNumber && e == stream.NoElements && !l.InArray():
 					paths = append(paths, l.First())
+				case isNumber && e != stream.NoElements && isElement:
+					paths = append(paths, array.Name())
 				}
 			}
 		}

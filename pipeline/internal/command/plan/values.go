@@ -158,7 +158,7 @@ func differencesText(all []localrun.Difference) string {
 	var parts []string
 	for i, d := range all {
 		if i < examples {
-			d.Name += " " + shortened(d.Old) + " -> " + shortened(d.New)
+			d.Name += d.Element + " " + shortened(d.Old) + " -> " + shortened(d.New)
 		}
 		parts = append(parts, d.Name)
 	}

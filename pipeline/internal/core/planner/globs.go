@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
 // This file compares the fields that two versions of a source select, if nothing is known about its records. A glob
@@ -17,15 +19,29 @@ var wildcard = regexp.MustCompile(`\*+|\?|\\.|\[(?:\\.|[^]\\])+\]`)
 const unnamed = "\ue000"
 
 // Mentioned returns the paths and globs by which either of two versions of a source selects or renames fields. The
-// globs are only those whose fields have operations in p.
-func Mentioned(p Opened, source int, other Opened, otherSource int) (paths, globs []string) {
+// globs are only those whose fields have operations in p. Unless e is NoElements, both stand for arrays that are
+// aggregated in the way e, and lack the [:] or [*].
+func Mentioned(p Opened, source int, other Opened, otherSource int, e stream.Elementwise) (paths, globs []string) {
 	own := p.Sources[source]
+	items := func(s *Source) []selector {
+		if e == stream.NoElements {
+			return s.take
+		}
+		return s.arrays
+	}
 	for _, s := range []*Source{own, other.Sources[otherSource]} {
 		paths = append(paths, sortedKeys(s.Spec.Map)...)
-		for _, sel := range slices.Concat(s.leave, s.take) {
-			if sel.glob {
+		for _, sel := range slices.Concat(s.leave, items(s)) {
+			isElement := sel.elements == stream.NoElements && lastIndex.MatchString(sel.text)
+			if isElement && e != stream.NoElements { // Excluding wave[3] concerns wave[:].
+				sel.text = lastIndex.ReplaceAllString(sel.text, "")
+			}
+			switch {
+			case sel.glob:
 				globs = append(globs, sel.text)
-			} else {
+			case isElement && e == stream.NoElements && HasArrays(s) && !HasElementGlobs(p, source):
+				// It would be taken for a key that "*" matches.
+			default:
 				paths = append(paths, sel.text)
 			}
 		}
@@ -35,21 +51,26 @@ func Mentioned(p Opened, source int, other Opened, otherSource int) (paths, glob
 		losesSome := false
 		for _, example := range examplesOf(glob) {
 			if !slices.Contains(paths, example) { // A field that is mentioned by name is compared by itself.
-				takes := TakesUnlisted(p, source, example)
+				takes := TakesUnlisted(p, source, example, e)
 				takesSome = takesSome || takes
-				losesSome = losesSome || !takes && TakesUnlisted(other, otherSource, example)
+				losesSome = losesSome || !takes && TakesUnlisted(other, otherSource, example, e)
 			}
 		}
 		// If the source's own glob loses fields, the glob that excludes them stands for that loss.
-		isOwn := slices.ContainsFunc(own.take, func(sel selector) bool { return sel.text == glob })
+		isOwn := slices.ContainsFunc(items(own), func(sel selector) bool { return sel.text == glob && sel.elements == e })
 		return !takesSome || losesSome && !isOwn
 	}
 	return paths, slices.DeleteFunc(once(append(globs, "*")), lacks)
 }
 
-// TakesUnlisted reports whether a number at a path has operations although the source does not list it.
-func TakesUnlisted(p Opened, source int, path string) bool {
-	takes, _ := p.Opens(source, path, strings.Contains(path, "."))
+// TakesUnlisted reports whether a number at a path has operations although the source does not list it. Unless e is
+// NoElements, it asks about an array there.
+func TakesUnlisted(p Opened, source int, path string, e stream.Elementwise) bool {
+	isInner := strings.Contains(path, ".")
+	if e != stream.NoElements {
+		return OpensArray(p.Plan, source, path, isInner, e)
+	}
+	takes, _ := p.Opens(source, path, isInner)
 	return takes
 }
 

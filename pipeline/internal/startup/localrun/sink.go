@@ -31,7 +31,8 @@ type Result struct {
 	Start, End int64     // ns
 	Values     []float64 // by Sink.Names; NaN is null, a string, a list or an array
 
-	texts map[int]string // the strings, lists and arrays in JSON, by their indexes in Values
+	texts  map[int]string    // the strings and lists in JSON, by their indexes in Values
+	arrays map[int][]float64 // the results of [:], likewise
 }
 
 // id leaves out the sink and the pause that ends a session, so that versions which differ in these can be compared.
@@ -104,11 +105,12 @@ func mixed(plan *planner.Plan, batches []*stream.Batch) bool {
 func (s *Sink) add(r *stream.Result) {
 	values := append(make([]float64, 0, len(s.Names)), float64(r.Count))
 	texts := map[int]string{}
+	arrays := map[int][]float64{}
 	for source, fields := range s.fields {
 		end := len(values) + len(fields)*len(s.empty)
 		for i := range end - len(values) {
 			if array := stream.ArrayAt(r, source, i); array != nil {
-				texts[len(values)+i] = arrayText(array)
+				arrays[len(values)+i] = slices.Clone(array)
 			}
 		}
 		if source < len(r.Fields) {
@@ -128,7 +130,8 @@ func (s *Sink) add(r *stream.Result) {
 			texts[len(values)+i] = listText(r.Items(i))
 		}
 	}
-	s.Results = append(s.Results, Result{Key: r.Key, Start: r.Start, End: r.End, Values: append(values, r.Aggregates...), texts: texts})
+	values = append(values, r.Aggregates...)
+	s.Results = append(s.Results, Result{Key: r.Key, Start: r.Start, End: r.End, Values: values, texts: texts, arrays: arrays})
 }
 
 func listText(items []functions.Item) string {
@@ -140,14 +143,6 @@ func listText(items []functions.Item) string {
 		}
 	}
 	return "[" + strings.Join(texts, ", ") + "]"
-}
-
-func arrayText(values []float64) string {
-	items := make([]functions.Item, len(values))
-	for i, v := range values {
-		items[i].Number = v
-	}
-	return listText(items)
 }
 
 // numberText leaves out the last digits, which change if a formula is written in another order.
@@ -164,7 +159,7 @@ func (r Result) shown(i int) string { return cmp.Or(r.texts[i], numberText(r.Val
 // AlwaysNull returns the names that have no value in any result, if there are results.
 func (s *Sink) AlwaysNull() (names []string) {
 	for i, name := range s.Names {
-		hasValue := func(r Result) bool { return !math.IsNaN(r.Values[i]) || r.texts[i] != "" }
+		hasValue := func(r Result) bool { return !math.IsNaN(r.Values[i]) || r.texts[i] != "" || r.arrays[i] != nil }
 		if len(s.Results) > 0 && !slices.ContainsFunc(s.Results, hasValue) {
 			names = append(names, name)
 		}
@@ -190,7 +185,11 @@ func NullWarnings(plan *planner.Plan, hasValue map[string]bool, lead string) (fo
 		if planner.Derivation(source, f.Of.Path) != nil {
 			path = source.Spec.Path + ".derive." + f.Of.Path
 		}
-		warn("every statistic of "+f.Of.Name, path)
+		name := f.Of.Name
+		if f.Of.Elements != stream.NoElements {
+			name = f.Of.Path // The spec does not have the name wave_each.
+		}
+		warn("every statistic of "+name, path)
 	}
 	return found
 }
@@ -239,6 +238,7 @@ func hasElement(hasValue map[string]bool, array string) bool {
 // Difference is a name whose values differ between two versions of a sink.
 type Difference struct {
 	Name     string
+	Element  string // of an array, the first position that differs, such as [3]
 	Old, New string // its values in the first result in which they differ
 }
 
@@ -251,9 +251,12 @@ func (s *Sink) Differences(old *Sink) (all []Difference) {
 		if j < 0 {
 			continue
 		}
-		differs := func(p pair) bool { return !same(p.old.Values[j], p.new.Values[i]) || p.old.texts[j] != p.new.texts[i] }
-		if at := slices.IndexFunc(pairs, differs); at >= 0 {
-			all = append(all, Difference{name, pairs[at].old.shown(j), pairs[at].new.shown(i)})
+		for _, p := range pairs {
+			if d, differs := p.difference(j, i); differs {
+				d.Name = name
+				all = append(all, d)
+				break
+			}
 		}
 	}
 	return all
@@ -261,6 +264,27 @@ func (s *Sink) Differences(old *Sink) (all []Difference) {
 
 // pair has one result in two versions.
 type pair struct{ old, new Result }
+
+// difference compares the old value at one index with the new value at another.
+func (p pair) difference(oldAt, newAt int) (d Difference, differs bool) {
+	element := func(array []float64, i int) float64 {
+		if i >= len(array) {
+			return math.NaN()
+		}
+		return array[i]
+	}
+	before := p.old.arrays[oldAt]
+	after := p.new.arrays[newAt]
+	for i := range max(len(before), len(after)) {
+		if was, is := element(before, i), element(after, i); !same(was, is) {
+			return Difference{Element: fmt.Sprintf("[%d]", i), Old: numberText(was), New: numberText(is)}, true
+		}
+	}
+	if same(p.old.Values[oldAt], p.new.Values[newAt]) && p.old.texts[oldAt] == p.new.texts[newAt] {
+		return d, false
+	}
+	return Difference{Old: p.old.shown(oldAt), New: p.new.shown(newAt)}, true
+}
 
 func (s *Sink) pairs(old *Sink) (all []pair) {
 	before := map[stream.ResultID]Result{}

@@ -73,7 +73,7 @@ func TestDifferences(t *testing.T) {
 	values := []string{`{"x":0.1}`, `{"x":0.2}`, `{"x":0.4}`}
 	old := try(t, "", "aggregates: {a: max(x), b: sum(x) * 3, gone: min(x)}", values...).Sinks["a-aggregated"]
 	changed := try(t, "", "aggregates: {added: min(x), b: sum(x * 3), a: min(x)}", values...).Sinks["a-aggregated"]
-	if got := fmt.Sprint(changed.Differences(old)); got != "[{a 0.4 0.1}]" {
+	if got := fmt.Sprint(changed.Differences(old)); got != "[{a  0.4 0.1}]" {
 		t.Error(got)
 	}
 }
@@ -84,7 +84,7 @@ func TestDifferencesOfStringsAndLists(t *testing.T) {
 	const after = `aggregates: {a: last(s), b: "collect_list(1 - x, 2)", c: "collect_set(s, 2)", d: "collect_list(x / 3 * 3, 2)", e: first(s)}`
 	old := try(t, "", before, values...).Sinks["a-aggregated"]
 	changed := try(t, "", after, values...).Sinks["a-aggregated"]
-	const want = `[{a "on" "off"} {b [-0.9, -0.8] [0.9, 0.8]} {c ["off"] ["off", "on"]} {e ["on"] "on"}]`
+	const want = `[{a  "on" "off"} {b  [-0.9, -0.8] [0.9, 0.8]} {c  ["off"] ["off", "on"]} {e  ["on"] "on"}]`
 	if got := fmt.Sprint(changed.Differences(old)); got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
