@@ -76,10 +76,7 @@ func (p *proposal) writeAggregates(s *specwriter.Spec) {
 		s.Comment("The counters in the sample wrap around. Check the second argument of wrapping, " +
 			"which is the value at which a counter returns to 0.")
 	}
-	if len(p.aggregate) > 0 {
-		s.Comment("The elements of long arrays are aggregated together.")
-	}
-	if all := slices.Concat(p.increases, p.aggregate); len(all) > 0 {
-		s.SetMap("aggregates", all)
+	if len(p.increases) > 0 {
+		s.SetMap("aggregates", p.increases)
 	}
 }

@@ -3,7 +3,6 @@ package initspec
 // This file chooses the numbers to aggregate, and how the spec names them.
 
 import (
-	"fmt"
 	"regexp"
 	"slices"
 	"strconv"
@@ -14,22 +13,20 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// Limits of a first spec, which somebody has to read.
-const (
-	maxFields   = 200
-	maxElements = 16 // of an array whose elements are fields of their own
-)
+// maxFields limits the fields of a first spec, which somebody has to read.
+const maxFields = 200
 
 // operations are those of every proposal. Each has a value for a single sample.
 var operations = []string{"mean", "min", "max"}
 
 // selection is the choice of fields.
 type selection struct {
-	fields                     []string
-	listed                     []*column // of each of fields
-	renames, derive, aggregate [][2]string
-	results                    map[string]bool // the names of fields in results
-	omitted                    [omissions][]string
+	fields          []string
+	listed          []*column // of each of fields
+	renames, derive [][2]string
+	booleans        []string        // the paths of those that are left out
+	results         map[string]bool // the names of fields in results
+	omitted         [omissions][]string
 }
 
 // omission is a reason not to aggregate a number.
@@ -57,7 +54,11 @@ var omissionTexts = [omissions]string{
 func (p *proposal) chooseFields() {
 	p.results = map[string]bool{}
 	for _, c := range p.columns {
-		if c.role == moment || c.numbers+c.quoted == 0 || p.isOverhead(c.path[c.path.shared(p.within):]) {
+		if c.role == moment || p.isOverhead(c.path[c.path.shared(p.within):]) {
+			continue
+		}
+		if c.numbers+c.quoted == 0 {
+			p.noteBoolean(c)
 			continue
 		}
 		if !c.path.isBelow(p.readings) {
@@ -164,22 +165,33 @@ func (p *proposal) listByGlob(inner path) bool {
 	return true
 }
 
-// takeElements adds the elements of a short array one by one, and those of a long one together.
+// takeElements adds an array with a result for each position, unless it is too long for that.
 func (p *proposal) takeElements(c *column, inner path) {
-	free := c.length <= maxElements
-	for i := 0; free && i < c.length; i++ {
-		free = !p.results[resultName(fmt.Sprintf("%s[%d]", inner, i))]
+	way := stream.EachElement
+	if c.length > stream.MaxElements {
+		way = stream.AllElements
 	}
-	if free {
-		for i := range c.length {
-			p.results[resultName(fmt.Sprintf("%s[%d]", inner, i))] = true
-		}
-		p.fields = append(p.fields, fmt.Sprintf("%s[0:%d]", inner, c.length))
+	array := stream.Field{Path: inner.String(), Name: resultName(inner.String())}
+	usual := array.Name
+	for p.results[stream.OfElements(array, way).Name] {
+		array.Name += "_"
+	}
+	if array.Name != usual {
+		p.renames = append(p.renames, [2]string{array.Path, array.Name})
+	}
+	f := stream.OfElements(array, way)
+	p.fields = append(p.fields, f.Path)
+	p.results[f.Name] = true
+}
+
+// noteBoolean notes a column of booleans among the readings, so that a comment can say how to aggregate it.
+func (p *proposal) noteBoolean(c *column) {
+	if c.words > 0 || len(c.cells) == 0 || !c.path.isBelow(p.readings) {
 		return
 	}
-	name := p.newResult(shortened(resultName(inner.String())))
-	for _, op := range operations {
-		p.aggregate = append(p.aggregate, [2]string{op + "_" + name, op + "(" + c.path.expression(p.within) + "[*])"})
+	inner := c.path[len(p.within):]
+	if inner.nameable() && !inner[:len(inner)-1].needsWithin() && inner[len(inner)-1].arrays <= 1 {
+		p.booleans = append(p.booleans, inner.join(stream.Each))
 	}
 }
 

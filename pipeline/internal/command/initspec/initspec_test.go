@@ -211,12 +211,12 @@ func TestMistakesThatTheExportCauses(t *testing.T) {
 		t.Fatal(err)
 	}
 	p := guess(s, tabulate(s), 0)
-	p.aggregate = [][2]string{{strings.Repeat("a", spec.MaxTableName+1), "count()"}}
+	p.increases = [][2]string{{strings.Repeat("a", spec.MaxTableName+1), "count()"}}
 	if _, err := p.withExport("results"); err == nil || !strings.Contains(err.Error(), "has 64 bytes") {
 		t.Errorf("got %v, want an error about the long name", err)
 	}
 	p = guess(s, tabulate(s), 0)
-	p.aggregate = [][2]string{{"a", "unknown()"}}
+	p.increases = [][2]string{{"a", "unknown()"}}
 	if _, err := p.withExport("results"); err != nil {
 		t.Errorf("the export was blamed for a mistake that the checks report: %v", err)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/aggrun/aggrun/internal/files/specwriter"
 	"github.com/aggrun/aggrun/internal/report/advice"
 	"github.com/aggrun/aggrun/internal/report/words"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format/formats"
 	"github.com/aggrun/aggrun/spec"
@@ -131,6 +132,10 @@ func (p *proposal) writeFields(s *specwriter.Spec) {
 			s.Comment("These fields look like ids, codes or counters.")
 			s.SetList("exclude_fields", ids)
 		}
+		if len(p.booleans) > 0 {
+			s.Comment("To aggregate booleans too, as 0 and 1, uncomment the line below. The sample has %s.", few(p.booleans))
+			s.Offer("booleans", "true")
+		}
 		return
 	}
 	for why, names := range p.omitted {
@@ -138,8 +143,15 @@ func (p *proposal) writeFields(s *specwriter.Spec) {
 			s.Comment("These numeric fields are left out because %s: %s.", omissionTexts[why], few(names))
 		}
 	}
+	if len(p.booleans) > 0 {
+		s.Comment("These booleans are left out: %s. If fields lists one, the operation mean gives the share of records in which it is "+
+			"true. To have globs such as \"*\" select booleans, write `booleans: true`.", few(p.booleans))
+	}
 	if len(p.fields) > 0 {
 		s.Comment("The numeric fields to aggregate.")
+		if slices.ContainsFunc(p.fields, func(item string) bool { return strings.HasSuffix(item, stream.Each) }) {
+			s.Comment("With [:], each position of an array has its own result. %s", planner.WhenAll)
+		}
 		s.SetList("fields", p.fields)
 	}
 	writePairs(s, "derive", p.derive, "These fields are strings. The expressions convert them, and give a missing value "+
@@ -227,7 +239,7 @@ func (p *proposal) writeResults(s *specwriter.Spec) {
 		s.SetList("operations", operations)
 		s.Comment("Compute the statistics even if a window has only one value.")
 		s.Set("min_sample_size", "1")
-	} else if len(p.aggregate)+len(p.increases) == 0 {
+	} else if len(p.increases) == 0 {
 		writePairs(s, "aggregates", [][2]string{{rate, "count() / window_size()"}}, "No numeric field looks like a "+
 			"measurement, so records are only counted.")
 	}
