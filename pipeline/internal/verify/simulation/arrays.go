@@ -118,9 +118,9 @@ func (j *judge) compareArrays(r *stream.Result, want []stream.ArrayResult) {
 }
 
 // compareRemainingArrays is compareArrays for a window that may lack values. Each of its results is either null or right.
-func (j *judge) compareRemainingArrays(r *stream.Result, samples []sample) {
+func (j *judge) compareRemainingArrays(l *shardModel, r *stream.Result, samples []sample) {
 	own := slices.DeleteFunc(slices.Clone(samples), func(s sample) bool { return s.group != joined(r.Group) })
-	slices.SortFunc(own, sample.compare)
+	followedGroup{judge: j, l: l, samples: own}.sortSamples()
 	remaining := slices.DeleteFunc(slices.Clone(r.Arrays), func(a stream.ArrayResult) bool {
 		return arrayFields[a.Index/len(j.s.spec.Operations)].pooled && a.Values[0] != a.Values[0]
 	})

@@ -19,7 +19,10 @@ func TestMixesWithArrays(t *testing.T) {
 	seeds.Run(t, seeds.Kind{
 		Count: testsize.Rounds(18, 300),
 		Stored: []uint64{
+			632, 1467, // the mutants array-snapshot-order and array-blank-ignored
 			1102, 1470, // the judge expected a backlog to ignore a fast clock even if that had written all recent records
+			1603,       // after a loss of the offsets, the judge remembered windows of which top had left out all results
+			2997, 4683, // in windows that lack values, the judge did not order records of the same time by their series
 			1310, // the judge expected that a counter which drops samples can only lose wraps, and never gain any
 		},
 		Events: func(n int) []string {
@@ -39,7 +42,8 @@ func TestMixesWithArrays(t *testing.T) {
 					w.logf("fields %v, exclude_fields %v", src.Fields, src.ExcludeFields)
 				}
 			}
-			if w.script.judging.by == "" {
+			keepsLogs := !w.script.hasSnapshots() || !w.script.snapshots.expires
+			if w.script.judging.by == "" && keepsLogs {
 				w.playAndReread(run.Seed)
 			} else {
 				w.play()
@@ -120,6 +124,11 @@ func drawArrayChange(seed uint64) *script {
 	s := drawExpiredChange(seed)
 	s.snapshots.expires = d.chance(60)
 	*s.next = s.spec
+	for _, src := range s.sources {
+		if turns := s.lives[0].turns; turns != nil && d.chance(50) { // The new spec then finds arrays with accumulators.
+			s.addBurst(d, src, int(src.high(turns[0].at-d.between(sec, 4*sec))))
+		}
+	}
 	s.drawArrays(d)
 	changed := pick(d, &s.spec, s.next)
 	switch d.IntN(4) {
@@ -149,8 +158,8 @@ func withOneMore(d dice, operations []string) []string {
 func (s *script) drawArrays(d dice) {
 	s.hasArrays = true
 	for _, src := range s.sources {
-		if d.chance(40) {
-			s.addBurst(d, src)
+		if n := len(src.entries); d.chance(40) && n > 1 {
+			s.addBurst(d, src, 1+d.IntN(n-1))
 		}
 		writeArrays(d, src)
 	}
@@ -231,12 +240,12 @@ func someElements(d dice, usualLength, nulls int) []float64 {
 	return elements
 }
 
-// addBurst follows a record with so many of the same group and about the same time that their arrays get accumulators.
-func (s *script) addBurst(d dice, src *source) {
-	if len(src.entries) < 2 {
+// addBurst inserts so many records at an offset that their arrays get accumulators. They have the group of the record before
+// them, and about its time.
+func (s *script) addBurst(d dice, src *source, offset int) {
+	if offset == 0 || offset == len(src.entries) {
 		return
 	}
-	offset := 1 + d.IntN(len(src.entries)-1)
 	original := src.entries[offset-1]
 	if original.what != record || original.schema >= firstUnknown {
 		return

@@ -108,7 +108,7 @@ func (j *judge) decideWithoutValues(l *shardModel, w *window, results []stream.R
 		if r.Count != counts[group] {
 			j.violate("V2: %s: window %s, group %s has count %d, should be %d", l.sink, j.w.clockTime(w.start), r.Key, r.Count, counts[group])
 		}
-		j.compareRemainingArrays(&r, w.samples)
+		j.compareRemainingArrays(l, &r, w.samples)
 		delete(counts, group)
 	}
 	if len(results) == 0 && len(counts) > 0 {

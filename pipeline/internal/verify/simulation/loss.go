@@ -111,12 +111,10 @@ func (j *judge) lose() {
 }
 
 // forgetPlacements is for a shard with neither offsets nor results. It starts as a new pipeline, so it makes no difference
-// in which open windows an earlier spec had its records.
+// in which windows an earlier spec had its records. If any of them were final, having or top has left out all their results.
 func (j *judge) forgetPlacements(l *shardModel) {
 	for _, r := range j.received(l, span{none, never}) {
-		if !j.placements[r.entry].written {
-			delete(j.placements, r.entry)
-		}
+		delete(j.placements, r.entry)
 	}
 }
 
