@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/aggrun/aggrun/internal/tools/testsize"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/simulation/seeds"
@@ -240,6 +241,9 @@ func someElements(d dice, usualLength, nulls int) []float64 {
 	return elements
 }
 
+// burstSpread bounds how much later the event times in a burst are than that of the record before it.
+const burstSpread = 20 * time.Millisecond
+
 // addBurst inserts so many records at an offset that their arrays get accumulators. They have the group of the record before
 // them, and about its time.
 func (s *script) addBurst(d dice, src *source, offset int) {
@@ -257,7 +261,7 @@ func (s *script) addBurst(d dice, src *source, offset int) {
 		*e = original
 		e.at += pause * int64(i) / int64(len(burst))
 		e.n = 0 // It is no duplicate.
-		s.setTime(src, e, e.time+d.between(0, 20)*ms)
+		s.setTime(src, e, e.time+d.between(0, burstSpread.Milliseconds())*ms)
 	}
 	src.entries = slices.Insert(src.entries, offset, burst...)
 	shifted := func(o int64) int64 {

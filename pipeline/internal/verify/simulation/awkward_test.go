@@ -49,6 +49,7 @@ func newRechunkingWithArrays(seed uint64) *rechunking {
 	s := r.script
 	d := newDice(seed, 162)
 	s.drawArrays(d)
+	s.spec.Window.Grace += burstSpread // No record of an input may be late.
 	operations := slices.DeleteFunc(functions.Operations(), follows)
 	s.spec.Operations = some(d, 1+d.IntN(6), operations)
 	if d.chance(75) {

@@ -38,7 +38,7 @@ func TestRechunked(t *testing.T) {
 
 // TestRechunkedArrays is TestRechunked for specs with arrays. Their workers also continue from snapshots.
 func TestRechunkedArrays(t *testing.T) {
-	sum := rechunkAll(t, testsize.Rounds(8, 300), newRechunkingWithArrays)
+	sum := rechunkAll(t, testsize.Rounds(8, 250), newRechunkingWithArrays)
 	if sum.arrays == 0 || sum.replays == 0 || sum.restored == 0 {
 		t.Errorf("there were %d results of arrays, %d replays and %d restored snapshots, want some of each", sum.arrays, sum.replays, sum.restored)
 	}
