@@ -70,7 +70,7 @@ func watchDemo(t *testing.T, flags ...string) outcome {
 	address := regexp.MustCompile(`Open (http://\S+)`)
 	var page string
 	clean := func() bool {
-		for _, topic := range []string{"telemetry.dome", "telemetry.mount", "telemetry.weather"} {
+		for _, topic := range []string{"telemetry.bearing", "telemetry.dome", "telemetry.mount", "telemetry.weather"} {
 			if !strings.Contains(stdout.String(), topic) {
 				return false
 			}

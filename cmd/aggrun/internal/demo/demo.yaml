@@ -1,5 +1,6 @@
 pipelines:
   observatory:
-    source: {topics: "telemetry.*", time: time}
+    source: {topics: "telemetry.*", time: time,
+             fields: ["*", "*[:]"], booleans: true}
     window: 1s
     operations: [mean, min, max]

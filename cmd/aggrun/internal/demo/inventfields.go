@@ -5,6 +5,7 @@ import (
 	"maps"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -89,11 +90,18 @@ func fieldsOf(p *pipeline.Plan, source int) (fields []example.Field) {
 		r := slices.IndexFunc(ranks, func(r ranked) bool { return r.form == form && r.group == group })
 		rank[path] = max(rank[path], r)
 	}
-	for _, path := range slices.Concat(p.Listed(source), pathsOf(src.Fields)) {
+	numbers, booleans := pathsOf(p, source)
+	numbers = append(numbers, p.Listed(source)...)
+	for _, path := range numbers {
 		want(path, pipeline.Number)
 	}
+	for _, path := range booleans {
+		want(path, pipeline.Boolean)
+	}
 	for path := range src.Map {
-		want(path, pipeline.Key)
+		if !slices.Contains(numbers, path+lastElement) {
+			want(path, pipeline.Key)
+		}
 	}
 	for _, n := range p.Named(source) {
 		if !n.Shared || owner(p, n.Path) == source {
@@ -113,26 +121,57 @@ func fieldsOf(p *pipeline.Plan, source int) (fields []example.Field) {
 	return fields
 }
 
-// pathsOf returns a path that each glob of a list matches. Every topic has what one star takes.
-func pathsOf(fields []string) (paths []string) {
-	for _, glob := range fields {
-		if glob == "*" {
+// lastElement follows the path of an invented array, and so gives it six elements.
+const lastElement = "[5]"
+
+// pathsOf returns a path that each item in the fields of a source matches. With source.booleans, each glob with a star
+// also gets a boolean. Every topic already has the numbers that one star takes.
+func pathsOf(p *pipeline.Plan, source int) (numbers, booleans []string) {
+	src := p.Spec.Sources[source]
+	own := "" // It keeps the names of several sources apart.
+	if len(p.Spec.Sources) > 1 {
+		own = strconv.Itoa(source)
+	}
+	items := src.Fields
+	if len(items) == 0 {
+		items = []string{"*"}
+	}
+	for _, item := range items {
+		if array := arrayItem.FindStringSubmatch(item); array != nil {
+			numbers = append(numbers, matching(array[1], "wave"+own)+lastElement)
 			continue
 		}
-		names := strings.Split(wildcard.ReplaceAllStringFunc(glob, character), ".")
-		for i, name := range names {
-			if strings.HasPrefix(name, "0") {
-				names[i] = "x" + name[1:]
-			}
+		if item != "*" {
+			numbers = append(numbers, matching(item, "0"))
 		}
-		paths = append(paths, strings.Join(names, "."))
+		if src.Booleans && strings.Contains(item, "*") {
+			booleans = append(booleans, matching(item, "flag"+own))
+		}
 	}
-	return paths
+	return numbers, booleans
+}
+
+// matching returns a path that a glob matches, with a word in the place of its stars.
+func matching(glob, word string) string {
+	filled := wildcard.ReplaceAllStringFunc(glob, func(found string) string {
+		if found[0] == '*' {
+			return word
+		}
+		return character(found)
+	})
+	names := strings.Split(filled, ".")
+	for i, name := range names {
+		if strings.HasPrefix(name, "0") {
+			names[i] = "x" + name[1:]
+		}
+	}
+	return strings.Join(names, ".")
 }
 
 var (
-	wildcard = regexp.MustCompile(`\*+|\?|\[[^\]]*\]`)
-	index    = regexp.MustCompile(`^\[([0-9]*)(:[0-9]+)?\]$`) // of an element, or a range
+	arrayItem = regexp.MustCompile(`^(.+)\[[:*]\]$`)
+	wildcard  = regexp.MustCompile(`\*+|\?|\[[^\]]*\]`)
+	index     = regexp.MustCompile(`^\[([0-9]*)(:[0-9]+)?\]$`) // of an element, or a range
 )
 
 // character replaces a wildcard by a character that it stands for, and a range by its first element.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/aggrun/aggrun/cmd/aggrun/internal/example"
 	"github.com/aggrun/aggrun/pipeline"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -54,4 +55,31 @@ func TestInventFields(t *testing.T) {
 	if !slices.Equal(got, want) {
 		t.Errorf("got  %q\nwant %q", got, want)
 	}
+}
+
+func TestInventArraysAndBooleans(t *testing.T) {
+	f := func(source spec.Source, want ...string) {
+		t.Helper()
+		source.Path = "source"
+		source.Topics = []string{"a"}
+		plan, err := pipeline.Compile(spec.Pipeline{
+			Name: "p", Sources: []spec.Source{source}, Window: spec.Window{Size: 1e9, Advance: 1e9},
+			Operations: []string{"mean"}, Sink: spec.Sink{Topic: "out"},
+		}, pipeline.Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		var got []string
+		for _, field := range inventFields([]*pipeline.Plan{plan}, source.Topics)[0].Fields {
+			got = append(got, field.Path+map[example.Kind]string{example.Flag: " boolean"}[field.Kind])
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("%q: got %q, want %q", source.Fields, got, want)
+		}
+	}
+	f(spec.Source{Fields: []string{"*", "*[:]", "accel*[*]", "m1.force[:]"}}, "accelwave[5]", "m1.force[5]", "wave[5]")
+	f(spec.Source{Fields: []string{"**", "**[:]"}}, "wave[5]", "x")
+	f(spec.Source{Fields: []string{"f[:]"}, Map: map[string]string{"f": "force"}}, "f[5]")
+	f(spec.Source{Booleans: true}, "flag boolean")
+	f(spec.Source{Fields: []string{"door_*", "speed"}, Booleans: true}, "door_0", "door_flag boolean", "speed")
 }

@@ -24,10 +24,17 @@ func Spec(format spec.Format) string {
 	return ownSpec
 }
 
-// observatory returns the topics that the demo's own spec reads. The dome follows the azimuth of the mount.
+// observatory returns the topics that the demo's own spec reads. The dome follows the azimuth of the mount. The
+// bearing has the load on each of its pads, and the page opens with that heat map because the topic's name comes first.
 func observatory(format spec.Format) []example.Topic {
 	plain := format == spec.FormatJSON
+	wind := example.Sensor{Unit: "m/s", Mean: 7, Swing: 2.5, Noise: 1.2}
+	gusts := wind
+	gusts.Unit = ""
 	return []example.Topic{
+		{Name: "telemetry.bearing", Plain: plain, Fields: []example.Field{
+			{Path: "load" + lastElement, Sensor: example.Sensor{Unit: "kN", Mean: 48, Swing: 6, Noise: 1}},
+		}},
 		{Name: "telemetry.dome", Plain: plain, Fields: []example.Field{
 			{Path: "fan_speed", Sensor: example.Sensor{Unit: "rpm", Mean: 900, Swing: 60, Noise: 25}},
 			{Path: "azimuth", Sensor: example.Sensor{Unit: "deg", Mean: 135, Swing: 4, Noise: 0.2}},
@@ -37,14 +44,15 @@ func observatory(format spec.Format) []example.Topic {
 			{Path: "elevation", Sensor: example.Sensor{Unit: "deg", Mean: 58, Swing: 2, Noise: 0.05}},
 		}},
 		{Name: "telemetry.weather", Plain: plain, Fields: []example.Field{
-			{Path: "wind_speed", Sensor: example.Sensor{Unit: "m/s", Mean: 7, Swing: 2.5, Noise: 1.2}},
+			{Path: "wind_speed", Sensor: wind},
 			{Path: "temperature", Sensor: example.Sensor{Unit: "deg_C", Mean: 11, Swing: 0.3, Noise: 0.1}},
 			{Path: "humidity", Sensor: example.Sensor{Unit: "%", Mean: 34, Swing: 1.5, Noise: 0.6}},
+			{Path: "windy", Kind: example.Flag, Sensor: gusts},
 		}},
 	}
 }
 
-const introduction = `The demo writes telemetry at %v Hz to three topics on an embedded broker.
+const introduction = `The demo writes telemetry at %v Hz to four topics on an embedded broker.
 This spec summarises every number in them, without listing topics or fields:
 
   %s

@@ -21,8 +21,9 @@ func LiveFields(out io.Writer, env func(string) (string, bool), plan *pipeline.P
 }
 
 const (
-	fieldLayout   = "%-17s  %-11s  %s%8s%8s%8s%7s" // The third column has a curve on a screen, and otherwise the time.
-	besidesCurves = 17 + 2 + 11 + 2 + 3*8 + 7      // the width of the other columns
+	fieldLayout   = "%-17s  %-11s  %s%24s%7s" // The third column has a curve on a screen, and otherwise the time.
+	figuresLayout = "%8s%8s%8s"               // the fourth column, unless it has an array
+	besidesCurves = 17 + 2 + 11 + 2 + 3*8 + 7 // the width of the other columns
 )
 
 // fields shows a line for each field of each topic.
@@ -40,8 +41,14 @@ func (f *fields) Write(r *results.Record) error {
 			continue
 		}
 		c.add(r)
-		if _, err := fmt.Fprintln(f.w, c.fieldLine(r.Middle().Format("15:04:05.0"))); err != nil {
-			return err
+		lines := []*curve{c}
+		if c.elements != nil { // A pipe gets all of an array.
+			lines = c.byElement(r)
+		}
+		for _, line := range lines {
+			if _, err := fmt.Fprintln(f.w, line.fieldLine(r.Middle().Format("15:04:05.0"))); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
@@ -73,8 +80,7 @@ func (f *fields) draw(width, height int) []string {
 	for _, c := range f.screen.lines[:min(len(f.screen.lines), height)] {
 		line := cutTo(c.fieldLine(""), width)
 		if room > 0 {
-			recent := c.past[max(0, len(c.past)-room):]
-			line = c.fieldLine(f.screen.paint(fit(sparks(recent), room)))
+			line = c.fieldLine(f.screen.paint(c.recentSparks(room)))
 		}
 		lines = append(lines, line)
 	}
@@ -82,11 +88,15 @@ func (f *fields) draw(width, height int) []string {
 }
 
 func fieldHeading(third string) string {
-	return fmt.Sprintf(fieldLayout, "TOPIC", "FIELD", third, "MEAN", "MIN", "MAX", "COUNT")
+	return fmt.Sprintf(fieldLayout, "TOPIC", "FIELD", third, fmt.Sprintf(figuresLayout, "MEAN", "MIN", "MAX"), "COUNT")
 }
 
 // fieldLine returns the line of a curve's newest result, with a given text in the third column.
 func (c *curve) fieldLine(third string) string {
 	mean := c.past[len(c.past)-1]
-	return fmt.Sprintf(fieldLayout, c.of.Name(), c.measure.Name, third, short(mean, 2), short(c.low, 2), short(c.high, 2), short(c.count, 0))
+	figures := fmt.Sprintf(figuresLayout, short(mean, 2), short(c.low, 2), short(c.high, 2))
+	if c.elements != nil {
+		figures = c.arrayText(len(figures) - 1)
+	}
+	return fmt.Sprintf(fieldLayout, c.of.Name(), c.measure.Name, third, figures, short(c.count, 0))
 }

@@ -36,7 +36,8 @@ type curve struct {
 	name        string
 	measure     results.Measure
 	past        []float64
-	text        string // the newest result in quotes, if it is a string
+	text        string    // the newest result in quotes, if it is a string
+	elements    []float64 // the newest result, if it is an array of numbers
 	low, high   float64
 	count, size float64 // records and seconds of the newest window
 }
@@ -95,6 +96,7 @@ func (c *curve) add(r *results.Record) {
 	if text, ok := r.Text(c.measure.Mid); ok {
 		c.text = strconv.Quote(text)
 	}
+	c.elements = elementsOf(r, c.measure.Mid)
 	c.past = append(c.past, r.Number(c.measure.Mid))
 	c.past = c.past[max(0, len(c.past)-pastKept):]
 }
@@ -177,12 +179,14 @@ func (v *screen) draw(width, height int) (lines []string) {
 	for _, c := range v.lines[:min(len(v.lines), height)] {
 		line := fit(c.name, names)
 		if room >= 8 {
-			line += "  " + v.paint(fit(sparks(c.past[max(0, len(c.past)-room):]), room))
+			line += "  " + v.paint(c.recentSparks(room))
 		}
 		places := c.places()
 		figures := fmt.Sprintf("%10s%10s%10s", short(c.past[len(c.past)-1], places), short(c.low, places), short(c.high, places))
 		if c.text != "" {
 			figures = "  " + fit(c.text, 28)
+		} else if c.elements != nil {
+			figures = "  " + fit(c.arrayText(28), 28)
 		}
 		line += fmt.Sprintf("%s%10.0f", figures, c.count)
 		if room < 8 {

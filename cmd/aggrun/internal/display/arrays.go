@@ -1,0 +1,56 @@
+package display
+
+import (
+	"encoding/json"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/aggrun/aggrun/internal/report/words"
+	"github.com/aggrun/aggrun/pipeline/results"
+)
+
+// This file shows the results of [:] in the displays that have a line for each curve.
+
+// elementsOf returns the array of numbers that a result has in a column, or nil.
+func elementsOf(r *results.Record, column string) []float64 {
+	i := slices.Index(r.Names, column)
+	if i < 0 {
+		return nil
+	}
+	nested, _ := r.Values[i].(json.RawMessage)
+	elements, _ := words.Elements(nested)
+	return elements
+}
+
+// arrayText abbreviates the newest array of a curve.
+func (c *curve) arrayText(width int) string {
+	return words.Array(c.elements, width, func(x float64) string { return fmt.Sprintf("%.4g", x) })
+}
+
+// byElement returns a curve for each element of a result's array. c has had that result added.
+func (c *curve) byElement(r *results.Record) (all []*curve) {
+	at := func(elements []float64, i int) float64 {
+		if i < len(elements) {
+			return elements[i]
+		}
+		return math.NaN()
+	}
+	lows := elementsOf(r, c.measure.Low)
+	highs := elementsOf(r, c.measure.High)
+	for i, x := range c.elements {
+		one := &curve{of: c.of, past: []float64{x}, low: at(lows, i), high: at(highs, i), count: c.count}
+		one.measure.Name = fmt.Sprintf("%s[%d]", strings.TrimSuffix(c.measure.Name, "_each"), i)
+		all = append(all, one)
+	}
+	return all
+}
+
+// recentSparks draws the last values of a curve in some room. For an array, it draws the newest elements instead.
+func (c *curve) recentSparks(room int) string {
+	if c.elements != nil {
+		return fit(sparks(c.elements), room)
+	}
+	return fit(sparks(c.past[max(0, len(c.past)-room):]), room)
+}

@@ -1,0 +1,39 @@
+package display
+
+import (
+	"bytes"
+	"encoding/json"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/results"
+)
+
+func TestArraysInLiveDisplays(t *testing.T) {
+	r := results.Record{Topic: "telemetry.bearing-aggregated", Key: "telemetry.bearing", Units: make([]string, 6)}
+	r.Names = []string{results.Time, results.WindowSize, results.Count, "mean_load_each", "min_load_each", "max_load_each"}
+	r.Values = []any{0.5, 1.0, 10.0, json.RawMessage("[10.25,null,30.25,20.25,10.25]"), json.RawMessage("[1,null,3,2,1]"), nil}
+	plan := planOf(t, telemetrySpec)
+	var b bytes.Buffer
+	f := func(to Display, want ...string) {
+		t.Helper()
+		if err := writeAll(to, []results.Record{r}); err != nil {
+			t.Fatal(err)
+		}
+		for _, text := range want {
+			if !strings.Contains(strings.Join(strings.Fields(b.String()), " "), text) {
+				t.Errorf("%q is not in\n%s", text, &b)
+			}
+		}
+		b.Reset()
+	}
+	terminal := func() *screen {
+		return &screen{w: &b, plans: []*pipeline.Plan{plan}, size: func() (int, int) { return 80, 24 }}
+	}
+	f(terminal(), "▁ █▄▁ [10.25, null, … 3 more] 10")
+	f(&fields{plan: plan, screen: terminal()}, "load_each ▁ █▄▁ [10.25, null, … 3 more] 10")
+	noEnvironment := func(string) (string, bool) { return "", false }
+	f(LiveFields(&b, noEnvironment, plan, time.Unix(0, 0)), "load[0] 00:00:00.5 10.25 1.00 10", "load[1] 00:00:00.5 10", "load[4]")
+}
