@@ -40,29 +40,34 @@ func (r *Reader) skipAhead(polled []*kgo.Record) []*kgo.Record {
 	return polled
 }
 
+// remembered is what a view has found out about a large result. In line protocol, even the id and the version take
+// parsing the whole line.
+type remembered struct {
+	record  Record
+	id      stream.ResultID
+	version cluster.ShardVersion
+}
+
 // decode decodes a kept result, unless it is large and has been decoded before. The caller has the lock for decoding.
 func (w *view) decode(ctx context.Context, r *kgo.Record) (Record, error) {
-	if record, known := w.decoded[r]; known {
-		return record, nil
+	if known, ok := w.large[r]; ok {
+		return known.record, nil
 	}
 	record, err := w.decoder.decode(ctx, r)
 	if err == nil && sizeOf(r) >= largeResult {
-		w.decoded[r] = record
-		w.ids[r] = cluster.ResultIDOf(r)
+		id, version := new(Versions).versionOf(r)
+		w.large[r] = remembered{record, id, version}
 	}
 	return record, err
 }
 
-// forgetDropped forgets the decoded results that are not among the kept ones. The caller has the lock for decoding.
+// forgetDropped forgets the large results that are not among the kept ones. The caller has the lock for decoding.
 func (w *view) forgetDropped(kept []*kgo.Record) {
-	decoded := map[*kgo.Record]Record{}
-	ids := map[*kgo.Record]stream.ResultID{}
+	remaining := map[*kgo.Record]remembered{}
 	for _, r := range kept {
-		if record, known := w.decoded[r]; known {
-			decoded[r] = record
-			ids[r] = w.ids[r]
+		if known, ok := w.large[r]; ok {
+			remaining[r] = known
 		}
 	}
-	w.decoded = decoded
-	w.ids = ids
+	w.large = remaining
 }

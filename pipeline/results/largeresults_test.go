@@ -56,7 +56,7 @@ func TestViewOfLargeResults(t *testing.T) {
 	if &before[1].Values[3].(json.RawMessage)[0] != &after[0].Values[3].(json.RawMessage)[0] {
 		t.Error("a result was decoded twice")
 	}
-	if n := len(views.open[sink].decoded); n != len(after) {
+	if n := len(views.open[sink].large); n != len(after) {
 		t.Errorf("the view remembers %d results, but has only %d", n, len(after))
 	}
 }

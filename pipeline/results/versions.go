@@ -14,16 +14,15 @@ import (
 // or the next version in an updates topic. The tombstone that withdraws a result counts as a version of it.
 // Other records have no versions. The zero value is empty.
 type Versions struct {
-	last map[stream.ResultID]cluster.LastVersions
-	ids  map[*kgo.Record]stream.ResultID // those that are known already
+	last  map[stream.ResultID]cluster.LastVersions
+	large map[*kgo.Record]remembered // the results that need not be parsed again; may be nil
 }
 
 func (all *Versions) versionOf(r *kgo.Record) (stream.ResultID, cluster.ShardVersion) {
-	id, known := all.ids[r]
-	if !known {
-		id = cluster.ResultIDOf(r)
+	if known, ok := all.large[r]; ok {
+		return known.id, known.version
 	}
-	return id, cluster.ShardVersionOf(r, partitionsOf(r))
+	return cluster.ResultIDOf(r), cluster.ShardVersionOf(r, partitionsOf(r))
 }
 
 // Add notes records, in any order.
@@ -70,9 +69,9 @@ func (all *Versions) Replaces(r *kgo.Record) bool {
 }
 
 // withoutReplaced returns a new list of those records that none of the others replaces, including tombstones. The
-// oldest window comes first. ids has the ids of some of the records, and may be nil.
-func withoutReplaced(all []*kgo.Record, ids map[*kgo.Record]stream.ResultID) []*kgo.Record {
-	versions := Versions{ids: ids}
+// oldest window comes first. large is as in Versions.
+func withoutReplaced(all []*kgo.Record, large map[*kgo.Record]remembered) []*kgo.Record {
+	versions := Versions{large: large}
 	versions.Add(all)
 	latest := slices.DeleteFunc(slices.Clone(all), versions.Replaced)
 	slices.SortStableFunc(latest, func(a, b *kgo.Record) int { return a.Timestamp.Compare(b.Timestamp) })

@@ -14,7 +14,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/guard"
-	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
 )
 
@@ -132,8 +131,7 @@ type view struct {
 
 	decoding sync.Mutex
 	decoder  *decoder
-	decoded  map[*kgo.Record]Record          // the large results among the kept ones that somebody has looked at
-	ids      map[*kgo.Record]stream.ResultID // of the same results; finding the id of a line means parsing all of it
+	large    map[*kgo.Record]remembered // the large results among the kept ones that somebody has looked at
 }
 
 // read keeps what is written to the sinks, until ctx ends. After an error it begins anew: a sink
@@ -272,7 +270,7 @@ func (w *view) last(ctx context.Context, choose func(all []Series) []Series) (fo
 	defer w.decoding.Unlock()
 	w.forgetDropped(kept)
 	kept = slices.DeleteFunc(slices.Clone(kept), func(r *kgo.Record) bool { return !wanted[Series{r.Topic, string(r.Key)}] })
-	for _, r := range withoutReplaced(kept, w.ids) {
+	for _, r := range withoutReplaced(kept, w.large) {
 		record, err := w.decode(ctx, r)
 		record.stored = r
 		if err == nil && !record.IsResult() && len(r.Value) > 0 {
