@@ -1,7 +1,6 @@
 package eval
 
 import (
-	"regexp"
 	"strings"
 	"testing"
 )
@@ -13,7 +12,7 @@ func evaluateFields(t *testing.T, fields, settings, input string) (rows, notes s
 	if err != nil {
 		t.Fatalf("%s%s: %v", fields, settings, err)
 	}
-	return rows, regexp.MustCompile(".*not aggregated.*\n").ReplaceAllString(notes, "")
+	return rows, notes
 }
 
 func TestArraysInEverySinkFormat(t *testing.T) {
@@ -26,7 +25,7 @@ func TestArraysInEverySinkFormat(t *testing.T) {
 			t.Errorf("%s: got %q and %q, want %q", format, rows, notes, want)
 		}
 		_, notes := evaluateFields(t, `["wave[:]", "wav[:]", "wavy[*]"]`, ", sink: {format: "+format+"}", input)
-		if strings.Count(notes, "[always-null]") != 2 || !strings.Contains(notes, "wav_each is null") || !strings.Contains(notes, "wavy_all is null") {
+		if strings.Count(notes, "[always-null]") != 2 || !strings.Contains(notes, "wav[:] is null") || !strings.Contains(notes, "wavy[*] is null") {
 			t.Errorf("%s: arrays that no record has give %q", format, notes)
 		}
 	}
@@ -41,6 +40,6 @@ func TestArraysInATable(t *testing.T) {
 	}
 	const means = " mean_wave_each=[2,4] mean_wave_all=3\n"
 	// Like any listed column, it may be spelled differently, and the other columns are of no concern.
-	f("t,Wave,x,x\n1704067200,\"[1,2]\",1,1\n1704067201,\"[3, 6]\",n/a,2\n", "count=2"+means)
+	f("t,Wave,x,x\n1704067200,\"[1,2]\",a,b\n1704067201,\"[3, 6]\",c,d\n", "count=2"+means)
 	f("t,wave\n"+strings.Repeat("1704067200,\n", 5000)+"1704067201,\"[2,4]\"\n", "count=5001"+means)
 }
