@@ -71,6 +71,15 @@ func TestNumbersOfLaterRecordsAreLoggedOnce(t *testing.T) {
 	}
 }
 
+func TestAdviceWithEachSaysWhenToPool(t *testing.T) {
+	for record, want := range map[string]bool{`{"wave":[1]}`: true, `{"a":[1],"o":{"x":1}}`: false} {
+		w := watch(t, func(p *spec.Pipeline) { p.Sources[0].Fields = []string{"*", "a[:]"} })
+		if _, log := w.decode(record); log == "" || strings.Contains(log, "write [*]") != want {
+			t.Errorf("%s: got %s", record, log)
+		}
+	}
+}
+
 // Counters and gauges cannot have [:], so they get a range, which stays below the limit of fields.
 func TestAdviceForArraysOfCounters(t *testing.T) {
 	w := watch(t, func(p *spec.Pipeline) { p.Operations = []string{"increase"} })

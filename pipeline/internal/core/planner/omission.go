@@ -27,7 +27,6 @@ type Omission struct {
 	Concern Concern
 	Paths   []string
 	Write   advice.Advice // the settings that aggregate them, if there are any
-	HasEach bool          // Write adds an item with [:]
 	Within  string        // if some are in an array of objects: what within would be if each of these is a reading
 }
 
@@ -36,9 +35,7 @@ type Omission struct {
 func (c *Coverage) News() (all []Omission) {
 	for i, places := range slices.Backward(c.untold()) {
 		if len(places) > 0 && (c.told < maxTold || Concern(i) == Partial) {
-			added := c.advise(places)
-			o := Omission{Concern: Concern(i), Write: c.plan.Spec.Advise(added.edits()...)}
-			o.HasEach = slices.ContainsFunc(added.fields, func(item string) bool { return strings.HasSuffix(item, stream.Each) })
+			o := Omission{Concern: Concern(i), Write: c.plan.Spec.Advise(c.advise(places).edits()...)}
 			for _, at := range places {
 				o.Paths = append(o.Paths, at.leaf.Range())
 				o.Within = cmp.Or(o.Within, c.source.rowsAt(at.leaf))
