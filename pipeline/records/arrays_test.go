@@ -1,6 +1,7 @@
 package records
 
 import (
+	"encoding/json"
 	"fmt"
 	"log/slog"
 	"math"
@@ -73,7 +74,13 @@ func TestArraysAndBooleansWithoutSchemas(t *testing.T) {
 		{`format: json, fields: "w[:]"`, `{"w":[1,"N/A"]}`, `field w[:]: "N/A" is not a number`},
 		{`format: json, fields: "w[:]", exclude_fields: "w[1]"`, `{"w":[1,"N/A"]}`, "w_each[1 NaN]"},
 		{`format: json, fields: "w[*]"`, `{"w":3}`, "field w[*]: 3 is not an array"},
+		{`format: json, fields: ["w[:]", n]`, `{"w":3,"n":1}`, "n=1"}, // as for w[0]
+		{`format: json, fields: ["w[:]", n]`, `{"w":{"a":3},"n":1}`, "n=1"},
 		{`format: json`, `{"y[*]":3,"n":1}`, "n=1"},
+		{`format: json, fields: ["**", "**[:]"]`, `{"$record.z":[1],"$record.y":2,"$record":{"x":[3],"v":4},"n":1}`, "n=1"},
+		{`format: json, booleans: true`, `true`, "value=1"},
+		{`format: otlp, fields: "attributes.*[:]"`, `{"resourceMetrics":[{"scopeMetrics":[{"metrics":[{"name":"m","gauge":{"dataPoints":[{"asInt":1,"timeUnixNano":"1700000000000000000",
+			"attributes":[{"key":"w","value":{"arrayValue":{"values":[{"doubleValue":1.5}]}}}]}]}}]}]}]}`, "attributes.w_each[1.5]"},
 		{`format: json, booleans: true`, `{"on":true,"o":{"on":true},"s":"true"}`, "on=1"},
 		{`format: influx, booleans: true`, `m,tag=true on=t,off=false,n=2`, "n=2 off=0 on=1"},
 		{`format: influx, fields: ["*", "*[:]", "w[*]"]`, `m on=t,n=2`, "n=2"},
@@ -238,6 +245,33 @@ func TestResultsWithArrays(t *testing.T) {
 		}
 		if active := c.board.Active(); len(active) != 1 || active[0].Code != finding.ListTooLarge || !strings.Contains(active[0].Examples[0].Message, "those of x,") {
 			t.Errorf("%s: the problems are %+v", name, active)
+		}
+	}
+}
+
+// The nulls of the many fields that a worker has met must not make a result with large arrays too large for Kafka.
+func TestLargeResultsLeaveOutTheirNulls(t *testing.T) {
+	plan := testkit.Parsed(t, `pipelines: {p: {window: 1s, operations: [min, max, mean, count], sink: {topic: out, format: json},
+  source: {topics: t, format: json, fields: ["*", "w[:]"]}}}`)
+	s := New(plan, []*registry.Client{nil}, nil, slog.New(slog.DiscardHandler))
+	var members []string
+	for i := range 900 {
+		members = append(members, fmt.Sprintf(`"temperature_of_the_actuator_with_the_number_%d":1`, i))
+	}
+	operated(t, s, "{"+strings.Join(members, ",")+"}")
+	for length, keepsNulls := range map[int]bool{100: true, 47_000: false} {
+		arrays := []stream.ArrayResult{{Values: slices.Repeat([]float64{math.Pi}, length)}}
+		fields := append(plan.Empty(), 1, 2, math.NaN(), 3)
+		var out Outgoing
+		if err := s.Encode(t.Context(), []stream.Result{{Sink: "out", End: 1e9, Fields: [][]float64{fields}, Arrays: arrays}}, &out); err != nil {
+			t.Fatal(err)
+		}
+		var got map[string]any
+		err := json.Unmarshal(out.All[0].Value, &got)
+		_, hasNull := got["min_temperature_of_the_actuator_with_the_number_899"]
+		if err != nil || len(out.All[0].Value) > 1e6 || hasNull != keepsNulls || got["min_w_each"] == nil ||
+			got["count_temperature_of_the_actuator_with_the_number_0"] != 3.0 {
+			t.Errorf("with %d elements, the result has %d bytes and %d keys (%v)", length, len(out.All[0].Value), len(got), err)
 		}
 	}
 }

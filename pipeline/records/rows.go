@@ -194,10 +194,12 @@ func (rs *rowDecoder) joined(err error, tests format.Decoder, r *kgo.Record, bod
 	if !ok || len(rs.layout.Fields)+len(found) > mostShown/2 && rs.leavesOut(tests, r, body) {
 		return false
 	}
-	if rs.decoder, rs.layout, rs.err = rs.join(rs.topic, found); rs.err == nil {
-		rs.widen()
+	had := len(rs.layout.Fields)
+	if rs.decoder, rs.layout, rs.err = rs.join(rs.topic, found); rs.err != nil {
+		return true
 	}
-	return true
+	rs.widen()
+	return len(rs.layout.Fields) > had // If no field has joined, reading the record again would never end.
 }
 
 // keep adds the rows of records whose columns are filled.

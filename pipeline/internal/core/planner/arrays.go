@@ -152,7 +152,7 @@ func MustBeNumbers(p *Plan, source int) []string {
 }
 
 // OpensArray is Opens for an array in plain JSON. It reports whether the array has operations in the way e, although the
-// spec does not list it.
+// spec does not list it. A listed array has its column from the start, so it never joins.
 func OpensArray(p *Plan, source int, at string, inner bool, e stream.Elementwise) bool {
 	s := p.parts.Sources[source]
 	if len(p.Operations) == 0 || !stream.InValue(at) || stream.HasEvery(at) {
@@ -172,7 +172,7 @@ func JoiningArrays(p *Plan, source int, at string) (fields []stream.Field) {
 	return fields
 }
 
-// mayTakeArray is mayTake for a field with Elements.
+// mayTakeArray is mayTake for a field with Elements. It covers listed arrays too, and any spelling of a path in plain JSON.
 func (p *Plan) mayTakeArray(s *Source, f stream.Field) bool {
 	array := stream.ArrayOf(f)
 	if s.listsArray(array, f.Elements) {

@@ -39,7 +39,7 @@ func TestWhichArraysAreTaken(t *testing.T) {
 		{fields: "flags[:] times[*] nosuch[:]", want: "flags_each times_all"},
 		{fields: "grid[0:2][:] g*[2][*]", want: "grid_0_each grid_1_each grid_2_all"},
 		{fields: "**[:]", exclude: "wave az", want: "accel_each"},
-		{fields: "*[:] wave[*]", exclude: "wave[*] acc*[:]", want: ""},
+		{fields: "*[:] wave[*]", exclude: "wave[*] acc*", want: ""},
 		{fields: "*[:]", exclude: "wave[3]", want: "wave_each accel_each"},
 	} {
 		got := means(t, wideSchema(t), func(s *spec.Source) {
@@ -118,6 +118,7 @@ func TestWhatCannotUseArrays(t *testing.T) {
 	f("* *[:]", types("mean_wave_each"), "a result of [:] is always an array of doubles")
 	f("w*[*]", types("mean_wave_all"), "")
 	f("d[:]", func(p *spec.Pipeline) { p.Sources[0].Derive = []spec.Named{{Name: "d", Text: "x + 1"}} }, "the derived field d is a single value")
+	f("* *[:]", func(p *spec.Pipeline) { p.Sources[0].ExcludeFields = []string{"debug*[:]"} }, "To exclude an array, write its name, as in `debug*`")
 	f("wave[:] wave_each", func(p *spec.Pipeline) { p.Sources[0].Topics = []string{"t"} }, "the results of wave_each and wave[:] would have the same names")
 }
 
@@ -149,6 +150,25 @@ func TestStoredLayoutsKeepArrays(t *testing.T) {
 		}
 		if got := strings.Join(paths, " "); err != nil || got != want {
 			t.Errorf("%s: got %s and %v, want %s", selection, got, err, want)
+		}
+	}
+}
+
+// In line protocol, the elements of an array have names of their own, which another field must not have.
+func TestNamesOfElementsInLineProtocol(t *testing.T) {
+	for format, clashes := range map[spec.Format]bool{spec.FormatInflux: true, spec.FormatJSON: false} {
+		plan := testkit.Compiled(t, func(p *spec.Pipeline) {
+			p.Sources[0].Fields = []string{"*", "*[:]"}
+			p.Sink.Format = format
+		})
+		fields, _ := plan.Take(0, schemaOf(t, "wave_each_0:double", "wave_each_x:double", "wave:"+floats))
+		layout := plan.NewLayout(0)
+		if err := layout.Remember(fields); err != nil {
+			t.Fatal(err)
+		}
+		_, err := plan.Output([]*planner.Layout{layout})
+		if (err != nil) != clashes || clashes && !strings.Contains(err.Error(), "would both be written as mean_wave_each_0") {
+			t.Errorf("%s: got %v", format, err)
 		}
 	}
 }

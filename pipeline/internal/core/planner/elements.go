@@ -49,12 +49,19 @@ func (p *Plan) selectors(at string, list []string) (all []selector, errs spec.Er
 	return all, errs
 }
 
-// everyElement reads [*] and [:] in a list of fields to exclude: wave[*] is wave.
-func everyElement(list []string) (paths []string) {
-	for _, item := range list {
+// exclusions reads a list of fields to exclude, in which wave[*] is wave. It refuses [:], which would seem to exclude
+// only arrays, or only their results for each position.
+func (p *Plan) exclusions(at string, list []string) (all []selector, errs spec.Errors) {
+	var paths []string
+	for i, item := range list {
+		if strings.Contains(item, stream.Each) {
+			errs = append(errs, p.Spec.Errorf(fmt.Sprintf("%s[%d]", at, i), "[:] cannot be used here. To exclude an array, "+
+				"write its name, as in `%s`", wholeArray.ReplaceAllString(item, "")))
+		}
 		paths = append(paths, wholeArray.ReplaceAllString(item, ""))
 	}
-	return paths
+	all, wrong := p.selectors(at, paths)
+	return all, append(errs, wrong...)
 }
 
 var (

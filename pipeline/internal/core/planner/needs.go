@@ -107,8 +107,8 @@ func (p *Plan) CheckNames(schemas func(source int) []Schema) error {
 		for _, sel := range s.leave {
 			if !sel.glob && sel.item > last {
 				name := sel.text
-				if parts := wholeArray.Split(s.Spec.ExcludeFields[sel.item], 2); len(parts) > 1 {
-					name = parts[0]
+				if array, _, every := strings.Cut(s.Spec.ExcludeFields[sel.item], "[*]"); every {
+					name = array
 				}
 				check(fmt.Sprintf(".exclude_fields[%d]", sel.item), name)
 				last = sel.item

@@ -3,6 +3,7 @@ package planner
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -107,22 +108,46 @@ func (p *Plan) groupName(i int) string {
 // checkNames finds two columns that would have the same name.
 func (p *Plan) checkNames(out stream.Output) error {
 	from := p.takenWithAggregates()
+	arrays := map[string]stream.ResultField{}
 	for _, f := range stream.FieldsOf(out) {
 		if f.Operation == "" {
 			continue
 		}
-		source := p.parts.Sources[f.Source].Spec.Path
-		origin := fmt.Sprintf("%s of %s", f.Operation, f.Of.Path)
-		if len(out.Sources) > 1 {
-			origin += " in " + source
+		if f.Of.Elements == stream.EachElement && WritesLines(Open(p)) {
+			arrays[f.Name] = f
 		}
 		if other, ok := from[f.Name]; ok {
-			return stream.StopAt(p.Spec.Errorf(source, "%s and %s would both be written as %s. Rename one of them with "+
-				"map, or add it to exclude_fields", other, origin, f.Name))
+			return p.nameClash(other, f, f.Name)
 		}
-		from[f.Name] = origin
+		from[f.Name] = p.originOf(f)
+	}
+	if len(arrays) == 0 {
+		return nil
+	}
+	for _, name := range sortedKeys(from) {
+		if array, ok := arrays[positionSuffix.ReplaceAllString(name, "")]; ok && name != array.Name {
+			return p.nameClash(from[name], array, name)
+		}
 	}
 	return nil
+}
+
+// positionSuffix matches what line protocol adds to the name of an array for each of its elements.
+var positionSuffix = regexp.MustCompile(`_[0-9]+$`)
+
+// originOf names an operation of a field for messages.
+func (p *Plan) originOf(f stream.ResultField) string {
+	origin := fmt.Sprintf("%s of %s", f.Operation, f.Of.Path)
+	if len(p.parts.Sources) > 1 {
+		origin += " in " + p.parts.Sources[f.Source].Spec.Path
+	}
+	return origin
+}
+
+// nameClash returns the error for an operation of a field that would get the name of something else.
+func (p *Plan) nameClash(other string, f stream.ResultField, name string) error {
+	return stream.StopAt(p.Spec.Errorf(p.parts.Sources[f.Source].Spec.Path, "%s and %s would both be written as %s. Rename one of "+
+		"them with map, or add it to exclude_fields", other, p.originOf(f), name))
 }
 
 // WritesAvro reports whether the results are in Avro.

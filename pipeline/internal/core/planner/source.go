@@ -261,7 +261,7 @@ func (p *Plan) compileSource(src spec.Source) (d *sourceCompiler, errs spec.Erro
 	items, wrong := p.selectors(src.Path+".fields", src.Fields)
 	s.take, s.arrays = splitArrays(items)
 	errs = slices.Concat(errs, wrong, p.checkArrays(s))
-	s.leave, wrong = p.selectors(src.Path+".exclude_fields", everyElement(src.ExcludeFields))
+	s.leave, wrong = p.exclusions(src.Path+".exclude_fields", src.ExcludeFields)
 	errs = append(errs, wrong...)
 	if src.Regex != "" {
 		var err error

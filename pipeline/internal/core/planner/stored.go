@@ -151,7 +151,7 @@ func (p Opened) translate(source int, stored storedLayout, fields []stream.Field
 		}
 		numbers = append(numbers, own)
 	}
-	return shape.Translate(stored.Description, stored.inputs, p.Shape(source), all, numbers...)
+	return shape.Translate(stored.Description, stored.inputs, p.Shape(source), all, numbers)
 }
 
 // Restore adds what another layout of the same source has stored, as far as this plan has a use for it. It returns

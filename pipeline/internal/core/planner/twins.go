@@ -17,7 +17,10 @@ func nameTwins(sources [][]stream.Field) (twins []stream.Twins) {
 			}
 		}
 		for i, f := range fields {
-			if twin, ok := plus[strings.ReplaceAll(f.Name, "-", "+")]; ok && twin != i && f.Elements != stream.EachElement {
+			if f.Elements == stream.EachElement { // Only numbers can move to their twin's name, so two arrays clash.
+				continue
+			}
+			if twin, ok := plus[strings.ReplaceAll(f.Name, "-", "+")]; ok && twin != i {
 				fields[i].Name = strings.ReplaceAll(f.Name, "-", "_minus_")
 				twins = append(twins, stream.Twins{Source: source, Plus: twin, Minus: i})
 			}

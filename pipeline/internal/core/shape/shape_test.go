@@ -63,7 +63,7 @@ func FuzzSplit(f *testing.F) {
 		if err != nil || d == nil {
 			return
 		}
-		Translate(d, len(d.Inputs), described.Shape, nil).Inherits(7)
+		Translate(d, len(d.Inputs), described.Shape, nil, nil).Inherits(7)
 		if _, again, err := Split(d.AppendTo(layout)); err != nil || !reflect.DeepEqual(d, again) {
 			t.Errorf("%+v is read again as %+v: %v", d, again, err)
 		}
@@ -76,7 +76,7 @@ func TestRestsAreNoValuesOfAnotherInput(t *testing.T) {
 	counted := Input{Meaning: 1, Kinds: []functions.Kind{functions.Distinct}, Rests: 1}
 	from := &Description{Shape: Shape{Inputs: []Input{counted, {Meaning: none}}}}
 	own := Shape{Inputs: []Input{{Meaning: none, Kinds: []functions.Kind{functions.Moments}}}}
-	if to := Translate(from, 2, own, nil).Inputs[1].To; len(to) > 0 {
+	if to := Translate(from, 2, own, nil, nil).Inputs[1].To; len(to) > 0 {
 		t.Errorf("the rests go to %v", to)
 	}
 }

@@ -55,7 +55,7 @@ type feed struct {
 
 // Translate matches a snapshot with a plan's own shape. inputs is how many inputs the stored layout has. arrays is
 // Arrays.Numbers.
-func Translate(from *Description, inputs int, own Shape, fields []Field, arrays ...int) *Translation {
+func Translate(from *Description, inputs int, own Shape, fields []Field, arrays []int) *Translation {
 	t := &Translation{Fixed: len(from.Inputs), MinSample: from.MinSample, from: from, own: own, Inputs: make([]Stored, inputs)}
 	if from.arrays {
 		t.arrays = &Arrays{Numbers: arrays, Element: elementOf(from.Kinds, own.Kinds)}

@@ -144,7 +144,7 @@ func (em *emitter) computeArrays(r *stream.Result, origin *resultOrigin) {
 			if length == 0 {
 				continue
 			}
-			all := em.allocValues(operations * length)
+			all := allocFrom(&em.arrayValues, operations*length)
 			em.readPositions(all)
 			for op := range operations {
 				if origin.blanks == nil || !origin.blanks.Operation(source, field, op) {
@@ -157,6 +157,18 @@ func (em *emitter) computeArrays(r *stream.Result, origin *resultOrigin) {
 	if last := len(em.arrayResults); last > first {
 		r.Arrays = em.arrayResults[first:last:last]
 	}
+}
+
+// dropArrays empties the memory of the arrays of results. It gives up a large buffer of which little was used, and
+// whatever still points into such a buffer.
+func (em *emitter) dropArrays() {
+	if cap(em.arrayValues) > maxSpareValues && len(em.arrayValues) < cap(em.arrayValues)/8 {
+		em.arrayValues = nil
+		em.arrayResults = nil
+		clear(em.results[len(em.results):cap(em.results)])
+	}
+	em.arrayValues = em.arrayValues[:0]
+	em.arrayResults = em.arrayResults[:0]
 }
 
 // readPositions computes the operations of the array that em.arrays has loaded. dst gets all positions of one operation

@@ -249,6 +249,37 @@ func TestOneLongArrayLeavesNoTrace(t *testing.T) {
 	}
 }
 
+// A long array is in many overlapping windows. Their results take several commits, and their memory is given back.
+func TestResultsOfALongArrayAreBounded(t *testing.T) {
+	plan := arrayPlan(t, func(p *spec.Pipeline) {
+		p.Sources[0].Fields = []string{"wave[:]"}
+		p.Window = spec.Window{Size: 20 * time.Second, Advance: time.Second}
+	})
+	f := newFilled(plan, 1)
+	events := []testkit.Event{waveAt(0, noise(stream.MaxElements)...)}
+	for second := range int64(2000) {
+		events = append(events, waveAt(second*1e9, 1, 2, 3))
+	}
+	f.add(t, 0, events, wave)
+	emission := Emission{Fields: [][]stream.Field{testkit.BatchOf(plan, f.panes[0].ID, 0, nil, wave).Fields}}
+	written := 0
+	for f.saved < 2019e9 {
+		f.states.ResetResults()
+		results, through, _ := f.states.Emit(f.panes, emission, f.saved, max(f.saved, 0)+500e9, f.states.MostResults())
+		f.states.Compute(len(results))
+		isShort := func(r stream.Result) bool { return r.Warnings == 0 }
+		if long := len(slices.DeleteFunc(slices.Clone(results), isShort)); long > 8 {
+			t.Errorf("a commit has %d results of the long array", long)
+		}
+		written += len(results)
+		f.forget(through)
+	}
+	f.states.ResetResults()
+	if kept := cap(f.states.emitter.values) + cap(f.states.emitter.arrayValues); written != 2019 || kept > maxSpareValues {
+		t.Errorf("after %d results, the memory for %d values is kept", written, kept)
+	}
+}
+
 // The memory that a window takes grows no faster than its arrays, and all of it is given back.
 func TestMemoryOfArraysGrowsInProportion(t *testing.T) {
 	for _, records := range []int{1, 200} {

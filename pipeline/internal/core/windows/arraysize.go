@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -19,7 +20,7 @@ import (
 // and up to three times as much in JSON.
 //
 // The outcome must not depend on which fields a worker has met, or in which order. So fields without a value do not count,
-// and of two equally long arrays, the one with the later operation and then the later name goes first.
+// and the encoder of JSON leaves them out if it has to. Of two equally long arrays, the one with the later operation and then the later name goes first.
 
 // sizedArray is an array of a result, with what decides whether it is left out.
 type sizedArray struct {
@@ -103,7 +104,8 @@ func (em *emitter) nameBytes(operation int, field string) int {
 	if planner.WritesAvro(em.plan) {
 		return punctuation
 	}
-	return len(em.plan.Operations[operation].Name) + len(field) + len(em.plan.Naming.Template) + punctuation
+	fieldBytes := len(field) + 3*(len(field)-utf8.RuneCountInString(field)) // A letter of another script becomes its number.
+	return len(em.plan.Operations[operation].Name) + fieldBytes + len(em.plan.Naming.Template) + punctuation
 }
 
 // elementKeyBytes returns the most that each element of an array takes beside its number. That is 0 except in line

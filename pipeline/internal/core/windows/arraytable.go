@@ -96,6 +96,15 @@ func (t *arrayTable) samples(gs *groupState) (n int64) {
 	return n
 }
 
+// positionsOf returns the sum of the lengths of the arrays of a group state.
+func (t *arrayTable) positionsOf(gs *groupState) (n int) {
+	arrays := t.of(gs)
+	for i := range arrays {
+		n += arrays[i].length
+	}
+	return n
+}
+
 // These are approximate sizes in words of 8 bytes.
 const (
 	// accumulatorWords is for one accumulator of one position, with its share of the inputState.

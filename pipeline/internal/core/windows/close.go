@@ -64,11 +64,14 @@ type emitter struct {
 	results []stream.Result
 	origins []resultOrigin
 	shares  []share
+	// listedElements is about how many values the arrays of the commit's results have.
+	listedElements int
 	// computedCount is the number of results, from the first one on, that have their values.
 	computedCount int
 	// These are the memory into which the Fields, Arrays and Aggregates of the results point.
 	fields       [][]float64
 	arrayResults []stream.ArrayResult
+	arrayValues  []float64
 	values       []float64
 
 	// These are used to compute one result after the other.
@@ -132,6 +135,7 @@ func newEmitter(plan planner.Opened, tables *stateTables) emitter {
 // begin empties the emitter for another commit.
 func (em *emitter) begin() {
 	em.unlisted = unlistedGroups{}
+	em.listedElements = 0
 	if em.chooser != nil {
 		em.chooser.leftOut = 0
 	}
@@ -144,7 +148,7 @@ func (em *emitter) beginPage() {
 	em.names.reset()
 	em.results = em.results[:0]
 	em.fields = em.fields[:0]
-	em.arrayResults = em.arrayResults[:0]
+	em.dropArrays()
 	em.values = em.values[:0]
 	em.origins = em.origins[:0]
 	em.shares = em.shares[:0]
@@ -210,7 +214,7 @@ func (s *Store) Emit(
 		if !found || end > to {
 			return em.results[first:], through, true
 		}
-		hasEnough := s.Considered()-consideredBefore >= limit
+		hasEnough := s.hasEnough(consideredBefore, limit)
 		hasMorePages := s.Unlisted() > 0 // only the last window of a commit can have them
 		if hasEnough || hasMorePages {
 			return em.results[first:], through, false
@@ -218,6 +222,17 @@ func (s *Store) Emit(
 		s.listWindow(partitions, e, end)
 		through = end
 	}
+}
+
+// noLimit lets Emit list all windows.
+const noLimit = math.MaxInt
+
+// hasEnough reports whether limit results have been considered since there were consideredBefore, or whether the arrays of
+// the commit are as large as its results should be. MostResults cannot foresee that, since it goes by the average group
+// state, and one long array may be in many overlapping windows.
+func (s *Store) hasEnough(consideredBefore, limit int) bool {
+	hasLargeArrays := s.emitter.listedElements >= s.plan.MaxResults*usualListItems
+	return s.Considered()-consideredBefore >= limit || hasLargeArrays && limit != noLimit
 }
 
 // nextWindowEnd returns the end of the first window that ends after from and has a record in any of the partitions, and
@@ -287,9 +302,12 @@ func (s *Store) listResult(e Emission, start, end int64, shares []share) {
 // addResult counts the records of a result, and adds a copy of it to the list. It also notes what Compute needs for the
 // values: the shares, and the fields and carried values that resultOrigin describes.
 func (em *emitter) addResult(r *stream.Result, fields [][]stream.Field, shares []share, carried []float64) {
+	positions := 0
 	for _, sh := range shares {
 		r.Count += em.tables.count(sh.state)
+		positions = max(positions, em.tables.arrays.positionsOf(sh.state))
 	}
+	em.listedElements += positions * len(em.readers)
 	em.results = append(em.results, *r)
 	em.origins = append(em.origins, resultOrigin{
 		from:    len(em.shares),

@@ -107,14 +107,17 @@ func (em *emitter) operations(shares []share, source int, fields []stream.Field)
 
 // allocValues returns memory for n values, which is not cleared. If the buffer is full, it starts a larger one without
 // copying, and earlier results keep pointing into the old one.
-func (em *emitter) allocValues(n int) []float64 {
-	if len(em.values)+n > cap(em.values) {
-		em.values = make([]float64, 0, max(2*cap(em.values), n))
+func (em *emitter) allocValues(n int) []float64 { return allocFrom(&em.values, n) }
+
+// allocFrom is allocValues for any buffer.
+func allocFrom(buffer *[]float64, n int) []float64 {
+	if len(*buffer)+n > cap(*buffer) {
+		*buffer = make([]float64, 0, max(2*cap(*buffer), n))
 	}
-	from := len(em.values)
+	from := len(*buffer)
 	to := from + n
-	em.values = em.values[:to]
-	return em.values[from:to:to]
+	*buffer = (*buffer)[:to]
+	return (*buffer)[from:to:to]
 }
 
 // readFew computes the operations of one or more fields directly from the gathered records, and writes them to dst. It

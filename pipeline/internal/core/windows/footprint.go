@@ -185,7 +185,7 @@ func (s *Store) BytesToClose(groups int) int64 {
 
 // arrayBytesToClose estimates the further memory that the arrays of some results take until they are committed.
 func (s *Store) arrayBytesToClose(results int) int64 {
-	values := max(results*s.arrayValuesPerState()-cap(s.emitter.values), 0)
+	values := max(results*s.arrayValuesPerState()-cap(s.emitter.arrayValues), 0)
 	return 8 * resultWords * int64(values)
 }
 

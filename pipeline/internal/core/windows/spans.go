@@ -115,7 +115,7 @@ func (s *Store) EmitSpans(
 	for _, span := range spans {
 		// A commit makes all spans final that end by some time, so those with the same end have to be in the same one.
 		hasNewEnd := span.End > through
-		hasEnough := s.Considered()-consideredBefore >= limit
+		hasEnough := s.hasEnough(consideredBefore, limit)
 		if hasNewEnd && hasEnough {
 			return em.results[first:], through, false
 		}

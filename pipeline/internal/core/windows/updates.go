@@ -25,7 +25,7 @@ func (s *Store) EmitOpen(partitions []*Panes, e Emission, from, until int64) {
 	lastEnd := s.plan.LastEnd(s.plan.Pane(until)) // of the last window that contains until
 	em.cutoffTime = until                         // Emit cuts the ends of windows short at this time
 	first := len(em.results)
-	s.Emit(partitions, e, from, lastEnd, math.MaxInt)
+	s.Emit(partitions, e, from, lastEnd, noLimit)
 	em.dropUnchecked(e, first)
 	s.Compute(len(em.results))
 	em.cutoffTime = math.MaxInt64

@@ -55,7 +55,8 @@ func (o Records) newDecoder(r format.Request) (d *decoder, err error) {
 		d.onlyWhole = d.onlyWhole || mayJoin(r, name)
 	}
 	for i := 0; i < len(columns) && err == nil; i++ {
-		d.layers[i].Decoder, err = plainjson.NewDecoder(format.Request{Columns: columns[i], Open: r.Open, Booleans: r.Booleans, Ignored: r.Ignored})
+		ofLayer := format.Request{Columns: columns[i], Open: r.Open, OpenArray: r.OpenArray, Booleans: r.Booleans, Ignored: r.Ignored}
+		d.layers[i].Decoder, err = plainjson.NewDecoder(ofLayer)
 	}
 	return d, err
 }

@@ -12,14 +12,14 @@ import (
 // a spec that would read that field takes it: for any other, such a record is more likely damaged.
 
 // bareRule says which bare values a spec takes.
-type bareRule struct{ numbers, others bool }
+type bareRule struct{ numbers, booleans, others bool }
 
 func bareRuleOf(r format.Request) bareRule {
 	named, open := format.NamesBare(r.Columns), false
 	if r.Open != nil {
 		open, _ = r.Open(format.BareField, false)
 	}
-	return bareRule{numbers: named || open, others: named}
+	return bareRule{numbers: named || open, booleans: open && r.Booleans, others: named}
 }
 
 // isBare reports whether a text is one number, string, true or false.
@@ -38,7 +38,10 @@ func isLineOfText(body []byte) bool {
 }
 
 func (d *Decoder) bareRecord(t *format.Cursor, body []byte) error {
-	if _, number := scan.ParseNumber(body); !d.bare.others && (!number || !d.bare.numbers) {
+	_, isNumber := scan.ParseNumber(body)
+	isBoolean := string(trim(body)) == "true" || string(trim(body)) == "false"
+	isTaken := d.bare.others || isNumber && d.bare.numbers || isBoolean && d.bare.booleans
+	if !isTaken {
 		return fmt.Errorf("%.40q is not a JSON object; to read a bare value, refer to it in the spec as the field %q", trim(body), format.BareField)
 	}
 	from := len(t.Out.Arena) // columns may be views of it

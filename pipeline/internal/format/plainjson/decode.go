@@ -118,10 +118,15 @@ func newDecoder(r format.Request) (*Decoder, error) {
 	around.Wider = scan.Wider{Booleans: r.Booleans, Array: arrays.isNew}
 	d.scanner = around.New(paths, func(path string, inner bool) (number, inside bool) {
 		number, inside = open(path, inner)
-		// The column of a key such as a[*] would be taken for one of elements.
-		return number && !joined[path] && !stream.HasEvery(path), inside
+		return number && !joined[path] && canJoin(path), inside
 	})
 	return d, nil
+}
+
+// canJoin reports whether a column with the path of a value would read that value. It would not for keys such as a[*] and
+// $record.a, so the record would have a new field for ever.
+func canJoin(path string) bool {
+	return !stream.HasEvery(path) && !strings.HasPrefix(path, stream.Outer)
 }
 
 // fromBase returns a path from where names begin, if it leads there. Otherwise it is outer, and keeps

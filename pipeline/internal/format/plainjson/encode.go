@@ -1,6 +1,7 @@
 package plainjson
 
 import (
+	"math"
 	"strconv"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -51,6 +52,19 @@ func NewEncoder(out stream.Output, operations []float64) *Encoder {
 
 // Append appends the record value of r to dst. r must be as Encoder.Append needs it.
 func (e *Encoder) Append(dst []byte, r *stream.Result) []byte {
+	whole := e.appendResult(dst, r, true)
+	if len(r.Arrays) == 0 || len(whole)-len(dst) <= maxBytesWithNulls {
+		return whole
+	}
+	return e.appendResult(whole[:len(dst)], r, false)
+}
+
+// maxBytesWithNulls is the size beyond which a result with arrays leaves out its fields without values. The engine has
+// made room only for the others, because it depends on the worker which further fields there are.
+const maxBytesWithNulls = stream.MaxListBytes + 50_000
+
+// appendResult is Append. Unless withNulls is set, it leaves out the operations that have no value.
+func (e *Encoder) appendResult(dst []byte, r *stream.Result, withNulls bool) []byte {
 	format.CheckResult("group values", len(r.Group) == len(e.groups), len(r.Group), len(e.groups))
 	format.CheckResult("sources", len(r.Fields) <= len(e.fields), len(r.Fields), len(e.fields))
 	dst = format.AppendJSONNumber(append(dst, `{"time":`...), format.ResultTime(r.Start, r.End, e.dating))
@@ -72,8 +86,8 @@ func (e *Encoder) Append(dst []byte, r *stream.Result) []byte {
 		if s < len(r.Fields) {
 			values = r.Fields[s]
 		}
-		if e.typing.Fields[s] != nil || e.arrays[s] != nil {
-			dst = e.appendOneByOne(dst, r, s, values)
+		if e.typing.Fields[s] != nil || e.arrays[s] != nil || !withNulls {
+			dst = e.appendOneByOne(dst, r, s, values, withNulls)
 		} else {
 			dst = appendJSONValues(dst, keys, values, e.empty)
 		}
@@ -107,13 +121,17 @@ func appendJSONValues(dst []byte, keys []string, values, empty []float64) []byte
 }
 
 // appendOneByOne is appendJSONValues for the operations of a source, of which some are arrays or have a type in sink.types.
-func (e *Encoder) appendOneByOne(dst []byte, r *stream.Result, source int, values []float64) []byte {
+func (e *Encoder) appendOneByOne(dst []byte, r *stream.Result, source int, values []float64, withNulls bool) []byte {
 	keys := e.fields[source]
 	arrays := e.arrays[source]
 	format.CheckResult("values", len(values) <= len(keys), len(values), len(keys))
 	for i, key := range keys {
-		dst = append(dst, key...)
 		v := format.OperationAt(values, e.empty, i)
+		isEmpty := math.IsNaN(v) || v == format.OperationAt(nil, e.empty, i)
+		if !withNulls && isEmpty && stream.ArrayAt(r, source, i) == nil {
+			continue
+		}
+		dst = append(dst, key...)
 		switch typ := stream.TypeAt(e.typing.Fields[source], i); {
 		case arrays != nil && arrays[i]:
 			dst = appendArray(dst, stream.ArrayAt(r, source, i))

@@ -64,7 +64,7 @@ func (o openArrays) takes(path string, inner bool) bool {
 
 // isNew reports whether a glob selects the array at a path in a way for which it has no column yet.
 func (o openArrays) isNew(path string, inner bool) bool {
-	return o.opens != nil && slices.ContainsFunc(stream.Elementwises, func(e stream.Elementwise) bool {
+	return o.opens != nil && canJoin(path) && slices.ContainsFunc(stream.Elementwises, func(e stream.Elementwise) bool {
 		return !o.joined[arrayColumn{path, e}] && o.opens(path, inner, e)
 	})
 }
@@ -80,8 +80,11 @@ func every(t *format.Cursor, e *elements, found *scan.Value, body []byte) error 
 	isArray := found.Kind == scan.Nest && body[found.Start] == '['
 	e.hadNumberOrNull = false
 	e.ignored = format.NoValue
-	switch optional := e.field.optional[0]; {
-	case found.Kind == scan.Missing, optional && (!isArray || !e.selects(found)):
+	optional := e.field.optional[0]
+	// Like wave[0], a listed wave[:] is missing where there is no array.
+	needsArray := !optional && format.RulesOf(&e.Elements).Elements != stream.EachElement
+	switch {
+	case found.Kind == scan.Missing, !isArray && !needsArray, optional && !e.selects(found):
 	case found.Kind != scan.Nest:
 		return &format.FieldError{Path: e.Path, Err: fmt.Errorf("%s is not an array", describe(found, body[found.Start:found.End]))}
 	case !isArray:
