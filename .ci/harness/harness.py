@@ -41,11 +41,11 @@ FOR_EVER = {"retention.ms": "-1"}  # for topics whose records have old timestamp
 OPERATIONS: dict[str, Callable[[list[float]], float]] = {"min": min, "max": max, "mean": statistics.fmean, "count": len}
 
 
-def options(parts: Iterable[str] = (), **sizes: int) -> argparse.Namespace:
-    """Reads the command line: a flag for each size, and the names of parts. The defaults are the full size."""
+def options(parts: Iterable[str] = (), **sizes: int | str) -> argparse.Namespace:
+    """Reads the command line: a flag for each size or other setting, and the names of parts. The defaults are the full size."""
     parser = argparse.ArgumentParser(description=sys.modules["__main__"].__doc__, formatter_class=argparse.RawTextHelpFormatter)
     for name, default in sizes.items():
-        parser.add_argument(f"--{name}", type=int, default=default)
+        parser.add_argument(f"--{name}", type=type(default), default=default)
     if parts:
         parser.add_argument("parts", nargs="*", default=list(parts))
     return parser.parse_args()
