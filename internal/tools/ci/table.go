@@ -228,6 +228,11 @@ var onKafka = []check{
 		full:  `python .ci/results/quartiles.py; ` + withRelease(slowQuartiles, `python .ci/results/quartiles.py`),
 	},
 	{
+		name: "observatory", doc: "one short spec summarises every number, array and boolean of 395 live topics, with kills, against Python; SHAPES=FILE replaces the generated topics; needs Linux", pace: waiting, kafka: oneBroker, needs: forPython,
+		small: `python .ci/results/observatory/check.py --topics 16 --seconds 16 --kills 2`,
+		full:  `python .ci/results/observatory/check.py --shapes "${SHAPES:-}"`,
+	},
+	{
 		name: "seven-speed", doc: "the CPU time and memory of the seven statistics in small windows, against 0.7.0 (N=5 runs); needs Linux", pace: alone, kafka: oneBroker, needs: forPython, byChance: true,
 		full:     `export OLD; ` + withRelease(slowQuartiles, `python .ci/speed/seven.py --runs "${N:-5}"`),
 		onlyFull: "its verdict depends on what else the machine is doing",
