@@ -22,7 +22,7 @@ func (f *fingerprint) size(size reflect.Value) {
 
 // groupState adds the count of a state, the key of its group, and its accumulators or records.
 func (f *fingerprint) groupState(state reflect.Value) {
-	count := intField(state, "count")
+	count := intField(state, "fewCount") // A set of accumulators has its own count.
 	f.add(uint64(count))
 	if group := intField(state, "group"); group != 0 { // A spec without groups has only the number 0.
 		f.groupKey(group)
