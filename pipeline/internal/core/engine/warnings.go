@@ -111,9 +111,10 @@ func (s *shard) warnOfRow(p *partition, w stream.Warnings, b *stream.Batch, row 
 }
 
 // warnOfLateRow is called for a late row in its first reading, even if it is counted as skipped. Other windows are final by
-// then, but a session that the row would have extended can still be open.
+// then, but a session that the row would have extended can still be open. A row from the bar on is not late: it is only
+// older than the sessions that the shard catches up on, and a spec with a longer gap would still count it.
 func (s *shard) warnOfLateRow(p *partition, b *stream.Batch, row int) {
-	if p.sessions != nil {
+	if p.sessions != nil && b.Times[row] < p.sessions.Bar() {
 		s.warnOfRow(p, stream.LateRecords, b, row)
 	}
 }

@@ -25,6 +25,7 @@ func TestMixesWithArrays(t *testing.T) {
 			1603,       // after a loss of the offsets, the judge remembered windows of which top had left out all results
 			2997, 4683, // in windows that lack values, the judge did not order records of the same time by their series
 			1310, // the judge expected that a counter which drops samples can only lose wraps, and never gain any
+			4152, // a record from before the start counted as late in the sessions of a longer gap
 		},
 		Events: func(n int) []string {
 			usual := []string{noElements, lengthsDiffer, positionEmpty}
