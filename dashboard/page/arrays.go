@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/aggrun/aggrun/internal/report/words"
@@ -27,7 +26,7 @@ func (s *standing) columnsOf(series []results.Record) *results.Record {
 	joined.Values = nil
 	isArray := map[string]bool{}
 	for i, name := range all.Names {
-		column, _, isElement := cutPosition(name)
+		column, _, isElement := words.CutPosition(name)
 		if _, known := isArray[column]; isElement && !known {
 			isArray[column] = s.isResultOfEach(column)
 			if isArray[column] {
@@ -57,13 +56,6 @@ func (s *standing) isResultOfEach(column string) bool {
 	probe := results.Record{Names: []string{results.Time, results.WindowSize, results.Count, column}, Units: make([]string, 4)}
 	found := probe.Measures(&s.Plan.Spec)
 	return len(found) == 1 && found[0].Operation != "" && strings.HasSuffix(found[0].Name, "_each")
-}
-
-// cutPosition splits a name such as mean_wave_each_3. A position has 16 bits, since [:] allows 65,536 elements.
-func cutPosition(name string) (column string, position int, ok bool) {
-	at := strings.LastIndexByte(name, '_')
-	n, err := strconv.ParseUint(name[at+1:], 10, 16)
-	return name[:max(at, 0)], int(n), at > 0 && err == nil
 }
 
 // isArray reports whether a measure of a merged record is of [:]. No other operation has a nested value.
@@ -103,7 +95,7 @@ func elementsOf(r *results.Record, column string) (elements []float64) {
 		if !strings.HasPrefix(name, prefix) {
 			continue
 		}
-		if of, position, ok := cutPosition(name); ok && of == column {
+		if of, position, ok := words.CutPosition(name); ok && of == column {
 			for len(elements) <= position {
 				elements = append(elements, math.NaN())
 			}

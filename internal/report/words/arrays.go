@@ -42,6 +42,14 @@ func Elements(text []byte) (elements []float64, ok bool) {
 	return elements, true
 }
 
+// CutPosition splits a name such as mean_wave_each_3, which line protocol gives an element. A position has 16 bits,
+// since [:] allows 65,536 elements.
+func CutPosition(name string) (array string, position int, ok bool) {
+	at := strings.LastIndexByte(name, '_')
+	n, err := strconv.ParseUint(name[at+1:], 10, 16)
+	return name[:max(at, 0)], int(n), at > 0 && err == nil
+}
+
 // Array abbreviates an array to width characters, as in [1.5, null, … 3,022 more]. It never cuts a number, and so is
 // wider if not even the count fits. number writes an element that is not NaN.
 func Array(elements []float64, width int, number func(float64) string) string {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/aggrun/aggrun/functions"
 	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
@@ -210,9 +211,15 @@ func nullFields(plan *planner.Plan, hasValue map[string]bool) (found []stream.Re
 		source int
 		path   string
 	}
+	hasElement := map[string]bool{} // in line protocol
+	for name, has := range hasValue {
+		if array, _, ok := words.CutPosition(name); ok && has {
+			hasElement[array] = true
+		}
+	}
 	isSettled := map[field]bool{}
 	for _, f := range nullable {
-		if hasValue[f.Name] || f.Of.Elements == stream.EachElement && hasElement(hasValue, f.Name) {
+		if hasValue[f.Name] || f.Of.Elements == stream.EachElement && hasElement[f.Name] {
 			isSettled[field{f.Source, f.Of.Path}] = true
 		}
 	}
@@ -223,16 +230,6 @@ func nullFields(plan *planner.Plan, hasValue map[string]bool) (found []stream.Re
 		}
 	}
 	return found
-}
-
-// hasElement reports whether line protocol has a value for some element of an array, as in mean_wave_each_3.
-func hasElement(hasValue map[string]bool, array string) bool {
-	for name, has := range hasValue {
-		if has && strings.HasPrefix(name, array+"_") {
-			return true
-		}
-	}
-	return false
 }
 
 // Difference is a name whose values differ between two versions of a sink.
