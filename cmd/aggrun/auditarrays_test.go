@@ -140,6 +140,61 @@ func TestEndToEndAuditArraysInAnotherFormat(t *testing.T) {
 	})
 }
 
+// In line protocol, the position comes after whatever sink.fields puts behind the field.
+func TestEndToEndAuditElementsUnderOtherNames(t *testing.T) {
+	deploy := func(s *auditStage) {
+		s.addFields(2, `"wave":[1,2]`)
+		s.deployLate(auditedSource(`fields: ["wave[:]"]`), auditedSink(`format: influx, fields: "{field}_{operation}"`), "operations: [count, sum]")
+	}
+	playAudits(t, map[string]func(*auditStage){
+		"only Kafka has an element": func(s *auditStage) {
+			deploy(s)
+			s.falsify("1d", "wave_each_sum_1=2", "wave_each_sum_1=2,wave_each_sum_2=99")
+			s.wantDiffering("wave_each_sum_2")
+			s.wantRepairs(s.finds(2, "", 7, "1d 2 a different 24/24"), 0, "wave_each_sum_2 would become null")
+		},
+		"a count of 0 says nothing": func(s *auditStage) {
+			deploy(s)
+			s.falsify("1d", "wave_each_sum_1=2", "wave_each_sum_1=2,wave_each_count_2=0")
+			s.finds(0, "", 8)
+		},
+	})
+}
+
+func TestEndToEndAuditNullsAfterChangeToLines(t *testing.T) {
+	cases := map[string]func(*auditStage){}
+	for stored, want := range map[string][]string{
+		"null": {"sum_wave_each_0", "sum_wave_each_1"}, "[1,null]": {"sum_wave_each_1"}, "[1]": {"sum_wave_each_1"},
+	} {
+		cases[strings.Trim(stored, "[]")] = func(s *auditStage) {
+			s.addFields(2, `"wave":[1,2]`)
+			s.deployLate(auditedSource(`fields: ["wave[:]"]`), auditedSink("format: json"), "operations: [sum]")
+			s.falsify("1d", "[1,2]", stored)
+			s.set(auditedSink("format: influx"), "operations: [sum, max]") // The stored results cannot have max.
+			s.wantDiffering(want...)
+		}
+	}
+	playAudits(t, cases)
+}
+
+func TestEndToEndAuditTellsArraysFromOtherLists(t *testing.T) {
+	playAudits(t, map[string]func(*auditStage){
+		"warnings": func(s *auditStage) {
+			position := s.addBad(december(5, 12), `{"g":"a","x"`)
+			s.add(6, "a")
+			s.deploy(auditedSource("fields: [x]"), auditedSink(`format: json, fields: "{field}"`), "operations: [sum]")
+			s.deploy(auditedSource("fields: [x], dismiss: " + position))
+			report, _ := s.reportOf(2, "")
+			s.repair(report, 10)
+		},
+		"the spec has lost its last array": func(s *auditStage) {
+			s.deployWaves(auditedSource(`fields: [x, "wave[:]"]`), auditedSink("format: json"), "operations: [sum]")
+			s.set(auditedSource("fields: [x]"))
+			s.wantRepairs(s.finds(2, "", 7, "1d 2 a different 24/24"), 0, "sum_wave_each would become null")
+		},
+	})
+}
+
 // Three operations of 24,000 elements fit in Avro and JSON. Line protocol has room for one of them.
 func TestEndToEndAuditLongArrays(t *testing.T) {
 	inEachFormat(t, func(s *auditStage, format string) {

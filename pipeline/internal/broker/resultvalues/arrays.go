@@ -13,7 +13,11 @@ import (
 
 // IsArray reports whether a field is a result of [:] that is not null.
 func IsArray(plan *planner.Plan, f Field) bool {
-	return !f.IsString && bytes.HasPrefix(f.Text, []byte("[")) && operationOf(plan, f.Name) >= 0
+	if f.IsString || !bytes.HasPrefix(f.Text, []byte("[")) {
+		return false
+	}
+	_, isArray := operationOf(plan, f.Name)
+	return isArray
 }
 
 // elementsOf returns nil unless a field IsArray.

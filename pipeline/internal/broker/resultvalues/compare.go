@@ -102,17 +102,18 @@ func IsBlank(plan *planner.Plan, f Field) bool {
 	if !isZero {
 		return false
 	}
-	i := operationOf(plan, f.Name)
+	i, _ := operationOf(plan, f.Name)
 	return i >= 0 && plan.Empty()[i] == 0
 }
 
-// operationOf returns the index of the operation whose result has a name, or -1.
-func operationOf(plan *planner.Plan, name string) int {
+// operationOf returns the index of the operation whose result has a name, or -1. isArray is as in
+// planner.ResultOperation.
+func operationOf(plan *planner.Plan, name string) (index int, isArray bool) {
 	if slices.ContainsFunc(plan.Spec.Aggregates, func(a spec.Named) bool { return a.Name == name }) {
-		return -1
+		return -1, false
 	}
-	operation, _ := planner.Open(plan).Naming.Split(name, plan.Spec.Operations)
-	return slices.Index(plan.Spec.Operations, operation)
+	operation, isArray := planner.ResultOperation(plan, name)
+	return slices.Index(plan.Spec.Operations, operation), isArray
 }
 
 // HaveSameBytes reports whether two results are spelled alike, and so need not be decoded to be compared. Each comes with

@@ -7,6 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/resultvalues"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -43,17 +44,26 @@ func Compare(
 	if err != nil {
 		return found, err
 	}
+	storedArrays := map[string]bool{} // including those that are null
 	if HasLine(computed, stored) {
+		for _, f := range storedFields {
+			_, storedArrays[f.Name] = planner.ResultOperation(target.Plan, f.Name)
+		}
 		computedFields = resultvalues.Flattened(target.Plan, computedFields)
 		storedFields = resultvalues.Flattened(target.Plan, storedFields)
 	}
 	differing, onlyComputed, onlyStored := differences(target.Plan, computedFields, storedFields)
 	found.Differing = differing
-	// Line protocol leaves out nulls, so there a missing field may as well be one that had no value.
-	if HasLine(stored) {
-		found.Differing = append(found.Differing, onlyComputed...)
-	} else {
-		found.Gained = onlyComputed
+	// Line protocol leaves out nulls, so there a missing field may as well be one that had no value. Flattened does the
+	// same to the elements of an array.
+	isStoredLine := HasLine(stored)
+	for _, name := range onlyComputed {
+		array, _, isElement := words.CutPosition(name)
+		if isStoredLine || isElement && storedArrays[array] {
+			found.Differing = append(found.Differing, name)
+		} else {
+			found.Gained = append(found.Gained, name)
+		}
 	}
 	for _, name := range onlyStored {
 		if _, isOfSpec := target.Layout.ColumnOf(name); isOfSpec {

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -127,6 +128,22 @@ func MatchArrayResults(p Opened) func(name string) bool {
 		patterns = append(patterns, p.arrayResults(source, stream.EachElement)...)
 	}
 	return func(name string) bool { return matchesAnyPattern(patterns, name) }
+}
+
+// ResultOperation returns the operation that a field of a stored result is named after, or "". That includes an element in
+// line protocol, whose position comes last whatever sink.fields says, as in wave_each_mean_2. isArray says that the name is
+// like that of a whole result of [:]. Unlike in MatchArrayResults, the spec need not select the array any more.
+func ResultOperation(p *Plan, name string) (op string, isArray bool) {
+	split := func(name string) (string, bool) {
+		op, field := Open(p).Naming.Split(name, p.Spec.Operations)
+		return op, strings.HasSuffix(field, stream.OfElements(stream.Field{}, stream.EachElement).Name)
+	}
+	if array, _, isElement := words.CutPosition(name); isElement {
+		if op, isArray := split(array); isArray {
+			return op, false
+		}
+	}
+	return split(name)
 }
 
 // operationResults returns ResultFields.Operations for the single values of one source. inputs is nil unless its fields are known.

@@ -178,7 +178,7 @@ func (l Layout) ColumnOf(field string) (c Column, isKnown bool) {
 	if typ, ok := l.types[field]; ok {
 		return Column{ColumnName(field), typ}, true
 	}
-	op, _ := planner.Open(l.plan).Naming.Split(field, l.plan.Spec.Operations)
+	op, _ := planner.ResultOperation(l.plan, field)
 	if op == "" {
 		return Column{ColumnName(field), Text}, false
 	}
@@ -193,15 +193,13 @@ func (l Layout) ColumnOf(field string) (c Column, isKnown bool) {
 // and it has to be added later.
 func ColumnFor(l Layout, field string, value []byte) (c Column, isKnown bool) {
 	c, isKnown = l.ColumnOf(field)
-	plan := planner.Open(l.plan)
 	_, isForeseen := l.types[field]
-	_, operand := plan.Naming.Split(field, plan.Spec.Operations)
-	suffix := stream.OfElements(stream.Field{}, stream.EachElement).Name
+	_, mayBeArray := planner.ResultOperation(l.plan, field)
 	isArray := bytes.HasPrefix(value, []byte("["))
-	if isForeseen || !strings.HasSuffix(operand, suffix) || value != nil && !isArray {
+	if isForeseen || !mayBeArray || value != nil && !isArray {
 		return c, isKnown
 	}
-	selectsArrays := slices.ContainsFunc(plan.Sources, planner.HasArrays)
+	selectsArrays := slices.ContainsFunc(planner.Open(l.plan).Sources, planner.HasArrays)
 	if isArray {
 		c.Type = Doubles
 	} else if selectsArrays {
