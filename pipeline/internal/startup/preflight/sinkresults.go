@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/codec"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
@@ -101,9 +102,13 @@ func sameValues(c *check, result sinkResult, fields []stream.Field) bool {
 	naming := planner.Open(c.plan).Naming
 	computes := func(name string) bool {
 		_, taken := naming.Taken[name]
-		fitting, _ := naming.Split(name, c.plan.Spec.Operations)
+		fitting, _ := planner.ResultOperation(c.plan, name)
+		array, _, _ := words.CutPosition(name)
 		return fields == nil && fitting != "" && !taken || slices.ContainsFunc(c.plan.Spec.Operations, func(op string) bool {
-			return slices.ContainsFunc(fields, func(f stream.Field) bool { return naming.Of(op, f.Name) == name })
+			return slices.ContainsFunc(fields, func(f stream.Field) bool {
+				own := naming.Of(op, f.Name)
+				return own == name || own == array && f.Elements == stream.EachElement
+			})
 		})
 	}
 	for _, a := range c.plan.Spec.Aggregates {
