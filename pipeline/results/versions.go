@@ -14,14 +14,10 @@ import (
 // or the next version in an updates topic. The tombstone that withdraws a result counts as a version of it.
 // Other records have no versions. The zero value is empty.
 type Versions struct {
-	last  map[stream.ResultID]cluster.LastVersions
-	large map[*kgo.Record]remembered // the results that need not be parsed again; may be nil
+	last map[stream.ResultID]cluster.LastVersions
 }
 
-func (all *Versions) versionOf(r *kgo.Record) (stream.ResultID, cluster.ShardVersion) {
-	if known, ok := all.large[r]; ok {
-		return known.id, known.version
-	}
+func versionOf(r *kgo.Record) (stream.ResultID, cluster.ShardVersion) {
 	return cluster.ResultIDOf(r), cluster.ShardVersionOf(r, partitionsOf(r))
 }
 
@@ -34,7 +30,7 @@ func (all *Versions) Add(polled []*kgo.Record) {
 		if !cluster.IsResult(r) {
 			continue
 		}
-		id, v := all.versionOf(r)
+		id, v := versionOf(r)
 		last := all.last[id]
 		last.Add(v)
 		all.last[id] = last
@@ -50,7 +46,7 @@ func (all *Versions) Replaced(r *kgo.Record) bool {
 	if all.Empty() {
 		return false
 	}
-	id, v := all.versionOf(r)
+	id, v := versionOf(r)
 	return all.last[id].Supersede(v)
 }
 
@@ -59,7 +55,7 @@ func (all *Versions) Replaces(r *kgo.Record) bool {
 	if !cluster.IsResult(r) {
 		return false
 	}
-	id, v := all.versionOf(r)
+	id, v := versionOf(r)
 	last := all.last[id]
 	isSameRecord := func(other cluster.ShardVersion) bool {
 		return other.Partition == v.Partition && other.Offset == v.Offset
@@ -69,9 +65,9 @@ func (all *Versions) Replaces(r *kgo.Record) bool {
 }
 
 // withoutReplaced returns a new list of those records that none of the others replaces, including tombstones. The
-// oldest window comes first. large is as in Versions.
-func withoutReplaced(all []*kgo.Record, large map[*kgo.Record]remembered) []*kgo.Record {
-	versions := Versions{large: large}
+// oldest window comes first.
+func withoutReplaced(all []*kgo.Record) []*kgo.Record {
+	var versions Versions
 	versions.Add(all)
 	latest := slices.DeleteFunc(slices.Clone(all), versions.Replaced)
 	slices.SortStableFunc(latest, func(a, b *kgo.Record) int { return a.Timestamp.Compare(b.Timestamp) })

@@ -131,7 +131,6 @@ type view struct {
 
 	decoding sync.Mutex
 	decoder  *decoder
-	large    map[*kgo.Record]remembered // the large results among the kept ones that somebody has looked at
 }
 
 // read keeps what is written to the sinks, until ctx ends. After an error it begins anew: a sink
@@ -178,7 +177,7 @@ func (w *view) follow(ctx context.Context, c Cluster, sinks []string, loaded fun
 		if err != nil || ctx.Err() != nil {
 			return err
 		}
-		w.keep(reader.skipAhead(polled))
+		w.keep(polled)
 	}
 }
 
@@ -203,7 +202,7 @@ func (w *view) keep(polled []*kgo.Record) {
 		w.kept = append(w.kept, kept)
 	}
 	if backfilled { // Its old windows must not push out the last ones.
-		w.kept = withoutReplaced(w.kept, nil)
+		w.kept = withoutReplaced(w.kept)
 	}
 	if len(w.kept) > viewRecords || sizeOf(w.kept...) > viewBytes {
 		w.kept = trimmed(w.kept)
@@ -268,10 +267,9 @@ func (w *view) last(ctx context.Context, choose func(all []Series) []Series) (fo
 	}
 	w.decoding.Lock()
 	defer w.decoding.Unlock()
-	w.forgetDropped(kept)
 	kept = slices.DeleteFunc(slices.Clone(kept), func(r *kgo.Record) bool { return !wanted[Series{r.Topic, string(r.Key)}] })
-	for _, r := range withoutReplaced(kept, w.large) {
-		record, err := w.decode(ctx, r)
+	for _, r := range withoutReplaced(kept) {
+		record, err := w.decoder.decode(ctx, r)
 		record.stored = r
 		if err == nil && !record.IsResult() && len(r.Value) > 0 {
 			err = unreadablef("the value is not the result of a window")
