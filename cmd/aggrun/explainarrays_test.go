@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/aggrun/aggrun/internal/commandapi/explainapi"
+	"github.com/aggrun/aggrun/spec"
 )
 
 func TestEndToEndExplainArrays(t *testing.T) {
@@ -36,16 +37,23 @@ func TestEndToEndExplainLongElements(t *testing.T) {
 
 func TestExplainAbbreviatesArraysOnlyInTerminals(t *testing.T) {
 	long := "[0.30000000000000004,null" + strings.Repeat(",1234567", 3000) + "]"
-	for inTerminal, want := range map[bool]string{false: long, true: "[0.30000000000000004, null, … 3,000 more]"} {
+	const short = "[0.30000000000000004, null, … 3,000 more]"
+	f := func(selected string, inTerminal bool, column, field, want string) {
+		t.Helper()
+		p := &spec.Pipeline{Sources: []spec.Source{{Fields: []string{selected}}}, Aggregates: []spec.Named{{Name: "list_each"}}}
 		var out strings.Builder
-		rows := newRowPrinter(&out, "table", inTerminal)
-		if err := rows.print([]string{"w[:]"}, []any{json.RawMessage(long)}); err != nil || rows.flush() != nil {
+		rows := newRowPrinter(&out, "table", shortenerOf(p, inTerminal))
+		if err := rows.print([]string{column}, []any{json.RawMessage(long)}); err != nil || rows.flush() != nil {
 			t.Fatal(err)
 		}
-		fields := []explainapi.Field{{Name: "max_w_each", Recomputed: []byte(long), Published: []byte(long)}}
-		printExplained(&out, explainapi.Report{Results: []explainapi.Result{{Fields: fields}}}, inTerminal)
+		fields := []explainapi.Field{{Name: field, Recomputed: []byte(long), Published: []byte(long)}}
+		printExplained(&out, explainapi.Report{Results: []explainapi.Result{{Fields: fields}}}, shortenerOf(p, inTerminal))
 		if strings.Count(out.String(), want) != 3 {
 			t.Errorf("want %.60s three times in:\n%.500s", want, out.String())
 		}
 	}
+	f("w[:]", false, "w[:]", "max_w_each", long)
+	f("w[:]", true, "w[:]", "max_w_each", short)
+	f("w[:]", true, "list_each", "list_each", long)
+	f("x", true, "w[*]", "list", long)
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/aggrun/aggrun/internal/commandapi/explainapi"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/results"
+	"github.com/aggrun/aggrun/spec"
 )
 
 // This file prints the rows of explain as they come, and the results after them.
@@ -32,12 +33,13 @@ type rowPrinter struct {
 	format string
 	out    *bufio.Writer
 	table  *cellTable
+	short  shortener
 	count  int64 // the rows so far
 }
 
-func newRowPrinter(w io.Writer, format string, inTerminal bool) *rowPrinter {
+func newRowPrinter(w io.Writer, format string, short shortener) *rowPrinter {
 	out := bufio.NewWriterSize(w, 64<<10)
-	return &rowPrinter{format: format, out: out, table: newCellTable(out, inTerminal)}
+	return &rowPrinter{format: format, out: out, table: newCellTable(out), short: short}
 }
 
 func (p *rowPrinter) print(names []string, values []any) error {
@@ -55,7 +57,11 @@ func (p *rowPrinter) print(names []string, values []any) error {
 	if p.table.lines == 0 {
 		p.table.add(headingOf(names)...)
 	}
-	p.table.add(values...)
+	cells := make([]any, len(values))
+	for i, name := range names {
+		cells[i] = p.short(name, values[i])
+	}
+	p.table.add(cells...)
 	if p.table.lines > rowsPerHeading || p.table.bytes > bytesPerHeading {
 		return p.flush()
 	}
@@ -78,16 +84,14 @@ func cellOf(text []byte) any {
 	return string(text)
 }
 
-// cellTable aligns lines of values. Unlike tail, it neither rounds numbers nor cuts texts. It abbreviates long arrays in a
-// terminal, and nowhere else.
+// cellTable aligns lines of values. Unlike tail, it neither rounds numbers nor cuts texts.
 type cellTable struct {
 	aligner      *tabwriter.Writer
-	inTerminal   bool
 	lines, bytes int // since the last flush
 }
 
-func newCellTable(w io.Writer, inTerminal bool) *cellTable {
-	return &cellTable{aligner: tabwriter.NewWriter(w, 0, 0, 2, ' ', 0), inTerminal: inTerminal}
+func newCellTable(w io.Writer) *cellTable {
+	return &cellTable{aligner: tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)}
 }
 
 func (t *cellTable) flush() error {
@@ -106,15 +110,32 @@ func (t *cellTable) add(values ...any) {
 			text = []byte("-")
 		}
 		cells[i] = words.Line(string(text))
-		if t.inTerminal && len(text) > explainedArrayWidth {
-			if elements, isArray := words.Elements(text); isArray {
-				cells[i] = words.Array(elements, explainedArrayWidth, allDigits)
-			}
-		}
 		t.bytes += len(cells[i])
 	}
 	t.lines++
 	fmt.Fprintln(t.aligner, strings.Join(cells, "\t"))
+}
+
+// shortener returns what a table shows for the value of a column or field.
+type shortener func(name string, value any) any
+
+// shortenerOf abbreviates long arrays in a terminal, if a pipeline selects whole arrays. Lists are always shown in full.
+func shortenerOf(p *spec.Pipeline, inTerminal bool) shortener {
+	isWhole := func(item string) bool { return strings.HasSuffix(item, "[:]") || strings.HasSuffix(item, "[*]") }
+	hasArrays := slices.ContainsFunc(p.Sources, func(s spec.Source) bool { return slices.ContainsFunc(s.Fields, isWhole) })
+	return func(name string, value any) any {
+		if !inTerminal || !hasArrays || slices.ContainsFunc(p.Aggregates, func(a spec.Named) bool { return a.Name == name }) {
+			return value
+		}
+		text, _ := value.(json.RawMessage) // Rows have JSON, and results have texts.
+		if ofResult, ok := value.(string); ok && strings.Contains(name, "_each") {
+			text = []byte(ofResult)
+		}
+		if elements, isArray := words.Elements(text); isArray && len(text) > explainedArrayWidth {
+			return words.Array(elements, explainedArrayWidth, allDigits)
+		}
+		return value
+	}
 }
 
 func allDigits(x float64) string {
@@ -125,7 +146,7 @@ func allDigits(x float64) string {
 }
 
 // printExplained prints the number of rows with each outcome, and the results. It prints nothing for an empty report.
-func printExplained(w io.Writer, report explainapi.Report, inTerminal bool) {
+func printExplained(w io.Writer, report explainapi.Report, short shortener) {
 	var counts []string
 	for _, outcome := range []string{explainapi.Counted, explainapi.Duplicate, explainapi.Filtered, explainapi.Bad, explainapi.Baseline} {
 		if n := report.Rows[outcome]; n > 0 {
@@ -139,10 +160,10 @@ func printExplained(w io.Writer, report explainapi.Report, inTerminal bool) {
 	shown, summaries := abridged(report.Results)
 	for _, r := range shown {
 		fmt.Fprintf(w, "\n%s\n", words.Line(strings.TrimSpace(r.Sink+" "+r.Group)))
-		table := newCellTable(w, inTerminal)
+		table := newCellTable(w)
 		table.add("", "", "recomputed", "published")
 		for _, f := range r.Fields {
-			table.add("", f.Name, cellOf(f.Recomputed), cellOf(f.Published))
+			table.add("", f.Name, short(f.Name, cellOf(f.Recomputed)), short(f.Name, cellOf(f.Published)))
 		}
 		_ = table.flush() // Nobody could be told of the failure.
 		for _, note := range r.Notes {

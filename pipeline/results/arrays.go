@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"math"
+	"strings"
 
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -40,13 +41,11 @@ func arrayValue(row []byte) any {
 // arrayWide is the width of an array in a terminal at most, in characters.
 const arrayWide = 32
 
-// abbreviated returns the cell for an array of numbers that is too long for a column of a terminal. ok is false for
-// any other value.
-func abbreviated(v any) (text string, ok bool) {
-	raw, _ := v.(json.RawMessage)
-	if len(raw) <= valueWide {
-		return "", false
+// longArray returns the elements of a result of [:] whose JSON has more than some number of characters, and nil for any
+// other value. A record comes without its spec, so only the name tells such a result from a list.
+func (r *Record) longArray(i, wide int) (elements []float64) {
+	if raw, _ := r.Values[i].(json.RawMessage); len(raw) > wide && r.IsResult() && strings.Contains(r.Names[i], "_each") {
+		elements, _ = words.Elements(raw)
 	}
-	elements, ok := words.Elements(raw)
-	return words.Array(elements, arrayWide, func(x float64) string { return cell(x) }), ok
+	return elements
 }

@@ -51,7 +51,7 @@ type column struct {
 const (
 	tableColumns = 4    // how many values a line has if there is no terminal
 	valueWide    = 14   // characters: in a terminal at most, and else at least
-	paddedWide   = 1000 // characters: a longer value, such as an array in a pipe, widens no other line
+	paddedWide   = 1000 // characters: in a pipe, a longer result of [:] widens no other line
 	replacedMark = "  replaced"
 	moreWide     = len(replacedMark) // for how many columns are left out, above the marks
 )
@@ -76,7 +76,7 @@ type line struct{ heading, text string }
 // terminal, a column is only as wide as what it holds.
 func (t *table) with(l line, name, text string, least int) line {
 	c := column{name, least}
-	wide := max(t.widths[c], utf8.RuneCountInString(name), min(utf8.RuneCountInString(text), paddedWide))
+	wide := max(t.widths[c], utf8.RuneCountInString(name), utf8.RuneCountInString(text))
 	if t.Width <= 0 {
 		wide = max(wide, least, -least)
 	}
@@ -108,8 +108,8 @@ func (t *table) layOut(r *Record) line {
 	for n, i := range all {
 		text, most := t.cellOf(r, i)
 		headingWide := valueWide
-		if array, isArray := abbreviated(r.Values[i]); isArray {
-			text = array
+		if elements := r.longArray(i, valueWide); elements != nil {
+			text = words.Array(elements, arrayWide, func(x float64) string { return cell(x) })
 			most = arrayWide
 			headingWide = arrayWide
 		}
@@ -130,7 +130,12 @@ func (t *table) withAll(l line, r *Record, columns []int, marks string) line {
 	texts := []string{l.text}
 	for _, i := range columns {
 		text, _ := t.cellOf(r, i)
-		one := t.with(line{}, headingOf(r, i), text, valueWide)
+		var one line
+		if r.longArray(i, paddedWide) == nil {
+			one = t.with(line{}, headingOf(r, i), text, valueWide)
+		} else {
+			one = line{headingOf(r, i), text}
+		}
 		headings = append(headings, one.heading)
 		texts = append(texts, one.text)
 	}

@@ -37,3 +37,14 @@ func TestArraysInLiveDisplays(t *testing.T) {
 	noEnvironment := func(string) (string, bool) { return "", false }
 	f(LiveFields(&b, noEnvironment, plan, time.Unix(0, 0)), "load[0] 00:00:00.5 10.25 1.00 10", "load[1] 00:00:00.5 10", "load[4]")
 }
+
+func TestListsAreNotDrawnAsArrays(t *testing.T) {
+	r := results.Record{Topic: "out", Names: []string{results.Time, results.WindowSize, results.Count, "ids_each"}, Units: make([]string, 4)}
+	r.Values = []any{0.5, 1.0, 3.0, json.RawMessage("[1,9,5]")}
+	plan := planOf(t, `pipelines: {p: {source: in, window: 1s, aggregates: {ids_each: "collect_list(id, 5)"}, sink: out}}`)
+	var b bytes.Buffer
+	terminal := &screen{w: &b, plans: []*pipeline.Plan{plan}, size: func() (int, int) { return 80, 24 }}
+	if err := writeAll(terminal, []results.Record{r}); err != nil || !strings.Contains(b.String(), "IDS EACH") || strings.Contains(b.String(), "█") {
+		t.Errorf("got %v and\n%s", err, &b)
+	}
+}

@@ -37,7 +37,7 @@ type curve struct {
 	measure     results.Measure
 	past        []float64
 	text        string    // the newest result in quotes, if it is a string
-	elements    []float64 // the newest result, if it is an array of numbers
+	elements    []float64 // the newest result, if it is of [:]
 	low, high   float64
 	count, size float64 // records and seconds of the newest window
 }
@@ -96,7 +96,9 @@ func (c *curve) add(r *results.Record) {
 	if text, ok := r.Text(c.measure.Mid); ok {
 		c.text = strconv.Quote(text)
 	}
-	c.elements = elementsOf(r, c.measure.Mid)
+	if c.measure.Operation != "" { // The array of an aggregate is a list.
+		c.elements = elementsOf(r, c.measure.Mid)
+	}
 	c.past = append(c.past, r.Number(c.measure.Mid))
 	c.past = c.past[max(0, len(c.past)-pastKept):]
 }
