@@ -76,8 +76,11 @@ type Value struct {
 }
 
 // ByPath returns the JSON of each field by its name, and that of each element of an array by a path such as
-// mean_wave_each[3].
+// mean_wave_each[3]. It returns nil for nil.
 func ByPath(all Values) map[string]string {
+	if all == nil {
+		return nil
+	}
 	byPath := map[string]string{}
 	for _, v := range all {
 		byPath[v.Name] = v.JSON

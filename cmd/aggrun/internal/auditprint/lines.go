@@ -50,13 +50,13 @@ func periodText(start, end time.Time, zone *time.Location) string {
 // side is one of the three places that may have a result.
 type side struct {
 	name   string
-	values auditapi.Values
+	values map[string]string // as in auditapi.ByPath; nil if there is no result
 }
 
 func findingOf(r *auditapi.Result, table string) string {
-	sides := []side{{"from the source", r.Source}, {"in Kafka", r.Kafka}}
+	sides := []side{{"from the source", auditapi.ByPath(r.Source)}, {"in Kafka", auditapi.ByPath(r.Kafka)}}
 	if table != "" {
-		sides = append(sides, side{"in the table " + table, r.Table})
+		sides = append(sides, side{"in the table " + table, auditapi.ByPath(r.Table)})
 	}
 	fields := r.Fields
 	switch {
@@ -88,7 +88,7 @@ func valuesText(field string, sides []side) string {
 		value, conjunction := "none", " and "
 		if s.values == nil {
 			value, conjunction = "no result", " or "
-		} else if text, hasField := auditapi.ByPath(s.values)[field]; hasField {
+		} else if text, hasField := s.values[field]; hasField {
 			value = text
 		}
 		if value == previous {
