@@ -3,6 +3,7 @@ package page
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 
 	"github.com/aggrun/aggrun/dashboard"
@@ -33,7 +34,7 @@ type heatMap struct {
 	CellWide          string
 	Gaps, GapWide     string // a mark in each cell of which only some elements have a value
 	Low, Middle, High string // of the colour scale
-	Note              string // how elements are combined; "" if each has a row
+	Note              string // what the colours do not say; may be ""
 }
 
 // shade is a colour and the path of its cells.
@@ -59,7 +60,11 @@ func (p *Plot) drawHeatMap(all []point, steps func(point) float64, boxWide float
 	h.High = value(high, p.bandUnit)
 	if perRow > 1 {
 		h.Note = fmt.Sprintf("Each row covers %s and shows the one that differs most from its neighbours, so that an "+
-			"outlier stays visible.", many(perRow, "element"))
+			"outlier stays visible. ", many(perRow, "element"))
+	}
+	isInfinite := func(x float64) bool { return math.IsInf(x, 0) }
+	if slices.ContainsFunc(all, func(w point) bool { return slices.ContainsFunc(w.elements, isInfinite) }) {
+		h.Note += "An infinite element has the colour of the nearer end of the scale."
 	}
 	h.paint(all, steps, perRow, func(x float64) int { return levelOf(x, low, high) })
 	p.heat = h

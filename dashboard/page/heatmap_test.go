@@ -139,9 +139,15 @@ func TestHeatMapOfExtremes(t *testing.T) {
 	for array, want := range map[string]string{`["-Inf",1,2,"+Inf"]`: "00ff", `[7,7]`: "88", `[null]`: ".", `[-1e308,0,1e308]`: "08f", `["+Inf"]`: "f"} {
 		all := waveResults(false, []float64{0})
 		all[0].Values[3] = json.RawMessage(array)
-		if got := strings.Join(cellsOf(t, serving(t, waves, kept{all: all}, reading("p", 1, 1)), 1), ""); got != want {
+		p := serving(t, waves, kept{all: all}, reading("p", 1, 1))
+		if got := strings.Join(cellsOf(t, p, 1), ""); got != want {
 			t.Errorf("%s has the colours %s, want %s", array, got, want)
 		}
+		note := "An infinite element has the colour"
+		if !strings.Contains(array, "Inf") {
+			note = "!" + note
+		}
+		shows(t, p, "/", "text/html", note)
 	}
 }
 
