@@ -33,9 +33,6 @@ func (t *test) compare(all []result) []spec.Error {
 		for _, name := range r.Names {
 			c.names[r.Topic][name] = true
 		}
-		for name := range r.arrays {
-			c.names[r.Topic][name] = true
-		}
 	}
 	for i := range t.expected {
 		in := sequence(t.expected[i].topic)

@@ -3,48 +3,12 @@ package spectest
 import (
 	"encoding/json"
 	"fmt"
-	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/aggrun/aggrun/internal/report/words"
-	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// This file compares the results of [:]. A test can expect an array whatever the format of the sink is, although line
-// protocol has only a field for each element with a value:
-//
-//	mean_wave_each_0=2,mean_wave_each_2=4   meets   [2, null, 4] and [2, null, 4, null]
-
-// arraysInLine returns the arrays whose elements are among the fields of a result in line protocol. It never returns nil.
-func (r *result) arraysInLine() map[string][]any {
-	arrays := map[string][]any{}
-	for i, name := range r.Names {
-		cut := max(strings.LastIndexByte(name, '_'), 0)
-		array := name[:cut]
-		position, err := strconv.Atoi(strings.TrimPrefix(name[cut:], "_"))
-		if err == nil && position >= 0 && position < stream.MaxElements && r.isArray(array) {
-			arrays[array] = padded(arrays[array], position+1)
-			arrays[array][position] = r.Values[i]
-		}
-	}
-	return arrays
-}
-
-// arrayInLine returns the array that an expected field names, or nil. It is at least as long as expected, because a line
-// does not show the nulls at its end.
-func (r *result) arrayInLine(f field) any {
-	wanted, _ := f.want.([]any)
-	if elements := padded(slices.Clip(r.arrays[f.Name]), len(wanted)); len(elements) > 0 {
-		return elements
-	}
-	return nil
-}
-
-// padded appends nulls to some elements until there are n.
-func padded(elements []any, n int) []any {
-	return append(elements, make([]any, max(n-len(elements), 0))...)
-}
+// This file compares the results of [:] element by element. In line protocol, each element is a field like any other.
 
 // equalElement compares an item of a list or an element of an array like a single value. JSON has an infinity in quotes.
 func (c *comparison) equalElement(f field, wanted, got any, exact bool) bool {

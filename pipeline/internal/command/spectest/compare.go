@@ -90,8 +90,7 @@ type comparison struct {
 }
 
 // get returns a field of a result. A field of plain JSON that joined the sink later is null.
-func (c *comparison) get(r *result, f field) (value any, exact, ok bool) {
-	name := f.Name
+func (c *comparison) get(r *result, name string) (value any, exact, ok bool) {
 	if i := slices.Index(r.Names, name); i >= 0 {
 		return r.Values[i], name == results.Time || name == results.WindowSize || name == results.Count || r.IsResult() && i < 3+r.Groups(), true
 	}
@@ -106,16 +105,13 @@ func (c *comparison) get(r *result, f field) (value any, exact, ok bool) {
 	case timestampField:
 		return float64(r.Timestamp.UnixMilli()), true, true
 	}
-	if r.arrays != nil && r.isArray(name) {
-		value = r.arrayInLine(f)
-	}
-	return value, false, c.names[r.Topic][name]
+	return nil, false, c.names[r.Topic][name]
 }
 
 // wrong returns the fields in which a result is not as expected.
 func (c *comparison) wrong(e *expectation, r *result) (fields []field) {
 	for _, f := range e.fields {
-		if got, exact, ok := c.get(r, f); !ok || !c.equal(f, got, exact) {
+		if got, exact, ok := c.get(r, f.Name); !ok || !c.equal(f, got, exact) {
 			fields = append(fields, f)
 		}
 	}
@@ -158,7 +154,7 @@ func (c *comparison) near(want, got float64) bool {
 // differ reports the fields in which a result is not as expected.
 func (c *comparison) differ(e *expectation, r *result) {
 	for _, f := range c.wrong(e, r) {
-		got, _, ok := c.get(r, f)
+		got, _, ok := c.get(r, f.Name)
 		if known := slices.Sorted(maps.Keys(c.names[r.Topic])); !ok {
 			hint := planner.DidYouMean(f.Name, known)
 			if hint == "" {

@@ -63,7 +63,6 @@ type result struct {
 	start, end int64 // ns
 
 	isArray func(name string) bool // reports whether a name can be that of a result of [:]
-	arrays  map[string][]any       // the result of arraysInLine; nil unless the sink has line protocol
 }
 
 func (s *suite) run(ctx context.Context, t *test) (out testapi.TestResult) {
@@ -203,13 +202,8 @@ func (r *run) onResult(s *localrun.Stage, of *stream.Result, record *kgo.Record)
 	if of.Status != 0 {
 		to = &r.versions
 	}
-	plan := planner.Open(s.Plan)
-	got := result{Record: decoded, stage: slices.Index(r.rig.Stages, s), start: of.Start, end: of.End}
-	got.isArray = planner.MatchArrayResults(plan)
-	if planner.WritesLines(plan) {
-		got.arrays = got.arraysInLine()
-	}
-	*to = append(*to, got)
+	isArray := planner.MatchArrayResults(planner.Open(s.Plan))
+	*to = append(*to, result{decoded, slices.Index(r.rig.Stages, s), of.Start, of.End, isArray})
 	return err
 }
 
