@@ -144,7 +144,8 @@ func TestEndToEndAuditArraysInAnotherFormat(t *testing.T) {
 func TestEndToEndAuditElementsUnderOtherNames(t *testing.T) {
 	deploy := func(s *auditStage) {
 		s.addFields(2, `"wave":[1,2]`)
-		s.deployLate(auditedSource(`fields: ["wave[:]"]`), auditedSink(`format: influx, fields: "{field}_{operation}"`), "operations: [count, sum]")
+		s.deployLate(auditedSource(`fields: ["wave[:]"]`), auditedSink(`format: influx, fields: "{field}_{operation}"`),
+			"operations: [count, sum]")
 	}
 	playAudits(t, map[string]func(*auditStage){
 		"only Kafka has an element": func(s *auditStage) {

@@ -44,7 +44,8 @@ func TestListsAreNotDrawnAsArrays(t *testing.T) {
 	plan := planOf(t, `pipelines: {p: {source: in, window: 1s, aggregates: {ids_each: "collect_list(id, 5)"}, sink: out}}`)
 	var b bytes.Buffer
 	terminal := &screen{w: &b, plans: []*pipeline.Plan{plan}, size: func() (int, int) { return 80, 24 }}
-	if err := writeAll(terminal, []results.Record{r}); err != nil || !strings.Contains(b.String(), "IDS EACH") || strings.Contains(b.String(), "█") {
+	err := writeAll(terminal, []results.Record{r})
+	if err != nil || !strings.Contains(b.String(), "IDS EACH") || strings.Contains(b.String(), "█") {
 		t.Errorf("got %v and\n%s", err, &b)
 	}
 }
