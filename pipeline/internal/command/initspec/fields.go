@@ -16,6 +16,10 @@ import (
 // maxFields limits the fields of a first spec, which somebody has to read.
 const maxFields = 200
 
+// maxPositions limits the elements of all arrays with [:], so that a result stays below stream.MaxListBytes. In JSON, each
+// takes up to 28 bytes for each of the three operations.
+const maxPositions = 10_000
+
 // operations are those of every proposal. Each has a value for a single sample.
 var operations = []string{"mean", "min", "max"}
 
@@ -27,6 +31,7 @@ type selection struct {
 	booleans        []string        // the paths of those that are left out
 	results         map[string]bool // the names of fields in results
 	omitted         [omissions][]string
+	positions       int // of all arrays with [:]
 }
 
 // omission is a reason not to aggregate a number.
@@ -81,7 +86,7 @@ func (p *proposal) chooseFields() {
 			p.omit(constant, inner.String())
 		case p.takeCounter(c, inner):
 		case c.refused || p.has(plainNames) && !inner.plain() || !p.take(c, inner):
-			p.omit(unnameable, inner.String())
+			p.omit(unnameable, inner.join(stream.Each))
 		case len(p.listed) < len(p.fields):
 			p.listed = append(p.listed, c)
 		}
@@ -125,6 +130,14 @@ func (p *proposal) omit(why omission, name string) { p.omitted[why] = append(p.o
 func (p *proposal) take(c *column, inner path) bool {
 	clean := c.words == 0 && p.objects[c.path.name()] == nil && p.takes(c, stream.Number)
 	switch arrays := inner[len(inner)-1].arrays; {
+	case p.needsGlob(c, inner):
+		if arrays == 1 {
+			p.takeElements(c, inner)
+		} else {
+			p.list(inner.String())
+		}
+		item := &p.fields[len(p.fields)-1]
+		*item = "[" + (*item)[:1] + "]" + (*item)[1:]
 	case arrays > 1 || arrays == 1 && !(clean && inner.nameable()):
 		return false
 	case arrays == 1:
@@ -142,6 +155,16 @@ func (p *proposal) take(c *column, inner path) bool {
 		p.fields, p.derive = append(p.fields, name), append(p.derive, [2]string{name, "number(" + c.path.expression(p.within) + ")"})
 	}
 	return true
+}
+
+// needsGlob reports whether a column has values that a glob skips, but that would make their records bad if fields listed
+// its name. These are words among the elements of an array, or an array in some records and a single number in others.
+func (p *proposal) needsGlob(c *column, inner path) bool {
+	arrays := inner[len(inner)-1].arrays
+	single := strings.TrimSuffix(c.path.name(), "[]")
+	hasBothTypes := p.byName[single] != nil && p.byName[single+"[]"] != nil
+	hasWords := arrays == 1 && c.words > 0 && len(p.schemas) == 0
+	return (hasBothTypes || hasWords) && arrays <= 1 && c.quoted == 0 && inner.plain()
 }
 
 // list adds a field, under another name if its results would have those of another one.
@@ -165,11 +188,12 @@ func (p *proposal) listByGlob(inner path) bool {
 	return true
 }
 
-// takeElements adds an array with a result for each position, unless it is too long for that.
+// takeElements adds an array with a result for each position, unless the results would become too large.
 func (p *proposal) takeElements(c *column, inner path) {
-	way := stream.EachElement
-	if c.length > stream.MaxElements {
-		way = stream.AllElements
+	way := stream.AllElements
+	if p.positions+c.length <= maxPositions {
+		way = stream.EachElement
+		p.positions += c.length
 	}
 	array := stream.Field{Path: inner.String(), Name: resultName(inner.String())}
 	usual := array.Name

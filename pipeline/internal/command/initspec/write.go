@@ -149,8 +149,14 @@ func (p *proposal) writeFields(s *specwriter.Spec) {
 	}
 	if len(p.fields) > 0 {
 		s.Comment("The numeric fields to aggregate.")
-		if slices.ContainsFunc(p.fields, func(item string) bool { return strings.HasSuffix(item, stream.Each) }) {
+		if p.positions > 0 {
 			s.Comment("With [:], each position of an array has its own result. %s", planner.WhenAll)
+		}
+		if slices.ContainsFunc(p.fields, stream.HasEvery) {
+			s.Comment("With [*], the elements of an array are aggregated together, because a result has no room for each position.")
+		}
+		if slices.ContainsFunc(p.fields, func(item string) bool { return item[0] == '[' }) {
+			s.Comment("Brackets around the first letter make a name a glob, which skips values of other types instead of refusing their records.")
 		}
 		s.SetList("fields", p.fields)
 	}
