@@ -44,10 +44,11 @@ func columnOf(f stream.Field) watchedColumn {
 	return watchedColumn{f.Slot, f.Elements != stream.NoElements}
 }
 
-// hasValue reports whether a row has a number, or an array. The column may have joined after the batch began.
+// hasValue reports whether a row has a number, or an array with one. The column may have joined after the batch began.
 func (c watchedColumn) hasValue(b *stream.Batch, row int) bool {
 	if c.isArray {
-		return c.slot < len(b.Texts) && len(b.Texts[c.slot][row]) > 0
+		isNumber := func(element float64) bool { return !math.IsNaN(element) }
+		return c.slot < len(b.Texts) && slices.ContainsFunc(stream.ElementNumbers(nil, b.Texts[c.slot][row]), isNumber)
 	}
 	return c.slot < len(b.Numbers) && !math.IsNaN(b.Numbers[c.slot][row])
 }
@@ -117,11 +118,13 @@ func (d *Decoder) checkValueTypes() {
 	v.examined += len(rs.batch.Offsets)
 	v.endRuns(rs.batch, rs.now)
 	// The column of a sink with one topic proves that the field was a number, even if it was restored from a snapshot.
+	// That does not hold for an array, which joins with [null] too.
 	onlyTopic := rs.topic.topics.Load() == 1
 	for _, value := range d.acceptedMistyped() {
 		field := v.suspectOf(rs.batch, value.column)
 		hasChanged := field.add(value, rs.now)
-		if hasChanged && (onlyTopic || v.wasNumber[value.column]) && field.repeat.passes(rs.now, repeatEvery) {
+		wasNumber := v.wasNumber[value.column] || onlyTopic && !value.column.isArray
+		if hasChanged && wasNumber && field.repeat.passes(rs.now, repeatEvery) {
 			d.observeChange(value)
 		}
 	}
