@@ -176,7 +176,7 @@ func TestLogOfWideRecordsIsBounded(t *testing.T) {
 	if lines != 10 {
 		t.Errorf("got %d lines", lines)
 	}
-	if _, log := watch(t, func(*spec.Pipeline) {}).decode(`{"wave":[` + strings.Repeat("1,", 5000) + `1]}`); !strings.Contains(log, "'wave[:]'") {
+	if _, log := watch(t, func(*spec.Pipeline) {}).decode(`{"wave":[` + strings.Repeat("1,", 5000) + `1]}`); !strings.Contains(log, "'*[:]'") {
 		t.Errorf("got %s", log)
 	}
 }
@@ -224,7 +224,11 @@ func TestEachNumberIsAggregatedOrNamed(t *testing.T) {
 		}
 		for _, l := range leaves {
 			taken := slices.ContainsFunc(b.Fields, func(f stream.Field) bool { return f.Path == l.First() && !math.IsNaN(b.Numbers[f.Slot][0]) })
-			if is := slices.Contains(named, l.Range()); is && taken || l.IsNumber() && i%6 < 2 && !is && !taken {
+			name := l.Range()
+			if array, isFlat := planner.FlatArray(l); isFlat {
+				name = array.Name() + stream.Each
+			}
+			if is := slices.Contains(named, name); is && taken || l.IsNumber() && i%6 < 2 && !is && !taken {
 				t.Fatalf("%s with %q: %s is named %t and aggregated %t", record, glob, l.Range(), is, taken)
 			}
 		}

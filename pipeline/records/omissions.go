@@ -2,13 +2,11 @@ package records
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/aggrun/aggrun/internal/report/advice"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
-	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
 // This file words the findings about fields that are not aggregated.
@@ -45,7 +43,7 @@ func (s *Serde) omissionFinding(source int, o planner.Omission) finding.Finding 
 		// The settings can be long, so the line in the log has them only once.
 		f = f.With("advice", "To aggregate them, put the settings in the attribute write into the spec.")
 	}
-	if addsEach(o.Write, from.Fields) {
+	if o.AddsEach {
 		f = f.Do("%s %s", f.Action, planner.WhenAll).With("if_samples_of_one_sensor", "write [*]")
 	}
 	if o.Within != "" {
@@ -59,15 +57,6 @@ func (s *Serde) omissionFinding(source int, o planner.Omission) finding.Finding 
 			With("if_time_is_the_event_time", eventTime.String())
 	}
 	return s.atSource(source, f)
-}
-
-// addsEach reports whether some advice adds an item with [:] to the fields of a source.
-func addsEach(write advice.Advice, fields []string) bool {
-	isNewEach := func(item string) bool { return strings.HasSuffix(item, stream.Each) && !slices.Contains(fields, item) }
-	return slices.ContainsFunc(write.Edits, func(e advice.Edit) bool {
-		items, _ := e.Value.([]string)
-		return strings.HasSuffix(e.Path, ".fields") && slices.ContainsFunc(items, isNewEach)
-	})
 }
 
 func (s *Serde) droppedFinding(source int, paths []string) finding.Finding {

@@ -107,7 +107,8 @@ func globOf(l stream.Leaf) string {
 	last := len(l.Steps) - 1
 	in := stream.Leaf{Steps: l.Steps[:last]}
 	_, key := mapOf(l)
-	if last == 0 || l.Kind != stream.LeafPlain || l.InArray() || key != "" || strings.Contains(l.Steps[last].Key, ".") || !nameable(in) {
+	isReached := last > 0 && nameable(in) && !strings.Contains(l.Steps[last].Key, ".") && stream.CanJoin(l.Name())
+	if l.Kind != stream.LeafPlain || l.InArray() || key != "" || !isReached {
 		return ""
 	}
 	return in.Name() + ".*"
@@ -116,7 +117,7 @@ func globOf(l stream.Leaf) string {
 // nameable reports whether a path can be written for a leaf, which is no glob.
 func nameable(l stream.Leaf) bool {
 	odd := func(s stream.Step) bool { return !s.Array && (s.Key == "" || strings.ContainsAny(s.Key, `*?[]\`)) }
-	return !slices.ContainsFunc(l.Steps, odd) && l.Steps[0].Key != metaKey
+	return !slices.ContainsFunc(l.Steps, odd) && l.Steps[0].Key != metaKey && stream.CanJoin(l.Name())
 }
 
 // within returns the range of at most so many of a leaf's elements, and their number.
@@ -177,7 +178,7 @@ func (a additions) edits() (all []advice.Edit) {
 		if len(have) == 0 {
 			have = []string{"*"}
 		}
-		all = append(all, advice.Set(s.Path+".fields", slices.Concat(have, a.fields)))
+		all = append(all, advice.Set(s.Path+".fields", once(slices.Concat(have, a.fields))))
 	}
 	if a.booleans {
 		all = append(all, advice.Set(s.Path+".booleans", true))

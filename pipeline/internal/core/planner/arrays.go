@@ -155,7 +155,7 @@ func MustBeNumbers(p *Plan, source int) []string {
 // spec does not list it. A listed array has its column from the start, so it never joins.
 func OpensArray(p *Plan, source int, at string, inner bool, e stream.Elementwise) bool {
 	s := p.parts.Sources[source]
-	if len(p.Operations) == 0 || !stream.InValue(at) || stream.HasEvery(at) {
+	if len(p.Operations) == 0 || !stream.CanJoin(at) {
 		return false
 	}
 	return p.globsTakeArray(s, at, inner, e) && !s.listsArray(at, e)

@@ -115,7 +115,9 @@ func (c *Coverage) Add(leaves []stream.Leaf, schema Numbers) {
 			at.kinds |= 1 << l.Kind
 			continue // most leaves are of this kind
 		}
-		c.add(l, l.IsNumber() && takes(l))
+		if taken := l.IsNumber() && takes(l); taken || !c.excludesElements(l) {
+			c.add(l, taken)
+		}
 	}
 }
 
@@ -186,7 +188,7 @@ func (c *Coverage) opens(l stream.Leaf) bool {
 // what the decoder of plain JSON asks on its way.
 func (c *Coverage) globTakes(l stream.Leaf) bool {
 	array, isElement := FlatArray(l)
-	if _, key := mapOf(l); key != "" || l.InArray() && !isElement {
+	if _, key := mapOf(l); key != "" || l.InArray() && !isElement || !stream.CanJoin(l.Name()) {
 		return false
 	}
 	if isElement {

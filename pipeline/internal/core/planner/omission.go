@@ -28,6 +28,8 @@ type Omission struct {
 	Paths   []string
 	Write   advice.Advice // the settings that aggregate them, if there are any
 	Within  string        // if some are in an array of objects: what within would be if each of these is a reading
+
+	AddsEach bool // Write adds an item with [:] to fields
 }
 
 // News returns the numbers that are not aggregated and were not returned before, by concern, the
@@ -35,9 +37,12 @@ type Omission struct {
 func (c *Coverage) News() (all []Omission) {
 	for i, places := range slices.Backward(c.untold()) {
 		if len(places) > 0 && (c.told < maxTold || Concern(i) == Partial) {
-			o := Omission{Concern: Concern(i), Write: c.plan.Spec.Advise(c.advise(places).edits()...)}
+			added := c.advise(places)
+			o := Omission{Concern: Concern(i), Write: c.plan.Spec.Advise(added.edits()...)}
+			o.AddsEach = slices.ContainsFunc(added.fields, func(item string) bool { return strings.HasSuffix(item, stream.Each) })
 			for _, at := range places {
-				o.Paths = append(o.Paths, at.leaf.Range())
+				whole, _ := c.wholeArray(at)
+				o.Paths = append(o.Paths, cmp.Or(whole.Path, at.leaf.Range()))
 				o.Within = cmp.Or(o.Within, c.source.rowsAt(at.leaf))
 			}
 			all = append(all, o)
@@ -75,10 +80,11 @@ func (c *Coverage) concern(at *place) Concern {
 	path := l.First()
 	_, derived := s.find(path)
 	in, key := mapOf(l)
+	isExcluded := s.excludesWithin(path) && !c.isTakenWhole(l) // Add has dealt with the elements of a whole array.
 	switch {
-	case at.taken && !(c.isTakenWhole(l) && s.excludesWithin(path)):
+	case at.taken:
 		return Partial
-	case derived, s.isLabel(l), s.excludesWithin(path), c.uses[l.Name()], c.plan.aggregated(s, path), key == stream.AnyKey && c.nests[in]:
+	case derived, s.isLabel(l), isExcluded, c.uses[l.Name()], c.plan.aggregated(s, path), key == stream.AnyKey && c.nests[in]:
 		return noConcern
 	case slices.ContainsFunc(c.labels, func(object string) bool { return strings.HasPrefix(l.Name(), object) }):
 		return noConcern

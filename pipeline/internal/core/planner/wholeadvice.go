@@ -11,8 +11,8 @@ import (
 // This file advises the settings that take whole arrays and all booleans. What they cannot take is left to the names,
 // ranges and derived fields of advice.go. With the default selection:
 //
-//	{"wave": [1, 2]}                   fields: ["*", "wave[:]"]
 //	{"wave": [1, 2], "force": [3]}     fields: ["*", "*[:]"]
+//	the same, with mean(wave[*])       fields: ["*", "force[:]"]
 //	{"ok": true}                       booleans: true
 //	{"legs": [{"load": 1}]}            fields: ["*", "legs[0:1].load"], from advice.go
 
@@ -37,7 +37,7 @@ func (c *Coverage) adviseWhole(a *additions, places []*place) (rest []*place) {
 		switch item := c.arrayItem(at); {
 		case isBoolean && !c.source.Spec.Booleans && !at.leaf.Unreadable && c.globTakes(at.leaf):
 			a.booleans = true
-		case globs[glob] > 1 || globs[glob] == 1 && item == "":
+		case globs[glob] > 1 || globs[glob] == 1 && (item == "" || c.plain()): // A name would refuse [1, "N/A"].
 			a.fields = appendNew(a.fields, glob)
 			a.booleans = a.booleans || isBoolean && !c.source.Spec.Booleans
 		case item != "" && len(a.fields) < maxItems && !a.names[c.source.result(at.leaf.First())]:
@@ -53,6 +53,17 @@ func (c *Coverage) adviseWhole(a *additions, places []*place) (rest []*place) {
 
 // isTakenWhole reports whether a glob selects the array of a leaf.
 func (c *Coverage) isTakenWhole(l stream.Leaf) bool { return l.InArray() && c.globTakes(l) }
+
+// excludesElements reports whether a leaf is in an array that a glob selects, and all positions of its range are excluded.
+func (c *Coverage) excludesElements(l stream.Leaf) bool {
+	if l.Open() || !c.isTakenWhole(l) {
+		return false
+	}
+	array, _ := FlatArray(l)
+	span := l.Steps[len(array.Steps)]
+	isOutside := func(position int) bool { return position < span.From || position >= span.To }
+	return len(slices.DeleteFunc(ExcludedElements(c.source, array.Name()), isOutside)) == span.To-span.From
+}
 
 // wholeArray returns the field that would stand for the array of a place, which has [*] only if a glob has chosen that.
 // ok is false if the spec cannot have it.
@@ -114,7 +125,7 @@ func (c *Coverage) arrayGlobs(places []*place) map[string]int {
 // source's own glob for such a number, if there is one, so that it selects nothing which the user has left out.
 func ArrayGlob(p Opened, source int, l stream.Leaf) string {
 	array, isFlat := FlatArray(l)
-	if !isFlat || p.seriesOperation() != "" {
+	if !isFlat || p.seriesOperation() != "" || !stream.CanJoin(array.Name()) || p.Sources[source].readsOtherArray(l) {
 		return ""
 	}
 	isInner := len(array.Steps) > 1
@@ -132,9 +143,19 @@ func ArrayGlob(p Opened, source int, l stream.Leaf) string {
 	return ""
 }
 
+// readsOtherArray reports whether the spec reads elements of another array than that of a leaf, as in mean(wave[*]) or
+// wave[0:4]. A glob with [:] would take that array too, and make its records bad if it is too long.
+func (s *Source) readsOtherArray(l stream.Leaf) bool {
+	isOther := func(path string) bool {
+		return strings.HasSuffix(s.leafName(path), "[]") && s.leafName(path) != l.Name()
+	}
+	return slices.ContainsFunc(s.needs, func(n fieldReference) bool { return isOther(n.path) }) ||
+		slices.ContainsFunc(s.take, func(sel selector) bool { return isOther(sel.text) })
+}
+
 // AdviseFields returns the advice to add some items to the fields of a source.
 func AdviseFields(p Opened, source int, items []string) advice.Advice {
-	return p.Spec.Advise(additions{source: p.Sources[source], fields: once(items)}.edits()...)
+	return p.Spec.Advise(additions{source: p.Sources[source], fields: items}.edits()...)
 }
 
 // asWholeArrays rewrites the offers that are ranges of a flat array, such as wave[0:8], to take all of it.

@@ -77,6 +77,12 @@ func IsInside(path, outer string) bool {
 	return found && rest != "" && (rest[0] == '.' || rest[0] == '[')
 }
 
+// CanJoin reports whether a column with the path of a value in plain JSON would read that value. It would not for keys such
+// as a[*], $key and $record.a, which mean something else in a spec.
+func CanJoin(path string) bool {
+	return InValue(path) && !HasEvery(path) && !strings.HasPrefix(path, Outer)
+}
+
 // ExampleRange is the range that advice shows for an array of unknown length. It has a real bound, so that a spec accepts
 // the advice when it is pasted.
 const ExampleRange = "[0:8]"

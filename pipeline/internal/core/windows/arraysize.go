@@ -20,7 +20,8 @@ import (
 // and up to three times as much in JSON.
 //
 // The outcome must not depend on which fields a worker has met, or in which order. So fields without a value do not count,
-// and the encoder of JSON leaves them out if it has to. Of two equally long arrays, the one with the later operation and then the later name goes first.
+// and the encoder of JSON leaves them out if it has to. Of two equally long arrays, the one with the later operation and
+// then the later name goes first.
 
 // sizedArray is an array of a result, with what decides whether it is left out.
 type sizedArray struct {

@@ -118,15 +118,9 @@ func newDecoder(r format.Request) (*Decoder, error) {
 	around.Wider = scan.Wider{Booleans: r.Booleans, Array: arrays.isNew}
 	d.scanner = around.New(paths, func(path string, inner bool) (number, inside bool) {
 		number, inside = open(path, inner)
-		return number && !joined[path] && canJoin(path), inside
+		return number && !joined[path] && stream.CanJoin(path), inside
 	})
 	return d, nil
-}
-
-// canJoin reports whether a column with the path of a value would read that value. It would not for keys such as a[*] and
-// $record.a, so the record would have a new field for ever.
-func canJoin(path string) bool {
-	return !stream.HasEvery(path) && !strings.HasPrefix(path, stream.Outer)
 }
 
 // fromBase returns a path from where names begin, if it leads there. Otherwise it is outer, and keeps

@@ -64,7 +64,7 @@ func (o openArrays) takes(path string, inner bool) bool {
 
 // isNew reports whether a glob selects the array at a path in a way for which it has no column yet.
 func (o openArrays) isNew(path string, inner bool) bool {
-	return o.opens != nil && canJoin(path) && slices.ContainsFunc(stream.Elementwises, func(e stream.Elementwise) bool {
+	return o.opens != nil && stream.CanJoin(path) && slices.ContainsFunc(stream.Elementwises, func(e stream.Elementwise) bool {
 		return !o.joined[arrayColumn{path, e}] && o.opens(path, inner, e)
 	})
 }
