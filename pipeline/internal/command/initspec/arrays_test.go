@@ -1,6 +1,7 @@
 package initspec
 
 import (
+	"slices"
 	"strings"
 	"testing"
 )
@@ -24,4 +25,18 @@ func TestProposalsForArrays(t *testing.T) {
 	f(`fields: ["[t]orque[:]"]`, `{"torque":[<x>,2]}`, `{"torque":[<x>,"N/A"]}`)
 	f(`are not supported: torque[:].`, `{"torque":[<x>,"2.5"]}`, `{"torque":[<x>,"N/A"]}`)
 	f(`fields: ["[t]emperature", "[t]emperature[:]"]`, `{"temperature":<x>}`, `{"temperature":[<x>,2]}`)
+}
+
+// A number that has become an array is not called missing, since the proposal has a field of its name.
+func TestNumberThatHasBecomeAnArray(t *testing.T) {
+	s, err := sampleOf(t, `{"temperature":<x>}`, `{"temperature":[<x>,2]}`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	columns := tabulate(s)
+	columns.byName["temperature"].recent = false
+	columns.byName["temperature[]"].recent = true
+	if p := guess(s, columns, onlyRecent); !slices.Equal(p.fields, []string{"[t]emperature", "[t]emperature[:]"}) {
+		t.Errorf("the fields are %q, and %q are left out", p.fields, p.omitted)
+	}
 }

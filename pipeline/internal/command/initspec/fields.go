@@ -78,7 +78,7 @@ func (p *proposal) chooseFields() {
 			p.omit(identifies, inner.String())
 		case inner[:len(inner)-1].needsWithin():
 			p.omit(outside, inner.name())
-		case p.has(onlyRecent) && !c.recent:
+		case p.has(onlyRecent) && !c.recent && !p.hasBothTypes(c):
 			p.omit(rare, inner.String())
 		case len(p.results) >= maxFields:
 			p.omit(tooMany, inner.String())
@@ -158,13 +158,17 @@ func (p *proposal) take(c *column, inner path) bool {
 }
 
 // needsGlob reports whether a column has values that a glob skips, but that would make their records bad if fields listed
-// its name. These are words among the elements of an array, or an array in some records and a single number in others.
+// its name. These are words among the elements of an array, and the values of a field that has both types.
 func (p *proposal) needsGlob(c *column, inner path) bool {
 	arrays := inner[len(inner)-1].arrays
-	single := strings.TrimSuffix(c.path.name(), "[]")
-	hasBothTypes := p.byName[single] != nil && p.byName[single+"[]"] != nil
 	hasWords := arrays == 1 && c.words > 0 && len(p.schemas) == 0
-	return (hasBothTypes || hasWords) && arrays <= 1 && c.quoted == 0 && inner.plain()
+	return (p.hasBothTypes(c) || hasWords) && arrays <= 1 && c.quoted == 0 && inner.plain()
+}
+
+// hasBothTypes reports whether the field of a column is a single value in some records, and an array in others.
+func (p *proposal) hasBothTypes(c *column) bool {
+	single := strings.TrimSuffix(c.path.name(), "[]")
+	return p.byName[single] != nil && p.byName[single+"[]"] != nil
 }
 
 // list adds a field, under another name if its results would have those of another one.
