@@ -41,8 +41,7 @@ func (c *Coverage) News() (all []Omission) {
 			o := Omission{Concern: Concern(i), Write: c.plan.Spec.Advise(added.edits()...)}
 			o.AddsEach = slices.ContainsFunc(added.fields, func(item string) bool { return strings.HasSuffix(item, stream.Each) })
 			for _, at := range places {
-				whole, _ := c.wholeArray(at)
-				o.Paths = append(o.Paths, cmp.Or(whole.Path, at.leaf.Range()))
+				o.Paths = append(o.Paths, c.pathOf(at))
 				o.Within = cmp.Or(o.Within, c.source.rowsAt(at.leaf))
 			}
 			all = append(all, o)
@@ -50,6 +49,16 @@ func (c *Coverage) News() (all []Omission) {
 	}
 	c.told += min(len(all), 1)
 	return all
+}
+
+// pathOf names a place in a message. Users copy such names into fields, so an array that can be taken whole gets no range,
+// and one that must not be listed is called wave[].
+func (c *Coverage) pathOf(at *place) string {
+	whole, _ := c.wholeArray(at)
+	if whole.Path != "" && c.harms(at) {
+		return at.leaf.Name()
+	}
+	return cmp.Or(whole.Path, at.leaf.Range())
 }
 
 // rowsAt returns the within under which the objects that hold a leaf are rows, if they are in an array.
