@@ -143,8 +143,7 @@ func (t *TypeChanges) Findings() []finding.Finding {
 // arrayGlob returns the glob that would select a field which has become an array of numbers, or "".
 func (t *TypeChanges) arrayGlob(leaves []stream.Leaf, path string) string {
 	for _, l := range leaves {
-		isPlain := l.Kind == stream.LeafPlain || l.Kind == stream.LeafBoolean && t.plan.Spec.Sources[t.source].Booleans
-		if isPlain && !l.Unreadable && l.Name() == path+"[]" {
+		if stream.IsPlain(l, t.plan.Spec.Sources[t.source].Booleans) && !l.Unreadable && l.Name() == path+"[]" {
 			return planner.ArrayGlob(planner.Open(t.plan), t.source, l)
 		}
 	}

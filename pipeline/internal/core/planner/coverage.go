@@ -180,8 +180,7 @@ func (c *Coverage) takenOf(schema Numbers) func(stream.Leaf) bool {
 
 // opens reports whether a leaf of plain JSON is aggregated.
 func (c *Coverage) opens(l stream.Leaf) bool {
-	isPlain := l.Kind == stream.LeafPlain || l.Kind == stream.LeafBoolean && c.source.Spec.Booleans
-	return c.listed[l.Name()] || isPlain && c.globTakes(l)
+	return c.listed[l.Name()] || stream.IsPlain(l, c.source.Spec.Booleans) && c.globTakes(l)
 }
 
 // globTakes reports whether a glob or the default selection would take a plain number in the place of a leaf. It asks

@@ -43,6 +43,11 @@ const (
 // IsNumber reports whether the leaf can be aggregated in some way.
 func (l Leaf) IsNumber() bool { return l.Kind < LeafWord }
 
+// IsPlain reports whether globs take a leaf of its kind. booleans is the setting of the source.
+func IsPlain(l Leaf, booleans bool) bool {
+	return l.Kind == LeafPlain || l.Kind == LeafBoolean && booleans
+}
+
 // InArray reports whether an array is on the leaf's way.
 func (l Leaf) InArray() bool {
 	return slices.ContainsFunc(l.Steps, func(s Step) bool { return s.Array })
