@@ -72,3 +72,12 @@ func TestArrayOfNullsIsNoTypeChange(t *testing.T) {
 		w.read("t", "", `{"x":[{"code":"hot"}]}`)
 	})
 }
+
+func TestAdviceSparesAnArrayWithExcludedElements(t *testing.T) {
+	for excluded, want := range map[string]string{"raw[0:2]": "['*', 'a[:]']", "raw[*]": "['*', '*[:]']"} {
+		w := watch(t, func(p *spec.Pipeline) { p.Sources[0].ExcludeFields = []string{excluded} })
+		if _, log := w.decode(`{"raw":[1,2],"a":[1]}`); !strings.Contains(log, want) {
+			t.Errorf("without %s: got %s", excluded, log)
+		}
+	}
+}

@@ -21,22 +21,23 @@ func TestProposalsForArrays(t *testing.T) {
 	f(`fields: ["a[*]", "b[:]"]`, among(`{"a":`+array(20_000)+`}`)...)
 	f(`fields: ["a[:]", "b[*]"]`, among(`{"a":`+array(9000)+`,"b":`+array(9000)+`}`)...)
 
-	// A name would make the records bad that have a word, or the other type.
+	// A name would make the records bad that have a word.
 	f(`fields: ["[t]orque[:]"]`, `{"torque":[<x>,2]}`, `{"torque":[<x>,"N/A"]}`)
 	f(`are not supported: torque[:].`, `{"torque":[<x>,"2.5"]}`, `{"torque":[<x>,"N/A"]}`)
-	f(`fields: ["[t]emperature", "[t]emperature[:]"]`, `{"temperature":<x>}`, `{"temperature":[<x>,2]}`)
 }
 
-// A number that has become an array is not called missing, since the proposal has a field of its name.
+// The single values of a number that has become an array are left out, because their name would refuse the current records.
 func TestNumberThatHasBecomeAnArray(t *testing.T) {
-	s, err := sampleOf(t, `{"temperature":<x>}`, `{"temperature":[<x>,2]}`)
-	if err != nil {
-		t.Fatal(err)
-	}
-	columns := tabulate(s)
-	columns.byName["temperature"].recent = false
-	columns.byName["temperature[]"].recent = true
-	if p := guess(s, columns, onlyRecent); !slices.Equal(p.fields, []string{"[t]emperature", "[t]emperature[:]"}) {
-		t.Errorf("the fields are %q, and %q are left out", p.fields, p.omitted)
+	for _, earlier := range []string{`<x>`, `"1.5"`} {
+		s, err := sampleOf(t, `{"load":`+earlier+`}`, `{"load":[<x>,2]}`)
+		if err != nil {
+			t.Fatal(err)
+		}
+		columns := tabulate(s)
+		columns.byName["load"].recent = false
+		columns.byName["load[]"].recent = true
+		if p := guess(s, columns, onlyRecent); !slices.Equal(p.fields, []string{"load[:]"}) {
+			t.Errorf("after %s, the fields are %q, and %q are left out", earlier, p.fields, p.omitted)
+		}
 	}
 }

@@ -78,7 +78,7 @@ func (p *proposal) chooseFields() {
 			p.omit(identifies, inner.String())
 		case inner[:len(inner)-1].needsWithin():
 			p.omit(outside, inner.name())
-		case p.has(onlyRecent) && !c.recent && !p.hasBothTypes(c):
+		case p.has(onlyRecent) && !c.recent:
 			p.omit(rare, inner.String())
 		case len(p.results) >= maxFields:
 			p.omit(tooMany, inner.String())
@@ -130,12 +130,8 @@ func (p *proposal) omit(why omission, name string) { p.omitted[why] = append(p.o
 func (p *proposal) take(c *column, inner path) bool {
 	clean := c.words == 0 && p.objects[c.path.name()] == nil && p.takes(c, stream.Number)
 	switch arrays := inner[len(inner)-1].arrays; {
-	case p.needsGlob(c, inner):
-		if arrays == 1 {
-			p.takeElements(c, inner)
-		} else {
-			p.list(inner.String())
-		}
+	case arrays == 1 && p.needsGlob(c, inner):
+		p.takeElements(c, inner)
 		item := &p.fields[len(p.fields)-1]
 		*item = "[" + (*item)[:1] + "]" + (*item)[1:]
 	case arrays > 1 || arrays == 1 && !(clean && inner.nameable()):
@@ -157,18 +153,10 @@ func (p *proposal) take(c *column, inner path) bool {
 	return true
 }
 
-// needsGlob reports whether a column has values that a glob skips, but that would make their records bad if fields listed
-// its name. These are words among the elements of an array, and the values of a field that has both types.
+// needsGlob reports whether an array has words among its elements. A glob skips them, but they would make their records
+// bad if fields listed the array's name.
 func (p *proposal) needsGlob(c *column, inner path) bool {
-	arrays := inner[len(inner)-1].arrays
-	hasWords := arrays == 1 && c.words > 0 && len(p.schemas) == 0
-	return (p.hasBothTypes(c) || hasWords) && arrays <= 1 && c.quoted == 0 && inner.plain()
-}
-
-// hasBothTypes reports whether the field of a column is a single value in some records, and an array in others.
-func (p *proposal) hasBothTypes(c *column) bool {
-	single := strings.TrimSuffix(c.path.name(), "[]")
-	return p.byName[single] != nil && p.byName[single+"[]"] != nil
+	return c.words > 0 && len(p.schemas) == 0 && c.quoted == 0 && inner.plain()
 }
 
 // list adds a field, under another name if its results would have those of another one.

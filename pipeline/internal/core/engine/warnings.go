@@ -111,12 +111,18 @@ func (s *shard) warnOfRow(p *partition, w stream.Warnings, b *stream.Batch, row 
 }
 
 // warnOfLateRow is called for a late row in its first reading, even if it is counted as skipped. Other windows are final by
-// then, but a session that the row would have extended can still be open. A row from the bar on is not late: it is only
-// older than the sessions that the shard catches up on, and a spec with a longer gap would still count it.
+// then, but a session that the row would have extended can still be open.
 func (s *shard) warnOfLateRow(p *partition, b *stream.Batch, row int) {
-	if p.sessions != nil && b.Times[row] < p.sessions.Bar() {
+	if p.sessions != nil && !s.precedesCatchUp(p, b.Times[row]) {
 		s.warnOfRow(p, stream.LateRecords, b, row)
 	}
+}
+
+// precedesCatchUp reports whether a row that no session has taken is not late, but only older than all sessions that can
+// still be written. It needs no warning, and a spec with a longer gap would still count it.
+func (s *shard) precedesCatchUp(p *partition, eventTime int64) bool {
+	isPunctual := eventTime >= p.sessions.Bar()
+	return isPunctual && s.committedThrough != stream.None && eventTime < s.plan.Windows.EarliestOpenStart(s.committedThrough)
 }
 
 // warnOfRejection gives a warning to the windows of the event times of a rejected record. If it has none that can be

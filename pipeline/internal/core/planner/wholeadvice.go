@@ -144,13 +144,14 @@ func ArrayGlob(p Opened, source int, l stream.Leaf) string {
 }
 
 // readsOtherArray reports whether the spec reads elements of another array than that of a leaf, as in mean(wave[*]) or
-// wave[0:4]. A glob with [:] would take that array too, and make its records bad if it is too long.
+// wave[0:4], or excludes only some. A glob with [:] would take that array too, and make its records bad if it is too long.
 func (s *Source) readsOtherArray(l stream.Leaf) bool {
 	isOther := func(path string) bool {
 		return strings.HasSuffix(s.leafName(path), "[]") && s.leafName(path) != l.Name()
 	}
 	return slices.ContainsFunc(s.needs, func(n fieldReference) bool { return isOther(n.path) }) ||
-		slices.ContainsFunc(s.take, func(sel selector) bool { return isOther(sel.text) })
+		slices.ContainsFunc(s.take, func(sel selector) bool { return isOther(sel.text) }) ||
+		slices.ContainsFunc(s.leave, func(sel selector) bool { return isOther(sel.text) && !stream.HasEvery(sel.text) })
 }
 
 // AdviseFields returns the advice to add some items to the fields of a source.
