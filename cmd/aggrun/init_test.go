@@ -120,7 +120,7 @@ var initCases = []initCase{
 	},
 	{topic: "mongodb", values: []string{`{"t":{"$date":"<iso>"},"millis":<x>}`}, want: []string{"  time: event_at"}},
 	{topic: "prose", values: []string{"[INFO] job <i> is done", "GET status=200", "all is well"}, want: []string{"format: text", "no known layout"}},
-	{topic: "waves", values: []string{`{"w":[<x>` + strings.Repeat(",1", 20) + `]}`}, want: []string{`max_w: "max(w[*])"`}},
+	{topic: "waves", values: []string{`{"w":[<x>` + strings.Repeat(",1", 20) + `]}`}, want: []string{`fields: ["w[:]"]`}},
 	{topic: "logs", values: []string{`{"message":"line <i>"}`}, want: []string{"count() / window_size()"}},
 	{
 		topic: "history", every: time.Hour, age: 400 * 24 * time.Hour, setting: "retention.ms=3600000",
