@@ -151,7 +151,7 @@ func (s *Source) readsOtherArray(l stream.Leaf) bool {
 	}
 	return slices.ContainsFunc(s.needs, func(n fieldReference) bool { return isOther(n.path) }) ||
 		slices.ContainsFunc(s.take, func(sel selector) bool { return isOther(sel.text) }) ||
-		slices.ContainsFunc(s.leave, func(sel selector) bool { return isOther(sel.text) && !stream.HasEvery(sel.text) })
+		slices.ContainsFunc(s.leave, func(sel selector) bool { return isOther(sel.text) })
 }
 
 // AdviseFields returns the advice to add some items to the fields of a source.
