@@ -11,7 +11,6 @@ import (
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/codec"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
-	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/export/postgres"
 	"github.com/aggrun/aggrun/pipeline/internal/export/table"
 	"github.com/aggrun/aggrun/pipeline/internal/startup/preflight"
@@ -169,26 +168,4 @@ func TestLongStatementsAreAbbreviated(t *testing.T) {
 	f(1, 30, false, 1, `"median_a_29" double precision`)
 	f(20, 1, true, 1, "There are 20 topics like this")
 	f(20, 1, false, 20, `"median_a_0" double precision`)
-}
-
-// A worker adds the column of a number such as price_each only with its first value, which may never come.
-func TestNoColumnIsPromisedThatWaitsForAValue(t *testing.T) {
-	for create, want := range map[bool]string{true: "", false: table.Double} {
-		plan := testkit.Parsed(t, fmt.Sprintf("databases: {main: {postgres: {env: URL}}}\npipelines: {p: {sink: out, window: 1s, "+
-			"source: {topics: a, format: json, fields: ['*', '*[:]']}, operations: stdev, export: {table: t, create: %t}}}", create))
-		layout := plan.NewLayout(0)
-		fields := append(planner.JoiningArrays(plan, 0, "wave"), stream.Field{Path: "price_each", Name: "price_each"})
-		if err := errors.Join(layout.Add(fields[0]), layout.Add(fields[1])); err != nil {
-			t.Fatal(err)
-		}
-		sampled, err := plan.Output([]*planner.Layout{layout})
-		if err != nil {
-			t.Fatal(err)
-		}
-		v := &version{Plan: plan, checkedSinks: map[string]*preflight.Sink{"out": {Sampled: &sampled}}}
-		got := v.exportOf("out", []*topic{{name: "a"}})
-		if got.typeOf("stdev_price_each") != want || got.typeOf("stdev_wave_each") != table.Doubles {
-			t.Errorf("with create: %t, the columns are %v", create, got.columns)
-		}
-	}
 }

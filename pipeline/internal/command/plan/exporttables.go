@@ -83,10 +83,7 @@ func (v *version) exportOf(sink string, topics []*topic) *exportTable {
 		if c.field.Elements == stream.EachElement {
 			column.Type = table.Doubles
 		}
-		// A worker adds the column of a number such as price_each only with its first value, which may never come.
-		whileNull, _ := table.ColumnFor(layout, c.name, nil)
-		waits := v.Spec.Export.Create && whileNull.Type == "" && column.Type != table.Doubles
-		if isKnown && c.op != "" && !waits {
+		if isKnown && c.op != "" {
 			t.addColumn(column)
 		}
 	}
