@@ -192,13 +192,10 @@ func (s Sample) Expand(glob string) (numbers []stream.Field, err error) {
 
 // ExpandWith implements planner.Expander.
 func (s Sample) ExpandWith(glob string, booleans bool) (numbers []stream.Field, err error) {
-	isPlain := func(l stream.Leaf) bool {
-		return l.Kind == stream.LeafPlain || booleans && l.Kind == stream.LeafBoolean
-	}
 	if arrays, ok := strings.CutSuffix(glob, stream.Every); ok {
 		for _, l := range s.leaves() {
 			array := stream.Leaf{Steps: l.Steps[:len(l.Steps)-1]}
-			if isPlain(l) && l.InArray() && !array.InArray() && planner.Reaches(arrays, array.Name()) {
+			if stream.IsPlain(l, booleans) && l.InArray() && !array.InArray() && planner.Reaches(arrays, array.Name()) {
 				numbers = append(numbers, stream.Field{Path: array.Name() + stream.Every})
 			}
 		}
@@ -207,7 +204,7 @@ func (s Sample) ExpandWith(glob string, booleans bool) (numbers []stream.Field, 
 	var elements []stream.Field
 	offers := s.paths(func(l stream.Leaf) string {
 		switch f := (stream.Field{Path: l.First()}); {
-		case !isPlain(l) || !planner.Reaches(glob, f.Path):
+		case !stream.IsPlain(l, booleans) || !planner.Reaches(glob, f.Path):
 		case l.InArray():
 			elements = append(elements, f)
 			return l.Range()
