@@ -163,9 +163,17 @@ func (g followedGroup) checkOutdated(r *stream.Result, exposed span) {
 	w := judgedWindow{times: span{g.start, g.start + g.size()}, results: []stream.Result{*r}}
 	var flaws []flaw
 	for _, bad := range g.received(g.l, exposed) {
-		if bad.what == garbage && !bad.dismissal.needsNoWarning {
+		isWarnedOf := r.Warnings.Has(stream.BegunByOlderRelease) && g.wasReadByOlderRelease(bad)
+		if bad.what == garbage && !bad.dismissal.needsNoWarning && !isWarnedOf {
 			flaws = append(flaws, flaw{g.id, bad.String() + " is bad, and may have replaced a sample", g.excuse(bad, w)})
 		}
 	}
 	g.checkFlawsAreAllowed(g.l, w, flaws)
+}
+
+// wasReadByOlderRelease reports whether a release without warnings has committed an offset after a record. Its checkpoint does
+// not say that the record was bad, so BegunByOlderRelease is the only warning that a result can get for it.
+func (j *judge) wasReadByOlderRelease(r receivedRecord) bool {
+	isAfter := func(start noticedStart) bool { return start.afterOlderRelease && r.offset < start.offset }
+	return slices.ContainsFunc(j.w.starts[r.book.id], isAfter)
 }

@@ -26,6 +26,7 @@ func TestUpgrades(t *testing.T) {
 			3699,            // after a resume from the sink, a duplicate of a removed record counted without a warning
 			261, 1908, 2023, // the older release has left no trace of a loss
 			3152, 7686, // the judge took a record from the future for usable, because the registry had learned its schema
+			517,           // the judge did not count the warning of the upgrade for a bad record that may have replaced a sample
 			12511,         // the judge counted a repeat by a spec that had never committed
 			17563,         // the judge took a rollup without final windows for new, because its committed topics were recreated
 			14855,         // a rollup that was added to the older release's commit on a recreated topic had no warning
