@@ -3,6 +3,7 @@ package specfields
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/aggrun/aggrun/spec"
@@ -31,6 +32,16 @@ func named[T any](path, holds string, effect Effect, hash string, entries func(T
 		}
 		return all
 	}}
+}
+
+// unless makes a row have no value while its text is that of the default. A new field needs this, because the export hashes
+// all values, and must get the same hash as earlier releases for a spec that does not set the field.
+func (r row[T]) unless(defaultText string) row[T] {
+	values := r.values
+	r.values = func(of T) []Value {
+		return slices.DeleteFunc(values(of), func(v Value) bool { return v.Text == defaultText })
+	}
+	return r
 }
 
 func (r row[T]) further(effect Effect, hash string) row[T] {

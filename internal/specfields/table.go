@@ -55,7 +55,7 @@ var recordRows = []row[spec.Source]{
 	one("where", "Where", Records, HashWhere, func(s spec.Source) string { return s.Where }),
 	one("fields", "Fields", Records, HashFields, func(s spec.Source) string { return Sequence(s.Fields) }),
 	one("exclude_fields", "ExcludeFields", Records, HashFields, func(s spec.Source) string { return Sequence(s.ExcludeFields) }),
-	one("booleans", "Booleans", Records, HashFields, func(s spec.Source) string { return fmt.Sprint(s.Booleans) }),
+	one("booleans", "Booleans", Records, HashFields, func(s spec.Source) string { return fmt.Sprint(s.Booleans) }).unless("false"),
 	named("map", "Map", Records, HashMap, func(s spec.Source) []spec.Named { return sortedEntries(s.Map) }),
 	named("derive", "Derive.Name Derive.Text", Records, HashDerive, func(s spec.Source) []spec.Named { return s.Derive }).
 		further(Times, HashTime), // if a derived field holds event time

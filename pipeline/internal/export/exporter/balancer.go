@@ -31,11 +31,8 @@ func (v version) isSameSpec(other version) bool {
 }
 
 func newBalancer(p spec.Pipeline, loaded time.Time) balancer {
-	// The hash has to equal that of 0.6.0, which lacks booleans and the fields for warnings. The export does not read the
-	// latter, and the former counts only if it is set.
-	values := slices.DeleteFunc(specfields.Values(p), func(v specfields.Value) bool {
-		return v.Field.ChangesOnlyWarnings() || v.Field.Path == "source.booleans" && v.Text == "false"
-	})
+	// The hash has to equal that of 0.6.0, which lacks the fields for warnings. The export does not read them.
+	values := slices.DeleteFunc(specfields.Values(p), func(v specfields.Value) bool { return v.Field.ChangesOnlyWarnings() })
 	hash := sha256.Sum256(fmt.Append(nil, values))
 	return balancer{append(binary.BigEndian.AppendUint64(nil, uint64(loaded.UnixNano())), hash[:8]...)}
 }
