@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aggrun/aggrun/internal/arrayfield"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/results"
 	"github.com/aggrun/aggrun/spec"
@@ -26,7 +27,7 @@ func (s *standing) columnsOf(series []results.Record) *results.Record {
 	joined.Values = nil
 	isArray := map[string]bool{}
 	for i, name := range all.Names {
-		column, _, isElement := words.CutPosition(name)
+		column, _, isElement := arrayfield.CutPosition(name)
 		if _, known := isArray[column]; isElement && !known {
 			isArray[column] = s.isResultOfEach(column)
 			if isArray[column] {
@@ -45,9 +46,7 @@ func (s *standing) columnsOf(series []results.Record) *results.Record {
 
 // writesElements reports whether the results can have a field for each element of an array.
 func (s *standing) writesElements() bool {
-	selectsEach := func(source spec.Source) bool {
-		return slices.ContainsFunc(source.Fields, func(item string) bool { return strings.HasSuffix(item, "[:]") })
-	}
+	selectsEach := func(source spec.Source) bool { return arrayfield.Selects(source.Fields, arrayfield.Each) }
 	return s.Plan.Spec.Sink.Format == spec.FormatInflux && slices.ContainsFunc(s.Plan.Spec.Sources, selectsEach)
 }
 
@@ -55,7 +54,11 @@ func (s *standing) writesElements() bool {
 func (s *standing) isResultOfEach(column string) bool {
 	probe := results.Record{Names: []string{results.Time, results.WindowSize, results.Count, column}, Units: make([]string, 4)}
 	found := probe.Measures(&s.Plan.Spec)
-	return len(found) == 1 && found[0].Operation != "" && strings.HasSuffix(found[0].Name, "_each")
+	if len(found) != 1 || found[0].Operation == "" {
+		return false
+	}
+	_, isEach := arrayfield.CutName(found[0].Name)
+	return isEach
 }
 
 // isArray reports whether a measure of a merged record is of [:]. No other operation has a nested value.
@@ -84,18 +87,18 @@ func (s *standing) withOperation(columns *results.Record, m results.Measure, ope
 	return one
 }
 
-// elementsOf returns the array that a result has in a column, with NaN for an element without a value.
+// elementsOf returns the array that a result has in a column, or in a field for each position, with NaN for an element
+// without a value.
 func elementsOf(r *results.Record, column string) (elements []float64) {
+	if whole := arrayfield.InColumn(r.Names, r.Values, column); whole != nil {
+		return whole
+	}
 	prefix := column + "_"
 	for i, name := range r.Names {
-		if nested, isNested := r.Values[i].(json.RawMessage); isNested && name == column {
-			elements, _ = words.Elements(nested)
-			return elements
-		}
 		if !strings.HasPrefix(name, prefix) {
 			continue
 		}
-		if of, position, ok := words.CutPosition(name); ok && of == column {
+		if of, position, ok := arrayfield.CutPosition(name); ok && of == column {
 			for len(elements) <= position {
 				elements = append(elements, math.NaN())
 			}

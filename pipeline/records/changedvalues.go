@@ -34,28 +34,21 @@ const (
 	rowsPerSecond = 2000          // after so many rows of a topic, its other batches in that second are not examined
 )
 
-// watchedColumn is a column of numbers, or one of arrays, whose slot is in Batch.Texts.
-type watchedColumn struct {
-	slot    int
-	isArray bool
+func columnOf(f stream.Field) format.Place {
+	return format.Place{Slot: f.Slot, IsArray: f.Elements != stream.NoElements}
 }
 
-func columnOf(f stream.Field) watchedColumn {
-	return watchedColumn{f.Slot, f.Elements != stream.NoElements}
-}
-
-// hasValue reports whether a row has a number, or an array with one. The column may have joined after the batch began.
-func (c watchedColumn) hasValue(b *stream.Batch, row int) bool {
-	if c.isArray {
-		isNumber := func(element float64) bool { return !math.IsNaN(element) }
-		return c.slot < len(b.Texts) && slices.ContainsFunc(stream.ElementNumbers(nil, b.Texts[c.slot][row]), isNumber)
+// hasNumber reports whether a row has a number, or an array with one. The column may have joined after the batch began.
+func hasNumber(b *stream.Batch, column format.Place, row int) bool {
+	if column.IsArray {
+		return column.Slot < len(b.Texts) && stream.HasElementNumber(b.Texts[column.Slot][row])
 	}
-	return c.slot < len(b.Numbers) && !math.IsNaN(b.Numbers[c.slot][row])
+	return column.Slot < len(b.Numbers) && !math.IsNaN(b.Numbers[column.Slot][row])
 }
 
 // mistypedValue is a value in the current batch that a column has ignored.
 type mistypedValue struct {
-	column watchedColumn
+	column format.Place
 	row    int
 	found  format.Mistype
 }
@@ -65,8 +58,8 @@ type valueTypes struct {
 	mu        sync.Mutex
 	second    throttle
 	examined  int // rows in the current second
-	wasNumber map[watchedColumn]bool
-	suspects  map[watchedColumn]*suspect
+	wasNumber map[format.Place]bool
+	suspects  map[format.Place]*suspect
 }
 
 // suspect is a field that has recently had values of another type.
@@ -79,16 +72,8 @@ type suspect struct {
 	repeat     throttle
 }
 
-func (d *Decoder) keepMistyped(slot, row int, found format.Mistype) {
-	d.keepValue(watchedColumn{slot: slot}, row, found)
-}
-
-func (d *Decoder) keepMistypedArray(slot, row int, found format.Mistype) {
-	d.keepValue(watchedColumn{slot: slot, isArray: true}, row, found)
-}
-
-// keepValue keeps a mistyped value for the end of the batch.
-func (d *Decoder) keepValue(column watchedColumn, row int, found format.Mistype) {
+// keepMistyped keeps a value for the end of the batch.
+func (d *Decoder) keepMistyped(column format.Place, row int, found format.Mistype) {
 	for i := len(d.mistyped) - 1; i >= 0 && d.mistyped[i].row == row; i-- {
 		if d.mistyped[i].column == column { // The row is being decoded again.
 			return
@@ -123,7 +108,7 @@ func (d *Decoder) checkValueTypes() {
 	for _, value := range d.acceptedMistyped() {
 		field := v.suspectOf(rs.batch, value.column)
 		hasChanged := field.add(value, rs.now)
-		wasNumber := v.wasNumber[value.column] || onlyTopic && !value.column.isArray
+		wasNumber := v.wasNumber[value.column] || onlyTopic && !value.column.IsArray
 		if hasChanged && wasNumber && field.repeat.passes(rs.now, repeatEvery) {
 			d.observeChange(value)
 		}
@@ -133,8 +118,8 @@ func (d *Decoder) checkValueTypes() {
 // noteNumbers remembers the columns in which a batch has a number.
 func (v *valueTypes) noteNumbers(b *stream.Batch, fields []stream.Field) {
 	if v.wasNumber == nil {
-		v.wasNumber = map[watchedColumn]bool{}
-		v.suspects = map[watchedColumn]*suspect{}
+		v.wasNumber = map[format.Place]bool{}
+		v.suspects = map[format.Place]*suspect{}
 	}
 	for _, f := range fields {
 		if column := columnOf(f); f.Slot != planner.Absent && !v.wasNumber[column] && lastNumberIn(b, column) >= 0 {
@@ -159,7 +144,7 @@ func (v *valueTypes) endRuns(b *stream.Batch, now time.Time) {
 	}
 }
 
-func (v *valueTypes) suspectOf(b *stream.Batch, column watchedColumn) *suspect {
+func (v *valueTypes) suspectOf(b *stream.Batch, column format.Place) *suspect {
 	if v.suspects[column] == nil {
 		v.suspects[column] = &suspect{lastNumber: lastNumberIn(b, column)}
 	}
@@ -167,9 +152,9 @@ func (v *valueTypes) suspectOf(b *stream.Batch, column watchedColumn) *suspect {
 }
 
 // lastNumberIn returns the last row with a number in a column, or -1.
-func lastNumberIn(b *stream.Batch, column watchedColumn) int {
+func lastNumberIn(b *stream.Batch, column format.Place) int {
 	for row := range slices.Backward(b.Offsets) {
-		if column.hasValue(b, row) {
+		if hasNumber(b, column, row) {
 			return row
 		}
 	}
@@ -204,8 +189,8 @@ func (d *Decoder) acceptedMistyped() []mistypedValue {
 		passes = d.rows.passes()
 	}
 	return slices.DeleteFunc(d.mistyped, func(v mistypedValue) bool {
-		mayBeAmongNumbers := v.column.isArray && v.found == format.QuotedNumber
-		isGone := v.row >= len(b.Offsets) || !mayBeAmongNumbers && v.column.hasValue(b, v.row)
+		mayBeAmongNumbers := v.column.IsArray && v.found == format.QuotedNumber
+		isGone := v.row >= len(b.Offsets) || !mayBeAmongNumbers && hasNumber(b, v.column, v.row)
 		return isGone || passes != nil && passes[v.row] != 1
 	})
 }

@@ -118,7 +118,6 @@ func (d *Decoder) compilePlain(t topicShard) (*decoder, error) {
 		Within: source.Spec.Within, Ignored: d.keepIgnored, Mistyped: d.keepMistyped, OnlyInWhere: source.OnlyInWhere,
 		Open: func(path string, inner bool) (number, inside bool) { return plan.Opens(t.source, path, inner) },
 	}
-	request.MistypedArray = d.keepMistypedArray
 	request.Booleans = source.Spec.Booleans
 	if planner.HasArrays(source) {
 		request.OpenArray = func(path string, inner bool, e stream.Elementwise) bool {

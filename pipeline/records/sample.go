@@ -194,8 +194,8 @@ func (s Sample) Expand(glob string) (numbers []stream.Field, err error) {
 func (s Sample) ExpandWith(glob string, booleans bool) (numbers []stream.Field, err error) {
 	if arrays, ok := strings.CutSuffix(glob, stream.Every); ok {
 		for _, l := range s.leaves() {
-			array := stream.Leaf{Steps: l.Steps[:len(l.Steps)-1]}
-			if stream.IsPlain(l, booleans) && l.InArray() && !array.InArray() && planner.Reaches(arrays, array.Name()) {
+			array, isFlat := planner.FlatArray(l)
+			if stream.IsPlain(l, booleans) && isFlat && planner.Reaches(arrays, array.Name()) {
 				numbers = append(numbers, stream.Field{Path: array.Name() + stream.Every})
 			}
 		}

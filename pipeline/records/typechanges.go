@@ -153,8 +153,7 @@ func (t *TypeChanges) arrayGlob(leaves []stream.Leaf, path string) string {
 // arrayRemedy returns a clause with the globs for numbers that have become arrays. To list such an array by name would
 // make the records with a single number unusable.
 func arrayRemedy(plan *planner.Plan, source int, globs []string) string {
-	return fmt.Sprintf("aggregate the arrays too by writing %s. %s", planner.AdviseFields(planner.Open(plan), source, globs),
-		strings.TrimSuffix(planner.WhenAll, "."))
+	return fmt.Sprintf("aggregate the arrays too by writing %s. %s", planner.AdviseFields(planner.Open(plan), source, globs), planner.WhenAll)
 }
 
 // isListed reports whether the records of the schema are unusable because the spec lists a field, or its elements.

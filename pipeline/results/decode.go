@@ -202,7 +202,7 @@ func (d *decoder) layout(s *codec.Schema) (t *layout, err error) {
 		p := place{form: stream.Number, slot: len(t.room.Numbers)}
 		p.isBoolean = isResult && slices.Equal(f.KeyTypes, []stream.KeyType{stream.KeyBoolean})
 		switch {
-		case isResult && isArrayResult(s.AsRecord().Root().Fields[i].Type):
+		case isResult && format.IsArrayResult(s.AsRecord().Root().Fields[i].Type):
 			p = place{form: stream.Number, slot: len(t.room.Texts), isArray: true}
 			t.room.Texts = append(t.room.Texts, make([][]byte, 1))
 			f.Path += stream.Every
@@ -240,7 +240,9 @@ func (t *layout) values() []any {
 		switch {
 		case p.slot == nested:
 		case p.isArray:
-			out[i] = arrayValue(t.room.Texts[p.slot][0])
+			if text := format.ArrayResultJSON(stream.ElementNumbers(nil, t.room.Texts[p.slot][0])); text != nil {
+				out[i] = text
+			}
 		case p.form == stream.Text && t.room.Texts[p.slot][0] != nil:
 			out[i] = string(t.room.Texts[p.slot][0])
 		case p.form.IsGroupValue() && t.room.Texts[p.slot][0] != nil:

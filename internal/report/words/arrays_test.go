@@ -4,23 +4,14 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-)
 
-func TestElements(t *testing.T) {
-	for text, want := range map[string]string{
-		`[1.5, null,"+Inf","-Inf",-2e3]`: "[1.5 NaN +Inf -Inf -2000] true", `[ ]`: "[] true",
-		`["1"]`: "[] false", `[[1,2]]`: "[] false", `[1,true]`: "[] false", `{"a":[1]}`: "[] false", `1`: "[] false", ``: "[] false",
-	} {
-		if got := fmt.Sprint(Elements([]byte(text))); got != want {
-			t.Errorf("%s: got %s, want %s", text, got, want)
-		}
-	}
-}
+	"github.com/aggrun/aggrun/internal/arrayfield"
+)
 
 func TestArray(t *testing.T) {
 	f := func(text string, width int, want string) {
 		t.Helper()
-		elements, _ := Elements([]byte(text))
+		elements, _ := arrayfield.Elements([]byte(text))
 		if got := Array(elements, width, func(x float64) string { return fmt.Sprint(x) }); got != want {
 			t.Errorf("%.30s in %d: got %s, want %s", text, width, got, want)
 		}

@@ -152,10 +152,9 @@ type Request struct {
 	// Ignored may be told of a row, as Show has it, in which an optional column ignores a value that could
 	// be aggregated. The row is valid during the call. It may be nil.
 	Ignored func(object []byte)
-	// Mistyped is told of each value, other than null, that an optional column of numbers ignores. It may be nil.
-	Mistyped func(slot, row int, found Mistype)
-	// MistypedArray is the same for an optional column of elements, whose slot is in the texts. It is told once for a row.
-	MistypedArray func(slot, row int, found Mistype)
+	// Mistyped is told of each value, other than null, that an optional column of numbers ignores, and once for each row in
+	// which an optional column of elements ignores something. It may be nil.
+	Mistyped func(in Place, row int, found Mistype)
 }
 
 // Results says what an encoder writes.

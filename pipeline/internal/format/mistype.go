@@ -4,6 +4,12 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
+// Place says where a batch has a column of numbers, or one of arrays of numbers.
+type Place struct {
+	Slot    int
+	IsArray bool // the slot is in Batch.Texts
+}
+
 // Mistype is what a record without a schema has in place of a number, or of an array of numbers.
 type Mistype uint8
 

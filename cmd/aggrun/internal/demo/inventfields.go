@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/example"
+	"github.com/aggrun/aggrun/internal/arrayfield"
 	"github.com/aggrun/aggrun/internal/exprsyntax"
 	"github.com/aggrun/aggrun/pipeline"
 	"github.com/aggrun/aggrun/spec"
@@ -137,8 +138,8 @@ func pathsOf(p *pipeline.Plan, source int) (numbers, booleans []string) {
 		items = []string{"*"}
 	}
 	for _, item := range items {
-		if array := arrayItem.FindStringSubmatch(item); array != nil {
-			numbers = append(numbers, matching(array[1], "wave"+own)+lastElement)
+		if array, ending := arrayfield.CutItem(item); ending != "" {
+			numbers = append(numbers, matching(array, "wave"+own)+lastElement)
 			continue
 		}
 		if item != "*" {
@@ -169,9 +170,8 @@ func matching(glob, word string) string {
 }
 
 var (
-	arrayItem = regexp.MustCompile(`^(.+)\[[:*]\]$`)
-	wildcard  = regexp.MustCompile(`\*+|\?|\[[^\]]*\]`)
-	index     = regexp.MustCompile(`^\[([0-9]*)(:[0-9]+)?\]$`) // of an element, or a range
+	wildcard = regexp.MustCompile(`\*+|\?|\[[^\]]*\]`)
+	index    = regexp.MustCompile(`^\[([0-9]*)(:[0-9]+)?\]$`) // of an element, or a range
 )
 
 // character replaces a wildcard by a character that it stands for, and a range by its first element.

@@ -1,28 +1,15 @@
 package display
 
 import (
-	"encoding/json"
 	"fmt"
 	"math"
-	"slices"
-	"strings"
 
+	"github.com/aggrun/aggrun/internal/arrayfield"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/results"
 )
 
 // This file shows the results of [:] in the displays that have a line for each curve.
-
-// elementsOf returns the array of numbers that a result has in a column, or nil.
-func elementsOf(r *results.Record, column string) []float64 {
-	i := slices.Index(r.Names, column)
-	if i < 0 {
-		return nil
-	}
-	nested, _ := r.Values[i].(json.RawMessage)
-	elements, _ := words.Elements(nested)
-	return elements
-}
 
 // arrayText abbreviates the newest array of a curve.
 func (c *curve) arrayText(width int) string {
@@ -37,11 +24,12 @@ func (c *curve) byElement(r *results.Record) (all []*curve) {
 		}
 		return math.NaN()
 	}
-	lows := elementsOf(r, c.measure.Low)
-	highs := elementsOf(r, c.measure.High)
+	lows := arrayfield.InColumn(r.Names, r.Values, c.measure.Low)
+	highs := arrayfield.InColumn(r.Names, r.Values, c.measure.High)
+	array, _ := arrayfield.CutName(c.measure.Name)
 	for i, x := range c.elements {
 		one := &curve{of: c.of, past: []float64{x}, low: at(lows, i), high: at(highs, i), count: c.count}
-		one.measure.Name = fmt.Sprintf("%s[%d]", strings.TrimSuffix(c.measure.Name, "_each"), i)
+		one.measure.Name = fmt.Sprintf("%s[%d]", array, i)
 		all = append(all, one)
 	}
 	return all

@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/term"
 
+	"github.com/aggrun/aggrun/internal/arrayfield"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline"
 	"github.com/aggrun/aggrun/pipeline/results"
@@ -97,7 +98,7 @@ func (c *curve) add(r *results.Record) {
 		c.text = strconv.Quote(text)
 	}
 	if c.measure.Operation != "" { // The array of an aggregate is a list.
-		c.elements = elementsOf(r, c.measure.Mid)
+		c.elements = arrayfield.InColumn(r.Names, r.Values, c.measure.Mid)
 	}
 	c.past = append(c.past, r.Number(c.measure.Mid))
 	c.past = c.past[max(0, len(c.past)-pastKept):]

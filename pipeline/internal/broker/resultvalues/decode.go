@@ -7,6 +7,7 @@ package resultvalues
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -122,9 +123,10 @@ func (d *Decoder) readAvro(ctx context.Context, topic string, id int32, body []b
 		return err
 	}
 	values, _ := whole.(map[string]any)
-	for _, f := range schema.fields {
-		if f.Type == bareArray {
-			values[f.Name] = withNulls(values[f.Name])
+	for i, f := range schema.fields {
+		if format.IsArrayResult(schema.Root().Fields[i].Type) {
+			add([]byte(f.Name), Value{Text: format.ArrayResultJSON(doublesOf(values[f.Name]))})
+			continue
 		}
 		var v Value
 		switch value := values[f.Name].(type) {
@@ -146,21 +148,16 @@ func (d *Decoder) readAvro(ctx context.Context, topic string, id int32, body []b
 	return nil
 }
 
-// bareArray is the type of a result of [:] in Avro. A list has another, since it is in a union with null.
-const bareArray = "array of double"
-
-// withNulls returns a bareArray as a JSON result has it: null in place of an empty array, and of each NaN.
-func withNulls(array any) any {
+// doublesOf returns the elements of an array of doubles, as Schema.Value has decoded it.
+func doublesOf(array any) []float64 {
 	elements, _ := array.([]any)
-	if len(elements) == 0 {
-		return nil
-	}
+	doubles := make([]float64, len(elements))
 	for i, element := range elements {
-		if element == "NaN" {
-			elements[i] = nil
-		}
+		text, _ := element.(string) // NaN or an infinity
+		number, _ := element.(json.Number)
+		doubles[i], _ = strconv.ParseFloat(cmp.Or(text, string(number)), 64)
 	}
-	return elements
+	return doubles
 }
 
 func (d *Decoder) schemaOf(ctx context.Context, topic string, id int32) (*avroSchema, error) {

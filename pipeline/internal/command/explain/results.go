@@ -261,7 +261,11 @@ func (c *comparer) sideBySide(
 		}
 	}
 	for _, name := range names {
-		r.Fields = append(r.Fields, explainapi.Field{Name: name, Recomputed: sides[0][name].Text, Published: sides[1][name].Text})
+		f := explainapi.Field{Name: name, Recomputed: sides[0][name].Text, Published: sides[1][name].Text}
+		for _, side := range sides {
+			f.IsArray = f.IsArray || resultvalues.IsArray(c.plan.Plan, resultvalues.Field{Name: name, Value: side[name]})
+		}
+		r.Fields = append(r.Fields, f)
 	}
 	return r, nil
 }

@@ -150,7 +150,7 @@ func (p *proposal) writeFields(s *specwriter.Spec) {
 	if len(p.fields) > 0 {
 		s.Comment("The numeric fields to aggregate.")
 		if p.positions > 0 {
-			s.Comment("With [:], each position of an array has its own result. %s", planner.WhenAll)
+			s.Comment("With [:], each position of an array has its own result. %s.", planner.WhenAll)
 		}
 		if slices.ContainsFunc(p.fields, stream.HasEvery) {
 			s.Comment("With [*], the elements of an array are aggregated together, because a result has no room for each position.")

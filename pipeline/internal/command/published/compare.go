@@ -7,7 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/aggrun/aggrun/internal/report/words"
+	"github.com/aggrun/aggrun/internal/arrayfield"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/resultvalues"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -58,7 +58,7 @@ func Compare(
 	// same to the elements of an array.
 	isStoredLine := HasLine(stored)
 	for _, name := range onlyComputed {
-		array, _, isElement := words.CutPosition(name)
+		array, _, isElement := arrayfield.CutPosition(name)
 		if isStoredLine || isElement && storedArrays[array] {
 			found.Differing = append(found.Differing, name)
 		} else {

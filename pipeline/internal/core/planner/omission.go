@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aggrun/aggrun/internal/arrayfield"
 	"github.com/aggrun/aggrun/internal/report/advice"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
@@ -29,8 +30,11 @@ type Omission struct {
 	Write   advice.Advice // the settings that aggregate them, if there are any
 	Within  string        // if some are in an array of objects: what within would be if each of these is a reading
 
-	AddsEach bool // Write adds an item with [:] to fields
+	addsEach bool
 }
+
+// AddsEach reports whether the advice of an omission adds an item with [:] to fields.
+func AddsEach(o Omission) bool { return o.addsEach }
 
 // News returns the numbers that are not aggregated and were not returned before, by concern, the
 // gravest first. A number comes again only if its concern has grown.
@@ -39,7 +43,7 @@ func (c *Coverage) News() (all []Omission) {
 		if len(places) > 0 && (c.told < maxTold || Concern(i) == Partial) {
 			added := c.advise(places)
 			o := Omission{Concern: Concern(i), Write: c.plan.Spec.Advise(added.edits()...)}
-			o.AddsEach = slices.ContainsFunc(added.fields, func(item string) bool { return strings.HasSuffix(item, stream.Each) })
+			o.addsEach = arrayfield.Selects(added.fields, stream.Each)
 			for _, at := range places {
 				o.Paths = append(o.Paths, c.pathOf(at))
 				o.Within = cmp.Or(o.Within, c.source.rowsAt(at.leaf))

@@ -3,9 +3,9 @@ package planner
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 
+	"github.com/aggrun/aggrun/internal/arrayfield"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -125,15 +125,13 @@ func (p *Plan) checkNames(out stream.Output) error {
 		return nil
 	}
 	for _, name := range sortedKeys(from) {
-		if array, ok := arrays[positionSuffix.ReplaceAllString(name, "")]; ok && name != array.Name {
+		of, _, isElement := arrayfield.CutPosition(name)
+		if array, ok := arrays[of]; ok && isElement {
 			return p.nameClash(from[name], array, name)
 		}
 	}
 	return nil
 }
-
-// positionSuffix matches what line protocol adds to the name of an array for each of its elements.
-var positionSuffix = regexp.MustCompile(`_[0-9]+$`)
 
 // originOf names an operation of a field for messages.
 func (p *Plan) originOf(f stream.ResultField) string {

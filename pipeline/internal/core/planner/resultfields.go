@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aggrun/aggrun/internal/report/words"
+	"github.com/aggrun/aggrun/internal/arrayfield"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -136,9 +136,10 @@ func MatchArrayResults(p Opened) func(name string) bool {
 func ResultOperation(p *Plan, name string) (op string, isArray bool) {
 	split := func(name string) (string, bool) {
 		op, field := Open(p).Naming.Split(name, p.Spec.Operations)
-		return op, strings.HasSuffix(field, stream.OfElements(stream.Field{}, stream.EachElement).Name)
+		_, isArray := arrayfield.CutName(field)
+		return op, isArray
 	}
-	if array, _, isElement := words.CutPosition(name); isElement {
+	if array, _, isElement := arrayfield.CutPosition(name); isElement {
 		if op, isArray := split(array); isArray {
 			return op, false
 		}

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/aggrun/aggrun/internal/arrayfield"
 	"github.com/aggrun/aggrun/internal/report/mistake"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
@@ -144,11 +145,11 @@ func instead(offers []string) string {
 	if strings.Contains(text, stream.ExampleRange) {
 		text += " (adjust the range to the length of the array)"
 	}
-	if i := slices.IndexFunc(offers, func(offer string) bool { return strings.HasSuffix(offer, stream.Each) }); i >= 0 {
-		text += fmt.Sprintf(" (or `%s[*]` if the elements are successive samples of one sensor)", strings.TrimSuffix(offers[i], stream.Each))
-	}
 	if strings.Contains(strings.Join(offers, ",")+",", "."+stream.AnyKey+",") || strings.Contains(text, "."+stream.AnyKey+".") {
 		text += " (replace KEY with a key of the map)"
+	}
+	if arrayfield.Selects(offers, stream.Each) {
+		text += ". " + WhenAll
 	}
 	return text
 }

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+
+	"github.com/aggrun/aggrun/internal/arrayfield"
 )
 
 // This file describes the fields whose operations are computed of a whole array. For the records [1, 2] and [3, 6]:
@@ -15,7 +17,7 @@ import (
 // Either way, the array is a single column in Batch.Texts, whose path is wave[*] (see elements.go).
 
 // Each ends a name in the setting fields that selects each position of an array by itself.
-const Each = "[:]"
+const Each = arrayfield.Each
 
 // MaxElements limits the length of an array whose positions are aggregated separately, since each has its own result.
 const MaxElements = 65_536
@@ -34,13 +36,17 @@ const (
 var Elementwises = []Elementwise{EachElement, AllElements}
 
 // suffixes has what follows the array in the Path and in the Name of a field.
-var suffixes = [...]struct{ path, name string }{EachElement: {Each, "_each"}, AllElements: {Every, "_all"}}
+var suffixes = [...]struct{ path, name string }{
+	EachElement: {Each, arrayfield.EachName},
+	AllElements: {Every, arrayfield.AllName},
+}
 
 // CutElements splits an item of the setting fields into an array and what is selected of it. It returns NoElements, and
 // the item as it is, unless that ends in [:] or [*].
 func CutElements(item string) (array string, e Elementwise) {
+	array, ending := arrayfield.CutItem(item)
 	for _, e := range Elementwises {
-		if array, found := strings.CutSuffix(item, suffixes[e].path); found {
+		if ending == suffixes[e].path {
 			return array, e
 		}
 	}

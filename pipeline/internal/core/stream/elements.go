@@ -3,13 +3,16 @@ package stream
 import (
 	"encoding/binary"
 	"math"
+	"slices"
 	"strings"
+
+	"github.com/aggrun/aggrun/internal/arrayfield"
 )
 
 // Every stands in a path for all elements of an array: wave[*], readings[*].x. A path has it once
 // at most. Its column is in Batch.Texts, whatever its form. Each row holds the values of all
 // elements, one after the other, as the AppendElement functions write them.
-const Every = "[*]"
+const Every = arrayfield.All
 
 // HasEvery reports whether a path stands for all elements of an array.
 func HasEvery(path string) bool { return strings.Contains(path, Every) }
@@ -37,6 +40,16 @@ func ElementNumbers(dst []float64, row []byte) []float64 {
 		dst = append(dst, math.Float64frombits(binary.LittleEndian.Uint64(row)))
 	}
 	return dst
+}
+
+// HasElementNumber reports whether a row of numbers holds one that is not missing.
+func HasElementNumber(row []byte) bool {
+	for element := range slices.Chunk(row, NumberSize) {
+		if !math.IsNaN(math.Float64frombits(binary.LittleEndian.Uint64(element))) {
+			return true
+		}
+	}
+	return false
 }
 
 // ElementTexts appends views of the texts that a row holds.

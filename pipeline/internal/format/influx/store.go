@@ -133,5 +133,5 @@ func (d *decoder) noteMistyped(p *path, c *format.Dest, e *entry, row int) {
 	if e.kind == lineprotocol.String {
 		found = format.MistypeOf(e.text)
 	}
-	d.request.Mistyped(c.Slot, row, found)
+	d.request.Mistyped(format.Place{Slot: c.Slot}, row, found)
 }

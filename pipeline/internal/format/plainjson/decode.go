@@ -19,15 +19,14 @@ import (
 // Decoder reads the wanted columns of JSON records. It remembers what records look
 // like, so only one goroutine may use it.
 type Decoder struct {
-	scanner       *scan.Scanner
-	fields        []field                                   // by index of the scanner's paths
-	within        string                                    // the path of the object in which names begin; "": the record
-	tell          func(body []byte)                         // Request.Ignored
-	mistyped      func(slot, row int, found format.Mistype) // Request.Mistyped
-	mistypedArray func(slot, row int, found format.Mistype) // Request.MistypedArray
-	around        bool                                      // Request.Around
-	bare          bareRule
-	rows          rows
+	scanner  *scan.Scanner
+	fields   []field                                              // by index of the scanner's paths
+	within   string                                               // the path of the object in which names begin; "": the record
+	tell     func(body []byte)                                    // Request.Ignored
+	mistyped func(in format.Place, row int, found format.Mistype) // Request.Mistyped
+	around   bool                                                 // Request.Around
+	bare     bareRule
+	rows     rows
 }
 
 // field says where the value at a path goes.
@@ -69,7 +68,6 @@ func newDecoder(r format.Request) (*Decoder, error) {
 		within = ""
 	}
 	d := &Decoder{within: within, tell: r.Ignored, mistyped: r.Mistyped, around: r.Around && r.Within != "", bare: bareRuleOf(r)}
-	d.mistypedArray = r.MistypedArray
 	var paths []string
 	around := scan.Envelope{Within: within, Outer: map[int]bool{}, Absent: map[int]bool{}}
 	declared, undeclared := map[string]int{}, map[string]int{} // indexes in paths, by name

@@ -93,7 +93,7 @@ func (d *Decoder) noteIgnored(f *field, v *scan.Value, body []byte, row int) {
 	if d.mistyped != nil && (f.inner || !v.Inner) {
 		for i := range f.columns {
 			if f.optional[i] && f.columns[i].Form == stream.Number {
-				d.mistyped(f.columns[i].Slot, row, found)
+				d.mistyped(format.Place{Slot: f.columns[i].Slot}, row, found)
 			}
 		}
 	}
@@ -114,8 +114,8 @@ func (d *Decoder) noteIgnoredElements(f *field, e *elements, v *scan.Value, body
 	case v.Kind != scan.Text && (v.Kind != scan.Nest || body[v.Start] != '['):
 		found = format.Structure
 	}
-	if d.mistypedArray != nil && found != format.NoValue {
-		d.mistypedArray(e.Slot, row, found)
+	if d.mistyped != nil && found != format.NoValue {
+		d.mistyped(format.Place{Slot: e.Slot, IsArray: true}, row, found)
 	}
 	d.tellOf(f, found, body)
 }

@@ -51,7 +51,6 @@ func (r *rows) prepare(req format.Request) error {
 	}
 	inner := format.Request{Columns: levels[last], Open: req.Open, OpenArray: req.OpenArray, Booleans: req.Booleans}
 	inner.Mistyped = req.Mistyped
-	inner.MistypedArray = req.MistypedArray
 	if req.Ignored != nil {
 		inner.Ignored = func([]byte) { req.Ignored(only(r.within, r.body, []int{r.current})) }
 	}

@@ -14,7 +14,7 @@ import (
 // decoder implements format.Decoder.
 type decoder struct {
 	columns  []column
-	mistyped func(slot, row int, found format.Mistype) // Request.Mistyped
+	mistyped func(in format.Place, row int, found format.Mistype) // Request.Mistyped
 
 	booleans bool // Request.Booleans
 
@@ -123,7 +123,7 @@ func (d *decoder) valueFor(c *column, body []byte, row int) (format.Value, error
 	switch {
 	case c.optional && !d.isNumber(v):
 		if d.mistyped != nil && form == stream.Number {
-			d.mistyped(c.dest[0].Slot, row, format.MistypeOf(body))
+			d.mistyped(format.Place{Slot: c.dest[0].Slot}, row, format.MistypeOf(body))
 		}
 		return missing, nil
 	case form == stream.Boolean && v.Class != format.ClassBoolean:

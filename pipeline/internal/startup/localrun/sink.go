@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/aggrun/aggrun/functions"
+	"github.com/aggrun/aggrun/internal/arrayfield"
 	"github.com/aggrun/aggrun/internal/report/finding"
-	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
@@ -213,7 +213,7 @@ func nullFields(plan *planner.Plan, hasValue map[string]bool) (found []stream.Re
 	}
 	hasElement := map[string]bool{} // in line protocol
 	for name, has := range hasValue {
-		if array, _, ok := words.CutPosition(name); ok && has {
+		if array, _, ok := arrayfield.CutPosition(name); ok && has {
 			hasElement[array] = true
 		}
 	}

@@ -9,14 +9,15 @@ import (
 	"slices"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/report/words"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/aggrun/aggrun/internal/arrayfield"
 	"github.com/aggrun/aggrun/pipeline/codec"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/aggrun/aggrun/pipeline/registry"
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // This file compares a record that somebody else wrote into a sink with the results of the plan.
@@ -103,7 +104,7 @@ func sameValues(c *check, result sinkResult, fields []stream.Field) bool {
 	computes := func(name string) bool {
 		_, taken := naming.Taken[name]
 		fitting, _ := planner.ResultOperation(c.plan, name)
-		array, _, _ := words.CutPosition(name)
+		array, _, _ := arrayfield.CutPosition(name)
 		return fields == nil && fitting != "" && !taken || slices.ContainsFunc(c.plan.Spec.Operations, func(op string) bool {
 			return slices.ContainsFunc(fields, func(f stream.Field) bool {
 				own := naming.Of(op, f.Name)
