@@ -12,8 +12,9 @@ import (
 
 // How many lines of a log are shown when a step ends. The file has all of them.
 const (
-	linesOfPassed = 100
-	linesOfFailed = 400
+	linesOfPassed  = 100
+	linesOfFailed  = 400
+	linesOfExcerpt = 60 // These are repeated at the end, since some CI systems keep only the end of a long output.
 )
 
 func (r *runner) say(format string, args ...any) {
@@ -27,6 +28,7 @@ func (r *runner) ended(o outcome, output string) {
 	most, why := linesOfPassed, ""
 	if o.err != nil {
 		most, why = linesOfFailed, ": "+o.err.Error()
+		o.excerpt = excerptOf(output)
 	}
 	lines := slices.Collect(strings.Lines(output))
 	if left := len(lines) - 1 - most; left > 0 { // the first line is the command
@@ -38,9 +40,21 @@ func (r *runner) ended(o outcome, output string) {
 	r.outcomes = append(r.outcomes, o)
 }
 
-// summarize prints the time of each step, and reports whether none has failed.
+// excerptOf returns the last lines of an output, apart from those in which go test lists a package that has not failed.
+func excerptOf(output string) string {
+	hasPassed := func(line string) bool { return strings.HasPrefix(line, "ok  \t") || strings.HasPrefix(line, "?   \t") }
+	lines := slices.DeleteFunc(slices.Collect(strings.Lines(output)), hasPassed)
+	return strings.Join(lines[max(len(lines)-linesOfExcerpt, 0):], "")
+}
+
+// summarize repeats why steps have failed, prints the time of each step, and reports whether none has failed.
 func (r *runner) summarize(checks []check) (passed bool) {
 	slices.SortStableFunc(r.outcomes, func(a, b outcome) int { return cmp.Compare(a.start, b.start) })
+	for _, o := range r.outcomes {
+		if o.verdict() == "FAILED" && o.excerpt != "" {
+			r.say("== %s has failed, and its output ends with:\n%s\n", o.name, o.excerpt)
+		}
+	}
 	r.say("%-22s %7s %7s %7s\n", "step", "start", "took", "CPU")
 	passed = true
 	var again []string

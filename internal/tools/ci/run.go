@@ -41,6 +41,7 @@ type outcome struct {
 	start, took time.Duration
 	cpu         time.Duration // of its command and of the processes that this has waited for, so not of a shared Kafka
 	err         error
+	excerpt     string // of its output, if it has failed
 }
 
 func (o outcome) verdict() string {

@@ -71,7 +71,7 @@ func TestRun(t *testing.T) {
 	var out strings.Builder
 	r := &runner{out: &out, size: small, dir: dir}
 	passed := r.run(t.Context(), []check{
-		{name: "fails", pace: alone, needs: []*need{good}, kafka: fake, small: "false | cat; echo not reached"},
+		{name: "fails", pace: alone, needs: []*need{good}, kafka: fake, small: `printf 'cause\nok  \tfine\n'; false | cat; echo not reached`},
 		{name: "lacks", pace: waiting, needs: []*need{bad}, small: "true"},
 		{name: "passes", pace: waiting, needs: []*need{good}, kafka: fake, small: `[[ $X == 1 && -d $WORK ]]`},
 		{name: "offline", pace: computing, small: "exit 77"},
@@ -80,6 +80,9 @@ func TestRun(t *testing.T) {
 		if !regexp.MustCompile(`(?m)^` + want + `$`).MatchString(out.String()) {
 			t.Errorf("no line %q in:\n%s", want, &out)
 		}
+	}
+	if _, repeated, _ := strings.Cut(out.String(), "== fails has failed"); !strings.Contains(repeated, "\ncause\n\n") {
+		t.Errorf("the summary does not repeat the cause alone:\n%s", &out)
 	}
 	if got, _ := os.ReadFile(journal); passed || string(got) != "made\ndown\nup\ndown\n" {
 		t.Errorf("passed: %v, journal: %q", passed, got)
