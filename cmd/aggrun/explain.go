@@ -93,7 +93,7 @@ func (o *explainOptions) run(ctx context.Context, s streams) error {
 		return err
 	}
 
-	rows := newRowPrinter(s.out, o.output.word, shortensArrays(&plan.Spec, display.IsTerminal(s.out)))
+	rows := newRowPrinter(s.out, o.output.word, shortenerOf(&plan.Spec, display.IsTerminal(s.out)))
 	report, err := kafka.Explain(ctx, cfg, plan, explainapi.Options{
 		At:     o.at.Time(cmp.Or(plan.Spec.Window.Timezone, time.UTC), time.Now()),
 		Length: length,
@@ -116,9 +116,9 @@ func (o *explainOptions) run(ctx context.Context, s streams) error {
 		fmt.Fprintf(s.err, "note: this explains a window of %s. Use --window for the rollups: %s\n", sizes[0], strings.Join(sizes[1:], ", "))
 	}
 	if o.output.word == "table" {
-		printExplained(s.out, report, shortensArrays(&plan.Spec, display.IsTerminal(s.out)))
+		printExplained(s.out, report, shortenerOf(&plan.Spec, display.IsTerminal(s.out)))
 	} else {
-		printExplained(s.err, report, shortensArrays(&plan.Spec, display.IsTerminal(s.err)))
+		printExplained(s.err, report, shortenerOf(&plan.Spec, display.IsTerminal(s.err)))
 	}
 	if err != nil && ctx.Err() != nil {
 		return errors.New("explain was interrupted, so its rows are incomplete")

@@ -38,29 +38,22 @@ func TestEndToEndExplainLongElements(t *testing.T) {
 func TestExplainAbbreviatesArraysOnlyInTerminals(t *testing.T) {
 	long := "[0.30000000000000004,null" + strings.Repeat(",1234567", 3000) + "]"
 	const short = "[0.30000000000000004, null, … 3,000 more]"
-	f := func(selected string, inTerminal bool, want string) {
+	f := func(selected string, inTerminal bool, column, field, want string) {
 		t.Helper()
-		shortens := shortensArrays(&spec.Pipeline{Sources: []spec.Source{{Fields: []string{selected}}}}, inTerminal)
+		p := &spec.Pipeline{Sources: []spec.Source{{Fields: []string{selected}}}, Aggregates: []spec.Named{{Name: "list_each"}}}
 		var out strings.Builder
-		rows := newRowPrinter(&out, "table", shortens)
-		if err := rows.print([]string{"w[*]"}, []any{json.RawMessage(long)}); err != nil || rows.flush() != nil {
+		rows := newRowPrinter(&out, "table", shortenerOf(p, inTerminal))
+		if err := rows.print([]string{column}, []any{json.RawMessage(long)}); err != nil || rows.flush() != nil {
 			t.Fatal(err)
 		}
-		fields := []explainapi.Field{{Name: "max_w_each", Recomputed: []byte(long), Published: []byte(long), IsArray: true}}
-		printExplained(&out, explainapi.Report{Results: []explainapi.Result{{Fields: fields}}}, shortens)
+		fields := []explainapi.Field{{Name: field, Recomputed: []byte(long), Published: []byte(long)}}
+		printExplained(&out, explainapi.Report{Results: []explainapi.Result{{Fields: fields}}}, shortenerOf(p, inTerminal))
 		if strings.Count(out.String(), want) != 3 {
 			t.Errorf("want %.60s three times in:\n%.500s", want, out.String())
 		}
-
-		out.Reset()
-		fields = []explainapi.Field{{Name: "list_each", Recomputed: []byte(long), Published: []byte(long)}}
-		printExplained(&out, explainapi.Report{Results: []explainapi.Result{{Fields: fields}}}, shortens)
-		if strings.Count(out.String(), long) != 2 {
-			t.Errorf("want the whole list twice in:\n%.500s", out.String())
-		}
 	}
-	f("w[:]", false, long)
-	f("w[:]", true, short)
-	f("w[*]", true, short)
-	f("x", true, long)
+	f("w[:]", false, "w[:]", "max_w_each", long)
+	f("w[:]", true, "w[:]", "max_w_each", short)
+	f("w[:]", true, "list_each", "list_each", long)
+	f("x", true, "w[*]", "list", long)
 }

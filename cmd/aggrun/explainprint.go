@@ -34,11 +34,11 @@ type rowPrinter struct {
 	format string
 	out    *bufio.Writer
 	table  *cellTable
-	short  bool  // as shortensArrays says
+	short  shortener
 	count  int64 // the rows so far
 }
 
-func newRowPrinter(w io.Writer, format string, short bool) *rowPrinter {
+func newRowPrinter(w io.Writer, format string, short shortener) *rowPrinter {
 	out := bufio.NewWriterSize(w, 64<<10)
 	return &rowPrinter{format: format, out: out, table: newCellTable(out), short: short}
 }
@@ -58,11 +58,9 @@ func (p *rowPrinter) print(names []string, values []any) error {
 	if p.table.lines == 0 {
 		p.table.add(headingOf(names)...)
 	}
-	cells := slices.Clone(values)
-	for i, value := range values {
-		if nested, isNested := value.(json.RawMessage); isNested && p.short {
-			cells[i] = string(shortArray(nested))
-		}
+	cells := make([]any, len(values))
+	for i, name := range names {
+		cells[i] = p.short(name, values[i])
 	}
 	p.table.add(cells...)
 	if p.table.lines > rowsPerHeading || p.table.bytes > bytesPerHeading {
@@ -119,18 +117,25 @@ func (t *cellTable) add(values ...any) {
 	fmt.Fprintln(t.aligner, strings.Join(cells, "\t"))
 }
 
-// shortensArrays reports whether a table abbreviates long arrays. A terminal does, if the pipeline selects whole arrays.
-func shortensArrays(p *spec.Pipeline, inTerminal bool) bool {
-	hasArrays := func(s spec.Source) bool { return arrayfield.Selects(s.Fields, arrayfield.Each, arrayfield.All) }
-	return inTerminal && slices.ContainsFunc(p.Sources, hasArrays)
-}
+// shortener returns what a table shows for the value of a column or field.
+type shortener func(name string, value any) any
 
-// shortArray abbreviates the JSON of a long array of numbers, and returns any other text as it is.
-func shortArray(text []byte) []byte {
-	if elements, isArray := arrayfield.Elements(text); isArray && len(text) > explainedArrayWidth {
-		return []byte(words.Array(elements, explainedArrayWidth, allDigits))
+// shortenerOf abbreviates long arrays in a terminal, if a pipeline selects whole arrays. Lists are always shown in full.
+func shortenerOf(p *spec.Pipeline, inTerminal bool) shortener {
+	hasArrays := slices.ContainsFunc(p.Sources, func(s spec.Source) bool { return arrayfield.Selects(s.Fields, arrayfield.Each, arrayfield.All) })
+	return func(name string, value any) any {
+		if !inTerminal || !hasArrays || slices.ContainsFunc(p.Aggregates, func(a spec.Named) bool { return a.Name == name }) {
+			return value
+		}
+		text, _ := value.(json.RawMessage) // Rows have JSON, and results have texts.
+		if ofResult, ok := value.(string); ok && arrayfield.MayBeResult(name) {
+			text = []byte(ofResult)
+		}
+		if elements, isArray := arrayfield.Elements(text); isArray && len(text) > explainedArrayWidth {
+			return words.Array(elements, explainedArrayWidth, allDigits)
+		}
+		return value
 	}
-	return text
 }
 
 func allDigits(x float64) string {
@@ -141,7 +146,7 @@ func allDigits(x float64) string {
 }
 
 // printExplained prints the number of rows with each outcome, and the results. It prints nothing for an empty report.
-func printExplained(w io.Writer, report explainapi.Report, short bool) {
+func printExplained(w io.Writer, report explainapi.Report, short shortener) {
 	var counts []string
 	for _, outcome := range []string{explainapi.Counted, explainapi.Duplicate, explainapi.Filtered, explainapi.Bad, explainapi.Baseline} {
 		if n := report.Rows[outcome]; n > 0 {
@@ -158,11 +163,7 @@ func printExplained(w io.Writer, report explainapi.Report, short bool) {
 		table := newCellTable(w)
 		table.add("", "", "recomputed", "published")
 		for _, f := range r.Fields {
-			if short && f.IsArray { // Lists are always shown in full.
-				f.Recomputed = shortArray(f.Recomputed)
-				f.Published = shortArray(f.Published)
-			}
-			table.add("", f.Name, cellOf(f.Recomputed), cellOf(f.Published))
+			table.add("", f.Name, short(f.Name, cellOf(f.Recomputed)), short(f.Name, cellOf(f.Published)))
 		}
 		_ = table.flush() // Nobody could be told of the failure.
 		for _, note := range r.Notes {

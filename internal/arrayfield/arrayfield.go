@@ -33,7 +33,7 @@ func CutItem(item string) (array, ending string) {
 	return item, ""
 }
 
-// Selects reports whether some item of the setting fields has one of some endings.
+// Selects reports whether any item of the setting fields has one of the given endings.
 func Selects(items []string, endings ...string) bool {
 	return slices.ContainsFunc(items, func(item string) bool {
 		_, ending := CutItem(item)
@@ -43,6 +43,13 @@ func Selects(items []string, endings ...string) bool {
 
 // CutName returns the array of a field such as wave_each. ok is false if the field is not named like one of [:].
 func CutName(field string) (array string, ok bool) { return strings.CutSuffix(field, EachName) }
+
+// MayBeResult reports whether a name can be that of a result of [:] under any sink.fields and any operations. It is for
+// the layout of results whose spec is not known. It cannot rule out a list with a name such as ids_each_day.
+func MayBeResult(name string) bool { return strings.Contains(name, EachName) }
+
+// WithPosition returns the name that line protocol gives an element of an array.
+func WithPosition(array string, position int) string { return array + "_" + strconv.Itoa(position) }
 
 // CutPosition splits a name such as mean_wave_each_3, which line protocol gives an element. A position has 16 bits,
 // since [:] allows 65,536 elements.

@@ -23,10 +23,13 @@ type Value struct {
 // isDetail reports whether a value belongs to a rollup or lookup whose coming and going another row shows.
 func (v Value) isDetail() bool { return v.rollup != "" || v.lookup }
 
-// Values returns the values of a pipeline, in the order of the table.
+// Values returns the values of a pipeline, in the order of the table. It lacks the defaults of newer fields (see unless).
 func Values(p spec.Pipeline) (all []Value) {
 	for _, r := range table {
 		for _, v := range r.values(p) {
+			if r.unset != nil && v.Text == *r.unset {
+				continue
+			}
 			v.Field = r.Field
 			all = append(all, v)
 		}

@@ -12,7 +12,7 @@ import (
 
 // ofLookups returns a row with a value for each lookup of a source. Its path is lookup.NAME, followed by suffix.
 func ofLookups(suffix, holds string, effect Effect, hash string, text func(spec.Lookup) string) row[spec.Source] {
-	return row[spec.Source]{Field{Path: "lookup" + suffix, Holds: holds, Impact: Impact{effect, hash}}, func(s spec.Source) (all []Value) {
+	return row[spec.Source]{Field: Field{Path: "lookup" + suffix, Holds: holds, Impact: Impact{effect, hash}}, values: func(s spec.Source) (all []Value) {
 		for _, l := range s.Lookups {
 			all = append(all, Value{Path: "lookup." + l.Name + suffix, Text: text(l), name: l.Name, lookup: suffix != ""})
 		}

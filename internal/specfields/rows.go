@@ -3,7 +3,6 @@ package specfields
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/aggrun/aggrun/spec"
@@ -15,18 +14,19 @@ import (
 type row[T any] struct {
 	Field
 	values func(T) []Value // without their Field
+	unset  *string         // see unless
 }
 
 // one returns the row of a field with one value.
 func one[T any](path, holds string, effect Effect, hash string, text func(T) string) row[T] {
-	return row[T]{Field{Path: path, Holds: holds, Impact: Impact{effect, hash}}, func(of T) []Value {
+	return row[T]{Field: Field{Path: path, Holds: holds, Impact: Impact{effect, hash}}, values: func(of T) []Value {
 		return []Value{{Path: path, Text: text(of)}}
 	}}
 }
 
 // named returns the row of a mapping, which has a value for each entry.
 func named[T any](path, holds string, effect Effect, hash string, entries func(T) []spec.Named) row[T] {
-	return row[T]{Field{Path: path, Holds: holds, Impact: Impact{effect, hash}}, func(of T) (all []Value) {
+	return row[T]{Field: Field{Path: path, Holds: holds, Impact: Impact{effect, hash}}, values: func(of T) (all []Value) {
 		for _, e := range entries(of) {
 			all = append(all, Value{Path: path + "." + e.Name, Text: cmp.Or(e.Text, `""`), name: e.Name})
 		}
@@ -34,13 +34,10 @@ func named[T any](path, holds string, effect Effect, hash string, entries func(T
 	}}
 }
 
-// unless makes a row have no value while its text is that of the default. A new field needs this, because the export hashes
-// all values, and must get the same hash as earlier releases for a spec that does not set the field.
+// unless leaves a row out of Values while it has the text of its default. A new field needs this, because the export hashes
+// those values, and must get the same hash as earlier releases for a spec that does not set the field.
 func (r row[T]) unless(defaultText string) row[T] {
-	values := r.values
-	r.values = func(of T) []Value {
-		return slices.DeleteFunc(values(of), func(v Value) bool { return v.Text == defaultText })
-	}
+	r.unset = &defaultText
 	return r
 }
 
@@ -58,7 +55,7 @@ func (f Field) below(path, holder string) Field {
 // ofSources returns rows that have the values of each source.
 func ofSources(rows []row[spec.Source]) (all []row[spec.Pipeline]) {
 	for _, r := range rows {
-		all = append(all, row[spec.Pipeline]{r.below("source", "Sources"), func(p spec.Pipeline) (values []Value) {
+		all = append(all, row[spec.Pipeline]{Field: r.below("source", "Sources"), unset: r.unset, values: func(p spec.Pipeline) (values []Value) {
 			for i, s := range p.Sources {
 				for _, v := range r.values(s) {
 					v.Path, v.source = cmp.Or(s.Path, fmt.Sprintf("sources[%d]", i))+"."+v.Path, i
@@ -84,7 +81,7 @@ func ofWindowFrom(rows []row[spec.Source]) (all []row[spec.Pipeline]) {
 		default:
 			f.Hash = HashWindow
 		}
-		all = append(all, row[spec.Pipeline]{f, func(p spec.Pipeline) (values []Value) {
+		all = append(all, row[spec.Pipeline]{Field: f, unset: r.unset, values: func(p spec.Pipeline) (values []Value) {
 			if p.Window.Spans == nil {
 				return nil
 			}

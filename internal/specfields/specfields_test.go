@@ -121,3 +121,14 @@ func TestChanges(t *testing.T) {
 	f(spec.Pipeline{Name: "p"}, spec.Pipeline{Name: "p", ID: "p", Sink: spec.Sink{Format: spec.FormatAvro}}, "")
 	f(spec.Pipeline{}, spec.Pipeline{Rollups: []spec.Rollup{{Name: "1s", Size: 1e9, Sink: "out"}}}, "rollups:  -> [1s]")
 }
+
+func TestTheDefaultOfANewerFieldShowsOnlyInChanges(t *testing.T) {
+	unset := spec.Pipeline{Sources: []spec.Source{{Path: "source"}}}
+	set := spec.Pipeline{Sources: []spec.Source{{Path: "source", Booleans: true}}}
+	if before, after := Text(unset, "source.booleans"), Text(set, "source.booleans"); before != "" || after != "true" {
+		t.Errorf("the values have %q and %q, want none and true", before, after)
+	}
+	if changes := Changes(set, unset); len(changes) != 1 || changes[0].Old != "true" || changes[0].New != "false" {
+		t.Errorf("got %+v, want one change from true to false", changes)
+	}
+}

@@ -135,10 +135,10 @@ var resultRows = []row[spec.Pipeline]{
 var sinkRows = []row[spec.Pipeline]{
 	one("sink.topic", "Sink.Topic", Routing, HashSink, func(p spec.Pipeline) string { return p.Sink.Topic }).
 		further(Shards, HashSharedSink), // if it gains or loses {topic}, or has captures
-	{Field{Path: "sink.topic of rollups", Holds: "Rollups.Sink", Impact: Impact{Routing, HashRollups}}, rollupSinks},
+	{Field: Field{Path: "sink.topic of rollups", Holds: "Rollups.Sink", Impact: Impact{Routing, HashRollups}}, values: rollupSinks},
 	one("sink.format", "Sink.Format", Encoding, HashSinkFormat, func(p spec.Pipeline) string { return FormatText(p.Sink.Format) }),
 	one("sink.name", "Sink.Name", Encoding, HashSinkSchema, func(p spec.Pipeline) string { return p.Sink.Name }),
-	{Field{Path: "sink.name of rollups", Holds: "Rollups.SinkName", Impact: Impact{Encoding, HashRollups}}, rollupSinkNames},
+	{Field: Field{Path: "sink.name of rollups", Holds: "Rollups.SinkName", Impact: Impact{Encoding, HashRollups}}, values: rollupSinkNames},
 	one("sink.fields", "Sink.Fields", Encoding, HashSinkSchema, func(p spec.Pipeline) string { return cmp.Or(p.Sink.Fields, spec.DefaultSinkFields) }),
 	one("sink.namespace", "Sink.Namespace", Encoding, HashSinkSchema, func(p spec.Pipeline) string { return p.Sink.Namespace }),
 	one("sink.nulls", "Sink.Nulls", Encoding, HashSinkSchema, func(p spec.Pipeline) string { return string(p.Sink.Nulls) }),

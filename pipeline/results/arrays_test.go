@@ -69,20 +69,15 @@ TIME                  COUNT               MEAN_FORCES_EACH  SHORT            TAG
 	}
 }
 
-func TestTheNameOfAnArrayDoesNotChangeItsLayout(t *testing.T) {
-	for _, name := range []string{"ids", "ids_each_day"} {
-		r := Record{Topic: "out", Names: []string{Time, WindowSize, Count, name, "total"}}
-		r.Values = []any{30.0, 60.0, 6.0, json.RawMessage("[1" + strings.Repeat(",1", paddedWide) + "]"), 7.0}
-		if got := tableOf(t, Table{Width: 100}, r); !strings.Contains(got, " [1, 1, 1, 1, 1, 1, … 995 more] ") {
-			t.Errorf("a terminal has\n%s", got)
-		}
-		r.Values[3] = json.RawMessage(`["1"` + strings.Repeat(`,"1"`, paddedWide) + "]")
-		if got := tableOf(t, Table{Width: 100}, r); !strings.Contains(got, ` ["1","1","1",… `) {
-			t.Errorf("a terminal has\n%s", got)
-		}
-		if lines := strings.Split(tableOf(t, Table{Width: -1}, r), "\n"); len(lines[0]) != len(lines[1]) {
-			t.Errorf("in a pipe, the heading has %d characters, and the line %d", len(lines[0]), len(lines[1]))
-		}
+func TestListsAreLaidOutLikeTexts(t *testing.T) {
+	list := "[1" + strings.Repeat(",1", paddedWide) + "]"
+	r := Record{Topic: "out", Names: []string{Time, WindowSize, Count, "ids", "total"}}
+	r.Values = []any{30.0, 60.0, 6.0, json.RawMessage(list), 7.0}
+	if got := tableOf(t, Table{Width: 100}, r); !strings.Contains(got, " [1,1,1,1,1,1,… ") {
+		t.Errorf("a terminal has\n%s", got)
+	}
+	if lines := strings.Split(tableOf(t, Table{Width: -1}, r), "\n"); len(lines[0]) != len(lines[1]) {
+		t.Errorf("in a pipe, the heading has %d characters, and the line %d", len(lines[0]), len(lines[1]))
 	}
 }
 

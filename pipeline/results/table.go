@@ -51,7 +51,7 @@ type column struct {
 const (
 	tableColumns = 4    // how many values a line has if there is no terminal
 	valueWide    = 14   // characters: in a terminal at most, and else at least
-	paddedWide   = 1000 // characters: in a pipe, a longer array widens no other line
+	paddedWide   = 1000 // characters: in a pipe, a longer result of [:] widens no other line
 	replacedMark = "  replaced"
 	moreWide     = len(replacedMark) // for how many columns are left out, above the marks
 )

@@ -50,5 +50,4 @@ type Result struct {
 type Field struct {
 	Name                  string
 	Recomputed, Published []byte
-	IsArray               bool // it is a result of [:]
 }

@@ -12,7 +12,7 @@ import (
 func IsArrayResult(t *Type) bool { return t.Kind == KindArray && t.Item.Kind == KindDouble }
 
 // ArrayResultJSON returns such a field as JSON, or nil for an empty array, which stands for null. An element that is NaN
-// becomes null too, and an infinity is written in quotes, like one that is no element.
+// becomes null too, and an infinity is written in quotes, as it is outside an array.
 func ArrayResultJSON(elements []float64) json.RawMessage {
 	if len(elements) == 0 {
 		return nil

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 
+	"github.com/aggrun/aggrun/internal/arrayfield"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 )
 
@@ -54,7 +55,7 @@ func Flattened(plan *planner.Plan, fields []Field) (flat []Field) {
 		}
 		for i, element := range elements {
 			if isNumber(element) {
-				flat = append(flat, Field{Name: fmt.Sprintf("%s_%d", f.Name, i), Value: Value{Text: element}})
+				flat = append(flat, Field{Name: arrayfield.WithPosition(f.Name, i), Value: Value{Text: element}})
 			}
 		}
 	}

@@ -261,11 +261,7 @@ func (c *comparer) sideBySide(
 		}
 	}
 	for _, name := range names {
-		f := explainapi.Field{Name: name, Recomputed: sides[0][name].Text, Published: sides[1][name].Text}
-		for _, side := range sides {
-			f.IsArray = f.IsArray || resultvalues.IsArray(c.plan.Plan, resultvalues.Field{Name: name, Value: side[name]})
-		}
-		r.Fields = append(r.Fields, f)
+		r.Fields = append(r.Fields, explainapi.Field{Name: name, Recomputed: sides[0][name].Text, Published: sides[1][name].Text})
 	}
 	return r, nil
 }

@@ -16,7 +16,7 @@ import (
 //	{"ok": true}                       booleans: true
 //	{"legs": [{"load": 1}]}            fields: ["*", "legs[0:1].load"], from advice.go
 
-// WhenAll is the sentence that follows advice with [:]. It lacks the full stop, which an error does not have.
+// WhenAll is the sentence that follows advice with [:]. It has no full stop, because errors end without one.
 const WhenAll = "If an array holds successive samples of one sensor, write [*] in place of [:] to aggregate its elements together"
 
 // FlatArray returns the array that a leaf is an element of. ok is false if there is none, or if another array or a map is

@@ -174,6 +174,8 @@ func (g followedGroup) checkOutdated(r *stream.Result, exposed span) {
 // wasReadByOlderRelease reports whether a release without warnings has committed an offset after a record. Its checkpoint does
 // not say that the record was bad, so BegunByOlderRelease is the only warning that a result can get for it.
 func (j *judge) wasReadByOlderRelease(r receivedRecord) bool {
-	isAfter := func(start noticedStart) bool { return start.afterOlderRelease && r.offset < start.offset }
+	isAfter := func(start noticedStart) bool {
+		return start.afterOlderRelease && r.at <= start.at && r.offset < start.offset
+	}
 	return slices.ContainsFunc(j.w.starts[r.book.id], isAfter)
 }
