@@ -30,7 +30,7 @@ import (
 var update = flag.Bool("update", false, "write what commands print into the scripts")
 
 func TestMain(m *testing.M) {
-	debug.SetGCPercent(250) // The brokers of the tests that wait for their turn hold up to 300 MB.
+	debug.SetGCPercent(130) // The brokers of the tests that wait for their turn hold about 300 MB, and 1,500 MB are allowed.
 	testsize.Waiting()
 	if os.Getenv("AGGRUN_TEST_BROKERS") == "" { // workers need not wait long for each other
 		timing = kafka.Timing{Heartbeat: 200 * time.Millisecond, Discover: time.Second, MetadataMin: 50 * time.Millisecond, Schema: 100 * time.Millisecond}
