@@ -77,6 +77,7 @@ type Reader struct {
 	skipped    int    // lines before the header
 	recoded    string // the first cell that was not in UTF-8, as it was read
 	short      shortRows
+	unitLines  []string // those that were skipped as rows of units
 }
 
 // Record is a row.
@@ -153,7 +154,7 @@ func (r *Reader) readAhead() bool {
 		return false
 	}
 	row := r.rows.next()
-	for row.err == nil && r.isFiller(row.cells) {
+	for row.err == nil && (r.isFiller(row.cells) || r.skipsUnits(row)) {
 		row = r.rows.next()
 	}
 	if row.err == nil {
@@ -211,6 +212,10 @@ func (r *Reader) Notes() (notes []string) {
 	}
 	if r.dataLine > 0 {
 		notes = append(notes, fmt.Sprintf("the data begins on line %d, since no earlier line has a time", r.dataLine))
+	}
+	if n := len(r.unitLines); n > 0 {
+		notes = append(notes, fmt.Sprintf(words.Choose(n, "line %s has neither a time nor a number, so it was skipped as a row of units",
+			"lines %s have neither a time nor a number, so they were skipped as rows of units"), words.List(r.unitLines, mostUnitRows)))
 	}
 	if r.doubtfulHeader > 0 {
 		notes = append(notes, fmt.Sprintf("warning: line %d looks like another header, but the rows after it were read "+

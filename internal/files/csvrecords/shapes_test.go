@@ -56,13 +56,38 @@ func TestShapesOfRealFiles(t *testing.T) {
 	f("column_1", ",kwh,v\n1,2,3\n,v,kwh\n2,3,2", `"kwh":2`, "error: 3: this line is a second header")
 	f("t", "t,kwh\n1,2\nT,kWh,\n2,3", `"kwh":2`, `"kwh":3`)
 	f("t", "t,kwh\n1,2\nwhen,volts\n2,3", "{", "{", "{", "line 3 looks like another header")
-	f("t", "t,kwh,PH\nUTC,kWh,pH\n1,2,7", `"t":"UTC"`, `{"t":1,"kwh":2`)
+	f("t", "t,kwh,PH\nUTC,kWh,pH\n1,2,7", `{"t":1,"kwh":2`, "line 2 has neither a time nor a number")
 	f("t", "t,kwh,PH\nUTC,pH,kWh\n1,7,2", "look like the header")
 	f("t", "t,kwh\n1,2\nMade in,Cologne", "{", "{")
 
 	f("t", "t\tkwh\n01.02.2026\t1.234\n02.02.2026\t987", "1.234", "987", "`--decimal comma`")
 	f("t", "t\tkwh\n1\t1.234\n2\t0.5", "1.234", "0.5")
 	f("t", "t,kwh\n1,\n", `{"t":1}`, "column kwh: no row has a value")
+}
+
+func TestRowsOfUnits(t *testing.T) {
+	f := func(text string, want ...string) {
+		t.Helper()
+		got := strings.Split(read(t, text, options), "\n")
+		if !slices.EqualFunc(got, want, strings.Contains) {
+			t.Errorf("%q:\n got %q\nwant %q", text, got, want)
+		}
+	}
+	f("t,x,y\nUTC+1,m3,1/min\n\n,%,\n1,2,3\n", `{"t":1,"x":2,"y":3}`, "lines 2, 4 have neither")
+	f("t,x,y\ns,°C\n1,2,3\n", `{"t":1,"x":2,"y":3}`, "line 2 has neither")
+
+	// These rows are data, so they become records, which the pipeline reports as bad.
+	f("t,power_w\n1,ERR\n", `{"t":1,"power_w":"ERR"}`)
+	f("t,power_w,x\nnow,ERR,2\n", `{"t":"now","power_w":"ERR","x":2}`)
+	f("t,power_w\nnow,$2\n", `{"t":"now","power_w":2}`)
+	f("t,power_w\n?2026-01-31,ERR\n", `{"t":"?2026-01-31","power_w":"ERR"}`)
+	f("t,site,on,x\n,north,true,NA\n", `{"site":"north","on":true}`)
+	f("t,power_w\n1,2\ns,W\n", `{"t":1,"power_w":2}`, `{"t":"s","power_w":"W"}`)
+	f("t,power_w\ns,W,V\n", "2: the header has 2 columns")
+	f("t,power_w\na,W\nb,W\nc,W\nd,W\ne,W\nf,W\n", `{"t":"f"`, "lines 2, 3, 4, 5, 6 have")
+	if got := read(t, "level,text\nWARN,low\n", Options{Certain: true}); got != `{"level":"WARN","text":"low"}` {
+		t.Errorf("without a time column: %s", got)
+	}
 }
 
 func TestLookingAheadIsLimitedInBytes(t *testing.T) {
