@@ -40,7 +40,7 @@ var initCases = []initCase{
 	{
 		topic:  "wells",
 		values: []string{`{"dev":"w<g>","sensorId":<g>,"seq":<i>,"ts":<ms>,"temp":"<x>","gps":{"speed":<x>},"acc":[1,<x>],"zip":"01234","bytes":15000000<i>}`},
-		want:   []string{"format: json", "time: {field: ts, unit: ms}", `fields: [temp, gps.speed, "acc[:]"]`, "increase(bytes)", "series: [sensorId]", "# group_by: dev", "(3 values)", "window: 1m"},
+		want:   []string{"format: json", "time: {field: ts, unit: ms}", `fields: [temp, gps.speed, "acc[:]", bytes]`, "increase(bytes)", "series: [sensorId]", "# group_by: dev", "(3 values)", "window: 1m"},
 	},
 	{
 		topic: "9.Odd_Names",

@@ -14,12 +14,15 @@ import (
 
 // counting is the choice of counters.
 type counting struct {
-	counted   []string    // their fields
-	increases [][2]string // their aggregates
-	doubtful  []string    // the fields that have only the name of one
+	counted   []string        // their fields
+	rising    []string        // the fields that only grow but lack the name of one, so they may also be an axis that turns
+	increases [][2]string     // the aggregates of both kinds
+	increased map[string]bool // the names of these
+	doubtful  []string        // the fields that have only the name of one
 }
 
-// takeCounter adds the increase of a column, if it is a counter that an expression can read.
+// takeCounter adds the increase of a column, if it only grows and an expression can read it. It reports whether the column
+// is certain to be a counter, which needs no other statistics.
 func (p *proposal) takeCounter(c *column, inner path) bool {
 	readable := inner.plain() && p.objects[c.path.name()] == nil && (c.quoted+c.words > 0 || p.takes(c, stream.Number))
 	if !p.isCounter(c) || !readable || p.has(noCounters) {
@@ -32,9 +35,13 @@ func (p *proposal) takeCounter(c *column, inner path) bool {
 	if c.words > 0 || !p.takes(c, stream.Number) {
 		value = "number(" + value + ")"
 	}
-	p.counted = append(p.counted, inner.String())
-	name := "increase_" + p.newResult(shortened(resultName(inner.String())))
+	name := specwriter.Unique("increase_"+shortened(resultName(inner.String())), "_", p.increased)
 	p.increases = append(p.increases, [2]string{name, cmp.Or(p.wrapped[name], "increase("+value+")")})
+	if !c.path.says(counterName) {
+		p.rising = append(p.rising, inner.String())
+		return false
+	}
+	p.counted = append(p.counted, inner.String())
 	return true
 }
 
@@ -72,7 +79,11 @@ func (p *proposal) writeAggregates(s *specwriter.Spec) {
 	if len(p.counted) > 0 {
 		s.Comment("These fields only grow, so they are treated as counters, and the results show their increase: %s.", few(p.counted))
 	}
-	if len(p.counted) > 0 && len(p.wrapped) > 0 {
+	if len(p.rising) > 0 {
+		s.Comment("These fields only grow in the sample, so the results also show their increase: %s. If one is not a counter, "+
+			"remove its aggregate.", few(p.rising))
+	}
+	if len(p.increases) > 0 && len(p.wrapped) > 0 {
 		s.Comment("The counters in the sample wrap around. Check the second argument of wrapping, " +
 			"which is the value at which a counter returns to 0.")
 	}

@@ -58,6 +58,7 @@ var omissionTexts = [omissions]string{
 
 func (p *proposal) chooseFields() {
 	p.results = map[string]bool{}
+	p.increased = map[string]bool{}
 	for _, c := range p.columns {
 		if c.role == moment || p.isOverhead(c.path[c.path.shared(p.within):]) {
 			continue
@@ -80,7 +81,7 @@ func (p *proposal) chooseFields() {
 			p.omit(outside, inner.name())
 		case p.has(onlyRecent) && !c.recent:
 			p.omit(rare, inner.String())
-		case len(p.results) >= maxFields:
+		case len(p.results)+len(p.counted) >= maxFields:
 			p.omit(tooMany, inner.String())
 		case p.isConstant(c) && !p.onlyConstants() && !p.hasSeries():
 			p.omit(constant, inner.String())

@@ -147,8 +147,12 @@ func TestCountersConstantsAndRepeats(t *testing.T) {
 	}
 	f(meters(`{"site":"a","meter":"m<g>","ts":<ms>,"kwh":<kwh>,"watts":<x>,"fw":1.2,"lat":52.<g>5,"solar":0}`),
 		"series: [meter]", `increase_kwh: "increase(kwh)"`, "fields: [watts, solar]", "do not change: lat.", "versions: fw.", "!unique")
-	f(meters(`{"line":"l<g>","made":"<kwh>"}`), "series: [line]", `"increase(made)"`, "!operations", "!per_second")
-	f(meters(`{"made":<i>,"temp":<i>.5}`), `"increase(made)"`, "!series:", "fields: [temp]")
+	f(meters(`{"line":"l<g>","pulses":"<kwh>"}`), "series: [line]", `"increase(pulses)"`, "!operations", "!per_second")
+	// Without the name of a counter, a number that only grows may also be an axis that turns.
+	f(meters(`{"line":"l<g>","made":"<kwh>"}`), "series: [line]", `"increase(made)"`, "fields: [made]")
+	f(meters(`{"made":<i>,"temp":<i>.5}`), `"increase(made)"`, "!series:", "fields: [made, temp]")
+	f(meters(`{"position":<i>.5}`), `increase_position: "increase(position)"`, "fields: [position]", "operations:", "!map:")
+	f(meters(`mount,axis=a<g> position=<kwh>`), `increase_position: "increase(position)"`, "!exclude_fields")
 	f(meters(`{"meter":"m<i>","kwh":<kwh>}`), "!aggregates:", "may be counters", "fields: [kwh]")
 	f(meters(`{"meter":"m<g>","kwh":<x>}`), "!increase", "!series")
 	f(meters(`power,meter=m<g> kwh=<kwh>,watts=<x>`), `"increase(kwh)"`, "exclude_fields: [kwh]", "!series:")

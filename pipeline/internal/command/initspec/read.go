@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
@@ -85,8 +86,7 @@ func exists(ctx context.Context, c *cluster.Client, topic string) error {
 		return nil
 	}
 	if stream.IsGlob(topic) {
-		return fmt.Errorf("%q is a pattern, but init needs a single topic. Name one matching topic, and then put the "+
-			"pattern in the generated spec", topic)
+		return errPattern(topic, list.Names())
 	}
 	missing, errs := c.Missing(ctx, []string{topic})
 	if err := cmp.Or(errs[topic], missing[topic]); denied(err) {
@@ -96,6 +96,17 @@ func exists(ctx context.Context, c *cluster.Client, topic string) error {
 		return fmt.Errorf("topic %q does not exist (did you mean %s?)", topic, near)
 	}
 	return fmt.Errorf("topic %q does not exist: check the spelling and the brokers", topic)
+}
+
+// errPattern says how to get a spec for all topics of a pattern. The generated one names the fields of only one topic.
+func errPattern(pattern string, topics []string) error {
+	topics = slices.DeleteFunc(topics, func(topic string) bool { return topic[0] == '_' || !stream.GlobMatches(pattern, topic) })
+	if len(topics) == 0 {
+		return fmt.Errorf("%q is a pattern, but init needs a single topic, and no topic matches: check the spelling and the brokers", pattern)
+	}
+	return fmt.Errorf("%q is a pattern, but init needs a single topic. Begin with one topic, such as %s. Then write `topics: %[1]q` "+
+		"in the source of the generated spec. If the topics have different fields, also write `fields: [\"*\", \"*[:]\"]` there, "+
+		"and remove expect", pattern, slices.Min(topics))
 }
 
 func denied(err error) bool { return errors.Is(err, kerr.TopicAuthorizationFailed) }
