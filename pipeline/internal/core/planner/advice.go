@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -21,6 +22,7 @@ type additions struct {
 	booleans        bool
 	derive          []advice.Edit
 	names           map[string]bool // of the results that it adds
+	replaced        [2]string       // the names of the first field that a derived one replaces, and of that one
 }
 
 // Limits of one advice. Records of plain JSON may have only 1,000 fields with operations.
@@ -145,6 +147,7 @@ func (a *additions) addDerived(at *place, taken map[string]bool) {
 	a.derive, a.names["_"+name] = append(a.derive, advice.Set(a.source.Spec.Path+".derive."+name, text)), true
 	if at.taken {
 		a.exclude = append(a.exclude, at.leaf.First())
+		a.replaced = cmp.Or(a.replaced, [2]string{a.source.rename(stream.Field{Path: at.leaf.First()}).Name, name})
 	}
 }
 

@@ -2,6 +2,7 @@ package planner
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -31,10 +32,14 @@ type Omission struct {
 	Within  string        // if some are in an array of objects: what within would be if each of these is a reading
 
 	addsEach bool
+	renames  string
 }
 
 // AddsEach reports whether the advice of an omission adds an item with [:] to fields.
 func AddsEach(o Omission) bool { return o.addsEach }
+
+// Renames returns a sentence that says which results the advice of an omission renames, or "".
+func Renames(o Omission) string { return o.renames }
 
 // News returns the numbers that are not aggregated and were not returned before, by concern, the
 // gravest first. A number comes again only if its concern has grown.
@@ -44,6 +49,7 @@ func (c *Coverage) News() (all []Omission) {
 			added := c.advise(places)
 			o := Omission{Concern: Concern(i), Write: c.plan.Spec.Advise(added.edits()...)}
 			o.addsEach = arrayfield.Selects(added.fields, stream.Each)
+			o.renames = c.renaming(added)
 			for _, at := range places {
 				o.Paths = append(o.Paths, c.pathOf(at))
 				o.Within = cmp.Or(o.Within, c.source.rowsAt(at.leaf))
@@ -53,6 +59,19 @@ func (c *Coverage) News() (all []Omission) {
 	}
 	c.told += min(len(all), 1)
 	return all
+}
+
+// renaming says what becomes of the results of a field that a derived one replaces. It returns "" if there is none.
+func (c *Coverage) renaming(a additions) string {
+	if a.replaced[0] == "" {
+		return ""
+	}
+	reach := ""
+	if !c.source.oneTopic() {
+		reach = " in all topics of the source"
+	}
+	naming, op := Open(c.plan).Naming, c.plan.Operations[0].Name
+	return fmt.Sprintf("That renames results such as %s to %s%s.", naming.Of(op, a.replaced[0]), naming.Of(op, a.replaced[1]), reach)
 }
 
 // pathOf names a place in a message. Users copy such names into fields, so an array that can be taken whole gets no range,
