@@ -67,6 +67,9 @@ func add(found *stream.Leaves, steps []stream.Step, n *scan.Node) {
 	case scan.Nest:
 		for i := 0; i < len(n.Members) && len(steps) < format.MaxSteps; i++ {
 			step := stream.Step{Array: true, From: i, To: i + 1}
+			if i == len(n.Members)-1 { // The last element that a tree has kept stands for the rest.
+				step.To = n.Length
+			}
 			if n.Keys != nil {
 				step = stream.Step{Key: n.Keys[i]}
 			}

@@ -8,6 +8,7 @@ type Node struct {
 	Text    []byte   // of Text, without escapes
 	Keys    []string // of an object, each once; nil for an array
 	Members []*Node  // of an object or an array
+	Length  int      // of an array, including the elements that are left out of Members
 }
 
 // The limits of a tree. What is beyond them is left out.
@@ -81,7 +82,7 @@ func (t *tree) members(depth int) *Node {
 
 func (t *tree) elements(depth int) *Node {
 	n := &Node{Kind: Nest}
-	for t.at++; t.err == nil && !t.take(']'); {
+	for t.at++; t.err == nil && !t.take(']'); n.Length++ {
 		switch kept := len(n.Members); {
 		case kept > 0 && !t.take(','):
 			t.fail("a comma or ]")

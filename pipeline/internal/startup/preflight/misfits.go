@@ -2,13 +2,14 @@ package preflight
 
 import (
 	"context"
-	"fmt"
 
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/codec"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
+	"github.com/aggrun/aggrun/pipeline/internal/format/formats"
 )
 
 // This file finds single topics that the spec of their source does not suit. Only plan and the check of a reload run these.
@@ -91,35 +92,40 @@ func (c *check) currentSchemasOf(ctx context.Context, a *Topic) []usedSchema {
 	return currentSchemas(c.usedSchemas(ctx, a))
 }
 
-// findCutArrays notes the arrays that are longer than a glob such as "*[0:8]" reaches. That may be meant. A schema
-// does not say how long an array is, so this goes by the most recent record of each topic.
+// findCutArrays notes the arrays that are longer than a range reaches. That may be meant.
 func (c *check) findCutArrays(ctx context.Context, all Topics) {
 	plan := planner.Open(c.plan)
 	for i, source := range c.plan.Spec.Sources {
-		if !source.NeedsRegistry() || !planner.HasElementGlobs(plan, i) {
+		if !planner.HasRanges(plan, i) {
 			continue
 		}
-		var cuts []string
-		remedy := "Widen the range"
+		var cuts []planner.CutArray
 		for _, a := range all.where(func(a *Topic) bool { return a.Source == i }) {
-			for _, used := range c.currentSchemasOf(ctx, a) {
-				inner, err := unwrapped(c, i, used.Schema)
-				if err != nil {
-					continue
-				}
-				for _, cut := range planner.CutArrays(plan, i, inner[0], inner[0].Leaves(used.body)) {
-					cuts = append(cuts, fmt.Sprintf("%d of %d in %s of topic %s", cut.Left, cut.Length, cut.Name, a.Name))
-					if cut.CanBeWhole {
-						remedy = "Write [:] in place of the range, or widen it,"
-					}
-				}
-			}
+			cuts = append(cuts, c.cutArraysOf(ctx, a, all)...)
 		}
 		if len(cuts) > 0 {
-			f := finding.New(finding.NumbersNotAggregated, "Some arrays have more elements than the globs in fields select, so "+
-				"the results leave out %s. %s if you need these elements too.", words.List(cuts, mostNamed), remedy)
-			f.Severity = finding.Note
-			c.find(source.Path+".fields", f)
+			c.find(source.Path+".fields", planner.CutNote(plan, i, cuts))
 		}
 	}
+}
+
+// cutArraysOf goes by the most recent records of a topic, since a schema does not say how long an array is.
+func (c *check) cutArraysOf(ctx context.Context, a *Topic, all Topics) (cuts []planner.CutArray) {
+	if len(a.Tail.Records) == 0 { // A schema file has none, and there is no registry to ask then.
+		return nil
+	}
+	plan := planner.Open(c.plan)
+	if c.isPlain(a) {
+		var leaves []stream.Leaf
+		for _, rec := range all.sampleOf(a) {
+			leaves = append(leaves, formats.JSONLeaves(formats.AsJSON(*c.source(a), rec.Value), c.source(a).Within)...)
+		}
+		return planner.CutArrays(plan, a.Source, a.Name, nil, leaves)
+	}
+	for _, used := range c.currentSchemasOf(ctx, a) {
+		if inner, err := unwrapped(c, a.Source, used.Schema); err == nil {
+			cuts = append(cuts, planner.CutArrays(plan, a.Source, a.Name, inner[0], inner[0].Leaves(used.body))...)
+		}
+	}
+	return cuts
 }

@@ -43,6 +43,7 @@ func CheckOffline(ctx context.Context, plan *planner.Plan, topics []Described) (
 	c.logFields(ctx, all.Usable())
 	err := c.checkFields(ctx)
 	c.findMisfits(ctx, all.Usable())
+	c.findCutArrays(ctx, all.Usable())
 	c.warnOfChanges(ctx, all.Usable())
 	c.warnOfJSONFields(ctx)
 	c.warnOfPooledSums(ctx, all.Usable())
