@@ -51,6 +51,7 @@ type presence struct {
 	returns       int      // how often it has come back after it was reported without a new name
 	partitions    uint64   // has the bit id%64 of each partition that has had the field
 	examples      []*shape // the latest records with the field that were looked at
+	isToldAbsent  bool     // mentionConstants has dealt with it
 
 	lastRow  int   // the last row with the field in the current batch, or -1
 	lastTime int64 // the event time of the row with the field that was read last, ns

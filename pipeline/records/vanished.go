@@ -2,7 +2,6 @@ package records
 
 import (
 	"context"
-	"math"
 	"slices"
 	"sync"
 	"time"
@@ -113,6 +112,19 @@ func (d *Decoder) checkPresence(ctx context.Context) {
 		t.fields[i].count(sample)
 	}
 	d.lookAtRows(ctx, t, sample)
+	d.serde.mentionConstants(t)
+}
+
+// mentionConstants logs the names such as pi that the first rows of a topic lack. They are no active problem, because they
+// may yet turn out to be rare fields.
+func (s *Serde) mentionConstants(t *topicFields) {
+	for i := range t.fields {
+		f := &t.fields[i]
+		if !f.isToldAbsent && f.with == 0 && f.gap.rows >= leastRows && s.fields.seen[f.Name] == nil {
+			f.isToldAbsent = true
+			s.Problems.Mention(planner.Open(s.plan).ConstantWarning(t.source, *f.ReadField)...)
+		}
+	}
 }
 
 // isReread reports whether a batch is replayed after a rebalance. Its old records do not show that a field is back. A
@@ -135,17 +147,7 @@ func (t *topicFields) findColumns(columns []stream.Column) {
 	}
 	t.columns = len(columns)
 	for i := range t.fields {
-		f := &t.fields[i]
-		f.column = nil
-		at := slices.IndexFunc(columns, func(c stream.Column) bool { return c.Path == f.Path && c.Form == f.Form })
-		if at < 0 {
-			at = slices.IndexFunc(columns, func(c stream.Column) bool {
-				return c.Path == f.Path && c.Form != stream.Rest && c.Form != stream.Float && c.Form != stream.Time
-			})
-		}
-		if at >= 0 {
-			f.column = new(columns[at])
-		}
+		t.fields[i].column = t.fields[i].ColumnIn(columns)
 	}
 }
 
@@ -178,15 +180,10 @@ func (b sampledBatch) concerns(f *presence, row int) bool {
 }
 
 func (b sampledBatch) has(f *presence, row int) bool {
-	switch {
-	case f.IsTextPart():
+	if f.IsTextPart() {
 		return b.derived.HasPart(f.ReadField, row)
-	case f.column == nil:
-		return false
-	case f.column.Form.InTexts() || stream.HasEvery(f.Path):
-		return b.Texts[f.column.Slot][row] != nil
 	}
-	return !math.IsNaN(b.Numbers[f.column.Slot][row])
+	return f.column != nil && planner.HasValue(b.Batch, f.column, row)
 }
 
 // lookAtRows takes a few records of the batch apart, spread over its length.

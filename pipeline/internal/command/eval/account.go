@@ -60,7 +60,9 @@ type account struct {
 	lostReason                                         string // of the first of them
 	repeated                                           repeatedHour
 	conversions                                        *conversions.Check
-	hasValue                                           map[string]bool // the fields that are not null in some printed result
+	hasValue                                           map[string]bool     // the fields that are not null in some printed result
+	absent                                             []planner.ReadField // the fields that no line has had a value for so far
+	columns                                            []stream.Column     // of the source that reads the lines
 }
 
 func newAccount(s *localrun.Stage, topic string) *account {
@@ -70,6 +72,8 @@ func newAccount(s *localrun.Stage, topic string) *account {
 	}
 	if i, _ := s.Plan.SourceOf(topic); s.Topics[topic] > 0 {
 		a.repeated.source = planner.Open(s.Plan).Sources[i]
+		a.absent = planner.Open(s.Plan).ReadFields(i)
+		a.columns = s.Plan.NewLayout(i).Columns
 	}
 	return a
 }
@@ -95,6 +99,7 @@ func (r *run) onBatch(s *localrun.Stage, b *stream.Batch, closed int64) {
 		return
 	}
 	a, windows := r.accounts[s], planner.Open(s.Plan).Windows
+	a.noteValues(b)
 	var passes []float64
 	if a.where != nil && len(b.Offsets) > 0 {
 		a.where.Derive(b)
@@ -205,10 +210,10 @@ func (r *run) conclude() error {
 		if n := s.LeftOut.Results; n > 0 {
 			r.Note(spec.Error{Msg: fmt.Sprintf("%s: %s left out by having or top", s.Plan.Spec.Name, words.Plural(n, "result"))})
 		}
-		for _, f := range slices.Concat(s.Symptoms(), engine.UnusableNameWarnings(s.Plan, s.LeftOut), a.alwaysNull(s)) {
+		for _, f := range slices.Concat(s.Symptoms(), engine.UnusableNameWarnings(s.Plan, s.LeftOut), a.constants(s.Plan, r.Topic), a.alwaysNull(s)) {
 			r.warn(s, f)
 		}
-		for _, f := range a.conversions.LeftOutNotes() {
+		for _, f := range slices.Concat(a.conversions.LeftOutNotes(), r.cutArrays(s)) {
 			r.Note(spec.Error{Msg: fmt.Sprintf("note: %s: %s [%s]", s.Plan.Spec.Name, f.Message, f.Code)})
 		}
 		if u := s.Unchecked(); u.Rows > 0 {
@@ -239,7 +244,7 @@ func (a *account) alwaysNull(s *localrun.Stage) []finding.Finding {
 	if len(a.hasValue) == 0 || s.LeftOut.Results > 0 || len(used) < len(s.Plan.Spec.Sources) {
 		return nil
 	}
-	return localrun.NullWarnings(s.Plan, a.hasValue, "With this input")
+	return localrun.NullWarnings(s.Plan, a.hasValue, a.absent, "With this input")
 }
 
 func (r *run) explain(s *localrun.Stage, a *account, fates engine.Fates) {

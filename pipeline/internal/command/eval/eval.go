@@ -55,11 +55,12 @@ type run struct {
 	lines   []int         // of each
 	isUnfit []bool        // of each: it is a tombstone in place of a line that cannot be written as a record
 	values  []byte
-	read    int64  // records, with those of batch and the unfit lines
-	flushed int64  // what read was when the input last paused
-	unfit   lines  // that cannot be written as a record
-	first   []byte // the first line
+	read    int64 // records, with those of batch and the unfit lines
+	flushed int64 // what read was when the input last paused
+	unfit   lines // that cannot be written as a record
 	started bool
+
+	firstLines [][]byte // those of the sample, all of which are in the first batch
 }
 
 // Run evaluates plans. Lines that are in no result are no error, unless the spec says on_error: fail,
@@ -101,6 +102,9 @@ func (r *run) readAll() error {
 // maxBatch bounds the values of a batch, in bytes.
 const maxBatch = 16 << 20
 
+// sample is how many of the first records are compared with the spec.
+const sample = 200
+
 // noTimestamp is the timestamp of a record that has none.
 var noTimestamp = time.UnixMilli(-1)
 
@@ -112,8 +116,8 @@ func (r *run) add(in csvrecords.Record) error {
 	if !r.Timestamp.IsZero() {
 		record.Timestamp = r.Timestamp.Truncate(time.Millisecond)
 	}
-	if r.first == nil {
-		r.first = bytes.Clone(value)
+	if !r.started && len(r.firstLines) < sample {
+		r.firstLines = append(r.firstLines, bytes.Clone(value))
 	}
 	whyUnfit := in.Bad
 	if whyUnfit == "" {

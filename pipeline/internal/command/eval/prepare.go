@@ -174,7 +174,6 @@ func (r *run) timeOf(s spec.Source) *spec.TimeField {
 
 // start does what the start of a worker does, with the first records as its sample.
 func (r *run) start() error {
-	const sample = 200
 	r.started = true
 	var values [][]byte
 	for _, record := range r.batch {
@@ -206,7 +205,7 @@ func (r *run) noTime(p spec.Pipeline, source spec.Source) error {
 	}
 	path := source.Path + ".time"
 	flag, edits := "FIELD", []advice.Edit{advice.Set(path, "FIELD")}
-	name, unit := timeIn(r.first)
+	name, unit := timeIn(r.firstLines[0])
 	if r.table != nil && r.table.ProposedTime() != "" {
 		name = r.table.ProposedTime()
 		unit = ""

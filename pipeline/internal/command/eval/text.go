@@ -47,7 +47,7 @@ func noTimeInText(p spec.Pipeline, source spec.Source) error {
 
 // textAdvice completes the error of an input of which nothing could be used, if it looks like plain text or line protocol.
 func (r *run) textAdvice() string {
-	f, _ := formats.Recognize(r.first)
+	f, _ := formats.Recognize(r.firstLines[0])
 	isLine := f.Name == spec.FormatText || f.Name == spec.FormatInflux
 	if !isLine || r.source.Format == f.Name || r.source.Format == spec.FormatText {
 		return ""

@@ -118,7 +118,7 @@ func (v *version) alwaysNull() []finding.Finding {
 	if !mixed || slices.ContainsFunc(v.topics, func(t *topic) bool { return v.sample.Topics[t.name].Used == 0 }) && len(v.Spec.Sources) > 1 {
 		return nil // a source has had no chance to give a value
 	}
-	return localrun.NullWarnings(v.Plan, hasValue, "In a trial with recent records")
+	return localrun.NullWarnings(v.Plan, hasValue, nil, "In a trial with recent records")
 }
 
 func (c *change) describeSample() {

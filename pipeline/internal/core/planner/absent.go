@@ -26,9 +26,10 @@ type Absence struct {
 	IsKey    bool // it identifies groups, series, duplicates or the rows of a table
 	Optional bool // as in ReadField
 
-	source *Source
-	use    fieldReference
-	at     spec.Error // has only the place
+	source  *Source
+	use     fieldReference
+	at      spec.Error // has only the place
+	meansPi bool
 }
 
 // Absences returns the places that CheckFields and CheckNames may report because no schema has their field.
@@ -49,6 +50,7 @@ func (p Opened) Absences(schemas func(source int) []Schema) (all []Absence) {
 			all = append(all, Absence{
 				Source: source, Path: n.path, Similar: similar, SimilarIfUnseen: similarIfUnseen, Mistaken: hasHint || n.form == stream.Time,
 				IsKey: s.isKeyPlace(n.at), Optional: use.Optional, source: s, use: n, at: p.Spec.ErrorAt(n.at, n.offset, ""),
+				meansPi: p.meansPi(s, n.name),
 			})
 		}
 	}
@@ -62,7 +64,7 @@ func (a Absence) Explains(e spec.Error) bool {
 
 // Suggesting returns an error that the absence explains, with the similar name as its only suggestion.
 func (a Absence) Suggesting(e spec.Error) spec.Error {
-	if a.Mistaken {
+	if a.Mistaken || a.meansPi {
 		return e
 	}
 	e.Msg = noSuchField + a.use.name + a.source.hint(a.use, a.Similar)

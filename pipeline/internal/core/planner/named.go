@@ -1,9 +1,11 @@
 package planner
 
 import (
+	"math"
 	"slices"
 	"strings"
 
+	"github.com/aggrun/aggrun/pipeline/expression"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
@@ -39,6 +41,42 @@ func (f ReadField) MayBeUnseenAs(path string, isBoolean bool) bool {
 		return false
 	}
 	return !f.isConditional || IsCloseName(f.Path, path)
+}
+
+// ColumnIn returns a column that shows whether a row has a value for the field, or nil if there is none.
+func (f ReadField) ColumnIn(columns []stream.Column) *stream.Column {
+	at := slices.IndexFunc(columns, func(c stream.Column) bool { return c.Path == f.Path && c.Form == f.Form })
+	if at < 0 {
+		at = slices.IndexFunc(columns, func(c stream.Column) bool {
+			return c.Path == f.Path && c.Form != stream.Rest && c.Form != stream.Float && c.Form != stream.Time
+		})
+	}
+	if at < 0 {
+		return nil
+	}
+	return new(columns[at])
+}
+
+// HasValue reports whether a row has a value in a column from ReadField.ColumnIn.
+func HasValue(b *stream.Batch, c *stream.Column, row int) bool {
+	if c.Form.InTexts() || stream.HasEvery(c.Path) {
+		return b.Texts[c.Slot][row] != nil
+	}
+	return !math.IsNaN(b.Numbers[c.Slot][row])
+}
+
+// DependsOn reports whether the expression at a path of the spec reads a field, itself or through derived fields.
+func (p Opened) DependsOn(at string, f ReadField) bool {
+	return slices.ContainsFunc(p.Sources, func(s *Source) bool {
+		return p.hasPart(s, func(path string, part expression.Part) bool {
+			name, isName := part.Name()
+			if !isName || path != at {
+				return false
+			}
+			derived, isDerived := s.find(name)
+			return name == f.Path || s.path(name) == f.Path || isDerived && p.DependsOn(derived.at, f)
+		})
+	})
 }
 
 // ReadFields returns the fields and headers that a source reads by name, each once. The field of the event time is not

@@ -144,6 +144,9 @@ func (p *Plan) absentField(s *Source, n fieldReference, known []Schema) spec.Err
 		return p.Spec.ErrorAt(n.at, n.offset, noSuchField+"%s. The derived field %s is a single value, "+
 			"so it has no elements to select", n.name, derived)
 	}
+	if !n.read.Guarded && Open(p).meansPi(s, n.name) {
+		return p.Spec.ErrorAt(n.at, n.offset, noSuchField+"%s%s (%s)", n.name, s.suggest(n, known), writePi)
+	}
 	if quoted := p.forgottenQuotes(s, n); !quoted.IsZero() {
 		return p.Spec.ErrorAt(n.at, n.offset, noSuchField+"%s%s. If you meant a string, it needs quotes, so write %s",
 			n.name, s.suggest(n, known), quoted)

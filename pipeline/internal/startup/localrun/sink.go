@@ -170,9 +170,20 @@ func (s *Sink) AlwaysNull() (names []string) {
 
 // NullWarnings warns of what a spec asks for by name and no result has: aggregates, and listed or derived fields none of
 // whose operations has a value. hasValue is keyed by the names in results, and each message begins with lead.
-func NullWarnings(plan *planner.Plan, hasValue map[string]bool, lead string) (found []finding.Finding) {
+// absent has the fields that are known to have had no value in any record.
+func NullWarnings(plan *planner.Plan, hasValue map[string]bool, absent []planner.ReadField, lead string) (found []finding.Finding) {
 	warn := func(what, path string) {
 		f := finding.New(finding.AlwaysNull, lead+", %s is null in all results. Check the field names and the formula.", what)
+		var causes []string
+		for _, field := range absent {
+			if planner.Open(plan).DependsOn(path, field) {
+				causes = append(causes, field.Path)
+			}
+		}
+		if len(causes) > 0 {
+			f = finding.New(finding.AlwaysNull, lead+", %s is null in all results, and no record has a value for %s. Check the spelling.",
+				what, strings.Join(causes, ", "))
+		}
 		found = append(found, f.At(plan.Spec, path))
 	}
 	for _, a := range plan.Spec.Aggregates {
