@@ -16,7 +16,7 @@ import (
 // noteValues forgets the absent fields that a batch of the input has a value for, and those that it has no column for.
 func (a *account) noteValues(b *stream.Batch) {
 	a.absent = slices.DeleteFunc(a.absent, func(f planner.ReadField) bool {
-		column := f.ColumnIn(a.columns)
+		column := planner.ColumnOf(f, a.columns)
 		for row := range b.Offsets {
 			if column == nil || planner.HasValue(b, column, row) {
 				return true
@@ -30,7 +30,7 @@ func (a *account) noteValues(b *stream.Batch) {
 func (a *account) constants(plan *planner.Plan, topic string) (found []finding.Finding) {
 	source, _ := plan.SourceOf(topic)
 	for i := 0; i < len(a.absent) && a.latest != stream.None; i++ {
-		found = append(found, planner.Open(plan).ConstantWarning(source, a.absent[i])...)
+		found = append(found, planner.ConstantWarning(planner.Open(plan), source, a.absent[i])...)
 	}
 	return found
 }

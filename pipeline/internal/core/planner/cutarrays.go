@@ -90,7 +90,7 @@ func CutNote(p Opened, source int, cuts []CutArray) finding.Finding {
 	}
 	f := finding.New(finding.NumbersNotAggregated, message+"widen the range.", words.List(texts, mostNamed))
 	if len(wholes) > 0 {
-		f = finding.New(finding.NumbersNotAggregated, message+"write %s, and remove the ranges whose results you no longer need. %s",
+		f = finding.New(finding.NumbersNotAggregated, message+"write %s, and remove the ranges whose results you no longer need. %s.",
 			words.List(texts, mostNamed), AdviseFields(p, source, wholes), WhenAll)
 	}
 	f.Severity = finding.Note

@@ -43,8 +43,8 @@ func (f ReadField) MayBeUnseenAs(path string, isBoolean bool) bool {
 	return !f.isConditional || IsCloseName(f.Path, path)
 }
 
-// ColumnIn returns a column that shows whether a row has a value for the field, or nil if there is none.
-func (f ReadField) ColumnIn(columns []stream.Column) *stream.Column {
+// ColumnOf returns a column that shows whether a row has a value for the field, or nil if there is none.
+func ColumnOf(f ReadField, columns []stream.Column) *stream.Column {
 	at := slices.IndexFunc(columns, func(c stream.Column) bool { return c.Path == f.Path && c.Form == f.Form })
 	if at < 0 {
 		at = slices.IndexFunc(columns, func(c stream.Column) bool {
@@ -57,7 +57,7 @@ func (f ReadField) ColumnIn(columns []stream.Column) *stream.Column {
 	return new(columns[at])
 }
 
-// HasValue reports whether a row has a value in a column from ReadField.ColumnIn.
+// HasValue reports whether a row has a value in a column from ColumnOf.
 func HasValue(b *stream.Batch, c *stream.Column, row int) bool {
 	if c.Form.InTexts() || stream.HasEvery(c.Path) {
 		return b.Texts[c.Slot][row] != nil
@@ -66,7 +66,7 @@ func HasValue(b *stream.Batch, c *stream.Column, row int) bool {
 }
 
 // DependsOn reports whether the expression at a path of the spec reads a field, itself or through derived fields.
-func (p Opened) DependsOn(at string, f ReadField) bool {
+func DependsOn(p Opened, at string, f ReadField) bool {
 	return slices.ContainsFunc(p.Sources, func(s *Source) bool {
 		return p.hasPart(s, func(path string, part expression.Part) bool {
 			name, isName := part.Name()
@@ -74,7 +74,7 @@ func (p Opened) DependsOn(at string, f ReadField) bool {
 				return false
 			}
 			derived, isDerived := s.find(name)
-			return name == f.Path || s.path(name) == f.Path || isDerived && p.DependsOn(derived.at, f)
+			return name == f.Path || s.path(name) == f.Path || isDerived && DependsOn(p, derived.at, f)
 		})
 	})
 }

@@ -176,7 +176,7 @@ func NullWarnings(plan *planner.Plan, hasValue map[string]bool, absent []planner
 		f := finding.New(finding.AlwaysNull, lead+", %s is null in all results. Check the field names and the formula.", what)
 		var causes []string
 		for _, field := range absent {
-			if planner.Open(plan).DependsOn(path, field) {
+			if planner.DependsOn(planner.Open(plan), path, field) {
 				causes = append(causes, field.Path)
 			}
 		}
