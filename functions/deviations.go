@@ -13,7 +13,7 @@ var deviations = []Function{
 		Unit:    SameUnit, Operation: true, FirstValue: true, Kind: Moments, Value: of((*moments).stdevSamp), ofFew: (*Few).stdevSamp,
 	},
 	{
-		Name: "stddev_samp", Doc: "the same as stdev(x)",
+		Name: "stddev_samp", Doc: "like stdev(x), but never replaced by the first value of a small sample",
 		Formula: "sqrt(" + ofSample + ")", Empty: noneOfOne, Source: "SQL STDDEV_SAMP; " + shiftedSums,
 		Example: "stddev_samp(x) of 1, 3, 5 is 2",
 		Unit:    SameUnit, Operation: true, Kind: Moments, Value: of((*moments).stdevSamp), ofFew: (*Few).stdevSamp,

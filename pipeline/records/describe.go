@@ -5,10 +5,12 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/aggrun/aggrun/internal/report/advice"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/inquiry"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
 	"github.com/aggrun/aggrun/pipeline/internal/format/formats"
+	"github.com/aggrun/aggrun/spec"
 )
 
 // This file describes sinks in their registry. The serde's lock is not held while a
@@ -166,6 +168,11 @@ func (s *Serde) SinkSchema(sink string, out stream.Output, registered *format.Sc
 		keepRegistered(&out, registered)
 	}
 	schema, err := formats.Of(s.plan.Spec.Sink.Format).SinkSchema(sink, s.plan.SizeOf(sink).Spec.Sink, s.outputIn(sink, out))
+	if errors.Is(err, format.ErrWideSink) {
+		return nil, stream.Stopf("cannot derive the %v. If fields has ranges of elements, select whole arrays instead, as in \"*[:]\", "+
+			"which take one field for each operation. Otherwise write %s, since JSON needs no schema",
+			err, s.plan.Spec.Advise(advice.Set("sink.format", string(spec.FormatJSON))))
+	}
 	if err != nil {
 		return nil, stream.Stopf("cannot derive the schema of sink topic %s: %v", sink, err)
 	}

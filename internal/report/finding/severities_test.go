@@ -31,6 +31,7 @@ var variations = map[Code]variation{
 	NumbersNotAggregated: {orNote, "It is only a note for values that merely could be read as numbers, such as booleans and times, and for the elements beyond a range such as `\"*[0:8]\"`."},
 	SinkMissing:          {orWarning, ""},
 	SinkInvalid:          {orWarning, "An unknown setting is only a warning unless it looks misspelled, because some services accept settings that they do not list."},
+	SinkNameShared:       {orNote, "`plan` gives a note if all sizes are exported to one table."},
 	KeysMoved:            {orWarning, "It is a warning if a pipeline that keeps running reads records from before the partitions were added."},
 	WindowsWrittenTwice:  {orWarning, ""},
 	StartIgnored:         {orNote, "Without `--base`, a `start` setting gives only a note, because it may have had its effect already."},
@@ -52,6 +53,7 @@ var variations = map[Code]variation{
 	NoSchemaFile:    {orWarning, ""},
 	ExportUnchecked: {orNote, "It is only a note if `--base` shows that the pipeline is unchanged."},
 
+	SinkBlocked:       {orWarning, "`plan` gives a warning if a result of recent records is too large for its sink."},
 	TopicSilent:       {orNote, ""},
 	LateAfterIdle:     {orError, whenManyAreLost},
 	FutureRecords:     {orError, whenManyAreLost},

@@ -108,6 +108,9 @@ const (
 	MaxLevels = 64      // of nested type definitions
 )
 
+// ErrWideSink says that the results have too many fields for a schema within these limits.
+var ErrWideSink = fmt.Errorf("a schema may have at most %d fields and %d bytes", MaxFields, MaxSchema)
+
 // Compile makes a decoder that fills some columns from bodies. If s HasRows, it is a Splitter.
 func (s *Schema) Compile(want []stream.Column) (Decoder, error) {
 	if s.bare && !NamesBare(want) && !s.inner.Fields[0].Type.forms().Has(stream.Number) && len(s.base) == 0 {

@@ -1,12 +1,34 @@
 package cluster
 
-import "github.com/twmb/franz-go/pkg/kgo"
+import (
+	"strconv"
 
-// This file has the size limit of requests, and estimates how much of it records take.
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// This file has the size limits of requests and batches, and estimates how much of them records take.
 
 // MaxRequest is the size of the largest request that aggrun sends if it has a choice, in bytes. Azure Event Hubs closes
 // the connection for a request of more than 1,046,528 bytes.
 const MaxRequest = 1_040_000
+
+// Sizes of a batch, in bytes.
+const (
+	UsualBatch         = 1_000_012  // kgo's default, which every broker accepts by default
+	brokerDefaultBatch = 1<<20 + 12 // the default of a topic's max.message.bytes
+	lowestBatch        = 512        // the lowest limit that kgo allows
+	highestBatch       = 1 << 30    // the highest limit that kgo allows
+)
+
+// BatchLimit returns the size of the largest batch, before compression, that aggrun writes to a topic with the given
+// max.message.bytes. It is UsualBatch if that value is not a number, or lies between the two defaults.
+func BatchLimit(maxMessageBytes string) int32 {
+	limit, err := strconv.Atoi(maxMessageBytes)
+	if err != nil || UsualBatch <= limit && limit <= brokerDefaultBatch {
+		return UsualBatch
+	}
+	return int32(min(max(limit, lowestBatch), highestBatch))
+}
 
 // RecordSize returns about how many bytes a record takes in a batch.
 func RecordSize(r *kgo.Record) int64 {

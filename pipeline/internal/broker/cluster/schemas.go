@@ -95,7 +95,16 @@ func (s *Schemas) Trial(log *slog.Logger) *records.Serde { return s.TrialOf(s.pl
 
 // TrialOf is Trial for a variant of the plan, which has the same sources.
 func (s *Schemas) TrialOf(plan *planner.Plan, log *slog.Logger) *records.Serde {
-	trial := records.New(plan, s.source, nil, log)
+	return s.trial(plan, nil, log)
+}
+
+// EncodingTrial is Trial for a serde that can encode too. It registers the schemas of sinks in a stand-in for their registry.
+func EncodingTrial(s *Schemas, standIn *registry.Client, log *slog.Logger) *records.Serde {
+	return s.trial(s.plan, standIn, log)
+}
+
+func (s *Schemas) trial(plan *planner.Plan, sink *registry.Client, log *slog.Logger) *records.Serde {
+	trial := records.New(plan, s.source, sink, log)
 	trial.PlainKeys = s.keys
 	return trial
 }

@@ -63,6 +63,8 @@ type account struct {
 	hasValue                                           map[string]bool     // the fields that are not null in some printed result
 	absent                                             []planner.ReadField // the fields that no line has had a value for so far
 	columns                                            []stream.Column     // of the source that reads the lines
+	smallSink                                          string              // the sink of a printed result with fewer records than min_sample_size, if there is one
+	fields                                             []stream.Field      // of the operations, in the widest batch
 }
 
 func newAccount(s *localrun.Stage, topic string) *account {
@@ -95,6 +97,7 @@ func (r *run) allDismiss(offset int64) bool {
 func (r *run) onBatch(s *localrun.Stage, b *stream.Batch, closed int64) {
 	r.warnOfConversions(s, b)
 	r.accounts[s].conversions.CountLeftOut(b)
+	r.accounts[s].fields = b.Fields
 	if b.Partition.Topic != r.Topic {
 		return
 	}
@@ -213,7 +216,11 @@ func (r *run) conclude() error {
 		for _, f := range slices.Concat(s.Symptoms(), engine.UnusableNameWarnings(s.Plan, s.LeftOut), a.constants(s.Plan, r.Topic), a.alwaysNull(s)) {
 			r.warn(s, f)
 		}
-		for _, f := range slices.Concat(a.conversions.LeftOutNotes(), r.cutArrays(s)) {
+		notes := slices.Concat(a.conversions.LeftOutNotes(), r.cutArrays(s))
+		if a.smallSink != "" {
+			notes = append(notes, localrun.SmallSampleNotes(s.Plan, a.smallSink, a.fields)...)
+		}
+		for _, f := range notes {
 			r.Note(spec.Error{Msg: fmt.Sprintf("note: %s: %s [%s]", s.Plan.Spec.Name, f.Message, f.Code)})
 		}
 		if u := s.Unchecked(); u.Rows > 0 {

@@ -183,13 +183,16 @@ func (r *run) pause() error {
 	return cmp.Or(r.apply(pace), r.release())
 }
 
-func (r *run) onResult(s *localrun.Stage, _ *stream.Result, record *kgo.Record) error {
+func (r *run) onResult(s *localrun.Stage, result *stream.Result, record *kgo.Record) error {
 	if r.Only != "" && s.Plan.Spec.Name != r.Only {
 		return nil
 	}
 	decoded, err := r.decode(r.ctx, record)
 	if err != nil {
 		return err
+	}
+	if localrun.IsSmallSample(s.Plan, result.Count) {
+		r.accounts[s].smallSink = result.Sink
 	}
 	hasValue := r.accounts[s].hasValue
 	for i, name := range decoded.Names {

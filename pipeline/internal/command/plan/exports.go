@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aggrun/aggrun/internal/report/advice"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/internal/specfields"
@@ -25,8 +26,22 @@ func (c *change) checkExport() {
 			c.checkTable(t)
 		}
 	}
+	c.noteSharedTable()
 	c.checkLoadedSinks(tables)
 	c.checkExportChanges(tables)
+}
+
+// noteSharedTable tells of window sizes that share a table. That is often intended, but a query has to know it.
+func (c *change) noteSharedTable() {
+	p := c.next.Spec
+	if !p.Export.Enabled() || len(p.Rollups) == 0 || p.Rollups[0].Table != "" {
+		return
+	}
+	name := strings.TrimPrefix(p.Export.Schema+"."+p.Export.Table, ".")
+	f := finding.New(finding.SinkNameShared, "All window sizes are exported to table %s, so a query such as sum(count) counts "+
+		"each record once for every size, unless it selects one by aggrun_sink. To give each size its own table, write %s.",
+		name, p.Advise(advice.Set("export.table", name+"_{size}")))
+	c.report(as(finding.Note, f), "export")
 }
 
 func (c *change) reportUnchecked() {

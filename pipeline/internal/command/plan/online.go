@@ -233,7 +233,9 @@ func (w *online) tryOne(ctx context.Context, v *version) error {
 	if err != nil {
 		return err
 	}
-	in := localrun.Input{Serde: schemas.Trial(slog.New(slog.DiscardHandler)), Now: time.Now()}
+	sizes := resultSizes{}
+	serde := cluster.EncodingTrial(schemas, localrun.NewRegistry().Client, slog.New(slog.DiscardHandler))
+	in := localrun.Input{Serde: serde, Now: time.Now(), OnResult: sizes.add}
 	for _, t := range v.topics {
 		if tail := w.tails[t.name]; tail != nil && !t.refused {
 			in.Topics = append(in.Topics, localrun.Topic{Name: t.name, Partitions: t.partitions, Records: tail.Records})
@@ -242,6 +244,9 @@ func (w *online) tryOne(ctx context.Context, v *version) error {
 	v.sample, err = localrun.Run(ctx, v.Plan, in)
 	if errors.As(err, new(*stream.Stop)) {
 		v.stopped, err = err, nil
+	}
+	if v.sample != nil {
+		v.sample.Symptoms = append(v.sample.Symptoms, w.oversized(ctx, v, sizes)...)
 	}
 	return err
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/aggrun/aggrun/internal/report/words"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
@@ -69,9 +70,20 @@ func (size *Size) tooManySamples(values int64, openWindows int) error {
 			strings.Join(seriesFunctions, ", "), values, words.Plural(openWindows, "open window"), plan.MaxSamples, advice)
 	}
 	return stream.Stopf("computing %s requires keeping %d values in %s, which exceeds the memory limit max_samples "+
-		"(%d values of 8 bytes). Raise max_samples, shorten the window, or use the aggregate approx_quantile, which "+
-		"needs only a few KB per window and group",
-		plan.ExactQuantiles(), values, words.Plural(openWindows, "open window"), plan.MaxSamples)
+		"(%d values of 8 bytes).%s %s",
+		plan.ExactQuantiles(), values, words.Plural(openWindows, "open window"), plan.MaxSamples,
+		planner.LargestTopics(size.samplesByTopic()), plan.FewerExactQuantiles())
+}
+
+// samplesByTopic returns how many values the open panes of each topic keep. Sessions have no panes.
+func (size *Size) samplesByTopic() map[string]int64 {
+	values := map[string]int64{}
+	for _, s := range size.shards {
+		for _, p := range s.partitions {
+			values[p.ID.Topic] += size.store.Holds(&p.Panes).Values
+		}
+	}
+	return values
 }
 
 // tooManyItems is tooManySamples for a plan with lists, whose functions it is given. It also names the other functions

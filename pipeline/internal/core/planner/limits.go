@@ -1,9 +1,13 @@
 package planner
 
 import (
+	"cmp"
+	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/aggrun/aggrun/functions"
+	"github.com/aggrun/aggrun/spec"
 )
 
 // alignCells is the default bound of group states (Options.Cells). Partitions are paused at
@@ -45,4 +49,30 @@ func (p *parts) LastRecords() int {
 // ExactQuantiles names the functions of the plan that keep every value.
 func (p Opened) ExactQuantiles() string {
 	return strings.Join(p.functionsOf(func(k functions.Kind) bool { return k == functions.Samples }), ", ")
+}
+
+// FewerExactQuantiles says what to do if ExactQuantiles keep too many values in the plan's window. The text begins with
+// a capital letter, and lacks the last full stop.
+func (p Opened) FewerExactQuantiles() string {
+	text := "Raise max_samples if the worker has the memory, or shorten the window"
+	if p.Spec.Window.Kind() == spec.KindClock {
+		text = fmt.Sprintf("Keep the quantiles for shorter windows, and compute the windows of %s in a second pipeline that has "+
+			"its own sink and leaves out %s. Or raise max_samples if the worker has the memory", p.Spec.Window.Length(), p.ExactQuantiles())
+	}
+	if slices.Contains(p.Kinds, functions.Samples) {
+		return text // No operation can estimate a quantile.
+	}
+	return text + ". If an estimate will do, use the aggregate approx_quantile, which needs only a few KB per window and group"
+}
+
+// LargestTopics returns a sentence, with a space before it, that names the three topics which keep the most values. It is
+// empty unless several topics keep any.
+func LargestTopics(values map[string]int64) string {
+	topics := slices.DeleteFunc(sortedKeys(values), func(topic string) bool { return values[topic] == 0 })
+	if len(topics) < 2 {
+		return ""
+	}
+	slices.SortStableFunc(topics, func(a, b string) int { return cmp.Compare(values[b], values[a]) })
+	last := min(len(topics), 3) - 1
+	return fmt.Sprintf(" The topics with the most values are %s and %s.", strings.Join(topics[:last], ", "), topics[last])
 }

@@ -126,11 +126,7 @@ func (t *arrayTable) noteRecord(a *arrayState, from int, time int64) (samples in
 	if !t.keepsSamples {
 		return 0
 	}
-	for _, v := range a.values[from:] {
-		if !missing(v) {
-			samples++
-		}
-	}
+	samples = countPresent(a.values[from:])
 	a.samples += samples
 	return samples
 }

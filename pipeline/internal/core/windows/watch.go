@@ -1,9 +1,6 @@
 package windows
 
 import (
-	"slices"
-
-	"github.com/aggrun/aggrun/functions"
 	"github.com/aggrun/aggrun/pipeline/internal/core/serieschecks"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
@@ -68,26 +65,4 @@ func (sel Selection) listedIn(buf *[]int32) []int32 {
 		(*buf)[k] = int32(sel.At(k))
 	}
 	return *buf
-}
-
-// HeldValues evaluates a batch of a source, and returns how many values integral and time_weighted_mean would keep of
-// it, without adding it to any window. These functions keep every sample, so a check can estimate from this whether a
-// window stays within max_samples.
-func (s *Store) HeldValues(source int, b *stream.Batch) int64 {
-	const valuesPerSample = 2 // its time and its value
-	s.Evaluate(source, b)
-	rows := s.Passing(source, 0, len(b.Offsets))
-	var n int64
-	for input, column := range s.programs[source].columns {
-		// A column is nil if the batch has no numbers for that input. Held is the accumulator of the two functions.
-		if column == nil || !slices.Contains(s.plan.KindsOf(input), functions.Held) {
-			continue
-		}
-		for k := range rows.Length() {
-			if !missing(column[rows.At(k)]) {
-				n += valuesPerSample
-			}
-		}
-	}
-	return n
 }

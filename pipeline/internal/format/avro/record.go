@@ -56,6 +56,9 @@ func (r avroRecord) schema() (*format.Schema, error) {
 	if err != nil {
 		return nil, err
 	}
+	if len(r.Fields) > format.MaxFields || len(text) > format.MaxSchema {
+		return nil, fmt.Errorf("it has %d fields and %d bytes, but %w", len(r.Fields), len(text), format.ErrWideSink)
+	}
 	few := r
 	few.Fields = nil
 	places := map[string]int{} // in few.Fields, by type
@@ -70,7 +73,7 @@ func (r avroRecord) schema() (*format.Schema, error) {
 		placeOf[i] = places[typ]
 		names[f.Name] = true
 	}
-	if len(names) < len(r.Fields) || names[""] || len(r.Fields) > format.MaxFields || len(text) > format.MaxSchema {
+	if len(names) < len(r.Fields) || names[""] {
 		return ParseSchema(text) // The parser says what is wrong.
 	}
 	short, err := few.text()

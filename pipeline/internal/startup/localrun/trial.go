@@ -34,6 +34,10 @@ type Input struct {
 	Topics []Topic
 	Serde  *records.Serde // a new one of the plan, for this trial alone; it needs no registry for sinks
 	Now    time.Time      // the clock, for max_future
+
+	// OnResult, if it is not nil, gets each result with its record, which are valid during the call. Serde then needs a
+	// registry for sinks.
+	OnResult func(*stream.Result, *kgo.Record)
 }
 
 // Topic is a source topic of the plan, and some of its records.
@@ -50,7 +54,7 @@ type Outcome struct {
 	FirstBad stream.DeadLetter // without its record; set if Bad is not 0
 	Sinks    map[string]*Sink  // with all results, whatever having and top say
 	LeftOut  int               // how many of these results having and top leave out
-	Symptoms []finding.Finding // of event times, counters, gauges, lookups, conversions and missing operands
+	Symptoms []finding.Finding // of event times, counters, gauges, lookups, conversions, missing operands and small samples
 }
 
 // Counts say what happened to records. A record without a value is in none of them.
@@ -91,11 +95,17 @@ func Run(ctx context.Context, plan *planner.Plan, in Input) (*Outcome, error) {
 	if len(batches) == 0 {
 		return o, nil
 	}
-	w, err := drive(withAllResults(lenient), in.Now.UnixNano(), batches, o.take)
+	w, err := drive(withAllResults(lenient), in.Now.UnixNano(), batches, func(c *engine.Commit) {
+		o.take(c)
+		in.show(ctx, c.Results)
+	})
 	if err != nil {
 		return nil, err
 	}
 	o.Symptoms = slices.Concat(ancient, engine.FinalSymptoms(w))
+	for _, name := range slices.Sorted(maps.Keys(o.Sinks)) {
+		o.Symptoms = append(o.Symptoms, o.Sinks[name].smallSampleNotes(plan, name)...)
+	}
 	converted := conversions.New(plan)
 	for i := range batches {
 		o.Symptoms = append(o.Symptoms, planner.Open(plan).CheckDismissed(&batches[i])...)
@@ -112,6 +122,16 @@ func Run(ctx context.Context, plan *planner.Plan, in Input) (*Outcome, error) {
 		return nil, err
 	}
 	return o, nil
+}
+
+// show encodes results for OnResult. It skips those that cannot be encoded, since the checks of startup report why.
+func (in Input) show(ctx context.Context, results []stream.Result) {
+	var out records.Outgoing
+	for i := 0; i < len(results) && in.OnResult != nil; i++ { // One at a time, because hundreds may have a megabyte each.
+		if in.Serde.Encode(ctx, results[i:i+1], &out) == nil {
+			in.OnResult(&results[i], out.All[0])
+		}
+	}
 }
 
 // ancientTimes collects the warnings of a serde about event times that seem to be unset. The serde only mentions times

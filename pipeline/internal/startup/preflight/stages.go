@@ -32,7 +32,7 @@ func StageFindings(reader *planner.Plan, loaded []*planner.Plan) []finding.Findi
 			}
 		}
 	}
-	return append(found, WindowWarnings(reader, loaded)...)
+	return slices.Concat(found, WindowWarnings(reader, loaded), meanNotes(reader, loaded))
 }
 
 // obstacleFinding explains the obstacle of a link, if results can be lost because of it.

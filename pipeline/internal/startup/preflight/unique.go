@@ -110,7 +110,7 @@ func recordsWithin(a *Topic, within int64, logs cluster.Logs) (n float64) {
 // tellRemembered says how many identities all partitions have, and warns if one worker could not hold them.
 func (c *check) tellRemembered(n int64, path string) {
 	const bytesEach = 2 * 32 // tables are half full
-	megabytes := (n*bytesEach + 1<<20 - 1) >> 20
+	megabytes := megabytesOf(n * bytesEach)
 	attrs := []any{"identities", n, "megabytes", megabytes}
 	switch most := planner.Open(c.plan).MaxSamples; {
 	case n*unique.Values > most:

@@ -32,7 +32,7 @@ func (m *Membership) needsLargerRequests(failed *produceOutcomes) bool {
 	for topic, err := range failed.byTopic {
 		size := failed.largestRefused[topic]
 		limit := int64(m.batchLimits.of(topic))
-		topicTakesIt := limit > usualBatch && size <= limit
+		topicTakesIt := limit > cluster.UsualBatch && size <= limit
 		if m.smallRequests && errors.Is(err, kerr.MessageTooLarge) && topicTakesIt {
 			return true
 		}

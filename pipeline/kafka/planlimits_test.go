@@ -1,0 +1,244 @@
+package kafka
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/aggrun/aggrun/internal/commandapi/planapi"
+	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+)
+
+// load writes JSON records at once, so that their Kafka timestamps say nothing about their rate. Record i has the event
+// time ms(i), counted from the start of an hour, and the further fields of rest.
+func (w *world) load(topic string, from, to int, ms func(i int) int, rest string) {
+	w.t.Helper()
+	const hour = 1_699_999_200_000
+	var all []*kgo.Record
+	for i := from; i < to; i++ {
+		all = append(all, &kgo.Record{Topic: topic, Value: fmt.Appendf(nil, `{"at":%d,"device":"d%d",%s}`, hour+ms(i), i%300, rest)})
+	}
+	if err := w.client.ProduceSync(w.t.Context(), all...).FirstErr(); err != nil {
+		w.t.Fatal(err)
+	}
+}
+
+func atHertz(hz int) func(int) int { return func(i int) int { return i * 1000 / hz } }
+
+// ofLoaded returns a pipeline that reads what load writes to the topics tel-*.
+func ofLoaded(name, source, settings string) string {
+	return fmt.Sprintf(`pipelines: {%s: {source: {topics: "tel-*", format: json, time: {field: at, unit: ms}, %s}, `+
+		`idle: "off", sink: {topic: "%[1]s-{size}-{topic}", partitions: 1, format: avro}, %[3]s}}`, name, source, settings)
+}
+
+func wantParts(t *testing.T, text string, parts ...string) {
+	t.Helper()
+	for _, part := range parts {
+		if !strings.Contains(text, part) {
+			t.Errorf("%q is missing in: %s", part, text)
+		}
+	}
+}
+
+// Workers establish that a case needs more than 90% of some number of values, and at most 110%. Then plan has to warn if
+// that is a quarter above the limit, and must not if it is half of it.
+func TestPlanForeseesMaxSamples(t *testing.T) {
+	const plain, wave = `"x":1,"y":2,"z":null`, `"x":1,"wave":[1,2,null,4,5]`
+	inBursts := func(i int) int { return i/1200*60_000 + i%1200/10 }
+	afterAStray := func(i int) int {
+		if i == 0 {
+			return -30 * 86_400_000
+		}
+		return i * 20
+	}
+	for name, c := range map[string]struct {
+		topics, records  int // The records of each topic end just before a window does.
+		early            int // If it is not 0, plan is also asked when each topic has only this many.
+		ms               func(int) int
+		rest             string
+		source, settings string
+		need             int
+	}{
+		"numbers":     {1, 3000, 250, atHertz(50), plain, "", "window: 1m, operations: [q1, median]", 6000},
+		"slow":        {1, 60, 8, atHertz(1), plain, "", "window: 1m, operations: median", 120},
+		"fast":        {1, 12_000, 4000, atHertz(2000), plain, "", "window: 6s, operations: median", 24_000},
+		"each":        {3, 1200, 100, atHertz(20), wave, `fields: ["*", "*[:]"]`, "window: 1m, operations: median", 18_000},
+		"all":         {1, 1200, 100, atHertz(20), wave, `fields: "*[*]"`, "window: 1m, operations: q3", 4800},
+		"aggregates":  {1, 1200, 100, atHertz(20), wave, "", "window: 1m, aggregates: {a: 'median(wave[*])', b: 'q1(x)', c: 'max(x + 1)'}", 6000},
+		"rollup":      {2, 3000, 250, atHertz(50), plain, "", "window: 1s, rollups: [10s, 1m], operations: median", 12_000},
+		"groups":      {1, 3000, 600, atHertz(50), plain, "", "window: 1m, group_by: device, operations: median", 6000},
+		"where":       {1, 3000, 600, atHertz(50), plain, `where: 'at % 100 == 0'`, "window: 1m, operations: median", 1200},
+		"overlapping": {1, 3000, 250, atHertz(50), plain, "", "window: {size: 1m, advance: 10s, grace: 0s}, operations: median", 6000},
+		"bursts":      {1, 6000, 0, inBursts, plain, "", "window: 5m, group_by: device, operations: median", 12_000},
+		"stray":       {1, 3000, 600, afterAStray, plain, "", "window: 1m, operations: median", 6000},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t, 1, nil)
+			limited := func(name string, limit int) string {
+				return ofLoaded(name, c.source, fmt.Sprint(c.settings, ", max_samples: ", limit))
+			}
+			low := c.need * 9 / 10
+			high := c.need * 11 / 10
+			loadAndPlan := func(from, to int) {
+				for i := range c.topics {
+					w.load(fmt.Sprint("tel-", i), from, to, c.ms, c.rest)
+				}
+				if w.planned(limited("p", high*4/5), finding.TooManySamples) == "" {
+					t.Errorf("after %d records, plan does not warn", to)
+				}
+				if got := w.planned(limited("p", 2*low), finding.TooManySamples); got != "" {
+					t.Errorf("after %d records: %s", to, got)
+				}
+			}
+			for i := range c.topics {
+				w.create(fmt.Sprint("tel-", i), nil)
+			}
+			if c.early > 0 {
+				loadAndPlan(0, c.early)
+			}
+			loadAndPlan(c.early, c.records)
+			if _, err := w.runAll(limited("low", low), 1, false); err == nil || !strings.Contains(err.Error(), "max_samples") {
+				t.Errorf("a worker with room for %d values: %v", low, err)
+			}
+			if _, err := w.runAll(limited("high", high), 1, false); err != nil {
+				t.Errorf("a worker with room for %d values: %v", high, err)
+			}
+		})
+	}
+}
+
+func TestAdviceAboutMaxSamples(t *testing.T) {
+	w := newWorld(t, 1, nil)
+	for i, wave := range []string{"[1,2]", "[1,2,3,4]", "[1]", "[1,2,3]"} {
+		w.create(fmt.Sprint("tel-", i), nil)
+		w.load(fmt.Sprint("tel-", i), 0, 900, atHertz(5), `"wave":`+wave)
+	}
+	const arrays, limit = `fields: "*[:]"`, ", max_samples: 5000"
+	text := ofLoaded("all", arrays, "window: 10s, rollups: [1m, 1h], operations: [q1, mean, median]"+limit)
+	shared := []string{"rollup 1h", "The topics with the most values are tel-1, tel-3 and tel-0.",
+		"compute the windows of 1h in a second pipeline that has its own sink and leaves out median, q1"}
+	warning := w.planned(text, finding.TooManySamples)
+	_, err := w.runAll(text, 1, false)
+	wantParts(t, warning, "warning: ", "about 180,", "2 MB", "--allow too-many-samples")
+	for _, message := range []string{warning, fmt.Sprint(err)} {
+		wantParts(t, message, shared...)
+		if strings.Contains(message, "approx_quantile") || strings.Contains(message, "rollup 1m") {
+			t.Error(message)
+		}
+	}
+
+	for _, advised := range []string{
+		ofLoaded("short", arrays, "window: 10s, rollups: [1m], operations: [q1, mean, median]"+limit),
+		ofLoaded("long", arrays, "window: 1h, operations: mean"),
+	} {
+		if got := w.planned(advised, finding.TooManySamples); got != "" {
+			t.Error(got)
+		}
+		if err := w.runSpec(advised, 1); err != nil {
+			t.Error(err)
+		}
+	}
+	wantParts(t, w.lines("short-1m-tel-0"), "q1_wave_each", "median_wave_each")
+	wantParts(t, w.lines("long-1h-tel-0"), "mean_wave_each")
+
+	inAggregates := ofLoaded("p", "", "window: 1h, aggregates: {m: 'median(wave[*])'}"+limit)
+	wantParts(t, w.planned(inAggregates, finding.TooManySamples), "approx_quantile")
+
+	// The longest possible session says nothing about the real ones.
+	sessions := `pipelines: {p: {source: {topics: tel-0, format: json, fields: "*[:]", time: {field: at, unit: ms}}, ` +
+		`window: {session: 1m}, operations: median` + limit + "}}"
+	if got := w.planned(sessions, finding.TooManySamples); got != "" {
+		t.Error(got)
+	}
+}
+
+func TestPlanSeesResultsThatAreTooLarge(t *testing.T) {
+	w := newWorld(t, 1, nil)
+	w.create("tel-0", nil)
+	w.create("small", map[string]string{"max.message.bytes": "2000"})
+	w.create("roomy", map[string]string{"max.message.bytes": "3000000"})
+	long := strings.Repeat("x", 1000) // With this in their names, a few hundred values make a large result.
+	elements := func(n int) string { return "[" + strings.Repeat("1.2345678901234567,", n-1) + "1]" }
+	w.load("tel-0", 0, 2, atHertz(2), fmt.Sprintf(`"wave":%s,%q:%s`, elements(14_000), long, elements(300)))
+	for _, c := range []struct {
+		fields, sink string
+		code         finding.Code
+		says         string
+	}{
+		{"wave[0:100]", "topic: small", finding.SinkBlocked, "but topic small accepts only 2,000"},
+		{"wave[0:2]", "topic: small", "", ""},
+		{"wave[0:100]", "topic: new, config: {max.message.bytes: 3000}", finding.SinkBlocked, "accepts only 3,000"},
+		{long + "[0:300]", "topic: new", finding.SinkBlocked, "accepts only 1,000,012"},
+		{long + "[0:300]", "topic: roomy", "", ""},
+		{"wave[0:100]", "topic: small, format: avro", finding.SinkBlocked, "accepts only 2,000"},
+		{"wave[:]", "topic: new", finding.ListTooLarge, "its longest arrays would be left out"},
+		{"wave[:]", "topic: new, format: avro", "", ""},
+	} {
+		text := fmt.Sprintf(`pipelines: {p: {source: {topics: tel-0, format: json, time: {field: at, unit: ms}, fields: %q}, `+
+			`window: 1s, operations: [min, mean, max, first], sink: {%s}}}`, c.fields, c.sink)
+		report, err := Preview(t.Context(), w.config("plan"), []*planner.Plan{testkit.Parsed(t, text)}, nil, planapi.Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		var got []finding.Finding
+		for _, f := range report.Findings {
+			if f.Severity == finding.Error || f.Code == finding.SinkBlocked || f.Code == finding.ListTooLarge {
+				got = append(got, f)
+			}
+		}
+		if len(got) == 1 && c.code != "" {
+			wantParts(t, got[0].String(), "warning["+string(c.code)+"]", c.says)
+		} else if len(got) > 0 || c.code != "" {
+			t.Errorf("%.20s in %s: got %v, want %q", c.fields, c.sink, got, c.code)
+		}
+	}
+}
+
+func TestAnAvroSinkWithTooLargeASchema(t *testing.T) {
+	w := newWorld(t, 1, nil)
+	w.create("tel-0", nil)
+	const array = `{"name":%q,"type":{"type":"array","items":"double"}}`
+	w.register(record(fmt.Sprintf(array+","+array+","+array, "a", "b", strings.Repeat("x", 1000))), "tel-0")
+	const text = `pipelines: {p: {source: {topics: tel-0, fields: %q}, window: 1s, operations: [min, q1, mean, median, stdev, q3, max], sink: {%s}}}`
+	for _, tooLarge := range []string{
+		fmt.Sprintf(text, "*[0:500]", "topic: out"),
+		fmt.Sprintf(text, "x*[0:200]", "topic: out"), // This has few fields, but long names.
+	} {
+		for _, message := range []string{w.planned(tooLarge, finding.SinkIncompatible), fmt.Sprint(w.runSpec(tooLarge, 1))} {
+			wantParts(t, message, `"*[:]"`, "`format: json` in the sink")
+		}
+	}
+	for _, advised := range []string{fmt.Sprintf(text, "*[:]", "topic: out"), fmt.Sprintf(text, "*[0:500]", "topic: out, format: json")} {
+		if got := w.planned(advised, finding.SinkIncompatible); got != "" {
+			t.Error(got)
+		}
+	}
+}
+
+func TestPlanNotesTheStdevOfOneValue(t *testing.T) {
+	w := newWorld(t, 1, nil)
+	w.create("tel-slow", nil)
+	w.create("tel-fast", nil)
+	w.load("tel-slow", 0, 20, atHertz(1), `"x":-10.6,"wave":[1,2]`)
+	w.load("tel-fast", 9, 41, atHertz(10), `"x":-10.6,"wave":[1,2]`) // Its first and last windows have one record so far.
+	got := w.planned(ofLoaded("p", "", "window: 1s, operations: stdev"), "small-samples")
+	wantParts(t, got, "note: ", "tel-slow", "`min_sample_size: 1` in the pipeline", "q1 and q3")
+	if strings.Contains(got, "tel-fast") {
+		t.Error(got)
+	}
+	for _, quiet := range []string{
+		ofLoaded("p", "", "window: 1s, operations: stdev, min_sample_size: 1"),
+		ofLoaded("p", "", `window: 1s, operations: stdev, small_sample: "null"`),
+		ofLoaded("p", "", "window: 1s, operations: [mean, stddev_samp], aggregates: {s: stdev(x)}"),
+		ofLoaded("p", "", "window: 5s, operations: stdev"),
+		ofLoaded("p", `fields: "wave[*]"`, "window: 1s, operations: stdev"),
+	} {
+		if got := w.planned(quiet, "small-samples"); got != "" {
+			t.Errorf("%s: %s", quiet, got)
+		}
+	}
+}
