@@ -97,7 +97,9 @@ func (r *run) allDismiss(offset int64) bool {
 func (r *run) onBatch(s *localrun.Stage, b *stream.Batch, closed int64) {
 	r.warnOfConversions(s, b)
 	r.accounts[s].conversions.CountLeftOut(b)
-	r.accounts[s].fields = b.Fields
+	if len(b.Fields) > len(r.accounts[s].fields) { // Fields are only ever added.
+		r.accounts[s].fields = b.Fields
+	}
 	if b.Partition.Topic != r.Topic {
 		return
 	}
