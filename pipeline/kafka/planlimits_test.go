@@ -117,7 +117,8 @@ func TestAdviceAboutMaxSamples(t *testing.T) {
 		w.create(fmt.Sprint("tel-", i), nil)
 		w.load(fmt.Sprint("tel-", i), 0, 900, atHertz(5), `"wave":`+wave)
 	}
-	const arrays, limit = `fields: "*[:]"`, ", max_samples: 5000"
+	// The topics have 9,000 values, so in whichever order a worker reads them, it has nearly all when it stops.
+	const arrays, limit = `fields: "*[:]"`, ", max_samples: 8500"
 	text := ofLoaded("all", arrays, "window: 10s, rollups: [1m, 1h], operations: [q1, mean, median]"+limit)
 	shared := []string{"rollup 1h", "The topics with the most values are tel-1, tel-3 and tel-0.",
 		"compute the windows of 1h in a second pipeline that has its own sink and leaves out median, q1"}
