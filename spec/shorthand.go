@@ -36,6 +36,8 @@ var shorthands = []shorthand{
 	{path: "pipelines.*.source.dismiss", list: true, want: "the position of a record"},
 	{path: "pipelines.*.source.fields", list: true, want: "a field"},
 	{path: "pipelines.*.source.exclude_fields", list: true, want: "a field"},
+	{path: "pipelines.*.source.missing", into: "*", list: true, want: "a number, a list of numbers"},
+	{path: "pipelines.*.source.missing.*", list: true, want: "a number"},
 	{path: "pipelines.*.group_by", list: true, want: "the name of a field"},
 	{path: "pipelines.*.without", list: true, want: "the name of a field"},
 	{path: "pipelines.*.rollups", list: true, want: "a window size"},
@@ -114,9 +116,9 @@ func (s shorthand) long(x ast.Expr) ast.Expr {
 	if s.into == "" {
 		return x
 	}
-	return &ast.StructLit{Lbrace: pos, Rbrace: pos, Elts: []ast.Decl{
-		&ast.Field{Label: &ast.Ident{Name: s.into, NamePos: pos}, TokenPos: pos, Value: x},
-	}}
+	label := ast.NewStringLabel(s.into)
+	ast.SetPos(label, pos)
+	return &ast.StructLit{Lbrace: pos, Rbrace: pos, Elts: []ast.Decl{&ast.Field{Label: label, TokenPos: pos, Value: x}}}
 }
 
 // toThemselves returns a mapping of each name to itself. If an item is not a string, it returns otherwise.

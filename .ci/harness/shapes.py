@@ -22,6 +22,7 @@ import fastavro
 import harness
 from harness import Object, expect
 
+NO_VALUE = -9999.0  # A sensor that fails writes this or NaN.
 TIME = "stamp"  # This is the first field of each schema, a double with the seconds since the epoch.
 WORDS = ["temperature", "position", "velocity", "current", "voltage", "pressure", "force", "torque", "humidity", "flowRate", "setPoint", "state"]
 
@@ -109,7 +110,7 @@ def sensor(field: Field, dice: random.Random) -> Callable[[], Any]:
     share_true = dice.random()
 
     def reading() -> float:
-        return math.nan if dice.random() < failure_rate else dice.gauss(level, noise)
+        return dice.choice([math.nan, NO_VALUE]) if dice.random() < failure_rate else dice.gauss(level, noise)
 
     by_type: dict[str, Callable[[], Any]] = {
         "double": reading,

@@ -46,6 +46,7 @@ var revisionEdits = []revisionEdit{
 	{"source.fields, source.map", "json", ", fields: [v], map: {v: w}", false},
 	{"source.exclude_fields, source.max_silence", "json", ", exclude_fields: [at], max_silence: 1d", false},
 	{"source.booleans", "json", ", booleans: true", false},
+	{"source.missing", "json", ", missing: [-9999]", true},
 	{"source.expect", "json", ", expect: v > 0", false},
 	{"source.dismiss", "json", ", dismiss: [a/0/1000]", false},
 	{"source.lookup rows", "one.csv", "two.csv", true},

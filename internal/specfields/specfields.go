@@ -56,7 +56,7 @@ const (
 
 // The hashes of a checkpoint.Fingerprint. Logs and findings show these names.
 const (
-	HashWhere       = "where" // and unique
+	HashWhere       = "where" // and unique and missing
 	HashDerive      = "derive"
 	HashMap         = "map"
 	HashFields      = "fields or format"

@@ -41,7 +41,7 @@ func TestEveryFieldHasARow(t *testing.T) {
 	rowless := []string{
 		"Sources.Path", "Window.Spans.From.Path", // where a source is written
 		// A spec cannot set these in window.from.
-		"Window.Spans.From.MaxSilence", "Window.Spans.From.Expect",
+		"Window.Spans.From.MaxSilence", "Window.Spans.From.Missing", "Window.Spans.From.Expect",
 		"Window.Spans.From.Dismiss.Topic", "Window.Spans.From.Dismiss.Partition", "Window.Spans.From.Dismiss.Offset",
 		"Window.Spans.From.Regex", "Window.Spans.From.Exclude", "Window.Spans.From.Fields", "Window.Spans.From.ExcludeFields", "Window.Spans.From.Booleans", "Window.Spans.From.IgnoreStartTimes",
 		"Window.Spans.From.Time.Field", "Window.Spans.From.Time.Unit", "Window.Spans.From.Time.Timezone", "Window.Spans.From.Unique.By", "Window.Spans.From.Unique.Within",

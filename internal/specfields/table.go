@@ -20,6 +20,7 @@ var table = slices.Concat(
 	ofSources(topicRows),
 	ofSources(recordRows),
 	ofSources(uniqueRows),
+	ofSources(missingRows),
 	ofSources(lookupRows),
 	ofSources(counterRows),
 	ofSources(warningRows),
@@ -64,6 +65,16 @@ var recordRows = []row[spec.Source]{
 // uniqueRows say which rows of a source are duplicates.
 var uniqueRows = []row[spec.Source]{
 	one("unique", "Unique.By Unique.Within", Records, HashWhere, func(s spec.Source) string { return UniqueText(s.Unique) }),
+}
+
+// missingRows say which numbers stand for no value. A spec without any has no Value here, so that it keeps its hashes.
+var missingRows = []row[spec.Source]{
+	{Field{Path: "missing", Holds: "Missing", Impact: Impact{Records, HashWhere}}, func(s spec.Source) []Value {
+		if len(s.Missing) == 0 {
+			return nil
+		}
+		return []Value{{Path: "missing", Text: MissingText(s)}}
+	}},
 }
 
 // lookupRows say what tables add to the rows of a source.

@@ -57,6 +57,23 @@ func UniqueText(u *spec.Unique) string {
 	return Sequence(u.By) + " within " + words.Duration(u.Within)
 }
 
+// MissingText writes the numbers that stand for no value in a source, or "" if it has none. Their order makes no
+// difference. The text is hashed into commits, so it must stay as it is.
+func MissingText(s spec.Source) string {
+	var entries []string
+	for _, key := range slices.Sorted(maps.Keys(s.Missing)) {
+		numbers := Sequence(slices.Compact(slices.Sorted(slices.Values(s.Missing[key]))))
+		if key == "*" && len(s.Missing) == 1 {
+			return numbers
+		}
+		entries = append(entries, strconv.Quote(key)+": "+numbers)
+	}
+	if entries == nil {
+		return ""
+	}
+	return "{" + strings.Join(entries, ", ") + "}"
+}
+
 // TopText says which results top keeps and where their rank goes, or is "" without it.
 func TopText(t *spec.Top) string {
 	if t == nil {

@@ -64,6 +64,7 @@ func (rs *rowDecoder) timeOfRow(by format.Decoder, r *kgo.Record, body []byte) (
 	if !decodes(by, body, one) {
 		return 0, false
 	}
+	rs.decoder.missing.blankOnly(rs.deriver.source.Timing, one)
 	if err := readHeaders(rs.deriver.source.Timing, r, 0, one); err != nil {
 		return 0, false
 	}

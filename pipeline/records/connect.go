@@ -14,7 +14,8 @@ import (
 func (s *Serde) warnOfSeconds(t topicShard, schema *format.Schema) {
 	var paths []string
 	for _, c := range t.layouts[t.source].Columns {
-		if c.Form == stream.Time || c.Form == stream.Presence || c.Optional || !schema.IsConnectTime(strings.ReplaceAll(c.Path, stream.Every, "[0]")) {
+		showsUnit := c.Form != stream.Time && c.Form != stream.Presence && c.Form != stream.Quantity
+		if !showsUnit || c.Optional || !schema.IsConnectTime(strings.ReplaceAll(c.Path, stream.Every, "[0]")) {
 			continue
 		}
 		if _, told := s.inSeconds.LoadOrStore(c.Path, true); !told {

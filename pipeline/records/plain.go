@@ -131,7 +131,7 @@ func (d *Decoder) compilePlain(t topicShard) (*decoder, error) {
 	if err != nil {
 		return nil, err
 	}
-	of := &decoder{codec: columns}
+	of := &decoder{codec: columns, missing: newBlanker(layout.Columns, nil)}
 	some := func(columns []stream.Column) (format.Decoder, error) {
 		return t.schemaless.NewDecoder(format.Request{Within: source.Spec.Within, Around: liesAround(source, columns), Columns: columns})
 	}

@@ -137,6 +137,9 @@ func (rs *rowDecoder) leavesOut(tests format.Decoder, r *kgo.Record, body []byte
 	if !d.valueless && !decodes(tests, body, &d.one) {
 		return rs.leavesOutRows(tests, r, body)
 	}
+	if !d.valueless {
+		rs.decoder.missing.blankOnly(d.source.Tests, &d.one)
+	}
 	if rs.key != nil && !rs.testKey(r, &d.one) {
 		return false
 	}

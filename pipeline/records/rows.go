@@ -145,12 +145,13 @@ func (rs *rowDecoder) decode() {
 
 var errNoTime = errors.New("the value has no time of its own, and the record has no timestamp")
 
-// complete adds keys, headers and derived event times to rows whose values are decoded.
+// complete applies source.missing to rows whose values are decoded, and adds keys, headers and derived event times.
 // It returns how many rows there are before the first wrong one, and what is wrong with that one.
 func (rs *rowDecoder) complete(row int, places []int) (n int, err error) {
 	if n = len(places); rs.flawed && n > 0 {
 		return 0, errFlawed
 	}
+	rs.decoder.missing.blank(rs.batch, row, row+n)
 	for i := 0; i < n && len(rs.keys) > 0; i++ {
 		rs.meta(rs.batch, rs.from[places[i]], row+i)
 	}

@@ -23,6 +23,7 @@ type decoder struct {
 	tests   format.Decoder // those that where needs; nil: none, or they cannot be read
 	timed   format.Decoder // those that where and event time need; nil likewise
 	timing  format.Decoder // those that event time needs; nil likewise
+	missing blanker        // corrects what any of these has decoded
 	reason  string         // why its records cannot be used; "" if they can
 	seconds bool           // a derived event time is one of its timestamps, so the unit in the spec does not count
 	unknown time.Time
@@ -244,6 +245,9 @@ func (s *Serde) compile(t topicShard, w writerSchema, schema *format.Schema, err
 		d.watch = s.watchSchema(t, w, schema)
 		s.warnOfSeconds(t, schema)
 		s.numbers.add(t.source, schema, nil)
+	}
+	if d.whole != nil {
+		d.missing = newBlanker(t.layouts[t.source].Columns, cmp.Or(d.schema, d.whole))
 	}
 	if d.reason != "" && time.Since(t.told) > forget {
 		t.told = time.Now()

@@ -3,6 +3,7 @@
 formats   The same messy records in Avro, Protobuf and JSON give Python's values in Avro, JSON, line protocol and PostgreSQL.
 telegraf  Every element of these results arrives through a real Telegraf, with the settings of the manual.
 columns   An array gets its column although its first rows are null, beside a number of the same name from another topic.
+missing   The numbers in source.missing give Python's results for null, also in a backfill, an audit and explain.
 limits    Under a memory limit, arrays that are too long are refused, and results that are too large have their warning.
 rollback  Each way back to release 0.8.0, in $OLD_0_8, ends as the manual says.
 """
@@ -10,11 +11,12 @@ rollback  Each way back to release 0.8.0, in $OLD_0_8, ends as the manual says.
 import formats
 import harness
 import limits
+import missing
 import postgres
 import rollback
 from readings import NAME
 
-OPTIONS = harness.options(["formats", "telegraf", "columns", "limits", "rollback"], records=10_000, refused=50, seed=1)
+OPTIONS = harness.options(["formats", "telegraf", "columns", "missing", "limits", "rollback"], records=10_000, refused=50, seed=1)
 
 with harness.cleaning_up(NAME), postgres.server() as server:
     database = postgres.Database(server, "arrays", history=False)
@@ -24,6 +26,8 @@ with harness.cleaning_up(NAME), postgres.server() as server:
         formats.check_telegraf(wanted)
     if "columns" in OPTIONS.parts:
         formats.check_later_columns(database)
+    if "missing" in OPTIONS.parts:
+        missing.check(OPTIONS.records, OPTIONS.seed)
     if "limits" in OPTIONS.parts:
         limits.check(database, OPTIONS.refused, OPTIONS.seed)
     if "rollback" in OPTIONS.parts:

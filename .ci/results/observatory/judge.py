@@ -19,7 +19,7 @@ import harness
 from confluent_kafka import Message
 from confluent_kafka.schema_registry import SchemaRegistryClient
 from harness import Object, expect
-from shapes import Field, Topic
+from shapes import NO_VALUE, Field, Topic
 
 REGISTRY = SchemaRegistryClient({"url": harness.SINK_REGISTRY})
 
@@ -127,7 +127,7 @@ class Judge:
             column = [reading[field.name] for reading in readings]
             for position in self.positions(field, len(readings)):
                 cells = column if position is None else [array[position] for array in column]
-                values = [float(cell) for cell in cells if not math.isnan(cell)]
+                values = [float(cell) for cell in cells if not math.isnan(cell) and cell != NO_VALUE]
                 for operation in sink.operations:
                     self.tally["values"] += 1
                     least, compute = STATISTICS[operation]

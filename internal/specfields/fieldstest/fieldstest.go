@@ -43,6 +43,7 @@ func samples() []spec.Pipeline {
 	timed.Regex, timed.Exclude, timed.Fields, timed.ExcludeFields = "(a)", []string{"b"}, []string{"v"}, []string{"w"}
 	timed.Time = &spec.TimeField{Field: "d", Unit: spec.Seconds, Timezone: time.FixedZone("a", 0)}
 	timed.Booleans = true
+	timed.Missing = map[string][]string{"v": {"-9999"}}
 	timed.IgnoreStartTimes = true
 	timed.MaxSilence = time.Hour
 	timed.Expect = []string{"v < 9"}
@@ -123,6 +124,8 @@ func alter(v reflect.Value) {
 		(*value)[0]++
 	case *map[string]string:
 		(*value)["x"] = ""
+	case *map[string][]string:
+		(*value)["x"] = []string{"1"}
 	case *map[string]spec.ValueType:
 		(*value)["x"] = spec.TypeString
 	case *map[string][]byte:

@@ -157,9 +157,9 @@ var onKafka = []check{
 	},
 	script("unique", ".ci/results/unique.py", "records that are sent again, with kills and a backfill, against Python; full: also the memory of hours and months", "--records 20000 --kills 2 sums", ""),
 	{
-		name: "arrays", doc: "arrays from each format to each sink and PostgreSQL against Python, arrays past the limits, and rollbacks to 0.8.0; full: also through Telegraf", pace: waiting, kafka: oneBroker,
+		name: "arrays", doc: "arrays from each format to each sink and PostgreSQL against Python, source.missing, arrays past the limits, and rollbacks to 0.8.0; full: also through Telegraf", pace: waiting, kafka: oneBroker,
 		needs: []*need{aggrun, python, release08},
-		small: `python .ci/results/arrays/check.py --records 600 --refused 12 formats columns limits rollback`,
+		small: `python .ci/results/arrays/check.py --records 600 --refused 12 formats columns missing limits rollback`,
 		full:  `python .ci/results/arrays/check.py`,
 	},
 	script("explain", ".ci/results/explain.py", "DuckDB reproduces the results of random specs from the CSV of explain alone", "--specs 10", ""),

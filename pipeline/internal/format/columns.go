@@ -82,7 +82,7 @@ func (s *Schema) steps(w stream.Column) ([]Step, error) {
 		return nil, err
 	}
 	err = s.check(w, at)
-	if err != nil && (w.Optional || s.Aliased(w.Path)) {
+	if err != nil && (w.Optional || w.Form == stream.Quantity || s.Aliased(w.Path)) {
 		return nowhere, nil
 	}
 	return s.written(at), err
@@ -120,6 +120,10 @@ func (s *Schema) tick(w stream.Column, steps []Step) int64 {
 // has reports whether one of the types at the end of steps is of some kind.
 func (s *Schema) has(steps []Step, is func(*Type) bool) bool {
 	found, _ := s.root.follow(steps) // check has seen the error
+	return anyIs(found, is)
+}
+
+func anyIs(found []Member, is func(*Type) bool) bool {
 	return slices.ContainsFunc(found, func(f Member) bool { return slices.ContainsFunc(f.Type.members(), is) })
 }
 
@@ -131,14 +135,25 @@ func (n *Type) rounds() bool {
 
 func (n *Type) isFloat() bool { return n.Kind == KindFloat }
 
+// HasFloat reports whether the values at a path can be floats of 32 bits.
+func HasFloat(s *Schema, path string) bool {
+	at, err := s.locate(path)
+	if err != nil {
+		return false
+	}
+	found, _ := s.find(at) // A path that leads nowhere has no floats.
+	return anyIs(found, (*Type).isFloat)
+}
+
 // check returns an error if a column cannot be read at the end of steps.
 func (s *Schema) check(w stream.Column, at location) error {
 	found, err := s.find(at)
 	if err != nil {
 		return err
 	}
+	needsPlain := w.Optional && (w.Form == stream.Number || w.Form == stream.Rest || w.Form == stream.Quantity)
 	for _, f := range found {
-		if !f.Type.reads(w) || w.Optional && (w.Form == stream.Number || w.Form == stream.Rest) && !f.Type.isPlain(w.Booleans) {
+		if !f.Type.reads(w) || needsPlain && !f.Type.isPlain(w.Booleans) {
 			return fmt.Errorf("field %s is of type %s, not %s", w.Path, f.Type, wants[w.Form])
 		}
 	}

@@ -50,6 +50,7 @@ var wants = [...]string{
 	stream.Seconds:  "a number or a time",
 	stream.Float:    "a number",
 	stream.Presence: "a number, boolean, string or enum; compare one of its fields with nil instead",
+	stream.Quantity: "a number",
 	stream.Entries:  "a map or a record without bytes",
 }
 
@@ -71,7 +72,7 @@ func (s Forms) Has(f stream.Form) bool {
 	switch f {
 	case stream.Rest, stream.Seconds:
 		return s&forms(stream.Number, stream.Time) != 0
-	case stream.Float, stream.Presence:
+	case stream.Float, stream.Presence, stream.Quantity:
 		f = stream.Key
 	case stream.Entries:
 		return s&entriesForm != 0

@@ -47,6 +47,8 @@ func (t *Cursor) Store(columns []Dest, v *Value) error {
 			t.Numbers[c.Slot][t.Row] = v.isFloat()
 		case stream.Presence:
 			t.Numbers[c.Slot][t.Row] = v.presence()
+		case stream.Quantity:
+			t.Numbers[c.Slot][t.Row] = v.quantity()
 		case stream.Time:
 			t.Out.times[t.Row], err = Clock{c.Tick, c.Zone, t.Out.times[t.Row]}.read(v)
 		case inside:
@@ -140,6 +142,16 @@ func (v *Value) presence() float64 {
 		return math.NaN()
 	}
 	return 1
+}
+
+func (v *Value) quantity() float64 {
+	switch v.Class {
+	case ClassBoolean:
+		return math.NaN()
+	case ClassText:
+		return QuantityIn(v.Text)
+	}
+	return v.float()
 }
 
 // rest returns what float or seconds loses of a whole number or a time.

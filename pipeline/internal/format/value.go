@@ -1,6 +1,8 @@
 package format
 
 import (
+	"math"
+	"strconv"
 	"strings"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -70,4 +72,16 @@ func NumberIn(v Value) Value {
 		return Value{Class: ClassInteger, Integer: number.Integer}
 	}
 	return Value{Class: ClassNumber, Number: number.Number, Integer: number.Integer}
+}
+
+// QuantityIn returns the number that a text holds, or NaN. Unlike NumberIn, it keeps an infinity.
+func QuantityIn(text []byte) float64 {
+	v := NumberIn(Value{Class: ClassText, Text: text})
+	if v.Class != ClassNull {
+		return v.float()
+	}
+	if word, err := strconv.ParseFloat(string(text), 64); err == nil {
+		return word
+	}
+	return math.NaN()
 }

@@ -89,6 +89,7 @@ func readingSource(p *pipeline.Plan, src spec.Source) []line {
 		rows := specfields.Text(p.Spec, src.Path+".lookup."+l.Name+" rows")
 		lines = append(lines, line{"lookup " + l.Name, fmt.Sprintf("%s with %s, by %s", l.File, rows, specfields.LookupText(l))})
 	}
+	lines = append(lines, line{"missing", specfields.MissingText(src)})
 	lines = append(lines, expressions(p, src.Path+".where", "where")...)
 	lines = append(lines, line{"unique", specfields.UniqueText(src.Unique)})
 	if len(p.Operations) > 0 {

@@ -41,7 +41,7 @@ func seriesOf(p spec.Pipeline) []string { return slices.Concat(p.Series, p.Group
 func (c *change) placeResets() {
 	i := slices.IndexFunc(c.fields, func(f specfields.Change) bool {
 		return slices.ContainsFunc(strings.Split(f.Path, "."), func(step string) bool {
-			return slices.Contains([]string{"where", "time", "group_by", "without", "series"}, step)
+			return slices.Contains([]string{"where", "missing", "time", "group_by", "without", "series"}, step)
 		})
 	})
 	for _, all := range [][]finding.Finding{c.findings, c.state} {

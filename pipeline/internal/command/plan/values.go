@@ -59,6 +59,7 @@ func (v valueChanges) checkSource(was, is *planner.Source) {
 	next := is.Spec
 	v.check(next.Path+".where", v.base.inSource(was, planner.FilterOf(was)), v.next.inSource(is, planner.FilterOf(is)), nil)
 	v.check(next.Path+".unique", v.base.uniqueMeaning(was), v.next.uniqueMeaning(is), nil)
+	v.checkSetting(next.Path+".missing", specfields.MissingText(old), specfields.MissingText(next))
 	v.check(next.Path+".time", v.base.timeMeaning(was), v.next.timeMeaning(is), nil)
 	v.checkSetting(next.Path+".within", old.Within, next.Within)
 	v.checkSetting(next.Path+".key", string(old.Key), string(next.Key))

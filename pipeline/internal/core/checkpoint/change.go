@@ -31,7 +31,7 @@ type Identity struct {
 	// Frame covers groups, series, event time and windows. It also covers the position of the source in the spec,
 	// although a source that has only moved counts as unchanged (see moveOf).
 	Frame  uint32
-	Rows   uint32 // covers where, unique and the format
+	Rows   uint32 // covers where, unique, missing and the format
 	Fields uint32 // covers which fields are taken
 	Limits uint32 // covers max_groups, max_future, max_gap and min_sample_size
 }

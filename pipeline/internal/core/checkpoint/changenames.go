@@ -17,7 +17,7 @@ import (
 // sharedHashes has the settings behind each hash whose own name would mislead. A setting that a spec does not have
 // still counts, because the change may have removed it.
 var sharedHashes = map[string]string{
-	specfields.HashWhere:      "source.where or source.unique",
+	specfields.HashWhere:      "source.where, source.unique or source.missing",
 	specfields.HashFields:     "fields, exclude_fields, format, key or within",
 	specfields.HashGroups:     "group_by, without or series",
 	specfields.HashWindow:     "window or max_gap",
@@ -38,7 +38,7 @@ func NameChanges(p *spec.Pipeline, other Fingerprint, hashes []string) []string 
 			continue
 		}
 		if hash == specfields.HashWhere && slices.ContainsFunc(p.Sources, hasUnique) {
-			names[i] = "where, unique.by or unique.within"
+			names[i] = "where, unique.by, unique.within or missing"
 		}
 		if hash == specfields.HashDerive && (tablesText(*p) != "" || slices.Contains(hashes, specfields.HashTables)) {
 			names[i] = "derive or lookup"
@@ -77,6 +77,9 @@ func guessChange(p spec.Pipeline, other Fingerprint, hash string) string {
 		for i, s := range p.Sources {
 			if fits(func(g *spec.Pipeline) { g.Sources[i].Where = "" }) {
 				return "where"
+			}
+			if fits(func(g *spec.Pipeline) { g.Sources[i].Missing = nil }) {
+				return "source.missing"
 			}
 			if !hasUnique(s) {
 				continue

@@ -27,11 +27,12 @@ func TestNameChanges(t *testing.T) {
 	}
 	plain := func(*spec.Pipeline) {}
 	f(unique("id", 10*time.Minute), unique("id", time.Hour), "unique.within")
-	f(unique("id", 1234*time.Second), unique("id", time.Hour), "where, unique.by or unique.within")
-	f(unique("id", time.Hour), unique("key", time.Hour), "where, unique.by or unique.within")
+	f(unique("id", 1234*time.Second), unique("id", time.Hour), "where, unique.by, unique.within or missing")
+	f(unique("id", time.Hour), unique("key", time.Hour), "where, unique.by, unique.within or missing")
 	f(plain, unique("id", time.Hour), "unique")
-	f(unique("id", time.Hour), plain, "source.where or source.unique")
+	f(unique("id", time.Hour), plain, "source.where, source.unique or source.missing")
 	f(plain, func(p *spec.Pipeline) { p.Sources[0].Where = "a > 1" }, "where")
+	f(plain, func(p *spec.Pipeline) { p.Sources[0].Missing = map[string][]string{"*": {"-1"}} }, "source.missing")
 	f(plain, func(p *spec.Pipeline) { p.Window.Size *= 2 }, "window")
 	f(func(p *spec.Pipeline) { p.MaxGap = time.Hour }, plain, "max_gap")
 	f(plain, func(p *spec.Pipeline) { p.Baseline = spec.BaselineZero }, "baseline")

@@ -32,10 +32,14 @@ var aspects = [...]struct {
 	text func(spec.Pipeline) string
 }{
 	{specfields.HashWhere, bySource(func(s spec.Source) string {
+		text := s.Where
 		if u := s.Unique; u != nil {
-			return fmt.Sprintf("%q unique %q %d", s.Where, u.By, u.Within)
+			text = fmt.Sprintf("%q unique %q %d", s.Where, u.By, u.Within)
 		}
-		return s.Where
+		if len(s.Missing) > 0 {
+			text = fmt.Sprintf("%q missing %s", text, specfields.MissingText(s))
+		}
+		return text
 	})},
 	{specfields.HashDerive, bySource(func(s spec.Source) string {
 		text := fmt.Sprintf("%q", s.Derive)

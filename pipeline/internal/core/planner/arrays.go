@@ -192,7 +192,7 @@ func ExcludedElements(s *Source, array string) (positions []int) {
 		}
 		path := array + index[0]
 		position, err := strconv.Atoi(index[1])
-		if err == nil && (sel.text == path || sel.matches(path)) {
+		if err == nil && sel.takes(path) {
 			positions = append(positions, position)
 		}
 	}

@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -19,6 +20,9 @@ func (p *Plan) hashBasis(d *sourceCompiler) {
 		where = d.where.tree.Digest(d.digestInside)
 	}
 	rows := digest(d.formatText(), d.Spec.Within, d.timeText(), where, d.Unique.digests)
+	if len(d.Spec.Missing) > 0 {
+		rows = digest(rows, specfields.MissingText(d.Spec))
+	}
 	groups := digest(d.groupDigests(p.Spec.GroupBy), d.groupDigests(p.Spec.Series), d.groupDigests(p.Spec.Without))
 	windows := windowText(p.Spec.Window) + checkpoint.SinkTimeText(p.Spec.Sink)
 	d.Basis = max(uint32(digest(rows, groups, windows)), 1)

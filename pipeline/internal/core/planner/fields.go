@@ -214,14 +214,17 @@ func (s *Source) hasGlobs() bool {
 }
 
 func (s *Source) excludes(path string) bool {
-	return slices.ContainsFunc(s.leave, func(sel selector) bool { return sel.text == path || sel.matches(path) })
+	return slices.ContainsFunc(s.leave, func(sel selector) bool { return sel.takes(path) })
 }
 
-// excludesWithin reports whether a field, or a record or array that it is in, is excluded. A path
+// excludesWithin reports whether a field, or a record or array that it is in, is excluded.
+func (s *Source) excludesWithin(path string) bool { return anyWithin(path, s.excludes) }
+
+// anyWithin reports whether a condition holds for a field, or for a record or array that it is in. A path
 // without the index of an element stands for every element.
-func (s *Source) excludesWithin(path string) bool {
+func anyWithin(path string, holds func(path string) bool) bool {
 	for end := len(path); end > 0; end = strings.LastIndexAny(path[:end], ".[") {
-		if s.excludes(path[:end]) || s.excludes(element.ReplaceAllString(path[:end], "")) {
+		if holds(path[:end]) || holds(element.ReplaceAllString(path[:end], "")) {
 			return true
 		}
 	}
@@ -239,6 +242,9 @@ func (s *Source) used(path string) bool {
 			return g.path == path || g.derived.name == path || g.entries && stream.IsInside(path, g.path)
 		})
 }
+
+// takes reports whether a selector is a path, or a glob that matches it.
+func (sel selector) takes(path string) bool { return sel.text == path || sel.matches(path) }
 
 // matches reports whether a glob matches a path, or the name of a field that has dots itself.
 func (sel selector) matches(name string) bool {

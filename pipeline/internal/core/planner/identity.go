@@ -135,6 +135,9 @@ func (p *Plan) identify(index int, d *sourceCompiler) {
 	if u := d.Unique; u.Enabled() {
 		d.identity.Rows = hash(d.identity.Rows, u.Label)
 	}
+	if len(d.Spec.Missing) > 0 {
+		d.identity.Rows = hash(d.identity.Rows, specfields.MissingText(d.Spec))
+	}
 	d.IdentitySection = d.identity.Section()
 }
 

@@ -95,6 +95,7 @@ func (l *Layout) addArray(f stream.Field) {
 		c.Slot = l.Texts
 		l.Columns = append(l.Columns, c)
 		l.Texts++
+		l.addMissingRule()
 		return c.Slot
 	}
 	f.Slot = addColumn(stream.Number)
@@ -136,9 +137,11 @@ func (l *Layout) column(path string, form stream.Form, shared, optional bool) in
 			return c.Slot
 		}
 	}
-	l.Columns = append(l.Columns, stream.Column{Path: path, Form: form, Slot: l.Numbers, Optional: optional, Booleans: l.source.Spec.Booleans})
+	slot := l.Numbers
+	l.Columns = append(l.Columns, stream.Column{Path: path, Form: form, Slot: slot, Optional: optional, Booleans: l.source.Spec.Booleans})
 	l.Numbers++
-	return l.Numbers - 1
+	l.addMissingRule()
+	return slot
 }
 
 // Group notes the types of values that a field which group_by or an aggregate reads can have. It reports whether

@@ -58,11 +58,12 @@ func ColumnOf(f ReadField, columns []stream.Column) *stream.Column {
 }
 
 // HasValue reports whether a row has a value in a column from ColumnOf.
+// A number of source.missing counts, because a sensor that writes -9999 has not vanished.
 func HasValue(b *stream.Batch, c *stream.Column, row int) bool {
 	if c.Form.InTexts() || stream.HasEvery(c.Path) {
-		return b.Texts[c.Slot][row] != nil
+		return b.Texts[stream.SentSlot(*c)][row] != nil
 	}
-	return !math.IsNaN(b.Numbers[c.Slot][row])
+	return !math.IsNaN(b.Numbers[stream.SentSlot(*c)][row])
 }
 
 // DependsOn reports whether the expression at a path of the spec reads a field, itself or through derived fields.

@@ -172,6 +172,7 @@ func compile(p spec.Pipeline, o Options) (*Plan, spec.Errors) {
 			d.instantiateUnused()
 			errs = append(errs, plan.checkTextFields(d.Source, slices.Concat(d.needs, d.listedFields()))...)
 			errs = append(errs, d.compileExpect()...)
+			d.addMissingRules()
 			d.noteLookupUses()
 			errs = append(errs, d.errs...)
 		}

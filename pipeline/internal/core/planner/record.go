@@ -153,7 +153,7 @@ func (d *sourceCompiler) finish(o expression.Options) {
 	if d.TestsTime {
 		d.Tests = d.TimedTests()
 	}
-	d.finishExpect(slot, o)
+	d.finishExpect(d.asSent(slot), o)
 	outside := func(r expression.Read) int {
 		if _, known := d.scope(r.Name); !known {
 			r.Name = d.path(r.Name)
@@ -184,11 +184,13 @@ func (d *sourceCompiler) finish(o expression.Options) {
 	d.precomputed = d.findPrecomputed()
 }
 
-// placeGroups gives the group values of derived fields their slots.
+// placeGroups gives the group values of derived fields their slots. Those of other fields are read as they were sent.
 func (d *sourceCompiler) placeGroups(groups []GroupColumn) {
 	for i := range groups {
 		if g := &groups[i]; g.derived.name != "" {
 			g.Slot, g.Rest = d.slotOf(g.derived), d.slotOf(use{g.derived.name, expression.Rest})
+		} else if c, ok := d.findColumn(g.path, stream.Key); ok && !g.entries {
+			g.Slot = stream.SentSlot(c)
 		}
 	}
 }
@@ -210,6 +212,7 @@ func (d *sourceCompiler) columnsOf(e *expression.Checked) (columns []stream.Colu
 		c, ok := d.findColumn(r.Name, formOf(r.Type))
 		if _, isDerived := d.find(r.Name); ok && !isDerived && !slices.Contains(columns, c) {
 			columns = append(columns, c)
+			columns = append(columns, d.probeOf(c)...)
 		}
 	})
 	return columns

@@ -39,6 +39,9 @@ func (s *Source) RowValues() []RowValue {
 		columns[name] = append(columns[name], c)
 	}
 	for _, c := range s.columns {
+		if c.Form == stream.Key && s.identifiesRows(c.Path) {
+			c.Slot = stream.SentSlot(c)
+		}
 		if c.Path != stream.FieldNames && c.Path != spec.OwnTime {
 			add(s.ShownName(c.Path), c)
 		}

@@ -58,7 +58,9 @@ type Source struct {
 	take   []selector // the items of fields that select single values
 	arrays []selector // the others
 	leave  []selector // exclude_fields
-	needs  []fieldReference
+	// missing has the entries of source.missing, with their ranges written out.
+	missing []missingEntry
+	needs   []fieldReference
 	// expected has the fields that the conditions of Expect name.
 	expected []fieldReference
 
@@ -286,6 +288,7 @@ func (p *Plan) compileSource(src spec.Source) (d *sourceCompiler, errs spec.Erro
 	if wrong := d.compileLookups(); wrong != nil {
 		return d, append(errs, wrong...)
 	}
+	errs = append(errs, d.compileMissing()...)
 	errs = append(errs, d.compileRecord()...)
 	for _, l := range s.Lookups {
 		d.bindKeys(l)

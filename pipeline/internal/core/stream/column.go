@@ -42,6 +42,9 @@ const (
 	// Entries is all entries of an object, a map or a record as one value to group by, as Object writes
 	// it. The column's path is that of the object. nil is the group null.
 	Entries
+	// Quantity is the number that a value is, or that its string holds. It is NaN for all else, including booleans. It takes
+	// what Presence takes, and serves as a MissingRule.Probe.
+	Quantity
 )
 
 // InTexts reports whether the form's columns are in Batch.Texts. The others but Time are in
@@ -90,6 +93,8 @@ type Column struct {
 	Booleans bool
 	// Array is nil unless the column belongs to a Field with Elements. Its Path then ends in Every.
 	Array *ArrayRules
+	// Missing is nil unless source.missing applies to the column.
+	Missing *MissingRule
 	// Undeclared says that a JSON Schema lacks the field, so it is missing whatever a record has.
 	Undeclared bool
 	// Checked says that only source.expect reads the column, so it must not decide whether a record can be used. A value

@@ -254,7 +254,7 @@ func store(t *format.Cursor, f *field, found *scan.Value, body []byte) error {
 			v = format.Value{Class: format.ClassNull}
 		case f.encoded != nil && (c.Form == stream.Text || c.Form == stream.Key):
 			v = format.Value{Class: format.ClassText, Text: f.encoded}
-		case c.Form == stream.Presence && found.Kind == scan.Nest:
+		case (c.Form == stream.Presence || c.Form == stream.Quantity) && found.Kind == scan.Nest:
 			v = format.Value{Class: format.ClassBoolean}
 		case found.Kind == scan.Nest && (c.Form == stream.Time || c.Form == stream.Seconds || c.Form == stream.Rest) && timestring.IsArray(flatArray(body[found.Start:])):
 			v = format.Value{Class: format.ClassText, Text: flatArray(body[found.Start:])} // Jackson writes times so
