@@ -52,7 +52,7 @@ def check(count: int, seed: int) -> None:
     harness.aggrun("audit", spec, *EVERYTHING, *REGISTRY_FLAGS)
     explained = harness.aggrun("explain", spec, "--at", "2024-03-10T00:00:05Z", "--format", "json", *REGISTRY_FLAGS).stdout
     rows = sorted(map(json.loads, explained.splitlines()), key=lambda row: row["$offset"])
-    shown = [(row.get("temperature"), row.get("ticks[:]", [])) for row in rows]
+    shown = [(row.get("temperature"), row.get("ticks[:]") or []) for row in rows]
     expect(shown == [(r["temperature"], r["ticks"]) for r in nulled[:25]], f"explain shows {shown}")
     print("ok  the audit passes, and explain shows null for the declared numbers")
 
