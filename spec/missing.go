@@ -1,6 +1,7 @@
 package spec
 
 import (
+	"fmt"
 	"strconv"
 
 	"cuelang.org/go/cue"
@@ -34,8 +35,5 @@ func numberText(v cue.Value) string {
 	if err != nil {
 		return text
 	}
-	if whole := int64(number); float64(whole) == number && -1<<53 <= whole && whole <= 1<<53 {
-		return strconv.FormatInt(whole, 10)
-	}
-	return strconv.FormatFloat(number, 'g', -1, 64)
+	return fmt.Sprint(number)
 }

@@ -18,7 +18,8 @@ type blanker []blankedColumn
 type blankedColumn struct {
 	stream.Column
 	isArray bool
-	values  []stream.MissingValue // those of its rule, and also their nearest floats if the schema has a float there
+	numbers []float64 // those of its rule, and also their nearest floats if the schema has a float there
+	sieve   uint64    // has the sieveBit of each of these numbers
 }
 
 // newBlanker returns the blanker for some columns. schema is nil if the format has none.
@@ -27,22 +28,30 @@ func newBlanker(columns []stream.Column, schema *format.Schema) (all blanker) {
 		if c.Missing == nil {
 			continue
 		}
-		values := c.Missing.Values
+		numbers := c.Missing.Numbers
 		if schema != nil && format.HasFloat(schema, c.Path) {
-			values = withFloats(values)
+			numbers = withFloats(numbers)
 		}
-		all = append(all, blankedColumn{Column: c, isArray: stream.HasEvery(c.Path), values: values})
+		blanked := blankedColumn{Column: c, isArray: stream.HasEvery(c.Path), numbers: numbers}
+		for _, number := range numbers {
+			blanked.sieve |= sieveBit(math.Float64bits(number))
+		}
+		all = append(all, blanked)
 	}
 	return all
 }
 
+// sieveBit chooses one of 64 bits by the exponent of a double. Few measurements are of the magnitude of a declared number,
+// so one test rules out most elements of an array, however many numbers there are.
+func sieveBit(double uint64) uint64 { return 1 << (double >> 52 % 64) }
+
 // withFloats adds what each number becomes in a float, unless it is too large or too small for one.
-func withFloats(values []stream.MissingValue) []stream.MissingValue {
-	all := slices.Clone(values)
-	for _, v := range values {
-		float := float64(float32(v.Number))
-		if float != v.Number && float != 0 && !math.IsInf(float, 0) {
-			all = append(all, stream.MissingValue{Number: float, Position: v.Position})
+func withFloats(numbers []float64) []float64 {
+	all := slices.Clone(numbers)
+	for _, number := range numbers {
+		float := float64(float32(number))
+		if float != number && float != 0 && !math.IsInf(float, 0) {
+			all = append(all, float)
 		}
 	}
 	return all
@@ -79,7 +88,7 @@ func (c *blankedColumn) blank(b *stream.Batch, from, to int) {
 			rows[i] = c.blankNumberElements(b, row, b.Texts[c.Missing.Probe][from+i])
 		case c.isArray:
 			rows[i] = c.blankTextElements(b, row)
-		case c.isDeclared(row, stream.AnyPosition):
+		case c.isDeclared(row):
 			rows[i] = nil
 		}
 	}
@@ -90,11 +99,9 @@ func (c *blankedColumn) blankNumbers(columns [][]float64, from, to int) {
 	if c.Missing.Sent != stream.NoCopy {
 		copy(columns[c.Missing.Sent][from:to], rows)
 	}
-	for _, v := range c.values {
-		for i, number := range columns[c.Missing.Probe][from:to] {
-			if number == v.Number {
-				rows[i] = math.NaN()
-			}
+	for i, number := range columns[c.Missing.Probe][from:to] {
+		if slices.Contains(c.numbers, number) {
+			rows[i] = math.NaN()
 		}
 	}
 }
@@ -103,23 +110,18 @@ func (c *blankedColumn) blankNumbers(columns [][]float64, from, to int) {
 // of its record, which a dead letter needs as it was, so only a copy in the arena is ever changed.
 func (c *blankedColumn) blankNumberElements(b *stream.Batch, array, probe []byte) []byte {
 	isCopy := false
-	for _, v := range c.values {
-		from, to := 0, min(len(array), len(probe))/stream.NumberSize
-		if v.Position != stream.AnyPosition {
-			from = min(v.Position, to)
-			to = min(from+1, to)
+	probe = probe[:min(len(array), len(probe))]
+	for at := 0; at+stream.NumberSize <= len(probe); at += stream.NumberSize {
+		double := binary.LittleEndian.Uint64(probe[at : at+stream.NumberSize])
+		if c.sieve&sieveBit(double) == 0 || !slices.Contains(c.numbers, math.Float64frombits(double)) {
+			continue
 		}
-		for at := from * stream.NumberSize; at < to*stream.NumberSize; at += stream.NumberSize {
-			if math.Float64frombits(binary.LittleEndian.Uint64(probe[at:])) != v.Number {
-				continue
-			}
-			if !isCopy {
-				b.Arena = append(b.Arena, array...)
-				array = slices.Clip(b.Arena[len(b.Arena)-len(array):])
-				isCopy = true
-			}
-			stream.AppendElementNumber(array[:at], math.NaN())
+		if !isCopy {
+			b.Arena = append(b.Arena, array...)
+			array = slices.Clip(b.Arena[len(b.Arena)-len(array):])
+			isCopy = true
 		}
+		stream.AppendElementNumber(array[:at], math.NaN())
 	}
 	return array
 }
@@ -130,8 +132,8 @@ func (c *blankedColumn) blankTextElements(b *stream.Batch, array []byte) []byte 
 		return array
 	}
 	from := len(b.Arena)
-	for position, text := range stream.ElementTexts(nil, array) {
-		if c.isDeclared(text, position) {
+	for _, text := range stream.ElementTexts(nil, array) {
+		if c.isDeclared(text) {
 			text = nil
 		}
 		b.Arena = stream.AppendElementText(b.Arena, text)
@@ -140,7 +142,7 @@ func (c *blankedColumn) blankTextElements(b *stream.Batch, array []byte) []byte 
 }
 
 // isDeclared reports whether a string or a group value holds one of the numbers.
-func (c *blankedColumn) isDeclared(text []byte, position int) bool {
+func (c *blankedColumn) isDeclared(text []byte) bool {
 	number := math.NaN()
 	switch value := stream.GroupValue(text); {
 	case value == nil:
@@ -151,7 +153,5 @@ func (c *blankedColumn) isDeclared(text []byte, position int) bool {
 	case value.Type() == stream.KeyInteger || value.Type() == stream.KeyNumber:
 		number = value.Number()
 	}
-	return slices.ContainsFunc(c.values, func(v stream.MissingValue) bool {
-		return v.Number == number && (v.Position == stream.AnyPosition || v.Position == position)
-	})
+	return slices.Contains(c.numbers, number)
 }

@@ -17,7 +17,7 @@ func TestWhichNumbersAreMissing(t *testing.T) {
 		{deep + `missing: -9999`, `{"a":-9999,"b":-9998,"c":-9999.0,"o":{"d":-9.999e3},"w":[1,-9999]}`, "b=-9998 w_each[1 NaN]"},
 		{deep + `missing: {"temp*": [-999], pressure: 65535, "*e": 7}`, `{"temp1":-999,"temp2":65535,"temperature":7,"pressure":65535,"x":-999}`, "temp2=65535 x=-999"},
 		{deep + `missing: {az: 1, "el.x": 2}`, `{"az":{"x":1,"w":[1,2]},"el":{"x":2,"y":2}}`, "az.w_each[NaN 2] el.y=2"},
-		{deep + `missing: {"w[:]": 1, "v[1]": 1}`, `{"w":[1,1],"v":[1,1,1]}`, "v_each[1 NaN 1] w_each[NaN NaN]"},
+		{deep + `missing: {"w[:]": 1, "v[*]": 2}`, `{"w":[1,1],"v":[1,2,1]}`, "v_each[1 NaN 1] w_each[NaN NaN]"},
 		{deep + `missing: [0, 1], booleans: true`, `{"on":true,"off":false,"n":1,"w":[0,false,true,1]}`, "off=0 on=1 w_each[NaN 0 1 NaN]"},
 		{`format: json, fields: [a, b, on], missing: [0, -9999]`, `{"a":" -9999.0","b":"5","on":false}`, "b=5 on=0"},
 		{`format: json, map: {a: b}, missing: {a: 1}`, `{"a":1,"c":1}`, "c=1"},

@@ -63,5 +63,5 @@ def check(count: int, seed: int) -> None:
     print("ok  plan and the audit see an edit of missing")
 
     backfilled = f"{NAME}-failing-backfilled"
-    harness.aggrun("backfill", write_spec("avro", backfilled, DECLARED), *EVERYTHING, *REGISTRY_FLAGS)
+    harness.aggrun("backfill", write_spec("avro", sink, DECLARED), "--sink", backfilled, *EVERYTHING, *REGISTRY_FLAGS)
     sinks.compare("missing in a backfill", sinks.read(backfilled, "avro"), readings.results_of(list(nulled), OPERATIONS), "avro")

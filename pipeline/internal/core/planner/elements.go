@@ -30,32 +30,23 @@ type selector struct {
 // selectors reads a list of fields.
 func (p *Plan) selectors(at string, list []string) (all []selector, errs spec.Errors) {
 	for i, item := range list {
-		some, err := selectorsOf(item, i)
+		array, elements := stream.CutElements(item)
+		paths, err := writeOut(array, item[len(array):])
+		if array == "" {
+			err = fmt.Errorf("%s needs a name or a glob before it. For all arrays, write `\"*%[1]s\"`", item)
+		}
+		if err == nil && !validGlob(array) {
+			err = fmt.Errorf("invalid glob %q; the supported wildcards are *, ? and [a-z]", item)
+		}
 		if err != nil {
 			errs = append(errs, p.Spec.Errorf(fmt.Sprintf("%s[%d]", at, i), "%v", err))
+			continue
 		}
-		all = append(all, some...)
+		for _, path := range paths {
+			all = append(all, selector{path, i, isFieldGlob(path), elements})
+		}
 	}
 	return all, errs
-}
-
-// selectorsOf reads the item at the index i of a list of fields.
-func selectorsOf(item string, i int) (all []selector, err error) {
-	array, elements := stream.CutElements(item)
-	paths, err := writeOut(array, item[len(array):])
-	if array == "" {
-		err = fmt.Errorf("%s needs a name or a glob before it. For all arrays, write `\"*%[1]s\"`", item)
-	}
-	if err == nil && !validGlob(array) {
-		err = fmt.Errorf("invalid glob %q; the supported wildcards are *, ? and [a-z]", item)
-	}
-	if err != nil {
-		return nil, err
-	}
-	for _, path := range paths {
-		all = append(all, selector{path, i, isFieldGlob(path), elements})
-	}
-	return all, nil
 }
 
 // exclusions reads a list of fields to exclude, in which wave[*] is wave. It refuses [:], which would seem to exclude

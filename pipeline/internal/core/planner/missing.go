@@ -1,11 +1,10 @@
 package planner
 
 import (
-	"cmp"
 	"math"
+	"regexp"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/aggrun/aggrun/pipeline/expression"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -37,25 +36,27 @@ func (d *sourceCompiler) compileMissing() (errs spec.Errors) {
 			}
 			numbers = append(numbers, number)
 		}
-		fields, err := selectorsOf(cmp.Or(wholeArray.ReplaceAllString(key, ""), key), 0)
-		if err != nil {
-			errs = append(errs, d.plan.Spec.Errorf(at, "%v", err))
-		}
-		if wrong := d.whyNeverMissing(key); wrong != "" {
+		name := wholeArray.ReplaceAllString(key, "")
+		if wrong := d.whyNeverMissing(name); wrong != "" {
 			errs = append(errs, d.plan.Spec.Errorf(at, "%s", wrong))
 		}
-		for _, sel := range fields {
-			d.missing = append(d.missing, missingEntry{sel, numbers})
-		}
+		d.missing = append(d.missing, missingEntry{selector{text: name, glob: stream.IsGlob(name)}, numbers})
 	}
 	return errs
 }
+
+// someElements matches an index or a range.
+var someElements = regexp.MustCompile(`\[[0-9:]+\]`)
 
 // whyNeverMissing returns why a key of source.missing names nothing that it could apply to, or "".
 func (s *Source) whyNeverMissing(key string) string {
 	const onlyValue = ", but missing applies only to the fields in the value of a record"
 	_, isOwnName := s.Spec.Map[key]
 	switch {
+	case key == "" || !validGlob(key):
+		return "expected the name of a field, or a glob with the wildcards *, ? and [a-z]"
+	case someElements.MatchString(key):
+		return "missing applies to all elements of an array alike, so write `" + someElements.ReplaceAllString(key, "") + "`"
 	case s.isMetadata(key):
 		return key + " is metadata" + onlyValue
 	case derives(s.Spec, key):
@@ -76,6 +77,7 @@ func (s *Source) isMetadata(path string) bool {
 // missingNumbers returns the numbers that stand for no value in a field. As in exclude_fields, an entry for a record or an
 // array covers all that is in it.
 func (s *Source) missingNumbers(path string) (numbers []float64) {
+	path = wholeArray.ReplaceAllString(path, "")
 	for _, e := range s.missing {
 		fromRecord := selector{text: s.inRecord(e.fields.text), glob: e.fields.glob}
 		if anyWithin(path, e.fields.takes) || anyWithin(s.inRecord(path), fromRecord.takes) {
@@ -84,30 +86,6 @@ func (s *Source) missingNumbers(path string) (numbers []float64) {
 	}
 	slices.Sort(numbers)
 	return slices.Compact(numbers)
-}
-
-// missingValues returns the numbers that stand for no value in the column of a path, which may have [*].
-func (s *Source) missingValues(path string) (values []stream.MissingValue) {
-	everywhere := s.missingNumbers(strings.Replace(path, stream.Every, "", 1))
-	for _, number := range everywhere {
-		values = append(values, stream.MissingValue{Number: number, Position: stream.AnyPosition})
-	}
-	if !stream.HasEvery(path) {
-		return values
-	}
-	var indexes []string
-	for _, e := range s.missing {
-		indexes = append(indexes, element.FindAllString(e.fields.text, -1)...)
-	}
-	for _, index := range sortedSet(indexes) {
-		position, _ := strconv.Atoi(strings.Trim(index, "[]")) // An index that is too large gives the largest int.
-		for _, number := range s.missingNumbers(strings.Replace(path, stream.Every, index, 1)) {
-			if !slices.Contains(everywhere, number) {
-				values = append(values, stream.MissingValue{Number: number, Position: position})
-			}
-		}
-	}
-	return values
 }
 
 // addMissingRule gives columns[i] its rule, if it needs one, and returns the columns with any that the rule has added.
@@ -119,8 +97,8 @@ func (s *Source) addMissingRule(columns []stream.Column, i int, numbers, texts *
 	if s.missing == nil || !holdsValues || c.Checked || s.isMetadata(c.Path) {
 		return columns
 	}
-	rule := &stream.MissingRule{Values: s.missingValues(c.Path), Probe: c.Slot, Sent: stream.NoCopy}
-	if rule.Values == nil {
+	rule := &stream.MissingRule{Numbers: s.missingNumbers(c.Path), Probe: c.Slot, Sent: stream.NoCopy}
+	if rule.Numbers == nil {
 		return columns
 	}
 	columns[i].Missing = rule
@@ -134,8 +112,8 @@ func (s *Source) addMissingRule(columns []stream.Column, i int, numbers, texts *
 		*next++
 	}
 	takesBooleans := holdsNumbers && (!c.Optional || c.Booleans)
-	isLikeBoolean := func(v stream.MissingValue) bool { return v.Number == 0 || v.Number == 1 }
-	if c.Form == stream.Presence || takesBooleans && slices.ContainsFunc(rule.Values, isLikeBoolean) {
+	isLikeBoolean := slices.Contains(rule.Numbers, 0) || slices.Contains(rule.Numbers, 1)
+	if c.Form == stream.Presence || takesBooleans && isLikeBoolean {
 		rule.Probe = *next
 		*next++
 		c.Form = stream.Quantity

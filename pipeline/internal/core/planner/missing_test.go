@@ -14,8 +14,10 @@ func TestMistakesInMissing(t *testing.T) {
 	for _, c := range []struct{ key, number, want string }{
 		{"v", "1e999", "found 1e999, but expected a number that a double can hold"},
 		{"v", "NaN", "found NaN, but expected a number"},
-		{"v[a", "1", "invalid glob"},
-		{"[:]", "1", "needs a name or a glob before it"},
+		{"v[a", "1", "or a glob with the wildcards"},
+		{"[:]", "1", "expected the name of a field"},
+		{"w[3]", "1", "all elements of an array alike, so write `w`"},
+		{"*[0:4].x", "1", "so write `*.x`"},
 		{"$key.n", "1", "$key.n is metadata"},
 		{"$partition", "1", "$partition is metadata"},
 		{"twice", "1", "twice is a derived field"},

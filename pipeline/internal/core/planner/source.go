@@ -55,10 +55,9 @@ type Source struct {
 	Starts        *Starts        // nil: its counters do not say when they started
 	fields        []stream.Field // derived fields whose operations are computed
 
-	take   []selector // the items of fields that select single values
-	arrays []selector // the others
-	leave  []selector // exclude_fields
-	// missing has the entries of source.missing, with their ranges written out.
+	take    []selector // the items of fields that select single values
+	arrays  []selector // the others
+	leave   []selector // exclude_fields
 	missing []missingEntry
 	needs   []fieldReference
 	// expected has the fields that the conditions of Expect name.

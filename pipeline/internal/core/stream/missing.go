@@ -5,8 +5,8 @@ package stream
 
 // MissingRule says which numbers in a column stand for no value. Its slots are in the same part of a Batch as the column.
 type MissingRule struct {
-	Values []MissingValue
-	// Probe is the slot whose numbers are compared with Values. It is the column's own, unless that cannot show what was
+	Numbers []float64
+	// Probe is the slot whose numbers are compared with Numbers. It is the column's own, unless that cannot show what was
 	// sent: Presence has no numbers, and Number has 0 and 1 for booleans too. A column of the form Quantity then stands in.
 	Probe int
 	// Sent is the slot that gets a copy of the column before it is corrected, or NoCopy. It is not among the Columns.
@@ -15,16 +15,6 @@ type MissingRule struct {
 
 // NoCopy is the MissingRule.Sent of a column that only operations read.
 const NoCopy = -1
-
-// MissingValue is a number that stands for no value.
-type MissingValue struct {
-	Number float64
-	// Position limits this to one element, in a column of all elements of an array. Otherwise it is AnyPosition.
-	Position int
-}
-
-// AnyPosition is the Position of a MissingValue that applies to a whole column.
-const AnyPosition = -1
 
 // SentSlot returns the slot that has the values of a column as they were sent, as far as they are kept.
 func SentSlot(c Column) int {

@@ -30,23 +30,19 @@ import (
 // have copies, which are never null, and by which the spec without missing tells the records apart.
 type measurement map[string]any
 
-// declaration is a setting of missing, together with a second implementation of it. position is -1 outside arrays.
+// declaration is a setting of missing, together with a second implementation of it.
 type declaration struct {
 	setting string
-	numbers func(field string, position int) []float64
+	numbers func(field string) []float64
 }
 
 var declarations = []declaration{
-	{`[-9999, 9.9e37, .inf]`, func(string, int) []float64 { return []float64{-9999, 9.9e37, math.Inf(1)} }},
-	{`[0, 1, "-inf"]`, func(string, int) []float64 { return []float64{0, 1, math.Inf(-1)} }},
-	{`{"?": -9999, "f*": [9.9e37, 0], a: 1, "w[1:3]": 0, "w[*]": 1, value: [1, -9999]}`, func(field string, position int) []float64 {
-		numbers := map[string][]float64{
+	{`[-9999, 9.9e37, .inf]`, func(string) []float64 { return []float64{-9999, 9.9e37, math.Inf(1)} }},
+	{`[0, 1, "-inf"]`, func(string) []float64 { return []float64{0, 1, math.Inf(-1)} }},
+	{`{"?": -9999, "f*": [9.9e37, 0], a: 1, "w[*]": 1, value: [1, -9999]}`, func(field string) []float64 {
+		return map[string][]float64{
 			"a": {-9999, 1}, "b": {-9999}, "n": {-9999}, "g": {-9999}, "f": {-9999, 9.9e37, 0}, "fs": {9.9e37, 0}, "w": {-9999, 1}, "value": {1, -9999},
 		}[field]
-		if field == "w" && (position == 1 || position == 2) {
-			return append(numbers, 0)
-		}
-		return numbers
 	}},
 }
 
@@ -86,22 +82,22 @@ func drawMeasurement(r *rand.Rand, count int, hasInfinity bool) measurement {
 
 // withNulls returns the measurement with nil in place of the declared numbers. The format calls the field a by the name nameOfA.
 func (r measurement) withNulls(d declaration, nameOfA string) measurement {
-	blank := func(field string, position int, v any) any {
+	blank := func(field string, v any) any {
 		if field == "a" {
 			field = nameOfA
 		}
-		if number, ok := v.(float64); ok && !strings.HasSuffix(field, "_copy") && slices.Contains(d.numbers(field, position), number) {
+		if number, ok := v.(float64); ok && !strings.HasSuffix(field, "_copy") && slices.Contains(d.numbers(field), number) {
 			return nil
 		}
 		return v
 	}
 	nulled := measurement{}
 	for field, v := range r {
-		nulled[field] = blank(field, -1, v)
+		nulled[field] = blank(field, v)
 		if array, ok := v.([]any); ok {
 			elements := []any{}
-			for position, element := range array {
-				elements = append(elements, blank(field, position, element))
+			for _, element := range array {
+				elements = append(elements, blank(field, element))
 			}
 			nulled[field] = elements
 		}
@@ -109,7 +105,7 @@ func (r measurement) withNulls(d declaration, nameOfA string) measurement {
 	return nulled
 }
 
-// asJSON writes a measurement. spell may replace each value that is not an array.
+// asJSON writes a measurement. spell may replace each value or element, whose position is -1 outside arrays.
 func (r measurement) asJSON(spell func(field string, v any, position int) any) string {
 	spelled := map[string]any{}
 	for field, v := range r {
