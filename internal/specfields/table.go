@@ -67,14 +67,9 @@ var uniqueRows = []row[spec.Source]{
 	one("unique", "Unique.By Unique.Within", Records, HashWhere, func(s spec.Source) string { return UniqueText(s.Unique) }),
 }
 
-// missingRows say which numbers stand for no value. A spec without any has no Value here, so that it keeps its hashes.
+// missingRows say which numbers stand for no value.
 var missingRows = []row[spec.Source]{
-	{Field{Path: "missing", Holds: "Missing", Impact: Impact{Records, HashWhere}}, func(s spec.Source) []Value {
-		if len(s.Missing) == 0 {
-			return nil
-		}
-		return []Value{{Path: "missing", Text: MissingText(s)}}
-	}},
+	one("missing", "Missing", Records, HashWhere, MissingText).unless(""),
 }
 
 // lookupRows say what tables add to the rows of a source.
