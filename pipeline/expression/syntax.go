@@ -163,7 +163,7 @@ var hints = map[string]string{
 	"=>":  "=> is not supported; use >= to compare",
 	"=<":  "=< is not supported; use <= to compare",
 	"<>":  "<> is not supported; use !=",
-	"&":   "& is not supported; use && to combine conditions",
+	"&":   "& is not supported; use && to combine conditions, or `floor(x / 4) % 2 != 0` to test the bit with the value 4",
 	"|":   "| passes a value to a function, as in x | abs(); use || to combine conditions",
 	";":   "a second expression begins here, but only one is allowed",
 	"{":   "braces are not supported; use condition ? a : b to choose between values",

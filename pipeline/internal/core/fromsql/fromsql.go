@@ -28,6 +28,14 @@ type Translation struct {
 	Refusal string   // a sentence that says why there is no translation, and what to do instead
 }
 
+// Objection says what is wrong with the Habit, in words that follow it. Operators for bits are not only SQL's.
+func (t Translation) Objection() string {
+	if t.Habit == "&" {
+		return "is not supported, but arithmetic can read bits"
+	}
+	return "is SQL, which aggrun does not accept"
+}
+
 // Results returns the name under which a result has the value of a call such as sum(x), or "" if it has none.
 type Results func(call string) string
 
@@ -38,7 +46,7 @@ func Translate(src string, results Results) (all []Translation) {
 	if !ok || len(src) > maxBytes {
 		return nil
 	}
-	for _, r := range []reading{{}, {castsNumbers: true}, {pipesAreOr: true}, {castsNumbers: true, pipesAreOr: true}} {
+	for _, r := range readings {
 		p := parser{reading: r, tokens: tokens, results: results}
 		t, ok := p.translate()
 		isNew := !slices.ContainsFunc(all, func(other Translation) bool { return other.Text == t.Text })
@@ -53,6 +61,13 @@ func Translate(src string, results Results) (all []Translation) {
 type reading struct {
 	pipesAreOr   bool // || means or, as in aggrun and MySQL
 	castsNumbers bool // the fields that are cast to numbers are numbers already, so number(x) would not compile
+
+	bitsAreConditions bool // status & 4 is true if the bit is set, as in C and MySQL
+}
+
+var readings = []reading{
+	{}, {castsNumbers: true}, {pipesAreOr: true}, {castsNumbers: true, pipesAreOr: true},
+	{bitsAreConditions: true}, {bitsAreConditions: true, pipesAreOr: true},
 }
 
 // parser translates while it reads. After a failure it sees only the end of the source, so that every loop ends.

@@ -54,10 +54,10 @@ func (p *parser) negation() term {
 }
 
 func (p *parser) concatenation() term {
-	parts := []term{p.sum()}
+	parts := []term{p.bitwise()}
 	at := p.peek()
 	for !p.pipesAreOr && p.accept("||") {
-		parts = append(parts, p.sum())
+		parts = append(parts, p.bitwise())
 	}
 	if len(parts) == 1 {
 		return parts[0]

@@ -41,10 +41,10 @@ var shapes = []struct {
 	pattern *regexp.Regexp
 }{
 	{word, regexp.MustCompile(`^[\pL_$][\pL\pN_]*`)},
-	{digits, regexp.MustCompile(`^([0-9][0-9_]*\.?[0-9]*|\.[0-9]+)([eE][+-]?[0-9]+)?`)},
+	{digits, regexp.MustCompile(`^(0[xX][0-9a-fA-F_]+|0[bB][01_]+|([0-9][0-9_]*\.?[0-9]*|\.[0-9]+)([eE][+-]?[0-9]+)?)`)},
 	{singleQuoted, regexp.MustCompile(`^'([^']|'')*'`)},
 	{otherQuoted, regexp.MustCompile(`^("([^"\\]|\\.)*"|` + "`([^`]|``)*`)")},
-	{symbol, regexp.MustCompile(`^(<>|!=|==|<=|>=|\|\||&&|::|\?\?|\*\*|[-+*/%^=<>!?:(),.\[\]])`)},
+	{symbol, regexp.MustCompile(`^(<>|!=|==|<=|>=|>>|\|\||&&|::|\?\?|\*\*|[-+*/%^&=<>!?:(),.\[\]])`)},
 }
 
 // tokenize returns the tokens of src, and then one for its end. It fails on a comment, and on text that is no token.

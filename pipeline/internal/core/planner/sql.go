@@ -53,10 +53,10 @@ func (p *Plan) translate(e specExpression, texts map[string]string, o Options) (
 		path := p.Spec.Errorf(e.at, "").Path
 		i := slices.IndexFunc(errs, func(e spec.Error) bool { return e.Path == path })
 		if i < 0 {
-			return p.Spec.ErrorAt(e.at, t.Offset, "%s is SQL, which aggrun does not accept. Write %s%s",
-				t.Habit, p.Spec.Advise(advice.Set(e.at, t.Text)), sentences(t.Notes...)), true
+			return p.Spec.ErrorAt(e.at, t.Offset, "%s %s. Write %s%s",
+				t.Habit, t.Objection(), p.Spec.Advise(advice.Set(e.at, t.Text)), sentences(t.Notes...)), true
 		}
-		reasons = append(reasons, "is SQL, which aggrun does not accept. Its translation does not work either: "+errs[i].Msg)
+		reasons = append(reasons, t.Objection()+". Its translation does not work either: "+errs[i].Msg)
 	}
 	texts[e.at] = ""
 	if len(readings) == 0 || readings[0].Doubtful {
