@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+	"time"
 )
 
 var kindNames = [kinds]string{"tally", "conditions", "moments", "extent", "samples", "distinct", "ends", "sketch"}
@@ -152,6 +153,44 @@ func BenchmarkQuartiles(b *testing.B) {
 					s.q3()
 				}
 				reportPerValue(b, n)
+			})
+		}
+	}
+}
+
+// BenchmarkPercentiles compares three percentiles with the three quartiles, in a Few and in an accumulator. The two take
+// turns, so the ratio of their times holds even on a busy machine.
+func BenchmarkPercentiles(b *testing.B) {
+	sets := [2][]Function{lookUp("p5", "p50", "p95"), lookUp("q1", "median", "q3")}
+	for _, rows := range []int{2, 10, 50, 128, 300, 3000} {
+		const windows = 64
+		_, values := benchmarkInput(windows * rows * FewColumns)
+		dst := make([]float64, 3*FewColumns)
+		few := [2]*Few{NewFew(sets[0]), NewFew(sets[1])}
+		a := New(Samples)
+		for way, compute := range map[string]func(set int, table []float64){
+			"few": func(set int, table []float64) { few[set].Compute(dst, table, rows, FewColumns, FewColumns) },
+			"accumulator": func(set int, table []float64) {
+				a.Reset()
+				a.Add(nil, table[:rows])
+				for _, f := range sets[set] {
+					f.Value(a)
+				}
+			},
+		} {
+			b.Run(fmt.Sprintf("%s/%d", way, rows), func(b *testing.B) {
+				least := [2]time.Duration{time.Hour, time.Hour}
+				for b.Loop() {
+					for set := range sets {
+						began := time.Now()
+						for table := range slices.Chunk(values, rows*FewColumns) {
+							compute(set, table)
+						}
+						least[set] = min(least[set], time.Since(began))
+					}
+				}
+				b.ReportMetric(float64(least[0])/float64(least[1]), "percentiles/quartiles")
+				b.ReportMetric(float64(least[1])/windows, "ns/quartiles")
 			})
 		}
 	}

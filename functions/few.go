@@ -13,7 +13,7 @@ type Few struct {
 	last    pairs // the result of the last step
 	divisor pairs
 
-	// quartiles is nil unless one of the functions is a quartile.
+	// quartiles is nil unless one of the functions is a quartile or a percentile.
 	quartiles *fewQuartiles
 
 	// These are the scratch memory of merge.
@@ -22,8 +22,8 @@ type Few struct {
 }
 
 // NewFew returns a Few that computes the given functions. It returns nil if one of them can only be computed with an
-// accumulator. Few supports count, sum, mean, rms, min, max, range, median, q1, q3, and the variances and standard
-// deviations.
+// accumulator. Few supports count, sum, mean, rms, min, max, range, median, q1, q3, the percentiles, and the variances
+// and standard deviations.
 func NewFew(functions []Function) *Few {
 	f := &Few{arithmetic: fastest()}
 	for _, fn := range functions {
@@ -32,7 +32,7 @@ func NewFew(functions []Function) *Few {
 		}
 		f.reads = append(f.reads, fn.ofFew)
 		if fn.Kind == Samples && f.quartiles == nil {
-			f.quartiles = &fewQuartiles{samples: New(Samples).(*samples)}
+			f.quartiles = &fewQuartiles{samples: Make(Samples, FewColumns)}
 		}
 	}
 	return f
@@ -61,7 +61,7 @@ func (f *Few) ComputeParts(dst, values []float64, parts []int, stride, columns i
 		rows += n
 	}
 	if f.quartiles != nil {
-		f.findQuartiles(values, rows, stride)
+		f.sortColumns(values, rows, stride)
 	}
 	for i, read := range f.reads {
 		interleave(dst[i:], len(f.reads), read(f)[:columns])
@@ -136,11 +136,11 @@ func (f *Few) width() *lanes {
 	return &f.last.hi
 }
 
-func (f *Few) q1() *lanes { return &f.quartiles.q1 }
+func (f *Few) q1() *lanes { return &f.findQuartiles().q1 }
 
-func (f *Few) median() *lanes { return &f.quartiles.median }
+func (f *Few) median() *lanes { return &f.findQuartiles().median }
 
-func (f *Few) q3() *lanes { return &f.quartiles.q3 }
+func (f *Few) q3() *lanes { return &f.findQuartiles().q3 }
 
 func (f *Few) sum() *lanes { return &f.total().hi }
 

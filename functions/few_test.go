@@ -14,6 +14,7 @@ import (
 func eachArithmetic(t *testing.T, test func(t *testing.T, few *Few, functions []Function)) {
 	t.Helper()
 	functions := slices.DeleteFunc(slices.Clone(table), func(f Function) bool { return f.ofFew == nil })
+	functions = append(functions, lookUp("p1", "p25", "p50", "p999")...)
 	for name, a := range map[string]*arithmetic{"portable": &portable, "fastest": fastest()} {
 		few := NewFew(functions)
 		few.arithmetic = a

@@ -158,7 +158,8 @@ type Function struct {
 	Operation bool
 	// FirstValue is set if, as an operation, the function returns the field's first value when there are fewer than
 	// min_sample_size values and small_sample is first_value. This is for compatibility with kafka-aggregator, so only
-	// the operations of that tool have it. The caller applies the rule, and Value does not.
+	// the operations of that tool have it, and the percentiles, which follow median. The caller applies the rule, and
+	// Value does not.
 	FirstValue bool
 	// Params describes the constant parameters that follow the arguments, such as p in quantile(x, p).
 	Params []Param

@@ -26,7 +26,10 @@ type method struct {
 	parts, more, start int
 }
 
-var methods = []method{{"r6", 1, 1, 0}, {"r7", 1, -1, 1}, {"r8", 3, 1, 1}}
+var (
+	r7      = method{"r7", 1, -1, 1}
+	methods = []method{{"r6", 1, 1, 0}, r7, {"r8", 3, 1, 1}}
+)
 
 func quantile(params []Literal) (func(Accumulator) (float64, bool), error) {
 	p, err := shareParam(params)
@@ -139,13 +142,15 @@ func interpolate(a, b float64, part, over uint64) (float64, bool) {
 	_, e := math.Frexp(max(math.Abs(a), math.Abs(b)))
 	lo, hi := math.Ldexp(a, -e), math.Ldexp(b, -e)
 	d, r := twoDiff(hi, lo)
-	share := pairOf(int64(part)).over(float64(over))
-	v := share.times(pair{d, r}).plus(pair{lo, 0})
+	v := shareOf(part, over).times(pair{d, r}).plus(pair{lo, 0})
 	if math.Abs(v.hi) < cancelled && lo < 0 { // what is added to lo is never negative
 		return interpolateExactly(a, b, part, over), true
 	}
 	return v.float(e), true
 }
+
+// shareOf gives part/over.
+func shareOf(part, over uint64) pair { return pairOf(int64(part)).over(float64(over)) }
 
 // cancelled is the size below which a sum of terms of up to 1 has too few of its 106 bits left
 // to be rounded once.

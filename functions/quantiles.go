@@ -26,6 +26,7 @@ var quantiles = []Function{
 		Example: "q3(x) of 1, 2, 3, 4, 5, 6, 7, 8, 9, 10 is 8.25",
 		Unit:    SameUnit, Operation: true, FirstValue: true, Kind: Samples, Value: of((*samples).q3), ofFew: (*Few).q3,
 	},
+	percentiles["p95"],
 	{
 		Name: "quantile", Doc: "the value below which a fraction p of the values fall; setting p to 0.5 gives the median",
 		Formula: "the linearly interpolated value at position `(n+1)*p` for method r6, `(n-1)*p + 1` for r7 or `(n+1/3)*p + 1/3` for r8. " +

@@ -52,7 +52,8 @@ var accumulators = [kinds]func(n int) []Accumulator{
 	Smallest:    slab[smallest],
 }
 
-// All returns all functions, family by family. The caller may modify the slice.
+// All returns all functions, family by family. Of the percentiles p1 to p99 and p999 it has only p95, which stands for
+// them all; [Lookup] finds the others. The caller may modify the slice.
 func All() []Function { return slices.Clone(table) }
 
 // Families returns all functions grouped by family, in the same order as [All].
@@ -70,6 +71,7 @@ func Names() []string {
 }
 
 // Operations returns the names of the functions that a spec may list in operations, in the same order as [All].
+// Here too, p95 stands for all percentiles.
 func Operations() []string {
 	return namesOf(func(f Function) bool { return f.Operation })
 }
@@ -87,7 +89,8 @@ func namesOf(wanted func(Function) bool) (names []string) {
 func Lookup(name string) (Function, bool) {
 	i := slices.IndexFunc(table, func(f Function) bool { return f.Name == name })
 	if i < 0 {
-		return Function{}, false
+		f, isPercentile := percentiles[name]
+		return f, isPercentile
 	}
 	return table[i], true
 }

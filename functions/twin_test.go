@@ -33,6 +33,7 @@ var twins = map[string]func(window) answer{
 	"median":                twinMedian,
 	"q1":                    func(w window) answer { return twinQuartile(w, 1) },
 	"q3":                    func(w window) answer { return twinQuartile(w, 3) },
+	"p95":                   func(w window) answer { return twinQuantile(w, "0.95", positions["r7"]) },
 	"count_distinct":        twinDistinct,
 	"approx_count_distinct": twinDistinct, // of these few values
 	"slope":                 twinSlope,

@@ -23,7 +23,7 @@ var elsewhere = map[string]string{
 	"clip": "clamp", "least": "min", "greatest": "max", "length": "len", "strlen": "len", "lowercase": "lower", "uppercase": "upper",
 	"avg": "mean", "average": "mean", "std": "stdev", "stddev": "stdev", "variance": "var_samp", "percentile": "quantile",
 	"distinct": "count_distinct", "countif": "count_if", "nunique": "count_distinct", "uniq": "count_distinct",
-	"sd": "stdev", "var": "var_samp", "q2": "median", "minimum": "min", "maximum": "max", "total": "sum", "spread": "range",
+	"sd": "stdev", "var": "var_samp", "q2": "median", "p0": "min", "p100": "max", "minimum": "min", "maximum": "max", "total": "sum", "spread": "range",
 	"regrslope": "slope", "deriv": "slope", "derivative": "slope", "trend": "slope", "linearregression": "slope", "correlation": "corr", "pearson": "corr",
 	"argmax": "max_by", "argmin": "min_by", "firstvalue": "first", "lastvalue": "last", "earliest": "first", "latest": "last",
 	"earliestbyoffset": "first", "latestbyoffset": "last", "hll": "approx_count_distinct", "hyperloglog": "approx_count_distinct",
@@ -120,11 +120,11 @@ func unknown(word string, known []string) string {
 	if why := cmp.Or(absent[strings.ToLower(word)], replaced[strings.ToLower(word)]); why != "" {
 		return ": " + why
 	}
-	if q, ok := Percentile(word); ok && slices.Contains(known, "quantile") {
-		return fmt.Sprintf("; did you mean quantile(x, %g)?", q)
-	}
 	if names := likely(word, known); names != nil {
 		return "; did you mean " + strings.Join(names, " or ") + "?"
+	}
+	if q, ok := Percentile(word); ok && slices.Contains(known, "quantile") {
+		return fmt.Sprintf(`; did you mean quantile(x, %g, "r7")?`, q)
 	}
 	return "; run `aggrun functions` to list them"
 }
@@ -145,6 +145,11 @@ func likely(word string, known []string) []string {
 func nearest(word string, known []string) string {
 	if k := elsewhere[strings.ToLower(strings.ReplaceAll(word, "_", ""))]; slices.Contains(known, k) {
 		return k
+	}
+	// p95 stands for all percentiles. A similar name would be another percentile, so it is of no use.
+	if q, ok := Percentile(word); ok && slices.Contains(known, "p95") {
+		f, _ := functions.Lookup(strings.Replace(fmt.Sprintf("p%.5g", 100*q), "p99.9", "p999", 1))
+		return f.Name
 	}
 	return spec.Suggest(word, known)
 }

@@ -3,6 +3,7 @@ package results
 import (
 	"slices"
 
+	"github.com/aggrun/aggrun/functions"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -53,11 +54,12 @@ func (r *Record) Measures(p *spec.Pipeline) (all []Measure) {
 
 // keepsUnit reports whether a result has the unit of its field.
 func keepsUnit(operation string) bool {
-	return slices.Contains(lines, operation) || operation == "min" || operation == "max"
+	f, _ := functions.Lookup(operation)
+	return f.Kind == functions.Samples || slices.Contains(lines, operation) || operation == "min" || operation == "max"
 }
 
 // lines are the operations that make the best line, the best one first.
-var lines = []string{"mean", "median", "last", "first", "q1", "q3", "time_weighted_mean"}
+var lines = []string{"mean", "median", "p50", "last", "first", "q1", "q3", "time_weighted_mean"}
 
 // bands are the pairs that make a band, the best one first.
 var bands = [][2]string{{"min", "max"}, {"q1", "q3"}}

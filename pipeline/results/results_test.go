@@ -165,6 +165,18 @@ func TestMeasuresUnderOtherNames(t *testing.T) {
 	}
 }
 
+func TestMeasuresOfPercentiles(t *testing.T) {
+	r := Record{Names: []string{"time", "window_size", "count", "p5_x", "p50_x", "p99_x", "p999_y"}, Units: []string{"s", "s", "", "m", "m", "m", "K"}}
+	got := r.Measures(&spec.Pipeline{Operations: []string{"p5", "p50", "p99", "p999"}})
+	want := []Measure{
+		{Name: "x", Unit: "m", Mid: "p50_x", Operation: "p50", Others: []string{"p5", "p50", "p99"}},
+		{Name: "y", Unit: "K", Mid: "p999_y", Operation: "p999", Others: []string{"p999"}},
+	}
+	if fmt.Sprintf("%+v", got) != fmt.Sprintf("%+v", want) {
+		t.Errorf("got  %+v\nwant %+v", got, want)
+	}
+}
+
 func TestMeasures(t *testing.T) {
 	r := Record{Key: `["n"]`, Names: []string{"time", "window_size", "count", "side", "mean_x", "min_x", "max_x", "q1_y_z", "q3_y_z", "spread", "other"}}
 	r.Units = []string{"s", "s", "", "", "m", "m", "m", "K", "K", "m", ""}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aggrun/aggrun/functions"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -37,15 +38,17 @@ func onlyMasksDiffer(a, b uint32) bool {
 const OtherRelease = "the rules of another aggrun release"
 
 // unchangedOperations give the same numbers as in earlier releases, even for windows with few values.
-var unchangedOperations = []string{
-	"min", "q1", "mean", "median", "stdev", "q3", "max", "count", "count_distinct", "first_time", "last_time",
-}
+// So do the operations of the kind Samples: the quartiles, and the percentiles, which never had other rules.
+var unchangedOperations = []string{"min", "mean", "stdev", "max", "count", "count_distinct", "first_time", "last_time"}
 
 // corrected reports whether a spec uses a feature whose rules were corrected. The specs that do not are those which
 // only apply unchangedOperations to the fields of records, by the record's timestamp, in any format but JSON. Avro's
 // rules stayed the same, and Influx, OTLP and Protobuf came after these corrections, so they never had the old rules.
 func corrected(p spec.Pipeline) bool {
-	isCorrectedOperation := func(name string) bool { return !slices.Contains(unchangedOperations, name) }
+	isCorrectedOperation := func(name string) bool {
+		f, _ := functions.Lookup(name)
+		return f.Kind != functions.Samples && !slices.Contains(unchangedOperations, name)
+	}
 	isFromKey := func(name string) bool { return strings.HasPrefix(name, "$key") }
 	isCorrectedSource := func(s spec.Source) bool {
 		return s.Where != "" || len(s.Derive) > 0 || s.Time != nil || s.Format == spec.FormatJSON

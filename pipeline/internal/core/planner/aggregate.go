@@ -1,10 +1,7 @@
 package planner
 
 import (
-	"cmp"
-	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/aggrun/aggrun/functions"
 	"github.com/aggrun/aggrun/pipeline/expression"
@@ -12,7 +9,7 @@ import (
 	"github.com/aggrun/aggrun/spec"
 )
 
-// This file compiles operations and aggregates: it finds the inputs of accumulators, each once,
+// This file compiles aggregates: it finds the inputs of accumulators, each once,
 // and how results are read from them. Names are those outside the sources.
 
 // input is what accumulators are fed with, apart from the fields that join later: the argument
@@ -52,47 +49,6 @@ func kindSlot(kinds *[]functions.Kind, k functions.Kind) int {
 	}
 	*kinds = append(*kinds, k)
 	return len(*kinds) - 1
-}
-
-func (p *Plan) compileOperations() (errs spec.Errors) {
-	for i, name := range p.Spec.Operations {
-		f, ok := functions.Lookup(name)
-		at := fmt.Sprintf("operations[%d]", i)
-		switch {
-		case !ok:
-			errs = append(errs, p.Spec.Errorf(at, "unknown operation %q%s", name, otherOperation(name)))
-		case !f.Operation:
-			errs = append(errs, p.Spec.Errorf(at,
-				"%s needs more arguments than a field, so it cannot be an operation. Write `%s` under aggregates",
-				name, f.Signature()))
-		default:
-			p.Operations = append(p.Operations, f)
-			p.parts.Slots = append(p.parts.Slots, kindSlot(&p.parts.Kinds, f.Kind))
-		}
-	}
-	return errs
-}
-
-// otherOperation says what to write instead of an unknown operation.
-func otherOperation(name string) string {
-	names := functions.Operations()
-	if call, argument, ok := strings.Cut(name, "("); ok {
-		if strings.EqualFold(call, "count") && strings.Trim(argument, "*1) ") == "" {
-			return ". Every result already has the number of its records in the count field. To count the values of " +
-				"each field, write count"
-		}
-		return fmt.Sprintf(". Operations take no arguments, so write `%s`, or move the call to aggregates",
-			cmp.Or(expression.Suggest(call, names), call))
-	}
-	if q, ok := expression.Percentile(name); ok {
-		return fmt.Sprintf(". For a percentile, add an aggregate such as `quantile(value0, %g)` for each field that "+
-			"needs it", q)
-	}
-	near := ""
-	if s := expression.Suggest(name, names); s != "" {
-		near = fmt.Sprintf(" (did you mean %s?)", s)
-	}
-	return fmt.Sprintf("%s; expected one of %s%s", near, strings.Join(names, ", "), spec.AsList(name))
 }
 
 // compileAggregates splits each aggregate into calls, and an expression over their values.

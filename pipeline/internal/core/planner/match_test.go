@@ -73,7 +73,7 @@ func TestCompileErrors(t *testing.T) {
 		Want   string
 	}{
 		{func(p *spec.Pipeline) { p.Operations = []string{"meen"} },
-			"pipelines.telemetry.operations[0]: unknown operation \"meen\" (did you mean mean?); expected one of count, sum, mean, rms, stdev, stddev_samp, stddev_pop, var_samp, var_pop, min, max, range, median, q1, q3, count_distinct, approx_count_distinct, mode, first, last, first_time, last_time, slope, increase, rate, delta, integral, time_weighted_mean"},
+			"pipelines.telemetry.operations[0]: unknown operation \"meen\" (did you mean mean?); expected one of count, sum, mean, rms, stdev, stddev_samp, stddev_pop, var_samp, var_pop, min, max, range, median, q1, q3, p1 to p99 and p999, count_distinct, approx_count_distinct, mode, first, last, first_time, last_time, slope, increase, rate, delta, integral, time_weighted_mean"},
 		{func(p *spec.Pipeline) { p.Sources[0].Topics = []string{"a[", "b"} },
 			"pipelines.telemetry.source.topics[0]: invalid glob \"a[\"; the supported wildcards are *, ? and [a-z]"},
 		{func(p *spec.Pipeline) { p.Sources[0].Topics, p.Sources[0].Regex = nil, "a(" },

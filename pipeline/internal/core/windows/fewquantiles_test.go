@@ -91,7 +91,7 @@ func TestKeptRecordsEqualAccumulators(t *testing.T) {
 }
 
 func drawQuantileSpec(r *rand.Rand, p *spec.Pipeline) {
-	p.Operations = seven
+	p.Operations = append([]string{"p5", "p50", "p999"}, seven...)
 	p.MinSample = 1 + r.IntN(4)
 	p.Window = spec.Window{Size: time.Second, Advance: time.Second}
 	if r.IntN(2) == 0 {
