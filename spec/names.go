@@ -43,8 +43,12 @@ func refuseNames(p Pipeline, refuse func(path, format string, args ...any)) {
 			fields, strings.Join(p.Operations, " and "), fields+"_{operation}")
 	}
 	if groups := p.Sink.NamedBy(); groups != nil && p.Sink.Format != FormatInflux {
+		edits := []advice.Edit{advice.Set("sink.format", string(FormatInflux))}
+		if len(p.GroupBy) == 0 && p.Window.Spans == nil { // A placeholder stands for a group.
+			edits = append(edits, advice.Set("group_by", groups))
+		}
 		refuse("sink.name",
 			"found {%s}, but this placeholder requires a sink that writes line protocol. Write %s, or remove sink.name",
-			groups[0], p.Advise(advice.Set("sink.format", string(FormatInflux))))
+			groups[0], p.Advise(edits...))
 	}
 }

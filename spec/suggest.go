@@ -3,6 +3,8 @@ package spec
 import (
 	"regexp"
 	"strings"
+
+	"github.com/aggrun/aggrun/internal/report/advice"
 )
 
 // Suggest returns the word in known of which word is probably a misspelling, or "" if none is similar enough.
@@ -82,11 +84,12 @@ func distance(a, b string) int {
 }
 
 // AsList returns a hint to append to an error message if text looks like several values that were written as one
-// string. For "mean, max" it returns "; for a list, write `[mean, max]`". For any other text it returns "".
+// string. For "mean, max" it returns "; for a list, write `["mean", "max"]`", which is valid in every syntax. For any
+// other text it returns "".
 func AsList(text string) string {
 	values := strings.FieldsFunc(text, func(c rune) bool { return c == ',' || c == ';' || c == ' ' })
 	if len(values) < 2 || !strings.ContainsAny(text, ",;") {
 		return ""
 	}
-	return "; for a list, write `[" + strings.Join(values, ", ") + "]`"
+	return "; for a list, write `" + advice.JSON.Value(values) + "`"
 }

@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"testing"
 
 	"go.yaml.in/yaml/v3"
 
@@ -16,12 +17,18 @@ import (
 
 // This file edits specs as a user does who follows a message: it pastes the text as it is.
 
-// pasted writes a spec in the syntax of an extension, with some lines pasted into its pipeline p. text is in YAML.
+// pasted is pasteInto for a text in which MY- stands for the prefix of the test's names.
 func (s *stage) pasted(extension, text string, lines ...advice.Line) string {
 	s.t.Helper()
+	return pasteInto(s.t, extension, strings.ReplaceAll(text, "MY-", s.Prefix), lines...)
+}
+
+// pasteInto writes a spec in the syntax of an extension, with some lines pasted into its pipeline p. text is in YAML.
+func pasteInto(t *testing.T, extension, text string, lines ...advice.Line) string {
+	t.Helper()
 	var tree map[string]any
-	if err := yaml.Unmarshal([]byte(strings.ReplaceAll(text, "MY-", s.Prefix)), &tree); err != nil {
-		s.t.Fatal(err)
+	if err := yaml.Unmarshal([]byte(text), &tree); err != nil {
+		t.Fatal(err)
 	}
 	var pastes []string
 	for i, line := range lines {
@@ -33,12 +40,12 @@ func (s *stage) pasted(extension, text string, lines ...advice.Line) string {
 	if extension == "yaml" {
 		data, err = yaml.Marshal(tree)
 	}
-	path := filepath.Join(s.t.TempDir(), "spec."+extension)
+	path := filepath.Join(t.TempDir(), "spec."+extension)
 	if err == nil {
 		err = os.WriteFile(path, []byte(strings.NewReplacer(pastes...).Replace(string(data))), 0o600)
 	}
 	if err != nil {
-		s.t.Fatal(err)
+		t.Fatal(err)
 	}
 	return path
 }

@@ -57,8 +57,8 @@ func (p *Plan) checkArrays(s *Source) (errs spec.Errors) {
 		array, _ := stream.CutElements(item)
 		switch {
 		case op != "":
-			errs = append(errs, p.Spec.Errorf(at, "%s selects whole arrays, but %s follows a single counter or gauge. Give "+
-				"a range, such as `%s` for the first eight elements", item, op, array+stream.ExampleRange))
+			why := fmt.Sprintf("%s selects whole arrays, but %s follows a single counter or gauge, so it needs a range", item, op)
+			errs = append(errs, p.refuseItem(s.Spec.Path+".fields", s.Spec.Fields, sel.item, wrongItem{why, array + stream.ExampleRange, firstElements}, false))
 		case derives(s.Spec, array):
 			errs = append(errs, p.Spec.Errorf(at, "the derived field %s is a single value, so it has no elements to select", array))
 		}

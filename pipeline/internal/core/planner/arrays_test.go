@@ -102,8 +102,8 @@ func TestWhatCannotUseArrays(t *testing.T) {
 	operation := func(name string) func(*spec.Pipeline) {
 		return func(p *spec.Pipeline) { p.Operations = []string{"mean", name} }
 	}
-	f("wave[:]", operation("increase"), "wave[:] selects whole arrays, but increase follows a single counter or gauge. Give a range, such as `wave[0:8]`")
-	f("*[*]", operation("delta"), "such as `*[0:8]`")
+	f("wave[:]", operation("increase"), "wave[:] selects whole arrays, but increase follows a single counter or gauge, so it needs a range. Write `fields: ['wave[0:8]']`")
+	f("*[*]", operation("delta"), "`fields: ['*[0:8]']`")
 	having := func(text string) func(*spec.Pipeline) { return func(p *spec.Pipeline) { p.Having = text } }
 	const isArray = "belongs to a result of [:], which is an array and cannot be used in "
 	f("wave[:]", having("mean_wave_each > 1"), isArray+"having")
@@ -118,7 +118,7 @@ func TestWhatCannotUseArrays(t *testing.T) {
 	f("* *[:]", types("mean_wave_each"), "a result of [:] is always an array of doubles")
 	f("w*[*]", types("mean_wave_all"), "")
 	f("d[:]", func(p *spec.Pipeline) { p.Sources[0].Derive = []spec.Named{{Name: "d", Text: "x + 1"}} }, "the derived field d is a single value")
-	f("* *[:]", func(p *spec.Pipeline) { p.Sources[0].ExcludeFields = []string{"debug*[:]"} }, "To exclude an array, write its name, as in `debug*`")
+	f("* *[:]", func(p *spec.Pipeline) { p.Sources[0].ExcludeFields = []string{"debug*[:]"} }, "Write `exclude_fields: ['debug*']` in the source to exclude the array")
 	f("wave[:] wave_each", func(p *spec.Pipeline) { p.Sources[0].Topics = []string{"t"} }, "the results of wave_each and wave[:] would have the same names")
 }
 

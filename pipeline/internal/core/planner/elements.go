@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/aggrun/aggrun/internal/report/advice"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -27,21 +28,14 @@ type selector struct {
 	elements stream.Elementwise
 }
 
-// selectors reads a list of fields.
-func (p *Plan) selectors(at string, list []string) (all []selector, errs spec.Errors) {
+// selectors reads a list of fields. takesArrays says whether advice may propose [:] for it.
+func (p *Plan) selectors(at string, list []string, takesArrays bool) (all []selector, errs spec.Errors) {
 	for i, item := range list {
-		array, elements := stream.CutElements(item)
-		paths, err := writeOut(array, item[len(array):])
-		if array == "" {
-			err = fmt.Errorf("%s needs a name or a glob before it. For all arrays, write `\"*%[1]s\"`", item)
+		paths, wrong := readItem(item, takesArrays)
+		if wrong != nil {
+			errs = append(errs, p.refuseItem(at, list, i, *wrong, takesArrays))
 		}
-		if err == nil && !validGlob(array) {
-			err = fmt.Errorf("invalid glob %q; the supported wildcards are *, ? and [a-z]", item)
-		}
-		if err != nil {
-			errs = append(errs, p.Spec.Errorf(fmt.Sprintf("%s[%d]", at, i), "%v", err))
-			continue
-		}
+		_, elements := stream.CutElements(item)
 		for _, path := range paths {
 			all = append(all, selector{path, i, isFieldGlob(path), elements})
 		}
@@ -49,18 +43,55 @@ func (p *Plan) selectors(at string, list []string) (all []selector, errs spec.Er
 	return all, errs
 }
 
+// wrongItem says why an item of a list of fields is refused. instead is an item without that mistake, or "", and purpose
+// says what it is for, as in "to select all elements".
+type wrongItem struct{ why, instead, purpose string }
+
+// refuseItem returns the error for an item of a list. Its advice also corrects the item's further mistakes.
+func (p *Plan) refuseItem(at string, list []string, i int, wrong wrongItem, takesArrays bool) spec.Error {
+	itemAt := fmt.Sprintf("%s[%d]", at, i)
+	for last := &wrong; last.instead != ""; {
+		_, next := readItem(last.instead, takesArrays)
+		if array, _ := stream.CutElements(last.instead); next == nil && !takesArrays && array != last.instead {
+			next = &wrongItem{instead: array + stream.ExampleRange, purpose: firstElements}
+		}
+		if next == nil {
+			corrected := p.Spec.Advise(advice.Set(at, once(replaced(list, list[i], last.instead))))
+			return p.Spec.Errorf(itemAt, "%s. Write %s %s", wrong.why, corrected, last.purpose)
+		}
+		last = next
+	}
+	return p.Spec.Errorf(itemAt, "%s", wrong.why)
+}
+
+// readItem returns the paths or globs that an item stands for, without its [:] or [*].
+func readItem(item string, takesArrays bool) (paths []string, wrong *wrongItem) {
+	array, _ := stream.CutElements(item)
+	if array == "" {
+		wrong = &wrongItem{why: item + " needs a name or a glob before it", purpose: "to select all arrays"}
+		if takesArrays {
+			wrong.instead = "*" + item
+		}
+		return nil, wrong
+	}
+	paths, wrong = writeOut(array, item[len(array):], takesArrays)
+	if wrong == nil && !validGlob(array) {
+		return nil, &wrongItem{why: fmt.Sprintf("invalid glob %q; the supported wildcards are *, ? and [a-z]", item)}
+	}
+	return paths, wrong
+}
+
 // exclusions reads a list of fields to exclude, in which wave[*] is wave. It refuses [:], which would seem to exclude
 // only arrays, or only their results for each position.
 func (p *Plan) exclusions(at string, list []string) (all []selector, errs spec.Errors) {
 	var paths []string
 	for i, item := range list {
-		if strings.Contains(item, stream.Each) {
-			errs = append(errs, p.Spec.Errorf(fmt.Sprintf("%s[%d]", at, i), "[:] cannot be used here. To exclude an array, "+
-				"write its name, as in `%s`", wholeArray.ReplaceAllString(item, "")))
-		}
 		paths = append(paths, wholeArray.ReplaceAllString(item, ""))
+		if strings.Contains(item, stream.Each) {
+			errs = append(errs, p.refuseItem(at, list, i, wrongItem{"[:] cannot be used here", paths[i], "to exclude the array"}, false))
+		}
 	}
-	all, wrong := p.selectors(at, paths)
+	all, wrong := p.selectors(at, paths, false)
 	return all, append(errs, wrong...)
 }
 
@@ -73,19 +104,24 @@ var (
 
 // writeOut returns the paths that an item stands for: itself, if it has no range. suffix is the [:] or [*] that the spec
 // has after it, if any.
-func writeOut(item, suffix string) (paths []string, err error) {
+func writeOut(item, suffix string, takesArrays bool) (paths []string, wrong *wrongItem) {
 	paths = []string{""}
 	at := 0
 	for _, b := range brackets.FindAllStringIndex(item, -1) {
-		from, to, ranged, err := elements(item+suffix, b)
-		if err != nil {
-			return nil, err
+		from, to, wrong := elements(item+suffix, b, takesArrays)
+		if wrong != nil {
+			return nil, wrong
 		}
-		if !ranged {
+		if from == to {
 			continue
 		}
 		if len(paths)*(to-from) > maxElements {
-			return nil, fmt.Errorf("%s selects more than %d elements. Use a smaller range", item, maxElements)
+			wrong = &wrongItem{why: fmt.Sprintf("%s selects more than %d elements, which is the limit for ranges", item, maxElements)}
+			if takesArrays && b[1] == len(item+suffix) {
+				wrong.instead = item[:b[0]] + stream.Each
+				wrong.purpose = allElements
+			}
+			return nil, wrong
 		}
 		var next []string
 		for _, path := range paths {
@@ -101,41 +137,45 @@ func writeOut(item, suffix string) (paths []string, err error) {
 	return paths, nil
 }
 
-// elements reads what stands between the brackets at a place of an item. It is not ranged if it
+// These are the purposes of [:] and of stream.ExampleRange.
+const (
+	allElements   = "to select all elements"
+	firstElements = "to select the first eight elements"
+)
+
+// elements reads what stands between the brackets at a place of an item. The range is empty if that
 // is an index or a class of characters.
-func elements(item string, at []int) (from, to int, ranged bool, err error) {
+func elements(item string, at []int, takesArrays bool) (from, to int, wrong *wrongItem) {
 	found := item[at[0]:at[1]]
 	instead := func(text string) string { return item[:at[0]] + text + item[at[1]:] }
 	if r := halfOpen.FindStringSubmatch(found); r != nil {
 		from, _ = strconv.Atoi(r[1]) // "" is 0
 		to, _ = strconv.Atoi(r[2])
 		if from >= to {
-			return 0, 0, false, fmt.Errorf("%s selects no elements, because the end of a range is exclusive. For "+
-				"example, %s selects element %d", item, instead(fmt.Sprintf("[%d:%d]", from, from+1)), from)
+			return 0, 0, &wrongItem{item + " selects no elements, because the end of a range is exclusive",
+				instead(fmt.Sprintf("[%d:%d]", from, from+1)), fmt.Sprintf("to select element %d", from)}
 		}
-		return from, to, true, nil
+		return from, to, nil
 	}
 	if r := otherRange.FindStringSubmatch(found); r != nil {
 		last, _ := strconv.Atoi(r[2])
-		return 0, 0, false, fmt.Errorf("found the range %s, which is not valid syntax. Write `%s` to select elements %s "+
-			"to %d (the end is exclusive)", found, instead(fmt.Sprintf("[%s:%d]", r[1], last+1)), r[1], last)
+		return 0, 0, &wrongItem{"found the range " + found + ", which is not valid syntax", instead(fmt.Sprintf("[%s:%d]", r[1], last+1)),
+			fmt.Sprintf("to select elements %s to %d (the end is exclusive)", r[1], last)}
 	}
-	if found == stream.Every && len(wholeArray.FindAllString(item, 2)) == 1 {
-		return 0, 0, false, fmt.Errorf("[*] can come only at the end of an item. To aggregate all elements together, write "+
-			"`mean(%s)` under aggregates. To aggregate each element separately, give a range, such as `%s` for the first eight",
-			item, instead(stream.ExampleRange))
-	}
-	if found == stream.Every || found == stream.Each {
-		return 0, 0, false, fmt.Errorf("%s can come only once, at the end of an item. Before that, give a range, such as "+
-			"`%s` for the first eight elements", found, instead(stream.ExampleRange))
-	}
-	if found == "[]" || strings.Contains(found, ":") {
-		all := ""
-		if at[1] == len(item) {
-			all = fmt.Sprintf(", and `%s` selects all of them", instead(stream.Each))
+	wrong = &wrongItem{instead: instead(stream.ExampleRange), purpose: firstElements}
+	switch {
+	case found == stream.Every && !strings.ContainsAny(instead(""), "*?:"):
+		wrong.why = "[*] can come only at the end of an item. To aggregate all elements together, use `mean(" + item + ")` under aggregates"
+	case found == stream.Every || found == stream.Each:
+		wrong.why = found + " can come only once, at the end of an item"
+	case found == "[]" || strings.Contains(found, ":"):
+		wrong.why = "found " + found + ", but a range needs a numeric end, as in [0:8], because schemas do not give the length of an array"
+		if takesArrays && at[1] == len(item) {
+			wrong.instead = instead(stream.Each)
+			wrong.purpose = allElements
 		}
-		return 0, 0, false, fmt.Errorf("found %s, but a range needs a numeric end, because schemas do not give the "+
-			"length of an array. For example, %s selects the first eight elements%s", found, instead(stream.ExampleRange), all)
+	default:
+		return 0, 0, nil
 	}
-	return 0, 0, false, nil
+	return 0, 0, wrong
 }

@@ -2,9 +2,11 @@ package planner
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/aggrun/aggrun/internal/report/advice"
 	"github.com/aggrun/aggrun/internal/report/mistake"
 	"github.com/aggrun/aggrun/pipeline/expression"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -42,18 +44,28 @@ func (p *Plan) keyTypes() (types []stream.KeyType) {
 	return slices.Compact(types)
 }
 
+// plainPath matches a path into the key or the headers that an expression can use as it is.
+var plainPath = regexp.MustCompile(`^\$\w+(\.[A-Za-z_]\w*)*$`)
+
 // checkKeyUses finds the key and headers in fields, and the whole key as event time.
 func (p *Plan) checkKeyUses(s *Source) (errs spec.Errors) {
 	for i, name := range s.Spec.Fields {
-		if name == metaKey || stream.IsKeyField(name) {
-			errs = append(errs, p.Spec.Errorf(fmt.Sprintf("%s.fields[%d]", s.Spec.Path, i),
-				"%s is not a field of the record value. To aggregate it, define a derived field, as in "+
-					"`derive: {n: $key.n}` or `derive: {n: number($key)}`", name))
-		} else if stream.IsHeader(name) {
-			errs = append(errs, p.Spec.Errorf(fmt.Sprintf("%s.fields[%d]", s.Spec.Path, i),
-				"%s is not a field of the record value. To aggregate it, define a derived field, as in "+
-					"`derive: {n: number($header.n)}`", name))
+		if name != metaKey && !stream.IsKeyField(name) && !stream.IsHeader(name) {
+			continue
 		}
+		at := fmt.Sprintf("%s.fields[%d]", s.Spec.Path, i)
+		const message = "%s is not a field of the record value. To aggregate it, define a derived field"
+		formula := name
+		if !stream.IsKeyField(name) {
+			formula = "number(" + name + ")"
+		}
+		derived := stream.GroupName(name)
+		if !plainPath.MatchString(name) {
+			errs = append(errs, p.Spec.Errorf(at, message+", and list that instead", name))
+			continue
+		}
+		errs = append(errs, p.Spec.Errorf(at, message+", so write %s", name, p.Spec.Advise(
+			advice.Set(s.Spec.Path+".fields", replaced(s.Spec.Fields, name, derived)), advice.Set(s.Spec.Path+".derive."+derived, formula))))
 	}
 	if s.Spec.Time != nil && s.Spec.Time.Field == metaKey {
 		errs = append(errs, p.Spec.Errorf(s.Spec.Path+".time.field",

@@ -259,7 +259,7 @@ func (p *Plan) compileSource(src spec.Source) (d *sourceCompiler, errs spec.Erro
 	}{{"topics", src.Topics}, {"exclude", src.Exclude}} {
 		errs = append(errs, p.checkGlobs(src.Path+"."+list.at, list.globs)...)
 	}
-	items, wrong := p.selectors(src.Path+".fields", src.Fields)
+	items, wrong := p.selectors(src.Path+".fields", src.Fields, p.seriesOperation() == "")
 	s.take, s.arrays = splitArrays(items)
 	errs = slices.Concat(errs, wrong, p.checkArrays(s))
 	s.leave, wrong = p.exclusions(src.Path+".exclude_fields", src.ExcludeFields)

@@ -141,7 +141,14 @@ func (p *Plan) noNumber(source *Source, at, glob string, known []Schema, schemas
 // instead says what to write in fields.
 func instead(offers []string) string {
 	offers = slices.Compact(slices.Sorted(slices.Values(offers)))
-	text := "; write `" + strings.Join(offers, ", ") + "` instead"
+	var items []string
+	for _, offer := range offers {
+		if strings.Contains(offer, "[") { // Without quotes, it would not be valid in a list such as [a, b].
+			offer = strconv.Quote(offer)
+		}
+		items = append(items, offer)
+	}
+	text := "; write `" + strings.Join(items, ", ") + "` instead"
 	if strings.Contains(text, stream.ExampleRange) {
 		text += " (adjust the range to the length of the array)"
 	}
