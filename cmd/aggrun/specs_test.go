@@ -42,16 +42,18 @@ func TestDefaultSinksThatCollide(t *testing.T) {
 
 func TestFunctionsOfOtherTools(t *testing.T) {
 	for text, want := range map[string]string{
-		"operations: avg":           "did you mean mean?",
-		"operations: std":           "did you mean stdev?",
-		"operations: p97.5":         `quantile(x, 0.975, "r7")`,
-		"operations: p99.9":         "did you mean p999?",
-		"operations: count(*)":      "has the number of its records in the count field",
-		"operations: avg(x)":        "so write `operations: [mean]`",
-		"operations: max(x)":        "so write `operations: [max]`",
-		"aggregates: {y: p9999(x)}": `quantile(x, 0.9999, "r7")`,
-		"aggregates: {y: P999(x)}":  "did you mean p999?",
-		"aggregates: {y: count(*)}": "Write `y: count()`",
+		"operations: avg":                  "did you mean mean?",
+		"operations: std":                  "did you mean stdev?",
+		"operations: p97.5":                `quantile(x, 0.975, "r7")`,
+		"operations: p99.9":                "did you mean p999?",
+		"operations: count(*)":             "has the number of its records in the count field",
+		"operations: avg(x * 2)":           "a formula belongs under aggregates",
+		"operations: percentile_cont(0.9)": "so write `operations: [p90]`",
+		"operations: avg(x)":               "so write `operations: [mean]`",
+		"operations: max(x)":               "so write `operations: [max]`",
+		"aggregates: {y: p9999(x)}":        `quantile(x, 0.9999, "r7")`,
+		"aggregates: {y: P999(x)}":         "did you mean p999?",
+		"aggregates: {y: count(*)}":        "Write `y: count()`",
 	} {
 		wantVet(t, "p: {window: 1s, source: a, "+text+"}", want)
 	}

@@ -3,6 +3,8 @@ package fromsql
 import (
 	"cmp"
 	"strings"
+
+	"github.com/aggrun/aggrun/functions"
 )
 
 // This file translates calls. A function that it does not know stays as it is written, for the planner to judge.
@@ -89,6 +91,10 @@ func (p *parser) function(at token) term {
 		return t
 	}
 	known, ok := counterparts[name]
+	if f, _ := functions.Lookup(name); f.Kind == functions.Samples && len(args) > 0 { // such as p95, which may have a FILTER too
+		known = counterparts["median"]
+		ok = true
+	}
 	if !ok || len(args) == 0 {
 		return call(at.text, unknown, args...)
 	}

@@ -102,7 +102,8 @@ var nameOrCall = regexp.MustCompile(`([^\s,;(]+)\s*(?:\(([^)]*)\)?)?`)
 func operationsFor(item string) (meant []string, isUnderstood bool) {
 	for _, call := range nameOrCall.FindAllStringSubmatch(item, -1) {
 		name := expression.Suggest(asPercentile(call[1], call[2]), functions.Names())
-		if f, _ := functions.Lookup(name); !f.Operation {
+		hasFormula := call[2] != "*" && strings.ContainsAny(call[2], "+-*/^?")
+		if f, _ := functions.Lookup(name); !f.Operation || hasFormula {
 			return []string{item}, false
 		}
 		meant = append(meant, name)
@@ -115,7 +116,7 @@ func operationsFor(item string) (meant []string, isUnderstood bool) {
 func asPercentile(name, arguments string) string {
 	last := arguments[strings.LastIndex(arguments, ",")+1:]
 	percent, err := strconv.ParseFloat(strings.Trim(last, " )"), 64)
-	if err != nil || expression.Suggest(name, functions.Names()) != "quantile" {
+	if err != nil || expression.Suggest(strings.TrimSuffix(name, "_cont"), functions.Names()) != "quantile" {
 		return name
 	}
 	if percent < 1 || percent == 1 && name == "quantile" {
