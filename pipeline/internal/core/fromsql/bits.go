@@ -21,6 +21,7 @@ func (p *parser) bitwise() term {
 		case at.is("&"):
 			p.habit(at, "&")
 			t = p.bounded(p.masked(t, n))
+			p.note("This works for integers up to 2^53, whereas larger ones lose their lowest bits.")
 		default: // By itself, >> is no habit, since it is more likely a mistyped >.
 			t = shifted(t, int(n))
 		}

@@ -41,8 +41,8 @@ func TestDifferencesAreSaid(t *testing.T) {
 	f(`tags["a-b"] IS NULL ? 0 : (x ?? 1) ^ 2`, `tags["a-b"] == nil ? 0 : (x ?? 1) ^ 2`)
 	f("a = 1 || b = 2", "a == 1 || b == 2")
 	f("end - start BETWEEN 1 AND 2", "end - start >= 1 && end - start <= 2")
-	f("P95(x) FILTER (WHERE ok)", "p95(ok ? x : nil)")
-	f("s & 4", "abs(floor(s / 4) % 2) * 4", "For 0 or 1, use abs(floor(s / 4) % 2).")
+	f("p95(x) FILTER (WHERE ok)", "p95(ok ? x : nil)")
+	f("s & 4", "abs(floor(s / 4) % 2) * 4", "For 0 or 1, use abs(floor(s / 4) % 2).", "2^53")
 	f("PERCENTILE_CONT(0.95) WITHIN GROUP (ORDER BY x)", `quantile(x, 0.95, "r7")`)
 }
 

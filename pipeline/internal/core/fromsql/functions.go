@@ -91,7 +91,7 @@ func (p *parser) function(at token) term {
 		return t
 	}
 	known, ok := counterparts[name]
-	if f, _ := functions.Lookup(name); f.Kind == functions.Samples && len(args) > 0 { // such as p95, which may have a FILTER too
+	if f, _ := functions.Lookup(at.text); f.Kind == functions.Samples && len(args) > 0 { // such as p95, which may have a FILTER too
 		known = counterparts["median"]
 		ok = true
 	}

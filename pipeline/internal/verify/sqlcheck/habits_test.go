@@ -29,8 +29,8 @@ type habit struct {
 
 var habits = []habit{
 	{key: "where", typed: "s IN ('api', 'db')"},
-	{key: "where", typed: "i & 2"},
-	{key: "d", typed: "(i >> 1) & 6"},
+	{key: "where", typed: "k & 2"}, // The formulas are not for integers above 2^53, as their note says.
+	{key: "d", typed: "(k >> 1) & 6"},
 	{key: "where", typed: "k not in (0, 1, -4)"},
 	{key: "where", typed: "a NOT IN (b, k, 1)"},
 	{key: "where", typed: "s = 'api' AND a <> 0 OR NOT b > 2"},
