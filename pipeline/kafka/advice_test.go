@@ -226,7 +226,7 @@ func TestAdviceForNamesAndTypes(t *testing.T) {
 		"a number as string":       {word, `fields: n, where: n == "1"`, `n == "1"`, `as in (n == 1)`, `"count":1,"mean_n":1`, false},
 		"a listed record":          {nested, "fields: [az]", "[az]", `write (az\.\*)`, `"count":1,"mean_az_x":4`, false},
 		"a listed array":           {nested, "fields: [wave]", "[wave]", `write (\S+) instead`, `"count":1,"mean_wave_each":[2]`, false},
-		"an array of samples":      {nested, "fields: [wave]", "[wave]", `\(or (\S+) if`, `"count":1,"mean_wave_all":2`, false},
+		"an array of samples":      {nested, "fields: [wave]", "[wave]", `write (\S+) instead\. If .* write \[\*\] in place of \[:\]`, `"count":1,"mean_wave_all":2`, false},
 		"a number as array":        {nested, "fields: ['n[:]']", "n[:]", `n\[:\] needs an array of numbers, but field n is int; write (\S+)`, `"count":1,"mean_n":1`, false},
 		"a record as array":        {nested, "fields: ['az[:]']", "az[:]", `az\[:\] needs an array .*; write (\S+)`, `"count":1,"mean_az_x":4`, false},
 		"a misspelt array":         {nested, "fields: ['wav[:]']", "wav[:]", `field wav\[:\] \(did you mean (\S+)\?`, `"count":1,"mean_wave_each":[2]`, false},
