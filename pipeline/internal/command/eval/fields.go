@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/pipeline/codec"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
-	"github.com/aggrun/aggrun/pipeline/internal/format/formats"
 	"github.com/aggrun/aggrun/pipeline/internal/startup/localrun"
 )
 
@@ -51,7 +51,7 @@ func (r *run) cutArrays(s *localrun.Stage) []finding.Finding {
 	}
 	var leaves []stream.Leaf
 	for _, line := range r.firstLines {
-		leaves = append(leaves, formats.JSONLeaves(line, within)...)
+		leaves = append(leaves, codec.JSONLeaves(line, within)...)
 	}
 	cuts := planner.CutArrays(plan, source, r.Topic, schema, leaves)
 	if len(cuts) == 0 {

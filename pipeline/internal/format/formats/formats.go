@@ -11,7 +11,6 @@ import (
 	"regexp"
 	"slices"
 
-	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
 	"github.com/aggrun/aggrun/pipeline/internal/format/avro"
 	"github.com/aggrun/aggrun/pipeline/internal/format/avro/plain"
@@ -101,9 +100,6 @@ func AsJSON(s spec.Source, value []byte) []byte {
 	}
 	return bytes.Join(of.Show(body), []byte("\n"))
 }
-
-// JSONLeaves returns the scalars of a line of JSON, below the path within.
-func JSONLeaves(line []byte, within string) []stream.Leaf { return plainjson.Leaves(line, within) }
 
 // unlikeMeasurement matches a line that begins with a key or a time. "level=info bytes=3" is valid line protocol, but
 // nobody names a measurement "level=info".

@@ -118,7 +118,7 @@ func (c *check) cutArraysOf(ctx context.Context, a *Topic, all Topics) (cuts []p
 	if c.isPlain(a) {
 		var leaves []stream.Leaf
 		for _, rec := range all.sampleOf(a) {
-			leaves = append(leaves, formats.JSONLeaves(formats.AsJSON(*c.source(a), rec.Value), c.source(a).Within)...)
+			leaves = append(leaves, codec.JSONLeaves(formats.AsJSON(*c.source(a), rec.Value), c.source(a).Within)...)
 		}
 		return planner.CutArrays(plan, a.Source, a.Name, nil, leaves)
 	}
