@@ -10,7 +10,7 @@ import (
 
 // AveragedMean returns a field of which the plan takes the mean, although it is a mean itself, or else "". The source
 // gets the field from the writer, which has the given results. If the specs do not name it, it is a pattern such as mean_*.
-func (p Opened) AveragedMean(source int, writer *Plan, results ResultFields) string {
+func AveragedMean(p Opened, source int, writer *Plan, results ResultFields) string {
 	for _, name := range p.averaged(source, results.All()) {
 		if i := slices.IndexFunc(Open(writer).Aggregates, func(a aggregate) bool { return a.at == "aggregates."+name }); i >= 0 {
 			if SoleFunction(Open(writer).Aggregates[i]) == "mean" {

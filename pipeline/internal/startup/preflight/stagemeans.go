@@ -12,7 +12,7 @@ func meanNotes(reader *planner.Plan, loaded []*planner.Plan) (found []finding.Fi
 	for _, topic := range reader.Exact() {
 		source, _ := reader.SourceOf(topic)
 		for _, writer := range resultWriters(topic, loaded) {
-			name := planner.Open(reader).AveragedMean(source, writer, StageFields{Loaded: loaded}.fieldsOf(topic, writer, nil))
+			name := planner.AveragedMean(planner.Open(reader), source, writer, StageFields{Loaded: loaded}.fieldsOf(topic, writer, nil))
 			if name == "" || writer.Spec.Window.Kind() != spec.KindClock {
 				continue
 			}
