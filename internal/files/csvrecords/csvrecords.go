@@ -77,7 +77,10 @@ type Reader struct {
 	skipped    int    // lines before the header
 	recoded    string // the first cell that was not in UTF-8, as it was read
 	short      shortRows
-	unitLines  []string // those that were skipped as rows of units
+
+	isPastUnits bool     // the rows of units, if any, have been skipped
+	unitLines   []string // those that were skipped as rows of units
+	leading     []row    // the rows that were read to recognize them, and have not been examined yet
 }
 
 // Record is a row.
@@ -153,10 +156,7 @@ func (r *Reader) readAhead() bool {
 	if n := len(r.ahead); n > 0 && r.ahead[n-1].err != nil {
 		return false
 	}
-	row := r.rows.next()
-	for row.err == nil && (r.isFiller(row.cells) || r.skipsUnits(row)) {
-		row = r.rows.next()
-	}
+	row := r.nextRow()
 	if row.err == nil {
 		row.err = r.examine(&row)
 	}

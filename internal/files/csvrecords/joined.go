@@ -2,15 +2,12 @@ package csvrecords
 
 import (
 	"errors"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"unicode"
 )
 
-// This file recognizes the further headers in a file that was made by joining several tables, and the rows of
-// units that loggers write between the header and the data.
+// This file recognizes the further headers in a file that was made by joining several tables.
 
 var errSecondHeader = errors.New("this line is a second header with different columns, so the rows after it would be " +
 	"misread. Put each table in a file of its own, or give all of them the same columns in the same order")
@@ -34,34 +31,6 @@ func (r *Reader) isFiller(cells []cell) bool {
 	}
 	texts := withoutPadding(textsOf(cells))
 	return len(texts) == 0 || slices.EqualFunc(texts, withoutPadding(r.header), strings.EqualFold)
-}
-
-const mostUnitRows = 5
-
-// damagedTime matches what is left of a date or a timestamp. It does not match UTC+1 or ISO8601.
-var damagedTime = regexp.MustCompile(`\d[-:./]\d|\d{5}`)
-
-// skipsUnits reports whether a row above the data has units, and keeps its line for the note if it has. Such a row has no
-// time and no number, but a word in a column that may hold numbers. A row of data with a bad value still has its time,
-// and one with a bad time still has its numbers.
-func (r *Reader) skipsUnits(row row) bool {
-	if r.time == nil || r.first != nil || len(r.unitLines) == mostUnitRows || r.hasTime(row.cells) || r.watchHeaders(row) != nil {
-		return false
-	}
-	hasUnit := false
-	for i, text := range withoutPadding(textsOf(row.cells)) {
-		_, isNumber := numberIn(text)
-		_, isAmount := amountIn(text)
-		if isNumber || isAmount || damagedTime.MatchString(text) || i >= len(r.header) {
-			return false
-		}
-		holdsWords := i < r.least && (r.columns[i].use == Label || r.columns[i].use == Truth)
-		hasUnit = hasUnit || !holdsWords && !slices.Contains(r.time, i) && !noNumbers[strings.ToLower(text)]
-	}
-	if hasUnit {
-		r.unitLines = append(r.unitLines, strconv.Itoa(row.line))
-	}
-	return hasUnit
 }
 
 // watchHeaders returns an error for a row that names the time column or two other columns. Any other row of words may

@@ -75,6 +75,7 @@ func TestRowsOfUnits(t *testing.T) {
 	}
 	f("t,x,y\nUTC+1,m3,1/min\n\n,%,\n1,2,3\n", `{"t":1,"x":2,"y":3}`, "lines 2, 4 have neither")
 	f("t,x,y\ns,°C\n1,2,3\n", `{"t":1,"x":2,"y":3}`, "line 2 has neither")
+	f("t,x,y\nUTC+01:00,°C,PM2.5 ug/m3\n1,2,3\n", `{"t":1,"x":2,"y":3}`, "line 2 has neither")
 
 	// These rows are data, so they become records, which the pipeline reports as bad.
 	f("t,power_w\n1,ERR\n", `{"t":1,"power_w":"ERR"}`)
@@ -84,7 +85,9 @@ func TestRowsOfUnits(t *testing.T) {
 	f("t,site,on,x\n,north,true,NA\n", `{"site":"north","on":true}`)
 	f("t,power_w\n1,2\ns,W\n", `{"t":1,"power_w":2}`, `{"t":"s","power_w":"W"}`)
 	f("t,power_w\ns,W,V\n", "2: the header has 2 columns")
-	f("t,power_w\na,W\nb,W\nc,W\nd,W\ne,W\nf,W\n", `{"t":"f"`, "lines 2, 3, 4, 5, 6 have")
+	f("t,power_w\na,W\nb,W\nc,W\nd,W\ne,W\nf,W\n1,2\n", `{"t":"f"`, `{"t":1,`, "lines 2, 3, 4, 5, 6 have")
+	f("t,site,text,x\n,north,door open,\n1,south,fine,2\n", `{"site":"north","text":"door open"}`, `{"t":1,`)
+	f("t,power_w\n?12:30,ERR\n1,2\n", `{"t":"?12:30"`, `{"t":1,`)
 	if got := read(t, "level,text\nWARN,low\n", Options{Certain: true}); got != `{"level":"WARN","text":"low"}` {
 		t.Errorf("without a time column: %s", got)
 	}
