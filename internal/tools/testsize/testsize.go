@@ -57,8 +57,13 @@ func Seeds(quick, long int) int {
 
 // Allocating is for a package whose tests allocate much and keep little, as they do if they load many specs. With a heap of
 // a few megabytes, the garbage collector would take half of their time. TestMain calls it to run the tests.
+//
+// Without a memory limit, the heap would grow to nine times its size whenever a collection happens to fall into a large test.
 func Allocating(m interface{ Run() int }) int {
 	debug.SetGCPercent(800)
+	if !Long() { // Some long tests keep more than this.
+		debug.SetMemoryLimit(600 << 20)
+	}
 	return m.Run()
 }
 
