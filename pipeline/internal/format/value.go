@@ -1,8 +1,6 @@
 package format
 
 import (
-	"math"
-	"strconv"
 	"strings"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -17,11 +15,13 @@ type Dest struct {
 	Slot int
 	Tick int64            // of Time: the unit of a number, ns
 	Zone *timestring.Zone // of Time: as in stream.Column
+	// Missing is as in stream.Column. Decoders do not apply it, but it can excuse a value that they would refuse.
+	Missing *stream.MissingRule
 }
 
 // DestOf returns the destination of a column.
 func DestOf(c stream.Column) Dest {
-	return Dest{Path: c.Path, Form: c.Form, Slot: c.Slot, Tick: Ticks[c.Unit], Zone: c.Zone}
+	return Dest{Path: c.Path, Form: c.Form, Slot: c.Slot, Tick: Ticks[c.Unit], Zone: c.Zone, Missing: c.Missing}
 }
 
 // Scalar says how a value of one type is read.
@@ -74,14 +74,9 @@ func NumberIn(v Value) Value {
 	return Value{Class: ClassNumber, Number: number.Number, Integer: number.Integer}
 }
 
-// QuantityIn returns the number that a text holds, or NaN. Unlike NumberIn, it keeps an infinity.
+// QuantityIn returns the finite number that a text holds, or NaN. A word such as INF may well be a log level, and where it
+// is read as a number, it is missing anyway.
 func QuantityIn(text []byte) float64 {
 	v := NumberIn(Value{Class: ClassText, Text: text})
-	if v.Class != ClassNull {
-		return v.float()
-	}
-	if word, err := strconv.ParseFloat(string(text), 64); err == nil {
-		return word
-	}
-	return math.NaN()
+	return v.float()
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 
@@ -65,7 +66,7 @@ func (r *reader) read(at *format.Cursor, v raw) error {
 	if err := r.scalar.read(&value, v); err != nil {
 		return err
 	}
-	if r.keyed && isHuge(&value) {
+	if r.keyed && isHuge(&value) && !r.isDeclaredMissing(&value) {
 		return &format.FieldError{Path: r.scalar.Path, Err: errHuge}
 	}
 	return at.Store(r.columns, &value)
@@ -74,6 +75,14 @@ func (r *reader) read(at *format.Cursor, v raw) error {
 var errHuge = errors.New("an integer of 2^63 or more cannot be used as a group value or kept exactly")
 
 func isHuge(v *format.Value) bool { return v.Class == format.ClassNumber && v.Text != nil }
+
+// isDeclaredMissing reports whether a value is the largest uint64, and source.missing has it. No other huge integer is
+// excused, because its neighbours round to the same double, and would all fall into one group.
+func (r *reader) isDeclaredMissing(v *format.Value) bool {
+	return string(v.Text) == "18446744073709551615" && slices.ContainsFunc(r.columns, func(c format.Dest) bool {
+		return c.Missing != nil && slices.Contains(c.Missing.Numbers, v.Number)
+	})
+}
 
 func (m *message) read(at *format.Cursor, b []byte) error {
 	if err := m.scan(b); err != nil {
