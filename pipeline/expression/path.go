@@ -64,7 +64,8 @@ func (b *builder) bare(path string) string {
 	if f, ok := aggregateNamed(path); ok && f.Takes == functions.Nothing {
 		return fmt.Sprintf("%s is a function; call it as %s", path, f.Signature())
 	} else if ok {
-		return fmt.Sprintf("%s is an aggregate; call it as %s", path, f.Signature())
+		return fmt.Sprintf("%s is an aggregate; call it as %s. If you mean a field of that name, use it inside an aggregate, "+
+			"such as `mean(%[1]s)`", path, f.Signature())
 	}
 	what := "a field of a single record"
 	if typeOfMetadata(path) != Any {

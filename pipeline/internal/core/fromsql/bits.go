@@ -10,10 +10,15 @@ import (
 
 // bitwise reads the operators that PostgreSQL and Python put between sums and comparisons.
 func (p *parser) bitwise() term {
+	mayBeginWithMask := p.next == 0 || p.tokens[p.next-1].is("(", "&&", "||") // The 1 of a > 1 & p is no mask.
 	t := p.sum()
 	for p.peek().is("&", ">>") {
 		at := p.take()
-		n, err := strconv.ParseUint(p.sum().text, 0, 52)
+		constant := p.sum()
+		if at.is("&") && t.constant && mayBeginWithMask {
+			t, constant = constant, t
+		}
+		n, err := strconv.ParseUint(constant.text, 0, 52)
 		isField := t.kind == unknown || t.kind == numeric && !t.constant
 		switch {
 		case err != nil || !isField || at.is("&") && n == 0 || at.is(">>") && n >= 52:

@@ -42,6 +42,7 @@ func TestDifferencesAreSaid(t *testing.T) {
 	f("a = 1 || b = 2", "a == 1 || b == 2")
 	f("end - start BETWEEN 1 AND 2", "end - start >= 1 && end - start <= 2")
 	f("p95(x) FILTER (WHERE ok)", "p95(ok ? x : nil)")
+	f("4 & s", "abs(floor(s / 4) % 2) * 4", "For 0 or 1, use abs(floor(s / 4) % 2).", "2^53")
 	f("s & 4", "abs(floor(s / 4) % 2) * 4", "For 0 or 1, use abs(floor(s / 4) % 2).", "2^53")
 	f("PERCENTILE_CONT(0.95) WITHIN GROUP (ORDER BY x)", `quantile(x, 0.95, "r7")`)
 }
@@ -60,7 +61,7 @@ func TestUnfaithfulTranslationsAreRefused(t *testing.T) {
 
 func TestOtherMistakesAreLeftAlone(t *testing.T) {
 	nested := strings.Repeat("NULLIF(", 200) + "x" + strings.Repeat(", 0)", 200)
-	for _, src := range []string{"", "a b", "a + 1 || b", "sqr(x) > 3 and p", "x = 1 -- one", "x = 'a", "CASE WHEN p THEN 1", "a = b = c", "a > 1 & b > 2", "a > 1 & 2 < b", "a >> 3", nested} {
+	for _, src := range []string{"", "a b", "a + 1 || b", "sqr(x) > 3 and p", "x = 1 -- one", "x = 'a", "CASE WHEN p THEN 1", "a = b = c", "a > 1 & b > 2", "a > 1 & p", "4 >> s", "4 & 5", "a > 1 & 2 < b", "a >> 3", nested} {
 		if all := Translate(src, nil); all != nil {
 			t.Errorf("%.40s: got %+v, want nothing", src, all)
 		}

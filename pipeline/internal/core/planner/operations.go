@@ -56,7 +56,8 @@ func (p *Plan) refuseOperation(items []string, i int) spec.Error {
 	name, argument, isCall := strings.Cut(item, "(")
 	f, isFunction := functions.Lookup(name)
 	example, _, _ := strings.Cut(f.Example, " of ")
-	fraction, isPercentile := expression.Percentile(asPercentile(name, argument))
+	percentiles := asPercentiles(name, argument)
+	fraction, isPercentile := expression.Percentile(percentiles[len(percentiles)-1])
 	const unknown = "unknown operation %q"
 	switch {
 	case isUnderstood && len(meant) > 1:
@@ -101,26 +102,34 @@ var nameOrCall = regexp.MustCompile(`([^\s,;(]+)\s*(?:\(([^)]*)\)?)?`)
 // it stands for itself.
 func operationsFor(item string) (meant []string, isUnderstood bool) {
 	for _, call := range nameOrCall.FindAllStringSubmatch(item, -1) {
-		name := expression.Suggest(asPercentile(call[1], call[2]), functions.Names())
 		hasFormula := call[2] != "*" && strings.ContainsAny(call[2], "+-*/^?")
-		if f, _ := functions.Lookup(name); !f.Operation || hasFormula {
-			return []string{item}, false
+		for _, written := range asPercentiles(call[1], call[2]) {
+			name := expression.Suggest(written, functions.Names())
+			if f, _ := functions.Lookup(name); !f.Operation || hasFormula {
+				return []string{item}, false
+			}
+			meant = append(meant, name)
 		}
-		meant = append(meant, name)
 	}
 	return meant, meant != nil
 }
 
-// asPercentile returns a name such as p97.5 for a call such as quantile(x, 0.975) or percentile(97.5). For any other
-// call, it returns the name of the function.
-func asPercentile(name, arguments string) string {
-	last := arguments[strings.LastIndex(arguments, ",")+1:]
-	percent, err := strconv.ParseFloat(strings.Trim(last, " )"), 64)
-	if err != nil || expression.Suggest(strings.TrimSuffix(name, "_cont"), functions.Names()) != "quantile" {
-		return name
+// asPercentiles returns a name such as p97.5 for each number in a call such as quantile(x, 0.975) or percentile(50, 97.5).
+// For any other call, it returns the name of the function.
+func asPercentiles(name, arguments string) (names []string) {
+	isQuantile := expression.Suggest(strings.TrimSuffix(name, "_cont"), functions.Names()) == "quantile"
+	for argument := range strings.SplitSeq(arguments, ",") {
+		percent, err := strconv.ParseFloat(strings.Trim(argument, " )"), 64)
+		if err != nil || !isQuantile {
+			continue
+		}
+		if percent < 1 || percent == 1 && name == "quantile" {
+			percent *= 100
+		}
+		names = append(names, fmt.Sprintf("p%.5g", percent))
 	}
-	if percent < 1 || percent == 1 && name == "quantile" {
-		percent *= 100
+	if names == nil {
+		return []string{name}
 	}
-	return fmt.Sprintf("p%.5g", percent)
+	return names
 }
