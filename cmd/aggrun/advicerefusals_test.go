@@ -29,6 +29,8 @@ var mended = map[string]string{
 	"operations: [p99, percentile(99), avg(x)]":   "`operations: [p99, mean]`",
 	"operations: [quantile(0.999), quantile(1)]":  "`operations: [p999, max]`",
 	"operations: [percentile(1), quantile(0.07)]": "`operations: [p1, p7]`",
+	"operations: [quantile(0.5, 0.95)]":           "`operations: [p50, p95]`",
+	"operations: percentile(x, 50, 90, 99)":       "`operations: [p50, p90, p99]`",
 	"operations: avg, P95; p99.9":                 "`operations: [mean, p95, p999]`",
 	"operations: [count(*), p90(x)]":              "`operations: [count, p90]`",
 
@@ -40,10 +42,13 @@ var mended = map[string]string{
 	"window: {size: [1h, 1d], timezone: UTC}": "`size: 1h` in the window, and `rollups: [1d]`",
 
 	"aggregates: {a: mean(status & 4)}":              "mean(abs(floor(status / 4) % 2) * 4)",
+	"aggregates: {a: count_if(4 & status)}":          "count_if(abs(floor(status / 4) % 2) == 1)",
 	"aggregates: {a: count_if(status & 4)}":          "count_if(abs(floor(status / 4) % 2) == 1)",
 	"source: {topics: a, where: status & 0x10}":      "abs(floor(status / 16) % 2) == 1",
 	"source: {topics: a, where: (status & 6) == 6}":  "floor(status / 2) * 2 - floor(status / 8) * 8 == 6",
 	"source: {topics: a, derive: {b: (s >> 3) & 1}}": "abs(floor(s / 8) % 2)",
+
+	"source: {topics: a, derive: {d: 'x ?? y'}, missing: {d: [-1, 9.9e37, inf]}}": "(x ?? y) in [-1, 9.9e+37] ? nil : x ?? y",
 
 	"source: {topics: a, fields: [x, 'w[0:2000]']}":                  "`fields: [x, 'w[:]']`",
 	"source: {topics: a, fields: 'w[1..1024]'}":                      "`fields: ['w[:]']`",

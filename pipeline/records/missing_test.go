@@ -2,11 +2,13 @@ package records
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/sr"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
@@ -24,6 +26,9 @@ func TestWhichNumbersAreMissing(t *testing.T) {
 		{`format: json, within: p, fields: [a, $record.a, $record.c], map: {$record.a: b}, missing: {$record.p.a: 1, $record.c: 1}`, `{"a":1,"c":1,"p":{"a":1}}`, "b=1"},
 		{`format: json, within: p, fields: [a, $record.c], missing: 1`, `{"c":1,"p":[{"a":1},{"a":2}]}`, "a=2"},
 		{`format: json, missing: 9.9e37`, `{"a":9.900000302096328e37}`, "a=9.900000302096328e+37"}, // JSON has no floats.
+		{`format: json, missing: -9999`, `{"$value":-9999,"$other":1}`, "$other=1"},
+		{deep + `missing: {$value: 1, $w: 2}`, `{"$value":1,"$w":[1,2],"a":1}`, "$w_each[1 NaN] a=1"},
+		{`format: json, fields: [a, b], missing: [inf]`, `{"a":"inf","b":"2"}`, "b=2"},
 		{`format: influx, missing: 65535`, `m a=65535i,b=65535u,c=65535,d=1`, "d=1"},
 	} {
 		if got := operated(t, selecting(t, c.source), c.value); got != c.want {
@@ -40,6 +45,21 @@ func TestOnlyFloatsAreComparedAsFloats(t *testing.T) {
 		got := operated(t, newChanging(t, source, schema).serde, written(t, schema, data))
 		if want := "d_each[1e+09 NaN] f_each[NaN NaN NaN 0 2] i_each[1e+09 NaN]"; got != want {
 			t.Errorf("%s: got %s, want %s", schema.Type, got, want)
+		}
+	}
+}
+
+// Integers of 2^63 or more cannot be kept exactly, which is no reason to refuse the one that stands for no value.
+func TestLargestUint64CanBeMissing(t *testing.T) {
+	schema := sr.Schema{Type: sr.TypeProtobuf, Schema: `syntax = "proto3"; message R { uint64 u = 1; double v = 2; }`}
+	const reads = `fields: v, unique: u, `
+	for _, c := range []struct{ source, data, want string }{
+		{reads + `missing: 18446744073709551615`, `{"u":"18446744073709551615","v":1}`, "v=1"},
+		{reads + `missing: 18446744073709551615`, `{"u":"18446744073709551614","v":1}`, "field u: an integer of 2^63 or more"},
+		{reads + `missing: 7`, `{"u":"18446744073709551615","v":1}`, "field u: an integer of 2^63 or more"},
+	} {
+		if got := operated(t, newChanging(t, c.source, schema).serde, written(t, schema, c.data)); !strings.HasPrefix(got, c.want) {
+			t.Errorf("%s of %s: got %s, want %s", c.source, c.data, got, c.want)
 		}
 	}
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/files/csvrecords"
 	"github.com/aggrun/aggrun/internal/files/jsonlines"
+	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/startup/localrun"
@@ -101,6 +102,7 @@ func (r *run) tableOptions(plans []*planner.Plan) csvrecords.Options {
 		Certain: slices.Contains([]string{".csv", ".tsv"}, strings.ToLower(filepath.Ext(r.Name))),
 	}
 	name := func(field string, use csvrecords.Use) { o.Named[field] = max(o.Named[field], use) }
+	var inMissing []string
 	for _, p := range plans {
 		i, _ := p.SourceOf(r.Topic)
 		source := p.Spec.Sources[i]
@@ -114,6 +116,7 @@ func (r *run) tableOptions(plans []*planner.Plan) csvrecords.Options {
 		for _, field := range p.Listed(i) {
 			name(field, csvrecords.Number)
 		}
+		inMissing = append(inMissing, planner.NamedInMissing(p, i)...)
 		arrays := planner.ListedArrays(p, i)
 		for _, f := range arrays { // Their cells are JSON arrays.
 			name(stream.ArrayOf(f), csvrecords.Number)
@@ -124,6 +127,13 @@ func (r *run) tableOptions(plans []*planner.Plan) csvrecords.Options {
 		if time := cmp.Or(r.Time, source.Time); time != nil && !slices.ContainsFunc(source.Derive, func(d spec.Named) bool { return d.Name == time.Field }) {
 			o.Time = time.Field
 			name(o.Time, csvrecords.Time)
+		}
+	}
+	// A key of missing names a column without needing it, so it yields to another spelling in the spec.
+	needed := slices.Collect(maps.Keys(o.Named))
+	for _, key := range inMissing {
+		if !slices.ContainsFunc(needed, func(field string) bool { return words.Essence(field) == words.Essence(key) }) {
+			name(key, csvrecords.Unnamed)
 		}
 	}
 	return o

@@ -22,21 +22,24 @@ type Absence struct {
 	// SimilarIfUnseen takes the place of Similar if no earlier record or schema is known to have had the field either.
 	SimilarIfUnseen string
 
-	Mistaken bool // the name is the event time, or it seems to be a string, a list, a glob, a column of a table, a derived field or in an array
+	// Mistaken says that the name is the event time or a key of missing, or that it seems to be a string, a list, a glob, a
+	// column of a table, a derived field or in an array.
+	Mistaken bool
 	IsKey    bool // it identifies groups, series, duplicates or the rows of a table
 	Optional bool // as in ReadField
 
-	source  *Source
-	use     fieldReference
-	at      spec.Error // has only the place
-	meansPi bool
+	source      *Source
+	use         fieldReference
+	at          spec.Error // has only the place
+	meansPi     bool
+	isInMissing bool
 }
 
 // Absences returns the places that CheckFields and CheckNames may report because no schema has their field.
 func (p Opened) Absences(schemas func(source int) []Schema) (all []Absence) {
 	for source, s := range p.Sources {
 		known := schemas(source)
-		for _, n := range slices.Concat(s.needs, s.listedFields(), s.settingNames()) {
+		for _, n := range slices.Concat(s.needs, s.listedFields(), s.settingNames(), s.unmatchedMissing(known)) {
 			if _, _, found := describe(known, n.path, n.form); found || n.path == "" || len(known) == 0 {
 				continue
 			}
@@ -45,12 +48,15 @@ func (p Opened) Absences(schemas func(source int) []Schema) (all []Absence) {
 			if inArray := throughArray(n, known); inArray != "" && !s.Mentions(inArray) {
 				hasHint = true
 			}
+			// Unlike other absent names, a wrong key of missing leaves a plausible but wrong number, so a note is too little.
+			isInMissing := strings.HasPrefix(n.at, s.Spec.Path+".missing.")
 			use := ReadField{Path: n.path, Form: n.form, Optional: p.isOptional(s, n), isConditional: s.isConditional(n)}
 			similar, similarIfUnseen := s.similarIn(known, use)
 			all = append(all, Absence{
-				Source: source, Path: n.path, Similar: similar, SimilarIfUnseen: similarIfUnseen, Mistaken: hasHint || n.form == stream.Time,
-				IsKey: s.isKeyPlace(n.at), Optional: use.Optional, source: s, use: n, at: p.Spec.ErrorAt(n.at, n.offset, ""),
-				meansPi: p.meansPi(s, n.name),
+				Source: source, Path: n.path, Similar: similar, SimilarIfUnseen: similarIfUnseen,
+				Mistaken: hasHint || n.form == stream.Time || isInMissing,
+				IsKey:    s.isKeyPlace(n.at), Optional: use.Optional, source: s, use: n, at: p.Spec.ErrorAt(n.at, n.offset, ""),
+				meansPi: p.meansPi(s, n.name), isInMissing: isInMissing,
 			})
 		}
 	}
@@ -64,7 +70,7 @@ func (a Absence) Explains(e spec.Error) bool {
 
 // Suggesting returns an error that the absence explains, with the similar name as its only suggestion.
 func (a Absence) Suggesting(e spec.Error) spec.Error {
-	if a.Mistaken || a.meansPi {
+	if a.Mistaken && !a.isInMissing || a.meansPi {
 		return e
 	}
 	e.Msg = noSuchField + a.use.name + a.source.hint(a.use, a.Similar)

@@ -1,11 +1,14 @@
 package planner
 
 import (
+	"fmt"
 	"math"
 	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 
+	"github.com/aggrun/aggrun/internal/report/advice"
 	"github.com/aggrun/aggrun/pipeline/expression"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
@@ -16,10 +19,11 @@ import (
 //	source: {missing: [-9999], expect: sensor > 0}, group_by: sensor, aggregates: {n: count(sensor)}
 //
 // the column of sensor is null where a record has -9999, so count passes over it. The group and expect read a copy of
-// the column, which has the number as it was sent.
+// the column, which has the number as it was sent. So would where and derive, because sensor is a group.
 
 // missingEntry is one field or glob of source.missing, with its numbers.
 type missingEntry struct {
+	at      string // its place in the spec
 	fields  selector
 	numbers []float64
 }
@@ -37,12 +41,33 @@ func (d *sourceCompiler) compileMissing() (errs spec.Errors) {
 			numbers = append(numbers, number)
 		}
 		name := wholeArray.ReplaceAllString(key, "")
-		if wrong := d.whyNeverMissing(name); wrong != "" {
+		if i := slices.IndexFunc(d.Spec.Derive, func(n spec.Named) bool { return n.Name == name }); i >= 0 {
+			errs = append(errs, d.refuseDerivedMissing(key, d.Spec.Derive[i], numbers))
+		} else if wrong := d.whyNeverMissing(name); wrong != "" {
 			errs = append(errs, d.plan.Spec.Errorf(at, "%s", wrong))
 		}
-		d.missing = append(d.missing, missingEntry{selector{text: name, glob: stream.IsGlob(name)}, numbers})
+		d.missing = append(d.missing, missingEntry{at, selector{text: name, glob: stream.IsGlob(name)}, numbers})
 	}
 	return errs
+}
+
+const onlyValue = ", but missing applies only to the fields in the value of a record"
+
+// refuseDerivedMissing returns the error for a key that names a derived field, with a formula that has the effect.
+func (d *sourceCompiler) refuseDerivedMissing(key string, field spec.Named, numbers []float64) spec.Error {
+	at := d.Spec.Path + ".missing." + key
+	var finite []string // The language has no literal for infinity.
+	for _, number := range numbers {
+		if !math.IsInf(number, 0) {
+			finite = append(finite, fmt.Sprint(number))
+		}
+	}
+	if finite == nil {
+		return d.plan.Spec.Errorf(at, "%s is a derived field"+onlyValue, key)
+	}
+	formula := fmt.Sprintf("(%s) in [%s] ? nil : %[1]s", field.Text, strings.Join(finite, ", "))
+	instead := d.plan.Spec.Advise(advice.Remove(at), advice.Set(d.Spec.Path+".derive."+field.Name, formula))
+	return d.plan.Spec.Errorf(at, "%s is a derived field"+onlyValue+". Remove this entry, and write %s", key, instead)
 }
 
 // someElements matches an index or a range.
@@ -50,7 +75,6 @@ var someElements = regexp.MustCompile(`\[[0-9:]+\]`)
 
 // whyNeverMissing returns why a key of source.missing names nothing that it could apply to, or "".
 func (s *Source) whyNeverMissing(key string) string {
-	const onlyValue = ", but missing applies only to the fields in the value of a record"
 	_, isOwnName := s.Spec.Map[key]
 	switch {
 	case key == "" || !validGlob(key):
@@ -59,8 +83,6 @@ func (s *Source) whyNeverMissing(key string) string {
 		return "missing applies to all elements of an array alike, so write `" + someElements.ReplaceAllString(key, "") + "`"
 	case s.isMetadata(key):
 		return key + " is metadata" + onlyValue
-	case derives(s.Spec, key):
-		return key + " is a derived field" + onlyValue + ". Name the fields that it reads"
 	case s.inTable(key):
 		return key + " is a column of a lookup table" + onlyValue
 	case s.outside[key] != "" && !isOwnName:
@@ -69,23 +91,61 @@ func (s *Source) whyNeverMissing(key string) string {
 	return ""
 }
 
-// isMetadata reports whether a path describes a record, as its key and headers do, and OTLP's start time.
+// isMetadata reports whether a path describes a record, as its key and headers do, and OTLP's start time. Unlike
+// isMeta, it is also asked about the fields that records have, whose names may begin with $ too.
 func (s *Source) isMetadata(path string) bool {
-	return isMeta(path) || stream.IsKeyField(path) || s.Spec.Format.HasExtra(path)
+	names := []string{metaTopic, metaPartition, spec.OwnTime, spec.Measurement, stream.FieldNames}
+	return slices.Contains(names, path) || !stream.InValue(path) || s.Spec.Format.HasExtra(path)
 }
 
-// missingNumbers returns the numbers that stand for no value in a field. As in exclude_fields, an entry for a record or an
-// array covers all that is in it.
+// missingNumbers returns the numbers that stand for no value in a field.
 func (s *Source) missingNumbers(path string) (numbers []float64) {
-	path = wholeArray.ReplaceAllString(path, "")
 	for _, e := range s.missing {
-		fromRecord := selector{text: s.inRecord(e.fields.text), glob: e.fields.glob}
-		if anyWithin(path, e.fields.takes) || anyWithin(s.inRecord(path), fromRecord.takes) {
+		if e.covers(s, path) {
 			numbers = append(numbers, e.numbers...)
 		}
 	}
 	slices.Sort(numbers)
 	return slices.Compact(numbers)
+}
+
+// covers reports whether an entry applies to a field. As in exclude_fields, one for a record or an array covers all that
+// is in it.
+func (e missingEntry) covers(s *Source, path string) bool {
+	path = wholeArray.ReplaceAllString(path, "")
+	fromRecord := selector{text: s.inRecord(e.fields.text), glob: e.fields.glob}
+	return anyWithin(path, e.fields.takes) || anyWithin(s.inRecord(path), fromRecord.takes)
+}
+
+// unmatchedMissing returns the keys of source.missing that match no field of some schemas, and none that the spec reads.
+func (s *Source) unmatchedMissing(known []Schema) (all []fieldReference) {
+	for _, e := range s.missing {
+		name := e.fields.text
+		covers := func(path string) bool { return e.covers(s, path) }
+		isRead := slices.ContainsFunc(s.columns, func(c stream.Column) bool { return covers(c.Path) })
+		if name == "*" || isRead || len(known) == 0 {
+			continue
+		}
+		path := name
+		if e.fields.glob { // A schema does not list the keys of a map, so m.t* may match whenever m is one.
+			path = name[:strings.LastIndexByte(name, '.')+1] + stream.AnyKey
+		}
+		_, _, isFound := describe(known, path, stream.Key)
+		if !isFound && !slices.ContainsFunc(known, func(schema Schema) bool { return slices.ContainsFunc(schema.Known(), covers) }) {
+			all = append(all, fieldReference{path: name, form: stream.Key, name: name, at: e.at})
+		}
+	}
+	return all
+}
+
+// NamedInMissing returns the keys of source.missing that are not globs.
+func NamedInMissing(p *Plan, source int) (paths []string) {
+	for _, e := range p.parts.Sources[source].missing {
+		if !e.fields.glob {
+			paths = append(paths, e.fields.text)
+		}
+	}
+	return paths
 }
 
 // addMissingRule gives columns[i] its rule, if it needs one, and returns the columns with any that the rule has added.
@@ -158,8 +218,24 @@ func (s *Source) asSent(slotOf func(expression.Read) int) func(expression.Read) 
 	}
 }
 
-// identifiesRows reports whether a field is named directly as a group, a series, an id or the key of a lookup.
+// identifiersAsSent is asSent for the fields that identify rows alone. where and derive read fields in this way, since
+// missing: [0] must not make `sensor < 100` drop the group of sensor 0.
+func (s *Source) identifiersAsSent(slotOf func(expression.Read) int) func(expression.Read) int {
+	return func(r expression.Read) int {
+		if s.identifiesRows(r.Name) {
+			return s.asSent(slotOf)(r)
+		}
+		return slotOf(r)
+	}
+}
+
+// identifiesRows reports whether a field is named directly as the time, a group, a series, an id or the key of a lookup.
+// A group such as tags.* names each of its entries.
 func (s *Source) identifiesRows(path string) bool {
 	all := slices.Concat(s.Groups, s.Matches, s.Unique.by, s.lookupKeys())
-	return slices.ContainsFunc(all, func(g GroupColumn) bool { return g.path == path })
+	isTime := s.Spec.Time != nil && s.Spec.Time.Field == path
+	return isTime || slices.ContainsFunc(all, func(g GroupColumn) bool {
+		entry, isInside := strings.CutPrefix(path, g.path+".")
+		return g.path == path || g.entries && isInside && !slices.Contains(g.Without, entry)
+	})
 }

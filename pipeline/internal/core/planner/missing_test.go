@@ -20,7 +20,9 @@ func TestMistakesInMissing(t *testing.T) {
 		{"*[0:4].x", "1", "so write `*.x`"},
 		{"$key.n", "1", "$key.n is metadata"},
 		{"$partition", "1", "$partition is metadata"},
-		{"twice", "1", "twice is a derived field"},
+		{"$header.n", "1", "$header.n is metadata"},
+		{"twice", "1", "(2 * v) in [1] ? nil : 2 * v"},
+		{"twice", "+Inf", "twice is a derived field"},
 		{"new", "1", "map renames old to new, but missing uses the names in the records. Write old"},
 	} {
 		_, err := planner.Compile(testkit.Sample(func(p *spec.Pipeline) {
@@ -54,5 +56,18 @@ func TestEditOfMissingIsLikeOneOfWhere(t *testing.T) {
 	}
 	if empty, unset := compile("missing: {v: []}"), compile(""); empty.Fingerprint != unset.Fingerprint || empty.Identity("t") != unset.Identity("t") {
 		t.Error("an empty missing changes a hash")
+	}
+}
+
+func TestKeysOfMissingThatMatchNoField(t *testing.T) {
+	schema := schemaOf(t, "temp:double", "wave:"+floats, `m:{"type":"map","values":"double"}`)
+	for key, isReported := range map[string]bool{
+		"tmep": true, "z*": true, "temp": false, "t*": false, "*": false, "wave[:]": false, "m": false, "m.a": false, "m.a*": false,
+	} {
+		p := testkit.Compiled(t, func(p *spec.Pipeline) { p.Sources[0].Missing = map[string][]string{key: {"1"}} })
+		err := p.CheckNames(func(int) []planner.Schema { return []planner.Schema{schema} })
+		if (err != nil) != isReported {
+			t.Errorf("%s: got %v", key, err)
+		}
 	}
 }

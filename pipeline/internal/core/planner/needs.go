@@ -77,7 +77,7 @@ func (p *Plan) CheckFields(schemas func(source int) []Schema) error {
 	return nil
 }
 
-// CheckNames finds names in map, without and exclude_fields that no known schema of their source has, and
+// CheckNames finds names in map, without, missing and exclude_fields that no known schema of their source has, and
 // globs in fields that take nothing beside others that do. A template may have them for other
 // topics, so they are no reason to stop. The error is spec.Errors.
 func (p *Plan) CheckNames(schemas func(source int) []Schema) error {
@@ -102,6 +102,9 @@ func (p *Plan) CheckNames(schemas func(source int) []Schema) error {
 			if _, _, found := describe(known, path, stream.Key); !found && len(known) > 0 {
 				absent("without", path)
 			}
+		}
+		for _, n := range s.unmatchedMissing(known) {
+			absent(n.at, n.name)
 		}
 		last := -1
 		for _, sel := range s.leave {

@@ -27,7 +27,7 @@ func (c *check) checkFields(ctx context.Context) error {
 		}
 	}
 	if err := c.plan.CheckNames(bySource(latest)); err != nil && c.Selects == nil { // Other topics may have these names.
-		f := finding.New(finding.NameUnused, "Some names in fields, map, without or exclude_fields have no effect")
+		f := finding.New(finding.NameUnused, "Some names in fields, map, without, missing or exclude_fields have no effect")
 		c.warnAtEach(f.With("missing", err), err, spelling(err))
 	}
 	if err := planner.Open(c.plan).CheckExpected(bySource(latest)); err != nil {
