@@ -2,8 +2,10 @@ package kafka
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -13,14 +15,19 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
 )
 
+// loadedHour is the hour at which virtual time begins, in ms.
+const loadedHour = 1_780_272_000_000
+
+// awaitLoaded lets virtual time pass until some ms after loadedHour. A topic that has been loaded up to there is live.
+func awaitLoaded(ms int) { time.Sleep(time.Until(time.UnixMilli(int64(loadedHour + ms)))) }
+
 // load writes JSON records at once, so that their Kafka timestamps say nothing about their rate. Record i has the event
-// time ms(i), counted from the start of an hour, and the further fields of rest.
+// time ms(i), counted from loadedHour, and the further fields of rest.
 func (w *world) load(topic string, from, to int, ms func(i int) int, rest string) {
 	w.t.Helper()
-	const hour = 1_699_999_200_000
 	var all []*kgo.Record
 	for i := from; i < to; i++ {
-		all = append(all, &kgo.Record{Topic: topic, Value: fmt.Appendf(nil, `{"at":%d,"device":"d%d",%s}`, hour+ms(i), i%300, rest)})
+		all = append(all, &kgo.Record{Topic: topic, Value: fmt.Appendf(nil, `{"at":%d,"device":"d%d",%s}`, loadedHour+ms(i), i%300, rest)})
 	}
 	if err := w.client.ProduceSync(w.t.Context(), all...).FirstErr(); err != nil {
 		w.t.Fatal(err)
@@ -55,6 +62,18 @@ func TestPlanForeseesMaxSamples(t *testing.T) {
 		}
 		return i * 20
 	}
+	afterAGap := func(i int) int {
+		if i < 200 {
+			return i*1000 - 2*86_400_000
+		}
+		return (i - 200) * 5
+	}
+	// Each of 200 devices has a clock that is up to 5 s wrong, which is more than the last records span.
+	skewed := func(seed uint64) func(int) int {
+		skews := rand.New(rand.NewPCG(seed, 1)).Perm(200)
+		return func(i int) int { return i*4 + skews[i%200]*50 - 5000 }
+	}
+	const forSkews = "window: {size: 1m, grace: 10s}, operations: median"
 	for name, c := range map[string]struct {
 		topics, records  int // The records of each topic end just before a window does.
 		early            int // If it is not 0, plan is also asked when each topic has only this many.
@@ -75,8 +94,12 @@ func TestPlanForeseesMaxSamples(t *testing.T) {
 		"overlapping": {1, 3000, 250, atHertz(50), plain, "", "window: {size: 1m, advance: 10s, grace: 0s}, operations: median", 6000},
 		"bursts":      {1, 6000, 0, inBursts, plain, "", "window: 5m, group_by: device, operations: median", 12_000},
 		"stray":       {1, 3000, 600, afterAStray, plain, "", "window: 1m, operations: median", 6000},
+		"gap":         {1, 12_200, 4200, afterAGap, plain, "", "window: 1m, operations: median", 24_000},
+		"skews 1":     {1, 18_000, 0, skewed(1), `"x":1`, "", forSkews, 17_000},
+		"skews 2":     {1, 18_000, 0, skewed(7), `"x":1`, "", forSkews, 17_000},
+		"skews 3":     {1, 18_000, 0, skewed(14), `"x":1`, "", forSkews, 17_000},
 	} {
-		t.Run(name, func(t *testing.T) {
+		t.Run(name, virtually(func(t *testing.T) {
 			w := newWorld(t, 1, nil)
 			limited := func(name string, limit int) string {
 				return ofLoaded(name, c.source, fmt.Sprint(c.settings, ", max_samples: ", limit))
@@ -87,7 +110,8 @@ func TestPlanForeseesMaxSamples(t *testing.T) {
 				for i := range c.topics {
 					w.load(fmt.Sprint("tel-", i), from, to, c.ms, c.rest)
 				}
-				if w.planned(limited("p", high*4/5), finding.TooManySamples) == "" {
+				awaitLoaded(c.ms(to - 1))
+				if !strings.HasPrefix(w.planned(limited("p", high*4/5), finding.TooManySamples), "warning: ") {
 					t.Errorf("after %d records, plan does not warn", to)
 				}
 				if got := w.planned(limited("p", 2*low), finding.TooManySamples); got != "" {
@@ -107,11 +131,104 @@ func TestPlanForeseesMaxSamples(t *testing.T) {
 			if _, err := w.runAll(limited("high", high), 1, false); err != nil {
 				t.Errorf("a worker with room for %d values: %v", high, err)
 			}
-		})
+		}))
 	}
 }
 
+// A short history that has ended fills no window, however dense it is.
+func TestMaxSamplesOfAShortHistory(t *testing.T) {
+	w := newWorld(t, 1, nil)
+	w.create("tel-0", nil)
+	w.load("tel-0", 0, 3000, atHertz(1000), `"x":1`)
+	for _, computes := range []string{"operations: median", "aggregates: {i: integral(x)}"} {
+		limited := func(limit int) string {
+			return ofLoaded("p", "", fmt.Sprintf("window: 1h, max_samples: %d, %s", limit, computes))
+		}
+		for limit, want := range map[int]string{2400: "warning: ", 12_000: "note: "} {
+			if got := w.planned(limited(limit), finding.TooManySamples); !strings.HasPrefix(got, want) {
+				t.Errorf("%s with room for %d values: got %q, want a %s", computes, limit, got, want)
+			}
+		}
+	}
+	log, err := w.runWithLog(ofLoaded("p", "", "window: 1h, max_samples: 12000, aggregates: {i: integral(x)}"))
+	if err != nil || strings.Contains(log, string(finding.TooManySamples)) {
+		t.Errorf("%v\n%s", err, log)
+	}
+}
+
+// A window that is shorter than the pauses holds one burst, and a rare record that passes where is not taken for the rule.
+func TestMaxSamplesOfUnevenRecords(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		w := newWorld(t, 1, nil)
+		w.create("tel-0", nil)
+		inBursts := func(i int) int { return i/2000*60_000 + i%2000 }
+		w.load("tel-0", 0, 6000, inBursts, `"x":1`)
+		awaitLoaded(inBursts(5999))
+		for _, quiet := range []string{
+			ofLoaded("p", "", "window: 30s, operations: median, max_samples: 4000"),
+			ofLoaded("p", "where: 'at % 1000 < 2'", "window: 2m, operations: median, max_samples: 100"),
+		} {
+			if got := w.planned(quiet, finding.TooManySamples); got != "" {
+				t.Errorf("%s: %s", quiet, got)
+			}
+		}
+	})
+}
+
+// Without a base, plan cannot tell whether the deployed version has these findings, but an edit is their likely cause.
+func TestLimitsAfterAnEdit(t *testing.T) {
+	w := newWorld(t, 1, nil)
+	w.create("tel-0", nil)
+	w.create("tel-wide", nil)
+	w.create("small", map[string]string{"max.message.bytes": "1000"})
+	w.load("tel-0", 0, 200, atHertz(1), `"x":1,"wave":[1,2,3,4,5,6,7,8,9,10]`)
+	w.load("tel-wide", 0, 2, atHertz(2), `"wave":[`+strings.Repeat("1.2345678901234567,", 14_000)+"1]")
+	for i, c := range []struct {
+		topic, fields, deployed, edited string
+		code                            finding.Code
+	}{
+		{"tel-0", "x", "window: 1s, operations: median", "window: 1s, operations: median, rollups: [1h]", finding.TooManySamples},
+		{"tel-0", "x", "window: 1h, operations: mean", "window: 1h, operations: [mean, p95]", finding.TooManySamples},
+		{"tel-0", "wave[0:10]", "window: 1h, operations: min", "window: 1h, operations: [min, max, mean, sum, first, last]", finding.SinkBlocked},
+		{"tel-wide", "wave[:]", "window: 1s, operations: min", "window: 1s, operations: [min, mean, max, first]", finding.ListTooLarge},
+	} {
+		sink := fmt.Sprintf("out-%d-{size}", i)
+		if c.code == finding.SinkBlocked {
+			sink = "small"
+		}
+		with := func(settings string) string {
+			return fmt.Sprintf(`pipelines: {p%d: {source: {topics: %s, format: json, time: {field: at, unit: ms}, fields: %q}, `+
+				`sink: %q, max_samples: 100, %s}}`, i, c.topic, c.fields, sink, settings)
+		}
+		if err := w.runSpec(with(c.deployed), 1); err != nil {
+			t.Fatal(err)
+		}
+		if got := w.planned(with(c.deployed), c.code); got != "" {
+			t.Errorf("%s: %s", c.deployed, got)
+		}
+		if got := w.planned(with(c.edited), c.code); !strings.HasPrefix(got, "warning: ") {
+			t.Errorf("%s: got %q, want a warning", c.edited, got)
+		}
+	}
+
+	// The estimate for this spec is too high, because a series with few samples does not count.
+	w.create("tel-fleet", nil)
+	w.load("tel-fleet", 0, 7000, atHertz(100), `"x":1`)
+	unchanged := `pipelines: {p: {source: {topics: tel-fleet, format: json, time: {field: at, unit: ms}}, sink: out, window: 1m, ` +
+		`series: device, aggregates: {i: integral(x)}, max_samples: 8000}}`
+	wantParts(t, w.planned(unchanged, finding.TooManySamples), "warning: ")
+	if err := w.runSpec(unchanged, 1); err != nil {
+		t.Fatal(err)
+	}
+	wantParts(t, w.planned(unchanged, finding.TooManySamples), "note: ")
+}
+
 func TestAdviceAboutMaxSamples(t *testing.T) {
+	inVirtualTime(t, testAdviceAboutMaxSamples)
+}
+
+func testAdviceAboutMaxSamples(t *testing.T) {
+	awaitLoaded(180_000)
 	w := newWorld(t, 1, nil)
 	for i, wave := range []string{"[1,2]", "[1,2,3,4]", "[1]", "[1,2,3]"} {
 		w.create(fmt.Sprint("tel-", i), nil)
@@ -147,7 +264,7 @@ func TestAdviceAboutMaxSamples(t *testing.T) {
 	wantParts(t, w.lines("long-1h-tel-0"), "mean_wave_each")
 
 	inAggregates := ofLoaded("p", "", "window: 1h, aggregates: {m: 'median(wave[*])'}"+limit)
-	wantParts(t, w.planned(inAggregates, finding.TooManySamples), "approx_quantile")
+	wantParts(t, w.planned(inAggregates, finding.TooManySamples), "approx_quantile", "or shorten the window")
 
 	// The longest possible session says nothing about the real ones.
 	sessions := `pipelines: {p: {source: {topics: tel-0, format: json, fields: "*[:]", time: {field: at, unit: ms}}, ` +
@@ -199,6 +316,23 @@ func TestPlanSeesResultsThatAreTooLarge(t *testing.T) {
 	}
 }
 
+func TestPlanIgnoresTheSizeOfResultsThatAreLeftOut(t *testing.T) {
+	w := newWorld(t, 1, nil)
+	w.create("tel-0", nil)
+	w.create("small", map[string]string{"max.message.bytes": "2000"})
+	w.load("tel-0", 0, 1, atHertz(10), `"x":1,"text":"short"`)
+	w.load("tel-0", 1, 2, atHertz(10), fmt.Sprintf(`"x":2,"text":%q`, strings.Repeat("z", 3000)))
+	for choice, isBlocked := range map[string]bool{
+		"having: s == 1": false, "having: s == 2": true, "top: {n: 1, by: -s}": false, "top: {n: 1, by: s}": true,
+	} {
+		text := `pipelines: {p: {source: {topics: tel-0, format: json, time: {field: at, unit: ms}}, window: 1s, group_by: device, ` +
+			`aggregates: {t: last(text), s: sum(x)}, sink: small, ` + choice + "}}"
+		if got := w.planned(text, finding.SinkBlocked); (got != "") != isBlocked {
+			t.Errorf("%s: %q", choice, got)
+		}
+	}
+}
+
 func TestAnAvroSinkWithTooLargeASchema(t *testing.T) {
 	w := newWorld(t, 1, nil)
 	w.create("tel-0", nil)
@@ -241,5 +375,19 @@ func TestPlanNotesTheStdevOfOneValue(t *testing.T) {
 		if got := w.planned(quiet, "small-samples"); got != "" {
 			t.Errorf("%s: %s", quiet, got)
 		}
+	}
+}
+
+// The last records of a slow topic reach further back than those of a fast one, so their windows only seem to be small.
+func TestSmallSamplesOfTailsThatDiffer(t *testing.T) {
+	w := newWorld(t, 1, nil)
+	w.create("tel-slow", nil)
+	w.create("tel-fast", nil)
+	w.load("tel-slow", 0, 60, atHertz(1), `"x":1`)
+	w.load("tel-fast", 0, 6000, atHertz(100), `"x":1`)
+	separate := ofLoaded("p", "", "window: 1s, operations: stdev")
+	wantParts(t, w.planned(separate, finding.SmallSamples), "tel-slow")
+	if got := w.planned(strings.Replace(separate, "-{topic}", "", 1), finding.SmallSamples); got != "" {
+		t.Error(got)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
@@ -30,7 +31,9 @@ func TestTooManyResetsAreLogged(t *testing.T) {
 }
 
 // The records come at 100 Hz, so a day has 17 million values.
-func TestSamplesThatWillNotFit(t *testing.T) {
+func TestSamplesThatWillNotFit(t *testing.T) { inVirtualTime(t, testSamplesThatWillNotFit) }
+
+func testSamplesThatWillNotFit(t *testing.T) {
 	const way = "add up those results with sum in a second pipeline"
 	for limit, c := range map[string]struct{ warning, stop string }{
 		"20000000": {},
@@ -38,7 +41,8 @@ func TestSamplesThatWillNotFit(t *testing.T) {
 		"400":      {warning: "rollup 1d needs about", stop: "rollup 1d: the samples of integral .*" + way},
 	} {
 		w := newWorld(t, 1, map[string]int32{"mount": 1})
-		w.putAs(record(`{"name":"watts","type":"double"}`), "mount", 0, "", epoch, slices.Repeat([]fields{{"watts": 1.0}}, 300)...)
+		w.putAs(record(`{"name":"watts","type":"double"}`), "mount", 0, "", time.Now(), slices.Repeat([]fields{{"watts": 1.0}}, 300)...)
+		time.Sleep(3 * time.Second)
 		var out bytes.Buffer
 		cfg := w.config("w")
 		cfg.UntilEnd, cfg.Log = true, slog.New(slog.NewTextHandler(&out, nil)) // the day stays open

@@ -44,6 +44,9 @@ var ofTopics = []finding.Code{
 // ofOpenWindows are the codes that only a takeover has.
 var ofOpenWindows = []finding.Code{finding.ValuesMissing, finding.WindowsMixed, finding.SeriesReset, finding.StateUnread}
 
+// ofLimits are the codes of limits that stop or block a worker. Any edit can be what exceeds them, even one more operation.
+var ofLimits = []finding.Code{finding.TooManySamples, finding.SinkBlocked, finding.ListTooLarge}
+
 // deployedHas guesses, without a base, whether the deployed version has a finding too.
 func (c *change) deployedHas(f finding.Finding) bool {
 	d := c.next.deployed
@@ -52,7 +55,7 @@ func (c *change) deployedHas(f finding.Finding) bool {
 		return d.namesSameTopics(c.next)
 	case c.entry.Action == planapi.Keep:
 		return true
-	case len(c.findings) > 0 || slices.Contains(ofOpenWindows, f.Code) || f.Code == finding.SchemaUnusable:
+	case len(c.findings) > 0 || slices.Contains(ofOpenWindows, f.Code) || slices.Contains(ofLimits, f.Code) || f.Code == finding.SchemaUnusable:
 		return false
 	}
 	harmless := []string{specfields.HashOperations, specfields.HashGrace, specfields.HashErrors, specfields.HashLimits, checkpoint.OrderOfSources}

@@ -42,9 +42,8 @@ func TestMaxSamples(t *testing.T) {
 		}
 	}
 	want := "computing median, q1, quantile requires keeping 20 values in 1 open window, " +
-		"which exceeds the memory limit max_samples (19 values of 8 bytes). Keep the quantiles for shorter windows, " +
-		"and compute the windows of 10s in a second pipeline that has its own sink and leaves out median, q1, quantile. " +
-		"Or raise max_samples if the worker has the memory"
+		"which exceeds the memory limit max_samples (19 values of 8 bytes). Raise max_samples if the worker has the memory, " +
+		"or shorten the window"
 	if stop, ok := err.(*stream.Stop); !ok || stop.Msg != want {
 		t.Errorf("got  %v\nwant %s", err, want)
 	}

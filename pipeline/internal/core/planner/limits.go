@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/aggrun/aggrun/functions"
-	"github.com/aggrun/aggrun/spec"
 )
 
 // alignCells is the default bound of group states (Options.Cells). Partitions are paused at
@@ -55,7 +54,7 @@ func (p Opened) ExactQuantiles() string {
 // a capital letter, and lacks the last full stop.
 func (p Opened) FewerExactQuantiles() string {
 	text := "Raise max_samples if the worker has the memory, or shorten the window"
-	if p.Spec.Window.Kind() == spec.KindClock {
+	if isRollup := p.Windows.Size != p.shortest.Size; isRollup {
 		text = fmt.Sprintf("Keep the quantiles for shorter windows, and compute the windows of %s in a second pipeline that has "+
 			"its own sink and leaves out %s. Or raise max_samples if the worker has the memory", p.Spec.Window.Length(), p.ExactQuantiles())
 	}

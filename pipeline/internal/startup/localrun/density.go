@@ -1,7 +1,6 @@
 package localrun
 
 import (
-	"cmp"
 	"context"
 	"slices"
 
@@ -13,14 +12,12 @@ import (
 
 // Density says how much some successive records of a partition add to open windows, and when they happened.
 type Density struct {
-	Values  int64 // as max_samples counts them
-	Offsets int64 // that the records span, including bad records and the markers of transactions
-	// Early and Late are the rows at the first and the third quartile of the event times. Unlike the extremes, these do not
-	// depend on a few wrong clocks.
+	Values int64 // as max_samples counts them
+	// Early and Late are the middles of the first and the second half of the rows.
 	Early, Late Point
 }
 
-// Point is a row's place in its partition and in event time.
+// Point is a place in a partition and in event time.
 type Point struct {
 	Offset int64
 	Time   int64 // ns
@@ -49,9 +46,17 @@ func Densities(ctx context.Context, plan *planner.Plan, in Input, kinds []functi
 	all := map[stream.Partition]Density{}
 	for id, rows := range points {
 		n := len(rows)
-		offsets := rows[n-1].Offset - rows[0].Offset + 1
-		slices.SortStableFunc(rows, func(a, b Point) int { return cmp.Compare(a.Time, b.Time) })
-		all[id] = Density{Values: values[id], Offsets: offsets, Early: rows[n/4], Late: rows[3*n/4]}
+		all[id] = Density{Values: values[id], Early: middle(rows[:(n+1)/2]), Late: middle(rows[n/2:])}
 	}
 	return all, err
+}
+
+// middle returns the median offset and the median time of successive rows, which hardly depend on devices' wrong clocks.
+func middle(rows []Point) Point {
+	var times []int64
+	for _, row := range rows {
+		times = append(times, row.Time)
+	}
+	slices.Sort(times)
+	return Point{rows[len(rows)/2].Offset, times[len(rows)/2]}
 }

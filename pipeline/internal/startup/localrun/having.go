@@ -21,7 +21,7 @@ func withAllResults(plan *planner.Plan) *planner.Plan {
 	})
 }
 
-// countLeftOut sets o.LeftOut, and adds the warnings about having and top.
+// countLeftOut sets o.LeftOut, adds the warnings about having and top, and shows the results that remain.
 func (o *Outcome) countLeftOut(ctx context.Context, plan *planner.Plan, in Input) error {
 	if !planner.Open(plan).LeavesOutResults() {
 		return nil
@@ -31,7 +31,10 @@ func (o *Outcome) countLeftOut(ctx context.Context, plan *planner.Plan, in Input
 		return err
 	}
 	var leftOut stream.LeftOut
-	_, err = drive(plan, in.Now.UnixNano(), batches, func(c *engine.Commit) { addLeftOut(&leftOut, c) })
+	_, err = drive(plan, in.Now.UnixNano(), batches, func(c *engine.Commit) {
+		addLeftOut(&leftOut, c)
+		in.show(ctx, c.Results)
+	})
 	o.LeftOut = leftOut.Results
 	o.Symptoms = append(o.Symptoms, engine.UnusableNameWarnings(plan, leftOut)...)
 	return err

@@ -31,8 +31,8 @@ func SmallSampleNotes(plan *planner.Plan, sink string, fields []stream.Field) []
 	return []finding.Finding{f.On(sink).Keyed().At(p, "operations")}
 }
 
-// smallSampleNotes judges the results of a trial. It ignores the first and the last windows, since the trial has only a
-// part of their records.
+// smallSampleNotes judges the results of a trial. It ignores the first and the last windows, and those before s.since,
+// because the trial has only a part of their records.
 func (s *Sink) smallSampleNotes(plan *planner.Plan, name string) []finding.Finding {
 	if len(s.Results) == 0 {
 		return nil
@@ -44,7 +44,7 @@ func (s *Sink) smallSampleNotes(plan *planner.Plan, name string) []finding.Findi
 		lastEnd = max(lastEnd, r.End)
 	}
 	isSmall := func(r Result) bool {
-		return firstStart < r.Start && r.End < lastEnd && IsSmallSample(plan, int64(r.Values[0]))
+		return max(firstStart, s.since) < r.Start && r.End < lastEnd && IsSmallSample(plan, int64(r.Values[0]))
 	}
 	if !slices.ContainsFunc(s.Results, isSmall) {
 		return nil

@@ -35,8 +35,8 @@ type Input struct {
 	Serde  *records.Serde // a new one of the plan, for this trial alone; it needs no registry for sinks
 	Now    time.Time      // the clock, for max_future
 
-	// OnResult, if it is not nil, gets each result with its record, which are valid during the call. Serde then needs a
-	// registry for sinks.
+	// OnResult, if it is not nil, gets each result that would be written, with its record. Both are valid during the call.
+	// Serde then needs a registry for sinks.
 	OnResult func(*stream.Result, *kgo.Record)
 }
 
@@ -97,7 +97,9 @@ func Run(ctx context.Context, plan *planner.Plan, in Input) (*Outcome, error) {
 	}
 	w, err := drive(withAllResults(lenient), in.Now.UnixNano(), batches, func(c *engine.Commit) {
 		o.take(c)
-		in.show(ctx, c.Results)
+		if !planner.Open(plan).LeavesOutResults() { // Otherwise, countLeftOut shows those that remain.
+			in.show(ctx, c.Results)
+		}
 	})
 	if err != nil {
 		return nil, err

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"math"
 	"strings"
 	"time"
 
@@ -14,7 +13,6 @@ import (
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
-	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/startup/localrun"
@@ -26,9 +24,7 @@ import (
 // If they do not, the pipeline stops late in a long window, with all its sizes.
 //
 // Only event times count, because Kafka's timestamps make a history that was loaded at once look like a flood. The last
-// records of a partition show how many values an offset adds. They can overstate the rate, though: if 6,000 devices report
-// in the first second of each minute, they suggest 6,000 records a second. So the rate is measured from earlier records,
-// which at that rate would be one window before them. Those turn out to be 60 windows old, which gives 100 a second.
+// records of a partition show how many values an offset adds, and history.go finds how many offsets a window spans.
 //
 // Like all estimates, this one ignores errors, since a start does not depend on it.
 
@@ -50,11 +46,16 @@ func (c *check) warnOfHeldSamples(ctx context.Context, usable Topics) {
 	if len(kinds) == 0 || most == 0 {
 		return
 	}
-	tails := c.cluster.Tails(ctx, usable.Names(), int64(recentRecords/len(usable)))
-	recent := c.densities(ctx, usable, tails, kinds)
+	histories := c.histories(ctx, usable, kinds)
 	for i, size := range c.plan.Sizes() {
 		w := size.Spec.Window
-		byTopic, values := c.valuesIn(ctx, usable, tails, recent, sum(w.Longest(), w.Grace))
+		length := sum(w.Longest(), w.Grace)
+		c.probe(ctx, usable, histories, length)
+		byTopic, values := valuesIn(histories, length, true)
+		isLikely := values > most
+		if !isLikely {
+			byTopic, values = valuesIn(histories, length, false)
+		}
 		if values <= most {
 			continue
 		}
@@ -73,10 +74,17 @@ func (c *check) warnOfHeldSamples(ctx context.Context, usable Topics) {
 		}
 		f := finding.New(finding.TooManySamples, "At the rate of recent records, %s needs about %s for %s, but max_samples is "+
 			"%s. They would take at least %s MB, and a single worker would stop before the window ends.%s%s If several workers "+
-			"share the shards, and each stays within the limit, accept this warning with `--allow %s`.",
+			"share the shards, and each stays within the limit, accept this finding with `--allow %s`.",
 			name, words.Plural(values, "sample"), strings.Join(names, " and "), words.Number(most), words.Number(megabytesOf(8*values)),
 			planner.LargestTopics(byTopic), remedies, finding.TooManySamples)
-		c.warn(path, f.Keyed(name, names, most).With("values", fmt.Sprint(values), "max_samples", most))
+		f = f.Keyed(name, names, most).With("values", fmt.Sprint(values), "max_samples", most)
+		if isLikely {
+			c.warn(path, f)
+			continue
+		}
+		f.Severity = finding.Note
+		f.Message = "The records so far fit, and no more seem to be arriving. " + f.Message
+		c.find(path, f)
 	}
 }
 
@@ -92,51 +100,42 @@ func (c *check) densities(ctx context.Context, usable Topics, of map[string]*clu
 	return all
 }
 
-// valuesIn estimates how many values the topics add in some event time. recent has the densities of the tails. It reads no
-// further records, and returns 0, if these show that the values are far from max_samples.
-func (c *check) valuesIn(
-	ctx context.Context, usable Topics, tails map[string]*cluster.Tail, recent map[stream.Partition]localrun.Density, length time.Duration,
-) (byTopic map[string]int64, total int64) {
-	// A few records can understate the rate by chance, but hardly by more than this factor.
-	const margin = 2
-	valuesAt := func(d localrun.Density, rate float64) float64 {
-		return rate * length.Seconds() * float64(d.Values) / float64(d.Offsets)
-	}
-	var atMost float64
-	earlier := cluster.Ranges{}
-	for id, d := range recent {
-		if d.Values == 0 {
-			continue
+// histories returns what the last records show of each partition that adds values.
+func (c *check) histories(ctx context.Context, usable Topics, kinds []functions.Kind) map[stream.Partition]*history {
+	now := time.Now().UnixNano()
+	tails := c.cluster.Tails(ctx, usable.Names(), int64(recentRecords/len(usable)))
+	all := map[stream.Partition]*history{}
+	for id, d := range c.densities(ctx, usable, tails, kinds) {
+		if d.Values > 0 {
+			all[id] = newHistory(id, tails[id.Topic], d, now)
 		}
-		rate := offsetsPerSecond(d.Early, d.Late)
-		atMost += valuesAt(d, margin*rate)
-		back := max(rate*length.Seconds(), float64(d.Offsets))
-		from := int64(max(float64(d.Late.Offset)-back, float64(tails[id.Topic].Bounds[id].Start)))
-		earlier[id] = checkpoint.Range{From: from, To: min(from+cluster.TailLeast, d.Late.Offset+1)}
 	}
-	if atMost <= float64(c.plan.Spec.MaxSamples) {
-		return nil, 0
-	}
-	byTopic = map[string]int64{}
-	for id, before := range c.densities(ctx, usable, c.readRanges(ctx, usable, earlier), nil) {
-		d := recent[id]
-		rate := offsetsPerSecond(before.Early, d.Late)
-		if d.Late.Time-before.Early.Time < int64(min(time.Second, length/2)) || math.IsInf(rate, 1) {
-			continue // The partition is too young to have a rate.
-		}
-		values := int64(valuesAt(d, min(rate, margin*offsetsPerSecond(d.Early, d.Late))))
-		byTopic[id.Topic] += values
-		total += values
-	}
-	return byTopic, total
+	return all
 }
 
-// offsetsPerSecond returns the rate between two points. It is infinite unless the second is later in both respects.
-func offsetsPerSecond(from, to localrun.Point) float64 {
-	if to.Offset <= from.Offset || to.Time <= from.Time {
-		return math.Inf(1)
+// probe reads earlier records, until the histories show where a window begins, or that it fits in max_samples.
+func (c *check) probe(ctx context.Context, usable Topics, histories map[stream.Partition]*history, length time.Duration) {
+	const rounds = 8 // These narrow a billion offsets down to within a tenth.
+	for range rounds {
+		var atMost float64
+		ranges := cluster.Ranges{}
+		for id, h := range histories {
+			atMost += h.valuesAtMost(length)
+			if next, ok := h.nextProbe(length); ok {
+				ranges[id] = next
+			}
+		}
+		if atMost <= float64(c.plan.Spec.MaxSamples) {
+			return
+		}
+		found := c.densities(ctx, usable, c.readRanges(ctx, usable, ranges), nil)
+		if len(found) == 0 {
+			return
+		}
+		for id, d := range found {
+			histories[id].add(d.Early)
+		}
 	}
-	return float64(to.Offset-from.Offset) / time.Duration(to.Time-from.Time).Seconds()
 }
 
 // readRanges returns as many of the records in some ranges as it can read, for each topic.
