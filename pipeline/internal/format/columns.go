@@ -59,7 +59,7 @@ func (s *Schema) Want(want []stream.Column) (root *Wanted, zeros []int, err erro
 			continue
 		}
 		end.Path = w.Path
-		end.Columns = append(end.Columns, Dest{Path: w.Path, Form: w.Form, Slot: w.Slot, Tick: s.tick(w, steps), Zone: w.Zone, Missing: w.Missing})
+		end.Columns = append(end.Columns, Dest{Path: w.Path, Form: w.Form, Slot: w.Slot, Tick: s.tick(w, steps), Zone: w.Zone, missing: w.Missing})
 	}
 	if wrong != nil {
 		return nil, nil, errors.New(strings.Join(wrong, "; "))

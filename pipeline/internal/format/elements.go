@@ -27,7 +27,7 @@ func RulesOf(e *Elements) *stream.ArrayRules { return e.rules }
 
 // ElementsOf returns the destination of a column whose path has [*].
 func ElementsOf(c stream.Column) Elements {
-	e := Elements{Dest: Dest{Path: c.Path, Form: c.Form, Slot: c.Slot, Missing: c.Missing}, rules: cmp.Or(c.Array, &stream.ArrayRules{})}
+	e := Elements{Dest: Dest{Path: c.Path, Form: c.Form, Slot: c.Slot, missing: c.Missing}, rules: cmp.Or(c.Array, &stream.ArrayRules{})}
 	if e.rules.Elements == stream.EachElement { // Errors name the field as the spec does.
 		e.Path = strings.TrimSuffix(c.Path, stream.Every) + stream.Each
 	}
@@ -35,7 +35,7 @@ func ElementsOf(c stream.Column) Elements {
 }
 
 // OfOne is the column in which one element is read.
-func (e *Elements) OfOne() []Dest { return []Dest{{Path: e.Path, Form: e.Form, Missing: e.Missing}} }
+func (e *Elements) OfOne() []Dest { return []Dest{{Path: e.Path, Form: e.Form, missing: e.missing}} }
 
 // ofNone is the column as it is stored if there is no array.
 func (e *Elements) ofNone() Dest { return Dest{Path: e.Path, Form: stream.Text, Slot: e.Slot} }

@@ -1,6 +1,7 @@
 package format
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -15,13 +16,18 @@ type Dest struct {
 	Slot int
 	Tick int64            // of Time: the unit of a number, ns
 	Zone *timestring.Zone // of Time: as in stream.Column
-	// Missing is as in stream.Column. Decoders do not apply it, but it can excuse a value that they would refuse.
-	Missing *stream.MissingRule
+	// missing is stream.Column.Missing. Decoders do not apply it, but it can excuse a value that they would refuse.
+	missing *stream.MissingRule
 }
 
 // DestOf returns the destination of a column.
 func DestOf(c stream.Column) Dest {
-	return Dest{Path: c.Path, Form: c.Form, Slot: c.Slot, Tick: Ticks[c.Unit], Zone: c.Zone, Missing: c.Missing}
+	return Dest{Path: c.Path, Form: c.Form, Slot: c.Slot, Tick: Ticks[c.Unit], Zone: c.Zone, missing: c.Missing}
+}
+
+// IsDeclaredMissing reports whether source.missing has a number for one of the columns.
+func IsDeclaredMissing(columns []Dest, number float64) bool {
+	return slices.ContainsFunc(columns, func(c Dest) bool { return c.missing != nil && slices.Contains(c.missing.Numbers, number) })
 }
 
 // Scalar says how a value of one type is read.

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"slices"
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 
@@ -79,9 +78,7 @@ func isHuge(v *format.Value) bool { return v.Class == format.ClassNumber && v.Te
 // isDeclaredMissing reports whether a value is the largest uint64, and source.missing has it. No other huge integer is
 // excused, because its neighbours round to the same double, and would all fall into one group.
 func (r *reader) isDeclaredMissing(v *format.Value) bool {
-	return string(v.Text) == "18446744073709551615" && slices.ContainsFunc(r.columns, func(c format.Dest) bool {
-		return c.Missing != nil && slices.Contains(c.Missing.Numbers, v.Number)
-	})
+	return string(v.Text) == "18446744073709551615" && format.IsDeclaredMissing(r.columns, v.Number)
 }
 
 func (m *message) read(at *format.Cursor, b []byte) error {
