@@ -67,7 +67,7 @@ func (c *check) warnOfHeldSamples(ctx context.Context, usable Topics) {
 		}
 		var remedies string
 		if hasQuantiles {
-			remedies += " " + planner.Open(size).FewerExactQuantiles() + "."
+			remedies += " " + planner.FewerExactQuantiles(planner.Open(size)) + "."
 		}
 		if kinds[0] == functions.Held {
 			remedies += " " + sentence(planner.Open(size).FewerHeldSamples())
