@@ -175,6 +175,38 @@ func TestMaxSamplesOfUnevenRecords(t *testing.T) {
 	})
 }
 
+// A series with at most 64 samples in a window does not count, so these bursts fit, and 0.8.0 has not warned of them.
+func TestMaxSamplesOfIntegralsInBursts(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		w := newWorld(t, 1, nil)
+		w.create("tel-0", nil)
+		hourly := func(i int) int { return i/3000*3_600_000 + i%3000*10 }
+		w.load("tel-0", 0, 9000, hourly, `"x":1`)
+		awaitLoaded(hourly(8999))
+		text := ofLoaded("p", "", "window: 5m, series: device, aggregates: {i: integral(x)}, max_samples: 4000")
+		if got := w.planned(text, finding.TooManySamples); got != "" {
+			t.Error(got)
+		}
+		if log, err := w.runWithLog(text); err != nil || strings.Contains(log, string(finding.TooManySamples)) {
+			t.Errorf("%v\n%s", err, log)
+		}
+	})
+}
+
+// The last records all pass where, but only a quarter of those in a window do.
+func TestMaxSamplesOfBatchesThatWhereSelects(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		w := newWorld(t, 1, nil)
+		w.create("tel-0", nil)
+		w.load("tel-0", 0, 40_000, atHertz(500), `"x":1`)
+		awaitLoaded(80_000)
+		text := ofLoaded("p", "where: 'at % 8000 >= 6000'", "window: {size: 1m, grace: 0s}, operations: median, max_samples: 16000")
+		if got := w.planned(text, finding.TooManySamples); got != "" {
+			t.Error(got)
+		}
+	})
+}
+
 // Without a base, plan cannot tell whether the deployed version has these findings, but an edit is their likely cause.
 func TestLimitsAfterAnEdit(t *testing.T) {
 	w := newWorld(t, 1, nil)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"maps"
 	"strings"
 	"time"
 
@@ -50,13 +51,13 @@ func (c *check) warnOfHeldSamples(ctx context.Context, usable Topics) {
 	for i, size := range c.plan.Sizes() {
 		w := size.Spec.Window
 		length := sum(w.Longest(), w.Grace)
-		c.probe(ctx, usable, histories, length)
+		c.probe(ctx, usable, kinds, histories, length)
 		byTopic, values := valuesIn(histories, length, true)
 		isLikely := values > most
 		if !isLikely {
 			byTopic, values = valuesIn(histories, length, false)
 		}
-		if values <= most {
+		if values <= most || !hasQuantiles && c.fitsOnAverage(ctx, usable, kinds, histories, length) {
 			continue
 		}
 		name := "a window of " + w.Length()
@@ -88,6 +89,20 @@ func (c *check) warnOfHeldSamples(ctx context.Context, usable Topics) {
 	}
 }
 
+// fitsOnAverage reports whether a window shorter than a day fits in max_samples at the rate of a whole day. That excuses
+// integrals, since a burst usually comes from many series with a few samples each, which do not count towards the limit.
+func (c *check) fitsOnAverage(
+	ctx context.Context, usable Topics, kinds []functions.Kind, histories map[stream.Partition]*history, length time.Duration,
+) bool {
+	const day = 24 * time.Hour
+	if length >= day {
+		return false
+	}
+	c.probe(ctx, usable, kinds, histories, day)
+	_, daily := valuesIn(histories, day, false)
+	return float64(daily)*float64(length)/float64(day) <= float64(c.plan.Spec.MaxSamples)
+}
+
 func megabytesOf(bytes int64) int64 { return (bytes + 1<<20 - 1) >> 20 }
 
 // densities decodes some records of each topic.
@@ -114,7 +129,7 @@ func (c *check) histories(ctx context.Context, usable Topics, kinds []functions.
 }
 
 // probe reads earlier records, until the histories show where a window begins, or that it fits in max_samples.
-func (c *check) probe(ctx context.Context, usable Topics, histories map[stream.Partition]*history, length time.Duration) {
+func (c *check) probe(ctx context.Context, usable Topics, kinds []functions.Kind, histories map[stream.Partition]*history, length time.Duration) {
 	const rounds = 8 // These narrow a billion offsets down to within a tenth.
 	for range rounds {
 		var atMost float64
@@ -128,12 +143,12 @@ func (c *check) probe(ctx context.Context, usable Topics, histories map[stream.P
 		if atMost <= float64(c.plan.Spec.MaxSamples) {
 			return
 		}
-		found := c.densities(ctx, usable, c.readRanges(ctx, usable, ranges), nil)
+		found := c.densities(ctx, usable, c.readRanges(ctx, usable, ranges), kinds)
 		if len(found) == 0 {
 			return
 		}
 		for id, d := range found {
-			histories[id].add(d.Early)
+			histories[id].add(d, ranges[id], length)
 		}
 	}
 }
@@ -144,7 +159,7 @@ func (c *check) readRanges(ctx context.Context, usable Topics, ranges cluster.Ra
 	for _, a := range usable {
 		read[a.Name] = &cluster.Tail{}
 	}
-	_, _ = c.cluster.Read(ctx, 10*time.Second, ranges, func(r *kgo.Record) {
+	_, _ = c.cluster.Read(ctx, 10*time.Second, maps.Clone(ranges), func(r *kgo.Record) {
 		read[r.Topic].Records = append(read[r.Topic].Records, records.Clone(r))
 	})
 	return read

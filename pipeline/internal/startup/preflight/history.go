@@ -26,7 +26,7 @@ type history struct {
 	start     int64            // the oldest offset
 	end       localrun.Point   // the next offset, and the clock
 	points    []localrun.Point // by falling offset; windows are measured back from the first
-	perOffset float64          // the values that an offset adds
+	densities []float64        // the values per offset of the last records, and of each probe in the last window
 	width     int64            // the offsets that a probe reads; its point lies a quarter into them
 }
 
@@ -37,12 +37,24 @@ func newHistory(id stream.Partition, tail *cluster.Tail, d localrun.Density, now
 	offsets := bounds.End.Stable - tail.Records[first].Offset
 	return &history{
 		start: bounds.Start, end: localrun.Point{Offset: bounds.End.Stable, Time: now}, points: []localrun.Point{d.Late, d.Early},
-		perOffset: float64(d.Values) / float64(offsets), width: min(offsets, widest),
+		densities: []float64{float64(d.Values) / float64(offsets)}, width: min(offsets, widest),
 	}
 }
 
-func (h *history) add(p localrun.Point) {
-	h.points = append(h.points, p)
+// perOffset returns how many values an offset adds.
+func (h *history) perOffset() (mean float64) {
+	for _, density := range h.densities {
+		mean += density / float64(len(h.densities))
+	}
+	return mean
+}
+
+// add notes what a probe has found in a range. The last records alone may all be from one device, which where selects.
+func (h *history) add(d localrun.Density, read checkpoint.Range, length time.Duration) {
+	if h.points[0].Time-d.Early.Time <= int64(length) {
+		h.densities = append(h.densities, float64(d.Values)/float64(read.To-read.From))
+	}
+	h.points = append(h.points, d.Early)
 	slices.SortStableFunc(h.points[1:], func(a, b localrun.Point) int { return cmp.Compare(b.Offset, a.Offset) })
 }
 
@@ -72,7 +84,7 @@ func (h *history) nextProbe(length time.Duration) (checkpoint.Range, bool) {
 // valuesAtMost returns a bound on the values in a window, which is infinite unless the partition is known to hold one.
 func (h *history) valuesAtMost(length time.Duration) float64 {
 	if _, outside, isFull := h.around(length); isFull {
-		return h.perOffset * float64(h.end.Offset-outside.Offset)
+		return h.perOffset() * float64(h.end.Offset-outside.Offset)
 	}
 	return math.Inf(1)
 }
@@ -101,7 +113,7 @@ func (h *history) offsetsIn(length time.Duration, countsSilence bool) float64 {
 func valuesIn(histories map[stream.Partition]*history, length time.Duration, countsSilence bool) (byTopic map[string]int64, total int64) {
 	byTopic = map[string]int64{}
 	for id, h := range histories {
-		values := int64(h.perOffset * h.offsetsIn(length, countsSilence))
+		values := int64(h.perOffset() * h.offsetsIn(length, countsSilence))
 		byTopic[id.Topic] += values
 		total += values
 	}
