@@ -116,7 +116,9 @@ func (r *run) tableOptions(plans []*planner.Plan) csvrecords.Options {
 		for _, field := range p.Listed(i) {
 			name(field, csvrecords.Number)
 		}
-		inMissing = append(inMissing, planner.NamedInMissing(p, i)...)
+		if len(source.Fields)+len(source.ExcludeFields) == 0 { // A column under another spelling could escape these.
+			inMissing = append(inMissing, planner.NamedInMissing(p, i)...)
+		}
 		arrays := planner.ListedArrays(p, i)
 		for _, f := range arrays { // Their cells are JSON arrays.
 			name(stream.ArrayOf(f), csvrecords.Number)

@@ -42,6 +42,7 @@ type step struct {
 	checked  *expression.Checked // the condition, or nil if there is none
 	when     *expression.Expression
 	outside  bool // the condition has the names that are used outside the source
+	ofWhere  bool // the condition is a part of where
 }
 
 // reliance has the steps of one Risk. All steps to an instance come before those from it.
@@ -168,7 +169,7 @@ func (b *relianceBuilder) addFilter(risk Risk, rules expression.Reliance) {
 		// A list of allowed keys that matches nothing lets no record pass.
 		rules.DespiteTests = risk == NoMatch && filter.Requires(r.Name)
 		if when, ever := filter.Relies(read, rules); ever {
-			b.add(step{from: fromResult, checked: when}, r)
+			b.add(step{from: fromResult, checked: when, ofWhere: true}, r)
 		}
 	}
 }
@@ -220,6 +221,8 @@ func (d *sourceCompiler) compileReliance(inside, outside func(expression.Read) i
 			case s.checked == nil:
 			case s.outside:
 				r.steps[i].when = s.checked.Compile(outside, o)
+			case s.ofWhere:
+				r.steps[i].when = s.checked.Compile(d.identifiersAsSent(inside), o)
 			default:
 				r.steps[i].when = s.checked.Compile(inside, o)
 			}

@@ -19,7 +19,7 @@ import (
 //	source: {missing: [-9999], expect: sensor > 0}, group_by: sensor, aggregates: {n: count(sensor)}
 //
 // the column of sensor is null where a record has -9999, so count passes over it. The group and expect read a copy of
-// the column, which has the number as it was sent. So would where and derive, because sensor is a group.
+// the column, which has the number as it was sent. So would where, because sensor is a group.
 
 // missingEntry is one field or glob of source.missing, with its numbers.
 type missingEntry struct {
@@ -218,8 +218,8 @@ func (s *Source) asSent(slotOf func(expression.Read) int) func(expression.Read) 
 	}
 }
 
-// identifiersAsSent is asSent for the fields that identify rows alone. where and derive read fields in this way, since
-// missing: [0] must not make `sensor < 100` drop the group of sensor 0.
+// identifiersAsSent is asSent for the fields that identify rows alone. where reads fields in this way, since missing: [0]
+// must not make `sensor < 100` drop the group of sensor 0. derive does not, because its results go into statistics.
 func (s *Source) identifiersAsSent(slotOf func(expression.Read) int) func(expression.Read) int {
 	return func(r expression.Read) int {
 		if s.identifiesRows(r.Name) {
@@ -233,9 +233,10 @@ func (s *Source) identifiersAsSent(slotOf func(expression.Read) int) func(expres
 // A group such as tags.* names each of its entries.
 func (s *Source) identifiesRows(path string) bool {
 	all := slices.Concat(s.Groups, s.Matches, s.Unique.by, s.lookupKeys())
-	isTime := s.Spec.Time != nil && s.Spec.Time.Field == path
+	path = s.inRecord(path)
+	isTime := s.Spec.Time != nil && s.inRecord(s.Spec.Time.Field) == path
 	return isTime || slices.ContainsFunc(all, func(g GroupColumn) bool {
-		entry, isInside := strings.CutPrefix(path, g.path+".")
-		return g.path == path || g.entries && isInside && !slices.Contains(g.Without, entry)
+		entry, isInside := strings.CutPrefix(path, s.inRecord(g.path)+".")
+		return s.inRecord(g.path) == path || g.entries && isInside && !slices.Contains(g.Without, entry)
 	})
 }

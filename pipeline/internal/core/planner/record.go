@@ -134,11 +134,10 @@ func (d *sourceCompiler) finish(o expression.Options) {
 		}
 		return d.columnIf(r.Name, formOf(r.Type))
 	}
-	inside := d.identifiersAsSent(slot)
 	for i, in := range d.instances {
 		if in.lookup == nil {
-			d.instances[i].expr = in.checked.Compile(inside, o)
-			d.instances[i].operands = operandsOf(Derivation(d.Source, in.name), in.checked, inside)
+			d.instances[i].expr = in.checked.Compile(slot, o)
+			d.instances[i].operands = operandsOf(Derivation(d.Source, in.name), in.checked, slot)
 		}
 	}
 	if i := d.TimeIndex(); i >= 0 {
@@ -146,7 +145,7 @@ func (d *sourceCompiler) finish(o expression.Options) {
 		d.timeSteps = d.stepsOf(use{d.Derived[i].name, d.Derived[i].Kind})
 	}
 	if d.where != nil {
-		d.Source.Where = d.where.checked.Compile(inside, o)
+		d.Source.Where = d.where.checked.Compile(d.identifiersAsSent(slot), o)
 		d.Tests, _ = stream.SplitChecked(d.columnsOf(d.where.checked))
 		d.TestsTime = d.readsTime(d.where.checked)
 		d.eachRead(d.where.checked, func(r expression.Read) { d.tested = append(d.tested, r.Name) })
@@ -175,7 +174,7 @@ func (d *sourceCompiler) finish(o expression.Options) {
 			in.Slot = d.slotOf(in.derived)
 		}
 	}
-	d.compileReliance(inside, outside, o)
+	d.compileReliance(slot, outside, o)
 	d.placeGroups(d.Groups)
 	d.placeGroups(d.Matches)
 	d.placeGroups(d.Unique.by)

@@ -189,7 +189,7 @@ const (
 )
 
 // use is a pipeline. The spec without missing has g_copy and id_copy in place of GROUP and ID, which stand wherever a
-// field that identifies rows keeps its value: in the setting that names it, and in where and derive.
+// field that identifies rows keeps its value: in the setting that names it, and in where.
 type use struct{ source, rest string }
 
 var (
@@ -201,8 +201,8 @@ var (
 		{`expect: "a > -9999"`, `aggregates: {m: "mean(w[*])", c: "count(w[*])", d: "count_distinct(fs[*])", p: "count_if(w[*] != nil)",
 			s: "sum(flags[*])", o: sum(on), outer: sum($record.b), by: "max_by(a, b)", has: count_if(f != nil), all: "collect_list(a, 100)"}`},
 		{`fields: [n]`, `series: GROUP, operations: [increase, delta], aggregates: {r: rate(n), i: integral(a)}`},
-		{`where: "GROUP < 5 && ID != nil", derive: {next: GROUP + 1}, unique: ID`, `group_by: GROUP, aggregates: {s: sum(next), c: count(g), ids: count(id)}`},
-		{`where: "GROUP != nil", derive: {key: GROUP}`, `series: GROUP, aggregates: {i: increase(n), k: min(key), l: last(g)}`},
+		{`where: "GROUP < 5 && ID != nil", derive: {next: g + 1}, unique: ID`, `group_by: GROUP, aggregates: {s: sum(next), c: count(g), ids: count(id)}`},
+		{`where: "GROUP != nil", derive: {key: g}`, `series: GROUP, aggregates: {i: increase(n), k: min(key), l: last(g)}`},
 		{`derive: {key: g}`, `group_by: key, aggregates: {s: sum(a)}`},
 	}
 	usesOfValue = []use{
