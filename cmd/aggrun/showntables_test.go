@@ -25,7 +25,7 @@ var pastedAs = map[string]string{
 	"§[*]":        "mean(x[*])",
 	"[§]":         "operations: [mean, max]",
 
-	"quantile(value0, §)": "quantile(value0, 0.95)",
+	`quantile(x, §, "r7")`: `quantile(x, 0.975, "r7")`,
 }
 
 // namedFiles are the files that settings refer to.
