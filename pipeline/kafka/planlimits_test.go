@@ -193,6 +193,31 @@ func TestMaxSamplesOfIntegralsInBursts(t *testing.T) {
 	})
 }
 
+// The rate of a day is measured from its first record, and older records say nothing about the values that one adds.
+func TestMaxSamplesOfIntegralsAfterAChange(t *testing.T) {
+	for name, before := range map[string]struct {
+		ms   func(int) int
+		rest string
+	}{
+		"a weekend":   {func(i int) int { return i*1000 - 3*86_400_000 }, `"x":1`},
+		"a new field": {func(i int) int { return (i - 20_000) * 5000 }, `"y":1`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inVirtualTime(t, func(t *testing.T) {
+				w := newWorld(t, 1, nil)
+				w.create("tel-0", nil)
+				w.load("tel-0", 0, 20_000, before.ms, before.rest)
+				w.load("tel-0", 0, 1440, func(i int) int { return i * 5000 }, `"x":1`)
+				awaitLoaded(7_200_000)
+				text := ofLoaded("p", "", "window: 1h, aggregates: {i: integral(x)}, max_samples: 1000")
+				if got := w.planned(text, finding.TooManySamples); !strings.HasPrefix(got, "warning: ") {
+					t.Errorf("got %q, want a warning of 1,440 values", got)
+				}
+			})
+		})
+	}
+}
+
 // The last records all pass where, but only a quarter of those in a window do.
 func TestMaxSamplesOfBatchesThatWhereSelects(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {

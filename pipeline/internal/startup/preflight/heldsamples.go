@@ -24,8 +24,8 @@ import (
 // This file estimates whether the samples that exact quantiles, integral and time_weighted_mean keep fit in max_samples.
 // If they do not, the pipeline stops late in a long window, with all its sizes.
 //
-// Only event times count, because Kafka's timestamps make a history that was loaded at once look like a flood. The last
-// records of a partition show how many values an offset adds, and history.go finds how many offsets a window spans.
+// Only event times count, because Kafka's timestamps make a history that was loaded at once look like a flood. Some
+// records of the last window show how many values an offset adds, and history.go finds how many offsets a window spans.
 //
 // Like all estimates, this one ignores errors, since a start does not depend on it.
 
@@ -57,7 +57,7 @@ func (c *check) warnOfHeldSamples(ctx context.Context, usable Topics) {
 		if !isLikely {
 			byTopic, values = valuesIn(histories, length, false)
 		}
-		if values <= most || !hasQuantiles && c.fitsOnAverage(ctx, usable, kinds, histories, length) {
+		if values <= most || !hasQuantiles && c.fitsOnAverage(ctx, usable, histories, length) {
 			continue
 		}
 		name := "a window of " + w.Length()
@@ -91,16 +91,17 @@ func (c *check) warnOfHeldSamples(ctx context.Context, usable Topics) {
 
 // fitsOnAverage reports whether a window shorter than a day fits in max_samples at the rate of a whole day. That excuses
 // integrals, since a burst usually comes from many series with a few samples each, which do not count towards the limit.
-func (c *check) fitsOnAverage(
-	ctx context.Context, usable Topics, kinds []functions.Kind, histories map[stream.Partition]*history, length time.Duration,
-) bool {
+func (c *check) fitsOnAverage(ctx context.Context, usable Topics, histories map[stream.Partition]*history, length time.Duration) bool {
 	const day = 24 * time.Hour
 	if length >= day {
 		return false
 	}
-	c.probe(ctx, usable, kinds, histories, day)
-	_, daily := valuesIn(histories, day, false)
-	return float64(daily)*float64(length)/float64(day) <= float64(c.plan.Spec.MaxSamples)
+	c.probe(ctx, usable, nil, histories, day)
+	var values float64
+	for _, h := range histories {
+		values += h.perOffset() * h.meanOffsetsIn(length, day)
+	}
+	return values <= float64(c.plan.Spec.MaxSamples)
 }
 
 func megabytesOf(bytes int64) int64 { return (bytes + 1<<20 - 1) >> 20 }
@@ -129,6 +130,7 @@ func (c *check) histories(ctx context.Context, usable Topics, kinds []functions.
 }
 
 // probe reads earlier records, until the histories show where a window begins, or that it fits in max_samples.
+// Unless kinds is nil, it also counts the values in these records.
 func (c *check) probe(ctx context.Context, usable Topics, kinds []functions.Kind, histories map[stream.Partition]*history, length time.Duration) {
 	const rounds = 8 // These narrow a billion offsets down to within a tenth.
 	for range rounds {
@@ -148,7 +150,10 @@ func (c *check) probe(ctx context.Context, usable Topics, kinds []functions.Kind
 			return
 		}
 		for id, d := range found {
-			histories[id].add(d, ranges[id], length)
+			histories[id].add(d.Early)
+			if kinds != nil {
+				histories[id].addDensity(d, ranges[id], length)
+			}
 		}
 	}
 }

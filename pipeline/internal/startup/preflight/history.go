@@ -49,12 +49,15 @@ func (h *history) perOffset() (mean float64) {
 	return mean
 }
 
-// add notes what a probe has found in a range. The last records alone may all be from one device, which where selects.
-func (h *history) add(d localrun.Density, read checkpoint.Range, length time.Duration) {
+// addDensity notes the values that a probe has found in a range. The last records alone may all be from one device, which where selects.
+func (h *history) addDensity(d localrun.Density, read checkpoint.Range, length time.Duration) {
 	if h.points[0].Time-d.Early.Time <= int64(length) {
 		h.densities = append(h.densities, float64(d.Values)/float64(read.To-read.From))
 	}
-	h.points = append(h.points, d.Early)
+}
+
+func (h *history) add(p localrun.Point) {
+	h.points = append(h.points, p)
 	slices.SortStableFunc(h.points[1:], func(a, b localrun.Point) int { return cmp.Compare(b.Offset, a.Offset) })
 }
 
@@ -107,6 +110,17 @@ func (h *history) offsetsIn(length time.Duration, countsSilence bool) float64 {
 		rate = min(rate, float64(h.end.Offset-inside.Offset)/untilNow.Seconds())
 	}
 	return max(held, rate*length.Seconds())
+}
+
+// meanOffsetsIn is offsetsIn at the mean rate since the first record of a longer period.
+func (h *history) meanOffsetsIn(length, period time.Duration) float64 {
+	last := h.points[0]
+	first, _, _ := h.around(period)
+	span := time.Duration(last.Time - first.Time)
+	if span < length {
+		return h.offsetsIn(length, false)
+	}
+	return float64(last.Offset-first.Offset) * float64(length) / float64(span)
 }
 
 // valuesIn estimates how many values the topics add to a window.
