@@ -1,17 +1,15 @@
 package functions
 
 import (
-	"compress/gzip"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"math"
 	"math/big"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"testing"
 
+	"github.com/aggrun/aggrun/internal/tools/answerfile"
 	"github.com/aggrun/aggrun/internal/tools/testsize"
 )
 
@@ -37,7 +35,7 @@ type numpySays struct {
 // one, with a share of nearly 1, and be off by a rounded share.
 func TestQuantilesAgainstNumpy(t *testing.T) {
 	compared := 0
-	for _, c := range readGzip[numpySays](t, "testdata/quantiles.json.gz") {
+	for _, c := range answerfile.Read[[]numpySays](t, "testdata/quantiles.json.gz") {
 		s := New(Samples).(*samples)
 		s.Add(nil, parseAll(t, c.Values))
 		for method, byShare := range c.Says {
@@ -62,23 +60,6 @@ func numpyError(s *samples, p float64) float64 {
 	at := int(p * float64(n))
 	low, high := s.at(min(max(at-3, 0), n-1)), s.at(min(at+3, n-1))
 	return 0x1p-50 * (float64(n)*(high-low) + max(math.Abs(low), math.Abs(high)))
-}
-
-func readGzip[T any](t *testing.T, path string) (table []T) {
-	t.Helper()
-	file, err := os.Open(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer file.Close()
-	text, err := gzip.NewReader(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := json.NewDecoder(text).Decode(&table); err != nil {
-		t.Fatal(err)
-	}
-	return table
 }
 
 // For three values or more, r6 gives the same quartiles as q1 and q3, and the same median.

@@ -3,6 +3,8 @@ package functions
 import (
 	"strconv"
 	"testing"
+
+	"github.com/aggrun/aggrun/internal/tools/answerfile"
 )
 
 // recorded is a window of testdata/statistics.json.gz, which tabulate.py there writes: values
@@ -35,7 +37,7 @@ var pythonNames = map[string]struct {
 }
 
 func TestFunctionsAgainstPython(t *testing.T) {
-	table := readGzip[recorded](t, "testdata/statistics.json.gz")
+	table := answerfile.Read[[]recorded](t, "testdata/statistics.json.gz")
 	if len(table) < 300 {
 		t.Fatalf("%d windows recorded", len(table))
 	}
@@ -77,7 +79,7 @@ func parse(t *testing.T, text string) float64 {
 
 // Python rounds the means and the differences from them, so its last digits differ.
 func TestTrendsAgainstPython(t *testing.T) {
-	table := readGzip[struct {
+	table := answerfile.Read[[]struct {
 		Times       []int64
 		X, Y        []string
 		Slope, Corr string

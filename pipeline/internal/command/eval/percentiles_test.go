@@ -1,15 +1,15 @@
 package eval
 
 import (
-	"compress/gzip"
 	"encoding/json"
 	"fmt"
 	"maps"
 	"math"
-	"os"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/aggrun/aggrun/internal/tools/answerfile"
 )
 
 // numpySays is what functions/testdata/percentiles.py has written.
@@ -18,26 +18,9 @@ type numpySays struct {
 	Says   map[string][][3]float64 // by percentile, and by the number of values less one
 }
 
-func readNumpySays(t *testing.T) (numpy numpySays) {
-	t.Helper()
-	file, err := os.Open("../../../../functions/testdata/percentiles.json.gz")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer file.Close()
-	text, err := gzip.NewReader(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := json.NewDecoder(text).Decode(&numpy); err != nil {
-		t.Fatal(err)
-	}
-	return numpy
-}
-
 // The window n has the first n values of each series, as the elements of w. x is the first series.
 func TestPercentilesAgreeWithNumpy(t *testing.T) {
-	numpy := readNumpySays(t)
+	numpy := answerfile.Read[numpySays](t, "../../../../functions/testdata/percentiles.json.gz")
 	var input strings.Builder
 	for n := 1; n <= 300; n++ {
 		for i := range n {
