@@ -238,7 +238,7 @@ func (d *sourceCompiler) take(i int, at string, c *expression.Call, arg *parsed,
 	case arg == nil:
 		a.Slot = d.columnIf(d.path(name), stream.Key)
 		d.needs = append(d.needs, fieldReference{path: d.path(name), form: stream.Key, name: name, at: at, offset: c.Offset, shared: true})
-	case !bare || isMeta(name) || a.Spread != nil:
+	case !bare || isMeta(name) && !stream.IsKeyField(name) || a.Spread != nil:
 	case isDerived:
 		a.derived, arg = use{name, arg.checked.Reads[0].Type}, nil
 	default:

@@ -77,10 +77,7 @@ func CutArrays(p Opened, source int, topic string, schema Numbers, leaves []stre
 // CutNote returns the note about some arrays of a source. The advice keeps the ranges, since having, a later stage or a
 // consumer may read their results.
 func CutNote(p Opened, source int, cuts []CutArray) finding.Finding {
-	const (
-		mostNamed = 5
-		message   = "Some arrays have more elements than fields selects, so the results leave out %s. If you need these elements too, "
-	)
+	const mostNamed = 5
 	var texts, wholes []string
 	for _, cut := range cuts {
 		texts = append(texts, cut.text)
@@ -88,11 +85,13 @@ func CutNote(p Opened, source int, cuts []CutArray) finding.Finding {
 			wholes = append(wholes, cut.whole)
 		}
 	}
-	f := finding.New(finding.NumbersNotAggregated, message+"widen the range.", words.List(texts, mostNamed))
+	remedy, args := "widen the range.", []any{words.List(texts, mostNamed)}
 	if len(wholes) > 0 {
-		f = finding.New(finding.NumbersNotAggregated, message+"write %s, and remove the ranges whose results you no longer need. %s.",
-			words.List(texts, mostNamed), AdviseFields(p, source, wholes), WhenAll)
+		remedy = "write %s, and remove the ranges whose results you no longer need. %s."
+		args = append(args, AdviseFields(p, source, wholes), WhenAll)
 	}
+	f := finding.New(finding.NumbersNotAggregated, "Some arrays have more elements than fields selects, so the results leave out %s. "+
+		"If you need these elements too, "+remedy, args...)
 	f.Severity = finding.Note
 	return f
 }

@@ -116,7 +116,8 @@ func (d *sourceCompiler) group(name string, form stream.Form) (GroupColumn, bool
 		d.restsOf(g.derived)
 		return g, true
 	}
-	if isMeta(name) && !namesHeader(name) && !d.Spec.Format.HasOwn(name) {
+	hasColumn := strings.HasPrefix(name, stream.Outer) || stream.IsKeyField(name) || namesHeader(name) || d.Spec.Format.HasOwn(name)
+	if strings.HasPrefix(name, "$") && !hasColumn {
 		return GroupColumn{}, false
 	}
 	g := GroupColumn{Kind: GroupKey, path: d.path(name), Slot: d.columnIf(d.path(name), form), entries: form == stream.Entries}

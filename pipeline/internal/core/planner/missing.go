@@ -81,7 +81,7 @@ func (s *Source) whyNeverMissing(key string) string {
 		return "expected the name of a field, or a glob with the wildcards *, ? and [a-z]"
 	case someElements.MatchString(key):
 		return "missing applies to all elements of an array alike, so write `" + someElements.ReplaceAllString(key, "") + "`"
-	case s.isMetadata(key):
+	case isMeta(key) || s.Spec.Format.HasExtra(key):
 		return key + " is metadata" + onlyValue
 	case s.inTable(key):
 		return key + " is a column of a lookup table" + onlyValue
@@ -89,13 +89,6 @@ func (s *Source) whyNeverMissing(key string) string {
 		return "map renames " + s.outside[key] + " to " + key + ", but missing uses the names in the records. Write " + s.outside[key]
 	}
 	return ""
-}
-
-// isMetadata reports whether a path describes a record, as its key and headers do, and OTLP's start time. Unlike
-// isMeta, it is also asked about the fields that records have, whose names may begin with $ too.
-func (s *Source) isMetadata(path string) bool {
-	names := []string{metaTopic, metaPartition, spec.OwnTime, spec.Measurement, stream.FieldNames}
-	return slices.Contains(names, path) || !stream.InValue(path) || s.Spec.Format.HasExtra(path)
 }
 
 // missingNumbers returns the numbers that stand for no value in a field.
@@ -154,7 +147,7 @@ func (s *Source) addMissingRule(columns []stream.Column, i int, numbers, texts *
 	c := columns[i]
 	holdsNumbers := c.Form == stream.Number || c.Form == stream.Seconds
 	holdsValues := holdsNumbers || c.Form == stream.Presence || c.Form == stream.Key || c.Form == stream.Text
-	if s.missing == nil || !holdsValues || c.Checked || s.isMetadata(c.Path) {
+	if s.missing == nil || !holdsValues || c.Checked || isMeta(c.Path) || s.Spec.Format.HasExtra(c.Path) {
 		return columns
 	}
 	rule := &stream.MissingRule{Numbers: s.missingNumbers(c.Path), Probe: c.Slot, Sent: stream.NoCopy}

@@ -80,7 +80,7 @@ func (p *Plan) notAGroup(name string) string {
 	cause := fmt.Sprintf("%s is not a group%s; the results are grouped by %s. ", name, DidYouMean(name, groups),
 		strings.Join(groups, ", "))
 	for _, group := range groups {
-		if object, ok := stream.ObjectOf(group); ok && !isMeta(name) {
+		if object, ok := stream.ObjectOf(group); ok && !strings.HasPrefix(name, "$") {
 			return cause + fmt.Sprintf("If it is an entry of %s, write %s.%s. Otherwise, add it to group_by", object, object, name)
 		}
 	}

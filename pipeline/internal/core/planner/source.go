@@ -130,9 +130,11 @@ const (
 	metaPartition = "$partition"
 )
 
-// isMeta reports whether a name is that of a record's metadata, and of none of its fields.
-func isMeta(name string) bool {
-	return strings.HasPrefix(name, "$") && !strings.HasPrefix(name, stream.Outer) && !stream.IsKeyField(name)
+// isMeta reports whether a path names a record's metadata, such as its key and headers, rather than a field of its value.
+// A leading $ does not tell, since the names of fields can have one too.
+func isMeta(path string) bool {
+	names := []string{metaTopic, metaPartition, spec.OwnTime, spec.Measurement, stream.FieldNames}
+	return slices.Contains(names, path) || !stream.InValue(path)
 }
 
 // fieldReference is a field that the spec names, for messages when no schema has it.

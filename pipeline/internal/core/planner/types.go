@@ -34,7 +34,7 @@ func (d *sourceCompiler) chosenFields(c *expression.Checked) (paths []string) {
 // noteTypes notes the types that a writer schema gives a field, if an aggregate may have its values.
 // It reports whether one of them is new.
 func (l *Layout) noteTypes(path string, types []stream.KeyType) (grew bool) {
-	if l.source.Spec.Format.Schemaless() || isMeta(path) || stream.IsKeyField(path) { // these may lack a schema
+	if l.source.Spec.Format.Schemaless() || isMeta(path) { // these may lack a schema
 		return false
 	}
 	for i, a := range l.source.Inputs {

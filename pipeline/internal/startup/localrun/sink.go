@@ -178,17 +178,17 @@ func (s *Sink) AlwaysNull() (names []string) {
 // absent has the fields that are known to have had no value in any record.
 func NullWarnings(plan *planner.Plan, hasValue map[string]bool, absent []planner.ReadField, lead string) (found []finding.Finding) {
 	warn := func(what, path string) {
-		f := finding.New(finding.AlwaysNull, lead+", %s is null in all results. Check the field names and the formula.", what)
 		var causes []string
 		for _, field := range absent {
 			if planner.DependsOn(planner.Open(plan), path, field) {
 				causes = append(causes, field.Path)
 			}
 		}
+		rest := ". Check the field names and the formula."
 		if len(causes) > 0 {
-			f = finding.New(finding.AlwaysNull, lead+", %s is null in all results, and no record has a value for %s. Check the spelling.",
-				what, strings.Join(causes, ", "))
+			rest = ", and no record has a value for " + strings.Join(causes, ", ") + ". Check the spelling."
 		}
+		f := finding.New(finding.AlwaysNull, lead+", %s is null in all results%s", what, rest)
 		found = append(found, f.At(plan.Spec, path))
 	}
 	for _, a := range plan.Spec.Aggregates {
