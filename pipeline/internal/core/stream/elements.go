@@ -36,8 +36,12 @@ func AppendElementText(dst, text []byte) []byte {
 
 // ElementNumbers appends the numbers that a row holds.
 func ElementNumbers(dst []float64, row []byte) []float64 {
-	for ; len(row) >= 8; row = row[8:] {
-		dst = append(dst, math.Float64frombits(binary.LittleEndian.Uint64(row)))
+	at := func(b []byte) float64 { return math.Float64frombits(binary.LittleEndian.Uint64(b)) }
+	for ; len(row) >= 4*NumberSize; row = row[4*NumberSize:] {
+		dst = append(dst, at(row), at(row[NumberSize:]), at(row[2*NumberSize:]), at(row[3*NumberSize:]))
+	}
+	for ; len(row) >= NumberSize; row = row[NumberSize:] {
+		dst = append(dst, at(row))
 	}
 	return dst
 }

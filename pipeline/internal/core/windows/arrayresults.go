@@ -31,6 +31,7 @@ type arrayReader struct {
 	tile []float64
 	// sum and addend take the values of a position that needs accumulators: those of all parts, and those of one.
 	sum, addend inputState
+	readAhead   uint32 // see warm
 }
 
 // arrayPart is the array of one share. It has either accumulators or rows.
@@ -60,6 +61,7 @@ func (ar *arrayReader) load(t *arrayTable, shares []share, source, number int) {
 			t.fold(a) // Its last records have to follow the others into the accumulators, which changes no later result.
 			ar.anyFolded = true
 		}
+		ar.readAhead += warm(a.values)
 		first := len(ar.rows)
 		ar.rows = a.appendRows(ar.rows)
 		ar.parts = append(ar.parts, arrayPart{folded: a.folded, rows: ar.rows[first:]})
@@ -158,6 +160,9 @@ func (em *emitter) computeArrays(r *stream.Result, origin *resultOrigin) {
 		r.Arrays = em.arrayResults[first:last:last]
 	}
 }
+
+// maxSpareValues is 8 MiB. A buffer for the arrays of results counts as large beyond that.
+const maxSpareValues = 1 << 20
 
 // dropArrays empties the memory of the arrays of results. It gives up a large buffer of which little was used, and
 // whatever still points into such a buffer.

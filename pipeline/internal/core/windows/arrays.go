@@ -84,6 +84,12 @@ func (s *Store) addArrays(gs *groupState, prog *program, b *stream.Batch, rows S
 	t := &s.tables.arrays
 	for _, field := range prog.arrays {
 		column := b.Texts[field.Slot]
+		coming := 0 // These bytes get room at once, unless they would be folded on the way.
+		if to-from <= maxArrayRecords && field.Elements == stream.EachElement {
+			for k := from; k < to; k++ {
+				coming += len(column[rows.At(k)])
+			}
+		}
 		for k := from; k < to; k++ {
 			row := rows.At(k)
 			if len(column[row]) == 0 {
@@ -95,9 +101,19 @@ func (s *Store) addArrays(gs *groupState, prog *program, b *stream.Batch, rows S
 			}
 			a := t.stateOf(gs, field.Input-len(s.plan.Inputs))
 			a.pooled = field.Elements == stream.AllElements
+			if a.length == 0 {
+				t.reserve(a, coming/stream.NumberSize)
+			}
 			s.Samples += t.add(a, column[row], rests, b.Times[row])
 		}
 	}
+}
+
+// reserve makes room for n more values.
+func (t *arrayTable) reserve(a *arrayState, n int) {
+	t.uncount(a)
+	a.values = t.pool.grow(a.values, n)
+	t.count(a)
 }
 
 // add adds the array of one record, in the form in which a batch has it. It returns how many more values count against

@@ -143,10 +143,7 @@ func (t *arrayTable) count(a *arrayState) {
 	t.words += t.wordsOf(a)
 }
 
-// maxSpareValues bounds the unused memory of a valuePool, to 8 MiB.
-const maxSpareValues = 1 << 20
-
-// valuePool reuses slices of values, whose capacities are powers of two.
+// valuePool reuses slices of values, whose capacities are powers of two. It keeps up to maxFreeValues.
 type valuePool struct {
 	free  [bits.UintSize][][]float64 // by the binary logarithm of the capacity
 	spare int                        // the sum of the capacities in free
@@ -175,10 +172,10 @@ func (p *valuePool) grow(values []float64, n int) []float64 {
 // put takes back a slice that grow has returned. A pool that is full starts afresh, so that sizes which are no longer
 // needed do not stay in it.
 func (p *valuePool) put(values []float64) {
-	if cap(values) == 0 || cap(values) > maxSpareValues {
+	if cap(values) == 0 || cap(values) > maxFreeValues {
 		return
 	}
-	if p.spare+cap(values) > maxSpareValues {
+	if p.spare+cap(values) > maxFreeValues {
 		*p = valuePool{}
 	}
 	class := bits.Len(uint(cap(values) - 1))

@@ -74,6 +74,11 @@ type blockChunk struct {
 	samples []int32
 }
 
+// holds reports whether a block of the chunk has room for count records of a width.
+func (c *blockChunk) holds(count, width int) bool {
+	return c.width >= width && c.blockSize >= count*c.stride
+}
+
 func newBlockPool(withTimes bool) blockPool {
 	return blockPool{chunks: []blockChunk{{stride: 1}}, withTimes: withTimes}
 }

@@ -66,7 +66,7 @@ func needsTimes(plan planner.Opened) bool {
 func (s *Store) makeRoomForFew(gs *groupState, count, width int) {
 	blocks := &s.tables.blocks
 	chunk := blocks.chunkOf(gs.contents)
-	if chunk.width >= width && chunk.blockSize >= count*chunk.stride {
+	if chunk.holds(count, width) {
 		return
 	}
 	block := blocks.get(count, max(width, chunk.width))

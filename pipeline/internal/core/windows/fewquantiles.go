@@ -59,8 +59,23 @@ func (s *Store) mayKeep(gs *groupState, count int, prog *program) bool {
 	return count <= min(s.fewLimit, (joinedFields-1)*recordsPerField) && !s.growthWastesMemory(gs, count, prog.width)
 }
 
+// expectAsMany gives the new state of a partition's newest pane, which has no groups, a block for as many records as the
+// previous pane has. A live topic sends a few records at a time, and would otherwise outgrow one block after the other.
+func (s *Store) expectAsMany(gs *groupState, p *Panes, prog *program) {
+	if !s.hasQuantiles || len(p.open) < 2 || p.open[len(p.open)-1].ungrouped() != gs {
+		return
+	}
+	previous := p.open[len(p.open)-2].ungrouped()
+	if previous == nil {
+		return
+	}
+	if count := int(s.tables.count(previous)); count > 0 && s.mayKeep(gs, count, prog) {
+		s.makeRoomForFew(gs, count, prog.width)
+	}
+}
+
 // growthWastesMemory reports whether a state would leave its block for newly allocated memory, although much is unused.
-// That happens when many groups or topics get their records in turn, because they all outgrow each capacity together.
+// That happens when many groups get their records in turn, because they all outgrow each capacity together.
 func (s *Store) growthWastesMemory(gs *groupState, count, width int) bool {
 	blocks := &s.tables.blocks
 	if gs.contents == noBlock || blocks.spareValues <= maxOutgrownValues {
@@ -68,7 +83,7 @@ func (s *Store) growthWastesMemory(gs *groupState, count, width int) bool {
 	}
 	chunk := blocks.chunkOf(gs.contents)
 	needed, _ := blocks.classOf(count, max(width, chunk.width))
-	return needed != chunk.class && len(needed.open) == 0
+	return !chunk.holds(count, width) && len(needed.open) == 0
 }
 
 // noteKept counts the values of a state's newest records against max_samples. It gives the state accumulators if most of

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 
@@ -216,6 +217,50 @@ func TestMemoryOfGroupsThatGrowTogether(t *testing.T) {
 			t.Errorf("window %d has left %d bytes of blocks unused", second, spare)
 		}
 		f.forget((second + 1) * 1e9)
+	}
+}
+
+// Live topics get a few records at a time and in turn, and their windows close a moment after the next have begun. Once
+// a topic has had a window, its quartiles should come from functions.Few, whatever memory other topics have left unused.
+func TestLiveTopicsKeepTheirRecords(t *testing.T) {
+	plan := seedPlan(t, func(*spec.Pipeline) {})
+	widths := slices.Repeat([]int{812, 692, 276, 276, 276, 276, 276, 276, 276, 269, 49, 44, 37, 20, 15, 7, 6, 3, 2}, 2)
+	f := newFilled(plan, len(widths))
+	r := rand.New(rand.NewPCG(59, 4))
+	var all, kept int
+	for second := range int64(5) {
+		for fetch := range 9 {
+			for p, width := range widths {
+				fields := fieldNames(width)
+				f.add(t, p, readings(5+r.IntN(2), second, fields, func(int) float64 { return 1 }), fields...)
+			}
+			if fetch != 2 || second == 0 {
+				continue
+			}
+			for p, width := range widths {
+				if second > 1 {
+					all += width
+				}
+				if second > 1 && !f.panes[p].open[0].ungrouped().isFolded() {
+					kept += width
+				}
+			}
+			f.forget(second * 1e9)
+		}
+	}
+	if kept < all*9/10 {
+		t.Errorf("only %d of %d fields have kept their records", kept, all)
+	}
+}
+
+func TestEarlierWindowsGetNoRoomOfLaterOnes(t *testing.T) {
+	f := newFilled(seedPlan(t, func(*spec.Pipeline) {}), 1)
+	fields := fieldNames(20)
+	for second, records := range []int{120, 120, 1, 1, 1, 1, 1, 1} {
+		f.add(t, 0, readings(records, int64(100-second), fields, func(int) float64 { return 1 }), fields...)
+	}
+	if used := f.states.tables.blocks.usedValues; used > 3*128*len(fields) {
+		t.Errorf("the blocks have room for %d values", used)
 	}
 }
 

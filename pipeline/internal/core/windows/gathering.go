@@ -3,6 +3,7 @@ package windows
 import (
 	"slices"
 
+	"github.com/aggrun/aggrun/functions"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 )
 
@@ -39,6 +40,9 @@ func (g *gatheredRecords) load(width int, shares []share) {
 	g.times = g.times[:0]
 	if only := shares[0].state; len(shares) == 1 && g.tables.width(only) == width {
 		g.tables.blocks.view(&g.fewRecords, only.contents, int(only.fewCount))
+		if width > functions.FewColumns {
+			g.buffer.readAhead += warm(g.rows)
+		}
 		return
 	}
 	g.rows = g.copied[:0]

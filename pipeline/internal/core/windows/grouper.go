@@ -159,6 +159,7 @@ func (s *Store) Accumulate(p *Panes, b *stream.Batch, paneStart int64, rows Sele
 	if gs == nil {
 		s.addState(p, pn, wholePane)
 		gs = pn.ungrouped()
+		s.expectAsMany(gs, p, prog)
 	}
 	s.foldIntoState(gs, prog, b, rows)
 	return nil

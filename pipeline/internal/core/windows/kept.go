@@ -39,12 +39,3 @@ func (s *Store) KeptValues(source int, b *stream.Batch, kind functions.Kind) (n 
 	}
 	return n
 }
-
-func countPresent(values []float64) (n int64) {
-	for _, v := range values {
-		if !missing(v) {
-			n++
-		}
-	}
-	return n
-}

@@ -38,10 +38,27 @@ func (r *fewRecords) last(n int) fewRecords {
 func (r *fewRecords) countPresent(from, to int) int {
 	n := 0
 	for at := 0; at < len(r.rows); at += r.stride {
-		for _, v := range r.rows[at+from : at+to] {
-			if !missing(v) {
-				n++
-			}
+		n += int(countPresent(r.rows[at+from : at+to]))
+	}
+	return n
+}
+
+// countPresent returns how many values are not missing. It takes eight at a time while their sum shows that none is.
+func countPresent(values []float64) int64 {
+	n := int64(len(values))
+	for ; len(values) >= 8; values = values[8:] {
+		v := (*[8]float64)(values)
+		if missing((v[0] + v[1]) + (v[2] + v[3]) + ((v[4] + v[5]) + (v[6] + v[7]))) {
+			n -= countMissing(v[:])
+		}
+	}
+	return n - countMissing(values)
+}
+
+func countMissing(values []float64) (n int64) {
+	for _, v := range values {
+		if missing(v) {
+			n++
 		}
 	}
 	return n
@@ -104,4 +121,14 @@ func (r *fewRecords) appendTimes(dst []int64) []int64 {
 		dst = append(dst, int64(math.Float64bits(r.rows[at])))
 	}
 	return dst
+}
+
+// warm brings values into the processor's cache, which is much faster from front to back than in the order in which
+// functions.Few reads wide records. The caller has to keep the sum, so that the compiler does not drop the reads.
+func warm(values []float64) (sum uint32) {
+	const valuesPerLine = 8
+	for i := 0; i < len(values); i += valuesPerLine {
+		sum += uint32(math.Float64bits(values[i]))
+	}
+	return sum
 }
