@@ -3,6 +3,7 @@ package kafka
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -31,6 +32,22 @@ func (w *world) load(topic string, from, to int, ms func(i int) int, rest string
 	}
 	if err := w.client.ProduceSync(w.t.Context(), all...).FirstErr(); err != nil {
 		w.t.Fatal(err)
+	}
+}
+
+// readingOf returns a record for tel-0 that a device sends some ms after loadedHour, and whose event time is late ms earlier.
+func readingOf(device, sent, late int) *kgo.Record {
+	millis := loadedHour + int64(sent)
+	value := fmt.Appendf(nil, `{"at":%d,"device":"d%d","x":1}`, millis-int64(late), device)
+	return &kgo.Record{Topic: "tel-0", Timestamp: time.UnixMilli(millis), Value: value}
+}
+
+// wantStopAtMaxSamples checks that a worker either stops because of max_samples, or runs without an error.
+func (w *world) wantStopAtMaxSamples(text string, stops bool) {
+	w.t.Helper()
+	_, err := w.runAll(text, 1, false)
+	if (err != nil) != stops || err != nil && !strings.Contains(err.Error(), "max_samples") {
+		w.t.Errorf("the worker ends with %v", err)
 	}
 }
 
@@ -135,23 +152,63 @@ func TestPlanForeseesMaxSamples(t *testing.T) {
 	}
 }
 
-// A short history that has ended fills no window, however dense it is.
+// Each of four topics has ended with an hour of 1,200 values. Whether a worker holds them together depends on when it
+// closes the last window of each.
+func TestMaxSamplesOfTopicsThatHaveEnded(t *testing.T) {
+	const hour, day = 3_600_000, 86_400_000
+	const oneSink, ownSinks = "sink: out", `sink: "out-{topic}"`
+	for name, c := range map[string]struct {
+		apart, into int // ms between the ends of the topics, and by which they reach into another hour
+		settings    string
+		want        string
+		stops       bool // in a run to the end of the topics, which leaves the last windows open
+	}{
+		"one sink":              {day, 0, oneSink, "note: ", false},
+		"successive hours":      {hour, 0, oneSink, "note: ", false},
+		"the same hour":         {0, 0, oneSink, "warning: ", true},
+		"own sinks":             {day, 0, ownSinks, "note: ", true}, // It depends on how fast they are read.
+		"small last windows":    {day, hour / 10, ownSinks, "note: ", false},
+		"never idle":            {day, 0, ownSinks + `, idle: "off"`, "warning: ", true},
+		"never idle, but small": {day, hour / 10, ownSinks + `, idle: "off"`, "note: ", false},
+	} {
+		t.Run(name, virtually(func(t *testing.T) {
+			w := newWorld(t, 1, nil)
+			for n := range 4 {
+				topic := fmt.Sprint("tel-", n)
+				w.create(topic, nil)
+				w.load(topic, 0, 2400, func(i int) int { return n*c.apart - 30*day + c.into + i*3000 }, `"x":1`)
+			}
+			text := `pipelines: {p: {source: {topics: "tel-*", format: json, time: {field: at, unit: ms}}, ` +
+				`window: 1h, operations: median, max_samples: 3000, ` + c.settings + "}}"
+			if got := w.planned(text, finding.TooManySamples); !strings.HasPrefix(got, c.want) {
+				t.Errorf("got %q, want a %s", got, c.want)
+			}
+			w.wantStopAtMaxSamples(text, c.stops)
+		}))
+	}
+}
+
+// A short history that has ended fills no window, however dense it is. Integrals get the warning all the same, as in 0.8.0.
 func TestMaxSamplesOfAShortHistory(t *testing.T) {
 	w := newWorld(t, 1, nil)
 	w.create("tel-0", nil)
 	w.load("tel-0", 0, 3000, atHertz(1000), `"x":1`)
-	for _, computes := range []string{"operations: median", "aggregates: {i: integral(x)}"} {
+	for computes, ifItFits := range map[string]string{
+		"operations: median":                             "note: ",
+		"aggregates: {i: integral(x)}":                   "warning: ",
+		"aggregates: {i: integral(x), m: median(x + 1)}": "warning: ",
+	} {
 		limited := func(limit int) string {
 			return ofLoaded("p", "", fmt.Sprintf("window: 1h, max_samples: %d, %s", limit, computes))
 		}
-		for limit, want := range map[int]string{2400: "warning: ", 12_000: "note: "} {
+		for limit, want := range map[int]string{2400: "warning: ", 12_000: ifItFits} {
 			if got := w.planned(limited(limit), finding.TooManySamples); !strings.HasPrefix(got, want) {
 				t.Errorf("%s with room for %d values: got %q, want a %s", computes, limit, got, want)
 			}
 		}
 	}
 	log, err := w.runWithLog(ofLoaded("p", "", "window: 1h, max_samples: 12000, aggregates: {i: integral(x)}"))
-	if err != nil || strings.Contains(log, string(finding.TooManySamples)) {
+	if err != nil || !strings.Contains(log, string(finding.TooManySamples)) {
 		t.Errorf("%v\n%s", err, log)
 	}
 }
@@ -193,7 +250,168 @@ func TestMaxSamplesOfIntegralsInBursts(t *testing.T) {
 	})
 }
 
-// The rate of a day is measured from its first record, and older records say nothing about the values that one adds.
+// Once an hour, 8,000 records arrive within 80 s. The last of them cannot show that no device sends more than 64. Then
+// only the average rate counts, as in 0.8.0, at which a window has about 2,000 values.
+func TestMaxSamplesOfAFleetInBursts(t *testing.T) {
+	for name, c := range map[string]struct {
+		perDevice, limit int
+		window, want     string
+		stops            bool
+	}{
+		"short series":         {64, 4000, "5m", "note: ", false},
+		"long series":          {100, 4000, "5m", "warning: ", true},
+		"long in a short pane": {100, 4000, "{size: 5m, advance: 10s}", "warning: ", true},
+		"long with long grace": {100, 4000, "{size: 1m, grace: 15m}", "warning: ", true},
+		"too many on average":  {64, 1500, "5m", "warning: ", false}, // 0.8.0 has warned too.
+		"room for every burst": {100, 32_000, "5m", "", false},
+	} {
+		t.Run(name, virtually(func(t *testing.T) {
+			w := newWorld(t, 1, nil)
+			w.create("tel-0", nil)
+			var all []*kgo.Record
+			for i := range 24_000 {
+				all = append(all, readingOf(i%8000/c.perDevice, i/8000*3_600_000+i%8000*10, 0))
+			}
+			awaitLoaded(7_280_000)
+			if err := w.client.ProduceSync(t.Context(), all...).FirstErr(); err != nil {
+				t.Fatal(err)
+			}
+			text := ofLoaded("p", "", fmt.Sprintf("window: %s, series: device, aggregates: {i: integral(x)}, max_samples: %d", c.window, c.limit))
+			if got := w.planned(text, finding.TooManySamples); !strings.HasPrefix(got, c.want) || c.want == "" && got != "" {
+				t.Errorf("got %q, want %q", got, c.want)
+			}
+			w.wantStopAtMaxSamples(text, c.stops)
+		}))
+	}
+}
+
+// A deviceShift sends from one minute to another. Its devices are numbered from first, and their records are late by lateMillis.
+type deviceShift struct{ from, to, first, devices, everyMillis, lateMillis int }
+
+// recordsOfShifts returns records for tel-0, in the order of their timestamps.
+func recordsOfShifts(shifts []deviceShift) (all []*kgo.Record) {
+	for _, f := range shifts {
+		for sent := f.from * 60_000; sent < f.to*60_000; sent += f.everyMillis {
+			for device := range f.devices {
+				all = append(all, readingOf(f.first+device, sent, f.lateMillis))
+			}
+		}
+	}
+	slices.SortStableFunc(all, func(a, b *kgo.Record) int { return a.Timestamp.Compare(b.Timestamp) })
+	return all
+}
+
+// The last records show neither how many series the rest of a window has, nor how long they are.
+func TestMaxSamplesOfFleetsThatDiffer(t *testing.T) {
+	const hopping, withGrace = "{size: 30m, advance: 1m}", "{size: 1m, grace: 30m}"
+	both := []string{hopping, withGrace}
+	for name, c := range map[string]struct {
+		shifts  []deviceShift
+		windows []string
+		limit   int
+		stops   bool
+	}{
+		"quiet last panes": {[]deviceShift{{0, 33, 0, 20, 500, 0}, {33, 35, 0, 20, 2000, 0}}, both, 10_000, true},
+		"short on average": {
+			[]deviceShift{{0, 10, 0, 20, 500, 0}, {10, 30, 0, 20, 3000, 0}, {30, 40, 0, 20, 500, 0}, {40, 60, 0, 20, 3000, 0}}, both, 10_000, true},
+		"most devices leave": {[]deviceShift{{0, 30, 0, 100, 2000, 0}, {30, 35, 0, 10, 2000, 0}}, both, 40_000, false},
+		"within one pane":    {[]deviceShift{{0, 25, 0, 600, 20_000, 0}, {25, 29, 0, 10, 2000, 0}}, []string{"10m"}, 12_000, false},
+		"after a pause":      {[]deviceShift{{0, 10, 0, 1, 1000, 0}, {610, 620, 0, 1, 1000, 0}}, []string{"10m"}, 600, true},
+		"visitors":           {[]deviceShift{{0, 10, 0, 10, 1000, 0}, {720, 750, 0, 10, 1000, 0}, {740, 742, 10, 5, 1000, 0}}, both, 8000, false},
+		"a slow clock":       {[]deviceShift{{0, 11, 0, 1, 1000, 50_000}, {0, 11, 1, 99, 1000, 0}}, []string{"{size: 5m, grace: 1m}"}, 48_000, true},
+		"some fast devices":  {[]deviceShift{{0, 35, 0, 5, 500, 0}, {0, 35, 5, 100, 10_000, 0}}, both, 28_000, true},
+		"one fast device":    {[]deviceShift{{0, 35, 0, 1, 500, 0}, {0, 35, 1, 100, 10_000, 0}}, both, 15_000, false},
+	} {
+		for _, window := range c.windows {
+			t.Run(name+" "+window, virtually(func(t *testing.T) {
+				w := newWorld(t, 1, nil)
+				w.create("tel-0", nil)
+				all := recordsOfShifts(c.shifts)
+				time.Sleep(time.Until(all[len(all)-1].Timestamp))
+				if err := w.client.ProduceSync(t.Context(), all...).FirstErr(); err != nil {
+					t.Fatal(err)
+				}
+				text := ofLoaded("p", "", fmt.Sprintf("window: %s, series: device, aggregates: {i: integral(x)}, max_samples: %d", window, c.limit))
+				if got := w.planned(text, finding.TooManySamples); strings.HasPrefix(got, "warning: ") != c.stops {
+					t.Errorf("plan says %q", got)
+				}
+				w.wantStopAtMaxSamples(text, c.stops)
+			}))
+		}
+	}
+}
+
+// Each of 150 devices uploads 30 readings once a minute. The last records look as if only some devices sent all the time.
+func TestMaxSamplesOfDevicesThatUploadBatches(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		w := newWorld(t, 1, nil)
+		w.create("tel-0", nil)
+		var all []*kgo.Record
+		for i := range 12 * 150 * 30 {
+			all = append(all, readingOf(i/30%150, i/30*400, (29-i%30)*2000))
+		}
+		awaitLoaded(12 * 60_000)
+		if err := w.client.ProduceSync(t.Context(), all...).FirstErr(); err != nil {
+			t.Fatal(err)
+		}
+		text := ofLoaded("p", "", "window: {size: 10m, advance: 1m}, series: device, aggregates: {i: integral(x)}, max_samples: 40000")
+		if got := w.planned(text, finding.TooManySamples); strings.HasPrefix(got, "warning: ") {
+			t.Error(got)
+		}
+		if _, err := w.runAll(text, 1, false); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+// A minute has 60 or 70 samples of each of 300 devices. Only the latter count, whereas a median keeps them all.
+func TestMaxSamplesOfShortSeries(t *testing.T) {
+	const integral, both = "{i: integral(x)}", "{i: integral(x), m: median(x)}"
+	for name, c := range map[string]struct {
+		hertz, limit int
+		aggregates   string
+		stops        bool
+	}{
+		"few":                 {300, 10_000, integral, false},
+		"many":                {350, 33_000, integral, true},
+		"few, and a median":   {300, 36_000, both, false},
+		"the median too much": {300, 14_000, both, true},
+		"many, and a median":  {350, 50_000, both, true},
+	} {
+		t.Run(name, virtually(func(t *testing.T) {
+			w := newWorld(t, 1, nil)
+			w.create("tel-0", nil)
+			w.load("tel-0", 0, 60*c.hertz, atHertz(c.hertz), `"x":1`)
+			awaitLoaded(60_000)
+			text := ofLoaded("p", "", fmt.Sprintf("window: {size: 1m, grace: 0s}, series: device, aggregates: %s, max_samples: %d", c.aggregates, c.limit))
+			if got := w.planned(text, finding.TooManySamples); strings.HasPrefix(got, "warning: ") != c.stops || !c.stops && got != "" {
+				t.Errorf("plan says %q", got)
+			}
+			w.wantStopAtMaxSamples(text, c.stops)
+		}))
+	}
+}
+
+// The samples that a series keeps for free are those of one pane, however long the grace and the window are.
+func TestMaxSamplesOfSeriesThatAreShortInEachPane(t *testing.T) {
+	for _, window := range []string{"{size: 1m, grace: 10s}", "{size: 2m, advance: 10s, grace: 0s}"} {
+		t.Run(window, virtually(func(t *testing.T) {
+			w := newWorld(t, 1, nil)
+			w.create("tel-0", nil)
+			w.load("tel-0", 0, 120*300, atHertz(300), `"x":1`)
+			awaitLoaded(120_000)
+			text := ofLoaded("p", "", "series: device, aggregates: {i: integral(x)}, max_samples: 10000, window: "+window)
+			if got := w.planned(text, finding.TooManySamples); got != "" {
+				t.Error(got)
+			}
+			if _, err := w.runAll(text, 1, false); err != nil {
+				t.Error(err)
+			}
+		}))
+	}
+}
+
+// Older records say nothing about the rate, or about the values that a record adds.
 func TestMaxSamplesOfIntegralsAfterAChange(t *testing.T) {
 	for name, before := range map[string]struct {
 		ms   func(int) int
@@ -268,10 +486,10 @@ func TestLimitsAfterAnEdit(t *testing.T) {
 		}
 	}
 
-	// The estimate for this spec is too high, because a series with few samples does not count.
+	// The estimate for this spec is too high, because the topic ends before its series have many samples.
 	w.create("tel-fleet", nil)
 	w.load("tel-fleet", 0, 7000, atHertz(100), `"x":1`)
-	unchanged := `pipelines: {p: {source: {topics: tel-fleet, format: json, time: {field: at, unit: ms}}, sink: out, window: 1m, ` +
+	unchanged := `pipelines: {p: {source: {topics: tel-fleet, format: json, time: {field: at, unit: ms}}, sink: out, window: 1h, ` +
 		`series: device, aggregates: {i: integral(x)}, max_samples: 8000}}`
 	wantParts(t, w.planned(unchanged, finding.TooManySamples), "warning: ")
 	if err := w.runSpec(unchanged, 1); err != nil {

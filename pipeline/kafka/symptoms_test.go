@@ -31,9 +31,12 @@ func TestTooManyResetsAreLogged(t *testing.T) {
 }
 
 // The records come at 100 Hz, so a day has 17 million values.
-func TestSamplesThatWillNotFit(t *testing.T) { inVirtualTime(t, testSamplesThatWillNotFit) }
+func TestSamplesThatWillNotFit(t *testing.T) {
+	t.Run("replayed", virtually(func(t *testing.T) { testSamplesThatWillNotFit(t, func() time.Time { return epoch }) }))
+	t.Run("live", virtually(func(t *testing.T) { testSamplesThatWillNotFit(t, time.Now) }))
+}
 
-func testSamplesThatWillNotFit(t *testing.T) {
+func testSamplesThatWillNotFit(t *testing.T, firstTime func() time.Time) {
 	const way = "add up those results with sum in a second pipeline"
 	for limit, c := range map[string]struct{ warning, stop string }{
 		"20000000": {},
@@ -41,7 +44,7 @@ func testSamplesThatWillNotFit(t *testing.T) {
 		"400":      {warning: "rollup 1d needs about", stop: "rollup 1d: the samples of integral .*" + way},
 	} {
 		w := newWorld(t, 1, map[string]int32{"mount": 1})
-		w.putAs(record(`{"name":"watts","type":"double"}`), "mount", 0, "", time.Now(), slices.Repeat([]fields{{"watts": 1.0}}, 300)...)
+		w.putAs(record(`{"name":"watts","type":"double"}`), "mount", 0, "", firstTime(), slices.Repeat([]fields{{"watts": 1.0}}, 300)...)
 		time.Sleep(3 * time.Second)
 		var out bytes.Buffer
 		cfg := w.config("w")

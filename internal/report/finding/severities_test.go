@@ -32,7 +32,7 @@ var variations = map[Code]variation{
 	SinkMissing:          {orWarning, ""},
 	SinkInvalid:          {orWarning, "An unknown setting is only a warning unless it looks misspelled, because some services accept settings that they do not list."},
 	SinkNameShared:       {orNote, "`plan` gives a note if all sizes are exported to one table."},
-	TooManySamples:       {orNote, "It is only a note if the topics hold less than one window, which fits, and have been silent since."},
+	TooManySamples:       {orNote, "It is only a note if the topics have ended at different times, so that their windows may never be open together, if a history has ended before its quantiles reach the limit, or if only bursts or earlier, busier times exceed it and their series may be too short to count. Many late records can look like the latter."},
 	KeysMoved:            {orWarning, "It is a warning if a pipeline that keeps running reads records from before the partitions were added."},
 	WindowsWrittenTwice:  {orWarning, ""},
 	StartIgnored:         {orNote, "Without `--base`, a `start` setting gives only a note, because it may have had its effect already."},

@@ -18,7 +18,7 @@ import (
 // devices report in the first second of each minute, they suggest 6,000 records a second rather than 100. So a bisection
 // looks for the records that are one window older than the last.
 //
-// If a partition holds less than a window, its rate has to be extrapolated, and the silence since its last record counts.
+// If a partition holds less than a window, its rate has to be extrapolated, and the silence since its last record can count.
 // 20,000 records in 20 s make 3.6 million in an hour if they have just arrived, but only 20,000 if they are a day old.
 
 // history is what is known about the event times of a partition.
@@ -28,6 +28,9 @@ type history struct {
 	points    []localrun.Point // by falling offset; windows are measured back from the first
 	densities []float64        // the values per offset of the last records, and of each probe in the last window
 	width     int64            // the offsets that a probe reads; its point lies a quarter into them
+	tail      localrun.Density // of the last records
+	tailSize  float64          // the offsets of the last records
+	dailyRate float64          // offsets per second in the last day, by Kafka's timestamps; 0 if they do not tell
 }
 
 func newHistory(id stream.Partition, tail *cluster.Tail, d localrun.Density, now int64) *history {
@@ -38,6 +41,7 @@ func newHistory(id stream.Partition, tail *cluster.Tail, d localrun.Density, now
 	return &history{
 		start: bounds.Start, end: localrun.Point{Offset: bounds.End.Stable, Time: now}, points: []localrun.Point{d.Late, d.Early},
 		densities: []float64{float64(d.Values) / float64(offsets)}, width: min(offsets, widest),
+		tail: d, tailSize: float64(offsets),
 	}
 }
 
@@ -49,15 +53,12 @@ func (h *history) perOffset() (mean float64) {
 	return mean
 }
 
-// addDensity notes the values that a probe has found in a range. The last records alone may all be from one device, which where selects.
-func (h *history) addDensity(d localrun.Density, read checkpoint.Range, length time.Duration) {
+// addProbe notes what a probe has found in a range. The last records alone may all be from one device, which where selects.
+func (h *history) addProbe(d localrun.Density, read checkpoint.Range, length time.Duration) {
 	if h.points[0].Time-d.Early.Time <= int64(length) {
 		h.densities = append(h.densities, float64(d.Values)/float64(read.To-read.From))
 	}
-}
-
-func (h *history) add(p localrun.Point) {
-	h.points = append(h.points, p)
+	h.points = append(h.points, d.Early)
 	slices.SortStableFunc(h.points[1:], func(a, b localrun.Point) int { return cmp.Compare(b.Offset, a.Offset) })
 }
 
@@ -112,24 +113,39 @@ func (h *history) offsetsIn(length time.Duration, countsSilence bool) float64 {
 	return max(held, rate*length.Seconds())
 }
 
-// meanOffsetsIn is offsetsIn at the mean rate since the first record of a longer period.
-func (h *history) meanOffsetsIn(length, period time.Duration) float64 {
-	last := h.points[0]
-	first, _, _ := h.around(period)
-	span := time.Duration(last.Time - first.Time)
-	if span < length {
-		return h.offsetsIn(length, false)
+// offsetsInBusiestPane estimates how many offsets the busiest pane of a window spans.
+func (h *history) offsetsInBusiestPane(length, pane time.Duration) float64 {
+	most := h.offsetsIn(min(pane, length), false)
+	for i, from := range h.points {
+		if h.points[0].Time-from.Time > int64(length) {
+			break
+		}
+		for _, to := range h.points[:i] {
+			panes := max(math.Ceil(float64(to.Time-from.Time)/float64(pane)), 1)
+			most = max(most, float64(to.Offset-from.Offset)/panes)
+		}
 	}
-	return float64(last.Offset-first.Offset) * float64(length) / float64(span)
+	return most
 }
 
-// valuesIn estimates how many values the topics add to a window.
-func valuesIn(histories map[stream.Partition]*history, length time.Duration, countsSilence bool) (byTopic map[string]int64, total int64) {
-	byTopic = map[string]int64{}
-	for id, h := range histories {
-		values := int64(h.perOffset() * h.offsetsIn(length, countsSilence))
-		byTopic[id.Topic] += values
-		total += values
+// valuesIn estimates how many values of a window count towards max_samples. A series keeps some samples of each pane
+// for free, so only the LongShare of the busiest pane counts. onlyCertain leaves out the doubtful parts.
+//
+// For quantiles, the silence since the last record counts. It does not for the other functions, since a worker warns of
+// them at its start, when a replay of old records may have only just begun. But their series are known only from the last
+// records. Busier times may have more series, each of which is too short to count, so the rate of the last records is the
+// most. These may also be part of a burst from far more series, so unless their own series are long in the last pane, the
+// rate of a day is the most.
+func (h *history) valuesIn(length, pane time.Duration, onlyCertain bool) int64 {
+	held := h.offsetsIn(length, false)
+	if onlyCertain && h.tail.Span >= time.Second {
+		held = min(held, h.tailSize*max(length.Seconds()/h.tail.Span.Seconds(), 1))
 	}
-	return byTopic, total
+	showsLongSeries := h.tail.LongShare(min(h.offsetsIn(pane, false)/h.tailSize, 1)) == 1
+	if onlyCertain && !showsLongSeries && h.dailyRate > 0 {
+		held = min(held, h.dailyRate*length.Seconds())
+	}
+	held *= h.tail.LongShare(h.offsetsInBusiestPane(length, pane) / h.tailSize)
+	heldShare := float64(h.tail.Held) / float64(h.tail.Values)
+	return int64(h.perOffset() * (heldShare*held + (1-heldShare)*h.offsetsIn(length, onlyCertain)))
 }

@@ -194,7 +194,7 @@ func (c *check) checkStart(ctx context.Context, usable Topics) error {
 	c.forOutputs(usable, c.warnOfCompactedResults)
 	c.forSizes(usable, c.warnOfUnrevised)
 	c.warnOfSharedName()
-	c.warnOfHeldSamples(ctx, usable)
+	c.warnOfTooManySamples(ctx, usable)
 	if err := c.findOrigin(ctx, usable); err != nil {
 		return err
 	}
