@@ -1,6 +1,10 @@
 package avro
 
-import "math"
+import (
+	"math"
+
+	"github.com/aggrun/aggrun/pipeline/internal/format"
+)
 
 // blocks reads an array or a map, which is a sequence of blocks that ends with an
 // empty one. It reads the elements of a and skips all other items.
@@ -132,6 +136,12 @@ func (t *target) element(a *blocks, e element, after int, b []byte) ([]byte, err
 func (t *target) skipItems(a *blocks, count int, b []byte) ([]byte, error) {
 	if a.item.fixed >= 0 {
 		return skip(b, count*a.item.fixed)
+	}
+	switch a.kind {
+	case format.KindInt:
+		return skipInts(b, count)
+	case format.KindLong:
+		return skipLongs(b, count)
 	}
 	for range count {
 		var err error

@@ -26,7 +26,7 @@ func Compatible(reader, writer *format.Schema) error {
 	return c.differences
 }
 
-// comparison treats a pair that it has met before as compatible. Either the pair
+// comparison treats a named type in a pair that it has met before as compatible. Either the pair
 // was compared already, or its comparison is still under way: a recursive schema
 // has led back to it.
 type comparison struct {
@@ -69,7 +69,7 @@ func (c *comparison) fits(reader, writer *format.Type) bool {
 
 func (c *comparison) compare(path string, reader, writer *format.Type) {
 	p := pair{reader, writer}
-	if c.seen[p] {
+	if c.seen[p] && reader.Name != "" { // Only named types can be recursive, and several fields may share any other.
 		return
 	}
 	c.seen[p] = true

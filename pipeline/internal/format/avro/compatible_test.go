@@ -1,6 +1,7 @@
 package avro
 
 import (
+	"errors"
 	"flag"
 	"math/rand/v2"
 	"os"
@@ -13,6 +14,7 @@ import (
 	twmb "github.com/twmb/avro"
 
 	"github.com/aggrun/aggrun/internal/tools/testsize"
+	"github.com/aggrun/aggrun/pipeline/internal/format"
 )
 
 var update = flag.Bool("update", false, "write the golden files anew")
@@ -143,5 +145,15 @@ func TestCompatibleTries(t *testing.T) {
 	}
 	if err := Compatible(mustParse(t, text(`"int"`)), mustParse(t, text(`"string"`))); err == nil {
 		t.Error("compatible")
+	}
+}
+
+// The fields of a flat schema share their types, and each of them has to be named.
+func TestEachIncompatibleFieldIsNamed(t *testing.T) {
+	of := func(typ string) *format.Schema {
+		return mustParse(t, `{"type":"record","name":"R","fields":[{"name":"a","type":`+typ+`},{"name":"b","type":`+typ+`}]}`)
+	}
+	if differences, _ := errors.AsType[Differences](Compatible(of(`["null","long"]`), of(`["null","double"]`))); len(differences) != 2 {
+		t.Errorf("got %q, want both fields", differences)
 	}
 }

@@ -17,8 +17,8 @@ type everyOp struct {
 	format.Elements
 	program int    // that reads an element
 	extent  extent // of an element
-	doubles bool   // the elements are already written as the column has them
-	floats  bool   // they are floats, and the column has numbers
+	// plain is the kind of the elements if they are numbers or booleans that the column has as they are, or else KindNull.
+	plain format.Kind
 }
 
 // every appends the operations that read all elements of an array. They consume no bytes.
@@ -26,8 +26,9 @@ func (c *compiler) every(ops []op, n *format.Type, w *format.Wanted) []op {
 	for _, wanted := range w.Every {
 		e := everyOp{Elements: wanted}
 		e.program, e.extent = c.program(n.Item, e.Item), c.sizes[n.Item]
-		e.doubles = n.Item.Kind == format.KindDouble && e.Form == stream.Number
-		e.floats = n.Item.Kind == format.KindFloat && e.Form == stream.Number
+		if e.Form == stream.Number && n.Item.Logical == "" {
+			e.plain = n.Item.Kind
+		}
 		ops = append(ops, op{code: opEvery, every: &e})
 	}
 	return ops
@@ -50,7 +51,7 @@ func (t *target) every(e *everyOp, b []byte) error {
 		}
 		// Writers nearly always put an array into one block, whose doubles then need no copy.
 		size := int(count) * e.extent.fixed
-		if e.doubles && seen == 0 && format.RulesOf(&e.Elements).Excluded == nil && size < len(rest) && rest[size] == 0 {
+		if e.plain == format.KindDouble && seen == 0 && format.RulesOf(&e.Elements).Excluded == nil && size < len(rest) && rest[size] == 0 {
 			return t.StoreElements(&e.Elements, rest[:size])
 		}
 		seen += int(count)
@@ -64,17 +65,16 @@ func (t *target) every(e *everyOp, b []byte) error {
 // where a single element is read.
 func (t *target) appendElements(e *everyOp, one *target, count int, b []byte) (rest []byte, err error) {
 	size := count * e.extent.fixed
-	switch {
-	case e.doubles:
+	switch e.plain {
+	case format.KindDouble:
 		t.Out.Arena = append(t.Out.Arena, b[:size]...)
 		return b[size:], nil
-	case e.floats:
-		arena := slices.Grow(t.Out.Arena, count*stream.NumberSize)
-		for at := 0; at < size; at += e.extent.fixed {
-			arena = stream.AppendElementNumber(arena, float64(math.Float32frombits(binary.LittleEndian.Uint32(b[at:]))))
-		}
-		t.Out.Arena = arena
+	case format.KindFloat:
+		t.Out.Arena = appendFloats(t.Out.Arena, b[:size])
 		return b[size:], nil
+	case format.KindInt, format.KindLong, format.KindBoolean:
+		t.Out.Arena, b, err = appendIntegers(t.Out.Arena, b, count, e.plain)
+		return b, err
 	}
 	for range count {
 		if b, err = one.call(e.program, b); err != nil {
@@ -83,4 +83,39 @@ func (t *target) appendElements(e *everyOp, one *target, count int, b []byte) (r
 		t.AppendElement(&e.Elements)
 	}
 	return b, nil
+}
+
+// appendFloats appends each float in b as an element.
+func appendFloats(arena, b []byte) []byte {
+	from := len(arena)
+	arena = slices.Grow(arena, 2*len(b))[:from+2*len(b)]
+	to := arena[from:]
+	for ; len(b) >= 16 && len(to) >= 32; b, to = b[16:], to[32:] {
+		binary.LittleEndian.PutUint64(to, math.Float64bits(floatAt(b, 0)))
+		binary.LittleEndian.PutUint64(to[8:], math.Float64bits(floatAt(b, 4)))
+		binary.LittleEndian.PutUint64(to[16:], math.Float64bits(floatAt(b, 8)))
+		binary.LittleEndian.PutUint64(to[24:], math.Float64bits(floatAt(b, 12)))
+	}
+	for at := 0; at < len(b); at += 4 {
+		binary.LittleEndian.PutUint64(to[2*at:], math.Float64bits(floatAt(b, at)))
+	}
+	return arena
+}
+
+// appendIntegers appends count ints, longs or booleans as elements, and returns the bytes after them.
+func appendIntegers(arena, b []byte, count int, kind format.Kind) (_, rest []byte, err error) {
+	arena = slices.Grow(arena, count*stream.NumberSize)
+	for range count {
+		var v int64
+		if kind == format.KindBoolean {
+			v, b, err = boolean(b)
+		} else {
+			v, b, err = integer(b, kind)
+		}
+		if err != nil {
+			return arena, nil, err
+		}
+		arena = stream.AppendElementNumber(arena, float64(v))
+	}
+	return arena, b, nil
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 
@@ -140,6 +141,46 @@ func TestAllElementsInJSON(t *testing.T) {
 		}
 		if got != want {
 			t.Errorf("%s: got %s, want %s", record, got, want)
+		}
+	}
+}
+
+// Arrays of plain numbers and booleans have loops of their own, in blocks of any length.
+func TestElementsOfEachPlainType(t *testing.T) {
+	r := rand.New(rand.NewPCG(59, 2))
+	for kind, draw := range map[string]func() any{
+		"float":   func() any { return float32(r.NormFloat64()) },
+		"int":     func() any { return int(int32(r.Uint32()) >> r.IntN(32)) },
+		"long":    func() any { return int64(r.Uint64()) >> r.IntN(64) },
+		"boolean": func() any { return r.IntN(2) == 0 },
+	} {
+		text := inRecord(`{"type":"array","items":"` + kind + `"}`)
+		parsed, err := ParseSchema(text)
+		if err != nil {
+			t.Fatal(err)
+		}
+		name := parsed.Root().Fields[0].Name
+		d := mustCompile(t, parsed, stream.Column{Path: name + stream.Every, Booleans: true})
+		for length := range 30 {
+			elements, want := []any{}, []float64(nil)
+			for range length {
+				elements = append(elements, draw())
+				want = append(want, numberOf(elements[len(want)]))
+			}
+			body, err := avro.Config{BlockLength: 1 + r.IntN(20)}.Freeze().Marshal(avro.MustParse(text), map[string]any{name: elements})
+			if err != nil {
+				t.Fatal(err)
+			}
+			b := batchFor(1)
+			_, err = d.DecodeRun([][]byte{body}, 0, b)
+			if got := stream.ElementNumbers(nil, b.Texts[0][0]); err != nil || !slices.Equal(got, want) {
+				t.Fatalf("%s: got %v (%v), want %v", kind, got, err, want)
+			}
+			for cut := range body {
+				if _, err := d.DecodeRun([][]byte{body[:cut]}, 0, batchFor(1)); err == nil {
+					t.Fatalf("%d bytes of %v are accepted", cut, elements)
+				}
+			}
 		}
 	}
 }

@@ -36,6 +36,20 @@ func ParseSchema(text string, references ...string) (*format.Schema, error) {
 	if size > format.MaxSchema {
 		return nil, fmt.Errorf("the schema has %d bytes, which is over the limit of %d", size, format.MaxSchema)
 	}
+	if len(references) == 0 {
+		if root := parseFlat(text); root != nil {
+			return format.NewSchema(root, encoding{}, text, nil), nil
+		}
+	}
+	root, err := parseType(text, references)
+	if err != nil {
+		return nil, err
+	}
+	return format.NewSchema(root, encoding{}, text, references), nil
+}
+
+// parseType gives the whole text of a schema to the parser.
+func parseType(text string, references []string) (*format.Type, error) {
 	cache := &avro.SchemaCache{}
 	for i, r := range references {
 		if _, err := parseText(r, cache); err != nil {
@@ -47,11 +61,7 @@ func ParseSchema(text string, references ...string) (*format.Schema, error) {
 		return nil, err
 	}
 	c := converter{named: map[string]*format.Type{}}
-	root, err := c.convert(parsed, 0)
-	if err != nil {
-		return nil, err
-	}
-	return format.NewSchema(root, encoding{}, text, references), nil
+	return c.convert(parsed, 0)
 }
 
 func parseText(text string, cache *avro.SchemaCache) (avro.Schema, error) {

@@ -29,6 +29,7 @@ type op struct {
 // the elements. Otherwise it is skipped, by the program if its size is not fixed.
 type blocks struct {
 	item     extent
+	kind     format.Kind // of the items of an array, if ints and longs should be skipped without their program
 	program  int
 	elements []element // in order
 	entries  []entry   // of a map
@@ -194,7 +195,7 @@ func (c *compiler) union(n *format.Type, w *format.Wanted) op {
 
 // items compiles an array. w may want some of its elements.
 func (c *compiler) items(n *format.Type, w *format.Wanted) op {
-	a := &blocks{item: c.sizes[n.Item]}
+	a := &blocks{item: c.sizes[n.Item], kind: n.Item.Kind}
 	if a.item.fixed < 0 {
 		a.program = c.program(n.Item, nil)
 	}

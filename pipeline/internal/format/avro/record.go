@@ -44,8 +44,7 @@ type avroField struct {
 	Description string          `json:"description,omitempty"`
 }
 
-// schema writes the record's text, and returns its schema. Results can have thousands of fields but have only a few
-// types, so the parser gets to see one field of each type.
+// schema writes the record's text, and returns its schema.
 func (r avroRecord) schema() (*format.Schema, error) {
 	for part := range strings.SplitSeq(r.Namespace, ".") {
 		if r.Namespace != "" && stream.AvroName(part) != part { // readers are stricter than ParseSchema
@@ -59,40 +58,10 @@ func (r avroRecord) schema() (*format.Schema, error) {
 	if len(r.Fields) > format.MaxFields || len(text) > format.MaxSchema {
 		return nil, fmt.Errorf("it has %d fields and %d bytes, but %w", len(r.Fields), len(text), format.ErrWideSink)
 	}
-	few := r
-	few.Fields = nil
-	places := map[string]int{} // in few.Fields, by type
-	placeOf := make([]int, len(r.Fields))
-	names := map[string]bool{}
-	for i, f := range r.Fields {
-		typ := fmt.Sprint(f.Type)
-		if _, ok := places[typ]; !ok {
-			places[typ] = len(few.Fields)
-			few.Fields = append(few.Fields, f)
-		}
-		placeOf[i] = places[typ]
-		names[f.Name] = true
+	if root := r.flatType(); root != nil {
+		return format.NewSchema(root, encoding{}, text, nil), nil
 	}
-	if len(names) < len(r.Fields) || names[""] {
-		return ParseSchema(text) // The parser says what is wrong.
-	}
-	short, err := few.text()
-	if err != nil {
-		return nil, err
-	}
-	parsed, err := ParseSchema(short)
-	if err != nil {
-		return nil, err
-	}
-	root := *parsed.Root()
-	root.Fields = make([]format.Member, len(r.Fields))
-	for i, f := range r.Fields {
-		root.Fields[i] = format.Member{
-			Name: f.Name, Type: parsed.Root().Fields[placeOf[i]].Type, Default: string(f.Default),
-			Doc: f.Doc, Units: f.Units, Description: f.Description,
-		}
-	}
-	return format.NewSchema(&root, encoding{}, text, nil), nil
+	return ParseSchema(text)
 }
 
 func (r avroRecord) text() (string, error) {

@@ -27,6 +27,7 @@ func FuzzSchema(f *testing.F) {
 		if len(text) > 4<<10 || len(body) > 4<<10 {
 			return
 		}
+		wantFlatAsParsed(t, text)
 		s, err := ParseSchema(text)
 		if err != nil {
 			if err.Error() == "" {

@@ -193,8 +193,8 @@ func TestSinkSchemaTypesFromRegistered(t *testing.T) {
 // wantAsParsed fails unless a derived schema is what the parser makes of its text.
 func wantAsParsed(t *testing.T, derived *format.Schema) {
 	t.Helper()
-	parsed, err := ParseSchema(derived.Text())
-	if err != nil || !reflect.DeepEqual(derived, parsed) {
+	parsed, err := parseType(derived.Text(), nil)
+	if err != nil || !reflect.DeepEqual(derived.Root(), parsed) {
 		t.Errorf("the schema differs from its parsed text (%v): %s", err, derived.Text())
 	}
 }
@@ -213,8 +213,9 @@ func TestSinkSchemaIsNotParsedInFull(t *testing.T) {
 	wantAsParsed(t, s)
 	wantAsParsed(t, mustSink(t, spec.NullsNaN, out))
 	deriving := testing.AllocsPerRun(3, func() { mustSink(t, spec.NullsUnion, out) })
-	parsing := testing.AllocsPerRun(3, func() { ParseSchema(s.Text()) })
-	if deriving > parsing/2 {
-		t.Errorf("deriving takes %v allocations, and parsing %v", deriving, parsing)
+	reading := testing.AllocsPerRun(3, func() { ParseSchema(s.Text()) })
+	parsing := testing.AllocsPerRun(3, func() { parseType(s.Text(), nil) })
+	if max(deriving, reading) > parsing/2 {
+		t.Errorf("deriving takes %v allocations, reading its text %v, and parsing all of it %v", deriving, reading, parsing)
 	}
 }

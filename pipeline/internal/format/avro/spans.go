@@ -47,14 +47,14 @@ func (s *span) read(o *op, columns [][]float64, row, n int) {
 		}
 	}
 	for _, r := range o.floats {
-		column := columns[r.slot][row : row+len(rows)]
-		for i, b := range rows {
-			column[i] = float64(math.Float32frombits(binary.LittleEndian.Uint32(b[r.at : r.at+4])))
+		column := columns[r.slot][row+fours : row+n]
+		for i, b := range rows[fours:] {
+			column[i] = floatAt(b, r.at)
 		}
 	}
 }
 
-// readFour reads the doubles of o for four rows. These have the same length, so one check of bounds serves all four.
+// readFour reads the numbers of o for four rows. These have the same length, so one check of bounds serves all four.
 func readFour(rows *[4][]byte, o *op, columns [][]float64, row int) {
 	n := o.n
 	a, b, c, d := rows[0][:n:n], rows[1][:n:n], rows[2][:n:n], rows[3][:n:n]
@@ -62,8 +62,16 @@ func readFour(rows *[4][]byte, o *op, columns [][]float64, row int) {
 		to := (*[4]float64)(columns[r.slot][row : row+4])
 		to[0], to[1], to[2], to[3] = doubleAt(a, r.at), doubleAt(b, r.at), doubleAt(c, r.at), doubleAt(d, r.at)
 	}
+	for _, r := range o.floats {
+		to := (*[4]float64)(columns[r.slot][row : row+4])
+		to[0], to[1], to[2], to[3] = floatAt(a, r.at), floatAt(b, r.at), floatAt(c, r.at), floatAt(d, r.at)
+	}
 }
 
 func doubleAt(b []byte, at int) float64 {
 	return math.Float64frombits(binary.LittleEndian.Uint64(b[at : at+8]))
+}
+
+func floatAt(b []byte, at int) float64 {
+	return float64(math.Float32frombits(binary.LittleEndian.Uint32(b[at : at+4])))
 }
