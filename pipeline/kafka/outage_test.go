@@ -52,7 +52,28 @@ func (s *switchboard) dial(ctx context.Context, kind, address string) (net.Conn,
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.conns[address] = append(s.conns[address], conn)
-	return conn, nil
+	return socketLike{conn}, nil
+}
+
+// socketLike is a connection in memory that fails as a socket does when it is cut. Neither kgo nor aggrun takes
+// io.ErrClosedPipe for a fault of the network, since no socket returns it.
+type socketLike struct{ net.Conn }
+
+func (c socketLike) Read(p []byte) (int, error) {
+	n, err := c.Conn.Read(p)
+	return n, asReset("read", err)
+}
+
+func (c socketLike) Write(p []byte) (int, error) {
+	n, err := c.Conn.Write(p)
+	return n, asReset("write", err)
+}
+
+func asReset(op string, err error) error {
+	if errors.Is(err, io.ErrClosedPipe) {
+		return &net.OpError{Op: op, Net: "tcp", Err: os.NewSyscallError(op, syscall.ECONNRESET)}
+	}
+	return err
 }
 
 func (s *switchboard) setDown(addresses ...string) {
