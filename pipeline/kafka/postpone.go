@@ -63,7 +63,7 @@ func (r *run) checkNewTopics(ctx context.Context) (context.Context, preflight.Re
 		rest.report.Topics = append(rest.report.Topics, r.excluded...)
 		return inquiry.With(ctx, rest.answers), rest.report, nil
 	}
-	ctx = inquiry.Join(ctx)
+	ctx = inquiry.With(ctx, &inquiry.Answers{})
 	report, err := r.check(ctx, &preflight.Running{Topics: r.work.Topics.Names(), Excluded: r.excluded, Origin: r.work.Origin})
 	return ctx, report, err
 }

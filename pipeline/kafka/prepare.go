@@ -45,6 +45,7 @@ func (r *run) prepare(ctx context.Context) error {
 			r.exclude(r.excluded)
 			r.work.Topics.SetUnused(report.Unused())
 			r.begin(&report)
+			inquiry.End(ctx)
 			return nil
 		}
 		if err := r.awaitTopics(ctx, &report); err != nil {
@@ -202,6 +203,7 @@ var errUsable = errors.New("a source topic can be used again, so the pipeline re
 // and adds those that can be used. The next call checks the others again.
 func (r *run) Discover(ctx context.Context) (added []string, err error) {
 	ctx, report, err := r.checkNewTopics(ctx)
+	defer inquiry.End(ctx)
 	preflight.Tell(r.problems, report.Log[:report.StartLog])
 	if err = cmp.Or(err, report.Refusal); err == nil {
 		r.apply(ctx, &report)

@@ -37,7 +37,9 @@ func (f *fleet) reload(ctx context.Context, r Reload) error {
 	f.cfg.KeepOpen = false   // it was given for the specs of the start, and must not mix windows after later changes
 	f.cfg.CompleteFrom = nil // the user has said nothing about the topics of pipelines that come later
 	answers := &inquiry.Answers{}
-	c, err := f.admit(inquiry.With(ctx, answers), r)
+	checking := inquiry.With(ctx, answers)
+	c, err := f.admit(checking, r)
+	inquiry.End(checking)
 	if err != nil {
 		return err
 	}

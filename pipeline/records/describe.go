@@ -145,7 +145,7 @@ func (s *Serde) output(sh *shard) (out stream.Output, grown int, err error) {
 // registerOutput registers the schema of a sink's records.
 func (s *Serde) registerOutput(ctx context.Context, sink string, out stream.Output) (int32, error) {
 	ctx = inquiry.Join(ctx) // Register has nothing to do if the schema is the latest one.
-	registered, err := s.sink.Latest(ctx, sink+"-value")
+	registered, err := s.sink.Latest(inquiry.InPassing(ctx), sink+"-value")
 	if err != nil && !isSchemaError(err) { // a schema that is not ours: registering reports that
 		return 0, err
 	}

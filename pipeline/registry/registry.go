@@ -105,11 +105,11 @@ func (r *Client) cached(ctx context.Context, id named, fetch func() (*codec.Sche
 	if inquiry.IsRecheck(ctx) {
 		return fetch()
 	}
-	r.mu.Lock()
-	schema := r.known[id]
-	r.mu.Unlock()
-	if schema != nil {
+	if schema := r.learnt(id); schema != nil {
 		return schema, nil
+	}
+	if latest := r.knownLatest(ctx, id.subject); latest.schema != nil && latest.id == id.id {
+		return latest.schema, nil
 	}
 	schema, err := fetch()
 	if schema != nil {
@@ -133,6 +133,10 @@ func (r *Client) byID(ctx context.Context, subject string, id int32) (sr.Schema,
 // Latest returns the newest schema of a subject, or nil if there is none.
 func (r *Client) Latest(ctx context.Context, subject string) (*codec.Schema, error) {
 	latest, err := r.version(ctx, subject, latestVersion)
+	if latest.schema != nil && !inquiry.IsInPassing(ctx) {
+		r.learn(named{subject, latest.id}, latest.schema)
+		r.numbers.Store(named{subject, latest.id}, latest.number)
+	}
 	return latest.schema, err
 }
 
@@ -150,6 +154,13 @@ func (r *Client) Reach(ctx context.Context) error {
 		return fmt.Errorf("interrupted while waiting for the %s registry: %w", r.Name, err)
 	}
 	return fmt.Errorf("the %s registry does not answer: %w; check its URL", r.Name, err)
+}
+
+// learnt returns a schema that learn has remembered, or nil.
+func (r *Client) learnt(id named) *codec.Schema {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.known[id]
 }
 
 // learn remembers a schema.

@@ -49,10 +49,6 @@ func (r *Client) version(ctx context.Context, subject string, number int) (store
 			v.schema, err = parse(ctx, s.Schema, r.follow)
 			return err
 		})
-		if v.schema != nil && number == latestVersion {
-			r.learn(named{subject, v.id}, v.schema)
-			r.numbers.Store(named{subject, v.id}, v.number)
-		}
 		return v, err
 	})
 }

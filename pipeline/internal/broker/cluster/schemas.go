@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/pipeline/codec"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/inquiry"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/format/formats"
 	"github.com/aggrun/aggrun/pipeline/records"
@@ -74,7 +75,7 @@ func (s *Schemas) IDs(ctx context.Context, source int, topic string, of []*kgo.R
 
 // OfSink returns the newest schema of a sink, or nil if there is none.
 func (s *Schemas) OfSink(ctx context.Context, sink string) (*codec.Schema, error) {
-	return s.sink.Latest(ctx, sink+"-value")
+	return s.sink.Latest(inquiry.InPassing(ctx), sink+"-value")
 }
 
 // OfResult returns the schema of a result in a sink, or nil if the plan's registries do not know it.

@@ -6,6 +6,7 @@ package inquiry
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 )
 
 // Answers is what the registries have answered in one inquiry. Several goroutines can use it at once.
@@ -19,17 +20,26 @@ type answer struct {
 type (
 	answersKey struct{}
 	recheckKey struct{}
+	passingKey struct{}
 )
 
 // With returns a context whose requests share answers.
 func With(ctx context.Context, answers *Answers) context.Context {
-	return context.WithValue(ctx, answersKey{}, answers)
+	held := &atomic.Pointer[Answers]{}
+	held.Store(answers)
+	return context.WithValue(ctx, answersKey{}, held)
 }
+
+// End takes the answers away from a context of With. Clients of HTTP and Kafka can keep the context of a request for as
+// long as its connection, and would keep all parsed schemas of the inquiry with it.
+func End(ctx context.Context) { ctx.Value(answersKey{}).(*atomic.Pointer[Answers]).Store(nil) }
 
 // Of returns the answers of the inquiry that ctx belongs to, or nil.
 func Of(ctx context.Context) *Answers {
-	answers, _ := ctx.Value(answersKey{}).(*Answers)
-	return answers
+	if held, ok := ctx.Value(answersKey{}).(*atomic.Pointer[Answers]); ok {
+		return held.Load()
+	}
+	return nil
 }
 
 // Join returns ctx if it belongs to an inquiry, and otherwise begins one.
@@ -83,3 +93,12 @@ func Recheck(ctx context.Context) context.Context { return context.WithValue(ctx
 
 // IsRecheck reports whether ctx comes from Recheck.
 func IsRecheck(ctx context.Context) bool { return ctx.Value(recheckKey{}) != nil }
+
+// InPassing returns a context for asking for a latest schema that no record may ever need, such as that of a sink. Only
+// the inquiry keeps it, and not the client's cache of ids, in which those of wide results would take most of the memory.
+func InPassing(ctx context.Context) context.Context {
+	return context.WithValue(ctx, passingKey{}, true)
+}
+
+// IsInPassing reports whether ctx comes from InPassing.
+func IsInPassing(ctx context.Context) bool { return ctx.Value(passingKey{}) != nil }
