@@ -2,6 +2,7 @@
 
 The client writes the same random records as Protobuf with a registry, as Protobuf without one, and as JSON with a schema.
 The schemas have references, and change halfway. aggrun's results must equal what Python computes from the records.
+The part unknown-ids has a live topic wait for the registry, and all-unknown-ids follows it until the waits have ended.
 """
 
 import json
@@ -14,6 +15,7 @@ from collections.abc import Iterable
 from datetime import datetime, timezone
 
 import harness
+import unknown_ids
 from confluent_kafka.schema_registry import Schema, SchemaReference, SchemaRegistryClient
 from confluent_kafka.schema_registry.json_schema import JSONSerializer
 from confluent_kafka.schema_registry.protobuf import ProtobufSerializer
@@ -24,7 +26,8 @@ from harness import OPERATIONS, SOURCE_REGISTRY, WORK, Object
 Row = tuple[Object, int, Object]  # group, time in ms, values
 
 NAME = harness.unique("schemas")
-RECORDS = harness.options(records=4000).records
+OPTIONS = harness.options(["formats", "all-unknown-ids"], records=4000)
+RECORDS = OPTIONS.records
 
 IMPORTED = {
     "geo": "message Geo { float height = 1; }",
@@ -191,5 +194,11 @@ def check() -> None:
 
 if __name__ == "__main__":
     with harness.cleaning_up(NAME):
-        harness.create_topics([f"{NAME}-{name}" for name in ("protobuf", "bare", "json")], 2)
-        check()
+        if "formats" in OPTIONS.parts:
+            harness.create_topics([f"{NAME}-{name}" for name in ("protobuf", "bare", "json")], 2)
+            check()
+        if "unknown-ids" in OPTIONS.parts:
+            unknown_ids.check(NAME, 4, to_the_end=False)
+        if "all-unknown-ids" in OPTIONS.parts:
+            unknown_ids.check(NAME, 1, to_the_end=True)
+            unknown_ids.check(NAME, 4, to_the_end=True)

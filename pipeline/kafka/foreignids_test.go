@@ -1,6 +1,7 @@
 package kafka
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -24,4 +25,22 @@ func TestSchemaIDOfAnotherSubjectIsLogged(t *testing.T) {
 			t.Errorf("with a schema of %s: %d warnings, want %d; %v\n%s", subject, got, want, err, log)
 		}
 	}
+}
+
+// A chunk has 4,096 rows, so the one record with the topic's own schema is decoded by itself.
+func TestRecentRecordsInTwoChunks(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		w := newWorld(t, 1, map[string]int32{"mount": 1})
+		foreign := w.register(record(`{"name":"b","type":"int"}`), "other")
+		own := w.register(record(`{"name":"a","type":"int"}`), "mount")
+		var all []*kgo.Record
+		for _, id := range append(slices.Repeat([]int{foreign}, 4096), own) {
+			all = append(all, &kgo.Record{Topic: "mount", Timestamp: epoch, Value: framed(id, 2)})
+		}
+		w.must(w.client.ProduceSync(t.Context(), all...).FirstErr())
+		log, err := w.runWithLog("pipelines:\n  p: {source: mount, window: 1s, operations: [count]}")
+		if err != nil || !strings.Contains(log, "not a version of subject") {
+			t.Errorf("there is no warning; %v\n%s", err, log)
+		}
+	})
 }

@@ -292,10 +292,10 @@ func TestEachQuestionIsAskedOnce(t *testing.T) {
 	}
 }
 
-func (o *observatory) must(err error) {
-	o.t.Helper()
+func (w *world) must(err error) {
+	w.t.Helper()
 	if err != nil {
-		o.t.Fatal(err)
+		w.t.Fatal(err)
 	}
 }
 

@@ -74,7 +74,7 @@ func (f *Framing) InHeaders(headers []kgo.RecordHeader) bool {
 // looks like that id.
 func (f *Framing) splitWide(ctx context.Context, body []byte) (registry.ID, []byte, error) {
 	if !f.asked && f.registry != nil {
-		schema, err := f.registry.ByID(ctx, f.subject, 0)
+		schema, err := f.registry.AwaitID(ctx, f.subject, registry.ID{}, 0)
 		if err != nil && !isSchemaError(err) {
 			return registry.ID{}, nil, err
 		}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/aggrun/aggrun/connect"
 	"github.com/aggrun/aggrun/pipeline/codec"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/inquiry"
 )
 
 // This file waits for schemas that a registry does not know yet. Registries may have several nodes. A
@@ -18,6 +19,12 @@ import (
 // AwaitID does the same as Find. But it asks for a schema that the registry does not know again and
 // again, for as long as most, before it returns nil.
 func (r *Client) AwaitID(ctx context.Context, subject string, id ID, most time.Duration) (*codec.Schema, error) {
+	if delegate := inquiry.DelegateOf(ctx); delegate != nil && r.learnt(nameOf(subject, id)) == nil {
+		question := inquiry.Lookup{Registry: r.Name, Subject: subject, ID: id}
+		answer, err := delegate(question, func(ctx context.Context) (any, error) { return r.AwaitID(ctx, subject, id, most) })
+		schema, _ := answer.(*codec.Schema)
+		return schema, err
+	}
 	began, most := time.Now(), r.patience.left(most)
 	wait := connect.Backoff{Least: 50 * time.Millisecond, Most: time.Second}
 	for told := false; ; told = true {
@@ -29,7 +36,7 @@ func (r *Client) AwaitID(ctx context.Context, subject string, id ID, most time.D
 		case ctx.Err() != nil:
 			return nil, ctx.Err()
 		case waited >= most:
-			r.patience.spend(waited)
+			r.patience.spend(r.patience.uncounted(waited))
 			return nil, err
 		case !told:
 			r.log.Info(fmt.Sprintf("The %s registry does not know schema id %s of subject %s yet; waiting up to %s for it.",
@@ -46,6 +53,7 @@ type patience struct {
 	mu    sync.Mutex
 	spent time.Duration
 	at    time.Time // when spent was last computed
+	ended time.Time // when the last wait ended in vain
 }
 
 // recovery is how many times longer it takes until patience comes back.
@@ -58,6 +66,16 @@ func (p *patience) left(most time.Duration) time.Duration {
 	now := time.Now()
 	p.spent, p.at = max(p.spent-now.Sub(p.at)/recovery, 0), now
 	return max(most-p.spent/2, 0)
+}
+
+// uncounted returns the part of a wait that has just ended which no other wait has spent. If many topics wait at the
+// same time, that time counts once.
+func (p *patience) uncounted(waited time.Duration) time.Duration {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	waited = min(waited, time.Since(p.ended))
+	p.ended = time.Now()
+	return waited
 }
 
 func (p *patience) spend(waited time.Duration) {

@@ -2,6 +2,7 @@ package registry
 
 import (
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -23,4 +24,22 @@ func TestPatience(t *testing.T) {
 	if left := p.left(10 * time.Second); left != 10*time.Second {
 		t.Errorf("an hour later, a wait takes %v", left)
 	}
+}
+
+// Hundreds of topics that wait together would otherwise leave no patience for days.
+func TestWaitsAtTheSameTimeCountOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var p patience
+		most := p.left(10 * time.Second)
+		for range 400 {
+			p.spend(p.uncounted(most))
+		}
+		if left := p.left(most); left != most/2 {
+			t.Errorf("the next wait takes %v", left)
+		}
+		time.Sleep(time.Second)
+		if counted := p.uncounted(3 * time.Second); counted != time.Second {
+			t.Errorf("%v count of a wait that ends a second later", counted)
+		}
+	})
 }

@@ -74,8 +74,15 @@ func (r *Client) findWhole(ctx context.Context, subject string, id ID) (*codec.S
 	if id.Number >= 0 {
 		return r.ByID(ctx, subject, id.Number)
 	}
-	name := named{id.String(), id.Number} // these ids are the same in all contexts
-	return r.cached(ctx, name, func() (*codec.Schema, error) { return r.byOtherID(ctx, id) })
+	return r.cached(ctx, nameOf(subject, id), func() (*codec.Schema, error) { return r.byOtherID(ctx, id) })
+}
+
+// nameOf returns the name under which the schema of an id is cached.
+func nameOf(subject string, id ID) named {
+	if id.Number < 0 {
+		return named{id.String(), id.Number} // these ids are the same in all contexts
+	}
+	return named{subject, id.Number}
 }
 
 // fetch asks for a schema by get, and parses it. After any 404 it returns nil.

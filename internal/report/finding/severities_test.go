@@ -25,7 +25,7 @@ const whenManyAreLost = "A worker reports an error if at least 10 rows and 10% o
 // introduction instead.
 var variations = map[Code]variation{
 	NoTopic:              {orNote, "It is only a note if another pipeline in the specs will create the topic."},
-	SchemaUnusable:       {orWarning, "It is a warning if a running pipeline meets such a schema, or if the schema of one topic does not fit its source, because the records of other schemas are still read."},
+	SchemaUnusable:       {orWarning, "It is a warning if a running pipeline meets such a schema or waits for the registry to provide one, or if the schema of one topic does not fit its source, because the records of other schemas are still read."},
 	FieldMissing:         {orWarning, "With `--schemas`, it is only a warning if a topic without a schema file may have the field."},
 	FieldNotSeen:         {orNote, "It is always a warning for the event time, for a key such as a field in `group_by`, and if a new version of the schema has dropped a field that has no default in the spec."},
 	NumbersNotAggregated: {orNote, "It is only a note for values that merely could be read as numbers, such as booleans and times, and for the elements beyond a range such as `\"*[0:8]\"`."},

@@ -318,7 +318,7 @@ var onKafka = []check{
 		small: `python .ci/results/language/bills.py --bills 10000`,
 		full:  `python .ci/results/language/bills.py`,
 	},
-	script("schemas", ".ci/integrations/schemas.py", "Protobuf and JSON Schema, as Confluent's Python client writes them", "--records 1000", ""),
+	script("schemas", ".ci/integrations/schemas.py", "Protobuf and JSON Schema, as Confluent's Python client writes them, and unknown ids in one of several live topics", "--records 1000 formats unknown-ids", ""),
 	script("serializers", ".ci/integrations/serializers/check.py", "each format and way of carrying a schema id, by Confluent's Python client; full: also by Apicurio's Java serializers", "confluent", ""),
 	script("compacted", ".ci/faults/compacted.py", "exposures and readings in compacted topics, after the cleaner has run, against Python; also outliers, a raised lag and emptied segments", "", ""),
 	script("compressed", ".ci/results/compressed.py", "a live worker on all four codecs, with text groups and unique, against Python; full: also zstd at Java's highest levels", "--minutes 6 live", ""),

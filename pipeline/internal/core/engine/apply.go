@@ -63,12 +63,7 @@ func (s *shard) applyBatch(p *partition, b *stream.Batch, now int64) error {
 	if b.Next <= p.offsets.applied {
 		return nil
 	}
-	if p.idle.notWaitedFor {
-		// Windows may have been closed without this partition while it was idle. Those that are not committed yet
-		// open again.
-		p.idle.notWaitedFor = false
-		s.resetClosedThrough()
-	}
+	s.waitAgainFor(p)
 	s.noteSilence(p, b, now) // This only serves the advice in warnings about late records.
 
 	progressBefore := p.progress

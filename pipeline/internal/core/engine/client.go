@@ -91,6 +91,9 @@ type Fetch struct {
 	Ends map[stream.Partition]stream.End
 	// Batches has the decoded records.
 	Batches []stream.Batch
+	// Withheld names records that the client has fetched, but cannot decode yet. Only Partition and At are set. The
+	// partition is not idle until a batch has brought the record at that offset.
+	Withheld []Offset
 	// Saves is set if the client is able to write snapshots.
 	Saves bool
 	// Saved reports on the uploads of Request.Save that have ended.

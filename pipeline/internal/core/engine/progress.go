@@ -55,8 +55,11 @@ type progress struct {
 	// read to its end once. It never goes back, and is never after the time of the last poll, except in a run whose
 	// records have ended (see Ended).
 	caughtUpAt int64
-	// latestEnd is the broker's latest answer to where the partition ends.
+	// latestEnd is the broker's latest answer to where the partition ends, but its offsets are at least knownEnd.
 	latestEnd stream.End
+	// knownEnd is the offset after the last record that the client has withheld (Fetch.Withheld), or 0. Answers about
+	// the partition's end can be a second older than that news.
+	knownEnd int64
 	// targetEnd is the answer that reading has to reach next in order to raise caughtUpAt. A busy partition may never
 	// be at its latestEnd, but it does reach an earlier one.
 	targetEnd stream.End
@@ -91,6 +94,8 @@ func (p *partition) endAtFetch(b *stream.Batch, now int64) stream.End {
 // noteEnd takes in an answer to where the partition ends, and raises the watermark if the partition is live. readOffset
 // is the offset up to which the partition has been read.
 func (pr *progress) noteEnd(end stream.End, readOffset int64) {
+	end.Stable = max(end.Stable, pr.knownEnd)
+	end.High = max(end.High, pr.knownEnd)
 	if readOffset >= pr.targetEnd.High {
 		pr.caughtUpAt = max(pr.caughtUpAt, pr.targetEnd.Asked)
 		pr.targetEnd = end

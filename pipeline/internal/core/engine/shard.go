@@ -256,6 +256,15 @@ func (s *shard) updateTopicsSection() {
 // computed with a partition that has left, or without one that has joined or is no longer idle.
 func (s *shard) resetClosedThrough() { s.closedThrough = s.committedThrough }
 
+// waitAgainFor is called when a partition has new records. Windows may have been closed without it while it was idle,
+// and those that are not committed yet open again.
+func (s *shard) waitAgainFor(p *partition) {
+	if p.idle.notWaitedFor {
+		p.idle.notWaitedFor = false
+		s.resetClosedThrough()
+	}
+}
+
 // raiseCommittedThrough is called after a commit has made the windows final that end at or before an event time. It
 // drops the panes that only these windows needed.
 func (s *shard) raiseCommittedThrough(through int64) {

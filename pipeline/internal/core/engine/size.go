@@ -132,6 +132,14 @@ func (size *Size) applyFetch(fetch *Fetch) error {
 			s.changed = true
 		}
 	}
+	for _, record := range fetch.Withheld {
+		if s, p := size.find(record.Partition); p != nil {
+			p.progress.knownEnd = max(p.progress.knownEnd, record.At+1)
+			p.progress.noteEnd(p.progress.latestEnd, p.reachedOffset())
+			s.waitAgainFor(p)
+			s.changed = true
+		}
+	}
 	size.takeMarks(fetch.Marks)
 	return size.applyBatches(fetch.Batches)
 }

@@ -27,6 +27,9 @@ type assignment struct {
 	number int64 // is at least 1, and differs from that of every other assignment of the membership
 }
 
+// noAssignment is the assignment number of a batch that the worker has to drop in any case.
+const noAssignment = -1
+
 // startOffset says where the reading of an assigned partition begins.
 type startOffset struct {
 	offset int64

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -96,6 +97,7 @@ type chunk struct {
 	// drops a batch if the partition has been lost or assigned again since.
 	assignmentNumbers []int64
 	sources           [][]*kgo.Record   // the records of the batches, for overwriteRecords
+	withheld          []engine.Offset   // the records at which partitions have begun to wait for a schema
 	failure           *partitionFailure // why a partition cannot be read, or nil
 }
 
@@ -104,6 +106,7 @@ func (c *chunk) reset() {
 	c.Buffer.Reset()
 	c.poll = nil
 	c.failure = nil
+	c.withheld = nil
 	c.assignmentNumbers = c.assignmentNumbers[:0]
 	clear(c.sources)
 	c.sources = c.sources[:0]

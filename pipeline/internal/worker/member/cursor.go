@@ -1,6 +1,7 @@
 package member
 
 import (
+	"context"
 	"fmt"
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/retry"
@@ -14,12 +15,33 @@ import (
 // would silently lack those records.
 
 // cursor is where a reader, the goroutine that fetches and decodes a partition, stands in that partition. Only the
-// reader's goroutine uses it. The partition gets a new cursor each time it is assigned, or is moved to another offset.
+// reader's goroutine uses it. The partition gets a new cursor each time it is assigned, or the worker moves it.
 type cursor struct {
 	assignmentNumber int64 // goes with each batch, so that the worker can drop those of an earlier cursor
 	nextOffset       int64 // the offset after the last record that came, or at first the offset to begin at
 	began            bool  // some records have come
 	recentShown      bool  // the records at the partition's end have been shown to its topic's check (recent.go)
+	paused           bool  // the worker wants no records for now
+
+	// The following fields let the partition wait for a writer schema (schemawait.go).
+
+	ctx         context.Context // is given to the decoder
+	lookup      *lookup         // the latest one that the record at hand has needed, or nil
+	lacksAnswer bool            // the decoder has not got the answer of lookup, so its current batch is unusable
+	withheld    bool            // the partition is not fetched until lookup has ended
+}
+
+// placeCursor gives the partition of a change a new cursor, at the change's offset. If the partition is waiting for a
+// schema, it goes on waiting, even if it moves back to records that could be decoded. Otherwise each span, for which
+// it is read again, would begin another wait.
+func (r *reader) placeCursor(c change) {
+	cur := &cursor{assignmentNumber: c.assignmentNumber, nextOffset: c.offset}
+	cur.ctx = r.decodingContext(cur)
+	if old := r.cursors[c.id]; old != nil && old.withheld {
+		cur.withheld = true
+		cur.lookup = old.lookup
+	}
+	r.cursors[c.id] = cur
 }
 
 // advance moves a cursor past the records of a fetch, which has at least one. It returns an error if records before or

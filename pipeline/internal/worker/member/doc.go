@@ -20,7 +20,7 @@
 //   - kgo, the Kafka client of franz-go, calls back from its own goroutines: while it joins the group (balancer.go),
 //     when it has fetched the group's offsets (positions.go), and while it produces and fetches.
 //   - Background goroutines look for new topics, ask where partitions end, upload snapshots, read spans, ask
-//     whether the last transaction is complete, and look for workers that were killed.
+//     whether the last transaction is complete, look up writer schemas, and look for workers that were killed.
 //
 // # Problems
 //

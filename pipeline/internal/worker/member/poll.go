@@ -72,6 +72,7 @@ func (m *Membership) Poll(req engine.Request) (engine.Fetch, error) {
 	fetch.Untiled = m.untiledSources()
 	if m.workerChunk != nil {
 		fetch.Batches = m.stillAssigned(m.workerChunk)
+		fetch.Withheld = m.workerChunk.withheld // These records exist, under whichever assignment they were fetched.
 		failure := m.workerChunk.failure
 		if failure != nil && m.isCurrent(failure.id, failure.assignmentNumber) {
 			err = cmp.Or(err, failure.err)

@@ -2,11 +2,13 @@ package member
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/aggrun/aggrun/pipeline/status"
@@ -16,9 +18,10 @@ import (
 // This file reads ahead of the worker, the one goroutine that aggregates.
 //
 // A reader is a Kafka client that only fetches, and a goroutine that polls it and decodes the records into chunks. A
-// chunk holds a few thousand rows as columns, with one batch for each of its partitions. While the worker applies one
-// chunk, the reader decodes the next, and kgo fetches what comes after that. Each partition has one reader, so the
-// worker gets its records in order. The client that is the member of the group reads nothing (positions.go).
+// chunk holds up to a few thousand rows as columns, or fewer if they are wide, with one batch for each of its
+// partitions. While the worker applies one chunk, the reader decodes the next, and kgo fetches what comes after that.
+// Each partition has one reader, so the worker gets its records in order. The client that is the member of the group
+// reads nothing (positions.go).
 //
 // Chunks go round in a circle: a reader takes one from the chunk pool and sends it on the channel decoded, and the
 // worker applies it and puts it back. Their number is limited, so a reader waits if it is too far ahead.
@@ -55,6 +58,9 @@ type reader struct {
 	decoder   *records.Decoder
 	cursors   map[stream.Partition]*cursor // the next offset and the assignment number of each partition that is read
 	polledAt  int64                        // when the last poll ended, in ns on the membership's clock
+	lookups   []*lookup                    // includes all lookups of writer schemas that are under way
+	// waitedForLookups is how long the decoding of the current poll has waited for writer schemas (schemawait.go).
+	waitedForLookups time.Duration
 }
 
 // newReader starts a reader that has nothing to read yet. The worker's goroutine calls it.
@@ -175,6 +181,7 @@ type dispatchProgress struct {
 // dispatch decodes what was polled, and hands it to the worker in chunks. An error ends the membership.
 func (r *reader) dispatch(poll *pollResult) error {
 	err := r.reportErrors(poll.fetches)
+	r.waitedForLookups = 0
 	progress := dispatchProgress{poll: poll, undecoded: poll.fetches.NumRecords()}
 	if progress.undecoded >= manyRecords {
 		r.pacer.stir()
@@ -200,7 +207,7 @@ func (r *reader) dispatch(poll *pollResult) error {
 func (r *reader) dispatchPartition(f kgo.FetchTopicPartition, progress *dispatchProgress) error {
 	id := stream.Partition{Topic: f.Topic, ID: f.Partition}
 	cur := r.cursors[id] // It is nil for a partition that is no longer read.
-	if cur == nil || len(f.Records) == 0 {
+	if cur == nil || cur.withheld || len(f.Records) == 0 {
 		return nil
 	}
 	if gapErr := r.advance(id, cur, f.FetchPartition); gapErr != nil {
@@ -208,12 +215,18 @@ func (r *reader) dispatchPartition(f kgo.FetchTopicPartition, progress *dispatch
 		delete(r.cursors, id)
 		return err
 	}
-	r.showRecent(cur, f)             // A check warns once if the partition's newest records do not fit the spec.
 	r.pacer.polled(f.FetchPartition) // If the partition has a backlog, the next fetches are not held back.
 	r.Watch.Fetched(id, status.Log{Start: f.LogStartOffset, End: f.LastStableOffset})
+	return r.decodePartition(id, cur, f, progress)
+}
 
+// decodePartition decodes the records of a partition into chunks, up to the first one that has to wait for a schema.
+// The decoder does not say which record that is, so a batch with such a record is halved until only that one is left.
+func (r *reader) decodePartition(id stream.Partition, cur *cursor, f kgo.FetchTopicPartition, progress *dispatchProgress) error {
 	// Each batch tells the worker where the partition ended when it was fetched.
 	end := stream.End{Stable: f.LastStableOffset, High: f.HighWatermark, Asked: progress.poll.answeredAt}
+	batchLimit := len(f.Records)
+	recent := cur.copyRecent(f)
 	for rest := f.Records; len(rest) > 0; {
 		if progress.chunk == nil {
 			taken, err := r.takeChunk(progress.poll, progress.undecoded)
@@ -223,20 +236,30 @@ func (r *reader) dispatchPartition(f kgo.FetchTopicPartition, progress *dispatch
 			progress.chunk = taken
 		}
 		c := progress.chunk
-		n := min(len(rest), c.Room()) // Room is how many more records fit into the chunk.
-		if r.ownsBytes {
-			c.sources = append(c.sources, rest[:n])
-		}
-		c.assignmentNumbers = append(c.assignmentNumbers, cur.assignmentNumber)
-		err := r.decoder.Decode(r.ctx, id, rest[:n], &c.Buffer) // This adds one batch to the chunk.
-		c.Batches[len(c.Batches)-1].End = end
-		if err != nil {
+		n := min(records.Fitting(r.decoder, rest, &c.Buffer), batchLimit)
+		err := r.decodeBatch(id, cur, rest[:n], end, c)
+		switch {
+		case errors.Is(err, errNoAnswerYet) && n > 1:
+			batchLimit = n / 2
+		case errors.Is(err, errNoAnswerYet):
+			r.withhold(id, cur, rest[0])
+			c.withheld = append(c.withheld, engine.Offset{Partition: id, At: rest[0].Offset})
+			progress.undecoded -= len(rest)
+			rest = nil
+		case err != nil:
 			return err
+		default:
+			if n == len(rest) {
+				cur.lookup = nil
+				// A check warns once if the newest records do not fit the spec. It needs their schemas, which are cached now.
+				r.showRecent(cur, recent)
+			}
+			batchLimit = max(batchLimit, 2*n)
+			progress.undecoded -= n
+			rest = rest[n:]
 		}
-		rest = rest[n:]
-		progress.undecoded -= n
 
-		if c.Room() == 0 {
+		if c.Room() == 0 || cur.withheld { // Room does not count the memory of batches that were given up.
 			progress.chunk = nil
 			if err := r.handOver(c); err != nil {
 				return err
@@ -244,6 +267,22 @@ func (r *reader) dispatchPartition(f kgo.FetchTopicPartition, progress *dispatch
 		}
 	}
 	return nil
+}
+
+// decodeBatch adds a batch to a chunk. If it returns errNoAnswerYet, the worker will drop that batch.
+func (r *reader) decodeBatch(id stream.Partition, cur *cursor, from []*kgo.Record, end stream.End, c *chunk) error {
+	cur.lacksAnswer = false
+	err := r.decoder.Decode(cur.ctx, id, from, &c.Buffer)
+	if cur.lacksAnswer { // The decoder does not return the error of every lookup.
+		c.assignmentNumbers = append(c.assignmentNumbers, noAssignment)
+		return errNoAnswerYet
+	}
+	c.Batches[len(c.Batches)-1].End = end
+	c.assignmentNumbers = append(c.assignmentNumbers, cur.assignmentNumber)
+	if r.ownsBytes {
+		c.sources = append(c.sources, from)
+	}
+	return err
 }
 
 // reportErrors deals with the errors in a poll. It returns one that concerns the whole client. The error of a partition

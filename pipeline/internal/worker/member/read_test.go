@@ -103,8 +103,8 @@ func TestAssignments(t *testing.T) {
 		told = append(told, r.changes...)
 	}
 	want := []change{
-		{beginReading, id(0), 1, 7}, {beginReading, id(2), 3, 9}, {kind: endReading, id: id(0)},
-		{beginReading, id(0), 4, 5}, {kind: pauseReading, id: id(0)}, {kind: resumeReading, id: id(0)},
+		{beginReading, id(0), 1, 7, nil}, {beginReading, id(2), 3, 9, nil}, {kind: endReading, id: id(0)},
+		{beginReading, id(0), 4, 5, nil}, {kind: pauseReading, id: id(0)}, {kind: resumeReading, id: id(0)},
 	}
 	if rest := told[len(want):]; !slices.Equal(told[:len(want)], want) || len(rest) != 3 {
 		t.Errorf("readers were told %+v\nwant %+v", told, want)

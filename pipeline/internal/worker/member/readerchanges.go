@@ -2,6 +2,7 @@ package member
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
@@ -25,22 +26,24 @@ import (
 type change struct {
 	kind             changeKind
 	id               stream.Partition
-	assignmentNumber int64 // for beginReading and readAgain: the number that the partition's batches carry from now on
-	offset           int64 // for beginReading and readAgain: the first offset to read
+	assignmentNumber int64   // for a kind that sets an offset: the number that the partition's batches carry from now on
+	offset           int64   // for beginReading and readAgain: the first offset to read
+	lookup           *lookup // for releaseWithheld
 }
 
 type changeKind int
 
 const (
-	beginReading  changeKind = iota // the reader gets a partition
-	endReading                      // the partition was lost
-	pauseReading                    // the worker wants no records of the partition for now
-	resumeReading                   // a paused partition continues where it was
-	readAgain                       // the partition continues at another offset, whether it was paused or not
+	beginReading    changeKind = iota // the reader gets a partition
+	endReading                        // the partition was lost
+	pauseReading                      // the worker wants no records of the partition for now
+	resumeReading                     // a paused partition continues where it was
+	readAgain                         // the partition continues at another offset, whether it was paused or not
+	releaseWithheld                   // the lookup for which the reader has withheld a partition's records has ended
 )
 
-// send queues changes for the reader, and ends the poll in which it may be waiting. The worker's goroutine calls it,
-// and never has to wait for a poll. All other functions in this file run in the reader's goroutine.
+// send queues changes for the reader, and ends the poll in which it may be waiting. Any goroutine may call it, and
+// never has to wait for a poll. All other functions in this file run in the reader's goroutine.
 func (r *reader) send(changes ...change) {
 	r.pacer.stir() // The change may have to wait for a fetch that is being held back.
 	r.mu.Lock()
@@ -102,14 +105,61 @@ func (r *reader) applyChanges(changes []change) error {
 		// kgo remembers that a removed partition was paused, but a later assignment has to begin unpaused.
 		r.client.ResumeFetchPartitions(cluster.ByTopic(ids))
 	case readAgain:
+		for _, c := range changes {
+			r.placeCursor(c)
+		}
 		r.seek(changes)
-		r.client.ResumeFetchPartitions(cluster.ByTopic(ids))
+		r.resumeFetching(ids)
 	case pauseReading:
+		r.markPaused(ids, true)
 		r.client.PauseFetchPartitions(cluster.ByTopic(ids))
 	case resumeReading:
-		r.client.ResumeFetchPartitions(cluster.ByTopic(ids))
+		r.markPaused(ids, false)
+		r.resumeFetching(ids)
+	case releaseWithheld:
+		r.release(changes)
 	}
 	return nil
+}
+
+// markPaused notes whether the worker has paused some partitions.
+func (r *reader) markPaused(ids []stream.Partition, paused bool) {
+	for _, id := range ids {
+		cur := r.cursors[id]
+		if cur == nil {
+			continue
+		}
+		cur.paused = paused
+		if !cur.withheld {
+			cur.lookup = nil // The pause can be long, and a registry may learn an id in that time.
+		}
+	}
+}
+
+// resumeFetching lets the client fetch those of the partitions that are neither paused by the worker nor withheld.
+func (r *reader) resumeFetching(ids []stream.Partition) {
+	ids = slices.DeleteFunc(ids, func(id stream.Partition) bool {
+		cur := r.cursors[id]
+		return cur == nil || cur.paused || cur.withheld
+	})
+	r.client.ResumeFetchPartitions(cluster.ByTopic(ids))
+}
+
+// release has withheld records fetched again, unless their partition was lost in the meantime.
+func (r *reader) release(changes []change) {
+	var current []change
+	var ids []stream.Partition
+	for _, c := range changes {
+		if cur := r.cursors[c.id]; cur != nil && cur.withheld && cur.lookup == c.lookup {
+			cur.withheld = false
+			c.offset = cur.nextOffset
+			current = append(current, c)
+			ids = append(ids, c.id)
+		}
+	}
+	// Seeking comes last, because it ends the fetches under way, for which a resumed partition would have to wait.
+	r.resumeFetching(ids)
+	r.seek(current)
 }
 
 // addPartitions begins to read the partitions of the changes. The reader's client is made for its first partitions.
@@ -117,7 +167,7 @@ func (r *reader) addPartitions(changes []change) error {
 	r.awaitMetadata() // This has to come before the new partitions get their cursors.
 	offsets := map[string]map[int32]kgo.Offset{}
 	for _, c := range changes {
-		r.cursors[c.id] = &cursor{assignmentNumber: c.assignmentNumber, nextOffset: c.offset}
+		r.placeCursor(c)
 		if offsets[c.id.Topic] == nil {
 			offsets[c.id.Topic] = map[int32]kgo.Offset{}
 		}
@@ -135,7 +185,6 @@ func (r *reader) seek(changes []change) {
 	const unknownEpoch = -1 // Without a leader epoch, kgo uses the offset as it is.
 	offsets := map[string]map[int32]kgo.EpochOffset{}
 	for _, c := range changes {
-		r.cursors[c.id] = &cursor{assignmentNumber: c.assignmentNumber, nextOffset: c.offset}
 		if offsets[c.id.Topic] == nil {
 			offsets[c.id.Topic] = map[int32]kgo.EpochOffset{}
 		}

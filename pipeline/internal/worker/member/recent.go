@@ -2,9 +2,9 @@ package member
 
 import (
 	"context"
-	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -17,25 +17,31 @@ type RecentCheck func(ctx context.Context, last []*kgo.Record)
 // OnRecent sets the check of a source topic. It may be nil, for no check.
 func (p *Pipeline) OnRecent(topic string, check RecentCheck) { p.recentChecks.Store(topic, check) }
 
-// showRecent calls the topic's check once for each cursor, with the last records of the first fetch that reaches the
-// end of the partition. The cursor has already been moved past f.
-func (r *reader) showRecent(cur *cursor, f kgo.FetchTopicPartition) {
+// copyRecent returns the last records of a fetch that reaches the end of the partition, unless the cursor has already
+// shown some. The cursor has been moved past f. They are copies, because under go test the worker overwrites the
+// records of the first chunks while the reader still decodes the last one (overwriteRecords).
+func (cur *cursor) copyRecent(f kgo.FetchTopicPartition) (last []*kgo.Record) {
 	atEnd := cur.nextOffset >= f.LastStableOffset
 	if cur.recentShown || !atEnd {
+		return nil
+	}
+	from := max(len(f.Records)-cluster.TailLeast, 0) // TailLeast is 16.
+	for _, rec := range f.Records[from:] {
+		if !rec.Attrs.IsControl() {
+			last = append(last, records.Clone(rec))
+		}
+	}
+	return last
+}
+
+// showRecent calls the topic's check with the result of copyRecent. If that is empty, the next fetch tries again.
+func (r *reader) showRecent(cur *cursor, last []*kgo.Record) {
+	if len(last) == 0 {
 		return
 	}
-	stored, _ := r.recentChecks.Load(f.Topic)
-	check, _ := stored.(RecentCheck) // It is nil if the topic has none.
-
-	// The records are filtered in a copy of the slice, because the reader has yet to decode the original.
-	from := max(len(f.Records)-cluster.TailLeast, 0) // TailLeast is 16.
-	last := slices.Clone(f.Records[from:])
-	last = slices.DeleteFunc(last, func(rec *kgo.Record) bool { return rec.Attrs.IsControl() })
-	if len(last) == 0 {
-		return // There were only the markers of transactions, so we try again with the next fetch.
-	}
 	cur.recentShown = true
-	if check != nil {
+	stored, _ := r.recentChecks.Load(last[0].Topic)
+	if check, _ := stored.(RecentCheck); check != nil {
 		check(r.ctx, last)
 	}
 }

@@ -47,9 +47,11 @@ func canWait(s *spec.Pipeline) bool {
 // mayRelax reports whether the pipeline may be relaxed. The stages of a chain may not, because their delays would add
 // up, and because a second stage learns from the commits of the first how far that has come.
 func (p *Pipeline) mayRelax() bool {
-	endsByItself := p.UntilEnd || p.Backfill != nil
-	return canWait(&p.Plan.Spec) && !endsByItself && !p.stages.chained.Load()
+	return canWait(&p.Plan.Spec) && !p.endsByItself() && !p.stages.chained.Load()
 }
+
+// endsByItself reports whether the pipeline reads only the records that were there at its start.
+func (p *Pipeline) endsByItself() bool { return p.UntilEnd || p.Backfill != nil }
 
 // connectionOptions returns the options that each client of the pipeline begins with. With short windows, kgo keeps
 // connections for as long as usual, so that results do not have to wait for a new one.
