@@ -1,6 +1,7 @@
 """Runs aggrun and other programs. This module needs no Kafka, so checks that bring their own can use it too."""
 
 import atexit
+import os
 import shlex
 import signal
 import subprocess
@@ -65,6 +66,11 @@ class Process(subprocess.Popen[Any]):
         with self:
             self.send_signal(number)
             return self.wait(timeout)
+
+    def cpu_seconds(self) -> float:
+        """Returns the user and system time that the process has used so far. It needs Linux."""
+        stat = Path(f"/proc/{self.pid}/stat").read_text().rpartition(")")[2].split()
+        return (int(stat[11]) + int(stat[12])) / os.sysconf("SC_CLK_TCK")
 
     def expect_running(self) -> None:
         if self.poll() is not None:

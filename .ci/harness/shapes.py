@@ -40,6 +40,14 @@ class Shape(NamedTuple):
     hz: float
     runs: list[Run]
 
+    def numbers(self) -> int:
+        """Returns how many numbers a record has."""
+        return sum(run.fields * run.length for run in self.runs if run.type not in ("boolean", "string"))
+
+    def flat(self) -> "Shape":
+        """Returns the shape in which each element is a field of its own."""
+        return self._replace(runs=[Run(run.type, run.fields * run.length, 1) for run in self.runs])
+
 
 # Generated shapes begin with these, so that even a few topics include the fastest, the widest and each type of array.
 EXTREMES = [

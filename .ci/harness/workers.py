@@ -1,6 +1,5 @@
 """Worker processes for a check, the offsets of their topics and consumer groups, and the manual's two stages."""
 
-import os
 import re
 import time
 from collections.abc import Iterable
@@ -66,8 +65,7 @@ class Workers:
 
     def cpu_seconds(self) -> list[float]:
         """Returns the user and system time that each worker has used so far."""
-        stats = [Path(f"/proc/{process.pid}/stat").read_text().rpartition(")")[2].split() for process in self.running.values()]
-        return [(int(stat[11]) + int(stat[12])) / os.sysconf("SC_CLK_TCK") for stat in stats]
+        return [process.cpu_seconds() for process in self.running.values()]
 
     def peak_megabytes(self) -> int:
         """Returns the largest resident memory that a worker has had so far."""

@@ -116,7 +116,7 @@ class Worker:
         """Returns the cost of a reload that changes the pipeline. Its peak of memory includes that of the start."""
         self.site.edit()
         logged = len(self.log.read_text())
-        seconds = self.cpu_seconds()
+        seconds = self.process.cpu_seconds()
         self.process.send_signal(signal.SIGHUP)
         return self.step("a reload", logged, seconds)
 
@@ -136,11 +136,7 @@ class Worker:
             self.process.expect_running()
             expect("reload was rejected" not in news and time.monotonic() < deadline, f"{what} of {self.site.name} has failed:\n{news[-3000:]}")
             time.sleep(0.1)
-        return Cost(self.cpu_seconds() - seconds, harness.peak_bytes(self.process.pid) / 1e6, take_requests(f"{what} of {self.site.name}"))
-
-    def cpu_seconds(self) -> float:
-        stat = Path(f"/proc/{self.process.pid}/stat").read_text().rpartition(")")[2].split()
-        return (int(stat[11]) + int(stat[12])) / os.sysconf("SC_CLK_TCK")
+        return Cost(self.process.cpu_seconds() - seconds, harness.peak_bytes(self.process.pid) / 1e6, take_requests(f"{what} of {self.site.name}"))
 
     def stop(self) -> None:
         expect(self.process.stop() == 0, f"{self.log} ends with an error")

@@ -233,8 +233,8 @@ var onKafka = []check{
 		full:  `python .ci/results/observatory/check.py --shapes "${SHAPES:-}"`,
 	},
 	{
-		name: "seven-speed", doc: "the CPU time and memory of the seven statistics in small windows, against 0.7.0 (N=5 runs); needs Linux", pace: alone, kafka: oneBroker, needs: forPython, byChance: true,
-		full:     `export OLD; ` + withRelease(slowQuartiles, `python .ci/speed/seven.py --runs "${N:-5}"`),
+		name: "live-speed", doc: "what 395 live topics, a start and a backlog cost with the seven statistics, against 0.8.0 (N=3 runs); SHAPES=FILE replaces the generated topics; needs Linux", pace: alone, kafka: oneBroker, needs: forPython, byChance: true,
+		full:     `export OLD; ` + withRelease(beforeArrays, `python .ci/speed/live.py --runs "${N:-3}" --shapes "${SHAPES:-}"`),
 		onlyFull: "its verdict depends on what else the machine is doing",
 	},
 	{
