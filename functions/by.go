@@ -9,14 +9,14 @@ var extremesBy = []Function{
 		Name: "min_by", Doc: "the value of x in the record with the smallest y",
 		Formula: "the value of x where y equals `min(y)`" + firstOfEqual, Empty: noneOfNone, Source: "DuckDB min_by; " + eventTime,
 		Example: "min_by(x, y) of 10 with 3, 20 with 1, 30 with 4 is 20",
-		Unit:    SameUnit, Takes: ValueAndNumber, Kind: ExtentBy, TextKind: ExtentBy,
+		Unit:    SameUnit, repair: safe, Takes: ValueAndNumber, Kind: ExtentBy, TextKind: ExtentBy,
 		Value: of((*extentBy).min), Text: textOf((*extentBy).minText),
 	},
 	{
 		Name: "max_by", Doc: "the value of x in the record with the largest y",
 		Formula: "the value of x where y equals `max(y)`" + firstOfEqual, Empty: noneOfNone, Source: "DuckDB max_by; " + eventTime,
 		Example: "max_by(x, y) of 10 with 3, 20 with 1, 30 with 4 is 30",
-		Unit:    SameUnit, Takes: ValueAndNumber, Kind: ExtentBy, TextKind: ExtentBy,
+		Unit:    SameUnit, repair: safe, Takes: ValueAndNumber, Kind: ExtentBy, TextKind: ExtentBy,
 		Value: of((*extentBy).max), Text: textOf((*extentBy).maxText),
 	},
 }

@@ -7,7 +7,7 @@ var counts = []Function{
 		Name: "count", Doc: "the number of records or, if x is given, the number of records in which x has a value",
 		Formula: "n", Empty: zeroOfNone, Source: "SQL COUNT(*), COUNT(x)",
 		Example: "count(x) of 3, 1, 4 is 3",
-		Unit:    NoUnit, Takes: AnythingOrNothing, Operation: true,
+		Unit:    NoUnit, repair: safe, Takes: AnythingOrNothing, Operation: true,
 		Kind: Tally, TextKind: Tally, Value: of((*tally).count), ofFew: (*Few).count,
 	},
 	{
@@ -15,7 +15,7 @@ var counts = []Function{
 		Formula: "sum(condition ? 1 : 0)", Empty: zeroOfNone,
 		Source:  "SQL COUNT(*) FILTER (WHERE condition)",
 		Example: "count_if(x > 2) of 3, 1, 4 is 2",
-		Unit:    NoUnit, Takes: Condition,
+		Unit:    NoUnit, repair: safe, Takes: Condition,
 		Kind: Conditions, Value: of((*conditions).count),
 	},
 }

@@ -7,19 +7,19 @@ var extremes = []Function{
 		Name: "min", Doc: "the smallest value",
 		Formula: "min(x)", Empty: noneOfNone, Source: "SQL MIN",
 		Example: "min(x) of 3, 1, 4 is 1",
-		Unit:    SameUnit, Operation: true, FirstValue: true, Kind: Extent, Value: of((*extent).min), ofFew: (*Few).min,
+		Unit:    SameUnit, repair: safe, Operation: true, FirstValue: true, Kind: Extent, Value: of((*extent).min), ofFew: (*Few).min,
 	},
 	{
 		Name: "max", Doc: "the largest value",
 		Formula: "max(x)", Empty: noneOfNone, Source: "SQL MAX",
 		Example: "max(x) of 3, 1, 4 is 4",
-		Unit:    SameUnit, Operation: true, FirstValue: true, Kind: Extent, Value: of((*extent).max), ofFew: (*Few).max,
+		Unit:    SameUnit, repair: safe, Operation: true, FirstValue: true, Kind: Extent, Value: of((*extent).max), ofFew: (*Few).max,
 	},
 	{
 		Name: "range", Doc: "the difference between the largest and smallest values",
 		Formula: "max(x) - min(x)", Empty: noneOfNone, Source: "NIST/SEMATECH e-Handbook 1.3.5.6",
 		Example: "range(x) of 3, 1, 4 is 3",
-		Unit:    SameUnit, Operation: true, Kind: Extent, Value: of((*extent).width), ofFew: (*Few).width,
+		Unit:    SameUnit, repair: safe, Operation: true, Kind: Extent, Value: of((*extent).width), ofFew: (*Few).width,
 	},
 }
 

@@ -45,8 +45,10 @@
 // Add an entry to the table in the file of the function's family, together with the method that reads its result. A new
 // family needs a new file and one line in table.go. The help, the checks of specs, the tests and
 // docs/reference/functions.md all read the table. The entry's field ofFew is optional, and makes small windows faster
-// (see few.go).
+// (see few.go). Set repair to safe only if the result depends on nothing but the rows of its own window.
 package functions
+
+import "github.com/aggrun/aggrun/internal/safety"
 
 // Accumulator collects the values of one argument in one window and partition. Create one with [New] or [Make], and
 // read results from it with Function.Value. It is not safe for concurrent use.
@@ -195,7 +197,13 @@ type Function struct {
 
 	// ofFew computes the same result as Value for a Few. It is nil if the function needs its accumulator.
 	ofFew func(*Few) *lanes
+	// repair is safe if a script may run a backfill that computes the function again. Otherwise an audit asks for a review.
+	repair
 }
+
+type repair = safety.Decision
+
+const safe = safety.Safe
 
 // Unit says how the unit of a function's result follows from the unit of its argument.
 type Unit int

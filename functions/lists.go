@@ -32,7 +32,7 @@ var lists = []Function{
 		Formula: "the values of x ordered by `t`, of which only the first `n` are kept", Empty: noneOfNone,
 		Source:  "DuckDB list(x ORDER BY t)[:n], without nulls; " + eventTime,
 		Example: "collect_list(x, 3) of 3 at 7 s, 1 at 5 s, 4 at 9 s, 3 at 8 s is [1, 3, 3]",
-		Unit:    SameUnit, Takes: Values, Params: listLimit, Kind: Earliest, TextKind: Earliest,
+		Unit:    SameUnit, repair: safe, Takes: Values, Params: listLimit, Kind: Earliest, TextKind: Earliest,
 		With: withLimit, Items: func(a Accumulator) []Item { return a.(*earliest).items() },
 	},
 	{
@@ -41,7 +41,7 @@ var lists = []Function{
 			"Numbers sort before strings, and strings are compared byte by byte", Empty: noneOfNone,
 		Source:  "DuckDB list(DISTINCT x ORDER BY x)[:n], without nulls",
 		Example: "collect_set(x, 3) of 3, 1, 4, 1, 5 is [1, 3, 4]",
-		Unit:    SameUnit, Takes: Values, Params: listLimit, Kind: Smallest, TextKind: Smallest,
+		Unit:    SameUnit, repair: safe, Takes: Values, Params: listLimit, Kind: Smallest, TextKind: Smallest,
 		With: withLimit, Items: func(a Accumulator) []Item { return a.(*smallest).items() },
 	},
 }

@@ -25,7 +25,7 @@ func percentile(name string, fraction float64) Function {
 			"So p25 and p75 differ from q1 and q3, which use r6",
 		Empty: noneOfNone, Source: "Hyndman & Fan 1996, type 7; SQL's percentile_cont; the default of numpy.percentile and pandas",
 		Example: "p95(x) of 1, 2, 3, 4, 5, 6, 7, 8, 9, 10 is 9.55",
-		Unit:    SameUnit, Operation: true, FirstValue: true, Kind: Samples,
+		Unit:    SameUnit, repair: safe, Operation: true, FirstValue: true, Kind: Samples,
 		Value: of(func(s *samples) (float64, bool) { return s.quantile(p, r7) }),
 		ofFew: func(f *Few) *lanes { return f.percentile(p) },
 	}

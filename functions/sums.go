@@ -7,19 +7,19 @@ var sumsAndMeans = []Function{
 		Name: "sum", Doc: "the sum of the values",
 		Formula: "sum(x)", Empty: noneOfNone, Source: "Python math.fsum; " + shiftedSums,
 		Example: "sum(x) of 3, 1, 4 is 8",
-		Unit:    SameUnit, Operation: true, Kind: Moments, Value: of((*moments).sum), ofFew: (*Few).sum,
+		Unit:    SameUnit, repair: safe, Operation: true, Kind: Moments, Value: of((*moments).sum), ofFew: (*Few).sum,
 	},
 	{
 		Name: "mean", Doc: "the arithmetic mean",
 		Formula: "sum(x) / n", Empty: noneOfNone, Source: pythonStatistics + ".mean; " + shiftedSums,
 		Example: "mean(x) of 3, 1, 5 is 3",
-		Unit:    SameUnit, Operation: true, FirstValue: true, Kind: Moments, Value: of((*moments).mean), ofFew: (*Few).mean,
+		Unit:    SameUnit, repair: safe, Operation: true, FirstValue: true, Kind: Moments, Value: of((*moments).mean), ofFew: (*Few).mean,
 	},
 	{
 		Name: "rms", Doc: "the root mean square",
 		Formula: "sqrt(sum(x^2) / n)", Empty: noneOfNone, Source: "IEC 60050-103, 103-02-02; " + shiftedSums,
 		Example: "rms(x) of 1, 7, -5 is 5",
-		Unit:    SameUnit, Operation: true, Kind: Moments, Value: of((*moments).rms), ofFew: (*Few).rms,
+		Unit:    SameUnit, repair: safe, Operation: true, Kind: Moments, Value: of((*moments).rms), ofFew: (*Few).rms,
 	},
 }
 

@@ -11,7 +11,7 @@ var trends = []Function{
 		Empty:   noneOfOne + ", or if they all have the same event time",
 		Source:  pythonStatistics + ".linear_regression; SQL REGR_SLOPE(x, t); " + shiftedSums,
 		Example: "slope(x) of 1 at 10 s, 2 at 12 s, 3 at 14 s is 0.5",
-		Unit:    PerSecondUnit, Operation: true, Kind: Comoments, Value: of((*comoments).slope),
+		Unit:    PerSecondUnit, repair: safe, Operation: true, Kind: Comoments, Value: of((*comoments).slope),
 	},
 	{
 		Name: "corr", Doc: "the Pearson correlation coefficient, which ranges from -1 to 1",
@@ -19,7 +19,7 @@ var trends = []Function{
 		Empty:   noneOfOne + ", or if x or y is constant",
 		Source:  pythonStatistics + ".correlation; SQL CORR; " + shiftedSums,
 		Example: "corr(x, y) of 1 with 1, 2 with 3, 3 with 2 is 0.5",
-		Unit:    NoUnit, Takes: TwoNumbers, Kind: Comoments, Value: of((*comoments).corr),
+		Unit:    NoUnit, repair: safe, Takes: TwoNumbers, Kind: Comoments, Value: of((*comoments).corr),
 	},
 }
 

@@ -6,6 +6,7 @@
 //   - EffectOf says what may have changed if a stored hash differs. A worker that takes over from another version needs
 //     this, because it has only the commits of that version and not its spec.
 //   - Text and Values show the values of one version, for messages and for `aggrun run --dry-run`.
+//   - UnsafeToRepair names the settings with which the repairs of an audit need a review.
 //
 // Two values have the same canonical text if they mean the same, as a default does when it is written out. Expressions
 // are compared as they are written. The text is meant for people and is never stored. However, the workers of an export
