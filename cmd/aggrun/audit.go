@@ -63,7 +63,7 @@ func (o *auditOptions) bind(fs *pflag.FlagSet) {
 	fs.StringSliceVar(&o.only, "only", nil, "audit only the pipelines `NAME,...`")
 	fs.StringArrayVar(&o.topics, "topic", nil, "audit"+topicUsage)
 	o.bindRange(fs)
-	fs.StringSliceVar(&o.windows, "window", nil, "audit only the windows and rollups of this `SIZE`, such as 1mo; repeatable")
+	fs.StringSliceVar(&o.windows, "window", nil, "audit only the windows and rollups of this `SIZE`, such as 1mo, and their earlier stages; repeatable")
 	fs.StringSliceVar(&o.allow, "allow", nil, "accept the warnings and rejected records that match `CODE[:PIPELINE]`; repeatable")
 	fs.Var(&o.output, "format", "output format; json has a line for each finding, and then a summary")
 	fs.BoolVar(&o.noDatabase, "no-database", false, "compare only with Kafka, and not with exported tables")
@@ -79,7 +79,7 @@ func (o *auditOptions) run(ctx context.Context, s streams) error {
 	if err != nil {
 		return err
 	}
-	plans, err := o.selected(all)
+	plans, withEarlier, err := o.selected(all)
 	if err != nil {
 		return err
 	}
@@ -103,7 +103,7 @@ func (o *auditOptions) run(ctx context.Context, s streams) error {
 		return printer.Result(r)
 	}
 	gctuning.MakeAuditRoom(ctx)
-	summary, err := kafka.Audit(ctx, cfg, plans, options)
+	summary, err := kafka.Audit(ctx, cfg, withEarlier, options)
 	meter.Clear()
 	if ctx.Err() != nil {
 		return errors.New("the audit was interrupted")
@@ -119,12 +119,12 @@ func (o *auditOptions) run(ctx context.Context, s streams) error {
 	return errNotPassed
 }
 
-// selected returns the plans that --only and --window leave. A name or a size that selects nothing is a mistake, since the
-// user would take it for checked.
-func (o *auditOptions) selected(all []*pipeline.Plan) (plans []*pipeline.Plan, err error) {
+// selected returns the plans that --only and --window leave, and the same with those of their earlier stages that --only
+// leaves. A name or a size that selects nothing is a mistake, since the user would take it for checked.
+func (o *auditOptions) selected(all []*pipeline.Plan) (plans, withEarlier []*pipeline.Plan, err error) {
 	named, err := only(all, o.only)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	var windows []spec.Window
 	var sizes []string
@@ -142,16 +142,31 @@ func (o *auditOptions) selected(all []*pipeline.Plan) (plans []*pipeline.Plan, e
 	}
 	for _, size := range o.windows {
 		if !slices.ContainsFunc(windows, func(w spec.Window) bool { return hasSize(w, size) }) {
-			return nil, fmt.Errorf("--window: no pipeline has a window of %s%s", size,
+			return nil, nil, fmt.Errorf("--window: no pipeline has a window of %s%s", size,
 				textIf(len(sizes) > 0, "; the sizes are "+strings.Join(sizes, ", ")))
 		}
 	}
+	withEarlier = withEarlierStages(plans, named)
 	for _, name := range o.only {
-		if !slices.Contains(planNames(plans), name) {
-			return nil, fmt.Errorf("--only names pipeline %s, but --window selects none of its windows", name)
+		if !slices.Contains(planNames(withEarlier), name) {
+			return nil, nil, fmt.Errorf("--only names pipeline %s, but --window selects none of its windows", name)
 		}
 	}
-	return plans, nil
+	return plans, withEarlier, nil
+}
+
+// withEarlierStages returns some plans, and those of the candidates whose topics they read, directly or through each other.
+func withEarlierStages(plans, candidates []*pipeline.Plan) []*pipeline.Plan {
+	all := slices.Clone(plans)
+	others := slices.DeleteFunc(slices.Clone(candidates), func(p *pipeline.Plan) bool { return slices.Contains(plans, p) })
+	for i := 0; i < len(all); i++ {
+		for _, writer := range others {
+			if slices.ContainsFunc(all[i].Exact(), writer.Writes) && !slices.Contains(all, writer) {
+				all = append(all, writer)
+			}
+		}
+	}
+	return all
 }
 
 func (o *auditOptions) selects(w spec.Window) bool {

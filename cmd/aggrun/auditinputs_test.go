@@ -47,7 +47,8 @@ func TestAuditOfTheInputsOfARepair(t *testing.T) {
 	playAudits(t, map[string]func(*auditStage){
 		"the first stage is not selected": func(s *auditStage) {
 			spoilHours(s)
-			s.advises(fourDays+" --window 1d", "2-3 review", "earlier stage")
+			s.advises(fourDays+" --only MY-all", "2-3 review", "earlier stage")
+			s.advises(fourDays+" --window 1d", "2-3 review, 2-3 review", "earlier stage")
 		},
 		"the first stage has lost its source": func(s *auditStage) {
 			spoilHours(s)
@@ -82,7 +83,7 @@ func TestAuditOfTheInputsOfARepair(t *testing.T) {
 			s.add(9, "a")
 			s.deploy("window: {size: 1d, timezone: America/New_York}")
 			s.spoil("2025-12-04", "2025-12-05")
-			s.advises("--from 2025-12-02T00:00:00Z --to 2025-12-05T00:00:00Z", "4-5 review", "earlier stage")
+			s.advises("--from 2025-12-02T00:00:00Z --to 2025-12-05T00:00:00Z", "4-5 review, 4-5 review", "earlier stage")
 		},
 		"sessions have a late input": func(s *auditStage) {
 			s.others = stageOf("all", "1h", "{session: 2h}")
@@ -90,9 +91,7 @@ func TestAuditOfTheInputsOfARepair(t *testing.T) {
 			s.add(10, "a")
 			s.deploy("window: 1h")
 			s.add(2, "a")
-			if o := s.ask(2, ""); strings.Count(o.stdout, "aggrun backfill") != 2 || strings.Contains(o.stdout, needsReview) {
-				s.t.Errorf("both stages need a backfill, and no review:\n%s", o.stdout)
-			}
+			s.wantBackfillsOfBoth("", true)
 		},
 		"a second stage": func(s *auditStage) {
 			s.others = stageOf("all", "1d", "1d")
@@ -338,20 +337,25 @@ func TestAuditOfInputsThatReachIntoOtherWindows(t *testing.T) {
 	})
 }
 
-func TestAuditOfConfirmedInputsNearABound(t *testing.T) {
-	wantNoReview := func(s *auditStage, flags string) {
-		s.t.Helper()
-		if o := s.ask(2, flags); strings.Count(o.stdout, "aggrun backfill") != 2 || strings.Contains(o.stdout, needsReview) {
-			s.t.Errorf("both stages need a backfill, and no review:\n%s", o.stdout)
-		}
+// wantBackfillsOfBoth checks that the first of two stages gets a repair without review, and the second gets one too.
+func (s *auditStage) wantBackfillsOfBoth(flags string, isSecondForReview bool) {
+	s.t.Helper()
+	report, _ := s.reportOf(2, flags)
+	repairs := report.Summary.Repairs
+	if len(repairs) != 2 || repairs[0].Review || repairs[1].Review != isSecondForReview || strings.Contains(report.stdout, notPlain) != isSecondForReview {
+		s.t.Errorf("both stages need a backfill, and a review of the second is %t:\n%s", isSecondForReview, report.stdout)
 	}
+}
+
+func TestAuditOfConfirmedInputsNearABound(t *testing.T) {
+	const plain, forReview = false, true
 	// addTwice repairs one late record, so that an input has been replaced when the next one comes.
-	addTwice := func(s *auditStage, day int, flags string) {
+	addTwice := func(s *auditStage, day int, flags string, isSecondForReview bool) {
 		s.add(day, "a")
 		report, _ := s.reportOf(2, flags)
 		s.runRepairs(report)
 		s.add(day, "a")
-		wantNoReview(s, flags)
+		s.wantBackfillsOfBoth(flags, isSecondForReview)
 	}
 	playAudits(t, map[string]func(*auditStage){
 		"inputs count at their start": func(s *auditStage) {
@@ -359,14 +363,14 @@ func TestAuditOfConfirmedInputsNearABound(t *testing.T) {
 			s.add(12, "a")
 			s.others = withSource(stageOf("all", "1h", "1d"), "time: window_start")
 			s.deploy("window: 1h", auditedSink("timestamps: true, format: json"))
-			addTwice(s, 3, "--from 2025-12-03 --to 2025-12-04")
+			addTwice(s, 3, "--from 2025-12-03 --to 2025-12-04", forReview)
 		},
 		"inputs count at an aggregate that is their start": func(s *auditStage) {
 			s.add(9, "a")
 			s.add(12, "a")
 			s.others = withSource(stageOf("all", "1h", "1d"), "time: begins")
 			s.deploy("window: 1h", "aggregates: {total: sum(x), begins: window_start()}")
-			addTwice(s, 3, "--from 2025-12-03 --to 2025-12-04")
+			addTwice(s, 3, "--from 2025-12-03 --to 2025-12-04", forReview)
 		},
 		"a session begins within a gap of the range": func(s *auditStage) {
 			for hour := 1; hour <= 14; hour++ {
@@ -375,7 +379,7 @@ func TestAuditOfConfirmedInputsNearABound(t *testing.T) {
 			s.addDays(12, 15, 20)
 			s.others = stageOf("all", "1h", "{session: 2h}")
 			s.deploy("window: 1h")
-			addTwice(s, 7, "--from 2025-12-07 --to 2025-12-08")
+			addTwice(s, 7, "--from 2025-12-07 --to 2025-12-08", forReview)
 		},
 		"backfilled inputs count beside plain records": func(s *auditStage) {
 			s.addDays(9, 12)
@@ -384,7 +388,7 @@ func TestAuditOfConfirmedInputsNearABound(t *testing.T) {
 			s.others = strings.Replace(stageOf("all", "1h", "{size: 1d, grace: 1d}"), "topics: MY-1h", "topics: [MY-1h, MY-inner]", 1)
 			s.deploy("window: 1h", "start: 2025-12-05T00:00:00Z")
 			s.must("backfill", "-f", s.path(), "--from", "2025-12-01", "--to", "2025-12-05", "--overwrite")
-			addTwice(s, 2, fourDays)
+			addTwice(s, 2, fourDays, plain)
 		},
 		"inputs are sessions": func(s *auditStage) {
 			for day := 6; day < 16; day++ {
@@ -392,7 +396,7 @@ func TestAuditOfConfirmedInputsNearABound(t *testing.T) {
 			}
 			s.others = stageOf("all", "first", "1d")
 			s.deploy("window: {session: 30m}", firstSink)
-			addTwice(s, 8, "--from 2025-12-08 --to 2025-12-10")
+			addTwice(s, 8, "--from 2025-12-08 --to 2025-12-10", forReview)
 		},
 		"inputs overlap a hopping window that has lost its source": func(s *auditStage) {
 			s.fillHours(december(5, 12), december(16, 0))
@@ -400,7 +404,7 @@ func TestAuditOfConfirmedInputsNearABound(t *testing.T) {
 			s.deploy("window: {size: 3d, advance: 1d}", firstSink)
 			s.removeOlderThan(s.Prefix+"in", december(2, 6))
 			s.add(7, "a")
-			wantNoReview(s, "--complete-from 2025-12-03")
+			s.wantBackfillsOfBoth("--complete-from 2025-12-03", forReview)
 		},
 	})
 }

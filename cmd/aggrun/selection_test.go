@@ -227,7 +227,7 @@ func TestEndToEndSelectedAudit(t *testing.T) {
 			s.wantCommands(report,
 				"p --topic in-dome --from 2025-12-02 --to 2025-12-03 --overwrite",
 				"q --from 2025-12-02 --to 2025-12-04 --overwrite --withdraw?")
-			s.wantPrinted(report.outcome, "MY-mount.1d were not compared")
+			s.wantPrinted(report.outcome, "not all results in MY-mount.1d")
 			report, _ = s.reportOf(2, "")
 			s.wantWritten(map[string]int{"dome.1d": 1, "mount.1d": 0, "both": 1}, func() { s.repair(report, 14) })
 		},

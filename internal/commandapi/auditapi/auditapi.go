@@ -19,7 +19,7 @@ type Options struct {
 	NoDatabase bool
 	// Topics has the globs of --topic.
 	Topics []string
-	// Selects reports whether a window size is audited.
+	// Selects reports whether a window size is asked for. Its earlier stages are audited too, whatever their sizes are.
 	Selects func(spec.Window) bool
 	// Allows reports whether the user accepts a warning in a pipeline.
 	Allows func(pipeline, code string) bool
@@ -144,10 +144,19 @@ type Size struct {
 	// NotCompared has the fields of the spec that some equal results are too old to have.
 	NotCompared []string `json:"not_compared,omitempty"`
 	Notes       []string `json:"notes,omitempty"`
+	// Trusted has the results of earlier stages on which these depend, and that the audit has not checked.
+	Trusted []Trusted `json:"trusted,omitempty"`
 
 	SpecDigest string            `json:"spec_digest"`      // as in the header aggrun-backfill
 	Tables     map[string]string `json:"tables,omitempty"` // the digest of each lookup table, by its path in the spec
 	Offsets    []Offsets         `json:"offsets"`
+}
+
+// Trusted is a period of the results in a topic. A bound is zero if the period has all that matter on that side.
+type Trusted struct {
+	Topic string    `json:"topic"`
+	From  time.Time `json:"from,omitzero"`
+	To    time.Time `json:"to,omitzero"`
 }
 
 // Sink counts the verdicts on the results of a sink. A period counts as one.

@@ -35,7 +35,6 @@ func lineOf(r *auditapi.Result, table string, zone *time.Location) string {
 func periodText(start, end time.Time, zone *time.Location) string {
 	start = start.In(zone)
 	end = end.In(zone)
-	beginsDay := func(t time.Time) bool { return t.Add(-1).Day() != t.Day() }
 	switch {
 	case !beginsDay(start) || !beginsDay(end):
 		return start.Format(time.RFC3339Nano) + " to " + end.Format(time.RFC3339Nano)
@@ -46,6 +45,30 @@ func periodText(start, end time.Time, zone *time.Location) string {
 	}
 	return start.Format(time.DateOnly) + " to " + end.Format(time.DateOnly)
 }
+
+// trustedText completes "the results".
+func trustedText(t auditapi.Trusted, zone *time.Location) string {
+	place := "in " + t.Topic
+	switch {
+	case t.From.IsZero() && t.To.IsZero():
+		return place
+	case t.From.IsZero():
+		return place + " before " + timeText(t.To, zone)
+	case t.To.IsZero():
+		return place + " from " + timeText(t.From, zone) + " on"
+	}
+	return place + " of " + periodText(t.From, t.To, zone)
+}
+
+// timeText names a day by its start, and otherwise gives the time in full.
+func timeText(t time.Time, zone *time.Location) string {
+	if t = t.In(zone); beginsDay(t) {
+		return t.Format(time.DateOnly)
+	}
+	return t.Format(time.RFC3339Nano)
+}
+
+func beginsDay(t time.Time) bool { return t.Add(-1).Day() != t.Day() }
 
 // side is one of the three places that may have a result.
 type side struct {

@@ -284,11 +284,27 @@ func outcomeOf(s *auditapi.Summary) string {
 		}
 	}
 	if from.IsZero() {
-		return "The audit passed."
+		return "The audit passed." + trustOf(s.Sizes)
 	}
 	delete(tables, "")
 	return "The audit passed. It has checked the results of " + periodText(from, to, s.Sizes[0].Zone) +
-		naming(" in Kafka and in the ", "table", tables) + naming(", apart from the ", "field", notCompared) + "."
+		naming(" in Kafka and in the ", "table", tables) + naming(", apart from the ", "field", notCompared) + "." + trustOf(s.Sizes)
+}
+
+// trustOf returns a sentence about the inputs that were not checked, or "" if there are none.
+func trustOf(sizes []*auditapi.Size) string {
+	var parts []string
+	for _, size := range sizes {
+		for _, trusted := range size.Trusted {
+			if part := trustedText(trusted, size.Zone); !slices.Contains(parts, part) {
+				parts = append(parts, part)
+			}
+		}
+	}
+	if len(parts) == 0 {
+		return ""
+	}
+	return " Without comparing them with their own source, it has trusted the results " + words.List(parts, examples) + "."
 }
 
 // naming returns a text such as ", apart from the fields a, b", or "" if there are no names.

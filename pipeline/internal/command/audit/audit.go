@@ -4,8 +4,9 @@
 //	sinks and updates topics -> published.Results  > a verdict on each result, and the repairs
 //	exported tables          -> tables            /
 //
-// Each window size of each pipeline is audited by itself (size.go), and earlier stages come first. Workers and backfills may
-// be writing meanwhile, so all three sides are taken at nearly the same moment, before the long work begins:
+// Each window size of each pipeline is audited by itself (size.go), over a range that covers what decides its later stages
+// (scope.go). Earlier stages come first. Workers and backfills may be writing meanwhile, so all three sides are taken at nearly
+// the same moment, before the long work begins:
 //
 //  1. Once open transactions have ended (unseen.go), the dry run fixes the commits of the live pipeline, and the end offsets of the source.
 //  2. Once the revisions for these records have been written, the results are read from Kafka.
@@ -15,14 +16,14 @@
 //     verdict.go draws the conclusion.
 //  5. Whatever is left of the stored results may be extra (leftovers.go).
 //
-// periods.go names the windows that cannot be computed, and stages.go carries differences to later stages. risks.go,
-// displaced.go and unconfirmed.go say whether a stored result may be the right one, needed.go collects that for each sink,
-// and repairs.go and statements.go build the commands. Times are event times, in nanoseconds since the epoch.
+// periods.go names the windows that cannot be computed, stages.go carries differences to later stages, and trust.go names the
+// inputs that were not checked. risks.go and displaced.go say whether a stored result may be the right one, and needed.go
+// collects that for each sink. repairs.go and statements.go build the commands, and chains.go has the conditions under which a
+// script may run them. Times are event times, in nanoseconds since the epoch.
 package audit
 
 import (
 	"context"
-	"fmt"
 	"log/slog"
 	"slices"
 	"time"
@@ -40,7 +41,7 @@ type Request struct {
 	auditapi.Options
 	// Loaded has a plan for each window size of each pipeline of the specs, with earlier stages first.
 	Loaded []*planner.Plan
-	// Pipelines has the names of those to audit.
+	// Pipelines has the names of those to audit, if Selects has one of their sizes or a later stage reads one.
 	Pipelines []string
 	// Reads reports whether the audit covers a source topic of one of them. If it is nil, it covers all.
 	Reads   func(pipeline, topic string) bool
@@ -64,8 +65,10 @@ type audit struct {
 	backfills map[string]map[string]*neededBackfill
 	topics    []string          // those of the cluster when the audit began, sorted
 	marks     cluster.HighMarks // of the source partitions, at the same moment
-	// audited has an entry for each sink whose audit has begun.
-	audited  map[string]*asInput
+	chains    chains
+	// scopes has an entry for each of Loaded that is audited, and audited has one for each sink whose audit has begun.
+	scopes   map[*planner.Plan]*scope
+	audited  map[sinkOfSize]*asInput
 	isListed map[auditapi.Rejected]bool // Rollups reject the same records.
 }
 
@@ -76,33 +79,38 @@ func Run(ctx context.Context, request Request) (*auditapi.Summary, error) {
 		summary:   auditapi.Summary{Began: time.Now().UTC(), From: request.From.UTC(), To: request.To.UTC(), Topics: request.Topics},
 		backfills: map[string]map[string]*neededBackfill{},
 		marks:     cluster.HighMarks{},
-		audited:   map[string]*asInput{},
+		chains:    findChains(request.Loaded, time.Now()),
+		scopes:    map[*planner.Plan]*scope{},
+		audited:   map[sinkOfSize]*asInput{},
 		isListed:  map[auditapi.Rejected]bool{},
 	}
 	defer a.databases.Close()
 	a.markSources(ctx)
+	if err := a.findScopes(ctx); err != nil {
+		return nil, err
+	}
 	for _, plan := range a.Loaded {
-		if !a.selects(plan) {
+		if a.scopes[plan] == nil {
 			continue
 		}
 		s := a.newSize(plan)
 		if err := s.run(ctx); err != nil {
-			return nil, fmt.Errorf("pipeline %s: %w", plan.Spec.Name, err)
+			return nil, a.explain(plan, err)
 		}
-		a.summary.Sizes = append(a.summary.Sizes, s.conclude())
+		if report := s.conclude(); s.isAsked || report.Checked || hasFindings(report) {
+			a.summary.Sizes = append(a.summary.Sizes, report)
+		}
 	}
 	a.listBackfills()
 	a.summary.Passed = len(a.summary.Sizes) > 0 && !slices.ContainsFunc(a.summary.Sizes, fails)
 	return &a.summary, nil
 }
 
-func (a *audit) selects(plan *planner.Plan) bool {
-	return slices.Contains(a.Pipelines, plan.Spec.Name) && a.Selects(plan.Spec.Window)
-}
+func fails(s *auditapi.Size) bool { return !s.Checked || hasFindings(s) }
 
-func fails(s *auditapi.Size) bool {
+func hasFindings(s *auditapi.Size) bool {
 	hasUnequal := slices.ContainsFunc(s.Sinks, func(sink *auditapi.Sink) bool { return sink.Unequal() > 0 })
-	return !s.Checked || hasUnequal || len(s.NotAllowed) > 0
+	return hasUnequal || len(s.NotAllowed) > 0
 }
 
 // pollsPerPatience is how often an audit looks while it waits.

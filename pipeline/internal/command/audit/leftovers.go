@@ -69,7 +69,24 @@ func (s *size) judgeLeftover(ctx context.Context, v published.Versions) (err err
 	case c.stored == nil:
 		return s.recordExtraRow(ctx, c)
 	}
+	if err := s.assessRowOfLeftover(ctx, *c); err != nil {
+		return err
+	}
 	return s.record(ctx, c, s.concludeOfLeftover(c))
+}
+
+// assessRowOfLeftover compares the row that a withdrawal would delete. It takes a copy, because the report of an extra result
+// names no fields.
+func (s *size) assessRowOfLeftover(ctx context.Context, c comparison) error {
+	if c.row == nil {
+		return nil
+	}
+	if err := s.compareWithRow(ctx, &c, c.stored, s.ofStored); err != nil {
+		return err
+	}
+	err := s.tables.compareConverted(ctx)
+	s.assessRow(&c)
+	return err
 }
 
 // concludeOfLeftover is for a result of a closed window that Kafka has, and the source does not yield.
@@ -81,11 +98,11 @@ func (s *size) concludeOfLeftover(c *comparison) conclusion {
 	whyKept := s.dry.WhyKept(c.Result, onlyRevision)
 	switch {
 	case whyKept != "":
-		return unchecked(s.reasonOfLoss(c.Result, whyKept))
+		return s.lost(c, whyKept)
 	case c.Start <= c.sink.lastEstimatedStart:
-		return unchecked(s.reasonOfLoss(c.Result, s.reasonEstimated()))
+		return s.lost(c, s.reasonEstimated())
 	case c.sink.needed.cannotWithdraw:
-		return conclusion{auditapi.Extra, "No backfill can remove the result, because " + whyNoWithdrawal +
+		return conclusion{verdict: auditapi.Extra, reason: "No backfill can remove the result, because " + whyNoWithdrawal +
 			". Remove it from downstream systems yourself."}
 	}
 	s.needBackfill(c.sink, boundsOf(c.Result)).withdraws = true
@@ -107,13 +124,14 @@ func (s *size) judgeLeftoverRow(ctx context.Context, found *row) error {
 	mayBeLastCopy, _ := s.dry.MayHaveExpired(c.Result, false)
 	isPartial := found.hasStatus(stream.Partial)
 	if !inSomeShard && !isPartial && s.dry.IsOpen(c.Result) {
+		c.IsOpen = true
 		return s.record(ctx, c, unchecked(reasonOpen))
 	}
 	if !inSomeShard || !inAllShards && (isPartial || mayBeLastCopy) {
 		return nil
 	}
 	if reason := s.dry.WhyKept(c.Result, nil); reason != "" && mayBeLastCopy && !isPartial {
-		return s.record(ctx, c, unchecked(s.reasonOfLoss(c.Result, reason)))
+		return s.record(ctx, c, s.lost(c, reason))
 	}
 	if mayBeLastCopy && !isPartial {
 		c.sink.table.deletesLastCopies = true
@@ -125,7 +143,7 @@ func (s *size) recordExtraRow(ctx context.Context, c *comparison) error {
 	c.sink.table.wrongRows++
 	c.sink.table.toDelete = append(c.sink.table.toDelete, c.row.Key)
 	if c.row.hasStatus(stream.Partial) {
-		return s.record(ctx, c, conclusion{auditapi.Extra, reasonPartial})
+		return s.record(ctx, c, conclusion{verdict: auditapi.Extra, reason: reasonPartial})
 	}
 	return s.record(ctx, c, conclusion{verdict: auditapi.Extra})
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stages"
 	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
-	"github.com/aggrun/aggrun/pipeline/internal/worker/backfill"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -93,18 +92,17 @@ func (a *audit) include(b *neededBackfill, plan *planner.Plan, window engine.Gap
 	} else {
 		// The end of a session is the time of its last record, which has to be before the end of the range. A backfill
 		// writes all sessions that overlap its range, so that stays within the range of the audit.
-		period.From = max(timeOf(window.From).Truncate(time.Second).UnixNano(), a.requested().From)
-		period.To = min(timeOf(window.To).Truncate(time.Second).Add(time.Second).UnixNano(), a.requested().To)
+		audited := a.askedTimes()
+		if own := a.scopes[plan]; own != nil {
+			audited = own.times
+		}
+		period.From = max(timeOf(window.From).Truncate(time.Second).UnixNano(), audited.From)
+		period.To = min(timeOf(window.To).Truncate(time.Second).Add(time.Second).UnixNano(), audited.To)
 	}
 	if b.wrong[period] == nil {
 		b.wrong[period] = &change{}
 	}
 	return b.wrong[period]
-}
-
-// requested returns the range of the audit, as far as it has passed.
-func (a *audit) requested() engine.Gap {
-	return engine.Gap{From: backfill.Nanos(a.From), To: backfill.Nanos(a.pastEnd())}
 }
 
 // addRisk notes a risk of writing the windows that overlap a period. detail may be "".

@@ -30,6 +30,8 @@ func (s *size) reportPeriods() error {
 		expired, cause := s.dry.Expired(counts.Sink)
 		reason := "The windows cannot be computed again, because " + words.Stop(cause) + " Use `--from earliest` to leave them out."
 		open, openWithRecords := s.dry.Unclosed(counts.Sink)
+		open = s.askedPartOf(open)
+		openWithRecords = s.askedPartOf(openWithRecords)
 		if !s.plan.LeavesOutResults() || k.hasOpenResults { // Then the results have shown which windows are open.
 			openWithRecords = engine.Gap{}
 		}
@@ -37,7 +39,7 @@ func (s *size) reportPeriods() error {
 			quiet[counts.Sink] = true
 		}
 		err := errors.Join(
-			s.recordPeriod(k, expired, unchecked(reason)),
+			s.recordPeriod(k, s.askedPartOf(expired), unchecked(reason)),
 			s.recordPeriod(k, openWithRecords, unchecked(reasonOpen)),
 			s.recordPeriod(k, s.futureWindows(), unchecked(reasonFuture)),
 			s.reportUnseenInputs(k),
@@ -46,7 +48,7 @@ func (s *size) reportPeriods() error {
 			return err
 		}
 	}
-	if through := s.dry.SkippedThrough(); through != stream.None {
+	if through := s.dry.SkippedThrough(); through != stream.None && s.From.IsZero() {
 		s.note("The windows before " + flagValue(s.plan.Plan, through) + " were left out, because the pipeline has skipped them " +
 			"when it started. To check them too, give --from a time.")
 	}
@@ -61,7 +63,7 @@ func (s *size) futureWindows() engine.Gap {
 	now := s.summary.Began.UnixNano()
 	firstOpenStart := s.plan.EarliestOpenStart(s.plan.Pane(now)) + s.plan.Reach // Reach is a margin of sessions and spans.
 	future := engine.Gap{From: max(firstOpenStart, s.plan.Ceil(backfill.Nanos(s.From))), To: s.plan.Pane(backfill.Nanos(s.To))}
-	if future.To <= max(now, future.From) {
+	if future.To <= max(now, future.From) || !s.isAsked {
 		return engine.Gap{}
 	}
 	return future
@@ -69,6 +71,9 @@ func (s *size) futureWindows() engine.Gap {
 
 // reportNoWindow reports that no window of the range can be computed.
 func (s *size) reportNoWindow(cause error) error {
+	if !s.isAsked {
+		return nil
+	}
 	period := s.wholePeriod()
 	reason := words.Capital(words.Stop(cause.Error()))
 	reachesPresent := s.To.IsZero() || s.futureWindows() != (engine.Gap{})

@@ -42,6 +42,7 @@ type repair struct {
 	period engine.Gap
 	change
 	risks []risk
+	doubt string // the result of doubtOfChain
 	kind  kind
 }
 
@@ -152,6 +153,9 @@ func (a *audit) withRisks(plan *planner.Plan, r repair) repair {
 			r.kind = max(r.kind, a.kindOf(plan, found))
 		}
 	}
+	if r.doubt = a.doubtOfChain(plan, r); r.doubt != "" {
+		r.kind = max(r.kind, needsReview)
+	}
 	return r
 }
 
@@ -169,15 +173,23 @@ func (a *audit) kindOf(plan *planner.Plan, found risk) kind {
 
 // writesUnaudited reports whether a backfill of a sink would write a window that the audit has not computed.
 func (a *audit) writesUnaudited(pipeline string, needed *neededBackfill, period engine.Gap) bool {
-	return slices.ContainsFunc(a.Loaded, func(size *planner.Plan) bool {
-		if size.Spec.Name != pipeline {
-			return false
+	return slices.ContainsFunc(a.sizesWritten(pipeline, period), func(size *planner.Plan) bool {
+		if !needed.isComputed[size] {
+			return true
 		}
-		windows := planner.Open(size)
-		hasWindow := windows.Pane(period.To) > windows.EndOfLastStartedBefore(period.From)
-		isInRange := windows.Ceil(period.From) >= a.requested().From && windows.Pane(period.To) <= a.requested().To
-		return hasWindow && !(needed.isComputed[size] && isInRange)
+		written := timesOfWindows(size, period)
+		return written.From < a.scopes[size].times.From || written.To > a.scopes[size].times.To
 	})
+}
+
+// sizesWritten returns those sizes of a pipeline that have a window within a period.
+func (a *audit) sizesWritten(pipeline string, period engine.Gap) (sizes []*planner.Plan) {
+	for _, size := range a.Loaded {
+		if size.Spec.Name == pipeline && timesOfWindows(size, period) != (engine.Gap{}) {
+			sizes = append(sizes, size)
+		}
+	}
+	return sizes
 }
 
 // listBackfill adds a backfill to the summary, or else the reasons why there is none.
@@ -200,6 +212,10 @@ func (a *audit) listBackfill(plan *planner.Plan, r repair) {
 		a.summary.Withheld = append(a.summary.Withheld, "No backfill is suggested for "+subject+" from "+from+" to "+to+
 			", because it would make results worse. "+strings.Join(reasons, " "))
 		return
+	}
+
+	if r.doubt != "" {
+		reasons = append(reasons, r.doubt)
 	}
 
 	options := []string{"--overwrite"}

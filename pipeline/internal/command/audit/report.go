@@ -23,6 +23,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
 	"github.com/aggrun/aggrun/pipeline/internal/export/table"
 	"github.com/aggrun/aggrun/pipeline/internal/worker/backfill"
 	"github.com/aggrun/aggrun/pipeline/results"
@@ -59,12 +60,24 @@ func (s *size) note(text string) { s.report.Notes = append(s.report.Notes, text)
 
 // record counts a verdict, and reports the result unless it is equal and has no warning.
 func (s *size) record(ctx context.Context, c *comparison, found conclusion) (err error) {
+	warnings := c.storedWarnings() | c.Warnings.Shown()&^backfill.OfLostRecords
+	s.warnedResults.Add(warned.Range{Warning: warnings, From: c.Start - c.After, To: c.Closes()}, 0)
+	isAsked := s.asksFor(c.Result)
+	if !isAsked && found.isOfLoss {
+		addPeriod(&c.sink.unchecked, s.timesIn(c.Result))
+		s.addRisk(c.Result, isUnaudited, "")
+	}
+	if !isAsked && (found.isOfLoss || c.IsOpen) {
+		return nil
+	}
+
 	*c.sink.counts.Count(found.verdict)++
 	if found.verdict != auditapi.Unchecked {
 		s.report.Checked = true
+	}
+	if found.verdict != auditapi.Unchecked && isAsked {
 		s.checked = s.checked.With(boundsOf(c.Result))
 	}
-	warnings := c.storedWarnings() | c.Warnings.Shown()&^backfill.OfLostRecords
 	if found.verdict == auditapi.Equal && warnings == 0 {
 		s.assess(c, nil)
 		return nil
@@ -201,6 +214,7 @@ func (s *size) describeRun() {
 		}
 	}
 	s.listRejected()
+	s.describeUnseenWarnings()
 	s.report.Notes = append(s.report.Notes, s.dry.DismissWarnings()...)
 	s.describeDoubts()
 
@@ -224,6 +238,25 @@ func (s *size) describeRun() {
 		"because they are so old that Kafka has probably deleted %s.")
 	noteCount(s.onlyInTable, "Only the table was compared for %s that Kafka may have deleted.")
 	noteCount(s.foreign, "The audit has ignored %s of other pipelines in the sink.")
+}
+
+// describeUnseenWarnings adds the warnings that no result carries. With where or having, the cause of a warning can also be the
+// reason why its window has no result.
+func (s *size) describeUnseenWarnings() {
+	for warning := range (stream.KnownWarnings.Shown() &^ backfill.OfLostRecords).Each() {
+		ofOther := func(r warned.Range) bool { return r.Warning != warning }
+		seen := slices.DeleteFunc(slices.Clone(s.warnedResults), ofOther)
+		var unseen engine.Gap
+		for _, r := range slices.DeleteFunc(slices.Clone(s.dry.Warnings()), ofOther) {
+			for _, part := range r.Without(seen) {
+				unseen = unseen.With(engine.Gap{From: part.From, To: part.To})
+			}
+		}
+		if isListed := s.report.Rejected[warning.String()] > 0; unseen != (engine.Gap{}) && !isListed {
+			s.require(finding.Code(warning.String()), "Results may be missing between "+flagValue(s.plan.Plan, unseen.From)+" and "+
+				flagValue(s.plan.Plan, unseen.To)+" in windows that have none to carry a warning, because "+stream.CauseOf(warning)+".")
+		}
+	}
 }
 
 // describeDoubts adds the records that may count twice, or wrongly not at all.
@@ -286,13 +319,21 @@ func (s *size) listRejected() {
 
 // conclude completes the report, and returns it.
 func (s *size) conclude() *auditapi.Size {
-	s.noteStraddlers("--from", s.From)
-	s.noteStraddlers("--to", s.To)
+	if s.reader != "" {
+		s.note("It was audited from " + flagValue(s.plan.Plan, s.times.From) + " to " + flagValue(s.plan.Plan, s.times.To) +
+			", because these windows decide the results of " + s.reader + ".")
+	}
+	if s.isAsked && s.times.From == s.askedTimes().From {
+		s.noteStraddlers("--from", s.From)
+	}
+	if s.isAsked && s.times.To == s.askedTimes().To {
+		s.noteStraddlers("--to", s.To)
+	}
 	if s.hasOutdatedSamples && s.report.Rejected[stream.BadRecords.String()] == 0 {
 		s.note("Some results carry bad-records because a bad record before the range may have been a sample of a counter " +
 			"or gauge. To see its position, audit with an earlier --from.")
 	}
-	if s.expired > 0 {
+	if s.expired > 0 && s.isAsked {
 		s.checked.From = max(s.checked.From, s.expiredThrough)
 		s.report.Checked = s.checked.From < s.checked.To
 	}

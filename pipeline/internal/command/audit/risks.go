@@ -44,12 +44,14 @@ const (
 	clearsPartial
 	hadRejections
 	hadRowsAhead
-	followsSeries
 	reusesID
 	hasUncomparedIDs
 	hasExpiredResult
+	hasOtherRow
+	hasUnreadRows
 	isUnaudited
 	hasUnauditedInputs
+	readsUnknownStage
 	awaitsEarlierStage
 	riskCount
 
@@ -77,7 +79,7 @@ var risks = [riskCount]struct {
 		"results of its window would get the warning duplicates-unchecked. {} Then audit again."},
 
 	changedSpec: {text: "The windows up to {} may have been written with another version of the spec or its lookup tables, " +
-		"from other topics, or by an earlier release that kept no track of that."},
+		"from other topics, to another sink, or by an earlier release that kept no track of that."},
 	lowersCount:   {text: "Some results would be withdrawn, or have fewer records."},
 	addsWarning:   {text: "Some results would get a warning."},
 	addsEstimate:  {text: "The source has lost records, so some results would get a warning. " + backfill.CompleteFromAdvice},
@@ -85,12 +87,14 @@ var risks = [riskCount]struct {
 	hadRejections: {text: "Records of these windows were rejected, and may have been sent again."},
 	hadRowsAhead: {text: "max_future has rejected records that may have these dates. They would count now, perhaps beside " +
 		"their corrected copies."},
-	followsSeries:      {text: "The results of counters and gauges also depend on samples that the source may no longer have."},
 	reusesID:           {text: "Many events have the same id, so unique may drop other ones than it did before."},
 	hasUncomparedIDs:   {text: "There are more ids than max_samples allows to compare across partitions. Audit a shorter range."},
 	hasExpiredResult:   {text: "Kafka may have deleted the latest version of some results, so the table may have their last copy."},
 	isUnaudited:        {text: "The command also writes window sizes, topics or times that were not audited."},
-	hasUnauditedInputs: {text: "The inputs come from an earlier stage, and have not been confirmed by its own source."},
+	hasOtherRow:        {text: "Some rows of the table {} differ from Kafka's results. If they were corrected by hand, the export would undo that."},
+	hasUnreadRows:      {text: "The exported table was not compared, so its rows may have been corrected by hand."},
+	hasUnauditedInputs: {text: "An earlier stage that is not among the specs has rewritten some inputs in {}. Give the audit all specs of the chain."},
+	readsUnknownStage:  {text: "The pipeline reads {}" + notPlain},
 	awaitsEarlierStage: {text: "The backfill of the earlier stage has to come first, and that one needs a decision."},
 }
 
@@ -116,7 +120,7 @@ func (s *size) timesIn(r *stream.Result) engine.Gap {
 // equal and has no warning.
 func (s *size) assess(c *comparison, reported *auditapi.Result) {
 	s.assessOrigin(c)
-	s.assessInputsOf(c)
+	s.assessRow(c)
 	if (c.storedWarnings() | c.Warnings).Has(ofRejections) {
 		s.addRisk(c.Result, hadRejections, "")
 	}
@@ -135,20 +139,31 @@ func (s *size) assess(c *comparison, reported *auditapi.Result) {
 		s.assessWarnings(c)
 		s.assessValues(c, reported)
 		if reported.Verdict == auditapi.Unchecked {
-			addPeriod(&c.sink.unconfirmed, s.timesIn(c.Result))
+			addPeriod(&c.sink.unchecked, s.timesIn(c.Result))
 		}
+	}
+}
+
+// assessRow notes if the row of a result is not what the export has written. A backfill replaces the rows of all groups.
+func (s *size) assessRow(c *comparison) {
+	t := c.sink.table
+	isSame := (c.row == nil) == (c.stored == nil) && len(c.inTable) == 0
+	if t != nil && !isSame && !t.isBehind(c.versions) {
+		s.addRisk(c.Result, hasOtherRow, t.Table.Name.String())
 	}
 }
 
 // assessOrigin notes if a stored result may have been computed in another way. A result that is absent, or is equal all the
 // same, is as recent as the last backfill of its window. A revision renews nothing, because it leaves the sink as it is.
+//
+// Release 0.8.0 kept no track of a renamed sink. So a result that is absent before the first one may be in another sink.
 func (s *size) assessOrigin(c *comparison) {
 	inSink := c.versions.InSink // It may be a tombstone.
 	revision := c.versions.InUpdates
 	isRevised := published.IsRewrite(revision) && (inSink == nil || records.WrittenAt(revision) > records.WrittenAt(inSink))
 	hasOtherRevision := isRevised && s.dry.MayHaveChanged(c.Result, revision)
-	hasChanged := hasOtherRevision || s.dry.MayHaveChanged(c.Result, inSink)
 	isAbsent := inSink == nil && !hasOtherRevision
+	hasChanged := hasOtherRevision || s.dry.MayHaveChanged(c.Result, inSink) || isAbsent && s.kafka.BeginsAfter(c.Result)
 	sharesWindow := s.plan.Spec.Window.Kind() != spec.KindSessions
 	switch {
 	case hasChanged && sharesWindow && (isAbsent || c.isEqualInKafka()):
@@ -255,7 +270,6 @@ func numberIn(values auditapi.Values, field string) (float64, bool) {
 
 // assessRun adds the risks that are known only when all results have been compared.
 func (s *size) assessRun() {
-	s.noteCarriedInputs()
 	doubts := s.dry.Doubts()
 	for _, k := range s.sinks {
 		for window := range k.oldWindows {
@@ -264,13 +278,16 @@ func (s *size) assessRun() {
 			}
 		}
 		s.assessDoubts(k.needed, doubts)
+		if s.plan.Spec.Export.Enabled() && (k.table == nil || k.table.Table.OID == 0) {
+			k.needed.addRisk(hasUnreadRows, s.times, "")
+		}
 	}
 }
 
 // assessDoubts adds the risks that the dry run knows only for all its sinks together.
 func (s *size) assessDoubts(needed *neededBackfill, doubts backfill.Doubts) {
 	if skipped := s.dry.SkippedThrough(); skipped != stream.None { // A backfill writes only the windows that begin in its range.
-		needed.addRisk(isUnaudited, engine.Gap{From: s.requested().From, To: s.plan.StartOf(skipped) + 1}, "")
+		needed.addRisk(isUnaudited, engine.Gap{From: s.times.From, To: s.plan.StartOf(skipped) + 1}, "")
 	}
 	for found, suspects := range map[risk]backfill.Suspects{
 		countsStrayCopy: doubts.StrayCopies, countsDismissed: doubts.Dismissed, hadRejections: doubts.BesideUndated,
@@ -279,11 +296,9 @@ func (s *size) assessDoubts(needed *neededBackfill, doubts backfill.Doubts) {
 			needed.addRisk(found, engine.Gap{From: times.From, To: times.To}, "")
 		}
 	}
-	for found, applies := range map[risk]bool{
-		followsSeries: len(s.plan.CarriedFunctions()) > 0, reusesID: len(doubts.ReusedIDs) > 0, hasUncomparedIDs: doubts.HasUncomparedIDs,
-	} {
+	for found, applies := range map[risk]bool{reusesID: len(doubts.ReusedIDs) > 0, hasUncomparedIDs: doubts.HasUncomparedIDs} {
 		if applies {
-			needed.addRisk(found, s.requested(), "")
+			needed.addRisk(found, s.times, "")
 		}
 	}
 	needed.details[countsUnchecked] = cmp.Or(doubts.UncheckedAdvice, needed.details[countsUnchecked])

@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/resultvalues"
@@ -41,12 +43,19 @@ func (s *size) compareWithTable(ctx context.Context, c *comparison) error {
 	if c.stored == nil {
 		expected, decoder = c.Record, s.ofComputed
 	}
-	key, start := c.sink.rowOf(expected)
+	key, _ := c.sink.rowOf(expected)
 	found, err := s.tables.take(c.sink.table, key)
 	if found == nil {
 		return err
 	}
 	c.row = found
+	return s.compareWithRow(ctx, c, expected, decoder)
+}
+
+// compareWithRow compares c.row with the record that it should hold.
+func (s *size) compareWithRow(ctx context.Context, c *comparison, expected *kgo.Record, decoder *resultvalues.Decoder) (err error) {
+	found := c.row
+	_, start := c.sink.rowOf(expected)
 	s.expected, err = published.FieldsOf(ctx, decoder, &c.sink.target, expected, s.expected)
 	if err != nil {
 		return err

@@ -3,7 +3,6 @@ package audit
 import (
 	"context"
 	"errors"
-	"time"
 
 	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/resultvalues"
@@ -22,6 +21,7 @@ import (
 // size is the audit of one window size of a pipeline.
 type size struct {
 	*audit
+	*scope
 	plan    planner.Opened  // the live one
 	allowed stream.Warnings // those that the user accepts
 	report  *auditapi.Size
@@ -37,7 +37,7 @@ type size struct {
 	comparisons          []comparison         // the memory of compareAll
 	expected             []resultvalues.Field // the memory of compareWithTable
 
-	checked engine.Gap // encloses the results that have been compared
+	checked engine.Gap // encloses the results that were asked for, and have been compared
 	// gained has the fields that only computed results have, and dropped those that the spec no longer has.
 	gained, dropped map[string]bool
 	// expired counts the results that earliest has left out because Kafka has deleted them, and onlyInTable those that were
@@ -46,8 +46,8 @@ type size struct {
 	expiredThrough                int64 // the end of the last window that expired counts
 
 	displaced map[keyInSink][]*extraResult
-	// auditedInputs has the period in which all windows of an earlier stage have been audited, by the sink of that stage.
-	auditedInputs map[string]engine.Gap
+	// warnedResults has the windows of the results that have been found with each warning.
+	warnedResults warned.Ranges
 
 	hasRenamedField    bool // some result lacks a named aggregate, and has a field that the spec lacks
 	hasOutdatedSamples bool // some computed result has stream.SampleOutdated
@@ -55,14 +55,14 @@ type size struct {
 
 // sink is what the audit knows about one sink.
 type sink struct {
+	ofSize sinkOfSize
 	target table.Target
 	counts auditapi.Sink
 	table  *storedTable // nil if none is compared
 	inputs wrongInputs
-	needed *neededBackfill
 	*asInput
-	// unconfirmedInputs has the event times at which an input may count that the audit of its stage has not confirmed.
-	unconfirmedInputs warned.Ranges
+	// unchecked has the windows in which the source has not shown whether Kafka's results are right.
+	unchecked warned.Ranges
 
 	// hidden has the source partitions in which a transaction has not ended. If there are any, no result is judged.
 	hidden []stream.Partition
@@ -77,14 +77,14 @@ type sink struct {
 
 func (a *audit) newSize(plan *planner.Plan) *size {
 	s := &size{
-		audit:         a,
-		displaced:     map[keyInSink][]*extraResult{},
-		auditedInputs: map[string]engine.Gap{},
-		plan:          planner.Open(plan),
-		report:        describe(plan),
-		sinks:         map[string]*sink{},
-		gained:        map[string]bool{},
-		dropped:       map[string]bool{},
+		audit:     a,
+		displaced: map[keyInSink][]*extraResult{},
+		scope:     a.scopes[plan],
+		plan:      planner.Open(plan),
+		report:    describe(plan),
+		sinks:     map[string]*sink{},
+		gained:    map[string]bool{},
+		dropped:   map[string]bool{},
 	}
 	for warning := range stream.KnownWarnings.Shown().Each() {
 		if a.Allows(plan.Spec.Name, warning.String()) {
@@ -130,8 +130,10 @@ func (s *size) run(ctx context.Context) error {
 	}
 	s.describeRun()
 	s.assessRun()
+	s.assessInputs()
 	changedSettings := s.dry.ChangedSettings()
 	for _, k := range s.sinks {
+		s.confirm(k)
 		k.needed.isComputed[s.plan.Plan] = true
 		k.needed.changedSettings = append(k.needed.changedSettings, changedSettings...)
 	}
@@ -153,39 +155,28 @@ func (s *size) locate(ctx context.Context) (err error) {
 		k.oldWindows = map[engine.Gap]bool{}
 		k.renewedWindows = map[engine.Gap]bool{}
 		k.counts.Sink = k.target.Sink
+		k.ofSize = sinkOfSize{s.plan.Plan, k.target.Sink}
 		s.sinks[k.target.Sink] = k
 		s.report.Sinks = append(s.report.Sinks, &k.counts)
-		s.audited[k.target.Sink] = k.asInput
+		s.audited[k.ofSize] = k.asInput
 	}
 	if err := s.awaitTransactions(ctx); err != nil {
 		return err
 	}
-	s.dry, err = backfill.Locate(ctx, s.source, backfill.DryRequest{
-		From:     s.From,
-		To:       s.pastEnd(),
-		WithOpen: !s.To.IsZero(),
-		Progress: func(p backfill.Progress) { s.progressOf(p.Step)(p.Done, p.Total) },
-	})
+	request := s.dryRequest(s.times)
+	request.Progress = func(p backfill.Progress) { s.progressOf(p.Step)(p.Done, p.Total) }
+	s.dry, err = backfill.Locate(ctx, s.source, request)
 	if err != nil {
 		return err
 	}
 	for name, period := range s.dry.Periods() {
-		s.noteLostWindows(s.sinks[name])
 		s.sinks[name].computableFrom = stream.None
-		beginsLater := s.From.IsZero() && period.From > s.plan.Ceil(s.requested().From)
+		beginsLater := s.From.IsZero() && period.From > s.plan.Ceil(s.times.From)
 		if expired, _ := s.dry.Expired(name); beginsLater || expired != (engine.Gap{}) {
 			s.sinks[name].computableFrom = period.From
 		}
 	}
 	return nil
-}
-
-// pastEnd returns the end of the range, or the beginning of the audit if that is earlier.
-func (a *audit) pastEnd() time.Time {
-	if a.To.IsZero() || a.To.After(a.summary.Began) {
-		return a.summary.Began
-	}
-	return a.To
 }
 
 func (s *size) progressOf(step string) func(done, total int64) {

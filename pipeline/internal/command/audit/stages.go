@@ -19,7 +19,6 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/export/table"
 	"github.com/aggrun/aggrun/pipeline/internal/worker/backfill"
 	"github.com/aggrun/aggrun/pipeline/records"
-	"github.com/aggrun/aggrun/spec"
 )
 
 // This file finds the windows of a second stage whose inputs are wrong. An input is a result of an earlier stage.
@@ -30,13 +29,14 @@ import (
 
 // asInput is what the audit of a sink tells later stages.
 type asInput struct {
+	needed       *neededBackfill
 	wrongWindows map[engine.Gap]bool
 	// computableFrom says that no backfill can correct the requested windows that begin earlier. It may be None.
 	computableFrom int64
 	// lastEstimatedStart is the start of the last window to which a backfill would add a warning about lost records, or None.
 	lastEstimatedStart int64
-	// The windows that overlap unconfirmed may be wrong, although they are not among wrongWindows.
-	unconfirmed warned.Ranges
+	// confirmed has the times whose windows are right unless they are among wrongWindows.
+	confirmed warned.Ranges
 	// hasOtherWriter says that the sink also has results of another pipeline, which have not been audited.
 	hasOtherWriter bool
 }
@@ -64,20 +64,17 @@ func (in *wrongInputs) concern(r *stream.Result) bool {
 
 // findWrongInputs collects what the audits of the earlier stages have found, and what these stages have revised.
 func (s *size) findWrongInputs(ctx context.Context) error {
-	for _, link := range stages.Links(s.plan.Plan, s.Loaded) {
-		name := s.plan.Sink(link.Topic)
+	for _, l := range s.chains.linksTo[s.plan.Plan] {
+		link := l.Link
+		name := l.to.name
 		period, hasWindows := s.kafka.Periods[name]
-		if !hasWindows {
+		if !hasWindows || l.readsUpdates() {
 			continue
 		}
-		earlier := s.audited[link.Topic]
+		earlier := s.audited[l.from]
 		if earlier == nil {
 			earlier = &asInput{computableFrom: stream.None, lastEstimatedStart: stream.None}
-			s.note("Its inputs in " + link.Topic + " were not compared with their own source, because they are not selected. " +
-				"Audit both stages before you repair either.")
-			addPeriod(&earlier.unconfirmed, s.requested())
 		}
-		s.assessInputs(link, earlier)
 		revised, err := s.findRevised(ctx, link, period)
 		if err != nil {
 			return err
@@ -111,20 +108,19 @@ func (s *size) findWrongInputs(ctx context.Context) error {
 
 // timesOfInput returns when an input counts. That is in the middle of its window, unless a field holds the event time.
 func timesOfInput(link stages.Link, window engine.Gap) warned.Range {
-	if planner.SourceSpec(link.Reader, link.Topic).Time != nil {
-		times := withEndIfItCounts(link, window)
-		return warned.Range{Warning: anyWarning, From: times.From, To: max(times.To, times.From+1)}
+	if mayCountAtEnd(link) {
+		window.To++
+	}
+	if stages.HasTimeField(link.Reader, link.Topic) {
+		return warned.Range{Warning: anyWarning, From: window.From, To: max(window.To, window.From+1)}
 	}
 	middle := window.From + (window.To-window.From)/2
 	return warned.Range{Warning: anyWarning, From: middle, To: middle + 1}
 }
 
-// withEndIfItCounts adds the very end to the period of some inputs, if their time field may hold it.
-func withEndIfItCounts(link stages.Link, period engine.Gap) engine.Gap {
-	if field := planner.SourceSpec(link.Reader, link.Topic).Time; field != nil && !holdsWindowStart(field.Field, link.Writer) {
-		period.To++
-	}
-	return period
+// mayCountAtEnd reports whether the event time of an input may be the very end of its window.
+func mayCountAtEnd(link stages.Link) bool {
+	return stages.HasTimeField(link.Reader, link.Topic) && !holdsWindowStart(planner.SourceSpec(link.Reader, link.Topic).Time.Field, link.Writer)
 }
 
 // holdsWindowStart reports whether a field of a pipeline's results is exactly the start of their window.
@@ -183,11 +179,9 @@ func (s *size) reportUnseenInputs(k *sink) error {
 	period := s.kafka.Periods[k.target.Sink]
 	var previous engine.Gap
 	for _, times := range k.inputs.times {
-		// Even if one hopping window has a result with the input, another may have none.
-		s.assessInputsOf(absentResult(k, s.windowsAround(times)))
 		for _, unseen := range times.Without(seen) {
 			windows := engine.Gap{From: max(s.plan.Pane(unseen.From), period.From), To: min(s.plan.Ceil(unseen.To), period.To)}
-			isRequested := windows.To > backfill.Nanos(s.From) && windows.From < backfill.Nanos(s.pastEnd())
+			isRequested := windows.To > s.times.From && windows.From < s.times.To
 			if windows == previous || windows.From >= windows.To || !isRequested {
 				continue
 			}
@@ -206,30 +200,21 @@ func absentResult(k *sink, windows engine.Gap) *comparison {
 	return &comparison{sink: k, Computed: backfill.Computed{Result: &stream.Result{Sink: k.target.Sink, Start: windows.From, End: windows.To}}}
 }
 
-// windowsAround widens some event times to the clock windows that contain them.
-func (s *size) windowsAround(times warned.Range) engine.Gap {
-	if s.plan.Spec.Window.Kind() != spec.KindClock {
-		return engine.Gap{From: times.From, To: times.To}
-	}
-	return engine.Gap{From: s.plan.EarliestOpenStart(s.plan.Pane(times.From)), To: s.plan.EndOfLastStartedBefore(s.plan.Ceil(times.To))}
-}
-
 // concludeOfInputs is for a window with a wrong input, which has to be backfilled after that input.
 func (s *size) concludeOfInputs(k *sink, window engine.Gap) conclusion {
 	reason := "An input of this window in " + words.List(k.inputs.topics, 3) + " was revised, or differs from its own source."
 	if k.inputs.lost.Overlap(anyWarning, window.From, max(window.To, window.From+1)) {
 		k.wrongWindows[window] = true
 		k.computableFrom = max(k.computableFrom, window.From+1)
-		return conclusion{auditapi.Different, reason + " No backfill is suggested, because records behind the input may " +
+		return conclusion{verdict: auditapi.Different, reason: reason + " No backfill is suggested, because records behind the input may " +
 			"have expired. " + backfill.CompleteFromAdvice + " Otherwise choose a later --from to leave the window out."}
 	}
 
 	// What the corrected inputs will change is not known yet. They may remove a result, and unless each record counts only
 	// in its own window, they may change other windows.
 	s.needBackfill(k, window).withdraws = true
-	isTumbling := s.plan.Spec.Window.Kind() == spec.KindClock && s.plan.Advance == s.plan.Size
-	if !isTumbling || s.plan.Carries {
-		s.include(k.needed, s.plan.Plan, engine.Gap{From: s.requested().From, To: s.plan.Pane(s.requested().To)})
+	if !stages.IsTumbling(s.plan.Plan) || s.plan.Carries {
+		s.include(k.needed, s.plan.Plan, engine.Gap{From: s.times.From, To: s.plan.Pane(s.times.To)})
 	}
-	return conclusion{auditapi.Different, reason}
+	return conclusion{verdict: auditapi.Different, reason: reason}
 }

@@ -33,7 +33,7 @@ func (a *audit) markSources(ctx context.Context) {
 	a.topics = listed.Names()
 	topics := slices.DeleteFunc(listed.Names(), func(topic string) bool {
 		return listed[topic].Err != nil || !slices.ContainsFunc(a.Loaded, func(plan *planner.Plan) bool {
-			return a.selects(plan) && (a.reads(plan, topic) || declaresWindows(plan, topic))
+			return slices.Contains(a.Pipelines, plan.Spec.Name) && (a.reads(plan, topic) || declaresWindows(plan, topic))
 		})
 	})
 	_, _, _ = cluster.AwaitStable(ctx, a.Cluster, topics, a.marks, time.Time{}, nil)
@@ -67,8 +67,8 @@ func (s *size) awaitTransactions(ctx context.Context) error {
 
 // reportHidden reports a sink whose source has a transaction that has not ended.
 func (s *size) reportHidden(k *sink) error {
-	addPeriod(&k.unconfirmed, s.requested())
-	k.needed.addRisk(isUnaudited, s.requested(), "")
+	addPeriod(&k.unchecked, s.times)
+	k.needed.addRisk(isUnaudited, s.times, "")
 	return s.recordPeriod(k, s.wholePeriod(), unchecked("Transactions have been open for "+words.Duration(transactionPatience)+
 		" in "+cluster.NamePartitions(k.hidden)+", and hide later records. "+cluster.FindHangingAdvice+"."))
 }
@@ -81,9 +81,9 @@ func (s *size) reportUnwritten() error {
 			return slices.ContainsFunc(topic.Partitions, func(id stream.Partition) bool { return s.marks[id] > 0 })
 		})
 		if hasRecords {
-			s.backfillOf(s.plan.Plan, shared[0].Name).addRisk(isUnaudited, s.requested(), "")
+			s.backfillOf(s.plan.Plan, shared[0].Name).addRisk(isUnaudited, s.times, "")
 		}
-		if !hasRecords || s.To.IsZero() {
+		if !hasRecords || s.To.IsZero() || !s.isAsked {
 			for _, topic := range shared {
 				leftOut[topic.Name] = true
 			}
@@ -107,17 +107,21 @@ func (a *audit) wholePeriod() engine.Gap {
 	return engine.Gap{From: max(backfill.Nanos(a.From), 0), To: backfill.Nanos(cmp.Or(a.To, a.summary.Began))}
 }
 
-// leaveOutSkipped keeps earliest from asking for the windows from before the start of the pipeline, unless they have results.
+// leaveOutSkipped leaves out the windows from before the start of the pipeline, unless they have results or --from has a time
+// that asks for them.
 func (s *size) leaveOutSkipped(context.Context) error {
-	if !s.From.IsZero() {
-		return nil
-	}
 	firstCloses := maps.Clone(s.kafka.FirstCloses)
 	for _, t := range s.tables.all {
 		for _, name := range t.Sinks {
 			if first, hasResults := firstCloses[name]; len(t.rows) > 0 && (!hasResults || t.firstEnd < first) {
 				firstCloses[name] = t.firstEnd
 			}
+		}
+	}
+	if s.isAsked && !s.From.IsZero() {
+		firstAsked := s.plan.EndOfLastStartedBefore(s.askedTimes().From) + 1
+		for name := range s.sinks {
+			firstCloses[name] = min(cmp.Or(firstCloses[name], firstAsked), firstAsked)
 		}
 	}
 	s.dry.LeaveOutSkipped(firstCloses)

@@ -18,9 +18,13 @@ import (
 type conclusion struct {
 	verdict auditapi.Verdict
 	reason  string
+	// isOfLoss says that records which Kafka has lost can explain the difference. A later stage then trusts the result.
+	isOfLoss bool
 }
 
-func unchecked(reason string) conclusion { return conclusion{auditapi.Unchecked, reason} }
+func unchecked(reason string) conclusion {
+	return conclusion{verdict: auditapi.Unchecked, reason: reason}
+}
 
 const (
 	reasonOpen           = "The pipeline has not closed the window yet. Audit it later, or use `--to latest` to leave out open windows."
@@ -35,12 +39,14 @@ const (
 	reasonPartial = "The table has a partial row, although the window is closed."
 )
 
-// reasonOfLoss returns the reason why a result may be right although the source yields another, given the usual one.
-func (s *size) reasonOfLoss(r *stream.Result, usual string) string {
-	if s.dry.HasLostTopic(r) {
-		return "The stored result may be right, because " + topicIsDeleted + ". Choose a later --from to leave it out."
+// lost is for a result that may be right although the source yields another, and takes the usual reason for that.
+func (s *size) lost(c *comparison, reason string) conclusion {
+	if s.dry.HasLostTopic(c.Result) {
+		reason = "The stored result may be right, because " + topicIsDeleted + ". Choose a later --from to leave it out."
 	}
-	return usual
+	// A loss explains further records only if they are duplicates whose originals are gone.
+	hasMore := c.Record != nil && (c.stored == nil || c.Count > cluster.VersionOf(c.stored, 0).Count)
+	return conclusion{verdict: auditapi.Unchecked, reason: reason, isOfLoss: !hasMore || c.Warnings.Has(stream.RepeatsMissed)}
 }
 
 func (s *size) reasonEstimated() string {
@@ -70,10 +76,10 @@ func (s *size) judge(ctx context.Context, c *comparison) error {
 	found := conclusion{verdict: auditapi.Equal}
 	switch {
 	case c.IsOpen:
-		c.sink.hasOpenResults = true
+		c.sink.hasOpenResults = c.sink.hasOpenResults || s.asksFor(c.Result)
 		found = unchecked(reasonOpen)
 	case hasWrongInput && c.isOnlyEstimated():
-		found = unchecked(s.reasonOfLoss(c.Result, s.reasonEstimated()))
+		found = unchecked(s.lost(c, s.reasonEstimated()).reason)
 	case hasWrongInput:
 		found = s.concludeOfInputs(c.sink, boundsOf(c.Result))
 	case hasOnlyExpired && c.isOld && s.From.IsZero():
@@ -83,6 +89,7 @@ func (s *size) judge(ctx context.Context, c *comparison) error {
 		return nil
 	case hasOnlyExpired:
 		found = unchecked(reasonResultExpired)
+		found.isOfLoss = true
 	case c.mayHaveExpired && !isRowWrong:
 		s.onlyInTable++
 		if c.versions.InSink != nil { // The row has a revision, which a later stage has not seen.
@@ -107,17 +114,17 @@ func (s *size) concludeAgainstSource(c *comparison) conclusion {
 	case s.dry.AwaitsRevision(c.Result):
 		return unchecked(reasonRevisionBehind)
 	case c.WhyKept != "":
-		return unchecked(s.reasonOfLoss(c.Result, c.WhyKept))
+		return s.lost(c, c.WhyKept)
 	case c.isOnlyEstimated():
-		return unchecked(s.reasonOfLoss(c.Result, s.reasonEstimated()))
+		return s.lost(c, s.reasonEstimated())
 	}
 	s.needBackfill(c.sink, boundsOf(c.Result))
 	// Only a backfill from early enough reads a record that was dated ahead, and so can count it or clear its warning.
 	if c.storedWarnings().Has(stream.FutureRecords) && !c.Warnings.Has(stream.FutureRecords) || s.dry.HadRowsAhead(c.Result) {
-		s.include(c.sink.needed, s.plan.Plan, engine.Gap{From: s.requested().From, To: c.End})
+		s.include(c.sink.needed, s.plan.Plan, engine.Gap{From: s.times.From, To: c.End})
 	}
 	if c.mayHaveExpired && c.row != nil {
-		return conclusion{auditapi.Different, reasonOnlyRow}
+		return conclusion{verdict: auditapi.Different, reason: reasonOnlyRow}
 	}
 	if c.stored != nil {
 		return conclusion{verdict: auditapi.Different}
@@ -145,7 +152,7 @@ func concludeOfRow(c *comparison) conclusion {
 		t.toDelete = append(t.toDelete, c.row.Key)
 	}
 	if c.row.hasStatus(stream.Partial) {
-		return conclusion{auditapi.Extra, reasonPartial}
+		return conclusion{verdict: auditapi.Extra, reason: reasonPartial}
 	}
 	return conclusion{verdict: auditapi.Different}
 }

@@ -46,6 +46,8 @@ type Results struct {
 	FirstCloses map[string]int64
 
 	partitionCounts cluster.PartitionCounts
+	// hasEarlier has the topics with records of windows before their period, which have not been read.
+	hasEarlier map[string]bool
 
 	sinkOf   map[string]string         // for each sink and updates topic
 	isFormer map[string]bool           // for each other writer, whether Judge has recognized its last result
@@ -99,6 +101,7 @@ func New(cfg Config) *Results {
 		sinkOf:      map[string]string{},
 		places:      map[resultID]places{},
 		isFormer:    map[string]bool{},
+		hasEarlier:  map[string]bool{},
 		activity:    map[sinkWriter]engine.Gap{},
 		nameIndex:   map[string]int64{},
 
@@ -115,6 +118,20 @@ func New(cfg Config) *Results {
 
 // Close removes the temporary file, if there is one.
 func (all *Results) Close() { all.spool.Close() }
+
+// BeginsAfter reports whether a result closes before all that workers have written to its sink.
+func (all *Results) BeginsAfter(r *stream.Result) bool {
+	hasBegun := func(writer string) bool {
+		live, hasWritten := all.activity[sinkWriter{r.Sink, writer}]
+		return hasWritten && live.From <= stream.IDOf(r).Closes
+	}
+	for writer, isFormer := range all.isFormer {
+		if isFormer && hasBegun(writer) {
+			return false
+		}
+	}
+	return !all.hasEarlier[r.Sink] && !hasBegun(all.Plan.Spec.Identity())
+}
 
 // Take returns the stored versions of a computed result, and forgets them.
 func (all *Results) Take(r *stream.Result) (Versions, error) {

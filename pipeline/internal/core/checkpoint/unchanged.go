@@ -162,11 +162,11 @@ func (r Rules) unchangedAfter(p stream.Partition, stored *Checkpoint, through in
 }
 
 // computesOtherwise reports whether this version may give other values than the one that has stored a checkpoint, in
-// the windows that end by through.
+// the windows that end by through. Another sink counts too, because the results would then be stored twice.
 func (r Rules) computesOtherwise(p stream.Partition, stored *Checkpoint, through int64) bool {
 	hasOtherValues := func(hash string) bool {
 		switch hash {
-		case specfields.HashSink, specfields.HashErrors, specfields.HashLimits:
+		case specfields.HashErrors, specfields.HashLimits:
 			return false
 		case specfields.HashTopics:
 			return r.Sources.several() // The topic may have moved to a source with other settings.

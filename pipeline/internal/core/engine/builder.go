@@ -97,6 +97,7 @@ func (size *Size) build(only *shard) (*Commit, error) {
 	// The results of a very large window may be unlisted so far. The client then gets them in pages.
 	c.Results = size.store.Results()
 	c.LeftOut = size.store.LeftOut()
+	size.observe(size.store.LeftOutWarnings()...)
 	c.Unlisted = size.store.Unlisted()
 	if c.Unlisted > 0 {
 		c.NextPage = pagesLike(size.store.NextPage, &c.Results[len(c.Results)-1])

@@ -7,6 +7,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/serieschecks"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows"
 )
 
@@ -71,6 +72,8 @@ type common struct {
 	observer *serieschecks.Observer
 	scratch  scratch       // reused memory for the batch that is being applied
 	declared declaredSpans // the windows that the topic of window.from has declared
+	// warningObserver is the function of ObserveWarnings, or nil.
+	warningObserver func(warned.Range)
 	// closeOpen makes a run under --until-end close the windows that are still open when everything has been read.
 	closeOpen bool
 	// isRollup says that this is the size of a rollup, and not that of window.

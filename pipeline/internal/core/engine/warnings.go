@@ -86,6 +86,22 @@ func (s *shard) warn(p *partition, r warned.Range) {
 		bridge = s.plan.Size - 1
 	}
 	p.warnings.ranges.Add(s.rounded(r), bridge)
+	s.observe(r)
+}
+
+// ObserveWarnings makes a worker pass the warnings of its shortest windows to a function, whether these have results or not.
+// That includes the warnings of results which having or top leaves out, but not those that come with a position.
+func ObserveWarnings(w *Worker, observer func(warned.Range)) {
+	w.firstSize().warningObserver = observer
+}
+
+func (c *common) observe(ranges ...warned.Range) {
+	if c.warningObserver == nil {
+		return
+	}
+	for _, r := range ranges {
+		c.warningObserver(r)
+	}
 }
 
 // rounded widens a range as far as that changes the warnings of no result.

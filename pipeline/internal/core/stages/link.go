@@ -2,6 +2,7 @@ package stages
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/spec"
@@ -68,8 +69,7 @@ func Chained(p *planner.Plan, loaded []*planner.Plan) bool {
 func Untiled(reader *planner.Plan, loaded []*planner.Plan) []string {
 	var topics []string
 	for _, link := range Links(reader, loaded) {
-		size := link.Size()
-		if size.Spec.Window.Kind() != spec.KindClock || size.Advance < size.Size {
+		if !IsTumbling(link.Size().Plan) {
 			topics = append(topics, link.Topic)
 		}
 	}
@@ -82,7 +82,6 @@ func (l Link) Size() planner.Opened { return planner.Open(l.Writer.SizeOf(l.Topi
 // findObstacle returns the obstacle of a link with a single writer. A mark promises that no later result has an event time
 // before the middle of the writer's next window, and each obstacle is a way in which that could be false or of no use.
 func (l Link) findObstacle(loaded []*planner.Plan) Obstacle {
-	field := planner.SourceSpec(l.Reader, l.Topic).Time
 	switch {
 	case dependsOn(l.Writer, l.Reader, loaded, map[*planner.Plan]bool{}):
 		return Cycle
@@ -92,7 +91,7 @@ func (l Link) findObstacle(loaded []*planner.Plan) Obstacle {
 		return WriterSpans
 	case l.Reader.Spec.Window.Kind() == spec.KindSessions:
 		return ReaderSessions
-	case field != nil && field.Field != spec.OwnTime: // The time of a line of line protocol is the middle too.
+	case HasTimeField(l.Reader, l.Topic):
 		return OwnTime
 	}
 	return NoObstacle
@@ -107,6 +106,27 @@ func writersOf(topic string, loaded []*planner.Plan) []*planner.Plan {
 		}
 	}
 	return writers
+}
+
+// ResultWriters returns the pipelines that have a topic as a sink or as an updates topic.
+func ResultWriters(topic string, loaded []*planner.Plan) (writers []*planner.Plan) {
+	for _, p := range loaded {
+		if mayWrite(p, topic) && p.Writes(topic) && topic != p.DeadLetter() {
+			writers = append(writers, p)
+		}
+	}
+	return writers
+}
+
+// mayWrite rules out most topics much faster than Plan.Writes does, which matters with thousands of pipelines.
+func mayWrite(p *planner.Plan, topic string) bool {
+	if len(p.Spec.Rollups) > 0 || p.Spec.Updates.Enabled() {
+		return true
+	}
+	template := p.Spec.Sink.Topic
+	begin, _, _ := strings.Cut(template, "{")
+	end := template[strings.LastIndexByte(template, '}')+1:]
+	return strings.HasPrefix(topic, begin) && strings.HasSuffix(topic, end)
 }
 
 // dependsOn reports whether one pipeline reads the results of another, directly or through further stages.

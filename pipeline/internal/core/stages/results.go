@@ -31,8 +31,7 @@ type Input struct {
 
 // NewInput returns the input that a topic is to a plan with one window size. untiled is the result of Untiled.
 func NewInput(plan planner.Opened, topic string, untiled []string) Input {
-	field := planner.SourceSpec(plan.Plan, topic).Time
-	in := Input{plan: plan, hasTimeField: field != nil && field.Field != spec.OwnTime}
+	in := Input{plan: plan, hasTimeField: HasTimeField(plan.Plan, topic)}
 	in.mustFit = plan.Spec.Window.Kind() == spec.KindClock && !in.hasTimeField && !slices.Contains(untiled, topic)
 	return in
 }

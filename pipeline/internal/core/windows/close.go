@@ -138,6 +138,7 @@ func (em *emitter) begin() {
 	em.listedElements = 0
 	if em.chooser != nil {
 		em.chooser.leftOut = 0
+		em.chooser.leftOutWarnings = em.chooser.leftOutWarnings[:0]
 	}
 	em.beginPage()
 }

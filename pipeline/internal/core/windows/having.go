@@ -5,6 +5,7 @@ import (
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
 )
 
 // This file applies having and top to the results of one window. All partitions that write to a sink form one shard,
@@ -35,16 +36,23 @@ type chooser struct {
 	ranks  []rank
 	// leftOut counts the results that the commit that is being built leaves out.
 	leftOut int
-	// unexpected has the indexes in scores of the results with a row that has failed source.expect, and leftOutUnexpected
-	// says that setRanks has left out one of them.
-	unexpected        []int
+	// warned has the window's results that have a warning of their own. leftOutUnexpected says that setRanks has left out one
+	// with a row that has failed source.expect, and leftOutWarnings has all that it has left out of the commit.
+	warned            []warnedScore
 	leftOutUnexpected bool
+	leftOutWarnings   []warned.Range
 
 	// Scratch memory for the groups of the window, and for the result that is being scored.
 	groups []groupNumber
 	values []float64
 	fields [][]float64
 	group  []stream.GroupValue
+}
+
+// warnedScore has the warnings and the window of the result at an index in chooser.scores.
+type warnedScore struct {
+	warned.Range
+	index int
 }
 
 func newChooser(plan planner.Opened) *chooser {
@@ -69,6 +77,14 @@ func (s *Store) LeftOut() stream.LeftOut {
 		return stream.LeftOut{}
 	}
 	return stream.LeftOut{Results: c.leftOut, Unusable: c.unusableNames()}
+}
+
+// LeftOutWarnings returns the warnings of the results that LeftOut counts, each with the times of its window.
+func (s *Store) LeftOutWarnings() []warned.Range {
+	if c := s.emitter.chooser; c != nil {
+		return c.leftOutWarnings
+	}
+	return nil
 }
 
 // Considered returns how many results have been listed or left out since ResetResults. Both count against the size of
@@ -161,7 +177,7 @@ func (s *Store) chooseGroups(e Emission, start, end int64, shares []share) ([]sh
 // having, top is not applied either, since results that having should have removed could displace the right ones.
 func (c *chooser) beginWindow(e Emission, blanks *planner.Blanks) {
 	c.scores = c.scores[:0]
-	c.unexpected = c.unexpected[:0]
+	c.warned = c.warned[:0]
 	c.appliesHaving = false
 	c.appliesTop = false
 	if c.having != nil {
@@ -203,8 +219,8 @@ func (em *emitter) score(r stream.Result, origin *resultOrigin) float64 {
 	c.fields = em.fields
 	em.values = valuesOfCommit
 	em.fields = fieldsOfCommit
-	if r.Warnings.Has(stream.RowsUnexpected) {
-		c.unexpected = append(c.unexpected, len(c.scores))
+	if r.Warnings != 0 { // A session of one record ends where it starts.
+		c.warned = append(c.warned, warnedScore{warned.Range{Warning: r.Warnings, From: r.Start, To: max(r.End, r.Start+1)}, len(c.scores)})
 	}
 
 	switch {
@@ -229,5 +245,11 @@ func (c *chooser) setRanks(groupOf groupReader) {
 			}
 		}
 	}
-	c.leftOutUnexpected = slices.ContainsFunc(c.unexpected, func(i int) bool { return c.ranks[i] == notWritten })
+	c.leftOutUnexpected = false
+	for _, w := range c.warned {
+		if c.ranks[w.index] == notWritten {
+			c.leftOutUnexpected = c.leftOutUnexpected || w.Warning.Has(stream.RowsUnexpected)
+			c.leftOutWarnings = warned.Append(c.leftOutWarnings, w.Range)
+		}
+	}
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stages"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -148,7 +149,7 @@ func (s StageFields) inputs(reader *planner.Plan, later []*planner.Plan) planner
 			continue
 		}
 		for _, topic := range source.Topics {
-			for _, writer := range resultWriters(topic, s.Loaded) {
+			for _, writer := range stages.ResultWriters(topic, s.Loaded) {
 				inputs[i] = append(inputs[i], s.fieldsOf(topic, writer, later))
 			}
 		}
@@ -159,7 +160,7 @@ func (s StageFields) inputs(reader *planner.Plan, later []*planner.Plan) planner
 // fieldsOf returns the fields that a pipeline writes to a topic.
 func (s StageFields) fieldsOf(topic string, writer *planner.Plan, later []*planner.Plan) planner.ResultFields {
 	fields := planner.Open(writer).ResultFields(topic, s.inputs(writer, later).Complete)
-	if s.FromSchemas == nil || len(resultWriters(topic, s.Loaded)) > 1 {
+	if s.FromSchemas == nil || len(stages.ResultWriters(topic, s.Loaded)) > 1 {
 		return fields
 	}
 	if names := s.FromSchemas(topic); names != nil {
@@ -175,7 +176,7 @@ func (s StageFields) readsOnlyResults(source spec.Source) bool {
 		return false
 	}
 	for _, topic := range source.Topics {
-		writers := resultWriters(topic, s.Loaded)
+		writers := stages.ResultWriters(topic, s.Loaded)
 		hasOtherPaths := func(w *planner.Plan) bool {
 			return (w.Spec.Sink.Format == spec.FormatInflux) != (source.Format.Series() != nil)
 		}
@@ -189,33 +190,12 @@ func (s StageFields) readsOnlyResults(source spec.Source) bool {
 // writerNames returns the sorted names of the pipelines that write the topics of a source.
 func (s StageFields) writerNames(source spec.Source) (names []string) {
 	for _, topic := range source.Topics {
-		for _, writer := range resultWriters(topic, s.Loaded) {
+		for _, writer := range stages.ResultWriters(topic, s.Loaded) {
 			names = append(names, writer.Spec.Name)
 		}
 	}
 	slices.Sort(names)
 	return slices.Compact(names)
-}
-
-// resultWriters returns the pipelines that have a topic as a sink or as an updates topic.
-func resultWriters(topic string, loaded []*planner.Plan) (writers []*planner.Plan) {
-	for _, p := range loaded {
-		if mayWrite(p, topic) && p.Writes(topic) && topic != p.DeadLetter() {
-			writers = append(writers, p)
-		}
-	}
-	return writers
-}
-
-// mayWrite rules out most topics much faster than Plan.Writes does, which matters with thousands of pipelines.
-func mayWrite(p *planner.Plan, topic string) bool {
-	if len(p.Spec.Rollups) > 0 || p.Spec.Updates.Enabled() {
-		return true
-	}
-	template := p.Spec.Sink.Topic
-	begin, _, _ := strings.Cut(template, "{")
-	end := template[strings.LastIndexByte(template, '}')+1:]
-	return strings.HasPrefix(topic, begin) && strings.HasSuffix(topic, end)
 }
 
 // withoutUnwritten removes the errors about the fields that StageFields reports, so that each is reported once.

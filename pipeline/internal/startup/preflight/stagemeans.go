@@ -3,6 +3,7 @@ package preflight
 import (
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stages"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -11,7 +12,7 @@ import (
 func meanNotes(reader *planner.Plan, loaded []*planner.Plan) (found []finding.Finding) {
 	for _, topic := range reader.Exact() {
 		source, _ := reader.SourceOf(topic)
-		for _, writer := range resultWriters(topic, loaded) {
+		for _, writer := range stages.ResultWriters(topic, loaded) {
 			name := planner.AveragedMean(planner.Open(reader), source, writer, StageFields{Loaded: loaded}.fieldsOf(topic, writer, nil))
 			if name == "" || writer.Spec.Window.Kind() != spec.KindClock {
 				continue

@@ -23,7 +23,7 @@ func SummedLinks(reader *planner.Plan, loaded []*planner.Plan) (links []stages.L
 	}
 	for _, topic := range reader.Exact() {
 		source, _ := reader.SourceOf(topic)
-		for _, writer := range resultWriters(topic, loaded) {
+		for _, writer := range stages.ResultWriters(topic, loaded) {
 			fields := StageFields{Loaded: loaded}.fieldsOf(topic, writer, nil)
 			if planner.Open(reader).SumsFieldOf(source, fields) {
 				links = append(links, stages.Link{Topic: topic, Reader: reader, Writer: writer})
@@ -75,7 +75,7 @@ func misalignment(link stages.Link, outer planner.Opened, now time.Time) (_ find
 		"can cross the boundaries of its own windows of %s. Such a result counts entirely in one window, so the totals "+
 		"on both sides are wrong and carry the warning windows-uncertain. Choose sizes, offsets and time zones with "+
 		"which every window of %[1]s begins where a window of %[2]s begins.", reader, writer, innerText, outerText)
-	isMisaligned = outer.Spec.Window.Kind() == spec.KindClock && straddles(inner.Windows, outer.Windows, now)
+	isMisaligned = outer.Spec.Window.Kind() == spec.KindClock && stages.Straddles(inner.Windows, outer.Windows, now)
 	return f.Keyed(innerText, outerText), isMisaligned
 }
 
@@ -103,19 +103,4 @@ func endAsEventTime(link stages.Link) (field string, isEnd bool) {
 	field = source.Time.Field
 	sink := link.Writer.Spec.Sink
 	return field, field == "time" && sink.Time == spec.SinkTimeEnd || field == stream.EndField && sink.Timestamps
-}
-
-// straddles reports whether a boundary of the outer windows lies inside one of the inner windows, which are tumbling.
-// It tries the two boundaries around each day of the next two years, and so meets every offset that the time zones have
-// under their present rules.
-func straddles(inner, outer stream.Windows, now time.Time) bool {
-	const days = 2 * 366
-	for day := range days {
-		start := outer.Pane(now.Add(time.Duration(day) * 24 * time.Hour).UnixNano())
-		end := outer.FirstEnd(start)
-		if inner.Pane(start) != start || inner.Pane(end) != end {
-			return true
-		}
-	}
-	return false
 }

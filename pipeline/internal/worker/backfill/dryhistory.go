@@ -1,15 +1,12 @@
 package backfill
 
 import (
-	"iter"
-	"maps"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
-	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
@@ -68,16 +65,11 @@ func (d *DryRun) MayHaveChanged(r *stream.Result, stored *kgo.Record) bool {
 	return cluster.VersionOf(stored, 0).SpecVersion != d.job.specVersion || !d.job.isOfSameTopics(r, stored)
 }
 
-// ReadsResults reports whether the source holds results of an earlier stage. It can be called after Compute.
-func (d *DryRun) ReadsResults() bool { return d.job.earlier.areRead }
+// ResultTopics returns the source topics that hold results of an earlier stage, sorted. It can be called after Compute.
+func (d *DryRun) ResultTopics() []string { return d.job.earlier.topics }
 
-// RewrittenTopics returns the source topics in which an earlier stage has replaced, withdrawn or later added a record.
-func (d *DryRun) RewrittenTopics() iter.Seq[string] { return maps.Keys(d.job.rewrittenTimes) }
-
-// HasRewrittenInputs reports whether a topic has such a record at some event times.
-func (d *DryRun) HasRewrittenInputs(topic string, times engine.Gap) bool {
-	return countBetween(d.job.rewrittenTimes[topic], times) > 0
-}
+// RewrittenInputs returns the event times of the results in such a topic that were replaced, withdrawn or added later.
+func (d *DryRun) RewrittenInputs(topic string) []int64 { return d.job.rewrittenTimes[topic] }
 
 // HadRowsAhead reports whether max_future has rejected rows that are dated in the window of a result.
 func (d *DryRun) HadRowsAhead(r *stream.Result) bool {

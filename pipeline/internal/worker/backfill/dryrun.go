@@ -14,6 +14,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows/spans"
 	"github.com/aggrun/aggrun/pipeline/internal/startup/preflight"
 	"github.com/aggrun/aggrun/pipeline/records"
@@ -100,6 +101,7 @@ type DryRun struct {
 	leftOutResults int   // by having or top
 	hasLostSpans   bool  // the topic of window.from no longer has its first records
 	firstCloses    int64 // the earliest time at which a computed result closes
+	warnings       warned.Ranges
 }
 
 // Locate fixes the end offsets of the source and finds the windows of a request, which takes no scan. The error is a
@@ -161,6 +163,7 @@ func (d *DryRun) Compute(ctx context.Context, hooks DryHooks) error {
 		dry.ids.byHash = map[uint64]seenID{}
 		engine.ObserveIDs(worker, dry.observeID)
 	}
+	d.watchWarnings(worker)
 	if hooks.Begin != nil {
 		hooks.Begin(worker)
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"log/slog"
 	"math"
+	"maps"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -154,7 +155,7 @@ func (j *Job) scanSource(ctx context.Context, toScan cluster.Ranges) error {
 	if err == nil && len(restOfStages) > 0 {
 		err = s.scanRanges(ctx, restOfStages)
 	}
-	j.earlier.areRead = len(s.stageTopics) > 0
+	j.earlier.topics = slices.Sorted(maps.Keys(s.stageTopics))
 	s.resolveInputs()
 	j.warnOfLastRejections()
 	j.warnOfStageInputs()

@@ -46,8 +46,8 @@ type earlierStages struct {
 	completeFrom map[stream.Partition]int64
 	// isLive says that a live pipeline has commits.
 	isLive bool
-	// areRead says that the scan has found any result of theirs.
-	areRead bool
+	// topics has the source topics in which the scan has found any result of theirs.
+	topics []string
 }
 
 type inheritedWarning struct {

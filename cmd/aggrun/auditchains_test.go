@@ -1,0 +1,246 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+)
+
+// This file tests the short list of what a script may repair. The cases with a database are in
+// .ci/integrations/export/audits.py.
+
+// runScript does what the guide's script does. It runs the repairs that need no review, and lets the workers react.
+func (s *auditStage) runScript(flags string) {
+	s.t.Helper()
+	report, _ := s.reportOf(2, flags)
+	for _, repair := range report.Summary.Repairs {
+		if !repair.Review {
+			s.must(strings.Fields(strings.ReplaceAll(repair.Command, "'", ""))[1:]...)
+		}
+	}
+	s.deploy()
+}
+
+// wantSum checks the sum of the latest totals in some topics.
+func (s *auditStage) wantSum(want float64, topics ...string) {
+	s.t.Helper()
+	got := 0.0
+	for _, topic := range topics {
+		o := s.must("tail", s.Prefix+topic, "--since", "earliest", "--latest", "--format", "json")
+		for line := range strings.Lines(o.stdout) {
+			var result struct{ Total float64 }
+			if err := json.Unmarshal([]byte(line), &result); err != nil {
+				s.t.Fatal(err)
+			}
+			got += result.Total
+		}
+	}
+	if got != want {
+		s.t.Errorf("the totals in %s add up to %v, want %v", topics, got, want)
+	}
+}
+
+// with adds settings to a pipeline from stageOf.
+func with(stage, settings string) string {
+	return strings.Replace(stage, "aggregates:", settings+", aggregates:", 1)
+}
+
+const (
+	renamedSink = "sink: {topic: 'MY-new-{size}', partitions: 1, config: {retention.ms: -1}}"
+	notKnown    = "not known to be safe"
+	notPlain    = "can change other windows"
+)
+
+// alertOn returns a pipeline that reports the hours in which a group has no result.
+func alertOn(sink string) string {
+	return with(stageOf("alert", sink, "{size: 1h, empty: true}"), "group_by: g, having: count == 0")
+}
+
+func TestAuditOfRenamedSinks(t *testing.T) {
+	playAudits(t, map[string]func(*auditStage){
+		"the checkpoint shows the rename": func(s *auditStage) {
+			s.deploy()
+			s.addDays(6, 8)
+			s.deploy(renamedSink)
+			s.add(6, "c")
+			s.advises("", "1-5 review, 6-7", "another sink")
+		},
+		"the old name is used again": func(s *auditStage) {
+			s.deploy()
+			s.add(7, "a")
+			s.deploy(renamedSink)
+			s.add(9, "a")
+			s.deploy(auditedSink(""))
+			s.advises("", "5-6 review")
+		},
+		"the sink of a rollup is renamed back": func(s *auditStage) {
+			s.deploy("rollups: [2d]")
+			s.add(7, "a")
+			s.deploy(renamedSink)
+			s.add(11, "a")
+			s.deploy(auditedSink(""))
+			s.advises("--window 2d", "4-6 review", "another sink")
+		},
+		"only the first result of the sink shows it": func(s *auditStage) {
+			s.deploy()
+			s.deleteByHand("1d")
+			s.addDays(6, 8)
+			s.deploy()
+			s.advises("--to 2025-12-03", "1-3 review", "another sink")
+			s.must("backfill", "-f", s.path(), "--from", "2025-12-01", "--to", "2025-12-02", "--overwrite")
+			s.add(1, "c")
+			s.advises("", "1-2, 2-5 review")
+		},
+		"an empty window follows the first result": func(s *auditStage) {
+			s.addDays(9, 12)
+			s.deploy()
+			s.add(7, "a")
+			s.advises("--from 2025-12-07 --to 2025-12-08", "7-8")
+			s.add(11, "a")
+			s.advises("--from 2025-12-11 --to 2025-12-12", "11-12")
+		},
+		"the days read both sinks of the hours": func(s *auditStage) {
+			s.others = stageOf("all", "1h", "1d")
+			s.deploy("window: 1h")
+			s.addDays(6, 9, 12)
+			s.others = strings.Replace(s.others, "topics: MY-1h", "topics: [MY-1h, MY-new-1h]", 1)
+			s.deploy(renamedSink)
+			s.runScript(fourDays)
+			s.wantSum(5*264-132+200, "1h", "new-1h")
+		},
+	})
+}
+
+func TestAuditOfChains(t *testing.T) {
+	revisingDays := with(stageOf("all", "1h", "1d"), "group_by: g, "+revisingForEver)
+	doubleDays := func(s *auditStage) {
+		s.others = revisingDays
+		s.deploy("window: 1h")
+		s.others = strings.Replace(revisingDays, "sum(total)", "sum(total) * 2", 1)
+		s.deploy()
+		s.add(2, "a")
+	}
+	wantOnlyReviews := func(s *auditStage, flags string, phrases ...string) {
+		s.t.Helper()
+		s.says(2, flags, append(phrases, needsReview)...)
+		if o := s.ask(2, flags); strings.Contains(o.stdout, "To correct these results") {
+			s.t.Errorf("every repair needs a review:\n%s", o.stdout)
+		}
+	}
+	// The hours are right after the script has run, so the days differ from their inputs.
+	wantDaysLeftForReview := func(s *auditStage, flags string) {
+		s.t.Helper()
+		s.runScript(flags)
+		wantOnlyReviews(s, flags, notPlain)
+	}
+	playAudits(t, map[string]func(*auditStage){
+		"the days would be revised with another formula": func(s *auditStage) {
+			doubleDays(s)
+			s.runScript("")
+			s.wantSum(4*264, "all-updates")
+			wantOnlyReviews(s, "", "In pipeline MY-all")
+		},
+		"the days that would be revised are not selected": func(s *auditStage) {
+			doubleDays(s)
+			wantOnlyReviews(s, "--only MY-p", "MY-all")
+			wantOnlyReviews(s, "--window 1h", "MY-all")
+			wantOnlyReviews(s, "--only MY-p,MY-all --from 2025-12-02T06:00:00Z --to 2025-12-04", "MY-all")
+		},
+		"an edited stage reads the updates topic": func(s *auditStage) {
+			s.others = stageOf("all", "1h-updates", "1d")
+			s.add(7, "a")
+			s.deploy("window: 1h", "updates: {every: 1d}")
+			s.others = strings.Replace(s.others, "sum(total)", "sum(total) * 2", 1)
+			s.deploy()
+			s.add(2, "a")
+			wantOnlyReviews(s, fourDays, "In pipeline MY-all")
+		},
+		"a later stage that is revised has hopping windows": func(s *auditStage) {
+			s.others = with(stageOf("all", "1h", "{size: 2d, advance: 1d}"), revisingForEver)
+			s.deploy("window: 1h")
+			s.add(2, "a")
+			wantOnlyReviews(s, "", notPlain)
+		},
+		"an earlier stage has changed without a difference": func(s *auditStage) {
+			s.others = stageOf("all", "1h", "1d")
+			s.deploy("window: 1h")
+			s.add(2, "a")
+			s.must("backfill", "-f", s.path(), s.only("p"), "--from", "2025-12-02T12:00:00Z", "--to", "2025-12-02T13:00:00Z", "--overwrite")
+			s.advises("", "2-3")
+			s.deploy(auditedSource("where: 'x > 0'"))
+			s.advises("", "2-3 review", "In pipeline MY-p")
+		},
+		"a late record moves a session to the day before": func(s *auditStage) {
+			s.produce(s.event(december(7, 0).Add(10*time.Minute), "a", 10), s.event(december(7, 12), "a", 10))
+			s.addDays(9, 12, 15)
+			s.others = stageOf("all", "first", "1d")
+			s.deploy("window: {session: 50m}", firstSink)
+			s.produce(s.event(december(6, 23).Add(30*time.Minute), "a", 7))
+			wantDaysLeftForReview(s, "--from 2025-12-07 --to 2025-12-08")
+		},
+		"a late record moves an hour to the day before": func(s *auditStage) {
+			s.addDays(9, 12)
+			s.others = withSource(stageOf("all", "1h", "1d"), "time: {field: began, unit: s}")
+			s.deploy("window: 1h", "aggregates: {total: sum(x), began: 'min(since ?? t)'}")
+			s.put("in", 0, december(3, 0), fmt.Sprintf(`"x":7,"since":%d`, december(2, 23).Unix()))
+			wantDaysLeftForReview(s, "--from 2025-12-03 --to 2025-12-04")
+		},
+		"the hours do not fit into the days": func(s *auditStage) {
+			s.others = with(stageOf("all", "1h", "{size: 1d, timezone: Asia/Kolkata}"), "group_by: g")
+			s.deploy("window: 1h")
+			s.add(2, "a")
+			wantDaysLeftForReview(s, "--allow windows-uncertain")
+		},
+		"retention has deleted the last record of a silent group": func(s *auditStage) {
+			s.produce(s.event(december(5, 12), "c", 1))
+			s.fillHours(december(5, 13), december(11, 0))
+			s.deploy("window: {size: 1d, empty: true}", "max_gap: 30d", "having: count == 0")
+			s.removeOlderThan(s.Prefix+"in", december(5, 14))
+			s.advises("--from 2025-12-06 --to 2025-12-10 --complete-from earliest", "6-10 review", "window.empty", notKnown)
+		},
+		"an earlier stage has a counter": func(s *auditStage) {
+			s.others = stageOf("all", "1h", "1d")
+			s.deploy("window: 1h", "aggregates: {total: sum(x), grown: increase(t)}")
+			s.add(2, "a")
+			s.must("backfill", "-f", s.path(), s.only("p"), "--from", "2025-12-02", "--to", "2025-12-03", "--overwrite")
+			s.advises("", "2-3 review", "MY-p has increase", notKnown)
+		},
+	})
+}
+
+func TestAuditOfLateRecordsThatAScriptRepairs(t *testing.T) {
+	repairs := func(others, flags string, lines ...string) func(*auditStage) {
+		return func(s *auditStage) {
+			s.others = others
+			s.put("in", 0, december(5, 12), `"x":1,"wave":[1,2]`)
+			s.add(7, "a")
+			s.deploy(lines...)
+			for range 2 {
+				s.put("in", 0, december(2, 12), `"x":7,"wave":[3,-999]`)
+				s.runScript(flags)
+				s.says(0, flags, "The audit passed")
+			}
+		}
+	}
+	const hours = "window: 1h"
+	days := stageOf("all", "1h", "1d")
+	playAudits(t, map[string]func(*auditStage){
+		"rollups":                    repairs("", "", "rollups: [2d]"),
+		"arrays":                     repairs("", "", auditedSource("fields: 'wave[:]'"), "operations: [max]"),
+		"missing":                    repairs("", "", auditedSource("missing: -999")),
+		"hours and days":             repairs(days, fourDays, hours),
+		"only the days are named":    repairs(days, fourDays+" --window 1d", hours),
+		"days that are revised":      repairs(with(days, revisingForEver), fourDays, hours),
+		"an alert follows the hours": repairs(days+alertOn("1h"), fourDays+" --window 1d", hours),
+		"three stages":               repairs(stageOf("mid", "1h", "6h")+stageOf("all", "mid", "1d"), fourDays+" --window 1d", hours),
+		"an alert is audited too": func(s *auditStage) {
+			s.others = days + alertOn("1h")
+			s.deploy(hours)
+			s.add(2, "a")
+			s.runScript(fourDays)
+			s.wantSum(4*264+100, "all")
+		},
+	})
+}

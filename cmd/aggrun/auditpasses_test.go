@@ -1,0 +1,143 @@
+package main
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+// This file tests that an audit passes only if it has covered what decides the results, and says what it has trusted.
+
+func TestAuditOfWarningsWithoutResults(t *testing.T) {
+	// The only record of 7 December is of group c, which is not in the table.
+	failsFor := func(code string, x int, lines ...string) func(*auditStage) {
+		return func(s *auditStage) {
+			s.tables.sites = map[string]string{"a": "A", "b": "B"}
+			s.produce(s.event(december(7, 12), "c", x))
+			s.addDays(9, 12)
+			s.deploy(lines...)
+			s.says(0, fourDays, "The audit passed")
+			s.says(0, "--from 2025-12-08", "The audit passed")
+			s.says(2, "", "--allow "+code, "2025-12-07")
+			s.says(0, "--allow "+code, "The audit passed", code)
+		}
+	}
+	const lookup = "lookup: {meter: {file: meters.csv, key: {device: g}}}"
+	const expecting = "expect: 'x >= 0'"
+	playAudits(t, map[string]func(*auditStage){
+		"where drops a miss":           failsFor("lookup-misses", 200, auditedSource(lookup+", where: meter.factor > 0")),
+		"having drops a miss":          failsFor("lookup-misses", 200, auditedSource(lookup), "aggregates: {total: sum(x * meter.factor)}", "having: total > 10"),
+		"having drops a sentinel":      failsFor("unexpected-values", -999, auditedSource(expecting), "having: total > 10"),
+		"top has nothing to rank":      failsFor("unexpected-values", -999, auditedSource(expecting), "top: {n: 1, by: sqrt(total)}"),
+		"having drops a whole session": failsFor("unexpected-values", -999, auditedSource(expecting), "having: total > 0", "window: {session: 30m}", firstSink),
+		"a later stage drops an input with a warning": func(s *auditStage) {
+			s.produce(s.event(december(7, 12), "c", -999))
+			s.addDays(9, 12)
+			s.others = withSource(stageOf("all", "1d", "1d"), "where: total > 0")
+			s.deploy(auditedSource(expecting))
+			s.says(2, "--only MY-all", "--allow unexpected-values")
+		},
+		"the window is still open": func(s *auditStage) {
+			s.tables.sites = map[string]string{"a": "A", "b": "B"}
+			s.add(5, "c")
+			s.deploy(auditedSource(lookup + ", where: meter.factor > 0"))
+			s.says(0, "", "The audit passed")
+		},
+	})
+}
+
+func TestAuditOfTheRangeThatDecides(t *testing.T) {
+	// The audit passes until a late record arrives that changes a result of the later stage.
+	noticesLate := func(at time.Time, flags, later string, lines ...string) func(*auditStage) {
+		return func(s *auditStage) {
+			s.addDays(9, 12, 15)
+			s.others = later
+			s.set(lines...)
+			s.must("run", "--until-end", "--complete-from", "earliest", "-f", s.path())
+			s.says(0, flags, "The audit passed")
+			s.produce(s.event(at, "a", 70))
+			s.says(2, flags, "aggrun backfill", "--only MY-p")
+		}
+	}
+	const hours, thirdDay = "window: 1h", "--from 2025-12-03 --to 2025-12-04"
+	days := stageOf("all", "1h", "1d")
+	counter := strings.Replace(with(days, "group_by: g, max_gap: 30d"), "sum(total)", "increase(total)", 1)
+	sessions := stageOf("all", "1h", "{session: 2h, max: 7d}")
+	largest := strings.Replace(stageOf("all", "first", "1d"), "sum(total)", "max(total)", 1)
+	playAudits(t, map[string]func(*auditStage){
+		"a counter continues from the day before": noticesLate(december(2, 23), thirdDay, counter, hours),
+		"an alert continues from the hour before": noticesLate(december(2, 23), thirdDay, alertOn("1h"), hours),
+		"a session crosses the end":               noticesLate(december(4, 12), thirdDay, sessions, hours),
+		"a session would continue in its gap":     noticesLate(december(5, 12), thirdDay, sessions, hours),
+		"having leaves out such a session":        noticesLate(december(4, 12), thirdDay, with(sessions, "having: total > 1200"), hours),
+		"a hopping window straddles midnight":     noticesLate(december(2, 22), thirdDay, largest, "window: {size: 6h, advance: 1h}", firstSink),
+		"an hour counts at its end": noticesLate(december(2, 23), thirdDay, withSource(days, "time: window_end"), hours,
+			auditedSink("timestamps: true, format: json")),
+		"--window names only the days":      noticesLate(december(3, 12), thirdDay+" --window 1d", days, hours),
+		"--only also names the first stage": noticesLate(december(3, 12), thirdDay+" --window 1d --only MY-p,MY-all", days, hours),
+		"the days read the updates topic":   noticesLate(december(3, 12), thirdDay+" --window 1d", stageOf("all", "1h-updates", "1d"), hours, "updates: {every: 1d}"),
+		"max_gap does not widen the range": func(s *auditStage) {
+			s.others = counter
+			s.deploy(hours)
+			s.add(1, "a")
+			s.says(0, thirdDay, "The audit passed", "trusted the results in MY-1h before 2025-12-02")
+		},
+	})
+}
+
+func TestAuditOfTrustedInputs(t *testing.T) {
+	const december2025 = "--from 2025-12-01 --to 2026-01-01 --window 1mo"
+	computeMonth := func(s *auditStage, lines ...string) {
+		s.addDays(20, 33, 40)
+		s.others = stageOf("all", "1h", "1mo")
+		s.deploy(append(lines, "window: 1h")...)
+	}
+	playAudits(t, map[string]func(*auditStage){
+		"nothing is trusted": func(s *auditStage) {
+			computeMonth(s)
+			if o := s.ask(0, december2025); strings.Contains(o.stdout, "has trusted") {
+				s.t.Errorf("all inputs have been audited:\n%s", o.stdout)
+			}
+		},
+		"the raw records have expired": func(s *auditStage) {
+			computeMonth(s)
+			s.removeOlderThan(s.Prefix+"in", december(3, 6))
+			s.says(0, december2025, "The audit passed", "trusted the results in MY-1h before 2025-12-03T")
+			s.says(2, "--from 2025-12-01 --to 2026-01-01", "unchecked")
+			s.add(4, "a")
+			s.says(2, december2025, "1 unchecked", "--complete-from")
+			s.removeBefore("in", -1)
+			s.says(0, december2025, "The audit passed", "trusted the results in MY-1h.")
+		},
+		"the raw records of a counter have expired": func(s *auditStage) {
+			computeMonth(s, "aggregates: {total: increase(t)}", "max_gap: 1d")
+			s.removeOlderThan(s.Prefix+"in", december(2, 6))
+			s.says(0, december2025, "The audit passed", "trusted the results in MY-1h")
+		},
+		"the first stage had not begun": func(s *auditStage) {
+			s.addDays(9, 12)
+			s.others = strings.Replace(with(stageOf("all", "1h", "1d"), "group_by: g"), "sum(total)", "delta(total)", 1)
+			s.deploy("window: 1h", "start: 2025-12-03T00:00:00Z")
+			s.says(0, "--from 2025-12-04 --to 2025-12-05", "The audit passed")
+			s.says(0, "--from 2025-12-01 --to 2025-12-05 --window 1d", "The audit passed", "trusted the results in MY-1h before 2025-12-03")
+			s.says(2, "--from 2025-12-02 --to 2025-12-05", "48 missing")
+		},
+		"a window that straddles the end is still open": func(s *auditStage) {
+			s.others = strings.Replace(stageOf("all", "first", "1d"), "sum(total)", "max(total)", 1)
+			s.deploy("window: {size: 36h, advance: 2h}", firstSink)
+			s.says(0, "--from 2025-12-02 --to 2025-12-04T06:00:00Z", "The audit passed")
+		},
+		"the first stage is left out": func(s *auditStage) {
+			computeMonth(s)
+			s.add(4, "a")
+			s.says(0, december2025+" --only MY-all", "The audit passed", "trusted the results in MY-1h.")
+			o := s.must("audit", "-f", s.spec("pipelines:\n"+s.others), "--from", "2025-12-01", "--to", "2026-01-01")
+			s.wantPrinted(o, "The audit passed", "trusted the results in MY-1h.")
+		},
+		"the first stage cannot be audited": func(s *auditStage) {
+			computeMonth(s)
+			s.deleteByHand("in")
+			s.says(1, december2025, "--only")
+		},
+	})
+}

@@ -1,0 +1,172 @@
+package audit
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/aggrun/aggrun/internal/report/words"
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stages"
+)
+
+// This file decides whether the chain of a backfill lets a script run it. The chain is the backfill's pipeline, its earlier
+// stages, and the later stages whose workers would react to it, each with its own chain.
+//
+// Say that a late record has changed an hour, and that the days are computed from the hours with updates.revise. The backfill
+// of that hour makes a worker write all groups of the day again, with today's formula and over today's rows. So it is safe only
+// if the audit has checked that day, and has found no risk in it.
+//
+// The list says what is known to be safe, and whatever is not on it needs a review. Every member of the chain has to have
+// safe settings and plain links, and the windows concerned have to be confirmed and free of risks.
+
+// sinkOfSize is a sink of one of Loaded.
+type sinkOfSize struct {
+	plan *planner.Plan
+	name string
+}
+
+// link says that one of Loaded reads the sink or the updates topic of another.
+type link struct {
+	stages.Link
+	from, to sinkOfSize
+	isPlain  bool
+}
+
+func (l link) readsUpdates() bool { return l.Topic != l.from.name }
+
+// chains has the links between all of Loaded, whether they are selected or not.
+type chains struct {
+	linksTo map[*planner.Plan][]link
+	// inputs has the links that lead to each sink, and reactions those along which a backfill of it reaches a live worker.
+	inputs, reactions map[sinkOfSize][]link
+	// unsafe has the results of whyUnsafe.
+	unsafe map[*planner.Plan]string
+}
+
+// findChains needs plans with earlier stages first.
+func findChains(loaded []*planner.Plan, now time.Time) chains {
+	c := chains{map[*planner.Plan][]link{}, map[sinkOfSize][]link{}, map[sinkOfSize][]link{}, map[*planner.Plan]string{}}
+	for i, reader := range loaded {
+		for _, topic := range reader.Exact() {
+			writers := stages.ResultWriters(topic, loaded)
+			for _, writer := range writers {
+				l := link{Link: stages.Link{Topic: topic, Reader: reader, Writer: writer}}
+				l.from = sinkOfSize{writer, topic}
+				l.to = sinkOfSize{reader, reader.Sink(topic)}
+				if writer.WritesUpdates(topic) {
+					l.from.name, _ = writer.Spec.Updates.SinkOf(topic)
+				}
+				closesCycle := !slices.Contains(loaded[:i], writer)
+				l.isPlain = len(writers) == 1 && !closesCycle && l.IsPlain(now.AddDate(-1, 0, 0))
+
+				c.linksTo[reader] = append(c.linksTo[reader], l)
+				c.inputs[l.to] = append(c.inputs[l.to], l)
+				if reader.Spec.Updates.Revise > 0 || l.readsUpdates() {
+					c.reactions[l.from] = append(c.reactions[l.from], l)
+				}
+			}
+		}
+	}
+	return c
+}
+
+// whyUnsafe returns a reason for a review if a plan has a setting or a function that is not known to be safe, or else "".
+func (c chains) whyUnsafe(plan *planner.Plan) string {
+	reason, isKnown := c.unsafe[plan]
+	if isKnown {
+		return reason
+	}
+	if names := planner.Open(plan).UnsafeToRepair(); len(names) > 0 {
+		reason = "Pipeline " + plan.Spec.Name + " has " + words.List(names, 5) + ", which " + words.Choose(len(names), "is", "are") +
+			" not known to be safe to compute again. Such results can depend on records outside their windows, which may have expired."
+	}
+	c.unsafe[plan] = reason
+	return reason
+}
+
+// notPlain completes a sentence that begins with the pipeline and the topic of a link.
+const notPlain = ", where a corrected input can change other windows than those that are repaired. That is ruled out only if the " +
+	"topic has one writer, both stages have tumbling windows that fit into each other, and source.time is not set."
+
+func (l link) whyNotPlain() string {
+	if l.isPlain {
+		return ""
+	}
+	return "Pipeline " + l.Reader.Spec.Name + " reads " + l.Topic + notPlain
+}
+
+// doubtOfChain returns a reason why the chain of a repair asks for a review, or "" if there is none.
+func (a *audit) doubtOfChain(plan *planner.Plan, r repair) string {
+	if reason := a.chains.whyUnsafe(plan); reason != "" {
+		return reason
+	}
+	for _, size := range a.sizesWritten(plan.Spec.Name, r.period) {
+		for _, needed := range r.sinks {
+			own := sinkOfSize{size, size.Sink(needed.topic)}
+			if reason := a.doubtAround(own, r.period); reason != "" {
+				return reason
+			}
+		}
+	}
+	return ""
+}
+
+// doubtAround is doubtOfChain for the other members of the chain of a sink, whose windows in a period are written again.
+func (a *audit) doubtAround(sink sinkOfSize, period engine.Gap) string {
+	reason := a.doubtOfInputs(sink, period)
+	for _, l := range a.chains.reactions[sink] {
+		revised := a.endedWindowsAround(l.Reader, period)
+		reason = cmp.Or(reason, l.whyNotPlain(), a.doubtOfMember(l.to, revised, "a later stage that would react to the backfill"))
+		if reason != "" { // Each cycle has a link that is not plain.
+			return reason
+		}
+		reason = a.doubtAround(l.to, revised)
+	}
+	return reason
+}
+
+// doubtOfInputs is doubtAround for the earlier stages alone.
+func (a *audit) doubtOfInputs(sink sinkOfSize, period engine.Gap) string {
+	for _, l := range a.chains.inputs[sink] {
+		if reason := cmp.Or(l.whyNotPlain(), a.doubtOfMember(l.from, period, "an earlier stage of "+l.Reader.Spec.Name)); reason != "" {
+			return reason
+		}
+		if reason := a.doubtOfInputs(l.from, period); reason != "" {
+			return reason
+		}
+	}
+	return ""
+}
+
+// doubtOfMember is doubtOfChain for the windows of one sink in a period, which may be zero. role says why it is a member.
+func (a *audit) doubtOfMember(sink sinkOfSize, period engine.Gap, role string) string {
+	if reason := a.chains.whyUnsafe(sink.plan); reason != "" || period == (engine.Gap{}) {
+		return reason
+	}
+	member := "In pipeline " + sink.plan.Spec.Name + ", which is " + role
+	audited := a.audited[sink]
+	if len(audited.unconfirmedIn(period)) > 0 {
+		return member + ", not all results in " + sink.name + " from " + flagValue(sink.plan, period.From) + " to " +
+			flagValue(sink.plan, period.To) + " were checked against their source."
+	}
+	asRepair := repair{sinks: []*neededBackfill{audited.needed}, period: period}
+	for found := range riskCount {
+		if audited.needed.has(found, period) {
+			return member + ", the same windows need a review. " + asRepair.explain(sink.plan, found)
+		}
+	}
+	return ""
+}
+
+// endedWindowsAround returns the windows of a plan that overlap a period and have ended, or zero. A window that has not ended
+// has no result that a worker could replace.
+func (a *audit) endedWindowsAround(plan *planner.Plan, period engine.Gap) engine.Gap {
+	windows := planner.Open(plan)
+	around := engine.Gap{From: windows.Pane(period.From), To: min(windows.Ceil(period.To), windows.Pane(a.summary.Began.UnixNano()))}
+	if period == (engine.Gap{}) || around.From >= around.To {
+		return engine.Gap{}
+	}
+	return around
+}
