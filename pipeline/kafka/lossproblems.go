@@ -176,7 +176,7 @@ func (r *run) reportReason(l *losses, size *engine.Size, why engine.Reason, fres
 			serious = append(serious, f)
 		}
 	}
-	r.problems.Mention(minor...)
+	problems.MentionAsNotes(r.problems, minor...) // Unlike other losses, late records leave no warning on the results.
 	r.problems.Observe(serious...)
 }
 
