@@ -170,7 +170,9 @@ func (b *Board) Notes() []Problem {
 	b.mu.Lock()
 	defer b.unlock()
 	for _, e := range b.entries {
-		isAlike := func(other *entry) bool { return other.mode == observed && other.code == e.code && other.title == e.title }
+		isAlike := func(other *entry) bool {
+			return other.mode == observed && other.code == e.code && other.title == e.title
+		}
 		if e.isNote && !slices.ContainsFunc(b.entries, isAlike) {
 			note := e.problem()
 			note.Severity = finding.Note
