@@ -13,6 +13,7 @@ import (
 
 	"github.com/aggrun/aggrun/connect"
 	"github.com/aggrun/aggrun/pipeline/codec"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/inquiry"
 )
 
 // contexts is a registry like Confluent's. Each context numbers its schemas from 1. A subject
@@ -128,5 +129,67 @@ func TestURLOfContext(t *testing.T) {
 		if len(c.paths) < 4 || len(outside) > 0 {
 			t.Errorf("%s: asked for %q, outside the context %q", path, c.paths, outside)
 		}
+	}
+}
+
+// foundAs starts a registry whose latest version of s-value has id 7, the field "found" and the given name of its
+// subject. Registering gives id 9, and a request for an id gives the field "own". It returns the paths that were asked for.
+func foundAs(t *testing.T, path, subject string) (*Client, *[]string) {
+	var asked []string
+	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
+		asked = append(asked, req.URL.Path)
+		answer := map[string]any{"id": 9, "schema": record("own"), "is_compatible": true}
+		if req.Method == http.MethodGet && strings.HasSuffix(req.URL.Path, "/latest") {
+			answer = map[string]any{"id": 7, "version": 1, "subject": subject, "schema": record("found")}
+		}
+		if err := json.NewEncoder(w).Encode(answer); err != nil {
+			t.Error(err)
+		}
+	}))
+	t.Cleanup(s.Close)
+	r, err := New(connect.Open("sink", s.URL+path), slog.New(slog.DiscardHandler))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return r, &asked
+}
+
+// Confluent answers with the latest version in any context if the default one lacks the subject. The id of that version
+// may stand for another schema in the default context, now or once the subject is registered there.
+func TestLatestVersionOfAnotherContext(t *testing.T) {
+	for _, c := range []struct {
+		path, subject string
+		isOwn         bool
+	}{
+		{"", "s-value", true},
+		{"", ":.staging:s-value", false},
+		{"/contexts/:.:", "s-value", true},
+		{"/contexts/:.:", ":.staging:s-value", false},
+		{"/contexts/.staging", ":.staging:s-value", true},
+		{"/contexts/staging/", ":.staging:s-value", true},
+		{"/contexts/:.staging:", ":.staging:s-value", true},
+	} {
+		t.Run(c.path+" "+c.subject, func(t *testing.T) {
+			r, asked := foundAs(t, c.path, c.subject)
+			ctx := inquiry.Join(t.Context())
+			latest, err := r.Latest(ctx, "s-value")
+			if got := fieldOf(t, latest, err); got != "found" {
+				t.Errorf("the latest schema has the field %s", got)
+			}
+			wantField, wantID, wantAsked := "own", int32(9), 4
+			if c.isOwn {
+				wantField, wantID, wantAsked = "found", 7, 1
+			}
+			byID, err := r.ByID(ctx, "s-value", 7)
+			if got := fieldOf(t, byID, err); got != wantField {
+				t.Errorf("id 7 has the field %s, want %s", got, wantField)
+			}
+			if id, err := r.Register(ctx, "s-value", latest); id != wantID || err != nil {
+				t.Errorf("registering gives %d, %v, want id %d", id, err, wantID)
+			}
+			if len(*asked) != wantAsked {
+				t.Errorf("asked for %q, want %d requests", *asked, wantAsked)
+			}
+		})
 	}
 }

@@ -108,7 +108,7 @@ func (r *Client) cached(ctx context.Context, id named, fetch func() (*codec.Sche
 	if schema := r.learnt(id); schema != nil {
 		return schema, nil
 	}
-	if latest := r.knownLatest(ctx, id.subject); latest.schema != nil && latest.id == id.id {
+	if latest := r.knownLatest(ctx, id.subject); latest.hasOwnID && latest.id == id.id {
 		return latest.schema, nil
 	}
 	schema, err := fetch()
@@ -133,7 +133,7 @@ func (r *Client) byID(ctx context.Context, subject string, id int32) (sr.Schema,
 // Latest returns the newest schema of a subject, or nil if there is none.
 func (r *Client) Latest(ctx context.Context, subject string) (*codec.Schema, error) {
 	latest, err := r.version(ctx, subject, latestVersion)
-	if latest.schema != nil && !inquiry.IsInPassing(ctx) {
+	if latest.hasOwnID && !inquiry.IsInPassing(ctx) {
 		r.learn(named{subject, latest.id}, latest.schema)
 		r.numbers.Store(named{subject, latest.id}, latest.number)
 	}
@@ -173,7 +173,7 @@ func (r *Client) learn(id named, schema *codec.Schema) {
 // Register registers the schema of a sink topic, once the registry says that it is
 // compatible with what is there already. It returns the schema's id.
 func (r *Client) Register(ctx context.Context, subject string, derived *codec.Schema) (id int32, err error) {
-	if latest := r.knownLatest(ctx, subject); latest.schema != nil && format.SameText(latest.schema.Text(), derived.Text()) {
+	if latest := r.knownLatest(ctx, subject); latest.hasOwnID && format.SameText(latest.schema.Text(), derived.Text()) {
 		return latest.id, nil
 	}
 	// The subject is about to change. If the registry refuses the schema, another worker may have changed it.

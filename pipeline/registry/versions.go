@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 	"slices"
+	"strings"
 
 	"github.com/aggrun/aggrun/pipeline/codec"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/inquiry"
@@ -32,6 +33,18 @@ type stored struct {
 	schema *codec.Schema
 	id     int32
 	number int
+	// hasOwnID says that id stands for schema in the context of the client. If the default context lacks a subject,
+	// Confluent answers from any other that has it, and the same id may mean another schema in the default one.
+	hasOwnID bool
+}
+
+// isInOwnContext reports whether a subject, as the registry names it in an answer, is in the context of the client's URL.
+// Outside the default context, such a name has the form ":.staging:orders-value".
+func (r *Client) isInOwnContext(subject string) bool {
+	_, qualified, _ := strings.Cut(subject, ":.")
+	found, _, _ := strings.Cut(qualified, ":")
+	_, own, _ := strings.Cut(r.access.URL, "/contexts/")
+	return found == "" || found == strings.Trim(own, ":./")
 }
 
 // version returns the version of a subject that has a number, or the latest one.
@@ -47,6 +60,7 @@ func (r *Client) version(ctx context.Context, subject string, number int) (store
 			}
 			v = stored{id: int32(s.ID), number: s.Version}
 			v.schema, err = parse(ctx, s.Schema, r.follow)
+			v.hasOwnID = v.schema != nil && r.isInOwnContext(s.Subject)
 			return err
 		})
 		return v, err
