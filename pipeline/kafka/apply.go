@@ -7,6 +7,7 @@ import (
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/guard"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/inquiry"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/startup/preflight"
 	"github.com/aggrun/aggrun/pipeline/internal/worker/member"
@@ -74,7 +75,7 @@ func (r *run) logging(check preflight.RecentCheck) member.RecentCheck {
 // describe adds the source topics that share a sink to the serde, and registers the sink schema that follows from all
 // of them.
 func (r *run) describe(ctx context.Context, shared preflight.Topics) error {
-	ctx, cancel := context.WithTimeout(ctx, r.cfg.Timing.Transaction) // the trouble may be with this subject alone
+	ctx, cancel := inquiry.WithTimeout(ctx, r.cfg.Timing.Transaction) // the trouble may be with this subject alone
 	defer cancel()
 	for _, a := range shared {
 		if err := a.Teach(r.work.Serde); err != nil {

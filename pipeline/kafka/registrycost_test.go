@@ -368,6 +368,63 @@ func TestReloadWithASlowRegistry(t *testing.T) {
 	})
 }
 
+// Each request takes less than its timeout, but there are more of them than connections. Several pipelines make the
+// wait for a connection longer than the limit for one subject too.
+func TestReloadThatWaitsForConnections(t *testing.T) {
+	for _, c := range []struct{ pipelines, topics int }{{1, 10}, {5, 8}} {
+		t.Run(fmt.Sprint(c), virtually(func(t *testing.T) {
+			o := newObservatory(t, c.pipelines*c.topics)
+			plans := func(operations string) (all []*planner.Plan) {
+				for topics := range slices.Chunk(o.names, c.topics) {
+					const text = `pipelines: {p%d: {source: {topics: [%s]}, window: 1s, rollups: 1m, operations: [%s]}}`
+					all = append(all, testkit.Parsed(t, fmt.Sprintf(text, len(all), strings.Join(topics, ","), operations)))
+				}
+				return all
+			}
+			p := o.launch(func(cfg *Config) {
+				cfg.Timing = Timing{}
+				cfg.Reloads = o.reloads
+			}, plans("sum")...)
+			time.Sleep(20 * time.Second)
+			o.sources.slow(7 * time.Second)
+			o.sinks.slow(7 * time.Second)
+			done := make(chan error)
+			o.reloads <- Reload{Plans: plans("sum, max"), Done: func(err error) { done <- err }}
+			if err := <-done; err != nil {
+				t.Error(err)
+			}
+			time.Sleep(5 * time.Minute)
+			o.wantField(o.names[len(o.names)-1], "max_value0")
+			if p.log.count("level=ERROR")+p.log.count("code=registry-silent") > 0 {
+				t.Errorf("the log says\n%s", p.log.String())
+			}
+			o.must(p.stop())
+			time.Sleep(7 * time.Second) // A request that was cancelled may still be asleep.
+		}))
+	}
+}
+
+// The answers about other subjects must not keep the check of one that always fails waiting for ever.
+func TestReloadGivesUpOnOneSubject(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		o := newObservatory(t, 20)
+		p := o.run("sum")
+		o.sinks.slow(time.Second)
+		o.sinks.fail(func(r *http.Request) int {
+			if strings.HasPrefix(r.URL.Path, "/compatibility/subjects/"+o.names[0]) {
+				return http.StatusInternalServerError
+			}
+			return 0
+		})
+		want := `topic src-0000: the sink registry last answered with HTTP status 500 ("not now"): context deadline exceeded`
+		if err := o.reload("sum, max"); !strings.HasSuffix(fmt.Sprint(err), want) {
+			t.Errorf("got %v\nwant %s", err, want)
+		}
+		o.must(p.stop())
+		time.Sleep(time.Second) // A request that was cancelled may still be asleep.
+	})
+}
+
 func TestCheckWithSlowBrokers(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		o := newObservatory(t, 2)

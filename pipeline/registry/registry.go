@@ -63,8 +63,9 @@ const latestVersion = -1
 func New(access *connect.Registry, log *slog.Logger) (*Client, error) {
 	transport := http.DefaultTransport.(*http.Transport).Clone()
 	transport.MaxConnsPerHost, transport.MaxIdleConnsPerHost = AtOnce, AtOnce
+	queue := &turns{base: access.Transport(transport), taken: make(chan struct{}, AtOnce)}
 	client, err := sr.NewClient(sr.URLs(strings.TrimSuffix(access.URL, "/")), sr.UserAgent("aggrun"),
-		sr.HTTPClient(&http.Client{Timeout: 10 * time.Second, Transport: access.Transport(transport)}))
+		sr.HTTPClient(&http.Client{Transport: queue}))
 	if err != nil {
 		return nil, stream.Stopf("%s registry %s: %v", access.Name, access.URL, err)
 	}
@@ -287,7 +288,7 @@ func (r *Client) ask(ctx context.Context, call func() error) error {
 			return err
 		}
 		if ctx.Err() != nil {
-			return fmt.Errorf("the %s registry %s: %w", r.Name, describeFailure(lastFailure), ctx.Err())
+			return fmt.Errorf("the %s registry %s: %w", r.Name, describeFailure(lastFailure), inquiry.Err(ctx))
 		}
 		lastFailure = err
 		if retry.Elsewhere.Has(err) && !isNotFound(err) && !r.answered.Load() {

@@ -2,6 +2,7 @@ package inquiry
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync/atomic"
 	"time"
@@ -18,7 +19,30 @@ type progress struct {
 	awaited atomic.Pointer[string] // the service that was last asked since the last progress; nil stands for the brokers
 }
 
-type progressKey struct{}
+type (
+	progressKey struct{}
+	renewKey    struct{}
+)
+
+// WithTimeout is context.WithTimeout for the requests about one subject, except that progress starts the timeout anew.
+// Only Err tells its expiry from a cancellation.
+func WithTimeout(ctx context.Context, limit time.Duration) (context.Context, context.CancelFunc) {
+	limited, cancel := context.WithCancelCause(ctx)
+	timer := time.AfterFunc(limit, func() { cancel(context.DeadlineExceeded) })
+	renew := func() { timer.Reset(limit) }
+	return context.WithValue(limited, renewKey{}, renew), func() {
+		timer.Stop()
+		cancel(nil)
+	}
+}
+
+// Err is ctx.Err, except that it returns context.DeadlineExceeded if the limit of WithTimeout has expired.
+func Err(ctx context.Context) error {
+	if errors.Is(context.Cause(ctx), context.DeadlineExceeded) {
+		return context.DeadlineExceeded
+	}
+	return ctx.Err()
+}
 
 // Limit calls work in an inquiry, and cancels it if it goes without progress for as long as limit. The error then names
 // the service that it was waiting for.
@@ -50,6 +74,9 @@ func Awaits(ctx context.Context, service string) {
 
 // Progress notes that a service has answered, or that a part of the work is done.
 func Progress(ctx context.Context) {
+	if renew, ok := ctx.Value(renewKey{}).(func()); ok {
+		renew()
+	}
 	if p, ok := ctx.Value(progressKey{}).(*progress); ok {
 		p.awaited.Store(nil)
 		p.timer.Reset(p.limit)

@@ -52,7 +52,7 @@ type Known struct {
 // Limits are how long things may take.
 type Limits struct {
 	ListAge  time.Duration // of the list of topics
-	Registry time.Duration // of the requests about one subject, since the trouble may be with it alone
+	Registry time.Duration // of the wait for one subject, since the trouble may be with it alone; optional checks get it only once
 	Schema   time.Duration // until a registry has to know a schema that a record has
 }
 

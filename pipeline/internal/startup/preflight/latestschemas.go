@@ -11,6 +11,7 @@ import (
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/codec"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/inquiry"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
 	"github.com/aggrun/aggrun/pipeline/registry"
@@ -32,7 +33,7 @@ func findSchemas(ctx context.Context, c *check, all Topics) {
 // findLatest finds the newest schemas of the topics' subjects. Registries are asked about a few at a time.
 func findLatest(ctx context.Context, c *check, all Topics) {
 	cluster.Each(all.where(func(a *Topic) bool { return a.latest == nil && !c.isPlain(a) }), func(a *Topic) {
-		ctx, cancel := context.WithTimeout(ctx, c.Limits.Registry)
+		ctx, cancel := inquiry.WithTimeout(ctx, c.Limits.Registry)
 		defer cancel()
 		a.latest, a.Err = c.schemas.Latest(ctx, a.Source, a.Name+"-value")
 		if a.registered = a.latest; a.latest != nil && a.latest.HasMessages() { // only records say which of them the topic has

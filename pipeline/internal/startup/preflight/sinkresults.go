@@ -14,6 +14,7 @@ import (
 	"github.com/aggrun/aggrun/internal/arrayfield"
 	"github.com/aggrun/aggrun/pipeline/codec"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/inquiry"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
@@ -38,7 +39,7 @@ func decodeResult(ctx context.Context, c *check, r *kgo.Record) (sinkResult, err
 		text, _ := records.PlainResult(r)
 		_ = json.Unmarshal(codec.StrictJSON(text), &value) // then it is no result
 	} else {
-		ctx, cancel := context.WithTimeout(ctx, c.Limits.Registry)
+		ctx, cancel := inquiry.WithTimeout(ctx, c.Limits.Registry)
 		defer cancel()
 		schema, err := c.schemas.OfResult(ctx, r.Topic, id)
 		if err != nil && !errors.As(err, new(*registry.SchemaError)) {

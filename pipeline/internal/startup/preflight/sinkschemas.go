@@ -9,6 +9,7 @@ import (
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/codec"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/inquiry"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
 	"github.com/aggrun/aggrun/pipeline/records"
@@ -115,7 +116,7 @@ func learn(ctx context.Context, c *check, trial *records.Serde, a *Topic) (*stre
 
 // deriveSchema finds the schema of a sink, and returns why the registry would refuse it.
 func deriveSchema(ctx context.Context, c *check, trial *records.Serde, sink *Sink, out stream.Output) (err error) {
-	ctx, cancel := context.WithTimeout(ctx, c.Limits.Registry)
+	ctx, cancel := inquiry.WithTimeout(ctx, c.Limits.Registry)
 	defer cancel()
 	sink.Registered, err = c.schemas.OfSink(ctx, sink.Name)
 	foreign := errors.As(err, new(*registry.SchemaError)) // the registry will say what that means
