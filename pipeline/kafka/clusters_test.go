@@ -208,7 +208,8 @@ func TestConsumerQuotaIsNamed(t *testing.T) {
 			lift = w.throttleFetches(pause)
 			w.putTexts("sales", 0, time.Now(), `{"x":1}`)
 			time.Sleep(30 * time.Second)
-			if got := p.problemsOf("p"); !strings.Contains(got, "consumer_byte_rate") {
+			// A broker does not say which of its quotas has caused a pause.
+			if got := p.problemsOf("p"); !strings.Contains(got, "(consumer_byte_rate or request_percentage)") {
 				t.Errorf("the problems are %q", got)
 			}
 			lift()

@@ -88,7 +88,7 @@ func playQuota(t *testing.T, window string) {
 	if n := len(w.texts("out")); n != windows {
 		t.Errorf("%d results, want %d", n, windows)
 	}
-	if log.count("code=group-rejoined") > 0 || log.count("(producer_byte_rate)") != 1 {
+	if log.count("code=group-rejoined") > 0 || log.count("(producer_byte_rate or request_percentage)") != 1 {
 		t.Errorf("the log says\n%s", &log)
 	}
 }

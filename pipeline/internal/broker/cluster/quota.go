@@ -20,8 +20,8 @@ const (
 	throttleMemory = 30 * time.Second // how long reads still count as throttled after a long stretch
 )
 
-// QuotaRemedy says what to do if ReadsThrottled.
-const QuotaRemedy = "Raise the quota of this client (consumer_byte_rate)"
+// QuotaRemedy says what to do if ReadsThrottled. A broker does not say which of its quotas has caused a pause.
+const QuotaRemedy = "Raise the quota of this client (consumer_byte_rate or request_percentage)"
 
 // readPauses follows the pauses that brokers ask of consumers. Several goroutines can use it at once.
 type readPauses struct {

@@ -148,7 +148,7 @@ func (t *throttle) wrote(n int) (mayContinue bool) {
 		t.commitLimit = max(tolerable, 1)
 		t.problems.Observe(finding.Problem(finding.WritesThrottled,
 			"The brokers are throttling this worker because its writes exceed a quota, so results are delayed.").
-			Do("Raise the quota of this client (producer_byte_rate).").With("pause", t.longestPause))
+			Do("Raise the quota of this client (producer_byte_rate or request_percentage).").With("pause", t.longestPause))
 		return false
 	}
 
