@@ -6,22 +6,77 @@ import re
 import processes
 import tables
 from harness import ROOT, WORK, Object, expect
-from job import Job
+from job import Job, day
 from workers import delete_records
 
-PAGES = "".join((ROOT / "docs" / page).read_text() for page in ("guides/postgresql.md", "reference/databases.md"))
-BLOCKS = re.findall(r"^```(\w*)\n(.*?)^```$", PAGES, re.DOTALL | re.MULTILINE)
+GUIDE = (ROOT / "docs/guides/postgresql.md").read_text()
+REFERENCE = (ROOT / "docs/reference/databases.md").read_text()
+EMPTY = "is empty, although"
 
 
-def follow(job: Job, beginning: str) -> None:
+def follow(job: Job, beginning: str, pages: str = GUIDE + REFERENCE) -> None:
     """Runs the block of the manual that begins with some words. The name of the sink and the present day are the check's own."""
-    [(language, text)] = [block for block in BLOCKS if block[1].startswith(beginning)]
+    blocks = re.findall(r"^```(\w*)\n(.*?)^```$", pages, re.DOTALL | re.MULTILINE)
+    [(language, text)] = [block for block in blocks if block[1].startswith(beginning)]
     if language == "sql":
         text = text.replace("sink = 'usage'", f"sink = '{job.sink}'").replace("now()", "timestamptz '2026-11-02 12:00Z'")
         job.database.sql(f"SET ROLE app; {text}")
         return
     environment = job.environment() | {"PATH": f"{job.database.server.programs}:{os.environ['PATH']}"}
-    processes.run(["bash", "-ec", text], cwd=WORK, env=environment)
+    folder = WORK / job.label  # Cases that run side by side must not share their dumps.
+    folder.mkdir(exist_ok=True)
+    processes.run(["bash", "-ec", text], cwd=folder, env=environment)
+
+
+def move_to_chunk(job: Job) -> None:
+    """Gives the table the layout of a TimescaleDB hypertable, whose rows are in inheriting tables in another schema."""
+    job.database.sql("""SET ROLE app; CREATE SCHEMA chunks; CREATE TABLE chunks.one () INHERITS (metering.usage);
+        WITH moved AS (DELETE FROM ONLY metering.usage RETURNING *) INSERT INTO chunks.one TABLE moved""")
+
+
+def export_to_own_schema(job: Job) -> None:
+    job.pipeline["export"] = "metering.usage"
+    job.database.sql("CREATE SCHEMA metering AUTHORIZATION app")
+
+
+def hypertable(job: Job) -> str:
+    export_to_own_schema(job)
+    job.database.sql("DROP SCHEMA audit CASCADE")  # The role of the worker may not dump the judge's own tables.
+    want = tables.send(job, [{"a": 1, "b": 2}])
+    job.run()
+    move_to_chunk(job)
+    delete_records(job.sink)
+    follow(job, "pg_dump ", GUIDE)
+    job.database.recreate()
+    follow(job, "psql --dbname ", GUIDE)
+    want += tables.send(job, [{"a": 3}], first=1)
+    log = job.run()
+    job.expect_rows(want, "metering.usage")
+    expect(EMPTY not in log, f"a complete restore is reported: {log}")
+    return "the backup of the guide has the rows that are in another schema"
+
+
+def lost_rows(job: Job) -> str:
+    """The dump of one schema has the offsets of a hypertable, and none of its rows."""
+    export_to_own_schema(job)
+    job.send([{"at": day(0) + 10, "customer": "early", "v": 1}])
+    log = job.run() + job.run()  # The table exists, and no window has closed yet.
+    want = tables.send(job, [{"a": 1, "b": 2}])
+    want.append(want[0] | {"customer": "early"})
+    log += job.run()
+    expect(EMPTY not in log, f"a table that has lost nothing is reported: {log}")
+    move_to_chunk(job)
+    follow(job, "pg_dump ", REFERENCE)
+    follow(job, "psql --dbname ", REFERENCE)
+    worker = job.start()
+    job.until("the log to mention the empty table", lambda: EMPTY in worker.log.read_text())
+    job.database.sql("ALTER TABLE metering.usage ADD COLUMN note text")  # This makes the export open the table again.
+    job.throughout(10, lambda: job.expect_rows([], "metering.usage"))
+    lines = [line for line in worker.log.read_text().splitlines() if EMPTY in line]
+    expect(len(lines) == 1, f"the log says {lines}")
+    job.database.sql(re.findall(r"`(UPDATE .*?)`", lines[0])[0].replace('\\"', '"'))
+    job.await_rows(want, lambda: job.database.rows("metering.usage"))
+    return "the log says once that the table is empty, and its statement loads the rows again"
 
 
 def recipes(job: Job) -> str:
@@ -36,14 +91,13 @@ def recipes(job: Job) -> str:
         await_table()
 
     def back_up_and_restore() -> None:
-        follow(job, "pg_dump ")
+        follow(job, "pg_dump ", REFERENCE)
         add_day()
-        follow(job, "psql --dbname ")
+        follow(job, "psql --dbname ", REFERENCE)
         await_table()
         job.database.sql("DROP SCHEMA metering_old CASCADE")
 
-    job.pipeline["export"] = "metering.usage"
-    job.database.sql("CREATE SCHEMA metering AUTHORIZATION app")
+    export_to_own_schema(job)
     job.start()
     add_day()
     add_day()
@@ -70,4 +124,4 @@ def recipes(job: Job) -> str:
     return "backing up, restoring, rewinding, indexing, expiring and partitioning work as the guide says"
 
 
-CASES = {"upkeep/guide": recipes}
+CASES = {"upkeep/guide": recipes, "upkeep/hypertable": hypertable, "upkeep/lost-rows": lost_rows}

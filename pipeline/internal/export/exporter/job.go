@@ -96,6 +96,9 @@ func (j *job) follow(ctx context.Context) (err error) {
 	}
 	j.opened = time.Now()
 	j.reportTakeover()
+	if err := j.reportEmptyTable(ctx); err != nil {
+		return err
+	}
 	if j.untilEnd {
 		if err := f.Finish(ctx); err != nil {
 			return err

@@ -2,6 +2,7 @@ package exporter
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -133,6 +134,19 @@ func (j *job) takenOver() finding.Finding {
 			"of its own. Once the right one has taken over, delete the wrong rows and run `%s`, or backfill the windows that "+
 			"Kafka no longer has. This problem stays until you run the following SQL.", table.Rewind(j.target.Name, j.target.Sink)).
 		Run(j.takeover.Acknowledge)
+}
+
+// reportEmptyTable only mentions a table that has lost all its rows, because they may have been deleted on purpose.
+func (j *job) reportEmptyTable(ctx context.Context) error {
+	isEmpty, err := j.store.IsNewlyFoundEmpty(ctx)
+	if isEmpty {
+		j.Problems.Mention(finding.Problem(finding.ExportIncomplete, "The %s is empty, although its offsets say that results "+
+			"of %s have been exported to it. The export continues after them.", j.subject(), j.target.Sink).
+			Titled("A table has lost its rows").On(j.target.Sink).
+			Do("Unless you have deleted the rows on purpose, restore a dump of the whole database. To load only what Kafka "+
+				"still has, run `%s`, and likewise for any other sink of the table.", table.Rewind(j.target.Name, j.target.Sink)))
+	}
+	return err
 }
 
 func (j *job) rewound() {

@@ -23,7 +23,8 @@ const LookEvery = 2 * time.Second
 
 // Monitor watches the feeds of one database. Several goroutines can use it at once, but only one may call Look.
 type Monitor struct {
-	renewed time.Time // when the leases were last renewed
+	renewed    time.Time // when the leases were last renewed
+	foundEmpty sync.Map  // the OIDs of the tables that have been reported as empty, by their names with the schema
 
 	mu    sync.Mutex
 	db    *Database // with the newest connection string

@@ -41,6 +41,7 @@ type Store struct {
 
 	digest        string   // the value of digestOf when the positions were read, or "" if the Store has written since
 	formerWriters []string // of the lease
+	hasApplied    bool     // the positions, as last read, say that a result has been written since any rewind
 }
 
 // Prepare implements feed.Store.
@@ -121,6 +122,7 @@ func (s *Store) Positions(ctx context.Context) (all []feed.Position, err error) 
 		}
 	})
 	s.stored = len(s.written)
+	s.hasApplied = slices.ContainsFunc(all, func(p feed.Position) bool { return p.Next > 0 && p.Newest != 0 })
 	if err == nil && !isSameTable {
 		err = feed.ErrStale
 	}

@@ -65,6 +65,22 @@ func (m *Monitor) readHistory(ctx context.Context, db *Database, target table.Ta
 	return nil
 }
 
+// IsNewlyFoundEmpty reports whether the table has no rows, although its positions say that results have been written to
+// it. That is so after restoring a dump without the chunks of a hypertable. It returns true once for each table.
+func (s *Store) IsNewlyFoundEmpty(ctx context.Context) (bool, error) {
+	monitor := s.Watch.monitor
+	if !s.hasApplied || monitor.lastSeen(s.Target.Name).oldestEnd != 0 {
+		return false, nil
+	}
+	// The history was read before the positions, and another worker may have written the first rows in between.
+	hasRows, err := s.Database.holds(ctx, "SELECT EXISTS (SELECT FROM "+s.existing.Name.SQL()+")")
+	if err != nil || hasRows {
+		return false, staleIfDropped(err)
+	}
+	formerOID, _ := monitor.foundEmpty.Swap(s.existing.Name, s.existing.OID)
+	return formerOID != s.existing.OID, nil
+}
+
 // checkVanished returns an error if the table is gone, and creating it could cost rows that somebody means to bring back.
 func (s *Store) checkVanished(ctx context.Context) error {
 	if s.existing.OID != 0 {
