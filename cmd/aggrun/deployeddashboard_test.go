@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"os"
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -107,5 +108,22 @@ func TestDeployedDashboardShowsThreeProblems(t *testing.T) {
 	height := table.GridPos.H * grafanaGridUnit
 	if height < needed {
 		t.Errorf("the table is %d pixels high, but three problems need %d", height, needed)
+	}
+}
+
+// A link that drops a variable resets it, so a click on a pipeline in production would mix in that of staging.
+func TestDeployedLinksKeepVariables(t *testing.T) {
+	links := slices.DeleteFunc(textsOf(t, grafanaDashboardPath), func(text string) bool { return !strings.HasPrefix(text, "/d/") })
+	if len(links) == 0 {
+		t.Fatal("the dashboard has no links")
+	}
+	for _, variable := range readGrafanaDashboard(t).Templating.List {
+		for _, link := range links {
+			kept := strings.Contains(link, "${"+variable.Name+":queryparam}")
+			set := strings.Contains(link, "var-"+variable.Name+"=")
+			if !kept && !set {
+				t.Errorf("the link %s drops the variable %s", link, variable.Name)
+			}
+		}
 	}
 }
