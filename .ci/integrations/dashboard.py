@@ -1,0 +1,154 @@
+"""Has promtool parse every query of the Grafana dashboard, and evaluate the important ones on made-up series.
+
+The arguments are the command that runs promtool. The check `calm` evaluates the top panels on real workers.
+"""
+
+import json
+import sys
+import tempfile
+from pathlib import Path
+from typing import Any
+
+import panels
+import processes
+
+Object = dict[str, Any]
+
+INTERVAL = 30  # seconds between two scrapes
+STEPS = 20  # A series begins at 0 and has this many further samples, so its last one is at 10m.
+NO_WORKER = "No worker is responding"
+
+
+def series(metric: str, labels: str, values: str) -> Object:
+    return {"series": f"{metric}{{{labels}}}", "values": values}
+
+
+def target(namespace: str, instance: str) -> str:
+    return f'namespace="{namespace}", job="aggrun", instance="{instance}"'
+
+
+def worker(namespace: str, instance: str, dies: bool) -> list[Object]:
+    """Returns the series of a worker that reads 10 records and writes 1 result per second, with a lag of 7.
+
+    Prometheus marks series as stale both when a scrape fails and when the target disappears, so one case covers the two.
+    """
+    of_worker = target(namespace, instance)
+    of_pipeline = of_worker + ', pipeline="orders"'
+    end = f"x{STEPS} stale" if dies else f"x{2 * STEPS}"
+    return [
+        series("aggrun_build_info", of_worker, "1" + end),
+        series("aggrun_pipeline_state", of_pipeline + ', state="stopped"', "0" + end),
+        series("aggrun_records_total", of_pipeline + ', fate="aggregated"', f"0+{10 * INTERVAL}" + end),
+        series("aggrun_records_total", of_pipeline + ', fate="late"', "0" + end),
+        series("aggrun_results_total", of_pipeline, f"0+{INTERVAL}" + end),
+        series("aggrun_partition_lag_records", of_pipeline, "7" + end),
+    ]
+
+
+def shows(query: str, at: str, samples: dict[str, float]) -> Object:
+    """Asserts the values of a query by their labels. They are rounded, since a rate is not exact."""
+    expected = [{"labels": f"{{{labels}}}", "value": value} for labels, value in samples.items()]
+    return {"expr": f"round({query})", "eval_time": at, "exp_samples": expected}
+
+
+def number(title: str, at: str, value: float | None, **chosen: str) -> Object:
+    """Asserts the number in a panel. With None, the panel has no data and says "Unknown"."""
+    return shows(panels.query(title, **chosen), at, {} if value is None else {"": value})
+
+
+def column(name: str, at: str, value: float | None, **chosen: str) -> Object:
+    return shows(panels.query("Pipelines", name, **chosen), at, {} if value is None else {'pipeline="orders"': value})
+
+
+def without_workers(at: str, subjects: list[str], **chosen: str) -> Object:
+    """Asserts that the only active problems are these installations without a worker."""
+    query = f"sum by (severity, title, subject) ({panels.query('Active problems', **chosen)})"
+    labels = f'severity="error", title="{NO_WORKER}"'
+    return shows(query, at, {f'{labels}, subject="{subject}"' if subject else labels: 1 for subject in subjects})
+
+
+def calm(at: str, workers: int, **chosen: str) -> list[Object]:
+    return [
+        without_workers(at, [], **chosen),
+        number("Pipelines needing attention", at, 0, **chosen),
+        number("Workers", at, workers, **chosen),
+        number("Records/s", at, 10 * workers, **chosen),
+        number("Results/s", at, workers, **chosen),
+        number("Consumer lag", at, 7 * workers, **chosen),
+        number("Lost, last hour", at, 0, **chosen),
+        column("Stopped", at, 0, **chosen),
+    ]
+
+
+def dead(at: str, subject: str, **chosen: str) -> list[Object]:
+    return [
+        without_workers(at, [subject], **chosen),
+        number("Pipelines needing attention", at, 1, **chosen),
+        number("Workers", at, 0, **chosen),
+        number("Records/s", at, None, **chosen),
+        number("Results/s", at, None, **chosen),
+        number("Consumer lag", at, None, **chosen),
+        column("Stopped", at, 2, **chosen),
+        column("Records/s", at, None, **chosen),
+        column("Results/s", at, None, **chosen),
+    ]
+
+
+def case(name: str, inputs: list[Object], assertions: list[Object]) -> Object:
+    return {"name": name, "interval": f"{INTERVAL}s", "input_series": inputs, "promql_expr_test": assertions}
+
+
+def all_workers_die() -> Object:
+    inputs = worker("", "a", dies=True) + worker("", "b", dies=True)
+    # After a day, the dashboard no longer knows the names of the installation and its pipelines.
+    forgotten = [without_workers("25h", [""]), number("Workers", "25h", 0), number("Pipelines needing attention", "25h", None)]
+    return case("all workers die", inputs, calm("10m", 2) + dead("11m", "aggrun") + dead("2h", "aggrun") + forgotten)
+
+
+def one_worker_leaves() -> Object:
+    inputs = worker("prod", "a", dies=True) + worker("prod", "b", dies=False)
+    return case("one of two workers leaves", inputs, calm("11m", 1))
+
+
+def one_installation_dies() -> Object:
+    inputs = worker("prod", "a", dies=True) + worker("staging", "b", dies=False)
+    together = [without_workers("11m", ["prod/aggrun"]), number("Pipelines needing attention", "11m", 1), column("Stopped", "11m", 2)]
+    apart = dead("11m", "prod/aggrun", namespace="prod") + calm("11m", 1, namespace="staging")
+    return case("staging does not hide that production is dead", inputs, together + apart)
+
+
+def stopped_column() -> Object:
+    # Each pipeline has its own state, that of its shards, which a worker without partitions lacks, and the column.
+    states = {"well": (0, 0, 0), "refused": (0, 1, 1), "halted": (1, 0, 1), "halted-early": (1, None, 1), "standby": (0, None, 0)}
+    inputs = [series("aggrun_build_info", target("", "a"), "1")]
+    expected: dict[str, float] = {}
+    for name, (of_pipeline, of_shards, shown) in states.items():
+        labels = f'{target("", "a")}, pipeline="{name}", state="stopped"'
+        inputs.append(series("aggrun_pipeline_state", labels, str(of_pipeline)))
+        if of_shards is not None:
+            inputs.append(series("aggrun_shard_state", labels, str(of_shards)))
+        expected[f'pipeline="{name}"'] = shown
+    return case("a pipeline stops, or its sink refuses results", inputs, [shows(panels.query("Pipelines", "Stopped"), "0m", expected)])
+
+
+def promtool(arguments: list[str], content: Object) -> None:
+    with tempfile.TemporaryDirectory() as folder:
+        path = Path(folder) / "dashboard.json"
+        path.write_text(json.dumps(content))
+        processes.run([*sys.argv[1:], *arguments, path])
+
+
+def main() -> None:
+    queries = [panels.filled(each["expr"]) for panel in panels.all_panels() for each in panel.get("targets", [])]
+    rules = [{"record": f"query:{i}", "expr": query} for i, query in enumerate(queries)]
+    promtool(["check", "rules", "--lint-fatal"], {"groups": [{"name": "dashboard", "rules": rules}]})
+    print(f"ok  the {len(queries)} queries of the dashboard are valid")
+
+    cases = [all_workers_die(), one_worker_leaves(), one_installation_dies(), stopped_column()]
+    for each in cases:
+        promtool(["test", "rules"], {"tests": [each]})
+        print(f"ok  {each['name']}")
+
+
+if __name__ == "__main__":
+    main()
