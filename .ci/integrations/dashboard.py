@@ -131,6 +131,19 @@ def stopped_column() -> Object:
     return case("a pipeline stops, or its sink refuses results", inputs, [shows(panels.query("Pipelines", "Stopped"), "0m", expected)])
 
 
+def advice() -> Object:
+    labels = target("", "a:9090") + ', pipeline="orders", code="sink-blocked"'
+    step = "Fix the cause given in the message."
+    inputs = [
+        series("aggrun_build_info", target("", "a:9090"), "1"),
+        series("aggrun_problems", labels + ', severity="error"', "3"),
+        series("aggrun_problem_info", labels + f', title="Results cannot be written", subject="out", action="{step}"', "1"),
+    ]
+    query = f"sum by (action) ({panels.query('Active problems')})"
+    expected = f'action="{step} For the message, run: aggrun status a:9090 --pipeline orders"'
+    return case("the advice says where the message is", inputs, [shows(query, "0m", {expected: 3})])
+
+
 def promtool(arguments: list[str], content: Object) -> None:
     with tempfile.TemporaryDirectory() as folder:
         path = Path(folder) / "dashboard.json"
@@ -144,7 +157,7 @@ def main() -> None:
     promtool(["check", "rules", "--lint-fatal"], {"groups": [{"name": "dashboard", "rules": rules}]})
     print(f"ok  the {len(queries)} queries of the dashboard are valid")
 
-    cases = [all_workers_die(), one_worker_leaves(), one_installation_dies(), stopped_column()]
+    cases = [all_workers_die(), one_worker_leaves(), one_installation_dies(), stopped_column(), advice()]
     for each in cases:
         promtool(["test", "rules"], {"tests": [each]})
         print(f"ok  {each['name']}")
