@@ -144,6 +144,20 @@ def advice() -> Object:
     return case("the advice says where the message is", inputs, [shows(query, "0m", {expected: 3})])
 
 
+def watermark_delay() -> Object:
+    inputs = []
+    for instance, behind in ("a", 1), ("b", 3):
+        labels = target("", instance) + ', pipeline="orders"'
+        values = f"{-behind}+{INTERVAL}x{STEPS}"
+        inputs.append(series("aggrun_shard_watermark_timestamp_seconds", labels, values))
+        inputs.append(series("aggrun_partition_largest_event_timestamp_seconds", labels, values))
+    # The last scrape is 25 seconds old at this time.
+    at = "5m25s"
+    lines = {"watermark": 3, "newest record": 1}
+    assertions = [shows(panels.query("Watermark delay", line), at, {"": delay}) for line, delay in lines.items()]
+    return case("the watermark delay leaves out the age of the scrape", inputs, assertions)
+
+
 def promtool(arguments: list[str], content: Object) -> None:
     with tempfile.TemporaryDirectory() as folder:
         path = Path(folder) / "dashboard.json"
@@ -157,7 +171,7 @@ def main() -> None:
     promtool(["check", "rules", "--lint-fatal"], {"groups": [{"name": "dashboard", "rules": rules}]})
     print(f"ok  the {len(queries)} queries of the dashboard are valid")
 
-    cases = [all_workers_die(), one_worker_leaves(), one_installation_dies(), stopped_column(), advice()]
+    cases = [all_workers_die(), one_worker_leaves(), one_installation_dies(), stopped_column(), advice(), watermark_delay()]
     for each in cases:
         promtool(["test", "rules"], {"tests": [each]})
         print(f"ok  {each['name']}")

@@ -67,7 +67,7 @@ func TestDeployedQueriesFilterBeforeOr(t *testing.T) {
 // name to these lists, look it up in the changelog of Prometheus. For example, toTime came only with 2.38.
 func TestDeployedFunctions(t *testing.T) {
 	inQueries := strings.Fields(`by on and or unless group_left group sum min max count topk vector time rate increase
-		changes last_over_time histogram_quantile absent label_replace label_join`)
+		changes last_over_time histogram_quantile absent label_replace label_join timestamp`)
 	inTemplates := strings.Fields(`if else end with range eq ne gt printf query first value sortByLabel reReplaceAll
 		humanize humanizeDuration humanizePercentage humanizeTimestamp`)
 	check := func(text, pattern string, known []string) {
