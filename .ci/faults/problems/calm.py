@@ -3,6 +3,9 @@
 Each pipeline below has a fault that produces no error by itself, such as a renamed field or an empty price. The fault has
 to show on the page, in aggrun status and in the metrics within two minutes, to fire one of the shipped alerts in a real
 Prometheus, and to clear after its repair. Pipelines with healthy but messy traffic run beside them, and must raise nothing.
+
+The top panels of the Grafana dashboard have to be calm at first, and then to list the faults. At the end the workers are
+killed, and the panels have to say within two minutes that none is responding.
 """
 
 import json
@@ -21,6 +24,7 @@ from pathlib import Path
 
 import fleet
 import harness
+import panels
 import scraper
 from fleet import KEPT, Worker
 from harness import Object
@@ -136,29 +140,62 @@ class Traffic(threading.Thread):
 
 
 class Prometheus:
-    """A server that scrapes the workers and evaluates the shipped alerts."""
+    """A server that scrapes the workers and evaluates the shipped alerts.
 
-    def __init__(self, workers: list[Worker], cleanup: ExitStack) -> None:
+    One worker is a static target, which stays when the worker dies. The other is discovered and has a namespace, like a pod.
+    """
+
+    def __init__(self, static: Worker, pod: Worker, cleanup: ExitStack) -> None:
         with socket.create_server(("127.0.0.1", 0)) as free:
             self.address = f"127.0.0.1:{free.getsockname()[1]}"
-        targets = [worker.url().removeprefix("http://") for worker in workers]
+        self.pods = harness.WORK / "pods.json"
+        self.pods.write_text(json.dumps([{"targets": [pod.url().removeprefix("http://")], "labels": {"namespace": "prod"}}]))
+        job = {
+            "job_name": "aggrun",
+            "static_configs": [{"targets": [static.url().removeprefix("http://")]}],
+            "file_sd_configs": [{"files": [str(self.pods)], "refresh_interval": "5s"}],
+        }
         config = harness.WORK / "prometheus.json"
         config.write_text(
             json.dumps(
                 {
                     "global": {"scrape_interval": "5s", "evaluation_interval": "5s"},
                     "rule_files": [str(scraper.RULES)],
-                    "scrape_configs": [{"job_name": "aggrun", "static_configs": [{"targets": targets}]}],
+                    "scrape_configs": [job],
                 }
             )
         )
         flags = [f"--config.file={config}", f"--storage.tsdb.path={harness.WORK / 'tsdb'}", f"--web.listen-address={self.address}"]
         cleanup.callback(Process(["prometheus", *flags], KEPT / "prometheus.log").stop)
 
+    def get(self, path: str) -> Object:
+        with fleet.DIRECT.open(f"http://{self.address}/api/v1/{path}", timeout=20) as answer:
+            return dict(json.load(answer)["data"])
+
+    def target_count(self) -> int:
+        return len(self.get("targets")["activeTargets"])
+
+    def samples(self, expression: str) -> list[Object]:
+        return list(self.get(f"query?query={urllib.parse.quote(expression)}")["result"])
+
     def query(self, expression: str) -> list[Object]:
         """Returns the labels of the series that a query finds."""
-        with fleet.DIRECT.open(f"http://{self.address}/api/v1/query?query={urllib.parse.quote(expression)}", timeout=20) as answer:
-            return [series["metric"] for series in json.load(answer)["data"]["result"]]
+        return [sample["metric"] for sample in self.samples(expression)]
+
+    def top_panels(self, **chosen: str) -> Object:
+        """Returns what the dashboard shows at its top. A panel that has no data is left out."""
+        shown: Object = {}
+        for title in "Workers", "Pipelines needing attention", "Records/s", "Results/s", "Consumer lag":
+            for sample in self.samples(panels.query(title, **chosen)):
+                shown[title] = float(sample["value"][1])
+        rows = self.query(panels.query("Active problems", **chosen))
+        if rows:
+            shown["Active problems"] = sorted((row["title"], row.get("subject", "")) for row in rows)
+        return shown
+
+    def lists(self, fault: Fault) -> bool:
+        rows = self.query(panels.query("Active problems"))
+        return any(row.get("code") == fault.code and row["action"].endswith(f"--pipeline {fault.pipeline}") for row in rows)
 
     def fires(self, fault: Fault) -> bool:
         labels = f',pipeline="{fault.pipeline}",code="{fault.code}"' if fault.alert == "AggrunProblem" else ""
@@ -180,7 +217,7 @@ class Scenario:
             cleanup.callback(worker.process.kill)
         for worker in self.workers.values():
             self.await_start(worker)
-        self.prometheus = Prometheus(list(self.workers.values()), cleanup)
+        self.prometheus = Prometheus(self.workers["main"], self.workers["other"], cleanup)
 
     def await_start(self, worker: Worker) -> None:
         within(harness.PATIENCE, lambda: worker.get("/startedz") or not worker.running())
@@ -224,11 +261,38 @@ class Scenario:
         for worker in self.workers.values():
             worker.process.send_signal(signal.SIGHUP)
 
+    def expect_calm_dashboard(self) -> None:
+        shown = self.prometheus.top_panels()
+        is_calm = "Active problems" not in shown and shown.get("Pipelines needing attention") == 0
+        is_working = shown.get("Workers") == 2 and shown.get("Records/s", 0) > 0
+        check(is_calm and is_working, "the dashboard is calm, with two workers that read records", shown)
+
+    def expect_dead(self, what: str, subjects: list[str], pipelines: int, **chosen: str) -> None:
+        """Waits until the top panels name the installations without a worker, and show nothing that is left from before."""
+        began = time.monotonic()
+        rows = [("No worker is responding", subject) for subject in subjects]
+        expected = {"Workers": 0, "Pipelines needing attention": pipelines, "Active problems": rows}
+        shown = within(SHOWS_WITHIN, lambda: self.prometheus.top_panels(**chosen) == expected)
+        check(shown, f"the dashboard shows {what} ({time.monotonic() - began:.0f} s)", self.prometheus.top_panels(**chosen))
+
+    def kill_workers(self) -> None:
+        # The target goes first. Otherwise a failed scrape could end the series, as it does for a static target.
+        self.prometheus.pods.write_text("[]")
+        harness.until("Prometheus to drop the pod", lambda: self.prometheus.target_count() == 1)
+        self.workers["other"].process.kill()
+        self.expect_dead("a namespace whose pods have vanished", ["prod/aggrun"], 1, namespace="prod")
+
+        self.workers["main"].process.kill()
+        self.expect_dead("that all workers are dead", ["aggrun", "prod/aggrun"], len(FAULTS) + len(HEALTHY))
+        up = [sample["value"][1] for sample in self.prometheus.samples("up")]
+        check(up == ["0"], "one target is down, and the other has vanished", up)
+
     def run(self) -> None:
         time.sleep(STEADY)
         check(len(self.prometheus.query("up == 1")) == 2, "Prometheus scrapes both workers")
         raised = self.prometheus.query("max_over_time(aggrun_problems[1h])")
         check(not raised, "nothing is raised before the faults", raised)
+        self.expect_calm_dashboard()
 
         began = time.monotonic()
         self.traffic.cause_faults()
@@ -238,6 +302,7 @@ class Scenario:
         for fault in FAULTS:
             self.expect_shown(fault)
         self.expect_all(90, self.prometheus.fires, "fires its alert")
+        self.expect_all(0, self.prometheus.lists, "is on the dashboard, with the command that shows its message")
         note = fleet.status("nightly", [self.workers["main"]], "--pipeline", "nightly")
         check("note[topic-silent]" in note and "max_silence" in note, "a topic that stops at night gets a note", note)
         sleep_until(began + LINGER + 30)
@@ -249,6 +314,7 @@ class Scenario:
         self.expect_all(0, lambda fault: not self.is_active(fault) and not self.prometheus.fires(fault), "stays away, and its alert has ended")
         raised = self.prometheus.query(f'max_over_time(aggrun_problems{{pipeline=~"{"|".join(HEALTHY)}"}}[1h])')
         check(not raised, "the healthy pipelines have raised nothing", raised)
+        self.kill_workers()
 
 
 def main() -> None:

@@ -86,7 +86,7 @@ var onKafka = []check{
 		onlyFull: "it takes over 20 minutes, since problems and alerts need several minutes to appear and to clear",
 	},
 	{
-		name: "calm", doc: "seven faults that cause no error reach the page, the metrics and a real Prometheus, and messy traffic raises nothing", pace: waiting, kafka: oneBroker, needs: forPython, part: "alerts",
+		name: "calm", doc: "seven faults that cause no error reach the page, the metrics and a real Prometheus, messy traffic raises nothing, and the dashboard shows dead workers", pace: waiting, kafka: oneBroker, needs: forPython, part: "alerts",
 		full:     `.ci/harness/need prometheus:prometheus; python .ci/faults/problems/calm.py`,
 		onlyFull: "it takes ten minutes, since problems have to outlast five quiet ones; pipeline/kafka tests each of them in virtual time",
 	},
