@@ -133,11 +133,17 @@ func TestURLOfContext(t *testing.T) {
 }
 
 // foundAs starts a registry whose latest version of s-value has id 7, the field "found" and the given name of its
-// subject. Registering gives id 9, and a request for an id gives the field "own". It returns the paths that were asked for.
+// subject. Registering gives id 9, a request for an id gives the field "own", and the list of versions is not found.
+// It returns the paths that were asked for.
 func foundAs(t *testing.T, path, subject string) (*Client, *[]string) {
 	var asked []string
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		asked = append(asked, req.URL.Path)
+		if req.Method == http.MethodGet && strings.HasSuffix(req.URL.Path, "/versions") {
+			w.WriteHeader(http.StatusNotFound)
+			fmt.Fprint(w, `{"error_code":40401,"message":"Subject not found"}`)
+			return
+		}
 		answer := map[string]any{"id": 9, "schema": record("own"), "is_compatible": true}
 		if req.Method == http.MethodGet && strings.HasSuffix(req.URL.Path, "/latest") {
 			answer = map[string]any{"id": 7, "version": 1, "subject": subject, "schema": record("found")}
@@ -191,5 +197,17 @@ func TestLatestVersionOfAnotherContext(t *testing.T) {
 				t.Errorf("asked for %q, want %d requests", *asked, wantAsked)
 			}
 		})
+	}
+}
+
+func TestNewSinkTakesNoIDFromAnUnlistedVersion(t *testing.T) {
+	r, _ := foundAs(t, "", "s-value")
+	ctx := inquiry.Join(t.Context())
+	latest, err := r.Latest(inquiry.ForNewSink(ctx), "s-value")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if id, err := r.Register(ctx, "s-value", latest); id != 9 || err != nil {
+		t.Errorf("registering gives %d, %v, want id 9", id, err)
 	}
 }

@@ -63,6 +63,13 @@ func (r *Client) version(ctx context.Context, subject string, number int) (store
 			v.hasOwnID = v.schema != nil && r.isInOwnContext(s.Subject)
 			return err
 		})
+		// A subject that is older than its topic is the likeliest to be another context's, so the name in the answer is not
+		// enough. The list of versions never comes from another context, but is too costly to ask for with every sink.
+		if v.hasOwnID && inquiry.IsForNewSink(ctx) {
+			var numbers []int
+			numbers, err = r.versionNumbers(ctx, subject)
+			v.hasOwnID = slices.Contains(numbers, v.number)
+		}
 		return v, err
 	})
 }

@@ -21,6 +21,7 @@ type (
 	answersKey struct{}
 	recheckKey struct{}
 	passingKey struct{}
+	newSinkKey struct{}
 )
 
 // With returns a context whose requests share answers.
@@ -102,3 +103,11 @@ func InPassing(ctx context.Context) context.Context {
 
 // IsInPassing reports whether ctx comes from InPassing.
 func IsInPassing(ctx context.Context) bool { return ctx.Value(passingKey{}) != nil }
+
+// ForNewSink returns a context for asking about the subject of a topic that does not exist yet.
+func ForNewSink(ctx context.Context) context.Context {
+	return context.WithValue(ctx, newSinkKey{}, true)
+}
+
+// IsForNewSink reports whether ctx comes from ForNewSink.
+func IsForNewSink(ctx context.Context) bool { return ctx.Value(newSinkKey{}) != nil }
