@@ -155,13 +155,14 @@ func (o *auditOptions) selected(all []*pipeline.Plan) (plans, withEarlier []*pip
 	return plans, withEarlier, nil
 }
 
-// withEarlierStages returns some plans, and those of the candidates whose topics they read, directly or through each other.
+// withEarlierStages returns some plans, and those of the candidates whose results they read, directly or through each other.
 func withEarlierStages(plans, candidates []*pipeline.Plan) []*pipeline.Plan {
 	all := slices.Clone(plans)
 	others := slices.DeleteFunc(slices.Clone(candidates), func(p *pipeline.Plan) bool { return slices.Contains(plans, p) })
 	for i := 0; i < len(all); i++ {
 		for _, writer := range others {
-			if slices.ContainsFunc(all[i].Exact(), writer.Writes) && !slices.Contains(all, writer) {
+			hasResults := func(topic string) bool { return writer.Writes(topic) && topic != writer.DeadLetter() }
+			if slices.ContainsFunc(all[i].Exact(), hasResults) && !slices.Contains(all, writer) {
 				all = append(all, writer)
 			}
 		}

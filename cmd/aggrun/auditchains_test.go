@@ -142,6 +142,15 @@ func TestAuditOfChains(t *testing.T) {
 			s.wantSum(4*264, "all-updates")
 			wantOnlyReviews(s, "", "In pipeline MY-all")
 		},
+		"the days between two repairs would be revised with another formula": func(s *auditStage) {
+			doubleDays(s)
+			for _, day := range []string{"--from=2025-12-02 --to=2025-12-03", "--from=2025-12-04 --to=2025-12-05"} {
+				s.must(append([]string{"backfill", "-f", s.path(), s.only("all"), "--overwrite"}, strings.Fields(day)...)...)
+			}
+			s.add(4, "a")
+			s.runScript(fourDays)
+			s.wantSum(264+2*264+264+2*364, "all-updates")
+		},
 		"the days that would be revised are not selected": func(s *auditStage) {
 			doubleDays(s)
 			wantOnlyReviews(s, "--only MY-p", "MY-all")
@@ -234,6 +243,7 @@ func TestAuditOfLateRecordsThatAScriptRepairs(t *testing.T) {
 		"only the days are named":    repairs(days, fourDays+" --window 1d", hours),
 		"days that are revised":      repairs(with(days, revisingForEver), fourDays, hours),
 		"an alert follows the hours": repairs(days+alertOn("1h"), fourDays+" --window 1d", hours),
+		"the days read a rollup":     repairs(stageOf("all", "6h", "1d"), fourDays+" --window 1d", hours, "rollups: [6h]"),
 		"three stages":               repairs(stageOf("mid", "1h", "6h")+stageOf("all", "mid", "1d"), fourDays+" --window 1d", hours),
 		"an alert is audited too": func(s *auditStage) {
 			s.others = days + alertOn("1h")

@@ -1,18 +1,22 @@
 package main
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // This file tests that an audit passes only if it has covered what decides the results, and says what it has trusted.
 
 func TestAuditOfWarningsWithoutResults(t *testing.T) {
+	listSites := func(s *auditStage) { s.tables.sites = map[string]string{"a": "A", "b": "B"} }
 	// The only record of 7 December is of group c, which is not in the table.
 	failsFor := func(code string, x int, lines ...string) func(*auditStage) {
 		return func(s *auditStage) {
-			s.tables.sites = map[string]string{"a": "A", "b": "B"}
+			listSites(s)
 			s.produce(s.event(december(7, 12), "c", x))
 			s.addDays(9, 12)
 			s.deploy(lines...)
@@ -23,10 +27,11 @@ func TestAuditOfWarningsWithoutResults(t *testing.T) {
 		}
 	}
 	const lookup = "lookup: {meter: {file: meters.csv, key: {device: g}}}"
+	const priced = "aggregates: {total: sum(x * meter.factor)}"
 	const expecting = "expect: 'x >= 0'"
 	playAudits(t, map[string]func(*auditStage){
 		"where drops a miss":           failsFor("lookup-misses", 200, auditedSource(lookup+", where: meter.factor > 0")),
-		"having drops a miss":          failsFor("lookup-misses", 200, auditedSource(lookup), "aggregates: {total: sum(x * meter.factor)}", "having: total > 10"),
+		"having drops a miss":          failsFor("lookup-misses", 200, auditedSource(lookup), priced, "having: total > 10"),
 		"having drops a sentinel":      failsFor("unexpected-values", -999, auditedSource(expecting), "having: total > 10"),
 		"top has nothing to rank":      failsFor("unexpected-values", -999, auditedSource(expecting), "top: {n: 1, by: sqrt(total)}"),
 		"having drops a whole session": failsFor("unexpected-values", -999, auditedSource(expecting), "having: total > 0", "window: {session: 30m}", firstSink),
@@ -37,8 +42,38 @@ func TestAuditOfWarningsWithoutResults(t *testing.T) {
 			s.deploy(auditedSource(expecting))
 			s.says(2, "--only MY-all", "--allow unexpected-values")
 		},
+		"having drops a session whose miss lies beyond the end": func(s *auditStage) {
+			listSites(s)
+			s.produce(s.event(december(6, 23).Add(50*time.Minute), "a", 1), s.event(december(7, 0).Add(10*time.Minute), "c", 200))
+			s.addDays(9, 12)
+			s.deploy("window: {session: 50m}", "group_by: []", "having: total > 100", firstSink, auditedSource(lookup), priced)
+			s.says(2, "--from 2025-12-06 --to 2025-12-07", "--allow lookup-misses")
+		},
+		"the session is still open": func(s *auditStage) {
+			listSites(s)
+			for hour := range 6 {
+				s.produce(s.event(december(7, hour), "c", 1))
+			}
+			s.deploy("window: {session: 90m, max: 7d}", firstSink, auditedSource(lookup), priced)
+			s.says(0, "", "The audit passed")
+		},
+		"a miss counts only within a span": func(s *auditStage) {
+			listSites(s)
+			s.CreateTopic(s.t, "jobs", 1)
+			for day := 1; day <= 9; day++ {
+				span := fmt.Appendf(nil, `{"s":%q,"e":%q}`, december(day, 6).Format(time.RFC3339), december(day, 10).Format(time.RFC3339))
+				s.produce(&kgo.Record{Topic: s.Prefix + "jobs", Timestamp: december(day, 10), Value: span})
+			}
+			s.produce(s.event(december(5, 12), "c", 1), s.event(december(7, 8), "c", 1))
+			s.fillHours(december(8, 0), december(12, 0))
+			s.deploy("window: {from: {topic: MY-jobs, format: json}, start: s, end: e, wait: 2d}", firstSink,
+				auditedSource(lookup+", where: meter.factor > 0"))
+			s.deploy()
+			s.says(0, "--from 2025-12-02 --to 2025-12-07", "The audit passed")
+			s.says(2, "--from 2025-12-02 --to 2025-12-08", "--allow lookup-misses")
+		},
 		"the window is still open": func(s *auditStage) {
-			s.tables.sites = map[string]string{"a": "A", "b": "B"}
+			listSites(s)
 			s.add(5, "c")
 			s.deploy(auditedSource(lookup + ", where: meter.factor > 0"))
 			s.says(0, "", "The audit passed")
@@ -126,6 +161,35 @@ func TestAuditOfTrustedInputs(t *testing.T) {
 			s.others = strings.Replace(stageOf("all", "first", "1d"), "sum(total)", "max(total)", 1)
 			s.deploy("window: {size: 36h, advance: 2h}", firstSink)
 			s.says(0, "--from 2025-12-02 --to 2025-12-04T06:00:00Z", "The audit passed")
+		},
+		"a session that will count in the range is still open": func(s *auditStage) {
+			s.others = stageOf("all", "first", "1d")
+			for hour := range 4 * 24 {
+				s.produce(s.event(december(6, hour), "long", 1), s.event(december(6, hour), fmt.Sprint(hour), 1))
+			}
+			s.deploy("window: {session: 13h, max: 30d}", firstSink)
+			s.says(2, "--from 2025-12-07 --to 2025-12-08 --window 1d", "1 unchecked")
+		},
+		"the first stage has no offsets": func(s *auditStage) {
+			computeMonth(s)
+			s.expireOffsets()
+			s.says(0, december2025, "trusted the results in MY-1h.")
+		},
+		"the first stage declares the spans": func(s *auditStage) {
+			s.addDays(9, 12, 15)
+			s.others = "  MY-sp: {source: {topics: MY-in, format: json, time: {field: t, unit: s}}, " +
+				"window: {from: {topic: MY-first, format: json}, start: window_start, end: window_end, wait: 2d}, " +
+				"aggregates: {total: sum(x)}, sink: {topic: MY-sp, format: json, config: {retention.ms: -1}}}\n"
+			s.deploy("window: {session: 90m, max: 1d}", "group_by: []",
+				"sink: {topic: MY-first, format: json, timestamps: true, partitions: 1, config: {retention.ms: -1}}")
+			s.deploy()
+			s.says(0, fourDays+" --only MY-sp", "trusted the results in MY-first.")
+		},
+		"the later stage has a time zone": func(s *auditStage) {
+			s.addDays(9, 12)
+			s.others = stageOf("all", "1h", "{size: 1d, timezone: Europe/Berlin}")
+			s.deploy("window: 1h")
+			s.says(0, "--window 1d", "checked the results of 2025-12-01 to 2025-12-10")
 		},
 		"the first stage is left out": func(s *auditStage) {
 			computeMonth(s)

@@ -267,11 +267,13 @@ func outcomeOf(s *auditapi.Summary) string {
 		return "The audit did not pass."
 	}
 	var from, to time.Time
+	var zone *time.Location
 	tables := map[string]bool{}
 	notCompared := map[string]bool{}
 	for _, size := range s.Sizes {
 		if !size.From.IsZero() && (from.IsZero() || size.From.Before(from)) {
 			from = size.From
+			zone = cmp.Or(zone, size.Zone)
 		}
 		if size.To.After(to) {
 			to = size.To
@@ -287,7 +289,7 @@ func outcomeOf(s *auditapi.Summary) string {
 		return "The audit passed." + trustOf(s.Sizes)
 	}
 	delete(tables, "")
-	return "The audit passed. It has checked the results of " + periodText(from, to, s.Sizes[0].Zone) +
+	return "The audit passed. It has checked the results of " + periodText(from, to, zone) +
 		naming(" in Kafka and in the ", "table", tables) + naming(", apart from the ", "field", notCompared) + "." + trustOf(s.Sizes)
 }
 

@@ -16,7 +16,8 @@ import (
 //
 // Say that a late record has changed an hour, and that the days are computed from the hours with updates.revise. The backfill
 // of that hour makes a worker write all groups of the day again, with today's formula and over today's rows. So it is safe only
-// if the audit has checked that day, and has found no risk in it.
+// if the audit has checked that day, and has found no risk in it. If another repair is for a later day, the worker may revise
+// all days in between, because it remembers only one range of unrevised windows. So these have to be safe too.
 //
 // The list says what is known to be safe, and whatever is not on it needs a review. Every member of the chain has to have
 // safe settings and plain links, and the windows concerned have to be confirmed and free of risks.
@@ -117,7 +118,7 @@ func (a *audit) doubtOfChain(plan *planner.Plan, r repair) string {
 func (a *audit) doubtAround(sink sinkOfSize, period engine.Gap) string {
 	reason := a.doubtOfInputs(sink, period)
 	for _, l := range a.chains.reactions[sink] {
-		revised := a.endedWindowsAround(l.Reader, period)
+		revised := a.revisedWindows(l, period)
 		reason = cmp.Or(reason, l.whyNotPlain(), a.doubtOfMember(l.to, revised, "a later stage that would react to the backfill"))
 		if reason != "" { // Each cycle has a link that is not plain.
 			return reason
@@ -160,13 +161,21 @@ func (a *audit) doubtOfMember(sink sinkOfSize, period engine.Gap, role string) s
 	return ""
 }
 
-// endedWindowsAround returns the windows of a plan that overlap a period and have ended, or zero. A window that has not ended
-// has no result that a worker could replace.
-func (a *audit) endedWindowsAround(plan *planner.Plan, period engine.Gap) engine.Gap {
-	windows := planner.Open(plan)
-	around := engine.Gap{From: windows.Pane(period.From), To: min(windows.Ceil(period.To), windows.Pane(a.summary.Began.UnixNano()))}
-	if period == (engine.Gap{}) || around.From >= around.To {
+// revisedWindows returns the windows that the reader of a link may write again if its inputs change in a period, or zero. A
+// window that has not ended has no result that it could replace.
+func (a *audit) revisedWindows(l link, period engine.Gap) engine.Gap {
+	if period == (engine.Gap{}) {
+		return period
+	}
+	for _, input := range a.chains.inputs[l.to] {
+		if audited := a.audited[input.from]; audited != nil {
+			period.To = max(period.To, audited.needed.lastEnd)
+		}
+	}
+	windows := planner.Open(l.Reader)
+	revised := engine.Gap{From: windows.Pane(period.From), To: min(windows.Ceil(period.To), windows.Pane(a.summary.Began.UnixNano()))}
+	if revised.From >= revised.To {
 		return engine.Gap{}
 	}
-	return around
+	return revised
 }

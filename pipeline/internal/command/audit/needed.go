@@ -24,7 +24,8 @@ type neededBackfill struct {
 	// isComputed has those of Loaded whose windows have been computed for the sink.
 	isComputed map[*planner.Plan]bool
 	// wrong has the periods that a backfill has to cover in one piece, each of which is a window or encloses one.
-	wrong map[engine.Gap]*change
+	wrong   map[engine.Gap]*change
+	lastEnd int64 // the latest end among them
 	// risks has the windows of each risk, and details has what its text needs.
 	risks   [riskCount]warned.Ranges
 	details [riskCount]string
@@ -99,6 +100,7 @@ func (a *audit) include(b *neededBackfill, plan *planner.Plan, window engine.Gap
 		period.From = max(timeOf(window.From).Truncate(time.Second).UnixNano(), audited.From)
 		period.To = min(timeOf(window.To).Truncate(time.Second).Add(time.Second).UnixNano(), audited.To)
 	}
+	b.lastEnd = max(b.lastEnd, period.To)
 	if b.wrong[period] == nil {
 		b.wrong[period] = &change{}
 	}

@@ -71,9 +71,6 @@ func (s *size) futureWindows() engine.Gap {
 
 // reportNoWindow reports that no window of the range can be computed.
 func (s *size) reportNoWindow(cause error) error {
-	if !s.isAsked {
-		return nil
-	}
 	period := s.wholePeriod()
 	reason := words.Capital(words.Stop(cause.Error()))
 	reachesPresent := s.To.IsZero() || s.futureWindows() != (engine.Gap{})

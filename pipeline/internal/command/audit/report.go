@@ -67,7 +67,7 @@ func (s *size) record(ctx context.Context, c *comparison, found conclusion) (err
 		addPeriod(&c.sink.unchecked, s.timesIn(c.Result))
 		s.addRisk(c.Result, isUnaudited, "")
 	}
-	if !isAsked && (found.isOfLoss || c.IsOpen) {
+	if !isAsked && (found.isOfLoss || c.IsOpen && !s.mayBeLateInput(c.Result)) {
 		return nil
 	}
 
@@ -214,7 +214,6 @@ func (s *size) describeRun() {
 		}
 	}
 	s.listRejected()
-	s.describeUnseenWarnings()
 	s.report.Notes = append(s.report.Notes, s.dry.DismissWarnings()...)
 	s.describeDoubts()
 
@@ -242,12 +241,13 @@ func (s *size) describeRun() {
 
 // describeUnseenWarnings adds the warnings that no result carries. With where or having, the cause of a warning can also be the
 // reason why its window has no result.
-func (s *size) describeUnseenWarnings() {
+func (s *size) describeUnseenWarnings(ctx context.Context) error {
+	all, err := s.dry.Warnings(ctx)
 	for warning := range (stream.KnownWarnings.Shown() &^ backfill.OfLostRecords).Each() {
 		ofOther := func(r warned.Range) bool { return r.Warning != warning }
 		seen := slices.DeleteFunc(slices.Clone(s.warnedResults), ofOther)
 		var unseen engine.Gap
-		for _, r := range slices.DeleteFunc(slices.Clone(s.dry.Warnings()), ofOther) {
+		for _, r := range slices.DeleteFunc(slices.Clone(all), ofOther) {
 			for _, part := range r.Without(seen) {
 				unseen = unseen.With(engine.Gap{From: part.From, To: part.To})
 			}
@@ -257,6 +257,7 @@ func (s *size) describeUnseenWarnings() {
 				flagValue(s.plan.Plan, unseen.To)+" in windows that have none to carry a warning, because "+stream.CauseOf(warning)+".")
 		}
 	}
+	return err
 }
 
 // describeDoubts adds the records that may count twice, or wrongly not at all.
@@ -320,8 +321,8 @@ func (s *size) listRejected() {
 // conclude completes the report, and returns it.
 func (s *size) conclude() *auditapi.Size {
 	if s.reader != "" {
-		s.note("It was audited from " + flagValue(s.plan.Plan, s.times.From) + " to " + flagValue(s.plan.Plan, s.times.To) +
-			", because these windows decide the results of " + s.reader + ".")
+		s.note("Its range is from " + flagValue(s.plan.Plan, s.times.From) + " to " + flagValue(s.plan.Plan, s.times.To) +
+			", because the results of " + s.reader + " depend on these times.")
 	}
 	if s.isAsked && s.times.From == s.askedTimes().From {
 		s.noteStraddlers("--from", s.From)

@@ -2,7 +2,6 @@ package audit
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -22,7 +21,8 @@ import (
 //	days with a counter                   hours                        on Monday too, which has the samples that it continues from
 //	a session until 03:30 on Wednesday    hours                        until 05:00 on Wednesday, if the gap is an hour
 //
-// The user has not asked for these further windows. They fail the audit if they are wrong, but not if they cannot be checked.
+// The user has not asked for these further windows. They fail the audit like any others, unless they are open, have lost their
+// records, or are from before the stage began.
 
 // scope says what is audited of a window size.
 type scope struct {
@@ -106,7 +106,7 @@ func (a *audit) timesOfSessions(ctx context.Context, plan *planner.Plan, times e
 	if err == nil {
 		dry, err = backfill.Locate(ctx, source, a.dryRequest(times))
 	}
-	if errors.As(err, new(backfill.NoWindow)) { // The audit of the sessions reports that.
+	if hasNothingToCheck(err) { // The audit of the sessions deals with that.
 		return times, nil
 	}
 	if err != nil {
@@ -137,12 +137,14 @@ func (a *audit) widen(l link, times engine.Gap) {
 	if a.From.IsZero() {
 		times.From = a.askedTimes().From
 	}
-	if a.scopes[l.Writer] == nil {
-		a.scopes[l.Writer] = &scope{}
-	}
-	if own := a.scopes[l.Writer]; own.times.With(times) != own.times {
-		own.times = own.times.With(times)
-		own.reader = l.Reader.Spec.Name
+	for _, size := range a.sizesWritten(l.Writer.Spec.Name, times) { // A repair of the writer would write all of these.
+		if a.scopes[size] == nil {
+			a.scopes[size] = &scope{}
+		}
+		if own := a.scopes[size]; own.times.With(times) != own.times {
+			own.times = own.times.With(times)
+			own.reader = l.Reader.Spec.Name
+		}
 	}
 }
 
@@ -173,6 +175,13 @@ func (s *size) asksFor(r *stream.Result) bool {
 		return r.End >= asked.From && r.Start < asked.To
 	}
 	return r.Start >= asked.From && r.End <= asked.To
+}
+
+// mayBeLateInput reports whether an open window may yet give a result that counts in the range of the flags. A later stage
+// waits for windows on the clock, but not for sessions and spans.
+func (s *size) mayBeLateInput(r *stream.Result) bool {
+	middle := r.Start + (r.End-r.Start)/2
+	return s.plan.Spec.Window.Kind() != spec.KindClock && middle >= s.askedTimes().From && middle < s.askedTimes().To
 }
 
 // askedPartOf returns those windows of a period that the flags select, or zero.

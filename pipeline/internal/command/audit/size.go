@@ -96,6 +96,9 @@ func (a *audit) newSize(plan *planner.Plan) *size {
 
 func (s *size) run(ctx context.Context) error {
 	err := s.locate(ctx)
+	if !s.isAsked && hasNothingToCheck(err) { // Its results are trusted.
+		return nil
+	}
 	if errors.As(err, new(backfill.NoWindow)) {
 		return s.reportNoWindow(err)
 	}
@@ -129,6 +132,9 @@ func (s *size) run(ctx context.Context) error {
 		return err
 	}
 	s.describeRun()
+	if err := s.describeUnseenWarnings(ctx); err != nil {
+		return err
+	}
 	s.assessRun()
 	s.assessInputs()
 	changedSettings := s.dry.ChangedSettings()
@@ -138,6 +144,10 @@ func (s *size) run(ctx context.Context) error {
 		k.needed.changedSettings = append(k.needed.changedSettings, changedSettings...)
 	}
 	return s.listStatements(ctx)
+}
+
+func hasNothingToCheck(err error) bool {
+	return errors.As(err, new(backfill.NoWindow)) || errors.As(err, new(backfill.NeverRan))
 }
 
 // locate prepares the dry run.

@@ -44,17 +44,23 @@ func (in *asInput) unconfirmedIn(period engine.Gap) warned.Ranges {
 
 // assessInputs adds the risks of the results that have been read from stages which are not loaded, and lists all trusted inputs.
 func (s *size) assessInputs() {
+	if declared := s.plan.Spans; declared != nil {
+		for _, writer := range stages.ResultWriters(declared.Topic, s.Loaded) {
+			s.listTrusted(declared.Topic, s.audited[sinkOfSize{writer, declared.Topic}], false)
+		}
+	}
 	for _, topic := range s.dry.ResultTopics() {
 		k := s.sinks[s.plan.Sink(topic)]
+		hasTimeField := stages.HasTimeField(s.plan.Plan, topic)
 		links := slices.DeleteFunc(slices.Clone(s.chains.inputs[k.ofSize]), func(l link) bool { return l.Topic != topic })
 		isShared := len(links) == 1 && s.audited[links[0].from] != nil && s.audited[links[0].from].hasOtherWriter
 		if knowsWriters := len(links) > 0 && !isShared; knowsWriters {
 			for _, l := range links {
-				s.listTrusted(topic, s.audited[l.from])
+				s.listTrusted(topic, s.audited[l.from], hasTimeField)
 			}
 			continue
 		}
-		s.listTrusted(topic, nil)
+		s.listTrusted(topic, nil, hasTimeField)
 		if !stages.ReadsPlainly(s.plan.Plan, topic) {
 			k.needed.addRisk(readsUnknownStage, s.times, topic)
 		}
@@ -64,13 +70,13 @@ func (s *size) assessInputs() {
 	}
 }
 
-// listTrusted reports the inputs in a topic that can decide a result of the range, and that have not been confirmed.
-func (s *size) listTrusted(topic string, earlier *asInput) {
+// listTrusted reports the inputs in a topic that can decide a result of the range, and that have not been confirmed. If a
+// field has their event time, an input of any window can.
+func (s *size) listTrusted(topic string, earlier *asInput, hasTimeField bool) {
 	deciding := cmp.Or(s.inputs, s.times)
 	if s.From.IsZero() && s.checked != (engine.Gap{}) {
 		deciding.From = s.checked.From
 	}
-	hasTimeField := stages.HasTimeField(s.plan.Plan, topic) // Then an input of any window may count in the range.
 	if s.plan.Carries || hasTimeField {
 		deciding.From = backfill.Nanos(time.Time{})
 	}

@@ -3,15 +3,12 @@ package backfill
 import (
 	"slices"
 
-	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
-	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
 )
 
-// This file lists the warnings of a dry run's windows, and the records that it has rejected in them. The scan finds those that
-// are bad or too far ahead of the clock, and places them as it does for their warnings (warnings.go). Only the engine finds
-// those whose group is refused.
+// This file lists the records that a dry run has rejected in its windows. The scan finds those that are bad or too far ahead
+// of the clock, and places them as it does for their warnings (warnings.go). Only the engine finds those whose group is refused.
 
 // Rejected is a record that no result has counted.
 type Rejected struct {
@@ -62,31 +59,6 @@ func (all *Rejections) addAll(others Rejections) {
 
 // Rejections returns the rejected records that belong to the windows of the request, or may belong to them.
 func (d *DryRun) Rejections() Rejections { return d.job.rejections }
-
-// Warnings returns the times of the request that have a warning, whether their windows have results or not. It can be called
-// after Compute.
-func (d *DryRun) Warnings() warned.Ranges { return d.warnings }
-
-// watchWarnings collects the warnings that the scan has found, and those that a worker will find.
-func (d *DryRun) watchWarnings(w *engine.Worker) {
-	j := d.job
-	note := func(r warned.Range, within engine.Gap) {
-		r.Warning = r.Warning.Shown()
-		r.From = max(r.From, within.From)
-		r.To = min(r.To, within.To)
-		d.warnings.Add(r.OnPanes(planner.Open(j.Plan).Windows), 0)
-	}
-	for _, p := range j.partitions {
-		for _, r := range p.warned {
-			precedesFirstStage := r.Warning == stream.WindowsPartial && r.From == stream.None
-			if !precedesFirstStage { // No result is expected there.
-				note(r, j.requestedPeriod(p.windows))
-			}
-		}
-	}
-	requested := j.requestedPeriod(&j.requested)
-	engine.ObserveWarnings(w, func(r warned.Range) { note(r, requested) })
-}
 
 // DismissWarnings returns a text for the scanned records that can be read although source.dismiss lists them.
 func (d *DryRun) DismissWarnings() (texts []string) {

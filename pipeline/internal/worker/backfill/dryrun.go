@@ -101,7 +101,9 @@ type DryRun struct {
 	leftOutResults int   // by having or top
 	hasLostSpans   bool  // the topic of window.from no longer has its first records
 	firstCloses    int64 // the earliest time at which a computed result closes
-	warnings       warned.Ranges
+	// warnings has all that the run has met (drywarnings.go), and spans has the declared windows that end in the request.
+	warnings warned.Ranges
+	spans    []*stream.Span
 }
 
 // Locate fixes the end offsets of the source and finds the windows of a request, which takes no scan. The error is a
@@ -212,6 +214,11 @@ func (d *DryRun) readSpans(ctx context.Context, reader *standaloneClient) (*span
 	spanReader.Close()
 	ledger.Complete()
 	d.hasLostSpans = spanReader.Trimmed
+	var lastEnd int64
+	for _, p := range d.job.partitions {
+		lastEnd = max(lastEnd, p.windows.endTime)
+	}
+	d.spans = slices.Clone(ledger.Ending(min(d.job.requested.writeAfter, lastEnd), lastEnd))
 	return ledger, nil
 }
 

@@ -1,0 +1,69 @@
+package backfill
+
+import (
+	"context"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
+)
+
+// This file collects the warnings of a dry run's windows, whether these have results or not. Say that the only customer of a day
+// is not in the lookup table, and that where drops the records without a price. No result then carries lookup-misses.
+
+// watchWarnings collects the warnings that the scan has found, and those that a worker will find.
+func (d *DryRun) watchWarnings(w *engine.Worker) {
+	note := func(r warned.Range) {
+		r.Warning = r.Warning.Shown()
+		d.warnings.Add(r.OnPanes(planner.Open(d.job.Plan).Windows), 0)
+	}
+	for _, p := range d.job.partitions {
+		for _, r := range p.warned {
+			precedesFirstStage := r.Warning == stream.WindowsPartial && r.From == stream.None
+			if !precedesFirstStage { // No result is expected there.
+				r.From = max(r.From, p.windows.startTime)
+				r.To = min(r.To, p.windows.endTime)
+				note(r)
+			}
+		}
+	}
+	engine.ObserveWarnings(w, note)
+}
+
+// Warnings returns the times in the requested windows that have a warning. It can be called after Compute.
+func (d *DryRun) Warnings(ctx context.Context) (found warned.Ranges, err error) {
+	if len(d.warnings) == 0 {
+		return nil, nil
+	}
+	covered, err := d.timesInWindows(ctx)
+	for _, r := range d.warnings {
+		found = append(found, r.Without(r.Without(covered))...)
+	}
+	return found, err
+}
+
+// timesInWindows returns the event times at which a record belongs to a requested window, or would open one.
+func (d *DryRun) timesInWindows(ctx context.Context) (covered warned.Ranges, err error) {
+	j := d.job
+	plan := planner.Open(j.Plan)
+	cover := func(from, to int64) { covered.Add(warned.Range{Warning: stream.BadRecords, From: from, To: to}, 0) }
+	for _, p := range j.partitions {
+		period := j.requestedPeriod(p.windows)
+		if j.hasSessionWindows() { // A later record may belong to a session that is still open.
+			period.To = min(period.To, p.windows.endTime-plan.Reach)
+		}
+		if plan.Spans == nil {
+			cover(period.From, period.To)
+		}
+	}
+	for _, span := range d.spans {
+		if span.Start >= Nanos(j.request.From) {
+			cover(span.Start, span.End)
+		}
+	}
+	if j.hasSessionWindows() && d.HasLeftOutResults() { // Such a session can reach beyond those times.
+		err = d.Repeat(ctx, nil, func(r *stream.Result) { cover(r.Start-r.After, r.Closes()) })
+	}
+	return covered, err
+}
