@@ -177,7 +177,7 @@ func TestLatestVersionOfAnotherContext(t *testing.T) {
 	} {
 		t.Run(c.path+" "+c.subject, func(t *testing.T) {
 			r, asked := foundAs(t, c.path, c.subject)
-			ctx := inquiry.Join(t.Context())
+			ctx := inquiry.OfExistingSink(inquiry.Join(t.Context()))
 			latest, err := r.Latest(ctx, "s-value")
 			if got := fieldOf(t, latest, err); got != "found" {
 				t.Errorf("the latest schema has the field %s", got)
@@ -203,7 +203,7 @@ func TestLatestVersionOfAnotherContext(t *testing.T) {
 func TestNewSinkTakesNoIDFromAnUnlistedVersion(t *testing.T) {
 	r, _ := foundAs(t, "", "s-value")
 	ctx := inquiry.Join(t.Context())
-	latest, err := r.Latest(inquiry.ForNewSink(ctx), "s-value")
+	latest, err := r.Latest(ctx, "s-value")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -174,7 +174,8 @@ func (r *Client) learn(id named, schema *codec.Schema) {
 // Register registers the schema of a sink topic, once the registry says that it is
 // compatible with what is there already. It returns the schema's id.
 func (r *Client) Register(ctx context.Context, subject string, derived *codec.Schema) (id int32, err error) {
-	if latest := r.knownLatest(ctx, subject); latest.hasOwnID && format.SameText(latest.schema.Text(), derived.Text()) {
+	latest := r.knownLatest(ctx, subject)
+	if latest.schema != nil && format.SameText(latest.schema.Text(), derived.Text()) && r.isRegistered(ctx, subject, latest) {
 		return latest.id, nil
 	}
 	// The subject is about to change. If the registry refuses the schema, another worker may have changed it.

@@ -36,6 +36,19 @@ type stored struct {
 	// hasOwnID says that id stands for schema in the context of the client. If the default context lacks a subject,
 	// Confluent answers from any other that has it, and the same id may mean another schema in the default one.
 	hasOwnID bool
+	// isOfExistingSink says that a start has asked for the version, and has found the topic too.
+	isOfExistingSink bool
+}
+
+// isRegistered reports whether results may carry the id of a subject's latest version. Confluent's documentation does not
+// promise that an answer names its context, so the list of versions has to confirm it, which never comes from another one.
+// Only a restart saves that request, because it would make one for each of hundreds of sinks.
+func (r *Client) isRegistered(ctx context.Context, subject string, latest stored) bool {
+	if !latest.hasOwnID || latest.isOfExistingSink {
+		return latest.hasOwnID
+	}
+	numbers, _ := r.versionNumbers(ctx, subject) // After an error, registering finds out.
+	return slices.Contains(numbers, latest.number)
 }
 
 // isInOwnContext reports whether a subject, as the registry names it in an answer, is in the context of the client's URL.
@@ -58,18 +71,11 @@ func (r *Client) version(ctx context.Context, subject string, number int) (store
 			if err != nil {
 				return err
 			}
-			v = stored{id: int32(s.ID), number: s.Version}
+			v = stored{id: int32(s.ID), number: s.Version, isOfExistingSink: inquiry.IsOfExistingSink(ctx)}
 			v.schema, err = parse(ctx, s.Schema, r.follow)
 			v.hasOwnID = v.schema != nil && r.isInOwnContext(s.Subject)
 			return err
 		})
-		// A subject that is older than its topic is the likeliest to be another context's, so the name in the answer is not
-		// enough. The list of versions never comes from another context, but is too costly to ask for with every sink.
-		if v.hasOwnID && inquiry.IsForNewSink(ctx) {
-			var numbers []int
-			numbers, err = r.versionNumbers(ctx, subject)
-			v.hasOwnID = slices.Contains(numbers, v.number)
-		}
 		return v, err
 	})
 }

@@ -18,10 +18,10 @@ type answer struct {
 }
 
 type (
-	answersKey struct{}
-	recheckKey struct{}
-	passingKey struct{}
-	newSinkKey struct{}
+	answersKey  struct{}
+	recheckKey  struct{}
+	passingKey  struct{}
+	existingKey struct{}
 )
 
 // With returns a context whose requests share answers.
@@ -104,10 +104,10 @@ func InPassing(ctx context.Context) context.Context {
 // IsInPassing reports whether ctx comes from InPassing.
 func IsInPassing(ctx context.Context) bool { return ctx.Value(passingKey{}) != nil }
 
-// ForNewSink returns a context for asking about the subject of a topic that does not exist yet.
-func ForNewSink(ctx context.Context) context.Context {
-	return context.WithValue(ctx, newSinkKey{}, true)
+// OfExistingSink returns a context for asking about the subject of a sink whose topic was there before the start.
+func OfExistingSink(ctx context.Context) context.Context {
+	return context.WithValue(ctx, existingKey{}, true)
 }
 
-// IsForNewSink reports whether ctx comes from ForNewSink.
-func IsForNewSink(ctx context.Context) bool { return ctx.Value(newSinkKey{}) != nil }
+// IsOfExistingSink reports whether ctx comes from OfExistingSink.
+func IsOfExistingSink(ctx context.Context) bool { return ctx.Value(existingKey{}) != nil }

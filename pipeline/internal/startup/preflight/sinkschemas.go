@@ -118,8 +118,8 @@ func learn(ctx context.Context, c *check, trial *records.Serde, a *Topic) (*stre
 func deriveSchema(ctx context.Context, c *check, trial *records.Serde, sink *Sink, out stream.Output) (err error) {
 	ctx, cancel := inquiry.WithTimeout(ctx, c.Limits.Registry)
 	defer cancel()
-	if !sink.Exists {
-		ctx = inquiry.ForNewSink(ctx)
+	if sink.Exists {
+		ctx = inquiry.OfExistingSink(ctx)
 	}
 	sink.Registered, err = c.schemas.OfSink(ctx, sink.Name)
 	foreign := errors.As(err, new(*registry.SchemaError)) // the registry will say what that means
