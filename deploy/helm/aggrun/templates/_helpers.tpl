@@ -4,6 +4,17 @@
 {{- $name | trunc 50 | trimSuffix "-" -}}
 {{- end -}}
 
+{{/*
+Each version of the specs has a ConfigMap of its own. A mounted ConfigMap changes in all pods at once, so with a shared one,
+an old worker that restarts during a stuck rollout would read the specs that the new worker cannot start with.
+
+Helm deletes the previous ConfigMap, and the kubelet leaves its files to the pods that have mounted it. Do not keep it with
+helm.sh/resource-policy, because Helm 3 cannot roll back to an object that exists outside of the current revision.
+*/}}
+{{- define "aggrun.specsName" -}}
+{{ include "aggrun.name" . }}-{{ toJson .Values.specs | sha256sum | trunc 10 }}
+{{- end -}}
+
 {{/* These labels select the workers. They must never change, because selectors are immutable. */}}
 {{- define "aggrun.selector" -}}
 app.kubernetes.io/name: aggrun

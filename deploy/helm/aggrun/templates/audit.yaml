@@ -56,7 +56,7 @@ spec:
               {{- include "aggrun.container" $pod | nindent 14 }}
           volumes:
             - name: pipelines
-              configMap: {name: {{ include "aggrun.name" . }}}
+              configMap: {name: {{ include "aggrun.specsName" . }}}
             {{- include "aggrun.volumes" $pod | nindent 12 }}
 {{- if .Values.networkPolicy.enabled }}
 ---

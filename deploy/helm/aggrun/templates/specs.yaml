@@ -12,7 +12,7 @@
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ include "aggrun.name" . }}
+  name: {{ include "aggrun.specsName" . }}
   labels: {{- include "aggrun.labels" . | nindent 4 }}
   {{- with include "aggrun.largeSpecs" . }}
   annotations: {{- . | nindent 4 }}

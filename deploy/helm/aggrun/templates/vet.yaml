@@ -1,7 +1,7 @@
 {{- /*
-Checks the new specs with the new image before an upgrade changes anything. A mounted ConfigMap changes in all pods at
-once, so an invalid spec would also end the old workers at their next restart. The pod does not have the workers' labels:
-their Service and disruption budget must not count it.
+Checks the new specs with the new image before an upgrade changes anything. An invalid spec would otherwise cost a
+worker, and leave the rollout stuck. The pod does not have the workers' labels: their Service and disruption budget must
+not count it.
 
 The pod has the workers' init containers, because one of them may fetch a lookup table. It does not have their sidecars
 and annotations, which can add a container that never ends. Nor does it have their affinity to other pods, which could

@@ -55,7 +55,7 @@ spec:
         {{- end }}
       volumes:
         - name: pipelines
-          configMap: {name: {{ include "aggrun.name" . }}}
+          configMap: {name: {{ include "aggrun.specsName" . }}}
         {{- include "aggrun.volumes" . | nindent 8 }}
       topologySpreadConstraints: # Spread the workers out, so that a node failure affects as few as possible.
         - maxSkew: 1
