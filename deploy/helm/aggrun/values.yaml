@@ -20,6 +20,8 @@ vet:
   enabled: true
   # The check has the workers' init containers and volumes, but not their podAnnotations. List any that those need.
   podAnnotations: {}
+  # These replace the workers' resources if you set them, for example to fit the check into a ResourceQuota.
+  resources: {}
 
 # Run `aggrun audit` as a CronJob, with the specs, the group and the connections of the workers.
 audit:

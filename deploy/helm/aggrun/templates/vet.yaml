@@ -9,6 +9,8 @@ leave it without a node.
 */ -}}
 {{- if dig "enabled" true (.Values.vet | default dict) }}
 {{- $name := printf "%s-vet" (include "aggrun.name" .) }}
+{{- $values := omit .Values "resources" }}
+{{- $_ := set $values "resources" ((.Values.vet).resources | default .Values.resources) }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -79,7 +81,7 @@ spec:
             - {{ quote . }}
             {{- end }}
           terminationMessagePolicy: FallbackToLogsOnError
-          {{- include "aggrun.container" . | nindent 10 }}
+          {{- include "aggrun.container" (dict "Chart" .Chart "Values" $values) | nindent 10 }}
       volumes:
         - name: pipelines
           configMap: {name: {{ $name }}}
