@@ -5,9 +5,16 @@ image:
   repository: ""
   # Defaults to the version of the chart.
   tag: ""
+  # A digest, such as sha256:9f86..., is used in place of the tag.
+  digest: ""
   pullPolicy: IfNotPresent
 # Credentials for a private registry, such as [{name: registry}].
 imagePullSecrets: []
+
+# The name of the StatefulSet, with which the names of all other objects begin. Defaults to RELEASE-aggrun.
+fullnameOverride: ""
+# Labels for all objects and pods. They are not added to selectors, so you can change them at any time.
+commonLabels: {}
 
 # Your specs, as a map from file name to content. To load one from a file, use `--set-file 'specs.wind\.yaml=wind.yaml'`.
 # Schema files (.proto, .avsc) and UTF-8 lookup tables (.csv, .tsv, .jsonl) also go here, but mount tables larger than
@@ -49,6 +56,8 @@ audit:
 env: {}
 # Additional variables in Kubernetes syntax, which lets you use valueFrom.
 extraEnv: []
+# Secrets and ConfigMaps whose keys all become variables, such as [{secretRef: {name: kafka}}].
+envFrom: []
 
 # The name of a Secret to mount at /etc/aggrun/secrets. Refer to its files in specs or variables, as in
 # AGGRUN_SASL_PASSWORD_FILE: /etc/aggrun/secrets/kafka-password. You can rotate them without a restart.
@@ -111,6 +120,11 @@ podAnnotations:
 podLabels: {}
 # Set this to use an IAM role with Amazon MSK, for example. aggrun does not call the Kubernetes API.
 serviceAccountName: ""
+# This is added to runAsNonRoot: true and the seccomp profile RuntimeDefault. On OpenShift, set each of the ids to null.
+podSecurityContext:
+  runAsUser: 65532
+  runAsGroup: 65532
+  fsGroup: 65532
 
 # Additional containers for each worker's pod.
 sidecars: []
@@ -125,3 +139,7 @@ extraVolumeMounts: []
 nodeSelector: {}
 tolerations: []
 affinity: {}
+priorityClassName: ""
+# These replace the default, which prefers a different node for each worker. If a constraint has no labelSelector, it gets
+# one that selects the workers.
+topologySpreadConstraints: []

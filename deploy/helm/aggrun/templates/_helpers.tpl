@@ -1,7 +1,7 @@
 {{/* Objects are named after the release and "aggrun". The name is kept short because Kubernetes adds suffixes. */}}
 {{- define "aggrun.name" -}}
 {{- $name := ternary .Release.Name (printf "%s-aggrun" .Release.Name) (contains "aggrun" .Release.Name) -}}
-{{- $name | trunc 50 | trimSuffix "-" -}}
+{{- .Values.fullnameOverride | default $name | trunc 50 | trimSuffix "-" -}}
 {{- end -}}
 
 {{/*
@@ -21,16 +21,33 @@ app.kubernetes.io/name: aggrun
 app.kubernetes.io/instance: {{ .Release.Name }}
 {{- end -}}
 
+{{/* The chart's own labels take precedence over commonLabels, or the selectors would no longer match the workers. */}}
 {{- define "aggrun.labels" -}}
-{{ include "aggrun.selector" . }}
-app.kubernetes.io/managed-by: {{ .Release.Service }}
-helm.sh/chart: {{ printf "aggrun-%s" .Chart.Version | replace "+" "_" | trunc 63 | trimSuffix "-" }}
+{{- $own := include "aggrun.selector" . | fromYaml -}}
+{{- $_ := set $own "app.kubernetes.io/managed-by" .Release.Service -}}
+{{- $_ = set $own "helm.sh/chart" (printf "aggrun-%s" .Chart.Version | replace "+" "_" | trunc 63 | trimSuffix "-") -}}
+{{- include "aggrun.overlay" (list .Values.commonLabels $own) -}}
+{{- end -}}
+
+{{/* Returns a list of maps as one map in YAML. If several have a key, the last one counts, even if its value is empty. */}}
+{{- define "aggrun.overlay" -}}
+{{- $all := dict -}}
+{{- range $map := . -}}
+  {{- range $key, $value := $map -}}
+    {{- $_ := set $all $key $value -}}
+  {{- end -}}
+{{- end -}}
+{{- toYaml $all -}}
 {{- end -}}
 
 {{- define "aggrun.image" -}}
 {{- $repository := required "image.repository: set this to the repository that you pushed the aggrun image to, such as registry.example.org/aggrun" .Values.image.repository -}}
+{{- if .Values.image.digest -}}
+{{ $repository }}@{{ .Values.image.digest }}
+{{- else -}}
 {{- $tag := required "image.tag: this chart is from a checkout and has no version, so set this to the version of the image that you want to run" (.Values.image.tag | default .Chart.AppVersion) -}}
 {{ $repository }}:{{ $tag }}
+{{- end -}}
 {{- end -}}
 
 {{/* The ids of the pipelines whose lag is watched, as a JSON list. */}}

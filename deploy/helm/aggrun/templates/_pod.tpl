@@ -7,12 +7,10 @@ serviceAccountName: {{ . }}
 {{- with .Values.imagePullSecrets }}
 imagePullSecrets: {{- toYaml . | nindent 2 }}
 {{- end }}
-securityContext:
-  runAsNonRoot: true
-  runAsUser: 65532
-  runAsGroup: 65532
-  fsGroup: 65532
-  seccompProfile: {type: RuntimeDefault}
+securityContext: {{- include "aggrun.podSecurityContext" . | nindent 2 }}
+{{- with .Values.priorityClassName }}
+priorityClassName: {{ quote . }}
+{{- end }}
 {{- with .Values.nodeSelector }}
 nodeSelector: {{- toYaml . | nindent 2 }}
 {{- end }}
@@ -22,6 +20,24 @@ tolerations: {{- toYaml . | nindent 2 }}
 {{- with .Values.initContainers }}
 initContainers: {{- toYaml . | nindent 2 }}
 {{- end }}
+{{- end -}}
+
+{{/*
+The ids of values.yaml are repeated here, because helm upgrade --reuse-values takes its defaults from the chart that was
+installed before, which may have had no podSecurityContext. For the same reason, Helm may not have removed a key that is null.
+*/}}
+{{- define "aggrun.podSecurityContext" -}}
+{{- $given := dict "runAsUser" 65532 "runAsGroup" 65532 "fsGroup" 65532 -}}
+{{- if hasKey .Values "podSecurityContext" -}}
+  {{- $given = .Values.podSecurityContext -}}
+{{- end -}}
+{{- $context := dict "runAsNonRoot" true "seccompProfile" (dict "type" "RuntimeDefault") -}}
+{{- range $key, $value := $given -}}
+  {{- if not (kindIs "invalid" $value) -}}
+    {{- $_ := set $context $key $value -}}
+  {{- end -}}
+{{- end -}}
+{{- toYaml $context -}}
 {{- end -}}
 
 {{- define "aggrun.container" -}}
@@ -37,6 +53,9 @@ env:
   {{- with .Values.extraEnv }}
   {{- toYaml . | nindent 2 }}
   {{- end }}
+{{- with .Values.envFrom }}
+envFrom: {{- toYaml . | nindent 2 }}
+{{- end }}
 resources: {{- toYaml .Values.resources | nindent 2 }}
 securityContext:
   allowPrivilegeEscalation: false

@@ -23,7 +23,7 @@ spec:
   failedJobsHistoryLimit: 7 # The log of a failed Job is the report.
   jobTemplate:
     metadata:
-      labels: {{- toYaml $selector | nindent 8 }}
+      labels: {{- include "aggrun.overlay" (list .Values.commonLabels $selector) | nindent 8 }}
     spec:
       activeDeadlineSeconds: {{ $audit.activeDeadlineSeconds | default 21600 | int64 }}
       backoffLimit: 2
@@ -34,7 +34,8 @@ spec:
       template:
         metadata:
           labels:
-            {{- merge (dict) $selector ($audit.podLabels | default dict) (dict "sidecar.istio.io/inject" "false") (.Values.podLabels | default dict) | toYaml | nindent 12 }}
+            {{- $noProxy := dict "sidecar.istio.io/inject" "false" }}
+            {{- include "aggrun.overlay" (list .Values.commonLabels .Values.podLabels $noProxy $audit.podLabels $selector) | nindent 12 }}
           annotations:
             {{- merge (dict) ($audit.podAnnotations | default dict) (dict "linkerd.io/inject" "disabled") | toYaml | nindent 12 }}
         spec:

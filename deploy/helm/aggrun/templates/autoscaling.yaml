@@ -15,13 +15,13 @@
 apiVersion: keda.sh/v1alpha1
 kind: ScaledObject
 metadata:
-  name: {{ include "aggrun.name" $ }}
+  name: {{ include "aggrun.name" $ | quote }}
   labels: {{- include "aggrun.labels" $ | nindent 4 }}
 spec:
   scaleTargetRef:
     apiVersion: apps/v1
     kind: StatefulSet
-    name: {{ include "aggrun.name" $ }}
+    name: {{ include "aggrun.name" $ | quote }}
   minReplicaCount: {{ .minReplicas }}
   maxReplicaCount: {{ .maxReplicas }}
   triggers:

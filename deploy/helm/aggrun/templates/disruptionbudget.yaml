@@ -2,7 +2,7 @@
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  name: {{ include "aggrun.name" . }}
+  name: {{ include "aggrun.name" . | quote }}
   labels: {{- include "aggrun.labels" . | nindent 4 }}
 spec:
   maxUnavailable: {{ .Values.disruptionBudget.maxUnavailable }}

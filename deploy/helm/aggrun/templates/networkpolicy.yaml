@@ -2,7 +2,7 @@
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ include "aggrun.name" . }}
+  name: {{ include "aggrun.name" . | quote }}
   labels: {{- include "aggrun.labels" . | nindent 4 }}
 spec:
   podSelector:

@@ -3,12 +3,8 @@
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
 metadata:
-  name: {{ include "aggrun.name" $ }}
-  labels:
-    {{- include "aggrun.labels" $ | nindent 4 }}
-    {{- with .labels }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+  name: {{ include "aggrun.name" $ | quote }}
+  labels: {{- include "aggrun.overlay" (list (include "aggrun.labels" $ | fromYaml) .labels) | nindent 4 }}
 spec:
   selector:
     matchLabels: {{- include "aggrun.selector" $ | nindent 6 }}

@@ -1,7 +1,7 @@
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ include "aggrun.name" . }}
+  name: {{ include "aggrun.name" . | quote }}
   labels: {{- include "aggrun.labels" . | nindent 4 }}
 spec:
   clusterIP: None # The Service is headless, because each worker reports its own status.

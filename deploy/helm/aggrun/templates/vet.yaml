@@ -57,12 +57,10 @@ spec:
   template:
     metadata:
       labels:
-        app.kubernetes.io/name: aggrun-vet
-        app.kubernetes.io/instance: {{ .Release.Name }}
-        sidecar.istio.io/inject: "false" # A proxy would keep the Job from finishing.
-        {{- with omit (.Values.podLabels | default dict) "sidecar.istio.io/inject" }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
+        {{- $own := dict "app.kubernetes.io/name" "aggrun-vet" "app.kubernetes.io/instance" .Release.Name }}
+        {{- /* A proxy would keep the Job from finishing. */}}
+        {{- $noProxy := dict "sidecar.istio.io/inject" "false" }}
+        {{- include "aggrun.overlay" (list .Values.commonLabels $own .Values.podLabels $noProxy) | nindent 8 }}
       annotations:
         {{- merge (dict) (dig "podAnnotations" dict (.Values.vet | default dict) | default dict) (dict "linkerd.io/inject" "disabled") | toYaml | nindent 8 }}
     spec:

@@ -1,10 +1,10 @@
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: {{ include "aggrun.name" . }}
+  name: {{ include "aggrun.name" . | quote }}
   labels: {{- include "aggrun.labels" . | nindent 4 }}
 spec:
-  serviceName: {{ include "aggrun.name" . }}
+  serviceName: {{ include "aggrun.name" . | quote }}
   {{- if not .Values.autoscaling.enabled }}
   replicas: {{ .Values.replicas }}
   {{- end }}
@@ -13,11 +13,7 @@ spec:
     matchLabels: {{- include "aggrun.selector" . | nindent 6 }}
   template:
     metadata:
-      labels:
-        {{- include "aggrun.labels" . | nindent 8 }}
-        {{- with .Values.podLabels }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
+      labels: {{- include "aggrun.overlay" (list (include "aggrun.labels" . | fromYaml) .Values.podLabels) | nindent 8 }}
       annotations:
         checksum/specs: {{ toJson .Values.specs | sha256sum }}
         {{- with .Values.podAnnotations }}
@@ -57,12 +53,12 @@ spec:
         - name: pipelines
           configMap: {name: {{ include "aggrun.specsName" . }}}
         {{- include "aggrun.volumes" . | nindent 8 }}
-      topologySpreadConstraints: # Spread the workers out, so that a node failure affects as few as possible.
-        - maxSkew: 1
-          topologyKey: kubernetes.io/hostname
-          whenUnsatisfiable: ScheduleAnyway
-          labelSelector:
-            matchLabels: {{- include "aggrun.selector" . | nindent 14 }}
+      topologySpreadConstraints: # Spread the workers out, so that a failure affects as few as possible.
+        {{- $overNodes := dict "maxSkew" 1 "topologyKey" "kubernetes.io/hostname" "whenUnsatisfiable" "ScheduleAnyway" }}
+        {{- $ofWorkers := dict "labelSelector" (dict "matchLabels" (include "aggrun.selector" . | fromYaml)) }}
+        {{- range .Values.topologySpreadConstraints | default (list $overNodes) }}
+        - {{- include "aggrun.overlay" (list $ofWorkers .) | nindent 10 }}
+        {{- end }}
       {{- with .Values.affinity }}
       affinity: {{- toYaml . | nindent 8 }}
       {{- end }}
