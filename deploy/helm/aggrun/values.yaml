@@ -113,6 +113,12 @@ podMonitor:
   # Defaults to Prometheus's own scrape interval.
   interval: ""
 
+# Create a PrometheusRule with aggrun's alerts. They cover all workers that Prometheus scrapes, so one release is enough.
+prometheusRule:
+  enabled: false
+  # The labels that your Prometheus selects, such as {release: kube-prometheus-stack}.
+  labels: {}
+
 # These annotations let Prometheus discover the workers if you do not use the Operator.
 podAnnotations:
   prometheus.io/scrape: "true"

@@ -80,6 +80,16 @@ func TestChartHasTheVersion(t *testing.T) {
 	}
 }
 
+// In the checkout, the chart's rules are a link that leads out of its folder.
+func TestChartHasTheRules(t *testing.T) {
+	files := untar(t, gunzip(t, packed(t, release.chart, targets[0], "aggrun_v1.2.0_chart.tgz")))
+	want, err := os.ReadFile("../../../deploy/prometheus/rules.yaml")
+	must(t, err)
+	if got := files["aggrun/files/rules.yaml"].data; !bytes.Equal(got, want) {
+		t.Errorf("the chart's rules are not those of deploy/prometheus/rules.yaml:\n%s", got)
+	}
+}
+
 // packed runs one step of a release, and returns the file that it has to write. That file must have a checksum.
 func packed(t *testing.T, step func(release, program) error, platform target, name string) []byte {
 	t.Helper()
