@@ -1,4 +1,5 @@
-"""Checks what the chart renders for lookup tables that an init container fetches, for large ones, and for audits.
+"""Checks what the chart renders for lookup tables that an init container fetches, for large ones, for audits, and for the
+values that other charts have too.
 
     HELM=COMMAND python chart.py CHART
 """
@@ -20,11 +21,14 @@ EVERYTHING = yaml.safe_load((HERE / "everything.yaml").read_text())
 ENABLED = {"enabled": True}
 ANNOTATION_LIMIT = 256 << 10  # what Kubernetes allows for all annotations of an object, in bytes
 SYNC_OPTIONS = "argocd.argoproj.io/sync-options"
+LATER_VALUES = ("audit", "commonLabels", "envFrom", "fullnameOverride", "podSecurityContext", "priorityClassName", "prometheusRule", "topologySpreadConstraints")
 
 
-def render(chart: str, *options: str, release: str = "aggrun", audit: dict | None = None) -> tuple[dict[str, dict], dict[str, dict], dict[str, dict]]:
+def render(
+    chart: str, *options: str, release: str = "aggrun", audit: dict | None = None, unset: tuple[str, ...] = ("audit",)
+) -> tuple[dict[str, dict], dict[str, dict], dict[str, dict]]:
     """Returns the objects of the workers, of the hook that runs vet and of the audit, each by their kind."""
-    values = {key: value for key, value in EVERYTHING.items() if key != "audit"}
+    values = {key: value for key, value in EVERYTHING.items() if key not in unset}
     if audit:
         values["audit"] = audit
     command = [*shlex.split(os.environ["HELM"]), "template", release, chart, "--values", "-", *options]
@@ -51,8 +55,11 @@ def check_hook(chart: str) -> None:
         assert job.get(key) == worker[key], f"the Job lacks the workers' {key}"
     assert job["volumes"][1:] == worker["volumes"][1:], "the Job lacks a volume"  # The first one has the specs.
     [container] = job["containers"]  # A sidecar would keep the Job from finishing.
-    for key in ("image", "env", "volumeMounts"):
+    for key in ("image", "env", "envFrom", "volumeMounts"):
         assert container[key] == worker["containers"][0][key], f"the Job lacks the workers' {key}"
+    assert container["resources"] == EVERYTHING["vet"]["resources"]
+    _, by_default, _ = render(chart, "--set", "vet.resources=null")
+    assert by_default["Job"]["spec"]["template"]["spec"]["containers"][0]["resources"] == worker["containers"][0]["resources"]
     assert template["metadata"]["annotations"] == {"linkerd.io/inject": "disabled", "example.org/role": "tables"}
 
     policy = hook["NetworkPolicy"]["spec"]
@@ -104,7 +111,7 @@ def check_audit(chart: str) -> None:
     for key in worker.keys() - {"containers", "volumes", "terminationGracePeriodSeconds", "topologySpreadConstraints"}:
         assert pod.get(key) == worker[key], f"the audit lacks the workers' {key}"
     [container] = pod["containers"]
-    for key in ("image", "securityContext", "resources"):
+    for key in ("image", "envFrom", "securityContext", "resources"):
         assert container[key] == worker["containers"][0][key], f"the audit lacks the workers' {key}"
     *mounts, tmp = container["volumeMounts"]
     assert mounts == worker["containers"][0]["volumeMounts"]
@@ -151,22 +158,74 @@ def check_audit_settings(chart: str) -> None:
     print("ok: the audit takes the workers' connections, and can have its own login")
 
 
+def selectors(workers: dict[str, dict]) -> list[object]:
+    found = [workers[kind]["spec"]["selector"] for kind in ("StatefulSet", "Service", "PodDisruptionBudget", "PodMonitor")]
+    return [*found, workers["NetworkPolicy"]["spec"]["podSelector"]]
+
+
+def check_names_and_labels(chart: str) -> None:
+    """Checks that fullnameOverride and commonLabels reach every object, stay text, and change no selector."""
+    labels = {"team": "platform", "note": "{{ .Release.Name }}", "app.kubernetes.io/name": "other"}
+    options = ["--set-string", "fullnameOverride=no,podLabels.team=", "--set-json", f"commonLabels={json.dumps(labels)}"]
+    workers, hook, audit = render(chart, *options, audit=ENABLED)
+    for o in [*workers.values(), *hook.values(), *audit.values()]:
+        assert o["metadata"]["name"].partition("-")[0] == "no", o["metadata"]
+        assert o["metadata"]["labels"].items() >= (labels | {"app.kubernetes.io/name": "aggrun"}).items(), o["metadata"]
+    assert workers["StatefulSet"]["spec"]["serviceName"] == workers["ScaledObject"]["spec"]["scaleTargetRef"]["name"] == "no"
+
+    templates = {"aggrun": workers["StatefulSet"]["spec"], "aggrun-vet": hook["Job"]["spec"], "aggrun-audit": job_of(audit)}
+    for name, spec in templates.items():
+        found = spec["template"]["metadata"]["labels"]
+        assert found.items() >= (labels | {"team": "", "app.kubernetes.io/name": name}).items(), found
+    without, _, _ = render(chart, "--set", "commonLabels=null")
+    assert selectors(workers) == selectors(without), "a selector has changed"
+    print("ok: all objects have the name and the common labels, and no selector has them")
+
+
+def check_pod_values(chart: str) -> None:
+    """Checks the values that go into the workers' pod. The other checks compare the hook and the audit with that pod."""
+    workers, _, _ = render(chart)
+    pod = workers["StatefulSet"]["spec"]["template"]["spec"]
+    assert pod["containers"][0]["image"] == "{repository}@{digest}".format(**EVERYTHING["image"])
+    assert pod["containers"][0]["envFrom"] == EVERYTHING["envFrom"]
+    assert pod["priorityClassName"] == EVERYTHING["priorityClassName"]
+    defaults = {"runAsNonRoot": True, "runAsGroup": 65532, "fsGroup": 65532, "seccompProfile": {"type": "RuntimeDefault"}}
+    assert pod["securityContext"] == defaults | EVERYTHING["podSecurityContext"], pod["securityContext"]
+    [constraint] = EVERYTHING["topologySpreadConstraints"]
+    assert pod["topologySpreadConstraints"] == [constraint | {"labelSelector": workers["StatefulSet"]["spec"]["selector"]}]
+
+    own = [constraint | {"labelSelector": {"matchLabels": {"team": "telemetry"}}}]
+    workers, _, _ = render(chart, "--set-json", f"topologySpreadConstraints={json.dumps(own)}")
+    assert workers["StatefulSet"]["spec"]["template"]["spec"]["topologySpreadConstraints"] == own
+    print("ok: the workers have the digest, the variables, the priority, the ids and the spread of the values")
+
+
+def check_rules(chart: str) -> None:
+    workers, _, _ = render(chart)
+    assert workers["PrometheusRule"]["spec"] == yaml.safe_load((HERE.parents[2] / "deploy/prometheus/rules.yaml").read_text())
+    print("ok: the PrometheusRule has the rules that promtool tests")
+
+
 def check_reused_values(chart: str) -> None:
-    """helm upgrade --reuse-values renders the new templates with the defaults of the old chart, which lack the audit."""
+    """helm upgrade --reuse-values renders the new templates with the defaults of the old chart, which lack the later values."""
     with tempfile.TemporaryDirectory() as folder:
         shutil.unpack_archive(chart, folder)
         older = Path(folder, "aggrun")
         defaults = yaml.safe_load((older / "values.yaml").read_text())
-        del defaults["audit"]
+        for key in LATER_VALUES:
+            del defaults[key]
         (older / "values.yaml").write_text(json.dumps(defaults))
         for audit in (None, ENABLED):
-            assert render(str(older), audit=audit) == render(chart, audit=audit), f"the old defaults change the objects with audit: {audit}"
+            assert render(str(older), audit=audit, unset=LATER_VALUES) == render(chart, audit=audit, unset=LATER_VALUES), f"the old defaults change the objects with audit: {audit}"
     render(chart, "--set", "autoscaling.enabled=false,env=null,extraEnv=null,args=null,podLabels=null,affinity=null,extraVolumes=null,extraVolumeMounts=null", audit=ENABLED)
-    print("ok: the values of a chart without an audit give the same objects")
+    print("ok: the values of an older chart give the same objects")
 
 
 check_hook(sys.argv[1])
 check_audit(sys.argv[1])
 check_audit_settings(sys.argv[1])
+check_names_and_labels(sys.argv[1])
+check_pod_values(sys.argv[1])
+check_rules(sys.argv[1])
 check_reused_values(sys.argv[1])
 check_sizes(sys.argv[1])

@@ -1,5 +1,5 @@
 # Every value of the chart.
-image: {repository: registry.example.org/aggrun, tag: v1.2.3, pullPolicy: Always}
+image: {repository: registry.example.org/aggrun, tag: v1.2.3, digest: "sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef", pullPolicy: Always}
 imagePullSecrets: [{name: registry}]
 specs:
   wind.yaml: |
@@ -35,7 +35,7 @@ nodeSelector: {kubernetes.io/arch: arm64}
 tolerations: [{key: dedicated, operator: Equal, value: kafka, effect: NoSchedule}]
 affinity: {nodeAffinity: {preferredDuringSchedulingIgnoredDuringExecution: [{weight: 1, preference: {matchExpressions: [{key: disk, operator: Exists}]}}]}}
 enabled: true
-vet: {enabled: true, podAnnotations: {example.org/role: tables}}
+vet: {enabled: true, resources: {limits: {memory: 200Mi}}, podAnnotations: {example.org/role: tables}}
 audit:
   enabled: true
   schedule: "*/30 6 * * *"
@@ -51,6 +51,13 @@ audit:
   podAnnotations: {example.org/role: audit}
 extraEnv: [{name: AGGRUN_RACK, valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}}]
 podMonitor: {enabled: true, labels: {release: monitoring}, interval: 30s}
+prometheusRule: {enabled: true, labels: {release: monitoring}}
+fullnameOverride: "" # chart.py sets a name, and otherwise relies on that of the release.
+commonLabels: {team: platform, cost-centre: "0815"}
+envFrom: [{secretRef: {name: kafka}}]
+podSecurityContext: {runAsUser: 1000680000, supplementalGroups: [2000]}
+priorityClassName: telemetry
+topologySpreadConstraints: [{maxSkew: 1, topologyKey: topology.kubernetes.io/zone, whenUnsatisfiable: DoNotSchedule}]
 sidecars: [{name: proxy, image: registry.example.org/proxy}]
 initContainers: [{name: tokens, image: registry.example.org/tokens, restartPolicy: Always, volumeMounts: [{name: tokens, mountPath: /tokens}]}]
 extraVolumes: [{name: tokens, emptyDir: {medium: Memory}}]
