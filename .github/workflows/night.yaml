@@ -43,6 +43,10 @@ jobs:
           fetch-depth: 0 # older releases are built from the history
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - if: matrix.part.name == 'kubernetes' # Debian has no API server, so this check takes one from conda-forge
+        uses: mamba-org/setup-micromamba@v3
+        with:
+          init-shell: none
       - run: .ci/run --part "$NAME"
         env:
           NAME: ${{ matrix.part.name }}

@@ -19,6 +19,9 @@ const lastRelease = "eb6776d8"
 // beforeArrays is release 0.8.0, the last that has neither [:] nor [*] in fields, and cannot read their snapshots.
 const beforeArrays = "eb6776d8"
 
+// sharedConfigMap is release 0.8.0, the last whose chart keeps all versions of the specs in the same ConfigMap.
+const sharedConfigMap = "eb6776d8"
+
 // slowQuartiles is release 0.7.0, the last that computes exact quartiles one field at a time.
 const slowQuartiles = "40d32352"
 

@@ -354,6 +354,12 @@ var onKafka = []check{
 		full:     `.ci/integrations/deploy/check`,
 		onlyFull: "it builds aggrun for six platforms, and Helm, crane and Compose; `test` checks the packing, the templates and the commands",
 	},
+	{
+		name: "kubernetes", doc: "Helm 3 and 4 install, upgrade and roll back the chart on a real control plane, with real workers; CHECKS=rollouts takes one case", pace: alone, kafka: oneBroker, needs: []*need{aggrun, python, release08}, ownParts: 1,
+		full: `.ci/harness/checkout ` + sharedConfigMap + ` "$WORK"
+			OLD_CHART=$WORK/deploy/helm/aggrun python .ci/integrations/kubernetes/check.py ${CHECKS:-}`,
+		onlyFull: "it installs Kubernetes and Helm with micromamba, and waits for dozens of rollouts",
+	},
 }
 
 // ofCode are the linters, the simulator, mutants and builds.

@@ -19,6 +19,7 @@ var onNode24 = []string{
 	"actions/setup-go@v6",
 	"actions/upload-artifact@v7",
 	"actions/upload-pages-artifact@v5",
+	"mamba-org/setup-micromamba@v3",
 }
 
 // TestActionsRunOnNode24 covers our own workflows and those that users copy from the example.
