@@ -20,6 +20,8 @@ var Elsewhere = []struct{ Command, Where string }{
 	{"go build -o bin/ ./cmd/aggrun", ".ci/integrations/documents"},
 	{"go run ./cmd/aggrun demo", "cmd/aggrun/testdata/script/demo.txtar"},
 	{"go test ./...", "internal/tools/ci/table.go"},
+	{"helm rollback ", ".ci/integrations/kubernetes/releases.py"},
+	{"helm upgrade ", ".ci/integrations/kubernetes/releases.py"},
 	{"kafka-configs.sh ", ".ci/harness/secure"},
 	{"pg_dump ", ".ci/integrations/export/guide.py"},
 	{"psql --dbname ", ".ci/integrations/export/guide.py"},
@@ -35,7 +37,6 @@ var Elsewhere = []struct{ Command, Where string }{
 var Unavailable = []struct{ Command, Needs string }{
 	{"docker ", "a container engine"},
 	{"kubectl ", "a Kubernetes cluster"},
-	{"helm upgrade ", "a Kubernetes cluster"},
 	{"sudo systemctl ", "a machine that systemd started"},
 	{"journalctl ", "a machine that systemd started"},
 }
