@@ -95,6 +95,20 @@ func TestAuditOfTheRangeThatDecides(t *testing.T) {
 		}
 	}
 	const hours, thirdDay = "window: 1h", "--from 2025-12-03 --to 2025-12-04"
+	// The hours equal their source, but their sink lacks the revision.
+	noticesRevised := func(at time.Time, later string) func(*auditStage) {
+		return func(s *auditStage) {
+			s.addDays(9, 12, 15)
+			s.others = later
+			s.set(hours, revisingForEver)
+			s.must("run", "--until-end", "--complete-from", "earliest", "-f", s.path())
+			s.says(0, thirdDay, "The audit passed")
+			s.produce(s.event(at, "a", 70))
+			s.deploy()
+			s.says(2, thirdDay, "was revised")
+			s.runScript(thirdDay)
+		}
+	}
 	days := stageOf("all", "1h", "1d")
 	counter := strings.Replace(with(days, "group_by: g, max_gap: 30d"), "sum(total)", "increase(total)", 1)
 	sessions := stageOf("all", "1h", "{session: 2h, max: 7d}")
@@ -108,9 +122,11 @@ func TestAuditOfTheRangeThatDecides(t *testing.T) {
 		"a hopping window straddles midnight":     noticesLate(december(2, 22), thirdDay, largest, "window: {size: 6h, advance: 1h}", firstSink),
 		"an hour counts at its end": noticesLate(december(2, 23), thirdDay, withSource(days, "time: window_end"), hours,
 			auditedSink("timestamps: true, format: json")),
-		"--window names only the days":      noticesLate(december(3, 12), thirdDay+" --window 1d", days, hours),
-		"--only also names the first stage": noticesLate(december(3, 12), thirdDay+" --window 1d --only MY-p,MY-all", days, hours),
-		"the days read the updates topic":   noticesLate(december(3, 12), thirdDay+" --window 1d", stageOf("all", "1h-updates", "1d"), hours, "updates: {every: 1d}"),
+		"--window names only the days":                              noticesLate(december(3, 12), thirdDay+" --window 1d", days, hours),
+		"--only also names the first stage":                         noticesLate(december(3, 12), thirdDay+" --window 1d --only MY-p,MY-all", days, hours),
+		"the days read the updates topic":                           noticesLate(december(3, 12), thirdDay+" --window 1d", stageOf("all", "1h-updates", "1d"), hours, "updates: {every: 1d}"),
+		"the input before a counter's day was revised":              noticesRevised(december(2, 23), counter),
+		"an input beyond the end of a left-out session was revised": noticesRevised(december(4, 12), with(sessions, "having: total > 1200")),
 		"max_gap does not widen the range": func(s *auditStage) {
 			s.others = counter
 			s.deploy(hours)

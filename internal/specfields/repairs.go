@@ -22,12 +22,12 @@ func (r row[T]) safeIf(holds func(T) bool) row[T] {
 	return r
 }
 
-// UnsafeToRepair returns the paths of the settings that a pipeline has, and that are not known to be safe.
-func UnsafeToRepair(p spec.Pipeline) (paths []string) {
+// UnsafeToRepair returns the settings that a pipeline has, and that are not known to be safe, as in "window.empty: true".
+func UnsafeToRepair(p spec.Pipeline) (settings []string) {
 	for _, v := range Values(p) {
 		if v.Text != "" && !v.isSafe {
-			paths = append(paths, v.Path)
+			settings = append(settings, v.Path+": "+v.Text)
 		}
 	}
-	return paths
+	return settings
 }

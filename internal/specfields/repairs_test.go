@@ -12,10 +12,10 @@ func TestOnlyEmptyWindowsAndSpansAreUnsafe(t *testing.T) {
 	for _, e := range fieldstest.Edits() {
 		var want []string
 		if e.Next.Window.Empty {
-			want = append(want, "window.empty")
+			want = append(want, "window.empty: true")
 		}
 		if e.Next.Window.Spans != nil {
-			want = append(want, "window")
+			want = append(want, "window: "+WindowText(e.Next.Window))
 		}
 		if got := UnsafeToRepair(e.Next); !slices.Equal(got, want) {
 			t.Errorf("with %s set, the unsafe settings are %q, want %q. A new row needs safe or safeIf", e.Field, got, want)
@@ -34,7 +34,7 @@ func TestARowWithoutADecisionIsUnsafe(t *testing.T) {
 		t.Errorf("a pipeline that has neither setting is unsafe in %q", got)
 	}
 	got := UnsafeToRepair(spec.Pipeline{Description: "new", Sources: []spec.Source{{Where: "true"}}})
-	if want := []string{"motto", "sources[0].sieve"}; !slices.Equal(got, want) {
+	if want := []string{"motto: new", "sources[0].sieve: true"}; !slices.Equal(got, want) {
 		t.Errorf("the unsafe settings are %q, want %q", got, want)
 	}
 }

@@ -48,6 +48,10 @@ func (s *size) judgeLeftover(ctx context.Context, v published.Versions) (err err
 		if c.row, err = s.tables.take(c.sink.table, key); err != nil {
 			return err
 		}
+		if c.row == nil && c.stored != nil {
+			c.row = c.sink.unexplainedRows[key]
+			delete(c.sink.unexplainedRows, key)
+		}
 	}
 	isCovered, _ := s.dry.Covers(c.Result)
 	switch {

@@ -97,8 +97,8 @@ func (a *audit) include(b *neededBackfill, plan *planner.Plan, window engine.Gap
 		if own := a.scopes[plan]; own != nil {
 			audited = own.times
 		}
-		period.From = max(timeOf(window.From).Truncate(time.Second).UnixNano(), audited.From)
-		period.To = min(timeOf(window.To).Truncate(time.Second).Add(time.Second).UnixNano(), audited.To)
+		period.From = min(max(timeOf(window.From).Truncate(time.Second).UnixNano(), audited.From), audited.To-1)
+		period.To = max(min(timeOf(window.To).Truncate(time.Second).Add(time.Second).UnixNano(), audited.To), audited.From+1)
 	}
 	b.lastEnd = max(b.lastEnd, period.To)
 	if b.wrong[period] == nil {

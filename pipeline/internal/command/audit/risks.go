@@ -148,7 +148,11 @@ func (s *size) assess(c *comparison, reported *auditapi.Result) {
 func (s *size) assessRow(c *comparison) {
 	t := c.sink.table
 	isSame := (c.row == nil) == (c.stored == nil) && len(c.inTable) == 0
-	if t != nil && !isSame && !t.isBehind(c.versions) {
+	switch {
+	case t == nil || isSame || t.isBehind(c.versions):
+	case c.stored == nil && c.Record != nil:
+		c.sink.unexplainedRows[c.row.Key] = c.row
+	default:
 		s.addRisk(c.Result, hasOtherRow, t.Table.Name.String())
 	}
 }
@@ -276,6 +280,9 @@ func (s *size) assessRun() {
 			if !k.renewedWindows[window] {
 				s.addRisk(&stream.Result{Sink: k.target.Sink, Start: window.From, End: window.To}, changedSpec, "")
 			}
+		}
+		for _, r := range k.unexplainedRows {
+			s.addRisk(&stream.Result{Sink: k.target.Sink, Start: r.Start, End: r.End}, hasOtherRow, k.table.Table.Name.String())
 		}
 		s.assessDoubts(k.needed, doubts)
 		if s.plan.Spec.Export.Enabled() && (k.table == nil || k.table.Table.OID == 0) {

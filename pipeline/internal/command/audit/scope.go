@@ -91,11 +91,16 @@ func (a *audit) timesThatDecide(ctx context.Context, plan *planner.Plan, own *sc
 	if plan.Spec.Window.Kind() == spec.KindSessions && isBounded {
 		own.inputs, err = a.timesOfSessions(ctx, plan, own.times)
 	}
-	deciding := own.inputs
-	if windows := planner.Open(plan); windows.Carries { // max_gap can be years, so whatever is earlier still is trusted.
-		deciding.From = windows.StartOf(deciding.From)
+	return withCarriedWindow(planner.Open(plan), own.inputs), err
+}
+
+// withCarriedWindow adds the window before a period if the results of a plan continue from it. max_gap can be years, so whatever
+// is earlier still is trusted.
+func withCarriedWindow(plan planner.Opened, period engine.Gap) engine.Gap {
+	if plan.Carries {
+		period.From = plan.StartOf(period.From)
 	}
-	return deciding, err
+	return period
 }
 
 // timesOfSessions widens a range by the sessions that overlap it, and by the gaps in which a record would extend them. It

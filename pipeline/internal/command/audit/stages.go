@@ -75,7 +75,8 @@ func (s *size) findWrongInputs(ctx context.Context) error {
 		if earlier == nil {
 			earlier = &asInput{computableFrom: stream.None, lastEstimatedStart: stream.None}
 		}
-		revised, err := s.findRevised(ctx, link, period)
+		deciding := withCarriedWindow(s.plan, period)
+		revised, err := s.findRevised(ctx, link, deciding)
 		if err != nil {
 			return err
 		}
@@ -85,9 +86,10 @@ func (s *size) findWrongInputs(ctx context.Context) error {
 		var times, lost []warned.Range
 		for _, window := range slices.AppendSeq(revised, maps.Keys(earlier.wrongWindows)) {
 			counted := timesOfInput(link, window)
-			if counted.From >= period.To || counted.To <= period.From {
+			if counted.From >= deciding.To || counted.To <= deciding.From {
 				continue
 			}
+			counted.To = max(counted.To, period.From+1) // The first window continues from any earlier input.
 			times = append(times, counted)
 			if window.From < earlier.computableFrom || window.From <= earlier.lastEstimatedStart || hasNoSource() {
 				lost = append(lost, counted)
@@ -181,7 +183,8 @@ func (s *size) reportUnseenInputs(k *sink) error {
 	for _, times := range k.inputs.times {
 		for _, unseen := range times.Without(seen) {
 			windows := engine.Gap{From: max(s.plan.Pane(unseen.From), period.From), To: min(s.plan.Ceil(unseen.To), period.To)}
-			isRequested := windows.To > s.times.From && windows.From < s.times.To
+			asked := s.times.With(s.inputs)
+			isRequested := windows.To > asked.From && windows.From < asked.To
 			if windows == previous || windows.From >= windows.To || !isRequested {
 				continue
 			}
