@@ -11,8 +11,15 @@ import (
 // This file tests the short list of what a script may repair. The cases with a database are in
 // .ci/integrations/export/audits.py.
 
-// runScript does what the guide's script does. It runs the repairs that need no review, and lets the workers react.
+// runScript is runUnmarked, after which the workers react.
 func (s *auditStage) runScript(flags string) {
+	s.t.Helper()
+	s.runUnmarked(flags)
+	s.deploy()
+}
+
+// runUnmarked runs the repairs that need no review, as the guide's script does.
+func (s *auditStage) runUnmarked(flags string) {
 	s.t.Helper()
 	report, _ := s.reportOf(2, flags)
 	for _, repair := range report.Summary.Repairs {
@@ -20,7 +27,6 @@ func (s *auditStage) runScript(flags string) {
 			s.must(strings.Fields(strings.ReplaceAll(repair.Command, "'", ""))[1:]...)
 		}
 	}
-	s.deploy()
 }
 
 // wantSum checks the sum of the latest totals in some topics.
@@ -52,6 +58,16 @@ const (
 	notKnown    = "not known to be safe"
 	notPlain    = "can change other windows"
 )
+
+// spansOfSessions is a pipeline whose windows are the sessions of declaringSessions.
+const spansOfSessions = "  MY-sp: {source: {topics: MY-in, format: json, time: {field: t, unit: s}}, " +
+	"window: {from: {topic: MY-first, format: json}, start: window_start, end: window_end, wait: 2d}, " +
+	"aggregates: {total: sum(x)}, sink: {topic: MY-sp, format: json, config: {retention.ms: -1}}}\n"
+
+var declaringSessions = []string{
+	"window: {session: 90m, max: 1d}", "group_by: []",
+	"sink: {topic: MY-first, format: json, timestamps: true, partitions: 1, config: {retention.ms: -1}}",
+}
 
 // alertOn returns a pipeline that reports the hours in which a group has no result.
 func alertOn(sink string) string {
@@ -122,6 +138,16 @@ func TestAuditOfChains(t *testing.T) {
 		s.deploy()
 		s.add(2, "a")
 	}
+	// Only 3 December keeps the old formula.
+	renewOuterDays := func(s *auditStage) {
+		s.others = revisingDays
+		s.deploy("window: 1h")
+		s.others = strings.Replace(revisingDays, "sum(total)", "sum(total) * 2", 1)
+		s.deploy()
+		s.must("backfill", "-f", s.path(), s.only("all"), "--overwrite", "--from", "2025-12-02", "--to", "2025-12-03")
+		s.must("backfill", "-f", s.path(), s.only("all"), "--overwrite", "--from", "2025-12-04", "--to", "2025-12-05")
+		s.add(2, "a")
+	}
 	wantOnlyReviews := func(s *auditStage, flags string, phrases ...string) {
 		s.t.Helper()
 		s.says(2, flags, append(phrases, needsReview)...)
@@ -143,13 +169,27 @@ func TestAuditOfChains(t *testing.T) {
 			wantOnlyReviews(s, "", "In pipeline MY-all")
 		},
 		"the days between two repairs would be revised with another formula": func(s *auditStage) {
-			doubleDays(s)
-			for _, day := range []string{"--from=2025-12-02 --to=2025-12-03", "--from=2025-12-04 --to=2025-12-05"} {
-				s.must(append([]string{"backfill", "-f", s.path(), s.only("all"), "--overwrite"}, strings.Fields(day)...)...)
-			}
+			renewOuterDays(s)
 			s.add(4, "a")
 			s.runScript(fourDays)
 			s.wantSum(264+2*264+264+2*364, "all-updates")
+		},
+		"the worker has not reacted to an earlier repair yet": func(s *auditStage) {
+			renewOuterDays(s)
+			s.runUnmarked(fourDays)
+			s.add(4, "a")
+			s.runUnmarked("--from 2025-12-04 --to 2025-12-05")
+			s.deploy()
+			s.wantSum(264+2*364+264+2*264, "all-updates")
+			s.runScript(fourDays)
+			s.wantSum(264+2*364+264+2*364, "all-updates")
+		},
+		"the sessions declare the spans of another stage": func(s *auditStage) {
+			s.addDays(9, 12)
+			s.others = spansOfSessions
+			s.deploy(declaringSessions...)
+			s.add(2, "a")
+			wantOnlyReviews(s, fourDays+" --only MY-p", "MY-sp", notPlain)
 		},
 		"the days that would be revised are not selected": func(s *auditStage) {
 			doubleDays(s)
@@ -245,6 +285,15 @@ func TestAuditOfLateRecordsThatAScriptRepairs(t *testing.T) {
 		"an alert follows the hours": repairs(days+alertOn("1h"), fourDays+" --window 1d", hours),
 		"the days read a rollup":     repairs(stageOf("all", "6h", "1d"), fourDays+" --window 1d", hours, "rollups: [6h]"),
 		"three stages":               repairs(stageOf("mid", "1h", "6h")+stageOf("all", "mid", "1d"), fourDays+" --window 1d", hours),
+		"a rollup was added to the hours later": func(s *auditStage) {
+			s.others = days
+			s.deploy(hours)
+			s.add(7, "a")
+			s.deploy("rollups: [6h]")
+			s.add(2, "a")
+			s.runScript(fourDays + " --window 1d")
+			s.says(0, fourDays+" --window 1d", "The audit passed")
+		},
 		"an alert is audited too": func(s *auditStage) {
 			s.others = days + alertOn("1h")
 			s.deploy(hours)

@@ -49,13 +49,12 @@ func TestAuditOfWarningsWithoutResults(t *testing.T) {
 			s.deploy("window: {session: 50m}", "group_by: []", "having: total > 100", firstSink, auditedSource(lookup), priced)
 			s.says(2, "--from 2025-12-06 --to 2025-12-07", "--allow lookup-misses")
 		},
-		"the session is still open": func(s *auditStage) {
+		"where drops a recent session": func(s *auditStage) {
 			listSites(s)
-			for hour := range 6 {
-				s.produce(s.event(december(7, hour), "c", 1))
-			}
-			s.deploy("window: {session: 90m, max: 7d}", firstSink, auditedSource(lookup), priced)
-			s.says(0, "", "The audit passed")
+			s.add(7, "c")
+			s.addDays(8, 20)
+			s.deploy("window: {session: 30m, max: 7d}", firstSink, auditedSource(lookup+", where: meter.factor > 0"))
+			s.says(2, "", "--allow lookup-misses")
 		},
 		"a miss counts only within a span": func(s *auditStage) {
 			listSites(s)
@@ -189,15 +188,12 @@ func TestAuditOfTrustedInputs(t *testing.T) {
 		"the first stage has no offsets": func(s *auditStage) {
 			computeMonth(s)
 			s.expireOffsets()
-			s.says(0, december2025, "trusted the results in MY-1h.")
+			s.says(1, december2025, "no offsets", "--only")
 		},
 		"the first stage declares the spans": func(s *auditStage) {
 			s.addDays(9, 12, 15)
-			s.others = "  MY-sp: {source: {topics: MY-in, format: json, time: {field: t, unit: s}}, " +
-				"window: {from: {topic: MY-first, format: json}, start: window_start, end: window_end, wait: 2d}, " +
-				"aggregates: {total: sum(x)}, sink: {topic: MY-sp, format: json, config: {retention.ms: -1}}}\n"
-			s.deploy("window: {session: 90m, max: 1d}", "group_by: []",
-				"sink: {topic: MY-first, format: json, timestamps: true, partitions: 1, config: {retention.ms: -1}}")
+			s.others = spansOfSessions
+			s.deploy(declaringSessions...)
 			s.deploy()
 			s.says(0, fourDays+" --only MY-sp", "trusted the results in MY-first.")
 		},

@@ -84,8 +84,8 @@ func checkedTopics(ctx context.Context, src backfill.Source) (topics, unwritten 
 	isCommitted := func(topic *preflight.Topic) bool { return slices.ContainsFunc(topic.Partitions, commits.Has) }
 	hasReadOthers := src.Known.Selects != nil && len(commits) > 0
 	if !slices.ContainsFunc(report.Topics, isCommitted) && !hasReadOthers {
-		return nil, nil, backfill.NeverRan{Stop: stream.Stopf("the consumer group %s has no offsets for the source, so it is not known "+
-			"which windows are closed. Check that --group is the same as for the workers, and that the pipeline has run", src.Known.Group)}
+		return nil, nil, stream.Stopf("the consumer group %s has no offsets for the source, so it is not known which windows are "+
+			"closed. Check that --group is the same as for the workers, and that the pipeline has run", src.Known.Group)
 	}
 	missing := slices.Clone(report.Create)
 	topics = report.Topics

@@ -50,27 +50,31 @@ type chains struct {
 func findChains(loaded []*planner.Plan, now time.Time) chains {
 	c := chains{map[*planner.Plan][]link{}, map[sinkOfSize][]link{}, map[sinkOfSize][]link{}, map[*planner.Plan]string{}}
 	for i, reader := range loaded {
-		for _, topic := range reader.Exact() {
+		for _, topic := range planner.Open(reader).Named() {
 			writers := stages.ResultWriters(topic, loaded)
 			for _, writer := range writers {
-				l := link{Link: stages.Link{Topic: topic, Reader: reader, Writer: writer}}
-				l.from = sinkOfSize{writer, topic}
-				l.to = sinkOfSize{reader, reader.Sink(topic)}
-				if writer.WritesUpdates(topic) {
-					l.from.name, _ = writer.Spec.Updates.SinkOf(topic)
-				}
-				closesCycle := !slices.Contains(loaded[:i], writer)
-				l.isPlain = len(writers) == 1 && !closesCycle && l.IsPlain(now.AddDate(-1, 0, 0))
-
-				c.linksTo[reader] = append(c.linksTo[reader], l)
-				c.inputs[l.to] = append(c.inputs[l.to], l)
-				if reader.Spec.Updates.Revise > 0 || l.readsUpdates() {
-					c.reactions[l.from] = append(c.reactions[l.from], l)
-				}
+				mayBePlain := len(writers) == 1 && slices.Contains(loaded[:i], writer) // Otherwise the link closes a cycle.
+				c.add(stages.Link{Topic: topic, Reader: reader, Writer: writer}, mayBePlain, now)
 			}
 		}
 	}
 	return c
+}
+
+func (c chains) add(between stages.Link, mayBePlain bool, now time.Time) {
+	l := link{Link: between, from: sinkOfSize{between.Writer, between.Topic}, to: sinkOfSize{between.Reader, between.Reader.Sink(between.Topic)}}
+	if l.Writer.WritesUpdates(l.Topic) {
+		l.from.name, _ = l.Writer.Spec.Updates.SinkOf(l.Topic)
+	}
+	declaresSpans := declaresWindows(l.Reader, l.Topic) // A worker takes a corrected result for another span.
+	if !declaresSpans {
+		l.isPlain = mayBePlain && l.IsPlain(now.AddDate(-1, 0, 0))
+		c.linksTo[l.Reader] = append(c.linksTo[l.Reader], l)
+		c.inputs[l.to] = append(c.inputs[l.to], l)
+	}
+	if declaresSpans || l.Reader.Spec.Updates.Revise > 0 || l.readsUpdates() {
+		c.reactions[l.from] = append(c.reactions[l.from], l)
+	}
 }
 
 // whyUnsafe returns a reason for a review if a plan has a setting or a function that is not known to be safe, or else "".
@@ -122,6 +126,10 @@ func (a *audit) doubtAround(sink sinkOfSize, period engine.Gap) string {
 		reason = cmp.Or(reason, l.whyNotPlain(), a.doubtOfMember(l.to, revised, "a later stage that would react to the backfill"))
 		if reason != "" { // Each cycle has a link that is not plain.
 			return reason
+		}
+		if audited := a.audited[l.to]; audited != nil && audited.isRevising {
+			return "The workers of " + l.Reader.Spec.Name + " have yet to revise other windows, and would then revise all windows " +
+				"between those and these. Audit again once they have."
 		}
 		reason = a.doubtAround(l.to, revised)
 	}

@@ -21,8 +21,8 @@ import (
 type neededBackfill struct {
 	// topic selects the sink as a value of --topic.
 	topic string
-	// isComputed has those of Loaded whose windows have been computed for the sink.
-	isComputed map[*planner.Plan]bool
+	// computed has the range within which the sink's windows have been computed, for each of Loaded that has one.
+	computed map[*planner.Plan]engine.Gap
 	// wrong has the periods that a backfill has to cover in one piece, each of which is a window or encloses one.
 	wrong   map[engine.Gap]*change
 	lastEnd int64 // the latest end among them
@@ -57,7 +57,7 @@ func (a *audit) backfillOf(plan *planner.Plan, topic string) *neededBackfill {
 	if a.backfills[name][sink] == nil {
 		a.backfills[name][sink] = &neededBackfill{
 			topic:         topic,
-			isComputed:    map[*planner.Plan]bool{},
+			computed:      map[*planner.Plan]engine.Gap{},
 			wrong:         map[engine.Gap]*change{},
 			earlierStages: map[*neededBackfill]bool{},
 		}

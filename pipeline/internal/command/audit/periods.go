@@ -71,6 +71,9 @@ func (s *size) futureWindows() engine.Gap {
 
 // reportNoWindow reports that no window of the range can be computed.
 func (s *size) reportNoWindow(cause error) error {
+	if !s.isAsked { // Its results are trusted.
+		return nil
+	}
 	period := s.wholePeriod()
 	reason := words.Capital(words.Stop(cause.Error()))
 	reachesPresent := s.To.IsZero() || s.futureWindows() != (engine.Gap{})

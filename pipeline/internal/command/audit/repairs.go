@@ -174,11 +174,9 @@ func (a *audit) kindOf(plan *planner.Plan, found risk) kind {
 // writesUnaudited reports whether a backfill of a sink would write a window that the audit has not computed.
 func (a *audit) writesUnaudited(pipeline string, needed *neededBackfill, period engine.Gap) bool {
 	return slices.ContainsFunc(a.sizesWritten(pipeline, period), func(size *planner.Plan) bool {
-		if !needed.isComputed[size] {
-			return true
-		}
+		computed, isComputed := needed.computed[size]
 		written := timesOfWindows(size, period)
-		return written.From < a.scopes[size].times.From || written.To > a.scopes[size].times.To
+		return !isComputed || written.From < computed.From || written.To > computed.To
 	})
 }
 
@@ -244,7 +242,7 @@ func (a *audit) listBackfill(plan *planner.Plan, r repair) {
 
 // topicsOf returns the values of --topic for a repair. It returns nil if the pipeline is known to have no other sinks.
 func (a *audit) topicsOf(plan *planner.Plan, r repair) (topics []string) {
-	hasSeenAll := len(a.Topics) == 0 && len(r.sinks[0].isComputed) > 0
+	hasSeenAll := len(a.Topics) == 0 && len(r.sinks[0].computed) > 0
 	if !planner.HasSeveralSinks(plan) || hasSeenAll && len(r.sinks) == len(a.backfills[plan.Spec.Name]) {
 		return nil
 	}

@@ -293,9 +293,6 @@ func (s *size) assessRun() {
 
 // assessDoubts adds the risks that the dry run knows only for all its sinks together.
 func (s *size) assessDoubts(needed *neededBackfill, doubts backfill.Doubts) {
-	if skipped := s.dry.SkippedThrough(); skipped != stream.None { // A backfill writes only the windows that begin in its range.
-		needed.addRisk(isUnaudited, engine.Gap{From: s.times.From, To: s.plan.StartOf(skipped) + 1}, "")
-	}
 	for found, suspects := range map[risk]backfill.Suspects{
 		countsStrayCopy: doubts.StrayCopies, countsDismissed: doubts.Dismissed, hadRejections: doubts.BesideUndated,
 	} {

@@ -2,6 +2,7 @@ package audit
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -111,7 +112,7 @@ func (a *audit) timesOfSessions(ctx context.Context, plan *planner.Plan, times e
 	if err == nil {
 		dry, err = backfill.Locate(ctx, source, a.dryRequest(times))
 	}
-	if hasNothingToCheck(err) { // The audit of the sessions deals with that.
+	if errors.As(err, new(backfill.NoWindow)) { // The audit of the sessions deals with that.
 		return times, nil
 	}
 	if err != nil {

@@ -99,9 +99,6 @@ func (a *audit) newSize(plan *planner.Plan) *size {
 
 func (s *size) run(ctx context.Context) error {
 	err := s.locate(ctx)
-	if !s.isAsked && hasNothingToCheck(err) { // Its results are trusted.
-		return nil
-	}
 	if errors.As(err, new(backfill.NoWindow)) {
 		return s.reportNoWindow(err)
 	}
@@ -141,16 +138,18 @@ func (s *size) run(ctx context.Context) error {
 	s.assessRun()
 	s.assessInputs()
 	changedSettings := s.dry.ChangedSettings()
+	isRevising := s.plan.Spec.Updates.Revise > 0 && s.dry.HasWorkLeft()
+	computed := s.times
+	if skipped := s.dry.SkippedThrough(); skipped != stream.None {
+		computed.From = max(computed.From, s.plan.StartOf(skipped)+1)
+	}
 	for _, k := range s.sinks {
 		s.confirm(k)
-		k.needed.isComputed[s.plan.Plan] = true
+		k.isRevising = isRevising
+		k.needed.computed[s.plan.Plan] = computed
 		k.needed.changedSettings = append(k.needed.changedSettings, changedSettings...)
 	}
 	return s.listStatements(ctx)
-}
-
-func hasNothingToCheck(err error) bool {
-	return errors.As(err, new(backfill.NoWindow)) || errors.As(err, new(backfill.NeverRan))
 }
 
 // locate prepares the dry run.

@@ -37,6 +37,8 @@ type asInput struct {
 	lastEstimatedStart int64
 	// confirmed has the times whose windows are right unless they are among wrongWindows.
 	confirmed warned.Ranges
+	// isRevising says that the workers have yet to react to an earlier repair, or to late records.
+	isRevising bool
 	// hasOtherWriter says that the sink also has results of another pipeline, which have not been audited.
 	hasOtherWriter bool
 }

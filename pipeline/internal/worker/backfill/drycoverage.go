@@ -173,13 +173,6 @@ func (d *DryRun) mayHaveLost(topic string, r *stream.Result) (may, isOld bool) {
 // ChangedSettings returns the settings in which the live pipeline differs from the plan.
 func (d *DryRun) ChangedSettings() []string { return d.job.changedParts }
 
-// NeverRan is the error for a pipeline whose consumer group has no offsets. It wraps a stream.Stop.
-type NeverRan struct{ Stop error }
-
-func (e NeverRan) Error() string { return e.Stop.Error() }
-
-func (e NeverRan) Unwrap() error { return e.Stop }
-
 // NotWritten returns the NoWindow error for a plan whose sinks or updates topics do not all exist.
 func NotWritten(missing []string) error {
 	return noWindowf("there is nothing to compare with, because %s %s not exist", words.List(missing, 8), words.Choose(len(missing), "does", "do"))

@@ -100,6 +100,20 @@ func (d *DryRun) IsRevised(ctx context.Context) (bool, error) {
 	return len(d.pending) == 0, nil
 }
 
+// HasWorkLeft reports whether the live pipeline had yet to revise any window when the run began, or to read an input that an
+// earlier stage has rewritten. These windows need not be the run's. It can be called after Compute.
+func (d *DryRun) HasWorkLeft() bool {
+	const onlySize = 0
+	for id, commit := range planner.Open(d.job.Plan).Commits(onlySize, d.job.fixed.commits) {
+		live, _ := checkpoint.DecodeCheckpoint(commit.Metadata, commit.Offset)
+		after, through := live.Unrevised()
+		if last, hasRewritten := d.job.lastRewritten[id]; after < through || hasRewritten && commit.Offset <= last {
+			return true
+		}
+	}
+	return false
+}
+
 // AwaitsRevision reports whether, at the last call of IsRevised, a revision of a computed result may have been on its way.
 func (d *DryRun) AwaitsRevision(r *stream.Result) bool {
 	return slices.ContainsFunc(d.pending, func(pending pendingRevision) bool {

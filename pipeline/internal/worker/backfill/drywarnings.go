@@ -46,14 +46,9 @@ func (d *DryRun) Warnings(ctx context.Context) (found warned.Ranges, err error) 
 // timesInWindows returns the event times at which a record belongs to a requested window, or would open one.
 func (d *DryRun) timesInWindows(ctx context.Context) (covered warned.Ranges, err error) {
 	j := d.job
-	plan := planner.Open(j.Plan)
 	cover := func(from, to int64) { covered.Add(warned.Range{Warning: stream.BadRecords, From: from, To: to}, 0) }
 	for _, p := range j.partitions {
-		period := j.requestedPeriod(p.windows)
-		if j.hasSessionWindows() { // A later record may belong to a session that is still open.
-			period.To = min(period.To, p.windows.endTime-plan.Reach)
-		}
-		if plan.Spans == nil {
+		if period := j.requestedPeriod(p.windows); j.Plan.Spec.Window.Spans == nil {
 			cover(period.From, period.To)
 		}
 	}

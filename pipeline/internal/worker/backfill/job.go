@@ -53,6 +53,8 @@ type Job struct {
 	// rewrittenTimes has, for each source topic, the ascending event times of the records that are replaced or withdrawn, or
 	// that a backfill, a revision run or a worker that has started over has written.
 	rewrittenTimes map[string][]int64
+	// lastRewritten has the offset of the last such record in each partition, whatever its window is.
+	lastRewritten map[stream.Partition]int64
 	// predecessors has the former ids of earlier stages under which any of these leftovers were written (renames.go).
 	predecessors map[string]bool
 
@@ -117,6 +119,7 @@ func newJob(src Source, request Request, startedAt int64, longerLeadIns map[stri
 		unscanned:         cluster.Ranges{},
 		replacedTimes:     map[string][]int64{},
 		rewrittenTimes:    map[string][]int64{},
+		lastRewritten:     map[stream.Partition]int64{},
 		leftoverTimes:     map[string][]int64{},
 		predecessors:      map[string]bool{},
 		longerLeadIns:     longerLeadIns,

@@ -179,10 +179,14 @@ func (s *scanner) resolveInputs() {
 	s.noteLeftoverInputs(standing)
 }
 
-// noteRewrittenInputs fills in s.rewrittenTimes, once it is known which inputs are replaced.
+// noteRewrittenInputs fills in s.rewrittenTimes and s.lastRewritten, once it is known which inputs are replaced.
 func (s *scanner) noteRewrittenInputs() {
 	for i := range s.inputs {
 		in := &s.inputs[i]
+		if in.version.Replaces || in.isTombstone {
+			id := stream.Partition{Topic: in.window.topic, ID: in.version.Partition}
+			s.lastRewritten[id] = max(s.lastRewritten[id], in.version.Offset)
+		}
 		if in.isInWindows && (in.version.Replaces || in.partition.isReplaced(in.version.Offset)) {
 			s.rewrittenTimes[in.window.topic] = append(s.rewrittenTimes[in.window.topic], in.eventTime)
 		}
