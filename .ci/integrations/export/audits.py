@@ -5,6 +5,7 @@ A finding is written as in "2 c1 different": the number of the day on which its 
 
 import datetime
 import json
+import os
 import shlex
 from collections.abc import Callable, Iterable
 from functools import partial
@@ -22,6 +23,7 @@ from postgres import PASSWORD, quoted
 from workers import delete_records
 
 EVERYTHING = ["--from", "earliest", "--to", "latest"]
+OLD_0_8 = os.environ["OLD_0_8"]  # This release leaves no trace of a renamed sink.
 
 
 def brief(finding: Object) -> str:
@@ -454,6 +456,118 @@ def odd_values(job: Job, fill: Callable[[Job], str]) -> str:
     return f"{len(before)} unusual rows are equal, and can be repaired"
 
 
+def tens(job: Job, days: Iterable[int], customers: str = "ab") -> None:
+    """Gives each customer four records of 10 a day, and opens the next day with a record of a third customer."""
+    numbers = list(days)
+    job.send({"at": day(n) + hour * 3600, "customer": c, "v": 10} for n in numbers for hour in (3, 9, 15, 21) for c in customers)
+    job.send([{"at": day(numbers[-1] + 1) + hour * 3600, "customer": "clock", "v": 0} for hour in (0.5, 2.5)])
+
+
+def send_late(job: Job, v: int = 7) -> None:
+    job.send([{"at": day(1) + 4 * 3600, "customer": "a", "v": v}])
+
+
+def run_script(job: Job, *flags: str, specs: Iterable[str] = ()) -> list[Object]:
+    """Runs the repairs that need no review, as the guide's script does, and then a worker. Returns all the printed repairs."""
+    ran = job.attempt(job.command("audit", *EVERYTHING, "--format", "json", *specs, *flags), code=2)
+    repairs = json.loads(ran.stdout.strip().rpartition("\n")[2])["summary"].get("repairs") or []
+    for step in repairs:
+        if not step.get("review"):
+            job.attempt([AGGRUN, *shlex.split(step["command"])[1:]], code=0)
+    job.run(*specs)
+    return repairs
+
+
+def expect_total(job: Job, condition: str, want: int, repairs: list[Object]) -> None:
+    got = job.database.sql(f"SELECT sum(total) FROM usage {condition}")
+    expect(got and float(got) == want, f"the rows {condition} add up to {got or 'nothing'}, want {want}, after the unmarked ones of {repairs}")
+
+
+def expect_reviewed_backfill(repairs: list[Object]) -> None:
+    expect(any(step["kind"] == "shell" and step.get("review") for step in repairs), f"want a backfill that needs review: {repairs}")
+
+
+def renamed_sink(job: Job, program: str) -> str:
+    """The new sink lacks days 0 and 1, whose rows the table has under the name of the old one."""
+    tens(job, [0, 1])
+    job.run(program=program)
+    job.pipeline["sink"]["topic"] = job.name + "-new-{size}"
+    tens(job, [2, 3])
+    job.run(program=program)
+    job.run()
+    repairs = run_script(job, "--from", table.stamp(day(0)))
+    expect_total(job, "WHERE customer = 'a'", 160, repairs)
+    expect_reviewed_backfill(repairs)
+    return "no script adds the days of the old sink to the table again"
+
+
+def corrected_row(job: Job, flags: list[str]) -> str:
+    tens(job, range(3))
+    job.run()
+    job.database.sql(f"UPDATE usage SET total = 30 {where(1, 'b')}")
+    send_late(job)
+    repairs = run_script(job, *flags)
+    expect_total(job, where(1, "b"), 30, repairs)
+    expect_reviewed_backfill(repairs)
+    return "a row that was corrected by hand survives another customer's late record"
+
+
+def corrected_later_row(job: Job, flags: list[str]) -> str:
+    """The job's pipeline computes hours. A backfill of them would start a revision of the days, which are exported."""
+    name = job.name + "-days"
+    job.pipeline["window"] = "1h"
+    days = workers.stage(job.name + "-1h", name, "1d", group_by="customer", idle="off", aggregates={"total": "sum(total)"})
+    days |= {"updates": {"revise": UPDATES["revise"]}, "export": job.pipeline.pop("export")}
+    specs = ["-f", str(harness.write_spec(name, {name: days}))]
+    tens(job, range(3))
+    job.run(*specs)
+    job.database.sql(f"UPDATE usage SET total = 30 {where(1, 'a')}")
+    send_late(job)
+    repairs = run_script(job, *(flag.format(hours=job.name) for flag in flags), specs=specs)
+    expect_total(job, where(1, "a"), 30, repairs)
+    expect_reviewed_backfill(repairs)
+    return "no script starts a revision that replaces a row which was corrected by hand"
+
+
+def corrected_loser(job: Job) -> str:
+    """The late record makes customer a the winner, so the repair would withdraw the result of b."""
+    job.pipeline["top"] = {"n": 1, "by": "total"}
+    job.send([{"at": day(1), "customer": "b", "v": 1}])
+    tens(job, [1, 2])
+    job.run()
+    job.database.sql(f"UPDATE usage SET total = 30 {where(1, 'b')}")
+    send_late(job)
+    repairs = run_script(job)
+    expect_total(job, where(1, "b"), 30, repairs)
+    expect_reviewed_backfill(repairs)
+    return "no script withdraws a row that was corrected by hand"
+
+
+def unread_table(job: Job) -> str:
+    tens(job, range(3))
+    job.run()
+    send_late(job)
+    repairs = run_script(job, "--no-database")
+    expect_total(job, where(1, "a"), 40, repairs)
+    expect_reviewed_backfill(repairs)
+    return "without the table, even the repair of a late record needs review"
+
+
+def late_record(job: Job, is_behind: bool) -> str:
+    """The export is behind if no worker has run since a backfill. The table then lacks the first of two late records."""
+    tens(job, range(3))
+    job.run()
+    if is_behind:
+        send_late(job, 100)
+        job.backfill()
+    send_late(job)
+    repairs = run_script(job)
+    expect_total(job, where(1, "a"), 147 if is_behind else 47, repairs)
+    expect_total(job, where(1, "b"), 40, repairs)
+    expect_pass(job)
+    return "a script may add a late record to an unchanged pipeline with an export"
+
+
 EXPIRED: dict[str, list[str]] = {"": [], "-cut-sink": [""], "-cut-updates": ["-updates"], "-cut-both": ["", "-updates"]}
 ODD_VALUES = [values.groups, values.fields, values.long_fields, values.tags, values.sessions, values.spans, values.shards, values.avro, values.typed]
 
@@ -485,5 +599,15 @@ CASES: dict[str, Callable[[Job], str]] = {
     "audits/dropped-column-cut-sink": partial(dropped_column, is_expired=True),
     "audits/dropped-table": dropped_table,
     "audits/unreadable": unreadable,
+    "audits/script-renamed": partial(renamed_sink, program=AGGRUN),
+    "audits/script-renamed-0-8": partial(renamed_sink, program=OLD_0_8),
+    "audits/script-corrected": partial(corrected_row, flags=[]),
+    "audits/script-corrected-unread": partial(corrected_row, flags=["--no-database"]),
+    "audits/script-corrected-later": partial(corrected_later_row, flags=[]),
+    "audits/script-corrected-unselected": partial(corrected_later_row, flags=["--only", "{hours}"]),
+    "audits/script-corrected-loser": corrected_loser,
+    "audits/script-unread": unread_table,
+    "audits/script-late": partial(late_record, is_behind=False),
+    "audits/script-late-behind": partial(late_record, is_behind=True),
     **{f"audits/odd-{fill.__name__.replace('_', '-')}": partial(odd_values, fill=fill) for fill in ODD_VALUES},
 }

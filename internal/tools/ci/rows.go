@@ -46,7 +46,7 @@ const someExportCases = `faults versions/export-later versions/grow versions/gap
 	`connections/unix-seconds plans/row-security plans/one-card plans/wide-table restores/recreated restores/backfilled restores/rewind-cut-updates ` +
 	`writers/same-group upkeep/no-policy upkeep/timeout upkeep/guide upgrades/continues upgrades/continues-0-6 upgrades/handover-0-6 upgrades/rounding ` +
 	`upgrades/count-in-zone init/usage audits/rows audits/pooler audits/shared-table audits/revised-cut-updates audits/cut-sink ` +
-	`audits/dropped-column-cut-sink audits/arrays-avro upkeep/hypertable upkeep/lost-rows`
+	`audits/dropped-column-cut-sink audits/arrays-avro audits/script-renamed-0-8 audits/script-corrected-later audits/script-late-behind upkeep/hypertable upkeep/lost-rows`
 
 // onPostgres returns a command that runs Go tests on a PostgreSQL of their own. Its port is counted from the first port
 // of the checks.

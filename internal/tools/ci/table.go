@@ -192,7 +192,7 @@ var onKafka = []check{
 	},
 	{
 		name: "export", doc: "the export to PostgreSQL under faults, restores, upgrades and second writers, with odd values and few privileges, against Python; CHECKS='versions/grow*' takes some cases", pace: waiting, kafka: oneBroker,
-		needs: []*need{aggrun, python, older, release07, release06}, ownParts: 1,
+		needs: []*need{aggrun, python, older, release08, release07, release06}, ownParts: 1,
 		small: `set -f; python .ci/integrations/export/judge.py --faults 4 --restores 5 --customers 10 --parallel 5 ${CHECKS:-` + someExportCases + `}`,
 		full:  `set -f; python .ci/integrations/export/judge.py --parallel 4 ${CHECKS:-}`,
 	},
