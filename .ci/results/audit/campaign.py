@@ -1,4 +1,4 @@
-"""What healthy.py, planted.py and histories.py share. They play their cases in batches, each with one worker and one database.
+"""What the campaigns in this folder share. They play their cases in batches, each with one worker and one database.
 
 The module postgres is that of .ci/integrations/export, which has to be in PYTHONPATH.
 """
@@ -10,9 +10,10 @@ import re
 import shlex
 import time
 from collections import Counter
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
+from typing import Protocol
 
 import generator
 import harness
@@ -71,6 +72,13 @@ def confirm_delivery(sent: Counter[tuple[str, int]]) -> None:
     expect(arrived == sent, f"the check's own producer has lost {sent - arrived}, and repeated {arrived - sent}")
 
 
+class Subject(Protocol):
+    """A generated case or a chain. Its spec file has its name."""
+
+    name: str
+    features: set[str]
+
+
 @dataclass
 class Report:
     """The outcome of an audit that has finished."""
@@ -112,33 +120,36 @@ class Batch:
             "DATABASE_URL": self.database.url(),
         }
 
-    def check(self, case: Case, holds: object, what: str) -> None:
+    def check(self, case: Subject, holds: object, what: str) -> None:
         """Reports the first failure of a case, and lets the other cases continue."""
         if not holds and case.name not in self.failed:
             self.failed.add(case.name)
             print(f"FAIL {case.name} ({', '.join(sorted(case.features))}): {what[:2000]}")
 
+    def write_spec(self, case: Subject, pipelines: Object) -> None:
+        (self.folder / f"{case.name}.json").write_text(json.dumps({"pipelines": pipelines}))
+
     def deploy(self, case: Case, pipelines: Object | None = None) -> None:
         """Writes the files of a case. By default, its spec is that of the generator."""
         self.cases[case.name] = case
-        (self.folder / f"{case.name}.json").write_text(json.dumps({"pipelines": pipelines or generator.pipelines_spec(case)}))
+        self.write_spec(case, pipelines or generator.pipelines_spec(case))
         if case.has("lookup"):
             (self.folder / f"{case.name}.csv").write_text(generator.lookup_table(case))
 
     def shell(self, command: str) -> processes.Ran:
         return processes.run(["bash", "-c", command], code=None, log=self.folder / "commands.log", cwd=self.folder, env=self.environment)
 
-    def call(self, program: str, verb: str, cases: Iterable[Case], *flags: str) -> processes.Ran:
+    def call(self, program: str, verb: str, cases: Iterable[Subject], *flags: str) -> processes.Ran:
         """The group and the second spec file are given as flags, which a printed repair has to repeat."""
         specs = [word for case in cases for word in ("-f", f"{case.name}.json")]
         return self.shell(shlex.join([program, verb, "-f", "databases.json", *specs, "--group", self.name, *flags]))
 
-    def run(self, cases: Iterable[Case], *flags: str, program: str = AGGRUN) -> None:
+    def run(self, cases: Iterable[Subject], *flags: str, program: str = AGGRUN) -> None:
         if chosen := list(cases):
             ran = self.call(program, "run", chosen, "--until-end", "--log-level", "warn", *flags)
             expect(ran.returncode == 0, f"the worker of {self.name} ends with {ran.returncode}: {ran.stderr[-3000:]}")
 
-    def audit(self, cases: list[Case], *flags: str) -> Report | None:
+    def audit(self, cases: Sequence[Subject], *flags: str) -> Report | None:
         """Runs an audit. If it does not finish, its cases have failed."""
         ran = self.call("aggrun", "audit", cases, "--format", "json", *flags)
         if ran.returncode not in (0, 2) or not ran.stdout:
