@@ -174,10 +174,10 @@ var onKafka = []check{
 	auditCampaign("audit-healthy", ".ci/results/audit/healthy.py", "random healthy pipelines pass the audit, with as many equal results as Python computes", "--seed 20 --cases 20"),
 	auditCampaign("audit-planted", ".ci/results/audit/planted.py", "the audit names exactly the results that a planted fault affects, and passes after its repairs", "--cases 18"),
 	{
-		name: "audit-histories", doc: "after edits, lost schemas and topics, and new partitions, the repairs that need no review do no harm, and still correct late records", pace: waiting, kafka: oneBroker,
-		needs: []*need{aggrun, python, release07}, // The script counts the upgrade as a change.
-		small: `OLD=$OLD_0_7 python .ci/results/audit/histories.py --cases 16`,
-		full:  `OLD=$OLD_0_7 python .ci/results/audit/histories.py`,
+		name: "audit-histories", doc: "after edits, renamed sinks, corrected rows and lost schemas and topics, also in chains of stages, the repairs that need no review do no harm and still correct late records, and no audit passes a wrong result", pace: waiting, kafka: oneBroker,
+		needs: []*need{aggrun, python, release08, release07}, // histories.py counts the upgrade from 0.7.0 as a change.
+		small: `export OLD=$OLD_0_7; python .ci/results/audit/histories.py --cases 16; python .ci/results/audit/chains.py --cases 16`,
+		full:  `export OLD=$OLD_0_7; python .ci/results/audit/histories.py; python .ci/results/audit/chains.py`,
 	},
 	{
 		name: "audit-operations", doc: "the audit waits for open transactions, and takes an edit during a rollback to 0.7.0 for a change", pace: waiting, kafka: oneBroker,
