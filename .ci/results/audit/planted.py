@@ -6,7 +6,7 @@ audit has to pass. No command repairs a rejected record, so such a case has to p
 leftover spans and sessions cannot be withdrawn either, and have to be all that the next audit names.
 
 SQL and the backfills of counters have to be marked for review. The repair of a late record must not be marked if this
-build has written all results of a pipeline that has no counters.
+build has written all results of a pipeline that has neither counters nor spans.
 """
 
 import random
@@ -97,7 +97,7 @@ def needs_vouching(batch: Batch, fault: Fault) -> bool:
 
 def is_for_scripts(batch: Batch, fault: Fault) -> bool:
     """Reports whether the fault is a late record that a script has to be able to repair."""
-    return fault.is_late_record and batch.writers == "written by this build" and not fault.after.has("counters")
+    return fault.is_late_record and batch.writers == "written by this build" and not fault.after.has("counters", "spans")
 
 
 def backfills_counters(case: Case, command: str) -> bool:
