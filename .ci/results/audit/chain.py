@@ -120,6 +120,11 @@ class Chain:
         """Reports whether a stage closes its windows in step with the source. The others wait until all are closed."""
         return not any(s.own_time or s.reads_updates or (s.parent and (s.sessions or self.stages[s.parent].sessions)) for s in self.lineage(stage))
 
+    def has_left_sink(self, stage: Stage, step: int = UNDEPLOYED) -> bool:
+        """Reports whether a stage reads only the new sink of its parent by some step."""
+        version = self.versions[step]
+        return bool(stage.parent) and version[stage.parent].renamed and not version[stage.name].reads_old_sink
+
     def array_field(self, stage: Stage) -> str:
         """Returns the name of the array in the results of a stage."""
         depth = len(self.lineage(stage))

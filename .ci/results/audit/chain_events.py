@@ -136,9 +136,11 @@ def rename_sink(rng: random.Random, chain: Chain, under_old_release: bool = Fals
     if not chain.readers(stage):
         edit(chain, stage, export=True)
     for reader in chain.readers(stage):
-        if rng.random() < 0.7:
+        if rng.random() < 0.6:
             edit(chain, reader, step, reads_old_sink=True)
             chain.features.add("reader of both sinks")
+        else:
+            chain.features.add("reader of only the new sink")
     return True
 
 
@@ -233,7 +235,7 @@ THEMES: list[tuple[str, list[str]]] = [
     (ANY, [MISS]),
     (ANY, [UNEXPECTED]),
 ]
-FEATURES = [*SHAPES, *OPTIONS, *EVENTS, "reader of both sinks", UPGRADED]
+FEATURES = [*SHAPES, *OPTIONS, *EVENTS, "reader of both sinks", "reader of only the new sink", UPGRADED]
 
 
 def draw_chain(rng: random.Random, name: str, seed: int) -> Chain | None:

@@ -126,13 +126,16 @@ class Trial:
             self.check(ran.returncode == 0, "BROKEN REPAIR", f"{command} ends with {ran.returncode}: {ran.stderr[-600:]}")
 
     def check_worker(self, written: Contents) -> None:
-        """Shows that the truth is what a worker computes. A stage that has stopped reading a sink lacks some of its inputs."""
+        """Shows that the truth is what a worker computes.
+
+        A stage that has stopped reading a sink lacks some of its inputs, and an old sink keeps its last partial results.
+        """
         want = chain_truth.compute(self.chain, [])
         for stage, place in self.places(written):
-            lineage = self.chain.lineage(stage)
-            if any(parent.renamed and not reader.reads_old_sink for reader, parent in zip(lineage, lineage[1:])):
+            if any(map(self.chain.has_left_sink, self.chain.lineage(stage))):
                 continue
-            right, got = want[stage.name], written[place]
+            right = want[stage.name]
+            got = {key: values for key, values in written[place].items() if values.get("window_status") != "partial"}
             for key in sorted(right | got):
                 self.check(agrees(right.get(key), got.get(key)), "WORKER", f"the {place.kind} has {brief(got.get(key))} for {key}, want {right.get(key)}")
 
@@ -251,6 +254,13 @@ def step_of(record: Record) -> int:
     return LATE_STEP if record.fault == LATE else next(step for step, pause in enumerate(PAUSES) if record.at < pause)
 
 
+def worker_command(chain: Chain, step: int) -> tuple[str, ...]:
+    """Returns the program and its flags. A stage that switches to another topic has no offsets there, so it has to resume."""
+    switches = step > 0 and any(chain.has_left_sink(s, step) and not chain.has_left_sink(s, step - 1) for s in chain.stages.values())
+    flags = ["--resume-from-sink"] * switches + ["--close-open"] * (step == CLOSING_STEP)
+    return (OLD_0_8 if step < chain.upgrade else AGGRUN, *flags)
+
+
 def play_step(batch: Batch, chains: list[Chain], step: int) -> None:
     for chain in chains:
         batch.write_spec(chain, chain.spec(step))
@@ -259,9 +269,8 @@ def play_step(batch: Batch, chains: list[Chain], step: int) -> None:
                 PRODUCER.produce(chain.name, json.dumps(record.fields()).encode(), partition=0, timestamp=record.at)
     campaign.confirm_delivery(Counter((chain.name, 0) for chain in chains for record in chain.records if step_of(record) <= step))
     if step != UNDEPLOYED:
-        flags = ["--close-open"] if step == CLOSING_STEP else []
-        batch.run([chain for chain in chains if step < chain.upgrade], *flags, program=OLD_0_8)
-        batch.run([chain for chain in chains if step >= chain.upgrade], *flags, program=AGGRUN)
+        for command in sorted({worker_command(chain, step) for chain in chains}):
+            batch.run([chain for chain in chains if worker_command(chain, step) == command], *command[1:], program=command[0])
 
 
 def meddle(batch: Batch, trial: Trial) -> None:
