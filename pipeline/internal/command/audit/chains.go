@@ -31,7 +31,7 @@ type sinkOfSize struct {
 // link says that one of Loaded reads the sink or the updates topic of another.
 type link struct {
 	stages.Link
-	from, to sinkOfSize
+	from, to sinkOfSize // to is zero if the topic declares the spans of the reader
 	isPlain  bool
 }
 
@@ -53,8 +53,8 @@ func findChains(loaded []*planner.Plan, now time.Time) chains {
 		for _, topic := range planner.Open(reader).Named() {
 			writers := stages.ResultWriters(topic, loaded)
 			for _, writer := range writers {
-				mayBePlain := len(writers) == 1 && slices.Contains(loaded[:i], writer) // Otherwise the link closes a cycle.
-				c.add(stages.Link{Topic: topic, Reader: reader, Writer: writer}, mayBePlain, now)
+				closesCycle := !slices.Contains(loaded[:i], writer)
+				c.add(stages.Link{Topic: topic, Reader: reader, Writer: writer}, len(writers) == 1 && !closesCycle, now)
 			}
 		}
 	}
@@ -62,12 +62,13 @@ func findChains(loaded []*planner.Plan, now time.Time) chains {
 }
 
 func (c chains) add(between stages.Link, mayBePlain bool, now time.Time) {
-	l := link{Link: between, from: sinkOfSize{between.Writer, between.Topic}, to: sinkOfSize{between.Reader, between.Reader.Sink(between.Topic)}}
+	l := link{Link: between, from: sinkOfSize{between.Writer, between.Topic}}
 	if l.Writer.WritesUpdates(l.Topic) {
 		l.from.name, _ = l.Writer.Spec.Updates.SinkOf(l.Topic)
 	}
 	declaresSpans := declaresWindows(l.Reader, l.Topic) // A worker takes a corrected result for another span.
 	if !declaresSpans {
+		l.to = sinkOfSize{l.Reader, l.Reader.Sink(l.Topic)}
 		l.isPlain = mayBePlain && l.IsPlain(now.AddDate(-1, 0, 0))
 		c.linksTo[l.Reader] = append(c.linksTo[l.Reader], l)
 		c.inputs[l.to] = append(c.inputs[l.to], l)
@@ -122,9 +123,11 @@ func (a *audit) doubtOfChain(plan *planner.Plan, r repair) string {
 func (a *audit) doubtAround(sink sinkOfSize, period engine.Gap) string {
 	reason := a.doubtOfInputs(sink, period)
 	for _, l := range a.chains.reactions[sink] {
+		if reason != "" || !l.isPlain { // Each cycle has a link that is not plain.
+			return cmp.Or(reason, l.whyNotPlain())
+		}
 		revised := a.revisedWindows(l, period)
-		reason = cmp.Or(reason, l.whyNotPlain(), a.doubtOfMember(l.to, revised, "a later stage that would react to the backfill"))
-		if reason != "" { // Each cycle has a link that is not plain.
+		if reason := a.doubtOfMember(l.to, revised, "a later stage that would react to the backfill"); reason != "" {
 			return reason
 		}
 		if audited := a.audited[l.to]; audited != nil && audited.isRevising {

@@ -173,7 +173,8 @@ func (a *audit) kindOf(plan *planner.Plan, found risk) kind {
 
 // writesUnaudited reports whether a backfill of a sink would write a window that the audit has not computed.
 func (a *audit) writesUnaudited(pipeline string, needed *neededBackfill, period engine.Gap) bool {
-	return slices.ContainsFunc(a.sizesWritten(pipeline, period), func(size *planner.Plan) bool {
+	sizes := a.sizesWritten(pipeline, period)
+	return len(sizes) == 0 || slices.ContainsFunc(sizes, func(size *planner.Plan) bool {
 		computed, isComputed := needed.computed[size]
 		written := timesOfWindows(size, period)
 		return !isComputed || written.From < computed.From || written.To > computed.To

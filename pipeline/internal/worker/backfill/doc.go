@@ -70,7 +70,8 @@
 // The commands audit and explain take the same steps without writing anything. Locate returns a DryRun, which hands the
 // results to its caller (dryrun.go), says which windows it covers (drycoverage.go), why a backfill would keep a stored
 // result (dryreasons.go), which records it has rejected (dryrejections.go) or distrusts (drysuspects.go), which
-// windows have warnings (drywarnings.go), and whether the stored results were computed in the same way (dryhistory.go). It compares no values.
+// windows have warnings (drywarnings.go), and whether the stored results were computed in the same way (dryhistory.go).
+// It compares no values.
 //
 // # Windows that are not written
 //
