@@ -7,35 +7,41 @@ import json
 import sys
 import tempfile
 from pathlib import Path
-from typing import Any
+from typing import Any, Literal
 
 import panels
 import processes
 
 Object = dict[str, Any]
+# What happens to a worker after 10 minutes. A target stays in Prometheus when its worker crashes, but not when it is removed.
+Future = Literal["lives", "crashes", "is removed"]
 
 INTERVAL = 30  # seconds between two scrapes
 STEPS = 20  # A series begins at 0 and has this many further samples, so its last one is at 10m.
+LONGEST = 26 * 3600 // INTERVAL  # samples that outlast every case
 NO_WORKER = "No worker is responding"
+WORKER_AWAY = "A worker is not responding"
 
 
 def series(metric: str, labels: str, values: str) -> Object:
     return {"series": f"{metric}{{{labels}}}", "values": values}
 
 
-def target(namespace: str, instance: str) -> str:
-    return f'namespace="{namespace}", job="aggrun", instance="{instance}"'
+def target(namespace: str, instance: str, job: str = "aggrun") -> str:
+    return f'namespace="{namespace}", job="{job}", instance="{instance}"'
 
 
-def worker(namespace: str, instance: str, dies: bool) -> list[Object]:
+def worker(namespace: str, instance: str, future: Future, job: str = "aggrun") -> list[Object]:
     """Returns the series of a worker that reads 10 records and writes 1 result per second, with a lag of 7.
 
-    Prometheus marks series as stale both when a scrape fails and when the target disappears, so one case covers the two.
+    Prometheus marks series as stale both when a scrape fails and when the target is removed. Only `up` tells the two apart.
     """
-    of_worker = target(namespace, instance)
+    of_worker = target(namespace, instance, job)
     of_pipeline = of_worker + ', pipeline="orders"'
-    end = f"x{STEPS} stale" if dies else f"x{2 * STEPS}"
+    end = f"x{LONGEST}" if future == "lives" else f"x{STEPS} stale"
+    up = f"1x{STEPS} 0x{LONGEST}" if future == "crashes" else "1" + end
     return [
+        series("up", of_worker, up),
         series("aggrun_build_info", of_worker, "1" + end),
         series("aggrun_pipeline_state", of_pipeline + ', state="stopped"', "0" + end),
         series("aggrun_records_total", of_pipeline + ', fate="aggregated"', f"0+{10 * INTERVAL}" + end),
@@ -65,6 +71,12 @@ def without_workers(at: str, subjects: list[str], **chosen: str) -> Object:
     query = f"sum by (severity, title, subject) ({panels.query('Active problems', **chosen)})"
     labels = f'severity="error", title="{NO_WORKER}"'
     return shows(query, at, {f'{labels}, subject="{subject}"' if subject else labels: 1 for subject in subjects})
+
+
+def workers_away(at: str, subjects: list[str], **chosen: str) -> Object:
+    """Asserts that the only active problems are these workers that do not respond."""
+    query = f"sum by (severity, title, subject) ({panels.query('Active problems', **chosen)})"
+    return shows(query, at, {f'severity="warning", title="{WORKER_AWAY}", subject="{subject}"': 1 for subject in subjects})
 
 
 def calm(at: str, workers: int, **chosen: str) -> list[Object]:
@@ -99,19 +111,38 @@ def case(name: str, inputs: list[Object], assertions: list[Object]) -> Object:
 
 
 def all_workers_die() -> Object:
-    inputs = worker("", "a", dies=True) + worker("", "b", dies=True)
+    inputs = worker("", "a", "crashes") + worker("", "b", "is removed")
     # After a day, the dashboard no longer knows the names of the installation and its pipelines.
     forgotten = [without_workers("25h", [""]), number("Workers", "25h", 0), number("Pipelines needing attention", "25h", None)]
     return case("all workers die", inputs, calm("10m", 2) + dead("11m", "aggrun") + dead("2h", "aggrun") + forgotten)
 
 
-def one_worker_leaves() -> Object:
-    inputs = worker("prod", "a", dies=True) + worker("prod", "b", dies=False)
-    return case("one of two workers leaves", inputs, calm("11m", 1))
+def one_worker_is_removed() -> Object:
+    inputs = worker("prod", "a", "is removed") + worker("prod", "b", "lives")
+    # This target is down, but it has never been an aggrun worker.
+    inputs.append(series("up", target("prod", "database"), f"0x{LONGEST}"))
+    return case("one of two workers is removed on purpose", inputs, calm("11m", 1))
+
+
+def some_workers_crash() -> Object:
+    inputs = worker("prod", "d", "lives")
+    for instance in "a", "b", "c":
+        inputs += worker("prod", instance, "crashes")
+    inputs += worker("", "e", "crashes", job="edge") + worker("", "f", "lives", job="edge")
+    in_prod = ["prod/aggrun at a", "prod/aggrun at b", "prod/aggrun at c"]
+    assertions = [
+        *calm("10m", 6),
+        workers_away("11m", [*in_prod, "edge at e"]),
+        workers_away("11m", in_prod, namespace="prod"),
+        workers_away("11m", ["edge at e"], job="edge"),
+        workers_away("2h", in_prod, namespace="prod"),
+        number("Workers", "11m", 1, namespace="prod"),
+    ]
+    return case("three of four workers crash", inputs, assertions)
 
 
 def one_installation_dies() -> Object:
-    inputs = worker("prod", "a", dies=True) + worker("staging", "b", dies=False)
+    inputs = worker("prod", "a", "crashes") + worker("staging", "b", "lives")
     together = [without_workers("11m", ["prod/aggrun"]), number("Pipelines needing attention", "11m", 1), column("Stopped", "11m", 2)]
     apart = dead("11m", "prod/aggrun", namespace="prod") + calm("11m", 1, namespace="staging")
     return case("staging does not hide that production is dead", inputs, together + apart)
@@ -171,7 +202,15 @@ def main() -> None:
     promtool(["check", "rules", "--lint-fatal"], {"groups": [{"name": "dashboard", "rules": rules}]})
     print(f"ok  the {len(queries)} queries of the dashboard are valid")
 
-    cases = [all_workers_die(), one_worker_leaves(), one_installation_dies(), stopped_column(), advice(), watermark_delay()]
+    cases = [
+        all_workers_die(),
+        one_worker_is_removed(),
+        some_workers_crash(),
+        one_installation_dies(),
+        stopped_column(),
+        advice(),
+        watermark_delay(),
+    ]
     for each in cases:
         promtool(["test", "rules"], {"tests": [each]})
         print(f"ok  {each['name']}")
