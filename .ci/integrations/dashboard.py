@@ -175,6 +175,51 @@ def advice() -> Object:
     return case("the advice says where the message is", inputs, [shows(query, "0m", {expected: 3})])
 
 
+def problem(of_worker: str, cases: int, pipeline: str = "orders", code: str = "sink-blocked", subject: str = "out", severity: str = "error") -> list[Object]:
+    labels = f'{of_worker}, pipeline="{pipeline}", code="{code}"'
+    return [
+        series("aggrun_problems", f'{labels}, severity="{severity}"', str(cases)),
+        series("aggrun_problem_info", f'{labels}, title="{code}", subject="{subject}", action="Fix it."', "1"),
+    ]
+
+
+def problem_of_several_workers() -> Object:
+    a, b, c, d = (target("prod", instance) for instance in "abcd")
+    staging = target("staging", "e")
+    edge = target("prod", "f", job="edge")
+    inputs = [series("aggrun_build_info", each, "1") for each in (a, b, c, d, staging, edge)]
+    inputs += problem(a, 1) + problem(b, 5) + problem(c, 2) + problem(d, 1)
+    inputs += problem(staging, 1) + problem(edge, 2)
+    inputs += problem(a, 3, code="late-records")
+    inputs += problem(b, 4, code="late-records", subject="in")
+    inputs += problem(c, 6, code="late-records", severity="warning")
+    for each in a, b, c, d:
+        inputs += problem(each, 1, pipeline="clicks", subject="")
+
+    query = panels.query("Active problems")
+    rows = [
+        # code, subject, severity, the worker in the command, cases
+        ("sink-blocked", "out", "error", "b", 9),
+        ("sink-blocked", "out", "error", "e", 1),
+        ("sink-blocked", "out", "error", "f", 2),
+        ("late-records", "out", "error", "a", 3),
+        ("late-records", "in", "error", "b", 4),
+        ("late-records", "out", "warning", "c", 6),
+    ]
+    of_orders: dict[str, float] = {}
+    for code, subject, severity, instance, cases in rows:
+        action = f"Fix it. For the message, run: aggrun status {instance} --pipeline orders"
+        of_orders[f'code="{code}", subject="{subject}", severity="{severity}", action="{action}"'] = cases
+    # The workers have equally many cases in clicks, so its command may name any of them.
+    only_orders = 'and on (pipeline) aggrun_problems{pipeline="orders"}'
+    assertions = [
+        shows(f"count by (pipeline) ({query})", "0m", {'pipeline="orders"': len(rows), 'pipeline="clicks"': 1}),
+        shows(f"sum by (pipeline) ({query})", "0m", {'pipeline="orders"': 25, 'pipeline="clicks"': 4}),
+        shows(f"sum by (code, subject, severity, action) (({query}) {only_orders})", "0m", of_orders),
+    ]
+    return case("a problem of several workers is listed once, with all its cases", inputs, assertions)
+
+
 def watermark_delay() -> Object:
     inputs = []
     for instance, behind in ("a", 1), ("b", 3):
@@ -209,6 +254,7 @@ def main() -> None:
         one_installation_dies(),
         stopped_column(),
         advice(),
+        problem_of_several_workers(),
         watermark_delay(),
     ]
     for each in cases:
