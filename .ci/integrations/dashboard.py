@@ -92,7 +92,8 @@ def calm(at: str, workers: int, **chosen: str) -> list[Object]:
     ]
 
 
-def dead(at: str, subject: str, **chosen: str) -> list[Object]:
+def dead(at: str, subject: str, marked: bool = True, **chosen: str) -> list[Object]:
+    """Asserts that an installation has no worker. Its pipeline is marked with "no worker" only during the first hour."""
     return [
         without_workers(at, [subject], **chosen),
         number("Pipelines needing attention", at, 1, **chosen),
@@ -100,7 +101,7 @@ def dead(at: str, subject: str, **chosen: str) -> list[Object]:
         number("Records/s", at, None, **chosen),
         number("Results/s", at, None, **chosen),
         number("Consumer lag", at, None, **chosen),
-        column("Stopped", at, 2, **chosen),
+        column("Stopped", at, 2 if marked else None, **chosen),
         column("Records/s", at, None, **chosen),
         column("Results/s", at, None, **chosen),
     ]
@@ -112,9 +113,11 @@ def case(name: str, inputs: list[Object], assertions: list[Object]) -> Object:
 
 def all_workers_die() -> Object:
     inputs = worker("", "a", "crashes") + worker("", "b", "is removed")
-    # After a day, the dashboard no longer knows the names of the installation and its pipelines.
+    # After a day, the dashboard no longer knows the name of the installation.
     forgotten = [without_workers("25h", [""]), number("Workers", "25h", 0), number("Pipelines needing attention", "25h", None)]
-    return case("all workers die", inputs, calm("10m", 2) + dead("11m", "aggrun") + dead("2h", "aggrun") + forgotten)
+    first_hour = dead("11m", "aggrun") + dead("69m", "aggrun")
+    first_day = dead("2h", "aggrun", marked=False) + dead("24h", "aggrun", marked=False)
+    return case("all workers die", inputs, calm("10m", 2) + first_hour + first_day + forgotten)
 
 
 def one_worker_is_removed() -> Object:
@@ -146,6 +149,22 @@ def one_installation_dies() -> Object:
     together = [without_workers("11m", ["prod/aggrun"]), number("Pipelines needing attention", "11m", 1), column("Stopped", "11m", 2)]
     apart = dead("11m", "prod/aggrun", namespace="prod") + calm("11m", 1, namespace="staging")
     return case("staging does not hide that production is dead", inputs, together + apart)
+
+
+def long_outage() -> Object:
+    inputs = worker("prod", "a", "is removed") + worker("staging", "b", "lives")
+    inputs.append(series("aggrun_pipeline_state", target("prod", "a") + ', pipeline="clicks", state="stopped"', f"0x{STEPS} stale"))
+    title = "Pipelines needing attention"
+    assertions = [
+        number(title, "69m", 2),
+        # The two pipelines are forgotten by now, so their installation counts in their place.
+        number(title, "71m", 1),
+        number(title, "24h", 1),
+        number(title, "24h", 1, namespace="prod"),
+        number(title, "24h", 0, namespace="staging"),
+        without_workers("24h", ["prod/aggrun"]),
+    ]
+    return case("a dead installation still needs attention when its pipelines are forgotten", inputs, assertions)
 
 
 def stopped_column() -> Object:
@@ -252,6 +271,7 @@ def main() -> None:
         one_worker_is_removed(),
         some_workers_crash(),
         one_installation_dies(),
+        long_outage(),
         stopped_column(),
         advice(),
         problem_of_several_workers(),

@@ -3,12 +3,14 @@ package main
 import (
 	"encoding/json"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 )
 
-// This file checks the layout and the links of the Grafana dashboard. .ci/integrations/dashboard.py checks its queries.
+// This file checks the layout, the links and the ranges of the Grafana dashboard. .ci/integrations/dashboard.py
+// evaluates its queries.
 
 const grafanaDashboardPath = "../../deploy/grafana/aggrun.json"
 
@@ -123,6 +125,22 @@ func TestDeployedLinksKeepVariables(t *testing.T) {
 			set := strings.Contains(link, "var-"+variable.Name+"=")
 			if !kept && !set {
 				t.Errorf("the link %s drops the variable %s", link, variable.Name)
+			}
+		}
+	}
+}
+
+// The dashboard repeats its queries every 30 seconds. For 500 pipelines on four workers that are scraped every 15 seconds,
+// a day of one series per pipeline is over 11 million samples. Only aggrun_build_info, which has one series per worker,
+// may be read that far back.
+func TestDeployedDashboardReadsShortRanges(t *testing.T) {
+	rangeSelector := regexp.MustCompile(`(\w+)(?:\{[^}]*\})?\[([^\]]+)\]`)
+	short := []string{"$__rate_interval", "1h"}
+	for _, text := range textsOf(t, grafanaDashboardPath) {
+		for _, match := range rangeSelector.FindAllStringSubmatch(text, -1) {
+			metric, length := match[1], match[2]
+			if metric != "aggrun_build_info" && !slices.Contains(short, length) {
+				t.Errorf("the dashboard reads %s of %s, want one of %q", length, metric, short)
 			}
 		}
 	}
