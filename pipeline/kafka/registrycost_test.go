@@ -74,7 +74,7 @@ func (s *schemaStore) answer(r *http.Request) any {
 		return numbers
 	}
 	number = cmp.Or(number, len(ids))
-	return map[string]any{"version": number, "id": ids[number-1], "schema": s.texts[ids[number-1]-1]}
+	return map[string]any{"subject": path[1], "version": number, "id": ids[number-1], "schema": s.texts[ids[number-1]-1]}
 }
 
 // countedRegistry is a registry that counts its requests, and can be slow, fail or lose its contents.
@@ -365,6 +365,72 @@ func TestReloadWithASlowRegistry(t *testing.T) {
 		o.awaitReading(p)
 		o.wantField(o.names[topics-1], "max_value0")
 		o.must(p.stop())
+	})
+}
+
+// plansOf divides the topics into groups of a size, and returns for each group as many pipelines as it has readers.
+func (o *observatory) plansOf(size, readers int, operations string) (all []*planner.Plan) {
+	const text = `pipelines: {p%d: {source: {topics: [%s]}, window: 1s, operations: [%s], sink: {topic: "{topic}-p%[1]d"}}}`
+	for topics := range slices.Chunk(o.names, size) {
+		for range readers {
+			all = append(all, testkit.Parsed(o.t, fmt.Sprintf(text, len(all), strings.Join(topics, ","), operations)))
+		}
+	}
+	return all
+}
+
+// runPlans starts a worker with the default timing, and gives it time to start its pipelines.
+func (o *observatory) runPlans(plans []*planner.Plan) *process {
+	p := o.launch(func(cfg *Config) {
+		cfg.Timing = Timing{}
+		cfg.Reloads = o.reloads
+	}, plans...)
+	time.Sleep(20 * time.Second)
+	return p
+}
+
+// reloadPlans returns the outcome of a reload, or an error of its own if there is none in time.
+func (o *observatory) reloadPlans(plans []*planner.Plan, within time.Duration) error {
+	done := make(chan error, 1)
+	o.reloads <- Reload{Plans: plans, Done: func(err error) { done <- err }}
+	select {
+	case err := <-done:
+		return err
+	case <-time.After(within):
+		return fmt.Errorf("the reload has not ended after %v", within)
+	}
+}
+
+// The second pipeline of a topic makes no request, but waits for that of the first, which waits for a connection.
+func TestSlowReloadOfPipelinesThatShareTopics(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		o := newObservatory(t, 5*8)
+		p := o.runPlans(o.plansOf(8, 2, "sum"))
+		o.sources.slow(7 * time.Second)
+		o.sinks.slow(7 * time.Second)
+		if err := o.reloadPlans(o.plansOf(8, 2, "sum, max"), time.Hour); err != nil {
+			t.Error(err)
+		}
+		o.sources.slow(0)
+		o.sinks.slow(0)
+		time.Sleep(time.Minute)
+		o.must(p.stop())
+	})
+}
+
+// An ingress that has lost its registry answers with 404. The retries of 96 topics then keep all connections busy.
+func TestReloadGivesUpOnAnIngressWithoutRegistry(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		o := newObservatory(t, 12*8)
+		p := o.runPlans(o.plansOf(8, 1, "sum"))
+		o.sources.slow(time.Second)
+		o.sources.fail(func(*http.Request) int { return http.StatusNotFound })
+		err := o.reloadPlans(o.plansOf(8, 1, "sum, max"), 5*time.Minute)
+		if !strings.Contains(fmt.Sprint(err), "the source registry") {
+			t.Errorf("got %v, want an error that names the source registry", err)
+		}
+		o.must(p.stop())
+		time.Sleep(time.Second) // A request that was cancelled may still be asleep.
 	})
 }
 

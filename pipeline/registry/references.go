@@ -23,7 +23,7 @@ var errUnknown = errors.New("which the registry does not know")
 // follow is the follower of Confluent's API. A version that is soft-deleted still serves those that refer to it.
 func (r *Client) follow(ctx context.Context, ref sr.SchemaReference) (sr.Schema, error) {
 	type referenceTo versionOf
-	s, err := inquiry.Once(ctx, referenceTo{r, ref.Subject, ref.Version}, func() (sr.SubjectSchema, error) {
+	s, err := inquiry.Once(ctx, referenceTo{r, ref.Subject, ref.Version}, func(ctx context.Context) (sr.SubjectSchema, error) {
 		return r.client.SchemaByVersion(sr.WithParams(ctx, sr.ShowDeleted), ref.Subject, ref.Version)
 	})
 	if isNotFound(err) {

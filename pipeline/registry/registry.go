@@ -49,6 +49,7 @@ type Client struct {
 
 	outage   outage
 	patience patience
+	queued   inquiry.Waiters // the callers of ask whose first attempt is under way
 
 	answered atomic.Bool // it has answered once, so its URL is not wrong
 }
@@ -216,7 +217,7 @@ type compatibility struct {
 
 func (r *Client) compatible(ctx context.Context, subject string, derived *codec.Schema) error {
 	question := compatibility{r, subject, sha256.Sum256([]byte(derived.Text()))}
-	check, err := inquiry.Once(ctx, question, func() (sr.CheckCompatibilityResult, error) {
+	check, err := inquiry.Once(ctx, question, func(ctx context.Context) (sr.CheckCompatibilityResult, error) {
 		return r.client.CheckCompatibility(ctx, subject, latestVersion, sr.Schema{Schema: derived.Text()})
 	})
 	if err != nil && !isNotFound(err) {
@@ -268,14 +269,19 @@ func (e *SchemaError) Unwrap() error { return e.err }
 
 // ask tries until the registry answers. These count as answers too: a refusal, a bad
 // schema, a missing permission, and an answer that is too long to be read.
+//
+// An answer is progress for the other callers too, because their requests may be waiting for a turn behind this one. That
+// ends for a caller once its own attempt has failed, so a failing subject times out however well the others do.
 func (r *Client) ask(ctx context.Context, call func() error) error {
 	wait := connect.Backoff{Least: 100 * time.Millisecond, Most: 10 * time.Second}
 	waiting := false
 	defer func() { r.outage.over(waiting) }()
 	var lastFailure error // the error of the last attempt that ctx did not cut short
+	leave := r.queued.Add(ctx)
 	for {
 		inquiry.Awaits(ctx, "the "+r.Name+" registry")
 		err := call()
+		leave()
 		if errors.Is(err, connect.ErrAnswer) {
 			err = &SchemaError{connect.ErrAnswer}
 		}
@@ -283,6 +289,7 @@ func (r *Client) ask(ctx context.Context, call func() error) error {
 			r.answered.Store(true)
 			r.outage.answered()
 			inquiry.Progress(ctx)
+			r.queued.Progress()
 			return err
 		}
 		if inquiry.IsRecheck(ctx) {

@@ -5,10 +5,7 @@ import (
 	"context"
 	"io"
 	"net/http"
-	"sync"
 	"time"
-
-	"github.com/aggrun/aggrun/pipeline/internal/broker/inquiry"
 )
 
 // This file makes requests take turns, and keeps the wait for a turn out of their time limits. Say that a registry takes
@@ -19,19 +16,15 @@ const requestTimeout = 10 * time.Second
 
 // turns is a transport that lets AtOnce requests through at a time.
 type turns struct {
-	base    http.RoundTripper
-	taken   chan struct{} // has a token for each request that is under way
-	waiting sync.Map      // the set of the *http.Request that wait for their turn
+	base  http.RoundTripper
+	taken chan struct{} // has a token for each request that is under way
 }
 
 // RoundTrip reads the whole answer, so that the turn ends when it returns.
 func (t *turns) RoundTrip(req *http.Request) (*http.Response, error) {
-	t.waiting.Store(req, nil)
 	select {
 	case t.taken <- struct{}{}:
-		t.waiting.Delete(req)
 	case <-req.Context().Done():
-		t.waiting.Delete(req)
 		return nil, req.Context().Err()
 	}
 	defer func() { <-t.taken }()
@@ -48,12 +41,5 @@ func (t *turns) RoundTrip(req *http.Request) (*http.Response, error) {
 		return nil, err
 	}
 	resp.Body = io.NopCloser(bytes.NewReader(body))
-
-	// An answer is progress for all who wait. If the registry hangs or fails instead, they still give up in time.
-	if resp.StatusCode == http.StatusOK || resp.StatusCode == http.StatusNotFound {
-		for other := range t.waiting.Range {
-			inquiry.Progress(other.(*http.Request).Context())
-		}
-	}
 	return resp, nil
 }

@@ -62,7 +62,7 @@ func (r *Client) isInOwnContext(subject string) bool {
 
 // version returns the version of a subject that has a number, or the latest one.
 func (r *Client) version(ctx context.Context, subject string, number int) (stored, error) {
-	return inquiry.Once(ctx, versionOf{r, subject, number}, func() (v stored, err error) {
+	return inquiry.Once(ctx, versionOf{r, subject, number}, func(ctx context.Context) (v stored, err error) {
 		err = r.ask(ctx, func() error {
 			s, err := r.client.SchemaByVersion(ctx, subject, number)
 			if isNotFound(err) || number != latestVersion && hasStatus(err, http.StatusNotFound) {
@@ -109,7 +109,7 @@ func (r *Client) Versions(ctx context.Context, subject string) (schemas []*codec
 }
 
 func (r *Client) versionNumbers(ctx context.Context, subject string) ([]int, error) {
-	return inquiry.Once(ctx, versionsOf{r, subject}, func() (numbers []int, err error) {
+	return inquiry.Once(ctx, versionsOf{r, subject}, func(ctx context.Context) (numbers []int, err error) {
 		err = r.ask(ctx, func() (err error) {
 			if numbers, err = r.client.SubjectVersions(ctx, subject); isNotFound(err) {
 				return nil

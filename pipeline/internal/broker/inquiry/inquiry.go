@@ -15,6 +15,9 @@ type Answers struct{ byQuestion sync.Map }
 type answer struct {
 	turn  chan struct{} // held by the goroutine that asks, or reads value
 	value any           // nil until the question is answered
+	// askers has the goroutine that asks and those that wait for it. It is a pointer so that the context of a request,
+	// which a connection may keep, does not keep value too.
+	askers *Waiters
 }
 
 type (
@@ -53,23 +56,29 @@ func Join(ctx context.Context) context.Context {
 
 // Once returns the answer to a question, and calls ask unless the inquiry has it. An error is not kept. Outside an
 // inquiry, Once always calls ask.
-func Once[T any](ctx context.Context, question any, ask func() (T, error)) (value T, err error) {
+//
+// Progress in the context that ask gets also renews the limits of those who wait for the same answer. They therefore wait
+// for as long as the one who asks makes progress, and their limits run side by side if it makes none.
+func Once[T any](ctx context.Context, question any, ask func(context.Context) (T, error)) (value T, err error) {
 	answers := Of(ctx)
 	if answers == nil {
-		return ask()
+		return ask(ctx)
 	}
-	entry, _ := answers.byQuestion.LoadOrStore(question, &answer{turn: make(chan struct{}, 1)})
+	entry, _ := answers.byQuestion.LoadOrStore(question, &answer{turn: make(chan struct{}, 1), askers: &Waiters{}})
 	a := entry.(*answer)
+	leave := a.askers.Add(ctx)
+	defer leave()
 	select {
 	case a.turn <- struct{}{}:
 		defer func() { <-a.turn }()
 	case <-ctx.Done():
-		return ask() // It fails at once, with an error that names the service.
+		return ask(ctx) // It fails at once, with an error that names the service.
 	}
 	if a.value != nil {
 		return a.value.(T), nil
 	}
-	if value, err = ask(); err == nil {
+	value, err = ask(context.WithValue(ctx, renewKey{}, a.askers.Progress))
+	if err == nil {
 		a.value = value
 	}
 	return value, err
@@ -77,7 +86,7 @@ func Once[T any](ctx context.Context, question any, ask func() (T, error)) (valu
 
 // Known returns the answer that the inquiry has to a question, or the zero value.
 func Known[T any](ctx context.Context, question any) T {
-	value, _ := Once(ctx, question, func() (none T, _ error) { return none, context.Canceled })
+	value, _ := Once(ctx, question, func(context.Context) (none T, _ error) { return none, context.Canceled })
 	return value
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -80,5 +81,22 @@ func Progress(ctx context.Context) {
 	if p, ok := ctx.Value(progressKey{}).(*progress); ok {
 		p.awaited.Store(nil)
 		p.timer.Reset(p.limit)
+	}
+}
+
+// Waiters is a set of contexts whose work waits for the same thing. Several goroutines can use it at once.
+type Waiters struct{ contexts sync.Map }
+
+// Add puts ctx into the set. It returns a function that takes it out again, and that may be called more than once.
+func (w *Waiters) Add(ctx context.Context) (leave func()) {
+	key := &ctx // Several goroutines may add the same context.
+	w.contexts.Store(key, ctx)
+	return func() { w.contexts.Delete(key) }
+}
+
+// Progress notes progress for each context in the set.
+func (w *Waiters) Progress() {
+	for _, ctx := range w.contexts.Range {
+		Progress(ctx.(context.Context))
 	}
 }
