@@ -1,0 +1,63 @@
+package kafka
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/aggrun/aggrun/pipeline/codec"
+)
+
+// twoContexts is a registry whose clients use the default context. Like Confluent's, it answers a request for the latest
+// version from another context if the default one lacks the subject. The answer does not name that context.
+type twoContexts struct{ own, other *countedRegistry }
+
+func (c twoContexts) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	subject, isOfLatest := strings.CutSuffix(strings.TrimPrefix(r.URL.Path, "/subjects/"), "/versions/latest")
+	var isLacking bool
+	c.own.change(func() { isLacking = len(c.own.store.versions[subject]) == 0 })
+	if r.Method == http.MethodGet && isOfLatest && isLacking {
+		c.other.ServeHTTP(w, r)
+		return
+	}
+	c.own.ServeHTTP(w, r)
+}
+
+// The same spec has run in a staging context, where its results have id 1. In the default context, that id belongs to
+// an unrelated schema.
+func TestResultsCarryAnIDOfTheDefaultContext(t *testing.T) {
+	const text = `pipelines: {p: {source: {topics: tel, format: %s}, window: 1s, aggregates: {m: mean(v)}, sink: {topic: out, format: avro}}}`
+	for _, format := range []string{"avro", "json"} {
+		t.Run(format, virtually(func(t *testing.T) {
+			// Each deployment has a Kafka of its own.
+			deploy := func(sinks http.Handler) *world {
+				w := newWorld(t, 1, map[string]int32{"tel": 1})
+				w.sink = serverFor(t, sinks)
+				w.putV(format, 0, 1.5)
+				_, err := w.runAll(fmt.Sprintf(text, format), 1, true)
+				w.must(err)
+				return w
+			}
+			staging := newCountedRegistry()
+			deploy(staging)
+			production := newCountedRegistry()
+			production.register("other-value", deviceSchema("unrelated"))
+			results := deploy(twoContexts{own: production, other: staging}).inOrder("out")
+
+			if len(results) != 1 {
+				t.Fatalf("there are %d results, want 1", len(results))
+			}
+			id, _, err := codec.Header(results[0].Value)
+			if err != nil {
+				t.Fatal(err)
+			}
+			var got, want string
+			production.change(func() { got = production.store.texts[id-1] })
+			staging.change(func() { want = staging.store.texts[0] })
+			if got != want {
+				t.Errorf("the result has id %d, which in the default context is\n%s\nwant\n%s", id, got, want)
+			}
+		}))
+	}
+}
