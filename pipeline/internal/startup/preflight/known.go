@@ -51,8 +51,10 @@ type Known struct {
 
 // Limits are how long things may take.
 type Limits struct {
-	ListAge  time.Duration // of the list of topics
-	Registry time.Duration // of the wait for one subject, since the trouble may be with it alone; optional checks get it only once
+	ListAge time.Duration // of the list of topics
+	// Registry limits the wait for one subject, since the trouble may be with it alone. Progress renews the limit, except
+	// in the checks that only warn.
+	Registry time.Duration
 	Schema   time.Duration // until a registry has to know a schema that a record has
 }
 
