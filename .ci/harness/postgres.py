@@ -167,6 +167,10 @@ class Database:
     def url(self, user: str = "app", password: str = PASSWORD, host: str = "127.0.0.1", port: int = 0, options: str = "sslmode=disable") -> str:
         return f"postgres://{user}:{password}@{host}:{port or self.server.port}/{self.name}?{options}"
 
+    def admin_url(self) -> str:
+        """Returns the URL with which the judge connects, who is a superuser."""
+        return f"postgres:///{self.name}?host={self.server.folder}&port={self.server.port}&user=judge"
+
     def sql(self, sql: str) -> str:
         return self.server.sql(self.name, sql)
 

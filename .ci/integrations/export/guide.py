@@ -1,4 +1,4 @@
-"""Follows the recipes of "Looking after a table" and "Large tables" in the manual, beside a running worker and with the worker's own role."""
+"""Follows the recipes of "Looking after a table" and "Large tables" in the manual, beside a running worker and with the roles that it names."""
 
 import os
 import re
@@ -23,6 +23,7 @@ def follow(job: Job, beginning: str, pages: str = GUIDE + REFERENCE) -> None:
         job.database.sql(f"SET ROLE app; {text}")
         return
     environment = job.environment() | {"PATH": f"{job.database.server.programs}:{os.environ['PATH']}"}
+    environment["ADMIN_DATABASE_URL"] = job.database.admin_url()
     folder = WORK / job.label  # Cases that run side by side must not share their dumps.
     folder.mkdir(exist_ok=True)
     processes.run(["bash", "-ec", text], cwd=folder, env=environment)
@@ -41,7 +42,6 @@ def export_to_own_schema(job: Job) -> None:
 
 def hypertable(job: Job) -> str:
     export_to_own_schema(job)
-    job.database.sql("DROP SCHEMA audit CASCADE")  # The role of the worker may not dump the judge's own tables.
     want = tables.send(job, [{"a": 1, "b": 2}])
     job.run()
     move_to_chunk(job)
