@@ -161,6 +161,20 @@ func TestAuditOfChains(t *testing.T) {
 		s.runScript(flags)
 		wantOnlyReviews(s, flags, notPlain)
 	}
+	// The times are minutes after the start of 7 December. The stored session lies outside the range, and has to be withdrawn.
+	growsAcrossBound := func(first, last, late time.Duration, flags string) func(*auditStage) {
+		return func(s *auditStage) {
+			at := func(minutes time.Duration) time.Time { return december(7, 0).Add(minutes * time.Minute) }
+			s.produce(s.event(at(first), "c", 10), s.event(at(last), "c", 10))
+			s.addDays(12, 15)
+			s.deploy(auditedSource(`where: 'g == "c" || x == 100'`), "window: {session: 50m}", firstSink)
+			s.produce(s.event(at(late), "c", 7))
+			wantOnlyReviews(s, flags)
+			report, _ := s.reportOf(2, flags)
+			s.runRepairs(report)
+			s.wantSum(27+100, "first")
+		}
+	}
 	playAudits(t, map[string]func(*auditStage){
 		"the days would be revised with another formula": func(s *auditStage) {
 			doubleDays(s)
@@ -229,6 +243,8 @@ func TestAuditOfChains(t *testing.T) {
 			s.produce(s.event(december(6, 23).Add(30*time.Minute), "a", 7))
 			wantDaysLeftForReview(s, "--from 2025-12-07 --to 2025-12-08")
 		},
+		"a session grows into the range":     growsAcrossBound(10, 20, -30, "--from 2025-12-06 --to 2025-12-07"),
+		"a session grows out of its own day": growsAcrossBound(-40, -30, 10, "--from 2025-12-07 --to 2025-12-08"),
 		"a late record moves an hour to the day before": func(s *auditStage) {
 			s.addDays(9, 12)
 			s.others = withSource(stageOf("all", "1h", "1d"), "time: {field: began, unit: s}")

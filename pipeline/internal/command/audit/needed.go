@@ -91,15 +91,29 @@ func (a *audit) include(b *neededBackfill, plan *planner.Plan, window engine.Gap
 		period.From = windows.Pane(window.From)
 		period.To = max(windows.Ceil(window.To), windows.LastEnd(period.From))
 	} else {
-		// The end of a session is the time of its last record, which has to be before the end of the range. A backfill
-		// writes all sessions that overlap its range, so that stays within the range of the audit.
+		// A backfill writes all sessions that overlap its range, so that stays within the range of the audit.
 		audited := a.askedTimes()
 		if own := a.scopes[plan]; own != nil {
 			audited = own.times
 		}
-		period.From = min(max(timeOf(window.From).Truncate(time.Second).UnixNano(), audited.From), audited.To-1)
-		period.To = max(min(timeOf(window.To).Truncate(time.Second).Add(time.Second).UnixNano(), audited.To), audited.From+1)
+		period = timesOfSession(window)
+		period.From = min(max(period.From, audited.From), audited.To-1)
+		period.To = max(min(period.To, audited.To), audited.From+1)
 	}
+	return b.cover(period)
+}
+
+// timesOfSession returns the whole seconds that enclose a session. Its end is the time of its last record, which has to be
+// before the end of a range.
+func timesOfSession(bounds engine.Gap) engine.Gap {
+	return engine.Gap{
+		From: timeOf(bounds.From).Truncate(time.Second).UnixNano(),
+		To:   timeOf(bounds.To).Truncate(time.Second).Add(time.Second).UnixNano(),
+	}
+}
+
+// cover notes a period that a backfill has to write in one piece.
+func (b *neededBackfill) cover(period engine.Gap) *change {
 	b.lastEnd = max(b.lastEnd, period.To)
 	if b.wrong[period] == nil {
 		b.wrong[period] = &change{}

@@ -9,6 +9,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/worker/backfill"
 	"github.com/aggrun/aggrun/pipeline/records"
+	"github.com/aggrun/aggrun/spec"
 )
 
 // This file gives a computed result its verdict, and notes the repair. A result is called wrong only if that repair would
@@ -119,6 +120,11 @@ func (s *size) concludeAgainstSource(c *comparison) conclusion {
 		return s.lost(c, s.reasonEstimated())
 	}
 	s.needBackfill(c.sink, boundsOf(c.Result))
+	// A new session may have grown from one beyond the range, which has to be withdrawn. That was not audited, so it needs a review.
+	isNewSession := s.plan.Spec.Window.Kind() == spec.KindSessions && c.stored == nil
+	if isNewSession && (c.Start < s.times.From || c.End >= s.times.To) {
+		c.sink.needed.cover(timesOfSession(boundsOf(c.Result))).withdraws = true
+	}
 	// Only a backfill from early enough reads a record that was dated ahead, and so can count it or clear its warning.
 	if c.storedWarnings().Has(stream.FutureRecords) && !c.Warnings.Has(stream.FutureRecords) || s.dry.HadRowsAhead(c.Result) {
 		s.include(c.sink.needed, s.plan.Plan, engine.Gap{From: s.times.From, To: c.End})
