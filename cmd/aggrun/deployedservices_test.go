@@ -95,6 +95,25 @@ func TestDeployedChartTemplates(t *testing.T) {
 	}
 }
 
+// A chart can read only its own files, so it has a copy of the rules. A symbolic link would not do: it dangles once
+// the chart is copied elsewhere, and Argo CD rejects it.
+func TestDeployedChartRules(t *testing.T) {
+	const (
+		original = "deploy/prometheus/rules.yaml"
+		copied   = "deploy/helm/aggrun/files/rules.yaml"
+	)
+	info, err := os.Lstat("../../" + copied)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !info.Mode().IsRegular() {
+		t.Fatalf("%s is not a regular file", copied)
+	}
+	if textsOf(t, "../../"+copied)[0] != textsOf(t, "../../"+original)[0] {
+		t.Errorf("the chart's rules differ from those that promtool tests. To update them, run: cp %s %s", original, copied)
+	}
+}
+
 // hasChartValue reports whether a path such as image.tag exists. An empty map, such as env, takes any key.
 func hasChartValue(values map[string]any, path string) bool {
 	key, rest, isNested := strings.Cut(path, ".")

@@ -80,7 +80,6 @@ func TestChartHasTheVersion(t *testing.T) {
 	}
 }
 
-// In the checkout, the chart's rules are a link that leads out of its folder.
 func TestChartHasTheRules(t *testing.T) {
 	files := untar(t, gunzip(t, packed(t, release.chart, targets[0], "aggrun_v1.2.0_chart.tgz")))
 	want, err := os.ReadFile("../../../deploy/prometheus/rules.yaml")

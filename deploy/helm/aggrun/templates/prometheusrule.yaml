@@ -1,13 +1,10 @@
 {{- /*
-In a checkout, files/rules.yaml is a link to deploy/prometheus/rules.yaml, which promtool tests. A packaged chart has its
-content. The rules are not rendered as a template, because the braces in their annotations are meant for Prometheus.
+files/rules.yaml is a copy of deploy/prometheus/rules.yaml, which promtool tests. The rules are not rendered as a template,
+because the braces in their annotations are meant for Prometheus.
 */ -}}
 {{- with .Values.prometheusRule }}
 {{- if .enabled }}
 {{- $rules := $.Files.Get "files/rules.yaml" | fromYaml }}
-{{- if not $rules.groups }}
-{{- fail "prometheusRule: files/rules.yaml has no rules, as in a checkout without symbolic links. Use the chart of a release" }}
-{{- end }}
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
