@@ -21,6 +21,8 @@ EVERYTHING = yaml.safe_load((HERE / "everything.yaml").read_text())
 ENABLED = {"enabled": True}
 ANNOTATION_LIMIT = 256 << 10  # what Kubernetes allows for all annotations of an object, in bytes
 SYNC_OPTIONS = "argocd.argoproj.io/sync-options"
+IDS = {"runAsUser": 65532, "runAsGroup": 65532, "fsGroup": 65532}
+RESTRICTED = {"runAsNonRoot": True, "seccompProfile": {"type": "RuntimeDefault"}}  # what this Pod Security level needs of a pod
 LATER_VALUES = ("audit", "commonLabels", "envFrom", "fullnameOverride", "podSecurityContext", "priorityClassName", "prometheusRule", "topologySpreadConstraints")
 
 
@@ -189,8 +191,7 @@ def check_pod_values(chart: str) -> None:
     assert pod["containers"][0]["image"] == "{repository}@{digest}".format(**EVERYTHING["image"])
     assert pod["containers"][0]["envFrom"] == EVERYTHING["envFrom"]
     assert pod["priorityClassName"] == EVERYTHING["priorityClassName"]
-    defaults = {"runAsNonRoot": True, "runAsGroup": 65532, "fsGroup": 65532, "seccompProfile": {"type": "RuntimeDefault"}}
-    assert pod["securityContext"] == defaults | EVERYTHING["podSecurityContext"], pod["securityContext"]
+    assert pod["securityContext"] == RESTRICTED | IDS | EVERYTHING["podSecurityContext"], pod["securityContext"]
     [constraint] = EVERYTHING["topologySpreadConstraints"]
     assert pod["topologySpreadConstraints"] == [constraint | {"labelSelector": workers["StatefulSet"]["spec"]["selector"]}]
 
@@ -206,17 +207,61 @@ def check_rules(chart: str) -> None:
     print("ok: the PrometheusRule has the rules that promtool tests")
 
 
-def check_reused_values(chart: str) -> None:
-    """helm upgrade --reuse-values renders the new templates with the defaults of the old chart, which lack the later values."""
+def with_old_defaults(chart: str, folder: str) -> str:
+    """helm upgrade --reuse-values renders the new templates with the defaults of the old chart, which lack the later values.
+
+    This function unpacks the chart into a folder, gives it such defaults, and returns its path.
+    """
+    shutil.unpack_archive(chart, folder)
+    older = Path(folder, "aggrun")
+    defaults = yaml.safe_load((older / "values.yaml").read_text())
+    for key in LATER_VALUES:
+        del defaults[key]
+    (older / "values.yaml").write_text(json.dumps(defaults))
+    return str(older)
+
+
+def check_ids(chart: str) -> None:
+    """Checks that all pods keep each id unless the values remove it. Without fsGroup, a worker cannot read its Secret."""
+    policy = {"fsGroupChangePolicy": "OnRootMismatch"}
+    cases = [
+        ({}, IDS),
+        (policy, IDS | policy),
+        ({"enabled": True, "runAsUser": 1001}, IDS | {"runAsUser": 1001}),
+        ({"enabled": False}, {}),
+        ({"enabled": False, "runAsUser": 1001} | policy, policy),
+        ({"runAsUser": None}, {"runAsGroup": 65532, "fsGroup": 65532}),
+    ]
     with tempfile.TemporaryDirectory() as folder:
-        shutil.unpack_archive(chart, folder)
-        older = Path(folder, "aggrun")
-        defaults = yaml.safe_load((older / "values.yaml").read_text())
-        for key in LATER_VALUES:
-            del defaults[key]
-        (older / "values.yaml").write_text(json.dumps(defaults))
+        for variant in (with_old_defaults(chart, folder), chart):
+            for given, wanted in cases:
+                option = f"podSecurityContext={json.dumps(given)}"
+                workers, hook, audit = render(variant, "--set-json", option, audit=ENABLED, unset=("podSecurityContext",))
+                for spec in (workers["StatefulSet"]["spec"], hook["Job"]["spec"], job_of(audit)):
+                    found = spec["template"]["spec"]["securityContext"]
+                    assert found == RESTRICTED | wanted, f"{variant} with {option} gives {found}"
+    print("ok: the pods have each id unless the values remove it, also with the defaults of an older chart")
+
+
+def check_openshift_in_parent(chart: str) -> None:
+    """Checks the manual's values in the values.yaml of a parent chart, from which Helm may not pass on a null."""
+    page = (HERE.parents[2] / "docs/reference/helm.md").read_text()
+    [recipe] = re.findall(r"^```yaml\n(podSecurityContext:[^`]*)```", page, re.MULTILINE)
+    with tempfile.TemporaryDirectory() as parent:
+        shutil.unpack_archive(chart, Path(parent, "charts"))
+        Path(parent, "Chart.yaml").write_text("{apiVersion: v2, name: parent, version: 1.0.0}")
+        Path(parent, "values.yaml").write_text(json.dumps({"aggrun": EVERYTHING | yaml.safe_load(recipe)}))
+        workers, _, _ = render(parent, unset=tuple(EVERYTHING))
+    found = workers["StatefulSet"]["spec"]["template"]["spec"]["securityContext"]
+    assert found == RESTRICTED, f"OpenShift refuses {found}"
+    print("ok: the manual's values for OpenShift work in a parent chart")
+
+
+def check_reused_values(chart: str) -> None:
+    with tempfile.TemporaryDirectory() as folder:
+        older = with_old_defaults(chart, folder)
         for audit in (None, ENABLED):
-            assert render(str(older), audit=audit, unset=LATER_VALUES) == render(chart, audit=audit, unset=LATER_VALUES), f"the old defaults change the objects with audit: {audit}"
+            assert render(older, audit=audit, unset=LATER_VALUES) == render(chart, audit=audit, unset=LATER_VALUES), f"the old defaults change the objects with audit: {audit}"
     render(chart, "--set", "autoscaling.enabled=false,env=null,extraEnv=null,args=null,podLabels=null,affinity=null,extraVolumes=null,extraVolumeMounts=null", audit=ENABLED)
     print("ok: the values of an older chart give the same objects")
 
@@ -226,6 +271,8 @@ check_audit(sys.argv[1])
 check_audit_settings(sys.argv[1])
 check_names_and_labels(sys.argv[1])
 check_pod_values(sys.argv[1])
+check_ids(sys.argv[1])
+check_openshift_in_parent(sys.argv[1])
 check_rules(sys.argv[1])
 check_reused_values(sys.argv[1])
 check_sizes(sys.argv[1])

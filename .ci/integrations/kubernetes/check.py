@@ -26,6 +26,7 @@ CASES = {
     "quota": hook.quota,
     "parents-secret": hook.parents_secret,
     "company": values.company,
+    "reused-values": values.reused_values,
     "rules": values.rules,
     "autoscaling": values.autoscaling,
     "large-table": values.large_table,

@@ -49,6 +49,17 @@ def company(release: Release) -> None:
     print("ok  the values of a company and of OpenShift work, and all pods meet the level restricted")
 
 
+def reused_values(release: Release) -> None:
+    """With --reuse-values, the defaults are those of 0.8.0, which had no podSecurityContext."""
+    release.upgrade({"replicas": 0}, chart=release.site.old_chart)
+    before = release.workers()["spec"]["template"]["spec"]["securityContext"]
+    policy = {"fsGroupChangePolicy": "OnRootMismatch"}
+    release.upgrade({"podSecurityContext": policy}, "--reuse-values")
+    after = release.workers()["spec"]["template"]["spec"]["securityContext"]
+    expect(after == before | policy, f"the workers ran with {before}, and now run with {after}")
+    print("ok  a key of podSecurityContext keeps the ids in an upgrade from 0.8.0 that reuses its values")
+
+
 def rules(release: Release) -> None:
     release.upgrade({"replicas": 0}, "--values", release.documented_values("podMonitor:"))
     stored = release.api.get(f"/apis/monitoring.coreos.com/v1/namespaces/{release.namespace}/prometheusrules/{NAME}")

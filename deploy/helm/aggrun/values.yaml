@@ -126,11 +126,11 @@ podAnnotations:
 podLabels: {}
 # Set this to use an IAM role with Amazon MSK, for example. aggrun does not call the Kubernetes API.
 serviceAccountName: ""
-# This is added to runAsNonRoot: true and the seccomp profile RuntimeDefault. On OpenShift, set each of the ids to null.
+# Any keys that you add here go into the securityContext of all pods. By default, it has runAsNonRoot: true, the seccomp
+# profile RuntimeDefault, and the id 65532 as runAsUser, runAsGroup and fsGroup.
 podSecurityContext:
-  runAsUser: 65532
-  runAsGroup: 65532
-  fsGroup: 65532
+  # Set this to false on OpenShift. It leaves out the three ids, and keeps everything else.
+  enabled: true
 
 # Additional containers for each worker's pod.
 sidecars: []

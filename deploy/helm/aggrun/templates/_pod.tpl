@@ -23,19 +23,22 @@ initContainers: {{- toYaml . | nindent 2 }}
 {{- end -}}
 
 {{/*
-The ids of values.yaml are repeated here, because helm upgrade --reuse-values takes its defaults from the chart that was
-installed before, which may have had no podSecurityContext. For the same reason, Helm may not have removed a key that is null.
+The default ids are here and not in values.yaml, because helm upgrade --reuse-values takes its defaults from the chart that
+was installed before, which may have had no podSecurityContext. A key that is null is left out, but Helm does not always
+pass a null on to a subchart, so enabled: false is the dependable way to remove the ids.
 */}}
 {{- define "aggrun.podSecurityContext" -}}
-{{- $given := dict "runAsUser" 65532 "runAsGroup" 65532 "fsGroup" 65532 -}}
-{{- if hasKey .Values "podSecurityContext" -}}
-  {{- $given = .Values.podSecurityContext -}}
-{{- end -}}
-{{- $context := dict "runAsNonRoot" true "seccompProfile" (dict "type" "RuntimeDefault") -}}
-{{- range $key, $value := $given -}}
-  {{- if not (kindIs "invalid" $value) -}}
+{{- $given := .Values.podSecurityContext | default dict -}}
+{{- $context := dict "runAsNonRoot" true "seccompProfile" (dict "type" "RuntimeDefault") "runAsUser" 65532 "runAsGroup" 65532 "fsGroup" 65532 -}}
+{{- range $key, $value := omit $given "enabled" -}}
+  {{- if kindIs "invalid" $value -}}
+    {{- $_ := unset $context $key -}}
+  {{- else -}}
     {{- $_ := set $context $key $value -}}
   {{- end -}}
+{{- end -}}
+{{- if eq (toString $given.enabled) "false" -}}
+  {{- $context = omit $context "runAsUser" "runAsGroup" "fsGroup" -}}
 {{- end -}}
 {{- toYaml $context -}}
 {{- end -}}
