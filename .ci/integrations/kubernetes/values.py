@@ -95,6 +95,6 @@ def large_table(release: Release) -> None:
     dice = random.Random(1)
     most = int(documented("reference/lookups.md", r"up to about (\d+) KiB"))
     install_table(release, most, lambda: dice.randbytes(16).hex(), {})
-    safe = int(documented("reference/lookups.md", r"(\d+) KiB leaves room"))
+    safe = int(documented("reference/lookups.md", r"(\d+) KiB if the text is random"))
     install_table(release, safe, lambda: base64.b64encode(dice.randbytes(24)).decode(), {"prometheusRule": {"enabled": True}})
     print(f"ok  Helm installs a table of {most} KiB with hexadecimal keys, and one of {safe} KiB with keys in base64 beside the alerts")
