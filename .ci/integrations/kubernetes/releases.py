@@ -110,8 +110,14 @@ class Release:
         return json.loads(self.helm("history", NAME, "--output=json").stdout)
 
     def roll_back(self) -> None:
-        """Returns to the previous revision with the manual's command."""
-        self.helm(*shlex.split(documented("operations/deploying.md", r"^helm (rollback .*)")))
+        """Finds the last revision that worked and returns to it, with the manual's commands."""
+        page = "operations/deploying.md"
+        listed = self.helm(*shlex.split(documented(page, r"^helm (history .*)"))).stdout
+        status = documented(page, r"that revision has the status `(\w+)`")
+        revisions = re.findall(rf"^(\d+) *\t[^\t]*\t{status} *\t", listed, re.MULTILINE)
+        expect(len(revisions) == 1, f"{len(revisions)} revisions have the status {status}:\n{listed}")
+        typed = documented(page, r"^helm (rollback .*)")
+        self.helm(*shlex.split(re.sub(r" \d+\b", f" {revisions[0]}", typed)))
 
     def pods(self) -> dict[str, Pod]:
         return self.site.node.pods_in(self.namespace)

@@ -69,6 +69,8 @@ def play(release: Release) -> None:
         release.await_rollout()
         traffic.expect_results("after the upgrade from 0.8.0")
 
+        # An upgrade that vet refuses is a revision too, so the one before the stuck upgrade is not the one to return to.
+        release.upgrade({"specs": release.misspelled_specs()}, code=1)
         fail_upgrade(release)
         crash_old_worker(release)
         traffic.expect_results("after a restart during a failed upgrade")

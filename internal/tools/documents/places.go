@@ -20,6 +20,7 @@ var Elsewhere = []struct{ Command, Where string }{
 	{"go build -o bin/ ./cmd/aggrun", ".ci/integrations/documents"},
 	{"go run ./cmd/aggrun demo", "cmd/aggrun/testdata/script/demo.txtar"},
 	{"go test ./...", "internal/tools/ci/table.go"},
+	{"helm history ", ".ci/integrations/kubernetes/releases.py"},
 	{"helm rollback ", ".ci/integrations/kubernetes/releases.py"},
 	{"helm upgrade ", ".ci/integrations/kubernetes/releases.py"},
 	{"kafka-configs.sh ", ".ci/harness/secure"},
