@@ -23,6 +23,7 @@ CASES = {
     "rollouts": rollouts.play,
     "misspelled-install": hook.misspelled_install,
     "misspelled-upgrade": hook.misspelled_upgrade,
+    "refused-while-stuck": hook.refused_while_stuck,
     "quota": hook.quota,
     "parents-secret": hook.parents_secret,
     "company": values.company,

@@ -38,6 +38,24 @@ def misspelled_upgrade(release: Release) -> None:
     print("ok  vet refuses a misspelled upgrade, which changes nothing, and the next upgrade works")
 
 
+def refused_while_stuck(release: Release) -> None:
+    """A rollout is stuck with unchanged specs, and vet refuses the next upgrade. The ConfigMap to return to still exists."""
+    release.upgrade(ONE_WORKER)
+    working = release.workers()["spec"]
+    crashing = ONE_WORKER | {"args": ["--nosuch"]}
+    release.abandon_upgrade(crashing, "a worker with an unknown flag", lambda: release.workers()["spec"] != working)
+    release.upgrade(crashing | {"specs": release.misspelled_specs()}, code=1)
+
+    rollback = release.helm("rollback", NAME, "1", code=None)
+    if rollback.returncode != 0:
+        known = documented("reference/helm.md", r"Helm 3 reports `(.+?) \.\.\..* repeat the same `helm rollback`")
+        expect(release.site.helm_version == "3" and known in rollback.stderr, f"the rollback has failed: {rollback.stderr}")
+        release.helm("rollback", NAME, "1")
+    expect(release.workers()["spec"] == working, "the rollback has not restored the workers")
+    release.await_rollout()
+    print("ok  a rollback passes over a refused upgrade and a stuck one")
+
+
 def quota(release: Release) -> None:
     """The quota has room for a worker, which may use 1 GiB, and for 256 MiB more."""
     release.api.create(release.core + "/resourcequotas", {"metadata": {"name": "memory"}, "spec": {"hard": {"limits.memory": "1280Mi"}}})
