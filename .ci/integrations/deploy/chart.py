@@ -12,6 +12,7 @@ import shutil
 import subprocess
 import sys
 import tempfile
+from collections.abc import Mapping
 from pathlib import Path
 
 import yaml
@@ -224,7 +225,7 @@ def with_old_defaults(chart: str, folder: str) -> str:
 def check_ids(chart: str) -> None:
     """Checks that all pods keep each id unless the values remove it. Without fsGroup, a worker cannot read its Secret."""
     policy = {"fsGroupChangePolicy": "OnRootMismatch"}
-    cases = [
+    cases: list[tuple[Mapping[str, object], Mapping[str, object]]] = [
         ({}, IDS),
         (policy, IDS | policy),
         ({"enabled": True, "runAsUser": 1001}, IDS | {"runAsUser": 1001}),
@@ -239,7 +240,7 @@ def check_ids(chart: str) -> None:
                 workers, hook, audit = render(variant, "--set-json", option, audit=ENABLED, unset=("podSecurityContext",))
                 for spec in (workers["StatefulSet"]["spec"], hook["Job"]["spec"], job_of(audit)):
                     found = spec["template"]["spec"]["securityContext"]
-                    assert found == RESTRICTED | wanted, f"{variant} with {option} gives {found}"
+                    assert found == RESTRICTED | dict(wanted), f"{variant} with {option} gives {found}"
     print("ok: the pods have each id unless the values remove it, also with the defaults of an older chart")
 
 
