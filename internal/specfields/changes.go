@@ -18,7 +18,6 @@ type Value struct {
 	source       int    // the index of its source
 	name, rollup string // of its entry in a mapping, or of its rollup
 	lookup       bool   // it is the file, the encoding or the rows of the lookup called name
-	isSafe       bool   // see repairs.go
 }
 
 // isDetail reports whether a value belongs to a rollup or lookup whose coming and going another row shows.
@@ -28,7 +27,7 @@ func (v Value) isDetail() bool { return v.rollup != "" || v.lookup }
 func Values(p spec.Pipeline) (all []Value) {
 	for _, r := range table {
 		for _, v := range r.values(p) {
-			if r.unset != nil && v.Text == *r.unset {
+			if r.isUnset(v) {
 				continue
 			}
 			v.Field = r.Field

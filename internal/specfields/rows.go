@@ -15,6 +15,7 @@ type row[T any] struct {
 	Field
 	values func(T) []Value // without their Field
 	unset  *string         // see unless
+	isSafe func(T) bool    // see repairs.go; nil if the row has no decision
 }
 
 // one returns the row of a field with one value.
@@ -41,6 +42,8 @@ func (r row[T]) unless(defaultText string) row[T] {
 	return r
 }
 
+func (r row[T]) isUnset(v Value) bool { return r.unset != nil && v.Text == *r.unset }
+
 func (r row[T]) further(effect Effect, hash string) row[T] {
 	r.Further = Impact{effect, hash}
 	return r
@@ -63,7 +66,7 @@ func ofSources(rows []row[spec.Source]) (all []row[spec.Pipeline]) {
 				}
 			}
 			return values
-		}})
+		}}.safeIf(func(p spec.Pipeline) bool { return allowsAll(r, p) }))
 	}
 	return all
 }
@@ -90,7 +93,7 @@ func ofWindowFrom(rows []row[spec.Source]) (all []row[spec.Pipeline]) {
 				values = append(values, v)
 			}
 			return values
-		}})
+		}}.safe()) // The row of window decides about spans.
 	}
 	return all
 }
