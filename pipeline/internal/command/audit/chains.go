@@ -69,7 +69,7 @@ func (c chains) add(between stages.Link, mayBePlain bool, now time.Time) {
 	declaresSpans := declaresWindows(l.Reader, l.Topic) // A worker takes a corrected result for another span.
 	if !declaresSpans {
 		l.to = sinkOfSize{l.Reader, l.Reader.Sink(l.Topic)}
-		l.isPlain = mayBePlain && l.IsPlain(now.AddDate(-1, 0, 0))
+		l.isPlain = mayBePlain && stages.IsPlain(between, now.AddDate(-1, 0, 0).UnixNano())
 		c.linksTo[l.Reader] = append(c.linksTo[l.Reader], l)
 		c.inputs[l.to] = append(c.inputs[l.to], l)
 	}
@@ -84,7 +84,7 @@ func (c chains) whyUnsafe(plan *planner.Plan) string {
 	if isKnown {
 		return reason
 	}
-	if names := planner.Open(plan).UnsafeToRepair(); len(names) > 0 {
+	if names := planner.UnsafeToRepair(planner.Open(plan)); len(names) > 0 {
 		reason = "Pipeline " + plan.Spec.Name + " has " + words.List(names, 5) + ", which " + words.Choose(len(names), "is", "are") +
 			" not known to be safe to compute again. Such results can depend on records outside their windows, which may have expired."
 	}

@@ -1,8 +1,6 @@
 package stages
 
 import (
-	"time"
-
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
@@ -25,25 +23,25 @@ func HasTimeField(reader *planner.Plan, topic string) bool {
 	return field != nil && field.Field != spec.OwnTime
 }
 
-// ReadsPlainly is the part of Link.IsPlain that needs only the reader.
+// ReadsPlainly is the part of IsPlain that needs only the reader.
 func ReadsPlainly(reader *planner.Plan, topic string) bool {
 	return IsTumbling(reader) && !HasTimeField(reader, topic)
 }
 
 // IsPlain reports whether each window of the writer lies within one window of the reader, and counts there. Each of the two
 // has to have a single window size. from is as in Straddles.
-func (l Link) IsPlain(from time.Time) bool {
+func IsPlain(l Link, from int64) bool {
 	return ReadsPlainly(l.Reader, l.Topic) && IsTumbling(l.Writer) &&
 		!Straddles(planner.Open(l.Writer).Windows, planner.Open(l.Reader).Windows, from)
 }
 
 // Straddles reports whether a boundary of the outer windows lies inside one of the inner windows, which are tumbling.
-// It tries the two boundaries around each day of the two years from a time on, and so meets every offset that the time
+// It tries the two boundaries around each day of the two years from a time in ns on, and so meets every offset that the time
 // zones have under the rules of these years.
-func Straddles(inner, outer stream.Windows, from time.Time) bool {
-	const days = 2 * 366
-	for day := range days {
-		start := outer.Pane(from.Add(time.Duration(day) * 24 * time.Hour).UnixNano())
+func Straddles(inner, outer stream.Windows, from int64) bool {
+	const days, dayLength = 2 * 366, 24 * 3600e9
+	for day := range int64(days) {
+		start := outer.Pane(from + day*dayLength)
 		end := outer.FirstEnd(start)
 		if inner.Pane(start) != start || inner.Pane(end) != end {
 			return true

@@ -75,7 +75,7 @@ func misalignment(link stages.Link, outer planner.Opened, now time.Time) (_ find
 		"can cross the boundaries of its own windows of %s. Such a result counts entirely in one window, so the totals "+
 		"on both sides are wrong and carry the warning windows-uncertain. Choose sizes, offsets and time zones with "+
 		"which every window of %[1]s begins where a window of %[2]s begins.", reader, writer, innerText, outerText)
-	isMisaligned = outer.Spec.Window.Kind() == spec.KindClock && stages.Straddles(inner.Windows, outer.Windows, now)
+	isMisaligned = outer.Spec.Window.Kind() == spec.KindClock && stages.Straddles(inner.Windows, outer.Windows, now.UnixNano())
 	return f.Keyed(innerText, outerText), isMisaligned
 }
 
