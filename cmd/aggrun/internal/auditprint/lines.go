@@ -36,7 +36,7 @@ func periodText(start, end time.Time, zone *time.Location) string {
 	start = start.In(zone)
 	end = end.In(zone)
 	switch {
-	case !beginsDay(start) || !beginsDay(end):
+	case !auditapi.BeginsDay(start) || !auditapi.BeginsDay(end):
 		return start.Format(time.RFC3339Nano) + " to " + end.Format(time.RFC3339Nano)
 	case start.AddDate(0, 0, 1).Equal(end):
 		return start.Format(time.DateOnly)
@@ -53,22 +53,12 @@ func trustedText(t auditapi.Trusted, zone *time.Location) string {
 	case t.From.IsZero() && t.To.IsZero():
 		return place
 	case t.From.IsZero():
-		return place + " before " + timeText(t.To, zone)
+		return place + " before " + auditapi.TimeText(t.To.In(zone))
 	case t.To.IsZero():
-		return place + " from " + timeText(t.From, zone) + " on"
+		return place + " from " + auditapi.TimeText(t.From.In(zone)) + " on"
 	}
 	return place + " of " + periodText(t.From, t.To, zone)
 }
-
-// timeText names a day by its start, and otherwise gives the time in full.
-func timeText(t time.Time, zone *time.Location) string {
-	if t = t.In(zone); beginsDay(t) {
-		return t.Format(time.DateOnly)
-	}
-	return t.Format(time.RFC3339Nano)
-}
-
-func beginsDay(t time.Time) bool { return t.Add(-1).Day() != t.Day() }
 
 // side is one of the three places that may have a result.
 type side struct {

@@ -299,9 +299,5 @@ func flagValue(plan *planner.Plan, ns int64) string {
 	if ns <= backfill.Nanos(time.Time{}) {
 		return "earliest"
 	}
-	local := timeOf(ns).In(cmp.Or(plan.Spec.Window.Timezone, time.UTC))
-	if beginsDay := local.Add(-1).Day() != local.Day(); beginsDay {
-		return local.Format(time.DateOnly)
-	}
-	return local.Format(time.RFC3339Nano)
+	return auditapi.TimeText(timeOf(ns).In(cmp.Or(plan.Spec.Window.Timezone, time.UTC)))
 }
