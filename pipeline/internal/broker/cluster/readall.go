@@ -57,15 +57,15 @@ func ReadAll(ctx context.Context, c *Client, ranges Ranges, progress func(done, 
 	return cmp.Or(useErr, readErr)
 }
 
-// OffsetsOfResults returns the offsets that may hold results of windows that begin from some time on, and all partitions of
-// the topics. startTimes has that time for each sink or updates topic, in ns. It first waits for their open transactions.
+// OffsetsOfResults returns the offsets that may hold results of windows that begin from some time on, and the bounds of all
+// partitions. startTimes has that time for each sink or updates topic, in ns. It first waits for their open transactions.
 //
 // No result has a timestamp before its window, so each range begins at the first timestamp from that time on. It goes
 // to the last stable offset, because a backfill may have written a result at any time since. offsetsBefore makes each
 // range begin that much earlier.
 func OffsetsOfResults(
 	ctx context.Context, c *Client, startTimes map[string]int64, offsetsBefore int64, log *slog.Logger,
-) (Ranges, []stream.Partition, error) {
+) (Ranges, map[stream.Partition]checkpoint.Bounds, error) {
 	topics := slices.Sorted(maps.Keys(startTimes))
 	bounds, err := c.StableBounds(ctx, topics, SinkLimit, log)
 	if err != nil {
@@ -89,5 +89,5 @@ func OffsetsOfResults(
 			ranges[id] = checkpoint.Range{From: firstOffset, To: endOffset}
 		}
 	}
-	return ranges, slices.Collect(maps.Keys(bounds)), err
+	return ranges, bounds, err
 }

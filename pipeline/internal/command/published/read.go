@@ -18,25 +18,7 @@ import (
 // This file reads the sinks and their updates topics.
 
 // Read reads the topics up to their present ends, once the transactions that are open in them have ended.
-func (all *Results) Read(ctx context.Context) error {
-	bounds, err := all.Cluster.StableBounds(ctx, slices.Sorted(maps.Keys(all.Periods)), cluster.SinkLimit, slog.New(slog.DiscardHandler))
-	if err != nil {
-		return err
-	}
-	if err := all.ReadTo(ctx, nil); err != nil {
-		return err
-	}
-	for id, log := range bounds {
-		read, hasRead := all.Offsets[id]
-		if !hasRead {
-			read.From = log.End.Stable
-		}
-		if read.From > log.Start {
-			all.hasEarlier[id.Topic] = true
-		}
-	}
-	return nil
-}
+func (all *Results) Read(ctx context.Context) error { return all.ReadTo(ctx, nil) }
 
 // ReadTo is like Read, but stops before the given offsets, unless limits is nil. It continues where the last call ended.
 func (all *Results) ReadTo(ctx context.Context, limits map[stream.Partition]int64) error {
@@ -44,11 +26,17 @@ func (all *Results) ReadTo(ctx context.Context, limits map[stream.Partition]int6
 	for topic, sink := range all.sinkOf {
 		fromTimes[topic] = all.Periods[sink].From
 	}
-	unread, partitions, err := cluster.OffsetsOfResults(ctx, all.Cluster, fromTimes, 0, slog.New(slog.DiscardHandler))
+	unread, bounds, err := cluster.OffsetsOfResults(ctx, all.Cluster, fromTimes, 0, slog.New(slog.DiscardHandler))
 	if err != nil {
 		return err
 	}
-	all.partitionCounts.Add(partitions...)
+	for id, log := range bounds {
+		all.partitionCounts.Add(id)
+		wanted := unread[id]
+		if wanted.To-wanted.From < log.End.Stable-log.Start {
+			all.hasEarlier[id.Topic] = true
+		}
+	}
 	for id, offsets := range unread {
 		whole, hasBegun := all.Offsets[id]
 		if hasBegun {

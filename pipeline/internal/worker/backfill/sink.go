@@ -3,6 +3,7 @@ package backfill
 import (
 	"context"
 	"maps"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -262,7 +263,7 @@ func (j *Job) offsetsOfResults(
 	for topic, windows := range windowsByTopic {
 		startTimes[topic] = windows.startTime
 	}
-	ranges, partitions, err := cluster.OffsetsOfResults(ctx, j.Cluster, startTimes, offsetsBefore, j.Log)
-	j.partitionCounts.Add(partitions...)
+	ranges, bounds, err := cluster.OffsetsOfResults(ctx, j.Cluster, startTimes, offsetsBefore, j.Log)
+	j.partitionCounts.Add(slices.Collect(maps.Keys(bounds))...)
 	return ranges, err
 }
