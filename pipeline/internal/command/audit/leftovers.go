@@ -73,24 +73,15 @@ func (s *size) judgeLeftover(ctx context.Context, v published.Versions) (err err
 	case c.stored == nil:
 		return s.recordExtraRow(ctx, c)
 	}
-	if err := s.assessRowOfLeftover(ctx, *c); err != nil {
-		return err
+	if c.row != nil { // A withdrawal would delete the row, which may have been corrected by hand.
+		if err := s.compareWithRow(ctx, c, c.stored, s.ofStored); err != nil {
+			return err
+		}
+		if err := s.tables.compareConverted(ctx); err != nil {
+			return err
+		}
 	}
 	return s.record(ctx, c, s.concludeOfLeftover(c))
-}
-
-// assessRowOfLeftover compares the row that a withdrawal would delete. It takes a copy, because the report of an extra result
-// names no fields.
-func (s *size) assessRowOfLeftover(ctx context.Context, c comparison) error {
-	if c.row == nil {
-		return nil
-	}
-	if err := s.compareWithRow(ctx, &c, c.stored, s.ofStored); err != nil {
-		return err
-	}
-	err := s.tables.compareConverted(ctx)
-	s.assessRow(&c)
-	return err
 }
 
 // concludeOfLeftover is for a result of a closed window that Kafka has, and the source does not yield.

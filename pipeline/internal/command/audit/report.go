@@ -88,7 +88,9 @@ func (s *size) record(ctx context.Context, c *comparison, found conclusion) (err
 	for _, code := range result.Warnings {
 		s.report.Warnings[code]++
 	}
-	result.Fields = c.differingFields()
+	if c.Record != nil { // A leftover is extra as a whole.
+		result.Fields = c.differingFields()
+	}
 	latest := cmp.Or(c.stored, cmp.Or(c.versions.Latest()...))
 	flatten := published.HasLine(c.Record, latest)
 	if result.Source, err = valuesOf(ctx, s.ofComputed, c.sink, c.Record, flatten); err != nil {

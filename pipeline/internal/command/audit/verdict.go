@@ -42,12 +42,17 @@ const (
 
 // lost is for a result that may be right although the source yields another, and takes the usual reason for that.
 func (s *size) lost(c *comparison, reason string) conclusion {
-	if s.dry.HasLostTopic(c.Result) {
-		reason = "The stored result may be right, because " + topicIsDeleted + ". Choose a later --from to leave it out."
-	}
 	// A loss explains further records only if they are duplicates whose originals are gone.
 	hasMore := c.Record != nil && (c.stored == nil || c.Count > cluster.VersionOf(c.stored, 0).Count)
-	return conclusion{verdict: auditapi.Unchecked, reason: reason, isOfLoss: !hasMore || c.Warnings.Has(stream.RepeatsMissed)}
+	return conclusion{verdict: auditapi.Unchecked, reason: s.reasonLost(c, reason), isOfLoss: !hasMore || c.Warnings.Has(stream.RepeatsMissed)}
+}
+
+// reasonLost returns the usual reason why records of a result may be lost, unless a whole topic is.
+func (s *size) reasonLost(c *comparison, usual string) string {
+	if s.dry.HasLostTopic(c.Result) {
+		return "The stored result may be right, because " + topicIsDeleted + ". Choose a later --from to leave it out."
+	}
+	return usual
 }
 
 func (s *size) reasonEstimated() string {
@@ -80,7 +85,7 @@ func (s *size) judge(ctx context.Context, c *comparison) error {
 		c.sink.hasOpenResults = c.sink.hasOpenResults || s.asksFor(c.Result)
 		found = unchecked(reasonOpen)
 	case hasWrongInput && c.isOnlyEstimated():
-		found = unchecked(s.lost(c, s.reasonEstimated()).reason)
+		found = unchecked(s.reasonLost(c, s.reasonEstimated()))
 	case hasWrongInput:
 		found = s.concludeOfInputs(c.sink, boundsOf(c.Result))
 	case hasOnlyExpired && c.isOld && s.From.IsZero():
