@@ -40,15 +40,15 @@ func (l link) readsUpdates() bool { return l.Topic != l.from.name }
 // chains has the links between all of Loaded, whether they are selected or not.
 type chains struct {
 	linksTo map[*planner.Plan][]link
-	// inputs has the links that lead to each sink, and reactions those along which a backfill of it reaches a live worker.
-	inputs, reactions map[sinkOfSize][]link
+	// reactions has the links along which a backfill of each sink reaches a live worker.
+	reactions map[sinkOfSize][]link
 	// unsafe has the results of whyUnsafe.
 	unsafe map[*planner.Plan]string
 }
 
 // findChains needs plans with earlier stages first.
 func findChains(loaded []*planner.Plan, now time.Time) chains {
-	c := chains{map[*planner.Plan][]link{}, map[sinkOfSize][]link{}, map[sinkOfSize][]link{}, map[*planner.Plan]string{}}
+	c := chains{linksTo: map[*planner.Plan][]link{}, reactions: map[sinkOfSize][]link{}, unsafe: map[*planner.Plan]string{}}
 	for i, reader := range loaded {
 		for _, topic := range planner.Open(reader).Named() {
 			writers := stages.ResultWriters(topic, loaded)
@@ -71,11 +71,20 @@ func (c chains) add(between stages.Link, mayBePlain bool, now time.Time) {
 		l.to = sinkOfSize{l.Reader, l.Reader.Sink(l.Topic)}
 		l.isPlain = mayBePlain && stages.IsPlain(between, now.AddDate(-1, 0, 0).UnixNano())
 		c.linksTo[l.Reader] = append(c.linksTo[l.Reader], l)
-		c.inputs[l.to] = append(c.inputs[l.to], l)
 	}
 	if declaresSpans || l.Reader.Spec.Updates.Revise > 0 || l.readsUpdates() {
 		c.reactions[l.from] = append(c.reactions[l.from], l)
 	}
+}
+
+// inputsOf returns the links that lead to a sink.
+func (c chains) inputsOf(sink sinkOfSize) (links []link) {
+	for _, l := range c.linksTo[sink.plan] {
+		if l.to == sink {
+			links = append(links, l)
+		}
+	}
+	return links
 }
 
 // whyUnsafe returns a reason for a review if a plan has a setting or a function that is not known to be safe, or else "".
@@ -141,7 +150,7 @@ func (a *audit) doubtAround(sink sinkOfSize, period engine.Gap) string {
 
 // doubtOfInputs is doubtAround for the earlier stages alone.
 func (a *audit) doubtOfInputs(sink sinkOfSize, period engine.Gap) string {
-	for _, l := range a.chains.inputs[sink] {
+	for _, l := range a.chains.inputsOf(sink) {
 		if reason := cmp.Or(l.whyNotPlain(), a.doubtOfMember(l.from, period, "an earlier stage of "+l.Reader.Spec.Name)); reason != "" {
 			return reason
 		}
@@ -178,7 +187,7 @@ func (a *audit) revisedWindows(l link, period engine.Gap) engine.Gap {
 	if period == (engine.Gap{}) {
 		return period
 	}
-	for _, input := range a.chains.inputs[l.to] {
+	for _, input := range a.chains.inputsOf(l.to) {
 		if audited := a.audited[input.from]; audited != nil {
 			period.To = max(period.To, audited.needed.lastEnd)
 		}

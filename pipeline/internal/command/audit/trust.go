@@ -52,7 +52,7 @@ func (s *size) assessInputs() {
 	for _, topic := range s.dry.ResultTopics() {
 		k := s.sinks[s.plan.Sink(topic)]
 		hasTimeField := stages.HasTimeField(s.plan.Plan, topic)
-		links := slices.DeleteFunc(slices.Clone(s.chains.inputs[k.ofSize]), func(l link) bool { return l.Topic != topic })
+		links := slices.DeleteFunc(s.chains.inputsOf(k.ofSize), func(l link) bool { return l.Topic != topic })
 		isShared := len(links) == 1 && s.audited[links[0].from] != nil && s.audited[links[0].from].hasOtherWriter
 		if knowsWriters := len(links) > 0 && !isShared; knowsWriters {
 			for _, l := range links {
