@@ -2,10 +2,12 @@ package backfill
 
 import (
 	"context"
+	"math"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -82,18 +84,13 @@ func (d *DryRun) IsRevised(ctx context.Context) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	const onlySize = 0
 	d.pending = nil
-	for id, commit := range planner.Open(j.Plan).Commits(onlySize, commits) {
-		p := j.partitions[id]
-		live, err := checkpoint.DecodeCheckpoint(commit.Metadata, commit.Offset)
-		if err != nil || p == nil || p.windows.isEmpty() {
+	for _, pending := range d.revisionsIn(commits) {
+		p := j.partitions[pending.partition]
+		if p == nil || p.windows.isEmpty() {
 			continue
 		}
-		pending := pendingRevision{partition: id, offset: commit.Offset}
-		pending.dueAfter, pending.dueThrough = live.Unrevised()
-		pending.revisableAfter = warned.Earlier(live.Closed, int64(d.source.Live.Spec.Updates.Revise))
-		if pending.concerns(p.windows.writeAfter, p.windows.endTime, commit.Offset < j.fixed.ends[id]) {
+		if pending.concerns(p.windows.writeAfter, p.windows.endTime, pending.offset < j.fixed.ends[pending.partition]) {
 			d.pending = append(d.pending, pending)
 		}
 	}
@@ -103,15 +100,24 @@ func (d *DryRun) IsRevised(ctx context.Context) (bool, error) {
 // HasWorkLeft reports whether the live pipeline had yet to revise any window when the run began, or to read an input that an
 // earlier stage has rewritten. These windows need not be the run's. It can be called after Compute.
 func (d *DryRun) HasWorkLeft() bool {
+	return slices.ContainsFunc(d.revisionsIn(d.job.fixed.commits), func(pending pendingRevision) bool {
+		last, hasRewritten := d.job.lastRewritten[pending.partition]
+		return pending.dueAfter < pending.dueThrough || hasRewritten && pending.offset <= last
+	})
+}
+
+// revisionsIn returns what the commits of the live pipeline say about each partition. One without a checkpoint concerns no window.
+func (d *DryRun) revisionsIn(commits cluster.Commits) (all []pendingRevision) {
 	const onlySize = 0
-	for id, commit := range planner.Open(d.job.Plan).Commits(onlySize, d.job.fixed.commits) {
-		live, _ := checkpoint.DecodeCheckpoint(commit.Metadata, commit.Offset)
-		after, through := live.Unrevised()
-		if last, hasRewritten := d.job.lastRewritten[id]; after < through || hasRewritten && commit.Offset <= last {
-			return true
+	for id, commit := range planner.Open(d.job.Plan).Commits(onlySize, commits) {
+		pending := pendingRevision{partition: id, offset: commit.Offset, revisableAfter: math.MaxInt64}
+		if live, err := checkpoint.DecodeCheckpoint(commit.Metadata, commit.Offset); err == nil {
+			pending.dueAfter, pending.dueThrough = live.Unrevised()
+			pending.revisableAfter = warned.Earlier(live.Closed, int64(d.source.Live.Spec.Updates.Revise))
 		}
+		all = append(all, pending)
 	}
-	return false
+	return all
 }
 
 // AwaitsRevision reports whether, at the last call of IsRevised, a revision of a computed result may have been on its way.
