@@ -79,7 +79,7 @@ func (o *auditOptions) run(ctx context.Context, s streams) error {
 	if err != nil {
 		return err
 	}
-	plans, withEarlier, err := o.selected(all)
+	plans, err := o.selected(all)
 	if err != nil {
 		return err
 	}
@@ -103,7 +103,7 @@ func (o *auditOptions) run(ctx context.Context, s streams) error {
 		return printer.Result(r)
 	}
 	gctuning.MakeAuditRoom(ctx)
-	summary, err := kafka.Audit(ctx, cfg, withEarlier, options)
+	summary, err := kafka.Audit(ctx, cfg, plans, options)
 	meter.Clear()
 	if ctx.Err() != nil {
 		return errors.New("the audit was interrupted")
@@ -119,12 +119,12 @@ func (o *auditOptions) run(ctx context.Context, s streams) error {
 	return errNotPassed
 }
 
-// selected returns the plans that --only and --window leave, and the same with those of their earlier stages that --only
-// leaves. A name or a size that selects nothing is a mistake, since the user would take it for checked.
-func (o *auditOptions) selected(all []*pipeline.Plan) (plans, withEarlier []*pipeline.Plan, err error) {
+// selected returns the plans that --only and --window leave. A name or a size that selects nothing is a mistake, since the
+// user would take it for checked.
+func (o *auditOptions) selected(all []*pipeline.Plan) (plans []*pipeline.Plan, err error) {
 	named, err := only(all, o.only)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	var windows []spec.Window
 	var sizes []string
@@ -142,32 +142,11 @@ func (o *auditOptions) selected(all []*pipeline.Plan) (plans, withEarlier []*pip
 	}
 	for _, size := range o.windows {
 		if !slices.ContainsFunc(windows, func(w spec.Window) bool { return hasSize(w, size) }) {
-			return nil, nil, fmt.Errorf("--window: no pipeline has a window of %s%s", size,
+			return nil, fmt.Errorf("--window: no pipeline has a window of %s%s", size,
 				textIf(len(sizes) > 0, "; the sizes are "+strings.Join(sizes, ", ")))
 		}
 	}
-	withEarlier = withEarlierStages(plans, named)
-	for _, name := range o.only {
-		if !slices.Contains(planNames(withEarlier), name) {
-			return nil, nil, fmt.Errorf("--only names pipeline %s, but --window selects none of its windows", name)
-		}
-	}
-	return plans, withEarlier, nil
-}
-
-// withEarlierStages returns some plans, and those of the candidates whose results they read, directly or through each other.
-func withEarlierStages(plans, candidates []*pipeline.Plan) []*pipeline.Plan {
-	all := slices.Clone(plans)
-	others := slices.DeleteFunc(slices.Clone(candidates), func(p *pipeline.Plan) bool { return slices.Contains(plans, p) })
-	for i := 0; i < len(all); i++ {
-		for _, writer := range others {
-			hasResults := func(topic string) bool { return writer.Writes(topic) && topic != writer.DeadLetter() }
-			if slices.ContainsFunc(all[i].Exact(), hasResults) && !slices.Contains(all, writer) {
-				all = append(all, writer)
-			}
-		}
-	}
-	return all
+	return plans, nil
 }
 
 func (o *auditOptions) selects(w spec.Window) bool {
@@ -176,7 +155,7 @@ func (o *auditOptions) selects(w spec.Window) bool {
 
 // options returns what the flags ask of the selected plans.
 func (o *auditOptions) options(plans, all []*pipeline.Plan) (options auditapi.Options, err error) {
-	options = auditapi.Options{NoDatabase: o.noDatabase, Topics: o.topics, Selects: o.selects}
+	options = auditapi.Options{NoDatabase: o.noDatabase, Only: o.only, Topics: o.topics, Selects: o.selects}
 	now := time.Now()
 	if options.From, options.To, err = o.between(plans, now); err != nil {
 		return options, err

@@ -210,6 +210,10 @@ func TestAuditOfTrustedInputs(t *testing.T) {
 			o := s.must("audit", "-f", s.spec("pipelines:\n"+s.others), "--from", "2025-12-01", "--to", "2026-01-01")
 			s.wantPrinted(o, "The audit passed", "trusted the results in MY-1h.")
 		},
+		"--only names a stage that is neither selected nor read": func(s *auditStage) {
+			computeMonth(s)
+			s.says(1, "--window 1h --only MY-p,MY-all", "--only names pipeline MY-all, but --window selects none of its windows")
+		},
 		"the first stage cannot be audited": func(s *auditStage) {
 			computeMonth(s)
 			s.deleteByHand("in")

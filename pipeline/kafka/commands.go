@@ -176,6 +176,9 @@ func PreviewSchemas(ctx context.Context, cfg Config, plans []*planner.Plan) ([]p
 // Audit computes the results of the plans again, and compares them with those in Kafka and in exported tables, as "aggrun
 // audit" does. It writes nothing. The options and the summary are internal types, so it is meant for aggrun's own commands.
 func Audit(ctx context.Context, cfg Config, plans []*planner.Plan, o auditapi.Options) (_ *auditapi.Summary, err error) {
+	if plans, err = audit.WithEarlierStages(plans, cfg.Writers, o.Only); err != nil {
+		return nil, err
+	}
 	in, err := Inspect(ctx, cfg, plans)
 	if err != nil {
 		return nil, err

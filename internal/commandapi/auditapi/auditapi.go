@@ -17,6 +17,8 @@ type Options struct {
 	// From and To select windows as in a backfill. A zero From means earliest, and a zero To means latest.
 	From, To   time.Time
 	NoDatabase bool
+	// Only has the names of --only. If there are any, other earlier stages are not audited.
+	Only []string
 	// Topics has the globs of --topic.
 	Topics []string
 	// Selects reports whether a window size is asked for. Its earlier stages are audited too, whatever their sizes are.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stages"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/worker/backfill"
 	"github.com/aggrun/aggrun/spec"
@@ -24,6 +25,32 @@ import (
 //
 // The user has not asked for these further windows. They fail the audit like any others, unless they are open, have lost their
 // records, or are from before the stage began.
+
+// WithEarlierStages returns the pipelines that an audit needs a connection for: the selected ones, and the loaded ones whose
+// results they read, directly or through each other. only is as in Options.
+func WithEarlierStages(selected, loaded []*planner.Plan, only []string) ([]*planner.Plan, error) {
+	all := slices.Clone(selected)
+	isAdded := map[string]bool{}
+	for _, plan := range selected {
+		isAdded[plan.Spec.Name] = true
+	}
+	for i := 0; i < len(all) && len(all) < len(loaded); i++ {
+		for _, topic := range all[i].Exact() {
+			for _, writer := range stages.ResultWriters(topic, loaded) {
+				if name := writer.Spec.Name; !isAdded[name] && (len(only) == 0 || slices.Contains(only, name)) {
+					isAdded[name] = true
+					all = append(all, writer)
+				}
+			}
+		}
+	}
+	for _, name := range only {
+		if !isAdded[name] {
+			return nil, fmt.Errorf("--only names pipeline %s, but --window selects none of its windows", name)
+		}
+	}
+	return all, nil
+}
 
 // scope says what is audited of a window size.
 type scope struct {
