@@ -77,7 +77,7 @@ func Once[T any](ctx context.Context, question any, ask func(context.Context) (T
 	if a.value != nil {
 		return a.value.(T), nil
 	}
-	value, err = ask(context.WithValue(ctx, renewKey{}, a.askers.Progress))
+	value, err = ask(context.WithValue(ctx, progressKey{}, a.askers.Progress)) // ctx is among the askers.
 	if err == nil {
 		a.value = value
 	}

@@ -14,27 +14,34 @@ import (
 // This file ends work that makes no progress. A fixed deadline would also end the check of a thousand topics whose
 // registry is merely far away.
 
-type progress struct {
-	timer   *time.Timer
-	limit   time.Duration
-	awaited atomic.Pointer[string] // the service that was last asked since the last progress; nil stands for the brokers
+type (
+	progressKey struct{} // its value is the function that Progress calls
+	awaitedKey  struct{}
+)
+
+// onProgress returns a context whose progress calls note, and is progress in ctx too.
+func onProgress(ctx context.Context, note func()) context.Context {
+	return context.WithValue(ctx, progressKey{}, func() {
+		note()
+		Progress(ctx)
+	})
 }
 
-type (
-	progressKey struct{}
-	renewKey    struct{}
-)
+// withLimit returns a context that is cancelled, with the error that cause then returns, once it has gone without progress
+// for as long as limit.
+func withLimit(ctx context.Context, limit time.Duration, cause func() error) (context.Context, context.CancelFunc) {
+	limited, cancel := context.WithCancelCause(ctx)
+	timer := time.AfterFunc(limit, func() { cancel(cause()) })
+	return onProgress(limited, func() { timer.Reset(limit) }), func() {
+		timer.Stop()
+		cancel(nil)
+	}
+}
 
 // WithTimeout is context.WithTimeout for the requests about one subject, except that progress starts the timeout anew.
 // Only Err tells its expiry from a cancellation.
 func WithTimeout(ctx context.Context, limit time.Duration) (context.Context, context.CancelFunc) {
-	limited, cancel := context.WithCancelCause(ctx)
-	timer := time.AfterFunc(limit, func() { cancel(context.DeadlineExceeded) })
-	renew := func() { timer.Reset(limit) }
-	return context.WithValue(limited, renewKey{}, renew), func() {
-		timer.Stop()
-		cancel(nil)
-	}
+	return withLimit(ctx, limit, func() error { return context.DeadlineExceeded })
 }
 
 // Err is ctx.Err, except that it returns context.DeadlineExceeded if the limit of WithTimeout has expired.
@@ -48,18 +55,17 @@ func Err(ctx context.Context) error {
 // Limit calls work in an inquiry, and cancels it if it goes without progress for as long as limit. The error then names
 // the service that it was waiting for.
 func Limit[T any](ctx context.Context, limit time.Duration, work func(context.Context) (T, error)) (value T, err error) {
-	limited, cancel := context.WithCancelCause(Join(ctx))
-	defer cancel(nil)
-	p := &progress{limit: limit}
-	p.timer = time.AfterFunc(limit, func() {
+	var awaited atomic.Pointer[string] // the service that was last asked since the last progress; nil stands for the brokers
+	limited, cancel := withLimit(Join(ctx), limit, func() error {
 		service := "the Kafka brokers"
-		if name := p.awaited.Load(); name != nil {
+		if name := awaited.Load(); name != nil {
 			service = *name
 		}
-		cancel(fmt.Errorf("there was no answer from %s for %s", service, words.Duration(limit)))
+		return fmt.Errorf("there was no answer from %s for %s", service, words.Duration(limit))
 	})
-	defer p.timer.Stop()
-	result, err := work(context.WithValue(limited, progressKey{}, p))
+	defer cancel()
+	limited = onProgress(limited, func() { awaited.Store(nil) })
+	result, err := work(context.WithValue(limited, awaitedKey{}, &awaited))
 	if limited.Err() != nil && ctx.Err() == nil {
 		return value, context.Cause(limited)
 	}
@@ -68,19 +74,15 @@ func Limit[T any](ctx context.Context, limit time.Duration, work func(context.Co
 
 // Awaits notes that the work is about to ask a service other than the brokers, such as "the sink registry".
 func Awaits(ctx context.Context, service string) {
-	if p, ok := ctx.Value(progressKey{}).(*progress); ok {
-		p.awaited.Store(&service)
+	if awaited, ok := ctx.Value(awaitedKey{}).(*atomic.Pointer[string]); ok {
+		awaited.Store(&service)
 	}
 }
 
 // Progress notes that a service has answered, or that a part of the work is done.
 func Progress(ctx context.Context) {
-	if renew, ok := ctx.Value(renewKey{}).(func()); ok {
-		renew()
-	}
-	if p, ok := ctx.Value(progressKey{}).(*progress); ok {
-		p.awaited.Store(nil)
-		p.timer.Reset(p.limit)
+	if note, ok := ctx.Value(progressKey{}).(func()); ok {
+		note()
 	}
 }
 
