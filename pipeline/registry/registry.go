@@ -176,7 +176,7 @@ func (r *Client) learn(id named, schema *codec.Schema) {
 // compatible with what is there already. It returns the schema's id.
 func (r *Client) Register(ctx context.Context, subject string, derived *codec.Schema) (id int32, err error) {
 	latest := r.knownLatest(ctx, subject)
-	if latest.schema != nil && format.SameText(latest.schema.Text(), derived.Text()) && r.isRegistered(ctx, subject, latest) {
+	if latest.hasOwnID && format.SameText(latest.schema.Text(), derived.Text()) && r.isConfirmed(ctx, subject, latest) {
 		return latest.id, nil
 	}
 	// The subject is about to change. If the registry refuses the schema, another worker may have changed it.

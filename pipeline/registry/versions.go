@@ -5,7 +5,6 @@ import (
 	"errors"
 	"net/http"
 	"slices"
-	"strings"
 
 	"github.com/aggrun/aggrun/pipeline/codec"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/inquiry"
@@ -33,31 +32,10 @@ type stored struct {
 	schema *codec.Schema
 	id     int32
 	number int
-	// hasOwnID says that id stands for schema in the context of the client. If the default context lacks a subject,
-	// Confluent answers from any other that has it, and the same id may mean another schema in the default one.
+	// hasOwnID says that id stands for schema in the context of the client (contexts.go).
 	hasOwnID bool
 	// isOfExistingSink says that a start has asked for the version, and has found the topic too.
 	isOfExistingSink bool
-}
-
-// isRegistered reports whether results may carry the id of a subject's latest version. Confluent's documentation does not
-// promise that an answer names its context, so the list of versions has to confirm it, which never comes from another one.
-// Only a restart saves that request, because it would make one for each of hundreds of sinks.
-func (r *Client) isRegistered(ctx context.Context, subject string, latest stored) bool {
-	if !latest.hasOwnID || latest.isOfExistingSink {
-		return latest.hasOwnID
-	}
-	numbers, _ := r.versionNumbers(ctx, subject) // After an error, registering finds out.
-	return slices.Contains(numbers, latest.number)
-}
-
-// isInOwnContext reports whether a subject, as the registry names it in an answer, is in the context of the client's URL.
-// Outside the default context, such a name has the form ":.staging:orders-value".
-func (r *Client) isInOwnContext(subject string) bool {
-	_, qualified, _ := strings.Cut(subject, ":.")
-	found, _, _ := strings.Cut(qualified, ":")
-	_, own, _ := strings.Cut(r.access.URL, "/contexts/")
-	return found == "" || found == strings.Trim(own, ":./")
 }
 
 // version returns the version of a subject that has a number, or the latest one.
