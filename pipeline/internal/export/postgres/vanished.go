@@ -77,8 +77,13 @@ func (s *Store) IsNewlyFoundEmpty(ctx context.Context) (bool, error) {
 	if err != nil || hasRows {
 		return false, staleIfDropped(err)
 	}
-	formerOID, _ := monitor.foundEmpty.Swap(s.existing.Name, s.existing.OID)
-	return formerOID != s.existing.OID, nil
+	return monitor.noteEmpty(s.existing.Name, s.existing.OID), nil
+}
+
+// noteEmpty reports whether it is news that a table is empty. A restored table has another OID, so it is news again.
+func (m *Monitor) noteEmpty(name table.Name, oid uint32) bool {
+	formerOID, _ := m.foundEmpty.Swap(name, oid)
+	return formerOID != oid
 }
 
 // checkVanished returns an error if the table is gone, and creating it could cost rows that somebody means to bring back.
