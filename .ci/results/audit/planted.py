@@ -5,8 +5,8 @@ as they are, and a worker exports their results. Kafka and the table then have t
 audit has to pass. No command repairs a rejected record, so such a case has to pass with --allow instead. A few
 leftover spans and sessions cannot be withdrawn either, and have to be all that the next audit names.
 
-SQL and the backfills of counters have to be marked for review. The repair of a late record must not be marked if this
-build has written all results of a pipeline that has neither counters nor spans.
+SQL and the backfills of counters and spans have to be marked for review. The repair of any other late record must not be
+marked if this build has written all results.
 """
 
 import random
@@ -26,7 +26,7 @@ from plants import FAULTS, Fault
 REPAIRS = ["--overwrite", "--withdraw", "UPDATE", "DELETE"]
 UNVOUCHED = "also audited without vouching for the cut source"
 FOR_SCRIPTS = "late records whose repairs must not need review"
-OF_COUNTERS = "backfills of counters, which need review"
+UNSAFE = {feature: f"backfills of {feature}, which need review" for feature in ("counters", "spans")}
 AFTER_CUT = oracle.stamp(BEGIN + 5 * HOUR)
 
 
@@ -97,18 +97,19 @@ def needs_vouching(batch: Batch, fault: Fault) -> bool:
 
 def is_for_scripts(batch: Batch, fault: Fault) -> bool:
     """Reports whether the fault is a late record that a script has to be able to repair."""
-    return fault.is_late_record and batch.writers == "written by this build" and not fault.after.has("counters", "spans")
+    return fault.is_late_record and batch.writers == "written by this build" and not fault.after.has(*UNSAFE)
 
 
-def backfills_counters(case: Case, command: str) -> bool:
-    return case.has("counters") and "--overwrite" in command and campaign.pipeline_of(command) != case.stage
+def backfills_with(case: Case, command: str, *features: str) -> bool:
+    """Reports whether a command is a backfill of a first stage that has one of some features."""
+    return case.has(*features) and "--overwrite" in command and campaign.pipeline_of(command) != case.stage
 
 
 def check_review(batch: Batch, fault: Fault, report: Report) -> None:
     case = fault.after
     for repair in report.repairs:
-        if repair["kind"] == "sql" or backfills_counters(case, repair["command"]):
-            batch.check(case, repair.get("review") is True, f"SQL and the repairs of counters need review, but this is not marked: {repair}")
+        if repair["kind"] == "sql" or backfills_with(case, repair["command"], *UNSAFE):
+            batch.check(case, repair.get("review") is True, f"SQL and the repairs of counters and spans need review, but this is not marked: {repair}")
         elif is_for_scripts(batch, fault):
             batch.check(case, not repair.get("review"), f"only a late record was added, but its repair is marked for review: {repair}")
 
@@ -193,7 +194,7 @@ def play(batch: Batch, seeds: range) -> None:
     with ThreadPoolExecutor(4) as pool:
         for fault, commands in zip(faults, pool.map(lambda fault: audit_and_repair(batch, fault), faults)):
             batch.tally[FOR_SCRIPTS] += bool(commands) and is_for_scripts(batch, fault)
-            batch.tally[OF_COUNTERS] += sum(backfills_counters(fault.after, command) for command in commands)
+            batch.tally.update(UNSAFE[feature] for feature in UNSAFE for command in commands if backfills_with(fault.after, command, feature))
             batch.tally.update(f"repairs with {word}" for word in REPAIRS for command in commands if word in command)
     batch.run(case for case in batch.cases.values() if case.has("export"))
     check_repaired(batch, faults)
@@ -220,4 +221,4 @@ def check_repaired(batch: Batch, faults: list[Fault]) -> None:
 
 
 if __name__ == "__main__":
-    campaign.main("planted", play, [*campaign.VARIETY, *FAULTS, UNVOUCHED, FOR_SCRIPTS, OF_COUNTERS, *(f"repairs with {word}" for word in REPAIRS)])
+    campaign.main("planted", play, [*campaign.VARIETY, *FAULTS, UNVOUCHED, FOR_SCRIPTS, *UNSAFE.values(), *(f"repairs with {word}" for word in REPAIRS)])
