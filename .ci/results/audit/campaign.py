@@ -1,7 +1,4 @@
-"""What the campaigns in this folder share. They play their cases in batches, each with one worker and one database.
-
-The module postgres is that of .ci/integrations/export, which has to be in PYTHONPATH.
-"""
+"""What the campaigns in this folder share. They play their cases in batches, each with one worker and one database."""
 
 import itertools
 import json

@@ -4,12 +4,11 @@ import json
 from typing import NamedTuple
 
 import harness
-import oracle
 import stored
 from chain import Chain, Stage
 from chain_truth import key_of
 from confluent_kafka import Message
-from harness import Object, expect
+from harness import expect
 from oracle import Results
 from postgres import Database
 
@@ -27,15 +26,13 @@ Contents = dict[Place, Results]  # Each place has the results of all sinks that 
 def latest_versions(sink: str, log: list[Message]) -> Results:
     found: Results = {}
     for message in log:
-        headers: Object = dict(message.headers() or [])
         [customer] = json.loads(message.key() or b"")
         if (value := message.value()) is None:
-            start, end = (round(int(part) / 1e6) for part in headers["aggrun-withdrawn"].split(b"/"))
-            found.pop(key_of(sink, (start, end), customer), None)
+            found.pop(key_of(sink, stored.withdrawn_window(message), customer), None)
             continue
         values = json.loads(value)
         start, end = (round((values["time"] + side * values["window_size"] / 2) * 1000) for side in (-1, 1))
-        found[key_of(sink, (start, end), customer)] = values | {"$warnings": headers.get("aggrun-warnings", b"").decode()}
+        found[key_of(sink, (start, end), customer)] = values
     return found
 
 
@@ -48,9 +45,9 @@ def in_tables(stages: list[Stage], database: Database) -> Contents:
     selects = [f"SELECT '{stage.name}' AS stage, to_jsonb(t) AS contents FROM {stage.table} t" for stage in stages]
     for selected in database.select(" UNION ALL ".join(selects)) if stages else []:
         row, rows = selected["contents"], found[Place(selected["stage"], TABLE)]
-        key = key_of(row["aggrun_sink"], (oracle.milliseconds(row["window_start"]), oracle.milliseconds(row["window_end"])), row["customer"])
+        key = key_of(row["aggrun_sink"], stored.window_of_row(row), row["customer"])
         expect(key not in rows, f"a table has two rows for {key}")
-        rows[key] = row | {"$warnings": ",".join(row["aggrun_warnings"] or [])}
+        rows[key] = row
     return found
 
 

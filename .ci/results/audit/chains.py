@@ -33,7 +33,7 @@ from chain_stored import SINK, TABLE, UPDATES, Contents, Place
 from chain_truth import customer_of
 from generator import BEGIN, duration
 from harness import AGGRUN, Object
-from oracle import Key, Results
+from oracle import Key, Results, agrees
 from workers import delete_records
 
 OLD_0_8 = os.environ["OLD_0_8"]
@@ -52,11 +52,6 @@ def flags_of(audit: Audit) -> list[str]:
     bounds = campaign.between(audit.begin, audit.end) if audit.end else campaign.EVERYTHING
     window = ["--window", duration(audit.window)] if audit.window else []
     return [*bounds, *window, *(word for name in audit.only for word in ("--only", name)), *audit.more]
-
-
-def agrees(want: Object | None, got: Object | None) -> bool:
-    """Compares two results, either of which may be absent."""
-    return not oracle.differing_fields(want, got) if want and got else not want and not got
 
 
 def brief(values: Object | None) -> Object | None:

@@ -25,7 +25,7 @@ from confluent_kafka.admin import NewPartitions
 from events import STEPS, THEMES, UNDEPLOYED, History
 from generator import BEGIN, END, HOUR, MINUTE
 from harness import ADMIN, AGGRUN, PATIENCE, Object
-from oracle import Key, Results
+from oracle import Key, Results, agrees
 from registry import Registry
 from truth import Period
 
@@ -175,11 +175,6 @@ class Trial:
 
 def first_step_of_this_build(batch: Batch) -> int:
     return 1 if batch.number % 4 == 1 else 0
-
-
-def agrees(want: Object | None, got: Object | None) -> bool:
-    """Compares two results, either of which may be absent."""
-    return not oracle.differing_fields(want, got) if want and got else not want and not got
 
 
 def is_visibly_worse(line: Object) -> bool:

@@ -70,12 +70,17 @@ def group_of(names: Iterable[str], values: Object) -> Group:
 def differing_fields(want: Object, got: Object) -> list[str]:
     """Returns the expected fields that have another value. Only a mean may differ, by the order of its additions."""
 
-    def agrees(name: str) -> bool:
+    def is_equal(name: str) -> bool:
         if name == "mean_price" and got.get(name) is not None:
             return math.isclose(got[name], want[name], rel_tol=1e-12)
         return got.get(name) == want[name]
 
-    return [name for name in want if not agrees(name)]
+    return [name for name in want if not is_equal(name)]
+
+
+def agrees(want: Object | None, got: Object | None) -> bool:
+    """Compares two results, either of which may be absent."""
+    return not differing_fields(want, got) if want and got else not want and not got
 
 
 def is_rejected(record: Record) -> bool:

@@ -60,6 +60,16 @@ def decode(case: Case, value: bytes) -> Any:
     return decode_line(value.decode()) if case.has("influx") else json.loads(value)
 
 
+def withdrawn_window(tombstone: Message) -> tuple[int, int]:
+    headers: Object = dict(tombstone.headers() or [])
+    start, end = (round(int(part) / 1e6) for part in headers["aggrun-withdrawn"].split(b"/"))
+    return start, end
+
+
+def window_of_row(row: Object) -> tuple[int, int]:
+    return oracle.milliseconds(row["window_start"]), oracle.milliseconds(row["window_end"])
+
+
 def in_kafka(case: Case, read: Logs) -> Results:
     """Returns the latest version of each result that has not been withdrawn, with the codes of its warnings in $warnings."""
     latest: dict[tuple[str, int, int, object], Object] = {}
@@ -68,8 +78,7 @@ def in_kafka(case: Case, read: Logs) -> Results:
             headers: Object = dict(message.headers() or [])
             value = message.value()
             if value is None:
-                start, end = (round(int(part) / 1e6) for part in headers["aggrun-withdrawn"].split(b"/"))
-                latest.pop((sink, start, end, message.key()), None)
+                latest.pop((sink, *withdrawn_window(message), message.key()), None)
                 continue
             values = decode(case, value) | {"$warnings": sorted(filter(None, headers.get("aggrun-warnings", b"").decode().split(",")))}
             before_time = values["window_size"] * {"start": 0, "middle": 0.5, "end": 1}[case.sink_time]
@@ -84,5 +93,5 @@ def in_tables(case: Case, database: Database) -> list[tuple[Key, Object]]:
     for selected in database.select(" UNION ALL ".join(f"SELECT to_jsonb(t) AS contents FROM {table} t" for table in tables)):
         row = selected["contents"]
         group = oracle.group_of(case.groups(row["aggrun_sink"]), row)
-        found.append((Key(row["aggrun_sink"], oracle.milliseconds(row["window_start"]), oracle.milliseconds(row["window_end"]), group), row))
+        found.append((Key(row["aggrun_sink"], *window_of_row(row), group), row))
     return found
