@@ -48,10 +48,14 @@ def await_port(name: str, process: Process, port: int) -> None:
     until(f"{name} to listen", listens)
 
 
+def direct(*handlers: urllib.request.BaseHandler) -> urllib.request.OpenerDirector:
+    """Returns an opener for servers on loopback, which ignores any proxy in the environment."""
+    return urllib.request.build_opener(urllib.request.ProxyHandler({}), *handlers)
+
+
 def ask(url: str, body: str | None = None) -> str:
-    direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
     try:
-        with direct.open(url, None if body is None else body.encode()) as answer:
+        with direct().open(url, None if body is None else body.encode()) as answer:
             return answer.read().decode()
     except urllib.request.HTTPError as error:
         raise SystemExit(f"FAIL {url} {body}: {error.read().decode()}") from error

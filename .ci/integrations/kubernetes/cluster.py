@@ -46,9 +46,9 @@ class Api:
         headers = {"Authorization": f"Bearer {self.token}", "Content-Type": kind}
         data = None if body is None else json.dumps(body).encode()
         request = urllib.request.Request(self.url + path, data, headers, method=method)
-        tls = ssl.create_default_context(cafile=CERTIFICATE)
+        tls = urllib.request.HTTPSHandler(context=ssl.create_default_context(cafile=CERTIFICATE))
         try:
-            with urllib.request.urlopen(request, timeout=harness.PATIENCE, context=tls) as answer:
+            with servers.direct(tls).open(request, timeout=harness.PATIENCE) as answer:
                 return answer.read()
         except urllib.error.HTTPError as error:
             raise Refused(error.code, f"{method} {path}: {error.read().decode()}") from None

@@ -17,7 +17,6 @@ import shutil
 import threading
 import time
 import urllib.error
-import urllib.request
 
 import servers
 from cluster import Api, Refused
@@ -104,7 +103,7 @@ class Pod:
         """Returns the status and the text of the readiness probe. The status is 0 if nothing answers."""
         url = f"http://127.0.0.1:{self.port}{self.container['readinessProbe']['httpGet']['path']}"
         try:
-            with urllib.request.urlopen(url, timeout=5) as answer:
+            with servers.direct().open(url, timeout=5) as answer:
                 return answer.status, answer.read().decode()
         except urllib.error.HTTPError as error:
             return error.code, error.read().decode()
