@@ -180,6 +180,8 @@ def check_names_and_labels(chart: str) -> None:
     for name, spec in templates.items():
         found = spec["template"]["metadata"]["labels"]
         assert found.items() >= (labels | {"team": "", "app.kubernetes.io/name": name}).items(), found
+    _, hook, _ = render(chart, "--set-json", f"podLabels={json.dumps({'app.kubernetes.io/name': 'aggrun'})}")
+    assert hook["Job"]["spec"]["template"]["metadata"]["labels"]["app.kubernetes.io/name"] == "aggrun-vet", "podLabels makes the hook a worker"
     without, _, _ = render(chart, "--set", "commonLabels=null")
     assert selectors(workers) == selectors(without), "a selector has changed"
     print("ok: all objects have the name and the common labels, and no selector has them")

@@ -60,7 +60,7 @@ spec:
         {{- $own := dict "app.kubernetes.io/name" "aggrun-vet" "app.kubernetes.io/instance" .Release.Name }}
         {{- /* A proxy would keep the Job from finishing. */}}
         {{- $noProxy := dict "sidecar.istio.io/inject" "false" }}
-        {{- include "aggrun.overlay" (list .Values.commonLabels $own .Values.podLabels $noProxy) | nindent 8 }}
+        {{- include "aggrun.overlay" (list .Values.commonLabels .Values.podLabels $noProxy $own) | nindent 8 }}
       annotations:
         {{- merge (dict) (dig "podAnnotations" dict (.Values.vet | default dict) | default dict) (dict "linkerd.io/inject" "disabled") | toYaml | nindent 8 }}
     spec:
