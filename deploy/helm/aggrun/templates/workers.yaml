@@ -14,11 +14,9 @@ spec:
   template:
     metadata:
       labels: {{- include "aggrun.overlay" (list (include "aggrun.labels" . | fromYaml) .Values.podLabels) | nindent 8 }}
-      annotations:
-        checksum/specs: {{ toJson .Values.specs | sha256sum }}
-        {{- with .Values.podAnnotations }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
+      {{- with .Values.podAnnotations }}
+      annotations: {{- toYaml . | nindent 8 }}
+      {{- end }}
     spec:
       {{- include "aggrun.pod" . | nindent 6 }}
       terminationGracePeriodSeconds: 60
