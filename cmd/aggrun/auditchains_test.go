@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
 )
 
 // This file tests the short list of what a script may repair. The cases with a database are in
@@ -245,6 +247,43 @@ func TestAuditOfChains(t *testing.T) {
 		},
 		"a session grows into the range":     growsAcrossBound(10, 20, -30, "--from 2025-12-06 --to 2025-12-07"),
 		"a session grows out of its own day": growsAcrossBound(-40, -30, 10, "--from 2025-12-07 --to 2025-12-08"),
+		"a session grows from one that is unchecked": func(s *auditStage) {
+			s.CreateTopic(s.t, "two", 2)
+			send := func(partition int32, group string, x int, times ...time.Time) {
+				for _, at := range times {
+					r := s.event(at, group, x)
+					r.Topic, r.Partition = s.Prefix+"two", partition
+					s.produce(r)
+				}
+			}
+			morning := december(7, 10)
+			send(0, "c", 10, december(1, 0), morning, morning.Add(10*time.Minute), december(12, 0), december(15, 0))
+			send(1, "d", 1, december(1, 0), december(7, 15), december(7, 18), december(7, 21), december(12, 0), december(15, 0))
+			s.deploy("source: {topics: MY-two, format: json, time: {field: t, unit: s}}", "window: {session: 50m}", firstSink,
+				"shard: partition", "group_by: [g, $partition]")
+			var firstKept kadm.Offsets // The other partition then has only an estimate of its start until the afternoon.
+			firstKept.AddOffset(s.Prefix+"two", 1, 1, -1)
+			if _, err := s.admin.DeleteRecords(s.context(), firstKept); err != nil {
+				s.t.Fatal(err)
+			}
+			send(0, "c", 7, morning.Add(40*time.Minute))
+			s.runUnmarked("")
+			s.wantSum(4*10+5, "first")
+			wantOnlyReviews(s, "", "would stay beside")
+		},
+		"a session grows from one that cannot be withdrawn": func(s *auditStage) {
+			morning := december(7, 10)
+			s.produce(s.event(morning, "c", 10), s.event(morning.Add(10*time.Minute), "c", 10))
+			s.addDays(12, 15)
+			s.CreateTopic(s.t, "two", 1)
+			s.deploy(`source: {topics: [MY-in, MY-two], format: json, time: {field: t, unit: s}, where: 'g == "c" || x == 100'}`,
+				"window: {session: 50m}", "sink: {topic: '{topic}-out', format: json}")
+			s.configure(s.Prefix+"two-out", "cleanup.policy", "compact") // A backfill then refuses --withdraw for all sinks.
+			s.produce(s.event(morning.Add(40*time.Minute), "c", 7))
+			s.runUnmarked("")
+			s.wantSum(20+100, "in-out")
+			wantOnlyReviews(s, "", "would stay beside")
+		},
 		"a late record moves an hour to the day before": func(s *auditStage) {
 			s.addDays(9, 12)
 			s.others = withSource(stageOf("all", "1h", "1d"), "time: {field: began, unit: s}")

@@ -23,12 +23,15 @@ type extraResult struct {
 	unfound int64 // how many of its records no computed result has
 }
 
-// assessWithdrawal is for an extra result with some number of records.
-func (s *size) assessWithdrawal(r *stream.Result, count int64) {
+// assessLeftover is for a stored result with some number of records, which the source does not yield.
+func (s *size) assessLeftover(r *stream.Result, count int64, willBeWithdrawn bool) {
 	mayBeDisplaced := s.plan.LeavesOutResults() || s.plan.Spec.Window.Kind() == spec.KindSessions
 	if !mayBeDisplaced {
 		s.assessLowerCount(r)
 		return
+	}
+	if !willBeWithdrawn {
+		s.addRisk(r, keepsDisplaced, "")
 	}
 	id := keyInSink{r.Sink, r.Key}
 	s.displaced[id] = append(s.displaced[id], &extraResult{Result: r, unfound: count})

@@ -39,6 +39,7 @@ const (
 
 	changedSpec
 	lowersCount
+	keepsDisplaced
 	addsWarning
 	addsEstimate
 	clearsPartial
@@ -80,7 +81,9 @@ var risks = [riskCount]struct {
 
 	changedSpec: {text: "The windows up to {} may have been written with another version of the spec or its lookup tables, " +
 		"from other topics, to another sink, or by an earlier release that kept no track of that."},
-	lowersCount:   {text: "Some results would be withdrawn, or have fewer records."},
+	lowersCount: {text: "Some results would be withdrawn, or have fewer records."},
+	keepsDisplaced: {text: "A stored result that the source no longer yields would stay beside those that take its place, so " +
+		"its records may count twice."},
 	addsWarning:   {text: "Some results would get a warning."},
 	addsEstimate:  {text: "The source has lost records, so some results would get a warning. " + backfill.CompleteFromAdvice},
 	clearsPartial: {text: "Some results would lose the warning windows-partial, even if the source still lacks their records."},
@@ -213,7 +216,8 @@ func (s *size) assessValues(c *comparison, reported *auditapi.Result) {
 	}
 	storedCount, _ := numberIn(stored, results.Count)
 	if c.Record == nil {
-		s.assessWithdrawal(c.Result, int64(storedCount))
+		willBeWithdrawn := reported.Verdict == auditapi.Extra && !c.sink.needed.cannotWithdraw
+		s.assessLeftover(c.Result, int64(storedCount), willBeWithdrawn)
 		return
 	}
 	computedCount, _ := numberIn(reported.Source, results.Count)
