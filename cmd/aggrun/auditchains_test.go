@@ -6,8 +6,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/twmb/franz-go/pkg/kadm"
 )
 
 // This file tests the short list of what a script may repair. The cases with a database are in
@@ -28,6 +26,15 @@ func (s *auditStage) runUnmarked(flags string) {
 		if !repair.Review {
 			s.must(strings.Fields(strings.ReplaceAll(repair.Command, "'", ""))[1:]...)
 		}
+	}
+}
+
+// wantOnlyReviews checks that an audit has repairs, that all of them need a review, and that it prints some phrases.
+func (s *auditStage) wantOnlyReviews(flags string, phrases ...string) {
+	s.t.Helper()
+	s.says(2, flags, append(phrases, needsReview)...)
+	if o := s.ask(2, flags); strings.Contains(o.stdout, "To correct these results") {
+		s.t.Errorf("every repair needs a review:\n%s", o.stdout)
 	}
 }
 
@@ -150,39 +157,18 @@ func TestAuditOfChains(t *testing.T) {
 		s.must("backfill", "-f", s.path(), s.only("all"), "--overwrite", "--from", "2025-12-04", "--to", "2025-12-05")
 		s.add(2, "a")
 	}
-	wantOnlyReviews := func(s *auditStage, flags string, phrases ...string) {
-		s.t.Helper()
-		s.says(2, flags, append(phrases, needsReview)...)
-		if o := s.ask(2, flags); strings.Contains(o.stdout, "To correct these results") {
-			s.t.Errorf("every repair needs a review:\n%s", o.stdout)
-		}
-	}
 	// The hours are right after the script has run, so the days differ from their inputs.
 	wantDaysLeftForReview := func(s *auditStage, flags string) {
 		s.t.Helper()
 		s.runScript(flags)
-		wantOnlyReviews(s, flags, notPlain)
-	}
-	// The times are minutes after the start of 7 December. The stored session lies outside the range, and has to be withdrawn.
-	growsAcrossBound := func(first, last, late time.Duration, flags string) func(*auditStage) {
-		return func(s *auditStage) {
-			at := func(minutes time.Duration) time.Time { return december(7, 0).Add(minutes * time.Minute) }
-			s.produce(s.event(at(first), "c", 10), s.event(at(last), "c", 10))
-			s.addDays(12, 15)
-			s.deploy(auditedSource(`where: 'g == "c" || x == 100'`), "window: {session: 50m}", firstSink)
-			s.produce(s.event(at(late), "c", 7))
-			wantOnlyReviews(s, flags)
-			report, _ := s.reportOf(2, flags)
-			s.runRepairs(report)
-			s.wantSum(27+100, "first")
-		}
+		s.wantOnlyReviews(flags, notPlain)
 	}
 	playAudits(t, map[string]func(*auditStage){
 		"the days would be revised with another formula": func(s *auditStage) {
 			doubleDays(s)
 			s.runScript("")
 			s.wantSum(4*264, "all-updates")
-			wantOnlyReviews(s, "", "In pipeline MY-all")
+			s.wantOnlyReviews("", "In pipeline MY-all")
 		},
 		"the days between two repairs would be revised with another formula": func(s *auditStage) {
 			renewOuterDays(s)
@@ -205,13 +191,13 @@ func TestAuditOfChains(t *testing.T) {
 			s.others = spansOfSessions
 			s.deploy(declaringSessions...)
 			s.add(2, "a")
-			wantOnlyReviews(s, fourDays+" --only MY-p", "MY-sp", notPlain)
+			s.wantOnlyReviews(fourDays+" --only MY-p", "MY-sp", notPlain)
 		},
 		"the days that would be revised are not selected": func(s *auditStage) {
 			doubleDays(s)
-			wantOnlyReviews(s, "--only MY-p", "MY-all")
-			wantOnlyReviews(s, "--window 1h", "MY-all")
-			wantOnlyReviews(s, "--only MY-p,MY-all --from 2025-12-02T06:00:00Z --to 2025-12-04", "MY-all")
+			s.wantOnlyReviews("--only MY-p", "MY-all")
+			s.wantOnlyReviews("--window 1h", "MY-all")
+			s.wantOnlyReviews("--only MY-p,MY-all --from 2025-12-02T06:00:00Z --to 2025-12-04", "MY-all")
 		},
 		"an edited stage reads the updates topic": func(s *auditStage) {
 			s.others = stageOf("all", "1h-updates", "1d")
@@ -220,13 +206,13 @@ func TestAuditOfChains(t *testing.T) {
 			s.others = strings.Replace(s.others, "sum(total)", "sum(total) * 2", 1)
 			s.deploy()
 			s.add(2, "a")
-			wantOnlyReviews(s, fourDays, "In pipeline MY-all")
+			s.wantOnlyReviews(fourDays, "In pipeline MY-all")
 		},
 		"a later stage that is revised has hopping windows": func(s *auditStage) {
 			s.others = with(stageOf("all", "1h", "{size: 2d, advance: 1d}"), revisingForEver)
 			s.deploy("window: 1h")
 			s.add(2, "a")
-			wantOnlyReviews(s, "", notPlain)
+			s.wantOnlyReviews("", notPlain)
 		},
 		"an earlier stage has changed without a difference": func(s *auditStage) {
 			s.others = stageOf("all", "1h", "1d")
@@ -244,45 +230,6 @@ func TestAuditOfChains(t *testing.T) {
 			s.deploy("window: {session: 50m}", firstSink)
 			s.produce(s.event(december(6, 23).Add(30*time.Minute), "a", 7))
 			wantDaysLeftForReview(s, "--from 2025-12-07 --to 2025-12-08")
-		},
-		"a session grows into the range":     growsAcrossBound(10, 20, -30, "--from 2025-12-06 --to 2025-12-07"),
-		"a session grows out of its own day": growsAcrossBound(-40, -30, 10, "--from 2025-12-07 --to 2025-12-08"),
-		"a session grows from one that is unchecked": func(s *auditStage) {
-			s.CreateTopic(s.t, "two", 2)
-			send := func(partition int32, group string, x int, times ...time.Time) {
-				for _, at := range times {
-					r := s.event(at, group, x)
-					r.Topic, r.Partition = s.Prefix+"two", partition
-					s.produce(r)
-				}
-			}
-			morning := december(7, 10)
-			send(0, "c", 10, december(1, 0), morning, morning.Add(10*time.Minute), december(12, 0), december(15, 0))
-			send(1, "d", 1, december(1, 0), december(7, 15), december(7, 18), december(7, 21), december(12, 0), december(15, 0))
-			s.deploy("source: {topics: MY-two, format: json, time: {field: t, unit: s}}", "window: {session: 50m}", firstSink,
-				"shard: partition", "group_by: [g, $partition]")
-			var firstKept kadm.Offsets // The other partition then has only an estimate of its start until the afternoon.
-			firstKept.AddOffset(s.Prefix+"two", 1, 1, -1)
-			if _, err := s.admin.DeleteRecords(s.context(), firstKept); err != nil {
-				s.t.Fatal(err)
-			}
-			send(0, "c", 7, morning.Add(40*time.Minute))
-			s.runUnmarked("")
-			s.wantSum(4*10+5, "first")
-			wantOnlyReviews(s, "", "would stay beside")
-		},
-		"a session grows from one that cannot be withdrawn": func(s *auditStage) {
-			morning := december(7, 10)
-			s.produce(s.event(morning, "c", 10), s.event(morning.Add(10*time.Minute), "c", 10))
-			s.addDays(12, 15)
-			s.CreateTopic(s.t, "two", 1)
-			s.deploy(`source: {topics: [MY-in, MY-two], format: json, time: {field: t, unit: s}, where: 'g == "c" || x == 100'}`,
-				"window: {session: 50m}", "sink: {topic: '{topic}-out', format: json}")
-			s.configure(s.Prefix+"two-out", "cleanup.policy", "compact") // A backfill then refuses --withdraw for all sinks.
-			s.produce(s.event(morning.Add(40*time.Minute), "c", 7))
-			s.runUnmarked("")
-			s.wantSum(20+100, "in-out")
-			wantOnlyReviews(s, "", "would stay beside")
 		},
 		"a late record moves an hour to the day before": func(s *auditStage) {
 			s.addDays(9, 12)

@@ -4,8 +4,12 @@ import (
 	"context"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -14,6 +18,7 @@ import (
 // A late record can push a result out of top or having, and can join or extend a session. Withdrawing such a result is safe.
 // But it looks just the same if its records have expired or are rejected now. So the windows are computed once more, without
 // having and top, and the records of each extra result have to be found in the results of its key that take its place.
+// A displaced result that is not withdrawn stays beside these, so a repair needs a review wherever that can happen.
 
 type keyInSink struct{ sink, key string }
 
@@ -23,14 +28,18 @@ type extraResult struct {
 	unfound int64 // how many of its records no computed result has
 }
 
+// displaces reports whether a late record can make a result of a plan give way to another, or to none.
+func displaces(plan planner.Opened) bool {
+	return plan.LeavesOutResults() || plan.Spec.Window.Kind() == spec.KindSessions
+}
+
 // assessLeftover is for a stored result with some number of records, which the source does not yield.
-func (s *size) assessLeftover(r *stream.Result, count int64, willBeWithdrawn bool) {
-	mayBeDisplaced := s.plan.LeavesOutResults() || s.plan.Spec.Window.Kind() == spec.KindSessions
-	if !mayBeDisplaced {
+func (s *size) assessLeftover(r *stream.Result, count int64, verdict auditapi.Verdict) {
+	if !displaces(s.plan) {
 		s.assessLowerCount(r)
 		return
 	}
-	if !willBeWithdrawn {
+	if verdict == auditapi.Unchecked {
 		s.addRisk(r, keepsDisplaced, "")
 	}
 	id := keyInSink{r.Sink, r.Key}
@@ -59,6 +68,21 @@ func (s *size) assessDisplaced(ctx context.Context) error {
 		}
 	}
 	return err
+}
+
+// assessOpenSessions notes the sessions that a repair would write without an audit, if they close before it runs.
+func (s *size) assessOpenSessions(ctx context.Context) error {
+	needsRepair := false
+	for _, k := range s.sinks {
+		needsRepair = needsRepair || len(k.needed.wrong) > 0
+	}
+	if !needsRepair || s.plan.Spec.Window.Kind() != spec.KindSessions {
+		return nil
+	}
+	return s.dry.OpenSessions(ctx, func(r *stream.Result) {
+		mayReach := engine.Gap{From: r.Start, To: warned.Farthest} // Its shard may be behind the one that needs the repair.
+		s.sinks[r.Sink].needed.addRisk(hasOpenSession, mayReach, "")
+	})
 }
 
 // takesPlaceOf reports whether a computed result would have records of a stored one with the same key.

@@ -40,6 +40,7 @@ const (
 	changedSpec
 	lowersCount
 	keepsDisplaced
+	hasOpenSession
 	addsWarning
 	addsEstimate
 	clearsPartial
@@ -82,8 +83,10 @@ var risks = [riskCount]struct {
 	changedSpec: {text: "The windows up to {} may have been written with another version of the spec or its lookup tables, " +
 		"from other topics, to another sink, or by an earlier release that kept no track of that."},
 	lowersCount: {text: "Some results would be withdrawn, or have fewer records."},
-	keepsDisplaced: {text: "A stored result that the source no longer yields would stay beside those that take its place, so " +
-		"its records may count twice."},
+	keepsDisplaced: {text: "Any stored result that the source no longer yields would stay beside the one that takes its place. " +
+		"If it is a session, its records may count twice."},
+	hasOpenSession: {text: "A session that may reach into this period is still open. If it closes first, the backfill may write " +
+		"it beside the workers' version. Audit again once it has closed."},
 	addsWarning:   {text: "Some results would get a warning."},
 	addsEstimate:  {text: "The source has lost records, so some results would get a warning. " + backfill.CompleteFromAdvice},
 	clearsPartial: {text: "Some results would lose the warning windows-partial, even if the source still lacks their records."},
@@ -216,8 +219,7 @@ func (s *size) assessValues(c *comparison, reported *auditapi.Result) {
 	}
 	storedCount, _ := numberIn(stored, results.Count)
 	if c.Record == nil {
-		willBeWithdrawn := reported.Verdict == auditapi.Extra && !c.sink.needed.cannotWithdraw
-		s.assessLeftover(c.Result, int64(storedCount), willBeWithdrawn)
+		s.assessLeftover(c.Result, int64(storedCount), reported.Verdict)
 		return
 	}
 	computedCount, _ := numberIn(reported.Source, results.Count)

@@ -121,6 +121,11 @@ func (d *DryRun) IsOpen(r *stream.Result) bool {
 	return d.job.isRequested(r) && slices.ContainsFunc(d.job.rangesOf(r), isOpen)
 }
 
+// isOpenInLive reports whether the live pipeline has yet to close the window of a computed result.
+func (j *Job) isOpenInLive(r *stream.Result) bool {
+	return slices.ContainsFunc(j.rangesOf(r), func(w *windowRange) bool { return r.Closes() > w.committedThrough })
+}
+
 // HasLeftOutResults reports whether having or top has left out any result. It can be called after Compute.
 func (d *DryRun) HasLeftOutResults() bool { return d.leftOutResults > 0 }
 

@@ -14,6 +14,22 @@ import (
 // Repeat computes the same records as Compute has, without another scan. It applies neither having nor top, and calls use
 // for each result, which is valid only during the call. witness may be nil.
 func (d *DryRun) Repeat(ctx context.Context, witness engine.Witness, use func(*stream.Result)) error {
+	const closeOpenWindows = false
+	return d.repeat(ctx, witness, closeOpenWindows, use)
+}
+
+// OpenSessions calls use for each session that begins before the end of the request, and that the live pipeline has not closed.
+// That includes those which Compute has left out. It can be called after Compute, and takes as long as Repeat.
+func (d *DryRun) OpenSessions(ctx context.Context, use func(*stream.Result)) error {
+	const closeOpenWindows = true
+	return d.repeat(ctx, nil, closeOpenWindows, func(r *stream.Result) {
+		if d.job.isOpenInLive(r) {
+			use(r)
+		}
+	})
+}
+
+func (d *DryRun) repeat(ctx context.Context, witness engine.Witness, closeOpenWindows bool, use func(*stream.Result)) error {
 	j := d.job
 	client := &Client{ctx: ctx, job: j, doneByPartition: map[stream.Partition]int64{}, totalOffsets: j.offsetsToRead()}
 	dry := &dryClient{Client: client, undecodable: map[recordPlace]bool{}}
@@ -21,7 +37,7 @@ func (d *DryRun) Repeat(ctx context.Context, witness engine.Witness, use func(*s
 		p.Having = nil
 		p.TopBy = nil
 	})
-	worker := engine.NewWorker(keepingAll, repeatClient{dry, use}, false)
+	worker := engine.NewWorker(keepingAll, repeatClient{dry, use}, closeOpenWindows)
 	if witness != nil {
 		engine.SetWitness(worker, witness)
 	}

@@ -278,7 +278,7 @@ func (c *dryClient) collect(commit *engine.Commit, i int) {
 		return
 	}
 	c.run.firstCloses = min(c.run.firstCloses, r.Closes())
-	isOpen := slices.ContainsFunc(j.rangesOf(r), func(w *windowRange) bool { return r.Closes() > w.committedThrough })
+	isOpen := j.isOpenInLive(r)
 	c.results = append(c.results, *r)
 	c.computed = append(c.computed, Computed{Result: r, IsOpen: isOpen, WhyKept: c.whyUnwritten(r, c.wouldHarm[i])})
 	if !isOpen {
