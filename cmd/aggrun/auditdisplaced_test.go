@@ -7,6 +7,20 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 )
 
+// twoShards sets a spec with sessions over a topic whose two partitions are shards. It returns a function that sends records.
+func twoShards(s *auditStage) func(partition int32, group string, x int, times ...time.Time) {
+	s.CreateTopic(s.t, "two", 2)
+	s.set("source: {topics: MY-two, format: json, time: {field: t, unit: s}}", "window: {session: 50m}", firstSink,
+		"shard: partition", "group_by: [g, $partition]")
+	return func(partition int32, group string, x int, times ...time.Time) {
+		for _, at := range times {
+			r := s.event(at, group, x)
+			r.Topic, r.Partition = s.Prefix+"two", partition
+			s.produce(r)
+		}
+	}
+}
+
 // A late record can displace a stored result: a session grows or joins another, or a result leaves top. A script must not write
 // the new result while the old one stays.
 func TestAuditOfDisplacedResults(t *testing.T) {
@@ -49,19 +63,11 @@ func TestAuditOfDisplacedResults(t *testing.T) {
 		"a session grows into the range":     growsAcrossBound(10, 20, -30, "--from 2025-12-06 --to 2025-12-07"),
 		"a session grows out of its own day": growsAcrossBound(-40, -30, 10, "--from 2025-12-07 --to 2025-12-08"),
 		"a session grows from one that is unchecked": func(s *auditStage) {
-			s.CreateTopic(s.t, "two", 2)
-			send := func(partition int32, group string, x int, times ...time.Time) {
-				for _, at := range times {
-					r := s.event(at, group, x)
-					r.Topic, r.Partition = s.Prefix+"two", partition
-					s.produce(r)
-				}
-			}
+			send := twoShards(s)
 			morning := december(7, 10)
 			send(0, "c", 10, december(1, 0), morning, morning.Add(10*time.Minute), december(12, 0), december(15, 0))
 			send(1, "d", 1, december(1, 0), december(7, 15), december(7, 18), december(7, 21), december(12, 0), december(15, 0))
-			s.deploy("source: {topics: MY-two, format: json, time: {field: t, unit: s}}", "window: {session: 50m}", firstSink,
-				"shard: partition", "group_by: [g, $partition]")
+			s.deploy()
 			var firstKept kadm.Offsets // The other partition then has only an estimate of its start until the afternoon.
 			firstKept.AddOffset(s.Prefix+"two", 1, 1, -1)
 			if _, err := s.admin.DeleteRecords(s.context(), firstKept); err != nil {
@@ -89,11 +95,31 @@ func TestAuditOfDisplacedResults(t *testing.T) {
 		"an open session grows within a typed range": growsWhileOpen("--from 2025-12-07 --to 2025-12-08"),
 		"having leaves out such a session so far":    growsWhileOpen("", "having: total > 25"),
 		"an open session begins after the repair": func(s *auditStage) {
-			s.produce(s.event(december(7, 10), "c", 10), s.event(december(7, 13), "d", 1), s.event(december(7, 15), "d", 1))
+			s.produce(s.event(december(7, 10), "c", 10), s.event(december(7, 13), "d", 1))
+			s.produce(s.event(december(7, 15), "d", 1), s.event(december(7, 15).Add(20*time.Minute), "d", 1))
 			s.deploy(auditedSource(`where: 'g == "c" || g == "d"'`), "window: {session: 50m}", firstSink)
 			s.produce(s.event(december(7, 10).Add(20*time.Minute), "c", 7))
 			s.runUnmarked("")
 			s.wantSum(17+1, "first")
+		},
+		"a shard has yet to read such a session": func(s *auditStage) {
+			send := twoShards(s)
+			send(0, "d", 1, december(6, 0), december(12, 0), december(15, 0))
+			send(1, "c", 1, december(6, 0), december(7, 10))
+			s.deploy()
+			send(1, "c", 1, december(7, 12), december(7, 12).Add(40*time.Minute))
+			send(1, "c", 7, december(7, 11).Add(20*time.Minute))
+			send(0, "d", 50, december(7, 12).Add(30*time.Minute))
+			s.wantOnlyReviews("", "is still open")
+		},
+		"the open session of a quiet shard is too early to matter": func(s *auditStage) {
+			send := twoShards(s)
+			send(0, "d", 1, december(1, 0), december(12, 0), december(15, 0))
+			send(1, "c", 1, december(1, 0), december(2, 0), december(2, 0).Add(20*time.Minute))
+			s.deploy("window: {session: 50m, max: 2h}")
+			send(0, "d", 50, december(7, 12))
+			s.runUnmarked("")
+			s.wantSum(2+50+1, "first")
 		},
 		"only the sink of a rollup is compacted": func(s *auditStage) {
 			s.addDays(9)

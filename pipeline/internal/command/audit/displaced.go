@@ -9,7 +9,6 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
-	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -79,10 +78,7 @@ func (s *size) assessOpenSessions(ctx context.Context) error {
 	if !needsRepair || s.plan.Spec.Window.Kind() != spec.KindSessions {
 		return nil
 	}
-	return s.dry.OpenSessions(ctx, func(r *stream.Result) {
-		mayReach := engine.Gap{From: r.Start, To: warned.Farthest} // Its shard may be behind the one that needs the repair.
-		s.sinks[r.Sink].needed.addRisk(hasOpenSession, mayReach, "")
-	})
+	return s.dry.OpenSessions(ctx, func(sink string, times engine.Gap) { s.sinks[sink].needed.addRisk(hasOpenSession, times, "") })
 }
 
 // takesPlaceOf reports whether a computed result would have records of a stored one with the same key.

@@ -18,13 +18,19 @@ func (d *DryRun) Repeat(ctx context.Context, witness engine.Witness, use func(*s
 	return d.repeat(ctx, witness, closeOpenWindows, use)
 }
 
-// OpenSessions calls use for each session that begins before the end of the request, and that the live pipeline has not closed.
-// That includes those which Compute has left out. It can be called after Compute, and takes as long as Repeat.
-func (d *DryRun) OpenSessions(ctx context.Context, use func(*stream.Result)) error {
+// OpenSessions calls use with the times at which a sink may have sessions that the live pipeline has not closed, whether Compute
+// has yielded them or not. It can be called after Compute, and takes as long as Repeat.
+func (d *DryRun) OpenSessions(ctx context.Context, use func(sink string, times engine.Gap)) error {
+	j := d.job
+	for id, p := range j.partitions {
+		if j.fixed.commits[id].Offset < j.fixed.ends[id] { // The run may have left out the later records of a shard that is behind.
+			use(j.Plan.Sink(id.Topic), engine.Gap{From: p.windows.committedThrough, To: farthestTime})
+		}
+	}
 	const closeOpenWindows = true
 	return d.repeat(ctx, nil, closeOpenWindows, func(r *stream.Result) {
-		if d.job.isOpenInLive(r) {
-			use(r)
+		if j.isOpenInLive(r) {
+			use(r.Sink, engine.Gap{From: r.Start, To: r.Start + planner.Open(j.Plan).Reach})
 		}
 	})
 }
