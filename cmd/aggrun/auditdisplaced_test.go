@@ -112,6 +112,14 @@ func TestAuditOfDisplacedResults(t *testing.T) {
 			send(0, "d", 50, december(7, 12).Add(30*time.Minute))
 			s.wantOnlyReviews("", "is still open")
 		},
+		"a shard has read such a session within its grace period": func(s *auditStage) {
+			send := twoShards(s)
+			send(0, "d", 1, december(6, 0), december(12, 0), december(15, 0))
+			send(1, "c", 1, december(6, 0), december(7, 12), december(7, 12).Add(40*time.Minute))
+			s.deploy("window: {session: 50m, max: 1h, grace: 1d}")
+			send(0, "d", 50, december(7, 12).Add(30*time.Minute))
+			s.wantOnlyReviews("", "is still open")
+		},
 		"the open session of a quiet shard is too early to matter": func(s *auditStage) {
 			send := twoShards(s)
 			send(0, "d", 1, december(1, 0), december(12, 0), december(15, 0))

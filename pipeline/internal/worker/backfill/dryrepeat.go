@@ -3,6 +3,7 @@ package backfill
 import (
 	"context"
 
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -22,15 +23,22 @@ func (d *DryRun) Repeat(ctx context.Context, witness engine.Witness, use func(*s
 // has yielded them or not. It can be called after Compute, and takes as long as Repeat.
 func (d *DryRun) OpenSessions(ctx context.Context, use func(sink string, times engine.Gap)) error {
 	j := d.job
-	for id, p := range j.partitions {
-		if j.fixed.commits[id].Offset < j.fixed.ends[id] { // The run may have left out the later records of a shard that is behind.
-			use(j.Plan.Sink(id.Topic), engine.Gap{From: p.windows.committedThrough, To: farthestTime})
+	reach := planner.Open(j.Plan).Reach
+	for id, p := range j.partitions { // The run may have left out the records from a shard's committed-through time on.
+		commit := j.fixed.commits[id]
+		later := engine.Gap{From: p.windows.committedThrough, To: farthestTime}
+		if commit.Offset >= j.fixed.ends[id] { // The workers have read them all, and know the last.
+			live, _ := checkpoint.DecodeCheckpoint(commit.Metadata, commit.Offset)
+			later.To = live.Largest + reach
+		}
+		if later.From < later.To {
+			use(j.Plan.Sink(id.Topic), later)
 		}
 	}
 	const closeOpenWindows = true
 	return d.repeat(ctx, nil, closeOpenWindows, func(r *stream.Result) {
 		if j.isOpenInLive(r) {
-			use(r.Sink, engine.Gap{From: r.Start, To: r.Start + planner.Open(j.Plan).Reach})
+			use(r.Sink, engine.Gap{From: r.Start, To: r.Start + reach})
 		}
 	})
 }
