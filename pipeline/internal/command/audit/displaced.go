@@ -45,20 +45,20 @@ func (s *size) assessLeftover(r *stream.Result, count int64, verdict auditapi.Ve
 	s.displaced[id] = append(s.displaced[id], &extraResult{Result: r, unfound: count})
 }
 
-func (s *size) assessDisplaced(ctx context.Context) error {
-	if len(s.displaced) == 0 {
-		return nil
+// assessDisplaced looks for the records of the extra results. It also notes the sessions that a repair would write without an
+// audit, if they close before it runs.
+func (s *size) assessDisplaced(ctx context.Context) (err error) {
+	needsRepair := false
+	for _, k := range s.sinks {
+		needsRepair = needsRepair || len(k.needed.wrong) > 0
 	}
-	err := s.dry.Repeat(ctx, nil, func(computed *stream.Result) {
-		left := computed.Count // A session may have joined several, which are in the order of their times.
-		for _, extra := range s.displaced[keyInSink{computed.Sink, computed.Key}] {
-			if s.takesPlaceOf(computed, extra.Result) {
-				found := min(left, extra.unfound)
-				extra.unfound -= found
-				left -= found
-			}
-		}
-	})
+	switch {
+	case needsRepair && s.plan.Spec.Window.Kind() == spec.KindSessions:
+		noteOpen := func(sink string, times engine.Gap) { s.sinks[sink].needed.addRisk(hasOpenSession, times, "") }
+		err = s.dry.RepeatSessions(ctx, s.findDisplacedIn, noteOpen)
+	case len(s.displaced) > 0:
+		err = s.dry.Repeat(ctx, nil, s.findDisplacedIn)
+	}
 	for _, extras := range s.displaced {
 		for _, extra := range extras {
 			if extra.unfound > 0 {
@@ -69,16 +69,16 @@ func (s *size) assessDisplaced(ctx context.Context) error {
 	return err
 }
 
-// assessOpenSessions notes the sessions that a repair would write without an audit, if they close before it runs.
-func (s *size) assessOpenSessions(ctx context.Context) error {
-	needsRepair := false
-	for _, k := range s.sinks {
-		needsRepair = needsRepair || len(k.needed.wrong) > 0
+// findDisplacedIn credits the records of a computed result to the extra results whose place it takes.
+func (s *size) findDisplacedIn(computed *stream.Result) {
+	left := computed.Count // A session may have joined several, which are in the order of their times.
+	for _, extra := range s.displaced[keyInSink{computed.Sink, computed.Key}] {
+		if s.takesPlaceOf(computed, extra.Result) {
+			found := min(left, extra.unfound)
+			extra.unfound -= found
+			left -= found
+		}
 	}
-	if !needsRepair || s.plan.Spec.Window.Kind() != spec.KindSessions {
-		return nil
-	}
-	return s.dry.OpenSessions(ctx, func(sink string, times engine.Gap) { s.sinks[sink].needed.addRisk(hasOpenSession, times, "") })
 }
 
 // takesPlaceOf reports whether a computed result would have records of a stored one with the same key.

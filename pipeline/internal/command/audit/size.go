@@ -118,7 +118,7 @@ func (s *size) run(ctx context.Context) error {
 	awaitRevisions := func(ctx context.Context) error { return s.await(ctx, s.dry.IsRevised) }
 	steps := []func(context.Context) error{
 		awaitRevisions, s.kafka.Read, s.readTables, s.findWrongInputs, s.checkWithdrawal, s.leaveOutSkipped, s.compute,
-		s.judgeLeftovers, s.assessDisplaced, s.assessOpenSessions,
+		s.judgeLeftovers, s.assessDisplaced,
 	}
 	for _, step := range steps {
 		if err := step(ctx); err != nil {

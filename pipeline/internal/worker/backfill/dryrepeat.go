@@ -2,6 +2,7 @@ package backfill
 
 import (
 	"context"
+	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
@@ -19,9 +20,9 @@ func (d *DryRun) Repeat(ctx context.Context, witness engine.Witness, use func(*s
 	return d.repeat(ctx, witness, closeOpenWindows, use)
 }
 
-// OpenSessions calls use with the times at which a sink may have sessions that the live pipeline has not closed, whether Compute
-// has yielded them or not. It can be called after Compute, and takes as long as Repeat.
-func (d *DryRun) OpenSessions(ctx context.Context, use func(sink string, times engine.Gap)) error {
+// RepeatSessions is Repeat for a plan with sessions. It also calls useOpen with the times at which a sink may have sessions
+// that the live pipeline has not closed, whether Compute has yielded them or not.
+func (d *DryRun) RepeatSessions(ctx context.Context, use func(*stream.Result), useOpen func(sink string, times engine.Gap)) error {
 	j := d.job
 	reach := planner.Open(j.Plan).Reach
 	for id, p := range j.partitions { // The run may have left out the records from a shard's committed-through time on.
@@ -32,13 +33,16 @@ func (d *DryRun) OpenSessions(ctx context.Context, use func(sink string, times e
 			later.To = live.Largest + reach
 		}
 		if later.From < later.To {
-			use(j.Plan.Sink(id.Topic), later)
+			useOpen(j.Plan.Sink(id.Topic), later)
 		}
 	}
 	const closeOpenWindows = true
 	return d.repeat(ctx, nil, closeOpenWindows, func(r *stream.Result) {
 		if j.isOpenInLive(r) {
-			use(r.Sink, engine.Gap{From: r.Start, To: r.Start + reach})
+			useOpen(r.Sink, engine.Gap{From: r.Start, To: r.Start + reach})
+		}
+		if slices.ContainsFunc(j.rangesOf(r), func(w *windowRange) bool { return r.Closes() <= w.endTime }) {
+			use(r) // Only closeOpenWindows has closed the others.
 		}
 	})
 }
