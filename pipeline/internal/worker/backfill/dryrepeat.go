@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -26,11 +25,9 @@ func (d *DryRun) RepeatSessions(ctx context.Context, use func(*stream.Result), u
 	j := d.job
 	reach := planner.Open(j.Plan).Reach
 	for id, p := range j.partitions { // The run may have left out the records from a shard's committed-through time on.
-		commit := j.fixed.commits[id]
 		later := engine.Gap{From: p.windows.committedThrough, To: farthestTime}
-		if commit.Offset >= j.fixed.ends[id] { // The workers have read them all, and know the last.
-			live, _ := checkpoint.DecodeCheckpoint(commit.Metadata, commit.Offset)
-			later.To = live.Largest + reach
+		if j.fixed.commits[id].Offset >= j.fixed.ends[id] { // The workers have read them all, and know the last.
+			later.To = p.largestLiveTime + reach
 		}
 		if later.From < later.To {
 			useOpen(j.Plan.Sink(id.Topic), later)

@@ -221,6 +221,7 @@ func (j *Job) locateShard(
 			offsets: checkpoint.Range{From: firstOffset, To: firstOffset},
 
 			firstNeededOffset: firstOffset,
+			largestLiveTime:   live[id].Largest,
 			undated:           warned.Undated{Grace: plan.Grace, Largest: stream.None},
 			lastRow:           neighbour{eventTime: stream.None},
 		}
