@@ -17,7 +17,6 @@ import socket
 import subprocess
 import sys
 import time
-import urllib.request
 from collections import defaultdict
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
@@ -25,6 +24,7 @@ from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 import harness
+import servers
 from confluent_kafka import Message
 from harness import ROOT, WORK, Object, expect, until
 
@@ -131,8 +131,7 @@ class Connector:
 
     def failure(self) -> str:
         """Returns why the task has failed, or nothing."""
-        direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-        with direct.open(f"http://{self.worker.address}/connectors/{self.name}/status") as answer:
+        with servers.direct().open(f"http://{self.worker.address}/connectors/{self.name}/status") as answer:
             return "".join(task["trace"] for task in json.load(answer)["tasks"] if task["state"] == "FAILED")
 
     def rows(self) -> list[Row]:

@@ -9,13 +9,14 @@ from pathlib import Path
 
 import harness
 import processes
+import servers
 from harness import Object
 
 PIPELINE = "summit-telemetry"
 PICTURES = os.environ.get("PICTURES", "")
 KEPT = Path(PICTURES or harness.WORK).resolve()  # for logs and other evidence
 GROUP = harness.unique("aggrun")
-DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+DIRECT = servers.direct()
 
 
 class Worker:

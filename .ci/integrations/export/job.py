@@ -63,9 +63,8 @@ class Worker:
 
     def get(self, path: str, accept: str = "*/*") -> str:
         """Returns a page of the worker, or "" if the worker does not answer."""
-        direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
         try:
-            with direct.open(urllib.request.Request(self.url + path, headers={"Accept": accept}), timeout=10) as answer:
+            with servers.direct().open(urllib.request.Request(self.url + path, headers={"Accept": accept}), timeout=10) as answer:
                 return answer.read().decode()
         except OSError:
             return ""
