@@ -2,53 +2,41 @@ package main
 
 import (
 	"fmt"
-	"maps"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/aggrun/aggrun/embedded/testcluster"
+	"github.com/aggrun/aggrun/cmd/aggrun/internal/auditprint"
+	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
 )
 
-// This file has a case for each rule of audit that needs no database. auditstage_test.go explains the records and the form
-// of the findings. The cases with a database are in .ci/integrations/export/audits.py.
+// This file tests the flags, the exit codes and the printed report of audit, and that its commands can be pasted back.
+// auditstage_test.go explains the records. The rules of an audit are tested in pipeline/internal/command/audit.
 
-const (
-	revisingForEver = "updates: {revise: 36500d}" // The clock decides what can be revised, and the records have fixed dates.
-	onlyGroupA      = `where: 'g == "a"'`
-)
+const revisingForEver = "updates: {revise: 36500d}" // The clock decides what can be revised, and the records have fixed dates.
 
-func TestEndToEndAuditValues(t *testing.T) {
-	lateRecords := func(format string) func(*auditStage) {
-		return func(s *auditStage) {
-			s.deploy(auditedSink("format: " + format))
-			s.finds(0, fourDays, 8)
+// put writes a record of group a with some further fields to a partition of a topic.
+func (s *auditStage) put(topic string, partition int32, at time.Time, fields string) {
+	value := fmt.Appendf(nil, `{"t":%d,"g":"a",%s}`, at.Unix(), fields)
+	s.produce(&kgo.Record{Topic: s.Prefix + topic, Partition: partition, Timestamp: at, Value: value})
+}
+
+func TestEndToEndAuditCommand(t *testing.T) {
+	playAudits(t, map[string]func(*auditStage){
+		"late records": func(s *auditStage) {
+			s.deploy()
 			s.add(2, "a")
 			s.add(3, "c")
-			s.finds(0, "--to 2025-12-02", 2)
-			s.finds(0, "--from 2025-12-04", 2)
 			s.says(2, "", "7 equal, 1 different, 1 missing", "2025-12-02  a  ", "total: 124 from the source, 24 in Kafka", "aggrun backfill")
 			s.repair(s.finds(2, "", 7, "1d 2 a different 124/24", "1d 3 c missing 100/-"), 9)
-		}
-	}
-	playAudits(t, map[string]func(*auditStage){
-		"json":   lateRecords("json"),
-		"avro":   lateRecords("avro"),
-		"influx": lateRecords("influx"),
-		"last digits": func(s *auditStage) {
-			s.deploy("aggregates: {total: sum(x) / 16}")
-			s.falsify("1d", `"total":1.5`, `"total":1.500000000001`)
-			s.finds(0, "", 8)
-			s.falsify("1d", "1.500000000001", "1.500000000002")
-			s.repair(s.finds(2, "", 7, "1d 2 a different 1.5/1.500000000002"), 8)
 		},
-		"same count and spec hash": func(s *auditStage) {
+		"the repair has --complete-from too": func(s *auditStage) {
 			s.deploy()
-			s.overwrite(s.path())
-			s.falsify("1d", `"total":24`, `"total":25`)
-			s.repair(s.finds(2, "", 7, "1d 2 a different 24/25"), 8)
+			s.removeOlderThan(s.Prefix+"in", december(3, 22))
+			s.add(4, "a")
+			s.repair(s.finds(2, "--complete-from 2025-12-04", 1, "1d 4 a different 124/24"), 2)
 		},
 		"explain follows the same rules": func(s *auditStage) {
 			s.deploy("aggregates: {total: sum(x), least: min(x)}")
@@ -57,63 +45,6 @@ func TestEndToEndAuditValues(t *testing.T) {
 			s.wantPrinted(s.must(explain...), "not compared: most, least")
 			s.removeBefore("1d", -1)
 			s.wantPrinted(s.run(explain...), "Kafka may have deleted")
-		},
-		"higher count": func(s *auditStage) {
-			s.deploy()
-			s.falsify("1d", `"count":24`, `"count":25`)
-			s.repair(s.finds(2, "", 7, "1d 2 a different 24/24"), 8)
-		},
-		"null for a count of nothing": func(s *auditStage) {
-			s.deploy(auditedSource("fields: [x, absent]"), "operations: [count]")
-			s.falsify("1d", `"count_absent":0`, `"count_absent":null`)
-			s.finds(0, "", 8)
-		},
-		"only reads": func(s *auditStage) {
-			s.deploy(auditedSink("format: avro"))
-			s.produce(&kgo.Record{Topic: s.Prefix + "in", Timestamp: december(2, 0), Value: []byte("{")})
-			s.set("aggregates: {total: sum(x) + 1, most: max(x)}", "rollups: [2d]")
-			before := s.inventory()
-			s.says(2, "", "MY-2d does not exist")
-			if after := s.inventory(); after != before {
-				s.t.Errorf("the audit has changed the cluster from\n%s\nto\n%s", before, after)
-			}
-		},
-	})
-}
-
-func TestEndToEndAuditRanges(t *testing.T) {
-	playAudits(t, map[string]func(*auditStage){
-		"open window": func(s *auditStage) {
-			s.deploy()
-			s.wantRepairs(s.finds(2, "--to 2025-12-06", 8, "1d 5 a unchecked 12/-", "1d 5 b unchecked 120/-"), 0, "not closed")
-			s.must("run", "--until-end", "--close-open", "-f", s.path())
-			s.finds(0, "--to 2025-12-06", 10)
-			s.says(2, "--to 2200-01-01", "unchecked", "not ended")
-		},
-		"open window without results": func(s *auditStage) {
-			s.deploy("having: total > 200")
-			s.finds(0, "", 4)
-			s.finds(2, "--to 2025-12-06", 4, "1d 5-6 unchecked")
-		},
-		"empty range": func(s *auditStage) {
-			s.deploy()
-			s.says(2, "--from 2025-11-01 --to 2025-12-01", "No window was checked")
-			s.says(2, "--from 2025-12-02T01:00:00Z --to 2025-12-02T02:00:00Z", "No window was checked", "straddles")
-			s.says(2, "--from 2199-01-01 --to 2200-01-01", "No window was checked")
-		},
-		"rollup": func(s *auditStage) {
-			s.deploy("rollups: [1mo]")
-			s.says(2, "", "(1mo): No window was checked")
-			s.finds(0, "--window 1d", 8)
-			s.add(32, "a")
-			s.deploy()
-			s.says(2, "--to 2025-12-31", "from 2025-12-01 to 2026-01-01 straddles --to")
-			s.says(2, "--from 2025-12-02", "from 2025-12-01 to 2026-01-01 straddles --from")
-			s.add(2, "a")
-			s.finds(2, "--window 1mo", 1, "1mo 1 a different 208/108")
-			report := s.finds(2, "--from 2025-12-01 --to 2026-01-01", 10, "1d 2 a different 124/24", "1mo 1 a different 208/108")
-			s.wantRepairs(report, 1)
-			s.repair(report, 12)
 		},
 		"time zone": func(s *auditStage) {
 			s.deploy("window: {size: 1d, timezone: America/New_York}")
@@ -132,348 +63,6 @@ func TestEndToEndAuditRanges(t *testing.T) {
 			s.says(1, "", "database billing", "--no-database")
 			s.says(0, "--no-database", "8 equal", "table was not compared")
 		},
-	})
-}
-
-func TestEndToEndAuditRetention(t *testing.T) {
-	playAudits(t, map[string]func(*auditStage){
-		"expired records": func(s *auditStage) {
-			s.deploy()
-			s.removeOlderThan(s.Prefix+"in", december(2, 6))
-			s.finds(0, "", 4)
-			s.wantRepairs(s.finds(2, fourDays, 4, "1d 1-3 unchecked"), 0, "retention")
-			s.says(2, "--from 2025-12-01 --to 2025-12-02", "unchecked", "retention")
-			s.removeBefore("in", -1)
-			s.says(2, "", "No window was checked")
-		},
-		"estimated start": func(s *auditStage) {
-			s.deploy()
-			s.removeOlderThan(s.Prefix+"in", december(3, 22))
-			s.finds(0, "", 2)
-			s.add(4, "a")
-			s.wantRepairs(s.finds(2, "", 1, "1d 4 a unchecked 124/24"), 0, "--complete-from")
-			s.repair(s.finds(2, "--complete-from 2025-12-04", 1, "1d 4 a different 124/24"), 2)
-		},
-		"expired original of a duplicate": func(s *auditStage) {
-			s.add(5, "c")
-			s.fillHours(december(5, 13), december(7, 12))
-			s.add(7, "c")
-			s.add(8, "d")
-			s.add(9, "e")
-			s.deploy(auditedSource("unique: {by: g, within: 30d}"))
-			s.removeOlderThan(s.Prefix+"in", december(6, 6))
-			s.finds(0, "--from 2025-12-08", 1)
-			s.wantRepairs(s.finds(2, "", 1, "1d 7 c unchecked 100/-"), 0, "--complete-from")
-		},
-		"expired baseline": func(s *auditStage) {
-			s.add(5, "c")
-			s.fillHours(december(5, 13), december(12, 12))
-			s.add(12, "c")
-			s.add(13, "a")
-			s.deploy("aggregates: {total: increase(t) / 86400}")
-			s.removeOlderThan(s.Prefix+"in", december(6, 6))
-			s.wantRepairs(s.finds(2, "--from 2025-12-12", 2, "1d 12 c unchecked 0/7"), 0, "earlier samples")
-		},
-		"expired results": func(s *auditStage) {
-			s.deploy()
-			s.removeOlderThan(s.Prefix+"1d", december(2, 0))
-			s.finds(0, "", 6)
-			s.wantRepairs(s.finds(2, fourDays, 6, "1d 1 a unchecked 24/-", "1d 1 b unchecked 240/-"), 0, "deleted")
-			s.add(3, "c")
-			s.repair(s.finds(2, "", 6, "1d 3 c missing 100/-"), 7)
-			s.removeBefore("1d", -1)
-			s.says(2, "", "No window was checked")
-		},
-		"quiet partition of a cut sink": func(s *auditStage) {
-			s.deploy()
-			results := s.records(s.Prefix + "1d")
-			s.grow("1d", 2)
-			for _, r := range []*kgo.Record{results[0], results[7]} {
-				s.produce(&kgo.Record{Topic: r.Topic, Partition: 1, Key: r.Key, Value: r.Value, Headers: r.Headers, Timestamp: r.Timestamp})
-			}
-			s.removeOlderThan(s.Prefix+"1d", december(2, 0)) // One partition now begins on the 2nd, and the other on the 4th.
-			s.add(3, "c")
-			s.finds(2, "", 6, "1d 3 c unchecked 100/-")
-		},
-		"whole partition of a cut sink": func(s *auditStage) {
-			s.deploy()
-			last := s.records(s.Prefix + "1d")[7]
-			s.grow("1d", 7)
-			for _, timestamp := range []time.Time{december(-5, 0), last.Timestamp} {
-				s.produce(&kgo.Record{Topic: last.Topic, Partition: 2, Key: last.Key, Value: last.Value, Headers: last.Headers, Timestamp: timestamp})
-			}
-			s.removeOlderThan(s.Prefix+"1d", december(1, 0)) // This cuts only partition 2, and c belongs in partition 1.
-			s.add(3, "c")
-			s.finds(2, "", 8, "1d 3 c unchecked 100/-")
-		},
-		"expired revision": func(s *auditStage) {
-			s.deploy(revisingForEver)
-			s.add(2, "a")
-			s.deploy()
-			s.removeBefore("1d-updates", -1)
-			s.wantRepairs(s.finds(2, fourDays, 7, "1d 2 a unchecked 124/24"), 0, "deleted")
-		},
-		"oldest result is a correction": func(s *auditStage) {
-			s.deploy()
-			end := s.settled(s.Prefix + "1d")[0]
-			s.add(1, "a")
-			s.repair(s.finds(2, "", 7, "1d 1 a different 124/24"), 8)
-			s.add(6, "a")
-			s.deploy()
-			s.removeBefore("1d", end)
-			s.finds(0, "", 4)
-		},
-	})
-}
-
-func TestEndToEndAuditEditedSpecs(t *testing.T) {
-	gainedField := func(format string) func(*auditStage) {
-		return func(s *auditStage) {
-			s.deploy(auditedSink("format: " + format))
-			s.set("aggregates: {most: max(x), total: sum(x)}")
-			s.says(0, "", "8 equal", "not compared: most")
-			s.add(2, "a")
-			s.repair(s.finds(2, "", 7, "1d 2 a different 124/24"), 8)
-		}
-	}
-	playAudits(t, map[string]func(*auditStage){
-		"gained field in json": gainedField("json"),
-		"gained field in avro": gainedField("avro"),
-		"formula": func(s *auditStage) {
-			s.deploy()
-			before := s.finds(0, "", 8)
-			s.set("aggregates: {total: sum(x * x)}")
-			report := s.finds(2, "", 4, onEachDay("b different 2400/240")...)
-			s.wantRepairs(report, 1, "today's version")
-			if report.Summary.Sizes[0].SpecDigest == before.Summary.Sizes[0].SpecDigest {
-				s.t.Error("the digest of the spec has not changed")
-			}
-			s.repair(report, 8)
-		},
-		"value that line protocol left out": func(s *auditStage) {
-			s.deploy(auditedSink("format: influx"), "aggregates: {total: sum(x) / (max(x) - 1)}")
-			s.set("aggregates: {total: sum(x) / 9}")
-			s.says(2, "", "4 equal, 4 different")
-		},
-		"lookup table": func(s *auditStage) {
-			s.tables.sites = map[string]string{"a": "A", "b": "B"}
-			s.deploy(auditedSource("lookup: {meter: {file: meters.csv, key: {device: g}}}"), "group_by: meter.site")
-			before := s.finds(0, "", 8)
-			s.tables.sites["b"] = "A"
-			s.add(6, "a")
-			s.deploy()
-			report := s.finds(2, fourDays, 0, onEachDay("A different 264/24", "B extra -/240")...)
-			s.wantRepairs(report, 1, "today's version", "up to 2025-12-05")
-			if maps.Equal(report.Summary.Sizes[0].Tables, before.Summary.Sizes[0].Tables) {
-				s.t.Error("the digest of the table has not changed")
-			}
-			s.repair(report, 4)
-		},
-		"filter": func(s *auditStage) {
-			s.deploy(revisingForEver)
-			s.set(auditedSource(onlyGroupA))
-			report := s.finds(2, "", 4, onEachDay("b extra -/240")...)
-			s.wantRepairs(report, 1, "--withdraw", "tombstone")
-			s.repair(report, 4)
-			s.set(auditedSource(""))
-			s.repair(s.finds(2, "", 4, onEachDay("b missing 240/-")...), 8)
-		},
-		"groups": func(s *auditStage) {
-			s.deploy()
-			delete(s.settings, "group_by")
-			s.repair(s.finds(2, "", 0, onEachDay("missing 264/-", "a extra -/24", "b extra -/240")...), 4)
-		},
-		"window size": func(s *auditStage) {
-			s.deploy(strings.Replace(auditedSink(""), "{size}", "1d", 1), auditedSource(onlyGroupA))
-			s.set("window: 12h")
-			s.repair(s.finds(2, fourDays, 0, onEachDay("a missing 12/-", "a missing 12/-", "a extra -/24")...), 8)
-		},
-		"compacted sink": func(s *auditStage) {
-			s.deploy()
-			s.configure(s.Prefix+"1d", "cleanup.policy", "compact")
-			s.set(auditedSource(onlyGroupA))
-			report := s.finds(2, "--from 2025-12-04", 1, "1d 4 b extra -/240")
-			s.wantPrinted(report.outcome, "--withdraw cannot be used", "compacted")
-			if repairs := fmt.Sprint(report.Summary.Repairs); strings.Contains(repairs, "--withdraw") {
-				s.t.Errorf("a backfill would refuse %s", repairs)
-			}
-		},
-	})
-}
-
-func TestEndToEndAuditVersions(t *testing.T) {
-	rename := func(s *auditStage) {
-		s.deploy()
-		s.name = "renamed"
-		s.must("run", "--until-end", "--resume-from-sink", "-f", s.path())
-	}
-	playAudits(t, map[string]func(*auditStage){
-		"revision": func(s *auditStage) {
-			s.deploy(revisingForEver)
-			s.add(2, "a")
-			s.add(3, "c")
-			s.deploy()
-			s.finds(0, "", 9)
-			s.falsify("1d-updates", `"total":124`, `"total":125`)
-			s.repair(s.finds(2, "", 8, "1d 2 a different 124/125"), 9)
-		},
-		"wrong sink beside a right updates topic": func(s *auditStage) {
-			s.deploy(revisingForEver)
-			s.falsify("1d", `"total":24`, `"total":25`)
-			s.repair(s.finds(2, "", 7, "1d 2 a different 24/25"), 8)
-		},
-		"more partitions": func(s *auditStage) {
-			s.deploy()
-			s.grow("1d", 7)
-			s.add(2, "a")
-			s.add(2, "b")
-			s.repair(s.finds(2, "", 6, "1d 2 a different 124/24", "1d 2 b different 340/240"), 8)
-			s.grow("1d", 11)
-			s.set(auditedSource(onlyGroupA))
-			s.repair(s.finds(2, "--to 2025-12-03", 2, "1d 1 b extra -/240", "1d 2 b extra -/340"), 2)
-		},
-		"new name with the old id": func(s *auditStage) {
-			s.deploy()
-			s.name = "renamed"
-			s.says(1, "", "renamed")
-			s.set("id: MY-p")
-			s.add(2, "a")
-			s.repair(s.finds(2, "", 7, "1d 2 a different 124/24"), 8)
-		},
-		"new id": func(s *auditStage) {
-			delete(s.settings, "group_by") // Now the key of a result is the id.
-			rename(s)
-			s.finds(0, "", 4)
-			s.add(2, "a")
-			s.repair(s.finds(2, "", 3, "1d 2 different 364/264"), 4)
-		},
-		"another pipeline shares the sink": func(s *auditStage) {
-			s.add(3, "c")
-			s.deploy(auditedSource(onlyGroupA))
-			s.name = "other"
-			s.set(auditedSource(`where: 'g == "c"'`))
-			s.must("run", "--until-end", "--start", "earliest", "-f", s.path())
-			s.says(0, "", "1 equal", "ignored 4 results")
-		},
-		"both ids have written a window": func(s *auditStage) {
-			s.deploy()
-			s.add(6, "a")
-			s.name = "renamed"
-			s.set(auditedSource(onlyGroupA))
-			s.must("run", "--until-end", "--start", "2025-12-04", "-f", s.path())
-			s.says(2, "", "3 unchecked", "former id")
-		},
-		"leftovers of the old id": func(s *auditStage) {
-			rename(s)
-			s.set(auditedSource(onlyGroupA))
-			s.wantRepairs(s.finds(2, "", 4, onEachDay("b unchecked -/240")...), 0, "former id")
-		},
-	})
-}
-
-func (s *auditStage) grow(topic string, partitions int) {
-	s.t.Helper()
-	grown, err := s.admin.UpdatePartitions(s.context(), partitions, s.Prefix+topic)
-	if err != nil || grown.Error() != nil {
-		s.t.Fatal(err, grown.Error())
-	}
-	// A real broker learns of the partitions a moment later, and a client that has asked too early remembers the old number.
-	testcluster.Eventually(s.t, func() bool {
-		s.client.PurgeTopicsFromClient(s.Prefix + topic)
-		ends, err := s.admin.ListEndOffsets(s.context(), s.Prefix+topic)
-		return err == nil && ends.Error() == nil && len(ends[s.Prefix+topic]) == partitions
-	})
-}
-
-// TestEndToEndAuditWaits takes ten seconds, for which the audit waits for a worker.
-func TestEndToEndAuditWaits(t *testing.T) {
-	playAudits(t, map[string]func(*auditStage){
-		"revision": func(s *auditStage) {
-			s.deploy(revisingForEver)
-			s.add(2, "a")
-			s.wantRepairs(s.finds(2, "", 7, "1d 2 a unchecked 124/24"), 0, "behind")
-		},
-	})
-}
-
-func TestEndToEndAuditStages(t *testing.T) {
-	// The second stage adds up the groups of each day. Its name comes first in the alphabet, and its backfill has to come last.
-	begin := func(s *auditStage, lines ...string) {
-		s.others = "  MY-all: {source: {topics: MY-1d, format: json}, window: 1d, aggregates: {total: sum(total)}, " +
-			"sink: {topic: MY-all, config: {retention.ms: -1}}}"
-		s.add(6, "a")
-		s.deploy(lines...)
-		s.finds(0, fourDays, 12)
-		s.add(2, "a")
-		s.deploy()
-	}
-	repairBoth := func(s *auditStage, report auditReport, equal int) {
-		s.wantRepairs(report, 2)
-		s.repair(report, equal)
-		s.wantPrinted(s.must("tail", s.Prefix+"all", "--since", "earliest", "--latest", "--format", "json"), `"total":364`)
-	}
-	playAudits(t, map[string]func(*auditStage){
-		"different input": func(s *auditStage) {
-			begin(s)
-			repairBoth(s, s.finds(2, fourDays, 10, "1d 2 a different 124/24", "all 2 different 264/264"), 12)
-		},
-		"revised input": func(s *auditStage) {
-			begin(s, revisingForEver)
-			s.finds(2, fourDays, 11, "all 2 different 264/264")
-			repairBoth(s, s.finds(2, fourDays+" --only MY-all", 3, "all 2 different 264/264"), 4)
-		},
-		"revised input whose records have expired": func(s *auditStage) {
-			begin(s, revisingForEver)
-			s.removeOlderThan(s.Prefix+"in", december(2, 6))
-			s.wantRepairs(s.finds(2, "--to 2025-12-05", 7, "all 2 different 264/264"), 0, "expired")
-		},
-		"only the first stage is repaired": func(s *auditStage) {
-			begin(s)
-			s.repair(s.finds(2, fourDays+" --only MY-p", 7, "1d 2 a different 124/24"), 8)
-			s.repair(s.finds(2, fourDays, 11, "all 2 different 364/264"), 12)
-		},
-	})
-}
-
-func TestEndToEndAuditWarnings(t *testing.T) {
-	// The only record of group c is rejected on 5 December.
-	rejected := func(code, value string, lines ...string) func(*auditStage) {
-		return func(s *auditStage) {
-			r := &kgo.Record{Topic: s.Prefix + "in", Timestamp: december(5, 12), Value: []byte(value)}
-			s.produce(r)
-			s.fillHours(december(5, 12), december(6, 12))
-			s.deploy(lines...)
-			s.finds(0, fourDays, 8)
-			warned := []string{"1d 5 a equal 24/24 " + code, "1d 5 b equal 240/240 " + code}
-			report := s.finds(2, "", 10, warned...)
-			if got := report.Summary.Rejected; len(got) != 1 || got[0].Offset != r.Offset || got[0].Code != code {
-				s.t.Errorf("the rejected records are %v, want the one at offset %d", got, r.Offset)
-			}
-			s.wantRepairs(s.finds(0, "--allow "+code, 10, warned...), 0, `"allowed":["`+code+`"]`)
-			s.says(2, "--allow lookup-misses", "--allow "+code, fmt.Sprintf("MY-in/0/%d: ", r.Offset))
-		}
-	}
-	ofGroupC := func(at time.Time) string { return fmt.Sprintf(`{"t":%d,"g":"c","x":1}`, at.Unix()) }
-	playAudits(t, map[string]func(*auditStage){
-		"bad record":      rejected("bad-records", `{"g":"c","x"`),
-		"future record":   rejected("future-records", ofGroupC(time.Now().AddDate(1, 0, 0))),
-		"too many groups": rejected("too-many-groups", ofGroupC(december(5, 12)), "max_groups: 2"),
-		"rejected record in a window without results": func(s *auditStage) {
-			s.produce(&kgo.Record{Topic: s.Prefix + "in", Timestamp: december(7, 0), Value: []byte("{")})
-			s.add(9, "a")
-			s.deploy("source: {topics: MY-in, format: json}")
-			s.finds(2, "", 10)
-			s.finds(0, "--allow bad-records", 10)
-		},
-		"late bad record": func(s *auditStage) {
-			s.deploy("source: {topics: MY-in, format: json}")
-			s.produce(&kgo.Record{Topic: s.Prefix + "in", Timestamp: december(2, 12), Value: []byte("{")})
-			s.finds(2, "", 6, "1d 2 a different 24/24 bad-records", "1d 2 b different 240/240 bad-records")
-			s.add(2, "a")
-			const ofB = "1d 2 b equal 240/240 bad-records"
-			report := s.finds(2, "--allow bad-records", 7, "1d 2 a different 124/24 bad-records", ofB)
-			s.repair(report, 8, "1d 2 a equal 124/124 bad-records", ofB)
-		},
 		"lookup miss": func(s *auditStage) {
 			s.tables.sites = map[string]string{"a": "A"}
 			s.deploy(auditedSource("lookup: {meter: {file: meters.csv, key: {device: g}}}"), "aggregates: {total: sum(x * meter.factor)}")
@@ -481,5 +70,67 @@ func TestEndToEndAuditWarnings(t *testing.T) {
 			s.says(2, "--only MY-p --allow lookup-misses:MY-other", "8 equal", "--allow lookup-misses")
 			s.says(0, "--only MY-p --allow lookup-misses:MY-p", "8 equal", "is allowed")
 		},
+		"values come before warnings": func(s *auditStage) {
+			s.deploy("source: {topics: MY-in, format: json}")
+			s.addBad(december(1, 12), "{")
+			s.add(3, "a")
+			o := s.ask(2, "")
+			s.wantPrinted(o, "5 equal, 1 different, 2 different only in their warnings")
+			if strings.Index(o.stdout, "2025-12-03  a") > strings.Index(o.stdout, "2025-12-01  a") {
+				s.t.Errorf("the different value has to come first:\n%s", o.stdout)
+			}
+		},
+		"a refund is a number in a spreadsheet": func(s *auditStage) {
+			s.put("in", 0, december(5, 12), `"x":"-40.00"`)
+			s.put("in", 0, december(5, 12), `"x":"-1+1"`)
+			s.deploy("aggregates: {total: sum(number(x))}")
+			s.wantPrinted(s.must("explain", "-f", s.path(), "--at", "2025-12-05", "--format", "csv"), ",-40.00", ",'-1+1")
+		},
 	})
+}
+
+// printedAudit returns what audit prints for a summary.
+func printedAudit(t *testing.T, format string, summary *auditapi.Summary) string {
+	t.Helper()
+	var out strings.Builder
+	if err := auditprint.New(&out, format).Summary(summary); err != nil {
+		t.Fatal(err)
+	}
+	return out.String()
+}
+
+func TestPrintedSummaryOfAudit(t *testing.T) {
+	days := &auditapi.Size{
+		Pipeline: "p", Window: "1d", Zone: time.FixedZone("", 3600), Checked: true, From: december(0, 23), To: december(9, 23),
+		NotCompared: []string{"most"}, Notes: []string{"A note."}, Tables: map[string]string{"meter": "abc"},
+		Trusted: []auditapi.Trusted{{Topic: "first"}, {Topic: "hours", To: december(1, 23)}},
+	}
+	months := &auditapi.Size{
+		Pipeline: "p", Window: "1mo", Zone: time.UTC, Rejected: map[string]int64{"bad-records": 5}, NotAllowed: []string{"bad-records"},
+	}
+	passed := &auditapi.Summary{Passed: true, Sizes: []*auditapi.Size{days}}
+	failed := &auditapi.Summary{
+		Sizes:    []*auditapi.Size{days, months},
+		Rejected: []auditapi.Rejected{{Pipeline: "p", Offset: 7, Position: "in/0/7", Code: "bad-records", Reason: "no JSON"}},
+		Repairs: []auditapi.Repair{
+			{Command: "aggrun backfill --from 1", Review: true, Cautions: []string{"A doubt."}},
+			{Command: "aggrun backfill --from 2", Cautions: []string{"A caution."}},
+		},
+		Withheld: []string{"No backfill is suggested."},
+	}
+	f := func(format string, summary *auditapi.Summary, phrases ...string) {
+		t.Helper()
+		got := printedAudit(t, format, summary)
+		for _, phrase := range phrases {
+			if !strings.Contains(got, phrase) {
+				t.Errorf("the output lacks %q:\n%s", phrase, got)
+			}
+		}
+	}
+	f("text", passed, "p (1d): A note.", "The audit passed. It has checked the results of 2025-12-01 to 2025-12-10, apart from the field most.",
+		"has trusted the results in first, in hours before 2025-12-02.")
+	f("text", failed, "p (1mo): No window was checked", "5 rejected records. To accept that, pass `--allow bad-records`.", "in/0/7: no JSON",
+		"To correct these results:\n  aggrun backfill --from 2\n\nA caution.", "may be right:\n  aggrun backfill --from 1\n    A doubt.",
+		"No backfill is suggested.", "The audit did not pass.")
+	f("json", failed, `"tables":{"meter":"abc"}`, `"offset":7`, `"code":"bad-records"`, `"command":"aggrun backfill --from 1","review":true`)
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/aggrun/aggrun/embedded/testcluster"
 )
 
-// This file has the cases of audit and backfill for the results of [:]. Most records of an auditStage have no array, so
+// This file tests how the commands write and print the results of [:]. Most records of an auditStage have no array, so
 // most windows have null in its place, or lack the field if their writer has not met it.
 
 // inEachFormat runs a case for each format of a sink.
@@ -110,89 +110,6 @@ func TestEndToEndAuditLateArrays(t *testing.T) {
 		s.says(2, "", "7 equal, 1 different", "count: 27 from the source, 26 in Kafka")
 		s.repair(s.finds(2, "", 7, "1d 2 a different 24/24"), 8)
 		s.wantLatest("1d", format, `"max_wave_each":[2,0,7.25,1e+308,0,6]`, `"max_wave_each_5":6`)
-	})
-}
-
-func TestEndToEndAuditKeepsArraysFromBecomingNull(t *testing.T) {
-	inEachFormat(t, func(s *auditStage, format string) {
-		s.deployWaves()
-		s.set(auditedSource(`fields: ["*[:]"], exclude_fields: ["wave[2]"]`))
-		s.wantRepairs(s.finds(2, "", 7, "1d 2 a different 24/24"), 0, elementIn(format, "sum_wave_each", 2)+" would become null")
-		s.set(auditedSource(`fields: ["*[:]"], exclude_fields: [wave]`))
-		s.wantRepairs(s.finds(2, "", 7, "1d 2 a different 24/24"), 0, "count_wave_each", " would become null")
-	})
-}
-
-func TestEndToEndAuditArraysInAnotherFormat(t *testing.T) {
-	inEachFormat(t, func(s *auditStage, format string) {
-		s.addFields(2, `"wave":[1,null,7.25]`)
-		s.deployLate()
-		s.falsify("1d", spelled(format, 7.25), spelled(format, 8.25))
-		for _, other := range []string{"avro", "json", "influx"} {
-			s.set(auditedSink("format: " + other))
-			element := "sum_wave_each[2]"
-			if format == "influx" || other == "influx" {
-				element = "sum_wave_each_2"
-			}
-			s.wantDiffering(element)
-			s.says(2, "", element+": 7.25 from the source, 8.25 in Kafka", "aggrun backfill")
-		}
-	})
-}
-
-// In line protocol, the position comes after whatever sink.fields puts behind the field.
-func TestEndToEndAuditElementsUnderOtherNames(t *testing.T) {
-	deploy := func(s *auditStage) {
-		s.addFields(2, `"wave":[1,2]`)
-		s.deployLate(auditedSource(`fields: ["wave[:]"]`), auditedSink(`format: influx, fields: "{field}_{operation}"`),
-			"operations: [count, sum]")
-	}
-	playAudits(t, map[string]func(*auditStage){
-		"only Kafka has an element": func(s *auditStage) {
-			deploy(s)
-			s.falsify("1d", "wave_each_sum_1=2", "wave_each_sum_1=2,wave_each_sum_2=99")
-			s.wantDiffering("wave_each_sum_2")
-			s.wantRepairs(s.finds(2, "", 7, "1d 2 a different 24/24"), 0, "wave_each_sum_2 would become null")
-		},
-		"a count of 0 says nothing": func(s *auditStage) {
-			deploy(s)
-			s.falsify("1d", "wave_each_sum_1=2", "wave_each_sum_1=2,wave_each_count_2=0")
-			s.finds(0, "", 8)
-		},
-	})
-}
-
-func TestEndToEndAuditNullsAfterChangeToLines(t *testing.T) {
-	cases := map[string]func(*auditStage){}
-	for stored, want := range map[string][]string{
-		"null": {"sum_wave_each_0", "sum_wave_each_1"}, "[1,null]": {"sum_wave_each_1"}, "[1]": {"sum_wave_each_1"},
-	} {
-		cases[strings.Trim(stored, "[]")] = func(s *auditStage) {
-			s.addFields(2, `"wave":[1,2]`)
-			s.deployLate(auditedSource(`fields: ["wave[:]"]`), auditedSink("format: json"), "operations: [sum]")
-			s.falsify("1d", "[1,2]", stored)
-			s.set(auditedSink("format: influx"), "operations: [sum, max]") // The stored results cannot have max.
-			s.wantDiffering(want...)
-		}
-	}
-	playAudits(t, cases)
-}
-
-func TestEndToEndAuditTellsArraysFromOtherLists(t *testing.T) {
-	playAudits(t, map[string]func(*auditStage){
-		"warnings": func(s *auditStage) {
-			position := s.addBad(december(5, 12), `{"g":"a","x"`)
-			s.add(6, "a")
-			s.deploy(auditedSource("fields: [x]"), auditedSink(`format: json, fields: "{field}"`), "operations: [sum]")
-			s.deploy(auditedSource("fields: [x], dismiss: " + position))
-			report, _ := s.reportOf(2, "")
-			s.repair(report, 10)
-		},
-		"the spec has lost its last array": func(s *auditStage) {
-			s.deployWaves(auditedSource(`fields: [x, "wave[:]"]`), auditedSink("format: json"), "operations: [sum]")
-			s.set(auditedSource("fields: [x]"))
-			s.wantRepairs(s.finds(2, "", 7, "1d 2 a different 24/24"), 0, "sum_wave_each would become null")
-		},
 	})
 }
 

@@ -146,16 +146,8 @@ type auditReport struct {
 	outcome
 	flags   string
 	Summary struct {
-		Passed bool
-		Sizes  []struct {
-			Sinks      []struct{ Equal int }
-			SpecDigest string `json:"spec_digest"`
-			Tables     map[string]string
-		}
-		Rejected []struct {
-			Offset int64
-			Code   string
-		}
+		Passed  bool
+		Sizes   []struct{ Sinks []struct{ Equal int } }
 		Repairs []struct {
 			Command string
 			Review  bool
@@ -223,14 +215,4 @@ func (s *auditStage) wantRepairs(report auditReport, n int, phrases ...string) {
 		s.t.Errorf("want %d repairs:\n%s", n, report.stdout)
 	}
 	s.wantPrinted(report.outcome, phrases...)
-}
-
-// onEachDay returns the same findings for the four days.
-func onEachDay(findings ...string) (all []string) {
-	for day := 1; day <= 4; day++ {
-		for _, f := range findings {
-			all = append(all, fmt.Sprintf("1d %d %s", day, f))
-		}
-	}
-	return all
 }

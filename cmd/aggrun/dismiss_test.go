@@ -15,7 +15,8 @@ func (s *auditStage) addBad(at time.Time, value string) string {
 	return fmt.Sprintf("MY-in/0/%d", r.Offset)
 }
 
-func TestAuditOfDismissedRecords(t *testing.T) {
+// The tests of pipeline/internal/command/audit have what an audit finds in these cases.
+func TestCommandsNameDismissedRecords(t *testing.T) {
 	mistyped := fmt.Sprintf(`{"t":%d,"g":"a","x":"one"}`, december(2, 12).Unix())
 	playAudits(t, map[string]func(*auditStage){
 		"a truncated record is sent again": func(s *auditStage) {
@@ -27,39 +28,24 @@ func TestAuditOfDismissedRecords(t *testing.T) {
 			s.wantPrinted(s.ask(2, "--format json"), `"position":"`+position+`"`)
 
 			s.deploy(auditedSource("dismiss: " + position))
-			s.repair(s.finds(2, "", 8, "1d 5 a different 112/112 bad-records", "1d 5 b different 120/120 bad-records"), 10)
+			s.overwrite(s.path())
 			s.wantPrinted(s.run("explain", "-f", s.path(), "--at", "2025-12-05"), position+" (dismissed) is a bad record")
 		},
 		"a later spec can read it": func(s *auditStage) {
 			s.deploy()
 			position := s.addBad(december(5, 12), mistyped)
 			s.set(auditedSource("dismiss: " + position))
-			s.finds(0, "", 8)
-
 			s.set("aggregates: {total: sum(number(x))}")
 			warning := "dismisses " + position + ", which can be read"
-			s.says(2, "", warning)
 			s.wantPrinted(s.run("explain", "-f", s.path(), "--at", "2025-12-02"), warning)
 			s.wantPrinted(s.run("plan", "-f", s.path()), warning)
 		},
 		"a bad record before the range": func(s *auditStage) {
-			position := s.addBad(december(5, 13), fmt.Sprintf(`{"t":%d,"g":"a","x":"off"}`, december(5, 13).Unix()))
+			s.addBad(december(5, 13), fmt.Sprintf(`{"t":%d,"g":"a","x":"off"}`, december(5, 13).Unix()))
 			s.add(6, "a")
 			s.add(7, "a")
 			s.deploy("aggregates: {total: increase(x)}")
-			s.says(2, "--from 2025-12-06", "an earlier --from")
 			s.wantPrinted(s.run("explain", "-f", s.path(), "--at", "2025-12-06"), "an earlier --from")
-			s.says(2, "--from 2025-12-05", position+": ")
-		},
-		"an outdated winner": func(s *auditStage) {
-			s.deploy("top: {n: 1, by: total}")
-			position := s.addBad(december(5, 12), mistyped)
-			s.produce(s.event(december(2, 12), "a", 1000))
-			s.must("backfill", "-f", s.path(), "--from", "2025-12-02", "--to", "2025-12-03", "--overwrite", "--withdraw")
-			s.finds(2, "--complete-from 2025-12-01", 4, "1d 2 a equal 1024/1024 bad-records", "1d 2 b unchecked -/240 bad-records")
-
-			s.deploy(auditedSource("dismiss: " + position))
-			s.repair(s.finds(2, "", 3, "1d 2 a different 1024/1024 bad-records", "1d 2 b extra -/240 bad-records"), 4)
 		},
 	})
 }

@@ -6,8 +6,6 @@ var longOnly = []string{
 	// TestEndToEndBackfillElsewhere, TestEndToEndBackfillEmptyRange, TestEndToEndBackfillIntoSinkOfAnother
 	"TestEndToEndBackfillSecondStageAgain", "TestEndToEndBackfillSecondStage", "TestEndToEndBackfillOverwrite",
 	"TestEndToEndBackfillTimeField", "TestEndToEndBackfillWithoutLivePipeline", "TestEndToEndBackfillMaxLateness", "TestEndToEndBackfillOnlyMissing",
-	// TestEndToEndAuditVersions
-	"TestEndToEndAuditWaits",
 	// TestEndToEndPlan, TestConfigRepo, plan.txtar
 	"TestEndToEndPlanAfterDeploy", "TestEndToEndPlanStandingWarnings", "TestConfigRepoComment", "TestPlanNamesCalendarWindows",
 	// TestDocumentedCommands, TestDocumentedSpecs

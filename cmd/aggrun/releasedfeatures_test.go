@@ -307,7 +307,11 @@ pipelines:
 	}
 	feature{"packed", forTwoDays, begin}.finish(t, map[string]func(*stage){
 		"the rest of the month": func(s *stage) {
-			metadata := s.offsetsOf("group.p")["a"][0].Metadata
+			offsets, err := s.admin.FetchOffsets(s.context(), "group.p")
+			if err != nil {
+				s.t.Fatal(err)
+			}
+			metadata := offsets["a"][0].Metadata
 			if !isPacked(metadata) {
 				s.t.Errorf("the checkpoint %q is not packed", metadata)
 			}

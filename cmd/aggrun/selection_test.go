@@ -172,65 +172,6 @@ func TestEndToEndSelectedAudit(t *testing.T) {
 				"p --topic in-wind --from 2025-12-04 --to 2025-12-05 --overwrite")
 			s.wantWritten(map[string]int{"dome.1d": 1, "mount.1d": 0, "wind.1d": 1}, func() { s.repair(report, 12) })
 		},
-		"topics with the same windows share a command": func(s *auditStage) {
-			s.deploy()
-			s.addLate("dome", 2)
-			s.addLate("wind", 2)
-			report, _ := s.reportOf(2, "")
-			s.wantCommands(report, "p --topic in-dome --topic in-wind --from 2025-12-02 --to 2025-12-03 --overwrite")
-			report, _ = s.reportOf(2, "--topic *-wind")
-			s.wantCommands(report, "p --topic in-wind --from 2025-12-02 --to 2025-12-03 --overwrite")
-			s.addLate("mount", 2)
-			report, _ = s.reportOf(2, "")
-			s.wantCommands(report, "p --from 2025-12-02 --to 2025-12-03 --overwrite")
-		},
-		"the risk of one topic stays with that topic": func(s *auditStage) {
-			s.deploy()
-			s.produce(&kgo.Record{Topic: s.Prefix + "in-dome", Timestamp: december(2, 0), Value: fmt.Appendf(nil, `{"t":%d,"g":"a","x":[]}`, december(2, 0).Unix())})
-			s.addLate("dome", 2)
-			s.addLate("mount", 2)
-			s.addLate("mount", 3)
-			s.addLate("wind", 1)
-			s.addLate("wind", 3)
-			report, _ := s.reportOf(2, "")
-			s.wantCommands(report,
-				"p --topic in-mount --topic in-wind --from 2025-12-01 --to 2025-12-04 --overwrite",
-				"p --topic in-dome --from 2025-12-02 --to 2025-12-03 --overwrite?")
-		},
-		"a shared command takes in no window that needs a review": func(s *auditStage) {
-			s.deploy()
-			s.produce(&kgo.Record{Topic: s.Prefix + "in-dome", Timestamp: december(2, 0), Value: fmt.Appendf(nil, `{"t":%d,"g":"a","x":[]}`, december(2, 0).Unix())})
-			s.addLate("dome", 1)
-			s.addLate("wind", 1)
-			s.addLate("wind", 2)
-			report, _ := s.reportOf(2, "")
-			s.wantCommands(report,
-				"p --topic in-dome --from 2025-12-01 --to 2025-12-02 --overwrite",
-				"p --topic in-wind --from 2025-12-01 --to 2025-12-03 --overwrite",
-				"p --topic in-dome --from 2025-12-02 --to 2025-12-03 --overwrite?")
-		},
-		"a new topic is not repaired with the others": func(s *auditStage) {
-			s.deploy()
-			for _, name := range instruments {
-				s.addLate(name, 2)
-			}
-			s.addInstrument("camera")
-			report, _ := s.reportOf(2, "")
-			s.wantCommands(report, "p --topic in-dome --topic in-mount --topic in-wind --from 2025-12-02 --to 2025-12-03 --overwrite")
-		},
-		"later stages": func(s *auditStage) {
-			s.others = laterStage
-			s.deploy()
-			s.addLate("dome", 2)
-			s.finds(0, "--topic *-wind", 4)
-			report, _ := s.reportOf(2, "--topic *-dome")
-			s.wantCommands(report,
-				"p --topic in-dome --from 2025-12-02 --to 2025-12-03 --overwrite",
-				"q --from 2025-12-02 --to 2025-12-04 --overwrite --withdraw?")
-			s.wantPrinted(report.outcome, "not all results in MY-mount.1d")
-			report, _ = s.reportOf(2, "")
-			s.wantWritten(map[string]int{"dome.1d": 1, "mount.1d": 0, "both": 1}, func() { s.repair(report, 14) })
-		},
 		"many sinks have a total": func(s *auditStage) {
 			s.deploy("rollups: [2d, 3d, 4d]")
 			s.addLate("dome", 4)
@@ -301,12 +242,6 @@ func TestEndToEndEdgesOfASelection(t *testing.T) {
 				s.run("backfill", "-f", s.path(), "--from", "2025-12-01", "--to", "2025-12-05", "--overwrite", "--topic", "")
 			})
 		},
-		"a topic that no worker has read": func(s *auditStage) {
-			s.deploy()
-			s.addInstrument("camera")
-			s.says(2, fourDays, "no worker has found its source")
-			s.says(2, fourDays+" --topic *-camera", "MY-camera.1d does not exist")
-		},
 		"a backfill of a topic that no worker has read": func(s *auditStage) {
 			s.deploy()
 			s.addInstrument("camera")
@@ -333,20 +268,6 @@ func TestEndToEndEdgesOfASelection(t *testing.T) {
 			s.deploy()
 			if o := s.backfills("--overwrite --topic *-dome"); !strings.Contains(o.stdout, s.Prefix+"q: ") {
 				s.t.Errorf("the later stage is left out:\n%s%s", o.stdout, o.stderr)
-			}
-		},
-		"the source of a revised input is deleted": func(s *auditStage) {
-			s.others = laterStage
-			s.deploy("updates: {revise: 3650d}")
-			s.addLate("dome", 2)
-			s.deploy()
-			s.deleteByHand("in-dome")
-			s.set("aggregates: {total: sum(x), more: 'sum(x)'}")
-			report, _ := s.reportOf(2, "")
-			for _, repair := range report.Summary.Repairs {
-				if strings.Contains(repair.Command, "--only "+s.Prefix+"p --from") {
-					s.t.Errorf("%s rewrites two healthy sinks, and not the wrong one", repair.Command)
-				}
 			}
 		},
 	})

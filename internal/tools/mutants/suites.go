@@ -133,10 +133,10 @@ func huntExport(mutant) (hunt, error) {
 	return hunt{pkg: "pipeline/internal/export/feed", attempts: []attempt{{"Test.*", nil, violation}}}, nil
 }
 
-// huntAudit runs the tests of the command on the embedded broker, or only the one that the hint Test names.
+// huntAudit runs the tests of the audit on the embedded broker, or only the one that the hint Test names.
 func huntAudit(m mutant) (hunt, error) {
 	tests := cmp.Or(m.hints["Test"], "TestEndToEndAudit.*")
-	return hunt{pkg: "cmd/aggrun", attempts: []attempt{{tests, nil, violation}}}, nil
+	return hunt{pkg: "pipeline/internal/command/audit", attempts: []attempt{{tests, nil, violation}}}, nil
 }
 
 // packageOf returns the first package that has a test.

@@ -1,12 +1,15 @@
-package main
+package audit_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
 )
 
 // This file tests which repairs of a later stage need a review for the sake of its inputs.
@@ -34,7 +37,7 @@ const firstSink = "sink: {topic: MY-first, partitions: 1, config: {retention.ms:
 // spoil backfills the first stage with a wrong formula. The later ones still have the right totals.
 func (s *auditStage) spoil(from, to string) {
 	s.set("aggregates: {total: sum(x) * 2}")
-	s.must("backfill", "-f", s.path(), s.only("p"), "--from", from, "--to", to, "--overwrite")
+	s.backfill("--only MY-p --from " + from + " --to " + to + " --overwrite")
 	s.set("aggregates: {total: sum(x)}")
 }
 
@@ -58,8 +61,7 @@ func TestAuditOfTheInputsOfARepair(t *testing.T) {
 		},
 		"the first stage is in another file": func(s *auditStage) {
 			spoilHours(s)
-			o := s.run("audit", "-f", s.spec("pipelines:\n"+s.others), "--from", "2025-12-01", "--to", "2025-12-05")
-			s.wantPrinted(o, needsReview, "earlier stage")
+			s.says(fails, s.withoutFirstStage()+fourDays, needsReview, "earlier stage")
 		},
 		"the last input of a session is from another file": func(s *auditStage) {
 			s.others = stageOf("all", "1h", "{session: 2h}")
@@ -67,14 +69,13 @@ func TestAuditOfTheInputsOfARepair(t *testing.T) {
 			s.add(10, "a")
 			s.deploy("window: 1h")
 			s.spoil("2025-12-05T11:00:00Z", "2025-12-05T12:00:00Z")
-			o := s.run("audit", "-f", s.spec("pipelines:\n"+s.others), "--from", "earliest", "--to", "latest")
-			s.wantPrinted(o, needsReview, "earlier stage")
+			s.says(fails, s.withoutFirstStage(), needsReview, "earlier stage")
 		},
 		"the first of three stages has lost its source": func(s *auditStage) {
 			s.others = stageOf("mid", "1h", "6h") + stageOf("all", "mid", "1d")
 			s.deploy("window: 1h")
 			s.spoil("2025-12-02", "2025-12-03")
-			s.must("backfill", "-f", s.path(), s.only("mid"), "--from", "2025-12-02", "--to", "2025-12-03", "--overwrite")
+			s.backfill("--only MY-mid --from 2025-12-02 --to 2025-12-03 --overwrite")
 			s.removeOlderThan(s.Prefix+"in", december(3, 6))
 			s.advises("", "2-3 review", "earlier stage")
 		},
@@ -107,54 +108,47 @@ func TestAuditOfTheInputsOfARepair(t *testing.T) {
 
 // In each case, a backfill would compute the results of the last stage again from spoiled inputs.
 func TestAuditOfInputsThatReachIntoOtherWindows(t *testing.T) {
-	wantReview := func(s *auditStage, path, flags string) {
-		s.t.Helper()
-		o := s.run(append([]string{"audit", "-f", path}, strings.Fields(flags)...)...)
-		forScripts, forReview, _ := strings.Cut(o.stdout, needsReview)
-		if strings.Contains(forScripts, "aggrun backfill") || !strings.Contains(forReview, "aggrun backfill") {
-			s.t.Errorf("every repair needs a review:\n%s%s", o.stdout, o.stderr)
-		}
-	}
 	spoilBaseline := func(s *auditStage) {
 		s.addDays(9, 12, 15)
 		counter := strings.Replace(stageOf("mid", "1h", "1d"), "aggregates: {total: sum(", "group_by: g, aggregates: {total: increase(", 1)
 		s.others = counter + stageOf("all", "mid", "1d")
 		s.deploy("window: 1h")
 		s.spoil("2025-12-02T23:00:00Z", "2025-12-03")
-		s.must("backfill", "-f", s.path(), s.only("mid"), "--from", "2025-12-02", "--to", "2025-12-04", "--overwrite")
+		s.backfill("--only MY-mid --from 2025-12-02 --to 2025-12-04 --overwrite")
 	}
 	shortenSession := func(s *auditStage) {
 		s.addDays(9, 12, 15, 28, 31)
 		s.others = stageOf("mid", "1h", "{session: 2h, max: 7d}") + stageOf("all", "mid", "1d")
 		s.deploy("window: 1h")
 		s.set(auditedSource("where: 'x < 0'"))
-		s.must("backfill", "-f", s.path(), s.only("p"), "--from", "2025-12-01", "--to", "2025-12-01T06:00:00Z", "--overwrite", "--withdraw")
+		s.backfill("--only MY-p --from 2025-12-01 --to 2025-12-01T06:00:00Z --overwrite --withdraw")
 		s.set(auditedSource(""))
-		s.must("backfill", "-f", s.path(), s.only("mid"), "--from", "2025-11-30", "--to", "2025-12-07", "--overwrite", "--withdraw")
+		s.backfill("--only MY-mid --from 2025-11-30 --to 2025-12-07 --overwrite --withdraw")
 	}
 	withoutTests := auditedSource(`where: 'g != "test"'`)
 	backfillTests := func(s *auditStage, from, to string) {
 		s.set(auditedSource(""))
-		s.must("backfill", "-f", s.path(), s.only("p"), "--from", from, "--to", to, "--overwrite")
+		s.backfill("--only MY-p --from " + from + " --to " + to + " --overwrite")
 		s.set(withoutTests)
 	}
 	// A late 100 is too little for having, unless the 1000 of a test count too.
 	spoilWithoutResult := func(s *auditStage, window string, lastDay int) {
-		s.produce(s.event(december(lastDay, 12), "test", 1000))
+		s.Produce(s.event(december(lastDay, 12), "test", 1000))
 		s.addDays(12, 15, 20)
 		s.others = strings.Replace(stageOf("all", "1d", window), "aggregates:", "having: 'total > 1050', aggregates:", 1)
 		s.deploy("window: {size: 1d, timezone: America/New_York}", withoutTests)
 		backfillTests(s, "2025-12-06", "2025-12-10")
 		s.add(6, "a")
-		o := s.ask(2, "--from 2025-12-04T00:00:00Z --to "+december(lastDay+1, 0).Format(time.RFC3339))
-		if _, forReview, _ := strings.Cut(o.stdout, needsReview); !strings.Contains(forReview, "--only "+s.Prefix+"all") {
-			s.t.Errorf("the repair of the last stage needs a review:\n%s", o.stdout)
+		report := s.ask(fails, "--from 2025-12-04T00:00:00Z --to "+december(lastDay+1, 0).Format(time.RFC3339))
+		isReviewOfLast := func(r auditapi.Repair) bool { return r.Review && strings.Contains(r.Command, "--only "+s.Prefix+"all") }
+		if !slices.ContainsFunc(report.Summary.Repairs, isReviewOfLast) {
+			s.T.Errorf("the repair of the last stage needs a review:\n%s", report.text)
 		}
 	}
 	const everything = "--from earliest --to latest"
 	playAudits(t, map[string]func(*auditStage){
 		"one shard has lost its source": func(s *auditStage) {
-			s.CreateTopic(s.t, "inner", 1)
+			s.CreateTopic(s.T, "inner", 1)
 			s.put("inner", 0, december(1, 12), `"x":24`)
 			s.putDays("inner", 3, 7, `"x":24`)
 			s.add(7, "a")
@@ -162,15 +156,15 @@ func TestAuditOfInputsThatReachIntoOtherWindows(t *testing.T) {
 			s.deploy(bothTopics, "shard: partition", "group_by: [$topic, $partition, g]")
 			s.spoil("2025-12-02", "2025-12-03")
 			s.removeOlderThan(s.Prefix+"in", december(3, 6))
-			wantReview(s, s.path(), fourDays)
-			wantReview(s, s.path(), everything)
+			s.wantOnlyReviews(fourDays)
+			s.wantOnlyReviews(everything)
 		},
 		"a span straddles the end of the range": func(s *auditStage) {
-			s.CreateTopic(s.t, "jobs", 1)
+			s.CreateTopic(s.T, "jobs", 1)
 			for day := 1; day <= 8; day++ {
 				start, end := december(day, 6), december(day+1, 6)
 				span := fmt.Appendf(nil, `{"s":%q,"e":%q}`, start.Format(time.RFC3339), end.Format(time.RFC3339))
-				s.produce(&kgo.Record{Topic: s.Prefix + "jobs", Timestamp: end, Value: span})
+				s.Produce(&kgo.Record{Topic: s.Prefix + "jobs", Timestamp: end, Value: span})
 			}
 			s.fillHours(december(5, 12), december(12, 0))
 			s.others = stageOf("all", "sp", "1d")
@@ -178,7 +172,7 @@ func TestAuditOfInputsThatReachIntoOtherWindows(t *testing.T) {
 				"sink: {topic: MY-sp, partitions: 1, config: {retention.ms: -1}}")
 			s.deploy()
 			s.spoil("2025-12-03T06:00:00Z", "2025-12-04T06:00:00Z")
-			wantReview(s, s.path(), "--from 2025-12-02 --to 2025-12-04")
+			s.wantOnlyReviews("--from 2025-12-02 --to 2025-12-04")
 		},
 		"the middle stage has hopping windows": func(s *auditStage) {
 			s.addDays(9, 12, 15)
@@ -186,24 +180,24 @@ func TestAuditOfInputsThatReachIntoOtherWindows(t *testing.T) {
 				strings.Replace(stageOf("all", "mid", "1d"), "sum(total)", "max(total)", 1)
 			s.deploy("window: 1h")
 			s.spoil("2025-12-02", "2025-12-03")
-			s.must("backfill", "-f", s.path(), s.only("mid"), "--from", "2025-11-30", "--to", "2025-12-05", "--overwrite")
+			s.backfill("--only MY-mid --from 2025-11-30 --to 2025-12-05 --overwrite")
 			s.removeOlderThan(s.Prefix+"in", december(2, 20))
-			wantReview(s, s.path(), everything)
+			s.wantOnlyReviews(everything)
 		},
 		"the middle stage has sessions": func(s *auditStage) {
 			s.addDays(9, 12, 15, 28, 31)
 			s.others = stageOf("mid", "1h", "{session: 2h, max: 7d}") + withSource(stageOf("all", "mid", "1d"), "time: window_end")
 			s.deploy("window: 1h")
 			s.spoil("2025-12-02T01:00:00Z", "2025-12-02T10:00:00Z")
-			s.must("backfill", "-f", s.path(), s.only("mid"), "--from", "2025-12-01", "--to", "2025-12-06", "--overwrite")
+			s.backfill("--only MY-mid --from 2025-12-01 --to 2025-12-06 --overwrite")
 			s.removeOlderThan(s.Prefix+"in", december(2, 14))
-			wantReview(s, s.path(), everything)
+			s.wantOnlyReviews(everything)
 		},
 		"an input from before the range counts at its end": func(s *auditStage) {
 			s.others = withSource(stageOf("all", "1h", "1d"), "time: window_end")
 			s.deploy("window: 1h", auditedSink("timestamps: true, format: json"))
 			s.spoil("2025-12-02T23:00:00Z", "2025-12-03")
-			wantReview(s, s.path(), "--from 2025-12-03 --to 2025-12-05")
+			s.wantOnlyReviews("--from 2025-12-03 --to 2025-12-05")
 		},
 		"an input that has lost its source counts at its end": func(s *auditStage) {
 			s.addDays(9, 12)
@@ -211,14 +205,14 @@ func TestAuditOfInputsThatReachIntoOtherWindows(t *testing.T) {
 			s.deploy(auditedSink("timestamps: true, format: json"))
 			s.spoil("2025-12-02", "2025-12-03")
 			s.removeOlderThan(s.Prefix+"in", december(2, 6))
-			wantReview(s, s.path(), everything)
+			s.wantOnlyReviews(everything)
 		},
 		"a session ends where the range begins": func(s *auditStage) {
 			s.others = stageOf("all", "1h", "{session: 2h}")
 			s.addDays(9, 10)
 			s.deploy("window: 1h")
 			s.spoil("2025-12-05T05:00:00Z", "2025-12-05T06:00:00Z")
-			wantReview(s, s.path(), "--from 2025-12-05T11:30:00Z --to 2025-12-06")
+			s.wantOnlyReviews("--from 2025-12-05T11:30:00Z --to 2025-12-06")
 		},
 		"a session has lost its source before the range": func(s *auditStage) {
 			s.addDays(9, 12, 15, 28, 31)
@@ -226,124 +220,124 @@ func TestAuditOfInputsThatReachIntoOtherWindows(t *testing.T) {
 			s.deploy("window: {session: 2h, max: 7d}", firstSink)
 			s.spoil("2025-12-01", "2025-12-06")
 			s.removeOlderThan(s.Prefix+"in", december(1, 6))
-			wantReview(s, s.path(), "--from 2025-12-03 --to 2025-12-04")
+			s.wantOnlyReviews("--from 2025-12-03 --to 2025-12-04")
 		},
 		"a session has moved to another day, and then lost its source": func(s *auditStage) {
-			s.produce(s.event(december(-5, 0), "a", 1))
+			s.Produce(s.event(december(-5, 0), "a", 1))
 			s.addDays(9, 12, 15, 28, 31)
 			s.others = stageOf("all", "first", "1d")
 			s.deploy("window: {session: 2h, max: 7d}", firstSink)
 			s.set(auditedSource(fmt.Sprintf("where: 't < %d || t > %d'", december(3, 3).Unix(), december(6, 6).Unix())))
-			s.must("backfill", "-f", s.path(), s.only("p"), "--from", "2025-12-01", "--to", "2025-12-06", "--overwrite", "--withdraw")
+			s.backfill("--only MY-p --from 2025-12-01 --to 2025-12-06 --overwrite --withdraw")
 			s.set(auditedSource(""))
 			s.removeOlderThan(s.Prefix+"in", december(1, 6))
-			wantReview(s, s.path(), "--from 2025-12-02 --to 2025-12-03")
+			s.wantOnlyReviews("--from 2025-12-02 --to 2025-12-03")
 		},
 		"a session is split because of inputs before the range": func(s *auditStage) {
 			for hour := range 45 {
-				s.produce(s.event(december(7, hour), "a", min(hour/6, 1)))
+				s.Produce(s.event(december(7, hour), "a", min(hour/6, 1)))
 			}
 			s.addDays(12, 15, 20, 28, 31)
 			positive := withSource(stageOf("mid", "1h", "{session: 2h}"), "where: 'total > 0'")
 			s.others = positive + stageOf("all", "mid", "1d")
 			s.deploy("window: 1h")
 			s.set("aggregates: {total: sum(x) + 1}")
-			s.must("backfill", "-f", s.path(), s.only("p"), "--from", "2025-12-07", "--to", "2025-12-07T06:00:00Z", "--overwrite")
+			s.backfill("--only MY-p --from 2025-12-07 --to 2025-12-07T06:00:00Z --overwrite")
 			s.set("aggregates: {total: sum(x)}")
-			s.must("backfill", "-f", s.path(), s.only("mid"), "--from", "2025-12-06", "--to", "2025-12-10", "--overwrite", "--withdraw")
-			wantReview(s, s.path(), "--from 2025-12-08 --to 2025-12-09")
+			s.backfill("--only MY-mid --from 2025-12-06 --to 2025-12-10 --overwrite --withdraw")
+			s.wantOnlyReviews("--from 2025-12-08 --to 2025-12-09")
 		},
 		"a backfill has added inputs before the range": func(s *auditStage) {
 			for hour := -4; hour < 0; hour++ {
-				s.produce(s.event(december(7, hour), "test", 1000))
+				s.Produce(s.event(december(7, hour), "test", 1000))
 			}
 			for hour := range 10 {
-				s.produce(s.event(december(7, hour), "a", 1))
+				s.Produce(s.event(december(7, hour), "a", 1))
 			}
 			s.addDays(12, 15, 20)
 			s.others = stageOf("all", "1h", "{session: 2h}")
 			s.deploy("window: 1h", withoutTests)
 			backfillTests(s, "2025-12-06", "2025-12-07")
-			wantReview(s, s.path(), "--from 2025-12-07 --to 2025-12-08")
+			s.wantOnlyReviews("--from 2025-12-07 --to 2025-12-08")
 		},
 		"a backfill has added an input that straddles a bound": func(s *auditStage) {
-			s.produce(s.event(december(7, 12), "test", 1000), s.event(december(6, 12), "a", 1))
+			s.Produce(s.event(december(7, 12), "test", 1000), s.event(december(6, 12), "a", 1))
 			s.addDays(12, 15, 20)
 			s.others = stageOf("all", "1d", "2d")
 			s.deploy("window: {size: 1d, timezone: America/New_York}", withoutTests)
 			backfillTests(s, "2025-12-06", "2025-12-08")
-			wantReview(s, s.path(), "--from 2025-12-06T00:00:00Z --to 2025-12-08T00:00:00Z")
+			s.wantOnlyReviews("--from 2025-12-06T00:00:00Z --to 2025-12-08T00:00:00Z")
 		},
 		"a backfill has added an input to a window without a result": func(s *auditStage) {
 			spoilWithoutResult(s, "2d", 7)
 		},
 		"a backfill has added an input to a hopping window without a result": func(s *auditStage) {
-			s.produce(s.event(december(5, 13), "a", 2000)) // So the previous window has one.
+			s.Produce(s.event(december(5, 13), "a", 2000)) // So the previous window has one.
 			spoilWithoutResult(s, "{size: 4d, advance: 2d}", 9)
 		},
 		"an input within the gap of a session is withdrawn, and has lost its source": func(s *auditStage) {
-			const vouched = "--complete-from=2025-12-07T01:00:00Z"
-			s.produce(s.event(december(7, 0), "a", 5), s.event(december(7, 10), "a", 1), s.event(december(7, 14), "a", 1))
+			const vouched = "--complete-from 2025-12-07T01:00:00Z"
+			s.Produce(s.event(december(7, 0), "a", 5), s.event(december(7, 10), "a", 1), s.event(december(7, 14), "a", 1))
 			s.addDays(12, 15, 20, 28)
 			s.others = stageOf("all", "first", "{session: 12h, max: 2d}")
 			s.deploy("window: {session: 10m, max: 1h}", firstSink)
 			s.set(auditedSource("where: 'x != 5'"))
-			s.must("backfill", "-f", s.path(), s.only("p"), "--from", "2025-12-06", "--to", "2025-12-07T05:00:00Z", "--overwrite", "--withdraw")
+			s.backfill("--only MY-p --from 2025-12-06 --to 2025-12-07T05:00:00Z --overwrite --withdraw")
 			s.set(auditedSource(""))
-			s.must("backfill", "-f", s.path(), s.only("all"), "--from", "2025-12-06", "--to", "2025-12-11", "--overwrite", "--withdraw")
+			s.backfill("--only MY-all --from 2025-12-06 --to 2025-12-11 --overwrite --withdraw")
 			s.removeOlderThan(s.Prefix+"in", december(7, 1))
-			s.produce(s.event(december(7, 14), "a", 100))
-			s.must("backfill", "-f", s.path(), s.only("p"), "--from", "2025-12-07T13:00:00Z", "--to", "2025-12-07T15:00:00Z", "--overwrite", vouched)
-			wantReview(s, s.path(), "--from 2025-12-06T22:00:00Z --to 2025-12-08 "+vouched)
+			s.Produce(s.event(december(7, 14), "a", 100))
+			s.backfill("--only MY-p --from 2025-12-07T13:00:00Z --to 2025-12-07T15:00:00Z --overwrite " + vouched)
+			s.wantOnlyReviews("--from 2025-12-06T22:00:00Z --to 2025-12-08 " + vouched)
 		},
 		"a session has lost its first inputs": func(s *auditStage) {
 			shortenSession(s)
-			wantReview(s, s.path(), "--from 2025-12-03 --to 2025-12-04")
+			s.wantOnlyReviews("--from 2025-12-03 --to 2025-12-04")
 		},
 		"a session has lost its first inputs from another file": func(s *auditStage) {
 			shortenSession(s)
-			wantReview(s, s.spec("pipelines:\n"+s.others), "--from 2025-11-20 --to 2025-12-20")
+			s.wantOnlyReviews(s.withoutFirstStage() + "--from 2025-11-20 --to 2025-12-20")
 		},
 		"an aggregate is named window_start, but holds the end": func(s *auditStage) {
 			const right = "aggregates: {total: sum(x), window_start: window_end()}"
 			s.others = withSource(stageOf("all", "1h", "1d"), "time: window_start")
 			s.deploy("window: 1h", right)
 			s.set(strings.Replace(right, "sum(x)", "sum(x) * 2", 1))
-			s.must("backfill", "-f", s.path(), s.only("p"), "--from", "2025-12-02T23:00:00Z", "--to", "2025-12-03", "--overwrite")
+			s.backfill("--only MY-p --from 2025-12-02T23:00:00Z --to 2025-12-03 --overwrite")
 			s.set(right)
-			wantReview(s, s.path(), "--from 2025-12-03 --to 2025-12-05")
+			s.wantOnlyReviews("--from 2025-12-03 --to 2025-12-05")
 		},
 		"a counter continues from an input before the range": func(s *auditStage) {
 			spoilBaseline(s)
-			wantReview(s, s.path(), "--from 2025-12-03 --to 2025-12-05")
+			s.wantOnlyReviews("--from 2025-12-03 --to 2025-12-05")
 		},
 		"a counter continues from an input of another file": func(s *auditStage) {
 			spoilBaseline(s)
-			wantReview(s, s.spec("pipelines:\n"+s.others), "--from 2025-12-03 --to 2025-12-05")
+			s.wantOnlyReviews(s.withoutFirstStage() + "--from 2025-12-03 --to 2025-12-05")
 		},
 		"a stage in another file shares the sink": func(s *auditStage) {
-			s.CreateTopic(s.t, "inner", 1)
+			s.CreateTopic(s.T, "inner", 1)
 			s.putDays("inner", 1, 7, `"x":24`)
 			s.add(7, "a")
 			const neighbour = "pipelines:\n  MY-q: {source: {topics: MY-inner, format: json, time: {field: t, unit: s}}, window: 1d, idle: off, " +
 				"group_by: [g, $topic], aggregates: {total: sum(x)}, sink: {topic: MY-1d, partitions: 1, config: {retention.ms: -1}}}\n"
-			withLastStage := s.spec(neighbour + stageOf("all", "1d", "{size: 1d, grace: 1d}"))
+			withLastStage := s.Spec(neighbour + stageOf("all", "1d", "{size: 1d, grace: 1d}"))
 			s.deploy()
-			s.must("run", "--until-end", "-f", s.spec(neighbour))
-			s.must("run", "--until-end", "-f", withLastStage)
+			s.Run(s.Spec(neighbour), nil)
+			s.Run(withLastStage, nil)
 			s.spoil("2025-12-02", "2025-12-03")
-			wantReview(s, withLastStage, fourDays)
+			s.wantOnlyReviews("-f " + withLastStage + " " + fourDays)
 		},
 	})
 }
 
 // wantBackfillsOfBoth checks that the first of two stages gets a repair without review, and the second gets one too.
 func (s *auditStage) wantBackfillsOfBoth(flags string, isSecondForReview bool) {
-	s.t.Helper()
-	report, _ := s.reportOf(2, flags)
+	s.T.Helper()
+	report := s.ask(fails, flags)
 	repairs := report.Summary.Repairs
-	if len(repairs) != 2 || repairs[0].Review || repairs[1].Review != isSecondForReview || strings.Contains(report.stdout, notPlain) != isSecondForReview {
-		s.t.Errorf("both stages need a backfill, and a review of the second is %t:\n%s", isSecondForReview, report.stdout)
+	if len(repairs) != 2 || repairs[0].Review || repairs[1].Review != isSecondForReview || strings.Contains(report.text, notPlain) != isSecondForReview {
+		s.T.Errorf("both stages need a backfill, and a review of the second is %t:\n%s", isSecondForReview, report.text)
 	}
 }
 
@@ -352,7 +346,7 @@ func TestAuditOfConfirmedInputsNearABound(t *testing.T) {
 	// addTwice repairs one late record, so that an input has been replaced when the next one comes.
 	addTwice := func(s *auditStage, day int, flags string, isSecondForReview bool) {
 		s.add(day, "a")
-		report, _ := s.reportOf(2, flags)
+		report := s.ask(fails, flags)
 		s.runRepairs(report)
 		s.add(day, "a")
 		s.wantBackfillsOfBoth(flags, isSecondForReview)
@@ -374,7 +368,7 @@ func TestAuditOfConfirmedInputsNearABound(t *testing.T) {
 		},
 		"a session begins within a gap of the range": func(s *auditStage) {
 			for hour := 1; hour <= 14; hour++ {
-				s.produce(s.event(december(7, hour), "a", 1))
+				s.Produce(s.event(december(7, hour), "a", 1))
 			}
 			s.addDays(12, 15, 20)
 			s.others = stageOf("all", "1h", "{session: 2h}")
@@ -383,11 +377,11 @@ func TestAuditOfConfirmedInputsNearABound(t *testing.T) {
 		},
 		"backfilled inputs count beside plain records": func(s *auditStage) {
 			s.addDays(9, 12)
-			s.CreateTopic(s.t, "inner", 1)
+			s.CreateTopic(s.T, "inner", 1)
 			s.putDays("inner", 1, 12, `"total":24`)
 			s.others = strings.Replace(stageOf("all", "1h", "{size: 1d, grace: 1d}"), "topics: MY-1h", "topics: [MY-1h, MY-inner]", 1)
 			s.deploy("window: 1h", "start: 2025-12-05T00:00:00Z")
-			s.must("backfill", "-f", s.path(), "--from", "2025-12-01", "--to", "2025-12-05", "--overwrite")
+			s.backfill("--from 2025-12-01 --to 2025-12-05 --overwrite")
 			addTwice(s, 2, fourDays, plain)
 		},
 		"inputs are sessions": func(s *auditStage) {

@@ -1,8 +1,7 @@
-package main
+package audit_test
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -10,33 +9,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// This file tests which repairs an audit prints, and which of them it marks for review. The cases that need a clock are in
-// pipeline/kafka.
-
-// advises checks the exit code 2, the backfills of an audit and some phrases. A backfill is given by its days, as in "2-3" or
-// "1-5 review", and wanted has them with commas in between.
-func (s *auditStage) advises(flags, wanted string, phrases ...string) auditReport {
-	s.t.Helper()
-	report, _ := s.reportOf(2, flags)
-	var got []string
-	for _, repair := range report.Summary.Repairs {
-		args := strings.Fields(repair.Command)
-		dayOf := func(flag string) string {
-			return strings.TrimLeft(strings.TrimPrefix(args[slices.Index(args, flag)+1], "2025-12-"), "0")
-		}
-		got = append(got, dayOf("--from")+"-"+dayOf("--to")+textIf(repair.Review, " review"))
-	}
-	if strings.Join(got, ", ") != wanted {
-		s.t.Errorf("audit %s advises %q, want %q:\n%s", flags, got, wanted, report.stdout)
-	}
-	s.says(2, flags, phrases...)
-	return report
-}
+// This file tests which repairs an audit suggests, and which of them it marks for review.
 
 // put writes a record of group a with some further fields to a partition of a topic.
 func (s *auditStage) put(topic string, partition int32, at time.Time, fields string) {
 	value := fmt.Appendf(nil, `{"t":%d,"g":"a",%s}`, at.Unix(), fields)
-	s.produce(&kgo.Record{Topic: s.Prefix + topic, Partition: partition, Timestamp: at, Value: value})
+	s.Produce(&kgo.Record{Topic: s.Prefix + topic, Partition: partition, Timestamp: at, Value: value})
 }
 
 // putDays writes such a record at noon on each of some days.
@@ -47,10 +25,9 @@ func (s *auditStage) putDays(topic string, first, last int, fields string) {
 }
 
 const (
-	needsReview = "may be right"
-	noRepair    = "No backfill is suggested"
-	bothTopics  = "source: {topics: [MY-in, MY-inner], format: json, time: {field: t, unit: s}}"
-	byPattern   = "source: {topics: MY-in*, format: json, time: {field: t, unit: s}}"
+	noRepair   = "No backfill is suggested"
+	bothTopics = "source: {topics: [MY-in, MY-inner], format: json, time: {field: t, unit: s}}"
+	byPattern  = "source: {topics: MY-in*, format: json, time: {field: t, unit: s}}"
 )
 
 func TestAuditAfterAnEdit(t *testing.T) {
@@ -65,7 +42,7 @@ func TestAuditAfterAnEdit(t *testing.T) {
 			s.deploy(auditedSource("dismiss: MY-in/0/99999"), "description: Neither changes a value.")
 			s.add(1, "a")
 			s.add(3, "c")
-			s.repair(s.advises("", "1-4", "To correct these results"), 9)
+			s.repair(s.advises("", "1-4", needsNone), 9)
 		},
 		"a field is renamed": func(s *auditStage) {
 			renameField(s)
@@ -79,7 +56,7 @@ func TestAuditAfterAnEdit(t *testing.T) {
 			s.put("in", 0, december(1, 1), `"amount":7`)
 			s.advises("", "1-2 review", needsReview, "change 1 result", noRepair)
 			s.deploy("aggregates: {total: 'sum(x ?? amount)'}")
-			s.finds(2, fourDays, 3, "1d 1 a different 31/24")
+			s.finds(fails, fourDays, 3, "1d 1 a different 31/24")
 		},
 		"the edit is not deployed": func(s *auditStage) {
 			s.deploy()
@@ -112,7 +89,7 @@ func TestAuditAfterAnEdit(t *testing.T) {
 		"a backfill has applied another spec": func(s *auditStage) {
 			s.deploy()
 			s.set("aggregates: {total: sum(x) * 2}")
-			s.must("backfill", "-f", s.path(), "--from", "2025-12-02", "--to", "2025-12-03", "--overwrite")
+			s.backfill("--from 2025-12-02 --to 2025-12-03 --overwrite")
 			s.set("aggregates: {total: sum(x)}")
 			s.add(1, "a")
 			s.add(3, "a")
@@ -120,20 +97,20 @@ func TestAuditAfterAnEdit(t *testing.T) {
 		},
 		"a backfill has read another topic": func(s *auditStage) {
 			s.deploy()
-			s.CreateTopic(s.t, "cleaned", 1)
+			s.CreateTopic(s.T, "cleaned", 1)
 			s.putDays("cleaned", 1, 5, `"x":23`)
 			s.set(strings.Replace(auditedSource(""), "MY-in", "MY-cleaned", 1))
-			s.must("backfill", "-f", s.path(), "--from", "2025-12-02", "--to", "2025-12-03", "--overwrite", "--withdraw")
+			s.backfill("--from 2025-12-02 --to 2025-12-03 --overwrite --withdraw")
 			s.set(auditedSource(""))
 			s.advises("", "2-3 review", "other topics")
 		},
 		"the pipeline starts over on another topic": func(s *auditStage) {
 			s.deploy(auditedSource(onlyGroupA))
-			s.CreateTopic(s.t, "next", 1)
+			s.CreateTopic(s.T, "next", 1)
 			s.putDays("next", 1, 1, `"x":0`)
 			s.putDays("next", 5, 8, `"x":24`)
 			s.set(strings.Replace(auditedSource(onlyGroupA), "MY-in", "MY-next", 1))
-			s.must("run", "--until-end", "--start", "earliest", "-f", s.path())
+			s.work("--start earliest")
 			for range 25 {
 				s.putDays("next", 2, 2, `"x":0`)
 			}
@@ -145,18 +122,18 @@ func TestAuditAfterAnEdit(t *testing.T) {
 			s.deploy(auditedSource(onlyGroupA))
 			s.add(2, "a")
 			s.repair(s.advises("", "2-3"), 4)
-			s.deleteByHand("in")
-			s.CreateTopic(s.t, "in", 1)
+			s.DeleteByHand("in")
+			s.CreateTopic(s.T, "in", 1)
 			s.putDays("in", 1, 1, `"x":0`)
 			s.putDays("in", 5, 8, `"x":24`)
-			s.must("run", "--until-end", "--start", "earliest", "-f", s.path())
+			s.work("--start earliest")
 			for range 26 {
 				s.putDays("in", 2, 2, `"x":0`)
 			}
 			s.advises("--from 2025-12-02 --to 2025-12-03", "2-3 review", "other topics")
 		},
 		"a shard of one of two topics is revised": func(s *auditStage) {
-			s.CreateTopic(s.t, "inner", 1)
+			s.CreateTopic(s.T, "inner", 1)
 			s.putDays("inner", 1, 7, `"x":24`)
 			s.add(7, "a")
 			s.others = stageOf("all", "1d", "1d")
@@ -166,18 +143,18 @@ func TestAuditAfterAnEdit(t *testing.T) {
 			s.advises(fourDays, "2-3, 2-3")
 		},
 		"a table is edited": func(s *auditStage) {
-			s.tables.sites = map[string]string{"a": "A", "b": "B"}
+			s.meters.sites = map[string]string{"a": "A", "b": "B"}
 			s.deploy(auditedSource("lookup: {meter: {file: meters.csv, key: {device: g}}}"), "group_by: meter.site")
-			s.tables.remark = "which the spec does not read"
+			s.meters.remark = "which the spec does not read"
 			s.deploy()
 			s.add(2, "a")
 			s.advises("", "2-3")
-			s.tables.sites["b"] = "C"
+			s.meters.sites["b"] = "C"
 			s.deploy()
 			s.advises("", "1-5 review")
 		},
 		"a topic is retired": func(s *auditStage) {
-			s.CreateTopic(s.t, "inner", 1)
+			s.CreateTopic(s.T, "inner", 1)
 			s.putDays("inner", 1, 5, `"x":24`)
 			s.deploy(bothTopics)
 			s.set(auditedSource(""))
@@ -186,7 +163,7 @@ func TestAuditAfterAnEdit(t *testing.T) {
 			s.advises("", "1-5 review", needsReview)
 		},
 		"a window was open when a topic was retired": func(s *auditStage) {
-			s.CreateTopic(s.t, "inner", 1)
+			s.CreateTopic(s.T, "inner", 1)
 			s.putDays("inner", 1, 5, `"x":24`)
 			s.deploy(bothTopics)
 			s.add(6, "a")
@@ -197,8 +174,8 @@ func TestAuditAfterAnEdit(t *testing.T) {
 		},
 		"a topic joins": func(s *auditStage) {
 			s.deploy(byPattern)
-			s.overwrite(s.path())
-			s.CreateTopic(s.t, "inner", 1)
+			s.backfill("--overwrite")
+			s.CreateTopic(s.T, "inner", 1)
 			s.putDays("inner", 1, 5, `"x":24`)
 			s.advises("", "1-5 review")
 			s.deploy()
@@ -208,22 +185,22 @@ func TestAuditAfterAnEdit(t *testing.T) {
 		},
 		"a topic with its own sink joins": func(s *auditStage) {
 			s.deploy(byPattern, "sink: {topic: 'MY-of-{topic}', config: {retention.ms: -1}}")
-			s.CreateTopic(s.t, "inner", 1)
-			s.says(0, fourDays, "8 equal", "MY-inner")
+			s.CreateTopic(s.T, "inner", 1)
+			s.says(passes, fourDays, "8 equal", "MY-inner")
 			s.putDays("inner", 1, 5, `"x":24`)
-			s.says(2, fourDays, "8 equal", "unchecked", "MY-of-MY-inner does not exist")
+			s.says(fails, fourDays, "8 equal", "1 unchecked", "MY-of-MY-inner does not exist")
 			s.deploy()
 			s.add(2, "a")
 			s.advises("", "2-3")
 		},
 		"a topic is deleted": func(s *auditStage) {
-			s.CreateTopic(s.t, "inner", 1)
+			s.CreateTopic(s.T, "inner", 1)
 			s.putDays("inner", 1, 5, `"x":24`)
 			s.deploy(byPattern)
-			s.deleteByHand("inner")
+			s.DeleteByHand("inner")
 			for range 2 {
-				if report := s.advises("", "", "has been deleted"); strings.Contains(report.stdout, "--complete-from") {
-					s.t.Errorf("--complete-from would lead to a lower total:\n%s", report.stdout)
+				if report := s.advises("", "", "has been deleted"); strings.Contains(report.text, "--complete-from") {
+					s.T.Errorf("--complete-from would lead to a lower total:\n%s", report.text)
 				}
 				s.advises("--complete-from 2025-12-01", "", noRepair, "has been deleted")
 				s.deploy()
@@ -232,10 +209,10 @@ func TestAuditAfterAnEdit(t *testing.T) {
 		"an aggregate is renamed": func(s *auditStage) {
 			s.deploy()
 			s.set("aggregates: {total: sum(x), most: max(x)}")
-			s.says(0, "", "The audit passed", "apart from the field most")
+			s.says(passes, "", "uncompared field: most")
 			s.set("aggregates: {billed: sum(x)}")
 			s.advises("", "", "--allow field-removed")
-			s.says(0, "--allow field-removed", "apart from the field billed")
+			s.says(passes, "--allow field-removed", "uncompared field: billed")
 			s.set("aggregates: {billed: sum(amount)}")
 			s.advises("", "", "--allow field-removed")
 		},
@@ -247,30 +224,14 @@ func TestAuditAfterAnEdit(t *testing.T) {
 	})
 }
 
-func TestAuditReports(t *testing.T) {
+func TestAuditOfSkippedWindows(t *testing.T) {
 	playAudits(t, map[string]func(*auditStage){
 		"the spec has a start": func(s *auditStage) {
 			s.deploy("start: 2025-12-03T00:00:00Z")
-			s.says(0, "", "4 equal", "before 2025-12-03")
+			s.says(passes, "", "4 equal", "before 2025-12-03")
 			s.advises(fourDays, "1-3 review")
-			s.overwrite(s.path())
-			s.says(0, "", "8 equal")
-		},
-		"values come before warnings": func(s *auditStage) {
-			s.deploy("source: {topics: MY-in, format: json}")
-			s.addBad(december(1, 12), "{")
-			s.add(3, "a")
-			o := s.ask(2, "")
-			s.wantPrinted(o, "5 equal, 1 different, 2 different only in their warnings")
-			if strings.Index(o.stdout, "2025-12-03  a") > strings.Index(o.stdout, "2025-12-01  a") {
-				s.t.Errorf("the different value has to come first:\n%s", o.stdout)
-			}
-		},
-		"a refund is a number in a spreadsheet": func(s *auditStage) {
-			s.put("in", 0, december(5, 12), `"x":"-40.00"`)
-			s.put("in", 0, december(5, 12), `"x":"-1+1"`)
-			s.deploy("aggregates: {total: sum(number(x))}")
-			s.wantPrinted(s.must("explain", "-f", s.path(), "--at", "2025-12-05", "--format", "csv"), ",-40.00", ",'-1+1")
+			s.backfill("--overwrite")
+			s.says(passes, "", "8 equal")
 		},
 	})
 }

@@ -1,4 +1,4 @@
-package main
+package audit_test
 
 import (
 	"testing"
@@ -9,14 +9,14 @@ import (
 
 // twoShards sets a spec with sessions over a topic whose two partitions are shards. It returns a function that sends records.
 func twoShards(s *auditStage) func(partition int32, group string, x int, times ...time.Time) {
-	s.CreateTopic(s.t, "two", 2)
+	s.CreateTopic(s.T, "two", 2)
 	s.set("source: {topics: MY-two, format: json, time: {field: t, unit: s}}", "window: {session: 50m}", firstSink,
 		"shard: partition", "group_by: [g, $partition]")
 	return func(partition int32, group string, x int, times ...time.Time) {
 		for _, at := range times {
 			r := s.event(at, group, x)
 			r.Topic, r.Partition = s.Prefix+"two", partition
-			s.produce(r)
+			s.Produce(r)
 		}
 	}
 }
@@ -29,13 +29,11 @@ func TestAuditOfDisplacedResults(t *testing.T) {
 	growsAcrossBound := func(first, last, late time.Duration, flags string) func(*auditStage) {
 		return func(s *auditStage) {
 			at := func(minutes time.Duration) time.Time { return december(7, 0).Add(minutes * time.Minute) }
-			s.produce(s.event(at(first), "c", 10), s.event(at(last), "c", 10))
+			s.Produce(s.event(at(first), "c", 10), s.event(at(last), "c", 10))
 			s.addDays(12, 15)
 			s.deploy(auditedSource(`where: 'g == "c" || x == 100'`), "window: {session: 50m}", firstSink)
-			s.produce(s.event(at(late), "c", 7))
-			s.wantOnlyReviews(flags)
-			report, _ := s.reportOf(2, flags)
-			s.runRepairs(report)
+			s.Produce(s.event(at(late), "c", 7))
+			s.runRepairs(s.wantOnlyReviews(flags))
 			s.wantSum(27+100, "first")
 		}
 	}
@@ -44,15 +42,15 @@ func TestAuditOfDisplacedResults(t *testing.T) {
 	growsWhileOpen := func(flags string, lines ...string) func(*auditStage) {
 		return func(s *auditStage) {
 			morning := december(7, 10)
-			s.produce(s.event(december(6, 0), "c", 30))
+			s.Produce(s.event(december(6, 0), "c", 30))
 			for minutes := time.Duration(80); minutes <= 400; minutes += 20 {
-				s.produce(s.event(morning.Add(minutes*time.Minute), "c", 1))
+				s.Produce(s.event(morning.Add(minutes*time.Minute), "c", 1))
 			}
 			s.deploy(append(lines, auditedSource(`where: 'g == "c" || g == "d" || x == 100'`), "window: {session: 50m}", firstSink)...)
-			s.produce(s.event(morning.Add(40*time.Minute), "c", 7), s.event(morning.Add(150*time.Minute), "d", 50))
+			s.Produce(s.event(morning.Add(40*time.Minute), "c", 7), s.event(morning.Add(150*time.Minute), "d", 50))
 			s.wantOnlyReviews(flags, "is still open")
 
-			s.produce(s.event(morning.Add(420*time.Minute), "c", 20))
+			s.Produce(s.event(morning.Add(420*time.Minute), "c", 20))
 			s.addDays(12, 15)
 			s.deploy()
 			s.runUnmarked(flags)
@@ -70,9 +68,7 @@ func TestAuditOfDisplacedResults(t *testing.T) {
 			s.deploy()
 			var firstKept kadm.Offsets // The other partition then has only an estimate of its start until the afternoon.
 			firstKept.AddOffset(s.Prefix+"two", 1, 1, -1)
-			if _, err := s.admin.DeleteRecords(s.context(), firstKept); err != nil {
-				s.t.Fatal(err)
-			}
+			s.Remove(firstKept)
 			send(0, "c", 7, morning.Add(40*time.Minute))
 			s.runUnmarked("")
 			s.wantSum(4*10+5, "first")
@@ -80,13 +76,13 @@ func TestAuditOfDisplacedResults(t *testing.T) {
 		},
 		"a session grows from one that cannot be withdrawn": func(s *auditStage) {
 			morning := december(7, 10)
-			s.produce(s.event(morning, "c", 10), s.event(morning.Add(10*time.Minute), "c", 10))
+			s.Produce(s.event(morning, "c", 10), s.event(morning.Add(10*time.Minute), "c", 10))
 			s.addDays(12, 15)
-			s.CreateTopic(s.t, "two", 1)
+			s.CreateTopic(s.T, "two", 1)
 			s.deploy(`source: {topics: [MY-in, MY-two], format: json, time: {field: t, unit: s}, where: 'g == "c" || x == 100'}`,
 				"window: {session: 50m}", "sink: {topic: '{topic}-out', format: json}")
-			s.configure(s.Prefix+"two-out", "cleanup.policy", "compact") // A backfill then refuses --withdraw for all sinks.
-			s.produce(s.event(morning.Add(40*time.Minute), "c", 7))
+			s.Configure(s.Prefix+"two-out", "cleanup.policy", "compact") // A backfill then refuses --withdraw for all sinks.
+			s.Produce(s.event(morning.Add(40*time.Minute), "c", 7))
 			s.runUnmarked("")
 			s.wantSum(20+100, "in-out")
 			s.wantOnlyReviews("", staysBeside)
@@ -95,10 +91,10 @@ func TestAuditOfDisplacedResults(t *testing.T) {
 		"an open session grows within a typed range": growsWhileOpen("--from 2025-12-07 --to 2025-12-08"),
 		"having leaves out such a session so far":    growsWhileOpen("", "having: total > 25"),
 		"an open session begins after the repair": func(s *auditStage) {
-			s.produce(s.event(december(7, 10), "c", 10), s.event(december(7, 13), "d", 1))
-			s.produce(s.event(december(7, 15), "d", 1), s.event(december(7, 15).Add(20*time.Minute), "d", 1))
+			s.Produce(s.event(december(7, 10), "c", 10), s.event(december(7, 13), "d", 1))
+			s.Produce(s.event(december(7, 15), "d", 1), s.event(december(7, 15).Add(20*time.Minute), "d", 1))
 			s.deploy(auditedSource(`where: 'g == "c" || g == "d"'`), "window: {session: 50m}", firstSink)
-			s.produce(s.event(december(7, 10).Add(20*time.Minute), "c", 7))
+			s.Produce(s.event(december(7, 10).Add(20*time.Minute), "c", 7))
 			s.runUnmarked("")
 			s.wantSum(17+1, "first")
 		},
@@ -132,16 +128,16 @@ func TestAuditOfDisplacedResults(t *testing.T) {
 		"only the sink of a rollup is compacted": func(s *auditStage) {
 			s.addDays(9)
 			s.deploy(top, "rollups: [2d]")
-			s.configure(s.Prefix+"2d", "cleanup.policy", "compact")
-			s.produce(s.event(december(2, 12), "a", 300))
+			s.Configure(s.Prefix+"2d", "cleanup.policy", "compact")
+			s.Produce(s.event(december(2, 12), "a", 300))
 			s.wantOnlyReviews(fourDays, staysBeside)
 		},
 		"a later stage cannot withdraw its winner": func(s *auditStage) {
 			s.others = with(stageOf("all", "1h", "1d"), "group_by: g, "+top)
 			s.deploy("window: 1h")
-			s.configure(s.Prefix+"all", "cleanup.policy", "compact")
-			s.produce(s.event(december(2, 12), "a", 1000))
-			s.says(2, fourDays, staysBeside, needsReview)
+			s.Configure(s.Prefix+"all", "cleanup.policy", "compact")
+			s.Produce(s.event(december(2, 12), "a", 1000))
+			s.says(fails, fourDays, staysBeside, needsReview)
 			s.runUnmarked(fourDays)
 			s.wantSum(4*240, "all")
 		},

@@ -1,4 +1,4 @@
-package main
+package audit_test
 
 import (
 	"strings"
@@ -11,8 +11,8 @@ import (
 func TestAuditOfWhatABackfillWrites(t *testing.T) {
 	const inSessions, sessionSink = "window: {session: 30m}", "sink: {topic: MY-sessions, config: {retention.ms: -1}}"
 	wantReview := func(s *auditStage, flags string) {
-		if report, _ := s.reportOf(2, flags); !report.Summary.Repairs[0].Review {
-			s.t.Errorf("right results would be replaced without a review:\n%s", report.stdout)
+		if report := s.ask(fails, flags); !report.Summary.Repairs[0].Review {
+			s.T.Errorf("right results would be replaced without a review:\n%s", report.text)
 		}
 	}
 	playAudits(t, map[string]func(*auditStage){
@@ -36,7 +36,7 @@ func TestAuditOfWhatABackfillWrites(t *testing.T) {
 		},
 		"top has another winner": func(s *auditStage) {
 			s.deploy("top: {n: 1, by: total}")
-			s.produce(s.event(december(2, 12), "a", 1000))
+			s.Produce(s.event(december(2, 12), "a", 1000))
 			s.repair(s.advises("", "2-3", "--withdraw"), 4)
 		},
 		"having leaves out a result with more records": func(s *auditStage) {
@@ -56,14 +56,14 @@ func TestAuditOfWhatABackfillWrites(t *testing.T) {
 		},
 		"another sink has skipped the window": func(s *auditStage) {
 			s.deploy(byPattern, "sink: {topic: 'MY-of-{topic}', config: {retention.ms: -1}}", "start: 2025-12-03T00:00:00Z")
-			s.CreateTopic(s.t, "inner", 1)
+			s.CreateTopic(s.T, "inner", 1)
 			s.putDays("inner", 1, 5, `"x":24`)
 			s.deploy()
 			s.put("inner", 0, december(2, 1), `"x":1`)
 			s.advises("", "2-3 review", "not audited")
 		},
 		"two sessions have lost more records than they have gained": func(s *auditStage) {
-			s.CreateTopic(s.t, "clicks", 2)
+			s.CreateTopic(s.T, "clicks", 2)
 			click := func(partition int32, minutes ...time.Duration) {
 				for _, minute := range minutes {
 					s.put("clicks", partition, december(2, 10).Add(minute*time.Minute), `"x":10`)
@@ -83,7 +83,7 @@ func TestAuditOfWhatABackfillWrites(t *testing.T) {
 			s.advises("", "4-5")
 		},
 		"a counter": func(s *auditStage) {
-			s.CreateTopic(s.t, "meter", 1)
+			s.CreateTopic(s.T, "meter", 1)
 			s.put("meter", 0, december(1, 1), `"x":1000`)
 			s.put("meter", 0, december(1, 2), `"x":1010`)
 			s.putDays("meter", 2, 3, `"x":1100`)
@@ -94,9 +94,9 @@ func TestAuditOfWhatABackfillWrites(t *testing.T) {
 		},
 		"a gauge holds a sample that has expired": func(s *auditStage) {
 			s.put("in", 0, december(5, 12), `"x":1`)
-			s.produce(s.event(december(5, 13), "c", 100))
+			s.Produce(s.event(december(5, 13), "c", 100))
 			s.fillHours(december(5, 14), december(9, 0))
-			s.produce(s.event(december(8, 16), "c", 1))
+			s.Produce(s.event(december(8, 16), "c", 1))
 			s.add(10, "a")
 			s.deploy("aggregates: {total: time_weighted_mean(x)}", "max_gap: 3650d")
 			s.removeOlderThan(s.Prefix+"in", december(6, 6))

@@ -1,61 +1,13 @@
-package main
+package audit_test
 
 import (
-	"encoding/json"
 	"fmt"
 	"strings"
 	"testing"
 	"time"
 )
 
-// This file tests the short list of what a script may repair. The cases with a database are in
-// .ci/integrations/export/audits.py.
-
-// runScript is runUnmarked, after which the workers react.
-func (s *auditStage) runScript(flags string) {
-	s.t.Helper()
-	s.runUnmarked(flags)
-	s.deploy()
-}
-
-// runUnmarked runs the repairs that need no review, as the guide's script does.
-func (s *auditStage) runUnmarked(flags string) {
-	s.t.Helper()
-	report, _ := s.reportOf(2, flags)
-	for _, repair := range report.Summary.Repairs {
-		if !repair.Review {
-			s.must(strings.Fields(strings.ReplaceAll(repair.Command, "'", ""))[1:]...)
-		}
-	}
-}
-
-// wantOnlyReviews checks that an audit has repairs, that all of them need a review, and that it prints some phrases.
-func (s *auditStage) wantOnlyReviews(flags string, phrases ...string) {
-	s.t.Helper()
-	s.says(2, flags, append(phrases, needsReview)...)
-	if o := s.ask(2, flags); strings.Contains(o.stdout, "To correct these results") {
-		s.t.Errorf("every repair needs a review:\n%s", o.stdout)
-	}
-}
-
-// wantSum checks the sum of the latest totals in some topics.
-func (s *auditStage) wantSum(want float64, topics ...string) {
-	s.t.Helper()
-	got := 0.0
-	for _, topic := range topics {
-		o := s.must("tail", s.Prefix+topic, "--since", "earliest", "--latest", "--format", "json")
-		for line := range strings.Lines(o.stdout) {
-			var result struct{ Total float64 }
-			if err := json.Unmarshal([]byte(line), &result); err != nil {
-				s.t.Fatal(err)
-			}
-			got += result.Total
-		}
-	}
-	if got != want {
-		s.t.Errorf("the totals in %s add up to %v, want %v", topics, got, want)
-	}
-}
+// This file tests the short list of what a script may repair.
 
 // with adds settings to a pipeline from stageOf.
 func with(stage, settings string) string {
@@ -110,11 +62,11 @@ func TestAuditOfRenamedSinks(t *testing.T) {
 		},
 		"only the first result of the sink shows it": func(s *auditStage) {
 			s.deploy()
-			s.deleteByHand("1d")
+			s.DeleteByHand("1d")
 			s.addDays(6, 8)
 			s.deploy()
 			s.advises("--to 2025-12-03", "1-3 review", "another sink")
-			s.must("backfill", "-f", s.path(), "--from", "2025-12-01", "--to", "2025-12-02", "--overwrite")
+			s.backfill("--from 2025-12-01 --to 2025-12-02 --overwrite")
 			s.add(1, "c")
 			s.advises("", "1-2, 2-5 review")
 		},
@@ -153,13 +105,13 @@ func TestAuditOfChains(t *testing.T) {
 		s.deploy("window: 1h")
 		s.others = strings.Replace(revisingDays, "sum(total)", "sum(total) * 2", 1)
 		s.deploy()
-		s.must("backfill", "-f", s.path(), s.only("all"), "--overwrite", "--from", "2025-12-02", "--to", "2025-12-03")
-		s.must("backfill", "-f", s.path(), s.only("all"), "--overwrite", "--from", "2025-12-04", "--to", "2025-12-05")
+		s.backfill("--only MY-all --overwrite --from 2025-12-02 --to 2025-12-03")
+		s.backfill("--only MY-all --overwrite --from 2025-12-04 --to 2025-12-05")
 		s.add(2, "a")
 	}
 	// The hours are right after the script has run, so the days differ from their inputs.
 	wantDaysLeftForReview := func(s *auditStage, flags string) {
-		s.t.Helper()
+		s.T.Helper()
 		s.runScript(flags)
 		s.wantOnlyReviews(flags, notPlain)
 	}
@@ -218,17 +170,17 @@ func TestAuditOfChains(t *testing.T) {
 			s.others = stageOf("all", "1h", "1d")
 			s.deploy("window: 1h")
 			s.add(2, "a")
-			s.must("backfill", "-f", s.path(), s.only("p"), "--from", "2025-12-02T12:00:00Z", "--to", "2025-12-02T13:00:00Z", "--overwrite")
+			s.backfill("--only MY-p --from 2025-12-02T12:00:00Z --to 2025-12-02T13:00:00Z --overwrite")
 			s.advises("", "2-3")
 			s.deploy(auditedSource("where: 'x > 0'"))
 			s.advises("", "2-3 review", "In pipeline MY-p")
 		},
 		"a late record moves a session to the day before": func(s *auditStage) {
-			s.produce(s.event(december(7, 0).Add(10*time.Minute), "a", 10), s.event(december(7, 12), "a", 10))
+			s.Produce(s.event(december(7, 0).Add(10*time.Minute), "a", 10), s.event(december(7, 12), "a", 10))
 			s.addDays(9, 12, 15)
 			s.others = stageOf("all", "first", "1d")
 			s.deploy("window: {session: 50m}", firstSink)
-			s.produce(s.event(december(6, 23).Add(30*time.Minute), "a", 7))
+			s.Produce(s.event(december(6, 23).Add(30*time.Minute), "a", 7))
 			wantDaysLeftForReview(s, "--from 2025-12-07 --to 2025-12-08")
 		},
 		"a late record moves an hour to the day before": func(s *auditStage) {
@@ -245,7 +197,7 @@ func TestAuditOfChains(t *testing.T) {
 			wantDaysLeftForReview(s, "--allow windows-uncertain")
 		},
 		"retention has deleted the last record of a silent group": func(s *auditStage) {
-			s.produce(s.event(december(5, 12), "c", 1))
+			s.Produce(s.event(december(5, 12), "c", 1))
 			s.fillHours(december(5, 13), december(11, 0))
 			s.deploy("window: {size: 1d, empty: true}", "max_gap: 30d", "having: count == 0")
 			s.removeOlderThan(s.Prefix+"in", december(5, 14))
@@ -255,7 +207,7 @@ func TestAuditOfChains(t *testing.T) {
 			s.others = stageOf("all", "1h", "1d")
 			s.deploy("window: 1h", "aggregates: {total: sum(x), grown: increase(t)}")
 			s.add(2, "a")
-			s.must("backfill", "-f", s.path(), s.only("p"), "--from", "2025-12-02", "--to", "2025-12-03", "--overwrite")
+			s.backfill("--only MY-p --from 2025-12-02 --to 2025-12-03 --overwrite")
 			s.advises("", "2-3 review", "MY-p has increase", notKnown)
 		},
 	})
@@ -271,7 +223,7 @@ func TestAuditOfLateRecordsThatAScriptRepairs(t *testing.T) {
 			for range 2 {
 				s.put("in", 0, december(2, 12), `"x":7,"wave":[3,-999]`)
 				s.runScript(flags)
-				s.says(0, flags, "The audit passed")
+				s.says(passes, flags)
 			}
 		}
 	}
@@ -294,7 +246,7 @@ func TestAuditOfLateRecordsThatAScriptRepairs(t *testing.T) {
 			s.deploy("rollups: [6h]")
 			s.add(2, "a")
 			s.runScript(fourDays + " --window 1d")
-			s.says(0, fourDays+" --window 1d", "The audit passed")
+			s.says(passes, fourDays+" --window 1d")
 		},
 		"an alert is audited too": func(s *auditStage) {
 			s.others = days + alertOn("1h")

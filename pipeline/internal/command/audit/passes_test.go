@@ -1,4 +1,4 @@
-package main
+package audit_test
 
 import (
 	"fmt"
@@ -12,18 +12,18 @@ import (
 // This file tests that an audit passes only if it has covered what decides the results, and says what it has trusted.
 
 func TestAuditOfWarningsWithoutResults(t *testing.T) {
-	listSites := func(s *auditStage) { s.tables.sites = map[string]string{"a": "A", "b": "B"} }
+	listSites := func(s *auditStage) { s.meters.sites = map[string]string{"a": "A", "b": "B"} }
 	// The only record of 7 December is of group c, which is not in the table.
 	failsFor := func(code string, x int, lines ...string) func(*auditStage) {
 		return func(s *auditStage) {
 			listSites(s)
-			s.produce(s.event(december(7, 12), "c", x))
+			s.Produce(s.event(december(7, 12), "c", x))
 			s.addDays(9, 12)
 			s.deploy(lines...)
-			s.says(0, fourDays, "The audit passed")
-			s.says(0, "--from 2025-12-08", "The audit passed")
-			s.says(2, "", "--allow "+code, "2025-12-07")
-			s.says(0, "--allow "+code, "The audit passed", code)
+			s.says(passes, fourDays)
+			s.says(passes, "--from 2025-12-08")
+			s.says(fails, "", "--allow "+code, "2025-12-07")
+			s.says(passes, "--allow "+code, code)
 		}
 	}
 	const lookup = "lookup: {meter: {file: meters.csv, key: {device: g}}}"
@@ -36,46 +36,46 @@ func TestAuditOfWarningsWithoutResults(t *testing.T) {
 		"top has nothing to rank":      failsFor("unexpected-values", -999, auditedSource(expecting), "top: {n: 1, by: sqrt(total)}"),
 		"having drops a whole session": failsFor("unexpected-values", -999, auditedSource(expecting), "having: total > 0", "window: {session: 30m}", firstSink),
 		"a later stage drops an input with a warning": func(s *auditStage) {
-			s.produce(s.event(december(7, 12), "c", -999))
+			s.Produce(s.event(december(7, 12), "c", -999))
 			s.addDays(9, 12)
 			s.others = withSource(stageOf("all", "1d", "1d"), "where: total > 0")
 			s.deploy(auditedSource(expecting))
-			s.says(2, "--only MY-all", "--allow unexpected-values")
+			s.says(fails, "--only MY-all", "--allow unexpected-values")
 		},
 		"having drops a session whose miss lies beyond the end": func(s *auditStage) {
 			listSites(s)
-			s.produce(s.event(december(6, 23).Add(50*time.Minute), "a", 1), s.event(december(7, 0).Add(10*time.Minute), "c", 200))
+			s.Produce(s.event(december(6, 23).Add(50*time.Minute), "a", 1), s.event(december(7, 0).Add(10*time.Minute), "c", 200))
 			s.addDays(9, 12)
 			s.deploy("window: {session: 50m}", "group_by: []", "having: total > 100", firstSink, auditedSource(lookup), priced)
-			s.says(2, "--from 2025-12-06 --to 2025-12-07", "--allow lookup-misses")
+			s.says(fails, "--from 2025-12-06 --to 2025-12-07", "--allow lookup-misses")
 		},
 		"where drops a recent session": func(s *auditStage) {
 			listSites(s)
 			s.add(7, "c")
 			s.addDays(8, 20)
 			s.deploy("window: {session: 30m, max: 7d}", firstSink, auditedSource(lookup+", where: meter.factor > 0"))
-			s.says(2, "", "--allow lookup-misses")
+			s.says(fails, "", "--allow lookup-misses")
 		},
 		"a miss counts only within a span": func(s *auditStage) {
 			listSites(s)
-			s.CreateTopic(s.t, "jobs", 1)
+			s.CreateTopic(s.T, "jobs", 1)
 			for day := 1; day <= 9; day++ {
 				span := fmt.Appendf(nil, `{"s":%q,"e":%q}`, december(day, 6).Format(time.RFC3339), december(day, 10).Format(time.RFC3339))
-				s.produce(&kgo.Record{Topic: s.Prefix + "jobs", Timestamp: december(day, 10), Value: span})
+				s.Produce(&kgo.Record{Topic: s.Prefix + "jobs", Timestamp: december(day, 10), Value: span})
 			}
-			s.produce(s.event(december(5, 12), "c", 1), s.event(december(7, 8), "c", 1))
+			s.Produce(s.event(december(5, 12), "c", 1), s.event(december(7, 8), "c", 1))
 			s.fillHours(december(8, 0), december(12, 0))
 			s.deploy("window: {from: {topic: MY-jobs, format: json}, start: s, end: e, wait: 2d}", firstSink,
 				auditedSource(lookup+", where: meter.factor > 0"))
 			s.deploy()
-			s.says(0, "--from 2025-12-02 --to 2025-12-07", "The audit passed")
-			s.says(2, "--from 2025-12-02 --to 2025-12-08", "--allow lookup-misses")
+			s.says(passes, "--from 2025-12-02 --to 2025-12-07")
+			s.says(fails, "--from 2025-12-02 --to 2025-12-08", "--allow lookup-misses")
 		},
 		"the window is still open": func(s *auditStage) {
 			listSites(s)
 			s.add(5, "c")
 			s.deploy(auditedSource(lookup + ", where: meter.factor > 0"))
-			s.says(0, "", "The audit passed")
+			s.says(passes, "")
 		},
 	})
 }
@@ -87,10 +87,10 @@ func TestAuditOfTheRangeThatDecides(t *testing.T) {
 			s.addDays(9, 12, 15)
 			s.others = later
 			s.set(lines...)
-			s.must("run", "--until-end", "--complete-from", "earliest", "-f", s.path())
-			s.says(0, flags, "The audit passed")
-			s.produce(s.event(at, "a", 70))
-			s.says(2, flags, "aggrun backfill", "--only MY-p")
+			s.work("--complete-from earliest")
+			s.says(passes, flags)
+			s.Produce(s.event(at, "a", 70))
+			s.says(fails, flags, "aggrun backfill", "--only MY-p")
 		}
 	}
 	const hours, thirdDay = "window: 1h", "--from 2025-12-03 --to 2025-12-04"
@@ -100,11 +100,11 @@ func TestAuditOfTheRangeThatDecides(t *testing.T) {
 			s.addDays(9, 12, 15)
 			s.others = later
 			s.set(hours, revisingForEver)
-			s.must("run", "--until-end", "--complete-from", "earliest", "-f", s.path())
-			s.says(0, thirdDay, "The audit passed")
-			s.produce(s.event(at, "a", 70))
+			s.work("--complete-from earliest")
+			s.says(passes, thirdDay)
+			s.Produce(s.event(at, "a", 70))
 			s.deploy()
-			s.says(2, thirdDay, "was revised")
+			s.says(fails, thirdDay, "was revised")
 			s.runScript(thirdDay)
 		}
 	}
@@ -130,7 +130,7 @@ func TestAuditOfTheRangeThatDecides(t *testing.T) {
 			s.others = counter
 			s.deploy(hours)
 			s.add(1, "a")
-			s.says(0, thirdDay, "The audit passed", "trusted the results in MY-1h before 2025-12-02")
+			s.says(passes, thirdDay, "trusted: MY-1h from earliest to 2025-12-02")
 		},
 	})
 }
@@ -145,79 +145,78 @@ func TestAuditOfTrustedInputs(t *testing.T) {
 	playAudits(t, map[string]func(*auditStage){
 		"nothing is trusted": func(s *auditStage) {
 			computeMonth(s)
-			if o := s.ask(0, december2025); strings.Contains(o.stdout, "has trusted") {
-				s.t.Errorf("all inputs have been audited:\n%s", o.stdout)
+			if report := s.ask(passes, december2025); strings.Contains(report.text, "trusted: ") {
+				s.T.Errorf("all inputs have been audited:\n%s", report.text)
 			}
 		},
 		"the raw records have expired": func(s *auditStage) {
 			computeMonth(s)
 			s.removeOlderThan(s.Prefix+"in", december(3, 6))
-			s.says(0, december2025, "The audit passed", "trusted the results in MY-1h before 2025-12-03T")
-			s.says(2, "--from 2025-12-01 --to 2026-01-01", "unchecked")
+			s.says(passes, december2025, "trusted: MY-1h from earliest to 2025-12-03T")
+			s.says(fails, "--from 2025-12-01 --to 2026-01-01", " unchecked: ")
 			s.add(4, "a")
-			s.says(2, december2025, "1 unchecked", "--complete-from")
-			s.removeBefore("in", -1)
-			s.says(0, december2025, "The audit passed", "trusted the results in MY-1h.")
+			s.says(fails, december2025, "1 unchecked", "--complete-from")
+			s.RemoveBefore("in", -1)
+			s.says(passes, december2025, "trusted: MY-1h from earliest to latest")
 		},
 		"the raw records of a counter have expired": func(s *auditStage) {
 			computeMonth(s, "aggregates: {total: increase(t)}", "max_gap: 1d")
 			s.removeOlderThan(s.Prefix+"in", december(2, 6))
-			s.says(0, december2025, "The audit passed", "trusted the results in MY-1h")
+			s.says(passes, december2025, "trusted: MY-1h")
 		},
 		"the first stage had not begun": func(s *auditStage) {
 			s.addDays(9, 12)
 			s.others = strings.Replace(with(stageOf("all", "1h", "1d"), "group_by: g"), "sum(total)", "delta(total)", 1)
 			s.deploy("window: 1h", "start: 2025-12-03T00:00:00Z")
-			s.says(0, "--from 2025-12-04 --to 2025-12-05", "The audit passed")
-			s.says(0, "--from 2025-12-01 --to 2025-12-05 --window 1d", "The audit passed", "trusted the results in MY-1h before 2025-12-03")
-			s.says(2, "--from 2025-12-02 --to 2025-12-05", "48 missing")
+			s.says(passes, "--from 2025-12-04 --to 2025-12-05")
+			s.says(passes, "--from 2025-12-01 --to 2025-12-05 --window 1d", "trusted: MY-1h from earliest to 2025-12-03")
+			s.says(fails, "--from 2025-12-02 --to 2025-12-05", "48 missing")
 		},
 		"a window that straddles the end is still open": func(s *auditStage) {
 			s.others = strings.Replace(stageOf("all", "first", "1d"), "sum(total)", "max(total)", 1)
 			s.deploy("window: {size: 36h, advance: 2h}", firstSink)
-			s.says(0, "--from 2025-12-02 --to 2025-12-04T06:00:00Z", "The audit passed")
+			s.says(passes, "--from 2025-12-02 --to 2025-12-04T06:00:00Z")
 		},
 		"a session that will count in the range is still open": func(s *auditStage) {
 			s.others = stageOf("all", "first", "1d")
 			for hour := range 4 * 24 {
-				s.produce(s.event(december(6, hour), "long", 1), s.event(december(6, hour), fmt.Sprint(hour), 1))
+				s.Produce(s.event(december(6, hour), "long", 1), s.event(december(6, hour), fmt.Sprint(hour), 1))
 			}
 			s.deploy("window: {session: 13h, max: 30d}", firstSink)
-			s.says(2, "--from 2025-12-07 --to 2025-12-08 --window 1d", "1 unchecked")
+			s.says(fails, "--from 2025-12-07 --to 2025-12-08 --window 1d", "1 unchecked")
 		},
 		"the first stage has no offsets": func(s *auditStage) {
 			computeMonth(s)
-			s.expireOffsets()
-			s.says(1, december2025, "no offsets", "--only")
+			s.ExpireOffsets()
+			s.says(aborts, december2025, "no offsets", "--only")
 		},
 		"the first stage declares the spans": func(s *auditStage) {
 			s.addDays(9, 12, 15)
 			s.others = spansOfSessions
 			s.deploy(declaringSessions...)
 			s.deploy()
-			s.says(0, fourDays+" --only MY-sp", "trusted the results in MY-first.")
+			s.says(passes, fourDays+" --only MY-sp", "trusted: MY-first from earliest to latest")
 		},
 		"the later stage has a time zone": func(s *auditStage) {
 			s.addDays(9, 12)
 			s.others = stageOf("all", "1h", "{size: 1d, timezone: Europe/Berlin}")
 			s.deploy("window: 1h")
-			s.says(0, "--window 1d", "checked the results of 2025-12-01 to 2025-12-10")
+			s.says(passes, "--window 1d", "checked: 2025-12-01 to 2025-12-10")
 		},
 		"the first stage is left out": func(s *auditStage) {
 			computeMonth(s)
 			s.add(4, "a")
-			s.says(0, december2025+" --only MY-all", "The audit passed", "trusted the results in MY-1h.")
-			o := s.must("audit", "-f", s.spec("pipelines:\n"+s.others), "--from", "2025-12-01", "--to", "2026-01-01")
-			s.wantPrinted(o, "The audit passed", "trusted the results in MY-1h.")
+			s.says(passes, december2025+" --only MY-all", "trusted: MY-1h from earliest to latest")
+			s.says(passes, s.withoutFirstStage()+"--from 2025-12-01 --to 2026-01-01", "trusted: MY-1h from earliest to latest")
 		},
 		"--only names a stage that is neither selected nor read": func(s *auditStage) {
 			computeMonth(s)
-			s.says(1, "--window 1h --only MY-p,MY-all", "--only names pipeline MY-all, but --window selects none of its windows")
+			s.says(aborts, "--window 1h --only MY-p,MY-all", "--only names pipeline MY-all, but --window selects none of its windows")
 		},
 		"the first stage cannot be audited": func(s *auditStage) {
 			computeMonth(s)
-			s.deleteByHand("in")
-			s.says(1, december2025, "--only")
+			s.DeleteByHand("in")
+			s.says(aborts, december2025, "--only")
 		},
 	})
 }
