@@ -1,6 +1,10 @@
 package functions
 
-import "cmp"
+import (
+	"cmp"
+
+	"github.com/aggrun/aggrun/internal/traits"
+)
 
 const firstOfEqual = ". If several records tie, the one with the earliest event time is used"
 
@@ -9,15 +13,17 @@ var extremesBy = []Function{
 		Name: "min_by", Doc: "the value of x in the record with the smallest y",
 		Formula: "the value of x where y equals `min(y)`" + firstOfEqual, Empty: noneOfNone, Source: "DuckDB min_by; " + eventTime,
 		Example: "min_by(x, y) of 10 with 3, 20 with 1, 30 with 4 is 20",
-		Unit:    SameUnit, repair: safe, Takes: ValueAndNumber, Kind: ExtentBy, TextKind: ExtentBy,
+		Unit:    SameUnit, Takes: ValueAndNumber, Kind: ExtentBy, TextKind: ExtentBy,
 		Value: of((*extentBy).min), Text: textOf((*extentBy).minText),
+		decisions: traits.Decide(traits.Safe, traits.Ignored, traits.Varies, traits.Level),
 	},
 	{
 		Name: "max_by", Doc: "the value of x in the record with the largest y",
 		Formula: "the value of x where y equals `max(y)`" + firstOfEqual, Empty: noneOfNone, Source: "DuckDB max_by; " + eventTime,
 		Example: "max_by(x, y) of 10 with 3, 20 with 1, 30 with 4 is 30",
-		Unit:    SameUnit, repair: safe, Takes: ValueAndNumber, Kind: ExtentBy, TextKind: ExtentBy,
+		Unit:    SameUnit, Takes: ValueAndNumber, Kind: ExtentBy, TextKind: ExtentBy,
 		Value: of((*extentBy).max), Text: textOf((*extentBy).maxText),
+		decisions: traits.Decide(traits.Safe, traits.Ignored, traits.Varies, traits.Level),
 	},
 }
 

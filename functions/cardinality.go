@@ -5,6 +5,8 @@ import (
 	"math"
 	"math/bits"
 	"slices"
+
+	"github.com/aggrun/aggrun/internal/traits"
 )
 
 var approxCountDistinct = Function{
@@ -14,8 +16,10 @@ var approxCountDistinct = Function{
 		"so 99 out of 100 results are within 2.1% of the true count", Empty: zeroOfNone,
 	Source:  "HyperLogLog (Flajolet, Fusy, Gandouet & Meunier 2007) with 16,384 registers, and the estimator of Ertl 2017",
 	Example: "approx_count_distinct(x) of 3, 1, 4, 1 is 3",
-	Unit:    NoUnit, repair: safe, Takes: Values, Operation: true,
+	Unit:    NoUnit, Takes: Values, Operation: true,
 	Kind: Cardinality, TextKind: Cardinality, Value: of((*cardinality).estimate),
+	// The estimate can be below the exact count that it takes over from, so it does not always rise.
+	decisions: traits.Decide(traits.Safe, traits.Ignored, traits.Varies, traits.Whole),
 }
 
 const (

@@ -1,22 +1,28 @@
 package functions
 
-import "math"
+import (
+	"math"
+
+	"github.com/aggrun/aggrun/internal/traits"
+)
 
 var counts = []Function{
 	{
 		Name: "count", Doc: "the number of records or, if x is given, the number of records in which x has a value",
 		Formula: "n", Empty: zeroOfNone, Source: "SQL COUNT(*), COUNT(x)",
 		Example: "count(x) of 3, 1, 4 is 3",
-		Unit:    NoUnit, repair: safe, Takes: AnythingOrNothing, Operation: true,
+		Unit:    NoUnit, Takes: AnythingOrNothing, Operation: true,
 		Kind: Tally, TextKind: Tally, Value: of((*tally).count), ofFew: (*Few).count,
+		decisions: traits.Decide(traits.Safe, traits.Added, traits.Rises, traits.Whole),
 	},
 	{
 		Name: "count_if", Doc: "the number of records for which the condition is true",
 		Formula: "sum(condition ? 1 : 0)", Empty: zeroOfNone,
 		Source:  "SQL COUNT(*) FILTER (WHERE condition)",
 		Example: "count_if(x > 2) of 3, 1, 4 is 2",
-		Unit:    NoUnit, repair: safe, Takes: Condition,
+		Unit:    NoUnit, Takes: Condition,
 		Kind: Conditions, Value: of((*conditions).count),
+		decisions: traits.Decide(traits.Safe, traits.Added, traits.Rises, traits.Whole),
 	},
 }
 

@@ -2,6 +2,8 @@ package functions
 
 import (
 	"math"
+
+	"github.com/aggrun/aggrun/internal/traits"
 )
 
 var distinctValues = []Function{
@@ -9,8 +11,9 @@ var distinctValues = []Function{
 		Name: "count_distinct", Doc: "the number of distinct values, which may be strings",
 		Formula: "the size of the set of `x` values, where -0 and 0 count as the same value", Empty: zeroOfNone, Source: "SQL COUNT(DISTINCT x)",
 		Example: "count_distinct(x) of 3, 1, 4, 1 is 3",
-		Unit:    NoUnit, repair: safe, Takes: Anything, Operation: true,
+		Unit:    NoUnit, Takes: Anything, Operation: true,
 		Kind: Distinct, TextKind: Distinct, Value: of((*distinct).size),
+		decisions: traits.Decide(traits.Safe, traits.Ignored, traits.Rises, traits.Whole),
 	},
 	approxCountDistinct,
 	{
@@ -19,8 +22,9 @@ var distinctValues = []Function{
 			"Numbers sort before strings, and strings are compared byte by byte", Empty: noneOfNone,
 		Source:  "min of " + pythonStatistics + ".multimode",
 		Example: "mode(x) of 4, 3, 1, 4, 3 is 3",
-		Unit:    SameUnit, repair: safe, Takes: Values, Operation: true, Kind: Distinct, TextKind: Distinct,
+		Unit:    SameUnit, Takes: Values, Operation: true, Kind: Distinct, TextKind: Distinct,
 		Value: of((*distinct).mode), Text: textOf((*distinct).modeText),
+		decisions: traits.Decide(traits.Safe, traits.Weighted, traits.Varies, traits.Other),
 	},
 }
 

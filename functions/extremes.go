@@ -1,25 +1,32 @@
 package functions
 
-import "math"
+import (
+	"math"
+
+	"github.com/aggrun/aggrun/internal/traits"
+)
 
 var extremes = []Function{
 	{
 		Name: "min", Doc: "the smallest value",
 		Formula: "min(x)", Empty: noneOfNone, Source: "SQL MIN",
 		Example: "min(x) of 3, 1, 4 is 1",
-		Unit:    SameUnit, repair: safe, Operation: true, FirstValue: true, Kind: Extent, Value: of((*extent).min), ofFew: (*Few).min,
+		Unit:    SameUnit, Operation: true, FirstValue: true, Kind: Extent, Value: of((*extent).min), ofFew: (*Few).min,
+		decisions: traits.Decide(traits.Safe, traits.Ignored, traits.Falls, traits.Level),
 	},
 	{
 		Name: "max", Doc: "the largest value",
 		Formula: "max(x)", Empty: noneOfNone, Source: "SQL MAX",
 		Example: "max(x) of 3, 1, 4 is 4",
-		Unit:    SameUnit, repair: safe, Operation: true, FirstValue: true, Kind: Extent, Value: of((*extent).max), ofFew: (*Few).max,
+		Unit:    SameUnit, Operation: true, FirstValue: true, Kind: Extent, Value: of((*extent).max), ofFew: (*Few).max,
+		decisions: traits.Decide(traits.Safe, traits.Ignored, traits.Rises, traits.Level),
 	},
 	{
 		Name: "range", Doc: "the difference between the largest and smallest values",
 		Formula: "max(x) - min(x)", Empty: noneOfNone, Source: "NIST/SEMATECH e-Handbook 1.3.5.6",
 		Example: "range(x) of 3, 1, 4 is 3",
-		Unit:    SameUnit, repair: safe, Operation: true, Kind: Extent, Value: of((*extent).width), ofFew: (*Few).width,
+		Unit:    SameUnit, Operation: true, Kind: Extent, Value: of((*extent).width), ofFew: (*Few).width,
+		decisions: traits.Decide(traits.Safe, traits.Ignored, traits.Varies, traits.Other),
 	},
 }
 

@@ -45,10 +45,11 @@
 // Add an entry to the table in the file of the function's family, together with the method that reads its result. A new
 // family needs a new file and one line in table.go. The help, the checks of specs, the tests and
 // docs/reference/functions.md all read the table. The entry's field ofFew is optional, and makes small windows faster
-// (see few.go). Set repair to safe only if the result depends on nothing but the rows of its own window.
+// (see few.go). Its field decisions is required, and package internal/traits explains the choices.
+// CONTRIBUTING.md lists all steps.
 package functions
 
-import "github.com/aggrun/aggrun/internal/safety"
+import "github.com/aggrun/aggrun/internal/traits"
 
 // Accumulator collects the values of one argument in one window and partition. Create one with [New] or [Make], and
 // read results from it with Function.Value. It is not safe for concurrent use.
@@ -197,13 +198,11 @@ type Function struct {
 
 	// ofFew computes the same result as Value for a Few. It is nil if the function needs its accumulator.
 	ofFew func(*Few) *lanes
-	// repair is safe if a script may run a backfill that computes the function again. Otherwise an audit asks for a review.
-	repair
+	// decisions has what the rest of aggrun needs to know about the function. Other packages read it with traits.Of.
+	decisions
 }
 
-type repair = safety.Decision
-
-const safe = safety.Safe
+type decisions = traits.Decisions
 
 // Unit says how the unit of a function's result follows from the unit of its argument.
 type Unit int

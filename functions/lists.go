@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"math"
 	"strings"
+
+	"github.com/aggrun/aggrun/internal/traits"
 )
 
 // This file has the functions that return lists, and what their two accumulators have in common (earliest.go and
@@ -32,8 +34,9 @@ var lists = []Function{
 		Formula: "the values of x ordered by `t`, of which only the first `n` are kept", Empty: noneOfNone,
 		Source:  "DuckDB list(x ORDER BY t)[:n], without nulls; " + eventTime,
 		Example: "collect_list(x, 3) of 3 at 7 s, 1 at 5 s, 4 at 9 s, 3 at 8 s is [1, 3, 3]",
-		Unit:    SameUnit, repair: safe, Takes: Values, Params: listLimit, Kind: Earliest, TextKind: Earliest,
+		Unit:    SameUnit, Takes: Values, Params: listLimit, Kind: Earliest, TextKind: Earliest,
 		With: withLimit, Items: func(a Accumulator) []Item { return a.(*earliest).items() },
+		decisions: traits.Decide(traits.Safe, traits.Weighted, traits.Varies, traits.Other),
 	},
 	{
 		Name: "collect_set", Doc: "the n smallest distinct values, as a sorted array",
@@ -41,8 +44,9 @@ var lists = []Function{
 			"Numbers sort before strings, and strings are compared byte by byte", Empty: noneOfNone,
 		Source:  "DuckDB list(DISTINCT x ORDER BY x)[:n], without nulls",
 		Example: "collect_set(x, 3) of 3, 1, 4, 1, 5 is [1, 3, 4]",
-		Unit:    SameUnit, repair: safe, Takes: Values, Params: listLimit, Kind: Smallest, TextKind: Smallest,
+		Unit:    SameUnit, Takes: Values, Params: listLimit, Kind: Smallest, TextKind: Smallest,
 		With: withLimit, Items: func(a Accumulator) []Item { return a.(*smallest).items() },
+		decisions: traits.Decide(traits.Safe, traits.Ignored, traits.Varies, traits.Other),
 	},
 }
 

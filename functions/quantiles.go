@@ -1,6 +1,10 @@
 package functions
 
-import "math"
+import (
+	"math"
+
+	"github.com/aggrun/aggrun/internal/traits"
+)
 
 const (
 	sorted  = "; the values are sorted and numbered from 1"
@@ -12,19 +16,22 @@ var quantiles = []Function{
 		Name: "median", Doc: "the middle value, or the mean of the two middle values",
 		Formula: "(x[floor((n+1)/2)] + x[ceil((n+1)/2)]) / 2" + sorted, Empty: noneOfNone, Source: pythonStatistics + ".median",
 		Example: "median(x) of 3, 1, 4, 2 is 2.5",
-		Unit:    SameUnit, repair: safe, Operation: true, FirstValue: true, Kind: Samples, Value: of((*samples).median), ofFew: (*Few).median,
+		Unit:    SameUnit, Operation: true, FirstValue: true, Kind: Samples, Value: of((*samples).median), ofFew: (*Few).median,
+		decisions: traits.Decide(traits.Safe, traits.Weighted, traits.Varies, traits.Level),
 	},
 	{
 		Name: "q1", Doc: "the first quartile",
 		Formula: "the value at position `(n+1)/4`, interpolated linearly (or extrapolated if there are only two values)" + sorted, Empty: noneOfOne, Source: weibull,
 		Example: "q1(x) of 1, 2, 3, 4, 5, 6, 7, 8, 9, 10 is 2.75",
-		Unit:    SameUnit, repair: safe, Operation: true, FirstValue: true, Kind: Samples, Value: of((*samples).q1), ofFew: (*Few).q1,
+		Unit:    SameUnit, Operation: true, FirstValue: true, Kind: Samples, Value: of((*samples).q1), ofFew: (*Few).q1,
+		decisions: traits.Decide(traits.Safe, traits.Weighted, traits.Varies, traits.Level),
 	},
 	{
 		Name: "q3", Doc: "the third quartile",
 		Formula: "the value at position `3*(n+1)/4`, interpolated linearly (or extrapolated if there are only two values)" + sorted, Empty: noneOfOne, Source: weibull,
 		Example: "q3(x) of 1, 2, 3, 4, 5, 6, 7, 8, 9, 10 is 8.25",
-		Unit:    SameUnit, repair: safe, Operation: true, FirstValue: true, Kind: Samples, Value: of((*samples).q3), ofFew: (*Few).q3,
+		Unit:    SameUnit, Operation: true, FirstValue: true, Kind: Samples, Value: of((*samples).q3), ofFew: (*Few).q3,
+		decisions: traits.Decide(traits.Safe, traits.Weighted, traits.Varies, traits.Level),
 	},
 	percentiles["p95"],
 	{
@@ -34,14 +41,16 @@ var quantiles = []Function{
 		Empty:   noneOfNone,
 		Source:  "Hyndman & Fan 1996, types 6 to 8; numpy.quantile's weibull, linear and median_unbiased",
 		Example: "quantile(x, 0.9) of 1, 2, 3, 4, 5, 6, 7, 8, 9, 10 is 9.9",
-		Unit:    SameUnit, repair: safe, Params: quantileParams, Kind: Samples, With: quantile,
+		Unit:    SameUnit, Params: quantileParams, Kind: Samples, With: quantile,
+		decisions: traits.Decide(traits.Safe, traits.Weighted, traits.Varies, traits.Level),
 	},
 	{
 		Name: "approx_quantile", Doc: "an estimate of the quantile that is accurate to within 1%, computed without storing the values",
 		Formula: "the value at position `ceil(n*p)` (or the smallest value if p is 0), to within 1%" + sorted, Empty: noneOfNone,
 		Source:  "inverted CDF: Hyndman & Fan 1996, type 1; DDSketch (Masson, Rim & Lee 2019), 64 linear buckets from one power of 2 to the next",
 		Example: "approx_quantile(x, 0.5) of 2, 1, 900 is 2.015625",
-		Unit:    SameUnit, repair: safe, Params: quantileParams[:1], Kind: Sketch, With: approxQuantile,
+		Unit:    SameUnit, Params: quantileParams[:1], Kind: Sketch, With: approxQuantile,
+		decisions: traits.Decide(traits.Safe, traits.Weighted, traits.Varies, traits.Level),
 	},
 }
 

@@ -1,25 +1,32 @@
 package functions
 
-import "math"
+import (
+	"math"
+
+	"github.com/aggrun/aggrun/internal/traits"
+)
 
 var sumsAndMeans = []Function{
 	{
 		Name: "sum", Doc: "the sum of the values",
 		Formula: "sum(x)", Empty: noneOfNone, Source: "Python math.fsum; " + shiftedSums,
 		Example: "sum(x) of 3, 1, 4 is 8",
-		Unit:    SameUnit, repair: safe, Operation: true, Kind: Moments, Value: of((*moments).sum), ofFew: (*Few).sum,
+		Unit:    SameUnit, Operation: true, Kind: Moments, Value: of((*moments).sum), ofFew: (*Few).sum,
+		decisions: traits.Decide(traits.Safe, traits.Added, traits.Varies, traits.Other),
 	},
 	{
 		Name: "mean", Doc: "the arithmetic mean",
 		Formula: "sum(x) / n", Empty: noneOfNone, Source: pythonStatistics + ".mean; " + shiftedSums,
 		Example: "mean(x) of 3, 1, 5 is 3",
-		Unit:    SameUnit, repair: safe, Operation: true, FirstValue: true, Kind: Moments, Value: of((*moments).mean), ofFew: (*Few).mean,
+		Unit:    SameUnit, Operation: true, FirstValue: true, Kind: Moments, Value: of((*moments).mean), ofFew: (*Few).mean,
+		decisions: traits.Decide(traits.Safe, traits.Weighted, traits.Varies, traits.Level),
 	},
 	{
 		Name: "rms", Doc: "the root mean square",
 		Formula: "sqrt(sum(x^2) / n)", Empty: noneOfNone, Source: "IEC 60050-103, 103-02-02; " + shiftedSums,
 		Example: "rms(x) of 1, 7, -5 is 5",
-		Unit:    SameUnit, repair: safe, Operation: true, Kind: Moments, Value: of((*moments).rms), ofFew: (*Few).rms,
+		Unit:    SameUnit, Operation: true, Kind: Moments, Value: of((*moments).rms), ofFew: (*Few).rms,
+		decisions: traits.Decide(traits.Safe, traits.Weighted, traits.Varies, traits.Other),
 	},
 }
 

@@ -1,6 +1,10 @@
 package functions
 
-import "math"
+import (
+	"math"
+
+	"github.com/aggrun/aggrun/internal/traits"
+)
 
 const aboutTheMeans = "sum((x - mean(x)) * (y - mean(y)))"
 
@@ -11,7 +15,8 @@ var trends = []Function{
 		Empty:   noneOfOne + ", or if they all have the same event time",
 		Source:  pythonStatistics + ".linear_regression; SQL REGR_SLOPE(x, t); " + shiftedSums,
 		Example: "slope(x) of 1 at 10 s, 2 at 12 s, 3 at 14 s is 0.5",
-		Unit:    PerSecondUnit, repair: safe, Operation: true, Kind: Comoments, Value: of((*comoments).slope),
+		Unit:    PerSecondUnit, Operation: true, Kind: Comoments, Value: of((*comoments).slope),
+		decisions: traits.Decide(traits.Safe, traits.Weighted, traits.Varies, traits.Other),
 	},
 	{
 		Name: "corr", Doc: "the Pearson correlation coefficient, which ranges from -1 to 1",
@@ -19,7 +24,8 @@ var trends = []Function{
 		Empty:   noneOfOne + ", or if x or y is constant",
 		Source:  pythonStatistics + ".correlation; SQL CORR; " + shiftedSums,
 		Example: "corr(x, y) of 1 with 1, 2 with 3, 3 with 2 is 0.5",
-		Unit:    NoUnit, repair: safe, Takes: TwoNumbers, Kind: Comoments, Value: of((*comoments).corr),
+		Unit:    NoUnit, Takes: TwoNumbers, Kind: Comoments, Value: of((*comoments).corr),
+		decisions: traits.Decide(traits.Safe, traits.Weighted, traits.Varies, traits.Other),
 	},
 }
 

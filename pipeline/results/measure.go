@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/functions"
+	"github.com/aggrun/aggrun/internal/traits"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -52,13 +53,14 @@ func (r *Record) Measures(p *spec.Pipeline) (all []Measure) {
 	return all
 }
 
-// keepsUnit reports whether a result has the unit of its field.
+// keepsUnit reports whether the plot of a field can take its unit from an operation.
 func keepsUnit(operation string) bool {
 	f, _ := functions.Lookup(operation)
-	return f.Kind == functions.Samples || slices.Contains(lines, operation) || operation == "min" || operation == "max"
+	return traits.Of(f).Result == traits.Level
 }
 
-// lines are the operations that make the best line, the best one first.
+// lines are the operations that make the best line, the best one first. This is an order of preference and not a trait,
+// so any other operation is drawn too if a field has none of these.
 var lines = []string{"mean", "median", "p50", "last", "first", "q1", "q3", "time_weighted_mean"}
 
 // bands are the pairs that make a band, the best one first.

@@ -39,6 +39,7 @@ const OtherRelease = "the rules of another aggrun release"
 
 // unchangedOperations give the same numbers as in earlier releases, even for windows with few values.
 // So do the operations of the kind Samples: the quartiles, and the percentiles, which never had other rules.
+// The list records what those releases did, and stored fingerprints depend on it, so a new function does not belong in it.
 var unchangedOperations = []string{"min", "mean", "stdev", "max", "count", "count_distinct", "first_time", "last_time"}
 
 // corrected reports whether a spec uses a feature whose rules were corrected. The specs that do not are those which

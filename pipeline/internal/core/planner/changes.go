@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aggrun/aggrun/internal/traits"
 	"github.com/aggrun/aggrun/pipeline/expression"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
@@ -41,17 +42,22 @@ func (p Opened) ChangeSum(source int) (sum ChangeSum, ok bool) {
 	return sum, true
 }
 
-func (p Opened) addingFunctions() (names []string) {
+// addingFunctions names the functions of the plan that add records up. Sums come before counts.
+func (p Opened) addingFunctions() []string {
 	all := slices.Clone(p.Spec.Operations)
 	for _, c := range p.Calls {
 		all = append(all, c.name)
 	}
-	for _, name := range []string{"sum", "count", "count_if"} {
-		if slices.Contains(all, name) {
-			names = append(names, name)
+	var sums, counts []string
+	for _, name := range sortedSet(all) {
+		switch t := TraitsOf(name); {
+		case t.Repeats == traits.Added && t.Result == traits.Whole:
+			counts = append(counts, name)
+		case t.Repeats == traits.Added:
+			sums = append(sums, name)
 		}
 	}
-	return names
+	return append(sums, counts...)
 }
 
 // tellsChangesApart reports whether op is a group, or an expression has the op of inserts or of updates. To

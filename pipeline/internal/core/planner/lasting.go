@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/aggrun/aggrun/internal/traits"
 	"github.com/aggrun/aggrun/pipeline/expression"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -23,22 +24,14 @@ import (
 //
 // Any && or || of lasting conditions is lasting, and so is a choice between two of them by a fixed condition.
 
-// trends says in which direction the value of a function moves as a window gets more records. approx_count_distinct is
-// not among them, because its estimate can be below the exact count that it takes over from.
-var trends = map[string]trend{"count": rises, "count_if": rises, "count_distinct": rises, "max": rises, "min": falls}
-
-type trend int
-
-const (
-	rises trend = 1
-	falls trend = -1
-)
+// lastingValues tells users which values have a trend. A test compares it with the table of functions.
+const lastingValues = "count, or an aggregate that is a single call of count, count_if, count_distinct, max or min"
 
 // orderings has the trend that the left side of a comparison needs, and whether equal sides make it false.
 var orderings = map[string]struct {
-	needs  trend
+	needs  traits.Trend
 	strict bool
-}{">": {rises, true}, ">=": {rises, false}, "<": {falls, true}, "<=": {falls, false}}
+}{">": {traits.Rises, true}, ">=": {traits.Rises, false}, "<": {traits.Falls, true}, "<=": {traits.Falls, false}}
 
 // Lasting is a lasting condition or a part of one, with all negations moved to its leaves.
 type Lasting struct {
@@ -180,7 +173,7 @@ func (c *lastingChecker) comparison(part expression.Part, negated bool) *thresho
 	moves, _ := c.trendOf(value)
 	verb := "rise"
 	form := name + " > LIMIT"
-	if moves == falls {
+	if moves == traits.Falls {
 		verb = "fall"
 		form = name + " < LIMIT"
 	}
@@ -212,19 +205,18 @@ func (c *lastingChecker) comparison(part expression.Part, negated bool) *thresho
 
 // trendOf returns the direction in which the value of a name moves. If it has none, obstacle gives the reason and says
 // what to use instead.
-func (c *lastingChecker) trendOf(part expression.Part) (moves trend, obstacle string) {
-	const usable = "count, or an aggregate that is a single call of count, count_if, count_distinct, max or min"
+func (c *lastingChecker) trendOf(part expression.Part) (moves traits.Trend, obstacle string) {
 	name, _ := part.Name()
 	read, _ := c.findInResult(name)
 	switch read.Part {
 	case PartCount:
-		return rises, ""
+		return traits.Rises, ""
 	case PartWindowSize:
 		return 0, "In a partial result, window_size is only the time that has passed so far. Use a constant instead"
 	case PartOperation:
 		operation := c.Operations[read.Index].Name
-		if trends[operation] == 0 {
-			return 0, fmt.Sprintf("Here, %s can both rise and fall. Use %s", name, usable)
+		if TraitsOf(operation).Trend == traits.Varies {
+			return 0, fmt.Sprintf("Here, %s can both rise and fall. Use %s", name, lastingValues)
 		}
 		return 0, fmt.Sprintf("Here, %s comes from operations, whose values min_sample_size can replace while there are "+
 			"few records. Give a call of %s a name under aggregates and use that name", name, operation)
@@ -233,15 +225,15 @@ func (c *lastingChecker) trendOf(part expression.Part) (moves trend, obstacle st
 	function := SoleFunction(c.parts.Aggregates[read.Index])
 	switch {
 	case function == "":
-		return 0, fmt.Sprintf("Here, %s is a formula, which may both rise and fall. Use %s", name, usable)
-	case trends[function] != 0:
-		return trends[function], ""
+		return 0, fmt.Sprintf("Here, %s is a formula, which may both rise and fall. Use %s", name, lastingValues)
+	case TraitsOf(function).Trend != traits.Varies:
+		return TraitsOf(function).Trend, ""
 	case function == "sum":
-		return 0, fmt.Sprintf("Here, %s is a sum, which a negative value such as a refund can lower. Use %s", name, usable)
+		return 0, fmt.Sprintf("Here, %s is a sum, which a negative value such as a refund can lower. Use %s", name, lastingValues)
 	case function == "approx_count_distinct":
 		return 0, fmt.Sprintf("Here, %s is an estimate, which can fall when a value is added. Use count_distinct instead", name)
 	default:
 		return 0, fmt.Sprintf("Here, %s is a call of %s, which is not known to move in only one direction. Use %s",
-			name, function, usable)
+			name, function, lastingValues)
 	}
 }

@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/functions"
-	"github.com/aggrun/aggrun/internal/safety"
 	"github.com/aggrun/aggrun/internal/specfields"
+	"github.com/aggrun/aggrun/internal/traits"
 )
 
 // UnsafeToRepair names the settings and the functions of a plan that are not known to be safe in a backfill which nobody has
@@ -19,7 +19,7 @@ func UnsafeToRepair(p Opened) []string {
 	}
 	names := specfields.UnsafeToRepair(p.Spec)
 	for _, fn := range used {
-		if !safety.IsSafe(fn) && !slices.Contains(names, fn.Name) {
+		if traits.Of(fn).Repair != traits.Safe && !slices.Contains(names, fn.Name) {
 			names = append(names, fn.Name)
 		}
 	}

@@ -1,14 +1,12 @@
 package planner
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/aggrun/aggrun/internal/traits"
+)
 
 // This file tells whether a plan can read a topic that has several versions of each record.
-
-// ignoreRepeats are the functions whose result stays the same if a record comes twice.
-var ignoreRepeats = []string{
-	"min", "max", "range", "min_by", "max_by", "first", "last", "first_time", "last_time",
-	"count_distinct", "approx_count_distinct", "window_start", "window_end", "window_size",
-}
 
 // CountingFunctions returns the sorted names of the plan's functions in which every record has weight, such as sum.
 func (p Opened) CountingFunctions() []string {
@@ -18,7 +16,7 @@ func (p Opened) CountingFunctions() []string {
 			names = append(names, c.name)
 		}
 	}
-	names = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(ignoreRepeats, name) })
+	names = slices.DeleteFunc(names, func(name string) bool { return TraitsOf(name).Repeats == traits.Ignored })
 	slices.Sort(names)
 	return slices.Compact(names)
 }

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aggrun/aggrun/functions"
+	"github.com/aggrun/aggrun/internal/traits"
 	"github.com/aggrun/aggrun/pipeline/expression"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -47,6 +49,12 @@ func SoleFunction(a aggregate) string {
 		return ""
 	}
 	return a.written[0].Function.Name
+}
+
+// TraitsOf returns the traits of an aggregate function. For any other name they are zero, which promises nothing.
+func TraitsOf(function string) traits.Traits {
+	fn, _ := functions.Lookup(function)
+	return traits.Of(fn)
 }
 
 // PartsOf returns an expression and all expressions inside it, each before its operands.

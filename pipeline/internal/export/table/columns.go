@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aggrun/aggrun/internal/traits"
 	"github.com/aggrun/aggrun/pipeline/expression"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -226,11 +227,8 @@ func typeOfGroup(g stream.GroupField) string {
 	return Text
 }
 
-// counts are the functions whose results are always whole numbers.
-var counts = []string{"count", "count_if", "count_distinct", "approx_count_distinct"}
-
 func typeOfFunction(name string) string {
-	if slices.Contains(counts, name) {
+	if planner.TraitsOf(name).Result == traits.Whole {
 		return Bigint
 	}
 	return Double

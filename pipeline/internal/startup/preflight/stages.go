@@ -7,6 +7,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/report/advice"
 	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/internal/traits"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stages"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -121,13 +122,13 @@ func timeIsInOrder(link stages.Link) bool {
 	window := link.Size().Spec.Window
 	graceCoversWindow := link.Reader.Spec.Window.Grace >= window.Longest()
 	for _, field := range timeFields(link) {
-		switch meaningOf(field, link.Writer) {
-		case "window_end":
-		case "time", "window_start", "window_size":
+		switch meaning := meaningOf(field, link.Writer); {
+		case meaning == "window_end":
+		case meaning == "time", meaning == "window_start", meaning == "window_size":
 			if window.Kind() != spec.KindClock && !graceCoversWindow {
 				return false
 			}
-		case "first_time", "last_time":
+		case planner.TraitsOf(meaning).Result == traits.RecordTime:
 			if !graceCoversWindow && !nests(window, link.Reader.Spec.Window) {
 				return false
 			}

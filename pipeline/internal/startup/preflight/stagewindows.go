@@ -5,6 +5,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/specfields"
+	"github.com/aggrun/aggrun/internal/traits"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stages"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -86,11 +87,12 @@ func isTimedByWindow(link stages.Link) bool {
 	if source.Time == nil {
 		return true
 	}
-	switch meaningOf(source.Time.Field, link.Writer) {
-	case spec.OwnTime, "time", "window_start", "window_end", "first_time", "last_time":
+	meaning := meaningOf(source.Time.Field, link.Writer)
+	switch meaning {
+	case spec.OwnTime, "time", "window_start", "window_end":
 		return true
 	}
-	return false
+	return planner.TraitsOf(meaning).Result == traits.RecordTime
 }
 
 // endAsEventTime returns the field from which the reader of a link takes its event time, and whether sink.time or

@@ -1,0 +1,88 @@
+// Package traits defines what the rest of aggrun has to know about each aggregate function, so that no other package needs
+// a list of their names. The table of functions is public, and these decisions concern only aggrun itself, so they must not
+// become exported fields. A function embeds its Decisions under an unexported name instead, and Of reads them from there:
+//
+//	decisions: traits.Decide(traits.Safe, traits.Added, traits.Rises, traits.Whole) // in the entry of count
+//
+//	if traits.Of(fn).Result == traits.Whole { // in the package that asks
+//
+// The zero value of each trait promises nothing, so a name that is not a function gets the cautious answer.
+package traits
+
+// Traits are the decisions about one function.
+type Traits struct {
+	Repair  Repair
+	Repeats Repeats
+	Trend   Trend
+	Result  Result
+}
+
+// Repair says whether an audit lets a script run a backfill that computes the function again.
+type Repair int8
+
+const (
+	// NeedsReview is for a function that also depends on earlier windows, as increase does.
+	NeedsReview Repair = iota
+	// Safe is for a function whose result depends on nothing but the rows of its own window.
+	Safe
+)
+
+// Repeats says what a function makes of a record that comes more than once. That happens in an updates topic, which has
+// several versions of each result, and in a change stream, which has several versions of each row.
+type Repeats int8
+
+const (
+	// Weighted is for a function in which every record has weight, such as mean, or is a sample of a series, such as
+	// increase. It gets the warning updates-counted.
+	Weighted Repeats = iota
+	// Added is like Weighted for a function that adds records up, such as sum. It also gets the warning about the sums of a
+	// change stream.
+	Added
+	// Ignored is for a function whose result stays the same if a record comes twice, such as max.
+	Ignored
+)
+
+// Trend says in which direction a result moves as its window gets more records. With updates.every, having can only use
+// functions that keep one direction. The negative of a Trend is its opposite.
+type Trend int8
+
+const (
+	// Varies is for a result that may both rise and fall.
+	Varies Trend = 0
+	// Rises is for a result that never falls, and that never becomes null again once it has a value.
+	Rises Trend = 1
+	// Falls is the opposite of Rises.
+	Falls Trend = -1
+)
+
+// Result says what kind of value a function returns.
+type Result int8
+
+const (
+	// Other is for a result that is none of the following.
+	Other Result = iota
+	// Whole is for a result that is always a whole number. An exported table gives it a column of the type bigint.
+	Whole
+	// Level is for a result that says how high the values were, such as mean or max. The plot of a field takes its unit
+	// from such an operation.
+	Level
+	// RecordTime is for the event time of one of the window's records. A second stage that takes its event time from such
+	// a result is known to stay inside the windows of the first.
+	RecordTime
+)
+
+// Decisions holds Traits in a form that a public struct can embed without gaining an exported name.
+type Decisions struct {
+	traits  Traits
+	decided bool // distinguishes a decision for the zero Traits from no decision
+}
+
+// Decide returns the Decisions of a function. It takes every trait, so a new one cannot be forgotten in an entry.
+func Decide(repair Repair, repeats Repeats, trend Trend, result Result) Decisions {
+	return Decisions{traits: Traits{Repair: repair, Repeats: repeats, Trend: trend, Result: result}, decided: true}
+}
+
+func (d Decisions) held() Traits { return d.traits }
+
+// Of returns the traits of a functions.Function.
+func Of(function interface{ held() Traits }) Traits { return function.held() }
