@@ -1,9 +1,9 @@
 package records
 
 import (
-	"math"
 	"slices"
 
+	"github.com/aggrun/aggrun/functions"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/expression"
 	"github.com/aggrun/aggrun/pipeline/internal/core/conversions"
@@ -13,8 +13,11 @@ import (
 // Results are doubles. This file says so once for each sink where that changes ids: a long beyond
 // 2^53 comes out as a number that no record has. It also reports ids that the function number rounds.
 
-// exactly are the operations whose result is one of the field's values.
-var exactly = []string{"min", "max", "first", "last", "mode"}
+// showsRounding reports whether a large result of an operation means that integers were rounded. A variance is large even
+// for small integers, so only results in the unit of the field count. Functions of series have no warning, as in aggregates.
+func showsRounding(operation functions.Function) bool {
+	return operation.Unit == functions.SameUnit && !operation.Kind.Carried()
+}
 
 // warnOfRounded looks at one result of a sink in each commit. Ids of one field are all alike.
 func (s *Serde) warnOfRounded(sh *shard, r *stream.Result) {
@@ -34,23 +37,22 @@ func (s *Serde) warnOfRounded(sh *shard, r *stream.Result) {
 	noteLarge := func(source, i int) {
 		operations := len(s.plan.Operations)
 		field := sh.layouts[source].Fields[i/operations]
-		if slices.Contains(exactly, s.plan.Operations[i%operations].Name) && s.isLong(sh, source, stream.ColumnPath(field)) {
+		if showsRounding(s.plan.Operations[i%operations]) && s.isLong(sh, source, stream.ColumnPath(field)) {
 			names = append(names, field.Name)
 		}
 	}
-	isLarge := func(v float64) bool { return math.Abs(v) >= 1<<53 }
 	for source, layout := range sh.layouts {
 		if layout == nil {
 			continue
 		}
 		for i, v := range r.Fields[source] {
-			if isLarge(v) {
+			if stream.MayBeRounded(v) {
 				noteLarge(source, i)
 			}
 		}
 	}
 	for _, a := range r.Arrays {
-		if slices.ContainsFunc(a.Values, isLarge) {
+		if slices.ContainsFunc(a.Values, stream.MayBeRounded) {
 			noteLarge(a.Source, a.Index)
 		}
 	}

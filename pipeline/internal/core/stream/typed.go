@@ -1,5 +1,7 @@
 package stream
 
+import "math"
+
 // This file finds the values of a result to which sink.types gives a type, and those of them that do not fit it.
 
 // The names of the fields that sink.timestamps adds.
@@ -103,4 +105,11 @@ func (t Typing) AppendMisfits(dst []Misfit, out *Output, r *Result) []Misfit {
 		dst = append(dst, Misfit{out.Aggregates[i].Name, value})
 	}
 	return dst
+}
+
+// MayBeRounded reports whether a number may be a rounded integer. From 2^53 on, a float64 cannot hold every integer. A
+// number beyond 2^64 was no integer of 64 bits.
+func MayBeRounded(number float64) bool {
+	size := math.Abs(number)
+	return 1<<53 <= size && size <= 1<<64
 }

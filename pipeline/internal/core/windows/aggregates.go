@@ -1,7 +1,6 @@
 package windows
 
 import (
-	"math"
 	"unicode/utf8"
 
 	"github.com/aggrun/aggrun/pipeline/expression"
@@ -102,7 +101,7 @@ func (av *aggregateValues) readCall(i int, r *stream.Result, inputs []inputState
 		if !isNumber && call.Text != nil {
 			text = call.Text(a)
 		}
-		if mayBeRounded(number) {
+		if stream.MayBeRounded(number) {
 			r.Rounded = true
 		}
 	case call.OfWindow != nil: // a function of the window's bounds, such as window_size()
@@ -124,13 +123,6 @@ func (av *aggregateValues) readCall(i int, r *stream.Result, inputs []inputState
 	}
 	av.callRow.Numbers[i][0] = number
 	av.callRow.Texts[i][0] = text
-}
-
-// mayBeRounded reports whether a number may be a rounded integer. From 2^53 on, a float64 cannot hold every integer. A
-// number beyond 2^64 was no integer of 64 bits.
-func mayBeRounded(number float64) bool {
-	size := math.Abs(number)
-	return 1<<53 <= size && size <= 1<<64
 }
 
 // maxStringBytes limits the length of a string in a result, because a broker refuses records that are too large.

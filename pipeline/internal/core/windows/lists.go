@@ -31,7 +31,7 @@ func (av *aggregateValues) computeLists(r *stream.Result, inputs []inputState) {
 			if len(item.Text) > maxStringBytes {
 				item.Text = truncatedCopy(item.Text)
 			}
-			r.Rounded = r.Rounded || mayBeRounded(item.Number)
+			r.Rounded = r.Rounded || stream.MayBeRounded(item.Number)
 			size += av.sizeInJSON(item.Text)
 		}
 		if size > bytesLeft {

@@ -68,7 +68,7 @@ func (c *fitChecker) hasRoundedLong(r *stream.Result) bool {
 
 // isRoundedLong is false for a number that does not fit a long at all, because that is written as null.
 func isRoundedLong(number float64) bool {
-	return mayBeRounded(number) && stream.FitsResult(number, nil, stream.KeyInteger)
+	return stream.MayBeRounded(number) && stream.FitsResult(number, nil, stream.KeyInteger)
 }
 
 // typeTwins gives the second of two twins the types of the first, unless it has its own. It is written under the name
