@@ -13,11 +13,16 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
+
+	"github.com/aggrun/aggrun/internal/toplevel"
 )
 
-// topFields are the fields at the top of a spec by which a file is recognized as one. They leave out databases, because
-// other tools have that key too, and it is close to the data of a Kubernetes ConfigMap.
-var topFields = []string{"kafka", "registries", "pipelines", testsField}
+// telltaleFields returns the fields at the top of a spec that tell it from another tool's file. They leave out databases,
+// because other tools have that key too, and it is close to the data of a Kubernetes ConfigMap.
+func telltaleFields() []string {
+	return slices.DeleteFunc(toplevel.Names(), func(name string) bool { return name == "databases" })
+}
 
 // foreignKeys are sets of top-level keys by which the files of other tools are recognized.
 var foreignKeys = [][]string{
@@ -52,17 +57,19 @@ func isForeign(s source) bool {
 var jsonRows = regexp.MustCompile(`^[\s\x{feff}]*(\[|\{.*\}\r?\n)\s*\{`)
 
 // specKey matches a key that a spec has at its top, with the beginning of its mapping, or a pipeline's window.
-var specKey = regexp.MustCompile(`"(` + strings.Join(topFields, "|") + `)"\s*:\s*\{|"window"\s*:`)
+var specKey = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`"(` + strings.Join(telltaleFields(), "|") + `)"\s*:\s*\{|"window"\s*:`)
+})
 
 // isJSONTable reports whether s has rows of data, as a lookup table beside its spec does.
 func isJSONTable(s source) bool {
-	return kindOf(s.name) == jsonKind && jsonRows.Match(s.data) && !specKey.Match(s.data)
+	return kindOf(s.name) == jsonKind && jsonRows.Match(s.data) && !specKey().Match(s.data)
 }
 
 // mayBeTable reports whether s is a file of JSON or YAML that has none of the keys of a spec. It may be a lookup table
 // whose entries are named by the key, or else a spec with a misspelled key.
 func mayBeTable(s source) bool {
-	isOfSpec := func(key string) bool { return slices.Contains(topFields, key) || key == "databases" }
+	isOfSpec := func(key string) bool { return slices.Contains(toplevel.Names(), key) }
 	isData := kindOf(s.name) == jsonKind || kindOf(s.name) == yamlKind
 	return isData && !bytes.Contains(s.data, []byte("pipelines")) && !slices.ContainsFunc(topKeys(s), isOfSpec)
 }
@@ -89,7 +96,7 @@ func isOfKafkaAggregator(s source) bool {
 }
 
 func likeSpec(keys []string) bool {
-	return slices.ContainsFunc(keys, func(key string) bool { return Suggest(key, topFields) != "" })
+	return slices.ContainsFunc(keys, func(key string) bool { return Suggest(key, telltaleFields()) != "" })
 }
 
 var yamlKey = regexp.MustCompile(`^["']?([\w$-]+)["']?[ \t]*:`)

@@ -11,6 +11,8 @@ import (
 	"cuelang.org/go/cue/cuecontext"
 
 	"github.com/aggrun/aggrun"
+
+	"github.com/aggrun/aggrun/internal/toplevel"
 )
 
 func named(name string) string {
@@ -91,7 +93,7 @@ func TestFilesOfOtherTools(t *testing.T) {
 
 func TestTopLevelFitsTheSchema(t *testing.T) {
 	sc := newSchema(cuecontext.New())
-	equal(t, slices.Insert(slices.Clone(topFields), 2, "databases"), sc.known(place{}, sc.spec))
+	equal(t, toplevel.Names(), slices.Sorted(slices.Values(sc.known(place{}, sc.spec))))
 }
 
 func TestGlobsAndExclude(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aggrun/aggrun/internal/toplevel"
 	"github.com/spf13/cobra"
 )
 
@@ -52,9 +53,6 @@ func withExpandedGlobs(root *cobra.Command, args []string) []string {
 	return all
 }
 
-// topOfSpec lists the fields that a spec file can have at its top level.
-var topOfSpec = []string{"kafka", "pipelines", "registries", "tests"}
-
 // holdsRecords reports whether a path is a .json file that is not a spec. A spec is a single object that has pipelines,
 // or else has only fields of a spec.
 func holdsRecords(path string) bool {
@@ -76,7 +74,7 @@ func holdsRecords(path string) bool {
 		return true
 	}
 	for name := range fields {
-		if !slices.Contains(topOfSpec, name) {
+		if !slices.Contains(toplevel.Names(), name) {
 			return fields["pipelines"] == nil
 		}
 	}
