@@ -3,15 +3,12 @@ package checkpoint
 import (
 	"cmp"
 	"encoding/binary"
-	"hash/fnv"
 	"maps"
 	"slices"
 
-	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/internal/core/state"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows/carry"
-	"github.com/aggrun/aggrun/spec"
 )
 
 // This file finds the series state, or carry, with which each shard continues. A shard is the set of partitions that
@@ -25,32 +22,6 @@ import (
 // partition 0 has committed 12:05 and partition 1 still has 12:04, both continue with the carry of 12:05.
 //
 // Times are event times in nanoseconds, and None is less than every real time.
-
-// CarryMark is a hash of all in a spec that decides what a series is, and which sample is its last one before a
-// window. The arguments of aggregates are not part of it, because each has its own column. If the hash differs from the
-// stored one, the Identity of the two versions decides whether the series continue. 0 stands for a spec without a carry.
-type CarryMark uint32
-
-// carriedAspects are the parts of a spec that a CarryMark covers.
-var carriedAspects = []string{
-	specfields.HashWhere, specfields.HashDerive, specfields.HashMap, specfields.HashFields,
-	specfields.HashTime, specfields.HashGroups, specfields.HashWindow,
-}
-
-// MarkOfCarry returns the CarryMark of a spec, which is never 0.
-func MarkOfCarry(p spec.Pipeline) CarryMark {
-	// These two settings are in the text of the window, but do not change which sample is the last one.
-	p.Window.Empty = false
-	p.MaxGap = 0
-
-	h := fnv.New32a()
-	for _, a := range aspects {
-		if slices.Contains(carriedAspects, a.name) {
-			h.Write(append([]byte(a.text(p)), 0))
-		}
-	}
-	return CarryMark(max(h.Sum32(), 1))
-}
 
 // CarrySection returns the content of SectionCarry: the mark, the pointer to the chain, and firstSampleTime unless it
 // is None. That time is carry.Table.First. It is stored here because a backfill needs it too.

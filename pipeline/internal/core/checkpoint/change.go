@@ -24,18 +24,6 @@ import (
 //	another where        OtherRows     continues only under --keep-open-windows
 //	another group_by     OtherFrame    cannot continue
 
-// Identity says which rows are in the state of a partition, whatever is computed from them. Unlike a Fingerprint, it
-// depends only on what the spec really uses, and not on names or spelling. Each field is a hash. The whole Identity is
-// zero if it is not known.
-type Identity struct {
-	// Frame covers groups, series, event time and windows. It also covers the position of the source in the spec,
-	// although a source that has only moved counts as unchanged (see moveOf).
-	Frame  uint32
-	Rows   uint32 // covers where, unique, missing and the format
-	Fields uint32 // covers which fields are taken
-	Limits uint32 // covers max_groups, max_future, max_gap and min_sample_size
-}
-
 // Section returns the content of SectionIdentity.
 func (i Identity) Section() string {
 	var b []byte

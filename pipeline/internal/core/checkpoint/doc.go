@@ -80,7 +80,7 @@
 //
 // rules.go, origin.go and log.go define what Locate needs to know: the spec, how to start, and the source logs.
 // checkpoint.go and position.go define the two main types, and invariants.go checks the relations between their
-// fields. encoding.go and sections.go have the stored form, and fingerprint.go and settings.go the hashes of the spec.
+// fields. encoding.go and sections.go have the stored form, and hashes.go explains the stored hashes of the spec.
 // All of these bytes are released, so they must not change. history.go serves backfills, and reached.go tells when a
 // run under --until-end is done.
 package checkpoint

@@ -16,7 +16,7 @@ import (
 
 // This file hashes the parts of a spec that change results. Each commit stores these hashes, so that a worker can tell
 // whether another version of the pipeline has made it, and in what that version differs. Each part, called an aspect, is
-// written as a text, and the text is hashed. Nobody ever reads the texts.
+// written as a text, and the text is hashed. Nobody ever reads the texts. hashes.go compares this hash with the others.
 
 // Fingerprint identifies what a pipeline computes. It has one hash for each aspect of the spec that changes results, so
 // that a difference can be named. Topics and sinks are in Settings. Connections and descriptions are in neither.

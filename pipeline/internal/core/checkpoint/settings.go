@@ -12,7 +12,7 @@ import (
 )
 
 // This file hashes the parts of a spec that say what is read, and where and how it is written. Each commit stores these
-// hashes beside the Fingerprint, which covers the parts that change results.
+// hashes beside the Fingerprint, which covers the parts that change results. hashes.go compares them with the others.
 
 // Settings identify the parts of a spec that change no result of a shard (the partitions that are aggregated together),
 // but that a deploy still has to apply at once. Like a Fingerprint, they have one hash for each part. A version with
@@ -111,12 +111,4 @@ func TakesOtherRecords(c *Checkpoint, f Fingerprint, s Settings) bool {
 	otherRecords := f.effect(c.Fingerprint) >= specfields.Records
 	otherTopics := slices.Contains(changed, specfields.HashTopics)
 	return otherRecords && !onlyUpgraded(c.Fingerprint, f) || otherTopics
-}
-
-// ResultVersion returns a hash of all in a spec that changes the record of a result: its fingerprint, and the fields
-// whose effect is specfields.Encoding. The hash is never 0. A backfill stores it in a header of each result.
-func ResultVersion(f Fingerprint, sink spec.Sink) uint32 {
-	h := fnv.New32a()
-	fmt.Fprintf(h, "%s %q %q %q %q%s", f, sink.Format, sink.Name, sink.Namespace, sink.Nulls, laterSettingsText(sink))
-	return max(h.Sum32(), 1)
 }

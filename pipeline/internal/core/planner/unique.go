@@ -32,10 +32,6 @@ type Unique struct {
 // Enabled reports whether the source has a unique.
 func (u *Unique) Enabled() bool { return u.Within > 0 }
 
-// identityVersion is in the label of every unique. Changing it discards all rows that snapshots remember, so a
-// change under which these stay usable takes a new version of the stored form instead (unique.LabelOf).
-const identityVersion = 1
-
 // compileUnique gives the names of unique their columns. Their order in the spec does not matter.
 func (d *sourceCompiler) compileUnique() (errs spec.Errors) {
 	u := d.Spec.Unique
@@ -62,7 +58,7 @@ func (d *sourceCompiler) compileUnique() (errs spec.Errors) {
 	d.addFieldNames()
 	slices.Sort(digests)
 	d.Unique.digests = digests
-	d.Unique.Label = max(uint32(digest(identityVersion, digests, d.Unique.Within, d.Spec.Within, d.timeText())), 1)
+	d.Unique.Label = d.labelOfUnique()
 	return errs
 }
 

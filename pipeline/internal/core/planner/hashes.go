@@ -4,102 +4,18 @@ import (
 	"cmp"
 	"fmt"
 	"hash/fnv"
-	"io"
 	"slices"
 	"strings"
 
 	"github.com/aggrun/aggrun/internal/specfields"
-	"github.com/aggrun/aggrun/pipeline/expression"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
-	"github.com/aggrun/aggrun/pipeline/internal/core/shape"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
 )
 
-// This file identifies state by what it is, and not by how the spec writes it: a name stands for the field that
-// it reads, or for the expression that derives it. All that is hashed here is stored, so it must stay as it is.
-
-// digest hashes strings, numbers and lists of them.
-func digest(parts ...any) uint64 {
-	h := fnv.New64a()
-	writeParts(h, parts...)
-	return h.Sum64()
-}
-
-func writeParts(to io.Writer, parts ...any) {
-	for _, part := range parts {
-		switch part.(type) {
-		case string, []string:
-			fmt.Fprintf(to, "%q\n", part)
-		default:
-			fmt.Fprintln(to, part)
-		}
-	}
-}
-
-// digestInside identifies the values of a name inside the source, as where and derive have it.
-func (s *Source) digestInside(name string) uint64 {
-	if d, ok := s.find(name); ok {
-		return d.digest
-	}
-	return s.digestOfField(name)
-}
-
-// digestOutside identifies the values of a name outside the source, as aggregates and groups have it.
-func (s *Source) digestOutside(name string) uint64 {
-	if d, ok := s.find(name); ok {
-		return d.digest
-	}
-	return s.digestOfField(s.path(name))
-}
-
-func (s *Source) digestOfField(path string) uint64 {
-	if strings.HasPrefix(path, metaKey) {
-		return digest("field", path, string(s.Spec.Key))
-	}
-	return digest("field", path)
-}
-
-// typeNames are the types in which arguments are read, as they are hashed.
-var typeNames = map[expression.Type]string{
-	expression.Number: "number", expression.Boolean: "boolean", expression.Text: "string", expression.Value: "value",
-}
-
-// meaningOf identifies the input of a call's argument, or of its two arguments.
-func (s *Source) meaningOf(c *expression.Call, in input) shape.Meaning {
-	values := c.Arg.Digest(s.digestOutside)
-	if c.Y != nil {
-		values = digest("pair", values, c.Y.Arg.Digest(s.digestOutside))
-	}
-	if in.maxRate > 0 {
-		values = digest("max_rate", values, in.maxRate)
-	}
-	if in.modulus > 0 {
-		values = digest("modulus", values, in.modulus)
-	}
-	if in.Limit > 0 {
-		values = digest("limit", values, in.Limit)
-	}
-	if in.as == expression.Number && !in.Spread {
-		return meaningOfNumber(values)
-	}
-	return shape.Meaning(digest(values, typeNames[in.as], in.Text, in.Mixed, in.Spread, in.beside > 0))
-}
-
-// meaningOfNumber identifies an input that has one number of each row.
-func meaningOfNumber(values uint64) shape.Meaning { return shape.Meaning(digest(values, "number")) }
-
-// meaningOfField identifies the values of which a field's operations are computed. In plain JSON these are not
-// those of an expression, unless the field is listed (Layout.column).
-func (s *Source) meaningOfField(path string) shape.Meaning {
-	if !s.sharesColumn(path) {
-		return shape.Meaning(digest("only numbers", path))
-	}
-	return meaningOfNumber(s.digestOfField(path))
-}
-
-// noValues is the meaning of an input that another source feeds, or that holds rests.
-var noValues = shape.Meaning(digest("no values"))
+// This file computes the three stored hashes that need a compiled source: its Identity, its Basis and the label of its
+// unique. checkpoint/hashes.go says what each is for. They are built from the digests of digests.go, and must stay as they
+// are for every spec that a release has accepted.
 
 // identify gives a compiled source its identity. Windows with state need one. So does a source among several,
 // because the fingerprint does not say which of them has changed.
@@ -139,6 +55,34 @@ func (p *Plan) identify(index int, d *sourceCompiler) {
 		d.identity.Rows = hash(d.identity.Rows, specfields.MissingText(d.Spec))
 	}
 	d.IdentitySection = d.identity.Section()
+}
+
+// hashBasis gives a compiled source its basis. Only windows by the clock can be revised, so others have none.
+// The order of sources makes no difference. Neither does unique.within, whose default follows updates.revise.
+func (p *Plan) hashBasis(d *sourceCompiler) {
+	if p.Spec.Window.Kind() != spec.KindClock {
+		return
+	}
+	where := uint64(0)
+	if d.where != nil {
+		where = d.where.tree.Digest(d.digestInside)
+	}
+	rows := digest(d.formatText(), d.Spec.Within, d.timeText(), where, d.Unique.digests)
+	if len(d.Spec.Missing) > 0 {
+		rows = digest(rows, specfields.MissingText(d.Spec))
+	}
+	groups := digest(d.groupDigests(p.Spec.GroupBy), d.groupDigests(p.Spec.Series), d.groupDigests(p.Spec.Without))
+	windows := windowText(p.Spec.Window) + checkpoint.SinkTimeText(p.Spec.Sink)
+	d.Basis = max(uint32(digest(rows, groups, windows)), 1)
+}
+
+// identityVersion is in the label of every unique. Changing it discards all rows that snapshots remember, so a
+// change under which these stay usable takes a new version of the stored form instead (unique.LabelOf).
+const identityVersion = 1
+
+// labelOfUnique returns the label under which the rows that a compiled unique remembers are stored. It is never 0.
+func (s *Source) labelOfUnique() uint32 {
+	return max(uint32(digest(identityVersion, s.Unique.digests, s.Unique.Within, s.Spec.Within, s.timeText())), 1)
 }
 
 // frameAt returns the Identity.Frame that the source has at a position in the spec. The position says nothing about
@@ -245,6 +189,14 @@ func (p Opened) Identity(topic string) checkpoint.Identity {
 		return p.Sources[source].identity
 	}
 	return checkpoint.Identity{}
+}
+
+// basisOf returns the hash of the basis of a topic's results.
+func (p Opened) basisOf(topic string) uint32 {
+	if source, ok := p.SourceOf(topic); ok {
+		return p.Sources[source].Basis
+	}
+	return 0
 }
 
 // mayTake reports whether a field that a version with another selection has taken can be one of this source's.
