@@ -2,7 +2,6 @@ package specfields
 
 import (
 	"fmt"
-	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -21,35 +20,10 @@ func rowsHolding(field string) (paths []string) {
 	return paths
 }
 
-// fieldsOf returns the plain fields below a type, as Holds names them.
-func fieldsOf(path string, t reflect.Type) (all []string) {
-	if !fieldstest.HasFields(t) {
-		return []string{path[1:]}
-	}
-	if t.Kind() != reflect.Struct {
-		return fieldsOf(path, t.Elem())
-	}
-	for f := range t.Fields() {
-		if f.IsExported() {
-			all = append(all, fieldsOf(path+"."+f.Name, f.Type)...)
-		}
-	}
-	return all
-}
-
 func TestEveryFieldHasARow(t *testing.T) {
-	rowless := []string{
-		"Sources.Path", "Window.Spans.From.Path", // where a source is written
-		// A spec cannot set these in window.from.
-		"Window.Spans.From.MaxSilence", "Window.Spans.From.Missing", "Window.Spans.From.Expect",
-		"Window.Spans.From.Dismiss.Topic", "Window.Spans.From.Dismiss.Partition", "Window.Spans.From.Dismiss.Offset",
-		"Window.Spans.From.Regex", "Window.Spans.From.Exclude", "Window.Spans.From.Fields", "Window.Spans.From.ExcludeFields", "Window.Spans.From.Booleans", "Window.Spans.From.IgnoreStartTimes",
-		"Window.Spans.From.Time.Field", "Window.Spans.From.Time.Unit", "Window.Spans.From.Time.Timezone", "Window.Spans.From.Unique.By", "Window.Spans.From.Unique.Within",
-		"Window.Spans.From.Lookups.Name", "Window.Spans.From.Lookups.File", "Window.Spans.From.Lookups.Encoding", "Window.Spans.From.Lookups.Key.Column", "Window.Spans.From.Lookups.Key.Field", "Window.Spans.From.Lookups.Since", "Window.Spans.From.Lookups.Table",
-	}
-	fields := fieldsOf("", reflect.TypeFor[spec.Pipeline]())
+	fields := fieldstest.Fields()
 	for _, field := range fields {
-		if rows := rowsHolding(field); len(rows) != 1 && !slices.Contains(rowless, field) {
+		if rows := rowsHolding(field); len(rows) != 1 {
 			t.Errorf("spec.Pipeline.%s is in the rows %q: want it in one row of table.go", field, rows)
 		}
 	}

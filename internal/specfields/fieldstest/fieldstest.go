@@ -4,6 +4,7 @@ package fieldstest
 
 import (
 	"reflect"
+	"slices"
 	"time"
 
 	"github.com/aggrun/aggrun/internal/files/lookup"
@@ -28,6 +29,57 @@ func Edits() (all []Edit) {
 		}
 	}
 	return all
+}
+
+// Fields returns the plain fields of spec.Pipeline that hold settings, as specfields.Field.Holds names them.
+func Fields() []string {
+	all := fieldsOf("", reflect.TypeFor[spec.Pipeline]())
+	return slices.DeleteFunc(all, func(field string) bool { return slices.Contains(notSettings, field) })
+}
+
+// notSettings are the fields that a spec cannot set.
+var notSettings = []string{
+	"Sources.Path", "Window.Spans.From.Path", // where a source is written
+	// A spec cannot set these in window.from.
+	"Window.Spans.From.MaxSilence", "Window.Spans.From.Missing", "Window.Spans.From.Expect",
+	"Window.Spans.From.Dismiss.Topic", "Window.Spans.From.Dismiss.Partition", "Window.Spans.From.Dismiss.Offset",
+	"Window.Spans.From.Regex", "Window.Spans.From.Exclude", "Window.Spans.From.Fields", "Window.Spans.From.ExcludeFields", "Window.Spans.From.Booleans", "Window.Spans.From.IgnoreStartTimes",
+	"Window.Spans.From.Time.Field", "Window.Spans.From.Time.Unit", "Window.Spans.From.Time.Timezone", "Window.Spans.From.Unique.By", "Window.Spans.From.Unique.Within",
+	"Window.Spans.From.Lookups.Name", "Window.Spans.From.Lookups.File", "Window.Spans.From.Lookups.Encoding", "Window.Spans.From.Lookups.Key.Column", "Window.Spans.From.Lookups.Key.Field", "Window.Spans.From.Lookups.Since", "Window.Spans.From.Lookups.Table",
+}
+
+// fieldsOf returns the plain fields below a type, as Holds names them.
+func fieldsOf(path string, t reflect.Type) (all []string) {
+	if !hasFields(t) {
+		return []string{path[1:]}
+	}
+	if t.Kind() != reflect.Struct {
+		return fieldsOf(path, t.Elem())
+	}
+	for f := range t.Fields() {
+		if f.IsExported() {
+			all = append(all, fieldsOf(path+"."+f.Name, f.Type)...)
+		}
+	}
+	return all
+}
+
+// Differing returns the plain fields in which two pipelines have other values. A field that is zero counts as absent.
+func Differing(old, next spec.Pipeline) []string {
+	was := valuesOf(old)
+	is := valuesOf(next)
+	return slices.DeleteFunc(Fields(), func(field string) bool { return reflect.DeepEqual(was[field], is[field]) })
+}
+
+// valuesOf returns the values of each field that are not zero. A field in a list, such as Sources.Where, can have several.
+func valuesOf(p spec.Pipeline) map[string][]any {
+	values := map[string][]any{}
+	for _, l := range leaves("", reflect.ValueOf(p)) {
+		if !l.value.IsZero() {
+			values[l.field[1:]] = append(values[l.field[1:]], l.value.Interface())
+		}
+	}
+	return values
 }
 
 // samples set every field between them, since some fields exclude others. They need not compile.
@@ -89,7 +141,7 @@ type leaf struct {
 // leaves returns the plain values in v.
 func leaves(field string, v reflect.Value) (all []leaf) {
 	switch {
-	case !HasFields(v.Type()):
+	case !hasFields(v.Type()):
 		return []leaf{{field, v}}
 	case v.Kind() == reflect.Slice:
 		for i := range v.Len() {
@@ -107,10 +159,10 @@ func leaves(field string, v reflect.Value) (all []leaf) {
 	return all
 }
 
-// HasFields reports whether t is a struct of package spec, or a pointer to one, or a list of them.
-func HasFields(t reflect.Type) bool {
+// hasFields reports whether t is a struct of package spec, or a pointer to one, or a list of them.
+func hasFields(t reflect.Type) bool {
 	if t.Kind() == reflect.Pointer || t.Kind() == reflect.Slice {
-		return HasFields(t.Elem())
+		return hasFields(t.Elem())
 	}
 	return t.Kind() == reflect.Struct && t.PkgPath() == reflect.TypeFor[spec.Pipeline]().PkgPath()
 }
