@@ -387,6 +387,12 @@ func TestEndToEndAuditStages(t *testing.T) {
 			s.finds(fails, fourDays, 11, "all 2 different 264/264")
 			repairBoth(s, s.finds(fails, fourDays+" --only MY-all", 3, "all 2 different 264/264"), 4)
 		},
+		"a revision has added an input": func(s *auditStage) {
+			begin(s, revisingForEver)
+			s.add(3, "c")
+			s.deploy()
+			s.finds(fails, fourDays+" --only MY-all", 2, "all 2 different 264/264", "all 3 different 264/264")
+		},
 		"revised input whose records have expired": func(s *auditStage) {
 			begin(s, revisingForEver)
 			s.removeOlderThan(s.Prefix+"in", december(2, 6))

@@ -159,6 +159,13 @@ func TestAuditOfTrustedInputs(t *testing.T) {
 			s.RemoveBefore("in", -1)
 			s.says(passes, december2025, "trusted: MY-1h from earliest to latest")
 		},
+		"the revision of an hour may have expired": func(s *auditStage) {
+			computeMonth(s, revisingForEver)
+			s.add(2, "a")
+			s.deploy()
+			s.RemoveBefore("1h-updates", -1)
+			s.says(passes, december2025, "trusted: MY-1h from 2025-12-02T12:00:00Z to 2025-12-02T13:00:00Z")
+		},
 		"the raw records of a counter have expired": func(s *auditStage) {
 			computeMonth(s, "aggregates: {total: increase(t)}", "max_gap: 1d")
 			s.removeOlderThan(s.Prefix+"in", december(2, 6))

@@ -153,6 +153,11 @@ func TestEndToEndAuditOfSeveralSinks(t *testing.T) {
 			report = s.ask(fails, "")
 			s.wantWritten(map[string]int{"dome.1d": 1, "mount.1d": 0, "both": 1}, func() { s.repair(report, 14) })
 		},
+		"a withheld backfill names its topics": func(s *auditStage) {
+			s.deploy()
+			s.set("aggregates: {total: sum(amount)}")
+			s.advises("--topic *-dome", "", noRepair+" for MY-p (MY-in-dome) from 2025-12-01 to 2025-12-05")
+		},
 		"a topic that no worker has read": func(s *auditStage) {
 			s.deploy()
 			s.addInstrument("camera")

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/aggrun/aggrun/pipeline/kafka"
 )
 
@@ -179,4 +181,22 @@ func TestEndToEndResetAfterRunWithoutResults(t *testing.T) {
 	s.runAll(spec)
 	s.reset(spec).deletes(9).keepsNothing()
 	s.leftAre("m-000")
+}
+
+func TestResetKeepsSubjectsOfOtherRecords(t *testing.T) {
+	s := newStage(t)
+	s.fillMeters()
+	inAvro := func(sink string) string { return s.meters("sink: {topic: MY-" + sink + ", format: avro}") }
+	s.Register(s.SinkRegistry, s.Prefix+"orders", `{"type":"record","name":"Order","fields":[{"name":"id","type":"long"}]}`)
+	s.Register(s.SinkRegistry, s.Prefix+"words", `"string"`)
+	s.list(inAvro("orders")).keeps("orders-value", "its schema does not describe aggrun results")
+	s.list(inAvro("words")).keeps("words-value", "its schema does not describe aggrun results")
+
+	s.runAll(inAvro("out"))
+	_, err := s.Registry(s.SinkRegistry).DeleteSubject(s.Context(), s.Prefix+"out-value", false)
+	s.Must(err)
+	s.Register(s.SinkRegistry, s.Prefix+"out", `{"type":"record","name":"Other","fields":[{"name":"window_size","type":"double"}]}`)
+	s.list(inAvro("out")).keeps("out-value", "no record in its topic uses one of its schemas")
+	s.Produce(&kgo.Record{Topic: s.Prefix + "out", Value: []byte("mine")})
+	s.list(inAvro("out")).keeps("out-value", "its topic is kept")
 }

@@ -133,3 +133,74 @@ func TestEndToEndStartAfterResetOfSharedSink(t *testing.T) {
 		t.Errorf("%d records, want five windows twice and the stranger's record", n)
 	}
 }
+
+func TestResetNamesResultsOfOtherTopics(t *testing.T) {
+	s := newStage(t)
+	from := s.fillMeters()
+	s.mirror(s.Records(s.Prefix + "m")[1:], "n", "")
+	reading := func(topics string) string {
+		return s.Spec("pipelines: {MY-p: {source: {topics: [" + topics + "], format: json}, window: 1s, operations: mean, " +
+			"group_by: meter, sink: MY-out}}")
+	}
+	both := reading("MY-m, MY-n")
+	s.runAll(both)
+	s.list(both).warnsOfNothing()
+	otherBasis := "the results in out whose windows end by " + from.Add(5*time.Second).UTC().Format(time.RFC3339) + " were computed from other topics"
+	s.list(reading("MY-m")).warns(otherBasis)
+	s.runAll(reading("MY-m"))
+	s.list(reading("MY-m")).warns(otherBasis)
+	s.DeleteByHand("n")
+	s.list(both).warns("could not determine whether the records in out can be recreated: some of its source topics do not exist.*: n$")
+}
+
+func TestResetNamesResultsOfRecreatedSource(t *testing.T) {
+	s := newStage(t)
+	s.fillMeters()
+	spec := s.meters("sink: MY-out")
+	s.runAll(spec)
+	s.DeleteByHand("m")
+	topic := s.CreateTopic(t, "m", 1)
+	s.list(spec).
+		warns("none of the results in out can be recomputed, because the source topics have no records that old").
+		warns("some dead letters in p-dead-letter cannot be recreated")
+	s.Produce(&kgo.Record{Topic: topic, Value: []byte("{")})
+	s.list(spec).warns("could not determine .* in out .*: the first records of its source topics cannot be read")
+}
+
+func TestResetNamesResultsOfLostSpans(t *testing.T) {
+	s := newStage(t)
+	from := s.fillMeters()
+	jobs := s.CreateTopic(t, "jobs", 1)
+	for i := range time.Duration(2) {
+		start := from.Add(i * time.Second)
+		end := start.Add(time.Second)
+		s.Produce(&kgo.Record{Topic: jobs, Timestamp: end, Value: fmt.Appendf(nil, `{"s":%q,"e":%q}`, start.Format(time.RFC3339), end.Format(time.RFC3339))})
+	}
+	spec := s.Spec("pipelines: {MY-p: {source: {topics: MY-m, format: json}, operations: mean, sink: MY-out, " +
+		"window: {from: {topic: MY-jobs, format: json}, start: s, end: e, wait: 2s}}}")
+	s.runAll(spec)
+	s.list(spec).has("out: delete 2 records").warnsOfNothing()
+	s.RemoveBefore("jobs", 1)
+	s.list(spec).warns("could not determine .* in out .*: retention has removed records of jobs, which declares its windows")
+}
+
+// A dead letter is a copy for as long as the source has the offset of its original.
+func TestResetNamesDeadLettersThatAreLost(t *testing.T) {
+	s := newStage(t)
+	s.fillMeters()
+	s.Produce(&kgo.Record{Topic: s.Prefix + "m", Value: []byte("{")})
+	originals := s.Records(s.Prefix + "m")
+	s.RemoveBefore("m", 1)
+	spec := s.meters("sink: MY-out")
+	s.runAll(spec)
+	isLost := func() bool { return strings.Contains(fmt.Sprint(s.list(spec).Warnings()), "some dead letters") }
+	s.RemoveBefore("m", 11)
+	if isLost() {
+		t.Error("the source begins with the original, but the dead letter is called lost")
+	}
+	s.DeleteByHand("m")
+	s.mirror(originals[:11], "m", "")
+	if !isLost() {
+		t.Error("the source ends before the original, but the dead letter is not called lost")
+	}
+}

@@ -153,3 +153,149 @@ func TestResetWithoutPermissionForGroup(t *testing.T) {
 	operator.refuses(spec, "nothing was deleted: .*delete consumer group group.p")
 	s.leftAre("group.p m out p-dead-letter")
 }
+
+// A question can wait long for its answer.
+func TestResetAfterAWorkerHasStarted(t *testing.T) {
+	s := newStage(t)
+	s.fillMeters()
+	spec := s.meters("sink: MY-out")
+	s.runAll(spec)
+	err := s.find(spec, func(list *kafka.ResetList) error {
+		defer s.startWorker(spec)()
+		testcluster.Eventually(t, func() bool {
+			groups, err := s.Admin.DescribeGroups(s.Context(), s.Expand(ofWorkers))
+			return err == nil && len(groups[s.Expand(ofWorkers)].Members) > 0
+		})
+		return s.deleteAll(list)
+	})
+	s.wantError(err, "nothing was deleted: pipeline p is running")
+	s.leftAre("group.p m out p-dead-letter")
+}
+
+// Each item is deleted before the evidence for it, so that the same reset finds the rest after an error.
+func TestOrderOfDeletions(t *testing.T) {
+	s := newStage(t).anotherCluster()
+	s.fillMeters()
+	spec := s.meters("sink: {topic: MY-out, format: avro}, on_error: skip, series: meter, aggregates: {used: increase(kwh)}")
+	s.runAll(spec)
+	s.commitTo(ofExport, "out", 1, "")
+	for _, step := range []struct {
+		fault      kfake.Fault
+		item, left string
+	}{
+		{kfake.Fault{Keys: []kmsg.Key{kmsg.DeleteTopics}}, "state topic aggrun-state.group.p", "group.p group.p.export aggrun-state.group.p m out"},
+		{kfake.Fault{Keys: []kmsg.Key{kmsg.DeleteTopics}, Topic: s.Prefix + "out"}, "sink out", "group.p group.p.export m out"},
+		{kfake.Fault{Keys: []kmsg.Key{kmsg.DeleteGroups}}, "export group group.p.export", "group.p group.p.export m"},
+		{kfake.Fault{Keys: []kmsg.Key{kmsg.DeleteGroups}, Group: s.Expand(ofWorkers)}, "consumer group group.p", "group.p m"},
+	} {
+		step.fault.Err = kerr.ClusterAuthorizationFailed
+		s.Embedded.Fake().Fault(step.fault)
+		s.refuses(spec, "delete "+step.item+`\b.*run the command again`)
+		s.leftAre(step.left)
+	}
+	s.reset(spec).deletes(1)
+	s.leftAre("m")
+}
+
+func TestResetOfGroupThatHasExpiredMeanwhile(t *testing.T) {
+	s := newStage(t).anotherCluster()
+	s.fillMeters()
+	spec := s.meters("sink: MY-out, series: meter, aggregates: {used: increase(kwh)}")
+	s.runAll(spec)
+	s.mustFind(spec, func(list *kafka.ResetList) error {
+		s.ExpireOffsets()
+		return s.deleteAll(list)
+	})
+	s.leftAre("m")
+}
+
+// A client may create a topic again at once, and brokers list a deleted one for a moment longer.
+func TestResetWaitsUntilTopicsAreGone(t *testing.T) {
+	s := newStage(t).anotherCluster()
+	s.fillMeters()
+	spec := s.meters("sink: MY-out, on_error: skip")
+	s.runAll(spec)
+	s.Embedded.Fake().Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.DeleteTopics}, Err: kerr.UnknownTopicOrPartition}) // The topic stays.
+	s.mustFind(spec, func(list *kafka.ResetList) error {
+		ended := make(chan error, 1)
+		go func() { ended <- s.deleteAll(list) }()
+		s.leftAre("m out")
+		select {
+		case err := <-ended:
+			t.Fatalf("the reset has ended with the error %v, although its sink exists", err)
+		case <-time.After(300 * time.Millisecond):
+		}
+		s.DeleteByHand("out")
+		return <-ended
+	})
+}
+
+func TestResetOfOffsetsThatCannotBeDeleted(t *testing.T) {
+	s := newStage(t).anotherCluster()
+	s.fillMeters()
+	spec := s.meters("sink: MY-out")
+	s.runAll(spec)
+	s.CreateTopic(t, "orders", 1)
+	s.commitTo(ofWorkers, "orders", 0, "")
+	fail := func(err *kerr.Error) {
+		s.Embedded.Fake().Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.OffsetDelete}, Topic: s.Prefix + "m", Err: err})
+	}
+	fail(kerr.TopicAuthorizationFailed)
+	s.refuses(spec, "delete offsets group.p")
+	fail(kerr.UnknownTopicOrPartition) // The source may be the sink of a pipeline that is reset too.
+	s.reset(spec).deletes(1)
+}
+
+func TestResetKeepsTopicsThatItCannotCheck(t *testing.T) {
+	s := newStage(t).anotherCluster()
+	s.fillMeters()
+	spec := s.meters("sink: MY-out, series: meter, aggregates: {used: increase(kwh)}")
+	s.runAll(spec)
+	deny := func(key kmsg.Key, topic string) {
+		s.Embedded.Fake().Fault(kfake.Fault{Keys: []kmsg.Key{key}, Topic: s.Expand(topic), Err: kerr.TopicAuthorizationFailed, Count: -1})
+	}
+	deny(kmsg.Fetch, "MY-out")
+	s.list(spec).keeps("out", "its records cannot be checked").notes("the results in out are kept")
+	deny(kmsg.Metadata, "MY-hidden")
+	s.list(s.meters("sink: MY-hidden")).keeps("hidden", "could not check whether it exists")
+}
+
+// Only the offsets show that a pattern has matched the topic.
+func TestResetKeepsFormerSource(t *testing.T) {
+	s := newStage(t)
+	s.fillMeters()
+	s.runAll(s.meters("sink: MY-out"))
+	s.list(s.meters("sink: MY-m")).keeps("m", "it is a source of the pipeline")
+}
+
+// Under another --group, the pipeline has the same dead letters even if it has other sinks.
+func TestResetBesideAnotherGroup(t *testing.T) {
+	s := newStage(t)
+	s.fillMeters()
+	spec := s.meters("sink: MY-out, series: meter, aggregates: {used: increase(kwh)}")
+	s.runAll(spec)
+	s.inGroup("MY-trial").runAll(s.meters("sink: MY-tried"))
+	s.list(spec).keeps("p-dead-letter", "the pipeline has also run with --group trial;").has("sink out: delete 5 records").deletes(3)
+	s.with(func(cfg *kafka.Config) {
+		cfg.Group = s.Expand("MY-twin")
+		fromEarliest(cfg)
+	}).runAll(s.meters("sink: MY-out"))
+	s.list(spec).keeps("out", "the pipeline has also run with --group twin;").has("state topic .*: delete").deletes(2)
+}
+
+func TestResetListsEachPipelineInTurn(t *testing.T) {
+	s := newStage(t)
+	s.fillMeters()
+	const shared = "dead_letter_topic: MY-letters"
+	spec := s.meters("sink: MY-out, "+shared, "MY-q: {source: {topics: MY-out, format: json}, window: 10s, operations: max, sink: MY-next, "+shared+"}")
+	s.pipelines("MY-p").runAll(spec)
+	s.pipelines("MY-q").runAll(spec)
+	want := []string{
+		"consumer group group.p: delete 0 records", "dead-letter topic letters: delete 1 records", "sink out: delete 5 records",
+		"consumer group group.q: delete 0 records", "dead-letter topic letters: delete 0 records", "sink next: delete 1 records",
+	}
+	if got := s.reset(spec).items(); !slices.Equal(got, want) {
+		t.Errorf("the items are %q, want %q", got, want)
+	}
+	s.leftAre("m")
+}
