@@ -147,6 +147,9 @@ func subjects(t *testing.T) (all []subject) {
 			}
 			continue
 		}
+		if twins[f.Name] == nil {
+			t.Fatalf("%s has no implementation in exact arithmetic: add one to twins in twin_test.go", f.Name)
+		}
 		all = append(all, subject{f.Name, f, func(_ *rand.Rand, w window) (func(Accumulator) (float64, bool), answer) {
 			return f.Value, twins[f.Name](w)
 		}})
