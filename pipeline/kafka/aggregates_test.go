@@ -1,4 +1,4 @@
-package kafka
+package kafka_test
 
 import (
 	"context"
@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aggrun/aggrun/pipeline/internal/verify/program"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sr"
 )
@@ -20,7 +22,7 @@ const cpuSchema = `{"type":"record","name":"cpu","fields":[
 	{"name":"disks","type":{"type":"array","items":{"type":"record","name":"disk","fields":[{"name":"name","type":"string"},{"name":"used","type":"int"}]}}}]}`
 
 // cpus are 10 ms apart. Their ns have the same double.
-var cpus = []fields{
+var cpus = []world.Fields{
 	{"host": "a", "id": "12", "status": "open", "cpu": 10.0, "ns": int64(1<<62 + 2), "ok": false, "wave": []any{1.0, -2.0, nil},
 		"disks": []any{map[string]any{"name": "sda", "used": 5}, map[string]any{"name": "sdb", "used": 9}}},
 	{"host": "b", "id": "12", "status": "open", "cpu": 30.0, "ns": int64(1<<62 + 3), "ok": false, "wave": nil, "disks": []any{}},
@@ -81,8 +83,8 @@ var cpuAggregates = []struct{ text, want, typ string }{
 func TestAggregatesInAllFormats(t *testing.T) {
 	for _, formats := range [][2]string{{"avro", "avro"}, {"avro", "json"}, {"json", "avro"}, {"json", "json"}} {
 		t.Run(formats[0]+" to "+formats[1], func(t *testing.T) {
-			w := newWorld(t, 1, map[string]int32{"cpu": 1})
-			w.putCPUs(formats[0])
+			w := world.New(t, 1, map[string]int32{"cpu": 1})
+			putCPUs(w, formats[0])
 			text := fmt.Sprintf(`
 pipelines:
   p:
@@ -94,15 +96,15 @@ pipelines:
 			for i, a := range cpuAggregates {
 				text += fmt.Sprintf("      a%d: '%s'\n", i, a.text)
 			}
-			if err := w.runSpec(text, 1); err != nil {
+			if err := program.RunSpec(w, text, 1); err != nil {
 				t.Fatal(err)
 			}
 			var line string
 			var types map[string]string
 			if formats[1] == "avro" {
-				line, types = w.lines("out"), w.sinkTypes("out")
+				line, types = w.Lines("out"), sinkTypes(w, "out")
 			} else {
-				line = strings.Join(w.texts("out"), "\n")
+				line = strings.Join(w.Texts("out"), "\n")
 			}
 			var got map[string]json.RawMessage
 			if err := json.Unmarshal([]byte(strings.TrimPrefix(line, "p ")), &got); err != nil {
@@ -118,35 +120,35 @@ pipelines:
 	}
 }
 
-func (w *world) putCPUs(format string) {
-	w.t.Helper()
+func putCPUs(w *world.World, format string) {
+	w.T.Helper()
 	if format == "avro" {
-		w.putAs(cpuSchema, "cpu", 0, "k", epoch, cpus...)
+		w.PutAs(cpuSchema, "cpu", 0, "k", world.Epoch, cpus...)
 		return
 	}
 	for i, f := range cpus {
 		text, _ := json.Marshal(f)
-		r := &kgo.Record{Topic: "cpu", Key: []byte("k"), Value: text, Timestamp: epoch.Add(time.Duration(i) * 10 * time.Millisecond)}
-		if err := w.client.ProduceSync(context.Background(), r).FirstErr(); err != nil {
-			w.t.Fatal(err)
+		r := &kgo.Record{Topic: "cpu", Key: []byte("k"), Value: text, Timestamp: world.Epoch.Add(time.Duration(i) * 10 * time.Millisecond)}
+		if err := w.Client.ProduceSync(context.Background(), r).FirstErr(); err != nil {
+			w.T.Fatal(err)
 		}
 	}
 }
 
 // sinkTypes returns the types in the latest schema of a sink, by field.
-func (w *world) sinkTypes(sink string) map[string]string {
-	w.t.Helper()
-	client, err := sr.NewClient(sr.URLs(w.sink))
+func sinkTypes(w *world.World, sink string) map[string]string {
+	w.T.Helper()
+	client, err := sr.NewClient(sr.URLs(w.Sink))
 	if err != nil {
-		w.t.Fatal(err)
+		w.T.Fatal(err)
 	}
 	latest, err := client.SchemaByVersion(context.Background(), sink+"-value", -1)
 	if err != nil {
-		w.t.Fatal(err)
+		w.T.Fatal(err)
 	}
 	var schema struct{ Fields []map[string]any }
 	if err := json.Unmarshal([]byte(latest.Schema.Schema), &schema); err != nil {
-		w.t.Fatal(err)
+		w.T.Fatal(err)
 	}
 	types := map[string]string{}
 	for _, f := range schema.Fields {
@@ -158,31 +160,31 @@ func (w *world) sinkTypes(sink string) map[string]string {
 // Plain JSON has no schema, so the type of last(x) follows the results, over restarts too. Records that
 // are filtered do not change it. A second stage reads all of them.
 func TestTypesOfAggregatesGrow(t *testing.T) {
-	w := newWorld(t, 1, map[string]int32{"in": 1})
+	w := world.New(t, 1, map[string]int32{"in": 1})
 	for i, step := range []struct{ record, x, y string }{
 		{`{"x":1,"y":"a"}`, "[null double]", "[null string]"},
 		{`{"x":2,"y":3}`, "[null double]", "[null double string]"},
 		{`{"x":"b"}`, "[null double string]", "[null double string]"},
 		{`{"x":4,"y":5}`, "[null double string]", "[null double string]"},
 	} {
-		w.putTexts("in", 0, epoch.Add(time.Duration(i)*time.Second), step.record, `{"x":"c","y":0,"skip":true}`)
-		if err := w.runSpec(`pipelines: {p: {source: {topics: in, format: json, where: skip == nil}, window: 1s, aggregates: {x: last(x), "y": last(y)}, sink: {topic: out, format: avro}}}`, 1); err != nil {
+		w.PutTexts("in", 0, world.Epoch.Add(time.Duration(i)*time.Second), step.record, `{"x":"c","y":0,"skip":true}`)
+		if err := program.RunSpec(w, `pipelines: {p: {source: {topics: in, format: json, where: skip == nil}, window: 1s, aggregates: {x: last(x), "y": last(y)}, sink: {topic: out, format: avro}}}`, 1); err != nil {
 			t.Fatal(err)
 		}
-		if types := w.sinkTypes("out"); types["x"] != step.x || types["y"] != step.y {
+		if types := sinkTypes(w, "out"); types["x"] != step.x || types["y"] != step.y {
 			t.Errorf("after %s: %v", step.record, types)
 		}
 	}
-	if err := w.runSpec(`pipelines: {q: {source: {topics: out, registry: sink}, window: 3s, aggregates: {x: first(x), "y": first(y)}, sink: second}}`, 1); err != nil {
+	if err := program.RunSpec(w, `pipelines: {q: {source: {topics: out, registry: sink}, window: 3s, aggregates: {x: first(x), "y": first(y)}, sink: second}}`, 1); err != nil {
 		t.Fatal(err)
 	}
-	w.wantLines("out", `
+	w.WantLines("out", `
 p {"count":1,"time":0.5,"x":1,"y":"a"}
 p {"count":1,"time":1.5,"x":2,"y":3}
 p {"count":1,"time":2.5,"x":"b","y":null}
 p {"count":1,"time":3.5,"x":4,"y":5}
 `)
-	w.wantLines("second", `
+	w.WantLines("second", `
 q {"count":1,"time":-0.5,"x":1,"y":"a"}
 q {"count":3,"time":2.5,"x":2,"y":3}
 `)
@@ -190,32 +192,32 @@ q {"count":3,"time":2.5,"x":2,"y":3}
 
 // What computes with a string reads the number in it. A long string is cut between characters.
 func TestStringsOfJSONInAggregates(t *testing.T) {
-	w := newWorld(t, 1, map[string]int32{"in": 1})
-	w.putTexts("in", 0, epoch, `{"x":"9"}`, `{"x":"12.5","log":"`+strings.Repeat("é", 10_000)+`"}`)
-	if _, err := w.runPlain(`pipelines: {p: {source: {topics: in, format: json}, window: 1s, sink: out,
+	w := world.New(t, 1, map[string]int32{"in": 1})
+	w.PutTexts("in", 0, world.Epoch, `{"x":"9"}`, `{"x":"12.5","log":"`+strings.Repeat("é", 10_000)+`"}`)
+	if _, err := program.RunPlain(w, `pipelines: {p: {source: {topics: in, format: json}, window: 1s, sink: out,
   aggregates: {x: last(x), d: last(x) - first(x), up: last(x) > first(x), n: len(last(log)), log: last(log)}}}`, true); err != nil {
 		t.Fatal(err)
 	}
 	want := `"x":"12.5","d":3.5,"up":1,"n":10000,"log":"` + strings.Repeat("é", 8190) + `…"}`
-	if got := w.texts("out"); len(got) != 1 || !strings.HasSuffix(got[0], want) {
+	if got := w.Texts("out"); len(got) != 1 || !strings.HasSuffix(got[0], want) {
 		t.Errorf("got %.200q", got)
 	}
 }
 
 // The errors for strings under operations, and for an array without [*], give advice that works.
 func TestAdviceForStringsAndArrays(t *testing.T) {
-	w := newWorld(t, 1, map[string]int32{"cpu": 1})
-	w.putCPUs("avro")
+	w := world.New(t, 1, map[string]int32{"cpu": 1})
+	putCPUs(w, "avro")
 	for wrong, advice := range map[string]string{
 		"source: {topics: cpu, fields: status}, operations: last": "aggregates: {last_status: last(status)}",
 		"source: cpu, aggregates: {m: mean(wave)}":                "write `wave[*]` for all its elements",
 	} {
-		if err := w.runSpec("pipelines: {p: {window: 1s, "+wrong+"}}", 1); err == nil || !strings.Contains(err.Error(), advice) {
+		if err := program.RunSpec(w, "pipelines: {p: {window: 1s, "+wrong+"}}", 1); err == nil || !strings.Contains(err.Error(), advice) {
 			t.Errorf("%s: %v", wrong, err)
 		}
 	}
-	if err := w.runSpec("pipelines: {q: {window: 1s, source: cpu, aggregates: {last_status: last(status), m: 'mean(wave[*])'}, sink: out}}", 1); err != nil {
+	if err := program.RunSpec(w, "pipelines: {q: {window: 1s, source: cpu, aggregates: {last_status: last(status), m: 'mean(wave[*])'}, sink: out}}", 1); err != nil {
 		t.Fatal(err)
 	}
-	w.wantLines("out", `q {"count":4,"last_status":"full","m":3,"time":0.5}`)
+	w.WantLines("out", `q {"count":4,"last_status":"full","m":3,"time":0.5}`)
 }

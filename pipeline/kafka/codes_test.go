@@ -24,6 +24,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -72,12 +73,12 @@ func newOutcomes(t *testing.T) *outcomes {
 }
 
 // add notes what a worker's log says. The session that a test ends on purpose does not count.
-func (o *outcomes) add(row string, log *journal, ended int) {
+func (o *outcomes) add(row string, log *world.Journal, ended int) {
 	what := "repeated"
 	switch {
-	case log.count("The pipeline is paused, and") > 0:
+	case log.Count("The pipeline is paused, and") > 0:
 		what = "new attempt"
-	case log.count("code=group-rejoined") > ended:
+	case log.Count("code=group-rejoined") > ended:
 		what = "new session"
 	}
 	o.mu.Lock()
@@ -124,7 +125,7 @@ type bubble struct {
 	t       *testing.T
 	fake    *kfake.Cluster
 	options []kgo.Opt
-	log     journal
+	log     world.Journal
 	ours    atomic.Bool // the test itself sends requests: virtual time stands still meanwhile
 	ended   int         // sessions that the test has ended
 	want    []string
@@ -275,40 +276,40 @@ func TestEveryRegistryError(t *testing.T) {
 }
 
 // playRegistryError has a worker meet a topic whose records have an older schema than its subject.
-func playRegistryError(t *testing.T, request string, code int, running bool) *journal {
-	w := newWorld(t, 1, map[string]int32{"src-a": 1})
+func playRegistryError(t *testing.T, request string, code int, running bool) *world.Journal {
+	w := world.New(t, 1, map[string]int32{"src-a": 1})
 	a, b := stream.Partition{Topic: "src-a"}, stream.Partition{Topic: "src-b"}
-	w.feed(a, 50)
-	w.describe(b.Topic)
-	old := w.ids[b.Topic]
-	w.describeWide(b.Topic, 2)
-	w.ids[b.Topic], w.widths[b.Topic] = old, 1
+	w.Feed(a, 50)
+	w.Describe(b.Topic)
+	old := w.IDs[b.Topic]
+	w.DescribeWide(b.Topic, 2)
+	w.IDs[b.Topic], w.Widths[b.Topic] = old, 1
 	var armed atomic.Bool
 	joins := func() {
 		armed.Store(true)
-		w.create(b.Topic, nil)
-		w.feed(b, 50)
+		w.Create(b.Topic, nil)
+		w.Feed(b, 50)
 	}
 	if !running {
 		joins()
 	}
-	p := w.launch(func(cfg *Config) {
+	p := programLaunch(w, func(cfg *Config) {
 		name, prefix, _ := strings.Cut(request, " ")
 		cfg.Registries[name] = failing(t, cfg.Registries[name], code, func(r *http.Request) bool {
 			return strings.HasPrefix(r.Method+" "+r.URL.Path, prefix) && armed.Swap(false)
 		})
-	}, w.plan(nil))
+	}, w.Plan(nil))
 	if running {
-		w.caughtUp(a)
+		w.CaughtUp(a)
 		joins()
 	}
-	w.caughtUp(a, b)
-	stopped := p.stop()
-	if _, err := w.untilEnd(nil); errors.Join(stopped, err) != nil || armed.Load() {
+	w.CaughtUp(a, b)
+	stopped := p.Stop()
+	if _, err := programUntilEnd(w, nil); errors.Join(stopped, err) != nil || armed.Load() {
 		t.Errorf("%v, %v; the error was met: %v", stopped, err, !armed.Load())
 	}
-	w.check(w.results(w.topics()...), math.MaxInt64)
-	return &p.log
+	w.Check(w.Results(w.Topics()...), math.MaxInt64)
+	return &p.Log
 }
 
 // failing returns the URL of a proxy that answers some requests to a registry with an error.

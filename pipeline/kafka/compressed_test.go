@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -44,7 +45,7 @@ func (c compressedBatches) OnProduceBatchWritten(_ kgo.BrokerMetadata, _ string,
 }
 
 func TestNothingKeepsFetchedBytes(t *testing.T) {
-	runBeside(t) // zstd cannot run in virtual time, because kgo closes its channels in a finalizer.
+	world.RunBeside(t) // zstd cannot run in virtual time, because kgo closes its channels in a finalizer.
 	codecs := map[string]kgo.CompressionCodec{
 		"gzip": kgo.GzipCompression(), "snappy": kgo.SnappyCompression(), "lz4": kgo.Lz4Compression(), "zstd": kgo.ZstdCompression(),
 	}
@@ -55,9 +56,9 @@ func TestNothingKeepsFetchedBytes(t *testing.T) {
 }
 
 func checkKeptBytes(t *testing.T, codec kgo.CompressionCodec, withSpans bool) {
-	w := newWorld(t, 1, map[string]int32{"events": 1, "reports": 1, "out": 1, "dead": 1})
+	w := world.New(t, 1, map[string]int32{"events": 1, "reports": 1, "out": 1, "dead": 1})
 	written := make(compressedBatches, 1)
-	producer, err := kgo.NewClient(append(w.client.Opts(), kgo.WithCompressor(nil), kgo.ProducerBatchCompression(codec), kgo.WithHooks(written))...)
+	producer, err := kgo.NewClient(append(w.Client.Opts(), kgo.WithCompressor(nil), kgo.ProducerBatchCompression(codec), kgo.WithHooks(written))...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -86,23 +87,23 @@ func checkKeptBytes(t *testing.T, codec kgo.CompressionCodec, withSpans bool) {
 	put("events", start.Add(time.Millisecond), event("j", "PUT /b", 3))
 	put("events", start.Add(time.Millisecond), "{bad")
 	put("events", start.AddDate(1, 0, 0), future)
-	_, stop := w.start(testkit.Parsed(t, fmt.Sprintf(keepingSpec, window)))
+	_, stop := programStart(w, testkit.Parsed(t, fmt.Sprintf(keepingSpec, window)))
 	defer stop()
-	w.await("the dead letters", func() bool { return len(w.texts("dead")) == 2 })
+	w.Await("the dead letters", func() bool { return len(w.Texts("dead")) == 2 })
 
 	// These come with a later fetch, after the first records have been overwritten. The duplicate has another line,
 	// so that it cannot restore the first one in memory that is used again.
 	put("events", start, event("i", "HEAD /again", 1))
 	put("events", start.Add(2*time.Millisecond), event("k", "GET /c", 2))
 	put("events", start.Add(time.Second), event("m", "GET /later", 9))
-	w.await("a result", func() bool { return len(w.texts("out")) > 0 })
+	w.Await("a result", func() bool { return len(w.Texts("out")) > 0 })
 
 	const want = `"a":"GET /a","b":"GET","c":"PUT /b","d":["GET","PUT","GET"],"e":["i","j","k"],"f":2,"g":"GET"`
-	if got := w.texts("out")[0]; !strings.HasPrefix(got, wantKey) || !strings.Contains(got, want) {
+	if got := w.Texts("out")[0]; !strings.HasPrefix(got, wantKey) || !strings.Contains(got, want) {
 		t.Errorf("the result is %s\nwant %s with %s", got, wantKey, want)
 	}
 	wantLetters := []string{"shop " + future, "shop {bad"}
-	if got := w.texts("dead"); !slices.Equal(got, wantLetters) {
+	if got := w.Texts("dead"); !slices.Equal(got, wantLetters) {
 		t.Errorf("the dead letters are %q, want %q", got, wantLetters)
 	}
 }
@@ -134,11 +135,11 @@ var paddedValue = `{"x":1,"padding":"` + strings.Repeat("a", 500) + `"}`
 
 // readPadded lets a worker with an option read records that are compressed one by one.
 func readPadded(t *testing.T, option kgo.Opt) {
-	w := newWorld(t, 1, map[string]int32{"events": 1})
+	w := world.New(t, 1, map[string]int32{"events": 1})
 	plan := testkit.Parsed(t, "pipelines: {p: {source: {topics: events, format: json}, window: 1s, aggregates: {s: sum(x)}}}")
-	_, stop := w.start(plan, option)
+	_, stop := programStart(w, plan, option)
 	for range paddedRecords {
-		w.putTexts("events", 0, time.Now(), paddedValue)
+		w.PutTexts("events", 0, time.Now(), paddedValue)
 		time.Sleep(100 * time.Millisecond)
 	}
 	time.Sleep(5 * time.Second)
@@ -147,7 +148,7 @@ func readPadded(t *testing.T, option kgo.Opt) {
 
 // A program that embeds aggrun can see the fetched records through a hook in its options, and may keep their bytes.
 func TestHooksMayKeepFetchedBytes(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	world.InVirtualTime(t, func(t *testing.T) {
 		var hook keepingHook
 		readPadded(t, kgo.WithHooks(&hook))
 		isChanged := func(kept []byte) bool { return string(kept) != paddedValue }
@@ -159,7 +160,7 @@ func TestHooksMayKeepFetchedBytes(t *testing.T) {
 
 // Without such a hook, the bytes are really overwritten. Otherwise TestNothingKeepsFetchedBytes could not fail.
 func TestFetchedBytesAreOverwritten(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	world.InVirtualTime(t, func(t *testing.T) {
 		var spy keepingHook
 		readPadded(t, kgo.WithDecompressor(&spy))
 		garbage := strings.Repeat("#", len(paddedValue))

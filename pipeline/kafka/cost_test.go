@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
 	"github.com/aggrun/aggrun/spec"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -96,7 +97,7 @@ func (r *readings) goLive() {
 
 // A worker that keeps up does not ask for each record by itself. A slow machine only makes it ask less often.
 func TestLiveFetchesArePaced(t *testing.T) {
-	runBeside(t)
+	world.RunBeside(t)
 	const records = 100
 	r := newReadings(t, 3, "out")
 	r.goLive()

@@ -1,9 +1,12 @@
-package kafka
+package kafka_test
 
 import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/aggrun/aggrun/pipeline/internal/verify/program"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
 )
 
 func TestDefaultsOfNewerSchemas(t *testing.T) {
@@ -19,17 +22,17 @@ func TestDefaultsOfNewerSchemas(t *testing.T) {
 		{more: "group_by: $key.unit", advice: "$key.unit ?? 1"},
 	} {
 		t.Run(c.source+c.more, func(t *testing.T) {
-			w := bareWorld(t, "mount")
-			w.subject("mount-key", record(``))
-			w.subject("mount-key", record(`{"name":"unit","type":"int","default":1}`))
-			w.putRaw(nil, framed(w.register(record(`{"name":"x","type":"int"}`), "mount"), 20))
-			w.putRaw(nil, framed(w.register(record(`{"name":"x","type":"int"}`+added), "mount"), 40, 1, 2, 'a', 4))
-			log, err := w.runWithLog(fmt.Sprintf(meansOf, ", fields: x, "+c.source) + "    " + c.more + "\n")
+			w := world.NewBare(t, "mount")
+			w.Subject("mount-key", world.Record(``))
+			w.Subject("mount-key", world.Record(`{"name":"unit","type":"int","default":1}`))
+			w.PutRaw(nil, world.Framed(w.Register(world.Record(`{"name":"x","type":"int"}`), "mount"), 20))
+			w.PutRaw(nil, world.Framed(w.Register(world.Record(`{"name":"x","type":"int"}`+added), "mount"), 40, 1, 2, 'a', 4))
+			log, err := program.RunWithLog(w, fmt.Sprintf(world.MeansOf, ", fields: x, "+c.source)+"    "+c.more+"\n")
 			if err != nil || !strings.Contains(log, c.advice) || strings.Contains(log, "defaults") != (c.advice != "") {
 				t.Errorf("want %q in the log: %s, %v", c.advice, log, err)
 			}
 			if c.result != "" {
-				w.wantLines("mount-aggregated", c.result)
+				w.WantLines("mount-aggregated", c.result)
 			}
 		})
 	}

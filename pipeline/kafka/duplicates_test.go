@@ -11,6 +11,7 @@ import (
 	"github.com/aggrun/aggrun/internal/report/problems"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
 )
 
 // One producer with a faulty id joins healthy ones, whose retries get new timestamps. The worker has read three hours of
@@ -21,17 +22,17 @@ func TestFaultyIDsAreProblems(t *testing.T) {
 	const second = `pipelines:
   q: {source: {topics: minutes, format: json, unique: {by: window_size, within: 5m}}, window: 1m, aggregates: {n: count()}}`
 	event := func(id int) string { return fmt.Sprintf(`{"id":%d}`, id) }
-	f := func(name, want string, fault func(w *world, id int)) {
-		t.Run(name, virtually(func(t *testing.T) {
-			w := newWorld(t, 1, map[string]int32{"dome": 2, "minutes": 1})
+	f := func(name, want string, fault func(w *world.World, id int)) {
+		t.Run(name, world.Virtually(func(t *testing.T) {
+			w := world.New(t, 1, map[string]int32{"dome": 2, "minutes": 1})
 			n := 0
 			// The ids come round again, but only after unique.within. Each round has the same one retried.
 			healthy := func(at time.Time) (id int) {
 				n++
 				id = n % 24
-				w.putTexts("dome", int32(id%2), at, event(id))
+				w.PutTexts("dome", int32(id%2), at, event(id))
 				if id == 2 {
-					w.putTexts("dome", 0, at, event(0))
+					w.PutTexts("dome", 0, at, event(0))
 				}
 				return id
 			}
@@ -40,7 +41,7 @@ func TestFaultyIDsAreProblems(t *testing.T) {
 				healthy(at)
 			}
 
-			cfg := w.config("w")
+			cfg := programConfig(w, "w")
 			cfg.Timing = Timing{}
 			var running sync.WaitGroup
 			defer running.Wait()
@@ -51,7 +52,7 @@ func TestFaultyIDsAreProblems(t *testing.T) {
 					t.Error(err)
 				}
 			})
-			problemsAfter := func(d time.Duration, also func(*world, int)) (all string) {
+			problemsAfter := func(d time.Duration, also func(*world.World, int)) (all string) {
 				for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(every) {
 					also(w, healthy(time.Now()))
 				}
@@ -62,7 +63,7 @@ func TestFaultyIDsAreProblems(t *testing.T) {
 				}
 				return all
 			}
-			nothing := func(*world, int) {}
+			nothing := func(*world.World, int) {}
 			if got := problemsAfter(time.Minute, nothing); got != "" {
 				t.Errorf("before the fault: %s", got)
 			}
@@ -74,18 +75,18 @@ func TestFaultyIDsAreProblems(t *testing.T) {
 			}
 		}))
 	}
-	f("constant id", `id-reused: Deduplication has dropped at least 5\d rows .* of partition 1\b.*\n`, func(w *world, _ int) {
-		w.putTexts("dome", 1, time.Now(), event(-1))
+	f("constant id", `id-reused: Deduplication has dropped at least 5\d rows .* of partition 1\b.*\n`, func(w *world.World, _ int) {
+		w.PutTexts("dome", 1, time.Now(), event(-1))
 	})
-	f("other partition", `repeats-missed: The record at offset \d+ of partition 1 .* in partition 0\b.*\n`, func(w *world, id int) {
+	f("other partition", `repeats-missed: The record at offset \d+ of partition 1 .* in partition 0\b.*\n`, func(w *world.World, id int) {
 		if id == 6 {
-			w.putTexts("dome", 1, time.Now(), event(4))
+			w.PutTexts("dome", 1, time.Now(), event(4))
 		}
 	})
-	f("many exact copies", "", func(w *world, id int) {
+	f("many exact copies", "", func(w *world.World, id int) {
 		at := time.Now()
 		for copies := 0; id == 6 && copies < 60; copies++ {
-			w.putTexts("dome", 0, at, event(id))
+			w.PutTexts("dome", 0, at, event(id))
 		}
 	})
 }

@@ -1,4 +1,4 @@
-package kafka
+package kafka_test
 
 import (
 	"encoding/binary"
@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aggrun/aggrun/pipeline/internal/verify/program"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -32,14 +34,14 @@ func TestDeletions(t *testing.T) {
 		"condition": `, where: "payload.op != 'd'", time: payload.after.at, fields: payload.after.level, map: {payload.after.level: level}`,
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t, 1, map[string]int32{"mount": 1})
-			w.putTexts("mount", 0, epoch, records...)
-			sum, err := w.runPlain(fmt.Sprintf(debeziumSums, more), true)
+			w := world.New(t, 1, map[string]int32{"mount": 1})
+			w.PutTexts("mount", 0, world.Epoch, records...)
+			sum, err := program.RunPlain(w, fmt.Sprintf(debeziumSums, more), true)
 			if err != nil || sum.Aggregated != 2 || sum.Filtered != 1 || sum.Other != 1 || sum.Bad != 0 {
 				t.Errorf("counts %+v, %v; want 2 aggregated, a deletion left out, and a tombstone", sum, err)
 			}
 			const want = `mount {"time":1699999980.5,"window_size":1,"count":2,"sum_level":6}`
-			if got := w.texts("mount-aggregated"); len(got) != 1 || got[0] != want {
+			if got := w.Texts("mount-aggregated"); len(got) != 1 || got[0] != want {
 				t.Errorf("got  %s\nwant %s", got, want)
 			}
 		})
@@ -48,30 +50,30 @@ func TestDeletions(t *testing.T) {
 
 // A tombstone in a topic of Avro is no bad record either.
 func TestAvroTombstone(t *testing.T) {
-	w := newWorld(t, 1, map[string]int32{"mount": 1})
-	w.put("mount", 0, "", epoch, fields{"value0": 1.0})
-	if err := w.client.ProduceSync(t.Context(), &kgo.Record{Topic: "mount", Key: []byte("a"), Timestamp: epoch}).FirstErr(); err != nil {
+	w := world.New(t, 1, map[string]int32{"mount": 1})
+	w.Put("mount", 0, "", world.Epoch, world.Fields{"value0": 1.0})
+	if err := w.Client.ProduceSync(t.Context(), &kgo.Record{Topic: "mount", Key: []byte("a"), Timestamp: world.Epoch}).FirstErr(); err != nil {
 		t.Fatal(err)
 	}
-	if err := w.runSpec("pipelines: {p: {source: {topics: mount, fields: value0}, window: 1s, operations: sum, min_sample_size: 1}}", 1); err != nil {
+	if err := program.RunSpec(w, "pipelines: {p: {source: {topics: mount, fields: value0}, window: 1s, operations: sum, min_sample_size: 1}}", 1); err != nil {
 		t.Fatal(err)
 	}
-	w.wantLines("mount-aggregated", `mount {"count":1,"sum_value0":1,"time":0.5}`)
-	w.wantLines("p-dead-letter", "")
+	w.WantLines("mount-aggregated", `mount {"count":1,"sum_value0":1,"time":0.5}`)
+	w.WantLines("p-dead-letter", "")
 }
 
 // A record can hold several objects. Each counts, and the record is bad if one of them is.
 func TestSeveralObjects(t *testing.T) {
-	w := newWorld(t, 1, map[string]int32{"mount": 1})
-	w.putTexts("mount", 0, epoch,
+	w := world.New(t, 1, map[string]int32{"mount": 1})
+	w.PutTexts("mount", 0, world.Epoch,
 		`[{"x":1,"dev":"a"},{"x":2,"dev":"b"},{"x":4,"dev":"a"}]`, `{"x":8,"dev":"a"}`, "{\"x\":16,\"dev\":\"b\"}\n{\"x\":32,\"dev\":\"b\"}\n", `[]`,
 		`[{"x":64,"dev":"a"},{"x":"N/A","dev":"b"}]`)
-	sum, err := w.runPlain(fmt.Sprintf(debeziumSums, ", fields: x")+"    group_by: dev\n", true)
+	sum, err := program.RunPlain(w, fmt.Sprintf(debeziumSums, ", fields: x")+"    group_by: dev\n", true)
 	if err != nil || sum.Aggregated != 6 || sum.Further != 4 || sum.Filtered != 1 || sum.Bad != 2 || sum.Records().Bad != 1 || sum.Offsets() != 5 {
 		t.Errorf("counts %+v, %v; want 6 rows aggregated, 1 left out and the 2 of a bad record, in 5 records", sum, err)
 	}
 	want := []string{`["a"] {"time":1700000000.5,"window_size":1,"count":3,"dev":"a","sum_x":13}`, `["b"] {"time":1700000000.5,"window_size":1,"count":3,"dev":"b","sum_x":50}`}
-	if got := w.texts("mount-aggregated"); strings.Join(got, "\n") != strings.Join(want, "\n") {
+	if got := w.Texts("mount-aggregated"); strings.Join(got, "\n") != strings.Join(want, "\n") {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
 }
@@ -84,14 +86,14 @@ func TestTimeOfDerivedField(t *testing.T) {
 		`{"x":1,"sec":1700000000,"nsec":250000000}`:        "sec + nsec / 1e9",
 		`{"x":1,"day":"2023-11-14","clock":"22:13:20.25"}`: "day + 'T' + clock",
 	} {
-		w := newWorld(t, 1, map[string]int32{"mount": 1})
-		w.putTexts("mount", 0, epoch.Add(time.Minute), record, `{"x":1}`)
-		sum, err := w.runPlain(fmt.Sprintf(debeziumSums, fmt.Sprintf(`, fields: x, derive: {utc: "%s"}, time: utc`, derive)), true)
+		w := world.New(t, 1, map[string]int32{"mount": 1})
+		w.PutTexts("mount", 0, world.Epoch.Add(time.Minute), record, `{"x":1}`)
+		sum, err := program.RunPlain(w, fmt.Sprintf(debeziumSums, fmt.Sprintf(`, fields: x, derive: {utc: "%s"}, time: utc`, derive)), true)
 		if err != nil || sum.Aggregated != 1 || sum.Bad != 1 {
 			t.Errorf("%s: counts %+v, %v; want 1 aggregated, and 1 without a time", derive, sum, err)
 		}
 		const want = `mount {"time":1700000000.5,"window_size":1,"count":1,"sum_x":1}`
-		if got := w.texts("mount-aggregated"); len(got) != 1 || got[0] != want {
+		if got := w.Texts("mount-aggregated"); len(got) != 1 || got[0] != want {
 			t.Errorf("%s: got  %s\nwant %s", derive, got, want)
 		}
 	}
@@ -100,13 +102,13 @@ func TestTimeOfDerivedField(t *testing.T) {
 // A dead letter holds the whole record. So a record has one, however many of its objects are late or
 // refused.
 func TestOneDeadLetterForSeveralObjects(t *testing.T) {
-	w := newWorld(t, 1, map[string]int32{"mount": 1})
+	w := world.New(t, 1, map[string]int32{"mount": 1})
 	for round := range 2 { // the second record is late
-		w.putTexts("mount", 0, epoch, `[{"x":1,"dev":"a"},{"x":2,"dev":"b"},{"x":4,"dev":"c"}]`, `{"x":0}`)
-		if _, err := w.runPlain(fmt.Sprintf(debeziumSums, ", where: x > 0")+"    group_by: dev\n    max_groups: 1\n    late: dead_letter\n", true); err != nil {
+		w.PutTexts("mount", 0, world.Epoch, `[{"x":1,"dev":"a"},{"x":2,"dev":"b"},{"x":4,"dev":"c"}]`, `{"x":0}`)
+		if _, err := program.RunPlain(w, fmt.Sprintf(debeziumSums, ", where: x > 0")+"    group_by: dev\n    max_groups: 1\n    late: dead_letter\n", true); err != nil {
 			t.Fatal(err)
 		}
-		if got := w.texts("p-dead-letter"); len(got) != round+1 {
+		if got := w.Texts("p-dead-letter"); len(got) != round+1 {
 			t.Errorf("got %d dead letters of %d records", len(got), round+1)
 		}
 	}
@@ -114,13 +116,13 @@ func TestOneDeadLetterForSeveralObjects(t *testing.T) {
 
 // A field that joins in the middle of a record is missing in the objects before.
 func TestFieldJoinsAmongSeveralObjects(t *testing.T) {
-	w := newWorld(t, 1, map[string]int32{"mount": 1})
-	w.putTexts("mount", 0, epoch, `{"x":1}`, `[{"x":2},{"y":3},{"x":4,"z":5}]`, `{"y":6}`)
-	if _, err := w.runPlain(strings.Replace(fmt.Sprintf(debeziumSums, ""), "sum", "min", 1), true); err != nil {
+	w := world.New(t, 1, map[string]int32{"mount": 1})
+	w.PutTexts("mount", 0, world.Epoch, `{"x":1}`, `[{"x":2},{"y":3},{"x":4,"z":5}]`, `{"y":6}`)
+	if _, err := program.RunPlain(w, strings.Replace(fmt.Sprintf(debeziumSums, ""), "sum", "min", 1), true); err != nil {
 		t.Fatal(err)
 	}
 	const want = `mount {"time":1700000000.5,"window_size":1,"count":5,"min_x":1,"min_y":3,"min_z":5}`
-	if got := w.texts("mount-aggregated"); len(got) != 1 || got[0] != want {
+	if got := w.Texts("mount-aggregated"); len(got) != 1 || got[0] != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
 }
@@ -132,12 +134,12 @@ func TestTimestampsOfDebezium(t *testing.T) {
 		"time: created", "time: {field: created, unit: us}",
 		`derive: {at: "updated ?? created"}, time: at`, `derive: {at: "updated ?? created"}, time: {field: at, unit: us}`,
 	} {
-		w := bareWorld(t, "mount")
-		id := w.register(record(`{"name":"x","type":"int"},{"name":"updated","type":["null",`+micros+`]},{"name":"created","type":`+micros+`}`), "mount")
-		w.putRaw(nil, binary.AppendVarint(framed(id, 2, 0), epoch.UnixMicro()-1))
-		if err := w.runSpec(fmt.Sprintf(meansOf, ", "+source), 1); err != nil {
+		w := world.NewBare(t, "mount")
+		id := w.Register(world.Record(`{"name":"x","type":"int"},{"name":"updated","type":["null",`+micros+`]},{"name":"created","type":`+micros+`}`), "mount")
+		w.PutRaw(nil, binary.AppendVarint(world.Framed(id, 2, 0), world.Epoch.UnixMicro()-1))
+		if err := program.RunSpec(w, fmt.Sprintf(world.MeansOf, ", "+source), 1); err != nil {
 			t.Fatal(source, err)
 		}
-		w.wantLines("mount-aggregated", `mount {"count":1,"mean_x":1,"time":-0.5}`)
+		w.WantLines("mount-aggregated", `mount {"count":1,"mean_x":1,"time":-0.5}`)
 	}
 }

@@ -8,11 +8,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/groupname"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/problems"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -28,14 +30,14 @@ const (
 
 // twoStages is a world with the topic clicks, whose third partition stays empty.
 type twoStages struct {
-	*world
+	*world.World
 	parts, whole *planner.Plan
 	yesterday    time.Time
 }
 
 func newTwoStages(t *testing.T) *twoStages {
 	return &twoStages{
-		world:     newWorld(t, 1, map[string]int32{"clicks": 3}),
+		World:     world.New(t, 1, map[string]int32{"clicks": 3}),
 		parts:     testkit.Parsed(t, partsSpec),
 		whole:     testkit.Parsed(t, wholeSpec),
 		yesterday: time.Now().Add(-24 * time.Hour).Truncate(time.Hour),
@@ -49,8 +51,8 @@ func (w *twoStages) putClicks(partition int32, from, to int) {
 		at := w.yesterday.Add(time.Duration(i)*10*time.Second + 2*time.Second)
 		clicks = append(clicks, &kgo.Record{Topic: "clicks", Partition: partition, Timestamp: at, Value: []byte(`{"ms":1}`)})
 	}
-	if err := w.client.ProduceSync(w.t.Context(), clicks...).FirstErr(); err != nil {
-		w.t.Fatal(err)
+	if err := w.Client.ProduceSync(w.T.Context(), clicks...).FirstErr(); err != nil {
+		w.T.Fatal(err)
 	}
 }
 
@@ -62,66 +64,66 @@ func (w *twoStages) live(c *Config) {
 
 // runToEnd runs some of the stages under --until-end, and returns the log.
 func (w *twoStages) runToEnd(closeOpen bool, plans ...*planner.Plan) string {
-	w.t.Helper()
-	p := w.launch(func(c *Config) {
+	w.T.Helper()
+	p := programLaunch(w.World, func(c *Config) {
 		w.live(c)
 		c.UntilEnd = true
 		c.CloseOpen = closeOpen
 	}, plans...)
-	w.await("the run has ended", p.hasEnded)
-	if err := p.stop(); err != nil {
-		w.t.Fatal(err)
+	w.Await("the run has ended", p.HasEnded)
+	if err := p.Stop(); err != nil {
+		w.T.Fatal(err)
 	}
-	return p.log.String()
+	return p.Log.String()
 }
 
 func (w *twoStages) wantTotal(windows, clicks int) {
-	w.t.Helper()
-	results := w.texts("whole")
+	w.T.Helper()
+	results := w.Texts("whole")
 	sum := 0
 	for _, text := range results {
 		var result struct{ Clicks float64 }
 		if err := json.Unmarshal([]byte(text[strings.Index(text, "{"):]), &result); err != nil {
-			w.t.Fatal(err)
+			w.T.Fatal(err)
 		}
 		sum += int(result.Clicks)
 	}
 	if len(results) != windows || sum != clicks {
-		w.t.Errorf("the second stage has %d clicks in %d windows, want %d in %d", sum, len(results), clicks, windows)
+		w.T.Errorf("the second stage has %d clicks in %d windows, want %d in %d", sum, len(results), clicks, windows)
 	}
 }
 
-func (w *twoStages) wantActive(p *process, code finding.Code, want bool) {
-	w.t.Helper()
+func (w *twoStages) wantActive(p *programProcess, code finding.Code, want bool) {
+	w.T.Helper()
 	active := p.of("whole").problems.Active()
 	if slices.ContainsFunc(active, func(q problems.Problem) bool { return q.Code == code }) != want {
-		w.t.Errorf("want %s to be active: %v; the problems are %+v", code, want, active)
+		w.T.Errorf("want %s to be active: %v; the problems are %+v", code, want, active)
 	}
 }
 
 // The quiet partition is read to its end, and its last window ended a day ago, but nobody has written that window yet.
 func TestSecondStageWaitsForAStoppedFirstStage(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	world.InVirtualTime(t, func(t *testing.T) {
 		w := newTwoStages(t)
 		w.putClicks(0, 0, 3000)
 		w.putClicks(1, 0, 10)
 		w.runToEnd(false, w.parts)
 
-		second := w.launch(w.live, w.whole)
-		defer second.stop()
+		second := programLaunch(w.World, w.live, w.whole)
+		defer second.Stop()
 		time.Sleep(90 * time.Second)
 		w.wantTotal(9, 18)
 		w.wantActive(second, finding.StageBehind, true)
-		if second.log.count("(topic clicks, partition 1) still has an open window") == 0 {
+		if second.Log.Count("(topic clicks, partition 1) still has an open window") == 0 {
 			t.Error("the log does not name the shard")
 		}
-		if second.log.count("which no worker is running") == 0 {
+		if second.Log.Count("which no worker is running") == 0 {
 			t.Error("the log does not say that the first stage has no worker")
 		}
 
 		w.putClicks(1, 10, 2000)
-		first := w.launch(w.live, w.parts)
-		defer first.stop()
+		first := programLaunch(w.World, w.live, w.parts)
+		defer first.Stop()
 		time.Sleep(40 * time.Second)
 		w.wantTotal(3000, 5000)
 		w.wantActive(second, finding.StageBehind, false)
@@ -129,7 +131,7 @@ func TestSecondStageWaitsForAStoppedFirstStage(t *testing.T) {
 }
 
 func TestUnevenStagesUntilEnd(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	world.InVirtualTime(t, func(t *testing.T) {
 		w := newTwoStages(t)
 		w.putClicks(0, 0, 100)
 		w.putClicks(1, 0, 10)
@@ -142,39 +144,39 @@ func TestUnevenStagesUntilEnd(t *testing.T) {
 		w.putClicks(1, 10, 50)
 		log = w.runToEnd(true, w.parts, w.whole)
 		w.wantTotal(100, 150)
-		w.wantNoLog(log, "stage-behind")
+		w.WantNoLog(log, "stage-behind")
 	})
 }
 
 func TestSecondStageWritesSoonAfterTheFirst(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	world.InVirtualTime(t, func(t *testing.T) {
 		w := newTwoStages(t)
 		w.parts = testkit.Parsed(t, strings.Replace(partsSpec, "10s", "1m", 1))
 		w.whole = testkit.Parsed(t, strings.Replace(wholeSpec, "10s", "1m", 1))
-		both := w.launch(w.live, w.parts, w.whole)
-		defer both.stop()
+		both := programLaunch(w.World, w.live, w.parts, w.whole)
+		defer both.Stop()
 
 		time.Sleep(time.Until(time.Now().Truncate(time.Minute).Add(time.Minute)))
 		for range 125 {
-			w.putTexts("clicks", 0, time.Now(), `{"ms":1}`)
-			w.putTexts("clicks", 1, time.Now(), `{"ms":1}`)
+			w.PutTexts("clicks", 0, time.Now(), `{"ms":1}`)
+			w.PutTexts("clicks", 1, time.Now(), `{"ms":1}`)
 			time.Sleep(time.Second)
 		}
 		w.wantTotal(2, 240)
-		w.wantNoLog(both.log.String(), "stage-")
+		w.WantNoLog(both.Log.String(), "stage-")
 	})
 }
 
 func TestSecondStageEstimatesWithoutCommits(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	world.InVirtualTime(t, func(t *testing.T) {
 		w := newTwoStages(t)
 		w.putClicks(0, 0, 10)
 		w.runToEnd(true, w.parts)
-		if _, err := kadm.NewClient(w.client).DeleteGroup(t.Context(), w.config("").groupOf(w.parts)); err != nil {
+		if _, err := kadm.NewClient(w.Client).DeleteGroup(t.Context(), groupname.Of(programConfig(w.World, "").Group, w.parts.Spec.Identity())); err != nil {
 			t.Fatal(err)
 		}
-		second := w.launch(w.live, w.whole)
-		defer second.stop()
+		second := programLaunch(w.World, w.live, w.whole)
+		defer second.Stop()
 		time.Sleep(30 * time.Second)
 		w.wantTotal(10, 10)
 		w.wantActive(second, finding.StageNotFollowed, true)
@@ -182,17 +184,17 @@ func TestSecondStageEstimatesWithoutCommits(t *testing.T) {
 }
 
 func TestReloadRemovesTheFirstStage(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	world.InVirtualTime(t, func(t *testing.T) {
 		w := newTwoStages(t)
 		w.putClicks(0, 0, 100)
 		w.putClicks(1, 0, 10)
 		w.runToEnd(false, w.parts)
 		reloads := make(chan Reload)
-		second := w.launch(func(c *Config) {
+		second := programLaunch(w.World, func(c *Config) {
 			w.live(c)
 			c.Reloads = reloads
 		}, w.whole)
-		defer second.stop()
+		defer second.Stop()
 		time.Sleep(90 * time.Second)
 		w.wantTotal(9, 18)
 
@@ -210,31 +212,31 @@ func TestReloadRemovesTheFirstStage(t *testing.T) {
 // A second stage that is added later reads the timestamps of its backlog first. A history that a backfill has written
 // counts like any other, although the live results come after it.
 func TestSecondStageStreamsThroughABackfilledHistory(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	world.InVirtualTime(t, func(t *testing.T) {
 		w := newTwoStages(t)
 		// Only a single shard can resume from its sink.
 		w.parts = testkit.Parsed(t, strings.Replace(partsSpec, "shard: partition,", "", 1))
 		w.putClicks(0, 0, 6000)
 		w.putClicks(1, 0, 100)
-		cfg := w.config("backfill")
+		cfg := programConfig(w.World, "backfill")
 		w.live(&cfg)
 		history := BackfillRequest{From: w.yesterday, To: w.yesterday.Add(50_000 * time.Second), Mode: BackfillOnlyMissing}
 		if _, err := Backfill(t.Context(), cfg, []*planner.Plan{w.parts}, history); err != nil {
 			t.Fatal(err)
 		}
-		first := w.launch(func(c *Config) {
+		first := programLaunch(w.World, func(c *Config) {
 			w.live(c)
 			c.FromSink = true
 		}, w.parts)
-		defer first.stop()
+		defer first.Stop()
 		time.Sleep(time.Minute)
 
 		var marks atomic.Int64
-		second := w.launch(func(c *Config) {
+		second := programLaunch(w.World, func(c *Config) {
 			w.live(c)
 			c.Between = func(client engine.Client) engine.Client { return firstMarkCounter{client, &marks} }
 		}, w.whole)
-		defer second.stop()
+		defer second.Stop()
 		time.Sleep(time.Minute)
 		w.wantTotal(6000, 6100)
 		if marks.Load() < 500 {

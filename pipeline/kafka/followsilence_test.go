@@ -6,12 +6,13 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
 )
 
 // These tests check that repeated runs do not close the window of a first stage's silent shard too early.
 
 func TestRunsWaitForASilentShardForIdle(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	world.InVirtualTime(t, func(t *testing.T) {
 		w := newTwoStages(t)
 		w.parts = testkit.Parsed(t, strings.Replace(partsSpec, "10s", "10s, idle: 1h", 1))
 		w.click(1, -10*time.Minute)
@@ -26,7 +27,7 @@ func TestRunsWaitForASilentShardForIdle(t *testing.T) {
 }
 
 func TestCloseOpenOfOneShardDoesNotSpreadToASilentOne(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	world.InVirtualTime(t, func(t *testing.T) {
 		w := newTwoStages(t)
 		w.setWindows("1h", "1h")
 		w.click(0, 0)
@@ -42,21 +43,21 @@ func TestCloseOpenOfOneShardDoesNotSpreadToASilentOne(t *testing.T) {
 
 // After an hour, the next result of the first stage is that of half past. The raw topic can still get earlier records.
 func TestFirstStageDoesNotTakeASilentRawSourcePastTheClock(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	world.InVirtualTime(t, func(t *testing.T) {
 		w := newTwoStages(t)
 		w.setWindows("1h", "1m")
 		w.whole = testkit.Parsed(t, `pipelines: {whole: {source: {topics: [parts, raw], format: json}, window: 1m,
   aggregates: {clicks: sum(n)}, sink: {topic: whole, partitions: 1}}}`)
-		w.create("raw", nil)
+		w.Create("raw", nil)
 		w.click(0, 0)
 		time.Sleep(time.Hour)
-		both := w.launch(w.live, w.parts, w.whole)
+		both := programLaunch(w.World, w.live, w.parts, w.whole)
 		for range 60 {
 			w.click(0, 0)
 			time.Sleep(2 * time.Second)
 		}
-		w.putTexts("raw", 0, time.Now(), `{"n":1}`)
-		both.stop()
+		w.PutTexts("raw", 0, time.Now(), `{"n":1}`)
+		both.Stop()
 		time.Sleep(2 * time.Hour)
 		w.runToEnd(true, w.parts, w.whole)
 		w.wantTotal(3, 62)

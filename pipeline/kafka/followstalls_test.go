@@ -5,7 +5,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/groupname"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
 	"github.com/aggrun/aggrun/spec"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -14,17 +16,17 @@ import (
 // These tests give a second stage a first stage with awkward shards, which must neither stall it nor make it miscount.
 
 func (w *twoStages) setWindows(first, second string) {
-	w.parts = testkit.Parsed(w.t, strings.Replace(partsSpec, "10s", first, 1))
-	w.whole = testkit.Parsed(w.t, strings.Replace(wholeSpec, "10s", second, 1))
+	w.parts = testkit.Parsed(w.T, strings.Replace(partsSpec, "10s", first, 1))
+	w.whole = testkit.Parsed(w.T, strings.Replace(wholeSpec, "10s", second, 1))
 }
 
 // click writes a click that is some time ahead of the clock.
 func (w *twoStages) click(partition int32, ahead time.Duration) {
-	w.putTexts("clicks", partition, time.Now().Add(ahead), `{"ms":1}`)
+	w.PutTexts("clicks", partition, time.Now().Add(ahead), `{"ms":1}`)
 }
 
 func TestSilentShardHoldsBackOnlyOneRun(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	world.InVirtualTime(t, func(t *testing.T) {
 		w := newTwoStages(t)
 		w.putClicks(1, 0, 3)
 		w.putClicks(0, 0, 100)
@@ -41,13 +43,13 @@ func TestShardWithoutUsableRecordsIsLeftOut(t *testing.T) {
 		"unset clock": func(w *twoStages) { w.click(2, -26*365*24*time.Hour) },
 		"future":      func(w *twoStages) { w.click(2, 48*time.Hour) },
 		"tombstones": func(w *twoStages) {
-			w.client.Produce(w.t.Context(), &kgo.Record{Topic: "clicks", Partition: 2, Key: []byte("k")}, nil)
+			w.Client.Produce(w.T.Context(), &kgo.Record{Topic: "clicks", Partition: 2, Key: []byte("k")}, nil)
 		},
 	} {
-		t.Run(name, virtually(func(t *testing.T) {
+		t.Run(name, world.Virtually(func(t *testing.T) {
 			w := newTwoStages(t)
-			both := w.launch(w.live, w.parts, w.whole)
-			defer both.stop()
+			both := programLaunch(w.World, w.live, w.parts, w.whole)
+			defer both.Stop()
 			time.Sleep(10 * time.Second)
 			for tick := range 4 * 68 {
 				if tick%4 == 0 {
@@ -64,7 +66,7 @@ func TestShardWithoutUsableRecordsIsLeftOut(t *testing.T) {
 }
 
 func TestCloseOpenWaitsForTheFirstStage(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	world.InVirtualTime(t, func(t *testing.T) {
 		w := newTwoStages(t)
 		w.setWindows("5m", "5m")
 		w.click(0, 0)
@@ -79,11 +81,11 @@ func TestCloseOpenWaitsForTheFirstStage(t *testing.T) {
 }
 
 func TestGraceOfASecondStageCoversAnIdleShard(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	world.InVirtualTime(t, func(t *testing.T) {
 		w := newTwoStages(t)
 		w.setWindows("1m", "{size: 1m, grace: 25s}")
-		both := w.launch(w.live, w.parts, w.whole)
-		defer both.stop()
+		both := programLaunch(w.World, w.live, w.parts, w.whole)
+		defer both.Stop()
 		for range 70 {
 			w.click(0, 0)
 			time.Sleep(time.Second)
@@ -94,41 +96,41 @@ func TestGraceOfASecondStageCoversAnIdleShard(t *testing.T) {
 
 		w.click(2, -3*time.Minute) // No grace covers this one.
 		time.Sleep(2 * time.Minute)
-		if both.log.count("which was backfilled or had an idle shard") == 0 {
+		if both.Log.Count("which was backfilled or had an idle shard") == 0 {
 			t.Error("the log does not explain the late result")
 		}
-		w.wantNoLog(both.log.String(), "idle: off")
+		w.WantNoLog(both.Log.String(), "idle: off")
 	})
 }
 
 func TestSteadyDelayIsNoStall(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	world.InVirtualTime(t, func(t *testing.T) {
 		w := newTwoStages(t)
 		w.setWindows("2m", "2m")
-		both := w.launch(w.live, w.parts, w.whole)
-		defer both.stop()
+		both := programLaunch(w.World, w.live, w.parts, w.whole)
+		defer both.Stop()
 		for range 150 {
 			w.click(0, -4*time.Minute)
 			time.Sleep(2 * time.Second)
 		}
 		w.wantTotal(2, 120)
-		w.wantNoLog(both.log.String(), "stage-behind")
+		w.WantNoLog(both.Log.String(), "stage-behind")
 	})
 }
 
 func TestRewrittenSinkIsReported(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	world.InVirtualTime(t, func(t *testing.T) {
 		w := newTwoStages(t)
 		w.putClicks(0, 0, 8000)
 		w.runToEnd(true, w.parts)
-		if _, err := kadm.NewClient(w.client).DeleteGroup(t.Context(), w.config("").groupOf(w.parts)); err != nil {
+		if _, err := kadm.NewClient(w.Client).DeleteGroup(t.Context(), groupname.Of(programConfig(w.World, "").Group, w.parts.Spec.Identity())); err != nil {
 			t.Fatal(err)
 		}
-		again := w.launch(func(c *Config) {
+		again := programLaunch(w.World, func(c *Config) {
 			w.live(c)
 			c.Start = &spec.Start{Kind: spec.StartEarliest}
 		}, w.parts)
-		defer again.stop()
+		defer again.Stop()
 		time.Sleep(time.Minute)
 
 		log := w.runToEnd(true, w.whole)
@@ -141,17 +143,17 @@ func TestRewrittenSinkIsReported(t *testing.T) {
 
 // Releases up to 0.5.0 did not label the results that they wrote again.
 func TestRewrittenSinkWithoutLabelsIsReported(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	world.InVirtualTime(t, func(t *testing.T) {
 		w := newTwoStages(t)
 		w.putClicks(0, 0, 8000)
 		w.runToEnd(true, w.parts)
 		var copies []*kgo.Record
-		for _, r := range w.inOrder("parts") {
+		for _, r := range w.InOrder("parts") {
 			copies = append(copies, &kgo.Record{
 				Topic: r.Topic, Partition: r.Partition, Timestamp: r.Timestamp, Key: r.Key, Value: r.Value, Headers: r.Headers,
 			})
 		}
-		if err := w.client.ProduceSync(t.Context(), copies...).FirstErr(); err != nil {
+		if err := w.Client.ProduceSync(t.Context(), copies...).FirstErr(); err != nil {
 			t.Fatal(err)
 		}
 
@@ -166,10 +168,10 @@ func TestRewrittenSinkWithoutLabelsIsReported(t *testing.T) {
 
 // Runs are too short to recognize noise, so the shard that gets only tombstones has to keep up with the others.
 func TestRunsAreNotStoppedByTombstones(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	world.InVirtualTime(t, func(t *testing.T) {
 		w := newTwoStages(t)
 		putTombstone := func() {
-			if err := w.client.ProduceSync(t.Context(), &kgo.Record{Topic: "clicks", Partition: 2, Key: []byte("k")}).FirstErr(); err != nil {
+			if err := w.Client.ProduceSync(t.Context(), &kgo.Record{Topic: "clicks", Partition: 2, Key: []byte("k")}).FirstErr(); err != nil {
 				t.Fatal(err)
 			}
 		}

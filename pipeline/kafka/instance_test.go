@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -47,7 +48,7 @@ func (c freezing) Write(b []byte) (int, error) {
 func withoutTimeouts(instance string, options ...kgo.Opt) func(*Config) {
 	return func(c *Config) {
 		c.Instance, c.Options = instance, append(c.Options, options...)
-		c.Timing.Session, c.Timing.Rebalance, c.Timing.Transaction = 2*patient, 2*patient, 2*patient
+		c.Timing.Session, c.Timing.Rebalance, c.Timing.Transaction = 2*world.Patient, 2*world.Patient, 2*world.Patient
 	}
 }
 
@@ -65,31 +66,31 @@ func TestRestartWaitsForNoTimeout(t *testing.T) {
 		"beside another":       {kmsg.TxnOffsetCommit, []string{"two"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t, 1, twoTopics())
-			w.feedAll(10, sources...)
+			w := world.New(t, 1, world.TwoTopics())
+			w.FeedAll(10, world.Sources...)
 			f := &freezer{at: c.at, thaw: make(chan struct{})}
-			first := w.launch(withoutTimeouts("one", kgo.WithHooks(f), kgo.Dialer(f.dial)), w.plan(nil))
-			w.caughtUp(sources...)
-			var others []*process
+			first := programLaunch(w, withoutTimeouts("one", kgo.WithHooks(f), kgo.Dialer(f.dial)), w.Plan(nil))
+			w.CaughtUp(world.Sources...)
+			var others []*programProcess
 			for _, instance := range c.others {
-				p := w.launch(withoutTimeouts(instance), w.plan(nil))
-				w.await("it has a shard", func() bool { return p.log.count("partitions assigned") > 0 })
+				p := programLaunch(w, withoutTimeouts(instance), w.Plan(nil))
+				w.Await("it has a shard", func() bool { return p.Log.Count("partitions assigned") > 0 })
 				others = append(others, p)
 			}
 			f.armed.Store(true)
-			w.await("the first is frozen", func() bool { w.feedAll(10, sources...); return f.frozen.Load() })
+			w.Await("the first is frozen", func() bool { w.FeedAll(10, world.Sources...); return f.frozen.Load() })
 
-			second := w.launch(withoutTimeouts("one"), w.plan(nil))
-			w.feedAll(50, sources...)
-			w.caughtUp(sources...)
-			first.cancel()
+			second := programLaunch(w, withoutTimeouts("one"), w.Plan(nil))
+			w.FeedAll(50, world.Sources...)
+			w.CaughtUp(world.Sources...)
+			first.Cancel()
 			close(f.thaw)
 			for _, p := range append(others, first) {
-				if err := p.stop(); err != nil || p.log.count(removal) > 0 {
-					t.Errorf("another process ends with %v, and has removed %d members", err, p.log.count(removal))
+				if err := p.Stop(); err != nil || p.Log.Count(removal) > 0 {
+					t.Errorf("another process ends with %v, and has removed %d members", err, p.Log.Count(removal))
 				}
 			}
-			if w.conclude(second); second.log.count(removal) != 1 {
+			if programConclude(w, second); second.Log.Count(removal) != 1 {
 				t.Error("want one line about the predecessor")
 			}
 		})
@@ -99,37 +100,37 @@ func TestRestartWaitsForNoTimeout(t *testing.T) {
 // Two live processes of one name do not remove each other in turns. The first one sleeps until it is removed:
 // unlike Kafka, kfake never answers the JoinGroup of a member that is removed while it waits.
 func TestRemovedTwinJoinsAgain(t *testing.T) {
-	w := newWorld(t, 1, twoTopics())
-	w.feedAll(10, sources...)
+	w := world.New(t, 1, world.TwoTopics())
+	w.FeedAll(10, world.Sources...)
 	f := &freezer{at: kmsg.Heartbeat, thaw: make(chan struct{})}
-	first := w.launch(withoutTimeouts("one", kgo.WithHooks(f), kgo.Dialer(f.dial)), w.plan(nil))
-	w.caughtUp(sources...)
+	first := programLaunch(w, withoutTimeouts("one", kgo.WithHooks(f), kgo.Dialer(f.dial)), w.Plan(nil))
+	w.CaughtUp(world.Sources...)
 	f.armed.Store(true)
-	w.await("the first is frozen", f.frozen.Load)
-	second := w.launch(withoutTimeouts("one"), w.plan(nil))
-	w.await("the first is removed", func() bool { return second.log.count(removal) > 0 })
+	w.Await("the first is frozen", f.frozen.Load)
+	second := programLaunch(w, withoutTimeouts("one"), w.Plan(nil))
+	w.Await("the first is removed", func() bool { return second.Log.Count(removal) > 0 })
 	close(f.thaw)
-	w.await("one of them gives up", func() bool {
-		w.feedAll(10, sources...)
-		return first.hasEnded() || second.hasEnded()
+	w.Await("one of them gives up", func() bool {
+		w.FeedAll(10, world.Sources...)
+		return first.HasEnded() || second.HasEnded()
 	})
-	if a, b := first.log.count(removal), second.log.count(removal); a != 0 || b != 1 {
+	if a, b := first.Log.Count(removal), second.Log.Count(removal); a != 0 || b != 1 {
 		t.Errorf("the first has removed %d members, and the second %d", a, b)
 	}
-	if second.hasEnded() {
+	if second.HasEnded() {
 		first, second = second, first
 	}
-	if err := first.stop(); err == nil || !strings.Contains(err.Error(), `another process runs as instance "one"`) {
+	if err := first.Stop(); err == nil || !strings.Contains(err.Error(), `another process runs as instance "one"`) {
 		t.Errorf("got %v", err)
 	}
-	w.conclude(second)
+	programConclude(w, second)
 }
 
 func TestSessionTimeoutIsRefused(t *testing.T) {
-	w := newGuardedWorld(t, 1, twoTopics(), nil, kfake.GroupMinSessionTimeout(time.Second), kfake.GroupMaxSessionTimeout(time.Minute))
-	w.feedAll(10, sources...)
+	w := world.NewGuarded(t, 1, world.TwoTopics(), nil, kfake.GroupMinSessionTimeout(time.Second), kfake.GroupMaxSessionTimeout(time.Minute))
+	w.FeedAll(10, world.Sources...)
 	for _, timeout := range []time.Duration{900 * time.Millisecond, time.Hour} {
-		_, err := w.untilEnd(func(c *Config) { c.Timing.Session = timeout })
+		_, err := programUntilEnd(w, func(c *Config) { c.Timing.Session = timeout })
 		if want := "refuse a session timeout of " + timeout.String() + ": set --session-timeout"; err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}

@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -25,12 +26,12 @@ func TestAwaitLastTransaction(t *testing.T) {
 		"no permission":    {err: kerr.TransactionalIDAuthorizationFailed, times: math.MaxInt64, least: 1, most: 1},
 		"none of the name": {err: kerr.TransactionalIDNotFound, times: math.MaxInt64, least: 1, most: 1},
 	} {
-		t.Run(name, virtually(func(t *testing.T) {
-			w := newWorld(t, 24, twoTopics())
-			w.feedAll(100, sources...)
+		t.Run(name, world.Virtually(func(t *testing.T) {
+			w := world.New(t, 24, world.TwoTopics())
+			w.FeedAll(100, world.Sources...)
 			var asked atomic.Int64
-			w.fake.ControlKey(int16(kmsg.DescribeTransactions), func(kreq kmsg.Request) (kmsg.Response, error, bool) {
-				w.fake.KeepControl()
+			w.Fake.ControlKey(int16(kmsg.DescribeTransactions), func(kreq kmsg.Request) (kmsg.Response, error, bool) {
+				w.Fake.KeepControl()
 				if asked.Add(1) > c.times {
 					return nil, nil, false
 				}
@@ -44,10 +45,10 @@ func TestAwaitLastTransaction(t *testing.T) {
 				resp.TransactionStates = append(resp.TransactionStates, s)
 				return resp, nil, true
 			})
-			if _, err := w.untilEnd(nil); err != nil {
+			if _, err := programUntilEnd(w, nil); err != nil {
 				t.Fatal(err)
 			}
-			w.check(w.results(w.topics()...), math.MaxInt64)
+			w.Check(w.Results(w.Topics()...), math.MaxInt64)
 			if n := asked.Load(); n < c.least || n > c.most {
 				t.Errorf("asked %d times, want %d to %d", n, c.least, c.most)
 			}

@@ -11,6 +11,7 @@ import (
 	"github.com/aggrun/aggrun/internal/report/problems"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
 )
 
 // One late record is no reason to change a setting. All other remedies are left to aggrun help.
@@ -23,14 +24,14 @@ func TestLateAdviceNamesGraceOnlyForSeveralRecords(t *testing.T) {
 	} {
 		t.Run(settings, func(t *testing.T) {
 			plan := testkit.Parsed(t, "pipelines: {p: {source: {topics: pumps, format: json}, "+settings+"}}")
-			inVirtualTime(t, func(t *testing.T) {
-				w := newWorld(t, 1, map[string]int32{"pumps": 1})
-				stop := w.runsLive([]*planner.Plan{plan})
+			world.InVirtualTime(t, func(t *testing.T) {
+				w := world.New(t, 1, map[string]int32{"pumps": 1})
+				stop := programRunsLive(w, []*planner.Plan{plan})
 				defer stop()
 				began := time.Now()
 				flowFor := func(seconds int) { // A pause of the partition would change the advice.
 					for range seconds / 3 {
-						w.putTexts("pumps", 0, time.Now(), `{"x":1}`)
+						w.PutTexts("pumps", 0, time.Now(), `{"x":1}`)
 						time.Sleep(3 * time.Second)
 					}
 				}
@@ -39,9 +40,9 @@ func TestLateAdviceNamesGraceOnlyForSeveralRecords(t *testing.T) {
 					`^It was \dm\d+s late. To see which results of pipeline p lack this record, run this command.$`,
 					`^The longest delay in this pipeline was \dm\d+s. To accept [^.]*grace: [^.]*. A longer grace period delays every result. To see [^.]*.$`,
 				} {
-					w.putTexts("pumps", 0, began, `{"x":1}`)
+					w.PutTexts("pumps", 0, began, `{"x":1}`)
 					flowFor(60)
-					lost := w.monitor.Pipelines()[0].Losses
+					lost := w.Monitor.Pipelines()[0].Losses
 					if len(lost) != 1 || !regexp.MustCompile(pattern).MatchString(lost[0].Advice) {
 						t.Errorf("got the losses %+v, want one with the advice %s", lost, pattern)
 					}
@@ -62,21 +63,21 @@ func TestCommandForLateRecords(t *testing.T) {
 	} {
 		t.Run(settings, func(t *testing.T) {
 			plan := testkit.Parsed(t, "pipelines: {p: {source: {topics: pumps, format: json}, operations: sum, "+settings+"}}")
-			inVirtualTime(t, func(t *testing.T) {
-				w := newWorld(t, 1, map[string]int32{"pumps": 1})
-				stop := w.runsLive([]*planner.Plan{plan})
+			world.InVirtualTime(t, func(t *testing.T) {
+				w := world.New(t, 1, map[string]int32{"pumps": 1})
+				stop := programRunsLive(w, []*planner.Plan{plan})
 				defer stop()
 				late := time.Now().Add(90 * time.Second)
 				for range 100 {
-					w.putTexts("pumps", 0, time.Now(), `{"x":1}`)
+					w.PutTexts("pumps", 0, time.Now(), `{"x":1}`)
 					time.Sleep(3 * time.Second)
 				}
 				for range 10 { // Fewer late records are not a problem.
-					w.putTexts("pumps", 0, late, `{"x":1}`)
+					w.PutTexts("pumps", 0, late, `{"x":1}`)
 				}
 				time.Sleep(time.Minute)
 
-				p := w.monitor.Pipelines()[0]
+				p := w.Monitor.Pipelines()[0]
 				i := slices.IndexFunc(p.Problems, func(found problems.Problem) bool { return found.Code == finding.LateRecords })
 				if i < 0 {
 					t.Fatalf("got the problems %v, want late-records", p.Problems)
@@ -93,17 +94,17 @@ func TestCommandForLateRecords(t *testing.T) {
 
 func TestAdviceOnALongDelayNamesClocksAndZones(t *testing.T) {
 	f := func(settings string, delay time.Duration, wantClocks, wantGrace bool) {
-		t.Run(settings, virtually(func(t *testing.T) {
-			w := newWorld(t, 1, map[string]int32{"pumps": 1})
+		t.Run(settings, world.Virtually(func(t *testing.T) {
+			w := world.New(t, 1, map[string]int32{"pumps": 1})
 			text := "pipelines: {p: {source: {topics: pumps, format: json}, operations: sum, " + settings + "}}"
-			w.putEvery("pumps", time.Now().Add(-2*time.Hour), time.Minute, 121)
-			stop := w.runsLive([]*planner.Plan{testkit.Parsed(t, text)})
+			w.PutEvery("pumps", time.Now().Add(-2*time.Hour), time.Minute, 121)
+			stop := programRunsLive(w, []*planner.Plan{testkit.Parsed(t, text)})
 			defer stop()
 			time.Sleep(5 * time.Second)
-			w.putOne("pumps", time.Now().Add(-delay))
-			w.putOne("pumps", time.Now().Add(-delay))
+			w.PutOne("pumps", time.Now().Add(-delay))
+			w.PutOne("pumps", time.Now().Add(-delay))
 			time.Sleep(time.Minute)
-			lost := w.monitor.Pipelines()[0].Losses
+			lost := w.Monitor.Pipelines()[0].Losses
 			if len(lost) != 1 || strings.Contains(lost[0].Advice, "clock or time zone") != wantClocks || strings.Contains(lost[0].Advice, "grace: ") != wantGrace {
 				t.Errorf("a delay of %v gives %+v", delay, lost)
 			}
@@ -119,15 +120,15 @@ func TestAdviceOnALongDelayNamesClocksAndZones(t *testing.T) {
 // A backfill would count such duplicates, so this caution stays however few and however late they are.
 func TestLateAdviceAfterAPauseWarnsOfReplicators(t *testing.T) {
 	for _, settings := range []string{"window: 1m", "window: 1m, updates: {revise: 5m}"} {
-		t.Run(settings, virtually(func(t *testing.T) {
-			w := newWorld(t, 1, map[string]int32{"pumps": 1})
-			w.putEvery("pumps", time.Now().Add(-2*time.Hour), time.Minute, 121)
-			stop := w.runsLive([]*planner.Plan{testkit.Parsed(t, "pipelines: {p: {source: {topics: pumps, format: json}, operations: sum, "+settings+"}}")})
+		t.Run(settings, world.Virtually(func(t *testing.T) {
+			w := world.New(t, 1, map[string]int32{"pumps": 1})
+			w.PutEvery("pumps", time.Now().Add(-2*time.Hour), time.Minute, 121)
+			stop := programRunsLive(w, []*planner.Plan{testkit.Parsed(t, "pipelines: {p: {source: {topics: pumps, format: json}, operations: sum, "+settings+"}}")})
 			defer stop()
 			time.Sleep(5 * time.Minute)
-			w.putOne("pumps", time.Now().Add(-time.Hour))
+			w.PutOne("pumps", time.Now().Add(-time.Hour))
 			time.Sleep(time.Minute)
-			if lost := w.monitor.Pipelines()[0].Losses; len(lost) != 1 || !strings.Contains(lost[0].Advice, "duplicates from a replicator") {
+			if lost := w.Monitor.Pipelines()[0].Losses; len(lost) != 1 || !strings.Contains(lost[0].Advice, "duplicates from a replicator") {
 				t.Errorf("got the losses %+v", lost)
 			}
 		}))

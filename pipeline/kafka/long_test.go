@@ -3,9 +3,8 @@ package kafka
 // longOnly are the tests that make test-long runs and go test does not, unless -run names them. The
 // comments say which tests cover the same features in the quick size.
 var longOnly = []string{
-	// TestAdviceForStringInAnotherSchema, TestSelectedFields, TestRenamedFieldOfAnotherType
-	"TestShownFields", "TestShownFieldsOfTwoWindows", "TestAdviceForNumbersLeftOut", "TestAdviceForNamesAndTypes",
-	"TestAdviceForStringsAndArrays", "TestRenamedField", "TestTooManyFields",
+	// TestAdviceForStringInAnotherSchema, TestSelectedFields, TestRenamedFieldOfAnotherType in startup/preflight
+	"TestShownFields", "TestShownFieldsOfTwoWindows", "TestAdviceForStringsAndArrays", "TestTooManyFields",
 	// TestNamedFieldOfAnotherType, TestMisspeltAmongRecordTypes, TestRoundedLongsAreLogged, TestGroupsAndAggregates
 	"TestTypesThatChange", "TestSeveralRecordTypes", "TestLongsAreToldApart", "TestExpressionsMeanWhatUsersMean",
 	"TestAggregatesInAllFormats", "TestTypesOfAggregatesGrow", "TestGroupTypesGrow",
@@ -23,12 +22,8 @@ var longOnly = []string{
 	"TestUnusableTopicHoldsUpNoOther", "TestTopicIsHidden", "TestOneSubjectIsReadOnly", "TestPermissionIsMissing",
 	// TestMonthOutlastsItsRecords, TestOnlyTopicsThatNeedSnapshotsWaitForCreate
 	"TestStateTopicIsDenied", "TestStateTopicIsDeletedUnderAWorker", "TestSlowUploadHoldsUpNoCommit",
-	// TestRunTakesOverBeforeATopicIsMet, TestFormatAndTopicsTakeOver, TestSinkOfKafkaAggregator, TestFilteringVersionTakesOver
-	"TestRunTakesOver", "TestRenamedSinkTakesOver", "TestMovedTopic", "TestRenamedPipeline", "TestSharedSink",
-	"TestUselessVersionStandsBy", "TestStandingByEnds",
-	// TestCheckWithItsPermissionsAlone, TestTopicMadeAnew, TestRecordsWaitForTheirSpans, TestOutputsThatAreMeant
-	"TestCheckAgreesWithTheStart", "TestDeletedTopicComesBack", "TestSpanThatWasHeldUpIsWhole",
-	"TestGlobLeavesOutputsOfOtherSpecs",
+	// TestRunTakesOverBeforeATopicIsMet, TestFormatAndTopicsTakeOver, TestRecordsWaitForTheirSpans
+	"TestRunTakesOver", "TestRenamedSinkTakesOver", "TestSpanThatWasHeldUpIsWhole",
 	// TestResultLargerThanASmallRequest, TestOrdinarySpecsFitSmallMetadata, TestMonthOutlastsItsRecords, TestMaxReplay
 	"TestTrafficOfTenSmallPipelines", "TestManyGroupsFitSmallRequests", "TestRevisionsAndBackfillsFitSmallRequests",
 	"TestMonthRefusesFutureRecordsAfterManyChanges", "TestEachKindOfStateCountsAsMemory",

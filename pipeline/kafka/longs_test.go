@@ -1,4 +1,4 @@
-package kafka
+package kafka_test
 
 import (
 	"bytes"
@@ -11,7 +11,10 @@ import (
 	"testing"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/program"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
+	"github.com/aggrun/aggrun/pipeline/kafka"
 )
 
 const longSpec = `
@@ -50,20 +53,20 @@ func TestLongsAreToldApart(t *testing.T) {
 		"text in JSON":  {"", func(id int64) any { return fmt.Sprintf("%q", fmt.Sprint(id)) }},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t, 1, map[string]int32{"ids": 1})
+			w := world.New(t, 1, map[string]int32{"ids": 1})
 			format := ""
 			for _, id := range ids {
 				if c.typ == "" {
 					format = "format: json"
-					w.putTexts("ids", 0, epoch, fmt.Sprintf(`{"device":%v}`, c.value(id)))
+					w.PutTexts("ids", 0, world.Epoch, fmt.Sprintf(`{"device":%v}`, c.value(id)))
 				} else {
-					w.putAs(fmt.Sprintf(schema, c.typ), "ids", 0, "", epoch, fields{"device": c.value(id)})
+					w.PutAs(fmt.Sprintf(schema, c.typ), "ids", 0, "", world.Epoch, world.Fields{"device": c.value(id)})
 				}
 			}
-			if err := w.runSpec(fmt.Sprintf(longSpec, format), 1); err != nil {
+			if err := program.RunSpec(w, fmt.Sprintf(longSpec, format), 1); err != nil {
 				t.Fatal(err)
 			}
-			if got := w.texts("ids-aggregated"); !slices.Equal(got, []string{want}) {
+			if got := w.Texts("ids-aggregated"); !slices.Equal(got, []string{want}) {
 				t.Errorf("got  %s\nwant %s", strings.Join(got, "\n"), want)
 			}
 		})
@@ -73,14 +76,14 @@ func TestLongsAreToldApart(t *testing.T) {
 // TestRoundedLongsAreLogged: a result that is an id, but not one that a record has, is told of once.
 // Large doubles lose nothing.
 func TestRoundedLongsAreLogged(t *testing.T) {
-	w := newWorld(t, 1, map[string]int32{"ids": 1})
-	w.putAs(`{"type":"record","name":"ids","fields":[{"name":"device","type":["null","long"]},{"name":"flux","type":"double"},{"name":"n","type":"long"}]}`,
-		"ids", 0, "", epoch, fields{"device": int64(1661382530015060001), "flux": 1e20, "n": int64(5)})
+	w := world.New(t, 1, map[string]int32{"ids": 1})
+	w.PutAs(`{"type":"record","name":"ids","fields":[{"name":"device","type":["null","long"]},{"name":"flux","type":"double"},{"name":"n","type":"long"}]}`,
+		"ids", 0, "", world.Epoch, world.Fields{"device": int64(1661382530015060001), "flux": 1e20, "n": int64(5)})
 	var log bytes.Buffer
-	cfg := w.config("w")
+	cfg := program.Config(w, "w")
 	cfg.UntilEnd, cfg.CloseOpen, cfg.Log = true, true, slog.New(slog.NewTextHandler(&log, nil))
 	plan := testkit.Parsed(t, "pipelines: {p: {source: ids, window: 1s, operations: [mean, last, max], min_sample_size: 1, aggregates: {span: max(device) - min(device)}}}")
-	if _, err := Run(context.Background(), cfg, []*planner.Plan{plan}); err != nil {
+	if _, err := kafka.Run(context.Background(), cfg, []*planner.Plan{plan}); err != nil {
 		t.Fatal(err)
 	}
 	if strings.Count(log.String(), "sink=ids-aggregated fields=[device]") != 1 || strings.Count(log.String(), "aggregates of sink topic ids-aggregated read numbers beyond 2^53") != 1 {

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
 )
 
 // The log names records that are in no result: how many of how many, one of them, the reason, and
@@ -20,16 +22,16 @@ pipelines:
     window: 1s
     operations: [mean]
 `
-	w := newWorld(t, 1, map[string]int32{"mount": 1})
-	w.putTexts("mount", 0, epoch, `{"dev":1,"x":1}`, `{"dev":2,"x":1}`, `{"dev":1,"x":1}`, `{"dev":3,"x":1}`)
-	w.putTexts("mount", 0, epoch.Add(time.Minute), `{"dev":1,"x":1}`)
-	w.putTexts("mount", 0, time.Now().Add(time.Hour), `{"dev":1,"x":1}`)
-	log, err := w.runLogged(text)
+	w := world.New(t, 1, map[string]int32{"mount": 1})
+	w.PutTexts("mount", 0, world.Epoch, `{"dev":1,"x":1}`, `{"dev":2,"x":1}`, `{"dev":1,"x":1}`, `{"dev":3,"x":1}`)
+	w.PutTexts("mount", 0, world.Epoch.Add(time.Minute), `{"dev":1,"x":1}`)
+	w.PutTexts("mount", 0, time.Now().Add(time.Hour), `{"dev":1,"x":1}`)
+	log, err := programRunLogged(w, text)
 	if err != nil {
 		t.Error(err)
 	}
-	w.putTexts("mount", 0, epoch.Add(500*time.Millisecond), `{"dev":1,"x":1}`, "nonsense")
-	again, err := w.runLogged(text) // after a first run, nothing but refused records is no error
+	w.PutTexts("mount", 0, world.Epoch.Add(500*time.Millisecond), `{"dev":1,"x":1}`, "nonsense")
+	again, err := programRunLogged(w, text) // after a first run, nothing but refused records is no error
 	if err != nil {
 		t.Error(err)
 	}

@@ -10,14 +10,14 @@ import (
 	"testing"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kfake"
-	"github.com/twmb/franz-go/pkg/kmsg"
-
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
 	"github.com/aggrun/aggrun/pipeline/records"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // These tests take a schema out of the registry while the worker is stopped, and a window has records of that schema.
@@ -31,42 +31,42 @@ const minuteSums = "window: 1m, operations: sum"
 // The dome has had three versions of its schema. The mount keeps its own.
 var (
 	domeVersions = []string{
-		record(`{"name":"x","type":"double"}`),
-		record(`{"name":"x","type":"double","doc":"second"}`),
-		record(`{"name":"x","type":"double","doc":"third"}`),
+		world.Record(`{"name":"x","type":"double"}`),
+		world.Record(`{"name":"x","type":"double","doc":"second"}`),
+		world.Record(`{"name":"x","type":"double","doc":"third"}`),
 	}
-	mountSchema = record(`{"name":"x","type":"double","doc":"mount"}`)
-	runSchema   = record(`{"name":"from","type":"long"},{"name":"to","type":"long"}`)
+	mountSchema = world.Record(`{"name":"x","type":"double","doc":"mount"}`)
+	runSchema   = world.Record(`{"name":"from","type":"long"},{"name":"to","type":"long"}`)
 )
 
 // putBoth writes a record with x = 1 to each topic, at some seconds after the start of an hour.
-func (w *world) putBoth(domeVersion int, seconds ...int) {
+func putBoth(w *world.World, domeVersion int, seconds ...int) {
 	for _, s := range seconds {
-		at := onApril(1, 0).Add(time.Duration(s) * time.Second)
-		w.putAs(domeVersions[domeVersion], "tel-dome", 0, "", at, fields{"x": 1.0})
-		w.putAs(mountSchema, "tel-mount", 0, "", at, fields{"x": 1.0})
+		at := world.OnApril(1, 0).Add(time.Duration(s) * time.Second)
+		w.PutAs(domeVersions[domeVersion], "tel-dome", 0, "", at, world.Fields{"x": 1.0})
+		w.PutAs(mountSchema, "tel-mount", 0, "", at, world.Fields{"x": 1.0})
 	}
 }
 
 // loseDomeSchema leaves a stopped pipeline whose second minute is open, with a record of each of the dome's first two
 // versions. One of these versions is then deleted for good, and records of the third version follow.
-func loseDomeSchema(t *testing.T, text string, lost int) (w *world, restore func()) {
-	w = newWorld(t, 1, map[string]int32{})
-	w.create("tel-dome", nil)
-	w.create("tel-mount", nil)
-	w.create("runs", nil)
+func loseDomeSchema(t *testing.T, text string, lost int) (w *world.World, restore func()) {
+	w = world.New(t, 1, map[string]int32{})
+	w.Create("tel-dome", nil)
+	w.Create("tel-mount", nil)
+	w.Create("runs", nil)
 	for _, run := range [][2]int64{{0, 30}, {60, 150}, {390, 420}} { // Only a spec with window.from reads these.
-		hour := onApril(1, 0).Unix()
-		w.putAs(runSchema, "runs", 0, "", onApril(1, 0), fields{"from": hour + run[0], "to": hour + run[1]})
+		hour := world.OnApril(1, 0).Unix()
+		w.PutAs(runSchema, "runs", 0, "", world.OnApril(1, 0), world.Fields{"from": hour + run[0], "to": hour + run[1]})
 	}
-	w.putBoth(0, 10, 70)
-	w.putBoth(1, 100)
-	w.mustRun(text, w.withRegistry, leavingOpen)
-	id := w.register(domeVersions[lost], "tel-dome")
-	w.putBoth(2, 110, 130, 400, 3700)
+	putBoth(w, 0, 10, 70)
+	putBoth(w, 1, 100)
+	programMustRun(w, text, programWithRegistry(w), programKeepOpen)
+	id := w.Register(domeVersions[lost], "tel-dome")
+	putBoth(w, 2, 110, 130, 400, 3700)
 	// The embedded registry never forgets an id, so a proxy answers as a real one does.
 	var restored atomic.Bool
-	w.source = failing(t, w.source, 40403, func(r *http.Request) bool {
+	w.Source = failing(t, w.Source, 40403, func(r *http.Request) bool {
 		return r.URL.Path == fmt.Sprint("/schemas/ids/", id) && !restored.Load()
 	})
 	return w, func() { restored.Store(true) }
@@ -74,28 +74,25 @@ func loseDomeSchema(t *testing.T, text string, lost int) (w *world, restore func
 
 // wantStarts compares all results of a sink with texts such as "60: 3", which have the second at which the window
 // starts, its count and any warnings.
-func (w *world) wantStarts(sink string, want ...string) {
-	w.t.Helper()
+func wantStarts(w *world.World, sink string, want ...string) {
+	w.T.Helper()
 	var got []string
-	for _, r := range w.inOrder(sink) {
+	for _, r := range w.InOrder(sink) {
 		var value struct{ Time, Count float64 }
 		if err := json.Unmarshal(r.Value, &value); err != nil {
-			w.t.Fatal(err)
+			w.T.Fatal(err)
 		}
-		start := int64(value.Time) - onApril(1, 0).Unix()
+		start := int64(value.Time) - world.OnApril(1, 0).Unix()
 		got = append(got, strings.TrimSpace(fmt.Sprintf("%d: %v %s", start, value.Count, strings.Join(records.WarningsOf(r), ","))))
 	}
 	if !slices.Equal(got, want) {
-		w.t.Errorf("%s has %q, want %q", sink, got, want)
+		w.T.Errorf("%s has %q, want %q", sink, got, want)
 	}
 }
 
 var allMinutes = []string{"0: 1", "60: 3", "120: 1", "360: 1", "3660: 1"}
 
 func acceptingOffsets(c *Config) { c.Accept = true }
-func leavingOpen(c *Config)      { c.CloseOpen = false }
-
-func (w *world) withRegistry(c *Config) { c.Registries = map[string]string{"source": w.source} }
 
 // forEachLostVersion runs a test for the schema of the first record to replay, and for that of a later one.
 func forEachLostVersion(t *testing.T, test func(t *testing.T, lost int)) {
@@ -108,20 +105,20 @@ func TestLostSchemaHoldsUpOneTopic(t *testing.T) {
 	forEachLostVersion(t, func(t *testing.T, lost int) {
 		text := fmt.Sprintf(domeAndMount, minuteSums, "out-{topic}")
 		w, restore := loseDomeSchema(t, text, lost)
-		p := w.launch(nil, testkit.Parsed(t, text))
-		w.leavesOut(p, 1, "topic tel-dome, partition 0: the registry no longer knows schema id")
-		w.caughtUp(stream.Partition{Topic: "tel-mount"})
-		w.wantStarts("out-tel-dome", "0: 1")
+		p := programLaunch(w, nil, testkit.Parsed(t, text))
+		programLeavesOut(w, p, 1, "topic tel-dome, partition 0: the registry no longer knows schema id")
+		w.CaughtUp(stream.Partition{Topic: "tel-mount"})
+		wantStarts(w, "out-tel-dome", "0: 1")
 
 		// The topic continues by itself once the schema is back.
 		restore()
-		w.caughtUp(stream.Partition{Topic: "tel-dome"})
-		if err := p.stop(); err != nil {
+		w.CaughtUp(stream.Partition{Topic: "tel-dome"})
+		if err := p.Stop(); err != nil {
 			t.Error(err)
 		}
-		w.mustRun(text, w.withRegistry)
-		w.wantStarts("out-tel-dome", allMinutes...)
-		w.wantStarts("out-tel-mount", allMinutes...)
+		programMustRun(w, text, programWithRegistry(w))
+		wantStarts(w, "out-tel-dome", allMinutes...)
+		wantStarts(w, "out-tel-mount", allMinutes...)
 	})
 }
 
@@ -152,14 +149,14 @@ func TestLostSchemaIsAccepted(t *testing.T) {
 			forEachLostVersion(t, func(t *testing.T, lost int) {
 				text := fmt.Sprintf(domeAndMount, c.window, "out-{topic}")
 				w, _ := loseDomeSchema(t, text, lost)
-				_, err := w.runWith(text, w.withRegistry)
+				_, err := programRunWith(w, text, programWithRegistry(w))
 				if err == nil || !strings.Contains(err.Error(), "--accept-offsets") || !strings.Contains(err.Error(), "The other topics were processed") {
 					t.Errorf("without the flag: %v", err)
 				}
-				w.wantLog(w.mustRun(text, w.withRegistry, acceptingOffsets, leavingOpen), "code=records-missing")
-				w.mustRun(text, w.withRegistry)
+				w.WantLog(programMustRun(w, text, programWithRegistry(w), acceptingOffsets, programKeepOpen), "code=records-missing")
+				programMustRun(w, text, programWithRegistry(w))
 				for sink, want := range c.want {
-					w.wantStarts(sink, want...)
+					wantStarts(w, sink, want...)
 				}
 			})
 		})
@@ -171,10 +168,10 @@ func TestLostSchemaInASession(t *testing.T) {
 	forEachLostVersion(t, func(t *testing.T, lost int) {
 		text := fmt.Sprintf(domeAndMount, "window: {session: 45s, max: 10m}, operations: sum", "out-{topic}")
 		w, _ := loseDomeSchema(t, text, lost)
-		w.mustRun(text, w.withRegistry, acceptingOffsets)
+		programMustRun(w, text, programWithRegistry(w), acceptingOffsets)
 		start := []string{"100", "70"}[lost]
-		w.wantStarts("out-tel-dome", "10: 1", start+": 3 bad-records,windows-partial", "400: 1", "3700: 1")
-		w.wantStarts("out-tel-mount", "10: 1", "70: 4", "400: 1", "3700: 1")
+		wantStarts(w, "out-tel-dome", "10: 1", start+": 3 bad-records,windows-partial", "400: 1", "3700: 1")
+		wantStarts(w, "out-tel-mount", "10: 1", "70: 4", "400: 1", "3700: 1")
 	})
 }
 
@@ -183,9 +180,9 @@ func TestLostSchemaInASpan(t *testing.T) {
 		const spans = "window: {from: runs, start: {field: from, unit: s}, end: {field: to, unit: s}}, operations: sum"
 		text := fmt.Sprintf(domeAndMount, spans, "out-{topic}")
 		w, _ := loseDomeSchema(t, text, lost)
-		w.mustRun(text, w.withRegistry, acceptingOffsets)
-		w.wantStarts("out-tel-dome", "0: 1", "390: 1")
-		w.wantStarts("out-tel-mount", "0: 1", "60: 4", "390: 1")
+		programMustRun(w, text, programWithRegistry(w), acceptingOffsets)
+		wantStarts(w, "out-tel-dome", "0: 1", "390: 1")
+		wantStarts(w, "out-tel-mount", "0: 1", "60: 4", "390: 1")
 	})
 }
 
@@ -194,10 +191,10 @@ func TestLostSchemaAndAChangedSpec(t *testing.T) {
 	forEachLostVersion(t, func(t *testing.T, lost int) {
 		w, _ := loseDomeSchema(t, fmt.Sprintf(domeAndMount, minuteSums, "out-{topic}"), lost)
 		changed := fmt.Sprintf(domeAndMount, "window: 1m, operations: [sum, max], rollups: [1h]", "out-{topic}")
-		w.mustRun(changed, w.withRegistry, acceptingOffsets)
-		w.wantStarts("out-tel-dome", "0: 1", "120: 1", "360: 1", "3660: 1")
-		w.wantStarts("out-tel-dome-1h", "3600: 1")
-		w.wantStarts("out-tel-mount", allMinutes...)
+		programMustRun(w, changed, programWithRegistry(w), acceptingOffsets)
+		wantStarts(w, "out-tel-dome", "0: 1", "120: 1", "360: 1", "3660: 1")
+		wantStarts(w, "out-tel-dome-1h", "3600: 1")
+		wantStarts(w, "out-tel-mount", allMinutes...)
 	})
 }
 
@@ -205,29 +202,29 @@ func TestLostSchemaAndAChangedSpec(t *testing.T) {
 func TestLostSchemaCostsOnlyItsWindows(t *testing.T) {
 	text := fmt.Sprintf(domeAndMount, "window: {size: 20s, grace: 0s}, operations: sum, rollups: [1m]", "out-{topic}")
 	w, _ := loseDomeSchema(t, text, 0)
-	w.mustRun(text, w.withRegistry, acceptingOffsets)
-	w.wantStarts("out-tel-dome", "0: 1", "60: 1", "100: 2", "120: 1", "400: 1", "3700: 1")
-	w.wantStarts("out-tel-dome-1m", "0: 1", "120: 1", "360: 1", "3660: 1")
-	w.wantStarts("out-tel-mount-1m", allMinutes...)
+	programMustRun(w, text, programWithRegistry(w), acceptingOffsets)
+	wantStarts(w, "out-tel-dome", "0: 1", "60: 1", "100: 2", "120: 1", "400: 1", "3700: 1")
+	wantStarts(w, "out-tel-dome-1m", "0: 1", "120: 1", "360: 1", "3660: 1")
+	wantStarts(w, "out-tel-mount-1m", allMinutes...)
 }
 
 func TestLostSchemaStopsASharedSink(t *testing.T) {
 	forEachLostVersion(t, func(t *testing.T, lost int) {
 		text := fmt.Sprintf(domeAndMount, minuteSums, "out")
 		w, _ := loseDomeSchema(t, text, lost)
-		if _, err := w.runWith(text, w.withRegistry); err == nil || !strings.Contains(err.Error(), "no longer knows schema id") {
+		if _, err := programRunWith(w, text, programWithRegistry(w)); err == nil || !strings.Contains(err.Error(), "no longer knows schema id") {
 			t.Errorf("got %v", err)
 		}
-		w.wantStarts("out", "0: 2")
-		w.mustRun(text, w.withRegistry, acceptingOffsets)
-		w.wantStarts("out", "0: 2", "120: 2", "360: 2", "3660: 2")
+		wantStarts(w, "out", "0: 2")
+		programMustRun(w, text, programWithRegistry(w), acceptingOffsets)
+		wantStarts(w, "out", "0: 2", "120: 2", "360: 2", "3660: 2")
 	})
 }
 
 func TestPlanTriesTheFirstRecordToReplay(t *testing.T) {
 	text := fmt.Sprintf(domeAndMount, minuteSums, "out-{topic}")
 	w, _ := loseDomeSchema(t, text, 0)
-	report := w.inspect(text)
+	report := programInspect(w, text)
 	isRefusal := func(f finding.Finding) bool {
 		return f.Code == finding.OffsetsUnusable && f.Severity == finding.Error && strings.Contains(f.Message, "no longer knows schema id")
 	}
@@ -241,9 +238,9 @@ func TestLostSchemaWarnsOfRepeats(t *testing.T) {
 	text := fmt.Sprintf(domeAndMount, "window: {size: 10s, grace: 0s}, operations: sum", "out-{topic}")
 	text = strings.Replace(text, `"tel-*"`, `{topics: "tel-*", unique: {by: x, within: 15s}}`, 1)
 	w, _ := loseDomeSchema(t, text, 1) // The record at second 110 repeats the lost one at second 100.
-	w.mustRun(text, w.withRegistry, acceptingOffsets)
-	w.wantStarts("out-tel-dome", "10: 1", "70: 1", "110: 1 "+string(finding.RepeatsMissed), "130: 1", "400: 1", "3700: 1")
-	w.wantStarts("out-tel-mount", "10: 1", "70: 1", "100: 1", "130: 1", "400: 1", "3700: 1")
+	programMustRun(w, text, programWithRegistry(w), acceptingOffsets)
+	wantStarts(w, "out-tel-dome", "10: 1", "70: 1", "110: 1 "+string(finding.RepeatsMissed), "130: 1", "400: 1", "3700: 1")
+	wantStarts(w, "out-tel-mount", "10: 1", "70: 1", "100: 1", "130: 1", "400: 1", "3700: 1")
 }
 
 // A long session keeps the lost record in the replay. A worker that joins its group again must not skip once more.
@@ -252,27 +249,27 @@ func TestLostSchemaIsAcceptedOnlyOnce(t *testing.T) {
 	text := fmt.Sprintf(domeAndMount, sessions, "out-{topic}")
 	w, _ := loseDomeSchema(t, text, 1)
 	put := func(second time.Duration, x float64) {
-		w.putAs(domeVersions[2], "tel-dome", 0, "", onApril(1, 0).Add(second*time.Second), fields{"x": x})
-		w.caughtUp(stream.Partition{Topic: "tel-dome"})
+		w.PutAs(domeVersions[2], "tel-dome", 0, "", world.OnApril(1, 0).Add(second*time.Second), world.Fields{"x": x})
+		w.CaughtUp(stream.Partition{Topic: "tel-dome"})
 	}
-	p := w.launch(acceptingOffsets, testkit.Parsed(t, text))
+	p := programLaunch(w, acceptingOffsets, testkit.Parsed(t, text))
 	put(3800, 2) // This session is over by second 10,000, and waits for its grace.
 	put(7000, 1)
 	put(10000, 1)
 
 	var rejoined atomic.Bool
-	w.fake.ControlKey(int16(kmsg.JoinGroup), func(kmsg.Request) (kmsg.Response, error, bool) {
+	w.Fake.ControlKey(int16(kmsg.JoinGroup), func(kmsg.Request) (kmsg.Response, error, bool) {
 		rejoined.Store(true)
 		return nil, nil, false
 	})
-	w.fake.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Heartbeat}, Err: kerr.UnknownMemberID, Count: 1})
-	w.await("the worker joins again", rejoined.Load)
+	w.Fake.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Heartbeat}, Err: kerr.UnknownMemberID, Count: 1})
+	w.Await("the worker joins again", rejoined.Load)
 	put(10001, 1)
-	if err := p.stop(); err != nil {
+	if err := p.Stop(); err != nil {
 		t.Error(err)
 	}
-	w.mustRun(text, w.withRegistry)
-	if got := w.texts("out-tel-dome"); len(got) != 2 {
+	programMustRun(w, text, programWithRegistry(w))
+	if got := w.Texts("out-tel-dome"); len(got) != 2 {
 		t.Errorf("got %q, want a session for each x", got)
 	}
 }
@@ -281,18 +278,18 @@ func TestLostSchemaIsAcceptedOnlyOnce(t *testing.T) {
 func TestLostSchemaIsAcceptedAfterAnOutage(t *testing.T) {
 	text := fmt.Sprintf(domeAndMount, minuteSums, "out-{topic}")
 	w, _ := loseDomeSchema(t, text, 1)
-	path := fmt.Sprint("/schemas/ids/", w.register(domeVersions[1], "tel-dome"))
+	path := fmt.Sprint("/schemas/ids/", w.Register(domeVersions[1], "tel-dome"))
 	var joined atomic.Bool
-	w.fake.ControlKey(int16(kmsg.JoinGroup), func(kmsg.Request) (kmsg.Response, error, bool) {
+	w.Fake.ControlKey(int16(kmsg.JoinGroup), func(kmsg.Request) (kmsg.Response, error, bool) {
 		joined.Store(true)
 		return nil, nil, false
 	})
-	w.source = failing(t, w.source, http.StatusServiceUnavailable, func(r *http.Request) bool { return r.URL.Path == path && !joined.Load() })
+	w.Source = failing(t, w.Source, http.StatusServiceUnavailable, func(r *http.Request) bool { return r.URL.Path == path && !joined.Load() })
 	// If the mount commits first, that ends the effect of the flag, and the dome is excluded instead.
-	if _, err := w.runWith(text, func(c *Config) { w.withRegistry(c); acceptingOffsets(c) }); err == nil {
-		w.wantStarts("out-tel-dome", "0: 1", "120: 1", "360: 1", "3660: 1")
+	if _, err := programRunWith(w, text, func(c *Config) { programWithRegistry(w)(c); acceptingOffsets(c) }); err == nil {
+		wantStarts(w, "out-tel-dome", "0: 1", "120: 1", "360: 1", "3660: 1")
 	}
-	w.wantStarts("out-tel-mount", allMinutes...)
+	wantStarts(w, "out-tel-mount", allMinutes...)
 }
 
 // A run with --until-end has no later look, so it waits for a node of the registry that is behind, as its worker does.
@@ -300,9 +297,9 @@ func TestLaggingRegistryHasLostNoSchema(t *testing.T) {
 	text := fmt.Sprintf(domeAndMount, minuteSums, "out-{topic}")
 	w, restore := loseDomeSchema(t, text, 0)
 	restore()
-	path := fmt.Sprint("/schemas/ids/", w.register(domeVersions[0], "tel-dome"))
+	path := fmt.Sprint("/schemas/ids/", w.Register(domeVersions[0], "tel-dome"))
 	var asked atomic.Int32
-	w.source = failing(t, w.source, 40403, func(r *http.Request) bool { return r.URL.Path == path && asked.Add(1) <= 4 })
-	w.mustRun(text, w.withRegistry, func(c *Config) { c.Timing.Schema = patient })
-	w.wantStarts("out-tel-dome", allMinutes...)
+	w.Source = failing(t, w.Source, 40403, func(r *http.Request) bool { return r.URL.Path == path && asked.Add(1) <= 4 })
+	programMustRun(w, text, programWithRegistry(w), func(c *Config) { c.Timing.Schema = world.Patient })
+	wantStarts(w, "out-tel-dome", allMinutes...)
 }

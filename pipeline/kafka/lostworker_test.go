@@ -10,6 +10,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
 	"github.com/aggrun/aggrun/spec"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -17,10 +18,10 @@ import (
 
 // describeCommitsAsKafka makes the fake describe a transactional id as CompleteCommit from a commit until the id is
 // initialized again. By itself, the fake calls every id Empty that has no open transaction.
-func (w *world) describeCommitsAsKafka() {
+func describeCommitsAsKafka(w *world.World) {
 	committed := map[string]*kmsg.EndTxnRequest{} // The fake runs one control function at a time.
-	w.fake.Control(func(req kmsg.Request) (kmsg.Response, error, bool) {
-		w.fake.KeepControl()
+	w.Fake.Control(func(req kmsg.Request) (kmsg.Response, error, bool) {
+		w.Fake.KeepControl()
 		switch req := req.(type) {
 		case *kmsg.EndTxnRequest:
 			committed[req.TransactionalID] = req
@@ -62,79 +63,79 @@ func (c severable) Write(b []byte) (int, error) {
 }
 
 // launchBusy starts a worker with the default timing, and feeds the topics until it has committed results.
-func (w *world) launchBusy(instance string, plan *planner.Plan, options ...kgo.Opt) *process {
-	p := w.launch(func(c *Config) {
+func launchBusy(w *world.World, instance string, plan *planner.Plan, options ...kgo.Opt) *programProcess {
+	p := programLaunch(w, func(c *Config) {
 		c.Instance = instance
 		c.Timing = Timing{}
 		c.Options = append(c.Options, options...)
 	}, plan)
-	w.feedForSeconds(15)
-	if p.state("t").Results == 0 {
-		w.t.Errorf("worker %s has no results", instance)
+	feedForSeconds(w, 15)
+	if p.State("t").Results == 0 {
+		w.T.Errorf("worker %s has no results", instance)
 	}
 	return p
 }
 
-func (w *world) feedForSeconds(n int) {
+func feedForSeconds(w *world.World, n int) {
 	for range n {
-		w.feedAll(30, sources...)
+		w.FeedAll(30, world.Sources...)
 		time.Sleep(time.Second)
 	}
 }
 
 func TestKilledWorkerIsNamedUntilItIsBack(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
-		w := newWorld(t, 1, twoTopics())
-		w.describeCommitsAsKafka()
+	world.InVirtualTime(t, func(t *testing.T) {
+		w := world.New(t, 1, world.TwoTopics())
+		describeCommitsAsKafka(w)
 		var dead atomic.Bool
 		dial := func(ctx context.Context, network, host string) (net.Conn, error) {
-			conn, err := networkOf(t).DialContext(ctx, network, host)
+			conn, err := world.NetworkOf(t).DialContext(ctx, network, host)
 			return severable{conn, &dead}, err
 		}
-		killed := w.launchBusy("one", w.plan(nil), kgo.Dialer(dial))
-		survivor := w.launchBusy("two", w.plan(nil))
+		killed := launchBusy(w, "one", w.Plan(nil), kgo.Dialer(dial))
+		survivor := launchBusy(w, "two", w.Plan(nil))
 
 		dead.Store(true)
-		killed.cancel()
-		w.feedForSeconds(15)
-		got := survivor.state("t").Problems
+		killed.Cancel()
+		feedForSeconds(w, 15)
+		got := survivor.State("t").Problems
 		if len(got) != 1 || got[0].Code != finding.WorkerLost || !strings.HasPrefix(got[0].Examples[0].Message, "Worker one ") {
 			t.Errorf("after the kill, the problems are %+v", got)
 		}
-		_ = killed.stop()
+		_ = killed.Stop()
 
-		back := w.launchBusy("one", w.plan(nil))
-		if got := survivor.state("t").Problems; len(got) > 0 {
+		back := launchBusy(w, "one", w.Plan(nil))
+		if got := survivor.State("t").Problems; len(got) > 0 {
 			t.Errorf("after the restart, the problems are %+v", got)
 		}
-		_ = back.stop()
-		_ = survivor.stop()
+		_ = back.Stop()
+		_ = survivor.Stop()
 	})
 }
 
 func TestCleanShutdownsAndDeploysAreNoProblem(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
-		w := newWorld(t, 1, twoTopics())
-		w.describeCommitsAsKafka()
-		stopHealthy := func(p *process) {
+	world.InVirtualTime(t, func(t *testing.T) {
+		w := world.New(t, 1, world.TwoTopics())
+		describeCommitsAsKafka(w)
+		stopHealthy := func(p *programProcess) {
 			t.Helper()
-			if got := p.state("t").Problems; len(got) > 0 || p.log.count(string(finding.WorkerLost)) > 0 {
+			if got := p.State("t").Problems; len(got) > 0 || p.Log.Count(string(finding.WorkerLost)) > 0 {
 				t.Errorf("a healthy worker has the problems %+v, or has logged a lost worker", got)
 			}
-			if err := p.stop(); err != nil {
+			if err := p.Stop(); err != nil {
 				t.Error(err)
 			}
 		}
-		one := w.launchBusy("one", w.plan(nil))
-		two := w.launchBusy("two", w.plan(nil))
+		one := launchBusy(w, "one", w.Plan(nil))
+		two := launchBusy(w, "two", w.Plan(nil))
 		stopHealthy(one)
-		w.feedForSeconds(15)
+		feedForSeconds(w, 15)
 
-		next := w.launchBusy("three", w.plan(func(p *spec.Pipeline) { p.MaxFuture = time.Hour }))
+		next := launchBusy(w, "three", w.Plan(func(p *spec.Pipeline) { p.MaxFuture = time.Hour }))
 		stopHealthy(two)
-		w.feedForSeconds(15)
+		feedForSeconds(w, 15)
 		stopHealthy(next)
-		if n := next.log.count("taking over from another version"); n != 1 {
+		if n := next.Log.Count("taking over from another version"); n != 1 {
 			t.Errorf("the takeover of two topics has %d lines, want 1", n)
 		}
 	})

@@ -2,15 +2,14 @@ package kafka
 
 import (
 	"os"
-	"runtime/debug"
 	"testing"
 
 	"github.com/aggrun/aggrun/internal/tools/testsize"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
 )
 
 func TestMain(m *testing.M) {
-	debug.SetGCPercent(200) // Up to 200 MB are in use at a time, mostly by the buffers of clients.
 	testsize.Waiting()
-	reachServersInMemory()
+	world.SetUp()
 	os.Exit(testsize.Suite{M: m, LongOnly: longOnly}.Run())
 }

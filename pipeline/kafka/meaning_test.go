@@ -1,4 +1,4 @@
-package kafka
+package kafka_test
 
 import (
 	"fmt"
@@ -6,6 +6,9 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/aggrun/aggrun/pipeline/internal/verify/program"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
 )
 
 // meaning is some records of one window, and the results that a user means by a spec.
@@ -13,7 +16,7 @@ type meaning struct {
 	source, rest string // of the pipeline, as YAML in flow style
 	json         []string
 	avro         string // the fields of a schema, for values
-	values       []fields
+	values       []world.Fields
 	want         string // the results after their window_size
 }
 
@@ -83,12 +86,12 @@ var meanings = map[string]meaning{
 	},
 	"number takes the numbers of Avro": {
 		rest: "aggregates: {s: sum(number(x) + number(n) + number(s))}",
-		avro: `{"name":"x","type":"double"},{"name":"n","type":"int"},{"name":"s","type":"string"}`, values: []fields{{"x": 0.5, "n": 2, "s": "30"}},
+		avro: `{"name":"x","type":"double"},{"name":"n","type":"int"},{"name":"s","type":"string"}`, values: []world.Fields{{"x": 0.5, "n": 2, "s": "30"}},
 		want: `"count":1,"s":32.5`,
 	},
 	"the greater of floats is a float": {
 		rest: "aggregates: {most: 'count_if(max(a, b) > 20.1)', least: 'count_if(min(a, 99) > 20.1)', held: 'count_if(clamp(a, 0, 99) > 20.1)'}",
-		avro: `{"name":"a","type":"float"},{"name":"b","type":"float"}`, values: []fields{{"a": float32(20.1), "b": float32(1)}, {"a": float32(20.2), "b": float32(1)}},
+		avro: `{"name":"a","type":"float"},{"name":"b","type":"float"}`, values: []world.Fields{{"a": float32(20.1), "b": float32(1)}, {"a": float32(20.2), "b": float32(1)}},
 		want: `"count":2,"most":1,"least":1,"held":1`,
 	},
 	"anything can be there": {
@@ -136,7 +139,7 @@ var meanings = map[string]meaning{
 		rest: "aggregates: {above: count_if(temp > 20.1), at: 'count_if(temp in [20.1])', chosen: count_if(t > 20.1), size: count_if(size > 20.1), " +
 			"field: count_if(temp > limit), double: count_if(wide > 20.1), least: min(temp) > 20.1}",
 		avro: `{"name":"temp","type":"float"},{"name":"gone","type":["null","float"]},{"name":"limit","type":"double"},{"name":"wide","type":"double"}`,
-		values: []fields{
+		values: []world.Fields{
 			{"temp": float32(20.1), "gone": nil, "limit": 20.1, "wide": float64(float32(20.1))},
 			{"temp": float32(20.1), "gone": nil, "limit": 20.1, "wide": 20.1},
 			{"temp": float32(20.2), "gone": nil, "limit": 20.1, "wide": math.NaN()},
@@ -147,7 +150,7 @@ var meanings = map[string]meaning{
 		source: "derive: {dev: 'id ?? sn'}, where: 'a != b && a != nil'", rest: "group_by: dev, aggregates: {s: max(b - a), ns: round(max(received - sent) * 1e9)}",
 		avro: `{"name":"id","type":["null","string"]},{"name":"sn","type":"long"},{"name":"a","type":"string"},{"name":"b","type":"string"},` +
 			`{"name":"sent","type":{"type":"long","logicalType":"timestamp-nanos"}},{"name":"received","type":{"type":"long","logicalType":"timestamp-nanos"}}`,
-		values: []fields{
+		values: []world.Fields{
 			{"id": "0012", "sn": int64(1), "a": "2026-12-24 18:15:00", "b": "2026-12-24 18:25:00", "sent": time.Unix(1798135200, 1), "received": time.Unix(1798135200, 101)},
 		},
 		want: `"count":1,"dev":"0012","s":600,"ns":100`,
@@ -161,20 +164,20 @@ func TestExpressionsMeanWhatUsersMean(t *testing.T) {
 		topicOf[name] = strings.ToLower(strings.NewReplacer(" ", "-", ",", "").Replace(name))
 		topics[topicOf[name]] = 1
 	}
-	w := newWorld(t, 1, topics)
+	w := world.New(t, 1, topics)
 	for name, m := range meanings {
 		topic, format := topicOf[name], "json"
 		if m.avro != "" {
 			format = "avro"
-			w.putAs(`{"type":"record","name":"r","fields":[`+m.avro+`]}`, topic, 0, "", epoch, m.values...)
+			w.PutAs(`{"type":"record","name":"r","fields":[`+m.avro+`]}`, topic, 0, "", world.Epoch, m.values...)
 		}
-		w.putTexts(topic, 0, epoch, m.json...)
+		w.PutTexts(topic, 0, world.Epoch, m.json...)
 		const text = "pipelines: {%s: {source: {topics: %[1]s, format: %s, %s}, window: 1s, on_error: fail, sink: {format: json}, %s}}"
-		if err := w.runSpec(fmt.Sprintf(text, topic, format, m.source, m.rest), 1); err != nil {
+		if err := program.RunSpec(w, fmt.Sprintf(text, topic, format, m.source, m.rest), 1); err != nil {
 			t.Errorf("%s: %v", name, err)
 			continue
 		}
-		results := w.texts(topic + "-aggregated")
+		results := w.Texts(topic + "-aggregated")
 		for i := range results {
 			_, results[i], _ = strings.Cut(strings.TrimSuffix(results[i], "}"), `"window_size":1,`)
 		}

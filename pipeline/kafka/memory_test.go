@@ -8,18 +8,19 @@ import (
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
 )
 
 // The test process is always over this limit, so a pipeline stops once its state is an eighth of it.
 func TestEachKindOfStateCountsAsMemory(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	world.InVirtualTime(t, func(t *testing.T) {
 		const limit = 1 << 20
-		w := newWorld(t, 1, map[string]int32{"requests": 1})
+		w := world.New(t, 1, map[string]int32{"requests": 1})
 		texts := make([]string, 20_000)
 		for i := range texts {
 			texts[i] = fmt.Sprintf(`{"id":%d,"v":1}`, i)
 		}
-		w.putTexts("requests", 0, epoch, texts...)
+		w.PutTexts("requests", 0, world.Epoch, texts...)
 		for name, c := range map[string]struct{ source, settings, says string }{
 			"groups":   {"", "window: 9m, group_by: id, aggregates: {x: sum(v)}", "such as a request id"},
 			"sessions": {"", "window: {session: 9m, max: 1h}, group_by: id, aggregates: {x: sum(v)}", "such as a request id"},
@@ -29,10 +30,10 @@ func TestEachKindOfStateCountsAsMemory(t *testing.T) {
 		} {
 			plan := testkit.Parsed(t, fmt.Sprintf("pipelines: {%s: {source: {topics: requests, format: json%s}, idle: 1h, sink: %[1]s, %[3]s}}",
 				name, c.source, c.settings))
-			cfg := w.config(name)
+			cfg := programConfig(w, name)
 			cfg.MemoryLimits = func() (hard, soft int64) { return limit, 0 }
 			cfg.Monitor = NewMonitor()
-			ctx, cancel := context.WithTimeout(t.Context(), patient)
+			ctx, cancel := context.WithTimeout(t.Context(), world.Patient)
 			_, err := Run(ctx, cfg, []*planner.Plan{plan})
 			cancel()
 			if !isOutOfMemory(err) || !strings.Contains(err.Error(), c.says) {

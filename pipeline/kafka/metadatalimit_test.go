@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -17,10 +18,10 @@ import (
 
 // limitMetadata makes the brokers refuse offset metadata of more than so many bytes. The result has the length of the
 // longest that they have accepted.
-func (w *world) limitMetadata(limit int) *atomic.Int64 {
+func limitMetadata(w *world.World, limit int) *atomic.Int64 {
 	var longest atomic.Int64
-	w.fake.ControlKey(int16(kmsg.TxnOffsetCommit), func(kreq kmsg.Request) (kmsg.Response, error, bool) {
-		w.fake.KeepControl()
+	w.Fake.ControlKey(int16(kmsg.TxnOffsetCommit), func(kreq kmsg.Request) (kmsg.Response, error, bool) {
+		w.Fake.KeepControl()
 		req := kreq.(*kmsg.TxnOffsetCommitRequest)
 		resp := req.ResponseKind().(*kmsg.TxnOffsetCommitResponse)
 		length := 0
@@ -44,24 +45,24 @@ func (w *world) limitMetadata(limit int) *atomic.Int64 {
 // runMeters runs a spec three times over a meter that also sends bad records and unknown ids, on brokers with a limit on
 // the metadata. It returns the results of all sinks with their headers.
 func runMeters(t *testing.T, text string, limit int) (results []string, longest int64, err error) {
-	w := newWorld(t, 1, nil)
-	w.create("meters", map[string]string{"retention.ms": daysMS(2)})
-	accepted := w.limitMetadata(limit)
+	w := world.New(t, 1, nil)
+	w.Create("meters", map[string]string{"retention.ms": world.DaysMS(2)})
+	accepted := limitMetadata(w, limit)
 	for run := range 3 {
 		for i := range 20 {
 			n := 20*run + i
-			w.putTexts("meters", 0, time.Now(), fmt.Sprintf(`{"n":%d,"id":"a","kwh":%d}`, n, 10*n))
+			w.PutTexts("meters", 0, time.Now(), fmt.Sprintf(`{"n":%d,"id":"a","kwh":%d}`, n, 10*n))
 			if i%4 == 0 {
-				w.putTexts("meters", 0, time.Now(), "no JSON", fmt.Sprintf(`{"n":%d,"id":"unknown","kwh":1}`, -1-n))
+				w.PutTexts("meters", 0, time.Now(), "no JSON", fmt.Sprintf(`{"n":%d,"id":"unknown","kwh":1}`, -1-n))
 			}
 			time.Sleep(time.Minute)
 		}
-		if _, err := w.runWith(text, keepOpen); err != nil {
+		if _, err := programRunWith(w, text, programKeepOpen); err != nil {
 			return nil, 0, err
 		}
 	}
 	for _, sink := range []string{"out", "out-5m", "out-15m", "out-1h"} {
-		for _, r := range w.inOrder(sink) {
+		for _, r := range w.InOrder(sink) {
 			isOther := func(h kgo.RecordHeader) bool { return !strings.Contains(h.Key, "warning") }
 			results = append(results, fmt.Sprintf("%s %s %s", sink, r.Value, slices.DeleteFunc(r.Headers, isOther)))
 		}
@@ -86,7 +87,7 @@ func TestOrdinarySpecsFitSmallMetadata(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			results := map[int][]string{}
 			for _, limit := range []int{4096, 1024} {
-				inVirtualTime(t, func(t *testing.T) {
+				world.InVirtualTime(t, func(t *testing.T) {
 					got, longest, err := runMeters(t, text, limit)
 					if err != nil {
 						t.Fatal(err)
@@ -103,7 +104,7 @@ func TestOrdinarySpecsFitSmallMetadata(t *testing.T) {
 }
 
 func TestMetadataThatCannotFit(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	world.InVirtualTime(t, func(t *testing.T) {
 		const text = `pipelines: {m: {source: {topics: meters, format: json}, window: 1m, rollups: [5m, 15m, 1h], on_error: skip,
   operations: sum, sink: {topic: out}}}`
 		_, _, err := runMeters(t, text, 300)

@@ -12,6 +12,7 @@ import (
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
 )
 
 // meterSource returns the setting of a source with a lookup m, whose only key is a.
@@ -27,14 +28,14 @@ func meterSource(t *testing.T) string {
 // The second worker replays the open window, and must report only the misses that it is the first to read.
 func TestLookupMissesAreCountedOnce(t *testing.T) {
 	plan := testkit.Parsed(t, "pipelines: {p: {"+meterSource(t)+", window: 10m, rollups: [20m], aggregates: {kwh: sum(x * m.factor)}}}")
-	inVirtualTime(t, func(t *testing.T) {
-		w := newWorld(t, 1, map[string]int32{"meter": 1})
+	world.InVirtualTime(t, func(t *testing.T) {
+		w := world.New(t, 1, map[string]int32{"meter": 1})
 		for _, key := range []string{"b", "c"} {
-			stop := w.runsLive([]*planner.Plan{plan})
+			stop := programRunsLive(w, []*planner.Plan{plan})
 			miss := fmt.Sprintf(`{"id":%q,"x":1}`, key)
-			w.putTexts("meter", 0, time.Now(), `{"id":"a","x":1}`, miss, "["+miss+","+miss+"]")
+			w.PutTexts("meter", 0, time.Now(), `{"id":"a","x":1}`, miss, "["+miss+","+miss+"]")
 			time.Sleep(2 * time.Minute)
-			is := w.monitor.Pipelines()[0]
+			is := w.Monitor.Pipelines()[0]
 			stop()
 			if want := fmt.Sprintf("for 3 records, with the key %q", key); is.LookupMisses["m"] != 3 || !strings.Contains(fmt.Sprint(is.Problems), want) {
 				t.Errorf("misses %v and problems %v, want %s", is.LookupMisses, is.Problems, want)
@@ -45,14 +46,14 @@ func TestLookupMissesAreCountedOnce(t *testing.T) {
 
 func TestLookupWarningsOfBackfillAndStart(t *testing.T) {
 	text := "pipelines: {p: {" + meterSource(t) + ", window: 10m, sink: {format: json, config: {retention.ms: -1}}, aggregates: {kwh: sum(m.factor)}}}"
-	inVirtualTime(t, func(t *testing.T) {
-		w := newWorld(t, 1, map[string]int32{"meter": 1})
-		w.putTexts("meter", 0, april, `{"id":"a","x":1}`, `{"id":"b","x":1}`)
-		log := w.mustRun(strings.Replace(text, "m.factor", "x", 1))
-		w.wantLog(log, "no column of lookup m is used")
-		log = w.mustBackfill(text, BackfillRequest{Mode: BackfillOverwrite})
-		w.wantLog(log, "Lookup m found no row")
-		w.wantNoLog(log, "no column of lookup")
+	world.InVirtualTime(t, func(t *testing.T) {
+		w := world.New(t, 1, map[string]int32{"meter": 1})
+		w.PutTexts("meter", 0, world.April, `{"id":"a","x":1}`, `{"id":"b","x":1}`)
+		log := programMustRun(w, strings.Replace(text, "m.factor", "x", 1))
+		w.WantLog(log, "no column of lookup m is used")
+		log = programMustBackfill(w, text, BackfillRequest{Mode: BackfillOverwrite})
+		w.WantLog(log, "Lookup m found no row")
+		w.WantNoLog(log, "no column of lookup")
 	})
 }
 
@@ -65,15 +66,15 @@ func TestBackfillCountsNoMissesForHiddenRecords(t *testing.T) {
 	}
 	text := fmt.Sprintf(`pipelines: {p: {source: {topics: meter, format: json, lookup: {m: {file: %q, key: id, since: from}}},
   window: 1d, sink: {format: json, config: {retention.ms: -1}}, aggregates: {cost: sum(m.price)}}}`, table)
-	inVirtualTime(t, func(t *testing.T) {
-		w := newWorld(t, 1, map[string]int32{"meter": 1})
-		w.putTexts("meter", 0, april, `{"id":"a"}`)
-		w.putTexts("meter", 0, april.Add(2*day), `{"id":"a"}`, `[{"id":"a"},{"id":"a"}]`)
-		w.putTexts("meter", 0, april, `{"id":"b"}`)
-		w.mustRun(text)
-		log := w.mustBackfill(text, BackfillRequest{Mode: BackfillOverwrite, To: april.Truncate(day).Add(day)})
-		w.wantLog(log, "for 1 record, with the key")
-		w.wantNoLog(log, "before its first")
+	world.InVirtualTime(t, func(t *testing.T) {
+		w := world.New(t, 1, map[string]int32{"meter": 1})
+		w.PutTexts("meter", 0, world.April, `{"id":"a"}`)
+		w.PutTexts("meter", 0, world.April.Add(2*world.Day), `{"id":"a"}`, `[{"id":"a"},{"id":"a"}]`)
+		w.PutTexts("meter", 0, world.April, `{"id":"b"}`)
+		programMustRun(w, text)
+		log := programMustBackfill(w, text, BackfillRequest{Mode: BackfillOverwrite, To: world.April.Truncate(world.Day).Add(world.Day)})
+		w.WantLog(log, "for 1 record, with the key")
+		w.WantNoLog(log, "before its first")
 	})
 }
 
@@ -89,10 +90,10 @@ func pricedBy(t *testing.T, rows, rest string) *planner.Plan {
 }
 
 // wantMessages checks that the active problems with a code have one message for each phrase.
-func (w *world) wantMessages(p *process, code finding.Code, phrases ...string) {
-	w.t.Helper()
+func wantMessages(w *world.World, p *programProcess, code finding.Code, phrases ...string) {
+	w.T.Helper()
 	var messages []string
-	for _, problem := range p.state("p").Problems {
+	for _, problem := range p.State("p").Problems {
 		for _, e := range problem.Examples {
 			if problem.Code == code {
 				messages = append(messages, e.Message)
@@ -101,7 +102,7 @@ func (w *world) wantMessages(p *process, code finding.Code, phrases ...string) {
 	}
 	isMissing := func(phrase string) bool { return !strings.Contains(fmt.Sprint(messages), phrase) }
 	if len(messages) != len(phrases) || slices.ContainsFunc(phrases, isMissing) {
-		w.t.Errorf("%s has the messages %q, want %q", code, messages, phrases)
+		w.T.Errorf("%s has the messages %q, want %q", code, messages, phrases)
 	}
 }
 
@@ -110,24 +111,24 @@ func withUsualTiming(c *Config) { c.Timing = Timing{} }
 func TestLookupMissesStayWhileTheirWindowIsOpen(t *testing.T) {
 	const rest = "window: 1m, rollups: [1h], aggregates: {cost: sum(x * m.price)}"
 	broken, halfFixed, fixed := pricedBy(t, "a,1\nb,", rest), pricedBy(t, "a,1\nb,2", rest), pricedBy(t, "a,1\nb,2\nc,3", rest)
-	inVirtualTime(t, func(t *testing.T) {
-		w := newWorld(t, 1, map[string]int32{"meter": 1})
+	world.InVirtualTime(t, func(t *testing.T) {
+		w := world.New(t, 1, map[string]int32{"meter": 1})
 		time.Sleep(time.Until(time.Now().Truncate(time.Hour).Add(time.Hour)))
-		w.putTexts("meter", 0, time.Now(), `{"id":"a","x":1}`, `{"id":"b","x":1}`, `{"id":"c","x":1}`)
-		p := w.launch(withUsualTiming, broken)
+		w.PutTexts("meter", 0, time.Now(), `{"id":"a","x":1}`, `{"id":"b","x":1}`, `{"id":"c","x":1}`)
+		p := programLaunch(w, withUsualTiming, broken)
 		time.Sleep(9 * time.Minute)
-		w.wantMessages(p, finding.LookupMisses, `for 1 record, with the key "b" (line 3)`, `for 1 record, with the key "c"`)
-		if got := p.state("p").LookupMisses["m"]; got != 2 {
+		wantMessages(w, p, finding.LookupMisses, `for 1 record, with the key "b" (line 3)`, `for 1 record, with the key "c"`)
+		if got := p.State("p").LookupMisses["m"]; got != 2 {
 			t.Errorf("the metric has %d misses, want 2", got)
 		}
-		p.stop()
+		p.Stop()
 
 		reloads := make(chan Reload)
-		p = w.launch(func(c *Config) { c.Timing, c.Reloads = Timing{}, reloads }, broken)
-		defer p.stop()
+		p = programLaunch(w, func(c *Config) { c.Timing, c.Reloads = Timing{}, reloads }, broken)
+		defer p.Stop()
 		time.Sleep(7 * time.Minute)
-		if !strings.Contains(fmt.Sprint(p.state("p").Problems), string(finding.LookupMisses)) {
-			t.Errorf("after a restart, the problems are %v", p.state("p").Problems)
+		if !strings.Contains(fmt.Sprint(p.State("p").Problems), string(finding.LookupMisses)) {
+			t.Errorf("after a restart, the problems are %v", p.State("p").Problems)
 		}
 
 		reload := func(plan *planner.Plan) {
@@ -139,86 +140,86 @@ func TestLookupMissesStayWhileTheirWindowIsOpen(t *testing.T) {
 			time.Sleep(30 * time.Second)
 		}
 		reload(halfFixed)
-		w.wantMessages(p, finding.LookupMisses, `for earlier records of the open windows, with the key "c"`)
-		if since := p.state("p").Problems[0].Since; time.Since(since) < 7*time.Minute {
+		wantMessages(w, p, finding.LookupMisses, `for earlier records of the open windows, with the key "c"`)
+		if since := p.State("p").Problems[0].Since; time.Since(since) < 7*time.Minute {
 			t.Errorf("the problem has cleared in between, and is active since %v", since)
 		}
 		reload(fixed)
-		w.wantMessages(p, finding.LookupMisses)
+		wantMessages(w, p, finding.LookupMisses)
 	})
 }
 
 func TestLookupMissesClearAfterTheirWindowIsWritten(t *testing.T) {
 	plan := pricedBy(t, "a,1", "window: 10s, aggregates: {cost: sum(m.price)}")
-	inVirtualTime(t, func(t *testing.T) {
-		w := newWorld(t, 1, map[string]int32{"meter": 1})
-		w.putTexts("meter", 0, time.Now().Add(-time.Minute), `{"id":"b"}`)
-		w.putTexts("meter", 0, time.Now(), `{"id":"a"}`)
-		p := w.launch(withUsualTiming, plan)
-		defer p.stop()
+	world.InVirtualTime(t, func(t *testing.T) {
+		w := world.New(t, 1, map[string]int32{"meter": 1})
+		w.PutTexts("meter", 0, time.Now().Add(-time.Minute), `{"id":"b"}`)
+		w.PutTexts("meter", 0, time.Now(), `{"id":"a"}`)
+		p := programLaunch(w, withUsualTiming, plan)
+		defer p.Stop()
 		time.Sleep(4 * time.Minute)
-		w.wantMessages(p, finding.LookupMisses, `with the key "b"`)
+		wantMessages(w, p, finding.LookupMisses, `with the key "b"`)
 		time.Sleep(2 * time.Minute)
-		w.wantMessages(p, finding.LookupMisses)
+		wantMessages(w, p, finding.LookupMisses)
 	})
 }
 
 func TestReloadDoesNotClearMissesOfAWrittenWindow(t *testing.T) {
 	plan := pricedBy(t, "a,1", "window: 10s, aggregates: {cost: sum(m.price)}")
 	unrelated := pricedBy(t, "a,1", "window: 10s, aggregates: {cost: sum(m.price), most: max(m.price)}")
-	inVirtualTime(t, func(t *testing.T) {
-		w := newWorld(t, 1, map[string]int32{"meter": 1})
+	world.InVirtualTime(t, func(t *testing.T) {
+		w := world.New(t, 1, map[string]int32{"meter": 1})
 		reloads := make(chan Reload)
-		p := w.launch(func(c *Config) { c.Timing, c.Reloads = Timing{}, reloads }, plan)
-		defer p.stop()
+		p := programLaunch(w, func(c *Config) { c.Timing, c.Reloads = Timing{}, reloads }, plan)
+		defer p.Stop()
 		// The window has the warning a moment before the miss is committed. That must not pass for a second problem.
 		for range 10 {
 			time.Sleep(1300 * time.Millisecond)
-			w.putTexts("meter", 0, time.Now(), `{"id":"b"}`)
+			w.PutTexts("meter", 0, time.Now(), `{"id":"b"}`)
 		}
 		time.Sleep(time.Minute)
-		w.wantMessages(p, finding.LookupMisses, `with the key "b"`)
+		wantMessages(w, p, finding.LookupMisses, `with the key "b"`)
 		reloads <- Reload{Plans: []*planner.Plan{unrelated}, Done: func(err error) {
 			if err != nil {
 				t.Error(err)
 			}
 		}}
 		time.Sleep(time.Minute)
-		w.wantMessages(p, finding.LookupMisses, `with the key "b"`)
+		wantMessages(w, p, finding.LookupMisses, `with the key "b"`)
 	})
 }
 
 func TestSecondStageReportsInheritedMisses(t *testing.T) {
 	first := testkit.Parsed(t, "pipelines: {first: {"+meterSource(t)+", window: 1m, aggregates: {kwh: sum(m.factor)}, sink: {topic: minutes, format: json}}}")
 	second := testkit.Parsed(t, "pipelines: {p: {source: {topics: minutes, format: json}, window: 1h, aggregates: {kwh: sum(kwh)}}}")
-	inVirtualTime(t, func(t *testing.T) {
-		w := newWorld(t, 1, map[string]int32{"meter": 1})
+	world.InVirtualTime(t, func(t *testing.T) {
+		w := world.New(t, 1, map[string]int32{"meter": 1})
 		time.Sleep(time.Until(time.Now().Truncate(time.Hour).Add(time.Hour)))
-		w.putTexts("meter", 0, time.Now(), `{"id":"a"}`, `{"id":"b"}`)
-		w.putTexts("meter", 0, time.Now().Add(70*time.Second), `{"id":"a"}`)
+		w.PutTexts("meter", 0, time.Now(), `{"id":"a"}`, `{"id":"b"}`)
+		w.PutTexts("meter", 0, time.Now().Add(70*time.Second), `{"id":"a"}`)
 		time.Sleep(70 * time.Second)
-		p := w.launch(withUsualTiming, first, second)
-		defer p.stop()
+		p := programLaunch(w, withUsualTiming, first, second)
+		defer p.Stop()
 		time.Sleep(7 * time.Minute)
-		w.wantMessages(p, finding.LookupMisses, "Open windows will be written with the warning lookup-misses")
+		wantMessages(w, p, finding.LookupMisses, "Open windows will be written with the warning lookup-misses")
 	})
 }
 
 func TestLookupUnmatchedAppearsAndClears(t *testing.T) {
 	plan := pricedBy(t, "10.0.0.0/8,1", "window: 1m, aggregates: {cost: 'sum(m.price ?? 0)'}")
-	inVirtualTime(t, func(t *testing.T) {
-		w := newWorld(t, 1, map[string]int32{"meter": 1})
-		w.putTexts("meter", 0, time.Now(), slices.Repeat([]string{`{"id":"10.1.2.3"}`}, 100)...)
-		p := w.launch(withUsualTiming, plan)
-		defer p.stop()
+	world.InVirtualTime(t, func(t *testing.T) {
+		w := world.New(t, 1, map[string]int32{"meter": 1})
+		w.PutTexts("meter", 0, time.Now(), slices.Repeat([]string{`{"id":"10.1.2.3"}`}, 100)...)
+		p := programLaunch(w, withUsualTiming, plan)
+		defer p.Stop()
 		time.Sleep(30 * time.Second)
-		w.wantMessages(p, finding.LookupUnmatched)
+		wantMessages(w, p, finding.LookupUnmatched)
 		time.Sleep(time.Minute)
-		w.wantMessages(p, finding.LookupUnmatched, `none of 100 records, with the key "10.1.2.3"`)
-		w.wantMessages(p, finding.LookupMisses)
-		w.putTexts("meter", 0, time.Now(), `{"id":"10.0.0.0/8"}`)
+		wantMessages(w, p, finding.LookupUnmatched, `none of 100 records, with the key "10.1.2.3"`)
+		wantMessages(w, p, finding.LookupMisses)
+		w.PutTexts("meter", 0, time.Now(), `{"id":"10.0.0.0/8"}`)
 		time.Sleep(5 * time.Second)
-		w.wantMessages(p, finding.LookupUnmatched)
+		wantMessages(w, p, finding.LookupUnmatched)
 	})
 }
 
@@ -230,24 +231,24 @@ func TestFutureRecordThatAMissFiltersOutGivesAWarning(t *testing.T) {
 		"the row is added": {"new,2026-01-01,basic,2\n", "6 a: 1 future-records"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inVirtualTime(t, func(t *testing.T) {
-				d := &pricedDays{world: newWorld(t, 1, map[string]int32{"t1": 1}), settings: "group_by: id"}
-				d.where = `, time: {field: at, unit: s}, where: 'c.plan == "basic"'`
+			world.InVirtualTime(t, func(t *testing.T) {
+				d := &programPricedDays{World: world.New(t, 1, map[string]int32{"t1": 1}), Settings: "group_by: id"}
+				d.Where = `, time: {field: at, unit: s}, where: 'c.plan == "basic"'`
 				send := func(id string, at time.Time) {
-					d.putTexts("t1", 0, time.Now(), fmt.Sprintf(`{"id":%q,"x":1,"at":%d}`, id, at.Unix()))
+					d.PutTexts("t1", 0, time.Now(), fmt.Sprintf(`{"id":%q,"x":1,"at":%d}`, id, at.Unix()))
 				}
 				const days = 5
 				send("new", time.Now().AddDate(0, 0, days))
-				d.runWithRows(firstPrices)
+				d.RunWithRows(world.FirstPrices)
 				for range days - 1 {
 					time.Sleep(24 * time.Hour)
 					send("b", time.Now())
 				}
 				time.Sleep(24 * time.Hour)
 				send("a", time.Now())
-				d.runWithRows(firstPrices)
-				d.mustRun(d.specWithRows(firstPrices + c.addedRow))
-				d.wantWarnings("out", c.want)
+				d.RunWithRows(world.FirstPrices)
+				programMustRun(d.World, d.SpecWithRows(world.FirstPrices+c.addedRow))
+				d.WantWarnings("out", c.want)
 			})
 		})
 	}
@@ -257,17 +258,17 @@ func TestFutureRecordThatAMissFiltersOutGivesAWarning(t *testing.T) {
 func TestMissThatIsDatedYearsAheadLeavesNoLastingProblem(t *testing.T) {
 	for name, record := range map[string]string{"one row": `{"id":"new","at":%d}`, "two rows": `[{"id":"new","at":%d},{"id":"b","at":%[1]d}]`} {
 		t.Run(name, func(t *testing.T) {
-			inVirtualTime(t, func(t *testing.T) {
-				d := &pricedDays{world: newWorld(t, 1, map[string]int32{"t1": 1}), settings: "group_by: id"}
-				d.where = `, time: {field: at, unit: s}, where: 'c.plan == "basic"'`
-				d.putTexts("t1", 0, time.Now(), fmt.Sprintf(`{"id":"a","x":1,"at":%d}`, time.Now().Unix()))
-				d.putTexts("t1", 0, time.Now(), fmt.Sprintf(record, time.Now().AddDate(10, 0, 0).Unix()))
-				p := d.launch(withUsualTiming, testkit.Parsed(t, d.specWithRows(firstPrices)))
-				defer p.stop()
+			world.InVirtualTime(t, func(t *testing.T) {
+				d := &programPricedDays{World: world.New(t, 1, map[string]int32{"t1": 1}), Settings: "group_by: id"}
+				d.Where = `, time: {field: at, unit: s}, where: 'c.plan == "basic"'`
+				d.PutTexts("t1", 0, time.Now(), fmt.Sprintf(`{"id":"a","x":1,"at":%d}`, time.Now().Unix()))
+				d.PutTexts("t1", 0, time.Now(), fmt.Sprintf(record, time.Now().AddDate(10, 0, 0).Unix()))
+				p := programLaunch(d.World, withUsualTiming, testkit.Parsed(t, d.SpecWithRows(world.FirstPrices)))
+				defer p.Stop()
 				time.Sleep(time.Minute)
-				d.wantMessages(p, finding.LookupMisses, `with the key "new"`)
+				wantMessages(d.World, p, finding.LookupMisses, `with the key "new"`)
 				time.Sleep(6 * time.Minute)
-				d.wantMessages(p, finding.LookupMisses)
+				wantMessages(d.World, p, finding.LookupMisses)
 			})
 		})
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/broker/retry"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
 	"github.com/aggrun/aggrun/pipeline/status"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kfake"
@@ -32,7 +33,7 @@ import (
 // switchboard cuts a worker off from some brokers. The others still list them, as Kafka does once its controllers have
 // lost their majority.
 type switchboard struct {
-	*network
+	*world.Network
 	mu    sync.Mutex
 	down  []string
 	conns map[string][]net.Conn // by address
@@ -89,20 +90,20 @@ func (s *switchboard) setDown(addresses ...string) {
 
 func TestOutageIsOneProblemThatNamesTheBrokers(t *testing.T) {
 	for name, firstDown := range map[string]int{"two of three brokers": 1, "all brokers": 0} {
-		t.Run(name, virtually(func(t *testing.T) {
-			w := newGuardedWorld(t, 1, map[string]int32{"sales": 3}, nil, kfake.Ports(9092, 9093, 9094))
+		t.Run(name, world.Virtually(func(t *testing.T) {
+			w := world.NewGuarded(t, 1, map[string]int32{"sales": 3}, nil, kfake.Ports(9092, 9093, 9094))
 			for i := range int32(3) {
-				if err := w.fake.MoveTopicPartition("sales", i, i); err != nil {
+				if err := w.Fake.MoveTopicPartition("sales", i, i); err != nil {
 					t.Fatal(err)
 				}
 			}
-			board := &switchboard{network: networkOf(t), conns: map[string][]net.Conn{}}
-			p := w.launchSpec(salesSums, kgo.Dialer(board.dial))
-			defer p.stop()
+			board := &switchboard{Network: world.NetworkOf(t), conns: map[string][]net.Conn{}}
+			p := programLaunchSpec(w, world.SalesSums, kgo.Dialer(board.dial))
+			defer p.Stop()
 			send := func(d time.Duration) {
 				for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(5 * time.Second) {
 					for i := range int32(3) {
-						w.putTexts("sales", i, time.Now(), `{"x":1}`)
+						w.PutTexts("sales", i, time.Now(), `{"x":1}`)
 					}
 				}
 			}
@@ -110,16 +111,16 @@ func TestOutageIsOneProblemThatNamesTheBrokers(t *testing.T) {
 			// The outage must not interrupt a commit, because kgo then waits for a mutex, which stops virtual time.
 			time.Sleep(3 * time.Minute)
 
-			down := w.fake.ListenAddrs()[firstDown:]
+			down := w.Fake.ListenAddrs()[firstDown:]
 			board.setDown(down...)
 			time.Sleep(2 * time.Minute)
 			for range 4 {
 				time.Sleep(30 * time.Second)
-				got := p.problemsOf("p")
+				got := p.ProblemsOf("p")
 				if !strings.HasPrefix(got, "brokers-down: ") || strings.Count(got, "\n") != 1 {
 					t.Fatalf("the problems are %s", got)
 				}
-				for _, address := range w.fake.ListenAddrs() {
+				for _, address := range w.Fake.ListenAddrs() {
 					if strings.Contains(got, address) != slices.Contains(down, address) {
 						t.Fatalf("%v are down, and the problem is %s", down, got)
 					}
@@ -128,7 +129,7 @@ func TestOutageIsOneProblemThatNamesTheBrokers(t *testing.T) {
 
 			board.setDown()
 			send(time.Minute)
-			if got := p.problemsOf("p"); strings.Contains(got, "brokers-down") {
+			if got := p.ProblemsOf("p"); strings.Contains(got, "brokers-down") {
 				t.Errorf("after the outage, the problems are %s", got)
 			}
 		}))
@@ -136,13 +137,13 @@ func TestOutageIsOneProblemThatNamesTheBrokers(t *testing.T) {
 }
 
 // stalledReader returns the configuration of a process whose pipeline p reads the topic sales, and cannot commit.
-func (w *world) stalledReader(options ...kgo.Opt) Config {
-	cfg := w.config("worker").withDefaults(nil)
+func stalledReader(w *world.World, options ...kgo.Opt) Config {
+	cfg := programConfig(w, "worker").withDefaults(nil)
 	cfg.Options = slices.Concat(cfg.Options, options)
 	cfg.Monitor = NewMonitor()
 	var err error
 	if cfg.common, err = newShared(cfg); err != nil {
-		w.t.Fatal(err)
+		w.T.Fatal(err)
 	}
 	watch := cfg.Monitor.of("p")
 	watch.is.Counts = map[stream.Partition]engine.Counts{{Topic: "sales"}: {}}
@@ -164,14 +165,14 @@ func TestOutageOfBrokersThatTheClusterHasRemoved(t *testing.T) {
 		"one of two replicas restarts":   {"sales", []int32{0, 7}, "It stalls."},
 		"another topic was abandoned":    {"other", []int32{7}, "It stalls."},
 	} {
-		t.Run(name, virtually(func(t *testing.T) {
-			w := newWorld(t, 1, map[string]int32{"sales": 1, "other": 1})
-			all, err := kmsg.NewPtrMetadataRequest().RequestWith(t.Context(), w.client)
+		t.Run(name, world.Virtually(func(t *testing.T) {
+			w := world.New(t, 1, map[string]int32{"sales": 1, "other": 1})
+			all, err := kmsg.NewPtrMetadataRequest().RequestWith(t.Context(), w.Client)
 			if err != nil {
 				t.Fatal(err)
 			}
-			w.fake.ControlKey(int16(kmsg.Metadata), func(req kmsg.Request) (kmsg.Response, error, bool) {
-				w.fake.KeepControl()
+			w.Fake.ControlKey(int16(kmsg.Metadata), func(req kmsg.Request) (kmsg.Response, error, bool) {
+				w.Fake.KeepControl()
 				asked := req.(*kmsg.MetadataRequest).Topics
 				resp := *all
 				resp.Version = req.GetVersion()
@@ -186,7 +187,7 @@ func TestOutageOfBrokersThatTheClusterHasRemoved(t *testing.T) {
 				}
 				return &resp, nil, true
 			})
-			cfg := w.stalledReader()
+			cfg := stalledReader(w)
 			defer cfg.common.close()
 			cfg.reportOutage(t.Context())
 			if got := cfg.Monitor.of("p").snapshot().Problems; len(got) != 1 || !strings.Contains(got[0].First().Text(), c.want) {
@@ -198,17 +199,17 @@ func TestOutageOfBrokersThatTheClusterHasRemoved(t *testing.T) {
 
 // A request for metadata may fail although some broker answers. That neither shows an outage nor ends one.
 func TestFailedMetadataSaysNothingAboutAnOutage(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
-		w := newWorld(t, 1, map[string]int32{"sales": 1})
-		w.fake.ControlKey(int16(kmsg.Metadata), func(req kmsg.Request) (kmsg.Response, error, bool) {
-			w.fake.KeepControl()
+	world.InVirtualTime(t, func(t *testing.T) {
+		w := world.New(t, 1, map[string]int32{"sales": 1})
+		w.Fake.ControlKey(int16(kmsg.Metadata), func(req kmsg.Request) (kmsg.Response, error, bool) {
+			w.Fake.KeepControl()
 			topics := req.(*kmsg.MetadataRequest).Topics
 			if isPing := topics != nil && len(topics) == 0; isPing {
 				return nil, nil, false
 			}
 			return nil, io.EOF, true // The broker closes the connection.
 		})
-		cfg := w.stalledReader()
+		cfg := stalledReader(w)
 		defer cfg.common.close()
 		cfg.reportOutage(t.Context())
 		if got := cfg.Monitor.of("p").snapshot().Problems; len(got) != 1 || got[0].Code != finding.CommitStalled {
@@ -224,9 +225,9 @@ func TestFailedMetadataSaysNothingAboutAnOutage(t *testing.T) {
 
 // Brokers may come back with a certificate or a password that does not fit. Starting them again would not help.
 func TestOutageEndsIfTheBrokersRefuseTheWorker(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
-		w := newWorld(t, 1, map[string]int32{"sales": 1})
-		cfg := w.stalledReader(kgo.Dialer(func(context.Context, string, string) (net.Conn, error) {
+	world.InVirtualTime(t, func(t *testing.T) {
+		w := world.New(t, 1, map[string]int32{"sales": 1})
+		cfg := stalledReader(w, kgo.Dialer(func(context.Context, string, string) (net.Conn, error) {
 			return nil, x509.UnknownAuthorityError{}
 		}))
 		defer cfg.common.close()

@@ -9,6 +9,7 @@ import (
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
 	"github.com/aggrun/aggrun/pipeline/status"
 )
 
@@ -43,25 +44,25 @@ func TestPanicStopsOnlyItsPipeline(t *testing.T) {
 		"discovery":  {"new topics", "discoverTopics"},
 	} {
 		t.Run(goroutine, func(t *testing.T) {
-			w := newWorld(t, 1, map[string]int32{"good": 1})
+			w := world.New(t, 1, map[string]int32{"good": 1})
 			if goroutine != "start" {
-				w.create("bad", nil)
+				w.Create("bad", nil)
 			}
-			p := w.launch(func(cfg *Config) {
+			p := programLaunch(w, func(cfg *Config) {
 				cfg.Log, cfg.Timing.Discover = slog.New(trap{Handler: cfg.Log.Handler(), line: c.line}), 100*time.Millisecond
 			}, timedPlan(t, "bad"), timedPlan(t, "good"))
 			if goroutine != "start" {
-				w.await("the assignment", func() bool { return p.log.count("partitions assigned") == 2 || p.log.count("stack=") > 0 })
-				w.putTexts("bad", 0, epoch, `{"at":1,"n":1}`, `{"at":100,"n":1}`)
-				w.create("badge", nil)
+				w.Await("the assignment", func() bool { return p.Log.Count("partitions assigned") == 2 || p.Log.Count("stack=") > 0 })
+				w.PutTexts("bad", 0, world.Epoch, `{"at":1,"n":1}`, `{"at":100,"n":1}`)
+				w.Create("badge", nil)
 			}
-			w.await("the stop", func() bool { return p.log.count("The pipeline has stopped: ") > 0 })
-			w.putTexts("good", 0, epoch, `{"at":1700000000,"n":1}`, `{"at":1700000100,"n":1}`)
-			w.await("a result of the other pipeline", func() bool { return p.state("good").Results > 0 })
-			if got := p.state("bad").State; got != status.Stopped || p.log.count("stack=") != 1 || p.log.count(")."+c.frame+"(") == 0 {
+			w.Await("the stop", func() bool { return p.Log.Count("The pipeline has stopped: ") > 0 })
+			w.PutTexts("good", 0, world.Epoch, `{"at":1700000000,"n":1}`, `{"at":1700000100,"n":1}`)
+			w.Await("a result of the other pipeline", func() bool { return p.State("good").Results > 0 })
+			if got := p.State("bad").State; got != status.Stopped || p.Log.Count("stack=") != 1 || p.Log.Count(")."+c.frame+"(") == 0 {
 				t.Errorf("the state is %v; want it stopped, with one stack through %s", got, c.frame)
 			}
-			if err := p.stop(); err == nil || !strings.HasPrefix(err.Error(), "pipeline bad: panic: a bug") {
+			if err := p.Stop(); err == nil || !strings.HasPrefix(err.Error(), "pipeline bad: panic: a bug") {
 				t.Errorf("Run returns %v", err)
 			}
 		})
@@ -69,17 +70,17 @@ func TestPanicStopsOnlyItsPipeline(t *testing.T) {
 }
 
 func TestPanicInCheckRejectsReload(t *testing.T) {
-	w, reloads, done := newWorld(t, 1, map[string]int32{"good": 1, "bad": 1}), make(chan Reload), make(chan error)
+	w, reloads, done := world.New(t, 1, map[string]int32{"good": 1, "bad": 1}), make(chan Reload), make(chan error)
 	good, bad := timedPlan(t, "good"), timedPlan(t, "bad")
 	bad.Spec.Sources = nil // no longer what was compiled
-	p := w.launch(func(cfg *Config) { cfg.Reloads = reloads }, good)
+	p := programLaunch(w, func(cfg *Config) { cfg.Reloads = reloads }, good)
 	reloads <- Reload{Plans: []*planner.Plan{good, bad}, Done: func(err error) { done <- err }}
-	if err := <-done; err == nil || !strings.Contains(err.Error(), "pipeline bad: panic: ") || p.log.count("stack=") != 1 {
+	if err := <-done; err == nil || !strings.Contains(err.Error(), "pipeline bad: panic: ") || p.Log.Count("stack=") != 1 {
 		t.Errorf("the reload gives %v; want the panic, with its stack in the log", err)
 	}
-	w.putTexts("good", 0, epoch, `{"at":1700000000,"n":1}`, `{"at":1700000100,"n":1}`)
-	w.await("a result", func() bool { return p.state("good").Results > 0 })
-	if err := p.stop(); err != nil {
+	w.PutTexts("good", 0, world.Epoch, `{"at":1700000000,"n":1}`, `{"at":1700000100,"n":1}`)
+	w.Await("a result", func() bool { return p.State("good").Results > 0 })
+	if err := p.Stop(); err != nil {
 		t.Error(err)
 	}
 }

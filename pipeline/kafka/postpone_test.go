@@ -10,6 +10,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
 	"github.com/aggrun/aggrun/spec"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -17,14 +18,14 @@ import (
 
 // A first start reads the topics whose sinks one request creates, and the next look adds the others.
 func TestManySinksArePostponed(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	world.InVirtualTime(t, func(t *testing.T) {
 		all := []string{"src-a", "src-b", "src-c"}
 		f := func(start spec.StartKind, untilEnd bool, atFirst int, rollups ...spec.Rollup) {
 			t.Helper()
-			w := newWorld(t, 22, map[string]int32{"src-a": 1, "src-b": 1, "src-c": 1})
-			cfg := w.config("w")
+			w := world.New(t, 22, map[string]int32{"src-a": 1, "src-b": 1, "src-c": 1})
+			cfg := programConfig(w, "w")
 			cfg.Timing, cfg.UntilEnd = cfg.Timing.withDefaults(), untilEnd
-			plan := w.plan(func(p *spec.Pipeline) {
+			plan := w.Plan(func(p *spec.Pipeline) {
 				p.Sink.Topic, p.Sink.Partitions, p.Start = "out-{topic}", mostCreated/2, spec.Start{Kind: start}
 				p.Rollups = rollups
 			})
@@ -53,25 +54,25 @@ func TestManySinksArePostponed(t *testing.T) {
 
 // postponingRun returns a prepared run that has postponed all but the first two topics.
 func (o *observatory) postponingRun() *run {
-	plan := observatoryPlan(o.t, "sum")
+	plan := observatoryPlan(o.T, "sum")
 	plan.Spec.Sink.Partitions = mostCreated / 4
-	cfg := o.config("w")
+	cfg := programConfig(o.World, "w")
 	cfg.Timing = cfg.Timing.withDefaults()
 	cfg.Writers = []*planner.Plan{plan}
 	r, err := newRun(cfg, plan)
-	o.must(err)
-	o.must(r.prepare(o.t.Context()))
+	must(o.World, err)
+	must(o.World, r.prepare(o.T.Context()))
 	return r
 }
 
 func TestPostponedTopicsAreAskedAboutOnce(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	world.InVirtualTime(t, func(t *testing.T) {
 		o := newObservatory(t, 4)
-		o.create("src-invalid", nil)
-		o.sources.register("src-invalid-value", record(`{"name":"v","type":"nosuch"}`))
+		o.Create("src-invalid", nil)
+		o.sources.register("src-invalid-value", world.Record(`{"name":"v","type":"nosuch"}`))
 		r := o.postponingRun()
 		defer r.close()
-		o.fake.ControlKey(int16(kmsg.DescribeConfigs), func(req kmsg.Request) (kmsg.Response, error, bool) {
+		o.Fake.ControlKey(int16(kmsg.DescribeConfigs), func(req kmsg.Request) (kmsg.Response, error, bool) {
 			for _, topic := range req.(*kmsg.DescribeConfigsRequest).Resources {
 				if slices.Contains(o.names, topic.ResourceName) {
 					t.Errorf("topic %s is checked again", topic.ResourceName)
@@ -90,75 +91,75 @@ func TestPostponedTopicsAreAskedAboutOnce(t *testing.T) {
 }
 
 // launchPostponing starts a worker that reads in-a at once, and leaves in-b to its first discovery.
-func (w *world) launchPostponing(settings string) *process {
-	p := w.launchSpec(fmt.Sprintf("pipelines: {m: {source: {topics: 'in-*', format: json}, %s, "+
+func launchPostponing(w *world.World, settings string) *programProcess {
+	p := programLaunchSpec(w, fmt.Sprintf("pipelines: {m: {source: {topics: 'in-*', format: json}, %s, "+
 		"sink: {topic: 'out-{topic}', partitions: %d, config: {retention.ms: 1d}}}}", settings, mostCreated))
 	time.Sleep(2 * time.Second)
-	if !strings.Contains(p.log.String(), "sinks_later=1") {
-		w.t.Fatalf("nothing is postponed: %s", p.log.String())
+	if !strings.Contains(p.Log.String(), "sinks_later=1") {
+		w.T.Fatalf("nothing is postponed: %s", p.Log.String())
 	}
 	return p
 }
 
 func TestPostponedTopicChangesBeforeItIsAdded(t *testing.T) {
 	const minutes = "window: 1m, operations: sum"
-	begin := func(t *testing.T) (*world, *process) {
-		w := newWorld(t, 1, map[string]int32{"in-a": 1, "in-b": 1})
-		w.putEvery("in-b", time.Now().Add(-time.Hour), time.Minute, 4)
-		return w, w.launchPostponing(minutes)
+	begin := func(t *testing.T) (*world.World, *programProcess) {
+		w := world.New(t, 1, map[string]int32{"in-a": 1, "in-b": 1})
+		w.PutEvery("in-b", time.Now().Add(-time.Hour), time.Minute, 4)
+		return w, launchPostponing(w, minutes)
 	}
-	t.Run("another pipeline fills its sink", virtually(func(t *testing.T) {
+	t.Run("another pipeline fills its sink", world.Virtually(func(t *testing.T) {
 		w, p := begin(t)
-		defer p.stop()
-		w.mustRun("pipelines: {other: {source: {topics: in-b, format: json}, " + minutes + ", sink: out-in-b}}")
+		defer p.Stop()
+		programMustRun(w, "pipelines: {other: {source: {topics: in-b, format: json}, "+minutes+", sink: out-in-b}}")
 		time.Sleep(time.Minute)
-		if got := len(w.texts("out-in-b")); got != 4 {
+		if got := len(w.Texts("out-in-b")); got != 4 {
 			t.Errorf("the sink has %d results for 4 windows", got)
 		}
 	}))
-	t.Run("it is recreated", virtually(func(t *testing.T) {
+	t.Run("it is recreated", world.Virtually(func(t *testing.T) {
 		w, p := begin(t)
-		defer p.stop()
-		if _, err := kadm.NewClient(w.client).DeleteTopic(t.Context(), "in-b"); err != nil {
+		defer p.Stop()
+		if _, err := kadm.NewClient(w.Client).DeleteTopic(t.Context(), "in-b"); err != nil {
 			t.Fatal(err)
 		}
-		w.create("in-b", nil)
+		w.Create("in-b", nil)
 		time.Sleep(time.Minute)
-		if got := p.problemsOf("m"); got != "" || len(p.state("m").Worker.Shards) != 2 {
-			t.Errorf("the worker has the shards %v, and the problems %s", p.state("m").Worker.Shards, got)
+		if got := p.ProblemsOf("m"); got != "" || len(p.State("m").Worker.Shards) != 2 {
+			t.Errorf("the worker has the shards %v, and the problems %s", p.State("m").Worker.Shards, got)
 		}
 	}))
 }
 
 func TestPostponedTopicIsNotReadWithoutItsStateTopic(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
-		w := newWorld(t, 1, nil)
-		w.create("in-a", map[string]string{"retention.ms": "-1"})
-		w.create("in-b", map[string]string{"retention.ms": "172800000"})
-		w.putTexts("in-a", 0, time.Now(), `{"a":1}`)
-		w.putTexts("in-b", 0, time.Now(), `{"a":1}`)
-		w.enforce(retentionPolicy{days: 1, hidesRefusal: true, checksAll: true})
-		p := w.launchPostponing(month)
-		defer p.stop()
+	world.InVirtualTime(t, func(t *testing.T) {
+		w := world.New(t, 1, nil)
+		w.Create("in-a", map[string]string{"retention.ms": "-1"})
+		w.Create("in-b", map[string]string{"retention.ms": "172800000"})
+		w.PutTexts("in-a", 0, time.Now(), `{"a":1}`)
+		w.PutTexts("in-b", 0, time.Now(), `{"a":1}`)
+		w.Enforce(world.RetentionPolicy{Days: 1, HidesRefusal: true, ChecksAll: true})
+		p := launchPostponing(w, world.Month)
+		defer p.Stop()
 		time.Sleep(2 * time.Minute)
-		if got := p.problemsOf("m"); !strings.HasPrefix(got, "topics-unusable: ") || strings.Count(got, "\n") != 1 {
+		if got := p.ProblemsOf("m"); !strings.HasPrefix(got, "topics-unusable: ") || strings.Count(got, "\n") != 1 {
 			t.Errorf("the problems are %s", got)
 		}
 	})
 }
 
 func TestRecreatedPostponedTopicIsCheckedWithItsNewSchema(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	world.InVirtualTime(t, func(t *testing.T) {
 		o := newObservatory(t, 3)
 		r := o.postponingRun()
 		defer r.close()
 		last := o.names[2]
-		_, err := kadm.NewClient(o.client).DeleteTopic(t.Context(), last)
-		o.must(err)
-		o.create(last, nil)
+		_, err := kadm.NewClient(o.Client).DeleteTopic(t.Context(), last)
+		must(o.World, err)
+		o.Create(last, nil)
 		o.evolve(last, "fresh")
 		_, err = r.Discover(t.Context())
-		o.must(err)
+		must(o.World, err)
 		if out, _ := r.work.Serde.Output(last); !strings.Contains(fmt.Sprint(out.Sources), "fresh") {
 			t.Errorf("the sink has the fields %v", out.Sources)
 		}

@@ -11,27 +11,28 @@ import (
 	"github.com/aggrun/aggrun/internal/report/problems"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
 )
 
 // A healthy pipeline meets a fault in one partition, which has to become its only problem, and clear after the repair.
 func TestProblemsAppearAndClear(t *testing.T) {
 	const text = `pipelines: {p: {source: {topics: dome, format: json, fields: x, unique: {by: x, within: 1m}},
   window: {size: 1m, grace: 10m}, operations: sum}}`
-	for want, fault := range map[string]func(w *world, record string){
-		`warning partition-stopped: Partition 1 of topic dome has received no records since`: func(*world, string) {},
-		`error bad-records: \d+ records from topic dome could not be read, and were sent to the dead-letter topic p-dead-letter. This affects 71%`: func(w *world, record string) {
-			w.putTexts("dome", 1, time.Now(), record, "a", "b", "c", "d", "e")
+	for want, fault := range map[string]func(w *world.World, record string){
+		`warning partition-stopped: Partition 1 of topic dome has received no records since`: func(*world.World, string) {},
+		`error bad-records: \d+ records from topic dome could not be read, and were sent to the dead-letter topic p-dead-letter. This affects 71%`: func(w *world.World, record string) {
+			w.PutTexts("dome", 1, time.Now(), record, "a", "b", "c", "d", "e")
 		},
-		`warning duplicates-unchecked: Deduplication could not check \d+ rows`: func(w *world, record string) {
-			w.putTexts("dome", 1, time.Now().Add(-5*time.Minute), record)
+		`warning duplicates-unchecked: Deduplication could not check \d+ rows`: func(w *world.World, record string) {
+			w.PutTexts("dome", 1, time.Now().Add(-5*time.Minute), record)
 		},
-		`error future-records: \d+ records from topic dome had an event time too far in the future`: func(w *world, record string) {
-			w.putTexts("dome", 1, time.Now().Add(time.Hour), record)
+		`error future-records: \d+ records from topic dome had an event time too far in the future`: func(w *world.World, record string) {
+			w.PutTexts("dome", 1, time.Now().Add(time.Hour), record)
 		},
 	} {
-		t.Run(want[:20], virtually(func(t *testing.T) {
-			w := newWorld(t, 1, map[string]int32{"dome": 2})
-			cfg := w.config("w")
+		t.Run(want[:20], world.Virtually(func(t *testing.T) {
+			w := world.New(t, 1, map[string]int32{"dome": 2})
+			cfg := programConfig(w, "w")
 			cfg.Timing = Timing{}
 			var running sync.WaitGroup
 			defer running.Wait()
@@ -43,10 +44,10 @@ func TestProblemsAppearAndClear(t *testing.T) {
 				}
 			})
 			n := 0
-			problemsAfter := func(d time.Duration, second func(*world, string)) (all string) {
+			problemsAfter := func(d time.Duration, second func(*world.World, string)) (all string) {
 				for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(time.Second) {
 					n++
-					w.putTexts("dome", 0, time.Now(), fmt.Sprintf(`{"x":%d}`, n))
+					w.PutTexts("dome", 0, time.Now(), fmt.Sprintf(`{"x":%d}`, n))
 					second(w, fmt.Sprintf(`{"x":%d}`, -n))
 				}
 				for _, p := range cfg.Monitor.Pipelines()[0].Problems {
@@ -54,7 +55,7 @@ func TestProblemsAppearAndClear(t *testing.T) {
 				}
 				return all
 			}
-			healthy := func(w *world, record string) { w.putTexts("dome", 1, time.Now(), record) }
+			healthy := func(w *world.World, record string) { w.PutTexts("dome", 1, time.Now(), record) }
 			if got := problemsAfter(5*time.Minute, healthy); got != "" {
 				t.Errorf("before the fault: %s", got)
 			}

@@ -1,7 +1,6 @@
-package kafka
+package kafka_test
 
 import (
-	"context"
 	"encoding/binary"
 	"fmt"
 	"math"
@@ -11,86 +10,34 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/files/protoschema"
-	"github.com/aggrun/aggrun/pipeline/codec"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/program"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
+	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/twmb/franz-go/pkg/sr"
-	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protodesc"
 	"google.golang.org/protobuf/types/descriptorpb"
-	"google.golang.org/protobuf/types/dynamicpb"
-)
-
-func (w *world) firstMessage(schema string) protoschema.Message {
-	w.t.Helper()
-	file, err := protoschema.Compile(schema, protoschema.Among(nil))
-	if err != nil {
-		w.t.Fatal(err)
-	}
-	return file.Top()[0]
-}
-
-// marshal converts a record from JSON to Protobuf.
-func (w *world) marshal(of protoschema.Message, record string) string {
-	w.t.Helper()
-	m := dynamicpb.NewMessage(of)
-	if err := protojson.Unmarshal([]byte(record), m); err != nil {
-		w.t.Fatal(err)
-	}
-	b, err := proto.Marshal(m)
-	if err != nil {
-		w.t.Fatal(err)
-	}
-	return string(b)
-}
-
-// framed registers a schema of Protobuf or JSON, and returns records in JSON as its serializer writes them.
-func (w *world) framed(topic string, typ sr.SchemaType, schema string, records ...string) (values []string) {
-	w.t.Helper()
-	client, err := sr.NewClient(sr.URLs(w.source))
-	if err != nil {
-		w.t.Fatal(err)
-	}
-	s, err := client.CreateSchema(context.Background(), topic+"-value", sr.Schema{Schema: schema, Type: typ})
-	if err != nil {
-		w.t.Fatal(err)
-	}
-	body := func(record string) string { return record }
-	if typ == sr.TypeProtobuf {
-		of := w.firstMessage(schema)
-		body = func(record string) string { return "\x00" + w.marshal(of, record) }
-	}
-	for _, r := range records {
-		values = append(values, string(codec.AppendHeader(nil, int32(s.ID)))+body(r))
-	}
-	return values
-}
-
-const (
-	valueProto = `syntax = "proto3"; message M { double value0 = 1; }`
-	valueJSON  = `{"properties": {"value0": {"type": "number"}}}`
-	valueAvro  = `{"type": "record", "name": "M", "fields": [{"name": "value0", "type": "double"}]}`
 )
 
 // Each record's schema id says its format, within a topic and among those of a glob.
 func TestFormatsOfOneRegistry(t *testing.T) {
-	w := newWorld(t, 1, map[string]int32{"m-all": 1, "m-proto": 1, "m-json": 1})
-	w.putTexts("m-all", 0, epoch, w.framed("m-all", sr.TypeProtobuf, valueProto, `{"value0": 1}`, `{}`)...)
-	w.putAs(valueAvro, "m-all", 0, "", epoch.Add(20*time.Millisecond), fields{"value0": 2.0})
-	w.putTexts("m-all", 0, epoch.Add(30*time.Millisecond), w.framed("m-all", sr.TypeJSON, valueJSON, `{"value0": 4}`, `{}`)...)
-	w.putTexts("m-proto", 0, epoch, w.framed("m-proto", sr.TypeProtobuf, valueProto, `{"value0": 8}`)...)
-	w.putTexts("m-json", 0, epoch, w.framed("m-json", sr.TypeJSON, valueJSON, `{"value0": 16, "undeclared": 1}`)...)
-	if err := w.runSpec(`pipelines: {p: {source: {topics: "m-*"}, window: 1s, operations: [sum, count], sink: {topic: out}, on_error: fail}}`, 1); err != nil {
+	w := world.New(t, 1, map[string]int32{"m-all": 1, "m-proto": 1, "m-json": 1})
+	w.PutTexts("m-all", 0, world.Epoch, w.Framed("m-all", sr.TypeProtobuf, world.ValueProto, `{"value0": 1}`, `{}`)...)
+	w.PutAs(world.ValueAvro, "m-all", 0, "", world.Epoch.Add(20*time.Millisecond), world.Fields{"value0": 2.0})
+	w.PutTexts("m-all", 0, world.Epoch.Add(30*time.Millisecond), w.Framed("m-all", sr.TypeJSON, world.ValueJSON, `{"value0": 4}`, `{}`)...)
+	w.PutTexts("m-proto", 0, world.Epoch, w.Framed("m-proto", sr.TypeProtobuf, world.ValueProto, `{"value0": 8}`)...)
+	w.PutTexts("m-json", 0, world.Epoch, w.Framed("m-json", sr.TypeJSON, world.ValueJSON, `{"value0": 16, "undeclared": 1}`)...)
+	if err := program.RunSpec(w, `pipelines: {p: {source: {topics: "m-*"}, window: 1s, operations: [sum, count], sink: {topic: out}, on_error: fail}}`, 1); err != nil {
 		t.Fatal(err)
 	}
-	w.wantLines("out", `p {"count":7,"count_value0":6,"sum_value0":31,"time":0.5}`)
+	w.WantLines("out", `p {"count":7,"count_value0":6,"sum_value0":31,"time":0.5}`)
 }
 
 func TestSchemasFromFiles(t *testing.T) {
-	w := newWorld(t, 1, map[string]int32{"avsc": 1, "proto": 1, "binpb": 1})
-	of := w.firstMessage(valueProto)
+	w := world.New(t, 1, map[string]int32{"avsc": 1, "proto": 1, "binpb": 1})
+	of := w.FirstMessage(world.ValueProto)
 	described := protodesc.ToFileDescriptorProto(of.ParentFile())
 	described.Name = proto.String("m.proto")
 	set, err := proto.Marshal(&descriptorpb.FileDescriptorSet{File: []*descriptorpb.FileDescriptorProto{described}})
@@ -98,36 +45,36 @@ func TestSchemasFromFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	double := func(v float64) string { return string(binary.LittleEndian.AppendUint64(nil, math.Float64bits(v))) }
-	messages := []string{w.marshal(of, `{"value0": 3}`), w.marshal(of, `{}`)} // the second one has no bytes
+	messages := []string{w.Marshal(of, `{"value0": 3}`), w.Marshal(of, `{}`)} // the second one has no bytes
 	for _, c := range []struct {
 		topic, format, schema string
 		values                []string
 	}{
-		{"avsc", "avro", valueAvro, []string{double(3), double(0)}},
-		{"proto", "protobuf", valueProto, messages},
+		{"avsc", "avro", world.ValueAvro, []string{double(3), double(0)}},
+		{"proto", "protobuf", world.ValueProto, messages},
 		{"binpb", "protobuf", string(set), messages},
 	} {
 		file := filepath.Join(t.TempDir(), "m."+c.topic)
 		if err := os.WriteFile(file, []byte(c.schema), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		w.putTexts(c.topic, 0, epoch, c.values...)
+		w.PutTexts(c.topic, 0, world.Epoch, c.values...)
 		text := fmt.Sprintf("pipelines: {%s: {source: {topics: %[1]s, format: {type: %s, schema: %q}}, window: 1s, operations: mean}}", c.topic, c.format, file)
-		if _, err := w.runPlain(text, true); err != nil {
+		if _, err := program.RunPlain(w, text, true); err != nil {
 			t.Fatal(err)
 		}
-		w.wantTexts(c.topic+"-aggregated", c.topic+` {"time":1700000000.5,"window_size":1,"count":2,"mean_value0":1.5}`)
+		w.WantTexts(c.topic+"-aggregated", c.topic+` {"time":1700000000.5,"window_size":1,"count":2,"mean_value0":1.5}`)
 	}
 }
 
 func TestVetSchemaFiles(t *testing.T) {
-	for schema, want := range map[string]int{valueAvro: 0, strings.Replace(valueAvro, "double", "doubel", 1): 1} {
+	for schema, want := range map[string]int{world.ValueAvro: 0, strings.Replace(world.ValueAvro, "double", "doubel", 1): 1} {
 		file := filepath.Join(t.TempDir(), "m.avsc")
 		if err := os.WriteFile(file, []byte(schema), 0o600); err != nil {
 			t.Fatal(err)
 		}
 		text := fmt.Sprintf("pipelines: {p: {window: 1s, operations: mean,\n  source: {topics: m, format: {type: avro, schema: %q}}}}", file)
-		errs := VetSchemaFiles([]*planner.Plan{testkit.Parsed(t, text)})
+		errs := kafka.VetSchemaFiles([]*planner.Plan{testkit.Parsed(t, text)})
 		if len(errs) != want || want > 0 && (errs[0].Pos.Line != 2 || !strings.Contains(errs[0].Msg, "doubel")) {
 			t.Errorf("%s: got %v", schema, errs)
 		}
@@ -165,12 +112,12 @@ func TestGroupByEntriesOfSchemas(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t, 1, map[string]int32{"m": 1})
-			w.putTexts("m", 0, epoch, w.framed("m", c.typ, c.schema, c.records...)...)
-			if err := w.runSpec(`pipelines: {p: {source: {topics: m}, group_by: labels.*, window: 1s, operations: sum, on_error: fail}}`, 1); err != nil {
+			w := world.New(t, 1, map[string]int32{"m": 1})
+			w.PutTexts("m", 0, world.Epoch, w.Framed("m", c.typ, c.schema, c.records...)...)
+			if err := program.RunSpec(w, `pipelines: {p: {source: {topics: m}, group_by: labels.*, window: 1s, operations: sum, on_error: fail}}`, 1); err != nil {
 				t.Fatal(err)
 			}
-			w.wantLines("m-aggregated", c.want)
+			w.WantLines("m-aggregated", c.want)
 		})
 	}
 }

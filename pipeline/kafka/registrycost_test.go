@@ -22,6 +22,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/export/postgres"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
 	"github.com/aggrun/aggrun/pipeline/status"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -129,7 +130,7 @@ func (c *countedRegistry) register(subject, text string) (id int32) {
 
 // observatory is a world of topics that each have a schema of their own. Every fourth has an earlier version too.
 type observatory struct {
-	*world
+	*world.World
 	sources, sinks *countedRegistry
 	names          []string
 	reloads        chan Reload
@@ -147,16 +148,16 @@ func deviceSchema(numbers ...string) string {
 	for _, name := range numbers {
 		fields += fmt.Sprintf(`,{"name":%q,"type":"double"}`, name)
 	}
-	return record(fields)
+	return world.Record(fields)
 }
 
 func newObservatory(t *testing.T, topics int) *observatory {
-	o := &observatory{world: newWorld(t, 1, nil), sources: newCountedRegistry(), sinks: newCountedRegistry(), reloads: make(chan Reload)}
-	o.source, o.sink = serverFor(t, o.sources), serverFor(t, o.sinks)
+	o := &observatory{World: world.New(t, 1, nil), sources: newCountedRegistry(), sinks: newCountedRegistry(), reloads: make(chan Reload)}
+	o.Source, o.Sink = world.ServerFor(t, o.sources), world.ServerFor(t, o.sinks)
 	for i := range topics {
 		name, own := fmt.Sprintf("src-%04d", i), fmt.Sprint("own", i)
 		o.names = append(o.names, name)
-		o.create(name, nil)
+		o.Create(name, nil)
 		if i%4 == 3 {
 			o.evolve(name, own)
 		}
@@ -168,20 +169,20 @@ func newObservatory(t *testing.T, topics int) *observatory {
 
 // evolve registers a version of a topic's schema, with which its records are written from now on.
 func (o *observatory) evolve(topic string, numbers ...string) {
-	o.ids[topic] = o.sources.register(topic+"-value", deviceSchema(numbers...))
-	o.widths[topic] = len(numbers)
+	o.IDs[topic] = o.sources.register(topic+"-value", deviceSchema(numbers...))
+	o.Widths[topic] = len(numbers)
 }
 
 // send writes a record of the present to each topic.
 func (o *observatory) send(topics ...string) {
-	o.t.Helper()
+	o.T.Helper()
 	var records []*kgo.Record
 	for _, topic := range topics {
-		numbers := codec.AppendDoubles(nil, o.ids[topic], make([]float64, o.widths[topic])...)
+		numbers := codec.AppendDoubles(nil, o.IDs[topic], make([]float64, o.Widths[topic])...)
 		records = append(records, &kgo.Record{Topic: topic, Value: withEmptyString(numbers)})
 	}
-	if err := o.client.ProduceSync(o.t.Context(), records...).FirstErr(); err != nil {
-		o.t.Fatal(err)
+	if err := o.Client.ProduceSync(o.T.Context(), records...).FirstErr(); err != nil {
+		o.T.Fatal(err)
 	}
 }
 
@@ -189,27 +190,27 @@ func (o *observatory) send(topics ...string) {
 func withEmptyString(numbers []byte) []byte { return slices.Insert(numbers, 5, 0) }
 
 // run starts a worker with the default timing, and returns once it reads.
-func (o *observatory) run(operations string) *process {
-	o.t.Helper()
-	p := o.launch(func(cfg *Config) {
+func (o *observatory) run(operations string) *programProcess {
+	o.T.Helper()
+	p := programLaunch(o.World, func(cfg *Config) {
 		cfg.Timing = Timing{}
 		cfg.Reloads = o.reloads
-	}, observatoryPlan(o.t, operations))
-	o.t.Cleanup(func() {
-		if !p.hasEnded() {
-			p.cancel()
+	}, observatoryPlan(o.T, operations))
+	o.T.Cleanup(func() {
+		if !p.HasEnded() {
+			p.Cancel()
 		}
 	})
 	o.awaitReading(p)
 	return p
 }
 
-func (o *observatory) awaitReading(p *process) {
-	o.t.Helper()
+func (o *observatory) awaitReading(p *programProcess) {
+	o.T.Helper()
 	time.Sleep(5 * time.Second)
-	for began := time.Now(); p.state("p").State != status.Reading; time.Sleep(time.Second) {
+	for began := time.Now(); p.State("p").State != status.Reading; time.Sleep(time.Second) {
 		if time.Since(began) > 10*time.Minute {
-			o.t.Fatalf("the worker does not read: %+v", p.state("p").Problems)
+			o.T.Fatalf("the worker does not read: %+v", p.State("p").Problems)
 		}
 	}
 	time.Sleep(5 * time.Second)
@@ -217,15 +218,15 @@ func (o *observatory) awaitReading(p *process) {
 
 func (o *observatory) reload(operations string) error {
 	done := make(chan error)
-	o.reloads <- Reload{Plans: []*planner.Plan{observatoryPlan(o.t, operations)}, Done: func(err error) { done <- err }}
+	o.reloads <- Reload{Plans: []*planner.Plan{observatoryPlan(o.T, operations)}, Done: func(err error) { done <- err }}
 	return <-done
 }
 
 func (o *observatory) preview(operations string) error {
-	plans, base := []*planner.Plan{observatoryPlan(o.t, operations)}, []*planner.Plan{observatoryPlan(o.t, "sum")}
-	cfg := o.config("plan")
+	plans, base := []*planner.Plan{observatoryPlan(o.T, operations)}, []*planner.Plan{observatoryPlan(o.T, "sum")}
+	cfg := programConfig(o.World, "plan")
 	cfg.Timing = Timing{}
-	_, err := Preview(o.t.Context(), cfg, plans, base, planapi.Options{Based: true})
+	_, err := Preview(o.T.Context(), cfg, plans, base, planapi.Options{Based: true})
 	return err
 }
 
@@ -246,11 +247,11 @@ func (o *observatory) asked() (all map[string]int, total int) {
 
 // wantEachOnce fails if a request was repeated since the last call of asked. It returns the number of requests.
 func (o *observatory) wantEachOnce(what string) int {
-	o.t.Helper()
+	o.T.Helper()
 	all, total := o.asked()
 	for _, request := range slices.Sorted(maps.Keys(all)) {
 		if all[request] > 1 {
-			o.t.Errorf("%s made %d requests, and %d of them are %s", what, total, all[request], request)
+			o.T.Errorf("%s made %d requests, and %d of them are %s", what, total, all[request], request)
 			break
 		}
 	}
@@ -261,12 +262,12 @@ func TestEachQuestionIsAskedOnce(t *testing.T) {
 	const few, many = 4, 40
 	totals := map[int]map[string]int{few: {}, many: {}}
 	for topics, total := range totals {
-		inVirtualTime(t, func(t *testing.T) {
+		world.InVirtualTime(t, func(t *testing.T) {
 			o := newObservatory(t, topics)
 			p := o.run("sum")
 			total["the first start"] = o.wantEachOnce("the first start")
-			o.must(p.stop())
-			o.must(o.preview("sum, max"))
+			must(o.World, p.Stop())
+			must(o.World, o.preview("sum, max"))
 			total["plan"] = o.wantEachOnce("plan")
 
 			p = o.run("sum")
@@ -278,10 +279,10 @@ func TestEachQuestionIsAskedOnce(t *testing.T) {
 				t.Errorf("a start of %d unchanged topics made %d requests, want %d", topics, total["a start"], most)
 			}
 
-			o.must(o.reload("sum, max"))
+			must(o.World, o.reload("sum, max"))
 			o.awaitReading(p)
 			total["a reload"] = o.wantEachOnce("a reload")
-			o.must(p.stop())
+			must(o.World, p.Stop())
 		})
 	}
 	t.Log(totals)
@@ -292,48 +293,48 @@ func TestEachQuestionIsAskedOnce(t *testing.T) {
 	}
 }
 
-func (w *world) must(err error) {
-	w.t.Helper()
+func must(w *world.World, err error) {
+	w.T.Helper()
 	if err != nil {
-		w.t.Fatal(err)
+		w.T.Fatal(err)
 	}
 }
 
 // wantField fails unless the latest schema of a topic's sink has a field.
 func (o *observatory) wantField(topic, field string) {
-	o.t.Helper()
-	client, err := sr.NewClient(sr.URLs(o.sink), sr.HTTPClient(http.DefaultClient))
-	o.must(err)
-	latest, err := client.SchemaByVersion(o.t.Context(), topic+"-aggregated-value", -1)
-	o.must(err)
+	o.T.Helper()
+	client, err := sr.NewClient(sr.URLs(o.Sink), sr.HTTPClient(http.DefaultClient))
+	must(o.World, err)
+	latest, err := client.SchemaByVersion(o.T.Context(), topic+"-aggregated-value", -1)
+	must(o.World, err)
 	if !strings.Contains(latest.Schema.Schema, `"`+field+`"`) {
-		o.t.Errorf("the sink of %s lacks %s: %s", topic, field, latest.Schema.Schema)
+		o.T.Errorf("the sink of %s lacks %s: %s", topic, field, latest.Schema.Schema)
 	}
 }
 
 // No record has the new versions, so only the subjects tell about them.
 func TestReloadsAndRestartsSeeTheLatestVersions(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	world.InVirtualTime(t, func(t *testing.T) {
 		o := newObservatory(t, 3)
 		p := o.run("sum")
 		recreated, evolved, other := o.names[0], o.names[1], o.names[2]
 		o.evolve(evolved, "second")
-		o.must(o.reload("sum, max"))
+		must(o.World, o.reload("sum, max"))
 		o.awaitReading(p)
 		o.wantField(evolved, "max_second")
 
 		o.send(o.names...)
 		time.Sleep(5 * time.Second)
 		o.send(o.names...)
-		o.await("there is a result", func() bool { return p.state("p").Results >= 3 })
+		o.Await("there is a result", func() bool { return p.State("p").Results >= 3 })
 		// The worker is stopped for the deletion, during which its client would wait for a lock and halt virtual time.
-		o.must(p.stop())
-		o.must(o.fake.DeleteTopic(recreated))
+		must(o.World, p.Stop())
+		must(o.World, o.Fake.DeleteTopic(recreated))
 		p = o.run("sum, max")
 		o.evolve(evolved, "third")
 		o.asked()
-		o.create(recreated, nil)
-		o.await("the pipeline restarts", func() bool { return p.log.count("restarts to include it") > 0 })
+		o.Create(recreated, nil)
+		o.Await("the pipeline restarts", func() bool { return p.Log.Count("restarts to include it") > 0 })
 		o.awaitReading(p)
 		all, _ := o.asked()
 		for request, n := range all {
@@ -342,7 +343,7 @@ func TestReloadsAndRestartsSeeTheLatestVersions(t *testing.T) {
 			}
 		}
 		o.wantField(evolved, "max_third")
-		o.must(p.stop())
+		must(o.World, p.Stop())
 	})
 }
 
@@ -352,19 +353,19 @@ func TestReloadWithASlowRegistry(t *testing.T) {
 	if testsize.Long() {
 		topics, latency = 1000, 100*time.Millisecond
 	}
-	inVirtualTime(t, func(t *testing.T) {
+	world.InVirtualTime(t, func(t *testing.T) {
 		o := newObservatory(t, topics)
 		p := o.run("sum")
 		o.sources.slow(latency)
 		o.sinks.slow(latency)
 		began := time.Now()
-		o.must(o.reload("sum, max"))
+		must(o.World, o.reload("sum, max"))
 		if took := time.Since(began); took <= time.Minute {
 			t.Errorf("the check took only %v, so this test shows nothing", took)
 		}
 		o.awaitReading(p)
 		o.wantField(o.names[topics-1], "max_value0")
-		o.must(p.stop())
+		must(o.World, p.Stop())
 	})
 }
 
@@ -373,15 +374,15 @@ func (o *observatory) plansOf(size, readers int, operations string) (all []*plan
 	const text = `pipelines: {p%d: {source: {topics: [%s]}, window: 1s, operations: [%s], sink: {topic: "{topic}-p%[1]d"}}}`
 	for topics := range slices.Chunk(o.names, size) {
 		for range readers {
-			all = append(all, testkit.Parsed(o.t, fmt.Sprintf(text, len(all), strings.Join(topics, ","), operations)))
+			all = append(all, testkit.Parsed(o.T, fmt.Sprintf(text, len(all), strings.Join(topics, ","), operations)))
 		}
 	}
 	return all
 }
 
 // runPlans starts a worker with the default timing, and gives it time to start its pipelines.
-func (o *observatory) runPlans(plans []*planner.Plan) *process {
-	p := o.launch(func(cfg *Config) {
+func (o *observatory) runPlans(plans []*planner.Plan) *programProcess {
+	p := programLaunch(o.World, func(cfg *Config) {
 		cfg.Timing = Timing{}
 		cfg.Reloads = o.reloads
 	}, plans...)
@@ -403,7 +404,7 @@ func (o *observatory) reloadPlans(plans []*planner.Plan, within time.Duration) e
 
 // The second pipeline of a topic makes no request, but waits for that of the first, which waits for a connection.
 func TestSlowReloadOfPipelinesThatShareTopics(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	world.InVirtualTime(t, func(t *testing.T) {
 		o := newObservatory(t, 5*8)
 		p := o.runPlans(o.plansOf(8, 2, "sum"))
 		o.sources.slow(7 * time.Second)
@@ -414,13 +415,13 @@ func TestSlowReloadOfPipelinesThatShareTopics(t *testing.T) {
 		o.sources.slow(0)
 		o.sinks.slow(0)
 		time.Sleep(time.Minute)
-		o.must(p.stop())
+		must(o.World, p.Stop())
 	})
 }
 
 // An ingress that has lost its registry answers with 404. The retries of 96 topics then keep all connections busy.
 func TestReloadGivesUpOnAnIngressWithoutRegistry(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	world.InVirtualTime(t, func(t *testing.T) {
 		o := newObservatory(t, 12*8)
 		p := o.runPlans(o.plansOf(8, 1, "sum"))
 		o.sources.slow(time.Second)
@@ -429,7 +430,7 @@ func TestReloadGivesUpOnAnIngressWithoutRegistry(t *testing.T) {
 		if !strings.Contains(fmt.Sprint(err), "the source registry") {
 			t.Errorf("got %v, want an error that names the source registry", err)
 		}
-		o.must(p.stop())
+		must(o.World, p.Stop())
 		time.Sleep(time.Second) // A request that was cancelled may still be asleep.
 	})
 }
@@ -438,7 +439,7 @@ func TestReloadGivesUpOnAnIngressWithoutRegistry(t *testing.T) {
 // wait for a connection longer than the limit for one subject too.
 func TestReloadThatWaitsForConnections(t *testing.T) {
 	for _, c := range []struct{ pipelines, topics int }{{1, 10}, {5, 8}} {
-		t.Run(fmt.Sprint(c), virtually(func(t *testing.T) {
+		t.Run(fmt.Sprint(c), world.Virtually(func(t *testing.T) {
 			o := newObservatory(t, c.pipelines*c.topics)
 			plans := func(operations string) (all []*planner.Plan) {
 				for topics := range slices.Chunk(o.names, c.topics) {
@@ -447,7 +448,7 @@ func TestReloadThatWaitsForConnections(t *testing.T) {
 				}
 				return all
 			}
-			p := o.launch(func(cfg *Config) {
+			p := programLaunch(o.World, func(cfg *Config) {
 				cfg.Timing = Timing{}
 				cfg.Reloads = o.reloads
 			}, plans("sum")...)
@@ -461,10 +462,10 @@ func TestReloadThatWaitsForConnections(t *testing.T) {
 			}
 			time.Sleep(5 * time.Minute)
 			o.wantField(o.names[len(o.names)-1], "max_value0")
-			if p.log.count("level=ERROR")+p.log.count("code=registry-silent") > 0 {
-				t.Errorf("the log says\n%s", p.log.String())
+			if p.Log.Count("level=ERROR")+p.Log.Count("code=registry-silent") > 0 {
+				t.Errorf("the log says\n%s", p.Log.String())
 			}
-			o.must(p.stop())
+			must(o.World, p.Stop())
 			time.Sleep(7 * time.Second) // A request that was cancelled may still be asleep.
 		}))
 	}
@@ -472,7 +473,7 @@ func TestReloadThatWaitsForConnections(t *testing.T) {
 
 // The answers about other subjects must not keep the check of one that always fails waiting for ever.
 func TestReloadGivesUpOnOneSubject(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	world.InVirtualTime(t, func(t *testing.T) {
 		o := newObservatory(t, 20)
 		p := o.run("sum")
 		o.sinks.slow(time.Second)
@@ -486,23 +487,23 @@ func TestReloadGivesUpOnOneSubject(t *testing.T) {
 		if err := o.reload("sum, max"); !strings.HasSuffix(fmt.Sprint(err), want) {
 			t.Errorf("got %v\nwant %s", err, want)
 		}
-		o.must(p.stop())
+		must(o.World, p.Stop())
 		time.Sleep(time.Second) // A request that was cancelled may still be asleep.
 	})
 }
 
 func TestCheckWithSlowBrokers(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	world.InVirtualTime(t, func(t *testing.T) {
 		o := newObservatory(t, 2)
-		o.must(o.run("sum").stop())
+		must(o.World, o.run("sum").Stop())
 		plans := []*planner.Plan{observatoryPlan(t, "sum, max")}
-		cfg := o.config("check")
+		cfg := programConfig(o.World, "check")
 		cfg.Timing = Timing{}
 		in, err := Inspect(t.Context(), cfg, plans)
-		o.must(err)
+		must(o.World, err)
 		defer in.Close()
-		o.fake.ControlKey(kmsg.ListOffsets.Int16(), func(kmsg.Request) (kmsg.Response, error, bool) {
-			o.fake.SleepControl(func() { time.Sleep(time.Second) })
+		o.Fake.ControlKey(kmsg.ListOffsets.Int16(), func(kmsg.Request) (kmsg.Response, error, bool) {
+			o.Fake.SleepControl(func() { time.Sleep(time.Second) })
 			return nil, nil, false
 		})
 		const limit = 2500 * time.Millisecond
@@ -516,12 +517,12 @@ func TestCheckWithSlowBrokers(t *testing.T) {
 }
 
 func TestPlanWithASlowRegistry(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	world.InVirtualTime(t, func(t *testing.T) {
 		o := newObservatory(t, 100)
 		o.sources.slow(9 * time.Second)
 		o.sinks.slow(9 * time.Second)
 		began := time.Now()
-		o.must(o.preview("sum"))
+		must(o.World, o.preview("sum"))
 		if took := time.Since(began); took <= previewLimit {
 			t.Errorf("the plan took only %v, so this test shows nothing", took)
 		}
@@ -534,12 +535,12 @@ func TestReloadThatTimesOutNamesTheService(t *testing.T) {
 		"the source registry": func(o *observatory) { o.sources.fail(unavailable) },
 		"the sink registry":   func(o *observatory) { o.sinks.slow(time.Minute) },
 		"the Kafka brokers": func(o *observatory) {
-			o.fake.ControlKey(kmsg.ListOffsets.Int16(), silent(o.fake))
-			o.fake.ControlKey(kmsg.DescribeConfigs.Int16(), silent(o.fake))
-			o.fake.ControlKey(kmsg.OffsetFetch.Int16(), silent(o.fake))
+			o.Fake.ControlKey(kmsg.ListOffsets.Int16(), silent(o.Fake))
+			o.Fake.ControlKey(kmsg.DescribeConfigs.Int16(), silent(o.Fake))
+			o.Fake.ControlKey(kmsg.OffsetFetch.Int16(), silent(o.Fake))
 		},
 	} {
-		t.Run(service, virtually(func(t *testing.T) {
+		t.Run(service, world.Virtually(func(t *testing.T) {
 			o := newObservatory(t, 24)
 			p := o.run("sum")
 			stall(o)
@@ -547,7 +548,7 @@ func TestReloadThatTimesOutNamesTheService(t *testing.T) {
 			if want := "the changes cannot be checked: there was no answer from " + service + " for 1m"; fmt.Sprint(err) != want {
 				t.Errorf("got %v\nwant %s", err, want)
 			}
-			o.must(p.stop())
+			must(o.World, p.Stop())
 		}))
 	}
 }
@@ -568,7 +569,7 @@ func (slowDatabases) Survey(ctx context.Context, _ postgres.Wanted) (postgres.Su
 }
 
 func TestPlanWithASlowDatabase(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	world.InVirtualTime(t, func(t *testing.T) {
 		surveyTen := func(ctx context.Context) (survey postgres.Survey, err error) {
 			for i := 0; i < 10 && err == nil; i++ {
 				survey, err = awaitedDatabases{slowDatabases{}}.Survey(ctx, postgres.Wanted{})

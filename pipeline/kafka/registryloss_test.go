@@ -15,14 +15,15 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/broker/resultvalues"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // This file tests registries that come back empty, and give their ids to other schemas.
 
 // activeProblem returns the active problem with a code, or nil.
-func activeProblem(p *process, code finding.Code) *problems.Problem {
-	all := p.state("p").Problems
+func activeProblem(p *programProcess, code finding.Code) *problems.Problem {
+	all := p.State("p").Problems
 	if i := slices.IndexFunc(all, func(a problems.Problem) bool { return a.Code == code }); i >= 0 {
 		return &all[i]
 	}
@@ -39,21 +40,19 @@ func (o *observatory) keepSending(d time.Duration) {
 
 // readable reports for each result in the sink of a topic whether the registry now has its schema under its id.
 func (o *observatory) readable(topic string) (all []bool) {
-	o.t.Helper()
-	r, err := newRun(o.config("reader"), o.plan(nil))
-	o.must(err)
-	defer r.close()
+	o.T.Helper()
+	sinks := o.SinkRegistry()
 	sink := topic + "-aggregated"
-	results := o.readAll(o.t.Context(), r, sink)
+	results := o.InOrder(sink)
 	slices.SortStableFunc(results, func(a, b *kgo.Record) int { return a.Timestamp.Compare(b.Timestamp) })
 	for i, result := range results {
 		if i+1 < len(results) && results[i+1].Timestamp.Equal(result.Timestamp) {
 			continue // It has been replaced.
 		}
 		id, _, err := codec.Header(result.Value)
-		o.must(err)
-		schema, err := r.registries.sink.ByID(o.t.Context(), sink+"-value", id)
-		o.must(err)
+		must(o.World, err)
+		schema, err := sinks.ByID(o.T.Context(), sink+"-value", id)
+		must(o.World, err)
 		all = append(all, schema != nil && schema.Names()[0] == strings.ReplaceAll(sink, "-", "_"))
 	}
 	return all
@@ -69,7 +68,7 @@ func (o *observatory) loseSinkSchemas(taken int) {
 }
 
 func TestSinkRegistryComesBackEmpty(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	world.InVirtualTime(t, func(t *testing.T) {
 		o := newObservatory(t, 15) // These have more sinks than one check looks at.
 		p := o.run("sum")
 		o.keepSending(20 * time.Second)
@@ -90,8 +89,8 @@ func TestSinkRegistryComesBackEmpty(t *testing.T) {
 		}
 
 		request := BackfillRequest{Mode: BackfillOverwrite, To: time.Now().Add(-30 * time.Second)}
-		_, err := Backfill(t.Context(), o.config(""), []*planner.Plan{observatoryPlan(t, "sum")}, request)
-		o.must(err)
+		_, err := Backfill(t.Context(), programConfig(o.World, ""), []*planner.Plan{observatoryPlan(t, "sum")}, request)
+		must(o.World, err)
 		if readable := o.readable(o.names[0]); slices.Contains(readable, false) {
 			t.Errorf("after the backfill, the results are readable as %v", readable)
 		}
@@ -99,12 +98,12 @@ func TestSinkRegistryComesBackEmpty(t *testing.T) {
 		if problem := activeProblem(p, finding.SinkSchemaLost); problem != nil {
 			t.Errorf("the problem stays: %+v", problem)
 		}
-		o.must(p.stop())
+		must(o.World, p.Stop())
 	})
 }
 
 func TestSinkRegistryThatIsEmptyAndRefusesSchemas(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	world.InVirtualTime(t, func(t *testing.T) {
 		o := newObservatory(t, 1)
 		p := o.run("sum")
 		o.loseSinkSchemas(2)
@@ -123,14 +122,14 @@ func TestSinkRegistryThatIsEmptyAndRefusesSchemas(t *testing.T) {
 		if readable := o.readable(o.names[0]); !readable[len(readable)-1] {
 			t.Errorf("the results are readable as %v", readable)
 		}
-		o.must(p.stop())
+		must(o.World, p.Stop())
 	})
 }
 
 // A new field makes the worker register a schema before any check has seen the empty registry.
 func TestSinkSchemaGrowsBeforeTheCheck(t *testing.T) {
 	for _, isLost := range []bool{true, false} {
-		t.Run(fmt.Sprint(isLost), virtually(func(t *testing.T) {
+		t.Run(fmt.Sprint(isLost), world.Virtually(func(t *testing.T) {
 			o := newObservatory(t, 1)
 			p := o.run("sum")
 			if isLost {
@@ -142,13 +141,13 @@ func TestSinkSchemaGrowsBeforeTheCheck(t *testing.T) {
 			if isLost != (problem != nil) || isLost && problem.Count != 2 {
 				t.Errorf("got %+v", problem)
 			}
-			o.must(p.stop())
+			must(o.World, p.Stop())
 		}))
 	}
 }
 
 func TestOneSinkAmongManyLosesItsSchema(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	world.InVirtualTime(t, func(t *testing.T) {
 		o := newObservatory(t, 15)
 		p := o.run("sum")
 		last := o.names[14] + "-aggregated"
@@ -161,16 +160,16 @@ func TestOneSinkAmongManyLosesItsSchema(t *testing.T) {
 		if problem := activeProblem(p, finding.SinkSchemaLost); problem == nil || !slices.Equal(problem.Topics, []string{last}) {
 			t.Errorf("got %+v", problem)
 		}
-		o.must(p.stop())
+		must(o.World, p.Stop())
 	})
 }
 
 // An export reads all sinks with one decoder, and the sinks get each other's ids when they are registered again.
 func TestDecoderOfResultsFollowsIDsThatSinksHaveSwapped(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	world.InVirtualTime(t, func(t *testing.T) {
 		o := newObservatory(t, 1)
-		r, err := newRun(o.config("export"), o.plan(nil))
-		o.must(err)
+		r, err := newRun(programConfig(o.World, "export"), o.Plan(nil))
+		must(o.World, err)
 		defer r.close()
 		decoder := resultvalues.NewDecoder(r.registries.sink)
 		for _, sinks := range [][]string{{"dome", "mount"}, {"mount", "dome"}} {
@@ -178,7 +177,7 @@ func TestDecoderOfResultsFollowsIDsThatSinksHaveSwapped(t *testing.T) {
 			for _, sink := range sinks {
 				value := withEmptyString(codec.AppendDoubles(nil, o.sinks.register(sink+"-value", deviceSchema(sink)), 1))
 				fields, err := decoder.Fields(t.Context(), &kgo.Record{Topic: sink, Value: value}, nil)
-				if o.must(err); fields[1].Name != sink {
+				if must(o.World, err); fields[1].Name != sink {
 					t.Errorf("the value of %s is read as that of %s", sink, fields[1].Name)
 				}
 			}
@@ -188,9 +187,9 @@ func TestDecoderOfResultsFollowsIDsThatSinksHaveSwapped(t *testing.T) {
 
 // The leader takes the registrations, while ids are looked up on a node that has none of the worker's schemas yet.
 func TestRegistryNodeThatLagsHasLostNothing(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	world.InVirtualTime(t, func(t *testing.T) {
 		o := newObservatory(t, 1)
-		o.sink = serverFor(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		o.Sink = world.ServerFor(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if strings.HasPrefix(r.URL.Path, "/schemas/ids/") {
 				http.Error(w, `{"error_code":40403}`, http.StatusNotFound)
 			} else {
@@ -203,16 +202,16 @@ func TestRegistryNodeThatLagsHasLostNothing(t *testing.T) {
 		if problem := activeProblem(p, finding.SinkSchemaLost); problem != nil {
 			t.Errorf("got %s", problem.Examples[0].Message)
 		}
-		o.must(p.stop())
+		must(o.World, p.Stop())
 	})
 }
 
 // Ids are looked up on a node that learns of each new one a second after the leader has given it out.
 func TestEmptyRegistryWithANodeThatLags(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	world.InVirtualTime(t, func(t *testing.T) {
 		o := newObservatory(t, 35) // Taking turns, their sinks need four checks.
 		var lastPost atomic.Int64
-		o.sink = serverFor(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		o.Sink = world.ServerFor(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if r.Method == http.MethodPost {
 				lastPost.Store(time.Now().UnixNano())
 			}
@@ -228,7 +227,7 @@ func TestEmptyRegistryWithANodeThatLags(t *testing.T) {
 		if problem := activeProblem(p, finding.SinkSchemaLost); problem == nil || problem.Count != 70 {
 			t.Errorf("got %+v, want an error for 70 sinks", problem)
 		}
-		o.must(p.stop())
+		must(o.World, p.Stop())
 	})
 }
 
@@ -249,7 +248,7 @@ func TestSinkSchemaThatTheRegistryHasRewrittenIsNotLost(t *testing.T) {
 
 func TestCheckOfSinksThatPassesOrFailsChangesNothing(t *testing.T) {
 	for _, status := range []int{0, http.StatusServiceUnavailable, http.StatusForbidden, http.StatusUnauthorized, http.StatusNotFound} {
-		t.Run(http.StatusText(status), virtually(func(t *testing.T) {
+		t.Run(http.StatusText(status), world.Virtually(func(t *testing.T) {
 			o := newObservatory(t, 2)
 			p := o.run("sum")
 			o.sinks.fail(func(*http.Request) int { return status })
@@ -265,16 +264,16 @@ func TestCheckOfSinksThatPassesOrFailsChangesNothing(t *testing.T) {
 			if total == 0 || total > sinks*checks*requestsEach {
 				t.Errorf("the worker has made %d requests", total)
 			}
-			if is := p.state("p"); len(is.Problems) > 0 || is.Results < 20 {
+			if is := p.State("p"); len(is.Problems) > 0 || is.Results < 20 {
 				t.Errorf("there are %d results, and the problems %+v", is.Results, is.Problems)
 			}
-			o.must(p.stop())
+			must(o.World, p.Stop())
 		}))
 	}
 }
 
 func TestSourceRegistryUsesAnIDAgain(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	world.InVirtualTime(t, func(t *testing.T) {
 		o := newObservatory(t, 1)
 		p := o.run("sum")
 		topic := o.names[0]
@@ -294,13 +293,13 @@ func TestSourceRegistryUsesAnIDAgain(t *testing.T) {
 		}
 
 		// A producer that has cached the old schema is still understood.
-		o.widths[topic] = 2
-		before := accounts(p.state("p")).Aggregated
+		o.Widths[topic] = 2
+		before := accounts(p.State("p")).Aggregated
 		o.keepSending(problems.Linger + 20*time.Second)
-		if is := p.state("p"); accounts(is).Aggregated <= before || activeProblem(p, finding.SchemaIDReused) != nil {
+		if is := p.State("p"); accounts(is).Aggregated <= before || activeProblem(p, finding.SchemaIDReused) != nil {
 			t.Errorf("the counts are %+v, and the problems %+v", accounts(is), is.Problems)
 		}
-		o.must(p.stop())
+		must(o.World, p.Stop())
 	})
 }
 
@@ -310,14 +309,14 @@ func TestBadRecordsAreNotBlamedOnTheRegistry(t *testing.T) {
 		"empty":   (*countedRegistry).empty,
 		"down":    func(c *countedRegistry) { c.fail(func(*http.Request) int { return http.StatusServiceUnavailable }) },
 	} {
-		t.Run(name, virtually(func(t *testing.T) {
+		t.Run(name, world.Virtually(func(t *testing.T) {
 			o := newObservatory(t, 1)
 			p := o.run("sum")
 			change(o.sources)
-			o.widths[o.names[0]] = 1
+			o.Widths[o.names[0]] = 1
 			o.asked()
 			o.keepSending(2 * time.Minute)
-			if active := p.state("p").Problems; activeProblem(p, finding.BadRecords) == nil || activeProblem(p, finding.SchemaIDReused) != nil ||
+			if active := p.State("p").Problems; activeProblem(p, finding.BadRecords) == nil || activeProblem(p, finding.SchemaIDReused) != nil ||
 				activeProblem(p, finding.RegistrySilent) != nil {
 				t.Errorf("the problems are %+v", active)
 			}
@@ -325,31 +324,31 @@ func TestBadRecordsAreNotBlamedOnTheRegistry(t *testing.T) {
 			if all, _ := o.asked(); all["source GET /schemas/ids/1"] > checks*requestsEach {
 				t.Errorf("the worker has asked %v", all)
 			}
-			o.must(p.stop())
+			must(o.World, p.Stop())
 		}))
 	}
 }
 
 func TestSourceRegistryUsesTheIDOfAKeyAgain(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	world.InVirtualTime(t, func(t *testing.T) {
 		o := newObservatory(t, 1)
 		topic := o.names[0]
 		send := func(numbers ...string) {
 			key := codec.AppendDoubles(nil, o.sources.register(topic+"-key", deviceSchema(numbers...)), make([]float64, len(numbers))...)
-			value := codec.AppendDoubles(nil, o.ids[topic], 0, 0)
+			value := codec.AppendDoubles(nil, o.IDs[topic], 0, 0)
 			r := &kgo.Record{Topic: topic, Key: withEmptyString(key), Value: withEmptyString(value)}
-			o.must(o.client.ProduceSync(t.Context(), r).FirstErr())
+			must(o.World, o.Client.ProduceSync(t.Context(), r).FirstErr())
 			time.Sleep(2 * time.Minute)
 		}
-		p := o.launch(func(cfg *Config) { cfg.Timing = Timing{} },
+		p := programLaunch(o.World, func(cfg *Config) { cfg.Timing = Timing{} },
 			testkit.Parsed(t, `pipelines: {p: {source: "src-*", window: 1s, operations: sum, group_by: $key.unit}}`))
 		send("unit")
 		o.sources.empty()
 		o.evolve(topic, "own0", "value0")
 		send("site", "unit")
 		if problem := activeProblem(p, finding.SchemaIDReused); problem == nil || !strings.Contains(problem.Examples[0].Message, "under id 2") {
-			t.Errorf("the problems are %+v", p.state("p").Problems)
+			t.Errorf("the problems are %+v", p.State("p").Problems)
 		}
-		o.must(p.stop())
+		must(o.World, p.Stop())
 	})
 }

@@ -9,18 +9,19 @@ import (
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
 	"github.com/aggrun/aggrun/pipeline/status"
 )
 
 // runsWithReloads starts a worker with a spec. reload gives it another one, and waits for a minute.
-func (w *world) runsWithReloads(text string) (reload func(text string), stop func()) {
+func runsWithReloads(w *world.World, text string) (reload func(text string), stop func()) {
 	reloads := make(chan Reload)
-	cfg := w.config("w")
+	cfg := programConfig(w, "w")
 	cfg.Timing = Timing{}
 	cfg.Reloads = reloads
-	w.monitor = cfg.Monitor
-	plans := []*planner.Plan{testkit.Parsed(w.t, text)}
-	ctx, cancel := context.WithCancel(w.t.Context())
+	w.Monitor = cfg.Monitor
+	plans := []*planner.Plan{testkit.Parsed(w.T, text)}
+	ctx, cancel := context.WithCancel(w.T.Context())
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
@@ -28,9 +29,9 @@ func (w *world) runsWithReloads(text string) (reload func(text string), stop fun
 	}()
 	reload = func(text string) {
 		done := make(chan error)
-		reloads <- Reload{Plans: []*planner.Plan{testkit.Parsed(w.t, text)}, Done: func(err error) { done <- err }}
+		reloads <- Reload{Plans: []*planner.Plan{testkit.Parsed(w.T, text)}, Done: func(err error) { done <- err }}
 		if err := <-done; err != nil {
-			w.t.Fatal(err)
+			w.T.Fatal(err)
 		}
 		time.Sleep(time.Minute)
 	}
@@ -42,22 +43,22 @@ func (w *world) runsWithReloads(text string) (reload func(text string), stop fun
 
 func TestLossesAndRollupsAreCountedAcrossReloads(t *testing.T) {
 	const text = `pipelines: {p: {source: {topics: pumps, format: json}, window: 10s, rollups: [20s], operations: sum, max_groups: %d}}`
-	inVirtualTime(t, func(t *testing.T) {
-		w := newWorld(t, 1, map[string]int32{"pumps": 1})
-		reload, stop := w.runsWithReloads(fmt.Sprintf(text, 100))
+	world.InVirtualTime(t, func(t *testing.T) {
+		w := world.New(t, 1, map[string]int32{"pumps": 1})
+		reload, stop := runsWithReloads(w, fmt.Sprintf(text, 100))
 		defer stop()
 		sendOneLate := func() {
 			late := time.Now().Add(25 * time.Second)
 			for range 30 {
-				w.putTexts("pumps", 0, time.Now(), `{"x":1}`)
+				w.PutTexts("pumps", 0, time.Now(), `{"x":1}`)
 				time.Sleep(3 * time.Second)
 			}
-			w.putTexts("pumps", 0, late, `{"x":1}`)
+			w.PutTexts("pumps", 0, late, `{"x":1}`)
 			time.Sleep(time.Minute)
 		}
 		wantLate := func(n int64) status.Loss {
 			t.Helper()
-			p := w.monitor.Pipelines()[0]
+			p := w.Monitor.Pipelines()[0]
 			if sumOf(p.Counts).Late != n || p.Rollups[0].Counts.Late != n || len(p.Losses) != 2 {
 				t.Fatalf("want %d late, got the counts %+v, the rollups %+v and the losses %+v", n, p.Counts, p.Rollups, p.Losses)
 			}
@@ -76,26 +77,26 @@ func TestLossesAndRollupsAreCountedAcrossReloads(t *testing.T) {
 			t.Errorf("the loss %+v has become %+v", before, after)
 		}
 		sendOneLate()
-		w.wantLog(wantLate(2).Advice, "includes 1 record from an earlier run")
+		w.WantLog(wantLate(2).Advice, "includes 1 record from an earlier run")
 	})
 }
 
 func TestSpansAreCountedOnceAcrossReloads(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
-		w := newSpanWorld(t, 0)
-		reload, stop := w.runsWithReloads(fmt.Sprintf(spansSpec, "20s"))
+	world.InVirtualTime(t, func(t *testing.T) {
+		w := world.NewSpanWorld(t, 0)
+		reload, stop := runsWithReloads(w.World, fmt.Sprintf(world.SpansSpec, "20s"))
 		defer stop()
 		for i := range 12 {
-			w.first = time.Now()
-			w.putTexts("bench", 0, w.at(10), `{"x":1}`)
-			w.declare(fmt.Sprint(i), 10, 30, 40)
+			w.First = time.Now()
+			w.PutTexts("bench", 0, w.At(10), `{"x":1}`)
+			w.Declare(fmt.Sprint(i), 10, 30, 40)
 			time.Sleep(20 * time.Second)
 			if i == 9 {
-				reload(fmt.Sprintf(spansSpec, "20s") + "    max_groups: 5\n")
+				reload(fmt.Sprintf(world.SpansSpec, "20s") + "    max_groups: 5\n")
 			}
 		}
 		var total int64
-		for _, s := range w.monitor.Pipelines()[0].Spans {
+		for _, s := range w.Monitor.Pipelines()[0].Spans {
 			total += s.Records
 		}
 		if total != 12 {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -32,8 +33,8 @@ func newGateway(limit int64) *gateway {
 }
 
 func (g *gateway) options(t *testing.T) []kgo.Opt {
-	n := networkOf(t)
-	return append(n.clientOptions(), kgo.ProducerBatchCompression(kgo.NoCompression()),
+	n := world.NetworkOf(t)
+	return append(n.ClientOptions(), kgo.ProducerBatchCompression(kgo.NoCompression()),
 		kgo.Dialer(func(ctx context.Context, kind, address string) (net.Conn, error) {
 			conn, err := n.DialContext(ctx, kind, address)
 			if err != nil {
@@ -73,47 +74,47 @@ const bySensor = `pipelines: {p: {source: {topics: in, format: json}, window: 1m
   min_sample_size: 1, operations: sum, %s sink: {topic: out, partitions: 8%s}}}`
 
 // putSensors writes a record for each of some groups, whose names have a length.
-func (w *world) putSensors(groups, length int, at time.Time) {
-	w.t.Helper()
+func putSensors(w *world.World, groups, length int, at time.Time) {
+	w.T.Helper()
 	records := make([]*kgo.Record, groups)
 	for i := range records {
 		records[i] = &kgo.Record{Topic: "in", Timestamp: at, Value: fmt.Appendf(nil, `{"id":"s%s%d","x":1}`, strings.Repeat("0", length), i)}
 	}
-	if err := w.client.ProduceSync(w.t.Context(), records...).FirstErr(); err != nil {
-		w.t.Fatal(err)
+	if err := w.Client.ProduceSync(w.T.Context(), records...).FirstErr(); err != nil {
+		w.T.Fatal(err)
 	}
 }
 
 func TestManyGroupsFitSmallRequests(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
-		w := newWorld(t, 1, map[string]int32{"in": 1})
-		w.putSensors(60_000, 150, epoch)
-		w.putSensors(1, 0, epoch.Add(time.Hour))
+	world.InVirtualTime(t, func(t *testing.T) {
+		w := world.New(t, 1, map[string]int32{"in": 1})
+		putSensors(w, 60_000, 150, world.Epoch)
+		putSensors(w, 1, 0, world.Epoch.Add(time.Hour))
 		g := newGateway(eventHubsRequest)
-		w.mustRun(fmt.Sprintf(bySensor, "", ""), g.inFront(t), keepOpen)
-		if n := len(w.inOrder("out")); n != 60_000 || g.closings.Load() > 0 {
+		programMustRun(w, fmt.Sprintf(bySensor, "", ""), g.inFront(t), programKeepOpen)
+		if n := len(w.InOrder("out")); n != 60_000 || g.closings.Load() > 0 {
 			t.Errorf("%d results, and %d connections were closed", n, g.closings.Load())
 		}
 	})
 }
 
 func TestRevisionsAndBackfillsFitSmallRequests(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	world.InVirtualTime(t, func(t *testing.T) {
 		const groups = 300
 		at := time.Now().Add(-2 * time.Hour)
-		w := newWorld(t, 1, map[string]int32{"in": 1})
+		w := world.New(t, 1, map[string]int32{"in": 1})
 		g := newGateway(eventHubsRequest)
 		text := fmt.Sprintf(bySensor, "updates: {revise: 1d},", "")
-		w.putSensors(groups, 5000, at)
-		w.putSensors(1, 0, at.Add(time.Hour))
-		w.mustRun(text, g.inFront(t), keepOpen)
-		w.putSensors(groups, 5000, at)
-		w.mustRun(text, g.inFront(t), keepOpen)
-		if n := len(w.inOrder("out-updates")); n != 2*groups {
+		putSensors(w, groups, 5000, at)
+		putSensors(w, 1, 0, at.Add(time.Hour))
+		programMustRun(w, text, g.inFront(t), programKeepOpen)
+		putSensors(w, groups, 5000, at)
+		programMustRun(w, text, g.inFront(t), programKeepOpen)
+		if n := len(w.InOrder("out-updates")); n != 2*groups {
 			t.Errorf("the updates topic has %d results, want a final and a revised one for each of %d groups", n, groups)
 		}
 		request := BackfillRequest{From: at.Add(-time.Hour), To: at.Add(time.Minute), Mode: BackfillOverwrite}
-		report, log, err := w.backfill(text, request, g.inFront(t))
+		report, log, err := programBackfill(w, text, request, g.inFront(t))
 		if err != nil || report.Written != groups || g.closings.Load() > 0 {
 			t.Errorf("the backfill wrote %d results, %d connections were closed: %v\n%s", report.Written, g.closings.Load(), err, log)
 		}
@@ -121,16 +122,16 @@ func TestRevisionsAndBackfillsFitSmallRequests(t *testing.T) {
 }
 
 func TestResultLargerThanASmallRequest(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
-		w := newWorld(t, 1, map[string]int32{"in": 1})
+	world.InVirtualTime(t, func(t *testing.T) {
+		w := world.New(t, 1, map[string]int32{"in": 1})
 		var fields []string
 		for i := range 500 {
 			fields = append(fields, fmt.Sprintf(`"f%0500d":1`, i))
 		}
-		w.putTexts("in", 0, epoch, "{"+strings.Join(fields, ",")+"}")
-		log := w.mustRun(`pipelines: {p: {source: {topics: in, format: json}, window: 1m, min_sample_size: 1,
+		w.PutTexts("in", 0, world.Epoch, "{"+strings.Join(fields, ",")+"}")
+		log := programMustRun(w, `pipelines: {p: {source: {topics: in, format: json}, window: 1m, min_sample_size: 1,
   operations: [min, max, sum, mean, median], sink: {topic: out, config: {max.message.bytes: 4000000}}}}`, func(c *Config) { c.CloseOpen = true })
-		got := w.inOrder("out")
+		got := w.InOrder("out")
 		if len(got) != 1 || len(got[0].Value) < eventHubsRequest || strings.Contains(log, "rejoining its consumer group after an error") {
 			t.Errorf("%d results:\n%.2000s", len(got), log)
 		}
@@ -138,20 +139,20 @@ func TestResultLargerThanASmallRequest(t *testing.T) {
 }
 
 func TestClosedConnectionsAreNamedAsTheCause(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
-		w := newWorld(t, 1, map[string]int32{"in": 1})
-		w.putSensors(200, 1000, epoch)
-		w.putSensors(1, 0, epoch.Add(time.Hour))
+	world.InVirtualTime(t, func(t *testing.T) {
+		w := world.New(t, 1, map[string]int32{"in": 1})
+		putSensors(w, 200, 1000, world.Epoch)
+		putSensors(w, 1, 0, world.Epoch.Add(time.Hour))
 		g := newGateway(20_000)
-		log, stop := w.start(testkit.Parsed(t, fmt.Sprintf(bySensor, "", ", format: json")), g.options(t)...)
+		log, stop := programStart(w, testkit.Parsed(t, fmt.Sprintf(bySensor, "", ", format: json")), g.options(t)...)
 		defer stop()
-		w.await("the cause is logged", func() bool { return log.count("keeps closing the connection") > 0 })
+		w.Await("the cause is logged", func() bool { return log.Count("keeps closing the connection") > 0 })
 
 		// By the time that a request gets through, the transaction has timed out.
-		w.fake.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Produce}, Err: kerr.InvalidProducerEpoch, Count: 1})
+		w.Fake.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Produce}, Err: kerr.InvalidProducerEpoch, Count: 1})
 		g.limit.Store(eventHubsRequest)
-		w.await("the results are written", func() bool { return len(w.inOrder("out")) == 200 })
-		if log.count("a transaction has timed out, because broker") == 0 || strings.Contains(strings.ToLower(log.String()), "epoch") {
+		w.Await("the results are written", func() bool { return len(w.InOrder("out")) == 200 })
+		if log.Count("a transaction has timed out, because broker") == 0 || strings.Contains(strings.ToLower(log.String()), "epoch") {
 			t.Errorf("the log does not name the cause alone:\n%s", log)
 		}
 	})

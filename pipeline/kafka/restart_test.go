@@ -2,8 +2,6 @@ package kafka
 
 import (
 	"context"
-	"log/slog"
-	"math"
 	"net"
 	"net/http"
 	"strings"
@@ -12,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
 	"github.com/aggrun/aggrun/pipeline/status"
 	"github.com/aggrun/aggrun/spec"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -22,135 +20,83 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// process is a Run in the background.
-type process struct {
-	*Monitor
-	log    journal
-	cancel context.CancelFunc
-	done   chan error
-}
-
-func (w *world) launch(change func(*Config), plans ...*planner.Plan) *process {
-	cfg := w.config("")
-	ctx, cancel := context.WithCancel(w.t.Context())
-	p := &process{Monitor: cfg.Monitor, cancel: cancel, done: make(chan error, 1)}
-	cfg.Log = slog.New(slog.NewTextHandler(&p.log, nil))
-	if change != nil {
-		change(&cfg)
-	}
-	go func() {
-		_, err := Run(ctx, cfg, plans)
-		p.done <- err
-	}()
-	w.t.Cleanup(func() {
-		if w.t.Failed() {
-			w.t.Log(&p.log)
-		}
-	})
-	return p
-}
-
-func (p *process) stop() error                       { p.cancel(); return <-p.done }
-func (p *process) hasEnded() bool                    { return len(p.done) > 0 }
-func (p *process) state(name string) status.Pipeline { return p.of(name).snapshot() }
-
-func (w *world) create(topic string, configs map[string]string) {
-	w.t.Helper()
-	if err := w.fake.CreateTopic(topic, 1, configs); err != nil {
-		w.t.Fatal(err)
-	}
-}
-
-// conclude stops a process when it has read everything, and checks each window of the world's topics.
-func (w *world) conclude(p *process) {
-	w.t.Helper()
-	w.caughtUp(sources...)
-	if err := p.stop(); err != nil {
-		w.t.Error(err)
-	}
-	if _, err := w.untilEnd(func(c *Config) { c.Options = w.root }); err != nil {
-		w.t.Fatal(err)
-	}
-	w.check(w.results(w.topics()...), math.MaxInt64)
-}
-
 func TestBrokersAreDownAtTheStart(t *testing.T) {
-	w := newWorld(t, 1, twoTopics())
-	w.feedAll(50, sources...)
+	w := world.New(t, 1, world.TwoTopics())
+	w.FeedAll(50, world.Sources...)
 	var up atomic.Bool
 	var dials atomic.Int64
-	p := w.launch(func(c *Config) {
+	p := programLaunch(w, func(c *Config) {
 		c.Options = []kgo.Opt{kgo.Dialer(func(ctx context.Context, network, host string) (net.Conn, error) {
 			if dials.Add(1); !up.Load() {
 				return nil, syscall.ECONNREFUSED
 			}
 			return new(net.Dialer).DialContext(ctx, network, host)
 		})}
-	}, w.plan(nil))
-	w.await("several tries", func() bool { return dials.Load() > 8 })
-	if is := p.state("t"); is.State != status.Preparing || !strings.Contains(is.Error, "no broker answers") || p.log.count("no broker answers") != 1 {
+	}, w.Plan(nil))
+	w.Await("several tries", func() bool { return dials.Load() > 8 })
+	if is := p.State("t"); is.State != status.Preparing || !strings.Contains(is.Error, "no broker answers") || p.Log.Count("no broker answers") != 1 {
 		t.Errorf("%s: %s", is.State, is.Error)
 	}
 	up.Store(true)
-	w.conclude(p)
+	programConclude(w, p)
 }
 
 // An ingress answers 404 while its registry starts, and a registry in maintenance is read-only. Both
 // take longer than a refusal takes to be believed.
 func TestRegistryIsNotReadyAtTheStart(t *testing.T) {
 	for _, code := range []int{404, 42205} {
-		w := newWorld(t, 1, twoTopics())
-		w.feedAll(50, sources...)
+		w := world.New(t, 1, world.TwoTopics())
+		w.FeedAll(50, world.Sources...)
 		var asked atomic.Int64
-		w.conclude(w.launch(func(c *Config) {
+		programConclude(w, programLaunch(w, func(c *Config) {
 			c.Timing.Refusal = time.Nanosecond
 			refusals := map[int]int64{404: 40, 42205: 6}[code]
-			c.Registries["sink"] = failing(t, w.sink, code, func(r *http.Request) bool {
+			c.Registries["sink"] = failing(t, w.Sink, code, func(r *http.Request) bool {
 				return (code == 404 || r.Method == http.MethodPost) && asked.Add(1) <= refusals
 			})
-		}, w.plan(nil)))
+		}, w.Plan(nil)))
 	}
 }
 
 // A pipeline that has run waits for a permission. One that never had it stops.
 func TestPermissionIsMissing(t *testing.T) {
-	w := newWorld(t, 1, twoTopics())
-	w.feedAll(50, sources...)
-	running := w.launch(func(c *Config) { c.Timing.Refusal = time.Nanosecond }, w.plan(nil))
-	w.caughtUp(sources...)
-	fault := w.fake.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Heartbeat, kmsg.JoinGroup}, Err: kerr.GroupAuthorizationFailed, Count: -1})
-	w.await("several attempts", func() bool { return running.state("t").Ended[status.Halted] > 3 })
-	starting := w.launch(nil, w.plan(nil))
-	w.await("the new process ends", starting.hasEnded)
-	if err := starting.stop(); err == nil || !strings.Contains(err.Error(), "no permission to use consumer group") {
+	w := world.New(t, 1, world.TwoTopics())
+	w.FeedAll(50, world.Sources...)
+	running := programLaunch(w, func(c *Config) { c.Timing.Refusal = time.Nanosecond }, w.Plan(nil))
+	w.CaughtUp(world.Sources...)
+	fault := w.Fake.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Heartbeat, kmsg.JoinGroup}, Err: kerr.GroupAuthorizationFailed, Count: -1})
+	w.Await("several attempts", func() bool { return running.State("t").Ended[status.Halted] > 3 })
+	starting := programLaunch(w, nil, w.Plan(nil))
+	w.Await("the new process ends", starting.HasEnded)
+	if err := starting.Stop(); err == nil || !strings.Contains(err.Error(), "no permission to use consumer group") {
 		t.Errorf("got %v", err)
 	}
 	fault.Remove()
-	w.feedAll(50, sources...)
-	w.conclude(running)
+	w.FeedAll(50, world.Sources...)
+	programConclude(w, running)
 }
 
 func TestStoppedPipelineBesideAnother(t *testing.T) {
 	for _, on := range []OnStop{OnStopLivez, OnStopContinue, OnStopExit} {
 		t.Run(string(on), func(t *testing.T) {
-			w := newWorld(t, 1, twoTopics())
-			w.feedAll(50, sources...)
-			other := w.plan(func(p *spec.Pipeline) { p.Name, p.Sources[0].Topics = "other", []string{"later"} })
-			p := w.launch(func(c *Config) { c.OnStop = on }, w.plan(nil), other)
-			w.await("the pipeline stops", func() bool { return p.state("other").State == status.Stopped })
+			w := world.New(t, 1, world.TwoTopics())
+			w.FeedAll(50, world.Sources...)
+			other := w.Plan(func(p *spec.Pipeline) { p.Name, p.Sources[0].Topics = "other", []string{"later"} })
+			p := programLaunch(w, func(c *Config) { c.OnStop = on }, w.Plan(nil), other)
+			w.Await("the pipeline stops", func() bool { return p.State("other").State == status.Stopped })
 			if on == OnStopExit {
-				w.await("the process ends", p.hasEnded)
-				if err := p.stop(); err == nil || !strings.Contains(err.Error(), "topic later does not exist") {
+				w.Await("the process ends", p.HasEnded)
+				if err := p.Stop(); err == nil || !strings.Contains(err.Error(), "topic later does not exist") {
 					t.Errorf("got %v", err)
 				}
 				return
 			}
-			if w.caughtUp(sources...); p.state("other").Fatal != (on == OnStopLivez) {
-				t.Errorf("fatal: %v", p.state("other").Fatal)
+			if w.CaughtUp(world.Sources...); p.State("other").Fatal != (on == OnStopLivez) {
+				t.Errorf("fatal: %v", p.State("other").Fatal)
 			}
-			w.create("later", nil)
-			w.await("the pipeline continues", func() bool { return p.state("other").State == status.Reading })
-			if w.conclude(p); p.log.count("The pipeline has stopped: ") != 1 {
+			w.Create("later", nil)
+			w.Await("the pipeline continues", func() bool { return p.State("other").State == status.Reading })
+			if programConclude(w, p); p.Log.Count("The pipeline has stopped: ") != 1 {
 				t.Error("want one line about the stop")
 			}
 		})
@@ -159,41 +105,41 @@ func TestStoppedPipelineBesideAnother(t *testing.T) {
 
 // Brokers also fence a producer that has no twin, after a timeout.
 func TestFencedWithoutATwin(t *testing.T) {
-	w := newWorld(t, 1, twoTopics())
-	w.feedAll(50, sources...)
-	w.fake.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.InitProducerID}, TxnID: "g.t.one", Err: kerr.ProducerFenced, Count: 3})
-	p := w.launch(func(c *Config) { c.Instance = "one" }, w.plan(nil))
-	if w.conclude(p); p.state("t").Ended[status.Fenced] != 3 {
-		t.Errorf("sessions ended: %v", p.state("t").Ended)
+	w := world.New(t, 1, world.TwoTopics())
+	w.FeedAll(50, world.Sources...)
+	w.Fake.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.InitProducerID}, TxnID: "g.t.one", Err: kerr.ProducerFenced, Count: 3})
+	p := programLaunch(w, func(c *Config) { c.Instance = "one" }, w.Plan(nil))
+	if programConclude(w, p); p.State("t").Ended[status.Fenced] != 3 {
+		t.Errorf("sessions ended: %v", p.State("t").Ended)
 	}
 }
 
 func TestFencedByATwin(t *testing.T) {
-	w := newWorld(t, 1, twoTopics())
-	w.feedAll(10, sources...)
+	w := world.New(t, 1, world.TwoTopics())
+	w.FeedAll(10, world.Sources...)
 	one := func(c *Config) { c.Instance = "one" }
-	a, b := w.launch(one, w.plan(nil)), w.launch(one, w.plan(nil))
-	w.await("one of them gives up", func() bool {
-		w.feedAll(10, sources...)
-		return a.hasEnded() || b.hasEnded()
+	a, b := programLaunch(w, one, w.Plan(nil)), programLaunch(w, one, w.Plan(nil))
+	w.Await("one of them gives up", func() bool {
+		w.FeedAll(10, world.Sources...)
+		return a.HasEnded() || b.HasEnded()
 	})
-	if b.hasEnded() {
+	if b.HasEnded() {
 		a, b = b, a
 	}
-	if err := a.stop(); err == nil || !strings.Contains(err.Error(), `another process runs as instance "one"`) {
+	if err := a.Stop(); err == nil || !strings.Contains(err.Error(), `another process runs as instance "one"`) {
 		t.Errorf("got %v", err)
 	}
-	w.conclude(b)
+	programConclude(w, b)
 }
 
 // A record that stops the pipeline would do so in each attempt.
 func TestBadRecordStopsOnce(t *testing.T) {
-	w := newWorld(t, 1, twoTopics())
-	w.feed(stream.Partition{Topic: "src-a"}, 10)
-	w.putTexts("src-a", 0, time.UnixMilli(epochMS), "x")
-	p := w.launch(nil, w.plan(func(p *spec.Pipeline) { p.OnError = spec.OnErrorFail }))
-	w.await("the process ends", p.hasEnded)
-	if err := p.stop(); err == nil || !strings.Contains(err.Error(), "on_error: fail") || p.state("t").Ended[status.Halted] != 1 {
-		t.Errorf("got %v after %v", err, p.state("t").Ended)
+	w := world.New(t, 1, world.TwoTopics())
+	w.Feed(stream.Partition{Topic: "src-a"}, 10)
+	w.PutTexts("src-a", 0, time.UnixMilli(world.EpochMS), "x")
+	p := programLaunch(w, nil, w.Plan(func(p *spec.Pipeline) { p.OnError = spec.OnErrorFail }))
+	w.Await("the process ends", p.HasEnded)
+	if err := p.Stop(); err == nil || !strings.Contains(err.Error(), "on_error: fail") || p.State("t").Ended[status.Halted] != 1 {
+		t.Errorf("got %v after %v", err, p.State("t").Ended)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
 	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -19,9 +20,9 @@ import (
 func TestWritten(t *testing.T) {
 	const others = 3000
 	random := rand.New(rand.NewPCG(1, 2))
-	w := newWorld(t, 15, map[string]int32{"shared": 2, "strange": 1, "empty": 1})
+	w := world.New(t, 15, map[string]int32{"shared": 2, "strange": 1, "empty": 1})
 	produce := func(topic string, partition int32, name string, end int64) {
-		w.client.Produce(context.Background(), &kgo.Record{Topic: topic, Partition: partition, Value: []byte("x"), Headers: []kgo.RecordHeader{
+		w.Client.Produce(context.Background(), &kgo.Record{Topic: topic, Partition: partition, Value: []byte("x"), Headers: []kgo.RecordHeader{
 			{Key: records.HeaderPipeline, Value: []byte(name)}, {Key: records.HeaderWindowEnd, Value: strconv.AppendInt(nil, end, 10)},
 		}}, func(_ *kgo.Record, err error) {
 			if err != nil {
@@ -39,10 +40,10 @@ func TestWritten(t *testing.T) {
 		produce("shared", int32(i%2), "other", 1e6+i)
 		produce("strange", 0, "other", 1e6+i)
 	}
-	if err := w.client.Flush(context.Background()); err != nil {
+	if err := w.Client.Flush(context.Background()); err != nil {
 		t.Fatal(err)
 	}
-	r, err := newRun(w.config("w"), w.plan(nil))
+	r, err := newRun(programConfig(w, "w"), w.Plan(nil))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -64,14 +65,14 @@ func TestWritten(t *testing.T) {
 func TestEverythingExpired(t *testing.T) {
 	const text = "pipelines: {p: {source: {topics: [wells], format: json}, window: 10s, operations: [max], min_sample_size: 1, sink: {topic: out, config: {retention.ms: %s}}}}"
 	for retention, again := range map[string]int{"3600000": 0, "-1": 2} {
-		w := newWorld(t, 1, map[string]int32{"wells": 1})
-		w.putTexts("wells", 0, time.Now().Add(-3*time.Hour), `{"n":1}`)
-		w.putTexts("wells", 0, time.Now().Add(-2*time.Hour), `{"n":2}`)
+		w := world.New(t, 1, map[string]int32{"wells": 1})
+		w.PutTexts("wells", 0, time.Now().Add(-3*time.Hour), `{"n":1}`)
+		w.PutTexts("wells", 0, time.Now().Add(-2*time.Hour), `{"n":2}`)
 		text := fmt.Sprintf(text, retention)
-		if _, err := w.runPlain(text, true); err != nil || len(w.texts("out")) != 2 {
-			t.Fatalf("%v, results %q", err, w.texts("out"))
+		if _, err := programRunPlain(w, text, true); err != nil || len(w.Texts("out")) != 2 {
+			t.Fatalf("%v, results %q", err, w.Texts("out"))
 		}
-		admin := kadm.NewClient(w.client)
+		admin := kadm.NewClient(w.Client)
 		ends, err := admin.ListEndOffsets(t.Context(), "out")
 		if err == nil {
 			_, err = admin.DeleteRecords(t.Context(), ends.Offsets())
@@ -82,11 +83,11 @@ func TestEverythingExpired(t *testing.T) {
 		if _, err := admin.DeleteGroup(t.Context(), "g.p"); err != nil {
 			t.Fatal(err)
 		}
-		w.putTexts("wells", 0, time.Now().Add(-time.Minute), `{"n":3}`)
-		if _, err := w.runPlain(text, true); err != nil {
+		w.PutTexts("wells", 0, time.Now().Add(-time.Minute), `{"n":3}`)
+		if _, err := programRunPlain(w, text, true); err != nil {
 			t.Fatal(err)
 		}
-		if got := w.texts("out"); len(got) != again+1 || !strings.Contains(got[0]+got[len(got)-1], `"max_n":3`) {
+		if got := w.Texts("out"); len(got) != again+1 || !strings.Contains(got[0]+got[len(got)-1], `"max_n":3`) {
 			t.Errorf("a sink that keeps results for %s ms got %q", retention, got)
 		}
 	}

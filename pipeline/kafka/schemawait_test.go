@@ -15,6 +15,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/codec"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sr"
 	"github.com/twmb/franz-go/pkg/sr/srfake"
@@ -24,9 +25,9 @@ import (
 
 // waitingWorld has live records in two topics. The tests add records to src-a whose schemas the registry withholds.
 type waitingWorld struct {
-	*world
+	*world.World
 	pipeline *planner.Plan
-	worker   *process
+	worker   *programProcess
 	refusal  atomic.Int64 // the HTTP status of each request for a new id, or 0
 	latency  atomic.Int64 // how long such a request takes
 	// slowest is the longest time from the end of a window of src-b to its result.
@@ -42,9 +43,9 @@ func newWaitingWorld(t *testing.T) *waitingWorld {
 
 // newWaitingWorldWith does the same with any spec.
 func newWaitingWorldWith(t *testing.T, text string) *waitingWorld {
-	w := &waitingWorld{world: newWorld(t, 1, map[string]int32{"src-a": 2, "src-b": 1, "reports": 1})}
+	w := &waitingWorld{World: world.New(t, 1, map[string]int32{"src-a": 2, "src-b": 1, "reports": 1})}
 	registry := srfake.NewRegistry().Handler()
-	w.source = serverFor(t, http.HandlerFunc(func(a http.ResponseWriter, q *http.Request) {
+	w.Source = world.ServerFor(t, http.HandlerFunc(func(a http.ResponseWriter, q *http.Request) {
 		id, _ := strconv.Atoi(strings.TrimPrefix(q.URL.Path, "/schemas/ids/"))
 		if id > 2 { // The first two are the usual ones of the topics.
 			time.Sleep(time.Duration(w.latency.Load()))
@@ -55,8 +56,8 @@ func newWaitingWorldWith(t *testing.T, text string) *waitingWorld {
 		}
 		registry.ServeHTTP(a, q)
 	}))
-	w.describe("src-a")
-	w.describe("src-b")
+	w.Describe("src-a")
+	w.Describe("src-b")
 	w.pipeline = testkit.Parsed(t, text)
 	w.add(1, nil, w.usualValue("src-a"))
 	w.worker = w.startWorker("first")
@@ -67,21 +68,21 @@ func newWaitingWorldWith(t *testing.T, text string) *waitingWorld {
 	return w
 }
 
-func (w *waitingWorld) startWorker(instance string) *process {
-	return w.launch(func(cfg *Config) {
+func (w *waitingWorld) startWorker(instance string) *programProcess {
+	return programLaunch(w.World, func(cfg *Config) {
 		cfg.Timing = Timing{}
 		cfg.Instance = instance
 	}, w.pipeline)
 }
 
 func (w *waitingWorld) timeResults() {
-	client, err := kgo.NewClient(append(networkOf(w.t).clientOptions(), kgo.SeedBrokers(w.fake.ListenAddrs()...),
+	client, err := kgo.NewClient(append(world.NetworkOf(w.T).ClientOptions(), kgo.SeedBrokers(w.Fake.ListenAddrs()...),
 		kgo.ConsumeTopics("src-b-aggregated"), kgo.ConsumeResetOffset(kgo.NewOffset().AtEnd()))...)
-	w.must(err)
-	w.t.Cleanup(client.Close)
+	must(w.World, err)
+	w.T.Cleanup(client.Close)
 	go func() {
-		for w.t.Context().Err() == nil {
-			for _, result := range client.PollFetches(w.t.Context()).Records() {
+		for w.T.Context().Err() == nil {
+			for _, result := range client.PollFetches(w.T.Context()).Records() {
 				delay := time.Since(result.Timestamp) - time.Second/2 // The timestamp is the middle of the window.
 				w.slowest.Store(max(w.slowest.Load(), int64(delay)))
 			}
@@ -90,18 +91,18 @@ func (w *waitingWorld) timeResults() {
 }
 
 // usualValue returns a record with the number 1.
-func (w *waitingWorld) usualValue(topic string) []byte { return w.valueOf(topic, 0, 1) }
+func (w *waitingWorld) usualValue(topic string) []byte { return w.ValueOf(topic, 0, 1) }
 
 // write sends records of the present.
 func (w *waitingWorld) write(records ...*kgo.Record) {
-	w.must(w.client.ProduceSync(w.t.Context(), records...).FirstErr())
+	must(w.World, w.Client.ProduceSync(w.T.Context(), records...).FirstErr())
 }
 
 // good returns a record with the number 1, and expects it in the results.
 func (w *waitingWorld) good(topic string, partition int32, key, value []byte) *kgo.Record {
 	now := time.Now()
-	k := window{topic + "-aggregated", (now.UnixMilli()/sizeMS + 1) * sizeMS}
-	w.truth[k] = sums{w.truth[k].count + 1, w.truth[k].sum + 1}
+	k := world.Window{topic + "-aggregated", (now.UnixMilli()/world.SizeMS + 1) * world.SizeMS}
+	w.Truth[k] = world.Sums{w.Truth[k].Count + 1, w.Truth[k].Sum + 1}
 	return &kgo.Record{Topic: topic, Partition: partition, Key: key, Value: value, Timestamp: now}
 }
 
@@ -121,53 +122,53 @@ func (w *waitingWorld) live(d time.Duration) {
 
 // newAvroValue returns a record whose schema the worker has not seen.
 func (w *waitingWorld) newAvroValue() []byte {
-	return framed(w.subject("new-value", record(`{"name":"value0","type":"double"}`)).ID, double(1)...)
+	return world.Framed(w.Subject("new-value", world.Record(`{"name":"value0","type":"double"}`)).ID, world.Double(1)...)
 }
 
-func (w *waitingWorld) wantWaiting(p *process) {
-	w.t.Helper()
+func (w *waitingWorld) wantWaiting(p *programProcess) {
+	w.T.Helper()
 	problem := activeProblem(p, finding.SchemaUnusable)
 	if problem == nil || problem.Count != 1 || !strings.HasPrefix(problem.Examples[0].Message, "Topic src-a is waiting") {
-		w.t.Errorf("the problems are %+v, want that src-a waits", p.state("p").Problems)
+		w.T.Errorf("the problems are %+v, want that src-a waits", p.State("p").Problems)
 	}
 }
 
 func (w *waitingWorld) wantPunctual() {
-	w.t.Helper()
+	w.T.Helper()
 	if slowest := time.Duration(w.slowest.Load()); w.usual == 0 || slowest > w.usual+time.Second {
-		w.t.Errorf("a result of src-b has taken %v, and the usual delay is %v", slowest, w.usual)
+		w.T.Errorf("a result of src-b has taken %v, and the usual delay is %v", slowest, w.usual)
 	}
 }
 
 // wantExact stops the workers when the last window is written, and checks all results.
-func (w *waitingWorld) wantExact(workers ...*process) {
-	w.t.Helper()
+func (w *waitingWorld) wantExact(workers ...*programProcess) {
+	w.T.Helper()
 	time.Sleep(30 * time.Second)
 	for _, p := range workers {
 		if problem := activeProblem(p, finding.SchemaUnusable); problem != nil {
-			w.t.Errorf("the problem stays: %+v", problem)
+			w.T.Errorf("the problem stays: %+v", problem)
 		}
-		w.must(p.stop())
+		must(w.World, p.Stop())
 	}
-	w.check(w.results(w.topics()...), math.MaxInt64)
+	w.Check(w.Results(w.Topics()...), math.MaxInt64)
 }
 
 func TestUnknownIDsDelayOnlyTheirTopic(t *testing.T) {
 	// The 300 lookups take longer than the worker remembers that an id is unknown.
 	for _, ids := range []int{1, 4, 300} {
-		t.Run(fmt.Sprint(ids), virtually(func(t *testing.T) {
+		t.Run(fmt.Sprint(ids), world.Virtually(func(t *testing.T) {
 			w := newWaitingWorld(t)
 			w.latency.Store(int64(40 * time.Millisecond))
 			var records []*kgo.Record
 			for i := range ids {
-				records = append(records, w.good("src-a", 0, nil, w.usualValue("src-a")), &kgo.Record{Topic: "src-a", Value: framed(9000 + i)})
+				records = append(records, w.good("src-a", 0, nil, w.usualValue("src-a")), &kgo.Record{Topic: "src-a", Value: world.Framed(9000 + i)})
 			}
 			w.write(records...)
 			w.live(3 * time.Second)
 			w.wantWaiting(w.worker)
 			w.live(time.Duration(25+ids/2) * time.Second)
 			w.wantPunctual()
-			if counts := accounts(w.worker.state("p")); counts.Bad != int64(ids) || counts.Late != 0 {
+			if counts := accounts(w.worker.State("p")); counts.Bad != int64(ids) || counts.Late != 0 {
 				t.Errorf("the counts are %+v, want %d bad records", counts, ids)
 			}
 			w.wantExact(w.worker)
@@ -181,7 +182,7 @@ func TestSchemaComesDuringTheWait(t *testing.T) {
 	avro := func(w *waitingWorld) (key, value []byte) { return nil, w.newAvroValue() }
 	other := func(typ sr.SchemaType, schema string) keyAndValue {
 		return func(w *waitingWorld) (key, value []byte) {
-			return nil, []byte(w.framed("new", typ, schema, `{"value0": 1}`)[0])
+			return nil, []byte(w.Framed("new", typ, schema, `{"value0": 1}`)[0])
 		}
 	}
 	for name, c := range map[string]struct {
@@ -191,13 +192,13 @@ func TestSchemaComesDuringTheWait(t *testing.T) {
 	}{
 		"Avro":        {avro, http.StatusNotFound, 8 * time.Second},
 		"outage":      {avro, http.StatusServiceUnavailable, 40 * time.Second},
-		"Protobuf":    {other(sr.TypeProtobuf, valueProto), http.StatusNotFound, 8 * time.Second},
+		"Protobuf":    {other(sr.TypeProtobuf, world.ValueProto), http.StatusNotFound, 8 * time.Second},
 		"JSON Schema": {other(sr.TypeJSON, `{"type":"object","properties":{"value0":{"type":"number"}}}`), http.StatusNotFound, 8 * time.Second},
 		"key": {func(w *waitingWorld) (key, value []byte) {
-			return append(codec.AppendHeader(nil, int32(w.subject("src-a-key", `"string"`).ID)), 2, 'k'), w.usualValue("src-a")
+			return append(codec.AppendHeader(nil, int32(w.Subject("src-a-key", `"string"`).ID)), 2, 'k'), w.usualValue("src-a")
 		}, http.StatusNotFound, 8 * time.Second},
 	} {
-		t.Run(name, virtually(func(t *testing.T) {
+		t.Run(name, world.Virtually(func(t *testing.T) {
 			w := newWaitingWorld(t)
 			key, value := c.record(w)
 			w.refusal.Store(c.refusal)
@@ -216,11 +217,11 @@ func TestSchemaComesDuringTheWait(t *testing.T) {
 
 // The worker asks for the end of an idle partition once a second, so the record comes at each phase of that second.
 func TestIdlePartitionHoldsItsWindowWhileItWaits(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	world.InVirtualTime(t, func(t *testing.T) {
 		w := newWaitingWorld(t)
 		for phase := range 10 {
-			schema := record(fmt.Sprintf(`{"name":"value0","type":"double"},{"name":"n%d","type":"null"}`, phase))
-			value := framed(w.subject(fmt.Sprint("new", phase), schema).ID, double(1)...)
+			schema := world.Record(fmt.Sprintf(`{"name":"value0","type":"double"},{"name":"n%d","type":"null"}`, phase))
+			value := world.Framed(w.Subject(fmt.Sprint("new", phase), schema).ID, world.Double(1)...)
 			w.refusal.Store(http.StatusNotFound)
 			w.write(w.good("src-a", 1, nil, value))
 			w.live(3 * time.Second)
@@ -232,26 +233,26 @@ func TestIdlePartitionHoldsItsWindowWhileItWaits(t *testing.T) {
 }
 
 func TestWaitingTopicChangesItsWorker(t *testing.T) {
-	for name, change := range map[string]func(w *waitingWorld) []*process{
-		"restart": func(w *waitingWorld) []*process {
+	for name, change := range map[string]func(w *waitingWorld) []*programProcess{
+		"restart": func(w *waitingWorld) []*programProcess {
 			began := time.Now()
-			w.must(w.worker.stop())
+			must(w.World, w.worker.Stop())
 			if took := time.Since(began); took > 3*time.Second {
-				w.t.Errorf("the shutdown has taken %v", took)
+				w.T.Errorf("the shutdown has taken %v", took)
 			}
-			return []*process{w.startWorker("first")}
+			return []*programProcess{w.startWorker("first")}
 		},
-		"rebalance": func(w *waitingWorld) []*process {
-			return []*process{w.worker, w.startWorker("second")}
+		"rebalance": func(w *waitingWorld) []*programProcess {
+			return []*programProcess{w.worker, w.startWorker("second")}
 		},
-		"takeover": func(w *waitingWorld) []*process {
+		"takeover": func(w *waitingWorld) []*programProcess {
 			second := w.startWorker("second")
 			w.live(4 * time.Second)
-			w.must(w.worker.stop())
-			return []*process{second}
+			must(w.World, w.worker.Stop())
+			return []*programProcess{second}
 		},
 	} {
-		t.Run(name, virtually(func(t *testing.T) {
+		t.Run(name, world.Virtually(func(t *testing.T) {
 			w := newWaitingWorld(t)
 			value := w.newAvroValue()
 			w.refusal.Store(http.StatusNotFound)
@@ -259,7 +260,7 @@ func TestWaitingTopicChangesItsWorker(t *testing.T) {
 			w.live(2 * time.Second)
 			workers := change(w)
 			w.live(6 * time.Second)
-			if !slices.ContainsFunc(workers, func(p *process) bool { return activeProblem(p, finding.SchemaUnusable) != nil }) {
+			if !slices.ContainsFunc(workers, func(p *programProcess) bool { return activeProblem(p, finding.SchemaUnusable) != nil }) {
 				t.Error("no worker says that the topic waits")
 			}
 			w.refusal.Store(0)
@@ -271,7 +272,7 @@ func TestWaitingTopicChangesItsWorker(t *testing.T) {
 
 // Nobody asks for the end of a partition before idle has passed, so only the withheld record shows that it has more.
 func TestWaitingPartitionHasNotStopped(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	world.InVirtualTime(t, func(t *testing.T) {
 		w := newWaitingWorldWith(t, `pipelines: {p: {source: {topics: src-a, fields: value0}, window: 1m, idle: 1h, operations: sum, sink: out}}`)
 		writeToBoth := func(seconds int) {
 			for range seconds {
@@ -289,13 +290,13 @@ func TestWaitingPartitionHasNotStopped(t *testing.T) {
 		if problem := activeProblem(w.worker, finding.PartitionStopped); problem != nil {
 			t.Errorf("the producer is blamed: %s", problem.Examples[0].Message)
 		}
-		w.must(w.worker.stop())
+		must(w.World, w.worker.Stop())
 	})
 }
 
 // Each span is declared three seconds after its end, and has the partitions read again while they wait for the schema.
 func TestSpansDuringTheWait(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	world.InVirtualTime(t, func(t *testing.T) {
 		w := newWaitingWorldWith(t, `pipelines: {p: {source: src-a, aggregates: {sum: sum(value0)}, sink: {topic: out, format: json},
   window: {from: {topic: reports, format: json}, start: {field: from, unit: ms}, end: {field: to, unit: ms}, keep: run, grace: 10ms}}}`)
 		value := w.newAvroValue()
@@ -314,14 +315,14 @@ func TestSpansDuringTheWait(t *testing.T) {
 			declarations = append(declarations, fmt.Sprintf(`{"run": "%02d", "from": %d, "to": %d}`, run, from.UnixMilli(), time.Now().UnixMilli()))
 			want = append(want, fmt.Sprintf(`["%02d"] %d`, run, sum))
 			if run >= 3 {
-				w.putTexts("reports", 0, time.Now(), declarations[run-3])
+				w.PutTexts("reports", 0, time.Now(), declarations[run-3])
 			}
 		}
-		w.putTexts("reports", 0, time.Now(), declarations[27:]...)
+		w.PutTexts("reports", 0, time.Now(), declarations[27:]...)
 		w.live(30 * time.Second)
-		w.must(w.worker.stop())
-		spanWorld{world: w.world}.want(want...)
-		if n := strings.Count(w.worker.log.String(), "Topic src-a is waiting"); n != 1 {
+		must(w.World, w.worker.Stop())
+		world.SpanWorld{World: w.World}.Want(want...)
+		if n := strings.Count(w.worker.Log.String(), "Topic src-a is waiting"); n != 1 {
 			t.Errorf("the one wait is logged %d times", n)
 		}
 	})

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/aggrun/aggrun/pipeline/codec"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
 )
 
 // twoContexts is a registry whose clients use the default context. Like Confluent's, it answers a request for the latest
@@ -29,21 +30,21 @@ func (c twoContexts) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func TestResultsCarryAnIDOfTheDefaultContext(t *testing.T) {
 	const text = `pipelines: {p: {source: {topics: tel, format: %s}, window: 1s, aggregates: {m: mean(v)}, sink: {topic: out, format: avro}}}`
 	for _, format := range []string{"avro", "json"} {
-		t.Run(format, virtually(func(t *testing.T) {
+		t.Run(format, world.Virtually(func(t *testing.T) {
 			// Each deployment has a Kafka of its own.
-			deploy := func(sinks http.Handler) *world {
-				w := newWorld(t, 1, map[string]int32{"tel": 1})
-				w.sink = serverFor(t, sinks)
-				w.putV(format, 0, 1.5)
-				_, err := w.runAll(fmt.Sprintf(text, format), 1, true)
-				w.must(err)
+			deploy := func(sinks http.Handler) *world.World {
+				w := world.New(t, 1, map[string]int32{"tel": 1})
+				w.Sink = world.ServerFor(t, sinks)
+				w.PutV(format, 0, 1.5)
+				_, err := programRunAll(w, fmt.Sprintf(text, format), 1, true)
+				must(w, err)
 				return w
 			}
 			staging := newCountedRegistry()
 			deploy(staging)
 			production := newCountedRegistry()
 			production.register("other-value", deviceSchema("unrelated"))
-			results := deploy(twoContexts{own: production, other: staging}).inOrder("out")
+			results := deploy(twoContexts{own: production, other: staging}).InOrder("out")
 
 			if len(results) != 1 {
 				t.Fatalf("there are %d results, want 1", len(results))

@@ -1,4 +1,4 @@
-package kafka
+package kafka_test
 
 import (
 	"fmt"
@@ -7,7 +7,10 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/program"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
+	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/records"
 )
 
@@ -16,45 +19,45 @@ const typedDays = `pipelines: {p: {source: {topics: t1, format: json}, group_by:
   sink: {topic: out, partitions: 1, time: start, %s}%s}}`
 
 func TestUnfitValueWarnsOnlyItsResultUntilABackfillFixesIt(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
-		w := newWorld(t, 1, map[string]int32{"t1": 1})
-		w.putTexts("t1", 0, onApril(1, 6), `{"id":"a","x":1}`, `{"id":"b","x":2.5}`, `{"id":"c","x":3}`)
-		w.putTexts("t1", 0, onApril(2, 6), `{"id":"a","x":0.5}`, "{", `{"id":"b","x":2}`)
+	world.InVirtualTime(t, func(t *testing.T) {
+		w := world.New(t, 1, map[string]int32{"t1": 1})
+		w.PutTexts("t1", 0, world.OnApril(1, 6), `{"id":"a","x":1}`, `{"id":"b","x":2.5}`, `{"id":"c","x":3}`)
+		w.PutTexts("t1", 0, world.OnApril(2, 6), `{"id":"a","x":0.5}`, "{", `{"id":"b","x":2}`)
 		asLong := fmt.Sprintf(typedDays, "types: {v: long}", ", updates: {every: 1m}")
-		w.wantLog(w.mustRun(asLong), "values-unfit", "the value 2.5 of v does not fit the type long")
+		w.WantLog(program.MustRun(w, asLong), "values-unfit", "the value 2.5 of v does not fit the type long")
 		want := []string{"1 a: 1", "1 b: 1 values-missing", "1 c: 1", "2 a: 1 bad-records,values-missing", "2 b: 1 bad-records"}
-		w.wantWarnings("out", want...)
-		w.wantWarnings("out-updates", want...)
+		w.WantWarnings("out", want...)
+		w.WantWarnings("out-updates", want...)
 
 		// The same spec gives the same digests and warnings, so the updates topic needs no revision.
-		overwrite := BackfillRequest{Mode: BackfillOverwrite}
-		before := len(w.inOrder("out-updates"))
-		w.mustBackfill(asLong, overwrite)
-		w.wantWarnings("out", want...)
-		if after := len(w.inOrder("out-updates")); after != before {
+		overwrite := kafka.BackfillRequest{Mode: kafka.BackfillOverwrite}
+		before := len(w.InOrder("out-updates"))
+		program.MustBackfill(w, asLong, overwrite)
+		w.WantWarnings("out", want...)
+		if after := len(w.InOrder("out-updates")); after != before {
 			t.Errorf("a backfill with the same spec has added %d revisions", after-before)
 		}
-		w.wantBackfill(asLong, overwrite, 0, 0)
+		program.WantBackfill(w, asLong, overwrite, 0, 0)
 
-		w.mustBackfill(strings.Replace(asLong, "v: long", "v: double", 1), overwrite)
+		program.MustBackfill(w, strings.Replace(asLong, "v: long", "v: double", 1), overwrite)
 		want = []string{"1 a: 1", "1 b: 1", "1 c: 1", "2 a: 1 bad-records", "2 b: 1 bad-records"}
-		w.wantWarnings("out", want...)
-		w.wantWarnings("out-updates", want...)
+		w.WantWarnings("out", want...)
+		w.WantWarnings("out-updates", want...)
 	})
 }
 
 func TestRevisionsAddAndClearTheWarningOfAnUnfitValue(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
-		w := newWorld(t, 1, map[string]int32{"t1": 1})
-		w.putTexts("t1", 0, onApril(1, 6), `{"id":"a","x":1}`, `{"id":"b","x":2.5}`, `{"id":"c","x":0.5}`)
+	world.InVirtualTime(t, func(t *testing.T) {
+		w := world.New(t, 1, map[string]int32{"t1": 1})
+		w.PutTexts("t1", 0, world.OnApril(1, 6), `{"id":"a","x":1}`, `{"id":"b","x":2.5}`, `{"id":"c","x":0.5}`)
 		text := fmt.Sprintf(typedDays, "types: {v: long}", ", updates: {revise: 90d}")
-		w.mustRun(text)
-		before := len(w.inOrder("out-updates"))
+		program.MustRun(w, text)
+		before := len(w.InOrder("out-updates"))
 
-		w.putTexts("t1", 0, onApril(1, 7), `{"id":"a","x":0.5}`, `{"id":"b","x":0.5}`)
-		w.mustRun(text)
-		w.wantWarnings("out-updates", "1 a: 2 values-missing", "1 b: 2", "1 c: 1 values-missing")
-		if revised := len(w.inOrder("out-updates")) - before; revised != 2 {
+		w.PutTexts("t1", 0, world.OnApril(1, 7), `{"id":"a","x":0.5}`, `{"id":"b","x":0.5}`)
+		program.MustRun(w, text)
+		w.WantWarnings("out-updates", "1 a: 2 values-missing", "1 b: 2", "1 c: 1 values-missing")
+		if revised := len(w.InOrder("out-updates")) - before; revised != 2 {
 			t.Errorf("%d results were revised, want 2", revised)
 		}
 	})
@@ -62,16 +65,16 @@ func TestRevisionsAddAndClearTheWarningOfAnUnfitValue(t *testing.T) {
 
 // The window has four pages. The last result of the first one is unfit, and the groups that merge are in different ones.
 func TestTypesAcrossThePagesOfAWindow(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
-		w := newWorld(t, 1, map[string]int32{"t1": 1})
-		w.putTexts("t1", 0, onApril(1, 6), `{"id":"1","x":1}`, `{"id":1,"x":1}`)
+	world.InVirtualTime(t, func(t *testing.T) {
+		w := world.New(t, 1, map[string]int32{"t1": 1})
+		w.PutTexts("t1", 0, world.OnApril(1, 6), `{"id":"1","x":1}`, `{"id":1,"x":1}`)
 		want := []string{"1 1: 1"}
 		for id := 'a'; id <= 'z'; id++ {
 			x, warning := "1", ""
 			if strings.ContainsRune("fghmz", id) {
 				x, warning = "0.5", " values-missing"
 			}
-			w.putTexts("t1", 0, onApril(1, 6), fmt.Sprintf(`{"id":"%c","x":%s}`, id, x))
+			w.PutTexts("t1", 0, world.OnApril(1, 6), fmt.Sprintf(`{"id":"%c","x":%s}`, id, x))
 			want = append(want, fmt.Sprintf("1 %c: 1%s", id, warning))
 		}
 		text := fmt.Sprintf(typedDays, "types: {id: string, v: long}", "")
@@ -79,19 +82,19 @@ func TestTypesAcrossThePagesOfAWindow(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		stop := w.runsLive([]*planner.Plan{plan})
+		stop := program.RunsLive(w, []*planner.Plan{plan})
 		defer stop()
 		time.Sleep(time.Minute)
 
-		w.wantWarnings("out", want...)
-		status := w.monitor.Pipelines()[0]
+		w.WantWarnings("out", want...)
+		status := w.Monitor.Pipelines()[0]
 		if got := status.WarnedResults["values-missing"]; got != 5 {
 			t.Errorf("the status counts %d results with the warning, want 5", got)
 		}
 		if problems := fmt.Sprint(status.Problems); !strings.Contains(problems, `both written with id = "1"`) {
 			t.Errorf("the merged groups are not among the problems: %s", problems)
 		}
-		all := w.inOrder("out")
+		all := w.InOrder("out")
 		if len(all) != 28 || string(all[0].Key) == string(all[1].Key) {
 			t.Errorf("got %d results, want 28 with keys of their own", len(all))
 		}
@@ -100,43 +103,43 @@ func TestTypesAcrossThePagesOfAWindow(t *testing.T) {
 
 func TestTypesAndTimestampsKeepOpenWindows(t *testing.T) {
 	for _, window := range []string{"1d", "{session: 12h}"} {
-		t.Run(window, virtually(func(t *testing.T) {
-			w := newWorld(t, 1, map[string]int32{"t1": 1})
+		t.Run(window, world.Virtually(func(t *testing.T) {
+			w := world.New(t, 1, map[string]int32{"t1": 1})
 			spec := func(sink string) string {
 				return strings.NewReplacer("1d", window, "time: start, ", "").Replace(fmt.Sprintf(typedDays, sink, ", idle: off"))
 			}
-			w.putTexts("t1", 0, onApril(1, 6), `{"id":7,"x":1}`)
-			w.mustRun(spec("format: json"), keepOpen)
-			w.putTexts("t1", 0, onApril(1, 8), `{"id":7,"x":2}`)
-			w.mustRun(spec("time: end, timestamps: true, types: {id: string, v: long}"))
+			w.PutTexts("t1", 0, world.OnApril(1, 6), `{"id":7,"x":1}`)
+			program.MustRun(w, spec("format: json"), program.KeepOpen)
+			w.PutTexts("t1", 0, world.OnApril(1, 8), `{"id":7,"x":2}`)
+			program.MustRun(w, spec("time: end, timestamps: true, types: {id: string, v: long}"))
 
 			want := `"count":2,"id":"7","window_start":"2026-04-01T00:00:00Z","window_end":"2026-04-02T00:00:00Z","v":3}`
 			if window != "1d" {
 				want = `"count":2,"id":"7","window_start":"2026-04-01T06:00:00Z","window_end":"2026-04-01T08:00:00Z","v":3}`
 			}
-			all := w.inOrder("out")
+			all := w.InOrder("out")
 			if len(all) != 1 || !strings.HasSuffix(string(all[0].Value), want) || string(all[0].Key) != "[7]" || records.WarningsOf(all[0]) != nil {
-				t.Errorf("got %q, want one result without warnings that has the key [7] and ends in %s", w.texts("out"), want)
+				t.Errorf("got %q, want one result without warnings that has the key [7] and ends in %s", w.Texts("out"), want)
 			}
 		}))
 	}
 }
 
 func TestTypedAvroSchemaHasOneTypeForEachField(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
-		w := newWorld(t, 1, map[string]int32{"t1": 1})
-		registries := func(c *Config) { c.Registries = w.config("w").Registries }
+	world.InVirtualTime(t, func(t *testing.T) {
+		w := world.New(t, 1, map[string]int32{"t1": 1})
+		registries := func(c *kafka.Config) { c.Registries = program.Config(w, "w").Registries }
 		text := fmt.Sprintf(typedDays, "format: avro, nulls: nan, timestamps: true, types: {id: string, v: boolean, max_x: long}", ", operations: [min, max]")
 		for day, id := range []string{`"a"`, "1"} { // The second start finds a registered schema, and a group of another type.
-			w.putTexts("t1", 0, onApril(day+1, 6), `{"id":`+id+`,"x":1}`)
-			w.mustRun(text, registries)
+			w.PutTexts("t1", 0, world.OnApril(day+1, 6), `{"id":`+id+`,"x":1}`)
+			program.MustRun(w, text, registries)
 		}
 		const timestamp = "[null map[logicalType:timestamp-millis type:long]]"
 		want := map[string]string{
 			"time": "double", "window_size": "double", "count": "long", "id": "[null string]", "window_start": timestamp,
 			"window_end": timestamp, "min_x": "double", "max_x": "[null long]", "v": "[null boolean]",
 		}
-		if got := w.sinkTypes("out"); fmt.Sprint(got) != fmt.Sprint(want) || len(w.inOrder("out")) != 2 {
+		if got := sinkTypes(w, "out"); fmt.Sprint(got) != fmt.Sprint(want) || len(w.InOrder("out")) != 2 {
 			t.Errorf("got the types %v, want %v", got, want)
 		}
 	})

@@ -3,10 +3,12 @@ package kafka
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"testing"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
 	"github.com/aggrun/aggrun/pipeline/status"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -17,19 +19,19 @@ func TestSmallPipelinesSpread(t *testing.T) {
 	for i := range 6 {
 		topics[fmt.Sprint("one-", i)] = 1
 	}
-	w := newWorld(t, 50, topics)
+	w := world.New(t, 50, topics)
 	var plans []*planner.Plan
-	for _, topic := range slices.Sorted(keys(topics)) {
-		plans = append(plans, w.plan(func(p *spec.Pipeline) { p.Name, p.Sources[0].Topics = topic, []string{topic} }))
+	for _, topic := range slices.Sorted(maps.Keys(topics)) {
+		plans = append(plans, w.Plan(func(p *spec.Pipeline) { p.Name, p.Sources[0].Topics = topic, []string{topic} }))
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 3)
 	var monitors []*Monitor
 	for n := range 3 {
-		cfg := w.config(fmt.Sprint("w", n))
+		cfg := programConfig(w, fmt.Sprint("w", n))
 		monitors = append(monitors, cfg.Monitor)
 		go func() { _, err := Run(ctx, cfg, plans); ended <- err }()
-		w.await(fmt.Sprintf("%d workers have %d pipelines each", n+1, 6/(n+1)), func() bool {
+		w.Await(fmt.Sprintf("%d workers have %d pipelines each", n+1, 6/(n+1)), func() bool {
 			return !slices.ContainsFunc(monitors, func(m *Monitor) bool { return reading(m) != 6/(n+1) })
 		})
 	}

@@ -7,26 +7,28 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // openTransaction writes records of another producer to every partition of the sinks,
 // in a transaction that is open until the test ends it.
-func (w *world) openTransaction() *kgo.Client {
-	w.t.Helper()
-	other, err := kgo.NewClient(kgo.SeedBrokers(w.fake.ListenAddrs()...), kgo.TransactionalID("other"),
+func openTransaction(w *world.World) *kgo.Client {
+	w.T.Helper()
+	other, err := kgo.NewClient(kgo.SeedBrokers(w.Fake.ListenAddrs()...), kgo.TransactionalID("other"),
 		kgo.TransactionTimeout(time.Minute), kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	if err != nil {
-		w.t.Fatal(err)
+		w.T.Fatal(err)
 	}
-	w.t.Cleanup(other.Close)
+	w.T.Cleanup(other.Close)
 	if err := other.BeginTransaction(); err != nil {
-		w.t.Fatal(err)
+		w.T.Fatal(err)
 	}
-	for _, topic := range w.topics() {
+	for _, topic := range w.Topics() {
 		for p := range int32(2) {
 			if err := other.ProduceSync(context.Background(), &kgo.Record{Topic: topic, Partition: p, Value: []byte("x")}).FirstErr(); err != nil {
-				w.t.Fatal(err)
+				w.T.Fatal(err)
 			}
 		}
 	}
@@ -36,31 +38,31 @@ func (w *world) openTransaction() *kgo.Client {
 // Results that lie after an open transaction of another producer are found once it
 // ends. Until then no run begins.
 func TestRunResumesBeyondAnOpenTransaction(t *testing.T) {
-	w := newWorld(t, 13, twoTopics())
-	w.feedAll(200, sources...)
-	if _, err := w.untilEnd(func(c *Config) { c.CloseOpen = false }); err != nil {
+	w := world.New(t, 13, world.TwoTopics())
+	w.FeedAll(200, world.Sources...)
+	if _, err := programUntilEnd(w, func(c *Config) { c.CloseOpen = false }); err != nil {
 		t.Fatal(err)
 	}
-	other := w.openTransaction()
-	w.feedAll(200, sources...)
-	if _, err := w.untilEnd(func(c *Config) { c.CloseOpen = false }); err != nil {
+	other := openTransaction(w)
+	w.FeedAll(200, world.Sources...)
+	if _, err := programUntilEnd(w, func(c *Config) { c.CloseOpen = false }); err != nil {
 		t.Fatal(err)
 	}
-	r, err := newRun(w.config("admin"), w.plan(nil))
+	r, err := newRun(programConfig(w, "admin"), w.Plan(nil))
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer r.close()
 	ctx := context.Background()
-	if _, err := r.admin().DeleteGroup(ctx, r.group); err != nil {
+	if _, err := kadm.NewClient(w.Client).DeleteGroup(ctx, r.group); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := r.cluster.StableBounds(ctx, w.topics(), 200*time.Millisecond, r.log); err == nil || !strings.Contains(err.Error(), `open for 200ms in sinks ["src-a-aggregated" "src-b-aggregated"]`) {
+	if _, err := r.cluster.StableBounds(ctx, w.Topics(), 200*time.Millisecond, r.log); err == nil || !strings.Contains(err.Error(), `open for 200ms in sinks ["src-a-aggregated" "src-b-aggregated"]`) {
 		t.Errorf("got %v, want a refusal that names the sinks", err)
 	}
 	ended := make(chan error, 1)
 	go func() {
-		_, err := w.untilEnd(func(c *Config) { c.FromSink = true })
+		_, err := programUntilEnd(w, func(c *Config) { c.FromSink = true })
 		ended <- err
 	}()
 	select {
@@ -74,29 +76,29 @@ func TestRunResumesBeyondAnOpenTransaction(t *testing.T) {
 	if err := <-ended; err != nil {
 		t.Fatal(err)
 	}
-	w.check(w.results(w.topics()...), math.MaxInt64)
+	w.Check(w.Results(w.Topics()...), math.MaxInt64)
 }
 
 // If others write to a sink all the time, StableBounds waits only for what was in it at
 // first.
 func TestStableBoundsOfABusySink(t *testing.T) {
-	w := newWorld(t, 13, twoTopics())
-	w.feedAll(50, sources...)
-	if _, err := w.untilEnd(nil); err != nil {
+	w := world.New(t, 13, world.TwoTopics())
+	w.FeedAll(50, world.Sources...)
+	if _, err := programUntilEnd(w, nil); err != nil {
 		t.Fatal(err)
 	}
-	r, err := newRun(w.config("admin"), w.plan(nil))
+	r, err := newRun(programConfig(w, "admin"), w.Plan(nil))
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer r.close()
 	ctx, cancel := context.WithCancel(context.Background())
 	busy := make(chan error, 1)
-	first := w.openTransaction()
+	first := openTransaction(w)
 	go func() { // the next transaction begins before the last one ends
 		clients := []*kgo.Client{first}
 		for n := 0; ctx.Err() == nil; n++ {
-			next, err := kgo.NewClient(kgo.SeedBrokers(w.fake.ListenAddrs()...), kgo.TransactionalID("busy-"+string(rune('a'+n%26))), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+			next, err := kgo.NewClient(kgo.SeedBrokers(w.Fake.ListenAddrs()...), kgo.TransactionalID("busy-"+string(rune('a'+n%26))), kgo.RecordPartitioner(kgo.ManualPartitioner()))
 			if err == nil {
 				err = next.BeginTransaction()
 			}
@@ -117,7 +119,7 @@ func TestStableBoundsOfABusySink(t *testing.T) {
 		}
 		busy <- nil
 	}()
-	bounds, err := r.cluster.StableBounds(context.Background(), w.topics()[:1], 20*time.Second, r.log)
+	bounds, err := r.cluster.StableBounds(context.Background(), w.Topics()[:1], 20*time.Second, r.log)
 	if err != nil || len(bounds) != 2 {
 		t.Errorf("got %v, %v", bounds, err)
 	}

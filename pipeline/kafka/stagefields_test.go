@@ -10,6 +10,7 @@ import (
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
 )
 
 // A second stage with a wrong field name runs, and has a problem for as long as the loaded first stage lacks the field.
@@ -18,14 +19,14 @@ func TestUnwrittenFieldIsAProblem(t *testing.T) {
   window: 1s, aggregates: {%s: sum(n)}, sink: parts}}`
 	const reader = `pipelines: {whole: {source: {topics: parts, format: json},
   window: 1s, aggregates: {n: sum(totl)}, sink: whole}}`
-	virtually(func(t *testing.T) {
-		w := newWorld(t, 1, map[string]int32{"wells": 1})
+	world.Virtually(func(t *testing.T) {
+		w := world.New(t, 1, map[string]int32{"wells": 1})
 		second := testkit.Parsed(t, reader)
 		stagesWriting := func(field string) []*planner.Plan {
 			return []*planner.Plan{second, testkit.Parsed(t, fmt.Sprintf(writer, field))}
 		}
 		reloads := make(chan Reload)
-		cfg := w.config("w")
+		cfg := programConfig(w, "w")
 		cfg.Timing = Timing{}
 		cfg.Reloads = reloads
 		var running sync.WaitGroup
@@ -39,7 +40,7 @@ func TestUnwrittenFieldIsAProblem(t *testing.T) {
 		})
 		problemsLater := func() (all string) {
 			for range 40 {
-				w.putTexts("wells", 0, time.Now(), `{"n":1}`)
+				w.PutTexts("wells", 0, time.Now(), `{"n":1}`)
 				time.Sleep(time.Second)
 			}
 			for _, pipeline := range cfg.Monitor.Pipelines() {
@@ -61,7 +62,7 @@ func TestUnwrittenFieldIsAProblem(t *testing.T) {
 		if got := problemsLater(); !strings.Contains(got, want) {
 			t.Errorf("got %q, want %s", got, want)
 		}
-		if len(w.texts("whole")) == 0 {
+		if len(w.Texts("whole")) == 0 {
 			t.Error("the second stage has written no results")
 		}
 		reload("totl")

@@ -8,6 +8,7 @@ import (
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
 )
 
 const (
@@ -18,13 +19,13 @@ const (
 // Under --until-end, a pipeline begins when the one has ended whose results it reads. If these are
 // not there yet, it has nothing to do.
 func TestStagesUntilEnd(t *testing.T) {
-	w := newWorld(t, 1, map[string]int32{"wells": 1})
-	w.putTexts("wells", 0, epoch, `{"n":1}`, `{"n":7}`)
+	w := world.New(t, 1, map[string]int32{"wells": 1})
+	w.PutTexts("wells", 0, world.Epoch, `{"n":1}`, `{"n":7}`)
 	first, second := testkit.Parsed(t, firstStage), testkit.Parsed(t, secondStage)
 	run := func(plans ...*planner.Plan) error {
-		ctx, cancel := context.WithTimeout(context.Background(), patient)
+		ctx, cancel := context.WithTimeout(context.Background(), world.Patient)
 		defer cancel()
-		cfg := w.config("w")
+		cfg := programConfig(w, "w")
 		cfg.UntilEnd, cfg.CloseOpen, cfg.Registries = true, true, nil
 		cfg.Writers = []*planner.Plan{first, second}
 		_, err := Run(ctx, cfg, plans)
@@ -40,7 +41,7 @@ func TestStagesUntilEnd(t *testing.T) {
 	if err := run(second, first); err != nil {
 		t.Errorf("both stages: %v", err)
 	}
-	if got := w.texts("tens"); len(got) != 1 || !strings.Contains(got[0], `"max_max_n":7`) {
+	if got := w.Texts("tens"); len(got) != 1 || !strings.Contains(got[0], `"max_max_n":7`) {
 		t.Errorf("the second stage wrote %q", got)
 	}
 }
@@ -48,18 +49,18 @@ func TestStagesUntilEnd(t *testing.T) {
 // The sink of the first stage begins with a recent result, and its history was backfilled after that. So the limit of
 // --max-lateness lies at its very first offset.
 func TestMaxLatenessCutsOffNoStage(t *testing.T) {
-	runBeside(t)
-	w := newWorld(t, 1, map[string]int32{"wells": 1})
+	world.RunBeside(t)
+	w := world.New(t, 1, map[string]int32{"wells": 1})
 	old := time.Now().Add(-5 * time.Hour).Truncate(time.Minute)
 	recent := old.Add(3 * time.Hour)
-	w.putTexts("wells", 0, old, `{"n":7}`)
-	w.putTexts("wells", 0, recent, `{"n":1}`)
+	w.PutTexts("wells", 0, old, `{"n":7}`)
+	w.PutTexts("wells", 0, recent, `{"n":1}`)
 	backfillMinute := func(text string, from time.Time) {
 		t.Helper()
-		ctx, cancel := context.WithTimeout(context.Background(), patient)
+		ctx, cancel := context.WithTimeout(context.Background(), world.Patient)
 		defer cancel()
 		request := BackfillRequest{From: from, To: from.Add(time.Minute), Mode: BackfillOnlyMissing, Lateness: time.Hour}
-		reports, err := Backfill(ctx, w.config("w"), []*planner.Plan{testkit.Parsed(t, text)}, request)
+		reports, err := Backfill(ctx, programConfig(w, "w"), []*planner.Plan{testkit.Parsed(t, text)}, request)
 		if err != nil || reports[0].Written != 1 {
 			t.Fatalf("%+v, %v; want one result", reports, err)
 		}
@@ -67,7 +68,7 @@ func TestMaxLatenessCutsOffNoStage(t *testing.T) {
 	backfillMinute(firstStage, recent)
 	backfillMinute(firstStage, old)
 	backfillMinute(secondStage, old)
-	if got := w.texts("tens"); len(got) != 1 || !strings.Contains(got[0], `"max_max_n":7`) {
+	if got := w.Texts("tens"); len(got) != 1 || !strings.Contains(got[0], `"max_max_n":7`) {
 		t.Errorf("the second stage wrote %q", got)
 	}
 }

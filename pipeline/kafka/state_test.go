@@ -12,19 +12,9 @@ import (
 	"github.com/aggrun/aggrun/internal/tools/testsize"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kmsg"
-)
-
-// stateSpec takes what decides whether the pipeline needs its state topic.
-const (
-	stateSpec = "pipelines: {m: {source: {topics: [meters], format: json}, min_sample_size: 1, idle: 'off', %s, sink: {topic: out}}}"
-	itsState  = "aggrun-state.g.m"
-
-	counter     = "window: 1h, operations: [increase]"
-	month       = "window: 1mo, operations: [sum]" // over a source that keeps two days
-	hour        = "window: 1h, operations: [sum]"
-	fiveMinutes = "window: 5m, operations: [sum]"
 )
 
 // eager returns a plan that takes a snapshot after each record, if it takes any.
@@ -35,31 +25,24 @@ func eager(t *testing.T, text string) *planner.Plan {
 	return plan
 }
 
-// read writes readings of the meter, which grows by 10 an hour.
-func (w *world) read(hours ...int) {
-	for _, i := range hours {
-		w.putTexts("meters", 0, epoch.Add(time.Duration(i)*time.Hour), fmt.Sprintf(`{"a":%d}`, 10*i))
-	}
-}
-
 // denyState takes an operation on the state topic from the workers' user.
-func (w *world) denyState(operation kadm.ACLOperation) {
-	w.t.Helper()
-	w.deny(itsState, operation)
+func denyState(w *world.World, operation kadm.ACLOperation) {
+	w.T.Helper()
+	w.Deny(world.ItsState, operation)
 	anyTopic := kadm.NewACLs().Clusters().ResourcePatternType(kadm.ACLPatternLiteral).Operations(kadm.OpCreate).Deny("User:worker").DenyHosts("*")
-	if _, err := kadm.NewClient(w.client).CreateACLs(w.t.Context(), anyTopic); err != nil {
-		w.t.Fatal(err)
+	if _, err := kadm.NewClient(w.Client).CreateACLs(w.T.Context(), anyTopic); err != nil {
+		w.T.Fatal(err)
 	}
 }
 
 // runAsWorker runs a plan to the end of its source.
-func (w *world) runAsWorker(plan *planner.Plan) (*journal, error) {
-	log := &journal{}
-	ctx, cancel := context.WithTimeout(w.t.Context(), patient)
+func runAsWorker(w *world.World, plan *planner.Plan) (*world.Journal, error) {
+	log := &world.Journal{}
+	ctx, cancel := context.WithTimeout(w.T.Context(), world.Patient)
 	defer cancel()
-	cfg := w.config("w")
+	cfg := programConfig(w, "w")
 	cfg.UntilEnd, cfg.Registries, cfg.Log = true, nil, slog.New(slog.NewTextHandler(log, nil))
-	cfg.Options, cfg.Timing.Refusal = append(cfg.Options, asUser("worker")), time.Millisecond
+	cfg.Options, cfg.Timing.Refusal = append(cfg.Options, world.AsUser("worker")), time.Millisecond
 	_, err := Run(ctx, cfg, []*planner.Plan{plan})
 	return log, err
 }
@@ -71,34 +54,34 @@ func TestStateTopicIsDenied(t *testing.T) {
 		kadm.OpCreate: "create topic ", kadm.OpWrite: "write to topic ", kadm.OpRead: "read topic ",
 		kadm.OpDescribe: "use the state topic ", kadm.OpDescribeConfigs: "describe the configuration of topic ",
 	} {
-		for name, settings := range map[string]string{"counter": counter, "month": month, "hour": hour, "short": fiveMinutes} {
+		for name, settings := range map[string]string{"counter": world.Counter, "month": world.Month, "hour": world.Hour, "short": world.FiveMinutes} {
 			if !testsize.Plays(name+operation.String(), 2) {
 				continue
 			}
 			t.Run(name+" "+operation.String(), func(t *testing.T) {
-				w := newACLWorld(t, 1, nil)
-				w.create("meters", map[string]string{"retention.ms": "172800000"})
-				w.denyState(operation)
-				plan := eager(t, fmt.Sprintf(stateSpec, settings))
-				w.read(0, 2)
-				_, err := w.runAsWorker(plan)
-				if settings == month && err == nil {
-					err = w.fake.DeleteRecords("meters", 0, 2)
+				w := world.NewWithACLs(t, 1, nil)
+				w.Create("meters", map[string]string{"retention.ms": "172800000"})
+				denyState(w, operation)
+				plan := eager(t, fmt.Sprintf(world.StateSpec, settings))
+				w.Read(0, 2)
+				_, err := runAsWorker(w, plan)
+				if settings == world.Month && err == nil {
+					err = w.Fake.DeleteRecords("meters", 0, 2)
 				}
-				w.read(4)
-				log, again := w.runAsWorker(plan)
-				if settings == counter || settings == month {
-					if !strings.Contains(fmt.Sprint(again), "no permission to "+says+itsState) {
+				w.Read(4)
+				log, again := runAsWorker(w, plan)
+				if settings == world.Counter || settings == world.Month {
+					if !strings.Contains(fmt.Sprint(again), "no permission to "+says+world.ItsState) {
 						t.Errorf("the runs end with %v, and %v", err, again)
 					}
 					return
 				}
-				denial := regexp.MustCompile("(" + itsState + ":|no permission to list).*") // one match for each line
-				warnings := map[string]int{hour: 1}[settings]
+				denial := regexp.MustCompile("(" + world.ItsState + ":|no permission to list).*") // one match for each line
+				warnings := map[string]int{world.Hour: 1}[settings]
 				if operation == kadm.OpDescribeConfigs { // only its creation asks for them
 					warnings = 0
 				}
-				if n := len(w.texts("out")); err != nil || again != nil || n != 2 || len(denial.FindAllString(log.String(), -1)) != warnings {
+				if n := len(w.Texts("out")); err != nil || again != nil || n != 2 || len(denial.FindAllString(log.String(), -1)) != warnings {
 					t.Errorf("%d results, and the runs end with %v, and %v:\n%s", n, err, again, log)
 				}
 			})
@@ -117,16 +100,16 @@ func TestOnlyTopicsThatNeedSnapshotsWaitForCreate(t *testing.T) {
 		"one sink, both named": {"in-kept, in-brief", "in-kept.out", 0},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newACLWorld(t, 1, nil)
+			w := world.NewWithACLs(t, 1, nil)
 			for topic, retention := range map[string]string{"in-kept": "-1", "in-brief": "172800000"} {
-				w.create(topic, map[string]string{"retention.ms": retention})
-				w.putTexts(topic, 0, epoch, `{"a":1}`)
-				w.putTexts(topic, 0, epoch.AddDate(0, 2, 0), `{"a":2}`)
+				w.Create(topic, map[string]string{"retention.ms": retention})
+				w.PutTexts(topic, 0, world.Epoch, `{"a":1}`)
+				w.PutTexts(topic, 0, world.Epoch.AddDate(0, 2, 0), `{"a":2}`)
 			}
-			w.denyState(kadm.OpCreate)
-			_, err := w.runAsWorker(testkit.Parsed(t, "pipelines: {m: {source: {topics: ["+c.topics+"], format: json}, idle: 'off', "+month+", sink: {topic: "+c.sink+"}}}"))
-			want := "topic in-brief: its retention.ms is 172800000, so its open windows need snapshots: no permission to create topic " + itsState
-			if n := len(w.texts("in-kept.out")); n != c.results || !strings.Contains(fmt.Sprint(err), want) {
+			denyState(w, kadm.OpCreate)
+			_, err := runAsWorker(w, testkit.Parsed(t, "pipelines: {m: {source: {topics: ["+c.topics+"], format: json}, idle: 'off', "+world.Month+", sink: {topic: "+c.sink+"}}}"))
+			want := "topic in-brief: its retention.ms is 172800000, so its open windows need snapshots: no permission to create topic " + world.ItsState
+			if n := len(w.Texts("in-kept.out")); n != c.results || !strings.Contains(fmt.Sprint(err), want) {
 				t.Errorf("%d results, want %d: %v", n, c.results, err)
 			}
 		})
@@ -135,51 +118,51 @@ func TestOnlyTopicsThatNeedSnapshotsWaitForCreate(t *testing.T) {
 
 // A worker whose upload gets no answer goes on committing.
 func TestSlowUploadHoldsUpNoCommit(t *testing.T) {
-	w := newWorld(t, 1, map[string]int32{"meters": 1, itsState: 1})
-	id := w.fake.TopicInfo(itsState).TopicID
+	w := world.New(t, 1, map[string]int32{"meters": 1, world.ItsState: 1})
+	id := w.Fake.TopicInfo(world.ItsState).TopicID
 	uploads, release := make(chan bool, 1), make(chan bool)
-	w.fake.ControlKey(int16(kmsg.Produce), func(req kmsg.Request) (kmsg.Response, error, bool) {
-		w.fake.KeepControl()
+	w.Fake.ControlKey(int16(kmsg.Produce), func(req kmsg.Request) (kmsg.Response, error, bool) {
+		w.Fake.KeepControl()
 		if req.(*kmsg.ProduceRequest).Topics[0].TopicID == id {
 			select {
 			case uploads <- true:
 			default:
 			}
-			w.fake.SleepControl(func() { <-release })
+			w.Fake.SleepControl(func() { <-release })
 		}
 		return nil, nil, false
 	})
-	w.read(0)
-	log, stop := w.start(eager(t, fmt.Sprintf(stateSpec, hour)))
-	w.await("an upload has begun", func() bool { return len(uploads) > 0 })
+	w.Read(0)
+	log, stop := programStart(w, eager(t, fmt.Sprintf(world.StateSpec, world.Hour)))
+	w.Await("an upload has begun", func() bool { return len(uploads) > 0 })
 	for i := 1; i <= 3; i++ {
-		w.read(2 * i)
-		w.await("a result is committed", func() bool { return len(w.texts("out")) == i })
+		w.Read(2 * i)
+		w.Await("a result is committed", func() bool { return len(w.Texts("out")) == i })
 	}
 	close(release)
 	stop()
-	if log.count("abort")+log.count("code=group-rejoined") > 0 {
+	if log.Count("abort")+log.Count("code=group-rejoined") > 0 {
 		t.Errorf("the log says\n%s", log)
 	}
 }
 
 // The worker says what has happened, writes its carry again, and loses no increase.
 func TestStateTopicIsDeletedUnderAWorker(t *testing.T) {
-	w := newWorld(t, 1, map[string]int32{"meters": 1})
-	w.read(0, 2)
-	plan := testkit.Parsed(t, fmt.Sprintf(stateSpec, counter))
-	log, stop := w.start(plan)
-	w.await("a result is committed", func() bool { return len(w.texts("out")) == 1 })
-	if _, err := kadm.NewClient(w.client).DeleteTopic(t.Context(), itsState); err != nil {
+	w := world.New(t, 1, map[string]int32{"meters": 1})
+	w.Read(0, 2)
+	plan := testkit.Parsed(t, fmt.Sprintf(world.StateSpec, world.Counter))
+	log, stop := programStart(w, plan)
+	w.Await("a result is committed", func() bool { return len(w.Texts("out")) == 1 })
+	if _, err := kadm.NewClient(w.Client).DeleteTopic(t.Context(), world.ItsState); err != nil {
 		t.Fatal(err)
 	}
-	w.read(4)
-	w.await("the next is committed", func() bool { return len(w.texts("out")) == 2 })
+	w.Read(4)
+	w.Await("the next is committed", func() bool { return len(w.Texts("out")) == 2 })
 	stop()
-	if _, err := w.runPlain(fmt.Sprintf(stateSpec, counter), true); err != nil {
+	if _, err := programRunPlain(w, fmt.Sprintf(world.StateSpec, world.Counter), true); err != nil {
 		t.Fatal(err)
 	}
-	if got := strings.Join(w.texts("out"), "\n"); strings.Count(got, `"increase_a":20`) != 2 || log.count("The state topic was deleted") != 1 {
+	if got := strings.Join(w.Texts("out"), "\n"); strings.Count(got, `"increase_a":20`) != 2 || log.Count("The state topic was deleted") != 1 {
 		t.Errorf("the results are\n%s\nand the log says\n%s", got, log)
 	}
 }

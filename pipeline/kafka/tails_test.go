@@ -10,22 +10,23 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
 )
 
 // twoTails returns a world with two topics, and a plan that reads their last records at the start.
-func twoTails(t *testing.T) (*world, *planner.Plan) {
-	w := newWorld(t, 1, map[string]int32{"a": 1, "b": 1})
-	w.putTexts("a", 0, epoch, `{"ts":1700000000,"x":1}`)
-	w.putTexts("b", 0, epoch, `{"ts":1700000000,"x":1}`)
+func twoTails(t *testing.T) (*world.World, *planner.Plan) {
+	w := world.New(t, 1, map[string]int32{"a": 1, "b": 1})
+	w.PutTexts("a", 0, world.Epoch, `{"ts":1700000000,"x":1}`)
+	w.PutTexts("b", 0, world.Epoch, `{"ts":1700000000,"x":1}`)
 	return w, testkit.Parsed(t, "pipelines: {p: {source: {topics: [a, b], format: json, time: ts}, window: 1s, operations: sum}}")
 }
 
 // A batch that is too large stays so. The start does not wait for it, and the worker says what to do.
 func TestTailWithABatchThatIsTooLarge(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	world.InVirtualTime(t, func(t *testing.T) {
 		w, plan := twoTails(t)
-		w.append(stream.Partition{Topic: "b"}, zeroBatch(cluster.MaxBatch+1))
-		cfg := w.config("w")
+		appendBatch(w, stream.Partition{Topic: "b"}, zeroBatch(cluster.MaxBatch+1))
+		cfg := programConfig(w, "w")
 		cfg.UntilEnd = true
 		ctx, cancel := context.WithTimeout(t.Context(), 9*time.Second) // A start waits 10 seconds for records that may still come.
 		defer cancel()
@@ -38,12 +39,12 @@ func TestTailWithABatchThatIsTooLarge(t *testing.T) {
 // The checks at the start meet a corrupt batch before the worker does, and must not keep a batch run waiting either.
 func TestTailWithACorruptBatch(t *testing.T) {
 	for _, corrupt := range [][]string{{"b"}, {"a", "b"}} {
-		inVirtualTime(t, func(t *testing.T) {
+		world.InVirtualTime(t, func(t *testing.T) {
 			w, plan := twoTails(t)
 			for _, topic := range corrupt {
-				w.append(stream.Partition{Topic: topic}, gzipBatch([]byte("this is not gzip")))
+				appendBatch(w, stream.Partition{Topic: topic}, gzipBatch([]byte("this is not gzip")))
 			}
-			cfg := w.config("w")
+			cfg := programConfig(w, "w")
 			cfg.UntilEnd = true
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			defer cancel()

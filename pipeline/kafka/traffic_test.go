@@ -11,6 +11,7 @@ import (
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
 	"github.com/aggrun/aggrun/spec"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -65,9 +66,9 @@ func (c *trafficMeter) OnBrokerWrite(_ kgo.BrokerMetadata, key int16, _ int, _, 
 }
 
 // runMetered runs plans until the test ends.
-func (w *world) runMetered(plans ...*planner.Plan) *trafficMeter {
+func runMetered(w *world.World, plans ...*planner.Plan) *trafficMeter {
 	meter := &trafficMeter{}
-	cfg := w.config("only")
+	cfg := programConfig(w, "only")
 	cfg.Timing = Timing{}
 	cfg.Options = append(cfg.Options, kgo.WithHooks(meter))
 	ctx, stop := context.WithCancel(context.Background())
@@ -76,18 +77,18 @@ func (w *world) runMetered(plans ...*planner.Plan) *trafficMeter {
 		_, err := Run(ctx, cfg, plans)
 		done <- err
 	}()
-	w.t.Cleanup(func() {
+	w.T.Cleanup(func() {
 		stop()
 		if err := <-done; err != nil {
-			w.t.Error(err)
+			w.T.Error(err)
 		}
 	})
 	return meter
 }
 
 // minutePlan returns a plan for one topic, with windows of a minute and the default grace and idle.
-func (w *world) minutePlan(topic string, changes ...func(*spec.Pipeline)) *planner.Plan {
-	return w.plan(func(p *spec.Pipeline) {
+func minutePlan(w *world.World, topic string, changes ...func(*spec.Pipeline)) *planner.Plan {
+	return w.Plan(func(p *spec.Pipeline) {
 		p.Name, p.Sources[0].Topics, p.Sink.Partitions = topic, []string{topic}, 1
 		p.Window, p.Idle = spec.Window{Size: time.Minute, Advance: time.Minute, Grace: time.Second}, 10*time.Second
 		for _, change := range changes {
@@ -97,21 +98,21 @@ func (w *world) minutePlan(topic string, changes ...func(*spec.Pipeline)) *plann
 }
 
 // writeAged writes a record that is some time old to each of the partitions.
-func (w *world) writeAged(age time.Duration, ids ...stream.Partition) {
+func writeAged(w *world.World, age time.Duration, ids ...stream.Partition) {
 	at := time.Now().Add(-age)
 	var records []*kgo.Record
 	for _, id := range ids {
-		records = append(records, &kgo.Record{Topic: id.Topic, Partition: id.ID, Timestamp: at, Value: w.valueOf(id.Topic, at.UnixMilli(), 1)})
+		records = append(records, &kgo.Record{Topic: id.Topic, Partition: id.ID, Timestamp: at, Value: w.ValueOf(id.Topic, at.UnixMilli(), 1)})
 	}
-	if err := w.client.ProduceSync(context.Background(), records...).FirstErr(); err != nil {
-		w.t.Fatal(err)
+	if err := w.Client.ProduceSync(context.Background(), records...).FirstErr(); err != nil {
+		w.T.Fatal(err)
 	}
 }
 
 // writeFor does so ten times a second.
-func (w *world) writeFor(d, age time.Duration, ids ...stream.Partition) {
+func writeFor(w *world.World, d, age time.Duration, ids ...stream.Partition) {
 	for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(min(100*time.Millisecond, time.Until(end))) {
-		w.writeAged(age, ids...)
+		writeAged(w, age, ids...)
 	}
 }
 
@@ -126,34 +127,34 @@ type bill struct {
 // fallSilent is set.
 func billOf(t *testing.T, n int, idle, age time.Duration, fallSilent bool) (b bill) {
 	t.Run(fmt.Sprint(n, " with idle ", idle), func(t *testing.T) {
-		beside.Store(t, true) // The caller waits for the bill.
-		inVirtualTime(t, func(t *testing.T) {
+		world.Beside.Store(t, true) // The caller waits for the bill.
+		world.InVirtualTime(t, func(t *testing.T) {
 			topics := map[string]int32{}
 			var ids []stream.Partition
 			for i := range n {
 				ids = append(ids, stream.Partition{Topic: fmt.Sprint("src-", i)})
 				topics[ids[i].Topic] = 1
 			}
-			w := newWorld(t, 1, topics)
+			w := world.New(t, 1, topics)
 			var plans []*planner.Plan
 			for _, id := range ids {
-				plans = append(plans, w.minutePlan(id.Topic, func(p *spec.Pipeline) { p.Idle = idle }))
+				plans = append(plans, minutePlan(w, id.Topic, func(p *spec.Pipeline) { p.Idle = idle }))
 			}
 			windowEnd := time.Now().Add(time.Minute)
 			time.Sleep(time.Second + age)
-			meter := w.runMetered(plans...)
-			w.writeFor(time.Until(windowEnd)-35*time.Second, age, ids...)
+			meter := runMetered(w, plans...)
+			writeFor(w, time.Until(windowEnd)-35*time.Second, age, ids...)
 
 			before := meter.read()
-			w.writeFor(30*time.Second, age, ids...)
+			writeFor(w, 30*time.Second, age, ids...)
 			if fallSilent {
 				time.Sleep(35 * time.Second)
 			} else {
-				w.writeFor(35*time.Second, age, ids...)
+				writeFor(w, 35*time.Second, age, ids...)
 			}
 			after := meter.read()
 			b = bill{float64(after.requests-before.requests) / 65, after.connections, after.wroteAt.Sub(windowEnd)}
-			if results := w.results(w.topics()...); len(results) != n {
+			if results := w.Results(w.Topics()...); len(results) != n {
 				t.Errorf("got %d results, want %d", len(results), n)
 			}
 		})
@@ -162,7 +163,7 @@ func billOf(t *testing.T, n int, idle, age time.Duration, fallSilent bool) (b bi
 }
 
 func TestTrafficOfTenSmallPipelines(t *testing.T) {
-	runBeside(t)
+	world.RunBeside(t)
 	f := func(what string, age time.Duration, fallSilent bool) {
 		t.Helper()
 		// An idle timeout that is just below the default keeps a pipeline from relaxing, and changes nothing else.
@@ -187,13 +188,13 @@ func TestTrafficOfTenSmallPipelines(t *testing.T) {
 
 // Both stages of a chain fetch as often as pipelines with short windows do.
 func TestStagesAreNotRelaxed(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
-		w := newWorld(t, 1, map[string]int32{"src-a": 1, "src-a-aggregated": 1})
-		delete(w.ids, "src-a-aggregated")
-		meter := w.runMetered(w.minutePlan("src-a"), w.minutePlan("src-a-aggregated"))
-		w.writeFor(20*time.Second, 0, stream.Partition{Topic: "src-a"})
+	world.InVirtualTime(t, func(t *testing.T) {
+		w := world.New(t, 1, map[string]int32{"src-a": 1, "src-a-aggregated": 1})
+		delete(w.IDs, "src-a-aggregated")
+		meter := runMetered(w, minutePlan(w, "src-a"), minutePlan(w, "src-a-aggregated"))
+		writeFor(w, 20*time.Second, 0, stream.Partition{Topic: "src-a"})
 		before := meter.read()
-		w.writeFor(10*time.Second, 0, stream.Partition{Topic: "src-a"})
+		writeFor(w, 10*time.Second, 0, stream.Partition{Topic: "src-a"})
 		if fetches := meter.read().fetches - before.fetches; fetches < 80 {
 			t.Errorf("%d fetches in 10 s", fetches)
 		}
@@ -203,35 +204,35 @@ func TestStagesAreNotRelaxed(t *testing.T) {
 // An idle partition gets a record just before a window ends, while a busy topic makes the fetches from its broker wait.
 // A record on the other broker then closes the window at once.
 func TestRelaxedPipelineCountsRecordOfIdlePartition(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
-		w := newWorld(t, 1, map[string]int32{"src-a": 2, "src-b": 1})
+	world.InVirtualTime(t, func(t *testing.T) {
+		w := world.New(t, 1, map[string]int32{"src-a": 2, "src-b": 1})
 		active, idle, busy := stream.Partition{Topic: "src-a"}, stream.Partition{Topic: "src-a", ID: 1}, stream.Partition{Topic: "src-b"}
 		for id, broker := range map[stream.Partition]int32{active: 0, idle: 1, busy: 1} {
-			if err := w.fake.MoveTopicPartition(id.Topic, id.ID, broker); err != nil {
+			if err := w.Fake.MoveTopicPartition(id.Topic, id.ID, broker); err != nil {
 				t.Fatal(err)
 			}
 		}
 		// Windows of 61 s end at different moments of a turn.
 		const size, windows = 61 * time.Second, 3
 		time.Sleep(size - time.Duration(time.Now().UnixNano())%size)
-		w.runMetered(w.minutePlan("src-*", func(p *spec.Pipeline) {
+		runMetered(w, minutePlan(w, "src-*", func(p *spec.Pipeline) {
 			p.Name, p.Window = "t", spec.Window{Size: size, Advance: size}
 		}))
 		for range windows {
 			for range 10 {
-				w.writeAged(0, active)
-				w.writeFor(6*time.Second, 0, busy)
+				writeAged(w, 0, active)
+				writeFor(w, 6*time.Second, 0, busy)
 			}
-			w.writeFor(990*time.Millisecond, 0, busy)
-			w.writeAged(0, idle)
+			writeFor(w, 990*time.Millisecond, 0, busy)
+			writeAged(w, 0, idle)
 			time.Sleep(10 * time.Millisecond)
 		}
-		w.writeAged(0, active)
-		w.writeFor(15*time.Second, 0, busy) // The last window waits until that partition is idle again.
+		writeAged(w, 0, active)
+		writeFor(w, 15*time.Second, 0, busy) // The last window waits until that partition is idle again.
 
 		var counts []string
-		for _, r := range w.results("src-a-aggregated") {
-			counts = append(counts, fmt.Sprint(r.count))
+		for _, r := range w.Results("src-a-aggregated") {
+			counts = append(counts, fmt.Sprint(r.Count))
 		}
 		if got := strings.Join(counts, " "); got != "11 11 11" {
 			t.Errorf("the windows have %s records, want 11 in each of three", got)

@@ -8,8 +8,8 @@ import "strconv"
 
 // These are the packages for the race detector. The core has no goroutines, so there it would only repeat test-long.
 const (
-	inWorker        = `./pipeline/kafka ./pipeline/internal/{broker/cluster,broker/guard,worker/member} ./pipeline/internal/export/exporter ./dashboard`
-	otherGoroutines = `./cmd/aggrun/... ./connect ./dashboard/page ./embedded ./pipeline/{records,results,kafka/faults} ./pipeline/internal/{broker,export,worker}/... ./pipeline/internal/command/{audit,eval,reset} ./spec`
+	inWorker        = `./pipeline/kafka ./pipeline/internal/{broker/cluster,broker/guard,worker/member,worker/backfill,startup/preflight} ./pipeline/internal/export/exporter ./dashboard`
+	otherGoroutines = `./cmd/aggrun/... ./connect ./dashboard/page ./embedded ./pipeline/{records,results,kafka/faults} ./pipeline/internal/{broker,export,worker}/... ./pipeline/internal/command/{audit,eval,plan,reset} ./spec`
 )
 
 // quickRace leaves out vet and inlining. Compiling all dependencies for the race detector takes far longer than the tests.
@@ -23,7 +23,7 @@ const simulatedTests = `TestSimulate|TestSnapshots|TestCarry|TestRollups|TestLis
 
 // playedElsewhere matches the tests of which the checks faults, repairs, simulate, months and chain play at least as many
 // seeds, and the end-to-end tests, which e2e-real and e2e-2.8 run.
-const playedElsewhere = `/(cmd/aggrun|command/audit|command/reset)\.TestEndToEnd|/faults\.TestFaults$|/kafka\.TestRandom(Repairs|Queries)$|/simulation\.(` + simulatedTests + `)|/months\.TestOperator$|/chain\.(TestSchedules|TestTroubles)$|/declared\.(TestSchedulesWithQueries|TestMixes)$`
+const playedElsewhere = `/(cmd/aggrun|command/audit|command/reset)\.TestEndToEnd|/faults\.TestFaults$|/backfill\.TestRandom(Repairs|Queries)$|/simulation\.(` + simulatedTests + `)|/months\.TestOperator$|/chain\.(TestSchedules|TestTroubles)$|/declared\.(TestSchedulesWithQueries|TestMixes)$`
 
 // ofExhaustiveMode matches the tests of the simulator's exhaustive mode. A commit plays them only in their quick size.
 const ofExhaustiveMode = `/simulation\.Test(Exhaustive|Fingerprint)`

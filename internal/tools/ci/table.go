@@ -34,8 +34,8 @@ var ofTests = []check{
 	},
 	{
 		name: "repairs", doc: "N random schedules of revisions and backfills on an embedded broker, with changed specs and lost records", pace: alone, ownParts: 1,
-		small: `AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-40} go test -count=1 -run 'TestRandomRepairs|TestRandomQueries' ./pipeline/kafka`,
-		full:  `AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-2000} go test -count=1 -run 'TestRandomRepairs|TestRandomQueries' -timeout "$TIMEOUT" ./pipeline/kafka`,
+		small: `AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-40} go test -count=1 -run 'TestRandomRepairs|TestRandomQueries' ./pipeline/internal/worker/backfill`,
+		full:  `AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-2000} go test -count=1 -run 'TestRandomRepairs|TestRandomQueries' -timeout "$TIMEOUT" ./pipeline/internal/worker/backfill`,
 	},
 	{
 		name: "error-codes", doc: "each error code of brokers and registries at each request; small: at the request that commits", pace: alone,

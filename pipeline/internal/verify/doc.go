@@ -6,6 +6,7 @@
 //   - falsealarm counts the exact results that carry a warning.
 //   - truncation limits which windows may be skipped when a log has lost its oldest records.
 //   - sqlcheck evaluates random expressions with both aggrun and SQLite, and compares the results.
+//   - world is a cluster and its registries inside a test, and program runs workers and commands in it.
 //   - commandtest runs pipelines on an embedded or real cluster, for the tests of audit and reset.
 //   - testkit builds plans and batches for the tests of other packages.
 package verify

@@ -61,7 +61,7 @@
 //   - failing.go plays and judges on_error: fail, and expiredchange.go a rollout that needs expired records.
 //   - tables.go judges lookups, moving.go the series that they move between groups, and having.go judges having and top.
 //     ranking.go judges the positions that top gives to results.
-//     Backfills need a broker, so TestRandomQueries in pipeline/kafka draws them with these features.
+//     Backfills need a broker, so TestRandomQueries in worker/backfill draws them with these features.
 //   - expect.go judges the warning unexpected-values, with its events in expectnotes.go, and dismiss.go the dismissed
 //     records. checks_test.go draws both.
 //   - arrays.go judges the arrays that a spec selects with [:] and [*], and arraycolumns.go has the client's part in them.

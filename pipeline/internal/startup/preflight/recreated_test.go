@@ -1,0 +1,114 @@
+package preflight_test
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/program"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
+	"github.com/aggrun/aggrun/pipeline/kafka"
+	"github.com/twmb/franz-go/pkg/kadm"
+)
+
+// The offsets that a group has of a topic say nothing about another topic of the same name. All
+// records of the new one are read, also if it has more than were read of the old one by then.
+func TestTopicMadeAnew(t *testing.T) {
+	w := world.New(t, 1, map[string]int32{"mount": 1})
+	w.Put("mount", 0, "", world.Epoch, world.Fields{"value0": 1.0}, world.Fields{"value0": 2.0})
+	if sum, err := program.RunAll(w, world.Sums1s, 1, true); err != nil || sum.Aggregated != 2 {
+		t.Fatalf("%+v, %v", sum, err)
+	}
+	admin := kadm.NewClient(w.Client)
+	offsets, err := admin.FetchOffsets(t.Context(), "g.p")
+	if err != nil {
+		t.Fatal(err)
+	}
+	w.MakeAnew("mount")
+	if _, err := admin.CommitOffsets(t.Context(), "g.p", offsets.Offsets()); err != nil { // as a worker does that runs meanwhile
+		t.Fatal(err)
+	}
+	w.Put("mount", 0, "", world.Epoch.Add(time.Minute), world.Fields{"value0": 1.0}, world.Fields{"value0": 2.0}, world.Fields{"value0": 3.0}, world.Fields{"value0": 4.0}, world.Fields{"value0": 5.0})
+	if sum, err := program.RunAll(w, world.Sums1s, 1, true); err != nil || sum.Aggregated != 5 {
+		t.Errorf("%+v, %v; want 5 aggregated", sum, err)
+	}
+}
+
+// A topic that was made anew while no worker ran does not hold up the others. The broker has
+// removed its offsets, and the results in its sink say where to continue.
+func TestOneTopicMadeAnew(t *testing.T) {
+	w := world.New(t, 1, map[string]int32{"mount-a": 1, "mount-b": 1})
+	text := strings.Replace(world.Sums1s, "source: mount", "source: mount-*", 1)
+	for _, topic := range []string{"mount-a", "mount-b"} {
+		w.Put(topic, 0, "", world.Epoch, world.Fields{"value0": 1.0}, world.Fields{"value0": 2.0})
+	}
+	if sum, err := program.RunAll(w, text, 1, true); err != nil || sum.Aggregated != 4 {
+		t.Fatalf("%+v, %v", sum, err)
+	}
+	w.MakeAnew("mount-b")
+	for _, topic := range []string{"mount-a", "mount-b"} {
+		w.Put(topic, 0, "", world.Epoch.Add(time.Minute), world.Fields{"value0": 1.0}, world.Fields{"value0": 2.0}, world.Fields{"value0": 3.0})
+	}
+	if sum, err := program.RunAll(w, text, 1, true); err != nil || sum.Aggregated != 6 {
+		t.Errorf("%+v, %v; want 6 aggregated", sum, err)
+	}
+}
+
+// The same holds for a worker that runs while the topic is made anew. It writes no window twice.
+func TestTopicMadeAnewWhileRunning(t *testing.T) {
+	w := world.New(t, 1, map[string]int32{"mount": 1})
+	w.Put("mount", 0, "", world.Epoch, world.Fields{"value0": 1.0}, world.Fields{"value0": 2.0})
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	cfg := program.Config(w, "w")
+	cfg.Timing.Discover = 50 * time.Millisecond
+	ended := make(chan error, 1)
+	go func() {
+		_, err := kafka.Run(ctx, cfg, []*planner.Plan{testkit.Parsed(t, world.Sums1s+"    idle: 50ms\n")})
+		ended <- err
+	}()
+	w.Await("a result of the old topic", func() bool { return w.Count("mount-aggregated") == 1 })
+	w.MakeAnew("mount")
+	w.Put("mount", 0, "", world.Epoch, world.Fields{"value0": 7.0}) // of a window that is written
+	w.Put("mount", 0, "", world.Epoch.Add(time.Minute), world.Fields{"value0": 1.0}, world.Fields{"value0": 2.0}, world.Fields{"value0": 3.0})
+	w.Await("a result of the new topic", func() bool { return w.Count("mount-aggregated") == 2 })
+	cancel()
+	if err := <-ended; err != nil {
+		t.Error(err)
+	}
+	w.WantLines("mount-aggregated", `mount {"count":2,"sum_index":null,"sum_stamp":null,"sum_value0":3,"time":0.5}
+mount {"count":3,"sum_index":null,"sum_stamp":null,"sum_value0":6,"time":60.5}`)
+}
+
+// A deleted topic comes back with a record of a window that is written: after a restart, or with shard: partition.
+func TestDeletedTopicComesBack(t *testing.T) {
+	for restart, more := range map[bool]string{true: "", false: "    shard: partition\n    group_by: $partition\n"} {
+		w := world.New(t, 1, map[string]int32{"mount-a": 1, "mount-b": 1})
+		plan := testkit.Parsed(t, strings.Replace(world.Sums1s, "source: mount", "source: mount-*", 1)+"    idle: 50ms\n"+more)
+		w.Put("mount-a", 0, "", world.Epoch, world.Fields{"value0": 1.0})
+		w.Put("mount-b", 0, "", world.Epoch, world.Fields{"value0": 1.0})
+		p := program.Launch(w, nil, plan)
+		w.Await("both results", func() bool { return p.State("p").Results == 2 })
+		if restart {
+			if err := errors.Join(p.Stop(), w.Fake.DeleteTopic("mount-b")); err != nil {
+				t.Fatal(err)
+			}
+			w.Client.PurgeTopicsFromClient("mount-b")
+			p = program.Launch(w, nil, plan)
+			w.Await("the worker reads", func() bool { return p.Log.Count("partitions assigned") > 0 })
+			w.Create("mount-b", nil)
+		} else {
+			w.MakeAnew("mount-b")
+		}
+		w.Put("mount-b", 0, "", world.Epoch, world.Fields{"value0": 7.0})
+		w.Put("mount-b", 0, "", world.Epoch.Add(time.Minute), world.Fields{"value0": 8.0})
+		w.Await("the next result", func() bool { return w.Count("mount-b-aggregated") >= 2 })
+		if err, got := p.Stop(), w.Results("mount-b-aggregated"); err != nil || len(got) != 2 || got[0].Sum+got[1].Sum != 9 {
+			t.Errorf("restart %v: %v, %v", restart, got, err)
+		}
+	}
+}
