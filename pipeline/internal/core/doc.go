@@ -15,6 +15,7 @@
 //   - warned keeps the ranges of event time whose results carry a warning.
 //   - unique finds duplicate rows.
 //   - stages gives a pipeline that reads another one's results its watermark, from that pipeline's commits.
+//   - decision says whether a backfill or a revision run writes a result, keeps the stored one, or withdraws it.
 //   - conversions finds the values that number, duration and epoch cannot read, and the integers that number rounds.
 //   - serieschecks watches counters and gauges for signs that a spec does not fit the devices that send them.
 //   - fromsql translates expressions that were typed as SQL, for the planner's error messages.
