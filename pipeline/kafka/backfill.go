@@ -258,7 +258,6 @@ func (b *backfiller) compute(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	b.job.CompareValues(b.work.Serde, schemas)
 
 	b.watch.joins()
 	s, err := b.work.Join(ctx)
@@ -266,7 +265,7 @@ func (b *backfiller) compute(ctx context.Context) error {
 		return err
 	}
 	defer s.Close()
-	client, err := b.job.Client(ctx, b.between(s), &b.report)
+	client, err := b.job.Client(ctx, b.between(s), &b.report, b.work.Serde, schemas)
 	if err != nil {
 		return err
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/command/published"
+	"github.com/aggrun/aggrun/pipeline/internal/core/decision"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/worker/backfill"
 )
@@ -102,5 +103,5 @@ func (s *size) compareRecords(ctx context.Context, c *comparison) error {
 
 // differInWarnings compares the warnings of a computed result and a stored one, apart from those that the user accepts.
 func (s *size) differInWarnings(computed, stored stream.Warnings) bool {
-	return backfill.ChangesWarnings(stored&^s.allowed, computed.Shown()&^s.allowed)
+	return decision.ChangesWarnings(stored&^s.allowed, computed.Shown()&^s.allowed)
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/broker/resultvalues"
 	"github.com/aggrun/aggrun/pipeline/internal/command/published"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/decision"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -60,7 +61,7 @@ func (s *size) note(text string) { s.report.Notes = append(s.report.Notes, text)
 
 // record counts a verdict, and reports the result unless it is equal and has no warning.
 func (s *size) record(ctx context.Context, c *comparison, found conclusion) (err error) {
-	warnings := c.storedWarnings() | c.Warnings.Shown()&^backfill.OfLostRecords
+	warnings := c.storedWarnings() | c.Warnings.Shown()&^decision.OfLostRecords
 	s.warnedResults.Add(warned.Range{Warning: warnings, From: c.Start - c.After, To: c.Closes()}, 0)
 	isAsked := s.asksFor(c.Result)
 	if !isAsked && found.isOfLoss {
@@ -245,7 +246,7 @@ func (s *size) describeRun() {
 // reason why its window has no result.
 func (s *size) describeUnseenWarnings(ctx context.Context) error {
 	all, err := s.dry.Warnings(ctx)
-	for warning := range (stream.KnownWarnings.Shown() &^ backfill.OfLostRecords).Each() {
+	for warning := range (stream.KnownWarnings.Shown() &^ decision.OfLostRecords).Each() {
 		ofOther := func(r warned.Range) bool { return r.Warning != warning }
 		seen := slices.DeleteFunc(slices.Clone(s.warnedResults), ofOther)
 		var unseen engine.Gap

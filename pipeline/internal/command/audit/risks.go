@@ -8,6 +8,7 @@ import (
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/resultvalues"
 	"github.com/aggrun/aggrun/pipeline/internal/command/published"
+	"github.com/aggrun/aggrun/pipeline/internal/core/decision"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/worker/backfill"
@@ -200,7 +201,7 @@ func (s *size) assessWarnings(c *comparison) {
 	if s.dry.HadRowsAhead(c.Result) {
 		s.addRisk(c.Result, hadRowsAhead, "")
 	}
-	if added := computed &^ stored &^ s.allowed &^ backfill.OfLostRecords; added != 0 {
+	if added := computed &^ stored &^ s.allowed &^ decision.OfLostRecords; added != 0 {
 		s.addRisk(c.Result, addsWarning, "")
 	}
 	if (computed &^ stored).Has(stream.DuplicatesUnchecked) {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/decision"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/worker/backfill"
@@ -65,7 +66,7 @@ func (s *size) reasonEstimated() string {
 
 // isOnlyEstimated reports whether the computed result has a warning about lost records that the stored one does not have.
 func (c *comparison) isOnlyEstimated() bool {
-	return c.Warnings.Shown()&backfill.OfLostRecords&^c.storedWarnings() != 0
+	return c.Warnings.Shown()&decision.OfLostRecords&^c.storedWarnings() != 0
 }
 
 // judge counts and reports a computed result that has been compared.

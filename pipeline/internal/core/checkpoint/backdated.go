@@ -12,7 +12,7 @@ import (
 //
 // A dated table describes history, so a revision uses its current rows, and an edit changes no basis (basis.go). But the
 // edit can be a mistake, such as pruning the prices of last week. A revision run therefore looks more closely at the
-// windows that end by the edited-through time (worker/backfill/reviseedits.go). If days are written up to 15 April, and
+// windows that end by the edited-through time (core/decision/protect.go). If days are written up to 15 April, and
 // the source has been read up to noon of that day:
 //
 //	the edit                                        edited-through

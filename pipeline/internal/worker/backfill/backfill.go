@@ -94,7 +94,4 @@ type Source struct {
 	FirstStages func(context.Context) (FirstStages, error)
 	// Handover is shared by the backfills of one command. It is nil in a revision run and in a dry run.
 	Handover *Handover
-
-	// fixed is nil unless the source is that of a dry run (dryrun.go).
-	fixed *fixedMoment
 }

@@ -1,8 +1,6 @@
 package backfill
 
 import (
-	"slices"
-
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
@@ -59,24 +57,10 @@ func incompleteWithLeadIn(plan planner.Opened, incompleteThrough int64) int64 {
 }
 
 // isLeadIn reports whether a result belongs to the lead-in, and so is computed but not written. Each shard, or set of
-// partitions that are aggregated together, has its own lead-in, and rangesOf gives the range of the result's shard.
-func (j *Job) isLeadIn(r *stream.Result) bool {
-	if !planner.Open(j.Plan).Carries {
+// partitions that are aggregated together, has its own lead-in, and anyRange looks at that of the result's shard.
+func (c *coverage) isLeadIn(r *stream.Result) bool {
+	if !c.plan.Carries {
 		return false
 	}
-	return slices.ContainsFunc(j.rangesOf(r), func(w *windowRange) bool { return r.End <= w.writeAfter })
-}
-
-// warnOfCarry warns of what a backfill cannot repair in the live sink. If the live pipeline missed the last samples of
-// the range, it has put their growth into its next result, which the backfill does not replace. That growth is then
-// in two results. A backfill into another sink, in the mode Elsewhere, has no such next result.
-func (j *Job) warnOfCarry() {
-	// plan.Carries is also set for window.empty alone, which has no growth to warn of. The carried functions are those
-	// that depend on earlier windows. They include gauges and held values, though only growth can count twice.
-	followsSeries := len(planner.Open(j.Plan).CarriedFunctions()) > 0
-	if followsSeries && j.request.Mode != Elsewhere {
-		j.Log.Warn("A counter may be counted twice at the end of this backfill. That happens only if its last samples in " +
-			"this range came too late for the live pipeline, which then put their growth into its next result. To " +
-			"avoid counting that growth twice, extend the backfill to the end of that result" + j.overwriteHint() + ".")
-	}
+	return c.anyRange(r, func(w *windowRange) bool { return r.End <= w.writeAfter })
 }

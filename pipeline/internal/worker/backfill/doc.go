@@ -15,8 +15,16 @@
 // Both kinds of run take the same three steps:
 //
 //	scan the source   Request -> windows of each shard -> offsets of their records -> Job
-//	read the output   sinks and updates topics -> results that exist already -> Client
-//	compute           source -> Client -> engine.Worker -> Client -> results that are needed
+//	read the output   sinks and updates topics -> results that exist already -> judge
+//	compute           source -> feeder -> engine.Worker -> judge -> decisions -> Client -> results that are needed
+//
+// # One function decides
+//
+// This package does not decide whether a result is written, kept or withdrawn. It gathers the facts, asks the pure
+// function decision.Decide, carries the answer out, and accounts for it by its reason. So the rules of the modes, and
+// those that keep a repair from replacing a good result with a worse one, are all in package core/decision.
+//
+// The Job is the result of the scan, and never changes. Each Client has a judge of its own, which knows what is stored.
 //
 // # No record is late
 //
@@ -48,14 +56,6 @@
 // So no other backfill can add to what it has found there. If a membership fails, the caller can continue at step 3
 // with the same Job. After ErrOvertaken, or if records were removed while they were read, it has to scan again.
 //
-// The Mode decides which computed results are written:
-//
-//	mode         missing in the sink  in the sink already   updates topic
-//	Elsewhere    written              kept                  not used
-//	OnlyMissing  written              kept                  gets the missing results that differ there
-//	Overwrite    written              replaced if outdated  gets all results that differ there
-//	revising     not written          kept                  gets all results that differ there
-//
 // # Running a revision
 //
 // RevisionRun.Run takes all three steps in one call (revise.go). It joins no consumer group: a standaloneClient reads
@@ -68,48 +68,61 @@
 // # A dry run
 //
 // The commands audit and explain take the same steps without writing anything. Locate returns a DryRun, which hands the
-// results to its caller (dryrun.go), says which windows it covers (drycoverage.go), why a backfill would keep a stored
+// results to its caller (dryrun.go), says which windows it covers (drycoverage.go), why the decision would keep a stored
 // result (dryreasons.go), which records it has rejected (dryrejections.go) or distrusts (drysuspects.go), which
 // windows have warnings (drywarnings.go), and whether the stored results were computed in the same way (dryhistory.go).
-// It compares no values.
+// It can also compute its windows again (dryrepeat.go). It compares no values.
 //
-// # Windows that are not written
+// # Windows that are not computed
 //
-// A repair must not replace a good result with a worse one. So a run leaves out, and reports:
-//
-//   - windows that have not ended (windowrange.go), or that the live pipeline has not committed yet (leftout.go);
-//   - windows of which retention or compaction may have removed records (leftout.go, sessions.go);
-//   - results whose lower count shows that the source has lost records (counts.go), and windows whose total does
-//     (totals.go);
-//   - results of counters whose earlier samples may be gone, if writing them could do harm (lookback.go);
-//   - windows for which an earlier stage has leftover results, whose records would count twice (stageleftovers.go).
+// A run leaves out, and reports, the windows that have not ended (windowrange.go), that the live pipeline has not
+// committed yet, or of which retention or compaction may have removed records (leftout.go, sessions.go).
 //
 // # Files
 //
+// What was asked for:
+//
 //	backfill.go     the request and the report
+//	task.go         the task, which describes one run; traits.go says how the kinds of run differ
 //	plan.go         the plan that runs in place of the live one
+//
+// The scan, whose result is the Job:
+//
 //	job.go          the Job, and the loop of scans that builds it
 //	windowrange.go  the windows that a request asks for; timezone.go explains a range that has none
 //	locate.go       the windows of each shard, and the offsets to scan; leftout.go shortens them and says why
+//	coverage.go     the questions about these windows
 //	scan.go         the scan
-//	sink.go         the results that the sinks have; resultid.go, provenance.go and values.go identify and compare them
-//	provenances.go  how millions of them are kept in memory
-//	movedkeys.go    the results that one key has in several shards
-//	client.go       what goes into the engine, and which results are written; report.go accounts for them
-//	leftovers.go    the existing results for which --overwrite has found no records; settle.go decides about them
-//	rejected.go     the existing results that stay because records of their windows were rejected
-//	withdraw.go     the tombstones of --withdraw
-//	handover.go     what the backfills of one command tell those of later stages
-//	labels.go       the header that says whether a window had results; periods.go has the sets of times for that
-//	updates.go      the versions in the updates topics
-//	counts.go       the protection against results with fewer records; totals.go has that for whole windows
+//	firstwindow.go  the first complete window of a truncated log
 //	warnings.go     the warnings that the engine cannot find by itself; young.go finds recreated topics for them
-//	stagewarnings.go  the warnings that a second stage gets from its first stage
 //	future.go       the warning future-records, which stays unless the scan reaches far enough back
+//
+// What is stored:
+//
+//	outputs.go      what the readings of both kinds of topic share
+//	sink.go         the results that the sinks have; provenances.go keeps millions of them in memory
+//	updates.go      the versions in the updates topics
+//	resultid.go     what makes two records the same result; provenance.go and values.go compare them
+//	movedkeys.go    the results that one key has in several shards
+//	totals.go       the total count of each window; revisegroups.go has its number of groups
+//	conflicts.go    the results of other groups and window sizes
+//	labels.go       the header that says whether a window had results; periods.go has the sets of times for that
+//
+// The facts for a decision:
+//
+//	facts.go        those that the scan has found
+//	judge.go        those about a computed result
+//	absences.go     those about a stored result that was not yielded; outcomes.go remembers what the run has written
+//
+// Carrying the decisions out:
+//
+//	client.go       which results go to which topic; feeder.go prepares what goes into the engine
+//	settle.go       the stored results that were not yielded; withdraw.go and kept.go make the records for them
+//	account.go      what has become of each result; report.go, keptwarnings.go and leftovers.go tell the user
+//	handover.go     what the backfills of one command tell those of later stages
 //	revise.go       a revision run; standalone.go is its replacement for a consumer group
-//	revisegroups.go the windows in which a revision run no longer finds a group
 //
 // Some features of a spec need more than the records of the windows: counters and held values (carry.go, lookback.go,
 // firstsample.go), session windows (sessions.go), deduplication (unique.go), and sources that are the sinks of another
-// pipeline (stages.go), whose id may have changed (renames.go).
+// pipeline (stages.go), which may have leftovers (stageleftovers.go), warnings (stagewarnings.go) or a new id (renames.go).
 package backfill

@@ -10,7 +10,6 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
-	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
@@ -20,33 +19,26 @@ import (
 // Periods returns, for each sink that has windows to compute, a period in which all of them begin and close.
 func (d *DryRun) Periods() map[string]engine.Gap {
 	periods := map[string]engine.Gap{}
-	for sink, w := range d.job.windowsBySink() {
-		periods[sink] = engine.Gap{From: planner.Open(d.job.Plan).EarliestOpenStart(w.writeAfter), To: w.endTime}
+	for sink, w := range d.windows.bySink() {
+		periods[sink] = engine.Gap{From: d.plan.EarliestOpenStart(w.writeAfter), To: w.endTime}
 	}
 	return periods
-}
-
-// requestedPeriod returns the part of the request that the windows of a shard cover.
-func (j *Job) requestedPeriod(w *windowRange) engine.Gap {
-	firstStart := planner.Open(j.Plan).EarliestOpenStart(w.writeAfter)
-	return engine.Gap{From: max(firstStart, Nanos(j.request.From)), To: min(w.endTime, Nanos(j.request.To))}
 }
 
 // Covers reports whether the window of a stored result has been computed, and is closed. If the result does not name one of
 // the run's shards, that may hold in some shards of its sink and not in all. It can be called after Compute.
 func (d *DryRun) Covers(r *stream.Result) (inSome, inAll bool) {
-	j := d.job
-	ranges := j.rangesOf(r)
+	ranges := d.windows.rangesOf(r)
 	if len(ranges) == 0 {
-		ranges = j.rangesOf(&stream.Result{Sink: r.Sink})
+		ranges = d.windows.rangesOfSink(r.Sink)
 	}
-	precedesSpans := d.hasLostSpans && j.request.From.IsZero() && r.Closes() < d.firstCloses
-	if precedesSpans || !j.isRequested(r) {
+	precedesSpans := d.hasLostSpans && d.job.task.request.From.IsZero() && r.Closes() < d.firstCloses
+	if precedesSpans || !d.windows.isRequested(r) {
 		return false, false
 	}
 	covering := 0
 	for _, w := range ranges {
-		if !j.leavesOut(w, r) && r.Closes() <= w.committedThrough {
+		if !d.windows.leavesOut(w, r) && r.Closes() <= w.committedThrough {
 			covering++
 		}
 	}
@@ -55,22 +47,20 @@ func (d *DryRun) Covers(r *stream.Result) (inSome, inAll bool) {
 
 // Expired is Lost with a clause that says why. The period is also zero if the request is from the beginning of the logs.
 func (d *DryRun) Expired(sink string) (period engine.Gap, reason string) {
-	j := d.job
-	if j.request.From.IsZero() {
+	if d.job.task.request.From.IsZero() {
 		return period, ""
 	}
-	return d.Lost(sink), cmp.Or(j.lossReason, "retention has removed some of their records")
+	return d.Lost(sink), cmp.Or(d.job.layout.omitted.reason, "retention has removed some of their records")
 }
 
 // Lost returns the first part of the request if some shard of a sink no longer has all its records, and otherwise zero.
 func (d *DryRun) Lost(sink string) (period engine.Gap) {
-	j := d.job
-	requested := j.requestedPeriod(&j.requested)
-	for _, w := range j.rangesOf(&stream.Result{Sink: sink}) {
+	requested := d.windows.requestedPeriod(&d.windows.requested)
+	for _, w := range d.windows.rangesOfSink(sink) {
 		through := w.writeAfter
-		hasLost := w.writeAfter > j.requested.writeAfter
-		if j.hasSessionWindows() {
-			through = j.firstCompleteSession(w)
+		hasLost := w.writeAfter > d.windows.requested.writeAfter
+		if d.windows.hasSessionWindows() {
+			through = d.windows.firstCompleteSession(w)
 			hasLost = through > requested.From
 		}
 		if hasLost {
@@ -84,9 +74,9 @@ func (d *DryRun) Lost(sink string) (period engine.Gap) {
 // records. Earlier sessions are left out, even if they reach into the request. It is None if nothing was removed.
 func (d *DryRun) FirstCompleteSession(sink string) int64 {
 	start := int64(stream.None)
-	for _, w := range d.job.rangesOf(&stream.Result{Sink: sink}) {
-		if d.job.hasSessionWindows() && w.incompleteThrough != stream.None {
-			start = max(start, d.job.firstCompleteSession(w))
+	for _, w := range d.windows.rangesOfSink(sink) {
+		if d.windows.hasSessionWindows() && w.incompleteThrough != stream.None {
+			start = max(start, d.windows.firstCompleteSession(w))
 		}
 	}
 	return start
@@ -95,18 +85,16 @@ func (d *DryRun) FirstCompleteSession(sink string) int64 {
 // Unclosed returns the last part of the request if the live pipeline has not closed it in some shard of a sink, and the same
 // for the shards that have records there. Otherwise the periods are zero. It can be called after Compute.
 func (d *DryRun) Unclosed(sink string) (inAny, withRecords engine.Gap) {
-	j := d.job
-	plan := planner.Open(j.Plan)
-	if plan.Spans != nil {
+	if d.plan.Spans != nil {
 		return inAny, withRecords // The commits end with the last span, and the time after it has no window until one is declared.
 	}
-	for _, w := range j.rangesOf(&stream.Result{Sink: sink}) {
-		open := j.requestedPeriod(w)
+	for _, w := range d.windows.rangesOfSink(sink) {
+		open := d.windows.requestedPeriod(w)
 		if w.committedThrough >= open.To {
 			continue
 		}
-		firstOpenStart := plan.EarliestOpenStart(max(w.committedThrough, w.writeAfter))
-		open.From = max(open.From, firstOpenStart+plan.Reach) // Reach is a margin of sessions, and otherwise 0.
+		firstOpenStart := d.plan.EarliestOpenStart(max(w.committedThrough, w.writeAfter))
+		open.From = max(open.From, firstOpenStart+d.plan.Reach) // Reach is a margin of sessions, and otherwise 0.
 		inAny = inAny.With(open)
 		if w.latestTime != stream.None && w.latestTime >= open.From {
 			withRecords = withRecords.With(open)
@@ -117,13 +105,8 @@ func (d *DryRun) Unclosed(sink string) (inAny, withRecords engine.Gap) {
 
 // IsOpen reports whether the window of a stored result has been computed in a shard that has not closed it.
 func (d *DryRun) IsOpen(r *stream.Result) bool {
-	isOpen := func(w *windowRange) bool { return !d.job.leavesOut(w, r) && r.Closes() > w.committedThrough }
-	return d.job.isRequested(r) && slices.ContainsFunc(d.job.rangesOf(r), isOpen)
-}
-
-// isOpenInLive reports whether the live pipeline has yet to close the window of a computed result.
-func (j *Job) isOpenInLive(r *stream.Result) bool {
-	return slices.ContainsFunc(j.rangesOf(r), func(w *windowRange) bool { return r.Closes() > w.committedThrough })
+	isOpen := func(w *windowRange) bool { return !d.windows.leavesOut(w, r) && r.Closes() > w.committedThrough }
+	return d.windows.isRequested(r) && d.windows.anyRange(r, isOpen)
 }
 
 // HasLeftOutResults reports whether having or top has left out any result. It can be called after Compute.
@@ -132,8 +115,8 @@ func (d *DryRun) HasLeftOutResults() bool { return d.leftOutResults > 0 }
 // Offsets returns the offsets of the source that the run reads.
 func (d *DryRun) Offsets() cluster.Ranges {
 	read := cluster.Ranges{}
-	for id, p := range d.job.partitions {
-		end := d.job.fixed.ends[id]
+	for id, p := range d.job.layout.partitions {
+		end := d.fixed.ends[id]
 		read[id] = checkpoint.Range{From: min(p.firstNeededOffset, end), To: end}
 	}
 	return read
@@ -162,7 +145,7 @@ func (d *DryRun) mayHaveLost(topic string, r *stream.Result) (may, isOld bool) {
 	if timestamp := r.Start + (r.End-r.Start)/2; timestamp < loss.retainedFrom {
 		return true, true
 	}
-	home, isCut := loss.firstCloses[cluster.HomeOf(&kgo.Record{Key: []byte(r.Key)}, d.job.partitionCounts[topic])]
+	home, isCut := loss.firstCloses[cluster.HomeOf(&kgo.Record{Key: []byte(r.Key)}, d.out.partitionCounts[topic])]
 	if closes, isKnown := home[r.Shard]; isKnown && loss.hasSizeLimit {
 		return true, r.Closes() <= closes
 	}
@@ -176,7 +159,7 @@ func (d *DryRun) mayHaveLost(topic string, r *stream.Result) (may, isOld bool) {
 }
 
 // ChangedSettings returns the settings in which the live pipeline differs from the plan.
-func (d *DryRun) ChangedSettings() []string { return d.job.changedParts }
+func (d *DryRun) ChangedSettings() []string { return d.job.layout.changedParts }
 
 // NotWritten returns the NoWindow error for a plan whose sinks or updates topics do not all exist.
 func NotWritten(missing []string) error {

@@ -7,7 +7,6 @@ import (
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
-	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
 )
@@ -26,32 +25,25 @@ type shardHistory struct {
 	heldSamplesThrough int64
 }
 
-// findHistory fills in the history of the shard whose partitions are ids. live has the checkpoints of the live pipeline.
-func (j *Job) findHistory(
-	ids []stream.Partition,
-	windows *windowRange,
-	live map[stream.Partition]checkpoint.Checkpoint,
-	bounds map[stream.Partition]checkpoint.Bounds,
-	logs checkpoint.Log,
-) error {
-	windows.history = shardHistory{Unchanged: checkpoint.UnchangedIn(j.rules, ids, live), deletedBefore: stream.None, heldSamplesThrough: stream.None}
-	if before, hasLostTopic := j.deletedBefore[j.Plan.Shard(ids[0])]; hasLostTopic {
-		windows.history.deletedBefore = before
+// findHistory returns the history of the shard whose partitions are ids.
+func (l *locator) findHistory(ids []stream.Partition) (shardHistory, error) {
+	history := shardHistory{Unchanged: checkpoint.UnchangedIn(l.rules, ids, l.live), deletedBefore: stream.None, heldSamplesThrough: stream.None}
+	if before, hasLostTopic := l.deletedBefore[l.plan.Shard(ids[0])]; hasLostTopic {
+		history.deletedBefore = before
 	}
-	plan := planner.Open(j.Plan)
-	if from := j.Known.CompleteFrom; !plan.FollowsAcross || from == nil || *from != stream.None {
-		return nil
+	if from := l.task.Known.CompleteFrom; !l.plan.FollowsAcross || from == nil || *from != stream.None {
+		return history, nil
 	}
-	estimated, err := j.rules.History(ids, j.requested.startTime-minLeadIn(plan), nil, live, bounds, logs)
-	windows.history.heldSamplesThrough = incompleteWithLeadIn(plan, estimated.IncompleteThrough)
-	return err
+	estimated, err := l.history(ids, l.found.windows.requested.startTime-minLeadIn(l.plan), nil)
+	history.heldSamplesThrough = incompleteWithLeadIn(l.plan, estimated.IncompleteThrough)
+	return history, err
 }
 
 // anyHistory reports whether something holds for any shard that a result may be of.
 func (d *DryRun) anyHistory(r *stream.Result, holds func(*shardHistory) bool) bool {
-	ranges := d.job.rangesOf(r)
+	ranges := d.windows.rangesOf(r)
 	if len(ranges) == 0 { // The result names a shard that the spec no longer has.
-		ranges = d.job.rangesOf(&stream.Result{Sink: r.Sink})
+		ranges = d.windows.rangesOfSink(r.Sink)
 	}
 	return slices.ContainsFunc(ranges, func(w *windowRange) bool { return holds(&w.history) })
 }
@@ -62,14 +54,16 @@ func (d *DryRun) MayHaveChanged(r *stream.Result, stored *kgo.Record) bool {
 	if stored == nil || records.BackfillMark(stored) == nil {
 		return d.anyHistory(r, func(h *shardHistory) bool { return r.Closes() <= h.Since })
 	}
-	return cluster.VersionOf(stored, 0).SpecVersion != d.job.specVersion || !d.job.isOfSameTopics(r, stored)
+	return cluster.VersionOf(stored, 0).SpecVersion != d.job.task.specVersion || !d.job.marker().isOfSameTopics(r, stored)
 }
 
 // ResultTopics returns the source topics that hold results of an earlier stage, sorted. It can be called after Compute.
-func (d *DryRun) ResultTopics() []string { return d.job.earlier.topics }
+func (d *DryRun) ResultTopics() []string { return d.job.found.inputs.topics }
 
 // RewrittenInputs returns the event times of the results in such a topic that were replaced, withdrawn or added later.
-func (d *DryRun) RewrittenInputs(topic string) []int64 { return d.job.rewrittenTimes[topic] }
+func (d *DryRun) RewrittenInputs(topic string) []int64 {
+	return d.job.found.inputs.rewrittenTimes[topic]
+}
 
 // HadRowsAhead reports whether max_future has rejected rows that are dated in the window of a result.
 func (d *DryRun) HadRowsAhead(r *stream.Result) bool {
@@ -89,29 +83,28 @@ func (d *DryRun) MayLackSamples(r *stream.Result) bool {
 // LeaveOutSkipped makes Compute leave out the windows that the live pipeline has skipped when it started, as it does for
 // those before the spec's start. firstCloses has, for each sink, the time at which the first stored result closes. From
 // there on, no window is left out, since a backfill has written it.
-func (d *DryRun) LeaveOutSkipped(firstCloses map[string]int64) { d.job.fixed.firstCloses = firstCloses }
+func (d *DryRun) LeaveOutSkipped(firstCloses map[string]int64) { d.firstStored = firstCloses }
 
 // SkippedThrough returns the end of the last window that LeaveOutSkipped has left out in any shard, or None. It can be
 // called after Compute.
-func (d *DryRun) SkippedThrough() int64 { return d.job.skippedThrough }
+func (d *DryRun) SkippedThrough() int64 { return d.job.layout.omitted.skippedThrough }
 
-// leaveOutSkipped applies LeaveOutSkipped to the shard whose partitions are ids.
-func (j *Job) leaveOutSkipped(ids []stream.Partition, windows *windowRange, live map[stream.Partition]checkpoint.Checkpoint) {
-	if j.fixed == nil || j.fixed.firstCloses == nil {
+// leaveOutSkipped applies DryRun.LeaveOutSkipped to the shard whose partitions are ids.
+func (l *locator) leaveOutSkipped(ids []stream.Partition, windows *windowRange) {
+	if l.task.firstStored == nil {
 		return
 	}
-	plan := planner.Open(j.Plan)
 	through := int64(stream.None)
 	for _, id := range ids {
-		if stored, ok := live[id]; ok {
+		if stored, ok := l.live[id]; ok {
 			through = max(through, stored.SinkHistory().Begins)
 		}
 	}
-	if first, hasResults := j.fixed.firstCloses[plan.Sink(ids[0].Topic)]; hasResults {
-		through = min(through, plan.Pane(first-1))
+	if first, hasResults := l.task.firstStored[windows.sink]; hasResults {
+		through = min(through, l.plan.Pane(first-1))
 	}
 	if through > windows.writeAfter {
-		windows.beginAfter(plan.Windows, through)
-		j.skippedThrough = max(j.skippedThrough, through)
+		windows.beginAfter(l.plan.Windows, through)
+		l.found.omitted.skippedThrough = max(l.found.omitted.skippedThrough, through)
 	}
 }

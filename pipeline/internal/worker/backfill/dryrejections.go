@@ -1,8 +1,11 @@
 package backfill
 
 import (
+	"maps"
 	"slices"
 
+	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
 )
@@ -57,20 +60,54 @@ func (all *Rejections) addAll(others Rejections) {
 	}
 }
 
-// Rejections returns the rejected records that belong to the windows of the request, or may belong to them.
-func (d *DryRun) Rejections() Rejections { return d.job.rejections }
+// clone returns a copy to which records can be added.
+func (all Rejections) clone() Rejections {
+	return Rejections{Listed: slices.Clone(all.Listed), Counts: maps.Clone(all.Counts), last: all.last}
+}
+
+// Rejections returns the rejected records that belong to the windows of the request, or may belong to them. It can be
+// called after Compute.
+func (d *DryRun) Rejections() Rejections { return d.rejections }
 
 // DismissWarnings returns a text for the scanned records that can be read although source.dismiss lists them.
 func (d *DryRun) DismissWarnings() (texts []string) {
-	for _, f := range d.job.dismissWarnings {
+	for _, f := range d.job.found.listed.dismissWarnings {
 		texts = append(texts, f.Message+" ["+string(f.Code)+"]")
 	}
 	return texts
 }
 
+// listedRecords has the records that the scan of a dry run has listed.
+type listedRecords struct {
+	rejections Rejections
+	// dismissWarnings names the records that can be read although source.dismiss lists them.
+	dismissWarnings []finding.Finding
+	// These are as in Doubts.
+	dismissed, besideUndated Suspects
+}
+
+// recordLister lists records during a scan.
+type recordLister struct {
+	isOn    bool // It lists nothing except in a dry run.
+	windows *coverage
+	listed  listedRecords
+}
+
+// noteDismissed takes note of the records of a scanned batch that can be read although source.dismiss lists them.
+func (l *recordLister) noteDismissed(p *scannedPartition, b *stream.Batch) {
+	if !l.isOn {
+		return
+	}
+	plan := l.windows.plan
+	l.listed.dismissWarnings = append(l.listed.dismissWarnings, plan.CheckDismissed(b)...)
+	for _, row := range planner.DismissedRows(plan, b) {
+		l.listed.dismissed.add(l.windows, p.windows, recordPlace{b.Partition, b.Offsets[row]}, b.Times[row])
+	}
+}
+
 // listRejection lists a record of a scanned batch if it is dated in the request. An undated one waits for its neighbours.
-func (j *Job) listRejection(p *scannedPartition, b *stream.Batch, r warned.Rejection) {
-	if j.fixed == nil {
+func (l *recordLister) listRejection(p *scannedPartition, b *stream.Batch, r warned.Rejection) {
+	if !l.isOn {
 		return
 	}
 	rejected := Rejected{Partition: b.Partition, Offset: r.Offset, Warning: r.Warning}
@@ -79,8 +116,8 @@ func (j *Job) listRejection(p *scannedPartition, b *stream.Batch, r warned.Rejec
 		rejected.Reason = b.Bad[i].Reason
 	}
 	switch {
-	case slices.ContainsFunc(r.Times, func(t int64) bool { return j.overlapsRequest(p, t, t+1) }):
-		j.rejections.add(rejected)
+	case slices.ContainsFunc(r.Times, func(t int64) bool { return l.windows.overlapsRequest(p.windows, t, t+1) }):
+		l.listed.rejections.add(rejected)
 	case r.IsUndated():
 		p.beforeNextRow.add(rejected)
 	}
@@ -91,54 +128,61 @@ type neighbour struct{ offset, eventTime int64 }
 
 // passRows is called with the next rows of a partition. It lists the undated records before them if either of their
 // neighbours in the log is in the request, as when a gateway uploads old records. Otherwise they wait to be placed.
-func (j *Job) passRows(p *scannedPartition, id stream.Partition, offsets, times []int64) {
+func (l *recordLister) passRows(p *scannedPartition, id stream.Partition, offsets, times []int64) {
 	if len(offsets) > 0 {
-		j.placeByNeighbours(p, id, neighbour{offsets[0], times[0]})
+		l.placeByNeighbours(p, id, neighbour{offsets[0], times[0]})
 		p.lastRow = neighbour{offsets[len(offsets)-1], times[len(times)-1]}
 	}
 }
 
-func (j *Job) placeByNeighbours(p *scannedPartition, id stream.Partition, next neighbour) {
+// placeByNeighbours does the work of passRows, given the next row. Its time is None if no row follows.
+func (l *recordLister) placeByNeighbours(p *scannedPartition, id stream.Partition, next neighbour) {
 	if p.beforeNextRow.Counts == nil {
 		return
 	}
 	waiting := &p.unplaced
 	for _, row := range []neighbour{p.lastRow, next} {
-		if j.suspect(&j.dryDoubts.BesideUndated, id, row.offset, row.eventTime) {
-			waiting = &j.rejections
+		if l.listed.besideUndated.add(l.windows, p.windows, recordPlace{id, row.offset}, row.eventTime) {
+			waiting = &l.listed.rejections
 		}
 	}
 	waiting.addAll(p.beforeNextRow)
 	p.beforeNextRow = Rejections{}
 }
 
-// overlapsRequest reports whether the times [from, to) are in requested windows of a partition. The margins that counters
-// and sessions need do not count. The windows that the live pipeline has not closed do, because it cannot close them while
-// it rejects all records.
-func (j *Job) overlapsRequest(p *scannedPartition, from, to int64) bool {
-	period := j.requestedPeriod(p.windows)
-	period.To = min(j.requested.endTime, Nanos(j.request.To))
-	return max(from, period.From) < min(to, period.To)
+// placeUndated lists the undated records that wait in a partition, if the times r that they are taken to have are in
+// the request.
+func (l *recordLister) placeUndated(p *scannedPartition, r warned.Range) {
+	if l.windows.overlapsRequest(p.windows, r.From, r.To) {
+		l.listed.rejections.addAll(p.unplaced)
+	}
+	p.unplaced = Rejections{}
+}
+
+// refusals finds the records that the engine has refused for their groups, among its dead letters.
+type refusals struct {
+	undecodable map[recordPlace]bool // the bad records whose dead letters are still to come
+	refused     Rejections           // all other dead letters
 }
 
 // noteUndecodable remembers the bad records of some batches, which the scan has listed already.
-func (c *dryClient) noteUndecodable(batches []stream.Batch) {
+func (r *refusals) noteUndecodable(batches []stream.Batch) {
 	for i := range batches {
 		for _, bad := range batches[i].Bad {
 			if !bad.LeftOut {
-				c.undecodable[recordPlace{batches[i].Partition, bad.Offset}] = true
+				r.undecodable[recordPlace{batches[i].Partition, bad.Offset}] = true
 			}
 		}
 	}
 }
 
 // listRefused lists the records that the engine has refused for their groups.
-func (c *dryClient) listRefused(letters []stream.DeadLetter) {
+func (r *refusals) listRefused(letters []stream.DeadLetter) {
 	for _, letter := range letters {
 		place := recordPlace{letter.Partition, letter.Offset}
-		if !c.undecodable[place] {
-			c.refused.add(Rejected{Partition: letter.Partition, Offset: letter.Offset, Warning: stream.TooManyGroups, Reason: letter.Reason})
+		if !r.undecodable[place] {
+			r.refused.add(Rejected{Partition: letter.Partition, Offset: letter.Offset, Warning: stream.TooManyGroups, Reason: letter.Reason})
 		}
-		delete(c.undecodable, place)
+		delete(r.undecodable, place)
 	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/decision"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -19,7 +20,6 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/startup/preflight"
 	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/aggrun/aggrun/pipeline/registry"
-	"github.com/aggrun/aggrun/spec"
 )
 
 // This file has the dry run, which computes what a backfill with --overwrite would, and writes nothing. It joins no
@@ -34,20 +34,16 @@ type DryRequest struct {
 }
 
 // fixedMoment is what a dry run has found at its beginning. All its scans keep to that, so that the caller can read the
-// stored results of the same moment before the long work begins.
+// stored results of the same moment before the long work begins. It implements moment.
 type fixedMoment struct {
-	commits  cluster.Commits            // of the live pipeline
-	ends     map[stream.Partition]int64 // of the source partitions
-	withOpen bool
-	// firstCloses is nil unless DryRun.LeaveOutSkipped has been called.
-	firstCloses map[string]int64
+	commits cluster.Commits            // of the live pipeline
+	ends    map[stream.Partition]int64 // of the source partitions
 }
 
-// limitEnds gives each log the end that it had when it was first seen. f may be nil.
+func (f *fixedMoment) liveCommits(context.Context) (cluster.Commits, error) { return f.commits, nil }
+
+// limitEnds gives each log the end that it had when it was first seen.
 func (f *fixedMoment) limitEnds(bounds map[stream.Partition]checkpoint.Bounds) {
-	if f == nil {
-		return
-	}
 	for id, b := range bounds {
 		if _, isKnown := f.ends[id]; !isKnown {
 			f.ends[id] = b.End.Stable
@@ -55,22 +51,6 @@ func (f *fixedMoment) limitEnds(bounds map[stream.Partition]checkpoint.Bounds) {
 		b.End.Stable = max(b.Start, min(b.End.Stable, f.ends[id]))
 		bounds[id] = b
 	}
-}
-
-func (j *Job) includesOpenWindows() bool { return j.fixed != nil && j.fixed.withOpen }
-
-func (j *Job) liveCommits(ctx context.Context) (cluster.Commits, error) {
-	if j.fixed != nil {
-		return j.fixed.commits, nil
-	}
-	return j.Cluster.Commits(ctx, j.Known.Group)
-}
-
-// DryPlanOf is PlanOf for a dry run, which no bad record stops.
-func DryPlanOf(live *planner.Plan) *planner.Plan {
-	plan := PlanOf(live, Overwrite)
-	plan.Spec.OnError = spec.OnErrorDeadLetter
-	return plan
 }
 
 // DrySource is one window size of a pipeline, prepared for a dry run.
@@ -90,14 +70,24 @@ type DrySource struct {
 // DryRun is a dry run of one window size.
 type DryRun struct {
 	source DrySource
-	job    *Job
+	plan   planner.Opened // source.Plan
+	fixed  *fixedMoment
+	// job has the windows that Locate has found, and no records. Compute replaces it by the result of its scan.
+	job     *Job
+	windows *coverage // those of job
+	// firstStored is nil unless LeaveOutSkipped has been called.
+	firstStored map[string]int64
 	// pending has, for each partition, what the live pipeline may yet revise of the run's windows.
 	pending []pendingRevision
-	// losses says which results the sinks and updates topics may have lost. It is set before the first results are computed.
-	losses sinkLosses
+
+	// These are about the sinks and the updates topics. They are set before the first results are computed.
+	out    *outputs
+	losses sinkLosses // which results they may have lost
 
 	// These are complete when Compute has returned.
-	settlement     *settlement
+	absences       *absences
+	rejections     Rejections
+	doubts         Doubts
 	leftOutResults int   // by having or top
 	hasLostSpans   bool  // the topic of window.from no longer has its first records
 	firstCloses    int64 // the earliest time at which a computed result closes
@@ -113,14 +103,17 @@ func Locate(ctx context.Context, src DrySource, request DryRequest) (*DryRun, er
 	if err != nil {
 		return nil, err
 	}
-	src.fixed = &fixedMoment{commits: commits, ends: map[stream.Partition]int64{}, withOpen: request.WithOpen}
+	fixed := &fixedMoment{commits: commits, ends: map[stream.Partition]int64{}}
 	src.Log = slog.New(slog.DiscardHandler) // Its warnings speak of what a backfill writes.
-	asBackfill := Request{From: request.From, To: request.To, Mode: Overwrite, Progress: request.Progress}
-	j := newJob(src.Source, asBackfill, time.Now().UnixNano(), map[string]int64{})
-	if _, err := j.locate(ctx); err != nil {
+	t := newTask(src.Source, Request{From: request.From, To: request.To, Mode: Overwrite, Progress: request.Progress})
+	t.traits = traitsOfDryRun(request.WithOpen)
+	t.moment = fixed
+	located, err := locate(ctx, t, t.Log, nil)
+	if err != nil {
 		return nil, err
 	}
-	return &DryRun{source: src, job: j, firstCloses: farthestTime}, nil
+	job := &Job{task: t, layout: located}
+	return &DryRun{source: src, plan: planner.Open(src.Plan), fixed: fixed, job: job, windows: located.windows, firstCloses: farthestTime}, nil
 }
 
 // Computed is a result of a dry run.
@@ -144,53 +137,67 @@ type DryHooks struct {
 
 // Compute scans the source and computes the windows. It can be called once.
 func (d *DryRun) Compute(ctx context.Context, hooks DryHooks) error {
-	j, err := Scan(ctx, d.job.Source, d.job.request)
+	t := *d.job.task
+	t.startedAt = time.Now().UnixNano()
+	t.firstStored = d.firstStored
+	scanned, err := scan(ctx, &t)
 	if err != nil {
 		return err
 	}
-	d.job = j
-	client, err := j.Client(ctx, nil, &Report{})
+	d.job = scanned
+	d.windows = scanned.layout.windows
+	judge, err := scanned.newJudge(ctx, nil) // The caller compares the values.
 	if err != nil {
 		return err
 	}
-	if d.losses, err = j.findLosses(ctx, slices.Collect(maps.Keys(client.versions.windowsByTopic))); err != nil {
+	d.out = judge.out
+	if d.losses, err = findLosses(ctx, &t, slices.Collect(maps.Keys(judge.versions.windowsByTopic))); err != nil {
 		return err
 	}
-	maps.Copy(d.losses, client.history.losses)
+	maps.Copy(d.losses, judge.sink.history.losses)
 
-	dry := &dryClient{Client: client, run: d, use: hooks.Results, undecodable: map[recordPlace]bool{}}
+	client := &dryClient{
+		ctx:      ctx,
+		run:      d,
+		use:      hooks.Results,
+		judge:    judge,
+		outcomes: newOutcomes(&t),
+		ids:      newSeenIDs(scanned.layout),
+		refusals: refusals{undecodable: map[recordPlace]bool{}},
+	}
 	const closeOpenWindows = false // The client's watermarks close exactly the windows that are wanted.
-	worker := engine.NewWorker(j.Plan, dry, closeOpenWindows)
+	worker := engine.NewWorker(t.Plan, client, closeOpenWindows)
 	if hooks.ComparesIDs {
-		dry.ids.byHash = map[uint64]seenID{}
-		engine.ObserveIDs(worker, dry.observeID)
+		engine.ObserveIDs(worker, client.ids.observe)
 	}
 	d.watchWarnings(worker)
 	if hooks.Begin != nil {
 		hooks.Begin(worker)
 	}
-	if err := d.drive(ctx, dry, worker); err != nil {
+	if err := d.drive(ctx, &client.feed, worker); err != nil {
 		return err
 	}
-	j.noteFaultyIDs(worker)
-	if d.settlement, err = client.newSettlement(worker); err != nil {
+
+	d.doubts = collectDoubts(&scanned.found.listed, client.ids, worker)
+	if d.absences, err = findAbsences(ctx, judge, client.outcomes, scanned.layout.carryReach, worker); err != nil {
 		return err
 	}
-	if d.settlement.hasRefusedGroups {
-		j.rejections.addAll(dry.refused)
+	d.rejections = scanned.found.listed.rejections.clone()
+	if d.absences.hasRefusedGroups {
+		d.rejections.addAll(client.refusals.refused)
 	}
 	return nil
 }
 
-// drive connects a client to the scanned records, and steps its worker until that has finished.
-func (d *DryRun) drive(ctx context.Context, client *dryClient, worker *engine.Worker) error {
+// drive connects the feed of a worker to the scanned records, and steps the worker until that has finished.
+func (d *DryRun) drive(ctx context.Context, feed *dryFeed, worker *engine.Worker) error {
 	reader, err := d.job.newStandaloneClient(ctx, d.source.Serde, nil, nil)
 	if err != nil {
 		return err
 	}
 	defer reader.consumer.Close()
-	client.inner = reader
-	if client.ledger, err = d.readSpans(ctx, reader); err != nil {
+	feed.feeder = d.job.newFeeder(reader)
+	if feed.ledger, err = d.readSpans(ctx, reader); err != nil {
 		return err
 	}
 	for !worker.Finished() {
@@ -203,11 +210,11 @@ func (d *DryRun) drive(ctx context.Context, client *dryClient, worker *engine.Wo
 
 // readSpans returns the windows that the topic of window.from declares, or nil for other kinds of window.
 func (d *DryRun) readSpans(ctx context.Context, reader *standaloneClient) (*spans.Ledger, error) {
-	rules := planner.Open(d.job.Plan).Spans
+	rules := d.plan.Spans
 	if rules == nil {
 		return nil, nil
 	}
-	spanReader, ledger, err := d.job.Cluster.ReadSpans(ctx, rules, reader.serde, checkpoint.SpansAfter(reader.positions), reader.clock)
+	spanReader, ledger, err := d.source.Cluster.ReadSpans(ctx, rules, reader.serde, checkpoint.SpansAfter(reader.positions), reader.clock)
 	if err != nil {
 		return nil, err
 	}
@@ -215,27 +222,40 @@ func (d *DryRun) readSpans(ctx context.Context, reader *standaloneClient) (*span
 	ledger.Complete()
 	d.hasLostSpans = spanReader.Trimmed
 	var lastEnd int64
-	for _, p := range d.job.partitions {
+	for _, p := range d.job.layout.partitions {
 		lastEnd = max(lastEnd, p.windows.endTime)
 	}
-	d.spans = slices.Clone(ledger.Ending(min(d.job.requested.writeAfter, lastEnd), lastEnd))
+	d.spans = slices.Clone(ledger.Ending(min(d.windows.requested.writeAfter, lastEnd), lastEnd))
 	return ledger, nil
 }
 
 // resultsAtOnce is the most results that are encoded together.
 const resultsAtOnce = 4096
 
-// dryClient is the engine.Client of a dry run. It reads as a backfill does, and hands the results to use.
-type dryClient struct {
-	*Client
-	run    *DryRun
-	use    func([]Computed) error
-	ledger *spans.Ledger // nil once the worker has it
+// dryFeed reads the source for a dry run, as a backfill does. Its fields are set by drive.
+type dryFeed struct {
+	feeder *feeder
+	ledger *spans.Ledger // the windows that window.from declares; it is nil once the worker has it
+}
 
-	// undecodable has the bad records whose dead letters are still to come, and refused has all other dead letters.
-	undecodable map[recordPlace]bool
-	refused     Rejections
-	ids         seenIDs
+func (f *dryFeed) poll(request engine.Request) (engine.Fetch, error) {
+	fetch, err := f.feeder.poll(request)
+	fetch.Spans.Ledger = f.ledger
+	f.ledger = nil
+	return fetch, err
+}
+
+// dryClient is the engine.Client of a dry run. It gets the same decisions as a backfill, and hands them to use together
+// with the results.
+type dryClient struct {
+	ctx      context.Context
+	run      *DryRun
+	use      func([]Computed) error
+	feed     dryFeed
+	judge    *judge
+	outcomes *outcomes
+	ids      *seenIDs
+	refusals refusals
 
 	// These hold the results for the next call of use.
 	results  []stream.Result
@@ -245,22 +265,19 @@ type dryClient struct {
 
 // Poll implements engine.Client.
 func (c *dryClient) Poll(request engine.Request) (engine.Fetch, error) {
-	c.forgetIDs()
-	fetch, err := c.Client.Poll(request)
-	fetch.Spans.Ledger = c.ledger
-	c.ledger = nil
-	c.noteUndecodable(fetch.Batches)
+	c.ids.forgetOld(c.feed.feeder.earliestUnread)
+	fetch, err := c.feed.poll(request)
+	c.refusals.noteUndecodable(fetch.Batches)
 	return fetch, err
 }
 
 // Commit implements engine.Client.
 func (c *dryClient) Commit(commit *engine.Commit) (bool, error) {
-	c.listRefused(commit.DeadLetters)
+	c.refusals.listRefused(commit.DeadLetters)
 	c.run.leftOutResults += commit.LeftOut.Results
-	c.addWindowWarnings(commit)
-	c.findHarmful(commit)
-	for i := range commit.Results {
-		c.collect(commit, i)
+	c.judge.addWindowWarnings(commit)
+	for i, d := range c.judge.decide(commit, nil) {
+		c.collect(&commit.Results[i], d)
 		if len(c.results) == resultsAtOnce || i == len(commit.Results)-1 {
 			if err := c.handOver(); err != nil {
 				return false, err
@@ -270,20 +287,18 @@ func (c *dryClient) Commit(commit *engine.Commit) (bool, error) {
 	return true, nil
 }
 
-// collect takes the i-th result of a commit, if it was asked for.
-func (c *dryClient) collect(commit *engine.Commit, i int) {
-	j := c.job
-	r := &commit.Results[i]
-	if j.isLeadIn(r) || !j.isRequested(r) {
+// collect takes a result with its decision, if it was asked for.
+func (c *dryClient) collect(r *stream.Result, d decision.Decision) {
+	if d.Sink.Reason == decision.LeadIn || d.Sink.Reason == decision.OutsideRequest {
 		return
 	}
 	c.run.firstCloses = min(c.run.firstCloses, r.Closes())
-	isOpen := j.isOpenInLive(r)
+	isOpen := c.run.windows.isOpenInLive(r)
 	c.results = append(c.results, *r)
-	c.computed = append(c.computed, Computed{Result: r, IsOpen: isOpen, WhyKept: c.whyUnwritten(r, c.wouldHarm[i])})
-	if !isOpen {
-		c.noteOutcome(commit, i)
-		c.forgetComputed(r)
+	c.computed = append(c.computed, Computed{Result: r, IsOpen: isOpen, WhyKept: explainExcuse(d.Excuse)})
+	if !isOpen { // A backfill would have left an open window to the live pipeline.
+		c.outcomes.note(r, d.Sink.Reason)
+		c.judge.sink.forgetComputed(c.judge.ids.sinkID(r), r)
 	}
 }
 

@@ -43,43 +43,49 @@ type Doubts struct {
 }
 
 // Doubts can be called after Compute.
-func (d *DryRun) Doubts() Doubts { return d.job.dryDoubts }
+func (d *DryRun) Doubts() Doubts { return d.doubts }
 
-// suspect adds a record to a list if its time is in the requested windows, and reports whether it is.
-func (j *Job) suspect(list *Suspects, id stream.Partition, offset, eventTime int64) bool {
-	if eventTime == stream.None || !j.overlapsRequest(j.partitions[id], eventTime, warned.Later(eventTime, 1)) {
+// add adds a record if its time is in the requested windows of its shard, and reports whether it is.
+func (s *Suspects) add(windows *coverage, shard *windowRange, record recordPlace, eventTime int64) bool {
+	if eventTime == stream.None || !windows.overlapsRequest(shard, eventTime, warned.Later(eventTime, 1)) {
 		return false
 	}
-	list.Records++
-	if list.Example == "" {
-		list.Example = planner.PositionOf(id, offset)
+	s.Records++
+	if s.Example == "" {
+		s.Example = planner.PositionOf(record.partition, record.offset)
 	}
 	times := warned.Range{Warning: stream.BadRecords, From: eventTime, To: eventTime + 1}
-	list.Times.Add(times.OnPanes(planner.Open(j.Plan).Windows), 0)
+	s.Times.Add(times.OnPanes(windows.plan.Windows), 0)
 	return true
 }
 
-// noteDismissed takes note of the records of a scanned batch that can be read although source.dismiss lists them.
-func (j *Job) noteDismissed(b *stream.Batch) {
-	plan := planner.Open(j.Plan)
-	j.dismissWarnings = append(j.dismissWarnings, plan.CheckDismissed(b)...)
-	for _, row := range planner.DismissedRows(plan, b) {
-		j.suspect(&j.dryDoubts.Dismissed, b.Partition, b.Offsets[row], b.Times[row])
+// collectDoubts puts together what the scan has listed, what the ids show, and what a worker that has finished has found.
+func collectDoubts(listed *listedRecords, ids *seenIDs, w *engine.Worker) Doubts {
+	doubts := Doubts{
+		StrayCopies:      ids.strayCopies,
+		Dismissed:        listed.dismissed,
+		BesideUndated:    listed.besideUndated,
+		ReusedIDs:        engine.TakeFaultyIDs(w).Reused,
+		HasUncomparedIDs: ids.isFull,
 	}
-}
-
-// noteFaultyIDs is called when the worker of a dry run has finished.
-func (j *Job) noteFaultyIDs(w *engine.Worker) {
-	j.dryDoubts.ReusedIDs = engine.TakeFaultyIDs(w).Reused
 	if unchecked := engine.UncheckedRows(w); unchecked.Rows > 0 {
-		_, j.dryDoubts.UncheckedAdvice = status.ExplainUnchecked(unchecked)
+		_, doubts.UncheckedAdvice = status.ExplainUnchecked(unchecked)
 	}
+	return doubts
 }
 
 // seenIDs remembers in which partition each id has counted last.
 type seenIDs struct {
+	layout   *layout
 	byHash   map[uint64]seenID // The hash covers the topic too.
-	forgetAt int               // the length at which forgetIDs has work to do
+	forgetAt int               // the length at which forgetOld has work to do
+
+	strayCopies Suspects
+	isFull      bool // some id was not remembered, because there were too many
+}
+
+func newSeenIDs(scanned *layout) *seenIDs {
+	return &seenIDs{layout: scanned, byHash: map[uint64]seenID{}}
 }
 
 type seenID struct {
@@ -87,41 +93,37 @@ type seenID struct {
 	partition int32
 }
 
-// observeID is the observer of engine.ObserveIDs.
-func (c *dryClient) observeID(from stream.Partition, offset int64, idHash uint64, eventTime int64) {
-	j := c.job
-	if j.partitionCounts[from.Topic] < 2 {
+// observe is the observer of engine.ObserveIDs.
+func (s *seenIDs) observe(from stream.Partition, offset int64, idHash uint64, eventTime int64) {
+	if s.layout.partitionCounts[from.Topic] < 2 {
 		return
 	}
-	plan := planner.Open(j.Plan)
+	windows := s.layout.windows
 	idHash ^= maphash.String(idSeed, from.Topic)
-	other, isKnown := c.ids.byHash[idHash]
-	if isKnown && other.partition != from.ID && max(eventTime-other.eventTime, other.eventTime-eventTime) <= plan.UniqueOf(from.Topic).Within {
-		j.suspect(&j.dryDoubts.StrayCopies, from, offset, eventTime)
+	other, isKnown := s.byHash[idHash]
+	distance := max(eventTime-other.eventTime, other.eventTime-eventTime)
+	if isKnown && other.partition != from.ID && distance <= windows.plan.UniqueOf(from.Topic).Within {
+		shard := s.layout.partitions[from].windows
+		s.strayCopies.add(windows, shard, recordPlace{from, offset}, eventTime)
 		if other.eventTime != eventTime { // Either may be the copy.
-			j.suspect(&j.dryDoubts.StrayCopies, from, offset, other.eventTime)
+			s.strayCopies.add(windows, shard, recordPlace{from, offset}, other.eventTime)
 		}
 	}
-	if !isKnown && int64(len(c.ids.byHash)) >= plan.MaxSamples/unique.Values { // A deduplicator has the same limit.
-		j.dryDoubts.HasUncomparedIDs = true
+	if !isKnown && int64(len(s.byHash)) >= windows.plan.MaxSamples/unique.Values { // A deduplicator has the same limit.
+		s.isFull = true
 		return
 	}
-	c.ids.byHash[idHash] = seenID{eventTime: eventTime, partition: from.ID}
+	s.byHash[idHash] = seenID{eventTime: eventTime, partition: from.ID}
 }
 
-// forgetIDs drops the ids that no unread record of the windows can repeat. It is called between two batches.
-func (c *dryClient) forgetIDs() {
+// forgetOld drops the ids that no unread record of the windows can repeat. It is called between two batches.
+// earliestUnread returns the earliest time that such a record can have.
+func (s *seenIDs) forgetOld(earliestUnread func() int64) {
 	const leastWorthSearching = 1 << 16
-	if len(c.ids.byHash) < max(c.ids.forgetAt, leastWorthSearching) {
+	if len(s.byHash) < max(s.forgetAt, leastWorthSearching) {
 		return
 	}
-	earliestUnread := int64(farthestTime)
-	for id, p := range c.job.partitions {
-		if next := p.offsets.From + c.doneByPartition[id]; next < p.offsets.To {
-			earliestUnread = min(earliestUnread, p.floorAt(next))
-		}
-	}
-	neededFrom := warned.Earlier(earliestUnread, planner.Open(c.job.Plan).LongestWithin())
-	maps.DeleteFunc(c.ids.byHash, func(_ uint64, seen seenID) bool { return seen.eventTime < neededFrom })
-	c.ids.forgetAt = 2 * len(c.ids.byHash)
+	neededFrom := warned.Earlier(earliestUnread(), s.layout.windows.plan.LongestWithin())
+	maps.DeleteFunc(s.byHash, func(_ uint64, seen seenID) bool { return seen.eventTime < neededFrom })
+	s.forgetAt = 2 * len(s.byHash)
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
-	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
 )
@@ -16,9 +15,9 @@ import (
 func (d *DryRun) watchWarnings(w *engine.Worker) {
 	note := func(r warned.Range) {
 		r.Warning = r.Warning.Shown()
-		d.warnings.Add(r.OnPanes(planner.Open(d.job.Plan).Windows), 0)
+		d.warnings.Add(r.OnPanes(d.plan.Windows), 0)
 	}
-	for _, p := range d.job.partitions {
+	for _, p := range d.job.layout.partitions {
 		for _, r := range p.warned {
 			precedesFirstStage := r.Warning == stream.WindowsPartial && r.From == stream.None
 			if !precedesFirstStage { // No result is expected there.
@@ -45,19 +44,18 @@ func (d *DryRun) Warnings(ctx context.Context) (found warned.Ranges, err error) 
 
 // timesInWindows returns the event times at which a record belongs to a requested window, or would open one.
 func (d *DryRun) timesInWindows(ctx context.Context) (covered warned.Ranges, err error) {
-	j := d.job
 	cover := func(from, to int64) { covered.Add(warned.Range{Warning: stream.BadRecords, From: from, To: to}, 0) }
-	for _, p := range j.partitions {
-		if period := j.requestedPeriod(p.windows); j.Plan.Spec.Window.Spans == nil {
+	for _, p := range d.job.layout.partitions {
+		if period := d.windows.requestedPeriod(p.windows); d.plan.Spec.Window.Spans == nil {
 			cover(period.From, period.To)
 		}
 	}
 	for _, span := range d.spans {
-		if span.Start >= Nanos(j.request.From) {
+		if span.Start >= d.windows.from {
 			cover(span.Start, span.End)
 		}
 	}
-	if j.hasSessionWindows() && d.HasLeftOutResults() { // Such a session can reach beyond those times.
+	if d.windows.hasSessionWindows() && d.HasLeftOutResults() { // Such a session can reach beyond those times.
 		err = d.Repeat(ctx, nil, func(r *stream.Result) { cover(r.Start-r.After, r.Closes()) })
 	}
 	return covered, err

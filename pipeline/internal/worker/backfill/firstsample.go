@@ -17,46 +17,47 @@ import (
 // samples of counters. A shard is the set of partitions that are aggregated together. The time is part of the series
 // state, or carry, which one window hands to the next. Times are nanoseconds since the epoch.
 
-// noteFirstSamples takes the first-sample time of each shard from the checkpoints of the live pipeline. If the
+// firstSamplesIn takes the first-sample time of each shard from the checkpoints of the live pipeline. If the
 // partitions of a shard disagree, the latest time counts. None is earlier than any time.
-func (j *Job) noteFirstSamples(live map[stream.Partition]checkpoint.Checkpoint) {
-	j.firstSamples = map[string]int64{}
+func firstSamplesIn(plan planner.Opened, live map[stream.Partition]checkpoint.Checkpoint) map[string]int64 {
+	byShard := map[string]int64{}
 	for id, committed := range live {
-		shard := j.Plan.Shard(id)
+		shard := plan.Shard(id)
 		firstSampleTime := committed.FirstSample()
-		if latest, ok := j.firstSamples[shard]; !ok || firstSampleTime > latest {
-			j.firstSamples[shard] = firstSampleTime
+		if latest, ok := byShard[shard]; !ok || firstSampleTime > latest {
+			byShard[shard] = firstSampleTime
 		}
 	}
+	return byShard
 }
 
-// initialCarry returns the carry with which the shard of a partition begins to compute its windows. It has no samples,
-// only the first-sample time. It is nil if that time does not apply, and the engine then begins as at a first start.
-func (j *Job) initialCarry(id stream.Partition, windows *windowRange) *checkpoint.Carry {
-	shard := j.Plan.Shard(id)
-	firstSampleTime, hasLivePipeline := j.firstSamples[shard]
+// firstSampleTime returns the first-sample time with which a shard begins to compute its windows, or None if that time
+// does not apply.
+func (l *locator) firstSampleTime(shard string, windows *windowRange) int64 {
+	firstSampleTime, hasLivePipeline := l.firstSamples[shard]
 	if !hasLivePipeline || firstSampleTime == stream.None {
-		return nil // None means that the live pipeline has seen no sample, or that no result depends on the time.
+		return stream.None // The live pipeline has seen no sample, or no result depends on the time.
 	}
-	if windows.writeAfter == stream.None {
-		return nil // The partition was added after the scan of the source, and has no windows.
-	}
-	if firstSampleTime >= j.firstWrittenEnd(windows) {
-		return nil // The backfill begins before the live pipeline did, so it has a first window of its own.
+	firstWrittenEnd := l.plan.FirstEnd(windows.writeAfter) // Earlier windows are only computed.
+	if firstSampleTime >= firstWrittenEnd {
+		return stream.None // The backfill begins before the live pipeline did, so it has a first window of its own.
 	}
 
 	// A shard has a lookBack if it takes differences of samples. Its completeFrom is None if the scan misses nothing.
-	if back := j.lookBacks[shard]; back != nil {
+	if back := l.found.lookBacks[shard]; back != nil {
 		// Retention may have removed the records before completeFrom. A counter that started before then may have had
 		// samples that are gone, so it must not be taken for a new one.
-		firstSampleTime = max(firstSampleTime, back.completeFrom)
+		return max(firstSampleTime, back.completeFrom)
 	}
-	// The windows that end after computeAfter are computed, including those that only provide earlier samples.
-	return checkpoint.CarryAfter(windows.computeAfter, firstSampleTime)
+	return firstSampleTime
 }
 
-// firstWrittenEnd returns the end of the first window of a range that is written, rather than only computed. That is
-// the first one that ends after writeAfter.
-func (j *Job) firstWrittenEnd(windows *windowRange) int64 {
-	return planner.Open(j.Plan).FirstEnd(windows.writeAfter)
+// initialCarry returns the carry with which a shard begins to compute its windows. It has no samples, only the
+// first-sample time. It is nil if that time does not apply, and the engine then begins as at a first start.
+func (w *windowRange) initialCarry() *checkpoint.Carry {
+	if w.firstSampleTime == stream.None {
+		return nil
+	}
+	// The windows that end after computeAfter are computed, including those that only provide earlier samples.
+	return checkpoint.CarryAfter(w.computeAfter, w.firstSampleTime)
 }

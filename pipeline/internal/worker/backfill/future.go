@@ -1,10 +1,6 @@
 package backfill
 
 import (
-	"slices"
-
-	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
-	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
 )
@@ -17,26 +13,20 @@ import (
 // all the time in which such a record can have arrived. Times are nanoseconds since the epoch.
 
 // scansAllTimes reports whether a scan from an offset finds the records of a partition however early they have arrived.
-// b has the ends of its log.
-func (j *Job) scansAllTimes(id stream.Partition, firstOffset int64, b checkpoint.Bounds) bool {
-	plan := planner.Open(j.Plan)
-	sourceIndex, _ := plan.SourceOf(id.Topic)
-	if plan.Sources[sourceIndex].Spec.Time == nil {
+func (l *locator) scansAllTimes(id stream.Partition, firstOffset int64) bool {
+	sourceIndex, _ := l.plan.SourceOf(id.Topic)
+	if l.plan.Sources[sourceIndex].Spec.Time == nil {
 		return true // The search by timestamp is one by event time.
 	}
-	isLogComplete := b.Start == 0 || j.Known.CompleteFrom != nil
-	return isLogComplete && firstOffset <= b.Start
+	logStart := l.bounds[id].Start
+	isLogComplete := logStart == 0 || l.task.Known.CompleteFrom != nil
+	return isLogComplete && firstOffset <= logStart
 }
 
-// mayMissFutureRecord reports whether the window of a result carries future-records for a record that this run may
-// not have read.
-func (c *Client) mayMissFutureRecord(r *stream.Result) bool {
-	if c.hadFutureRecords[c.job.totalsKeyOf(stream.IDOf(r), r.Shard)] == 0 {
-		return false
-	}
-	longestLead := warned.Later(planner.Open(c.job.Plan).MaxFuture, warned.FutureHorizon)
+// mayMissFutureRecord reports whether a record that max_future has rejected, and that is dated in the window of a
+// result, can have arrived before the offsets that the run has scanned.
+func (c *coverage) mayMissFutureRecord(r *stream.Result) bool {
+	longestLead := warned.Later(c.plan.MaxFuture, warned.FutureHorizon)
 	earliestArrival := warned.Earlier(r.Start, longestLead)
-	return slices.ContainsFunc(c.job.rangesOf(r), func(w *windowRange) bool {
-		return w.skipsEarlyArrivals && earliestArrival < w.startTime
-	})
+	return c.anyRange(r, func(w *windowRange) bool { return w.skipsEarlyArrivals && earliestArrival < w.startTime })
 }

@@ -5,17 +5,13 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
 )
 
-// This file gives a warning to the results that having or top now leaves out, and that --withdraw has to keep because their
-// window has rejected records (rejected.go).
-//
-// Say that A has won an hour, and that late records put B ahead. One of them is bad, so B is written with bad-records, and
-// A stays. The hour then has two winners, and the outdated one must not be the one that looks exact. So the last record of A
-// is written again, with the same value and the warning.
+// This file gives a warning to a result that having or top now leaves out, and that --withdraw has to keep because its
+// window has rejected records (package decision). The last record of the result is written again, with the same value and
+// the warning, so that an outdated winner does not look exact.
 
 // headerKept is the header of such a copy. It lists the warnings that the result did not have when it was computed.
 const headerKept = "aggrun-kept"
@@ -30,20 +26,9 @@ func addedWarningsOf(r *kgo.Record) stream.Warnings {
 	return 0
 }
 
-// marksKeptResults reports whether the run writes such copies. A pipeline with updates needs none, because it can only have a
-// having that no late record makes false.
-func (j *Job) marksKeptResults() bool {
-	return j.request.Withdraw && planner.Open(j.Plan).LeavesOutResults() && !j.Plan.Spec.Updates.Enabled()
-}
-
-// noteKept is called for each version of a result that is kept for rejected records, in the order of their offsets.
-func (s *settlement) noteKept(id resultID, record *kgo.Record, r *stream.Result) {
-	last := s.inSink.of(id)
-	missing := s.rejectionsIn(r) &^ last.warnings
-	mayBeLast := record.Partition == last.Partition || last.Partition == noPartition
-	if missing == 0 || !mayBeLast {
-		return
-	}
+// copyWithWarnings returns such a copy of a record with the provenance last. It has the warnings for some rejections too.
+func copyWithWarnings(record *kgo.Record, last provenance, rejections stream.Warnings) *kgo.Record {
+	missing := rejections &^ last.warnings
 	own := []kgo.RecordHeader{
 		last.header(),
 		{Key: records.HeaderRewrite, Value: []byte(stream.RewritesWindow.String())},
@@ -56,5 +41,5 @@ func (s *settlement) noteKept(id resultID, record *kgo.Record, r *stream.Result)
 		return isReplaced || h.Key == records.HeaderWritten || h.Key == records.HeaderUpdatesTopic
 	})
 	copied.Headers = append(copied.Headers, own...)
-	s.copies[id] = &withdrawal{inSink: []*kgo.Record{copied}}
+	return copied
 }

@@ -38,11 +38,8 @@ type sinkHistory struct {
 }
 
 // note adds a result or a tombstone that was found in a sink.
-func (h sinkHistory) note(j *Job, r *stream.Result) {
-	if j.request.Mode == revising {
-		return // A revision run writes no labels.
-	}
-	if j.isWindowOfPlan(r) {
+func (h sinkHistory) note(plan planner.Opened, r *stream.Result) {
+	if isWindowOfPlan(plan, r) {
 		h.ends.add(r, lastMomentOf(r))
 		return
 	}
@@ -50,21 +47,21 @@ func (h sinkHistory) note(j *Job, r *stream.Result) {
 }
 
 // isWindowOfPlan reports whether the plan has windows by the clock, and an existing result is for one of them.
-func (j *Job) isWindowOfPlan(r *stream.Result) bool {
-	plan := planner.Open(j.Plan)
-	isByClock := j.Plan.Spec.Window.Kind() == spec.KindClock && r.After == 0
+func isWindowOfPlan(plan planner.Opened, r *stream.Result) bool {
+	isByClock := plan.Spec.Window.Kind() == spec.KindClock && r.After == 0
 	return isByClock && plan.Pane(r.End) == r.End && plan.StartOf(r.End) == r.Start // Pane rounds down to a boundary.
 }
 
 func lastMomentOf(r *stream.Result) engine.Gap { return engine.Gap{From: r.End - 1, To: r.End} }
 
-// labelFor returns the label of a computed result that is about to be written to its sink.
-func (h sinkHistory) labelFor(r *stream.Result, mode Mode) stream.Rewrite {
+// labelFor returns the label of a computed result that is about to be written to its sink. replaces says that
+// the run writes its windows again as a whole, rather than adding to them.
+func (h sinkHistory) labelFor(r *stream.Result, replaces bool) stream.Rewrite {
 	hadResults := h.ends.overlap(r, lastMomentOf(r)) || h.others.overlap(r, periodOf(r)) || h.losses.mayInclude(r)
 	switch {
 	case !hadResults:
 		return stream.RewritesNothing
-	case mode == Overwrite:
+	case replaces:
 		return stream.RewritesWindow
 	default:
 		return stream.AddsToWindow
@@ -103,29 +100,21 @@ func (losses sinkLosses) mayInclude(r *stream.Result) bool {
 // headOffsets is how many offsets at the beginning of a truncated partition are searched for results of workers.
 const headOffsets = 1024
 
-// findSinkLosses finds out which records the sinks may have lost. A revision run writes no labels, and need not know.
-func (j *Job) findSinkLosses(ctx context.Context) (sinkLosses, error) {
-	if j.request.Mode == revising {
-		return nil, nil
-	}
-	return j.findLosses(ctx, j.Sinks())
-}
-
 // findLosses finds out which records some sinks or updates topics may have lost.
-func (j *Job) findLosses(ctx context.Context, topics []string) (sinkLosses, error) {
+func findLosses(ctx context.Context, t *task, topics []string) (sinkLosses, error) {
 	losses := sinkLosses{}
-	settings := j.Cluster.Settings(ctx, topics)
+	settings := t.Cluster.Settings(ctx, topics)
 	for _, sink := range topics {
 		mayBeCompacted := settings[sink].Err != nil || settings[sink].Compacted()
 		loss := sinkLoss{isCompacted: mayBeCompacted, firstCloses: map[int32]map[string]int64{}, retainedFrom: stream.None}
 		if kept, isLimited := settings[sink].Retention(); isLimited {
-			loss.retainedFrom = j.startedAt - int64(kept)
+			loss.retainedFrom = t.startedAt - int64(kept)
 		}
 		loss.hasSizeLimit = cmp.Or(settings[sink].Value[cluster.RetentionBytes], "-1") != "-1"
 		losses[sink] = loss
 	}
 
-	bounds, err := j.Cluster.Bounds(ctx, topics)
+	bounds, err := t.Cluster.Bounds(ctx, topics)
 	if err != nil {
 		return nil, err
 	}
@@ -139,12 +128,11 @@ func (j *Job) findLosses(ctx context.Context, topics []string) (sinkLosses, erro
 			heads[id] = checkpoint.Range{From: b.Start, To: min(b.Start+headOffsets, b.End.Stable)}
 		}
 	}
-	const noProgress = ""
-	err = j.readRanges(ctx, noProgress, heads, func(r *kgo.Record) error {
-		closes, isOurs := records.WindowEnd(r, j.Plan.Spec.Identity())
+	err = t.readRanges(ctx, noProgress, heads, func(r *kgo.Record) error {
+		closes, isOurs := records.WindowEnd(r, t.Plan.Spec.Identity())
 		byShard := losses[r.Topic].firstCloses[r.Partition]
 		_, isKnown := byShard[records.ShardOf(r)]
-		isRevision := records.BackfillMark(r) != nil && j.Plan.WritesUpdates(r.Topic)
+		isRevision := records.BackfillMark(r) != nil && t.Plan.WritesUpdates(r.Topic)
 		isInOrder := records.RewriteOf(r) == stream.Unlabelled && !isRevision
 		if isOurs && !isKnown && isInOrder {
 			byShard[records.ShardOf(r)] = closes

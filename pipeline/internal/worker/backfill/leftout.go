@@ -74,18 +74,36 @@ func (l *leftOut) rangeOfShard(windows stream.Windows, incompleteThrough, commit
 	return &remaining
 }
 
+// noteCausesOfLoss notes why the shard whose partitions are ids has lost requested windows. Its windows need the records
+// from neededFromTime on, and those that end by incompleteThrough may lack some.
+func (l *locator) noteCausesOfLoss(ids []stream.Partition, neededFromTime, incompleteThrough int64) {
+	left := &l.left
+	for _, id := range ids {
+		// The message about a log that has lost all its records advises --complete-from, unless that was given.
+		if l.bounds[id].Emptied() && l.task.Known.CompleteFrom == nil {
+			left.emptiedTopics = append(left.emptiedTopics, id.Topic)
+		}
+		if l.rules.RecreatedEarlier[id.Topic] != 0 {
+			left.recreatedTopics = append(left.recreatedTopics, id.Topic)
+		}
+		// CompactionCut is nil unless compaction of this log explains the loss.
+		left.compaction = left.compaction.Join(l.plan.CompactionCut(id, l.bounds[id], neededFromTime, incompleteThrough))
+	}
+}
+
 // reportLeftOut warns of the requested windows that are not computed. It returns a NoWindow error instead if removed
-// records have cost all windows of all the job's shards, whose number is shardCount. Cause and Cure are the texts
+// records have cost all windows of all the run's shards, whose number is shardCount. Cause and Cure are the texts
 // that say what compaction has done and what the user can do. ExplainEmptied gives "" if there is no emptied topic.
-func (j *Job) reportLeftOut(left leftOut, shardCount int) error {
+func (l *locator) reportLeftOut(shardCount int) error {
+	left := &l.left
 	if left.shardsWithoutWindows == shardCount {
-		return j.noCompleteWindowError(left)
+		return left.noCompleteWindowError(l.plan, l.task.startedAt)
 	}
 
 	// A request from the beginning of the logs asks only for what retention has left. So retention needs no warning
 	// then, unless its extent is a guess. Compaction always needs one, since the records may still be there.
 	hasLostWindows := left.completeFrom != stream.None
-	asksForWholeLog := j.request.From.IsZero()
+	asksForWholeLog := l.task.request.From.IsZero()
 	isGuess := left.emptiedTopics != nil
 	reason := ""
 	switch {
@@ -96,43 +114,44 @@ func (j *Job) reportLeftOut(left leftOut, shardCount int) error {
 	case hasLostWindows && (!asksForWholeLog || isGuess):
 		reason = "retention has removed some of their records" + checkpoint.ExplainEmptied(left.emptiedTopics)
 	}
-	j.lossReason = reason
+	l.found.omitted.reason = reason
 	if reason != "" {
 		completeFrom := cluster.Moment(left.completeFrom)
-		j.Log.Warn("The windows before "+completeFrom+" are left out, because "+words.Stop(reason), "complete_from", completeFrom)
+		l.log.Warn("The windows before "+completeFrom+" are left out, because "+words.Stop(reason), "complete_from", completeFrom)
 	}
 
 	if left.earliestEnd < left.requested.endTime {
 		after := cluster.Moment(max(left.earliestEnd, left.requested.startTime))
-		j.Log.Warn("The live pipeline has not closed the windows after "+after+" yet, so it will write them itself.", "after", after)
+		l.log.Warn("The live pipeline has not closed the windows after "+after+" yet, so it will write them itself.", "after", after)
 	}
 	return nil
 }
 
-// noCompleteWindowError returns the NoWindow error for a request of which every window may lack records.
-func (j *Job) noCompleteWindowError(left leftOut) error {
-	completeFrom := cluster.Moment(left.completeFrom)
-	if left.compaction != nil {
+// noCompleteWindowError returns the NoWindow error for a request of which every window may lack records. now is the
+// clock time.
+func (l *leftOut) noCompleteWindowError(plan planner.Opened, now int64) error {
+	completeFrom := cluster.Moment(l.completeFrom)
+	if l.compaction != nil {
 		return noWindowf("%s, so no window between --from and --to is known to be complete. Windows can be computed from "+
 			"%s. %s",
-			left.compaction.Cause(), completeFrom, left.compaction.Cure())
+			l.compaction.Cause(), completeFrom, l.compaction.Cure())
 	}
-	if left.recreatedTopics != nil {
+	if l.recreatedTopics != nil {
 		return noWindowf("all windows between --from and --to may lack records. Windows can be computed from %s%s",
-			completeFrom, left.explainRecreated())
+			completeFrom, l.explainRecreated())
 	}
-	if plan := planner.Open(j.Plan); plan.FollowsAcross && left.completeFrom > j.startedAt+plan.MaxSpan() {
+	if plan.FollowsAcross && l.completeFrom > now+plan.MaxSpan() {
 		return noWindowf("retention has removed samples from which counters and gauges may continue. The source has to keep "+
 			"its records for max_gap (%s) longer than you want to compute windows again%s",
-			words.Nanoseconds(plan.MaxGap), checkpoint.ExplainEmptied(left.emptiedTopics))
+			words.Nanoseconds(plan.MaxGap), checkpoint.ExplainEmptied(l.emptiedTopics))
 	}
-	if planner.Open(j.Plan).Carries {
+	if plan.Carries {
 		// Such a plan hands the last sample of each series from window to window, so it needs earlier records too.
 		return noWindowf("retention has removed records of all windows between --from and --to, or the samples within "+
 			"max_gap before them that counters and gauges start from. Windows can be computed from %s%s",
-			completeFrom, checkpoint.ExplainEmptied(left.emptiedTopics))
+			completeFrom, checkpoint.ExplainEmptied(l.emptiedTopics))
 	}
 	return noWindowf("retention has removed records of all windows between --from and --to. The source is complete "+
 		"from %s%s",
-		completeFrom, checkpoint.ExplainEmptied(left.emptiedTopics))
+		completeFrom, checkpoint.ExplainEmptied(l.emptiedTopics))
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/decision"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
@@ -37,83 +38,92 @@ type provenance struct {
 	isOfFormerShard bool
 }
 
-// provenanceFor returns the provenance of a result that this job has computed.
+// stored returns the provenance of an existing result in the terms of package decision.
+func (p provenance) stored() decision.Stored {
+	return decision.Stored{
+		Exists:          true,
+		SpecVersion:     p.SpecVersion,
+		Count:           p.Count,
+		Changes:         p.Changes,
+		Warnings:        p.warnings,
+		IsOfFormerShard: p.isOfFormerShard,
+		IsOfOtherShard:  p.isOfOtherShard,
+	}
+}
+
+// marker makes the headers that say what a run has computed its results from.
+type marker struct {
+	plan        planner.Opened
+	specVersion uint32
+	windows     *coverage
+	inputs      *stageInputs
+}
+
+func (j *Job) marker() marker {
+	return marker{plan: planner.Open(j.task.Plan), specVersion: j.task.specVersion, windows: j.layout.windows, inputs: &j.found.inputs}
+}
+
+// changesOf returns the Changes in the provenance of a computed result.
 //
 // Three things can change a result without changing its count. One is a source record that replaces another, if the
 // source is the sink of another pipeline (stages.go). Another is a late sample in an earlier window, if the plan
 // hands the last sample of each series from window to window, as a plan with counters does. The third is a late
 // record of another group, which can change the rank.
-func (j *Job) provenanceFor(r *stream.Result) provenance {
-	changes := uint32(j.replacedRecordsIn(r)) // how many records of the window were replaced, in any group
-	if planner.Open(j.Plan).Carries {
+func (m marker) changesOf(r *stream.Result) uint32 {
+	changes := uint32(m.inputs.replacedIn(m.plan.Plan, r)) // how many records of the window were replaced, in any group
+	if m.plan.Carries {
 		changes += hashOfValues(r)
 	}
-	if j.writesRanks() {
+	if m.plan.RankField() != "" {
 		changes += hashOfRank(r)
 	}
-	version := cluster.Version{SpecVersion: j.specVersion, Changes: changes, Count: r.Count}
-	return provenance{Version: version, warnings: r.Warnings.Shown()}
+	return changes
+}
+
+// hashOfRank returns a hash of the rank of a result, which is its last aggregate. The hash is added to a count, and
+// the multiplier keeps a change of one from making up for a change of the other.
+func hashOfRank(r *stream.Result) uint32 {
+	const multiplier = 0x9E3779B1 // a prime near 2^32 divided by the golden ratio
+	rank := r.Aggregates[len(r.Aggregates)-1]
+	if math.IsNaN(rank) {
+		return 0
+	}
+	return uint32(rank) * multiplier
 }
 
 // hashOfValues returns a hash of the numbers in a result. It is a sum, so that the order of the numbers does not
-// matter. A NaN means no value, and is left out. r.Aggregates has the values of the named aggregates, and r.Fields
-// and r.Arrays those of the operations.
+// matter. r.Aggregates has the values of the named aggregates, and r.Fields and r.Arrays those of the operations.
 func hashOfValues(r *stream.Result) uint32 {
-	const multiplier = 0x9E3779B97F4A7C15 // 2^64 divided by the golden ratio, as in Fibonacci hashing
-	var sum uint32
-	lists := append([][]float64{r.Aggregates}, r.Fields...)
-	for _, a := range r.Arrays {
-		lists = append(lists, a.Values)
+	sum := hashOfNumbers(r.Aggregates)
+	for _, values := range r.Fields {
+		sum += hashOfNumbers(values)
 	}
-	for _, values := range lists {
-		for _, v := range values {
-			if !math.IsNaN(v) {
-				bits := math.Float64bits(v)
-				sum += uint32((bits ^ bits>>32) * multiplier >> 32)
-			}
+	for _, a := range r.Arrays {
+		sum += hashOfNumbers(a.Values)
+	}
+	return sum
+}
+
+// hashOfNumbers adds up the hashes of some numbers. A NaN means no value, and is left out.
+func hashOfNumbers(values []float64) (sum uint32) {
+	const multiplier = 0x9E3779B97F4A7C15 // 2^64 divided by the golden ratio, as in Fibonacci hashing
+	for _, v := range values {
+		if !math.IsNaN(v) {
+			bits := math.Float64bits(v)
+			sum += uint32((bits ^ bits>>32) * multiplier >> 32)
 		}
 	}
 	return sum
 }
 
-// covers reports whether a result with the provenance p has everything that one with the other provenance has, so that
-// the other must not replace it. p can have more records if the other's scan of the source was earlier, or was cut
-// short by --max-lateness.
-func (p provenance) covers(other provenance) bool {
-	return p.SpecVersion == other.SpecVersion && p.Changes == other.Changes && p.Count >= other.Count
-}
-
-// isCoveredBy reports whether an existing version has everything that a newly computed result has.
-//
-// With counters, a version with more records usually has other values, and so other changes. It is still the better
-// one, unless source records were replaced, since only that can rightly lower a count under the same spec.
-func (j *Job) isCoveredBy(r *stream.Result, existing provenance) bool {
-	hasMoreRecords := existing.SpecVersion == j.specVersion && existing.Count > r.Count
-	if hasMoreRecords && j.replacedRecordsIn(r) == 0 {
-		return true
-	}
-	computed := j.provenanceFor(r)
-	return existing.covers(computed) && !ChangesWarnings(existing.warnings, computed.warnings)
-}
-
-// OfLostRecords are the warnings that a result gets because the source no longer has its earlier records.
-const OfLostRecords = stream.StartEstimated | stream.RepeatsMissed
-
-// ChangesWarnings reports whether a result has to be written again for its warnings, if all else is the same. A log that
-// has lost records since does not make the existing result less certain, so the warnings about that are never added in
-// this way.
-func ChangesWarnings(existing, computed stream.Warnings) bool {
-	cleared := existing &^ computed
-	added := computed &^ existing &^ OfLostRecords
-	return cleared != 0 || added != 0
-}
-
 // Mark implements member.Backfill. It appends the provenance of a result that is about to be written.
 func (j *Job) Mark(headers []kgo.RecordHeader, r *stream.Result) []kgo.RecordHeader {
-	headers = append(headers, j.provenanceFor(r).header(), j.topicsHeader(r))
+	m := j.marker()
+	version := cluster.Version{SpecVersion: m.specVersion, Changes: m.changesOf(r), Count: r.Count}
+	headers = append(headers, provenance{Version: version}.header(), m.topicsHeader(r))
 	if isForSink := r.Status == 0; isForSink {
 		headers = append(headers, records.Written(time.Now().UnixNano()))
-		headers = j.withUpdatesTopic(headers, r.Sink)
+		headers = m.withUpdatesTopic(headers, r.Sink)
 	}
 	return headers
 }
@@ -131,48 +141,38 @@ func hashOfTopics(names []string, marks map[string]checkpoint.TopicMark) []byte 
 	return fmt.Appendf(nil, "%08x", crc32.ChecksumIEEE(text))
 }
 
-// topicsHeader returns the headerTopics of a result. It is empty for a stored one whose shard the job does not have.
-func (j *Job) topicsHeader(r *stream.Result) kgo.RecordHeader {
+// topicsHeader returns the headerTopics of a result. It is empty for a stored one whose shard the run does not have.
+func (m marker) topicsHeader(r *stream.Result) kgo.RecordHeader {
 	header := kgo.RecordHeader{Key: headerTopics, Value: []byte{}}
-	if ranges := j.rangesByOrigin[resultOrigin{sink: j.sinkOf(r), shard: r.Shard}]; len(ranges) == 1 {
+	if ranges := m.windows.byOrigin[resultOrigin{sink: sinkOf(m.plan.Plan, r), shard: r.Shard}]; len(ranges) == 1 {
 		header.Value = ranges[0].topicsHash
 	}
 	return header
 }
 
-// isOfSameTopics reports whether a backfill or a revision run has computed a version of a result from the job's topics.
-func (j *Job) isOfSameTopics(r *stream.Result, stored *kgo.Record) bool {
-	own := j.topicsHeader(r).Value
+// isOfSameTopics reports whether a backfill or a revision run has computed a version of a result from the run's topics.
+func (m marker) isOfSameTopics(r *stream.Result, stored *kgo.Record) bool {
+	own := m.topicsHeader(r).Value
 	isOwn := func(h kgo.RecordHeader) bool { return h.Key == headerTopics && bytes.Equal(h.Value, own) }
 	return len(own) > 0 && slices.ContainsFunc(stored.Headers, isOwn)
 }
 
 // withUpdatesTopic appends the header that names the updates topic of a sink, if it has one.
-func (j *Job) withUpdatesTopic(headers []kgo.RecordHeader, sink string) []kgo.RecordHeader {
-	updates := j.Plan.Spec.Updates
+func (m marker) withUpdatesTopic(headers []kgo.RecordHeader, sink string) []kgo.RecordHeader {
+	updates := m.plan.Spec.Updates
 	if !updates.Enabled() {
 		return headers
 	}
 	return append(headers, kgo.RecordHeader{Key: records.HeaderUpdatesTopic, Value: []byte(updates.TopicOf(sink))})
 }
 
+// header returns the header aggrun-backfill, such as "5f3a09c1/60", or "5f3a09c1/60/2" if Changes is 2.
 func (p provenance) header() kgo.RecordHeader {
 	value := fmt.Appendf(nil, "%08x/%d", p.SpecVersion, p.Count)
 	if p.Changes > 0 {
 		value = fmt.Appendf(value, "/%d", p.Changes)
 	}
 	return kgo.RecordHeader{Key: records.HeaderBackfill, Value: value}
-}
-
-// provenanceOfRecord returns the provenance of a result in a topic.
-func (j *Job) provenanceOfRecord(r *kgo.Record) provenance {
-	return provenance{
-		Version:       cluster.VersionOf(r, j.partitionCounts[r.Topic]),
-		warnings:      cluster.WarningsOf(r),
-		addedWarnings: addedWarningsOf(r),
-
-		isOfFormerShard: j.isFormerShard(records.ShardOf(r)),
-	}
 }
 
 // noPartition is the partition of the last version if it is undecided which one that is.

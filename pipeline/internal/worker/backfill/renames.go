@@ -36,8 +36,8 @@ type shardWriter struct{ topic, writer, shard string }
 // liveWindows has the times at which the first and the last window close that the workers of a shard have written.
 type liveWindows struct{ firstCloses, lastCloses int64 }
 
-// noteLiveWindow takes note of a scanned result, whether it is in the job's windows or not.
-func (s *scanner) noteLiveWindow(r *kgo.Record, in *input) {
+// noteLiveWindow takes note of a scanned result, whether it is in the run's windows or not.
+func (s *inputReader) noteLiveWindow(r *kgo.Record, in *input) {
 	if in.version.Replaces {
 		return
 	}
@@ -55,7 +55,7 @@ func (s *scanner) noteLiveWindow(r *kgo.Record, in *input) {
 type contribution struct{ hasOriginal, hasRewrite bool }
 
 // joinRenamedWriters moves the inputs of a predecessor into the windows of its successor.
-func (s *scanner) joinRenamedWriters() {
+func (s *inputReader) joinRenamedWriters() {
 	contributions := map[*inputWindow]contribution{}
 	for i := range s.inputs {
 		in := &s.inputs[i]
@@ -90,7 +90,7 @@ func (s *scanner) joinRenamedWriters() {
 
 // successorAmong returns the one of some windows with the same bounds whose writer has taken over from all the others, or
 // nil if there is none.
-func (s *scanner) successorAmong(windows []*inputWindow, contributions map[*inputWindow]contribution) *inputWindow {
+func (s *inputReader) successorAmong(windows []*inputWindow, contributions map[*inputWindow]contribution) *inputWindow {
 	originals := 0
 	for _, window := range windows {
 		if contributions[window].hasOriginal {
@@ -113,7 +113,7 @@ func (s *scanner) successorAmong(windows []*inputWindow, contributions map[*inpu
 
 // hasPreceded reports whether the workers of one window's writer had stopped where those of another's began, as far as
 // the scan has seen either.
-func (s *scanner) hasPreceded(former, present *inputWindow) bool {
+func (s *inputReader) hasPreceded(former, present *inputWindow) bool {
 	ofFormer, formerHasRun := s.liveWindows[shardWriter{former.topic, former.writer, former.shard}]
 	ofPresent, presentHasRun := s.liveWindows[shardWriter{present.topic, present.writer, present.shard}]
 	return !formerHasRun || !presentHasRun || ofFormer.lastCloses < ofPresent.firstCloses
@@ -121,30 +121,30 @@ func (s *scanner) hasPreceded(former, present *inputWindow) bool {
 
 // warnOfRivals gives windows-uncertain to a rewritten result if another writer has one with the same key and window, which
 // it may have been meant to replace. standing has the versions of that result which count, from all writers.
-func (j *Job) warnOfRivals(standing []*input) {
+func (s *inputReader) warnOfRivals(standing []*input) {
 	for _, in := range standing {
 		isRival := func(other *input) bool { return other.window.writer != in.window.writer && other.keyHash == in.keyHash }
 		if in.label == stream.RewritesWindow && slices.ContainsFunc(standing, isRival) {
-			j.warnOfUncertain(in)
+			s.warnOfUncertain(in)
 		}
 	}
 }
 
 // notePredecessor remembers the writer of a leftover if it is a former id of the earlier stage.
-func (j *Job) notePredecessor(leftover *input) {
+func (s *inputReader) notePredecessor(leftover *input) {
 	writer := leftover.writtenIn.writer
-	isLoaded := slices.ContainsFunc(j.Known.Writers, func(p *planner.Plan) bool { return p.Spec.Identity() == writer })
+	isLoaded := slices.ContainsFunc(s.writers, func(p *planner.Plan) bool { return p.Spec.Identity() == writer })
 	hasSuccessor := leftover.window != leftover.writtenIn
 	if hasSuccessor || leftover.isHandedOver && !isLoaded {
-		j.predecessors[writer] = true
+		s.found.predecessors[writer] = true
 	}
 }
 
 // predecessorAdvice says how to withdraw the leftovers that an earlier stage has written under former ids. It is "" if
 // there are none.
-func (j *Job) predecessorAdvice() string {
+func (in *stageInputs) predecessorAdvice() string {
 	advice := ""
-	for _, id := range slices.Sorted(maps.Keys(j.predecessors)) {
+	for _, id := range slices.Sorted(maps.Keys(in.predecessors)) {
 		advice += " Some of the leftovers were written under the former id " + id + ", and a pipeline withdraws only its " +
 			"own results. To withdraw them, backfill that stage once with `id: " + id + "` in a copy of the spec."
 	}

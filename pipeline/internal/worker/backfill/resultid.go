@@ -9,6 +9,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/startup/preflight"
 	"github.com/aggrun/aggrun/pipeline/records"
 )
 
@@ -43,48 +44,94 @@ func resultOf(record *kgo.Record, closes int64) *stream.Result {
 	}
 }
 
-// idOf returns the id under which this job looks a result up. It drops the parts of the full id that must not make a
+// identifier gives results the ids under which one run looks them up.
+type identifier struct {
+	plan      planner.Opened
+	topics    preflight.Topics // the source topics, each with its sink
+	hasGroups bool             // the spec has some name in group_by or window.keep
+	// isExact says that a result with another key or length is another result, as it is another row to a consumer of the
+	// sink. That is so under --overwrite, for which it is a leftover.
+	isExact bool
+}
+
+func newIdentifier(t *task) identifier {
+	return identifier{plan: planner.Open(t.Plan), topics: t.Topics, hasGroups: len(t.Plan.Spec.Keys()) > 0, isExact: t.traits.replaces}
+}
+
+// idOf returns the id under which the run looks a result up. It drops the parts of the full id that must not make a
 // result look missing.
-func (j *Job) idOf(id stream.ResultID, shard string) resultID {
-	// To a consumer of the sink, a result with another key or length is another row, so for --overwrite it is a leftover.
-	if j.request.Mode != Overwrite {
-		id = cluster.Essential(id, j.hasGroups(), j.Plan)
+func (ids identifier) idOf(id stream.ResultID, shard string) resultID {
+	if !ids.isExact {
+		id = cluster.Essential(id, ids.hasGroups, ids.plan.Plan)
 	}
-	if planner.Open(j.Plan).ShardsByKey() && !j.isFormerShard(shard) {
+	if ids.plan.ShardsByKey() && !ids.isFormerShard(shard) {
 		return compactID(id).inShard(shard) // See movedkeys.go.
 	}
 	return compactID(id)
 }
 
 // sinkID is idOf for a computed result.
-func (j *Job) sinkID(r *stream.Result) resultID { return j.idOf(stream.IDOf(r), r.Shard) }
+func (ids identifier) sinkID(r *stream.Result) resultID { return ids.idOf(stream.IDOf(r), r.Shard) }
 
 // idInSink is idOf for a record of a sink.
-func (j *Job) idInSink(r *kgo.Record) resultID {
+func (ids identifier) idInSink(r *kgo.Record) resultID {
 	id := cluster.ResultIDOf(r)
-	id.Key = j.keyInSink(r)
-	return j.idOf(id, records.ShardOf(r))
+	id.Key = ids.keyInSink(r)
+	return ids.idOf(id, records.ShardOf(r))
 }
-
-// hasGroups reports whether the spec has any name in group_by or window.keep.
-func (j *Job) hasGroups() bool { return len(j.Plan.Spec.Keys()) > 0 }
 
 // keyInSink returns the key under which a record of a sink is looked up. A pipeline cannot withdraw what it wrote under a
 // former id, so such a result without groups is replaced by the one with the present key.
-func (j *Job) keyInSink(r *kgo.Record) string {
+func (ids identifier) keyInSink(r *kgo.Record) string {
 	key := string(r.Key)
-	isOurs := cluster.WriterOf(r) == j.Plan.Spec.Identity()
+	isOurs := cluster.WriterOf(r) == ids.plan.Spec.Identity()
 	isOfGroup := strings.HasPrefix(key, "[")
-	if isOurs || isOfGroup || j.hasGroups() {
+	if isOurs || isOfGroup || ids.hasGroups {
 		return key
 	}
-	if planner.Open(j.Plan).OneSink() {
-		return j.Plan.Spec.Identity()
+	if ids.plan.OneSink() {
+		return ids.plan.Spec.Identity()
 	}
-	for _, topic := range j.Topics {
+	for _, topic := range ids.topics {
 		if topic.Sink == r.Topic {
 			return topic.Name
 		}
 	}
 	return key
+}
+
+// windowID returns the id that all results of one window and sink share.
+func (ids identifier) windowID(id stream.ResultID) resultID {
+	id.Key = ""
+	return ids.idOf(id, "")
+}
+
+// totalsKey identifies a window of one shard in one topic.
+type totalsKey struct {
+	id    resultID // without a key
+	shard string   // the partition under shard: partition, and otherwise ""
+}
+
+// totalsKeyOf returns the window of a result. shard is the partition that the result names, if any.
+func (ids identifier) totalsKeyOf(id stream.ResultID, shard string) totalsKey {
+	if !ids.plan.ByPartition() {
+		shard = ""
+	}
+	return totalsKey{id: ids.windowID(id), shard: shard}
+}
+
+// windowKeyOf is totalsKeyOf for a result that is addressed to a sink.
+func (ids identifier) windowKeyOf(r *stream.Result) totalsKey {
+	return ids.totalsKeyOf(stream.IDOf(r), r.Shard)
+}
+
+// idInUpdates returns the id of a result in an updates topic. windowEnd is in nanoseconds since the epoch. The length of
+// the window is left out, because the digest includes it: a window with another length is a version that differs.
+func (ids identifier) idInUpdates(topic, key, shard string, windowEnd int64) resultID {
+	return ids.idOf(stream.NewResultID(topic, key, windowEnd, 0), shard)
+}
+
+// updateID is idInUpdates for a computed result that is addressed to an updates topic.
+func (ids identifier) updateID(r *stream.Result) resultID {
+	return ids.idInUpdates(r.Sink, r.Key, r.Shard, r.End)
 }

@@ -8,12 +8,14 @@ import (
 	"sync"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/decision"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/startup/preflight"
 	"github.com/aggrun/aggrun/pipeline/records"
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // This file has the revision run: the backfill by which a live worker corrects windows that it has written, after late
@@ -24,7 +26,7 @@ import (
 // The revision runs of a shard share a transactional id, and each takes it over before it reads the updates topic. So
 // no other revision run can add to what it has found there. A worker that has lost the shard may still take the id
 // back, with a scan of the source that is older than the last revision. Its results then have fewer records, and are
-// not written (Client.updatesTopicNeeds).
+// not written (package decision).
 
 // RevisionRun is one revision run, with what it needs of the live pipeline.
 type RevisionRun struct {
@@ -92,13 +94,16 @@ func (rev *RevisionRun) Run(ctx context.Context) (Revised, error) {
 	firstEnd := plan.FirstEnd(plan.Pane(rev.After))
 
 	request := Request{From: time.Unix(0, firstStart), To: time.Unix(0, rev.Through), Mode: revising}
-	j, err := scanShard(ctx, src, request, rev.Name)
+	t := newTask(src, request)
+	t.onlyShard = rev.Name
+	j, err := scan(ctx, t)
 	// The job is valid after an error too, and says up to which end the windows may have lost records. If none
 	// has, that is None, which is before any time.
-	if j.incompleteThrough >= firstEnd {
-		outcome.Cut = engine.Gap{From: firstStart, To: min(j.incompleteThrough, rev.Through)}
+	omitted := j.layout.omitted
+	if omitted.incompleteThrough >= firstEnd {
+		outcome.Cut = engine.Gap{From: firstStart, To: min(omitted.incompleteThrough, rev.Through)}
 	}
-	outcome.Forgot = j.dedupIncomplete
+	outcome.Forgot = omitted.dedupIncomplete
 	if errors.As(err, new(NoWindow)) {
 		return outcome, nil // No window is complete any more, which another run would not change.
 	}
@@ -131,13 +136,13 @@ func (rev *RevisionRun) compute(ctx context.Context, j *Job, outcome *Revised) e
 	}
 	defer standalone.consumer.Close()
 	// The standalone client reads and writes Kafka. This one, around it, sets the watermarks and chooses the results.
-	client, err := j.Client(ctx, standalone, &Report{}) // Nobody reads the Report of a revision run.
+	client, err := j.Client(ctx, standalone, &Report{}, rev.Serde, nil) // Nobody reads the Report of a revision run.
 	if err != nil {
 		return err
 	}
 
 	const closeOpenWindows = false // The client's watermarks close exactly the windows that are wanted.
-	worker := engine.NewWorker(j.Plan, client, closeOpenWindows)
+	worker := engine.NewWorker(j.task.Plan, client, closeOpenWindows)
 	for !worker.Finished() {
 		if err := worker.Step(); err != nil {
 			return err
@@ -146,13 +151,14 @@ func (rev *RevisionRun) compute(ctx context.Context, j *Job, outcome *Revised) e
 			rev.Stepped(worker)
 		}
 	}
-	client.holdWindowsWithLeftovers()
-	client.noteEmptiedWindows()
-	outcome.Regrouped = client.windowsToWithdraw
-	outcome.Unmatched = client.windowsWithNewMisses
-	outcome.Moved = client.windowsWithMovedRecords
-	outcome.Fewer = client.windowsWithTooFew
-	outcome.Doubled = client.windowsWithLeftovers
+	account := client.account
+	account.holdWindowsWithLeftovers(&j.found.inputs)
+	client.judge.decideEmptiedWindows(j.task.Topics[0].Sink, account.noteKeptWindow) // A shard has one sink.
+	outcome.Regrouped = account.keptWindows[decision.NeedsWithdrawal]
+	outcome.Unmatched = account.keptWindows[decision.AddsMisses]
+	outcome.Moved = account.keptWindows[decision.MovesRecords]
+	outcome.Fewer = account.keptWindows[decision.FewerRecords]
+	outcome.Doubled = account.keptWindows[decision.LeftoverInputs]
 	return client.CheckOvertaken()
 }
 

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
-	"maps"
 	"math"
 	"slices"
 
@@ -15,6 +14,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
+	"github.com/aggrun/aggrun/pipeline/internal/core/windows"
 	"github.com/aggrun/aggrun/pipeline/records"
 )
 
@@ -56,7 +56,7 @@ type scannedPartition struct {
 	// dedupSection is the checkpoint.SectionUnique that tells the engine at which offset deduplication starts. It is ""
 	// if the partition is not deduplicated (unique.go).
 	dedupSection string
-	// watchFromTime is nil unless the scan is still looking for the first record from this event time on (counts.go).
+	// watchFromTime is nil unless the scan is still looking for the first record from this event time on (firstwindow.go).
 	watchFromTime *int64
 	// floors ascend in both their fields.
 	floors []floor
@@ -110,67 +110,122 @@ func (p *scannedPartition) floorAt(offset int64) int64 {
 	return p.floors[i].eventTime
 }
 
-// scanner decodes the records of one scan in batches, and notes in its Job what they hold.
+// findings is what a scan has found out beyond the single partitions. The zero value is that of an empty source.
+type findings struct {
+	inputs stageInputs // the source records that are results of another pipeline (stages.go)
+	doubts sampleDoubts
+	// longerLeadIns is empty unless the scan has to be repeated from further back for some shards (lookback.go).
+	longerLeadIns map[string]int64
+	bad           badRecords
+	listed        listedRecords // It is empty except in a dry run (dryrejections.go).
+}
+
+// badRecords describes the scanned records that cannot be used, whether they are meant for the windows or not.
+type badRecords struct {
+	count        int64
+	firstReason  string // why the first of them cannot be used
+	areInWindows bool   // the Kafka timestamp of one of them lies in the windows
+	hasDismissed bool   // some record is bad and dismissed, and so is left out of the fields above
+	hasUsable    bool   // some other record was neither bad nor left out
+}
+
+// scanner decodes the records of one scan in batches, and shows each batch to everything that needs it.
 type scanner struct {
-	*Job
+	task    *task
+	plan    planner.Opened
+	layout  *layout
 	decoder *records.Decoder
 	buffer  records.Buffer // the memory of the decoded batch, which is used again for the next one
-	pending []*kgo.Record  // the records of the current batch, which are all of one partition, in offset order
 
-	// These are for source records that are results of another pipeline, which is called an earlier stage.
-	inputs       []input                      // those of them that matter for the windows
-	inputWindows map[inputWindow]*inputWindow // their windows
-	stageTopics  map[string]bool              // the topics in which such results were found
-	liveWindows  map[shardWriter]liveWindows  // which windows the workers of their writers have written (renames.go)
+	inputs *inputReader
+	series seriesWatch
+	lister recordLister
+	bad    badRecords
 }
 
 // RecordsPerBatch is the most records that are decoded together. The records of a batch share a floor.
 const RecordsPerBatch = 1024
 
-// scanSource scans the given offsets of the source partitions.
-func (j *Job) scanSource(ctx context.Context, toScan cluster.Ranges) error {
+// scanSource scans the offsets of a layout, and completes its partitions and their windows.
+func scanSource(ctx context.Context, t *task, located *layout) (findings, error) {
 	// The scan has a decoder of its own, because records outside the windows must add no field to the sink's schema.
 	// It logs nothing, and the records of the windows are decoded again when these are computed.
-	serde := j.Schemas.Trial(slog.New(slog.DiscardHandler))
+	serde := t.Schemas.Trial(slog.New(slog.DiscardHandler))
 	// If a key is not in the partition that the spec's partitioner expects, the decoder asks whether the topic has
 	// grown.
-	serde.Count = j.Cluster.CountPartitions
+	serde.Count = t.Cluster.CountPartitions
+	plan := planner.Open(t.Plan)
 	s := &scanner{
-		Job:          j,
-		decoder:      serde.NewDecoder(),
-		inputWindows: map[inputWindow]*inputWindow{},
-		stageTopics:  map[string]bool{},
-		liveWindows:  map[shardWriter]liveWindows{},
+		task:    t,
+		plan:    plan,
+		layout:  located,
+		decoder: serde.NewDecoder(),
+		inputs:  newInputReader(t.Source, located.partitionCounts),
+		series:  seriesWatch{plan: plan, lookBacks: located.lookBacks, beginnings: windows.NewBeginnings(plan)},
+		lister:  recordLister{isOn: t.traits.inspects, windows: located.windows},
 	}
 	s.buffer.SkipDerived = true
 	s.buffer.Reserve(RecordsPerBatch)
 
-	err := s.scanRanges(ctx, toScan)
-	// Request.Lateness ends toScan where the timestamps are that long after the last window. It does not apply to the
-	// sinks of earlier stages, which are other pipelines: their backfills append results that replace old ones. Only
-	// their records show which topics these are: those that were scanned, or else the first ones after the limit. So
-	// what was cut off from these topics is scanned now.
-	if err == nil {
-		err = s.findUnscannedStages(ctx)
+	if err := s.scanRanges(ctx, located.toScan); err != nil {
+		return findings{}, err
 	}
-	restOfStages := s.takeUnscannedStages()
-	if err == nil && len(restOfStages) > 0 {
-		err = s.scanRanges(ctx, restOfStages)
+	if err := s.scanRestOfStages(ctx); err != nil {
+		return findings{}, err
 	}
-	j.earlier.topics = slices.Sorted(maps.Keys(s.stageTopics))
-	s.resolveInputs()
-	j.warnOfLastRejections()
-	j.warnOfStageInputs()
-	return err
+	inputs := s.inputs.resolve()
+	s.warnOfLastRejections()
+	located.stages.warnPartitions(located.partitions)
+	doubts, longerLeadIns := s.series.collectDoubts()
+	return findings{inputs: inputs, doubts: doubts, longerLeadIns: longerLeadIns, bad: s.bad, listed: s.lister.listed}, nil
 }
 
 // scanRanges scans the given offsets.
 func (s *scanner) scanRanges(ctx context.Context, toScan cluster.Ranges) error {
-	progress := func(done, total int64) { s.reportProgress(stepScan, done, total) }
-	return ReadBatches(ctx, s.Cluster, toScan, progress, func(batch []*kgo.Record) error {
-		s.pending = batch
-		return s.flush(ctx)
+	progress := func(done, total int64) { s.task.reportProgress(stepScan, done, total) }
+	return ReadBatches(ctx, s.task.Cluster, toScan, progress, func(batch []*kgo.Record) error { return s.scanBatch(ctx, batch) })
+}
+
+// probedOffsets is how many offsets of a partition scanRestOfStages reads to find a result. One would not be enough,
+// because it may hold the marker of a transaction or an aborted record.
+const probedOffsets = 1024
+
+// scanRestOfStages scans the offsets that Request.Lateness has excluded in the sinks of other pipelines, and removes them
+// from layout.unscanned. A result that replaces another is at the end of the log, however old its window is.
+//
+// Only their records show which topics these are, and the scan alone can miss one. If a stage started at 15:00, and its
+// morning was backfilled afterwards, then its sink begins with a timestamp of 15:00. A limit of 13:00 cuts off the entire
+// log, including the morning's results. So the first records after the limit are looked at too.
+func (s *scanner) scanRestOfStages(ctx context.Context) error {
+	isStage := s.inputs.stageTopics
+	toProbe := cluster.Ranges{}
+	for id, offsets := range s.layout.unscanned {
+		if !isStage[id.Topic] {
+			offsets.To = min(offsets.To, offsets.From+probedOffsets)
+			toProbe[id] = offsets
+		}
+	}
+	err := s.task.readRanges(ctx, noProgress, toProbe, func(r *kgo.Record) error {
+		if cluster.IsResult(r) {
+			isStage[r.Topic] = true
+		}
+		return nil
 	})
+	if err != nil {
+		return err
+	}
+
+	rest := cluster.Ranges{}
+	for id, offsets := range s.layout.unscanned {
+		if isStage[id.Topic] {
+			rest[id] = offsets
+			delete(s.layout.unscanned, id)
+		}
+	}
+	if len(rest) == 0 {
+		return nil
+	}
+	return s.scanRanges(ctx, rest)
 }
 
 // ReadBatches is like cluster.ReadAll, but cuts the records into batches of one partition each. A batch is never empty, and is
@@ -195,49 +250,50 @@ func ReadBatches(
 	return err
 }
 
-// flush decodes the pending records, of which there must be at least one, and notes all that the job needs of them.
-func (s *scanner) flush(ctx context.Context) error {
-	id := partitionOf(s.pending[0])
+// scanBatch decodes some records of one partition, and notes all that the run needs of them. There must be at least one,
+// and they must be in the order of their offsets.
+func (s *scanner) scanBatch(ctx context.Context, batch []*kgo.Record) error {
+	id := partitionOf(batch[0])
 	s.buffer.Reset()
-	if err := s.decoder.Decode(ctx, id, s.pending, &s.buffer); err != nil {
+	if err := s.decoder.Decode(ctx, id, batch, &s.buffer); err != nil {
 		return err
 	}
 	b := &s.buffer.Batches[0] // Its rows leave out the records that cannot be used, which are in b.Bad.
-	p := s.partitions[id]
+	p := s.layout.partitions[id]
 
 	p.noteBatch(b)
-	s.noteFirstWindow(p, b) // for the protection against lower counts (counts.go)
-	s.noteBeginnings(b)     // for the first samples of counters (lookback.go)
-	s.noteInputs(p, b)      // for the results of an earlier stage (stages.go)
-	s.noteBadRecords(p, b)
+	p.noteFirstWindow(b, s.task.startedAt) // for the protection against lower counts (firstwindow.go)
+	s.series.noteBeginnings(b)             // for the first samples of counters (lookback.go)
+	s.inputs.note(p, batch, b)             // for the results of an earlier stage (stages.go)
+	s.noteBadRecords(p, batch, b)
 	s.warnOfRejections(p, b)
-	s.noteResultRuns(p, b)
-	s.noteDismissed(b)
+	s.layout.stages.noteResultRuns(p, batch, b)
+	s.lister.noteDismissed(p, b)
 	if len(b.Times) > 0 {
-		s.hasUsableRecord = true
+		s.bad.hasUsable = true
 	}
 	return nil
 }
 
-// noteBadRecords counts the records of a batch that cannot be used. b is the decoded form of s.pending.
-func (s *scanner) noteBadRecords(p *scannedPartition, b *stream.Batch) {
+// noteBadRecords counts the records of a batch that cannot be used. b is the decoded form of its records.
+func (s *scanner) noteBadRecords(p *scannedPartition, batch []*kgo.Record, b *stream.Batch) {
 	for _, bad := range b.Bad {
 		if bad.LeftOut {
 			continue // It is a deletion, or the where filter leaves it out, whatever else is wrong with it.
 		}
-		if planner.Open(s.Plan).Dismisses(b.Partition, bad.Offset) {
-			s.hasDismissedRecord = true
+		if s.plan.Dismisses(b.Partition, bad.Offset) {
+			s.bad.hasDismissed = true
 			continue
 		}
-		s.badRecords++
-		s.firstBadReason = cmp.Or(s.firstBadReason, bad.Reason)
+		s.bad.count++
+		s.bad.firstReason = cmp.Or(s.bad.firstReason, bad.Reason)
 
 		// A bad record has no event time, so its Kafka timestamp has to tell whether it is meant for the windows.
-		i, found := slices.BinarySearchFunc(s.pending, bad.Offset, func(r *kgo.Record, offset int64) int {
+		i, found := slices.BinarySearchFunc(batch, bad.Offset, func(r *kgo.Record, offset int64) int {
 			return cmp.Compare(r.Offset, offset)
 		})
-		if found && p.windows.holdsTime(s.pending[i].Timestamp.UnixNano()) {
-			s.hasBadRecordInRange = true // A backfill then fails if the windows have no usable record.
+		if found && p.windows.holdsTime(batch[i].Timestamp.UnixNano()) {
+			s.bad.areInWindows = true // A backfill then fails if the windows have no usable record.
 		}
 	}
 }

@@ -6,15 +6,23 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/decision"
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/aggrun/aggrun/spec"
 )
 
-func jobOf(window spec.Window, mode Mode) *Job {
-	plan := &planner.Plan{Spec: spec.Pipeline{Window: window}}
-	return &Job{Source: Source{Plan: plan}, request: Request{Mode: mode}, replacedTimes: map[string][]int64{}}
+// judgeOf returns the judge of a run that has scanned no record, and whose sinks are empty.
+func judgeOf(plan *planner.Plan, mode Mode) *judge {
+	t := newTask(Source{Plan: plan}, Request{Mode: mode})
+	j := &Job{task: t, layout: &layout{windows: &coverage{plan: planner.Open(plan), to: farthestTime}}}
+	ids := newIdentifier(t)
+	out := &outputs{task: t, ids: ids}
+	return &judge{facts: j.scanFacts(), marker: j.marker(), ids: ids, out: out, sink: &sinkContents{ids: ids}, versions: &versions{out: out, plan: ids.plan}}
 }
 
 // A late record can move the start of a session, and a new spec the size of a window. That makes no gap.
@@ -29,11 +37,11 @@ func TestResultWithAnotherStartIsNotMissing(t *testing.T) {
 		"spans that overlap": {window: spec.Window{Spans: &spec.Spans{Overlap: true}}, apart: true},
 	} {
 		for _, mode := range []Mode{OnlyMissing, Elsewhere, Overwrite} {
-			j := jobOf(c.window, mode)
+			j := judgeOf(&planner.Plan{Spec: spec.Pipeline{Window: c.window}}, mode)
 			old, longer := &stream.Result{Start: 40e9, End: 60e9}, &stream.Result{Start: 35e9, End: 60e9}
-			client := &Client{job: j}
-			client.inSink.set(j.sinkID(old), provenance{})
-			if got, want := client.writesToSink(longer), c.apart || mode == Overwrite; got != want {
+			j.sink.inSink.set(j.ids.sinkID(old), provenance{})
+			decisions := j.decide(&engine.Commit{Results: []stream.Result{*longer}}, nil)
+			if got, want := decisions[0].Sink.Action == decision.Write, c.apart || mode == Overwrite; got != want {
 				t.Errorf("%s, mode %v: written: %v, want %v", name, mode, got, want)
 			}
 		}
@@ -54,14 +62,39 @@ func TestStageCountsTheLastSessionOfAnEnd(t *testing.T) {
 					kgo.RecordHeader{Key: records.HeaderWindowEnd, Value: fmt.Append(nil, c.closes*1000)}),
 			}
 		}
-		s := secondStageScanner(t)
-		s.pending = []*kgo.Record{result(0, 40), result(1, 30, kgo.RecordHeader{Key: records.HeaderBackfill, Value: []byte("1/4")})}
+		s := secondStageReader(t)
+		batch := []*kgo.Record{result(0, 40), result(1, 30, kgo.RecordHeader{Key: records.HeaderBackfill, Value: []byte("1/4")})}
 		l := &scannedPartition{windows: &windowRange{endTime: 100e9}}
-		b := &stream.Batch{Partition: partitionOf(s.pending[0]), Offsets: []int64{0, 1}, Times: []int64{50e9, 45e9}}
-		s.noteInputs(l, b)
-		s.resolveInputs()
+		b := &stream.Batch{Partition: partitionOf(batch[0]), Offsets: []int64{0, 1}, Times: []int64{50e9, 45e9}}
+		s.note(l, batch, b)
+		s.resolve()
 		if l.replacedOffsets[0] != c.replaced {
 			t.Errorf("%s: the first is replaced: %v, want %v", c.name, l.replacedOffsets[0], c.replaced)
 		}
+	}
+}
+
+// A run decides about millions of results.
+func TestDecisionsAllocateNothing(t *testing.T) {
+	plan := testkit.Parsed(t, "pipelines: {p: {source: t, group_by: id, window: 1m, aggregates: {x: increase(a)}, updates: {every: 10s}}}")
+	j := judgeOf(plan, Overwrite)
+	j.versions.topicOfSink = map[string]string{"out": "out-updates"}
+	j.versions.last = map[resultID]version{}
+	current := provenance{Version: cluster.Version{SpecVersion: j.facts.run.SpecVersion, Count: 1}}
+	var commit engine.Commit
+	for i := range 100 {
+		r := stream.Result{Sink: "out", Key: fmt.Sprint(i), End: 60e9, Count: 2, Aggregates: []float64{1}, Fields: [][]float64{{2}}}
+		j.sink.inSink.set(j.ids.sinkID(&r), current)
+		commit.Results = append(commit.Results, r)
+		r.Sink = "out-updates"
+		j.versions.last[j.ids.updateID(&r)] = version{digest: 1, provenance: current}
+		commit.Updates = append(commit.Updates, r)
+	}
+	if allocations := testing.AllocsPerRun(3, func() { j.decide(&commit, nil) }); allocations > 0 {
+		t.Errorf("a commit takes %v allocations", allocations)
+	}
+	replaces := decision.Answer{Action: decision.Write, Reason: decision.Differs}
+	if got, want := j.decisions[99], (decision.Decision{Sink: replaces, Updates: replaces}); got != want {
+		t.Errorf("the last decision is %v, want %v", got, want)
 	}
 }

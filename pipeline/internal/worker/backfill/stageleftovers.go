@@ -3,12 +3,8 @@ package backfill
 import (
 	"cmp"
 	"slices"
-	"strings"
 
-	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
-	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
-	"github.com/aggrun/aggrun/spec"
 )
 
 // This file keeps the leftovers of an earlier stage out of the results of this one. An earlier stage is a pipeline whose
@@ -129,78 +125,26 @@ func (in *input) isLeftOutOf(rewrite *input) bool {
 	return !isOfSameRun && !isNewer
 }
 
-// noteLeftoverInputs fills in j.leftoverTimes, given the inputs that are neither replaced nor withdrawn.
-func (j *Job) noteLeftoverInputs(standing []*input) {
+// noteLeftoverInputs fills in s.found.leftoverTimes, given the inputs that are neither replaced nor withdrawn.
+func (s *inputReader) noteLeftoverInputs(standing []*input) {
 	all := rewritesAmong(standing)
 	for _, in := range standing {
 		if in.counts && (in.isHandedOver || all.supersede(in)) {
-			sink := j.Plan.Sink(in.window.topic)
-			j.leftoverTimes[sink] = append(j.leftoverTimes[sink], in.eventTime)
-			j.notePredecessor(in)
+			sink := s.plan.Sink(in.window.topic)
+			s.found.leftoverTimes[sink] = append(s.found.leftoverTimes[sink], in.eventTime)
+			s.notePredecessor(in)
 		}
 	}
-	for _, topic := range j.Topics.Names() {
-		sink := j.Plan.Sink(topic)
-		j.leftoverTimes[sink] = append(j.leftoverTimes[sink], j.Handover.heldMiddlesIn(topic)...)
+	for _, topic := range s.sourceTopics {
+		sink := s.plan.Sink(topic)
+		s.found.leftoverTimes[sink] = append(s.found.leftoverTimes[sink], s.handover.heldMiddlesIn(topic)...)
 	}
-	for _, times := range j.leftoverTimes {
+	for _, times := range s.found.leftoverTimes {
 		slices.Sort(times)
 	}
 }
 
-// hasLeftoverInputs reports whether the window of a result has a leftover of an earlier stage, in any group.
-func (j *Job) hasLeftoverInputs(r *stream.Result) bool {
-	return countBetween(j.leftoverTimes[r.Sink], periodOf(r)) > 0
-}
-
-// holdWindow notes that a window is left as it is for its leftovers, and tells later stages so.
-func (c *Client) holdWindow(sink string, window engine.Gap) {
-	c.windowsWithLeftovers = c.windowsWithLeftovers.With(window)
-	c.job.Handover.addHeldWindow(sink, window)
-}
-
-// holdWindowsWithLeftovers calls holdWindow for all windows of the job that have a leftover. The computed results do not
-// show all of them, because having may reject the very value that a leftover has doubled.
-func (c *Client) holdWindowsWithLeftovers() {
-	for sink, windows := range c.job.windowsBySink() {
-		for _, eventTime := range slices.Compact(slices.Clone(c.job.leftoverTimes[sink])) {
-			for _, window := range c.job.windowsAround(eventTime, windows) {
-				c.holdWindow(sink, window)
-			}
-		}
-	}
-}
-
-// windowsAround returns the windows of a range that contain an event time. The bounds of sessions and spans do not
-// follow from a time, so the time itself stands for them.
-func (j *Job) windowsAround(eventTime int64, windows *windowRange) []engine.Gap {
-	if !windows.holdsTime(eventTime) {
-		return nil
-	}
-	if j.Plan.Spec.Window.Kind() != spec.KindClock {
-		return []engine.Gap{{From: eventTime, To: eventTime + 1}}
-	}
-	plan := planner.Open(j.Plan)
-	pane := plan.Pane(eventTime)
-	var around []engine.Gap
-	for end := plan.FirstEnd(pane); end <= plan.LastEnd(pane); end = plan.FirstEnd(end) {
-		if windows.hasWindowEnd(end) {
-			around = append(around, engine.Gap{From: plan.StartOf(end), To: end})
-		}
-	}
-	return around
-}
-
-// warnOfLeftoverInputs names the windows that were left as they are, and the flag that lets them be written.
-func (c *Client) warnOfLeftoverInputs() {
-	if c.windowsWithLeftovers == (engine.Gap{}) {
-		return
-	}
-	remedy := "Backfill the earlier stages over these windows with --overwrite and --withdraw, and then this pipeline."
-	if c.job.request.Withdraw {
-		remedy += " If that backfill keeps the leftovers, its warnings say why."
-	}
-	remedy += strings.ReplaceAll(c.job.predecessorAdvice(), "%", "%%")
-	c.job.warnOfWindows(c.windowsWithLeftovers, "Some windows from %s to %s are left as they are, because an earlier "+
-		"stage has leftover results for them, whose records would be counted twice. "+remedy)
+// hasLeftoversIn reports whether the window of a result has a leftover of an earlier stage, in any group.
+func (in *stageInputs) hasLeftoversIn(r *stream.Result) bool {
+	return countBetween(in.leftoverTimes[r.Sink], periodOf(r)) > 0
 }

@@ -2,8 +2,8 @@ package backfill
 
 import (
 	"cmp"
-	"context"
 	"hash/maphash"
+	"maps"
 	"slices"
 	"sync"
 
@@ -39,7 +39,7 @@ type input struct {
 	label   stream.Rewrite
 
 	isTombstone  bool
-	isInWindows  bool // it has a row whose time is in the job's windows
+	isInWindows  bool // it has a row whose time is in the run's windows
 	counts       bool // that row also passes the where filter
 	isHandedOver bool // the backfill of its stage has found it to be a leftover (stageleftovers.go)
 }
@@ -63,13 +63,65 @@ func exactInputID(r *kgo.Record) resultID {
 	return compactID(id)
 }
 
-// noteInputs remembers the results and tombstones of earlier stages among the records in s.pending. b is the decoded
+// stageInputs is what a scan has found out about the inputs. All times are event times of this pipeline, in nanoseconds
+// since the epoch, and each list of them ascends. The zero value has no inputs.
+type stageInputs struct {
+	topics []string // the source topics in which the scan has found any, sorted
+	// replacedTimes has, for each sink, the times of the inputs that later records replace or withdraw.
+	replacedTimes map[string][]int64
+	// leftoverTimes has, for each sink, the times of the inputs that are leftovers (stageleftovers.go).
+	leftoverTimes map[string][]int64
+	// predecessors has the former ids of earlier stages under which any of these leftovers were written (renames.go).
+	predecessors map[string]bool
+	// rewrittenTimes has, for each source topic, the times of the inputs that are replaced or withdrawn, or that a
+	// backfill, a revision run or a worker that has started over has written.
+	rewrittenTimes map[string][]int64
+	// lastRewritten has the offset of the last such record in each partition, whatever its window is.
+	lastRewritten map[stream.Partition]int64
+}
+
+// inputReader collects the inputs during a scan, and decides at its end which of them count.
+type inputReader struct {
+	plan            planner.Opened
+	sourceTopics    []string
+	partitionCounts cluster.PartitionCounts // of these topics
+	writers         []*planner.Plan         // the plans of all loaded pipelines
+	handover        *Handover               // It may be nil.
+
+	inputs       []input                      // those that matter for the windows
+	inputWindows map[inputWindow]*inputWindow // their windows
+	stageTopics  map[string]bool              // the topics in which any input was found
+	liveWindows  map[shardWriter]liveWindows  // which windows the workers of their writers have written (renames.go)
+	found        stageInputs                  // It is filled in by resolve.
+}
+
+func newInputReader(src Source, partitionCounts cluster.PartitionCounts) *inputReader {
+	return &inputReader{
+		plan:            planner.Open(src.Plan),
+		sourceTopics:    src.Topics.Names(),
+		partitionCounts: partitionCounts,
+		writers:         src.Known.Writers,
+		handover:        src.Handover,
+		inputWindows:    map[inputWindow]*inputWindow{},
+		stageTopics:     map[string]bool{},
+		liveWindows:     map[shardWriter]liveWindows{},
+		found: stageInputs{
+			replacedTimes:  map[string][]int64{},
+			leftoverTimes:  map[string][]int64{},
+			predecessors:   map[string]bool{},
+			rewrittenTimes: map[string][]int64{},
+			lastRewritten:  map[stream.Partition]int64{},
+		},
+	}
+}
+
+// note remembers the results and tombstones of earlier stages among some records. b is the decoded
 // form of these records, and p is their partition.
 //
 // It goes through the records rather than the rows of b, because a record also replaces an earlier one if it has no row.
-func (s *scanner) noteInputs(p *scannedPartition, b *stream.Batch) {
+func (s *inputReader) note(p *scannedPartition, batch []*kgo.Record, b *stream.Batch) {
 	passesFilter := sync.OnceValue(func() []float64 { return s.filterOf(b) })
-	for _, r := range s.pending {
+	for _, r := range batch {
 		if !cluster.IsResult(r) {
 			continue
 		}
@@ -94,8 +146,8 @@ func (s *scanner) noteInputs(p *scannedPartition, b *stream.Batch) {
 }
 
 // filterOf returns 1 for each row of a batch that passes the where filter, or nil if its source has none.
-func (s *scanner) filterOf(b *stream.Batch) []float64 {
-	plan := planner.Open(s.Plan)
+func (s *inputReader) filterOf(b *stream.Batch) []float64 {
+	plan := s.plan
 	sourceIndex, _ := plan.SourceOf(b.Partition.Topic)
 	source := plan.Sources[sourceIndex]
 	if source.Where == nil {
@@ -107,7 +159,7 @@ func (s *scanner) filterOf(b *stream.Batch) []float64 {
 }
 
 // inputOf returns what a record says about itself, apart from its window.
-func (s *scanner) inputOf(r *kgo.Record) input {
+func (s *inputReader) inputOf(r *kgo.Record) input {
 	fullID := cluster.ResultIDOf(r)
 	if fullID.Key == cluster.WriterOf(r) {
 		fullID.Key = "" // The key of a result without groups changes with the id of its pipeline.
@@ -123,12 +175,12 @@ func (s *scanner) inputOf(r *kgo.Record) input {
 		version:      cluster.VersionOf(r, s.partitionCounts[r.Topic]),
 		label:        records.RewriteOf(r),
 		isTombstone:  records.IsWithdrawal(r),
-		isHandedOver: s.Handover.hasLeftover(r),
+		isHandedOver: s.handover.hasLeftover(r),
 	}
 }
 
 // windowOf returns the window of a result or a tombstone.
-func (s *scanner) windowOf(r *kgo.Record) *inputWindow {
+func (s *inputReader) windowOf(r *kgo.Record) *inputWindow {
 	writer := cluster.WriterOf(r)
 	closes, _ := records.WindowEnd(r, writer)
 	result := resultOf(r, closes)
@@ -142,7 +194,7 @@ func (s *scanner) windowOf(r *kgo.Record) *inputWindow {
 	}
 	if s.inputWindows[window] == nil {
 		shared := window
-		shared.isSpan = slices.ContainsFunc(s.Known.Writers, func(p *planner.Plan) bool {
+		shared.isSpan = slices.ContainsFunc(s.writers, func(p *planner.Plan) bool {
 			return p.Spec.Identity() == writer && p.Spec.Window.Spans != nil
 		})
 		s.inputWindows[window] = &shared
@@ -150,9 +202,9 @@ func (s *scanner) windowOf(r *kgo.Record) *inputWindow {
 	return s.inputWindows[window]
 }
 
-// resolveInputs decides which inputs must not count, and finds the leftovers among the others. It is called after the
+// resolve decides which inputs must not count, and finds the leftovers among the others. It is called after the
 // scan, because the versions of a result are in several partitions if their topic has grown.
-func (s *scanner) resolveInputs() {
+func (s *inputReader) resolve() stageInputs {
 	s.joinRenamedWriters()
 	slices.SortFunc(s.inputs, func(a, b input) int {
 		return cmp.Or(
@@ -172,33 +224,35 @@ func (s *scanner) resolveInputs() {
 		standing = append(standing, s.resolveWriters(rest[:n])...)
 		rest = rest[n:]
 	}
-	for _, times := range s.replacedTimes {
-		slices.Sort(times) // replacedRecordsIn searches these event times of one sink's replaced records.
+	for _, times := range s.found.replacedTimes {
+		slices.Sort(times) // replacedIn searches these event times of one sink's replaced records.
 	}
 	s.noteRewrittenInputs()
 	s.noteLeftoverInputs(standing)
+	s.found.topics = slices.Sorted(maps.Keys(s.stageTopics))
+	return s.found
 }
 
-// noteRewrittenInputs fills in s.rewrittenTimes and s.lastRewritten, once it is known which inputs are replaced.
-func (s *scanner) noteRewrittenInputs() {
+// noteRewrittenInputs fills in s.found.rewrittenTimes and s.found.lastRewritten, once it is known which inputs are replaced.
+func (s *inputReader) noteRewrittenInputs() {
 	for i := range s.inputs {
 		in := &s.inputs[i]
 		if in.version.Replaces || in.isTombstone {
 			id := stream.Partition{Topic: in.window.topic, ID: in.version.Partition}
-			s.lastRewritten[id] = max(s.lastRewritten[id], in.version.Offset)
+			s.found.lastRewritten[id] = max(s.found.lastRewritten[id], in.version.Offset)
 		}
 		if in.isInWindows && (in.version.Replaces || in.partition.isReplaced(in.version.Offset)) {
-			s.rewrittenTimes[in.window.topic] = append(s.rewrittenTimes[in.window.topic], in.eventTime)
+			s.found.rewrittenTimes[in.window.topic] = append(s.found.rewrittenTimes[in.window.topic], in.eventTime)
 		}
 	}
-	for _, times := range s.rewrittenTimes {
+	for _, times := range s.found.rewrittenTimes {
 		slices.Sort(times)
 	}
 }
 
 // resolveWriters returns those of some records with the same id that stand. The records are sorted by their writers, each
 // of which replaces only its own results, even in a sink that it shares.
-func (s *scanner) resolveWriters(all []input) (standing []*input) {
+func (s *inputReader) resolveWriters(all []input) (standing []*input) {
 	for rest := all; len(rest) > 0; {
 		n := 1
 		for n < len(rest) && rest[n].window.writer == rest[0].window.writer {
@@ -213,7 +267,7 @@ func (s *scanner) resolveWriters(all []input) (standing []*input) {
 
 // resolveVersions notes which records of one result are withdrawn or replaced, and returns the others. The records are
 // sorted by partition and offset.
-func (s *scanner) resolveVersions(all []input) (standing []*input) {
+func (s *inputReader) resolveVersions(all []input) (standing []*input) {
 	var versions []*input // those that are not withdrawn
 	for i := range all {
 		in := &all[i]
@@ -242,7 +296,7 @@ func (s *scanner) resolveVersions(all []input) (standing []*input) {
 
 // lastReplacement returns the last of those versions of a result that replace the others of a shard, or nil if there is
 // none. If they are in several partitions and their order is undecided, it warns of that.
-func (s *scanner) lastReplacement(versions []*input, shard string) *input {
+func (s *inputReader) lastReplacement(versions []*input, shard string) *input {
 	var candidates []*input // the last one of each partition
 	for _, in := range slices.Backward(versions) {
 		isOfNewPartition := len(candidates) == 0 || candidates[len(candidates)-1].partition != in.partition
@@ -269,16 +323,16 @@ func (s *scanner) lastReplacement(versions []*input, shard string) *input {
 }
 
 // warnOfUncertain gives windows-uncertain to the windows of an input of which it is not known whether it should count.
-func (j *Job) warnOfUncertain(in *input) {
+func (s *inputReader) warnOfUncertain(in *input) {
 	if in.counts {
 		uncertain := warned.Range{Warning: stream.WindowsUncertain, From: in.eventTime, To: in.eventTime + 1}
 		uncertain.Offset = warned.NotReplayed
-		j.warn(in.partition, uncertain)
+		in.partition.warn(s.plan, uncertain)
 	}
 }
 
 // noteReplaced notes that an input must not count, because it is replaced or withdrawn.
-func (j *Job) noteReplaced(in *input) {
+func (s *inputReader) noteReplaced(in *input) {
 	if !in.isInWindows {
 		return
 	}
@@ -287,8 +341,8 @@ func (j *Job) noteReplaced(in *input) {
 		p.replacedOffsets = map[int64]bool{}
 	}
 	p.replacedOffsets[in.version.Offset] = true
-	sink := j.Plan.Sink(in.window.topic)
-	j.replacedTimes[sink] = append(j.replacedTimes[sink], in.eventTime)
+	sink := s.plan.Sink(in.window.topic)
+	s.found.replacedTimes[sink] = append(s.found.replacedTimes[sink], in.eventTime)
 }
 
 // isReplaced reports whether a later record replaces or withdraws the one at an offset. It is called for every row, so
@@ -297,11 +351,10 @@ func (p *scannedPartition) isReplaced(offset int64) bool {
 	return p.replacedOffsets != nil && p.replacedOffsets[offset]
 }
 
-// replacedRecordsIn returns how many source records in the window of a result were replaced or withdrawn, in any group.
-// Each of them may have changed the values of the result while it left the count as it was. The scan must have ended,
-// since it fills in j.replacedTimes at its end.
-func (j *Job) replacedRecordsIn(r *stream.Result) int {
-	return countBetween(j.replacedTimes[j.sinkOf(r)], TimesIn(j.Plan, r))
+// replacedIn returns how many inputs in the window of a result of a plan were replaced or withdrawn, in any group. Each
+// of them may have changed the values of the result while it left the count as it was.
+func (in *stageInputs) replacedIn(plan *planner.Plan, r *stream.Result) int {
+	return countBetween(in.replacedTimes[sinkOf(plan, r)], TimesIn(plan, r))
 }
 
 // TimesIn returns the event times in the window of a result. The end of a session is the time of its last record.
@@ -319,51 +372,11 @@ func countBetween(times []int64, period engine.Gap) int {
 	return max(end-first, 0)
 }
 
-// sinkOf returns the sink of a result, even if r.Sink names the updates topic that accompanies it.
-func (j *Job) sinkOf(r *stream.Result) string {
+// sinkOf returns the sink of a result of a plan, even if r.Sink names the updates topic that accompanies it.
+func sinkOf(plan *planner.Plan, r *stream.Result) string {
 	if isForUpdatesTopic := r.Status != 0; isForUpdatesTopic { // Only these are marked as partial, final or revised.
-		sink, _ := j.Plan.Spec.Updates.SinkOf(r.Sink)
+		sink, _ := plan.Spec.Updates.SinkOf(r.Sink)
 		return sink
 	}
 	return r.Sink
-}
-
-// probedOffsets is how many offsets of a partition findUnscannedStages reads. One would not be enough, because it may
-// hold the marker of a transaction or an aborted record.
-const probedOffsets = 1024
-
-// findUnscannedStages adds to s.stageTopics the topics that have a result among the first records which
-// Request.Lateness has excluded from the scan. These records are not decoded, and do not count.
-//
-// The scan alone can miss such a topic. If a stage started at 15:00, and its morning was backfilled afterwards, then its
-// sink begins with a timestamp of 15:00. A limit of 13:00 cuts off the entire log, including the morning's results.
-func (s *scanner) findUnscannedStages(ctx context.Context) error {
-	toProbe := cluster.Ranges{}
-	for id, offsets := range s.unscanned {
-		if !s.stageTopics[id.Topic] {
-			offsets.To = min(offsets.To, offsets.From+probedOffsets)
-			toProbe[id] = offsets
-		}
-	}
-	const noProgress = ""
-	return s.readRanges(ctx, noProgress, toProbe, func(r *kgo.Record) error {
-		if cluster.IsResult(r) {
-			s.stageTopics[r.Topic] = true
-		}
-		return nil
-	})
-}
-
-// takeUnscannedStages returns the offsets that Request.Lateness has excluded from the scan in the sinks of earlier
-// stages, and removes them from s.unscanned. They have to be scanned after all, because a result that replaces another
-// is at the end of the log, however old its window is.
-func (s *scanner) takeUnscannedStages() cluster.Ranges {
-	rest := cluster.Ranges{}
-	for id, offsets := range s.unscanned {
-		if s.stageTopics[id.Topic] {
-			rest[id] = offsets
-			delete(s.unscanned, id)
-		}
-	}
-	return rest
 }

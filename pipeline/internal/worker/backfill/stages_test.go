@@ -6,22 +6,18 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/records"
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// secondStageScanner returns the scanner of a pipeline that reads the topic first, and writes to the topic second.
-func secondStageScanner(t *testing.T) *scanner {
+// secondStageReader returns the scanner of a pipeline that reads the topic first, and writes to the topic second.
+func secondStageReader(t *testing.T) *inputReader {
 	plan := testkit.Parsed(t, `pipelines: {q: {source: {topics: first, format: json}, window: 1d,
   operations: sum, sink: second}}`)
-	return &scanner{
-		Job:          newJob(Source{Plan: plan}, Request{Mode: Overwrite}, 0, nil),
-		inputWindows: map[inputWindow]*inputWindow{},
-		stageTopics:  map[string]bool{},
-		liveWindows:  map[shardWriter]liveWindows{},
-	}
+	return newInputReader(Source{Plan: plan}, nil)
 }
 
 // inputRecord makes a record from a text such as "a 0-60 window v2 p1". That has the key and the window in seconds,
@@ -60,7 +56,7 @@ func TestWhichInputsOfASecondStageCount(t *testing.T) {
 	// want has a letter for each record: it counts, is replaced or withdrawn, is a leftover, or is a tombstone.
 	f := func(want string, texts ...string) {
 		t.Helper()
-		s := secondStageScanner(t)
+		s := secondStageReader(t)
 		windows := &windowRange{endTime: 1000}
 		partitions := []*scannedPartition{{windows: windows}, {windows: windows}}
 		for i, text := range texts {
@@ -70,10 +66,9 @@ func TestWhichInputsOfASecondStageCount(t *testing.T) {
 				b.Offsets = []int64{r.Offset}
 				b.Times = []int64{r.Offset} // Each record has a time of its own, which tells the leftovers apart.
 			}
-			s.pending = []*kgo.Record{r}
-			s.noteInputs(partitions[r.Partition], b)
+			s.note(partitions[r.Partition], []*kgo.Record{r}, b)
 		}
-		s.resolveInputs()
+		inputs := s.resolve()
 
 		got := ""
 		for i, text := range texts {
@@ -83,7 +78,7 @@ func TestWhichInputsOfASecondStageCount(t *testing.T) {
 				got += "t"
 			case partitions[r.Partition].isReplaced(r.Offset):
 				got += "r"
-			case s.hasLeftoverInputs(&stream.Result{Sink: "second", Start: r.Offset, End: r.Offset + 1}):
+			case inputs.hasLeftoversIn(&stream.Result{Sink: "second", Start: r.Offset, End: r.Offset + 1}):
 				got += "l"
 			default:
 				got += "c"

@@ -2,7 +2,10 @@ package backfill
 
 import (
 	"context"
+	"log/slog"
 	"slices"
+
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
@@ -11,7 +14,6 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
 	"github.com/aggrun/aggrun/pipeline/records"
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // This file finds the warnings of a second stage, which reads the results of another pipeline. A live worker has to decide
@@ -35,19 +37,24 @@ type FirstStages struct {
 	Untiled   []string // the result of stages.Untiled
 }
 
-// earlierStages is what a job knows about the results in its source.
+// earlierStages finds the warnings that a run gets from the results in its source.
 type earlierStages struct {
 	FirstStages
+	plan        planner.Opened
+	handover    *Handover // It may be nil.
+	vouchedFrom *int64    // the time of --complete-from, or nil
+	// stopsWithLivePipeline says that the run writes no window which the live pipeline has yet to close.
+	stopsWithLivePipeline bool
+	reportsDenied         bool // as in traits.reportsDeniedStages
+
+	// These are filled in by the scan.
+
 	// inherited has the warnings of results, which apply unless all results of their run turn out to be replaced.
 	inherited []inheritedWarning
 	// present has the times of the results that the scan has found, for each shard of a first stage that has skipped any.
 	present map[resultOrigin]warned.Ranges
 	// completeFrom has, for each partition with results, the least stages.CompleteFrom of those that were scanned.
 	completeFrom map[stream.Partition]int64
-	// isLive says that a live pipeline has commits.
-	isLive bool
-	// topics has the source topics in which the scan has found any result of theirs.
-	topics []string
 }
 
 type inheritedWarning struct {
@@ -58,28 +65,35 @@ type inheritedWarning struct {
 
 // lookAtFirstStages fetches the commits of the first stages. That has to happen before the bounds of the logs are read, so
 // that these include all results which the commits speak of. isLive says that the live pipeline has commits.
-func (j *Job) lookAtFirstStages(ctx context.Context, isLive bool) error {
-	j.earlier = earlierStages{present: map[resultOrigin]warned.Ranges{}, completeFrom: map[stream.Partition]int64{}, isLive: isLive}
-	if j.Source.FirstStages == nil {
-		return nil
+func lookAtFirstStages(ctx context.Context, t *task, log *slog.Logger, isLive bool) (*earlierStages, error) {
+	in := &earlierStages{
+		plan:                  planner.Open(t.Plan),
+		handover:              t.Handover,
+		vouchedFrom:           t.Known.CompleteFrom,
+		stopsWithLivePipeline: isLive && t.traits.usesLiveSink,
+		reportsDenied:         t.traits.reportsDeniedStages,
+		present:               map[resultOrigin]warned.Ranges{},
+		completeFrom:          map[stream.Partition]int64{},
+	}
+	if t.FirstStages == nil {
+		return in, nil
 	}
 	var err error
-	j.earlier.FirstStages, err = j.Source.FirstStages(ctx)
-	for _, s := range j.earlier.Standings {
-		if j.isDenied(s.Topic) {
-			j.Log.Warn("The commits of pipeline "+s.Writer.Spec.Name+" cannot be read in full, so it is not known which "+
+	in.FirstStages, err = t.FirstStages(ctx)
+	for _, s := range in.Standings {
+		if in.isDenied(s.Topic) {
+			log.Warn("The commits of pipeline "+s.Writer.Spec.Name+" cannot be read in full, so it is not known which "+
 				"windows it has skipped, and the results carry the warning stage-not-followed. Allow Describe on its consumer "+
 				"group and its source topics, or give the time from which its results are complete with --complete-from.",
 				"code", string(finding.StageNotFollowed), "topic", s.Topic)
 		}
 	}
-	return err
+	return in, err
 }
 
-// isDenied reports whether a backfill lacks a permission to follow the first stage that writes a topic. A revision run has
-// the permissions of its worker, so it knows as much as the results that it replaces.
-func (j *Job) isDenied(topic string) bool {
-	return j.request.Mode != revising && slices.ContainsFunc(j.earlier.Standings, func(s stages.Standing) bool {
+// isDenied reports whether the run lacks a permission to follow the first stage that writes a topic, and has to say so.
+func (in *earlierStages) isDenied(topic string) bool {
+	return in.reportsDenied && slices.ContainsFunc(in.Standings, func(s stages.Standing) bool {
 		return s.Topic == topic && (s.Fallback == stages.Denied || s.HiddenTopics > 0)
 	})
 }
@@ -94,32 +108,32 @@ func (in *earlierStages) standingOf(topic string) *stages.Standing {
 	return nil
 }
 
-// noteResultRuns notes what the results in a scanned batch say. b is the decoded form of s.pending.
-func (s *scanner) noteResultRuns(p *scannedPartition, b *stream.Batch) {
+// noteResultRuns notes what the results in a scanned batch say. b is the decoded form of its records.
+func (in *earlierStages) noteResultRuns(p *scannedPartition, batch []*kgo.Record, b *stream.Batch) {
 	if len(b.Results) == 0 {
 		return
 	}
-	input := stages.NewInput(planner.Open(s.Plan), b.Partition.Topic, s.earlier.Untiled)
-	standing := s.earlier.standingOf(b.Partition.Topic)
+	input := stages.NewInput(in.plan, b.Partition.Topic, in.Untiled)
+	standing := in.standingOf(b.Partition.Topic)
 	for _, run := range b.Results {
-		at, _ := slices.BinarySearchFunc(s.pending, run.From, func(r *kgo.Record, offset int64) int { return int(r.Offset - offset) })
-		record := s.pending[at]
+		at, _ := slices.BinarySearchFunc(batch, run.From, func(r *kgo.Record, offset int64) int { return int(r.Offset - offset) })
+		record := batch[at]
 		if standing != nil {
-			s.earlier.notePresent(standing, records.ShardOf(record), &run)
+			in.notePresent(standing, records.ShardOf(record), &run)
 		}
 		if run.Withdrawn {
 			continue
 		}
-		if known, ok := s.earlier.completeFrom[b.Partition]; !ok || stages.CompleteFrom(&run) < known {
-			s.earlier.completeFrom[b.Partition] = stages.CompleteFrom(&run)
+		if known, ok := in.completeFrom[b.Partition]; !ok || stages.CompleteFrom(&run) < known {
+			in.completeFrom[b.Partition] = stages.CompleteFrom(&run)
 		}
 		if records.BackfillMark(record) != nil { // The scan finds out what it replaces, even if it has no label.
 			run.Rewrite = stream.Unlabelled
 		}
 		input.Warnings(b, &run, func(r warned.Range) {
-			if s.concernsWindows(p, r) {
+			if p.concernsWindows(in.plan, r) {
 				offsets := checkpoint.Range{From: run.From, To: run.To}
-				s.earlier.inherited = append(s.earlier.inherited, inheritedWarning{Range: r, partition: p, offsets: offsets})
+				in.inherited = append(in.inherited, inheritedWarning{Range: r, partition: p, offsets: offsets})
 			}
 		})
 	}
@@ -143,38 +157,38 @@ func (in *earlierStages) notePresent(standing *stages.Standing, shard string, ru
 	in.present[origin] = present
 }
 
-// warnOfStageInputs gives the partitions the warnings of their results. It is called after the scan.
-func (j *Job) warnOfStageInputs() {
-	for _, w := range j.earlier.inherited {
+// warnPartitions gives the partitions the warnings of their results. It is called after the scan.
+func (in *earlierStages) warnPartitions(partitions map[stream.Partition]*scannedPartition) {
+	for _, w := range in.inherited {
 		for offset := w.offsets.From; offset < w.offsets.To; offset++ {
 			if !w.partition.isReplaced(offset) {
-				j.warn(w.partition, w.Range)
+				w.partition.warn(in.plan, w.Range)
 				break
 			}
 		}
 	}
-	j.earlier.inherited = nil
+	in.inherited = nil
 
 	warnVouched := func(p *scannedPartition, r warned.Range) {
-		if j.Known.CompleteFrom != nil {
-			r.To = min(r.To, *j.Known.CompleteFrom)
+		if in.vouchedFrom != nil {
+			r.To = min(r.To, *in.vouchedFrom)
 		}
-		j.warn(p, r)
+		p.warn(in.plan, r)
 	}
-	beginnings := j.beginningsOfInputs()
-	for id, p := range j.partitions {
-		standing := j.earlier.standingOf(id.Topic)
+	beginnings := in.beginningsOfInputs(partitions)
+	for id, p := range partitions {
+		standing := in.standingOf(id.Topic)
 		if standing != nil {
-			for _, missing := range j.earlier.missingIn(standing) {
-				if j.Handover.hasBackfilled(id.Topic) {
+			for _, missing := range in.missingIn(standing) {
+				if in.handover.hasBackfilled(id.Topic) {
 					warnVouched(p, missing)
 				} else {
-					j.warn(p, missing)
+					p.warn(in.plan, missing)
 				}
 			}
-			j.warnOfUnwritten(p, standing)
+			in.warnOfUnwritten(p, standing)
 		}
-		if j.isDenied(id.Topic) {
+		if in.isDenied(id.Topic) {
 			warnVouched(p, warned.Before(stream.StageNotFollowed, warned.Farthest))
 		}
 		knowsBeginning := standing != nil && standing.History.KnowsBeginning()
@@ -203,10 +217,9 @@ func (in *earlierStages) missingIn(standing *stages.Standing) []warned.Range {
 
 // warnOfUnwritten gives windows-partial to the windows whose results a first stage has yet to write. A run usually stops
 // where the live pipeline is, which has waited for these results.
-func (j *Job) warnOfUnwritten(p *scannedPartition, standing *stages.Standing) {
-	stopsWithLivePipeline := j.earlier.isLive && j.request.Mode != Elsewhere
-	if !stopsWithLivePipeline && standing.HasOpenWindows {
-		j.warn(p, warned.Range{Warning: stream.WindowsPartial, From: standing.Reached, To: warned.Farthest})
+func (in *earlierStages) warnOfUnwritten(p *scannedPartition, standing *stages.Standing) {
+	if !in.stopsWithLivePipeline && standing.HasOpenWindows {
+		p.warn(in.plan, warned.Range{Warning: stream.WindowsPartial, From: standing.Reached, To: warned.Farthest})
 	}
 }
 
@@ -218,15 +231,15 @@ type inputOfShard struct {
 
 // beginningsOfInputs returns the time from which on each input is complete according to its first result. It leaves out the
 // inputs whose logs have earlier records than those that were scanned.
-func (j *Job) beginningsOfInputs() map[inputOfShard]int64 {
+func (in *earlierStages) beginningsOfInputs(partitions map[stream.Partition]*scannedPartition) map[inputOfShard]int64 {
 	beginnings := map[inputOfShard]int64{}
-	for id, from := range j.earlier.completeFrom {
-		input := inputOfShard{id.Topic, j.partitions[id].windows}
+	for id, from := range in.completeFrom {
+		input := inputOfShard{id.Topic, partitions[id].windows}
 		if known, ok := beginnings[input]; !ok || from < known {
 			beginnings[input] = from
 		}
 	}
-	for id, p := range j.partitions {
+	for id, p := range partitions {
 		if p.firstNeededOffset > 0 {
 			delete(beginnings, inputOfShard{id.Topic, p.windows})
 		}

@@ -64,7 +64,7 @@ func (j *Job) newStandaloneClient(
 		unread:   cluster.Ranges{},
 		resumed:  map[stream.Partition]bool{},
 	}
-	c.positions = j.Positions(slices.SortedFunc(maps.Keys(j.partitions), stream.Partition.Compare))
+	c.positions = j.Positions(slices.SortedFunc(maps.Keys(j.layout.partitions), stream.Partition.Compare))
 	for _, pos := range c.positions {
 		if pos.Offset < pos.Stop { // These are equal if the partition has no record of the windows.
 			// First is before Offset if deduplication has to see earlier records.
@@ -74,7 +74,7 @@ func (j *Job) newStandaloneClient(
 	c.buffer.Reserve(RecordsPerBatch)
 
 	var err error
-	c.consumer, err = j.Cluster.Consume(c.unread)
+	c.consumer, err = j.task.Cluster.Consume(c.unread)
 	return c, err
 }
 
@@ -170,7 +170,7 @@ func (c *standaloneClient) enqueue(id stream.Partition, fetched []*kgo.Record) (
 	if !isUnfinished || len(fetched) == 0 {
 		return false, nil
 	}
-	err = c.job.Cluster.CheckGaps(c.ctx, id, remaining.From, fetched)
+	err = c.job.task.Cluster.CheckGaps(c.ctx, id, remaining.From, fetched)
 	c.pending = slices.AppendSeq(c.pending, slices.Chunk(fetched, RecordsPerBatch))
 
 	remaining.From = fetched[len(fetched)-1].Offset + 1

@@ -4,10 +4,7 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
-	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
-	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
-	"github.com/aggrun/aggrun/pipeline/status"
 )
 
 // This file has what deduplication (source.unique) needs in a backfill. The engine remembers each row for
@@ -18,45 +15,38 @@ import (
 // a backfill changes the times of the rows that must not count.
 
 // locateDedup finds the offsets at which deduplication starts in the partitions of one shard, ids, which are aggregated
-// together. live has the checkpoints of the live pipeline, and bounds the ends of the logs.
-func (j *Job) locateDedup(
-	ids []stream.Partition,
-	live map[stream.Partition]checkpoint.Checkpoint,
-	bounds map[stream.Partition]checkpoint.Bounds,
-	logs checkpoint.Log,
-) error {
-	plan := planner.Open(j.Plan)
-	windows := j.partitions[ids[0]].windows // All partitions of a shard have the same windows.
-	hasDedup := plan.LongestWithin() != 0   // That is the longest unique.within of any source, in nanoseconds.
+// together.
+func (l *locator) locateDedup(ids []stream.Partition, windows *windowRange) error {
+	hasDedup := l.plan.LongestWithin() != 0 // That is the longest unique.within of any source, in nanoseconds.
 	if !hasDedup || windows.isEmpty() {
 		return nil
 	}
 
 	// startTime is the earliest event time that the windows need. maxLeadIn only keeps the time from overflowing.
 	// history.First has the offsets from which on records can be as late as dedupFromTime.
-	dedupFromTime := windows.startTime - min(plan.LongestWithin(), maxLeadIn)
-	history, err := j.rules.History(ids, dedupFromTime, j.Known.CompleteFrom, live, bounds, logs)
+	dedupFromTime := windows.startTime - min(l.plan.LongestWithin(), maxLeadIn)
+	history, err := l.history(ids, dedupFromTime, l.task.Known.CompleteFrom)
 	if err != nil {
 		return err
 	}
 	for _, id := range ids {
-		dedup := plan.UniqueOf(id.Topic)
+		dedup := l.plan.UniqueOf(id.Topic)
 		if dedup.Label == 0 {
 			continue // The source of this topic has no unique, although another source has.
 		}
 		// Deduplication measures time in aligned blocks of offsets, so it starts at the beginning of a block if the log
 		// still has that.
-		startOffset := max(dedup.Align(history.First[id]), bounds[id].Start)
-		j.partitions[id].dedupSection = checkpoint.DedupSection(dedup, startOffset)
-		j.partitions[id].firstNeededOffset = min(j.partitions[id].firstNeededOffset, startOffset)
+		startOffset := max(dedup.Align(history.First[id]), l.bounds[id].Start)
+		l.found.partitions[id].dedupSection = checkpoint.DedupSection(dedup, startOffset)
+		l.found.partitions[id].firstNeededOffset = min(l.found.partitions[id].firstNeededOffset, startOffset)
 	}
 	windows.dedupIncompleteThrough = history.IncompleteThrough
 
 	// A request from the beginning of the logs asks only for what retention has left, so it gets no warning.
 	mayLackEarlierRows := history.IncompleteThrough > dedupFromTime
-	asksForWholeLog := j.request.From.IsZero()
+	asksForWholeLog := l.task.request.From.IsZero()
 	if mayLackEarlierRows && !asksForWholeLog {
-		j.dedupIncomplete = true // This only leads to a warning, and the windows are computed all the same.
+		l.found.omitted.dedupIncomplete = true // This only leads to a warning, and the windows are computed all the same.
 	}
 	return nil
 }
@@ -72,19 +62,5 @@ func (p *scannedPartition) keepOwnTimes(b *stream.Batch) {
 		if p.replacedOffsets[offset] {
 			b.OwnTimes[row] = stream.None
 		}
-	}
-}
-
-// warnOfMissedDuplicates warns if duplicates may have been counted: because the rows that they repeat are gone, or
-// because rows were too far behind the event time of their partition to be checked. w is the worker that has finished.
-func (j *Job) warnOfMissedDuplicates(w *engine.Worker) {
-	if j.dedupIncomplete {
-		j.Log.Warn("The first windows may count duplicates, because retention may have removed the earlier records that " +
-			"deduplication compares them with.")
-	}
-	unchecked := engine.UncheckedRows(w)
-	if unchecked.Rows > 0 {
-		message, advice := status.ExplainUnchecked(unchecked)
-		j.Log.Warn("Some "+message+".", "rows", unchecked.Rows, "advice", advice)
 	}
 }

@@ -1,11 +1,13 @@
 package backfill
 
 import (
+	"context"
+
 	"github.com/aggrun/aggrun/pipeline/internal/broker/resultvalues"
+	"github.com/aggrun/aggrun/pipeline/internal/core/decision"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
-	"github.com/aggrun/aggrun/pipeline/registry"
 )
 
 // This file makes a backfill with --overwrite replace a version whose headers say that it is current, but whose values
@@ -16,75 +18,60 @@ import (
 // So the run keeps a hash of the decoded values of each stored version. If the headers give no reason to write a result, the
 // run encodes it all the same, and compares the hash of that record. Revision runs and dry runs do none of this.
 
-// CompareValues turns the comparison on if the mode is Overwrite. It has to be called before Client. serde is that of the
-// membership, and schemas is the registry of the results, or nil.
-func (j *Job) CompareValues(serde *records.Serde, schemas *registry.Client) {
-	if j.request.Mode == Overwrite {
-		j.comparison = &valueComparison{Hasher: resultvalues.NewHasher(j.Plan, schemas), serde: serde}
-	}
-}
-
-// valueComparison is what a job needs to compare values.
+// valueComparison is what a run needs to compare values.
 type valueComparison struct {
 	*resultvalues.Hasher
 	serde   *records.Serde
 	encoded records.Outgoing
 }
 
-// findOtherValues sets c.hasOtherValues for the results of a commit. It needs c.wouldHarm.
-func (c *Client) findOtherValues(commit *engine.Commit) error {
-	if c.job.comparison == nil {
-		return nil
+// decideByValues is judge.decide for a run that may compare values. It decides once by the headers, compares the values
+// of the versions that seem current by these, and decides again if any of them differ.
+func (j *judge) decideByValues(ctx context.Context, commit *engine.Commit) ([]decision.Decision, error) {
+	decisions := j.decide(commit, nil)
+	comparison := j.out.comparison
+	if comparison == nil {
+		return decisions, nil
 	}
-	c.hasOtherValues = map[resultID]bool{}
+
 	var forSinks, forUpdates []stream.Result
-	for i := range commit.Results {
-		r := &commit.Results[i]
-		if !c.mayWrite(commit, i) {
-			continue
+	for i, d := range decisions {
+		if d.Sink.Reason == decision.SeemsCurrent {
+			forSinks = append(forSinks, commit.Results[i])
 		}
-		existing, isInSink := c.inSink.lookUp(c.job.sinkID(r))
-		if !c.sinkNeeds(r, existing, isInSink) && !c.job.mayKnowBetter(existing, r) {
-			forSinks = append(forSinks, *r)
-		}
-		if len(commit.Updates) == 0 {
-			continue
-		}
-		update := commit.Updates[i]
-		if !c.updatesTopicNeeds(r, update) && !c.job.mayKnowBetter(c.versions.lastOf(r).provenance, r) {
-			forUpdates = append(forUpdates, update)
+		if d.Updates.Reason == decision.SeemsCurrent { // The commit then has a copy of each result in Updates.
+			forUpdates = append(forUpdates, commit.Updates[i])
 		}
 	}
-	if err := c.compareValues(forSinks, c.job.sinkID, c.valueHashes); err != nil {
-		return err
+	hasOtherValues := map[resultID]bool{}
+	if err := comparison.compare(ctx, forSinks, j.ids.sinkID, j.sink.valueHashes, hasOtherValues); err != nil {
+		return nil, err
 	}
-	return c.compareValues(forUpdates, c.updateID, c.versions.valueHashes)
+	if err := comparison.compare(ctx, forUpdates, j.ids.updateID, j.versions.valueHashes, hasOtherValues); err != nil {
+		return nil, err
+	}
+	if len(hasOtherValues) == 0 {
+		return decisions, nil
+	}
+	return j.decide(commit, hasOtherValues), nil
 }
 
-// compareValues adds those results to c.hasOtherValues whose hash is not the stored one.
-func (c *Client) compareValues(results []stream.Result, idOf func(*stream.Result) resultID, stored map[resultID]uint64) error {
-	comparison := c.job.comparison
-	if err := comparison.serde.Encode(c.ctx, results, &comparison.encoded); err != nil {
+// compare adds the ids of those results to hasOtherValues whose hash is not the stored one.
+func (c *valueComparison) compare(
+	ctx context.Context,
+	results []stream.Result,
+	idOf func(*stream.Result) resultID,
+	stored map[resultID]uint64,
+	hasOtherValues map[resultID]bool,
+) error {
+	if err := c.serde.Encode(ctx, results, &c.encoded); err != nil {
 		return err
 	}
-	for i, record := range comparison.encoded.All {
+	for i, record := range c.encoded.All { // There is one record for each result, in the same order.
 		id := idOf(&results[i])
-		if comparison.Hash(c.ctx, record) != stored[id] {
-			c.hasOtherValues[id] = true
+		if c.Hash(ctx, record) != stored[id] {
+			hasOtherValues[id] = true
 		}
 	}
 	return nil
-}
-
-// mayKnowBetter reports whether an existing version may have other values because it was computed from records that this run
-// lacks: the same spec has counted more, or the source has lost records since.
-func (j *Job) mayKnowBetter(existing provenance, r *stream.Result) bool {
-	countedMore := existing.SpecVersion == j.specVersion && existing.Count > r.Count
-	newWarnings := r.Warnings.Shown() &^ existing.warnings
-	return countedMore || newWarnings&OfLostRecords != 0
-}
-
-// updateID returns the id of a result that is addressed to an updates topic.
-func (c *Client) updateID(r *stream.Result) resultID {
-	return c.versions.id(r.Sink, r.Key, r.Shard, r.End)
 }

@@ -1,6 +1,7 @@
 package backfill
 
 import (
+	"log/slog"
 	"time"
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
@@ -20,8 +21,9 @@ import (
 //	endTime     12:30  plan.Pane(to), the last boundary at or before 12:33
 
 // windowRange is the windows that a run computes for one shard, which is a set of partitions that are aggregated
-// together. All fields are event times, in nanoseconds since the epoch.
+// together. All times are event times, in nanoseconds since the epoch.
 type windowRange struct {
+	sink string // the topic that the results of the shard go to
 	// startTime is the earliest time of a record that the computed windows need.
 	startTime int64
 	// computeAfter says which windows are computed: those that end after it. It equals writeAfter, unless the plan
@@ -40,7 +42,7 @@ type windowRange struct {
 	// incompleteThrough is the end of the shard's last window of which retention or compaction may have removed
 	// records, or None. It is set by locateShard.
 	incompleteThrough int64
-	// firstWindowTimes has, for each truncated log of the shard that is watched (counts.go), the time of its first
+	// firstWindowTimes has, for each truncated log of the shard that is watched (firstwindow.go), the time of its first
 	// record in a complete window. That time is farthestTime as long as the scan has found no such record.
 	firstWindowTimes map[stream.Partition]int64
 	// dedupIncompleteThrough is like incompleteThrough, but also covers the earlier rows that deduplication needs. It is
@@ -51,15 +53,18 @@ type windowRange struct {
 	// which may be None, then carry start-estimated. Both are set by warnOfLostRecords.
 	hasLostRecords  bool
 	estimatedBefore int64
-	// rejected has the times of the records that the scan has found bad, or too far ahead of the clock (rejected.go).
+	// rejected has the times of the records that the scan has found bad, or too far ahead of the clock (absences.go).
 	rejected warned.Ranges
 	// skipsEarlyArrivals says that the scan may miss records which have arrived long before their event time
 	// (future.go). It is set by locateShard.
 	skipsEarlyArrivals bool
 	// sameBasisAfter says that the live pipeline has written the windows that end after it with the rows, groups,
-	// window size and lookup tables of this job. It is farthestTime if that is not known of any window. It is set by
+	// window size and lookup tables of this run. It is farthestTime if that is not known of any window. It is set by
 	// locateShard.
 	sameBasisAfter int64
+	// firstSampleTime is the time from which on the shard has seen all samples of counters, or None if the engine is to
+	// begin as at a first start (firstsample.go).
+	firstSampleTime int64
 	// topicsHash is the value of headerTopics for the shard.
 	topicsHash []byte
 	// history is set only in a dry run (dryhistory.go).
@@ -100,46 +105,38 @@ func (e NoWindow) Unwrap() error { return e.error }
 
 func noWindowf(format string, args ...any) error { return NoWindow{stream.Stopf(format, args...)} }
 
-// requestedRange returns the windows that lie within the request and have ended, or else a NoWindow error. It does not
-// look at the logs yet, so the range is the same for all shards.
-func (j *Job) requestedRange() (windowRange, error) {
-	plan := planner.Open(j.Plan)
-	from := Nanos(j.request.From)
-	to := Nanos(j.request.To)
-
-	requested := windowRange{startTime: plan.Ceil(from), writeAfter: plan.EndOfLastStartedBefore(from), endTime: plan.Pane(to)}
-	if j.hasSessionWindows() {
-		requested = j.sessionRange(from, to)
+// newCoverage returns the coverage of a request, which has no shard yet. Its requested range has the windows that lie
+// within the request. If there is none, the error is a NoWindow.
+func newCoverage(plan planner.Opened, request Request) (*coverage, error) {
+	c := &coverage{plan: plan, from: Nanos(request.From), to: Nanos(request.To), byOrigin: map[resultOrigin][]*windowRange{}}
+	c.requested = windowRange{startTime: plan.Ceil(c.from), writeAfter: plan.EndOfLastStartedBefore(c.from), endTime: plan.Pane(c.to)}
+	if c.hasSessionWindows() {
+		c.requested = c.sessionRange()
 	}
-	if requested.isEmpty() {
-		nearestStart := plan.Pane(from)
+	if c.requested.isEmpty() {
+		nearestStart := plan.Pane(c.from)
 		nearestEnd := plan.LastEnd(nearestStart) // the end of the window that starts there
-		return requested, noWindowf(
+		return nil, noWindowf(
 			"no window of %v lies entirely between --from and --to. The nearest window is from %s to %s%s",
-			j.Plan.Spec.Window.Length(), cluster.Moment(nearestStart), cluster.Moment(nearestEnd),
-			j.timeZoneHint(from, to))
+			plan.Spec.Window.Length(), cluster.Moment(nearestStart), cluster.Moment(nearestEnd), c.timeZoneHint())
 	}
-	if j.request.Mode == revising {
-		// A live worker revises only windows that it has written, so they have ended, whatever the clock says.
-		return requested, nil
-	}
+	return c, nil
+}
 
-	if j.includesOpenWindows() {
-		return requested, nil
-	}
-
+// skipUnended shortens the requested range to the windows that have ended at the clock time now. If there is none, the
+// error is a NoWindow.
+func (c *coverage) skipUnended(now int64, log *slog.Logger) error {
 	// A window has ended once the clock has passed its end and the grace period, in which it still waits for records.
-	// startedAt is the clock time at which the job began.
-	endedThrough := plan.Pane(j.startedAt - plan.Grace)
-	requested.endTime = min(requested.endTime, endedThrough)
-	if requested.isEmpty() {
-		return requested, noWindowf("no window between --from and --to has ended yet. The first one ends at %s",
-			cluster.Moment(plan.FirstEnd(requested.writeAfter)))
+	endedThrough := c.plan.Pane(now - c.plan.Grace)
+	c.requested.endTime = min(c.requested.endTime, endedThrough)
+	if c.requested.isEmpty() {
+		return noWindowf("no window between --from and --to has ended yet. The first one ends at %s",
+			cluster.Moment(c.plan.FirstEnd(c.requested.writeAfter)))
 	}
-	asksForFutureWindows := plan.Pane(to) > j.startedAt
+	asksForFutureWindows := c.plan.Pane(c.to) > now
 	if asksForFutureWindows {
-		after := cluster.Moment(requested.endTime)
-		j.Log.Warn("The windows after "+after+" have not ended yet, and are left out.", "after", after)
+		after := cluster.Moment(c.requested.endTime)
+		log.Warn("The windows after "+after+" have not ended yet, and are left out.", "after", after)
 	}
-	return requested, nil
+	return nil
 }

@@ -16,7 +16,7 @@ import (
 )
 
 // This file has --withdraw, which writes a tombstone for each leftover: an existing result that the spec no longer
-// yields (leftovers.go). settle.go decides which results these are.
+// yields. Package decision decides which results these are, and settle.go collects them.
 //
 // Say that meter m2 was missing from a lookup table, so that the hour from 12:00 has results for site A and for no
 // site. After the table is corrected, the backfill replaces the result of site A, and withdraws the other one.
@@ -37,27 +37,19 @@ func (r Request) Check() error {
 	return nil
 }
 
-// checkWithdraw refuses --withdraw for a pipeline in which it could remove results that are right.
-func (j *Job) checkWithdraw(ctx context.Context) error {
-	if !j.request.Withdraw {
-		return nil
-	}
-	return j.refuseWithdrawal(ctx)
-}
-
 // refuseWithdrawal returns the reason why the pipeline cannot use --withdraw, or nil.
-func (j *Job) refuseWithdrawal(ctx context.Context) error {
-	if j.Plan.Spec.Window.Spans != nil {
+func (t *task) refuseWithdrawal(ctx context.Context) error {
+	if t.Plan.Spec.Window.Spans != nil {
 		return stream.Stopf("--withdraw cannot be used with window.from, because a result may be right although that " +
 			"topic no longer has the record that declared its span. Run the backfill without --withdraw")
 	}
-	topics := j.Sinks()
-	if updates := j.Plan.Spec.Updates; updates.Enabled() {
-		for _, sink := range j.Sinks() {
+	topics := t.sinks()
+	if updates := t.Plan.Spec.Updates; updates.Enabled() {
+		for _, sink := range t.sinks() {
 			topics = append(topics, updates.TopicOf(sink))
 		}
 	}
-	settings := j.Cluster.Settings(ctx, topics)
+	settings := t.Cluster.Settings(ctx, topics)
 	for _, topic := range topics {
 		if err := settings[topic].Err; err != nil {
 			return err
@@ -79,17 +71,29 @@ type Withdrawer interface {
 
 // withdrawal has the tombstones of one result. There is one for each partition that has a version of the result, in
 // the sink and in the updates topic. They are committed together. A result that has to be kept can have a copy with a
-// warning in their place (kept.go).
+// warning in their place.
 type withdrawal struct {
 	inSink, inUpdates []*kgo.Record
+	// includesUpdates says that a result which is withdrawn from the sink gets a tombstone in the updates topic too, even
+	// if that has no version of it.
+	includesUpdates bool
+}
+
+// tombstoner makes the tombstones of a backfill.
+type tombstoner struct {
+	marker          marker
+	partitionCounts cluster.PartitionCounts // of the sinks and the updates topics
+	// ungrouped has the windows, by windowOf, for which the backfill has yielded a result without groups.
+	ungrouped map[resultID]bool
 }
 
 // tombstoneFor returns the tombstone for a record, which is the given result.
-func (c *Client) tombstoneFor(record *kgo.Record, r *stream.Result) *kgo.Record {
+func (t tombstoner) tombstoneFor(record *kgo.Record, r *stream.Result) *kgo.Record {
 	tombstone := records.Withdrawal(record, r.Start, r.End)
-	mark := provenance{Version: cluster.Version{SpecVersion: c.job.specVersion}}.header()
-	tombstone.Headers = append(tombstone.Headers, mark, c.job.topicsHeader(r))
-	if c.outcomes.ungrouped[windowOf(r)] && !strings.HasPrefix(r.Key, "[") {
+	mark := provenance{Version: cluster.Version{SpecVersion: t.marker.specVersion}}.header()
+	tombstone.Headers = append(tombstone.Headers, mark, t.marker.topicsHeader(r))
+	isOfGroup := strings.HasPrefix(r.Key, "[")
+	if t.ungrouped[windowOf(r)] && !isOfGroup { // The same result is still there, under another key.
 		records.Supersede(tombstone, records.SupersededKey)
 	}
 	return tombstone
@@ -105,29 +109,29 @@ func withTombstone(tombstones []*kgo.Record, next *kgo.Record) []*kgo.Record {
 }
 
 // complete adds what the tombstones of a result lack, once all its versions have been found.
-func (w *withdrawal) complete(j *Job) {
+func (t tombstoner) complete(w *withdrawal) {
 	// The result may be older than the updates topic, whose consumers may have started from a copy of the sink.
-	if updates := j.Plan.Spec.Updates; updates.Enabled() && len(w.inUpdates) == 0 {
+	if w.includesUpdates && len(w.inUpdates) == 0 {
 		tombstone := *w.inSink[0]
-		tombstone.Topic = updates.TopicOf(tombstone.Topic)
+		tombstone.Topic = t.marker.plan.Spec.Updates.TopicOf(tombstone.Topic)
 		tombstone.Partition = -1 // The key decides.
 		w.inUpdates = []*kgo.Record{&tombstone}
 	}
-	w.inSink = j.withHomeTombstones(w.inSink)
-	w.inUpdates = j.withHomeTombstones(w.inUpdates)
+	w.inSink = t.withHomeTombstones(w.inSink)
+	w.inUpdates = t.withHomeTombstones(w.inUpdates)
 	label := kgo.RecordHeader{Key: records.HeaderRewrite, Value: []byte(stream.RewritesWindow.String())}
 	for _, tombstone := range w.inSink {
 		tombstone.Headers = append(slices.Clip(tombstone.Headers), label)
-		tombstone.Headers = j.withUpdatesTopic(tombstone.Headers, tombstone.Topic)
+		tombstone.Headers = t.marker.withUpdatesTopic(tombstone.Headers, tombstone.Topic)
 	}
 }
 
 // withHomeTombstones repeats the tombstones of a result in the present partition of its key, if the key has moved. Only
 // there are they in order with the later versions of the result, so those in the former partitions are marked as superseded.
-func (j *Job) withHomeTombstones(tombstones []*kgo.Record) []*kgo.Record {
+func (t tombstoner) withHomeTombstones(tombstones []*kgo.Record) []*kgo.Record {
 	all := slices.Clone(tombstones)
 	for _, tombstone := range tombstones {
-		home := cluster.HomeOf(tombstone, j.partitionCounts[tombstone.Topic])
+		home := cluster.HomeOf(tombstone, t.partitionCounts[tombstone.Topic])
 		if home < 0 || tombstone.Partition < 0 || tombstone.Partition == home {
 			continue
 		}
@@ -143,12 +147,12 @@ func (j *Job) withHomeTombstones(tombstones []*kgo.Record) []*kgo.Record {
 // withdrawalsAtOnce is the most results that one transaction withdraws.
 const withdrawalsAtOnce = 10_000
 
-// withdraw commits the records of some withdrawals, and counts these in done.
-func (c *Client) withdraw(to Withdrawer, pending []*withdrawal, done *int64) error {
+// withdraw commits the records of some withdrawals, and counts these in done. emptyCommit has the offsets for that.
+func withdraw(to Withdrawer, emptyCommit *engine.Commit, pending []*withdrawal, done *int64) error {
 	limit := withdrawalsAtOnce
 	for len(pending) > 0 {
 		next := pending[:min(limit, len(pending))]
-		committed, err := to.Withdraw(&c.emptyCommit, tombstonesOf(next))
+		committed, err := to.Withdraw(emptyCommit, tombstonesOf(next))
 		if committed {
 			*done += int64(len(next))
 			pending = pending[len(next):]

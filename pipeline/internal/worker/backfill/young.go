@@ -19,34 +19,29 @@ import (
 // Such a topic looks like one that was added on Wednesday. The live checkpoints can rule out a loss, because a recreated
 // topic begins a new basis and an added one does not. The basis is the rows, groups, windows and topics with which
 // results are written. If it has ever changed, b counts as a topic that has lost records. Its windows then get
-// start-estimated, and --overwrite keeps them if their total would fall (totals.go).
+// start-estimated, and --overwrite keeps them if their total would fall (package decision).
 //
 // A revision run needs this even for a single topic. It revises no window that was written before the topic was
 // recreated, but it does revise those that were open then, and must not clear their warning.
 
 // findYoung returns the topics that begin after the first result in their sink, and may have been recreated. Each has
-// the event time at which it begins. live has the checkpoints of the live pipeline.
-func (j *Job) findYoung(
-	ctx context.Context,
-	live map[stream.Partition]checkpoint.Checkpoint,
-	bounds map[stream.Partition]checkpoint.Bounds,
-	logs checkpoint.Log,
-) (map[string]int64, error) {
-	if j.request.Mode == Elsewhere {
+// the event time at which it begins.
+func (l *locator) findYoung(ctx context.Context) (map[string]int64, error) {
+	if !l.task.traits.usesLiveSink {
 		return nil, nil // A backfill with --sink does not read the live sinks.
 	}
 	topicsOfSink := map[string]int{}
-	for _, topic := range j.Topics.Names() {
-		topicsOfSink[j.Plan.Sink(topic)]++
+	for _, topic := range l.task.Topics.Names() {
+		topicsOfSink[l.plan.Sink(topic)]++
 	}
 	var suspects []stream.Partition
-	for id, p := range j.partitions {
-		isKnownToFindRecreated := topicsOfSink[j.Plan.Sink(id.Topic)] == 1 && j.request.Mode != revising
-		if !isKnownToFindRecreated && !p.windows.isEmpty() && !hasOnlyHadOneBasis(live, id) {
+	for id, p := range l.found.partitions {
+		isKnownToFindRecreated := topicsOfSink[l.plan.Sink(id.Topic)] == 1 && l.task.traits.followsLive
+		if !isKnownToFindRecreated && !p.windows.isEmpty() && !hasOnlyHadOneBasis(l.live, id) {
 			suspects = append(suspects, id)
 		}
 	}
-	return preflight.FindYoung(ctx, j.Cluster, []*planner.Plan{j.Plan}, cluster.TopicsOf(suspects), bounds, logs)
+	return preflight.FindYoung(ctx, l.task.Cluster, []*planner.Plan{l.plan.Plan}, cluster.TopicsOf(suspects), l.bounds, l.logs)
 }
 
 // hasOnlyHadOneBasis reports whether the live checkpoint of a partition shows that its basis has never changed.
