@@ -6,8 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kadm"
-
 	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
 	"github.com/aggrun/aggrun/internal/commandapi/evalapi"
 	"github.com/aggrun/aggrun/internal/commandapi/planapi"
@@ -25,6 +23,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/export/postgres"
 	"github.com/aggrun/aggrun/pipeline/internal/format/formats"
 	"github.com/aggrun/aggrun/pipeline/internal/startup/preflight"
+	"github.com/aggrun/aggrun/pipeline/internal/worker/supervisor"
 	"github.com/aggrun/aggrun/pipeline/registry"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -123,7 +122,7 @@ func Preview(ctx context.Context, cfg Config, plans, base []*planner.Plan, o pla
 	selected := slices.DeleteFunc(slices.Clone(plans), func(p *planner.Plan) bool {
 		return len(o.Only) > 0 && !slices.Contains(o.Only, p.Spec.Name)
 	})
-	in, err := Inspect(ctx, cfg, selected)
+	in, err := supervisor.Inspect(ctx, cfg.supervised(), selected)
 	if err != nil {
 		return nil, err
 	}
@@ -150,7 +149,7 @@ func PreviewTables(ctx context.Context, cfg Config, plans []*planner.Plan, o pla
 	if o.Offline {
 		return plan.Migration(ctx, nil, plans, o)
 	}
-	in, err := Inspect(ctx, cfg, plans)
+	in, err := supervisor.Inspect(ctx, cfg.supervised(), plans)
 	if err != nil {
 		return "", err
 	}
@@ -163,7 +162,7 @@ func PreviewTables(ctx context.Context, cfg Config, plans []*planner.Plan, o pla
 // PreviewSchemas fetches the schemas of the plans' source topics, and returns them as the files with which an offline
 // [Preview] can check field names and types. It is meant for aggrun's own commands.
 func PreviewSchemas(ctx context.Context, cfg Config, plans []*planner.Plan) ([]planapi.SchemaFile, error) {
-	in, err := Inspect(ctx, cfg, plans)
+	in, err := supervisor.Inspect(ctx, cfg.supervised(), plans)
 	if err != nil {
 		return nil, err
 	}
@@ -179,43 +178,43 @@ func Audit(ctx context.Context, cfg Config, plans []*planner.Plan, o auditapi.Op
 	if plans, err = audit.WithEarlierStages(plans, cfg.Writers, o.Only); err != nil {
 		return nil, err
 	}
-	in, err := Inspect(ctx, cfg, plans)
+	in, err := supervisor.Inspect(ctx, cfg.supervised(), plans)
 	if err != nil {
 		return nil, err
 	}
 	defer in.Close()
-	defer guard.Recover(in.cfg.Log, &err) // A panic would exit with 2, which means that the audit has finished.
-	if plans, err = in.cfg.selectTopics(ctx, o.Topics, plans); err != nil {
-		return nil, in.cfg.explain(err)
+	defer guard.Recover(in.Config.Log, &err) // A panic would exit with 2, which means that the audit has finished.
+	if plans, err = in.Config.SelectTopics(ctx, o.Topics, plans); err != nil {
+		return nil, in.Config.Explain(err)
 	}
 	request := audit.Request{
 		Options:      o,
-		Reads:        in.cfg.selects,
-		Loaded:       inStages(bySize(in.cfg.Writers)),
+		Reads:        in.Config.Selects,
+		Loaded:       in.LoadedSizes(),
 		Cluster:      in.Cluster(),
-		Log:          in.cfg.Log,
-		Prepare:      in.drySource,
-		Commands:     in.cfg.commands,
+		Log:          in.Config.Log,
+		Prepare:      in.DrySource,
+		Commands:     in.Config.Commands,
 		CompleteFrom: cfg.CompleteFrom,
-		Patience:     in.cfg.Timing.Transaction / 3,
+		Patience:     in.Config.Timing.Transaction / 3,
 	}
 	for _, p := range plans {
 		request.Pipelines = append(request.Pipelines, p.Spec.Name)
 	}
 	summary, err := audit.Run(inquiry.Join(ctx), request)
-	return summary, in.cfg.explain(err)
+	return summary, in.Config.Explain(err)
 }
 
 // planInspector implements plan.Inspector.
-type planInspector struct{ *Inspector }
+type planInspector struct{ *supervisor.Inspector }
 
 func (r planInspector) Check(ctx context.Context, plans, writers []*planner.Plan, sample int) ([]preflight.Report, error) {
 	of := *r.Inspector
-	of.cfg.Writers = writers
+	of.Config.Writers = writers
 	return of.Check(ctx, plans, sample)
 }
 
-func (r planInspector) Group(p *planner.Plan) string { return r.cfg.groupOf(p) }
+func (r planInspector) Group(p *planner.Plan) string { return r.Config.GroupOf(p) }
 
 // Propose samples the records of a topic and returns a commented YAML spec for it, as "aggrun init" does. It also
 // returns the warnings and errors that "aggrun plan" would report for that spec. It writes nothing to the cluster, and
@@ -229,12 +228,12 @@ func Propose(ctx context.Context, cfg Config, topic string) (string, []finding.F
 func ProposeExport(ctx context.Context, cfg Config, topic, table string) (string, []finding.Finding, error) {
 	ctx, cancel := context.WithTimeout(ctx, previewLimit)
 	defer cancel()
-	in, err := Inspect(ctx, cfg, nil)
+	in, err := supervisor.Inspect(ctx, cfg.supervised(), nil)
 	if err != nil {
 		return "", nil, err
 	}
 	defer in.Close()
-	sample, err := initspec.Read(ctx, in.Cluster(), in.reachedRegistries(ctx), topic)
+	sample, err := initspec.Read(ctx, in.Cluster(), reachedRegistries(ctx, in), topic)
 	if err != nil {
 		return "", nil, err
 	}
@@ -243,13 +242,13 @@ func ProposeExport(ctx context.Context, cfg Config, topic, table string) (string
 }
 
 // reachedRegistries returns a lookup function that connects to a registry when it is first needed, and fails if the
-// registry does not answer within reachLimit.
-func (in *Inspector) reachedRegistries(ctx context.Context) initspec.Registries {
+// registry does not answer soon.
+func reachedRegistries(ctx context.Context, in *supervisor.Inspector) initspec.Registries {
 	reached := map[string]*registry.Client{}
 	return func(name string) (r *registry.Client, err error) {
-		if reached[name] == nil && in.cfg.Registries[name] != "" {
-			if reached[name], err = in.cfg.registry(true, name); err == nil {
-				err = in.reach(ctx, nil)
+		if reached[name] == nil && in.Config.Registries[name] != "" {
+			if reached[name], err = in.Config.Registry(true, name); err == nil {
+				err = in.Reach(ctx, nil)
 			}
 		}
 		return reached[name], err
@@ -298,23 +297,23 @@ func Reset(ctx context.Context, cfg Config, plans []*planner.Plan, use func(*Res
 	if cfg.Writers == nil {
 		cfg.Writers = plans
 	}
-	in, err := Inspect(ctx, cfg, nil) // a reset works without the registries of sources
+	in, err := supervisor.Inspect(ctx, cfg.supervised(), nil) // a reset works without the registries of sources
 	if err != nil {
 		return err
 	}
 	defer in.Close()
-	r := reset.Request{Plans: plans, All: in.cfg.Writers, Prefix: cfg.Group, Cluster: in.Cluster(), Admin: kadm.NewClient(in.cfg.common.client), Log: in.cfg.Log}
+	r := reset.Request{Plans: plans, All: in.Config.Writers, Prefix: cfg.Group, Cluster: in.Cluster(), Admin: in.Admin(), Log: in.Config.Log}
 	r.Schemas = in.Schemas
 	for _, p := range plans {
 		if r.Registry == nil {
-			if r.Registry, err = in.cfg.registry(p.Spec.Sink.NeedsRegistry(), spec.SinkRegistry); err != nil {
-				return named(p, err)
+			if r.Registry, err = in.Config.Registry(p.Spec.Sink.NeedsRegistry(), spec.SinkRegistry); err != nil {
+				return supervisor.Named(p, err)
 			}
 		}
 	}
 	list, err := reset.Find(ctx, r)
 	if err != nil {
-		return in.cfg.explain(err)
+		return in.Config.Explain(err)
 	}
 	return use(list)
 }

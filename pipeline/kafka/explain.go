@@ -7,6 +7,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/broker/inquiry"
 	"github.com/aggrun/aggrun/pipeline/internal/command/explain"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/worker/supervisor"
 )
 
 // Explain lists the source rows behind the results of one window, as "aggrun explain" does, and writes nothing to the
@@ -18,13 +19,13 @@ func Explain(ctx context.Context, cfg Config, size *planner.Plan, o explainapi.O
 	if err != nil {
 		return explainapi.Report{}, err
 	}
-	in, err := Inspect(ctx, cfg, []*planner.Plan{size})
+	in, err := supervisor.Inspect(ctx, cfg.supervised(), []*planner.Plan{size})
 	if err != nil {
 		return explainapi.Report{}, err
 	}
 	defer in.Close()
-	in.cfg.selects = e.Selects()
-	src, err := in.drySource(inquiry.Join(ctx), size)
+	in.Config.Selects = e.Selects()
+	src, err := in.DrySource(inquiry.Join(ctx), size)
 	if err != nil {
 		return explainapi.Report{}, err
 	}

@@ -11,20 +11,6 @@ var longOnly = []string{
 	// TestMixedFormats, TestFormatsOfOneRegistry, TestLineProtocolInAndOut, TestTimeField, TestRegistryWithOtherSchemas
 	"TestTwinTopics", "TestOtherFormatIsRecognized", "TestGroupByEntriesOfSchemas", "TestTimestampsOfDebezium",
 	"TestTimeOfDerivedField",
-	// TestRunBatchBombs, TestTopicsOfOneSink, and for skew and spread those of core/engine and core/assign
-	"TestPollBombs", "TestTailWithABatchThatIsTooLarge", "TestStartWithManyTopics", "TestSkewedTopic",
-	"TestSmallPipelinesSpread",
-	// TestEveryBrokerError, TestCommittedThoughItFailed, TestFencedWithoutATwin, TestSessionTimeoutIsRefused
-	"TestRunUnderFaults", "TestRestartWaitsForNoTimeout", "TestRemovedTwinJoinsAgain", "TestFencedByATwin",
-	"TestRegistryIsNotReadyAtTheStart",
-	// TestUntilEndWithASinkDenied, TestDeadLettersWait, TestUnusableTopicOfASharedSink, TestOneSourceIsDenied
-	"TestOneSinkIsDenied", "TestSinksAreDeniedOneAfterTheOtherByAnOldBroker", "TestOneSinkIsDeniedByAnOldBroker",
-	"TestUnusableTopicHoldsUpNoOther", "TestTopicIsHidden", "TestOneSubjectIsReadOnly", "TestPermissionIsMissing",
-	// TestMonthOutlastsItsRecords, TestOnlyTopicsThatNeedSnapshotsWaitForCreate
-	"TestStateTopicIsDenied", "TestStateTopicIsDeletedUnderAWorker", "TestSlowUploadHoldsUpNoCommit",
-	// TestRunTakesOverBeforeATopicIsMet, TestFormatAndTopicsTakeOver, TestRecordsWaitForTheirSpans
-	"TestRunTakesOver", "TestRenamedSinkTakesOver", "TestSpanThatWasHeldUpIsWhole",
-	// TestResultLargerThanASmallRequest, TestOrdinarySpecsFitSmallMetadata, TestMonthOutlastsItsRecords, TestMaxReplay
-	"TestTrafficOfTenSmallPipelines", "TestManyGroupsFitSmallRequests", "TestRevisionsAndBackfillsFitSmallRequests",
-	"TestMonthRefusesFutureRecordsAfterManyChanges", "TestEachKindOfStateCountsAsMemory",
+	// TestRecordsWaitForTheirSpans, and TestMonthOutlastsItsRecords in worker/supervisor
+	"TestSpanThatWasHeldUpIsWhole", "TestMonthRefusesFutureRecordsAfterManyChanges",
 }

@@ -18,7 +18,7 @@ var (
 	orNoteOrError = []Severity{Note, Error}
 )
 
-// whenManyAreLost repeats the thresholds in pipeline/kafka/lossproblems.go.
+// whenManyAreLost repeats the thresholds in problems.JudgeLoss.
 const whenManyAreLost = "A worker reports an error if at least 10 rows and 10% of a topic's recent rows are affected."
 
 // variations has each code whose severity some check changes. The three rules that apply to many codes are in the

@@ -21,7 +21,7 @@ var ofTests = []check{
 		full:  `AGGRUN_TEST_LONG=1 go test -timeout "$TIMEOUT" ./...`,
 	},
 	{
-		name: "race", doc: "the race detector on the packages that have goroutines; small: the quick tests of those in a worker, and of pipeline/kafka only a sixth", pace: alone, ownParts: 1,
+		name: "race", doc: "the race detector on the packages that have goroutines; small: the quick tests of those in a worker, and of the large suites only a sixth", pace: alone, ownParts: 1,
 		small: `AGGRUN_TEST_PART=$(sample 6) ` + quickRace + ` -timeout 20m ` + inWorker + `
 			AGGRUN_TEST_LONG=1 ` + quickRace + ` -run 'TestEndToEnd(Workers|Reload|Listen)$' ./cmd/aggrun`,
 		// One package at a time: each runs eight tests at once, and the detector slows them so much that requests time out.
@@ -39,8 +39,8 @@ var ofTests = []check{
 	},
 	{
 		name: "error-codes", doc: "each error code of brokers and registries at each request; small: at the request that commits", pace: alone,
-		small: `AGGRUN_TEST_LONG=1 AGGRUN_ALL_CODES=1 go test -count=1 -run 'TestEveryBrokerError/^EndTxn$' ./pipeline/kafka`,
-		full:  `AGGRUN_TEST_LONG=1 AGGRUN_ALL_CODES=1 go test -count=1 -v -run 'TestEvery.*Error' -timeout "$TIMEOUT" ./pipeline/kafka`,
+		small: `AGGRUN_TEST_LONG=1 AGGRUN_ALL_CODES=1 go test -count=1 -run 'TestEveryBrokerError/^EndTxn$' ./pipeline/internal/worker/supervisor`,
+		full:  `AGGRUN_TEST_LONG=1 AGGRUN_ALL_CODES=1 go test -count=1 -v -run 'TestEvery.*Error' -timeout "$TIMEOUT" ./pipeline/internal/worker/supervisor`,
 	},
 	{
 		name: "e2e-2.8", doc: "the end-to-end tests, on an embedded broker that speaks as Kafka 2.8 did", pace: alone,
@@ -88,7 +88,7 @@ var onKafka = []check{
 	{
 		name: "calm", doc: "seven faults that cause no error reach the page, the metrics and a real Prometheus, messy traffic raises nothing, and the dashboard shows dead workers", pace: waiting, kafka: oneBroker, needs: forPython, part: "alerts",
 		full:     `.ci/harness/need prometheus:prometheus; python .ci/faults/problems/calm.py`,
-		onlyFull: "it takes ten minutes, since problems have to outlast five quiet ones; pipeline/kafka tests each of them in virtual time",
+		onlyFull: "it takes ten minutes, since problems have to outlast five quiet ones; worker/supervisor tests each of them in virtual time",
 	},
 	{
 		name: "everyday", doc: "18 everyday problems are each told once and briefly, with a first step; PICTURES=DIR keeps the messages", pace: waiting, kafka: oneBroker, needs: forPython, part: "alerts",
@@ -188,7 +188,7 @@ var onKafka = []check{
 	{
 		name: "updates", doc: "partial and revised results of two workers with kills, against a backfill and Python", pace: waiting, kafka: oneBroker, needs: forPython,
 		full:     `python .ci/results/updates.py`,
-		onlyFull: "it takes a minute even with two kills; the simulator and the tests of pipeline/kafka cover the same rules",
+		onlyFull: "it takes a minute even with two kills; the simulator and the tests of worker/supervisor cover the same rules",
 	},
 	{
 		name: "export", doc: "the export to PostgreSQL under faults, restores, upgrades and second writers, with odd values and few privileges, against Python; CHECKS='versions/grow*' takes some cases", pace: waiting, kafka: oneBroker,
@@ -205,7 +205,7 @@ var onKafka = []check{
 	{
 		name: "clusters", doc: "unusual defaults for new topics with the permissions of 0.7.0, too few brokers, consumer quotas and an outage: results are exact, or the cause is named", pace: waiting, kafka: growingKafka, needs: forPython, part: "alerts",
 		full:     withRelease(brokersCleanupPolicy, `OLD=$OLD python .ci/faults/clusters.py ${CHECKS:-}`),
-		onlyFull: "it starts Kafka six times, and waits minutes for problems to appear; pipeline/kafka tests each case in virtual time",
+		onlyFull: "it starts Kafka six times, and waits minutes for problems to appear; worker/supervisor tests each case in virtual time",
 	},
 	sameSizes(check{name: "export-privileges", doc: "on a real PostgreSQL, the statements that `aggrun plan` recommends are all that an export needs", pace: waiting},
 		onPostgres(390, `-run TestSurvey ./pipeline/internal/export/postgres`)),
@@ -260,7 +260,7 @@ var onKafka = []check{
 	{
 		name: "topics-cost", doc: "the CPU time, memory and registry requests of commands with 100 and 1,000 schemas, against 0.7.0 (N=3 runs); needs Linux", pace: alone, kafka: oneBroker, needs: forPython, byChance: true,
 		full:     `export OLD; ` + withRelease(repeatedRequests, `python .ci/speed/topics.py --runs "${N:-3}"`),
-		onlyFull: "it creates over 3,000 topics and subjects, and its CPU times depend on what else the machine is doing; the tests of pipeline/kafka count the requests for fewer",
+		onlyFull: "it creates over 3,000 topics and subjects, and its CPU times depend on what else the machine is doing; the tests of worker/supervisor count the requests for fewer",
 	},
 	script("spans", ".ci/results/spans.py", "window.from with kills, against Python; full: also how soon live results follow", "--kills 3 --exposures 5 history", ""),
 	{

@@ -3,7 +3,7 @@
 //
 //	plan, Cluster, Schemas, what the process already knows -> Check -> Report
 //
-// Package pipeline/kafka calls Check at startup and whenever it looks for new topics, and then applies the Report, for
+// Package supervisor calls Check at startup and whenever it looks for new topics, and then applies the Report, for
 // example by creating sinks and registering their schemas. The command `aggrun plan` prints the same report, so a plan
 // and a start cannot disagree. The checks themselves cannot write anything, because the interfaces Cluster and Schemas
 // have only methods that read. CheckOffline runs those checks that need nothing but the schemas of the topics.

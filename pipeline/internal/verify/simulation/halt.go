@@ -31,7 +31,7 @@ var halts = map[halt]struct {
 	trimmed:    {stoppedByRetention, "retention has removed"},
 	foreign:    {stoppedByMetadata, "not committed by aggrun"},
 	schemaGone: {schemaLost, "the registry no longer knows schema id 2"},
-	// On Kafka, pipeline/kafka checks whether the sinks hold results. Here the model's
+	// On Kafka, the start of a pipeline checks whether the sinks hold results. Here the model's
 	// process does the same.
 	expired: {stoppedByLostOffsets, "offsets of the group are gone"},
 }

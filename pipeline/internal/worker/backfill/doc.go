@@ -42,7 +42,7 @@
 //
 // # Running a backfill
 //
-// Package pipeline/kafka drives a backfill like this:
+// Package supervisor drives a backfill like this:
 //
 //  1. PlanOf derives the plan to run from the live plan. A pipeline with rollups is backfilled one size at a time.
 //  2. Scan returns a Job, or a NoWindow error if the request has no window that can be computed.

@@ -20,7 +20,7 @@ import (
 )
 
 // This file holds what a pipeline keeps from one membership of its consumer group to the next, and the interfaces
-// through which a membership calls the package that runs it (pipeline/kafka).
+// through which a membership calls the package that runs it (worker/supervisor).
 //
 // A plan is a compiled pipeline. A start checks the topics, schemas and offsets, and is followed by one membership
 // after another until an error makes a new start necessary. The worker's goroutine runs all of these in turn. A

@@ -1,0 +1,204 @@
+package supervisor_test
+
+import (
+	"bytes"
+	"compress/gzip"
+	"context"
+	"errors"
+	"hash/crc32"
+	"math"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/aggrun/aggrun/internal/tools/testsize"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/retry"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/program"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
+	"github.com/aggrun/aggrun/pipeline/kafka"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// zeroBatch returns a batch with one record of size zeros. It compresses to a thousandth
+// of that.
+func zeroBatch(size int) []byte {
+	inner := kmsg.Record{Value: make([]byte, size)}
+	inner.Length = int32(len(inner.AppendTo(nil)) - 1) // without the length field, which takes one byte while it is 0
+	var packed bytes.Buffer
+	z := gzip.NewWriter(&packed)
+	_, _ = z.Write(inner.AppendTo(nil)) // writes to memory
+	_ = z.Close()
+	return gzipBatch(packed.Bytes())
+}
+
+// gzipBatch returns a batch that claims to have one record, compressed with gzip.
+func gzipBatch(packed []byte) []byte {
+	const gzipped, lengthEnd, crcEnd = 1, 8 + 4, 8 + 4 + 4 + 1 + 4
+	batch := kmsg.RecordBatch{
+		PartitionLeaderEpoch: -1, Magic: 2, Attributes: gzipped, FirstTimestamp: world.EpochMS, MaxTimestamp: world.EpochMS,
+		ProducerID: -1, ProducerEpoch: -1, FirstSequence: -1, NumRecords: 1, Records: packed,
+	}
+	batch.Length = int32(len(batch.AppendTo(nil)) - lengthEnd)
+	batch.CRC = int32(crc32.Checksum(batch.AppendTo(nil)[crcEnd:], crc32.MakeTable(crc32.Castagnoli)))
+	return batch.AppendTo(nil)
+}
+
+// appendBatch appends a batch to a partition.
+func appendBatch(w *world.World, id stream.Partition, batch []byte) {
+	w.T.Helper()
+	req := kmsg.NewPtrProduceRequest()
+	req.Acks, req.TimeoutMillis = -1, 10_000
+	req.Topics = []kmsg.ProduceRequestTopic{{
+		Topic: id.Topic, TopicID: w.Fake.TopicInfo(id.Topic).TopicID,
+		Partitions: []kmsg.ProduceRequestTopicPartition{{Partition: id.ID, Records: batch}},
+	}}
+	resp, err := req.RequestWith(context.Background(), w.Client.Broker(int(w.Fake.LeaderFor(id.Topic, id.ID))))
+	if err == nil {
+		err = kerr.ErrorForCode(resp.Topics[0].Partitions[0].ErrorCode)
+	}
+	if err != nil {
+		w.T.Fatal(err)
+	}
+}
+
+// A batch that is over the limit once it is decompressed ends the run, and the error
+// says where it lies. A batch below the limit is read like any other, even if its
+// record is too large.
+func TestRunBatchBombs(t *testing.T) {
+	w := world.New(t, 11, world.TwoTopics())
+	w.FeedAll(20, world.Sources...)
+	appendBatch(w, world.Sources[0], zeroBatch(8<<20))
+	if _, err := program.UntilEnd(w, nil); err != nil {
+		t.Fatal(err)
+	}
+	w.Check(w.Results(w.Topics()...), math.MaxInt64)
+	appendBatch(w, world.Sources[1], zeroBatch(cluster.MaxBatch+1))
+	_, err := program.UntilEnd(w, nil)
+	want := "topic src-a, partition 1, offset 20: a batch of records is larger than 32 MiB once it is decompressed"
+	if err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("got %v, want ...%s...", err, want)
+	}
+}
+
+// A poll returns a bounded amount, however many batches grow large when they are
+// decompressed. The next polls return the rest.
+func TestPollBombs(t *testing.T) {
+	w := world.New(t, 12, world.TwoTopics())
+	const size = 24 << 20
+	batches := testsize.Rounds(6, 12) // far more than a poll may bring
+	zeros := zeroBatch(size)
+	for range batches {
+		appendBatch(w, world.Sources[0], zeros)
+	}
+	batch, err := cluster.NewDecompressor()
+	if err != nil {
+		t.Fatal(err)
+	}
+	client, err := kgo.NewClient(kgo.SeedBrokers(w.Fake.ListenAddrs()...), kgo.ConsumeTopics("src-a", "src-b"),
+		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.WithDecompressor(batch))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	for n := 0; n < batches; {
+		brought := int64(0)
+		fetches := client.PollFetches(context.Background())
+		batch.Polled()
+		for _, fe := range fetches.Errors() {
+			if !errors.Is(fe.Err, cluster.ErrEnough) {
+				t.Fatal(fe)
+			}
+		}
+		fetches.EachRecord(func(r *kgo.Record) { n, brought = n+1, brought+int64(len(r.Value)) })
+		// A fetch may have begun before the count was reset.
+		if most := int64(2*cluster.FetchMost + cluster.MaxBatch); brought > most {
+			t.Errorf("a poll brings %d bytes, over %d", brought, most)
+		}
+	}
+	w.FeedAll(20, world.Sources...)
+	if _, err := program.UntilEnd(w, nil); err != nil {
+		t.Fatal(err)
+	}
+	w.Check(w.Results(w.Topics()...), math.MaxInt64)
+}
+
+// A live worker keeps trying to read a batch that cannot be decompressed, but nobody watches a batch run.
+func TestBatchRunFailsAtACorruptBatch(t *testing.T) {
+	w := world.New(t, 13, world.TwoTopics())
+	w.FeedAll(20, world.Sources...)
+	appendBatch(w, world.Sources[0], gzipBatch([]byte("this is not gzip")))
+	if _, err := program.UntilEnd(w, nil); err == nil || !strings.Contains(err.Error(), "partition 0: unable to decompress batch") {
+		t.Errorf("got %v", err)
+	}
+}
+
+// A live worker only rejoins its group, because a whole start would ask the registries about every topic again.
+func TestLiveWorkerRejoinsAtACorruptBatch(t *testing.T) {
+	w := world.New(t, 16, world.TwoTopics())
+	w.FeedAll(20, world.Sources...)
+	plan := w.Plan(nil)
+	p := program.Launch(w, nil, plan)
+	defer p.Stop()
+	w.CaughtUp(world.Sources...)
+	appendBatch(w, world.Sources[0], gzipBatch([]byte("this is not gzip")))
+	w.Await("the batch to be reported", func() bool { return strings.Contains(p.Log.String(), "unable to decompress batch") })
+	if log := p.Log.String(); !strings.Contains(log, "code=group-rejoined") || p.HasEnded() {
+		t.Errorf("the worker has not rejoined its group: %s", log)
+	}
+	if !testsize.Long() {
+		return // The status reports the error only after rejoinPatience, which passes in real time here.
+	}
+	w.Await("the status to name the batch", func() bool { return strings.Contains(p.ProblemsOf(plan.Spec.Name), "unable to decompress batch") })
+	if got := p.ProblemsOf(plan.Spec.Name); strings.Contains(got, "pipeline-stopped") {
+		t.Errorf("the problems are %s", got)
+	}
+}
+
+func TestBackfillFailsAtACorruptBatch(t *testing.T) {
+	world.InVirtualTime(t, func(t *testing.T) {
+		w := world.New(t, 14, map[string]int32{"a": 1})
+		w.PutEvery("a", time.Now().Add(-time.Hour), time.Second, 20)
+		appendBatch(w, stream.Partition{Topic: "a"}, gzipBatch([]byte("this is not gzip")))
+		w.PutEvery("a", time.Now().Add(-30*time.Minute), time.Second, 500) // The checks at the start read only the last ones.
+		plan := testkit.Parsed(t, "pipelines: {p: {source: {topics: a, format: json}, window: 1m, aggregates: {n: count()}}}")
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		_, err := kafka.Backfill(ctx, program.Config(w, ""), []*planner.Plan{plan}, kafka.BackfillRequest{Mode: kafka.BackfillOverwrite, To: time.Now()})
+		if ctx.Err() != nil || err == nil || !strings.Contains(err.Error(), "unable to decompress batch") {
+			t.Errorf("got %v, and the context has %v", err, ctx.Err())
+		}
+	})
+}
+
+// Each attempt of a backfill scans the source again, so it can take minutes to reach the same batch.
+func TestBatchRunFailsAtACorruptBatchFarIntoItsTopic(t *testing.T) {
+	world.InVirtualTime(t, func(t *testing.T) {
+		w := world.New(t, 15, map[string]int32{"a": 1})
+		w.PutEvery("a", time.Now().Add(-time.Hour), time.Second, 20)
+		plan := testkit.Parsed(t, "pipelines: {p: {source: {topics: a, format: json}, window: 1m, aggregates: {n: count()}}}")
+		cfg := program.Config(w, "w")
+		cfg.Timing = withDefaults(cfg.Timing)
+		cfg.Writers = []*planner.Plan{plan}
+		cfg.UntilEnd = true
+		r, err := newRun(cfg, plan)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer r.Close()
+		membership := func(context.Context) (bool, error) {
+			time.Sleep(2 * time.Minute)
+			return false, retry.ErrCorrupt
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
+		defer cancel()
+		if err := r.AttemptsWith(ctx, membership); ctx.Err() != nil || !errors.Is(err, retry.ErrCorrupt) {
+			t.Errorf("got %v, and the context has %v", err, ctx.Err())
+		}
+	})
+}
