@@ -436,6 +436,12 @@ func TestEndToEndAuditWarnings(t *testing.T) {
 			s.finds(fails, "", 10)
 			s.finds(passes, "--allow bad-records", 10)
 		},
+		"a warning is allowed in one pipeline": func(s *auditStage) {
+			s.meters.sites = map[string]string{"a": "A"}
+			s.deploy(auditedSource("lookup: {meter: {file: meters.csv, key: {device: g}}}"), "aggregates: {total: sum(x * meter.factor)}")
+			s.says(fails, "--allow lookup-misses:MY-other", "8 equal", "not allowed: lookup-misses")
+			s.says(passes, "--allow lookup-misses:MY-p", "8 equal", "results with lookup-misses")
+		},
 		"late bad record": func(s *auditStage) {
 			s.deploy("source: {topics: MY-in, format: json}")
 			s.Produce(&kgo.Record{Topic: s.Prefix + "in", Timestamp: december(2, 12), Value: []byte("{")})

@@ -102,6 +102,13 @@ func (s *auditStage) wantPhrases(report auditReport, phrases ...string) {
 	}
 }
 
+func (s *auditStage) wantNoPhrase(report auditReport, phrase string) {
+	s.T.Helper()
+	if strings.Contains(report.text, phrase) {
+		s.T.Errorf("the audit with %q has %q:\n%s", report.flags, phrase, report.text)
+	}
+}
+
 // says checks the outcome and some phrases of an audit.
 func (s *auditStage) says(want outcome, flags string, phrases ...string) auditReport {
 	s.T.Helper()

@@ -126,6 +126,12 @@ func TestAuditOfTheRangeThatDecides(t *testing.T) {
 		"the days read the updates topic":                           noticesLate(december(3, 12), thirdDay+" --window 1d", stageOf("all", "1h-updates", "1d"), hours, "updates: {every: 1d}"),
 		"the input before a counter's day was revised":              noticesRevised(december(2, 23), counter),
 		"an input beyond the end of a left-out session was revised": noticesRevised(december(4, 12), with(sessions, "having: total > 1200")),
+		"a wrong input counts only in its own window": func(s *auditStage) {
+			s.others = days
+			s.deploy(hours)
+			s.Produce(s.event(december(2, 23), "a", 1), s.event(december(4, 0), "a", 1))
+			s.finds(fails, "--from 2025-12-02T23:00:00Z --to 2025-12-04T01:00:00Z", 2*26-2+1, "1h 2 a different 2/1", "1h 4 a different 2/1")
+		},
 		"max_gap does not widen the range": func(s *auditStage) {
 			s.others = counter
 			s.deploy(hours)

@@ -86,6 +86,13 @@ func TestAuditAfterAnEdit(t *testing.T) {
 			s.falsify("1d-updates", `"total":248`, `"total":249`)
 			s.advises("--from 2025-12-02 --to 2025-12-03", "2-3 review")
 		},
+		"a revision has applied another spec": func(s *auditStage) {
+			s.deploy(revisingForEver)
+			s.add(2, "a")
+			s.deploy("aggregates: {total: sum(x) * 2}")
+			s.set("aggregates: {total: sum(x)}")
+			s.advises(fourDays, "2-3 review", "another version of the spec")
+		},
 		"a backfill has applied another spec": func(s *auditStage) {
 			s.deploy()
 			s.set("aggregates: {total: sum(x) * 2}")
@@ -171,6 +178,7 @@ func TestAuditAfterAnEdit(t *testing.T) {
 			s.advises("--from 2025-12-05", "5-6 review", "windows-partial")
 			s.add(5, "c")
 			s.advises("--from 2025-12-05 --allow windows-partial", "5-6 review", "lose the warning")
+			s.wantNoPhrase(s.ask(fails, "--from 2025-12-05 --complete-from 2025-12-05"), "lose the warning")
 		},
 		"a topic joins": func(s *auditStage) {
 			s.deploy(byPattern)

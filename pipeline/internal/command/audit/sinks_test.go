@@ -153,6 +153,14 @@ func TestEndToEndAuditOfSeveralSinks(t *testing.T) {
 			report = s.ask(fails, "")
 			s.wantWritten(map[string]int{"dome.1d": 1, "mount.1d": 0, "both": 1}, func() { s.repair(report, 14) })
 		},
+		"neighbouring windows of two topics share no command": func(s *auditStage) {
+			s.deploy()
+			s.addLate("dome", 1)
+			s.addLate("wind", 2)
+			s.wantCommands(s.ask(fails, ""),
+				"p --topic in-dome --from 2025-12-01 --to 2025-12-02 --overwrite",
+				"p --topic in-wind --from 2025-12-02 --to 2025-12-03 --overwrite")
+		},
 		"a withheld backfill names its topics": func(s *auditStage) {
 			s.deploy()
 			s.set("aggregates: {total: sum(amount)}")

@@ -57,12 +57,6 @@ func TestSummaryOfAnAudit(t *testing.T) {
 				s.T.Errorf("want four different days, three of them only in their warnings, got %+v", days)
 			}
 		},
-		"a warning is allowed in one pipeline": func(s *auditStage) {
-			s.meters.sites = map[string]string{"a": "A"}
-			s.deploy(auditedSource("lookup: {meter: {file: meters.csv, key: {device: g}}}"), "aggregates: {total: sum(x * meter.factor)}")
-			s.says(fails, "--allow lookup-misses:MY-other", "8 equal", "not allowed: lookup-misses")
-			s.says(passes, "--allow lookup-misses:MY-p", "8 equal", "results with lookup-misses")
-		},
 		"notes name what was not compared": func(s *auditStage) {
 			s.deploy("aggregates: {total: sum(x), least: min(x)}")
 			s.set("aggregates: {total: sum(x)}")

@@ -44,13 +44,6 @@ func (s *auditStage) wantSQL(report auditReport, statements ...string) auditRepo
 	return report
 }
 
-func (s *auditStage) wantNoPhrase(report auditReport, phrase string) {
-	s.T.Helper()
-	if strings.Contains(report.text, phrase) {
-		s.T.Errorf("the audit with %q has %q:\n%s", report.flags, phrase, report.text)
-	}
-}
-
 // onTable returns a case that begins with a table that has all results of a pipeline with some further lines.
 func onTable(play func(*auditStage, *database), lines ...string) func(*auditStage) {
 	return func(s *auditStage) {
@@ -219,6 +212,11 @@ func TestAuditOfColumnTypes(t *testing.T) {
 				s.ask(want, secondDay)
 			}
 		}, "aggregates: {total: max(x) * 27.064999999999998}"),
+		"whole numbers agree exactly": onTable(func(s *auditStage, db *database) {
+			db.types["total"] = "numeric(12,2)"
+			db.row(2, "a").values["total"] = "1234567890123460"
+			s.wantDiffering("total")
+		}, "aggregates: {total: max(x) + 1234567890123455}"),
 		"the elements of an array are named": func(s *auditStage) {
 			s.addFields(2, `"wave":[1,null,3,4]`)
 			s.deployLate(auditedSource(`fields: ["wave[:]"]`), auditedSink("format: json"), "operations: [sum]")

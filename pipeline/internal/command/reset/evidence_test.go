@@ -1,8 +1,10 @@
 package reset_test
 
 import (
+	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -199,4 +201,17 @@ func TestResetKeepsSubjectsOfOtherRecords(t *testing.T) {
 	s.list(inAvro("out")).keeps("out-value", "no record in its topic uses one of its schemas")
 	s.Produce(&kgo.Record{Topic: s.Prefix + "out", Value: []byte("mine")})
 	s.list(inAvro("out")).keeps("out-value", "its topic is kept")
+}
+
+// An operator has created the sink, but the pipeline has registered its schema.
+func TestResetDeletesSubjectOfEmptySinkThatItKeeps(t *testing.T) {
+	s := newStage(t)
+	s.createAvroSource()
+	s.CreateTopic(t, "out", 1)
+	spec := s.Spec("pipelines: {MY-p: {source: MY-m-000, window: 1s, operations: mean, sink: MY-out}}")
+	s.runAll(spec)
+	if notes := s.reset(spec).keeps("out", "it is empty, and aggrun does not seem").Notes(); strings.Contains(fmt.Sprint(notes), "are kept") {
+		t.Errorf("the sink has no results, but the notes are %q", notes)
+	}
+	s.leftAre("m-000 out")
 }

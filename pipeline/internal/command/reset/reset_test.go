@@ -299,3 +299,36 @@ func TestResetListsEachPipelineInTurn(t *testing.T) {
 	}
 	s.leftAre("m")
 }
+
+func TestResetWithoutPermissionForOffsets(t *testing.T) {
+	s := newStage(t).anotherCluster()
+	s.fillMeters()
+	spec := s.meters("sink: MY-out")
+	s.runAll(spec)
+	s.commitTo("MY-stranger", "m", 1, "")
+	deny := func(group string) {
+		s.Embedded.Fake().Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.OffsetFetch}, Group: s.Expand(group), Err: kerr.GroupAuthorizationFailed, Count: -1})
+	}
+	deny("MY-stranger")
+	s.list(spec).deletes(3)
+	deny(ofWorkers)
+	s.refuses(spec, "group.p")
+}
+
+// A group whose name ends in the pipeline's id shares the sink only if it has read a source, or has a checkpoint.
+func TestResetBesideGroupsWithTheSameID(t *testing.T) {
+	s := newStage(t)
+	s.fillMeters()
+	spec := s.meters("sink: MY-out")
+	s.runAll(spec)
+	s.CreateTopic(t, "orders", 1)
+	s.commitTo("MY-shop.MY-p", "orders", 0, "")
+	s.list(spec).deletes(3)
+
+	s.mirror(s.Records(s.Prefix + "m")[1:], "other", "")
+	s.with(func(cfg *kafka.Config) {
+		cfg.Group = s.Expand("MY-twin")
+		fromEarliest(cfg)
+	}).runAll(s.Spec("pipelines: {MY-p: {source: {topics: MY-other, format: json}, window: 1s, operations: mean, sink: MY-out}}"))
+	s.list(spec).keeps("out", "the pipeline has also run with --group twin;")
+}

@@ -251,3 +251,39 @@ func TestContentsOfDeadLetters(t *testing.T) {
 		t.Errorf("the earliest originals are %v, want %v", seen.originals, want)
 	}
 }
+
+// What one pipeline has written proves nothing about another that is reset with it.
+func TestItemsOfTwoPipelines(t *testing.T) {
+	p := planOf(t, "topics: in", "sink: out")
+	q := testkit.Parsed(t, "pipelines: {q: {source: {topics: in, format: json}, window: 1h, operations: mean, sink: next}}")
+	l := listOf(p, &Item{Kind: Sink, Name: "out", Records: 1, seen: contents{byWorker: true}}, &Item{Kind: ExportGroup})
+	l.request.Plans = []*planner.Plan{p, q}
+	l.commits["g.q"] = cluster.Commits{{Topic: "in"}: {Offset: 1}}
+	if own, _ := l.splitOffsets(q, "g.q"); l.hasRun(q) || len(own) > 0 {
+		t.Errorf("the second pipeline is taken to have run, and to own the offsets of %q", own)
+	}
+	if got := l.emptiedSinks(q); !slices.Equal(got, []string{"next"}) {
+		t.Errorf("the second pipeline has the sinks %q", got)
+	}
+	if got := l.Cleanups(); len(got) != 1 || !strings.HasPrefix(got[0].Note, "pipeline p once had an export") {
+		t.Errorf("got %+v, want statements only for the first pipeline", got)
+	}
+}
+
+// A subject outlives its topic, but stays if another pipeline has the same sink.
+func TestSinksThatAreGone(t *testing.T) {
+	plan := planOf(t, "topics: [gone, listed, shared]", "sink: '{topic}-out'")
+	l := listOf(plan, &Item{Kind: Sink, Name: "listed-out"})
+	l.request.All = append(l.request.All, planOf(t, "topics: other", "sink: shared-out"))
+	if got := namesOf(l.goneOutputs(plan)); !slices.Equal(got, []string{"gone-out"}) {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestResultsOfBackfills(t *testing.T) {
+	var seen contents
+	seen.add(Sink, &kgo.Record{Headers: []kgo.RecordHeader{{Key: records.HeaderBackfill, Value: []byte("mark")}}})
+	if seen.byWorker {
+		t.Error("the result of a backfill is taken for that of a worker")
+	}
+}
