@@ -16,7 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// This file has the cases of audit and explain that need a clock. The others are in cmd/aggrun.
+// This file has the cases of audit and explain that need a clock.
 
 // holdTransaction leaves a transaction open in t1, with a record at the present time.
 func holdTransaction(w *world.World, producer *kgo.Client) {

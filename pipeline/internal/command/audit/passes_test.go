@@ -110,6 +110,7 @@ func TestAuditOfTheRangeThatDecides(t *testing.T) {
 	}
 	days := stageOf("all", "1h", "1d")
 	counter := strings.Replace(with(days, "group_by: g, max_gap: 30d"), "sum(total)", "increase(total)", 1)
+	ofUpdates := stageOf("all", "1h-updates", "1d")
 	sessions := stageOf("all", "1h", "{session: 2h, max: 7d}")
 	largest := strings.Replace(stageOf("all", "first", "1d"), "sum(total)", "max(total)", 1)
 	playAudits(t, map[string]func(*auditStage){
@@ -123,7 +124,7 @@ func TestAuditOfTheRangeThatDecides(t *testing.T) {
 			auditedSink("timestamps: true, format: json")),
 		"--window names only the days":                              noticesLate(december(3, 12), thirdDay+" --window 1d", days, hours),
 		"--only also names the first stage":                         noticesLate(december(3, 12), thirdDay+" --window 1d --only MY-p,MY-all", days, hours),
-		"the days read the updates topic":                           noticesLate(december(3, 12), thirdDay+" --window 1d", stageOf("all", "1h-updates", "1d"), hours, "updates: {every: 1d}"),
+		"the days read the updates topic":                           noticesLate(december(3, 12), thirdDay+" --window 1d", ofUpdates, hours, "updates: {every: 1d}"),
 		"the input before a counter's day was revised":              noticesRevised(december(2, 23), counter),
 		"an input beyond the end of a left-out session was revised": noticesRevised(december(4, 12), with(sessions, "having: total > 1200")),
 		"a wrong input counts only in its own window": func(s *auditStage) {
