@@ -4,14 +4,18 @@ import (
 	"context"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/codec"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/program"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
 	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/spec"
+	"github.com/twmb/franz-go/pkg/sr"
 )
 
 // If the source registry knows none of the schema ids in a topic, the registry is wrong, and not
@@ -60,4 +64,32 @@ func TestRegistryWithOtherSchemas(t *testing.T) {
 	if sum, err := program.RunAll(w, world.Sums1s, 1, true); err != nil || sum.Aggregated != 1 || sum.Bad != 1 {
 		t.Errorf("%+v, %v; want 1 aggregated and 1 bad", sum, err)
 	}
+}
+
+func TestSchemasInRecords(t *testing.T) {
+	play(t, "latestschemas", func(s *scene) {
+		s.avroTopic("empty")
+		s.check("no subject and no records", "source: empty")
+		s.with(failing("Latest", errDown)).check("the registry does not answer", "source: empty", finding.Unavailable)
+		s.with(failing("Tails", errDown)).check("the records cannot be read", "source: empty", finding.Unavailable)
+		s.topic("t", string(world.Framed(77, 2)))
+		s.topic("u", string(world.Framed(78, 2)))
+		s.check("unknown ids", "source: {topics: [t, u]}", finding.WrongRegistry, finding.WrongRegistry)
+		s.with(byBackfill, committed("g.p", cluster.Commits{{Topic: "t"}: {Offset: 1}})).check("the group has read them", "source: t")
+		s.with(byBackfill, committed("g.p", cluster.Commits{{Topic: "t"}: {Offset: 0}})).check("the group has read nothing", "source: t", finding.WrongRegistry)
+		s.with(failing("Commits", errDown)).check("the commits are unknown", "source: t", finding.Unavailable)
+		s.check("the registry is that of sinks", "source: {topics: t, registry: sink}", finding.WrongRegistry)
+		s.topic("long", "\x00\x00\x00\x00\x00\x00\x00\x07")
+		s.check("a small long", "source: long", finding.WrongFormat)
+		s.topic("large", "\x00\x00\x01\x9e\x12\x34\x56\x07")
+		s.check("a large long", "source: large", finding.WrongRegistry)
+		s.topic("mismatch")
+		s.putAvro("mismatch", "r", avroRecord("r", "x double"), 2)
+		s.check("the id has another schema", "source: mismatch", finding.WrongRegistry)
+
+		s.topic("messages")
+		const messages = `syntax = "proto3"; message A { double x = 1; } message B { double y = 1; }`
+		s.put("messages", time.Minute, s.Framed("messages", sr.TypeProtobuf, messages, `{"x":1}`)...)
+		s.check("only records show which message a topic has", "source: messages, operations: sum")
+	})
 }

@@ -409,3 +409,26 @@ func TestMaxSamplesOfBatchesThatWhereSelects(t *testing.T) {
 		}
 	})
 }
+
+func TestEstimateOfSamples(t *testing.T) {
+	play(t, "maxsamples", func(s *scene) {
+		// There is a record each second for 20 minutes, so a window of 10 minutes has 600.
+		s.topic("t")
+		var all []*kgo.Record
+		for i := range 1200 {
+			all = append(all, &kgo.Record{Topic: "t", Timestamp: sceneTime.Add(time.Duration(i-1200) * time.Second), Value: []byte(xOne)})
+		}
+		s.produce(all...)
+		limited := func(function string, most int) string {
+			return fmt.Sprint(reading("t"), ", window: {size: 10m, grace: 0s}, aggregates: {n: '", function, "'}, max_samples: ", most)
+		}
+		const exact = "median(x)"
+		s.check("the samples just fit", limited(exact, 600))
+		s.check("they do not", limited(exact, 599), finding.TooManySamples)
+		s.with(byWorker).check("a worker does not estimate quantiles", limited(exact, 599))
+		s.check("only the rollup has too many", limited(exact, 600)+", rollups: [1h]", finding.TooManySamples)
+		s.with(byWorker).check("a worker estimates integrals", limited("integral(x)", 100), finding.TooManySamples)
+		time.Sleep(world.Day)
+		s.check("the topic has been silent for a day", limited(exact, 2000)+", rollups: [1h]", finding.TooManySamples)
+	})
+}

@@ -3,13 +3,17 @@ package preflight
 import (
 	"context"
 	"errors"
+	"maps"
+	"slices"
+	"strings"
 	"testing"
-
-	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kmsg"
+	"time"
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+	"github.com/aggrun/aggrun/spec"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // creationAnswers is a cluster that answers the validation of each topic with a fixed error.
@@ -28,5 +32,42 @@ func TestTimeoutOfOneSinkDoesNotHideARefusedRollup(t *testing.T) {
 	name, err := ValidateNewSinks(t.Context(), brokers, plan, []string{"out", "out-2d"}, cluster.RefusesSetting)
 	if name != "out-2d" || !errors.Is(err, kerr.PolicyViolation) {
 		t.Errorf("got %q and %v, want the refusal of out-2d", name, err)
+	}
+}
+
+// brokerDefaults reports the same settings for each new topic, and cannot answer for a name that begins with "down".
+type brokerDefaults struct {
+	Cluster
+	settings map[string]string
+}
+
+func (b brokerDefaults) ValidateCreation(_ context.Context, name string, _ kmsg.CreateTopicsRequestTopic) (cluster.Settings, error) {
+	if strings.HasPrefix(name, "down") {
+		return cluster.Settings{Err: kerr.RequestTimedOut}, nil
+	}
+	return cluster.Settings{Value: b.settings}, nil
+}
+
+func TestOrderOfSinkConfigs(t *testing.T) {
+	daily := spec.Pipeline{Window: spec.Window{Size: day}}
+	brokers := brokerDefaults{settings: map[string]string{cluster.RetentionMS: "259200000", cluster.TimestampBefore: "1000"}}
+	const longer, lifted = "302400000", cluster.NoTimestampLimit
+	want := []map[string]string{
+		{cluster.RetentionMS: longer, cluster.TimestampBefore: lifted},
+		{cluster.TimestampBefore: lifted},
+		{cluster.RetentionMS: longer},
+		{},
+	}
+	got, err := SinkConfigsToTry(t.Context(), brokers, daily, []string{"down1", "down2", "out"})
+	if err != nil || !slices.EqualFunc(got, want, maps.Equal) {
+		t.Errorf("got %v and %v, want %v", got, err, want)
+	}
+	got, err = SinkConfigsToTry(t.Context(), brokerDefaults{}, spec.Pipeline{Window: spec.Window{Size: time.Second}}, []string{"out"})
+	if err != nil || len(got) != 1 {
+		t.Errorf("got %v and %v, want each config once", got, err)
+	}
+	_, err = SinkConfigsToTry(t.Context(), brokers, daily, []string{"down1", "down2", "down3", "out"})
+	if !errors.Is(err, kerr.RequestTimedOut) || !strings.HasPrefix(err.Error(), "cannot create topic down3: ") {
+		t.Errorf("got %v, want the failure of the third name", err)
 	}
 }

@@ -2,9 +2,13 @@ package preflight_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/startup/preflight"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/program"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
 )
@@ -61,4 +65,36 @@ func TestSourceNamedLikeASink(t *testing.T) {
 	if got := w.Texts("a-2-p"); len(got) != 1 {
 		t.Errorf("got the results %s", got)
 	}
+}
+
+func TestPatternsBesideOutputs(t *testing.T) {
+	play(t, "outputs", func(s *scene) {
+		for _, name := range []string{"a-sums", "a-aggregated", "a-dead-letter", "a-aggregated-updates", "a-new", "b-sums", "c-sums", "c-sums-1h"} {
+			s.topic(name)
+		}
+		s.topic("a-raw", xOne)
+		for _, name := range []string{"a-sums", "b-sums", "c-sums", "c-sums-1h"} {
+			s.produce(result(name, "q", "q", 1, `,"x":1`))
+		}
+		matching := func(pattern string) string { return reading("'"+pattern+"'") + ", sink: out" }
+		memory := preflight.NewMemory()
+		s.with(byBackfill, remembering(memory)).check("beside original records, outputs are skipped", matching("a-*"), finding.OutputsSkipped, finding.OutputsSkipped)
+		s.with(byBackfill, remembering(memory)).check("which is said once", matching("a-*"))
+		s.put("a-aggregated", 0, xOne)
+		s.produce(result("a-dead-letter", "q", "q", 1, ""))
+		s.with(byBackfill, remembering(memory)).check("the first records decide", matching("a-*"), finding.OutputsSkipped)
+		s.with(byBackfill).check("a pattern of outputs is meant for them", matching("b-*"))
+		s.with(byBackfill).check("but not for their own outputs", matching("c-*"), finding.OutputsSkipped)
+		s.with(byBackfill, committed("g.p", cluster.Commits{{Topic: "c-sums-1h"}: {}})).check("a topic that was read stays", matching("c-*"))
+		s.with(byBackfill, failing("Commits", errDown)).check("the commits are unknown", matching("c-*"), finding.Unavailable)
+		s.with(byBackfill, failing("Tails b-sums", errDown)).check("the records are unknown", matching("b-*"), finding.Unavailable)
+		onlySums := func(c *call) { c.Selects = func(_, topic string) bool { return topic == "a-sums" } }
+		s.with(byBackfill, onlySums).check("topics that are not selected show what a pattern means", matching("a-*"), finding.OutputsSkipped, finding.NoTopic)
+
+		c := s.with(failing("Commits", errDenied))
+		topics, err := preflight.Sources(s.T.Context(), c.prepare(reading("['c-*', absent]")), c.brokers, c.schemas, c.Known)
+		if err != nil || !slices.Equal(topics.Usable().Names(), []string{"c-sums"}) || len(topics) != 1 {
+			s.T.Errorf("the sources are %v, with %v", topics.Names(), err)
+		}
+	})
 }

@@ -12,8 +12,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/codec"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/startup/preflight"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/program"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
 	"github.com/aggrun/aggrun/pipeline/kafka"
@@ -209,4 +213,44 @@ func TestMovedTopic(t *testing.T) {
 	if to.Log.Count("its sink src-b-aggregated already has results") != 1 || to.Log.Count("the pipeline restarts") != 1 {
 		t.Error("want one restart, which continues after the results")
 	}
+}
+
+func TestSinksOfAnotherWriter(t *testing.T) {
+	play(t, "predecessors", func(s *scene) {
+		s.minutes("t", 10, 9, 8)
+		s.minutes("u", 10, 9)
+		s.deploy("pipelines: {" + pipelineText("old", reading("[t, u]")) + "}")
+		old, gone := s.commitsOf("g.old"), committed("g.old", cluster.Commits{})
+		settings := reading("t")
+		s.check("the pipeline was renamed", settings, finding.WindowsWrittenTwice)
+		s.check("with two sinks", reading("[t, u]"), finding.WindowsWrittenTwice)
+		s.with(gone).check("its offsets are gone", settings, finding.WindowsWrittenTwice)
+		s.with(failing("Commits g.old", errDenied)).check("its group may not be described", settings, finding.WindowsWrittenTwice)
+		s.with(failing("Commits g.old", errDown)).check("its group does not answer", settings)
+		s.with(func(c *call) { c.Group = "h.p" }).check("its group has another prefix", settings, finding.WindowsWrittenTwice)
+		s.check("its id is taken", "pipelines: {"+pipelineText("p", settings)+", "+pipelineText("old", reading("v"))+"}", finding.WindowsWrittenTwice)
+		s.check("a start at its last window's end repeats nothing", settings+", start: '2026-05-31T23:53:00Z'")
+		s.check("a start a window earlier does", settings+", start: '2026-05-31T23:52:00Z'", finding.WindowsWrittenTwice)
+		s.with(atWork("g.old")).check("a writer at work is about to write them", reading("[t, u]")+", start: latest", finding.WindowsWrittenTwice)
+		s.with(fromSink).check("--resume-from-sink continues", settings, finding.WindowsUncertain)
+		s.with(fromSink, atWork("g.old"), untilEnd).check("a batch run does not wait for the writer", reading("[t, u]"), finding.SinkBusy, finding.SinkBusy)
+		waiting := s.with(fromSink, atWork("g.old"), byWorker).check("a worker waits for it", reading("[t, u]"), finding.SinkBusy, finding.SinkBusy)
+		running := func(c *call) { c.Sample, c.Running = 0, &preflight.Running{Excluded: waiting.Topics} }
+		s.with(running, atWork("g.old")).check("it goes on waiting", settings, finding.SinkBusy)
+		s.with(running).check("the writer has stopped", settings)
+
+		s.topic("v")
+		withOthers := committed("g.p", cluster.Commits{{Topic: "v"}: old[stream.Partition{Topic: "t"}]})
+		s.with(withOthers, byWorker).check("a topic was moved here", reading("[t, v]"), finding.SinkContinued)
+
+		s.topic("legacy")
+		s.produce(result("legacy", "", "", 8, `,"n":1`))
+		s.check("kafka-aggregator has written the sink", settings+", sink: legacy", finding.WindowsWrittenTwice)
+		s.with(fromSink, atWork("kafkaaggregator"), byWorker).check("and still does", settings+", sink: legacy", finding.SinkBusy)
+		s.topic("parts")
+		s.produce(result("parts", "former", "[0]", 8, `,"partition":0,"n":1`))
+		byPartition := settings + ", sink: parts, shard: partition, group_by: $partition"
+		s.with(fromSink).check("partitions cannot continue after another writer", byPartition, finding.WindowsWrittenTwice)
+		s.with(fromSink, atWork("g.old"), byWorker).check("the writer has moved on to another sink", reading("[t, v]")+", sink: t-aggregated")
+	})
 }

@@ -1,17 +1,26 @@
 package preflight_test
 
 import (
+	"bytes"
 	"context"
 	"errors"
+	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/startup/preflight"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/program"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
 	"github.com/aggrun/aggrun/pipeline/kafka"
+	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/twmb/franz-go/pkg/kadm"
 )
 
@@ -111,4 +120,58 @@ func TestDeletedTopicComesBack(t *testing.T) {
 			t.Errorf("restart %v: %v, %v", restart, got, err)
 		}
 	}
+}
+
+func TestLogsThatBeginAfterTheirResults(t *testing.T) {
+	play(t, "recreated", func(s *scene) {
+		s.minutes("old", 300, 5)
+		s.minutes("young", 5)
+		s.minutes("trimmed", 6, 5)
+		s.DeleteBefore("trimmed", 1)
+		s.topic("out")
+		empty := result("out", "p", "p", 400, "")
+		empty.Value = bytes.Replace(empty.Value, []byte(`"count":1`), []byte(`"count":0`), 1)
+		s.produce(empty, withHeader(result("out", "p", "p", 350, ""), records.HeaderBackfill, "1"), result("out", "p", "p", 299, ""))
+
+		find := func(topics string, options ...option) (preflight.Recreated, []string, error) {
+			c := s.with(options...)
+			plan := c.prepare(reading(topics) + ", sink: out")
+			logs := c.brokers.Logs(s.T.Context(), cluster.NewClock()).Decoding(c.schemas.Trial)
+			var ids []stream.Partition
+			for _, name := range plan.Exact() {
+				ids = append(ids, stream.Partition{Topic: name})
+			}
+			bounds, err := logs.Bounds(ids)
+			if err != nil {
+				s.T.Fatal(err)
+			}
+			sizes := []*planner.Plan{plan}
+			recreated, err := preflight.FindRecreated(s.T.Context(), c.brokers, sizes, bounds, logs)
+			young, youngErr := preflight.FindYoung(s.T.Context(), c.brokers, sizes, plan.Exact(), bounds, logs)
+			return recreated, slices.Sorted(maps.Keys(young)), errors.Join(err, youngErr)
+		}
+		for topics, want := range map[string]string{
+			"old":              "map[] []",
+			"young":            "map[young:2026-05-31T23:55:00Z] [young]",
+			"trimmed":          "map[] []",
+			"[old, young]":     "map[] [young]",
+			"[trimmed, young]": "map[] [young]",
+		} {
+			recreated, young, err := find(topics)
+			_, doubts := recreated.Doubt()
+			if got := fmt.Sprint(moments(recreated.BeginTimes), young); got != want || err != nil || doubts {
+				s.T.Errorf("%s: got %s and %v, want %s", topics, got, err, want)
+			}
+		}
+		if _, _, err := find("young", failing("Missing out", errDown)); !errors.Is(err, errDown) {
+			s.T.Errorf("brokers that do not answer give %v", err)
+		}
+		denied, _, err := find("young", failing("Missing out", errDenied))
+		if err := errors.Join(err, denied.RequireShorter(time.Minute)); err != nil {
+			s.T.Errorf("a sink of the same size is not required, but got %v", err)
+		}
+		doubt, _ := denied.Doubt()
+		s.record("a shorter sink is denied", preflight.Report{Findings: []finding.Finding{doubt}}, denied.RequireShorter(time.Minute+1), []finding.Code{finding.WindowsPartial})
+		s.with(fromEarliest, byWorker).check("a first start notes the young topics", reading("[old, young]")+", sink: out")
+	})
 }

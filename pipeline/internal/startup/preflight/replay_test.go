@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/program"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
 )
@@ -39,4 +41,23 @@ func TestMaxReplay(t *testing.T) {
 			t.Errorf("%s: a restart gives %v, want %s", c.name, err, c.restart)
 		}
 	}
+}
+
+func TestEstimateOfReplay(t *testing.T) {
+	play(t, "replay", func(s *scene) {
+		s.minutes("t", 9, 8)
+		s.put("t", 65*time.Second, xOne)
+		s.put("t", 0, xOne, xOne)
+		limited := func(window string, most int) string {
+			return fmt.Sprint(reading("t"), ", window: ", window, ", max_replay: ", most)
+		}
+		f := s.with(byWorker).check
+		f("the window and the grace have three records", limited("{size: 1m, grace: 10s}", 3))
+		f("which is one too many", limited("{size: 1m, grace: 10s}", 2), finding.ReplayTooLong)
+		f("a shorter grace has two", limited("{size: 1m, grace: 1s}", 2))
+		f("snapshots replace the replay", limited("1h", 2))
+		s.put("t", -time.Hour, xOne, xOne, xOne)
+		s.put("t", 0, slices.Repeat([]string{xOne}, cluster.TailLeast)...)
+		f("the largest timestamp is of a wrong clock", limited("{size: 1m, grace: 10s}", 2))
+	})
 }

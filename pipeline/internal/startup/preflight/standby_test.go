@@ -1,12 +1,15 @@
 package preflight_test
 
 import (
+	"fmt"
 	"math"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/program"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
@@ -87,4 +90,27 @@ func TestFilteringVersionTakesOver(t *testing.T) {
 	if err := next.Stop(); err != nil {
 		t.Error(err)
 	}
+}
+
+func TestNewVersionsOnRecentRecords(t *testing.T) {
+	play(t, "standby", func(s *scene) {
+		record := fmt.Sprintf(`{"x":1,"at":%d}`, sceneTime.Add(-time.Minute).Unix())
+		s.topic("t", record, record, record)
+		s.topic("u", `{"x":1}`)
+		s.deploy(reading("t", "time: at"))
+		f := s.with(byWorker).check
+		f("the new version uses the records", reading("t", "time: at", "where: x > 0"))
+		f("its where leaves out all", reading("t", "time: at", "where: x > 1"), finding.NoResults)
+		f("its unit is wrong", reading("t", "time: {field: at, unit: ms}"), finding.StandingBy)
+		f("its time field is absent", reading("t", "time: stamp"), finding.StandingBy, finding.FieldNotSeen)
+		const ownSinks = "sink: '{topic}-aggregated', "
+		const unusable = "{topics: u, format: json, time: at}"
+		f("only a new source is of no use", ownSinks+"sources: [{topics: t, format: json, time: at, where: x > 0}, "+unusable+"]", finding.FieldNotSeen)
+		f("the source that was in use is spoiled", ownSinks+"sources: [{topics: t, format: json, time: stamp}, {topics: u, format: json}]", finding.StandingBy, finding.FieldNotSeen)
+		f("no source is of use", "sources: ["+unusable+"]", finding.StandingBy, finding.FieldNotSeen)
+		s.put("t", 0, `{"x":2}`)
+		f("one bad record among those that where leaves out", reading("t", "time: at", "where: x > 1"), finding.NoResults)
+		s.put("t", 0, slices.Repeat([]string{`{"x":2}`}, cluster.TailLeast)...)
+		f("earlier records can be used", reading("t", "time: at", "where: x > 0"), finding.FieldNotSeen)
+	})
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/program"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
@@ -98,4 +99,19 @@ func TestReplacedTimestampsAreLogged(t *testing.T) {
 			t.Errorf("got %s, want %s once", log, want)
 		}
 	}
+}
+
+func TestBrokerTimestamps(t *testing.T) {
+	play(t, "timestamps", func(s *scene) {
+		for _, name := range []string{"t", "u", "t-aggregated", "u-aggregated"} {
+			s.topic(name)
+		}
+		stamping := func(topic string) option { return configured(topic, cluster.TimestampType, cluster.LogAppendTime) }
+		s.with(stamping("t")).check("a source", reading("[t, u]"), finding.SourceTimestamps)
+		s.with(stamping("t")).check("a source with a time field", reading("t", "time: at"))
+		s.with(stamping("t-aggregated")).check("a sink", reading("[t, u]"), finding.SinkTimestamps)
+		s.with(stamping("t-aggregated"), stamping("u-aggregated")).check("two sinks", reading("[t, u]"), finding.SinkTimestamps)
+		s.with(stamping("t-aggregated")).check("the spec asks for it", reading("t")+", sink: {config: {message.timestamp.type: LogAppendTime}}")
+		s.with(stamping("t-aggregated")).check("the sink of a first stage", beside(reading("t-aggregated"), reading("t")+", aggregates: {x: sum(x)}"), finding.SinkTimestamps)
+	})
 }

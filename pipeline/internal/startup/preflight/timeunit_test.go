@@ -5,7 +5,10 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/program"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
 )
@@ -74,4 +77,24 @@ func TestOtherEpochs(t *testing.T) {
 	if err != nil || strings.Count(log, "which is decades in the past") != 1 || strings.Contains(log, "code=bad-records") {
 		t.Errorf("%v\n%s", err, log)
 	}
+}
+
+func TestUnitsOfRecentRecords(t *testing.T) {
+	play(t, "timeunit", func(s *scene) {
+		timed := func(at int64) string { return fmt.Sprintf(`{"x":1,"at":%d}`, at) }
+		written := sceneTime.Add(-time.Minute).Unix()
+		inSeconds := func(topic string) string { return reading(topic, "time: {field: at, unit: s}") }
+		f := s.with(byBackfill).check
+		s.topic("millis", timed(written*1000))
+		f("milliseconds for seconds", inSeconds("millis"), finding.WrongTimeUnit)
+		s.with(byBackfill, committed("g.p", cluster.Commits{{Topic: "millis"}: {}})).check("the group has read the topic", inSeconds("millis"))
+		s.topic("mixed", timed(written*1000), timed(written))
+		f("one record is right", inSeconds("mixed"))
+		const julianDay = 2461192
+		s.topic("julian", timed(julianDay))
+		f("a Julian date", inSeconds("julian"), finding.WrongTimeUnit)
+		s.topic("counting", timed(julianDay/2-1))
+		s.put("counting", time.Minute, slices.Repeat([]string{timed(julianDay)}, cluster.TailLeast)...)
+		f("a test that has counted up to it", inSeconds("counting"))
+	})
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/program"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
@@ -109,4 +110,17 @@ func TestSelectionIsLogged(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestFieldsThatAreAggregated(t *testing.T) {
+	play(t, "unaggregated", func(s *scene) {
+		s.avroTopic("t", avroRecord("r", "x int", "y int"))
+		s.avroTopic("u", avroRecord("r", "y int", "z int"))
+		s.avroTopic("names", avroRecord("r", "name string"))
+		s.with(byBackfill).check("each field is named once", "source: {topics: [t, u]}, operations: sum")
+		s.with(byBackfill).check("a topic has no numbers", "source: {topics: [t, names]}, operations: sum", finding.NothingAggregated)
+		s.avroTopic("arrays")
+		s.putAvro("arrays", "arrays-value", avroRecord("r", "x int", `v {"type":"array","items":"int"}`), 2, 4, 2, 2, 0)
+		s.with(byBackfill).check("records show the elements that are left out", "source: arrays, operations: sum", finding.NumbersNotAggregated)
+	})
 }
