@@ -23,8 +23,8 @@
 // docs/reference/recomputing.md describes all of them to users.
 package decision
 
-// Decide returns the decision about one result. If the result was computed, all computed results of its window must have
-// been passed to Window.Add before, because some rules keep a window as a whole.
+// Decide returns the decision about one result. If the result was computed and its window NeedsAllResults, all computed
+// results of that window must have been passed to Window.Add before.
 func Decide(run *Run, w *Window, r *Result) Decision {
 	switch {
 	case !r.Computed.Exists:

@@ -148,7 +148,7 @@ type Absence struct {
 	KeepsTotal          bool // the new results of its window have at least as many records as the earlier ones
 }
 
-// sums adds up the computed results of a window.
+// sums adds up the computed results of a window. It stays zero unless the window NeedsAllResults.
 type sums struct {
 	results     int
 	total       int64 // their counts
@@ -161,7 +161,13 @@ type sums struct {
 	hasHarmful   bool // one would replace a better version; only known if the run writes ranks
 }
 
-// Add takes note of a computed result of the window. The exported fields of w must have been set.
+// NeedsAllResults reports whether some rule may keep the window as a whole, and so has to see all its computed results
+// first. That is rare in a backfill. The exported fields of w must have been set.
+func (w *Window) NeedsAllResults(run *Run) bool {
+	return run.Mode == Revising || run.WritesRanks || w.MayHaveShrunk || w.Overlap.HasUnyieldedGroup
+}
+
+// Add takes note of a computed result of a window that NeedsAllResults.
 func (w *Window) Add(run *Run, r *Result) {
 	s := &w.computed
 	s.results++

@@ -39,11 +39,11 @@ func situationOf(facts ...fact) *situation {
 
 func (s *situation) decide() Decision {
 	window := s.window
-	if s.result.Computed.Exists {
+	if s.result.Computed.Exists && window.NeedsAllResults(&s.run) {
 		window.Add(&s.run, &s.result)
-	}
-	for i := range s.neighbours {
-		window.Add(&s.run, &s.neighbours[i])
+		for i := range s.neighbours {
+			window.Add(&s.run, &s.neighbours[i])
+		}
 	}
 	return Decide(&s.run, &window, &s.result)
 }

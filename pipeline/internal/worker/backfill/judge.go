@@ -63,11 +63,13 @@ func (j *judge) decide(commit *engine.Commit, hasOtherValues map[resultID]bool) 
 		results := leadingWindow(commit.Results[first:])
 		end := first + len(results)
 
-		// The facts of each result are gathered twice rather than kept, since a window can have millions of groups.
 		window := j.windowFacts(results)
-		for i := first; i < end; i++ {
-			result := j.resultFacts(commit, i, hasOtherValues)
-			window.Add(run, &result)
+		if window.NeedsAllResults(run) {
+			// The facts of each result are gathered twice rather than kept, since a window can have millions of groups.
+			for i := first; i < end; i++ {
+				result := j.resultFacts(commit, i, hasOtherValues)
+				window.Add(run, &result)
+			}
 		}
 		for i := first; i < end; i++ {
 			result := j.resultFacts(commit, i, hasOtherValues)
