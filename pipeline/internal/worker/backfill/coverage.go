@@ -15,7 +15,9 @@ import (
 // 0 before 10:00 are not computed again, and are still right.
 //
 // A windowRange computes the windows that end after its computeAfter, and may write those that end in
-// (writeAfter, endTime]. It needs the records from its startTime on. Times are nanoseconds since the epoch.
+// (writeAfter, endTime]. It needs the records from its startTime on, and the live pipeline has closed the windows that
+// end by its committedThrough. plan.EarliestOpenStart(t) is the start of the first window that ends after t. Times are
+// nanoseconds since the epoch.
 
 // coverage has the windows of all shards of a run. It does not change after the scan of the source.
 type coverage struct {
@@ -123,6 +125,7 @@ func (c *coverage) windowsAround(eventTime int64, windows *windowRange) []engine
 	if c.plan.Spec.Window.Kind() != spec.KindClock {
 		return []engine.Gap{{From: eventTime, To: eventTime + 1}}
 	}
+	// A pane is a stretch of time that no window divides. FirstEnd and LastEnd are the ends of the windows that have it.
 	pane := c.plan.Pane(eventTime)
 	var around []engine.Gap
 	for end := c.plan.FirstEnd(pane); end <= c.plan.LastEnd(pane); end = c.plan.FirstEnd(end) {

@@ -15,6 +15,10 @@ import (
 
 // This file says which windows a dry run covers. A shard is the set of partitions that are aggregated together, and each has
 // its own range of windows. Times are event times, in nanoseconds since the epoch.
+//
+// A windowRange has the windows that end in (writeAfter, endTime]. The live pipeline has closed those that end by its
+// committedThrough, and those that end by its incompleteThrough may have lost records. d.windows.requested is the range
+// before it is shortened for each shard. plan.EarliestOpenStart(t) is the start of the first window that ends after t.
 
 // Periods returns, for each sink that has windows to compute, a period in which all of them begin and close.
 func (d *DryRun) Periods() map[string]engine.Gap {

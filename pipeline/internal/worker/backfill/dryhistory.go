@@ -13,7 +13,8 @@ import (
 
 // This file says what the checkpoints of the live pipeline show of how its windows were written, so that an audit can tell
 // whether a dry run has computed them in the same way. A shard is the set of partitions that are aggregated together. Times
-// are in nanoseconds since the epoch, and None is less than any other.
+// are in nanoseconds since the epoch, and None is less than any other. A windowRange has the windows of one shard that end
+// after its writeAfter.
 
 // shardHistory is that of one shard. Only a dry run has it.
 type shardHistory struct {

@@ -12,6 +12,9 @@ import (
 
 // This file lists the records that a dry run has rejected in its windows. The scan finds those that are bad or too far ahead
 // of the clock, and places them as it does for their warnings (warnings.go). Only the engine finds those whose group is refused.
+//
+// An undated record has no usable time. It waits in the beforeNextRow of its partition until a row follows it. If neither
+// that row nor the lastRow before it is in the request, it waits in unplaced until the scan has estimated its time.
 
 // Rejected is a record that no result has counted.
 type Rejected struct {

@@ -14,6 +14,9 @@ import (
 //
 // A shard is the set of partitions that are aggregated together, and has its own windowRange. An earlier stage is a
 // pipeline whose sink this one reads, and its results are the inputs. Times are nanoseconds since the epoch.
+//
+// If a log of the shard has lost records, its windowRange has hasLostRecords, and the windows that begin before its
+// estimatedBefore carry start-estimated. anyRange asks the shards that a result may belong to, which is usually one.
 
 // scanFacts answers questions about the windows of a run. It never changes.
 type scanFacts struct {

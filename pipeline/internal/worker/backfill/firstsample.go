@@ -16,6 +16,8 @@ import (
 // So the backfill takes over the live pipeline's first-sample time, the event time from which on a shard has seen all
 // samples of counters. A shard is the set of partitions that are aggregated together. The time is part of the series
 // state, or carry, which one window hands to the next. Times are nanoseconds since the epoch.
+//
+// A windowRange computes the windows that end after its computeAfter, and writes those that end after its writeAfter.
 
 // firstSamplesIn takes the first-sample time of each shard from the checkpoints of the live pipeline. If the
 // partitions of a shard disagree, the latest time counts. None is earlier than any time.

@@ -14,6 +14,9 @@ import (
 // A result of a former shard, which names no shard or one of another source, shares its shard with all of these. It has
 // the id without a shard, and stands in for each computed result that has no later version of its own. So if a result
 // of the whole topic has the sum 11, and the shards now yield 1 and 10, writing either replaces the 11.
+//
+// sinkContents.inSink has the last version of each result that the sinks had at the start, and that the run has not
+// computed yet. lastVersion returns the later of two versions.
 
 // formerResults has what the sinks show of former shards. It is empty unless keys decide the shards.
 type formerResults struct {
