@@ -10,7 +10,7 @@ var longOnly = []string{
 	"TestEndToEndPlanAfterDeploy", "TestEndToEndPlanStandingWarnings", "TestConfigRepoComment", "TestPlanNamesCalendarWindows",
 	// TestDocumentedCommands, TestDocumentedSpecs
 	"TestDocuments",
-	// TestEndToEndResume, TestEndToEndReload, and the takeovers of pipeline/kafka
+	// TestEndToEndResume, TestEndToEndReload, and the takeovers of worker/supervisor
 	"TestEndToEndStartIgnored", "TestEndToEndTakeover", "TestEndToEndResumeFromSink", "TestEndToEndWorkers",
 	"TestEndToEndRename", "TestEndToEndSinkName", "TestEndToEndTopicMadeAnew",
 	// sessions.txtar, and the tests of core/engine
@@ -29,7 +29,7 @@ var longOnly = []string{
 	"TestUpgradeDoesNotCountTheLifetimeOfRejectedMeters", "TestUpgradeRaisesMaxGroups",
 	// TestEndToEndAdviceForLateRecords, TestDocumentedCommands, TestHelpExamples, TestConfigRepo, TestEndToEndDeadLetters
 	"TestEndToEndAdvice", "TestShownCommandsAndSettings", "TestConfigRepoTemplate", "TestEndToEndPoison",
-	// TestEndToEndChain, TestEndToEndStagesInSeparateSpecs, TestEndToEndSecureStagesInPlan, and the stages of pipeline/kafka
+	// TestEndToEndChain, TestEndToEndStagesInSeparateSpecs, TestEndToEndSecureStagesInPlan, and the stages of worker/supervisor
 	"TestEndToEndSecureStages", "TestEndToEndWithdrawInTwoStages", "TestEndToEndStagesSkipAPartialFirstDay",
 	"TestEndToEndStagesCountRewrittenHoursOnce", "TestEndToEndStagesAreCleanInEachFormat", "TestEndToEndStagesAfterAResize",
 	"TestEndToEndStagesWriteTheFirstDayWithCompleteFrom", "TestEndToEndStagesIgnoreUnusableTopics",

@@ -147,8 +147,8 @@ func (w *Watch) Exported(exports []status.Export, rows, withdrawn int) {
 	})
 }
 
-// spanCounts counts the records of the window.from topic for the status, across all runs. A new run reads some of them again
-// and reports what its spec makes of them, but each is counted only under its first outcome.
+// spanCounts counts the records of the window.from topic for the status, across all runs. A new run reads some of them
+// again and reports what its spec makes of them, but each is counted only under its first outcome.
 type spanCounts struct {
 	next    map[stream.Partition]int64 // the first uncounted offset
 	records [spans.NumOutcomes]int64

@@ -10,6 +10,6 @@
 // Any goroutine may read a status while the pipelines write theirs. A status is a shallow copy, so a map or a slice in it
 // is replaced and never changed. The fields of Watch say which of them the lock does not cover.
 //
-// A Monitor has the watches, and updates the problems that no pipeline can report itself: a worker that hangs (tick.go), and
-// a reload that was rejected (rejection.go). kafka.Monitor is its public face.
+// A Monitor has the watches, and updates the problems that no pipeline can report itself: a worker that hangs
+// (tick.go), and a reload that was rejected (rejection.go). kafka.Monitor is its public face.
 package monitor

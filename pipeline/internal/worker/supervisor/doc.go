@@ -12,9 +12,9 @@
 //	attempt      prepares the pipeline as a new process would                       prepare.go, apply.go
 //	membership   joins the group, and calls engine.Worker.Step in a loop            membership.go
 //
-// A new membership starts from what the brokers have committed, and so do a new attempt and a new run. Restarts and reloads
-// therefore need no delivery guarantees of their own. The table in broker/retry says how far up an error goes. If it
-// stops a pipeline, stopped.go decides what that means for the others.
+// A new membership starts from what the brokers have committed, and so do a new attempt and a new run. Restarts and
+// reloads therefore need no delivery guarantees of their own. The table in broker/retry says how far up an error goes.
+// If it stops a pipeline, stopped.go decides what that means for the others.
 //
 // # Who does what
 //
