@@ -134,7 +134,7 @@ func TestSkippedSpanThatOverlapsAWrittenOneIsNamed(t *testing.T) {
 // The source was quiet for two months, and its first remaining record lies within the span.
 func TestSpanThatWasHeldUpIsWrittenAfterOldRecordsHaveExpired(t *testing.T) {
 	world.RunBeside(t)
-	w := world.SpanWorld{world.New(t, 1, map[string]int32{"bench": 1, "reports": 1}), time.Now().Add(-time.Hour).Truncate(time.Second)}
+	w := world.SpanWorld{World: world.New(t, 1, map[string]int32{"bench": 1, "reports": 1}), First: time.Now().Add(-time.Hour).Truncate(time.Second)}
 	w.PutTexts("bench", 0, w.First.Add(-60*world.Day), `{"x": 1}`)
 	w.PutTexts("bench", 0, w.At(30), `{"x": 2}`)
 	w.PutTexts("bench", 0, w.At(80), `{"x": 4}`)

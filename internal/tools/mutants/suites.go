@@ -124,7 +124,7 @@ func huntClient(m mutant) (hunt, error) {
 // huntWithdrawals runs the tests of withdrawals on the embedded broker, unless the hint Test names another one there.
 func huntWithdrawals(m mutant) (hunt, error) {
 	tests := cmp.Or(m.hints["Test"], "TestWithdraw.*|TestTombstones.*")
-	return hunt{pkg: "pipeline/kafka", attempts: []attempt{{tests, nil, violation}}}, nil
+	return hunt{pkg: "pipeline/internal/worker/backfill", attempts: []attempt{{tests, nil, violation}}}, nil
 }
 
 // huntExport runs all tests of the feed, which copies results to a model of the table. The statements for PostgreSQL have
