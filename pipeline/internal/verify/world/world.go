@@ -8,7 +8,7 @@
 //		w.WantCounts("out", want)
 //	})
 //
-// This package knows nothing of how aggrun is run, so the tests inside pipeline/kafka and worker/supervisor can import it.
+// This package knows nothing of how aggrun is run, so a test inside pipeline/kafka or worker/ can import it too.
 // Package program runs workers and commands in a world. The TestMain of a package that uses worlds has to call [SetUp].
 package world
 
