@@ -6,8 +6,8 @@ var longOnly = []string{
 	// TestEndToEndBackfillElsewhere, TestEndToEndBackfillEmptyRange, TestEndToEndBackfillIntoSinkOfAnother
 	"TestEndToEndBackfillSecondStageAgain", "TestEndToEndBackfillSecondStage", "TestEndToEndBackfillOverwrite",
 	"TestEndToEndBackfillTimeField", "TestEndToEndBackfillWithoutLivePipeline", "TestEndToEndBackfillMaxLateness", "TestEndToEndBackfillOnlyMissing",
-	// TestEndToEndPlan, TestConfigRepo, plan.txtar
-	"TestEndToEndPlanAfterDeploy", "TestEndToEndPlanStandingWarnings", "TestConfigRepoComment", "TestPlanNamesCalendarWindows",
+	// TestConfigRepo, plan.txtar, and the tests of command/plan
+	"TestConfigRepoComment", "TestPlanNamesCalendarWindows",
 	// TestDocumentedCommands, TestDocumentedSpecs
 	"TestDocuments",
 	// TestEndToEndResume, TestEndToEndReload, and the takeovers of worker/supervisor

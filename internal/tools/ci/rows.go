@@ -23,7 +23,7 @@ const simulatedTests = `TestSimulate|TestSnapshots|TestCarry|TestRollups|TestLis
 
 // playedElsewhere matches the tests of which the checks faults, repairs, simulate, months and chain play at least as many
 // seeds, and the end-to-end tests, which e2e-real and e2e-2.8 run.
-const playedElsewhere = `/(cmd/aggrun|command/audit|command/reset)\.TestEndToEnd|/faults\.TestFaults$|/backfill\.TestRandom(Repairs|Queries)$|/simulation\.(` + simulatedTests + `)|/months\.TestOperator$|/chain\.(TestSchedules|TestTroubles)$|/declared\.(TestSchedulesWithQueries|TestMixes)$`
+const playedElsewhere = `/(cmd/aggrun|command/audit|command/plan|command/reset)\.TestEndToEnd|/faults\.TestFaults$|/backfill\.TestRandom(Repairs|Queries)$|/simulation\.(` + simulatedTests + `)|/months\.TestOperator$|/chain\.(TestSchedules|TestTroubles)$|/declared\.(TestSchedulesWithQueries|TestMixes)$`
 
 // ofExhaustiveMode matches the tests of the simulator's exhaustive mode. A commit plays them only in their quick size.
 const ofExhaustiveMode = `/simulation\.Test(Exhaustive|Fingerprint)`

@@ -44,7 +44,7 @@ var ofTests = []check{
 	},
 	{
 		name: "e2e-2.8", doc: "the end-to-end tests, on an embedded broker that speaks as Kafka 2.8 did", pace: alone,
-		full:     `AGGRUN_TEST_LONG=1 AGGRUN_TEST_EMBEDDED_VERSION=2.8 go test -count=1 -run TestEndToEnd ./cmd/aggrun ./pipeline/internal/command/{audit,reset}`,
+		full:     `AGGRUN_TEST_LONG=1 AGGRUN_TEST_EMBEDDED_VERSION=2.8 go test -count=1 -run TestEndToEnd ./cmd/aggrun ./pipeline/internal/command/{audit,plan,reset}`,
 		onlyFull: "e2e-real runs the same tests at each commit, and only a change of the Kafka client is likely to break them here",
 	},
 	sameSizes(check{name: "page", doc: "the page in a headless browser; PICTURES=DIR keeps pictures of it", pace: alone, needs: forPython},

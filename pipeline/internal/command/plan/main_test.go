@@ -11,5 +11,9 @@ import (
 func TestMain(m *testing.M) {
 	testsize.Waiting()
 	world.SetUp()
-	os.Exit(testsize.Suite{M: m}.Run())
+	suite := testsize.Suite{M: m, LongOnly: longOnly}
+	if testsize.Long() { // Allocating sets no limit of memory at this size, and the clusters of the tests keep much.
+		os.Exit(suite.Run())
+	}
+	os.Exit(testsize.Allocating(suite))
 }

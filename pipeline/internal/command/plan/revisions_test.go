@@ -1,4 +1,4 @@
-package main
+package plan_test
 
 import (
 	"fmt"
@@ -13,8 +13,17 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/aggrun/aggrun/internal/commandapi/planapi"
+	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/specfields"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/program"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
+	"github.com/aggrun/aggrun/pipeline/kafka"
+	"github.com/aggrun/aggrun/spec"
 )
+
+// This file checks that plan says which changes end revisions. That is decided in openwindows.go and updates.go.
 
 // revisedPipeline is what the edits below are made in. NAME is the name of the pipeline, and DIR has its tables.
 const revisedPipeline = `{source: {topics: [a, b], format: json, derive: {d: v + 1, e: v + 2}, where: d > 0,
@@ -86,11 +95,11 @@ func TestEveryFieldHasARevisionEdit(t *testing.T) {
 }
 
 // revisionSpecs returns two specs with a pipeline for each edit, before and after it.
-func (s *stage) revisionSpecs() (base, next string) {
-	dir := s.t.TempDir()
+func revisionSpecs(t *testing.T) (base, next []*planner.Plan) {
+	dir := t.TempDir()
 	for name, factor := range map[string]string{"one.csv": "1", "copy.csv": "1", "two.csv": "2"} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte("g,factor\nx,"+factor+"\n"), 0o600); err != nil {
-			s.t.Fatal(err)
+			t.Fatal(err)
 		}
 	}
 	var before, after []string
@@ -102,7 +111,73 @@ func (s *stage) revisionSpecs() (base, next string) {
 		before = append(before, filled.Replace("NAME: "+revisedPipeline))
 		after = append(after, filled.Replace("NAME: "+strings.Replace(revisedPipeline, e.from, e.to, 1)))
 	}
-	return s.specOf(before...), s.specOf(after...)
+	return plansOf(t, before...), plansOf(t, after...)
+}
+
+// plansOf compiles some pipelines, which can export to the database db.
+func plansOf(t *testing.T, pipelines ...string) (plans []*planner.Plan) {
+	t.Helper()
+	text := "databases: {db: {postgres: {env: URL}}}\npipelines: {" + strings.Join(pipelines, ", ") + "}"
+	loaded, err := spec.LoadYAML("spec", []byte(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, p := range loaded.Pipelines {
+		compiled, err := planner.Compile(p, planner.Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		plans = append(plans, compiled)
+	}
+	return plans
+}
+
+// verdict is what plan says of one pipeline: all its text, and the codes of its errors and warnings.
+type verdict struct{ text, codes string }
+
+// verdicts reviews some plans, and returns the verdicts by name. base may be nil.
+func verdicts(t *testing.T, cfg kafka.Config, next, base []*planner.Plan, offline bool) map[string]verdict {
+	t.Helper()
+	o := planapi.Options{Offline: offline, Based: base != nil, KeepOpen: cfg.KeepOpen}
+	report, err := kafka.Preview(t.Context(), cfg, next, base, o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	all := map[string]verdict{}
+	for _, p := range report.Pipelines {
+		all[p.Name] = verdict{text: fmt.Sprintln(p.Details)}
+	}
+	for _, f := range report.Findings {
+		v := all[f.Pipeline]
+		v.text += f.Message + "\n"
+		if f.Severity > finding.Note {
+			v.codes += " " + string(f.Code)
+		}
+		all[f.Pipeline] = v
+	}
+	return all
+}
+
+// runToEnd lets a worker read all records, and returns its log. The last windows stay open.
+func runToEnd(w *world.World, plans []*planner.Plan) string {
+	w.T.Helper()
+	worker := program.Launch(w, func(cfg *kafka.Config) { cfg.UntilEnd = true }, plans...)
+	if err := <-worker.Done; err != nil {
+		w.T.Fatal(err)
+	}
+	return worker.Log.String()
+}
+
+// runUntilMidApril runs plans over 15 days of April 2024 with two records each, and removes the first 12 days from topic a.
+func runUntilMidApril(t *testing.T, plans []*planner.Plan) *world.World {
+	w := world.New(t, 1, nil)
+	w.Create("a", map[string]string{"retention.ms": world.DaysMS(2)})
+	for n := range 30 {
+		w.PutTexts("a", 0, time.Date(2024, 4, 1, 6+12*n, 0, 0, 0, time.UTC), fmt.Sprintf(`{"v": 1, "n": %d}`, n))
+	}
+	runToEnd(w, plans)
+	w.DeleteBefore("a", 24)
+	return w
 }
 
 func endsRevisions(v verdict) bool {
@@ -111,39 +186,52 @@ func endsRevisions(v verdict) bool {
 
 // Each edit is planned in three ways and then deployed. A late record shows whether the revisions have really ended.
 func TestPlanSaysWhichChangesEndRevisions(t *testing.T) {
-	t.Parallel()
-	s := stageIn(t, folderWithSources(t, map[string]string{"a": "-1", "b": "-1", "c1": "-1"}))
+	world.InVirtualTime(t, testPlanSaysWhichChangesEndRevisions)
+}
+
+func testPlanSaysWhichChangesEndRevisions(t *testing.T) {
+	w := world.New(t, 1, nil)
+	topics := []string{"a", "b", "c1"}
+	for _, topic := range topics {
+		if err := w.Fake.CreateTopic(topic, 2, map[string]string{"retention.ms": "-1"}); err != nil {
+			t.Fatal(err)
+		}
+	}
 	send := func(after time.Duration) {
-		at := backfillEpoch.Add(after)
+		at := time.Date(2024, 1, 1, 0, 0, 0, 0, time.UTC).Add(after)
 		value := fmt.Appendf(nil, `{"at": %d, "g": "x", "v": 1, "inner": {"g": "x", "v": 1}}`, at.Unix())
-		for _, topic := range []string{"a", "b", "c1"} {
+		for _, topic := range topics {
 			for partition := range int32(2) {
-				s.produce(&kgo.Record{Topic: topic, Partition: partition, Key: []byte("four"), Timestamp: at, Value: value})
+				r := &kgo.Record{Topic: topic, Partition: partition, Key: []byte("four"), Timestamp: at, Value: value}
+				if err := w.Client.ProduceSync(t.Context(), r).FirstErr(); err != nil {
+					t.Fatal(err)
+				}
 			}
 		}
 	}
-	base, next := s.revisionSpecs()
+	base, next := revisionSpecs(t)
 	send(time.Second)
 	send(10 * time.Minute)
-	s.must("run", "-f", base, "--until-end")
+	runToEnd(w, base)
 
+	cfg := program.Config(w, "plan")
 	plans := map[string]map[string]verdict{
-		"offline":        s.planned("-f", next, "--base", base, "--offline"),
-		"with a base":    s.planned("-f", next, "--base", base),
-		"without a base": s.planned("-f", next),
+		"offline":        verdicts(t, cfg, next, base, true),
+		"with a base":    verdicts(t, cfg, next, base, false),
+		"without a base": verdicts(t, cfg, next, nil, false),
 	}
 	send(2 * time.Second)
-	log := s.must("run", "-f", next, "--until-end").stderr
-	afterwards := s.planned("-f", next)
+	log := runToEnd(w, next)
+	afterwards := verdicts(t, cfg, next, nil, false)
 	for i, e := range revisionEdits {
 		name := fmt.Sprint("p", i)
 		isRevised := regexp.MustCompile(`Revised windows.* pipeline=` + name + `\b`).MatchString(log)
 		if isRevised == e.ends {
 			t.Errorf("%q: that the worker revises is %t", e.to, isRevised)
 		}
-		for how, verdicts := range plans {
-			if endsRevisions(verdicts[name]) != e.ends {
-				t.Errorf("%q: that revisions end is %t, but the plan %s has %q", e.to, e.ends, how, verdicts[name].codes)
+		for how, byName := range plans {
+			if endsRevisions(byName[name]) != e.ends {
+				t.Errorf("%q: that revisions end is %t, but the plan %s has %q", e.to, e.ends, how, byName[name].codes)
 			}
 		}
 		if endsRevisions(afterwards[name]) {
@@ -154,41 +242,46 @@ func TestPlanSaysWhichChangesEndRevisions(t *testing.T) {
 
 // The source no longer has the first records of April, so the month continues under both specs.
 func TestPlanSaysThatMixedWindowsEndRevisions(t *testing.T) {
-	t.Parallel()
-	s := aprilStage(t)
-	within := func(period string) string {
-		return s.specOf("p: {source: {topics: a, format: json, unique: {by: $time, within: " + period + "}}, window: 1d, " +
-			"rollups: [1mo], aggregates: {total: sum(v)}, updates: {revise: " + period + "}, sink: {topic: out, config: {retention.ms: -1}}}")
+	world.InVirtualTime(t, testPlanSaysThatMixedWindowsEndRevisions)
+}
+
+func testPlanSaysThatMixedWindowsEndRevisions(t *testing.T) {
+	within := func(period string) []*planner.Plan {
+		return plansOf(t, "p: {source: {topics: a, format: json, unique: {by: $time, within: "+period+"}}, window: 1d, "+
+			"rollups: [1mo], aggregates: {total: sum(v)}, updates: {revise: "+period+"}, sink: {topic: out, config: {retention.ms: -1}}}")
 	}
 	base := within("1h")
-	s.runUntilMidApril(base)
+	w := runUntilMidApril(t, base)
 	// The clock decides what can be revised, so the new period and the retention have to reach back to April.
 	forever := []kadm.AlterConfig{{Name: "retention.ms", Value: kadm.StringPtr("-1")}}
-	if _, err := s.admin.AlterTopicConfigs(s.context(), forever, "a"); err != nil {
+	if _, err := kadm.NewClient(w.Client).AlterTopicConfigs(t.Context(), forever, "a"); err != nil {
 		t.Fatal(err)
 	}
-	args := []string{"-f", within("36500d"), "--keep-open-windows"}
-	m := meters{stage: s}
-	m.says(s.planned(args...)["p"].text, "ends the revisions of the 1mo windows that end by 2024-05-01")
-	m.says(s.planned(append(args, "--base", base, "--offline")...)["p"].text, "continue under both specs, the change ends the revisions")
+	next := within("36500d")
+	cfg := program.Config(w, "plan")
+	cfg.KeepOpen = true
+	wantParts(t, verdicts(t, cfg, next, nil, false)["p"].text, "ends the revisions of the 1mo windows that end by 2024-05-01")
+	wantParts(t, verdicts(t, cfg, next, base, true)["p"].text, "continue under both specs, the change ends the revisions")
 }
 
 func TestOnlyRevisableWindowsLoseRevisions(t *testing.T) {
-	t.Parallel()
-	s := aprilStage(t)
-	with := func(where, updates string) string {
-		return s.specOf("p: {source: {topics: a, format: json, where: " + where + "}, window: 1d, aggregates: {total: sum(v)}, " +
-			updates + "sink: {topic: out, config: {retention.ms: -1}}}")
+	world.InVirtualTime(t, testOnlyRevisableWindowsLoseRevisions)
+}
+
+func testOnlyRevisableWindowsLoseRevisions(t *testing.T) {
+	with := func(where, updates string) []*planner.Plan {
+		return plansOf(t, "p: {source: {topics: a, format: json, where: "+where+"}, window: 1d, aggregates: {total: sum(v)}, "+
+			updates+"sink: {topic: out, config: {retention.ms: -1}}}")
 	}
 	const same, other = "v > -1", "v > -2"
 	const none, short, long = "", "updates: {revise: 5m}, ", "updates: {revise: 36000d}, "
-	s.runUntilMidApril(with(same, none))
+	w := runUntilMidApril(t, with(same, none))
 	f := func(old, where, next string, online, offline bool) {
 		t.Helper()
-		for flag, ends := range map[string]bool{"--offline=false": online, "--offline": offline} {
-			got := s.planned("-f", with(where, next), "--base", with(same, old), flag)["p"]
+		for isOffline, ends := range map[bool]bool{false: online, true: offline} {
+			got := verdicts(t, program.Config(w, "plan"), with(where, next), with(same, old), isOffline)["p"]
 			if endsRevisions(got) != ends {
-				t.Errorf("%q to %q with %s: that revisions end is %t, but the plan has %q", old, next, flag, ends, got.codes)
+				t.Errorf("%q to %q (offline: %t): that revisions end is %t, but the plan has %q", old, next, isOffline, ends, got.codes)
 			}
 		}
 	}
@@ -202,15 +295,13 @@ func TestOnlyRevisableWindowsLoseRevisions(t *testing.T) {
 
 func TestOfflinePlanSaysWhichFormatsEndRevisions(t *testing.T) {
 	t.Parallel()
-	s := aprilStage(t)
 	// f plans a change of the value for $ in some settings.
 	f := func(settings, old, next string, ends bool) {
 		t.Helper()
-		with := func(value string) string {
-			return s.spec("databases: {db: {postgres: {env: URL}}}\npipelines: {p: {window: 1m, aggregates: {n: count()}, " +
-				strings.Replace(settings, "$", value, 1) + "}}")
+		with := func(value string) []*planner.Plan {
+			return plansOf(t, "p: {window: 1m, aggregates: {n: count()}, "+strings.Replace(settings, "$", value, 1)+"}")
 		}
-		got, isPlanned := s.planned("-f", with(next), "--base", with(old), "--offline")["p"]
+		got, isPlanned := verdicts(t, kafka.Config{}, with(next), with(old), true)["p"]
 		if !isPlanned || endsRevisions(got) != ends {
 			t.Errorf("%s: that revisions end is %t, but the plan says:\n%s", next, ends, got.text)
 		}
