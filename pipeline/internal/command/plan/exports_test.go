@@ -166,6 +166,17 @@ func TestLongStatementsAreAbbreviated(t *testing.T) {
 	f(1, 1, true, 1, `"median_a_0" double precision`)
 	f(1, 30, true, 1, `CREATE TABLE "t0" (... 157 columns ...);`)
 	f(1, 30, false, 1, `"median_a_29" double precision`)
+	f(1, 3, true, 1, `"median_a_2" double precision`)
+	f(1, 4, true, 1, `CREATE TABLE "t0" (... 27 columns ...);`)
+	f(5, 1, true, 5, `"median_a_0" double precision`)
+	f(6, 1, true, 1, `CREATE TABLE IF NOT EXISTS "aggrun_offsets" (...);`)
 	f(20, 1, true, 1, "There are 20 topics like this")
 	f(20, 1, false, 20, `"median_a_0" double precision`)
+}
+
+func TestTenStatementsAreAllShown(t *testing.T) {
+	const ten = "0;\n1;\n2;\n3;\n4;\n5;\n6;\n7;\n8;\n9;"
+	if got := lines(strings.Fields(ten)); got != ten {
+		t.Errorf("got %q", got)
+	}
 }

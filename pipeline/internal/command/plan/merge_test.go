@@ -46,3 +46,22 @@ func TestOnlyFindingsThatSayTheSameAreMerged(t *testing.T) {
 		t.Errorf("got %v with the attributes %v", got, got[0].Attrs)
 	}
 }
+
+func TestMoreThanFiveFindingsAreMerged(t *testing.T) {
+	about := func(n int) []finding.Finding {
+		c := &change{}
+		for i := range n {
+			f := finding.New(finding.SchemaForeign, "Field f%d is odd.", i)
+			f.Part = fmt.Sprint("field f", i)
+			c.state = append(c.state, f)
+		}
+		return (&review{changes: []*change{c}}).report().Findings
+	}
+	if got := about(5); len(got) != 5 {
+		t.Errorf("got %v", got)
+	}
+	const want = "Field f0 is odd. There are 6 cases like this, including field f0, field f1, field f2."
+	if got := about(6); len(got) != 1 || got[0].Message != want || got[0].Attrs != nil {
+		t.Errorf("got %v", got)
+	}
+}
