@@ -41,6 +41,7 @@ func TestSumsOfChanges(t *testing.T) {
 	f(wrapped, "within: payload", "aggregates: {s: sum(after.x)}", `where: 'op == "c"'`)
 	f(update, `within: after, where: '$record.op != "r"'`, sum, `where: '($record.op != "r") && $record.op == "c"'`)
 	f(bare, "", change, "REPLICA IDENTITY FULL")
+	f(bare, `where: 'op in ["c", "u"]'`, change, "REPLICA IDENTITY FULL")
 
 	f(insert, "within: after", sum, "")
 	f(update, "within: after", "operations: [mean, max]", "")

@@ -35,6 +35,7 @@ func TestFieldsOfSchemas(t *testing.T) {
 		s.avroTopic("untyped")
 		s.putAvro("untyped", "r", withY, 2, 0)
 		s.check("without a subject, the field may be rare", "source: untyped", finding.FieldNotSeen)
+
 		s.check("but a key is seldom rare", "source: untyped, group_by: site, aggregates: {n: sum(y)}", finding.FieldNotSeen)
 	})
 }

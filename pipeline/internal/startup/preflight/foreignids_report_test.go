@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
+	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 func TestIDsOfOtherSubjects(t *testing.T) {
@@ -20,6 +22,10 @@ func TestIDsOfOtherSubjects(t *testing.T) {
 		recent := s.with(byWorker).check("a worker looks later", "source: t").Topics[0].CheckRecent
 		if first, again := recent(s.T.Context(), last), recent(s.T.Context(), last); len(first) != 1 || again != nil {
 			s.T.Errorf("got %v and then %v, want one warning", first, again)
+		}
+		another := &kgo.Record{Topic: "t", Value: world.Framed(s.Subject("v-value", avroRecord("third", "x int")).ID, 2)}
+		if found := recent(s.T.Context(), []*kgo.Record{another}); found != nil {
+			s.T.Errorf("a second id gives %v", found)
 		}
 		s.Subject("t-a.other", other)
 		s.check("its subject is named after the topic and the record", "source: t")

@@ -33,5 +33,9 @@ func TestOtherFormats(t *testing.T) {
 		f("plain text for Avro", "source: words", finding.FormatDoubtful)
 		s.topic("messages", "\x0a\x01a\x10\x07")
 		f("Protobuf without an id", reading("messages"), finding.FormatDoubtful)
+		s.topic("numbers", "21.5", "GET status=200")
+		f("other lines are text too", "source: {topics: numbers, format: text}, aggregates: {n: count()}")
+		s.topic("requests", "GET status=200")
+		f("even if they look like line protocol", "source: {topics: requests, format: text}, aggregates: {n: count()}")
 	})
 }

@@ -1,9 +1,11 @@
 package preflight_test
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 )
 
 func TestFieldsOfPlainRecords(t *testing.T) {
@@ -18,5 +20,10 @@ func TestFieldsOfPlainRecords(t *testing.T) {
 		f("a rare field", reading("t")+", aggregates: {n: sum(refund)}", finding.FieldNotSeen)
 		f("a key", reading("t")+", group_by: customer, aggregates: {n: count()}", finding.FieldNotSeen)
 		f("a field of another type", reading("t")+", aggregates: {n: sum(data)}", finding.FieldNotSeen)
+		s.topic("seldom", append([]string{`{"refund":1}`}, slices.Repeat([]string{xOne}, cluster.TailLeast)...)...)
+		s.check("plan finds the field in an earlier record", reading("seldom")+", aggregates: {n: sum(refund)}")
+		s.topic("decimals", `{"schema":{"type":"struct","fields":[{"field":"x","type":"bytes",`+
+			`"name":"org.apache.kafka.connect.data.Decimal","parameters":{"scale":"2"}}]},"payload":{"x":"AQ==","y":1}}`)
+		f("a decimal of Kafka Connect", reading("decimals", "within: payload")+", operations: sum", finding.DecimalsUnread)
 	})
 }

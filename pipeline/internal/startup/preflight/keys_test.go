@@ -15,6 +15,9 @@ func TestFieldsOfKeys(t *testing.T) {
 		f("a JSON key has the field", reading("plain")+", group_by: $key.site")
 		f("a JSON key lacks it", reading("plain")+", group_by: $key.stie", finding.FieldNotSeen)
 		s.avroTopic("t", avroRecord("r", "x int"))
+		f("keys have no schema", "source: t, group_by: $key.stie")
+		s.Subject("t-key", `"bytes"`)
+		f("their schema says nothing", "source: t, group_by: $key.stie")
 		s.Subject("t-key", avroRecord("k", "site string"))
 		if report := f("the schema of keys has the field", "source: t, group_by: $key.site"); report.Topics[0].Key == nil {
 			s.T.Error("the topic lacks the schema of its keys")

@@ -28,5 +28,6 @@ func TestTopicsThatDoNotFit(t *testing.T) {
 		s.avroTopic("arrays")
 		s.putAvro("arrays", "arrays-value", avroRecord("r", `v {"type":"array","items":"int"}`), 6, 2, 2, 2, 0)
 		s.check("a range cuts an Avro array", "source: {topics: arrays, fields: ['v[0:2]']}, operations: sum", finding.NumbersNotAggregated)
+		s.check("without where, records do not excuse a topic", "source: {topics: [t, u]}", finding.SchemaUnusable)
 	})
 }

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/startup/preflight"
@@ -20,6 +21,7 @@ func TestCommitsThatShardsContinueFrom(t *testing.T) {
 		foreign := s.commitsOf("g.p")
 		foreign[stream.Partition{Topic: "tb"}] = checkpoint.Committed{Offset: 1}
 		s.with(byWorker, committed("g.p", foreign)).check("a foreign commit excludes only its sink", settings, finding.OffsetsUnusable)
+		s.with(byWorker, committed("g.p", cluster.Commits{{Topic: "tb"}: {Offset: 1}})).check("with all its topics", reading("[ta, tb]")+", sink: out", finding.OffsetsUnusable)
 		s.with(byWorker).check("another shard is refused", settings+", shard: partition, group_by: $partition", finding.TakeoverRefused)
 
 		s.topic("tc")

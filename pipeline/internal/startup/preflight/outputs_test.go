@@ -91,6 +91,14 @@ func TestPatternsBesideOutputs(t *testing.T) {
 		onlySums := func(c *call) { c.Selects = func(_, topic string) bool { return topic == "a-sums" } }
 		s.with(byBackfill, onlySums).check("topics that are not selected show what a pattern means", matching("a-*"), finding.OutputsSkipped, finding.NoTopic)
 
+		s.topic("d-raw", xOne)
+		s.topic("d-raw-eu", xOne)
+		s.topic("d-retried")
+		s.produce(withHeader(result("d-retried", "q", "", 1, `,"x":1`), "aggrun-topic", "d-retried"))
+		s.with(byBackfill).check("originals are taken whatever their name, and so are retried dead letters", matching("d-*"))
+		s.topic("hourly.b-sums")
+		s.with(byBackfill).check("an output can be named by a prefix", matching("*b-sums"), finding.OutputsSkipped)
+
 		c := s.with(failing("Commits", errDenied))
 		topics, err := preflight.Sources(s.T.Context(), c.prepare(reading("['c-*', absent]")), c.brokers, c.schemas, c.Known)
 		if err != nil || !slices.Equal(topics.Usable().Names(), []string{"c-sums"}) || len(topics) != 1 {

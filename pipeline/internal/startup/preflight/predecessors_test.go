@@ -252,5 +252,7 @@ func TestSinksOfAnotherWriter(t *testing.T) {
 		byPartition := settings + ", sink: parts, shard: partition, group_by: $partition"
 		s.with(fromSink).check("partitions cannot continue after another writer", byPartition, finding.WindowsWrittenTwice)
 		s.with(fromSink, atWork("g.old"), byWorker).check("the writer has moved on to another sink", reading("[t, v]")+", sink: t-aggregated")
+		s.check("a source without records repeats nothing", reading("v")+", sink: legacy")
+		s.with(failing("Commits g.former", errDenied)).check("a writer by partition may have its offsets", byPartition, finding.WindowsWrittenTwice)
 	})
 }

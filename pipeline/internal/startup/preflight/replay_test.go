@@ -56,8 +56,11 @@ func TestEstimateOfReplay(t *testing.T) {
 		f("which is one too many", limited("{size: 1m, grace: 10s}", 2), finding.ReplayTooLong)
 		f("a shorter grace has two", limited("{size: 1m, grace: 1s}", 2))
 		f("snapshots replace the replay", limited("1h", 2))
+		s.deploy(limited("{size: 1m, grace: 10s}", 2))
+		f("this version has a checkpoint", limited("{size: 1m, grace: 10s}", 2))
+		f("another version has", limited("{size: 1m, grace: 10s}", 2)+", aggregates: {n: max(x)}", finding.ReplayTooLong)
 		s.put("t", -time.Hour, xOne, xOne, xOne)
 		s.put("t", 0, slices.Repeat([]string{xOne}, cluster.TailLeast)...)
-		f("the largest timestamp is of a wrong clock", limited("{size: 1m, grace: 10s}", 2))
+		s.with(byWorker, withoutOffsets, fromEarliest).check("the largest timestamp is of a wrong clock", limited("{size: 1m, grace: 10s}", 2))
 	})
 }

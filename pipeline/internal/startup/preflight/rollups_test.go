@@ -21,5 +21,7 @@ func TestAddedRollups(t *testing.T) {
 		s.with(byWorker).check("it continues after another writer", added)
 		s.with(byWorker, failing("LastResults", errDown)).check("whose results cannot be read", added)
 		s.with(byWorker, atWork("g.old")).check("which has to stop first", added, finding.SinkBusy)
+		s.topic("out-3m")
+		s.with(byWorker).check("its sink is empty", reading("t")+sinks+", rollups: [3m]")
 	})
 }

@@ -352,7 +352,9 @@ func reportText(r preflight.Report, err error) string {
 	}
 	for _, f := range r.Findings {
 		describe("", f)
-		line("\tlogged", slices.ContainsFunc(r.Log, f.Same))
+		for _, logged := range r.Log {
+			line("\tlogged", f.Same(logged))
+		}
 	}
 	for _, f := range r.Log {
 		if !slices.ContainsFunc(r.Findings, f.Same) {
@@ -638,13 +640,4 @@ func result(sink, writer, key string, ago int, fields string) *kgo.Record {
 func withHeader(r *kgo.Record, name, value string) *kgo.Record {
 	r.Headers = append(r.Headers, kgo.RecordHeader{Key: name, Value: []byte(value)})
 	return r
-}
-
-// together applies several options.
-func together(options ...option) option {
-	return func(c *call) {
-		for _, change := range options {
-			change(c)
-		}
-	}
 }

@@ -23,6 +23,9 @@ func TestHistoryThatSinksWouldRemove(t *testing.T) {
 		keeping(3*world.Day-70*time.Second).check("more is not", existing, finding.SinkRetention)
 		keeping(world.Day).check("a start at a time", existing+", start: '2026-05-30T00:00:00Z'", finding.SinkRetention)
 		keeping(world.Day).check("a start before the records", existing+", start: '2026-01-01T00:00:00Z'", finding.SinkRetention)
+		keeping(world.Day).check("a start further ago than the records", existing+", start: -9d", finding.SinkRetention)
+		s.with(configured("out", cluster.RetentionMS, "3600000"), configured("t", "default "+cluster.RetentionMS, "")).
+			check("an existing sink needs no assumption", existing, finding.SinkRetention)
 		keeping(world.Day).check("a start within the retention", existing+", start: -23h")
 		keeping(world.Day).check("a start at the end", existing+", start: latest")
 		s.with(failing("Settings out", errDown)).check("the retention is unknown", existing)

@@ -49,6 +49,9 @@ func TestFindingsOfSettings(t *testing.T) {
 			"aggregates: {n: median(x)}, sink: {"+ofNewTopics+"}")
 		f("other uses of them", reading("t", "unique: id")+", max_samples: 5, dead_letter_topic: lost, on_error: dead_letter, late: drop")
 		f("a time zone beside epoch", reading("t", "derive: {at: epoch(stamp)}", "time: {field: at, timezone: Europe/Berlin}"), ignored(1)...)
+		const zoned = ", timezone: Europe/Berlin}"
+		f("time zones beside the epochs of spans", reading("t")+", window: {from: {topic: runs, derive: {a: epoch(from), b: epoch(to)}}, "+
+			"start: {field: a"+zoned+", end: {field: b"+zoned+"}", ignored(2)...)
 		f("a time zone beside a string", reading("t", "time: {field: at, timezone: Europe/Berlin}"))
 		f("where hides what is expected", reading("t", "where: x != nil", "expect: x != nil"), ignored(1)...)
 		f("a part of where does", reading("t", `where: 'x != nil && kind == "a"'`, "expect: x != nil"), ignored(1)...)

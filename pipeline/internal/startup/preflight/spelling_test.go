@@ -48,5 +48,8 @@ func TestMissingTopics(t *testing.T) {
 		f("nor is a word of two letters", "ea-zap")
 		f("the advice keeps the other topics", "[sales, odrers, mount-a]")
 		f("the similar topic is listed too", "[orders, odrers]")
+		memory := preflight.NewMemory()
+		memory.Reads(&preflight.Topic{Name: "odrers"})
+		s.with(byBackfill, remembering(memory)).check("a topic that was read is no typo", reading("odrers"), finding.TopicMissing)
 	})
 }

@@ -25,8 +25,8 @@ func TestFieldsThatFirstStagesDoNotWrite(t *testing.T) {
 		f("another topic may have the field", beside(reading("[mid, other]")+summing("revenue"), writer("mid")))
 		f("a pattern may have it", beside(reading("[mid, 'o*']")+summing("revenue"), writer("mid")))
 		f("the format differs", beside(reading("mid")+summing("revenue"), writer("{topic: mid, format: influx}")))
-		f("two writers lack it", "pipelines: {"+pipelineText("p", reading("[b, a]")+summing("revenue"))+", "+
-			pipelineText("q", writer("b"))+", "+pipelineText("r", writer("a"))+"}", finding.FieldInUse)
+		f("two writers lack it", "pipelines: {"+pipelineText("p", reading("[a, b]")+summing("revenue")+", operations: max, having: max_y > 1")+", "+
+			pipelineText("q", writer("b"))+", "+pipelineText("r", writer("a"))+"}", finding.FieldInUse, finding.FieldInUse)
 		f("a cycle ends", beside(reading("a")+", sink: b"+summing("y"), reading("b")+", sink: a"+summing("n")), finding.FieldInUse)
 		f("having has a result", secondStage("", ", operations: max, having: max_total > 1", first))
 		f("having has none, which is said once", secondStage("", ", operations: max, having: max_totl > 1 && max_totl < 9", first), finding.FieldInUse)

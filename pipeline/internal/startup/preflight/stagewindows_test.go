@@ -29,5 +29,7 @@ func TestWindowsThatDoNotFitASecondStage(t *testing.T) {
 		f("time is the end", ending("time", ", time: end"), finding.StageMisaligned)
 		f("the timestamp of the end", ending("window_end", ", timestamps: true"), finding.StageMisaligned)
 		f("the timestamp of the start", ending("window_start", ", timestamps: true"))
+		f("the start, although time is the end", ending("window_start", ", timestamps: true, time: end"))
+		f("an aggregate of that name", secondStage("time: window_end", ", window: 1h", ", aggregates: {x: sum(x), window_end: 'window_end() - 1'}"))
 	})
 }

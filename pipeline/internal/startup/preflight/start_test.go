@@ -22,5 +22,8 @@ func TestStartThatHasNoEffect(t *testing.T) {
 		s.with(byWorker, fromEarliest).check("the flag applies to a new topic", reading("[t, u]"))
 		latest := func(c *call) { c.Start = &spec.Start{Kind: spec.StartLatest} }
 		s.with(byWorker, latest).check("unless it is a later start", reading("[t, u]"), finding.StartIgnored)
+		s.with(byWorker, latest, withoutOffsets).check("a first start follows the flag", reading("u"))
+		s.with(byWorker, withoutOffsets).check("a sink that another pipeline writes cannot be reset",
+			beside(reading("'t*'"), reading("'u*'")+", dead_letter_topic: t-aggregated"), finding.WindowsWrittenTwice)
 	})
 }

@@ -39,6 +39,8 @@ func TestStateTopic(t *testing.T) {
 		s.with(failing("Settings "+name, errDown)).check("its settings are unknown", counter)
 		s.with(byWorker).check("state without offsets shows an earlier run", reading("t")+", window: 1h", finding.OffsetsExpired)
 
+		s.with(byWorker, accepting, committed("g.p", cluster.Commits{{Topic: "t"}: {}})).check("a group with offsets does not look", reading("t")+", window: 1h")
+
 		expiring := configured("u", cluster.RetentionMS, "3600000")
 		s.with(tooShort, expiring, fromEarliest).check("only the topic that needs snapshots is excluded", reading("'[tu]'")+", window: 1d", finding.StateTopic)
 		s.with(tooShort, expiring).check("without another topic the start is refused", reading("u")+", window: 1d", finding.StateTopic, finding.SnapshotsRequired)

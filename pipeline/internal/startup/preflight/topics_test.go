@@ -12,7 +12,10 @@ func TestTopicsOfSources(t *testing.T) {
 	play(t, "topics", func(s *scene) {
 		s.topic("orders", xOne)
 		s.topic("orders-eu", xOne)
-		s.check("a pattern takes its topics in order", reading("'orders*'"))
+		for _, name := range []string{"zf", "ze", "zd", "zc", "zb", "za"} {
+			s.topic(name)
+		}
+		s.check("a pattern takes its topics in order", reading("'z*'"))
 		s.with(failing("List", kerr.ClusterAuthorizationFailed)).check("topics cannot be listed", reading("orders"))
 		s.with(failing("List orders", kerr.TopicAuthorizationFailed)).check("a listed topic is denied", reading("orders"), finding.PermissionDenied)
 		s.with(failing("Missing hidden", errDenied)).check("an unlisted topic is denied", reading("hidden"), finding.PermissionDenied)

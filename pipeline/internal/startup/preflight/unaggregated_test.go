@@ -122,5 +122,6 @@ func TestFieldsThatAreAggregated(t *testing.T) {
 		s.avroTopic("arrays")
 		s.putAvro("arrays", "arrays-value", avroRecord("r", "x int", `v {"type":"array","items":"int"}`), 2, 4, 2, 2, 0)
 		s.with(byBackfill).check("records show the elements that are left out", "source: arrays, operations: sum", finding.NumbersNotAggregated)
+		s.with(byWorker).check("a worker reads them for that", "source: arrays, operations: sum", finding.NumbersNotAggregated)
 	})
 }

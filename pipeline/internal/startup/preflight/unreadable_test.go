@@ -46,6 +46,7 @@ func TestReplayOfRecordsWithoutASchema(t *testing.T) {
 		if preflight.AcceptsUnreadable(refused.Origin, met) || !preflight.AcceptsUnreadable(accepted.Origin, met) {
 			s.T.Error("the loss has to be accepted with the flag, and only then")
 		}
+		s.with(runningOn(), accepting, remembering(memory)).check("a running pipeline accepts no loss", settings, finding.OffsetsUnusable)
 		s.Source = complete
 		s.with(byWorker, remembering(memory)).check("the schema is back", settings)
 	})

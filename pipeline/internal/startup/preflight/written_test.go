@@ -2,6 +2,7 @@ package preflight_test
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -9,6 +10,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/startup/preflight"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -44,6 +46,10 @@ func TestJudgeOfResults(t *testing.T) {
 		f("another operation", ", operations: [min, max]", of("q", "q", `,"mean_x":1`), false)
 		f("an operation on another field", ", operations: [min, max]", of("q", "q", `,"max_y":1`), false)
 		f("no result", "", &kgo.Record{Topic: "out", Value: []byte(`{"n":1}`)}, false)
+		f("no time", "", &kgo.Record{Topic: "out", Value: []byte(`{"window_size":60,"n":1}`)}, false)
+		encoded := of("q", `["a"]`, "")
+		encoded.Value = append(world.Framed(99), slices.Concat(world.Double(float64(sceneTime.Unix()-30)), world.Double(60), []byte{2})...)
+		f("a result whose schema is unknown has only its window and key", ", group_by: site", encoded, true)
 		f("no headers", "", timed(-30, 60), true)
 		f("a shorter window", "", timed(-15, 30), false)
 		f("a longer window", "", timed(-60, 120), false)
@@ -63,10 +69,17 @@ func TestJudgeOfResults(t *testing.T) {
 		f("the key names another topic", "", of("q", "u", `,"n":1`), false)
 		elsewhere := committed("g.q", cluster.Commits{{Topic: "u"}: {}})
 		f("the writer reads other topics", "", of("q", "q", `,"n":1`), false, elsewhere)
+		f("and has groups", ", group_by: site", of("q", `["a"]`, `,"site":"a","n":1`), false, elsewhere)
 		f("but its key names ours", "", of("q", "t", `,"n":1`), true, elsewhere)
 
 		s.topic("out")
 		s.produce(of("q", "q", `,"other":1`), of("", "", `,"other":1`))
 		s.check("a sink with other results", reading("t")+", sink: out", finding.SinkShared)
+		s.topic("changed")
+		s.produce(result("changed", "q", "q", 2, `,"other":1`), result("changed", "q", "q", 1, `,"n":1`))
+		s.with(byWorker, fromSink).check("the earlier results of a predecessor are no other results", reading("t")+", sink: changed")
+		s.topic("t-aggregated")
+		s.produce(result("t-aggregated", "q", `["a"]`, 1, `,"site":"a","n":1`))
+		s.with(byWorker, fromSink, elsewhere).check("the name of the sink shows the topic", reading("t")+", group_by: site")
 	})
 }
