@@ -66,7 +66,7 @@ func (s *size) reasonEstimated() string {
 
 // isOnlyEstimated reports whether the computed result has a warning about lost records that the stored one does not have.
 func (c *comparison) isOnlyEstimated() bool {
-	return c.Warnings.Shown()&decision.OfLostRecords&^c.storedWarnings() != 0
+	return decision.ShowsNewLoss(c.storedWarnings(), c.Warnings.Shown())
 }
 
 // judge counts and reports a computed result that has been compared.

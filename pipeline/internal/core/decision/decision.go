@@ -49,7 +49,8 @@ type Decision struct {
 	Sink    Answer
 	Updates Answer // Its action is Keep unless the run has updates topics.
 	// Excuse says why what is stored may be right, however much it differs from what the run has found. It is usually
-	// None. An audit does not call a result wrong that has an excuse.
+	// None. An audit does not call a result wrong that has an excuse. An excuse does not mean that both topics are kept:
+	// with CountedMore, the sink can still get a result of which the updates topic keeps a better version.
 	Excuse Reason
 }
 

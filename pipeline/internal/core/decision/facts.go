@@ -34,6 +34,9 @@ type Run struct {
 	TablesPlaceRecords bool // a lookup table with a since column is used in where or in the groups
 }
 
+// WithdrawsUpdates reports whether any decision of the run can withdraw a result from an updates topic.
+func (run *Run) WithdrawsUpdates() bool { return run.Withdraws && run.HasUpdates }
+
 // Window has the facts about one window of one shard.
 type Window struct {
 	HasLeftoverInputs bool // an earlier stage has a result in the window that its spec no longer yields
@@ -47,7 +50,8 @@ type Window struct {
 
 	// IsFirst says that this is the first complete window of a truncated log, which only an estimate says is complete.
 	IsFirst bool
-	// StoredTotal is the sum of the counts that the window has had in the sink or in the updates topic.
+	// StoredTotal is the sum of the counts that the window has had in the sink or in the updates topic. It is
+	// needed only if the window GuardsTotal.
 	StoredTotal int64
 	// Ranked is the number of results that the sink has in the window. It is 0 unless the spec has top.
 	Ranked int
@@ -124,7 +128,10 @@ type Former struct {
 	Stands   bool
 	Count    int64
 	HasMoved bool // it has versions in several former shards, so Count may be that of only a part of the records
-	// MayLackShard says that some present shard may be unable to supply its part of the window.
+	// MayLackShard says that some present shard may be unable to supply its part of the window. Unlike the other
+	// facts, it is itself an answer of Decide: it is true if a stored result of this key and window that names no shard
+	// would have an Excuse for not being yielded. That question is asked with a zero Former, without HasLeftoverInputs,
+	// and with only the part of Absence that is known after the scan.
 	MayLackShard bool
 }
 
@@ -162,9 +169,15 @@ type sums struct {
 }
 
 // NeedsAllResults reports whether some rule may keep the window as a whole, and so has to see all its computed results
-// first. That is rare in a backfill. The exported fields of w must have been set.
+// first. With --overwrite, that is usual for a source whose retention has removed records. The exported fields of w must
+// have been set.
 func (w *Window) NeedsAllResults(run *Run) bool {
-	return run.Mode == Revising || run.WritesRanks || w.MayHaveShrunk || w.Overlap.HasUnyieldedGroup
+	return run.Mode == Revising || run.WritesRanks || w.GuardsTotal(run) || w.Overlap.HasUnyieldedGroup
+}
+
+// GuardsTotal reports whether the window is kept if its total count would fall. It does not depend on StoredTotal.
+func (w *Window) GuardsTotal(run *Run) bool {
+	return run.Mode == Overwrite && distrustsLowerTotal(run, w)
 }
 
 // Add takes note of a computed result of a window that NeedsAllResults.

@@ -89,7 +89,7 @@ func protectionFromRevision(run *Run, w *Window) Reason {
 func protectionFromOverwrite(run *Run, w *Window, r *Result) Reason {
 	// A window is kept as a whole, because keeping only some groups would count a meter twice that has moved between them.
 	totalFalls := w.computed.total < max(w.computed.totalBefore, w.StoredTotal)
-	isWorseWindow := totalFalls && distrustsLowerTotal(run, w)
+	isWorseWindow := totalFalls && w.GuardsTotal(run)
 
 	if !isWorseWindow && !isHarmful(run, w, r) {
 		if keepsRanks(run, w) {

@@ -28,7 +28,7 @@ func decideUnyielded(run *Run, w *Window, r *Result) Decision {
 		if run.Withdraws {
 			d.Sink.Action = Withdraw
 		}
-		if run.Withdraws && run.HasUpdates {
+		if run.WithdrawsUpdates() {
 			d.Updates.Action = Withdraw
 		}
 	}
@@ -50,6 +50,9 @@ func whyRevisionYieldsNothing(run *Run, w *Window) Reason {
 }
 
 // excuseOfUnyielded returns the reason why a stored result may be right although the run has not yielded it, or None.
+//
+// Its answer also comes back as a fact. The caller finds Former.MayLackShard by asking Decide about a stored result that
+// names no shard, so a new excuse here can also keep a computed result from replacing that of a former shard (isHarmful).
 func excuseOfUnyielded(run *Run, w *Window, r *Result) Reason {
 	absence := &r.Absence
 	switch {

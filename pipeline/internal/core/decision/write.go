@@ -77,15 +77,24 @@ func mayLackSamples(run *Run, w *Window, r *Result) bool {
 // covers reports whether a stored version has everything that the computed one has, as far as its headers show. It can
 // have more records if this run has scanned the source earlier, or was cut short by --max-lateness.
 func (s *Stored) covers(run *Run, w *Window, computed *Computed) bool {
-	if s.SpecVersion != run.SpecVersion || s.Count < computed.Count {
-		return false
-	}
 	// With counters, a version with more records usually has other values, and so other Changes. It is still the better
 	// one, unless inputs were replaced, since only that can rightly lower a count under the same spec.
-	if s.Count > computed.Count && !w.HasReplacedInputs {
+	if s.countedMore(run, computed) && !w.HasReplacedInputs {
 		return true
 	}
-	return s.Changes == computed.Changes && !ChangesWarnings(s.Warnings, computed.Warnings)
+	ifWritten := Stored{SpecVersion: run.SpecVersion, Count: computed.Count, Changes: computed.Changes}
+	return Includes(*s, ifWritten) && !ChangesWarnings(s.Warnings, computed.Warnings)
+}
+
+// Includes reports whether a version has the same spec and changes as another one, and at least as many records. As long
+// as logs only grow, it then has all records of the other.
+func Includes(version, other Stored) bool {
+	return version.SpecVersion == other.SpecVersion && version.Changes == other.Changes && version.Count >= other.Count
+}
+
+// countedMore reports whether a stored version is of the spec of the run, and has more records than the computed one.
+func (s *Stored) countedMore(run *Run, computed *Computed) bool {
+	return s.SpecVersion == run.SpecVersion && s.Count > computed.Count
 }
 
 // surpasses reports whether a stored version covers the computed one, and has more records.
@@ -102,9 +111,7 @@ func (s *Stored) isReplacedAnyway(run *Run) bool {
 // keepAsCurrent returns the answer for a stored version whose headers say that it is current. Other values would not
 // prove it wrong if the same spec has counted more records for it, or if the source has lost records since.
 func (s *Stored) keepAsCurrent(run *Run, computed *Computed) Answer {
-	countedMore := s.SpecVersion == run.SpecVersion && s.Count > computed.Count
-	newWarnings := computed.Warnings &^ s.Warnings
-	if countedMore || newWarnings&OfLostRecords != 0 {
+	if s.countedMore(run, computed) || ShowsNewLoss(s.Warnings, computed.Warnings) {
 		return keep(KnowsBetter)
 	}
 	return keep(SeemsCurrent)
@@ -112,6 +119,11 @@ func (s *Stored) keepAsCurrent(run *Run, computed *Computed) Answer {
 
 // OfLostRecords are the warnings that a result gets because the source no longer has its earlier records.
 const OfLostRecords = stream.StartEstimated | stream.RepeatsMissed
+
+// ShowsNewLoss reports whether a computed result has a warning about lost records that the existing one does not have.
+func ShowsNewLoss(existing, computed stream.Warnings) bool {
+	return computed&^existing&OfLostRecords != 0
+}
 
 // ChangesWarnings reports whether a result has to be written again for its warnings, if all else is the same. A log that
 // has lost records since does not make the existing result less certain, so the warnings about that are never added in

@@ -194,7 +194,7 @@ func (c *Client) SettleLeftovers(w *engine.Worker, to Withdrawer) error {
 	for id := range s.withdrawals {
 		c.judge.sink.inSink.remove(id)
 	}
-	c.account.leftovers = countLeftovers(c.judge.sink, s.ownLeftovers, c.account.worseWindows, c.job.task.request.Withdraw)
+	c.account.leftovers = countLeftovers(c.judge.sink, c.account.worseWindows, c.job.task.request.Withdraw)
 	return nil
 }
 

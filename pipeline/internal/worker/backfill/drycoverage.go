@@ -23,7 +23,7 @@ import (
 // Periods returns, for each sink that has windows to compute, a period in which all of them begin and close.
 func (d *DryRun) Periods() map[string]engine.Gap {
 	periods := map[string]engine.Gap{}
-	for sink, w := range d.windows.bySink() {
+	for sink, w := range d.windows.bySink() { // It leaves out the sinks without windows, and w covers all shards of a sink.
 		periods[sink] = engine.Gap{From: d.plan.EarliestOpenStart(w.writeAfter), To: w.endTime}
 	}
 	return periods

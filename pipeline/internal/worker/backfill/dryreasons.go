@@ -15,7 +15,8 @@ import (
 )
 
 // This file says why a stored result may be right although a dry run has found another one, or none. Either its decision has
-// an excuse, so that a backfill would keep it, or the live pipeline is about to revise it.
+// an excuse, or the live pipeline is about to revise it. An excuse usually means that a backfill would keep the result. But
+// if only the updates topic has a version with more records (CountedMore), a backfill may still write to the sink.
 
 // CompleteFromAdvice is what to do about a doubt that only an estimate of the lost records causes.
 const CompleteFromAdvice = "If you know from when the source has all its records, pass that time to --complete-from."

@@ -108,7 +108,7 @@ func Locate(ctx context.Context, src DrySource, request DryRequest) (*DryRun, er
 	t := newTask(src.Source, Request{From: request.From, To: request.To, Mode: Overwrite, Progress: request.Progress})
 	t.traits = traitsOfDryRun(request.WithOpen)
 	t.moment = fixed
-	located, err := locate(ctx, t, t.Log, nil)
+	located, _, err := locate(ctx, t, t.Log, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -121,7 +121,8 @@ type Computed struct {
 	*stream.Result
 	Record *kgo.Record // the result as it would be written; its schema is in DrySource.ComputedSchemas
 	IsOpen bool        // the live pipeline has not closed its window
-	// WhyKept says why a backfill would not write the result, however the stored one differs. It is usually "".
+	// WhyKept says why the stored result may be right, however much it differs. It is usually "". A backfill then keeps what
+	// is stored, except that it may still write to the sink if only the updates topic has a version with more records.
 	WhyKept string
 }
 
@@ -276,7 +277,7 @@ func (c *dryClient) Commit(commit *engine.Commit) (bool, error) {
 	c.refusals.listRefused(commit.DeadLetters)
 	c.run.leftOutResults += commit.LeftOut.Results
 	c.judge.addWindowWarnings(commit)
-	for i, d := range c.judge.decide(commit, nil) {
+	for i, d := range c.judge.decide(commit) {
 		c.collect(&commit.Results[i], d)
 		if len(c.results) == resultsAtOnce || i == len(commit.Results)-1 {
 			if err := c.handOver(); err != nil {

@@ -16,7 +16,8 @@ import (
 // pipeline whose sink this one reads, and its results are the inputs. Times are nanoseconds since the epoch.
 //
 // If a log of the shard has lost records, its windowRange has hasLostRecords, and the windows that begin before its
-// estimatedBefore carry start-estimated. anyRange asks the shards that a result may belong to, which is usually one.
+// estimatedBefore carry start-estimated. A window has the same basis if the live pipeline has written it with the present
+// rows, groups and size. anyRange asks the shards that a result may belong to, which is usually one.
 
 // scanFacts answers questions about the windows of a run. It never changes.
 type scanFacts struct {
@@ -65,9 +66,8 @@ func factsOfRun(t *task) decision.Run {
 func (f *scanFacts) windowOf(r *stream.Result) decision.Window {
 	mayHaveShrunk := func(w *windowRange) bool {
 		mayLackRecords := w.hasLostRecords || f.isCutShort
-		hasSameBasis := r.End > w.sameBasisAfter // The live pipeline has written it with the same rows, groups and size.
 		isEstimated := r.Start < w.estimatedBefore
-		return mayLackRecords && (hasSameBasis || isEstimated)
+		return mayLackRecords && (w.hasSameBasis(r.End) || isEstimated)
 	}
 	return decision.Window{
 		HasLeftoverInputs: f.inputs.hasLeftoversIn(r),

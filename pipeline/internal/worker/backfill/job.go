@@ -19,8 +19,9 @@ import (
 // counter or gauge, which one window hands to the next. To rebuild it, the scan begins some time before the first
 // window, and that time is the lead-in. All times are nanoseconds since the epoch, and stream.None means no time.
 
-// Job is a run whose source has been scanned. Nothing in it changes after that, so any number of memberships can be
-// computed from it. It implements member.Backfill.
+// Job is a run whose source has been scanned. Its layout and findings do not change after that, so any number of
+// memberships can be computed from it. Only task.Handover, which the caller shares with the backfills of later stages, is
+// written by each Client. A Job implements member.Backfill.
 type Job struct {
 	task   *task
 	layout *layout  // the windows, and where their records are (locate.go)
@@ -64,11 +65,11 @@ func scan(ctx context.Context, t *task) (*Job, error) {
 // scanOnce decides which offsets may hold records of the windows, and scans them. A backfill fails if it finds no
 // record of the windows, and bad records are the likely reason.
 func scanOnce(ctx context.Context, t *task, log *slog.Logger, longerLeadIns map[string]int64) (*Job, error) {
-	located, err := locate(ctx, t, log, longerLeadIns)
+	located, toScan, err := locate(ctx, t, log, longerLeadIns)
 	if err != nil {
 		return &Job{task: t, layout: located}, err
 	}
-	found, err := scanSource(ctx, t, located)
+	found, err := scanSource(ctx, t, located, toScan)
 	j := &Job{task: t, layout: located, found: found}
 	if err != nil || !t.traits.failsOnBadRecords || j.offsetsToRead() != 0 {
 		return j, err

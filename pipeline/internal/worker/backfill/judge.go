@@ -54,10 +54,15 @@ func (j *Job) newJudge(ctx context.Context, comparison *valueComparison) (*judge
 }
 
 // decide returns the decision about each of the Results of a commit. The list is valid until the next call.
-// hasOtherValues has the stored versions, in either topic, whose values are known to differ (values.go). It may be nil.
-func (j *judge) decide(commit *engine.Commit, hasOtherValues map[resultID]bool) []decision.Decision {
-	run := &j.facts.run
+func (j *judge) decide(commit *engine.Commit) []decision.Decision {
 	j.sink.inheritFormers(commit.Results)
+	return j.decideWith(commit, nil)
+}
+
+// decideWith is the part of decide that leaves j.sink as it is, and so can be repeated. hasOtherValues has the stored
+// versions, in either topic, whose values are known to differ (values.go). It may be nil.
+func (j *judge) decideWith(commit *engine.Commit, hasOtherValues map[resultID]bool) []decision.Decision {
+	run := &j.facts.run
 	j.decisions = j.decisions[:0]
 	for first := 0; first < len(commit.Results); {
 		results := leadingWindow(commit.Results[first:])
@@ -103,9 +108,8 @@ func (j *judge) windowFacts(results []stream.Result) decision.Window {
 	if len(j.sink.ranked) > 0 {
 		window.Ranked = j.sink.ranked[j.ids.windowID(stream.IDOf(first))]
 	}
-	if window.MayHaveShrunk { // No other window needs its total.
-		// The live pipeline has written the windows that end after sameBasisAfter with the present rows, groups and size.
-		hasSameBasis := j.facts.windows.anyRange(first, func(w *windowRange) bool { return first.End > w.sameBasisAfter })
+	if window.GuardsTotal(&j.facts.run) { // No other window needs its total.
+		hasSameBasis := j.facts.windows.anyRange(first, func(w *windowRange) bool { return w.hasSameBasis(first.End) })
 		window.StoredTotal = existingTotal(j.sink.totals[j.ids.windowKeyOf(first)], j.versions.totalOf(first), hasSameBasis)
 	}
 	if j.out.task.traits.countsGroups {
@@ -114,7 +118,7 @@ func (j *judge) windowFacts(results []stream.Result) decision.Window {
 	return window
 }
 
-// resultFacts returns the facts about the i-th result of a commit. hasOtherValues is as in decide.
+// resultFacts returns the facts about the i-th result of a commit. hasOtherValues is as in decideWith.
 func (j *judge) resultFacts(commit *engine.Commit, i int, hasOtherValues map[resultID]bool) decision.Result {
 	r := &commit.Results[i]
 	result := decision.Result{
@@ -188,15 +192,17 @@ func (j *judge) addWindowWarnings(commit *engine.Commit) {
 }
 
 // decideEmptiedWindows is called when the worker of a revision run has finished. It calls note for each window that has
-// results in a sink or in its updates topic, and of which the run has yielded none that could show why.
+// results in a sink or in its updates topic, and of which the run has yielded none because its inputs were replaced, or a
+// lookup table has moved its records. account.holdWindowsWithLeftovers finds the windows with leftover inputs, and those
+// whose records the source may have lost are not reported.
 func (j *judge) decideEmptiedWindows(sink string, note func(decision.Reason, engine.Gap)) {
 	for _, end := range j.groups.remainingEnds() {
 		r := &stream.Result{Sink: sink, Start: j.facts.plan.StartOf(end), End: end}
 		window := j.facts.windowOf(r)
 		window.Revision = j.groups.revisionOf(j.facts.windows, r)
 		d := decision.Decide(&j.facts.run, &window, &decision.Result{})
-		if d.Updates.Reason != decision.LeftoverInputs { // account.holdWindowsWithLeftovers finds all of those.
-			note(d.Updates.Reason, engine.Gap{From: r.Start, To: r.End})
+		if reason := d.Updates.Reason; reason == decision.NeedsWithdrawal || reason == decision.MovesRecords {
+			note(reason, engine.Gap{From: r.Start, To: r.End})
 		}
 	}
 }

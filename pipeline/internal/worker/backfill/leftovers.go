@@ -12,15 +12,17 @@ type leftoverCounts struct {
 	foreign  int64                   // the leftovers that another pipeline has written, such as this one under a former id
 }
 
-// countLeftovers counts the results that are still in sink.inSink at the end of a backfill. own has those that the
-// pipeline has written under its present id, and the others count as foreign if the backfill withdraws leftovers.
-// worseWindows has the closesMillis of the windows that were kept for their totals, which another warning names.
-func countLeftovers(sink *sinkContents, own map[resultID]bool, worseWindows map[int64]bool, withdraws bool) leftoverCounts {
+// countLeftovers counts the results that are still in sink.inSink at the end of a backfill. worseWindows has the
+// closesMillis of the windows that were kept for their totals, which another warning names.
+//
+// A backfill that withdraws has removed its own leftovers by then. So any that remains is foreign: it was either kept as
+// decision.OfFormerID, or is of another writer, about whose results no decision is made.
+func countLeftovers(sink *sinkContents, worseWindows map[int64]bool, withdraws bool) leftoverCounts {
 	counts := leftoverCounts{byExcuse: map[decision.Reason]int{}}
 	for id := range sink.inSink.all() {
 		excuse := sink.excuses[id]
 		switch {
-		case withdraws && excuse == decision.None && !own[id]:
+		case withdraws && excuse == decision.None:
 			counts.foreign++
 		case !worseWindows[id.closesMillis]:
 			counts.byExcuse[excuse]++

@@ -31,9 +31,9 @@ type layout struct {
 	windows         *coverage
 	partitions      map[stream.Partition]*scannedPartition // those of the source that the run reads
 	partitionCounts cluster.PartitionCounts                // the number of partitions of each source topic
-	// toScan has the offsets that may hold records of the windows, and unscanned has those at the ends of the logs that
-	// Request.Lateness has excluded from the scan. No range in them is empty.
-	toScan, unscanned cluster.Ranges
+	// unscanned has the offsets at the ends of the logs that Request.Lateness has excluded from the scan. No range in it
+	// is empty.
+	unscanned cluster.Ranges
 	// lookBacks says how far back each shard is scanned. It is empty unless the plan takes differences of samples.
 	lookBacks map[string]*lookBack
 	// carryReach is the duration for which a sample can affect later windows.
@@ -76,29 +76,29 @@ type locator struct {
 	firstSamples  map[string]int64 // the result of firstSamplesIn
 	deletedBefore map[string]int64 // the result of checkpoint.DeletedTopics
 
-	left  leftOut
-	found *layout
+	left   leftOut
+	found  *layout
+	toScan cluster.Ranges // the offsets that may hold records of the windows; no range is empty
 }
 
 // locate finds the windows of each shard, and the offsets to be scanned. It warns in log of requested windows that are
 // left out, and returns a NoWindow error if none can be computed. After an error, only layout.omitted is valid.
-func locate(ctx context.Context, t *task, log *slog.Logger, longerLeadIns map[string]int64) (*layout, error) {
+func locate(ctx context.Context, t *task, log *slog.Logger, longerLeadIns map[string]int64) (*layout, cluster.Ranges, error) {
 	found := &layout{
 		partitions:      map[stream.Partition]*scannedPartition{},
 		partitionCounts: cluster.PartitionCounts{},
-		toScan:          cluster.Ranges{},
 		unscanned:       cluster.Ranges{},
 		lookBacks:       map[string]*lookBack{},
 		omitted:         omissions{incompleteThrough: stream.None, skippedThrough: stream.None},
 	}
-	l := &locator{task: t, plan: planner.Open(t.Plan), log: log, longerLeadIns: longerLeadIns, found: found}
+	l := &locator{task: t, plan: planner.Open(t.Plan), log: log, longerLeadIns: longerLeadIns, found: found, toScan: cluster.Ranges{}}
 	var err error
 	if found.windows, err = newCoverage(l.plan, t.request); err != nil {
-		return found, err
+		return found, nil, err
 	}
 	if t.traits.skipsUnended {
 		if err := found.windows.skipUnended(t.startedAt, log); err != nil {
-			return found, err
+			return found, nil, err
 		}
 	}
 
@@ -106,15 +106,16 @@ func locate(ctx context.Context, t *task, log *slog.Logger, longerLeadIns map[st
 	// live pipeline has committed, and all results that the commits of an earlier stage speak of.
 	isLive, err := l.readLiveCheckpoints(ctx)
 	if err != nil {
-		return found, err
+		return found, nil, err
 	}
 	if found.stages, err = lookAtFirstStages(ctx, t, log, isLive); err != nil {
-		return found, err
+		return found, nil, err
 	}
-	return found, l.locateShards(ctx)
+	err = l.locateShards(ctx)
+	return found, l.toScan, err
 }
 
-// locateShards looks at the source logs, and fills in the rest of l.found.
+// locateShards looks at the source logs, and fills in l.toScan and the rest of l.found.
 func (l *locator) locateShards(ctx context.Context) error {
 	// These logs can also decode records for their event times, with a decoder that leaves no trace.
 	logs := l.task.Cluster.Logs(ctx, cluster.NewClock()).Decoding(l.task.Schemas.Trial)
@@ -307,7 +308,7 @@ func (l *locator) addPartition(id stream.Partition, windows *windowRange, firstO
 	// A late record can be anywhere, so the scan goes to the last stable offset, before any open transaction.
 	endOffset := l.bounds[id].End.Stable
 	if needsScan && firstOffset < endOffset {
-		l.found.toScan[id] = checkpoint.Range{From: firstOffset, To: endOffset}
+		l.toScan[id] = checkpoint.Range{From: firstOffset, To: endOffset}
 	}
 }
 
@@ -386,7 +387,7 @@ func (l *locator) limitLateness(logs cluster.Logs) error {
 	if l.task.request.Lateness == 0 {
 		return nil
 	}
-	toScan := l.found.toScan
+	toScan := l.toScan
 	limitTime := l.found.windows.requested.endTime + min(int64(l.task.request.Lateness), farthestTime)
 	// AtTime gives the end of the log if no record is that late. A range in toScan must not be empty.
 	limits, err := logs.AtTime(slices.Collect(maps.Keys(toScan)), limitTime)

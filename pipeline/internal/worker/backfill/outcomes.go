@@ -14,9 +14,9 @@ import (
 
 // outcomes says what the run has done with the windows that it has computed.
 type outcomes struct {
-	ids       identifier
-	isOn      bool // the run replaces results; otherwise nothing is remembered
-	withdraws bool // the run has --withdraw
+	ids  identifier
+	isOn bool // the run replaces results; otherwise nothing is remembered
+	run  decision.Run
 
 	current   periods // the windows whose results are now in the sink
 	kept      periods // the windows in which it has left some result unwritten, to protect the existing ones
@@ -44,7 +44,7 @@ func newOutcomes(t *task) *outcomes {
 	return &outcomes{
 		ids:       newIdentifier(t),
 		isOn:      t.traits.replaces,
-		withdraws: t.request.Withdraw,
+		run:       factsOfRun(t),
 		current:   periods{},
 		kept:      periods{},
 		estimated: periods{},
@@ -61,8 +61,7 @@ func (o *outcomes) note(r *stream.Result, reason decision.Reason) {
 	if !o.isOn {
 		return
 	}
-	pipeline := &o.ids.plan.Spec
-	if o.withdraws && pipeline.Updates.Enabled() {
+	if o.run.WithdrawsUpdates() {
 		o.yielded[o.ids.sinkID(r)] = true
 		o.yielded[o.ids.formerID(r)] = true
 	}
@@ -76,7 +75,7 @@ func (o *outcomes) note(r *stream.Result, reason decision.Reason) {
 
 	o.current.add(r, periodOf(r))
 	o.totals[o.ids.windowKeyOf(r)] += r.Count
-	if o.withdraws && !o.ids.hasGroups {
+	if o.run.Withdraws && !o.ids.hasGroups {
 		o.ungrouped[windowOf(r)] = true
 	}
 	if r.Warnings.Has(stream.TooManyGroups) {
@@ -85,7 +84,7 @@ func (o *outcomes) note(r *stream.Result, reason decision.Reason) {
 	if r.Warnings.Has(stream.StartEstimated) {
 		o.estimated.add(r, periodOf(r))
 	}
-	if pipeline.Window.Kind() == spec.KindSessions {
+	if o.ids.plan.Spec.Window.Kind() == spec.KindSessions {
 		group := groupID{sink: r.Sink, key: r.Key}
 		o.sessions[group] = append(o.sessions[group], engine.Gap{From: r.Start, To: r.End})
 	}

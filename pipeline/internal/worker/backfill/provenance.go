@@ -32,7 +32,7 @@ type provenance struct {
 	warnings stream.Warnings
 	// addedWarnings are those of them that a backfill has added without computing the result (kept.go).
 	addedWarnings stream.Warnings
-	// isOfOtherShard says that a revision run has read the result, but does not compute its shard (revisegroups.go).
+	// isOfOtherShard says that a revision run has read the result, but does not compute its shard (outputs.go).
 	isOfOtherShard bool
 	// isOfFormerShard says that the result may cover other records than the new one that replaces it (movedkeys.go).
 	isOfFormerShard bool

@@ -78,9 +78,9 @@ func (g existingGroups) revisionOf(windows *coverage, r *stream.Result) decision
 	closesMillis := stream.IDOf(r).Closes
 	revision := decision.Revision{GroupsInSink: g.inSink[closesMillis], GroupsInUpdates: g.inUpdates[closesMillis]}
 
-	// The live pipeline has written the windows that end after sameBasisAfter with the present rows, groups, window size
-	// and tables. A worker asks for no window that differs in the first three, so only a table can be what differs.
-	hasOtherRows := func(w *windowRange) bool { return r.End <= w.sameBasisAfter }
+	// The basis of a window is the rows, groups, window size and tables with which the live pipeline has written it. A
+	// worker asks for no window that differs in the first three, so only a table can be what differs.
+	hasOtherRows := func(w *windowRange) bool { return !w.hasSameBasis(r.End) }
 	revision.PrecedesEdit = windows.plan.ReadsTables() && windows.anyRange(r, hasOtherRows)
 	if revision.PrecedesEdit {
 		// A default or an earlier miss would hide that a table has been pruned, so its first row is looked at too.

@@ -146,8 +146,8 @@ type scanner struct {
 // RecordsPerBatch is the most records that are decoded together. The records of a batch share a floor.
 const RecordsPerBatch = 1024
 
-// scanSource scans the offsets of a layout, and completes its partitions and their windows.
-func scanSource(ctx context.Context, t *task, located *layout) (findings, error) {
+// scanSource scans the offsets in toScan, which it empties, and completes the partitions of a layout and their windows.
+func scanSource(ctx context.Context, t *task, located *layout, toScan cluster.Ranges) (findings, error) {
 	// The scan has a decoder of its own, because records outside the windows must add no field to the sink's schema.
 	// It logs nothing, and the records of the windows are decoded again when these are computed.
 	serde := t.Schemas.Trial(slog.New(slog.DiscardHandler))
@@ -167,7 +167,7 @@ func scanSource(ctx context.Context, t *task, located *layout) (findings, error)
 	s.buffer.SkipDerived = true
 	s.buffer.Reserve(RecordsPerBatch)
 
-	if err := s.scanRanges(ctx, located.toScan); err != nil {
+	if err := s.scanRanges(ctx, toScan); err != nil {
 		return findings{}, err
 	}
 	if err := s.scanRestOfStages(ctx); err != nil {
@@ -180,7 +180,7 @@ func scanSource(ctx context.Context, t *task, located *layout) (findings, error)
 	return findings{inputs: inputs, doubts: doubts, longerLeadIns: longerLeadIns, bad: s.bad, listed: s.lister.listed}, nil
 }
 
-// scanRanges scans the given offsets.
+// scanRanges scans the given offsets, and empties toScan on the way.
 func (s *scanner) scanRanges(ctx context.Context, toScan cluster.Ranges) error {
 	progress := func(done, total int64) { s.task.reportProgress(stepScan, done, total) }
 	return ReadBatches(ctx, s.task.Cluster, toScan, progress, func(batch []*kgo.Record) error { return s.scanBatch(ctx, batch) })

@@ -28,23 +28,21 @@ type settlement struct {
 	tombstones tombstoner
 	handover   *Handover
 
-	withdrawals  map[resultID]*withdrawal // by the id of the result in the sink
-	inOrder      []*withdrawal            // the same, in the order in which the results were read
-	copies       map[resultID]*withdrawal // the kept results that are written again with a warning
-	ownLeftovers map[resultID]bool        // the results that stay, and that the pipeline has written under its present id
+	withdrawals map[resultID]*withdrawal // by the id of the result in the sink
+	inOrder     []*withdrawal            // the same, in the order in which the results were read
+	copies      map[resultID]*withdrawal // the kept results that are written again with a warning
 }
 
 func newSettlement(j *judge, absent *absences, handover *Handover) *settlement {
 	return &settlement{
-		absences:     absent,
-		out:          j.out,
-		sink:         j.sink,
-		versions:     j.versions,
-		tombstones:   tombstoner{marker: j.marker, partitionCounts: j.out.partitionCounts, ungrouped: absent.outcomes.ungrouped},
-		handover:     handover,
-		withdrawals:  map[resultID]*withdrawal{},
-		copies:       map[resultID]*withdrawal{},
-		ownLeftovers: map[resultID]bool{},
+		absences:    absent,
+		out:         j.out,
+		sink:        j.sink,
+		versions:    j.versions,
+		tombstones:  tombstoner{marker: j.marker, partitionCounts: j.out.partitionCounts, ungrouped: absent.outcomes.ungrouped},
+		handover:    handover,
+		withdrawals: map[resultID]*withdrawal{},
+		copies:      map[resultID]*withdrawal{},
 	}
 }
 
@@ -55,7 +53,7 @@ func (s *settlement) collect(ctx context.Context) error {
 			return err
 		}
 	}
-	if run := &s.absences.facts.run; run.Withdraws && run.HasUpdates { // Otherwise these topics are left as they are.
+	if s.absences.facts.run.WithdrawsUpdates() { // Otherwise no decision changes these topics, so they need not be read.
 		var noFormerIDs map[string]bool
 		if err := s.out.reread(ctx, s.versions.offsetsRead, &s.versions.withdrawn, noFormerIDs, s.noteInUpdates); err != nil {
 			return err
@@ -96,9 +94,6 @@ func (s *settlement) noteInSink(record *kgo.Record, r *stream.Result) {
 	if s.sink.excuses[id] == decision.None {
 		s.sink.excuses[id] = d.Excuse
 	}
-	if !stored.inSink.IsOfFormerID {
-		s.ownLeftovers[id] = true
-	}
 	if s.countsTwice(r, d.Excuse) {
 		s.handover.addLeftover(record)
 	}
@@ -121,7 +116,7 @@ func (s *settlement) noteInUpdates(record *kgo.Record, r *stream.Result) {
 	fullID.Sink = r.Sink
 	id := s.out.ids.idOf(fullID, r.Shard)
 
-	if isWithdrawn := s.withdrawals[id] != nil; !isWithdrawn {
+	if isDecided := s.withdrawals[id] != nil; !isDecided {
 		// A result that was computed, or that stays in the sink, has had its decision for both topics.
 		if s.absences.outcomes.yielded[id] || s.sink.inSink.has(id) {
 			return
@@ -131,9 +126,11 @@ func (s *settlement) noteInUpdates(record *kgo.Record, r *stream.Result) {
 		if d.Updates.Action != decision.Withdraw {
 			return
 		}
+		s.withdrawalOf(id).includesUpdates = true
 	}
-	w := s.withdrawalOf(id)
-	w.inUpdates = withTombstone(w.inUpdates, s.tombstones.tombstoneFor(record, r))
+	if w := s.withdrawals[id]; w.includesUpdates {
+		w.inUpdates = withTombstone(w.inUpdates, s.tombstones.tombstoneFor(record, r))
+	}
 }
 
 // withdrawalOf returns the withdrawal of a result, and begins one if there is none.

@@ -40,7 +40,7 @@ func TestResultWithAnotherStartIsNotMissing(t *testing.T) {
 			j := judgeOf(&planner.Plan{Spec: spec.Pipeline{Window: c.window}}, mode)
 			old, longer := &stream.Result{Start: 40e9, End: 60e9}, &stream.Result{Start: 35e9, End: 60e9}
 			j.sink.inSink.set(j.ids.sinkID(old), provenance{})
-			decisions := j.decide(&engine.Commit{Results: []stream.Result{*longer}}, nil)
+			decisions := j.decide(&engine.Commit{Results: []stream.Result{*longer}})
 			if got, want := decisions[0].Sink.Action == decision.Write, c.apart || mode == Overwrite; got != want {
 				t.Errorf("%s, mode %v: written: %v, want %v", name, mode, got, want)
 			}
@@ -90,7 +90,7 @@ func TestDecisionsAllocateNothing(t *testing.T) {
 		j.versions.last[j.ids.updateID(&r)] = version{digest: 1, provenance: current}
 		commit.Updates = append(commit.Updates, r)
 	}
-	if allocations := testing.AllocsPerRun(3, func() { j.decide(&commit, nil) }); allocations > 0 {
+	if allocations := testing.AllocsPerRun(3, func() { j.decide(&commit) }); allocations > 0 {
 		t.Errorf("a commit takes %v allocations", allocations)
 	}
 	replaces := decision.Answer{Action: decision.Write, Reason: decision.Differs}

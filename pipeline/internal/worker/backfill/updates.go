@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/decision"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
@@ -126,7 +127,9 @@ func (v *versions) catchUp(ctx context.Context, step string) error {
 		return nil
 	}
 	read := func() error { return v.out.task.readRanges(ctx, step, toRead, note) }
-	return v.withdrawn.Read(read, func() error {
+	// Read calls this only if read has met a new tombstone. The version that the tombstone withdraws came before it, and
+	// may have been noted already, so everything is forgotten and read again without the withdrawn versions.
+	readAgain := func() error {
 		// This reading also meets the revisions that were written over before this run, which are no reason to begin again.
 		wasOvertaken := v.overtaken
 		clear(v.last)
@@ -135,7 +138,8 @@ func (v *versions) catchUp(ctx context.Context, step string) error {
 		err := v.out.task.readRanges(ctx, step, maps.Clone(v.offsetsRead), note)
 		v.overtaken = wasOvertaken
 		return err
-	})
+	}
+	return v.withdrawn.Read(read, readAgain)
 }
 
 // noteRecord takes a record of an updates topic as the last version of its result, unless it is of another pipeline or
@@ -159,8 +163,7 @@ func (v *versions) noteRecord(ctx context.Context, r *kgo.Record) {
 	// Only the results of backfills and revision runs have a spec version. If such a result follows one of the same
 	// spec with more records, it comes from an older scan of the source.
 	isRevision := next.SpecVersion != 0
-	isComparable := previous.SpecVersion == next.SpecVersion && previous.Changes == next.Changes
-	if isRevision && isComparable && previous.Count > next.Count {
+	if isRevision && previous.Count > next.Count && decision.Includes(previous.stored(), next.stored()) {
 		v.overtaken = true
 	}
 	v.last[id] = next

@@ -28,7 +28,7 @@ type valueComparison struct {
 // decideByValues is judge.decide for a run that may compare values. It decides once by the headers, compares the values
 // of the versions that seem current by these, and decides again if any of them differ.
 func (j *judge) decideByValues(ctx context.Context, commit *engine.Commit) ([]decision.Decision, error) {
-	decisions := j.decide(commit, nil)
+	decisions := j.decide(commit)
 	comparison := j.out.comparison
 	if comparison == nil {
 		return decisions, nil
@@ -53,7 +53,7 @@ func (j *judge) decideByValues(ctx context.Context, commit *engine.Commit) ([]de
 	if len(hasOtherValues) == 0 {
 		return decisions, nil
 	}
-	return j.decide(commit, hasOtherValues), nil
+	return j.decideWith(commit, hasOtherValues), nil
 }
 
 // compare adds the ids of those results to hasOtherValues whose hash is not the stored one.

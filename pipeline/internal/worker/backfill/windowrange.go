@@ -86,6 +86,10 @@ func (w *windowRange) holdsTime(t int64) bool { return t >= w.startTime && t < w
 // hasWindowEnd reports whether the window with this end is among those that may be written.
 func (w *windowRange) hasWindowEnd(end int64) bool { return end > w.writeAfter && end <= w.endTime }
 
+// hasSameBasis reports whether the live pipeline has written the window that has the given end with the rows, groups,
+// window size and lookup tables of this run.
+func (w *windowRange) hasSameBasis(end int64) bool { return end > w.sameBasisAfter }
+
 // farthestTime bounds the times of a request, so that the arithmetic of windows does not overflow. As nanoseconds
 // since the epoch, it is in the year 2116.
 const farthestTime = 1 << 62

@@ -74,8 +74,8 @@ type Withdrawer interface {
 // warning in their place.
 type withdrawal struct {
 	inSink, inUpdates []*kgo.Record
-	// includesUpdates says that a result which is withdrawn from the sink gets a tombstone in the updates topic too, even
-	// if that has no version of it.
+	// includesUpdates says that the decision withdraws the result from the updates topic. That topic then gets a
+	// tombstone even if only the sink has a version of the result.
 	includesUpdates bool
 }
 
