@@ -13,8 +13,9 @@ import (
 // Results are doubles. This file says so once for each sink where that changes ids: a long beyond
 // 2^53 comes out as a number that no record has. It also reports ids that the function number rounds.
 
-// showsRounding reports whether a large result of an operation means that integers were rounded. A variance is large even
-// for small integers, so only results in the unit of the field count. Functions of series have no warning, as in aggregates.
+// showsRounding reports whether a large result of an operation means that integers may have been rounded. A variance is
+// large even for small integers, so only results in the unit of the field count.
+// Functions of series have no warning, as in aggregates.
 func showsRounding(operation functions.Function) bool {
 	return operation.Unit == functions.SameUnit && !operation.Kind.Carried()
 }
@@ -58,8 +59,8 @@ func (s *Serde) warnOfRounded(sh *shard, r *stream.Result) {
 	}
 	if names = slices.Compact(names); len(names) > 0 {
 		sh.rounds = true
-		f := finding.New(finding.IntegersRounded, "Integers beyond 2^53 in %s are rounded in sink topic %s, "+
-			"because results are doubles.", fieldList(names), sh.sink).
+		f := finding.New(finding.IntegersRounded, "The values of %s, or their results, reach 2^53. Integers of that size "+
+			"are rounded in sink topic %s, because results are doubles.", fieldList(names), sh.sink).
 			Do("If they are ids, put them in group_by, which keeps them exact.")
 		s.Problems.Mention(f.At(s.plan.Spec, "operations").On(sh.sink).Keyed("fields").With("sink", sh.sink, "fields", names))
 	}

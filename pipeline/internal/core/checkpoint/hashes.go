@@ -30,7 +30,7 @@ import (
 //     those change.
 //
 // The other three are computed from the compiled plan (planner/hashes.go), for each source. They follow a name to the
-// field or the expression that it stands for, so they depend neither on spelling nor on what nothing reads:
+// field or the expression that it stands for, so they depend neither on spelling nor on unused derived fields:
 //
 //   - Identity asks whether stored state holds the rows that this version would have taken. Commits have it if there is
 //     state or more than one source. It gives the second opinion when a Fingerprint or a CarryMark differs, and its four

@@ -55,9 +55,11 @@ func (p *Plan) addSeries(compilers []*sourceCompiler, at, written string) spec.E
 	return nil
 }
 
+// seriesFunctions tells users which functions follow a series. A test compares it with the table of functions.
+const seriesFunctions = "increase, increase_if, rate, delta, integral or time_weighted_mean"
+
 // compileCarry decides whether the plan carries anything, and refuses settings that have no use without.
 func (p *Plan) compileCarry(compilers []*sourceCompiler) (errs spec.Errors) {
-	const functions = "increase, rate, delta, integral or time_weighted_mean"
 	follows, byClock := len(Open(p).CarriedFunctions()) > 0, p.Spec.Window.Kind() == spec.KindClock
 	errs = p.checkBaseline()
 	p.parts.Carries, p.parts.FollowsInside = byClock && (follows || p.Spec.Window.Empty), !byClock && follows
@@ -68,14 +70,14 @@ func (p *Plan) compileCarry(compilers []*sourceCompiler) (errs spec.Errors) {
 	}
 	if len(p.Spec.Series) > 0 && !follows {
 		errs = append(errs, p.Spec.Errorf("series", "applies only to %s, which this pipeline does not use. Remove "+
-			"this setting, or use group_by to get one result per series", functions))
+			"this setting, or use group_by to get one result per series", seriesFunctions))
 	}
 	if p.Spec.MaxGap > 0 && !byClock && !follows {
 		errs = append(errs, p.Spec.Errorf("max_gap",
-			"with window.from, this setting applies only to %s, which this pipeline does not use. Remove it", functions))
+			"with window.from, this setting applies only to %s, which this pipeline does not use. Remove it", seriesFunctions))
 	} else if p.Spec.MaxGap > 0 && byClock && !p.parts.Carries {
 		errs = append(errs, p.Spec.Errorf("max_gap",
-			"applies only to window.empty and to %s, which this pipeline does not use. Remove this setting", functions))
+			"applies only to window.empty and to %s, which this pipeline does not use. Remove this setting", seriesFunctions))
 	}
 	if p.parts.Carries {
 		p.parts.CarryMark = checkpoint.MarkOfCarry(p.Spec)

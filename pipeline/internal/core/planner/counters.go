@@ -65,12 +65,15 @@ func (p Opened) undescribedInputs() int {
 	return p.Starts
 }
 
+// counterFunctions tells users which functions read a counter. A test compares it with the table of functions.
+const counterFunctions = "increase, increase_if and rate"
+
 func (p *Plan) checkBaseline() spec.Errors {
 	switch kind := p.Spec.Window.Kind(); {
 	case p.Spec.Baseline != spec.BaselineZero:
 	case !Open(p).has(isCounter):
 		return spec.Errors{p.Spec.Errorf("baseline",
-			"applies only to increase, increase_if and rate, which this pipeline does not use. Remove this setting")}
+			"applies only to %s, which this pipeline does not use. Remove this setting", counterFunctions)}
 	case kind != spec.KindClock:
 		return spec.Errors{p.Spec.Errorf("baseline", "cannot be used with window.%s, which keeps no series state "+
 			"between windows. Remove this setting. For a counter that restarts with each window, use `last(x)`", kind)}

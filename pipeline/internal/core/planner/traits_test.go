@@ -24,11 +24,22 @@ func TestCountingFunctions(t *testing.T) {
 	}
 }
 
-func TestAdviceNamesTheFunctionsWithATrend(t *testing.T) {
-	_, calls, _ := strings.Cut(lastingValues, "call of ")
-	named := strings.Fields(strings.NewReplacer(",", "", " or ", " ").Replace(calls))
-	want := slices.DeleteFunc(functions.Names(), func(name string) bool { return TraitsOf(name).Trend == traits.Varies })
-	if !slices.Equal(sortedSet(named), sortedSet(want)) {
-		t.Errorf("lastingValues names %q, but the functions with a trend are %q", named, want)
+func TestAdviceNamesTheRightFunctions(t *testing.T) {
+	_, lasting, _ := strings.Cut(lastingValues, "call of ")
+	for list, belongs := range map[string]func(functions.Function) bool{
+		lasting:          func(fn functions.Function) bool { return traits.Of(fn).Trend != traits.Varies },
+		seriesFunctions:  func(fn functions.Function) bool { return fn.Kind.Carried() },
+		counterFunctions: func(fn functions.Function) bool { return fn.Kind == functions.Counter },
+	} {
+		var want []string
+		for _, fn := range functions.All() {
+			if belongs(fn) {
+				want = append(want, fn.Name)
+			}
+		}
+		named := strings.Fields(strings.NewReplacer(",", "", " or ", " ", " and ", " ").Replace(list))
+		if !slices.Equal(sortedSet(named), sortedSet(want)) {
+			t.Errorf("a message names %q, but the table of functions has %q", list, want)
+		}
 	}
 }

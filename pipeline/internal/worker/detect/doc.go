@@ -7,6 +7,9 @@
 // or a few facts, and returns findings. It reads no clock, asks no broker, writes no log and has no lock, so a test can
 // play days through it in a loop. No result of a pipeline depends on anything here.
 //
+// Two detectors fetch a fact themselves. Losses takes the windows of an outage from the worker, which then forgets them
+// (engine.TakeGap). Arrivals is fed by supervisor/maxsilence.go, and calls back for the last record of a new topic.
+//
 //	Detector     It is given                        It finds
 //	Arrivals     the end offsets of topics          topics that are silent for longer than max_silence
 //	Blocked      the shards that have stopped       sinks that refuse results

@@ -60,7 +60,8 @@ func (l *Losses) Ended(size *engine.Size) {
 // Counts returns what happened to the records in the memberships that have ended. The caller must not modify it.
 func (l *Losses) Counts() map[stream.Partition]engine.Counts { return l.counts }
 
-// SoFar returns what was lost in this run, by reason. size belongs to the current membership.
+// SoFar returns what was lost in this run, by reason. size belongs to the current membership. Like Check, it
+// moves the windows that an idle partition has missed from size to the Outages.
 func (l *Losses) SoFar(size *engine.Size, now time.Time) (lost []status.Loss) {
 	all := l.before
 	all.Add(size.Losses())

@@ -30,9 +30,10 @@
 //     A brokerWatcher does the same for the whole process.
 //
 // They share a member.Pipeline, whose fields say which goroutine may use them, and tell a monitor.Watch what happens.
-// The preparer, the creator and deletions are also called from the goroutines of a membership (owner.go). The watchers,
-// the sinkChecker, the export and each revision run have a goroutine of their own. Everything else happens in the
-// pipeline's goroutine, which other packages call the worker's.
+// The preparer, the creator and deletions are also called from the goroutines of a membership (owner.go), and so is
+// run.added. The watchers, the sinkChecker, the export and each revision run have a goroutine of their own. Revision runs
+// and the watchdog share the memoryMeter with the pipeline's goroutine, which other packages call the worker's. Everything
+// else happens in that goroutine.
 //
 // # Other entry points
 //

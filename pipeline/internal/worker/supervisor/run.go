@@ -79,7 +79,8 @@ func newRun(cfg Config, plan *planner.Plan) (*run, error) {
 	return r, nil
 }
 
-// added passes on that some source topics are read from now on.
+// added passes on that some source topics are read from now on. The goroutine in which a membership looks for new topics
+// calls it too, so it must not use the reporter or the reviser.
 func (r *run) added(topics preflight.Topics) {
 	r.export(topics)
 	r.silence.add(topics)
