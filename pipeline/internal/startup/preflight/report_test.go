@@ -23,7 +23,7 @@ func TestTellKeepsOnlyLossesAsProblems(t *testing.T) {
 	board.Flush()
 	var active []finding.Code
 	for _, p := range board.Active() {
-		active = append(active, finding.Code(p.Code))
+		active = append(active, p.Code)
 	}
 	if slices.Sort(active); !slices.Equal(active, []finding.Code{finding.RecordsMissing, finding.ResultsExpired}) {
 		t.Errorf("the problems are %v", active)

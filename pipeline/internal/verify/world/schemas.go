@@ -21,6 +21,7 @@ import (
 
 // This file registers Avro and Protobuf schemas, and writes records that have them.
 
+// These are fields of several types for Record. IntField ends with a comma, so that another can follow it.
 const (
 	IntField    = `{"name":"n","type":"int"},`
 	MapField    = `{"name":"m","type":{"type":"map","values":"double"}}`
@@ -173,6 +174,7 @@ func (w *World) Framed(topic string, typ sr.SchemaType, schema string, records .
 	return values
 }
 
+// These are the schemas of a record with one number, in each format.
 const (
 	ValueProto = `syntax = "proto3"; message M { double value0 = 1; }`
 	ValueJSON  = `{"properties": {"value0": {"type": "number"}}}`
@@ -182,6 +184,7 @@ const (
 // Record returns a schema with these fields.
 func Record(fields string) string { return `{"type":"record","name":"r","fields":[` + fields + `]}` }
 
+// These are the fields of two schemas that differ in the type of x, and a spec that reads them.
 const (
 	XText   = `{"name":"x","type":"string"},{"name":"y","type":"double"}`
 	XNumber = `{"name":"x","type":"double"},{"name":"y","type":"double"}`

@@ -84,9 +84,12 @@ func (n *Network) serve(t *testing.T, h http.Handler) string {
 	}
 	servers.Store(address, n)
 	server := &http.Server{Handler: h}
-	server.SetKeepAlivesEnabled(false) // a transport that tests share would keep the connection
-	go server.Serve(listener)
-	t.Cleanup(func() { server.Close(); servers.Delete(address) })
+	server.SetKeepAlivesEnabled(false)         // a transport that tests share would keep the connection
+	go func() { _ = server.Serve(listener) }() // It ends with an error when the server is closed.
+	t.Cleanup(func() {
+		_ = server.Close()
+		servers.Delete(address)
+	})
 	return "http://" + address
 }
 

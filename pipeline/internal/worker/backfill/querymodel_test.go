@@ -220,7 +220,7 @@ func (m *queryModel) groupsOf(start time.Time, size time.Duration) map[world.Row
 		meter := queryRowAt(m.meters, r.id, r.at)
 		m.events.note("a lookup miss", meter.key == "")
 		m.events.note("a dated row", meter.since.After(m.began))
-		id := world.Row{start, start.Add(size), m.keyOf(r)}
+		id := world.Row{Start: start, End: start.Add(size), Key: m.keyOf(r)}
 		if id.Key == "" {
 			continue
 		}

@@ -288,7 +288,7 @@ func (q *queries) news(s *querySink) map[world.Row]queryResult {
 			q.T.Fatal(err)
 		}
 		start := r.Timestamp.Add(-s.size / 2).UTC()
-		id := world.Row{start, start.Add(s.size), string(r.Key)}
+		id := world.Row{Start: start, End: start.Add(s.size), Key: string(r.Key)}
 		if _, twice := news[id]; twice {
 			q.T.Errorf("%v is written twice", id)
 		}

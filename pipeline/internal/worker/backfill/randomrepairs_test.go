@@ -97,7 +97,7 @@ func (s repairSpec) rowOf(r *repairRecord) (world.Row, bool) {
 		key = fmt.Sprintf(`["s%d"]`, r.device/2)
 	}
 	start := r.at.Truncate(size).UTC()
-	return world.Row{start, start.Add(size), key}, r.x >= s.least && s.reads(r.topic)
+	return world.Row{Start: start, End: start.Add(size), Key: key}, r.x >= s.least && s.reads(r.topic)
 }
 
 // repairs is one schedule.
