@@ -82,6 +82,7 @@ func TestDryRunHistory(t *testing.T) {
 		w.runLive(hourlySums())
 		run := w.dry(hourlySums(), 0, 6)
 		w.want("HasLostTopic", run.HasLostTopic(storedResult("a", 2, 3)), true)
+		w.want("HasLostTopic in a window that ends later", run.HasLostTopic(storedResult("a", 2, 9001)), true)
 		w.want("HasLostTopic in the next year", run.HasLostTopic(storedResult("a", 9000, 9001)), false)
 	})
 	dryCase(t, "an earlier stage has rewritten a result", 1, func(w dryWorld) {

@@ -9,9 +9,9 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/verify/program"
 )
 
-// Results from before shard: partition name no shard. Once a shard has revised such a result, the updates topic has two
-// versions of one group. If these counted as two groups, the next revision run would miss one, and leave the window alone.
-func TestRevisionCountsAGroupOfAFormerShardOnce(t *testing.T) {
+// Results from before shard: partition name no shard. Once a shard has written such a result again, the updates topic
+// has versions of one group with and without a shard. Late records still have to revise it.
+func TestRevisionOfAGroupOfAFormerShard(t *testing.T) {
 	dryCase(t, "two late records", 1, func(w dryWorld) {
 		put := func(hours float64) {
 			record := &kgo.Record{Topic: "t1", Key: []byte("a"), Timestamp: atHour(hours), Value: []byte(`{"x":1}`)}
