@@ -8,7 +8,7 @@
   <version>1</version>
   <packaging>pom</packaging>
 
-  <!-- docs/reference/databases.md names these versions, and the check `connect` compares them. -->
+  <!-- docs/guides/exporting-results.md names these versions, and the check `connect` compares them. -->
   <properties>
     <kafka.version>4.2.1</kafka.version>
     <debezium.version>3.6.0.Final</debezium.version>

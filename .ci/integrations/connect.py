@@ -28,7 +28,7 @@ import servers
 from confluent_kafka import Message
 from harness import ROOT, WORK, Object, expect, until
 
-PAGE = (ROOT / "docs/reference/databases.md").read_text()
+PAGE = (ROOT / "docs/guides/exporting-results.md").read_text()
 RECIPE = PAGE.split("\n## Kafka Connect\n")[1].split("\n## ")[0]
 
 NAME = harness.unique("connect")

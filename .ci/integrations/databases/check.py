@@ -86,12 +86,12 @@ def check_readers(spec: Path, sink: str) -> None:
 
 
 def check_downsampling() -> None:
-    guide, raw, sink = "downsampling.md", f"{NAME}-telegraf", f"{NAME}-telegraf-1m"
+    guide, raw, sink = "telemetry-statistics.md", f"{NAME}-telegraf", f"{NAME}-telegraf-1m"
     write_host_metrics(raw)
     spec = save("hosts.yaml", snippet(guide, "yaml", "hosts:", {"hosts:": f"{NAME}-hosts:", "telegraf": raw, "size: 1m": "size: 2s"}))
     harness.run_to_end(spec)
     with servers.influxdb() as db:
-        config = snippet(guide, "toml", "outputs.influxdb", consuming("influxdb") | {'"telegraf': f'"{raw}', "http://localhost:8086": db.url})
+        config = snippet(guide, "toml", "database_tag", consuming("influxdb") | {'"telegraf': f'"{raw}', "http://localhost:8086": db.url})
 
         def points(database: str) -> int:
             return sum(s["values"][0][1] for s in db.series(database, "SELECT count(usage_idle) FROM cpu") + db.series(database, "SELECT count(used) FROM mem"))
@@ -99,7 +99,7 @@ def check_downsampling() -> None:
         lines = {topic: len(harness.messages(topic)) for topic in (raw, sink)}
         with servers.telegraf("to-influxdb", config):
             until("all points in InfluxDB", lambda: all(points(topic) == n for topic, n in lines.items()), every=0.5)
-        query = snippet(guide, "sql", "SELECT", {"time(1m)": "time(2s)"})
+        query = snippet(guide, "sql", "usage_idle", {"time(1m)": "time(2s)"})
         check_same_answers(db, raw, sink, query)
         check_same_answers(db, raw, sink, query.replace("usage_idle", "*").replace("FROM cpu", "FROM cpu, mem"))
         tags = [db.series(topic, "SHOW TAG KEYS FROM cpu")[0]["values"] for topic in (raw, sink)]
@@ -122,10 +122,14 @@ def rows_of(texts: list[list[str]]) -> list[Row]:
 
 
 def revenue_spec(sink: str, places: dict[str, str]) -> Path:
-    """Saves the spec that exports to PostgreSQL, with the sink that the recipe for ClickHouse asks for."""
+    """Saves the spec of today's total with the sink that the recipe for ClickHouse asks for, and with an export to PostgreSQL."""
     [setting] = re.findall(r"`(sink: \{topic: revenue.*?)`", (ROOT / "docs/guides" / EXPORTING).read_text())
-    names = {"  today:": f"  {sink}:", "sink: revenue": setting.replace("revenue", sink)}
-    return save(f"{sink}.yaml", snippet(EXPORTING, "yaml", "export:", names | places))
+    names = {
+        "pipelines:": "databases:\n  shop: {postgres: {env: DATABASE_URL}}\npipelines:",
+        "  today:": f"  {sink}:",
+        "sink: revenue": setting.replace("revenue", sink) + "\n    export: revenue",
+    }
+    return save(f"{sink}.yaml", snippet("updates.md", "yaml", "today:", names | places))
 
 
 def exported(postgresql: servers.PostgreSQL) -> Table:
@@ -302,7 +306,7 @@ def check_alert() -> None:
     guide, port = "counters-and-gauges.md", servers.free_port()
     servers.need("promtool:prometheus")
     sink = write_silent_sensor(guide)
-    config = snippet("downsampling.md", "toml", "outputs.influxdb", consuming("alert") | {'"telegraf", "telegraf-1m"': f'"{sink}"', 'topic_tag = "topic"': ""})
+    config = snippet("telemetry-statistics.md", "toml", "database_tag", consuming("alert") | {'"telegraf", "telegraf-1m"': f'"{sink}"', 'topic_tag = "topic"': ""})
     config = config[:config.index("[[outputs")] + snippet(EXPORTING, "toml", "prometheus_client", {":9273": f"127.0.0.1:{port}"})
     with servers.telegraf("to-prometheus", config) as process:
         servers.await_port("to-prometheus", process, port)

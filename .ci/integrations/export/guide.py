@@ -1,4 +1,4 @@
-"""Follows the recipes of "Looking after a table" and "Large tables" in the manual, beside a running worker and with the roles that it names."""
+"""Follows the recipes of "Looking after a table" in the manual, beside a running worker and with the roles that it names."""
 
 import os
 import re
@@ -10,13 +10,14 @@ from job import Job, day
 from workers import delete_records
 
 GUIDE = (ROOT / "docs/guides/postgresql.md").read_text()
-REFERENCE = (ROOT / "docs/reference/databases.md").read_text()
+WHOLE_DATABASE = GUIDE.split("\n### Backing up and restoring\n")[1].split("\n### ")[0]
+SINGLE_SCHEMA = GUIDE.split("\n### Restoring a single schema or table\n")[1].split("\n### ")[0]
 EMPTY = "is empty, although"
 
 
-def follow(job: Job, beginning: str, pages: str = GUIDE + REFERENCE) -> None:
+def follow(job: Job, beginning: str, section: str = GUIDE) -> None:
     """Runs the block of the manual that begins with some words. The name of the sink and the present day are the check's own."""
-    blocks = re.findall(r"^```(\w*)\n(.*?)^```$", pages, re.DOTALL | re.MULTILINE)
+    blocks = re.findall(r"^```(\w*)\n(.*?)^```$", section, re.DOTALL | re.MULTILINE)
     [(language, text)] = [block for block in blocks if block[1].startswith(beginning)]
     if language == "sql":
         text = text.replace("sink = 'usage'", f"sink = '{job.sink}'").replace("now()", "timestamptz '2026-11-02 12:00Z'")
@@ -46,9 +47,9 @@ def hypertable(job: Job) -> str:
     job.run()
     move_to_chunk(job)
     delete_records(job.sink)
-    follow(job, "pg_dump ", GUIDE)
+    follow(job, "pg_dump ", WHOLE_DATABASE)
     job.database.recreate()
-    follow(job, "psql --dbname ", GUIDE)
+    follow(job, "psql --dbname ", WHOLE_DATABASE)
     want += tables.send(job, [{"a": 3}], first=1)
     log = job.run()
     job.expect_rows(want, "metering.usage")
@@ -66,8 +67,8 @@ def lost_rows(job: Job) -> str:
     log += job.run()
     expect(EMPTY not in log, f"a table that has lost nothing is reported: {log}")
     move_to_chunk(job)
-    follow(job, "pg_dump ", REFERENCE)
-    follow(job, "psql --dbname ", REFERENCE)
+    follow(job, "pg_dump ", SINGLE_SCHEMA)
+    follow(job, "psql --dbname ", SINGLE_SCHEMA)
     worker = job.start()
     job.until("the log to mention the empty table", lambda: EMPTY in worker.log.read_text())
     job.database.sql("ALTER TABLE metering.usage ADD COLUMN note text")  # This makes the export open the table again.
@@ -91,9 +92,9 @@ def recipes(job: Job) -> str:
         await_table()
 
     def back_up_and_restore() -> None:
-        follow(job, "pg_dump ", REFERENCE)
+        follow(job, "pg_dump ", SINGLE_SCHEMA)
         add_day()
-        follow(job, "psql --dbname ", REFERENCE)
+        follow(job, "psql --dbname ", SINGLE_SCHEMA)
         await_table()
         job.database.sql("DROP SCHEMA metering_old CASCADE")
 
