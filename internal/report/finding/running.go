@@ -30,11 +30,19 @@ const (
 )
 
 var running = []Kind{
-	{PipelineStopped, Error, "The pipeline has stopped", "The pipeline has stopped after an error that retrying does not fix. Unread records remain in Kafka.", "Fix the cause given in the message, and restart the worker."},
+	{PipelineStopped, Error, "The pipeline has stopped", "The pipeline has stopped after an error that retrying does not fix. Unread records remain in Kafka.", "Fix the cause given in the message, and restart the worker before retention removes the unread records.\n" +
+		"If the worker has exited, the `plan` command repeats its startup checks without changing anything.\n" +
+		"If `max_samples` or `max_replay` was exceeded, raise it, shorten the window, lower `max_gap` or the limit of a list, or move the long window to a pipeline without exact quantiles.\n" +
+		"If memory ran short, check `group_by` for a field with very many values, or give the worker more memory.\n" +
+		"If two processes have the same `--instance` name, rename one of them.\n" +
+		"If a bad record met `on_error: fail`, fix the spec or change `on_error`.\n" +
+		"If records or saved state are gone for good, start once with `--accept-offsets`, which skips the windows that needed them.\n" +
+		"If the log says `Recovered from a panic`, report a bug with the `stack` value of that line."},
 	{PipelineWaiting, Warning, "The pipeline is paused", "The pipeline cannot start or cannot join its consumer group, and keeps retrying. Unread records remain in Kafka.", "Check the broker, registry or permission mentioned in the message. The pipeline will resume automatically, but new connection settings need a restart."},
 	{GroupRejoined, Warning, "The worker rejoined its consumer group", "An error has forced the worker out of its consumer group, so it rejoins the group and resumes from the last commit.", "No action is needed, unless it keeps happening. After 30 seconds of failures, this finding changes to `pipeline-waiting`."},
 	{WindowsLeftOpen, Warning, "Some windows were left open", "`--close-open` leaves the windows open if a record is dated ahead of the clock, because other producers may still send records for them. In a second stage, it also waits while the first stage has open windows.", "Run the pipeline again after these windows have ended."},
-	{TopicsUnusable, Error, "Some source topics are not being read", "Topics match the source but fail a check, so they are not read. Other topics are not affected.", "Fix the cause given in the message, or exclude the topics from the source."},
+	{TopicsUnusable, Error, "Some source topics are not being read", "Topics match the source but fail a check, so they are not read. Other topics are paused only if they share a sink with one of them.", "Fix the cause given in the message, or exclude the topics from the source.\n" +
+		"The `plan` command repeats the checks and gives the code of each failure. Reading resumes without a restart once a topic passes them."},
 	{DiscoveryFailed, Warning, "New topics cannot be discovered", "The periodic search for new source topics is failing. Topics that are already being read are not affected.", "Check the broker, registry or permission mentioned in the message."},
 	{TopicDeleted, Warning, "A source topic was deleted", "A source topic was deleted while it was being read, so its records are lost from the open windows.", "If the deletion was not intended, create the topic again and check its producers."},
 	{SinkBlocked, Error, "Results cannot be written", "A sink topic is rejecting results. aggrun keeps retrying, so nothing is lost as long as Kafka keeps the source records.", "Fix the cause given in the message. It is usually a missing ACL or a limit on the topic. The results follow within a minute.\n" +
@@ -59,7 +67,7 @@ var running = []Kind{
 	{LookupMisses, Warning, "Records have keys that a lookup table lacks", "Some records match no row in a lookup table, or their row has an empty cell that an aggregate computes with. Aggregates of the missing values leave these records out, and records without a row are grouped under null. The problem stays active while an open window carries the warning.", "Add the rows or fill in the cells that the message lists, and reload.\n" +
 		"If such records are expected, give each column a default with `??`, or filter them out by comparing a column with `nil` in `where`."},
 	{LookupUnmatched, Warning, "A lookup table has matched no records", "A lookup table has matched none of 100 or more records, so its keys probably do not fit theirs. This is reported even if the spec gives a default. It clears at the first match.", "Compare the keys in the message. If the table lists rare exceptions, compare its columns with `nil` instead of using `??`."},
-	{RevisionFailed, Warning, "Windows cannot be revised", "Late records have arrived, but their windows could not be recomputed. aggrun will try again.", "Fix the cause given in the message."},
+	{RevisionFailed, Warning, "Windows cannot be revised", "Late records have arrived, but their windows could not be recomputed. aggrun will try again.", "If the error lasts, check the broker, registry or permission that the message names. A revision has to read the window's source records again."},
 	{RevisionSkipped, Warning, "Some windows were not revised", "Late records have arrived for windows that cannot be recomputed safely, so their existing results are kept.", "Check the message for the reason. If the source still has all the records for these windows, backfill them."},
 	{ResultsWithWarnings, Warning, "Long windows were written with warnings", "A window of a day or more was written with a warning that an earlier start of the pipeline has caused, such as `start-estimated` or `windows-mixed`, so its results may not be exact.", "Check these results before you rely on them. If the source still has all their records, run the backfill command in the message."},
 }
