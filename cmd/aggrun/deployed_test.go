@@ -40,11 +40,10 @@ func checkNames(t *testing.T, plain, apart map[string]labelValues) {
 	}
 }
 
-// TestDeployedAlerts checks that every alert has a runbook, and that both its rule and the table of alerts link to it.
+// TestDeployedAlerts checks that every alert has a runbook, and that its rule links to it.
 func TestDeployedAlerts(t *testing.T) {
 	const (
 		rulesPath    = "deploy/prometheus/rules.yaml"
-		tablePath    = "docs/operations/monitoring.md"
 		runbooksPath = "docs/operations/alerts.md"
 		runbooksURL  = "https://github.com/aggrun/aggrun/blob/main/" + runbooksPath
 	)
@@ -52,7 +51,7 @@ func TestDeployedAlerts(t *testing.T) {
 	if len(rules) == 0 {
 		t.Fatalf("%s has no alerts", rulesPath)
 	}
-	var rows, headings []string
+	var headings []string
 	for _, rule := range rules {
 		name, _, _ := strings.Cut(rule, "\n")
 		anchor := "#" + strings.ToLower(name)
@@ -60,19 +59,13 @@ func TestDeployedAlerts(t *testing.T) {
 		if !strings.Contains(rule, annotation+"\n") {
 			t.Errorf("%s: %s lacks the annotation %s", rulesPath, name, annotation)
 		}
-		rows = append(rows, "| [`"+name+"`](alerts.md"+anchor+")")
 		headings = append(headings, "## "+name)
 	}
 
-	check := func(path, pattern string, want []string) {
-		t.Helper()
-		got := regexp.MustCompile(pattern).FindAllString(textsOf(t, "../../"+path)[0], -1)
-		if !slices.Equal(got, want) {
-			t.Errorf("%s has\n%q\nbut the rules require\n%q", path, got, want)
-		}
+	got := regexp.MustCompile(`(?m)^## Aggrun.*`).FindAllString(textsOf(t, "../../"+runbooksPath)[0], -1)
+	if !slices.Equal(got, headings) {
+		t.Errorf("%s has\n%q\nbut the rules require\n%q", runbooksPath, got, headings)
 	}
-	check(tablePath, `(?m)^\| \S*Aggrun\S+`, rows)
-	check(runbooksPath, `(?m)^## Aggrun.*`, headings)
 }
 
 // textsOf returns the text of a file, or the texts in a JSON file.

@@ -248,7 +248,7 @@ def check_ids(chart: str) -> None:
 
 def check_openshift_in_parent(chart: str) -> None:
     """Checks the manual's values in the values.yaml of a parent chart, from which Helm may not pass on a null."""
-    page = (HERE.parents[2] / "docs/reference/helm.md").read_text()
+    page = (HERE.parents[2] / "docs/operations/deploying.md").read_text()
     [recipe] = re.findall(r"^```yaml\n(podSecurityContext:[^`]*)```", page, re.MULTILINE)
     with tempfile.TemporaryDirectory() as parent:
         shutil.unpack_archive(chart, Path(parent, "charts"))

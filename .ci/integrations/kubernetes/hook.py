@@ -29,7 +29,7 @@ def misspelled_upgrade(release: Release) -> None:
     # Nothing needs a rollback, but --atomic attempts one.
     rollback = release.helm("rollback", NAME, code=None)
     if rollback.returncode != 0:
-        harmless = documented("reference/helm.md", r"Helm 3 reports `(.+?) \.\.\.")
+        harmless = documented("operations/deploying.md", r"Helm 3 reports `(.+?) \.\.\.")
         expect(release.site.helm_version == "3" and harmless in rollback.stderr, f"the rollback has failed: {rollback.stderr}")
     expect((release.workers()["spec"], release.config_maps()) == before, "a rollback after vet's refusal has changed the workers")
     release.upgrade(ONE_WORKER | {"specs": release.specs(operations="count")})
@@ -48,7 +48,7 @@ def refused_while_stuck(release: Release) -> None:
 
     rollback = release.helm("rollback", NAME, "1", code=None)
     if rollback.returncode != 0:
-        known = documented("reference/helm.md", r"Helm 3 reports `(.+?) \.\.\..* repeat the same `helm rollback`")
+        known = documented("operations/deploying.md", r"Helm 3 reports `(.+?) \.\.\..* repeat the same `helm rollback`")
         expect(release.site.helm_version == "3" and known in rollback.stderr, f"the rollback has failed: {rollback.stderr}")
         release.helm("rollback", NAME, "1")
     expect(release.workers()["spec"] == working, "the rollback has not restored the workers")
@@ -91,7 +91,7 @@ def parents_secret(release: Release) -> None:
 
     with_secret = {"aggrun": values | {"secret": "logins"}}
     release.abandon_upgrade(with_secret, "a Job that lacks its Secret", lacks_secret, chart=parent)
-    turned_off = documented("reference/helm.md", r"`--set (aggrun\.vet\.\S+)`")
+    turned_off = documented("operations/deploying.md", r"`--set (aggrun\.vet\.\S+)`")
     release.upgrade(with_secret, "--set", turned_off, chart=parent)
     release.await_rollout()
     print("ok  a parent chart can add the Secret once the hook is turned off as the manual says")

@@ -73,9 +73,9 @@ class Release:
         return {"image": image, "group": self.namespace, "env": {"AGGRUN_BROKERS": BROKERS}, "specs": self.specs()}
 
     def documented_values(self, beginning: str) -> str:
-        """Saves the block of values in the chart's reference that has a certain beginning, and returns the path of the file."""
+        """Saves the block of values in the manual that has a certain beginning, and returns the path of the file."""
         file = WORK / f"{self.namespace}-documented.yaml"
-        file.write_text(documented("reference/helm.md", rf"^```yaml\n({beginning}[^`]*)```"))
+        file.write_text(documented("operations/deploying.md", rf"^```yaml\n({beginning}[^`]*)```"))
         return str(file)
 
     def upgrade_command(self, values: Object, chart: Path | None) -> list[str | Path]:

@@ -75,7 +75,7 @@ def autoscaling(release: Release) -> None:
     release.upgrade({"replicas": 4, "autoscaling": {"enabled": True}})
     left = release.workers()["spec"]["replicas"]
     expect(left == 1, f"{left} of four workers are left, so the manual's warning is out of date")
-    documented("reference/helm.md", r"turn on `autoscaling`[^.]* to one worker")
+    documented("operations/deploying.md", r"turn on `autoscaling`[^.]* to one worker")
     print("ok  turning on autoscaling leaves one of four workers, as the manual warns")
 
 

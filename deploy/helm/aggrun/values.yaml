@@ -1,4 +1,5 @@
 # See docs/operations/deploying.md for an example. `helm lint` and `helm install` reject keys that are not in this file.
+# To make aggrun an optional subchart, write `condition: aggrun.enabled` in the Chart.yaml of the parent.
 
 image:
   # The repository to which you pushed the aggrun image.
@@ -12,6 +13,7 @@ image:
 imagePullSecrets: []
 
 # The name of the StatefulSet, with which the names of all other objects begin. Defaults to RELEASE-aggrun.
+# Changing it later replaces all workers at once.
 fullnameOverride: ""
 # Labels for all objects and pods. They are not added to selectors, so you can change them at any time.
 commonLabels: {}
@@ -20,35 +22,52 @@ commonLabels: {}
 # Schema files (.proto, .avsc) and UTF-8 lookup tables (.csv, .tsv, .jsonl) also go here, but mount tables larger than
 # about 200 KiB with extraVolumes. When these files change, the workers are replaced one at a time, and the new version
 # takes over at the end of a window.
+# Each version of these files has its own ConfigMap, so that an old worker keeps its specs during a rollout. If you
+# correct a stuck upgrade without rolling it back, Helm leaves one behind. You can delete any that the StatefulSet does
+# not name.
 specs: {}
 
 # Check the new specs with `aggrun vet` before each upgrade. If the check fails, Helm changes nothing.
+# The Job has the workers' variables, volumes and init containers. To see the log of a failed init container, run
+# `kubectl logs job/aggrun-vet --all-containers`. The Job has no sidecars, because it could never finish with them, so if
+# a sidecar provides a lookup table, move it to initContainers, with restartPolicy: Always and a startup probe.
 vet:
+  # If the Job cannot start, the upgrade waits until it times out. Turn the check off, and run `aggrun vet` yourself, if
+  # a ResourceQuota has no room for any further pod.
   enabled: true
   # The check has the workers' init containers and volumes, but not their podAnnotations. List any that those need.
   podAnnotations: {}
   # These replace the workers' resources if you set them, for example to fit the check into a ResourceQuota.
+  # The check needs enough memory for your lookup tables, but none for windows.
   resources: {}
 
 # Run `aggrun audit` as a CronJob, with the specs, the group and the connections of the workers.
+# It also has their variables, their volumes, and those of their args that choose pipelines and connections. Like the
+# check above, it has their init containers but not their sidecars.
+# An audit that does not pass fails the Job at once. One that cannot finish, for example because the database is down, is
+# tried twice more. If the specs change during an audit, it continues, but a second attempt cannot start, so delete its Job.
 audit:
   enabled: false
   # Choose a time at which all of yesterday's windows have closed.
   schedule: "0 3 * * *"
   # The time zone of the schedule. The days in args are those of window.timezone in the specs, or of UTC.
   timeZone: Etc/UTC
-  # The flags of `aggrun audit`. If a rollup is longer than the range, choose a shorter size, as in --window=1d.
+  # The flags of `aggrun audit`. An audit fails if a window size has no window in the range. If a rollup is longer than
+  # the range, choose a shorter size, as in --window=1d, and use --only to leave out pipelines with longer windows.
+  # If your pipelines have different time zones, give the range as ages, such as [--from=3d, --to=1d].
   args: [--from=yesterday, --to=today]
   # End an audit after this time, so that one that hangs does not hold up the next.
   activeDeadlineSeconds: 21600
-  # These variables are added to those of the workers, and replace any with the same name.
+  # These variables are added to those of the workers, and replace any with the same name. Flags override
+  # variables, so if the workers' args have a user name, override it in the args above.
   env: {}
   extraEnv: []
   # These replace the workers' values if you set them, for example to give the audit a read-only login.
   secret: ""
   serviceAccountName: ""
   resources: {}
-  # The audit has the workers' podLabels in addition to these, but not their podAnnotations.
+  # The audit has the workers' podLabels in addition to these, but not their podAnnotations. The proxies of Istio and
+  # Linkerd are turned off in its pod, unless you turn them on here.
   podLabels: {}
   podAnnotations: {}
 
@@ -85,6 +104,7 @@ autoscaling:
   # Additional settings for KEDA's Kafka trigger, such as {tls: enable, sasl: scram_sha512}.
   metadata: {}
   # The name of the TriggerAuthentication with KEDA's credentials. Required if the workers log in to Kafka.
+  # The chart reports an error if this or the TLS setting is missing, but it cannot see settings that come from envFrom.
   authentication: ""
 
 # See docs/operations/sizing.md to estimate what your pipelines need.
@@ -127,7 +147,8 @@ podLabels: {}
 # Set this to use an IAM role with Amazon MSK, for example. aggrun does not call the Kubernetes API.
 serviceAccountName: ""
 # Any keys that you add here go into the securityContext of all pods. By default, it has runAsNonRoot: true, the seccomp
-# profile RuntimeDefault, and the id 65532 as runAsUser, runAsGroup and fsGroup.
+# profile RuntimeDefault, and the id 65532 as runAsUser, runAsGroup and fsGroup. The pods meet the Pod Security level
+# "restricted", provided that your sidecars, initContainers and extraVolumes do.
 podSecurityContext:
   # Set this to false on OpenShift. It leaves out the three ids, and keeps everything else.
   enabled: true

@@ -1,7 +1,7 @@
 // Package retry classifies the errors of brokers and schema registries. For each Kind of error, its table says whether
 // a pipeline should retry, wait for an operator to fix something, or stop. Code that calls a broker or a registry looks
-// its errors up here, with Of or Kind.Has, so that the same error is handled in the same way everywhere. A test
-// generates the table in docs/reference/failures.md from the one here.
+// its errors up here, with Of or Kind.Has, so that the same error is handled in the same way everywhere.
+// docs/operations/recovery.md sums the table up for operators, so keep the two in step.
 package retry
 
 import (
@@ -21,8 +21,6 @@ const (
 	Wait                // somebody has to mend the service or a permission; then the pipeline continues
 	Stop                // somebody has to change the spec or a setting
 )
-
-func (a Action) String() string { return [...]string{"retry", "wait for an operator", "stop"}[a] }
 
 // Kind is a row of the table: errors that mean the same.
 type Kind struct {
