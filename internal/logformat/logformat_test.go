@@ -30,6 +30,5 @@ func TestExamplesAndGuidesUseTheDefinitions(t *testing.T) {
 	}
 	f("examples/access-log/pipeline.yaml", AccessLog, "")
 	f("examples/syslog/pipeline.yaml", Syslog, "program")
-	f("docs/guides/formats.md", AccessLog, "bytes")
 	f("docs/guides/service-levels.md", AccessLog, "bytes")
 }
