@@ -53,18 +53,20 @@ kafka-console-producer.sh --bootstrap-server localhost:9092 --topic masts < late
 }
 
 // TestReadmeStatistics checks that the CUE spec gives any topic of a subsystem its statistics, in a sink of its own.
+// The records have an array, and the three fields that the README says are skipped.
 func TestReadmeStatistics(t *testing.T) {
 	t.Parallel()
 	specFile := saveShown(t, "telemetry.cue", blocksByKind(t, "README.md")["cue"][0])
-	records := saveShown(t, "records.jsonl", `{"at":60.1,"x":1}
-{"at":60.2,"x":2}
-{"at":60.3,"x":9}
+	records := saveShown(t, "records.jsonl", `{"at":60.1,"x":1,"wave":[1,10],"count":7}
+{"at":60.2,"x":2,"wave":[3,30],"time":7}
+{"at":60.3,"x":9,"window_size":7}
 `)
 	sizes := map[string]int{"telemetry.mount.axes": 1, "telemetry.dome.shutter": 10, "telemetry.weather.wind": 60}
 	for topic, seconds := range sizes {
 		got := stdoutOf(t, "eval", "-f", specFile, "--topic", topic, "--format", "json", records)
 		sink := fmt.Sprintf(`{"$topic":"%s-aggregated",`, topic)
-		values := fmt.Sprintf(`"window_size":%d,"count":3,"min_x":1,"mean_x":4,"median_x":2,"max_x":9}`, seconds)
+		values := fmt.Sprintf(`"window_size":%d,"count":3,"min_x":1,"mean_x":4,"median_x":2,"max_x":9,`, seconds) +
+			`"min_wave_each":[1,10],"mean_wave_each":[2,20],"median_wave_each":[2,20],"max_wave_each":[3,30]}`
 		if !strings.HasPrefix(got, sink) || !strings.HasSuffix(got, values+"\n") {
 			t.Errorf("%s gives %s, want %s ... %s", topic, got, sink, values)
 		}

@@ -211,9 +211,9 @@ func typedLines(text string) (lines [][]string) {
 	return lines
 }
 
-// TestExamples checks that docs/examples.md has a line for every example.
+// TestExamples checks that docs/tutorial.md links to every example.
 func TestExamples(t *testing.T) {
-	index, err := os.ReadFile("../../docs/examples.md")
+	index, err := os.ReadFile("../../docs/tutorial.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -223,7 +223,7 @@ func TestExamples(t *testing.T) {
 	}
 	for _, file := range files {
 		if link := "(../examples/" + filepath.Base(file) + ")"; !strings.Contains(string(index), link) {
-			t.Errorf("docs/examples.md does not link to %s", link)
+			t.Errorf("docs/tutorial.md does not link to %s", link)
 		}
 	}
 }
