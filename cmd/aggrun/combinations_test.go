@@ -2,12 +2,13 @@
 
 package main
 
-// This file checks docs/reference/combinations.md against aggrun vet. It builds a spec for every pair of features, and
-// for each of the further rules that the page lists.
+// This file checks docs/reference/exceptions.md#combining-features against aggrun vet. It builds a spec for every pair of
+// features, and for each of the further rules that the page lists.
 
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -16,13 +17,13 @@ import (
 	"testing"
 )
 
-const combinationsPage = "docs/reference/combinations.md"
+const combinationsPage = "docs/reference/exceptions.md"
 
 // plainPipeline has none of the features. It gets a window size unless a feature chooses another kind of window.
 const plainPipeline = `{"source": {"topics": "in", "format": "json"}, "group_by": ["device"], "window": {},
 	"aggregates": {"total": "sum(x)"}, "sink": {"topic": "out"}}`
 
-// featureSettings has what each row of the page's table adds to plainPipeline.
+// featureSettings has what each feature adds to plainPipeline.
 var featureSettings = map[string]string{
 	"Hopping windows":       `{"window": {"advance": "30m"}}`,
 	"Calendar windows":      `{"window": {"timezone": "Europe/Berlin"}}`,
@@ -44,7 +45,7 @@ var featureSettings = map[string]string{
 	"Export":                `{"export": "results"}`,
 }
 
-// refusalMessages has a part of what vet says for each numbered reason of the page.
+// refusalMessages has a part of what vet says for each numbered item of the page.
 var refusalMessages = map[string]string{
 	"1":  "windows with a time zone cannot overlap",
 	"2":  "cannot be used with window.session",
@@ -55,82 +56,70 @@ var refusalMessages = map[string]string{
 	"7":  "records are held until their window is declared",
 	"8":  "a late record would also change later windows",
 	"9":  "a result that no longer qualifies",
-	"10": "a window has only one result to rank",
-	"11": "no worker sees all results of a window",
-	"12": "all records of a group must be in one topic",
-	"13": "line protocol has no arrays",
-	"14": "cannot read results in line protocol",
+	"10": "a result that no longer qualifies",
+	"11": "a window has only one result to rank",
+	"12": "no worker sees all results of a window",
+	"13": "all records of a group must be in one topic",
+	"14": "line protocol has no arrays",
+	"15": "cannot read results in line protocol",
 }
 
-// TestCombinations checks every pair of features. A pair that has no cell in the table has to be accepted.
+// TestCombinations checks every pair of features. A pair that the page does not list has to be accepted.
 func TestCombinations(t *testing.T) {
 	t.Parallel()
-	page := documentPage(t, combinationsPage)
-	features, cells := combinationTable(t, page.Text)
-	if len(features) != len(featureSettings) {
-		t.Fatalf("the table has the rows %q, but the test knows %d features", features, len(featureSettings))
-	}
+	refused := refusedPairs(t, documentPage(t, combinationsPage).Text)
+	features := slices.Sorted(maps.Keys(featureSettings))
 	for i, a := range features {
 		for _, b := range features[:i] {
 			refusal := vetCombined(t, featureSettings[a], featureSettings[b])
-			shown := slices.Concat(cells[[2]string{a, b}], cells[[2]string{b, a}])
-			if len(shown) == 0 {
-				shown = []string{"Yes"}
+			number, isListed := refused[[2]string{a, b}]
+			switch {
+			case !isListed && refusal != "":
+				t.Errorf("%s with %s: the page does not list the pair, but vet says %q", a, b, refusal)
+			case isListed && !strings.Contains(refusal, refusalMessages[number]):
+				t.Errorf("%s with %s: the page gives the reason %s, but vet says %q", a, b, number, refusal)
 			}
-			for _, cell := range shown {
-				if !cellAgrees(cell, refusal) {
-					t.Errorf("%s with %s: the page says %q, but vet says %q", a, b, cell, refusal)
-				}
-			}
-		}
-	}
-	for number := range refusalMessages {
-		if !strings.Contains(page.Text, "\n"+number+". ") {
-			t.Errorf("the page does not give the reason %s", number)
 		}
 	}
 }
 
-// cellAgrees reports whether a cell, such as "Yes" or "**No** (3)", describes what vet has said.
-func cellAgrees(cell, refusal string) bool {
-	if cell == "Yes" {
-		return refusal == ""
-	}
-	number := strings.TrimSuffix(strings.TrimPrefix(cell, "**No** ("), ")")
-	message, isKnown := refusalMessages[number]
-	return isKnown && strings.Contains(refusal, message)
-}
+var (
+	numberedItems = regexp.MustCompile(`(?m)^(\d+)\. (.*)$`)
+	boldFeatures  = regexp.MustCompile(`\*\*([^*]+)\*\*`)
+)
 
-var featureLinks = regexp.MustCompile(`\[([^\]]+)\]\([^)]+\)`)
-
-// combinationTable returns the features in the rows of the page's table, and the cells by their row and column.
-func combinationTable(t *testing.T, page string) (features []string, cells map[[2]string][]string) {
+// refusedPairs returns the number of the item that refuses each pair of features, in both orders. An item names its
+// features in bold, and says that the first cannot be combined with any of the others.
+func refusedPairs(t *testing.T, page string) map[[2]string]string {
 	t.Helper()
-	rows := firstTableOf(featureLinks.ReplaceAllString(page, "$1"))
-	if len(rows) < 2 {
-		t.Fatalf("%s has no table", combinationsPage)
+	_, section, _ := strings.Cut(page, "\n## Combining features\n")
+	items := numberedItems.FindAllStringSubmatch(section, -1)
+	if len(items) != len(refusalMessages) {
+		t.Fatalf("%s has %d refusals, but the test knows %d", combinationsPage, len(items), len(refusalMessages))
 	}
-	const firstCell = 2 // A row begins with the feature and its setting.
-	header := rows[0]
-	cells = map[[2]string][]string{}
-	for _, row := range rows[2:] { // The second line only underlines the names.
-		feature := row[0]
-		if featureSettings[feature] == "" || len(row) != len(header) {
-			t.Fatalf("the row %q has an unknown feature, or the wrong number of cells", row)
-		}
-		features = append(features, feature)
-		for i := firstCell; i < len(row); i++ {
-			if featureSettings[header[i]] == "" {
-				t.Fatalf("the column %q is not a feature", header[i])
+	refused := map[[2]string]string{}
+	for _, item := range items {
+		number, text := item[1], item[2]
+		var features []string
+		for _, bold := range boldFeatures.FindAllStringSubmatch(text, -1) {
+			feature := strings.ToUpper(bold[1][:1]) + bold[1][1:]
+			if featureSettings[feature] == "" {
+				t.Fatalf("item %s names the unknown feature %q", number, feature)
 			}
-			pair := [2]string{feature, header[i]}
-			cells[pair] = append(cells[pair], row[i])
+			features = append(features, feature)
+		}
+		if len(features) < 2 || refusalMessages[number] == "" {
+			t.Fatalf("item %s has an unknown number, or names no pair of features", number)
+		}
+		for _, other := range features[1:] {
+			refused[[2]string{features[0], other}] = number
+			refused[[2]string{other, features[0]}] = number
 		}
 	}
-	return features, cells
+	return refused
 }
 
-// furtherRules has a case for each rule below the table: a phrase of the page, features that go together, the settings
+// furtherRules has a case for each rule below the list: a phrase of the page, features that go together, the settings
 // with which they do not, and a part of what vet then says.
 var furtherRules = []struct {
 	phrase   string
@@ -153,7 +142,7 @@ var furtherRules = []struct {
 		`{"source": {"lookup": {"meter": {"file": "dated.csv", "since": "since"}}}}`, "would count it in both"},
 	{"`baseline: zero`", []string{"Counters and gauges", "Spans"},
 		`{"baseline": "zero"}`, "keeps no series state"},
-	{"`max_gap`", []string{"Counters and gauges", "Sessions"},
+	{"sessions take no `max_gap`", []string{"Counters and gauges", "Sessions"},
 		`{"max_gap": "1h"}`, "already sets the gap"},
 	{"cannot refer to a list", []string{"Lists", "Rankings"},
 		`{"top": {"by": "values"}}`, "is a list"},

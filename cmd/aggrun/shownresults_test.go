@@ -21,11 +21,9 @@ func TestShownResults(t *testing.T) {
 	t.Parallel()
 	checkShownTable(t, "README.md", "masts")
 	topics := map[string]string{
-		"docs/README.md":                    "mast-coast",
-		"docs/coming-from-sql.md":           "orders",
-		"docs/guides/bad-records.md":        "api-events",
-		"docs/concepts/guarantees.md":       "orders",
-		"docs/concepts/time-and-windows.md": "openings",
+		"docs/README.md":              "mast-coast",
+		"docs/guides/bad-records.md":  "api-events",
+		"docs/concepts/guarantees.md": "orders",
 	}
 	for path, topic := range topics {
 		blocks := blocksByKind(t, path)
@@ -149,7 +147,7 @@ func exportedCellsOf(t *testing.T, line string) map[string]string {
 	return cells
 }
 
-// TestCaveats checks the behaviour and the remedies that docs/caveats.md describes.
+// TestCaveats checks the surprising defaults that docs/concepts/guarantees.md describes, and their remedies.
 func TestCaveats(t *testing.T) {
 	t.Parallel()
 	var out buffer

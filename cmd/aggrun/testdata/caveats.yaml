@@ -1,5 +1,5 @@
-# These tests check the numbers in docs/caveats.md and among the exceptions in docs/concepts/guarantees.md,
-# both with and without the remedies that these pages give.
+# These tests check the numbers behind the exceptions and the surprising defaults in docs/concepts/guarantees.md,
+# both with and without the remedies that the manual gives.
 pipelines:
   middle:
     source: {topics: dated, format: json}
