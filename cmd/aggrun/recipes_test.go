@@ -13,11 +13,14 @@ import (
 )
 
 // TestRecipes checks the results in docs/recipes.md. After the command at the top of the page, each recipe has three
-// blocks: its spec, its input and its results. A recipe that quotes an example has that example's tests instead.
+// blocks: its spec, its input and its results. A recipe that quotes an example has that example's tests instead, and
+// the files of the commented spec have TestCommentedSpec.
 func TestRecipes(t *testing.T) {
 	t.Parallel()
-	blocks := documentPage(t, "docs/recipes.md").Blocks()[1:]
-	blocks = slices.DeleteFunc(blocks, func(b documents.Block) bool { return quotesExample(t, b) })
+	blocks := slices.DeleteFunc(documentPage(t, "docs/recipes.md").Blocks(), func(b documents.Block) bool {
+		isSpecOrData := b.Kind == "yaml" || b.Kind == "json"
+		return !isSpecOrData || b.File == "shop.yaml" || quotesExample(t, b)
+	})
 	if len(blocks) == 0 || len(blocks)%3 != 0 {
 		t.Fatalf("the recipes have %d blocks that quote no example, want three for each", len(blocks))
 	}
@@ -33,6 +36,12 @@ func TestRecipes(t *testing.T) {
 		furtherCases = append(furtherCases, "-f", spec)
 	}
 	stdoutOf(t, furtherCases...)
+}
+
+// TestSQLClauses runs the equivalents of the SQL clauses that docs/recipes.md lists.
+func TestSQLClauses(t *testing.T) {
+	t.Parallel()
+	stdoutOf(t, "test", "-f", "testdata/sql-clauses.yaml")
 }
 
 // TestComparingWindows checks that the guide to trends begins with an example that TestGuideResults runs, and then
@@ -83,10 +92,9 @@ func quotesExample(t *testing.T, block documents.Block) bool {
 // TestGuideResults runs the eval commands of the guides on the files that they show, and compares the output exactly.
 func TestGuideResults(t *testing.T) {
 	for _, name := range []string{
-		"guides/testing", "guides/telemetry-statistics", "guides/downsampling", "guides/energy-meters",
-		"guides/usage-metering", "guides/having-and-top", "guides/counters-and-gauges", "guides/duplicates",
-		"guides/lookup-tables", "guides/rollups", "guides/stages", "guides/service-levels", "guides/comparing-windows",
-		"guides/event-time", "concepts/sessions",
+		"guides/testing", "guides/telemetry-statistics", "guides/usage-metering", "guides/updates",
+		"guides/counters-and-gauges", "guides/lookup-tables", "guides/stages", "guides/service-levels",
+		"guides/comparing-windows", "concepts/time-and-windows",
 	} {
 		t.Run(name, func(t *testing.T) {
 			page := documentPage(t, "docs/"+name+".md")
@@ -110,11 +118,11 @@ func TestGuideResults(t *testing.T) {
 	}
 }
 
-// TestCommentedSpec runs the test that the commented spec contains.
+// TestCommentedSpec runs the commented spec of the recipes on a retried order.
 func TestCommentedSpec(t *testing.T) {
 	t.Parallel()
-	folder := saveNamedBlocks(t, documentPage(t, "docs/reference/commented-spec.md"))
-	stdoutOf(t, "test", "-f", filepath.Join(folder, "shop.yaml"))
+	folder := saveNamedBlocks(t, documentPage(t, "docs/recipes.md"))
+	stdoutOf(t, "test", "-f", filepath.Join(folder, "shop.yaml"), "-f", "testdata/commented-spec.yaml")
 }
 
 // TestServiceLevels runs the spec of the guide on access logs without durations.

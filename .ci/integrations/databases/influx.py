@@ -15,10 +15,11 @@ def values(db: servers.InfluxDB, database: str, query: str) -> list[list[object]
     return [row[1:] for series in db.series(database, query) for row in series["values"]]
 
 
-def check_query(guide: str, names: dict[str, str], want: list[list[object]]) -> None:
-    query = snippet(guide, "sql", "SELECT", names)
+def check_query(guide: str, column: str, names: dict[str, str], want: list[list[object]]) -> None:
+    """Runs the query of a guide that selects a column."""
+    query = snippet(guide, "sql", column, names)
     with servers.influxdb() as db:
-        config = snippet(guide, "toml", "outputs.influxdb", names | consuming(guide) | {"http://localhost:8086": db.url})
+        config = snippet(guide, "toml", 'database = "statistics"', names | consuming(guide) | {"http://localhost:8086": db.url})
         with servers.telegraf(guide, config):
             await_table(f"{guide}: the query in InfluxDB", lambda: values(db, "statistics", query), want)
 
@@ -36,12 +37,12 @@ def check_telemetry() -> None:
     for line in snippet(guide, "json", '"stamp"', {}).splitlines():
         writer.produce(source, header + avro_records.encode(schema, json.loads(line)))
     writer.flush()
-    harness.run_to_end(save("telemetry.yaml", snippet(guide, "yaml", "    source:", names)), "--source-registry", harness.SOURCE_REGISTRY)
-    check_query(guide, names, [[100, 102, 104, 20], [105, 105, 105, 40]])
+    harness.run_to_end(save("telemetry.yaml", snippet(guide, "yaml", "missing:", names)), "--source-registry", harness.SOURCE_REGISTRY)
+    check_query(guide, "mean_azimuth", names, [[100, 102, 104, 20], [105, 105, 105, 40]])
 
 
 def check_energy() -> None:
-    guide = "energy-meters.md"
+    guide = "counters-and-gauges.md"
     names = {"energy": f"{NAME}-energy"}
     source = f"{NAME}-meters"
     harness.create_topics([source, f"{NAME}-energy-1d", f"{NAME}-energy-1mo"], 2, harness.FOR_EVER)
@@ -50,7 +51,7 @@ def check_energy() -> None:
         writer.produce(source, line, json.loads(line)["meter"])
     writer.flush()
     harness.run_to_end(save("energy.yaml", snippet(guide, "yaml", "peak_kwh:", names | {"meters": source})))
-    check_query(guide, names, [[46, 30, 16]])
+    check_query(guide, "peak_kwh", names, [[46, 30, 16]])
 
 
 def check_merging() -> None:
@@ -74,6 +75,6 @@ def check_merging() -> None:
     query = "SELECT margin, margin_or_zero, window_status FROM margins"
     with servers.influxdb() as db:
         places = consuming("merging") | {'["telegraf", "telegraf-1m"]': json.dumps([sink, updates]), "http://localhost:8086": db.url}
-        with servers.telegraf("merging", snippet("downsampling.md", "toml", "outputs.influxdb", places)):
+        with servers.telegraf("merging", snippet("telemetry-statistics.md", "toml", "database_tag", places)):
             await_table("InfluxDB keeps a partial value unless it has a default", lambda: values(db, updates, query), [[0.25, 0, "final"]])
             await_table("the sink gives no partial value", lambda: values(db, sink, query), [[None, 0, None]])

@@ -49,7 +49,7 @@ def check_telegraf(want: dict[Key, Object]) -> None:
     of_avro = {'"examples"': f'"{NAME}-avro-avro"', "http://localhost:28081": harness.SINK_REGISTRY, '["topic"]': '["site"]'}
     of_lines = {'"telegraf", "telegraf-1m"': f'"{NAME}-avro-influx"'}
     through_telegraf("avro", guides.snippet("exporting-results.md", "toml", "avro_tags", guides.consuming("avro") | of_avro), want)
-    through_telegraf("influx", guides.snippet("downsampling.md", "toml", "outputs.influxdb", guides.consuming("influx") | of_lines), want)
+    through_telegraf("influx", guides.snippet("telemetry-statistics.md", "toml", "database_tag", guides.consuming("influx") | of_lines), want)
 
 
 def through_telegraf(form: str, config: str, want: dict[Key, Object]) -> None:
