@@ -13,8 +13,21 @@
 // window, and the value of each operation for each numeric field.
 //
 // This package itself only embeds the schema of specs, as CUE (Schema) and as JSON Schema (JSONSchema). The command is
-// in cmd/aggrun. To run pipelines from your own program, load a spec with package spec, compile it with package
-// pipeline, and run it on a cluster with package pipeline/kafka. The aggregate functions are in package functions.
+// in cmd/aggrun, and the aggregate functions are in package functions.
+//
+// # Using aggrun as a library
+//
+// To run pipelines from your own program, load a spec with package spec, compile it with package pipeline, and run it
+// on a cluster with package pipeline/kafka. The example of package pipeline is a complete program. The module needs
+// Go 1.26 and is not published yet, so check it out next to your own, and add these lines to your go.mod:
+//
+//	require github.com/aggrun/aggrun v0.0.0
+//	replace github.com/aggrun/aggrun => ../aggrun
+//
+// A service may also need package connect for TLS and logins, and the packages dashboard and pipeline/status for
+// metrics and health checks. The other public packages, such as functions and pipeline/codec, are frozen: they keep
+// working, but gain a name only if aggrun itself needs it. Later releases keep all exported names outside the internal
+// packages.
 package aggrun
 
 import _ "embed"

@@ -52,7 +52,13 @@ func newRoot(s streams) *cobra.Command {
 	root := &cobra.Command{
 		Use: "aggrun COMMAND [flags]",
 		Long: `aggrun turns fast Kafka topics into statistics, such as the mean, maximum or 99th
-percentile for every 10 seconds. You describe them in a few lines of YAML.`,
+percentile for every 10 seconds. You describe them in a few lines of YAML.
+
+The exit code is 0 on success, and 1 if a command fails or is interrupted before its
+end. It is 2 if audit does not pass, or if explain finds other results than Kafka has.
+
+In flags, durations are written like 500ms or 1d12h, and a time can also be "now".
+Dates, and times such as 2026-01-31T06:00, are in the time zone of the window.`,
 		Example: `  aggrun demo                     # see how it works
   aggrun help run                 # learn about a command
   aggrun help connections         # set up TLS and authentication

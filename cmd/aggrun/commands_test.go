@@ -10,30 +10,21 @@ import (
 	"testing"
 )
 
-// TestCommandsPage compares the table of commands in the reference, and its exit codes, with the commands that exist.
-func TestCommandsPage(t *testing.T) {
+// TestExitCodesInOverview checks that the overview names the same commands for the exit code 2 as their own help does.
+func TestExitCodesInOverview(t *testing.T) {
 	t.Parallel()
-	page := documentPage(t, "docs/reference/commands.md").Text
-	var listed []string
-	for _, row := range regexp.MustCompile("(?m)^\\| `aggrun ([a-z-]+)").FindAllStringSubmatch(page, -1) {
-		listed = append(listed, row[1])
+	root := newRoot(streams{out: io.Discard, err: io.Discard})
+	_, exitWith2, found := strings.Cut(root.Long, "It is 2 if ")
+	if !found {
+		t.Fatalf("the overview does not explain the exit code 2:\n%s", root.Long)
 	}
-	_, exitWith2, _ := strings.Cut(page, "\n| 2 | ")
-	exitWith2, _, _ = strings.Cut(exitWith2, "\n")
 	helpNamesCode2 := regexp.MustCompile(`(?s)exit code[^:]* 2\b`)
 
-	var existing []string
-	for _, c := range newRoot(streams{out: io.Discard, err: io.Discard}).Commands() {
-		existing = append(existing, c.Name())
+	for _, c := range root.Commands() {
 		inHelp := helpNamesCode2.MatchString(c.Long)
-		onPage := strings.Contains(exitWith2, "`"+c.Name()+"`")
-		if inHelp != onPage {
-			t.Errorf("%s exits with 2 according to its help: %v, but according to the page: %v", c.Name(), inHelp, onPage)
+		inOverview := slices.Contains(strings.Fields(exitWith2), c.Name())
+		if inHelp != inOverview {
+			t.Errorf("%s exits with 2 according to its help: %v, but according to the overview: %v", c.Name(), inHelp, inOverview)
 		}
-	}
-	listed = slices.Compact(slices.Sorted(slices.Values(listed))) // schema has a row for each of its forms.
-	slices.Sort(existing)
-	if !slices.Equal(listed, existing) {
-		t.Errorf("the page lists\n%v\nbut the commands are\n%v", listed, existing)
 	}
 }

@@ -47,6 +47,10 @@ Lines have no Kafka timestamp, so unless the format includes a time, the event t
 must come from a field. Name that field in source.time or with --time. Invalid, late
 and filtered lines are reported on standard error. A result that may not be exact,
 for example because its window had an invalid line, is printed with its warnings.
+The exit code is 1 if the input cannot be read, if it has bad lines and no usable ones,
+or if a line is bad and on_error is fail.
+
+If a JSON array is wrapped in an object, name its field in source.within.
 
 If a CSV file has the date and the time of day in two columns, join their names, as
 in --time Date+Time. Columns without a name are called column_1, column_2 and so on.`,

@@ -34,11 +34,17 @@ If each topic has its own sink, choose one with --for '$topic=NAME'.
 
 The column $outcome says whether a row was counted, or was a duplicate, filtered or bad.
 The outcome baseline marks an earlier sample from which a counter or a gauge continues.
+A baseline without a reading marks when a held value has left the group. The column
+$unexpected lists the conditions of source.expect that a row has failed.
+
+The flag --for takes a name from group_by or window.keep, or an entry such as tags.host.
+Its value is plain text or JSON, so null selects the group without a value.
 
 The recomputed and the published results follow the rows. With JSON and CSV they go to
 standard error, so that the output holds only the rows of the groups that --for selects.
-The exit code is 1 if there are no such rows, and 2 if the window is closed and its rows
-do not give the published results.`,
+The exit code is 1 if there are no such rows or the window has expired, and 2 if the window
+is closed and its rows do not give the published results. Warnings, exported tables, and
+fields that the spec has gained or lost are not compared.`,
 		Example: `  # Show the records behind the results of five minutes ago.
   aggrun explain -f examples/seed --at 5m
 

@@ -19,14 +19,21 @@ func initCommand(s streams) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "init TOPIC",
 		Short: "Generate a starter spec from the latest records of a topic",
-		Long: `Init reads the latest records of a topic, and prints a commented spec for it. It
+		Long: `Init reads about 500 recent records of a topic, and prints a commented spec for it. It
 detects the format, envelope, event time, numeric fields, counters and their series,
 duplicates, candidates for group_by, and a window size that suits the record rate.
+It takes log lines apart, and uses the time in them unless that time is in doubt.
+It cannot help if the topic is empty, or if its records need a schema file.
+
 These are guesses, so read the comments. A filter or deduplication that could drop
-real events is only offered in a comment.
+real events is only offered in a comment. Init sets unique only for CloudEvents, and
+for events with an id and a time if the sample has retries. The grace period is at
+least twice the longest delay in the sample, up to an hour and as far as retention
+allows. Later records become dead letters, as do those that cannot be read like the sample.
 
 It checks the spec as the plan command does, and prints any remaining problems on
-stderr. It is read-only, and does not join a consumer group or connect to a database.`,
+stderr. It exits with status 1 if one of them is an error. It is read-only, and does
+not join a consumer group or connect to a database.`,
 		Example: `  aggrun init wells --brokers localhost:9092 > wells.yaml
 
   # The spec also copies its results to a table in PostgreSQL.

@@ -35,7 +35,11 @@ prints the permissions that it needs. It exits with status 1 if it finds an erro
 or with --strict, a warning.
 
 For a pipeline with an export, it also queries the database, and shows the
-statements that the deploy would run there and the privileges that are missing.`,
+statements that the deploy would run there and the privileges that are missing.
+
+With --only, it assumes that the other pipelines stay as they are, but still reports
+a change that would break one of them. When many topics share a finding, only the JSON
+output lists them all.`,
 		Example: `  # Compare with what is deployed.
   aggrun plan -f examples/seed --brokers localhost:9092 \
       --source-registry http://localhost:8081 --sink-registry http://localhost:28081

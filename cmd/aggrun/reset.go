@@ -36,7 +36,20 @@ running, or if another pipeline reads the results.
 
 Before it asks for confirmation, it lists the results that cannot be recomputed
 because their source records are gone. Afterwards, restart the consumers of the
-deleted topics.
+deleted topics. Subjects are only soft-deleted. If a reset fails partway, run it again.
+
+Read the list, because reset cannot know everything. It can mistake the copy of a sink
+for the original if a transactional mirror wrote it under the same name. It does not look
+for the sinks of earlier specs or of trial backfills. If one of the topics that feed a
+sink was deleted, recreated or removed from the spec, its share of the results is lost.
+Reset cannot warn of that once the offsets have expired, or for sessions, spans and
+pipelines that are sharded by partition.
+
+Reset reads the topics first, which can take 10 minutes. It needs Read, Describe and
+Delete on them, and DescribeConfigs on empty topics and the state topic. It needs Describe
+and Delete on the consumer groups, and misses those that it may not describe. To tell what
+would be lost, it also needs Read, Describe and DescribeConfigs on the sources, and their
+registry if the event time is in a field.
 
 Reset never connects to the database of an export. It prints the statements that
 delete the exported rows, which you should run before the pipeline starts again.`,

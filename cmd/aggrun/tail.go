@@ -39,13 +39,23 @@ A backfill or an update replaces a result by writing it again. The table marks t
 earlier versions, and --latest leaves them out. JSON output has one record per line,
 with its topic and key. CSV output shows window times as dates, for spreadsheets.
 If a backfill has withdrawn a result, --latest leaves out the result and its tombstone.
+Use --latest before you add up results. If the topic has gained partitions, add --since,
+because -n reads only the end of each partition and can miss a later version.
+
+The table rounds numbers, and on a terminal it hides what does not fit. CSV is separated
+by commas, and has no rows for tombstones, which JSON marks with $withdrawn. In CSV, text
+that a spreadsheet could take for a formula gets a leading apostrophe, control characters
+are escaped, and a missing value looks like an empty string.
 
 A result that may not be exact is printed with its warnings, such as lookup-misses.
-In JSON and CSV, they are called $warnings.
+In JSON and CSV, they are called $warnings. If the first warning comes after the CSV
+header was printed, that column is missing, and a note on standard error says so.
 
 An unreadable record is skipped, and named on standard error with its offset and the cause.
 So is a row of CSV with a column that the first row did not have.
-Tail prints the other records, and then exits with 1.`,
+Tail prints the other records, and then exits with 1. If it can read none, the registry
+is probably missing or wrong. Success does not prove that all records are valid, because
+tail ignores text after a JSON object, and invalid lines after valid line protocol.`,
 		Example: `  # Print the last three results.
   aggrun tail example-000-aggregated -n 3 --brokers localhost:9092 --sink-registry http://localhost:28081
 

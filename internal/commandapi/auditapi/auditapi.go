@@ -112,7 +112,7 @@ func (all Values) MarshalJSON() ([]byte, error) {
 	return []byte("{" + strings.Join(members, ",") + "}"), nil
 }
 
-// Summary is the outcome of an audit that has finished.
+// Summary is the outcome of an audit that has finished. From and To are the flags, and are zero for earliest and latest.
 type Summary struct {
 	Passed       bool       `json:"passed"`
 	Began        time.Time  `json:"began"`

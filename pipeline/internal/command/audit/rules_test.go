@@ -29,7 +29,7 @@ import (
 	"github.com/aggrun/aggrun/spec"
 )
 
-// This file tests the rules that need no broker, with the values that docs/reference/audit.md gives. Times are in hours since
+// This file tests the rules that need no broker, which docs/guides/checking-results.md describes. Times are in hours since
 // the start of 1 December 2025, and an audit begins at hour 246, which is 06:00 on the 11th.
 
 const began = 246

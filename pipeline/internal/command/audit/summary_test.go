@@ -11,7 +11,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/records"
 )
 
-// This file tests the fields of the summary, as docs/reference/audit.md lists them.
+// This file tests the fields of the summary, as package auditapi declares them.
 
 func TestSummaryOfAnAudit(t *testing.T) {
 	playAudits(t, map[string]func(*auditStage){

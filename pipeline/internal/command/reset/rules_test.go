@@ -21,7 +21,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/records"
 )
 
-// This file tests the rules that need no broker. docs/reference/commands.md has them under Reset.
+// This file tests the rules that need no broker. The package comment and `aggrun help reset` have them.
 
 func planOf(t *testing.T, source, settings string) *planner.Plan {
 	t.Helper()

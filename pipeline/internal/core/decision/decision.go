@@ -20,7 +20,7 @@
 //
 // A repair must not replace a good result with a worse one, so the rules of protect.go come before those of the mode,
 // which are in write.go. The rules for a stored result that the run has not yielded are in withdraw.go.
-// docs/reference/recomputing.md describes all of them to users.
+// docs/guides/backfill.md describes them to users.
 package decision
 
 // Decide returns the decision about one result. If the result was computed and its window NeedsAllResults, all computed
