@@ -36,7 +36,20 @@ func TestEndToEndAuditCommand(t *testing.T) {
 			s.deploy()
 			s.removeOlderThan(s.Prefix+"in", december(3, 22))
 			s.add(4, "a")
+			s.says(2, "", "1 unchecked", "2025-12-04  a  ", "--complete-from")
 			s.repair(s.finds(2, "--complete-from 2025-12-04", 1, "1d 4 a different 124/24"), 2)
+		},
+		"unchecked periods": func(s *auditStage) {
+			s.deploy()
+			s.says(2, "--to 2200-01-01", "  unchecked\n", "not ended")
+			s.removeOlderThan(s.Prefix+"in", december(2, 6))
+			s.says(2, "--from 2025-12-01 --to 2025-12-02", "  unchecked\n", "Retention has removed")
+		},
+		"--window leaves out a pipeline": func(s *auditStage) {
+			s.deploy()
+			s.others = "  MY-other: {source: MY-elsewhere, window: 1h, operations: [sum]}"
+			s.says(0, "--window 1d", "8 equal")
+			s.says(1, "--window 1d --only MY-p,MY-other", "--only names pipeline MY-other, but --window selects none of its windows")
 		},
 		"explain follows the same rules": func(s *auditStage) {
 			s.deploy("aggregates: {total: sum(x), least: min(x)}")
@@ -132,5 +145,11 @@ func TestPrintedSummaryOfAudit(t *testing.T) {
 	f("text", failed, "p (1mo): No window was checked", "5 rejected records. To accept that, pass `--allow bad-records`.", "in/0/7: no JSON",
 		"To correct these results:\n  aggrun backfill --from 2\n\nA caution.", "may be right:\n  aggrun backfill --from 1\n    A doubt.",
 		"No backfill is suggested.", "The audit did not pass.")
+	days.Trusted = []auditapi.Trusted{{Topic: "first"}}
+	f("text", passed, "has trusted the results in first.")
+	days.Trusted = nil
+	if got := printedAudit(t, "text", passed); strings.Contains(got, "trusted") {
+		t.Errorf("the audit has trusted nothing, but says so:\n%s", got)
+	}
 	f("json", failed, `"tables":{"meter":"abc"}`, `"offset":7`, `"code":"bad-records"`, `"command":"aggrun backfill --from 1","review":true`)
 }

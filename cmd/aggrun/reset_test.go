@@ -70,7 +70,11 @@ func TestEndToEndResetCommand(t *testing.T) {
     DELETE FROM "x"."usage" WHERE aggrun_sink = 'out';
     DELETE FROM "x"."aggrun_offsets" WHERE table_name = 'usage' AND sink = 'out';
 `
-	s.resets(0, statements+"nothing to delete", s.exportedMeters("sink: MY-out, export: x.usage"))
+	exported := s.exportedMeters("sink: MY-out, export: x.usage")
+	s.resets(0, statements+"nothing to delete", exported)
+
+	s.runAll(s.meters("sink: MY-out, updates: 1s"))
+	s.resets(0, `(?s)consumer group .*updates topic .*`+statements+"deleted", s.exportedMeters("sink: MY-out, updates: 1s, export: x.usage"))
 }
 
 func TestOnlyYesConfirms(t *testing.T) {

@@ -8,7 +8,7 @@ import "strconv"
 
 // These are the packages for the race detector. The core has no goroutines, so there it would only repeat test-long.
 const (
-	inWorker        = `./pipeline/kafka ./pipeline/internal/{broker/cluster,broker/guard,worker/member,worker/supervisor,worker/backfill,startup/preflight} ./pipeline/internal/export/exporter ./dashboard`
+	inWorker        = `./pipeline/kafka ./pipeline/internal/{broker/cluster,broker/guard,worker/member,worker/supervisor,worker/monitor,worker/backfill,startup/preflight,command/plan} ./pipeline/internal/export/exporter ./dashboard`
 	otherGoroutines = `./cmd/aggrun/... ./connect ./dashboard/page ./embedded ./pipeline/{records,results,kafka/faults} ./pipeline/internal/{broker,export,worker}/... ./pipeline/internal/command/{audit,eval,plan,reset} ./spec`
 )
 

@@ -8,8 +8,11 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
 )
 
+// longOnly has a test that waits for ten seconds. TestEndToEndAuditVersions is the quick test of its subject.
+var longOnly = []string{"TestEndToEndAuditWaits"}
+
 func TestMain(m *testing.M) {
 	testsize.Waiting()
 	world.SetUp()
-	os.Exit(testsize.Suite{M: m}.Run())
+	os.Exit(testsize.Suite{M: m, LongOnly: longOnly}.Run())
 }

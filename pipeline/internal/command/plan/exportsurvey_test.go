@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/aggrun/aggrun/internal/commandapi/planapi"
+	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/kafka"
 )
 
@@ -67,7 +68,13 @@ func TestEndToEndPlanOfExportFromCompactedSink(t *testing.T) {
 	const sink = "sink: {topic: MY-out, config: {cleanup.policy: compact}}"
 	base := s.meters(sink)
 	s.Run(base, func(cfg *kafka.Config) { cfg.CloseOpen = true })
-	report := s.passingPlan(s.exportedMeters(sink+", export: usage"), base)
+	exported := s.exportedMeters(sink + ", export: usage")
+	for _, f := range s.plan(exported, review{base: base}).Findings {
+		if f.Code == finding.ExportIncomplete && f.Pipeline != s.Prefix+"p" {
+			t.Errorf("the warning names the pipeline %q", f.Pipeline)
+		}
+	}
+	report := s.passingPlan(exported, base)
 	if !strings.Contains(report, "warning[export-incomplete]: Table usage will lack earlier windows") {
 		t.Errorf("the plan does not warn of compaction:\n%s", report)
 	}
