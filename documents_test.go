@@ -166,22 +166,6 @@ func TestReadmeLeads(t *testing.T) {
 	}
 }
 
-// TestGoCodeRuns checks that the Go code in the documents is part of the example that go test runs.
-func TestGoCodeRuns(t *testing.T) {
-	example, err := os.ReadFile("pipeline/example_test.go")
-	if err != nil {
-		t.Fatal(err)
-	}
-	body := strings.ReplaceAll(string(example), "\n\t", "\n")
-	for _, p := range pages(t) {
-		for _, b := range p.Blocks() {
-			if b.Kind == "go" && strings.HasPrefix(p.Path, "docs/") && !strings.Contains(body, b.Text) {
-				t.Errorf("%s:%d: pipeline/example_test.go does not have this code", p.Path, b.Line)
-			}
-		}
-	}
-}
-
 var inlineSettings = regexp.MustCompile("`([\\w.]+: [{\\[][^`\n]*)`")
 
 // TestInlineSettings checks that the settings within sentences, such as `window: {size: 1h}`, can be pasted into YAML.

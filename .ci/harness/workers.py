@@ -139,7 +139,7 @@ def stage(source: str, sink: str, window: object, **more: object) -> Object:
 
 
 class Recipe:
-    """The two stages of docs/guides/scaling.md. Each pipeline has the name of its sink."""
+    """The two stages of docs/guides/stages.md. Each pipeline has the name of its sink."""
 
     def __init__(self, topic: str, window: str) -> None:
         self.topic = topic

@@ -1,4 +1,4 @@
-"""The CPU time of the busiest of 1, 2 and 4 workers, for each way of docs/guides/scaling.md to share one topic.
+"""The CPU time of the busiest of 1, 2 and 4 workers, for each way of docs/guides/stages.md to share one topic.
 
 keyed   `shard: partition`, grouped by the key of the records.
 stages  Two stages, grouped by a field that occurs in all partitions.

@@ -84,7 +84,7 @@ def config_maps(chart: str, kibibytes: int) -> list[dict]:
 
 def check_sizes(chart: str) -> None:
     """Checks that kubectl apply takes a table of the size in the manual, and that a larger one is marked."""
-    page = (HERE.parents[2] / "docs/reference/lookups.md").read_text()
+    page = (HERE.parents[2] / "docs/guides/lookup-tables.md").read_text()
     [allowed] = re.findall(r"below about (\d+) KiB", page)
     for o in config_maps(chart, int(allowed)):
         assert len(json.dumps(o)) < ANNOTATION_LIMIT, f"kubectl apply refuses a table of {allowed} KiB"

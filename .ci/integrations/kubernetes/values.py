@@ -93,8 +93,8 @@ def install_table(release: Release, kibibytes: int, new_key: Callable[[], str], 
 def large_table(release: Release) -> None:
     """Helm compresses three copies of the specs into a Secret of at most 1 MiB, and random keys compress badly."""
     dice = random.Random(1)
-    most = int(documented("reference/lookups.md", r"up to about (\d+) KiB"))
+    most = int(documented("guides/lookup-tables.md", r"up to about (\d+) KiB"))
     install_table(release, most, lambda: dice.randbytes(16).hex(), {})
-    safe = int(documented("reference/lookups.md", r"(\d+) KiB if the text is random"))
+    safe = int(documented("guides/lookup-tables.md", r"(\d+) KiB if the text is random"))
     install_table(release, safe, lambda: base64.b64encode(dice.randbytes(24)).decode(), {"prometheusRule": {"enabled": True}})
     print(f"ok  Helm installs a table of {most} KiB with hexadecimal keys, and one of {safe} KiB with keys in base64 beside the alerts")

@@ -52,7 +52,7 @@ def has_counter(chain: Chain) -> bool:
 
 
 def draw_options(rng: random.Random, chain: Chain) -> None:
-    """The conditions are those of docs/reference/combinations.md, and of 0.8.0, which has neither arrays nor missing."""
+    """The conditions are those of docs/reference/exceptions.md, and of 0.8.0, which has neither arrays nor missing."""
     for name in chain.stages:
         stage = chain.stages[name]
         is_free = not (stage.carries or stage.sessions or stage.updates or stage.above)

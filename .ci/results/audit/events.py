@@ -329,7 +329,7 @@ def draw_beginning(rng: random.Random, name: str) -> History | None:
     if case.has("spans", "revisions"):
         return None
     case.features -= set(LEFT_OUT)
-    # docs/reference/combinations.md has the reason why the counters of sessions take no dated table.
+    # docs/reference/exceptions.md has the reason why the counters of sessions take no dated table.
     is_dated = case.has("lookup") and not (case.has("counters") and case.has("sessions"))
     is_shared = not case.has("shard: partition")
     for feature, probability in {"Avro source": 0.3, "dated table": 0.5 * is_dated, "shared sink": 0.4 * is_shared, "pattern": 0.5 * is_shared}.items():

@@ -52,7 +52,7 @@ COLUMN_TYPES = {
 WINDOWS = ["tumbling", "hopping", "sessions", "spans"]
 FORMATS = ["json", "avro", "influx"]
 # Each feature has a probability, the features that it needs, and those that it excludes. The exclusions are those of
-# docs/reference/combinations.md, and the first stages whose results cannot be added up or followed.
+# docs/reference/exceptions.md, and the first stages whose results cannot be added up or followed.
 OPTIONAL: dict[str, tuple[float, set[str], set[str]]] = {
     "time field": (0.7, set(), set()),
     "time zone": (0.2, {"tumbling"}, set()),

@@ -37,7 +37,7 @@ var running = []Kind{
 		"If two processes have the same `--instance` name, rename one of them.\n" +
 		"If a bad record met `on_error: fail`, fix the spec or change `on_error`.\n" +
 		"If records or saved state are gone for good, start once with `--accept-offsets`, which skips the windows that needed them.\n" +
-		"If the log says `Recovered from a panic`, report a bug with the `stack` value of that line."},
+		"If the log says \"Recovered from a panic\", report a bug with the `stack` value of that line."},
 	{PipelineWaiting, Warning, "The pipeline is paused", "The pipeline cannot start or cannot join its consumer group, and keeps retrying. Unread records remain in Kafka.", "Check the broker, registry or permission mentioned in the message. The pipeline will resume automatically, but new connection settings need a restart."},
 	{GroupRejoined, Warning, "The worker rejoined its consumer group", "An error has forced the worker out of its consumer group, so it rejoins the group and resumes from the last commit.", "No action is needed, unless it keeps happening. After 30 seconds of failures, this finding changes to `pipeline-waiting`."},
 	{WindowsLeftOpen, Warning, "Some windows were left open", "`--close-open` leaves the windows open if a record is dated ahead of the clock, because other producers may still send records for them. In a second stage, it also waits while the first stage has open windows.", "Run the pipeline again after these windows have ended."},

@@ -5,7 +5,7 @@ import "strings"
 // Played are the pages that TestDocuments in cmd/aggrun plays on an embedded broker: it saves their
 // files and types their commands, from the first page to the last. .ci/integrations/documents does the
 // same on a real Kafka, with Kafka's own tools.
-var Played = []string{"docs/tutorial.md", "docs/operations/troubleshooting.md", "docs/guides/exporting-results.md", "docs/guides/formats.md", "docs/guides/changing-a-spec.md", "docs/guides/checking-results.md"}
+var Played = []string{"docs/tutorial.md", "docs/operations/monitoring.md", "docs/guides/exporting-results.md", "docs/guides/formats.md", "docs/guides/changing-a-spec.md", "docs/guides/checking-results.md"}
 
 // Elsewhere says where commands run that need more than that, by how they begin. Most of aggrun
 // itself are not here: on pages that are not played, TestDocumentedCommands in cmd/aggrun tries them.

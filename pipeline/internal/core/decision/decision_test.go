@@ -6,7 +6,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// These tests are the rules of docs/guides/backfill.md and docs/reference/updates.md.
+// These tests are the rules of docs/guides/backfill.md and docs/guides/updates.md.
 // The computed result has 10 records unless a case says otherwise. facts_test.go defines the words.
 
 func TestOnlyRequestedResultsAreWritten(t *testing.T) {
