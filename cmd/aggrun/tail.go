@@ -193,7 +193,7 @@ func sourceOf(plans []*pipeline.Plan, name string) spec.Source {
 	return spec.Source{}
 }
 
-// tailed returns the topics of a name: that of a topic, or of a pipeline.
+// tailed returns the topics of a name: that of a topic, or of a pipeline. If both have the name, it means the pipeline.
 func tailed(name string, topics []string, plans []*pipeline.Plan) (found []string, of []*pipeline.Plan, err error) {
 	i := slices.IndexFunc(plans, func(p *pipeline.Plan) bool { return p.Spec.Name == name })
 	switch {

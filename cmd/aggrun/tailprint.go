@@ -180,6 +180,7 @@ func (t *tailing) show(ctx context.Context, reader *results.Reader, records []*k
 }
 
 // goOn prints the records to come, if that is asked for and nothing has failed.
+// --since does not apply to them, so the results that a backfill writes for old windows are printed too.
 func (t *tailing) goOn(ctx context.Context, reader *results.Reader, err error) error {
 	if err == nil && t.follow {
 		_, err = display.Follow(ctx, skippingReader{reader, &t.skipped}, t.to)

@@ -15,6 +15,8 @@ import (
 
 // This file lets tail name a damaged record and continue. One record cannot show whether it is damaged or whether the
 // registry is wrong, so tail gives up only as long as it has not been able to read any record.
+//
+// Not all damage is noticed. A damaged record that looks like plain text is shown as such, in the field value.
 
 const (
 	mostNamedInARow   = 10   // Further unreadable records are only counted, until one can be read.

@@ -37,6 +37,7 @@ func (w *When) Set(text string) error {
 	return nil
 }
 
+// parseWhen reads the time of a flag. An age always lies in the past, so its minus sign is optional: 1d is -1d.
 func parseWhen(text string) (_ When, ok bool) {
 	switch text {
 	case "now":
