@@ -29,7 +29,8 @@ These are guesses, so read the comments. A filter or deduplication that could dr
 real events is only offered in a comment. Init sets unique only for CloudEvents, and
 for events with an id and a time if the sample has retries. The grace period is at
 least twice the longest delay in the sample, up to an hour and as far as retention
-allows. Later records become dead letters, as do those that cannot be read like the sample.
+allows. Records with a longer delay become dead letters, as do those that cannot be
+read like the sample.
 
 It checks the spec as the plan command does, and prints any remaining problems on
 stderr. It exits with status 1 if one of them is an error. It is read-only, and does
