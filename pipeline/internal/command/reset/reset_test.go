@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
 	"github.com/aggrun/aggrun/embedded/testcluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/commandtest"
 	"github.com/aggrun/aggrun/pipeline/kafka"
 )
@@ -258,6 +259,11 @@ func TestResetKeepsTopicsThatItCannotCheck(t *testing.T) {
 	s.list(spec).keeps("out", "its records cannot be checked").notes("the results in out are kept")
 	deny(kmsg.Metadata, "MY-hidden")
 	s.list(s.meters("sink: MY-hidden")).keeps("hidden", "could not check whether it exists")
+
+	// This pipeline has never run, so the brokers do not list its state topic.
+	state := planner.StateTopic(s.Expand("MY-other.MY-p"))
+	deny(kmsg.Metadata, state)
+	s.inGroup("MY-other").list(spec).has("state topic .*could not check whether it exists")
 }
 
 // Only the offsets show that a pattern has matched the topic.
