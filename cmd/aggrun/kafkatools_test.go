@@ -60,6 +60,7 @@ func asTool(use func(context.Context, *kgo.Client, string) error) func() {
 		brokers, topic := f.String("bootstrap-server", "", "address"), f.String("topic", "", "topic")
 		f.Bool("create", true, "create the topic")
 		f.Bool("from-beginning", true, "read all of it")
+		f.String("isolation-level", "read_committed", "the only level that this stand-in has")
 		_ = f.Parse(os.Args[1:]) // it exits
 		ctx, cancel := context.WithTimeout(context.Background(), patient)
 		defer cancel()
