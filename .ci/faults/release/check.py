@@ -107,11 +107,9 @@ def while_stopped(day: Day) -> None:
     orphaned = day.cast["orphaned"]
     hasty = day.cast["hasty"]
 
-    def has_results() -> bool:
-        day.read_sinks()
-        return all(day.results[sink] for sink in sinks_of([orphaned, hasty]))
-
-    day.until("the first rollups", has_results)  # Only its results show that a topic was recreated.
+    # Only its results show that a topic was recreated. Each size commits in transactions of its own, so the rollup can be
+    # written before the short windows that it covers. A stop in between would leave those open, and they would be lost too.
+    day.await_results([orphaned, hasty], through=day.dawn + ROLLUP - 1)
     day.stop()
     for permanent in False, True:
         REGISTRY.delete_subject(f"{orphaned.topic}-value", permanent)

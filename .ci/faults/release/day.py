@@ -193,13 +193,13 @@ class Day:
 
         harness.until("the ends of the sinks", are_read, every=0)
 
-    def await_results(self, topics: list[Instrument] | None = None) -> None:
-        """Waits until the windows of the last records are written."""
+    def await_results(self, topics: list[Instrument] | None = None, through: int | None = None) -> None:
+        """Waits until the windows of all sizes are written through an event time, which by default is that of the last record."""
 
         def are_written() -> bool:
             self.read_sinks()
             for topic in topics or self.topics:
-                last = max((record["stamp"] for record in self.records[topic]), default=None)
+                last = through or max((record["stamp"] for record in self.records[topic]), default=None)
                 for size, length in SIZES.items():
                     if last and not any(result.start + length > last for result in self.results[f"stats-{size}.{topic.topic}"]):
                         return False
