@@ -114,7 +114,7 @@ def as_written(result: Object, form: str) -> Object:
 
 def agree(got: Any, want: Any) -> bool:
     if isinstance(got, list) and isinstance(want, list):
-        return len(got) == len(want) and all(map(agree, got, want))
+        return len(got) == len(want) and all(map(agree, got, want, strict=True))
     if isinstance(got, int | float) and isinstance(want, int | float):
         return math.isclose(got, want, rel_tol=1e-11, abs_tol=1e-10)
     return got is None and want is None
