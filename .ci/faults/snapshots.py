@@ -42,7 +42,7 @@ class Pipeline:
         )
         harness.create_topics([self.name], 2, {"retention.ms": str(retention_days * DAY * 1000)})
 
-    def __enter__(self) -> "Pipeline":
+    def __enter__(self) -> Pipeline:
         return self
 
     def __exit__(self, failed: object, *_: object) -> None:

@@ -44,7 +44,7 @@ class Shape(NamedTuple):
         """Returns how many numbers a record has."""
         return sum(run.fields * run.length for run in self.runs if run.type not in ("boolean", "string"))
 
-    def flat(self) -> "Shape":
+    def flat(self) -> Shape:
         """Returns the shape in which each element is a field of its own."""
         return self._replace(runs=[Run(run.type, run.fields * run.length, 1) for run in self.runs])
 

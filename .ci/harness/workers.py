@@ -22,7 +22,7 @@ class Workers:
         for n in range(count):
             self.start(f"worker{n}")
 
-    def __enter__(self) -> "Workers":
+    def __enter__(self) -> Workers:
         return self
 
     def __exit__(self, *_: object) -> None:

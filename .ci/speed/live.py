@@ -67,7 +67,7 @@ class Site:
         self.topics = [Topic(name, shape, OPTIONS.seed) for shape in chosen]
         self.producer = shapes.Producer(self.topics, AT_ONCE)
 
-    def part(self, name: str) -> "Site":
+    def part(self, name: str) -> Site:
         """Returns the topics below a name, which keep their producer."""
         part = copy.copy(self)
         part.name = f"{self.name}.{name}"

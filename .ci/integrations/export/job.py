@@ -55,7 +55,7 @@ def remaining(topic: str) -> list[Message]:
 
 
 class Worker:
-    def __init__(self, job: "Job", instance: str, program: str = AGGRUN) -> None:
+    def __init__(self, job: Job, instance: str, program: str = AGGRUN) -> None:
         self.log = WORK / f"{job.label}-{instance}.log"
         self.url = f"http://127.0.0.1:{servers.free_port()}"
         flags = ["--instance", instance, "--session-timeout", "6s", "--listen", self.url.removeprefix("http://"), *job.worker_flags]

@@ -166,7 +166,7 @@ class Node:
         self.ended = threading.Event()
         self.thread = threading.Thread(target=self.run)
 
-    def __enter__(self) -> "Node":
+    def __enter__(self) -> Node:
         self.thread.start()
         return self
 

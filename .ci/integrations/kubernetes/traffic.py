@@ -21,7 +21,7 @@ class Traffic:
         self.ended = threading.Event()
         self.thread = threading.Thread(target=self.run)
 
-    def __enter__(self) -> "Traffic":
+    def __enter__(self) -> Traffic:
         self.thread.start()
         return self
 

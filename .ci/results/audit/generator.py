@@ -159,7 +159,7 @@ class Case:
         edits = [plan for plan in reversed(self.edited_plans) if plan.customer == customer and plan.since <= at]
         return max(edits, key=lambda plan: plan.since, default=Plan(customer, 0, self.tiers[customer], len(customer)))
 
-    def with_record(self, record: Record) -> "Case":
+    def with_record(self, record: Record) -> Case:
         return replace(self, records=sorted([*self.records, record], key=lambda r: r.arrival))
 
 

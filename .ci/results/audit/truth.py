@@ -20,7 +20,7 @@ class Period(NamedTuple):
     def __repr__(self) -> str:
         return f"{oracle.stamp(self.start)} to {oracle.stamp(self.end)}"
 
-    def overlaps(self, other: "Period") -> bool:
+    def overlaps(self, other: Period) -> bool:
         return self.start < other.end and other.start < self.end
 
 
