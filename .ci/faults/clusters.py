@@ -250,7 +250,7 @@ def replicas() -> None:
 
 
 def limit_consumers(bytes_per_second: int) -> None:
-    java = ["java", "-Xmx128m", "-XX:TieredStopAtLevel=1", "-cp", f"{ROOT}/.kafka/jars/kafka/lib/*", "kafka.admin.ConfigCommand"]
+    java = ["java", "-Xmx128m", "-XX:TieredStopAtLevel=1", "-cp", f"{ROOT}/.kafka/jars/kafka/lib/*", "org.apache.kafka.tools.ConfigCommand"]
     client = ["--entity-type", "clients", "--entity-name", "limited"]
     processes.run([*java, "--bootstrap-server", BROKERS, "--alter", *client, "--add-config", f"consumer_byte_rate={bytes_per_second}"])
 

@@ -10,7 +10,7 @@
 
   <!-- docs/guides/exporting-results.md names these versions, and the check `connect` compares them. -->
   <properties>
-    <kafka.version>4.2.1</kafka.version>
+    <kafka.version>4.4.0</kafka.version>
     <debezium.version>3.6.0.Final</debezium.version>
     <apicurio.version>2.6.13.Final</apicurio.version>
   </properties>
@@ -21,7 +21,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
-        <version>3.9.0</version>
+        <version>3.11.0</version>
         <executions>
           <execution>
             <phase>process-resources</phase>
@@ -53,7 +53,7 @@
         <dependency>
           <groupId>org.apache.logging.log4j</groupId>
           <artifactId>log4j-slf4j-impl</artifactId>
-          <version>2.25.4</version>
+          <version>2.26.1</version>
         </dependency>
       </dependencies>
     </profile>

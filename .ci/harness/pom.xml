@@ -10,11 +10,10 @@
   <packaging>pom</packaging>
 
   <properties>
-    <kafka.version>4.2.1</kafka.version>
-    <apicurio.version>3.0.9</apicurio.version>
-    <log4j.version>2.25.4</log4j.version>
-    <!-- Older than 3.9 it wants the registry's parent POM, which was never published. -->
-    <dependency-plugin.version>3.9.0</dependency-plugin.version>
+    <kafka.version>4.4.0</kafka.version>
+    <apicurio.version>3.3.3</apicurio.version>
+    <log4j.version>2.26.1</log4j.version>
+    <dependency-plugin.version>3.11.0</dependency-plugin.version>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
   </properties>
 

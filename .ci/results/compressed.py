@@ -103,7 +103,7 @@ def java(name: str) -> None:
         records = [record for batch in batches(18, level) for record in batch]
         command = ["java", "-Xmx256m", "-XX:TieredStopAtLevel=1", "-cp", f"{ROOT}/.kafka/jars/kafka/lib/*", "org.apache.kafka.tools.ConsoleProducer"]
         command += ["--bootstrap-server", harness.BROKERS, "--topic", topic, "--compression-codec", "zstd", "--batch-size", "1000000"]
-        command += ["--producer-property", f"compression.zstd.level={level}"]
+        command += ["--command-property", f"compression.zstd.level={level}"]
         processes.run(command, input="".join(json.dumps(record) + "\n" for record in records).encode())
         harness.run_to_end(harness.write_spec(topic, {topic: pipeline(topic)}))
         compare(topic, records)

@@ -167,10 +167,10 @@ RELEASES = {
 def download(release: Release) -> Path:
     """Returns the folder with the jars of a release."""
     folder = harness.ROOT / ".kafka" / "serializers" / release.version
-    subprocess.run([harness.ROOT / ".ci/harness/need", "javac:default-jdk-headless", "mvn:maven"], check=True)
+    subprocess.run([harness.ROOT / ".ci/harness/java"], check=True)
     if not (folder / "complete").exists():
         names = [f"-Dapicurio.{name}={release.artifact.format(part)}" for name, part in zip(FORMATS, ["avro", "protobuf", "jsonschema"], strict=True)]
-        subprocess.run(["mvn", "-B", "-q", "-f", HERE / "pom.xml", "org.apache.maven.plugins:maven-dependency-plugin:3.9.0:copy-dependencies",
+        subprocess.run(["mvn", "-B", "-q", "-f", HERE / "pom.xml", "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies",
                         "-DincludeScope=runtime", f"-DoutputDirectory={folder}", f"-Dapicurio.version={release.version}", *names], check=True)
         (folder / "complete").touch()
     return folder
