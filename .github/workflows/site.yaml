@@ -22,6 +22,7 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+      - uses: actions/setup-python@v7 # takes the version from .python-version
       - name: Look up the site's address
         env:
           GH_TOKEN: ${{ github.token }}
