@@ -17,7 +17,7 @@ build: ## bin/aggrun
 	$(GO) build -o bin/ ./cmd/aggrun
 
 .PHONY: docs
-docs: ## bin/site/html: the manual as a searchable site; needs Python 3.11 or later
+docs: ## bin/site/html: the manual as a searchable site; needs the Python of .python-version
 	@.ci/tools/site/run build bin/site
 	@echo "To read it, run: python3 -m http.server --bind 127.0.0.1 --directory bin/site/html"
 

@@ -19,7 +19,7 @@
 //
 // To run pipelines from your own program, load a spec with package spec, compile it with package pipeline, and run it
 // on a cluster with package pipeline/kafka. The example of package pipeline is a complete program. The module needs
-// Go 1.26 and is not published yet, so check it out next to your own, and add these lines to your go.mod:
+// Go 1.27 and is not published yet, so check it out next to your own, and add these lines to your go.mod:
 //
 //	require github.com/aggrun/aggrun v0.0.0
 //	replace github.com/aggrun/aggrun => ../aggrun

@@ -45,7 +45,7 @@ x-aggrun: &aggrun
   build:
     context: .
     dockerfile_inline: |
-      FROM golang:1.26 AS build
+      FROM golang:1.27 AS build
       WORKDIR /src
       COPY . .
       RUN CGO_ENABLED=0 go build -trimpath -o /aggrun ./cmd/aggrun

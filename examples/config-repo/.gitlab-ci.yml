@@ -4,7 +4,7 @@
 # Reporter and the scope api. Whoever can run a pipeline in this project can read it, so give it no
 # higher role. Pipelines that run in forks do not get it; their report is in the log and the artifact.
 review:
-  image: golang:1.26
+  image: golang:1.27
   rules:
     - if: $CI_PIPELINE_SOURCE == "merge_request_event"
   interruptible: true

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/internal/report/words"
+	"github.com/aggrun/aggrun/internal/stabletext"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -66,7 +67,7 @@ func MissingText(s spec.Source) string {
 		if key == "*" && len(s.Missing) == 1 {
 			return numbers
 		}
-		entries = append(entries, strconv.Quote(key)+": "+numbers)
+		entries = append(entries, stabletext.Quote(key)+": "+numbers)
 	}
 	if entries == nil {
 		return ""
@@ -172,7 +173,7 @@ func ofSchema(text func(*spec.SchemaFile) string) func(spec.Source) string {
 
 // contentText tells the contents of schema files apart.
 func contentText(f *spec.SchemaFile) string {
-	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q", f.Content, f.Imports)) // maps are printed in order
+	sum := sha256.Sum256([]byte(stabletext.Sprintf("%q %q", f.Content, f.Imports))) // maps are printed in order
 	return fmt.Sprintf("%x", sum[:8])
 }
 

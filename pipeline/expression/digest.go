@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"hash/fnv"
 	"math"
+
+	"github.com/aggrun/aggrun/internal/stabletext"
 )
 
 // Digest identifies what the tree computes, whatever its spaces, parentheses and comments. name gives the digest
@@ -26,7 +28,7 @@ func (t *Tree) digest(n *node, name func(string) uint64) uint64 {
 	case opCall:
 		fmt.Fprint(h, "call ", n.fn.name)
 	case opMatches:
-		fmt.Fprintf(h, "matches %q", n.text)
+		stabletext.Fprintf(h, "matches %q", n.text)
 	default: // the number of arguments tells -a from a - b, and a == nil from a == b
 		fmt.Fprint(h, "operator ", symbols[n.op].text)
 	}

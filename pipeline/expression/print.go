@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/aggrun/aggrun/internal/stabletext"
 )
 
 // String returns the expression in one spelling for all sources that parse alike,
@@ -27,7 +29,7 @@ func (t *Tree) print(b *strings.Builder, n *node) {
 	case opBoolean:
 		b.WriteString(strconv.FormatBool(n.boolean))
 	case opText:
-		b.WriteString(strconv.Quote(n.text))
+		b.WriteString(stabletext.Quote(n.text))
 	case opNil:
 		b.WriteString("nil")
 	case opRead:
@@ -55,7 +57,7 @@ func (t *Tree) printRight(b *strings.Builder, n *node) {
 	case opMissing, opPresent:
 		b.WriteString("nil")
 	case opMatches:
-		b.WriteString(strconv.Quote(n.text))
+		b.WriteString(stabletext.Quote(n.text))
 	case opIn:
 		t.printList(b, "[", n.args[1:], "]")
 	default:

@@ -66,13 +66,13 @@ go() { command "$GO" "$@"; }
 export GOFLAGS="$(go env GOFLAGS) '-toolexec=env GOGC=400'"
 # A hang leaves a dump of goroutines only if Go ends the test before the nightly job is ended. TIMEOUT=0 sets no limit.
 : "${TIMEOUT:=80m}"
-: "${GOLANGCI:=$GO run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0}"
-: "${GOVULNCHECK:=$GO run golang.org/x/vuln/cmd/govulncheck@v1.9.0}"
-: "${ACTIONLINT:=$GO run github.com/rhysd/actionlint/cmd/actionlint@v1.7.7}"
-export PROMTOOL=${PROMTOOL:-$GO run -tags remove_all_sd github.com/prometheus/prometheus/cmd/promtool@v0.316.0}
-export HELM=${HELM:-$GO run helm.sh/helm/v4/cmd/helm@v4.3.2}
+: "${GOLANGCI:=$GO run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.16.0}"
+: "${GOVULNCHECK:=$GO run golang.org/x/vuln/cmd/govulncheck@v1.11.0}"
+: "${ACTIONLINT:=$GO run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12}"
+export PROMTOOL=${PROMTOOL:-$GO run -tags remove_all_sd github.com/prometheus/prometheus/cmd/promtool@v0.317.0}
+export HELM=${HELM:-$GO run helm.sh/helm/v4/cmd/helm@v4.3.3}
 export CRANE=${CRANE:-$GO run github.com/google/go-containerregistry/cmd/crane@v0.22.1}
-export COMPOSE=${COMPOSE:-$GO run github.com/compose-spec/compose-go/v2/cmd@v2.16.2}
+export COMPOSE=${COMPOSE:-$GO run github.com/compose-spec/compose-go/v2/cmd@v2.18.0}
 
 trial() { "$TRIALS" "$@" --binary "$AGGRUN" --python "$PYTHON"; }
 python() { "$PYTHON" "$@"; }

@@ -17,6 +17,8 @@ var onNode24 = []string{
 	"actions/deploy-pages@v5",
 	"actions/download-artifact@v8",
 	"actions/setup-go@v6",
+	"actions/setup-java@v6",
+	"actions/setup-python@v7",
 	"actions/upload-artifact@v7",
 	"actions/upload-pages-artifact@v5",
 	"mamba-org/setup-micromamba@v3",

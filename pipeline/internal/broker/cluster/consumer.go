@@ -36,6 +36,7 @@ func NewConsumer(options ...kgo.Opt) (*Consumer, error) {
 		kgo.KeepControlRecords(),
 		kgo.ConsumeResetOffset(kgo.NoResetOffset()),
 		kgo.WithDecompressor(batch),
+		kgo.RetryBackoffFn(batch.backoff),
 		kgo.FetchMaxBytes(FetchBytes),
 		kgo.FetchMaxPartitionBytes(FetchBytes),
 	}, options...)...)

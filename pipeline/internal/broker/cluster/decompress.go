@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"sync/atomic"
+	"time"
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/batchbuffers"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/retry"
@@ -32,6 +33,8 @@ type Decompressor struct {
 	kgo.Decompressor
 	brought atomic.Int64                      // bytes since the last poll
 	buffers atomic.Pointer[batchbuffers.Pool] // nil if each batch gets new memory
+
+	usualBackoff func(failures int) time.Duration // kgo's default
 }
 
 // NewDecompressor returns a decompressor that limits batches. kgo offers one only
@@ -42,12 +45,15 @@ func NewDecompressor() (*Decompressor, error) {
 		return nil, fmt.Errorf("cannot create a Kafka client: %w", err)
 	}
 	defer client.Close()
-	return &Decompressor{Decompressor: client.OptValue(kgo.WithDecompressor).(kgo.Decompressor)}, nil
+	return &Decompressor{
+		Decompressor: client.OptValue(kgo.WithDecompressor).(kgo.Decompressor),
+		usualBackoff: client.OptValue(kgo.RetryBackoffFn).(func(int) time.Duration),
+	}, nil
 }
 
 // Decompress implements kgo.Decompressor.
 func (d *Decompressor) Decompress(batch []byte, codec kgo.CompressionCodecType) (text []byte, err error) {
-	if d.brought.Load() >= FetchMost {
+	if d.hasEnough() {
 		return nil, ErrEnough
 	}
 	if codec == kgo.CodecZstd {
@@ -63,6 +69,17 @@ func (d *Decompressor) Decompress(batch []byte, codec kgo.CompressionCodecType) 
 		err = fmt.Errorf("%w: %w", retry.ErrCorrupt, err)
 	}
 	return text, err
+}
+
+func (d *Decompressor) hasEnough() bool { return d.brought.Load() >= FetchMost }
+
+// backoff returns how long the client waits before it repeats a request. kgo counts ErrEnough as a failure, so with its
+// usual waits, a backlog that compresses well would soon be read at FetchMost every five seconds.
+func (d *Decompressor) backoff(failures int) time.Duration {
+	if d.hasEnough() {
+		return 20 * time.Millisecond // It is not zero, because a request may really have failed at the same time.
+	}
+	return d.usualBackoff(failures)
 }
 
 // withSmallWindow returns a batch of zstd whose header announces a window of at most MaxBatch.

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/aggrun/aggrun/internal/specfields"
+	"github.com/aggrun/aggrun/internal/stabletext"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -34,31 +35,31 @@ var aspects = [...]struct {
 	{specfields.HashWhere, bySource(func(s spec.Source) string {
 		text := s.Where
 		if u := s.Unique; u != nil {
-			text = fmt.Sprintf("%q unique %q %d", s.Where, u.By, u.Within)
+			text = stabletext.Sprintf("%q unique %q %d", s.Where, u.By, u.Within)
 		}
 		if len(s.Missing) > 0 {
-			text = fmt.Sprintf("%q missing %s", text, specfields.MissingText(s))
+			text = stabletext.Sprintf("%q missing %s", text, specfields.MissingText(s))
 		}
 		return text
 	})},
 	{specfields.HashDerive, bySource(func(s spec.Source) string {
-		text := fmt.Sprintf("%q", s.Derive)
+		text := stabletext.Sprintf("%q", s.Derive)
 		for _, l := range s.Lookups {
-			text += fmt.Sprintf(" lookup %q since %q", l.Name, l.Since)
+			text += stabletext.Sprintf(" lookup %q since %q", l.Name, l.Since)
 			for _, key := range l.Key {
-				text += fmt.Sprintf(" key %q %q", key.Column, key.Field)
+				text += stabletext.Sprintf(" key %q %q", key.Column, key.Field)
 			}
 		}
 		return text
 	})},
 	{specfields.HashMap, bySource(func(s spec.Source) string { return sortedMap(s.Map) })},
 	{specfields.HashFields, bySource(func(s spec.Source) string {
-		text := fmt.Sprintf("%q %q", s.Fields, s.ExcludeFields)
+		text := stabletext.Sprintf("%q %q", s.Fields, s.ExcludeFields)
 		if !s.NeedsRegistry() { // The formats that use a schema registry all have the same text.
 			text += " " + string(s.Format)
 		}
 		if f := s.Schema; f != nil {
-			text += fmt.Sprintf(" schema %q %q %q", f.Message, f.Content, f.Imports) // fmt sorts the keys of maps.
+			text += stabletext.Sprintf(" schema %q %q %q", f.Message, f.Content, f.Imports) // fmt sorts the keys of maps.
 		}
 		if s.Histograms {
 			text += " histograms"
@@ -70,7 +71,7 @@ var aspects = [...]struct {
 			text += " key " + string(s.Key)
 		}
 		if s.Within != "" {
-			text += fmt.Sprintf(" within %q", s.Within)
+			text += stabletext.Sprintf(" within %q", s.Within)
 		}
 		return text
 	})},
@@ -78,19 +79,19 @@ var aspects = [...]struct {
 		if s.Time == nil {
 			return ""
 		}
-		text := fmt.Sprintf("%q %s", s.Time.Field, s.Time.Unit) + specfields.ZoneText(*s.Time)
+		text := stabletext.Sprintf("%q %s", s.Time.Field, s.Time.Unit) + specfields.ZoneText(*s.Time)
 		if s.Within != "" {
-			text += fmt.Sprintf(" within %q", s.Within)
+			text += stabletext.Sprintf(" within %q", s.Within)
 		}
 		// If the time is a derived field, a change of any derived field may change event times.
 		timeIsDerived := slices.ContainsFunc(s.Derive, func(n spec.Named) bool { return n.Name == s.Time.Field })
 		if timeIsDerived {
-			text += fmt.Sprintf(" derive %q", s.Derive)
+			text += stabletext.Sprintf(" derive %q", s.Derive)
 		}
 		return text
 	})},
 	{specfields.HashGroups, func(p spec.Pipeline) string {
-		text := fmt.Sprintf("%q", p.GroupBy)
+		text := stabletext.Sprintf("%q", p.GroupBy)
 		// A name such as tags.* stands for all entries of an object. Earlier releases take it for the name of a field,
 		// and so compute other groups from the same spec.
 		groupsByEntries := slices.ContainsFunc(p.GroupBy, func(name string) bool {
@@ -101,10 +102,10 @@ var aspects = [...]struct {
 			text += " entries"
 		}
 		if len(p.Without) > 0 {
-			text += fmt.Sprintf(" without %q", p.Without)
+			text += stabletext.Sprintf(" without %q", p.Without)
 		}
 		if len(p.Series) > 0 {
-			text += fmt.Sprintf(" series %q", p.Series)
+			text += stabletext.Sprintf(" series %q", p.Series)
 		}
 		return text
 	}},
@@ -123,9 +124,9 @@ var aspects = [...]struct {
 		return text + gapText(p)
 	}},
 	{specfields.HashGrace, func(p spec.Pipeline) string { return p.Window.Grace.String() }},
-	{specfields.HashOperations, func(p spec.Pipeline) string { return fmt.Sprintf("%q", p.Operations) }},
+	{specfields.HashOperations, func(p spec.Pipeline) string { return stabletext.Sprintf("%q", p.Operations) }},
 	{specfields.HashAggregates, func(p spec.Pipeline) string {
-		text := fmt.Sprintf("%q", p.Aggregates) + havingText(p)
+		text := stabletext.Sprintf("%q", p.Aggregates) + havingText(p)
 		if p.Baseline == spec.BaselineZero {
 			text += " baseline zero"
 		}
@@ -191,7 +192,7 @@ func bySource(text func(spec.Source) string) func(spec.Pipeline) string {
 	return func(p spec.Pipeline) string {
 		var all strings.Builder
 		for _, s := range p.Sources {
-			fmt.Fprintf(&all, "%q\n", text(s))
+			stabletext.Fprintf(&all, "%q\n", text(s))
 		}
 		return all.String()
 	}
@@ -285,7 +286,7 @@ func ParseFingerprint(text string) (Fingerprint, error) {
 func sortedMap(m map[string]string) string {
 	pairs := make([]string, 0, len(m))
 	for k, v := range m {
-		pairs = append(pairs, fmt.Sprintf("%q:%q", k, v))
+		pairs = append(pairs, stabletext.Sprintf("%q:%q", k, v))
 	}
 	slices.Sort(pairs)
 	return strings.Join(pairs, ",")

@@ -1,11 +1,11 @@
 package checkpoint
 
 import (
-	"fmt"
 	"hash/fnv"
 	"slices"
 
 	"github.com/aggrun/aggrun/internal/specfields"
+	"github.com/aggrun/aggrun/internal/stabletext"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -52,7 +52,7 @@ import (
 // whose effect is specfields.Encoding. The hash is never 0. A backfill stores it in a header of each result.
 func ResultVersion(f Fingerprint, sink spec.Sink) uint32 {
 	h := fnv.New32a()
-	fmt.Fprintf(h, "%s %q %q %q %q%s", f, sink.Format, sink.Name, sink.Namespace, sink.Nulls, laterSettingsText(sink))
+	stabletext.Fprintf(h, "%s %q %q %q %q%s", f, sink.Format, sink.Name, sink.Namespace, sink.Nulls, laterSettingsText(sink))
 	return max(h.Sum32(), 1)
 }
 

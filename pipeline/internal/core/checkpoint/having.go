@@ -1,9 +1,9 @@
 package checkpoint
 
 import (
-	"fmt"
 	"slices"
 
+	"github.com/aggrun/aggrun/internal/stabletext"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -14,10 +14,10 @@ import (
 func havingText(p spec.Pipeline) string {
 	text := ""
 	if p.Having != "" {
-		text = fmt.Sprintf(" having %q", p.Having)
+		text = stabletext.Sprintf(" having %q", p.Having)
 	}
 	if p.Top != nil {
-		text += fmt.Sprintf(" top %d by %q", p.Top.N, p.Top.By) + rankingText(p.Top)
+		text += stabletext.Sprintf(" top %d by %q", p.Top.N, p.Top.By) + rankingText(p.Top)
 	}
 	return text
 }
@@ -26,10 +26,10 @@ func havingText(p spec.Pipeline) string {
 func rankingText(top *spec.Top) string {
 	text := ""
 	if len(top.Per) > 0 {
-		text += fmt.Sprintf(" per %q", slices.Sorted(slices.Values(top.Per)))
+		text += stabletext.Sprintf(" per %q", slices.Sorted(slices.Values(top.Per)))
 	}
 	if top.Rank != "" {
-		text += fmt.Sprintf(" rank %q", top.Rank)
+		text += stabletext.Sprintf(" rank %q", top.Rank)
 	}
 	if top.Ties == spec.TiesBreak {
 		text += " ties break"

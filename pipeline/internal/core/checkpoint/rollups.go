@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/internal/specfields"
+	"github.com/aggrun/aggrun/internal/stabletext"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -33,7 +34,7 @@ func (f Fingerprint) WithRollups(p spec.Pipeline) Fingerprint {
 	h := fnv.New32a()
 	for _, r := range p.Rollups {
 		// Workers of released versions hash this very text.
-		fmt.Fprintf(h, "spec.Rollup{Name:%q, Size:%d, Unit:%q, Sink:%q}%s\n",
+		stabletext.Fprintf(h, "spec.Rollup{Name:%q, Size:%d, Unit:%q, Sink:%q}%s\n",
 			r.Name, r.Size, r.Unit, r.Sink, r.SinkName)
 	}
 	fmt.Fprint(h, tablesText(p)) // The rows of lookup tables have the same place in the fingerprint.

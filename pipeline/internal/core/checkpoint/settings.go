@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/internal/specfields"
+	"github.com/aggrun/aggrun/internal/stabletext"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -33,15 +34,15 @@ var settings = [...]struct {
 	{specfields.HashSinkFormat, func(p spec.Pipeline) string { return string(cmp.Or(p.Sink.Format, spec.FormatAvro)) }},
 	{specfields.HashSinkSchema, func(p spec.Pipeline) string {
 		nulls := cmp.Or(p.Sink.Nulls, spec.NullsUnion)
-		return fmt.Sprintf("%q %q %s", p.Sink.Name, p.Sink.Namespace, nulls) + laterSettingsText(p.Sink)
+		return stabletext.Sprintf("%q %q %s", p.Sink.Name, p.Sink.Namespace, nulls) + laterSettingsText(p.Sink)
 	}},
 	{specfields.HashTopics, bySource(func(s spec.Source) string {
 		topics := slices.Sorted(slices.Values(s.Topics))
 		excluded := slices.Sorted(slices.Values(s.Exclude))
-		return fmt.Sprintf("%q %q %q %q", topics, s.Regex, excluded, s.Registry)
+		return stabletext.Sprintf("%q %q %q %q", topics, s.Regex, excluded, s.Registry)
 	})},
 	{specfields.HashErrors, func(p spec.Pipeline) string {
-		return fmt.Sprintf("%s %s %q", p.Late, p.OnError, cmp.Or(p.DeadLetters, p.Identity()+"-dead-letter"))
+		return stabletext.Sprintf("%s %s %q", p.Late, p.OnError, cmp.Or(p.DeadLetters, p.Identity()+"-dead-letter"))
 	}},
 	{specfields.HashLimits, func(p spec.Pipeline) string { return fmt.Sprint(p.Idle, p.MaxSamples) }},
 }
@@ -64,7 +65,7 @@ func laterSettingsText(s spec.Sink) string {
 		text += " timestamps"
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.Types)) {
-		text += fmt.Sprintf(" type %q %s", name, s.Types[name])
+		text += stabletext.Sprintf(" type %q %s", name, s.Types[name])
 	}
 	return text
 }

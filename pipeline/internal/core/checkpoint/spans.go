@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/internal/specfields"
+	"github.com/aggrun/aggrun/internal/stabletext"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows/spans"
 	"github.com/aggrun/aggrun/spec"
@@ -40,9 +41,9 @@ func spansText(p spec.Pipeline) string {
 	bound := func(t spec.TimeField) string {
 		return fmt.Sprintf("{%s %s}%s", t.Field, t.Unit, specfields.ZoneText(t))
 	}
-	text := fmt.Sprintf("from %q %s %s %q %s %v %t %t",
+	text := stabletext.Sprintf("from %q %s %s %q %s %v %t %t",
 		s.Topic(), bound(s.Start), bound(s.End), s.Keep, s.Scale, s.Wait, s.Overlap, p.Window.Empty)
-	text += fmt.Sprintf(" %q %q %s %q %s", s.From.Where, s.From.Derive, sortedMap(s.From.Map), s.From.Within, s.From.Key)
+	text += stabletext.Sprintf(" %q %q %s %q %s", s.From.Where, s.From.Derive, sortedMap(s.From.Map), s.From.Within, s.From.Key)
 	text += gapText(spec.Pipeline{MaxGap: p.MaxGap}) // Window.Empty is in the text already.
 	if !s.From.NeedsRegistry() {                     // The formats that use a schema registry all have the same text.
 		text += " " + string(s.From.Format)
@@ -51,7 +52,7 @@ func spansText(p spec.Pipeline) string {
 		text += " histograms"
 	}
 	if f := s.From.Schema; f != nil {
-		text += fmt.Sprintf(" schema %q %q %q", f.Message, f.Content, f.Imports)
+		text += stabletext.Sprintf(" schema %q %q %q", f.Message, f.Content, f.Imports)
 	}
 	return text
 }

@@ -6,6 +6,7 @@ import (
 	"io"
 	"strings"
 
+	"github.com/aggrun/aggrun/internal/stabletext"
 	"github.com/aggrun/aggrun/pipeline/expression"
 	"github.com/aggrun/aggrun/pipeline/internal/core/shape"
 )
@@ -24,7 +25,7 @@ func writeParts(to io.Writer, parts ...any) {
 	for _, part := range parts {
 		switch part.(type) {
 		case string, []string:
-			fmt.Fprintf(to, "%q\n", part)
+			stabletext.Fprintf(to, "%q\n", part)
 		default:
 			fmt.Fprintln(to, part)
 		}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/aggrun/aggrun/internal/specfields"
+	"github.com/aggrun/aggrun/internal/stabletext"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
@@ -143,7 +144,7 @@ func schemaText(f *spec.SchemaFile) string {
 	if f == nil {
 		return ""
 	}
-	return fmt.Sprintf("%q %q %q", f.Message, f.Content, f.Imports)
+	return stabletext.Sprintf("%q %q %q", f.Message, f.Content, f.Imports)
 }
 
 // usedFields returns the fields that have no operations since groups, lookups or event time use them (Source.used).

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/internal/specfields"
+	"github.com/aggrun/aggrun/internal/stabletext"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
@@ -77,7 +78,7 @@ func (p *Plan) compileSnapshots(o Options) {
 func (p *Plan) shape(inputs []input) string {
 	shape := fmt.Sprintf("%d %d", p.Spec.MinSample, p.parts.Kinds)
 	for _, in := range inputs {
-		shape += fmt.Sprintf("\n%q %d %t %t %d", in.of, in.Kinds, in.Text, in.Mixed, in.rests)
+		shape += stabletext.Sprintf("\n%q %d %t %t %d", in.of, in.Kinds, in.Text, in.Mixed, in.rests)
 	}
 	return shape
 }

@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"strings"
 	"unicode"
+
+	"github.com/aggrun/aggrun/internal/stabletext"
 )
 
 // Placeholder stands for the source topic in sink.topic. {1}, {2}... stand for what the groups
@@ -32,14 +34,15 @@ func AvroName(text string) string {
 	return name
 }
 
-// plain keeps the letters, digits and underscores of an Avro name, and replaces all other characters.
+// plain keeps the letters, digits and underscores of an Avro name, and replaces all other characters. A letter that a
+// new release of Go comes to know stays an underscore, or an upgrade would rename the fields of results.
 func plain(text string) string {
 	var b strings.Builder
 	for _, r := range text {
 		switch {
 		case 'a' <= r && r <= 'z', 'A' <= r && r <= 'Z', '0' <= r && r <= '9':
 			b.WriteRune(r)
-		case unicode.IsLetter(r) && !unicode.In(r, unicode.Latin, unicode.Common):
+		case stabletext.Knows(r) && unicode.IsLetter(r) && !unicode.In(r, unicode.Latin, unicode.Common):
 			fmt.Fprintf(&b, "u%04x", r)
 		default:
 			b.WriteByte('_')

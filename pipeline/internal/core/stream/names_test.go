@@ -12,6 +12,7 @@ func TestOutputName(t *testing.T) {
 		{"sum", "température", "sum_temp_rature"},
 		{"sum", "µg/m³", "sum__g_m_"},
 		{"sum", "温度", "sum_u6e29u5ea6"},
+		{"sum", "温\U0002ebf0", "sum_u6e29_"}, // The second letter is newer than Unicode 15.
 	} {
 		if got := OutputName(c.op, c.field); got != c.want {
 			t.Errorf("OutputName(%q, %q) = %q, want %q", c.op, c.field, got, c.want)

@@ -166,8 +166,8 @@ func (db *Database) explainUnanswered(err error) *Error {
 		}
 		failure := &Error{Message: "the connection has failed: " + db.redacts.Replace(words.Line(text))}
 		if strings.Contains(text, "x509: ") {
-			failure.Action = "Check the server's certificate, and sslrootcert in the connection string. With verify-full, the " +
-				"host has to be one of the names in the certificate."
+			failure.Action = "Check the server's certificate, and sslrootcert in the connection string. With verify-full, " +
+				"or without sslrootcert, the host has to be one of the names in the certificate."
 		}
 		return failure
 	}

@@ -62,8 +62,7 @@ func (*balancer) IsCooperative() bool  { return true }
 // JoinGroupMetadata returns what this member tells the leader. interests are the topics that it subscribes to, current
 // the partitions that kgo still holds as assigned, and generation the group's generation in which it got them.
 //
-// The worker is told here that it has lost all other partitions, because kgo's callbacks are not enough for that: a
-// transactional client reports only the first revocation between the ends of two transactions.
+// The worker is told here that it has lost all other partitions, so that it does not depend on kgo's callbacks.
 func (b *balancer) JoinGroupMetadata(interests []string, current map[string][]int32, generation int32) []byte {
 	owned := cluster.Sorted(current)
 	b.onJoining(owned)

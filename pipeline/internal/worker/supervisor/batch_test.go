@@ -128,6 +128,37 @@ func TestPollBombs(t *testing.T) {
 	w.Check(w.Results(w.Topics()...), math.MaxInt64)
 }
 
+// kgo takes a batch that is left for the next fetch for a failure, and would wait longer before each such fetch.
+func TestCompressibleBacklogIsReadWithoutPauses(t *testing.T) {
+	world.InVirtualTime(t, func(t *testing.T) {
+		w := world.New(t, 12, world.TwoTopics())
+		const size = 16 << 20
+		const batches = 4 * cluster.FetchMost / size
+		zeros := zeroBatch(size)
+		source := world.Sources[0]
+		for range batches {
+			appendBatch(w, source, zeros)
+		}
+		start := map[string]map[int32]kgo.Offset{source.Topic: {source.ID: kgo.NewOffset().At(0)}}
+		options := append(world.NetworkOf(t).ClientOptions(), kgo.SeedBrokers(w.Fake.ListenAddrs()...), kgo.ConsumePartitions(start))
+		consumer, err := cluster.NewConsumer(options...)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer consumer.Close()
+
+		ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond) // kgo's first pause is about that long.
+		defer cancel()
+		for read := 0; read < batches; {
+			fetches := consumer.PollFetches(ctx)
+			if err := fetches.Err(); err != nil {
+				t.Fatalf("after %d of %d batches: %v", read, batches, err)
+			}
+			read += fetches.NumRecords()
+		}
+	})
+}
+
 // A live worker keeps trying to read a batch that cannot be decompressed, but nobody watches a batch run.
 func TestBatchRunFailsAtACorruptBatch(t *testing.T) {
 	w := world.New(t, 13, world.TwoTopics())
