@@ -67,9 +67,8 @@ func (c *Consumer) PollFetches(ctx context.Context) kgo.Fetches {
 	for _, fetch := range fetches {
 		for _, topic := range fetch.Topics {
 			for i := range topic.Partitions {
-				if p := &topic.Partitions[i]; errors.Is(p.Err, ErrEnough) {
-					p.Err = nil
-				}
+				p := &topic.Partitions[i]
+				p.Err = errorOf(*p)
 			}
 		}
 	}

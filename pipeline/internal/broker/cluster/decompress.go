@@ -82,6 +82,20 @@ func (d *Decompressor) backoff(failures int) time.Duration {
 	return d.usualBackoff(failures)
 }
 
+// errorOf returns the error of a fetched partition that its reader has to act on.
+func errorOf(p kgo.FetchPartition) error {
+	isCorrupt := errors.Is(p.Err, retry.ErrCorrupt)
+	switch {
+	case errors.Is(p.Err, ErrEnough):
+		return nil // The next fetch brings what was left.
+	case isCorrupt && len(p.Records) > 0:
+		return nil // The records before the batch are good, and the next fetch fails again.
+	case isCorrupt:
+		return errors.Unwrap(p.Err) // kgo's outer error advises a call of SetOffsets, which users cannot make.
+	}
+	return p.Err
+}
+
 // withSmallWindow returns a batch of zstd whose header announces a window of at most MaxBatch.
 //
 // The window says how far back the content may refer to itself. Java's producer announces 64 MiB at level 21, however

@@ -3,10 +3,12 @@ package cluster
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"slices"
 	"testing"
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/batchbuffers"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/retry"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -106,5 +108,18 @@ func TestZstdWindowDoesNotLimitABatch(t *testing.T) {
 	}
 	if _, err := d.Decompress(zstdRuns(27, MaxBatch/blockSize+1), kgo.CodecZstd); !errors.Is(err, kgo.ErrMaxDecompress) {
 		t.Errorf("beyond the limit of a batch: %v", err)
+	}
+}
+
+// The records before a corrupt batch reach the reader, which gets the error with the next fetch.
+func TestCorruptBatchAfterGoodRecords(t *testing.T) {
+	corrupt := fmt.Errorf("unable to decompress batch: %w", retry.ErrCorrupt)
+	fetched := kgo.FetchPartition{Err: fmt.Errorf("%w; use SetOffsets", corrupt), Records: []*kgo.Record{{}}}
+	if err := errorOf(fetched); err != nil {
+		t.Errorf("with records, the error is %v", err)
+	}
+	fetched.Records = nil
+	if err := errorOf(fetched); err == nil || err.Error() != corrupt.Error() {
+		t.Errorf("without records, the error is %v, want %v", err, corrupt)
 	}
 }
