@@ -59,7 +59,7 @@ x-aggrun: &aggrun
 
 services:
   broker:
-    image: apache/kafka:4.2.1
+    image: apache/kafka:4.4.0
     hostname: broker
     ports:
       - "127.0.0.1:9092:9092"

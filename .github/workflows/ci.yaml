@@ -30,7 +30,7 @@ jobs:
         with:
           distribution: temurin
           java-version: "25"
-      - name: Set up Maven # No action of GitHub's does that, so Debian's older Maven downloads it.
+      - name: Set up Maven # GitHub has no action for Maven, so Debian's older Maven downloads the new one.
         run: |
           apt-get update && apt-get install -y --no-install-recommends maven
           mvn -B -q org.apache.maven.plugins:maven-dependency-plugin:3.11.0:unpack \

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -25,7 +24,7 @@ func Sequence(items []string) string {
 	items = slices.Clone(items)
 	for i, item := range items {
 		if strings.Contains(item, ", ") {
-			items[i] = strconv.Quote(item)
+			items[i] = stabletext.Quote(item)
 		}
 	}
 	return "[" + strings.Join(items, ", ") + "]"

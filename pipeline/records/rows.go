@@ -227,9 +227,9 @@ func badRecord(r *kgo.Record, reason string) stream.BadRecord {
 // furthest limits event time, ms, since windows and grace are added to it.
 const furthest = (1 << 62) / 1_000_000
 
-// inMillis reports whether the timestamp fits into 64 bits of nanoseconds. One beyond the
-// years 1677 to 2262, as from a producer that gives µs as ms, wraps around to another time.
-// That is a whole number of ms only once in 15,625 times.
+// inMillis reports whether the timestamp probably fits into 64 bits of nanoseconds. One beyond
+// the years 1677 to 2262, as from a producer that gives µs as ms, wraps around. The wrapped time
+// is a whole number of ms only once in 15,625 times.
 func inMillis(r *kgo.Record) bool { return r.Timestamp.UnixNano()%1e6 == 0 }
 
 // eventTime returns the record's timestamp in ns, or why it has none.

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/aggrun/aggrun/internal/stabletext"
 )
 
 // Capital returns a text with a capital first letter.
@@ -15,10 +17,11 @@ func Capital(text string) string {
 	return string(unicode.ToUpper(first)) + text[n:]
 }
 
-// Essence returns what is left of a name without case and punctuation, so that Power (W) equals power_w.
+// Essence returns what is left of a name without case and punctuation, so that Power (W) equals power_w. Lookups
+// find their columns by it, so it must not change when Go learns new letters.
 func Essence(name string) string {
 	return strings.Map(func(r rune) rune {
-		if unicode.IsLetter(r) || unicode.IsDigit(r) {
+		if stabletext.Knows(r) && (unicode.IsLetter(r) || unicode.IsDigit(r)) {
 			return unicode.ToLower(r)
 		}
 		return -1

@@ -6,6 +6,12 @@ import (
 	"time"
 )
 
+func TestEssenceIgnoresLettersThatAreNewerThanUnicode15(t *testing.T) {
+	if got := Essence("Site 温\U0002ebf0"); got != "site温" {
+		t.Errorf("got %q", got)
+	}
+}
+
 func TestWords(t *testing.T) {
 	f := func(got, want string) {
 		t.Helper()

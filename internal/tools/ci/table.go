@@ -345,7 +345,7 @@ var onKafka = []check{
 	},
 
 	{
-		name: "metrics", doc: "promtool on the alerts, the dashboard's queries and the metrics of a demo; small: Debian's promtool", pace: waiting, needs: []*need{aggrun},
+		name: "metrics", doc: "promtool on the alerts, the dashboard's queries and the metrics of a demo; small: Debian's promtool", pace: waiting, needs: forPython,
 		small: `.ci/harness/need promtool:prometheus; PROMTOOL=promtool .ci/integrations/promtool`,
 		full:  `.ci/integrations/promtool`,
 	},

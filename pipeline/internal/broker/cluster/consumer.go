@@ -60,7 +60,8 @@ func (c *Consumer) UseBuffers(buffers *batchbuffers.Pool) bool {
 }
 
 // PollFetches is that of kgo. It never has ErrEnough, since the next poll brings what was left. A batch
-// beyond MaxBatch has an error that TooLarge explains.
+// beyond MaxBatch has an error that TooLarge explains. That error, like the one of a corrupt batch, comes only after
+// the records before the batch have been returned.
 func (c *Consumer) PollFetches(ctx context.Context) kgo.Fetches {
 	fetches := c.Client.PollFetches(ctx)
 	c.batch.Polled()
@@ -68,11 +69,20 @@ func (c *Consumer) PollFetches(ctx context.Context) kgo.Fetches {
 		for _, topic := range fetch.Topics {
 			for i := range topic.Partitions {
 				p := &topic.Partitions[i]
+				if len(p.Records) > 0 && isTooLarge(p.Err) {
+					c.resumeAfter(p.Records[len(p.Records)-1])
+				}
 				p.Err = errorOf(*p)
 			}
 		}
 	}
 	return fetches
+}
+
+// resumeAfter makes kgo fetch a partition again, which it stops doing at a batch beyond MaxBatch.
+func (c *Consumer) resumeAfter(last *kgo.Record) {
+	next := kgo.EpochOffset{Epoch: last.LeaderEpoch, Offset: last.Offset + 1}
+	c.SetOffsets(map[string]map[int32]kgo.EpochOffset{last.Topic: {last.Partition: next}})
 }
 
 // TooLarge returns a Stop if a partition has a batch beyond MaxBatch, and the offset behind that batch.

@@ -34,6 +34,7 @@ type Decompressor struct {
 	brought atomic.Int64                      // bytes since the last poll
 	buffers atomic.Pointer[batchbuffers.Pool] // nil if each batch gets new memory
 
+	refusedAt    atomic.Int64                     // when Decompress last returned ErrEnough, in ns of the clock
 	usualBackoff func(failures int) time.Duration // kgo's default
 }
 
@@ -53,7 +54,8 @@ func NewDecompressor() (*Decompressor, error) {
 
 // Decompress implements kgo.Decompressor.
 func (d *Decompressor) Decompress(batch []byte, codec kgo.CompressionCodecType) (text []byte, err error) {
-	if d.hasEnough() {
+	if d.brought.Load() >= FetchMost {
+		d.refusedAt.Store(time.Now().UnixNano())
 		return nil, ErrEnough
 	}
 	if codec == kgo.CodecZstd {
@@ -71,12 +73,11 @@ func (d *Decompressor) Decompress(batch []byte, codec kgo.CompressionCodecType) 
 	return text, err
 }
 
-func (d *Decompressor) hasEnough() bool { return d.brought.Load() >= FetchMost }
-
 // backoff returns how long the client waits before it repeats a request. kgo counts ErrEnough as a failure, so with its
 // usual waits, a backlog that compresses well would soon be read at FetchMost every five seconds.
 func (d *Decompressor) backoff(failures int) time.Duration {
-	if d.hasEnough() {
+	sinceRefusal := time.Since(time.Unix(0, d.refusedAt.Load()))
+	if sinceRefusal.Abs() < 250*time.Millisecond { // kgo asks right after it has processed the response.
 		return 20 * time.Millisecond // It is not zero, because a request may really have failed at the same time.
 	}
 	return d.usualBackoff(failures)
@@ -88,7 +89,7 @@ func errorOf(p kgo.FetchPartition) error {
 	switch {
 	case errors.Is(p.Err, ErrEnough):
 		return nil // The next fetch brings what was left.
-	case isCorrupt && len(p.Records) > 0:
+	case (isCorrupt || isTooLarge(p.Err)) && len(p.Records) > 0:
 		return nil // The records before the batch are good, and the next fetch fails again.
 	case isCorrupt:
 		return errors.Unwrap(p.Err) // kgo's outer error advises a call of SetOffsets, which users cannot make.

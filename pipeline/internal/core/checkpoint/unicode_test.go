@@ -11,7 +11,7 @@ import (
 	"github.com/aggrun/aggrun/spec"
 )
 
-// A build with Go 1.26, which has the tables of Unicode 15, has computed unicode.txt. Never change a line.
+// unicode.txt was computed with Go 1.26, which has the tables of Unicode 15. Never change a line.
 func TestStoredHashesDoNotDependOnTheVersionOfUnicode(t *testing.T) {
 	released, err := os.ReadFile("testdata/hashes/unicode.txt")
 	if err != nil {
@@ -33,7 +33,7 @@ func TestStoredHashesDoNotDependOnTheVersionOfUnicode(t *testing.T) {
 			p.Name, plan.Fingerprint.WithRollups(p), o.Settings, o.CarryMark, o.SnapshotLabel("a"),
 			checkpoint.ResultVersion(plan.Fingerprint, p.Sink), o.Identity("a"), source.Basis, source.Unique.Label)
 	}
-	if want := strings.ReplaceAll(string(released), "\r", ""); got.String() != want {
+	if want := string(released); got.String() != want {
 		t.Errorf("got\n%swant\n%s", &got, want)
 	}
 }

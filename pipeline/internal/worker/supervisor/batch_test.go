@@ -139,13 +139,7 @@ func TestCompressibleBacklogIsReadWithoutPauses(t *testing.T) {
 		for range batches {
 			appendBatch(w, source, zeros)
 		}
-		start := map[string]map[int32]kgo.Offset{source.Topic: {source.ID: kgo.NewOffset().At(0)}}
-		options := append(world.NetworkOf(t).ClientOptions(), kgo.SeedBrokers(w.Fake.ListenAddrs()...), kgo.ConsumePartitions(start))
-		consumer, err := cluster.NewConsumer(options...)
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer consumer.Close()
+		consumer := consumerOf(t, w, source)
 
 		ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond) // kgo's first pause is about that long.
 		defer cancel()
@@ -157,6 +151,43 @@ func TestCompressibleBacklogIsReadWithoutPauses(t *testing.T) {
 			read += fetches.NumRecords()
 		}
 	})
+}
+
+// A reader whose range ends before a bad batch must get its records, even if one fetch brings both.
+func TestRecordsBeforeABadBatchAreRead(t *testing.T) {
+	for name, bad := range map[string][]byte{"too large": zeroBatch(cluster.MaxBatch + 1), "corrupt": gzipBatch([]byte("this is not gzip"))} {
+		t.Run(name, world.Virtually(func(t *testing.T) {
+			w := world.New(t, 12, world.TwoTopics())
+			source := world.Sources[0]
+			appendBatch(w, source, zeroBatch(1))
+			appendBatch(w, source, bad)
+			consumer := consumerOf(t, w, source)
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			defer cancel()
+
+			first := consumer.PollFetches(ctx)
+			if first.NumRecords() != 1 || first.Err() != nil {
+				t.Fatalf("the first poll has %d records and the error %v", first.NumRecords(), first.Err())
+			}
+			second := consumer.PollFetches(ctx)
+			if second.NumRecords() != 0 || second.Err() == nil || ctx.Err() != nil {
+				t.Errorf("the second poll has %d records and the error %v", second.NumRecords(), second.Err())
+			}
+		}))
+	}
+}
+
+// consumerOf returns a consumer that reads a partition from its first record.
+func consumerOf(t *testing.T, w *world.World, id stream.Partition) *cluster.Consumer {
+	t.Helper()
+	start := map[string]map[int32]kgo.Offset{id.Topic: {id.ID: kgo.NewOffset().At(0)}}
+	options := append(world.NetworkOf(t).ClientOptions(), kgo.SeedBrokers(w.Fake.ListenAddrs()...), kgo.ConsumePartitions(start))
+	consumer, err := cluster.NewConsumer(options...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(consumer.Close)
+	return consumer
 }
 
 // A live worker keeps trying to read a batch that cannot be decompressed, but nobody watches a batch run.
