@@ -34,8 +34,8 @@ type Decompressor struct {
 	brought atomic.Int64                      // bytes since the last poll
 	buffers atomic.Pointer[batchbuffers.Pool] // nil if each batch gets new memory
 
-	refusedAt    atomic.Int64                     // when Decompress last returned ErrEnough, in ns of the clock
-	usualBackoff func(failures int) time.Duration // kgo's default
+	refusedAt    atomic.Int64                      // when Decompress last returned ErrEnough, in ns of the clock
+	usualBackoff *func(failures int) time.Duration // kgo's default. The pointer keeps this public type comparable.
 }
 
 // NewDecompressor returns a decompressor that limits batches. kgo offers one only
@@ -48,7 +48,7 @@ func NewDecompressor() (*Decompressor, error) {
 	defer client.Close()
 	return &Decompressor{
 		Decompressor: client.OptValue(kgo.WithDecompressor).(kgo.Decompressor),
-		usualBackoff: client.OptValue(kgo.RetryBackoffFn).(func(int) time.Duration),
+		usualBackoff: new(client.OptValue(kgo.RetryBackoffFn).(func(int) time.Duration)),
 	}, nil
 }
 
@@ -80,7 +80,7 @@ func (d *Decompressor) backoff(failures int) time.Duration {
 	if sinceRefusal.Abs() < 250*time.Millisecond { // kgo asks right after it has processed the response.
 		return 20 * time.Millisecond // It is not zero, because a request may really have failed at the same time.
 	}
-	return d.usualBackoff(failures)
+	return (*d.usualBackoff)(failures)
 }
 
 // errorOf returns the error of a fetched partition that its reader has to act on.

@@ -97,13 +97,13 @@ func TestPlanNotesElementsThatARangeLeavesOut(t *testing.T) {
 	schema := world.Record(fmt.Sprintf(array+","+array, "force", "tilt"))
 	w.PutAs(schema, "tel-mirror", 0, "", world.Epoch, world.Fields{"force": make([]float64, 72), "tilt": make([]float64, 3)})
 	for selection, want := range map[string]string{
-		`["*", "*[0:8]"]`:                            "leave out 64 of 72 in force[] of topic tel-mirror. ",
-		`"*[2:8]"`:                                   "leave out 66 of 72 in force[] of topic tel-mirror, 2 of 3 in tilt[] of topic tel-mirror. ",
-		`["*[0:2]", "*[*]"]`:                         "",
-		`"*[0:72]"`:                                  "",
-		`["*[0:8]", "*[8:80]"]`:                      "",
-		`["*[0:3]", "force[0:8]"]`:                   "leave out 64 of 72 in force[] of topic tel-mirror. ",
-		`["force[0]", "force[5]"]`:                   "", // Whoever names single elements has chosen them.
+		`["*", "*[0:8]"]`:          "leave out 64 of 72 in force[] of topic tel-mirror. ",
+		`"*[2:8]"`:                 "leave out 66 of 72 in force[] of topic tel-mirror, 2 of 3 in tilt[] of topic tel-mirror. ",
+		`["*[0:2]", "*[*]"]`:       "",
+		`"*[0:72]"`:                "",
+		`["*[0:8]", "*[8:80]"]`:    "",
+		`["*[0:3]", "force[0:8]"]`: "leave out 64 of 72 in force[] of topic tel-mirror. ",
+		`["force[0]", "force[5]"]`: "", // Whoever names single elements has chosen them.
 		`"force[0:71]", exclude_fields: "force[71]"`: "",
 		`"force[0:72]", exclude_fields: "force[3]"`:  "",
 		`"*[0:8]", exclude_fields: [force]`:          "",

@@ -63,7 +63,7 @@ func (r avroRecord) flatType() *format.Type {
 	placeOf := make([]int, len(r.Fields))
 	names := make(map[string]bool, len(r.Fields))
 	for i, f := range r.Fields {
-		key := fmt.Sprintf("%s=%s", f.Type, f.Default)
+		key := fmt.Sprintf("%s=%s", f.Type, []byte(f.Default)) // As a RawMessage, no default would print as null.
 		if _, ok := places[key]; !ok {
 			places[key] = len(few.Fields)
 			few.Fields = append(few.Fields, f)

@@ -43,6 +43,13 @@ func TestFlatSchemasAreWhatTheParserMakesOfThem(t *testing.T) {
 	}
 }
 
+func TestFlatSchemaTellsNoDefaultFromNull(t *testing.T) {
+	const text = `{"type":"record","name":"R","fields":[{"name":"a","type":["null","long"]},{"name":"b","type":["null","long"],"default":null}]}`
+	if !wantFlatAsParsed(t, text) {
+		t.Error("the schema does not count as flat")
+	}
+}
+
 func TestSchemasThatAreNotFlat(t *testing.T) {
 	const fixed = `{"type":"array","items":["null",{"type":"fixed","name":"F","size":1}]}`
 	for _, text := range []string{
