@@ -399,7 +399,8 @@ func oddRegistry(t *testing.T, url string) string {
 			t.Error(err)
 			return
 		}
-		req.Header = r.Header
+		req.Header = r.Header.Clone()
+		req.Header.Del("Accept-Encoding") // The client then unpacks the answer, whose headers are not passed on.
 		resp, err := client.Do(req)
 		if err != nil {
 			http.Error(w, err.Error(), http.StatusBadGateway)
