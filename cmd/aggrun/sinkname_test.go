@@ -21,7 +21,8 @@ func TestEndToEndSinkName(t *testing.T) {
 		{s.spec(refusalSpec), first + " [] version 1"},
 		{named("wind"), "wind [" + first + "] version 2"},
 		{named("wind"), "wind [" + first + "] version 2"}, // nothing has changed
-		{s.spec(refusalSpec), first + " [wind] version 3"},
+		// Without a new field, Apicurio 3.3 would answer with version 1, because it ignores aliases when it compares schemas.
+		{s.spec(replace("[mean]", "[mean, max]")(refusalSpec)), first + " [wind] version 3"},
 	} {
 		s.must("run", "--until-end", "-f", c.spec)
 		if got := s.called(subject); got != c.want {
