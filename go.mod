@@ -3,7 +3,7 @@ module github.com/aggrun/aggrun
 go 1.27.0
 
 require (
-	cuelang.org/go v0.17.1
+	cuelang.org/go v0.17.1 // 0.18 changes the language, so specs would have to be parsed as 0.17 and compared.
 	github.com/KimMachineGun/automemlimit v1.0.2
 	github.com/aws/aws-msk-iam-sasl-signer-go v1.0.4
 	github.com/aws/aws-sdk-go-v2/config v1.34.9
@@ -28,7 +28,7 @@ require (
 	github.com/twmb/franz-go/pkg/kfake v0.0.0-20260918054303-01f206a7e32c
 	github.com/twmb/franz-go/pkg/kmsg v1.15.3
 	github.com/twmb/franz-go/pkg/sasl/kerberos v1.1.1
-	github.com/twmb/franz-go/pkg/sr v1.8.0 // Before you raise this, read embedded/journal_test.go.
+	github.com/twmb/franz-go/pkg/sr v1.8.0 // 1.9 gives the schemas of existing dev folders other ids (embedded/journal_test.go).
 	github.com/twmb/franz-go/plugin/kprom v1.5.0
 	go.opentelemetry.io/proto/slim/otlp v1.12.0
 	go.yaml.in/yaml/v3 v3.0.6
