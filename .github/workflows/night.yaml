@@ -43,17 +43,7 @@ jobs:
           fetch-depth: 0 # older releases are built from the history
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: actions/setup-python@v7 # takes the version from .python-version
-      - uses: actions/setup-java@v6
-        with:
-          distribution: temurin
-          java-version: "25"
-      - name: Set up Maven # GitHub has no action for Maven, so Debian's older Maven downloads the new one.
-        run: |
-          apt-get update && apt-get install -y --no-install-recommends maven
-          mvn -B -q org.apache.maven.plugins:maven-dependency-plugin:3.11.0:unpack \
-            -Dartifact=org.apache.maven:apache-maven:3.10.3:tar.gz:bin -DoutputDirectory=/opt -DmarkersDirectory=/opt
-          echo /opt/apache-maven-3.10.3/bin >> "$GITHUB_PATH"
+      - uses: ./.github/actions/toolchains
       - if: matrix.part.name == 'kubernetes' # Debian has no API server, so this check takes one from conda-forge
         uses: mamba-org/setup-micromamba@v3
         with:

@@ -13,6 +13,7 @@ import (
 // onNode24 lists the actions whose action.yml says node24, or uses only actions that do. Check that file before you
 // add a line, because actionlint accepts actions that still run on Node 20.
 var onNode24 = []string{
+	"./.github/actions/toolchains",
 	"actions/checkout@v5",
 	"actions/deploy-pages@v5",
 	"actions/download-artifact@v8",
@@ -24,7 +25,7 @@ var onNode24 = []string{
 	"mamba-org/setup-micromamba@v3",
 }
 
-// TestActionsRunOnNode24 covers our own workflows and those that users copy from the example.
+// TestActionsRunOnNode24 covers our own workflows and actions, and the workflows that users copy from the example.
 func TestActionsRunOnNode24(t *testing.T) {
 	uses := regexp.MustCompile(`\buses: (\S+)`)
 	for _, root := range []string{"../../..", "../../../examples/config-repo"} {
@@ -32,7 +33,11 @@ func TestActionsRunOnNode24(t *testing.T) {
 		if err != nil || len(workflows) == 0 {
 			t.Fatalf("%s has no workflows: %v", root, err)
 		}
-		for _, workflow := range workflows {
+		actions, err := filepath.Glob(root + "/.github/actions/*/action.yaml")
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, workflow := range slices.Concat(workflows, actions) {
 			text, err := os.ReadFile(workflow)
 			if err != nil {
 				t.Fatal(err)

@@ -50,8 +50,8 @@
 //
 // The group:
 //
-//   - Before 1.22.6, kgo skipped some of its rebalance callbacks in a transactional client. We take the assignment
-//     from the JoinGroup and SyncGroup requests themselves (balancer.go), so a loss can reach the worker twice.
+//   - We take the assignment from the JoinGroup and SyncGroup requests themselves (balancer.go). kgo's rebalance
+//     callbacks report lost partitions too, so a loss can reach the worker twice.
 //   - Our callbacks only queue events, and a commit checks that no event has come since it was built. So we hold up no
 //     rebalance while a transaction ends, and do not need BlockRebalanceOnPoll. Since Kafka 2.5, brokers make the next
 //     owner of a partition wait while a transaction has pending offsets for it (KIP-447).
