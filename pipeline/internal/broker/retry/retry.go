@@ -1,7 +1,7 @@
 // Package retry classifies the errors of brokers and schema registries. For each Kind of error, its table says whether
 // a pipeline should retry, wait for an operator to fix something, or stop. Code that calls a broker or a registry looks
 // its errors up here, with Of or Kind.Has, so that the same error is handled in the same way everywhere.
-// docs/operations/recovery.md sums the table up for operators, so keep the two in step.
+// docs/operations/recovery.md lists the kinds that wait or stop, which a test compares with the table.
 package retry
 
 import (

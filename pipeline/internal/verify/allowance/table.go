@@ -192,7 +192,7 @@ var (
 		Name: "the increase in a live result is not checked in schedules with lookups, having and top",
 		Why: "It depends on which readings of earlier windows were late, which this judge does not follow. It checks the " +
 			"increase in backfills, and the simulator months checks it in live results.",
-		Page:     exceptions,
+		Page:     "guides/counters-and-gauges.md",
 		Sentence: "A late sample is left out, and its growth is included in the next step.",
 	}
 	OutcomesUnchecked = &Allowance{
