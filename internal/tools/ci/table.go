@@ -451,6 +451,11 @@ var ofCode = []check{
 		onlyFull: "its verdict depends on the day, and not only on the commit",
 	},
 	{
+		name: "sizing", doc: "the memory of group states, quantiles, snapshots, lookup tables and spans, for the page on sizing", pace: computing, part: "measurements",
+		full:     `go test -run '^$' -bench Memory -benchtime 1x ./pipeline/internal/startup/localrun`,
+		onlyFull: "it only measures",
+	},
+	{
 		name: "fuzz", doc: "every fuzz target, for a minute or for T=TIME", pace: alone, byChance: true,
 		full:     `.ci/tools/fuzzing "${T:-60s}"`,
 		onlyFull: "what it finds depends on chance; `test` runs the stored inputs",

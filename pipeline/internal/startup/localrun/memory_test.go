@@ -18,9 +18,7 @@ import (
 
 // This file measures the sizes in docs/operations/sizing.md. Each benchmark makes many items of one kind, checks that
 // they are all held, and divides the growth of the live heap by their number. Its running time means nothing, so
-// run it once:
-//
-//	go test -run '^$' -bench Memory -benchtime 1x ./pipeline/internal/startup/localrun
+// `make check NAME=sizing SIZE=full` runs it only once.
 
 // memoryCase fills one window with JSON records, partition by partition. The groups of a partition get their records
 // in turn, and each has a key of 8 bytes.
