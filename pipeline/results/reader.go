@@ -167,8 +167,8 @@ func (r *Reader) Poll(ctx context.Context) (records []*kgo.Record, err error) {
 		return nil, nil //nolint:nilerr // the caller has ended the reading
 	}
 	for _, e := range fetches.Errors() {
-		if _, err := cluster.TooLarge(e); err != nil {
-			return nil, err
+		if cluster.IsStop(e.Err) { // The error says which batch is too large.
+			return nil, e.Err
 		}
 		if !errors.Is(e.Err, kerr.UnknownTopicOrPartition) {
 			return nil, fmt.Errorf("cannot read topic %s: %w", e.Topic, e.Err)

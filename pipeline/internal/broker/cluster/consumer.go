@@ -6,7 +6,6 @@ import (
 	"fmt"
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/batchbuffers"
-	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -60,8 +59,8 @@ func (c *Consumer) UseBuffers(buffers *batchbuffers.Pool) bool {
 }
 
 // PollFetches is that of kgo. It never has ErrEnough, since the next poll brings what was left. A batch
-// beyond MaxBatch has an error that TooLarge explains. That error, like the one of a corrupt batch, comes only after
-// the records before the batch have been returned.
+// beyond MaxBatch gives a Stop. That error, like the one of a corrupt batch, comes only after the records before the
+// batch have been returned.
 func (c *Consumer) PollFetches(ctx context.Context) kgo.Fetches {
 	fetches := c.Client.PollFetches(ctx)
 	c.batch.Polled()
@@ -85,12 +84,11 @@ func (c *Consumer) resumeAfter(last *kgo.Record) {
 	c.SetOffsets(map[string]map[int32]kgo.EpochOffset{last.Topic: {last.Partition: next}})
 }
 
-// TooLarge returns a Stop if a partition has a batch beyond MaxBatch, and the offset behind that batch.
-func TooLarge(fe kgo.FetchError) (next int64, err error) {
-	large, ok := errors.AsType[*kgo.ErrDecompressTooLarge](fe.Err)
+// AfterLargeBatch returns the offset behind a batch beyond MaxBatch. ok is false if err is not about such a batch.
+func AfterLargeBatch(err error) (offset int64, ok bool) {
+	large, ok := errors.AsType[*kgo.ErrDecompressTooLarge](err)
 	if !ok {
-		return 0, nil
+		return 0, false
 	}
-	return large.NextOffset, stream.Stopf("topic %s, partition %d, offset %d: a batch of records is larger than %d MiB once it is decompressed, and is not read",
-		fe.Topic, fe.Partition, large.Offset, MaxBatch>>20)
+	return large.NextOffset, true
 }

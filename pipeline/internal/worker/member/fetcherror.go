@@ -45,10 +45,10 @@ func (m *Membership) fetchError(fetchErr kgo.FetchError) error {
 			fetchErr.Topic, fetchErr.Partition, fetchErr.Err)
 	}
 
-	offsetAfterBatch, tooLarge := cluster.TooLarge(fetchErr)
-	if tooLarge != nil { // The partition has a batch that is larger than we decompress.
+	offsetAfterBatch, isTooLarge := cluster.AfterLargeBatch(fetchErr.Err)
+	if isTooLarge { // The partition has a batch that is larger than we decompress.
 		return stream.Stopf("%v. To skip the batch, set the offset of the group to %d, and start once with "+
-			"--accept-offsets", tooLarge, offsetAfterBatch)
+			"--accept-offsets", fetchErr.Err, offsetAfterBatch)
 	}
 
 	attempted := "use consumer group " + m.Group

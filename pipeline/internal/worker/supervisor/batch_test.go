@@ -25,6 +25,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
+const tooLargeText = "a batch of records is larger than 32 MiB once it is decompressed"
+
 // zeroBatch returns a batch with one record of size zeros. It compresses to a thousandth
 // of that.
 func zeroBatch(size int) []byte {
@@ -80,7 +82,7 @@ func TestRunBatchBombs(t *testing.T) {
 	w.Check(w.Results(w.Topics()...), math.MaxInt64)
 	appendBatch(w, world.Sources[1], zeroBatch(cluster.MaxBatch+1))
 	_, err := program.UntilEnd(w, nil)
-	want := "topic src-a, partition 1, offset 20: a batch of records is larger than 32 MiB once it is decompressed"
+	want := "topic src-a, partition 1, offset 20: " + tooLargeText
 	if err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("got %v, want ...%s...", err, want)
 	}
@@ -222,18 +224,49 @@ func TestLiveWorkerRejoinsAtACorruptBatch(t *testing.T) {
 	}
 }
 
-func TestBackfillFailsAtACorruptBatch(t *testing.T) {
+func TestBackfillFailsAtABadBatch(t *testing.T) {
+	for want, bad := range map[string][]byte{
+		"unable to decompress batch": gzipBatch([]byte("this is not gzip")),
+		tooLargeText:                 zeroBatch(cluster.MaxBatch + 1),
+	} {
+		t.Run(want, world.Virtually(func(t *testing.T) {
+			w := world.New(t, 14, map[string]int32{"a": 1})
+			w.PutEvery("a", time.Now().Add(-time.Hour), time.Second, 1700) // A scan looks at 1,024 offsets past its limit.
+			appendBatch(w, stream.Partition{Topic: "a"}, bad)
+			w.PutEvery("a", time.Now().Add(-30*time.Minute), time.Second, 500) // The checks at the start read only the last ones.
+			plan := testkit.Parsed(t, "pipelines: {p: {source: {topics: a, format: json}, window: 1m, aggregates: {n: count()}}}")
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			defer cancel()
+			backfill := func(request kafka.BackfillRequest) ([]kafka.BackfillReport, error) {
+				request.Mode = kafka.BackfillOverwrite
+				return kafka.Backfill(ctx, program.Config(w, ""), []*planner.Plan{plan}, request)
+			}
+
+			_, err := backfill(kafka.BackfillRequest{To: time.Now()})
+			if ctx.Err() != nil || err == nil || !strings.Contains(err.Error(), want) {
+				t.Fatalf("got %v, and the context has %v", err, ctx.Err())
+			}
+			reports, err := backfill(kafka.BackfillRequest{To: time.Now().Add(-55 * time.Minute), Lateness: time.Minute})
+			if err != nil || reports[0].Written != 5 {
+				t.Errorf("a backfill that ends before the batch reports %+v and %v, want 5 results", reports, err)
+			}
+		}))
+	}
+}
+
+// The reports of spans have a reader of their own, which cannot get past such a batch either.
+func TestWorkerStopsAtALargeBatchOfReports(t *testing.T) {
 	world.InVirtualTime(t, func(t *testing.T) {
-		w := world.New(t, 14, map[string]int32{"a": 1})
-		w.PutEvery("a", time.Now().Add(-time.Hour), time.Second, 20)
-		appendBatch(w, stream.Partition{Topic: "a"}, gzipBatch([]byte("this is not gzip")))
-		w.PutEvery("a", time.Now().Add(-30*time.Minute), time.Second, 500) // The checks at the start read only the last ones.
-		plan := testkit.Parsed(t, "pipelines: {p: {source: {topics: a, format: json}, window: 1m, aggregates: {n: count()}}}")
-		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-		defer cancel()
-		_, err := kafka.Backfill(ctx, program.Config(w, ""), []*planner.Plan{plan}, kafka.BackfillRequest{Mode: kafka.BackfillOverwrite, To: time.Now()})
-		if ctx.Err() != nil || err == nil || !strings.Contains(err.Error(), "unable to decompress batch") {
-			t.Errorf("got %v, and the context has %v", err, ctx.Err())
+		w := world.New(t, 17, map[string]int32{"a": 1, "reports": 1})
+		w.PutEvery("a", time.Now().Add(-time.Minute), time.Second, 20)
+		p := program.LaunchSpec(w, `pipelines: {p: {source: {topics: a, format: json}, aggregates: {n: count()},
+  window: {from: reports, start: from, end: to}}}`)
+		time.Sleep(time.Minute)
+		appendBatch(w, stream.Partition{Topic: "reports"}, zeroBatch(cluster.MaxBatch+1))
+		time.Sleep(time.Minute)
+		hasEnded := p.HasEnded()
+		if err := p.Stop(); !hasEnded || err == nil || !strings.Contains(err.Error(), tooLargeText) {
+			t.Errorf("the worker has ended by itself: %t, with %v", hasEnded, err)
 		}
 	})
 }
