@@ -133,7 +133,7 @@ func createText(t *exportTable) string {
 		text += comment(doubt)
 	}
 	if more := len(t.doubts) - mostDoubts; more > 0 {
-		text += comment(fmt.Sprintf("There are %s like these.", words.Plural(more, "more remark")))
+		text += comment(fmt.Sprintf("This leaves out %s.", words.Plural(more, "similar remark")))
 	}
 	return text + strings.Join(table.Create(t.name, t.columns), "\n") + "\n"
 }

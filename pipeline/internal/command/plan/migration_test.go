@@ -24,8 +24,8 @@ func TestCommentsHaveLinesOf100Bytes(t *testing.T) {
 func TestTableHasAtMostTenRemarks(t *testing.T) {
 	for doubts, want := range map[int]string{
 		10: "-- Doubt 10.\nCREATE TABLE",
-		11: " 1 more remark",
-		12: "-- Doubt 10.\n-- There are 2 more remarks like these.\nCREATE TABLE",
+		11: "-- Doubt 10.\n-- This leaves out 1 similar remark.\nCREATE TABLE",
+		12: "-- Doubt 10.\n-- This leaves out 2 similar remarks.\nCREATE TABLE",
 	} {
 		each := &exportTable{name: table.Name{Table: "t"}, sinks: []string{"out"}}
 		for i := range doubts {
