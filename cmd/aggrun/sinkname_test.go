@@ -3,7 +3,6 @@ package main
 import (
 	"encoding/json"
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 
@@ -18,21 +17,23 @@ func TestEndToEndSinkName(t *testing.T) {
 	s.history("mount", 1, "1", "--start", "2024-01-01T00:00:00Z", "--rate", "max", "--frequency", "10", "--max-messages", "200")
 	subject, first := s.Prefix+"out-value", strings.ReplaceAll(s.Prefix+"out", "-", "_")
 	named := func(name string) string { return s.spec(replace("sink: {", "sink: {name: "+name+", ")(refusalSpec)) }
-	wantAfterRun := func(spec string, oneOf ...string) {
-		t.Helper()
-		s.must("run", "--until-end", "-f", spec)
-		if got := s.called(subject); !slices.Contains(oneOf, got) {
-			t.Errorf("the record is %s, want one of %q", got, oneOf)
+	renamed := "wind [" + first + "] version 2"
+	renamedBack, withNewField := first+" [wind] version 3", first+" [wind] version 4"
+	if s.Real { // Apicurio 3.3 ignores aliases when it compares schemas, so it takes the old name for version 1.
+		renamedBack, withNewField = renamed, first+" [wind] version 3"
+	}
+	for _, c := range []struct{ spec, want string }{
+		{s.spec(refusalSpec), first + " [] version 1"},
+		{named("wind"), renamed},
+		{named("wind"), renamed}, // nothing has changed
+		{s.spec(refusalSpec), renamedBack},
+		{s.spec(replace("[mean]", "[mean, max]")(refusalSpec)), withNewField},
+	} {
+		s.must("run", "--until-end", "-f", c.spec)
+		if got := s.called(subject); got != c.want {
+			t.Errorf("the record is %s, want %s", got, c.want)
 		}
 	}
-	renamed := "wind [" + first + "] version 2"
-	wantAfterRun(s.spec(refusalSpec), first+" [] version 1")
-	wantAfterRun(named("wind"), renamed)
-	wantAfterRun(named("wind"), renamed) // nothing has changed
-	// Apicurio 3.3 ignores aliases when it compares schemas, so it takes the old name for version 1, and adds no version.
-	wantAfterRun(s.spec(refusalSpec), first+" [wind] version 3", renamed)
-	withNewField := s.spec(replace("[mean]", "[mean, max]")(refusalSpec))
-	wantAfterRun(withNewField, first+" [wind] version 4", first+" [wind] version 3")
 	for _, r := range s.registry(s.SinkRegistry).SetCompatibility(s.context(), sr.SetCompatibility{Level: sr.CompatFull}, subject) {
 		if r.Err != nil {
 			t.Fatal(r.Err)
