@@ -2,7 +2,6 @@ package localrun
 
 import (
 	"fmt"
-	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -143,10 +142,10 @@ func (c memoryCase) measure(b *testing.B) {
 	var status engine.Status
 	var held int
 	var closing float64
-	d, err := newDriver(plan, map[string]int32{"a": int32(c.partitions)}, nil, memoryClock, false, func(commit *engine.Commit) error {
+	d, err := newDriver(plan, map[string]int32{"a": int32(c.partitions)}, nil, backlogClock, false, func(commit *engine.Commit) error {
 		if len(commit.Results) > 0 {
 			held = c.item.held(status, commit.Results)
-			closing = settledHeap()
+			closing = liveHeap()
 		}
 		return nil
 	})
@@ -154,9 +153,9 @@ func (c memoryCase) measure(b *testing.B) {
 	items := c.partitions * c.groups * max(c.perState*c.item.perRecord, 1)
 	unit := "B/" + c.item.name
 
-	empty := settledHeap()
+	empty := liveHeap()
 	sizes := c.fill(b, plan, d, empty)
-	full := settledHeap()
+	full := liveHeap()
 	if c.item.perRecord == 0 {
 		b.ReportMetric((full-empty)/float64(items), unit)
 	} else {
@@ -170,7 +169,7 @@ func (c memoryCase) measure(b *testing.B) {
 		d.fetch.Saves = true
 		mustSucceed(b, d.Step())
 		mustSucceed(b, d.Step())
-		snapshot := settledHeap() - full
+		snapshot := liveHeap() - full
 		if snapshot < float64(items) {
 			b.Fatalf("the heap has grown by %.0f bytes, which cannot be a snapshot of %d items", snapshot, items)
 		}
@@ -207,7 +206,7 @@ func (c memoryCase) fill(b *testing.B, plan *planner.Plan, d *driver, emptyHeap 
 			}
 			feedBatch(b, serde, d, batch)
 			if c.item.perRecord > 0 && fed > nextLook {
-				sizes = append(sizes, (settledHeap()-emptyHeap)/float64(fed*c.item.perRecord))
+				sizes = append(sizes, (liveHeap()-emptyHeap)/float64(fed*c.item.perRecord))
 				nextLook += total / 32
 			}
 		}
@@ -217,24 +216,18 @@ func (c memoryCase) fill(b *testing.B, plan *planner.Plan, d *driver, emptyHeap 
 
 // measureLookup measures a table with four short columns, and then a lookup with these settings that reads one of them.
 func measureLookup(b *testing.B, settings string) {
-	empty := settledHeap()
-	var table strings.Builder
-	table.WriteString("name,id,site,from")
-	for i := range millionRows {
-		fmt.Fprintf(&table, "|meter-%07d,%[1]d,site-%02d,2020-01-01", i, i%100)
-	}
+	empty := liveHeap()
 	source := "source: {topics: a, format: json, lookup: {m: {file: 0.csv, " + settings + "}}}"
-	p := loadWithTables(b, source+", window: 1m, group_by: m.site, "+onlyCount, table.String())
-	table.Reset()
-	loaded := settledHeap()
+	p := loadWithTables(b, source+", window: 1m, group_by: m.site, "+onlyCount, meterTable())
+	loaded := liveHeap()
 	plan, err := planner.Compile(p, planner.Options{})
 	mustSucceed(b, err)
-	compiled := settledHeap()
+	compiled := liveHeap()
 	b.ReportMetric((loaded-empty)/millionRows, "table-B/row")
 	b.ReportMetric((compiled-loaded)/millionRows, "lookup-B/row")
 
 	joined := int64(0)
-	d, err := newDriver(plan, map[string]int32{"a": 1}, nil, memoryClock, false, func(commit *engine.Commit) error {
+	d, err := newDriver(plan, map[string]int32{"a": 1}, nil, backlogClock, false, func(commit *engine.Commit) error {
 		for _, r := range commit.Results {
 			if r.Group[0] != nil {
 				joined += r.Count
@@ -262,7 +255,7 @@ func measureSpans(b *testing.B) {
 	serde := serdeOf(plan)
 	ledger := ledgerOf(plan, 1)
 
-	empty := settledHeap()
+	empty := liveHeap()
 	for i := range count {
 		start := now.Add(time.Duration(i) * time.Second)
 		end := start.Add(time.Second)
@@ -272,16 +265,13 @@ func measureSpans(b *testing.B) {
 		ledger.Take(spans.News{Declared: declared}, end.UnixNano(), stream.None)
 		ledger.Entries() // A worker reports these and drops them.
 	}
-	b.ReportMetric((settledHeap()-empty)/count, "B/span")
+	b.ReportMetric((liveHeap()-empty)/count, "B/span")
 	if ledger.Len() != count {
 		b.Fatalf("the ledger has %d spans, want %d", ledger.Len(), count)
 	}
 }
 
 const memoryBatch = 1000 // records
-
-// memoryClock is the clock time in ns, at which all records are a backlog.
-var memoryClock = now.Add(24 * time.Hour).UnixNano()
 
 // feedBatch gives the worker some records of one partition. A second, empty poll makes the driver let go of them.
 func feedBatch(b *testing.B, serde *records.Serde, d *driver, batch []*kgo.Record) {
@@ -291,14 +281,8 @@ func feedBatch(b *testing.B, serde *records.Serde, d *driver, batch []*kgo.Recor
 	if bad := buffer.Batches[0].Bad; len(bad) > 0 {
 		b.Fatal(bad[0].Reason)
 	}
-	mustSucceed(b, d.feed(memoryClock, false, buffer.Batches, spans.News{}))
-	mustSucceed(b, d.feed(memoryClock, false, nil, spans.News{}))
-}
-
-// settledHeap is liveHeap without the contents of any sync.Pool, which survive one collection.
-func settledHeap() float64 {
-	runtime.GC()
-	return liveHeap()
+	mustSucceed(b, d.feed(backlogClock, false, buffer.Batches, spans.News{}))
+	mustSucceed(b, d.feed(backlogClock, false, nil, spans.News{}))
 }
 
 func mustSucceed(b *testing.B, err error) {
