@@ -92,3 +92,8 @@ func AfterLargeBatch(err error) (offset int64, ok bool) {
 	}
 	return large.NextOffset, true
 }
+
+func isTooLarge(err error) bool {
+	_, ok := AfterLargeBatch(err)
+	return ok
+}

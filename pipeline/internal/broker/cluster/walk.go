@@ -2,8 +2,6 @@ package cluster
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -37,7 +35,7 @@ type step struct {
 // ends. If the last offsets of a range were removed, the last step lies beyond it.
 //
 // A batch that is too large to read ends the walk of its partition. The other partitions are walked to their ends,
-// and the error is then a *kgo.ErrDecompressTooLarge.
+// and the error is then a Stop that isTooLarge recognises.
 func (c *Client) walk(ctx context.Context, ranges Ranges, visit func(stream.Partition, step) bool) error {
 	left := maps.Clone(ranges)
 	for id, r := range left {
@@ -76,7 +74,7 @@ func (c *Client) walk(ctx context.Context, ranges Ranges, visit func(stream.Part
 			case more && f.Err == nil:
 				return
 			case more && isTooLarge(f.Err):
-				tooLarge = fmt.Errorf("cannot read topic %s: %w", id.Topic, f.Err)
+				tooLarge = Denied(f.Err, "read topic "+id.Topic)
 			case more:
 				err = Denied(f.Err, "read topic "+id.Topic)
 			}
@@ -121,5 +119,3 @@ func (all Ranges) visit(id stream.Partition, fetched []*kgo.Record, visit func(s
 	all[id] = r
 	return true
 }
-
-func isTooLarge(err error) bool { return errors.As(err, new(*kgo.ErrDecompressTooLarge)) }
