@@ -5,6 +5,7 @@ import (
 	"compress/gzip"
 	"context"
 	"errors"
+	"fmt"
 	"hash/crc32"
 	"math"
 	"strings"
@@ -157,7 +158,7 @@ func TestCompressibleBacklogIsReadWithoutPauses(t *testing.T) {
 
 // A reader whose range ends before a bad batch must get its records, even if one fetch brings both.
 func TestRecordsBeforeABadBatchAreRead(t *testing.T) {
-	for name, bad := range map[string][]byte{"too large": zeroBatch(cluster.MaxBatch + 1), "corrupt": gzipBatch([]byte("this is not gzip"))} {
+	for name, bad := range badBatches() {
 		t.Run(name, world.Virtually(func(t *testing.T) {
 			w := world.New(t, 12, world.TwoTopics())
 			source := world.Sources[0]
@@ -224,31 +225,54 @@ func TestLiveWorkerRejoinsAtACorruptBatch(t *testing.T) {
 	}
 }
 
-func TestBackfillFailsAtABadBatch(t *testing.T) {
-	for want, bad := range map[string][]byte{
+// badBatches returns a corrupt batch and one that is too large, each under a part of its error's text.
+func badBatches() map[string][]byte {
+	return map[string][]byte{
 		"unable to decompress batch": gzipBatch([]byte("this is not gzip")),
 		tooLargeText:                 zeroBatch(cluster.MaxBatch + 1),
-	} {
-		t.Run(want, world.Virtually(func(t *testing.T) {
-			w := world.New(t, 14, map[string]int32{"a": 1})
-			w.PutEvery("a", time.Now().Add(-time.Hour), time.Second, 1700) // A scan looks at 1,024 offsets past its limit.
-			appendBatch(w, stream.Partition{Topic: "a"}, bad)
-			w.PutEvery("a", time.Now().Add(-30*time.Minute), time.Second, 500) // The checks at the start read only the last ones.
-			plan := testkit.Parsed(t, "pipelines: {p: {source: {topics: a, format: json}, window: 1m, aggregates: {n: count()}}}")
-			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-			defer cancel()
-			backfill := func(request kafka.BackfillRequest) ([]kafka.BackfillReport, error) {
-				request.Mode = kafka.BackfillOverwrite
-				return kafka.Backfill(ctx, program.Config(w, ""), []*planner.Plan{plan}, request)
-			}
+	}
+}
 
-			_, err := backfill(kafka.BackfillRequest{To: time.Now()})
-			if ctx.Err() != nil || err == nil || !strings.Contains(err.Error(), want) {
-				t.Fatalf("got %v, and the context has %v", err, ctx.Err())
-			}
-			reports, err := backfill(kafka.BackfillRequest{To: time.Now().Add(-55 * time.Minute), Lateness: time.Minute})
+// backfillAround backfills the minutes of a topic that has a record for each second from an hour ago, and a bad batch
+// after some of them. It fails the test if the backfill does not end by itself.
+func backfillAround(t *testing.T, recordsBefore int, bad []byte, request kafka.BackfillRequest) ([]kafka.BackfillReport, error) {
+	t.Helper()
+	w := world.New(t, 14, map[string]int32{"a": 1})
+	w.PutEvery("a", time.Now().Add(-time.Hour), time.Second, recordsBefore)
+	appendBatch(w, stream.Partition{Topic: "a"}, bad)
+	w.PutEvery("a", time.Now().Add(-30*time.Minute), time.Second, 500) // The checks at the start read only the last ones.
+	plan := testkit.Parsed(t, "pipelines: {p: {source: {topics: a, format: json}, window: 1m, aggregates: {n: count()}}}")
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	request.Mode = kafka.BackfillOverwrite
+	reports, err := kafka.Backfill(ctx, program.Config(w, ""), []*planner.Plan{plan}, request)
+	if ctx.Err() != nil {
+		t.Fatalf("the backfill has not ended by itself: %v", err)
+	}
+	return reports, err
+}
+
+func TestBackfillFailsAtABadBatch(t *testing.T) {
+	for want, bad := range badBatches() {
+		for _, offset := range []int{20, 1700} {
+			t.Run(fmt.Sprint(want, " at ", offset), world.Virtually(func(t *testing.T) {
+				_, err := backfillAround(t, offset, bad, kafka.BackfillRequest{To: time.Now()})
+				if err == nil || !strings.Contains(err.Error(), want) {
+					t.Errorf("got %v", err)
+				}
+			}))
+		}
+	}
+}
+
+// The scan ends at offset 360, and then looks at 1,024 further offsets.
+func TestBackfillEndsBeforeABadBatch(t *testing.T) {
+	for name, bad := range badBatches() {
+		t.Run(name, world.Virtually(func(t *testing.T) {
+			request := kafka.BackfillRequest{To: time.Now().Add(-55 * time.Minute), Lateness: time.Minute}
+			reports, err := backfillAround(t, 1700, bad, request)
 			if err != nil || reports[0].Written != 5 {
-				t.Errorf("a backfill that ends before the batch reports %+v and %v, want 5 results", reports, err)
+				t.Errorf("got %+v and %v, want 5 results", reports, err)
 			}
 		}))
 	}
