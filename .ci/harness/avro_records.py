@@ -5,13 +5,14 @@ import json
 from typing import Any
 
 import fastavro
-from confluent_kafka.schema_registry import Schema, SchemaRegistryClient
+import registries
+from confluent_kafka.schema_registry import Schema
 from harness import SOURCE_REGISTRY, Object
 
 
 def register(topic: str, schema: Object) -> bytes:
     """Registers a schema for the values of a source topic, and returns the header of its records."""
-    schema_id = SchemaRegistryClient({"url": SOURCE_REGISTRY}).register_schema(f"{topic}-value", Schema(json.dumps(schema), "AVRO"))
+    schema_id = registries.client(SOURCE_REGISTRY).register_schema(f"{topic}-value", Schema(json.dumps(schema), "AVRO"))
     return b"\0" + schema_id.to_bytes(4, "big")
 
 

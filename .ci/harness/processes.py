@@ -1,6 +1,7 @@
 """Runs aggrun and other programs. This module needs no Kafka, so checks that bring their own can use it too."""
 
 import atexit
+import faulthandler
 import os
 import shlex
 import signal
@@ -12,6 +13,9 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 TIMEOUT = 600  # These seconds only have to end a hang, so they leave room for a full size on a busy machine.
+
+# A check that runs out of time gets SIGTERM. Its log then ends with the stack of each thread, which shows where it hung.
+faulthandler.register(signal.SIGTERM, chain=True)
 
 
 class Ran(NamedTuple):

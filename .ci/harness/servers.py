@@ -14,7 +14,7 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
-from harness import ROOT, WORK, Object, expect, until
+from harness import PATIENCE, ROOT, WORK, Object, expect, until
 from processes import Process
 
 
@@ -55,7 +55,7 @@ def direct(*handlers: urllib.request.BaseHandler) -> urllib.request.OpenerDirect
 
 def ask(url: str, body: str | None = None) -> str:
     try:
-        with direct().open(url, None if body is None else body.encode()) as answer:
+        with direct().open(url, None if body is None else body.encode(), timeout=PATIENCE) as answer:
             return answer.read().decode()
     except urllib.request.HTTPError as error:
         raise SystemExit(f"FAIL {url} {body}: {error.read().decode()}") from error

@@ -131,7 +131,7 @@ class Connector:
 
     def failure(self) -> str:
         """Returns why the task has failed, or nothing."""
-        with servers.direct().open(f"http://{self.worker.address}/connectors/{self.name}/status") as answer:
+        with servers.direct().open(f"http://{self.worker.address}/connectors/{self.name}/status", timeout=harness.PATIENCE) as answer:
             return "".join(task["trace"] for task in json.load(answer)["tasks"] if task["state"] == "FAILED")
 
     def rows(self) -> list[Row]:

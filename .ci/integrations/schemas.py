@@ -15,8 +15,9 @@ from collections.abc import Iterable
 from datetime import datetime, timezone
 
 import harness
+import registries
 import unknown_ids
-from confluent_kafka.schema_registry import Schema, SchemaReference, SchemaRegistryClient
+from confluent_kafka.schema_registry import Schema, SchemaReference
 from confluent_kafka.schema_registry.json_schema import JSONSerializer
 from confluent_kafka.schema_registry.protobuf import ProtobufSerializer
 from confluent_kafka.serialization import MessageField, SerializationContext
@@ -66,7 +67,7 @@ def message_types(version: int) -> tuple[type, type]:
     return key, value
 
 
-def json_schema(registry: SchemaRegistryClient, version: int) -> Schema:
+def json_schema(registry: registries.Client, version: int) -> Schema:
     number, dialect = {"type": "number"}, {"$schema": "http://json-schema.org/draft-07/schema#", "type": "object"}
     loc = dialect | {"properties": {"site": {"type": "string"}, "geo": {"properties": {"height": number}}}}
     registry.register_schema(f"{NAME}-loc.json", Schema(json.dumps(loc), "JSON"))
@@ -104,7 +105,7 @@ def draw_record(draw: random.Random, ms: int, version: int) -> Object:
 
 def produce() -> list[tuple[Object, int, Object]]:
     """Writes all topics, and returns the key, time and value of each record."""
-    registry, producer = SchemaRegistryClient({"url": SOURCE_REGISTRY}), harness.producer()
+    registry, producer = registries.client(SOURCE_REGISTRY), harness.producer()
     draw, start, written = random.Random(1), (int(time.time()) - 200) * 1000, []
     for version in range(2):
         key_type, value_type = message_types(version)

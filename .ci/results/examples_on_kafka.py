@@ -23,10 +23,11 @@ from typing import Any
 import avro_records
 import fastavro
 import harness
+import registries
 import servers
 import workers
 from confluent_kafka import Message
-from confluent_kafka.schema_registry import Schema, SchemaRegistryClient
+from confluent_kafka.schema_registry import Schema
 from examples_audit import Example
 from google.protobuf import descriptor_pb2, descriptor_pool, json_format, message_factory
 from harness import WORK, Object
@@ -38,11 +39,6 @@ Encoder = Callable[[Any], bytes]
 # A record is only late if its window has been committed before. So in the examples that have late records, a
 # worker first reads this many records of the input, and stops.
 BEFORE_LATE = {"hopping-mean": 9, "seed": 19}
-
-
-def registry(url: str) -> SchemaRegistryClient:
-    """Returns a new client each time, since a client remembers subjects that have been deleted."""
-    return SchemaRegistryClient({"url": url})
 
 
 def lines(path: Path) -> list[Object]:
@@ -81,7 +77,7 @@ def encoder(folder: Path, topic: str) -> Encoder:
     """Registers the schema of a topic, if the example has one."""
     for suffix, (kind, make) in SCHEMAS.items():
         if (file := folder / f"{topic}{suffix}").exists():
-            number = registry(harness.SOURCE_REGISTRY).register_schema(f"{topic}-value", Schema(file.read_text(), kind))
+            number = registries.client(harness.SOURCE_REGISTRY).register_schema(f"{topic}-value", Schema(file.read_text(), kind))
             return framed(number, make(file))
     return plain
 
@@ -143,7 +139,7 @@ def line_fields(line: str) -> Object:
     return {"time": int(nanoseconds) / 10**9, **tags, **numbers}
 
 
-def decoded(m: Message, sinks: SchemaRegistryClient) -> Object:
+def decoded(m: Message, sinks: registries.Client) -> Object:
     """Returns a result as expected.jsonl has it."""
     value = m.value() or b""
     if value[0] == 0:
@@ -161,7 +157,7 @@ def decoded(m: Message, sinks: SchemaRegistryClient) -> Object:
 
 
 def differences(want: list[Object], sinks: list[str]) -> list[str]:
-    client = registry(harness.SINK_REGISTRY)
+    client = registries.client(harness.SINK_REGISTRY)
     got = [decoded(m, client) for sink in sinks for m in harness.messages(sink)]
     for results in got, want:
         results.sort(key=lambda r: (r["topic"], r["key"]))  # only the order of a group's windows is promised
@@ -200,17 +196,18 @@ def database_for(folder: Path) -> Iterator[None]:
 def isolated(folder: Path, audited: bool) -> list[str]:
     """Checks an example, and removes the topics and subjects that it has added."""
     topics = harness.topics()
-    subjects = {url: set(registry(url).get_subjects()) for url in (harness.SOURCE_REGISTRY, harness.SINK_REGISTRY)}
+    subjects = {url: set(registries.client(url).get_subjects()) for url in (harness.SOURCE_REGISTRY, harness.SINK_REGISTRY)}
     try:
         with database_for(folder):
             return check(folder, audited)
     finally:
         harness.delete_topics({t for t in harness.topics() - topics if not t.startswith("__")})
+        # Each call has a new client, since a client remembers subjects that have been deleted.
         for url, before in subjects.items():
-            for subject in set(registry(url).get_subjects()) - before:
-                registry(url).delete_subject(subject)
+            for subject in set(registries.client(url).get_subjects()) - before:
+                registries.client(url).delete_subject(subject)
                 # This is safe only because no other check uses these registries meanwhile (see .ci/README.md).
-                registry(url).delete_subject(subject, permanent=True)
+                registries.client(url).delete_subject(subject, permanent=True)
 
 
 if __name__ == "__main__":

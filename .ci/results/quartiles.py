@@ -20,7 +20,7 @@ from typing import Any
 import avro_records
 import fastavro
 import harness
-from confluent_kafka.schema_registry import SchemaRegistryClient
+import registries
 from harness import AGGRUN, REGISTRY_FLAGS, Object, expect
 
 OPTIONS = harness.options(["turns", "max_samples"], groups=300)
@@ -78,7 +78,7 @@ def write_spec(topic: str, name: str, **settings: object) -> Path:
 
 def compare_with_python(sink: str, by_device: dict[str, list[Object]]) -> None:
     """Python's statistics are exact, so each value has to be equal. They are not defined for infinities, except for the extremes."""
-    schema = json.loads(SchemaRegistryClient({"url": harness.SINK_REGISTRY}).get_latest_version(f"{sink}-value").schema.schema_str or "")
+    schema = json.loads(registries.client(harness.SINK_REGISTRY).get_latest_version(f"{sink}-value").schema.schema_str or "")
     results: list[Any] = [fastavro.schemaless_reader(io.BytesIO((m.value() or b"")[5:]), schema, None) for m in harness.messages(sink)]
     expect(sorted(result["device"] for result in results) == sorted(by_device), f"{sink} does not have one result for each device")
     for result in results:

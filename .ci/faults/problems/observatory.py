@@ -7,8 +7,8 @@ import time
 
 import avro_records
 import harness
+import registries
 from confluent_kafka.admin import AclBinding, AclBindingFilter, AclOperation, AclPermissionType, ResourcePatternType, ResourceType
-from confluent_kafka.schema_registry import SchemaRegistryClient
 from harness import ADMIN, Object
 
 PREFIX = "observatory.summit.telemetry."
@@ -48,7 +48,7 @@ class Sensors(threading.Thread):
         self.stopped = ""  # Its partition 1 gets no records.
         self.wrong_clock = ""  # It has a second producer, whose clock is two hours ahead.
         self.done = threading.Event()
-        self.registry = SchemaRegistryClient({"url": harness.SOURCE_REGISTRY})
+        self.registry = registries.client(harness.SOURCE_REGISTRY)
         self.headers: dict[tuple[str, str], bytes] = {}
         harness.create_topics(TOPICS, PARTITIONS)
         self.producer = harness.producer()

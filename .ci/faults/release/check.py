@@ -20,12 +20,12 @@ import instruments
 import judge
 import postgres
 import processes
-from confluent_kafka.schema_registry import SchemaRegistryClient
+import registries
 from day import ROLLUP, SIZES, Day, sinks_of
 from harness import ADMIN, PATIENCE, Object, expect
 from instruments import Instrument
 
-REGISTRY = SchemaRegistryClient({"url": harness.SOURCE_REGISTRY})
+REGISTRY = registries.client(harness.SOURCE_REGISTRY)
 FOR_EVER = 2**62
 CLOCK_TOLERANCE = 5  # aggrun assumes that the producers' clocks may be this many seconds ahead.
 BEGAN = time.monotonic()

@@ -12,12 +12,12 @@ from typing import Any, NamedTuple
 
 import fastavro
 import harness
+import registries
 from confluent_kafka import Message
-from confluent_kafka.schema_registry import SchemaRegistryClient
 from harness import Object, expect
 from instruments import CHANNELS
 
-REGISTRY = SchemaRegistryClient({"url": harness.SINK_REGISTRY})
+REGISTRY = registries.client(harness.SINK_REGISTRY)
 OF_RECREATED_TOPIC = {"start-estimated", "windows-partial", "windows-uncertain"}
 
 Windows = dict[int, Object]  # The values that are not null, by the start of their window in milliseconds.

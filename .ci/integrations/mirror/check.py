@@ -147,7 +147,7 @@ def advice() -> dict[str, Any]:
 def served(path: str) -> str:
     found = re.search(r"http://127\.0\.0\.1:\d+", log("defaults"))
     assert found
-    with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(found[0] + path) as answer:
+    with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(found[0] + path, timeout=120) as answer:
         return str(answer.read().decode())
 
 

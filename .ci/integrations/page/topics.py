@@ -8,9 +8,10 @@ import time
 from typing import Any
 
 import fastavro
+import registries
 from confluent_kafka import Producer
 from confluent_kafka.admin import AdminClient, NewTopic
-from confluent_kafka.schema_registry import Schema, SchemaRegistryClient
+from confluent_kafka.schema_registry import Schema
 
 PARTS = ["camera", "chiller", "dome", "hexapod", "laser", "mirror", "mount", "rotator", "spectrograph", "weather"]
 SIGNALS = ["current", "drive", "events", "flow", "forces", "heartbeat", "position", "pressure", "temperature", "vibration"]
@@ -51,7 +52,7 @@ def schema_of(fields: dict[str, Any]) -> dict[str, Any]:
 
 def main() -> None:
     client: dict[str, Any] = {"bootstrap.servers": os.environ["AGGRUN_BROKERS"], "log_level": 3}
-    registry = SchemaRegistryClient({"url": os.environ["AGGRUN_SOURCE_REGISTRY"]})
+    registry = registries.client(os.environ["AGGRUN_SOURCE_REGISTRY"])
     topics = {f"observatory.summit.{part}.{signal}": (part, signal) for part in PARTS for signal in SIGNALS}
     admin = AdminClient(client)
     for created in admin.create_topics([NewTopic(topic, 1) for topic in topics]).values():

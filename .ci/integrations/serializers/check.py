@@ -26,7 +26,8 @@ from typing import Any
 
 import avro_records
 import harness
-from confluent_kafka.schema_registry import Schema, SchemaRegistryClient, header_schema_id_serializer, prefix_schema_id_serializer
+import registries
+from confluent_kafka.schema_registry import Schema, header_schema_id_serializer, prefix_schema_id_serializer
 from confluent_kafka.schema_registry.avro import AvroSerializer
 from confluent_kafka.schema_registry.json_schema import JSONSerializer
 from confluent_kafka.schema_registry.protobuf import ProtobufSerializer
@@ -98,7 +99,7 @@ class WithGUIDs(BaseHTTPRequestHandler):
         body = self.rfile.read(int(self.headers.get("Content-Length", 0))) or None
         request = urllib.request.Request(APICURIO + path, body, {"Content-Type": "application/vnd.schemaregistry.v1+json"})
         try:
-            answer = urllib.request.urlopen(request)
+            answer = urllib.request.urlopen(request, timeout=harness.PATIENCE)
         except urllib.error.HTTPError as refused:
             answer = refused
         text = answer.read()
@@ -122,7 +123,7 @@ def by_confluent(url: str) -> Iterator[tuple[str, Written]]:
             found.append(Part(serializer(one, SerializationContext(topic, field, headers)), headers))
         return found
 
-    registry = SchemaRegistryClient({"url": url})
+    registry = registries.client(url)
     for way, where in {"prefix": prefix_schema_id_serializer, "header": header_schema_id_serializer}.items():
         conf, topic = {"schema.id.serializer": where}, f"{NAME}-confluent-{way}"
         yield f"{topic}-avro", Written(parts(AvroSerializer(registry, AVRO, conf=conf), f"{topic}-avro", MessageField.VALUE, RECORDS), None)
@@ -205,7 +206,7 @@ def jobs_of(part: str, release: Release) -> Iterator[Object]:
             topic, config = f"{NAME}-{part}-{way}-{form}", settings | {"url": f"{APICURIO}/apis/registry/{release.api}"}
             config["find-latest" if form == "json" else "auto-register"] = "true"
             if form == "json":  # its serializer cannot derive a schema from a record
-                SchemaRegistryClient({"url": SOURCE_REGISTRY}).register_schema(f"{topic}-value", Schema(JSON_SCHEMA, "JSON"))
+                registries.client(SOURCE_REGISTRY).register_schema(f"{topic}-value", Schema(JSON_SCHEMA, "JSON"))
             job = {"topic": topic, "format": form, "schema": AVRO if form == "avro" else text(descriptors_of(part)),
                    "config": {f"apicurio.registry.{name}": value for name, value in config.items()}}
             yield job | {"key": False, "records": values[form]}

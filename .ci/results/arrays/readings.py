@@ -15,7 +15,7 @@ from typing import Any
 import avro_records
 import fastavro
 import harness
-from confluent_kafka.schema_registry import SchemaRegistryClient
+import registries
 from confluent_kafka.schema_registry.protobuf import ProtobufSerializer
 from confluent_kafka.serialization import MessageField, SerializationContext
 from google.protobuf import descriptor_pb2, descriptor_pool, message_factory
@@ -113,7 +113,7 @@ def encoder(topic: str, form: str) -> Callable[[Object], Any]:
         header = avro_records.register(topic, AVRO)
         schema = fastavro.parse_schema(AVRO)
         return lambda record: header + avro_records.encode(schema, record)
-    serializer = ProtobufSerializer(protobuf_type(), SchemaRegistryClient({"url": harness.SOURCE_REGISTRY}))
+    serializer = ProtobufSerializer(protobuf_type(), registries.client(harness.SOURCE_REGISTRY))
 
     def as_protobuf(record: Object) -> bytes | None:
         """Protobuf has no null element, so NaN takes its place."""

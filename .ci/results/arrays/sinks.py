@@ -10,8 +10,8 @@ from pathlib import Path
 from typing import Any
 
 import harness
+import registries
 from confluent_kafka import Message
-from confluent_kafka.schema_registry import SchemaRegistryClient
 from confluent_kafka.schema_registry.avro import AvroDeserializer
 from confluent_kafka.serialization import MessageField, SerializationContext
 from harness import WORK, Object, expect
@@ -19,7 +19,7 @@ from postgres import Database, quoted
 from readings import WINDOW, Key
 
 FORMATS = ["avro", "json", "influx"]
-READ_AVRO = AvroDeserializer(SchemaRegistryClient({"url": harness.SINK_REGISTRY}))
+READ_AVRO = AvroDeserializer(registries.client(harness.SINK_REGISTRY))
 
 
 def pipeline(source: Object, operations: list[str], topic: str, form: str) -> Object:

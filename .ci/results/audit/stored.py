@@ -9,8 +9,8 @@ from typing import Any
 import fastavro
 import harness
 import oracle
+import registries
 from confluent_kafka import OFFSET_BEGINNING, KafkaError, Message, TopicPartition
-from confluent_kafka.schema_registry import SchemaRegistryClient
 from generator import Case
 from harness import ADMIN, PATIENCE, Object, expect
 from oracle import Key, Results
@@ -40,7 +40,7 @@ def logs(topics: set[str]) -> Logs:
 
 @functools.cache
 def avro_schema(number: int) -> Any:
-    return fastavro.parse_schema(json.loads(SchemaRegistryClient({"url": harness.SINK_REGISTRY}).get_schema(number).schema_str or ""))
+    return fastavro.parse_schema(json.loads(registries.client(harness.SINK_REGISTRY).get_schema(number).schema_str or ""))
 
 
 def decode_line(line: str) -> Object:

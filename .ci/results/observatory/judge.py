@@ -16,12 +16,12 @@ from typing import Any, NamedTuple
 
 import fastavro
 import harness
+import registries
 from confluent_kafka import Message
-from confluent_kafka.schema_registry import SchemaRegistryClient
 from harness import Object, expect
 from shapes import NO_VALUE, Field, Topic
 
-REGISTRY = SchemaRegistryClient({"url": harness.SINK_REGISTRY})
+REGISTRY = registries.client(harness.SINK_REGISTRY)
 
 # Each statistic has the number of values that it needs, and its definition.
 STATISTICS: dict[str, tuple[int, Callable[[list[float]], float]]] = {

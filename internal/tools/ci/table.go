@@ -378,6 +378,8 @@ var ofCode = []check{
 		`.ci/harness/checkout `+lastRelease+` "$WORK"; go run ./internal/tools/apidiff "$WORK" . internal/tools/apidiff/added.txt`),
 	sameSizes(check{name: "scripts", doc: "ruff, mypy and shellcheck on all scripts", pace: computing, needs: []*need{python}},
 		`.ci/tools/lint`),
+	sameSizes(check{name: "harness", doc: "a script repeats a request that a registry never answers, and shows where it hangs when it is stopped", pace: waiting, needs: []*need{python}},
+		`python .ci/harness/harness_test.py`),
 	sameSizes(check{name: "lint", doc: "golangci-lint", pace: computing},
 		`$GOLANGCI run ./...`),
 	{

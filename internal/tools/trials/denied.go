@@ -224,7 +224,8 @@ func (h *holder) ask(path string) (status int, text string) {
 	if err != nil || len(at) == 0 {
 		return 0, ""
 	}
-	resp, err := http.Get(string(at[len(at)-1][1]) + path)
+	client := http.Client{Timeout: time.Minute}
+	resp, err := client.Get(string(at[len(at)-1][1]) + path)
 	if err != nil {
 		return 0, ""
 	}
