@@ -47,7 +47,7 @@ class Handler(BaseHTTPRequestHandler):
 
 
 class Hangs(unittest.TestCase):
-    @mock.patch.object(registries, "TIMEOUT", 3)
+    @mock.patch.object(registries, "TIMEOUT", registries.TIMEOUT / 10)
     def test_a_request_without_an_answer_is_repeated(self) -> None:
         with LossyRegistry() as server:
             threading.Thread(target=server.serve_forever, daemon=True).start()

@@ -14,7 +14,7 @@ from typing import Any, NamedTuple
 
 TIMEOUT = 600  # These seconds only have to end a hang, so they leave room for a full size on a busy machine.
 
-# A check that runs out of time gets SIGTERM. Its log then ends with the stack of each thread, which shows where it hung.
+# A check that runs out of time gets SIGTERM. A script that imports this module then prints its stacks, which show where it hung.
 faulthandler.register(signal.SIGTERM, chain=True)
 
 

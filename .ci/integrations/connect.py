@@ -8,6 +8,7 @@ Beside the recipe run several flawed copies, each of which lacks one precaution 
 has to go wrong. This shows both that the manual is right to insist on the precaution, and that the check would notice.
 """
 
+import faulthandler
 import json
 import os
 import random
@@ -24,6 +25,7 @@ from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 import harness
+import processes
 import servers
 from confluent_kafka import Message
 from harness import ROOT, WORK, Object, expect, until
@@ -126,8 +128,7 @@ class Connector:
         psql(database, sql)
         (WORK / "connector.json").write_text(config)
         command = replaced(block("sh"), {"localhost:8083": worker.address})
-        sent = subprocess.run(["bash", "-c", command], cwd=WORK, env=os.environ | {"no_proxy": "127.0.0.1"}, capture_output=True, text=True)
-        expect(sent.returncode == 0, sent.stdout + sent.stderr)
+        processes.run(["bash", "-c", command], cwd=WORK, env=os.environ | {"no_proxy": "127.0.0.1"})
 
     def failure(self) -> str:
         """Returns why the task has failed, or nothing."""
@@ -275,8 +276,13 @@ def main() -> None:
         check_withdrawal(shops, recipe)
 
 
+def on_sigterm(*_: object) -> None:
+    """The servers are not in this process group, so a check that is stopped has to reach its own cleanup."""
+    faulthandler.dump_traceback()
+    sys.exit("FAIL the check was stopped")
+
+
 if __name__ == "__main__":
-    # The servers are not in this process group, so a check that is stopped has to reach its own cleanup.
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit("FAIL the check was stopped"))
+    signal.signal(signal.SIGTERM, on_sigterm)
     with harness.cleaning_up(NAME):
         main()

@@ -45,7 +45,8 @@ func (s *stage) audit(stderr *buffer, done <-chan struct{}) {
 }
 
 func get(url string) (code int, text string, err error) {
-	resp, err := http.Get(url)
+	client := http.Client{Timeout: patient}
+	resp, err := client.Get(url)
 	if err != nil {
 		return 0, "", err
 	}

@@ -26,6 +26,7 @@ from typing import Any
 
 import avro_records
 import harness
+import processes
 import registries
 from confluent_kafka.schema_registry import Schema, header_schema_id_serializer, prefix_schema_id_serializer
 from confluent_kafka.schema_registry.avro import AvroSerializer
@@ -217,8 +218,7 @@ def jobs_of(part: str, release: Release) -> Iterator[Object]:
 def by_apicurio(part: str) -> Iterator[tuple[str, Written]]:
     jars, jobs = download(RELEASES[part]), list(jobs_of(part, RELEASES[part]))
     (WORK / "jobs").write_text("".join(json.dumps(job) + "\n" for job in jobs))
-    ran = subprocess.run(["java", "-XX:TieredStopAtLevel=1", "-cp", f"{jars}/*", HERE / "Serialize.java", WORK / "jobs", WORK / "done"], capture_output=True, text=True)
-    harness.expect(ran.returncode == 0, ran.stderr[-3000:])
+    processes.run(["java", "-XX:TieredStopAtLevel=1", "-cp", f"{jars}/*", HERE / "Serialize.java", WORK / "jobs", WORK / "done"])
     lines = map(json.loads, (WORK / "done").read_text().splitlines())
     found: dict[tuple[str, bool], list[Part]] = defaultdict(list)
     for job in jobs:
