@@ -3,9 +3,12 @@ package member
 import (
 	"context"
 	"fmt"
+	"time"
 
+	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/retry"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -47,8 +50,7 @@ func (m *Membership) fetchError(fetchErr kgo.FetchError) error {
 
 	offsetAfterBatch, isTooLarge := cluster.AfterLargeBatch(fetchErr.Err)
 	if isTooLarge { // The partition has a batch that is larger than we decompress.
-		return stream.Stopf("%v. To skip the batch, set the offset of the group to %d, and start once with "+
-			"--accept-offsets", fetchErr.Err, offsetAfterBatch)
+		return stream.Stopf("%v. %s", fetchErr.Err, m.howToSkip(fetchErr.Topic, offsetAfterBatch))
 	}
 
 	attempted := "use consumer group " + m.Group
@@ -60,6 +62,18 @@ func (m *Membership) fetchError(fetchErr kgo.FetchError) error {
 	}
 	// cluster.Denied adds what was attempted to any error, and makes it a Stop only if brokers refuse the request.
 	return cluster.Denied(fetchErr.Err, attempted)
+}
+
+// howToSkip tells the operator how to get past a batch of a topic that cannot be read. Under unique, the offset right
+// after the batch is not enough, because deduplication starts before the group's offset and would meet the batch again.
+func (m *Membership) howToSkip(topic string, offsetAfterBatch int64) string {
+	dedup := planner.Open(m.Plan).UniqueOf(topic)
+	if dedup.Label == 0 {
+		return fmt.Sprintf("To skip the batch, set the offset of the group to %d, and start once with --accept-offsets", offsetAfterBatch)
+	}
+	return fmt.Sprintf("To skip the batch, set the offset of the group to a record that is well over %s newer, since unique "+
+		"reads earlier records again, and start once with --accept-offsets. The records in between are not counted. To "+
+		"lose fewer, shorten unique.within until the batch has expired", words.Duration(time.Duration(dedup.Within)))
 }
 
 // firstFetchError returns the first error in a poll that ends the membership, or nil if there is none.
