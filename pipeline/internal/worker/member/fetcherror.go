@@ -66,14 +66,19 @@ func (m *Membership) fetchError(fetchErr kgo.FetchError) error {
 
 // howToSkip tells the operator how to get past a batch of a topic that cannot be read. Under unique, the offset right
 // after the batch is not enough, because deduplication starts before the group's offset and would meet the batch again.
+// How much earlier it starts depends on the records there, so the advice names no exact offset.
 func (m *Membership) howToSkip(topic string, offsetAfterBatch int64) string {
 	dedup := planner.Open(m.Plan).UniqueOf(topic)
-	if dedup.Label == 0 {
-		return fmt.Sprintf("To skip the batch, set the offset of the group to %d, and start once with --accept-offsets", offsetAfterBatch)
+	switch {
+	case m.Backfill != nil:
+		return "A backfill cannot skip the batch, so choose a range that is further from it, or wait until it has expired"
+	case dedup.Label != 0:
+		return fmt.Sprintf("To skip the batch, set the offset of the group well past %d, and start once with --accept-offsets. "+
+			"The skipped records are not counted, but unique still reads at least the last %s of them, and with sessions "+
+			"twice window.max more. If this error returns, move the offset further",
+			offsetAfterBatch, words.Duration(time.Duration(dedup.Within)))
 	}
-	return fmt.Sprintf("To skip the batch, set the offset of the group to a record that is well over %s newer, since unique "+
-		"reads earlier records again, and start once with --accept-offsets. The records in between are not counted. To "+
-		"lose fewer, shorten unique.within until the batch has expired", words.Duration(time.Duration(dedup.Within)))
+	return fmt.Sprintf("To skip the batch, set the offset of the group to %d, and start once with --accept-offsets", offsetAfterBatch)
 }
 
 // firstFetchError returns the first error in a poll that ends the membership, or nil if there is none.
