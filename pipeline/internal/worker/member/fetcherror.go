@@ -71,11 +71,11 @@ func (m *Membership) howToSkip(topic string, offsetAfterBatch int64) string {
 	dedup := planner.Open(m.Plan).UniqueOf(topic)
 	switch {
 	case m.Backfill != nil:
-		return "A backfill cannot skip the batch, so choose a range that is further from it, or wait until it has expired"
+		return "A backfill cannot skip the batch, so choose a range that begins later, or wait until it has expired"
 	case dedup.Label != 0:
 		return fmt.Sprintf("To skip the batch, set the offset of the group well past %d, and start once with --accept-offsets. "+
-			"The skipped records are not counted, but unique still reads at least the last %s of them, and with sessions "+
-			"twice window.max more. If this error returns, move the offset further",
+			"The skipped records are not counted, but unique may still read the last %s of them or more, and with sessions "+
+			"also twice window.max. If this error returns, move the offset further",
 			offsetAfterBatch, words.Duration(time.Duration(dedup.Within)))
 	}
 	return fmt.Sprintf("To skip the batch, set the offset of the group to %d, and start once with --accept-offsets", offsetAfterBatch)

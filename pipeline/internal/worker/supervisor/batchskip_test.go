@@ -1,7 +1,9 @@
 package supervisor_test
 
 import (
-	"slices"
+	"bytes"
+	"encoding/json"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -22,15 +24,74 @@ func batchSpec(source, settings string) string {
 
 const minuteCounts = "window: 1m, aggregates: {n: count()}"
 
+// putWithRetries writes the records with the numbers from and up to to, each a step after the one before. Every other
+// record repeats the event of the ninth before it.
+func putWithRetries(w *world.World, first time.Time, step time.Duration, from, to int) {
+	for i := from; i < to; i++ {
+		at := first.Add(time.Duration(i) * step)
+		w.PutTexts("a", 0, at, fmt.Sprintf(`{"id":"a","event":%d,"t":%d}`, i-i%2*9, at.Unix()))
+	}
+}
+
+// resultWindow is the middle and the length of a result's window, in seconds.
+type resultWindow struct {
+	Time float64
+	Size float64 `json:"window_size"`
+}
+
+// resultsByWindow returns the results of all sizes of the pipeline p. It fails the test if a window was written twice.
+func resultsByWindow(t *testing.T, w *world.World) map[resultWindow]*kgo.Record {
+	t.Helper()
+	results := map[resultWindow]*kgo.Record{}
+	for _, sink := range []string{"p", "p-1h"} {
+		if w.Fake.TopicInfo(sink) == nil {
+			continue
+		}
+		for _, r := range w.InOrder(sink) {
+			var window resultWindow
+			if err := json.Unmarshal(r.Value, &window); err != nil || results[window] != nil {
+				t.Fatalf("the result %s is repeated or unreadable: %v", r.Value, err)
+			}
+			results[window] = r
+		}
+	}
+	return results
+}
+
+// compareAfterSkip returns how many results differ from the undisturbed ones. Each of those needs a warning, and no
+// window may be missing that begins after resumed.
+func compareAfterSkip(t *testing.T, w, undisturbed *world.World, resumed time.Time) (inexact int) {
+	t.Helper()
+	got := resultsByWindow(t, w)
+	want := resultsByWindow(t, undisturbed)
+	for window, r := range want {
+		if got[window] == nil && window.Time-window.Size/2 > float64(resumed.Unix()) {
+			t.Errorf("the result %s is missing", r.Value)
+		}
+	}
+	for window, r := range got {
+		if want[window] != nil && bytes.Equal(r.Value, want[window].Value) {
+			continue
+		}
+		inexact++
+		if !world.WarningsIn(r).Has(stream.WindowsUncertain) {
+			t.Errorf("the result %s differs, and has no warning", r.Value)
+		}
+	}
+	return inexact
+}
+
 // A pipeline stops at a batch that is too large, at offset 130. The operator does what the error advises, and the
 // pipeline has to continue with the results that it gives for the same records without that batch, or warn.
 func TestAdviceSkipsALargeBatch(t *testing.T) {
 	const (
-		before, after = 130, 900 // records
-		sessions      = "window: {session: 5s, max: 10m}, group_by: id, aggregates: {n: count()}"
-		toNextOffset  = "set the offset of the group to 131,"
-		further       = "If this error returns, move the offset further"
-		often         = 10 * time.Second
+		before, after  = 130, 900 // records
+		sessions       = "window: {session: 5s, max: 10m}, group_by: id, aggregates: {n: count()}"
+		toNextOffset   = "set the offset of the group to 131,"
+		further        = "If this error returns, move the offset further"
+		timed          = "time: t"
+		uniqueAndTimed = "unique: event, time: t"
+		often          = 10 * time.Second
 	)
 	tooLarge := zeroBatch(cluster.MaxBatch + 1)
 	for name, c := range map[string]struct {
@@ -41,32 +102,30 @@ func TestAdviceSkipsALargeBatch(t *testing.T) {
 		inexact          int     // results that differ, each with a warning
 	}{
 		"timestamps": {"", minuteCounts, often, toNextOffset, []int64{131}, 0},
-		"time field": {"time: t", minuteCounts, often, toNextOffset, []int64{131}, 0},
+		"time field": {timed, minuteCounts, often, toNextOffset, []int64{131}, 0},
 		"rollups":    {"", minuteCounts + ", rollups: [1h]", often, toNextOffset, []int64{131}, 0},
 		"hopping":    {"", "window: {size: 10m, advance: 1m}, aggregates: {n: count()}", often, toNextOffset, []int64{131}, 0},
 		"sessions":   {"", sessions, often, toNextOffset, []int64{131}, 0},
 		"counter":    {"", "window: 1m, aggregates: {n: increase(t)}", often, toNextOffset, []int64{131}, 1}, // Its first window lacks the sample before it.
 
-		"unique":                {"unique: t", minuteCounts, often, further, []int64{131, 310}, 0},
-		"unique and time field": {"unique: t, time: t", minuteCounts, often, further, []int64{310}, 0},
-		"unique and sessions":   {"unique: t", sessions, often, further, []int64{310, 490}, 0},
-		"unique, slow topic":    {"unique: t", minuteCounts, time.Minute, further, []int64{190, 220}, 0},
+		"unique":                {"unique: event", minuteCounts, often, further, []int64{131, 310}, 0},
+		"unique and time field": {uniqueAndTimed, minuteCounts, often, further, []int64{310}, 0},
+		"unique and sessions":   {"unique: event", sessions, often, further, []int64{310, 490}, 0},
+		"unique, slow topic":    {"unique: event", minuteCounts, time.Minute, further, []int64{190, 220}, 0},
 	} {
 		t.Run(name, world.Virtually(func(t *testing.T) {
 			text := batchSpec(c.source, c.settings)
 			first := time.Now().Truncate(time.Hour).Add(-24 * time.Hour)
 			undisturbed := world.New(t, 14, map[string]int32{"a": 1})
-			undisturbed.PutEvery("a", first, c.step, before+after)
+			putWithRetries(undisturbed, first, c.step, 0, before+after)
 			program.MustRun(undisturbed, text)
-			want := undisturbed.Texts("p")
 
 			w := world.New(t, 14, map[string]int32{"a": 1})
-			w.PutEvery("a", first, c.step, before)
+			putWithRetries(w, first, c.step, 0, before)
 			program.MustRun(w, text, program.KeepOpen)
 			appendBatch(w, stream.Partition{Topic: "a"}, tooLarge)
-			w.PutEvery("a", first.Add(before*c.step), c.step, after)
+			putWithRetries(w, first, c.step, before, before+after)
 			_, err := program.RunWith(w, text, program.KeepOpen)
-			resultsAtStop := len(w.Texts("p"))
 
 			for _, offset := range c.offsets {
 				if err == nil || !strings.Contains(err.Error(), c.advice) {
@@ -84,20 +143,13 @@ func TestAdviceSkipsALargeBatch(t *testing.T) {
 			}
 			program.MustRun(w, text) // The next start needs no flag.
 
-			got := w.Texts("p")
-			if len(got) <= resultsAtStop || len(slices.Compact(slices.Clone(got))) < len(got) {
-				t.Errorf("the sink had %d results at the stop, and has no new ones or has repeats: %v", resultsAtStop, got)
+			firstRead := c.offsets[len(c.offsets)-1] - 1 // The batch has taken one offset.
+			resumed := first.Add(time.Duration(firstRead) * c.step)
+			if c.source == timed || c.source == uniqueAndTimed {
+				resumed = resumed.Add(5 * time.Minute) // A skipped record may have been ahead by max_future.
 			}
-			inexact := slices.DeleteFunc(w.InOrder("p"), func(r *kgo.Record) bool {
-				return slices.Contains(want, string(r.Key)+" "+string(r.Value))
-			})
-			if len(inexact) != c.inexact {
-				t.Errorf("%d results differ from the undisturbed run, want %d", len(inexact), c.inexact)
-			}
-			for _, r := range inexact {
-				if !world.WarningsIn(r).Has(stream.WindowsUncertain) {
-					t.Errorf("the result %s differs, and has no warning", r.Value)
-				}
+			if inexact := compareAfterSkip(t, w, undisturbed, resumed); inexact != c.inexact {
+				t.Errorf("%d results differ from the undisturbed run, want %d", inexact, c.inexact)
 			}
 		}))
 	}
@@ -115,7 +167,7 @@ func TestBackfillAdvisesNoMoveOfOffsets(t *testing.T) {
 
 		request := kafka.BackfillRequest{From: first.Add(90 * time.Minute), To: first.Add(100 * time.Minute), Mode: kafka.BackfillOverwrite}
 		_, _, err := program.Backfill(w, batchSpec("unique: {by: t, within: 2d}", minuteCounts), request)
-		if err == nil || !strings.Contains(err.Error(), tooLargeText) || strings.Contains(err.Error(), "--accept-offsets") {
+		if err == nil || !strings.Contains(err.Error(), "A backfill cannot skip the batch") || strings.Contains(err.Error(), "--accept-offsets") {
 			t.Errorf("got %v", err)
 		}
 	})
