@@ -103,7 +103,12 @@ var onKafka = []check{
 		full:  `.ci/results/verify/run 10 6000`,
 	},
 	trial("brokers", "one of three brokers is killed and started again", "--kills 1", "--kills 3").on(threeBrokers),
-	script("release-day", ".ci/faults/release/check.py", "topics that all differ get new schemas or are recreated, a broker, a worker and the registries fail, and single topics are repaired, against Python", "--topics 16 --releases 1", "").on(threeBrokers),
+	{
+		// In the full size, 100 topics keep three brokers so busy that requests time out if other checks run beside them.
+		name: "release-day", doc: "topics that all differ get new schemas or are recreated, a broker, a worker and the registries fail, and single topics are repaired, against Python", pace: waiting, kafka: threeBrokers, needs: forPython, ownParts: 1,
+		small: `python .ci/faults/release/check.py --topics 16 --releases 1`,
+		full:  `python .ci/faults/release/check.py`,
+	},
 
 	{
 		name: "trial-kills", doc: "workers are killed at every point of the protocol; full: also on JSON, and beside the last six releases", pace: waiting, kafka: oneBroker,
