@@ -2,7 +2,6 @@ package supervisor_test
 
 import (
 	"bytes"
-	"encoding/json"
 	"fmt"
 	"strings"
 	"testing"
@@ -24,8 +23,8 @@ func batchSpec(source, settings string) string {
 
 const minuteCounts = "window: 1m, aggregates: {n: count()}"
 
-// putWithRetries writes the records with the numbers from and up to to, each a step after the one before. Every other
-// record repeats the event of the ninth before it.
+// putWithRetries writes a range of numbered records, which are a step apart. Each odd record repeats the event from
+// nine records earlier.
 func putWithRetries(w *world.World, first time.Time, step time.Duration, from, to int) {
 	for i := from; i < to; i++ {
 		at := first.Add(time.Duration(i) * step)
@@ -33,26 +32,20 @@ func putWithRetries(w *world.World, first time.Time, step time.Duration, from, t
 	}
 }
 
-// resultWindow is the middle and the length of a result's window, in seconds.
-type resultWindow struct {
-	Time float64
-	Size float64 `json:"window_size"`
-}
-
-// resultsByWindow returns the results of all sizes of the pipeline p. It fails the test if a window was written twice.
-func resultsByWindow(t *testing.T, w *world.World) map[resultWindow]*kgo.Record {
+// resultsByRow returns the results of all sizes of the pipeline p. It fails the test if a window was written twice.
+func resultsByRow(t *testing.T, w *world.World) map[world.Row]*kgo.Record {
 	t.Helper()
-	results := map[resultWindow]*kgo.Record{}
+	results := map[world.Row]*kgo.Record{}
 	for _, sink := range []string{"p", "p-1h"} {
 		if w.Fake.TopicInfo(sink) == nil {
 			continue
 		}
-		for _, r := range w.InOrder(sink) {
-			var window resultWindow
-			if err := json.Unmarshal(r.Value, &window); err != nil || results[window] != nil {
-				t.Fatalf("the result %s is repeated or unreadable: %v", r.Value, err)
+		records := w.InOrder(sink) // Each is an upsert, since these pipelines write no partial results.
+		for i, u := range w.Upserts(sink) {
+			if results[u.Row] != nil {
+				t.Fatalf("the result %s is repeated", records[i].Value)
 			}
-			results[window] = r
+			results[u.Row] = records[i]
 		}
 	}
 	return results
@@ -62,15 +55,15 @@ func resultsByWindow(t *testing.T, w *world.World) map[resultWindow]*kgo.Record 
 // window may be missing that begins after resumed.
 func compareAfterSkip(t *testing.T, w, undisturbed *world.World, resumed time.Time) (inexact int) {
 	t.Helper()
-	got := resultsByWindow(t, w)
-	want := resultsByWindow(t, undisturbed)
-	for window, r := range want {
-		if got[window] == nil && window.Time-window.Size/2 > float64(resumed.Unix()) {
+	got := resultsByRow(t, w)
+	want := resultsByRow(t, undisturbed)
+	for row, r := range want {
+		if got[row] == nil && row.Start.After(resumed) {
 			t.Errorf("the result %s is missing", r.Value)
 		}
 	}
-	for window, r := range got {
-		if want[window] != nil && bytes.Equal(r.Value, want[window].Value) {
+	for row, r := range got {
+		if want[row] != nil && bytes.Equal(r.Value, want[row].Value) {
 			continue
 		}
 		inexact++
@@ -79,6 +72,13 @@ func compareAfterSkip(t *testing.T, w, undisturbed *world.World, resumed time.Ti
 		}
 	}
 	return inexact
+}
+
+// runInTurn runs a subtest in virtual time, and waits for it. Such tests otherwise run side by side, which takes too
+// much memory if each decompresses 32 MiB several times.
+func runInTurn(t *testing.T, name string, test func(*testing.T)) {
+	t.Helper()
+	t.Run(name, func(t *testing.T) { t.Run("alone", world.Virtually(test)) })
 }
 
 // A pipeline stops at a batch that is too large, at offset 130. The operator does what the error advises, and the
@@ -113,7 +113,7 @@ func TestAdviceSkipsALargeBatch(t *testing.T) {
 		"unique and sessions":   {"unique: event", sessions, often, further, []int64{310, 490}, 0},
 		"unique, slow topic":    {"unique: event", minuteCounts, time.Minute, further, []int64{190, 220}, 0},
 	} {
-		t.Run(name, world.Virtually(func(t *testing.T) {
+		runInTurn(t, name, func(t *testing.T) {
 			text := batchSpec(c.source, c.settings)
 			first := time.Now().Truncate(time.Hour).Add(-24 * time.Hour)
 			undisturbed := world.New(t, 14, map[string]int32{"a": 1})
@@ -151,7 +151,7 @@ func TestAdviceSkipsALargeBatch(t *testing.T) {
 			if inexact := compareAfterSkip(t, w, undisturbed, resumed); inexact != c.inexact {
 				t.Errorf("%d results differ from the undisturbed run, want %d", inexact, c.inexact)
 			}
-		}))
+		})
 	}
 }
 
