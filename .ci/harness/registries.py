@@ -2,8 +2,6 @@
 
 from confluent_kafka.schema_registry import SchemaRegistryClient as Client  # noqa: TID251
 
-__all__ = ["Client", "client"]
-
 TIMEOUT = 30  # seconds for each of the client's four attempts
 
 

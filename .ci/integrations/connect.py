@@ -132,8 +132,8 @@ class Connector:
 
     def failure(self) -> str:
         """Returns why the task has failed, or nothing."""
-        with servers.direct().open(f"http://{self.worker.address}/connectors/{self.name}/status", timeout=harness.PATIENCE) as answer:
-            return "".join(task["trace"] for task in json.load(answer)["tasks"] if task["state"] == "FAILED")
+        status = json.loads(servers.ask(f"http://{self.worker.address}/connectors/{self.name}/status"))
+        return "".join(task["trace"] for task in status["tasks"] if task["state"] == "FAILED")
 
     def rows(self) -> list[Row]:
         columns = "extract(epoch FROM window_start), extract(epoch FROM window_end), shop, count, revenue, window_status"
