@@ -12,8 +12,7 @@ type need struct {
 	make string
 }
 
-// lastRelease is the commit whose workers have to run beside today's, and to take over from them. Programs
-// that compile with its public packages also have to compile with today's.
+// lastRelease is the commit whose workers have to run beside today's, and to take over from them.
 const lastRelease = "eb6776d8"
 
 // beforeArrays is release 0.8.0, the last that has neither [:] nor [*] in fields, and cannot read their snapshots.

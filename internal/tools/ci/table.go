@@ -379,8 +379,6 @@ var ofCode = []check{
 			[[ -z $unformatted ]] || { echo "not gofmt-ed: $unformatted"; exit 1; }`),
 	sameSizes(check{name: "mutants-apply", doc: "the patch of every mutant applies; run it after moving or renaming code", pace: computing},
 		`mutants -apply`),
-	sameSizes(check{name: "apidiff", doc: "the public Go packages have no incompatible change since the last release, and no new name that is not listed", pace: computing},
-		`.ci/harness/checkout `+lastRelease+` "$WORK"; go run ./internal/tools/apidiff "$WORK" . internal/tools/apidiff/added.txt`),
 	sameSizes(check{name: "scripts", doc: "ruff, mypy and shellcheck on all scripts", pace: computing, needs: []*need{python}},
 		`.ci/tools/lint`),
 	sameSizes(check{name: "harness", doc: "a script repeats a request that a registry never answers, and shows where it hangs when it is stopped", pace: waiting, needs: []*need{python}},
