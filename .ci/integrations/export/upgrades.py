@@ -1,8 +1,8 @@
 """A table that a release has written continues, and the workers of one group never hold each other up.
 
 The tables and the privileges are those that the release prints, and the workers may run no DDL. The last release is in
-$OLD, and 0.7.0 is in $OLD_0_7. Release 0.6.0, in $OLD_0_6, has cases of its own, because it knows neither leases nor the
-index on window_start.
+$OLD, 0.8.0 in $OLD_0_8, and 0.7.0 in $OLD_0_7. Release 0.6.0, in $OLD_0_6, has cases of its own, because it knows neither
+leases nor the index on window_start.
 """
 
 import os
@@ -227,6 +227,7 @@ def with_release(variable: str, case: Callable[[Job, str], str]) -> Callable[[Jo
 FOR_ANY_RELEASE = {"continues": continues, "owned": owned, "rolling": rolling, "handover": handover}
 CASES: dict[str, Callable[[Job], str]] = {
     **{f"upgrades/{name}": with_release("OLD", case) for name, case in FOR_ANY_RELEASE.items()},
+    **{f"upgrades/{name}-0-8": with_release("OLD_0_8", case) for name, case in FOR_ANY_RELEASE.items()},
     **{f"upgrades/{name}-0-7": with_release("OLD_0_7", case) for name, case in FOR_ANY_RELEASE.items()},
     **{f"upgrades/{name}-0-6": with_release("OLD_0_6", case) for name, case in FOR_ANY_RELEASE.items()},
     "upgrades/rounding": with_release("OLD_0_6", rounding),

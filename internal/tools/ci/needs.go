@@ -13,9 +13,10 @@ type need struct {
 }
 
 // lastRelease is the commit whose workers have to run beside today's, and to take over from them.
-const lastRelease = "eb6776d8"
+const lastRelease = "9d30ba08"
 
 // beforeArrays is release 0.8.0, the last that has neither [:] nor [*] in fields, and cannot read their snapshots.
+// The full sizes also upgrade from it.
 const beforeArrays = "eb6776d8"
 
 // sharedConfigMap is release 0.8.0, the last whose chart keeps all versions of the specs in the same ConfigMap.

@@ -76,15 +76,16 @@ func script(name, file, doc, small, full string) check {
 }
 
 // auditCampaign is the row of a script that audits what an older release has written. That is 0.6.0, which had no audit to
-// agree with. The full size also plays the first two batches, in which the older release writes, with the last release
-// and with 0.7.0.
+// agree with. The full size also plays the first two batches, in which the older release writes, with the last release,
+// 0.8.0 and 0.7.0.
 func auditCampaign(name, file, doc, small string) check {
 	command := "python " + file + " "
 	pinned := "OLD=$OLD_0_6 " + command
+	twoBatches := command + "--cases 40"
 	return check{
 		name: name, doc: doc, pace: waiting, kafka: oneBroker, needs: []*need{aggrun, python, older, release06},
 		small: pinned + small,
-		full:  pinned + "; " + command + "--cases 40; " + withRelease(beforeReviews, command+"--cases 40"),
+		full:  pinned + "; " + twoBatches + "; " + withRelease(beforeArrays, twoBatches) + "; " + withRelease(beforeReviews, twoBatches),
 	}
 }
 

@@ -111,10 +111,11 @@ var onKafka = []check{
 	},
 
 	{
-		name: "trial-kills", doc: "workers are killed at every point of the protocol; full: also on JSON, and beside the last six releases", pace: waiting, kafka: oneBroker,
+		name: "trial-kills", doc: "workers are killed at every point of the protocol; full: also on JSON, and beside the last seven releases", pace: waiting, kafka: oneBroker,
 		needs: withOlder(forTrials),
 		small: `trial kills --kills 20`,
 		full: `trial kills --kills 20; trial kills --kills 20 --format json --seed 2; trial kills --kills 20 --old "$OLD"
+			` + withRelease(beforeArrays, `trial kills --kills 20 --old "$OLD"`) + `
 			` + withRelease(beforeReviews, `trial kills --kills 20 --old "$OLD"`) + `
 			` + withRelease(firstExport, `trial kills --kills 20 --old "$OLD"`) + `
 			` + withRelease(beforeWarnings, `trial kills --kills 20 --old "$OLD"`) + `
@@ -131,10 +132,11 @@ var onKafka = []check{
 	},
 	trial("changed", "a spec is changed under traffic", "--changes 1 --topics 2 --rate 200", "--changes 5"),
 	{
-		name: "trial-releases", doc: "workers of the last release, or of OLD=PATH, and new ones take over from each other; full: also the five releases before", pace: waiting, kafka: oneBroker,
+		name: "trial-releases", doc: "workers of the last release, or of OLD=PATH, and new ones take over from each other; full: also the six releases before", pace: waiting, kafka: oneBroker,
 		needs: withOlder(forTrials),
 		small: `trial releases --old "$OLD" --turns 3 --topics 2 --rate 400 --least 4s`,
 		full: `trial releases --old "$OLD"; trial releases --old "$OLD" --grace ''
+			` + withRelease(beforeArrays, `trial releases --old "$OLD"; trial releases --old "$OLD" --grace ''`) + `
 			` + withRelease(beforeReviews, `trial releases --old "$OLD"; trial releases --old "$OLD" --grace ''`) + `
 			` + withRelease(firstExport, `trial releases --old "$OLD"; trial releases --old "$OLD" --grace ''`) + `
 			` + withRelease(beforeWarnings, `trial releases --old "$OLD"; trial releases --old "$OLD" --grace ''`) + `
@@ -152,10 +154,11 @@ var onKafka = []check{
 
 	script("sessions", ".ci/results/sessions.py", "session windows with kills, a resume from the sink and a backfill, against Python", "--keys 300 --kills 2 --live 10", ""),
 	{
-		name: "counters", doc: "counters with glitches and wraps, and integrals, through kills, a backfill, an upgrade and a rollback; full: also with 0.7.0, 0.6.0 and 0.5.0", pace: waiting, kafka: oneBroker,
+		name: "counters", doc: "counters with glitches and wraps, and integrals, through kills, a backfill, an upgrade and a rollback; full: also with 0.8.0, 0.7.0, 0.6.0 and 0.5.0", pace: waiting, kafka: oneBroker,
 		needs: withOlder(forPython),
 		small: `python .ci/results/counters/check.py --hosts 5 --kills 3`,
 		full: `python .ci/results/counters/check.py
+			` + withRelease(beforeArrays, `python .ci/results/counters/check.py --hosts 5 --kills 3`) + `
 			` + withRelease(beforeReviews, `python .ci/results/counters/check.py --hosts 5 --kills 3`) + `
 			` + withRelease(firstExport, `python .ci/results/counters/check.py --hosts 5 --kills 3`) + `
 			` + withRelease(beforeWarnings, `python .ci/results/counters/check.py --hosts 5 --kills 3`),
@@ -170,10 +173,11 @@ var onKafka = []check{
 	script("explain", ".ci/results/explain.py", "DuckDB reproduces the results of random specs from the CSV of explain alone", "--specs 10", ""),
 	script("billing", ".ci/results/billing.py", "a month of bills with edits of dated tables, retries, late events, kills and reloads, against Python", "--events 400 --stride 4", ""),
 	{
-		name: "metering", doc: "a month with five faults is closed by the metering guide, against Decimal, and an open month of 0.6.0, which lacks expect, continues; full: also those of the last release and of 0.7.0", pace: waiting, kafka: oneBroker,
+		name: "metering", doc: "a month with five faults is closed by the metering guide, against Decimal, and an open month of 0.6.0, which lacks expect, continues; full: also those of the last release, 0.8.0 and 0.7.0", pace: waiting, kafka: oneBroker,
 		needs: []*need{aggrun, python, older, release06},
 		small: `OLD=$OLD_0_6 python .ci/integrations/metering/check.py --events 300 --kills 2 month upgrade`,
 		full: `OLD=$OLD_0_6 python .ci/integrations/metering/check.py; python .ci/integrations/metering/check.py upgrade
+			` + withRelease(beforeArrays, `python .ci/integrations/metering/check.py upgrade`) + `
 			` + withRelease(beforeReviews, `python .ci/integrations/metering/check.py upgrade`),
 	},
 	auditCampaign("audit-healthy", ".ci/results/audit/healthy.py", "random healthy pipelines pass the audit, with as many equal results as Python computes", "--seed 20 --cases 20"),
@@ -228,9 +232,11 @@ var onKafka = []check{
 		onlyFull: "its verdict depends on what else the machine is doing",
 	},
 	{
-		name: "quartiles", doc: "the seven statistics of 1 to 300 values equal Python's and the last release's, also across its snapshots and audits; full: also those of 0.7.0", pace: waiting, kafka: oneBroker, needs: withOlder(forPython),
+		name: "quartiles", doc: "the seven statistics of 1 to 300 values equal Python's and the last release's, also across its snapshots and audits; full: also those of 0.8.0 and 0.7.0", pace: waiting, kafka: oneBroker, needs: withOlder(forPython),
 		small: `python .ci/results/quartiles.py --groups 20`,
-		full:  `python .ci/results/quartiles.py; ` + withRelease(slowQuartiles, `python .ci/results/quartiles.py`),
+		full: `python .ci/results/quartiles.py
+			` + withRelease(beforeArrays, `python .ci/results/quartiles.py`) + `
+			` + withRelease(slowQuartiles, `python .ci/results/quartiles.py`),
 	},
 	{
 		name: "observatory", doc: "one short spec summarises every number, array and boolean of 395 live topics, with kills, against Python; SHAPES=FILE replaces the generated topics; needs Linux", pace: waiting, kafka: oneBroker, needs: forPython,
@@ -274,6 +280,7 @@ var onKafka = []check{
 		small: `python .ci/faults/snapshots.py --kills 2 ${CHECKS:-month lost releases}`,
 		full: `python .ci/faults/snapshots.py ${CHECKS:-}
 			[[ -z ${CHECKS:-} ]] || exit 0
+			` + withRelease(beforeArrays, `python .ci/faults/snapshots.py releases`) + `
 			` + withRelease(beforeReviews, `python .ci/faults/snapshots.py releases`) + `
 			` + withRelease(firstExport, `python .ci/faults/snapshots.py releases`) + `
 			` + withRelease(beforeWarnings, `python .ci/faults/snapshots.py releases`) + `
@@ -289,10 +296,11 @@ var onKafka = []check{
 		full:  `OLD_0_4=$(.ci/harness/release ` + fewerGroups + `); export OLD_0_4; python .ci/faults/memory_limit.py`,
 	},
 	{
-		name: "month", doc: "a month on a source of two days goes through an upgrade, six changes of the spec, a new partition and a kill; full: also from the five releases before", pace: waiting, kafka: oneBroker,
+		name: "month", doc: "a month on a source of two days goes through an upgrade, six changes of the spec, a new partition and a kill; full: also from the six releases before", pace: waiting, kafka: oneBroker,
 		needs: withOlder(forPython),
 		small: `python .ci/faults/month.py --meters 10`,
 		full: `python .ci/faults/month.py
+			` + withRelease(beforeArrays, `python .ci/faults/month.py`) + `
 			` + withRelease(beforeReviews, `python .ci/faults/month.py`) + `
 			` + withRelease(firstExport, `python .ci/faults/month.py`) + `
 			` + withRelease(beforeWarnings, `python .ci/faults/month.py`) + `
@@ -300,10 +308,11 @@ var onKafka = []check{
 			` + withRelease(firstSnapshots, `python .ci/faults/month.py`),
 	},
 	{
-		name: "warnings", doc: "results are exact or carry a warning: cut logs, a new time field, a month with kills and an unknown customer, a repair, and an upgrade; full: also from 0.7.0 and 0.6.0, and from 0.5.0, which drops warnings", pace: waiting, kafka: oneBroker,
+		name: "warnings", doc: "results are exact or carry a warning: cut logs, a new time field, a month with kills and an unknown customer, a repair, and an upgrade; full: also from 0.8.0, 0.7.0 and 0.6.0, and from 0.5.0, which drops warnings", pace: waiting, kafka: oneBroker,
 		needs: withOlder(forPython),
 		small: `python .ci/faults/result_warnings.py --customers 20 upload rollup time mirror usage repair upgrade`,
 		full: `OLD_0_5=$(.ci/harness/release ` + beforeWarnings + `); export OLD_0_5; python .ci/faults/result_warnings.py
+			` + withRelease(beforeArrays, `python .ci/faults/result_warnings.py upgrade`) + `
 			` + withRelease(beforeReviews, `python .ci/faults/result_warnings.py upgrade`) + `
 			` + withRelease(firstExport, `python .ci/faults/result_warnings.py upgrade`),
 	},
