@@ -58,6 +58,7 @@ var releasedPaths = []string{
 	"/", "/metrics", "/livez", "/readyz", "/startedz", "/?pipeline=NAME", "/results.csv?pipeline=NAME", "/status.json", "/debug/pprof/", "/debug/pprof/goroutine",
 	"/debug/pprof/heap", "/debug/pprof/profile?seconds=1", "/debug/pprof/trace?seconds=0.01",
 	"/?pipeline=NAME&size=2s", "/results.csv?pipeline=NAME&size=2s", "/?pipeline=NAME&end=0", "/?pipeline=NAME&find=000",
+	"/?pipeline=NAME&operation=count",
 }
 
 // families runs a worker, and returns the metrics that it serves, by name.

@@ -18,14 +18,14 @@ import (
 // late with 0s. So spec.json leaves out the grace of windows for which spec.yaml
 // gives none. The other is the default of max_groups, which was 10,000.
 func TestReleasedSpec(t *testing.T) {
-	for _, name := range []string{"spec", "kinds", "updates", "lookups", "exports", "export-name", "expect", "dates", "token", "kerberos", "msk", "plain", "scram"} {
+	for _, name := range []string{"spec", "kinds", "updates", "lookups", "exports", "export-name", "expect", "dates", "arrays", "token", "kerberos", "msk", "plain", "scram"} {
 		checkReleasedSpec(t, "testdata/released/"+name)
 	}
 }
 
 // TestReleasedTests checks that the fields of a spec's tests have the same meaning.
 func TestReleasedTests(t *testing.T) {
-	for _, name := range []string{"kinds.yaml", "updates.yaml", "lookups.yaml", "exports.yaml", "expect.yaml", "dates.yaml"} {
+	for _, name := range []string{"kinds.yaml", "updates.yaml", "lookups.yaml", "exports.yaml", "expect.yaml", "dates.yaml", "arrays.yaml"} {
 		var out buffer
 		code := execute(t.Context(), []string{"test", "-f", "testdata/released/" + name}, streams{out: &out, err: &out, env: unset})
 		if code != 0 {
