@@ -25,9 +25,11 @@
 //	replace github.com/aggrun/aggrun => ../aggrun
 //
 // A service may also need package connect for TLS and logins, and the packages dashboard and pipeline/status for
-// metrics and health checks. The other public packages, such as functions and pipeline/codec, are frozen: they keep
-// working, but gain a name only if aggrun itself needs it. Later releases keep all exported names outside the internal
-// packages.
+// metrics and health checks.
+//
+// A program that uses these packages as this comment and the example show is covered by the promises in
+// docs/operations/upgrading.md#what-a-release-promises. Other exported names, such as those of the packages functions and
+// pipeline/codec, are there because aggrun itself needs them, and may change in any release.
 package aggrun
 
 import _ "embed"

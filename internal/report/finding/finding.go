@@ -6,7 +6,7 @@
 // its cluster, changes.go those about a change to a spec, and series.go those about counters and gauges. The others
 // have the problems of a running pipeline, which package problems keeps.
 //
-// Users name codes in --allow, so a code must keep its name and its meaning once it is released.
+// Users name codes in --allow, so a released code changes its name or its meaning only with an upgrade step in the changelog.
 package finding
 
 import (

@@ -49,7 +49,7 @@ const introduction = `# Findings
 
 <!-- Generated from internal/report/finding by: go test ./internal/report/finding -update -->
 
-When aggrun notices something wrong with a spec, a cluster or a running pipeline, it reports a finding. To see what its code means and what to do about it, search this page or run 'aggrun help CODE'. Codes stay the same from one release to the next, so you can rely on them in scripts and alerts, but the wording of messages may change.
+When aggrun notices something wrong with a spec, a cluster or a running pipeline, it reports a finding. To see what its code means and what to do about it, search this page or run 'aggrun help CODE'. You can rely on the codes in scripts and alerts, because they are part of [what a release promises](../operations/upgrading.md#what-a-release-promises), but the wording of messages may change.
 
 'aggrun plan' prints each finding with its position in the spec, its severity and its code:
 
