@@ -53,7 +53,7 @@ func TestLinks(t *testing.T) {
 }
 
 // printedAddresses are the pages and headings that the messages, alerts and deployment files of releases name. Users
-// open them in the repository, where nothing forwards them, so they cannot move.
+// open them in the repository, where nothing forwards them, so they move only with an upgrade step in the changelog.
 var printedAddresses = []string{
 	"docs/guides/comparing-windows.md",
 	"docs/guides/comparing-windows.md#change-since-the-previous-window", // The message quotes this heading.

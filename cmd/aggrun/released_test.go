@@ -13,9 +13,19 @@ import (
 	"github.com/aggrun/aggrun/internal/report/finding"
 )
 
-// These tests check a promise: later versions keep offering what a release offers.
-// The lists in testdata/released say what that is. The tests run commands like
-// users do. docs/internals/releasing.md says what a release adds to the lists.
+// These tests check that nothing that a release offers is broken by accident. The lists in testdata/released say what
+// that is, and the tests run commands like users do. docs/internals/releasing.md says what a release adds to the lists,
+// and when they may lose an entry.
+
+// adviseOnBreak makes a test of the lists end with the rule for changing them, if it fails.
+func adviseOnBreak(t *testing.T) {
+	t.Cleanup(func() {
+		if t.Failed() {
+			t.Log("Users may rely on this. If they gain from the break, add its upgrade step to CHANGELOG.md, and then " +
+				"remove or change the entry. See docs/internals/releasing.md#compatibility-lists.")
+		}
+	})
+}
 
 // releasedCommands are the commands without flags, and other ways to call a
 // command.
@@ -29,6 +39,7 @@ var releasedCommands = []string{
 }
 
 func TestReleasedCommands(t *testing.T) {
+	adviseOnBreak(t)
 	for _, line := range releasedCommands {
 		if o := released(unset, strings.Fields(line)...); o.code != 0 || o.stdout == "" {
 			t.Errorf("aggrun %s: exit code %d, %d bytes on stdout\n%s", line, o.code, len(o.stdout), o.stderr)
@@ -38,6 +49,7 @@ func TestReleasedCommands(t *testing.T) {
 
 // TestReleasedFindings checks that every code still exists, and that plan --allow takes it.
 func TestReleasedFindings(t *testing.T) {
+	adviseOnBreak(t)
 	args := []string{"plan", "--offline", "-f", "testdata/released/plain.yaml"}
 	for _, code := range releasedLines(t, "findings.txt") {
 		_, exists := finding.Lookup(finding.Code(code))
@@ -56,6 +68,7 @@ func TestReleasedFindings(t *testing.T) {
 }
 
 func TestReleasedFunctions(t *testing.T) {
+	adviseOnBreak(t)
 	for _, name := range releasedLines(t, "functions.txt") {
 		o := released(unset, "functions", name)
 		if o.code != 0 {
@@ -65,6 +78,7 @@ func TestReleasedFunctions(t *testing.T) {
 }
 
 func TestReleasedWorkloads(t *testing.T) {
+	adviseOnBreak(t)
 	list := released(unset, "bench", "--work", "list").stdout
 	for _, name := range releasedLines(t, "workloads.txt") {
 		if !strings.Contains(list, "\n"+name+" ") {
@@ -76,6 +90,7 @@ func TestReleasedWorkloads(t *testing.T) {
 // TestReleasedFlags checks that every command accepts its flags in each of their
 // forms, with the same defaults.
 func TestReleasedFlags(t *testing.T) {
+	adviseOnBreak(t)
 	byCommand := map[string][]releasedFlag{}
 	for _, f := range releasedFlags(t) {
 		for _, command := range f.commands {
@@ -115,6 +130,7 @@ func commandLines(flags []releasedFlag) (lines [][]string) {
 // replace its flags, in the same order.
 func TestReleasedVariables(t *testing.T) {
 	t.Parallel()
+	adviseOnBreak(t)
 	cluster, asked := testcluster.New(t), map[string][]string{}
 	for _, f := range releasedFlags(t) {
 		for _, command := range f.commands {
@@ -137,6 +153,7 @@ func TestReleasedVariables(t *testing.T) {
 // TestReleasedVariablesWithoutFlags checks the variables that stand in for no flag: the settings of
 // kafka-aggregator, which import converts, and the address that status asks.
 func TestReleasedVariablesWithoutFlags(t *testing.T) {
+	adviseOnBreak(t)
 	for _, line := range releasedLines(t, "variables.txt") {
 		command, name, _ := strings.Cut(line, " ")
 		asked := false

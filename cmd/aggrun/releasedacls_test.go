@@ -10,6 +10,7 @@ import (
 // TestReleasedACLs checks that a user who was granted what a release printed lacks nothing of what aggrun acls prints now.
 // testdata/released/stages/spec.yaml says how the files were made.
 func TestReleasedACLs(t *testing.T) {
+	adviseOnBreak(t)
 	s := newStage(t)
 	f := func(file, spec string, flags ...string) {
 		t.Helper()

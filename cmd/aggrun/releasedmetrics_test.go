@@ -29,6 +29,7 @@ var spansRead = regexp.MustCompile(`(?m)^aggrun_spans_total\{fate="backwards".*\
 // and has every metric and label. Without --partition-metrics it has every metric, with
 // fewer labels. Files that name metrics are checked against the same answers.
 func TestReleasedMetrics(t *testing.T) {
+	adviseOnBreak(t)
 	s := newStage(t)
 	apart := s.families("apart")
 	s.env = map[string]string{"AGGRUN_PARTITION_METRICS": ""}

@@ -18,6 +18,7 @@ import (
 // late with 0s. So spec.json leaves out the grace of windows for which spec.yaml
 // gives none. The other is the default of max_groups, which was 10,000.
 func TestReleasedSpec(t *testing.T) {
+	adviseOnBreak(t)
 	for _, name := range []string{"spec", "kinds", "updates", "lookups", "exports", "export-name", "expect", "dates", "arrays", "token", "kerberos", "msk", "plain", "scram"} {
 		checkReleasedSpec(t, "testdata/released/"+name)
 	}
@@ -25,6 +26,7 @@ func TestReleasedSpec(t *testing.T) {
 
 // TestReleasedTests checks that the fields of a spec's tests have the same meaning.
 func TestReleasedTests(t *testing.T) {
+	adviseOnBreak(t)
 	for _, name := range []string{"kinds.yaml", "updates.yaml", "lookups.yaml", "exports.yaml", "expect.yaml", "dates.yaml", "arrays.yaml"} {
 		var out buffer
 		code := execute(t.Context(), []string{"test", "-f", "testdata/released/" + name}, streams{out: &out, err: &out, env: unset})
