@@ -24,7 +24,7 @@ var markup = template.FuncMap{
 	"shortenedIn": shortenedIn,
 	"helpFor":     finding.HelpFor,
 
-	// Templates cannot read unexported fields, and an exported one could never be removed again.
+	// Templates cannot read unexported fields, and no other package needs these.
 	"parameterOf":  func(s Search) string { return s.parameter },
 	"finderOf":     func(v *Plots) *finder { return v.finder },
 	"isMixed":      func(v *Plots) bool { return v.mixed },

@@ -29,7 +29,7 @@ import (
 )
 
 // This file has the functions that are exported only because cmd/aggrun cannot import pipeline/internal. Each becomes
-// part of the released API, so a new command adds at most one, and keeps its options in internal/commandapi.
+// part of the public API, so a new command adds at most one, and keeps its options in internal/commandapi.
 
 // VetTests checks that the tests of a spec are well formed, without running them or reading the files that they name.
 // tests is Spec.Tests, which spec.Load fills if Options.Tests is set. VetTests returns all mistakes found.

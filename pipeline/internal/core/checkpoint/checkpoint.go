@@ -29,7 +29,7 @@ type Checkpoint struct {
 
 	// Which windows are final.
 
-	// Closed is the committed-through time of the shard. The name is released, so it stays. It is an event time, or
+	// Closed is the committed-through time of the shard. It is an event time, or
 	// None if no window is final yet. The offsets of a shard can be split over several transactions, so its
 	// partitions can have different values, of which the largest counts.
 	Closed int64

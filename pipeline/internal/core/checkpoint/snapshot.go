@@ -38,7 +38,7 @@ type SnapshotRef struct {
 	// commit.
 	Described bool
 	// Filter is the unique.Rules.Label of the deduplication state that follows the panes, or 0 if there is none. It is
-	// set only if Described is. The name is released, so it stays, although it has nothing to do with where.
+	// set only if Described is. Despite its name, it has nothing to do with where.
 	Filter uint32
 }
 

@@ -32,11 +32,10 @@ type Takeover struct {
 	// resumes from its sink.
 	Changed []string
 	// Closed is the committed-through time, or None if no window is final. The windows that end after it are this
-	// version's. The name is released, so it stays.
+	// version's.
 	Closed int64
 	// Lacking is set only for session windows. The sessions of the shard that end at or before it may lack records that
-	// retention has removed. It is None if there are no such sessions. This is an incomplete-through time, but the name
-	// is released, so it stays.
+	// retention has removed. It is None if there are no such sessions. This is an incomplete-through time.
 	Lacking int64
 	// Removed has a meaning only if the shard resumes from its sink. Retention may have removed records of the windows
 	// that end by then. It is None if there are no such windows.
@@ -45,7 +44,7 @@ type Takeover struct {
 	// So it was searched by timestamps, which can miss records whose event time is ahead of their timestamp.
 	ByTimestamps bool
 
-	// Fate is the outcome for the open windows. The name is released, so it stays.
+	// Fate is the outcome for the open windows.
 	Fate Fate
 	// OpenThrough is the end of the last open window that has records of the partition, or None if there is none.
 	OpenThrough int64

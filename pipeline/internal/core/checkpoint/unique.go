@@ -39,8 +39,8 @@ func DedupSection(rules unique.Rules, offset int64) string {
 }
 
 // HasFilter reports whether the snapshot of a position holds the deduplication state that the position needs.
-// Snapshot.Filter is the label of that state, or 0 if the snapshot has none. Both names are released, so they stay,
-// although they have nothing to do with where.
+// Snapshot.Filter is the label of that state, or 0 if the snapshot has none. Despite their names, neither has
+// anything to do with where.
 func (pos *Position) HasFilter() bool {
 	_, label := unique.StartOf(pos.Checkpoint.Sections[SectionUnique])
 	if label == 0 || pos.Snapshot == nil {

@@ -64,7 +64,7 @@ func (r *Refused) refusalOf(part commitPart) (Refusal, bool) {
 	return refusal, ok && (part.hasResults || part.hasPartials)
 }
 
-// Stopped describes a shard that is blocked until its sink accepts results. The name is released, so it stays.
+// Stopped describes a shard that is blocked until its sink accepts results.
 type Stopped struct {
 	Shard  string
 	Sink   string // the topic that gets the shard's results

@@ -62,7 +62,7 @@ type Request struct {
 	// already fetched of them.
 	Again []Offset
 	// Decided is the least committed-through time of the worker's shards, or None. The spans that end by then are no
-	// longer needed. The name is released, so it stays.
+	// longer needed.
 	Decided int64
 	// SmallFetches says that the open windows hold so many groups that the client should keep few records in memory.
 	SmallFetches bool

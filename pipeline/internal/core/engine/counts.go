@@ -37,8 +37,7 @@ type Counts struct {
 	Extra Fates
 }
 
-// Fates counts the outcomes of records or of rows. Each of them is in exactly one field, apart from LatePartial. The
-// name is released, so it stays.
+// Fates counts the outcomes of records or of rows. Each of them is in exactly one field, apart from LatePartial.
 type Fates struct {
 	Aggregated int64 // it is in at least one window
 	Filtered   int64 // where was false or missing

@@ -19,7 +19,7 @@ import (
 // from the committed offsets.
 
 // ErrTorn ends a membership in which a shard has been split between workers for so long that no rebalance seems to
-// correct it. The name is released, so it stays.
+// correct it.
 var ErrTorn = errors.New("partitions that have to be aggregated together were split between workers for too long")
 
 // ErrEarly ends a membership in which records came before their partition was resumed, which means that the client has

@@ -13,8 +13,7 @@ import (
 // A shard is the set of partitions whose records are aggregated together. A worker has one copy of it for each window
 // size: first that of window, and then those of the rollups. A pane is a stretch of event time that no window boundary
 // divides. A replay reads committed records again to rebuild the open windows, and a snapshot is a saved copy of these
-// windows that shortens it. The names of the exported fields are released, so they stay even where the rest of the
-// package uses other words.
+// windows that shortens it. The names of some exported fields differ from the words that the rest of the package uses.
 
 // Status is the state of a worker. In it and its parts, times and durations are in ns. An event time comes from a
 // record, and a clock time from the client. Unless a field says otherwise, a time that is not known is stream.None.

@@ -49,7 +49,7 @@ func (p Opened) Encoding() uint32 {
 	return checkpoint.ResultVersion(checkpoint.Fingerprint{}, p.Spec.Sink)
 }
 
-// AllowsRevise reports whether updates.revise could be added to the spec. Other programs can reach this method, so it stays.
+// AllowsRevise reports whether updates.revise could be added to the spec.
 func (p Opened) AllowsRevise() bool {
 	return p.Spec.Window.Kind() == spec.KindClock && !p.Carries && !p.LeavesOutResults()
 }

@@ -28,7 +28,7 @@ type State struct {
 	Settled int64
 	Digest  uint32
 	// Whole is the time from which the pipeline has all records. A span that begins before it is incomplete, and is
-	// skipped. It is None if no record is lacking. The name is released, so it stays.
+	// skipped. It is None if no record is lacking.
 	Whole int64
 	// Early describes the records at or after the committed offset that are counted already.
 	Early Early
