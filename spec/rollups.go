@@ -37,13 +37,16 @@ const maxRollups = 7
 
 // Sizes returns one pipeline for each window size of p: first that of p.Window, and then one for each rollup, with the
 // rollup's size and sink. None of them has rollups itself. The windows of a rollup are tumbling, and take their other
-// settings from p.Window.
+// settings from p.Window, except that each has the default grace period of its own size.
 func (p Pipeline) Sizes() []Pipeline {
 	rollups := p.Rollups
 	p.Rollups = nil
 	all := []Pipeline{p}
 	for _, r := range rollups {
 		p.Window.Size, p.Window.Advance, p.Window.Unit, p.Sink.Topic = r.Size, r.Size, r.Unit, r.Sink
+		if all[0].Window.HasDefaultGrace() {
+			p.Window.Grace = p.Window.DefaultGrace()
+		}
 		p.Sink.Name = cmp.Or(r.SinkName, all[0].Sink.Name)
 		p.Export.Table = cmp.Or(r.Table, all[0].Export.Table)
 		all = append(all, p)

@@ -109,7 +109,6 @@ func (d decoder) window(w *Window) {
 	parsed(d, &written, parseWindowSize, "window", "size")
 	w.Size, w.Advance, w.Unit = written.size, written.size, written.unit
 	parsed(d, &w.Advance, w.parseAdvance, "window", "advance")
-	parsed(d, &w.Grace, ParseDuration, "window", "grace")
 	parsed(d, &w.Offset, ParseDuration, "window", "offset")
 	parsed(d, &w.Timezone, zones.Parse, "window", "timezone")
 	d.sessions(w)

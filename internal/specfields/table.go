@@ -108,7 +108,7 @@ var windowRows = []row[spec.Pipeline]{
 		safeIf(func(p spec.Pipeline) bool { return !p.Window.Empty }), // It continues from groups whose records may have expired.
 	one("window", windowHolds, Records, HashWindow, func(p spec.Pipeline) string { return WindowText(p.Window) }).
 		safeIf(func(p spec.Pipeline) bool { return p.Window.Spans == nil }), // Spans depend on the records of another topic.
-	one("window.grace", "Window.Grace", Results, HashGrace, func(p spec.Pipeline) string { return words.Duration(p.Window.Grace) }).safe(),
+	one("window.grace", "Window.Grace", Results, HashGrace, graceText).safe(),
 	one("rollups", "Rollups.Name Rollups.Size Rollups.Unit", Records, HashRollups, rollupsText).safe(),
 }
 
@@ -127,7 +127,7 @@ var resultRows = []row[spec.Pipeline]{
 	one("baseline", "Baseline", Results, HashAggregates, func(p spec.Pipeline) string { return string(cmp.Or(p.Baseline, spec.BaselineFirst)) }).safe(),
 	one("min_sample_size", "MinSample", Results, HashSmallSample, func(p spec.Pipeline) string { return fmt.Sprint(p.MinSample) }).safe(),
 	one("small_sample", "SmallSample", Results, HashSmallSample, func(p spec.Pipeline) string { return string(p.SmallSample) }).safe(),
-	one("idle", "Idle", Results, HashLimits, func(p spec.Pipeline) string { return durationOr(p.Idle, "off") }).safe(),
+	one("idle", "Idle", Results, HashLimits, idleText).safe(),
 	one("max_future", "MaxFuture", Records, HashMaxFuture, func(p spec.Pipeline) string { return words.Duration(p.MaxFuture) }).safe(),
 	one("max_replay", "MaxReplay", Limit, "", maxReplayText).safe(),
 	one("max_groups", "MaxGroups", Records, HashMaxGroups, func(p spec.Pipeline) string { return fmt.Sprint(p.MaxGroups) }).safe(),

@@ -154,6 +154,21 @@ func rollupsText(p spec.Pipeline) string {
 	return Sequence(sizes)
 }
 
+// graceText and idleText tell a default from the same value written out, because only a default gives way to limits.
+func graceText(p spec.Pipeline) string {
+	if p.Window.HasDefaultGrace() {
+		return words.Duration(p.Window.Grace) + " (default)"
+	}
+	return words.Duration(p.Window.Grace)
+}
+
+func idleText(p spec.Pipeline) string {
+	if p.HasDefaultIdle() {
+		return words.Duration(p.Idle) + " (default)"
+	}
+	return durationOr(p.Idle, "off")
+}
+
 func maxReplayText(p spec.Pipeline) string {
 	if !SetsMaxReplay(p) {
 		return fmt.Sprint(p.MaxReplay, " (default)")

@@ -16,6 +16,7 @@ const (
 	TopicSilent         Code = "topic-silent"
 	ReloadRejected      Code = "reload-rejected"
 	LateAfterIdle       Code = "late-after-idle"
+	WaitShortened       Code = "wait-shortened"
 	FutureRecords       Code = "future-records"
 	TooManyGroups       Code = "too-many-groups"
 	GroupsGrowing       Code = "groups-growing"
@@ -55,6 +56,8 @@ var running = []Kind{
 	{ReloadRejected, Error, "A reload was rejected", "The last reload of the specs failed, so all pipelines of the worker still run with their previous specs and lookup tables.", "Fix the error given in the message, or undo the change, and reload again."},
 	{LateAfterIdle, Warning, "Windows were written without an idle partition", "A partition paused for longer than the `idle` timeout, so windows were written without the records that it delivered afterwards.", "Raise `idle`, and run the backfill command in the message to repair the windows.\n" +
 		"To see first which results lack records, run `aggrun audit` for the same range."},
+	{WaitShortened, Warning, "Windows wait less than the default", "The default values of `grace` and `idle` would exceed the worker's memory, `max_replay` or the retention of a source. Windows therefore close earlier, and a delayed record may be late.", "Raise the limit that the message names.\n" +
+		"If the shorter wait is enough for your producers, set `grace` and `idle` in the spec."},
 	{FutureRecords, Warning, "Records have timestamps in the future", "Records are left out of the results because their event time is further ahead of the clock than the `max_future` limit allows.", "Fix the producer's clock, or the unit or time zone in `time`.\n" +
 		"If these are already correct, raise `max_future`."},
 	{TooManyGroups, Warning, "Records do not fit into a group", "Records are left out of the results because a window has reached the `max_groups` limit, or because their group values are too large.", "Check `group_by` for a field with very many or very long values, such as a request id.\n" +

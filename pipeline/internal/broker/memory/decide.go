@@ -8,7 +8,8 @@
 // For example, under a limit of 1,000 MB, a process uses 780 MB, and a worker would need 100 MB to close its window.
 // Together that is over 82% of the limit, so the garbage is collected. If 600 MB are left, all pipelines continue. If 700
 // MB are left, the sum is still over 76%, and the largest pipeline is stopped. A pipeline that earlier releases ran
-// with the same groups is allowed a larger burst (Usage.countedBurst).
+// with the same groups is allowed a larger burst (Usage.countedBurst). Before any pipeline is stopped, those that hold
+// windows only for their default wait are asked to wait less (waiting.go).
 package memory
 
 // Limits are in bytes, and 0 stands for none.
@@ -26,6 +27,8 @@ type Usage struct {
 	// NewlyLarge says that the pipeline has groups which only the present default of max_groups admits. Other pipelines
 	// may have run well under an earlier release, so they are not stopped for the soft limit.
 	NewlyLarge bool
+	// CanWaitLess says that it holds windows only for the default values of grace and idle, and could write them sooner.
+	CanWaitLess bool
 }
 
 func (u Usage) need() int64 { return u.State + u.Burst }

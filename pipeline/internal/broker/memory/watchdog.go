@@ -48,6 +48,9 @@ type Watchdog struct {
 	// leaving is the pipeline that was stopped and still holds its memory, or nil. No other one is stopped meanwhile.
 	leaving   *Account
 	stoppedAt time.Time
+	// askedAt is when a pipeline was last asked to wait less, and neededAtAsking is how many bytes were needed then.
+	askedAt        time.Time
+	neededAtAsking int64
 }
 
 // NewWatchdog returns a watchdog for limits of which at least one is set.
@@ -91,7 +94,7 @@ func (w *Watchdog) pause() time.Duration {
 	if index, _ := choose(w.limits, stopAt, math.MaxInt64, w.usages()); index == nobody {
 		return longestPause
 	}
-	room := int64(collectAt*float64(w.limits.lowest())) - w.used()
+	room := int64(waitLessAt*float64(w.limits.lowest())) - w.used()
 	pause := time.Duration(min(room/fastestGrowth, longestPause.Milliseconds())) * time.Millisecond
 	return max(pause, shortestPause)
 }
@@ -116,7 +119,14 @@ func (w *Watchdog) check(burst int64) {
 	}
 	usages := w.usages()
 	if index, _ := choose(w.limits, shortAt, needed, usages); index != nobody {
+		if !w.Short() {
+			w.neededAtAsking = 0 // The pipelines have returned to their whole wait.
+		}
 		w.shortUntil.Store(time.Now().Add(shortFor).UnixNano())
+	}
+	w.askToWaitLess(needed, burst, usages)
+	if w.awaitsRelief(needed - burst) {
+		return
 	}
 	if index, _ := choose(w.limits, collectAt, needed, usages); index == nobody {
 		return
@@ -145,7 +155,8 @@ type Account struct {
 	usage    Usage // guarded by watchdog.mu
 	peak     int64 // the most bytes that it has needed, to within 1% of the limit; guarded by watchdog.mu
 
-	urgentUntil atomic.Int64 // the time until which it is measured often, in ns since the epoch
+	mustWaitLess atomic.Bool  // it has been asked to wait less, and has not taken that request yet
+	urgentUntil  atomic.Int64 // the time until which it is measured often, in ns since the epoch
 }
 
 // Open adds a pipeline. stop has to make it end, must not block, and is called at most once, from any goroutine.

@@ -61,6 +61,7 @@ func (d *deployed) grace(p spec.Pipeline) (time.Duration, bool) {
 	if !slices.Contains(d.differsFrom(p), specfields.HashGrace) {
 		return 0, false
 	}
+	p.Window.GraceUnset = false
 	for _, p.Window.Grace = range graces() {
 		if !slices.Contains(d.differsFrom(p), specfields.HashGrace) {
 			return p.Window.Grace, true

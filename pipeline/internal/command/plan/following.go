@@ -67,7 +67,7 @@ func (v *version) stageDelays() []finding.Finding {
 	for _, link := range stages.Followed(v.Plan, v.writers) {
 		// The watermark is at the middle of the first stage's next window, so part of the grace costs no time.
 		free := time.Duration(link.Size().Advance / 2)
-		graceDelays = graceDelays || v.Spec.Window.Grace >= free+noticeableDelay
+		graceDelays = graceDelays || v.Spec.Window.LeastGrace() >= free+noticeableDelay
 
 		for _, p := range []spec.Pipeline{v.Spec, link.Writer.Spec} {
 			if p.Idle != 0 || !link.Size().ByPartition() {

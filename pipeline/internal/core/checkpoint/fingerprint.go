@@ -123,7 +123,7 @@ var aspects = [...]struct {
 		}
 		return text + gapText(p)
 	}},
-	{specfields.HashGrace, func(p spec.Pipeline) string { return p.Window.Grace.String() }},
+	{specfields.HashGrace, func(p spec.Pipeline) string { return p.Window.LeastGrace().String() }},
 	{specfields.HashOperations, func(p spec.Pipeline) string { return stabletext.Sprintf("%q", p.Operations) }},
 	{specfields.HashAggregates, func(p spec.Pipeline) string {
 		text := stabletext.Sprintf("%q", p.Aggregates) + havingText(p)

@@ -114,6 +114,7 @@ func (r Rules) describeLog(pos *Position, committedThrough map[string]int64, b B
 		pos.End = stream.End{Stable: pos.Stop, High: pos.Stop, Asked: o.Now}
 	}
 	pos.Retention = r.shortRetention(o, pos.Topic) // It is 0 unless the retention is too short for a replay.
+	pos.WaitsLeast = r.cutsWaitShort(o, pos.Topic)
 	// Emptied tells the user that the log has lost all its records, whose times had to be guessed. With
 	// --complete-from, the user has said how recent they are, so that needs no guess.
 	pos.Emptied = b.Emptied() && o.CompleteFrom == nil

@@ -56,8 +56,8 @@ type Origin struct {
 	// that a flag which stays in a deployment does no harm once retention has passed its time.
 	CompleteFrom *int64
 
-	// Retention returns how long a topic keeps its records if that is too short for a replay of the open windows, and 0
-	// otherwise. It may be nil.
+	// Retention returns how long a topic keeps its records if that is too short for a replay of the open windows or
+	// for the default wait, and 0 otherwise. It may be nil.
 	Retention func(topic string) int64
 	// State has the offsets of the state topic, or is nil if they are not known.
 	State *state.Extent

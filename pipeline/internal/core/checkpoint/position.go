@@ -156,6 +156,8 @@ type Position struct {
 	// Retention is a duration: how long the topic keeps its records, if that is too short for a replay of this window
 	// size, so that the open windows depend on snapshots. Otherwise it is 0.
 	Retention int64
+	// WaitsLeast says that the topic's retention is too short for the default values of grace and idle.
+	WaitsLeast bool
 	// Carry is the series state, or carry: the last sample of each series. The positions of a shard share it. It is
 	// nil if the plan has none, or if the Log cannot load state.
 	Carry *Carry

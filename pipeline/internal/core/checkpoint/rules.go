@@ -20,6 +20,10 @@ type Rules struct {
 	MaxFuture int64 // a duration: how far an event time may be ahead of the clock
 	MaxReplay int64 // the number of records that a shard may read again, unless AnyReplay is set
 	Kind      spec.WindowKind
+	// LeastGrace is a duration: how far a default Grace may give way. It equals Grace if the spec sets that.
+	LeastGrace int64
+	// WaitRetention is a duration: the retention that a source needs for the default wait, or 0 if any will do.
+	WaitRetention int64
 
 	// How partitions, topics and sources are related.
 

@@ -25,7 +25,7 @@ type Settings [len(settings)]uint32
 
 // settings lists the parts, each with the text that is hashed. Commits store the hashes in this order, and the Sections
 // follow directly, so neither the order nor the number of parts can change. A value that is written out in the spec has
-// the same text as its default.
+// the same text as its default, except that the default of idle has the text of its least value.
 var settings = [...]struct {
 	name string
 	text func(spec.Pipeline) string
@@ -44,7 +44,7 @@ var settings = [...]struct {
 	{specfields.HashErrors, func(p spec.Pipeline) string {
 		return stabletext.Sprintf("%s %s %q", p.Late, p.OnError, cmp.Or(p.DeadLetters, p.Identity()+"-dead-letter"))
 	}},
-	{specfields.HashLimits, func(p spec.Pipeline) string { return fmt.Sprint(p.Idle, p.MaxSamples) }},
+	{specfields.HashLimits, func(p spec.Pipeline) string { return fmt.Sprint(p.LeastIdle(), p.MaxSamples) }},
 }
 
 // topicsSetting is the index of specfields.HashTopics in settings.

@@ -317,6 +317,15 @@ func lostWithSnapshot(p stream.Partition, neededOffset, logStart int64, changed 
 		"continue with the next complete one", neededOffset, logStart, whyNot)
 }
 
+// cutsWaitShort reports whether the retention of a topic is too short for the default wait of this window size.
+func (r Rules) cutsWaitShort(o Origin, topic string) bool {
+	if o.Retention == nil {
+		return false
+	}
+	retention := o.Retention(topic)
+	return retention > 0 && retention < r.WaitRetention
+}
+
 // shortRetention returns how long a topic keeps its records, if that is too short to rely on a replay of this window
 // size. Otherwise it returns 0.
 func (r Rules) shortRetention(o Origin, topic string) int64 {
@@ -325,7 +334,7 @@ func (r Rules) shortRetention(o Origin, topic string) int64 {
 	}
 	// The origin has a retention if it is too short for any size of the pipeline, so it may still do for this one.
 	// A replay asks for four times the longest window with its grace period, plus unique.within (planner/state.go).
-	enough := stream.Plus(stream.Times(4, stream.Plus(r.MaxSpan(), r.Grace)), r.dedupRules(topic).Within)
+	enough := stream.Plus(stream.Times(4, stream.Plus(r.MaxSpan(), r.LeastGrace)), r.dedupRules(topic).Within)
 	retention := o.Retention(topic)
 	if retention >= enough {
 		return 0

@@ -17,8 +17,8 @@ import (
 //
 // Two measures say how much the open windows hold: the number of group states, as a share of planner.Opened.Cells, and
 // the number of values that exact quantiles, counters and gauges keep, as a share of max_samples. A group state is what
-// one group holds in one part of a window. Shards whose sink refuses results are not read, and do not count. These are
-// the thresholds:
+// one group holds in one part of a window. Shards whose sink refuses results are not read, and do not count. Nor do the
+// values that only wait for the default grace (samples.go). These are the thresholds:
 //
 //	                          group states   values   decided by
 //	commit, if it would free  1/4            1/24     enoughPending, freesEnoughSamples
@@ -27,7 +27,7 @@ import (
 //	stop the pipeline, above  -              1        checkSamples
 //
 // A partition is idle if it is read to its end and has been silent for the spec's idle, so that windows close without
-// it. plan.Idle is 0 if that is turned off. Each parameter now is the clock time of the last poll, in ns.
+// it. wait.idle is 0 if that is turned off. Each parameter now is the clock time of the last poll, in ns.
 
 // dryAfter is the longest that alignment waits for a silent partition, in ns.
 const dryAfter = int64(10e9)
@@ -42,7 +42,7 @@ const statesAhead = 1 << 14
 func (s *shard) allowedLead(p *partition, inBacklog bool) (far, near uint64) {
 	// The group states within the length of a window and its grace have to be held in any case. reach is that length,
 	// or the gap for sessions.
-	length := uint64(s.kind.reach()) + uint64(s.plan.Grace)
+	length := uint64(s.kind.reach()) + uint64(s.wait.grace)
 	switch {
 	case s.store.Full():
 		// The windows keep more values than max_samples, so only the slowest partition is read. That limits the values
@@ -129,10 +129,16 @@ func (s *shard) slowestWatermark(now int64) int64 {
 // isDry reports whether a partition is read to its last known end, and has been silent for the spec's idle, or for
 // dryAfter if idle is longer or turned off. Windows may have to wait longer for it, but pausing the other partitions
 // would not bring its records any sooner.
+//
+// Under the default idle they are paused all the same, because in two minutes they could read more of a backlog than the
+// worker can hold.
 func (s *shard) isDry(p *partition, now int64) bool {
 	timeout := dryAfter
-	if s.plan.Idle > 0 {
-		timeout = min(s.plan.Idle, dryAfter)
+	switch {
+	case s.wait.idle > s.plan.LeastIdle:
+		timeout = s.wait.idle
+	case s.wait.idle > 0:
+		timeout = min(s.wait.idle, dryAfter)
 	}
 	// High is the high watermark that the broker last reported. activeSince is the clock time at which a record last
 	// moved the partition's event time on, or its idle timeout was restarted.

@@ -89,6 +89,7 @@ func (s *shard) applyBatch(p *partition, b *stream.Batch, now int64) error {
 		return err
 	}
 	p.countRestOfBatch(b)
+	s.ignoreLateBeginning(p, &progressBefore, b)
 
 	timed, firstTimedRow := s.timedRows(b, firstNewRow)
 	if s.gate != nil { // The rows that the gate has looked at are not among the timed ones, but they are neighbours too.
@@ -132,6 +133,20 @@ func (p *partition) countRestOfBatch(b *stream.Batch) {
 	p.uncommitted.counts.addOutcomes(Fates{Tombstones: tombstones, Other: withoutRecord})
 }
 
+// ignoreLateBeginning takes back the event time of a partition that has had nothing but late records, such as those of a
+// new device whose clock is an hour behind. The partition then stays idle, where it would otherwise hold all windows back
+// by that hour. This survives a restart, because its checkpoint has no event time either.
+func (s *shard) ignoreLateBeginning(p *partition, before *progress, b *stream.Batch) {
+	hasJustBegun := before.largestTime == stream.None && p.progress.largestTime != stream.None
+	if !hasJustBegun || p.Held > 0 {
+		return
+	}
+	lastEnd := s.plan.LastEnd(s.plan.Pane(p.progress.largestTime))
+	if lastEnd <= s.committedThrough && !s.isSkipped(p, b.Next-1, lastEnd) {
+		p.progress.largestTime = stream.None
+	}
+}
+
 // noteProgress compares the event time of a partition with what it was before a batch. If the batch has moved it on,
 // the partition is active, and its idle timeout starts again.
 func (s *shard) noteProgress(p *partition, before *progress, b *stream.Batch, now int64) {
@@ -140,9 +155,19 @@ func (s *shard) noteProgress(p *partition, before *progress, b *stream.Batch, no
 		p.progress.raisedAt = now
 		p.noteHistoryAge(b, now) // An import of old data keeps its last window open longer (history.go).
 	}
+	if largestTimeRose && before.largestTime == stream.None && s.othersHaveNoRecords(p) {
+		s.restartIdleTimeouts(now) // A partition without records is waited for from the shard's first record on.
+	}
 	if largestTimeRose || p.progress.watermark > before.watermark {
 		s.noteActivity(p, now)
 	}
+}
+
+// othersHaveNoRecords reports whether no other partition of the shard has an event time yet.
+func (s *shard) othersHaveNoRecords(p *partition) bool {
+	return !slices.ContainsFunc(s.partitions, func(other *partition) bool {
+		return other != p && other.progress.largestTime != stream.None
+	})
 }
 
 // applyRows applies the rows of a batch from the index from on. It divides them into runs, and begins a new run at each

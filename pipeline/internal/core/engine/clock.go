@@ -136,9 +136,9 @@ func (k clockKind) lastEnd(p *partition) int64 { return p.End(k.shard.plan.Windo
 func (k clockKind) reach() int64 { return k.shard.plan.MaxSpan() }
 
 // countSamples returns how many values count against max_samples in the panes that begin at or before the event time
-// watermark, and how many windows that are not final have such a pane.
-func (k clockKind) countSamples(watermark int64) (values int64, windowCount int) {
-	return k.shard.store.CountSamples(k.shard.panes, watermark, k.shard.committedThrough)
+// watermark, and how many windows have such a pane. Only the windows that end after through count.
+func (k clockKind) countSamples(watermark, through int64) (values int64, windowCount int) {
+	return k.shard.store.CountSamples(k.shard.panes, watermark, through)
 }
 
 // restore has nothing to prepare for a newly assigned partition, because these windows have no state besides panes.

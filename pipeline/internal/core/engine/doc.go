@@ -41,7 +41,8 @@
 //  3. Find the duplicates in the batches, once for all sizes (duplicates.go). Then apply the batches: each row goes
 //     into a pane, or is filtered, late or refused (apply.go, reject.go, and multirow.go for records with several
 //     rows).
-//  4. Move the watermark on, and close windows (progress.go, watermark.go).
+//  4. Move the watermark on, and close windows (progress.go, watermark.go), as late as the limits allow
+//     (waiting.go).
 //  5. Commit, if enough results are waiting or they have waited long enough (cadence.go). With updates, the commit
 //     also writes each result to the updates topic, and the partial results of open windows get a commit of their own
 //     (partial.go).

@@ -26,6 +26,8 @@ type Footprint struct {
 	Groups int
 	// PaneGroups is the largest number of groups that counts against max_groups anywhere.
 	PaneGroups int
+	// CanWaitLess says that WaitLess may free some of this memory.
+	CanWaitLess bool
 }
 
 // Bytes returns the size of the state, without Burst.
@@ -34,7 +36,7 @@ func (f Footprint) Bytes() int64 { return f.Windows + f.Unique + f.Carry }
 // FootprintOf measures a worker. That takes time in proportion to its panes and to the groups that have accumulators.
 func FootprintOf(w *Worker) Footprint {
 	held, overdue := w.identityCount()
-	f := Footprint{Unique: (held + overdue) * identityBytes}
+	f := Footprint{Unique: (held + overdue) * identityBytes, CanWaitLess: w.anyShard((*shard).canWaitLess)}
 	for _, size := range w.sizes {
 		size.addFootprint(&f)
 	}

@@ -416,7 +416,7 @@ func (g *gate) hasSeenEnough(p *partition, h *hold, horizon int64) bool {
 		return false // The run cannot end before it has read the partition up to its bound.
 	}
 	watermark := p.watermark()
-	return watermark > horizon && watermark-horizon >= g.shard.plan.Grace
+	return watermark > horizon && watermark-horizon >= g.shard.wait.grace
 }
 
 // rewind prepares the hold of a partition for reading it again from its applied offset. The gate then decides afresh

@@ -8,7 +8,7 @@ import "github.com/aggrun/aggrun/pipeline/internal/core/stream"
 // When all partitions of a shard are silent, or idle, its windows close by the clock. The windows of history ended long
 // ago, so every pause of the import would close one, and the rest of its records would be late. Instead, event time
 // goes on from the last record at the pace of the clock, as it does for delayed records. If a record of 10:20 last year
-// comes now, the window up to 11:00 stays open for another 40 minutes, plus idle and grace.
+// comes now, the window up to 11:00 stays open for another 40 minutes, plus the wait that idle and grace ask for.
 //
 // History that was already there when the partition was assigned counts as complete, and does not get this wait.
 //
@@ -57,8 +57,8 @@ func (s *shard) historyDue() int64 {
 	if !importHasPaused || s.lastOpenEnd() <= s.closedThrough {
 		return 0
 	}
-	// In a silence, windows close up to the clock time minus the age, idle and grace.
-	return stream.Plus(s.lastOpenEnd(), age, s.plan.Idle, s.plan.Grace)
+	// In a silence, windows close up to the clock time minus the age and the wait.
+	return stream.Plus(s.lastOpenEnd(), age, s.wait.behindClock, s.wait.grace)
 }
 
 // HistoryDue returns a sink whose last window of history stays open although all its partitions are idle, and the clock

@@ -134,9 +134,9 @@ type closing interface {
 	reach() int64
 
 	// countSamples returns how many values count against max_samples in the panes that begin at or before the event
-	// time watermark, and how many windows that are not final have such a pane. Exact quantiles, counters and gauges
-	// keep such values.
-	countSamples(watermark int64) (values int64, windowCount int)
+	// time watermark, and how many windows have such a pane. Only the windows that end after the event time through
+	// count. Exact quantiles, counters and gauges keep such values.
+	countSamples(watermark, through int64) (values int64, windowCount int)
 }
 
 // replaying lets the next owner of a partition rebuild its open windows.

@@ -24,13 +24,13 @@ import (
 // Times and durations are in ns. A pane is a stretch of event time that no window boundary divides, and each parameter
 // pane is the event time at which one starts. plan.FirstEnd and LastEnd give the ends of its first and its last window,
 // and plan.Pane rounds a time down to the start of a pane, which is also the end of a window. A partition's largestTime
-// is its largest event time, or None if it has had no record. plan.Idle is 0 if idle is turned off.
+// is its largest event time, or None if it has had no record. wait.idle is 0 if idle is turned off.
 
 // These are the lengths of silences for which no idle is long enough.
 const (
 	// UnknownSilence means that an earlier run closed the windows, so the length is not known.
 	UnknownSilence = math.MaxInt64
-	// EmptySilence means that the partition had no record yet, and so was idle at once.
+	// EmptySilence means that the partition has had no record that was in time.
 	EmptySilence = math.MaxInt64 - 1
 )
 
@@ -63,16 +63,16 @@ func (s *shard) noteSilence(p *partition, b *stream.Batch, now int64) {
 			newest = other
 		}
 	}
-	// silent is the partition whose silence is measured. One without records was never waited for, so in that case only
-	// the silence of the others counts.
+	// silent is the partition whose silence is measured. One without records has no silence of its own, so in that case
+	// only the silence of the others counts.
 	silent := p
 	if p.progress.largestTime == stream.None {
 		silent = newest
 	}
 
-	idleIsOn := s.plan.Idle > 0
+	idleIsOn := s.wait.idle > 0
 	silentSince := silent.progress.raisedAt // None if its event time has not risen since it was assigned
-	silentForIdle := silentSince != stream.None && idleIsOn && now-silentSince >= s.plan.Idle
+	silentForIdle := silentSince != stream.None && idleIsOn && now-silentSince >= s.wait.idle
 	switch {
 	case idleIsOn && s.beginsBehind(p, b):
 		*last = silence{length: EmptySilence, from: last.from, through: s.closedThrough}
@@ -103,17 +103,15 @@ func (s *shard) noteSilence(p *partition, b *stream.Batch, now int64) {
 	}
 }
 
-// beginsBehind reports whether a batch has the first records of a partition that was empty when it was assigned, and
-// these are further behind closed-through than disorder explains. That is taken to be so from the spec's idle on, and
-// up to longestDelay (a week), beyond which they come from a wrong clock or are old data.
+// beginsBehind reports whether a partition has had no record that was in time, and the records of a batch are further
+// behind closed-through than disorder explains. That is taken to be so from the spec's idle on, and up to longestDelay
+// (a week), beyond which they come from a clock that was never set or are old data.
 func (s *shard) beginsBehind(p *partition, b *stream.Batch) bool {
-	// endAtAssignment is the high watermark that the partition had then.
-	wasEmpty := p.progress.largestTime == stream.None && p.offsets.endAtAssignment <= 0
-	if !wasEmpty || p.bounded() || len(b.Offsets) == 0 {
+	if p.progress.largestTime != stream.None || p.bounded() || len(b.Offsets) == 0 {
 		return false
 	}
 	firstTime := b.Times[0]
-	return firstTime <= s.closedThrough-s.plan.Idle && firstTime > s.closedThrough-longestDelay
+	return firstTime <= s.closedThrough-s.wait.idle && firstTime > s.closedThrough-longestDelay
 }
 
 // ownClosedThrough returns the largest closed-through that a partition's own records allow, or None if it has had none.
@@ -121,7 +119,7 @@ func (s *shard) ownClosedThrough(p *partition) int64 {
 	if p.progress.largestTime == stream.None {
 		return stream.None
 	}
-	return p.progress.largestTime - s.plan.Grace
+	return p.progress.largestTime - s.wait.grace
 }
 
 // isLateDueToIdle reports whether a window of a pane was written only because the partition was idle. That need not be
@@ -163,7 +161,7 @@ func (s *shard) blameDisorder(p *partition, loss *Loss, rows, pane int64) {
 	windowEnd := s.plan.LastEnd(pane)
 	// A restart or a pause sets closed-through back to the end of a window, so advice by that alone could be too small.
 	// The partition's own records show how far it can have been, but a watermark is not taken to pass the clock.
-	byOwnRecords := min(s.ownClosedThrough(p), s.scratch.now-s.plan.Grace) // scratch.now is the clock time.
+	byOwnRecords := min(s.ownClosedThrough(p), s.scratch.now-s.wait.grace) // scratch.now is the clock time.
 	// The windows that end by lateThrough are closed at present.
 	closedThrough := max(s.kind.lateThrough(p), byOwnRecords)
 

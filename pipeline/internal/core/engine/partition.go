@@ -33,6 +33,7 @@ type partition struct {
 	marks       stages.Track      // how far the pipeline that writes it has come, in a second stage
 	input       stageInput        // where the results of that pipeline begin
 	idle        idleness          // whether the shard has to wait for it
+	scan        scan              // what a first reading has shown of its unread records, under --until-end
 	flow        flowControl       // whether the client fetches it
 	skipped     skippedWindows    // the windows that began before reading did
 	replay      replayState       // what the next owner needs to decide on each record as this worker did
@@ -42,6 +43,9 @@ type partition struct {
 	warnings    partitionWarnings // which of its windows may not be exact
 	uncommitted uncommitted       // what waits for the next commit
 	lastCommit  knownCommit       // the commit that the broker has
+
+	// waitsLeast says that the retention of its topic is too short for the default wait (waiting.go).
+	waitsLeast bool
 }
 
 // offsets says how far a partition is read and committed. As in Kafka, each offset is that of the next record, so it

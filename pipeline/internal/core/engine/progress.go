@@ -40,8 +40,8 @@ const (
 // progress says how far the event time of one partition has come. Times and durations are in ns. An event time comes
 // from a record, and a clock time from the client. stream.None is less than any other time.
 type progress struct {
-	// largestTime is the largest event time of the records that were read and not refused, or None. It is stored in
-	// the checkpoint, and never goes back.
+	// largestTime is the largest event time of the records that were read and not refused. It is None until one of them
+	// was not late. It is stored in the checkpoint, and never goes back.
 	largestTime int64
 	// raisedAt is the clock time at which a record last raised largestTime, or None if none has since the partition
 	// was assigned. It is never after the time of the last poll.

@@ -21,7 +21,9 @@ import (
 //
 // Only the values in panes that begin at or before the watermark of a shard's slowest partition count. How many values
 // have been read ahead of that depends on how records were fetched, and align limits them by pausing partitions.
+// Nor do the values of windows count that are open only because of the default wait.
 func (size *Size) checkSamples() error {
+	size.countWaitingSamples()
 	overLimit := size.store.Full()              // This includes the values that were read ahead.
 	if !overLimit || size.pending.results > 0 { // Results that wait belong to closed windows, which a commit frees.
 		return nil
@@ -35,7 +37,8 @@ func (size *Size) checkSamples() error {
 		case !s.pending.ready:
 			return nil // It lacks a partition or is replaying, so it could not commit its closed windows yet.
 		}
-		shardValues, shardWindows := s.kind.countSamples(s.slowestWatermark(size.now))
+		watermark := s.slowestWatermark(size.now)
+		shardValues, shardWindows := s.kind.countSamples(watermark, s.endedThrough(watermark))
 		values += shardValues
 		openWindows += shardWindows
 	}
@@ -47,6 +50,37 @@ func (size *Size) checkSamples() error {
 		return stream.Stopf("rollup %s: %v", size.plan.Spec.Window.Length(), err)
 	}
 	return err
+}
+
+// endedThrough returns the event time up to which windows are final, or would be closed without the default grace.
+// watermark is that of the slowest partition.
+func (s *shard) endedThrough(watermark int64) int64 {
+	if s.plan.Grace == s.plan.LeastGrace {
+		return s.committedThrough
+	}
+	return max(s.committedThrough, stream.Minus(min(watermark, s.largestTime()), s.plan.LeastGrace))
+}
+
+// countWaitingSamples tells the store how many of its values only wait for the default grace, so that they make neither
+// partitions pause nor commits urgent. Counting walks through all open windows, so it is repeated only when the number of
+// values has changed by a sixteenth of max_samples.
+func (size *Size) countWaitingSamples() {
+	store := size.store
+	change := max(store.Samples-size.samplesAtCount, size.samplesAtCount-store.Samples)
+	if size.plan.Grace == size.plan.LeastGrace || change <= size.plan.MaxSamples/16 {
+		return
+	}
+	size.samplesAtCount = store.Samples
+	store.Waiting = 0
+	for _, s := range size.shards {
+		ended := s.endedThrough(s.slowestWatermark(size.now))
+		if s.blocked != nil || ended <= s.closedThrough {
+			continue
+		}
+		open, _ := s.kind.countSamples(ended, s.closedThrough)
+		needed, _ := s.kind.countSamples(ended, ended)
+		store.Waiting += open - needed
+	}
 }
 
 // tooManySamples returns the error that stops the pipeline, with advice for the functions that keep the values. If the

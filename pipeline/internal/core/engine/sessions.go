@@ -163,10 +163,10 @@ func (k *sessions) lateThrough(p *partition) int64 {
 // how far a partition may be read ahead of the others when memory is short.
 func (k *sessions) reach() int64 { return k.table.Gap }
 
-// countSamples counts the sessions that are not final and begin by the event time startThrough, and the values that
-// they count against max_samples.
-func (k *sessions) countSamples(startThrough int64) (values int64, sessionCount int) {
-	return k.table.Samples(startThrough, k.shard.committedThrough)
+// countSamples counts the sessions that begin by the event time startThrough and close after through, and the values
+// that they count against max_samples.
+func (k *sessions) countSamples(startThrough, through int64) (values int64, sessionCount int) {
+	return k.table.Samples(startThrough, through)
 }
 
 // committableThrough returns how far a commit can raise committed-through. That is closed-through, rounded down to a

@@ -76,6 +76,7 @@ type shard struct {
 	anyPaused  bool // align may have to resume a partition; rollups and blocked shards do not keep this up to date
 	changed    bool // records, an end offset or a new assignment have come since windows were last closed
 
+	wait      wait        // how long windows wait for delayed records at present
 	pending   pending     // what waited for a commit when the shard last changed
 	partials  partials    // the partial results of open windows, under updates.every
 	basis     basis       // since when windows have been written with the present spec and topics
@@ -105,6 +106,7 @@ func newShard(shared *common, name, sink string) *shard {
 		unchanged:        unchanged{Unchanged: checkpoint.NeverChanged()},
 		history:          sinkHistory{SinkHistory: checkpoint.NoHistory()},
 	}
+	s.wait = s.waitWithin(noLimit)
 	s.windowing = newWindowing(s)
 	return s
 }
@@ -204,6 +206,7 @@ func (s *shard) newPartition(pos *checkpoint.Position, now int64) *partition {
 			unknownSchemas:   checkpoint.Recall(stored.Unknown, stored.Forgotten),
 			leads:            stored.Leads,
 		},
+		waitsLeast: pos.WaitsLeast,
 		unrevised:  s.restoreUnrevised(stored, now),
 		warnings:   s.restoreWarnings(pos),
 		input:      stageInput{firstResult: stored.FirstResult(), isFirstStart: pos.IsFirstStart, completeFrom: pos.CompleteFrom},

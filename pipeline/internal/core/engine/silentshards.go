@@ -40,8 +40,8 @@ func (size *Size) closeSilentShards() {
 		}
 		p := s.partitions[0]
 		// --close-open or an earlier stage may have taken the furthest shard beyond the records that are arriving.
-		through = min(through, s.nextRecordTime(p, newest)-s.plan.Grace)
-		isSilent := p.progress.raisedAt == stream.None && stream.Plus(p.progress.largestTime, s.plan.Idle) <= through
+		through = min(through, s.nextRecordTime(p, newest)-s.wait.grace)
+		isSilent := p.progress.raisedAt == stream.None && stream.Plus(p.progress.largestTime, s.wait.idle) <= through
 		if !isSilent {
 			continue
 		}

@@ -41,6 +41,8 @@ type Size struct {
 	builder     commitBuilder // the commit that is being made, or the last one
 	snapshots   snapshots     // the upload of open windows that is under way
 
+	// samplesAtCount is how many values the store had when those that only wait were last counted (samples.go).
+	samplesAtCount int64
 	// followedSinks has the sinks that second stages read. It is set only under --until-end (silentshards.go).
 	followedSinks []string
 	// unusedTopics and untiledSources are Fetch.Unused and Fetch.Untiled.
@@ -76,6 +78,12 @@ type common struct {
 	warningObserver func(warned.Range)
 	// closeOpen makes a run under --until-end close the windows that are still open when everything has been read.
 	closeOpen bool
+	// scans says that records are scanned before they are read (scan.go).
+	scans bool
+	// memoryWait is the longest wait that the worker's memory allows, in ns, or noLimit (waiting.go).
+	memoryWait int64
+	// shortenings says, for each limit, how it has cut the wait short since TakeShortenings was last called.
+	shortenings [waitLimits]Shortening
 	// isRollup says that this is the size of a rollup, and not that of window.
 	isRollup bool
 	// rollups is how many rollups the pipeline has.
@@ -94,9 +102,10 @@ type common struct {
 
 func newCommon(plan planner.Opened, store *windows.Store) *common {
 	return &common{
-		plan:     plan,
-		store:    store,
-		declared: declaredSpans{committedThrough: stream.None},
+		plan:       plan,
+		store:      store,
+		memoryWait: noLimit,
+		declared:   declaredSpans{committedThrough: stream.None},
 	}
 }
 
@@ -197,7 +206,7 @@ func (size *Size) closeWindows() error {
 			s.hadAllPartitions = true
 			s.checkTopics(size.now) // If a topic has left the shard, its final windows can no longer be revised.
 			size.noteMissingResults(s)
-			s.advanceClosedThrough(size.now)
+			s.closeWithinLimits(size.now)
 		}
 		s.changed = false
 		s.pending = s.pendingWork()

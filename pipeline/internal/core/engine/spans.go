@@ -72,7 +72,7 @@ func (k *spanKind) emit(e windows.Emission, maxResults int) (results []stream.Re
 // that is the last span with records of the partition. With window.empty it is the last declared span, because spans
 // without records have results too.
 func (k *spanKind) lastEnd(p *partition) int64 {
-	// A partition that has never had a record is idle at once, so its silence does not show that a span is empty.
+	// The silence of a partition that has never had a record does not show that a span is empty.
 	awaitsFirstRecord := p.progress.largestTime == stream.None && !p.bounded()
 	if !k.shard.plan.Spec.Window.Empty || awaitsFirstRecord {
 		return k.clockKind.lastEnd(p)

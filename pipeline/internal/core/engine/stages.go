@@ -64,7 +64,7 @@ func (s *shard) closeByStages(now int64) {
 		}
 	case all.Idle():
 		s.allIdle = true
-		s.closeByWatermark(min(all.ByClock, all.Limit, stream.Plus(s.lastOpenEnd(), s.plan.Grace)))
+		s.closeByWatermark(min(all.ByClock, all.Limit, stream.Plus(s.lastOpenEnd(), s.wait.grace)))
 	}
 }
 
@@ -82,7 +82,7 @@ func newestOf(shards ...*shard) (newest stages.Newest) {
 
 // nextRecordTime returns the earliest event time to expect of an ordinary partition that is silent.
 func (s *shard) nextRecordTime(p *partition, newest stages.Newest) int64 {
-	return newest.NextRecordTime(p.progress.latestEnd.Asked, p.progress.usualDelay, s.plan.Idle, p.bounded())
+	return newest.NextRecordTime(p.progress.latestEnd.Asked, p.progress.usualDelay, s.wait.idle, p.bounded())
 }
 
 // asInput returns the progress of any partition in the terms of package stages.
@@ -96,7 +96,7 @@ func (s *shard) asInput(p *partition, newest stages.Newest, now int64) stages.Pr
 	if p.marks.Follows() {
 		progress = p.marks.Progress(p.reachedOffset())
 	} else if silent := s.silentWatermarkOf(p); silent != stream.None {
-		progress.ByClock = silent - s.plan.Idle
+		progress.ByClock = silent - s.wait.behindClock
 	}
 	if s.kind.lastEnd(p) == stream.None {
 		progress.ByClock = math.MaxInt64 // As in silentWatermark, only the partitions with open windows count.

@@ -25,7 +25,8 @@ type Status struct {
 	// Cells counts the group states in the open windows of all sizes. There is one for each group, pane and partition.
 	Cells int
 	// Samples counts the values that max_samples limits in open windows, in the size that has the most. These are the
-	// values of exact quantiles, and the samples that the functions of counters and gauges keep.
+	// values of exact quantiles, and the samples that the functions of counters and gauges keep, without those that only
+	// wait for the default grace.
 	Samples int64
 	// Shards has the shards of which the worker owns a partition.
 	Shards []ShardStatus
@@ -52,8 +53,14 @@ type ShardStatus struct {
 	// already. Due is None if there is no such window.
 	Due int64
 	// ByClock is the watermark that closes the open windows while all partitions are idle. It keeps pace with the clock,
-	// which it follows by idle plus the usual delay of the records. It is None if the windows do not close that way.
+	// which it follows by BehindClock plus the usual delay of the records. It is None if the windows do not close that way.
 	ByClock int64
+
+	// Grace and Idle are how long the shard waits at present. They are less than the spec's defaults in a second stage,
+	// and if a limit has shortened them. Idle is 0 if it is off.
+	Grace, Idle int64
+	// BehindClock is how far ByClock is behind the clock, apart from the usual delay of the records.
+	BehindClock int64
 
 	// Replaying is set while committed records are being read again.
 	Replaying bool
@@ -136,7 +143,7 @@ func (w *Worker) Status() Status {
 		status.Shards = append(status.Shards, s.statusOfSizes(w.now))
 	}
 	for _, size := range w.sizes {
-		status.Samples = max(status.Samples, size.store.Samples) // max_samples limits each size by itself.
+		status.Samples = max(status.Samples, size.store.Samples-size.store.Waiting) // max_samples limits each size by itself.
 	}
 	return status
 }
@@ -176,20 +183,23 @@ func (p *PartitionStatus) addRollup(rollup *PartitionStatus) {
 // status returns the status of a shard in its own size alone, at the clock time now.
 func (s *shard) status(now int64) ShardStatus {
 	status := ShardStatus{
-		Shard:      s.name,
-		Sink:       s.sink,
-		Need:       s.partitionCount,
-		Owned:      s.assignedCount,
-		Torn:       s.splitSince,
-		Closed:     s.closedThrough,
-		Decided:    s.committedThrough,
-		Watermark:  s.watermark(now),
-		Due:        s.nextDueTime(),
-		ByClock:    s.watermarkByClock(),
-		HistoryDue: s.historyDue(),
-		Unrevised:  s.unrevised().since,
-		Warned:     s.warnedWindows(now),
-		Partitions: make([]PartitionStatus, 0, len(s.partitions)),
+		Shard:       s.name,
+		Sink:        s.sink,
+		Need:        s.partitionCount,
+		Owned:       s.assignedCount,
+		Torn:        s.splitSince,
+		Closed:      s.closedThrough,
+		Decided:     s.committedThrough,
+		Watermark:   s.watermark(now),
+		Due:         s.nextDueTime(),
+		ByClock:     s.watermarkByClock(),
+		Grace:       s.wait.grace,
+		Idle:        s.wait.idle,
+		BehindClock: s.wait.behindClock,
+		HistoryDue:  s.historyDue(),
+		Unrevised:   s.unrevised().since,
+		Warned:      s.warnedWindows(now),
+		Partitions:  make([]PartitionStatus, 0, len(s.partitions)),
 	}
 	status.Results, _ = s.kind.waiting()
 	if s.blocked != nil {
@@ -224,10 +234,19 @@ func (s *shard) warnedWindows(now int64) []warned.Affected {
 // close, which is the end of that window plus grace. A closed window counts until it is committed, so the metrics can
 // show how long it is overdue. The result is None if there is no such window.
 func (s *shard) nextDueTime() int64 {
+	end := s.oldestOpenEnd()
+	if end == stream.None {
+		return stream.None
+	}
+	return stream.Plus(end, s.wait.grace)
+}
+
+// oldestOpenEnd returns the end of the oldest window that has records and is not final, or None.
+func (s *shard) oldestOpenEnd() int64 {
 	first := int64(math.MaxInt64)
 	for _, p := range s.partitions {
 		if end := s.kind.nextEnd(p); end != stream.None {
-			first = min(first, stream.Plus(end, s.plan.Grace))
+			first = min(first, end)
 		}
 	}
 	if first == math.MaxInt64 {

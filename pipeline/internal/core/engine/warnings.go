@@ -51,7 +51,7 @@ func (s *shard) restoreWarnings(pos *checkpoint.Position) partitionWarnings {
 	stored, _ := warned.DecodeSection(pos.Checkpoint.Sections[checkpoint.SectionWarnings])
 	w := partitionWarnings{
 		ranges:      stored.Settled,
-		undated:     warned.Undated{Grace: s.plan.Grace, Largest: pos.Checkpoint.Largest},
+		undated:     warned.Undated{Grace: int64(s.plan.Spec.Window.Grace), Largest: pos.Checkpoint.Largest},
 		reevaluates: pos.Reevaluates,
 		retimed:     pos.Retimed,
 

@@ -20,7 +20,8 @@ import (
 // a third is idle. The watermark is 33 s and closed-through is 28 s, so the windows up to 20 s are closed. If the other
 // two fall silent as well, the clock takes over. If records usually come 2 s after their event time, the last one came
 // at 39 s, so all partitions are idle from 49 s on. When the clock shows 52 s, closed-through is 52 - 2 - 10 - 5 = 35 s.
-// It stops at 40 s, where the last window with records ends.
+// It stops at 40 s, where the last window with records ends. The values of grace and idle that apply are in shard.wait
+// (waiting.go).
 //
 // progress.latestEnd is the broker's latest answer to where a partition ends. High is the offset after its last record,
 // Stable is the last stable offset, and Asked is the clock time of the question. idle.activeSince is the clock time at
@@ -60,7 +61,7 @@ func (s *shard) advanceClosedThrough(now int64) {
 		s.allIdle = true
 		// Closed-through does not go beyond the open windows, so that records which are held up upstream are still in
 		// time for the later windows when they come.
-		s.closeByWatermark(min(s.watermarkByClock(), stream.Plus(s.lastOpenEnd(), s.plan.Grace)))
+		s.closeByWatermark(min(s.watermarkByClock(), stream.Plus(s.lastOpenEnd(), s.wait.grace)))
 	}
 }
 
@@ -74,7 +75,7 @@ func (s *shard) watermarkByClock() int64 {
 	if silent == stream.None {
 		return stream.None
 	}
-	return silent - s.plan.Idle
+	return silent - s.wait.behindClock
 }
 
 // watermark returns the lowest watermark of the partitions that are not idle. If all are idle, it returns the highest
@@ -118,9 +119,12 @@ func (s *shard) silentWatermark() int64 {
 // closeByWatermark raises closed-through to a watermark minus grace. It does nothing if the watermark is None, or so
 // close to None that the subtraction would overflow.
 func (s *shard) closeByWatermark(watermark int64) {
-	if watermark > stream.None+s.plan.Grace {
-		s.closeThrough(watermark - s.plan.Grace)
+	if watermark <= stream.None+s.wait.grace {
+		return
 	}
+	// A scan may have found unread records of earlier windows. They are waited for as long as the limits allow.
+	awaitedFrom := max(s.earliestUnread(), stream.Minus(watermark, s.wait.longest))
+	s.closeThrough(min(watermark-s.wait.grace, awaitedFrom))
 }
 
 // closeThrough closes the windows that end at or before an event time. If another topic declares the windows, the gate
@@ -156,7 +160,7 @@ func (s *shard) isIdle(p *partition, now int64) bool {
 	if p.bounded() {
 		return p.atBound() // No more records will be read, so there is nothing to wait for.
 	}
-	idleIsOff := s.plan.Idle == 0
+	idleIsOff := s.wait.idle == 0
 	if idleIsOff || p.flow.paused { // A paused partition is silent only because it is not fetched.
 		return false
 	}
@@ -174,12 +178,7 @@ func (s *shard) isIdle(p *partition, now int64) bool {
 		return false
 	}
 
-	if end.High == 0 {
-		// A partition that has never had a record is idle at once. But an answer from before the shard became active
-		// may miss a record that came at that time.
-		return end.Asked >= p.idle.activeSince
-	}
-	if end.Asked-p.idle.activeSince >= s.plan.Idle {
+	if end.Asked-p.idle.activeSince >= s.wait.idle {
 		return true
 	}
 	// Records from clocks that were never set would hold the watermark back for ever, so they are not waited for.
@@ -208,6 +207,6 @@ func (s *shard) needsEnd(p *partition, now int64) bool {
 	if waitsForClock {
 		return true
 	}
-	mayBeIdle := p.progress.largestTime == stream.None || now-p.idle.activeSince >= s.plan.Idle
+	mayBeIdle := p.progress.largestTime == stream.None || now-p.idle.activeSince >= s.plan.LeastIdle
 	return s.plan.Idle > 0 && mayBeIdle // isIdle needs a recent answer.
 }

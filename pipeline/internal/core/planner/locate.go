@@ -11,7 +11,8 @@ import (
 func (p *Plan) rules() checkpoint.Rules {
 	return checkpoint.Rules{
 		Fingerprint: p.Fingerprint, Settings: p.parts.Settings, Windows: p.parts.Windows, Label: int64(p.Spec.Window.Size),
-		Grace: p.parts.Grace, MaxFuture: p.parts.MaxFuture, MaxReplay: p.Spec.MaxReplay,
+		Grace: p.parts.Grace, LeastGrace: p.parts.LeastGrace, WaitRetention: Open(p).waitRetention(),
+		MaxFuture: p.parts.MaxFuture, MaxReplay: p.Spec.MaxReplay,
 		Shard: p.Shard, Sink: p.Sink, Timed: p.timed, Kind: p.Spec.Window.Kind(), ByPartition: p.Spec.Shard == spec.ShardPartition,
 		Carry: checkpoint.CarryRules{
 			Mark: p.parts.CarryMark, Reach: Open(p).reachOfSample(),

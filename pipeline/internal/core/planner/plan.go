@@ -41,6 +41,7 @@ type parts struct {
 	Settings               checkpoint.Settings
 	Start                  checkpoint.StartMark
 	Grace, Idle, MaxFuture int64 // ns
+	LeastGrace, LeastIdle  int64 // how far the defaults of Grace and Idle may give way, or the values that the spec sets, ns
 	MaxResults             int   // results
 	MaxOffsets             int   // the size of a commit's offsets, bytes
 	Cells                  int   // the bound of group states for alignment
@@ -137,6 +138,8 @@ func compile(p spec.Pipeline, o Options) (*Plan, spec.Errors) {
 			Start:      checkpoint.MarkOfStart(p.Start),
 			Grace:      int64(p.Window.Grace),
 			Idle:       int64(p.Idle),
+			LeastGrace: int64(p.Window.LeastGrace()),
+			LeastIdle:  int64(p.LeastIdle()),
 			MaxFuture:  int64(p.MaxFuture),
 			MaxResults: cmp.Or(o.Results, gatherResults),
 			MaxOffsets: cmp.Or(o.Offsets, maxOffsets),

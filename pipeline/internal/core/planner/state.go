@@ -36,14 +36,11 @@ func (p Opened) UsesState() bool {
 	return slices.ContainsFunc(p.Sizes(), func(size *Plan) bool { return size.parts.Carries || size.parts.Snapshots.Enabled })
 }
 
-// Retention returns how long sources have to keep their records: for replay alone, and with snapshots, ns.
+// Retention returns how long sources have to keep their records: for replay alone, and with snapshots, ns. It
+// does not allow for the default wait, which gives way to a retention below WaitRetention.
 func (p Opened) Retention() (replay, least int64) {
 	for _, size := range p.Sizes() {
-		lengths := int64(4)
-		if size.Spec.Window.Kind() == spec.KindSessions { // they are the longest only at worst
-			lengths = 2
-		}
-		need := stream.Times(lengths, stream.Plus(int64(size.Spec.Window.Longest()), int64(size.Spec.Window.Grace)))
+		need := size.replayRetention(size.parts.LeastGrace)
 		if replay = max(replay, need); size.parts.Snapshots.Enabled {
 			need = checkpoint.Minute
 		}
@@ -51,6 +48,15 @@ func (p Opened) Retention() (replay, least int64) {
 	}
 	within := p.LongestWithin() // the rows that unique remembers come before those of open windows
 	return stream.Plus(replay, within), stream.Plus(least, within)
+}
+
+// replayRetention returns how long sources have to keep the records of one window size under a grace period, ns.
+func (p *Plan) replayRetention(grace int64) int64 {
+	lengths := int64(4)
+	if p.Spec.Window.Kind() == spec.KindSessions { // they are the longest only at worst
+		lengths = 2
+	}
+	return stream.Times(lengths, stream.Plus(int64(p.Spec.Window.Longest()), grace))
 }
 
 // Snapshots says when the open windows of a partition are saved.

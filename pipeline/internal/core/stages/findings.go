@@ -22,7 +22,7 @@ func (s Standing) Overdue(now int64) bool {
 	if s.Slowest.CommittedThrough == stream.None {
 		return s.HoldsResults() || s.Slowest.Wait == NotStarted
 	}
-	due := stream.Plus(s.nextEnd(), s.Size().Grace, max(s.Size().Idle, planner.Open(s.Reader).Idle))
+	due := stream.Plus(s.nextEnd(), s.Size().Grace, max(s.Size().Idle, planner.Open(s.Reader).LeastIdle))
 	if !s.HoldsResults() {
 		due = stream.Plus(due, s.Slowest.delay) // If no shard is further, its records are simply always this late.
 	}

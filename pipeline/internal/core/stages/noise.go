@@ -63,5 +63,5 @@ func (r *reading) onlyNoise(key noiseKey, committed, largestTime int64) (readAt 
 		n.target = r.Ends[key.id]
 		n.targetAt = present
 	}
-	return n.readAt, n.readAt.now-n.since > planner.Open(key.reader).Idle
+	return n.readAt, n.readAt.now-n.since > planner.Open(key.reader).LeastIdle
 }

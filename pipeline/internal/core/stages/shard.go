@@ -185,15 +185,15 @@ func (r *reading) assess(s *Shard, link Link, usualDelay int64) Progress {
 	if hasEmptyWindows && size.LastEmptyEnd(s.largestTime) > s.CommittedThrough { // These need no replay, so add misses them.
 		s.waitFor(OpenWindow)
 	}
-	idle := planner.Open(link.Reader).Idle
-	if idle == 0 && !r.bounded { // With idle: off, no silence is long enough.
+	idle := planner.Open(link.Reader).LeastIdle // A stage that follows commits has no need for the default wait.
+	if idle == 0 && !r.bounded {                // With idle: off, no silence is long enough.
 		s.waitFor(NotSilent)
 	}
 
 	// The reader's grace has to cover the records that an idle shard gets late. But the event time of a result is the middle
 	// of its window, so a first stage of minutes that reaches 12:00 moves the reader's watermark to 12:00:30 at once, and a
 	// grace of 20 s would have no effect. So an idle shard holds back by up to half a window of that grace itself.
-	readerGrace := min(planner.Open(link.Reader).Grace, size.MaxSpan()/2)
+	readerGrace := min(planner.Open(link.Reader).LeastGrace, size.MaxSpan()/2)
 	at := moment{now: r.Now, newest: r.newest}
 	if s.readAt != nil { // Of a shard that gets noise, it is only known that it had no good record until then.
 		at = *s.readAt
@@ -208,6 +208,7 @@ func (r *reading) assess(s *Shard, link Link, usualDelay int64) Progress {
 	// stage is idle when that stage is. A raw one is idle when its last record arrived longer than idle ago.
 	limit := int64(math.MaxInt64)
 	byClock := int64(math.MaxInt64)
+	grace := size.LeastGrace // that of the first stage, which has its default only if it reads a raw topic
 	for _, topic := range s.topics {
 		source := raw
 		if earlier := r.earlierStage(link.Writer, topic); earlier != nil {
@@ -217,8 +218,11 @@ func (r *reading) assess(s *Shard, link Link, usualDelay int64) Progress {
 				continue
 			}
 			source = Progress{Limit: earlier.Limit - readerGrace, ByClock: earlier.ByClock}
-		} else if !r.bounded && s.largestRaw > r.Now-s.delay-idle {
-			s.waitFor(NotSilent)
+		} else {
+			grace = size.Grace
+			if !r.bounded && s.largestRaw > r.Now-s.delay-idle {
+				s.waitFor(NotSilent)
+			}
 		}
 		limit = min(limit, source.Limit)
 		byClock = min(byClock, source.ByClock)
@@ -228,8 +232,8 @@ func (r *reading) assess(s *Shard, link Link, usualDelay int64) Progress {
 	}
 	return Progress{
 		Reached: s.CommittedThrough,
-		Limit:   max(s.CommittedThrough, limit-size.Grace),
-		ByClock: stream.Minus(byClock, stream.Plus(size.Grace, readerGrace)),
+		Limit:   max(s.CommittedThrough, limit-grace),
+		ByClock: stream.Minus(byClock, stream.Plus(grace, readerGrace)),
 	}
 }
 

@@ -339,12 +339,12 @@ func (s *Store) Drop(p *Panes) {
 }
 
 // CountSamples returns how many values count against max_samples in those panes of a shard that begin at or before
-// watermark. It also returns how many windows that end after committedThrough have such a pane.
+// watermark, and belong to a window that ends after through. It also returns how many such windows have these panes.
 //
 // The engine passes the watermark of the shard's slowest partition. Later panes are left out, because how far the other
 // partitions have been read ahead depends on how records were fetched. It stops the pipeline if too many values remain
 // although all closed windows are committed.
-func (s *Store) CountSamples(partitions []*Panes, watermark, committedThrough int64) (values int64, windows int) {
+func (s *Store) CountSamples(partitions []*Panes, watermark, through int64) (values int64, windows int) {
 	var ends []int64 // a window is in here once for each of its panes
 	w := s.plan.Windows
 	for _, p := range partitions {
@@ -352,11 +352,14 @@ func (s *Store) CountSamples(partitions []*Panes, watermark, committedThrough in
 			if pn.start > watermark {
 				break
 			}
+			if w.LastEnd(pn.start) <= through {
+				continue
+			}
 			for i := range pn.states {
 				values += s.tables.samples(&pn.states[i]) // what exact quantiles, counters and gauges keep
 			}
 			// The end of a window is the start of a pane, so FirstEnd steps from it to the end of the next window.
-			for end := w.NextEnd(pn.start, committedThrough); end <= w.LastEnd(pn.start); end = w.FirstEnd(end) {
+			for end := w.NextEnd(pn.start, through); end <= w.LastEnd(pn.start); end = w.FirstEnd(end) {
 				ends = append(ends, end)
 			}
 		}

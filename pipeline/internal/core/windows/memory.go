@@ -155,8 +155,8 @@ func (s *Store) load() int {
 	return (s.fullStates()-s.blocked.Cells)*s.weight + int((s.tables.arrays.words-s.blocked.ArrayWords)/cellWords)
 }
 
-// unblockedValues returns the number of kept values in the shards that are not blocked.
-func (s *Store) unblockedValues() int64 { return s.Samples - s.blocked.Values }
+// unblockedValues returns the number of kept values in the shards that are not blocked, apart from those that only wait.
+func (s *Store) unblockedValues() int64 { return s.Samples - s.blocked.Values - s.Waiting }
 
 // Roomy reports whether both the load and the kept values are at most half their bounds. Paused partitions are then
 // read again.

@@ -28,6 +28,8 @@ type Store struct {
 	// Samples is the number of values that open windows count against max_samples: those that exact quantiles and
 	// lists keep, and the samples that the functions of counters and gauges keep.
 	Samples int64
+	// Waiting is about how many of Samples only wait for the default grace, and so do not count. The engine sets it.
+	Waiting int64
 	// listItems is how many items the lists of one result can have together.
 	listItems int
 	// blocked is the part of all this that belongs to shards whose sink refuses results (see SetBlocked).

@@ -32,6 +32,9 @@ func (v version) isSameSpec(other version) bool {
 
 func newBalancer(p spec.Pipeline, loaded time.Time) balancer {
 	// The hash has to equal that of 0.6.0, which lacks the fields for warnings. The export does not read them.
+	// Nor does it depend on how long windows wait, so a default counts with the value that it had in that release.
+	p.Window.Grace = p.Window.LeastGrace()
+	p.Idle = p.LeastIdle()
 	values := slices.DeleteFunc(specfields.Values(p), func(v specfields.Value) bool { return v.Field.ChangesOnlyWarnings() })
 	hash := sha256.Sum256(fmt.Append(nil, values))
 	return balancer{append(binary.BigEndian.AppendUint64(nil, uint64(loaded.UnixNano())), hash[:8]...)}

@@ -127,6 +127,7 @@ func (s *Stage) start() (err error) {
 		size.Spec.OnError, size.Spec.Late, size.LettersAllLate = spec.OnErrorDeadLetter, spec.LateDeadLetter, true
 		if s.rig.Backlog {
 			size.Idle = 0
+			size.LeastIdle = 0
 		}
 	})
 	s.driver, err = newDriver(plan, s.Topics, s.ledger, s.rig.now, !s.rig.Backlog, s.take)

@@ -43,7 +43,7 @@ func (c *check) warnOfTooManySamples(ctx context.Context, usable Topics) {
 	histories := c.histories(ctx, usable)
 	for i, size := range c.plan.Sizes() {
 		w := size.Spec.Window
-		length := sum(w.Longest(), w.Grace)
+		length := sum(w.Longest(), w.LeastGrace())
 		c.probe(ctx, usable, histories, length)
 		byTopic := map[string]int64{}
 		var values int64
@@ -104,7 +104,7 @@ func certainValues(histories map[stream.Partition]*history, size planner.Opened,
 	for _, h := range histories {
 		e := ending{at: h.tail.Last, inWindow: h.valuesIn(length, pane, true)}
 		if size.Idle == 0 {
-			open := time.Duration(e.at - size.EarliestOpenStart(e.at-size.Grace))
+			open := time.Duration(e.at - size.EarliestOpenStart(e.at-size.LeastGrace))
 			e.leftOpen = h.valuesIn(min(open, length), pane, true)
 		}
 		endings = append(endings, e)

@@ -59,7 +59,7 @@ func estimateReplay(ctx context.Context, c *check, all Topics, l cluster.Logs) m
 		return slices.ContainsFunc(a.Partitions, func(id stream.Partition) bool { _, ok := newest[id]; return ok })
 	})
 	c.readTails(ctx, all)
-	span := stream.Plus(int64(c.plan.Spec.Window.Longest()), int64(c.plan.Spec.Window.Grace))
+	span := stream.Plus(int64(c.plan.Spec.Window.Longest()), int64(c.plan.Spec.Window.LeastGrace()))
 	since := map[stream.Partition]int64{}
 	for _, a := range all {
 		for _, rec := range a.Last() {

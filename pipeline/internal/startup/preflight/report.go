@@ -64,6 +64,7 @@ type Topic struct {
 	Settings   cluster.Settings
 	Schemas    []*codec.Schema     // those that its records are known to have, with the source's names
 	Key        *codec.Schema       // of its keys, if the spec reads them and they have one
+	Retention  time.Duration       // its retention, if that is too short for replay or for the default wait
 	Expires    time.Duration       // its retention, if that is too short for replay, so that snapshots are required
 	Kept       []stream.GroupField // the fields of window.keep, as the schemas of the spans have them
 	Tail       *cluster.Tail       // its bounds and last records; nil if they were not needed

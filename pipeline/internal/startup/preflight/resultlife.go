@@ -36,7 +36,7 @@ func lengthOf(w spec.Window) time.Duration {
 }
 
 // ageOfResults is how old a result is when it is written.
-func ageOfResults(w spec.Window) time.Duration { return sum(lengthOf(w)/2+w.Session, w.Grace) }
+func ageOfResults(w spec.Window) time.Duration { return sum(lengthOf(w)/2+w.Session, w.LeastGrace()) }
 
 // sum adds two durations of a spec without overflowing.
 func sum(a, b time.Duration) time.Duration { return time.Duration(stream.Plus(int64(a), int64(b))) }

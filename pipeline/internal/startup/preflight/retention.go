@@ -18,12 +18,18 @@ func checkRetention(c *check, all Topics) {
 	if within > 0 {
 		plusWithin = " + unique.within"
 	}
+	forWait := time.Duration(planner.Open(c.plan).WaitRetention())
 	expiring := map[string]int64{}
 	for _, a := range all {
-		switch kept, setting := a.Settings.Whole(); {
+		kept, setting := a.Settings.Whole()
+		if setting != "" && kept < max(replay, forWait) {
+			a.Retention = kept
+			expiring[a.Name] = int64(kept)
+		}
+		switch {
 		case setting == "" || kept >= replay, setting == cluster.CompactionLag && kept == 0:
 		case kept >= least:
-			a.Expires, expiring[a.Name] = kept, int64(kept)
+			a.Expires = kept
 		case least == sum(time.Minute, within) && replay > least:
 			a.refuse(stopf(finding.SourceRetention, "window", "%s, less than a minute%s, so records could be removed "+
 				"before a snapshot includes them. Raise %s", a.Keeps(), plusWithin, setting))

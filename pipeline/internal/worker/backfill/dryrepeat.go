@@ -48,7 +48,7 @@ func (d *DryRun) repeat(ctx context.Context, witness engine.Witness, closeOpenWi
 		p.Having = nil
 		p.TopBy = nil
 	})
-	worker := engine.NewWorker(keepingAll, client, closeOpenWindows)
+	worker := NewWorker(keepingAll, client, closeOpenWindows)
 	if witness != nil {
 		engine.SetWitness(worker, witness)
 	}

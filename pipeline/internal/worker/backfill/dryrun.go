@@ -167,7 +167,7 @@ func (d *DryRun) Compute(ctx context.Context, hooks DryHooks) error {
 		refusals: refusals{undecodable: map[recordPlace]bool{}},
 	}
 	const closeOpenWindows = false // The client's watermarks close exactly the windows that are wanted.
-	worker := engine.NewWorker(t.Plan, client, closeOpenWindows)
+	worker := NewWorker(t.Plan, client, closeOpenWindows)
 	if hooks.ComparesIDs {
 		engine.ObserveIDs(worker, client.ids.observe)
 	}

@@ -15,6 +15,11 @@ import (
 // the grace period. It comes from the scan, an earlier reading of the same records (scan.go). A membership is one stay
 // in the consumer group of the backfill.
 
+// NewWorker returns the worker that computes the windows of a run. Its watermarks are exact, so it has no default wait.
+func NewWorker(plan *planner.Plan, client engine.Client, closeOpen bool) *engine.Worker {
+	return engine.NewWorker(planner.Open(plan).WithLeastWait(), client, closeOpen)
+}
+
 // feeder polls for the engine.Worker of a run.
 type feeder struct {
 	inner      engine.Client // the membership, or the standaloneClient of a revision run or a dry run
@@ -113,7 +118,7 @@ func (f *feeder) prepareBatch(b *stream.Batch) {
 	// No record after the batch is earlier than the floor, so windows need not wait for the grace period. The engine
 	// subtracts that period from the watermark, which is why it is added here. After the last record, the floor is the
 	// end of the last window, so exactly the run's windows close.
-	watermark := stream.Plus(p.floorAt(b.Next), int64(f.task.Plan.Spec.Window.Grace))
+	watermark := stream.Plus(p.floorAt(b.Next), planner.Open(f.task.Plan).LeastGrace)
 	b.Floor = &watermark // The engine takes this in place of its own estimate.
 
 	// A batch can end beyond the partition's range, or before it if deduplication reads earlier offsets. b.Next is

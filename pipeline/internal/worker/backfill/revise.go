@@ -142,7 +142,7 @@ func (rev *RevisionRun) compute(ctx context.Context, j *Job, outcome *Revised) e
 	}
 
 	const closeOpenWindows = false // The client's watermarks close exactly the windows that are wanted.
-	worker := engine.NewWorker(j.task.Plan, client, closeOpenWindows)
+	worker := NewWorker(j.task.Plan, client, closeOpenWindows)
 	for !worker.Finished() {
 		if err := worker.Step(); err != nil {
 			return err

@@ -21,17 +21,8 @@ import (
 // This file has the scan, which reads the source a first time to find the records of the windows. A late record can
 // be anywhere up to the end of the log, and brokers cannot search for it.
 //
-// The scan also notes floors. The floor at an offset is a time that no record of the windows is earlier than, from that
-// offset on. When the source is read again, the windows that end by the floor are known to be complete, and can close.
-// Say that the windows cover the event times from 0 to 100, and that a batch has two records:
-//
-//	offsets  event times  floors after the batch, as {endOffset, eventTime}
-//	0, 1     10, 30       {2, 10}
-//	2, 3     40, 50       {2, 10} {4, 40}
-//	4, 5     20, 60       {2, 10} {6, 20}          the late 20 shows that 40 was no floor
-//	6, 7     70, 80       {2, 10} {6, 20} {8, 70}
-//
-// So the floor is 10 at offsets 0 and 1, 20 at offsets 2 to 5, 70 at offsets 6 and 7, and 100 from offset 8 on.
+// The scan also notes floors (stream.Floors). When the source is read again, the windows that end by the floor are known
+// to be complete, and can close.
 //
 // Event times are nanoseconds since the epoch. A row is a decoded record, or one of its objects if it has several.
 
@@ -58,16 +49,12 @@ type scannedPartition struct {
 	dedupSection string
 	// watchFromTime is nil unless the scan is still looking for the first record from this event time on (firstwindow.go).
 	watchFromTime *int64
-	// floors ascend in both their fields.
-	floors []floor
+	// floors are those of the records of the windows.
+	floors stream.Floors
 	// replacedOffsets has the records that must not count, because they are results of another pipeline whose backfill
 	// has written them again or withdrawn them (stages.go). It is nil until the scan has ended, and if there are none.
 	replacedOffsets map[int64]bool
 }
-
-// floor applies from the endOffset of the floor before it up to its own endOffset, which is excluded. eventTime is the
-// earliest time of any record of the windows from the first of these offsets on. That record is before endOffset.
-type floor struct{ endOffset, eventTime int64 }
 
 // noteBatch extends the partition's offsets and floors by the next rows of the scan.
 func (p *scannedPartition) noteBatch(b *stream.Batch) {
@@ -85,29 +72,15 @@ func (p *scannedPartition) noteBatch(b *stream.Batch) {
 		earliestTime = min(earliestTime, eventTime)
 		p.windows.latestTime = max(p.windows.latestTime, eventTime)
 	}
-	if earliestTime == noRow {
-		return
+	if earliestTime != noRow {
+		p.floors.Add(p.offsets.To, earliestTime)
 	}
-
-	// A floor covers all later records. So the floors that are not below this batch's earliest time give way to it.
-	kept := len(p.floors)
-	for kept > 0 && p.floors[kept-1].eventTime >= earliestTime {
-		kept--
-	}
-	p.floors = append(p.floors[:kept], floor{endOffset: p.offsets.To, eventTime: earliestTime})
 }
 
 // floorAt returns an event time that no record of the windows is earlier than, from an offset on. If no such record
 // follows, it returns the end of the last window.
 func (p *scannedPartition) floorAt(offset int64) int64 {
-	// The floor that applies is the first one whose endOffset is above offset.
-	i, _ := slices.BinarySearchFunc(p.floors, offset+1, func(f floor, wanted int64) int {
-		return cmp.Compare(f.endOffset, wanted)
-	})
-	if i == len(p.floors) {
-		return p.windows.endTime
-	}
-	return p.floors[i].eventTime
+	return min(p.floors.At(offset), p.windows.endTime)
 }
 
 // findings is what a scan has found out beyond the single partitions. The zero value is that of an empty source.

@@ -28,6 +28,9 @@ type Losses struct {
 	episodes episodes // of all topics together
 	topics   map[string]*topicLosses
 	movedOn  time.Time // when the count of recent rows last moved on
+
+	// unrepaired is the range of the windows that lack late records of this run, and that no revision will correct.
+	unrepaired engine.Gap
 }
 
 // NewLosses returns a detector for each window size of the adviser's plan, in the order of its Sizes.

@@ -120,6 +120,7 @@ func (l *Losses) count(size *engine.Size, fresh map[string]*engine.Losses, now t
 		}
 		t.episodes.add(name, lost, now)
 		l.episodes.add(name, lost, now)
+		l.noteUnrepaired(lost)
 		for why := range lost {
 			t.total.lostRecords[why] += lost[why].Records
 			t.total.lostRows[why] += lost[why].Rows

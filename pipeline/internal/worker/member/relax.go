@@ -22,7 +22,7 @@ import (
 const (
 	// relaxedWindow is the least time between the ends of two windows, or the least gap of sessions, of a relaxed pipeline.
 	relaxedWindow = time.Minute
-	// relaxedIdle is the least idle timeout of a relaxed pipeline. It is the default, and whoever lowers it wants results soon.
+	// relaxedIdle is the least idle timeout of a relaxed pipeline. Whoever sets a lower one wants results soon.
 	relaxedIdle = 10 * time.Second
 
 	// stirFor is how long a pipeline is not relaxed after something has happened.

@@ -23,16 +23,16 @@ import (
 
 // snapshots is what a pipeline knows about its snapshots. Any goroutine may use it.
 type snapshots struct {
-	retention sync.Map    // by source topic: its retention as an int64 of ns if that is too short for replay, or else 0
+	retention sync.Map    // by source topic: its retention as an int64 of ns if that is short (see Expires), or else 0
 	required  atomic.Bool // the retention of some source topic is too short for replay
 	failing   atomic.Bool // the last upload has failed, and that was logged
 }
 
-// Expires notes that a source topic keeps its records only for the given time, which is too short for replay, so that
-// its open windows depend on snapshots. A retention of 0 means that the topic keeps them long enough.
-func (p *Pipeline) Expires(topic string, retention time.Duration) {
+// Expires notes that a source topic keeps its records only for the given time, which is too short for replay or for
+// the default wait. A retention of 0 means that the topic keeps them long enough.
+func (p *Pipeline) Expires(topic string, retention time.Duration, needsSnapshots bool) {
 	p.snapshots.retention.Store(topic, int64(retention))
-	if retention > 0 {
+	if needsSnapshots {
 		p.snapshots.required.Store(true)
 	}
 }

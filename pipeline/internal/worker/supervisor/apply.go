@@ -76,7 +76,7 @@ func (p *preparer) add(ctx context.Context, report *preflight.Report) {
 	p.inspect(ctx, report.Topics.Usable())
 	for _, a := range report.Topics.Usable() {
 		p.memory.Reads(a)
-		p.work.Expires(a.Name, a.Expires)
+		p.work.Expires(a.Name, a.Retention, a.Expires > 0)
 		p.work.Checked(a.Name, len(a.Partitions))
 		p.work.OnRecent(a.Name, p.logging(a.CheckRecent))
 		p.work.Topics.Add(a.Name, a.ID)

@@ -11,7 +11,6 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/guard"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/retry"
-	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/worker/backfill"
 	"github.com/aggrun/aggrun/pipeline/internal/worker/member"
@@ -222,7 +221,7 @@ func (b *backfiller) compute(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	w := engine.NewWorker(r.plan, client, false)
+	w := backfill.NewWorker(r.plan, client, false)
 	for !w.Finished() {
 		if err := w.Step(); err != nil {
 			return err

@@ -75,6 +75,7 @@ func (r *run) join(ctx context.Context) (done bool, err error) {
 	w := engine.NewWorker(r.plan, r.between(m), r.cfg.CloseOpen)
 	if r.cfg.UntilEnd {
 		engine.FollowedSinks(w, r.cfg.sinksWithFollowers(r.plan))
+		engine.ScanFirst(w)
 	}
 	r.reporter.joined()
 	defer func() { r.reporter.ended(w, done, err) }()
@@ -86,8 +87,15 @@ func (r *run) join(ctx context.Context) (done bool, err error) {
 		if err := w.Step(); err != nil {
 			return false, err
 		}
+		if unscanned := engine.TakeUnscanned(w); len(unscanned) > 0 {
+			if err := r.scan(ctx, w, unscanned); err != nil {
+				return false, err
+			}
+			continue // The worker's status is as old as the scan is long, so it is not published.
+		}
 		r.reporter.reportGrowth(w)
 		r.cfg.meter.stepped(liveWorker, w)
+		r.cfg.meter.limitWait(w)
 		r.reporter.stepped(w)
 		r.work.TellHistoryDue(w)
 		revising, err := r.reviser.revise(ctx, w)

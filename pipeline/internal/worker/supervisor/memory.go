@@ -39,7 +39,7 @@ func runWithinMemory(ctx context.Context, cfg Config, plan *planner.Plan, stops 
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	meter := &memoryMeter{setsMaxGroups: specfields.SetsMaxGroups(plan.Spec)}
+	meter := &memoryMeter{watchdog: cfg.watchdog, setsMaxGroups: specfields.SetsMaxGroups(plan.Spec)}
 	meter.account = cfg.watchdog.Open(func(s memory.Shortage) { cancel(explainShortage(s, meter.total())) })
 	defer meter.account.Close()
 	cfg.meter = meter
@@ -60,8 +60,9 @@ const (
 	workerRoles
 )
 
-// memoryMeter measures the workers of one pipeline. Without a watchdog it is nil, and stepped and ended do nothing.
+// memoryMeter measures the workers of one pipeline. Without a watchdog it is nil, and its methods do nothing.
 type memoryMeter struct {
+	watchdog      *memory.Watchdog
 	account       *memory.Account
 	setsMaxGroups bool
 
@@ -85,6 +86,18 @@ func (m *memoryMeter) stepped(role workerRole, w *engine.Worker) {
 	m.report(role, footprint)
 }
 
+// limitWait shortens the default wait of the live worker if the watchdog asks for that, and restores it when memory is no
+// longer short.
+func (m *memoryMeter) limitWait(w *engine.Worker) {
+	switch {
+	case m == nil:
+	case m.account.TakeRequestToWaitLess():
+		engine.WaitLess(w)
+	case !m.watchdog.Short():
+		engine.WaitFully(w)
+	}
+}
+
 // ended notes that a worker's state is garbage.
 func (m *memoryMeter) ended(role workerRole) {
 	if m != nil {
@@ -99,7 +112,7 @@ func (m *memoryMeter) report(role workerRole, footprint engine.Footprint) {
 
 	total := m.total()
 	newlyLarge := !m.setsMaxGroups && total.PaneGroups > specfields.FormerMaxGroups
-	m.account.Report(memory.Usage{State: total.Bytes(), Burst: footprint.Burst, NewlyLarge: newlyLarge})
+	m.account.Report(memory.Usage{State: total.Bytes(), Burst: footprint.Burst, NewlyLarge: newlyLarge, CanWaitLess: total.CanWaitLess})
 }
 
 // total returns the footprint of both workers together.
@@ -111,6 +124,7 @@ func (m *memoryMeter) total() (sum engine.Footprint) {
 		sum.Unique += f.Unique
 		sum.Carry += f.Carry
 		sum.Groups += f.Groups
+		sum.CanWaitLess = sum.CanWaitLess || f.CanWaitLess
 		sum.Burst = max(sum.Burst, f.Burst)
 		sum.PaneGroups = max(sum.PaneGroups, f.PaneGroups)
 	}

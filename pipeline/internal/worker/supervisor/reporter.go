@@ -94,6 +94,7 @@ func (r *reporter) ended(w *engine.Worker, done bool, err error) {
 // reportCounts publishes the counts of the worker, and reports what they show.
 func (r *reporter) reportCounts(w *engine.Worker) {
 	r.reportLosses(w)
+	r.reportShortenings(w)
 	r.reportDuplicates(w)
 	r.reportMisses(w)
 	r.board.Observe(engine.TakeUnexpected(w)...)
@@ -115,6 +116,14 @@ func (r *reporter) reportLosses(w *engine.Worker) {
 		for _, lost := range r.losses[i].Check(size, engine.TakeLosses(size), now) {
 			problems.MentionAsNotes(r.board, lost.Minor...) // Unlike other losses, late records leave no warning on the results.
 			r.board.Observe(lost.Serious...)
+		}
+	}
+}
+
+func (r *reporter) reportShortenings(w *engine.Worker) {
+	for i, size := range engine.Sizes(w) {
+		for _, shortening := range engine.TakeShortenings(size) {
+			r.board.Observe(detect.ShortenedWait(r.work.Plan.Sizes()[i], shortening, r.work.Commands))
 		}
 	}
 }

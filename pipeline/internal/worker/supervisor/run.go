@@ -9,6 +9,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/export/exporter"
 	"github.com/aggrun/aggrun/pipeline/internal/startup/preflight"
+	"github.com/aggrun/aggrun/pipeline/internal/worker/detect"
 	"github.com/aggrun/aggrun/pipeline/internal/worker/member"
 	"github.com/aggrun/aggrun/pipeline/internal/worker/monitor"
 	"github.com/aggrun/aggrun/pipeline/status"
@@ -104,7 +105,7 @@ func runPlan(ctx context.Context, cfg Config, plan *planner.Plan, stops func(err
 	defer stopWatching()
 	switch err = r.attemptsWithExport(ctx, stops); {
 	case err == nil || errors.Is(err, errNothing):
-		if err = errors.Join(r.lostEverything(), r.preparer.unread()); err == nil {
+		if err = errors.Join(r.lostEverything(), r.preparer.unread(), r.droppedLateRecords()); err == nil {
 			r.watch.Becomes(status.Finished)
 		}
 	case ctx.Err() != nil && !cluster.IsStop(err):
@@ -121,6 +122,15 @@ func (r *run) lostEverything() error {
 		return nil
 	}
 	return r.reporter.ownLosses().Everything()
+}
+
+// droppedLateRecords returns an error if a run with --until-end has left late records out, although its spec sets no grace
+// period and so asks for all of them to be counted.
+func (r *run) droppedLateRecords() error {
+	if !r.plan.Spec.Window.HasDefaultGrace() {
+		return nil
+	}
+	return detect.DroppedLate(r.reporter.losses)
 }
 
 func (r *run) report() Report {

@@ -194,6 +194,10 @@ func (l *Lateness) PassRun(
 	return row, largestTime
 }
 
+// Tolerate lets records be out of order by a duration, from the next one that is read for the first time. It has no
+// effect if grace allows that already.
+func (l *Lateness) Tolerate(disorder int64) { l.grace = max(l.grace, disorder) }
+
 // Bar returns the event time before which records are late.
 func (l *Lateness) Bar() int64 { return l.bar }
 

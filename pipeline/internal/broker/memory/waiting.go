@@ -1,0 +1,58 @@
+package memory
+
+import "time"
+
+// This file makes pipelines shorten their default wait before memory runs out, so that a default never stops one.
+//
+// For example, under a limit of 1,000 MB, the garbage is collected when a process needs 740 MB. If 710 MB are left, the
+// largest pipeline that can do so halves its wait, and writes its oldest windows. It keeps much of their memory for new
+// windows, so the process may not shrink. The next request therefore comes only if more than 730 MB are left.
+
+// These are fractions of a limit.
+const (
+	// waitLessAt is the use after a collection from which pipelines are asked to wait less.
+	waitLessAt = 0.70
+	// askAgainAfter is by how much that use has to grow until they are asked again, unless it has reached stopAt.
+	askAgainAfter = 0.02
+	// garbageRoom keeps the collections for these requests rare. With stopAt, it has to stay below collectAt.
+	garbageRoom = 0.04
+	// stopAnywayAt is the use at which a stop no longer waits for the effect of a request.
+	stopAnywayAt = 0.9
+)
+
+// askToWaitLess asks the largest pipeline that can to shorten its wait, if memory is short. needed is what the process uses
+// plus burst, the bytes that its next step may take. The caller holds mu.
+func (w *Watchdog) askToWaitLess(needed, burst int64, usages []Usage) {
+	largest := nobody
+	for i, u := range usages {
+		if u.CanWaitLess && (largest == nobody || u.need() > usages[largest].need()) {
+			largest = i
+		}
+	}
+	grown := float64(w.neededAtAsking)/float64(w.limits.lowest()) + askAgainAfter
+	threshold := min(max(waitLessAt, grown), stopAt)
+	if index, _ := choose(w.limits, threshold+garbageRoom, needed, usages); index == nobody || largest == nobody {
+		return
+	}
+
+	w.collect()
+	needed = w.used() + burst
+	if index, _ := choose(w.limits, threshold, needed, usages); index == nobody {
+		return
+	}
+	w.askedAt = time.Now()
+	w.neededAtAsking = needed
+	asked := w.accounts[largest]
+	asked.usage.CanWaitLess = false // Its next report says whether that is still so.
+	asked.mustWaitLess.Store(true)
+}
+
+// awaitsRelief reports whether a stop has to wait, because a pipeline may still be writing the windows that it was asked
+// to give up. The caller holds mu.
+func (w *Watchdog) awaitsRelief(used int64) bool {
+	hasRoom := w.limits.Hard == 0 || float64(used) < stopAnywayAt*float64(w.limits.Hard)
+	return hasRoom && time.Since(w.askedAt) < patience
+}
+
+// TakeRequestToWaitLess reports whether the pipeline has been asked to wait less since the last call.
+func (a *Account) TakeRequestToWaitLess() bool { return a.mustWaitLess.Swap(false) }
