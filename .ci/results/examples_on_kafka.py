@@ -38,7 +38,7 @@ Encoder = Callable[[Any], bytes]
 
 # A record is only late if its window has been committed before. So in the examples that have late records, a
 # worker first reads this many records of the input, and stops.
-BEFORE_LATE = {"hopping-mean": 9, "seed": 19}
+BEFORE_LATE = {"hopping-mean": 9}
 
 
 def lines(path: Path) -> list[Object]:

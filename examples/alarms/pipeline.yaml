@@ -2,7 +2,8 @@ pipelines:
   minutes:
     source: {topics: cpu, format: json}
     group_by: host
-    window: 1m
+    window: {size: 1m, grace: 5s}   # An alarm should not wait the default two minutes
+    idle: 10s                       # for delayed records, or for a quiet partition.
     aggregates: {busy: mean(busy)}
     sink: cpu-1m
   three-in-a-row:

@@ -9,7 +9,7 @@ pipelines: {
 			fields: ["value[0-3]"]
 			map: {value0: "azimuth", value1: "elevation"}
 		}
-		window: {size: "1s", grace: "500ms"} // Records can be half a second out of order.
+		window: "1s"
 		operations: ["min", "mean", "stdev", "max"]
 	}
 	dome: _statistics & {
@@ -18,7 +18,7 @@ pipelines: {
 			topics: ["dome"]
 			exclude_fields: ["value9"]
 		}
-		window: {size: "10s", grace: "1s"}
+		window: "10s"
 		operations: ["median", "q1", "q3", "count"]
 		small_sample: "null" // Write null if there are too few values.
 	}

@@ -7,7 +7,7 @@ pipelines:
       time: at
       unique: [meter, seq]
     group_by: meter
-    window: {size: 1h, grace: 1m}
+    window: 1h
     aggregates:
       litres: sum(litres)
     sink: water-1h

@@ -2,4 +2,3 @@ tests:
   seven-statistics:
     records: input.jsonl
     results: expected.jsonl
-    late: 1

@@ -3,7 +3,9 @@ pipelines:
   sensors:
     source: {topics: temperatures, format: json}
     group_by: sensor
-    window: {size: 1m, empty: true}
+    # An alert should not wait the default two minutes for delayed records.
+    window: {size: 1m, empty: true, grace: 5s}
+    idle: 10s
     max_gap: 3m                 # Keep reporting a silent sensor for this long. The default is a day.
     aggregates:
       celsius: mean(celsius)

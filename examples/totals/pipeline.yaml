@@ -3,7 +3,7 @@ pipelines:
   totals:
     source: {topics: sales, format: json}
     group_by: shop
-    window: {size: 1d, timezone: Europe/Berlin, grace: 5m}
+    window: {size: 1d, timezone: Europe/Berlin}
     rollups: [1mo]
     aggregates:
       revenue: sum(amount)

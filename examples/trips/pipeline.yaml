@@ -11,7 +11,6 @@ pipelines:
     window:
       session: 5m   # A pause of this length ends a trip.
       max: 12h      # Write a result even if a vehicle never stops.
-      grace: 10s    # Reports in a partition can be this far out of order.
     operations: [mean, max]
     aggregates:
       km: last(odometer) - first(odometer)

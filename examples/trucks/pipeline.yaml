@@ -3,7 +3,9 @@ pipelines:
   standing:
     source: {topics: positions, format: json}
     group_by: truck
-    window: 10m
+    # An alert should not wait the default two minutes for delayed records.
+    window: {size: 10m, grace: 5s}
+    idle: 10s
     aggregates:
       speed: mean(velocity)
     having: speed < 1          # Only write results for stationary trucks.

@@ -2,7 +2,7 @@ pipelines:
   unpaid:
     source: {topics: [orders, payments], format: json}
     group_by: order_id
-    window: {session: 15m, max: 2h, grace: 1m}
+    window: {session: 15m, max: 2h}
     aggregates:
       ordered: count_if($topic == "orders")
       paid: count_if($topic == "payments")

@@ -9,7 +9,7 @@ pipelines:
       derive:
         east: speed * sin(rad(direction))     # This is missing if the direction is missing.
         north: speed * cos(rad(direction))
-    window: {size: 10s, grace: 2s}
+    window: 10s
     aggregates:
       speed: hypot(mean(east), mean(north))
       direction: (deg(atan2(mean(east), mean(north))) + 360) % 360

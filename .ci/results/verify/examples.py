@@ -82,8 +82,7 @@ def of_topic(records, topic):
 
 
 def seed():
-    # The late one: 950 ms is in a window that is written when it comes.
-    records = [r for r in load("seed", "input.jsonl") if r["timestamp"] % 100_000 != 950]
+    records = load("seed", "input.jsonl")
     for topic in ("example-000", "example-001"):
         for start, rows in windows(of_topic(records, topic), 1000):
             fields = {}

@@ -26,7 +26,7 @@ import "github.com/aggrun/aggrun"
 
 // #Statistics computes the minimum, mean and maximum of every field once a second by default.
 #Statistics: #Standard & {
-	window: {size: *"1s" | string, grace: *"2s" | string}
+	window: size: *"1s" | string
 	operations: *["min", "mean", "max"] | _
 	min_sample_size: *1 | int
 }

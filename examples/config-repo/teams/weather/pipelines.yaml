@@ -7,7 +7,7 @@ pipelines:
       time: {field: ts, unit: ms}
       fields: speed
     group_by: mast
-    window: {size: 1m, grace: 5s}
+    window: 1m
     operations: [mean, max]
     min_sample_size: 1
     aggregates:
@@ -20,7 +20,7 @@ pipelines:
       topics: weather-wind-1m
       format: json
     group_by: mast
-    window: {size: 1h, grace: 2m}
+    window: 1h
     aggregates:
       peak: max(max_speed)
     sink: weather-wind-1h
