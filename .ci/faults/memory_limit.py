@@ -76,7 +76,7 @@ def runaway(part: str, topic: str, want: collections.Counter[tuple[int, int]]) -
         "healthy": {"group_by": "site", "window": "10s"}
     }
     pipelines = {
-        p: common | own | {"sink": {"topic": f"{name}-{p}", "config": harness.FOR_EVER}}
+        p: harness.short_wait(common | own) | {"sink": {"topic": f"{name}-{p}", "config": harness.FOR_EVER}}
         for p, own in settings.items()
     }
     flags = ["--group", name, "--listen", "127.0.0.1:0", "--pprof"]
@@ -138,7 +138,7 @@ def growth(topic: str) -> None:
         name: {
             "source": {"topics": topic, "format": "json", "derive": {"who": who}},
             "group_by": "who",
-            "window": "10s",
+            "window": {"size": "10s", "grace": "1s"},
             "aggregates": {"total": "sum(v)"},
             "having": "total < 0",  # Nobody reads the results.
             "sink": f"{topic}-{name}",

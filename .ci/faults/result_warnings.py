@@ -27,6 +27,7 @@ from workers import delete_records, ends, start_and_kill
 HOUR = 3600
 DAY = 24 * HOUR
 PRODUCER = harness.producer()
+ALLOWS_LATE = {"size": "1d", "grace": "1s"}  # Without a grace period, a late record makes a run with --until-end fail.
 
 
 def october(day: int, hour: float = 0) -> int:
@@ -113,6 +114,7 @@ def upload(name: str) -> None:
 
 def rollup(name: str) -> None:
     p = Pipeline(name)
+    p.settings["window"] = ALLOWS_LATE
     p.send(hourly(october(0), october(15, 12)))
     p.run()
     before_upload = ends(p.name)
@@ -135,6 +137,7 @@ def rollup(name: str) -> None:
 
 def time_field(name: str) -> None:
     p = Pipeline(name)
+    p.settings["window"] = ALLOWS_LATE
     p.send(hourly(october(1), october(3, 9)), delay=3 * HOUR)
     p.run()
     p.source["time"] = {"field": "at", "unit": "s"}

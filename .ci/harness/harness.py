@@ -140,6 +140,17 @@ def results(topic: str) -> list[Object]:
     return [json.loads(m.value() or b"") for m in messages(topic)]
 
 
+def short_wait(pipeline: Object) -> Object:
+    """Returns a pipeline with `grace: 1s` and `idle: 10s`, unless it sets them.
+
+    The defaults wait for up to two minutes, and make a run with --until-end fail if a record is late. So this is for a
+    check that waits for live results, closes a window with a record just after its end, or sends late records on purpose.
+    """
+    window = pipeline["window"]
+    settings = {"size": window} if isinstance(window, str) else window
+    return {"idle": "10s"} | pipeline | {"window": {"grace": "1s"} | settings}
+
+
 def write_spec(name: str, pipelines: Object) -> Path:
     spec = WORK / f"{name}.json"
     spec.write_text(json.dumps({"pipelines": pipelines}))

@@ -139,7 +139,7 @@ def stage(source: str, sink: str, window: object, **more: object) -> Object:
 
 
 class Recipe:
-    """The two stages of docs/guides/stages.md. Each pipeline has the name of its sink."""
+    """The two stages of docs/guides/stages.md. Each pipeline has the name of its sink, and the first has a short wait."""
 
     def __init__(self, topic: str, window: str) -> None:
         self.topic = topic
@@ -148,7 +148,7 @@ class Recipe:
         partial = {"n": "count(ms)", "total": "sum(ms)", "worst": "max(ms)"}
         combined = {"clicks": "sum(n)", "mean_ms": "sum(total) / sum(n)", "worst_ms": "max(worst)"}
         self.pipelines = {
-            self.parts: stage(topic, self.parts, window, group_by=["$partition", "page"], shard="partition", aggregates=partial),
+            self.parts: harness.short_wait(stage(topic, self.parts, window, group_by=["$partition", "page"], shard="partition", aggregates=partial)),
             self.whole: stage(self.parts, self.whole, window, group_by="page", aggregates=combined),
         }
 

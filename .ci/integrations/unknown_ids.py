@@ -64,7 +64,7 @@ def check(name: str, ids: int, to_the_end: bool) -> None:
         "source": live.topics, "window": "1s", "idle": "off", "operations": ["sum"], "min_sample_size": 1, "start": "earliest",
         "sink": {"topic": "{topic}-sums", "format": "json"},
     }
-    spec = harness.write_spec(f"unknown-{ids}", {f"{name}-{ids}": pipeline})
+    spec = harness.write_spec(f"unknown-{ids}", {f"{name}-{ids}": harness.short_wait(pipeline)})
     with workers.Workers(spec, 1, "--listen", "0", *harness.REGISTRY_FLAGS) as fleet:
         live.await_windows(live.sinks, time.time())
         live.await_windows(live.sinks, time.time())

@@ -48,7 +48,7 @@ def pipeline(topic: str) -> Object:
     source = {"topics": topic, "format": "json", "time": {"field": "at", "unit": "s"}}
     return {
         "source": source | {"derive": {"zone": "word(note, 1)"}, "unique": ["site", "id"]},
-        "window": "1m",
+        "window": {"size": "1m", "grace": "1s"},
         "group_by": ["site", "zone"],  # A field and a derived text take different paths.
         "idle": "off",
         "aggregates": {"total": "sum(v)"},

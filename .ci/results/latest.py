@@ -95,7 +95,7 @@ class History:
         pipeline: Object = {
             "source": {"topics": self.sources[0], "format": "json", "where": f"kind != {self.left_out}"},
             "group_by": "$key",
-            "window": "1h",
+            "window": {"size": "1h", "grace": "1s"},  # Without grace, the late records would make a run fail.
             "idle": "off",
             "aggregates": {"total": "sum(x)"},
             "sink": {"topic": self.sink, "format": self.format, "partitions": 3},

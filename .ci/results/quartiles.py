@@ -94,7 +94,7 @@ def take_turns(partitions: int, seconds: int, has_snapshots: bool) -> None:
     sizes = sorted({1, 2, 16, 17, 128, 129, 300, *DICE.sample(range(1, 301), OPTIONS.groups)})
     by_device = {f"device{size}": [reading(f"device{size}", START + seconds * n / size) for n in range(size)] for size in sizes}
     records = sorted((record for some in by_device.values() for record in some), key=lambda record: record["time"])
-    closing = [reading("later", START + 3 * seconds + 5) for _ in range(10 * partitions)]
+    closing = [reading("later", START + 3 * seconds + 35) for _ in range(10 * partitions)]  # This is beyond the default grace.
     thirds = [records[: len(records) // 2], records[len(records) // 2 :], closing]
     # Each pipeline names the program that runs after each third of the records, if one does.
     schedules = {"old": ["", "", OLD], "new": ["", "", AGGRUN], "upgrade": [OLD, AGGRUN, OLD], "rollback": [AGGRUN, OLD, AGGRUN]}

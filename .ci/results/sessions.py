@@ -86,7 +86,7 @@ def send(producer: Producer, records: list[Record]) -> None:
 def spec(sink: str) -> Path:
     return harness.write_spec(sink, {f"{NAME}-{sink}": {
         "source": {"topics": NAME, "format": "json"}, "group_by": "vehicle", "operations": ["mean", "min", "max"],
-        "window": {"session": f"{GAP}ms", "max": f"{MAX}ms", "grace": f"{GRACE}ms"}, "sink": f"{NAME}-{sink}",
+        "window": {"session": f"{GAP}ms", "max": f"{MAX}ms", "grace": f"{GRACE}ms"}, "idle": "10s", "sink": f"{NAME}-{sink}",
     }})
 
 

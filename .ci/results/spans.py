@@ -41,11 +41,11 @@ class Site:
         harness.create_topics([*self.topics, self.camera, self.sink], 1)
         self.header = avro_records.register(self.camera, EXPOSURE)
         self.samples: list[list[tuple[int, float]]] = [[] for _ in rates]
-        self.spec = harness.write_spec(name, {"exposures": {
+        self.spec = harness.write_spec(name, {"exposures": harness.short_wait({
             "sources": [{"topics": [t], "format": "json", "fields": [f"x{i}"]} for i, t in enumerate(self.topics)],
             "window": {"from": {"topic": self.camera, "format": "avro"}, "start": "dateObs", "end": "dateEnd", "scale": "tai", "keep": "imageName", "wait": "6h"},
             "operations": list(STATISTICS), "small_sample": "null", "sink": self.sink,
-        }})
+        })})
         self.consumer = harness.consumer()
         self.consumer.assign([TopicPartition(self.sink, 0, 0)])
         self.results: list[tuple[float, dict]] = []

@@ -2,7 +2,7 @@
 
 kills    The backlog comes in portions that leave the partitions hours apart. In each portion, a worker is killed as
          soon as one of its results reaches a sink, and restarted. A kill counts only if it leaves uncommitted work.
-backlog  The recipe runs with all defaults on a backlog that is complete at the start. One partition is empty, and
+backlog  The recipe runs with `idle: 10s` on a backlog that is complete at the start. One partition is empty, and
          some end hours early. A worker is killed at the first result, and does not come back.
 """
 

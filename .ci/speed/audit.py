@@ -56,7 +56,7 @@ class Pipeline:
         aggregates = {"tokens": "sum(tokens)", "mean_ms": "mean(ms)", "worst_ms": "max(ms)"}
         pipeline = workers.stage(topic, name, "1h", group_by="customer", idle="off", aggregates=aggregates, export="usage")
         self.spec = WORK / f"{name}.json"
-        self.spec.write_text(json.dumps({"databases": {"billing": {"postgres": {"env": "DATABASE_URL"}}}, "pipelines": {name: pipeline}}))
+        self.spec.write_text(json.dumps({"databases": {"billing": {"postgres": {"env": "DATABASE_URL"}}}, "pipelines": {name: harness.short_wait(pipeline)}}))
 
     def measure(self, verb: str, *flags: str) -> tuple[Cost, str]:
         return costs.measure(harness.command(verb, self.spec, *flags))

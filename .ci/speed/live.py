@@ -98,7 +98,7 @@ class Contender(NamedTuple):
         if self.site.has_arrays:
             source |= {"fields": ["*", "*[:]"], "booleans": True}
         pipeline = {"source": source, "window": "1s", "operations": SEVEN, "sink": {"topic": self.pipeline + ".{topic}", "partitions": 1}}
-        spec = harness.write_spec(self.pipeline, {self.pipeline: pipeline})
+        spec = harness.write_spec(self.pipeline, {self.pipeline: harness.short_wait(pipeline)})  # The older release waits no longer either.
         return harness.command("run", spec, *REGISTRY_FLAGS, *flags, program=self.program)
 
     def digests(self) -> dict[tuple[str, int], bytes]:

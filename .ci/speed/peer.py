@@ -61,7 +61,8 @@ def measure(line: list[str], done: Callable[[], bool] | None = None) -> Run:
 
 def aggrun(topic: str, records: int) -> Run:
     name = unique(topic)
-    pipeline = {"source": {"topics": topic, "format": "influx"}, "window": "1s", "operations": STATISTICS, "sink": {"topic": name, "format": "json"}}
+    window = {"size": "1s", "grace": "1s"}  # With a grace period, aggrun reads the backlog only once, as Telegraf does.
+    pipeline = {"source": {"topics": topic, "format": "influx"}, "window": window, "operations": STATISTICS, "sink": {"topic": name, "format": "json"}}
     run = measure(command("run", write_spec(name, {name: pipeline}), "--start", "earliest", "--until-end", "--close-open"))
     expect(sum(r["count"] for r in results(name)) == records, "aggrun has not counted each record once")
     return run

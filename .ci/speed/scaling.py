@@ -32,9 +32,9 @@ AGGREGATES = {"clicks": "count(ms)", "mean_ms": "mean(ms)", "worst_ms": "max(ms)
 
 def pipelines_of(way: str, topic: str, workers: int) -> dict[str, Object]:
     """Returns the pipelines of a way, each under the name of its sink."""
-    window = f"{WINDOW}s"
     if way == "stages":
-        return Recipe(topic, window).pipelines
+        return Recipe(topic, f"{WINDOW}s").pipelines
+    window = {"size": f"{WINDOW}s", "grace": "1s"}
     if way == "keyed":
         sink = topic + "-users"
         return {sink: stage(topic, sink, window, group_by="$key", shard="partition", partitioner="crc32", aggregates=AGGREGATES)}

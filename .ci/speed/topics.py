@@ -56,7 +56,7 @@ class Site:
     def __init__(self, name: str, count: int, first_starts: int = 1) -> None:
         self.name = f"{name}-{count}"
         self.topics = [Instrument(f"{self.name}.t{n}", n) for n in range(count)]
-        self.pipeline = instruments.pipeline(self.name, {"size": "1s"}, "1m")
+        self.pipeline = harness.short_wait(instruments.pipeline(self.name, {"size": "1s"}, "1m"))
         self.spec = harness.write_spec(self.name, {self.name: self.pipeline})
         self.minute = (int(time.time()) // 60 - 5) * 60
         for first in range(0, count, 300):  # A broker takes too long for thousands at once.

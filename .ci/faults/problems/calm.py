@@ -72,7 +72,7 @@ def lookup(table: str, **key: str) -> Object:
 def pipeline(name: str, source: Object, **rest: object) -> Object:
     topic = f"{PREFIX}-{name}"
     usual = {"source": {"topics": topic, "format": "json"} | source, "window": "10s", "sink": {"topic": f"{topic}-out", "format": "json"}}
-    return {name: usual | rest}
+    return {name: harness.short_wait(usual | rest)}
 
 
 def main_spec(**storage: str) -> Path:

@@ -53,6 +53,7 @@ def write_spec(name: str, operations: str) -> Path:
       time: {{field: timestamp, unit: s}}
       fields: ["*"]
     window: {{size: 10s, grace: 5s}}
+    idle: 10s
     rollups: [1m]
     operations: [{operations}]
     sink: "stats.{{topic}}.{{size}}"

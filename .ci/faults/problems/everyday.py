@@ -96,7 +96,7 @@ def start_worker(name: str, case: Case) -> Worker:
     source = {"topics": topic_of(name), "format": "json", "time": {"field": "at", "unit": "ms"}} | case.source
     pipeline = {"source": source, "window": "5s", "aggregates": {"revenue": "sum(amount)"}} | case.rest
     settings = {key: value for key, value in pipeline.items() if value is not None}
-    return Worker(name, harness.write_spec(name, {name: settings}), case.flags)
+    return Worker(name, harness.write_spec(name, {name: harness.short_wait(settings)}), case.flags)
 
 
 class Traffic(threading.Thread):

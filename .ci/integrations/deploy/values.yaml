@@ -4,7 +4,7 @@ specs:
     pipelines:
       example:
         source: "example-*"
-        window: 1s
+        window: {size: 1s, grace: 1s}
         operations: [mean, "max"]
   site.cue: |
     package specs

@@ -122,7 +122,8 @@ class Job:
 
     def spec(self) -> Path:
         path = WORK / f"{self.label}.json"
-        text = json.dumps({"databases": {"billing": {"postgres": {"env": "DATABASE_URL"}}}, "pipelines": {self.name: self.pipeline}})
+        pipeline = harness.short_wait(self.pipeline)  # The cases close a day with a record of the next minute.
+        text = json.dumps({"databases": {"billing": {"postgres": {"env": "DATABASE_URL"}}}, "pipelines": {self.name: pipeline}})
         if not path.exists() or path.read_text() != text:  # A worker that is starting must not find an empty file.
             path.write_text(text)
         return path

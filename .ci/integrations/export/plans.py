@@ -155,10 +155,10 @@ def other_writer(job: Job) -> str:
 def further_pipelines(job: Job, count: int) -> Path:
     """Writes a spec with copies of the job's pipeline. Each has sinks and a table of its own in the same database."""
     spec = json.loads(job.spec().read_text())
-    spec["pipelines"] = {}
+    original = spec["pipelines"].pop(job.name)
     for n in range(count):
         name = f"{job.name}-{n}"
-        spec["pipelines"][name] = job.pipeline | {"sink": job.pipeline["sink"] | {"topic": name + "-{size}"}, "export": f"usage_{n}"}
+        spec["pipelines"][name] = original | {"sink": original["sink"] | {"topic": name + "-{size}"}, "export": f"usage_{n}"}
     path = WORK / f"{job.name}-further.json"
     path.write_text(json.dumps(spec))
     return path

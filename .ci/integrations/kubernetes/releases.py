@@ -58,7 +58,7 @@ class Release:
             pipelines:
               wind:
                 source: {{topics: {self.source}, format: json, time: {{field: {time}, unit: ms}}}}
-                window: 1s
+                window: {{size: 1s, grace: 1s}}
                 idle: "off"
                 operations: [{operations}]
                 sink: {{topic: {self.sink}, time: start}}

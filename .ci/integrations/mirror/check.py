@@ -1,6 +1,6 @@
 """Kills one of two workers of a real MirrorMaker 2, while two pipelines read the topic that it copies.
 
-One pipeline is examples/mirrored, and all its windows have to be whole. The other has the default idle. It
+One pipeline is examples/mirrored, and all its windows have to be whole. The other has `idle: 10s`. It
 has to lose records and say so, and the command in its log has to repair its windows.
 
 Usage: check.py DIR PORT. .ci/integrations/mirror/run starts the clusters, and then this.
@@ -116,11 +116,11 @@ def mirror_maker(n: int) -> processes.Process:
     return worker
 
 
-def write_spec(name: str, topic: str) -> None:
-    """Writes the example without idle and late, under another name."""
+def write_spec(name: str, topic: str, window: str = "1m") -> None:
+    """Writes the example without idle and late, under another name. More settings can follow the window."""
     text = re.sub(r"(?m)^ *(idle|late):.*\n", "", (EXAMPLE / "pipeline.yaml").read_text())
     text = text.replace("  weather:", f"  {name}:\n    sink: {name}-results").replace("site.weather", topic)
-    (DIR / f"{name}.yaml").write_text(text)
+    (DIR / f"{name}.yaml").write_text(text.replace("window: 1m", f"window: {window}"))
 
 
 def written(sink: str) -> Windows:
@@ -140,12 +140,12 @@ def wrong(sink: str, through: int) -> list[str]:
 
 
 def advice() -> dict[str, Any]:
-    lines = [json.loads(line) for line in log("defaults").split("\n")[:-1] if line.startswith("{")]
+    lines = [json.loads(line) for line in log("hasty").split("\n")[:-1] if line.startswith("{")]
     return next((line for line in reversed(lines) if line.get("code") == "late-after-idle" and "advice" in line), {})
 
 
 def served(path: str) -> str:
-    found = re.search(r"http://127\.0\.0\.1:\d+", log("defaults"))
+    found = re.search(r"http://127\.0\.0\.1:\d+", log("hasty"))
     assert found
     with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(found[0] + path, timeout=120) as answer:
         return str(answer.read().decode())
@@ -167,11 +167,12 @@ def trial() -> None:
 
     write_spec("defaults", "site.weather")
     write_spec("origin", "weather")
+    write_spec("hasty", "site.weather", "{size: 1m, grace: 1s}\n    idle: 10s")  # The defaults would outlast the check's shortened pause.
     check_plan()
     flags = ["--brokers", CENTER, "--listen", "127.0.0.1:0", "--log-format", "json"]
     start("example", ["aggrun", "run", "-f", str(EXAMPLE / "pipeline.yaml"), *flags])
-    start("defaults", ["aggrun", "run", "-f", "defaults.yaml", *flags])
-    until("both pipelines", lambda: all("partitions assigned" in log(name) for name in ["example", "defaults"]))
+    start("hasty", ["aggrun", "run", "-f", "hasty.yaml", *flags])
+    until("both pipelines", lambda: all("partitions assigned" in log(name) for name in ["example", "hasty"]))
     time.sleep(10)
 
     follower.kill()
@@ -185,11 +186,11 @@ def trial() -> None:
 
     short = wrong("site.weather-aggregated", through)
     check(not short, f"with the example's settings, all {sum(at <= through for at in sent)} windows are whole {short or ''}")
-    short = wrong("defaults-results", through)
-    check(short, f"with the defaults, windows have {', '.join(short)}")
+    short = wrong("hasty-results", through)
+    check(short, f"with a short idle, windows have {', '.join(short)}")
     repair = aggrun(*shlex.split(advice()["repair"])[1:])
     check(repair.returncode == 0, f"the command of the log runs: {repair.output.strip().splitlines()[-1]}")
-    short = wrong("defaults-results", through)
+    short = wrong("hasty-results", through)
     check(not short, f"after it, all windows are whole {short or ''}")
 
 

@@ -4,19 +4,19 @@ pipelines:
   all:
     description: all examples together
     source: "example-*"
-    window: 2s
+    window: {size: 2s, grace: 1s}
     operations: [mean, min, max]
     sink: together
     idle: 10m
   each:
     source: "example-*"
-    window: 1s
+    window: {size: 1s, grace: 1s}
     operations: [min, q1, mean, median, stdev, q3, max]
     idle: 2s
   groups:
     source: {topics: ["example-*"], derive: {side: 'value0 > 0 ? "up" : "down"'}}
     group_by: [$topic, side]
-    window: 1s
+    window: {size: 1s, grace: 1s}
     aggregates: {spread: max(value1) - min(value1)}
     sink: sides
     idle: 2s

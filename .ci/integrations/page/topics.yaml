@@ -5,7 +5,7 @@ pipelines:
       topics: "observatory.summit.*"
       time: {field: stamp, unit: s}
       fields: ["*", "*[0:4]", enabled]
-    window: 1s
+    window: {size: 1s, grace: 1s}
     operations: [min, mean, max]
     idle: 1s
     sink: {topic: "stats.{topic}", partitions: 1}

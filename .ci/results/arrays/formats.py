@@ -70,7 +70,8 @@ def check_later_columns(database: Database) -> None:
         readings.send(f"{NAME}-site-{site}", map(json.dumps, records))
     for form in ("avro", "json"):
         source = readings.source(f"{NAME}-site-*", "json") | {"fields": ["*", "*[:]"], "exclude_fields": []}
-        pipelines[f"{NAME}-shared-{form}"] = sinks.pipeline(source, ["max"], f"{NAME}-shared-{form}-{{topic}}", form) | {"export": f"shared_{form}"}
+        pipeline = sinks.pipeline(source, ["max"], f"{NAME}-shared-{form}-{{topic}}", form)
+        pipelines[f"{NAME}-shared-{form}"] = harness.short_wait(pipeline) | {"export": f"shared_{form}"}
     spec = sinks.write_spec("columns", pipelines, database)
     columns = {"max_temperature": "double precision", "max_price_each": "double precision", "max_temperature_each": DOUBLES, "max_spare_each": DOUBLES}
     foreseen = processes.run([harness.AGGRUN, "schema", "tables", "-f", spec], env=os.environ | harness.SERVER_VARIABLES).stdout

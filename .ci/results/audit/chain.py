@@ -154,7 +154,7 @@ class Chain:
         window: Object = {"session" if stage.sessions else "size": duration(stage.size)}
         window |= {"advance": duration(stage.advance)} if stage.advance else {}
         window |= {"empty": True} if stage.empty else {}
-        window |= {} if self.follows(stage) else {"grace": "10d"}
+        window["grace"] = "1s" if self.follows(stage) else "10d"  # Without grace, the late records would make a run fail.
 
         argument = "total" if stage.parent else "v * plan.price" if stage.lookup else "v"
         aggregates = {"total": f"{stage.function}({argument})" + (f" * {stage.scale}" if stage.scale != 1 else "")}

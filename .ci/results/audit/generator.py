@@ -338,7 +338,7 @@ def pipelines_spec(case: Case) -> Object:
     second = {
         "source": {"topics": case.sink(case.size)} | ({"registry": "sink"} if case.has("avro") else {"format": "json"}),
         "group_by": case.groups(case.stage),
-        "window": window_spec(case) | {"size": duration(case.stage_size)},
+        "window": window_spec(case) | {"size": duration(case.stage_size), "grace": "1s"},  # Without grace, a late input makes a run fail.
         "idle": "off",
         "aggregates": {"total": "sum(total)", "best": "max(total)"},
         "sink": sink | {"topic": case.stage},

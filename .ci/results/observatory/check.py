@@ -54,7 +54,7 @@ def write_spec() -> Path:
     seconds = {"window": "1s", "operations": SEVEN, "sink": {"partitions": 1}}
     longer = {"window": "1m", "rollups": ["1h"], "operations": FOUR, "idle": "off", "sink": {"topic": "stats-{size}.{topic}", "partitions": 1}}
     common = {"source": source, "min_sample_size": 1}
-    return harness.write_spec("observatory", {f"{NAME}-seconds": common | seconds, f"{NAME}-longer": common | longer})
+    return harness.write_spec("observatory", {f"{NAME}-seconds": harness.short_wait(common | seconds), f"{NAME}-longer": harness.short_wait(common | longer)})
 
 
 def sinks_of(topic: Topic) -> list[Sink]:

@@ -30,7 +30,7 @@ func memoryCost(b backlog) func(context.Context, *stage, string) (measure, error
 		if err != nil {
 			return nil, err
 		}
-		settings := fmt.Sprintf(`source: {topics: [%s], fields: ["value*"]}, window: 1s, operations: [count, min, max, mean, stdev]`, sources[0])
+		settings := fmt.Sprintf(`source: {topics: [%s], fields: ["value*"]}, window: %s, operations: [count, min, max, mean, stdev]`, sources[0], shortWindow)
 		if b.keys > 1 {
 			settings += fmt.Sprintf(", group_by: [device], max_groups: %d", b.keys)
 		}

@@ -17,8 +17,8 @@ func resultsCost(ctx context.Context, s *stage, name string) (measure, error) {
 		cpu := map[string]float64{}
 		for _, format := range []string{"avro", "json"} {
 			pipeline := r.name + "-" + format
-			w, err := r.worker(pipeline, fmt.Sprintf(`source: {topics: [%s], fields: ["value*"]}, window: 1s, operations: [count, min, max, mean, stdev], `+
-				"sink: {topic: %s, format: %s}", sources[0], pipeline, format), "--until-end")
+			w, err := r.worker(pipeline, fmt.Sprintf(`source: {topics: [%s], fields: ["value*"]}, window: %s, operations: [count, min, max, mean, stdev], `+
+				"sink: {topic: %s, format: %s}", sources[0], shortWindow, pipeline, format), "--until-end")
 			if err != nil {
 				return err
 			}

@@ -19,6 +19,10 @@ const (
 	sinkEach = "-{topic}"
 )
 
+// shortWindow is the window of most cases. It sets its grace period, so that releases with different defaults do the same
+// work, and so that a case does not wait long for its results.
+const shortWindow = "{size: 1s, grace: 1s}"
+
 // startCost measures the start of a worker, up to its first result. Each topic has 50 records. The
 // worker has to create the sinks.
 func startCost(n int, sink string) func(context.Context, *stage, string) (measure, error) {
@@ -79,8 +83,8 @@ func manyTopics(name string, n int) (names []string) {
 // readingsSpec returns the settings of a pipeline that computes five statistics of readings, each second.
 // ofSink are more settings of the sink, each after a comma.
 func readingsSpec(name, sink string, ofSink ...string) string {
-	return fmt.Sprintf(`source: {topics: ["%s-????"], format: json}, window: 1s, operations: [count, min, max, mean, stdev], sink: {topic: %q%s}`,
-		name, sink, strings.Join(ofSink, ""))
+	return fmt.Sprintf(`source: {topics: ["%s-????"], format: json}, window: %s, operations: [count, min, max, mean, stdev], sink: {topic: %q%s}`,
+		name, shortWindow, sink, strings.Join(ofSink, ""))
 }
 
 // reading returns a record of plain JSON with ten numbers.

@@ -50,7 +50,7 @@ func (r *costRun) startSmallPipelines(m *meter, sources []string) (w *process, s
 	for i, source := range sources {
 		sink := fmt.Sprintf("%s-%d", r.name, i)
 		sinks = append(sinks, sink)
-		text += fmt.Sprintf("  %s: {source: {topics: [%s], format: json}, window: %v, operations: [mean], sink: {topic: %[1]s%[4]s}}\n",
+		text += fmt.Sprintf("  %s: {source: {topics: [%s], format: json}, window: {size: %v, grace: 1s}, idle: 10s, operations: [mean], sink: {topic: %[1]s%[4]s}}\n",
 			sink, source, trafficSpan, smallSinks)
 	}
 	path := filepath.Join(r.dir, r.name+".yaml")
@@ -109,7 +109,7 @@ func liveBacklogCost(n, recordsEach int) func(context.Context, *stage, string) (
 	return func(ctx context.Context, s *stage, name string) (measure, error) {
 		err := s.backlogTopics(ctx, manyTopics(name, n), recordsEach, time.Millisecond)
 		return func(ctx context.Context, r *costRun) error {
-			settings := fmt.Sprintf(`source: {topics: ["%s-????"], format: json}, window: %v, operations: [mean], sink: {topic: %s%s}`,
+			settings := fmt.Sprintf(`source: {topics: ["%s-????"], format: json}, window: {size: %v, grace: 1s}, operations: [mean], sink: {topic: %s%s}`,
 				name, trafficSpan, r.name, smallSinks)
 			w, err := r.worker(r.name, settings, "--start", "earliest")
 			if err != nil {
