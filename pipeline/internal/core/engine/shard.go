@@ -160,6 +160,22 @@ func (s *shard) restore(pos checkpoint.Position, now int64) {
 	s.partials = partials{stale: true, nextAt: s.partials.nextAt}
 	s.unblock() // Closed windows have opened again, so the results that a sink may have refused are no longer waiting.
 	s.restartIdleTimeouts(now)
+	s.keepEmptyPartitionsIdle(now)
+}
+
+// keepEmptyPartitionsIdle lets the idle timeouts of the partitions without records end at the clock time now, if the
+// shard has closed windows before this assignment. It has then waited for these partitions already. Otherwise, a
+// partition that is never used would hold up the results for the whole of idle after each restart.
+func (s *shard) keepEmptyPartitionsIdle(now int64) {
+	hasWaited := s.largestTime() != stream.None && s.committedThrough > s.skippedThrough()
+	if !hasWaited {
+		return
+	}
+	for _, p := range s.partitions {
+		if p.offsets.endAtAssignment == 0 && p.offsets.applied == 0 {
+			p.idle.activeSince = stream.Minus(now, s.plan.Idle)
+		}
+	}
 }
 
 // newPartition returns the state of a partition at the position where reading starts. now is the clock time.
