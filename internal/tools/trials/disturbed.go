@@ -75,7 +75,8 @@ func (d *disturbed) begin(ctx context.Context, instances ...string) error {
 	if d.follower, err = d.follow(ctx, d.first.sinks(d.topics)); err != nil {
 		return err
 	}
-	return await(ctx, time.Minute, "there are results of every topic", func() (bool, error) {
+	// The first results wait for the idle timeout if a partition is empty.
+	return await(ctx, 2*time.Minute, "there are results of every topic", func() (bool, error) {
 		return !slices.ContainsFunc(d.topics, func(topic string) bool {
 			_, ok := d.follower.last(d.first.sink(topic))
 			return !ok
