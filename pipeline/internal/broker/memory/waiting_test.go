@@ -1,0 +1,56 @@
+package memory
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestPipelinesWaitLessBeforeOneIsStopped(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var used int64
+		var stopped bool
+		w := NewWatchdog(Limits{Hard: 1000 * mb})
+		w.used = func() int64 { return used * mb }
+		w.collect = func() {}
+		small := w.Open(func(Shortage) { t.Error("the smaller pipeline was stopped") })
+		large := w.Open(func(Shortage) { stopped = true })
+		small.Report(Usage{State: 10 * mb, CanWaitLess: true})
+		report := func(megabytes int64, canWaitLess bool, wantAsked *Account) {
+			t.Helper()
+			used = megabytes
+			large.Report(Usage{State: 300 * mb, CanWaitLess: canWaitLess})
+			for name, a := range map[string]*Account{"small": small, "large": large} {
+				if asked := a.TakeRequestToWaitLess(); asked != (a == wantAsked) {
+					t.Fatalf("at %d MB, the %s pipeline was asked to wait less: %t", megabytes, name, asked)
+				}
+			}
+		}
+
+		report(690, true, nil)
+		report(750, true, large)
+		report(755, true, nil) // It has kept the memory of the windows that it wrote, but has stopped growing.
+		report(850, true, large)
+		report(850, false, small)
+		report(850, false, nil)
+		if stopped {
+			t.Fatal("the pipeline was stopped before the windows could be written")
+		}
+		time.Sleep(patience)
+		report(850, false, nil)
+		if !stopped {
+			t.Error("the pipeline was not stopped although waiting less has not helped")
+		}
+	})
+}
+
+func TestAStopDoesNotWaitCloseToTheLimit(t *testing.T) {
+	var stopped bool
+	w := NewWatchdog(Limits{Hard: 1000 * mb})
+	w.used = func() int64 { return 950 * mb }
+	w.collect = func() {}
+	w.Open(func(Shortage) { stopped = true }).Report(Usage{State: 300 * mb, CanWaitLess: true})
+	if !stopped {
+		t.Error("the pipeline was not stopped")
+	}
+}
