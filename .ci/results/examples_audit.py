@@ -16,7 +16,6 @@ from harness import WORK, Object
 # These results, named by their sink and start, lack this many records that were late on purpose.
 LATE = {
     "hopping-mean": {("seeing-mean", "2024-01-01T00:00:00Z"): 1, ("seeing-mean", "2024-01-01T00:00:05Z"): 2},
-    "seed": {("example-000-aggregated", "2024-01-01T00:00:00Z"): 1},
 }
 # This example's only window lasts until 2069. --close-open writes it, but it is too early for an audit.
 UNENDED = "all-time"

@@ -88,7 +88,7 @@ def check_readers(spec: Path, sink: str) -> None:
 def check_downsampling() -> None:
     guide, raw, sink = "telemetry-statistics.md", f"{NAME}-telegraf", f"{NAME}-telegraf-1m"
     write_host_metrics(raw)
-    spec = save("hosts.yaml", snippet(guide, "yaml", "hosts:", {"hosts:": f"{NAME}-hosts:", "telegraf": raw, "size: 1m": "size: 2s"}))
+    spec = save("hosts.yaml", snippet(guide, "yaml", "hosts:", {"hosts:": f"{NAME}-hosts:", "telegraf": raw, "window: 1m": "window: 2s"}))
     harness.run_to_end(spec)
     with servers.influxdb() as db:
         config = snippet(guide, "toml", "database_tag", consuming("influxdb") | {'"telegraf': f'"{raw}', "http://localhost:8086": db.url})
@@ -179,7 +179,7 @@ def check_upserts() -> None:
     updates = f"{sink}-updates"
     harness.create_topics([receipts], 1)
     harness.create_topics([sink, updates], 2)
-    spec = revenue_spec(sink, {"receipts": receipts, "every: 1m": "every: 1s", "window: {size: 1d, grace: 5m}": f"window: {WINDOW}s\n    idle: off"})
+    spec = revenue_spec(sink, {"receipts": receipts, "every: 1m": "every: 1s", "window: {size: 1d, grace: 5m}": f"window: {{size: {WINDOW}s, grace: 1s}}\n    idle: off"})
     writer = harness.producer()
 
     def sell(at: float, *all_receipts: Object) -> None:
