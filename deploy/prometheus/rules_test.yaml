@@ -83,6 +83,20 @@ tests:
           - {labels: 'ALERTS{alertname="AggrunWatermarkStuck", alertstate="firing", severity="critical", job="a", pipeline="stuck"}', value: 1}
           - {labels: 'ALERTS{alertname="AggrunWatermarkStuck", alertstate="firing", severity="critical", job="a", pipeline="topics"}', value: 1}
 
+  # The default waits raise no alert. "empty" begins a backlog, and has no watermark while it waits for an empty partition.
+  # "quiet" waits for a partition without new records, and again after a rebalance. "second" follows a first stage.
+  - name: default waits
+    interval: 15s
+    input_series:
+      - {series: 'aggrun_shard_overdue_seconds{job="a", instance="w", pipeline="empty"}', values: '90000+15x12 80000-1000x27'}
+      - {series: 'aggrun_shard_watermark_timestamp_seconds{job="a", instance="w", pipeline="empty"}', values: '_x13 1000+1000x27'}
+      - {series: 'aggrun_shard_overdue_seconds{job="a", instance="w", pipeline="quiet"}', values: '90000+15x17 80000-1000x22'}
+      - {series: 'aggrun_shard_watermark_timestamp_seconds{job="a", instance="w", pipeline="quiet"}', values: '1000x17 2000+1000x22'}
+      - {series: 'aggrun_shard_overdue_seconds{job="a", instance="w", pipeline="second"}', values: '120+15x8 120x31'}
+      - {series: 'aggrun_shard_watermark_timestamp_seconds{job="a", instance="w", pipeline="second"}', values: '1000x8 1135+15x31'}
+    promql_expr_test:
+      - {expr: 'last_over_time(ALERTS{alertstate="firing"}[10m])', eval_time: 10m}
+
   # Both pipelines read 100 records per second. "behind" receives 50 more than that, while "late" is catching up and
   # has a separate series for each partition.
   - name: lag

@@ -210,12 +210,13 @@ groups:
             members of the pipeline's consumer group whose name ends in .export.
 
       - alert: AggrunWatermarkStuck
+        # The windows of a backlog are long overdue, and wait two minutes for an empty partition. The delay covers that.
         expr: |
           max by (namespace, job, pipeline) (
             aggrun_shard_overdue_seconds > 600
               unless changes(aggrun_shard_watermark_timestamp_seconds[10m]) > 0
           )
-        for: 2m
+        for: 5m
         labels: {severity: critical}
         annotations:
           runbook_url: https://github.com/aggrun/aggrun/blob/main/docs/operations/alerts.md#aggrunwatermarkstuck
@@ -224,7 +225,7 @@ groups:
           description: >-
             Open the status page of the workers to see what the window is waiting for. If it is waiting for a partition that
             receives no records, restart the producer of that partition, or set a shorter idle timeout in the spec, such as
-            `idle: 1m`.
+            `idle: 2m`.
 
       - alert: AggrunLagGrows
         # The lag is more than five minutes of work, and is larger than it was 15 minutes ago.
