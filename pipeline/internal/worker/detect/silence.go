@@ -19,7 +19,8 @@ import (
 // normal but cover only a part of the data.
 //
 // For example, the two partitions of a topic each get 10 records per second, and have never paused for more than 2 s.
-// At 12:00:00 partition 1 falls silent. At 12:01:00, what partition 0 has received since then decides:
+// At 12:00:00 partition 1 falls silent. At 12:01:00, or after the default idle has run out, what partition 0 has
+// received since then decides:
 //
 //	10 per second   Partition 1 has stopped, and the counts have halved. That is a problem.
 //	20 per second   The producer has only switched partitions, as Kafka's sticky partitioner does. Nothing is wrong.
@@ -226,6 +227,10 @@ func (t *traffic) learnPause(now int64) {
 func (all *Silences) judge(s *engine.Status, pipeline *spec.Pipeline) (stopped []finding.Finding, switchedOff map[string]int64) {
 	switchedOff = map[string]int64{}
 	for i := range s.Shards {
+		least := leastSilence
+		if pipeline.HasDefaultIdle() { // A pause that the windows wait out by default is normal operation.
+			least = max(least, s.Shards[i].Idle)
+		}
 		for k := range s.Shards[i].Partitions {
 			p := &s.Shards[i].Partitions[k]
 			t := all.partitions[p.Partition]
@@ -236,7 +241,7 @@ func (all *Silences) judge(s *engine.Status, pipeline *spec.Pipeline) (stopped [
 			case t.stoppedWithAll && othersContinue: // The others are back, so this one has to follow soon.
 				t.stoppedWithAll = false
 				t.quiet = t.progress(s.Now)
-			case t.stopped || t.stoppedWithAll || !t.isUnusuallySilent(p, s.Now):
+			case t.stopped || t.stoppedWithAll || !t.isUnusuallySilent(p, least, s.Now):
 			case othersContinue || othersUnknown:
 				t.stopped = !t.othersTookOver(s.Now)
 			case s.Now-t.sink.lastArrival >= leastSilence:
@@ -254,11 +259,11 @@ func (all *Silences) judge(s *engine.Status, pipeline *spec.Pipeline) (stopped [
 	return stopped, switchedOff
 }
 
-func (t *traffic) isUnusuallySilent(p *engine.PartitionStatus, now int64) bool {
+func (t *traffic) isUnusuallySilent(p *engine.PartitionStatus, least, now int64) bool {
 	wasBusy := t.arrivals >= busyArrivals && t.lastArrival-t.firstArrival >= busyAfter
 	// A broker that does not answer is another problem, and says nothing about the producers.
 	brokerIsSilent := p.Asks && p.End.Asked < now-leastSilence/2
-	return wasBusy && !brokerIsSilent && t.silence(now) >= max(leastSilence, pauseFactor*t.usualPause.length)
+	return wasBusy && !brokerIsSilent && t.silence(now) >= max(least, pauseFactor*t.usualPause.length)
 }
 
 // othersTookOver reports whether the other partitions have gained at least half of the traffic that t has lost. A gain

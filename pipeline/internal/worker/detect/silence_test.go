@@ -24,6 +24,7 @@ func TestStoppedPartitions(t *testing.T) {
 	steady := when(func(int) bool { return true })
 	stops := when(func(s int) bool { return s <= 600 })
 	stopsSoonAfter := when(func(s int) bool { return s <= 602 })
+	pauses := when(func(s int) bool { return s <= 600 || s >= 690 })
 	cycles := when(func(s int) bool { return s%900 <= 300 })
 	bursts := when(func(s int) bool { return s%900 < 60 })
 	rng := rand.New(rand.NewPCG(1, 2))
@@ -32,6 +33,7 @@ func TestStoppedPartitions(t *testing.T) {
 		changes []int    // the seconds at which the problem appears and clears
 		logged  bool     // the whole topic is said to have stopped
 		stalls  [][2]int // the seconds from and until which the worker is stuck in a commit
+		waits   bool     // the spec has the default idle
 	}{
 		"one stops":        {rates: [2]rate{steady, stops}, changes: []int{660}},
 		"one stops twice":  {rates: [2]rate{steady, when(func(s int) bool { return s%3600 <= 600 })}, changes: []int{660, 3600, 4260}},
@@ -43,6 +45,10 @@ func TestStoppedPartitions(t *testing.T) {
 		"short bursts":     {rates: [2]rate{steady, bursts}},
 		"random arrivals":  {rates: [2]rate{steady, when(func(int) bool { return rng.IntN(20) == 0 })}},
 		"sticky producer":  {rates: [2]rate{when(func(s int) bool { return s%600 < 300 }), when(func(s int) bool { return s%600 >= 300 })}},
+
+		"the default idle covers a pause":            {rates: [2]rate{steady, pauses}, waits: true},
+		"the default idle covers a pause of both":    {rates: [2]rate{pauses, pauses}, waits: true},
+		"one stops for longer than the default idle": {rates: [2]rate{steady, stops}, waits: true, changes: []int{720}},
 
 		"a stall is no silence":       {rates: [2]rate{steady, steady}, stalls: [][2]int{{300, 390}}},
 		"a stall is no usual pause":   {rates: [2]rate{steady, stops}, stalls: [][2]int{{300, 350}}, changes: []int{660}},
@@ -56,6 +62,11 @@ func TestStoppedPartitions(t *testing.T) {
 		s := engine.Status{Shards: []engine.ShardStatus{{Sink: "out", Partitions: []engine.PartitionStatus{
 			{Partition: stream.Partition{Topic: "t"}}, {Partition: stream.Partition{Topic: "t", ID: 1}},
 		}}}}
+		var pipeline spec.Pipeline
+		if c.waits {
+			pipeline = spec.Pipeline{Idle: spec.DefaultIdle, IdleUnset: true}
+			s.Shards[0].Idle = int64(spec.DefaultIdle)
+		}
 		var all Silences
 		var changes []int
 		logged := false
@@ -76,7 +87,7 @@ func TestStoppedPartitions(t *testing.T) {
 				s.Shards[0].Partitions[1].Applied = produced[1]
 			}
 			all.follow(&s)
-			stopped, switchedOff := all.judge(&s, &spec.Pipeline{})
+			stopped, switchedOff := all.judge(&s, &pipeline)
 			logged = logged || len(switchedOff) > 0
 			if wasActive := len(changes)%2 == 1; wasActive != (len(stopped) > 0) {
 				changes = append(changes, second)
