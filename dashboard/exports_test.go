@@ -27,7 +27,7 @@ func TestExportsAreJudged(t *testing.T) {
 		t.Helper()
 		p := exporting(sinks...)
 		p.State = state
-		got := Judge(&p, 0, Trend{}, now)
+		got := Judge(&p, Trend{}, now)
 		if got.Grade != grade || strings.ReplaceAll(got.Text, thin, " ") != text {
 			t.Errorf("got %v: %s\nwant %v: %s", got.Grade, got.Text, grade, text)
 		}

@@ -54,10 +54,10 @@ func (v Verdict) String() string {
 // Topics with few records are behind by nature, and a page that always warns is not believed.
 const BehindAfter = 15 * time.Second
 
-// Judge says how a pipeline is doing. If it has active problems, the verdict names the worst one. idle is that of its
-// spec, where 0 means off, and trend says how it has been reading.
-func Judge(p *status.Pipeline, idle time.Duration, trend Trend, now time.Time) Verdict {
-	v := judgeProgress(p, idle, trend, now)
+// Judge says how a pipeline is doing. If it has active problems, the verdict names the worst one. trend says how it
+// has been reading.
+func Judge(p *status.Pipeline, trend Trend, now time.Time) Verdict {
+	v := judgeProgress(p, trend, now)
 	v = withExports(v, p, now)
 	if len(p.Problems) == 0 {
 		return v
@@ -71,7 +71,7 @@ func Judge(p *status.Pipeline, idle time.Duration, trend Trend, now time.Time) V
 }
 
 // judgeProgress judges a pipeline by its state and its figures.
-func judgeProgress(p *status.Pipeline, idle time.Duration, trend Trend, now time.Time) Verdict {
+func judgeProgress(p *status.Pipeline, trend Trend, now time.Time) Verdict {
 	if found := troublesOf(p, now); len(found) > 0 {
 		return gravest(found).verdict
 	}
@@ -94,8 +94,9 @@ func judgeProgress(p *status.Pipeline, idle time.Duration, trend Trend, now time
 		return Verdict{Loses, "No results: the new spec filters out every recent record",
 			"Check the condition in source.where. Windows that close in the meantime get no result."}
 	}
-	if v, ok := waits(p, s, idle, trend, now); ok {
-		return v
+	waiting, isWaiting := waits(p, s, trend, now)
+	if isWaiting && waiting.Grade.Alarm() {
+		return waiting
 	}
 	if v, ok := loses(p, trend, now); ok {
 		return v
@@ -106,7 +107,12 @@ func judgeProgress(p *status.Pipeline, idle time.Duration, trend Trend, now time
 	if slices.ContainsFunc(p.Worker.Shards, func(s pipeline.ShardStatus) bool { return s.Replaying }) { // it may have no watermark yet
 		return replaying()
 	}
-	return keepsUp(p, s, idle, now)
+	v := waiting
+	if !isWaiting {
+		v = keepsUp(p, s, now)
+	}
+	v.More = cmp.Or(firstResult(p, now), v.More)
+	return v
 }
 
 func replaying() Verdict {
@@ -153,10 +159,11 @@ func Quiet(p *status.Pipeline, s *pipeline.ShardStatus) bool {
 	return !s.Replaying
 }
 
-// WaitedFor returns the partition that keeps a shard's watermark back; nil: none does.
+// WaitedFor returns the partition that keeps a shard's watermark back, or nil if none does. A partition that has had
+// no records yet comes first.
 func WaitedFor(s *pipeline.ShardStatus) (slow *pipeline.PartitionStatus) {
 	for i := range s.Partitions {
-		if q := &s.Partitions[i]; !q.Idle && (slow == nil || known(q.Watermark) < known(slow.Watermark)) {
+		if q := &s.Partitions[i]; !q.Idle && (slow == nil || q.Watermark < slow.Watermark) {
 			slow = q
 		}
 	}

@@ -49,8 +49,8 @@ func TestJudge(t *testing.T) {
 			p.Worker.Shards[0].Stopped = pipeline.Stopped{Reason: "no permission", Since: ago(time.Minute).UnixNano(), Next: now.Add(44 * time.Second).UnixNano()}
 			p.Worker.Shards = append(p.Worker.Shards, pipeline.ShardStatus{Shard: "other", Sink: "other", Torn: pipeline.None})
 		}, 0, Trend{}, Broken, "Cannot write to topic dome-out. No permission. The results are kept, so nothing is lost. The next retry is in 44\u202fs."},
-		"a partition is silent": {func(p *status.Pipeline) { quiet(p, 42*time.Second) }, time.Minute, Trend{}, Waits,
-			"Waiting for dome, partition 1: no records for 42\u202fs. Windows wait for another 18\u202fs, and are then written with the records that have arrived."},
+		"a partition is silent": {func(p *status.Pipeline) { quiet(p, 42*time.Second) }, 5 * time.Minute, Trend{}, Waits,
+			"Waiting for dome, partition 1: no records for 42\u202fs. Windows wait for another 4\u202fmin 18\u202fs, and are then written with the records that have arrived."},
 		"it is waited for as long as it takes": {func(p *status.Pipeline) { quiet(p, time.Hour) }, 0, Trend{}, Waits,
 			"Waiting for dome, partition 1: no records for 1\u202fh. Windows stay open until more records arrive, because the spec has `idle: off`."},
 		"its records are old": {func(p *status.Pipeline) {
@@ -156,9 +156,108 @@ func TestJudge(t *testing.T) {
 	} {
 		p := healthy()
 		c.change(&p)
-		got := Judge(&p, c.idle, c.trend, now)
+		for i := range p.Worker.Shards {
+			p.Worker.Shards[i].Idle = int64(c.idle)
+		}
+		got := Judge(&p, c.trend, now)
 		if got.Grade != c.grade || got.String() != c.want {
 			t.Errorf("%s: %v: %s\nwant %v: %s", name, got.Grade, got, c.grade, c.want)
+		}
+	}
+}
+
+// The waits of a spec without grace and idle raise no alarm, and the verdict says when they end.
+func TestDefaultWaitIsCalm(t *testing.T) {
+	const earlier = ", because windows wait for delayed records after their end. A shorter `window.grace` and `idle` make it earlier."
+	type shard = pipeline.ShardStatus
+	paused := func(s *shard) {
+		s.Partitions[0].Paused = true
+		s.Partitions[0].End = pipeline.End{Stable: 9e6, High: 9e6}
+	}
+	begins := func(p *status.Pipeline, s *shard) {
+		p.Results = 0
+		s.Due = now.Add(25 * time.Second).UnixNano()
+	}
+	// Partition 0 has a backlog of a day, and partition 1 has been waited for since 80 s ago.
+	backlog := func(s *shard, watermark int64) {
+		paused(s)
+		s.Watermark = watermark
+		s.Due = ago(24 * time.Hour).UnixNano()
+		s.Partitions[0].Watermark = ago(23 * time.Hour).UnixNano()
+		s.Partitions[1].Watermark = watermark
+		s.Partitions[1].Active = ago(80 * time.Second).UnixNano()
+	}
+	secondStage := func(p *status.Pipeline, s *shard, overdue time.Duration) {
+		quiet(p, overdue)
+		s.Grace = int64(time.Second)
+		s.Idle = int64(10 * time.Second)
+		s.Due = ago(overdue).UnixNano()
+		s.Partitions[1].Follows = true
+	}
+	slowClock := func(p *status.Pipeline, s *shard, by time.Duration) {
+		quiet(p, by)
+		s.Partitions[1].Active = now.UnixNano()
+		s.Partitions[1].Delay = int64(by)
+	}
+	for name, c := range map[string]struct {
+		change func(p *status.Pipeline, s *shard)
+		grade  Grade
+		want   string
+	}{
+		"the first window waits": {begins, Well, "Keeping up. This worker's first result is due in about 25 s" + earlier},
+		"a partition is empty at the start": {func(p *status.Pipeline, s *shard) {
+			begins(p, s)
+			s.Watermark = pipeline.None
+			s.Partitions[1].Watermark = pipeline.None
+			s.Partitions[1].Active = ago(5 * time.Second).UnixNano()
+		}, Begins, "Waiting for the first records of dome, partition 1. This worker's first result is due in about 1 min 55 s" + earlier},
+		"the topic falls silent at the start": {func(p *status.Pipeline, s *shard) {
+			begins(p, s)
+			for i := range s.Partitions {
+				s.Partitions[i].Active = ago(20 * time.Second).UnixNano()
+				s.Partitions[i].Largest = ago(20 * time.Second).UnixNano()
+			}
+		}, Well, "No new records. This worker's first result is due in about 1 min 55 s" + earlier},
+		"a partition pauses": {func(p *status.Pipeline, _ *shard) { quiet(p, 90*time.Second) }, Well,
+			"Waiting for dome, partition 1: no records for 1 min 30 s. Windows wait for another 30 s, and are then written with the records that have arrived."},
+		"the others are not read meanwhile": {func(p *status.Pipeline, s *shard) {
+			quiet(p, 90*time.Second)
+			paused(s)
+		}, Well, "Waiting for dome, partition 1: no records for 1 min 30 s. Windows wait for another 30 s, and are then written with the records that have arrived."},
+		"a backlog waits for an empty partition": {func(_ *status.Pipeline, s *shard) { backlog(s, pipeline.None) }, Begins,
+			"Waiting for the first records of dome, partition 1. Windows wait for another 40 s, and are then written with the records that have arrived."},
+		"a backlog waits for a quiet partition": {func(_ *status.Pipeline, s *shard) { backlog(s, ago(24*time.Hour).UnixNano()) }, Well,
+			"Waiting for dome, partition 1: no records for 1 d. Windows wait for another 40 s, and are then written with the records that have arrived."},
+		"a clock is a little slow": {func(p *status.Pipeline, s *shard) { slowClock(p, s, 37*time.Second) }, Well,
+			"Waiting for dome, partition 1: the last record is 37 s old"},
+		"the first stage waits": {func(p *status.Pipeline, s *shard) { secondStage(p, s, 210*time.Second) }, Well,
+			"Waiting for dome, partition 1: no records for 3 min 30 s. Windows wait until the first stage has written its results."},
+
+		"a clock is very slow": {func(p *status.Pipeline, s *shard) { slowClock(p, s, time.Hour) }, Waits,
+			"Waiting for dome, partition 1: the last record is 1 h old"},
+		"the wait should have ended": {func(p *status.Pipeline, _ *shard) { quiet(p, 3*time.Minute) }, Waits,
+			"Waiting for dome, partition 1: no records for 3 min. Windows wait for another 0 s, and are then written with the records that have arrived."},
+		"the first stage is stuck": {func(p *status.Pipeline, s *shard) { secondStage(p, s, 10*time.Minute) }, Waits,
+			"Waiting for dome, partition 1: no records for 10 min. Windows wait until the first stage has written its results."},
+		"a pause hides no loss": {func(p *status.Pipeline, _ *shard) {
+			quiet(p, 90*time.Second)
+			p.Losses = []status.Loss{{Records: 50, What: "records cannot be read", Last: now}}
+		}, Waits, "25 % of the records are missing from the results. Records cannot be read."},
+	} {
+		p := healthy()
+		s := &p.Worker.Shards[0]
+		s.Grace = int64(30 * time.Second)
+		s.Idle = int64(2 * time.Minute)
+		s.BehindClock = s.Idle - s.Grace
+		s.Due = ago(time.Second).UnixNano()
+		c.change(&p, s)
+		p.Progress = status.Follow(nil, p.Worker, p.Logs)
+		got := Judge(&p, Trend{Lag: Lag(&p)}, now)
+		if text := strings.ReplaceAll(got.String(), thin, " "); got.Grade != c.grade || text != c.want {
+			t.Errorf("%s: %v: %s\nwant %v: %s", name, got.Grade, text, c.grade, c.want)
+		}
+		if state := stateOf(&p, s, now.Add(2*time.Minute)); state != stateOK {
+			t.Errorf("%s: the shard becomes %s", name, state)
 		}
 	}
 }
@@ -168,7 +267,7 @@ func TestVerdictFollowsReadiness(t *testing.T) {
 	for name, c := range healths {
 		p := healthy()
 		c.change(&p)
-		if got := Judge(&p, 0, Trend{}, now); (c.ready != "") != (got.Grade <= Begins && !strings.HasPrefix(got.Text, "Restoring") || p.State == status.Ended) {
+		if got := Judge(&p, Trend{}, now); (c.ready != "") != (got.Grade <= Begins && !strings.HasPrefix(got.Text, "Restoring") || p.State == status.Ended) {
 			t.Errorf("%s: %v: %s; /readyz says %q", name, got.Grade, got, c.ready)
 		}
 	}

@@ -121,11 +121,11 @@ func (w done) attributes(before done, took time.Duration, worst string) []any {
 func (o *observed) worst(all []status.Pipeline, now time.Time) (text string) {
 	gravest := dashboard.Begins
 	for i := range all {
-		p, plan := &all[i], o.monitor.Plan(all[i].Name)
-		if plan == nil {
+		p := &all[i]
+		if o.monitor.Plan(p.Name) == nil {
 			continue
 		}
-		if v := dashboard.Judge(p, plan.Spec.Idle, o.history.Of(p, now), now); v.Grade.Alarm() && v.Grade < gravest {
+		if v := dashboard.Judge(p, o.history.Of(p, now), now); v.Grade.Alarm() && v.Grade < gravest {
 			gravest = v.Grade
 			text = titleOf(p, v)
 		}

@@ -27,7 +27,7 @@ func TestProgressHasOnlyTheTitleOfAProblem(t *testing.T) {
 		{Code: finding.LateRecords, Severity: finding.Error, Title: "Late", Count: 1, Examples: example},
 		{Code: finding.PipelineStopped, Severity: finding.Error, Title: "Stopped", Count: 1, Examples: example},
 	}}
-	if got := titleOf(p, dashboard.Judge(p, 0, dashboard.Trend{}, time.Time{})); got != "shop: Stopped" {
+	if got := titleOf(p, dashboard.Judge(p, dashboard.Trend{}, time.Time{})); got != "shop: Stopped" {
 		t.Errorf("got %q", got)
 	}
 }

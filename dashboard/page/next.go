@@ -55,7 +55,7 @@ func (s *standing) next(shard *pipeline.ShardStatus, now time.Time) *Next {
 		return n
 	}
 	start, end := s.Plan.SizeOf(shard.Sink).WindowAfter(shard.Closed)
-	closes := min(end, math.MaxInt64-int64(window.Grace)) + int64(window.Grace) // The min prevents an overflow.
+	closes := min(end, math.MaxInt64-shard.Grace) + shard.Grace // The min prevents an overflow.
 	local := inZoneOf(window, now)
 	n.Window, n.zone = span(start, end, local), zoneName(local)
 	n.Text = s.why(shard, waited, end, closes, now)
@@ -115,7 +115,7 @@ func (s *standing) byClock(shard *pipeline.ShardStatus, subject string, closes i
 		return text + "."
 	}
 	text += " in about " + dashboard.Seconds(wait) + "."
-	if delay := time.Duration(s.Worker.Now-shard.ByClock) - s.Plan.Spec.Idle; delay > dashboard.BehindAfter {
+	if delay := time.Duration(s.Worker.Now - shard.ByClock - shard.BehindClock); delay > dashboard.BehindAfter {
 		text += " Recent records have usually arrived " + dashboard.Seconds(delay) + " after their event time, so aggrun waits that long for more."
 	}
 	return text

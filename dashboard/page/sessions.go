@@ -23,7 +23,7 @@ func (s *standing) nextSession(shard *pipeline.ShardStatus, now time.Time) *Next
 	case len(waited) == 0:
 		n.Text = s.byClock(shard, "the next session", shard.Due)
 	default:
-		n.Text = fmt.Sprintf("A session is written once all partitions are %s past its last record.", dashboard.Span(w.Session+w.Grace))
+		n.Text = fmt.Sprintf("A session is written once all partitions are %s past its last record.", dashboard.Span(w.Session+time.Duration(shard.Grace)))
 	}
 	n.list(s, waited, max(shard.Due, shard.Closed), now)
 	return n

@@ -28,14 +28,14 @@ const unknown = time.Duration(-1)
 func (p *Pages) standingOf(of *status.Pipeline, spec Spec, now time.Time) standing {
 	s := standing{Pipeline: of, Spec: spec, slow: dashboard.Slowest(of), reading: unknown, watermark: unknown}
 	s.Trend = p.History.Of(of, now)
-	s.Verdict = dashboard.Judge(of, s.Plan.Spec.Idle, s.Trend, now)
+	s.Verdict = dashboard.Judge(of, s.Trend, now)
 	s.tables = dashboard.TablesOf(of, now)
 	progress := *of
 	progress.Exports = nil
 	progress.Problems = nil
 	progress.Losses = nil
 	progress.Unusable = status.Unusable{}
-	s.delayed = s.Grade.Alarm() && dashboard.Judge(&progress, s.Plan.Spec.Idle, s.Trend, now).Grade <= dashboard.Waits
+	s.delayed = s.Grade.Alarm() && dashboard.Judge(&progress, s.Trend, now).Grade <= dashboard.Waits
 	for _, c := range of.Counts {
 		s.sum.Add(c)
 	}

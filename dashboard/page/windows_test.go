@@ -146,6 +146,14 @@ func TestIdleWindowSaysWhenItCloses(t *testing.T) {
 		shard.ByClock = now.Add(-idle).UnixNano()
 	}, "in about 1 h.", "!Recent records")
 
+	// The default idle overlaps with grace, and is no delay of the records.
+	check("1h", func(shard *pipeline.ShardStatus) {
+		shard.Closed = now.UnixNano()
+		shard.Grace = int64(30 * time.Second)
+		shard.BehindClock = int64(90 * time.Second)
+		shard.ByClock = now.UnixNano() - shard.BehindClock
+	}, "in about 1 h 2 min.", "!Recent records")
+
 	// The verdict explains an import, and the engine names no time for a second stage.
 	check("1h", func(shard *pipeline.ShardStatus) { shard.HistoryDue = now.Add(time.Minute).UnixNano() }, "by the wall clock.", "!Recent records")
 	check("1h", func(shard *pipeline.ShardStatus) { shard.ByClock = pipeline.None }, "by the wall clock.", "!Recent records")

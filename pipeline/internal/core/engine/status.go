@@ -121,6 +121,8 @@ type PartitionStatus struct {
 	SnapshotTime, SnapshotBytes int64
 	// Waits is set if records wait in Kafka until the spans that another topic declares for them are known.
 	Waits bool
+	// Follows is set if the partition has the results of a first stage, whose commits say how far they are complete.
+	Follows bool
 	// Asks is set if the broker has to be asked where the partition ends, because no records bring that answer.
 	Asks bool
 }
@@ -277,6 +279,7 @@ func (s *shard) partitionStatus(p *partition, now int64) PartitionStatus {
 		SnapshotTime:  saved.Written,
 		SnapshotBytes: saved.Size,
 		Waits:         p.offsets.lookedAhead > p.offsets.applied,
+		Follows:       p.marks.Follows(),
 		Asks:          s.needsEnd(p, now),
 	}
 }
