@@ -50,8 +50,8 @@ func TestReleasedMetrics(t *testing.T) {
 const metricPipelines = `
 databases: {none: {postgres: {env: AGGRUN_TEST_NO_SUCH_VARIABLE}}}
 pipelines:
-  MY-NAME: {source: {topics: MY-NAME-000, derive: {second: floor($time)}, unique: second}, window: 1s, rollups: 2s, updates: 1s, idle: 200ms, operations: [count], sink: MY-NAME-out, export: t}
-  MY-NAME-spans: {source: {topics: MY-NAME-000, lookup: {t: {file: TABLE, key: time}}}, window: {from: {topic: MY-NAME-001, derive: {end: time - 1}}, start: time, end: end}, operations: [count], sink: MY-NAME-spans}
+  MY-NAME: {source: {topics: MY-NAME-000, derive: {second: floor($time)}, unique: second}, window: {size: 1s, grace: 1s}, rollups: 2s, updates: 1s, idle: 200ms, operations: [count], sink: MY-NAME-out, export: t}
+  MY-NAME-spans: {source: {topics: MY-NAME-000, lookup: {t: {file: TABLE, key: time}}}, window: {from: {topic: MY-NAME-001, derive: {end: time - 1}}, start: time, end: end, grace: 1s}, idle: 10s, operations: [count], sink: MY-NAME-spans}
 `
 
 // releasedPaths are those that a worker answers with status 200. NAME stands for a pipeline.

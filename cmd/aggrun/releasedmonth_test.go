@@ -17,6 +17,8 @@ import (
 // records are gone, sessions, and spans. Each file in testdata/released/month has a cluster on which a release
 // has worked until the middle of February 2024.
 //
+// The pipelines set neither grace nor idle, so the tests also show that new defaults cost and mark no open window.
+//
 // They do not depend on today's date. Event times are in the past, offsets are committed anew when a file is
 // loaded, and the embedded broker first applies retention after an hour.
 
@@ -78,6 +80,11 @@ func TestReleasedMonth(t *testing.T) {
 			s.must("run", "-f", s.spec(monthPipelines), "--until-end", "--close-open")
 			for _, sink := range monthSinks {
 				s.checkPeriods(sink, want[sink])
+				for _, r := range s.records(sink) {
+					if warnings := headers(r)["aggrun-warnings"]; warnings != "" {
+						t.Errorf("%s: the result of %v is marked with %s", sink, r.Timestamp.UTC(), warnings)
+					}
+				}
 			}
 		})
 	}

@@ -13,10 +13,8 @@ import (
 )
 
 // TestReleasedSpec checks that a spec with every field and choice of the release is
-// valid, and has the same meaning. One exception is the default of grace,
-// which was 0s in the release and is 1s: records that were only out of order were
-// late with 0s. So spec.json leaves out the grace of windows for which spec.yaml
-// gives none. The other is the default of max_groups, which was 10,000.
+// valid, and has the same meaning. The exceptions are the defaults of grace, idle and
+// max_groups, which have risen since. CHANGELOG.md has their upgrade steps.
 func TestReleasedSpec(t *testing.T) {
 	adviseOnBreak(t)
 	for _, name := range []string{"spec", "kinds", "updates", "lookups", "exports", "export-name", "expect", "dates", "arrays", "token", "kerberos", "msk", "plain", "scram"} {

@@ -207,7 +207,9 @@ func recordState(t *testing.T, file string) {
 	s := stateStage(t)
 	schema, id := s.register("dome", stateSchema)
 	s.produce(s.stateSource(schema, id, 0, 32)...)
-	w := s.start("run", "-f", s.spec(statePipelines))
+	// The records cover less time than the default grace. One second has the same hash, and lets some windows close.
+	brief := strings.NewReplacer("window: 1s", "window: {size: 1s, grace: 1s}", "window: 2s", "window: {size: 2s, grace: 1s}")
+	w := s.start("run", "-f", s.spec(brief.Replace(statePipelines)))
 	testcluster.Eventually(t, func() bool {
 		return !slices.ContainsFunc(stateChecks, func(c stateCheck) bool { return len(s.records(c.name)) == 0 })
 	})

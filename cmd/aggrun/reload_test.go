@@ -62,7 +62,7 @@ func TestEndToEndReload(t *testing.T) {
 	name := []string{"--name", s.Prefix + "mount", "--topics", "1"}
 	s.must(append([]string{"init-example", "--fields", "1"}, name...)...)
 	other := func(name, more string) string {
-		return "  MY-" + name + ": {source: MY-mount-000, window: 1s, operations: mean, sink: MY-mount-" + name + more + "}\n"
+		return "  MY-" + name + ": {source: MY-mount-000, window: {size: 1s, grace: 1s}, idle: 10s, operations: mean, sink: MY-mount-" + name + more + "}\n"
 	}
 	rest, sink := other("kept", "")+other("gone", ""), s.Prefix+"mount-000-aggregated"
 	w := s.startReloading(takeoverSpec + rest)

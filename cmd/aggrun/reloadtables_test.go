@@ -29,7 +29,7 @@ func TestReloadOfATable(t *testing.T) {
 		s.produce(&kgo.Record{Topic: "a", Key: []byte("k"), Timestamp: start.Add(minute * time.Minute), Value: []byte(`{"id": 7, "v": 1}`)})
 	}
 	text := fmt.Sprintf(`pipelines:
-  p: {source: %s, window: 1m, idle: "off", aggregates: {cost: sum(v * t.price)}, sink: {topic: out, partitions: 1}}
+  p: {source: %s, window: {size: 1m, grace: 1s}, idle: "off", aggregates: {cost: sum(v * t.price)}, sink: {topic: out, partitions: 1}}
   q: {source: %[1]s, window: 1m, aggregates: {top: max(t.price)}, sink: q}
   r: {source: {topics: a, format: json}, window: 1m, operations: sum, sink: r}
 `, fmt.Sprintf("{topics: a, format: json, lookup: {t: {file: %q, key: id}}}", file))

@@ -66,7 +66,7 @@ func TestEndToEndDiscovery(t *testing.T) {
 	produce(1)
 	w := s.start("run", "-f", s.spec(`
 pipelines:
-  MY-p: {source: "MY-mount-*", window: 2s, idle: 1s, operations: [mean, max]}
+  MY-p: {source: "MY-mount-*", window: {size: 2s, grace: 1s}, idle: 1s, operations: [mean, max]}
 `))
 	defer w.stop()
 	s.awaitResults(s.Prefix+"mount-000-aggregated", 5)

@@ -53,8 +53,8 @@ func tellOpenWindows(w io.Writer, monitor *kafka.Monitor) {
 		}
 		plan := monitor.Plan(p.Name)
 		for _, size := range plan.Sizes() {
-			if due := dueTimes(p.Worker.Shards, plan, size); len(due) > 0 {
-				fmt.Fprintf(w, "Pipeline %s has open %s.\n", p.Name, nameWindows(size, slices.Min(due)))
+			if ends := oldestEnds(p.Worker.Shards, plan, size); len(ends) > 0 {
+				fmt.Fprintf(w, "Pipeline %s has open %s.\n", p.Name, nameWindows(size, slices.Min(ends)))
 				anyOpen = true
 			}
 		}
@@ -65,19 +65,19 @@ func tellOpenWindows(w io.Writer, monitor *kafka.Monitor) {
 	}
 }
 
-// dueTimes returns the Due of each shard that has open windows in one of a plan's sizes.
-func dueTimes(shards []pipeline.ShardStatus, plan, size *pipeline.Plan) (all []int64) {
+// oldestEnds returns the end of the oldest open window of each shard that has any in one of a plan's sizes.
+func oldestEnds(shards []pipeline.ShardStatus, plan, size *pipeline.Plan) (all []int64) {
 	for _, s := range shards {
 		if s.Due != pipeline.None && plan.SizeOf(s.Sink) == size {
-			all = append(all, s.Due)
+			all = append(all, s.Due-s.Grace)
 		}
-		all = append(all, dueTimes(s.Rollups, plan, size)...)
+		all = append(all, oldestEnds(s.Rollups, plan, size)...)
 	}
 	return all
 }
 
-// nameWindows describes the open windows of one size. due is the end of the oldest one plus grace.
-func nameWindows(size *pipeline.Plan, due int64) string {
+// nameWindows describes the open windows of one size. end is that of the oldest one.
+func nameWindows(size *pipeline.Plan, end int64) string {
 	window := size.Spec.Window
 	switch window.Kind() {
 	case spec.KindSessions:
@@ -85,7 +85,7 @@ func nameWindows(size *pipeline.Plan, due int64) string {
 	case spec.KindSpans:
 		return "spans"
 	}
-	start, _ := size.WindowAfter(due - int64(window.Grace) - 1)
+	start, _ := size.WindowAfter(end - 1)
 	begins := time.Unix(0, start).In(cmp.Or(window.Timezone, time.UTC))
 	return fmt.Sprintf("%s windows, the first of which begins at %s", window.Length(), begins.Format(time.RFC3339Nano))
 }

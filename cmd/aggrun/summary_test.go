@@ -25,6 +25,43 @@ func TestSummaryOfRecordsAndRows(t *testing.T) {
 	}
 }
 
+// A second stage waits one second, although the default of its spec is two minutes.
+func TestOldestWindowGoesByTheGraceInForce(t *testing.T) {
+	plan := plansFromYAML(t, "p: {source: a, window: 1m, operations: max}")[0]
+	shards := []pipeline.ShardStatus{{Sink: "a-aggregated", Due: int64(61 * time.Second), Grace: int64(time.Second)}}
+	if got := nameWindows(plan, oldestEnds(shards, plan, plan)[0]); !strings.HasSuffix(got, " 1970-01-01T00:00:00Z") {
+		t.Errorf("got %s", got)
+	}
+}
+
+func TestFirstResultDue(t *testing.T) {
+	const earlier = "; a shorter window.grace and idle in the spec make it earlier"
+	f := func(want string, settings ...string) {
+		t.Helper()
+		var pipelines []string
+		for i, text := range settings {
+			pipelines = append(pipelines, fmt.Sprintf("p%d: {source: a%[1]d, operations: max, %s}", i, text))
+		}
+		if got := firstResultDue(plansFromYAML(t, pipelines...)); got != want {
+			t.Errorf("%q: got %q, want %q", settings, got, want)
+		}
+	}
+	f("due 2m after its window ends"+earlier, "window: 1h")
+	f("due 30s after its window ends, or up to 2m if a partition is quiet"+earlier, "window: 1h", "window: 1s")
+	f("due 30s after its window ends"+earlier, "window: 1s, idle: off")
+	f("", "window: {size: 1s, grace: 1s}, idle: 10s")
+}
+
+func plansFromYAML(t *testing.T, pipelines ...string) []*pipeline.Plan {
+	t.Helper()
+	path := saveShown(t, "spec.yaml", "pipelines: {"+strings.Join(pipelines, ", ")+"}")
+	_, plans, err := (&specs{paths: []string{path}}).load()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return plans
+}
+
 func TestEndToEndSummaryNamesOpenWindows(t *testing.T) {
 	s := newStage(t)
 	topic := s.CreateTopic(t, "masts", 1)
@@ -36,7 +73,7 @@ func TestEndToEndSummaryNamesOpenWindows(t *testing.T) {
 	s.produce(&kgo.Record{Topic: shifts, Timestamp: declared, Value: []byte(`{"a":"2026-01-01T12:00:00Z","b":"2026-01-01T12:00:30Z"}`)})
 	path := s.spec(strings.ReplaceAll(`
 pipelines:
-  wind: {COMMON, window: 10s, rollups: [1h], sink: {topic: MY-wind, format: json}}
+  wind: {COMMON, window: {size: 10s, grace: 1s}, rollups: [1h], sink: {topic: MY-wind, format: json}}
   days: {COMMON, window: {size: 1d, timezone: Europe/Berlin}, sink: {topic: MY-days, format: json}}
   hops: {COMMON, window: {size: 20s, advance: 10s, grace: 1m}, sink: {topic: MY-hops, format: json}}
   shifts: {COMMON, window: {from: MY-shifts, start: a, end: b}, sink: {topic: MY-shift-results, format: json}}

@@ -25,7 +25,7 @@ func logSpec(fields []logformat.Field, group, aggregates string) string {
 	for _, f := range fields {
 		lines = append(lines, "    "+f.Name+": "+f.YAML())
 	}
-	return text(append(lines, "group_by: "+group, "window: 1s", "aggregates: "+aggregates)...)
+	return text(append(lines, "group_by: "+group, seconds, "aggregates: "+aggregates)...)
 }
 
 // appendLogLine appends a line of syslog (RFC 3164), or of an access log in nginx's combined format.

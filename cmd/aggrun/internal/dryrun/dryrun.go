@@ -103,7 +103,7 @@ func computing(p *pipeline.Plan) []line {
 	s := p.Spec
 	lines := []line{
 		{"window", window(s.Window)},
-		{"grace", specfields.Text(s, "window.grace")},
+		{"grace", grace(s)},
 		{"idle", idle(s)},
 	}
 	if len(s.GroupBy) > 0 {

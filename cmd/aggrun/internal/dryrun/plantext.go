@@ -191,6 +191,17 @@ func fingerprint(f pipeline.Fingerprint) string {
 	return fmt.Sprintf("%016x", h.Sum64())
 }
 
+// grace returns the grace period of the window, and of each rollup that has another one.
+func grace(s spec.Pipeline) string {
+	text := specfields.Text(s, "window.grace")
+	for i, size := range s.Sizes()[1:] {
+		if size.Window.Grace != s.Window.Grace {
+			text += "; rollup " + s.Rollups[i].Name + ": " + specfields.Text(size, "window.grace")
+		}
+	}
+	return text
+}
+
 func idle(s spec.Pipeline) string {
 	text := specfields.Text(s, "idle")
 	if s.Idle == 0 {

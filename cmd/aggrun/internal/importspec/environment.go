@@ -38,7 +38,10 @@ var ofAggregation = []variable{
 		a.size, err = parseSize(v)
 		return err
 	}},
-	{"WINDOW_EXPIRES", "1", func(c *conversion, a *aggregation, v string) (err error) {
+	{"WINDOW_EXPIRES", "", func(c *conversion, a *aggregation, v string) (err error) {
+		if v == "" { // Nobody chose kafka-aggregator's default of 1 s, and ours counts more of the delayed records.
+			return nil
+		}
 		if a.grace, err = parseSeconds(v); err == nil && a.grace == 0 {
 			c.note("WINDOW_EXPIRES %s", noExpiry)
 		}

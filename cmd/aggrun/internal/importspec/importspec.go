@@ -168,7 +168,7 @@ func parseCount(text string) (int, error) {
 }
 
 // noExpiry explains why an expiration of 0 does not become a grace of 0.
-const noExpiry = "is 0, but Faust looks for expired windows only every 30 s, so late records could still count. The spec has the default grace of 1s"
+const noExpiry = "is 0, but Faust looks for expired windows only every 30 s, so late records could still count. The spec has the default grace"
 
 // distinct returns the values without repetitions, in their order.
 func distinct(values []string) (kept []string) {
