@@ -1,6 +1,8 @@
 package detect
 
 import (
+	"fmt"
+
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -43,7 +45,7 @@ func DroppedLate(sizes []*Losses) error {
 		windows.From = stream.Minus(windows.From, int64(window.Longest()))
 		windows.To = stream.Plus(windows.To, int64(window.Longest()))
 	}
-	return stream.Stopf("%s too late for windows that were already written. Everything else is committed. To count %s, run `%s`",
+	return fmt.Errorf("%s too late for windows that were already written. Everything else is committed. To count %s, run `%s`",
 		words.Plural(records, "record")+" came", words.Choose(records, "it", "them"),
 		OverwriteCommand(adviser.commandsFor(topics), windows))
 }

@@ -1,6 +1,7 @@
 package supervisor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"sync/atomic"
@@ -27,6 +28,8 @@ type running struct {
 	done    chan struct{} // closed when the goroutine has ended; report and err are valid after that
 	report  Report
 	err     error
+	// shortfall takes the place of err if the pipeline has finished, but has left late records out.
+	shortfall error
 }
 
 func newRunning(plan *planner.Plan) *running {
@@ -61,7 +64,7 @@ func runFleet[R ~Reload](ctx context.Context, cfg Config, plans []*planner.Plan,
 	serve(ctx, f, reloads)
 	reports, errs := make([]Report, len(f.order)), make([]error, len(f.order))
 	for i, m := range f.order {
-		reports[i], errs[i] = m.report, Named(m.plan, m.err)
+		reports[i], errs[i] = m.report, Named(m.plan, cmp.Or(m.err, m.shortfall))
 	}
 	return reports, errors.Join(errs...)
 }
@@ -110,6 +113,10 @@ func (f *fleet) start(ctx context.Context, m *running, order runOrder) *running 
 		}
 		if m.err == nil {
 			m.report, m.err = runWithinMemory(ctx, cfg, m.plan, stops)
+		}
+		if errors.As(m.err, new(shortfall)) {
+			m.shortfall = m.err
+			m.err = nil
 		}
 		stops(m.err)
 		close(m.done)

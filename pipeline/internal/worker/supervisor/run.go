@@ -105,8 +105,9 @@ func runPlan(ctx context.Context, cfg Config, plan *planner.Plan, stops func(err
 	defer stopWatching()
 	switch err = r.attemptsWithExport(ctx, stops); {
 	case err == nil || errors.Is(err, errNothing):
-		if err = errors.Join(r.lostEverything(), r.preparer.unread(), r.droppedLateRecords()); err == nil {
+		if err = errors.Join(r.lostEverything(), r.preparer.unread()); err == nil {
 			r.watch.Becomes(status.Finished)
+			err = r.droppedLateRecords()
 		}
 	case ctx.Err() != nil && !cluster.IsStop(err):
 		r.watch.Becomes(status.Ended)
@@ -130,8 +131,15 @@ func (r *run) droppedLateRecords() error {
 	if !r.plan.Spec.Window.HasDefaultGrace() {
 		return nil
 	}
-	return detect.DroppedLate(r.reporter.losses)
+	if err := detect.DroppedLate(r.reporter.losses); err != nil {
+		return shortfall{err}
+	}
+	return nil
 }
+
+// shortfall is the error of a pipeline that has done all its work, but whose results lack records. It makes the run fail
+// in the end, without keeping later stages or other pipelines from theirs.
+type shortfall struct{ error }
 
 func (r *run) report() Report {
 	return Report{Pipeline: r.plan.Spec.Name, Counts: r.reporter.counts(), Results: r.work.Results, Last: r.work.LastCommit}
