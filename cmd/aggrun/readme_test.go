@@ -24,7 +24,7 @@ func TestReadmeAudit(t *testing.T) {
 		"wind.yaml":   blocks["yaml"][0],
 		"worker.yaml": strings.Replace(blocks["yaml"][0], "export: wind", "", 1), // The test has no database.
 		"masts.jsonl": blocks["json"][0],
-		"late.jsonl":  `{"at":"2026-01-01T12:00:06Z","mast":"ridge","speed":20}` + "\n",
+		"late.jsonl":  `{"at":"2026-01-01T12:06:00Z","mast":"ridge","speed":20}` + "\n",
 	}
 	for name, text := range files {
 		if err := os.WriteFile(filepath.Join(r.folder, name), []byte(text), 0o600); err != nil {
