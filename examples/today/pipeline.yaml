@@ -3,7 +3,7 @@ pipelines:
   today:
     source: {topics: receipts, format: json}
     group_by: shop
-    window: {size: 1d, grace: 5m}
+    window: 1d
     aggregates:
       revenue: sum(amount)
     sink: revenue                       # Each day is written here once.

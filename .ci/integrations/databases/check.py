@@ -179,7 +179,7 @@ def check_upserts() -> None:
     updates = f"{sink}-updates"
     harness.create_topics([receipts], 1)
     harness.create_topics([sink, updates], 2)
-    spec = revenue_spec(sink, {"receipts": receipts, "every: 1m": "every: 1s", "window: {size: 1d, grace: 5m}": f"window: {{size: {WINDOW}s, grace: 1s}}\n    idle: off"})
+    spec = revenue_spec(sink, {"receipts": receipts, "every: 1m": "every: 1s", "window: 1d": f"window: {{size: {WINDOW}s, grace: 1s}}\n    idle: off"})
     writer = harness.producer()
 
     def sell(at: float, *all_receipts: Object) -> None:

@@ -191,12 +191,23 @@ tests:
       - {$topic: days-berlin, sum_x: 1}
       - {$topic: days-berlin, sum_x: 2}
       - {$topic: days-utc, sum_x: 3}
-  windows-do-not-wait-for-a-silent-partition:
+  windows-wait-for-a-partition-that-pauses:
     records:
       - {topic: pauses, partition: 0, time: 1s, value: {x: 1}}
       - {topic: pauses, partition: 1, time: 2s, value: {x: 1}}
       - {topic: pauses, partition: 0, time: 30s, value: {x: 1}}
-      - {topic: pauses, partition: 1, time: 3s, arrives: 1m, value: {x: 1}}
+      - {topic: pauses, partition: 1, time: 3s, arrives: 2m, value: {x: 1}}
+    results:
+      - {$topic: pauses-default, count: 3}
+      - {$topic: pauses-default, count: 1}
+      - {$topic: pauses-patient, count: 3}
+      - {$topic: pauses-patient, count: 1}
+  windows-wait-only-two-minutes-for-a-silent-partition:
+    records:
+      - {topic: pauses, partition: 0, time: 1s, value: {x: 1}}
+      - {topic: pauses, partition: 1, time: 2s, value: {x: 1}}
+      - {topic: pauses, partition: 0, time: 30s, value: {x: 1}}
+      - {topic: pauses, partition: 1, time: 3s, arrives: 3m, value: {x: 1}}
     late: 1
     results:
       - {$topic: pauses-default, count: 2}
