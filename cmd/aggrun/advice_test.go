@@ -125,7 +125,7 @@ func syntaxes(compared bool) []string {
 func TestEndToEndAdvice(t *testing.T) {
 	s := newStage(t)
 	s.fillAdvisedTopics()
-	s.must("run", "--until-end", "-f", s.spec("pipelines: {meter-volts: {"+meterVolts+"}}"))
+	s.must("run", "--until-end", "--close-open", "-f", s.spec("pipelines: {meter-volts: {"+meterVolts+"}}"))
 	schema := filepath.Join(t.TempDir(), "reading.proto")
 	if err := os.WriteFile(schema, []byte(`syntax = "proto3"; message Reading { int32 x = 2; }`), 0o600); err != nil {
 		t.Fatal(err)
@@ -194,7 +194,7 @@ func TestEndToEndAdviceForLateRecords(t *testing.T) {
 	said := regexp.MustCompile("To accept records that are this late, write `(.*)` in the (window)")
 	for _, syntax := range syntaxes(true) {
 		run := func(sink string, lines ...advice.Line) []string {
-			text := fmt.Sprintf("pipelines: {p: {id: %s, source: {topics: MY-clicks, format: json}, window: {session: 2s}, operations: max, sink: MY-%[1]s}}", sink+syntax)
+			text := fmt.Sprintf("pipelines: {p: {id: %s, source: {topics: MY-clicks, format: json}, window: {session: 2s, grace: 1s}, operations: max, sink: MY-%[1]s}}", sink+syntax)
 			return said.FindStringSubmatch(s.must("run", "--until-end", "--log-format", "json", "-f", s.pasted(syntax, text, lines...)).stderr)
 		}
 		found := run("before")

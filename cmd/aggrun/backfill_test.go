@@ -41,7 +41,13 @@ func (s backfillStage) fill(from, to int) {
 	s.produce(all...)
 }
 
+// pipeline writes a spec. window is a size, or a mapping in braces. The records of these tests cover a few minutes at
+// most, so the window gets a grace period that lets the live pipeline close most of them.
 func (s backfillStage) pipeline(window, formula string, more ...string) string {
+	if !strings.HasPrefix(window, "{") {
+		window = "{size: " + window + "}"
+	}
+	window = strings.TrimSuffix(window, "}") + ", grace: 1s}"
 	return s.spec(fmt.Sprintf(`
 pipelines:
   MY-p:
@@ -198,7 +204,7 @@ func TestEndToEndBackfillTimeField(t *testing.T) {
 	}
 	spec := s.spec(`
 pipelines:
-  MY-p: {source: {topics: MY-in, format: json, time: {field: t}}, window: 10s, aggregates: {total: sum(x)}, sink: {config: {retention.ms: -1}}}
+  MY-p: {source: {topics: MY-in, format: json, time: {field: t}}, window: {size: 10s, grace: 1s}, aggregates: {total: sum(x)}, sink: {config: {retention.ms: -1}}}
 `)
 	s.backfill(2, spec, 10, 30, "--sink", "{topic}-before")
 	s.must("run", "-f", spec, "--until-end")

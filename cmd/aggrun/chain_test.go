@@ -15,7 +15,7 @@ func TestEndToEndChain(t *testing.T) {
 pipelines:
   MY-seconds:
     source: MY-mount-000
-    window: 1s
+    window: {size: 1s, grace: 1s}
     operations: [mean, max]
     sink: {config: {retention.ms: -1}}
   MY-tens:

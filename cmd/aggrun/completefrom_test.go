@@ -17,7 +17,7 @@ func TestBackfillSummaryCountsResultsWithFewerRecords(t *testing.T) {
 pipelines:
   MY-p:
     source: {topics: MY-in, format: json, where: 'g == "b" || t % 2 == 0'}
-    window: 10s
+    window: {size: 10s, grace: 1s}
     group_by: [g]
     min_sample_size: 1
     aggregates: {total: sum(x)}

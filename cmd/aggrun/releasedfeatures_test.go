@@ -145,7 +145,7 @@ pipelines:
 	feature{"basis", forEver, begin}.finish(t, map[string]func(*stage){
 		"late records": func(s *stage) {
 			s.writeUsage(1, 5)
-			s.must("run", "-f", s.spec(fmt.Sprintf(pipelines, 1)), "--until-end")
+			s.mustDropLateRecords("run", "-f", s.spec(fmt.Sprintf(pipelines, 1)), "--until-end")
 			var revisedDays []int
 			for _, r := range s.records("out-updates") {
 				if s.stateFields(s.SinkRegistry, r)["window_status"] == "revised" {
@@ -185,7 +185,7 @@ pipelines:
 	feature{"written", forEver, begin}.finish(t, map[string]func(*stage){
 		"a late record": func(s *stage) {
 			s.writeUsage(2, 3)
-			s.must("run", "-f", s.spec(pipelines), "--until-end", "--close-open")
+			s.mustDropLateRecords("run", "-f", s.spec(pipelines), "--until-end", "--close-open")
 			s.wantValues("out", "count:1 total:10; count:1 total:10; count:2 total:20")
 			if n := len(s.records("p-dead-letter")); n != 1 {
 				s.t.Errorf("%d dead letters, want one for the late record", n)

@@ -33,6 +33,12 @@ const (
 // runWithTables runs revisedCosts to the end of its source.
 func (s *stage) runWithTables(tariffs, factor string) (log string) {
 	s.t.Helper()
+	return s.must("run", "-f", s.specWithTables(tariffs, factor), "--until-end").stderr
+}
+
+// specWithTables writes the spec and its tables, and returns the path of the spec.
+func (s *stage) specWithTables(tariffs, factor string) string {
+	s.t.Helper()
 	path := s.spec(revisedCosts)
 	for name, rows := range map[string]string{
 		"tariffs.csv": "plan,valid_from,price\n" + tariffs,
@@ -42,7 +48,7 @@ func (s *stage) runWithTables(tariffs, factor string) (log string) {
 			s.t.Fatal(err)
 		}
 	}
-	return s.must("run", "-f", path, "--until-end").stderr
+	return path
 }
 
 // beginCosts writes 1 and 2 April with a price of 2 from a dated table, and a factor of 1 from a table without since.
@@ -55,7 +61,11 @@ func beginCosts(s *stage) {
 func (s *stage) sendLateRecord(tariffs, factor, wantCosts, wantLog string) {
 	s.t.Helper()
 	s.writeUsage(2, 2)
-	log := s.runWithTables(tariffs, factor)
+	run := s.must
+	if wantLog == "table-ends-revisions" {
+		run = s.mustDropLateRecords
+	}
+	log := run("run", "-f", s.specWithTables(tariffs, factor), "--until-end").stderr
 	var costs []string
 	for _, r := range s.records("out-updates") {
 		if fields := s.stateFields(s.SinkRegistry, r); fields["window_status"] == "revised" {

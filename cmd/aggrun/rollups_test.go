@@ -109,7 +109,7 @@ func TestRollupIsAddedToShardsThatShareItsSink(t *testing.T) {
 	for _, groups := range []string{"group_by: $partition", "group_by: $key, partitioner: crc32"} {
 		t.Run(groups, func(t *testing.T) {
 			m := metersOn(newStage(t), 2)
-			first := groups + ", shard: partition, window: 1m, sink: {topic: MY-out, partitions: 1}"
+			first := groups + ", shard: partition, window: {size: 1m, grace: 1s}, sink: {topic: MY-out, partitions: 1}"
 			run := func(settings string) outcome { return m.must("run", "--until-end", "-f", m.pipeline("p", settings)) }
 			m.writeTo(0, 0, 100)
 			m.writeTo(1, 0, 10)
@@ -133,7 +133,7 @@ func TestRollupIsAddedToShardsThatShareItsSink(t *testing.T) {
 // written itself may be left out.
 func TestMovedOffsetsOfShardsThatShareTheirSink(t *testing.T) {
 	m := metersOn(newStage(t), 2)
-	path := m.pipeline("p", "group_by: $partition, shard: partition, window: 2m, sink: MY-out")
+	path := m.pipeline("p", "group_by: $partition, shard: partition, window: {size: 2m, grace: 1s}, sink: MY-out")
 	m.writeTo(0, 0, 100)
 	m.writeTo(1, 0, 80)
 	m.must("run", "--until-end", "-f", path, "--group", m.Prefix+"group")
@@ -155,7 +155,7 @@ func TestMovedOffsetsOfShardsThatShareTheirSink(t *testing.T) {
 // results in the sink name the partitions of the first topic, but they are of the same records.
 func TestShardsOfARenamedTopicWriteNoWindowTwice(t *testing.T) {
 	m := metersOn(newStage(t), 2)
-	const settings = "group_by: $partition, shard: partition, window: 2m, sink: MY-out"
+	const settings = "group_by: $partition, shard: partition, window: {size: 2m, grace: 1s}, sink: MY-out"
 	m.writeTo(0, 0, 100)
 	m.writeTo(1, 0, 100)
 	m.must("run", "--until-end", "-f", m.pipeline("p", settings))
@@ -185,7 +185,7 @@ func TestShardsOfARenamedTopicWriteNoWindowTwice(t *testing.T) {
 // A partition that is new when a rollup is added has written nothing, whatever the others have.
 func TestNewPartitionBesideARollupThatReturns(t *testing.T) {
 	m := metersOn(newStage(t), 1)
-	const first = "group_by: $partition, shard: partition, window: 1m, sink: MY-out"
+	const first = "group_by: $partition, shard: partition, window: {size: 1m, grace: 1s}, sink: MY-out"
 	run := func(settings string) { m.must("run", "--until-end", "-f", m.pipeline("p", settings)) }
 	m.writeTo(0, 0, 100)
 	run(first + ", rollups: 2m")
@@ -205,7 +205,7 @@ func TestNewPartitionBesideARollupThatReturns(t *testing.T) {
 // of them, and the log names the windows that this can cost.
 func TestRollupIsAddedAfterResultsWithoutTheirShard(t *testing.T) {
 	m := metersOn(newStage(t), 2)
-	const first = "group_by: $partition, shard: partition, window: 1m, sink: {topic: MY-out, partitions: 1}"
+	const first = "group_by: $partition, shard: partition, window: {size: 1m, grace: 1s}, sink: {topic: MY-out, partitions: 1}"
 	m.writeTo(0, 0, 100)
 	m.writeTo(1, 0, 80)
 	m.must("run", "--until-end", "-f", m.pipeline("p", first+", rollups: 2m"))
@@ -228,7 +228,7 @@ func TestRollupIsAddedAfterResultsWithoutTheirShard(t *testing.T) {
 // afterShards has a stopped pipeline with shard: partition, whose last results are 10 windows before its latest.
 func afterShards(t *testing.T) meters {
 	m := metersOn(newStage(t), 2)
-	old := m.pipeline("old", "group_by: $partition, shard: partition, window: 2m, sink: {topic: MY-out-2m, partitions: 1}")
+	old := m.pipeline("old", "group_by: $partition, shard: partition, window: {size: 2m, grace: 1s}, sink: {topic: MY-out-2m, partitions: 1}")
 	m.writeTo(0, 0, 100)
 	m.writeTo(1, 0, 10)
 	m.must("run", "--until-end", "-f", old)
@@ -241,7 +241,7 @@ func TestResumeFromSinkThatShardsShare(t *testing.T) {
 	m := afterShards(t)
 	m.writeTo(0, 100, 120)
 	m.writeTo(1, 80, 120)
-	o := m.must("run", "--until-end", "--resume-from-sink", "-f", m.pipeline("p", "group_by: $partition, window: 2m, sink: MY-out-2m"))
+	o := m.must("run", "--until-end", "--resume-from-sink", "-f", m.pipeline("p", "group_by: $partition, window: {size: 2m, grace: 1s}, sink: MY-out-2m"))
 	m.says(o.stderr, "that were further behind skip windows")
 	if n := m.eachOnce("out-2m"); n != 59+49 {
 		t.Errorf("%d results, want 59 of one partition, and 49 of the one that was behind", n)
@@ -250,10 +250,10 @@ func TestResumeFromSinkThatShardsShare(t *testing.T) {
 
 func TestRollupReplacesPipelineWhoseShardsShareItsSink(t *testing.T) {
 	m := afterShards(t)
-	m.must("run", "--until-end", "-f", m.pipeline("p", "group_by: $partition, window: 1m, sink: MY-out"))
+	m.must("run", "--until-end", "-f", m.pipeline("p", "group_by: $partition, window: {size: 1m, grace: 1s}, sink: MY-out"))
 	m.writeTo(0, 100, 120)
 	m.writeTo(1, 80, 120)
-	o := m.must("run", "--until-end", "-f", m.pipeline("p", "group_by: $partition, window: 1m, sink: MY-out, rollups: 2m"))
+	o := m.must("run", "--until-end", "-f", m.pipeline("p", "group_by: $partition, window: {size: 1m, grace: 1s}, sink: MY-out, rollups: 2m"))
 	m.says(o.stderr, "that were further behind skip windows")
 	if n := m.eachOnce("out-2m"); n != 59+49 {
 		t.Errorf("%d results, want 59 of one partition, and 49 of the one that was 10 windows behind", n)

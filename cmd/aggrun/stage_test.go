@@ -136,6 +136,16 @@ func (s *stage) must(args ...string) outcome {
 	return o
 }
 
+// mustDropLateRecords runs a command line with --until-end that must finish its work, and then fail for late records.
+func (s *stage) mustDropLateRecords(args ...string) outcome {
+	s.t.Helper()
+	o := s.run(args...)
+	if o.code != 1 || !strings.Contains(o.stderr, "came too late") || !strings.Contains(o.stderr, "`aggrun backfill ") {
+		s.t.Fatalf("aggrun %s: want exit code 1 and a backfill for late records, got %d\n%s", strings.Join(args, " "), o.code, o.stderr)
+	}
+	return o
+}
+
 // buffer is a strings.Builder for several goroutines.
 type buffer struct {
 	mu sync.Mutex

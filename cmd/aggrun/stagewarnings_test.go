@@ -89,7 +89,8 @@ func TestStageWarningsOffline(t *testing.T) {
 		sessions  = "window: {session: 1m}, group_by: user"
 		spans     = "window: {from: {topic: MY-shifts, format: json}, start: a, end: b}"
 		longGrace = "window: {size: 10s, grace: 2m}, aggregates: {clicks: sum(n)}"
-		inSession = "window: {session: 1m}, aggregates: {clicks: sum(n)}"
+		tinyGrace = "window: {size: 10s, grace: 1s}, aggregates: {clicks: sum(n)}"
+		inSession = "window: {session: 1m, grace: 1s}, aggregates: {clicks: sum(n)}"
 		withOther = "topics: [MY-parts, MY-other]"
 		updates   = "topics: MY-parts-updates"
 		partial   = "window: 10s, updates: {every: 1s}"
@@ -103,7 +104,8 @@ func TestStageWarningsOffline(t *testing.T) {
 	f("", oneShard, readsParts+", time: at, derive: {at: time - window_size / 2}", sumOfParts)
 	f(losesResults, oneShard, readsParts+", time: made", longGrace)
 	f(losesResults, oneShard+", group_by: user", readsParts+", time: seen", inSession)
-	f(losesResults+", "+misaligned, "window: 1m, group_by: user", readsParts+", time: seen", sumOfParts)
+	f(losesResults+", "+misaligned, "window: 1m, group_by: user", readsParts+", time: seen", tinyGrace)
+	f(misaligned, "window: 1m, group_by: user", readsParts+", time: seen", sumOfParts)
 	f(misaligned, "window: 1m, group_by: user", readsParts+", time: seen", longGrace)
 	f("", "window: 5s, group_by: user", readsParts+", time: seen", sumOfParts)
 	f(losesResults, oneShard, withOther+", time: time", sumOfParts)
@@ -131,10 +133,11 @@ func TestStageWarningsOffline(t *testing.T) {
 	f("note stage-idle-off", manyShards+", idle: 'off'", readsParts, sumOfParts)
 	f("", oneShard, readsParts, sumOfParts+", idle: 'off'")
 
-	// Neither the recipe of earlier releases nor the removal of its grace fails --strict.
+	// Neither the recipe of earlier releases nor the shortening or removal of its grace fails --strict.
 	released := s.specOf(firstStage(manyShards), secondStage(readsParts, longGrace))
 	s.must("plan", "--offline", "--strict", "-f", released)
-	s.wantOfStages("note limit-tightened", s.specOf(firstStage(manyShards), secondStage(readsParts, sumOfParts)), "--offline", "--base", released)
+	s.wantOfStages("note limit-tightened", s.specOf(firstStage(manyShards), secondStage(readsParts, tinyGrace)), "--offline", "--base", released)
+	s.must("plan", "--offline", "--strict", "-f", s.specOf(firstStage(manyShards), secondStage(readsParts, sumOfParts)), "--base", released)
 
 	// A change to the first stage alone can bring the warning.
 	timed := secondStage(readsParts+", time: time", sumOfParts)

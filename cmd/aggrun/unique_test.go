@@ -129,7 +129,7 @@ func TestSnapshotRemembersWhatRetentionHasRemoved(t *testing.T) {
 func TestGoesOnWithoutRememberedRows(t *testing.T) {
 	t.Parallel()
 	s := aprilStage(t)
-	m, path := meters{stage: s}, s.uniqueSpec("a", "10m", "window: 1m")
+	m, path := meters{stage: s}, s.uniqueSpec("a", "10m", "window: {size: 1m, grace: 1s}")
 	const gone = "has removed records of a that deduplication (unique) still needs"
 	const old = 20 // So many records cannot be stragglers, so they show how old the removed ones were.
 	for n := range old {
