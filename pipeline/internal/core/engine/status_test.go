@@ -47,6 +47,8 @@ func TestStatus(t *testing.T) {
 		s.Shard, s.Sink, s.Need, s.Closed, s.Decided = "mount-az-aggregated", "mount-az-aggregated", 2, closed, closed
 		s.Partitions = partitions
 		s.ByClock = stream.None
+		s.Idle = 10e9
+		s.BehindClock = 10e9
 		return Status{Joined: true, Cells: s.Cells, Shards: []ShardStatus{s}}
 	}
 	for i, want := range []Status{

@@ -13,10 +13,10 @@ import (
 // limits, down to plan.LeastGrace and plan.LeastIdle:
 //
 //	retention    If the source keeps its records too briefly, the shard waits the least from the start.
-//	max_replay   Whenever a restart would have to read too many records again, the oldest windows close at once.
+//	max_replay   Whenever a restart would read more than half as many records again, the oldest windows close at once.
 //	memory       The worker's owner halves the wait each time that memory runs short, and restores it when there is room.
 //
-// For example, take windows of 10 s, 100 records a second and a max_replay of 8,000. At the watermark 85 s, no window
+// For example, take windows of 10 s, 100 records a second and a max_replay of 16,000. At the watermark 85 s, no window
 // has waited for two minutes yet, and the open ones have 8,500 records. The oldest has waited for 75 s, so the shard tries
 // half of that. This closes the windows up to 40 s and leaves 4,500 records, after which the whole wait applies again.
 //
@@ -77,11 +77,11 @@ func (s *shard) waitWithin(longest int64) wait {
 func (s *shard) closeWithinLimits(now int64) {
 	s.wait = s.waitWithin(s.longestWait())
 	s.advanceClosedThrough(now)
-	for s.canWaitLess() && s.exceedsMaxReplay() {
-		closedBefore := s.kind.committableThrough()
+	for s.canWaitLess() && s.nearsMaxReplay() {
+		closedBefore := s.committableThrough()
 		s.wait = s.waitWithin(min(s.wait.longest, s.oldestWait()) / 2)
 		s.advanceClosedThrough(now)
-		if s.kind.committableThrough() > closedBefore {
+		if s.committableThrough() > closedBefore {
 			s.noteShortening(ByReplay, s.partitions[0], s.wait.longest)
 		}
 	}
@@ -125,25 +125,29 @@ func (s *shard) oldestWait() int64 {
 	return int64(min(uint64(largest-oldestEnd), noLimit)) // The times can be further apart than an int64 holds.
 }
 
-// exceedsMaxReplay reports whether a restart would be refused after a commit of the closed windows. Windows that have
-// snapshots stay within max_replay by saving one.
-func (s *shard) exceedsMaxReplay() bool {
+// nearsMaxReplay reports whether a restart would need more than half of max_replay after a commit of the closed windows.
+// Windows that have snapshots stay within max_replay by saving one.
+//
+// The other half is for the times in which even the least wait closes nothing. After a restart, for example, the records
+// of the outage are committed before a quiet partition is idle again, and a second restart must not be refused then.
+func (s *shard) nearsMaxReplay() bool {
 	if s.plan.Snapshots.Enabled || s.replaying() {
 		return false
 	}
+	limit := s.plan.Spec.MaxReplay / 2
 	var sinceLastCommit int64
 	for _, p := range s.partitions {
 		sinceLastCommit += p.offsets.applied - p.replay.fromOffset
 	}
-	if sinceLastCommit <= s.plan.Spec.MaxReplay { // This saves looking at the windows.
+	if sinceLastCommit <= limit { // This saves looking at the windows.
 		return false
 	}
 	var records int64
-	through := max(s.kind.committableThrough(), s.committedThrough)
+	through := s.committableThrough()
 	for _, p := range s.partitions {
 		records += p.offsets.applied - s.kind.replayFrom(p, through)
 	}
-	return records > s.plan.Spec.MaxReplay
+	return records > limit
 }
 
 func (s *shard) noteShortening(limit WaitLimit, p *partition, longest int64) {

@@ -60,7 +60,7 @@ func TestABacklogWaitsInKafkaWhileAQuietPartitionIsWaitedFor(t *testing.T) {
 
 func TestTheDefaultWaitGivesWayToMaxReplay(t *testing.T) {
 	records := producer(0, 0, 300, promptly)
-	s := newScene(t, "window: 10s, max_replay: 80", 1, records)
+	s := newScene(t, "window: 10s, max_replay: 160", 1, records)
 	s.runUntil(500)
 	if s.longestReplay > 80 || s.counted != 300 {
 		t.Errorf("a restart had to read up to %d records again, and %d are counted", s.longestReplay, s.counted)
@@ -69,6 +69,14 @@ func TestTheDefaultWaitGivesWayToMaxReplay(t *testing.T) {
 		if at < end+30 {
 			t.Errorf("the window up to %d s was written at %d s, which is sooner than necessary", end, at)
 		}
+	}
+	s.expectShortenedBy(ByReplay)
+
+	// No window closes while an empty partition is waited for, so the shard has no closed-through at first.
+	s = newScene(t, "window: 10s, max_replay: 80", 2, records)
+	s.runUntil(200)
+	if s.longestReplay > 80 {
+		t.Errorf("with an empty partition, a restart had to read up to %d records again", s.longestReplay)
 	}
 	s.expectShortenedBy(ByReplay)
 
