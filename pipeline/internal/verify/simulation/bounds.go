@@ -24,12 +24,12 @@ func (j *judge) checkClosed(s *session, l *shardModel, closed int64) {
 			low = min(low, b.largest)
 		}
 	}
-	bound, silent := j.less(low), false
+	bound, silent := j.lessLeast(low), false
 	if !active {
-		bound = max(j.less(high), none)
+		bound = max(j.lessLeast(high), none)
 		if !j.s.untilEnd || j.s.closeOpen {
 			bound = max(bound, l.openEnd(j.size()), j.knownUntil(high), j.emptyEnd(l))
-			silent = closed > j.less(high)
+			silent = closed > j.lessLeast(high)
 		}
 	}
 	if closed > bound {
@@ -49,6 +49,25 @@ func (j *judge) less(watermark int64) int64 {
 	return watermark - int64(j.s.spec.Window.Grace)
 }
 
+// lessLeast is like less if limits have shortened the default wait as far as they may.
+func (j *judge) lessLeast(watermark int64) int64 {
+	if watermark == none {
+		return none
+	}
+	return watermark - j.s.leastGrace()
+}
+
+// firstArrival returns when the first record with an event time came to a shard, as far as its commits have read.
+func (l *shardModel) firstArrival() int64 {
+	first := int64(never)
+	for _, b := range l.books {
+		if len(b.raised) > 0 {
+			first = min(first, b.entries[b.raised[0]].at)
+		}
+	}
+	return first
+}
+
 // openEnd returns the end of the last undecided window.
 func (l *shardModel) openEnd(size int64) int64 {
 	if n := len(l.windows); n > 0 {
@@ -63,7 +82,7 @@ func (j *judge) mayBeIdle(s *session, l *shardModel, b *partitionModel) bool {
 	if j.s.untilEnd {
 		return b.done >= s.taken[b.id].Stop
 	}
-	idle := int64(j.s.spec.Idle)
+	idle := j.s.leastIdle()
 	if idle == 0 {
 		return false
 	}
@@ -86,6 +105,8 @@ func (j *judge) mayBeIdle(s *session, l *shardModel, b *partitionModel) bool {
 		quiet := max(last, from)
 		if raised > 0 { // only records that move event time on end the silence
 			quiet = max(quiet, b.entries[b.raised[raised-1]].at+idle)
+		} else if first := l.firstArrival(); first != never { // a partition without such records is waited for too
+			quiet = max(quiet, first+idle)
 		}
 		if quiet < min(next, j.w.now+1) && b.stable(max(quiet, last)) == h {
 			return true
@@ -106,5 +127,20 @@ func (j *judge) checkReplay(l *shardModel, o engine.Offset) {
 	}
 	if m.replay > o.At {
 		j.violate("%v: to be read from %d, after the committed offset %d", b.id, m.replay, o.At)
+	}
+}
+
+// checkMaxReplay checks that max_replay would not refuse a restart after a commit with some offsets of a shard.
+func (j *judge) checkMaxReplay(l *shardModel, offsets []engine.Offset) {
+	for _, o := range offsets {
+		m, _ := readMetadata(o.Metadata, o.At)
+		l.book(o.Partition).replay = o.At - m.replay
+	}
+	replay := int64(0)
+	for _, b := range l.books {
+		replay += b.replay
+	}
+	if replay > j.s.spec.MaxReplay {
+		j.violate("%s: a restart would read %d records again, and max_replay is %d", l.sink, replay, j.s.spec.MaxReplay)
 	}
 }

@@ -95,13 +95,13 @@ func (j *judge) punctual(b *partitionModel, o int64) bool {
 		fast = max(fast, l.skew)
 	}
 	at := j.s.when(b.id.Topic, e)
-	return at <= e.at && b.readable(o)-at <= int64(j.s.spec.Window.Grace)-fast && !j.followsFastRun(b, o)
+	return at <= e.at && b.readable(o)-at <= j.s.leastGrace()-fast && !j.followsFastRun(b, o)
 }
 
 // followsFastRun reports whether a record comes after so many in a row from a fast clock that a backlog has nothing else to
 // go by. Its watermark follows the bulk of the recent records, and can then be later than this one by more than the grace.
 func (j *judge) followsFastRun(b *partitionModel, o int64) bool {
-	limit := j.s.when(b.id.Topic, &b.entries[o]) + int64(j.s.spec.Window.Grace)
+	limit := j.s.when(b.id.Topic, &b.entries[o]) + j.s.leastGrace()
 	run := 0
 	for i := range o {
 		e := &b.entries[i]
@@ -145,7 +145,7 @@ func (j *judge) checkLate(b *partitionModel, o int64) {
 // the worker need not have heard of it. A worker relies on the end of an idle partition for three quarters of idle, and
 // for 3 s at most.
 func (j *judge) endsSilenceUnseen(b *partitionModel, o int64) bool {
-	idle := int64(j.s.spec.Idle)
+	idle := j.s.leastIdle()
 	if idle == 0 || o == 0 {
 		return false
 	}

@@ -31,8 +31,8 @@
 // in the middle of a commit. Batches from an earlier assignment are still delivered. Callbacks for lost partitions are
 // dropped. A group leader may split a shard between members.
 //
-// The model has no calendar windows, spans or second stages, which the folders months, declared and chain simulate. It
-// also lacks without, baseline, records with several rows, derived fields in series, and ungrouped derived fields in a
+// The model has no months, spans or second stages, which the folders months, declared and chain simulate. It also
+// lacks without, baseline, records with several rows, derived fields in series, and ungrouped derived fields in a
 // second source. No rollout changes idle or the kind of window, and TestMixes never loses a carry from the state topic.
 // No process has --accept-offsets, --complete-from or --keep-open-windows, so no result carries windows-mixed.
 //
@@ -66,6 +66,8 @@
 //     records. checks_test.go draws both.
 //   - arrays.go judges the arrays that a spec selects with [:] and [*], and arraycolumns.go has the client's part in them.
 //     arrays_test.go adds them to schedules of the other kinds, in a test of its own, so that those keep their traces.
+//   - waiting.go plays the scan and the shortages of memory for specs without grace and idle. waiting_test.go draws their
+//     schedules, in which no record may be late unless a limit has shortened the wait.
 //   - tally.go lists the situations that the schedules have to reach.
 //
 // # The exhaustive mode

@@ -86,6 +86,7 @@ type partitionModel struct {
 	replaced  bool        // its topic was made anew, and the group has an offset of the old one
 	carry     storedCarry // only if a spec may take over in parts
 	done      int64
+	replay    int64 // how many offsets its last commit asks a restart to read again
 	largest   int64
 	claimed   int64                     // the largest event time that the commit which is judged states
 	delay     int64                     // the usual delay of records, as commits state it
@@ -101,6 +102,8 @@ type partitionModel struct {
 
 	lineage     lineage // of the snapshot that its open windows continue, or nil
 	outlivesLog bool    // the log has lost records of these windows
+
+	beginning beginning // since its last commit
 
 	lostOriginals bool // under sessions: the next replay counts records that were duplicates when they were committed
 }
@@ -256,6 +259,7 @@ func (j *judge) enter(s *session, l *shardModel, e share, letters *letterBox, co
 		m, _ := readMetadata(o.Metadata, o.At)
 		b.claimed = m.largest
 		counts[o.Partition] = j.read(l, b, o.At, letters)
+		j.acceptMixedBeginning(l, b)
 	}
 	for _, o := range e.offsets {
 		m, _ := readMetadata(o.Metadata, o.At)
@@ -274,12 +278,37 @@ func (j *judge) enter(s *session, l *shardModel, e share, letters *letterBox, co
 	j.checkClosed(s, l, closed)
 	j.emit(l, e.results, closed)
 	j.noteLapsed(l)
+	j.checkMaxReplay(l, e.offsets)
 	for _, o := range e.offsets {
 		j.checkReplay(l, o)
 		j.checkStoredWarnings(o)
 		if j.w.script.takesOverInParts() {
 			l.storeCarry(l.book(o.Partition), o.Metadata, o.At)
 		}
+	}
+}
+
+// beginning is what a partition has read since it last had no event time.
+type beginning struct{ hasBegun, hasLateRow bool }
+
+// note is called for each record, with the partition's largest event time before it.
+func (g *beginning) note(largest int64, isLate bool) {
+	g.hasBegun = g.hasBegun || largest == none
+	g.hasLateRow = g.hasLateRow || g.hasBegun && isLate
+}
+
+// acceptMixedBeginning takes the largest event time that a commit states, if the partition has had only records of final
+// windows, and some but not all of them were late. Skipped ones give it an event time and late ones do not, so the outcome
+// depends on how they were batched.
+func (j *judge) acceptMixedBeginning(l *shardModel, b *partitionModel) {
+	isMixed := b.beginning.hasLateRow && b.largest != none
+	b.beginning = beginning{}
+	if !isMixed || j.s.pane(max(b.largest, b.claimed))+j.size() > l.closed {
+		return
+	}
+	b.largest = b.claimed
+	if b.claimed == none {
+		b.raised = nil
 	}
 }
 
@@ -379,7 +408,10 @@ func (j *judge) offset(l *shardModel, b *partitionModel, e *entry, letters *lett
 	default:
 		j.aggregate(l, b, e, n)
 	}
-	if raised {
+	// A partition that has had only late records has no event time, so that the shard does not wait for it.
+	isLate := end <= l.closed && !l.skips(b, end)
+	b.beginning.note(b.largest, isLate)
+	if raised && (b.largest != none || !isLate) {
 		b.largest, b.raised = at, append(b.raised, o)
 	}
 }

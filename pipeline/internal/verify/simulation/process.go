@@ -137,6 +137,7 @@ func (p *process) steps() error {
 		beside.begin(s)
 	}
 	s.worker = engine.NewWorker(s.plan, s, p.w.script.closeOpen)
+	s.beginWaiting()
 	for p.w.now < p.life.leave {
 		if p.turns() {
 			return errTurned
@@ -154,6 +155,7 @@ func (p *process) steps() error {
 			p.w.judge.stands(s, s.worker)
 		}
 		p.w.judge.account(s, s.worker.Totals())
+		s.attendWaiting()
 		if attended && beside.attend(s) {
 			continue
 		}

@@ -81,6 +81,9 @@ func (s *script) drawRollups(d dice, mayChange bool) {
 func (s *script) alone(r spec.Rollup) *script {
 	other := *s
 	other.spec.Window.Size, other.spec.Window.Advance, other.suffix = r.Size, r.Size, "-"+r.Name
+	if s.spec.Window.GraceUnset {
+		other.spec.Window.Grace = time.Duration(defaultGrace(other.spec.Window))
+	}
 	return &other
 }
 

@@ -48,6 +48,7 @@ type script struct {
 	repeating *repeating    // nil: no source has a unique
 	failing   *failing      // nil: on_error is never fail
 	upgrade   *upgrade      // nil: all processes run this release
+	waiting   *waiting      // nil: the spec sets grace and idle
 	fastBy    int64         // how far the clock of one more device is ahead during a rollout, in ns; 0: there is none
 	suffix    string        // of the sinks, if the spec is that of a rollup
 	lag       int64         // how long a transaction may take to complete after its end was answered

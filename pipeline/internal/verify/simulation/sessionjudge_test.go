@@ -115,6 +115,7 @@ func (j *sessionJudge) commit(s *session, c *engine.Commit) map[stream.Partition
 		m, _ := readMetadata(share.offsets[0].Metadata, share.offsets[0].At)
 		j.checkC(s, l, m.closed)
 		j.checkResults(l, share.results, m.closed)
+		j.checkMaxReplay(l, share.offsets)
 		l.closed, results = m.closed, results+len(share.results)
 		for _, o := range share.offsets {
 			j.checkBound(l, o)

@@ -237,6 +237,8 @@ func (j *judge) again(l *shardModel, b *partitionModel, o, from int64) {
 		return
 	}
 	if o >= from {
+		end := pane + j.size()
+		b.beginning.note(b.largest, end <= l.closed && !l.skips(b, end)) // A record that where leaves out can be late too.
 		b.largest = max(b.largest, at)
 	}
 	if !passes {

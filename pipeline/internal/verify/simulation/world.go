@@ -159,7 +159,6 @@ func (w *world) send(n note, do func()) {
 // watch ends the schedule once everything is done, or reports a violation if it takes too
 // long.
 func (w *world) watch() {
-	const bound = 120 * sec
 	quiet := w.now > w.script.quiet
 	switch {
 	case w.script.untilEnd && !slices.ContainsFunc(w.processes, func(p *process) bool { return !p.ended }):
@@ -172,7 +171,7 @@ func (w *world) watch() {
 		w.over = true
 	case !w.script.untilEnd && quiet && w.referee.drained() == "" && w.rests():
 		w.over = true
-	case w.now > max(w.script.quiet, w.referee.openEnd())+bound:
+	case w.now > max(w.script.quiet, w.referee.openEnd())+w.script.patience():
 		w.judge.violate("V6: not done: %s", w.referee.drained())
 		w.over = true
 	default:

@@ -227,6 +227,9 @@ func (b *broker) newSession(untilEnd bool) *session {
 	}
 	s.layout = b.plan.NewLayout(0)
 	s.worker = engine.NewWorker(b.plan, s, false)
+	if untilEnd && b.hasDefaultWait {
+		engine.ScanFirst(s.worker)
+	}
 	return s
 }
 
@@ -273,6 +276,7 @@ func (s *session) step() error {
 		return err
 	}
 	s.invariants.CheckWorker(s.worker)
+	s.attendWaiting()
 	return nil
 }
 

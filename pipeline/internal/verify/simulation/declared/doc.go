@@ -6,7 +6,8 @@
 // Along the way they are killed, their shards move, their spec changes, and they are stopped at the end of the logs.
 // The file mixes_test.go adds other features of the spec, truncated logs, lost offsets and recreated topics, and
 // outliers_test.go puts stragglers and future timestamps where the logs are cut. queries_test.go adds lookups,
-// having and top, checks_test.go adds expect and dismiss, and arrays_test.go adds arrays.
+// having and top, checks_test.go adds expect and dismiss, and arrays_test.go adds arrays. waiting_test.go has the
+// schedules of specs without grace and idle.
 //
 // The judge (judge_test.go) checks the committed transactions against the logs, and shares no logic with the engine.
 // It checks the values of each result (sums_test.go) and the counts of outcomes (accounts_test.go). A result has to be

@@ -41,14 +41,7 @@ func TestSchedules(t *testing.T) {
 }
 
 func draw(run *seeds.Schedule, expires bool, counted *figures) *schedule {
-	d := dice{rand.New(rand.NewPCG(run.Seed, 19))}
-	s := &schedule{broker: &broker{
-		world: newWorld(d), dice: d, now: epoch, trace: run.Trace, marks: map[stream.Partition]checkpoint.TopicMark{},
-		committed: map[stream.Partition]checkpoint.Committed{}, totals: map[stream.Partition]engine.Counts{},
-		invariants: invariants.NewMonitor(run.Trace), seen: run.Counts, doubts: map[place]int64{},
-		faults: map[faultKey]fault{}, deleted: map[stream.Partition][]record{}, figures: counted,
-		isUnwitnessed: map[stream.Partition]bool{},
-	}}
+	s := newSchedule(run, counted)
 	if run.Seed%4 == 0 {
 		s.repeat(dice{rand.New(rand.NewPCG(run.Seed, 20))})
 	}
@@ -64,6 +57,18 @@ func draw(run *seeds.Schedule, expires bool, counted *figures) *schedule {
 	}
 	s.markRepeatsOfFullLogs()
 	return s
+}
+
+// newSchedule returns a schedule without further features or mishaps.
+func newSchedule(run *seeds.Schedule, counted *figures) *schedule {
+	d := dice{rand.New(rand.NewPCG(run.Seed, 19))}
+	return &schedule{broker: &broker{
+		world: newWorld(d), dice: d, now: epoch, trace: run.Trace, marks: map[stream.Partition]checkpoint.TopicMark{},
+		committed: map[stream.Partition]checkpoint.Committed{}, totals: map[stream.Partition]engine.Counts{},
+		invariants: invariants.NewMonitor(run.Trace), seen: run.Counts, doubts: map[place]int64{},
+		faults: map[faultKey]fault{}, deleted: map[stream.Partition][]record{}, figures: counted,
+		isUnwitnessed: map[stream.Partition]bool{},
+	}}
 }
 
 func (s *schedule) playAndJudge() error {
@@ -136,7 +141,7 @@ func (s *schedule) settled(calm int64) bool {
 			s.quiet = s.now
 		}
 	}
-	return s.now > max(calm, s.quiet)+60*second
+	return s.now > max(calm, s.quiet)+60*second+s.longerWait()
 }
 
 func (s *schedule) step(i int) error {
@@ -173,7 +178,7 @@ func (s *schedule) disturb() error {
 	case s.oneIn(200):
 		s.seen["deploys"]++
 		return s.deploy()
-	case s.oneIn(200):
+	case s.oneIn(200) && !s.hasDefaultWait: // Such a run does not wait for a partition that pauses.
 		s.seen["runs to the end"]++
 		return errors.Join(s.runToEnd(), s.restart(0), s.restart(1))
 	}

@@ -196,12 +196,15 @@ func (v *verdict) lacks(at place, without, with, got map[int64]float64, results 
 // isInTime reports whether a record certainly came before its span was decided.
 func (v *verdict) isInTime(at place, results []written) bool {
 	wasCommitted := len(results) > 0 && at.offset < results[0].offsets[at.id]
-	return wasCommitted || !v.dirty && !v.delayed(at.id)
+	return wasCommitted || !v.dirty && !v.delayed(at.id) && v.seen[waitShortened] == 0
 }
 
 // delayed reports whether a partition's records come later than grace, which is too late after a silence.
 // A recreated topic is silent until its first record.
 func (v *verdict) delayed(id stream.Partition) bool {
+	if v.hasDefaultWait {
+		return false // These schedules have only delays that the defaults cover.
+	}
 	comesAfterGrace := func(r record) bool { return len(r.rows) > 0 && !r.straggler && r.appended-r.rows[0].at > v.grace }
 	return slices.ContainsFunc(v.logs[id], comesAfterGrace) && (v.ranToEnd || v.marks[id] > 0 || v.idleOnce(id))
 }

@@ -60,6 +60,7 @@ type settings struct {
 	within, end             int64 // of unique, or 0; of the logs
 	outliers                bool  // records with wrong clocks lie where logs are cut
 	isSampled               bool  // a start can read the first records of a log
+	waiting
 	mixes
 	queries
 	checks
@@ -203,6 +204,7 @@ func (w *world) plan(version int, o planner.Options) (*planner.Plan, error) {
 		if w.maxGroups > 0 {
 			p.GroupBy, p.MaxGroups = []string{"g"}, w.maxGroups
 		}
+		w.applyWaiting(p)
 		w.applyTo(p, version)
 		w.applyQueries(p, version)
 		w.applyChecks(&p.Sources[0], version)
