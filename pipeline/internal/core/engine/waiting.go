@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/spec"
 )
 
 // This file decides how long the windows of a shard wait for delayed records.
@@ -169,6 +170,9 @@ func WaitLess(w *Worker) {
 			if s.canWaitLess() {
 				longest = max(longest, min(s.wait.longest, s.oldestWait()))
 			}
+		}
+		if !size.scans { // A backlog can have older windows, but only a scan makes them wait longer than any default.
+			longest = min(longest, int64(spec.DefaultIdle))
 		}
 		if longest >= 0 {
 			size.setMemoryWait(longest / 2)

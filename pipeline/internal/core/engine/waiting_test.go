@@ -125,6 +125,16 @@ func TestTheDefaultWaitGivesWayToMemory(t *testing.T) {
 	s.expectShortenedBy()
 }
 
+// In a backlog, the oldest window can be far older than the default wait, and half of its age would free nothing.
+func TestTheFirstShortageHalvesTheDefaultWait(t *testing.T) {
+	behind := producer(1, -500, 400, func(time int64) int64 { return time + 500 })
+	s := newScene(t, "window: 10s", 2, producer(0, 0, 900, promptly), behind)
+	s.runUntil(200)
+	WaitLess(s.worker)
+	s.runUntil(700)
+	s.expectWritten(100, 100+500+60)
+}
+
 func TestAWaitThatTheSpecSetsDoesNotGiveWayToMemory(t *testing.T) {
 	s := newScene(t, "window: {size: 10s, grace: 2m}, idle: 2m", 1, producer(0, 0, 400, promptly))
 	s.runUntil(200)
