@@ -347,9 +347,9 @@ func (s *script) drawUnsortedHistory() {
 	d := s.waiting.dice
 	s.drawPartitions()
 	for _, src := range s.sources {
-		for range d.IntN(4) {
+		for range pick(d, 0, 2, 3) {
 			from := midnight - d.between(200*sec, 400*sec)
-			src.entries = append(src.entries, s.produce(src, span{from, from + 600*sec}, pick(d, 5*sec, 20*sec))...)
+			src.entries = append(src.entries, s.produce(src, span{from, from + 600*sec}, pick(d, 2*sec, 5*sec))...)
 		}
 		if d.chance(25) {
 			d.Shuffle(len(src.entries), func(i, k int) { src.entries[i], src.entries[k] = src.entries[k], src.entries[i] })
@@ -359,7 +359,8 @@ func (s *script) drawUnsortedHistory() {
 		}
 	}
 	s.t0 = midnight + 600*sec
-	s.polls = pick(d, 1, 3, 30)
+	s.polls = pick(d, 3, 8)
+	s.cells = pick(d, 0, 16, 64) // With few group states, the watermark of a backlog and its commits follow at once.
 	s.lives = nil
 	s.drawLives(d)
 	for i := range s.lives {

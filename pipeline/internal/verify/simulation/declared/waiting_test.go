@@ -9,6 +9,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/tools/testsize"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/simulation/seeds"
 	"github.com/aggrun/aggrun/spec"
@@ -138,7 +139,7 @@ func (s *schedule) delayedLog() []record {
 // unsortedLog returns the records of several producers, one producer after another or shuffled. The last record is so much
 // later that it closes all spans.
 func (s *schedule) unsortedLog() (log []record) {
-	for range 1 + s.IntN(3) {
+	for range 2 + s.IntN(2) {
 		log = append(log, s.produce()...)
 	}
 	if s.oneIn(4) {
@@ -154,6 +155,8 @@ func (s *schedule) unsortedLog() (log []record) {
 // playHistory runs a worker under --until-end on complete logs, and starts it again whenever it is killed.
 func (s *schedule) playHistory() (err error) {
 	s.now = s.world.end + 10*defaultWait
+	// With few group states, the watermark of a backlog and its commits follow at once.
+	s.options = planner.Options{Results: 1 + s.IntN(3), Cells: 8 + s.IntN(60)}
 	if s.plan, err = s.world.plan(s.version, s.options); err != nil {
 		return err
 	}
