@@ -180,7 +180,7 @@ def trial() -> None:
     line = until("the advice", advice)
     through = int(time.time()) // WINDOW * WINDOW
     say(f"the log says: {line['msg']}\n        advice: {line['advice']}\n        repair: {line['repair']}")
-    check("idle: " in line["advice"] and "grace" not in line["advice"], "the advice is idle, and not grace")
+    check(re.search(r"(write|remove) `idle", line["advice"]) and "grace" not in line["advice"], "the advice is idle, and not grace")
     until("the page", lambda: "aggrun backfill" in served("/"), 30)
     check(re.search(r"(?m)^aggrun_records_late_idle_total\S* [1-9]", served("/metrics")), "the page and the metric say so too")
 
