@@ -57,9 +57,8 @@ var (
 		Name: "a punctual record is late, because it has ended the silence of an idle partition",
 		Why: "The window was written before the worker had heard of the record. It takes a grace period that is shorter " +
 			"than the interval at which a worker asks for the end of an idle partition.",
-		Page: "concepts/time-and-windows.md",
-		Sentence: "When the partition receives records again, they are counted as usual unless their windows have " +
-			"already been written.",
+		Page:     "concepts/time-and-windows.md",
+		Sentence: "Its later records count if their windows are still open.",
 	}
 	ThinnedCounter = &Allowance{
 		Name: "a counter with 64 or more samples in a window misses a reset",
