@@ -25,7 +25,7 @@ func idleLosses() []metric {
 			one(mostLostToIdle)},
 		{"aggrun_idle_needed_seconds", "seconds", gauge, nil, nil,
 			"The idle timeout that would have kept the records in aggrun_records_late_idle_total from being late. The value is +Inf " +
-				"if the timeout would have to be turned off, and 0 if there are no such records.",
+				"if no timeout would have been long enough, and 0 if there are no such records.",
 			ofRepair(func(r *status.Repair) float64 {
 				if r.Idle == 0 {
 					return math.Inf(1)

@@ -2,10 +2,8 @@ package dashboard
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/problems"
 	"github.com/aggrun/aggrun/pipeline"
 	"github.com/aggrun/aggrun/pipeline/status"
@@ -16,13 +14,10 @@ import (
 // loses reports the largest recent loss. A running pipeline reports its losses as problems, so this matters for a
 // status that a user of the library has built.
 func loses(p *status.Pipeline, trend Trend, now time.Time) (Verdict, bool) {
-	// A worker that has found its late records to be few has counted them over another period than the trend does.
-	lateAreJudged := slices.ContainsFunc(p.Events, func(e status.Event) bool { return e.Code == finding.LateRecords })
 	var worst *status.Loss
 	for i := range p.Losses {
 		l := &p.Losses[i]
-		isHarmless := l.Revised || l.Example.Late && lateAreJudged
-		counts := !isHarmless && now.Sub(l.Last) < problems.Linger
+		counts := !l.Revised && now.Sub(l.Last) < problems.Linger
 		if counts && (worst == nil || l.Records > worst.Records) {
 			worst = l
 		}
@@ -51,7 +46,7 @@ func lossVerdict(p *status.Pipeline, l *status.Loss, recent pipeline.Fates) (v V
 	read = max(read, lost, 1)
 	more := problems.Example{Message: sentence(l.What), Action: l.Advice, Command: l.NextCommand()}
 	text := fmt.Sprintf("%d%s%% of the %ss are missing from the results", 100*lost/read, thin, unit)
-	level := problems.JudgeLoss(lost, lost, float64(lost)/float64(read), l.Example.Late && l.Repair == nil)
+	level := problems.JudgeLoss(lost, float64(lost)/float64(read))
 	return Verdict{Waits, text, more.Text()}, level >= problems.LargeLoss
 }
 

@@ -111,13 +111,9 @@ func TestJudge(t *testing.T) {
 		"few are late":     {func(p *status.Pipeline) { p.Losses = []status.Loss{{Records: 1, Last: now}} }, 0, Trend{}, Well, "Keeping up"},
 		"many are revised": {func(p *status.Pipeline) { p.Losses = []status.Loss{{Records: 50, Last: now, Revised: true}} }, 0, Trend{}, Well, "Keeping up"},
 		"the only recent record is late": {func(p *status.Pipeline) {
-			p.Losses = []status.Loss{{Records: 1, Example: pipeline.DeadLetter{Late: true}, Last: now}}
-		}, 0, Trend{Recent: pipeline.Fates{Late: 1}}, Well, "Keeping up"},
-		"the worker has found the late records to be few": {func(p *status.Pipeline) {
-			p.Losses = []status.Loss{{Records: 12, Example: pipeline.DeadLetter{Late: true}, Last: now}}
-			p.Events = []status.Event{{Code: finding.LateRecords}}
-		}, 0, Trend{Recent: pipeline.Fates{Late: 12}}, Well, "Keeping up"},
-		"many are late, and no worker has judged them": {func(p *status.Pipeline) {
+			p.Losses = []status.Loss{{Records: 1, What: "records were late", Example: pipeline.DeadLetter{Late: true}, Last: now}}
+		}, 0, Trend{Recent: pipeline.Fates{Late: 1}}, Waits, "100\u202f% of the recent records are missing from the results. Records were late."},
+		"many are late": {func(p *status.Pipeline) {
 			p.Losses = []status.Loss{{Records: 12, What: "records were late", Example: pipeline.DeadLetter{Late: true}, Last: now}}
 		}, 0, Trend{Recent: pipeline.Fates{Late: 12}}, Waits, "100\u202f% of the recent records are missing from the results. Records were late."},
 		"many are lost": {func(p *status.Pipeline) {

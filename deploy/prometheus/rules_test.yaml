@@ -157,9 +157,24 @@ tests:
               summary: >-
                 3% of the records of pipeline p arrived after their window had closed.
               description: >-
-                Late records are missing from the results. Raise window.grace in the spec to the value that the status page
+                Late records are missing from the results. Change window.grace or set updates.revise, as the status page
                 or `aggrun status` suggests. To keep late records in the dead-letter topic, set `late: dead_letter`.
                 The `aggrun audit` command on that page shows which results lack them.
+
+  # Each pipeline has one late record among thousands, but that of "revised" is counted later.
+  - name: one late record
+    interval: 1m
+    input_series:
+      - {series: 'aggrun_rows_total{job="a", instance="w", pipeline="p", fate="aggregated"}', values: '0+1000x40'}
+      - {series: 'aggrun_rows_total{job="a", instance="w", pipeline="p", fate="late"}', values: '0x5 1x35'}
+      - {series: 'aggrun_rows_total{job="a", instance="w", pipeline="revised", fate="aggregated"}', values: '0+1000x40'}
+      - {series: 'aggrun_rows_total{job="a", instance="w", pipeline="revised", fate="late"}', values: '0x5 1x35'}
+      - {series: 'aggrun_updates_total{job="a", instance="w", pipeline="revised", status="revised"}', values: '0x6 1x34'}
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 30m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="AggrunLateRecords", alertstate="firing", severity="warning", job="a", pipeline="p"}', value: 1}
 
   # Records of p and q are late for 30 minutes. Only the worker of p reports that as a problem.
   - name: lateness pages once
@@ -222,7 +237,7 @@ tests:
               runbook_url: https://github.com/aggrun/aggrun/blob/main/docs/operations/alerts.md#aggrunlateafteridle
               summary: >-
                 Pipeline empty closed windows while a partition was idle, and missed 5 records that arrived later. To
-                prevent this, set `idle: "off"` in its spec.
+                prevent this, follow the advice in its status, since a producer's clock may be wrong.
               description: >-
                 `aggrun audit` shows which results lack these records.
                 To repair the windows, run this command with the path of your spec in place of SPEC: `aggrun backfill -f

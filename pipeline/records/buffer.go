@@ -149,14 +149,18 @@ func (p *Buffer) seal(b *stream.Batch, from []*kgo.Record) {
 		b.Texts[i] = b.Texts[i][:n]
 	}
 	offsets := b.Offsets
-	b.Record = func(row int) any {
-		at, _ := slices.BinarySearchFunc(from, offsets[row], func(r *kgo.Record, offset int64) int { return cmp.Compare(r.Offset, offset) })
-		return Clone(from[at])
-	}
+	b.Record = func(row int) any { return Clone(recordAt(from, offsets[row])) }
+	b.Key = func(offset int64) []byte { return recordAt(from, offset).Key }
 	p.taken += n
 	p.extra = max(float64(n)/float64(len(from))-1, 0)
 	p.bytes += cap(b.Offsets) * rowBytes(len(b.Numbers), len(b.Texts))
 	p.arena = b.Arena
+}
+
+// recordAt returns the record with an offset, which must be among some records of one partition.
+func recordAt(records []*kgo.Record, offset int64) *kgo.Record {
+	at, _ := slices.BinarySearchFunc(records, offset, func(r *kgo.Record, offset int64) int { return cmp.Compare(r.Offset, offset) })
+	return records[at]
 }
 
 // Clone returns a copy of a record that shares no memory with it. The copy stays valid when the memory of the fetch

@@ -19,7 +19,8 @@ type Repair struct {
 	Command  string        // writes them again
 }
 
-// IdleFor returns an idle that outlasts the silences of a loss; 0 is off.
+// IdleFor returns an idle that outlasts the silences of a loss, and is at least the default. It is 0 if no timeout is
+// long enough.
 func IdleFor(l *engine.Loss) time.Duration {
 	silence, _ := l.Silence()
 	if silence >= engine.EmptySilence {
@@ -29,27 +30,35 @@ func IdleFor(l *engine.Loss) time.Duration {
 	if idle > time.Minute {
 		unit = time.Minute
 	}
-	return (idle + unit).Truncate(unit)
+	return max((idle + unit).Truncate(unit), spec.DefaultIdle)
 }
 
 func idleAdvice(l *engine.Loss, s *spec.Pipeline) string {
-	silence, _ := l.Silence()
-	if idle := IdleFor(l); idle > 0 && (s.Idle == 0 || time.Duration(silence) < s.Idle) {
+	const repair = " To repair the windows, backfill them."
+	switch silence, _ := l.Silence(); {
+	case silence == engine.EmptySilence:
+		return "The partition's very first records were already too old, so check their producer's clock and time zone. " +
+			"If their times are right, backfill the windows."
+	case silence == engine.UnknownSilence:
+		return "An earlier run closed the windows when it had run out of records. To wait for such records, " + longerIdle(l, s) + "." + repair
+	case s.Idle == 0 || time.Duration(silence) < s.Idle:
 		return "An earlier run or version of the pipeline did not wait for the partition, but the current idle setting " +
-			"is long enough."
+			"is long enough." + repair
+	default:
+		return fmt.Sprintf("The partition was considered idle during a pause of %v. To wait for such records, %s.%s",
+			time.Duration(silence).Round(time.Second/10), longerIdle(l, s), repair)
 	}
-	cause, idle, flags := idleCause(l)
-	return fmt.Sprintf("%s. To wait for such records, write %s%s.", cause, s.Advise(idle), flags)
 }
 
-// idleCause says why windows did not wait for a partition, and with which setting and flags they would have.
-func idleCause(l *engine.Loss) (cause string, idle advice.Edit, flags string) {
-	switch silence, _ := l.Silence(); silence {
-	case engine.UnknownSilence:
-		return "An earlier run closed the windows when it had run out of records", advice.Set("idle", "off"), ", and run without --close-open"
-	case engine.EmptySilence:
-		return "The partition was still empty, so it was immediately considered idle", advice.Set("idle", "off"), ""
+// longerIdle returns the change with which windows would have waited for a partition, as in "write `idle: 5m` in the
+// pipeline".
+func longerIdle(l *engine.Loss, s *spec.Pipeline) string {
+	switch idle := IdleFor(l); {
+	case idle == 0:
+		return "write " + s.Advise(advice.Set("idle", "off")).String() + ", and run without --close-open"
+	case idle == spec.DefaultIdle && !s.HasDefaultIdle():
+		return "remove " + s.Advise(advice.Remove("idle")).String()
 	default:
-		return fmt.Sprintf("The partition was considered idle during a pause of %v", time.Duration(silence).Round(time.Second/10)), advice.Set("idle", words.Duration(IdleFor(l))), ""
+		return "write " + s.Advise(advice.Set("idle", words.Duration(idle))).String()
 	}
 }

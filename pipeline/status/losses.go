@@ -9,6 +9,7 @@ import (
 	"github.com/aggrun/aggrun/internal/report/advice"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -47,7 +48,7 @@ func Explain(why engine.Reason, l *engine.Loss, s *spec.Pipeline) (what, advice 
 	case engine.Late:
 		advice = lateAdvice(l, s)
 	case engine.Idle:
-		advice = idleAdvice(l, s) + " To repair the windows, backfill them."
+		advice = idleAdvice(l, s)
 	case engine.Revisable:
 		advice = "No action is needed. The revised results go to the updates topic, while the sink keeps the first ones."
 	case engine.Unrevisable:
@@ -77,16 +78,30 @@ func windowsOf(l *engine.Loss) string {
 	return "from " + moment(windows.From) + " to " + moment(windows.To)
 }
 
-// lateAdvice names the settings with which records would have been in time that are behind the others
-// of their partition, unless they are so late that their times are more likely to be wrong.
+// lateAdvice says what would have saved records that are late although their partition was not idle.
 func lateAdvice(l *engine.Loss, s *spec.Pipeline) string {
+	const raiseLimit = "A limit has closed windows before the default wait was over, so raise the one that the problem " +
+		"wait-shortened names."
+	switch engine.RowsClosedEarly(l) {
+	case 0:
+		return disorderAdvice(l, s)
+	case l.Rows:
+		return raiseLimit
+	}
+	return raiseLimit + " " + disorderAdvice(l, s)
+}
+
+// disorderAdvice names the settings with which records would have been in time that are behind the others
+// of their partition, unless they are so late that their times are more likely to be wrong.
+func disorderAdvice(l *engine.Loss, s *spec.Pipeline) string {
 	grace := s.Window.Grace + time.Duration(l.Grace())
 	clocks := advice.CheckClocks(grace)
 	if l.Grace() == 0 { // No time zone explains this.
 		clocks = "The records are days older than the open windows, so check the producer's clock."
 	}
 	cause := ""
-	if silence, _ := l.Silence(); silence > 0 {
+	silence, _ := l.Silence()
+	if silence > 0 && silence != engine.EmptySilence {
 		cause = "The partition went quiet, and then received records that are older than the ones it already had. " +
 			"If they are duplicates from a replicator, no action is needed. "
 	}
@@ -103,18 +118,16 @@ func lateAdvice(l *engine.Loss, s *spec.Pipeline) string {
 	if grace > time.Second {
 		grace = (grace + time.Second - 1).Truncate(time.Second)
 	}
-	edits, flags := []advice.Edit{advice.Set("window.grace", words.Duration(grace))}, ""
-	if cause != "" {
-		var idle advice.Edit
-		_, idle, flags = idleCause(l)
-		edits = append(edits, idle)
+	settings := planner.AdviseGrace(s, grace)
+	idleIsTooShort := s.Idle > 0 && time.Duration(silence) >= s.Idle
+	if cause != "" && idleIsTooShort {
+		settings += ", and " + longerIdle(l, s)
 	}
-	settings := s.Advise(edits...).String() + flags
 	accepted := "90% of the records"
 	if l.Rows < 10 {
 		accepted = "records"
 	}
-	return strings.TrimSpace(fmt.Sprintf("%s To accept %s that are this late, write %s. A longer grace period delays every result.",
+	return strings.TrimSpace(fmt.Sprintf("%s To accept %s that are this late, %s. A longer grace period delays every result.",
 		cautions, accepted, settings))
 }
 

@@ -13,6 +13,7 @@ const (
 	SinkSchemaLost      Code = "sink-schema-lost"
 	SchemaIDReused      Code = "schema-id-reused"
 	PartitionStopped    Code = "partition-stopped"
+	PartitionBehind     Code = "partition-behind"
 	TopicSilent         Code = "topic-silent"
 	ReloadRejected      Code = "reload-rejected"
 	LateAfterIdle       Code = "late-after-idle"
@@ -51,10 +52,13 @@ var running = []Kind{
 	{SinkSchemaLost, Error, "The sink registry has lost the schema of the results", "The registry no longer has a sink's schema under the id that its results carry, so consumers cannot decode them, or read them with another schema. The worker registers the schema again for later results.", "Run the backfill command in the message to write the earlier results again."},
 	{SchemaIDReused, Error, "A registry has given a schema id to another schema", "Records cannot be decoded, and the registry now has another schema under their id than the one that the worker has cached. The registry has probably lost its contents.", "Restore the registry with its original ids, or else restart the producers and then the workers. Then backfill the windows that lack records."},
 	{PartitionStopped, Warning, "A busy partition has stopped receiving records", "A partition that was receiving records steadily has been silent for at least a minute, and for at least ten times the length of its usual pauses. The other partitions are still active but have not taken over its traffic, so results cover only part of the data. If an entire topic goes silent, the finding is `topic-silent`.", "Check the producers that write to the partition. If they were shut down on purpose, the problem clears after a day or a restart."},
+	{PartitionBehind, Warning, "Windows wait for a partition that is far behind", "A partition is read to its end and keeps getting records, but their event times are behind those of the other partitions by more than four minutes, and by more than twice `grace` and `idle`. The windows wait for it, so all results of its shard are delayed.", "Check the clock and time zone of the partition's producers.\n" +
+		"If a mirror is catching up after a stall, no action is needed, and the problem clears when it has caught up."},
 	{TopicSilent, Error, "A topic has stopped receiving records", "A topic has had no record for longer than `source.max_silence` allows. Without that setting, a busy topic that goes silent gets only a note, because it may have been switched off on purpose.", "Check the producers of the topic.\n" +
 		"If it may be silent for this long, raise `max_silence`."},
 	{ReloadRejected, Error, "A reload was rejected", "The last reload of the specs failed, so all pipelines of the worker still run with their previous specs and lookup tables.", "Fix the error given in the message, or undo the change, and reload again."},
 	{LateAfterIdle, Warning, "Windows were written without an idle partition", "A partition paused for longer than the `idle` timeout, so windows were written without the records that it delivered afterwards.", "Raise `idle`, and run the backfill command in the message to repair the windows.\n" +
+		"If these were the partition's very first records, check their producer's clock and time zone instead.\n" +
 		"To see first which results lack records, run `aggrun audit` for the same range."},
 	{WaitShortened, Warning, "Windows wait less than the default", "The default values of `grace` and `idle` would exceed the worker's memory, `max_replay` or the retention of a source. Windows therefore close earlier, and a delayed record may be late.", "Raise the limit that the message names.\n" +
 		"If the shorter wait is enough for your producers, set `grace` and `idle` in the spec."},

@@ -49,7 +49,7 @@ var variations = map[Code]variation{
 	LimitTightened:  {orNote, "It is only a note for `max_future` and `max_groups` if `plan` can try them on recent records, and for the `grace` of a second stage that follows its first stage."},
 	OnlyBadRecords:  {orWarning, "It is only a warning if the change has not caused it."},
 	BadRecords:      {orNoteOrError, "Otherwise `plan` gives a note. " + whenManyAreLost},
-	LateRecords:     {orNoteOrError, "It is a note if `plan` finds fewer, or if a revision will include the records. " + whenManyAreLost},
+	LateRecords:     {orNoteOrError, "It is a note if a revision will include the records. " + whenManyAreLost},
 	ExportBlocked:   {orNote, "`plan` gives a note if a table is so wide that a row without nulls may not fit."},
 	NoSchemaFile:    {orWarning, ""},
 	ExportUnchecked: {orNote, "It is only a note if `--base` shows that the pipeline is unchanged."},

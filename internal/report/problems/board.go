@@ -80,16 +80,6 @@ func (b *Board) Observe(found ...finding.Finding) { b.report(observed, found) }
 // finding has not been mentioned for Linger.
 func (b *Board) Mention(found ...finding.Finding) { b.report(mentioned, found) }
 
-// MentionAsNotes is like Mention, and also lists the findings among the notes until they have not recurred for Linger.
-func MentionAsNotes(b *Board, found ...finding.Finding) {
-	b.mu.Lock()
-	defer b.unlock()
-	for _, f := range found {
-		b.add(mentioned, f).isNote = true
-	}
-	b.logNews(false)
-}
-
 // Set makes found the complete list of raised findings with a code, and clears all others with that code.
 func (b *Board) Set(code finding.Code, found ...finding.Finding) { b.set(raised, code, found) }
 
@@ -164,23 +154,8 @@ func Has(b *Board, matches func(finding.Finding) bool) bool {
 	})
 }
 
-// Notes returns what SetNotes has set, and then what MentionAsNotes has mentioned unless it is an active problem too.
-func (b *Board) Notes() []Problem {
-	notes := b.list(nil, noted)
-	b.mu.Lock()
-	defer b.unlock()
-	for _, e := range b.entries {
-		isAlike := func(other *entry) bool {
-			return other.mode == observed && other.code == e.code && other.title == e.title
-		}
-		if e.isNote && !slices.ContainsFunc(b.entries, isAlike) {
-			note := e.problem()
-			note.Severity = finding.Note
-			notes = append(notes, note)
-		}
-	}
-	return notes
-}
+// Notes returns what SetNotes has set.
+func (b *Board) Notes() []Problem { return b.list(nil, noted) }
 
 func (b *Board) list(hidden func(finding.Finding) bool, modes ...mode) []Problem {
 	b.mu.Lock()

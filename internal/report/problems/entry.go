@@ -39,7 +39,6 @@ type entry struct {
 
 	lastError time.Time // when an error was last observed; the problem stays one for Linger, so that its alert does not flap
 	abandoned bool      // it ends without a known repair
-	isNote    bool      // it is mentioned, and listed among the notes too
 
 	subjects map[subject]sighting // never empty, and at most MaxCount
 	examples []finding.Finding    // the latest findings of at most maxExamples subjects, the most severe first

@@ -11,7 +11,6 @@
 //   - Mention is for a warning that is not checked again, such as one about the spec at startup. It is logged and
 //     listed among the events, but it never becomes active, because nothing could clear it.
 //   - SetNotes is like Set for a condition that may well be harmless. It is shown beside the status, and alerts nobody.
-//   - MentionAsNotes is for something that has happened too rarely to be a problem. It is shown in the same way.
 //
 // Findings with the same code and title are one Problem. If a field changes its type in 30 topics, the operator
 // therefore gets one problem with a count of 30 and a few examples.

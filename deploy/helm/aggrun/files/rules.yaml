@@ -267,11 +267,14 @@ groups:
 
       - alert: AggrunLateRecords
         # AggrunProblem reports late records sooner, and for each topic. This alert stays silent only if that one has
-        # actually fired during the hour that is measured here.
+        # actually fired during the hour that is measured here. It leaves out pipelines with updates, whose late records
+        # may be revised.
         expr: |
           sum by (namespace, job, pipeline) (increase(aggrun_rows_total{fate="late"}[1h]))
             / sum by (namespace, job, pipeline) (increase(aggrun_rows_total{fate=~"aggregated|late"}[1h]))
-          > 0.01
+          > 0
+          unless on (namespace, job, pipeline)
+          last_over_time(aggrun_updates_total[1h])
           unless
           sum by (namespace, job, pipeline) (increase(aggrun_records_late_idle_total[1h]))
             > sum by (namespace, job, pipeline) (increase(aggrun_records_total{fate="late"}[1h])) / 2
@@ -285,7 +288,7 @@ groups:
             {{ $value | humanizePercentage }} of the records of pipeline {{ $labels.pipeline }} arrived after their window
             had closed.
           description: >-
-            Late records are missing from the results. Raise window.grace in the spec to the value that the status page
+            Late records are missing from the results. Change window.grace or set updates.revise, as the status page
             or `aggrun status` suggests. To keep late records in the dead-letter topic, set `late: dead_letter`.
             The `aggrun audit` command on that page shows which results lack them.
 
@@ -299,9 +302,10 @@ groups:
             {{- $of := printf "{namespace=%q, job=%q, pipeline=%q}" $labels.namespace $labels.job $labels.pipeline -}}
             {{- $count := printf "%.0f" $value -}}
             Pipeline {{ $labels.pipeline }} closed windows while a partition was idle, and missed
-            {{ $count }} record{{ if ne $count "1" }}s{{ end }} that arrived later. To prevent this, set
+            {{ $count }} record{{ if ne $count "1" }}s{{ end }} that arrived later. To prevent this,
             {{ with printf "max(last_over_time((aggrun_idle_needed_seconds%s != 0)[1h:1m])) < Inf" $of | query -}}
-            `idle: {{ first . | value | printf "%.0f" }}s`{{ else }}`idle: "off"`{{ end }} in its spec.
+            set `idle: {{ first . | value | printf "%.0f" }}s` in its spec
+            {{- else }}follow the advice in its status, since a producer's clock may be wrong{{ end }}.
           description: >-
             {{- $of := printf "{namespace=%q, job=%q, pipeline=%q}" $labels.namespace $labels.job $labels.pipeline -}}
             {{- $problem := printf "{namespace=%q, job=%q, pipeline=%q, code=%q}" $labels.namespace $labels.job $labels.pipeline "late-after-idle" -}}

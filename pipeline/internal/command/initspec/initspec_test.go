@@ -235,9 +235,11 @@ func TestOneOddTimeInTheSample(t *testing.T) {
 			t.Errorf("want %s in:\n%s", want, text)
 		}
 	}
-	f("11:59:50", "grace: 30s")
+	f("11:59:50", "window: 10s A record") // The window has no grace.
+	f("11:58:30", "window: 1m A record")  // The default covers this too, although not twice.
+	f("11:57:50", "grace: 5m}")
 	f("11:20:00", "grace: 1h}")
-	f("11:20:00", "waits 1h after its window ends, because 1 row in the sample came up to 39m58s late. A grace of 1s would do")
+	f("11:20:00", "waits 1h after its window ends, because 1 row in the sample came up to 39m58s late. The default would do")
 	f("10:59:59", "wrong clock or time zone")
 	f("unknown", "no usable time in it")
 	f("01:00:00", "late: dead_letter")

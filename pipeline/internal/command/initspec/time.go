@@ -12,6 +12,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/core/timestring"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
+	"github.com/aggrun/aggrun/pipeline/internal/startup/localrun"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -223,12 +224,10 @@ func disorder(stamps []stamp) time.Duration {
 
 // lags returns 0, and how far each row is behind the newest one before it in its partition, in ascending order.
 func lags(stamps []stamp) []time.Duration {
-	newest, behind := map[int32]time.Time{}, []time.Duration{0}
+	newest := localrun.Newest{}
+	behind := []time.Duration{0}
 	for _, s := range stamps {
-		if s.at.After(newest[s.partition]) {
-			newest[s.partition] = s.at
-		}
-		behind = append(behind, newest[s.partition].Sub(s.at))
+		behind = append(behind, newest.Lag(stream.Partition{ID: s.partition}, s.at))
 	}
 	slices.Sort(behind)
 	return behind

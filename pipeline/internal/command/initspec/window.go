@@ -5,6 +5,8 @@ package initspec
 import (
 	"slices"
 	"time"
+
+	"github.com/aggrun/aggrun/spec"
 )
 
 // wantedRows is how many rows a window should have of each source, for its statistics to say something.
@@ -13,33 +15,43 @@ const wantedRows = 10
 // The choices of size and grace, from the least.
 var (
 	sizes  = []time.Duration{time.Second, 10 * time.Second, time.Minute, 5 * time.Minute, 15 * time.Minute, time.Hour, 6 * time.Hour, 24 * time.Hour}
-	graces = []time.Duration{time.Second, 2 * time.Second, 5 * time.Second, 10 * time.Second, 30 * time.Second, time.Minute, 5 * time.Minute, 15 * time.Minute, time.Hour}
+	graces = []time.Duration{2 * time.Minute, 5 * time.Minute, 15 * time.Minute, time.Hour}
 )
 
 // window is the choice of the window.
 type window struct {
-	size, grace time.Duration
+	size, grace time.Duration   // a grace of 0 stands for the default
 	delays      []time.Duration // the lags that some choice of grace would cover, in ascending order
-	usualGrace  time.Duration   // would do for most rows
+	usualGrace  time.Duration   // would do for most rows; 0: the default
 	perSecond   float64         // rows; 0: the sample does not tell
 	shortened   bool            // the topic's retention allows no more
 }
 
 func (p *proposal) chooseWindow() {
 	stamps := p.countedStamps()
-	p.chooseGrace(stamps)
 	p.perSecond, p.size = rateOf(stamps), time.Minute
 	if p.perSecond > 0 {
 		each := p.perSecond / float64(p.sources())
 		p.size = first(sizes, func(d time.Duration) bool { return d.Seconds()*each >= 0.9*wantedRows })
 	}
-	for p.retention > 0 && 4*(p.size+p.grace) > p.retention && p.size+p.grace > sizes[0]+graces[0] {
-		if p.shortened = true; p.grace > p.size || p.size == sizes[0] {
-			p.grace = graces[slices.Index(graces, p.grace)-1]
-		} else {
+	p.chooseGrace(stamps)
+	for p.exceedsRetention() && (p.size > sizes[0] || p.grace > 0) {
+		p.shortened = true
+		switch {
+		case p.grace <= p.size && p.size > sizes[0]:
 			p.size = sizes[slices.Index(sizes, p.size)-1]
+		case p.grace > graces[1]:
+			p.grace = graces[slices.Index(graces, p.grace)-1]
+		default:
+			p.grace = 0
 		}
 	}
+}
+
+// exceedsRetention reports whether the topic keeps its records too briefly for the window. The default grace gives way
+// to retention, down to a second.
+func (p *proposal) exceedsRetention() bool {
+	return p.retention > 0 && 4*(p.size+max(p.grace, time.Second)) > p.retention
 }
 
 // countedStamps returns the times of the rows that unique does not drop. No window has to wait for the others.
@@ -56,23 +68,29 @@ func (p *proposal) countedStamps() (stamps []stamp) {
 	return stamps
 }
 
-// chooseGrace allows for twice the longest lag in the sample, apart from those that no choice of grace would cover.
+// chooseGrace allows for the longest lag in the sample, apart from those that no choice of grace would cover.
 func (p *proposal) chooseGrace(stamps []stamp) {
 	p.delays = slices.DeleteFunc(lags(stamps), func(lag time.Duration) bool { return lag > maxDisorder })
-	p.grace = graceFor(slices.Max(p.delays), stamps)
-	p.usualGrace = graceFor(p.delays[int(mostRows*float64(len(p.delays)))], stamps)
+	p.grace = p.graceFor(slices.Max(p.delays), stamps)
+	p.usualGrace = p.graceFor(p.delays[int(mostRows*float64(len(p.delays)))], stamps)
 }
 
-func graceFor(lag time.Duration, stamps []stamp) time.Duration {
-	needed := 2 * lag
+// graceFor returns 0 if the default grace covers a lag, and otherwise a choice that covers it twice.
+func (p *proposal) graceFor(lag time.Duration, stamps []stamp) time.Duration {
 	// If times are cut to the minute, records for 12:00 keep coming until 12:01. The event time stands still meanwhile,
-	// so the partition counts as idle, and the clock would close the window.
+	// so the partition may count as idle, and the clock would close the window.
+	var standstill time.Duration
 	hasSeconds := slices.ContainsFunc(stamps, func(s stamp) bool { return !s.at.Equal(s.at.Truncate(time.Minute)) })
 	if !hasSeconds {
-		needed += time.Minute
+		standstill = time.Minute
 	}
-	return first(graces, func(d time.Duration) bool { return d >= needed })
+	if lag+standstill <= p.defaultGrace() {
+		return 0
+	}
+	return first(graces, func(d time.Duration) bool { return d >= 2*lag+standstill })
 }
+
+func (w window) defaultGrace() time.Duration { return spec.Window{Size: w.size}.DefaultGrace() }
 
 // rowsLaterThan counts the sampled rows that have a longer delay.
 func (w window) rowsLaterThan(delay time.Duration) int {

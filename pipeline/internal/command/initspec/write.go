@@ -209,7 +209,7 @@ func (p *proposal) writeWindow(s *specwriter.Spec) {
 	if p.shortened {
 		s.Comment("The topic's retention is too short for a longer window.")
 	}
-	if p.grace == graces[0] {
+	if p.grace == 0 {
 		s.Set("window", words.Duration(p.size))
 	} else {
 		p.explainGrace(s)
@@ -225,12 +225,16 @@ func (p *proposal) explainGrace(s *specwriter.Spec) {
 	const cameLate = waits + "%s in the sample came up to %s late."
 	grace := words.Duration(p.grace)
 	longest := slices.Max(p.delays).Round(time.Millisecond)
-	switch stragglers := p.rowsLaterThan(p.usualGrace); {
+	usual := "The default"
+	if p.usualGrace > 0 {
+		usual = "A grace of " + words.Duration(p.usualGrace)
+	}
+	switch stragglers := p.rowsLaterThan(max(p.usualGrace, p.defaultGrace())); {
 	case longest == 0:
 		s.Comment(waits+"the sampled times have no seconds.", grace)
 	case stragglers > 0 && p.usualGrace < p.grace:
-		s.Comment(cameLate+" A grace of %s would do for the rest, but rows that miss it would become dead letters.",
-			grace, words.Count(stragglers, "row"), words.Duration(longest), words.Duration(p.usualGrace))
+		s.Comment(cameLate+" %s would do for the rest, but rows that miss it would become dead letters.",
+			grace, words.Count(stragglers, "row"), words.Duration(longest), usual)
 	default:
 		s.Comment(cameLate, grace, words.Count(p.rowsLaterThan(0), "row"), words.Duration(longest))
 	}

@@ -82,8 +82,8 @@ func (v *version) stageDelays() []finding.Finding {
 	if graceDelays && v.followsAllSources() {
 		f := finding.New(finding.StageGrace, "Pipeline %s follows the commits of its first stage, so it needs no grace to "+
 			"wait for a slow shard or a dead worker, and its grace of %s delays every result. Unless a partition of the "+
-			"first stage can get old records after it was idle, write %s once all workers run this release.",
-			v.Spec.Name, words.Duration(v.Spec.Window.Grace), v.Spec.Advise(advice.Set("window.grace", "1s")))
+			"first stage can get old records after it was idle, remove %s.",
+			v.Spec.Name, words.Duration(v.Spec.Window.Grace), v.Spec.Advise(advice.Remove("window.grace")))
 		found = append(found, f.At(v.Spec, "window.grace"))
 	}
 	return found

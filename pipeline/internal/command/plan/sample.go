@@ -51,6 +51,29 @@ func (v *version) sampleFindings() (found []finding.Finding) {
 	return append(found, v.alwaysNull()...)
 }
 
+// lateRecords warns of recent records that are late however fast they are read.
+func (v *version) lateRecords() []finding.Finding {
+	s := v.sample
+	late := s.Late
+	for topic, n := range s.Stragglers {
+		if !v.isResult(topic) { // The order of a first stage's results has findings of its own.
+			late += n
+		}
+	}
+	if late == 0 {
+		return nil
+	}
+	cure := "Raise window.grace"
+	if w := v.Spec.Window; w.Grace < w.DefaultGrace() {
+		cure = fmt.Sprintf("Remove window.grace, or raise it above its default of %s,", words.Duration(w.DefaultGrace()))
+	}
+	f := finding.New(finding.LateRecords, "%d of the last %s would be late, by arriving more than window.grace (%s) "+
+		"behind an earlier record of the same partition. %s to include such records, unless a producer "+
+		"has the wrong clock or time zone.",
+		late, words.Count(s.Records(), "record"), words.Duration(v.Spec.Window.Grace), cure)
+	return []finding.Finding{f.At(v.Spec, "window.grace")}
+}
+
 // startupSays reports whether the checks of startup have a finding with one of the codes.
 func (v *version) startupSays(codes ...finding.Code) bool {
 	return slices.ContainsFunc(v.findings, func(f finding.Finding) bool { return slices.Contains(codes, f.Code) })

@@ -330,11 +330,14 @@ func (s *shard) applyPlaced(
 	if firstReading && accumulated > 0 && s.isPartlyLate(p, b.Offsets[rows.At(0)], pane) {
 		offset := b.Offsets[rows.At(0)]
 		p.uncommitted.counts.LatePartial += accumulated
-		// This marks the final windows for a revision, if there will be one. The rows do count in other windows, so
-		// only some reasons are reported as a loss.
-		why := s.noteLateRow(p, offset, pane)
-		if why.concernsPartlyLate() {
-			s.recordLateLoss(p, why, offset, accumulated, accumulated, pane)
+		why := s.noteLateRow(p, offset, pane) // This also marks the final windows for a revision, if there will be one.
+		loss := s.recordLateLoss(p, why, offset, accumulated, accumulated, pane)
+		for k := range rows.Length() {
+			if len(refused) > 0 && refused[0].Row == rows.At(k) { // Both lists ascend.
+				refused = refused[1:]
+			} else {
+				s.noteSender(loss, p, b, rows.At(k))
+			}
 		}
 	}
 	return nil

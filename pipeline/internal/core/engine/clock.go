@@ -64,7 +64,7 @@ func (k clockKind) applyRecord(p *partition, b *stream.Batch, r *record, firstRe
 		rows := inFirstPane(rest)
 		s.queueRows(p, b, rows)
 		if firstReading {
-			s.countOpenRows(p, r, rows[0].pane, int64(len(rows)))
+			s.countOpenRows(p, b, r, rows)
 		}
 		rest = rest[len(rows):]
 	}

@@ -138,27 +138,48 @@ func (s *shard) isLateDueToIdle(p *partition, pane int64) bool {
 
 // recordLateLoss counts late rows of a pane, and the records that they belong to, under the reason that noteLateRow has
 // returned. It also notes which windows lack them, and which setting would have helped. One of the records is at
-// offset. Only the reasons Idle and Late have such a setting: idle and grace.
-func (s *shard) recordLateLoss(p *partition, why Reason, offset, records, rows, pane int64) {
+// offset. Only the reasons Idle and Late have such a setting: idle and grace. It returns the Loss for noteSender.
+func (s *shard) recordLateLoss(p *partition, why Reason, offset, records, rows, pane int64) *Loss {
 	example := stream.DeadLetter{Partition: p.ID, Offset: offset, Reason: s.lateReason(), Late: true}
 	loss := p.recordLoss(why, records, rows, example)
 	if why == Idle {
 		s.blameIdle(p, loss, pane)
-		return
+		return loss
 	}
 	finalWindows := Gap{
 		From: s.plan.StartOf(s.plan.FirstEnd(pane)),
 		To:   min(s.plan.LastEnd(pane), s.committedThrough),
 	}
 	loss.gap = loss.gap.With(finalWindows)
-	if why == Late {
+	if why == Late && s.wasClosedEarly(p, pane) {
+		loss.closedEarly += rows
+	} else if why == Late {
 		s.blameDisorder(p, loss, rows, pane)
 	}
+	return loss
 }
 
-// blameDisorder notes in a loss how much more grace would have kept the last window of a pane open for some late rows.
+// wasClosedEarly reports whether the first window of a pane was closed while a limit shortened the wait, and would
+// otherwise still be open. No setting of grace or idle is to blame for its late rows then.
+func (s *shard) wasClosedEarly(p *partition, pane int64) bool {
+	windowEnd := s.plan.FirstEnd(pane)
+	if windowEnd > s.shortenedThrough {
+		return false
+	}
+	fullWait := s.plan.Grace
+	if s.isLateDueToIdle(p, pane) {
+		fullWait = max(fullWait, s.plan.Idle)
+		// Event time stands still while all partitions are silent, so only the length of the silence tells.
+		if length := p.idle.silence.length; length > fullWait && length < EmptySilence {
+			return false
+		}
+	}
+	return stream.Plus(windowEnd, fullWait) > s.largestTime()
+}
+
+// blameDisorder notes in a loss how much more grace would have kept all windows of a pane open for some late rows.
 func (s *shard) blameDisorder(p *partition, loss *Loss, rows, pane int64) {
-	windowEnd := s.plan.LastEnd(pane)
+	windowEnd := s.plan.FirstEnd(pane)
 	// A restart or a pause sets closed-through back to the end of a window, so advice by that alone could be too small.
 	// The partition's own records show how far it can have been, but a watermark is not taken to pass the clock.
 	byOwnRecords := min(s.ownClosedThrough(p), s.scratch.now-s.wait.grace) // scratch.now is the clock time.

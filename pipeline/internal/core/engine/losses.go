@@ -13,7 +13,8 @@ import (
 // A row is one object of a record. A partition is idle if it has been silent for so long that windows close without it.
 // Under updates.revise, a window that was written is revised, which means computed again, when late records come.
 
-// Reason says why records are in no result.
+// Reason says why records are missing from results. A record that is late for only some of its hopping windows counts as
+// late here.
 type Reason int
 
 // These are the reasons.
@@ -22,7 +23,7 @@ const (
 	Future                    // their event time is too far ahead of the clock
 	Grouping                  // their group is refused, because it is one too many or its key is too long
 	Unusable                  // they cannot be decoded, or have no usable event time
-	Idle                      // they are late, for all of their windows or for some, because their partition was idle
+	Idle                      // they are late because their partition was idle
 	Revisable                 // they are late for the sink, and their windows will be revised
 	Unrevisable               // they are late, and their windows are not revised although they are recent enough
 	reasons                   // the number of reasons
@@ -32,10 +33,6 @@ const (
 func IsLateness(why Reason) bool {
 	return why == Late || why == Idle || why == Revisable || why == Unrevisable
 }
-
-// concernsPartlyLate reports whether a loss is also recorded under this reason for a row that is late for some of its
-// hopping windows and counts in the others.
-func (why Reason) concernsPartlyLate() bool { return why == Idle || why == Unrevisable }
 
 // Losses are the records that are in no result, indexed by Reason.
 type Losses [reasons]Loss
@@ -58,6 +55,11 @@ type Loss struct {
 	silence int64
 	// gap is the range of the windows that lack the rows, if these are late.
 	gap Gap
+	// senders counts the late rows by group or key.
+	senders senders
+	// closedEarly counts the rows under Late that the full wait would have saved, had a limit not shortened it. They are
+	// not in byGraceNeeded.
+	closedEarly int64
 }
 
 // These constants give the buckets of Loss.byGraceNeeded.
@@ -72,6 +74,9 @@ func WindowsOf(l *Loss) Gap { return l.gap }
 // LongestDelay returns how long after its window had closed the latest row of a loss has arrived, in ns of event time. It
 // is 0 unless the rows were lost under Late.
 func LongestDelay(l *Loss) int64 { return l.mostGraceNeeded }
+
+// RowsClosedEarly returns how many rows of a loss are late only because a limit had shortened the default wait.
+func RowsClosedEarly(l *Loss) int64 { return l.closedEarly }
 
 // Silence returns the longest time, in ns, that a partition was silent while the windows of the late records were
 // closed without it. The length is 0 if that never happened, and can be UnknownSilence or EmptySilence. alone reports
@@ -88,7 +93,7 @@ func (l *Loss) Grace() int64 {
 	savedRows := int64(0)
 	for i, rows := range l.byGraceNeeded[:graceBuckets-1] {
 		savedRows += rows
-		if savedRows > 0 && 10*savedRows >= 9*l.Rows {
+		if savedRows > 0 && 10*savedRows >= 9*(l.Rows-l.closedEarly) {
 			return smallestGraceBucket << i
 		}
 	}
@@ -135,6 +140,8 @@ func (l *Losses) Add(other *Losses) {
 		sum.mostGraceNeeded = max(sum.mostGraceNeeded, more.mostGraceNeeded)
 		sum.silence = max(sum.silence, more.silence)
 		sum.gap = sum.gap.With(more.gap)
+		sum.senders.merge(&more.senders)
+		sum.closedEarly += more.closedEarly
 		for bucket, rows := range more.byGraceNeeded {
 			sum.byGraceNeeded[bucket] += rows
 		}

@@ -309,20 +309,21 @@ func (s *shard) countRecord(p *partition, b *stream.Batch, r *record) error {
 	return nil
 }
 
-// countOpenRows counts n rows of a record that are accumulated in a pane. With hopping windows, they may still be late
-// for the earlier windows of that pane.
-func (s *shard) countOpenRows(p *partition, r *record, pane, n int64) {
+// countOpenRows counts some rows of a record that are accumulated in one pane. With hopping windows, they may still be
+// late for the earlier windows of that pane.
+func (s *shard) countOpenRows(p *partition, b *stream.Batch, r *record, rows []paneRow) {
+	pane := rows[0].pane
+	n := int64(len(rows))
 	r.openRows.Aggregated += n
 	if !s.isPartlyLate(p, r.Offset, pane) {
 		return
 	}
 	r.openRows.LatePartial += n
-	// This marks the written windows for a revision, if there will be one. The rows do count in other windows, so they
-	// are reported as a loss only if their partition was idle, or if a recent window cannot be revised.
-	why := s.noteLateRow(p, r.Offset, pane)
-	if why.concernsPartlyLate() {
-		records := r.countOnce(why)
-		s.recordLateLoss(p, why, r.Offset, records, n, pane)
+	why := s.noteLateRow(p, r.Offset, pane) // This also marks the written windows for a revision, if there will be one.
+	records := r.countOnce(why)
+	loss := s.recordLateLoss(p, why, r.Offset, records, n, pane)
+	for _, at := range rows {
+		s.noteSender(loss, p, b, int(at.row))
 	}
 }
 
@@ -338,7 +339,8 @@ func (s *shard) countFinalRow(p *partition, b *stream.Batch, r *record, at paneR
 	outcomes.Late++
 	why := s.noteLateRow(p, r.Offset, pane) // This also marks the windows for a revision, if there will be one.
 	records := r.countOnce(why)
-	s.recordLateLoss(p, why, r.Offset, records, 1, pane)
+	loss := s.recordLateLoss(p, why, r.Offset, records, 1, pane)
+	s.noteSender(loss, p, b, int(at.row))
 }
 
 // countOnce returns 1 for the first row that the record loses for a reason, and 0 for the others. So a record counts

@@ -208,7 +208,10 @@ func (s *shard) countLate(p *partition, b *stream.Batch, rows windows.Selection,
 	pane := s.plan.StartOf(lastEnd) // The last window of a pane begins with that pane.
 	// This marks the windows for a revision if updates.revise allows one, and finds the reason to report.
 	why := s.noteLateRow(p, offset, pane)
-	s.recordLateLoss(p, why, offset, n, n, pane)
+	loss := s.recordLateLoss(p, why, offset, n, n, pane)
+	for k := range rows.Length() {
+		s.noteSender(loss, p, b, rows.At(k))
+	}
 	// Rows that a revision will count normally get no dead letter either.
 	if !s.lateRowsBecomeDeadLetters(pane) {
 		return

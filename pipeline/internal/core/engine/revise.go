@@ -132,7 +132,7 @@ func (s *shard) noteLateRow(p *partition, offset, pane int64) Reason {
 		return Unrevisable
 	case willBeRevised:
 		return Revisable
-	case s.isLateDueToIdle(p, pane): // A window has closed without this partition because it was silent.
+	case s.isLateDueToIdle(p, pane) && !s.wasClosedEarly(p, pane): // A window has closed because the partition was silent.
 		return Idle
 	}
 	return Late

@@ -52,6 +52,8 @@ type shard struct {
 	// or before closedThrough wait for a commit. It is set back to committedThrough when it may have been computed
 	// without one of the partitions, and it stays there until hadAllPartitions is set.
 	closedThrough int64
+	// shortenedThrough is the last closedThrough at which a limit shortened the wait, or None. It only serves advice.
+	shortenedThrough int64
 	// writtenThrough says that the windows which end at or before it were written before later ones were skipped,
 	// for example because the group had lost its offsets. A new record of these windows is late, not skipped.
 	writtenThrough int64
@@ -100,6 +102,7 @@ func newShard(shared *common, name, sink string) *shard {
 		fields:           make([][]stream.Field, len(shared.plan.Sources)),
 		committedThrough: stream.None,
 		closedThrough:    stream.None,
+		shortenedThrough: stream.None,
 		writtenThrough:   stream.None,
 		splitSince:       stream.None,
 		basis:            basis{since: stream.None, editedThrough: stream.None},

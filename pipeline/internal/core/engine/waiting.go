@@ -86,6 +86,9 @@ func (s *shard) closeWithinLimits(now int64) {
 			s.noteShortening(ByReplay, s.partitions[0], s.wait.longest)
 		}
 	}
+	if s.wait.longest != noLimit {
+		s.shortenedThrough = s.closedThrough
+	}
 }
 
 // longestWait returns what the shard's sources and the worker's memory allow.

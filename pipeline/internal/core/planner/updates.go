@@ -61,6 +61,11 @@ func (p *Plan) checkUpdates() spec.Errors {
 	return append(p.checkUpdatesTopics(), p.checkRevise()...)
 }
 
+// CanRevise reports whether the kind of windows and the results of the pipeline allow updates.revise.
+func (p Opened) CanRevise() bool {
+	return p.Spec.Window.Kind() == spec.KindClock && p.Spec.Having == "" && p.Spec.Top == nil && !p.Carries
+}
+
 // checkRevise refuses to revise windows whose results depend on those before them.
 func (p *Plan) checkRevise() spec.Errors {
 	if p.Spec.Updates.Revise == 0 || !p.parts.Carries {

@@ -50,6 +50,8 @@ type Batch struct {
 	Fields    []Field     // fields whose operations are computed; their Slot is in Numbers
 	// Record gives the original of a row, for a dead letter. It is opaque here.
 	Record func(row int) any
+	// Key, if it is not nil, gives the key of the record at an offset, for the warning about late records.
+	Key func(offset int64) []byte
 
 	Tombstones []int64    // offsets of the records without a value
 	Multi      []MultiRow // under Several: the records with several objects, in offset order

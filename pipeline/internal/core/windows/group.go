@@ -55,6 +55,16 @@ func (d *groupDetails) name() ([]stream.GroupValue, string) {
 	return d.cachedName.values, d.cachedName.key
 }
 
+// ResultKeyOf returns the record key of the results to which a row of the batch that was evaluated last belongs. The spec
+// must have group_by.
+func (s *Store) ResultKeyOf(source, row int) []byte {
+	values := make([]stream.GroupValue, len(s.plan.Groups))
+	for part := range values {
+		values[part] = s.programs[source].groups[part].appendValue(nil, row)
+	}
+	return stream.GroupKey(values)
+}
+
 // nameBuffer is the memory for the names of groups that do not cache theirs. Each page of results uses it again.
 type nameBuffer struct {
 	values []stream.GroupValue // the values of all these groups

@@ -118,11 +118,21 @@ func (d *driver) Commit(c *engine.Commit) (bool, error) {
 
 // drive runs a worker over batches that all arrive at once, and then closes every window.
 func drive(plan *planner.Plan, now int64, batches []stream.Batch, take func(*engine.Commit)) (*engine.Worker, error) {
+	return driveWitnessed(plan, now, batches, nil, take)
+}
+
+// driveWitnessed is like drive, and shows the rows to a witness unless that is nil.
+func driveWitnessed(
+	plan *planner.Plan, now int64, batches []stream.Batch, witness engine.Witness, take func(*engine.Commit),
+) (*engine.Worker, error) {
 	counts := map[string]int32{}
 	for _, b := range batches {
 		counts[b.Partition.Topic] = max(counts[b.Partition.Topic], b.Partition.ID+1)
 	}
 	d, err := newDriver(plan, counts, oneSpan(plan, batches), now, false, func(c *engine.Commit) error { take(c); return nil })
+	if err == nil && witness != nil {
+		engine.SetWitness(d.Worker, witness)
+	}
 	if err == nil {
 		err = d.feed(now, false, batches, spans.News{})
 	}

@@ -55,6 +55,9 @@ type Outcome struct {
 	Sinks    map[string]*Sink  // with all results, whatever having and top say
 	LeftOut  int               // how many of these results having and top leave out
 	Symptoms []finding.Finding // of event times, counters, gauges, lookups, conversions, missing operands and small samples
+
+	// Stragglers counts, by topic, the used records that are too far behind an earlier one for a live run (disorder.go).
+	Stragglers map[string]int64
 }
 
 // Counts say what happened to records. A record without a value is in none of them.
@@ -95,7 +98,10 @@ func Run(ctx context.Context, plan *planner.Plan, in Input) (*Outcome, error) {
 	if len(batches) == 0 {
 		return o, nil
 	}
-	w, err := drive(withAllResults(lenient), in.Now.UnixNano(), batches, func(c *engine.Commit) {
+	o.Stragglers = map[string]int64{}
+	allowed := max(plan.Spec.Window.Grace, plan.Spec.Updates.Revise)
+	witness := &stragglers{allowed: allowed, now: in.Now, newest: Newest{}, byTopic: o.Stragglers}
+	w, err := driveWitnessed(withAllResults(lenient), in.Now.UnixNano(), batches, witness, func(c *engine.Commit) {
 		o.take(c)
 		if !planner.Open(plan).LeavesOutResults() { // Otherwise, countLeftOut shows those that remain.
 			in.show(ctx, c.Results)

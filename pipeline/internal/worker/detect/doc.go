@@ -1,5 +1,5 @@
 // Package detect finds the problems of a running pipeline that show only over time, such as a partition that has fallen
-// silent or a share of late records that has become too large.
+// silent or a number of groups that keeps growing.
 //
 //	what the worker has seen, and the time -> a detector -> findings -> supervisor/reporter.go -> problems.Board
 //
@@ -15,6 +15,7 @@
 //	Blocked      the shards that have stopped       sinks that refuse results
 //	Duplicates   the counts of deduplication        rows that were too old to be checked
 //	Growth       a census of the groups             a number of groups that keeps growing
+//	Laggards     a status                           partitions whose old records hold the windows back
 //	Losses       one window size of the worker      late, bad and other records that are missing from results
 //	Misses       the misses of lookups, a status    results that lack values from a lookup table
 //	Rejoins      the errors that end memberships    a worker that keeps failing to stay in its group

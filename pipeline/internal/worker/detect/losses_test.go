@@ -2,7 +2,6 @@ package detect
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -29,7 +28,7 @@ func newLossStory(t *testing.T) lossStory {
 }
 
 // read counts records of a topic, and returns the findings about those that are lost.
-func (s lossStory) read(after time.Duration, topic string, c engine.Counts) []Lost {
+func (s lossStory) read(after time.Duration, topic string, c engine.Counts) []finding.Finding {
 	id := stream.Partition{Topic: topic}
 	sum := s.counts[id]
 	sum.Add(c)
@@ -44,14 +43,13 @@ func (s lossStory) read(after time.Duration, topic string, c engine.Counts) []Lo
 func TestSeverityOfLosses(t *testing.T) {
 	for name, c := range map[string]struct {
 		counts  engine.Counts
-		isMinor bool
 		isError bool
 		says    string
 	}{
-		"a few late records": {engine.Counts{Aggregated: 10_000, Late: 20}, true, false, "less than 1%"},
-		"some late records":  {engine.Counts{Aggregated: 950, Late: 50}, false, false, "5%"},
-		"one bad record":     {engine.Counts{Aggregated: 10_000, Bad: 1}, false, false, "1 record from topic a"},
-		"many bad records":   {engine.Counts{Aggregated: 50, Bad: 50}, false, true, "50%"},
+		"one late record":   {engine.Counts{Aggregated: 10_000, Late: 1}, false, "less than 1%"},
+		"some late records": {engine.Counts{Aggregated: 950, Late: 50}, false, "5%"},
+		"one bad record":    {engine.Counts{Aggregated: 10_000, Bad: 1}, false, "1 record from topic a"},
+		"many bad records":  {engine.Counts{Aggregated: 50, Bad: 50}, true, "50%"},
 	} {
 		// Neither a long healthy past nor a healthy topic may hide the loss.
 		s := newLossStory(t)
@@ -64,9 +62,8 @@ func TestSeverityOfLosses(t *testing.T) {
 		if len(got) != 1 {
 			t.Fatalf("%s: got %v", name, got)
 		}
-		all := slices.Concat(got[0].Minor, got[0].Serious)
-		wantFindings(t, name, all, c.says)
-		if (got[0].Minor != nil) != c.isMinor || (all[0].Severity == finding.Error) != c.isError {
+		wantFindings(t, name, got, c.says)
+		if (got[0].Severity == finding.Error) != c.isError {
 			t.Errorf("%s: got %+v", name, got[0])
 		}
 	}

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
+	"strings"
 	"time"
 
 	"github.com/aggrun/aggrun/internal/report/finding"
@@ -72,21 +74,16 @@ type topicLosses struct {
 	older, newer, total tally
 }
 
-// Lost has the findings about the records that were lost for one reason, one for each topic.
-type Lost struct {
-	Minor   []finding.Finding // a few late records, which are normal
-	Serious []finding.Finding
-}
-
-// Check takes what each topic has lost in a window size since the last call, and returns the findings by reason.
-func (l *Losses) Check(size *engine.Size, fresh map[string]*engine.Losses, now time.Time) (found []Lost) {
+// Check takes what each topic has lost in a window size since the last call, and returns a finding for each topic and
+// reason.
+func (l *Losses) Check(size *engine.Size, fresh map[string]*engine.Losses, now time.Time) (found []finding.Finding) {
 	if now.Sub(l.movedOn) >= recentSpan {
 		l.moveOn(now)
 	}
 	l.count(size, fresh, now)
 	for why := range engine.Reason(lossReasons) {
 		if l.episodes.last[why].Equal(now) && l.tells(why) {
-			found = append(found, l.judge(size, why, fresh, now))
+			found = append(found, l.judge(size, why, fresh, now)...)
 		}
 	}
 	return found
@@ -153,7 +150,7 @@ func (t *topicLosses) recent(why engine.Reason) (rows int64, share float64) {
 
 // judge describes each topic that has fresh losses for a reason. The advice and the command cover all those of the
 // episode, because the operator sees only a few of them.
-func (l *Losses) judge(size *engine.Size, why engine.Reason, fresh map[string]*engine.Losses, now time.Time) (lost Lost) {
+func (l *Losses) judge(size *engine.Size, why engine.Reason, fresh map[string]*engine.Losses, now time.Time) (found []finding.Finding) {
 	steps := map[bool]lossStep{} // by whether a topic has the results of a first stage
 	for _, topic := range slices.Sorted(maps.Keys(fresh)) {
 		if fresh[topic][why].Records == 0 {
@@ -164,21 +161,16 @@ func (l *Losses) judge(size *engine.Size, why engine.Reason, fresh map[string]*e
 			steps[isResult] = l.stepFor(size, why, &l.episodes.Losses[why], l.episodes.topics[why], topic, now)
 		}
 		f := steps[isResult].addTo(l.describe(topic, why))
-		rows, share := l.topics[topic].recent(why)
-		level := problems.JudgeLoss(l.topics[topic].episodes.Losses[why].Rows, rows, share, why == engine.Late)
+		level := problems.JudgeLoss(l.topics[topic].recent(why))
 		switch {
 		case why == engine.Revisable:
 			f.Severity = finding.Note
 		case level == problems.GraveLoss:
 			f.Severity = finding.Error
 		}
-		if level == problems.NormalLoss {
-			lost.Minor = append(lost.Minor, f)
-		} else {
-			lost.Serious = append(lost.Serious, f)
-		}
+		found = append(found, f)
 	}
-	return lost
+	return found
 }
 
 // describe words the losses of a topic for one reason.
@@ -194,6 +186,7 @@ func (l *Losses) describe(topic string, why engine.Reason) finding.Finding {
 	}
 	what := fmt.Sprintf("%s from topic %s %s, and %s.", words.Plural(n, unit), topic, status.LossPhraseIn(why, &l.plan.Spec), l.outcome(why, n))
 	what += delayOf(&l.episodes.Losses[why]) // The next step is about all topics, so its evidence is too.
+	what += l.senderOf(lost, n)
 	example := lost.Example
 	rest := fmt.Sprintf("An example is at offset %d of partition %d.", example.Offset, example.Partition.ID)
 	if why == engine.Unusable || why == engine.Grouping {
@@ -228,6 +221,23 @@ func delayOf(lost *engine.Loss) string {
 	return fmt.Sprintf(words.Choose(lost.Rows, " It was %s late.", " The longest delay in this pipeline was %s."), words.Duration(delay.Round(precision)))
 }
 
+// senderOf returns the sentence that names the group or key with the most of n late records, or "" if none stands out.
+func (l *Losses) senderOf(lost *engine.Loss, n int64) string {
+	name, hasAll := engine.MainSender(lost)
+	if name == "" {
+		return ""
+	}
+	sender := "the key " + strconv.Quote(name)
+	if len(l.plan.Spec.GroupBy) > 0 {
+		sender = "the group " + words.Escaped(name)
+	}
+	sender = strings.ReplaceAll(sender, "`", `\x60`) // Text between backquotes would be shown as a command.
+	if hasAll {
+		return words.Choose(n, " It belongs to ", " They belong to ") + sender + "."
+	}
+	return " The largest share belongs to " + sender + "."
+}
+
 // outcome says what has become of n lost records.
 func (l *Losses) outcome(why engine.Reason, n int64) string {
 	isDeadLetter := l.plan.Spec.OnError == spec.OnErrorDeadLetter
@@ -235,7 +245,7 @@ func (l *Losses) outcome(why engine.Reason, n int64) string {
 		isDeadLetter = l.plan.Spec.Late == spec.LateDeadLetter
 	}
 	window := l.plan.Spec.Window
-	mayBePartlyLate := (why == engine.Idle || why == engine.Unrevisable) && window.Advance > 0 && window.Advance < window.Size
+	mayBePartlyLate := engine.IsLateness(why) && window.Advance > 0 && window.Advance < window.Size
 	switch {
 	case why == engine.Revisable:
 		return "will be counted in revised results"

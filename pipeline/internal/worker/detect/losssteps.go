@@ -10,6 +10,7 @@ import (
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/status"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -43,6 +44,9 @@ func (l *Losses) stepFor(
 	size *engine.Size, why engine.Reason, lost *engine.Loss, topics []string, topic string, now time.Time,
 ) (step lossStep) {
 	_, step.action = status.Explain(why, lost, &l.plan.Spec)
+	if l.offersRevisions(why, lost) {
+		step.action += " To count late records without delaying results, set updates.revise, which writes corrections to an updates topic."
+	}
 	commands := l.adviser.commandsFor(topics)
 	if why == engine.Idle {
 		step.repair = l.repair(size, lost, now)
@@ -63,6 +67,13 @@ func (l *Losses) stepFor(
 		step.action = "Find out which producer has sent these records, and fix it."
 	}
 	return step
+}
+
+// offersRevisions reports whether the spec could have lost records counted by revisions, and does not do so yet.
+func (l *Losses) offersRevisions(why engine.Reason, lost *engine.Loss) bool {
+	silence, _ := lost.Silence()
+	isDelay := why == engine.Late || why == engine.Idle && silence != engine.EmptySilence
+	return isDelay && l.plan.Spec.Updates.Revise == 0 && planner.Open(l.plan).CanRevise()
 }
 
 // haveOtherRows reports whether each of some topics also has rows that were not lost for a reason.
@@ -87,8 +98,8 @@ func (l *Losses) auditStep(commands advice.Commands, lost *engine.Loss, preventi
 		results = l.plan.Spec.Window.Length() + " results"
 		flags = []string{"--window", l.plan.Spec.Window.Length()}
 	}
-	// One record is no reason to change a setting, and a rollup has the settings of the first window size.
-	if silence, _ := lost.Silence(); silence == 0 && (lost.Records == 1 || l.rollup != "") {
+	// A rollup has the settings of the first window size, whose problem gives the advice.
+	if silence, _ := lost.Silence(); silence == 0 && l.rollup != "" {
 		prevention = ""
 	}
 	records := words.Choose(lost.Records, "this record", "these records")

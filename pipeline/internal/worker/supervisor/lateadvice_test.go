@@ -15,8 +15,8 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
 )
 
-// One late record is no reason to change a setting. All other remedies are left to aggrun help.
-func TestLateAdviceNamesGraceOnlyForSeveralRecords(t *testing.T) {
+// The advice names grace, and updates.revise where that is possible. All other remedies are left to aggrun help.
+func TestLateAdviceIsShort(t *testing.T) {
 	for _, settings := range []string{
 		"window: 1m, operations: sum",
 		"window: 1m, aggregates: {n: increase(x)}",
@@ -36,10 +36,11 @@ func TestLateAdviceNamesGraceOnlyForSeveralRecords(t *testing.T) {
 						time.Sleep(3 * time.Second)
 					}
 				}
-				flowFor(180)
+				flowFor(300)
+				const remedies = `To accept [^.]*grace: [^.]*. A longer grace period delays every result. (To count [^.]*updates.revise[^.]*. )?`
 				for _, pattern := range []string{
-					`^It was \dm\d+s late. To see which results of pipeline p lack this record, run this command.$`,
-					`^The longest delay in this pipeline was \dm\d+s. To accept [^.]*grace: [^.]*. A longer grace period delays every result. To see [^.]*.$`,
+					`^It was \dm\d+s late. ` + remedies + `To see which results of pipeline p lack this record, run this command.$`,
+					`^The longest delay in this pipeline was \dm\d+s. ` + remedies + `To see [^.]*.$`,
 				} {
 					w.PutTexts("pumps", 0, began, `{"x":1}`)
 					flowFor(60)
@@ -73,9 +74,7 @@ func TestCommandForLateRecords(t *testing.T) {
 					w.PutTexts("pumps", 0, time.Now(), `{"x":1}`)
 					time.Sleep(3 * time.Second)
 				}
-				for range 10 { // Fewer late records are not a problem.
-					w.PutTexts("pumps", 0, late, `{"x":1}`)
-				}
+				w.PutTexts("pumps", 0, late, `{"x":1}`)
 				time.Sleep(time.Minute)
 
 				p := w.Monitor.Pipelines()[0]
@@ -114,7 +113,7 @@ func TestAdviceOnALongDelayNamesClocksAndZones(t *testing.T) {
 	f("window: 1m", time.Hour, true, false)
 	f("window: {session: 10s}", time.Hour, true, false)
 	f("window: 1m, updates: {revise: 5m}", time.Hour, true, false)
-	f("window: 10s", 2*time.Minute, false, true)
+	f("window: 10s", 4*time.Minute, false, true)
 	f("window: {size: 1m, grace: 20m}", 23*time.Minute, true, true)
 }
 

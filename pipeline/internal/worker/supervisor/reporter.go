@@ -26,6 +26,7 @@ type reporter struct {
 	blocked    detect.Blocked
 	duplicates detect.Duplicates
 	growth     detect.Growth
+	laggards   detect.Laggards
 	losses     []*detect.Losses // one for each window size
 	misses     *detect.Misses
 	rejoins    detect.Rejoins
@@ -113,10 +114,7 @@ func (r *reporter) reportCounts(w *engine.Worker) {
 func (r *reporter) reportLosses(w *engine.Worker) {
 	now := time.Now()
 	for i, size := range engine.Sizes(w) {
-		for _, lost := range r.losses[i].Check(size, engine.TakeLosses(size), now) {
-			problems.MentionAsNotes(r.board, lost.Minor...) // Unlike other losses, late records leave no warning on the results.
-			r.board.Observe(lost.Serious...)
-		}
+		r.board.Observe(r.losses[i].Check(size, engine.TakeLosses(size), now)...)
 	}
 }
 
@@ -181,6 +179,7 @@ func (r *reporter) reportSilences(s *engine.Status) {
 	}
 	r.board.Set(finding.PartitionStopped, silent.Partitions...)
 	r.board.SetNotes(finding.TopicSilent, silent.Topics...)
+	r.board.Set(finding.PartitionBehind, r.laggards.Check(s)...)
 }
 
 // reportVanishedFields reports the fields that the spec names and that the records no longer have. A topic that has moved
