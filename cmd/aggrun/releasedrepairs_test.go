@@ -30,7 +30,7 @@ pipelines:
 		s.catchUp(s.spec(fmt.Sprintf(pipelines, 0)))
 		s.writeUsage(4, 6)
 		s.writeUsage(1, 1) // Without a late record, the backfill might skip the result.
-		s.catchUp(s.spec(edited))
+		s.mustDropLateRecords("run", "--until-end", "-f", s.spec(edited))
 		s.must("backfill", "-f", s.spec(edited), "--from", "2024-04-01", "--to", "2024-04-02", "--overwrite")
 	}
 	feature{"unchanged", forEver, begin}.finish(t, map[string]func(*stage){
