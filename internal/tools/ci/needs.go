@@ -15,6 +15,9 @@ type need struct {
 // lastRelease is the commit whose workers have to run beside today's, and to take over from them.
 const lastRelease = "9d30ba08"
 
+// shortWait is release 0.9.0, the last in which grace defaults to one second and idle to ten.
+const shortWait = "9d30ba08"
+
 // beforeArrays is release 0.8.0, the last that has neither [:] nor [*] in fields, and cannot read their snapshots.
 // The full sizes also upgrade from it.
 const beforeArrays = "eb6776d8"
