@@ -4,14 +4,14 @@ import "time"
 
 // This file makes pipelines shorten their default wait before memory runs out, so that a default never stops one.
 //
-// For example, under a limit of 1,000 MB, the garbage is collected when a process needs 740 MB. If 710 MB are left, the
+// For example, under a limit of 1,000 MB, the garbage is collected when a process needs 690 MB. If 660 MB are left, the
 // largest pipeline that can do so halves its wait, and writes its oldest windows. It keeps much of their memory for new
-// windows, so the process may not shrink. The next request therefore comes only if more than 730 MB are left.
+// windows, so the process may not shrink. The next request therefore comes only if more than 680 MB are left.
 
 // These are fractions of a limit.
 const (
 	// waitLessAt is the use after a collection from which pipelines are asked to wait less.
-	waitLessAt = 0.70
+	waitLessAt = 0.65
 	// askAgainAfter is by how much that use has to grow until they are asked again, unless it has reached stopAt.
 	askAgainAfter = 0.02
 	// garbageRoom keeps the collections for these requests rare. With stopAt, it has to stay below collectAt.
@@ -19,6 +19,10 @@ const (
 	// stopAnywayAt is the use at which a stop no longer waits for the effect of a request.
 	stopAnywayAt = 0.9
 )
+
+// reliefTime is how long a stop waits for the effect of a request. Half of the waiting windows are written at once, and
+// busy brokers take many seconds to commit them.
+const reliefTime = time.Minute
 
 // askToWaitLess asks the largest pipeline that can to shorten its wait, if memory is short. needed is what the process uses
 // plus burst, the bytes that its next step may take. The caller holds mu.
@@ -51,7 +55,7 @@ func (w *Watchdog) askToWaitLess(needed, burst int64, usages []Usage) {
 // to give up. The caller holds mu.
 func (w *Watchdog) awaitsRelief(used int64) bool {
 	hasRoom := w.limits.Hard == 0 || float64(used) < stopAnywayAt*float64(w.limits.Hard)
-	return hasRoom && time.Since(w.askedAt) < patience
+	return hasRoom && time.Since(w.askedAt) < reliefTime
 }
 
 // TakeRequestToWaitLess reports whether the pipeline has been asked to wait less since the last call.

@@ -27,16 +27,17 @@ func TestPipelinesWaitLessBeforeOneIsStopped(t *testing.T) {
 			}
 		}
 
-		report(690, true, nil)
-		report(750, true, large)
-		report(755, true, nil) // It has kept the memory of the windows that it wrote, but has stopped growing.
+		report(640, true, nil)
+		report(700, true, large)
+		report(705, true, nil) // It has kept the memory of the windows that it wrote, but has stopped growing.
 		report(850, true, large)
 		report(850, false, small)
+		time.Sleep(20 * time.Second) // The brokers are slow to commit.
 		report(850, false, nil)
 		if stopped {
 			t.Fatal("the pipeline was stopped before the windows could be written")
 		}
-		time.Sleep(patience)
+		time.Sleep(reliefTime)
 		report(850, false, nil)
 		if !stopped {
 			t.Error("the pipeline was not stopped although waiting less has not helped")
