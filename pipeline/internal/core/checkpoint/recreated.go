@@ -102,8 +102,9 @@ func (r Rules) FindRecreated(
 	beginTimes := map[string]int64{}
 	for _, partitions := range bySink {
 		// A record that follows the head can be older than the head by the grace period, and still have made a result.
+		// The default allows for more than is likely, and would hide a copy that begins within its first minutes.
 		result := firstResults[partitions[0].Topic]
-		result.End = stream.Plus(result.End, r.Grace)
+		result.End = stream.Plus(result.End, r.LeastGrace)
 		beginTime, afterResult := r.logsBeginAfter(result, partitions, bounds, Origin{})
 		if !afterResult {
 			continue
