@@ -134,13 +134,19 @@ func (c *coverage) skipUnended(now int64, log *slog.Logger) error {
 	endedThrough := c.plan.Pane(now - c.plan.Grace)
 	c.requested.endTime = min(c.requested.endTime, endedThrough)
 	if c.requested.isEmpty() {
-		return noWindowf("no window between --from and --to has ended yet. The first one ends at %s",
-			cluster.Moment(c.plan.FirstEnd(c.requested.writeAfter)))
+		firstEnd := c.plan.FirstEnd(c.requested.writeAfter)
+		if firstEnd <= now {
+			return noWindowf("the windows between --from and --to still wait for delayed records, the first one until %s",
+				cluster.Moment(firstEnd+c.plan.Grace))
+		}
+		return noWindowf("no window between --from and --to has ended yet. The first one ends at %s", cluster.Moment(firstEnd))
 	}
-	asksForFutureWindows := c.plan.Pane(c.to) > now
-	if asksForFutureWindows {
-		after := cluster.Moment(c.requested.endTime)
+	after := cluster.Moment(c.requested.endTime)
+	switch lastEnd := c.plan.Pane(c.to); {
+	case lastEnd > now:
 		log.Warn("The windows after "+after+" have not ended yet, and are left out.", "after", after)
+	case lastEnd > endedThrough:
+		log.Warn("The windows after "+after+" still wait for delayed records, and are left out.", "after", after)
 	}
 	return nil
 }
