@@ -95,10 +95,20 @@ func (s *size) compareRecords(ctx context.Context, c *comparison) error {
 	for _, name := range found.Dropped {
 		s.dropped[name] = true
 	}
+	s.acceptOptionalWarnings(c, cluster.WarningsOf(c.stored))
 	if s.differInWarnings(c.Warnings, cluster.WarningsOf(c.stored)) {
 		c.inKafka = append(c.inKafka, auditapi.WarningsField)
 	}
 	return nil
+}
+
+// acceptOptionalWarnings gives a computed result those warnings of a stored one that it may have or lack.
+func (s *size) acceptOptionalWarnings(c *comparison, stored stream.Warnings) {
+	if missing := stored &^ c.Warnings; missing != 0 {
+		optional := missing & s.dry.OptionalWarnings(c.Result)
+		c.Warnings |= optional
+		s.hasOptionalWarnings = s.hasOptionalWarnings || optional != 0
+	}
 }
 
 // differInWarnings compares the warnings of a computed result and a stored one, apart from those that the user accepts.

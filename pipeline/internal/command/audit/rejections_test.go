@@ -69,6 +69,13 @@ func TestAuditOfRejectedAndRepeatedRecords(t *testing.T) {
 		s.set("source: MY-avro")
 		return s.withoutSchema(oldID)
 	}
+	// undatedAfterMidnight writes a record without a time in the first minute of 6 December, and lets that day close.
+	undatedAfterMidnight := func(s *auditStage) {
+		at := december(6, 0).Add(30 * time.Second)
+		s.Produce(s.event(at, "a", 1))
+		s.addBad(at, "{")
+		s.fillHours(at, december(7, 2))
+	}
 	playAudits(t, map[string]func(*auditStage){
 		"a schema is deleted": func(s *auditStage) {
 			withoutOld := inTwoSchemas(s, "a", 3)
@@ -133,6 +140,21 @@ func TestAuditOfRejectedAndRepeatedRecords(t *testing.T) {
 			s.advises("", "", noRepair, "raise unique.within to")
 			s.set("source: {topics: MY-orders, format: json, time: {field: t, unit: s}, unique: {by: id, within: 9d}}")
 			s.repair(s.advises("", "1-2 review"), 4)
+		},
+		// A grace period of a second is what a worker of 0.9.0 applied to a spec without one, and it has the same hash.
+		"an undated record is near a window that has waited a second": func(s *auditStage) {
+			undatedAfterMidnight(s)
+			s.deploy()
+			s.hasDefaultGrace = true
+			s.says(passes, "--from 2025-12-01 --to 2025-12-06", "10 equal")
+			s.advises("", "", "12 equal", "--allow bad-records")
+		},
+		"an undated record is near a window that has waited two minutes": func(s *auditStage) {
+			undatedAfterMidnight(s)
+			s.hasDefaultGrace = true
+			s.deploy()
+			s.advises("--from 2025-12-01 --to 2025-12-06", "", "10 equal", "--allow bad-records", "audit a wider range")
+			s.advises("", "", "12 equal", "--allow bad-records")
 		},
 		"a window has had a bad record": func(s *auditStage) {
 			s.addBad(december(5, 12), fmt.Sprintf(`{"t":%d,"g":"a","x":"one"}`, december(5, 12).Unix()))

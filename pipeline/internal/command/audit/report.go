@@ -337,6 +337,10 @@ func (s *size) conclude() *auditapi.Size {
 		s.note("Some results carry bad-records because a bad record before the range may have been a sample of a counter " +
 			"or gauge. To see its position, audit with an earlier --from.")
 	}
+	if s.hasOptionalWarnings && len(s.report.Rejected) == 0 {
+		s.note("Some results carry a warning because a record just outside the range has no usable time. To see its " +
+			"position, audit a wider range.")
+	}
 	if s.expired > 0 && s.isAsked {
 		s.checked.From = max(s.checked.From, s.expiredThrough)
 		s.report.Checked = s.checked.From < s.checked.To

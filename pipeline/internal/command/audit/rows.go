@@ -71,6 +71,9 @@ func (s *size) compareWithRow(ctx context.Context, c *comparison, expected *kgo.
 	if !found.hasStatus(stream.Final) && !found.hasStatus(stream.Revised) {
 		c.inTable = append(c.inTable, table.Status)
 	}
+	if c.stored == nil {
+		s.acceptOptionalWarnings(c, found.warnings)
+	}
 	hasOtherWarnings := s.differInWarnings(c.Warnings, found.warnings)
 	if c.stored != nil {
 		hasOtherWarnings = found.warnings != cluster.WarningsOf(c.stored)

@@ -183,7 +183,7 @@ func (a *audit) widen(l link, times engine.Gap) {
 
 // dryRequest asks for the windows of a range.
 func (a *audit) dryRequest(times engine.Gap) backfill.DryRequest {
-	request := backfill.DryRequest{From: timeOf(times.From), To: timeOf(times.To), WithOpen: !a.To.IsZero()}
+	request := backfill.DryRequest{From: timeOf(times.From), To: timeOf(times.To), WithOpen: !a.To.IsZero(), LeastWarnings: true}
 	if a.From.IsZero() {
 		request.From = time.Time{}
 	}

@@ -51,6 +51,8 @@ type size struct {
 
 	hasRenamedField    bool // some result lacks a named aggregate, and has a field that the spec lacks
 	hasOutdatedSamples bool // some computed result has stream.SampleOutdated
+	// hasOptionalWarnings says that some stored result has a warning of DryRun.OptionalWarnings.
+	hasOptionalWarnings bool
 }
 
 // sink is what the audit knows about one sink.

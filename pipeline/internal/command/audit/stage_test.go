@@ -7,6 +7,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -33,7 +34,8 @@ type auditStage struct {
 	meters   meterTable
 	paths    map[string]string // of the specs that have been written, by their contents
 
-	sourceRegistry string // replaces that of the cluster, unless it is ""
+	sourceRegistry  string // replaces that of the cluster, unless it is ""
+	hasDefaultGrace bool   // Otherwise withShortGrace applies.
 }
 
 // meterTable is the lookup table meters.csv.
@@ -81,6 +83,9 @@ func (s *auditStage) set(lines ...string) {
 func (s *auditStage) path() string {
 	s.T.Helper()
 	text := "pipelines:\n  MY-" + s.name + ":\n" + strings.Join(slices.Sorted(maps.Values(s.settings)), "") + s.others
+	if !s.hasDefaultGrace {
+		text = withShortGrace(text)
+	}
 	rows := "device,site,factor,remark\n"
 	for _, device := range slices.Sorted(maps.Keys(s.meters.sites)) {
 		rows += fmt.Sprintf("%s,%s,1,%s\n", device, s.meters.sites[device], s.meters.remark)
@@ -93,8 +98,26 @@ func (s *auditStage) path() string {
 	return s.paths[text+rows]
 }
 
+var windowOfSize = regexp.MustCompile(`window: (\w+)`)
+
+// withShortGrace gives a grace period to the windows of a spec that have none. The tests need late records, and without a
+// grace period a run with --until-end would count them or fail.
+func withShortGrace(text string) string {
+	var changed strings.Builder
+	for line := range strings.Lines(text) {
+		if !strings.Contains(line, "grace:") {
+			line = windowOfSize.ReplaceAllString(line, "window: {size: $1}")
+			line = strings.ReplaceAll(line, "window: {", "window: {grace: 1s, ")
+		}
+		changed.WriteString(line)
+	}
+	return changed.String()
+}
+
 // withoutFirstStage returns the flag for a spec that has only the further pipelines.
-func (s *auditStage) withoutFirstStage() string { return "-f " + s.Spec("pipelines:\n"+s.others) + " " }
+func (s *auditStage) withoutFirstStage() string {
+	return "-f " + s.Spec("pipelines:\n"+withShortGrace(s.others)) + " "
+}
 
 // event returns a source record. Its field t can also serve as a counter, and as an id within the group.
 func (s *auditStage) event(at time.Time, group string, x int) *kgo.Record {

@@ -30,7 +30,9 @@ type DryRequest struct {
 	From, To time.Time // as in Request
 	// WithOpen also asks for the windows that have not ended, or that the live pipeline has not closed.
 	WithOpen bool
-	Progress func(Progress) // may be nil
+	// LeastWarnings leaves out the warnings that are optional. DryRun.OptionalWarnings has them.
+	LeastWarnings bool
+	Progress      func(Progress) // may be nil
 }
 
 // fixedMoment is what a dry run has found at its beginning. All its scans keep to that, so that the caller can read the
@@ -108,6 +110,9 @@ func Locate(ctx context.Context, src DrySource, request DryRequest) (*DryRun, er
 	t := newTask(src.Source, Request{From: request.From, To: request.To, Mode: Overwrite, Progress: request.Progress})
 	t.traits = traitsOfDryRun(request.WithOpen)
 	t.moment = fixed
+	if request.LeastWarnings {
+		t.undatedGrace = planner.Open(src.Plan).LeastGrace
+	}
 	located, _, err := locate(ctx, t, t.Log, nil)
 	if err != nil {
 		return nil, err

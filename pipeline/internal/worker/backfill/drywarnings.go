@@ -60,3 +60,18 @@ func (d *DryRun) timesInWindows(ctx context.Context) (covered warned.Ranges, err
 	}
 	return covered, err
 }
+
+// OptionalWarnings returns the warnings that a stored result may have or lack, for a run with DryRequest.LeastWarnings. It
+// can be called as soon as Compute has results.
+//
+// A record without a usable time marks the windows within the grace period of its neighbours. Under the default, a worker
+// may have applied as little as the least grace period: because a limit has shortened its wait, or because that was the
+// default of its release.
+func (d *DryRun) OptionalWarnings(r *stream.Result) stream.Warnings {
+	if !d.plan.Spec.Window.HasDefaultGrace() {
+		return 0
+	}
+	reach := d.plan.Grace - d.plan.LeastGrace
+	from := warned.Earlier(r.Start-r.After, stream.Plus(reach, d.job.layout.carryReach)) // It may have been an earlier sample.
+	return d.job.found.undated.Over(from, warned.Later(r.Closes(), reach))
+}

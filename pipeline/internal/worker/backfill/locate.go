@@ -295,7 +295,7 @@ func (l *locator) addPartition(id stream.Partition, windows *windowRange, firstO
 
 		firstNeededOffset: firstOffset,
 		largestLiveTime:   l.live[id].Largest,
-		undated:           warned.Undated{Grace: l.plan.Grace, Largest: stream.None},
+		undated:           warned.Undated{Grace: l.task.undatedGrace, Largest: stream.None},
 		lastRow:           neighbour{eventTime: stream.None},
 	}
 	if !l.scansAllTimes(id, firstOffset) {

@@ -91,6 +91,8 @@ type findings struct {
 	longerLeadIns map[string]int64
 	bad           badRecords
 	listed        listedRecords // It is empty except in a dry run (dryrejections.go).
+	// undated has the times that the records without a usable time are taken to have, in all partitions.
+	undated warned.Ranges
 }
 
 // badRecords describes the scanned records that cannot be used, whether they are meant for the windows or not.
@@ -113,7 +115,9 @@ type scanner struct {
 	inputs *inputReader
 	series seriesWatch
 	lister recordLister
-	bad    badRecords
+
+	undated warned.Ranges // as in findings
+	bad     badRecords
 }
 
 // RecordsPerBatch is the most records that are decoded together. The records of a batch share a floor.
@@ -150,7 +154,7 @@ func scanSource(ctx context.Context, t *task, located *layout, toScan cluster.Ra
 	s.warnOfLastRejections()
 	located.stages.warnPartitions(located.partitions)
 	doubts, longerLeadIns := s.series.collectDoubts()
-	return findings{inputs: inputs, doubts: doubts, longerLeadIns: longerLeadIns, bad: s.bad, listed: s.lister.listed}, nil
+	return findings{inputs: inputs, doubts: doubts, longerLeadIns: longerLeadIns, bad: s.bad, listed: s.lister.listed, undated: s.undated}, nil
 }
 
 // scanRanges scans the given offsets, and empties toScan on the way.

@@ -29,6 +29,8 @@ type task struct {
 	// firstStored is nil unless a dry run leaves out the windows that the live pipeline has skipped. It then has, for
 	// each sink with results, the time at which the first one closes (DryRun.LeaveOutSkipped).
 	firstStored map[string]int64
+	// undatedGrace is a duration: how far from its neighbours a record without a usable time is taken to lie.
+	undatedGrace int64
 }
 
 // newTask returns the task of a backfill or a revision run.
@@ -40,6 +42,8 @@ func newTask(src Source, request Request) *task {
 		moment:      present{cluster: src.Cluster, liveGroup: src.Known.Group},
 		specVersion: checkpoint.ResultVersion(src.Plan.Fingerprint, src.Plan.Spec.Sink),
 		startedAt:   time.Now().UnixNano(),
+
+		undatedGrace: int64(src.Plan.Spec.Window.Grace),
 	}
 }
 

@@ -104,6 +104,7 @@ func (s *scanner) warnOfRejections(p *scannedPartition, b *stream.Batch) {
 func (s *scanner) placeUndated(p *scannedPartition, r warned.Range) {
 	p.warnOfRejected(s.plan, r)
 	s.lister.placeUndated(p, r)
+	s.undated.Add(r, 0)
 }
 
 // futureRejections returns the rows of a batch that pass the filter, and whose event time is after timeLimit.
