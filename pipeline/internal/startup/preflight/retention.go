@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/spec"
@@ -58,13 +59,17 @@ func (a *Topic) Keeps() string {
 
 // retentionFormula says how the retention that sources need follows from the spec.
 func retentionFormula(w spec.Window) string {
+	grace := "window.grace"
+	if w.HasDefaultGrace() { // The default gives way to the retention.
+		grace = words.Duration(w.LeastGrace())
+	}
 	if w.Kind() == spec.KindSessions {
-		return "2 x (2 x window.max + window.session + window.grace)"
+		return "2 x (2 x window.max + window.session + " + grace + ")"
 	}
 	if w.Kind() == spec.KindSpans {
-		return "4 x (window.wait + window.grace)"
+		return "4 x (window.wait + " + grace + ")"
 	}
-	return "4 x (window.size + window.grace)"
+	return "4 x (window.size + " + grace + ")"
 }
 
 // smallerWindow names what makes a replay shorter.
