@@ -64,6 +64,7 @@ func (c *change) changeText() string {
 func (c *change) keepsResults() bool {
 	unhashed := slices.DeleteFunc(slices.Clone(c.fields), func(f specfields.Change) bool { return f.Field.Hash != "" })
 	return c.base != nil && !c.otherSchemas && c.base.Fingerprint == c.next.Fingerprint &&
+		c.base.graceInForce(c.base.Spec.Window) == c.next.graceInForce(c.next.Spec.Window) && // The default has the hash of 1s.
 		specfields.Largest(unhashed) < specfields.Results && !slices.ContainsFunc(c.findings, hasEffect)
 }
 

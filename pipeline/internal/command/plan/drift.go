@@ -33,7 +33,7 @@ func (c *change) compareWithDeployed(d *deployed) {
 	c.checkNewSinks(d)
 	c.checkDeployedSinkTime(d)
 	if old, ok := d.grace(v.Spec); ok && !c.has(finding.LimitTightened) {
-		c.checkGrace(old)
+		c.checkGrace(old, v.Spec.Window)
 	}
 	sinks := sortedKeys(d.last)
 	if len(sinks) == 0 {

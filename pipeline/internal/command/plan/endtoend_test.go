@@ -42,12 +42,12 @@ pipelines:
     operations: [max]
   mast:
     source: {topics: MY-mast, format: json, time: {field: at, unit: ms}}
-    window: 5s
+    window: {size: 5s, grace: 1s}
     aggregates: {gust: max(speed), calm: min(speed)}
     sink: {topic: MY-mast-stats, partitions: 1}
   mounts:
     source: {topics: ["MY-mount-*"]}
-    window: 4s
+    window: {size: 4s, grace: 1s}
     operations: [min, stdev]
     sink: {topic: "{topic}-stats", partitions: 2}
   #new
@@ -76,7 +76,7 @@ var harmful = []pullRequest{
 	{"format forgotten", added("wind: {source: MY-mast, window: 1s, operations: [max]}"), "wrong-format!", "=", "="},
 	{"source compacted", added("table: {source: MY-compacted, window: 1s, operations: [max]}"), "source-compacted!", "=", ""},
 	{"retention too short", added("brief: {source: MY-brief, window: {size: 5m, grace: 1h}, operations: [max]}"), "source-retention!", "=", ""},
-	{"added back without offsets", added("former: {source: MY-dome, window: 1s, operations: [max], sink: MY-former}"), "windows-written-twice!", "=", ""},
+	{"added back without offsets", added("former: {source: MY-dome, window: {size: 1s, grace: 1s}, operations: [max], sink: MY-former}"), "windows-written-twice!", "=", ""},
 	{"more replicas than brokers", added("lift: {source: MY-lift, window: 1s, operations: [max], sink: {replication: 9}}"), "sink-invalid!", "=", ""},
 	{"setting of a new sink misspelled", added("lift: {source: MY-lift, window: 1s, operations: [max], sink: {config: {cleanup.polcy: delete}}}"), "sink-invalid!", "=", ""},
 	{"nulls as NaN", []string{"partitions: 2}", "partitions: 2, nulls: nan}"}, "schema-changed sink-incompatible!", "=", "="},
@@ -92,7 +92,7 @@ var harmful = []pullRequest{
 	{"glob widened to a regex", []string{`topics: ["MY-mount-*"]`, `regex: "MY-(mount-.*|lift)"`}, "topics-added", "=", "="},
 	{"start in the future", added("lift: {source: MY-lift, window: 1s, operations: [max], start: 2200-01-01T00:00:00Z}"), "start-in-future", "=", "="},
 	{"new sink compacted", added("lift: {source: MY-lift, window: 1s, operations: [max], sink: {config: {cleanup.policy: compact}}}"), "sink-compacted", "=", "="},
-	{"dead letters moved", []string{"window: 5s", "window: 5s\n    dead_letter_topic: MY-rejects"}, "dead-letters-moved", "", "="},
+	{"dead letters moved", []string{"window: {size: 5s, grace: 1s}", "window: {size: 5s, grace: 1s}\n    dead_letter_topic: MY-rejects"}, "dead-letters-moved", "", "="},
 	{"operation replaced by another aggregate", asAggregate("min"), "values-changed", "=", "="},
 	{"topic added", []string{`"MY-mount-*"`, `"MY-mount-*", MY-lift`}, "topics-added", "=", "="},
 	{"sink of another spec", added("lift: {source: MY-lift, window: 1s, operations: [max], sink: MY-former}"), "sink-shared", "=", ""},
@@ -105,7 +105,7 @@ var harmful = []pullRequest{
 	{"one sink for all topics", []string{"{topic}-stats", "MY-all"}, "sink-changed takeover-refused!", "=", "="},
 	{"record renamed", []string{"partitions: 2}", "partitions: 2, name: mount}"}, "schema-changed", "=", "="},
 	{"window changed", []string{"size: 2s", "size: 5s"}, "window-changed", "=", "="},
-	{"group_by added", []string{"window: 4s", "window: 4s\n    group_by: state"}, "groups-changed", "=", "="},
+	{"group_by added", []string{"window: {size: 4s, grace: 1s}", "window: {size: 4s, grace: 1s}\n    group_by: state"}, "groups-changed", "=", "="},
 	{"operation removed that a stage reads", []string{"[mean, max]", "[mean]"}, "field-in-use! field-removed", "=", "="},
 	{"aggregate removed", []string{", calm: min(speed)", ""}, "field-removed", "=", "="},
 	{"field left out", []string{`mount-*"]`, `mount-*"], fields: [temp]`}, "field-removed", "=", "="},
@@ -113,7 +113,7 @@ var harmful = []pullRequest{
 	{"formula changed", []string{"gust: max(speed)", "gust: max(speed) * 3.6"}, "values-changed", "=", "="},
 	{"operands swapped", []string{"max(temp) - min(temp)", "min(temp) - max(temp)"}, "values-changed", "=", "="},
 	{"derived field changed", []string{"temp + 1", "temp + 2"}, "values-changed", "=", "="},
-	{"having added", []string{"window: 5s", "window: 5s\n    having: gust > 1000"}, "values-changed", "=", "="},
+	{"having added", []string{"window: {size: 5s, grace: 1s}", "window: {size: 5s, grace: 1s}\n    having: gust > 1000"}, "values-changed", "=", "="},
 	{"having misspelled", added("lift: {source: MY-lift, window: 1s, operations: [max], having: max_tmep > 1}"), "result-name-unusable", "=", "="},
 	{"JSON dated by the start", []string{"partitions: 1", "partitions: 1, time: start"}, "sink-time-changed", "=", "="},
 	{"Avro dated by the start and renamed", []string{"partitions: 2}", "partitions: 2, time: start, name: mount}"}, "schema-changed sink-time-changed", "=", "="},
@@ -122,10 +122,10 @@ var harmful = []pullRequest{
 	{"Avro result typed", []string{"partitions: 2}", "partitions: 2, types: {min_temp: long}}"}, "schema-changed sink-incompatible!", "=", "="},
 	{"less grace", []string{"grace: 2s", "grace: 0s"}, "limit-tightened", "=", "="},
 	{"pipeline removed", []string{"  peaks:\n    source: {topics: MY-dome-stats, registry: sink, fields: [max_temp]}\n    window: 10s\n    operations: [max]\n", ""}, "pipeline-removed", "", "="},
-	{"start changed", []string{"window: 5s", "window: 5s\n    start: -1h"}, "start-ignored", "", "="},
+	{"start changed", []string{"window: {size: 5s, grace: 1s}", "window: {size: 5s, grace: 1s}\n    start: -1h"}, "start-ignored", "", "="},
 	{"partitions changed", []string{"partitions: 1", "partitions: 8"}, "setting-ignored", "=", "="},
 	{"retention changed", []string{"partitions: 1", "partitions: 1, config: {retention.ms: 30d}"}, "setting-ignored", "=", "="},
-	{"max_groups without groups", []string{"window: 5s", "window: 5s\n    max_groups: 5"}, "setting-ignored", "=", "="},
+	{"max_groups without groups", []string{"window: {size: 5s, grace: 1s}", "window: {size: 5s, grace: 1s}\n    max_groups: 5"}, "setting-ignored", "=", "="},
 	{"too few groups", added("few: {source: MY-lift, window: 9s, operations: [max], group_by: temp, max_groups: 1}"), "bad-records", "=", ""},
 	{"increase of a gauge", added("wind: {source: {topics: MY-mast, format: json}, window: 1h, aggregates: {n: increase(20 - speed)}}"), "counter-drops", "=", ""},
 	{"month of samples", added("wind: {source: {topics: MY-mast, format: json}, window: 1h, rollups: [1mo], max_samples: 100000, aggregates: {run: integral(speed)}}"), "too-many-samples", "=", ""},
@@ -157,8 +157,8 @@ var harmless = []pullRequest{
 	{name: "operation as an aggregate", edits: asAggregate("max"), alone: "values-changed"},
 	{name: "renamed with id", edits: []string{"  mast:", "  wind:\n    id: mast"}},
 	{name: "reordered", edits: []string{"[min, stdev]", "[stdev, min]", "gust: max(speed), calm: min(speed)", "calm: min(speed), gust: max(speed)"}},
-	{name: "defaults written out", edits: []string{"window: 4s", "window: {size: 4000ms, advance: 4s}\n    late: drop\n    start: earliest"}},
-	{name: "higher limits", edits: []string{"window: 4s", "window: 4s\n    max_future: 1h\n    idle: 1m\n    late: dead_letter"}},
+	{name: "defaults written out", edits: []string{"window: {size: 4s, grace: 1s}", "window: {size: 4000ms, advance: 4s, grace: 1s}\n    late: drop\n    start: earliest"}},
+	{name: "higher limits", edits: []string{"window: {size: 4s, grace: 1s}", "window: {size: 4s, grace: 1s}\n    max_future: 1h\n    idle: 3m\n    late: dead_letter"}},
 	{name: "expressions respelled", edits: []string{`'state == "tracking"'`, `"(state=='tracking')"`, "max(temp) - min(temp)", "(max( temp ))-min(temp)"}, alone: "values-changed"},
 }
 
@@ -169,7 +169,7 @@ func TestEndToEndPlan(t *testing.T) {
 	s.fillPlannedTopics()
 	base, schemas := s.Spec(plannedSpec), t.TempDir()
 	s.Run(base, nil)
-	former := s.Spec("pipelines: {former: {source: MY-dome, window: 1s, operations: [max], sink: MY-former}}")
+	former := s.Spec("pipelines: {former: {source: MY-dome, window: {size: 1s, grace: 1s}, operations: [max], sink: MY-former}}")
 	s.Run(former, func(cfg *kafka.Config) { cfg.Group = s.Prefix + "expired" })
 	s.download(schemas, base)
 	s.download(schemas, s.Spec("pipelines: {lift: {source: MY-lift, window: 1s, operations: [max]}}"))
@@ -204,8 +204,8 @@ func TestEndToEndPlan(t *testing.T) {
 func TestEndToEndPlanAfterDeploy(t *testing.T) {
 	s := newStage(t)
 	s.fillPlannedTopics()
-	const old = `pipelines: {p: {source: {topics: "MY-mount-*"}, window: 1s, operations: [min]}}`
-	first, second := s.Spec(old), s.Spec(strings.NewReplacer("1s", "2s", "[min]", "[min, max]", "mount-*", "mount-a").Replace(old))
+	const old = `pipelines: {p: {source: {topics: "MY-mount-*"}, window: {size: 1s, grace: 1s}, operations: [min]}}`
+	first, second := s.Spec(old), s.Spec(strings.NewReplacer("size: 1s", "size: 2s", "[min]", "[min, max]", "mount-*", "mount-a").Replace(old))
 	s.Run(first, nil)
 	s.checkPlan("before", "topics-dropped window-changed", second, review{})
 	if out := s.passingPlan(second, ""); !strings.Contains(out, "will hold windows of 1s and windows of 2s") {
@@ -225,7 +225,7 @@ func TestEndToEndPlanAfterDeploy(t *testing.T) {
 	s.Run(second, nil)
 	s.checkPlan("after", "", second, review{})
 	s.checkPlan("after, with a base", "", second, review{base: second})
-	s.checkPlan("the same topic by a glob", "", s.Spec(strings.NewReplacer("1s", "2s", "[min]", "[min, max]", "mount-*", "mount-[a]").Replace(old)), review{})
+	s.checkPlan("the same topic by a glob", "", s.Spec(strings.NewReplacer("size: 1s", "size: 2s", "[min]", "[min, max]", "mount-*", "mount-[a]").Replace(old)), review{})
 	s.checkPlan("rollback", "field-removed topics-added window-changed", first, review{})
 	s.checkPlan("a base that is not deployed", "field-removed topics-added window-changed", first, review{base: first})
 }
@@ -233,7 +233,7 @@ func TestEndToEndPlanAfterDeploy(t *testing.T) {
 func TestEndToEndPlanOfDeletedSink(t *testing.T) {
 	s := newStage(t)
 	s.fillAvro(s.CreateTopic(t, "dome", 1), 1, 5*time.Minute)
-	deployed := s.Spec(`pipelines: {p: {source: MY-dome, window: 1s, operations: [min], sink: MY-stats}}`)
+	deployed := s.Spec(`pipelines: {p: {source: MY-dome, window: {size: 1s, grace: 1s}, operations: [min], sink: MY-stats}}`)
 	s.Run(deployed, nil)
 	if _, err := s.Admin.DeleteTopic(s.Context(), s.Prefix+"stats"); err != nil {
 		t.Fatal(err)
@@ -243,7 +243,7 @@ func TestEndToEndPlanOfDeletedSink(t *testing.T) {
 	})
 	s.checkPlan("deleted", "sink-missing", deployed, review{})
 	s.fillAvro(s.CreateTopic(t, "mount", 1), 1, 5*time.Minute)
-	grown := s.Spec(`pipelines: {p: {source: {topics: [MY-dome, MY-mount]}, window: 1s, operations: [min], sink: MY-stats}}`)
+	grown := s.Spec(`pipelines: {p: {source: {topics: [MY-dome, MY-mount]}, window: {size: 1s, grace: 1s}, operations: [min], sink: MY-stats}}`)
 	s.checkPlan("deleted, with another source topic", "sink-missing topics-added", grown, review{})
 
 	s.CreateTopic(t, "stats", 1)
@@ -260,7 +260,7 @@ func TestEndToEndPlanTellsNewSinksFromDeletedOnes(t *testing.T) {
 		s.fillAvro(s.CreateTopic(t, name, 1), 1, 5*time.Minute)
 	}
 	reading := func(name, source, sink string) string {
-		return s.Spec(`pipelines: {` + name + `: {source: ` + source + `, window: 1s, operations: [min], sink: '` + sink + `'}}`)
+		return s.Spec(`pipelines: {` + name + `: {source: ` + source + `, window: {size: 1s, grace: 1s}, operations: [min], sink: '` + sink + `'}}`)
 	}
 	s.Run(reading("p", "{regex: 'MY-(dome)'}", "MY-stats-{1}"), nil)
 	s.checkPlan("another capture", "sink-changed takeover-refused!", reading("p", "{regex: 'MY-(do)me'}", "MY-stats-{1}"), review{})
@@ -287,7 +287,7 @@ func TestEndToEndPlanStandingWarnings(t *testing.T) {
 	s.fill(s.CreateTopic(t, "mast", 1), 1, time.Minute, func(i int, _ time.Time) []byte {
 		return fmt.Appendf(nil, `{"speed": %d, "inner": {"x": 1}}`, i)
 	})
-	const old = `pipelines: {p: {source: {topics: [MY-mast, "MY-later-*"], format: json}, window: 1s, operations: [min], aggregates: {a: max(rare)}}}`
+	const old = `pipelines: {p: {source: {topics: [MY-mast, "MY-later-*"], format: json}, window: {size: 1s, grace: 1s}, operations: [min], aggregates: {a: max(rare)}}}`
 	first := s.Spec(old)
 	s.checkPlan("new", "always-null numbers-not-aggregated pattern-unused", first, review{})
 	if out := s.passingPlan(first, ""); !strings.Contains(out, "field inner.x are not aggregated. To aggregate them, write `fields: [") {

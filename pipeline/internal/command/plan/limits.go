@@ -28,7 +28,7 @@ func (c *change) limits() []limit {
 	// Recent records show whether max_future and max_groups matter.
 	untried := c.next.sample == nil || c.next.sample.Records() == 0
 	return []limit{
-		{"idle", isLower(next.Idle, old.Idle), true, "records of a partition that was silent for this long can be late"},
+		{"idle", isLower(next.Idle, c.base.idleInForce()), true, "records of a partition that was silent for this long can be late"},
 		{"idle", next.Idle == 0 && old.Idle != 0, true, "one silent partition will hold back all results of its sink"},
 		{"max_future", next.MaxFuture < old.MaxFuture, untried, "records that are further ahead of the clock become bad records"},
 		{"max_groups", next.MaxGroups < old.MaxGroups && len(next.GroupBy)+len(next.Without)+len(next.Series) > 0, untried,
@@ -52,7 +52,12 @@ func (c *change) replaysLess(size *version) bool {
 }
 
 func (c *change) checkLimits() {
-	c.checkGrace(c.base.Spec.Window.Grace)
+	c.checkGrace(c.base.graceInForce(c.base.Spec.Window), c.next.Spec.Window)
+	for _, rollup := range c.next.sizes()[1:] { // A rollup can have a longer default than the pipeline's own window.
+		if old := c.base.size(rollup.Spec.Window.Size); old != nil && !c.has(finding.LimitTightened) {
+			c.checkGrace(c.base.graceInForce(old.Spec.Window), rollup.Spec.Window)
+		}
+	}
 	c.checkOpenSessions()
 	for _, l := range c.limits() {
 		i := slices.IndexFunc(c.fields, func(f specfields.Change) bool { return f.Path == l.path })
@@ -68,15 +73,36 @@ func (c *change) checkLimits() {
 	}
 }
 
-func (c *change) checkGrace(old time.Duration) {
-	if next := c.next.Spec.Window.Grace; next < old && c.next.followsAllSources() {
-		f := finding.New(finding.LimitTightened, "The grace period shrinks from %s to %s. The pipeline still waits for "+
+// graceInForce returns the grace period of one of the version's window sizes. A second stage has no use for the default.
+func (v *version) graceInForce(w spec.Window) time.Duration {
+	if v.followsAllSources() {
+		return w.LeastGrace()
+	}
+	return w.Grace
+}
+
+// idleInForce is like graceInForce.
+func (v *version) idleInForce() time.Duration {
+	if v.followsAllSources() {
+		return v.Spec.LeastIdle()
+	}
+	return v.Spec.Idle
+}
+
+// checkGrace reports if a window size of the next version has a shorter grace period than old.
+func (c *change) checkGrace(old time.Duration, w spec.Window) {
+	subject := "The grace period"
+	if w.Size != c.next.Spec.Window.Size {
+		subject += " of the rollup " + windowText(w)
+	}
+	if next := c.next.graceInForce(w); next < old && c.next.followsAllSources() {
+		f := finding.New(finding.LimitTightened, "%s shrinks from %s to %s. The pipeline still waits for "+
 			"its first stage, so this matters only if a partition of that stage gets old records after it was idle.",
-			words.Duration(old), words.Duration(next))
+			subject, words.Duration(old), words.Duration(next))
 		c.report(as(finding.Note, f), "window.grace")
 	} else if next < old {
-		c.report(finding.New(finding.LimitTightened, "The grace period shrinks from %s to %s, so records that arrive "+
-			"more than %[2]s after the end of their window can be late.",
-			words.Duration(old), words.Duration(next)), "window.grace")
+		c.report(finding.New(finding.LimitTightened, "%s shrinks from %s to %s, so records that arrive "+
+			"more than %[3]s after the end of their window can be late.",
+			subject, words.Duration(old), words.Duration(next)), "window.grace")
 	}
 }

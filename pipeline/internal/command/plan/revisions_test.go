@@ -28,7 +28,7 @@ import (
 // revisedPipeline is what the edits below are made in. NAME is the name of the pipeline, and DIR has its tables.
 const revisedPipeline = `{source: {topics: [a, b], format: json, derive: {d: v + 1, e: v + 2}, where: d > 0,
     lookup: {l: {file: DIR/one.csv, key: g}}},
-    group_by: g, window: 1m, idle: 1h, aggregates: {n: sum(e * l.factor)}, operations: [sum], updates: {revise: 36000d},
+    group_by: g, window: {grace: 1s, size: 1m}, idle: 1h, aggregates: {n: sum(e * l.factor)}, operations: [sum], updates: {revise: 36000d},
     sink: {topic: NAME, partitions: 1, config: {retention.ms: -1}}}`
 
 // revisionEdit replaces a part of revisedPipeline. If to begins with a comma, it is added after that part.
@@ -63,13 +63,13 @@ var revisionEdits = []revisionEdit{
 	{"source.lookup", "key: g", "key: {g: inner.g}", false},
 	{"group_by", "group_by: g", "group_by: [g, v]", true},
 	{"window", "1m", "2m", true},
-	{"window.grace", "1m", "{size: 1m, grace: 10s}", false},
-	{"rollups, sink.topic of rollups, sink.name of rollups", "1m", ", rollups: [2m]", false},
+	{"window.grace", "grace: 1s", "grace: 10s", false},
+	{"rollups, sink.topic of rollups, sink.name of rollups", "1m}", ", rollups: [2m]", false},
 	{"aggregates", "sum(e", "max(e", false},
 	{"operations, min_sample_size, small_sample", "[sum]", "[sum, max], min_sample_size: 3, small_sample: first_value", false},
-	{"max_future, max_replay, max_groups, max_samples", "1m", ", max_future: 2h, max_replay: 999, max_groups: 9, max_samples: 999", false},
+	{"max_future, max_replay, max_groups, max_samples", "1m}", ", max_future: 2h, max_replay: 999, max_groups: 9, max_samples: 999", false},
 	{"description, start, idle", "idle: 1h", "idle: 2h, description: text, start: latest", false},
-	{"late, on_error, dead_letter_topic", "1m", ", late: drop, on_error: skip, dead_letter_topic: letters", false},
+	{"late, on_error, dead_letter_topic", "1m}", ", late: drop, on_error: skip, dead_letter_topic: letters", false},
 	{"updates.every, updates.revise, updates.topic", "36000d", "36500d, every: 1s, topic: '{sink}-latest'", false},
 	{"sink.time", "NAME", ", time: start", true},
 	{"sink.topic, sink.format, sink.name, sink.namespace, sink.nulls", "NAME", "NAME-new, format: avro, name: R, namespace: n, nulls: nan", false},
