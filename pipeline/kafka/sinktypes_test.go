@@ -84,7 +84,7 @@ func TestTypesAcrossThePagesOfAWindow(t *testing.T) {
 		}
 		stop := program.RunsLive(w, []*planner.Plan{plan})
 		defer stop()
-		time.Sleep(time.Minute)
+		time.Sleep(3 * time.Minute) // The window waits for two.
 
 		w.WantWarnings("out", want...)
 		status := w.Monitor.Pipelines()[0]

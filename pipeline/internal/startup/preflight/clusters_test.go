@@ -109,7 +109,7 @@ func TestWorkerNamesTheReplicasOfInternalTopics(t *testing.T) {
 				}
 			}
 			fault.Remove()
-			time.Sleep(time.Minute)
+			time.Sleep(3 * time.Minute) // The window waits for two.
 			if got := p.ProblemsOf("p"); got != "" || len(w.Texts("out")) != 1 {
 				t.Errorf("after the repair, the results are %v and the problems are %s", w.Texts("out"), got)
 			}
@@ -222,7 +222,7 @@ func TestQuotaThatHoldsBackASnapshotIsNamed(t *testing.T) {
 			}
 		}
 		lift()
-		time.Sleep(time.Minute)
+		time.Sleep(3 * time.Minute) // The window waits for two.
 		if got := strings.Join(w.Texts("months"), "\n"); !strings.Contains(got, `"count":3`) {
 			t.Errorf("without the quota, the results are %s", got)
 		}

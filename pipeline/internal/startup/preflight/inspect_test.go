@@ -124,7 +124,7 @@ func TestCheckOfAnUnsuitableTopic(t *testing.T) {
 
 // The report has what was read, and what a start would do. The permissions of PlanACLs are enough for it.
 func TestCheckWithItsPermissionsAlone(t *testing.T) {
-	const text = `pipelines: {p: {source: src-a, window: 1s, operations: sum, sink: {config: {retention.ms: -1}}}}`
+	const text = `pipelines: {p: {source: src-a, window: {size: 1s, grace: 1s}, operations: sum, sink: {config: {retention.ms: -1}}}}`
 	var acls []kfake.ACL
 	for _, a := range kafka.PlanACLs(kafka.Config{Group: "g"}, []*planner.Plan{testkit.Parsed(t, text)}) {
 		resource, _ := kmsg.ParseACLResourceType(a.Resource)

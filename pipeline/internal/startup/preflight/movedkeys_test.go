@@ -87,7 +87,7 @@ func TestMovedKeysAreAccepted(t *testing.T) {
 
 // A topic that has grown stays left out, and the others are not restarted at each look for new topics.
 func TestMovedKeysOfOneTopicHoldUpNoOther(t *testing.T) {
-	w := world.New(t, 1, world.TwoTopics())
+	w := world.New(t, 1, world.FedTopics())
 	w.Put("src-a", int32(crc32.ChecksumIEEE([]byte("a"))%2), "a", time.Now(), world.Fields{"value0": 1.0})
 	p := program.Launch(w, nil, w.Plan(func(p *spec.Pipeline) {
 		p.GroupBy, p.Shard, p.Partitioner = []string{"$key"}, spec.ShardPartition, "crc32"

@@ -187,7 +187,7 @@ func TestSharedSink(t *testing.T) {
 // A topic moves to a pipeline that runs already. That waits until the other one lets go, and continues
 // after its results.
 func TestMovedTopic(t *testing.T) {
-	w := world.New(t, 4, world.TwoTopics())
+	w := world.New(t, 4, world.FedTopics())
 	reading := func(name string, topics ...string) *planner.Plan {
 		return w.Plan(func(p *spec.Pipeline) { p.Name, p.Sources[0].Topics = name, topics })
 	}

@@ -59,7 +59,7 @@ func TestLongWindowWithAWarningFromAStartIsAProblem(t *testing.T) {
 	world.InVirtualTime(t, func(t *testing.T) {
 		w := hourlyUntilNow(t)
 		w.DeleteBefore("t1", 2)
-		text := specWithWindow("1h, rollups: [1d]")
+		text := specWithWindow("{size: 1h, grace: 1s}, idle: 10s, rollups: [1d]")
 		is := statusAfter(w, text, 2*time.Minute, problems.Linger)
 
 		p, found := warnedProblem(is[0])
@@ -103,7 +103,7 @@ func TestOtherResultsRaiseNoProblemOfWarnings(t *testing.T) {
 	f := func(name, window, wantWarning string, prepare func(w *world.World, text string)) {
 		t.Run(name, world.Virtually(func(t *testing.T) {
 			w := hourlyUntilNow(t)
-			text := specWithWindow(window)
+			text := specWithWindow("{size: " + window + ", grace: 1s}, idle: 10s")
 			prepare(w, text)
 			is := statusAfter(w, text, 2*time.Minute)[0]
 			if _, found := warnedProblem(is); found || is.Results == 0 {
@@ -144,7 +144,7 @@ func notesOf(all []finding.Finding) (text string) {
 func TestPlanAndLogNameTheWindowsThatWillCarryAWarning(t *testing.T) {
 	world.InVirtualTime(t, func(t *testing.T) {
 		w := hourlyUntilNow(t)
-		text := specWithWindow("1h, rollups: [1d]")
+		text := specWithWindow("{size: 1h, grace: 1s}, idle: 10s, rollups: [1d]")
 		if notes := notesOf(program.Inspect(w, text).Findings); notes != "" {
 			t.Errorf("a log with all its records has the notes:\n%s", notes)
 		}
@@ -202,7 +202,7 @@ func TestWindowsWithAWarningOfSingleResultsAreListed(t *testing.T) {
 			}
 			w.PutTexts("wells", 0, time.Now().Add(time.Duration(minute-60)*time.Minute), texts...)
 		}
-		parsed := testkit.Parsed(t, `pipelines: {p: {source: {topics: wells, format: json, expect: ok}, window: 1m,
+		parsed := testkit.Parsed(t, `pipelines: {p: {source: {topics: wells, format: json, expect: ok}, window: {size: 1m, grace: 1s}, idle: 10s,
   group_by: well, operations: sum, sink: out}}`)
 		plan, err := planner.Compile(parsed.Spec, planner.Options{Results: 8})
 		if err != nil {

@@ -277,7 +277,7 @@ func TestRefusedTimestampNamesTheSetting(t *testing.T) {
 			cfg := program.Config(w, "w")
 			cfg.Timing = kafka.Timing{}
 			cfg.Log = slog.New(slog.NewTextHandler(&log, nil))
-			ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+			ctx, cancel := context.WithTimeout(t.Context(), 4*time.Minute) // The window waits for two.
 			defer cancel()
 			_, err := kafka.Run(ctx, cfg, w.MetersWith("updates: {revise: 3h}"))
 			if !strings.Contains(log.String(), "raise the topic's "+beforeMax) {

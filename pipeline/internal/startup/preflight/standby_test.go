@@ -26,7 +26,7 @@ func inUnit(unit spec.TimeUnit, where string) func(*spec.Pipeline) {
 
 // A version with a wrong time unit takes nothing from a worker, and reads nothing when that is gone.
 func TestUselessVersionStandsBy(t *testing.T) {
-	w := world.New(t, 5, world.TwoTopics())
+	w := world.New(t, 5, world.FedTopics())
 	w.FeedAll(100, world.Sources...)
 	old := program.Launch(w, nil, w.Plan(nil))
 	w.CaughtUp(world.Sources...)
@@ -78,7 +78,7 @@ func TestStandingByEnds(t *testing.T) {
 
 // A where that lets nothing pass takes over with a warning, though the topic has a bad record too.
 func TestFilteringVersionTakesOver(t *testing.T) {
-	w := world.New(t, 5, world.TwoTopics())
+	w := world.New(t, 5, world.FedTopics())
 	w.FeedAll(50, world.Sources...)
 	w.PutTexts("src-a", 0, world.Epoch, "nonsense")
 	mustRunAs(w, nil, nil)

@@ -100,7 +100,7 @@ func TestOffsetsSetBackWriteNoWindowTwice(t *testing.T) {
 
 // State beside topics without offsets is no sign that offsets have expired, if the group has others.
 func TestNewTopicsOfAPipelineWithState(t *testing.T) {
-	w := world.New(t, 1, world.TwoTopics())
+	w := world.New(t, 1, world.FedTopics())
 	w.FeedAll(50, world.Sources...)
 	counting := func(topics string) *planner.Plan {
 		return w.Plan(func(p *spec.Pipeline) { p.Operations, p.Sources[0].Topics = []string{"increase"}, []string{topics} })

@@ -94,7 +94,7 @@ func Planned(w *world.World, text string, code finding.Code) string {
 // Backfill runs a backfill of a spec up to now, and returns its first report and its log.
 func Backfill(w *world.World, text string, request kafka.BackfillRequest, flags ...func(*kafka.Config)) (kafka.BackfillReport, string, error) {
 	w.T.Helper()
-	time.Sleep(time.Minute) // the windows that have just ended are past their grace
+	time.Sleep(3 * time.Minute) // Then the windows that have just ended are past their grace period.
 	var log bytes.Buffer
 	cfg := Config(w, "")
 	cfg.Registries = nil

@@ -15,7 +15,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/status"
 )
 
-// This file runs a pipeline to the end of its topics.
+// This file runs a pipeline to the end of its topics. Late records do not count as a failure here.
 
 // RunSpec runs a spec with some workers to the end of the topics, and closes the open
 // windows.
@@ -43,7 +43,7 @@ func RunAll(w *world.World, text string, workers int, closeOpen bool) (sum engin
 				sum.Add(c)
 			}
 			mu.Unlock()
-			done <- err
+			done <- testkit.UnlessLate(err)
 		}()
 	}
 	for range workers {
@@ -59,7 +59,7 @@ func Finish(w *world.World, plan *planner.Plan) status.Pipeline {
 	w.T.Helper()
 	cfg := Config(w, "w")
 	cfg.UntilEnd, cfg.CloseOpen = true, true
-	if _, err := kafka.Run(w.T.Context(), cfg, []*planner.Plan{plan}); err != nil {
+	if _, err := kafka.Run(w.T.Context(), cfg, []*planner.Plan{plan}); testkit.UnlessLate(err) != nil {
 		w.T.Fatal(err)
 	}
 	all := cfg.Monitor.Pipelines()
@@ -80,7 +80,7 @@ func RunPlain(w *world.World, text string, closeOpen bool) (sum engine.Counts, e
 	for _, c := range reports[0].Counts {
 		sum.Add(c)
 	}
-	return sum, err
+	return sum, testkit.UnlessLate(err)
 }
 
 // RunLogged runs a spec as RunPlain does, and returns the log.
@@ -90,7 +90,7 @@ func RunLogged(w *world.World, text string) (string, error) {
 	cfg := Config(w, "w")
 	cfg.UntilEnd, cfg.Registries, cfg.Log = true, nil, slog.New(slog.NewTextHandler(&log, nil))
 	_, err := kafka.Run(context.Background(), cfg, []*planner.Plan{testkit.Parsed(w.T, text)})
-	return log.String(), err
+	return log.String(), testkit.UnlessLate(err)
 }
 
 // UntilEnd runs a worker to the end of the topics.
@@ -117,7 +117,7 @@ func RunWithLog(w *world.World, text string) (string, error) {
 	cfg := Config(w, "w")
 	cfg.UntilEnd, cfg.CloseOpen, cfg.Log = true, true, slog.New(slog.NewTextHandler(&log, nil))
 	_, err := kafka.Run(ctx, cfg, []*planner.Plan{testkit.Parsed(w.T, text)})
-	return log.String(), err
+	return log.String(), testkit.UnlessLate(err)
 }
 
 // MustRun runs a spec to the end, closes its windows, and returns its log.
@@ -138,5 +138,5 @@ func MustRun(w *world.World, text string, flags ...func(*kafka.Config)) string {
 func RunWith(w *world.World, text string, flags func(*kafka.Config)) (string, error) {
 	p := Launch(w, func(c *kafka.Config) { c.UntilEnd, c.CloseOpen, c.Registries = true, true, nil; flags(c) }, testkit.Parsed(w.T, text))
 	err := <-p.Done
-	return p.Log.String(), err
+	return p.Log.String(), testkit.UnlessLate(err)
 }

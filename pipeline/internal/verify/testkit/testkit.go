@@ -268,3 +268,17 @@ func load(t testing.TB, text string) spec.Pipeline {
 	}
 	return s.Pipelines[0]
 }
+
+// UnlessLate returns the error of a run with --until-end, or nil if that run has only dropped late records. Many tests
+// send such records on purpose, and judge the results.
+func UnlessLate(err error) error {
+	if err == nil {
+		return nil
+	}
+	for line := range strings.Lines(err.Error()) {
+		if !strings.Contains(line, "came too late for windows that were already written") {
+			return err
+		}
+	}
+	return nil
+}

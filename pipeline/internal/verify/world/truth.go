@@ -46,6 +46,9 @@ var Sources = []stream.Partition{{Topic: "src-a", ID: 0}, {Topic: "src-a", ID: 1
 // TwoTopics returns the usual topics of a world, each with its number of partitions.
 func TwoTopics() map[string]int32 { return map[string]int32{"src-a": 2, "src-b": 3} }
 
+// FedTopics is TwoTopics without the empty partition, for which a live worker would hold the windows of src-b back.
+func FedTopics() map[string]int32 { return map[string]int32{"src-a": 2, "src-b": 2} }
+
 // Window is one expected result.
 type Window struct {
 	Sink string

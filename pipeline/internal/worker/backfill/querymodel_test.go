@@ -130,7 +130,7 @@ func (m *queryModel) text(t *testing.T, folder string) string {
 		}
 		return path
 	}
-	text := "pipelines: {p: {start: earliest, window: 1h, source: {topics: in, format: json"
+	text := "pipelines: {p: {start: earliest, window: {size: 1h, grace: 1s}, source: {topics: in, format: json"
 	add := func(condition bool, then, otherwise string) {
 		if condition {
 			text += then

@@ -67,7 +67,7 @@ func (s repairSpec) text() string {
 	if s.respelled {
 		where = "(" + where + ")"
 	}
-	return fmt.Sprintf(`pipelines: {p: {source: {topics: %s, format: json, where: "%s"}, group_by: %s, window: %dh, operations: sum, sink: {topic: out, partitions: 1}, updates: {revise: 5d}}}`,
+	return fmt.Sprintf(`pipelines: {p: {source: {topics: %s, format: json, where: "%s"}, group_by: %s, window: {size: %dh, grace: 1s}, operations: sum, sink: {topic: out, partitions: 1}, updates: {revise: 5d}}}`,
 		topics, where, s.group, s.hours)
 }
 

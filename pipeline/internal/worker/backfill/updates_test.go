@@ -79,7 +79,11 @@ func TestBackfillRevisesWhatDiffers(t *testing.T) {
 			t.Fatal(err)
 		}
 		w.PutTexts("meter", 0, start, `{"id":"b","x":4}`, `{"id":"c","x":8}`)
-		time.Sleep(time.Minute)
+		if _, err := kafka.Backfill(t.Context(), program.Config(w, ""), w.MetersWith("updates: 1m"),
+			kafka.BackfillRequest{From: start, To: time.Now(), Mode: kafka.BackfillOverwrite}); !strings.Contains(fmt.Sprint(err), "still wait") {
+			t.Errorf("a backfill within the grace period: %v", err)
+		}
+		time.Sleep(3 * time.Minute)
 		for _, revised := range []int64{2, 0} {
 			reports, err := kafka.Backfill(t.Context(), program.Config(w, ""), w.MetersWith("updates: 1m"), kafka.BackfillRequest{To: time.Now(), Mode: kafka.BackfillOverwrite})
 			if err != nil || reports[0].Revised != revised {

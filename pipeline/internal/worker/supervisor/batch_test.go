@@ -205,7 +205,7 @@ func TestBatchRunFailsAtACorruptBatch(t *testing.T) {
 
 // A live worker only rejoins its group, because a whole start would ask the registries about every topic again.
 func TestLiveWorkerRejoinsAtACorruptBatch(t *testing.T) {
-	w := world.New(t, 16, world.TwoTopics())
+	w := world.New(t, 16, world.FedTopics())
 	w.FeedAll(20, world.Sources...)
 	plan := w.Plan(nil)
 	p := program.Launch(w, nil, plan)

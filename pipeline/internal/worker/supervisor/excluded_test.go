@@ -37,7 +37,7 @@ func TestUnusableTopicHoldsUpNoOther(t *testing.T) {
 		},
 	} {
 		t.Run(why, func(t *testing.T) {
-			w := world.New(t, 1, world.TwoTopics())
+			w := world.New(t, 1, world.FedTopics())
 			w.FeedAll(50, world.Sources...)
 			p := program.Launch(w, nil, w.Plan(nil))
 			w.CaughtUp(world.Sources...)
@@ -56,7 +56,7 @@ func TestUnusableTopicHoldsUpNoOther(t *testing.T) {
 }
 
 func TestOneSourceIsDenied(t *testing.T) {
-	w := world.NewWithACLs(t, 1, world.TwoTopics())
+	w := world.NewWithACLs(t, 1, world.FedTopics())
 	w.FeedAll(50, world.Sources...)
 	p := program.Launch(w, func(c *kafka.Config) { c.Options = []kgo.Opt{world.AsUser("worker")} }, w.Plan(nil))
 	w.CaughtUp(world.Sources...)
@@ -86,7 +86,7 @@ func TestRetentionCutsOneTopic(t *testing.T) {
 
 // Windows of a shared sink do not wait for a topic that was never usable. They wait for one that was read.
 func TestUnusableTopicOfASharedSink(t *testing.T) {
-	w := world.New(t, 1, world.TwoTopics())
+	w := world.New(t, 1, world.FedTopics())
 	w.FeedAll(50, world.Sources...)
 	w.Create("src-x", map[string]string{"cleanup.policy": "compact"})
 	plan := w.Plan(func(p *spec.Pipeline) { p.Sink.Topic = "all" })
@@ -111,7 +111,7 @@ func TestUnusableTopicOfASharedSink(t *testing.T) {
 func TestDeletedTopicHoldsUpNoOther(t *testing.T) {
 	for _, sink := range []string{"{topic}-aggregated", "all"} {
 		t.Run(sink, func(t *testing.T) {
-			w := world.New(t, 1, world.TwoTopics())
+			w := world.New(t, 1, world.FedTopics())
 			w.FeedAll(50, world.Sources...)
 			p := program.Launch(w, nil, w.Plan(func(p *spec.Pipeline) { p.Sink.Topic = sink }))
 			w.CaughtUp(world.Sources...)
@@ -153,7 +153,7 @@ func TestRecordOf1970(t *testing.T) {
 func TestTopicIsHidden(t *testing.T) {
 	for sink, left := range map[string]int{"{topic}-aggregated": 1, "all": 2} {
 		t.Run(sink, func(t *testing.T) {
-			w := world.NewWithACLs(t, 1, world.TwoTopics())
+			w := world.NewWithACLs(t, 1, world.FedTopics())
 			w.FeedAll(50, world.Sources...)
 			p := program.Launch(w, func(c *kafka.Config) { c.Options = []kgo.Opt{world.AsUser("worker")} }, w.Plan(func(p *spec.Pipeline) { p.Sink.Topic = sink }))
 			w.CaughtUp(world.Sources...)
@@ -175,7 +175,7 @@ func TestTopicIsHidden(t *testing.T) {
 }
 
 func TestOneSubjectIsReadOnly(t *testing.T) {
-	w := world.New(t, 1, world.TwoTopics())
+	w := world.New(t, 1, world.FedTopics())
 	w.FeedAll(50, world.Sources...)
 	var writable atomic.Bool
 	p := program.Launch(w, func(c *kafka.Config) {

@@ -68,7 +68,7 @@ func TestRestartWaitsForNoTimeout(t *testing.T) {
 		"beside another":       {kmsg.TxnOffsetCommit, []string{"two"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := world.New(t, 1, world.TwoTopics())
+			w := world.New(t, 1, world.FedTopics())
 			w.FeedAll(10, world.Sources...)
 			f := &freezer{at: c.at, thaw: make(chan struct{})}
 			first := program.Launch(w, withoutTimeouts("one", kgo.WithHooks(f), kgo.Dialer(f.dial)), w.Plan(nil))
@@ -102,7 +102,7 @@ func TestRestartWaitsForNoTimeout(t *testing.T) {
 // Two live processes of one name do not remove each other in turns. The first one sleeps until it is removed:
 // unlike Kafka, kfake never answers the JoinGroup of a member that is removed while it waits.
 func TestRemovedTwinJoinsAgain(t *testing.T) {
-	w := world.New(t, 1, world.TwoTopics())
+	w := world.New(t, 1, world.FedTopics())
 	w.FeedAll(10, world.Sources...)
 	f := &freezer{at: kmsg.Heartbeat, thaw: make(chan struct{})}
 	first := program.Launch(w, withoutTimeouts("one", kgo.WithHooks(f), kgo.Dialer(f.dial)), w.Plan(nil))

@@ -28,7 +28,7 @@ import (
 const domeAndMount = `pipelines: {t: {source: "tel-*", %s, min_sample_size: 1,
   sink: {topic: "%s", format: json, partitions: 1, time: start}}}`
 
-const minuteSums = "window: 1m, operations: sum"
+const minuteSums = "window: {size: 1m, grace: 1s}, operations: sum"
 
 // The dome has had three versions of its schema. The mount keeps its own.
 var (
@@ -138,10 +138,10 @@ func TestLostSchemaIsAccepted(t *testing.T) {
 			"out-tel-dome-1h":  {"3600: 1"},
 			"out-tel-mount-1h": {"0: 6", "3600: 1"},
 		}},
-		"hopping": {"window: {size: 2m, advance: 1m}, operations: sum", map[string][]string{
+		"hopping": {"window: {size: 2m, advance: 1m, grace: 1s}, operations: sum", map[string][]string{
 			"out-tel-dome": {"-60: 1", "120: 1", "300: 1", "360: 1", "3600: 1", "3660: 1"},
 		}},
-		"counter": {`window: 1m, aggregates: {grown: "increase(x)"}`, map[string][]string{ // It starts from a new baseline.
+		"counter": {`window: {size: 1m, grace: 1s}, aggregates: {grown: "increase(x)"}`, map[string][]string{ // It starts from a new baseline.
 			"out-tel-dome":  {"0: 1", "120: 1 windows-uncertain", "360: 1 windows-uncertain", "3660: 1 windows-uncertain"},
 			"out-tel-mount": allMinutes,
 		}},
@@ -168,7 +168,7 @@ func TestLostSchemaIsAccepted(t *testing.T) {
 // As after a loss to retention, a session is not skipped, but written with warnings.
 func TestLostSchemaInASession(t *testing.T) {
 	forEachLostVersion(t, func(t *testing.T, lost int) {
-		text := fmt.Sprintf(domeAndMount, "window: {session: 45s, max: 10m}, operations: sum", "out-{topic}")
+		text := fmt.Sprintf(domeAndMount, "window: {session: 45s, max: 10m, grace: 1s}, operations: sum", "out-{topic}")
 		w, _ := loseDomeSchema(t, text, lost)
 		program.MustRun(w, text, program.WithRegistry(w), acceptingOffsets)
 		start := []string{"100", "70"}[lost]
@@ -179,7 +179,7 @@ func TestLostSchemaInASession(t *testing.T) {
 
 func TestLostSchemaInASpan(t *testing.T) {
 	forEachLostVersion(t, func(t *testing.T, lost int) {
-		const spans = "window: {from: runs, start: {field: from, unit: s}, end: {field: to, unit: s}}, operations: sum"
+		const spans = "window: {from: runs, start: {field: from, unit: s}, end: {field: to, unit: s}, grace: 1s}, operations: sum"
 		text := fmt.Sprintf(domeAndMount, spans, "out-{topic}")
 		w, _ := loseDomeSchema(t, text, lost)
 		program.MustRun(w, text, program.WithRegistry(w), acceptingOffsets)
@@ -192,7 +192,7 @@ func TestLostSchemaInASpan(t *testing.T) {
 func TestLostSchemaAndAChangedSpec(t *testing.T) {
 	forEachLostVersion(t, func(t *testing.T, lost int) {
 		w, _ := loseDomeSchema(t, fmt.Sprintf(domeAndMount, minuteSums, "out-{topic}"), lost)
-		changed := fmt.Sprintf(domeAndMount, "window: 1m, operations: [sum, max], rollups: [1h]", "out-{topic}")
+		changed := fmt.Sprintf(domeAndMount, "window: {size: 1m, grace: 1s}, operations: [sum, max], rollups: [1h]", "out-{topic}")
 		program.MustRun(w, changed, program.WithRegistry(w), acceptingOffsets)
 		wantStarts(w, "out-tel-dome", "0: 1", "120: 1", "360: 1", "3660: 1")
 		wantStarts(w, "out-tel-dome-1h", "3600: 1")

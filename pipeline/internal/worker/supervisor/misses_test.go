@@ -152,7 +152,7 @@ func TestLookupMissesStayWhileTheirWindowIsOpen(t *testing.T) {
 }
 
 func TestLookupMissesClearAfterTheirWindowIsWritten(t *testing.T) {
-	plan := pricedBy(t, "a,1", "window: 10s, aggregates: {cost: sum(m.price)}")
+	plan := pricedBy(t, "a,1", "window: {size: 10s, grace: 1s}, idle: 10s, aggregates: {cost: sum(m.price)}")
 	world.InVirtualTime(t, func(t *testing.T) {
 		w := world.New(t, 1, map[string]int32{"meter": 1})
 		w.PutTexts("meter", 0, time.Now().Add(-time.Minute), `{"id":"b"}`)
@@ -167,8 +167,8 @@ func TestLookupMissesClearAfterTheirWindowIsWritten(t *testing.T) {
 }
 
 func TestReloadDoesNotClearMissesOfAWrittenWindow(t *testing.T) {
-	plan := pricedBy(t, "a,1", "window: 10s, aggregates: {cost: sum(m.price)}")
-	unrelated := pricedBy(t, "a,1", "window: 10s, aggregates: {cost: sum(m.price), most: max(m.price)}")
+	plan := pricedBy(t, "a,1", "window: {size: 10s, grace: 1s}, idle: 10s, aggregates: {cost: sum(m.price)}")
+	unrelated := pricedBy(t, "a,1", "window: {size: 10s, grace: 1s}, idle: 10s, aggregates: {cost: sum(m.price), most: max(m.price)}")
 	world.InVirtualTime(t, func(t *testing.T) {
 		w := world.New(t, 1, map[string]int32{"meter": 1})
 		reloads := make(chan kafka.Reload)

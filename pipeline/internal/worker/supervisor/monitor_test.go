@@ -161,7 +161,7 @@ func TestDelayIsOfTheShortestWindows(t *testing.T) {
 	}
 	cfg := program.Config(w, "w")
 	cfg.UntilEnd = true
-	plan := testkit.Parsed(t, "pipelines: {m: {source: {topics: meters, format: json}, window: 1m, rollups: 1d, idle: off, operations: sum}}")
+	plan := testkit.Parsed(t, "pipelines: {m: {source: {topics: meters, format: json}, window: {size: 1m, grace: 1s}, rollups: 1d, idle: off, operations: sum}}")
 	if _, err := kafka.Run(t.Context(), cfg, []*planner.Plan{plan}); err != nil {
 		t.Fatal(err)
 	}

@@ -34,7 +34,7 @@ func (h trap) Handle(ctx context.Context, r slog.Record) error {
 }
 
 func timedPlan(t *testing.T, name string) *planner.Plan {
-	return testkit.Parsed(t, "pipelines: {"+name+": {source: {topics: "+name+"*, format: json, time: at}, window: 1s, operations: max, idle: 50ms, sink: out-"+name+"}}")
+	return testkit.Parsed(t, "pipelines: {"+name+": {source: {topics: "+name+"*, format: json, time: at}, window: {size: 1s, grace: 1s}, operations: max, idle: 50ms, sink: out-"+name+"}}")
 }
 
 func TestPanicStopsOnlyItsPipeline(t *testing.T) {

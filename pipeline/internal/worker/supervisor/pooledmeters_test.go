@@ -13,7 +13,7 @@ import (
 )
 
 func TestMetersThatJoinASeriesAreOneProblem(t *testing.T) {
-	plan := testkit.Parsed(t, "pipelines: {p: {source: {topics: meters, format: json}, window: 20s, aggregates: {used: increase(kwh)}}}")
+	plan := testkit.Parsed(t, "pipelines: {p: {source: {topics: meters, format: json}, window: {size: 20s, grace: 1s}, aggregates: {used: increase(kwh)}}}")
 	world.InVirtualTime(t, func(t *testing.T) {
 		w := world.New(t, 1, map[string]int32{"meters": 1})
 		stop := program.RunsLive(w, []*planner.Plan{plan})

@@ -33,7 +33,7 @@ const (
 func TestOneSinkIsDenied(t *testing.T) {
 	for name, err := range map[string]*kerr.Error{"denied": kerr.TopicAuthorizationFailed, "too large": kerr.MessageTooLarge, "gone": kerr.UnknownTopicOrPartition} {
 		t.Run(name, func(t *testing.T) {
-			w := world.New(t, 40, world.TwoTopics())
+			w := world.New(t, 40, world.FedTopics())
 			w.FeedAll(50, world.Sources...)
 			log, stop := program.Start(w, w.Plan(nil))
 			w.Await("both sinks have results", func() bool { return w.Count("src-a-aggregated") > 0 && w.Count("src-b-aggregated") > 0 })
@@ -107,7 +107,7 @@ func TestPartitionShardsOfADeniedSink(t *testing.T) {
 
 // If dead letters cannot be written, the pipeline waits, and nothing is dropped.
 func TestDeadLettersWait(t *testing.T) {
-	w := world.New(t, 43, world.TwoTopics())
+	w := world.New(t, 43, world.FedTopics())
 	w.FeedAll(50, world.Sources...)
 	fault := w.Fake.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Produce}, Topic: "t-dead-letter", Err: kerr.TopicAuthorizationFailed, Count: -1})
 	if err := w.Client.ProduceSync(context.Background(), &kgo.Record{Topic: "src-a", Value: []byte("x"), Timestamp: time.UnixMilli(world.EpochMS)}).FirstErr(); err != nil {
@@ -150,7 +150,7 @@ func oldWorker() []kgo.Opt {
 // its topics may not be written to, and its producer can no longer be used. The worker
 // asks which topic it is, and keeps it out of the next session's transactions.
 func TestOneSinkIsDeniedByAnOldBroker(t *testing.T) {
-	w := world.NewWithACLs(t, 44, world.TwoTopics())
+	w := world.NewWithACLs(t, 44, world.FedTopics())
 	w.FeedAll(50, world.Sources...)
 	options := oldWorker()
 	log, stop := program.Start(w, w.Plan(nil), options...)
@@ -219,7 +219,7 @@ func TestSinksAreDeniedOneAfterTheOtherByAnOldBroker(t *testing.T) {
 // everything for it. That ends sessions, but not the pipeline. Meanwhile the worker
 // counts as waiting for brokers, as for any of their answers.
 func TestABrokerKnowsLaterWhatIsDenied(t *testing.T) {
-	w := world.NewWithACLs(t, 46, world.TwoTopics())
+	w := world.NewWithACLs(t, 46, world.FedTopics())
 	w.FeedAll(50, world.Sources...)
 	log, stop := program.Start(w, w.Plan(nil), oldWorker()...)
 	w.Await("both sinks have results", func() bool { return w.Count("src-a-aggregated") > 0 && w.Count("src-b-aggregated") > 0 })

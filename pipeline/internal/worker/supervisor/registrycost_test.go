@@ -136,7 +136,7 @@ type observatory struct {
 	reloads        chan kafka.Reload
 }
 
-const observatorySpec = `pipelines: {p: {source: "src-*", window: 1s, rollups: 1m, operations: [%s]}}`
+const observatorySpec = `pipelines: {p: {source: "src-*", window: {size: 1s, grace: 1s}, idle: 10s, rollups: 1m, operations: [%s]}}`
 
 func observatoryPlan(t *testing.T, operations string) *planner.Plan {
 	return testkit.Parsed(t, fmt.Sprintf(observatorySpec, operations))

@@ -23,7 +23,7 @@ import (
 )
 
 func TestBrokersAreDownAtTheStart(t *testing.T) {
-	w := world.New(t, 1, world.TwoTopics())
+	w := world.New(t, 1, world.FedTopics())
 	w.FeedAll(50, world.Sources...)
 	var up atomic.Bool
 	var dials atomic.Int64
@@ -47,7 +47,7 @@ func TestBrokersAreDownAtTheStart(t *testing.T) {
 // take longer than a refusal takes to be believed.
 func TestRegistryIsNotReadyAtTheStart(t *testing.T) {
 	for _, code := range []int{404, 42205} {
-		w := world.New(t, 1, world.TwoTopics())
+		w := world.New(t, 1, world.FedTopics())
 		w.FeedAll(50, world.Sources...)
 		var asked atomic.Int64
 		program.Conclude(w, program.Launch(w, func(c *kafka.Config) {
@@ -62,7 +62,7 @@ func TestRegistryIsNotReadyAtTheStart(t *testing.T) {
 
 // A pipeline that has run waits for a permission. One that never had it stops.
 func TestPermissionIsMissing(t *testing.T) {
-	w := world.New(t, 1, world.TwoTopics())
+	w := world.New(t, 1, world.FedTopics())
 	w.FeedAll(50, world.Sources...)
 	running := program.Launch(w, func(c *kafka.Config) { c.Timing.Refusal = time.Nanosecond }, w.Plan(nil))
 	w.CaughtUp(world.Sources...)
@@ -81,7 +81,7 @@ func TestPermissionIsMissing(t *testing.T) {
 func TestStoppedPipelineBesideAnother(t *testing.T) {
 	for _, on := range []kafka.OnStop{kafka.OnStopLivez, kafka.OnStopContinue, kafka.OnStopExit} {
 		t.Run(string(on), func(t *testing.T) {
-			w := world.New(t, 1, world.TwoTopics())
+			w := world.New(t, 1, world.FedTopics())
 			w.FeedAll(50, world.Sources...)
 			other := w.Plan(func(p *spec.Pipeline) { p.Name, p.Sources[0].Topics = "other", []string{"later"} })
 			p := program.Launch(w, func(c *kafka.Config) { c.OnStop = on }, w.Plan(nil), other)
@@ -107,7 +107,7 @@ func TestStoppedPipelineBesideAnother(t *testing.T) {
 
 // Brokers also fence a producer that has no twin, after a timeout.
 func TestFencedWithoutATwin(t *testing.T) {
-	w := world.New(t, 1, world.TwoTopics())
+	w := world.New(t, 1, world.FedTopics())
 	w.FeedAll(50, world.Sources...)
 	w.Fake.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.InitProducerID}, TxnID: "g.t.one", Err: kerr.ProducerFenced, Count: 3})
 	p := program.Launch(w, func(c *kafka.Config) { c.Instance = "one" }, w.Plan(nil))
@@ -117,7 +117,7 @@ func TestFencedWithoutATwin(t *testing.T) {
 }
 
 func TestFencedByATwin(t *testing.T) {
-	w := world.New(t, 1, world.TwoTopics())
+	w := world.New(t, 1, world.FedTopics())
 	w.FeedAll(10, world.Sources...)
 	one := func(c *kafka.Config) { c.Instance = "one" }
 	a, b := program.Launch(w, one, w.Plan(nil)), program.Launch(w, one, w.Plan(nil))
@@ -136,7 +136,7 @@ func TestFencedByATwin(t *testing.T) {
 
 // A record that stops the pipeline would do so in each attempt.
 func TestBadRecordStopsOnce(t *testing.T) {
-	w := world.New(t, 1, world.TwoTopics())
+	w := world.New(t, 1, world.FedTopics())
 	w.Feed(stream.Partition{Topic: "src-a"}, 10)
 	w.PutTexts("src-a", 0, time.UnixMilli(world.EpochMS), "x")
 	p := program.Launch(w, nil, w.Plan(func(p *spec.Pipeline) { p.OnError = spec.OnErrorFail }))

@@ -95,7 +95,7 @@ func TestRunUnderFaults(t *testing.T) {
 		"the group is not there":                {Keys: []kmsg.Key{kmsg.Heartbeat}, Err: kerr.UnknownMemberID},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := world.New(t, 2, world.TwoTopics())
+			w := world.New(t, 2, world.FedTopics())
 			w.FeedAll(10, world.Sources...) // a partition that never had a record is not waited for
 			rng := rand.New(rand.NewPCG(2, 3))
 			ctx, cancel := context.WithCancel(context.Background())
@@ -304,7 +304,7 @@ func TestRunWithAWrongRegistryPath(t *testing.T) {
 
 // Workers come and go. Others take over their shards.
 func TestRunWithTwoWorkers(t *testing.T) {
-	w := world.New(t, 4, world.TwoTopics())
+	w := world.New(t, 4, world.FedTopics())
 	w.FeedAll(10, world.Sources...)
 	rng := rand.New(rand.NewPCG(4, 5))
 	stopped := make(chan error, 100)

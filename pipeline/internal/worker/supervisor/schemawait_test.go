@@ -40,7 +40,7 @@ type waitingWorld struct {
 // newWaitingWorld returns when a worker keeps up, and partition 1 of src-a has become idle.
 func newWaitingWorld(t *testing.T) *waitingWorld {
 	return newWaitingWorldWith(t, `pipelines: {p: {source: {topics: "src-*", fields: value0, where: '($key ?? "") != "no"'},
-  window: {size: 1s, grace: 0s}, operations: sum, min_sample_size: 1, start: earliest}}`)
+  window: {size: 1s, grace: 0s}, idle: 10s, operations: sum, min_sample_size: 1, start: earliest}}`)
 }
 
 // newWaitingWorldWith does the same with any spec.
@@ -299,7 +299,7 @@ func TestWaitingPartitionHasNotStopped(t *testing.T) {
 // Each span is declared three seconds after its end, and has the partitions read again while they wait for the schema.
 func TestSpansDuringTheWait(t *testing.T) {
 	world.InVirtualTime(t, func(t *testing.T) {
-		w := newWaitingWorldWith(t, `pipelines: {p: {source: src-a, aggregates: {sum: sum(value0)}, sink: {topic: out, format: json},
+		w := newWaitingWorldWith(t, `pipelines: {p: {source: src-a, idle: 10s, aggregates: {sum: sum(value0)}, sink: {topic: out, format: json},
   window: {from: {topic: reports, format: json}, start: {field: from, unit: ms}, end: {field: to, unit: ms}, keep: run, grace: 10ms}}}`)
 		value := w.newAvroValue()
 		var declarations, want []string

@@ -24,7 +24,7 @@ func supersede(w *world.World, old *program.Process, change func(*spec.Pipeline)
 
 // A sink is renamed, and renamed back, while the old workers run on. Each window is in one of the two.
 func TestRenamedSinkTakesOver(t *testing.T) {
-	w := world.New(t, 3, world.TwoTopics())
+	w := world.New(t, 3, world.FedTopics())
 	workers := []*program.Process{program.Launch(w, nil, w.Plan(nil))}
 	for _, sink := range []string{"{topic}-stats", "{topic}-aggregated"} {
 		w.FeedAll(100, world.Sources...)
@@ -53,7 +53,7 @@ func TestRenamedSinkTakesOver(t *testing.T) {
 
 // A sink has Avro up to a window, and plain JSON from there on. A dropped topic is not read any more.
 func TestFormatAndTopicsTakeOver(t *testing.T) {
-	w := world.New(t, 3, world.TwoTopics())
+	w := world.New(t, 3, world.FedTopics())
 	old := program.Launch(w, nil, w.Plan(nil))
 	w.FeedAll(100, world.Sources...)
 	w.CaughtUp(world.Sources...)

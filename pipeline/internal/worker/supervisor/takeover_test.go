@@ -23,7 +23,7 @@ import (
 // Each window is written once. The specs differ only in settings that do not change
 // these results.
 func TestRunTakesOver(t *testing.T) {
-	w := world.New(t, 12, world.TwoTopics())
+	w := world.New(t, 12, world.FedTopics())
 	w.FeedAll(10, world.Sources...)
 	plans := []*planner.Plan{w.Plan(nil), w.Plan(func(p *spec.Pipeline) {
 		p.Window.Grace *= 3
@@ -87,7 +87,7 @@ func TestRunTakesOver(t *testing.T) {
 // A version that may not take over is refused before it joins the group, so it takes
 // nothing from the workers that run.
 func TestRunRefusesToTakeOver(t *testing.T) {
-	w := world.New(t, 12, world.TwoTopics())
+	w := world.New(t, 12, world.FedTopics())
 	w.FeedAll(100, world.Sources...)
 	var log world.Journal
 	cfg := program.Config(w, "old")
