@@ -33,6 +33,12 @@ func (w *Watchdog) askToWaitLess(needed, burst int64, usages []Usage) {
 			largest = i
 		}
 	}
+	if w.HasRoomToWait() {
+		w.neededAtAsking = 0 // The pipelines have returned to their whole wait.
+	}
+	if index, _ := choose(w.limits, waitLessAt-garbageRoom, needed, usages); index != nobody {
+		w.tightUntil.Store(time.Now().Add(reliefTime).UnixNano())
+	}
 	grown := float64(w.neededAtAsking)/float64(w.limits.lowest()) + askAgainAfter
 	threshold := min(max(waitLessAt, grown), stopAt)
 	if index, _ := choose(w.limits, threshold+garbageRoom, needed, usages); index == nobody || largest == nobody {
@@ -57,6 +63,10 @@ func (w *Watchdog) awaitsRelief(used int64) bool {
 	hasRoom := w.limits.Hard == 0 || float64(used) < stopAnywayAt*float64(w.limits.Hard)
 	return hasRoom && time.Since(w.askedAt) < reliefTime
 }
+
+// HasRoomToWait reports whether the use of memory has lately stayed well below that at which pipelines are asked to wait
+// less, so that they can return to their whole wait.
+func (w *Watchdog) HasRoomToWait() bool { return time.Now().UnixNano() >= w.tightUntil.Load() }
 
 // TakeRequestToWaitLess reports whether the pipeline has been asked to wait less since the last call.
 func (a *Account) TakeRequestToWaitLess() bool { return a.mustWaitLess.Swap(false) }

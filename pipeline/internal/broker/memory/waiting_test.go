@@ -55,3 +55,24 @@ func TestAStopDoesNotWaitCloseToTheLimit(t *testing.T) {
 		t.Error("the pipeline was not stopped")
 	}
 }
+
+func TestTheWholeWaitReturnsAfterASpike(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		used := int64(700)
+		w := NewWatchdog(Limits{Hard: 1000 * mb})
+		w.used = func() int64 { return used * mb }
+		w.collect = func() {}
+		account := w.Open(nil)
+		for _, step := range []struct {
+			used    int64
+			hasRoom bool
+		}{{700, false}, {630, false}, {550, true}} {
+			used = step.used
+			time.Sleep(reliefTime)
+			account.Report(Usage{State: 300 * mb, CanWaitLess: true})
+			if w.HasRoomToWait() != step.hasRoom {
+				t.Errorf("at %d MB, there is room to wait: %t", used, !step.hasRoom)
+			}
+		}
+	})
+}

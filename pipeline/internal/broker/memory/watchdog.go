@@ -40,6 +40,7 @@ type Watchdog struct {
 	used       func() int64 // returns the bytes that the process has, including garbage
 	collect    func()       // returns all garbage to the system
 	shortUntil atomic.Int64 // the time until which Short is true, in ns since the epoch
+	tightUntil atomic.Int64 // the time until which HasRoomToWait is false, in ns since the epoch
 
 	// mu is held during a collection too, so the workers wait in Report instead of allocating more.
 	mu       sync.Mutex
@@ -119,9 +120,6 @@ func (w *Watchdog) check(burst int64) {
 	}
 	usages := w.usages()
 	if index, _ := choose(w.limits, shortAt, needed, usages); index != nobody {
-		if !w.Short() {
-			w.neededAtAsking = 0 // The pipelines have returned to their whole wait.
-		}
 		w.shortUntil.Store(time.Now().Add(shortFor).UnixNano())
 	}
 	w.askToWaitLess(needed, burst, usages)

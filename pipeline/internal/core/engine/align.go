@@ -133,17 +133,18 @@ func (s *shard) slowestWatermark(now int64) int64 {
 // Under the default idle they are paused all the same, because in two minutes they could read more of a backlog than the
 // worker can hold.
 func (s *shard) isDry(p *partition, now int64) bool {
-	timeout := dryAfter
+	// activeSince is the clock time at which a record last moved the partition's event time on, or its idle timeout was
+	// restarted.
+	dryFrom := p.idle.activeSince + dryAfter
 	switch {
 	case s.wait.idle > s.plan.LeastIdle:
-		timeout = s.wait.idle
+		dryFrom = s.idleFrom(p)
 	case s.wait.idle > 0:
-		timeout = min(s.wait.idle, dryAfter)
+		dryFrom = min(dryFrom, s.idleFrom(p))
 	}
-	// High is the high watermark that the broker last reported. activeSince is the clock time at which a record last
-	// moved the partition's event time on, or its idle timeout was restarted.
+	// High is the high watermark that the broker last reported.
 	atEnd := p.reachedOffset() >= p.progress.latestEnd.High
-	return !p.flow.paused && atEnd && now-p.idle.activeSince >= timeout
+	return !p.flow.paused && atEnd && now >= dryFrom
 }
 
 // aheadOf returns how far the partition's watermark is ahead of an event time, in ns, or 0 if it is not ahead. The

@@ -159,7 +159,7 @@ func (s *shard) noteProgress(p *partition, before *progress, b *stream.Batch, no
 		s.restartIdleTimeouts(now) // A partition without records is waited for from the shard's first record on.
 	}
 	if largestTimeRose || p.progress.watermark > before.watermark {
-		s.noteActivity(p, now)
+		s.noteActivity(p, b.Next, now)
 	}
 }
 

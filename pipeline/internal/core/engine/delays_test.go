@@ -295,3 +295,28 @@ func TestWindowsWaitForAPartitionThatCatchesUp(t *testing.T) {
 		t.Errorf("%d records are lost, so windows were written while the mirror was catching up", lost)
 	}
 }
+
+// The worker restarts every 100 s, which is sooner than the default idle ends.
+func TestRestartsDoNotWaitAgainForAPartitionThatWasIdle(t *testing.T) {
+	s := newScene(t, "window: 10s", 2, producer(0, 0, 900, promptly), producer(1, 0, 1, promptly))
+	for second := int64(200); second < 900; second += 100 {
+		s.runUntil(second)
+		s.restart(func(*checkpoint.Position) {})
+	}
+	s.expectWritten(530, 650)
+}
+
+// The silence of a partition begins when the worker starts, and not when it reaches that partition's last old record.
+func TestABacklogWaitsOnlyOnceForPartitionsThatEndInIt(t *testing.T) {
+	const length = 120_000
+	atStart := func(int64) int64 { return 0 }
+	producers := [][]delivery{producer(0, -length, 0, atStart)}
+	for i := range int64(4) {
+		producers = append(producers, producer(int32(i+1), -length, -length+(i+1)*length/5, atStart))
+	}
+	s := newScene(t, "window: 1s", 5, producers...)
+	s.runUntil(240)
+	if _, isWritten := s.writtenAt[-60]; !isWritten {
+		t.Errorf("after four minutes, only %d of %d windows are written", len(s.writtenAt), length)
+	}
+}

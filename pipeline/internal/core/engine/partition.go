@@ -86,6 +86,9 @@ type idleness struct {
 	// activeSince is the clock time at which the idle timeout last began: when a record moved the partition's
 	// event time on, or when the partition became active again. It is never after the time of the last poll.
 	activeSince int64
+	// awaitedSince is the clock time at which the default idle last began, and is at most activeSince. Reading a backlog
+	// does not move it, because records that were there at the assignment do not show that a producer is at work.
+	awaitedSince int64
 	// notWaitedFor is set if the shard may have closed windows without waiting for this partition, and these are
 	// not committed yet. The partition's next record then opens them again.
 	notWaitedFor bool

@@ -163,20 +163,27 @@ func (s *shard) restore(pos checkpoint.Position, now int64) {
 	s.partials = partials{stale: true, nextAt: s.partials.nextAt}
 	s.unblock() // Closed windows have opened again, so the results that a sink may have refused are no longer waiting.
 	s.restartIdleTimeouts(now)
-	s.keepEmptyPartitionsIdle(now)
+	s.keepPartitionsIdle(now)
 }
 
-// keepEmptyPartitionsIdle lets the idle timeouts of the partitions without records end at the clock time now, if the
-// shard has closed windows before this assignment. It has then waited for these partitions already. Otherwise, a
-// partition that is never used would hold up the results for the whole of idle after each restart.
-func (s *shard) keepEmptyPartitionsIdle(now int64) {
+// keepPartitionsIdle shortens the idle timeouts of the partitions that the shard had stopped waiting for before this
+// assignment, at the clock time now. Otherwise, a partition that is rarely used would hold up the results for the whole
+// of idle after each restart. An empty one is idle at once, and any other after the least idle.
+func (s *shard) keepPartitionsIdle(now int64) {
 	hasWaited := s.largestTime() != stream.None && s.committedThrough > s.skippedThrough()
 	if !hasWaited {
 		return
 	}
+	// If the clock has closed all windows, the shard was silent as a whole, and its next record starts a new wait.
+	hasOpenWindows := s.largestTime() >= s.committedThrough
 	for _, p := range s.partitions {
-		if p.offsets.endAtAssignment == 0 && p.offsets.applied == 0 {
-			p.idle.activeSince = stream.Minus(now, s.plan.Idle)
+		isEmpty := p.offsets.endAtAssignment == 0 && p.offsets.applied == 0
+		wasLeftBehind := hasOpenWindows && p.progress.largestTime < s.committedThrough && p.offsets.committed >= p.offsets.endAtAssignment
+		if isEmpty || wasLeftBehind {
+			p.idle.awaitedSince = stream.Minus(now, s.plan.Idle)
+		}
+		if isEmpty {
+			p.idle.activeSince = p.idle.awaitedSince
 		}
 	}
 }
@@ -211,8 +218,9 @@ func (s *shard) newPartition(pos *checkpoint.Position, now int64) *partition {
 			historyAge:    stored.HistoryAge,
 		},
 		idle: idleness{
-			activeSince: now,
-			silence:     silence{from: max(s.committedThrough, stored.Closed)},
+			activeSince:  now,
+			awaitedSince: now,
+			silence:      silence{from: max(s.committedThrough, stored.Closed)},
 		},
 		skipped: skippedWindows{
 			through:        stored.Skipped,
@@ -311,16 +319,20 @@ func (s *shard) restartIdleTimeouts(now int64) {
 	s.allIdle = false
 	for _, p := range s.partitions {
 		p.idle.activeSince = now
+		p.idle.awaitedSince = now
 	}
 }
 
 // noteActivity notes that the event time of a partition has moved on at the clock time now. Records that do not move it
-// on leave the partition silent, because they are bad or their producer's clock is wrong.
-func (s *shard) noteActivity(p *partition, now int64) {
+// on leave the partition silent, because they are bad or their producer's clock is wrong. nextOffset follows the records.
+func (s *shard) noteActivity(p *partition, nextOffset, now int64) {
 	if s.allIdle {
 		s.restartIdleTimeouts(now)
 	}
 	p.idle.activeSince = now
+	if nextOffset > p.offsets.endAtAssignment {
+		p.idle.awaitedSince = now
+	}
 }
 
 // largestTime returns the largest event time that any partition has had, or None.

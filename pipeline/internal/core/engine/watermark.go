@@ -178,11 +178,16 @@ func (s *shard) isIdle(p *partition, now int64) bool {
 		return false
 	}
 
-	if end.Asked-p.idle.activeSince >= s.wait.idle {
+	if end.Asked >= s.idleFrom(p) {
 		return true
 	}
 	// Records from clocks that were never set would hold the watermark back for ever, so they are not waited for.
 	return p.progress.largestTime != stream.None && s.hasUnsetClock(p)
+}
+
+// idleFrom returns the clock time at which the idle timeout of a partition ends. idle must not be off.
+func (s *shard) idleFrom(p *partition) int64 {
+	return max(stream.Plus(p.idle.activeSince, s.plan.LeastIdle), stream.Plus(p.idle.awaitedSince, s.wait.idle))
 }
 
 // hasUnsetClock reports whether the clocks of a partition's producers seem never to have been set: the records that it

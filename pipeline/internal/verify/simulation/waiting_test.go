@@ -95,7 +95,7 @@ func TestDefaultWaitGivesWayToReplay(t *testing.T) {
 		s := drawWithDefaults(seed)
 		s.waiting.limitsReplay = true
 		s.drawDelayedSources(10, 20*sec)             // A longer pause, or more delays, would need more room under any wait.
-		s.spec.MaxReplay = 2 * s.replayOfLeastWait() // The default wait may take half of it.
+		s.spec.MaxReplay = 2 * s.replayOfLeastWait() // The default wait has to give way.
 		return s
 	})
 }

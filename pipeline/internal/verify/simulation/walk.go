@@ -30,7 +30,7 @@ var times = map[string][]string{
 }
 
 var timesOfSilence = map[string][]string{
-	"idleness": {"activeSince"},
+	"idleness": {"activeSince", "awaitedSince"},
 }
 
 // skippedFields lists the fields that decide nothing: shared values that never change,

@@ -22,7 +22,14 @@ import (
 const behindFor = int64(30 * time.Second)
 
 // Laggards follows the event times of the partitions that a worker owns.
-type Laggards struct{ partitions map[stream.Partition]laggard }
+type Laggards struct{ partitions map[partitionOfSize]laggard }
+
+// partitionOfSize is a partition in the window size that writes a sink. A rollup may wait for a partition whose records are
+// too late for shorter windows.
+type partitionOfSize struct {
+	stream.Partition
+	sink string
+}
 
 type laggard struct {
 	largest int64 // the largest event time at the last status
@@ -34,14 +41,15 @@ type laggard struct {
 // Check takes the next status of a worker that has joined its group, and returns a finding for each partition that is behind.
 func (all *Laggards) Check(s *engine.Status) (found []finding.Finding) {
 	before := all.partitions
-	all.partitions = make(map[stream.Partition]laggard, len(before))
-	for i := range s.Shards {
-		shard := &s.Shards[i]
+	all.partitions = make(map[partitionOfSize]laggard, len(before))
+	isReported := map[stream.Partition]bool{}
+	for _, shard := range shardsOfAllSizes(s) {
 		tolerated := 2 * max(shard.Grace, shard.Idle, int64(spec.DefaultIdle))
 		newest := newestWatermark(shard, s.Now)
 		for k := range shard.Partitions {
 			p := &shard.Partitions[k]
-			l, isKnown := before[p.Partition]
+			key := partitionOfSize{p.Partition, shard.Sink}
+			l, isKnown := before[key]
 			isWaitedFor := !p.Idle && !p.Paused && !p.Follows && p.Watermark != stream.None
 			switch {
 			case !isWaitedFor || p.Watermark >= stream.Minus(newest, tolerated):
@@ -55,13 +63,25 @@ func (all *Laggards) Check(s *engine.Status) (found []finding.Finding) {
 				l = laggard{}
 			}
 			l.largest = p.Largest
-			all.partitions[p.Partition] = l
-			if l.last-l.first >= behindFor {
+			all.partitions[key] = l
+			if l.last-l.first >= behindFor && !isReported[p.Partition] {
+				isReported[p.Partition] = true
 				found = append(found, partitionBehind(p.Partition, time.Duration(newest-p.Watermark)))
 			}
 		}
 	}
 	return found
+}
+
+func shardsOfAllSizes(s *engine.Status) (all []*engine.ShardStatus) {
+	for i := range s.Shards {
+		shard := &s.Shards[i]
+		all = append(all, shard)
+		for k := range shard.Rollups {
+			all = append(all, &shard.Rollups[k])
+		}
+	}
+	return all
 }
 
 // newestWatermark returns how far the event time of a shard's foremost partition has come.

@@ -45,6 +45,10 @@ func TestPartitionsThatAreBehind(t *testing.T) {
 		s.Partitions[0].Paused = true
 		s.Partitions[0].Watermark = s.Partitions[1].Watermark + 60e9
 	}, 31)
+	f("only a rollup waits for it", slow, func(s *engine.ShardStatus) {
+		s.Rollups = []engine.ShardStatus{{Sink: "days", Partitions: slices.Clone(s.Partitions)}}
+		s.Partitions[1].Idle = true
+	}, 31)
 
 	f("a delay within the defaults", func(s int64) int64 { return s - 120 }, nil)
 	f("catching up after such a delay", stalls(120, 2), nil)

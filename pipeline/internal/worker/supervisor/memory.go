@@ -86,14 +86,14 @@ func (m *memoryMeter) stepped(role workerRole, w *engine.Worker) {
 	m.report(role, footprint)
 }
 
-// limitWait shortens the default wait of the live worker if the watchdog asks for that, and restores it when memory is no
-// longer short.
+// limitWait shortens the default wait of the live worker if the watchdog asks for that, and restores it when there is room
+// again.
 func (m *memoryMeter) limitWait(w *engine.Worker) {
 	switch {
 	case m == nil:
 	case m.account.TakeRequestToWaitLess():
 		engine.WaitLess(w)
-	case !m.watchdog.Short():
+	case m.watchdog.HasRoomToWait():
 		engine.WaitFully(w)
 	}
 }
