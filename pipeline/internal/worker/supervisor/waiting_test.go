@@ -167,6 +167,25 @@ func backfillIn(t *testing.T, err error) kafka.BackfillRequest {
 	return kafka.BackfillRequest{From: from, To: to, Mode: kafka.BackfillOverwrite}
 }
 
+func TestASecondStageRunsAfterTheFirstHasDroppedALateRecord(t *testing.T) {
+	world.Virtually(func(t *testing.T) {
+		first := historySpec("clock", "")
+		const second = "pipelines: {days: {source: {topics: out, format: json}, window: 1d, aggregates: {total: sum(total)}, sink: days}}"
+		w := newHistory(t)
+		loadDevices(w, "a")
+		program.MustRun(w, first)
+		produceAll(w, historyRecord("a", historyDay.Add(time.Minute)))
+
+		toTheEnd := func(c *kafka.Config) {
+			c.UntilEnd = true
+			c.CloseOpen = true
+			c.OnStop = kafka.OnStopExit
+		}
+		backfillIn(t, <-program.Launch(w, toTheEnd, testkit.Parsed(t, first), testkit.Parsed(t, second)).Done)
+		wantCountsIn(w, "days", 1, 24)
+	})(t)
+}
+
 func TestUntilEndMeetsARecordOfAWrittenWindow(t *testing.T) {
 	// secondRun has a record of a written window, between two that should close the day's last window.
 	secondRun := func(t *testing.T, text string) (*world.World, error) {
