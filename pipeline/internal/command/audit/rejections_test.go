@@ -147,14 +147,14 @@ func TestAuditOfRejectedAndRepeatedRecords(t *testing.T) {
 			s.deploy()
 			s.hasDefaultGrace = true
 			s.says(passes, "--from 2025-12-01 --to 2025-12-06", "10 equal")
-			s.advises("", "", "12 equal", "--allow bad-records")
+			s.advises("", "", "12 equal", "not allowed: bad-records")
 		},
 		"an undated record is near a window that has waited two minutes": func(s *auditStage) {
 			undatedAfterMidnight(s)
 			s.hasDefaultGrace = true
 			s.deploy()
-			s.advises("--from 2025-12-01 --to 2025-12-06", "", "10 equal", "--allow bad-records", "audit a wider range")
-			s.advises("", "", "12 equal", "--allow bad-records")
+			s.advises("--from 2025-12-01 --to 2025-12-06", "", "10 equal", "not allowed: bad-records", "audit a wider range")
+			s.advises("", "", "12 equal", "not allowed: bad-records")
 		},
 		"a window has had a bad record": func(s *auditStage) {
 			s.addBad(december(5, 12), fmt.Sprintf(`{"t":%d,"g":"a","x":"one"}`, december(5, 12).Unix()))

@@ -25,7 +25,7 @@ import (
 
 const (
 	partsSpec = `pipelines: {parts: {source: {topics: clicks, format: json}, group_by: $partition, shard: partition,
-  window: 10s, aggregates: {n: count(ms)}, sink: {topic: parts, format: json}}}`
+  window: {size: 10s, grace: 1s}, idle: 10s, aggregates: {n: count(ms)}, sink: {topic: parts, format: json}}}`
 	wholeSpec = `pipelines: {whole: {source: {topics: parts, format: json},
   window: 10s, aggregates: {clicks: sum(n)}, sink: {topic: whole, format: json}}}`
 )
@@ -73,7 +73,7 @@ func (w *twoStages) runToEnd(closeOpen bool, plans ...*planner.Plan) string {
 		c.CloseOpen = closeOpen
 	}, plans...)
 	w.Await("the run has ended", p.HasEnded)
-	if err := p.Stop(); err != nil {
+	if err := testkit.UnlessLate(p.Stop()); err != nil {
 		w.T.Fatal(err)
 	}
 	return p.Log.String()
@@ -179,7 +179,7 @@ func TestSecondStageEstimatesWithoutCommits(t *testing.T) {
 		}
 		second := program.Launch(w.World, w.live, w.whole)
 		defer second.Stop()
-		time.Sleep(30 * time.Second)
+		time.Sleep(3 * time.Minute) // A stage that follows no commits has the default wait.
 		w.wantTotal(10, 10)
 		w.wantActive(second, finding.StageNotFollowed, true)
 	})
@@ -205,7 +205,7 @@ func TestReloadRemovesTheFirstStage(t *testing.T) {
 		if err := <-outcome; err != nil {
 			t.Fatal(err)
 		}
-		time.Sleep(30 * time.Second)
+		time.Sleep(3 * time.Minute) // Without the first stage, it has the default wait.
 		w.wantTotal(99, 108)
 		w.wantActive(second, finding.StageBehind, false)
 	})

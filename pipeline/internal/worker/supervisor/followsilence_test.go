@@ -15,7 +15,7 @@ import (
 func TestRunsWaitForASilentShardForIdle(t *testing.T) {
 	world.InVirtualTime(t, func(t *testing.T) {
 		w := newTwoStages(t)
-		w.parts = testkit.Parsed(t, strings.Replace(partsSpec, "10s", "10s, idle: 1h", 1))
+		w.parts = testkit.Parsed(t, strings.Replace(partsSpec, "idle: 10s", "idle: 1h", 1))
 		w.click(1, -10*time.Minute)
 		w.click(0, 0)
 		paused := time.Now()

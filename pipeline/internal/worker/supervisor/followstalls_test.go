@@ -50,7 +50,6 @@ func TestShardWithoutUsableRecordsIsLeftOut(t *testing.T) {
 	} {
 		t.Run(name, world.Virtually(func(t *testing.T) {
 			w := newTwoStages(t)
-			w.setWindows("{size: 10s, grace: 1s}, idle: 10s", "10s")
 			both := program.Launch(w.World, w.live, w.parts, w.whole)
 			defer both.Stop()
 			time.Sleep(10 * time.Second)

@@ -44,7 +44,7 @@ func runsWithReloads(w *world.World, text string) (reload func(text string), sto
 }
 
 func TestLossesAndRollupsAreCountedAcrossReloads(t *testing.T) {
-	const text = `pipelines: {p: {source: {topics: pumps, format: json}, window: 10s, rollups: [20s], operations: sum, max_groups: %d}}`
+	const text = `pipelines: {p: {source: {topics: pumps, format: json}, window: {size: 10s, grace: 1s}, idle: 10s, rollups: [20s], operations: sum, max_groups: %d}}`
 	world.InVirtualTime(t, func(t *testing.T) {
 		w := world.New(t, 1, map[string]int32{"pumps": 1})
 		reload, stop := runsWithReloads(w, fmt.Sprintf(text, 100))
