@@ -58,9 +58,10 @@ func (w *Watchdog) askToWaitLess(needed, burst int64, usages []Usage) {
 }
 
 // awaitsRelief reports whether a stop has to wait, because a pipeline may still be writing the windows that it was asked
-// to give up. The caller holds mu.
-func (w *Watchdog) awaitsRelief(used int64) bool {
-	hasRoom := w.limits.Hard == 0 || float64(used) < stopAnywayAt*float64(w.limits.Hard)
+// to give up. needed includes burst, as in askToWaitLess. The caller holds mu.
+func (w *Watchdog) awaitsRelief(needed, burst int64) bool {
+	hard := w.limits.Hard
+	hasRoom := hard == 0 || needed < hard && float64(needed-burst) < stopAnywayAt*float64(hard)
 	return hasRoom && time.Since(w.askedAt) < reliefTime
 }
 

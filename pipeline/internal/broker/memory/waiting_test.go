@@ -46,13 +46,15 @@ func TestPipelinesWaitLessBeforeOneIsStopped(t *testing.T) {
 }
 
 func TestAStopDoesNotWaitCloseToTheLimit(t *testing.T) {
-	var stopped bool
-	w := NewWatchdog(Limits{Hard: 1000 * mb})
-	w.used = func() int64 { return 950 * mb }
-	w.collect = func() {}
-	w.Open(func(Shortage) { stopped = true }).Report(Usage{State: 300 * mb, CanWaitLess: true})
-	if !stopped {
-		t.Error("the pipeline was not stopped")
+	for used, burst := range map[int64]int64{950: 0, 600: 700} {
+		var stopped bool
+		w := NewWatchdog(Limits{Hard: 1000 * mb})
+		w.used = func() int64 { return used * mb }
+		w.collect = func() {}
+		w.Open(func(Shortage) { stopped = true }).Report(Usage{State: 300 * mb, Burst: burst * mb, CanWaitLess: true})
+		if !stopped {
+			t.Errorf("at %d MB, a pipeline with a burst of %d MB was not stopped", used, burst)
+		}
 	}
 }
 

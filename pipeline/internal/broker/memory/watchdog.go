@@ -123,7 +123,7 @@ func (w *Watchdog) check(burst int64) {
 		w.shortUntil.Store(time.Now().Add(shortFor).UnixNano())
 	}
 	w.askToWaitLess(needed, burst, usages)
-	if w.awaitsRelief(needed - burst) {
+	if w.awaitsRelief(needed, burst) {
 		return
 	}
 	if index, _ := choose(w.limits, collectAt, needed, usages); index == nobody {

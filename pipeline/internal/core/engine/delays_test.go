@@ -306,6 +306,20 @@ func TestRestartsDoNotWaitAgainForAPartitionThatWasIdle(t *testing.T) {
 	s.expectWritten(530, 650)
 }
 
+// The whole topic is silent from 100 s to 500 s, and one of its partitions is then held up for 90 s.
+func TestARestartDoesNotCutTheWaitAfterASilenceShort(t *testing.T) {
+	for _, restartAt := range []int64{400, 520} {
+		s := newScene(t, "window: 1s", 2, producer(0, 0, 100, promptly), producer(1, 0, 100, promptly),
+			producer(0, 500, 700, promptly), producer(1, 500, 700, heldUp(500, 90)))
+		s.runUntil(restartAt)
+		s.restart(func(*checkpoint.Position) {})
+		s.runUntil(900)
+		if s.counted != 600 {
+			t.Errorf("with a restart at %d s, %d of 600 records are counted", restartAt, s.counted)
+		}
+	}
+}
+
 // The silence of a partition begins when the worker starts, and not when it reaches that partition's last old record.
 func TestABacklogWaitsOnlyOnceForPartitionsThatEndInIt(t *testing.T) {
 	const length = 120_000

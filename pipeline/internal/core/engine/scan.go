@@ -93,8 +93,22 @@ func (s *shard) noteScanned(p *partition, b *stream.Batch, timeLimit int64) {
 	}
 }
 
+// AbandonScan notes that a scan has failed. The unread records can then have any event time, so a shard keeps its windows
+// open until it has read them all.
+func AbandonScan(w *Worker) {
+	for _, size := range w.sizes {
+		for _, s := range size.shards {
+			for _, p := range s.partitions {
+				if p.scan.begun {
+					p.scan.floors.Add(p.offsets.bound, stream.None)
+				}
+			}
+		}
+	}
+}
+
 // earliestUnread returns the earliest event time that the scan has found among the shard's unread records. It is None
-// while a scan is due, and math.MaxInt64 if no such record is known.
+// while a scan is due or has failed, and math.MaxInt64 if no such record is known.
 func (s *shard) earliestUnread() int64 {
 	earliest := int64(math.MaxInt64)
 	if !s.scans {

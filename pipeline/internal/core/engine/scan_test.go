@@ -59,6 +59,21 @@ func TestAScanHoldsNothingForSortedOrLateRecords(t *testing.T) {
 	}
 }
 
+func TestNoRecordIsLateAfterAFailedScan(t *testing.T) {
+	s := newScene(t, "window: 1m", 1, slices.Repeat(history(), 2))
+	s.restart(func(pos *checkpoint.Position) { pos.Stop = pos.End.High })
+	ScanFirst(s.worker)
+	s.step()
+	TakeUnscanned(s.worker)
+	AbandonScan(s.worker)
+	for !s.worker.Finished() {
+		s.step()
+	}
+	if want := int64(2 * (5*3600 - 180)); s.counted != want {
+		t.Errorf("counted %d records, want %d", s.counted, want)
+	}
+}
+
 func TestAScanGivesWayToMaxReplay(t *testing.T) {
 	s := newScene(t, "window: 1m, max_replay: 5000", 1, slices.Repeat(history(), 3))
 	s.runToEnd()

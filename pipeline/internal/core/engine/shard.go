@@ -175,10 +175,14 @@ func (s *shard) keepPartitionsIdle(now int64) {
 		return
 	}
 	// If the clock has closed all windows, the shard was silent as a whole, and its next record starts a new wait.
-	hasOpenWindows := s.largestTime() >= s.committedThrough
+	wasSilent := s.largestTime() < s.committedThrough
+	s.allIdle = wasSilent && s.plan.Idle > s.plan.LeastIdle
+	// If windows are overdue, that wait may be under way, and it is not known for which partition.
+	overdueFrom := stream.Plus(s.committedThrough, s.plan.MaxSpan(), s.plan.Grace, s.plan.LeastIdle)
+	wasMovingOn := !wasSilent && s.largestTime() <= overdueFrom
 	for _, p := range s.partitions {
 		isEmpty := p.offsets.endAtAssignment == 0 && p.offsets.applied == 0
-		wasLeftBehind := hasOpenWindows && p.progress.largestTime < s.committedThrough && p.offsets.committed >= p.offsets.endAtAssignment
+		wasLeftBehind := wasMovingOn && p.progress.largestTime < s.committedThrough && p.offsets.committed >= p.offsets.endAtAssignment
 		if isEmpty || wasLeftBehind {
 			p.idle.awaitedSince = stream.Minus(now, s.plan.Idle)
 		}

@@ -14,10 +14,10 @@ import (
 // limits, down to plan.LeastGrace and plan.LeastIdle:
 //
 //	retention    If the source keeps its records too briefly, the shard waits the least from the start.
-//	max_replay   Whenever a restart would read nearly as many records again, the oldest windows close at once.
+//	max_replay   Whenever a restart would read more than half as many records again, the oldest windows close at once.
 //	memory       The worker's owner halves the wait each time that memory runs short, and restores it when there is room.
 //
-// For example, take windows of 10 s, 100 records a second and a max_replay of 11,000. At the watermark 85 s, no window
+// For example, take windows of 10 s, 100 records a second and a max_replay of 16,000. At the watermark 85 s, no window
 // has waited for two minutes yet, and the open ones have 8,500 records. The oldest has waited for 75 s, so the shard tries
 // half of that. This closes the windows up to 40 s and leaves 4,500 records, after which the whole wait applies again.
 //
@@ -129,16 +129,16 @@ func (s *shard) oldestWait() int64 {
 	return int64(min(uint64(largest-oldestEnd), noLimit)) // The times can be further apart than an int64 holds.
 }
 
-// hasTooLongReplay reports whether a restart would need more than three quarters of max_replay after a commit of the closed
-// windows. Windows that have snapshots stay within max_replay by saving one.
+// hasTooLongReplay reports whether a restart would need more than half of max_replay after a commit of the closed windows.
+// Windows that have snapshots stay within max_replay by saving one.
 //
-// The last quarter is for the times in which even the least wait closes nothing. After a restart, for example, the records
+// The other half is for the times in which even the least wait closes nothing. After a restart, for example, the records
 // of the outage are committed before a quiet partition is idle again, and a second restart must not be refused then.
 func (s *shard) hasTooLongReplay() bool {
 	if s.plan.Snapshots.Enabled || s.replaying() {
 		return false
 	}
-	limit := s.plan.Spec.MaxReplay - s.plan.Spec.MaxReplay/4
+	limit := s.plan.Spec.MaxReplay / 2
 	var sinceLastCommit int64
 	for _, p := range s.partitions {
 		sinceLastCommit += p.offsets.applied - p.replay.fromOffset

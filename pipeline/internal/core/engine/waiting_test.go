@@ -60,7 +60,7 @@ func TestABacklogWaitsInKafkaWhileAQuietPartitionIsWaitedFor(t *testing.T) {
 
 func TestTheDefaultWaitGivesWayToMaxReplay(t *testing.T) {
 	records := producer(0, 0, 300, promptly)
-	s := newScene(t, "window: 10s, max_replay: 106", 1, records)
+	s := newScene(t, "window: 10s, max_replay: 160", 1, records)
 	s.runUntil(500)
 	if s.longestReplay > 80 || s.counted != 300 {
 		t.Errorf("a restart had to read up to %d records again, and %d are counted", s.longestReplay, s.counted)

@@ -24,7 +24,7 @@ func ShortenedWait(size *planner.Plan, s engine.Shortening, commands advice.Comm
 		setting := cluster.RetentionMS + "=" + strconv.FormatInt(milliseconds, 10)
 		cure = "Run `" + commands.AlterTopic(s.Topic, setting) + "` and restart the worker"
 	case engine.ByReplay:
-		cause = "the records that a restart has to read again would otherwise come close to max_replay (" + words.Number(size.Spec.MaxReplay) + ")"
+		cause = "a restart would otherwise have to read more than half of max_replay (" + words.Number(size.Spec.MaxReplay) + ") records again"
 		cure = "Raise max_replay"
 	default:
 		cause = "the worker is short of memory"

@@ -46,6 +46,7 @@ func (r *run) scan(ctx context.Context, w *engine.Worker, ranges cluster.Ranges)
 		return nil
 	})
 	if cluster.IsStop(err) || retry.Of(err).Lasting {
+		engine.AbandonScan(w)
 		return nil // The worker meets the same obstacle, but first commits the records before it, and gives better advice.
 	}
 	return err
