@@ -78,14 +78,14 @@ def await_counts(night: Night, label: str, size: str) -> None:
     harness.until(f"all windows of {size} in the pipeline {label}", is_complete, every=10)
 
 
-def expect_old_loses(night: Night) -> None:
+def old_losses(night: Night) -> dict[Pause, int]:
+    """Returns how many records each pause has cost 0.9.0, in both sizes together."""
     lost = dict.fromkeys(PAUSES, 0)
     pauses = {topic.name: pause for topic, pause in night.pauses.items()}
-    for (topic, _), (counted, produced) in night.miscounted("old", "1s", 1, list(night.pauses)).items():
-        lost[pauses[topic]] += produced - counted
-    outlasting = [pause for pause in PAUSES if pause.seconds >= 20]
-    expect(all(lost[pause] > 0 for pause in outlasting), f"a long pause does not trouble 0.9.0: {lost}")
-    print("ok  0.9.0 loses records: " + ", ".join(f"{count} in {pause.seconds} s alone in {pause.alone_in}" for pause, count in lost.items()), flush=True)
+    for size, seconds in SIZES.items():
+        for (topic, _), (counted, produced) in night.miscounted("old", size, seconds, list(night.pauses)).items():
+            lost[pauses[topic]] += produced - counted
+    return lost
 
 
 def check(name: str, chosen: list[Shape], seed: int) -> None:
@@ -105,7 +105,8 @@ def check(name: str, chosen: list[Shape], seed: int) -> None:
         for label, size in ("both", "1s"), ("both", "1m"), ("seconds", "1s"):
             await_counts(night, label, size)
         print(f"ok  all {night.produced.total()} records of {len(night.topics)} topics are counted once, in seconds and in minutes", flush=True)
-        expect_old_loses(night)
+        lost = old_losses(night)
+        print("    0.9.0 has lost " + ", ".join(f"{count} in {pause.seconds} s alone in {pause.alone_in}" for pause, count in lost.items()), flush=True)
 
         peak = lone.peak_bytes()
         print(f"    The seconds alone took {peak / 1e6:.0f} MB and {lone.process.cpu_seconds():.1f} s of CPU time.", flush=True)
@@ -119,6 +120,8 @@ def check(name: str, chosen: list[Shape], seed: int) -> None:
 
     harness.aggrun("audit", both, *REGISTRY_FLAGS, "--from", "earliest", "--to", "latest", log=WORK / "audit.log")
     print("ok  the audit passes", flush=True)
+    # Silence closes only windows that have records, so what a pause of a whole topic costs depends on where in the minute it begins.
+    expect(all(lost[pause] > 0 for pause in PAUSES if pause.seconds >= 20 and pause.alone_in != "topic"), "a long pause does not trouble 0.9.0")
     expect(len(scraped) == len(today) + 1 and any(labels["job"] == "old" for labels in fired), "Prometheus does not notice the losses of 0.9.0")
     expect(all(labels["job"] == "old" for labels in fired), f"alerts have fired: {fired}")
     expect(logged <= {OF_KILL}, f"the workers have logged the problems {logged}")
