@@ -174,9 +174,8 @@ func WaitLess(w *Worker) {
 				longest = max(longest, min(s.wait.longest, s.oldestWait()))
 			}
 		}
-		if !size.scans { // A backlog can have older windows, but only a scan makes them wait longer than any default.
-			longest = min(longest, int64(spec.DefaultIdle))
-		}
+		// A backlog can have much older windows than any default waits for, and half of their age might close nothing.
+		longest = min(longest, int64(spec.DefaultIdle))
 		if longest >= 0 {
 			size.setMemoryWait(longest / 2)
 			size.cadence.endInterval()
