@@ -76,7 +76,7 @@ func (s *stage) exportedMeters(settings string) string {
 }
 
 func metersText(settings string) string {
-	return "pipelines:\n  MY-p: {source: {topics: MY-m*, format: json}, window: 1s, operations: mean, " + settings + "}\n"
+	return "pipelines:\n  MY-p: {source: {topics: MY-m*, format: json}, window: {size: 1s, grace: 1s}, operations: mean, " + settings + "}\n"
 }
 
 // fillMeters fills the topic MY-m with five windows of two meters, and a bad record. It returns the start of the first window.
