@@ -244,7 +244,7 @@ var onKafka = []check{
 		full:  `python .ci/results/observatory/check.py --shapes "${SHAPES:-}"`,
 	},
 	{
-		name: "waiting", doc: "with the default grace and idle, 395 live topics lose nothing to pauses and fit their memory, unsorted history is counted, and open windows of 0.9.0 continue; CHECKS=pauses takes one part, and SHAPES=FILE replaces the generated topics; needs Linux", pace: alone, kafka: oneBroker, needs: forPython, ownParts: 1,
+		name: "waiting", doc: "with the default grace and idle, 395 live topics lose nothing to pauses and fit their memory, unsorted history is counted, and open windows of 0.9.0 continue; CHECKS=pauses takes one part, and SHAPES=FILE replaces the generated topics; needs Linux", pace: alone, kafka: oneBroker, needs: forPython, byChance: true,
 		full:     `export OLD; ` + withRelease(shortWait, `python .ci/results/waiting/check.py --shapes "${SHAPES:-}" ${CHECKS:-}`),
 		onlyFull: "it sits out the default wait several times; the tests of the engine and the simulator play the same delays in virtual time",
 	},
