@@ -9,7 +9,6 @@ import (
 	"github.com/aggrun/aggrun/internal/report/advice"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
-	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -118,7 +117,7 @@ func disorderAdvice(l *engine.Loss, s *spec.Pipeline) string {
 	if grace > time.Second {
 		grace = (grace + time.Second - 1).Truncate(time.Second)
 	}
-	settings := planner.AdviseGrace(s, grace)
+	settings := AdviseGrace(s, grace)
 	idleIsTooShort := s.Idle > 0 && time.Duration(silence) >= s.Idle
 	if cause != "" && idleIsTooShort {
 		settings += ", and " + longerIdle(l, s)
@@ -129,6 +128,19 @@ func disorderAdvice(l *engine.Loss, s *spec.Pipeline) string {
 	}
 	return strings.TrimSpace(fmt.Sprintf("%s To accept %s that are this late, %s. A longer grace period delays every result.",
 		cautions, accepted, settings))
+}
+
+// AdviseGrace returns the change that gives a pipeline the grace period it needs, as in "write `grace: 5m` in the window".
+// It never proposes less than the default of any window size. If the default is enough, it prefers that to the same
+// value in the spec, which would not give way to limits.
+func AdviseGrace(p *spec.Pipeline, needed time.Duration) string {
+	if needed <= p.Window.DefaultGrace() && !p.Window.HasDefaultGrace() {
+		return "remove " + p.Advise(advice.Remove("window.grace")).String()
+	}
+	for _, size := range p.Sizes() {
+		needed = max(needed, size.Window.DefaultGrace())
+	}
+	return "write " + p.Advise(advice.Set("window.grace", words.Duration(needed))).String()
 }
 
 // ClockAdvice says what to do about a producer whose clock is ahead.

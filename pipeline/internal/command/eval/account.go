@@ -258,7 +258,7 @@ func (a *account) alwaysNull(s *localrun.Stage) []finding.Finding {
 
 func (r *run) explain(s *localrun.Stage, a *account, fates engine.Fates) {
 	grace := (time.Duration(a.behind) + time.Second).Truncate(time.Second)
-	inTime := "; sort the input by time, or " + planner.AdviseGrace(&s.Plan.Spec, grace)
+	inTime := "; sort the input by time, or " + status.AdviseGrace(&s.Plan.Spec, grace)
 	if s.Plan.Spec.Updates.Revise > 0 {
 		inTime += ". Unlike a running pipeline, eval does not revise windows"
 	}

@@ -1,13 +1,6 @@
 package planner
 
-import (
-	"time"
-
-	"github.com/aggrun/aggrun/internal/report/advice"
-	"github.com/aggrun/aggrun/internal/report/words"
-	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
-	"github.com/aggrun/aggrun/spec"
-)
+import "github.com/aggrun/aggrun/pipeline/internal/core/stream"
 
 // This file says what follows for a plan from the defaults of grace and idle, which together are the default wait.
 
@@ -20,19 +13,6 @@ func (p Opened) WithLeastWait() *Plan {
 		size.Grace = size.LeastGrace
 		size.Idle = size.LeastIdle
 	})
-}
-
-// AdviseGrace returns the change that gives a pipeline the grace period it needs, as in "write `grace: 5m` in the window".
-// It never proposes less than the default of any window size. If the default is enough, it prefers that to the same
-// value in the spec, which would not give way to limits.
-func AdviseGrace(p *spec.Pipeline, needed time.Duration) string {
-	if needed <= p.Window.DefaultGrace() && !p.Window.HasDefaultGrace() {
-		return "remove " + p.Advise(advice.Remove("window.grace")).String()
-	}
-	for _, size := range p.Sizes() {
-		needed = max(needed, size.Window.DefaultGrace())
-	}
-	return "write " + p.Advise(advice.Set("window.grace", words.Duration(needed))).String()
 }
 
 // WaitRetention returns the retention that sources need for the default wait of all window sizes, in ns.
