@@ -27,7 +27,7 @@ func TestEmptyPartitionIsWaitedForOnlyOnce(t *testing.T) {
 			stored := checkpoint.Checkpoint{Largest: largest, Closed: c.closed, Skipped: c.skipped, Forgotten: none}
 			sh.restore(checkpoint.Position{Partition: sh.partitions[i].ID, Stop: none, Checkpoint: stored}, today*1e9)
 		}
-		for now := int64(today + 1); now <= today+10; now++ {
+		for now := today + 1; now <= today+10; now++ {
 			sh.reads(t, sh.partitions[0], now, now)
 		}
 		if waits := sh.closedThrough < today*1e9; waits != c.waits {
