@@ -19,7 +19,7 @@ import pauses
 import shapes
 import upgrade
 
-OPTIONS = harness.options(["upgrade", "history", "memory", "pauses"], topics=395, seed=1, shapes="")
+OPTIONS = harness.options(["upgrade", "memory", "pauses", "history"], topics=395, seed=1, shapes="")
 SHAPES = shapes.load(Path(OPTIONS.shapes)) if OPTIONS.shapes else shapes.generate(OPTIONS.topics, OPTIONS.seed)
 
 # Each part gets the name that its topics and pipelines begin with.
