@@ -22,7 +22,7 @@ func TestEndToEndSecureStageWithAHiddenTopic(t *testing.T) {
 		described []string
 		says      []string
 		want      string
-		exitCode  int // of the run that gets the rest of in-b
+		dropsLate bool // the rest of in-b comes too late
 	}{
 		"one topic": {
 			described: []string{"in-a"},
@@ -30,8 +30,8 @@ func TestEndToEndSecureStageWithAHiddenTopic(t *testing.T) {
 				"reads 1 topic that this worker is not permitted to describe",
 				"Allow Describe on all topics that the sources of pipeline MY-hours match",
 			},
-			want:     "1: 360 stage-not-followed",
-			exitCode: 1, // It drops these results as late.
+			want:      "1: 360 stage-not-followed",
+			dropsLate: true,
 		},
 		"both topics": {described: []string{"in-a", "in-b"}, want: "1: 480"},
 	} {
@@ -53,8 +53,10 @@ func TestEndToEndSecureStageWithAHiddenTopic(t *testing.T) {
 
 			s.writeHours("in-b", aprilAt(1, 13), aprilAt(2, 2))
 			s.catchUp(path, s.only("hours"))
-			if o := s.login(nil).run("run", "--until-end", "-f", path, s.only("days")); o.code != c.exitCode {
-				t.Errorf("exit code %d, want %d:\n%s", o.code, c.exitCode, o.stderr)
+			if c.dropsLate {
+				s.login(nil).mustDropLateRecords("run", "--until-end", "-f", path, s.only("days"))
+			} else {
+				s.login(nil).catchUp(path, s.only("days"))
 			}
 			s.wantDays(c.want)
 		})
