@@ -244,6 +244,11 @@ var onKafka = []check{
 		full:  `python .ci/results/observatory/check.py --shapes "${SHAPES:-}"`,
 	},
 	{
+		name: "waiting-upgrade", doc: "a month, sessions and spans without grace go back and forth between 0.9.0 and today's build; needs Linux", pace: waiting, kafka: oneBroker, needs: forPython, ownParts: 1,
+		full:     `export OLD; ` + withRelease(shortWait, `python .ci/results/waiting/check.py upgrade`),
+		onlyFull: "it builds release 0.9.0; `test` continues that release's recordings",
+	},
+	{
 		name: "waiting", doc: "with the default grace and idle, 395 live topics lose nothing to pauses and fit their memory, unsorted history is counted, and open windows of 0.9.0 continue; CHECKS=pauses takes one part, and SHAPES=FILE replaces the generated topics; needs Linux", pace: alone, kafka: oneBroker, needs: forPython, byChance: true,
 		full:     `export OLD; ` + withRelease(shortWait, `python .ci/results/waiting/check.py --shapes "${SHAPES:-}" ${CHECKS:-}`),
 		onlyFull: "it sits out the default wait several times; the tests of the engine and the simulator play the same delays in virtual time",
