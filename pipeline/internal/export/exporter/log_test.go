@@ -3,6 +3,7 @@ package exporter
 import (
 	"errors"
 	"maps"
+	"net"
 	"slices"
 	"sync"
 	"testing"
@@ -28,17 +29,30 @@ type replicas struct {
 	fake   *kfake.Cluster
 	client *kgo.Client
 	log    *topicLog
+
+	followerLost chan struct{} // has a value once the client has given up a connection to the follower
+}
+
+// OnBrokerDisconnect implements kgo.HookBrokerDisconnect.
+func (r *replicas) OnBrokerDisconnect(broker kgo.BrokerMetadata, _ net.Conn) {
+	if broker.NodeID != 1 {
+		return
+	}
+	select {
+	case r.followerLost <- struct{}{}:
+	default:
+	}
 }
 
 func newReplicas(t *testing.T) *replicas {
 	t.Parallel()
-	r := &replicas{t: t}
+	r := &replicas{t: t, followerLost: make(chan struct{}, 1)}
 	var err error
 	r.fake, err = kfake.NewCluster(kfake.NumBrokers(2), kfake.SeedTopics(1, replicated.Topic))
 	r.must(err)
 	t.Cleanup(r.fake.Close)
 	r.client, err = kgo.NewClient(kgo.SeedBrokers(r.fake.ListenAddrs()...), kgo.Rack("near"),
-		kgo.MetadataMinAge(20*time.Millisecond), kgo.DisableClientMetrics())
+		kgo.MetadataMinAge(20*time.Millisecond), kgo.DisableClientMetrics(), kgo.WithHooks(r))
 	r.must(err)
 	t.Cleanup(r.client.Close)
 	r.log = &topicLog{cluster: cluster.New(r.client, cluster.Config{Limit: time.Minute})}
@@ -147,6 +161,11 @@ func TestFetchFromFollower(t *testing.T) {
 			}
 			fetchAsks(0, 1, 0)
 			fetchAsks(0)
+			if follower == "disconnected" {
+				// kgo fails a request before it marks the connection as dead. A request in between would use that
+				// connection, and fail without reaching the follower. A real pause is long enough to rule this out.
+				<-r.followerLost
+			}
 			r.log.fellBack = r.log.fellBack.Add(-followerPause)
 			fetchAsks(0, 1, 0)
 		})
