@@ -45,7 +45,8 @@ func DroppedLate(sizes []*Losses) error {
 		windows.From = stream.Minus(windows.From, int64(window.Longest()))
 		windows.To = stream.Plus(windows.To, int64(window.Longest()))
 	}
-	return fmt.Errorf("%s too late for windows that were already written. Everything else is committed. To count %s, run `%s`",
+	return fmt.Errorf("%s too late for windows that were already written. Everything else is committed. A backfill would also count a duplicate "+
+		"again, unless the spec has unique. To count %s, run `%s`",
 		words.Plural(records, "record")+" came", words.Choose(records, "it", "them"),
 		OverwriteCommand(adviser.commandsFor(topics), windows))
 }
