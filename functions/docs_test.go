@@ -144,9 +144,6 @@ func notes(f Function) (all []string) {
 	if f.Empty != noneOfNone && f.Empty != ofAnyWindow {
 		all = append(all, emptyNote(f.Empty))
 	}
-	if f.FirstValue && f.Empty == noneOfOne {
-		all = append(all, "under `operations`, however, {names} return{s} the first value of a [small sample](#small-samples) by default")
-	}
 	return all
 }
 

@@ -61,7 +61,7 @@ func (f *Few) findQuartiles() *fewQuartiles {
 			q.readSorted(column, n)
 		default:
 			s := q.samples[column].(*samples)
-			q.q1[column], _ = s.q1() // It is NaN if there is none.
+			q.q1[column], _ = s.q1()
 			q.median[column], _ = s.median()
 			q.q3[column], _ = s.q3()
 		}
@@ -73,9 +73,9 @@ func (f *Few) findQuartiles() *fewQuartiles {
 func (q *fewQuartiles) readSorted(column, n int) {
 	s := q.sorted
 	q.median[column] = (s.at((n-1)/2, column) + s.at(n/2, column)) / 2
-	if n < 2 {
-		q.q1[column] = math.NaN()
-		q.q3[column] = math.NaN()
+	if n < fewestInterpolated {
+		q.q1[column] = s.at(0, column)
+		q.q3[column] = s.at(n-1, column)
 		return
 	}
 	j, delta := quartilePlace(1, n)

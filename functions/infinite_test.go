@@ -15,9 +15,9 @@ func TestInfiniteValues(t *testing.T) {
 		values []float64
 		want   string
 	}{
-		{[]float64{inf}, "sum +Inf mean +Inf rms +Inf min +Inf max +Inf median +Inf p95 +Inf quantile +Inf approx_quantile +Inf mode +Inf first +Inf last +Inf"},
+		{[]float64{inf}, "sum +Inf mean +Inf rms +Inf min +Inf max +Inf median +Inf q1 +Inf q3 +Inf p95 +Inf quantile +Inf approx_quantile +Inf mode +Inf first +Inf last +Inf"},
 		{[]float64{inf, inf}, "sum +Inf mean +Inf rms +Inf min +Inf max +Inf median +Inf q1 +Inf q3 +Inf p95 +Inf quantile +Inf approx_quantile +Inf mode +Inf first +Inf last +Inf"},
-		{[]float64{inf, 1}, "sum +Inf mean +Inf rms +Inf min 1 max +Inf range +Inf median +Inf q1 -Inf q3 +Inf p95 +Inf quantile +Inf approx_quantile +Inf mode 1 first +Inf last 1"},
+		{[]float64{inf, 1}, "sum +Inf mean +Inf rms +Inf min 1 max +Inf range +Inf median +Inf q1 1 q3 +Inf p95 +Inf quantile +Inf approx_quantile +Inf mode 1 first +Inf last 1"},
 		{[]float64{-inf, 1, 2}, "sum -Inf mean -Inf rms +Inf min -Inf max 2 range +Inf median 1 q1 -Inf q3 2 p95 1.9 quantile 2 approx_quantile 2 mode -Inf first -Inf last 2"},
 		{[]float64{1, inf, inf}, "sum +Inf mean +Inf rms +Inf min 1 max +Inf range +Inf median +Inf q1 1 q3 +Inf p95 +Inf quantile +Inf approx_quantile +Inf mode +Inf first 1 last +Inf"},
 		{[]float64{-inf, 1, -inf}, "sum -Inf mean -Inf rms +Inf min -Inf max 1 range +Inf median -Inf q1 -Inf q3 1 p95 -Inf quantile 1 approx_quantile 1 mode -Inf first -Inf last -Inf"},

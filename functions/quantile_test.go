@@ -62,12 +62,12 @@ func numpyError(s *samples, p float64) float64 {
 	return 0x1p-50 * (float64(n)*(high-low) + max(math.Abs(low), math.Abs(high)))
 }
 
-// For three values or more, r6 gives the same quartiles as q1 and q3, and the same median.
+// The method r6 gives the same quartiles as q1 and q3, and the same median.
 func TestQuantilesAgreeWithQuartiles(t *testing.T) {
 	r := rand.New(rand.NewPCG(13, 14))
 	for range 2000 {
 		s := fold(nil, Samples, randomWindow(r)).(*samples)
-		if len(s.keys) < 3 {
+		if len(s.keys) == 0 {
 			continue
 		}
 		for p, read := range map[float64]func() (float64, bool){0.25: s.q1, 0.5: s.median, 0.75: s.q3} {

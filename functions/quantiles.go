@@ -8,7 +8,7 @@ import (
 
 const (
 	sorted  = "; the values are sorted and numbered from 1"
-	weibull = "Hyndman & Fan 1996, type 6; Python statistics.quantiles(n=4), exclusive"
+	weibull = "Hyndman & Fan 1996, type 6; numpy.quantile's weibull; Python statistics.quantiles(n=4), from three values on"
 )
 
 var quantiles = []Function{
@@ -21,14 +21,14 @@ var quantiles = []Function{
 	},
 	{
 		Name: "q1", Doc: "the first quartile",
-		Formula: "the value at position `(n+1)/4`, interpolated linearly (or extrapolated if there are only two values)" + sorted, Empty: noneOfOne, Source: weibull,
+		Formula: "the value at position `(n+1)/4`, interpolated linearly. The position is clamped between 1 and `n`" + sorted, Empty: noneOfNone, Source: weibull,
 		Example: "q1(x) of 1, 2, 3, 4, 5, 6, 7, 8, 9, 10 is 2.75",
 		Unit:    SameUnit, Operation: true, FirstValue: true, Kind: Samples, Value: of((*samples).q1), ofFew: (*Few).q1,
 		decisions: traits.Decide(traits.Safe, traits.Weighted, traits.Varies, traits.Level),
 	},
 	{
 		Name: "q3", Doc: "the third quartile",
-		Formula: "the value at position `3*(n+1)/4`, interpolated linearly (or extrapolated if there are only two values)" + sorted, Empty: noneOfOne, Source: weibull,
+		Formula: "the value at position `3*(n+1)/4`, interpolated linearly. The position is clamped between 1 and `n`" + sorted, Empty: noneOfNone, Source: weibull,
 		Example: "q3(x) of 1, 2, 3, 4, 5, 6, 7, 8, 9, 10 is 8.25",
 		Unit:    SameUnit, Operation: true, FirstValue: true, Kind: Samples, Value: of((*samples).q3), ofFew: (*Few).q3,
 		decisions: traits.Decide(traits.Safe, traits.Weighted, traits.Varies, traits.Level),
@@ -71,21 +71,29 @@ func (s *samples) q1() (float64, bool) { return s.quartile(1) }
 func (s *samples) q3() (float64, bool) { return s.quartile(3) }
 
 // quartile computes step by step as Python's statistics.quantiles does, so that the bits are
-// equal. The position is i(n+1)/4. It is limited to pairs that exist, so two values are
-// extrapolated.
+// equal. The position is i(n+1)/4. With one or two values, that lies outside them. Python then
+// extrapolates, whereas this gives the nearest value, as NumPy does.
 func (s *samples) quartile(i int) (float64, bool) {
 	n := len(s.keys)
-	if n < 2 {
+	switch {
+	case n == 0:
 		return none()
+	case n < fewestInterpolated && i == 1:
+		return s.at(0), true
+	case n < fewestInterpolated:
+		return s.at(n - 1), true
 	}
 	j, delta := quartilePlace(i, n)
 	return between(s.at(j-1), s.at(j), delta)
 }
 
-// quartilePlace returns the place of the quartile i among n sorted values, of which there must be at least two. It is
-// delta quarters of the way from the index j-1 to j.
+// fewestInterpolated is the least number of values among which the positions of q1 and q3 lie.
+const fewestInterpolated = 3
+
+// quartilePlace returns the place of the quartile i among n sorted values, of which there must be at least
+// fewestInterpolated. It is delta quarters of the way from the index j-1 to j.
 func quartilePlace(i, n int) (j int, delta float64) {
-	j = min(max(i*(n+1)/4, 1), n-1)
+	j = min(i*(n+1)/4, n-1)
 	return j, float64(i*(n+1) - 4*j)
 }
 

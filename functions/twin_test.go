@@ -130,11 +130,12 @@ func twinMedian(w window) answer {
 
 func twinQuartile(w window, i int) answer {
 	n := len(w.values)
-	if n < 2 {
+	if n == 0 {
 		return answer{}
 	}
-	j := min(max(i*(n+1)/4, 1), n-1)
-	return mixed(twinAt(w, j-1).value, twinAt(w, j).value, i*(n+1)-4*j)
+	quarters := min(max(i*(n+1), 4), 4*n) // the position, clamped between 1 and n
+	j := quarters / 4
+	return mixed(twinAt(w, j-1).value, twinAt(w, min(j, n-1)).value, quarters%4)
 }
 
 // mixed is the point delta quarters of the way from a to b.

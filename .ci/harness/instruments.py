@@ -31,7 +31,6 @@ def pipeline(name: str, window: Object, rollup: str) -> Object:
         "window": window,
         "rollups": [rollup],
         "operations": OPERATIONS,
-        "min_sample_size": 1,
         "sink": {"topic": "stats-{size}.{topic}", "time": "start", "partitions": 1},
     }
 

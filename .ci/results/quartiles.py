@@ -2,8 +2,9 @@
 
 The windows have 1 to 300 records, with missing values, both zeros, infinities and ties. It has these parts:
 
-turns        two pipelines change between the programs in the middle of their windows, and two others do not; all write the
-             same bits and pass both audits, with one and three partitions, and with replays and snapshots
+turns        two pipelines change between the programs in the middle of their windows, and two others do not. Each has the
+             bits of the program that closes its windows, with one and three partitions, and with replays and snapshots.
+             The programs differ only for one or two values, and no script may repair those results
 max_samples  both programs stop at the same number of values
 """
 
@@ -22,19 +23,21 @@ import fastavro
 import harness
 import registries
 from harness import AGGRUN, REGISTRY_FLAGS, Object, expect
+from quartile import quartile
 
 OPTIONS = harness.options(["turns", "max_samples"], groups=300)
 OLD = os.environ["OLD"]
 START = 1_759_276_800  # This is 1 October 2025, in seconds.
 DICE = random.Random(1)
+AUDIT_FLAGS = [*REGISTRY_FLAGS, "--from", "earliest", "--to", "latest"]
 
 SEVEN: dict[str, Callable[[list[float]], float]] = {
     "min": min,
-    "q1": lambda values: statistics.quantiles(values)[0],
+    "q1": lambda values: quartile(values, 1),
     "mean": statistics.mean,
     "median": statistics.median,
     "stdev": statistics.stdev,
-    "q3": lambda values: statistics.quantiles(values)[2],
+    "q3": lambda values: quartile(values, 3),
     "max": max,
 }
 SIGNALS: dict[str, Callable[[], float | None]] = {
@@ -76,16 +79,31 @@ def write_spec(topic: str, name: str, **settings: object) -> Path:
     return harness.write_spec(name, {name: pipeline | settings})
 
 
+def results_in(sink: str) -> list[Any]:
+    schema = json.loads(registries.client(harness.SINK_REGISTRY).get_latest_version(f"{sink}-value").schema.schema_str or "")
+    return [fastavro.schemaless_reader(io.BytesIO((m.value() or b"")[5:]), schema, None) for m in harness.messages(sink)]
+
+
+def compare_programs(topic: str, by_device: dict[str, list[Object]]) -> None:
+    """Up to 0.9.0, the stdev of one value is that value, and the quartiles of two values are extrapolated."""
+    old = {result["device"]: result for result in results_in(f"{topic}-old")}
+    for result in results_in(f"{topic}-new"):
+        device = result["device"]
+        changed = {1: ["stdev"], 2: ["q1", "q3"]}
+        may_differ = {f"{name}_{field}" for field in FIELDS for name in changed.get(len(present(by_device[device], field)), [])}
+        differing = {name for name, value in result.items() if repr(value) != repr(old[device][name])}
+        expect(differing <= may_differ, f"{device}: the older program has other values for {differing - may_differ}")
+
+
 def compare_with_python(sink: str, by_device: dict[str, list[Object]]) -> None:
     """Python's statistics are exact, so each value has to be equal. They are not defined for infinities, except for the extremes."""
-    schema = json.loads(registries.client(harness.SINK_REGISTRY).get_latest_version(f"{sink}-value").schema.schema_str or "")
-    results: list[Any] = [fastavro.schemaless_reader(io.BytesIO((m.value() or b"")[5:]), schema, None) for m in harness.messages(sink)]
+    results = results_in(sink)
     expect(sorted(result["device"] for result in results) == sorted(by_device), f"{sink} does not have one result for each device")
     for result in results:
         for field in FIELDS:
             values = present(by_device[result["device"]], field)
             for name in SEVEN if all(map(math.isfinite, values)) else ["min", "max"]:
-                want = SEVEN[name](values) if len(values) > 1 else next(iter(values), None)  # A single value stands for all seven.
+                want = SEVEN[name](values) if len(values) >= (2 if name == "stdev" else 1) else None
                 expect(result[f"{name}_{field}"] == want, f"{name} of {values} is {result[f'{name}_{field}']!r}, want {want!r}")
 
 
@@ -110,13 +128,16 @@ def take_turns(partitions: int, seconds: int, has_snapshots: bool) -> None:
                     restores = has_snapshots and any(programs[:turn])
                     expect(("restored open windows" in log) == restores, f"{name}, turn {turn}: {log}")
         written = {name: sorted((m.value() or b"")[5:] for m in harness.messages(f"{topic}-{name}")) for name in schedules}
-        for name, results in written.items():
-            expect(results == written["old"], f"the results of {name} differ from those of the older program")
+        for name, same in [("upgrade", "old"), ("rollback", "new")]:
+            expect(written[name] == written[same], f"the results of {name} differ from those of {same}")
+        compare_programs(topic, by_device)
         compare_with_python(f"{topic}-new", by_device)
-        for program, name in [(OLD, "new"), (AGGRUN, "old")]:
-            report = harness.aggrun("audit", specs[name], *REGISTRY_FLAGS, "--from", "earliest", "--to", "latest", program=program).output
+        for program, name in [(OLD, "upgrade"), (AGGRUN, "rollback")]:
+            report = harness.aggrun("audit", specs[name], *AUDIT_FLAGS, program=program).output
             expect(f"{len(sizes)} equal" in report, report)
-    print(f"ok  {len(sizes)} windows of {seconds} s in {partitions} partitions: the same bits from both programs and from Python")
+        report = harness.aggrun("audit", specs["old"], *AUDIT_FLAGS, code=1).output
+        expect("Review before you run this" in report and "To correct these results" not in report, report)
+    print(f"ok  {len(sizes)} windows of {seconds} s in {partitions} partitions: the bits of Python, also across a change of the program")
 
 
 def turns() -> None:

@@ -44,7 +44,7 @@ class Site:
         self.spec = harness.write_spec(name, {"exposures": harness.short_wait({
             "sources": [{"topics": [t], "format": "json", "fields": [f"x{i}"]} for i, t in enumerate(self.topics)],
             "window": {"from": {"topic": self.camera, "format": "avro"}, "start": "dateObs", "end": "dateEnd", "scale": "tai", "keep": "imageName", "wait": "6h"},
-            "operations": list(STATISTICS), "small_sample": "null", "sink": self.sink,
+            "operations": list(STATISTICS), "min_sample_size": 2, "small_sample": "null", "sink": self.sink,
         })})
         self.consumer = harness.consumer()
         self.consumer.assign([TopicPartition(self.sink, 0, 0)])

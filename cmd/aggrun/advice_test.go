@@ -50,7 +50,6 @@ var adviceCases = []adviceCase{
 	{code: finding.InvalidSpec, settings: ofMast + "}, sink: {namespace: org.example}" + maxima},
 	{code: finding.InvalidSpec, settings: "source: {topics: MY-lift, derive: {name: state}}, group_by: name, sink: {name: '{name}'}" + maxima},
 	{code: finding.RegistryMissing, settings: "source: MY-mast" + maxima, env: map[string]string{"AGGRUN_SOURCE_REGISTRY": "", "AGGRUN_SINK_REGISTRY": ""}, says: "source has no format"},
-	{code: finding.SmallSamples, settings: "source: MY-lift, window: 10ms, operations: stdev", says: "`min_sample_size: 1` in the pipeline"},
 	{code: finding.TopicMissing, settings: "source: MY-lfit" + maxima, says: "did you mean"},
 	{code: finding.TopicMissing, settings: "source: {topics: [MY-lift, MY-dime]}" + maxima, says: "did you mean"},
 	{code: finding.WrongFormat, settings: "sources: [MY-lift, MY-mast]" + maxima, says: "in place of sources[1]"},

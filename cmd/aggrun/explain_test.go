@@ -127,7 +127,7 @@ func TestEndToEndExplainOutcomes(t *testing.T) {
 
 func TestEndToEndExplainLeftOutResults(t *testing.T) {
 	s := newExplainStage(t, `source: {topics: MY-in, format: json}, group_by: [g], window: {size: 20s, advance: 10s}, max_groups: 2,
-  operations: [max], top: {n: 1, by: max_x, rank: place}`)
+  operations: [max], min_sample_size: 2, small_sample: first_value, top: {n: 1, by: max_x, rank: place}`)
 	s.send("in", `11 {"g":1,"x":1}`, `12 {"g":"1","x":5,"own":1}`, `13 {"g":"c","x":9,"secret":1}`, `21 {"g":1,"x":2,"y":7}`)
 	s.publish()
 	s.want(10, "--for g=1", "g,x,y 0,11,counted,1,1, 3,21,counted,1,2,7", "left out by top (1 by max_x)", "min_sample_size (2) in y,", "in double quotes")

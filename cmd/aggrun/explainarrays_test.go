@@ -11,7 +11,7 @@ import (
 
 func TestEndToEndExplainArrays(t *testing.T) {
 	s := newExplainStage(t, `source: {topics: MY-in, format: json, fields: [x, "*[:]", "w[:]", "w[*]", "absent[:]"], map: {raw: force},
-  exclude_fields: ["raw[0]"]}, group_by: [g], window: 10s, operations: [sum]`)
+  exclude_fields: ["raw[0]"]}, group_by: [g], window: 10s, operations: [sum], min_sample_size: 2, small_sample: first_value`)
 	s.send("in",
 		`1 {"g":"a","w":[1,null,0.1],"raw":[9,8]}`,
 		`2 {"g":"b","secret":[1]}`,

@@ -97,8 +97,8 @@ func operation(op string, values []float64) any {
 		return float64(n)
 	case n == 0:
 		return nil
-	case n < 2:
-		return values[0]
+	case n == 1 && op == "stdev":
+		return nil
 	}
 	sorted := slices.Sorted(slices.Values(values))
 	switch op {
@@ -124,12 +124,13 @@ func operation(op string, values []float64) any {
 	panic("no definition of " + op)
 }
 
-// quartile computes a quartile like Python's statistics.quantiles(n=4), exclusive.
+// quartile computes a quartile like Python's statistics.quantiles(n=4), exclusive, but never outside the values.
 func quartile(sorted []float64, i int) float64 {
 	n := len(sorted)
-	j := min(max(i*(n+1)/4, 1), n-1)
-	delta := i*(n+1) - 4*j
-	return (sorted[j-1]*float64(4-delta) + sorted[j]*float64(delta)) / 4
+	quarters := min(max(i*(n+1), 4), 4*n)
+	j := quarters / 4
+	delta := quarters % 4
+	return (sorted[j-1]*float64(4-delta) + sorted[min(j, n-1)]*float64(delta)) / 4
 }
 
 func mean(values []float64) float64 {

@@ -13,8 +13,9 @@ import (
 )
 
 // TestReleasedSpec checks that a spec with every field and choice of the release is
-// valid, and has the same meaning. The exceptions are the defaults of grace, idle and
-// max_groups, which have risen since. CHANGELOG.md has their upgrade steps.
+// valid, and has the same meaning. The exceptions are the defaults of grace, idle,
+// max_groups and min_sample_size, and that a larger min_sample_size needs small_sample.
+// CHANGELOG.md has their upgrade steps.
 func TestReleasedSpec(t *testing.T) {
 	adviseOnBreak(t)
 	for _, name := range []string{"spec", "kinds", "updates", "lookups", "exports", "export-name", "expect", "dates", "arrays", "token", "kerberos", "msk", "plain", "scram"} {

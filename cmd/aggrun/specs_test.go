@@ -71,6 +71,15 @@ func TestExpressionCutByComment(t *testing.T) {
 	}
 }
 
+func TestMinSampleSizeNeedsAChoice(t *testing.T) {
+	const p = "p: {window: 1s, source: a, "
+	wantVet(t, p+"operations: max, min_sample_size: 5}", "For no value, write `small_sample: ")
+	wantVet(t, p+"operations: max, min_sample_size: 5}", "write `small_sample: first_value`")
+	wantVet(t, p+"operations: max, min_sample_size: 5, small_sample: first_value}", "")
+	wantVet(t, p+"operations: max, min_sample_size: 5, small_sample: 'null'}", "")
+	wantVet(t, p+"operations: max, min_sample_size: 1}", "")
+}
+
 func TestOneValueForAList(t *testing.T) {
 	wantVet(t, "p: {window: 1s, operations: mean, source: {topics: a, exclude: b, fields: x, exclude_fields: z}}", "")
 }
@@ -85,7 +94,7 @@ func TestLongSpecAsTyped(t *testing.T) {
 	var text strings.Builder
 	n := testsize.Rounds(10, 1000)
 	for i := range n {
-		fmt.Fprintf(&text, "p%d: # %s\n    description:\n    min_sample_size: \"2\"\n    window: 1s\n    operations: mean\n    source: t%[1]d\n  ", i, strings.Repeat("x", 300_000/n))
+		fmt.Fprintf(&text, "p%d: # %s\n    description:\n    min_sample_size: \"1\"\n    window: 1s\n    operations: mean\n    source: t%[1]d\n  ", i, strings.Repeat("x", 300_000/n))
 	}
 	wantVet(t, text.String(), "")
 }

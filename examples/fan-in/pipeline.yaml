@@ -16,5 +16,4 @@ pipelines:
     aggregates:
       difference: mean(inside) - mean(outside)
       share_open: count_if(open) / count(open)   # Only the dome's records have this field.
-    min_sample_size: 1
     sink: observatory-10s

@@ -11,4 +11,3 @@ pipelines:
       n: count(temperature)
       freezing: count_if(temperature < 0)
       names: count_distinct(sensorName)
-    min_sample_size: 1

@@ -20,7 +20,8 @@ pipelines: {
 		}
 		window: "10s"
 		operations: ["median", "q1", "q3", "count"]
-		small_sample: "null" // Write null if there are too few values.
+		min_sample_size: 2
+		small_sample:    "null" // Write null if there are too few values.
 	}
 }
 

@@ -1,4 +1,5 @@
-"""Writes percentiles.json.gz: three series of 300 values, and what numpy.percentile says about their first 1 to 300 values.
+"""Writes percentiles.json.gz: three series of 300 values, and the percentiles and the seven statistics of their first 1 to 300
+values, as NumPy computes them.
 
     python3 percentiles.py         (needs numpy; the output is reproducible)
 
@@ -8,12 +9,22 @@ The test that reads it runs whole pipelines, and is in pipeline/internal/command
 import gzip
 import json
 import random
+from collections.abc import Callable
 from pathlib import Path
+from typing import Any
 
 import numpy
 
 PERCENTS = {"p1": 1, "p7": 7, "p25": 25, "p50": 50, "p95": 95, "p99": 99, "p999": 99.9}
 LONGEST = 300
+SEVEN: dict[str, Callable[[Any], Any]] = {  # main adds stdev, which a single value lacks.
+    "min": lambda rows: rows.min(axis=1),
+    "q1": lambda rows: numpy.quantile(rows, 0.25, axis=1, method="weibull"),
+    "mean": lambda rows: rows.mean(axis=1),
+    "median": lambda rows: numpy.median(rows, axis=1),
+    "q3": lambda rows: numpy.quantile(rows, 0.75, axis=1, method="weibull"),
+    "max": lambda rows: rows.max(axis=1),
+}
 
 
 def main() -> None:
@@ -26,7 +37,9 @@ def main() -> None:
     table = numpy.array(series)
     # says[name][n - 1] has the percentile of the first n values of each series.
     says = {name: [numpy.percentile(table[:, :n], percent, axis=1).tolist() for n in range(1, LONGEST + 1)] for name, percent in PERCENTS.items()}
-    text = json.dumps({"series": series, "says": says}, sort_keys=True)
+    seven = {name: [statistic(table[:, :n]).tolist() for n in range(1, LONGEST + 1)] for name, statistic in SEVEN.items()}
+    seven["stdev"] = [table[:, :n].std(axis=1, ddof=1).tolist() if n > 1 else [None] * len(series) for n in range(1, LONGEST + 1)]
+    text = json.dumps({"series": series, "says": says | seven}, sort_keys=True)
     Path(__file__).with_suffix(".json.gz").write_bytes(gzip.compress(text.encode(), mtime=0))
 
 

@@ -6,7 +6,8 @@ module says of each, numbers as hexadecimal floats, null for no value.
 Where Python's answer leaves the range of a float (OverflowError, or an infinite
 median or quartile of finite values) the exact answer is recorded instead, or
 the infinity that it rounds to; of a quartile, what Python's steps give of values
-eight times smaller.
+eight times smaller. Python extrapolates the quartiles of two values, so those of
+one or two values are recorded as their minimum and maximum, as NumPy has them.
 """
 
 import gzip
@@ -91,8 +92,8 @@ def answers(data):
             "pstdev": statistics.pstdev,
             "variance": statistics.variance,
             "pvariance": statistics.pvariance,
-            "q1": lambda data: statistics.quantiles(data, n=4)[0],
-            "q3": lambda data: statistics.quantiles(data, n=4)[2],
+            "q1": lambda data: statistics.quantiles(data, n=4)[0] if len(data) > 2 else min(data),
+            "q3": lambda data: statistics.quantiles(data, n=4)[2] if len(data) > 2 else max(data),
         }
     return {name: answer(name, ask, data, exact) for name, ask in asked.items()}
 

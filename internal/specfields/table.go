@@ -125,7 +125,7 @@ var resultRows = []row[spec.Pipeline]{
 	one("having", "Having", Results, HashAggregates, func(p spec.Pipeline) string { return p.Having }).safe(),
 	one("top", "Top.N Top.By Top.Per Top.Rank Top.Ties", Results, HashAggregates, func(p spec.Pipeline) string { return TopText(p.Top) }).safe(),
 	one("baseline", "Baseline", Results, HashAggregates, func(p spec.Pipeline) string { return string(cmp.Or(p.Baseline, spec.BaselineFirst)) }).safe(),
-	one("min_sample_size", "MinSample", Results, HashSmallSample, func(p spec.Pipeline) string { return fmt.Sprint(p.MinSample) }).safe(),
+	one("min_sample_size", "MinSample", Results, HashSmallSample, minSampleText).safe(),
 	one("small_sample", "SmallSample", Results, HashSmallSample, func(p spec.Pipeline) string { return string(p.SmallSample) }).safe(),
 	one("idle", "Idle", Results, HashLimits, idleText).safe(),
 	one("max_future", "MaxFuture", Records, HashMaxFuture, func(p spec.Pipeline) string { return words.Duration(p.MaxFuture) }).safe(),

@@ -169,6 +169,13 @@ func idleText(p spec.Pipeline) string {
 	return durationOr(p.Idle, "off")
 }
 
+func minSampleText(p spec.Pipeline) string {
+	if p.HasDefaultMinSample() {
+		return fmt.Sprint(p.MinSample, " (default)")
+	}
+	return fmt.Sprint(p.MinSample)
+}
+
 func maxReplayText(p spec.Pipeline) string {
 	if !SetsMaxReplay(p) {
 		return fmt.Sprint(p.MaxReplay, " (default)")

@@ -20,6 +20,7 @@ from confluent_kafka.schema_registry.protobuf import ProtobufSerializer
 from confluent_kafka.serialization import MessageField, SerializationContext
 from google.protobuf import descriptor_pb2, descriptor_pool, message_factory
 from harness import WORK, Object, expect
+from quartile import quartile
 
 Key = tuple[str, int]  # the site, and the start of the window in seconds
 
@@ -133,14 +134,6 @@ def send(topic: str, values: Iterable[Any]) -> None:
     expect(producer.flush(harness.PATIENCE) == 0 and errors == {None}, f"{topic}: records were not sent: {errors}")
 
 
-def quartile(values: list[float], which: int) -> float:
-    """Where the quartile is one of the values, statistics.quantiles still weighs two of them, which fails for infinities."""
-    if min(values) == max(values):
-        return values[0]
-    position, rest = divmod(which * (len(values) + 1), 4)
-    return sorted(values)[position - 1] if rest == 0 else statistics.quantiles(values)[which - 1]
-
-
 OPERATIONS: dict[str, Callable[[list[float]], float]] = {
     "min": min, "max": max, "mean": statistics.mean, "median": statistics.median,
     "q1": lambda values: quartile(values, 1), "q3": lambda values: quartile(values, 3),
@@ -149,12 +142,12 @@ OPERATIONS: dict[str, Callable[[list[float]], float]] = {
 
 
 def computed(operation: str, elements: list[Any], has_infinity: bool) -> float | None:
-    """Returns the result of some elements, or None if it has no value. By default, a single value stands for all statistics."""
+    """Returns the result of some elements, or None if it has no value."""
     values = [float(v) for v in elements if v is not None and not math.isnan(v) and (has_infinity or math.isfinite(v))]
     if operation == "count":
         return len(values)
-    if len(values) < 2:
-        return values[0] if values else None
+    if len(values) < (2 if operation == "stdev" else 1):
+        return None
     result = OPERATIONS[operation](values)
     return None if math.isnan(result) else result
 

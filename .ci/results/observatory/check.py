@@ -53,7 +53,7 @@ def write_spec() -> Path:
     source = {"topics": f"{PREFIX}.*", "time": shapes.TIME, "fields": ["*", "*[:]"], "booleans": True, "missing": [shapes.NO_VALUE]}
     seconds = {"window": "1s", "operations": SEVEN, "sink": {"partitions": 1}}
     longer = {"window": "1m", "rollups": ["1h"], "operations": FOUR, "idle": "off", "sink": {"topic": "stats-{size}.{topic}", "partitions": 1}}
-    common = {"source": source, "min_sample_size": 1}
+    common = {"source": source}
     return harness.write_spec("observatory", {f"{NAME}-seconds": harness.short_wait(common | seconds), f"{NAME}-longer": harness.short_wait(common | longer)})
 
 

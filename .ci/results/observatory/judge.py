@@ -19,6 +19,7 @@ import harness
 import registries
 from confluent_kafka import Message
 from harness import Object, expect
+from quartile import quartile
 from shapes import NO_VALUE, Field, Topic
 
 REGISTRY = registries.client(harness.SINK_REGISTRY)
@@ -26,11 +27,11 @@ REGISTRY = registries.client(harness.SINK_REGISTRY)
 # Each statistic has the number of values that it needs, and its definition.
 STATISTICS: dict[str, tuple[int, Callable[[list[float]], float]]] = {
     "min": (1, min),
-    "q1": (2, lambda values: statistics.quantiles(values)[0]),
+    "q1": (1, lambda values: quartile(values, 1)),
     "mean": (1, statistics.mean),
     "median": (1, statistics.median),
     "stdev": (2, statistics.stdev),
-    "q3": (2, lambda values: statistics.quantiles(values)[2]),
+    "q3": (1, lambda values: quartile(values, 3)),
     "max": (1, max),
 }
 MOST_VALUES = 10_000  # If an array has more values than this in one window, only some of its elements are compared.

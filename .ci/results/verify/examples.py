@@ -15,6 +15,8 @@ from datetime import datetime, timedelta
 from pathlib import Path
 from zoneinfo import ZoneInfo
 
+from quartile import quartile
+
 EXAMPLES = Path(__file__).resolve().parents[3] / "examples"
 TOLERANCE = 1e-12
 
@@ -24,26 +26,22 @@ def load(folder, file):
     return [json.loads(line) for line in path.read_text().splitlines()] if path.exists() else []
 
 
-def quartile(i):
-    return lambda v: statistics.quantiles(v, n=4, method="exclusive")[i]
-
-
 OPERATIONS = {
-    "min": min, "q1": quartile(0), "mean": statistics.mean, "median": statistics.median, "stdev": statistics.stdev,
-    "q3": quartile(2), "max": max,
+    "min": min, "q1": lambda v: quartile(v, 1), "mean": statistics.mean, "median": statistics.median, "stdev": statistics.stdev,
+    "q3": lambda v: quartile(v, 3), "max": max,
 }
 
 
-def operations(names, field, values, least=2, small="first_value"):
+def operations(names, field, values, least=1):
     """<operation>_<field> of values in event time order, None for a missing one."""
     values = [v for v in values if v is not None]
 
     def one(name):
         if name == "count":
             return len(values)
-        if not values or len(values) < least and small == "null":
+        if len(values) < least or name == "stdev" and len(values) == 1:
             return None
-        return values[0] if len(values) < least else OPERATIONS[name](values)
+        return OPERATIONS[name](values)
 
     return {f"{name}_{field}": one(name) for name in names}
 
@@ -113,7 +111,7 @@ def many_topics():
                 fields |= operations(["min", "mean", "stdev", "max"], name, column(rows, field))
             yield result(topic + "-aggregated", topic, start, 1000, rows, fields)
     for start, rows in windows(of_topic(records, "dome"), 10_000):
-        fields = operations(["median", "q1", "q3", "count"], "position", column(rows, "position"), small="null")
+        fields = operations(["median", "q1", "q3", "count"], "position", column(rows, "position"), least=2)
         yield result("dome-aggregated", "dome", start, 10_000, rows, fields)
 
 
@@ -125,7 +123,7 @@ def fan_in():
     for start, rows in windows(records, 10_000):
         fields = {}
         for name in ("outside", "pressure", "inside", "glass"):
-            fields |= operations(["mean", "max"], name, column(rows, name), least=1)
+            fields |= operations(["mean", "max"], name, column(rows, name))
         inside, outside = (mean(present(column(rows, name))) for name in ("inside", "outside"))
         doors = present(column(rows, "open"))
         fields["difference"] = None if inside is None or outside is None else inside - outside
@@ -138,7 +136,7 @@ def group_by_index():
         for index in {r["salIndex"] for r in rows}:
             mine = [r for r in rows if r["salIndex"] == index]
             values = present(column(mine, "temperature"))
-            fields = operations(["mean", "min", "max"], "temperature", values, least=1)
+            fields = operations(["mean", "min", "max"], "temperature", values)
             fields["n"] = len(values)
             fields["freezing"] = sum(v < 0 for v in values)
             fields["names"] = len(set(present(column(mine, "sensorName"))))
@@ -171,7 +169,7 @@ def outlier_fraction():
             "missing": (len(rows) - len(values)) / len(rows),
             "typical": statistics.median(values) if values else None,
             "trimmed": mean([min(max(v, 6), 10) for v in values]),
-            "spread": (quartile(2)(values) - quartile(0)(values)) / 1.349 if values else None,
+            "spread": (quartile(values, 3) - quartile(values, 1)) / 1.349 if values else None,
             "farthest": max((abs(v - 8) for v in values), default=-1),
         }
         yield result("mirror-aggregated", "mirror", start, 10_000, rows, fields)

@@ -9,6 +9,8 @@ import statistics
 from collections import defaultdict
 from typing import NamedTuple
 
+from quartile import quartile
+
 TOLERANCE = 1e-12  # relative error allowed in a value
 SECOND = 1_000_000_000
 MILLISECOND = 1_000_000
@@ -41,13 +43,9 @@ class Rules(NamedTuple):
     grace: int
     operations: tuple
     fields: tuple
-    min_sample_size: int = 2
+    min_sample_size: int = 1
     small_sample: str = "first_value"
     close_open: bool = False
-
-
-def quartile(values, i):
-    return statistics.quantiles(values, n=4, method="exclusive")[i]
 
 
 # Each takes the values of a field in a window, at least one, in event time order.
@@ -55,10 +53,10 @@ OPERATIONS = {
     "count": len,
     "sum": math.fsum,
     "min": min,
-    "q1": lambda values: quartile(values, 0),
+    "q1": lambda values: quartile(values, 1),
     "mean": statistics.mean,
     "median": statistics.median,
-    "q3": lambda values: quartile(values, 2),
+    "q3": lambda values: quartile(values, 3),
     "max": max,
     "range": lambda values: max(values) - min(values),
     "stdev": statistics.stdev,
@@ -88,7 +86,7 @@ def evaluate(operation, values, rules):
             return None
         if operation in FIRST_VALUE:
             return values[0]
-    if len(values) == 1 and operation in ("stddev_samp", "var_samp"):
+    if len(values) == 1 and operation in ("stdev", "stddev_samp", "var_samp"):
         return None
     return OPERATIONS[operation](values)
 

@@ -39,7 +39,7 @@ def arguments():
     parser.add_argument("--fields", metavar="NAME,...", help="default: every numeric field of the latest source schema")
     parser.add_argument("--window", type=nanoseconds, required=True, metavar="SECONDS")
     parser.add_argument("--grace", type=nanoseconds, default=0, metavar="SECONDS")
-    parser.add_argument("--min-sample-size", type=int, default=2, metavar="N")
+    parser.add_argument("--min-sample-size", type=int, default=1, metavar="N")
     parser.add_argument("--small-sample", choices=("first_value", "null"), default="first_value")
     parser.add_argument("--close-open", action="store_true", help="the pipeline ran with --close-open")
     parser.add_argument("--expect-topics", type=int, metavar="N", help="fail unless so many source topics match")
@@ -52,8 +52,6 @@ def arguments():
     unknown = [name for name in options.operations if name not in OPERATIONS]
     if unknown:
         parser.error(f"unknown operations: {', '.join(unknown)}; known are {', '.join(OPERATIONS)}")
-    if options.min_sample_size < 2:
-        parser.error("--min-sample-size under 2 leaves stdev and quartiles undefined")
     if options.window == 0:
         parser.error("--window must be over 0")
     return options

@@ -28,5 +28,4 @@ import "github.com/aggrun/aggrun"
 #Statistics: #Standard & {
 	window: size: *"1s" | string
 	operations: *["min", "mean", "max"] | _
-	min_sample_size: *1 | int
 }

@@ -15,7 +15,7 @@ func Advised() []Code {
 		SpansLost, SpansInTAI, PipelineRenamed, SourceMirrored, SinkCompacted, StartInFuture, SeriesMerged, HeldValuesLost,
 		SettingIgnored, CounterDrops, CounterCorrected, CounterWraps, RestartsTakenBack, LifetimeCounted, CounterConditional,
 		CounterForgotten, ReadingsOnBoundary, BaselinesLost, RateOfEvents, HeldPastNull, HeldTooLong, HeldInRollup, HistogramsLeftOut,
-		HeldValueLapsed, SmallSamples,
+		HeldValueLapsed,
 	}
 }
 

@@ -91,7 +91,6 @@ const (
 	UniqueTooLarge       Code = "unique-too-large"
 	TooManySamples       Code = "too-many-samples"
 	SumPoolsSamples      Code = "sum-pools-samples"
-	SmallSamples         Code = "small-samples"
 	MeanOfMeans          Code = "mean-of-means"
 	FieldsLeftOut        Code = "fields-left-out"
 	SpansLost            Code = "spans-lost"
@@ -196,7 +195,6 @@ var startup = []Kind{
 	{UniqueTooLarge, Warning, "Deduplication may exceed max_samples", "At current traffic levels, deduplication needs more memory than `max_samples` allows, so the pipeline may stop.", "Raise `max_samples`, or shorten the `unique.within` period. If several workers share the partitions, accept the finding with `--allow`."},
 	{TooManySamples, Warning, "A window may exceed max_samples", "At current traffic levels, a window needs more samples for exact quantiles, `integral` or `time_weighted_mean` than `max_samples` allows, so a single worker would stop. Only `plan` makes the estimate for quantiles, and not for sessions or spans. Series with at most 64 samples in each `advance` interval do not count towards the limit for the other two. The estimate knows the series only from the last 1,000 records, so it can be wrong if there are more, if they come and go, or if devices upload their readings in batches.", "Shorten the window, move a long rollup to a second pipeline without quantiles, or add up hourly integrals in a second stage. You can also raise `max_samples`. If several workers share the shards and each stays within the limit, accept the finding with `--allow`."},
 	{SumPoolsSamples, Warning, "A sum adds up samples rather than series", "The spec merges series with `without`, and `sum` adds up several samples from each series in a window. For a gauge, the result is a multiple of the real total.", "For a gauge, use `integral(x) / window_size()`. If the values are amounts that should be added up, accept the finding with `--allow`."},
-	{SmallSamples, Note, "A stdev is a field's first value", "Some windows have fewer records than `min_sample_size`, so the operation `stdev` returns the field's first value, as in kafka-aggregator. Only `plan` and `eval` report this.", "Set `min_sample_size: 1`, which makes the `stdev`, `q1` and `q3` of a single value null."},
 	{MeanOfMeans, Note, "A second stage takes the mean of means", "The pipeline takes the mean of another pipeline's means. That gives each result the same weight, so it differs from the mean of the records unless all results have equally many.", "For longer windows, add `rollups` to the first stage. To merge groups, let it write sums and counts, and divide their sums."},
 	{FieldsLeftOut, Warning, "Strings and booleans are left out", "With `sink.fields`, the results keep the names of the source's fields, but omit its string and boolean fields.", "Add an aggregate such as `last(state)` for each of these fields, or list them in `exclude_fields`."},
 	{SpansLost, Warning, "Some declared windows produce no result", "Some records in the `window.from` topic declare windows (spans) that cannot be used, so no results are written for them.", "Change the setting mentioned in the message."},

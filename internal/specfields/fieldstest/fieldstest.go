@@ -40,7 +40,7 @@ func Fields() []string {
 // notSettings are the fields that a spec cannot set.
 var notSettings = []string{
 	"Sources.Path", "Window.Spans.From.Path", // where a source is written
-	"Window.GraceUnset", "IdleUnset", // whether a setting is written
+	"Window.GraceUnset", "IdleUnset", "MinSampleUnset", // whether a setting is written
 	// A spec cannot set these in window.from.
 	"Window.Spans.From.MaxSilence", "Window.Spans.From.Missing", "Window.Spans.From.Expect",
 	"Window.Spans.From.Dismiss.Topic", "Window.Spans.From.Dismiss.Partition", "Window.Spans.From.Dismiss.Offset",

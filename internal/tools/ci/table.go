@@ -232,7 +232,7 @@ var onKafka = []check{
 		onlyFull: "its verdict depends on what else the machine is doing",
 	},
 	{
-		name: "quartiles", doc: "the seven statistics of 1 to 300 values equal Python's and the last release's, also across its snapshots and audits; full: also those of 0.8.0 and 0.7.0", pace: waiting, kafka: oneBroker, needs: withOlder(forPython),
+		name: "quartiles", doc: "the seven statistics of 1 to 300 values equal Python's, also across the last release's snapshots, and no script repairs its results; full: also those of 0.8.0 and 0.7.0", pace: waiting, kafka: oneBroker, needs: withOlder(forPython),
 		small: `python .ci/results/quartiles.py --groups 20`,
 		full: `python .ci/results/quartiles.py
 			` + withRelease(beforeArrays, `python .ci/results/quartiles.py`) + `

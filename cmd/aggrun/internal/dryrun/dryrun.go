@@ -131,7 +131,7 @@ func computing(p *pipeline.Plan) []line {
 	}
 	lines = append(lines, expressions(p, "aggregates.", "aggregates")...)
 	lines = append(lines, accumulators(p)...)
-	if len(p.Operations) > 0 {
+	if len(p.Operations) > 0 && s.MinSample > 1 {
 		lines = append(lines, line{"small samples", fmt.Sprintf("fewer than %d values: %s", s.MinSample, s.SmallSample)})
 	}
 	return append(lines,

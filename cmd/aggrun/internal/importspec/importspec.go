@@ -97,6 +97,9 @@ func (a aggregation) write(s *specwriter.Spec, partitions int) {
 	s.Set("window", window)
 	s.SetList("operations", a.operations)
 	s.Set("min_sample_size", strconv.Itoa(a.minSample))
+	if a.minSample > 1 {
+		s.Set("small_sample", "first_value")
+	}
 	s.In("sink", func() {
 		s.Set("topic", specwriter.Scalar(a.sink))
 		if partitions > 0 {

@@ -44,6 +44,7 @@ pipelines:
     window: 1m
     operations: mean
     min_sample_size: "3"
+    small_sample: first_value
     max_replay: "1000"
     max_samples: "1000"
     sink: {topic: both, replication: "-1", config: {preallocate: false}}

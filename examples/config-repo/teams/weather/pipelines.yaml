@@ -9,7 +9,6 @@ pipelines:
     group_by: mast
     window: 1m
     operations: [mean, max]
-    min_sample_size: 1
     aggregates:
       gust: max(speed) - mean(speed)
     sink: weather-wind-1m

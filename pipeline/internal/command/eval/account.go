@@ -63,8 +63,6 @@ type account struct {
 	hasValue                                           map[string]bool     // the fields that are not null in some printed result
 	absent                                             []planner.ReadField // the fields that no line has had a value for so far
 	columns                                            []stream.Column     // of the source that reads the lines
-	smallSink                                          string              // the sink of a printed result with fewer records than min_sample_size, if there is one
-	fields                                             []stream.Field      // of the operations, in the widest batch
 }
 
 func newAccount(s *localrun.Stage, topic string) *account {
@@ -97,9 +95,6 @@ func (r *run) allDismiss(offset int64) bool {
 func (r *run) onBatch(s *localrun.Stage, b *stream.Batch, closed int64) {
 	r.warnOfConversions(s, b)
 	r.accounts[s].conversions.CountLeftOut(b)
-	if len(b.Fields) > len(r.accounts[s].fields) { // Fields are only ever added.
-		r.accounts[s].fields = b.Fields
-	}
 	if b.Partition.Topic != r.Topic {
 		return
 	}
@@ -218,11 +213,7 @@ func (r *run) conclude() error {
 		for _, f := range slices.Concat(s.Symptoms(), engine.UnusableNameWarnings(s.Plan, s.LeftOut), a.constants(s.Plan, r.Topic), a.alwaysNull(s)) {
 			r.warn(s, f)
 		}
-		notes := slices.Concat(a.conversions.LeftOutNotes(), r.cutArrays(s))
-		if a.smallSink != "" {
-			notes = append(notes, localrun.SmallSampleNotes(s.Plan, a.smallSink, a.fields)...)
-		}
-		for _, f := range notes {
+		for _, f := range slices.Concat(a.conversions.LeftOutNotes(), r.cutArrays(s)) {
 			r.Note(spec.Error{Msg: fmt.Sprintf("note: %s: %s [%s]", s.Plan.Spec.Name, f.Message, f.Code)})
 		}
 		if u := s.Unchecked(); u.Rows > 0 {

@@ -191,9 +191,6 @@ func (r *run) onResult(s *localrun.Stage, result *stream.Result, record *kgo.Rec
 	if err != nil {
 		return err
 	}
-	if localrun.IsSmallSample(s.Plan, result.Count) {
-		r.accounts[s].smallSink = result.Sink
-	}
 	hasValue := r.accounts[s].hasValue
 	for i, name := range decoded.Names {
 		if decoded.Values[i] != nil {

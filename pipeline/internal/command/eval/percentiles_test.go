@@ -15,42 +15,64 @@ import (
 // numpySays is what functions/testdata/percentiles.py has written.
 type numpySays struct {
 	Series [3][]float64
-	Says   map[string][][3]float64 // by percentile, and by the number of values less one
+	Says   map[string][][3]*float64 // by operation, and by the number of values less one; nil is no value
 }
 
-// The window n has the first n values of each series, as the elements of w. x is the first series.
-func TestPercentilesAgreeWithNumpy(t *testing.T) {
+// The window n has the first n values of each series, as the elements of w. The fields x0, x1 and so on take the series
+// in turn. With one field, the accumulators compute all results. With twelve, functions.Few computes those of up to 128
+// records, with vector instructions.
+func TestStatisticsAgreeWithNumpy(t *testing.T) {
 	numpy := answerfile.Read[numpySays](t, "../../../../functions/testdata/percentiles.json.gz")
+	t.Run("narrow", func(t *testing.T) { compareWithNumpy(t, numpy, 1, `"x*", "w[:]"`) })
+	t.Run("wide", func(t *testing.T) { compareWithNumpy(t, numpy, 12, `"x*"`) })
+}
+
+func compareWithNumpy(t *testing.T, numpy numpySays, fields int, selection string) {
 	var input strings.Builder
 	for n := 1; n <= 300; n++ {
 		for i := range n {
-			fmt.Fprintf(&input, `{"t":%d,"x":%v,"w":[%[2]v,%v,%v]}`+"\n", 1704067200+n, numpy.Series[0][i], numpy.Series[1][i], numpy.Series[2][i])
+			fmt.Fprintf(&input, `{"t":%d,`, 1704067200+n)
+			for field := range fields {
+				fmt.Fprintf(&input, `"x%d":%v,`, field, numpy.Series[field%3][i])
+			}
+			fmt.Fprintf(&input, `"w":[%v,%v,%v]}`+"\n", numpy.Series[0][i], numpy.Series[1][i], numpy.Series[2][i])
 		}
 	}
 	names := slices.Sorted(maps.Keys(numpy.Says))
-	settings := "window: 1s, operations: [" + strings.Join(names, ", ") + "], aggregates: {tail: 'p95(w[1])'}"
-	rows, _, err := evaluateWith(t.Context(), t, `t, fields: [x, "w[:]"]`, settings, strings.NewReader(input.String()))
+	settings := "window: 1s, operations: [" + strings.Join(names, ", ") + "], aggregates: {tail: 'p95(w[1])', low: 'q1(w[1])'}"
+	rows, _, err := evaluateWith(t.Context(), t, "t, fields: ["+selection+"]", settings, strings.NewReader(input.String()))
 	results := strings.Split(strings.TrimSpace(rows), "\n")
-	if err != nil || len(results) != 300 || len(names) != 7 {
+	if err != nil || len(results) != 300 || len(names) != 14 {
 		t.Fatalf("%d results of %v: %v", len(results), names, err)
 	}
+	// NumPy rounds positions and sums, and aggrun does not.
+	isClose := func(a, b *float64) bool {
+		if a == nil || b == nil {
+			return a == b
+		}
+		return math.Abs(*a-*b) <= 1e-12*max(1, math.Abs(*b))
+	}
 	for i, result := range results {
-		expect := func(column string, want ...float64) {
+		expect := func(column string, want ...*float64) {
 			_, text, _ := strings.Cut(result, " "+column+"=")
 			text, _, _ = strings.Cut(text, " ")
-			var got []float64
-			err := json.Unmarshal([]byte("["+strings.Trim(text, "[]")+"]"), &got)
-			// NumPy rounds the position, and aggrun does not.
-			isClose := func(a, b float64) bool { return math.Abs(a-b) <= 1e-12*max(1, math.Abs(b)) }
+			var got []*float64
+			err := json.Unmarshal([]byte("["+strings.ReplaceAll(strings.Trim(text, "[]"), "<nil>", "null")+"]"), &got)
 			if err != nil || !slices.EqualFunc(got, want, isClose) {
-				t.Errorf("%s of %d values is %s, but NumPy says %v", column, i+1, text, want)
+				says, _ := json.Marshal(want)
+				t.Errorf("%s of %d values is %s, but NumPy says %s", column, i+1, text, says)
 			}
 		}
 		for _, name := range names {
-			expect(name+"_x", numpy.Says[name][i][0])
-			expect(name+"_w_each", numpy.Says[name][i][:]...)
+			for field := range fields {
+				expect(fmt.Sprintf("%s_x%d", name, field), numpy.Says[name][i][field%3])
+			}
+			if strings.Contains(selection, "w[:]") {
+				expect(name+"_w_each", numpy.Says[name][i][:]...)
+			}
 		}
 		expect("tail", numpy.Says["p95"][i][1])
+		expect("low", numpy.Says["q1"][i][1])
 	}
 }
 
@@ -65,7 +87,7 @@ func TestPercentilesAsNamesAndOfSmallSamples(t *testing.T) {
 		}
 	}
 	f("t", "operations: [median, p9, p95]", "count=2 median_p95=20 p9_p95=11.8 p95_p95=29")
-	f("t", "operations: [median, p95], min_sample_size: 3, aggregates: {a: p95(p95)}", "count=2 median_p95=30 p95_p95=30 a=29")
+	f("t", "operations: [median, p95], min_sample_size: 3, small_sample: first_value, aggregates: {a: p95(p95)}", "count=2 median_p95=30 p95_p95=30 a=29")
 	f("t", "operations: [median, p95], min_sample_size: 3, small_sample: 'null'", "count=2 median_p95=<nil> p95_p95=<nil>")
 	f("t", "operations: [p9, p99], sink: {fields: '{field}_{operation}'}, having: p95_p99 > 29", "count=2 p95_p9=11.8 p95_p99=29.8")
 

@@ -247,8 +247,6 @@ func (p *proposal) writeResults(s *specwriter.Spec) {
 	if len(p.fields) > 0 || p.hasSeries() {
 		s.Comment("These statistics are computed for each field. Run `aggrun functions` to see the others.")
 		s.SetList("operations", operations)
-		s.Comment("Compute the statistics even if a window has only one value.")
-		s.Set("min_sample_size", "1")
 	} else if len(p.increases) == 0 {
 		writePairs(s, "aggregates", [][2]string{{rate, "count() / window_size()"}}, "No numeric field looks like a "+
 			"measurement, so records are only counted.")

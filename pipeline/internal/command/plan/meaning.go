@@ -250,7 +250,7 @@ func (v *version) callMeaning(c *expression.Call) meaning {
 }
 
 // asAggregate returns the definition of a column as that of an aggregate. Operations have rules of
-// their own for few values; the default ones change only stdev.
+// their own for few values. The first of a single value changes only stdev.
 func (v *version) asAggregate(c column, definition meaning) meaning {
 	if c.op == "" {
 		return definition

@@ -138,7 +138,7 @@ var aspects = [...]struct {
 		return text
 	}},
 	{specfields.HashSmallSample, func(p spec.Pipeline) string {
-		return fmt.Sprint(p.MinSample, p.SmallSample)
+		return fmt.Sprint(p.StoredMinSample(), p.SmallSample)
 	}},
 	{specfields.HashMaxFuture, func(p spec.Pipeline) string { return p.MaxFuture.String() }},
 	{specfields.HashMaxGroups, func(p spec.Pipeline) string {

@@ -55,7 +55,7 @@ func TestOpenMonthWhoseEndMoves(t *testing.T) {
 // size needs the records, also if the commit is of a release that stored no Identity.
 func TestMinSampleSizeChangesAfterACommitWithoutIdentity(t *testing.T) {
 	withSize := func(size string) *planner.Plan {
-		return testkit.Parsed(t, "pipelines: {p: {source: "+testkit.P0.Topic+", window: 1h, operations: mean, min_sample_size: "+size+"}}")
+		return testkit.Parsed(t, "pipelines: {p: {source: "+testkit.P0.Topic+", window: 1h, operations: mean, small_sample: first_value, min_sample_size: "+size+"}}")
 	}
 	k := checkpoint.Checkpoint{Fingerprint: withSize("1").Fingerprint, Largest: 30e9, Closed: 0, Skipped: stream.None, Forgotten: stream.None}
 	committed := map[stream.Partition]checkpoint.Committed{testkit.P0: {Offset: 3, Metadata: k.Encode(3)}}

@@ -71,7 +71,7 @@ func TestOpenWindowsContinueAcrossChanges(t *testing.T) {
 	compared, missing := 0, 0
 	for seed := range uint64(testsize.Seeds(25, 1000)) {
 		rng := rand.New(rand.NewPCG(seed, 0))
-		window := []string{"window: 2h, group_by: g", "window: {size: 2h, advance: 1h}, min_sample_size: 4"}[rng.IntN(2)]
+		window := []string{"window: 2h, group_by: g", "window: {size: 2h, advance: 1h}, min_sample_size: 4, small_sample: first_value"}[rng.IntN(2)]
 		specs := make([]string, 2+rng.IntN(2))
 		for i := range specs {
 			specs[i] = versioned(versions[rng.IntN(len(versions))], window)
@@ -253,7 +253,7 @@ func TestOpenMonthWhoseStartMoves(t *testing.T) {
 
 // Below min_sample_size a result is the first value. A state that had enough values under the old size has not kept it.
 func TestAHigherMinSampleSizeGivesNoWrongFirstValue(t *testing.T) {
-	const spec = "window: 1d, group_by: g, operations: [mean], min_sample_size: "
+	const spec = "window: 1d, group_by: g, operations: [mean], small_sample: first_value, min_sample_size: "
 	calm, changed := newRig(t, longPlan(t, spec+"500")), newRig(t, longPlan(t, spec+"2"))
 	for _, r := range []*rig{calm, changed} {
 		for round := range uint64(9) {

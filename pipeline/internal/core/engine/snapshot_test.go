@@ -31,9 +31,9 @@ var record = flag.Bool("record", false, "write the stored state of TestStoredSna
 
 // longSpecs have every kind of accumulator, and states with few records as well as with many.
 var longSpecs = []string{
-	"window: 1h, group_by: g, operations: [mean, stdev, min, max, first, last], min_sample_size: 5",
+	"window: 1h, group_by: g, operations: [mean, stdev, min, max, first, last], min_sample_size: 5, small_sample: first_value",
 	"window: {size: 1h, advance: 20m, grace: 10m}, group_by: [g, $partition], max_groups: 3, operations: [sum, count_distinct, approx_count_distinct]",
-	"window: 1h, operations: [median, mean], min_sample_size: 30, aggregates: {q: 'approx_quantile(a, 0.9)', n: 'count_if(a > 1)', c: 'corr(a, b)', s: 'slope(a)'}",
+	"window: 1h, operations: [median, mean], min_sample_size: 30, small_sample: first_value, aggregates: {q: 'approx_quantile(a, 0.9)', n: 'count_if(a > 1)', c: 'corr(a, b)', s: 'slope(a)'}",
 	"window: 1h, group_by: g, aggregates: {d: count_distinct(s), m: mode(s), l: last(s), by: 'max_by(s, a)', n: count(b)}",
 	"window: 1h, group_by: g, series: [$partition], operations: [increase, integral], aggregates: {d: delta(a)}",
 }
@@ -340,15 +340,15 @@ func TestSnapshotsThatCannotBeUsed(t *testing.T) {
 		says string
 	}{
 		{"window: {size: 1h, grace: 1m}, min_sample_size: 2, small_sample: 'null'", nil, ""},
-		{"window: 1h, min_sample_size: 50", nil, ""},
-		{"window: 1h, min_sample_size: 2, series: s, aggregates: {d: delta(a)}", nil, "differs in group_by"},
-		{"window: 2h, min_sample_size: 2", nil, "differs in window"},
-		{"window: 1h, min_sample_size: 2", func(r *rig) { r.state.Damage(r.state.Extent().End - 1) }, "snapshot is damaged"},
-		{"window: 1h, min_sample_size: 2", func(r *rig) { r.state.Trim(math.MaxInt64) }, "no longer in the state topic"},
-		{"window: 1h, min_sample_size: 2", func(r *rig) { r.ends[both[0]]++ }, "snapshot ends at offset"},
-		{"window: 1h, min_sample_size: 2", func(r *rig) { planner.Open(r.plan).Offset = minute }, "different time zone data"},
+		{"window: 1h, min_sample_size: 50, small_sample: first_value", nil, ""},
+		{"window: 1h, min_sample_size: 2, small_sample: first_value, series: s, aggregates: {d: delta(a)}", nil, "differs in group_by"},
+		{"window: 2h, min_sample_size: 2, small_sample: first_value", nil, "differs in window"},
+		{"window: 1h, min_sample_size: 2, small_sample: first_value", func(r *rig) { r.state.Damage(r.state.Extent().End - 1) }, "snapshot is damaged"},
+		{"window: 1h, min_sample_size: 2, small_sample: first_value", func(r *rig) { r.state.Trim(math.MaxInt64) }, "no longer in the state topic"},
+		{"window: 1h, min_sample_size: 2, small_sample: first_value", func(r *rig) { r.ends[both[0]]++ }, "snapshot ends at offset"},
+		{"window: 1h, min_sample_size: 2, small_sample: first_value", func(r *rig) { planner.Open(r.plan).Offset = minute }, "different time zone data"},
 	} {
-		r := newRig(t, longPlan(t, base+"window: 1h, min_sample_size: 2"))
+		r := newRig(t, longPlan(t, base+"window: 1h, min_sample_size: 2, small_sample: first_value"))
 		for round := range uint64(3) {
 			r.round(rand.New(rand.NewPCG(1, round)))
 		}

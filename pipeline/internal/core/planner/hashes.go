@@ -44,7 +44,7 @@ func (p *Plan) identify(index int, d *sourceCompiler) {
 		Rows:  hash(where, d.formatText()),
 		Fields: hash(sortedSet(d.Spec.Fields), sortedSet(d.Spec.ExcludeFields), d.usedFields(len(p.Operations) > 0),
 			p.namesOfResults(d.Source), schemaText(d.Spec.Schema)),
-		Limits: hash(groups, p.parts.MaxFuture, int64(p.Spec.MaxGap), p.Spec.MinSample),
+		Limits: hash(groups, p.parts.MaxFuture, int64(p.Spec.MaxGap), p.Spec.StoredMinSample()),
 	}
 	if d.Spec.Booleans {
 		d.identity.Fields = hash(d.identity.Fields, "booleans")

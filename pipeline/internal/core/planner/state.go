@@ -82,7 +82,7 @@ func (p *Plan) compileSnapshots(o Options) {
 
 // shape describes what group states hold. min_sample_size decides whether they keep their first values.
 func (p *Plan) shape(inputs []input) string {
-	shape := fmt.Sprintf("%d %d", p.Spec.MinSample, p.parts.Kinds)
+	shape := fmt.Sprintf("%d %d", p.Spec.StoredMinSample(), p.parts.Kinds)
 	for _, in := range inputs {
 		shape += stabletext.Sprintf("\n%q %d %t %t %d", in.of, in.Kinds, in.Text, in.Mixed, in.rests)
 	}

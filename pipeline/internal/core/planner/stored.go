@@ -105,7 +105,7 @@ func (p Opened) readLayout(source int, link []byte) (l storedLayout, err error) 
 // Shape returns what the group states of a source hold.
 func (p Opened) Shape(source int) shape.Shape {
 	s := p.Sources[source]
-	own := shape.Shape{Kinds: p.Kinds, Rests: tellsApart(p.Kinds), Derived: len(s.fields), Selection: s.identity.Fields, MinSample: p.Spec.MinSample}
+	own := shape.Shape{Kinds: p.Kinds, Rests: tellsApart(p.Kinds), Derived: len(s.fields), Selection: s.identity.Fields, MinSample: p.Spec.StoredMinSample()}
 	if p.Carries {
 		own.MaxGap = p.MaxGap
 	}

@@ -196,7 +196,7 @@ func rowsReaching(rows []arrayRow, position int) []arrayRow {
 
 // elementFolder folds the elements of rows into accumulators. Its slices are scratch memory.
 type elementFolder struct {
-	minSample     int64 // the spec's min_sample_size
+	minSample     int64 // the spec's StoredMinSample
 	times         []int64
 	values, rests []float64
 }

@@ -315,18 +315,18 @@ func TestLargeResultsLoseTheirLongestArrays(t *testing.T) {
 		long   []float64
 		kept   string // the operations that the long array keeps
 	}{
-		{spec.FormatAvro, noise(15_000), "min q1 mean median stdev q3 max"},
-		{spec.FormatAvro, noise(30_000), "min q1 mean"},
+		{spec.FormatAvro, noise(15_000), "min stdev mean median q1 q3 max"},
+		{spec.FormatAvro, noise(30_000), "min stdev mean"},
 		{spec.FormatAvro, noise(stream.MaxElements), "min"},
-		{spec.FormatJSON, make([]float64, 30_000), "min q1 mean median stdev q3 max"},
-		{spec.FormatJSON, noise(20_000), "min q1 mean"}, // With one record, q1 has only nulls.
+		{spec.FormatJSON, make([]float64, 30_000), "min stdev mean median q1 q3 max"},
+		{spec.FormatJSON, noise(20_000), "min stdev mean"}, // With one record, stdev has only nulls.
 		{spec.FormatJSON, noise(stream.MaxElements), ""},
-		{spec.FormatInflux, noise(5000), "min q1 mean median stdev q3 max"},
-		{spec.FormatInflux, noise(10_000), "min q1 mean"},
+		{spec.FormatInflux, noise(3300), "min stdev mean median q1 q3 max"},
+		{spec.FormatInflux, noise(10_000), "min stdev mean"},
 	} {
 		plan := arrayPlan(t, func(p *spec.Pipeline) {
 			p.Sources[0].Fields = []string{"wave[:]", "short[:]"}
-			p.Operations = strings.Fields("min q1 mean median stdev q3 max")
+			p.Operations = strings.Fields("min stdev mean median q1 q3 max")
 			p.Sink.Format = c.format
 		})
 		f := newFilled(plan, 1)

@@ -38,7 +38,7 @@ func newArrayTable(plan planner.Opened) arrayTable {
 	return arrayTable{
 		plan:         plan,
 		keepsSamples: slices.Contains(plan.Kinds, functions.Samples),
-		folder:       elementFolder{minSample: int64(plan.Spec.MinSample)},
+		folder:       elementFolder{minSample: int64(plan.Spec.StoredMinSample())},
 	}
 }
 

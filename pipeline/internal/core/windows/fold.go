@@ -192,7 +192,7 @@ const (
 // all states do not fit in a processor's cache.
 func (s *Store) foldNumbers(ranges []groupRows, times []int64, threshold int) {
 	f := &s.buffer
-	minSample := int64(s.plan.Spec.MinSample)
+	minSample := int64(s.plan.Spec.StoredMinSample())
 	if len(f.columns)*len(times) < threshold {
 		return
 	}

@@ -94,7 +94,7 @@ func (g *gatheredRecords) fold(into *inputState, input int, plan planner.Opened)
 	}
 	if len(values) > 0 {
 		starts := g.buffer.presentStarts(g.starts, g.column) // those of the values that are not missing
-		into.add(times, values, rests, starts, int64(plan.Spec.MinSample))
+		into.add(times, values, rests, starts, int64(plan.Spec.StoredMinSample()))
 	}
 }
 

@@ -62,7 +62,7 @@ type inputState struct {
 	// a functions.Collector those of a list.
 	keepsSome bool
 	// firstValue is the value with the earliest event time, and firstTime is that time. Some operations give this value
-	// for a window with too few values. Both are valid only while count is below min_sample_size.
+	// for a window with too few values. Both are valid only while count is below the spec's StoredMinSample.
 	firstTime  int64
 	firstValue float64
 	// accumulators has one for each kind in plan.KindsOf(input). An index into it is called a slot.
@@ -130,7 +130,7 @@ func (in *inputState) reset() {
 //
 // rests and starts are nil, or have an entry for each value. A rest is what a float64 loses of a large integer, and only
 // accumulators that tell such integers apart take it. A start is the time at which a counter was 0, and only the
-// accumulators of counters take it. minSample is the spec's min_sample_size.
+// accumulators of counters take it. minSample is the spec's StoredMinSample.
 func (in *inputState) add(times []int64, values, rests, starts []float64, minSample int64) {
 	// The first value is needed only as long as there are too few values.
 	if in.count+int64(len(values)) < minSample {

@@ -187,7 +187,7 @@ func (rs *restorer) readInput(inputs []inputState, stored shape.Stored, isJoined
 	}
 
 	// The first value has the earliest event time. Some operations give it for a window with too few values.
-	// The first value is stored only if there were fewer values than the writer's min_sample_size. A plan with a higher
+	// The first value is stored only if there were fewer values than the writer's StoredMinSample. A plan with a higher
 	// one may need it all the same. It then finds a missing value, with a time so early that no later record takes its
 	// place.
 	firstTime := int64(stream.None)

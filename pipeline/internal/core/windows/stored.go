@@ -26,7 +26,7 @@ import (
 //	state      the id of its group, its number of records, its number of inputs, whether it is folded;
 //	           then each input if it is folded, and otherwise each record; then its arrays (storedarrays.go)
 //	input      its number of values; the time and the value of the first one, if there are some but fewer than
-//	           min_sample_size; its accumulators. A joined field without values has only the number.
+//	           the spec's StoredMinSample; its accumulators. A joined field without values has only the number.
 //	record     a value for each input, and its event time
 
 // Starts returns the event times at which the open panes begin, in ascending order. The header of a snapshot lists
@@ -147,7 +147,7 @@ func (s *Store) encodeInput(w *state.Writer, in *inputState, input int) {
 		return
 	}
 	// Some operations give the first value for a window with too few values.
-	if in.count > 0 && in.count < int64(s.plan.Spec.MinSample) {
+	if in.count > 0 && in.count < int64(s.plan.Spec.StoredMinSample()) {
 		w.Int(in.firstTime)
 		w.Float(in.firstValue)
 	}

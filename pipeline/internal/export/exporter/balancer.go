@@ -32,7 +32,8 @@ func (v version) isSameSpec(other version) bool {
 
 func newBalancer(p spec.Pipeline, loaded time.Time) balancer {
 	// The hash has to equal that of 0.6.0, which lacks the fields for warnings. The export does not read them.
-	// Nor does it depend on how long windows wait, so a default counts with the value that it had in that release.
+	// Nor does it depend on the defaults that have changed since, so they count with the values that they had in that release.
+	p.MinSample = p.StoredMinSample()
 	p.Window.Grace = p.Window.LeastGrace()
 	p.Idle = p.LeastIdle()
 	values := slices.DeleteFunc(specfields.Values(p), func(v specfields.Value) bool { return v.Field.ChangesOnlyWarnings() })

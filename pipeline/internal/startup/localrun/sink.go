@@ -24,7 +24,6 @@ type Sink struct {
 
 	fields [][]stream.Field // by source
 	empty  []float64        // the operations of a field without a value
-	since  int64            // the latest first event time of a partition that has more records than the trial
 }
 
 // Result is one group of one window.
@@ -51,12 +50,8 @@ func newSinks(plan *planner.Plan, batches []stream.Batch) map[string]*Sink {
 		}
 	}
 	for name, batches := range of {
-		s := &Sink{fields: make([][]stream.Field, len(plan.Spec.Sources)), empty: plan.Empty(), Mixed: mixed(plan, batches), since: stream.None}
-		for i, b := range batches {
-			beginsTail := i == 0 || batches[i-1].Partition != b.Partition
-			if beginsTail && len(b.Times) > 0 && b.Offsets[0] > 0 {
-				s.since = max(s.since, b.Times[0])
-			}
+		s := &Sink{fields: make([][]stream.Field, len(plan.Spec.Sources)), empty: plan.Empty(), Mixed: mixed(plan, batches)}
+		for _, b := range batches {
 			if source, _ := plan.SourceOf(b.Partition.Topic); len(b.Fields) > len(s.fields[source]) {
 				s.fields[source] = b.Fields // fields are only ever added
 			}

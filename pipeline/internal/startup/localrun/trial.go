@@ -111,9 +111,6 @@ func Run(ctx context.Context, plan *planner.Plan, in Input) (*Outcome, error) {
 		return nil, err
 	}
 	o.Symptoms = slices.Concat(ancient, engine.FinalSymptoms(w))
-	for _, name := range slices.Sorted(maps.Keys(o.Sinks)) {
-		o.Symptoms = append(o.Symptoms, o.Sinks[name].smallSampleNotes(plan, name)...)
-	}
 	converted := conversions.New(plan)
 	for i := range batches {
 		o.Symptoms = append(o.Symptoms, planner.Open(plan).CheckDismissed(&batches[i])...)

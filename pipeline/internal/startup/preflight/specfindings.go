@@ -109,6 +109,7 @@ func ignoredSettings(plan planner.Opened) (found []finding.Finding) {
 		{"max_groups", plan.Keys == 0, "it needs group_by"},
 		{"min_sample_size", bare, noOperations},
 		{"small_sample", bare, noOperations},
+		{"small_sample", !bare && p.HasDefaultMinSample(), "it needs a min_sample_size above 1"},
 		{"sink.fields", bare, noOperations},
 		{"max_samples", !KeepsSamples(plan), "it applies only to exact quantiles, lists, counters, gauges and unique"},
 		{"dead_letter_topic", !HasDeadLetters(p), "neither on_error nor late is dead_letter"},
