@@ -44,6 +44,23 @@ func TestAuditAfterAnEdit(t *testing.T) {
 			s.add(3, "c")
 			s.repair(s.advises("", "1-4", needsNone), 9)
 		},
+		// Both specs have the same hashes, so only the values show that they differ.
+		"the old default of min_sample_size": func(s *auditStage) {
+			s.deploy("operations: [stdev]", "min_sample_size: 2", "small_sample: first_value")
+			s.put("in", 0, december(6, 1), `"x":21.5`)
+			s.put("in", 0, december(8, 1), `"x":21.5`)
+			s.deploy()
+			delete(s.settings, "min_sample_size")
+			delete(s.settings, "small_sample")
+			s.advises("--from 2025-12-06 --to 2025-12-07", "6-7 review", "other defaults")
+		},
+		"other values from the same records": func(s *auditStage) {
+			s.deploy()
+			s.falsify("1d", `"total":24`, `"total":25`)
+			s.advises("", "2-3 review", "same number of records")
+			s.add(2, "b")
+			s.advises("", "2-3 review", "same number of records")
+		},
 		"a field is renamed": func(s *auditStage) {
 			renameField(s)
 			s.advises("", "", noRepair, "from 2025-12-01 to 2025-12-05", "??")

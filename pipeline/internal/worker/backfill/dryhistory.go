@@ -66,6 +66,11 @@ func (d *DryRun) RewrittenInputs(topic string) []int64 {
 	return d.job.found.inputs.rewrittenTimes[topic]
 }
 
+// HasReplacedInputs reports whether an earlier stage has replaced or withdrawn results in the window of a result.
+func (d *DryRun) HasReplacedInputs(r *stream.Result) bool {
+	return d.job.found.inputs.replacedIn(d.job.task.Plan, r) > 0
+}
+
 // HadRowsAhead reports whether max_future has rejected rows that are dated in the window of a result.
 func (d *DryRun) HadRowsAhead(r *stream.Result) bool {
 	return d.anyHistory(r, func(h *shardHistory) bool { return h.Ahead.Overlap(stream.FutureRecords, r.Start, r.Closes()) })
