@@ -3,6 +3,8 @@ package zones
 import (
 	"fmt"
 	"iter"
+	"regexp"
+	"strconv"
 	"strings"
 	"time"
 )
@@ -16,11 +18,34 @@ func Parse(name string) (*time.Location, error) {
 	case name == "Local" || name == "localtime":
 		return nil, fmt.Errorf("found %q, which differs from machine to machine. Use the name of a time zone, such as "+
 			"Europe/Berlin", name)
+	case err != nil && utcOffset.MatchString(name):
+		return nil, fmt.Errorf("found %q, but expected the name of an IANA time zone, not an offset. %s", name, zoneForOffset(name))
 	case err != nil || name == "":
 		return nil, fmt.Errorf("found %q, but expected the exact name of an IANA time zone, such as Europe/Berlin, "+
 			"America/Santiago or UTC", name)
 	}
 	return zone, nil
+}
+
+// utcOffset matches GMT-08:00, UTC+2 and +0530. Its groups are the sign, the hours and the minutes.
+var utcOffset = regexp.MustCompile(`^(?i:GMT|UTC)? ?([-+\x{2212}])(\d\d?)(?::?(\d\d))?$`)
+
+// zoneForOffset says what to write in place of an offset. Only the whole hours from -12 to +14 have zones of their own.
+func zoneForOffset(offset string) string {
+	m := utcOffset.FindStringSubmatch(offset)
+	hours, _ := strconv.Atoi(m[2]) // These are digits.
+	if m[1] != "+" {
+		hours = -hours
+	}
+	hasMinutes := m[3] != "" && m[3] != "00"
+	switch {
+	case hasMinutes || hours < -12 || hours > 14:
+		return "Name a place that has this offset, such as Asia/Kolkata for +05:30"
+	case hours == 0:
+		return "For this one, write UTC. If the clocks change in summer, name a place instead, such as Europe/London"
+	}
+	return fmt.Sprintf("For this one, write Etc/GMT%+d, whose sign is the opposite. If the clocks change in summer, "+
+		"name a place instead, such as America/Los_Angeles", -hours)
 }
 
 // Clock gives, in order, each time at which the clock of a time zone is set, and how far ahead of UTC it
