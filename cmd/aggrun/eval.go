@@ -73,7 +73,7 @@ in --time Date+Time. Columns without a name are called column_1, column_2 and so
 	fs.Var(&o.format, formatFlag, "print a table, one JSON object per line, or CSV")
 	o.decimal, o.dates = choice{allowed: csvrecords.Decimals}, choice{allowed: csvrecords.DateOrders}
 	fs.Var(&o.decimal, "decimal", "the decimal mark in CSV, if it cannot be detected")
-	fs.Var(&o.dates, "dates", "whether the day or the month comes first in CSV, if it cannot be detected")
+	fs.Var(&o.dates, "dates", "whether the day, the month or the year comes first in CSV, if it cannot be detected")
 	fs.StringVar(&o.Encoding, "encoding", "", "read the input in the encoding `NAME`, such as windows-1250 or shift_jis, "+
 		"if it is not in UTF-8 or UTF-16")
 	return c

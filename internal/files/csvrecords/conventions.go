@@ -14,12 +14,13 @@ import (
 // The values of Options.Decimal and Options.Dates.
 var (
 	Decimals   = []string{point, comma}
-	DateOrders = []string{dayFirst, monthFirst}
+	DateOrders = []string{dayFirst, monthFirst, yearFirst}
 )
 
 const (
 	point, comma         = "point", "comma"
 	dayFirst, monthFirst = "dmy", "mdy"
+	yearFirst            = "ymd"
 	mixed                = "mixed"
 
 	// These limit the search for a value that can be read in only one way.
@@ -245,7 +246,13 @@ type date struct {
 	short                            bool   // its year has two digits
 }
 
-var yearLast = regexp.MustCompile(`^(\d\d?)([./-])(\d\d?)[./-](\d{4}|\d\d)(?:,? +(.+))?$`)
+// clockAfterDate has the time of day in a group, which may be empty.
+const clockAfterDate = `(?:(?:, *| +)(.+))?$`
+
+var (
+	yearLast     = regexp.MustCompile(`^(\d\d?)([./-])(\d\d?)[./-](\d{4}|\d\d)` + clockAfterDate)
+	yearMonthDay = regexp.MustCompile(`^(\d{4}|\d\d)[./-](\d\d?)[./-](\d\d?)` + clockAfterDate)
+)
 
 // dateIn takes a year of two digits only for the event time. Elsewhere 1.2.26 may be a version.
 func (c *column) dateIn(text string) (d date, ok bool) {
@@ -300,11 +307,10 @@ func (r *Reader) date(c *column, d date) (string, error) {
 		c.dates.note(order, d.text, d.inISO(order))
 	}
 	if d.short && d.first > "12" && r.options.Dates == "" && c.warning == "" {
-		c.warning = fmt.Sprintf("%.40q was read as %s. If the year comes first, write it with four digits",
-			d.text, d.inISO(order))
+		c.warning = fmt.Sprintf("%.40q was read as %s. If the year comes first, use --dates %s", d.text, d.inISO(order), yearFirst)
 	}
 	switch {
-	case d.order != "" && d.order != order:
+	case order == yearFirst || d.order != "" && d.order != order:
 		return d.text, nil
 	case order == dayFirst || order == monthFirst:
 		return d.inISO(order), nil

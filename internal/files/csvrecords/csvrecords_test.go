@@ -82,7 +82,7 @@ func TestValues(t *testing.T) {
 		"t,x\n1,2,5\n1\n":             `2: the header has 2 columns, but this row has 3; a cell that contains ',' must be quoted {"t":1} line 3 has fewer cells than the header, so its last columns were read as empty (1 such row)`,
 		"t,site\n1,\"a\n2,b\n":        "error: 2: " + errQuote.Error(),
 		"t,site\n1,\"a\n2,\"b\"\n":    "error: 2: " + errQuote.Error(),
-		"t,x,x\n1,2,3":                "error: the header has the column x twice; rename one of them",
+		"t,x,x\n1,2,3":                `{"t":1,"x_1":2,"x_2":3}`,
 		"when,x\n1,2":                 "error: the header has no column t for the event time; use --time to choose one of when, x",
 		"t,x\n1,2\n2,#DIV/0!":         `{"t":1,"x":2} {"t":2,"x":"#DIV/0!"} column x: 1 of 2 values are not numbers and are not aggregated, such as "#DIV/0!" in line 3`,
 		"t,x\n1,2 kW":                 `{"t":1,"x":"2 kW"} column x: 1 of 1 values are not numbers and are not aggregated, such as "2 kW" in line 2`,
@@ -103,7 +103,7 @@ func TestDoubtfulValues(t *testing.T) {
 	const other = ", but other values use a different format. If it was misread, set the format with "
 	for _, c := range [][2]string{
 		{"t\n1/2/26\n12/25/99", `{"t":"2026-01-02"} {"t":"1999-12-25"}`},
-		{"t\n26/12/25", `{"t":"2025-12-26"} column t: "26/12/25" was read as 2025-12-26. If the year comes first, write it with four digits`},
+		{"t\n26/12/25", `{"t":"2025-12-26"} column t: "26/12/25" was read as 2025-12-26. If the year comes first, use --dates ymd`},
 		{"t,firmware\n1/2/26,1.2.10", `error: 2: column t: "1/2/26" is an ambiguous date; use --dates dmy if the day comes first, or --dates mdy if the month does`},
 		{"t,x,y\n1,1.234,\"1,5\"", `{"t":1,"x":1.234,"y":1.5} column x: "1.234" was read as 1.234` + other + "--decimal"},
 		{"t,x,y\n1,1.234,\"1,5\"\n2,0.5,1", `{"t":1,"x":1.234,"y":1.5} {"t":2,"x":0.5,"y":1}`},

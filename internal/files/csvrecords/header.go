@@ -174,7 +174,7 @@ func (r *Reader) noHeader(widest, lines []string, seen string) error {
 
 // choices returns the names by which the columns of a header can be chosen.
 func (r *Reader) choices(header []string) (names []string) {
-	for i, name := range withoutPadding(header) {
+	for i, name := range withNumbers(withoutPadding(header)) {
 		names = append(names, cmp.Or(inOneLine(r.decoded(name)), numberedName(i)))
 	}
 	return names
@@ -195,10 +195,38 @@ func namesIn(line string) (names []string, separator byte) {
 
 func (r *Reader) isHeader(names []string) bool {
 	if r.options.Time != "" {
-		return r.timeColumns(func(field string) int { return indexOf(names, field) }) != nil
+		return r.timeIn(names) != nil
 	}
 	named := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !strings.ContainsFunc(name, unicode.IsLetter) })
 	return len(named) > 1 || len(named) == 1 && r.fieldOf(named[0], nil) != ""
+}
+
+// timeIn returns the indexes of the time's columns in a header, or nil.
+func (r *Reader) timeIn(names []string) []int {
+	return r.timeColumns(func(field string) int {
+		if i := indexOf(names, field); i >= 0 {
+			return i
+		}
+		return indexOf(withNumbers(names), field)
+	})
+}
+
+// withNumbers renames two columns called rate to rate_1 and rate_2, as lookup tables do.
+func withNumbers(header []string) []string {
+	total := map[string]int{}
+	for _, name := range header {
+		total[inOneLine(name)]++
+	}
+	names := slices.Clone(header)
+	seen := map[string]int{}
+	for i, written := range header {
+		name := inOneLine(written)
+		if name != "" && total[name] > 1 {
+			seen[name]++
+			names[i] = fmt.Sprintf("%s_%d", name, seen[name])
+		}
+	}
+	return names
 }
 
 // indexOf returns the index of the column that is named like a field, or -1. An exact name comes first.
@@ -226,7 +254,7 @@ func (r *Reader) fieldOf(name string, all []string) string {
 func (r *Reader) nameColumns() error {
 	r.ofTail = len(r.header) > 2 && r.header[0] == "topic" && r.header[1] == "key"
 	if r.options.Time != "" {
-		r.time = r.timeColumns(func(field string) int { return indexOf(r.header, field) })
+		r.time = r.timeIn(r.header)
 	}
 	if r.time == nil {
 		r.time = r.timeColumns(numberedIndex)
@@ -236,8 +264,17 @@ func (r *Reader) nameColumns() error {
 	}
 	r.indexes = map[string]int{}
 	taken := map[string]bool{}
+	numbered := withNumbers(r.header)
+	if r.ofTail { // The record's own topic and key give way to fields with these names.
+		numbered = slices.Concat(r.header[:2], withNumbers(r.header[2:]))
+	}
 	for i, written := range r.header {
-		c := r.newColumn(i, inOneLine(r.decoded(written)))
+		name := inOneLine(r.decoded(numbered[i]))
+		if field := r.fieldOf(written, r.header); field != "" && numbered[i] != written {
+			return fmt.Errorf("the header has the column %s twice; write %[1]s_1 or %[1]s_2 in the spec, or rename one of them",
+				words.Line(field))
+		}
+		c := r.newColumn(i, name)
 		r.indexes[essence(written)] = i
 		if slices.Contains(r.time, i) {
 			r.least = i + 1

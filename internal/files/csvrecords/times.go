@@ -19,9 +19,10 @@ const (
 var (
 	beginsWithDate = regexp.MustCompile(datePattern + `($|[ T,])`)
 	onlyDate       = regexp.MustCompile(datePattern + `(` + midnightPattern + `)?$`)
-	onlyClock      = regexp.MustCompile(`(?i)^\d\d?:\d\d(:\d\d([.,]\d+)?)?\pZ?([ap]m|z|[-+]\d\d:?\d\d)?$`)
+	onlyClock      = regexp.MustCompile(`(?i)^\d\d?:(\d\d|\d\d?:\d\d?([.,]\d+)?)\pZ?([ap]m|z|[-+]\d\d:?\d\d)?$`)
 	dayNumber      = regexp.MustCompile(`^[345]\d{4}([.,]\d+)?$`)
 	midnight       = regexp.MustCompile(midnightPattern + `$`)
+	unpadded       = regexp.MustCompile(`:(\d)\b`)
 )
 
 const countOfDays = "the date %s seems to be a spreadsheet's count of days. Format the column as a date, and save the file again"
@@ -45,6 +46,20 @@ func joinedTime(date, clock cell) cell {
 		return cell{}
 	}
 	return cell{text: midnight.ReplaceAllString(date.text, "") + " " + clock.text}
+}
+
+// normalTime rewrites the forms that only the event time may have: minutes or seconds with one digit, as in 11:57:1.134,
+// and under --dates ymd a date such as 23/06/14.
+func (r *Reader) normalTime(text string) string {
+	text = unpadded.ReplaceAllString(text, ":0$1")
+	if r.options.Dates != yearFirst {
+		return text
+	}
+	m := yearMonthDay.FindStringSubmatch(inASCII(text))
+	if m == nil {
+		return text
+	}
+	return strings.TrimSpace(fmt.Sprintf("%s-%02s-%02s %s", fullYear(m[1]), m[2], m[3], m[4]))
 }
 
 // ProposedTime returns a value for --time that suits the first rows, or "" if they have no date.

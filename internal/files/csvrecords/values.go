@@ -31,6 +31,7 @@ func (r *Reader) valueOf(c *column, from cell, line int) (string, error) {
 	c.noteRounding(text)
 	if c.use == Time {
 		c.noteTime(text)
+		text = r.normalTime(text)
 	}
 	switch {
 	case text == "" || !from.quoted && nulls[text]:
