@@ -125,7 +125,7 @@ func (r *Registry) Check() error {
 	switch {
 	case r.Username.IsZero() != r.Password.IsZero():
 		return r.refuse(r.path(), "username and password must be set together; set both, or use a token instead")
-	case r.hasLogin() && u.Scheme != "https" && !isLocal(u.Hostname()):
+	case r.hasLogin() && u.Scheme != "https" && !IsLocal(u.Hostname()):
 		return r.refuse(r.path(), "http:// would send the credentials unencrypted; use https://")
 	case r.TLS != nil && u.Scheme != "https":
 		return r.refuse(r.path()+".tls", "this setting applies only to https://, but the URL begins with http://. "+
@@ -153,8 +153,8 @@ func (s Surroundings) checkTLS(path string, t *spec.TLS) error {
 	return nil
 }
 
-// isLocal reports whether what is sent to host stays on this machine.
-func isLocal(host string) bool {
+// IsLocal reports whether what is sent to host stays on this machine.
+func IsLocal(host string) bool {
 	ip := net.ParseIP(host)
 	return host == "localhost" || ip != nil && ip.IsLoopback()
 }

@@ -35,7 +35,7 @@ func (s Surroundings) checkOAuth(path string, o spec.OAuth) error {
 	case err != nil || u.Host == "" || u.User != nil || u.Scheme != "https" && u.Scheme != "http":
 		return s.refuse(path+".token_url", "expected the URL of a token endpoint without credentials, "+
 			"such as https://login.example.org/oauth2/token")
-	case u.Scheme == "http" && !isLocal(u.Hostname()):
+	case u.Scheme == "http" && !IsLocal(u.Hostname()):
 		return s.refuse(path+".token_url", "http:// would send the client secret unencrypted; use https://")
 	case u.Scheme == "http" && o.CA != "":
 		return s.refuse(path+".ca", "this setting applies only to https://, but token_url begins with http://. "+

@@ -31,8 +31,12 @@ func parseConfig(text string) (*pgxpool.Config, error) {
 	if isMisread(conn) {
 		return nil, errSpecialCharacters
 	}
+	address := conn.RuntimeParams["hostaddr"] // applyKeywords removes it.
 	if err := applyKeywords(conn); err != nil {
 		return nil, err
+	}
+	if prefersTLS(conn) && !isModeWritten(text) {
+		requireTLSOfOtherMachines(conn, address)
 	}
 	if !strings.Contains(text, "pool_max_conns") {
 		config.MaxConns = Connections

@@ -169,6 +169,10 @@ func (db *Database) explainUnanswered(err error) *Error {
 			failure.Action = "Check the server's certificate, and sslrootcert in the connection string. With verify-full, " +
 				"or without sslrootcert, the host has to be one of the names in the certificate."
 		}
+		if strings.Contains(text, "server refused TLS") {
+			failure.Action = "Turn on TLS in the server. If the password and the results may cross your network unencrypted, " +
+				"write sslmode=disable in the connection string instead."
+		}
 		return failure
 	}
 	return &Error{Message: db.redacts.Replace(words.Line(err.Error()))}

@@ -221,9 +221,7 @@ func isTLSImplied(conn *pgx.ConnConfig) bool {
 	if hasKeyword || os.Getenv("PGSSLMODE") != "" || !strings.HasPrefix(os.Getenv("PGREQUIRESSL"), "1") {
 		return false
 	}
-	attempts := slices.DeleteFunc(attemptsOf(conn), usesSocket)
-	isPrefer := slices.ContainsFunc(attempts, isPlainTCP) && !isPlainTCP(attempts[0])
-	return isPrefer
+	return prefersTLS(conn)
 }
 
 // checkRevocationFile passes over a file that does not exist, as libpq does. A missing sslcrldir is not passed over.

@@ -126,13 +126,15 @@ func TestVariableThatRequiresTLS(t *testing.T) {
 	} {
 		check("1", text, "tls")
 		check("10", text, "tls")
-		check("false", text, "tls plain")
-		check("true", text, "tls plain")
+		local := strings.NewReplacer("host=a", "host=localhost", "/a", "/localhost", "@a", "@localhost").Replace(text)
+		check("1", local, "tls")
+		check("false", local, "tls plain")
+		check("true", local, "tls plain")
 	}
 	check("1", "host=a,/none,b", "tls plain tls")
 	check("1", "host=a sslmode = prefer", "tls plain")
 	check("1", "postgres://a?sslmode=prefer", "tls plain")
-	check("1", "host=a requiressl=0", "tls plain")
+	check("1", "host=localhost requiressl=0", "tls plain")
 	check("1", "postgres://a?sslmode=disable", "plain")
 	check("1", "postgres://a?port=1&sslmode=allow", "plain tls")
 
