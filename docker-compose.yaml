@@ -137,7 +137,8 @@ services:
 
   aggrun:
     <<: *aggrun
-    command: [run, --spec=/pipelines, "--listen=0.0.0.0:9090"]
+    # Requests to a published port come from Docker's network. This one is published only on loopback.
+    command: [run, --spec=/pipelines, "--listen=0.0.0.0:9090", --public-status]
     volumes:
       - ./examples/seed:/pipelines:ro
     ports:

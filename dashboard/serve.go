@@ -49,21 +49,22 @@ func expand(address string) (string, error) {
 	return net.JoinHostPort(host, port), nil
 }
 
-// Handler answers GET and HEAD of /metrics, /livez, /readyz and /startedz.
+// Handler answers GET and HEAD of /metrics, /livez, /readyz and /startedz. Only a client on loopback is told why a check
+// fails, because an error may quote a record.
 func Handler(source Source, metrics prometheus.Gatherer, now Clock) http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("GET /metrics", promhttp.HandlerFor(metrics, promhttp.HandlerOpts{MaxRequestsInFlight: 4}))
-	mux.HandleFunc("GET /livez", func(w http.ResponseWriter, _ *http.Request) {
-		writeHealth(w, Stuck(source(), now()))
+	mux.HandleFunc("GET /livez", func(w http.ResponseWriter, r *http.Request) {
+		writeHealth(w, r, Stuck(source(), now()))
 	})
 	for route, troubles := range map[string]func([]status.Pipeline, time.Time) []Trouble{"/readyz": Troubles, "/startedz": unstarted} {
-		mux.HandleFunc("GET "+route, func(w http.ResponseWriter, _ *http.Request) {
+		mux.HandleFunc("GET "+route, func(w http.ResponseWriter, r *http.Request) {
 			all := source()
 			found := troubles(all, now())
 			if len(all) == 0 {
 				found = []Trouble{{Pipeline: "-", Why: "no pipeline has started", Since: now()}}
 			}
-			writeHealth(w, found)
+			writeHealth(w, r, found)
 		})
 	}
 	mux.HandleFunc("GET /{$}", func(w http.ResponseWriter, _ *http.Request) {
@@ -73,13 +74,16 @@ func Handler(source Source, metrics prometheus.Gatherer, now Clock) http.Handler
 }
 
 // writeHealth answers a health request: 200, or 503 and a line for each trouble.
-func writeHealth(w http.ResponseWriter, found []Trouble) {
+func writeHealth(w http.ResponseWriter, r *http.Request, found []Trouble) {
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 	w.Header().Set("Cache-Control", "no-store")
 	text := "ok\n"
 	if len(found) > 0 {
 		var lines strings.Builder
 		for _, t := range found {
+			if !mayReadReasons(r) {
+				t.Why = "failing for a reason that is shown only on loopback, or with --public-status"
+			}
 			fmt.Fprintln(&lines, t)
 		}
 		text = lines.String()

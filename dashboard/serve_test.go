@@ -79,7 +79,9 @@ func TestHandler(t *testing.T) {
 	} {
 		method, path, _ := strings.Cut(request, " ")
 		w := httptest.NewRecorder()
-		h.ServeHTTP(w, httptest.NewRequest(method, path, nil))
+		r := httptest.NewRequest(method, "http://localhost"+path, nil)
+		r.RemoteAddr = "127.0.0.1:1"
+		h.ServeHTTP(w, r)
 		if w.Code != want.code || !strings.Contains(w.Body.String(), want.part) {
 			t.Errorf("%s: %d, %s", request, w.Code, w.Body)
 		}

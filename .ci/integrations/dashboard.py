@@ -190,7 +190,7 @@ def advice() -> Object:
         series("aggrun_problem_info", labels + f', title="Results cannot be written", subject="out", action="{step}"', "1"),
     ]
     query = f"sum by (action) ({panels.query('Active problems')})"
-    expected = f'action="{step} For the message, run: aggrun status a:9090 --pipeline orders"'
+    expected = f'action="{step} For the message, search the log of worker a:9090 for sink-blocked"'
     return case("the advice says where the message is", inputs, [shows(query, "0m", {expected: 3})])
 
 
@@ -217,7 +217,7 @@ def problem_of_several_workers() -> Object:
 
     query = panels.query("Active problems")
     rows = [
-        # code, subject, severity, the worker in the command, cases
+        # code, subject, severity, the worker in the advice, cases
         ("sink-blocked", "out", "error", "b", 9),
         ("sink-blocked", "out", "error", "e", 1),
         ("sink-blocked", "out", "error", "f", 2),
@@ -227,9 +227,9 @@ def problem_of_several_workers() -> Object:
     ]
     of_orders: dict[str, float] = {}
     for code, subject, severity, instance, cases in rows:
-        action = f"Fix it. For the message, run: aggrun status {instance} --pipeline orders"
+        action = f"Fix it. For the message, search the log of worker {instance} for {code}"
         of_orders[f'code="{code}", subject="{subject}", severity="{severity}", action="{action}"'] = cases
-    # The workers have equally many cases in clicks, so its command may name any of them.
+    # The workers have equally many cases in clicks, so its advice may name any of them.
     only_orders = 'and on (pipeline) aggrun_problems{pipeline="orders"}'
     assertions = [
         shows(f"count by (pipeline) ({query})", "0m", {'pipeline="orders"': len(rows), 'pipeline="clicks"': 1}),

@@ -16,7 +16,7 @@ import (
 // there is a reason against it.
 func TestDeployedHookHasWhatWorkersHave(t *testing.T) {
 	const templates = chartFolder + "templates/"
-	onlyForWorkers := []string{"autoscaling", "replicas", "group", "sidecars", "podAnnotations", "topologySpreadConstraints"}
+	onlyForWorkers := []string{"autoscaling", "replicas", "group", "publicStatus", "sidecars", "podAnnotations", "topologySpreadConstraints"}
 	hook := textsOf(t, templates+"vet.yaml")[0] + textsOf(t, templates+"_pod.tpl")[0]
 	for _, value := range regexp.MustCompile(`\.Values\.(\w+)`).FindAllStringSubmatch(textsOf(t, templates+"workers.yaml")[0], -1) {
 		if !strings.Contains(hook, value[0]) && !slices.Contains(onlyForWorkers, value[1]) {

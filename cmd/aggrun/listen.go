@@ -30,6 +30,7 @@ type listening struct {
 	always     bool // without an address, take a free port
 	partitions bool // metrics of each partition
 	profiles   bool // serve /debug/pprof/
+	public     bool // serve everything to clients that are not on loopback
 }
 
 func (l *listening) bindListen(fs *pflag.FlagSet) {
@@ -42,6 +43,9 @@ func (l *listening) bindListen(fs *pflag.FlagSet) {
 		flags.OrEnvironment(fs, "listen", "AGGRUN_LISTEN")
 		fs.BoolVar(&l.partitions, "partition-metrics", false, "export metrics per partition and sink, instead of one value per pipeline")
 		flags.OrEnvironment(fs, "partition-metrics", "AGGRUN_PARTITION_METRICS")
+		fs.BoolVar(&l.public, "public-status", false, "show the status page, with its results, to other machines, "+
+			"which otherwise get only the metrics and health checks")
+		flags.OrEnvironment(fs, "public-status", "AGGRUN_PUBLIC_STATUS")
 	})
 }
 
@@ -95,19 +99,12 @@ func (l *listening) serve(ctx context.Context, o *observed, cfg *kafka.Config) (
 		Pipelines: o.monitor.Pipelines, Plans: o.monitor.Plan, History: o.history,
 		Results: views, Build: build, Worker: nameOf(cfg), Flags: cfg.Flags, Began: time.Now(), Now: time.Now,
 	}
-	all := http.NewServeMux()
-	all.Handle("/", pages.Handler())
 	gatherer := dashboard.Totals
 	if l.partitions {
 		gatherer = dashboard.Gatherer
 	}
 	health := dashboard.Handler(o.monitor.Pipelines, o.reloads.With(gatherer(o.monitor.Pipelines, clients, build, time.Now)), time.Now)
-	for _, route := range []string{"/metrics", "/livez", "/readyz", "/startedz"} {
-		all.Handle(route, health)
-	}
-	if l.profiles {
-		serveProfiles(all)
-	}
+	all := l.routes(pages.Handler(), health)
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx)) // pipelines that are shutting down are reported too
 	var served sync.WaitGroup
 	served.Go(func() {
@@ -117,6 +114,24 @@ func (l *listening) serve(ctx context.Context, o *observed, cfg *kafka.Config) (
 		}
 	})
 	return "http://" + at.Addr().String(), func() { cancel(); served.Wait(); views.Close() }, nil
+}
+
+// routes gives the metrics and the health checks to every client. Whatever else is added here is private.
+func (l *listening) routes(pages, health http.Handler) http.Handler {
+	private := http.NewServeMux()
+	private.Handle("/", pages)
+	if l.profiles {
+		serveProfiles(private)
+	}
+	all := http.NewServeMux()
+	all.Handle("/", dashboard.Private(private))
+	for _, route := range []string{"/metrics", "/livez", "/readyz", "/startedz"} {
+		all.Handle(route, health)
+	}
+	if l.public {
+		return dashboard.Public(all)
+	}
+	return all
 }
 
 // nameOf tells processes of a group apart.

@@ -31,7 +31,8 @@ any were dropped, how far its tables are behind, and its recent events.
 
 URL is the address that a worker prints when it is started with --listen. A port
 is enough for a worker on this machine. The default is $AGGRUN_LISTEN, or else
-port 8080 or 9090.
+port 8080 or 9090. A worker on another machine answers only if it was started with
+--public-status.
 
 With several URLs, each pipeline is shown once, with its worst status, the
 problems of all workers and their combined figures. If a worker does not
@@ -151,6 +152,8 @@ func askWorker(ctx context.Context, page *url.URL) (a statusprint.Answer) {
 	switch {
 	case err != nil:
 		return statusprint.Answer{Err: err}
+	case resp.StatusCode == http.StatusForbidden && isText(resp):
+		return statusprint.Answer{Err: refusalOf(page, body)}
 	case resp.StatusCode != http.StatusOK || json.Unmarshal(body, &a) != nil || a.Began == "":
 		return statusprint.Answer{Err: fmt.Errorf("%s responded, but not with aggrun's status.json (%s). "+
 			"If it runs an older release of aggrun, pass its address on its own, without --strict", page.Redacted(), resp.Status)}
@@ -205,13 +208,22 @@ func printPage(ctx context.Context, w io.Writer, at *url.URL) error {
 	if err != nil {
 		return err
 	}
-	if kind := resp.Header.Get("Content-Type"); !strings.HasPrefix(kind, "text/plain") {
-		return fmt.Errorf("%s responded, but not with aggrun's status page (%s, %s)", at, resp.Status, kind)
+	if !isText(resp) {
+		return fmt.Errorf("%s responded, but not with aggrun's status page (%s, %s)", at, resp.Status, resp.Header.Get("Content-Type"))
 	}
 	if resp.StatusCode != http.StatusOK {
-		first, _, _ := strings.Cut(string(text), "\n")
-		return fmt.Errorf("%s: %s", at, first)
+		return refusalOf(at, text)
 	}
 	_, err = w.Write(text)
 	return err
+}
+
+func isText(resp *http.Response) bool {
+	return strings.HasPrefix(resp.Header.Get("Content-Type"), "text/plain")
+}
+
+// refusalOf returns the first line of an answer, in which a worker says why it does not show what was asked for.
+func refusalOf(at *url.URL, text []byte) error {
+	first, _, _ := strings.Cut(string(text), "\n")
+	return fmt.Errorf("%s: %s", at.Redacted(), first)
 }

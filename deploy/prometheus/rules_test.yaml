@@ -271,15 +271,15 @@ tests:
               summary: >-
                 Pipeline p: A field is no longer a number (topic dome, field temperature).
               description: >-
-                The workers report 3 cases of this problem. Change the type back. For details, run `aggrun status w1:9090
-                --pipeline p`.
+                The workers report 3 cases of this problem. Change the type back. For details, search
+                the log of worker w1:9090 for field-type-changed.
           - exp_labels: {severity: critical, job: a, pipeline: p, code: sink-blocked}
             exp_annotations:
               runbook_url: https://github.com/aggrun/aggrun/blob/main/docs/operations/alerts.md#aggrunproblem
               summary: >-
                 Pipeline p: Results cannot be written.
               description: >-
-                For details, run `aggrun status w1:9090 --pipeline p`.
+                For details, search the log of worker w1:9090 for sink-blocked.
           - exp_labels: {severity: warning, job: a, pipeline: q, code: future-records}
             exp_annotations:
               runbook_url: https://github.com/aggrun/aggrun/blob/main/docs/operations/alerts.md#aggrunproblem
@@ -320,7 +320,7 @@ tests:
                 Pipeline p has stopped after an error.
               description: >-
                 Nothing is lost as long as Kafka retains the source records, and the other pipelines keep running. Restart
-                the worker. For details, run `aggrun status w1:9090 --pipeline p`.
+                the worker. For details, search the log of worker w1:9090 for pipeline-stopped.
           - exp_labels: {severity: critical, job: a, pipeline: old}
             exp_annotations:
               runbook_url: https://github.com/aggrun/aggrun/blob/main/docs/operations/alerts.md#aggrunpipelinestopped
@@ -328,7 +328,7 @@ tests:
                 Pipeline old has stopped after an error.
               description: >-
                 Nothing is lost as long as Kafka retains the source records, and the other pipelines keep running. Fix the
-                error that the worker's log or /readyz shows, and restart the worker.
+                error that the worker's log shows, and restart the worker.
       - alertname: AggrunTopicUnusable
         eval_time: 20m
         exp_alerts:
@@ -339,7 +339,7 @@ tests:
                 Pipeline p cannot read some of its source topics.
               description: >-
                 These topics get no results, while the others are processed as usual. This affects topic mast. Exclude the
-                topic. For details, run `aggrun status w1:9090 --pipeline p`.
+                topic. For details, search the log of worker w1:9090 for topics-unusable.
           - exp_labels: {severity: warning, job: a, pipeline: old}
             exp_annotations:
               runbook_url: https://github.com/aggrun/aggrun/blob/main/docs/operations/alerts.md#aggruntopicunusable
@@ -347,7 +347,7 @@ tests:
                 Pipeline old cannot read some of its source topics.
               description: >-
                 These topics get no results, while the others are processed as usual. Fix the cause that the worker's
-                /readyz shows, or exclude the topics from the source.
+                log shows, or exclude the topics from the source.
       - alertname: AggrunSinkRefuses
         eval_time: 20m
         exp_alerts:
@@ -358,14 +358,14 @@ tests:
                 Pipeline p cannot write its results to a sink topic.
               description: >-
                 The results are kept and retried until the topic accepts them. This affects topic dome-1m. Grant Write. For
-                details, run `aggrun status w1:9090 --pipeline p`.
+                details, search the log of worker w1:9090 for sink-blocked.
           - exp_labels: {severity: critical, job: a, pipeline: old}
             exp_annotations:
               runbook_url: https://github.com/aggrun/aggrun/blob/main/docs/operations/alerts.md#aggrunsinkrefuses
               summary: >-
                 Pipeline old cannot write its results to a sink topic.
               description: >-
-                The results are kept and retried until the topic accepts them. The worker's /readyz shows the topic and the
+                The results are kept and retried until the topic accepts them. The worker's log shows the topic and the
                 reason. Usually an ACL is missing, and the acls command lists those that are needed.
       - alertname: AggrunDeadLetters
         eval_time: 20m
@@ -377,8 +377,8 @@ tests:
                 Pipeline p sent 1 record to its dead-letter topic in the last 15 minutes.
               description: >-
                 Dead-lettered records are missing from the results. Each has the reason in its headers, and the topic is
-                p-dead-letter unless the spec names another. This affects topic dome. Fix the producer. For details, run
-                `aggrun status w1:9090 --pipeline p`.
+                p-dead-letter unless the spec names another. This affects topic dome. Fix the producer. For details, search
+                the log of worker w1:9090 for bad-records.
 
   # Brokers are down, so the table of p falls behind, and the export of q cannot join its group. The databases work.
   - name: exports during an outage
@@ -443,7 +443,7 @@ tests:
               summary: Pipeline p cannot write its results to a database table.
               description: >-
                 Results still arrive in Kafka, and nothing is lost as long as the sink retains them. This affects usage.
-                For the cause, run `aggrun status w1 --pipeline p`.
+                For the cause, search the log of worker w1 for export-blocked.
       - alertname: AggrunExportBehind
         eval_time: 20m
         exp_alerts:

@@ -24,7 +24,7 @@ ANNOTATION_LIMIT = 256 << 10  # what Kubernetes allows for all annotations of an
 SYNC_OPTIONS = "argocd.argoproj.io/sync-options"
 IDS = {"runAsUser": 65532, "runAsGroup": 65532, "fsGroup": 65532}
 RESTRICTED = {"runAsNonRoot": True, "seccompProfile": {"type": "RuntimeDefault"}}  # what this Pod Security level needs of a pod
-LATER_VALUES = ("audit", "commonLabels", "envFrom", "fullnameOverride", "podSecurityContext", "priorityClassName", "prometheusRule", "topologySpreadConstraints")
+LATER_VALUES = ("audit", "commonLabels", "envFrom", "fullnameOverride", "podSecurityContext", "priorityClassName", "prometheusRule", "publicStatus", "topologySpreadConstraints")
 
 
 def render(
@@ -210,6 +210,14 @@ def check_rules(chart: str) -> None:
     print("ok: the PrometheusRule has the rules that promtool tests")
 
 
+def check_public_status(chart: str) -> None:
+    for public in True, False:
+        workers, _, _ = render(chart, "--set", f"publicStatus={json.dumps(public)}")
+        args = workers["StatefulSet"]["spec"]["template"]["spec"]["containers"][0]["args"]
+        assert ("--public-status" in args) == public, args
+    print("ok: other pods see the status only with publicStatus")
+
+
 def with_old_defaults(chart: str, folder: str) -> str:
     """helm upgrade --reuse-values renders the new templates with the defaults of the old chart, which lack the later values.
 
@@ -277,5 +285,6 @@ check_pod_values(sys.argv[1])
 check_ids(sys.argv[1])
 check_openshift_in_parent(sys.argv[1])
 check_rules(sys.argv[1])
+check_public_status(sys.argv[1])
 check_reused_values(sys.argv[1])
 check_sizes(sys.argv[1])

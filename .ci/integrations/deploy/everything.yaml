@@ -24,6 +24,7 @@ autoscaling:
   authentication: kafka
 resources: {requests: {cpu: "1"}}
 disruptionBudget: {enabled: true, maxUnavailable: 50%}
+publicStatus: true
 networkPolicy:
   enabled: true
   from: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]

@@ -117,6 +117,10 @@ disruptionBudget:
   enabled: true
   maxUnavailable: 1
 
+# Show the status page, with its results and specs, to everyone whom networkPolicy lets in, such as an ingress with a login.
+# Otherwise other pods get only the metrics and health checks, and you open the page with kubectl port-forward.
+publicStatus: false
+
 # Only allow incoming traffic to the port that serves the status page, metrics and health checks.
 networkPolicy:
   enabled: true

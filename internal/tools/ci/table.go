@@ -49,6 +49,12 @@ var ofTests = []check{
 	},
 	sameSizes(check{name: "page", doc: "the page in a headless browser; PICTURES=DIR keeps pictures of it", pace: alone, needs: forPython},
 		`.ci/integrations/page/run "${PICTURES:-}"`),
+	{
+		name: "private-status", doc: "a client in another network namespace gets the metrics and health checks, and no value from a record", pace: waiting, needs: forPython,
+		full: `.ci/harness/need ip:iproute2 curl:curl promtool:prometheus
+			python .ci/integrations/private_status.py`,
+		onlyFull: "it needs root for a network namespace; `test` asks every route from a pretended address",
+	},
 }
 
 // onKafka need a real Kafka.

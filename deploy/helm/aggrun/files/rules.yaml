@@ -78,7 +78,7 @@ groups:
             {{ if gt $value 1.0 }}The workers report {{ $value | printf "%.0f" }} cases of this problem. {{ end -}}
             {{ with printf "aggrun_problem_info%s" $problem | query | sortByLabel "instance" }}{{ $info := (first .).Labels -}}
             {{ with $info.action }}{{ . }} {{ end -}}
-            For details, run `aggrun status {{ $info.instance }} --pipeline {{ $labels.pipeline }}`.
+            For details, search the log of worker {{ $info.instance }} for {{ $labels.code }}.
             {{- else -}}
             Open the status page of the workers, or search their logs for {{ $labels.code }}, to see what to do.
             {{- end }}
@@ -95,9 +95,9 @@ groups:
             Nothing is lost as long as Kafka retains the source records, and the other pipelines keep running.
             {{ with printf "aggrun_problem_info%s" $problem | query | sortByLabel "instance" }}{{ $info := (first .).Labels -}}
             {{ with $info.subject }}This affects {{ . }}. {{ end }}{{ with $info.action }}{{ . }} {{ end -}}
-            For details, run `aggrun status {{ $info.instance }} --pipeline {{ $labels.pipeline }}`.
+            For details, search the log of worker {{ $info.instance }} for pipeline-stopped.
             {{- else -}}
-            Fix the error that the worker's log or /readyz shows, and restart the worker.
+            Fix the error that the worker's log shows, and restart the worker.
             {{- end }}
 
       - alert: AggrunReloadRejected
@@ -122,7 +122,7 @@ groups:
           runbook_url: https://github.com/aggrun/aggrun/blob/main/docs/operations/alerts.md#aggrunpipelinenotread
           summary: No worker has been reading pipeline {{ $labels.pipeline }} for 10 minutes.
           description: >-
-            Usually the brokers or a schema registry are unreachable, or a topic does not exist. Open the status page or /readyz
+            Usually the brokers or a schema registry are unreachable, or a topic does not exist. Read the log
             of a worker to see what the pipeline is waiting for. It resumes automatically once that is fixed.
 
       - alert: AggrunTopicUnusable
@@ -137,9 +137,9 @@ groups:
             These topics get no results, while the others are processed as usual.
             {{ with printf "aggrun_problem_info%s" $problem | query | sortByLabel "instance" }}{{ $info := (first .).Labels -}}
             {{ with $info.subject }}This affects {{ . }}. {{ end }}{{ with $info.action }}{{ . }} {{ end -}}
-            For details, run `aggrun status {{ $info.instance }} --pipeline {{ $labels.pipeline }}`.
+            For details, search the log of worker {{ $info.instance }} for topics-unusable.
             {{- else -}}
-            Fix the cause that the worker's /readyz shows, or exclude the topics from the source.
+            Fix the cause that the worker's log shows, or exclude the topics from the source.
             {{- end }}
 
       - alert: AggrunSinkRefuses
@@ -154,9 +154,9 @@ groups:
             The results are kept and retried until the topic accepts them.
             {{ with printf "aggrun_problem_info%s" $problem | query | sortByLabel "instance" }}{{ $info := (first .).Labels -}}
             {{ with $info.subject }}This affects {{ . }}. {{ end }}{{ with $info.action }}{{ . }} {{ end -}}
-            For details, run `aggrun status {{ $info.instance }} --pipeline {{ $labels.pipeline }}`.
+            For details, search the log of worker {{ $info.instance }} for sink-blocked.
             {{- else -}}
-            The worker's /readyz shows the topic and the reason. Usually an ACL is missing, and the acls command lists those
+            The worker's log shows the topic and the reason. Usually an ACL is missing, and the acls command lists those
             that are needed.
             {{- end }}
 
@@ -173,7 +173,7 @@ groups:
             Results still arrive in Kafka, and nothing is lost as long as the sink retains them.
             {{ with printf "aggrun_problem_info%s" $problem | query | sortByLabel "instance" }}{{ $info := (first .).Labels -}}
             {{ with $info.subject }}This affects {{ . }}. {{ end -}}
-            For the cause, run `aggrun status {{ $info.instance }} --pipeline {{ $labels.pipeline }}`.
+            For the cause, search the log of worker {{ $info.instance }} for export-blocked.
             {{- else -}}
             Search the logs of the workers for export-blocked to see the cause.
             {{- end }}
@@ -260,7 +260,7 @@ groups:
             {{ $labels.pipeline }}-dead-letter unless the spec names another.
             {{ with printf "aggrun_problem_info%s" $problem | query | sortByLabel "instance" }}{{ $info := (first .).Labels -}}
             {{ with $info.subject }}This affects {{ . }}. {{ end }}{{ with $info.action }}{{ . }} {{ end -}}
-            For details, run `aggrun status {{ $info.instance }} --pipeline {{ $labels.pipeline }}`.
+            For details, search the log of worker {{ $info.instance }} for bad-records.
             {{- else -}}
             Check the worker's log for the reason, and fix the producer or the spec.
             {{- end }}

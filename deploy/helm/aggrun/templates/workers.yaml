@@ -29,6 +29,9 @@ spec:
             - --group={{ .Values.group }}
             - --listen=0.0.0.0:9090
             - --on-stop=continue # Restarting the pod would interrupt the other pipelines.
+            {{- if .Values.publicStatus }}
+            - --public-status
+            {{- end }}
             {{- with .Values.args }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
