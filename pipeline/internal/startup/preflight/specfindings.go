@@ -3,6 +3,7 @@ package preflight
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/aggrun/aggrun/internal/files/specpath"
 	"github.com/aggrun/aggrun/internal/report/advice"
@@ -18,7 +19,30 @@ import (
 // and StageFields, because plan and the worker combine those with what the topics show.
 func SpecFindings(plan *planner.Plan, loaded []*planner.Plan) []finding.Finding {
 	return slices.Concat(TableWarnings(plan), planner.PriceWarnings(plan), SliceWarnings(plan, loaded),
-		ExpressionFindings(plan), ignoredSettings(planner.Open(plan)), ignoredZones(planner.Open(plan)), ambiguousFiles(plan.Spec))
+		ExpressionFindings(plan), ignoredSettings(planner.Open(plan)), ignoredZones(planner.Open(plan)), ambiguousFiles(plan.Spec),
+		weeksInDays(plan.Spec))
+}
+
+// weeksInDays notes the window sizes such as 7d. They are counted from 1970-01-01, which was a Thursday. Whoever has set an
+// offset has chosen the day, and overlapping windows begin on other days too.
+func weeksInDays(p spec.Pipeline) (found []finding.Finding) {
+	const week = 7 * 24 * time.Hour
+	for i, size := range p.Sizes() {
+		w := size.Window
+		isTumbling := w.Kind() == spec.KindClock && w.Advance == w.Size
+		if !isTumbling || w.Unit != "" || w.Offset != 0 || w.Size%week != 0 {
+			continue
+		}
+		path := "window"
+		if i > 0 {
+			path = "rollups"
+		}
+		f := finding.New(finding.SettingIgnored, "Windows of %s begin on Thursdays, because days are counted from 1 January 1970. "+
+			"For weeks that begin on Monday, use the size %dw.", w.Length(), w.Size/week)
+		f.Severity = finding.Note
+		found = append(found, f.Titled("Weeks begin on Thursday").At(p, path))
+	}
+	return found
 }
 
 // ambiguousFiles warns of the paths of tables and schemas that lead to two files, because the spec's folder is a link.
