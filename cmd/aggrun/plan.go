@@ -39,7 +39,8 @@ statements that the deploy would run there and the privileges that are missing.
 
 With --only, it assumes that the other pipelines stay as they are, but still reports
 a change that would break one of them. When many topics share a finding, only the JSON
-output lists them all.`,
+output lists them all. Only the text format quotes values from records, so the others
+can be posted to a pull request.`,
 		Example: `  # Compare with what is deployed.
   aggrun plan -f examples/seed --brokers localhost:9092 \
       --source-registry http://localhost:8081 --sink-registry http://localhost:28081

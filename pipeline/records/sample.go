@@ -18,6 +18,24 @@ import (
 type Sample struct {
 	body   []byte
 	within string // where names begin
+	masked bool   // Describe gives only the kind of a value
+}
+
+// Masked returns the sample with descriptions that show none of its values.
+func (s Sample) Masked() planner.Schema {
+	s.masked = true
+	return s
+}
+
+// mask returns what stands for a value in JSON. A string keeps its quotes, because advice may use it in an expression.
+func mask(value string) string {
+	switch {
+	case strings.HasPrefix(value, `"`):
+		return `"..."`
+	case value == "true" || value == "false":
+		return "a boolean"
+	}
+	return "a number"
 }
 
 // leaves are not kept, since there may be samples of thousands of partitions.
@@ -52,7 +70,7 @@ func SamplesOf(value []byte, within string) (all []Sample, err error) {
 			}
 			continue
 		}
-		s, shape := Sample{object, within}, ""
+		s, shape := Sample{body: object, within: within}, ""
 		if len(objects) > 1 {
 			shape = fmt.Sprint(s.leaves())
 		}
@@ -119,6 +137,9 @@ func (s Sample) paths(of func(stream.Leaf) string) (paths []string) {
 func (s Sample) Describe(path string, form stream.Form) (value string, fits, ok bool) {
 	key, err := readerOf(s.within, path, stream.Key)(s.body)
 	if stream.HasEvery(path) {
+		if err != nil && s.masked {
+			return "field " + strings.TrimSuffix(path, stream.Every) + " is not an array of single values", false, true
+		}
 		if err != nil {
 			return err.Error(), false, true
 		}
@@ -132,6 +153,9 @@ func (s Sample) Describe(path string, form stream.Form) (value string, fits, ok 
 	value = planner.Nested
 	if err == nil {
 		value = string(key.AppendJSON(nil))
+	}
+	if err == nil && s.masked {
+		value = mask(value)
 	}
 	_, err = readerOf(s.within, path, form)(s.body)
 	return value, err == nil || form == stream.Time && errors.As(err, new(*stream.UnitError)), true // the unit is checked apart

@@ -53,7 +53,8 @@ type Finding struct {
 	PastMessage   string // see Afterwards
 	Cause         string // see CausedBy
 
-	inspects bool // see Inspecting
+	inspects bool    // see Inspecting
+	quotes   []quote // see Quoting
 
 	// AlwaysNews keeps `aggrun plan` from turning a warning into a note because the spec has not changed.
 	AlwaysNews bool
@@ -71,7 +72,8 @@ func New(code Code, format string, args ...any) Finding {
 
 // FromError returns a finding with the place and the message of an error in a spec.
 func FromError(code Code, e spec.Error) Finding {
-	return Finding{Code: code, Severity: code.Severity(), Pos: e.Pos, Path: e.Path, Message: e.Msg, Key: e.Msg}.Advising(e.Advice())
+	f := Finding{Code: code, Severity: code.Severity(), Pos: e.Pos, Path: e.Path, Message: e.Msg, Key: e.Msg}
+	return QuotingError(f.Advising(e.Advice()), e)
 }
 
 // At returns f as a finding of the pipeline p, at a path below it such as "sink.topic".

@@ -11,6 +11,7 @@ const (
 	AbsentKeyField                 // a name that the keys do not have
 	EmptyGlob                      // a glob that matches nothing, not even a field of another type
 	BareField                      // a field that an aggregate names outside of any aggregate function
+	QuotedValue                    // the same message without the value that it shows from a record
 )
 
 // Mistake is the kind and the subject of an error.

@@ -4,7 +4,7 @@
 // as text, Markdown, JSON or GitHub annotations. The commands vet and test write their annotations with it too.
 //
 // Messages quote names and values from specs and topics, which can contain anything. Each format therefore escapes
-// them, so that they are shown as plain text and never interpreted as markup.
+// them, so that they are shown as plain text and never interpreted as markup. Only the format text shows the values of records.
 package planprint
 
 import (
@@ -34,9 +34,21 @@ type Format struct {
 // Formats is the table of formats. The first is the default.
 var Formats = []Format{
 	{"text", printer(text)},
-	{"markdown", printer(markdown)},
-	{"json", printJSON},
-	{"github", printer(github)},
+	{"markdown", withoutQuotes(printer(markdown))},
+	{"json", withoutQuotes(printJSON)},
+	{"github", withoutQuotes(printer(github))},
+}
+
+// withoutQuotes keeps the values of records out of a format that may end up in a pull request.
+func withoutQuotes(write func(io.Writer, *Plan) error) func(io.Writer, *Plan) error {
+	return func(w io.Writer, p *Plan) error {
+		public := *p
+		public.Findings = nil
+		for _, f := range p.Findings {
+			public.Findings = append(public.Findings, finding.WithoutQuotes(f))
+		}
+		return write(w, &public)
+	}
 }
 
 func printer(format func(*Plan) string) func(io.Writer, *Plan) error {

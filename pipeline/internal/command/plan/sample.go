@@ -32,14 +32,13 @@ func (v *version) sampleFindings() (found []finding.Finding) {
 	case s == nil || s.Records() == 0:
 		return v.unknownResultNames()
 	case s.Bad > 0 && v.Spec.OnError == spec.OnErrorFail && v.deployed == nil:
-		found = append(found, finding.New(finding.WouldStop, "The pipeline would stop, because on_error is fail and %s",
-			v.badText()).At(v.Spec, "on_error"))
+		found = append(found, v.badFinding(finding.WouldStop, "The pipeline would stop, because on_error is fail and ").At(v.Spec, "on_error"))
 	}
 	switch {
 	case v.startupSays(finding.StandingBy, finding.NoResults):
 	case s.Used == 0 && s.Bad > s.Filtered:
-		found = append(found, finding.New(finding.OnlyBadRecords, "Pipeline %s cannot use any recent record: %s",
-			v.Spec.Name, v.badText()).On(s.FirstBad.Partition.Topic).At(v.Spec, v.badPath()))
+		f := v.badFinding(finding.OnlyBadRecords, "Pipeline "+v.Spec.Name+" cannot use any recent record: ")
+		found = append(found, f.On(s.FirstBad.Partition.Topic).At(v.Spec, v.badPath()))
 	case s.Used == 0:
 		found = append(found, finding.New(finding.NoResults, "Pipeline %s would write nothing, because it filters out "+
 			"all of the last %s. Check the where condition.",
@@ -96,11 +95,13 @@ func (v *version) silentSources() (found []finding.Finding) {
 	return found
 }
 
-func (v *version) badText() string {
+// badFinding describes the bad records of the sample, after some words that lead up to them.
+func (v *version) badFinding(code finding.Code, lead string) finding.Finding {
 	s := v.sample
-	return fmt.Sprintf("%d of the last %s cannot be used, such as offset %d of topic %s, partition %d: %s",
-		s.Bad, words.Count(s.Records(), "record"), s.FirstBad.Offset, s.FirstBad.Partition.Topic, s.FirstBad.Partition.ID,
+	f := finding.New(code, "%s%d of the last %s cannot be used, such as offset %d of topic %s, partition %d: %s",
+		lead, s.Bad, words.Count(s.Records(), "record"), s.FirstBad.Offset, s.FirstBad.Partition.Topic, s.FirstBad.Partition.ID,
 		words.Stop(s.FirstBad.Reason))
+	return finding.QuotingReason(f, s.FirstBad.Reason)
 }
 
 // badPath returns the source of the first bad record.
@@ -115,7 +116,7 @@ func (c *change) checkBadRecords() {
 	if s == nil || s.Bad == 0 || c.next.startupSays(finding.StandingBy) || s.Used == 0 && s.Bad > s.Filtered {
 		return
 	}
-	f := finding.New(finding.BadRecords, "%s", c.next.badText()).On(s.FirstBad.Partition.Topic).At(c.next.Spec, c.next.badPath())
+	f := c.next.badFinding(finding.BadRecords, "").On(s.FirstBad.Partition.Topic).At(c.next.Spec, c.next.badPath())
 	switch {
 	case c.base != nil && c.base.sample != nil && s.Bad > c.base.sample.Bad:
 		c.findings = append(c.findings, f)

@@ -69,7 +69,8 @@ func TakeMatchings(w *Worker) (taken []Matching) {
 func unmatchedWarnings(w *Worker) (warnings []finding.Finding) {
 	for _, m := range w.firstSize().matchings {
 		if m.IsSuspect() {
-			warnings = append(warnings, m.Warning(w.firstSize().plan.Spec))
+			f := m.Warning(w.firstSize().plan.Spec)
+			warnings = append(warnings, finding.Quoting(f, ", "+m.keys.describe(m.Lookup), lookedUpBy(m.Lookup)))
 		}
 	}
 	return warnings

@@ -18,10 +18,24 @@ import (
 func MissWarnings(w *Worker) (warnings []finding.Finding) {
 	for _, m := range w.firstSize().misses {
 		for _, lack := range m.Lacks {
-			warnings = append(warnings, lack.Warning(w.firstSize().plan.Spec))
+			f := lack.Warning(w.firstSize().plan.Spec)
+			instead := "for " + words.Plural(lack.Rows, "record") + lookedUpBy(lack.Lookup) + "."
+			warnings = append(warnings, finding.Quoting(f, lack.records(), instead))
 		}
 	}
 	return warnings
+}
+
+// lookedUpBy names the fields of a lookup's key, for a message that must not show their values.
+func lookedUpBy(l *planner.Lookup) string {
+	if len(l.Spec.Key) == 0 {
+		return ""
+	}
+	var fields []string
+	for _, k := range l.Spec.Key {
+		fields = append(fields, k.Field)
+	}
+	return ", looked up by their " + strings.Join(fields, " and ")
 }
 
 // Warning words the misses.

@@ -86,10 +86,13 @@ func (p Opened) CheckKeys(source int, keys []Schema) error {
 	var errs spec.Errors
 	for _, n := range p.Sources[source].needs {
 		path, ok := strings.CutPrefix(n.path, stream.InKey)
-		switch typ, fits, found := describe(keys, path, n.form); {
+		switch _, fits, found := describe(keys, path, n.form); {
 		case !ok || fits || len(keys) == 0:
 		case found:
-			errs = append(errs, p.Spec.ErrorAt(n.at, n.offset, "field %s is %s, not %s", n.name, typ, want(n.form)))
+			errs = append(errs, quotingSamples(keys, func(keys []Schema) spec.Error {
+				typ, _, _ := describe(keys, path, n.form)
+				return p.Spec.ErrorAt(n.at, n.offset, "field %s is %s, not %s", n.name, typ, want(n.form))
+			}))
 		default:
 			hint := ""
 			if near := nearestPath(fieldReference{name: path, at: n.at}, keys); near != "" {

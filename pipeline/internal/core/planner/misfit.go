@@ -8,11 +8,24 @@ import (
 
 	"github.com/aggrun/aggrun/functions"
 	"github.com/aggrun/aggrun/internal/report/advice"
+	"github.com/aggrun/aggrun/internal/report/mistake"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
 )
 
 // This file says what to write where a field has another type than its use needs.
+
+// quotingSamples returns the error that word makes of some schemas. Samples describe a field by its value, so it words the
+// error again with masked ones, for the reports that must not show a value.
+func quotingSamples(known []Schema, word func([]Schema) spec.Error) spec.Error {
+	masked := slices.Clone(known)
+	for i, s := range known {
+		if sample, ok := s.(interface{ Masked() Schema }); ok {
+			masked[i] = sample.Masked()
+		}
+	}
+	return word(known).About(mistake.QuotedValue, word(masked).Msg)
+}
 
 // misfit returns the error of such a field. typ is its type, or its value in a sample.
 func (p *Plan) misfit(s *Source, n fieldReference, typ string, known []Schema) spec.Error {

@@ -123,12 +123,15 @@ func (p *Plan) CheckNames(schemas func(source int) []Schema) error {
 
 func (p *Plan) checkNeed(source int, n fieldReference, schemas func(source int) []Schema) (e spec.Error, wrong bool) {
 	known := schemas(source)
-	typ, fits, found := describe(known, n.path, n.form)
+	_, fits, found := describe(known, n.path, n.form)
 	switch {
 	case found && fits, len(known) == 0:
 		return e, false
 	case found:
-		return p.misfit(p.parts.Sources[source], n, typ, known), true
+		return quotingSamples(known, func(known []Schema) spec.Error {
+			typ, _, _ := describe(known, n.path, n.form)
+			return p.misfit(p.parts.Sources[source], n, typ, known)
+		}), true
 	case n.shared && p.elsewhere(n, schemas):
 		return e, false
 	case n.path == "":

@@ -29,6 +29,14 @@ type coded struct {
 
 func (e *coded) Unwrap() error { return e.error }
 
+// quoting is an error whose text shows something from a record. mark tells its findings which part that is.
+type quoting struct {
+	error
+	mark func(finding.Finding) finding.Finding
+}
+
+func (e *quoting) Unwrap() error { return e.error }
+
 // stopf returns a Stop that has a code.
 func stopf(code finding.Code, path, format string, args ...any) error {
 	return &coded{stream.Stopf(format, args...), code, path}
@@ -70,6 +78,11 @@ func (c *check) findingsOf(err error, path string) (all []finding.Finding) {
 	if len(all) == 0 {
 		f := finding.New(code, "%s", sentence(err.Error())).Advising(advice.In(err))
 		all = append(all, f.Keyed().At(c.plan.Spec, cmp.Or(own, path)))
+	}
+	if q, ok := errors.AsType[*quoting](err); ok {
+		for i := range all {
+			all[i] = q.mark(all[i])
+		}
 	}
 	return all
 }
@@ -116,7 +129,7 @@ func (c *check) warnAtEach(lead finding.Finding, err error, action string) {
 	}
 	var details []string
 	for _, e := range planner.SpecErrors(err) {
-		f := completed(e.Msg).Advising(e.Advice())
+		f := finding.QuotingError(completed(e.Msg).Advising(e.Advice()), e)
 		f.Pos = e.Pos
 		f.Path = e.Path
 		c.find("", f)

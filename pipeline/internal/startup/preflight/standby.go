@@ -154,7 +154,9 @@ func standBy(ctx context.Context, c *check, a *Topic, o *localrun.Outcome) *Stan
 	if reason, _ := otherUnit(ctx, c, a); reason != "" {
 		path += ".time"
 	}
-	return &StandBy{stream.Stopf("this version of the spec can use none of the last %d records, so it does not take "+
+	err := stream.Stopf("this version of the spec can use none of the last %d records, so it does not take "+
 		"over from the deployed version. The first bad record is at offset %d of topic %s, partition %d: %s",
-		o.Records(), first.Offset, first.Partition.Topic, first.Partition.ID, first.Reason), path}
+		o.Records(), first.Offset, first.Partition.Topic, first.Partition.ID, first.Reason)
+	mark := func(f finding.Finding) finding.Finding { return finding.QuotingReason(f, first.Reason) }
+	return &StandBy{&quoting{err, mark}, path}
 }

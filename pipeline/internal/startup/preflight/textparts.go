@@ -2,12 +2,14 @@ package preflight
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/spec"
+	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // This file reports the derived fields of plain text that no recent line has, which usually means that a pattern does not
@@ -23,11 +25,17 @@ func (c *check) warnOfTextParts(ctx context.Context) {
 			if !part.IsTextPart() || part.Optional {
 				continue
 			}
-			line, isAbsent := c.lineWithout(ctx, i, &part)
-			if !isAbsent {
+			line := c.lineWithout(ctx, i, &part)
+			if line == nil {
 				continue
 			}
-			f := finding.New(finding.FieldNotSeen, "Derived field %s has no value in any recent record, such as %.120q.", part.Name, line)
+			example := fmt.Sprintf("%.120q", line.Value)
+			position := fmt.Sprintf("that at offset %d of topic %s, partition %d", line.Offset, line.Topic, line.Partition)
+			if line.Timestamp.IsZero() {
+				position = "those in the file of topic " + line.Topic
+			}
+			f := finding.New(finding.FieldNotSeen, "Derived field %s has no value in any recent record, such as %s.", part.Name, example)
+			f = finding.Quoting(f, example, position)
 			if part.IsGroup {
 				f.Message += " The records then fall into the same group. Compare the expression with the line."
 			} else {
@@ -39,8 +47,8 @@ func (c *check) warnOfTextParts(ctx context.Context) {
 	}
 }
 
-// lineWithout returns a recent line that needs a part, if none of those lines has it.
-func (c *check) lineWithout(ctx context.Context, source int, part *planner.ReadField) (line []byte, isAbsent bool) {
+// lineWithout returns a recent line that needs a part, if none of those lines has it. Otherwise it returns nil.
+func (c *check) lineWithout(ctx context.Context, source int, part *planner.ReadField) (line *kgo.Record) {
 	deriver := planner.Open(c.plan).Sources[source].NewDeriver()
 	all := c.report.Topics.Usable().where(func(a *Topic) bool { return a.Source == source })
 	for _, a := range all {
@@ -56,12 +64,12 @@ func (c *check) lineWithout(ctx context.Context, source int, part *planner.ReadF
 			}
 			deriver.Derive(&b)
 			if deriver.HasPart(part, 0) {
-				return nil, false
+				return nil
 			}
 			if passes := deriver.Pass(); passes == nil || passes[0] == 1 || part.InWhere && !part.IsGroup {
-				line = rec.Value
+				line = sampled
 			}
 		}
 	}
-	return line, line != nil
+	return line
 }

@@ -30,7 +30,12 @@ func checkTimeUnits(ctx context.Context, c *check, all Topics) {
 		}
 		if reason != "" {
 			wrong := c.plan.Spec.Errorf(c.source(a).Path+".time", "in topic %s, %s%s", a.Name, reason, cure)
-			a.refuse(&located{withCode(finding.WrongTimeUnit, "", stream.StopAt(wrong))})
+			instead := "field " + c.source(a).Time.Field + " seems to have another unit or epoch in the last records"
+			if !cure.IsZero() {
+				instead += ". If so, write "
+			}
+			mark := func(f finding.Finding) finding.Finding { return finding.Quoting(f, reason, instead) }
+			a.refuse(&located{withCode(finding.WrongTimeUnit, "", &quoting{stream.StopAt(wrong), mark})})
 		}
 	}
 }
