@@ -24,6 +24,12 @@ func TestEndToEndPlanQuotesNoRecords(t *testing.T) {
 	}
 	s.produce(&kgo.Record{Topic: s.CreateTopic(t, "keyed", 1), Key: []byte{0xff, 0x47, 0x11, 0x08, 0x10}, Value: []byte(`{"kwh": 1}`)})
 	s.produce(&kgo.Record{Topic: s.CreateTopic(t, "named", 1), Key: []byte(`{"id": "DE4711081"}`), Value: []byte(`{"kwh": 1}`)})
+	rare := s.CreateTopic(t, "rare", 1)
+	for day := range 6 {
+		at := time.Now().AddDate(0, 0, day-6)
+		value := fmt.Appendf(nil, `{"t": %d, "account": "DE%d", "x": 4711081}`, at.Unix(), min(day, 1))
+		s.produce(&kgo.Record{Topic: rare, Timestamp: at, Value: value})
+	}
 	table := s.spec("account,rate\nother,1\n")
 	const orders = "source: {topics: MY-orders, format: json, "
 	cases := map[string]struct{ pipeline, code, instead string }{
@@ -49,6 +55,11 @@ func TestEndToEndPlanQuotesNoRecords(t *testing.T) {
 			"source: {topics: MY-keyed, format: json}, window: {from: {topic: MY-orders, format: json}, start: start, end: end, keep: account}, operations: count",
 			"spans-lost", "(for example: offset 299 of partition 0)",
 		},
+		"changed": {orders + "}, aggregates: {v: last(number) / 1e9}", "values-changed", "other values of v"},
+		"lapse": {
+			"source: {topics: MY-rare, format: json, time: t}, group_by: account, window: 1d, aggregates: {level: time_weighted_mean(x)}",
+			"held-value-lapsed", "A series had no sample",
+		},
 		"key": {"source: {topics: MY-keyed, format: json}, group_by: $key, operations: count", "keys-undecoded", "one is not a string"},
 		"line": {
 			`source: {topics: MY-lines, format: text, derive: {user: 'extract(value, "user (.+)")'}}, group_by: user, operations: count`,
@@ -62,13 +73,17 @@ func TestEndToEndPlanQuotesNoRecords(t *testing.T) {
 		return s.spec(fmt.Sprintf("pipelines: {MY-%s: {sink: MY-%[1]s-out, %s}}", name, pipeline))
 	}
 	s.must("run", "--until-end", "-f", specOf("standby", orders+"fields: kwh}, operations: sum"))
+	bases := map[string]string{"changed": orders + "}, aggregates: {v: last(kwh)}"}
 	for name, c := range cases {
-		path := specOf(name, c.pipeline)
-		if o := s.run("plan", "-f", path); !strings.Contains(o.stdout, planted) {
+		args := []string{"plan", "-f", specOf(name, c.pipeline)}
+		if base := bases[name]; base != "" {
+			args = append(args, "--base", specOf(name, base))
+		}
+		if o := s.run(args...); !strings.Contains(o.stdout, planted) {
 			t.Errorf("%s: the text for a terminal does not show the value:\n%s%s", name, o.stdout, o.stderr)
 		}
 		for _, format := range []string{"markdown", "github", "json"} {
-			o := s.run("plan", "-f", path, "--format", format)
+			o := s.run(append(args, "--format", format)...)
 			text := strings.Join(strings.Fields(o.stdout+o.stderr), " ")
 			instead := strings.ReplaceAll(c.instead, "MY-", s.Prefix)
 			if strings.Contains(text, planted) || !strings.Contains(text, c.code) || !strings.Contains(text, instead) {

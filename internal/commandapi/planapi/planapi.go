@@ -65,6 +65,9 @@ type Detail struct {
 	Text string `json:"text"`
 	Old  string `json:"old,omitempty"`
 	New  string `json:"new,omitempty"`
+
+	// WithoutValues is set if Text shows values from records, and takes its place in the formats for pull requests.
+	WithoutValues string `json:"-"`
 }
 
 // Sample is what a pipeline made of recent records.

@@ -8,6 +8,7 @@
 package planprint
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -46,6 +47,14 @@ func withoutQuotes(write func(io.Writer, *Plan) error) func(io.Writer, *Plan) er
 		public.Findings = nil
 		for _, f := range p.Findings {
 			public.Findings = append(public.Findings, finding.WithoutQuotes(f))
+		}
+		public.Pipelines = slices.Clone(p.Pipelines)
+		for i, entry := range p.Pipelines {
+			details := slices.Clone(entry.Details)
+			for j, d := range details {
+				details[j].Text = cmp.Or(d.WithoutValues, d.Text)
+			}
+			public.Pipelines[i].Details = details
 		}
 		return write(w, &public)
 	}

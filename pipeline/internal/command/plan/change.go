@@ -123,7 +123,10 @@ func (c *change) has(code finding.Code) bool {
 }
 
 func (c *change) detail(name, format string, args ...any) {
-	d := planapi.Detail{Name: name, Text: fmt.Sprintf(format, args...)}
+	c.addDetail(planapi.Detail{Name: name, Text: fmt.Sprintf(format, args...)})
+}
+
+func (c *change) addDetail(d planapi.Detail) {
 	if !slices.Contains(c.entry.Details, d) {
 		c.entry.Details = append(c.entry.Details, d)
 	}

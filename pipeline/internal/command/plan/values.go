@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
@@ -16,7 +17,8 @@ import (
 func (c *change) checkValues(sinks []string, kept []both) {
 	differences, compared := c.differences(sinks)
 	if len(differences) > 0 {
-		c.detail("values", "%s", differencesText(differences))
+		detail := planapi.Detail{Name: "values", Text: differencesText(differences), WithoutValues: differingFields(differences)}
+		c.addDetail(detail)
 	}
 	v := valueChanges{c, sinks, differences, compared}
 	for _, pair := range c.pairSources() {
@@ -29,8 +31,8 @@ func (c *change) checkValues(sinks []string, kept []both) {
 	}
 	v.checkColumns(kept)
 	if len(differences) > 0 && !slices.ContainsFunc(c.findings, func(f finding.Finding) bool { return f.Severity > finding.Note }) {
-		c.report(finding.New(finding.ValuesChanged, "Recent records give different results with this change: %s.",
-			differencesText(differences)), "")
+		f := finding.New(finding.ValuesChanged, "Recent records give different results with this change: %s.", differencesText(differences))
+		c.report(finding.Quoting(f, differencesText(differences), differingFields(differences)), "")
 	}
 }
 
@@ -120,6 +122,7 @@ func (v valueChanges) check(path string, old, next meaning, fields []string) {
 	switch {
 	case len(differences) > 0:
 		f.Message += " In recent records: " + differencesText(differences) + "."
+		f = finding.Quoting(f, differencesText(differences), differingFields(differences))
 	case v.compared && v.base.sample.Used == v.next.sample.Used && v.base.sample.Results() == v.next.sample.Results():
 		f.Message += " Recent records give the same results."
 		if isRearranged(old, next) {
@@ -151,6 +154,15 @@ func (c *change) differences(sinks []string) (all []localrun.Difference, compare
 		}
 	}
 	return all, compared
+}
+
+// differingFields is differencesText without the examples.
+func differingFields(all []localrun.Difference) string {
+	var names []string
+	for _, d := range all {
+		names = append(names, d.Name)
+	}
+	return "other values of " + list(names)
 }
 
 // differencesText has an example of each of the first few fields.
