@@ -54,6 +54,15 @@ func TestAuditAfterAnEdit(t *testing.T) {
 			delete(s.settings, "small_sample")
 			s.advises("--from 2025-12-06 --to 2025-12-07", "6-7 review", "other defaults")
 		},
+		"the old default has kept a result out": func(s *auditStage) {
+			s.deploy("operations: [stdev]", "min_sample_size: 2", "small_sample: first_value", "having: (stdev_x ?? 0) == 0")
+			s.put("in", 0, december(6, 1), `"x":21.5`)
+			s.put("in", 0, december(8, 1), `"x":21.5`)
+			s.deploy()
+			delete(s.settings, "min_sample_size")
+			delete(s.settings, "small_sample")
+			s.advises("--from 2025-12-06 --to 2025-12-07", "6-7 review", "other defaults")
+		},
 		"other values from the same records": func(s *auditStage) {
 			s.deploy()
 			s.falsify("1d", `"total":24`, `"total":25`)

@@ -2,9 +2,7 @@ package audit
 
 import (
 	"cmp"
-	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
 	"github.com/aggrun/aggrun/internal/report/finding"
@@ -86,8 +84,8 @@ var risks = [riskCount]struct {
 
 	changedSpec: {text: "The windows up to {} may have been written with another version of the spec or its lookup tables, " +
 		"from other topics, to another sink, or by an earlier release that kept no track of that."},
-	keepsCount: {text: "Some results would get other values from the same number of records, so late records are not the " +
-		"cause. An earlier release of aggrun may have computed them under other defaults, which its changelog lists."},
+	keepsCount: {text: "Some results would change although they may have the same number of records as before. " +
+		"An earlier release of aggrun may have computed them under other defaults, which its changelog lists."},
 	lowersCount: {text: "Some results would be withdrawn, or have fewer records."},
 	keepsDisplaced: {text: "Any stored result that the source no longer yields would stay beside the one that takes its place. " +
 		"If it is a session, its records may count twice."},
@@ -233,9 +231,9 @@ func (s *size) assessValues(c *comparison, reported *auditapi.Result) {
 		if field, isFound := s.firstLostNumber(reported.Fields, stored, reported.Source); isFound {
 			s.addRisk(c.Result, becomesNull, field)
 		}
-		if c.stored != nil && s.differsInOwnValues(c) {
-			s.addRisk(c.Result, keepsCount, "")
-		}
+	}
+	if s.mayDifferByDefaults(c, int64(storedCount)) {
+		s.addRisk(c.Result, keepsCount, "")
 	}
 
 	if computedCount >= storedCount {
@@ -251,13 +249,6 @@ func (s *size) assessValues(c *comparison, reported *auditapi.Result) {
 	}
 }
 
-// differsInOwnValues reports whether Kafka has other values for a result, although its inputs have not been replaced. The
-// rank is left out, because the records of other groups change it.
-func (s *size) differsInOwnValues(c *comparison) bool {
-	isOwnValue := func(field string) bool { return field != auditapi.WarningsField && field != s.plan.RankField() }
-	return slices.ContainsFunc(c.inKafka, isOwnValue) && !s.dry.HasReplacedInputs(c.Result)
-}
-
 // assessLowerCount is for a result that would lose records, or all of them.
 func (s *size) assessLowerCount(r *stream.Result) {
 	s.addRisk(r, lowersCount, "")
@@ -268,8 +259,6 @@ func (s *size) assessLowerCount(r *stream.Result) {
 
 // firstLostNumber returns the first of some fields or elements that is a number or an array in a stored result, and null in
 // the computed one. Line protocol leaves such a field out, and an array can end before such an element.
-//
-// Under the default min_sample_size, a stdev is no evidence, because earlier releases gave one for a single value.
 func (s *size) firstLostNumber(fields []string, stored, computed auditapi.Values) (field string, isFound bool) {
 	before := auditapi.ByPath(stored)
 	after := auditapi.ByPath(computed)
@@ -278,8 +267,7 @@ func (s *size) firstLostNumber(fields []string, stored, computed auditapi.Values
 		_, notNumber := strconv.ParseFloat(before[field], 64)
 		hadNumbers := notNumber == nil || resultvalues.IsArray(s.plan.Plan, was)
 		hasValue := after[field] != "" && after[field] != "null"
-		mayBeOfOneValue := s.plan.Spec.HasDefaultMinSample() && strings.Contains(field, "stdev")
-		if hadNumbers && !hasValue && !mayBeOfOneValue {
+		if hadNumbers && !hasValue && !s.mayBeOfOneValue(field) {
 			return field, true
 		}
 	}
