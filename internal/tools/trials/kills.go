@@ -110,7 +110,7 @@ func (k *kills) killing(ctx context.Context, d *disturbed, random *rand.Rand, sc
 func (k *kills) produce(s *stage) (*process, error) {
 	return s.produce(s.name, k.topics,
 		"--frequency", strconv.FormatFloat(k.rate/float64(k.topics), 'f', -1, 64),
-		"--disorder", "20", "--disorder-by", "2s", "--empty", "0", "--silent", "1=30s@1m")
+		"--disorder", "20", "--disorder-by", "2s", "--empty", "0", "--silent", "1=30s@1m", "--start", wholeSecond())
 }
 
 // conclude lets everything end, and compares the results.

@@ -20,7 +20,8 @@ func (s *stage) python(ctx context.Context, script string, args ...string) error
 	if _, err := os.Stat(program); err != nil {
 		return err
 	}
-	p, err := s.start(fmt.Sprintf("%s-%d", script, len(s.procs)), program, append([]string{filepath.Join(s.root, ".ci/results/verify", script), "--brokers", s.brokers}, args...)...)
+	environment := []string{"PYTHONPATH=" + filepath.Join(s.root, ".ci/harness")}
+	p, err := s.startWith(environment, fmt.Sprintf("%s-%d", script, len(s.procs)), program, append([]string{filepath.Join(s.root, ".ci/results/verify", script), "--brokers", s.brokers}, args...)...)
 	if err != nil {
 		return err
 	}

@@ -40,7 +40,7 @@ func (r *releases) run(ctx context.Context, s *stage) error {
 	if err != nil {
 		return err
 	}
-	load := []string{"--frequency", strconv.FormatFloat(r.rate/float64(r.topics), 'f', -1, 64), "--empty", "0"}
+	load := []string{"--frequency", strconv.FormatFloat(r.rate/float64(r.topics), 'f', -1, 64), "--empty", "0", "--start", wholeSecond()}
 	if r.grace != "" {
 		load = append(load, "--disorder", "20", "--disorder-by", "2s")
 	}
@@ -68,6 +68,10 @@ func (r *releases) run(ctx context.Context, s *stage) error {
 	}
 	return d.compare(ctx)
 }
+
+// wholeSecond returns a start for the producer that fills the first window. Older releases have other statistics for a
+// window with only one or two records.
+func wholeSecond() string { return time.Now().UTC().Format(time.RFC3339) }
 
 // turn ends a worker and starts it again as the other release, which takes over the open
 // windows.
