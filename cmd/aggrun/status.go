@@ -41,7 +41,9 @@ respond, status names it and exits with code 1.
 With --strict it also exits with code 1 if a warning or an error is active, or if
 a pipeline is broken in another way. Notes and past events do not count.`,
 		Example: `  aggrun status 9090
-  aggrun status http://worker-1:9090 --pipeline weather
+  aggrun status http://localhost:9090 --pipeline weather
+
+  # These workers run with --public-status.
   aggrun status worker-1:9090 worker-2:9090`,
 		Args: cobra.ArbitraryArgs,
 		RunE: func(c *cobra.Command, args []string) error { return o.run(c.Context(), s, args) },

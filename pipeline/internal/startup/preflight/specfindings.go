@@ -133,7 +133,6 @@ func ignoredSettings(plan planner.Opened) (found []finding.Finding) {
 		{"max_groups", plan.Keys == 0, "it needs group_by"},
 		{"min_sample_size", bare, noOperations},
 		{"small_sample", bare, noOperations},
-		{"small_sample", !bare && p.HasDefaultMinSample(), "it needs a min_sample_size above 1"},
 		{"sink.fields", bare, noOperations},
 		{"max_samples", !KeepsSamples(plan), "it applies only to exact quantiles, lists, counters, gauges and unique"},
 		{"dead_letter_topic", !HasDeadLetters(p), "neither on_error nor late is dead_letter"},
@@ -153,6 +152,10 @@ func ignoredSettings(plan planner.Opened) (found []finding.Finding) {
 			moot{s.Spec.Path + ".key", !s.ReadsKey(), "nothing reads $key"},
 			moot{s.Spec.Path + ".registry", !s.Spec.NeedsRegistry() && !s.ReadsKey(), "the format of the source " +
 				"needs no registry"})
+	}
+	if !bare && p.HasDefaultMinSample() && specfields.IsSet(p, "small_sample") {
+		found = append(found, Ignored(p, "small_sample", "it needs a min_sample_size above 1. To apply it to a single value, write %s.",
+			p.Advise(advice.Set("min_sample_size", 2))))
 	}
 	for _, m := range all {
 		if m.when && specfields.IsSet(p, m.path) {

@@ -41,6 +41,7 @@ func TestFindingsOfSettings(t *testing.T) {
 		ofOperations := reading("t", "fields: ['*']", "exclude_fields: y", "booleans: true") + ", min_sample_size: 3, small_sample: 'null', sink: {fields: '{field}_{operation}'}"
 		f("settings of operations without any", ofOperations, ignored(6)...)
 		f("with operations", ofOperations+", operations: max")
+		f("small_sample alone", reading("t")+", operations: max, small_sample: 'null'", ignored(1)...)
 		f("booleans beside listed fields", reading("t", "fields: [x]", "booleans: true")+", operations: max", ignored(1)...)
 		const ofNewTopics = "partitions: 2, replication: 2, config: {retention.ms: 1d}"
 		const ofFeatures = ", max_groups: 5, max_samples: 5, dead_letter_topic: lost, updates: {every: 1m}"
