@@ -81,7 +81,11 @@ func TestColumns(t *testing.T) {
 		{"m,a=\\ \xff f=1", stream.Column{Path: "a", Form: stream.Text}, "field a: a string is not UTF-8"},
 		{"\xff f=1", stream.Column{Path: "$measurement", Form: stream.Key}, "field $measurement: a string is not UTF-8"},
 		{"m,\xff=a f=1", stream.Column{Path: "tags", Form: stream.Entries}, "field tags: the name or string value of an entry is not valid UTF-8"},
-		{"m f=NaN", stream.Column{Path: "f"}, "invalid line protocol at column 5: field value has unrecognized type"},
+		{"m f=NaN", stream.Column{Path: "f"}, "NaN"},
+		{"m f=NaNo", stream.Column{Path: "f"}, "invalid line protocol at column 5: field value has unrecognized type"},
+		{"m f=inf,g=?", stream.Column{Path: "f"}, "invalid line protocol at column 11: field value has unrecognized type"},
+		{`m,a=inf f=inf`, stream.Column{Path: "a", Form: stream.Text}, `"inf"`},
+		{`m s="a=inf,",f=inf`, stream.Column{Path: "s", Form: stream.Text}, `"a=inf,"`},
 		{"m f=1 99999999999999999999", stream.Column{Path: "f"}, "invalid line protocol: the timestamp 99999999999999999999 is not a 64-bit integer"},
 		{"m f=1 9223372036854775808", stream.Column{Path: "f"}, "invalid line protocol: the timestamp 9223372036854775808 is not a 64-bit integer"},
 	} {
@@ -120,6 +124,33 @@ func TestShowHasTheSameValues(t *testing.T) {
 	r := rand.New(rand.NewPCG(5, 6))
 	for range 200 {
 		checkDecoder(t, drawRecord(r))
+	}
+}
+
+// Each record is compared with a twin that has a number in place of each value that is not finite.
+func TestOnlyValuesThatAreNotFiniteAreMissing(t *testing.T) {
+	r := rand.New(rand.NewPCG(7, 8))
+	const standIn = "=4242.5"
+	for range 500 {
+		twin := "m," + drawName(r) + "=nan "
+		for range 1 + r.IntN(4) {
+			twin += drawName(r) + pick(r, standIn, "="+drawValue(r)) + ","
+		}
+		twin = strings.TrimSuffix(twin, ",") + pick(r, "", " 5", "\r")
+		text := strings.ReplaceAll(twin, standIn, "="+pick(r, "NaN", "nan", "-nan", "inf", "+Inf", "-inf", "Infinity", "-INFINITY"))
+		var got, want line
+		if err := errors.Join(got.read([]byte(text)), want.read([]byte(twin))); err != nil {
+			t.Fatalf("%q: %v", text, err)
+		}
+		for i, e := range want.entries {
+			if e.number == 4242.5 {
+				want.entries[i] = entry{key: e.key}
+			}
+		}
+		if describe(&got) != describe(&want) {
+			t.Fatalf("%q\ngot  %s\nwant %s", text, describe(&got), describe(&want))
+		}
+		checkDecoder(t, []byte(text))
 	}
 }
 

@@ -89,6 +89,8 @@ func appendMembers(dst []byte, entries []entry) []byte {
 // appendJSON appends the value.
 func (e *entry) appendJSON(dst []byte) []byte {
 	switch e.kind {
+	case lineprotocol.Unknown:
+		return append(dst, "null"...)
 	case lineprotocol.Float:
 		return format.AppendJSONNumber(dst, e.number)
 	case lineprotocol.Int:

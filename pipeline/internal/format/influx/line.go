@@ -20,7 +20,7 @@ type line struct {
 	usual       bool    // it was read without the library
 }
 
-// entry is a tag or a field. A tag is a string.
+// entry is a tag or a field. A tag is a string, and a field whose value is not finite has the kind Unknown.
 type entry struct {
 	key    []byte
 	kind   lineprotocol.ValueKind
@@ -68,13 +68,20 @@ func toLatin1(text []byte) []byte {
 
 // readValid reads a line that is UTF-8.
 func (l *line) readValid(text []byte) error {
-	d := lineprotocol.NewDecoderWithBytes(text)
+	finite, notFinite := withFiniteValues(text)
+	d := lineprotocol.NewDecoderWithBytes(finite)
 	d.Next() // if there is no line, it has no measurement
 	err := l.readAny(d)
 	if wrong, ok := errors.AsType[*lineprotocol.DecodeError](err); ok {
 		return fmt.Errorf("invalid line protocol at column %d: %.200s", wrong.Column, wrong.Err.Error())
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	for _, field := range notFinite {
+		l.entries[l.tags+field].kind = lineprotocol.Unknown
+	}
+	return nil
 }
 
 // readAny reads the current line of InfluxData's decoder, which defines what is valid.

@@ -59,10 +59,14 @@ func byUs(l *line, record []byte) (lines []string, failed bool) {
 // strangeComment matches a comment with a tab or the like. The library refuses it, and Telegraf and we do not.
 var strangeComment = regexp.MustCompile(`(?m)^ *#[^\n]*([\x00-\x09\x0b\x0c\x0e-\x1f\x7f]|\r[^\n])`)
 
+// notFinite matches a value such as NaN, which the library refuses and we read as missing.
+var notFinite = regexp.MustCompile(`(?i)=[+-]?(nan|inf|infinity)([, \r\n]|$)`)
+
 func compareWithLibrary(t *testing.T, l *line, record []byte) (valid bool) {
 	got, gotFailed := byUs(l, record)
 	want, wantFailed := byLibrary(record)
-	if (gotFailed != wantFailed || !slices.Equal(got, want)) && !(wantFailed && strangeComment.Match(record)) {
+	isOnlyOurs := wantFailed && (strangeComment.Match(record) || notFinite.Match(record))
+	if (gotFailed != wantFailed || !slices.Equal(got, want)) && !isOnlyOurs {
 		t.Fatalf("%q\ngot  %q, failed: %v\nwant %q, failed: %v", record, got, gotFailed, want, wantFailed)
 	}
 	return !gotFailed

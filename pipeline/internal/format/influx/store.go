@@ -89,7 +89,7 @@ var wants = map[stream.Form]string{
 
 // isNumber reports whether an optional column takes a value.
 func (d *decoder) isNumber(e *entry) bool {
-	return e.kind != lineprotocol.String && (e.kind != lineprotocol.Bool || d.request.Booleans)
+	return e.kind != lineprotocol.Unknown && e.kind != lineprotocol.String && (e.kind != lineprotocol.Bool || d.request.Booleans)
 }
 
 // valueIn returns the value for a column of some form.
