@@ -14,17 +14,18 @@ const Seventies = int64(315532800e9)
 // includes the day before 1970, for -1 and for a midnight east of Greenwich.
 func IsUnset(at int64) bool { return -86400e9 <= at && at < Seventies }
 
-// epochs are other ways to count time: a number n stands for (n - start) * seconds since 1970.
+// epochs are other ways to count time: a number n stands for (n - start) * seconds since 1970. The formulas round
+// the seconds, because a fraction such as 1/24 is not exact, and would put a sample on the hour into the hour before.
 var epochs = []struct {
 	name, formula  string
 	start, seconds float64
 }{
-	{"days as spreadsheets do", "(%s - 25569) * 86400", 25569, 86400},
-	{"days since 1970", "%s * 86400", 0, 86400},
-	{"modified Julian days", "(%s - 40587) * 86400", 40587, 86400},
-	{"Julian days", "(%s - 2440587.5) * 86400", 2440587.5, 86400},
-	{"hours since 1970", "%s * 3600", 0, 3600},
-	{"minutes since 1970", "%s * 60", 0, 60},
+	{"days as spreadsheets do", "round((%s - 25569) * 86400)", 25569, 86400},
+	{"days since 1970", "round(%s * 86400)", 0, 86400},
+	{"modified Julian days", "round((%s - 40587) * 86400)", 40587, 86400},
+	{"Julian days", "round((%s - 2440587.5) * 86400)", 2440587.5, 86400},
+	{"hours since 1970", "round(%s * 3600)", 0, 3600},
+	{"minutes since 1970", "round(%s * 60)", 0, 60},
 	{"seconds since 2000", "%s + 946684800", -946684800, 1},
 }
 

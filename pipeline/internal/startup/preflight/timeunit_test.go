@@ -62,7 +62,7 @@ func TestUnitWithAPartitioner(t *testing.T) {
 func TestOtherEpochs(t *testing.T) {
 	w := world.New(t, 1, map[string]int32{"mount": 1})
 	w.PutTexts("mount", 0, world.Epoch, `{"ts":45244.5,"x":1}`)
-	const advice = "derive: {event_time: '(ts - 25569) * 86400'} and time: event_time"
+	const advice = "derive: {event_time: 'round((ts - 25569) * 86400)'} and time: event_time"
 	if _, err := program.RunPlain(w, fmt.Sprintf(world.PlainSums, ", time: ts"), true); err == nil || !strings.HasSuffix(strings.ReplaceAll(err.Error(), "`", ""), advice+" in the source") {
 		t.Errorf("got %v, want %s", err, advice)
 	}
