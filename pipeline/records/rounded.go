@@ -15,7 +15,7 @@ import (
 
 // showsRounding reports whether a large result of an operation means that integers may have been rounded. A variance is
 // large even for small integers, so only results in the unit of the field count.
-// Functions of series have no warning, as in aggregates.
+// Functions of series are judged by their samples instead, which sets Result.Rounded.
 func showsRounding(operation functions.Function) bool {
 	return operation.Unit == functions.SameUnit && !operation.Kind.Carried()
 }

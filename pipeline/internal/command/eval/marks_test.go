@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
+	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -11,6 +13,7 @@ import (
 	"github.com/aggrun/aggrun/internal/commandapi/evalapi"
 	"github.com/aggrun/aggrun/internal/tools/testsize"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/results"
 	"github.com/aggrun/aggrun/spec"
@@ -25,6 +28,23 @@ type markedResult struct{ value, codes string }
 // names such as "a@60", which have the start of the window. types is the content of sink.types.
 func evaluateMarks(t *testing.T, settings, types, records string) map[string]markedResult {
 	t.Helper()
+	return evaluateMarksIn(t, settings, "types: {"+types+"}", records)
+}
+
+// evaluateMarksIn is evaluateMarks with any settings of the sink.
+func evaluateMarksIn(t *testing.T, settings, ofSink, records string) map[string]markedResult {
+	t.Helper()
+	sink := "out"
+	if strings.Contains(settings, "rollups") {
+		sink = "'out-{size}'"
+	}
+	return evaluateSpecMarks(t, "pipelines: {p: {source: {topics: in, format: json, time: t}, "+settings+
+		", sink: {topic: "+sink+", time: start, "+ofSink+"}}}", records)
+}
+
+// evaluateSpecMarks is evaluateMarks with a whole spec.
+func evaluateSpecMarks(t *testing.T, specText, records string) map[string]markedResult {
+	t.Helper()
 	var input strings.Builder
 	for record := range strings.FieldsSeq(records) {
 		var id, value string
@@ -34,12 +54,7 @@ func evaluateMarks(t *testing.T, settings, types, records string) map[string]mar
 		}
 		fmt.Fprintf(&input, `{"t":%d,"id":%q,"x":%s}`+"\n", midnight+60*minute, id, value)
 	}
-	sink := "out"
-	if strings.Contains(settings, "rollups") {
-		sink = "'out-{size}'"
-	}
-	plan := testkit.Parsed(t, "pipelines: {p: {source: {topics: in, format: json, time: t}, "+settings+
-		", sink: {topic: "+sink+", time: start, types: {"+types+"}}}}")
+	plan := testkit.Parsed(t, specText)
 	all := map[string]markedResult{}
 	note := func(r *results.Record) error {
 		fields := map[string]string{}
@@ -56,7 +71,7 @@ func evaluateMarks(t *testing.T, settings, types, records string) map[string]mar
 		Flush: func() error { return nil }, Note: func(spec.Error) {}, Log: slog.New(slog.DiscardHandler),
 	})
 	if err != nil || len(all) == 0 {
-		t.Fatalf("%s: %d results, %v", settings, len(all), err)
+		t.Fatalf("%s: %d results, %v", specText, len(all), err)
 	}
 	return all
 }
@@ -95,6 +110,72 @@ func TestRoundedLongsAreMarked(t *testing.T) {
 	f("aggregates: {n: 'collect_list(x, 5)'}", "n: long", "c@0")
 	f("aggregates: {n: sum(x), m: count()}", "m: long", "")
 	f("aggregates: {n: sum(x)}", "n: double", "")
+}
+
+func TestDifferencesOfRoundedSamplesAreMarked(t *testing.T) {
+	f := func(settings, want string) {
+		t.Helper()
+		const records = "a@0=1152921504606846976 b@0=9007199254740980 c@0=1e30 a@1=1152921504606846986 b@1=9007199254740990 c@1=2e30"
+		wantMarks(t, evaluateMarks(t, settings, "", records), "integers-rounded", want)
+	}
+	for _, call := range []string{"increase(x)", "rate(x)", "delta(x)", "increase_if(x, true)", "increase(wrapping(x, 2^64)) / 8"} {
+		f(hourly+"aggregates: {n: '"+call+"'}", "a@0")
+	}
+	f(hourly+"operations: [increase]", "a@0")
+	f("series: id, window: 1h, "+ofIncrease, "@0")
+	f("group_by: id, window: {session: 2h}, "+ofIncrease, "a@0")
+	f(hourly+"top: {n: 1, by: n}, "+ofIncrease, "c@0")
+	f(hourlyEmpty+"aggregates: {n: time_weighted_mean(x)}", "") // Like mean and last, it is right to 15 digits.
+}
+
+func TestInfinitiesAreMarkedIfTheSinkLacksThem(t *testing.T) {
+	f := func(settings, sink, want string) {
+		t.Helper()
+		const records = "a@0=0 a@1=4 b@0=4"
+		wantMarks(t, evaluateMarksIn(t, hourly+settings, sink, records), "values-missing", want)
+	}
+	const speed = "aggregates: {n: max(100 / x)}"
+	for _, format := range []string{"format: json", "format: influx"} {
+		f(speed, format, "a@0")
+		f("aggregates: {n: min(-100 / x)}", format, "a@0")
+		f(speed, format+", types: {n: double}", "a@0")
+		f(speed, format+", types: {n: string}", "")
+		f("aggregates: {n: min(100 / x), m: max(0 / x)}", format, "")
+	}
+	f(speed, "format: avro", "")
+	f("aggregates: {n: 'collect_list(100 / x, 5)'}", "format: json", "a@0")
+	f("aggregates: {n: 'collect_list(100 / x, 5)'}", "format: avro", "")
+
+	// The sum of these numbers is too large for a double.
+	wantMarks(t, evaluateMarks(t, hourly+"operations: [sum]", "", "a@0=1e308 a@1=1e308 b@0=1e308"), "values-missing", "a@0")
+	arrays := "pipelines: {p: {source: {topics: in, format: json, time: t, fields: ['x[:]']}, " + hourly + "operations: [sum], sink: {time: start}}}"
+	wantMarks(t, evaluateSpecMarks(t, arrays, "a@0=[1,1e308] a@1=[1,1e308] b@0=[1,1e308]"), "values-missing", "a@0")
+}
+
+// A day in a double is often a few microseconds short of the hour for which it stands.
+func TestFormulasForDaysGiveEachHourOneSample(t *testing.T) {
+	guide, err := os.ReadFile("../../../../docs/guides/formats.md")
+	ofGuide := regexp.MustCompile("`([^`]*)` for Julian dates").FindSubmatch(guide)
+	if err != nil || ofGuide == nil {
+		t.Fatalf("the guide has no formula for Julian dates: %v", err)
+	}
+	f := func(formula string, unixEpoch float64) {
+		t.Helper()
+		var records string
+		for hour := range 24 {
+			records += fmt.Sprintf("a@0=%f ", unixEpoch+float64(midnight+3600*hour)/86400)
+		}
+		text := "pipelines: {p: {source: {topics: in, format: json, derive: {jd: x, at: '" + formula + "'}, time: at}, " + hourly +
+			"aggregates: {n: count()}, sink: {time: start}}}"
+		if all := evaluateSpecMarks(t, text, records); len(all) != 24 {
+			t.Errorf("%s gives %d hours, want 24", formula, len(all))
+		}
+	}
+	f(string(ofGuide[1]), 2440587.5)
+	for _, unixEpoch := range []float64{2440587.5, 40587, 25569, 0} {
+		_, advised := stream.OtherEpoch(int64((unixEpoch+midnight/86400)*1e9), midnight*1e9, "jd")
+		f(advised, unixEpoch)
+	}
 }
 
 func TestNegativeIncreasesAreMarked(t *testing.T) {

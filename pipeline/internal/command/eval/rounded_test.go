@@ -54,6 +54,14 @@ func TestOperationsWarnOfRoundingLikeAggregates(t *testing.T) {
 	}
 }
 
+func TestFunctionsOfSeriesWarnOfRounding(t *testing.T) {
+	for _, name := range []string{"increase", "rate", "delta", "integral", "time_weighted_mean"} {
+		if !logsRounding(t, `"long"`, "aggregates: {a: "+name+"(v)}", "1152921504606846976", "1152921504606846986") {
+			t.Errorf("%s of samples beyond 2^53 has no warning", name)
+		}
+	}
+}
+
 func TestLargeResultsThatAreNoRoundedIntegers(t *testing.T) {
 	if logsRounding(t, `"long"`, "operations: [var_pop, var_samp]", "0", "400000000") {
 		t.Error("the variance of small integers has a warning")

@@ -32,7 +32,7 @@ type Result struct {
 	Strings [][]byte
 	// Lists are the aggregates that are lists, in the same order. It is nil if the plan has none.
 	Lists []List
-	// Rounded says that an aggregate read a value so large that it may be a rounded integer of 64 bits.
+	// Rounded says that an aggregate or a function of series read a value so large that it may be a rounded integer of 64 bits.
 	Rounded bool
 	// Warnings says why the result may not be exact. All results of one window of a shard have the same ones, apart
 	// from OfSingleResults, which a result gets together with its values.

@@ -49,7 +49,7 @@ const (
 	// A whole window has these only in a second stage, which inherits them from single results of the first.
 	UnexpectedValues // a row has failed source.expect
 	CounterCorrected // a monotonic counter has a negative increase
-	IntegersRounded  // a value that is declared long may have been rounded
+	IntegersRounded  // a value that is declared long, or a sample of a counter, may have been rounded
 
 	endOfWarnings
 )
@@ -57,10 +57,10 @@ const (
 // These mark single results, which get them together with their values. No checkpoint stores them, and users see each
 // under the code of one of the warnings above (see aliases).
 const (
-	ValuesUnfit      Warnings = 1 << (30 - iota) // a value does not fit its type in sink.types, or a list is too large
+	ValuesUnfit      Warnings = 1 << (30 - iota) // a value does not fit the sink, or a list is too large
 	RowsUnexpected                               // a row has failed source.expect
 	IncreaseNegative                             // a monotonic counter has a negative increase
-	LongRounded                                  // a value that is declared long may have been rounded
+	LongRounded                                  // a value that is declared long, or a sample of a counter, may have been rounded
 	SampleOutdated                               // a series holds a sample from before a bad record
 )
 
@@ -113,10 +113,10 @@ var aliases = []struct {
 	{InputStraddles, WindowsUncertain, "a window of the first stage crosses a boundary, and counts on only one side of it"},
 	{InputBeginsLater, StartEstimated, "nothing says whether the first stage has skipped windows before its first result"},
 	{InputValuesMissing, ValuesMissing, "some fields of the first stage's results have no value"},
-	{ValuesUnfit, ValuesMissing, "a value does not fit its type in sink.types, or a list or an array is too large"},
+	{ValuesUnfit, ValuesMissing, "a value is infinite or does not fit its type in sink.types, or a list or an array is too large"},
 	{RowsUnexpected, UnexpectedValues, "some records of the result do not meet the conditions in expect"},
 	{IncreaseNegative, CounterCorrected, "a counter of the result has a negative increase"},
-	{LongRounded, IntegersRounded, "a value that is declared long is too large to be exact"},
+	{LongRounded, IntegersRounded, "a value that is declared long, or a sample of a counter, is too large to be exact"},
 	{SampleOutdated, BadRecords, "a series holds a sample from before a record that could not be read"},
 }
 

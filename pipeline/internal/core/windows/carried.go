@@ -115,6 +115,7 @@ func (s *Store) listSeriesResult(e Emission, start, end int64, id groupID, share
 	carried := em.allocValues(len(em.follower.outputs))
 	em.follower.followGroup(carried, shares, known)
 	r.Warnings = em.follower.warnings
+	r.Rounded = em.follower.rounded
 	em.addResult(&r, e.Fields, shares, carried)
 }
 

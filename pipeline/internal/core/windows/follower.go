@@ -53,6 +53,8 @@ type follower struct {
 	lastBadTime int64
 	// warnings has those that the series of the present group give to its result.
 	warnings stream.Warnings
+	// rounded says that a sample of the present group may be a rounded integer.
+	rounded bool
 
 	// current has the samples of the series that is being added to a total.
 	current functions.Series
@@ -187,12 +189,13 @@ func (f *follower) beginWindow(start, end, thinnedWith int64) {
 }
 
 // followGroup adds up the series of one group in the order of their keys, and writes a value for each of f.outputs to
-// dst. An output without a value gets NaN. It also sets f.warnings.
+// dst. An output without a value gets NaN. It also sets f.warnings and f.rounded.
 //
 // shares has the group's states in the window, and known has its series in the carry. Both are sorted by key, and a
 // series can be in either or in both.
 func (f *follower) followGroup(dst []float64, shares []share, known []*carry.Series) {
 	f.warnings = 0
+	f.rounded = false
 	for i := range f.tracked {
 		f.tracked[i].total.Reset()
 	}
@@ -283,10 +286,24 @@ func (f *follower) addToTotal(t *trackedInput, inCarry *carry.Series, shares []s
 	// a reset from a glitch.
 	t.state = t.total.Follow(series, last)
 	f.markNegative(t, series)
+	f.markRounded(t, series)
 	f.markOutdated(t, series, t.total.End)
 	t.last.Time = stream.None
 	if last >= firstInWindow {
 		t.last = series.Points[last]
+	}
+}
+
+// markRounded looks for samples of the window that are too large to be exact. The result of a gauge is then as good as a
+// mean, but a difference can lose all its digits: a counter that goes from 2^60 to 2^60 + 10 seems to stand still.
+func (f *follower) markRounded(t *trackedInput, series *functions.Series) {
+	isRounded := func(p functions.Point) bool { return p.Time >= f.windowStart && stream.MayBeRounded(p.Value) }
+	if !slices.ContainsFunc(series.Points, isRounded) {
+		return
+	}
+	f.rounded = true
+	if stream.IsDifference(t.total.Kind) {
+		f.warnings |= stream.LongRounded
 	}
 }
 

@@ -1,6 +1,7 @@
 package windows
 
 import (
+	"math"
 	"slices"
 
 	"github.com/aggrun/aggrun/functions"
@@ -8,13 +9,16 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// This file gives a result the warning ValuesUnfit if one of its values does not fit the type in sink.types. The result
-// keeps the value, and only its encoder writes null. The warning is added here, because digests and backfills compare
-// the warnings of results before anything is encoded. A long that fits, but may have been rounded, gives LongRounded.
+// This file gives a result the warning ValuesUnfit if one of its values does not fit the type in sink.types, or is infinite
+// in a format that has no infinity. The result keeps the value, and only its encoder writes null. The warning is added here,
+// because digests and backfills compare the warnings of results before anything is encoded. A long that fits, but may have
+// been rounded, gives LongRounded.
 
-// fitChecker checks the results of a plan with sink.types.
+// fitChecker checks the results of a plan whose sink cannot hold every value.
 type fitChecker struct {
 	plan planner.Opened
+	// lacksInfinity is true for JSON and line protocol.
+	lacksInfinity bool
 	// fields are those for which out and typing were made. Shards of different sinks can have different ones.
 	fields  [][]stream.Field
 	out     stream.Output
@@ -22,16 +26,49 @@ type fitChecker struct {
 	misfits []stream.Misfit // scratch memory
 }
 
-// newFitChecker returns nil if the plan has no types.
+// newFitChecker returns nil if every value fits the sink of the plan.
 func newFitChecker(plan planner.Opened) *fitChecker {
-	if len(plan.Spec.Sink.Types) == 0 {
+	lacksInfinity := plan.Spec.Sink.Format.Schemaless()
+	if len(plan.Spec.Sink.Types) == 0 && !lacksInfinity {
 		return nil
 	}
-	return &fitChecker{plan: plan}
+	return &fitChecker{plan: plan, lacksInfinity: lacksInfinity}
 }
 
 // check adds the warning to a result that needs it. fields lists, for each source, the fields whose operations it has.
 func (c *fitChecker) check(r *stream.Result, fields [][]stream.Field) {
+	if len(c.plan.Spec.Sink.Types) > 0 {
+		c.checkTypes(r, fields)
+	}
+	if c.lacksInfinity && c.hasInfinity(r) {
+		r.Warnings |= stream.ValuesUnfit
+	}
+}
+
+// hasInfinity reports whether a result has an infinite value. One that is declared a string does not count, because it is
+// written as "+Inf" or "-Inf", like an infinite group.
+func (c *fitChecker) hasInfinity(r *stream.Result) bool {
+	for source, values := range r.Fields {
+		for i, number := range values {
+			if isInfinite(number) && (c.typing.Fields == nil || stream.TypeAt(c.typing.Fields[source], i) != stream.KeyText) {
+				return true
+			}
+		}
+	}
+	isInfiniteItem := func(item functions.Item) bool { return isInfinite(item.Number) }
+	for i, number := range r.Aggregates {
+		hasInfinity := isInfinite(number) || slices.ContainsFunc(r.Items(i), isInfiniteItem)
+		if hasInfinity && stream.TypeAt(c.typing.Aggregates, i) != stream.KeyText {
+			return true
+		}
+	}
+	return slices.ContainsFunc(r.Arrays, func(a stream.ArrayResult) bool { return slices.ContainsFunc(a.Values, isInfinite) })
+}
+
+func isInfinite(number float64) bool { return math.IsInf(number, 0) }
+
+// checkTypes is the part of check for a plan with sink.types.
+func (c *fitChecker) checkTypes(r *stream.Result, fields [][]stream.Field) {
 	if c.typing.Fields == nil || !slices.EqualFunc(c.fields, fields, isSameList) {
 		c.fields = slices.Clone(fields)
 		c.out = c.plan.NamesOf(fields)

@@ -284,6 +284,7 @@ func (f *follower) addPieces(t *trackedInput, pieces []piece) {
 		}
 		state := follow(&p.Series, p.forCarry)
 		f.markNegative(t, &p.Series)
+		f.markRounded(t, &p.Series)
 		f.markOutdated(t, &p.Series, p.until)
 		if p.forCarry >= 0 {
 			t.last = p.Points[p.forCarry]

@@ -58,7 +58,7 @@ func (f *follower) dependsOnCarried(t *trackedInput, series *functions.Series, u
 func shareSeriesWarnings(results []stream.Result) {
 	var shared stream.Warnings
 	for i := range results {
-		shared |= results[i].Warnings & (stream.SampleOutdated | stream.IncreaseNegative)
+		shared |= results[i].Warnings & (stream.SampleOutdated | stream.IncreaseNegative | stream.LongRounded)
 	}
 	for i := range results {
 		results[i].Warnings |= shared
