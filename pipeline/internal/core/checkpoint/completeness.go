@@ -159,7 +159,7 @@ func (pos *Position) skipThrough(end int64) {
 	if end > pos.Checkpoint.Closed {
 		pos.Incomplete = end
 		pos.Checkpoint.Closed = end
-		pos.Checkpoint.Skipped = end
+		pos.Checkpoint.Skipped = max(pos.Checkpoint.Skipped, end)
 	}
 }
 

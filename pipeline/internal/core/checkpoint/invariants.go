@@ -139,7 +139,8 @@ var checkpointInvariants = []struct {
 	// Event times and durations.
 
 	{"skipped windows are final", func(c *Checkpoint, _ int64) bool {
-		return c.Skipped <= c.Closed
+		mayBeLeadIn := c.Sections[SectionCarry] != ""
+		return c.Skipped <= c.Closed || mayBeLeadIn
 	}},
 	{"only final windows wait for a revision", func(c *Checkpoint, _ int64) bool {
 		after, through := c.Unrevised()

@@ -91,6 +91,9 @@ func (r Rules) committedThroughByShard(
 func (r Rules) decodeCommit(p stream.Partition, c Committed, acceptOffsets bool) (Checkpoint, error) {
 	k, err := DecodeCheckpoint(c.Metadata, c.Offset)
 	if err == nil {
+		if r.Carry.LookBack == 0 { // Without counters and gauges, the windows of a lead-in are of no use.
+			k.Closed = WritesAfter(&k)
+		}
 		return k, r.mayTakeOver(k.Fingerprint)
 	}
 	if !acceptOffsets {

@@ -129,8 +129,8 @@ func sizeAt(p *planner.Plan, index int, positions []checkpoint.Position) size {
 	for i := range positions {
 		pos := positions[i].Sizes()[index]
 		z.positions = append(z.positions, pos)
-		if at, ok := z.closed[p.Shard(pos.Partition)]; !ok || pos.Checkpoint.Closed > at {
-			z.closed[p.Shard(pos.Partition)] = pos.Checkpoint.Closed
+		if at, ok := z.closed[p.Shard(pos.Partition)]; !ok || checkpoint.WritesAfter(&pos.Checkpoint) > at {
+			z.closed[p.Shard(pos.Partition)] = checkpoint.WritesAfter(&pos.Checkpoint)
 		}
 	}
 	return z
