@@ -41,6 +41,28 @@ func TestEndToEndMeterThatStartsOnItsSecondDay(t *testing.T) {
 	s.finds(passes, "", 3)
 }
 
+// The second stage skips 1 December, which the first begins at noon. Its hours still have the last sample of that day.
+func TestEndToEndCounterInASecondStage(t *testing.T) {
+	s := meterStage(t)
+	s.fillHours(december(1, 0), december(5, 12))
+	s.others = strings.Replace(stageOf("all", "1h", "1d"), "sum(total)", "increase(total) / 3600", 1)
+	s.deploy("start: 2025-12-01T12:00:00Z", "window: 1h", "aggregates: {total: last(t)}")
+	if got := s.latestTotals("all"); !slices.Equal(got, []float64{24, 24, 24}) {
+		t.Errorf("the days have %v, want 24 each", got)
+	}
+}
+
+func TestEndToEndCounterIsRemovedBeforeTheFirstWindow(t *testing.T) {
+	s := meterStage(t)
+	s.fillHours(december(1, 0), december(1, 12))
+	s.deploy("start: 2025-12-02", "aggregates: {total: increase(t)}")
+	s.fillHours(december(1, 12), december(3, 12))
+	s.deploy("aggregates: {total: sum(x)}")
+	if got := s.latestTotals("1d"); !slices.Equal(got, []float64{24, 240}) {
+		t.Errorf("the results are %v, want only those of 2 December", got)
+	}
+}
+
 // The truth is a pipeline that reads a complete copy of the source from its first record. The pipeline under test is
 // restarted at random times, of which some are before its first window.
 func TestEndToEndFirstResultsOfSeries(t *testing.T) {
