@@ -68,10 +68,14 @@ func elementIn(format, array string, position int) string {
 func TestEndToEndAuditKeepsArraysFromBecomingNull(t *testing.T) {
 	inEachFormat(t, func(s *auditStage, format string) {
 		s.deployWaves()
+		differs := "1d 2 a different 24/24"
+		if format != "avro" { // Only Avro can hold the infinite sum.
+			differs += " values-missing"
+		}
 		s.set(auditedSource(`fields: ["*[:]"], exclude_fields: ["wave[2]"]`))
-		s.wantRepairs(s.finds(fails, "", 7, "1d 2 a different 24/24"), 0, elementIn(format, "sum_wave_each", 2)+" would become null")
+		s.wantRepairs(s.finds(fails, "", 7, differs), 0, elementIn(format, "sum_wave_each", 2)+" would become null")
 		s.set(auditedSource(`fields: ["*[:]"], exclude_fields: [wave]`))
-		s.wantRepairs(s.finds(fails, "", 7, "1d 2 a different 24/24"), 0, "count_wave_each", " would become null")
+		s.wantRepairs(s.finds(fails, "", 7, differs), 0, "count_wave_each", " would become null")
 	})
 }
 
@@ -146,7 +150,7 @@ func TestEndToEndAuditTellsArraysFromOtherLists(t *testing.T) {
 		"the spec has lost its last array": func(s *auditStage) {
 			s.deployWaves(auditedSource(`fields: [x, "wave[:]"]`), auditedSink("format: json"), "operations: [sum]")
 			s.set(auditedSource("fields: [x]"))
-			s.wantRepairs(s.finds(fails, "", 7, "1d 2 a different 24/24"), 0, "sum_wave_each would become null")
+			s.wantRepairs(s.finds(fails, "", 7, "1d 2 a different 24/24 values-missing"), 0, "sum_wave_each would become null")
 		},
 	})
 }
