@@ -39,6 +39,7 @@ type balancer struct {
 	onJoining       func(owned []stream.Partition) // gets what the member owns when it joins
 	onSynced        func(engine.Synced)            // gets what the leader has decided
 	onActiveVersion func(version)                  // gets the version that has the partitions
+	onActiveTopics  func(counts map[string]int32)  // gets the counts, which list the topics that the active version reads
 	onLargeGroup    func(bytes int)                // gets a size above maxGroupBytes
 	onMessage       func(bytes int)                // gets the size of what the member is about to send
 	onRoster        func(instances []string)       // gets the workers of the group that will sign off (lostworkers.go)
@@ -117,6 +118,7 @@ func (b *balancer) ParseSyncAssignment(assignment []byte) (map[string][]int32, e
 	b.counts = data.Counts
 	b.mu.Unlock()
 	b.onActiveVersion(data.version)
+	b.onActiveTopics(data.Counts)
 	b.onRoster(data.Roster)
 	b.onSynced(engine.Synced{Owned: cluster.Sorted(assigned), Counts: data.Counts, Moving: data.Moving})
 	return assigned, nil

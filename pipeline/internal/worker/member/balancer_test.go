@@ -20,6 +20,7 @@ func member(id string, interests []string, current map[string][]int32) (kmsg.Joi
 		onJoining:       func(ids []stream.Partition) { *owned = ids },
 		onSynced:        func(e engine.Synced) { *owned = e.Owned },
 		onActiveVersion: func(version) {},
+		onActiveTopics:  func(map[string]int32) {},
 		guarded:         func(work func()) error { work(); return nil },
 		onRoster:        func([]string) {},
 		onLargeGroup:    func(int) {},

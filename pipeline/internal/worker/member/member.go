@@ -170,6 +170,7 @@ func (m *Membership) newBalancer() *balancer {
 		onJoining:       m.onJoining,
 		onSynced:        m.onSynced,
 		onActiveVersion: m.onActiveVersion,
+		onActiveTopics:  m.onActiveTopics,
 		onLargeGroup:    m.warnOfLargeGroup,
 		onMessage:       m.onGroupMessage,
 		onRoster:        m.roster.update,

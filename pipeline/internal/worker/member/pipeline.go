@@ -114,6 +114,8 @@ type Watcher interface {
 	Doubts()
 	// Supersedes reports whether a newer version of the pipeline has the group's partitions. kgo's goroutine calls it.
 	Supersedes(is bool)
+	// Displaces reports the pipeline's topics if that version reads none of them, and otherwise nil.
+	Displaces(unread []string)
 }
 
 // Pipeline is one plan in this process, over all its memberships. It has at most one membership at a time.

@@ -103,3 +103,14 @@ func (p *Pipeline) onActiveVersion(active version) {
 	}
 	p.Problems.Info(message, "differs_in", changed)
 }
+
+// onActiveTopics learns which topics the active version reads. kgo's goroutine calls it after onActiveVersion.
+func (p *Pipeline) onActiveTopics(counts map[string]int32) {
+	own := p.Topics.Names()
+	isRead := func(topic string) bool { return counts[topic] > 0 }
+	if !p.standsBy.Load() || slices.ContainsFunc(own, isRead) {
+		p.Watch.Displaces(nil)
+		return
+	}
+	p.Watch.Displaces(own)
+}

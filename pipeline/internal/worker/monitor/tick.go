@@ -37,5 +37,6 @@ func (w *Watch) tick(log *slog.Logger) {
 	defer guard.Recover(log, &logged)
 	is := w.Status()
 	status.ReportStalls(w.Problems, &is, time.Now())
+	w.reportDisplaced(is.State)
 	w.Problems.Tick()
 }

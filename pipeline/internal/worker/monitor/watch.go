@@ -37,6 +37,9 @@ type Watch struct {
 	logs       map[stream.Partition]status.Log
 	superseded bool // a newer version of the pipeline is at work
 
+	unread      []string  // the pipeline's topics, while that version reads none of them
+	unreadSince time.Time // when that began; it has no meaning while unread is empty
+
 	// These detectors are kept here so that a reload does not forget a silent topic, a stopped partition or an outage.
 	Arrivals detect.Arrivals // only the goroutine that watches the topics with a max_silence uses it
 	Silences detect.Silences // only the worker's goroutine uses it
